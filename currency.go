@@ -96,14 +96,15 @@ func CurrencyDecimals(c Currency) int {
 	return rule.Decimals
 }
 
-// ProviderAmount returns the amount in the payment provider's units.
+// ProviderAmount returns the amount as Stripe counts it. This is usually in minor units such as cents, but Stripe
+// counts some currencies without decimals, such as ISK, in hundredths.
 func (m Money) ProviderAmount() int64 {
 	rule, _ := m.Currency.Rule()
 	return m.AmountMinor * rule.ProviderUnitsPerMinor
 }
 
-// MoneyFromProvider is the inverse of ProviderAmount. It drops fractions of a minor unit, which the provider does not
-// charge.
+// MoneyFromProvider converts an amount in the payment provider's units to Money. It drops fractions of a minor unit
+// (such as a cent), which the provider does not charge.
 func MoneyFromProvider(amount int64, c Currency) Money {
 	rule, _ := c.Rule()
 	return Money{AmountMinor: amount / rule.ProviderUnitsPerMinor, Currency: c}

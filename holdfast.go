@@ -23,7 +23,7 @@ func (id ShardID) String() string { return strconv.FormatUint(uint64(id), 10) }
 // Directory is the id of a special shard that stores no seats. It records which shard has which event.
 const Directory ShardID = 0
 
-// EventID is the number that the directory assigned to an event. String prints it as evt_7.
+// EventID is the number that identifies an event in the cluster. String prints it as evt_7.
 type EventID uint32
 
 func (id EventID) String() string { return "evt_" + strconv.FormatUint(uint64(id), 10) }
@@ -123,7 +123,7 @@ func (id CommandID) ForShard(shard ShardID) CommandID {
 	return id
 }
 
-// Shard returns the shard number that ForShard stored in the id.
+// Shard returns the number of the shard for which the id was made (see ForShard).
 func (id CommandID) Shard() ShardID { return ShardID(id[6]) }
 
 func (id CommandID) String() string { return "cmd_" + hex.EncodeToString(id[:]) }

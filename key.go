@@ -21,15 +21,15 @@ type FrontendKey struct {
 	NotAfterMs  int64    `json:"not_after_ms"`  // Unix milliseconds: tokens signed later are invalid
 }
 
-// ID returns the key's id.
+// ID returns the first eight bytes of the public key's SHA-256 hash, which identify the key.
 func (k *FrontendKey) ID() KeyID {
 	sum := sha256.Sum256(k.Public[:])
 	return KeyID(sum[:8])
 }
 
-// Limits of frontend keys.
+// Limits on the keys with which frontends sign tokens.
 const (
-	// FrontendKeysMax is the maximum number of unexpired keys in a cluster.
+	// FrontendKeysMax is the maximum number of unexpired frontend signing keys in a cluster.
 	FrontendKeysMax = 64
 	// FrontendKeyLifeMax is the longest time for which a key may be valid. It limits how long a stolen key can be used
 	// if it is never revoked.

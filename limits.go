@@ -31,8 +31,7 @@ const (
 	// CodesPerEventMax is the maximum number of access codes of one event.
 	CodesPerEventMax = 1_000_000
 
-	// ShardsMax is the maximum number of shards, not counting the event directory. Each idle shard costs about 40
-	// messages a second.
+	// ShardsMax is the maximum number of shards that store events. Each idle shard costs about 40 messages a second.
 	ShardsMax = 64
 
 	// MembersMax is the maximum number of members of a cluster. Every member has a replica of every shard.
@@ -41,11 +40,12 @@ const (
 	// UnitsPerHoldMax is the maximum number of tickets in one hold. Events can set a lower limit.
 	UnitsPerHoldMax = 64
 
-	// UnitsPerBlockMax is the maximum number of tickets that one Block or Unblock command can take off sale or put
-	// back. A larger command would stall its shard.
+	// UnitsPerBlockMax is the maximum number of tickets that one Block or Unblock command can take off sale or put back
+	// on sale. A larger command would stall its shard.
 	UnitsPerBlockMax = 4096
 
-	// CommandBytesMax is the maximum size of an encoded command, including its header. PutEvent may be larger.
+	// CommandBytesMax is the maximum size of an encoded command, including its header. A few kinds of command, such as
+	// PutEvent, may be larger.
 	CommandBytesMax = 20 << 10
 
 	// SpecBytesMax is the maximum size of an encoded event specification.
@@ -72,6 +72,6 @@ const (
 // Compile-time check: the largest Block command fits CommandBytesMax.
 const _ = uint(CommandBytesMax - (UnitsPerBlockMax*4 + 64))
 
-// TracesPerBatchMax limits how many trace contexts one batch carries. The leader records no spans for traces beyond the
-// limit.
+// TracesPerBatchMax limits how many OpenTelemetry traces one batch of commands can take part in. The leader records no
+// spans for traces beyond the limit.
 const TracesPerBatchMax = 64

@@ -47,7 +47,7 @@ const (
 	// EventConflict: the edit to the event would remove existing seats, or change a setting that cannot be changed,
 	// such as the currency.
 	EventConflict Outcome = 15
-	// EventsFull: the shard or the directory has reached its maximum number of events.
+	// EventsFull: the shard, or the cluster's list of events, has reached its maximum number of events.
 	EventsFull Outcome = 16
 	// EventMoved: the event has moved to another shard, or is moving. Send a new command to the shard that the result
 	// names. During the move, that can be the same shard again.
@@ -74,7 +74,7 @@ const (
 	// QueueEnded: the queue has been closed permanently.
 	QueueEnded Outcome = 71
 	// QueueConflict: the queue's state does not allow the command. Examples are opening the queue twice, and running
-	// the draw before the cut-off.
+	// the draw before its scheduled time.
 	QueueConflict Outcome = 72
 	// QueueNotDrawn: the draw has not taken place yet, so no visitor can be admitted.
 	QueueNotDrawn Outcome = 73
@@ -85,8 +85,8 @@ const (
 	// BeaconPending: the draw is still waiting for its random value from a beacon, a public randomness service such as
 	// drand. Retry with that value, or after the time limit for waiting has passed.
 	BeaconPending Outcome = 76
-	// BeaconInvalid: the command's random value for the draw is not signed by the beacon (the public randomness
-	// service). Or it is not the value that the beacon published at the time announced for this draw.
+	// BeaconInvalid: the command's random value for the draw is not the one that the public randomness service (the
+	// beacon) signed and published at the announced time.
 	BeaconInvalid Outcome = 77
 	// QueueProofInvalid: the proof that the visitor received on joining the queue is invalid (see command.Proof).
 	QueueProofInvalid Outcome = 78
@@ -100,7 +100,8 @@ const (
 	TurnMissed Outcome = 81
 	// SessionsFull: the shop already has the maximum number of visitors. This visitor keeps their turn and can retry.
 	SessionsFull Outcome = 82
-	// SessionRequired: the event has a queue, and the buyer has no session. The buyer must wait for a turn first.
+	// SessionRequired: the event has a waiting room, and the buyer has not been admitted to the shop. The buyer must
+	// wait for a turn first.
 	SessionRequired Outcome = 83
 
 	// CodeRequired: only buyers with an access code, or whose email address was invited, may buy in the current phase
@@ -158,7 +159,7 @@ const (
 	NotEnough Outcome = 44
 	// SoldOut: not enough matching seats are left, and none can become free, because none is held or in payment.
 	SoldOut Outcome = 45
-	// SeatOrphaned: the selection would leave a single free seat between taken ones, and the buyer could choose seats
+	// SeatOrphaned: the selection would leave a single free seat between taken ones, although other seats are available
 	// that leave no such gap.
 	SeatOrphaned Outcome = 46
 
@@ -210,8 +211,8 @@ const (
 	SeatNotInOrder Outcome = 103
 	// EffectNotFound: the effect (a background task such as a capture or refund) was already completed or replaced.
 	EffectNotFound Outcome = 104
-	// RestoreEpochStale: the command refers to an earlier restore from a backup, and the shard has been restored again
-	// since (see RestoreEpoch).
+	// RestoreEpochStale: the shard has been restored from a backup, but the command refers to an earlier restore (see
+	// RestoreEpoch).
 	RestoreEpochStale Outcome = 105
 
 	// OrderWithoutMail: the order has no email address to send a message to.

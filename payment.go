@@ -57,7 +57,7 @@ func ParseMailHash(s string) (MailHash, error) {
 // EffectKind says which background task an effect stands for. A worker in a frontend runs each task at least once.
 type EffectKind uint8
 
-// The kinds of effects. The numbers are stored in snapshots and sent on the wire.
+// The kinds of background tasks (effects). The numbers are stored in snapshots and sent on the wire.
 const (
 	EffectCheckStatus EffectKind = 1 // ask the provider for a payment's state, and report it to the shard
 	EffectCapture     EffectKind = 2 // capture the authorised payment of an order
@@ -71,10 +71,10 @@ var effectKindNames = []string{"", "check_status", "capture", "void", "refund", 
 
 func (k EffectKind) String() string { return enumName(effectKindNames, "effect_kind_", uint8(k)) }
 
-// EffectState says whether an effect is still being retried.
+// EffectState says whether a background task (an effect), such as a refund, is still being retried.
 type EffectState uint8
 
-// The states of an effect. There is no state for completed effects, because they are deleted.
+// The states of a background task (effect). There is no state for completed tasks, because they are deleted.
 const (
 	EffectPending      EffectState = 1
 	EffectDeadLettered EffectState = 2 // failed for good; not tried again until an operator requests it
@@ -84,10 +84,10 @@ var effectStateNames = []string{"", "pending", "dead_lettered"}
 
 func (s EffectState) String() string { return enumName(effectStateNames, "effect_state_", uint8(s)) }
 
-// EffectResult is what a worker reports after trying to run an effect.
+// EffectResult is what a worker reports after trying a background task (an effect), such as a refund.
 type EffectResult uint8
 
-// The results that a worker can report.
+// The results that a worker can report for a background task.
 const (
 	EffectDone   EffectResult = 1 // the work is complete, whether this try or an earlier one did it
 	EffectFailed EffectResult = 2 // the provider refused permanently
@@ -128,8 +128,8 @@ const (
 	PaymentFailed      PaymentState = 4 // the provider reported a permanent failure
 	PaymentCapturing   PaymentState = 5 // authorised, and the seats are sold; the capture is pending
 	PaymentCaptured    PaymentState = 6 // the money was received
-	// PaymentReturned means that money arrived without an order and was refunded in full. By contrast, if an order is
-	// refunded, its payment stays in the state PaymentCaptured.
+	// PaymentReturned means that money arrived without an order and was refunded in full. Refunding an order does not
+	// lead to this state: its payment stays in PaymentCaptured.
 	PaymentReturned PaymentState = 7
 )
 
@@ -252,7 +252,7 @@ type RefundProgress struct {
 	RefundsAtBank int64 `json:"refunds_at_bank"`
 	// RefundsFailed counts orders with a failed refund that the organizer must resolve.
 	RefundsFailed int64 `json:"refunds_failed"`
-	// Disputed counts orders with a refund that waits for the end of a dispute.
+	// Disputed counts orders whose refund is postponed until a payment dispute (chargeback) has ended.
 	Disputed int64 `json:"disputed"`
 	// PaidElsewhere counts orders that were paid without the provider, such as by invoice, and that the organizer still
 	// has to refund.

@@ -84,7 +84,8 @@ func (s QueueEntryState) String() string {
 // the waiting time.
 type LimitedBy uint8
 
-// The limits on admitting visitors. The numbers are stored in logs and snapshots and sent on the wire.
+// The limits that can slow down admission from the queue. Their numeric values are stored in logs and snapshots and
+// sent on the wire.
 const (
 	LimitedByNone       LimitedBy = 0 // admission has not started yet
 	LimitedByTarget     LimitedBy = 1 // the shop has as many visitors as package admission aims for
@@ -106,10 +107,10 @@ var limitedByNames = [LimitedByCount]string{"none", "target", "slew", "ceiling",
 func (b LimitedBy) String() string { return enumName(limitedByNames[:], "limited_by_", uint8(b)) }
 
 // BeaconKind selects the beacon for a queue's draw. A beacon is a public service that publishes random values. The draw
-// uses a value published after the cut-off, so that not even the operator can predict the order.
+// uses a value published after entry to the draw has closed, so that not even the operator can predict the order.
 type BeaconKind uint8
 
-// The kinds of beacons.
+// The kinds of beacons, the public sources of randomness that a draw can use.
 const (
 	BeaconNone     BeaconKind = 0 // no beacon: visitors must trust the operator not to bias the draw
 	BeaconChain    BeaconKind = 1 // a chain of Ed25519 signatures, used by older holdfast versions
@@ -126,8 +127,8 @@ type Beacon struct {
 	PublicKey [32]byte // Ed25519, for BeaconChain
 	GenesisMs int64    // when round 1 was published, in Unix milliseconds
 	PeriodMs  uint32
-	// Round is the number of the beacon's round whose random value the draw uses. If Round is 0, or that round was
-	// already published when entry to the draw closed, the draw uses the first round after the closing time.
+	// Round selects which of the beacon's numbered random values the draw uses. If Round is 0, or that value was
+	// already published when entry to the draw closed, the draw uses the first value published after the closing time.
 	Round uint64
 }
 
@@ -144,10 +145,11 @@ type BeaconRound struct {
 	Signature [64]byte // a quicknet signature is 48 bytes, padded with zeros
 }
 
-// IsZero reports whether r is the zero BeaconRound, which means no round.
+// IsZero reports whether r is empty, which means that there is no random value.
 func (r *BeaconRound) IsZero() bool { return *r == BeaconRound{} }
 
-// RoundTimeMs returns when a round is published, in Unix milliseconds. Rounds count from 1.
+// RoundTimeMs returns when the beacon publishes its random value with the given round number, in Unix milliseconds.
+// Rounds count from 1.
 func (b *Beacon) RoundTimeMs(round uint64) int64 {
 	return b.GenesisMs + int64(round-1)*int64(b.PeriodMs)
 }
@@ -166,24 +168,24 @@ const (
 	// command.JoinBatch), and each batch permanently uses 40 bytes of the shard's memory. As the limit approaches,
 	// frontends make the batches larger.
 	JoinBatchesMax = 1 << 16
-	// JoinLeavesMax is the maximum number of visitors that a JoinBatch command can list individually (in its field
-	// Leaves). The command's result contains a Merkle proof for each of them, and this many proofs fill about half of
-	// the maximum result size.
+	// JoinLeavesMax is the maximum number of visitors that one JoinBatch command can list individually. It is chosen so
+	// that their Merkle proofs, one per visitor, fill about half of the largest allowed result.
 	JoinLeavesMax = 128
 	// ListedJoinsMax limits how many visitors can join one queue through JoinBatch commands that list each visitor
 	// individually. The shard stores about 100 bytes for each such visitor. Further visitors are refused with
 	// QueueFull.
 	ListedJoinsMax = 4_000_000
-	// JoinBatchEntriesMax is the maximum number of queue entries that one JoinBatch creates.
+	// JoinBatchEntriesMax is the maximum number of visitors that one JoinBatch command adds to the queue.
 	JoinBatchEntriesMax = 4096
-	// MerklePathMax is the maximum number of hashes in the Merkle path that proves that a visitor was part of a
-	// JoinBatch. It is the height of a tree with JoinBatchEntriesMax leaves.
+	// MerklePathMax is the maximum number of hashes in the Merkle proof that a visitor joined the queue in a given
+	// batch. It is the height of the tree for the largest batch.
 	MerklePathMax = 12
 	// WaitlistMax is the maximum number of entries on an event's waitlist.
 	WaitlistMax = 1 << 16
 )
 
-// Compile-time checks: every queue number must fit in a uint32, and a full JoinBatch in a tree of height MerklePathMax.
+// Compile-time checks: every queue number must fit in a uint32, and the visitors of the largest JoinBatch command must
+// fit in a Merkle tree of height MerklePathMax.
 const (
 	_ = uint32(JoinBatchesMax * JoinBatchEntriesMax)
 	_ = uint(1<<MerklePathMax - JoinBatchEntriesMax)
@@ -199,14 +201,16 @@ func NewOfferID(now time.Time, random [6]byte) (id HoldID) {
 	return id
 }
 
-// mailedOfferPrefix starts every id from NewOfferID. All other hold ids start with an expiry time (see CommandID). Read
-// as an expiry time, this prefix is thousands of years away, so the two kinds of ids cannot collide.
+// mailedOfferPrefix starts the id of every hold that is offered to a waitlisted buyer by email. All other hold ids
+// start with an expiry time (see CommandID). As a time, this prefix is thousands of years away, so the ids cannot
+// collide.
 var mailedOfferPrefix = [6]byte{0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFE}
 
-// IsMailedOffer reports whether id comes from NewOfferID: the hold is an offer that is emailed to a waitlisted buyer.
+// IsMailedOffer reports whether id belongs to a hold that is offered by email to a buyer on the waitlist.
 func (id HoldID) IsMailedOffer() bool { return [6]byte(id[:]) == mailedOfferPrefix }
 
-// WaitlistJoinTime returns the creation time of an id from NewOfferID, which is when the buyer joined the waitlist.
+// WaitlistJoinTime returns when the buyer joined the waitlist. id must come from NewOfferID, which stores that time in
+// it.
 func (id HoldID) WaitlistJoinTime() time.Time {
 	return time.Unix(int64(binary.BigEndian.Uint32(id[6:])), 0)
 }

@@ -129,7 +129,7 @@ var allowedImports = map[string][]string{
 const importableByAll = "fsm/faultinject"
 
 // drandModules matches the crypto packages that fsm/draw needs to verify values from drand, a public randomness
-// service. See decision 37.
+// service. See decision 37 in docs/decisions.
 const drandModules = `^(github\.com/cloudflare/circl|golang\.org/x/(crypto|sys))/.*`
 
 // allowedModules matches the third-party packages that a package may import, directly or indirectly. ^$ allows none.

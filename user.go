@@ -16,7 +16,7 @@ type User struct {
 // UserRole says what a user may do with the events of the organization. Package access has the details.
 type UserRole uint8
 
-// The roles. The numbers are stored: never change them.
+// The roles of staff users. The numbers are stored on disk, so they must never change.
 const (
 	NoRole        UserRole = 0 // not a user
 	RoleOwner     UserRole = 1 // may do everything

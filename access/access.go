@@ -96,9 +96,9 @@ var methodRoles = map[string]roles{
 	"/holdfast.v1.Events/Seats":    frontendOrOperator | anyUser,
 	"/holdfast.v1.Events/GetHold":  frontendOrOperator | anyUser,
 	"/holdfast.v1.Events/GetOrder": frontendOrOperator | anyUser,
-	// Edge frontends may list only one buyer's orders, not everyone's: see CheckAllOrders.
+	// A public (edge) frontend may list one buyer's orders, but not everyone's: see CheckAllOrders.
 	"/holdfast.v1.Events/Orders": frontendOrOperator | anyUser&^checkIn,
-	// Edge (public) frontends may look up a single access code, but may not list all codes: see CheckAllCodes.
+	// A public (edge) frontend may look up one access code, but may not list them all: see CheckAllCodes.
 	"/holdfast.v1.Events/Codes":            frontendOrOperator | owner | auditor,
 	"/holdfast.v1.Events/Watch":            frontendOrOperator | anyUser,
 	"/holdfast.v1.Events/Audit":            operator | owner | auditor,

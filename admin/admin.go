@@ -43,7 +43,7 @@ type Config struct {
 // concurrentRequestsMax limits the concurrent requests for metrics and profiles. More are refused with status 429.
 const concurrentRequestsMax = 64
 
-// Server is a running server.
+// Server serves a process's health checks, metrics and debug endpoints.
 type Server struct {
 	http    *http.Server
 	stopped chan struct{}

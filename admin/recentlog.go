@@ -18,7 +18,7 @@ type RecentLog struct {
 	next  int // index in lines that the next Write overwrites
 }
 
-// Write stores one line.
+// Write stores one log line.
 func (l *RecentLog) Write(line []byte) (int, error) {
 	text := strings.TrimSuffix(string(line[:min(len(line), lineBytesMax)]), "\n") + "\n"
 	l.mu.Lock()

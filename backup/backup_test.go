@@ -195,8 +195,8 @@ func TestAddedShardIsRestored(t *testing.T) {
 	}
 	time.Sleep(20 * time.Millisecond)
 	before := time.Now()
-	// A restore replays the event directory's log up to two seconds past the requested time. Wait longer than that, so
-	// that a restore to the time `before` does not include AddShard.
+	// A restore includes changes to the list of shards up to two seconds after the requested time. Wait longer than
+	// that, so that a restore to the time `before` does not include the new shard.
 	time.Sleep(2100 * time.Millisecond)
 	if shard, err := s.AddShard(t.Context()); err != nil || shard != 2 {
 		t.Fatalf("shard %s, %v", shard, err)
@@ -225,8 +225,8 @@ func TestAddedShardIsRestored(t *testing.T) {
 }
 
 // An event was moved to another shard before the backup. After a restore, it must be on the new shard and be movable
-// again. A restore to a time just before the move must be refused, because the restored directory would already point
-// to the new shard.
+// again. A restore to a time just before the move must be refused, because the restored list of events would already
+// name the new shard.
 func TestMovedEventIsRestored(t *testing.T) {
 	dir, key, ctx, event := t.TempDir(), newKey(t), t.Context(), client.Named("hall")
 	to, err := backup.Open(filepath.Join(dir, "backups"))
@@ -281,8 +281,8 @@ func (s server) openHall(t testing.TB, shard holdfast.ShardID) {
 	must(t, s.OpenSale(t.Context(), event.EventRef))
 }
 
-// checkRestored checks a restored cluster: the seats in want are sold, only the hold `kept` still has its key to
-// personal data, and sales are paused until payments are reconciled.
+// checkRestored checks a restored cluster: the seats in `want` are sold, and sales are paused until payments are
+// reconciled. The encryption key for personal data must exist for the hold `kept`, but not for `erased`.
 func checkRestored(t *testing.T, s server, want []holdfast.SeatIndex, kept, erased holdfast.HoldID) {
 	t.Helper()
 	defer s.stop()

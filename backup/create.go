@@ -36,7 +36,7 @@ type Options struct {
 	OnMemberSkipped func(member string, err error)
 }
 
-// PersonalRetentionDefault is the default retention period for backups of personal-data keys.
+// PersonalRetentionDefault is how long, by default, backups keep the keys that decrypt buyers' personal data.
 const PersonalRetentionDefault = 7 * 24 * time.Hour
 
 // Create backs up a running cluster. The backup includes every change that was acknowledged before the call. It counts
@@ -96,8 +96,8 @@ func copyShards(ctx context.Context, c *client.Client, to Location, name string,
 	if err != nil {
 		return nil, err
 	}
-	// Sort shard 0, the event directory, to the end. If it is copied last, it lists every event that appears in the
-	// copies of the other shards.
+	// Copy shard 0, which lists all events, last. Its copy then includes every event that appears in the copies of the
+	// other shards.
 	shards := slices.SortedFunc(slices.Values(routes.GetShards()), func(a, b *api.Route) int {
 		return cmp.Or(cmp.Compare(min(b.GetShard(), 1), min(a.GetShard(), 1)), cmp.Compare(a.GetShard(), b.GetShard()))
 	})
@@ -134,7 +134,7 @@ func copyShard(ctx context.Context, c *client.Client, to Location, name string, 
 	for _, m := range sources {
 		if f.Bytes, f.SHA256, err = storeEncrypted(ctx, to, shardPath(name, f.Shard), opts.Recipient, func(w io.Writer) error {
 			err := c.BackupShard(ctx, m.GetClientAddress(), f.Shard, since, f.Index, w)
-			// A closed pipe means that storing the file failed, which is not the member's fault.
+			// Report the node as skipped only if the download failed. A closed pipe means that storing the file failed.
 			if err != nil && !errors.Is(err, io.ErrClosedPipe) && opts.OnMemberSkipped != nil {
 				opts.OnMemberSkipped(m.GetName(), err)
 			}
@@ -223,7 +223,7 @@ func UpdateErased(ctx context.Context, c *client.Client, to Location) error {
 // abandonedAfter is the age from which a backup without a manifest is deleted. A younger one may still be running.
 const abandonedAfter = 24 * time.Hour
 
-// deleteOld deletes abandoned backups, and backups and personal-data keys that exceed the retention set in Options.
+// deleteOld deletes abandoned backups. It also deletes backups and saved encryption keys that opts no longer retains.
 func deleteOld(ctx context.Context, to Location, now time.Time, opts Options) error {
 	complete, err := List(ctx, to)
 	if err != nil {

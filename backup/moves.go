@@ -15,8 +15,8 @@ import (
 // An event can move from one shard to another. Each shard is copied at a slightly different time, so an event that
 // moves during a backup could end up on two shards or on none. Create and Restore detect this and fail.
 
-// moveProgress returns a number that changes whenever an event moves between shards. shardCount includes the directory
-// (shard 0). With only one other shard, no event can move, and the result is 0.
+// moveProgress returns a number that changes whenever an event moves between shards. shardCount includes shard 0, which
+// stores no events, so with two shards no event can move and the result is 0.
 func moveProgress(ctx context.Context, c *client.Client, shardCount int) (sum uint64, err error) {
 	for shard := 1; shard < shardCount && shardCount > 2; shard++ {
 		n, err := c.MoveProgress(ctx, holdfast.ShardID(shard))
@@ -28,8 +28,8 @@ func moveProgress(ctx context.Context, c *client.Client, shardCount int) (sum ui
 	return sum, nil
 }
 
-// checkMoves returns an error if the restored shards disagree about which of them owns an event. The states slice is
-// indexed by shard, so states[0] is the event directory.
+// checkMoves returns an error if the restored shards disagree about which of them owns an event. states[i] is the state
+// of shard i; shard 0 records which shard has which event.
 func checkMoves(states []archive.State) error {
 	dir, err := directory.Restore(directory.Config{Shards: states[0].Shards}, bytes.NewReader(states[0].Snapshot))
 	if err != nil {
@@ -53,8 +53,8 @@ func checkMoves(states []archive.State) error {
 	return nil
 }
 
-// isOnOneShard reports whether exactly one of the restored shards owns the event. It starts at the shard that the
-// directory lists, and follows the recorded moves from shard to shard until it finds the event's data.
+// isOnOneShard reports whether exactly one of the restored shards owns the event. It starts at the shard to which the
+// event is assigned, and follows the recorded moves from shard to shard until it finds the event's data.
 func isOnOneShard(assignment directory.Assignment, shards []*fsm.Machine) bool {
 	for shard, expectedMove := assignment.Shard, assignment.MoveCount; ; {
 		move := shards[shard].Moves().Of(assignment.Event)
@@ -66,8 +66,8 @@ func isOnOneShard(assignment directory.Assignment, shards []*fsm.Machine) bool {
 			// This shard has the event. No other shard may have recorded a later move.
 			return !slices.ContainsFunc(shards, func(m *fsm.Machine) bool { return m.Moves().Of(assignment.Event).Number > move.Number })
 		case to == shard:
-			// The move is unfinished. The event is safe if this shard is the source of the move, because the source can
-			// send the event's data again.
+			// The event is in the middle of a move between shards. It is safe if this shard is the source, because the
+			// source can send the event's data again.
 			return move.To != shard
 		}
 		shard, expectedMove = to, move.Number

@@ -46,8 +46,8 @@ func Verify(ctx context.Context, from Location, m Manifest, key age.Identity) (r
 	return reports, nil
 }
 
-// directoryReplayMargin is how much further than the other shards the event directory is replayed in a point-in-time
-// restore. The margin ensures that the directory lists every event on those shards, even if the nodes' clocks differed
+// directoryReplayMargin is used in a point-in-time restore. The log of the event directory, which lists all events, is
+// replayed this much further than the other logs. So it lists every restored event, even if the nodes' clocks differed
 // slightly.
 const directoryReplayMargin = 2 * time.Second
 

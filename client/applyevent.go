@@ -32,7 +32,7 @@ type Plan struct {
 	// RevokedCodes is the number of access codes that would be revoked, because the change removes the sale phase,
 	// allocation, price type or seat that they refer to. This can happen only to a draft event.
 	RevokedCodes int
-	// LostBlocks lists the blocked seats that the change would remove from a draft event.
+	// LostBlocks lists the blocked (off-sale) seats that the change would remove from a draft event.
 	LostBlocks []holdfast.SeatIndex
 }
 
@@ -44,7 +44,8 @@ func (p *Plan) Changes() bool {
 	return p.IsNew() || !bytes.Equal(p.Next.Append(nil), p.Current.Spec.Append(nil))
 }
 
-// PlanEvent is a dry run of ApplyEvent. A later ApplyEvent may have a different result if the event changes in between.
+// PlanEvent reports what ApplyEvent would change, without changing anything. A later ApplyEvent may have a different
+// result if the event changes in between.
 func (c *Client) PlanEvent(ctx context.Context, spec command.EventSpec) (Plan, error) {
 	if err := spec.ValidateNew(); err != nil {
 		return Plan{}, err
@@ -67,7 +68,7 @@ func (c *Client) PlanEvent(ctx context.Context, spec command.EventSpec) (Plan, e
 	return p, err
 }
 
-// checkDetails refuses a spec that removes the title, date or venue of a published event, or that changes the date
+// checkDetails refuses an update that removes the title, date or venue of a published event, or that changes the date
 // without telling the buyers. Otherwise it returns nil.
 func (e *Event) checkDetails(op string, next *command.EventSpec) *Refusal {
 	refuse := func(field, reason string) *Refusal {
@@ -79,8 +80,8 @@ func (e *Event) checkDetails(op string, next *command.EventSpec) *Refusal {
 			return refuse(field, "the event is published, and buyers need to know this: keep it")
 		}
 	}
-	// Allow the start instant to change if the local time stays the same, as happens when time zone rules change. The
-	// time printed on the tickets is then still right.
+	// Allow the start's UTC time to change if its local time stays the same, as happens when time zone rules change.
+	// The time printed on the tickets is then still right.
 	was, now := e.Spec.Details.Starts, next.Details.Starts
 	if e.Orders > 0 && was.IsSet() && was.UnixMs != now.UnixMs && (was.Local == "" || was.Local != now.Local) {
 		return refuse("starts", `buyers have tickets for another date: "event postpone" changes it and tells them; `+
@@ -89,8 +90,8 @@ func (e *Event) checkDetails(op string, next *command.EventSpec) *Refusal {
 	return nil
 }
 
-// completePlan adds to p how the planned change would affect seats and access codes, or why the shard would refuse the
-// change. Pass refused=true if the shard has already refused it.
+// completePlan fills in the plan p with the change's effects on seats and access codes, or with the reason why the
+// shard would refuse the change. Pass refused=true if the shard has already refused it.
 func (c *Client) completePlan(ctx context.Context, p *Plan, refused bool) error {
 	e := &p.Current
 	seats, err := c.Seats(ctx, e.EventRef)
@@ -192,8 +193,8 @@ func (c *Client) ApplyEvent(ctx context.Context, spec command.EventSpec) (Applie
 	ctx, cancel := context.WithDeadline(ctx, c.deadline(ctx)) // one deadline for all steps
 	defer cancel()
 
-	// Ask the event directory to assign an id and a shard to the event. If an event with this name already exists, the
-	// directory returns that event's id and shard instead.
+	// Ask shard 0, which lists all events, to assign an id and a shard to this one. If an event with this name already
+	// exists, it returns that event's id and shard instead.
 	assigned, err := c.submitToShard(ctx, op, holdfast.Directory, &command.AssignEvent{Spec: spec})
 	if err != nil && (assigned.Outcome != holdfast.EventConflict || assigned.Event == 0) {
 		return Applied{}, err
@@ -201,11 +202,11 @@ func (c *Client) ApplyEvent(ctx context.Context, spec command.EventSpec) (Applie
 	event := EventRef{Name: spec.Name, ID: assigned.Event, Shard: assigned.Shard}
 	c.cacheEvents(event)
 
-	// Create the event on its shard. This changes nothing if the shard's leader has already noticed the new event in
-	// the directory and created it.
+	// Create the event on its shard. This changes nothing if the shard's leader has already learned of the new event
+	// from shard 0 and created it.
 	result, err := c.submit(ctx, op, event, &command.PutEvent{Spec: spec})
 	if result.Outcome == holdfast.EventChanged {
-		// The event already exists, so update its current version.
+		// The event already exists, so update it.
 		var current Event
 		if current, err = c.Event(ctx, event); err != nil {
 			return Applied{}, err
@@ -216,8 +217,8 @@ func (c *Client) ApplyEvent(ctx context.Context, spec command.EventSpec) (Applie
 		}
 		result, err = c.correctEvent(ctx, op, &current, next)
 		if result.Outcome == holdfast.EventConflict && current.isUntouched() {
-			// The event looked unused, so the new spec was allowed to renumber its seats. But the shard may still store
-			// failed payments that refer to the old seat indexes. Retry with a spec that keeps those indexes.
+			// The event appeared to have no buyers, so the update renumbered its seats. But the shard may still store
+			// failed payments that refer to the old seat indexes. Retry in a way that keeps those indexes.
 			result, err = c.correctEvent(ctx, op, &current, next.MergedInto(&current.Spec))
 		}
 	}
@@ -227,13 +228,13 @@ func (c *Client) ApplyEvent(ctx context.Context, spec command.EventSpec) (Applie
 	return Applied{EventRef: result.event, Version: result.Version, LogPosition: result.LogPosition}, nil
 }
 
-// correctEvent replaces the event's spec with `next`. It fails if the event is no longer at current.Version.
+// correctEvent replaces the event's settings with `next`. It fails if they have changed since `current` was read.
 func (c *Client) correctEvent(ctx context.Context, op string, current *Event, next command.EventSpec) (eventResult, error) {
 	result, err := c.submit(ctx, op, current.EventRef, &command.CorrectEvent{ExpectedVersion: current.Version, Spec: next})
 	if refused := (*Refusal)(nil); errors.As(err, &refused) && refused.Outcome == holdfast.EventConflict {
 		p := Plan{Current: *current, Next: next}
-		// The shard does not say why it refused, so completePlan looks for the reason. If it finds none, this default
-		// applies.
+		// The shard does not say why it refused. Start with a default reason; completePlan replaces it if it finds
+		// another.
 		p.Refusal = &Refusal{Field: "tiers", Reason: "the prices have changed too often"}
 		// If completePlan fails, return the refusal without an explanation.
 		if c.completePlan(ctx, &p, true) == nil {
@@ -243,7 +244,7 @@ func (c *Client) correctEvent(ctx context.Context, op string, current *Event, ne
 	return result, err
 }
 
-// conflict checks whether the event's spec can be replaced with `next` without renumbering its seats. If not, it
+// conflict checks whether the event's settings can be replaced with `next` without renumbering its seats. If not, it
 // returns the offending field, the reason, and any held or sold seats that prevent the change. Otherwise field is "".
 func (e *Event) conflict(next *command.EventSpec, seats *SeatMap, refused bool) (
 	field, reason string, blockingUnits []holdfast.SeatIndex) {
@@ -258,9 +259,9 @@ func (e *Event) conflict(next *command.EventSpec, seats *SeatMap, refused bool) 
 	return field, reason, nil
 }
 
-// blockingUnits returns the held and sold seats that prevent a new spec from removing seats. The `removed` map says how
-// many seats the spec removes at each location, such as a general-admission section. If a location has at least that
-// many unused seats, none of its seats are returned. The function modifies the map.
+// blockingUnits returns the held and sold seats that stand in the way of removing seats from the event. The `removed`
+// map says how many seats are to go at each location, such as a general-admission section. A location with enough
+// unused seats contributes none to the result. The function modifies the map.
 func (e *Event) blockingUnits(removed map[command.SeatLocation]int, seats *SeatMap) (units []holdfast.SeatIndex) {
 	for unit := range holdfast.SeatIndex(len(seats.States)) {
 		switch at := e.Layout.RemovalKey(unit); {
@@ -373,15 +374,15 @@ func (c *Client) DeleteEvent(ctx context.Context, event EventRef) error {
 	return err
 }
 
-// successor returns a copy of spec that can replace the event's current spec. The copy takes Stage and Postponed from
-// the current spec. If the event is already in use, existing seats also keep their indexes.
+// successor adapts spec so that it can replace the event's current settings. The result keeps the current Stage and
+// Postponed fields. If the event is already in use, existing seats also keep their indexes.
 func (e *Event) successor(spec command.EventSpec) command.EventSpec {
 	spec.Stage, spec.Postponed = e.Spec.Stage, e.Spec.Postponed
 	if !e.isUntouched() {
 		spec = spec.MergedInto(&e.Spec)
 	}
-	// If the specs differ only in the release of the time zone database, keep the old release, so that the event counts
-	// as unchanged.
+	// If only the version of the time zone database differs, keep the old version, so that the event counts as
+	// unchanged.
 	same := spec
 	same.TimeZone.Release = e.Spec.TimeZone.Release
 	if bytes.Equal(same.Append(nil), e.Spec.Append(nil)) {
@@ -391,17 +392,17 @@ func (e *Event) successor(spec command.EventSpec) command.EventSpec {
 }
 
 // isUntouched reports whether the event is still unused: it has not gone on sale, and has no holds, orders or waiting
-// visitors. The spec of such an event can be replaced completely.
+// visitors. The settings of such an event can be replaced completely.
 func (e *Event) isUntouched() bool {
 	return e.Sale == holdfast.SaleDraft && (e.Queue == nil || e.Queue.Commitment == draw.Hash{}) &&
 		e.Holds == 0 && e.Orders == 0 && e.Waitlisted == 0 && len(e.Spec.RemovedUnits()) == 0
 }
 
-// fixedRule checks whether the new spec changes a setting that can no longer be changed, such as the stage of a
-// cancelled event. It returns the first such field and the reason, or an empty reason if there is none.
+// fixedRule returns the first field that `next` changes although it is locked, and the reason for the lock. The reason
+// is empty if there is no such field. For example, a cancelled event cannot be reopened.
 //
-// More settings are locked once buyers have paid. Pass refused=true if the shard has already refused the change:
-// fixedRule then assumes that they have.
+// Some fields are locked only once buyers have paid. With refused=true, which says that the shard has already refused
+// the change, fixedRule treats those as locked too.
 func (e *Event) fixedRule(next *command.EventSpec, refused bool) (field, reason string) {
 	before := &e.Spec
 	if before.Stage == command.StageCancelled && next.Stage != before.Stage {

@@ -165,7 +165,7 @@ func (c *Client) wait(ctx context.Context, d time.Duration) bool {
 }
 
 // callWithRetries sends the call repeatedly until it is answered, an error cannot be retried, or the deadline passes.
-// If it gives up while the call is still queued or in flight, inUse is true: the connection's goroutines free it later.
+// inUse is true if the call is still queued or in flight; the connection's goroutines then free it later.
 func (sc *shardConn) callWithRetries(ctx context.Context, call *call) (inUse bool, err error) {
 	if sc.client.tracer != nil {
 		var endSpan func([]byte, error)
@@ -210,8 +210,8 @@ func (sc *shardConn) callWithRetries(ctx context.Context, call *call) (inUse boo
 	}
 }
 
-// try makes one try of a call: it enqueues the call and waits until the call completes or its deadline passes. If inUse
-// is true, the wait was cut short and the queue or a batch still refers to the call, so the caller must not reuse it.
+// try sends a call once: it queues the call and waits until it completes or its deadline passes. If inUse is true, the
+// wait was cut short and another goroutine still refers to the call, so the caller must not reuse it.
 func (sc *shardConn) try(ctx context.Context, call *call) (inUse bool, err error) {
 	timeLeft := time.Until(call.deadline)
 	if err := ctx.Err(); err != nil || timeLeft <= 0 {
@@ -238,7 +238,7 @@ func (sc *shardConn) try(ctx context.Context, call *call) (inUse bool, err error
 	}
 }
 
-// abandon marks a queued or sent call as abandoned. If the call has just completed, it returns that result instead.
+// abandon records that the caller has stopped waiting. If the call has just completed, it returns that result.
 func (sc *shardConn) abandon(call *call, cause error) (inUse bool, err error) {
 	switch {
 	case call.state.CompareAndSwap(queued, abandoned):

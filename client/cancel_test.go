@@ -37,9 +37,8 @@ type cancellingCaller struct {
 	when moment
 }
 
-// call tests one client method by cancelling it and then retrying it. The `do` callback invokes the method with the
-// given command id, and returns a value by which answers can be compared. Some methods take no id, so the shard sees
-// their retry as a new command.
+// call cancels a call to one client method, and then retries it. The callback do must invoke the method, with the given
+// command id if the method takes one, and return the answer in a comparable form.
 func (q *cancellingCaller) call(name string, shard holdfast.ShardID, do func(context.Context, holdfast.CommandID) (any, error)) {
 	q.t.Helper()
 	ctx, cancel := context.WithCancel(q.t.Context())
@@ -168,7 +167,7 @@ func (q *cancellingCaller) sellSeats() {
 	q.plain("close sale", event, func(ctx context.Context) error { return q.CloseSale(ctx, event) })
 }
 
-// settle tests cancellation of the calls that settlement workers make for an order.
+// settle tests cancellation of the calls that payment workers make for an order.
 func (q *cancellingCaller) settle(event client.EventRef, sold client.Hold) {
 	lease, err := q.LeaseEffects(q.t.Context(), client.LeaseRequest{Shard: event.Shard, Worker: "w", Sequence: 1, Account: "acct_1", Mode: holdfast.ModeTest,
 		Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Max: 1})

@@ -34,9 +34,9 @@ func (c *Client) HashState(ctx context.Context, shard holdfast.ShardID) (holdfas
 	return result.LogPosition, err
 }
 
-// Digest returns the state hash that the member at address computed for the HashState entry at the given log index. It
-// does not retry. It returns an error of kind holdfast.Unavailable if the member has not applied the entry yet, and
-// holdfast.NotFound if the member no longer has the hash.
+// Digest returns the hash of a shard's state at a log index, from the member at address. The entry at that index must
+// be a HashState command. Digest does not retry. It returns an error of kind holdfast.Unavailable if the member has not
+// applied the entry yet, and holdfast.NotFound if the member no longer has the hash.
 func (c *Client) Digest(ctx context.Context, address string, shard holdfast.ShardID, index uint64) (hash [32]byte, err error) {
 	const op = "digest"
 	request := &api.DigestRequest{Shard: uint32(shard), Index: index}

@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// EventRef identifies an event. Set at least Name or ID; the client looks up what is missing in the event directory and
-// caches it. An EventRef that the client has returned needs no lookup.
+// EventRef identifies an event. Set at least Name or ID; the client asks the cluster for the missing fields and caches
+// them. An EventRef that the client has returned needs no lookup.
 type EventRef struct {
 	Name  string
 	ID    holdfast.EventID
@@ -39,15 +39,15 @@ type Event struct {
 	Spec     command.EventSpec
 	Layout   *command.Layout // converts between SeatIndex and the names of sections, rows and seats
 	Total    Counts          // tickets only; extras such as parking appear in Sections and Tiers
-	// Seat counts for each section, tier and allocation, in the same order as in Spec. Allocations has an additional
-	// first element for the seats on public sale.
+	// Seat counts for each section, tier and allocation (pool of reserved seats), in the same order as in Spec.
+	// Allocations has an additional first element for the seats on public sale.
 	Sections, Tiers, Allocations []Counts
 	Prices                       []int64 // current prices for new holds; use the Price method to look one up
 	Holds, Orders                int
 	Waitlisted                   int           // number of people on the waitlist
 	Queue                        *QueueSummary // nil if the event has no queue
 	LogPosition                  holdfast.LogPosition
-	// PaymentAccounts lists the payment provider accounts for which a settlement worker is running. Only the leader
+	// PaymentAccounts lists the payment provider accounts for which a frontend is processing payments. Only the leader
 	// knows them, so the list may be empty with AllowStale.
 	PaymentAccounts []holdfast.PaymentAccount
 }
@@ -145,7 +145,7 @@ func (n *eventCache) find(event EventRef) (EventRef, bool) {
 	return found, ok
 }
 
-// resolve fills in the ID and Shard of an EventRef, from the cache or by asking the event directory.
+// resolve fills in the ID and Shard of an EventRef, from the cache or by asking the cluster.
 func (c *Client) resolve(ctx context.Context, event EventRef) (EventRef, error) {
 	event, err := c.lookUp(ctx, event)
 	if shard, moved := (*c.movedEvents.Load())[event.ID]; moved {
@@ -250,7 +250,7 @@ func (c *Client) Event(ctx context.Context, event EventRef, opts ...ReadOption) 
 	return e, err
 }
 
-// event reads an event's current state. Unlike Event, it also returns deleted events.
+// The event method reads an event's current state, even if the event was deleted.
 func (c *Client) event(ctx context.Context, event EventRef, opts []ReadOption) (Event, error) {
 	const op = "get event"
 	e, err := readEvent(ctx, c, op, &event, opts, func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (*api.Event, error) {

@@ -247,7 +247,7 @@ func TestCapacityGoesDownAndUpDuringTheSale(t *testing.T) {
 		t.Errorf("unblocking a place that was removed: %v", err)
 	}
 	spec.Sections[0].Rows[0], spec.Sections[0].Rows[1] = spec.Sections[0].Rows[1], spec.Sections[0].Rows[0]
-	// apply(1, 8) removes the first row, which after the swap is row B. That is allowed because row B has no holds.
+	// Keep only one row. The rows were just swapped, so this removes row B, which is allowed because it has no holds.
 	if err := apply(1, 8); err != nil {
 		t.Error(err)
 	}

@@ -37,8 +37,8 @@ func ExampleClient_JoinOnce() {
 	// bob: 1 ada: 0
 }
 
-// To change seats during a payment, first cancel the payment and then swap, using one idempotency key for both. If the
-// two steps are retried later, the key keeps them from cancelling a newer payment of the buyer.
+// To change seats during a payment, cancel the payment and then call Swap. Use one idempotency key for both calls, so
+// that a late retry cannot cancel a newer payment by the same buyer.
 func ExampleClient_CancelPaymentOnce() {
 	tb := &exampleTB{}
 	defer tb.cleanup()

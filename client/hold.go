@@ -66,10 +66,10 @@ type PaymentRequest struct {
 	Buyer          holdfast.BuyerID
 	Hold           holdfast.HoldID
 	Attempt        holdfast.Attempt // counts from 1; starting a higher attempt cancels the previous one
-	// Amount must equal the Total of the hold's Quote or, if the event has no payment rules, the
-	// hold's Amount.
+	// Amount is the price to pay. It must equal the hold's Quote.Total, or the hold's Amount if the event has no
+	// payment rules.
 	Amount holdfast.Money
-	// The remaining fields apply only to events with payment rules.
+	// The remaining fields apply only if the event has payment settings (command.PaymentRules).
 	Capture  holdfast.CaptureMethod // defaults to CaptureManual
 	Promo    holdfast.PromoCode
 	MailHash holdfast.MailHash // identifies the email address that gets the receipt
@@ -80,8 +80,8 @@ type PaymentRequest struct {
 type SellRequest struct {
 	CommandID      holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
 	IdempotencyKey string             // optional, for retries: see HoldRequest.IdempotencyKey
-	// IdempotencyScope is optional, and is set by UseIdempotencyKeyOf. If it names a buyer, the shard treats
-	// IdempotencyKey as the key of a BeginPayment command of that buyer.
+	// IdempotencyScope lets this request share its IdempotencyKey with the given buyer's PaymentRequest, so that only
+	// one of the two is executed. It is optional; UseIdempotencyKeyOf sets it.
 	IdempotencyScope holdfast.BuyerID
 	Event            EventRef
 	Hold             holdfast.HoldID
@@ -89,15 +89,15 @@ type SellRequest struct {
 	Attempt          holdfast.Attempt
 	Amount           holdfast.Money
 	Payment          string
-	// Mode (test or live) and Account identify the account at the payment provider that received the money. They are
-	// required for a paid sale if the event has payment rules.
+	// Mode (test or live) and Account identify the account at the payment provider that received the money. A paid sale
+	// needs them if the event has payment settings (command.PaymentRules).
 	Mode    holdfast.PaymentMode
 	Account string
 	// CaptureBefore is when the payment's authorisation expires, or zero if unknown. Payments that expire first are
 	// captured first.
 	CaptureBefore time.Time
-	// Promo and MailHash are used only for free and invoiced sales of events with payment rules. A
-	// paid sale takes them from its PaymentRequest.
+	// Promo and MailHash are used only if the sale is free or invoiced, and the event has payment rules. For a sale
+	// that is paid online, set them in the PaymentRequest instead.
 	Promo    holdfast.PromoCode
 	MailHash holdfast.MailHash // identifies the email address that gets the receipt
 }
@@ -126,8 +126,7 @@ type Hold struct {
 	Remaining time.Duration
 	Attempt   holdfast.Attempt // number of the latest payment attempt, or 0 if there has been none
 	// Quote is the hold's price without a promotion code. HasPerson is true if the buyer's personal data is stored.
-	// GetHold sets both fields, so that the checkout page needs only one read, but only if the hold is open and the
-	// event has payment rules.
+	// Only GetHold sets these two fields, and only for an open hold of an event with payment settings.
 	Quote     *Quote
 	HasPerson bool
 	// Extended is true if the deadline has been extended (set only by GetHold).
@@ -163,7 +162,7 @@ func (c *Client) Swap(ctx context.Context, req SwapRequest) (Hold, error) {
 	return c.holdFromResult(ctx, &result, err, req.Buyer, holdfast.HoldHeld)
 }
 
-// PriceTypesRequest chooses the price types of some seats of an open hold.
+// PriceTypesRequest chooses price types, such as "child", for some seats of an open hold.
 type PriceTypesRequest struct {
 	CommandID      holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
 	IdempotencyKey string             // optional, for retries: see HoldRequest.IdempotencyKey
@@ -217,18 +216,17 @@ func (c *Client) CancelPayment(ctx context.Context, req HoldRef) (Hold, error) {
 	return result.hold(req.Buyer, holdfast.HoldHeld), err
 }
 
-// CancelPaymentOnce cancels a hold's payment as the first of two steps. In the second step, the caller sends a command
-// of the kind given by next, with req.IdempotencyKey. If the shard has already seen that second command, the whole
-// request is a repetition. CancelPaymentOnce then changes nothing and is refused with holdfast.CommandReused, so that
-// it cannot cancel a newer payment.
+// CancelPaymentOnce cancels a hold's payment to prepare for another command, of kind next. The caller sends that
+// command afterwards, with req.IdempotencyKey. If the shard has already seen that command, this call is a late
+// duplicate: it fails with holdfast.CommandReused and changes nothing, so it cannot cancel a newer payment.
 func (c *Client) CancelPaymentOnce(ctx context.Context, next command.Kind, req HoldRef) (Hold, error) {
 	result, err := c.submitOnce(ctx, "cancel payment", next, req, &command.CancelPayment{Buyer: req.Buyer, Hold: req.Hold})
 	return result.hold(req.Buyer, holdfast.HoldHeld), err
 }
 
-// submitOnce sends cmd, the first of a request's two commands, unless the shard has already seen the second one. It
-// recognises the second command by its idempotency key: see command.Kind.IsPreparatory. During an upgrade that is not
-// finalized yet, the shard cannot check the key and execute cmd in one step, so submitOnce does both separately.
+// submitOnce sends cmd, which prepares for a later command of kind next. If the shard has already seen that later
+// command's idempotency key, cmd is a late duplicate and is refused. Normally the shard checks the key and executes cmd
+// in one step. During a rolling upgrade it cannot, so submitOnce checks the key first.
 func (c *Client) submitOnce(ctx context.Context, op string, next command.Kind, req HoldRef, cmd command.Command) (eventResult, error) {
 	*cmd.Head() = buyerHeader(req.CommandID, req.IdempotencyKey, next, req.Buyer, req.Hold)
 	result, err := c.submit(ctx, op, req.Event, cmd)
@@ -332,7 +330,7 @@ func (c *Client) holdFromResult(ctx context.Context, result *eventResult, err er
 	if err != nil || !result.Repeated {
 		return hold, err
 	}
-	// A hold with seats, a deadline and no payment attempt is still open, so there is no need to read its state.
+	// This result shows an open hold: it has seats, a deadline and no payment attempt. No extra read is needed.
 	if len(result.Seats) > 0 && result.Deadline != 0 && result.Attempt == 0 {
 		hold.State = holdfast.HoldHeld
 		return hold, nil

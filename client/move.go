@@ -82,7 +82,7 @@ func (c *Client) checkMoveTarget(ctx context.Context, source *api.MoveState, to 
 }
 
 // completeMove copies an event to the target shard and finishes the move. The source shard must already have exported
-// the event, and move must have been read from that shard.
+// the event. The last argument is the state of the move, as read from the source shard.
 func (c *Client) completeMove(ctx context.Context, source EventRef, move *api.MoveState) (err error) {
 	head, number, to := command.Header{Event: source.ID}, uint16(move.GetNumber()), holdfast.ShardID(move.GetTo())
 	send := func(shard holdfast.ShardID, step command.MoveEvent) error {

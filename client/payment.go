@@ -141,7 +141,7 @@ type Refunded struct {
 	LogPosition holdfast.LogPosition
 }
 
-// Refund records a refund. A settlement worker then sends it to the payment provider.
+// Refund records a refund in the shard. A background worker then sends it to the payment provider.
 func (c *Client) Refund(ctx context.Context, req RefundRequest) (Refunded, error) {
 	result, err := c.submit(ctx, "refund", req.Event, &command.Refund{Header: command.Header{ID: req.CommandID}, Order: req.Order, Reason: req.Reason, ReturnSeats: req.ReturnSeats, Seats: req.Seats,
 		ManualReference: req.ManualReference})
@@ -211,9 +211,9 @@ func (c *Client) PutPerson(ctx context.Context, event EventRef, hold holdfast.Ho
 	return err
 }
 
-// PutPersonOnce stores a buyer's encrypted personal data as the first of two steps of a request. The second step is a
-// command of kind next with req.IdempotencyKey. If the shard has already seen that command, the request is a repeat.
-// PutPersonOnce is then refused with holdfast.CommandReused, so that it cannot overwrite newer data.
+// PutPersonOnce stores a buyer's encrypted personal data before the caller sends a request's main command, of kind
+// next. If the shard has already seen that command with req.IdempotencyKey, the request is a retry. PutPersonOnce is
+// then refused with holdfast.CommandReused, so that it cannot overwrite newer data.
 func (c *Client) PutPersonOnce(ctx context.Context, next command.Kind, req HoldRef, blob []byte) error {
 	_, err := c.submitOnce(ctx, "put person", next, req, &command.PutPerson{Hold: req.Hold, Ciphertext: blob})
 	return err

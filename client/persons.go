@@ -131,7 +131,7 @@ func (c *Client) ErasePersons(ctx context.Context, holds []holdfast.HoldID) (Era
 }
 
 // PersonHolds lists the holds of an event that have an encryption key for personal data, by asking a majority of the
-// members. If there are more than PersonHoldsMax, it truncates the list and returns all=false.
+// members. If there are more than PersonHoldsMax, it truncates the list and returns false as its second result.
 func (c *Client) PersonHolds(ctx context.Context, event holdfast.EventID) (holds []holdfast.HoldID, all bool, err error) {
 	answers, err := askMajority(ctx, c, func(ctx context.Context, conn *grpc.ClientConn) (page [][]byte, err error) {
 		for from := uint32(0); len(page) <= PersonHoldsMax; {
@@ -167,7 +167,7 @@ func (c *Client) PersonHolds(ctx context.Context, event holdfast.EventID) (holds
 	return holds, all, nil
 }
 
-// PersonHoldsMax is the maximum number of holds that PersonHolds returns.
+// PersonHoldsMax is the maximum number of hold ids that Client.PersonHolds returns.
 const PersonHoldsMax = 1 << 18
 
 // PersonsSummary says how many encryption keys for personal data one member stores, and how many erasures it has
@@ -179,7 +179,7 @@ type PersonsSummary struct {
 	Err               error // why the member did not answer
 }
 
-// PersonsSummaries asks every member once for its PersonsSummary.
+// PersonsSummaries asks every member once for a summary of its encryption keys for personal data.
 func (c *Client) PersonsSummaries(ctx context.Context) ([]PersonsSummary, error) {
 	const op = "persons"
 	members, err := c.members(ctx)
@@ -219,7 +219,6 @@ func (c *Client) members(ctx context.Context) ([]*api.Member, error) {
 	return routes.GetMembers(), err
 }
 
-// memberAnswer is one member's answer.
 type memberAnswer[T any] struct {
 	member int
 	answer T

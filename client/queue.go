@@ -16,11 +16,11 @@ import (
 )
 
 // QueueEntryRef identifies a visitor's entry in an event's queue, and proves that the caller owns it. Key is the
-// visitor's secret. Path is the Merkle proof that Key was part of the JoinBatch that created the entry: see package
-// draw.
+// visitor's secret. Visitors join in batches, and Path is the Merkle proof that Key was in this entry's batch (see
+// package draw).
 type QueueEntryRef struct {
 	CommandID holdfast.CommandID // optional, for retries: see HoldRequest.CommandID; ignored by reads
-	// IdempotencyKey works like HoldRequest.IdempotencyKey. Only LeaveQueue and JoinWaitlist use it.
+	// IdempotencyKey optionally makes retries safe (see HoldRequest). Only LeaveQueue and JoinWaitlist use it.
 	IdempotencyKey string
 	Event          EventRef
 	Number         holdfast.QueueNumber
@@ -65,7 +65,7 @@ type BuyerRef struct {
 	Buyer          holdfast.BuyerID
 }
 
-// EntryStatus is a visitor's position in the queue, and the time left in their turn or shopping session.
+// EntryStatus is a visitor's position in the queue, and the time that they have left to start or finish shopping.
 type EntryStatus struct {
 	Number     holdfast.QueueNumber
 	Position   holdfast.QueuePosition
@@ -198,8 +198,8 @@ func (c *Client) JoinBatch(ctx context.Context, req JoinBatchRequest) (holdfast.
 }
 
 // JoinOnce adds between 1 and holdfast.JoinLeavesMax visitors to a queue, and returns the queue entry for each
-// visitor's key. A key that was passed to JoinOnce before gets its first entry again, so the call is always safe to
-// repeat. Unlike JoinBatch, it uses memory on the shard for each visitor: see holdfast.ListedJoinsMax.
+// visitor's key. Passing the same key again returns the same entry, so the call is always safe to repeat. Unlike
+// JoinBatch, it uses memory on the shard for each visitor: see holdfast.ListedJoinsMax.
 func (c *Client) JoinOnce(ctx context.Context, event EventRef, keys ...holdfast.QueueKey) ([]command.JoinedEntry, error) {
 	const op = "join once"
 	if len(keys) < 1 || len(keys) > holdfast.JoinLeavesMax {
@@ -221,8 +221,8 @@ func (c *Client) JoinOnce(ctx context.Context, event EventRef, keys ...holdfast.
 }
 
 // Draw runs the lottery that puts the waiting visitors in random order. If the queue's rules name a public randomness
-// beacon, pass the beacon's published value as round. The shard's leader runs a scheduled lottery by itself if no
-// beacon is configured, or if the beacon's value is overdue.
+// beacon, pass the beacon's published value as round. A scheduled lottery runs without this call if no beacon is
+// configured, or if the beacon's value is overdue.
 func (c *Client) Draw(ctx context.Context, event EventRef, round holdfast.BeaconRound) error {
 	_, err := c.submit(ctx, "draw", event, &command.Draw{Beacon: round})
 	return err
@@ -346,8 +346,8 @@ func (c *Client) Visitor(ctx context.Context, event EventRef, buyer holdfast.Buy
 	return visitor, nil
 }
 
-// drawRecordBytesMax is the largest possible size of an encoded draw.Record: 128 bytes for each JoinBatch, and 64 KiB
-// for the rest.
+// drawRecordBytesMax is the maximum size of the draw's encoded public record: 128 bytes for each JoinBatch command, and
+// 64 KiB for the rest.
 const drawRecordBytesMax = holdfast.JoinBatchesMax*128 + 64<<10
 
 // DrawRecord downloads the public record of a queue's lottery. Pass it to draw.Verify to check that the lottery was

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
-// joined adds one queue entry for each name, in one JoinBatch.
+// joined adds one visitor per name to the queue, all in one batch, and returns their queue entries.
 func joined(t *testing.T, c *client.Client, event client.EventRef, names ...string) []client.QueueEntryRef {
 	t.Helper()
 	entries, leaves := make([]client.QueueEntryRef, len(names)), make([]draw.Hash, len(names))

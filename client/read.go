@@ -138,7 +138,7 @@ func (r *readState) awaitRetry(ctx context.Context, err error) error {
 // isFinal reports whether err is not retryable.
 func isFinal(err error) bool { return retry.PolicyFor(toError(err).Kind) == retry.NoRetry }
 
-// query sends one read to a member, with the given consistency. It may be called several times.
+// A query sends one read to a member, with the given consistency. It may be called several times.
 type query[T any] func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (T, error)
 
 // read sends a read request to a shard. It retries, possibly with other members, until it succeeds, fails with an error
@@ -195,8 +195,8 @@ func receive[T any](r *readState, address string, limit time.Duration, cancel co
 	return next()
 }
 
-// messages takes the results of a call that opens a stream, and yields the stream's messages until it ends. An error,
-// including that of the call, is yielded last.
+// messages wraps a streaming gRPC call, as in messages(client.List(…)), and yields the stream's messages. If the call
+// or the stream fails, the error is yielded last.
 func messages[T any](stream grpc.ServerStreamingClient[T], err error) iter.Seq2[*T, error] {
 	return func(yield func(*T, error) bool) {
 		if err != nil {
@@ -211,8 +211,8 @@ func messages[T any](stream grpc.ServerStreamingClient[T], err error) iter.Seq2[
 	}
 }
 
-// readPagesOnce asks one member for a list, without retries. It passes each page to the callback use, and stops if the
-// callback returns false.
+// readPagesOnce asks one member for a list, without retries. It calls use(page) for each page, until that returns
+// false.
 func readPagesOnce[T any](ctx context.Context, r *readState, open query[grpc.ServerStreamingClient[T]],
 	use func(*T) bool) error {
 	address, conn, err := r.nextMember(ctx)
@@ -242,8 +242,8 @@ func readPagesOnce[T any](ctx context.Context, r *readState, open query[grpc.Ser
 	}
 }
 
-// readPages reads a list in pages from the shard that stores the event. It passes each page to the callback use, and
-// stops if the callback returns false. Failures are retried only until the first page has arrived.
+// readPages reads a list in pages from the shard that stores the event. It calls use(page) for each page, until that
+// returns false. Failures are retried only until the first page has arrived.
 func readPages[T any](ctx context.Context, c *Client, op string, event *EventRef, opts []ReadOption,
 	open query[grpc.ServerStreamingClient[T]], use func(*T) bool) error {
 	r, err := c.newEventRead(ctx, event, opts)

@@ -76,9 +76,8 @@ func (c *Client) OrderPages(ctx context.Context, event EventRef, persons bool,
 	}
 }
 
-// FillPersonKeys reads up to 1,000 encryption keys of personal data at once (PersonKey reads one). The caller sets Hold
-// and Salt in each element, and FillPersonKeys fills in the other fields. It leaves those zero if the key is erased or
-// unknown.
+// FillPersonKeys looks up the keys that encrypt buyers' personal data, at most 1,000 per call. The caller sets Hold and
+// Salt in each element. The other fields are filled in, or stay zero if the key is erased or unknown.
 func (c *Client) FillPersonKeys(ctx context.Context, keys []holdfast.PersonKey) error {
 	if len(keys) == 0 {
 		return nil

@@ -30,7 +30,7 @@ type routes struct {
 	unresponsiveAt map[string]time.Time // when members last failed to answer in time
 }
 
-// refreshRound tracks one refresh of the routes, in which the client asks all members concurrently.
+// refreshRound tracks one round of requests that ask all members concurrently which nodes lead the shards.
 type refreshRound struct {
 	started  time.Time
 	waiting  int           // number of members that have not answered
@@ -40,9 +40,9 @@ type refreshRound struct {
 }
 
 const (
-	// refreshInterval is the minimum time between two refreshes of the routes, however many callers ask for one.
+	// refreshInterval is the minimum time between two lookups of the shards' leaders, however many callers ask for one.
 	refreshInterval = 10 * time.Millisecond
-	// routesTimeout is the time limit for one member's answer.
+	// routesTimeout is how long a member may take to say which nodes lead the shards.
 	routesTimeout = time.Second
 	// avoidUnresponsiveFor is how long stale reads and watches avoid a member that did not answer in time.
 	avoidUnresponsiveFor = 5 * time.Second
@@ -106,7 +106,6 @@ func (r *routes) nextMember() string {
 	return r.members[r.next%len(r.members)]
 }
 
-// markUnresponsive notes that a member did not answer in time.
 func (r *routes) markUnresponsive(address string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -125,12 +124,12 @@ func (r *routes) recordRedirect(shard holdfast.ShardID, address string) {
 	}
 }
 
-// refresh starts a round of requests that ask all members for their routes, unless a round is still running or started
-// very recently. It returns the latest round without waiting for it to finish.
+// refresh asks all members in the background which nodes lead the shards, and returns that round of requests. If the
+// previous round is still running or very recent, it returns that one instead.
 func (r *routes) refresh() *refreshRound { return r.refreshAfter(refreshInterval) }
 
-// refreshAfter starts a round of asking all members for their routes, unless a round is still running or started less
-// than interval ago. It returns the latest round.
+// refreshAfter asks all members in the background which nodes lead the shards, and returns that round of requests. If
+// the previous round is still running or started less than interval ago, it returns that one instead.
 func (r *routes) refreshAfter(interval time.Duration) *refreshRound {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -145,7 +144,7 @@ func (r *routes) refreshAfter(interval time.Duration) *refreshRound {
 		}
 	}
 	if n.waiting == 0 {
-		// No request was sent: every member still has an earlier one pending, or the client is closed.
+		// No request was sent: either no member has answered its previous request yet, or the client is closed.
 		n.err, n.done = &holdfast.Error{Kind: holdfast.Unavailable, Message: "no member answers"}, true
 		close(n.answered)
 	}
@@ -153,7 +152,8 @@ func (r *routes) refreshAfter(interval time.Duration) *refreshRound {
 	return n
 }
 
-// awaitRefresh starts a refresh of the routes, unless one is already running, and waits until one member has answered.
+// awaitRefresh asks the members which nodes lead the shards, and waits for the first answer. Concurrent calls share one
+// round of requests.
 func (r *routes) awaitRefresh(ctx context.Context, deadline time.Time) error {
 	n := r.refresh()
 	timer := time.NewTimer(time.Until(deadline))
@@ -232,8 +232,8 @@ func (r *routes) merge(from string, answer *api.RoutesResponse) (moved []holdfas
 	return moved, nil
 }
 
-// setMembers replaces the list of member addresses. The endpoints that were passed to New go at the end of the list,
-// because they may be load balancers rather than individual members. The caller must hold r.mu.
+// setMembers replaces the list of member addresses. The endpoints that the client was configured with go at the end of
+// the list, because they may be load balancers rather than individual members. The caller must hold r.mu.
 func (r *routes) setMembers(members []*api.Member) {
 	known := map[string]bool{"": true}
 	r.members = r.members[:0]

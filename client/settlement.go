@@ -17,7 +17,7 @@ import (
 // (background jobs such as captures and refunds), share the payment provider's rate limit with other workers, and read
 // an event's payment records.
 
-// Effect is a task, such as a capture or refund, that a shard has recorded for a settlement worker to carry out.
+// Effect is a background task, such as a capture or refund, that a shard has recorded for a frontend to carry out.
 type Effect struct {
 	ID      holdfast.EffectID
 	Event   EventRef // only ID and Shard are set
@@ -65,8 +65,8 @@ type LeaseRequest struct {
 	Wait       time.Duration       // how long to wait for an effect if none is due
 }
 
-// Lease lists the effects that a settlement worker has been assigned. After ValidFor has passed, the shard may assign
-// unfinished ones to another worker.
+// Lease lists the background tasks (effects), such as captures and refunds, that are assigned to one worker. After
+// ValidFor has passed, the shard may assign unfinished ones to another worker.
 type Lease struct {
 	ClusterIdentity
 	Effects     []Effect
@@ -158,7 +158,7 @@ func (c *Client) RequestPermits(ctx context.Context, req GrantRequest) (Grant, e
 // effectsPageSize is the number of items that Client.Effects fetches with each request.
 const effectsPageSize = 1000
 
-// Effects lists a shard's pending effects, including those that workers have given up on, ordered by id. It
+// Effects lists a shard's pending background tasks, including those that workers have given up on, ordered by id. It
 // reads page by page, so it may miss concurrent changes. The iterator stops after yielding an error.
 func (c *Client) Effects(ctx context.Context, shard holdfast.ShardID, opts ...ReadOption) iter.Seq2[Effect, error] {
 	return func(yield func(Effect, error) bool) {
@@ -198,7 +198,7 @@ type Payment struct {
 	HasOrder              bool                  // the payment belongs to an order
 	UnmatchedPayment      bool                  // the payment belongs to no known attempt
 	RestoreEpoch          holdfast.RestoreEpoch // the shard's restore epoch when the attempt started
-	// Effect identifies the pending effect for this payment, such as its capture or refund. It is 0 if there is none.
+	// Effect identifies this payment's pending background task, such as a refund. It is 0 if there is none.
 	Effect             holdfast.EffectID
 	EffectDeadLettered bool
 }
@@ -251,7 +251,7 @@ func (c *Client) Payments(ctx context.Context, event EventRef, opts ...ReadOptio
 	return EventPayments{}, withOp(op, err)
 }
 
-// readPayments reads all pages from one member.
+// readPayments reads all of an event's payments from one node, page by page.
 func (r *readState) readPayments(ctx context.Context, event EventRef) (EventPayments, error) {
 	open := func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (grpc.ServerStreamingClient[api.PaymentPage], error) {
 		return api.NewSettlementClient(conn).Payments(ctx, &api.PaymentsRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: consistency})
@@ -315,7 +315,7 @@ func (c *Client) Quote(ctx context.Context, event EventRef, hold holdfast.HoldID
 	return quoteOf(q, q.GetLogPosition()), nil
 }
 
-// Shards returns the sorted ids of the shards that can store events, which excludes the directory (shard 0).
+// Shards returns the sorted ids of the shards that can store events, which excludes shard 0.
 func (c *Client) Shards(ctx context.Context) ([]holdfast.ShardID, error) {
 	deadline := c.deadline(ctx)
 	var backoff retry.Backoff

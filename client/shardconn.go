@@ -34,8 +34,8 @@ const (
 type shardConn struct {
 	client *Client
 	shard  holdfast.ShardID
-	// clockBase is the zero point of the local times that are passed to the clock field's methods. It is set slightly
-	// in the past, because ShardClock interprets a local time of 0 as "no reading yet".
+	// clockBase is the zero point of the client's own times when it estimates the shard's clock. It is set slightly in
+	// the past, because ShardClock treats a time of 0 as "no reading yet".
 	clockBase     time.Time
 	clock         retry.ShardClock
 	leaderChanged chan struct{} // wakes sendLoop from its backoff when the leader changes; capacity 1
@@ -275,7 +275,7 @@ func (sc *shardConn) deliver(b *batch, answer *api.BatchResult) {
 	}
 }
 
-// streamEnded fails the calls that were in flight on the stream with holdfast.Unknown.
+// streamEnded fails the stream's unanswered calls with holdfast.Unknown, because they may have been executed.
 func (sc *shardConn) streamEnded(stream *leaderStream, err error) {
 	sc.retire(stream)
 	sc.mu.Lock()
@@ -295,7 +295,7 @@ func (sc *shardConn) streamEnded(stream *leaderStream, err error) {
 	}
 }
 
-// retire stops sending on the stream. Batches in flight get a grace period (retireGrace) to be answered.
+// retire stops sending on the stream. Batches that were already sent get a short time (retireGrace) to be answered.
 func (sc *shardConn) retire(stream *leaderStream) {
 	sc.mu.Lock()
 	defer sc.mu.Unlock()
@@ -385,7 +385,6 @@ func (sc *shardConn) drain(err error) {
 	}
 }
 
-// callQueue is a FIFO queue.
 type callQueue struct {
 	calls []*call
 	head  int
@@ -412,8 +411,8 @@ func (q *callQueue) pop() *call {
 }
 
 // batch is one message to the leader, containing the commands of several calls in order. It is reference-counted,
-// because gRPC may still be reading the message when the answer arrives. It returns to the pool once both the sending
-// and the receiving goroutine have released it.
+// because gRPC may still be reading the message when the answer arrives. It is reused only after both the sending and
+// the receiving goroutine have released it.
 type batch struct {
 	msg      api.Batch
 	buf      []byte

@@ -43,7 +43,6 @@ func (c *Client) Do(ctx context.Context, event EventRef, cmds []command.Command,
 	return results, nil
 }
 
-// buyerHeader makes the header of a buyer's command.
 func buyerHeader(id holdfast.CommandID, key string, kind command.Kind, buyer holdfast.BuyerID, hold holdfast.HoldID) command.Header {
 	return command.Header{ID: id, IdempotencyKey: command.NewIdempotencyKey(key, kind, buyer, hold)}
 }
@@ -102,8 +101,8 @@ func (c *Client) sendToEvent(ctx context.Context, event *EventRef, cmds []comman
 }
 
 // sendToShard sends commands to a shard and fills in one result for each. If the commands have no ids, it generates
-// them. An id contains an expiry time. If the shard refuses the generated ids because that time has passed or is too
-// far ahead, sendToShard retries once with fresh ids.
+// them. Ids contain an expiry time; if the shard rejects that time as too early or too late, sendToShard retries once
+// with new ids.
 func (c *Client) sendToShard(ctx context.Context, shard holdfast.ShardID, deadline time.Time, cmds []command.Command, results []Result) error {
 	conn, err := c.shardConn(shard)
 	if err != nil {
@@ -128,9 +127,9 @@ func (c *Client) sendToShard(ctx context.Context, shard holdfast.ShardID, deadli
 	return nil
 }
 
-// newID returns a command id that expires at validUntil. Its random part must be unique, which math/rand/v2 (ChaCha8,
-// seeded by the system) ensures. If the command creates a hold, the id also becomes the hold's id. It need not be
-// secret even then, because using a hold also requires the buyer's id.
+// newID returns a command id that expires at validUntil. The id must be unique, but need not be secret: although it may
+// become a hold's id, using the hold also requires the buyer's id. So math/rand/v2 (ChaCha8, seeded by the system) is
+// enough.
 func newID(validUntil holdfast.Clock) holdfast.CommandID {
 	var random [10]byte
 	binary.LittleEndian.PutUint64(random[:], rand.Uint64())
@@ -138,7 +137,8 @@ func newID(validUntil holdfast.Clock) holdfast.CommandID {
 	return holdfast.NewCommandID(validUntil, random)
 }
 
-// observeClock records a reading of the shard's hold clock that was just received from a member.
+// observeClock records the time that a member just reported for the shard's hold clock, which decides when holds
+// expire.
 func (sc *shardConn) observeClock(clock holdfast.Clock) {
 	sc.clock.Observe(clock, time.Since(sc.clockBase))
 }

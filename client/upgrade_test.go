@@ -14,8 +14,8 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// The upgrading type wraps a stream of commands, and makes it behave as it would before a cluster upgrade is finalized.
-// It handles one batch of commands at a time.
+// The `upgrading` type wraps a command stream to imitate a cluster whose upgrade is not finalized yet: commands that
+// need the new version are refused. It handles one batch at a time.
 type upgrading struct {
 	grpc.ClientStream
 	withheld chan []int

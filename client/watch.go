@@ -12,9 +12,9 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// Changes is what changed in an event between two revisions.
+// Changes describes one update to an event, such as seats that changed their state.
 type Changes struct {
-	// Revision is the event's revision after these changes.
+	// Revision is the value of the event's change counter after these changes.
 	Revision holdfast.Revision
 	// If Full is true, States holds the state of every seat and replaces all earlier data. This happens at the start of
 	// a watch from revision 0, and when the watcher is so far behind that the changes it missed are no longer stored.

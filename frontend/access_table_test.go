@@ -14,17 +14,17 @@ import (
 type access struct {
 	stranger expected // a visitor without any cookie or token
 	other    expected // a visitor with their own identity and queue entry in the same event
-	// The token field is the expected response for an API client that has only its own queue token. If it is unset, the
-	// field `other` applies.
+	// token is the expected response for an API client that sends only its own queue token. If it is unset, the same
+	// response is expected as for `other`.
 	token    expected
 	signedIn expected // a visitor without a queue entry who signed in on the owner's browser
-	// newcomer, if set, is used instead of the field `stranger` for events that require no sign-in.
+	// newcomer, if set, replaces the expected response in `stranger` for events that require no sign-in.
 	newcomer expected
 
 	body any        // the API request body, or a function that builds it for an owner
 	form url.Values // the form fields to post; nil if the route takes no form
 
-	// If set, this field names the one entry of seatOwner.secrets that the route may reveal without failing the test.
+	// shows optionally names the one secret (from seatOwner.secrets) that this route is allowed to reveal.
 	shows string
 }
 
@@ -33,7 +33,7 @@ func (x access) forOther() expected    { return x.other }
 func (x access) forToken() expected    { return cmp.Or(x.token, x.other) }
 func (x access) forSignedIn() expected { return x.signedIn }
 
-// An expected value describes the response that a test requires: its answerClass, such as refused, and its HTTP status.
+// The type `expected` describes the response that a test requires: its class, such as refused, and its HTTP status.
 type expected struct {
 	class  answerClass
 	status int
@@ -84,7 +84,7 @@ var (
 	payForm  = url.Values{"mail": {details.Mail}, "name": {details.Name}, "action": {"pay"}}
 )
 
-// paymentOf builds the body of an internal frontend-to-frontend request about the owner's payment.
+// paymentOf builds the body of a request between frontends about the payment of buyer o.
 func paymentOf(a *accessTest, o *seatOwner) any {
 	h := a.read(o).hold
 	return map[string]any{"event": a.s.g.event.ID, "hold": h.ID.String(), "attempt": h.Attempt, "amount": h.Amount, "since_ms": a.s.now().UnixMilli()}

@@ -105,8 +105,8 @@ func newAccessTest(t *testing.T, identity command.Identity) *accessTest {
 	for i, m := range methods {
 		a.buy(a.owners[i], []holdfast.SeatIndex{holdfast.SeatIndex(2 * i), holdfast.SeatIndex(2*i + 1)}, m.card)
 	}
-	// Pad the queue so that the last owner gets a distinctive four-digit number. A small number could appear in a
-	// response by chance and be mistaken for a leak.
+	// Pad the queue so that the last buyer gets a distinctive four-digit queue number. A small number could appear in a
+	// response by chance and be mistaken for leaked data.
 	a.enter(4000)
 	o := a.addOwner("waitlist entry")
 	a.enter(10)
@@ -121,10 +121,10 @@ func (a *accessTest) enter(count int) {
 	must(a, err)
 }
 
-// noCard is passed to accessTest.buy as the card, to begin a payment without completing it.
+// noCard is a pseudo card name that makes accessTest.buy begin a payment without completing it.
 const noCard = "none"
 
-// addOwner creates a seatOwner, signs them in, and puts them in the queue.
+// addOwner creates a test buyer, signs them in, and puts them in the queue.
 func (a *accessTest) addOwner(what string) *seatOwner {
 	a.Helper()
 	o := &seatOwner{what: what, browser: newBrowser(a), paths: map[string]string{"{event}": a.s.g.event.Name}, secrets: map[string]string{}}
@@ -192,7 +192,7 @@ func (o *seatOwner) path(pattern string) (method, path string, ok bool) {
 // key.
 const sameKey = "the-same-for-all"
 
-// call sends an API request from browser b, filling the wildcards in pattern with the owner's ids.
+// call sends an API request from browser b. It fills the wildcards in pattern with the ids of buyer o.
 func (a *accessTest) call(b *browser, pattern string, o *seatOwner, body any) answer {
 	a.Helper()
 	method, path, _ := o.path(pattern)
@@ -240,7 +240,8 @@ type owned struct {
 	errs     [4]error
 }
 
-// read returns an owner's stored data for a before-and-after comparison. It omits values that depend on the clock.
+// The read method returns a buyer's stored data for a before-and-after comparison. It omits values that depend on the
+// clock.
 func (a *accessTest) read(o *seatOwner) (now owned) {
 	ctx, c, event := a.Context(), a.s.g.client, a.s.g.event
 	now.payments = len(a.money.Payments())
@@ -262,7 +263,7 @@ func (a *accessTest) read(o *seatOwner) (now owned) {
 
 const stranger = "stranger"
 
-// visitorKind is a kind of visitor who tries to reach an owner's data.
+// visitorKind is a kind of visitor who tries to access a buyer's data.
 type visitorKind struct {
 	name   string
 	answer func(access) expected
@@ -300,8 +301,8 @@ func (a *accessTest) signInOther(b *browser) {
 	a.signIn(b, fmt.Sprintf("other%d@example.org", a.others))
 }
 
-// takeOver simulates a shared computer. It returns a browser that has all of o's cookies, but in which another person
-// has since signed in.
+// takeOver simulates a shared computer. It returns a browser that has all of this buyer's cookies, but in which another
+// person has since signed in.
 func (a *accessTest) takeOver(o *seatOwner) *browser {
 	b := newBrowser(a)
 	u, _ := url.Parse(a.s.base)
@@ -367,8 +368,8 @@ func (a *accessTest) tryAs(v visitorKind, o *seatOwner, pattern string, row acce
 	}
 }
 
-// findSecrets fails the test if the response contains private data of a seat owner. There are two exceptions: data that
-// was part of the request (`sent`), and the one item that this route may reveal (`shown`).
+// findSecrets fails the test if the response contains a buyer's private data. There are two exceptions: data that was
+// part of the request (`sent`), and the one item that this route may reveal (`shown`).
 func (a *accessTest) findSecrets(about, sent, shown string, got answer) {
 	a.Helper()
 	text := a.text(got)

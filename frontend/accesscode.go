@@ -45,9 +45,9 @@ func storedCode(r *request) string {
 	return r.cookie(codeCookie(r.event.Ref.ID))
 }
 
-// accessCode returns the visitor's credential for a restricted sale phase. If code is not empty, the credential is
-// derived from it. Otherwise, in a phase for invited email addresses, it is derived from the visitor's verified
-// address. If the visitor has neither, the result is zero.
+// accessCode returns the hash by which a shard checks that the visitor may buy in a restricted sale phase. If code is
+// not empty, the hash is derived from it. Otherwise, in a phase for invited email addresses, it is derived from the
+// visitor's verified address. If the visitor has neither, the result is zero.
 func (s *Server) accessCode(r *request, code string) holdfast.AccessCode {
 	if code != "" {
 		return command.AccessCodeOf(code)

@@ -169,7 +169,7 @@ func (b *browser) requestHold(s *testFrontend, in any, headers ...string) answer
 	return b.api(s, "POST", "/api/v1/events/"+s.g.event.Name+"/holds", in, headers...)
 }
 
-// hold calls requestHold, and fails the test if the request is refused.
+// hold creates a hold through the API, and fails the test if the request is refused.
 func (b *browser) hold(s *testFrontend, in createHoldRequest, headers ...string) holdResponse {
 	b.t.Helper()
 	return b.requestHold(s, in, headers...).want(201).hold()
@@ -182,7 +182,7 @@ func (b *browser) requestCheckout(s *testFrontend, h holdResponse, in checkoutRe
 	return b.api(s, "POST", "/api/v1/holds/"+h.ID+"/checkout", in)
 }
 
-// checkout calls requestCheckout, and fails the test if the request is refused.
+// checkout starts the payment for a hold, and fails the test if the request is refused.
 func (b *browser) checkout(s *testFrontend, h holdResponse, in checkoutRequest) (c checkoutResponse) {
 	b.t.Helper()
 	b.requestCheckout(s, h, in).want(200).into(&c)

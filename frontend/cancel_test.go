@@ -117,7 +117,7 @@ func (q *cancellingBrowser) handlersEnd(name string) {
 }
 
 // newCancellingBrowser returns a visitor of an event with two seats. The frontend allows only four concurrent requests,
-// so the test fails if cancelled requests leak their slots.
+// so the test fails if cancelled requests keep counting towards that limit.
 func newCancellingBrowser(t *testing.T, when cancelPoint) *cancellingBrowser {
 	t.Helper()
 	g := newTestCluster(t, command.EventSpec{Name: "evening", Currency: "eur", Tiers: []command.Tier{{Name: "A"}}, Queue: command.QueueRules{Enabled: true},

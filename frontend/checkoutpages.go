@@ -16,9 +16,8 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// This file serves the checkout pages. With JavaScript, the page begins the payment through the API. Without
-// JavaScript, the handler checkoutForm begins it; the buyer then pays on the sandbox provider's page and returns to see
-// the result.
+// This file serves the checkout pages. With JavaScript, the page starts the payment through the API. Without it, the
+// buyer submits a form, pays on the page of the test payment provider (the sandbox), and returns to see the result.
 
 func (s *Server) checkoutPage(p *pageRequest) error {
 	h, held := p.openHold()
@@ -104,10 +103,10 @@ func (p *pageRequest) writeCheckout(v page.CheckoutView, h client.Hold) error {
 	if v.Total.AmountMinor > 0 && s.cfg.Payments != nil {
 		v.Pay = s.payView(s.cfg.PublicURL+"/e/"+p.event.Ref.Name+"/checkout", v.Total.Currency)
 		if v.State == page.CheckoutPaying {
-			// The attempt already has a payment, so Create returns that payment instead of making a new one.
+			// A payment is already in progress at the provider, so Create returns it instead of making a new one.
 			v.Pay.ClientSecret, err = s.cfg.Payments.Create(ctx, s.checkout.CurrentAttempt(p.event, h))
 			if errors.Is(err, checkout.ErrAttemptFailed) {
-				// The attempt has failed. Show the details form again, so that the buyer can start a new one.
+				// The payment has failed. Show the checkout form again, so that the buyer can start a new payment.
 				v.State, v.Total, v.LineItems = page.CheckoutDetails, quote.Total, p.lineItems(quote.LineItems)
 			} else if err != nil {
 				s.log.Warn("the checkout page cannot show the payment under way", "err", err)

@@ -119,8 +119,8 @@ func TestNoAdvantageForFastClicks(t *testing.T) {
 	}
 }
 
-// TestBotsGainNothing checks four defences against bots: many tabs share one queue entry, only admitted visitors
-// can hold seats, an expired hold triggers a cool-down, and polling faster reveals nothing more.
+// TestBotsGainNothing checks four defences against bots: many tabs share one queue entry, only admitted visitors can
+// hold seats, a buyer whose hold expired must wait before the next, and polling faster reveals nothing more.
 func TestBotsGainNothing(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	s := g.serve()

@@ -63,7 +63,7 @@ type Config struct {
 	// DrandRelays are the URLs from which to fetch drand's public random values for the waiting room's lottery. If nil,
 	// queue.DefaultDrandRelays is used.
 	DrandRelays []string
-	// FetchRound, if set, is called instead of sending HTTP requests to DrandRelays. Simulations use it.
+	// FetchRound, if set, is called instead of asking DrandRelays for the draw's random value. Simulations use it.
 	FetchRound queue.FetchFunc
 
 	Theme page.Theme
@@ -195,7 +195,7 @@ type Limits struct {
 	// AddressFailedPaymentsPerHour bounds the failed payments of one IP address (default 100), to stop card-testing
 	// fraud. Each successful payment allows three more failures.
 	AddressFailedPaymentsPerHour float64 `yaml:"address_failed_payments_per_hour"`
-	// Frontends is how many frontends share the load (default 1).
+	// Frontends is the number of frontends, among which the limits per IP address are divided (default 1).
 	Frontends int `yaml:"frontends"`
 }
 

@@ -77,7 +77,7 @@ func hallSpec(name string) command.EventSpec {
 		Allocations: []command.Allocation{{Name: "friends", Spans: []command.Span{{Section: 0, Row: 1, First: 8, Last: 9}}}}}
 }
 
-// queuedSpec returns hallSpec with a waiting room. Visitors can be admitted only after testCluster.draw.
+// queuedSpec returns the test event with a waiting room. A test must run the draw before it can admit visitors.
 func queuedSpec(name string) command.EventSpec {
 	spec := hallSpec(name)
 	spec.Queue = command.QueueRules{Enabled: true}
@@ -170,7 +170,7 @@ func (s *testFrontend) cachedEvent() *eventcache.Event {
 	return event
 }
 
-// sees waits until the frontend's cached queue summary satisfies ok.
+// sees waits until the frontend's cached summary of the queue satisfies the condition ok.
 func (s *testFrontend) sees(what string, ok func(*client.QueueSummary) bool) {
 	s.g.t.Helper()
 	until(s.g.t, what, func() bool {

@@ -162,7 +162,7 @@ func (s *Server) holdSeats(r *request, ref client.HoldRef, body *createHoldReque
 	return hold, err
 }
 
-// sendClaim asks the shard for a new hold or, if id is not zero, for other seats in that hold. It records the latency,
+// sendClaim asks the shard for a new hold or, if id is not zero, to change that hold's seats. It records the latency,
 // from which the waiting room decides how fast to admit visitors.
 func (s *Server) sendClaim(r *request, id holdfast.HoldID, claim client.HoldRequest) (hold client.Hold, err error) {
 	began := time.Now()
@@ -194,7 +194,7 @@ func (s *Server) requireSession(ctx context.Context, ref client.HoldRef) error {
 	return err
 }
 
-// seatCount returns how many seats a valid request asks for, not counting extras.
+// seatCount returns how many seats a valid request asks for, not counting add-ons such as parking.
 func (body *createHoldRequest) seatCount() int {
 	n := len(body.Seats)
 	if body.Best != nil {
@@ -206,14 +206,14 @@ func (body *createHoldRequest) seatCount() int {
 	return n
 }
 
-// The claim method validates the HTTP request and converts it to a hold request for the cluster. The caller must add
-// the access code.
+// claim validates the HTTP request and converts it to a hold request for the cluster. The caller must add the access
+// code.
 func (body *createHoldRequest) claim(event *eventcache.Event, ref client.HoldRef) (claim client.HoldRequest, err error) {
 	claim = client.HoldRequest{IdempotencyKey: ref.IdempotencyKey, Event: ref.Event, Buyer: ref.Buyer}
 	if claim.Selections, err = body.selections(); err != nil {
 		return claim, err
 	}
-	// Sort the extras, so that a retried request produces an identical command.
+	// Sort the add-ons by name, so that a retried request produces an identical command.
 	for _, name := range slices.Sorted(maps.Keys(body.Extras)) {
 		extra, err := event.Settings().SelectExtra(name, body.Extras[name])
 		if err != nil {
@@ -385,7 +385,7 @@ func (s *Server) releaseHold(r *request, ref client.HoldRef) error {
 	return r.noContent()
 }
 
-// release releases the seats of a hold. It succeeds if the hold has already ended.
+// release frees the seats of a hold. It also succeeds if the hold has already ended.
 func (s *Server) release(ctx context.Context, ref client.HoldRef) error {
 	ref.CoolDown = true
 	err := s.checkout.Release(ctx, ref)
@@ -425,8 +425,7 @@ func (s *Server) setPriceTypes(r *request, ref client.HoldRef) error {
 	return r.json(http.StatusOK, s.holdResponse(r.event.Settings(), hold))
 }
 
-// The seats method validates the request, and converts the name of each seat's price type to its index in the list
-// types.
+// seats validates the request, and replaces the name of each seat's price type with that type's index in types.
 func (body *priceTypesRequest) seats(types []command.PriceType) (seats []command.SeatPriceType, err error) {
 	if len(body.Seats) == 0 || len(body.Seats) > holdfast.UnitsPerHoldMax {
 		return nil, apierror.Invalid("seats", "%d, 1 to %d", len(body.Seats), holdfast.UnitsPerHoldMax)

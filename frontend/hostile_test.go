@@ -92,8 +92,7 @@ func TestOneNetworkCannotHoldAnEvent(t *testing.T) {
 	}
 }
 
-// Each IP address may have only a limited number of declined cards. Successful payments do not count towards that
-// limit; each one raises it.
+// Each IP address may have only a limited number of declined cards. Each successful payment raises the limit.
 func TestDeclinedCardsAreLimited(t *testing.T) {
 	s, money := newPaidShop(t, floorSpec(500), failedPaymentsPerHour(4))
 	pay := func(card string) int {
@@ -176,8 +175,8 @@ func TestValidCodesInFlightAreNotWrong(t *testing.T) {
 		t.Errorf("%d tries are left while a valid promotion code waits for the provider", left.Load())
 	}
 
-	// This address has no tries left for guessing codes. Using the valid code GOLD earns it three. Then start code
-	// lookups that never finish: GOLD costs no try, and a, b and c cost one each. After that, every code is refused.
+	// Guessing codes is rate-limited. This address has no tries left, but earns three by using the valid code GOLD.
+	// Then start lookups that never finish: GOLD is free, a, b and c cost one try each, and the rest are refused.
 	r := &request{address: netip.MustParseAddr("127.0.0.1")}
 	s.creditOnce(s.wrongCodes, r.address, command.AccessCodeOf("GOLD"))
 	for i, code := range strings.Fields("GOLD GOLD GOLD GOLD a b c d GOLD") {
@@ -217,16 +216,16 @@ func TestDeclinedCardsCountWhenPayingAgain(t *testing.T) {
 	b.api(s, "POST", "/api/v1/orders/"+name+"/pay", nil).want(200).into(&c)
 	money.pay(c.ClientSecret, "pm_card_visa_chargeDeclined")
 	b.api(s, "POST", "/api/v1/orders/"+name+"/confirm", nil).want(200)
-	// The order is unpaid, but its hold still has the status "sold". Asking for that status must not count as a
-	// successful payment, which would raise the limit on failed payments.
+	// The order is unpaid, but its hold still has the status "sold". Polling the hold must not count as a successful
+	// payment, because each success allows the visitor's network more failed payments.
 	_, id, _ := strings.Cut(name, "_")
 	b.api(s, "POST", "/api/v1/holds/hold_"+id+"/confirm", nil).want(200)
 	b.api(s, "POST", "/api/v1/orders/"+name+"/pay", nil).want(429)
 }
 
-// A buyer begins a payment at the first frontend, which never sees the result. At the second frontend, either that
-// buyer pays, or they release the seat and another buyer pays for it. For its limit on failed payments, the first
-// frontend must count the payment as successful only if the original buyer paid.
+// A frontend limits failed payments per IP network. Here, a payment begins at the first frontend, which never sees the
+// result. At a second frontend, either the same buyer pays, or another buyer gets the seat and pays. The first frontend
+// must count its payment as successful only in the first case.
 func TestOnlyTheOwnOrderMakesAPaymentSucceed(t *testing.T) {
 	for _, own := range []bool{true, false} {
 		g := newTestCluster(t, pricedSpec())
@@ -325,8 +324,8 @@ func TestMailsToStrangersAreLimited(t *testing.T) {
 	}
 }
 
-// To join the queue, a visitor may wait for a while instead of solving the proof-of-work challenge. A bot could wait
-// for many entries in parallel, so each IP address may join in this way only a few times per minute.
+// To join the queue, a visitor may wait for a while instead of solving the proof-of-work challenge. A bot could run
+// many such waits in parallel, so each IP address may join this way only a few times per minute.
 func TestDelaysDoNotReplaceTheWork(t *testing.T) {
 	spec := queuedSpec("evening")
 	spec.Queue.Challenge, spec.Queue.WorkBits = command.ChallengeWork, 8
@@ -381,7 +380,7 @@ func TestUnfinishedRequestsDoNotBlockOthers(t *testing.T) {
 	}
 }
 
-// If the response to a hold request is lost, the next page still finds the hold, even without a waiting room.
+// If the response to a hold request is lost, the checkout page must still find the hold, even without a waiting room.
 func TestHoldIsFoundAfterItsAnswerWasLost(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
 	s := g.serve()

@@ -58,7 +58,7 @@ func (s *Server) newAccount(kind command.Identity, subject string) account {
 	return a
 }
 
-// encodeAccount writes the value of an account's cookie: kind, hash, expiry and a MAC.
+// encodeAccount returns the signed cookie value that keeps a visitor signed in until the given time.
 func (s *Server) encodeAccount(a account, until time.Time) string {
 	b := append([]byte{byte(a.kind)}, a.hash[:]...)
 	b = binary.LittleEndian.AppendUint64(b, uint64(until.Unix()))
@@ -111,8 +111,8 @@ func (s *Server) setToken(r *request, text string) {
 	s.setCookie(r.w, name, text, visitorLife)
 }
 
-// dropToken deletes the queue token cookie after the visitor has left the queue. It also increments the rejoin counter,
-// which changes the browser's queue key. With the old key, joining again would return the abandoned entry.
+// dropToken deletes the queue token cookie after the visitor has left the queue. It also increments a counter in
+// another cookie, so that joining again creates a new queue entry instead of returning the abandoned one.
 func (s *Server) dropToken(r *request) {
 	event := r.event.Ref.ID
 	s.setCookie(r.w, cookieRejoins+strconv.FormatUint(uint64(event), 10), strconv.Itoa(int(r.visitor.rejoins[event]+1)), visitorLife)
@@ -127,7 +127,7 @@ func queueTokenText(r *request) string {
 	return r.cookie(tokenCookie(r.event.Ref.ID))
 }
 
-// parseQueueToken verifies and decodes a queue token of an event.
+// parseQueueToken verifies and decodes a visitor's token for the event's queue.
 func (s *Server) parseQueueToken(text string, event *eventcache.Event) (queue.Token, error) {
 	t, err := queue.ParseToken(text, s.cfg.Secret.keys(forQueueTokens, event.Ref.ID), event.Ref.ID)
 	if spec := event.Spec(); err == nil && len(spec.Phases) > 0 && t.IssuedAt.Add(time.Second).UnixMilli() <= spec.Queue.OpensMs {
@@ -177,8 +177,9 @@ func (s *Server) accountKey(a account, event holdfast.EventID) holdfast.QueueKey
 	return holdfast.QueueKey(h.Sum(nil))
 }
 
-// anonymousKey derives an anonymous visitor's queue key from the browser's secret. It mixes in the event id, so that
-// the browser cannot be tracked across events. A secret chosen by an API client is used without the event id.
+// anonymousKey derives the key that identifies an anonymous visitor in a queue. It hashes the browser's secret with the
+// event id, so that the browser cannot be tracked across events. If an API client chose the secret, the event id is
+// left out.
 func anonymousKey(v *visitor, event holdfast.EventID) holdfast.QueueKey {
 	secret := v.secret
 	if !v.ownSecret {
@@ -193,7 +194,7 @@ func anonymousKey(v *visitor, event holdfast.EventID) holdfast.QueueKey {
 }
 
 // holdRef identifies the buyer who sent a request, applies the per-buyer rate limit, and returns a reference to that
-// buyer's hold. id is zero if the hold does not exist yet.
+// buyer's hold. Pass a zero id for a hold that is yet to be created.
 func (s *Server) holdRef(r *request, id holdfast.HoldID) (client.HoldRef, error) {
 	key, err := s.buyerKey(r)
 	if err != nil {
@@ -246,7 +247,7 @@ func (entry *queueEntry) entryRef(r *request) client.QueueEntryRef {
 	return ref
 }
 
-// queueEntry reads the entry from the request's token.
+// queueEntry reads the visitor's queue entry from the token in the request.
 func (s *Server) queueEntry(r *request) (entry queueEntry, err error) {
 	entry.tokenText = queueTokenText(r)
 	if entry.tokenText == "" {
@@ -301,8 +302,8 @@ func (s *Server) verifyToken(r *request, entry *queueEntry) error {
 
 const (
 	cookieMail = "hf_mail" // stores the visitor's verified mail address, encrypted
-	// mailQueueMax limits the backlog of unsent mails from mailRecoveryLink. Further mails are dropped; the queue
-	// entries stay valid.
+	// mailQueueMax limits the unsent emails with links that restore a queue entry on another device. Further emails are
+	// dropped; the queue entries stay valid.
 	mailQueueMax = 4096
 	mailSenders  = 4 // number of goroutines that send these mails
 	mailTimeout  = 20 * time.Second

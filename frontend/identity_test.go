@@ -30,8 +30,8 @@ func TestLinkDoesNotDecideWhoBuys(t *testing.T) {
 			mallory.poll(s)
 			link := s.base + "/e/evening/queue?" + url.Values{"token": {hers.Token}}.Encode()
 			victim.do("GET", link, nil).want(303)
-			// Plant the attacker's token in the victim's cookie, as opening the link could have done in an earlier
-			// holdfast version.
+			// Put the attacker's token in the victim's cookie. In an earlier holdfast version, opening the attacker's
+			// link could do that.
 			victim.setCookie(s, &http.Cookie{Name: "hf_place_1", Value: hers.Token})
 			hold := bestSeats(1)
 			if a := victim.requestHold(s, hold); a.status < 400 {

@@ -30,9 +30,9 @@ const joinTimeout = 10 * time.Second
 
 var errEntryLeft = apierror.New(http.StatusConflict, "queue_entry_left", "you left this queue; each identity has one entry here, and yours was given up")
 
-// identifyJoiner finds the queue key of a visitor who wants to join, and returns it in entry.token.Key. It sets the
-// visitor cookie if that is missing. hasToken is true if the request has the visitor's own queue token for this event,
-// even an expired one. entry then contains the whole token.
+// identifyJoiner computes the key that identifies a visitor in the queue, and returns it in entry.token.Key. It sets
+// the visitor cookie if that is missing. hasToken is true if the request has the visitor's own queue token for this
+// event, even an expired one; entry then contains the whole token.
 func (s *Server) identifyJoiner(r *request, body *joinQueueRequest) (entry queueEntry, hasToken bool, err error) {
 	v := &r.visitor
 	if body.Secret != "" {
@@ -96,18 +96,17 @@ func (s *Server) join(r *request, entry *queueEntry, hasToken bool, body *joinQu
 	}
 	entry.token = queue.Token{Event: r.event.Ref.ID, Number: added.QueueNumber, IndexInBatch: added.Index, Position: queue.NotRequeued, State: queue.TokenWaiting, Key: entry.token.Key, Proof: added.Path}
 	if earlier.State != holdfast.EntryWaiting {
-		// This visitor joined before, and was moved back in the queue after missing their turn or running out of time.
-		// Keep the position that they were moved to. A new queue entry was added above only to get the Merkle proof
-		// that a token needs.
+		// This visitor joined before, but missed their turn or ran out of time, and was moved back in the queue. Keep
+		// that position. The new entry above only supplies the Merkle proof that every queue token needs.
 		entry.token.State, entry.token.Position = queue.TokenRequeued, earlier.Position
 	}
 	entry.justCreated = true
 	return nil
 }
 
-// addEntry adds the visitor to the queue. If the request has an Idempotency-Key, the shard remembers the visitor, so
-// that a retry at any frontend gets the same entry. If the shard does not support this yet, during an upgrade, the
-// visitor is added without being remembered.
+// addEntry adds the visitor to the queue. If the request has an Idempotency-Key, the shard stores the visitor's entry,
+// so that a retry at any frontend gets the same one. During an upgrade the shard may not support this yet; addEntry
+// then ignores the Idempotency-Key.
 func (s *Server) addEntry(r *request, entry *queueEntry) (queue.Entry, error) {
 	added, err := r.event.Joins.Join(r.Context(), entry.token.Key, r.idempotencyKey != "")
 	if errors.Is(err, holdfast.UpgradePending) {
@@ -116,9 +115,8 @@ func (s *Server) addEntry(r *request, entry *queueEntry) (queue.Entry, error) {
 	return added, err
 }
 
-// findEarlierEntry looks up whether a signed-in visitor without a queue token has been in the queue before. The shard
-// records a visitor only once their turn has come. For anyone else, the result is the zero Visitor, whose state is
-// holdfast.EntryWaiting.
+// findEarlierEntry looks up the earlier queue entry of a signed-in visitor who has no queue token. The shard stores
+// only visitors whose turn has come. For anyone else, the result is the zero Visitor (state holdfast.EntryWaiting).
 func (s *Server) findEarlierEntry(r *request, entry *queueEntry) (client.Visitor, error) {
 	if r.event.Spec().Queue.Identity == command.Anonymous {
 		return client.Visitor{}, nil // an anonymous visitor cannot be recognised without the cookie
@@ -131,7 +129,7 @@ func (s *Server) findEarlierEntry(r *request, entry *queueEntry) (client.Visitor
 	return record, err
 }
 
-// mayJoin returns an error if the visitor may not join. It checks the access code, the rate limits and the challenge.
+// mayJoin returns an error if the visitor may not join the queue. It checks the access code, rate limits and bot check.
 func (s *Server) mayJoin(r *request, entry *queueEntry, body *joinQueueRequest) error {
 	if s.draining.Load() {
 		return errDraining

@@ -90,7 +90,8 @@ func (s *Server) prepareEvent(e *eventcache.Event) {
 	e.Challenger = queue.Challenger{Event: e.Ref.ID, MACKeys: func() mac.Keys { return s.cfg.Secret.keys(forChallenges, e.Ref.ID) }, Captcha: s.cfg.Captcha}
 }
 
-// Open publishes the public key for this frontend's queue tokens, and starts serving HTTP in the background.
+// Open stores this frontend's public key in the cluster, so that others can verify the queue tokens that it signs. It
+// then starts serving HTTP in the background.
 func (s *Server) Open(ctx context.Context) error {
 	var err error
 	if s.signingKeys, err = queue.NewSigningKeys(ctx, s.cfg.Client, s.cfg.Name, s.log, s.now); err != nil {

@@ -24,18 +24,17 @@ import (
 )
 
 const (
-	// wrongCodesPerHour is how many invalid access or promotion codes one IP address may try per hour. The address gets
-	// creditTokens extra tries for each paid order and each valid presale code.
+	// wrongCodesPerHour is how many invalid access or promotion codes one IP address may try per hour. Each paid order
+	// and each valid presale code earns the address a few more tries (creditTokens).
 	wrongCodesPerHour = 60
 	// unusedLinksPerHour is how many sign-in links one IP address may request per hour without anyone opening them.
-	// This keeps a bot from flooding other people's mailboxes. Each link that is opened allows creditTokens more
-	// requests, so that many real visitors can share an IP address.
+	// This keeps a bot from flooding other people's mailboxes. Each link that is opened earns a few more requests
+	// (creditTokens), so that many real visitors can share an IP address.
 	unusedLinksPerHour = 300
-	// creditTokens is how many extra tries an IP address earns for a success, such as a valid code or an opened sign-in
-	// link. See wrongCodesPerHour and unusedLinksPerHour.
+	// creditTokens is how many extra tries an IP address earns for a valid code, a paid order or an opened
+	// sign-in link. They are added to the rate limits wrongCodesPerHour and unusedLinksPerHour.
 	creditTokens = 3
-	// creditInterval is how long the same code or mailbox must wait before it can again earn extra tries
-	// (creditTokens).
+	// creditInterval limits how often the same code or mailbox can earn an IP address extra tries: once per interval.
 	creditInterval = time.Hour
 	// A visitor can join a queue by waiting out a delay instead of solving the proof-of-work challenge.
 	// delayedJoinsPerMinute limits such joins per IP address, because a bot could wait out many delays in parallel.
@@ -79,10 +78,10 @@ func (s *Server) challengeRules(r *request) command.QueueRules {
 	return rules
 }
 
-// limitSeats returns an error if count more seats would give the visitor's IP network more than its share of the free
-// seats. Otherwise the caller must request the seats from the shard, and pass the result to done. For a swap, id is the
-// hold whose seats are replaced; otherwise it is zero. The limit applies only to events without a waiting room, where
-// one person could pose as many visitors.
+// limitSeats returns an error if holding count more seats would give the visitor's IP network too large a share of the
+// free seats. Otherwise the caller must request the seats from the shard, and pass the result to done. id is the hold
+// whose seats are being replaced, or zero for a new hold. The limit applies only to events without a waiting room,
+// where one person could pose as many visitors.
 func (s *Server) limitSeats(r *request, id holdfast.HoldID, count int) (done func(client.Hold, error), err error) {
 	if count == 0 || r.event.Spec().Queue.Enabled {
 		return func(client.Hold, error) {}, nil
@@ -125,8 +124,8 @@ func (s *Server) tryCode(r *request, code string) (done func(wrong bool), err er
 		return func(bool) {}, nil
 	}
 	// Count the try before the code is looked up, so that parallel guesses cannot exceed the limit. Do not count a
-	// presale code that was accepted within the last creditInterval. Once the limit is reached, refuse even such a
-	// code; otherwise the answers would still tell valid codes from invalid ones.
+	// presale code that was recently found valid. Once the limit is reached, refuse even such a code; otherwise the
+	// answers would still tell valid codes from invalid ones.
 	admit := s.wrongCodes.Check
 	_, counted := s.recentCredits.Check(command.AccessCodeOf(code))
 	if counted {
@@ -147,8 +146,8 @@ func (s *Server) tryCode(r *request, code string) (done func(wrong bool), err er
 	}, nil
 }
 
-// creditOnce rewards a success, such as a valid code, by allowing the visitor's network creditTokens more tries under
-// the given rate limit. The key identifies the code or mailbox. A recently used key earns nothing, so that a bot cannot
+// creditOnce rewards a success, such as a valid code, with a few more tries under the given rate limit for the
+// visitor's network. The key identifies the code or mailbox. A recently used key earns nothing, so that a bot cannot
 // gain tries by repeating one success.
 func (s *Server) creditOnce(limit *overload.NetworkBuckets, from netip.Addr, key [16]byte) {
 	if _, first := s.recentCredits.Take(key); first {
@@ -166,7 +165,7 @@ func (s *Server) limitPayments(r *request) error {
 }
 
 // paymentBegun records a new payment for the limit on failed payments (see limitPayments). The payment counts as failed
-// unless it later succeeds. The flag `again` is true if the payment is for an existing, unpaid order.
+// unless it later succeeds. Pass again = true if the payment is for an existing, unpaid order.
 func (s *Server) paymentBegun(r *request, p *checkout.BeginResult, again bool) {
 	if p.Order != nil {
 		s.paymentEnded(p.Hold.ID, p.Order)
@@ -176,9 +175,9 @@ func (s *Server) paymentBegun(r *request, p *checkout.BeginResult, again bool) {
 		ForUnpaidOrder: again, Deadline: p.Expires.Add(holdfast.PaymentGracePeriod)}, s.now())
 }
 
-// paymentEnded records whether a hold's payment succeeded, for the limit on failed payments. It decides from o, the
-// hold's order, which is the zero value if there is none. Sold seats would not prove success, because another buyer may
-// have bought them.
+// paymentEnded records whether a hold's payment succeeded, for the limit on failed payments. o is the hold's order, or
+// the zero value if there is none. Only a paid order proves success: the seats alone may have been sold to another
+// buyer.
 func (s *Server) paymentEnded(id holdfast.HoldID, o *client.Order) {
 	if o.SaleKind == command.SoldByPayment && o.State != holdfast.OrderUnpaid && o.State != holdfast.OrderCancelled {
 		s.holds.Paid(id)
@@ -187,7 +186,6 @@ func (s *Server) paymentEnded(id holdfast.HoldID, o *client.Order) {
 	}
 }
 
-// watchOverduePayments calls countOverduePayments regularly until the server is closed.
 func (s *Server) watchOverduePayments() {
 	for range timing.Ticks(s.ctx, overdueInterval) {
 		s.countOverduePayments()
@@ -205,8 +203,8 @@ func (s *Server) countOverduePayments() {
 	}
 }
 
-// paymentChecked is called after the status of a hold's payment was read. It records a failed payment. For a paid
-// order, it allows the buyer's network more tries at entering codes.
+// paymentChecked updates the per-network rate limits once a payment's status is known. A failed payment counts against
+// the buyer's network. A paid order earns it more tries at entering codes.
 func (s *Server) paymentChecked(id holdfast.HoldID, status checkout.PaymentStatus) {
 	switch {
 	case status.State == checkout.PaymentSold:
@@ -218,9 +216,9 @@ func (s *Server) paymentChecked(id holdfast.HoldID, status checkout.PaymentStatu
 	}
 }
 
-// guard parses a request and runs its handler under the concurrency limit (overload.Gate) and the per-IP rate limit.
-// It writes the handler's error, if any. It reads the body before it enters the gate, so that slow uploads do not count
-// against InFlightMax.
+// guard wraps a handler in the limit on concurrent requests and the per-IP rate limit, and sends the handler's error,
+// if any, as the response. It reads the request body first, so that slow uploads do not count toward the concurrency
+// limit.
 func (s *Server) guard(c overload.Class, next handler) http.HandlerFunc {
 	return func(w http.ResponseWriter, from *http.Request) {
 		r := s.newRequest(w, from)

@@ -134,7 +134,7 @@ func attribute(n *html.Node, name string) string {
 }
 
 // submit submits every form found so far and crawls the resulting pages. Forms that release a hold or leave the queue
-// go last, because other forms depend on that state.
+// go last, because the other forms need the hold or the queue entry.
 func (c *crawler) submit() {
 	ends := func(f form) int {
 		for i, word := range []string{"/release", "/leave"} {

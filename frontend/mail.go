@@ -143,7 +143,7 @@ func (s *Server) requestOrderLinks(address string, l *locale.Locale) error {
 	}
 }
 
-// runOrderSearches processes the queued order searches until the server closes.
+// runOrderSearches processes the queued "find my orders" requests until the server closes.
 func (s *Server) runOrderSearches() {
 	for {
 		select {

@@ -63,7 +63,7 @@ func (s *Secrets) orderToken(event holdfast.EventID, id holdfast.OrderID, ticket
 		appendTicketVersion(id[:], ticketVersion)))
 }
 
-// orderTokenUntil returns a signed token for the link to an order's page. The token expires at the time until.
+// orderTokenUntil returns a signed token for the link to an order's page. The token expires at the given time.
 func (s *Secrets) orderTokenUntil(event holdfast.EventID, id holdfast.OrderID, ticketVersion uint16, until time.Time) string {
 	head := appendTicketVersion(binary.LittleEndian.AppendUint64(nil, uint64(until.Unix())), ticketVersion)
 	return b64.EncodeToString(s.keys(forOrderLinks, event).Append(head, []byte("order link until"), head, id[:]))
@@ -78,8 +78,8 @@ func appendTicketVersion(b []byte, ticketVersion uint16) []byte {
 	return binary.LittleEndian.AppendUint16(b, ticketVersion)
 }
 
-// verifyOrderToken checks the token of an order link, and returns the ticket version stored in it (see orderToken). ok
-// is false if the token is forged or has expired.
+// verifyOrderToken checks the token of an order link. ok is false if the token is forged or has expired. The caller
+// compares ticketVersion with the order's TicketVersion to detect a revoked link.
 //
 // The token's layout is: expiry uint64 (optional) | ticket version uint16 (optional) | MAC.
 func (s *Secrets) verifyOrderToken(token string, event holdfast.EventID, id holdfast.OrderID,
@@ -127,8 +127,8 @@ func (s *Server) orderURL(event holdfast.EventID, id holdfast.OrderID, token str
 // linkToken returns the token to use in links on the order's pages. It reuses the request's token if that is valid, so
 // that a temporary link cannot be exchanged for a permanent one.
 func (s *Server) linkToken(r *request, o client.Order) string {
-	// readOrder accepted the token earlier in this request, but it may have expired since. To get the same result,
-	// check its expiry against a time from before the request began.
+	// The token was accepted earlier in this request, but may have expired since. To accept it again, check its expiry
+	// against a time from before the request began.
 	t, earlier := r.FormValue("t"), s.now().Add(-2*writeTimeout)
 	if ticketVersion, ok := s.cfg.Secret.verifyOrderToken(t, o.Event.ID, o.ID, earlier); ok && ticketVersion == o.TicketVersion {
 		return t
@@ -136,8 +136,8 @@ func (s *Server) linkToken(r *request, o client.Order) string {
 	return s.cfg.Secret.orderToken(o.Event.ID, o.ID, o.TicketVersion)
 }
 
-// buyerLinkToken returns the token for the link to the buyer's order. It returns "" for a buyer identified only by a
-// queue token, which must not give access to orders.
+// buyerLinkToken returns the access token for the link to the buyer's order. It returns "" if the buyer identified
+// themselves only with a waiting-room token, which must not give access to orders.
 func (s *Server) buyerLinkToken(r *request, id holdfast.OrderID) string {
 	if r.visitor.token != "" {
 		return ""

@@ -21,8 +21,7 @@ func (s *Server) page(next func(*pageRequest) error) handler {
 	return func(r *request) error { return next(s.pageRequest(r)) }
 }
 
-// form wraps the handler of a submitted form. It does the same setup as Server.page, and also checks the form's CSRF
-// token.
+// form wraps the handler of a submitted HTML form, and checks the form's CSRF token before calling it.
 func (s *Server) form(next func(*pageRequest) error) handler {
 	return s.page(func(p *pageRequest) error {
 		if err := s.checkCSRF(p.request); err != nil {
@@ -128,7 +127,7 @@ func (p *pageRequest) sections() []page.Section {
 			Free: n.Free, Total: totalSeats(n), Outline: planPoints(p.view.Geometry.Outlines[i])}
 	}
 	return slices.DeleteFunc(sections, func(s page.Section) bool {
-		// Hide extras such as parking, and removed sections, which have no seats left.
+		// Hide the sections that only sell add-ons, such as parking, and those whose seats were all removed.
 		return spec.IsExtra(s.Index) || totalSeats(p.view.Event.Sections[s.Index]) == 0
 	})
 }
@@ -228,8 +227,8 @@ func (p *pageRequest) joinFormView() page.JoinForm {
 	if err != nil && !p.frame.IsShared() {
 		return form
 	}
-	// A challenge (the check against bots) is valid only for one visitor's queue key. If this page is cached for all
-	// visitors, its challenge is only a placeholder, and each browser later fetches its own.
+	// An anti-bot challenge is valid for only one visitor. If this page is cached for all visitors, it carries a
+	// placeholder, and each browser later fetches its own challenge.
 	challenge := p.event.Challenger.Issue(&rules, key, now)
 	switch rules.Challenge {
 	case command.ChallengeWork:

@@ -37,7 +37,7 @@ func TestUnpaidOrderIsPaidByItsLink(t *testing.T) {
 	b.get(s, pay).wantRedirect(link) // no new payment has begun yet
 	b.form(s, link, pay, url.Values{}).wantRedirect(pay)
 	secret := b.get(s, pay).want(200).wantText(`data-confirm="/api/v1/orders/` + name).find(clientSecretField)
-	// Sending the form twice must not begin a second attempt.
+	// Sending the form twice must not begin a second payment.
 	b.form(s, link, pay, url.Values{}).wantRedirect(pay)
 	b.get(s, pay).want(200).wantText(secret)
 	money.pay(secret, "pm_card_visa")

@@ -56,7 +56,7 @@ func newBank(g *testCluster) *bank {
 	return b
 }
 
-// settlement returns the checkout.DirectPayments that talks to this sandbox provider. The first call also starts the
+// The settlement method returns a client that makes payments at the simulated provider. The first call also starts the
 // worker that makes captures and refunds.
 func (b *bank) settlement() *checkout.DirectPayments {
 	b.g.t.Helper()
@@ -75,7 +75,7 @@ func (b *bank) settlement() *checkout.DirectPayments {
 	return b.shared
 }
 
-// payments configures a frontend to use the bank as its payment provider.
+// The payments method configures a frontend to use this simulated payment provider.
 func (b *bank) payments(c *Config) { c.Payments = b.settlement() }
 
 // newPaidShop starts a cluster with the event, a sandbox payment provider (the bank), and a frontend that uses both.

@@ -131,8 +131,8 @@ func TestFrontendDiesDuringTheSale(t *testing.T) {
 	}
 	g.cluster.AdvanceQueue(g.event, int(*w.Position-*a.Position))
 	two.sees("the second is called", func(l *client.QueueSummary) bool { return uint32(l.CalledUpTo) > *w.Position })
-	// The frontend that signed this token has stopped, but the other frontend can verify the token with the published
-	// key.
+	// The second visitor's token was signed by the stopped frontend. The other frontend can still verify it with the
+	// published key.
 	if p := second.poll(two); p.Page != "admitted" {
 		t.Errorf("called after the frontend was stopped: %+v", p)
 	}
@@ -175,7 +175,8 @@ func TestInvalidTokensAreRefused(t *testing.T) {
 	bare.api(s, "DELETE", path, nil, "Authorization", "Queue "+again.Token).want(204)
 }
 
-// A browser that has lost its queue token but still has its visitor secret gets the same queue entry back.
+// A browser that has lost its queue token gets the same queue entry back, if it still has the secret that identifies
+// the visitor.
 func TestSameSecretHasTheSameEntry(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	s := g.serve()
@@ -376,7 +377,7 @@ func TestMissedCallIsRequeued(t *testing.T) {
 	}
 }
 
-// Visitors see a pause or a lost leader within 2 s.
+// Within 2 s, waiting visitors are told that the queue is paused or that the shard has no leader.
 func TestPauseAndLostLeaderAreShown(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	s := g.serve(func(c *Config) { c.LeaderTimeout = 0 })

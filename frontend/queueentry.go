@@ -45,7 +45,6 @@ func newQueueResponse(v *eventcache.View) queueResponse {
 	return response
 }
 
-// hexHash returns the hash in hex, or "" if it is zero.
 func hexHash(hash [32]byte) string {
 	if hash == [32]byte{} {
 		return ""
@@ -53,8 +52,8 @@ func hexHash(hash [32]byte) string {
 	return hex.EncodeToString(hash[:])
 }
 
-// queueEntryResponse is a visitor's queue entry. The browser reloads its page when Page, Paused, Leaderless or Sale
-// changes.
+// queueEntryResponse is the API's description of a visitor's place in the queue. The browser reloads its page when one
+// of the fields Page, Paused, Leaderless or Sale changes.
 type queueEntryResponse struct {
 	Number       uint32   `json:"number"` // order of arrival
 	State        string   `json:"state"`
@@ -144,8 +143,8 @@ func (s *Server) issueToken(r *request, entry *queueEntry) string {
 	return text
 }
 
-// advanceEntry returns the queue entry's current status. If it is the visitor's turn, it starts their session. If the
-// result `changed` is true, entry.token was updated, and the caller must send the new token to the visitor.
+// advanceEntry returns a visitor's current status in the queue, and starts their shopping session if it is their turn.
+// If it updates entry.token, it sets changed to true, and the caller must send the new token to the visitor.
 func (s *Server) advanceEntry(r *request, entry *queueEntry) (status queue.Status, changed bool, err error) {
 	view, before := r.event.Summary(s.now()), entry.token
 	status = entry.token.Status(view.Queue)
@@ -164,8 +163,8 @@ func (s *Server) advanceEntry(r *request, entry *queueEntry) (status queue.Statu
 	}
 	switch status.State {
 	case holdfast.EntryCalled:
-		// Polls check only the queue token's MAC, which is cheap. Before starting a session, check its public-key
-		// signature too. The shard then checks the Merkle proof.
+		// Polls check only the queue token's MAC, which is cheap. Before the visitor may shop, also verify the token's
+		// public-key signature.
 		if err := s.verifyToken(r, entry); err != nil {
 			return status, false, err
 		}
@@ -187,7 +186,8 @@ func (s *Server) advanceEntry(r *request, entry *queueEntry) (status queue.Statu
 	return status, before.State != entry.token.State || before.Position != entry.token.Position, err
 }
 
-// finalStatus asks the shard what became of an entry after the queue has closed. The frontend's cache cannot tell.
+// finalStatus reads a visitor's final status from the shard after the queue has closed, because the frontend's cache
+// does not have it.
 func (s *Server) finalStatus(r *request, entry *queueEntry, status queue.Status) (queue.Status, error) {
 	stored, err := s.readEntry(r, entry)
 	if errors.Is(err, holdfast.NotFound) {
@@ -239,11 +239,11 @@ func (s *Server) startSession(r *request, entry *queueEntry, status queue.Status
 }
 
 // sessionStatus reads an admitted visitor's state from a cluster member. Doing so on every poll is affordable because
-// the number of sessions is limited.
+// only a limited number of visitors are admitted at a time.
 func (s *Server) sessionStatus(r *request, entry *queueEntry, status queue.Status) (queue.Status, error) {
 	record, err := s.cfg.Client.Visitor(r.Context(), r.event.Ref, entry.token.Key.Buyer(), client.AllowStale())
 	if errors.Is(err, holdfast.NotFound) || err == nil && (record.State == holdfast.EntryWaiting || record.State == holdfast.EntryCalled) {
-		// The token says that the visitor was admitted. The member that answered may be lagging, so ask the leader.
+		// The visitor's token says that they were admitted, but the member disagrees. It may lag, so ask the leader.
 		record, err = s.cfg.Client.Visitor(r.Context(), r.event.Ref, entry.token.Key.Buyer())
 	}
 	if err != nil {
@@ -275,8 +275,8 @@ func (s *Server) queueEntryResponse(r *request, entry *queueEntry, status queue.
 	view := r.event.Summary(s.now())
 	document, screen := r.event.QueueDocument(&view, s.now(), s.pollBudget(&view)), chooseScreen(status, &view)
 	if !status.Drawn {
-		// status was computed before the draw, so it has no position. But the draw may have happened before document
-		// was read. Clear the document's seed, so that document.Outlook also treats the draw as not yet made.
+		// The draw may have happened after status was computed, so status has no position yet. Clear the draw's seed,
+		// so that the waiting time below is also estimated as it is before the draw.
 		document.Seed = ""
 	}
 	outlook, number := document.Outlook(status.Position), uint32(entry.token.Number)
@@ -346,8 +346,8 @@ func (s *Server) getQueue(r *request) error {
 	return r.bytes(http.StatusOK, "application/json", doc.Body)
 }
 
-// isStillWaiting reports whether the entry has not had its turn and is not on the waitlist. The shard keeps no
-// individual record of such an entry.
+// isStillWaiting reports whether the visitor has not had their turn and is not on the waitlist. The shard keeps no
+// individual record of such visitors.
 func (entry *queueEntry) isStillWaiting(event *eventcache.Event) bool {
 	return entry.token.State == queue.TokenWaiting && entry.token.Status(event.Queue()).State == holdfast.EntryWaiting
 }
@@ -355,7 +355,7 @@ func (entry *queueEntry) isStillWaiting(event *eventcache.Event) bool {
 // leave removes the visitor from the queue. If the visitor is still waiting, the shard has no record of them, so no
 // command is sent. Their turn simply goes unused, as it would if they had closed the tab.
 func (s *Server) leave(r *request, entry *queueEntry) error {
-	// Call isStillWaiting before verifyToken, which may reset the token's state.
+	// Decide this first, because verifyToken may reset the token's state.
 	shardHasRecord := !entry.isStillWaiting(r.event)
 	err := s.verifyToken(r, entry)
 	if err == nil && shardHasRecord {

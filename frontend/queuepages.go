@@ -229,8 +229,8 @@ func (s *Server) joinForm(r *request) error {
 	if token := p.PostFormValue("token"); token != "" {
 		return p.recoverEntry(token, true)
 	}
-	// Under overload, this route has the priority of waiting visitors, because they also submit this form. New visitors
-	// have a lower priority, so apply their stricter load limit here.
+	// Under overload, new visitors are refused before those who already wait. Both use this form, and the route has the
+	// priority of waiting visitors, so check the stricter limit for new visitors here.
 	if _, waiting := p.ownEntry(); !waiting {
 		if err := s.gate.Enter(overload.Arrival, r.address); err != nil {
 			return err

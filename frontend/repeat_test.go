@@ -24,7 +24,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// sentRequest is a request with an Idempotency-Key, and its first answer.
+// sentRequest is an HTTP request that the test has sent with an Idempotency-Key, and the first response to it.
 type sentRequest struct {
 	buyer        int
 	method, path string
@@ -43,8 +43,8 @@ type repeatWorld struct {
 	sent      []sentRequest
 }
 
-// unpaidPayments is a payment provider at which every payment begins and none is paid. It has no background worker, so
-// only requests change the shard.
+// unpaidPayments is a fake payment provider: payments can be started, but are never paid. No background worker runs, so
+// the shard's state changes only through the test's requests.
 type unpaidPayments struct{ checkout.Payments }
 
 func (unpaidPayments) ProviderInfo() checkout.ProviderInfo {
@@ -167,7 +167,7 @@ func TestARepeatedRequestChangesNothing(t *testing.T) {
 	})
 }
 
-// request sends a new request.
+// request sends a random new request as a random buyer.
 func (w *repeatWorld) request(t *rapid.T) {
 	r := sentRequest{buyer: rapid.IntRange(0, len(w.buyers)-1).Draw(t, "buyer"), key: fmt.Sprint("request ", len(w.sent))}
 	// Seats 0 and 1 have a price, and 20 and 21 are free of charge. No payment succeeds here, so only 20 and 21 are
@@ -178,8 +178,8 @@ func (w *repeatWorld) request(t *rapid.T) {
 		kind = rapid.SampledFrom([]string{"buy", "change", "buy", "price types", "change", "hold", "release"}).Draw(t, "kind")
 		hold := rapid.SampledFrom(w.holds).Draw(t, "hold")
 		r.path = "/api/v1/holds/" + hold
-		// Send most requests as the buyer who owns the hold. Requests from other buyers are refused, so few runs would
-		// otherwise reach a second payment.
+		// Send most requests as the hold's owner. Other buyers are refused, so with random buyers the test would rarely
+		// get as far as a second payment attempt.
 		if kind != "hold" && rapid.IntRange(0, 9).Draw(t, "stranger") < 9 {
 			r.buyer = w.owners[hold]
 		}
@@ -262,8 +262,8 @@ func (w *repeatWorld) state() (all []any) {
 	return all
 }
 
-// A visitor joins the queue, but the response is lost. The retry therefore has no queue token, only the same browser
-// secret and idempotency key. It must not add a second queue entry.
+// A visitor joins the queue, but the response is lost. The browser retries with the same secret and idempotency key,
+// but without the token that the response would have given it. The retry must not add a second queue entry.
 func TestARepeatedJoinAddsNoEntry(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	var s *testFrontend
@@ -294,8 +294,8 @@ func TestARepeatedJoinAddsNoEntry(t *testing.T) {
 	}
 }
 
-// Each visitor sends the request to join the queue three times at once, spread over two frontends. Some copies end up
-// in the same batch and others in different ones. Each visitor must get exactly one queue entry.
+// Each visitor sends the request to join the queue three times at once, spread over two frontends. Whether or not the
+// copies reach the shard in the same command, each visitor must get exactly one queue entry.
 func TestConcurrentCopiesOfJoinsAddOneEntryEach(t *testing.T) {
 	const visitors = 2*holdfast.JoinLeavesMax + 1
 	g := newTestCluster(t, queuedSpec("evening"))

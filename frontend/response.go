@@ -179,7 +179,6 @@ func loggedHold(r *request) string {
 
 // The following methods write a response. A handler calls one of them as its last step, and returns the result.
 
-// json writes v as a JSON response.
 func (r *request) json(status int, v any) error {
 	body, err := json.Marshal(v)
 	if err != nil {
@@ -212,7 +211,6 @@ func (r *request) noContent() error {
 	return nil
 }
 
-// seeOther redirects the browser.
 func (r *request) seeOther(to string) error {
 	http.Redirect(r.w, r.Request, to, http.StatusSeeOther)
 	return nil
@@ -224,7 +222,7 @@ func holdName(event holdfast.EventID, hold holdfast.HoldID) string {
 	return hold.String() + "." + strconv.FormatUint(uint64(event), 10)
 }
 
-// The rest of this file handles HTML responses: the frame that all pages share, notices and error pages.
+// The rest of this file handles HTML responses: the common page layout, flash messages and error pages.
 
 // pageRequest is a request for an HTML page, with the state needed to render it.
 type pageRequest struct {
@@ -273,7 +271,6 @@ func (s *Server) languages(r *request) []page.LanguageLink {
 	return links
 }
 
-// write renders a page and sends it.
 func (p *pageRequest) write(status int, render func(io.Writer) error) error {
 	var b bytes.Buffer
 	if err := render(&b); err != nil {
@@ -361,7 +358,6 @@ var errorTitles = map[int]string{http.StatusNotFound: locale.Message("This page 
 	http.StatusServiceUnavailable: locale.Message("One moment, please"), http.StatusForbidden: locale.Message("This is not possible"),
 	http.StatusUnauthorized: locale.Message("Please sign in")}
 
-// errorPage shows an error.
 func (s *Server) errorPage(r *request, status int, body errorBody) error {
 	p := s.pageRequest(r)
 	p.frame.Languages = nil // error pages have no language switcher

@@ -146,7 +146,7 @@ func (s *Server) handler() http.Handler {
 			return
 		}
 		if strings.HasPrefix(r.URL.Path, "/webhooks/") || strings.HasPrefix(r.URL.Path, checkout.SettlementPath) {
-			// Webhooks and settlement requests may be larger than other requests. Their handlers check the size too.
+			// Webhooks and payment requests from other frontends may be larger. Their handlers check the size too.
 			limit = max(limit, checkout.MessageBytesMax)
 		}
 		r.Body = http.MaxBytesReader(w, r.Body, limit)

@@ -33,10 +33,9 @@ type keyID struct {
 	event   holdfast.EventID
 }
 
-// derivedKeys holds the keys for one purpose, one key per cluster secret. It lists them in two orders, because the
-// first key of a list is the one that signs (all keys verify). Normally newestFirst is used. For some minutes after a
-// secret is added, other frontends may not have it yet, so previousFirst is used, which starts with the second newest
-// key.
+// derivedKeys holds the keys for one purpose, one key per cluster secret, in two orders. The first key of a list signs,
+// and all keys verify. newestFirst is the normal order. previousFirst starts with the second newest key, and is used
+// for some minutes after a secret is added, while other frontends may not have that secret yet.
 type derivedKeys struct{ newestFirst, previousFirst mac.Keys }
 
 // SecretEnv is the environment variable with the cluster secrets. It is used if no file is given.
@@ -86,7 +85,7 @@ func (s *Secrets) keys(p purpose, event holdfast.EventID) mac.Keys {
 }
 
 // oldestKey returns the key derived from the oldest secret, which stays the same when a newer secret is added. It is
-// for values that must never change, such as ticket codes and the queue keys of accounts.
+// for values that must never change, such as ticket codes and a signed-in visitor's id in the queue.
 func (s *Secrets) oldestKey(p purpose, event holdfast.EventID) []byte {
 	_, keys := s.derivedKeys(keyID{p, event})
 	return keys.newestFirst[len(keys.newestFirst)-1]

@@ -115,8 +115,8 @@ type Server struct {
 	serveResult chan error     // delivers the error that stopped the HTTP server: see Failed
 }
 
-// handlerCounter counts the running HTTP handlers. Close waits for them before it waits for Server.wg, because a
-// handler can start background goroutines.
+// handlerCounter counts the running HTTP handlers. On shutdown, the server waits for handlers first and for background
+// goroutines second, because a handler can start such a goroutine.
 type handlerCounter struct {
 	mu       sync.Mutex // guards the fields below
 	running  int

@@ -38,8 +38,8 @@ func TestFrontendSellsWithoutTheProvidersKey(t *testing.T) {
 		wantError(400, "payment_forged")
 }
 
-// A settlement frontend refuses requests that are signed with another secret or have a stale timestamp. A frontend
-// without the provider's key does not forward the requests of other frontends.
+// A frontend that has the payment provider's API key accepts payment requests from the other frontends. It must refuse
+// those that are signed with the wrong secret or are too old. A frontend without the key must not pass them on.
 func TestOnlyFrontendsOfTheClusterAreSettledFor(t *testing.T) {
 	settles, _ := newPaidShop(t, pricedSpec())
 	g := settles.g

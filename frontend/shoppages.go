@@ -97,9 +97,9 @@ func (s *Server) eventPage(r *request) error {
 	return p.write(http.StatusOK, p.writeEvent)
 }
 
-// isNewcomer reports whether the request can be answered with the event page that is cached for all visitors. The
-// visitor must have none of this site's cookies, and the event must have a queue that can be joined without an email
-// address or an access code.
+// isNewcomer reports whether the request can be answered with the shared, cached copy of the event page. The visitor
+// must have none of this site's cookies, and the event must have a queue that can be joined without an email address or
+// an access code.
 func isNewcomer(r *request) bool {
 	rules, query := &r.event.Spec().Queue, r.URL.Query()
 	return rules.Enabled && rules.Identity != command.ByLink && audience(r.event) != command.ForCodes &&

@@ -130,7 +130,7 @@ func (s *Server) oidcCallback(r *request) error {
 // finishOIDC completes a sign-in. It returns the account, its mail address if the provider has verified one, and the
 // URL to redirect the visitor to.
 func (s *Server) finishOIDC(ctx context.Context, r *request) (a account, address, to string, err error) {
-	// The parts are the state, the nonce, the PKCE verifier, the expiry time and the return URL: see beginOIDC.
+	// The cookie holds the OAuth state, the nonce, the PKCE verifier, the expiry time and the return URL.
 	parts := strings.SplitN(string(s.openCookie("sign in", r.cookie(cookieSignIn))), "\n", 5)
 	var until int64
 	if len(parts) == 5 {
@@ -171,8 +171,8 @@ func (s *Server) finishOIDC(ctx context.Context, r *request) (a account, address
 	return s.newAccount(command.ByAccount, id.Issuer+"\x00"+id.Subject), address, parts[4], nil
 }
 
-// oidcRefusal translates a provider error for the visitor. It distinguishes a failed sign-in that can be retried, a
-// provider outage, and a configuration error.
+// oidcRefusal converts an error from the sign-in provider into one for the visitor. It distinguishes a failed sign-in
+// that can be retried, a provider outage, and a configuration error.
 func (s *Server) oidcRefusal(err error) error {
 	var answer *oauth2.RetrieveError
 	switch {
@@ -273,9 +273,8 @@ func normalizeAddress(address string) string { return strings.ToLower(strings.Tr
 
 const mailLinkLife = 30 * time.Minute
 
-// signInLink returns a link that signs in the owner of a mail address. The link is bound to secret, which the
-// requesting browser keeps in a cookie. So it works only in that browser, and only once, because signing in deletes the
-// cookie.
+// signInLink returns a link that signs in the owner of an email address. The link works only in the browser whose
+// cookie holds secret. It works only once, because signing in deletes that cookie.
 func (s *Server) signInLink(address, to string, secret []byte) string {
 	a := s.newAccount(command.ByLink, normalizeAddress(address))
 	b := append(binary.LittleEndian.AppendUint64(nil, uint64(s.now().Add(mailLinkLife).Unix())), a.hash[:]...)
@@ -383,7 +382,7 @@ func (s *Server) signInByLink(r *request) error {
 	return r.seeOther(to)
 }
 
-// isStaffSignIn reports whether a sign-in is for the staff dashboard. to is the URL that the user returns to
+// isStaffSignIn reports whether a sign-in is for the staff dashboard, given the URL that the user returns to
 // afterwards.
 func (s *Server) isStaffSignIn(to string) bool { return s.dashboard != nil && to == dashboard.Path+"/" }
 

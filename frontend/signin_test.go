@@ -78,7 +78,7 @@ func newIssuer(t *testing.T) *issuer {
 	return i
 }
 
-// configure makes a frontend use the provider.
+// configure makes a frontend use this fake sign-in provider.
 func (i *issuer) configure(c *Config) {
 	c.PublicURL, c.OIDC = "http://shop.test", &OIDCConfig{Issuer: i.URL, ClientID: "tickets", ClientSecret: "s3"}
 }
@@ -91,7 +91,7 @@ func (i *issuer) begin(b *browser, s *testFrontend, path string) url.Values {
 	return to.Query()
 }
 
-// signIn runs the whole OIDC flow, and returns the callback's response.
+// signIn takes the browser through the whole OIDC sign-in, and returns the frontend's final response.
 func (i *issuer) signIn(b *browser, s *testFrontend) answer {
 	return b.get(s, callback+i.begin(b, s, "/signin/oidc?to=/e/evening/queue").Get("state"))
 }
@@ -140,15 +140,14 @@ func TestAccountReturnsWithoutCookies(t *testing.T) {
 		provider.signIn(b, s).want(303)
 		return b
 	}
-	// Mallory claims an address that the provider has not verified. No mail may be sent to it.
+	// Mallory claims an email address that the sign-in provider has not verified. No mail may be sent to it.
 	signedIn("mallory", "victim@example.org", one).join(one)
 	provider.checked = true
 	ann := signedIn("ann", "ann@example.org", one)
 	p := ann.join(one)
 	until(t, "the link is mailed", func() bool { return len(box.all()) == 1 })
 	two.draw()
-	// Carol's browser sends a cookie with an email address that was issued for another account. The frontend must
-	// ignore the cookie.
+	// Carol's browser sends an email-address cookie that was issued to another account. The frontend must ignore it.
 	carol := signedIn("carol", "carol@example.org", two)
 	carol.setCookie(two, &http.Cookie{Name: cookieMail, Value: two.encryptAddress(two.newAccount(command.ByAccount, "another"), "ann@example.org")})
 	carol.join(two)
@@ -278,7 +277,7 @@ func TestSignInSaysWhoseFaultItIs(t *testing.T) {
 	}
 }
 
-// The first sign-in fails because the provider's keys cannot be read. A later one must succeed.
+// The first sign-in fails because the OIDC provider's signing keys cannot be fetched. A later one must succeed.
 func TestSignInWithoutTheProvidersKeys(t *testing.T) {
 	provider := newIssuer(t)
 	g := newTestCluster(t, hallSpec("evening"))

@@ -22,8 +22,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
-// stored is the test fixture. It holds requests with links, cookies and tokens that an earlier version of holdfast gave
-// to browsers, and the cluster state that these requests need. Every request must still get the recorded response.
+// stored is a test fixture for backward compatibility. It holds requests with links, cookies and tokens issued by an
+// earlier version of holdfast, and the cluster state that they need. Each must still get its recorded response.
 type stored struct {
 	At       time.Time       `json:"at"` // the frontend's clock
 	Signer   []byte          `json:"signer"`
@@ -112,7 +112,7 @@ func (f *stored) prepare(t *testing.T, g *testCluster) {
 		NotBeforeMs: f.At.Add(-time.Hour).UnixMilli(), NotAfterMs: f.At.Add(time.Hour).UnixMilli()}))
 }
 
-// writeStored writes the fixture with links and cookies of this build.
+// writeStored regenerates the test fixture from links and cookies that the current code issues.
 func writeStored(t *testing.T, g *testCluster) {
 	at := time.Date(2026, time.January, 1, 12, 0, 0, 0, time.UTC)
 	s := g.serve(func(c *Config) { c.Now = func() time.Time { return at } })
@@ -140,7 +140,7 @@ func storedBrowser(b byte) string {
 	return "hf_visitor=" + b64.EncodeToString(secret[:])
 }
 
-// ordersStored returns the fixture's requests that access orders through links, tokens and cookies.
+// ordersStored returns the test requests that access orders through links, tokens and cookies.
 func ordersStored(s *testFrontend) []storedRequest {
 	link := s.cfg.Secret.OrderPath(1, storedOrder(0), 0)
 	_, token, _ := strings.Cut(link, "?")
@@ -173,7 +173,7 @@ func (f *stored) queueEntriesStored(s *testFrontend, by *queue.Signer) []storedR
 	}
 }
 
-// formsStored returns the fixture's requests that use a CSRF token or a notice cookie.
+// formsStored returns the test requests that carry a CSRF token, or a cookie with a message for the visitor.
 func formsStored(s *testFrontend) []storedRequest {
 	v := visitor{secret: [32]byte{7}, hasSecret: true}
 	form := url.Values{"csrf": {s.csrf(&v)}, "mail": {"none"}}.Encode()
@@ -188,8 +188,8 @@ func formsStored(s *testFrontend) []storedRequest {
 	}
 }
 
-// signInsStored returns the fixture's requests that use a sign-in, a solved challenge, or the signature with which
-// frontends authenticate to each other.
+// signInsStored returns the test requests that carry a sign-in, a solved proof-of-work challenge, or the signature with
+// which frontends authenticate to each other.
 func signInsStored(t *testing.T, s *testFrontend, at time.Time) []storedRequest {
 	account := func(address string) (cookie string, key holdfast.QueueKey) {
 		a := s.newAccount(command.ByLink, address)

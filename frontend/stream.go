@@ -79,7 +79,7 @@ func (s *Server) streamEvent(r *request) error {
 	return nil
 }
 
-// lastRevision returns the last revision that the browser has seen, or false if the request names none.
+// lastRevision returns the version of the seat map that the browser saw last, or false if the request names none.
 func lastRevision(r *request) (holdfast.Revision, bool, error) {
 	text := cmp.Or(r.Header.Get("Last-Event-ID"), r.FormValue("from"))
 	if text == "" {
@@ -92,7 +92,7 @@ func lastRevision(r *request) (holdfast.Revision, bool, error) {
 	return holdfast.Revision(n), true, nil
 }
 
-// stream is the connection to one browser. It remembers what it sent last, so that it sends only changes.
+// A stream sends live updates to one browser. It remembers what it sent last, so that it sends only changes.
 type stream struct {
 	s            *Server
 	event        *eventcache.Event

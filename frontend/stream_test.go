@@ -72,8 +72,7 @@ func next(t *testing.T, events <-chan sse, name string) sse {
 	}
 }
 
-// A browser that reconnects to another frontend must get all changes after the last revision that it saw, without a
-// gap.
+// A browser whose stream of seat updates reconnects to another frontend must get every change that it missed.
 func TestStreamResumesAtAnotherFrontend(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
 	one, two := g.serve(), g.serve()

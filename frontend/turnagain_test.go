@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/locale"
 )
 
-// A visitor gets another turn after their session has ended. Their queue token still says "admitted" from the first
-// turn. Both the page and the API must nevertheless show the new turn and let the visitor start a session.
+// A visitor is admitted from the queue a second time after their hold has expired. Their queue token still says
+// "admitted" from the first time. The page and the API must nevertheless show the new admission and let them shop.
 func TestVisitorIsAdmittedAgainAfterAnExpiredHold(t *testing.T) {
 	spec := queuedSpec("evening")
 	spec.Rules.HoldTTLMs, spec.Queue.IdleMs = 2000, 60_000

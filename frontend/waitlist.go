@@ -98,16 +98,16 @@ func (s *Server) addToWaitlist(r *request, entry *queueEntry,
 		return response, err
 	}
 	if hasToken {
-		// Mark the queue token as waitlisted, so that the frontend asks the shard for offered seats whenever this
-		// visitor polls. For an admitted visitor the frontend asks the shard anyway, so that token stays as it is.
+		// Mark the queue token as waitlisted, so that each poll by this visitor checks the shard for offered seats. An
+		// admitted visitor needs no mark, because their polls always go to the shard.
 		if entry.token.State != queue.TokenAdmitted {
 			entry.token.State = queue.TokenWaitlisted
 		}
 		response.Token = s.issueToken(r, entry)
 	}
 	record, err := s.cfg.Client.Visitor(ctx, r.event.Ref, entry.token.Key.Buyer())
-	// A missing record is not an error: the request can be a retry, and the waitlist entry that the first try created
-	// may have been removed since.
+	// It is not an error if the shard has no record of the visitor. This request may be a retry, and the visitor may
+	// have been removed from the waitlist since the first try.
 	if errors.Is(err, holdfast.NotFound) {
 		err = nil
 	}
@@ -183,8 +183,8 @@ func (s *Server) removeFromWaitlist(r *request, entry *queueEntry) error {
 	return err
 }
 
-// waitlistVisitor identifies the visitor who requests a waitlist page, normally by their queue token. For a visitor who
-// never joined the queue, the result's token contains only the Key.
+// waitlistVisitor identifies the visitor who requests a waitlist page, normally by their queue token. If the visitor
+// never joined the queue, only token.Key is set in the result.
 func (p *pageRequest) waitlistVisitor() (queueEntry, error) {
 	if entry, ok := p.renewedEntry(); ok {
 		return entry, nil

@@ -16,9 +16,9 @@ import (
 // machine may call fewer, because of the session limit, the organizer's rate limit, or too few free seats. It calls
 // nobody while the queue or the sale is paused. If seats are free and no visitor is active, it calls at least one.
 
-// calledGroupsMax limits the length of admissionState.calledGroups, which lists the groups of visitors whose turn has
-// begun and not yet expired. To keep the list short, recordCall rounds each start time up to a multiple of 1/128 of a
-// turn's duration, and merges groups with the same time. Rounding up ensures that no turn is shortened.
+// calledGroupsMax limits the number of records of visitors whose turn has begun and not yet expired. Visitors whose
+// turns begin close together share one record: start times are rounded up to 1/128 of a turn's duration, so about 128
+// records suffice and no turn is shortened.
 const calledGroupsMax = 130
 
 const (
@@ -26,13 +26,13 @@ const (
 	averageWeight = 16      // each new sample has a weight of 1/16 in the moving average
 )
 
-// add updates the moving average with the sample numerator/denominator.
+// add updates the moving average with a new sample, given as a fraction.
 func (a *movingAverage) add(numerator, denominator uint32) {
 	sample := int64(numerator) * averageUnit / int64(denominator)
 	*a = movingAverage(int64(*a) + (sample-int64(*a))/averageWeight)
 }
 
-// scale returns the average times n.
+// scale returns the average multiplied by n.
 func (a movingAverage) scale(n uint32) uint32 { return uint32(uint64(a) * uint64(n) / averageUnit) }
 
 // newAdmissionState returns the state of a new queue. Its averages start from these guesses: every visitor shows up
@@ -41,8 +41,8 @@ func newAdmissionState(clock holdfast.Clock) admissionState {
 	return admissionState{rateCreditAt: clock, showUpRate: averageUnit, ticketsPerOrder: 2 * averageUnit, conversionRate: averageUnit * 7 / 10}
 }
 
-// activeLimits returns the maximum number of concurrent sessions, and the maximum number of visitors called per second
-// (0 for no limit). Values set by an operator override the event's rules.
+// activeLimits returns how many visitors may shop at once, and how many may be given their turn per second (0 for no
+// limit). Values set by an operator override the event's rules.
 func (q *queueRecord) activeLimits(rules *command.QueueRules) (ceiling, rate uint32) {
 	return cmp.Or(q.ceilingOverride, rules.Ceiling), cmp.Or(q.rateOverride, rules.RatePerSecond)
 }
@@ -70,8 +70,7 @@ func (q *queueRecord) turnState(position holdfast.QueuePosition, clock holdfast.
 	return holdfast.EntryNoShow, 0
 }
 
-// findCalledGroup returns the index in calledGroups of the group that contains a queue position, or -1 if there is
-// none.
+// findCalledGroup returns the index in calledGroups of the range of queue positions that contains position, or -1.
 func (a *admissionState) findCalledGroup(position holdfast.QueuePosition) int {
 	if position < a.expiredBefore {
 		return -1
@@ -79,7 +78,7 @@ func (a *admissionState) findCalledGroup(position holdfast.QueuePosition) int {
 	return slices.IndexFunc(a.calledGroups, func(c calledGroup) bool { return c.endPosition > position })
 }
 
-// recordArrival counts a visitor who showed up after being called from the queue.
+// recordArrival counts a visitor who showed up when their turn came.
 func (a *admissionState) recordArrival(position holdfast.QueuePosition, clock holdfast.Clock) {
 	a.totals.Arrived++
 	if at := a.findCalledGroup(position); at >= 0 {
@@ -89,8 +88,8 @@ func (a *admissionState) recordArrival(position holdfast.QueuePosition, clock ho
 	}
 }
 
-// recordCall records that all visitors at queue positions below endPosition have been given their turn. It first drops
-// the groups of visitors whose turn has expired (see expireTurns).
+// recordCall records that all visitors at queue positions below endPosition have been given their turn. It first
+// discards the records of turns that have expired.
 func (a *admissionState) recordCall(endPosition holdfast.QueuePosition, clock holdfast.Clock, turnMs uint32) {
 	a.expireTurns(clock, turnMs)
 	step := clockFromMs(turnMs)/128 + 1
@@ -101,16 +100,16 @@ func (a *admissionState) recordCall(endPosition holdfast.QueuePosition, clock ho
 		return
 	}
 	a.calledGroups = append(a.calledGroups, calledGroup{endPosition: endPosition, calledAt: at})
-	// The list can overflow only after the duration of a turn was changed. Make room by merging the two oldest groups
-	// of called visitors.
+	// If there are too many groups, merge the two oldest. This can happen only after the time that visitors have to
+	// take their turn was changed.
 	if len(a.calledGroups) > calledGroupsMax {
 		a.calledGroups[1].arrived += a.calledGroups[0].arrived
 		a.calledGroups = a.calledGroups[1:]
 	}
 }
 
-// expireTurns drops the groups of called visitors whose time to enter the shop has run out. It also updates the average
-// share of visitors who show up.
+// expireTurns forgets the visitors whose time to enter the shop has run out. It also updates the average share of
+// visitors who show up.
 func (a *admissionState) expireTurns(clock holdfast.Clock, turnMs uint32) {
 	expired := 0
 	for expired < len(a.calledGroups) && a.calledGroups[expired].calledAt+clockFromMs(turnMs) <= clock {
@@ -124,24 +123,23 @@ func (a *admissionState) expireTurns(clock holdfast.Clock, turnMs uint32) {
 	a.calledGroups = a.calledGroups[expired:]
 }
 
-// expectedArrivals counts the visitors who were called from the queue and have not shown up, but whose turn has not
-// expired.
+// expectedArrivals counts the visitors whose turn has come and not yet expired, and who have not shown up.
 func (q *queueRecord) expectedArrivals(clock holdfast.Clock, turnMs uint32) uint32 {
 	return q.calledWithin(clock, clockFromMs(turnMs))
 }
 
-// RecentCallDivisor sets how long the queue expects a visitor to show up once their turn has begun: for the first
-// 1/RecentCallDivisor of the turn. Browsers near the front of the queue poll every few seconds, so most visitors show
-// up soon or not at all.
+// RecentCallDivisor sets how long a visitor is still expected to show up once their turn has begun: 8 means for the
+// first eighth of the turn. Browsers near the front of the queue poll every few seconds, so most visitors show up soon
+// or not at all.
 const RecentCallDivisor = 8
 
-// recentlyCalled counts the visitors who have not shown up yet, but whose turn began so recently that they probably
-// will. RecentCallDivisor defines "recently".
+// recentlyCalled counts the visitors who have not shown up yet but probably will, because their turn has only just
+// begun.
 func (q *queueRecord) recentlyCalled(clock holdfast.Clock, turnMs uint32) uint32 {
 	return q.calledWithin(clock, clockFromMs(turnMs)/RecentCallDivisor)
 }
 
-// calledWithin counts the visitors who were given their turn less than span ago and have not shown up.
+// calledWithin counts the visitors whose turn began within the given time span and who have not shown up.
 func (q *queueRecord) calledWithin(clock, span holdfast.Clock) (n uint32) {
 	groupStart := q.admission.expiredBefore
 	for i := range q.admission.calledGroups {
@@ -154,7 +152,7 @@ func (q *queueRecord) calledWithin(clock, span holdfast.Clock) (n uint32) {
 	return n
 }
 
-// recordSession adds the length of a session that has ended to the moving average.
+// recordSession updates the average time that visitors spend shopping, given one visitor's time in milliseconds.
 func (a *admissionState) recordSession(ms uint32) {
 	if a.sessionMeanMs == 0 {
 		a.sessionMeanMs = ms
@@ -212,8 +210,8 @@ func (m *Machine) refillRateCredit(q *queueRecord, rules *command.QueueRules) {
 	q.admission.rateCreditAt = m.state.clock
 }
 
-// countCallable returns how many visitors may be given their turn now, at most the number that the leader requested. It
-// assumes that the share of them who show up equals the recent average.
+// countCallable returns how many more visitors may be given their turn now, at most `requested`. It allows for visitors
+// who will not show up, based on the recent average.
 func (m *Machine) countCallable(e *event, rules *command.QueueRules, requested uint32) uint32 {
 	q := e.queue
 	ceiling, rate := q.activeLimits(rules)
@@ -222,7 +220,7 @@ func (m *Machine) countCallable(e *event, rules *command.QueueRules, requested u
 	showUpRate := max(q.admission.showUpRate, averageUnit/16) // call at most 16 visitors for each free place
 	expected := showUpRate.scale(q.recentlyCalled(m.state.clock, rules.CallMs))
 
-	// headroom is how many more sessions both the session limit and the free seats allow.
+	// headroom is how many more visitors may shop, given both the limit on shoppers and the number of free seats.
 	buyers := buyersForFreeSeats(public, q.admission.ticketsPerOrder)
 	headroom := min(ceiling-min(ceiling, sessions+expected), buyers-min(buyers, q.idleSessions+expected))
 	n := min(requested, uint32(min(uint64(headroom)*averageUnit/uint64(showUpRate), 1<<31)))
@@ -251,8 +249,8 @@ func buyersForFreeSeats(counts seating.Counts, ticketsPerOrder movingAverage) ui
 	return uint32(min(buyers, 1<<31))
 }
 
-// updateTurnClock stops the timers of turns and sessions while the queue is paused or the sale is not open. On
-// resuming, each continues with the time that it had left.
+// updateTurnClock stops the visitors' deadlines for entering the shop and for shopping, while the queue is paused or
+// the sale is not open. Afterwards, each visitor continues with the time that they had left.
 func (m *Machine) updateTurnClock(e *event) {
 	q := e.queue
 	if q == nil {

@@ -95,7 +95,7 @@ func arena() command.EventSpec {
 	return spec
 }
 
-// open creates a machine with an event on sale, and advances its clock to the time of a crowd's first entry.
+// open creates a state machine with an event on sale, and advances its clock to the start time that newCrowd uses.
 func open(b *testing.B) *Machine {
 	m := New(Config{})
 	put, sale := &command.PutEvent{Spec: arena()}, &command.SetSale{State: holdfast.SaleOpen}
@@ -242,8 +242,8 @@ func BenchmarkApplySteady(b *testing.B) {
 }
 
 // BenchmarkHeap measures a machine's heap in the middle of a busy sale. The machine has a million seats, half a million
-// holds, and the stored outcomes of one minute at 100,000 commands a second. A StateView stays open while more commands
-// are applied, as it does while a snapshot is written.
+// holds, and the stored outcomes of one minute at 100,000 commands a second. More commands are then applied while a
+// read-only view of the state is open, as happens during a snapshot.
 //
 //	go test ./fsm -run '^$' -bench Heap -benchtime 1x
 func BenchmarkHeap(b *testing.B) {
@@ -285,8 +285,8 @@ func BenchmarkHeap(b *testing.B) {
 		}
 		before := heap()
 		view := m.StateView()
-		// Release half of the holds in random order. The changes then touch nearly every memory page that the machine
-		// shares with the open view, and force a copy of each.
+		// Release half of the holds in random order. That modifies nearly every memory page, so copy-on-write has to
+		// duplicate each one for the view opened above.
 		for i, at := range c.random.Perm(holds)[:holds/2] {
 			c.add(&held[at])
 			if i%2 == 0 {

@@ -32,7 +32,7 @@ func TestOrderTotalsAreStoredOnlyIfTheyDifferFromTheDefault(t *testing.T) {
 		equal(t, "order amount after a restore", its.Amount.AmountMinor, mine.Amount.AmountMinor)
 	}
 
-	// A redundant orderDetails record, one that equals defaultDetails, must not change the snapshot.
+	// Storing an orderDetails record that has only default values must not change the snapshot.
 	other := newSale(t)
 	slot := other.m.state.holds.At(other.m.findHold(other.order(0, "pi_plain").Hold)).Order
 	before := snapshot(t, other.m)

@@ -35,8 +35,8 @@ func (m *Machine) addBuyer(e *event, id holdfast.BuyerID) uint32 {
 	return slot
 }
 
-// checkMayHold returns OK if the buyer may have a new hold with this many tickets. buyerSlot is 0 if the buyer has no
-// record.
+// checkMayHold returns OK if the buyer may have a new hold with this many tickets. buyerSlot locates the buyer's
+// record, and is 0 if there is none.
 func (m *Machine) checkMayHold(e *event, buyerSlot uint32, tickets uint32) holdfast.Outcome {
 	var b buyerRecord
 	if buyerSlot != 0 {
@@ -132,8 +132,8 @@ func (m *Machine) erasePerson(c *command.ErasePerson) holdfast.Outcome {
 		return holdfast.EventUnknown
 	}
 	slot, _ := m.findEventHold(e, c.Hold)
-	// If the data is the mail address of a waitlist entry, remove that entry too. Otherwise seats would be reserved for
-	// a buyer who can no longer be told about them.
+	// If the erased data is the email address of a waitlist entry, remove that entry too. Otherwise seats would be
+	// reserved for a buyer who can no longer be notified.
 	if c.Hold.IsMailedOffer() {
 		if i := slices.IndexFunc(e.waitlist, func(r uint32) bool { return m.state.waitlist.At(r).Offer == c.Hold }); i >= 0 {
 			m.removeFromWaitlist(e, m.state.waitlist.At(e.waitlist[i]).Buyer)
@@ -164,9 +164,8 @@ func (m *Machine) deleteUnneededPerson(hold holdfast.HoldID) {
 	}
 }
 
-// findLateCapture returns the slot of a payment that could still buy the seats of an ended hold, or 0 if there is none.
-// Such a payment uses a method that charges immediately, and may still succeed because the provider has not yet
-// confirmed its cancellation.
+// findLateCapture returns the table slot of a payment that could still buy the seats of an ended hold, or 0 if there is
+// none. This is a payment that charges immediately, and whose cancellation the provider has not confirmed yet.
 func (m *Machine) findLateCapture(hold holdfast.HoldID) uint32 {
 	for attempt := holdfast.Attempt(1); attempt <= holdfast.AttemptsMax; attempt++ {
 		slot := m.findAttempt(hold, attempt)
@@ -203,8 +202,8 @@ func (m *Machine) notify(order uint32, reason holdfast.NotificationReason) {
 	}
 }
 
-// hasAddress reports whether an order's buyer has a mail address. Events without payment rules store no mail hash, so
-// for them it checks whether the order has personal data.
+// hasAddress reports whether an order's buyer has an email address. If the event takes payments, it checks for the hash
+// of the address. Other events store no such hash, so it checks whether the order has personal data.
 func (m *Machine) hasAddress(e *event, o *orderRecord) bool {
 	if e.paymentRules.Enabled() {
 		return m.state.detailsOf(o).MailHash != holdfast.MailHash{}
@@ -238,8 +237,8 @@ func (m *Machine) dropWaitlistEntries(e *event, withEmail bool) {
 		buyers = append(buyers, r.Buyer)
 		return true
 	})
-	// Delete the waitlist records in the order of the buyers' slots, as earlier versions of holdfast did. The order
-	// decides how slots are reused, so a different order would change the result of replaying an old log.
+	// Delete the waitlist records in the order of their buyers' table slots, as earlier versions of holdfast did. The
+	// order affects which freed slot is reused next, so changing it would make an old log replay to a different state.
 	slices.Sort(buyers)
 	for _, buyerSlot := range buyers {
 		m.deleteWaitlistRecord(buyerSlot)
@@ -258,7 +257,7 @@ func (m *Machine) usesWaitlist(b *buyerRecord) bool {
 	return b.WaitlistSlot != 0 || b.NewestHold != 0 && m.state.holds.At(b.NewestHold).ID.IsMailedOffer()
 }
 
-// findWaitlistEntry returns the index in e.waitlist at which the entry in slot is, or would be inserted.
+// findWaitlistEntry binary-searches e.waitlist for the entry that is stored in the given table slot.
 func (e *event) findWaitlistEntry(m *Machine, slot uint32) (int, bool) {
 	return slices.BinarySearchFunc(e.waitlist, slot, m.compareWaitlist)
 }
@@ -275,7 +274,7 @@ func (e *event) insertWaitlistEntry(m *Machine, slot uint32) {
 	e.waitlist = slices.Insert(e.waitlist, at, slot)
 }
 
-// waitlistRank returns how many waitlist entries are ahead of the one in slot. It returns 0 if slot is 0 (no entry).
+// waitlistRank returns how many waitlist entries are ahead of the entry in the given table slot, or 0 if slot is 0.
 func (e *event) waitlistRank(m *Machine, slot uint32) uint32 {
 	if slot == 0 {
 		return 0
@@ -287,7 +286,7 @@ func (e *event) waitlistRank(m *Machine, slot uint32) uint32 {
 // isOffer reports whether a hold was created to offer seats to someone on the waitlist.
 func isOffer(id holdfast.HoldID) bool { return [6]byte(id[:6]) == offerPrefix || id.IsMailedOffer() }
 
-// offerPrefix is the start of the ID of every waitlist offer that is not emailed: see offerID.
+// offerPrefix begins the ID of each hold that offers seats to the waitlist, unless the offer is emailed: see offerID.
 var offerPrefix = [6]byte{0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF}
 
 // faultTicketsBeforeEntry implements the deliberate bug faultinject.LimitLate. It returns the buyer's number of

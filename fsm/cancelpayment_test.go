@@ -62,7 +62,8 @@ func TestMoneyOfACancelledPaymentIsRefunded(t *testing.T) {
 	equalAll(t, "seats", s.states(1), holdfast.Free)
 }
 
-// Cancelling a payment after the deadline ends the hold, even while the hold is waiting for the provider's answer.
+// If the buyer cancels a payment after the hold's deadline, the hold ends at once, even if it was being kept until the
+// payment provider answers.
 func TestCancellingAfterTheDeadlineEndsTheHold(t *testing.T) {
 	for capture, ms := range map[holdfast.CaptureMethod]uint32{holdfast.CaptureManual: 2000, holdfast.CaptureAutomatic: 2000 + 15_000} {
 		s := newCheckout(t, func(spec *command.EventSpec) {
@@ -127,8 +128,8 @@ func TestTotalsBelowTheProvidersMinimumAreRefused(t *testing.T) {
 	}
 }
 
-// TestCodeForTheFullPriceSellsWithoutAPayment: a promotion code that covers the full price needs no payment. The use of
-// the code is counted, and the order can be refunded.
+// A promotion code that covers the full price needs no payment. The use of the code is counted, and the order can be
+// refunded.
 func TestCodeForTheFullPriceSellsWithoutAPayment(t *testing.T) {
 	for name, promo := range map[string]command.Promo{"percent": {Bps: 10_000}, "the price": {AmountMinor: 5000}, "more than the price": {AmountMinor: 9999}} {
 		t.Run(name, func(t *testing.T) {

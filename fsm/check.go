@@ -246,7 +246,7 @@ func (c *checker) checkPromos() {
 	c.require(chunks == c.state.chunks.Len() && c.personByHold.Len() == c.state.persons.Len(), RuleIndex, "%d chunks, but %d are used", c.state.chunks.Len(), chunks)
 }
 
-// The queue rules that Check verifies.
+// The invariants of the waiting room that Check verifies.
 const (
 	RuleQueue    = "I9 fair queue"               // the draw can be recomputed, and the entry counters are correct
 	RuleSession  = "sessions equal records"      // exactly the sessions without a hold have an expiry timer
@@ -302,7 +302,6 @@ type queueRecount struct {
 	numbers      map[holdfast.QueueNumber]bool
 }
 
-// checkQueueEntry checks the queue entry of one buyer.
 func (c *checker) checkQueueEntry(slot uint32, b *buyerRecord, tally *queueRecount) {
 	e := c.state.events[b.Event]
 	c.require(b.WaitlistSlot == 0 || c.state.waitlist.Has(b.WaitlistSlot) && c.state.waitlist.At(b.WaitlistSlot).Buyer == slot, RuleWaitlist, "%s has the invalid waitlist entry %d", b.ID, b.WaitlistSlot)

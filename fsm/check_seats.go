@@ -148,7 +148,7 @@ func (c *checker) checkUnits() {
 	}
 }
 
-// recount holds an event's seat counts, recomputed from scratch.
+// A recount is the set of an event's seat counts, recomputed from scratch.
 type recount struct {
 	total                        seating.Counts
 	sections, tiers, allocations []seating.Counts

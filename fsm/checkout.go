@@ -86,8 +86,7 @@ func (m *Machine) cancelPayment(c *command.CancelPayment) holdfast.Outcome {
 	}
 
 	if payment := m.currentPayment(&h); payment != 0 {
-		// Drop the payment's seat list. If the payment still succeeds later, it is then refunded and does not buy the
-		// seats.
+		// Forget which seats the payment was for. If it still succeeds later, it is refunded instead of buying them.
 		m.state.dropChunks(m.state.payments.At(payment).Seats)
 		m.state.payments.Edit(payment).Seats = 0
 	}
@@ -143,8 +142,8 @@ func (e *event) smallestCharge(rulesVersion uint8) int64 {
 	return max(e.paymentRules.MinimumTotalMinor, currency.ChargeMin)
 }
 
-// quote returns the price of a hold. For an order that is being paid again after a failed capture, it returns the
-// order's remaining value.
+// The quote method returns the price of a hold. If the hold is already an order whose charge failed, it returns the
+// amount that is still to be paid.
 func (m *Machine) quote(e *event, h *holdRecord, promo *command.Promo, rulesVersion uint8) command.Quote {
 	if h.State == holdfast.HoldSold {
 		remaining := m.state.detailsOf(m.state.orders.At(h.Order)).RemainingMinor
@@ -153,7 +152,7 @@ func (m *Machine) quote(e *event, h *holdRecord, promo *command.Promo, rulesVers
 	return e.paymentRules.Quote(h.Amount, e.pricedTicketCount(h, rulesVersion), promo)
 }
 
-// checkRepeatedAttempt handles a BeginPayment that has the same attempt number as the previous one. It returns OK if
+// checkRepeatedAttempt handles a retry of BeginPayment, recognized by its unchanged attempt number. It returns OK if
 // the payment details are the same and the attempt has not ended.
 func (m *Machine) checkRepeatedAttempt(payment uint32, c *command.BeginPayment) holdfast.Outcome {
 	if payment == 0 {
@@ -211,7 +210,7 @@ func (m *Machine) attachPayment(c *command.AttachPayment) holdfast.Outcome {
 }
 
 // sell turns a hold into an order. It works even if the sale is paused or closed, since a buyer with a hold may always
-// pay. If the event has payment rules, it also enqueues the capture of the payment.
+// pay. If the event uses a payment provider, it also enqueues the capture of the payment.
 func (m *Machine) sell(c *command.Sell) holdfast.Outcome {
 	e, slot, o := m.findCommandHold(c.Event, c.Hold)
 	if o != holdfast.OK {
@@ -249,8 +248,8 @@ func (m *Machine) paysUnpaidOrder(h *holdRecord, c *command.Sell) bool {
 // checkSale returns OK if the Sell command c is valid for the hold, and otherwise the reason for refusing it.
 func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment uint32) holdfast.Outcome {
 	paidSale, hasPaymentRules := c.SaleKind == command.SoldByPayment, e.paymentRules.Enabled()
-	// If the payment attempt has a total of zero, a sale that reports a payment is refused below. The refusal ensures
-	// that any money paid for the attempt is refunded.
+	// Nothing should be paid for an attempt whose total is zero. If the command reports a payment anyway, it is refused
+	// below, which causes the money to be refunded.
 	costsNothing := payment != 0 && m.state.payments.At(payment).costsNothing() && m.state.payments.At(payment).Captured == 0
 	promo := e.paymentRules.Promo(c.Promo)
 	promoValid := promo != nil || c.Promo == (holdfast.PromoCode{})
@@ -268,7 +267,7 @@ func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment ui
 		return holdfast.AmountMismatch
 	case paidSale && !hasPaymentRules && m.findOrderByPayment([]byte(c.Payment)) != 0, paidSale && hasPaymentRules && !m.canAttachRef(payment, c.Payment):
 		return holdfast.PaymentReused
-	// Refuse a free sale if something is due, and a paid sale if nothing is.
+	// Refuse to sell without a payment if the total is above zero, and to sell with a payment if the total is zero.
 	case promoValid && c.SaleKind == command.SoldWithoutCharge && total != 0, paidSale && costsNothing:
 		return holdfast.PaymentRequired
 	case !promoValid:
@@ -318,8 +317,8 @@ func (m *Machine) replacePayment(e *event, slot, payment uint32, ref string) {
 	o.Ref = [holdfast.PaymentRefBytesMax]byte{}
 	o.RefBytes = uint8(copy(o.Ref[:], ref))
 	m.orderByPaymentID.Add(container.Hash(m.hashSeed, o.ref()), order)
-	// Copy the email hash from the new payment, unless the order's email address has been corrected. The payment may
-	// have begun before the correction, and would then restore the wrong address.
+	// Copy the hash of the buyer's email address from the new payment, unless the address on the order has been
+	// corrected. A payment that began before the correction still has the wrong address.
 	if c := m.state.payments.At(payment).MailHash; c != (holdfast.MailHash{}) && m.state.detailsOf(o).TicketVersion == 0 {
 		m.editDetails(order).MailHash = c
 	}
@@ -366,8 +365,8 @@ func (m *Machine) sellWithoutPayment(e *event, slot, payment uint32, c *command.
 	case payment != 0:
 		p := *m.state.payments.At(payment)
 		details, o.CountsPromo = detailsFromPayment(&p), p.CountsPromo
-		// The order now counts as the promotion code's use, in place of the payment. Clear the flag, so that dropping
-		// the payment does not lower the code's use count.
+		// The promotion code's use now belongs to the order instead of the payment. Clear the payment's flag, so that
+		// deleting the payment does not lower the code's use count.
 		m.state.payments.Edit(payment).CountsPromo = false
 		m.dropEffect(p.Effect)
 		m.dropPayment(payment)
@@ -379,7 +378,6 @@ func (m *Machine) sellWithoutPayment(e *event, slot, payment uint32, c *command.
 	m.notify(order, holdfast.NotificationPaid)
 }
 
-// detailsFromPayment copies the price, promotion code and email hash from a payment, for the order that it pays for.
 func detailsFromPayment(p *paymentRecord) orderDetails {
 	return orderDetails{Quote: p.Quote, Promo: p.Promo, MailHash: p.MailHash}
 }
@@ -434,7 +432,8 @@ func (m *Machine) findOrderByPayment(ref []byte) uint32 {
 	return m.orderByPaymentID.Find(container.Hash(m.hashSeed, ref), func(slot uint32) bool { return bytes.Equal(m.state.orders.At(slot).ref(), ref) })
 }
 
-// addOrder stores and indexes a new order, ends the buyer's queue and waitlist entries, and returns the order's slot.
+// addOrder stores a new order and returns its index in state.orders. It also ends the buyer's queue and waitlist
+// entries.
 func (m *Machine) addOrder(e *event, o orderRecord) uint32 {
 	slot := m.state.orders.Add(o)
 	if o.Kind == command.SoldByPayment {

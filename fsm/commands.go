@@ -127,8 +127,8 @@ func withEventInResult(next handler) handler {
 	}
 }
 
-// execute runs the handler of an encoded command. For a retry, firstOutcome is the outcome of the first execution; for
-// a new command, it is the constant undecided.
+// execute runs the handler of an encoded command. If the command is a retry, pass the outcome of its first execution as
+// firstOutcome. Otherwise pass the constant `undecided`.
 func (m *Machine) execute(cmd []byte, firstOutcome holdfast.Outcome) holdfast.Outcome {
 	run := handlers[command.KindOf(cmd)]
 	if run == nil {
@@ -240,7 +240,8 @@ func (m *Machine) applyCommands(entry command.Entry, out *command.Output) {
 		}
 		m.prefetch(batch[:n])
 		for i, cmd := range batch[:n] {
-			// Each element of Authors names the sender of consecutive commands, starting at index FirstCommand.
+			// Find out who sent this command. Each element of Authors covers a run of commands that starts at
+			// FirstCommand.
 			for len(entry.Authors) > 0 && int(entry.Authors[0].FirstCommand) <= done+i {
 				m.author, entry.Authors = entry.Authors[0].Author, entry.Authors[1:]
 			}
@@ -265,8 +266,8 @@ func (m *Machine) applyCommand(cmd []byte) {
 	if usesKey && m.answerRepeatedRequest(cmd) || len(m.state.moves) > 0 && m.refuseIfMoved(cmd) {
 		return
 	}
-	// One request can send two commands with the same key, such as PutPerson and then BeginPayment. The first only
-	// prepares the second, so its outcome is not stored under the key.
+	// One request can send two commands with the same idempotency key, such as PutPerson and then BeginPayment. Only
+	// the outcome of the second, main command is stored under the key.
 	usesKey = usesKey && !command.KindOf(cmd).IsPreparatory()
 
 	id, fingerprint := command.IDOf(cmd), command.Fingerprint(cmd)
@@ -305,8 +306,8 @@ func (m *Machine) applyCommand(cmd []byte) {
 // repeat a request hours later, as a new command with a new id. So the shard also stores each request's first outcome
 // under its key.
 
-// answerRepeatedRequest answers a command whose idempotency key already has a stored outcome, and reports whether it
-// did. It ignores the command's id, which may even have expired.
+// answerRepeatedRequest checks whether an outcome is already stored for the command's idempotency key. If so, it
+// answers with that outcome and returns true, even if the command's id has expired.
 func (m *Machine) answerRepeatedRequest(cmd []byte) bool {
 	first := m.state.requestOutcomes.Find(command.KeyOf(cmd), command.EventOf(cmd))
 	if first == nil || faultinject.Active(faultinject.ForgottenKey) && !faultSameInterval(command.IDOf(cmd), first.CommandID) {
@@ -361,8 +362,8 @@ func (m *Machine) prefetch(cmds [][]byte) {
 		reads.sink += read.index.Prefetch(read.hash)
 	}
 	for _, hash := range reads.holdHashes {
-		// Take the first slot whose hash matches, without comparing hold IDs. A comparison would read the hold's
-		// record, and so stall on the cache miss that prefetching is meant to avoid.
+		// Take the first match without comparing hold IDs. A comparison would read the hold's record, and cause the
+		// very cache miss that prefetching is meant to avoid.
 		if slot := m.holdByID.Find(hash, func(uint32) bool { return true }); slot != 0 {
 			reads.holdSlots = append(reads.holdSlots, slot)
 		}

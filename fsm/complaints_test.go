@@ -14,7 +14,7 @@ import (
 // These tests cover the most common complaints about other ticketing systems, where a shard's rules can prevent the
 // problem.
 
-// queue is a test shard whose event has a waiting room. Each visitor joins with a separate JoinBatch command.
+// queue is a test shard whose event has a waiting room.
 type queue struct {
 	*shard
 	people int
@@ -25,7 +25,7 @@ func queueKey(i int) (k holdfast.QueueKey) {
 	return k
 }
 
-// newUnopenedQueue opens a sale with the given queue rules. The caller opens the queue.
+// newUnopenedQueue creates an event that is on sale and has the given queue rules. Its queue is not open yet.
 func newUnopenedQueue(t testing.TB, rules command.QueueRules) *queue {
 	return &queue{shard: newSale(t, func(spec *command.EventSpec) { spec.Queue = rules })}
 }
@@ -64,7 +64,7 @@ func (q *queue) queueView() QueueView {
 	return v
 }
 
-// admitUntil advances the queue once a second until person i is called, and returns how many seconds that took.
+// admitUntil advances the queue once a second until it is person i's turn, and returns how many seconds that took.
 func (q *queue) admitUntil(i int) (seconds int) {
 	q.Helper()
 	for ; q.entryView(i).State == holdfast.EntryWaiting || q.entryView(i).State == holdfast.EntryRequeued; seconds++ {
@@ -220,7 +220,7 @@ func TestYourOwnHoldDoesNotBlockYou(t *testing.T) {
 	h := q.must(holdfast.OK, holdBy(queueKey(0), 1, 2))
 	r := q.must(holdfast.BuyerHasHold, holdBy(queueKey(0), 1, 2))
 	equal(t, "the hold that the refusal names", r.Hold, h.Hold)
-	// The refused hold must not have ended the buyer's session.
+	// Refusing the second hold must not have ended the buyer's shopping session.
 	q.redeem(holdfast.OK, 0)
 	q.must(holdfast.OK, &command.Swap{Buyer: queueKey(0).Buyer(), Hold: h.Hold, Selections: seatsWanted(2, 3)})
 	q.must(holdfast.OK, &command.Release{Buyer: queueKey(0).Buyer(), Hold: h.Hold})
@@ -243,7 +243,7 @@ func TestWaitlistFollowsQueueOrderAndShowsRank(t *testing.T) {
 
 	q.must(holdfast.OK, &command.Release{Buyer: queueKey(0).Buyer(), Hold: h.Hold})
 	equal(t, "person 2 after the release", q.entryView(2).State, holdfast.EntryOffered)
-	// The released seats are now held for person 2, so even a buyer with a session cannot take them.
+	// The released seats were offered to person 2 on the waitlist, so even an admitted buyer cannot take them.
 	q.must(holdfast.SeatHeld, holdBy(queueKey(0), 1))
 	q.wait(11_000)
 	equal(t, "person 2 after the offer expired", q.entryView(2).State, holdfast.EntrySessionExpired)

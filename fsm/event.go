@@ -84,8 +84,8 @@ func (m *Machine) updateEvent(e *event, expectedVersion uint32, spec *command.Ev
 	return m.setSpec(e, spec, 0)
 }
 
-// correctEvent replaces an event's spec. It allows more changes than putEvent, such as relabelling seats, as long as
-// existing holds and orders do not depend on the changed parts.
+// correctEvent replaces an event's spec. Unlike a normal update (putEvent), it may also change existing seats, for
+// example relabel them, as long as no hold or order depends on the changed parts.
 func (m *Machine) correctEvent(c *command.CorrectEvent) holdfast.Outcome {
 	spec := c.Spec // copied because the decoder reuses c
 	e := m.event(c.Event)
@@ -180,7 +180,7 @@ func (m *Machine) hasPayments(e *event) bool {
 
 // isCompatibleSpec reports whether spec can replace the event's current spec without changing existing seats or the
 // rules of the waiting room's draw. If relabel is true, seats that are neither held nor sold may get a new label or
-// tier; the caller must then update the indexes stored in access codes.
+// tier. The caller must then update the access codes that refer to those seats.
 func (m *Machine) isCompatibleSpec(e *event, spec *command.EventSpec, relabel bool) bool {
 	conflictingField, _ := e.spec.ForbiddenChange(spec)
 	if relabel {
@@ -195,8 +195,8 @@ func (m *Machine) isCompatibleSpec(e *event, spec *command.EventSpec, relabel bo
 	return e.queue == nil || queue.SameDrawSettings(&e.queueSpec)
 }
 
-// setSpec replaces the event's spec. blocked lists new seats that start out blocked. To make watchers reload all seat
-// states, pass 1 as skipRevisions: a watcher reloads whenever it misses a revision.
+// setSpec replaces the event's spec. blocked lists new seats that start out blocked. Pass 1 as skipRevisions to leave a
+// gap in the event's revision numbers, which makes watchers such as frontends reload all seat states.
 func (m *Machine) setSpec(e *event, spec *command.EventSpec, skipRevisions holdfast.Revision,
 	blocked ...holdfast.SeatIndex) holdfast.Outcome {
 	prices, listIndex, ok := addPriceList(extendPriceLists(e, spec), spec.NormalPrices())

@@ -93,9 +93,8 @@ func TestEventsPerShardAreLimited(t *testing.T) {
 	s.must(holdfast.EventsFull, &command.PutEvent{Header: next, Spec: spec})
 }
 
-// TestDraftTakesAnyDescription: before the sale opens, CorrectEvent can change everything except the event's name, as
-// long as no queue was opened. PutEvent still refuses such changes, so that old logs are replayed
-// with the same results.
+// Before its sale or queue has opened, CorrectEvent can change everything about an event except its name. The older
+// PutEvent command still refuses such changes, so that replaying old logs gives the same results.
 func TestDraftTakesAnyDescription(t *testing.T) {
 	s := newShard(t)
 	s.must(holdfast.OK, &command.PutEvent{Spec: hall()})

@@ -114,8 +114,7 @@ func FuzzApply(f *testing.F) {
 		opening = (&command.PutEvent{Header: of(102), Spec: queued}).Append(opening)
 		opening = (&command.SetSale{Header: of(103), State: holdfast.SaleOpen}).Append(opening)
 		opening = (&command.OpenQueue{Header: of(104), Secret: holdfast.QueueSecret{1}}).Append(opening)
-		// Three visitors join. The draw takes place right after the first has joined, so the queue is in order of
-		// arrival.
+		// Three visitors join. The draw takes place right after the first join, so the queue stays in order of arrival.
 		for n := range 3 {
 			opening = (&command.JoinBatch{Header: of(byte(105 + n)), Count: 1, Root: draw.Leaf(2, keyOf(fmt.Sprint(n)))}).Append(opening)
 			opening = (&command.Draw{Header: of(byte(110 + n))}).Append(opening)

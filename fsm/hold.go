@@ -17,7 +17,7 @@ import (
 // Each command first checks every reason for a refusal, and only then changes the state. m.picker.Pick chooses seats
 // without changing anything, and leaves them in m.picker.Units.
 
-// hold reserves all selected units for the buyer, or none of them. The command's id becomes the id of the new hold.
+// hold reserves all selected seats for the buyer, or none of them. The command's id becomes the id of the new hold.
 func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 	id := holdfast.HoldID(c.ID)
 	invariant.Require(m.findHold(id) == 0, "a hold with the id of this command exists already")
@@ -169,9 +169,8 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// swapRequest converts a Swap command into a request for the seat picker. If the hold h is not nil and is still open,
-// the picker may choose its current seats again. The codeSlot argument identifies the access code that the hold will
-// use.
+// swapRequest converts a Swap command, which replaces the seats of hold h, into a request for the seat picker. If h is
+// still open, the picker may choose its current seats again. h may be nil. codeSlot identifies the hold's access code.
 func (m *Machine) swapRequest(e *event, h *holdRecord, c *command.Swap, codeSlot uint32) seating.Request {
 	m.holdSeats = m.holdSeats[:0]
 	if h != nil && h.State == holdfast.HoldHeld {
@@ -180,8 +179,8 @@ func (m *Machine) swapRequest(e *event, h *holdRecord, c *command.Swap, codeSlot
 	return seating.Request{Allocation: m.allocationFor(e, c.Allocation, codeSlot), Selections: c.Selections, NoOrphans: e.rules.NoOrphans, CurrentUnits: m.holdSeats}
 }
 
-// fillSwapResult fills in the result of a Swap command. Only the hold's owner may see the hold's details. Ownership is
-// checked again here, because Machine.swap may have refused the command before it reached its own check.
+// fillSwapResult fills in the result of a Swap command. Only the hold's owner may see the hold's details, so it checks
+// the owner itself: the swap may have been refused before the owner was checked.
 func (m *Machine) fillSwapResult(c *command.Swap, outcome holdfast.Outcome) {
 	e := m.event(c.Event)
 	if e == nil {
@@ -439,7 +438,7 @@ func (m *Machine) fillReseatResult(c *command.ReseatOrder, outcome holdfast.Outc
 	}
 }
 
-// validSeats reports whether the seats exist, are all different, and include no extras.
+// validSeats reports whether the seats exist, are all different, and include no extras such as parking.
 func (e *event) validSeats(seats []holdfast.SeatIndex) bool {
 	return e.validSelections(holdfast.Public, []command.SeatSelection{{Kind: command.SelectSeats, Seats: seats}}) &&
 		!slices.ContainsFunc(seats, e.units.IsExtra)

@@ -45,7 +45,7 @@ func (m *Machine) addHold(h holdRecord) uint32 {
 	return slot
 }
 
-// linkHold starts a hold's expiry timer and adds the hold to its buyer's linked list.
+// linkHold starts a hold's expiry timer and adds the hold to the list of its buyer's holds.
 func (m *Machine) linkHold(slot uint32) {
 	h := m.state.holds.Edit(slot)
 	buyer := m.state.buyers.Edit(h.Buyer)
@@ -175,8 +175,8 @@ func (m *Machine) addHoldToResult(id holdfast.HoldID) {
 	r.Seats = e.unitsOf(h, r.Seats)
 }
 
-// addHoldToResultIfOwned calls addHoldToResult unless the outcome says that the hold is unknown or belongs to another
-// buyer.
+// addHoldToResultIfOwned copies a hold's data into the command's result, unless the outcome says that the hold is
+// unknown or belongs to another buyer.
 func (m *Machine) addHoldToResultIfOwned(id holdfast.HoldID, outcome holdfast.Outcome) {
 	switch outcome {
 	case holdfast.EventUnknown, holdfast.HoldUnknown, holdfast.HoldNotYours:
@@ -236,8 +236,8 @@ func (m *Machine) expireHold(slot uint32) {
 	m.coolDownAfterExpiry(m.state.events[h.Event], h.Buyer, h.Deadline)
 }
 
-// addBuyerToResult adds to the result how many more tickets the buyer may hold. If the command was refused because of
-// an existing hold or a cool-down, it also adds that hold or the time left to wait.
+// addBuyerToResult adds to a command's result how many more tickets the buyer may hold. If the command was refused
+// because the buyer already has a hold, it adds that hold. If the buyer must wait first, it adds the time left.
 func (m *Machine) addBuyerToResult(e *event, buyer holdfast.BuyerID, outcome holdfast.Outcome) {
 	var b buyerRecord
 	if slot := m.findBuyer(e, buyer); slot != 0 {
@@ -284,8 +284,7 @@ func (e *event) seatPrices(h *holdRecord) (all []command.SeatPrice) {
 	return all
 }
 
-// unitPrice returns the price of one seat or extra, which depends on its tier and price type. listIndex is an index in
-// e.priceLists.
+// unitPrice returns the price of one seat or extra (such as parking) in the price list e.priceLists[listIndex].
 func (e *event) unitPrice(listIndex uint16, unit holdfast.SeatIndex) int64 {
 	at := int(e.units.Tier(unit))
 	if e.priceTypeCount > 1 {
@@ -294,8 +293,8 @@ func (e *event) unitPrice(listIndex uint16, unit holdfast.SeatIndex) int64 {
 	return e.priceLists[listIndex][at]
 }
 
-// totalPrice returns the total price of the given seats and extras, in minor currency units such as cents. listIndex is
-// an index in e.priceLists.
+// totalPrice returns the total price of the given seats and extras in the price list e.priceLists[listIndex]. The
+// amount is in minor currency units, such as cents.
 func (e *event) totalPrice(listIndex uint16, units []holdfast.SeatIndex) (amount int64) {
 	for _, unit := range units {
 		amount += e.unitPrice(listIndex, unit)
@@ -304,7 +303,7 @@ func (e *event) totalPrice(listIndex uint16, units []holdfast.SeatIndex) (amount
 }
 
 // pricedTicketCount returns the number of tickets in the hold that incur the per-seat fee: those with a non-zero price.
-// Before rules version 2, every seat and extra incurred the fee.
+// In a cluster that runs at a rulesVersion below 2, every seat and every extra (such as parking) incurs the fee.
 func (e *event) pricedTicketCount(h *holdRecord, rulesVersion uint8) (count int) {
 	if rulesVersion < 2 {
 		return int(h.UnitCount)
@@ -319,9 +318,8 @@ func (e *event) pricedTicketCount(h *holdRecord, rulesVersion uint8) (count int)
 	return count
 }
 
-// priceListForNewHold returns the index of the price list for a new hold, taking price steps (such as early-bird
-// prices) into account. A price step is ignored if it would need a new list and the event already has the maximum
-// number of lists (priceListsMax).
+// priceListForNewHold returns the index in e.priceLists of the prices that apply now, such as early-bird prices. If
+// those prices would need a new list and the event has no room for one, it returns the list of regular prices.
 func (m *Machine) priceListForNewHold(e *event) uint16 {
 	if len(e.spec.Prices.Steps) == 0 {
 		return e.regularPriceList
@@ -348,8 +346,8 @@ func extendPriceLists(e *event, spec *command.EventSpec) (lists [][]int64) {
 	return lists
 }
 
-// addPriceList adds list to lists unless it is already there, and returns its index. ok is false if there are too many
-// lists.
+// addPriceList adds a price list to lists unless it is already there, and returns its index. ok is false if there is no
+// room for another.
 func addPriceList(lists [][]int64, list []int64) (all [][]int64, at uint16, ok bool) {
 	if at := slices.IndexFunc(lists, func(l []int64) bool { return slices.Equal(l, list) }); at >= 0 {
 		return lists, uint16(at), true

@@ -77,8 +77,8 @@ func (h *history) at(what string, instant holdfast.Clock, state func() any) {
 	}
 }
 
-// atWall checks that the value returned by state changes when the wall clock goes from wallMs-1 to wallMs. It applies
-// several entries at each of the two times, because the machine deletes only a few old records per entry.
+// atWall checks that the result of state() changes when the wall clock goes from wallMs-1 to wallMs. It applies several
+// log entries at both times, because the machine deletes only a few expired records per entry.
 func (h *history) atWall(what string, wallMs int64, entries int, state func() any) {
 	h.Helper()
 	for range entries {

@@ -86,7 +86,7 @@ type Machine struct {
 	promoByCode      container.Index // by event and promotion code
 	personByHold     container.Index // the personal data of a hold or order
 
-	// Timers and counters, also derived from the state.
+	// Timers and counters. They are rebuilt from the state when a snapshot is loaded.
 	holdTimers      container.Wheel         // the deadlines of holds, by slot
 	sessionTimers   container.Wheel         // expiry timers of shopping sessions: see session.go
 	nextScheduledMs int64                   // next scheduled change on the wall clock; 0: none
@@ -160,8 +160,8 @@ func (m *Machine) ExpiredHolds() uint64 { return m.expiredHoldCount }
 // clockFromMs converts milliseconds to the hold clock's microseconds.
 func clockFromMs(ms uint32) holdfast.Clock { return holdfast.Clock(ms) * 1000 }
 
-// orderCounts holds each buyer's number of orders, including refunded and cancelled ones, indexed by buyer slot. The
-// counts are kept outside buyerRecord so that it still fits in one cache line.
+// orderCounts holds each buyer's number of orders, including refunded and cancelled ones, at the same index as the
+// buyer's record. The counts are kept outside buyerRecord so that it still fits in one cache line.
 type orderCounts []uint32
 
 func (c orderCounts) get(buyerSlot uint32) uint32 {
@@ -226,7 +226,7 @@ func (m *Machine) StateView() *StateView {
 // Release ends the use of the view. It may be called more than once and from any goroutine.
 func (sv *StateView) Release() { sv.pin.Release() }
 
-// Index returns the log index of the view.
+// Index returns the index of the last log entry that the view includes.
 func (sv *StateView) Index() uint64 { return sv.state.index }
 
 // Clock returns the hold clock of the view.
@@ -242,15 +242,15 @@ func (m *Machine) event(id holdfast.EventID) *event {
 	return nil
 }
 
-// findHold returns the slot of a hold or order; 0 if there is none.
+// findHold returns the index in state.holds of a hold or order; 0 if there is none.
 func (m *Machine) findHold(id holdfast.HoldID) uint32 {
 	return m.holdByID.Find(container.HashID(m.hashSeed, id), func(slot uint32) bool {
 		return m.state.holds.At(slot).ID == id
 	})
 }
 
-// findCommandHold returns the event and the slot of the hold that a command refers to. Both results are valid only if
-// the outcome is OK.
+// findCommandHold looks up the event and the hold that a command refers to, and returns the hold as an index into
+// state.holds. Both results are valid only if the outcome is OK.
 func (m *Machine) findCommandHold(eventID holdfast.EventID, holdID holdfast.HoldID) (*event, uint32, holdfast.Outcome) {
 	e := m.event(eventID)
 	if e == nil {
@@ -260,8 +260,8 @@ func (m *Machine) findCommandHold(eventID holdfast.EventID, holdID holdfast.Hold
 	return e, slot, outcome
 }
 
-// findEventHold returns the slot of one of the event's holds. If there is no such hold, the slot is 0 and the outcome
-// says why: the hold has expired, was released, or is unknown.
+// findEventHold returns the index in state.holds of one of the event's holds. If there is no such hold, the index is 0
+// and the outcome says why: the hold has expired, was released, or is unknown.
 func (m *Machine) findEventHold(e *event, id holdfast.HoldID) (slot uint32, outcome holdfast.Outcome) {
 	slot = m.findHold(id)
 	if slot != 0 && m.state.holds.At(slot).Event == e.index {
@@ -292,7 +292,7 @@ func (e *event) ticketCount(h *holdRecord) uint32 {
 	return e.units.TicketsInHold(h.FirstUnit, h.UnitCount)
 }
 
-// isAccessible reports whether an allocation is the one for wheelchair spaces and companion seats.
+// isAccessible reports whether an allocation (a pool of seats) holds the wheelchair spaces and companion seats.
 func (e *event) isAccessible(allocation holdfast.AllocationIndex) bool {
 	return allocation != holdfast.Public && allocation == e.spec.Accessible.Allocation
 }
@@ -316,14 +316,14 @@ func (e *event) saleRefusal() holdfast.Outcome {
 	switch {
 	case e.saleState == holdfast.SalePaused:
 		return holdfast.EventPaused
-	// SaleDraft means that the sale has not opened yet. It can still open, unless the last phase is over.
+	// A sale in the draft state can still open, unless its last phase is over.
 	case e.saleState == holdfast.SaleDraft && (len(e.spec.Phases) == 0 || e.currentPhase() != nil):
 		return holdfast.EventNotOpen
 	}
 	return holdfast.EventClosed
 }
 
-// publishEventChange tells watchers about a change of the event itself.
+// publishEventChange tells watchers, such as frontends, about a change to the event as a whole, not to one seat.
 func (m *Machine) publishEventChange(e *event) {
 	e.revision++
 	m.output.changes = append(m.output.changes, Change{Event: e.id, Revision: e.revision, Seat: NoSeat, Sale: e.saleState})

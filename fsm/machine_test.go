@@ -80,9 +80,8 @@ func (s *shard) entry(stepMs uint32, cmds ...command.Command) []command.Result {
 	s.out.WantResults = true
 	packed := command.FinishEntry(b, stepMs*1000, int64(s.index+1)*1000, len(cmds))
 	if s.oldRules {
-		// This entry must use the oldest rules (version 0). The test's setup has already raised the machine's rules
-		// version, and no log entry can lower it. So reset it directly, then set the entry's version byte to 0 and
-		// recompute the checksum.
+		// Run this entry under version 0 of the state machine's rules. The test's setup has raised the version, and no
+		// log entry can lower it, so reset it directly. Then patch the entry's version byte and checksum.
 		s.m.state.rulesVersion = 0
 		body := packed[:len(packed)-command.ChecksumBytes]
 		body[2] = 0
@@ -322,7 +321,7 @@ func TestRequestIsNotEvictedByOthers(t *testing.T) {
 	s.must(holdfast.SeatHeld, keyed(2, 1, 1))
 	s.must(holdfast.SeatHeld, keyed(2, 2, 1))
 	s.must(holdfast.SeatHeld, keyed(2, 3, 1))
-	// Buyer 2 has reached the limit of three keys per buyer.
+	// Buyer 2 has reached the limit of three idempotency keys per buyer.
 	s.must(holdfast.DedupTableFull, keyed(2, 4, 2))
 	s.must(holdfast.SeatHeld, keyed(3, 1, 1))
 	undecided := keyed(3, 2, 1)

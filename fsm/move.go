@@ -109,8 +109,8 @@ func (m *Machine) receivePart(move moves.Move, c *command.MoveEvent) holdfast.Ou
 	case bytes.HasPrefix(move.Data[at:], c.Data):
 		return holdfast.OK
 	case at < len(move.Data):
-		// Different bytes are already stored at this offset, left over from a transfer that began before the cluster
-		// was restored from a backup. Discard them.
+		// The stored bytes at this offset differ from the received ones. They are left over from a transfer that began
+		// before the cluster was restored from a backup, so discard them.
 		move.Data = slices.Clip(move.Data[:at])
 	}
 	move.Data = append(move.Data, c.Data...)
@@ -200,10 +200,10 @@ func (m *Machine) MovedTo(id holdfast.EventID) (shard holdfast.ShardID, moved bo
 	}
 }
 
-// refuseIfMoved prevents a command from running twice, once on each shard, when its event moves. This check is needed
-// because the deduplication table stays on the old shard. For an event that has ever moved, it refuses the command in
-// three cases: the event is not on this shard, the command's ID names another shard, or an earlier try was already
-// redirected with EventMoved.
+// refuseIfMoved prevents a command from running on both the old and the new shard of a moved event. The new shard
+// cannot recognize retries, because the deduplication table does not move with the event. For an event that has ever
+// moved, a command is refused in three cases: the event is not on this shard, the command's ID names another shard, or
+// an earlier try was already redirected with EventMoved.
 func (m *Machine) refuseIfMoved(cmd []byte) (refused bool) {
 	event, id, fingerprint := command.EventOf(cmd), command.IDOf(cmd), command.Fingerprint(cmd)
 	if m.state.moves.Of(event).Number == 0 || command.KindOf(cmd) == command.KindMoveEvent {
@@ -223,8 +223,8 @@ func (m *Machine) refuseIfMoved(cmd []byte) (refused bool) {
 	case !found && m.state.commandOutcomes.Full():
 		r.Outcome = holdfast.DedupTableFull
 	default:
-		// Redirect the client to the event's shard. That is this shard, if the event has arrived here since the
-		// client's first try.
+		// Redirect the client to the shard that has the event. If the event has arrived here since the client's first
+		// try, redirect to this shard itself.
 		if r.Outcome, r.Shard = holdfast.EventMoved, to; !moved {
 			r.Shard = m.shard
 		}
@@ -243,7 +243,7 @@ func (s *state) withoutEvents() state {
 	}
 }
 
-// eventCopy copies the records of events from one state to another.
+// eventCopy copies events, with their holds, orders and payments, from one shard state to another.
 type eventCopy struct {
 	from, to *state
 	events   map[uint16]uint16 // maps an event's old index to its new one
@@ -279,8 +279,8 @@ func (s *state) takeEvents(from *state, events ...*event) {
 	s.requestOutcomes.CopyEvents(&from.requestOutcomes, ids, from.clock, s.clock)
 }
 
-// copyRecords copies the records of the events into new slots of the target state. The copies still refer to each other
-// by their old slots; linkHolds and linkPayments correct that later.
+// copyRecords copies the events' records, such as holds and orders, into the target state. The copies still refer to
+// each other by their old table indexes; linkHolds and linkPayments correct that later.
 func (c *eventCopy) copyRecords() {
 	from, to := c.from, c.to
 	renumber := func(event *uint16) (copied bool) {
@@ -319,8 +319,8 @@ func (c *eventCopy) linkHolds() {
 	}
 }
 
-// firstOrderFrom translates a position in the old orders table to the new table. It returns the new slot of the first
-// copied order at or after slot old, or the slot past the end if there is none.
+// firstOrderFrom translates an index in the source shard's order table to one in the target's. It returns the new index
+// of the first copied order at or after the given index, or one past the end if there is none.
 func (c *eventCopy) firstOrderFrom(old uint32) uint32 {
 	for _, slot := range c.orders[min(int(old), len(c.orders)):] {
 		if slot != 0 {

@@ -41,8 +41,8 @@ func (s *shard) addNeighbour() {
 	}
 }
 
-// move moves the test event from one shard to the other. To simulate retries and restarts, it sends each step twice and
-// restores the shards from snapshots between steps.
+// The move helper moves the test event from one shard to the other. To simulate retries and restarts, it sends each
+// step twice and restores the shards from snapshots between steps.
 func move(from, to *shard) holdfast.Outcome {
 	number := from.m.Moves().Of(theEvent).Number + 1
 	step := func(s *shard, c command.MoveEvent) {

@@ -52,8 +52,8 @@ func (m *Machine) markUnpaid(payment uint32) {
 	m.state.holds.Edit(o.Hold).Deadline = m.state.clock + clockFromMs(e.paymentRules.PayAgainMs)
 	m.holdTimers.Add(o.Hold, m.state.holds.At(o.Hold).Deadline)
 	if p := m.state.payments.Edit(payment); p.CountsPromo {
-		// The unpaid order still counts as one use of its promotion code, unless it is later cancelled. Move the flag
-		// that records this use from the failed payment to the order.
+		// The order is unpaid but keeps its promotion code. From now on, the order rather than the failed payment
+		// counts towards the code's usage limit.
 		p.CountsPromo, o.CountsPromo = false, true
 	}
 	m.notify(order, holdfast.NotificationUnpaid)
@@ -77,8 +77,8 @@ func (m *Machine) cancelUnpaidOrder(slot uint32) {
 	m.notify(h.Order, holdfast.NotificationCancelled)
 }
 
-// releaseOrderUnits puts some of an order's seats back on sale. It calls selected with each seat's index within the
-// order, and releases the seat if the result is true.
+// releaseOrderUnits puts some of an order's seats back on sale. The callback `selected` gets each seat's index within
+// the order, and returns true to release that seat.
 func (m *Machine) releaseOrderUnits(slot uint32, selected func(index int) bool) {
 	h := *m.state.holds.At(slot)
 	e := m.state.events[h.Event]
@@ -126,8 +126,8 @@ func (m *Machine) refund(c *command.Refund) holdfast.Outcome {
 		return holdfast.OrderDisputed
 	}
 	chosen, ok := m.selectRefundUnits(e, h, o, c)
-	// When an event is cancelled, the amount that the organizer must refund manually is stored as one sum for the whole
-	// order. So refuse a manual refund of individual seats in that case.
+	// Refuse a manual refund of individual seats if the event was cancelled: the amount that the organizer owes is then
+	// stored as one sum for the whole order.
 	if !ok || c.ManualReference != "" && len(c.Seats) > 0 && m.state.detailsOf(o).ManualRefundDue > 0 {
 		return holdfast.SeatNotInOrder
 	}
@@ -173,10 +173,9 @@ func (m *Machine) selectRefundUnits(e *event, h *holdRecord, o *orderRecord, c *
 }
 
 // refundUnits marks the chosen seats as refunded, and returns the amount that the buyer gets back. Each seat's refund
-// is a share of the order's remaining value, proportional to the seat's price. The shares are rounded half up and
-// subtracted one at a time, so the last seat gets exactly what is left. Some currencies need coarser rounding: for
-// example, card networks accept 11.840 KWD but not 11.837 KWD. The caller must have called selectRefundUnits, which
-// sets m.holdSeats.
+// is a share of the order's remaining value, proportional to the seat's price. Shares are rounded half up to an amount
+// that card networks accept (11.840 KWD, not 11.837 KWD), and the last seat gets exactly what is left. Call
+// selectRefundUnits first, to set m.holdSeats.
 func (m *Machine) refundUnits(e *event, slot uint32, chosen uint64, reason holdfast.RefundReason) int64 {
 	h := m.state.holds.At(slot)
 	details := m.editDetails(h.Order)
@@ -365,8 +364,7 @@ func (m *Machine) reopenRefund(payment uint32, amount int64, code string) {
 	if stillOwed == 0 {
 		return
 	}
-	// When the refund was reported as complete, the payment may have entered the final state PaymentReturned. Reset the
-	// state, because the buyer is owed money again.
+	// The buyer is owed money again, so undo the state PaymentReturned that the refund may have caused.
 	m.setPaymentState(payment, holdfast.PaymentCaptured)
 	m.addFailedRefund(payment, stillOwed, code)
 }

@@ -17,8 +17,7 @@ import (
 // kept in a priority queue and delayed ones in a timing wheel, so a large outbox hardly slows down Apply.
 
 // enqueueEffect adds a task for a payment, such as a capture or refund, to the outbox. If the cluster was restored from
-// a backup after the payment began, the task is dead-lettered at once: it does not run until an operator has checked
-// it.
+// a backup after the payment began, the task does not run until an operator has checked it.
 func (m *Machine) enqueueEffect(payment uint32, kind holdfast.EffectKind, urgent bool) uint32 {
 	p := m.state.payments.Edit(payment)
 	invariant.Require(p.Effect == 0, "a payment has two outstanding effects")
@@ -107,7 +106,7 @@ func (m *Machine) scheduleEffect(slot uint32) {
 	}
 }
 
-// unscheduleEffect reverts scheduleEffect.
+// unscheduleEffect takes an outbox task off the schedule, undoing scheduleEffect.
 func (m *Machine) unscheduleEffect(slot uint32) {
 	switch effect := m.state.effects.At(slot); {
 	case effect.State == holdfast.EffectDeadLettered:
@@ -222,7 +221,7 @@ func (m *Machine) requeueEffect(slot uint32) {
 	effect := m.state.effects.Edit(slot)
 	effect.State, effect.Tries, effect.NotBefore = holdfast.EffectPending, 0, m.state.clock
 	if effect.Kind == holdfast.EffectRefund || effect.Kind == holdfast.EffectVoid {
-		// Clear the polling deadline, so that pollEffect starts a new period of pollingMsMax.
+		// Reset the deadline, so that the provider is again polled for up to pollingMsMax.
 		effect.DeadlineMs = 0
 	}
 	m.scheduleEffect(slot)

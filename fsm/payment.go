@@ -27,7 +27,7 @@ func (p *paymentRecord) costsNothing() bool { return p.Quote.TotalMinor == 0 }
 // isOpen reports whether the payment attempt is still in progress, and so can still lead to a sale.
 func (p *paymentRecord) isOpen() bool { return p.State == holdfast.PaymentBegun }
 
-// capturedOrCapturing returns the money that was captured or will be.
+// capturedOrCapturing returns the amount that has been charged to the buyer, or is about to be.
 func (p *paymentRecord) capturedOrCapturing() int64 {
 	if p.State == holdfast.PaymentCapturing {
 		return p.Quote.TotalMinor
@@ -48,8 +48,8 @@ func (m *Machine) findPaymentByRef(ref []byte) uint32 {
 	return m.paymentByID.Find(container.Hash(m.hashSeed, ref), func(slot uint32) bool { return bytes.Equal(m.state.payments.At(slot).ref(), ref) })
 }
 
-// findAttempt returns the slot in state.payments of one attempt to pay for a hold, or 0 if not found. Events without
-// payment rules have no payment records.
+// findAttempt returns the index in state.payments of one attempt to pay for a hold, or 0 if not found. Events that use
+// no payment provider have no payment records.
 func (m *Machine) findAttempt(hold holdfast.HoldID, attempt holdfast.Attempt) uint32 {
 	return m.paymentByAttempt.Find(m.hashAttempt(hold, attempt), func(slot uint32) bool {
 		p := m.state.payments.At(slot)
@@ -71,7 +71,7 @@ func (m *Machine) currentPayment(h *holdRecord) uint32 {
 	return m.findAttempt(h.ID, h.Attempt)
 }
 
-// addPayment stores and indexes a new payment, and returns its slot.
+// addPayment stores and indexes a new payment, and returns its position in state.payments.
 func (m *Machine) addPayment(p paymentRecord) uint32 {
 	p.RestoreEpoch, p.StartedMs = m.state.restoreEpoch, m.state.wallMs
 	slot := m.state.payments.Add(p)
@@ -79,7 +79,6 @@ func (m *Machine) addPayment(p paymentRecord) uint32 {
 	return slot
 }
 
-// indexPayment adds a payment to the indexes.
 func (m *Machine) indexPayment(slot uint32) {
 	p := m.state.payments.At(slot)
 	if !p.Unmatched {
@@ -150,7 +149,8 @@ func (m *Machine) voidAttempt(slot uint32) {
 	m.enqueueEffect(slot, holdfast.EffectVoid, false)
 }
 
-// ledgerBalanced reports whether the payment's ledger adds up: see the equation at the type Ledger.
+// ledgerBalanced reports whether the money charged for a payment is fully accounted for by sales, fees, refunds and
+// chargebacks. The type Ledger documents the equation.
 func (s *state) ledgerBalanced(slot uint32, p *paymentRecord) bool {
 	netSales := int64(0)
 	if p.Order != 0 {
@@ -197,7 +197,7 @@ func (s *state) paymentExpired(p *paymentRecord) bool {
 	return p.EndedMs != 0 && p.EndedMs+retentionMs <= s.wallMs && p.Order == 0 && p.Effect == 0 && !p.CountsPromo && p.ManuallyRefunded == 0
 }
 
-// isCurrentAttempt reports whether a hold or unpaid order still refers to this attempt.
+// isCurrentAttempt reports whether p is still the current payment attempt of a hold or an unpaid order.
 func (m *Machine) isCurrentAttempt(p *paymentRecord) bool {
 	slot := m.findHold(p.Hold)
 	if slot == 0 {
@@ -221,7 +221,7 @@ func (s *state) putChunks(b []byte) (first uint32) {
 	return first
 }
 
-// readChunks reads n bytes from the linked chunks that start at slot first, and appends them to the given slice.
+// readChunks reads n bytes from the linked list of chunks that starts at the given index, and appends them to a slice.
 func (s *state) readChunks(first uint32, n int, to []byte) []byte {
 	for at := first; n > 0; at = s.chunks.At(at).Next {
 		take := min(n, chunkBytes)
@@ -297,8 +297,8 @@ func (m *Machine) abandonAttempt(h *holdRecord) {
 	}
 }
 
-// sweepEffects deletes undeliverable receipts and notifications from the outbox after retentionMs. It never deletes
-// tasks that involve money, such as refunds.
+// sweepEffects deletes undeliverable receipts and notifications from the outbox (the list of background tasks) after
+// retentionMs. It never deletes tasks that involve money, such as refunds.
 func (m *Machine) sweepEffects(commandCount int) {
 	effects := &m.state.effects
 	for range min(sweepPerEntry+sweepPerCommand*commandCount, effects.Slots()) {
@@ -316,14 +316,14 @@ func (m *Machine) sweepEffects(commandCount int) {
 // An order's fees, discounts and refunds are stored in an orderDetails record. To save memory, the record is omitted if
 // it would equal defaultDetails. This optimization is not visible in snapshots or command results.
 
-// defaultDetails returns the details of an order with no fees, mail address or refunds. Such an order needs no
-// orderDetails record, because its details follow from the hold's amount. Before changing that amount, for example by
-// releasing seats, call editDetails to store the details in a record.
+// defaultDetails returns the details of an order with no fees, email address or refunds. To save space, such details
+// are not stored but derived from the hold's amount. Call editDetails to store them before that amount changes, for
+// example when seats are released.
 func defaultDetails(amount int64) orderDetails {
 	return orderDetails{Quote: command.Quote{SeatsMinor: amount, TotalMinor: amount}, RemainingMinor: amount}
 }
 
-// detailsOf returns an order's details, whether they are stored or the default.
+// detailsOf returns an order's fees, discounts and other details, or the defaults if none are stored.
 func (s *state) detailsOf(o *orderRecord) orderDetails {
 	if o.Details != 0 {
 		return *s.orderDetails.At(o.Details)
@@ -349,7 +349,7 @@ func (m *Machine) editDetails(order uint32) *orderDetails {
 	return m.state.orderDetails.Edit(m.state.orders.At(order).Details)
 }
 
-// amountOf returns the price of a hold or order. payment is the slot of the hold's current payment.
+// amountOf returns the price of a hold or order. The second argument is the index of the hold's current payment, or 0.
 func (s *state) amountOf(h *holdRecord, payment uint32) int64 {
 	switch {
 	case h.State == holdfast.HoldSold:
@@ -375,7 +375,6 @@ func (m *Machine) hashPromo(event uint16, code holdfast.PromoCode) uint64 {
 	return container.HashID(m.hashSeed+uint64(event), code)
 }
 
-// promoUses returns how many times a promotion code has been used.
 func (m *Machine) promoUses(event uint16, code holdfast.PromoCode) uint32 {
 	if slot := m.findPromo(event, code); slot != 0 {
 		return m.state.promos.At(slot).Uses

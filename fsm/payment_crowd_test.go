@@ -12,9 +12,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/seating"
 )
 
-// randomQueuePayments generates the random payment commands of randomPayments, plus commands for a waiting room. To
-// hold seats, buyers need a shopping session or an offer from the waitlist. Seats that are released, refunded or not
-// paid for are offered to the waitlist.
+// randomQueuePayments generates random commands for payments and for a waiting room. To hold seats, buyers must have
+// been admitted from the queue or have an offer from the waitlist. Seats that are released, refunded or not paid for
+// are offered to the waitlist.
 type randomQueuePayments struct {
 	randomPayments
 	entered int            // number of people who tried to join the queue
@@ -106,8 +106,8 @@ func (r *randomQueuePayments) command(s *shard) command.Command {
 	c := r.randomPayments.command(s)
 	switch c := c.(type) {
 	case *command.Hold:
-		// randomPayments.command has already added this hold to r.holds, but the queue may refuse it. Remove it here;
-		// r.after adds it back if the command succeeds.
+		// The new hold is already in r.holds, but the shard may still refuse it. Remove it for now; r.after adds it
+		// back if the command succeeds.
 		r.holds = r.holds[:len(r.holds)-1]
 		c.Buyer = r.proof().Key.Buyer()
 		// Try a few times to find a buyer who has a shopping session but no hold, so that the command can succeed.
@@ -122,8 +122,7 @@ func (r *randomQueuePayments) command(s *shard) command.Command {
 			c.Capture = holdfast.CaptureAutomatic
 		}
 	case *command.ReportUnmatchedPayment:
-		// Often turn the command into a report of a late payment: one for which the buyer was charged after the hold
-		// had ended.
+		// Often change the command to report a late payment, where the buyer was charged after the hold had ended.
 		for _, p := range s.m.state.payments.All() {
 			if p.Seats != 0 && p.Order == 0 && p.Captured == 0 && !p.costsNothing() && s.m.findHold(p.Hold) == 0 && r.IntN(2) == 0 {
 				c.Hold, c.Attempt, c.Amount, c.Captured, c.Payment = p.Hold, p.Attempt, eur(p.Quote.TotalMinor), true, fmt.Sprintf("pi_%x_%d", p.Hold[12:], p.Attempt)
@@ -194,9 +193,9 @@ func checkNoOvertaking(s *shard) {
 	}
 }
 
-// TestRandomPaymentsInAQueueKeepTheLedger runs the checks of TestRandomPaymentsKeepTheLedger on an event with a waiting
-// room. It also checks that no seat stays free while someone on the waitlist wants it, and that no waitlist offers are
-// made while payments are suspended.
+// TestRandomPaymentsInAQueueKeepTheLedger applies random payment commands to an event with a waiting room, and checks
+// that the money adds up. It also checks that no seat stays free while someone on the waitlist wants it, and that no
+// waitlist offers are made while payments are suspended.
 func TestRandomPaymentsInAQueueKeepTheLedger(t *testing.T) {
 	seeds := uint64(16)
 	if testing.Short() {

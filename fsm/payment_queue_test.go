@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// newPaidQueue creates a sale with a queue and payment rules. Two seats are free, and one visitor has a session.
+// newPaidQueue creates a sale with a queue and online payments. Two seats are free, and one visitor has been admitted.
 func newPaidQueue(t *testing.T) *queue {
 	q := &queue{shard: newCheckout(t)}
 	spec := hall()
@@ -95,8 +95,8 @@ func TestNoOffersWhileSuspended(t *testing.T) {
 	q.offered()
 }
 
-// TestLatePaymentNeedsNoSession: a payment that arrives after the session ended still buys the seats, unless they were
-// offered to the waitlist.
+// A payment that arrives after the buyer's shopping session has ended still buys the seats, unless they were offered to
+// the waitlist.
 func TestLatePaymentNeedsNoSession(t *testing.T) {
 	for _, returns := range []bool{false, true} {
 		q := newPaidQueue(t)

@@ -141,8 +141,7 @@ type bank struct {
 	captured, refunded, chargeback int64
 }
 
-// The once method returns true only the first time it is called with a given key. It keeps a repeated command from
-// being counted twice in the test's totals.
+// once returns true only on its first call with a given key, so that the test does not count a repeated command twice.
 func (b *bank) once(what string) bool {
 	again := b.counted[what]
 	b.counted[what] = true

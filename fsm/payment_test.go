@@ -485,8 +485,7 @@ func TestPaymentAccountCanBeCorrectedBeforeTheFirstPayment(t *testing.T) {
 	set(holdfast.OK, command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", FeePerUnitMinor: 1})
 }
 
-// TestPaymentsWithoutPaymentRulesKeepThemOut: an event created without payment rules cannot be given any
-// after a buyer has started paying.
+// Payment rules (the provider account, fees and tax) cannot be added to an event after a buyer has started paying.
 func TestPaymentsWithoutPaymentRulesKeepThemOut(t *testing.T) {
 	s := newSale(t)
 	spec := hall()
@@ -499,7 +498,7 @@ func TestPaymentsWithoutPaymentRulesKeepThemOut(t *testing.T) {
 }
 
 // TestOrderIsMailedAgain checks that each MailOrder command sends one more receipt, with the order's current state. If
-// the command has the hash of an email address, that receipt and all later ones go to that address.
+// the command names a new email address (by its hash), that receipt and all later ones go there.
 func TestOrderIsMailedAgain(t *testing.T) {
 	s := newCheckout(t)
 	order := s.order(4, "pi_1").Hold.Order()
@@ -547,7 +546,7 @@ func TestRefundsAddUpInAnyOrder(t *testing.T) {
 	}
 }
 
-// TestDueEffectsAreOrdered compares the priority queue with a sorted list.
+// TestDueEffectsAreOrdered checks the priority queue that orders pending tasks, by comparing it with a sorted list.
 func TestDueEffectsAreOrdered(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 3))
 	var ranked container.PriorityQueue

@@ -45,7 +45,7 @@ type job struct {
 	result  uint8 // what the worker has to report: 0 nothing, 1 done, 2 failed, 3 failed because the money was captured
 }
 
-// systemState is one state of the whole system: the machine, the provider and the workers.
+// systemState is one state of the simulated system: the shard's state machine, the payment provider and the workers.
 type systemState struct {
 	snapshot        []byte
 	intents         [4]intent // indexed by attempt number
@@ -297,7 +297,8 @@ func (x *explorer) reportProviderState(a holdfast.Attempt, status uint8) bool {
 	return true
 }
 
-// reportUnmatched simulates a worker whose Sell command was refused: it reports that the payment has no matching order.
+// reportUnmatched simulates a worker that tells the shard about a payment that has no order, because the shard refused
+// the sale.
 func (x *explorer) reportUnmatched(a holdfast.Attempt, status uint8) bool {
 	if !x.s.intents[a].refused || status != authorised && status != captured {
 		return false
@@ -381,7 +382,7 @@ func (x *explorer) clock() bool {
 	return next != 0
 }
 
-// ask applies a log entry containing only c, and returns the outcome.
+// ask applies command c to the state machine in a log entry of its own, and returns the outcome.
 func (x *explorer) ask(c command.Command) holdfast.Outcome {
 	x.n++
 	head := c.Head()
@@ -405,7 +406,7 @@ func (x *explorer) entry(stepMicros uint32, cmds ...command.Command) holdfast.Ou
 	return r.Outcome
 }
 
-// add records the state that a step led to, checks it if it is new, and returns its index.
+// add records the state reached by a simulation step, checks the state if it is new, and returns its index.
 func (x *explorer) add(parent int, by string, system bool) int {
 	x.adoptJobs()
 	key := x.key()

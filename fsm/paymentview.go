@@ -37,7 +37,7 @@ type EffectView struct {
 	Code         string // error code of the last try
 }
 
-// PaymentView is the current state of a payment attempt with its ledger.
+// PaymentView is the current state of a payment attempt, with its amounts (captured, refunded and so on).
 type PaymentView struct {
 	Hold         holdfast.HoldID
 	Event        holdfast.EventID
@@ -86,7 +86,7 @@ type QuoteView struct {
 }
 
 // Quote returns the amount to pay for a hold, or for an order whose first payment failed. code is an optional promotion
-// code. The outcome is the one that BeginPayment would return for the same hold and code.
+// code. An outcome other than OK says why there is no quote, such as an unknown code.
 func (m *Machine) Quote(event holdfast.EventID, hold holdfast.HoldID, code holdfast.PromoCode) (QuoteView, holdfast.Outcome) {
 	e, slot, o := m.findCommandHold(event, hold)
 	if o != holdfast.OK {
@@ -144,7 +144,7 @@ func (m *Machine) Payment(ref string) (PaymentView, bool) {
 	return PaymentView{}, false
 }
 
-// Attempt looks up a payment by its hold and attempt number.
+// Attempt looks up one attempt to pay for a hold, by the attempt's number.
 func (m *Machine) Attempt(hold holdfast.HoldID, attempt holdfast.Attempt) (PaymentView, bool) {
 	if slot := m.findAttempt(hold, attempt); slot != 0 {
 		return m.state.paymentView(slot), true
@@ -327,9 +327,8 @@ func (s *state) countProblems(e *event, problems *sales.Problems) {
 // Persons returns a function that looks up the encrypted personal data of a hold or order. Each ID can be looked up
 // only once; the result is nil for a repeated or unknown ID.
 //
-// A StateView has no indexes, so all lookups share one pass over the table: each resumes where the last one stopped,
-// and remembers the records that it skips. Few are skipped if the caller looks up orders in the order of sale. step is
-// called for each record scanned, so that the caller can throttle the scan.
+// All lookups share one scan of the table, which uses the least memory if the oldest sale is looked up first. The
+// callback `step` runs for each record scanned, so that the caller can throttle the scan.
 func (sv *StateView) Persons(step func()) func(holdfast.HoldID) []byte {
 	skipped, lastSlot := map[holdfast.HoldID]uint32{}, uint32(0)
 	return func(hold holdfast.HoldID) []byte {
@@ -393,7 +392,7 @@ type ManualRefundView struct {
 	Reference   string
 }
 
-// manualRefundsOf returns the manual refunds of the order in a slot, oldest first.
+// manualRefundsOf returns the refunds that the organizer paid by hand for the order with this index, oldest first.
 func (s *state) manualRefundsOf(order uint32) (views []ManualRefundView) {
 	payment := s.orders.At(order).Payment
 	for _, r := range s.manualRefunds {

@@ -34,8 +34,8 @@ func (s *shard) knows(hold holdfast.HoldID, want string) {
 	equal(s, "persons", s.m.state.persons.Len(), map[bool]int{true: 1}[ok])
 }
 
-// TestBuyerOfALatePaymentGetsAReceipt: after a hold expired, its personal data is kept while a late payment may still
-// buy the seats. It is deleted as soon as that is ruled out.
+// After a hold expires, its personal data is kept while a late payment may still buy the seats. The data is deleted as
+// soon as that is ruled out.
 func TestBuyerOfALatePaymentGetsAReceipt(t *testing.T) {
 	unmatched := func(r command.Result, minor int64) *command.ReportUnmatchedPayment {
 		return &command.ReportUnmatchedPayment{Hold: r.Hold, Attempt: 1, Amount: eur(minor), Captured: true, Mode: holdfast.ModeTest, Account: "acct", Payment: "pi_1"}

@@ -19,7 +19,7 @@ import (
 // A phase decides who may buy, how many tickets, and which seats. An allocation is a set of seats that are kept back
 // from the public sale, for sponsors for example. A phase or an allocation can require an access code.
 
-// applyPhase updates the event's phase and allocations to match the wall clock.
+// applyPhase brings the event's current sale phase, and the seats on sale in it, up to date with the wall clock.
 func (m *Machine) applyPhase(e *event) {
 	phase, soldAs := e.spec.PhaseAt(m.state.wallMs), e.spec.AllocationsAt(m.state.wallMs)
 	changed := phase != e.phaseIndex || !slices.Equal(soldAs, e.units.SoldAs())
@@ -42,13 +42,11 @@ func (m *Machine) applyPhase(e *event) {
 	}
 }
 
-// endPhaseQueue deletes the queue and sessions of a phase that has ended, so that the next phase can start a new queue.
-// Holds stay until their deadline. Visitors on the waitlist keep their place if they left an email address, and are
-// removed otherwise.
+// endPhaseQueue deletes the queue and shopping sessions of a sale phase that has ended, so that the next phase can
+// start a new queue. Holds stay until their deadline. Visitors stay on the waitlist only if they left an email address.
 func (m *Machine) endPhaseQueue(e *event) {
 	m.dropWaitlistEntries(e, false)
-	// The waitlist is ordered by queue position, but positions in the old queue mean nothing in the next one. So clear
-	// each Position, and preserve the order in the field Arrival.
+	// Positions in the old queue mean nothing in the next one. Clear them, and keep the waitlist's order in Arrival.
 	for i, slot := range e.waitlist {
 		r := m.state.waitlist.Edit(slot)
 		r.Position, r.Arrival = 0, uint32(i)
@@ -247,8 +245,8 @@ func (m *Machine) checkAccess(e *event, allocation holdfast.AllocationIndex, cod
 }
 
 // allocationFor returns the allocation (group of seats) from which to pick a buyer's seats. The result can differ from
-// the requested allocation, for example if the buyer's access code unlocks reserved seats. codeSlot is that code's slot
-// in state.accessCodes, or 0 for no code.
+// the requested allocation, for example if the buyer's access code unlocks reserved seats. codeSlot is that code's
+// index in state.accessCodes, or 0 for no code.
 func (m *Machine) allocationFor(e *event, allocation holdfast.AllocationIndex, codeSlot uint32) holdfast.AllocationIndex {
 	if codeSlot != 0 && !e.isAccessible(allocation) {
 		if unlocked := m.state.accessCodes.At(codeSlot).Allocation; unlocked != holdfast.Public {
@@ -263,9 +261,8 @@ func (m *Machine) allocationFor(e *event, allocation holdfast.AllocationIndex, c
 
 func compareCodes(a, b holdfast.AccessCode) int { return slices.Compare(a[:], b[:]) }
 
-// limitToAccessCodeSeats restricts a request to an access code's seats, if the code lists any. Explicitly selected
-// seats must be on the list; a request by quantity gets the first free ones. It returns false if the request cannot be
-// met.
+// limitToAccessCodeSeats applies an access code that is valid only for certain seats. Seats that the buyer chose must
+// be among them; a request for any n seats gets the first free ones. It returns false if the request cannot be met.
 func (m *Machine) limitToAccessCodeSeats(e *event, codeSlot uint32, request *seating.Request) bool {
 	if codeSlot == 0 || len(m.state.accessCodes.At(codeSlot).Seats) == 0 || seating.SelectedTickets(request.Selections) == 0 {
 		return true

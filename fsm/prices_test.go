@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// newFamilySale creates a sale with adult and child prices: 50.00 and 20.00 in gold, 30.00 and free in silver.
+// newFamilySale creates a sale with adult/child prices of 50.00/20.00 in the gold tier and 30.00/0.00 in silver.
 func newFamilySale(t testing.TB, rules command.PaymentRules) *shard {
 	return newCheckout(t, func(spec *command.EventSpec) {
 		spec.Prices.Types = []command.PriceType{{Name: "adult"}, {Name: "child", TierMinor: []int64{2000, 0, 0}}}
@@ -26,7 +26,7 @@ func (s *shard) setChildren(h command.Result, seats ...holdfast.SeatIndex) comma
 }
 
 // TestFeesOfOrdersWithFreeSeats: a free child ticket incurs no per-seat fee, so adding one does not change the total.
-// Log entries with an older rules version still charge the fee for both seats.
+// Log entries written under the rules of an older version still charge the fee for both seats.
 func TestFeesOfOrdersWithFreeSeats(t *testing.T) {
 	s := newFamilySale(t, command.PaymentRules{FeePerUnitMinor: 100, FeePerOrderMinor: 50})
 	h := s.hold(1, 10, 11) // two seats in the silver tier, where children are free

@@ -54,7 +54,6 @@ func (m *Machine) openQueue(c *command.OpenQueue) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// joinQueue adds a batch of visitors to the event's queue.
 func (m *Machine) joinQueue(c *command.JoinBatch) holdfast.Outcome {
 	e := m.event(c.Event)
 	switch {
@@ -95,9 +94,9 @@ func (m *Machine) joinQueue(c *command.JoinBatch) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// fillJoinBatchResult tells the frontend which queue numbers its visitors got. If the command lists the visitors, the
-// result has an entry for each. Otherwise the result has only the queue number of the first visitor. The batch of
-// visitors is looked up by its Merkle root, so that a retried command gets the same number.
+// fillJoinBatchResult tells the frontend which queue numbers its visitors got. If the command lists the visitors
+// individually, the result has an entry for each; otherwise it has only the first visitor's number. A retried command
+// gets the same numbers.
 func (m *Machine) fillJoinBatchResult(c *command.JoinBatch, o holdfast.Outcome) {
 	r, e := &m.output.result, m.event(c.Event)
 	if e == nil {
@@ -185,7 +184,7 @@ func (m *Machine) updateNextScheduled() {
 	}
 }
 
-// applyDueSchedules applies the scheduled changes, event by event in the order of creation.
+// applyDueSchedules applies the scheduled changes whose time has come. It goes through the events in order of creation.
 func (m *Machine) applyDueSchedules() {
 	if m.nextScheduledMs == 0 || m.nextScheduledMs > m.state.wallMs {
 		return
@@ -217,8 +216,8 @@ func (m *Machine) drawQueue(c *command.Draw) holdfast.Outcome {
 		}
 		return holdfast.QueueConflict
 	}
-	// If the draw has no scheduled cut-off time and needs no random beacon, this Draw command also closes entry to the
-	// draw.
+	// Visitors can normally join the draw until a scheduled time. If there is no such time, and the draw needs no
+	// public random value, then this command itself closes the draw to new visitors.
 	manualCutOff := q.state == holdfast.QueueOpen && rules.DrawMs == 0 && rules.Beacon.Kind == holdfast.BeaconNone
 	if q.state == holdfast.QueueOpen && !manualCutOff {
 		return holdfast.QueueConflict
@@ -250,8 +249,8 @@ func (m *Machine) drawQueue(c *command.Draw) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// fillDrawResult fills in the result of a Draw command. If the draw is still waiting for the public beacon's random
-// value, RetryAfterMs is the time until it may proceed without that value.
+// fillDrawResult fills in the result of a Draw command. If the draw is still waiting for its public random value,
+// RetryAfterMs says how long it is until the draw may go ahead without it.
 func (m *Machine) fillDrawResult(c *command.Draw, o holdfast.Outcome) {
 	m.addEventToResult(c.Event)
 	if e := m.event(c.Event); o == holdfast.BeaconPending && e.queue.state == holdfast.QueueFrozen {
@@ -261,7 +260,7 @@ func (m *Machine) fillDrawResult(c *command.Draw, o holdfast.Outcome) {
 	}
 }
 
-// beaconRound returns the public beacon's random value that the draw used, or nil if it used none.
+// beaconRound returns the public random value that was mixed into the draw, or nil if there was none.
 func (q *queueRecord) beaconRound() *holdfast.BeaconRound {
 	if q.beacon.IsZero() {
 		return nil
@@ -284,8 +283,8 @@ func (m *Machine) setQueue(c *command.SetQueue) holdfast.Outcome {
 	case c.Change == command.QueueFreeze && e.queue.state == holdfast.QueueUnopened:
 		return holdfast.QueueNotOpen
 	case c.Change == command.QueueFreeze && (e.queueSpec.DrawMs != 0 || e.queue.state == holdfast.QueueDrawn):
-		// Freezing the queue closes entry to the draw. A command cannot freeze it if a cut-off time is scheduled, or if
-		// the draw has already been made.
+		// QueueFreeze stops new visitors from entering the draw. It is refused if the draw is scheduled for a fixed
+		// time, or has already been made.
 		return holdfast.QueueConflict
 	}
 
@@ -312,7 +311,7 @@ func (m *Machine) setQueue(c *command.SetQueue) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// publishQueueChanges notifies watchers of each queue that markQueueChanged has flagged.
+// publishQueueChanges notifies clients that are watching an event if the event's queue has changed.
 func (m *Machine) publishQueueChanges() {
 	for _, e := range m.changedQueues {
 		e.queue.changed = false

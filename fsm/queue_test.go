@@ -91,8 +91,8 @@ func randomQueue(t testing.TB) (*queue, []uint32) {
 	return q, []uint32{q.m.findBuyer(e, queueKey(0).Buyer()), q.m.findBuyer(e, queueKey(1).Buyer()), q.m.findBuyer(e, queueKey(3).Buyer())}
 }
 
-// TestBuyerRecordFitsACacheLine checks the sizes of the queue's records. It also checks that joining the queue creates
-// no buyer record: the visitor gets one only with their first command.
+// TestBuyerRecordFitsACacheLine checks the sizes of the queue's records. It also checks that joining the queue stores
+// no record per visitor.
 func TestBuyerRecordFitsACacheLine(t *testing.T) {
 	equal(t, "bytes of a visitor", unsafe.Sizeof(buyerRecord{}), 64)
 	equal(t, "bytes of a join batch", unsafe.Sizeof(draw.JoinBatch{}), 40)
@@ -173,8 +173,8 @@ func TestViewOfAQueueDoesNotChange(t *testing.T) {
 	}
 }
 
-// TestOfferIDsDifferFromCommandIDs: a waitlist offer is a hold with a predictable ID. A client must not be able to take
-// that ID for a hold of its own.
+// Seats offered to a visitor on the waitlist are reserved by a hold with a predictable ID. A client must not be able to
+// use that ID for a hold of its own.
 func TestOfferIDsDifferFromCommandIDs(t *testing.T) {
 	q, _ := randomQueue(t)
 	next := offerID(theEvent, q.m.event(theEvent).queue.offerCount+1)
@@ -217,7 +217,7 @@ func TestSchedulesFollowTheWallClock(t *testing.T) {
 	equal(t, "the next scheduled time after all changes", s.m.NextScheduledMs(), 0)
 }
 
-// TestTurnsDoNotExpireWhilePaused: while a sale is paused, neither turns nor sessions expire.
+// While a sale is paused, visitors keep their turn to enter the shop, and shopping sessions do not expire.
 func TestTurnsDoNotExpireWhilePaused(t *testing.T) {
 	q := newQueue(t, command.QueueRules{CallMs: 10_000, IdleMs: 10_000, SessionMs: 20_000}, 5)
 	q.must(holdfast.OK, &command.AdvanceQueue{Count: 2})
@@ -304,9 +304,8 @@ func TestInconsistentQueueSnapshotIsRefused(t *testing.T) {
 	}
 }
 
-// A JoinBatch command can list the visitors who join the queue, and the shard stores each listed visitor. This test
-// lists enough visitors to fill many frames of a snapshot. A shard restored from that snapshot must have the same
-// state, and return the same queue entries.
+// The visitors who have joined the queue must survive a snapshot and restore. The test adds several thousand, so that
+// the snapshot stores them in many pieces.
 func TestListedJoinsSurviveASnapshot(t *testing.T) {
 	s := newCheckout(t, func(spec *command.EventSpec) { spec.Queue.Enabled = true })
 	s.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})

@@ -26,8 +26,8 @@ const (
 	requeueSpread        = 64
 )
 
-// queueStateOf returns the state of a buyer's queue entry, or false if the buyer has none. slot may be 0, which stands
-// for a buyer without a record.
+// queueStateOf returns the state of a buyer's queue entry, or false if the buyer has none. slot is the buyer's index in
+// state.buyers, or 0 for an unknown buyer.
 func (m *Machine) queueStateOf(slot uint32) (holdfast.QueueEntryState, bool) {
 	if slot == 0 {
 		return 0, false
@@ -118,8 +118,8 @@ func (m *Machine) startSession(c *command.StartSession) holdfast.Outcome {
 	case q.entriesByState[holdfast.EntryAdmitted] >= ceiling:
 		return holdfast.SessionsFull
 	case !hasEntry && slot != 0 && m.state.buyers.At(slot).NewestHold != 0 && len(e.spec.Phases) > 0:
-		// The buyer still has a hold from an earlier sale phase. Refuse, because a session ends when its buyer's hold
-		// ends, so the old hold would cut the new session short.
+		// The buyer still has a hold from an earlier phase of the sale. Refuse to start a shopping session, because the
+		// end of that old hold would also end the new session.
 		return holdfast.BuyerHasHold
 	}
 
@@ -127,8 +127,7 @@ func (m *Machine) startSession(c *command.StartSession) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// queueRefusal checks the precondition of commands that are allowed only after the queue's draw. It returns OK if they
-// may run, and otherwise the reason for refusing them.
+// queueRefusal returns OK if the event's queue is in use and its draw has taken place, or else the reason for refusing.
 func queueRefusal(e *event) holdfast.Outcome {
 	switch {
 	case e == nil:
@@ -150,8 +149,8 @@ func isFinal(s holdfast.QueueEntryState) bool {
 	return s == holdfast.EntryFinished || s == holdfast.EntryLeft
 }
 
-// ensureQueueEntry returns the slot of the buyer record for the queue entry that the proof p identifies. It creates the
-// record if necessary.
+// ensureQueueEntry finds or creates the buyer record that stores a visitor's queue entry, and returns its index in
+// state.buyers. The proof p identifies the entry.
 func (m *Machine) ensureQueueEntry(e *event, p *command.Proof) (slot uint32) {
 	slot = m.findBuyer(e, p.Key.Buyer())
 	if slot == 0 {
@@ -245,8 +244,8 @@ func (m *Machine) stopIdleTimer(h *holdRecord) {
 	}
 }
 
-// updateEntryAfterHold updates the buyer's queue entry after their hold has expired or been released. Expiry also ends
-// the buyer's session, while a release does not. If the hold was a waitlist offer, the offer ends in both cases.
+// updateEntryAfterHold updates a buyer's queue entry after their hold has expired or been released. Only expiry also
+// ends their shopping session. If the seats were offered to the buyer from the waitlist, that offer ends in both cases.
 func (m *Machine) updateEntryAfterHold(h *holdRecord, endReason holdfast.Outcome) {
 	e, b := m.state.events[h.Event], m.state.buyers.At(h.Buyer)
 	e.queue.admission.conversionRate.add(0, 1)
@@ -270,7 +269,7 @@ func (m *Machine) expireSession(e *event, slot uint32) {
 	m.setQueueState(e, slot, holdfast.EntrySessionExpired)
 }
 
-// finishQueueEntry marks a buyer's queue entry as finished. It is called when their hold h has been sold.
+// finishQueueEntry marks a buyer's queue entry as finished, after they have bought the seats of hold h.
 func (m *Machine) finishQueueEntry(h *holdRecord) {
 	e := m.state.events[h.Event]
 	e.queue.admission.totals.Sold++
@@ -282,9 +281,9 @@ func (m *Machine) finishQueueEntry(h *holdRecord) {
 	m.setQueueState(e, h.Buyer, holdfast.EntryFinished)
 }
 
-// expireSessions ends the sessions that have expired, sorted by deadline and then by buyer. When a buyer is active,
-// only the deadline in the buyer record moves, not the timer. So when a timer fires, the deadline is checked again. No
-// session expires while the queue or the sale is paused.
+// expireSessions ends the shopping sessions that have expired, in order of deadline and then of buyer. A buyer's
+// activity extends their deadline but does not reset their timer, so the deadline is checked again when the timer
+// fires. No session expires while the queue or the sale is paused.
 func (m *Machine) expireSessions() {
 	m.expiredSlots = m.sessionTimers.Due(m.state.clock, m.expiredSlots[:0], func(slot uint32) holdfast.HoldID { return holdfast.HoldID(m.state.buyers.At(slot).ID) })
 	toEnd := m.expiredSlots[:0]
@@ -332,7 +331,7 @@ func (m *Machine) addQueueEntryToResult(e *event, p *command.Proof) {
 }
 
 // effectiveState returns the queue state to show to a visitor, and when that state ends. It can differ from the stored
-// state: whether it is the visitor's turn is not stored, but computed from the queue's admissionState.
+// state, because "it is your turn" is never stored, but computed when needed.
 func (m *Machine) effectiveState(e *event, b *buyerRecord, state holdfast.QueueEntryState) (holdfast.QueueEntryState, holdfast.Clock) {
 	switch state {
 	case holdfast.EntryAdmitted:

@@ -61,7 +61,7 @@ func (m *Machine) fillUnmatchedPaymentResult(c *command.ReportUnmatchedPayment, 
 	}
 }
 
-// findUnmatched returns the slot (index in state.payments) of the payment that c reports, or 0 if there is none. It
+// findUnmatched returns the index in state.payments of the payment that command c reports, or 0 if there is none. It
 // first searches by the provider's id for the payment. If that fails, it looks for a payment with the same hold and
 // attempt number that has no provider id yet.
 func (m *Machine) findUnmatched(c *command.ReportUnmatchedPayment) uint32 {
@@ -87,8 +87,7 @@ func (m *Machine) captureUnmatched(payment uint32, amount int64) {
 	m.dropEffect(p.Effect)
 	m.state.payments.Edit(payment).Captured = amount
 	m.setPaymentState(payment, holdfast.PaymentCaptured)
-	// If the payment belongs to a known payment attempt, the attempt's hold may still be waiting for the payment's
-	// result. End that hold.
+	// If the shard knew of this payment attempt, its hold may still be waiting for the result. End that hold.
 	if !p.Unmatched {
 		m.expireWaitingHold(p.Hold, p.Attempt)
 	}
@@ -112,7 +111,7 @@ func (m *Machine) sellFromLatePayment(payment uint32) bool {
 		return false
 	}
 	seats, types := m.state.attemptSeats(&p)
-	// Do not sell at a price type that needs an access code. When the hold ended, it lost its right to use the code.
+	// Refuse the sale if a ticket's price type needs an access code, because the hold gave up its code when it ended.
 	if slices.ContainsFunc(types, e.needsCode) {
 		return false
 	}
@@ -150,7 +149,8 @@ func (m *Machine) sellFromLatePayment(payment uint32) bool {
 	if buyerSlot == 0 {
 		buyerSlot = m.addBuyer(e, p.Buyer)
 	}
-	// An order is made from a hold, so recreate the hold. It is sold at once, so any future deadline will do.
+	// Only a hold can become an order, so recreate the hold that has ended. It is sold at once, so any future deadline
+	// will do.
 	slot := m.addHold(holdRecord{
 		ID: p.Hold, Deadline: m.state.clock + 1, Amount: e.totalPrice(p.PriceList, seats), Buyer: buyerSlot, Event: e.index, PriceList: p.PriceList,
 		Attempt: p.Attempt, UnitCount: p.SeatCount, State: holdfast.HoldHeld,

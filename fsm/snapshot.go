@@ -19,9 +19,9 @@ import (
 )
 
 // A snapshot contains the machine's state, and the state hash is the SHA-256 of a snapshot. Machines that applied the
-// same entries write the same bytes, even if one was restored in between. So a snapshot contains everything that
-// influences later results, including the order of free slots and how far the incremental cleanups (such as
-// sweepBuyers) have got. It omits whatever can be recomputed.
+// same entries write the same bytes, even if one was restored in between. To ensure this, a snapshot contains
+// everything that influences later results, even the order in which free records are reused and the progress of
+// incremental cleanups. It omits whatever can be recomputed.
 //
 // A snapshot starts with snapshotMagic and the format number. Its parts, which snapshot_records.go lists, follow in
 // checksummed frames (see package frame). Each release of holdfast reads its own format and all older ones, and refuses
@@ -155,7 +155,7 @@ func Restore(cfg Config, r io.Reader) (*Machine, error) {
 	return m, nil
 }
 
-// readHead reads the magic and the format number.
+// readHead reads the start of a snapshot: the magic bytes and the format number.
 func readHead(r io.Reader) (format uint32, err error) {
 	fault := func(format string, args ...any) (uint32, error) {
 		return 0, &holdfast.Error{Kind: holdfast.Invalid, Op: "restore", Field: "format", Message: fmt.Sprintf(format, args...)}

@@ -92,8 +92,8 @@ func (q *queueRecord) write(f *frame.Writer) {
 	}
 }
 
-// leavesFollow is a flag bit that a snapshot sets in the size of a batch of queue joins. If it is set, the snapshot
-// stores the hash of each visitor in the batch (the leaves of a Merkle tree) instead of only the tree's root.
+// leavesFollow is a flag bit in a snapshot's count of the visitors who joined in one batch. If it is set, the snapshot
+// stores each visitor's hash (the leaves of a Merkle tree) instead of only the tree's root.
 const leavesFollow = 1 << 31
 
 // readListed reads and stores the hashes of the visitors in one batch of queue joins, and returns their Merkle root.
@@ -153,11 +153,11 @@ func (r *waitlistEntry) write(f *frame.Writer) {
 	f.Bytes(r.Offer[:])
 }
 
-// offerFollows is a flag bit that a snapshot sets in the seat count of a waitlist entry, to show that it also stores
-// the entry's Offer field.
+// offerFollows is a flag bit that a snapshot sets in the seat count of a waitlist entry. It means that the snapshot
+// also stores the entry's Offer field: the ID reserved for a future offer of seats.
 const offerFollows = 0x80
 
-// readQueues reads the queues and the waitlist that writeQueues wrote to a snapshot.
+// readQueues reads the queues and the waitlist from a snapshot.
 func (s *state) readQueues(f *frame.Reader) {
 	last := -1 // event index of the previous queue; queues must be stored in ascending order
 	for f.BeginEither(partQueue, partWaitlist) == partQueue {

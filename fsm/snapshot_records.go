@@ -19,12 +19,12 @@ const (
 
 	// formatWithoutQueues is the first snapshot format, which predates queues and payments.
 	formatWithoutQueues = 1
-	// firstStoredRulesVersion is the first version of the state machine's rules that stores its version number in
-	// snapshots.
+	// firstStoredRulesVersion is the oldest version of the state machine's rules whose snapshots record that version
+	// number.
 	firstStoredRulesVersion = 3
 )
 
-// The parts of a snapshot. The numbers are stored: never change them, only add new ones.
+// These numbers identify the parts of a snapshot. They are stored on disk: never change them, only add new ones.
 const (
 	partMachine    uint8 = 1
 	partEvent      uint8 = 2 // written once per event
@@ -396,7 +396,8 @@ func (s *state) readOrder(o *orderRecord, f *frame.Reader) {
 	}
 }
 
-// validatePayments checks that payments, effects and related records refer only to records that exist.
+// validatePayments checks that payments, effects (background tasks) and related records refer only to records that
+// exist.
 func (s *state) validatePayments() error {
 	if int(s.paymentSweepCursor) > s.payments.Slots() || int(s.effectSweepCursor) > s.effects.Slots() {
 		return fmt.Errorf("the sweeps are at payment %d and effect %d", s.paymentSweepCursor, s.effectSweepCursor)
@@ -449,8 +450,8 @@ func (s *state) validatePayments() error {
 
 func chunksFor(bytes int) int { return (bytes + chunkBytes - 1) / chunkBytes }
 
-// validChunks returns the length of the linked list of chunks that starts at slot first. ok is false if the list is
-// broken or circular.
+// validChunks counts the nodes in a linked list of data chunks, starting at the table slot given by `first`. ok is
+// false if the list is broken or circular.
 func (s *state) validChunks(first uint32) (n int, ok bool) {
 	for at := first; at != 0; at = s.chunks.At(at).Next {
 		if n++; !s.chunks.Has(at) || n > s.chunks.Len() {

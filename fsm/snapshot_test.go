@@ -102,7 +102,8 @@ func (r *randomCommands) command(s *shard) command.Command {
 	}
 }
 
-// entry applies the same random entry to several shards, which must return equal results.
+// The entry method generates a random log entry and applies it to all the given shards, which must return equal
+// results.
 func (r *randomCommands) entry(s *shard, others ...*shard) {
 	s.Helper()
 	var cmds []command.Command
@@ -181,7 +182,7 @@ func TestRestoreOfAnEmptyMachine(t *testing.T) {
 }
 
 // TestRestoreOfFullEndedHolds restores state that only a long-running shard has: a full ring buffer of ended holds, and
-// remembered command outcomes with many different expiry times.
+// stored results of past commands with many different expiry times.
 func TestRestoreOfFullEndedHolds(t *testing.T) {
 	s := newSale(t)
 	for i := range uint32(dedup.EndedHoldsMax + 1000) {
@@ -264,7 +265,7 @@ func TestRestoreDetectsEveryDamage(t *testing.T) {
 	}
 }
 
-// framesOf splits a snapshot into its header and its frames.
+// framesOf splits a snapshot into its header and the checksummed blocks (frames) that follow.
 func framesOf(b []byte) (frames [][]byte) {
 	head := len(snapshotMagic) + 4
 	frames, b = append(frames, b[:head]), b[head:]
@@ -342,9 +343,9 @@ func TestWriteToReturnsTheWritersError(t *testing.T) {
 	}
 }
 
-// TestSnapshotFormatOneStaysReadable restores a stored snapshot of format 1, which had no queues and no payments. If it
-// became unreadable, members would lose their state in an upgrade. An old version wrote the file after the same random
-// commands that aRandomSale applies here. Format 1 has no order states, so all its orders are restored as paid.
+// TestSnapshotFormatOneStaysReadable restores a snapshot in format 1, which had no queues, payments or order states. If
+// it became unreadable, members would lose their state in an upgrade. An old version wrote the file after the same
+// random commands that this test applies. All its orders must be restored as paid.
 func TestSnapshotFormatOneStaysReadable(t *testing.T) {
 	kept, err := os.ReadFile(filepath.Join("testdata", "format-1.snapshot"))
 	if err != nil {
@@ -394,15 +395,15 @@ func FuzzRestore(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) { tryToRestore(t, b) })
 }
 
-// FuzzRestoreWithValidChecksums changes a valid snapshot and corrects the checksums. Restore may refuse the result.
-// Otherwise the restored machine may stop at an assertion, but no other panic may occur.
+// FuzzRestoreWithValidChecksums corrupts a snapshot, recomputes its checksums, and restores it. The restore may return
+// an error, and the restored machine may fail an assertion, but nothing else may panic.
 func FuzzRestoreWithValidChecksums(f *testing.F) {
 	s, _ := aRandomSale(f, 4, 40)
 	fuzzSums(f, snapshot(f, s.m))
 }
 
-// FuzzRestorePaymentsWithValidChecksums changes a snapshot that has many payments, corrects its checksums, and restores
-// it. Errors and failed assertions are allowed, but no other panic.
+// FuzzRestorePaymentsWithValidChecksums corrupts a snapshot that has many payments, recomputes its checksums, and
+// restores it. The restore may return an error or fail an assertion, but must not panic in any other way.
 func FuzzRestorePaymentsWithValidChecksums(f *testing.F) {
 	s := runRandomPayments(f, 4, 60)
 	fuzzSums(f, snapshot(f, s.m))
@@ -476,8 +477,8 @@ func onlyAssertions(t *testing.T, f func()) {
 	f()
 }
 
-// BenchmarkSnapshot measures taking a state view, writing its snapshot, and restoring it. The state has a million
-// seats, 500,000 single-seat holds, and one remembered command outcome per hold.
+// BenchmarkSnapshot measures capturing a shard's state, writing it as a snapshot, and restoring it. The state has a
+// million seats, 500,000 single-seat holds, and the stored result of each hold's command.
 //
 //	go test ./fsm -run '^$' -bench Snapshot -benchtime 3x
 func BenchmarkSnapshot(b *testing.B) {

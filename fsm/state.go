@@ -29,9 +29,9 @@ type state struct {
 	clock  holdfast.Clock // hold clock: the sum of the elapsed times in all log entries
 	wallMs int64          // latest wall-clock time in any log entry, in Unix milliseconds
 
-	// rulesVersion is the highest version of the state machine's logic (command.RulesVersion) applied so far. Versions
-	// below 3 are stored as 0 and left out of snapshots. Older builds lack this field, and snapshots must stay
-	// identical to theirs.
+	// rulesVersion is the highest version of the state machine's logic (command.RulesVersion) applied so far. Below
+	// version 3 it stays 0 and is left out of snapshots, so that they are identical to those of older builds, which
+	// lack this field.
 	rulesVersion uint8
 
 	pictures     pictures.Store
@@ -67,7 +67,7 @@ type state struct {
 }
 
 // For each log entry, garbage collection checks sweepPerEntry records of each table, plus sweepPerCommand for each
-// command. The first part makes progress when traffic is low; the second keeps up with new records.
+// command. The fixed amount ensures progress when traffic is low; the amount per command keeps up with new records.
 const (
 	sweepPerEntry   = 16
 	sweepPerCommand = 1
@@ -96,8 +96,8 @@ func (s *state) freeze(pin *container.Pin) state {
 	return view
 }
 
-// The records in a Slab have a fixed size and no pointers, so that Go's garbage collector need not scan them. Fields
-// named _ are padding.
+// Records that are stored in a container.Slab have a fixed size and no pointers, so that Go's garbage collector need
+// not scan them. Fields named _ are padding.
 
 // holdRecord stores a hold until its seats are free again. If the hold is sold, the record stays as part of the order.
 // Its size is 64 bytes, which is one cache line.
@@ -128,8 +128,8 @@ type holdRecord struct {
 }
 
 // orderRecord holds the fields of an order that are not in its holdRecord. Orders are never deleted, so they take most
-// of the memory in a long sale. To keep this record at 88 bytes, rarely used fields are in orderDetails. Slots are
-// assigned in order of sale.
+// of the memory in a long sale. To keep this record at 88 bytes, rarely used fields are in orderDetails. Orders are
+// stored in order of sale.
 type orderRecord struct {
 	SoldAtMs int64            // time of the sale, in Unix milliseconds
 	Hold     uint32           // slot in state.holds of the hold that was sold
@@ -188,7 +188,7 @@ type buyerRecord struct {
 }
 
 // An event is a concert, match or similar, with its seats and its queue. Never modify spec or priceLists in place;
-// assign new values instead, because a StateView may still be reading the old ones.
+// assign new values instead, because another goroutine may still be reading the old ones through a StateView.
 type event struct {
 	id             holdfast.EventID
 	index          uint16 // index in state.events
@@ -220,20 +220,18 @@ type event struct {
 
 	orderSweep orderSweep // progress in processing the orders after a cancellation or postponement
 
-	// waitlist holds this event's waitlist entries, as slots in state.waitlist, in the order in which they get offers.
-	// It is derived from those records. The machine changes the slice in place, so a StateView may read only its
-	// length.
+	// waitlist lists this event's waitlist entries, as indexes into state.waitlist, in the order in which they get
+	// offers. The slice is changed in place, so other goroutines may read only its length through a StateView.
 	waitlist  []uint32
 	offersDue bool // whether the event is listed in Machine.eventsWithOffersDue
 }
 
-// priceListsMax limits the number of price lists of an event, which are never deleted. At the limit, a price change is
-// refused with EventConflict. The limit allows one change an hour for five months, which uses 2 MiB.
+// priceListsMax limits how many versions of its prices an event can have; old versions are never deleted. Further price
+// changes are refused with EventConflict. The limit allows one change an hour for five months, which uses 2 MiB.
 const priceListsMax = 4096
 
-// An orderSweep is the progress of going through all orders of a cancelled or postponed event, to refund or inform
-// their buyers. The work is spread over many log entries. The remaining orders are in the slots from next up to, but
-// not including, end.
+// An orderSweep tracks a pass over all orders of a cancelled or postponed event, which refunds or informs their buyers.
+// The pass takes many log entries. The orders still to be handled are those in the slot range [next, end).
 type orderSweep struct{ next, end uint32 }
 
 func (a orderSweep) running() bool { return a.next < a.end }
@@ -305,8 +303,8 @@ type admissionState struct {
 	rateCredit    uint64                 // token bucket for the admission rate, in millionths of a visitor
 	rateCreditAt  holdfast.Clock         // when rateCredit was updated
 
-	// The next fields hold the state of the controller that decides how many visitors to admit. They are stored so that
-	// a new leader can continue from them. They are copied from the last command.AdvanceQueue, which documents them.
+	// The next fields hold the state of the controller that decides how many visitors to admit, so that a new leader
+	// can resume it. See command.AdvanceQueue, from which they are copied.
 	target            uint32
 	busyPermille      uint16
 	providerPerMinute uint32
@@ -355,8 +353,8 @@ type waitlistEntry struct {
 }
 
 // paymentRecord stores one payment attempt and its amounts. If the payment has an order, the record is kept forever.
-// Otherwise it is deleted retentionMs after the payment has ended. An unmatched payment (money at the provider that no
-// attempt explains) also gets a record.
+// Otherwise it is deleted retentionMs after the payment has ended. Money at the provider that matches no known attempt
+// also gets a record.
 type paymentRecord struct {
 	Hold     holdfast.HoldID
 	Buyer    holdfast.BuyerID
@@ -365,7 +363,7 @@ type paymentRecord struct {
 
 	Quote command.Quote // price breakdown when the attempt began; an unmatched payment has only a total
 
-	// The next fields are the payment's ledger. See the type Ledger for the equation that they must satisfy.
+	// The next fields say what became of the payment's money. They must satisfy the equation on the type Ledger.
 	Captured       int64
 	RetainedFees   int64 // fees that the organizer kept when tickets were refunded
 	Owed           int64 // refunds that are granted but not yet completed

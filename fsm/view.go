@@ -144,8 +144,8 @@ func (m *Machine) Events() []EventView {
 	return views
 }
 
-// Specs is a cheaper form of Events that fills in only ID, Version and Spec. The caller must not modify the
-// specs.
+// Specs returns all events with only ID, Version and Spec filled in, which is cheaper than Events. The caller must not
+// modify the specs.
 func (m *Machine) Specs() (all []EventView) {
 	for _, e := range m.state.events {
 		all = append(all, EventView{ID: e.id, Version: e.version, Spec: e.spec})
@@ -204,7 +204,7 @@ func (m *Machine) Order(id holdfast.OrderID) (OrderView, bool) {
 	return m.state.orderView(m.state.holds.At(slot).Order), true
 }
 
-// orderView describes the order in a slot of state.orders.
+// orderView returns the read-only description of the order at the given slot (index) of state.orders.
 func (s *state) orderView(slot uint32) OrderView {
 	o := s.orders.At(slot)
 	h := s.holds.At(o.Hold)
@@ -257,8 +257,8 @@ func (sv *StateView) Orders(id holdfast.EventID) iter.Seq[OrderView] {
 // WallMs returns the wall clock of the view, in Unix milliseconds.
 func (sv *StateView) WallMs() int64 { return sv.state.wallMs }
 
-// RestoreEpoch returns the epoch that identifies the cluster's latest restore or recovery. It also reports whether
-// holds and payments are suspended until the shard has been reconciled with the payment provider.
+// RestoreEpoch returns a number that increases with every restore from a backup. It also reports whether holds and
+// payments are suspended until the restored shard has been reconciled with the payment provider.
 func (sv *StateView) RestoreEpoch() (holdfast.RestoreEpoch, bool) {
 	return sv.state.restoreEpoch, sv.state.pausedAfterRestore
 }
@@ -309,8 +309,8 @@ type QueueView struct {
 	Totals         QueueTotals
 	CalledRecently uint32 // the part of Called whose turn began so recently that they are still expected to arrive
 
-	// The remaining fields are inputs for the leader's admission controller: the values that the controller last saved
-	// with command.AdvanceQueue, and recent averages.
+	// The remaining fields help the leader decide how many visitors to admit. They hold the state of its admission
+	// controller, as last saved with command.AdvanceQueue, and recent averages.
 	Target             uint32
 	BusyPermille       uint16
 	ProviderPerMinute  uint32
@@ -390,9 +390,8 @@ func (e *event) queueView(clock holdfast.Clock) QueueView {
 	return v
 }
 
-// countEntries counts the queue entries in each state. The shard does not store the state of visitors who have no buyer
-// record: they may be waiting, have their turn now, or have missed it. The counts of these three states are therefore
-// estimates, but their sum is exact.
+// countEntries counts the queue entries in each state. The shard does not track visitors who have only joined the
+// queue, so it estimates how many of them are waiting, have their turn now, or have missed it. The sum is exact.
 func (q *queueRecord) countEntries(called uint32) (counts [holdfast.QueueEntryStateCount]uint32) {
 	counts = q.entriesByState
 	tracked := q.purgedCount

@@ -39,8 +39,8 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 	if state, hasEntry := m.queueStateOf(slot); hasEntry && isFinal(state) {
 		return holdfast.QueueEntryUsed
 	}
-	// There is no waitlist during a restricted presale: offers need no access code, so they would bypass the
-	// restriction.
+	// There is no waitlist during a restricted presale. Otherwise buyers could get seats from the waitlist without an
+	// access code.
 	if e.audience != command.ForEveryone {
 		return holdfast.CodeRequired
 	}
@@ -208,8 +208,8 @@ func (m *Machine) offerUnits(e *event) {
 	}
 }
 
-// makeOffer creates a hold for a buyer on the waitlist, with the seats that m.picker has just chosen. For an emailed
-// offer, id is the hold ID to use. For other offers id is zero, and makeOffer generates an ID.
+// makeOffer holds the seats that m.picker has just chosen for a buyer on the waitlist. If id is not zero, it becomes
+// the hold's ID and the buyer is told by email. Otherwise makeOffer generates an ID.
 func (m *Machine) makeOffer(e *event, buyerSlot uint32, id holdfast.HoldID) {
 	count, listIndex := uint32(len(m.picker.Units)), m.priceListForNewHold(e)
 	durationMs := e.queueRules().OfferMs
@@ -280,8 +280,8 @@ func (m *Machine) claimOffer(c *command.ClaimOffer) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// nextOfferID generates the hold ID for a waitlist offer that is not emailed. Each sale phase numbers its offers from
-// 1, so the number alone is not unique. From rules version 3 on, the ID therefore also includes the phase.
+// nextOfferID generates the hold ID for a waitlist offer that is not emailed. Offers are numbered from 1 in each sale
+// phase, so the ID also includes the phase. Logic versions (rulesVersion) below 3 leave the phase out.
 func (m *Machine) nextOfferID(e *event) holdfast.HoldID {
 	e.queue.offerCount++
 	if m.rulesVersion < 3 {

@@ -56,7 +56,7 @@ func (i *Identity) dial(ctx context.Context, address string, roles ...Role) (net
 	return conn, nil
 }
 
-// listener returns TLS connections whose handshake runs at the first read, so that a slow peer does not block Accept.
+// A listener accepts TLS connections. Each handshake runs at the first read, so that a slow peer does not block Accept.
 type listener struct {
 	net.Listener
 	identity *Identity

@@ -7,12 +7,12 @@ import (
 	"time"
 )
 
-// staffToken is the signed content of a session cookie or sign-in link, with which an organizer's staff authenticate to
-// a frontend. To authenticate to nodes, they use a user token instead: see token.go.
+// A staffToken is the signed content of a session cookie or sign-in link. An organizer's staff use it to authenticate
+// to a frontend. (To nodes, they present a user token instead: see token.go.)
 //
-// It is signed with a certificate's private key. The secret that all frontends share is not used, because an attacker
-// who took over a public (Edge) frontend could then forge tokens. It is encoded as DER, because a JWT with a
-// certificate chain would not fit in a cookie.
+// It is signed with a certificate's private key rather than the secret that all frontends share. Otherwise an attacker
+// who took over a public frontend could forge tokens. It is encoded as DER, because a JWT with a certificate chain
+// would not fit in a cookie.
 type staffToken struct {
 	Text, Chain, Signature []byte
 	At                     int64 // time of signing, in Unix seconds
@@ -44,8 +44,8 @@ func (i *Identity) SignStaffToken(text []byte) ([]byte, error) {
 }
 
 // VerifyStaffToken checks a token created by SignStaffToken and returns its payload. The token must be no older than
-// StaffTokenLife. The signer's certificate must have the Settlement or Operator role, must have been valid at the time
-// of signing, and must not be revoked.
+// StaffTokenLife. The signer's certificate must belong to an operator or a dashboard frontend (role Settlement), must
+// have been valid at the time of signing, and must not be revoked.
 func (i *Identity) VerifyStaffToken(signed []byte) (text []byte, ok bool) {
 	var s staffToken
 	if _, err := asn1.Unmarshal(signed, &s); err != nil || time.Since(time.Unix(s.At, 0)).Abs() > StaffTokenLife {

@@ -29,8 +29,8 @@ type userClaims struct {
 	Role         holdfast.UserRole `json:"role"`
 }
 
-// SignUser returns a signed token that identifies the user u. It returns an error unless this program's certificate has
-// the Settlement role.
+// SignUser returns a signed token that identifies the user u. It fails unless this program has the certificate of a
+// settlement frontend (one that has the payment provider's secret key).
 func (i *Identity) SignUser(u holdfast.User) (token string, expires time.Time, err error) {
 	now, own := time.Now(), i.current.Load()
 	if own.name.Role != Settlement {
@@ -52,8 +52,8 @@ func (i *Identity) SignUser(u holdfast.User) (token string, expires time.Time, e
 	return token, expires, err
 }
 
-// VerifyUser checks a token created by SignUser and returns the user that it identifies. The signer must belong to this
-// cluster and have the Settlement role.
+// VerifyUser checks a token created by SignUser and returns the user that it identifies. The signer must be one of this
+// cluster's settlement frontends (those that have the payment provider's secret key).
 func (i *Identity) VerifyUser(token string) (holdfast.User, error) {
 	var claims userClaims
 	var signer Name

@@ -83,8 +83,8 @@ func (c checkResult) print(to io.Writer, format string) error {
 	return err
 }
 
-// drawSmallestFailure does nothing unless the history has answers that contradict each other. If it has, the function
-// saves an HTML page that shows them; see check.SmallestFailure.
+// drawSmallestFailure saves an HTML page that shows contradictory answers in the history; see check.SmallestFailure. It
+// does nothing if there are none.
 func drawSmallestFailure(h *history.History, path string) error {
 	page, ok := check.SmallestFailure(h)
 	if !ok {

@@ -48,7 +48,7 @@ type dstFailure struct {
 // One in every replayEvery seeds is run twice, to check that both runs produce the same trace.
 const replayEvery = 16
 
-// minimisedMax bounds the number of failures that are minimised and printed.
+// minimisedMax is the maximum number of failures that are shrunk to a minimal test case and printed.
 const minimisedMax = 5
 
 func dstCommand(ctx context.Context, args []string, stdout, stderr io.Writer) error {

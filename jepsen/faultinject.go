@@ -98,7 +98,7 @@ type controlRun struct {
 	Seconds float64 `json:"seconds"`
 }
 
-// faultResult records which test levels detected an injected fault.
+// faultResult records which kinds of tests detected an injected bug.
 type faultResult struct {
 	Fault     faultinject.Fault `json:"fault"`
 	Invariant string            `json:"invariant"`
@@ -106,7 +106,7 @@ type faultResult struct {
 	Levels    []levelResult     `json:"attempts"` // one per test level, in the order in which they ran
 }
 
-// levelResult is the result of running one test level with one fault injected.
+// levelResult is the result of running one kind of test, such as the unit tests, with one bug injected.
 type levelResult struct {
 	Level    string  `json:"level"`
 	Detected bool    `json:"detected"`
@@ -150,7 +150,7 @@ func (inj *faultInjector) run(ctx context.Context, levels []testLevel) (*faultIn
 	return &inj.result, nil
 }
 
-// runFault runs the test levels that cover one fault, and records which of them detect it.
+// runFault injects one bug, runs each kind of test that covers it, and records which kinds detect it.
 func (inj *faultInjector) runFault(ctx context.Context, fc *faultCase, levels []testLevel) error {
 	f, caught := faultResult{Fault: fc.fault, Levels: []levelResult{}}, false
 	for _, d := range faultinject.All() {
@@ -186,7 +186,7 @@ var errControlFailed = errors.New("the level fails or times out without any faul
 
 var errFalsePositive = errors.New("the level reports a violation without any fault, so its detections prove nothing")
 
-// runControl runs all of a level's tests once with no fault injected.
+// runControl runs one kind of test once with no bug injected, to confirm that it passes.
 func (inj *faultInjector) runControl(ctx context.Context, level testLevel) error {
 	if inj.controlDone[level.name] {
 		return nil
@@ -218,7 +218,7 @@ func (inj *faultInjector) runControl(ctx context.Context, level testLevel) error
 	return nil
 }
 
-// runLevel runs and times a test level for the given cases, with fault f injected. An empty f injects nothing.
+// runLevel runs and times one kind of test, such as the unit tests, with bug f injected. An empty f injects nothing.
 func (inj *faultInjector) runLevel(ctx context.Context, level testLevel, cases []faultCase, f faultinject.Fault) (res levelResult, err error) {
 	began := time.Now()
 	res, err = level.run(ctx, inj, cases, f)
@@ -247,7 +247,7 @@ func (r *faultInjectResult) print(to io.Writer) error {
 	return err
 }
 
-// printTable prints a Markdown table that shows which test level detected each fault, and how many seconds it took.
+// printTable prints a Markdown table that shows which kinds of tests detected each injected bug, and how quickly.
 func (r *faultInjectResult) printTable(to io.Writer) error {
 	fmt.Fprintf(to, "| fault | | effect | %s |\n|---|---|---|%s\n", strings.Join(levelNames(), " | "), strings.Repeat("---:|", len(levelNames())))
 	for _, f := range r.Faults {

@@ -17,13 +17,13 @@ type faultCase struct {
 	crashfs   *processTarget // a run on a file system that simulates power failures
 }
 
-// testSuite names tests of one package.
+// testSuite selects some tests of one package by name.
 type testSuite struct {
 	pkg   string
 	names []string
 }
 
-// processTarget selects the workloads and faults with which "jepsen run" reaches a deliberately injected bug.
+// processTarget selects the workloads and faults that make "jepsen run" trigger a deliberately injected bug.
 type processTarget struct {
 	workloads       []string
 	nemeses         []string

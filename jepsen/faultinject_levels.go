@@ -32,11 +32,10 @@ type testLevel struct {
 	name string
 	// covers reports whether this kind of test can detect the fault that fc injects.
 	covers func(fc *faultCase) bool
-	// run runs the level's tests with fault f injected, or with no fault if f is empty. An error means that the tests
+	// run runs this kind of test with fault f injected, or with no fault if f is empty. An error means that the tests
 	// could not be run.
 	run func(ctx context.Context, inj *faultInjector, cases []faultCase, f faultinject.Fault) (levelResult, error)
-	// unavailable returns an error if the level cannot run on this machine. If the field is nil, the level can always
-	// run.
+	// unavailable returns an error if this kind of test cannot run on this machine. If it is nil, the test always can.
 	unavailable func() error
 }
 
@@ -51,8 +50,8 @@ func testLevels() []testLevel {
 	}
 }
 
-// build compiles the programs that a test level runs, with fault injection enabled. They are separate binaries, so the
-// faults cannot affect this process, which evaluates their output.
+// build compiles the programs that the given kind of test runs, with fault injection enabled. They are separate
+// binaries, so the faults cannot affect this process, which evaluates their output.
 func (inj *faultInjector) build(ctx context.Context, level testLevel) error {
 	root, err := cluster.ModuleRoot()
 	if err != nil {
@@ -140,7 +139,7 @@ func runTests(ctx context.Context, inj *faultInjector, cases []faultCase, f faul
 		args = append(args, testFlags[pkg]...)
 		timeout := inj.options.budget
 		if f == "" {
-			// The run without a fault executes the tests of all fault cases, so it needs more time.
+			// The control run injects no fault, but runs the tests for all faults, so it needs more time.
 			timeout *= 10
 		}
 		out, stderr, code, err := runProgram(ctx, filepath.Join(root, pkg), f, timeout, args...)
@@ -157,7 +156,7 @@ func runTests(ctx context.Context, inj *faultInjector, cases []faultCase, f faul
 	return res, nil
 }
 
-// failureMessage returns the first informative line of a failed test's output. A panic is printed to stderr.
+// failureMessage returns the first informative line of a failed test's output, or the panic message from stderr.
 func failureMessage(out, stderr string) string {
 	if _, panicked, ok := strings.Cut(stderr, "panic: "); ok {
 		out = "\npanic: " + panicked
@@ -200,7 +199,7 @@ func (fc *faultCase) detectingCheck(violation string) string {
 	return ""
 }
 
-// startupMax is the time that a test level gets for starting up, in addition to its time budget.
+// startupMax is the time that a test process gets for starting up, in addition to its time budget.
 const startupMax = 4 * time.Minute
 
 // dstPlansPerSecondMin is a low estimate of how many test plans the deterministic simulation (dst) runs per second. It
@@ -228,8 +227,8 @@ const simLength = 20 * time.Second
 
 func runSim(ctx context.Context, inj *faultInjector, cases []faultCase, f faultinject.Fault) (res levelResult, err error) {
 	var found, plans []string
-	// With a fault injected, there is one kind of plan to run. The control run, which has no fault, runs the plans of
-	// all cases and divides the time budget among them.
+	// Each fault case names one kind of simulation plan. The control run injects no fault and covers all cases, so it
+	// divides its time budget among several kinds.
 	for _, fc := range cases {
 		plans = union(plans, []string{fc.simPlan})
 	}
@@ -253,7 +252,8 @@ func runSim(ctx context.Context, inj *faultInjector, cases []faultCase, f faulti
 	return res, nil
 }
 
-// runProcesses returns the function for testLevel.run that tests a cluster of real processes on the given kind of disk.
+// runProcesses returns a function that tests an injected fault on a cluster of real processes, with the given disk
+// type.
 func runProcesses(disk string, targetOf func(*faultCase) *processTarget) func(context.Context, *faultInjector, []faultCase, faultinject.Fault) (levelResult, error) {
 	return func(ctx context.Context, inj *faultInjector, cases []faultCase, f faultinject.Fault) (res levelResult, err error) {
 		self, err := os.Executable()

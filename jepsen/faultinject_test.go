@@ -90,8 +90,8 @@ func isTest(t *testing.T, pkg, name string) bool {
 	return false
 }
 
-// A fault counts as detected only if one of its expected checks reports it. A crash, a violation of another check, or a
-// wrong exit code does not count.
+// A deliberately injected bug counts as detected only if a check that is meant to find it reports it. A crash, a report
+// from another check, or a wrong exit code does not count.
 func TestOnlyExpectedChecksDetectAFault(t *testing.T) {
 	cases := []faultCase{{fault: faultinject.FeedGap, checks: []string{"feed"}}}
 	for _, c := range []struct {
@@ -133,8 +133,8 @@ func TestFailureMessage(t *testing.T) {
 	}
 }
 
-// TestLevelOrderAndControlRuns checks the order in which faultinject runs its test levels (the test suites that should
-// detect an injected fault), using fake levels. It also checks the control runs, in which no fault is injected.
+// The faultinject command tries several test suites ("levels") to detect an injected bug. This test uses fake suites to
+// check their order. It also checks the control runs, in which no bug is injected.
 func TestLevelOrderAndControlRuns(t *testing.T) {
 	aims := func(*faultCase) bool { return true }
 	level := func(name string, catches ...faultinject.Fault) testLevel {

@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/workload"
 )
 
-// runOptions are the flags of the run command.
+// runOptions are the flags of "jepsen run".
 type runOptions struct {
 	duration        time.Duration
 	roundLength     time.Duration
@@ -125,7 +125,7 @@ func useNamespaces(value string, log *slog.Logger) (bool, error) {
 	return why == nil, nil
 }
 
-// runResult is the output of the run command.
+// runResult is the output of "jepsen run".
 type runResult struct {
 	Seed            uint64       `json:"seed"`
 	Seconds         float64      `json:"seconds"` // how long the clients sent requests
@@ -145,8 +145,8 @@ type runResult struct {
 	// LongestAnyGapMs is the longest time in which the cluster answered no command, under any fault or combination of
 	// faults.
 	LongestAnyGapMs int64 `json:"longest_write_gap_any_fault_ms"`
-	// LongestStallMs is the longest time for which the operating system did not run this process. If LongestGapMs and
-	// LongestAnyGapMs are no longer than that, their cause may be a busy machine rather than the cluster.
+	// LongestStallMs is the longest time for which the operating system did not run this process. A measured outage
+	// that is no longer than this may be caused by a busy machine rather than by the cluster.
 	LongestStallMs  int64    `json:"longest_stall_ms"`
 	FirstViolations []string `json:"found,omitempty"` // descriptions of the first violations; see violationsMax
 	Command         string   `json:"command"`         // command line that repeats the run
@@ -162,7 +162,7 @@ type faultStats struct {
 	description string
 }
 
-// skipped names a fault or a test level that was not run, and says why.
+// A skipped value names a fault or a test suite that was not run, and says why.
 type skipped struct {
 	Name string `json:"name"`
 	Why  string `json:"why"`

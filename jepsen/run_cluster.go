@@ -31,8 +31,8 @@ type clusterRun struct {
 	shop      *cluster.Shop // nil if no workload needs frontends
 	logReader *cluster.LogReader
 	target    *nemesis.Target
-	// settlingTasks are the previous round's workloads that bought through frontends. They have not been checked yet,
-	// because their payments need time to settle.
+	// settlingTasks are workloads of the previous round that are not checked yet, because their card payments need time
+	// to settle.
 	settlingTasks []task
 }
 
@@ -223,8 +223,8 @@ func (c *clusterRun) checkRound(ctx context.Context, tasks []task) error {
 	})
 }
 
-// checkSettledTasks reads and checks the final state of workloads that bought through frontends. Their payments should
-// have settled by now.
+// checkSettledTasks reads and checks the final state of workloads that bought through frontends. Call it once their
+// payments have had time to settle.
 func (c *clusterRun) checkSettledTasks(ctx context.Context, tasks []task) {
 	reading, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()

@@ -40,8 +40,8 @@ type runner struct {
 	mu           sync.Mutex // guards the fields below; violations are reported by several goroutines
 	result       runResult
 	failedChecks map[string]bool // the checks that found violations
-	// The gaps map has, for each fault name, one duration per injection: the longest period in which no command was
-	// answered. The duration is 0 if another fault was injected at the same time.
+	// gaps holds, by fault name, the outage that each injection caused: the longest period in which no command was
+	// answered. It is 0 if another fault was injected at the same time.
 	gaps map[string][]time.Duration
 }
 
@@ -156,7 +156,7 @@ func (r *runner) recordFaults(env *workload.Env, faults []history.Fault, length 
 		r.result.Faults++
 		r.result.FaultSeconds += (f.Healed - f.From).Seconds()
 		gap := time.Duration(0)
-		// The list is empty if all workloads go through frontends, because such workloads record no answer times.
+		// There are no answer times if all workloads go through frontends, because those workloads record none.
 		if len(answers) > 0 {
 			gap = answers.LongestGap(min(f.From, length), min(f.Until, length))
 		}

@@ -17,7 +17,6 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/sim"
 )
 
-// simOptions are the flags of the sim command.
 type simOptions struct {
 	duration  time.Duration
 	seeds     uint64
@@ -77,7 +76,6 @@ func simCommand(ctx context.Context, args []string, stdout, stderr io.Writer) er
 	return printResult(stdout, o.format, result, result.print, result.Violations)
 }
 
-// simResult is the output of the sim command.
 type simResult struct {
 	FirstSeed    uint64           `json:"first_seed"`
 	Seeds        int              `json:"seeds"`
@@ -99,8 +97,8 @@ type simResult struct {
 	CommitsPerVirtualSecond float64        `json:"commits_per_virtual_second"`
 	Speed                   float64        `json:"virtual_seconds_per_second"`
 	// LongestGapMs is the longest time in which the cluster answered no command, during or just after a fault that
-	// affected only one member. It is measured only in simulations that set Load.Pulse. GapsMs is the same figure for
-	// each kind of fault.
+	// affected only one member. GapsMs has the same figure for each kind of fault. Both are measured only in
+	// simulations that run a probing client (Load.Pulse).
 	LongestGapMs int64              `json:"longest_write_gap_ms"`
 	GapsMs       map[sim.Kind]int64 `json:"longest_write_gap_ms_by_kind"`
 	Violations   int                `json:"violations"`
@@ -125,7 +123,8 @@ type simFailure struct {
 
 const failuresMax = 50
 
-// simulation is the state of one run of the sim command. The goroutines that send plans to worker processes share it.
+// simulation is the state of one run of the sim command. It is shared by the goroutines that drive the worker
+// processes.
 type simulation struct {
 	options   simOptions
 	startedAt time.Time
@@ -186,7 +185,7 @@ func (s *simulation) nextSeed() (seed uint64, ok bool) {
 	return s.options.seed + s.seedsStarted - 1, true
 }
 
-// play sends plans to one worker process.
+// play runs one simulation after another in worker process p, each with a new seed.
 func (s *simulation) play(ctx context.Context, p *sim.Player) (err error) {
 	defer func() {
 		if closed := p.Close(); err == nil {

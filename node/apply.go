@@ -24,8 +24,8 @@ import (
 // This file applies committed log entries to a shard's state machine. It also computes state hashes, and halts the
 // shard if the state machine panics.
 
-// machine is the interface that both kinds of state machine share: that of a sales shard (package fsm) and that of the
-// directory (package fsm/directory).
+// machine is the interface of both kinds of state machine: the one that sells tickets (package fsm), and the one that
+// records which shard stores each event (package fsm/directory).
 type machine interface {
 	Apply(index uint64, entry []byte, out *command.Output)
 	Index() uint64          // log index of the last applied entry
@@ -48,7 +48,7 @@ type stateView interface {
 	Release()
 }
 
-// machineKind holds the functions that differ between the two kinds of state machine.
+// machineKind holds the functions that differ between a shard's state machine and that of the event directory.
 type machineKind struct {
 	newMachine func() machine
 	restore    func(io.Reader) (machine, error)
@@ -57,7 +57,7 @@ type machineKind struct {
 	accepts func(command.Kind) bool
 }
 
-// salesMachineKind returns the machineKind for shards that store events and sell their tickets.
+// salesMachineKind returns the functions that create and restore the state machine of a shard that sells tickets.
 func salesMachineKind(shard holdfast.ShardID) machineKind {
 	cfg := fsm.Config{Shard: shard}
 	return machineKind{
@@ -70,7 +70,7 @@ func salesMachineKind(shard holdfast.ShardID) machineKind {
 	}
 }
 
-// directoryMachineKind returns the machineKind for shard 0, which records which shard stores each event.
+// directoryMachineKind describes the state machine of shard 0, which records which shard stores each event.
 func directoryMachineKind(shards int) machineKind {
 	cfg := directory.Config{Shards: shards}
 	return machineKind{
@@ -138,8 +138,8 @@ var _ raft.BatchingFSM = (*applier)(nil)
 // Apply is required by raft.FSM. Raft never calls it, because applier also implements ApplyBatch.
 func (a *applier) Apply(l *raft.Log) any { return a.ApplyBatch([]*raft.Log{l})[0] }
 
-// ApplyBatch applies committed log entries. (Raft chose the name; it has nothing to do with our type Batch.) If this
-// node proposed an entry, the results go directly to the waiting callers, and Raft gets only a nil response.
+// ApplyBatch implements raft.BatchingFSM: it applies committed log entries. If this node proposed an entry, the results
+// go directly to the waiting callers, and Raft gets only a nil response.
 func (a *applier) ApplyBatch(logs []*raft.Log) []any {
 	for _, l := range logs {
 		switch {
@@ -237,8 +237,8 @@ func (a *applier) withMachine(read func(machine)) (holdfast.LogPosition, error) 
 	return a.logPosition(), nil
 }
 
-// withMachineExclusive is like withMachine but takes the write lock. Creating a stateView requires this, because it
-// modifies the copy-on-write bookkeeping of the machine.
+// withMachineExclusive calls do with the state machine, under the write lock. Creating a read-only view needs that
+// lock, because it modifies the machine's copy-on-write bookkeeping.
 func (a *applier) withMachineExclusive(do func(machine)) (holdfast.LogPosition, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -292,8 +292,8 @@ type stateHash struct {
 	sum   [32]byte
 }
 
-// compute hashes the given state in a new goroutine. If too many hashes are still being computed, it skips this one,
-// and the client has to send another HashState command.
+// compute hashes the given state in a new goroutine. If too many hashes are still being computed, it does nothing, and
+// the client has to request the hash again.
 func (s *stateHashes) compute(index uint64, view stateView) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -346,12 +346,12 @@ func (c *haltCause) toError(shard holdfast.ShardID) *holdfast.Error {
 		Message: fmt.Sprintf("shard %d stopped on this node at entry %d: %v; other nodes may serve it", shard, c.index, c.reason)}
 }
 
-// haltReportDir is the folder in which halt reports are saved.
+// haltReportDir is the folder for diagnostic reports about shards that halted on a violated invariant.
 const haltReportDir = "halted"
 
 // The code below implements the deliberate bug faultinject.SnapshotShort, in which a snapshot misses the last entry.
 
-// previousViews maps each applier to its state view from before the last entry. It is a global rather than a field of
+// previousViews maps each applier to its state from before the last log entry. It is a global rather than a field of
 // applier, because only fault-injection builds use it.
 var previousViews sync.Map
 
@@ -362,8 +362,8 @@ func savePreviousView(a *applier) {
 	}
 }
 
-// swapForPreviousView returns the view that savePreviousView stored, and releases current. If no view is stored, it
-// returns current.
+// swapForPreviousView releases current and returns the state from before the last log entry instead, to inject a bug.
+// If savePreviousView has not stored that state, it returns current.
 func swapForPreviousView(a *applier, current stateView) stateView {
 	previous, ok := previousViews.LoadAndDelete(a)
 	if !ok {

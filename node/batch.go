@@ -14,7 +14,7 @@ type Batch struct {
 	Commands []byte
 	Count    int // number of commands, from CheckBatch
 	// Priority is true if every command releases seats or completes a payment. Part of the leader's command queue is
-	// reserved for such batches, and a node with a nearly full disk still accepts them. See command.Kind.Priority.
+	// reserved for such batches, and a node with a nearly full disk still accepts them. See command.Kind.HasPriority.
 	Priority bool
 	// Author identifies the organizer or operator who sent the commands, for the audit log. It is empty for buyers.
 	Author string
@@ -25,10 +25,10 @@ type Batch struct {
 	Done func(Reply)
 }
 
-// Reply is the result of a batch.
+// A Reply is the result of a batch of commands.
 type Reply struct {
-	// LogPosition is where in the log the batch was executed. Its Slot is the index of the batch's first command within
-	// the log entry.
+	// LogPosition identifies the log entry that contained the batch. LogPosition.Slot is the index of the batch's first
+	// command within that entry.
 	LogPosition holdfast.LogPosition
 	// Results holds one encoded result for each command, in order. The receiver of the Reply owns the slice.
 	Results []byte
@@ -40,7 +40,7 @@ type Reply struct {
 	Err error
 }
 
-// Limits of a shard's batch queue. A batch that would exceed them is refused immediately with Overloaded.
+// Limits of the queue in which batches of commands wait for a shard. A batch that would exceed them is refused at once.
 const (
 	// queueCommandsMax and queueBytesMax limit the queue to what a shard can execute in about 250 ms at its highest
 	// measured throughput. Beyond that, it is better for callers to retry later than to wait.
@@ -121,7 +121,7 @@ func (q *batchQueue) drain() []Batch {
 	return all
 }
 
-// entryLimits limit the size of an entry and the number of entries in flight.
+// entryLimits limit the size of a Raft log entry and the number of entries being replicated at once.
 type entryLimits struct {
 	inFlightMax int // maximum number of entries in flight: packed and not yet applied
 	bytesMax    int // maximum size of an entry's commands; a larger batch gets an entry of its own

@@ -39,9 +39,8 @@ func (n *Node) runBootstrap(ctx context.Context) {
 	for n.storage.Identity().Cluster == "" {
 		step := nextBootstrapStep(n.configuredPeers(), n.cfg.Timing)
 		if skew := n.peers.ClockSkewError(); skew != nil && step.Founders != nil {
-			// Do not create the cluster while this node's clock is wrong, because the cluster would get no leader. At
-			// first, only the creator has the Raft configuration and can be elected, but a node with a wrong clock
-			// refuses to lead.
+			// A node with a wrong clock must not create the cluster. It would be the only node that can be elected at
+			// first, and it would refuse to lead until its clock is right.
 			step = bootstrapStep{WaitReason: skew.Error()}
 		}
 		n.mu.Lock()
@@ -131,8 +130,8 @@ func findCluster(self transport.PeerInfo, others []transport.Peer) (step bootstr
 			return bootstrapStep{WaitReason: fmt.Sprintf("for the peers to be of one cluster: they name %s and %s", step.Cluster, peer.Cluster)}, true
 		}
 		if peer.RestoreEpoch > step.RestoreEpoch {
-			// This peer knows of a more recent restore from backup. A restore can lower the cluster version, so the
-			// versions collected so far are out of date.
+			// This peer knows of a more recent restore from backup. A restore can lower the cluster version, so discard
+			// the versions that the other peers have reported so far.
 			step.ClusterVersion = 0
 		}
 		if peer.RestoreEpoch >= step.RestoreEpoch {
@@ -143,8 +142,8 @@ func findCluster(self transport.PeerInfo, others []transport.Peer) (step bootstr
 	return step, step.Cluster != ""
 }
 
-// bootstrapGroups writes the first Raft configuration into the initial groups, if this member created the cluster.
-// After a crash it resumes where it stopped.
+// bootstrapGroups writes the first Raft configuration of each initial shard, if this member created the cluster. After
+// a crash it resumes where it stopped.
 func (n *Node) bootstrapGroups(ctx context.Context) {
 	var founders []command.ShardMember
 	for _, m := range n.storage.Identity().Founders {
@@ -160,7 +159,7 @@ func (n *Node) bootstrapGroups(ctx context.Context) {
 
 // watchForAddedShards runs as a goroutine. It opens each shard that is added while the cluster is running.
 func (n *Node) watchForAddedShards(ctx context.Context) {
-	// Also poll, because n.directoryChanged is not signalled when the directory installs a snapshot.
+	// Also poll, because no signal comes when the list of shards changes through a Raft snapshot.
 	ticker := time.NewTicker(n.cfg.Timing.PeerPoll)
 	defer ticker.Stop()
 	for {
@@ -177,10 +176,10 @@ func (n *Node) watchForAddedShards(ctx context.Context) {
 	}
 }
 
-// openAddedShards opens every shard that the directory lists but that is not yet open on this node. If the directory
-// names this node as an initial member of the shard, the node also writes the shard's first Raft configuration. It is
-// safe for all initial members to write it, because they read the same member list from the directory. The shard's
-// leader adds any other members later.
+// openAddedShards opens every shard that the cluster has but that is not yet open on this node. If this node is an
+// initial member of the shard, it also writes the shard's first Raft configuration. All initial members can safely do
+// so, because they read the same member list from the directory (shard 0). The shard's leader adds any other members
+// later.
 func (n *Node) openAddedShards(ctx context.Context) error {
 	dir := n.shards()[holdfast.Directory].currentGroup()
 	if dir == nil {

@@ -29,7 +29,7 @@ func peerInfos(n int) []transport.Peer {
 	return all
 }
 
-// from returns the peers as the i-th member sees them: itself first.
+// The from helper returns the peer list of member i: that member first, then the others.
 func from(all []transport.Peer, i int) []transport.Peer {
 	return slices.Concat(all[i:i+1], all[:i], all[i+1:])
 }

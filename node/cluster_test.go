@@ -164,7 +164,6 @@ func (c *cluster) awaitLeader(shard holdfast.ShardID) int {
 	return c.leader(shard)
 }
 
-// read calls look with the state of a shard on node i. The test fails if the node does not answer.
 func (c *cluster) read(i int, shard holdfast.ShardID, stale bool, look func(*fsm.Machine)) holdfast.LogPosition {
 	c.t.Helper()
 	at, err := c.nodes[i].Read(c.t.Context(), shard, stale, look)
@@ -195,7 +194,6 @@ func batch(shard holdfast.ShardID, cmds ...packable) node.Batch {
 	return b
 }
 
-// results decodes the results in a reply.
 func results(t testing.TB, r node.Reply) (out []command.Result) {
 	t.Helper()
 	for rest := r.Results; len(rest) > 0; {
@@ -257,7 +255,6 @@ func (c *cluster) id(shard holdfast.ShardID) holdfast.CommandID {
 	return holdfast.NewCommandID(clock.Add(50*time.Second), random)
 }
 
-// header returns the header of a new command for an event.
 func (c *cluster) header(shard holdfast.ShardID, event holdfast.EventID) command.Header {
 	return command.Header{ID: c.id(shard), Event: event}
 }
@@ -294,14 +291,12 @@ func (c *cluster) create(spec command.EventSpec) (holdfast.EventID, holdfast.Sha
 	return event, shard
 }
 
-// hold returns a command that holds seats for a buyer.
 func (c *cluster) hold(shard holdfast.ShardID, event holdfast.EventID, buyer byte, seats ...holdfast.SeatIndex) *command.Hold {
 	h := &command.Hold{Selections: []command.SeatSelection{{Kind: command.SelectSeats, Count: uint8(len(seats)), Seats: seats}}}
 	h.ID, h.Event, h.Buyer = c.id(shard), event, holdfast.BuyerID{buyer}
 	return h
 }
 
-// release returns a command that releases the seats of a hold.
 func (c *cluster) release(shard holdfast.ShardID, h *command.Hold) *command.Release {
 	return &command.Release{Header: c.header(shard, h.Event), Buyer: h.Buyer, Hold: holdfast.HoldID(h.ID)}
 }

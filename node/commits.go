@@ -45,14 +45,14 @@ func (p *proposer) removeInFlight(i int) {
 }
 
 // cacheMachineState copies the facts that the proposer needs from the state machine, so that the proposer never has to
-// lock the machine. The applier calls it after applying each log entry.
+// lock the machine. It is called after each log entry is applied.
 func (p *proposer) cacheMachineState(expiriesPending bool, nextScheduledMs int64, dedupUsage tableUsage) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.expiriesPending, p.nextScheduledMs, p.dedupUsage = expiriesPending, nextScheduledMs, dedupUsage
 }
 
-// answerEntry replies to the batches and reads that were waiting for a log entry to be applied. If that entry is a new
+// answerEntry replies to the commands and reads that were waiting for a log entry to be applied. If that entry is a new
 // leader's first (the barrier), the leader starts serving.
 func (p *proposer) answerEntry(e *entry, position holdfast.LogPosition, out *command.Output) {
 	now := p.clock.Monotonic()
@@ -70,8 +70,8 @@ func (p *proposer) answerEntry(e *entry, position holdfast.LogPosition, out *com
 	if faultinject.Active(faultinject.EarlyAck) {
 		lastAnswerClocks.Store(p, position.Clock)
 	}
-	// The applier reuses out for the next entry, so copy the results. Each batch gets its own part of the copy.
-	// out.Ends[i] is the offset at which the result of command i ends.
+	// out is reused for the next log entry, so copy the results. Each batch gets its own part of the copy. out.Ends[i]
+	// is the offset at which the result of command i ends.
 	results := append([]byte(nil), out.Results...)
 	start, commandsSoFar := uint32(0), 0
 	for i := range e.batches {
@@ -88,9 +88,9 @@ func (p *proposer) answerEntry(e *entry, position holdfast.LogPosition, out *com
 	}
 }
 
-// awaitCommits is the goroutine that waits for Raft to commit or reject each proposed entry. It replies only to the
-// callers of failed entries; the applier replies to those of committed entries. Its wait on a Raft future cannot be
-// cancelled, so proposer.close uses a timeout when it waits for this goroutine.
+// awaitCommits is the goroutine that waits for Raft to commit or reject each proposed entry. It reports failures to the
+// callers; successes are reported when the entry is applied. Waiting for Raft cannot be cancelled, so proposer.close
+// waits for this goroutine only up to a timeout.
 func (p *proposer) awaitCommits() {
 	defer close(p.commitsDone)
 	for e := range p.proposed {
@@ -126,7 +126,7 @@ func (p *proposer) failIfInFlight(e *entry, err error) {
 	}
 }
 
-// failEntry answers the callers of an entry with an error. The entry must no longer be in p.inFlight.
+// failEntry sends an error to the callers that wait for a log entry. The entry must no longer be in p.inFlight.
 func (p *proposer) failEntry(e *entry, err error) {
 	failure := p.classifyRaftError(err)
 	if !e.answered {
@@ -162,8 +162,8 @@ func (p *proposer) classifyRaftError(err error) error {
 	}
 }
 
-// backOff delays the next proposal after Raft has refused an entry. If a leadership transfer was the reason, it also
-// records when the refusals began.
+// backOff delays the next proposal after Raft has refused an entry. During a leadership transfer, it also records the
+// time of the first refusal.
 func (p *proposer) backOff(dueToTransfer bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -199,11 +199,11 @@ func (p *proposer) refuseAll(err error) {
 	answerWithError(batches, reads, err)
 }
 
-// setDiskStalled records whether a write to the Raft log is hanging. When a stall begins, a leader stops serving. Its
-// queued batches are refused. Those already in flight get an error of kind Unknown, because they may still commit.
-// wasLeading reports whether a stall began while this node was the leader.
+// setDiskStalled records whether a write to the Raft log is hanging. When a stall begins, a leader stops serving and
+// refuses its queued commands. Commands already passed to Raft fail with an unknown result, because they may still
+// commit. wasLeading reports whether a stall began while this node was the leader.
 //
-// The end of a stall does not make the node serve again; resumeLeadership does.
+// After the stall, the node serves again only once resumeLeadership is called.
 func (p *proposer) setDiskStalled(stalled bool) (wasLeading bool) {
 	var batches []Batch
 	var reads []chan error
@@ -233,7 +233,7 @@ func (p *proposer) setDiskStalled(stalled bool) (wasLeading bool) {
 	return wasLeading
 }
 
-// failAllInFlight fails all entries that are still in flight after Raft has stopped.
+// failAllInFlight fails all log entries that were proposed but not yet answered. It is called after Raft has stopped.
 func (p *proposer) failAllInFlight() {
 	p.mu.Lock()
 	entries := p.inFlight

@@ -34,8 +34,8 @@ type Config struct {
 	// this node included. The cluster is created once all of them are reachable, provided that none belongs to a
 	// cluster yet. If BootstrapExpect is 0, the node only joins an existing cluster.
 	BootstrapExpect int
-	// Shards is the number of shards with which the cluster is created, not counting the directory. It must be the same
-	// on all members and does not change when shards are added. 0 means 1.
+	// Shards is the number of shards with which the cluster is created, not counting shard 0, which stores no seats. It
+	// must be the same on all members and does not change when shards are added. 0 means 1.
 	Shards int
 
 	// Zone is the node's failure domain, such as a data centre. Leaders are spread over zones. Empty: none.
@@ -55,8 +55,8 @@ type Config struct {
 	// SnapshotEntries is the maximum number of entries between two snapshots of a shard. A snapshot truncates the log
 	// to at most half this many entries. 0 means 200,000.
 	SnapshotEntries int
-	// LogStore selects the storage engine for the Raft logs in Dir. The default is disk.WAL. Below cluster version 3 it
-	// is disk.Bolt, so that a rollback to an older build, which reads only Bolt, stays possible.
+	// LogStore selects the storage engine for the Raft logs in Dir. The default is disk.WAL. Until the cluster is
+	// upgraded to version 3, it is disk.Bolt, so that nodes can go back to an older build that reads only Bolt.
 	LogStore disk.LogStore
 
 	Logger  *slog.Logger // if nil, nothing is logged
@@ -85,7 +85,7 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// check validates the configuration after withDefaults. The error names the field.
+// check validates the configuration, whose defaults must already be filled in. The error names the invalid field.
 func (c Config) check() error {
 	refuse := func(field, format string, args ...any) error {
 		return &holdfast.Error{Kind: holdfast.Invalid, Op: "node config", Field: field, Message: fmt.Sprintf(format, args...)}
@@ -233,7 +233,6 @@ func (t Timing) check() error {
 	return nil
 }
 
-// The transport method returns the timing settings that package transport needs.
 func (t Timing) transport() transport.Timing {
 	return transport.Timing{PeerPoll: t.PeerPoll, RPCTimeout: t.RPC, ElectionTimeout: t.ElectionTimeout, SkewMax: t.SkewMax}
 }

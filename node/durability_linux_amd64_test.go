@@ -144,8 +144,8 @@ func (noSyncStore) SyncsPerChange() int { return 0 }
 // ackedWrites maps each kind of write to the last one that the process acknowledged.
 type ackedWrites map[string]string
 
-// killedAfter runs a child process that writes to disk, and kills it once it has acknowledged acks writes. It returns
-// the last acknowledged writes, and a folder with only the data that the process had synced.
+// killedAfter runs a child process that writes to disk, and kills it after the given number of acknowledged writes. It
+// returns the last acknowledged writes, and a folder with only the data that the process had synced.
 func killedAfter(t *testing.T, acks int, plant string, overlook func(string, bool) bool) (ackedWrites, string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -171,7 +171,8 @@ func killedAfter(t *testing.T, acks int, plant string, overlook func(string, boo
 	return said, after
 }
 
-// listen reads the writes that the child process acknowledges, and kills the process after acks of them.
+// listen reads the child process's reports of acknowledged writes, and kills the process after the given number of
+// them.
 func listen(out io.Reader, acks int, tr *tracer) (said ackedWrites, fault error) {
 	said = ackedWrites{}
 	for lines := bufio.NewScanner(out); lines.Scan() && acks > 0; {
@@ -259,14 +260,14 @@ func checkAckedWrites(t *testing.T, dir string, said ackedWrites) error {
 // inode identifies a file independently of its name.
 type inode struct{ dev, ino uint64 }
 
-// image is the synced state of a file or folder.
+// image is what a file or folder contained when it was last synced to disk.
 type image struct {
 	data  []byte           // file content, without any trailing hole
 	size  int64            // file size
 	names map[string]inode // folder entries
 }
 
-// restoreDir writes a copy of a folder with the synced state only.
+// restoreDir copies a folder as a power failure would leave it, with only the data that was synced.
 func (tr *tracer) restoreDir(from inode, to string) error {
 	if err := os.Mkdir(to, 0o700); err != nil {
 		return err

@@ -13,7 +13,8 @@ import (
 // import package sim, which imports node.
 var NextBootstrapStep = nextBootstrapStep
 
-// Limits overrides a node's limits on log entries. Zero values keep the defaults.
+// Limits overrides how many log entries a node may have in flight (Depth), and how large each may be. Zero values keep
+// the defaults.
 type Limits struct{ Depth, Bytes, Commands int }
 
 // SetLimits overrides the node's limits on log entries. It must be called before Open.

@@ -56,8 +56,8 @@ func TestElectionStartsAfterElectionTimeout(t *testing.T) {
 	})
 }
 
-// When a leader is isolated, some batches are in flight and others are still queued. Each must be answered exactly
-// once.
+// When a leader is isolated, some command batches are being replicated and others are still queued. Each must be
+// answered exactly once.
 func TestBatchesAreAnsweredOnceWhenLeadershipIsLost(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		event, shard := c.event("one", 1000, command.Rules{ManyOpenHolds: true, SeatsPerBuyer: 1000})
@@ -269,8 +269,8 @@ func TestSlowWatcherGetsFullState(t *testing.T) {
 					states[seat] = byte(ch.SeatStates[n])
 				}
 			}
-			// While the watcher is blocked handling its first message, make more seat changes than the node's change
-			// feed can store.
+			// While the watcher is blocked on its first message, make more seat changes than the node can buffer for
+			// it.
 			if messages == 1 {
 				for i := range 64 * 10 {
 					seats := make([]holdfast.SeatIndex, 62)

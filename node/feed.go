@@ -13,8 +13,8 @@ import (
 type Changes struct {
 	Position holdfast.LogPosition
 	Revision holdfast.Revision // the event's change counter, after these changes
-	// If Full is true, States has the state of every seat at Revision, one byte per seat. It replaces everything that
-	// the watcher has received so far.
+	// Full means that this message replaces everything that the watcher has received so far. States then holds the
+	// state of every seat, one byte per seat.
 	Full   bool
 	States []byte
 	// Seats lists each changed seat once. SeatStates[i] is the latest state of Seats[i].
@@ -34,7 +34,7 @@ const (
 	// buyer's page can tell within two seconds that its data is out of date.
 	watchHeartbeat = 500 * time.Millisecond
 	// replicaCatchUpTimeout is how long Watch waits for this replica to catch up if the caller has already seen a newer
-	// revision.
+	// state of the event.
 	replicaCatchUpTimeout = 5 * time.Second
 )
 
@@ -74,8 +74,8 @@ func (f *changeFeed) notify() {
 	f.updated = make(chan struct{})
 }
 
-// reset invalidates all changes that the feed has stored for watchers. It is called when a snapshot has replaced the
-// state machine.
+// reset discards the seat changes that are stored for watchers. It is called when a snapshot has replaced the shard's
+// state.
 func (f *changeFeed) reset() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -84,7 +84,7 @@ func (f *changeFeed) reset() {
 	f.notify()
 }
 
-// close ends every watch with err.
+// close makes every running Watch call return err.
 func (f *changeFeed) close(err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -101,10 +101,9 @@ func (f *changeFeed) head() uint64 {
 	return f.next
 }
 
-// since copies changes into buf, starting at the sequence number given by from, and returns how many it copied. The
-// result ok is false if the first of these changes has already been overwritten. The returned channel is closed when
-// more changes are added. Callers should keep buf small, because the copy locks the feed and can delay the goroutine
-// that applies log entries.
+// since copies changes into buf, starting at sequence number `from`, and returns how many it copied. ok is false if
+// that change has already been overwritten. The returned channel is closed when more changes are added. Keep buf small:
+// copying holds a lock that can delay the application of log entries.
 func (f *changeFeed) since(from uint64, buf []fsm.Change) (n int, changed <-chan struct{}, ok bool, err error) {
 	f.mu.RLock()
 	defer f.mu.RUnlock()

@@ -26,8 +26,8 @@ import (
 	"github.com/holdfast-db/holdfast/node/upgrade"
 )
 
-// group is this node's part of one shard's Raft group. It ties together the Raft instance, the proposer, the applier,
-// and the background tasks that run while this node leads the shard. shard.go creates and starts it.
+// A group is this node's part of one shard's Raft group. It ties together the Raft instance, the code that proposes and
+// applies log entries, and the tasks that run while this node leads the shard. shard.go creates and starts it.
 type group struct {
 	shard             holdfast.ShardID
 	nodeID            string // id of this node in the Raft configuration
@@ -82,8 +82,8 @@ type installedSnapshot struct {
 	at    time.Duration
 }
 
-// leaderState is what a leader keeps in memory for the frontends and their payment workers. It is not replicated.
-// lockLeaderState clears it when this node has begun a new period as leader.
+// leaderState is what a Raft leader keeps in memory for the frontends and their payment workers. It is not replicated,
+// and is cleared each time this node becomes leader.
 type leaderState struct {
 	mu             sync.Mutex
 	leaderEpoch    uint64
@@ -92,10 +92,9 @@ type leaderState struct {
 	latencyReports admission.Reports // request latencies measured by the frontends
 }
 
-// leaderTaskState is the state of runLeaderTasks. Only that goroutine uses it.
 type leaderTaskState struct {
-	// assignmentsDone counts how many of the directory's assignments of events to shards have already been handled by
-	// createAssignedEvents.
+	// The cluster keeps a list of which event belongs to which shard. assignmentsDone counts the entries of that list
+	// that createAssignedEvents has handled.
 	assignmentsDone   int
 	servingSince      time.Duration // Clock.Monotonic when this node began serving as leader, or 0
 	lastTransferAt    time.Duration // Clock.Monotonic at the last attempt to transfer leadership; 0: none
@@ -200,8 +199,8 @@ func (g *group) otherVoters() (voters []raft.Server) {
 	return voters
 }
 
-// awaitFuture waits until a Raft future completes or ctx ends. The future is tracked in g.futures either way, so that
-// stop can wait for it.
+// awaitFuture waits until a Raft future completes or ctx ends. It also adds the future to g.futures, so that shutting
+// down the group waits for it even after ctx has ended.
 func (g *group) awaitFuture(ctx context.Context, f raft.Future) error {
 	result, answered := make(chan error, 1), make(chan struct{})
 	g.futures.add(answered)
@@ -245,7 +244,7 @@ func (f *pendingFutures) waitAll(timeout time.Duration) {
 	}
 }
 
-// stop stops the proposer and then Raft, and returns a future that completes when Raft has shut down.
+// stop stops proposing log entries and then shuts Raft down. It returns a future that completes when Raft has stopped.
 //
 // An operation that is still pending when Raft shuts down may never complete. So stop first waits, up to timeout, for
 // pending operations to commit or fail. The wait is short even on a leader that has lost its followers: such a leader
@@ -278,8 +277,8 @@ func (g *group) close() error {
 	return errors.Join(err, g.stores.Close())
 }
 
-// halt stops the group after a failed assertion in its state machine. It stops Raft in the background, because halt
-// runs on the goroutine that applies entries, and Raft's shutdown waits for that goroutine.
+// halt stops the Raft group after a failed assertion in its state machine. It stops Raft in the background, because
+// halt runs on the goroutine that applies entries, and Raft's shutdown waits for that goroutine.
 func (g *group) halt(cause *haltCause) {
 	err := g.applier.haltErr.Load()
 	g.log.Error("SHARD HALTED: an assertion failed", "shard", uint32(g.shard), "index", cause.index, "term", cause.term, "cause", fmt.Sprint(cause.reason))
@@ -298,7 +297,8 @@ func (g *group) halt(cause *haltCause) {
 	})
 }
 
-// haltReport describes why a shard halted. It is saved as JSON next to a copy of the offending entry.
+// A haltReport describes the failed assertion that stopped a shard. It is saved as JSON next to the offending log
+// entry.
 type haltReport struct {
 	Shard   holdfast.ShardID `json:"shard"`
 	Index   uint64           `json:"index"`

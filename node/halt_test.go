@@ -15,8 +15,8 @@ import (
 	"github.com/holdfast-db/holdfast/node"
 )
 
-// assignment returns a well-formed command that only the directory shard can execute. Applying it to a sales shard
-// halts that shard.
+// assignment returns a well-formed command that assigns an event to a shard. Shards that sell tickets cannot execute
+// this kind of command, and halt if it gets into their log.
 func (c *cluster) assignment(shard holdfast.ShardID) *command.AssignEvent {
 	return &command.AssignEvent{Header: c.header(shard, 0), Spec: command.EventSpec{
 		Name: "poison", Currency: "eur", Tiers: []command.Tier{{Name: "all"}}, Sections: []command.Section{{Name: "floor", Capacity: 1}},
@@ -103,8 +103,8 @@ func checkEvidence(t *testing.T, c *cluster, i int, shard holdfast.ShardID) {
 	}
 }
 
-// The directory shard and the sales shards accept different commands. A command in the wrong kind of shard would fail
-// an assertion and halt every replica, so the leader must refuse it.
+// One special shard records which shard stores each event; it accepts other commands than the shards that sell tickets.
+// A command in the wrong kind of shard would halt every replica, so the leader must refuse it.
 func TestSubmitRefusesCommandsThatWouldHaltTheShard(t *testing.T) {
 	inCluster(t, 1, node.Config{}, func(t *testing.T, c *cluster) {
 		event, shard := c.event("one", 100, command.Rules{})

@@ -27,8 +27,8 @@ func TestIdleSaleWritesNothing(t *testing.T) {
 			if lived := time.Since(began); lived < ttl-50*time.Millisecond || lived > ttl+500*time.Millisecond {
 				t.Errorf("a hold of %v ended after %v", ttl, lived)
 			}
-			// Wait until all timers have run out, including the cool-down after the hold and the expiry of its command
-			// id.
+			// Wait for all timers to expire, including the buyer's waiting period after an expired hold and the
+			// lifetime of the command id.
 			time.Sleep(time.Minute)
 			before := index()
 			time.Sleep(3 * time.Minute)

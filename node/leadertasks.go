@@ -26,9 +26,8 @@ func (g *group) runLeaderTasks(ctx context.Context) {
 	memberTicker, queueTicker := time.NewTicker(g.timing.PeerPoll), time.NewTicker(time.Second)
 	defer memberTicker.Stop()
 	defer queueTicker.Stop()
-	// A slow write to the Raft log wakes this loop, and transferIfUnhealthy then compares this node's write speed with
-	// the followers'. At that moment the followers may not have acknowledged the same entries yet, so recheckDisk
-	// repeats the comparison a little later.
+	// After a slow write to the Raft log, this loop checks whether the followers write faster than this node. They may
+	// not have acknowledged the same entries yet, so recheckDisk triggers a second check a little later.
 	var recheckDisk <-chan time.Time
 	for {
 		checkMembers, checkQueues := false, false
@@ -259,8 +258,8 @@ func (g *group) preferredLeader() (s raft.Server, ok bool) {
 	for _, v := range voters {
 		peer, known := g.peers.ByID(v.ID)
 		if !known && g.peers.Self().Zone != "" {
-			// This voter's zone is unknown here. Choose no preferred leader, because other members might choose a
-			// different one.
+			// The voter's zone is unknown to this node. Choose no preferred leader, because a node that knows the zone
+			// might choose differently.
 			return s, false
 		}
 		rankInZone[v.ID] = votersInZone[peer.Zone]

@@ -91,8 +91,8 @@ func (n *Node) openStorageAndTransport() (err error) {
 	return nil
 }
 
-// Close hands the shards that this node leads to other members, and then stops the node. It returns when everything has
-// stopped. Calling it again has no effect.
+// Close transfers the leadership of this node's shards to other members, and then stops the node. It returns when
+// everything has stopped. Calling it again has no effect.
 func (n *Node) Close() error {
 	n.closeOnce.Do(func() {
 		n.transferAllShards()

@@ -8,8 +8,8 @@ import (
 func TestLoadMeasuresLatencyFromQueueToAnswer(t *testing.T) {
 	b := newProposerFixture(t).serve()
 	b.takeCommitStats()
-	// The commands of each iteration should count as 8 ms of latency. That is 2 ms in the queue, estimated as half of
-	// the oldest command's 4 ms, plus 6 ms until the entry is applied.
+	// Each iteration should be measured as 8 ms of latency: 2 ms in the queue plus 6 ms until the entry is applied. The
+	// time in the queue is estimated as half of the longest wait, which is 4 ms.
 	for range 10 {
 		b.offer(1)
 		b.clock.now += 4 * time.Millisecond

@@ -296,8 +296,8 @@ func (g *group) hasCaughtUp(id raft.ServerID) bool {
 const replaceAfter = 10 * time.Second
 
 // replaceWipedVoters looks for a member that came back with an empty disk. Such a member has its old name but a new id,
-// so it appears twice: as a learner, and as a voter that no longer answers. Once the learner has caught up, it is
-// promoted and the old voter is removed.
+// so it appears twice: as a learner (non-voter), and as a voter that no longer answers. Once the learner has caught up,
+// it is promoted and the old voter is removed.
 func (g *group) replaceWipedVoters(ctx context.Context) {
 	servers := g.servers()
 	for _, learner := range servers {
@@ -337,6 +337,6 @@ func (n *Node) Leave(ctx context.Context) error {
 	if err := n.storage.UpdateIdentity(func(id *storage.Identity) { id.LeftCluster = true }); err != nil {
 		return err
 	}
-	// The other members poll this node once per PeerPoll, so two intervals are enough for them to see the Left flag.
+	// Wait for two polling intervals, so that the other members have time to see that this node has left.
 	return sleep(ctx, 2*n.cfg.Timing.PeerPoll, nil)
 }

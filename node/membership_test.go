@@ -209,8 +209,8 @@ func TestShardIsAddedToARunningCluster(t *testing.T) {
 		c.open(0)
 		c.awaitReady()
 
-		// Write enough entries that the directory takes a snapshot and truncates its log. The node that is wiped below
-		// can then learn of the new shard only from that snapshot.
+		// Write enough entries that shard 0, which stores the list of shards, takes a snapshot and truncates its log.
+		// The node that is wiped below can then learn of the new shard only from that snapshot.
 		for i := range 40 {
 			c.event(fmt.Sprint("more-", i), 1, command.Rules{})
 		}
@@ -348,7 +348,8 @@ func TestClusterContinuesWithTheLastMember(t *testing.T) {
 		if r, _ := c.do(shard, reconciled, c.hold(shard, event, 2, 5)); r[0].Outcome != holdfast.OK || r[1].Outcome != holdfast.SeatHeld {
 			t.Errorf("the seat that was held before: %s, %s", r[0].Outcome, r[1].Outcome)
 		}
-		// Restart the two old members. Although they are a majority of the old cluster, they must not elect a leader.
+		// Restart the two members with the old data. They are a majority of the old cluster, but must not elect a
+		// leader.
 		c.open(0)
 		c.open(1)
 		for range 100 {

@@ -64,8 +64,8 @@ type Node struct {
 	bootstrapWaitReason string     // why the node has not created or joined a cluster yet; shown in its status
 }
 
-// shard is this node's replica of one shard. Its group field does the actual work. The two are separate because the
-// node sometimes has to replace the group, to get around a bug in the Raft library (see restartIfTransferStuck).
+// shard is this node's replica of one shard. It wraps a group, which runs Raft, so that the node can replace the group
+// at run time. That works around a bug in the Raft library (see restartIfTransferStuck).
 type shard struct {
 	id    holdfast.ShardID
 	node  *Node
@@ -98,7 +98,8 @@ func New(cfg Config) (*Node, error) {
 	return n, nil
 }
 
-// shards returns this node's shards, indexed by id. Shard 0 is the directory. The list grows when a shard is added.
+// shards returns this node's shards, indexed by id. Shard 0 stores which shard has which event. The list grows when a
+// shard is added.
 func (n *Node) shards() []*shard { return *n.shardList.Load() }
 
 // addShards extends the list of shards up to and including the id lastID. It returns the new shards, which the caller
@@ -212,8 +213,8 @@ func (n *Node) group(id holdfast.ShardID) (*group, error) {
 	return nil, &holdfast.Error{Kind: holdfast.Unavailable, Shard: id, RetryAfter: retryAfterElection, Message: "the shard is starting on this node; nothing was attempted"}
 }
 
-// Submit queues a batch for the next log entry of its shard, and never blocks. The result, or the reason for a refusal,
-// is passed to b.Done.
+// Submit queues a batch of commands for the shard's next log entry, and never blocks. The result, or the reason for a
+// refusal, is passed to b.Done.
 func (n *Node) Submit(b Batch) {
 	g, err := n.group(b.Shard)
 	if err == nil {
@@ -227,8 +228,8 @@ func (n *Node) Submit(b Batch) {
 	}
 }
 
-// submit validates a batch and queues it. Package rpc has validated the commands already, but a malformed one in the
-// log would halt every replica, so they are checked again.
+// submit validates a batch of commands and queues it for the log. Package rpc has validated the commands already, but a
+// malformed one in the log would halt every replica, so they are checked again.
 func (g *group) submit(b Batch) error {
 	if err := g.checkBatch(&b); err != nil {
 		return err
@@ -244,8 +245,8 @@ func (g *group) submit(b Batch) error {
 	return g.proposer.submit(b)
 }
 
-// checkBatch refuses a batch that is malformed or too large. While the disk is nearly full, it accepts only batches
-// with Batch.Priority, which release seats or complete payments.
+// checkBatch refuses a batch of commands that is malformed or too large. While the disk is nearly full, it accepts only
+// priority batches: those that release seats or complete payments.
 func (g *group) checkBatch(b *Batch) error {
 	count := 0
 	for rest := b.Commands; len(rest) > 0; count++ {
@@ -291,9 +292,9 @@ func (g *group) withholdNewCommands(b *Batch) error {
 	b.Commands, b.Done = allowed, func(r Reply) {
 		if r.Err == nil {
 			var err error
-			// The outcome UpgradePending promises that a command was not executed. This node cannot promise that if the
-			// cluster version has been raised in the meantime. The command could be a retry, which a previous leader
-			// could already have executed under the new version. Report an unknown outcome in that case.
+			// The answer UpgradePending promises that a command was not executed. That is no longer certain if the
+			// upgrade has been finalized in the meantime: the command could be a retry of one that a previous leader
+			// has executed. In that case, report an unknown outcome.
 			if r.Results, err = upgrade.MarkUpgradePending(r.Results, withheld); err != nil || g.clusterVersion.Get() == upgrade.Latest {
 				r = Reply{Err: &holdfast.Error{Kind: holdfast.Unknown, Shard: g.shard, Err: err,
 					Message: "the cluster version changed during the request; repeat the request with the same ids"}}
@@ -304,8 +305,8 @@ func (g *group) withholdNewCommands(b *Batch) error {
 	return nil
 }
 
-// entriesApplied is called after a shard has applied entries. Only the directory's entries matter here, because they
-// can add a shard or assign an event to one. It wakes the goroutines that open new shards and create new events.
+// entriesApplied is called after a shard has applied log entries. It acts only for shard 0, whose entries can add a
+// shard or an event: it wakes the goroutines that open new shards and create new events.
 func (n *Node) entriesApplied(id holdfast.ShardID) {
 	if id != holdfast.Directory {
 		return

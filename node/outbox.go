@@ -10,13 +10,13 @@ import (
 	"github.com/holdfast-db/holdfast/node/outbox"
 )
 
-// This file serves the settlement workers. They run in the frontends and execute effects: jobs outside the cluster,
-// such as captures and refunds. A worker leases effects from each shard's leader, so that no other worker runs them at
-// the same time. It also asks the directory's leader for permits to call the payment provider, so that all workers
-// together stay within the provider's rate limit. Leases and permits exist only in the leader's memory.
+// This file serves the frontends' workers, which execute effects: tasks outside the cluster, such as captures and
+// refunds. A worker leases (reserves) effects from each shard's leader, so that no other worker runs them at the same
+// time. It also asks the leader of shard 0 for permits to call the payment provider, so that all workers together stay
+// within the provider's rate limit. Leases and permits exist only in the leader's memory.
 
-// lockLeaderState locks and returns g.leaderState. State that is left over from an earlier period as leader is cleared
-// first. The caller must unlock the state's mu. lockLeaderState fails if this node is not serving as leader.
+// lockLeaderState locks and returns g.leaderState, after clearing any data from an earlier leadership. The caller must
+// unlock its mu field. lockLeaderState fails if this node is not serving as leader.
 func (g *group) lockLeaderState() (*leaderState, error) {
 	epoch, err := g.proposer.servingEpoch()
 	if err != nil {
@@ -106,15 +106,15 @@ func (n *Node) withLeaderState(shard holdfast.ShardID, use func(state *leaderSta
 	return nil
 }
 
-// PaymentAccounts returns the payment accounts of the settlement workers that recently asked this shard for work. The
-// list is empty unless this node leads the shard.
+// PaymentAccounts returns the payment provider accounts of the frontends that recently asked this shard for captures
+// and refunds to run. The list is empty unless this node leads the shard.
 func (n *Node) PaymentAccounts(shard holdfast.ShardID) (accounts []holdfast.PaymentAccount) {
 	_ = n.withLeaderState(shard, func(state *leaderState, now time.Duration) { accounts = state.leases.Accounts(now) })
 	return accounts
 }
 
-// GrantPermits gives a settlement worker permits for calls to a payment provider, within the provider's rate limit: see
-// outbox.Budgets. This node must be the leader of the directory (shard 0).
+// GrantPermits tells a frontend's worker how many calls it may make to a payment provider without exceeding the
+// provider's rate limit: see outbox.Budgets. This node must be the leader of shard 0.
 func (n *Node) GrantPermits(request outbox.PermitRequest) (grant outbox.PermitGrant, err error) {
 	err = n.withLeaderState(holdfast.Directory, func(state *leaderState, now time.Duration) { grant = state.budgets.Grant(now, request) })
 	return grant, err

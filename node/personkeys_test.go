@@ -119,8 +119,8 @@ func TestReturningMemberLearnsAboutErasures(t *testing.T) {
 	})
 }
 
-// A member that missed the erasure of a hold's personal data still accepts an encryption key for that hold. When the
-// members sync, the erasure must win, and the key must not spread to other members.
+// A member that was down when a buyer's personal data was erased still accepts an encryption key for that data. When
+// the members sync, the erasure must win, and the key must not spread to other members.
 func TestErasureWinsOverALateKey(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		ctx, hold := t.Context(), personKey(1).Hold
@@ -160,7 +160,8 @@ func TestKeysAndErasuresSurviveCrashes(t *testing.T) {
 				}
 			}
 			files := onDisk(t, c.nodes[0].Disk())
-			// Check every key of the earlier rounds, whether or not its write was acknowledged.
+			// Check every encryption key that was written before an earlier crash, whether or not the write was
+			// acknowledged.
 			for n := range 3 * round {
 				wrapped := personKey(n).Wrapped
 				_, err := c.nodes[0].PersonKeys().Get(personKey(n).Hold, personKey(n).Salt)

@@ -79,7 +79,7 @@ func TestPowerCutsDetectMissingSync(t *testing.T) {
 		{"names", `/$`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			// Allow up to 100 power cuts, although the first one usually reveals the missing sync.
+			// The disk ignores some syncs. Allow up to 100 power cuts to reveal that; one is usually enough.
 			err := underPowerCuts(t, c.forget, 100, 2)
 			if err == nil {
 				t.Error("the fault was not noticed in a hundred power failures")
@@ -95,7 +95,7 @@ func TestFirstStartSurvivesPowerCut(t *testing.T) {
 		t.Skip("it starts many processes")
 	}
 	d := powerDisk(t, "")
-	// Cut the power at the nth disk operation. A short run skips some values of n; a long run tries them all.
+	// Cut the power at the nth disk operation. Unless the -power-cuts flag is high, skip some values of n.
 	every := max(1, 24/(*powerCuts))
 	for nth := 1; nth <= 60; nth += every {
 		r := rand.New(rand.NewPCG(*powerFirst, uint64(nth)))
@@ -190,7 +190,7 @@ func powerDisk(t *testing.T, loseSyncs string) *crashfs.Disk {
 	return d
 }
 
-// confirmedWrites maps each kind of write to the last one that the process confirmed.
+// confirmedWrites maps each kind of write to the last value that the process reported as stored.
 type confirmedWrites map[string]uint64
 
 func (p confirmedWrites) String() (text string) {
@@ -433,7 +433,7 @@ func powerSnapshot(t *testing.T, p *powerStores, r *rand.Rand, ack func(string, 
 	}
 }
 
-// powerState returns the content of the snapshot at an index.
+// powerState returns the bytes that the test writes as the snapshot for a given log index.
 func powerState(at uint64) []byte {
 	return bytes.Repeat(fmt.Append(nil, "state at ", at, "\n"), 1+int(at)%3000)
 }

@@ -20,7 +20,7 @@ func (p *proposer) start(r *raft.Raft) {
 	go p.awaitCommits()
 }
 
-// packEntries builds log entries from queued batches and proposes them, until the proposer stops.
+// packEntries builds log entries from queued commands and proposes them to Raft, until the proposer stops.
 func (p *proposer) packEntries() {
 	defer close(p.proposed)
 	timer := time.NewTimer(p.tickInterval)
@@ -44,7 +44,7 @@ func (p *proposer) packEntries() {
 	}
 }
 
-// untilNextEntry returns how long packEntries may sleep if no batch arrives.
+// untilNextEntry returns how long the goroutine that builds log entries may sleep if no commands arrive.
 func (p *proposer) untilNextEntry() time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -131,7 +131,7 @@ func (p *proposer) nextEntry() (e *entry, expired []Batch) {
 		}
 		p.emptyInFlight++
 	}
-	// Attach the pending read requests to the log entry. The swap lets the proposer reuse the entry's empty slice.
+	// Attach the pending read requests to the log entry, and reuse the entry's empty slice for future requests.
 	e.reads, p.pendingReads = p.pendingReads, e.reads
 	e.clockDelta = p.stopwatch.NextDelta(now)
 	p.commitStats.recordPacked(now, e)
@@ -139,8 +139,8 @@ func (p *proposer) nextEntry() (e *entry, expired []Batch) {
 	return e, expired
 }
 
-// newEntry returns an entry to fill, with the current leader epoch, term and wall time. It reuses the memory of an
-// earlier entry if possible.
+// newEntry returns an empty log entry for the current leadership and wall time. It reuses the memory of an earlier
+// entry if possible.
 func (p *proposer) newEntry() *entry {
 	e := &entry{}
 	if n := len(p.spareEntries); n > 0 {

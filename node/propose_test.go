@@ -12,7 +12,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// manualClock is a fake clock that the test advances by hand.
 type manualClock struct{ now time.Duration }
 
 func (c *manualClock) Now() time.Time           { return time.UnixMilli(1_000_000).Add(c.now) }
@@ -52,8 +51,8 @@ func (b *proposerFixture) offer(count int) {
 	}
 }
 
-// pack makes the proposer pack waiting commands into all the log entries that are due. It fails the test unless the
-// number of entries equals want.
+// pack makes the proposer build log entries from the waiting commands. It fails the test unless the number of entries
+// equals want.
 func (b *proposerFixture) pack(want int) (packed []*entry) {
 	b.t.Helper()
 	for {

@@ -18,8 +18,8 @@ const (
 	// chosen so that a message stays within messageBytesMax even if all its entries have the maximum size.
 	messageBytesMax  = 8 << 20
 	maxAppendEntries = 7 // entries that the Raft library sends, stores or applies at once
-	// An entry normally stays within entryLimits.bytesMax, but a larger batch gets an entry of its own. The largest
-	// possible entry thus holds one batch of the maximum size.
+	// entryBytesMax is the size of the largest possible log entry. That entry holds a single batch of the maximum size,
+	// because a batch above the normal entry size gets an entry of its own.
 	entryBytesMax = holdfast.BatchBytesMax + command.EntryOverheadBytes
 
 	pendingReadsMax     = 1 << 16                // maximum number of waiting linearizable reads
@@ -75,9 +75,8 @@ type proposer struct {
 	term              uint64 // term of the barrier entry
 	pausedForTransfer bool   // true during a leadership transfer, which stops packing
 
-	// A disk stall sets both flags below. diskStalled is cleared as soon as the write returns. fencedByDiskStall stays
-	// set until resumeLeadership is called, so that the node has time to transfer leadership before it would serve
-	// again.
+	// A disk stall sets both flags below. diskStalled is cleared as soon as the write returns. fencedByDiskStall is
+	// cleared later, by resumeLeadership, which gives the node time to hand leadership to another member.
 	diskStalled       bool // a write to the Raft log is hanging
 	fencedByDiskStall bool // this node refuses requests and proposes nothing, even if it is still Raft's leader
 
@@ -85,7 +84,7 @@ type proposer struct {
 	stopwatch     holdclock.Stopwatch // measures the time that each entry adds to the hold clock
 	commitStats   commitStats         // throughput and latency, for the admission controller
 
-	// The next three fields are copied from the state machine after each log entry, by cacheMachineState.
+	// The next three fields are copied from the state machine after each log entry.
 	expiriesPending bool       // something, such as a hold, will expire, so entries must keep advancing the hold clock
 	nextScheduledMs int64      // Unix ms of the next scheduled change, such as the opening of a sale; 0 if none
 	dedupUsage      tableUsage // how full the deduplication table is
@@ -104,7 +103,7 @@ type proposer struct {
 // that a retry is not executed twice.
 type tableUsage struct{ used, capacity int }
 
-// entry is a log entry that this leader packed, with the batches and reads that wait for it.
+// entry is a log entry that this leader built, together with the client requests that wait for it to be applied.
 type entry struct {
 	data         []byte // the encoded entry; never reused, because Raft keeps the slice
 	batches      []Batch
@@ -161,8 +160,8 @@ func (p *proposer) submit(b Batch) error {
 	return nil
 }
 
-// enqueueRead registers a linearizable read. Once an entry packed after this call has been applied, c receives nil: the
-// state machine then includes every write acknowledged before the call. If that entry fails, c receives an error. c
+// enqueueRead registers a linearizable read. Once a log entry built after this call has been applied, c receives nil:
+// the state machine then includes every write acknowledged before the call. If that entry fails, c receives an error. c
 // must be buffered. If enqueueRead itself returns an error, nothing is sent to c.
 func (p *proposer) enqueueRead(c chan error) error {
 	p.mu.Lock()
@@ -252,8 +251,8 @@ func (p *proposer) isServing() bool {
 	return p.serving
 }
 
-// servingEpoch returns the leader epoch, a counter of this node's periods as leader, or an error if it is not serving
-// as leader now. If two calls return the same epoch, the node has served without interruption in between.
+// servingEpoch returns a number that identifies this node's current period as leader, or an error if it is not serving
+// as leader. If two calls return the same number, the node has served without interruption in between.
 func (p *proposer) servingEpoch() (uint64, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -266,7 +265,7 @@ func (p *proposer) servingEpoch() (uint64, error) {
 	return p.leaderEpoch, nil
 }
 
-// pause stops the packing of new log entries before a leadership transfer; batches stay in the queue. The returned
+// pause stops building new log entries before a leadership transfer; commands wait in the queue meanwhile. The returned
 // channel is closed once all earlier entries have been applied or have failed.
 func (p *proposer) pause() <-chan struct{} {
 	p.mu.Lock()
@@ -312,16 +311,16 @@ func (p *proposer) queuedCommands() int {
 	return p.queue.commandCount
 }
 
-// commitStats counts applied commands and their latency between two calls of takeCommitStats. The admission controller
-// uses these numbers to admit fewer visitors from the waiting room when the shard is busy: see admission.Gauge.
+// commitStats counts applied commands and their latency. These numbers are used to admit fewer visitors from the
+// waiting room when the shard is busy: see admission.Gauge.
 type commitStats struct {
 	queuedSince  time.Duration // Clock.Monotonic when a batch was added to the empty queue
 	commands     int           // number of applied commands; an entry without commands counts as one
 	totalLatency time.Duration // time from enqueueing to the reply, summed over all commands
 }
 
-// recordPacked records when e was packed and estimates when its commands were queued, assuming that the average command
-// has waited half as long as the oldest.
+// recordPacked records when the log entry e was built. It also estimates when e's commands were queued, assuming that
+// the average command has waited half as long as the oldest.
 func (s *commitStats) recordPacked(now time.Duration, e *entry) {
 	e.queuedAt, e.packedAt = now, now
 	if e.commandCount > 0 {
@@ -365,8 +364,8 @@ type wallClock struct{ Clock }
 
 func (c wallClock) Monotonic() time.Duration { return time.Duration(c.Now().UnixNano()) }
 
-// answerEarly is a deliberate bug for tests: it reports success for priority batches before they are committed. It has
-// to guess their log position, which is possible only if no other entry is in flight; otherwise it does nothing.
+// answerEarly is a deliberate bug for tests: it reports success for high-priority batches before they are committed. It
+// does nothing if other entries are in flight, because it could not guess the log position then.
 func answerEarly(p *proposer, e *entry) {
 	p.mu.Lock()
 	alone := len(p.inFlight) == 1

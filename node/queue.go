@@ -88,7 +88,7 @@ func (g *group) nextQueueCommand(e *fsm.QueuedEvent, elapsed time.Duration, util
 		delete(g.tasks.waitingRooms.controllers, e.ID)
 		return nil
 	case queue.Commitment == [32]byte{}: // no secret has been picked for the draw yet
-		// This queue has not been opened yet. If it has an admission controller, that is left over from an earlier sale
+		// This queue has not been opened yet. Drop any admission controller that is left over from an earlier sale
 		// phase.
 		delete(g.tasks.waitingRooms.controllers, e.ID)
 		if e.Rules.OpensMs == 0 || wallMs < e.Rules.OpensMs-drawSecretLeadTime.Milliseconds() {

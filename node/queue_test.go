@@ -24,7 +24,7 @@ type crowd struct {
 	called []sample
 }
 
-// A sample is the number of visitors who had been invited into the shop by a given time.
+// A sample records how many visitors had been invited into the shop by a given time.
 type sample struct {
 	at     time.Time
 	served int
@@ -85,7 +85,6 @@ func (c *crowd) one(cmd command.Command) command.Result {
 	return r[0]
 }
 
-// join adds visitors to the queue.
 func (c *crowd) join(count int) {
 	c.t.Helper()
 	from := len(c.people)
@@ -111,7 +110,7 @@ func (p *person) proof() command.Proof {
 
 func (p *person) buyer() holdfast.BuyerID { return p.key.Buyer() }
 
-// live runs the crowd for the given number of seconds, or until all seats are sold.
+// live simulates the buyers for the given number of seconds, or until all seats are sold.
 func (c *crowd) live(seconds int) (v fsm.QueueView) {
 	c.t.Helper()
 	for range seconds {
@@ -337,8 +336,8 @@ func TestLeaderDrawsWithoutALateBeacon(t *testing.T) {
 		cr := newCrowd(t, c, 100, command.QueueRules{Beacon: beacon, FallbackMs: 20_000}, time.Second, 5*time.Second, 6*time.Second)
 		time.Sleep(2 * time.Second)
 		cr.join(10)
-		// Wait until the draw is due. The draw needs a value from the randomness beacon, but no frontend submits one,
-		// so the queue must stay frozen.
+		// Wait until the draw is due. The draw needs a value from a public source of randomness (the beacon), but no
+		// frontend submits one, so the queue must stay frozen.
 		time.Sleep(15 * time.Second)
 		if v, _ := cr.queueView(); v.State != holdfast.QueueFrozen || v.BeaconRound == 0 {
 			t.Errorf("before the fallback is due the queue is %s, waiting for round %d", v.State, v.BeaconRound)

@@ -18,9 +18,9 @@ import (
 // writes. Concurrent reads share one entry. Raft's cheaper VerifyLeader is not safe enough: a leader that wakes from a
 // pause can mistake old responses of its followers for a confirmation (decision 11 in docs/decisions).
 
-// Read calls read with the state machine of a sales shard. The callback must be quick, because it blocks the shard, and
-// must not keep the machine. If allowStale is false, the read is linearizable: only the leader answers, and the state
-// includes everything that was acknowledged before the call. Otherwise any member answers at once.
+// Read calls read with the state machine of a shard that stores events. The callback must be quick, because it blocks
+// the shard, and must not keep the machine. If allowStale is false, the read is linearizable: only the leader answers,
+// and the state includes everything that was acknowledged before the call. Otherwise any member answers at once.
 func (n *Node) Read(ctx context.Context, shard holdfast.ShardID, allowStale bool, read func(*fsm.Machine)) (holdfast.LogPosition, error) {
 	return n.read(ctx, shard, allowStale, (*applier).withMachine, func(m machine) bool {
 		sales, ok := m.(salesMachine)
@@ -31,8 +31,8 @@ func (n *Node) Read(ctx context.Context, shard holdfast.ShardID, allowStale bool
 	})
 }
 
-// ReadDirectory calls read with the state machine of the directory, which assigns events to shards. The rules for the
-// callback and for allowStale are those of Read.
+// ReadDirectory calls read with the state machine of shard 0, which assigns events to shards. The callback must be
+// quick and must not keep the machine. Unless allowStale is set, the read is linearizable.
 func (n *Node) ReadDirectory(ctx context.Context, allowStale bool, read func(*directory.Machine)) (holdfast.LogPosition, error) {
 	return n.read(ctx, holdfast.Directory, allowStale, (*applier).withMachine, func(m machine) bool {
 		read(m.(directoryMachine).Machine)
@@ -61,9 +61,8 @@ func (n *Node) ReadWithView(ctx context.Context, shard holdfast.ShardID, allowSt
 	return view, at, err
 }
 
-// read calls visit with the shard's state machine. As withMachine, pass applier.withMachine or
-// applier.withMachineExclusive, depending on the lock that visit needs. The visit callback must return false if it
-// expects a shard with events but gets the directory.
+// read calls visit with the shard's state machine. The withMachine argument selects the lock: pass applier.withMachine
+// or applier.withMachineExclusive. If visit needs events but gets shard 0, which has none, it must return false.
 func (n *Node) read(ctx context.Context, shard holdfast.ShardID, allowStale bool,
 	withMachine func(*applier, func(machine)) (holdfast.LogPosition, error), visit func(machine) bool) (holdfast.LogPosition, error) {
 	g, err := n.group(shard)
@@ -123,7 +122,8 @@ func (g *group) awaitLinearizableRead(ctx context.Context) error {
 	}
 	select {
 	case err := <-c:
-		// A read changes nothing and is always safe to retry, so report an unknown outcome as a leader change.
+		// A read is always safe to retry. If its outcome is unknown, answer "not the leader", so that the caller
+		// retries.
 		if holdfast.KindOf(err) == holdfast.Unknown {
 			return g.proposer.notLeaderError()
 		}

@@ -23,9 +23,9 @@ import (
 // This file implements disaster recovery. Recover works from a node's own data, Restore from a backup. Both turn a
 // stopped node into a one-member cluster, which other nodes then join with empty data folders.
 //
-// Both also record the current time as the cluster's new restore epoch. A member with an older epoch has outdated data,
-// and does not stand for election. Holds and payments stay suspended until the shards have been reconciled with the
-// payment provider.
+// Both also record when the recovery happened (the restore epoch). A member with an older epoch has outdated data, and
+// does not stand for election. Holds and payments stay suspended until the shards have been reconciled with the payment
+// provider.
 
 // RecoveredShard describes the data of one shard that Recover found on this node.
 type RecoveredShard struct {
@@ -112,8 +112,8 @@ func openOffline(ctx context.Context, cfg Config, cluster string) (*Node, error)
 	if err != nil {
 		return nil, err
 	}
-	// Use the current time in seconds as the restore epoch, so that two restores of the same backup get different
-	// epochs.
+	// The restore epoch identifies this restore. Use the current time in seconds, so that two restores of the same
+	// backup get different epochs.
 	n.restoreEpoch = holdfast.RestoreEpoch(min(n.cfg.Clock.Now().Unix(), math.MaxUint32))
 	if err = n.openStorageAndTransport(); err == nil {
 		err = sleep(ctx, 3*n.cfg.Timing.PeerPoll, nil) // gives running peers time to answer
@@ -136,8 +136,8 @@ func (n *Node) singleMemberConfiguration() raft.Configuration {
 	return raft.Configuration{Servers: []raft.Server{{ID: raft.ServerID(n.storage.Identity().ID), Address: raft.ServerAddress(n.cfg.RaftAddress)}}}
 }
 
-// recoverShard writes a snapshot of everything in a shard's log, with this node as the only member. If write is false,
-// it changes nothing.
+// recoverShard applies a shard's whole log and saves the result as a snapshot that lists this node as the only member.
+// If the write argument is false, it only reports the last log entry.
 func (n *Node) recoverShard(s *shard, write bool) (recovered RecoveredShard, err error) {
 	stores, err := n.storage.OpenShard(s.id)
 	if err != nil {
@@ -180,7 +180,8 @@ func (n *Node) restoreShard(s *shard, state archive.State) (err error) {
 	return n.writeState(s, stores, state)
 }
 
-// writeState writes state as the first snapshot in empty stores. If state.Snapshot is nil, it writes an empty shard.
+// writeState saves the given state as the first snapshot of a shard whose storage is still empty. If state.Snapshot is
+// nil, the shard starts with no data.
 func (n *Node) writeState(s *shard, stores *storage.Shard, state archive.State) error {
 	kind := n.machineKind(s.id)
 	m := kind.newMachine()

@@ -152,8 +152,8 @@ func TestGroupRestartLosesNothing(t *testing.T) {
 	})
 }
 
-// A pending call of Digest must return an error when the shard's Raft group restarts. In a simulation (jepsen sim, seed
-// 389), such a restart once caused a false report that the replicas had no common state.
+// A pending request for a shard's state hash must fail when the shard's Raft group restarts. In a simulation (jepsen
+// sim, seed 389), such a restart once caused a false report that the replicas had no common state.
 func TestDigestFailsWhenTheGroupRestarts(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		const shard, never = 1, 1 << 40

@@ -57,7 +57,7 @@ func (s *shard) open() error {
 	return nil
 }
 
-// newGroup returns the group for a shard, without opening its stores or starting Raft.
+// newGroup returns this node's replica of a shard's Raft group, without opening its stores or starting Raft.
 func (n *Node) newGroup(s *shard) *group {
 	return &group{
 		shard: s.id, nodeID: n.storage.Identity().ID, buildVersion: n.cfg.Version, log: n.log, clock: n.cfg.Clock, timing: n.cfg.Timing,
@@ -72,7 +72,7 @@ func (n *Node) newGroup(s *shard) *group {
 	}
 }
 
-// openGroup opens a shard's stores and starts its group.
+// openGroup opens a shard's files and starts this node's replica of its Raft group.
 func (n *Node) openGroup(s *shard) (*group, error) {
 	g := n.newGroup(s)
 	stores, err := n.storage.OpenShard(s.id)
@@ -98,8 +98,8 @@ func (n *Node) openGroup(s *shard) (*group, error) {
 	return g, nil
 }
 
-// createComponents creates the group's change feed, proposer and applier. The last two arguments configure the
-// snapshotSchedule.
+// createComponents creates the parts of the Raft group that propose commands, apply them, and stream the resulting
+// changes. The last two arguments determine when snapshots are taken.
 func (g *group) createComponents(limits entryLimits, kind machineKind, snapshotDelayPercent, snapshotEntries int) {
 	g.feed = newChangeFeed()
 	g.proposer = newProposer(g.shard, limits, g.timing.Tick, g.clock, g.leaderAddress)
@@ -112,7 +112,7 @@ func (g *group) createComponents(limits entryLimits, kind machineKind, snapshotD
 	}
 }
 
-// start starts Raft and the goroutines of the group.
+// start starts this node's Raft instance for the shard, and the goroutines that serve it.
 func (g *group) start() (err error) {
 	defer close(g.startReturned)
 	defer func() {

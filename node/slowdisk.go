@@ -18,9 +18,8 @@ import (
 // (transferIfUnhealthy). If all disks are slow, it stays, because an election would only add more disk writes.
 
 const (
-	// stallTimeoutFactor is how many election timeouts a log append may take before the leader steps down. Electing a
-	// new leader takes about as long as this limit. So even if the disk was just about to recover, stepping down at
-	// most doubles the time that callers wait.
+	// stallTimeoutFactor is how many election timeouts a write to the Raft log may take before the leader steps down.
+	// The limit is about as long as an election takes, so stepping down needlessly at most doubles the callers' wait.
 	stallTimeoutFactor = 2
 	// fasterDiskFactor is how many times faster another member's disk must be to justify transferring leadership to
 	// that member.
@@ -33,8 +32,8 @@ func (g *group) appendTimeout() time.Duration {
 	return max(stallTimeoutFactor*g.timing.ElectionTimeout, fasterDiskFactor*g.transport.Acks.Fastest())
 }
 
-// slowAppendThreshold returns the threshold at which an append counts as slow. A member whose last append took this
-// long should not lead.
+// slowAppendThreshold returns how long a write to the Raft log may take before it counts as slow. A member whose last
+// write was slow should not lead.
 func (g *group) slowAppendThreshold() time.Duration { return g.timing.ElectionTimeout }
 
 // onDiskStall is called by the watchdog that times log appends. Its argument is true when an append has timed out, and
@@ -70,7 +69,7 @@ func (g *group) fasterVoters() []raft.Server {
 	}
 	return slices.DeleteFunc(g.healthyVoters(), func(s raft.Server) bool {
 		theirs := g.transport.Acks.Of(s.ID)
-		// Exclude a follower that is not much faster, or whose measurement predates our slow append.
+		// Exclude a follower whose disk is not much faster than ours, or was last measured before our slow write began.
 		return !theirs.SentAt.After(ours.Began) || fasterDiskFactor*theirs.Took > ours.Took()
 	})
 }
@@ -84,7 +83,7 @@ func (g *group) healthyVoters() []raft.Server {
 }
 
 // canLead reports whether a member could take over leadership. The member must respond, follow this leader, have free
-// disk space, not be draining, and have appended its last entries quickly.
+// disk space and a fast disk, and not be barred from leading by an operator (draining).
 func (g *group) canLead(peer transport.Peer) bool {
 	id := raft.ServerID(peer.ID)
 	took := g.transport.Acks.Of(id).Took
@@ -92,8 +91,8 @@ func (g *group) canLead(peer transport.Peer) bool {
 }
 
 // isFollowing reports whether a member has recently acknowledged an append from this leader. Even an idle leader sends
-// one at least every 2*Timing.Commit. Being reachable is not enough to take over leadership: after a member restarts,
-// the Raft library may wait up to ten seconds before it replicates to that member again.
+// an append at least every 2*Timing.Commit. A member that is merely reachable may not be ready to lead: after it
+// restarts, the Raft library may wait up to ten seconds before replicating to it again.
 func (g *group) isFollowing(id raft.ServerID) bool {
 	return time.Since(g.transport.Acks.Of(id).LastAckAt) < g.timing.ElectionTimeout+2*g.timing.Commit
 }

@@ -17,8 +17,8 @@ import (
 // This file writes and restores snapshots, and serves backups and state hashes. snapshotschedule.go decides when a
 // snapshot is due.
 
-// Snapshot implements raft.FSM. No entries are applied while it runs, so it only captures a view of the state, which
-// Persist writes later.
+// Snapshot implements raft.FSM. Raft applies no entries during this call, so it must be quick: it only takes a
+// read-only view of the state, which Persist writes later.
 func (a *applier) Snapshot() (raft.FSMSnapshot, error) {
 	var view stateView
 	if _, err := a.withMachineExclusive(func(m machine) { view = m.stateView() }); err != nil {
@@ -61,7 +61,7 @@ func (s *snapshot) Persist(sink raft.SnapshotSink) error {
 	return nil
 }
 
-// throttledView limits the speed at which a state view is written, so that a snapshot does not delay log appends.
+// throttledView limits how fast a snapshot of the state is written to disk, so that it does not delay log appends.
 type throttledView struct {
 	stateView
 	shouldThrottle func() bool
@@ -167,9 +167,9 @@ func (g *group) takeSnapshot() error {
 	return g.raft.Snapshot().Error()
 }
 
-// shouldThrottle reports whether snapshot writes and log truncation should be slowed down to leave the disk free for
-// appends. That is the case while this node takes a snapshot of its own, unless the group is stopping. Installing a
-// snapshot from the leader is never slowed down.
+// shouldThrottle reports whether to slow down snapshot writes and log truncation, to leave the disk free for log
+// appends. It is true while this node takes its own snapshot, unless the Raft group is stopping. Installing a snapshot
+// from the leader is never slowed down.
 func (g *group) shouldThrottle() bool { return g.snapshotting.Load() && !g.stopping.Load() }
 
 // snapshotInstalled restarts the Raft group if the same snapshot from the leader is installed twice. That happens when

@@ -25,8 +25,8 @@ const (
 	// snapshots during a membership change or a leadership transfer.
 	snapshotRetryDelay = 2 * time.Second
 
-	// If Raft installs the same snapshot twice within reinstallWindow, it is considered stuck in an endless loop (the
-	// bug hashicorp/raft#697), and the Raft group is restarted.
+	// If Raft installs the same snapshot twice within reinstallWindow, the node assumes that Raft is stuck in an
+	// endless loop (the bug hashicorp/raft#697), and restarts the Raft group.
 	reinstallWindow = time.Minute
 )
 
@@ -94,9 +94,8 @@ func (s *snapshotSchedule) appliedCounts() entryCounts {
 	return s.total
 }
 
-// snapshotWritten records that a snapshot is on disk, and starts counting entries toward the next one. covered is the
-// value of s.total when the snapshot was taken. If a snapshot fails, this method is not called, so a snapshot remains
-// due.
+// snapshotWritten records that a snapshot is on disk, and starts counting entries toward the next one. The argument
+// `covered` is the value that s.total had when the snapshot was taken.
 func (s *snapshotSchedule) snapshotWritten(index uint64, bytes int64, covered entryCounts) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -115,8 +115,8 @@ func (n *Node) Ready() bool {
 	return true
 }
 
-// startupLeaderTimeout limits how long a shard without a leader can keep Node.Started false. It counts from the end of
-// Open.
+// startupLeaderTimeout is how long after opening a node waits for each shard to have a leader. After that, a shard
+// without a leader no longer keeps the node from reporting that it has started.
 const startupLeaderTimeout = 15 * time.Second
 
 // Started reports whether the node has caught up with the leaders of its shards since it was started. A rolling restart
@@ -193,7 +193,7 @@ func (n *Node) Routes() Routes {
 		route := Route{Shard: s.id}
 		if g := s.currentGroup(); g != nil {
 			route.Term = g.raft.CurrentTerm()
-			// withMachine fails only for a halted shard, whose clock is then reported as zero.
+			// withMachine fails only if a failed assertion has stopped the shard. route.Clock then stays zero.
 			_, _ = g.applier.withMachine(func(m machine) { route.Clock = m.Clock() })
 			route.Leader, route.LeaderAddress = g.leader()
 		}

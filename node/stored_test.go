@@ -34,7 +34,7 @@ func storedFolder(version int) string {
 }
 
 // TestMemberOfEarlierBuildStarts starts this build on a data folder that an earlier build wrote: identity, votes, log,
-// snapshots, archives and the keys of personal data. This happens when a cluster is updated during a sale.
+// snapshots, archives and the keys of personal data. This happens when a cluster is upgraded during a sale.
 func TestMemberOfEarlierBuildStarts(t *testing.T) {
 	if *rewrite {
 		synctest.Test(t, writeMember)
@@ -134,7 +134,7 @@ func verifyArchives(t *testing.T, dir string) {
 	}
 }
 
-// writeMember runs a small sale on a one-member cluster, and saves its data folder as this version's fixture.
+// writeMember runs a small sale on a one-node cluster, and saves the node's data folder as test data for later builds.
 func writeMember(t *testing.T) {
 	dir := t.TempDir()
 	// A tiny ArchiveBytes makes the archive write checkpoints (copies of the whole state) even in this small sale.

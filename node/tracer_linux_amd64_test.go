@@ -57,8 +57,7 @@ const (
 	callDatasync = 75
 )
 
-// run starts the process and traces it until it ends. It closes the argument out as soon as the new process has
-// inherited that file.
+// run starts the process and traces it until it ends. The file out is closed as soon as the process has inherited it.
 func (tr *tracer) run(cmd *exec.Cmd, out io.Closer) error {
 	runtime.LockOSThread() // only the thread that started a process may trace it
 	defer runtime.UnlockOSThread()
@@ -90,7 +89,7 @@ func (tr *tracer) run(cmd *exec.Cmd, out io.Closer) error {
 
 // loop handles the ptrace stops of all threads until the traced process has ended.
 func (tr *tracer) loop() error {
-	// For each thread that is inside a sync, pending has the function to call if that sync succeeds.
+	// pending maps each thread that is in an fsync or fdatasync call to the function to run if the call succeeds.
 	pending := map[int]func(){}
 	for {
 		var status syscall.WaitStatus
@@ -153,8 +152,8 @@ func (tr *tracer) call(tid int, pending map[int]func()) error {
 	return err
 }
 
-// The begins method is called when the traced process starts to sync path, and copies the current content of path. If
-// the sync succeeds, the caller must call done, which records that copy as durable.
+// Call begins when the traced process starts to sync path. It copies the current content of path. If the sync succeeds,
+// the caller must call done, which records that copy as durable.
 func (tr *tracer) begins(path string) (done func(), err error) {
 	rel, err := filepath.Rel(tr.dir, path)
 	if err != nil || strings.HasPrefix(rel, "..") {

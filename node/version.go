@@ -11,10 +11,10 @@ import (
 	"github.com/holdfast-db/holdfast/node/upgrade"
 )
 
-// This file tracks the cluster version, which says which commands and rules the log may use: see package upgrade. A
-// member learns the version from its data folder, its peers and the log.
+// This file tracks the cluster version, a number that says which commands and rules the Raft log may use (see package
+// upgrade). A member learns the version from its data folder, its peers and the log.
 
-// loadVersion reads the cluster version of the data folder, and refuses a folder that this build cannot use.
+// loadVersion reads which data format (the cluster version) the data folder has, and fails if this build cannot use it.
 func (n *Node) loadVersion() error {
 	id := n.storage.Identity()
 	v := cmp.Or(id.ClusterVersion, upgrade.Unrecorded)

@@ -52,8 +52,8 @@ type watcher struct {
 	readBuffer     [512]fsm.Change
 }
 
-// start positions the watcher in the change feed at the requested revision, waiting if this replica has not reached it
-// yet. For revision 0 it sends the full state.
+// start prepares the watcher to send an event's changes from fromRevision on, and waits if this replica is still behind
+// that revision. If fromRevision is 0, it sends the state of every seat.
 func (w *watcher) start(ctx context.Context, fromRevision holdfast.Revision) error {
 	if fromRevision == 0 {
 		return w.sendFullState(ctx)
@@ -70,8 +70,8 @@ func (w *watcher) start(ctx context.Context, fromRevision holdfast.Revision) err
 			if view, found = sales.Event(w.event); found {
 				w.next, behind, w.sale = w.group.feed.head(), view.Revision < w.revision, view.Sale
 				if w.minRevision = view.Revision; w.minRevision > w.revision {
-					// This replica has changes that the client has missed. Read the change feed from its start; catchUp
-					// skips the changes that the client already has.
+					// The client has missed some changes. Start at the oldest stored change; catchUp skips those that
+					// the client already has.
 					w.next = w.group.feed.oldest()
 				}
 			}
@@ -88,9 +88,9 @@ func (w *watcher) start(ctx context.Context, fromRevision holdfast.Revision) err
 	}
 }
 
-// awaitReplica waits briefly for this replica to reach the revision that the client already has. It returns an error if
-// the deadline has passed or the event has moved to another shard. The flag eventFound says whether this replica knows
-// the event at all, and selects the error after a timeout.
+// awaitReplica waits briefly for this replica to catch up with the changes that the client has already seen. It returns
+// an error if the event has moved to another shard or the deadline has passed. In the latter case, the error is
+// "replica is behind" if eventFound is true, and "unknown event" otherwise.
 func (w *watcher) awaitReplica(ctx context.Context, deadline time.Time, eventFound bool) error {
 	if err := w.movedError(); err != nil {
 		return err
@@ -118,9 +118,9 @@ func (w *watcher) unknownEventError() error {
 	return &holdfast.Error{Kind: holdfast.NotFound, Op: "watch", Shard: w.group.shard, Message: w.event.String() + " is not on this shard"}
 }
 
-// sendFullState sends the state of every seat. It first waits until the replica has reached w.revision, so that the
-// client never sees the state go backwards. A replica can be behind for a moment when Raft installs an older snapshot
-// and then applies the later entries again.
+// sendFullState sends the state of every seat. It first waits until the replica has reached w.revision, the version of
+// the event that the client already has, so that the state never goes backwards. The replica can be behind for a moment
+// after Raft installs an older snapshot.
 func (w *watcher) sendFullState(ctx context.Context) error {
 	for deadline := time.Now().Add(replicaCatchUpTimeout); ; {
 		var state *fsm.StateView
@@ -169,7 +169,7 @@ func (w *watcher) catchUp(ctx context.Context) (changed <-chan struct{}, err err
 			gapFree = w.addChange(&w.readBuffer[i]) && gapFree
 		}
 	}
-	// If changes are missing from the feed, send the full state instead.
+	// If some seat changes are no longer available, send the state of every seat instead.
 	if !gapFree || w.revision < w.minRevision {
 		w.revision = sentRevision
 		return changed, w.sendFullState(ctx)
@@ -180,8 +180,8 @@ func (w *watcher) catchUp(ctx context.Context) (changed <-chan struct{}, err err
 	return changed, w.sendChanges()
 }
 
-// addChange adds a change to the next message. It returns false if any revisions are missing between the previous
-// change and this one.
+// addChange adds a change to the next message for the client. It returns false if it detects that an earlier change is
+// missing.
 func (w *watcher) addChange(change *fsm.Change) bool {
 	if change.Event != w.event || change.Revision <= w.revision {
 		return true
@@ -227,7 +227,7 @@ func (w *watcher) sendChanges() error {
 		Seats: slices.Clone(c.Seats), SeatStates: slices.Clone(c.SeatStates)})
 }
 
-// queueView returns the event's waiting room, if it has one.
+// queueView returns the state of the event's waiting room, or nil if it has none.
 func (w *watcher) queueView(m salesMachine) *fsm.QueueView {
 	if v, ok := m.Queue(w.event); ok {
 		return &v

@@ -20,7 +20,7 @@ const (
 	PriorityReconcile  PriorityClass = 6 // list payments for reconciliation
 )
 
-// NumPriorityClasses is the number of classes.
+// NumPriorityClasses is the number of PriorityClass values.
 const NumPriorityClasses = 7
 
 // classNames are used as metric labels.
@@ -36,8 +36,8 @@ var requestsPerCall = [NumPriorityClasses]struct{ reads, writes uint64 }{
 
 // RateLimits is the request rate that a provider account allows. Zero fields take their default.
 type RateLimits struct {
-	// ReadsPerSecond and WritesPerSecond default to 80 each. Stripe allows 100; the remaining 20 are left for requests
-	// caused by retries, webhooks and the dashboard.
+	// ReadsPerSecond and WritesPerSecond limit requests to the provider, by default to 80 each. Stripe allows 100; the
+	// remaining 20 are left for requests caused by retries, webhooks and the dashboard.
 	ReadsPerSecond, WritesPerSecond uint32
 	Burst                           time.Duration // how long unused capacity accumulates; default 1 s
 }
@@ -79,7 +79,7 @@ type RateBudget struct {
 	reads, writes bucket
 }
 
-// bucket is the token bucket for either reads or writes. Its balances are in tokens: see tokensPerRequest.
+// bucket is the token bucket for either reads or writes. One request costs tokensPerRequest tokens.
 type bucket struct {
 	requestsPerSecond uint64
 	sharedMax         uint64                     // cap on the shared balance
@@ -89,8 +89,7 @@ type bucket struct {
 	hasReserve        [NumPriorityClasses]bool   // false for classes that never use this bucket
 }
 
-// NewRateBudget returns a budget whose initial balance is the number of requests that l allows within the duration
-// l.Burst.
+// NewRateBudget returns a budget that starts with as many requests as the limits allow within the duration l.Burst.
 func NewRateBudget(l RateLimits) *RateBudget {
 	if l.Burst <= 0 {
 		l.Burst = time.Second
@@ -109,15 +108,15 @@ func newBucket(perSecond uint32, burst time.Duration) bucket {
 	return bucket{requestsPerSecond: rate, sharedMax: full, shared: full, reservedMax: max(rate*tokensPerRequest/reservedDivisor, tokensPerRequest)}
 }
 
-// Refill credits the budget for the elapsed time d, which is capped at one minute.
+// Refill adds the tokens that the budget earns in the time d. At most one minute of d counts.
 func (b *RateBudget) Refill(d time.Duration) {
 	elapsedUs := uint64(max(0, min(d, refillMax)) / time.Microsecond)
 	b.reads.refill(elapsedUs)
 	b.writes.refill(elapsedUs)
 }
 
-// refill credits the bucket for the given number of microseconds. It fills each class's reserve first; the rest goes to
-// the shared balance.
+// refill adds the tokens that the bucket earns in the given number of microseconds. It fills each priority class's
+// reserve first; the rest goes to the shared balance.
 func (b *bucket) refill(elapsedUs uint64) {
 	tokens := b.requestsPerSecond * elapsedUs // one request per second is one token per microsecond
 	share := tokens / reservedDivisor
@@ -139,7 +138,7 @@ func (b *bucket) affordableCalls(c PriorityClass, cost uint64) uint64 {
 	return (b.reserved[c] + b.shared) / (cost * tokensPerRequest)
 }
 
-// take deducts tokens, first from the reserve of class c and then from the shared balance.
+// take spends tokens: first those reserved for priority class c, then those that all classes share.
 func (b *bucket) take(c PriorityClass, tokens uint64) {
 	fromReserve := min(tokens, b.reserved[c])
 	b.reserved[c] -= fromReserve
@@ -167,8 +166,8 @@ func (b *RateBudget) GiveBack(permits Permits) {
 	}
 }
 
-// ReportRateLimited records that the provider rejected a request because of its rate limit. It empties the budget, so
-// that all callers slow down.
+// ReportRateLimited records that the payment provider rejected a request because of its rate limit. It discards all of
+// the budget's tokens, so that all callers slow down.
 func (b *RateBudget) ReportRateLimited() {
 	b.reads.shared, b.writes.shared = 0, 0
 	b.reads.reserved, b.writes.reserved = [NumPriorityClasses]uint64{}, [NumPriorityClasses]uint64{}

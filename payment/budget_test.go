@@ -23,14 +23,14 @@ func TestUrgentClassesGetPermitsFirst(t *testing.T) {
 			got[c] += n
 		}
 	}
-	// The budget allows 1,000 calls that write to the provider in ten seconds. Of these, 20 are reserved for each
-	// priority class that makes such calls. PriorityCreate has the highest priority, so it gets all the rest.
+	// The ten simulated seconds allow 1,000 write calls to the provider. Each priority class is guaranteed 20 of them,
+	// and the most urgent class, PriorityCreate, gets all the rest.
 	if got[payment.PriorityCreate] < 880 {
 		t.Errorf("creates got %d of 1,000 writes", got[payment.PriorityCreate])
 	}
 	for _, c := range []payment.PriorityClass{payment.PriorityUrgentVoid, payment.PriorityCapture, payment.PriorityVoid, payment.PriorityRefund} {
-		// Each of these priority classes has 20 reserved writes. It may get a few more, because PriorityCreate cannot
-		// use fractions of a permit.
+		// Each of these priority classes is guaranteed 20 write calls. It may get a few more, because the most urgent
+		// class takes only whole calls and leaves the fractions.
 		if got[c] < 15 || got[c] > 40 {
 			t.Errorf("%v got %d, want about its floor of 20", c, got[c])
 		}

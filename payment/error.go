@@ -32,7 +32,7 @@ const (
 	WrongState ErrorKind = 8
 	// WrongAccount: the API keys are invalid, lack a permission, or belong to another account or mode (test or live).
 	WrongAccount ErrorKind = 9
-	// Forged: a webhook with a wrong, missing or expired signature, or an unreadable body.
+	// Forged means that a webhook has a wrong, missing or expired signature, or an unreadable body.
 	Forged ErrorKind = 10
 )
 

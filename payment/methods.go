@@ -64,7 +64,7 @@ func (m Methods) FirstSlow() string {
 	return ""
 }
 
-// ParseMethods checks a list of payment methods.
+// ParseMethods validates payment method names. It refuses unknown, unsupported and duplicate names.
 func ParseMethods(names []string) (Methods, error) {
 	refused := func(format string, args ...any) (Methods, error) {
 		return nil, &Error{Kind: Invalid, Op: "payment methods", Message: fmt.Sprintf(format, args...)}

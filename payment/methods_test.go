@@ -33,7 +33,7 @@ func TestMethodsOfOnePaymentShareACaptureMethod(t *testing.T) {
 			t.Errorf("%q in %s offers %v", c.list, c.currency, got)
 		}
 	}
-	// A payment that began with manual capture must not offer iDEAL, which takes the money at once.
+	// A payment that is authorised first and captured later must not offer iDEAL, which takes the money at once.
 	if got := (Methods{"card", "ideal"}).Usable("eur", holdfast.CaptureManual); !slices.Equal(got, []string{"card"}) {
 		t.Errorf("an authorised payment offers %v", got)
 	}

@@ -46,9 +46,9 @@ type Provider interface {
 	Create(ctx context.Context, request CreateRequest) (Payment, error)
 	// Fetch reads the payment's current state, with its dispute if there is one.
 	Fetch(ctx context.Context, ref Ref) (Payment, error)
-	// Find returns the payments with the given key that were created in the period. The most advanced comes first: for
-	// example, a captured payment before an unpaid one. Find reads every payment in the period, so use it only if the
-	// Ref was lost. Within IdempotencyKeyValidFor of the first Create, it is cheaper to repeat Create.
+	// Find returns the payments with the given key that were created in the period. They are sorted by progress: for
+	// example, a captured payment comes before an unpaid one. Find reads every payment in the period, so use it only if
+	// the Ref was lost. Within IdempotencyKeyValidFor of the first Create, it is cheaper to repeat Create.
 	Find(ctx context.Context, key Key, period TimeRange) ([]Payment, error)
 	// Capture charges the full amount of an authorised payment. It also succeeds if the payment is already captured. If
 	// a capture is no longer possible, it returns an error of kind WrongState, with the current state in Error.Payment.
@@ -57,9 +57,9 @@ type Provider interface {
 	// already cancelled. If the money was already taken, it returns an error of kind WrongState, with the current state
 	// in Error.Payment.
 	Void(ctx context.Context, op Operation) (Payment, error)
-	// Refund refunds all or part of a captured payment. A payment can have several refunds, and op.Effect tells them
-	// apart. A repeated call with the same op.Effect returns the existing refund, even a failed one. If other refunds
-	// have already returned the whole amount, or the payment is disputed, Refund returns an error of kind WrongState.
+	// Refund refunds all or part of a captured payment. A payment can have several refunds, each with its own id in
+	// op.Effect. A repeated call with the same id returns the existing refund, even a failed one. If the payment is
+	// already fully refunded, or is disputed, Refund returns an error of kind WrongState.
 	Refund(ctx context.Context, op Operation) (Refund, error)
 	// Refunds returns every refund of a payment, including those made in the provider's dashboard.
 	Refunds(ctx context.Context, ref Ref) ([]Refund, error)
@@ -100,8 +100,8 @@ type Operation struct {
 	Payment Ref
 	Key     Key
 	Amount  holdfast.Money // the payment's amount; for Refund: the amount to refund
-	// Effect is our unique id of a refund, and is used only by Refund. (An effect is a background task in the cluster;
-	// each refund is made by one such task.)
+	// Effect is our unique id of a refund, and is used only by Provider.Refund. It is the id of the background task
+	// that makes the refund.
 	Effect holdfast.EffectID
 	// FirstSentAt is the earliest time at which this operation can have been sent to the provider. Zero means unknown.
 	// In that case the idempotency key may have expired, so the payment's state is read before the operation is sent.

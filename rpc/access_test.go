@@ -28,7 +28,7 @@ import (
 	"github.com/holdfast-db/holdfast/rpc"
 )
 
-// A guarded is an RPC server that requires client certificates. It serves the first node of a test cluster.
+// The guarded type is an RPC server that requires client certificates. It serves the first node of a test cluster.
 type guarded struct {
 	t         *testing.T
 	pipe      *bufconn.Listener

@@ -56,8 +56,8 @@ func (s *Server) authorizeEvent(ctx context.Context, message any) error {
 	return access.CheckEvent(caller, organization)
 }
 
-// organizationOf looks up the organization that owns an event. The owner never changes, so it first tries a stale read
-// of the directory shard, and uses a linearizable read only if the event is not found.
+// organizationOf looks up the organization that owns an event. The owner never changes, so a stale read is safe. Only
+// if that does not find the event does it make a linearizable read.
 func (s *Server) organizationOf(ctx context.Context, event holdfast.EventID) (string, error) {
 	var assignment directory.Assignment
 	found := false
@@ -72,8 +72,8 @@ func (s *Server) organizationOf(ctx context.Context, event holdfast.EventID) (st
 	return "", &holdfast.Error{Kind: holdfast.NotFound, Field: "event", Message: event.String() + " does not exist"}
 }
 
-// checkedStream is a stream whose context carries the caller. It checks that the caller may access the event of each
-// request.
+// checkedStream wraps a gRPC stream. For each request received, it checks that the caller may access the event that the
+// request names.
 type checkedStream struct {
 	grpc.ServerStream
 	ctx    context.Context
@@ -86,8 +86,8 @@ func (s *checkedStream) RecvMsg(m any) error {
 	if err := s.ServerStream.RecvMsg(m); err != nil {
 		return err
 	}
-	// Write s.ctx only if it changes, to avoid a data race in Claims.Stream, which uses s.ctx in two goroutines. The
-	// requests of that method name no event, so for them withEventOf returns s.ctx unchanged.
+	// Write s.ctx only if it changes. Claims.Stream reads s.ctx in two goroutines, so a write would be a data race
+	// there. Its requests name no event, so they never change the context.
 	if ctx := withEventOf(s.ctx, m); ctx != s.ctx {
 		s.ctx = ctx
 	}

@@ -41,7 +41,7 @@ type served struct {
 	pipes   map[string]*bufconn.Listener // keyed by client address
 }
 
-// inCluster starts a cluster, waits until it is ready, and runs a test in a synctest bubble.
+// inCluster starts a cluster, waits until it is ready, and runs a test in the virtual time of testing/synctest.
 func inCluster(t *testing.T, members, shards int, test func(*testing.T, *served)) {
 	synctest.Test(t, func(t *testing.T) {
 		network := sim.NewNetwork(1)

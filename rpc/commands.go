@@ -57,9 +57,8 @@ func (c *claims) submitToNode(ctx context.Context, decoder *command.Decoder, bat
 			return err
 		}
 		author = caller.String()
-		// Buyers' commands are written to the log without an author. But staff can send some of the same commands, such
-		// as MailOrder. If a staff user sends a command that appears in the audit log, keep the author, so that the
-		// audit log names that user.
+		// A buyer's commands are logged without their author. But staff can send some of the same commands, such as
+		// MailOrder. Keep the author in that case if the command appears in the audit log, which must name the user.
 		omitAuthor = omitAuthor && !(summary.AnyAudited && caller.IsStaff())
 	}
 	if omitAuthor {
@@ -81,7 +80,7 @@ func (c *claims) submitToNode(ctx context.Context, decoder *command.Decoder, bat
 	return nil
 }
 
-// Stream receives batches in a second goroutine and sends their results in this one.
+// Stream receives batches of commands in a new goroutine, and sends their results from the calling goroutine.
 func (c *claims) Stream(stream grpc.BidiStreamingServer[api.Batch, api.BatchResult]) error {
 	s := &batchStream{claims: c, stream: stream, unanswered: make(chan struct{}, unansweredBatchesMax), results: make(chan *api.BatchResult, unansweredBatchesMax), receiveErr: make(chan error, 1)}
 	go func() { s.receiveErr <- s.receive() }()
@@ -101,8 +100,8 @@ func (c *claims) Stream(stream grpc.BidiStreamingServer[api.Batch, api.BatchResu
 		case <-stream.Context().Done():
 			return stream.Context().Err()
 		}
-		// received is nil once the client has finished sending, and closing is nil once the server is shutting down. In
-		// both cases, return as soon as every accepted batch is answered.
+		// `received` becomes nil when the client has finished sending; `closing` becomes nil when the server shuts
+		// down. In either case, return as soon as every accepted batch is answered.
 		if (received == nil || closing == nil) && len(s.unanswered) == 0 {
 			return streamErr
 		}

@@ -71,7 +71,7 @@ func reasonOf(err error) string {
 	return ""
 }
 
-// ask calls a method with consistency c, shard 1 and all-zero ids, and returns its error.
+// ask calls an RPC method on shard 1 with read consistency c, and returns its error. All ids in the request are zero.
 func ask(t *testing.T, conn *grpc.ClientConn, method protoreflect.MethodDescriptor, how protoreflect.FieldDescriptor,
 	c api.Consistency) error {
 	q := dynamicpb.NewMessage(method.Input())

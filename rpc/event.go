@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/convert"
 )
 
-// events implements the Events service.
+// events implements the gRPC service Events.
 type events struct {
 	api.UnimplementedEventsServer
 	*Server
@@ -150,7 +150,7 @@ func (s *events) Seats(ctx context.Context, req *api.SeatsRequest) (*api.SeatMap
 	return convert.SeatMap(view, holdfast.EventID(req.GetEvent()), convert.LogPosition(at))
 }
 
-// Audit streams a shard's audit log. Except on the directory shard, it reads from a copy-on-write view, so that ticket
+// Audit streams a shard's audit log. On a shard that stores events, it reads from a copy-on-write view, so that ticket
 // sales are not blocked.
 func (s *events) Audit(req *api.AuditRequest, stream grpc.ServerStreamingServer[api.AuditPage]) error {
 	ctx, cancel := context.WithTimeout(stream.Context(), listDurationMax)

@@ -25,10 +25,10 @@ type filler struct {
 	bools int    // number of booleans so far
 }
 
-// roundsMin is the minimum number of rounds: enough to try every value of the largest enum.
+// roundsMin is how many times a test must at least fill its structs to try every value of the largest enum.
 const roundsMin = holdfast.QueueEntryStateCount
 
-// The map limited has a generator of test values for each type in which only some values are valid.
+// This map has a generator of test values for each type that allows only some values, such as an enum.
 var limited map[reflect.Type]func(*filler) any
 
 func init() {
@@ -167,7 +167,7 @@ func open(typ reflect.Type) bool {
 		reflect.StructField.IsExported)
 }
 
-// coverage records which fields of which structs a test has used.
+// coverage records which fields of which structs the conversions under test have used.
 type coverage map[reflect.Type]map[int]bool
 
 func (c coverage) add(typ reflect.Type, field int, had bool) {
@@ -243,14 +243,14 @@ func inner(v reflect.Value) reflect.Value {
 	return v
 }
 
-// exempt identifies a struct field that is excluded from the coverage check.
+// exempt identifies a struct field that conversions need not copy.
 type exempt struct {
 	in     reflect.Type
 	offset uintptr // the field's byte offset in the struct
 }
 
-// The field function excludes one field of T from the coverage check. The callback selects the field by returning its
-// address. The string argument documents the reason, and is otherwise unused.
+// The field function excludes one field of T from the check that every field is converted. The callback selects the
+// field by returning its address. The string argument only documents the reason.
 func field[T any](of func(*T) any, why string) exempt {
 	v := new(T)
 	return exempt{reflect.TypeFor[T](), reflect.ValueOf(of(v)).Pointer() - reflect.ValueOf(v).Pointer()}

@@ -19,7 +19,7 @@ const (
 	healthLeader = "holdfast.leader." // prefix, as in "holdfast.leader.1": the node is that shard's active leader
 )
 
-// healthInterval is how often Watch checks for a change.
+// healthInterval is how often the gRPC health service checks whether the status has changed, to notify watchers.
 const healthInterval = 500 * time.Millisecond
 
 // health implements gRPC's health protocol.
@@ -28,7 +28,7 @@ type health struct {
 	*Server
 }
 
-// Check returns NotFound for an unknown service name.
+// Check implements the gRPC health check. It returns NotFound for an unknown service name.
 func (h *health) Check(_ context.Context, req *healthpb.HealthCheckRequest) (*healthpb.HealthCheckResponse, error) {
 	current := h.state(req.GetService())
 	if current == healthpb.HealthCheckResponse_SERVICE_UNKNOWN {

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/convert"
 )
 
-// reports implements the Reports service.
+// reports implements the gRPC service Reports.
 type reports struct {
 	api.UnimplementedReportsServer
 	*Server

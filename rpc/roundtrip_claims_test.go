@@ -34,8 +34,8 @@ func entryStatusOf(d decided) client.EntryStatus {
 		Until: d.Result.SessionDeadline, Remaining: d.LogPosition.Clock.Until(d.Result.SessionDeadline), LogPosition: d.LogPosition}
 }
 
-// plain wraps a client method that returns only an error, giving it the (result, error) signature that the claims
-// helper expects.
+// plain adapts a client method that returns only an error to the (result, error) signature that the test helper
+// `claims` expects.
 func plain[Q any](ask func(*client.Client, context.Context, Q) error) func(*client.Client, context.Context,
 	Q) (struct{}, error) {
 	return func(c *client.Client, ctx context.Context, q Q) (struct{}, error) { return struct{}{}, ask(c, ctx, q) }
@@ -105,7 +105,7 @@ func testHolds(t *testing.T, w *wire) {
 	})
 }
 
-// testPayments covers the commands of settlement workers, webhooks and operators.
+// testPayments covers the payment commands that background workers, webhook handlers and operators send.
 func testPayments(t *testing.T, w *wire) {
 	claims(t, w, plain((*client.Client).AttachPayment), func(q client.AttemptRef) command.Command {
 		return &command.AttachPayment{Header: head(q.CommandID, q.Event), Hold: q.Hold, Attempt: q.Attempt, Payment: q.Payment}

@@ -62,7 +62,7 @@ func (s *observed) RecvMsg(m any) error {
 	return err
 }
 
-// shop is an event on a real node, and a client that reads it.
+// A shop is a test fixture with one event on a real node, and a client that reads it.
 type shop struct {
 	*testing.T
 	w     *wire
@@ -83,8 +83,8 @@ func testNode(t *testing.T, w *wire) {
 	})
 }
 
-// create sets p.event to a new event, chosen so that tests notice if ids are mixed up: the event shares its shard with
-// another event, and its id differs from the shard's id.
+// create creates an event and stores it in p.event. It keeps creating events until one has an id that differs from its
+// shard's id and is not the shard's first event, so that tests notice if ids are mixed up.
 func (p *shop) create(spec command.EventSpec) {
 	for _, name := range []string{"a", "b", "c", "d", "e", "f"} {
 		spec.Name = spec.Title + name
@@ -105,8 +105,8 @@ func machine[T any](p *shop, read func(*fsm.Machine) T) (found T) {
 	return found
 }
 
-// same checks that both a linearizable and a stale read through the client return the expected value. The log position
-// in the answer only has to be set and to name the event's shard.
+// The same helper checks that both a linearizable and a stale read through the client return the expected value. The
+// answer's log position is not compared exactly: it only has to be set and to name the event's shard.
 func same[T any](p *shop, read func(...client.ReadOption) (T, error), logPosition func(T) holdfast.LogPosition,
 	want func(holdfast.LogPosition) T) {
 	p.Helper()
@@ -121,7 +121,7 @@ func same[T any](p *shop, read func(...client.ReadOption) (T, error), logPositio
 	}
 }
 
-// sale exercises the client's calls that sell and refund tickets, and those that read holds, orders and seats.
+// The sale step tests the client calls that sell and refund tickets, and those that read holds, orders and seats.
 func (p *shop) sale() {
 	ctx, c := p.Context(), p.c
 	promo, contact := holdfast.PromoCode{7}, holdfast.MailHash{8}
@@ -232,7 +232,7 @@ func (p *shop) money(hold holdfast.HoldID, promo holdfast.PromoCode) {
 		func(at holdfast.LogPosition) client.EventPayments {
 			b := client.EventPayments{ClusterIdentity: who, Event: p.event, Suspended: suspended,
 				Ledger: ledgerOf("eur", view.Ledger(p.event.ID)), LogPosition: logPositionOf(at)}
-			// The shard's wall time has advanced since view was taken, so read the expected time from a new view.
+			// Time has passed since the state was first read, so read it again for the expected wall clock.
 			again, _, err := p.s.nodes[0].StateView(ctx, p.event.Shard, false)
 			must(p, err)
 			defer again.Release()
@@ -269,7 +269,7 @@ func (p *shop) money(hold holdfast.HoldID, promo holdfast.PromoCode) {
 	must(p, err)
 }
 
-// queue exercises the client's waiting-room calls: it admits visitors and reads the queue's state.
+// The queue step tests the client's waiting-room calls: it admits visitors and reads the queue's state.
 func (p *shop) queue() {
 	ctx, c := p.Context(), p.c
 	at := func(d time.Duration) int64 { return time.Now().Add(d).UnixMilli() }
@@ -323,7 +323,7 @@ func (p *shop) queue() {
 	}
 }
 
-// persons exercises the client's calls that store and erase personal data.
+// The persons step tests the client calls that store and erase personal data.
 func (p *shop) persons() {
 	ctx, c := p.Context(), p.c
 	k := filled[holdfast.PersonKey](&filler{})
@@ -356,7 +356,7 @@ func (p *shop) persons() {
 	}
 }
 
-// members exercises the client's membership and status calls.
+// The members step tests the client's membership and status calls.
 func (p *shop) members() {
 	ctx, c := p.Context(), p.c
 	must(p, c.TransferLeadership(ctx, p.event.Shard, "n1"))

@@ -297,7 +297,7 @@ func testReads(t *testing.T, w *wire) {
 	})
 }
 
-// testQueueReads covers the reads of queues and frontend keys.
+// testQueueReads covers the calls that read queues and the frontends' public keys.
 func testQueueReads(t *testing.T, w *wire) {
 	type line struct {
 		Event client.EventRef

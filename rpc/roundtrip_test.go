@@ -49,7 +49,7 @@ func TestEveryFieldCrossesTheWire(t *testing.T) {
 	}
 }
 
-// notSet lists the fields that no test case has to set, each with the reason.
+// The round-trip tests must set every field at least once. notSet lists the exceptions, each with its reason.
 var notSet = []exempt{
 	field(func(v *client.Refusal) any { return &v.Field }, "the client compares the descriptions itself"),
 	field(func(v *client.Refusal) any { return &v.Reason }, "as Field"),

@@ -22,7 +22,7 @@ import (
 	"github.com/holdfast-db/holdfast/tracing"
 )
 
-// Config configures a Server.
+// Config gives a Server the node to serve, the listener to accept clients on, and optional settings.
 type Config struct {
 	Node     *node.Node
 	Listener net.Listener // required; Close closes it

@@ -23,7 +23,8 @@ type settlement struct {
 // leaseWaitMax limits how long a Lease call waits for work to appear in the outbox, even if the client allows more.
 const leaseWaitMax = 10 * time.Second
 
-// Lease assigns pending effects to a worker for a limited time. If there are none, it waits for some.
+// Lease assigns pending effects (background tasks such as refunds) to a worker for a limited time. If there are none,
+// it waits for some.
 func (s *settlement) Lease(ctx context.Context, req *api.LeaseRequest) (*api.LeaseResponse, error) {
 	query, err := convert.LeaseQuery(req)
 	if err != nil {
@@ -58,7 +59,7 @@ func (s *settlement) Grant(_ context.Context, req *api.GrantRequest) (*api.Grant
 	return convert.GrantAnswer(granted), nil
 }
 
-// Effects returns one page of a shard's unfinished effects.
+// Effects returns one page of a shard's unfinished effects: background tasks such as refunds and mails.
 func (s *settlement) Effects(ctx context.Context, req *api.EffectsRequest) (*api.EffectsResponse, error) {
 	view, at, err := s.node.StateView(ctx, holdfast.ShardID(req.GetShard()), allowsStale(req.GetConsistency()))
 	if err != nil {

@@ -98,8 +98,8 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 			t.Errorf("the order is %+v, %v", o, err)
 		}
 
-		// Give the remaining tasks to worker a, and stop the leader. Leases are not replicated, so the new leader gives
-		// the same tasks to worker d.
+		// Lease the remaining tasks to worker "a", and stop the leader. Leases are not replicated, so the new leader
+		// gives the same tasks to worker "d".
 		if l := lease("a", 0); len(l.Effects) != 3 {
 			t.Errorf("a got %d of the effects that b released", len(l.Effects))
 		}

@@ -28,9 +28,8 @@ type wire struct {
 	mu          sync.Mutex // guards the fields below
 	answer      func(proto.Message) ([]proto.Message, error)
 	lastRequest proto.Message // the client's last request
-	// fabricatedAnswer is true while a test case answers with a generated protobuf message instead of one that the
-	// server's code has built. Such a message proves nothing about the server, so its fields do not count as covered in
-	// wire.seen.
+	// fabricatedAnswer is true while a test case makes up the response instead of letting the server's code build it.
+	// The fields of such a response do not count as tested.
 	fabricatedAnswer bool
 	seen             coverage // fields that were set in messages, in commands, and in the client's results
 	traced           coverage // input fields that were shown to affect the resulting message
@@ -200,9 +199,8 @@ type decided struct {
 	LogPosition holdfast.LogPosition
 }
 
-// The claims helper tests a client method that sends a command. It calls the method (the argument ask) with a generated
-// request q, and the fake server replies with a generated answer d. The client must send the command that sent(q)
-// returns, and its result must equal want(q, d).
+// The claims helper tests a client method, passed as ask, with generated requests and generated server replies. For
+// each request, sent returns the command that the client must send, and want returns the result that it must return.
 func claims[Q, A any](t *testing.T, w *wire, ask func(*client.Client, context.Context, Q) (A, error),
 	sent func(Q) command.Command, want func(Q, decided) A) {
 	t.Helper()
@@ -212,7 +210,7 @@ func claims[Q, A any](t *testing.T, w *wire, ask func(*client.Client, context.Co
 	}
 	for f, in := range rounds[exchange] {
 		in.Decided.Result.Outcome = holdfast.OK
-		// If both Repeated and Attempt are set, the client follows up with a read, which this test cannot answer.
+		// A repeated result with a payment attempt makes the client send an extra read, which this test cannot answer.
 		if in.Decided.Result.Repeated {
 			in.Decided.Result.Attempt = 0
 		}

@@ -65,8 +65,8 @@ func Recompute(spec *command.EventSpec, now time.Time) (next command.EventSpec, 
 	next.Phases, next.Allocations = slices.Clone(spec.Phases), slices.Clone(spec.Allocations)
 	next.Prices.Steps, next.TimeZone.Release = slices.Clone(spec.Prices.Steps), Release()
 	for _, f := range next.TimeFields() {
-		// Parse fails if the new rules skip or repeat this local time. Leave the time unchanged in that case; "holdfast
-		// event check" asks the organizer to fix it.
+		// Parse fails if, under the new time zone rules, a clock change skips or repeats this local time. The time then
+		// stays unchanged, and "holdfast event check" asks the organizer to fix it.
 		t, err := Parse(*f.Local, spec.TimeZone.Name)
 		if err == nil && t.UnixMs != *f.UnixMs && min(t.UnixMs, *f.UnixMs) > now.UnixMilli() {
 			*f.UnixMs, changed = t.UnixMs, append(changed, f.Field)
@@ -75,8 +75,8 @@ func Recompute(spec *command.EventSpec, now time.Time) (next command.EventSpec, 
 	return next, changed
 }
 
-// instant returns the moment at which the clocks in zone show the date and time of day in wall. The location of wall
-// must be UTC. It fails if a clock change skips or repeats that local time.
+// instant converts wall, a date and time of day in the given zone, to an absolute time. wall.Location() must be UTC.
+// instant fails if a clock change skips or repeats that local time.
 func instant(wall time.Time, zone string) (time.Time, error) {
 	loc, err := Load(zone)
 	if err != nil {

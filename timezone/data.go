@@ -103,7 +103,7 @@ func isNewer(a, b string) bool {
 	return cmp.Or(cmp.Compare(a[:yearDigits], b[:yearDigits]), cmp.Compare(len(a), len(b)), cmp.Compare(a, b)) > 0
 }
 
-// IsNewerThan reports whether this process has newer zone data than the given release.
+// IsNewerThan reports whether this process has a newer time zone database than the given release, such as 2026f.
 func IsNewerThan(release string) bool { return isNewer(Release(), release) }
 
 // Release returns the release of the zone data in use, like 2026f.

@@ -150,8 +150,8 @@ type Commit struct {
 	Err              error
 }
 
-// Committed records a batch's commit in every trace listed in parents, which are traceparent headers. There can be
-// several, because a batch combines the commands of many requests.
+// Committed adds the commit of a batch of commands to the traces of all requests in that batch. The traces are
+// identified by their W3C traceparent headers.
 func (t *Tracer) Committed(parents []string, c Commit) {
 	now := time.Now()
 	steps := []time.Time{c.Received, now.Add(-c.Apply - c.Replicate), now.Add(-c.Apply), now}

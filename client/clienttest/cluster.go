@@ -210,7 +210,8 @@ func (c *Cluster) StepDown() {
 	defer c.mu.Unlock()
 	c.leader = (c.leader + 1) % len(c.members)
 	c.term++
-	// Rate-limit budgets and leases exist only in a leader's memory, so a new leader starts without them.
+	// A leader keeps the provider's rate-limit budgets and the workers' task leases only in memory, so a new leader
+	// starts without them.
 	c.budgets.Clear()
 	for _, s := range c.shards {
 		s.leases.Clear()
@@ -224,9 +225,8 @@ func (c *Cluster) Leader() string {
 	return c.members[c.leader].address
 }
 
-// FailNext makes the next n batches fail with the given error, without executing them. n=0 cancels an earlier FailNext.
-// Like DropReply and Stall, it counts batches, not calls. Concurrent calls may share a batch, so make calls one at a
-// time to fail exactly n of them.
+// FailNext makes the next n batches of commands fail with the given error, without executing them. n=0 cancels an
+// earlier FailNext. Concurrent client calls may share a batch, so make calls one at a time to fail exactly n of them.
 func (c *Cluster) FailNext(failure *holdfast.Error, n int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -263,7 +263,7 @@ func (c *Cluster) AwaitStalled() {
 	}
 }
 
-// EndWatches ends the running watches, as a member does when it stops.
+// EndWatches ends all open streams of changes (see Client.Watch), as a member does when it stops.
 func (c *Cluster) EndWatches() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

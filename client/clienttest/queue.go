@@ -89,7 +89,7 @@ func (c *Cluster) AdvanceQueue(event client.EventRef, count int) {
 	}
 }
 
-// Wall returns the wall clock of all shards.
+// Wall returns the simulated time of day, which all shards share.
 func (c *Cluster) Wall() time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()

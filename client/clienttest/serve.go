@@ -217,8 +217,8 @@ func (m *member) GetOrder(_ context.Context, q *api.GetOrderRequest) (*api.Order
 	})
 }
 
-// withView calls the function use with a read-only view of a shard. The function runs without the cluster's lock, so it
-// may take its time to stream a long response.
+// withView passes a read-only view of a shard to the callback. The callback runs without the cluster's lock, so it may
+// be slow, for example to stream a long response.
 func (m *member) withView(shard uint32, how api.Consistency, use func(*fsm.StateView, *api.LogPosition) error) error {
 	var at *api.LogPosition
 	view, err := read(m, shard, how, func(machine *fsm.Machine, logPosition *api.LogPosition) (*fsm.StateView, error) {
@@ -293,7 +293,7 @@ func (m *member) Watch(q *api.WatchRequest, stream grpc.ServerStreamingServer[ap
 }
 
 // changesSince returns an event's changes starting at the given revision, or its full state if the revision is 0. If
-// there are no changes yet, it returns nil, or a heartbeat message without changes if idle is true.
+// there are no changes yet, it returns an empty heartbeat message if idle is true, and nil otherwise.
 func (s *shard) changesSince(id holdfast.EventID, from holdfast.Revision, logPosition *api.LogPosition, idle bool) (*api.Changes, error) {
 	e, ok := s.machine.Event(id)
 	if !ok {
@@ -352,8 +352,8 @@ func (m *member) Status(context.Context, *api.StatusRequest) (*api.StatusRespons
 	return answer, nil
 }
 
-// Digest returns the hash of a shard's state. Unlike on a real node, this works only while the HashState command that
-// asked for the hash is in the shard's last log entry.
+// Digest returns the hash of a shard's state, as requested by a HashState command. Unlike a real node, this fake can
+// answer only until the next log entry is applied.
 func (m *member) Digest(_ context.Context, q *api.DigestRequest) (*api.DigestResponse, error) {
 	return read(m, q.GetShard(), api.Consistency_STALE, func(machine *fsm.Machine, _ *api.LogPosition) (*api.DigestResponse, error) {
 		if !machine.HashRequested() || machine.Index() != q.GetIndex() {

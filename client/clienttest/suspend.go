@@ -17,9 +17,9 @@ type Suspended struct {
 	resume   func()
 }
 
-// SuspendNext pauses the next batch that arrives for a shard. The batch pauses before it is executed or, with
-// executed=true, after it is executed but before it is answered. Later batches on the same stream wait behind it. The
-// batch continues when Resume is called or the test ends.
+// SuspendNext pauses the next batch of commands that arrives for a shard. If the second argument is false, the batch
+// pauses before it is executed; if true, between its execution and its answer. Later batches on the same stream wait
+// behind it. The batch continues when Resume is called or the test ends.
 func (c *Cluster) SuspendNext(shard holdfast.ShardID, executed bool) *Suspended {
 	s := &Suspended{shard: shard, executed: executed, arrived: make(chan struct{}), resumed: make(chan struct{})}
 	s.resume = sync.OnceFunc(func() { close(s.resumed) })
@@ -33,7 +33,7 @@ func (c *Cluster) SuspendNext(shard holdfast.ShardID, executed bool) *Suspended 
 // Arrived returns a channel that is closed when the batch of commands reaches the point at which it is paused.
 func (s *Suspended) Arrived() <-chan struct{} { return s.arrived }
 
-// Resume lets the batch continue. It may be called more than once.
+// Resume lets the paused batch of commands continue. It may be called more than once.
 func (s *Suspended) Resume() { s.resume() }
 
 // takeSuspended removes and returns the oldest pending SuspendNext request for the shard, or nil if there is none.
@@ -49,8 +49,8 @@ func (c *Cluster) takeSuspended(shard holdfast.ShardID) *Suspended {
 	return nil
 }
 
-// waitAt blocks until Resume if the test suspended the batch at this stage. The argument names the stage: false is
-// before execution, and true is after it.
+// waitAt blocks until Resume is called, if the test asked for a pause at this point. The argument says whether the
+// batch of commands has been executed yet.
 func (s *Suspended) waitAt(executed bool) {
 	if s != nil && s.executed == executed {
 		close(s.arrived)

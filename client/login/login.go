@@ -41,7 +41,7 @@ type Session struct {
 	Roles     []holdfast.User `json:"roles"` // the user's role in each organization
 }
 
-// Error is an error response from the site.
+// Error is an error response from the frontend.
 type Error struct {
 	Code    string `json:"code"`
 	Message string `json:"message"`
@@ -62,7 +62,7 @@ func (e *Error) Unwrap() error {
 // fields is the JSON body of a request.
 type fields map[string]string
 
-// call sends a request to the site's API and decodes the answer.
+// call sends a request to the frontend's HTTP API and decodes the answer.
 func (s Site) call(ctx context.Context, path string, in fields, out any) error {
 	body, err := json.Marshal(in)
 	if err != nil {
@@ -159,8 +159,8 @@ func (s Site) session(ctx context.Context, path string, in fields) (Session, err
 	return session, s.call(ctx, path, in, &session)
 }
 
-// Options returns the arguments for client.New. The resulting client reaches the cluster through this site, and acts as
-// the session's user in the given organization. The organization may be empty if the user belongs to only one.
+// Options returns the arguments for client.New. The resulting client reaches the cluster through this frontend, and
+// acts as the session's user in the given organization. The organization may be empty if the user belongs to only one.
 func (s Site) Options(session Session, organization string) (endpoints []string, options []client.Option, err error) {
 	u, err := url.Parse(s.URL)
 	if err != nil || u.Scheme != "https" || u.Host == "" {
@@ -197,7 +197,7 @@ func (s Site) Options(session Session, organization string) (endpoints []string,
 // learned the members' addresses.
 const anyMember = "any"
 
-// toMember adds metadata that tells the site which cluster member to forward the call to.
+// toMember adds gRPC metadata that tells the frontend which cluster member to forward the call to.
 func toMember(ctx context.Context, conn *grpc.ClientConn) context.Context {
 	member := strings.TrimPrefix(conn.Target(), "passthrough:///")
 	if member == anyMember {
@@ -238,9 +238,9 @@ func (t *tokens) get(ctx context.Context) (string, error) {
 	return t.token, nil
 }
 
-// Orders posts a form to /dashboard/events/EVENT/orders followed by path (see the routes in package dashboard). It is
-// for operations that need buyers' names, which only a frontend can decrypt. If the frontend rejects the request, the
-// error is an *Error. The caller must close the returned response body.
+// Orders posts a form to the dashboard route /dashboard/events/<event>/orders<path>. It is for operations that need
+// buyers' names, which only a frontend can decrypt. If the frontend rejects the request, the error is an *Error. The
+// caller must close the returned response body.
 func (s Site) Orders(ctx context.Context, session Session, event, path string, form url.Values) (io.ReadCloser, error) {
 	address := strings.TrimSuffix(s.URL, "/") + "/dashboard/events/" + url.PathEscape(event) + "/orders" + path
 	q, err := http.NewRequestWithContext(ctx, http.MethodPost, address, strings.NewReader(form.Encode()))

@@ -140,11 +140,10 @@ func (c *Call) FinalError(err *holdfast.Error) *holdfast.Error {
 		Message: "the command may have been executed; repeat the request with this id to get its result"}
 }
 
-// inconclusive examines the results of a retry, in the case that an earlier try may have been executed. If the shard
-// refused the retry without examining the command, for example because its id has expired, the outcome of the earlier
-// try is still unknown. inconclusive then returns an error of kind holdfast.Unknown. The error does not wrap the
-// refusal, which callers could mistake for the command's result. The result expired is true if the id has expired,
-// which makes further retries pointless.
+// inconclusive checks the results of a retry whose earlier try may have been executed. If the shard refused the retry
+// without examining it, for example because its id has expired, the earlier try's outcome is still unknown, and err has
+// the kind holdfast.Unknown. err does not wrap the refusal, which callers could mistake for the command's result. If
+// the id has expired, `expired` is true and further retries are pointless.
 func (c *Call) inconclusive(results []byte) (err *holdfast.Error, expired bool) {
 	for rest := results; len(rest) > 0; _, rest = SplitResults(rest, 1) {
 		if outcome := holdfast.Outcome(rest[2]); !outcome.Remembered() && outcome != holdfast.CommandReused {

@@ -42,7 +42,7 @@ func (s *ShardClock) Observe(clock holdfast.Clock, now time.Duration) {
 	}
 }
 
-// Reset is like Observe, but also accepts a reading that is earlier than the cached one. Call it after a
+// Reset records a reading of the shard's clock, even one that is earlier than the cached reading. Call it after a
 // CommandIDInFuture refusal, which can happen when a restore from a backup has set the shard's clock back.
 func (s *ShardClock) Reset(clock holdfast.Clock, now time.Duration) {
 	s.seenNs.Store(int64(now))

@@ -206,8 +206,8 @@ func (d *alertDrill) expect(alerts string, fault func()) {
 	d.Logf("%s: %.1f s", alerts, time.Since(began).Seconds())
 }
 
-// expectWhile checks that the given alerts fire while the given faults are active (see expect). It activates each fault
-// by creating a marker file (see faultsEnv), and removes the files afterwards.
+// expectWhile activates the given faults by creating their marker files, checks that the given alerts fire, and then
+// removes the files.
 func (d *alertDrill) expectWhile(alerts string, faults ...string) {
 	d.Helper()
 	d.expect(alerts, func() {

@@ -137,8 +137,8 @@ func (a *app) auditExport() *cobra.Command {
 	}
 }
 
-// eachAuditRecord calls `each` for every record in the audit log of the event named by args[0], oldest first. If args
-// is empty, it reads the audit log of changes to users' roles instead.
+// eachAuditRecord calls the callback for every record in the audit log of the event named by args[0], oldest first. If
+// args is empty, it reads the audit log of changes to users' roles instead.
 func (a *app) eachAuditRecord(cmd *cobra.Command, args []string, each func(auditOutput) error) error {
 	c, err := a.Connect()
 	if err != nil {

@@ -332,7 +332,7 @@ With --key the argument is a LOCATION of backups, and the latest backup is repla
 	return c
 }
 
-// verifyArchives replays every archive below the path.
+// verifyArchives replays every archive in or under path.
 func (a *app) verifyArchives(path string) error {
 	archives := []string{path}
 	if st, err := os.Stat(path); err == nil && st.IsDir() {

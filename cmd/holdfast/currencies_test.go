@@ -24,7 +24,8 @@ import (
 	"github.com/holdfast-db/holdfast/payment/sandbox"
 )
 
-// browserShell extends paidShell with a running frontend and an HTTP client that acts as a buyer's browser.
+// browserShell is a test fixture that runs CLI commands (see paidShell). It also has a frontend, and an HTTP client
+// that acts as a buyer's browser.
 type browserShell struct {
 	*paidShell
 	site string
@@ -115,9 +116,10 @@ func allCurrencies() (all []currencyCase) {
 	return all
 }
 
-// TestAmountsInEveryCurrencyFromEventFileToRefund buys two seats in each currency and refunds one. The event page and
-// the refund must show price + fee, and the total must be twice that. The last two numbers of each case are the total
-// and the refund in Stripe's units: thousandths for kwd, whole units for jpy and mga, and hundredths otherwise.
+// TestAmountsInEveryCurrencyFromEventFileToRefund buys two seats in each currency and refunds one. It checks the
+// amounts that the pages and the command line show, and those that reach Stripe. The last two numbers of each case are
+// the total and the refund in Stripe's units: thousandths for kwd, whole units for jpy and mga, and hundredths
+// otherwise.
 func TestAmountsInEveryCurrencyFromEventFileToRefund(t *testing.T) {
 	s := newBrowserShell(t)
 	for _, c := range append([]currencyCase{

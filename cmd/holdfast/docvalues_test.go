@@ -145,8 +145,8 @@ func TestDocumentedWordsExist(t *testing.T) {
 		}
 		for i := 0; i < len(parts); i += 2 {
 			for _, word := range codeWord.FindAllStringSubmatch(parts[i], -1) {
-				// Skip words that occur in the page's own code blocks. Also skip sample ids: very long words other than
-				// metric names.
+				// Skip words that occur in the page's own code blocks, and very long words, which are sample ids
+				// (unless they are metric names).
 				if examples[word[1]] || len(word[1]) > 32 && !strings.HasPrefix(word[1], "holdfast_") {
 					continue
 				}

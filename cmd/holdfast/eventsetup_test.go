@@ -21,8 +21,8 @@ func (s *shell) applies(file string, want int, text string) {
 	}
 }
 
-// The work method pretends to be a frontend by asking the shard for pending payment tasks. The shard then assumes that
-// a frontend is processing the payments of the account acct_sandbox.
+// work imitates a frontend by asking the shard for pending payment tasks. The shard then assumes that some frontend is
+// processing the payments of the account acct_sandbox.
 func (s *shell) work() {
 	s.t.Helper()
 	c := s.cluster.Client()
@@ -61,8 +61,8 @@ func TestEventThatNobodyCanPayIsNotOpened(t *testing.T) {
 	s.prints(exitUnhealthy, "checkout.account cannot change", "event", "plan", "-f", tempFile(t, paidEvent))
 }
 
-// A wrong payment account goes unnoticed if the sale opens before any frontend runs. It must still be possible to
-// correct the account until the first payment.
+// If a sale opens before any frontend runs, nothing notices a wrong payment account in the event file. The organizer
+// must be able to correct the account until the first payment.
 func TestAccountOfAnOpenSaleCanBeCorrected(t *testing.T) {
 	s := newShell(t)
 	s.applies(paidEvent, exitOK, "")
@@ -255,8 +255,8 @@ func TestTheatreAsTheCommandLineShowsIt(t *testing.T) {
 		`"closes_at": "2027-09-16T20:00:00Z"`)
 }
 
-// Two real venues, a handball arena and a theatre with Roman row numbers, are loaded from files. Held seats must get
-// the right labels.
+// The test loads the seating plans of two real venues: a handball arena, and a theatre with Roman row numbers. Held
+// seats must get the right labels.
 func TestRealHallsSellFromTheirFiles(t *testing.T) {
 	head, _, _ := strings.Cut(paidEvent, "sections:")
 	s, file := newShell(t), head+`sections:

@@ -239,8 +239,8 @@ func isLocal(address string) bool {
 // The functions below start a frontend's background work: settling payments, sending emails and notifications, and
 // erasing the personal data of visitors who did not buy.
 
-// openPayments connects to the payment provider and starts the settlement worker. The returned function stops the
-// worker.
+// openPayments connects to the payment provider and starts the background worker for captures and refunds. The returned
+// function stops the worker.
 func (f *frontendFlags) openPayments(cmd *cobra.Command, c *client.Client) (stop func(), err error) {
 	masterKeys := f.Secret.Set
 	if f.masterKeysFile != "" {
@@ -324,8 +324,8 @@ func (f *frontendFlags) useSettlementFrontends(cmd *cobra.Command) error {
 	return nil
 }
 
-// openMailSender returns the mail sender that the flags select. It sets f.Mail only if that sender uses SMTP, because
-// sign-in codes and order links can be mailed only that way.
+// openMailSender returns the mail sender that the flags select. It sets f.Mail, which sends sign-in codes and order
+// links, only if the sender uses SMTP.
 func (f *frontendFlags) openMailSender(cmd *cobra.Command) (mail.Sender, error) {
 	mode := mail.ModeNone
 	if f.mailConfig != "" {

@@ -19,7 +19,7 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// await polls until condition is true, and fails the test if that takes longer than within.
+// await polls until condition is true, and fails the test if that exceeds the given time limit.
 func await(t testing.TB, what string, within time.Duration, condition func() bool) {
 	t.Helper()
 	for deadline := time.Now().Add(within); !condition(); time.Sleep(20 * time.Millisecond) {

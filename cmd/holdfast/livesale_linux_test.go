@@ -242,9 +242,8 @@ func (s *liveSale) startBuyers(timeout time.Duration) (stop func() error) {
 	for i := range failures {
 		buyers.Go(func() {
 			for timing.Sleep(running, 300*time.Millisecond) {
-				// Give each buyer a different timeout. Otherwise, during a fault, all buyers would retry at the same
-				// moment, with long gaps in between. The alert rules, whose time windows this test shortens, would not
-				// fire across such gaps.
+				// Give each buyer a different timeout, so that failed requests are spread evenly over time during a
+				// fault. If they came in bursts, the alerts would reset in between and never fire.
 				ctx, cancel := context.WithTimeout(s.Context(), timeout+time.Duration(i)*370*time.Millisecond)
 				failures[i] = errors.Join(failures[i], s.buy(ctx, []string{"direct", "queued"}[i%2], int(visits.Add(1)), nil))
 				cancel()

@@ -14,8 +14,8 @@ import (
 // This test runs every membership procedure in docs/operations.md during a sale.
 func TestMembersGuideOnSeparateMachines(t *testing.T) {
 	g := newGuidedSite(t)
-	// guide finds an example command in a section of docs/operations.md, and returns its arguments. `begin` is how the
-	// command starts. The node name `documented`, which the example uses, is replaced by `node`.
+	// guide returns the arguments of the example command that starts with `begin` in the given section of
+	// docs/operations.md. It replaces the example's node name, `documented`, with `node`.
 	guide := func(section, begin, documented, node string) []string {
 		t.Helper()
 		for _, args := range guideCommands(t, "operations.md", section) {

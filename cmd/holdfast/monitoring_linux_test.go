@@ -138,8 +138,8 @@ func TestTooManyOpenFilesIsNoDiskFault(t *testing.T) {
 	}
 
 	p := s.start(&liveProcess{name: "n1", args: strings.Fields(line)}, s.self)
-	// The node must try to open a file after the next step has lowered its limit on open files. "cluster verify" causes
-	// that: the node keeps writing log entries for a while, and then has to create a snapshot file.
+	// "cluster verify" makes the node write log entries for a while, and then create a snapshot file. By then, the next
+	// line has lowered the node's limit on open files, so creating the file fails.
 	s.do("cluster verify")
 	must(t, unix.Prlimit(p.cmd.Process.Pid, unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: 3, Max: 3}, nil))
 	s.await("the node names the cause",

@@ -24,7 +24,7 @@ import (
 	"github.com/holdfast-db/holdfast/payment/stripe"
 )
 
-// paidShell extends shell with a paid event and a payment sandbox.
+// paidShell runs CLI commands in tests against an event with paid tickets and a simulated payment provider.
 type paidShell struct {
 	*shell
 	client *client.Client
@@ -91,7 +91,8 @@ func (s *paidShell) settle() {
 	ended := make(chan error, 1)
 	go func() { ended <- s.worker.Run(ctx) }()
 	for owed := true; owed; {
-		// Advance the clock slowly, so that the ids of the worker's commands do not expire before they arrive.
+		// Advance the clock slowly. Commands expire, so a big jump would invalidate those that the worker has just
+		// sent.
 		time.Sleep(5 * time.Millisecond)
 		s.cluster.Advance(250 * time.Millisecond)
 		s.cluster.Machine(s.event.Shard, func(m *fsm.Machine) {

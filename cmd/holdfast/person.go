@@ -23,7 +23,6 @@ func (a *app) personCommand() *cobra.Command {
 	return c
 }
 
-// eraseBatchSize is the maximum number of holds in one ErasePersons call.
 const eraseBatchSize = 1000
 
 // eraseFlags select whose data to erase. Exactly one of mail, abandoned, all or a list of orders must be given.
@@ -160,8 +159,8 @@ func deleteCiphertexts(ctx context.Context, c *client.Client, event client.Event
 type erasedOutput struct {
 	Event string `json:"event"`
 	Holds int    `json:"holds"`
-	// Orders has one order id per erased hold. This includes holds that were never sold, because an order id can be
-	// derived from any hold id.
+	// Orders has one order id for each hold whose personal data was erased. Holds that were never sold are included,
+	// under the id that their order would have had.
 	Orders   []string       `json:"orders"`
 	Complete bool           `json:"complete"`
 	Members  []erasedMember `json:"members"`

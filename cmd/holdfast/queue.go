@@ -315,7 +315,7 @@ type queueOutput struct {
 	Pacing pacingOutput `json:"pacing"`
 }
 
-// pacingOutput shows the inputs and the target of the controller that admits visitors from the waiting room.
+// pacingOutput shows the figures from which the cluster decides how fast to admit visitors from the waiting room.
 type pacingOutput struct {
 	LimitedBy     string  `json:"limited_by"`
 	Target        uint32  `json:"target"`

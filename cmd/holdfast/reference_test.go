@@ -65,8 +65,8 @@ Errors without a decision by the shard. gRPC responses carry the kind as the rea
 	current(t, "../../docs/reference/answers.md", page.Bytes())
 }
 
-// The current function checks that a generated file is up to date: it fails the test if the named file differs from
-// want. With -rewrite, it updates the file first.
+// The helper `current` fails the test if the named generated file differs from want. With -rewrite, it updates the file
+// first.
 func current(t *testing.T, name string, want []byte) {
 	t.Helper()
 	if *golden.Rewrite {

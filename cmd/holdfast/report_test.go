@@ -105,7 +105,7 @@ func TestDashboardAndReportsWithCertificates(t *testing.T) {
 	s.prints("operator", "report guests fest --master-keys-file "+secret, exitOK, `Zoë Müller +1 +Field`)
 	s.prints("operator", "report sales fest -o pdf", exitUsage, `table, csv, xlsx or json`)
 
-	// Nodes authorize the call by the user's token, not by the frontend's certificate.
+	// A frontend's calls on behalf of a user must get that user's permissions, not those of the frontend's certificate.
 	signer, err := identity.Load(s.file("f1-identity"), nil)
 	must(t, err)
 	defer signer.Close()

@@ -158,7 +158,7 @@ func (w *theatreWorld) RoundTrip(r *http.Request) (*http.Response, error) {
 	return w.web.RoundTrip(r)
 }
 
-// has checks how many seats are sold and how many are available to the public.
+// The has method checks how many seats are sold and how many are available to the public.
 func (w *theatreWorld) has(sold, free int) {
 	w.t.Helper()
 	p := w.patron()

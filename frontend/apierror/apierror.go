@@ -18,7 +18,7 @@ type Error struct {
 	RetryAfter time.Duration
 }
 
-// New returns an Error without Field and RetryAfter.
+// New returns an Error with the given HTTP status, error code and message.
 func New(status int, code, message string) *Error {
 	return &Error{Status: status, Code: code, Message: message}
 }

@@ -54,7 +54,6 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// must ends the test if a step that prepares it has failed.
 func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
@@ -212,7 +211,6 @@ func (v *tab) shoot(name string) {
 	}
 }
 
-// text returns the text of an element.
 func (v *tab) text(selector string) string {
 	ctx, cancel := context.WithTimeout(v.ctx, 5*time.Second)
 	defer cancel()
@@ -235,7 +233,6 @@ func eval[T any](v *tab, expression string) T {
 	return value
 }
 
-// eval runs a JavaScript expression.
 func (v *tab) eval(what, expression string) {
 	v.t.Helper()
 	v.do(what, chromedp.Evaluate[chromedp.Void](expression))

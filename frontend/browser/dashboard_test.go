@@ -23,8 +23,7 @@ import (
 
 var crowd = flag.String("crowd", "--buyers 100 --seats 150", "flags of the demo whose dashboard is tested")
 
-// recordFigures is a script that records the log index and the displayed figures after each page update, for comparison
-// with figuresOf.
+// recordFigures is a script that records the dashboard's numbers and their Raft log index after each page update.
 const recordFigures = `window.seen = {};
 new MutationObserver(() => {
   const all = selector => [...document.querySelectorAll(selector)];

@@ -58,7 +58,7 @@ func requests(suffix string) string {
 	return fmt.Sprintf(`performance.getEntriesByType('resource').filter(r => r.name.endsWith(%q)).length`, suffix)
 }
 
-// During a traffic spike, a waiting visitor must fetch only responses that a CDN can cache for everyone.
+// A waiting visitor must fetch only responses that are the same for everyone, so that a CDN can absorb a traffic spike.
 func TestWaitingNeedsOnlySharedResponses(t *testing.T) {
 	s := testShop(t, func(e *command.EventSpec) { e.Queue.Challenge, e.Queue.WorkBits = command.ChallengeWork, 8 })
 	s.PauseQueue()

@@ -108,8 +108,8 @@ func drawView(forged string) page.DrawView {
 		Draw: page.Draw{Commit: text(record.Commitment), Frozen: true, Drawn: true, Entries: record.Participants, Root: text(record.Chain), Seed: text(record.Seed), Beacon: "a test beacon"}}
 }
 
-// withQuicknet, when passed to drawRecord, yields a valid record whose randomness comes from drand's real Quicknet
-// beacon.
+// Passing withQuicknet to drawRecord yields a valid record whose random value is a real one from drand, the public
+// randomness service.
 const withQuicknet = "quicknet"
 
 func quicknetRound1000() []byte {
@@ -151,8 +151,8 @@ func drawRecord(forged string) (r *draw.Record, path []draw.Hash) {
 	return r, path
 }
 
-// useQuicknet makes r name the given round of drand's Quicknet beacon as its source of randomness. It always uses the
-// real signature of round 1000, so any other round is invalid. The callback can corrupt that signature.
+// useQuicknet sets the draw's source of randomness to the given round of Quicknet, a public drand beacon. The signature
+// is always the real one of round 1000, so any other round is invalid. The callback can corrupt the signature.
 func useQuicknet(r *draw.Record, round uint64, change func(signature []byte)) {
 	r.Beacon, r.Round = holdfast.Quicknet(), &holdfast.BeaconRound{Round: round}
 	copy(r.Round.Signature[:], quicknetRound1000())

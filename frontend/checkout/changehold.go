@@ -61,8 +61,8 @@ func (s *Service) changeHold(ctx context.Context, kind command.Kind, ref client.
 	if ref.IdempotencyKey != "" {
 		ref.IdempotencyKey += secondTrySuffix
 	}
-	// CommandReused means that the buyer has repeated a request that was already completed. The payment in progress is
-	// then a newer one, so it is not cancelled, and send merely fetches the stored result.
+	// If this request is a repeat, the cancellation fails with CommandReused. That is harmless: the buyer's newer
+	// payment continues, and send returns the stored result of the original request.
 	if _, err := s.Client.CancelPaymentOnce(ctx, kind, ref); err != nil && !errors.Is(err, holdfast.CommandReused) {
 		return err
 	}

@@ -27,9 +27,8 @@ type BuyerDetails struct {
 	Mail, Name, PromoCode, Language string
 	Answers                         map[string]string // answers to the organizer's questions, keyed by AnswerKey
 
-	// AfterPromoCheck is an optional callback. Begin calls it as soon as it has accepted PromoCode, before the slow
-	// call to the payment provider. The frontend limits wrong guesses of promotion codes, and counts this code as a
-	// wrong guess until the callback runs.
+	// AfterPromoCheck is an optional callback that Begin calls once it has accepted PromoCode, before the slow call to
+	// the payment provider. The frontend uses it to stop counting this code toward its limit on wrong guesses.
 	AfterPromoCheck func()
 }
 
@@ -86,7 +85,7 @@ func (s *Service) soldResult(ctx context.Context, event *eventcache.Event, hold 
 	return BeginResult{Hold: hold, Quote: Quote{LineItems: items, Total: order.Amount}, Order: &order}, err
 }
 
-// purchase is the state of one call to Service.Begin.
+// purchase holds the working state while Service.Begin starts one checkout.
 type purchase struct {
 	*Service
 	event    *eventcache.Event
@@ -96,7 +95,6 @@ type purchase struct {
 	result   BeginResult           // updated by each step
 }
 
-// begin runs the steps of Service.Begin.
 func (p *purchase) begin(ctx context.Context) (err error) {
 	p.newQuote, err = p.Quote(ctx, p.event, p.result.Hold, p.details.PromoCode)
 	p.result.Quote, p.request.Amount = p.newQuote, p.newQuote.Total
@@ -127,7 +125,7 @@ func (p *purchase) needsNewAttempt() bool {
 	return hold.State == holdfast.HoldHeld || hold.State == holdfast.HoldPaying && promoChangesTotal
 }
 
-// prepareNewAttempt cancels the attempt in progress, if there is one, and stores the buyer's details.
+// prepareNewAttempt cancels the payment attempt in progress, if there is one, and stores the buyer's details.
 func (p *purchase) prepareNewAttempt(ctx context.Context) error {
 	// If this request is a retry, and the payment attempt of the original request has failed, stop before doing any
 	// work.
@@ -159,7 +157,7 @@ func (p *purchase) sellWithoutCharge(ctx context.Context) error {
 	return err
 }
 
-// startPayment makes sure that the hold has an attempt that the buyer can pay, and gets its client secret.
+// startPayment makes sure that the hold has an open payment, and gets the secret that the browser needs to pay it.
 func (p *purchase) startPayment(ctx context.Context) (err error) {
 	if p.Payments == nil || !p.event.Spec().PaymentRules.Enabled() {
 		return ErrUnavailable
@@ -175,15 +173,15 @@ func (p *purchase) startPayment(ctx context.Context) (err error) {
 	attempt.prefill(prepared, p.request.Capture) // an optimization that avoids one read
 	p.result.ClientSecret, err = p.Payments.Create(ctx, attempt)
 	if err == nil && prepared.State == holdfast.HoldPaying {
-		// The checkout reused an existing payment attempt and sent no command for it. Store the request's idempotency
-		// key in the shard now.
+		// This request reused an existing payment attempt, so no command has stored the request's idempotency key in
+		// the cluster yet. Store it now.
 		return p.recordIdempotencyKey(ctx, p.request, prepared.Attempt)
 	}
 	if !errors.Is(err, ErrAttemptFailed) {
 		return err
 	}
-	// The provider has cancelled the current attempt's payment. The buyer still has the seats, so start another
-	// attempt. If this call is a duplicate, the shard refuses that.
+	// The provider has cancelled the current payment. The buyer still has the seats, so start another payment attempt.
+	// If this request is only a retry, the shard refuses the new attempt.
 	if err := p.recordNewAttempt(ctx); err != nil {
 		return err
 	}
@@ -191,7 +189,7 @@ func (p *purchase) startPayment(ctx context.Context) (err error) {
 	return err
 }
 
-// recordNewAttempt starts the hold's next attempt in the shard.
+// recordNewAttempt tells the shard that a new payment attempt for the hold has begun.
 func (p *purchase) recordNewAttempt(ctx context.Context) (err error) {
 	requestedAt := p.Now()
 	p.result.Quote, p.request.Attempt = p.newQuote, p.result.Hold.Attempt+1

@@ -59,8 +59,8 @@ func (s *DirectPayments) Create(ctx context.Context, a Attempt) (clientSecret st
 		}
 		return "", ErrAttemptFailed
 	}
-	// If a.quote is nil, another frontend may have forwarded the attempt, so verify it: AttachPayment stores the
-	// payment's id in the shard, and fails if the shard knows no such attempt.
+	// Without a quote, the attempt may come from another frontend and must be verified. AttachPayment fails if the
+	// shard knows no such attempt; otherwise it stores the payment's id there.
 	if a.quote == nil {
 		if err := s.client.AttachPayment(ctx, ref); err != nil {
 			return "", err
@@ -99,7 +99,7 @@ func (s *DirectPayments) createAtProvider(ctx context.Context, a Attempt) (payme
 	return p, quote.ClusterIdentity, err
 }
 
-// quoteOf returns the attempt's quote, which it reads from the shard if necessary.
+// quoteOf returns the price that was fixed when the payment attempt began. It reads it from the shard if necessary.
 func (s *DirectPayments) quoteOf(ctx context.Context, a Attempt) (client.Quote, error) {
 	if a.quote != nil {
 		return *a.quote, nil
@@ -108,7 +108,7 @@ func (s *DirectPayments) quoteOf(ctx context.Context, a Attempt) (client.Quote, 
 }
 
 // findRef returns the provider's id for an attempt's payment, and the identity of this cluster. If the id is not
-// cached, it calls createAtProvider, which is idempotent and returns the existing payment.
+// cached, it asks the provider to create the payment again, which returns the existing one.
 func (s *DirectPayments) findRef(ctx context.Context, a Attempt) (payment.Ref, client.ClusterIdentity, error) {
 	key := refCacheKey{a.Hold, a.Number}
 	if ref, ok := s.refs.get(key); ok {

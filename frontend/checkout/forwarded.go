@@ -71,7 +71,7 @@ func NewForwardedPayments(keys func() mac.Keys, addresses []string, info Provide
 	return c, nil
 }
 
-// attemptMessage is an Attempt in a request between frontends.
+// attemptMessage describes a buyer's payment attempt in a request between frontends.
 type attemptMessage struct {
 	Event   uint32         `json:"event"`
 	Hold    string         `json:"hold"`
@@ -87,7 +87,7 @@ type webhookMessage struct {
 	Signature string `json:"signature"`
 }
 
-// ForwardedResponse is a settlement frontend's response to another frontend.
+// ForwardedResponse answers a payment request that one frontend forwarded to another, which has the provider's key.
 type ForwardedResponse struct {
 	ClientSecret string       `json:"client_secret,omitempty"`
 	State        PaymentState `json:"state,omitempty"`
@@ -98,10 +98,10 @@ func messageOf(a Attempt) attemptMessage {
 	return attemptMessage{uint32(a.Event.ID), a.Hold.String(), uint32(a.Number), a.Amount, a.EarliestStart.UnixMilli(), a.Methods, uint8(a.Mode)}
 }
 
-// ProviderInfo returns what browsers need to know about the provider.
+// ProviderInfo returns what browsers need to know about the payment provider.
 func (c *ForwardedPayments) ProviderInfo() ProviderInfo { return c.info }
 
-// Create creates the provider's payment for an attempt, or returns the existing one.
+// Create creates the provider's payment for a buyer's attempt to pay, or finds the one that already exists.
 func (c *ForwardedPayments) Create(ctx context.Context, a Attempt) (clientSecret string, err error) {
 	var r ForwardedResponse
 	err = c.call(ctx, actionBegin, messageOf(a), &r)
@@ -120,7 +120,7 @@ func (c *ForwardedPayments) HandleWebhook(ctx context.Context, body []byte, sign
 	return c.call(ctx, actionWebhook, webhookMessage{body, signature}, &ForwardedResponse{})
 }
 
-// call tries the settlement frontends in order until one answers.
+// call sends a request to each of the frontends that process payments in turn, until one answers.
 func (c *ForwardedPayments) call(ctx context.Context, action string, request any, response *ForwardedResponse) error {
 	ctx, cancel := context.WithTimeout(ctx, forwardTimeout)
 	defer cancel()
@@ -178,7 +178,7 @@ func (c *ForwardedPayments) callOne(ctx context.Context, endpoint string, body [
 	if e.Code == ErrAttemptFailed.Code {
 		return true, ErrAttemptFailed
 	}
-	// Try the next frontend if this one is shutting down, cannot take payments, or rejects our signature.
+	// Try another frontend if the one we called is shutting down, cannot take payments, or rejects our signature.
 	answered = e.Code != apierror.Draining && e.Code != ErrUnavailable.Code && e.Code != ErrNotSigned.Code
 	return answered, &apierror.Error{Status: res.StatusCode, Code: e.Code, Message: e.Message, Field: e.Field, RetryAfter: time.Duration(e.RetryAfterMs) * time.Millisecond}
 }

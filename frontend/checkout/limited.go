@@ -42,7 +42,7 @@ func (b *LimitedPayments) Create(ctx context.Context, a Attempt) (clientSecret s
 	return clientSecret, err
 }
 
-// CheckStatus asks the provider for the status of an attempt.
+// CheckStatus asks the payment provider for the status of a payment attempt.
 func (b *LimitedPayments) CheckStatus(ctx context.Context, a Attempt) (status PaymentStatus, err error) {
 	err = b.Buyers.Do(ctx, func(ctx context.Context) (err error) {
 		status, err = b.Payments.CheckStatus(ctx, a)

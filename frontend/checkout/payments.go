@@ -84,8 +84,8 @@ type Attempt struct {
 	quote *client.Quote
 }
 
-// prefill copies the hold's quote, which names the provider account, into the attempt. This saves Create
-// from reading the quote from the shard again. It does nothing if the hold has no quote.
+// prefill caches the hold's price quote and provider account in the attempt, so that Create need not read them from the
+// shard again. It does nothing if the hold has no quote.
 func (a *Attempt) prefill(hold client.Hold, capture holdfast.CaptureMethod) {
 	if hold.Quote != nil {
 		a.quote = new(*hold.Quote)
@@ -103,8 +103,8 @@ func (s *Service) CurrentAttempt(event *eventcache.Event, h client.Hold) Attempt
 
 // attemptOf returns the hold's current payment attempt. windowMs is the total time allowed for paying.
 func (s *Service) attemptOf(event *eventcache.Event, h client.Hold, windowMs uint32) Attempt {
-	// The hold does not say when the attempt began, so compute an upper bound on the attempt's age from h.Remaining.
-	// Add PaymentGracePeriod, because h.Remaining restarts at that value once the payment deadline has passed.
+	// The hold does not record when the attempt began, so derive its maximum age from the time remaining. Add
+	// PaymentGracePeriod, because h.Remaining jumps back up to that value when the payment deadline passes.
 	elapsedMax := max(time.Duration(windowMs)*time.Millisecond-h.Remaining, 0) + holdfast.PaymentGracePeriod
 	a := Attempt{Event: event.Ref, Hold: h.ID, Number: h.Attempt, Amount: h.Amount, EarliestStart: s.Now().Add(-elapsedMax)}
 	if s.Payments != nil {

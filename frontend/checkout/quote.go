@@ -96,17 +96,17 @@ func (s *Service) MailHash(event holdfast.EventID, address string) holdfast.Mail
 	return s.Vault.MailHash(event, address)
 }
 
-// encryptDetails validates and encrypts the buyer's details. It returns nil if there is nothing to store: s.Vault is
-// nil, or the hold already has the same details. Skipping unchanged details matters, because each encryption creates a
-// new encryption key, and a hold can have only a few.
+// encryptDetails validates and encrypts the buyer's details. It returns nil if there is nothing to store: storing
+// personal data is not configured (s.Vault is nil), or the hold already has the same details. Skipping unchanged
+// details matters, because each encryption creates a new encryption key, and a hold can have only a few.
 func (s *Service) encryptDetails(ctx context.Context, e *client.Event, h *client.Hold, details BuyerDetails) ([]byte, error) {
 	answers, err := CheckAnswers(e, h.Seats, details.Answers)
 	switch {
 	case err != nil:
 		return nil, err
 	case s.Vault == nil && answers != (person.Answers{}):
-		// Without s.Vault, the buyer's answers cannot be stored. They may include legal consent, so refuse the order
-		// instead of losing them.
+		// Storage for personal data is not configured, so the buyer's answers would be lost. They may include legal
+		// consent, so refuse the order.
 		return nil, ErrUnavailable
 	case s.Vault == nil:
 		return nil, nil
@@ -116,7 +116,7 @@ func (s *Service) encryptDetails(ctx context.Context, e *client.Event, h *client
 		return nil, err
 	}
 	// If the same buyer details are already stored, do not encrypt them again. Skip the lookup if the hold is known to
-	// have no details; h.HasPerson tells that only when h.Quote is set.
+	// have no details. (h.HasPerson is valid only if h.Quote is set.)
 	if h.Quote == nil || h.HasPerson {
 		if stored, found, err := s.Vault.Lookup(ctx, s.Client, e.EventRef, h.ID); err == nil && found && stored == p {
 			return nil, nil

@@ -14,12 +14,12 @@ import (
 // the buyer has cancelled the payment or chosen other seats. That copy must not start a payment.
 //
 // The shard rejects such a copy by its idempotency key, but it learns a checkout's key only from the BeginPayment
-// command. Two kinds of request do not need that command: one that continues an existing payment attempt, and one whose
-// price the shard refuses. They send it anyway, only to record their key.
+// command. Two kinds of request do not need that command: one that continues an existing payment attempt, and one for
+// which the shard refuses to compute a price. They send it anyway, only to record their key.
 
-// recordIdempotencyKey makes the shard remember the request's idempotency key, if there is one. To do so, it sends a
-// BeginPayment command, whose key the shard stores even if it refuses the command. The command must not start a
-// payment, so attempt must be either the number of the attempt in progress or invalidAttempt.
+// recordIdempotencyKey makes the shard remember the request's idempotency key without starting a payment. It sends a
+// BeginPayment command, whose key the shard stores even if it refuses the command. So that no payment starts, the
+// caller must pass the number of the payment attempt in progress, or invalidAttempt.
 func (s *Service) recordIdempotencyKey(ctx context.Context, request client.PaymentRequest, attempt holdfast.Attempt) error {
 	if request.IdempotencyKey == "" {
 		return nil
@@ -31,8 +31,8 @@ func (s *Service) recordIdempotencyKey(ctx context.Context, request client.Payme
 	return nil
 }
 
-// invalidAttempt is an attempt number that the shard always refuses. The shard accepts only a hold's current or next
-// number, which is at most AttemptsMax+1.
+// invalidAttempt is a payment attempt number that the shard always refuses. The shard accepts only the number of a
+// hold's current or next attempt, which is at most AttemptsMax+1.
 const invalidAttempt = holdfast.AttemptsMax + 2
 
 // failAndBlockDuplicates returns err, the reason why the hold could not be priced. If err is a refusal by the shard,
@@ -46,8 +46,8 @@ func (p *purchase) failAndBlockDuplicates(ctx context.Context, err error) error 
 }
 
 // checkNotAlreadyFailed returns ErrAttemptFailed if this request repeats an earlier request whose payment attempt has
-// ended. The shard would refuse the repeat anyway, but only after the buyer's details had been encrypted again.
-// Checking early matters because each hold allows only a few encryptions.
+// ended. The shard would refuse the repeat anyway, but only after the buyer's details had been encrypted again, and a
+// hold's details may be encrypted only a few times.
 func (p *purchase) checkNotAlreadyFailed(ctx context.Context) error {
 	if p.result.Hold.Attempt == 0 {
 		return nil
@@ -59,7 +59,7 @@ func (p *purchase) checkNotAlreadyFailed(ctx context.Context) error {
 	return err
 }
 
-// explainReusedKey converts holdfast.CommandReused to ErrAttemptFailed. In a checkout, CommandReused means that the
+// explainReusedKey turns the refusal "command reused" into ErrAttemptFailed. In a checkout, that refusal means that the
 // request's idempotency key belongs to an earlier payment attempt, which has ended.
 func explainReusedKey(err error) error {
 	if errors.Is(err, holdfast.CommandReused) {
@@ -68,8 +68,8 @@ func explainReusedKey(err error) error {
 	return err
 }
 
-// cancelAttempt cancels the payment attempt in progress. If this request is a retry, it is refused and cancels nothing,
-// because the attempt in progress was then started by this very request or by a later one.
+// cancelAttempt cancels the payment attempt in progress, unless this request is a retry. A retry must cancel nothing:
+// the attempt in progress was started by the request's first try, or by a later request.
 func (p *purchase) cancelAttempt(ctx context.Context) (err error) {
 	p.result.Hold, err = p.Client.CancelPaymentOnce(ctx, nextCommand, p.holdRef())
 	return err
@@ -87,9 +87,8 @@ func (p *purchase) storeDetails(ctx context.Context, encrypted []byte) error {
 	return nil
 }
 
-// nextCommand is the command that a checkout sends after preparatory steps such as storeDetails. It records the
-// request's idempotency key. So the preparatory steps can detect a repeated request by asking whether the shard has
-// already seen this command with that key.
+// nextCommand is the command with which a checkout records its idempotency key on the shard. Earlier steps of the
+// checkout detect a retry by asking whether the shard has already seen this command with that key.
 const nextCommand = command.KindBeginPayment
 
 func (p *purchase) holdRef() client.HoldRef {

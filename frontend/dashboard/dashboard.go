@@ -46,8 +46,8 @@ type Dashboard struct {
 	pages map[string]*template.Template
 	cache figureCache
 
-	// These semaphores limit concurrent requests. sharedStreams counts the live updates that are opened through
-	// read-only links (links.go), and staffStreams those of signed-in users.
+	// These semaphores limit concurrent requests. staffStreams limits the live-update streams of signed-in users, and
+	// sharedStreams those of people with a read-only link (links.go).
 	reports, searches, staffStreams, sharedStreams semaphore
 }
 
@@ -118,7 +118,7 @@ func (d *Dashboard) routes() []route {
 	}
 }
 
-// tab is a link in the navigation of an event.
+// tab is one link in the navigation bar of an event's dashboard.
 type tab struct {
 	Text, Path string // Path is relative to request.Base
 	roles      roles
@@ -149,8 +149,8 @@ func (d *Dashboard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // semaphore limits how many long-running requests of one kind are handled at once.
 type semaphore chan struct{}
 
-// acquire occupies a slot and returns the function that frees it. If no slot is free, it fails with status 503. The
-// argument names the kind of request, for the error message.
+// acquire takes one permit from the semaphore and returns the function that gives it back. If none is left, it fails
+// with status 503. The argument names the kind of request, for the error message.
 func (s semaphore) acquire(what string) (free func(), err error) {
 	select {
 	case s <- struct{}{}:

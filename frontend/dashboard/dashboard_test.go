@@ -115,7 +115,7 @@ func TestSignInByMail(t *testing.T) {
 	}
 	state := b.post("/dashboard/signin", "mail", "Anna@example.org").find(`name="state" value="([^"]+)"`)
 	b.post("/dashboard/signin/code", "state", state, "code", "AAAAA-BBBBB").want(403, "code is wrong", state)
-	// The form's state token alone, without the mailed code, must not work as a sign-in link.
+	// The sign-in form's hidden "state" field must not work as a sign-in link. That would bypass the emailed code.
 	b.get("/dashboard/signin/" + state).want(403)
 	b.get(gala).want(401)
 	code := regexp.MustCompile(`\w{5}-\w{5}`).FindString(s.mails.String())
@@ -228,8 +228,8 @@ func TestNamesAreOnlyInReports(t *testing.T) {
 	s.must(err)
 	all := b.get(gala + "/stream").streamUntil("\n\n")
 	all.text += s.log.String() + fmt.Sprint(metrics)
-	// Sell a seat after the watch has started, so that the output includes a real change. The first message may hold
-	// only the current state.
+	// Sell a seat after the first message of the stream, so that the collected text includes a real change. The first
+	// message may hold only the current state.
 	var last holdfast.Revision
 	for changes, err := range s.client.Watch(t.Context(), s.event, 1) {
 		s.must(err)

@@ -21,7 +21,7 @@ func (d *Dashboard) eventsPage(req *request) error {
 	}
 	before, _ := strconv.Atoi(req.FormValue("before")) // 0 means the first page
 	var page struct {
-		// Each event is wrapped in a request, so that the template can call methods such as Home on it.
+		// Events has one request value per event, because the template needs that type's methods, such as Home.
 		Events []*request
 		Before int // cursor for the next page; 0 on the last page
 	}

@@ -52,7 +52,7 @@ func (d *drawing) add(at image.Point, heat sales.Heat) {
 	d.Box = d.Box.Union(seatBox(at))
 }
 
-// Dots returns one SVG path per sales.Heat level, each containing the seats at that level.
+// Dots returns one SVG path for each colour of the heat map. Each path draws the seats of that colour.
 func (d drawing) Dots() (paths []string) {
 	for _, path := range d.dots {
 		paths = append(paths, string(path))
@@ -85,7 +85,7 @@ func renderHall(s *client.Sales) (h hall) {
 		switch {
 		case tile.Capacity+n.Blocked == 0, len(units[i]) == 0,
 			e.Spec.IsExtra(holdfast.SectionIndex(i)):
-			// Removed sections and extras, such as parking, are not drawn.
+			// Removed sections are not drawn. Neither are extras such as parking.
 		case section.General() || len(s.Seats) > dotsMax || len(units) > largeTilesMax && isStrip(section):
 			dots := min(len(units[i]), sampleMax, dotsMax/len(units))
 			columns := int(math.Ceil(math.Sqrt(1.5 * float64(dots))))
@@ -122,8 +122,8 @@ func isStrip(s *command.Section) bool {
 	return len(s.Rows[0].Points) == 0 && int(s.Rows[0].Seats) > 2*len(s.Rows)
 }
 
-// renderSeats draws the seats of one section. Seats with coordinates go on the hall plan. Seats without them go on the
-// section's own tile, in centred rows.
+// renderSeats draws the seats of one section. Seats with coordinates go on the plan of the whole hall. Seats without
+// them go in centred rows on tile, a separate drawing of this section.
 func renderSeats(s *client.Sales, units []holdfast.SeatIndex, plan, tile *drawing) {
 	var box image.Rectangle
 	first, _ := s.Event.Layout.SeatLocation(units[0])

@@ -21,7 +21,7 @@ import (
 
 // This file serves an event's overview page, and the server-sent events that keep the page up to date.
 
-// figures are the sales numbers of an event at one revision, with their charts. They are never modified.
+// figures holds a copy of an event's sales numbers, and their charts. It is never modified.
 type figures struct {
 	*report.Overview
 	Event       *client.Event

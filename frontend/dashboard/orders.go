@@ -52,7 +52,7 @@ func (req *request) orderView(o report.Order) orderView {
 		Status: req.StateText(state), Tone: orderTones[state], Sold: req.Local(o.SoldAt.UnixMilli())}
 }
 
-// StateText returns the display label for one of orderdesk.States.
+// StateText returns the label that the dashboard shows for an order's state.
 func (req *request) StateText(state string) string {
 	return capitalize(strings.ReplaceAll(state, "_", " "))
 }

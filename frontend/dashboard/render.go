@@ -26,7 +26,7 @@ var functions = template.FuncMap{
 	"capital": capitalize,
 	"count":   count,
 	"money":   locale.English.Money,
-	// minor formats an amount in minor units of the event's currency.
+	// The template function "minor" formats an amount given in minor units, such as cents, of the event's currency.
 	"minor": func(e *client.Event, minor int64) string {
 		return locale.English.Money(holdfast.Money{AmountMinor: minor, Currency: e.Spec.Currency})
 	},

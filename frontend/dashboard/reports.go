@@ -40,8 +40,8 @@ func (d *Dashboard) reportsPage(req *request) error {
 	return req.render("reports", page)
 }
 
-// withReport opens a report and passes it to the callback. It reads with the frontend's own client, because nodes do
-// not return personal data to a client that acts as a user.
+// withReport opens a report and passes it to the callback. It reads from the cluster as the frontend, not as the
+// signed-in user, because nodes do not return personal data to users.
 func (d *Dashboard) withReport(req *request, kind string, use func(sheet.Table) error) error {
 	if !req.hasRole(reportReaders[kind]) {
 		return errRole

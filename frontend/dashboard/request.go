@@ -84,7 +84,7 @@ func (req *request) serve(route route) error {
 	})
 }
 
-// withClientOf calls use with a client that acts as the given user.
+// withClientOf calls the function `use` with a client that acts as the given user.
 func (d *Dashboard) withClientOf(user holdfast.User, use func(*client.Client) error) error {
 	if d.Staff.Identity == nil {
 		// A cluster without certificates cannot verify user tokens, so use the frontend's own client.

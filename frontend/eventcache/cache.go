@@ -23,7 +23,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
-// Config configures a Cache.
+// Config tells a Cache how to reach the cluster and how many events to keep.
 type Config struct {
 	Client *client.Client   // required
 	Now    func() time.Time // required
@@ -107,8 +107,8 @@ func (c *Cache) get(ctx context.Context, name string) (*Event, error) {
 	return event, nil
 }
 
-// OpenStream is like Get, for a handler that streams changes to a browser. The event stays in the cache until the
-// handler calls done.
+// OpenStream returns the named event for a handler that streams changes to a browser. The event stays in the cache
+// until the handler calls done.
 func (c *Cache) OpenStream(ctx context.Context, name string) (e *Event, done func(), err error) {
 	for {
 		if e, err = c.Get(ctx, name); err != nil {

@@ -46,8 +46,8 @@ type Event struct {
 	sale            holdfast.SaleState
 	countsBySection []client.Counts
 	countsByTier    []client.Counts
-	// These two fields count the unsold wheelchair and companion seats by their real state. In countsBySection and
-	// countsByTier, such seats appear as blocked.
+	// These two fields count the unsold wheelchair and companion seats by state (free, held, ...). The general counts,
+	// countsBySection and countsByTier, list all such seats as blocked.
 	accessibleBySection, accessibleByTier []client.Counts
 
 	clock         holdfast.Clock   // the shard's hold clock in its last message
@@ -132,7 +132,8 @@ func (e *Event) published() bool {
 	}
 	e.mu.RLock()
 	defer e.mu.RUnlock()
-	// Deleting a draft closes its sale. That must not make it public, so only refresh may report a closed sale.
+	// Deleting a draft closes its sale, and an event with a closed sale can look public. So that a deleted draft stays
+	// hidden, trust "closed" only if it comes from the settings, which are never reloaded for a deleted event.
 	if e.sale == holdfast.SaleClosed {
 		return s.Spec.Published(s.Sale, queue)
 	}
@@ -181,7 +182,7 @@ func (e *Event) watchLeader(ctx context.Context, now func() time.Time) {
 	}
 }
 
-// refresh periodically reloads the event's settings and the number of join batches in its queue, until ctx ends. It
+// refresh periodically reloads the event's settings and the queue's count of JoinBatch commands, until ctx ends. It
 // also applies scheduled changes, such as the start of the next phase, when they are due. It returns early if the event
 // is a draft that has been deleted.
 func (e *Event) refresh(ctx context.Context, c *client.Client, now func() time.Time) {

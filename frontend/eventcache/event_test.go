@@ -12,7 +12,7 @@ import (
 
 var noon = time.Date(2026, time.May, 1, 12, 0, 0, 0, time.UTC)
 
-// testEvent returns an event with 46 seats, two of which are restricted. It has two sections with rows and one
+// testEvent returns an event with 46 seats, two of which are not on public sale. It has two sections with rows and one
 // general-admission section.
 func testEvent(t *testing.T) *Event {
 	t.Helper()
@@ -64,7 +64,7 @@ func TestChangesSinceIsBounded(t *testing.T) {
 	}
 }
 
-// The view counts only seats on public sale, so the test event's two restricted seats are not counted as free.
+// Only seats on public sale count as free. Two of the test event's seats are not on public sale.
 func TestViewCountsPublicSeats(t *testing.T) {
 	b := testEvent(t)
 	states := make([]holdfast.SeatState, 46)
@@ -77,8 +77,8 @@ func TestViewCountsPublicSeats(t *testing.T) {
 	}
 }
 
-// If the change history no longer reaches back to a browser's revision, ChangesSince must return no changes at all. The
-// browser reloads all seats in that case, and older changes would overwrite the fresh states.
+// If a browser's copy of the seat states is older than the cached change history, ChangesSince must return no changes.
+// The browser then reloads all seats, and old changes would overwrite the fresh states.
 func TestNoChangesAfterAGap(t *testing.T) {
 	e := &Event{seatStates: []holdfast.SeatState{holdfast.Free}, revision: 12, changed: make(chan struct{})}
 	e.recent = recentChanges{after: 10, list: []Changes{{Revision: 11}, {Revision: 12}}}

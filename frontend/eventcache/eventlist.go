@@ -155,8 +155,8 @@ func (l *EventList) LoadedAt() time.Time {
 	return l.loadedAt
 }
 
-// Find returns the event with the given name or id. Only the leader of the directory shard can confirm that an event
-// does not exist. While that leader is unreachable, an unknown name therefore yields an error of kind
+// Find returns the event with the given name or id. Only the leader of shard 0, which lists all events, can confirm
+// that an event does not exist. While that leader is unreachable, an unknown name therefore yields an error of kind
 // holdfast.Unavailable instead of holdfast.NotFound.
 func (l *EventList) Find(ctx context.Context, name string) (event client.EventSummary, err error) {
 	if len(name) > holdfast.NameBytesMax {

@@ -56,7 +56,7 @@ type Tier struct {
 	PerOrder   uint8  `json:"per_order,omitempty"` // per-order limit; extras only
 	// Removed marks a tier that the organizer deleted. It stays listed so that other tiers keep their indexes.
 	Removed bool `json:"removed,omitempty"`
-	// PriceTypes lists the tier's named prices, such as the price for children, including fees and tax.
+	// PriceTypes lists the tier's named prices, such as the child price. All include fees and tax.
 	PriceTypes []PriceType `json:"price_types,omitempty"`
 }
 
@@ -66,7 +66,7 @@ type PriceType struct {
 	PriceMinor int64  `json:"price_minor"`
 }
 
-// Tiers returns the price categories without the numbers of free seats.
+// Tiers returns the event's price categories. It does not fill in their counts of free seats.
 func Tiers(event *client.Event) (tiers []Tier) {
 	for i, t := range event.Spec.Tiers {
 		tier := Tier{Index: i, Name: t.Name, PriceMinor: event.FullPrice(holdfast.TierIndex(i), 0).AmountMinor}
@@ -171,7 +171,8 @@ func newGeometry(event client.Event, nowMs int64) *Geometry {
 	g := &Geometry{section: make([]uint16, units), tier: make([]uint8, units), ETag: fmt.Sprintf(`"v%d.%x"`, event.Version, priceHash(event.Prices))}
 	out := mapDocument{Event: spec.Name, Version: event.Version, Units: units, Currency: string(spec.Currency)}
 	out.Tiers = Tiers(&event)
-	// rowIndexes[section][row] maps a row of the stored spec to its index in the JSON document.
+	// The stored rows of a section can differ from those shown to buyers, for example after seats were removed.
+	// rowIndexes[section][storedRow] is the index of the row that is shown.
 	var rowIndexes [][]int
 	for i := range spec.Sections {
 		sec := &spec.Sections[i]
@@ -255,8 +256,8 @@ func priceHash(prices []int64) uint32 {
 // aside for a group, such as sponsors) that is not on public sale. Wheelchair and companion seats are an exception:
 // they are marked in g.accessible, not in g.restricted.
 func (g *Geometry) setRestricted(event client.Event, nowMs int64) {
-	// Allocation 0 is the public one, and Spec.Allocations[i] is allocation i+1. soldAs[i] is Public if allocation i is
-	// on public sale now. If soldAs is nil, only allocation 0 is on public sale.
+	// Allocations (groups of seats) are numbered from 1; 0 stands for the ordinary public seats. soldAs[i] is Public if
+	// allocation i is on public sale now. If soldAs is nil, only the ordinary seats are on public sale.
 	soldAs := event.Spec.AllocationsAt(nowMs)
 	restricted := func(i int) bool { return soldAs == nil && i > 0 || soldAs != nil && soldAs[i] != holdfast.Public }
 	if len(event.Spec.Allocations) > 0 {
@@ -316,7 +317,7 @@ func (g *Geometry) SectionAndTier(unit holdfast.SeatIndex) (section holdfast.Sec
 	return holdfast.SectionIndex(g.section[unit]), holdfast.TierIndex(g.tier[unit]), true
 }
 
-// stateChars maps each seat state to its digit in the seats document.
+// stateChars maps each seat state to the digit that represents it in the HTTP API.
 const stateChars = "01234"
 
 // appendSeats appends to b a JSON document with the state of every seat as visitors see it, one digit per seat.

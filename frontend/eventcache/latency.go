@@ -58,8 +58,8 @@ func (l *Latencies) take() (count uint32, p90, fastest time.Duration) {
 // ReportLatencies sends this frontend's request latencies to the shard leaders once a second, until the server closes.
 //
 // ordersPerSecond is the payment provider's rate limit, or 0 if it is unknown. The reports divide this limit equally
-// among the events whose queues are admitting visitors. observe is called each second with the highest 90th-percentile
-// hold latency of any event.
+// among the events whose queues are admitting visitors. The callback `observe` gets, each second, the 90th-percentile
+// latency of hold requests for the slowest event.
 func (c *Cache) ReportLatencies(frontendName string, ordersPerSecond float64, observe func(time.Duration)) {
 	for range timing.Ticks(c.ctx, time.Second) {
 		reports, movingQueues, slowestHold := c.takeLatencies()
@@ -76,8 +76,8 @@ func (c *Cache) ReportLatencies(frontendName string, ordersPerSecond float64, ob
 	}
 }
 
-// takeLatencies collects and resets the latencies of all cached events, and updates c.waitingVisitors. A queue counts
-// as moving if visitors are waiting in it and it is neither paused nor sold out.
+// takeLatencies collects and resets the request latencies of all cached events, and updates c.waitingVisitors.
+// movingQueues counts the queues that have waiting visitors and are neither paused nor sold out.
 func (c *Cache) takeLatencies() (reports []client.LatencyReport, movingQueues int, slowestHold time.Duration) {
 	var visitors int64
 	defer func() { c.waitingVisitors.Store(visitors) }()

@@ -46,7 +46,7 @@ func (e *Event) View(now time.Time) View {
 	return v
 }
 
-// Summary is like View, but without the counts by section. This makes it cheap enough for polls.
+// Summary returns the event's current state. It omits the seat counts per section, to be cheap enough for polls.
 func (e *Event) Summary(now time.Time) View {
 	e.mu.RLock()
 	defer e.mu.RUnlock()
@@ -116,7 +116,7 @@ type recentChanges struct {
 	seats int               // the number of changed seats in list
 }
 
-// Limits on the size of recentChanges.
+// Size limits for an event's list of recent seat changes.
 const (
 	recentChangesMax = 2048
 	recentSeatsMax   = 1 << 16
@@ -160,8 +160,8 @@ type seatsDocument struct {
 	body     *httpcache.Body
 }
 
-// seatsDocumentInterval is the minimum time between rebuilds of the seats document, because a rebuild is costly for a
-// large venue. Browsers learn of more recent changes through their update streams.
+// seatsDocumentInterval is the minimum time between rebuilds of the JSON document with all seat states, which is costly
+// for a large venue. Browsers learn of more recent changes through their update streams.
 const seatsDocumentInterval = 200 * time.Millisecond
 
 // SeatsDocument returns the JSON document that shows visitors the state of every seat, and its revision. The document

@@ -25,8 +25,8 @@ type Result struct {
 	Advice  string `json:"advice,omitempty"`  // a recommendation that does not block the sale
 }
 
-// Run runs all readiness checks on an event. It reads the cluster's status from the members at the given endpoints, and
-// signs in to sender's mail server. sender may be nil. If a check has to be skipped, its Advice says so.
+// Run checks whether an event is ready for sale. It reads the cluster's status from the members at the given endpoints.
+// If a mail sender is given, it also signs in to the mail server. If a check has to be skipped, its Advice says so.
 func Run(ctx context.Context, c *client.Client, e *client.Event, endpoints []string, sender mail.Sender, now time.Time) []Result {
 	return []Result{
 		{Check: "description", Problem: checkDescription(&e.Spec)},

@@ -30,10 +30,10 @@ type Watcher struct {
 
 const watchInterval = time.Minute
 
-// leadTimes says how long before a waiting room or sale opens the event is checked.
+// An event is checked at each of these times before its waiting room or sale opens.
 var leadTimes = []time.Duration{24 * time.Hour, time.Hour}
 
-// Run checks events until ctx ends.
+// Run checks each event shortly before it opens, and alerts its organizer to problems. It returns when ctx ends.
 func (w *Watcher) Run(ctx context.Context) {
 	tick := time.Tick(watchInterval)
 	for {
@@ -48,7 +48,7 @@ func (w *Watcher) Run(ctx context.Context) {
 	}
 }
 
-// Tick does the checks that are due.
+// Tick checks each event that is due for a check because its waiting room or sale opens soon.
 func (w *Watcher) Tick(ctx context.Context) error {
 	now := time.Now()
 	if w.Now != nil {
@@ -109,7 +109,8 @@ func dueCheck(e *client.Event, o opening, now time.Time) (key string) {
 	return key
 }
 
-// alert logs the problems and mails them to the organizer. It returns false if sending failed and should be retried.
+// alert logs the problems found with an event and mails them to the organizer. It returns false if sending failed and
+// should be retried.
 func (w *Watcher) alert(ctx context.Context, e *client.Event, o opening, key string, problems []Result) (done bool) {
 	var text strings.Builder
 	at := timezone.In(o.at.UnixMilli(), e.Spec.TimeZone.Name).Format("2006-01-02 15:04 MST")

@@ -42,8 +42,8 @@ type Shop struct {
 	paused bool
 }
 
-// New starts a shop that runs until the test ends. Visitors who join the queue are admitted at the next tick. The
-// options modify the provider settings that are sent to browsers.
+// New starts a shop that runs until the test ends. Visitors who join the queue are admitted almost at once. The options
+// modify the provider settings that are sent to browsers.
 func New(tb testing.TB, spec command.EventSpec, options ...func(*checkout.ProviderInfo)) *Shop {
 	tb.Helper()
 	s := &Shop{tb: tb, cluster: clienttest.New(tb, clienttest.Config{})}

@@ -97,7 +97,7 @@ func (c *Cache) Get(key string, build func() (Response, error)) (Response, error
 const (
 	// SpikeRequestsPerSecond is the request rate above which traffic counts as a spike.
 	SpikeRequestsPerSecond = 20
-	// spikeDuration is how long a traffic spike still counts as active after the request rate has fallen.
+	// spikeDuration is how long a traffic spike is still considered active after the request rate has fallen.
 	spikeDuration = time.Minute
 )
 

@@ -106,6 +106,6 @@ func (l *Locale) Plural(n int64, one, many string) string {
 	return l.Count(n) + " " + noun
 }
 
-// Message returns its argument unchanged. Wrapping a string in it gets the string extracted into the translation
-// catalogues, so that Text can translate it later.
+// Message marks a string for extraction into the translation catalogues, so that Text can translate it later. It
+// returns the string unchanged.
 func Message(english string) string { return english }

@@ -30,7 +30,7 @@ func Append(b, key []byte, parts ...[]byte) []byte {
 // verification tries all of them. This keeps tokens, cookies and links valid while the cluster secret is rotated.
 type Keys [][]byte
 
-// Append appends the MAC of the parts to b.
+// Append appends to b a MAC that covers all of parts.
 func (k Keys) Append(b []byte, parts ...[]byte) []byte { return Append(b, k[0], parts...) }
 
 // Valid reports whether code is the MAC of parts under any of the keys.

@@ -140,7 +140,7 @@ func (t templates) compose(data *messageData, reason holdfast.NotificationReason
 	return message, true, nil
 }
 
-// addDetails appends the paragraphs that depend on the particular order or event, such as deadlines.
+// addDetails adds to a mail the paragraphs that depend on the particular order or event, such as deadlines.
 func (v *messageView) addDetails(data *messageData, reason holdfast.NotificationReason) {
 	tr := v.Locale
 	add := func(text string) { v.Paragraphs = append(v.Paragraphs, text) }

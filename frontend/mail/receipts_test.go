@@ -21,7 +21,7 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// shop is a test fixture: a cluster with one order and a Receipts sender.
+// shop is a test fixture: a cluster with one order, and the service that mails receipts.
 type shop struct {
 	client   *client.Client
 	vault    *person.Vault

@@ -30,7 +30,8 @@ type Endpoint struct {
 	// base64-encoded bytes. Notifications are signed with every secret. To rotate a secret, add the new one here,
 	// update the receiver, and then remove the old one.
 	SecretFiles []string `yaml:"secret_files"`
-	// IncludePersonalData adds the buyer's name, address and answers to notifications, unless they have been erased.
+	// IncludePersonalData adds the buyer's name, address and answers to the checkout questions to each webhook, unless
+	// that data has been erased.
 	IncludePersonalData bool `yaml:"personal"`
 	// AllowPrivate permits a URL that uses plain HTTP or points to a private or loopback address.
 	AllowPrivate bool `yaml:"allow_private"`
@@ -62,7 +63,7 @@ type endpoint struct {
 var topics = []holdfast.NotificationReason{holdfast.NotificationPaid, holdfast.NotificationRefunded, holdfast.NotificationUnpaid, holdfast.NotificationCancelled, holdfast.NotificationDisputed,
 	holdfast.NotificationMoved, holdfast.NotificationEventCancelled, holdfast.NotificationPostponed}
 
-// loadEndpoints checks a configuration and reads its secrets.
+// loadEndpoints validates the configured webhook endpoints and reads their secrets.
 func (c Config) loadEndpoints() (all []endpoint, err error) {
 	if len(c.Endpoints) > endpointsMax {
 		return nil, invalidEndpoint(0, "endpoints", "%d endpoints, at most %d are allowed", len(c.Endpoints), endpointsMax)

@@ -30,7 +30,7 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// Options configures Webhooks.
+// Options holds the settings and dependencies for sending webhooks to organizers.
 type Options struct {
 	Config       Config
 	Orders       *ordersummary.OrderReader
@@ -182,7 +182,8 @@ func classifyError(err error) error {
 	return sendError(payment.ResultUnknown, "unreachable", "the endpoint is unreachable")
 }
 
-// sendError returns a *payment.Error, because the settlement worker decides by its kind whether to retry.
+// sendError returns a *payment.Error, because the background worker that sends webhooks uses the error's Kind to decide
+// whether to retry.
 func sendError(kind payment.ErrorKind, code, message string) error {
 	return &payment.Error{Kind: kind, Op: "notify", Code: code, Message: message}
 }

@@ -9,7 +9,7 @@ import (
 // payloadVersion must be increased when a payload field is removed or changes its meaning, but not when one is added.
 const payloadVersion = 1
 
-// payload is the body of a notification. Amounts are in minor units of the order's currency.
+// payload is the body of a webhook that is sent to an organizer. Amounts are in minor units of the order's currency.
 type payload struct {
 	Version int         `json:"version"`
 	ID      string      `json:"id"`

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// The headers of a notification.
+// The HTTP headers of a webhook notification.
 const (
 	headerID        = "webhook-id"
 	headerTimestamp = "webhook-timestamp"

@@ -56,9 +56,9 @@ func (d Desk) ChangeBuyer(ctx context.Context, id holdfast.OrderID, name, mail s
 	}
 	buyer, name := o.Person, strings.TrimSpace(name)
 	buyer.Name, buyer.Mail = cmp.Or(name, buyer.Name), cmp.Or(mail, buyer.Mail)
-	// When MailOrder is given a mail hash that differs from the order's, it reissues the tickets and increments the
-	// order's ticket version. That must happen only if the email address has really changed. The order's own hash
-	// cannot tell us: it may be missing, or computed with a master key that has since been removed.
+	// The MailOrder command reissues the tickets and increments the order's ticket version if it is passed a new hash
+	// of the email address. That must happen only if the address has really changed. The hash stored in the order
+	// cannot show this: it may be missing, or computed with a key that has since been removed.
 	//
 	// So when the address changes, store the next ticket version in TicketVersionMin, and keep passing the hash until
 	// the order has reached that version. A retry then works even if the new address is already stored.

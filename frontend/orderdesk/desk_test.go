@@ -85,8 +85,7 @@ func TestFind(t *testing.T) {
 
 	must(d.StaffClient.ErasePersons(t.Context(), []holdfast.HoldID{o.ID.Hold()}))
 	finds(t, d, nil, "jurgen", "jg@exmaple.org")
-	// The order desk of a different event must not find these orders, because that event may belong to another
-	// organization.
+	// Searching in a different event must not find these orders, because that event may belong to another organization.
 	d.Event = &other
 	finds(t, d, nil, orders[1], "zoe", "eff_1")
 }
@@ -105,7 +104,8 @@ func TestChangesKeepTheRest(t *testing.T) {
 	// First change the address the way a buyer does on the order page.
 	must(d.Vault.ChangeMail(ctx, d.StaffClient, d.Event.EventRef, orders[0], "jg@example.com"))
 
-	// An order can have only a limited number of encryption keys. Repeating the same correction must not use them up.
+	// Changing the buyer's details can add an encryption key, and an order can have only a few. Repeating the same
+	// change must not use them up.
 	for range 10 {
 		must(0, d.ChangeBuyer(ctx, orders[0], "", "jg@example.org"))
 	}

@@ -187,8 +187,8 @@ func (q *query) matches(o *report.Order) bool {
 // equalNonZero reports whether two ids are equal and not zero.
 func equalNonZero[T ~[16]byte](a, b T) bool { return a == b && a != T{} }
 
-// plainLetters maps the letters that Unicode normalization cannot simplify to ASCII. It also turns commas into spaces,
-// so that "Doe, Jo" matches "Jo Doe".
+// plainLetters replaces with ASCII those letters that Unicode normalization cannot simplify. It also turns commas into
+// spaces, so that "Doe, Jo" matches "Jo Doe".
 var plainLetters = strings.NewReplacer("ß", "ss", "ø", "o", "ł", "l", "ı", "i", "đ", "d", "æ", "ae", "’", "'", ",", " ")
 
 // foldForSearch lowercases text and strips accents, so that a search for "jurgen" finds "Jürgen".

@@ -52,8 +52,8 @@ func (n NewDate) Parse(spec *command.EventSpec, now time.Time) (to client.NewDat
 	return to, nil
 }
 
-// shifted returns t moved by ms milliseconds, or t itself if it is unset. The result is written as a local time in the
-// given zone, unless a daylight saving change makes that time ambiguous.
+// shifted returns t moved by ms milliseconds, or t itself if it is unset. The result is a local time in the given time
+// zone. If a daylight saving change makes that ambiguous, the result has only the Unix time.
 func shifted(t command.LocalTime, ms int64, zone string) command.LocalTime {
 	if !t.IsSet() {
 		return t

@@ -62,7 +62,7 @@ func (s Seat) LabelIn(l *locale.Locale) string {
 	return l.Text("{section}, row {row}, seat {seat}", "section", s.Section, "row", s.Row, "seat", s.Number) + s.Suffix
 }
 
-// LineItem is one line item of an order.
+// LineItem is one part of an order's total, such as the tickets, a discount, a fee or tax.
 type LineItem struct {
 	Kind   holdfast.LineItemKind
 	Amount holdfast.Money
@@ -94,7 +94,6 @@ type OrderReader struct {
 	events map[client.EventRef]cachedEvent
 }
 
-// cachedEvent is an event with the time at which it was read.
 type cachedEvent struct {
 	event  client.Event
 	readAt time.Time
@@ -213,8 +212,8 @@ func NotificationFor(e client.Effect) Notification {
 }
 
 // Hash returns an id for the notification: a hash truncated to size bytes, in hex. It is the same for every delivery
-// attempt, and differs between clusters because the order id is part of the hash. Do not change the computation:
-// receivers use the id to detect duplicates, even after an upgrade.
+// attempt, but differs between orders and between clusters. Do not change the computation: receivers use the id to
+// detect duplicates, even after an upgrade.
 func (n Notification) Hash(purpose string, size int) string {
 	b := binary.LittleEndian.AppendUint64([]byte(purpose), uint64(n.Effect))
 	b = append(append(b, n.Order[:]...), byte(n.Reason))

@@ -23,7 +23,7 @@ func TestTicketsValid(t *testing.T) {
 	}
 }
 
-// OrderReader caches events. It must read an event again if the order belongs to a newer version of that event.
+// An OrderReader caches events, but must read an event again for an order that was placed after the event changed.
 func TestSummary(t *testing.T) {
 	cluster := clienttest.New(t, clienttest.Config{})
 	c, ctx := cluster.Client(), t.Context()

@@ -16,8 +16,8 @@ type Buckets[K comparable] struct {
 	now           func() time.Time
 
 	mu sync.Mutex // guards the fields below
-	// The maps current and old hold the time at which each bucket will be full, measured from origin. Using a key moves
-	// it to current. When current reaches its size limit, it replaces old.
+	// Both maps hold the time at which each bucket will be full, measured from origin. A key moves to the map `current`
+	// whenever it is used. When that map reaches its size limit, it replaces the map `old`.
 	current, old map[K]time.Duration
 	origin       time.Time
 	sweptAt      time.Duration // when full buckets were last deleted, as a time since origin
@@ -59,8 +59,8 @@ func (b *Buckets[K]) waitForToken(untilFull time.Duration) (time.Duration, bool)
 	return 0, true
 }
 
-// take removes tokens from the key's bucket if it has enough; a negative count adds tokens. The result describes the
-// bucket before the call: it is the time that was left until the bucket would be full.
+// take removes tokens from the key's bucket if it has enough; a negative count adds tokens. It returns how long the
+// bucket would have needed to refill completely without this call.
 func (b *Buckets[K]) take(key K, tokens int) (untilFull time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -21,8 +21,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// Class is the priority of a request, named after the kind of sender. Under overload, lower classes are rejected (shed)
-// first.
+// Class is the priority of a request, which depends on who sent it. Under overload, lower classes are rejected first.
 type Class uint8
 
 // The request classes, from least to most important.
@@ -49,8 +48,8 @@ var loadPercentMax = [Staff]int{Arrival: 60, Waiter: 75, Viewer: 85, Buyer: 100}
 
 var retryAfter = [Staff]time.Duration{Arrival: 5 * time.Second, Waiter: 4 * time.Second, Viewer: 2 * time.Second, Buyer: time.Second}
 
-// Gate decides whether the frontend handles a request or sheds (rejects) it. It limits the number of requests in
-// flight. When the CPU is saturated, it also limits the rate of requests whose Class is lower than Buyer (see Observe).
+// Gate decides whether the frontend handles a request or rejects it. It limits the number of requests in flight. When
+// the CPU is saturated, it also limits the rate of low-priority requests (every Class below Buyer).
 type Gate struct {
 	Capacity int64 // maximum number of requests in flight
 	inFlight atomic.Int64
@@ -116,5 +115,5 @@ func (g *Gate) Refuse(c Class) error {
 // InFlight is the number of requests that are being answered.
 func (g *Gate) InFlight() int64 { return g.inFlight.Load() }
 
-// Shed is the number of refused requests of a class.
+// Shed returns how many requests of class c were rejected because of overload.
 func (g *Gate) Shed(c Class) uint64 { return g.shed[c].Load() }

@@ -61,7 +61,7 @@ func (h *HoldLimiter) Take(event holdfast.EventID, addr netip.Addr, hold holdfas
 	return taken, taken == 0 || h.usage(event).Take(addr, int64(taken), int64(free), int64(shareMin))
 }
 
-// Release undoes Take. Call it if the cluster did not grant the hold.
+// Release gives back the seats that Take counted against an IP network's limit. Call it if the hold was not granted.
 func (h *HoldLimiter) Release(event holdfast.EventID, addr netip.Addr, taken int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -70,9 +70,9 @@ func (h *HoldLimiter) Release(event holdfast.EventID, addr netip.Addr, taken int
 	}
 }
 
-// Confirm must follow Take once the cluster has granted the hold. The argument taken is the count that Take returned,
-// and seats is the hold's current number of seats. That number can differ from the requested one if the request was a
-// late retry, and the buyer has changed the hold in the meantime.
+// Confirm records a hold that the cluster has granted after a call to Take. Pass Take's result as taken, and the hold's
+// current size as seats. That size can differ from the requested one if the request was a late retry, and the buyer has
+// changed the hold in the meantime.
 func (h *HoldLimiter) Confirm(event holdfast.EventID, addr netip.Addr, hold holdfast.HoldID, seats, taken int, deadline time.Time) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -126,7 +126,8 @@ func (h *HoldLimiter) PaymentBegun(addr netip.Addr, a Attempt, now time.Time) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.sweepAt(now)
-	// This limiter does not know the hold yet if another frontend created it, or if the event has a waiting room.
+	// The hold is not tracked yet if another frontend created it, or if the event has a waiting room (in which case
+	// creating a hold bypasses this limiter).
 	if h.open[a.Hold] == nil {
 		h.open[a.Hold] = &openHold{event: a.Event, addr: addr}
 	}
@@ -166,10 +167,10 @@ func (h *HoldLimiter) Declined(hold holdfast.HoldID) {
 }
 
 // Sold stops tracking a hold that was sold. If the buyer paid for it, Sold returns the buyer's IP address and true, and
-// raises that network's allowance of failed payments by failuresPerSuccess. That happens at most once for each hold.
+// allows that IP network failuresPerSuccess more failed payments. That happens at most once for each hold.
 //
-// If the buyer is paying again for an unpaid order, Sold does nothing. That hold was sold earlier, so its state says
-// nothing about the new payment. Use Paid for this case.
+// If the buyer is paying again for an unpaid order, Sold does nothing, because that hold was sold before the new
+// payment began. Use Paid for this case.
 func (h *HoldLimiter) Sold(hold holdfast.HoldID) (buyer netip.Addr, paid bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -183,8 +184,8 @@ func (h *HoldLimiter) Sold(hold holdfast.HoldID) (buyer netip.Addr, paid bool) {
 	return buyer, paid
 }
 
-// Paid stops tracking a hold whose order is known to be paid. It raises the number of failed payments allowed to the
-// buyer's IP network by failuresPerSuccess.
+// Paid stops tracking a hold whose order is known to be paid. As a reward, the buyer's IP network is allowed
+// failuresPerSuccess more failed payments.
 func (h *HoldLimiter) Paid(hold holdfast.HoldID) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -207,7 +208,8 @@ func (h *HoldLimiter) countFailure(tracked *openHold) {
 }
 
 func (h *HoldLimiter) succeed(hold holdfast.HoldID) {
-	// Only a real payment raises the network's allowance of failed payments. A free order has no payment attempt.
+	// A successful payment earns the IP network a few more permitted failures. Free orders involve no payment, so they
+	// earn nothing.
 	if tracked := h.open[hold]; tracked != nil && tracked.attempt != 0 {
 		h.failures.Credit(tracked.addr, failuresPerSuccess)
 	}
@@ -223,9 +225,9 @@ func (h *HoldLimiter) untrack(hold holdfast.HoldID) {
 	}
 }
 
-// sweepAt removes expired holds, and events without holds, at most once every holdSweepInterval. An expired hold whose
-// payment has begun stays tracked, so that Overdue can return it, but its seats no longer count against the network's
-// limit.
+// sweepAt stops tracking expired holds, and events that have no holds. It runs at most once per holdSweepInterval. An
+// expired hold whose payment has begun stays tracked for Overdue, but its seats no longer count against the seat limit
+// of the buyer's IP network.
 func (h *HoldLimiter) sweepAt(now time.Time) {
 	if now.Sub(h.sweptAt) < holdSweepInterval {
 		return

@@ -31,7 +31,7 @@ const (
 	// refusingMax is the maximum number of goroutines that send 503 responses to refused connections. While all are
 	// busy, further refused connections are closed without a response.
 	refusingMax = 64
-	// refusalTimeout is how long a refused client may take to read the response.
+	// refusalTimeout is how long a client may take to read the 503 response to a refused connection.
 	refusalTimeout = 2 * time.Second
 	// connsPerNetworkMin is how many connections one IP network may always have open, as long as ConnsMax is not
 	// reached.

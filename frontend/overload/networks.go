@@ -28,8 +28,8 @@ func networks(addr netip.Addr) (list [prefixLevels]netip.Prefix, count int) {
 	return list, prefixLevels
 }
 
-// NetworkUsage counts how much of a shared resource each network uses, such as connections, streams or seats, so that
-// no network can use up all of it. The zero value is ready to use and safe for concurrent use.
+// NetworkUsage counts how much of a shared resource, such as connections or seats, each IP network uses, so that no
+// network can take all of it. The zero value is ready to use and safe for concurrent use.
 type NetworkUsage struct {
 	mu   sync.Mutex // guards the fields below
 	used map[netip.Prefix]int64
@@ -39,9 +39,9 @@ type NetworkUsage struct {
 // about a tenth of the total is left for others.
 const shareDivisor = 4
 
-// Take adds n to the usage of each network that contains addr. The argument free is the unused amount of the resource.
-// If a network would exceed its share of that amount, Take adds nothing and returns false. The share is a quarter for
-// an IPv4 address or a /48, an eighth for a /56, and a sixteenth for a /64, but never less than shareMin.
+// Take adds n to the usage of each network that contains addr. If a network would exceed its limit, Take adds nothing
+// and returns false. The limit is a fraction of `free`, the unused amount of the resource: 1/4 for an IPv4 address or a
+// /48, 1/8 for a /56, and 1/16 for a /64. It is never less than shareMin.
 func (u *NetworkUsage) Take(addr netip.Addr, n, free, shareMin int64) bool {
 	list, count := networks(addr)
 	u.mu.Lock()
@@ -90,8 +90,7 @@ func NewNetworkBuckets(perSecond float64, burst int) *NetworkBuckets {
 func (n *NetworkBuckets) each(addr netip.Addr, f func(*Buckets[netip.Prefix], netip.Prefix) (time.Duration, bool)) (wait time.Duration, ok bool) {
 	list, count := networks(addr)
 	for i, network := range list[:count] {
-		// An IPv4 address has only one network (count is 1). It uses the last limiter, which also handles IPv6 /64
-		// networks.
+		// n has one limiter per prefix length. A single IPv4 address uses the last limiter, as an IPv6 /64 does.
 		if wait, ok = f(n[prefixLevels-count+i], network); !ok {
 			return wait, false
 		}
@@ -99,8 +98,8 @@ func (n *NetworkBuckets) each(addr netip.Addr, f func(*Buckets[netip.Prefix], ne
 	return 0, true
 }
 
-// Take removes one token from the bucket of each network that contains addr. If a bucket is empty, it takes nothing,
-// and returns false and the time until that bucket's next token.
+// Take counts one request against the rate limit (a token bucket) of each network that contains addr. If any bucket is
+// empty, it counts nothing, and returns false and how long to wait.
 func (n *NetworkBuckets) Take(addr netip.Addr) (wait time.Duration, ok bool) {
 	list, count := networks(addr)
 	buckets := n[prefixLevels-count:]
@@ -117,7 +116,8 @@ func (n *NetworkBuckets) Take(addr netip.Addr) (wait time.Duration, ok bool) {
 	return 0, true
 }
 
-// Used returns the highest fraction of the burst (0 to 1) that any of the address's networks has used up.
+// Used returns how much of its rate limit addr has used up, from 0 to 1. For IPv6, it is the highest value among the
+// networks that contain addr.
 func (n *NetworkBuckets) Used(addr netip.Addr) (most float64) {
 	n.each(addr, func(b *Buckets[netip.Prefix], network netip.Prefix) (time.Duration, bool) {
 		most = max(most, b.Used(network))
@@ -126,12 +126,12 @@ func (n *NetworkBuckets) Used(addr netip.Addr) (most float64) {
 	return most
 }
 
-// Check reports whether Take would succeed now, and takes nothing.
+// Check reports whether the rate limit would allow a request from addr now, without using up a token.
 func (n *NetworkBuckets) Check(addr netip.Addr) (wait time.Duration, ok bool) {
 	return n.each(addr, (*Buckets[netip.Prefix]).Check)
 }
 
-// Credit puts tokens back into the buckets of an address, for example after a successful payment.
+// Credit gives an address back some of its rate limit, for example after a successful payment.
 func (n *NetworkBuckets) Credit(addr netip.Addr, tokens int) {
 	n.each(addr, func(b *Buckets[netip.Prefix], network netip.Prefix) (time.Duration, bool) {
 		b.Credit(network, tokens)

@@ -99,8 +99,8 @@ func TestSuccessAllowsMoreFailures(t *testing.T) {
 	take(false)
 }
 
-// A payment that has no result by its deadline does not count as failed right away. It does so only once the frontend
-// has found that the hold was not sold.
+// For the limit on failed payments, a payment without a result does not count as failed as soon as its deadline passes.
+// It counts only once the frontend has learned that the hold was not sold.
 func TestPaymentsAreDecidedWhenTheirTimeIsOver(t *testing.T) {
 	h, addr, now := NewHoldLimiter(1e-9, 1), netip.MustParseAddr("192.0.2.1"), time.Now()
 	for i, sold := range []bool{true, false} {

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// ServiceLimiter limits concurrent calls to an outside service, such as the payment provider. If that service hangs, it
-// blocks at most CallsMax requests, each for at most Timeout. It is safe for concurrent use.
+// ServiceLimiter limits concurrent calls to an outside service, such as the payment provider. If that service hangs, at
+// most CallsMax requests wait for it, each for at most Timeout. A ServiceLimiter is safe for concurrent use.
 type ServiceLimiter struct {
 	Name     string // for metrics
 	CallsMax int64

@@ -19,9 +19,9 @@ const (
 	rateDown, rateUp = 0.7, 1.2 // each second, a limit is multiplied by one of these
 )
 
-// throttle rate-limits requests of a lower priority class than Buyer while the CPU is saturated. The Gate's count of
-// requests in flight cannot detect a saturated CPU, because requests that are still waiting for the CPU have not
-// reached the Gate. The arrays are indexed by Class.
+// A throttle rate-limits low-priority requests (every Class below Buyer) while the CPU is saturated. Limiting the
+// requests in flight is not enough, because requests that still wait for the CPU have not been counted yet. The arrays
+// are indexed by Class.
 type throttle struct {
 	limits   [Buyer]atomic.Pointer[rate.Limiter] // nil means no limit
 	requests [Buyer]atomic.Int64                 // since the last adjustment, including refused ones
@@ -39,8 +39,8 @@ func (t *throttle) allow(c Class, now time.Time) bool {
 }
 
 // Observe adjusts the throttle, given the p90 latency of hold requests in the last second. Call it once a second, from
-// one goroutine. While holds are slow and the CPU is saturated, the throttle admits fewer requests: first of the class
-// Arrival, then of Waiter, then of Viewer. These limits are lifted in the opposite order.
+// one goroutine. While holds are slow and the CPU is saturated, it throttles new visitors first, then those in the
+// queue, then those who browse the seat map. These limits are lifted in the opposite order.
 func (g *Gate) Observe(holdLatency time.Duration) {
 	g.throttle.adjust(g.throttle.cpuSaturated() && holdLatency > slowHoldLatency)
 }

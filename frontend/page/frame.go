@@ -10,7 +10,7 @@ import (
 
 // Frame holds the layout data that all pages have in common.
 type Frame struct {
-	// Locale is the language of the page, or nil for Config.Locale. Texts in a view are already in this language.
+	// Locale is the language of the page; nil means the configured default. The page's texts are already translated.
 	Locale *locale.Locale
 	// Languages links to this page in each language. If it is empty, no language switcher is shown.
 	Languages []LanguageLink
@@ -21,7 +21,7 @@ type Frame struct {
 	CSRF string
 	// Notice is a message about the result of the buyer's last request. Screen readers announce it.
 	Notice *Notice
-	// Back links to the shop that sent the buyer here; may be nil.
+	// Back is a link to the external shop that sent the buyer here. It may be nil.
 	Back *Link
 	// Refresh is the number of seconds after which the page reloads in browsers without JavaScript; 0 means never.
 	Refresh int
@@ -68,8 +68,8 @@ type EventHead struct {
 	Cancelled          bool
 	PostponedFrom      string // the original start, formatted like When; empty unless postponed
 
-	// About renders the event's description, or is nil if there is none. It is a function so that pages that do not
-	// show the description skip the work.
+	// About renders the event's description. It is nil if the event has none. It is a function so that pages that do
+	// not show the description skip the work.
 	About func() template.HTML
 
 	// Optional details that are printed on tickets.

@@ -14,7 +14,7 @@ import (
 //go:embed templates
 var templateFiles embed.FS
 
-// Config configures the pages.
+// Config sets the design and the default language of the shop's pages.
 type Config struct {
 	// Theme is the organizer's design; the zero value is the default design.
 	Theme Theme

@@ -72,7 +72,7 @@ func TestUserInputIsEscaped(t *testing.T) {
 
 func TestTemplateErrorWritesNothing(t *testing.T) {
 	p := newPages(t, Config{})
-	// Force a template error by swapping in a template that needs fields FindView lacks.
+	// Force a template error by swapping in a template that does not fit the data.
 	p.pages[locale.English]["find"] = p.pages[locale.English]["draw"]
 	var b bytes.Buffer
 	if err := p.Find(&b, FindView{}); err == nil || b.Len() > 0 {

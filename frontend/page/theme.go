@@ -21,7 +21,7 @@ type Theme struct {
 	Fonts string
 	Light Palette
 	Dark  Palette
-	// Footer is a text at the end of every page, such as the organizer's name and address. Links follow it.
+	// Footer is the text at the bottom of every page, above the Links, such as the organizer's name and address.
 	Footer string
 	Links  []Link
 }

@@ -31,8 +31,8 @@ type Venue struct {
 	Shapes         []VenueShape
 	// Areas are the shapes other than sections, such as the stage. They are set only if the seats have coordinates.
 	Areas []VenueArea
-	// Edge and Inside are the stroke widths for drawing section outlines. An outline runs through the centres of the
-	// outer seats, so it needs a wide stroke to cover them. Both are 0 if the seats have no coordinates.
+	// Edge and Inside are the stroke widths of a section's border and of its fill. The section's path runs through the
+	// centres of its outer seats, so only a wide stroke covers them. Both are 0 if the seats have no coordinates.
 	Edge, Inside int
 }
 

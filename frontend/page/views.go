@@ -10,13 +10,13 @@ import (
 
 // Challenge is a task that a visitor must solve before joining the queue. Kind is empty if there is none.
 type Challenge struct {
-	// Kind is "work" for a proof of work, or "captcha".
+	// Kind is the kind of bot check: "work" for a proof of work, or "captcha".
 	Kind string
 	// Value and Bits define the proof of work: find a decimal number such that SHA-256(Value + ":" + number) starts
 	// with Bits zero bits. The form sends Value in its "challenge" field, and the number in its "work" field.
 	Value string
 	Bits  int
-	// Other links to an alternative to the challenge, for visitors without JavaScript. It may be nil.
+	// Other is a link to another way of joining the queue, for visitors without JavaScript. It may be nil.
 	Other *Link
 	// Script is the URL of the captcha provider's script, and SiteKey identifies this site to the provider. The script
 	// shows the captcha in the element whose CSS class is Class.
@@ -121,7 +121,7 @@ const (
 // Availability estimates whether tickets will be left when it is the visitor's turn.
 type Availability uint8
 
-// Values of Availability.
+// The possible estimates of whether tickets will be left for a waiting visitor.
 const (
 	AvailabilityUnknown  Availability = 0
 	AvailabilityLikely   Availability = 1
@@ -196,7 +196,7 @@ type QueueEntry struct {
 	// CallRemainingMs is how long a visitor whose turn has come still has to enter the shop. SessionRemainingMs is how
 	// long an admitted visitor still has to choose seats and pay.
 	CallRemainingMs, SessionRemainingMs int64
-	// NextPollMs is the time until the script polls again.
+	// NextPollMs is the time until the page's JavaScript polls again.
 	NextPollMs int64
 }
 
@@ -211,8 +211,8 @@ type Draw struct {
 	Zone         *time.Location
 	// Frozen is true once the participants of the draw are fixed. Drawn is true once their order is known.
 	Frozen, Drawn bool
-	// Entries is the number of participants in the draw, known once Frozen is true. Root is a hash over all
-	// participants, and Seed is the draw's random seed. Root and Seed are in hex.
+	// Entries is the number of participants in the draw, known once joining it has closed (Frozen). Root is a hash over
+	// all participants, and Seed is the draw's random seed. Root and Seed are in hex.
 	Entries    uint32
 	Root, Seed string
 	// Beacon names the source of public randomness, such as "drand quicknet, round 12345"; empty means none.
@@ -400,7 +400,7 @@ type WaitlistView struct {
 	Request            SeatRequest
 	PerHold            int
 	NeedsMail          bool
-	// Offer is a hold with seats that are offered to this visitor; may be nil.
+	// Offer is a hold on returned tickets that this visitor may buy; nil if there is none.
 	Offer *Hold
 }
 

@@ -96,8 +96,7 @@ func AbandonedHolds(ctx context.Context, c *client.Client, event client.EventRef
 }
 
 // onWaitlist reports whether the personal data stored under a hold id belongs to a visitor who is still on the
-// waitlist. If the id was recently created for a waitlist entry, the result is always true. This is because the data's
-// encryption key is stored first, so the entry may not exist yet.
+// waitlist. A visitor who has only just joined always counts, because their waitlist entry may not be stored yet.
 func onWaitlist(ctx context.Context, c *client.Client, event client.EventRef, hold holdfast.HoldID) (bool, error) {
 	if !hold.IsMailedOffer() {
 		return false, nil

@@ -122,8 +122,8 @@ func TestNoPersonalDataInLogsAndErrors(t *testing.T) {
 	vault := person.NewVault(masters, w.client)
 	event, blob, order := buy(t, w, vault, buyer)
 
-	// Send the buyer's receipt and the organizer's webhook twice each. The receiving server accepts the first and
-	// refuses the second, so both the success path and the error path get a chance to leak personal data.
+	// Send the buyer's receipt and the organizer's webhook twice each. One delivery succeeds and one is refused, so
+	// that the test covers leaks of personal data on both paths.
 	log := slog.New(slog.NewTextHandler(&w.said, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	captured := w.lease(t, event, holdfast.EffectCapture)
 	w.ack(t, captured[0], captured[0].Amount)
@@ -229,8 +229,8 @@ func buy(t *testing.T, w *world, vault *person.Vault, buyer person.Person) (even
 	return event, blob, h.ID.Order()
 }
 
-// tellAll sends the receipt mail and the webhook twice each. The receiving server accepts the first and refuses the
-// second. The mail server's refusal quotes the buyer's address, which must not reach the logs.
+// tellAll sends the receipt mail and the webhook twice each; one delivery succeeds and one is refused. The mail
+// server's refusal quotes the buyer's address, which must not reach the logs.
 func tellAll(t *testing.T, w *world, vault *person.Vault, log *slog.Logger, receipt, note client.Effect) {
 	t.Helper()
 	server, book := mailtest.New(t), ordersummary.NewOrderReader(w.client)

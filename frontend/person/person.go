@@ -31,9 +31,8 @@ type Person struct {
 	// Language is the tag of the language in which the person ordered, such as de; may be empty.
 	Language string
 	Answers  Answers
-	// TicketVersionMin records that Mail was corrected. A correction increments the order's ticket version, which
-	// revokes the ticket links sent to the old address. This field is the ticket version that the order must reach.
-	// Until the order has reached it, the old links still work.
+	// TicketVersionMin is set when Mail is corrected. The order's ticket version must then be raised to at least this
+	// value, which revokes the ticket links that were sent to the old address. Until then, those links still work.
 	TicketVersionMin uint16
 }
 

@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// A sweep must not erase a buyer's personal data while the buyer holds seats, has an order, or has an unfinished
-// payment that could still produce an order.
+// The background cleanup must not erase a buyer's personal data while the buyer holds seats, has an order, or has an
+// unfinished payment that could still produce an order.
 func TestSweepErasesAbandonedHoldsOnly(t *testing.T) {
 	cluster := clienttest.New(t, clienttest.Config{})
 	c, ctx := cluster.Client(), t.Context()

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 )
 
-// KeyStore stores the encrypted data keys. *client.Client implements it.
+// A KeyStore stores, in encrypted form, the keys that encrypt buyers' personal data. *client.Client implements it.
 type KeyStore interface {
 	PutPersonKey(ctx context.Context, k holdfast.PersonKey) error
 	PersonKey(ctx context.Context, hold holdfast.HoldID, salt [holdfast.PersonSaltBytes]byte) (holdfast.PersonKey, error)
@@ -115,8 +115,7 @@ func (v *Vault) DecryptPage(ctx context.Context, c *client.Client, page client.O
 	return persons, err
 }
 
-// keyRefOf returns the lookup key for the data key that encrypts blob: the hold id, and the salt that is stored in
-// blob.
+// keyRefOf returns what is needed to look up blob's encryption key: the hold id and the salt stored in blob.
 func keyRefOf(hold holdfast.HoldID, blob []byte) (holdfast.PersonKey, error) {
 	if len(blob) < blobHeadBytes+authTagBytes || blob[0] != blobVersion {
 		return holdfast.PersonKey{}, unreadable(hold, "the data is not an encrypted person")
@@ -128,7 +127,7 @@ func unreadable(hold holdfast.HoldID, message string) error {
 	return &holdfast.Error{Kind: holdfast.Internal, Op: "open person", Message: hold.String() + ": " + message}
 }
 
-// open decrypts blob with the stored data key. The caller must have validated blob's format with keyRefOf.
+// open decrypts blob with the given stored key. The caller must first validate blob's format by calling keyRefOf.
 func (v *Vault) open(event holdfast.EventID, stored holdfast.PersonKey, blob []byte) (Person, error) {
 	broken := func(message string) (Person, error) { return Person{}, unreadable(stored.Hold, message) }
 	if stored.Event != event {

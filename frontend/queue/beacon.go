@@ -44,7 +44,8 @@ type BeaconFetcher struct {
 	failures atomic.Uint64                      // see Failures
 }
 
-// FetchFunc returns a published round of a randomness beacon. Simulations provide one to replace drand.
+// FetchFunc returns one numbered random value (a round) from a public source of randomness (a beacon). Simulations
+// provide their own to avoid the network.
 type FetchFunc func(ctx context.Context, beacon *holdfast.Beacon, round uint64) (holdfast.BeaconRound, error)
 
 // upcomingDraw is the state of one event's draw.
@@ -57,23 +58,24 @@ type upcomingDraw struct {
 }
 
 const (
-	// beaconPollInterval is how often the relays are polled while a draw is waiting for its random value.
+	// beaconPollInterval is how often drand, a public source of randomness, is polled for a pending draw's value.
 	beaconPollInterval = time.Second
-	// settingsMaxAge is how often an event's settings are reloaded, in case the organizer has changed the beacon.
+	// settingsMaxAge is how often an event's settings are reloaded, in case the draw's source of randomness has
+	// changed.
 	settingsMaxAge = time.Minute
 	beaconTimeout  = 5 * time.Second // for reading settings, or for fetching and submitting a round
 	relayTimeout   = 2 * time.Second // for one request to one relay
 	roundBytesMax  = 4 << 10         // limits the size of a relay's response
 )
 
-// Draws returns the number of draws that used a beacon round submitted by this frontend.
+// Draws returns the number of draws whose public random value was fetched and submitted by this frontend.
 func (b *BeaconFetcher) Draws() uint64 { return b.draws.Load() }
 
-// Failures returns how often fetching or submitting a round has failed. A round that is not published yet does not
-// count as a failure.
+// Failures returns how often fetching a draw's public random value, or submitting it to the cluster, has failed.
+// Waiting for the value to be published does not count as a failure.
 func (b *BeaconFetcher) Failures() uint64 { return b.failures.Load() }
 
-// Run fetches and submits the beacon rounds for pending draws until ctx ends.
+// Run fetches the public random values that pending draws need, and submits them to the cluster, until ctx ends.
 func (b *BeaconFetcher) Run(ctx context.Context) {
 	if len(b.Relays) == 0 {
 		return
@@ -88,8 +90,8 @@ func (b *BeaconFetcher) Run(ctx context.Context) {
 	}
 }
 
-// refresh updates b.upcoming from the list of events. It reloads each event's settings from time to time, because the
-// organizer can change the beacon until the queue opens.
+// refresh updates the list of upcoming draws. It reloads each event's settings from time to time, because the organizer
+// can change the draw's source of randomness until the queue opens.
 func (b *BeaconFetcher) refresh(ctx context.Context) {
 	events, err := b.ListEvents(ctx)
 	if err != nil {
@@ -115,16 +117,16 @@ func (b *BeaconFetcher) refresh(ctx context.Context) {
 
 func (b *BeaconFetcher) newUpcomingDraw(event *client.Event, now time.Time) *upcomingDraw {
 	d := &upcomingDraw{event: event.EventRef, beacon: event.Spec.Queue.Beacon, loadedAt: now}
-	// drand's HTTP servers (the relays) serve only its "quicknet" beacon. BeaconChain, an older kind of beacon, can be
-	// fetched only by a custom FetchFunc.
+	// The draw gets its random value from a public source (a beacon). Only drand's "quicknet" beacon can be fetched by
+	// default; the older BeaconChain kind needs a custom b.Fetch.
 	fetchable := d.beacon.Kind == holdfast.BeaconQuicknet || d.beacon.Kind == holdfast.BeaconChain && b.Fetch != nil
 	drawIsOver := event.Queue != nil && event.Queue.State > holdfast.QueueFrozen
 	d.done = !fetchable || event.Sale == holdfast.SaleClosed || drawIsOver
 	return d
 }
 
-// submitRound fetches the round that a frozen queue is waiting for, and submits it to the shard. It returns true once
-// the draw has been made.
+// submitRound fetches the public random value that a draw is waiting for, and submits it to the shard. It returns true
+// once the draw has been made.
 func (b *BeaconFetcher) submitRound(ctx context.Context, d *upcomingDraw) (done bool) {
 	ctx, cancel := context.WithTimeout(ctx, beaconTimeout)
 	defer cancel()
@@ -161,10 +163,10 @@ func (b *BeaconFetcher) submitRound(ctx context.Context, d *upcomingDraw) (done 
 	return false
 }
 
-// DefaultDrandRelays are the public HTTP servers of drand.
+// DefaultDrandRelays are the HTTP servers of drand, a public source of randomness for the draw.
 var DefaultDrandRelays = []string{"https://api.drand.sh", "https://api2.drand.sh", "https://api3.drand.sh", "https://drand.cloudflare.com"}
 
-// CheckRelay validates the URL of a drand relay.
+// CheckRelay validates the URL of a server of drand, the public source of randomness for the draw.
 func CheckRelay(address string) error {
 	u, err := url.Parse(address)
 	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" || u.RawQuery != "" || u.Fragment != "" {
@@ -175,8 +177,8 @@ func CheckRelay(address string) error {
 
 var errNotPublished = errors.New("the round is not published yet")
 
-// fetchRound fetches one round of quicknet, the drand beacon that publishes every three seconds. It tries the relays in
-// order until one returns a valid round. It returns errNotPublished if it is too early for the round.
+// fetchRound fetches one numbered random value (a round) from drand, a public source of randomness. It tries the given
+// servers in order until one returns a valid value. It returns errNotPublished if the round is still in the future.
 func fetchRound(ctx context.Context, relays []string, round uint64) (holdfast.BeaconRound, error) {
 	var failures []error
 	for _, relay := range relays {

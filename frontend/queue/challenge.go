@@ -164,8 +164,8 @@ func ValidProofOfWork(value, nonce string, zeroBits int) bool {
 	return bits.LeadingZeros64(binary.BigEndian.Uint64(sum[:])) >= zeroBits
 }
 
-// checkWork reports whether nonce solves the proof-of-work puzzle `value`. The puzzle must have been issued for this
-// visitor's key, in the current or the previous challengeEpoch.
+// checkWork reports whether nonce solves the given proof-of-work puzzle. The puzzle must have been issued for this
+// visitor's key, in the current or the previous two-minute period.
 func (c *Challenger) checkWork(key holdfast.QueueKey, value, nonce string, zeroBits int, now time.Time) bool {
 	tag, err := hex.DecodeString(value)
 	if err != nil || hex.EncodeToString(tag) != value {
@@ -194,8 +194,8 @@ func (c *Challenger) waitTokenMACPrefix() []byte {
 	return binary.LittleEndian.AppendUint32([]byte("delay"), uint32(c.Event))
 }
 
-// CheckWaitToken returns how long the holder of a wait token must still wait. ok is false if the token is forged, has
-// expired, or belongs to another key.
+// CheckWaitToken returns how long a visitor who chose to wait instead of solving the proof of work must still wait. ok
+// is false if the token is forged, has expired, or belongs to another visitor.
 func (c *Challenger) CheckWaitToken(key holdfast.QueueKey, token string, now time.Time) (remaining time.Duration, ok bool) {
 	raw, err := b64.DecodeString(token)
 	if err != nil || len(raw) != 8+mac.Size {

@@ -19,8 +19,7 @@ func solve(value string, zeros int) string {
 	}
 }
 
-// The answer to a proof-of-work challenge is valid only for one visitor (identified by a queue key) and one event, and
-// only for a limited time.
+// The answer to a proof-of-work challenge is valid only for one visitor and one event, and only for a limited time.
 func TestWorkIsBoundToEventEpochAndKey(t *testing.T) {
 	c := &Challenger{Event: 7, MACKeys: challengeKeys(7)}
 	const zeros = 8

@@ -29,7 +29,7 @@ type StatusDocument struct {
 	Joined     uint32 `json:"joined"`       // number of entries, including those that joined after the draw
 	CalledUpTo uint32 `json:"called_up_to"` // all positions below this one have been given their turn
 
-	// The speed of the queue, as a range. Both ends are 0 if it is unknown.
+	// How many visitors are admitted per second, as an estimated range. Both values are 0 if the rate is unknown.
 	TurnsPerSecondMin float64    `json:"calls_min_per_s"`
 	TurnsPerSecondMax float64    `json:"calls_max_per_s"`
 	WaitReason        WaitReason `json:"wait_reason,omitempty"`
@@ -56,29 +56,29 @@ const (
 	// PollBudgetDefault is the default poll budget: how many polls per second all waiting visitors may send in total.
 	// The queues of all events share it.
 	PollBudgetDefault = 5000
-	// PollIntervalMax caps the poll interval regardless of the budget, so that visitors notice the end of a sale in
-	// time.
+	// PollIntervalMax caps the time between a visitor's polls even under high load, so that visitors notice the end of
+	// a sale in time.
 	PollIntervalMax = 5 * time.Minute
 	// pollIntervalMin is how often visitors at the front of the queue poll for its status. It is short enough for them
 	// to notice an outage within two seconds.
 	pollIntervalMin = 500 * time.Millisecond
-	// pollStepMin is the lower limit for StatusDocument.PollStep. It makes visitors near the front of the queue poll
-	// often, even if few polls per second are allowed and the queue's speed is not known yet.
+	// pollStepMin is the lower limit for PollStep; a visitor polls every (people ahead / PollStep) seconds. The limit
+	// makes visitors near the front poll often, even if few polls are allowed and the queue's speed is unknown.
 	pollStepMin = 200
-	// ExtraPollsPerSecondMax is for capacity planning. Because of pollStepMin, a queue's visitors may send up to this
-	// many polls per second more than the poll budget allows.
+	// ExtraPollsPerSecondMax is for capacity planning. Visitors near the front of a queue always poll often (see
+	// pollStepMin), so a queue may exceed its configured polls per second by up to this number.
 	ExtraPollsPerSecondMax = 1500
 )
 
-// SetPollIntervals sets PollMinMs, PollMaxMs and PollStep, so that the visitors of this queue send at most budget polls
-// per second in total. It exceeds the budget only if an interval would otherwise be longer than PollIntervalMax, or so
-// long that a visitor could miss their turn.
+// SetPollIntervals sets PollMinMs, PollMaxMs and PollStep, so that the polls per second of all visitors in this queue
+// stay within the budget. It exceeds the budget only if an interval would otherwise be longer than PollIntervalMax, or
+// so long that a visitor could miss their turn.
 //
 // turnLength is how long a visitor has to enter the shop once their turn has come. untilDraw is the time left until the
 // draw, or 0 if that is unknown or the draw is over.
 func (d *StatusDocument) SetPollIntervals(budget int, turnLength, untilDraw time.Duration) {
-	// Half of the budget goes to the visitors far from the front, who all poll at the same, longest interval. The
-	// variable longest is that interval in seconds.
+	// Half of the allowed polls go to the visitors far from the front. They all poll at the same interval, computed
+	// here in seconds.
 	halfBudget := float64(budget) / 2
 	waiting := d.Joined - min(d.Joined, d.CalledUpTo)
 	longest := min(float64(waiting)/halfBudget, PollIntervalMax.Seconds())
@@ -91,8 +91,8 @@ func (d *StatusDocument) SetPollIntervals(budget int, turnLength, untilDraw time
 	// Together they send step * (1 + ln(longest/pollIntervalMin)) polls per second. Set this equal to halfBudget, and
 	// solve for step.
 	step := halfBudget / (1 + math.Log(longest/pollIntervalMin.Seconds()))
-	// Even if it exceeds the budget for polls, a visitor must poll again before half of the people ahead of them have
-	// had their turn.
+	// A visitor must poll again before half of the people ahead of them have had their turn, even if that exceeds the
+	// allowed polls per second.
 	step = max(step, 2*d.TurnsPerSecondMax, pollStepMin)
 	d.PollMinMs, d.PollMaxMs, d.PollStep = pollIntervalMin.Milliseconds(), int64(longest*1000), int64(step)
 }

@@ -25,8 +25,9 @@ import (
 // fails, each visitor gets the error.
 type JoinBatcher struct {
 	event holdfast.EventID
-	// sendRoot sends the shard a batch of joins, given by their count and the Merkle root of their keys. It returns the
-	// queue number of the first join. id is zero for a new command; a retry passes the id of the earlier try.
+	// sendRoot tells the shard that a batch of visitors has joined the queue. It sends only their count and the Merkle
+	// root of their keys, and returns the first one's queue number. id is zero, except in a retry of an earlier
+	// command.
 	sendRoot func(ctx context.Context, id holdfast.CommandID, count int, root [32]byte) (holdfast.QueueNumber, error)
 	// sendKeys sends the shard a batch of joins whose requests had an idempotency key (see Join). It returns each
 	// visitor's queue entry.
@@ -53,7 +54,8 @@ type JoinStats struct {
 	Entries uint64 // queue entries in these batches
 }
 
-// Entry is a committed queue entry: its number, its index in its batch, and its Merkle proof.
+// Entry is a visitor's committed place in the queue: its number, its index in its batch of joins, and the Merkle proof
+// that it belongs to that batch.
 type Entry = command.JoinedEntry
 
 // pendingJoin is a join that is not committed yet. Several requests with the same key can wait for one pendingJoin.
@@ -66,8 +68,8 @@ type pendingJoin struct {
 }
 
 const (
-	// A batch normally has at most batchSizeNormal joins, which keeps the Merkle proofs in tokens short. If the backlog
-	// is very large, as when a queue opens, a batch has batchSizeMax joins, so that fewer batches are needed.
+	// A batch normally has at most batchSizeNormal joins, because the proof of membership in each visitor's token grows
+	// with the batch. With a very large backlog, batches have batchSizeMax joins, so that fewer are needed.
 	batchSizeNormal = 1000
 	batchSizeMax    = holdfast.JoinBatchEntriesMax
 	// backlogMax is how many joins may wait to be committed. Further joins are refused.
@@ -79,8 +81,8 @@ const (
 	commitTimeout    = 25 * time.Second
 	commitTryTimeout = 5 * time.Second        // for each try
 	commitRetryPause = 100 * time.Millisecond // between tries
-	// spikeInterval is the time between batches during a traffic spike, which means that the last batch had more than
-	// one join. Larger batches save CPU time: a commit costs about as much as ten join requests.
+	// spikeInterval is the pause before the next batch if the last batch had more than one join, a sign of a traffic
+	// spike. The resulting larger batches save CPU time: a commit costs about as much as ten join requests.
 	spikeInterval = 100 * time.Millisecond
 )
 
@@ -139,7 +141,7 @@ func (j *JoinBatcher) Join(ctx context.Context, key holdfast.QueueKey, idempoten
 // TooManyJoinsMessage is shown to a visitor who cannot join the queue because of overload.
 var TooManyJoinsMessage = locale.Message("too many people are joining right now; you are not in the queue yet. Before the draw, joining earlier gives no advantage")
 
-// SetBatchCount tells the batcher how many batches the queue has received from all frontends. See batchIntervals.
+// SetBatchCount tells j how many batches of joins the queue has received from all frontends. A high count slows j down.
 func (j *JoinBatcher) SetBatchCount(n uint32) { j.batchCount.Store(n) }
 
 func (j *JoinBatcher) Stats() JoinStats {
@@ -173,14 +175,15 @@ func batchInterval(batchCount uint32) time.Duration {
 	return batchIntervals[len(batchIntervals)-1].interval
 }
 
-// PredictBatchInterval is for capacity planning. It assumes that each frontend receives joinsPerSecond joins for the
-// duration d, and returns the batch interval at the end of that time. ok is false if the queue runs out of batches
-// before then.
+// PredictBatchInterval predicts how long a frontend will wait between two batches of queue joins, after every frontend
+// has received joinsPerSecond joins for the duration d. ok is false if the queue reaches its limit on the number of
+// batches (holdfast.JoinBatchesMax) before then.
 func PredictBatchInterval(d time.Duration, frontends int, joinsPerSecond float64) (interval time.Duration, ok bool) {
 	secondsLeft, batchesUsed := d.Seconds(), uint32(0)
 	for _, row := range batchIntervals {
 		interval = max(row.interval, spikeInterval)
-		// Subtract the time until the queue has row.below batches, when the next row of the table takes over.
+		// Subtract the time for which this row of batchIntervals applies, that is, until the queue has row.below
+		// batches.
 		secondsLeft -= float64(row.below-batchesUsed) / float64(frontends) * max(interval.Seconds(), 1/joinsPerSecond)
 		if batchesUsed = row.below; secondsLeft <= 0 {
 			return interval, true
@@ -308,8 +311,8 @@ func answerInGroups(batch []*pendingJoin, within time.Duration) {
 	}
 }
 
-// sendRootWithRetries calls sendRoot, and retries while it is unknown whether the batch was committed. Every try uses
-// the same command id, so the batch is committed at most once.
+// sendRootWithRetries sends a batch of joins to the shard, and retries while it is unknown whether the batch was
+// committed. Every try uses the same command id, so the batch is committed at most once.
 func (j *JoinBatcher) sendRootWithRetries(count int, root [32]byte) (holdfast.QueueNumber, error) {
 	ctx, cancel := context.WithTimeout(j.ctx, commitTimeout)
 	defer cancel()
@@ -345,8 +348,7 @@ func (j *JoinBatcher) Reset() {
 }
 
 // recentEntries caches the queue entries that this frontend has created, so that a visitor who joins again (in a second
-// tab, or by a reload or retry) gets the same entry. A cache miss creates a second entry, which is harmless: see the
-// package comment.
+// tab, or by a reload or retry) gets the same entry. After a cache miss, the visitor gets a second entry.
 type recentEntries struct {
 	batches [][]holdfast.QueueKey // the keys of each batch, oldest batch first
 	byKey   map[holdfast.QueueKey]recentEntry

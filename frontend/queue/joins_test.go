@@ -64,8 +64,8 @@ func newTestJoins(t *testing.T, b *fakeShard) *JoinBatcher {
 
 func key(n int) holdfast.QueueKey { return holdfast.QueueKey{byte(n), byte(n >> 8), byte(n >> 16), 1} }
 
-// The first visitor to join the queue gets a command of their own. All visitors who arrive while it is being committed
-// share the next command. Each visitor gets a unique queue number and a valid Merkle proof.
+// The first visitor is added to the queue by a separate Raft command. All visitors who arrive while that command is
+// being committed are added together by the next one. Each visitor gets a unique queue number and a valid Merkle proof.
 func TestJoinsShareACommandWhileOneIsInFlight(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &fakeShard{gate: make(chan struct{})}
@@ -155,8 +155,8 @@ func TestJoiningTwiceMakesOneEntry(t *testing.T) {
 	})
 }
 
-// Visitors are added to the queue in batches. If a batch is refused or fails, each of its visitors gets the error.
-// Visitors over the limit are told when to retry.
+// Visitors are added to the queue in batches. If a batch is refused or fails, each of its visitors gets the error. If
+// too many visitors are already waiting to be added, new ones are told when to retry.
 func TestEveryJoinIsAnswered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		refused := errors.New("refused")

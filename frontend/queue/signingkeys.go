@@ -18,8 +18,8 @@ import (
 )
 
 // SigningKeys holds the private key with which this frontend signs queue tokens, and the public keys of all frontends,
-// with which it verifies tokens. Each frontend publishes its public key in the cluster's directory (shard 0). The key
-// stays there until the last token signed with it has expired.
+// with which it verifies tokens. Each frontend stores its public key in the cluster (in shard 0). The key stays there
+// until the last token signed with it has expired.
 type SigningKeys struct {
 	client       *client.Client
 	frontendName string
@@ -50,18 +50,18 @@ const (
 	clockSkew = 5 * time.Minute
 	// keyCheckInterval is how often Run checks whether this frontend's key must be published or replaced.
 	keyCheckInterval = 5 * time.Second
-	// directoryTimeout limits each call to the directory. If the directory is down, it delays the frontend's start by
-	// this much.
+	// directoryTimeout limits each call that stores or reads public keys in the cluster. If the cluster is down, the
+	// frontend's start is delayed by this much.
 	directoryTimeout = 3 * time.Second
 	// A token with an unknown signing key makes the frontend reload the public keys, but at most once every
 	// KeyReloadIntervalMin.
 	KeyReloadIntervalMin = 2 * time.Second
 )
 
-// ErrSignerUnknown means that the key that signed a queue token is not registered in the cluster's directory.
+// ErrSignerUnknown means that a queue token was signed with a key that no frontend has registered with the cluster.
 var ErrSignerUnknown = apierror.New(http.StatusUnauthorized, "token_invalid", "the key that signed this token is not in the directory")
 
-// NewSigner generates a new signing key.
+// NewSigner generates a new key for signing queue tokens.
 func NewSigner(now time.Time) (*Signer, error) {
 	public, private, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
@@ -71,8 +71,8 @@ func NewSigner(now time.Time) (*Signer, error) {
 	return &Signer{ID: key.ID(), Public: public, private: private, signsUntil: now.Add(signerLifetime)}, nil
 }
 
-// NewSigningKeys generates a frontend's first signing key, and tries to publish the public key in the cluster's
-// directory. If the directory is unreachable, it still succeeds, and Run publishes the key later. Visitors can poll
+// NewSigningKeys generates a frontend's first key for signing queue tokens, and stores the public key in the cluster.
+// If the cluster is unreachable, NewSigningKeys still succeeds, and Run stores the key later. Visitors can poll
 // meanwhile, because a poll checks only their token's MAC, not its signature.
 func NewSigningKeys(ctx context.Context, c *client.Client, name string, log *slog.Logger, now func() time.Time) (*SigningKeys, error) {
 	signer, err := NewSigner(now())
@@ -114,7 +114,7 @@ func (k *SigningKeys) publish(ctx context.Context, s *Signer) error {
 	return k.reload(ctx)
 }
 
-// reload reloads the public keys of all frontends from the cluster's directory.
+// reload fetches the public keys of all frontends from the cluster.
 func (k *SigningKeys) reload(ctx context.Context) error {
 	keys, err := k.client.Keys(ctx, client.AllowStale())
 	if err != nil {
@@ -168,7 +168,7 @@ func (k *SigningKeys) Run(ctx context.Context) {
 	}
 }
 
-// Rotate publishes a new key and signs with it from then on.
+// Rotate generates a new key, stores its public half in the cluster, and signs queue tokens with it from then on.
 func (k *SigningKeys) Rotate(ctx context.Context) {
 	next, err := NewSigner(k.now())
 	if err == nil {
@@ -184,8 +184,8 @@ func (k *SigningKeys) Rotate(ctx context.Context) {
 	k.log.Info("a new key signs queue tokens", "key", next.ID.String())
 }
 
-// Verify checks the signature of a token. t is the result of ParseToken for text. The signing key must have been valid
-// when the token was issued. If the key is not in the directory, the error is ErrSignerUnknown.
+// Verify checks the signature of a queue token, given both parsed (t) and as text. The signing key must have been valid
+// when the token was issued. If no frontend has registered that key, the error is ErrSignerUnknown.
 func (k *SigningKeys) Verify(ctx context.Context, t *Token, text string) error {
 	k.mu.RLock()
 	signer, loadedAt := k.signer, k.loadedAt

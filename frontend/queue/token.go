@@ -64,7 +64,8 @@ const (
 	// at most 2¹² = 4,096, and each batch has its own Merkle tree.
 	proofHashesMax = 12
 
-	// payloadBytesMin is the size of a payload with an empty proof: the sum of the fields in appendPayload.
+	// payloadBytesMin is the size of a token's payload without Merkle proof hashes: the sum of the fields in
+	// appendPayload.
 	payloadBytesMin = 4 + 4 + 4 + 2 + 1 + 32 + 8 + 8 + 8 + len(holdfast.KeyID{}) + 1
 	payloadBytesMax = payloadBytesMin + proofHashesMax*32
 	tokenCharsMax   = len(tokenPrefix) + (payloadBytesMax+mac.Size+ed25519.SignatureSize)*4/3 + 8

@@ -46,7 +46,7 @@ func TestTokenRoundTrip(t *testing.T) {
 	}
 }
 
-// Altered and shortened tokens, other texts, and tokens of another event or cluster are refused.
+// The test checks that altered or truncated tokens, arbitrary text, and tokens of another event or cluster are refused.
 func TestForgedTokensAreRefused(t *testing.T) {
 	tk, by, key := someToken(t)
 	text := tk.Issue(key, by, noon)

@@ -8,9 +8,9 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/locale"
 )
 
-// WaitEstimator measures how fast a queue moves, in turns per second. It reports a range of rates, from which
-// StatusDocument.Outlook computes each visitor's wait. When the queue slows down or stops, it also reports a WaitReason
-// to show to visitors. The zero value is ready to use and safe for concurrent use.
+// WaitEstimator measures how many visitors a queue admits per second. It reports a range of rates, from which each
+// visitor's wait is estimated. When the queue slows down or stops, it also reports a WaitReason to show to visitors.
+// The zero value is ready to use and safe for concurrent use.
 type WaitEstimator struct {
 	mu           sync.Mutex
 	samples      []waitSample // oldest first; at most one per second; covers the longest of rateWindows
@@ -52,13 +52,13 @@ var rateWindows = []time.Duration{20 * time.Second, time.Minute, 5 * time.Minute
 
 const (
 	sampleInterval = time.Second
-	// There is no estimate until the samples cover this much time and this many turns.
+	// There is no wait estimate until the samples cover this much time and this many admissions.
 	observedTimeMin  = 10 * time.Second
 	observedTurnsMin = 5
 	// reasonLifetime is how long a WaitReason is shown after the queue has slowed down or resumed.
 	reasonLifetime = time.Minute
-	// slowdownFactor is the fraction of its baselineRate below which a queue is reported as slower (WaitSlower).
-	// Smaller drops are treated as noise.
+	// A queue is reported as slower (WaitSlower) when its admission rate falls below slowdownFactor times its earlier
+	// rate. Smaller drops are treated as noise.
 	slowdownFactor = 0.85
 	// waitMax caps the wait estimate.
 	waitMax = 24 * time.Hour
@@ -96,8 +96,8 @@ func (e *WaitEstimator) Observe(now time.Time, turns uint64, stopReason WaitReas
 	}
 }
 
-// measureRates returns the slowest and the fastest rate among rateWindows, in turns per second. ok is false if there
-// are too few samples.
+// measureRates measures the visitors admitted per second over each period in rateWindows, and returns the lowest and
+// highest result. ok is false if there are too few samples.
 func (e *WaitEstimator) measureRates(now time.Time) (slow, fast float64, ok bool) {
 	if len(e.samples) < 2 {
 		return 0, 0, false
@@ -127,8 +127,8 @@ func (e *WaitEstimator) measureRates(now time.Time) (slow, fast float64, ok bool
 	return slow, fast, ok
 }
 
-// Rates returns the speed of the queue as a range, in turns per second. Both ends are 0 if the speed is unknown. reason
-// is WaitNormal unless the queue has recently slowed down or stopped.
+// Rates returns the speed of the queue as a range, in visitors admitted per second. Both ends are 0 if the speed is
+// unknown. reason is WaitNormal unless the queue has recently slowed down or stopped.
 func (e *WaitEstimator) Rates(now time.Time) (slow, fast float64, reason WaitReason) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -150,7 +150,7 @@ func Jitter(d time.Duration, random uint32) time.Duration {
 	return d*4/5 + time.Duration(uint64(d)*2/5*uint64(random&0xFFFF)>>16)
 }
 
-// Availability says how likely it is that a visitor finds a free seat.
+// Availability says how likely a waiting visitor is to find a free seat.
 type Availability string
 
 // Values of Availability.

@@ -39,7 +39,7 @@ func New[T any](log *slog.Logger, read func(last *T) (*T, error), files ...strin
 	return v, nil
 }
 
-// Get returns the value. If checkInterval has passed since the last check, it first checks the files.
+// Get returns the current value. At most once per checkInterval, it first reloads the value if its files have changed.
 func (v *Value[T]) Get() *T {
 	now, due := time.Now(), v.checkAt.Load()
 	if now.UnixNano() >= due && v.checkAt.CompareAndSwap(due, now.Add(checkInterval).UnixNano()) {

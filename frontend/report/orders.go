@@ -97,7 +97,8 @@ var (
 		command.SoldByPayment: "payment", command.SoldWithoutCharge: "free", command.SoldByInvoice: "invoice"}
 )
 
-// row builds one report row: the buyer's columns, then the given cells, then the amount columns.
+// row builds the order's row in a report. The cells in middle are placed right after the buyer's name and email
+// address.
 func (o *Order) row(e *client.Event, a sales.Amounts, middle ...any) []any {
 	ms, phase := o.SoldAt.UnixMilli(), ""
 	if len(e.Spec.Phases) > 0 {

@@ -164,8 +164,8 @@ adjustment|refunds not completed||||120.00
 payout|before the provider's fees||||336.60`)
 }
 
-// Orders are read from the cluster in pages. Each order must be paired with the right buyer, even when long answers to
-// checkout questions leave room for fewer orders per page. Changes made during the read must not appear in the result.
+// Reading all orders must give a consistent result, although they arrive in pages: changes made during the read must
+// not appear. Each order must have the right buyer's data, even when long answers to checkout questions shorten a page.
 func TestOrdersAreFromOneState(t *testing.T) {
 	const orders = 1100
 	s, long := newTheatre(t), slices.Repeat([]person.Answer{{Question: "diet", Value: strings.Repeat("x", 200)}}, 70)

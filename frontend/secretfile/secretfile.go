@@ -58,9 +58,9 @@ func (s *Set) ActiveIndex(now time.Time) int {
 	return last
 }
 
-// Parse reads the content of a file: one secret per line, 32 bytes in hex or base64, such as the output of openssl rand
-// -hex 32. Empty lines and lines that start with # are ignored. A file of exactly 32 bytes is read as a single binary
-// secret. Errors give the line number but never the line's content.
+// Parse reads a secrets file. Each line is one 32-byte secret in hex or base64, as printed by "openssl rand -hex 32".
+// Empty lines and lines that start with # are ignored. A file of exactly 32 bytes is read as a single binary secret.
+// Errors give the line number but never the line's content.
 func Parse(data []byte) (*Set, error) {
 	if len(data) == SecretBytes {
 		return &Set{Secrets: []Secret{Secret(data)}}, nil

@@ -9,7 +9,7 @@ import (
 // This file defines the ways in which the provider and a shard can disagree about a payment, and how each is resolved.
 // docs/actions.md lists them for operators.
 
-// DifferenceKind says how the provider and the shard differ.
+// DifferenceKind says how the payment provider's record of a payment differs from the cluster's.
 type DifferenceKind string
 
 // The kinds of differences.
@@ -50,7 +50,7 @@ var repairAdvice = map[DifferenceKind]string{
 // state to the shard.
 var repairable = []DifferenceKind{ChargedWithoutRecord, AuthorisedWithoutRecord, ChargedAfterAttemptEnded, AuthorisedAfterAttemptEnded, DisputeDiffers, RefundMissingAtProvider}
 
-// Difference is one payment on which the provider and the shard differ.
+// Difference describes a payment on which the payment provider's records and the cluster's disagree.
 type Difference struct {
 	Kind           DifferenceKind
 	Payment        payment.Ref

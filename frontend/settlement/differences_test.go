@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// Reconciliation finds some differences between the shard's and the provider's records that cannot be repaired. It must
-// stop reporting them once the order is refunded, even if the organizer had to return the money manually.
+// Some differences between the shard's and the provider's records cannot be repaired. Reconciliation must stop
+// reporting them once the order is refunded, even if the organizer had to return the money manually.
 func TestRefundsEndDifferences(t *testing.T) {
 	eur := func(minor int64) holdfast.Money { return holdfast.Money{AmountMinor: minor, Currency: "eur"} }
 	at := func(status payment.Status, amount, captured, refunded int64) *payment.Payment {

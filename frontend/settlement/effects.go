@@ -17,8 +17,8 @@ import (
 // Execute executes one effect, such as a capture or a refund. It returns nil once the shard has committed the result,
 // or if the shard no longer has the effect.
 func (x *Executor) Execute(ctx context.Context, effect client.Effect, cluster client.ClusterIdentity) error {
-	// Rebuild the key with which the payment was created. The key contains the restore epoch, which changes whenever
-	// the cluster is restored from a backup. So prefer the epoch stored in the effect to the cluster's current one.
+	// Rebuild the payment's original idempotency key. Part of it is the restore epoch, which changes whenever the
+	// cluster is restored from a backup. So use the epoch saved in the effect, if any, rather than the current one.
 	key := payment.Key{Cluster: cluster.Cluster, RestoreEpoch: cmp.Or(effect.RestoreEpoch, cluster.RestoreEpoch), Event: effect.Event.ID,
 		Hold: effect.Hold, Attempt: effect.Attempt}
 	attempt := paymentAttempt{Event: effect.Event, Key: key, Ref: payment.Ref(effect.Payment), Total: effect.Total,
@@ -115,13 +115,13 @@ func isCancelled(err error) bool {
 // void executes EffectVoid: it cancels the attempt's payment at the provider. If the provider has already captured the
 // money, void reports a failure with the captured amount, so that the shard can sell the seats or refund the money.
 func (x *Executor) void(ctx context.Context, effect client.Effect, attempt paymentAttempt) error {
-	// If effect.BlocksSeats is set, the shard keeps the seats from other buyers until this effect is done. With
-	// automatic capture, the money is taken as soon as the buyer confirms, which they may have done at the last moment.
-	// In that case they should still get the seats, so read the payment's state before cancelling it.
+	// If effect.BlocksSeats is set, the seats stay reserved until this cancellation is done. With automatic capture, a
+	// buyer who confirmed at the last moment has already paid and should still get the seats. So read the payment's
+	// state before cancelling it.
 	seatsAwaitResult := effect.BlocksSeats && attempt.CaptureMethod == holdfast.CaptureAutomatic
 	if attempt.Ref == "" || seatsAwaitResult {
-		// Even without a Ref the payment may exist: the frontend that created it may have crashed before it told the
-		// shard. fetchOrCreatePayment finds such a payment.
+		// The payment may exist even if the shard does not know its id: the frontend that created it may have crashed
+		// before it told the shard. fetchOrCreatePayment finds such a payment.
 		p, err := x.fetchOrCreatePayment(ctx, attempt)
 		if payment.KindOf(err) == payment.NotFound {
 			return x.ackDone(ctx, effect, ackDetails{})
@@ -226,20 +226,20 @@ func (x *Executor) findRefund(ctx context.Context, effect client.Effect, attempt
 	return ownRefund, !ownRefundValid && totalRefundedMinor >= effect.RefundedMinor+effect.Amount.AmountMinor, nil
 }
 
-// ackDetails holds the values from the provider's response that an acknowledgement passes on to the shard. Both are
-// optional.
+// ackDetails holds optional values from the payment provider's response, which are reported to the shard with the
+// result of a task.
 type ackDetails struct {
 	ref         payment.Ref // the provider's id of the payment
 	amountMinor int64       // the amount captured or refunded, in minor units
 }
 
-// ackDone tells the shard that the effect succeeded.
+// ackDone tells the shard that a background task (effect) succeeded.
 func (x *Executor) ackDone(ctx context.Context, effect client.Effect, d ackDetails) error {
 	return x.ack(ctx, effect, client.EffectReport{Result: holdfast.EffectDone, Payment: string(d.ref),
 		Amount: holdfast.Money{AmountMinor: d.amountMinor}})
 }
 
-// ackFailed tells the shard that the effect failed, and that retrying would not help.
+// ackFailed tells the shard that a background task (effect) failed, and that retrying would not help.
 func (x *Executor) ackFailed(ctx context.Context, effect client.Effect, d ackDetails, code string) error {
 	x.Log.Warn("an effect did not succeed; the shard decides what follows", "event", effect.Event.ID.String(), "shard", uint32(effect.Event.Shard),
 		"effect", effect.ID.String(), "kind", effect.Kind.String(), "hold", effect.Hold.String(), "payment", effect.Payment, "code", code)
@@ -252,8 +252,8 @@ func (x *Executor) ackRetry(ctx context.Context, effect client.Effect, err error
 	return x.ack(ctx, effect, client.EffectReport{Result: holdfast.EffectRetry, Code: errorCode(err)})
 }
 
-// ack reports an effect's result to the shard. It is not an error if the shard no longer knows the effect: that means
-// the effect was already completed or replaced.
+// ack reports the result of a background task (effect) to the shard. If the shard no longer has the task, it was
+// already completed or replaced, which is not an error.
 func (x *Executor) ack(ctx context.Context, effect client.Effect, report client.EffectReport) error {
 	report.Effect, report.Event = effect.ID, effect.Event
 	report.Amount.Currency = effect.Total.Currency

@@ -11,8 +11,8 @@ import (
 )
 
 // Executor does the work on individual payments: captures, voids, refunds, status checks and webhooks. It runs in the
-// caller's goroutine and keeps no state between calls, so it may be interrupted at any point. Its dependencies are
-// fields, so that simulations can replace the cluster and the provider.
+// caller's goroutine and keeps no state between calls, so it may be interrupted at any point. Simulations can replace
+// its Cluster and Provider with fakes.
 type Executor struct {
 	Cluster  Cluster
 	Provider payment.Provider
@@ -20,7 +20,7 @@ type Executor struct {
 
 	// CallProvider wraps every request to the provider, and SendCommand wraps every command to a shard. The Worker uses
 	// them to add timeouts and rate limits. Each must run its callback and return the callback's error, or return an
-	// error without running it. step names the operation, such as "capture"; see Config.CrashPoint.
+	// error without running it. The argument `step` names the operation, such as "capture".
 	CallProvider func(ctx context.Context, class payment.PriorityClass, step string, call func(context.Context) error) error
 	SendCommand  func(ctx context.Context, step string, send func(context.Context) error) error
 

@@ -88,8 +88,8 @@ func (w *world) startIn(fault sandbox.Fault) {
 	}
 }
 
-// TestCrashAfterEveryStep has a subtest for each step of the settlement worker, which crashes the worker at that step.
-// Minutes later, another worker continues its work.
+// TestCrashAfterEveryStep crashes the settlement worker (which captures and refunds payments) at a different step in
+// each subtest. Minutes later, another worker continues the work.
 func TestCrashAfterEveryStep(t *testing.T) {
 	var mu sync.Mutex
 	steps := map[string]int{}
@@ -173,7 +173,6 @@ func (w *world) everyEnding() {
 	}
 }
 
-// refund refunds an order, if the shard allows that.
 func (w *world) refund(b begun) {
 	w.t.Helper()
 	if err := w.refundAll(b, holdfast.RefundOrganizer); !errors.As(err, new(*client.Refusal)) {

@@ -70,8 +70,8 @@ func TestPendingRefundIsFollowed(t *testing.T) {
 	}
 }
 
-// The provider executes an operation, but the worker crashes before it gets the response. The next worker starts after
-// the provider has forgotten the idempotency key, and must not repeat the operation. This must also hold if the
+// The payment provider executes a capture, void or refund, but the worker crashes before it gets the response. The next
+// worker starts after the provider has forgotten the idempotency key. It must not repeat the operation, even if the
 // cluster's clock is hours ahead.
 func TestLostResponseIsNotRepeated(t *testing.T) {
 	for _, ahead := range []time.Duration{0, 10 * time.Hour} {

@@ -35,10 +35,10 @@ type RateLimiter struct {
 }
 
 const (
-	// fallbackDivisor sets the size of the local fallback budget. While the directory cannot hand out permits, each
-	// process uses a tenth of the provider's rate limits, so that ten processes together stay within the limits.
+	// Processes normally get permits for payment provider calls from the cluster. If that fails, each process may use
+	// 1/fallbackDivisor of the provider's rate limits, so that ten processes together stay within the limits.
 	fallbackDivisor = 10
-	// grantTimeout is how long to wait for permits from the directory before using the local fallback budget.
+	// grantTimeout is how long to wait for permits from the cluster before using the local fallback budget.
 	grantTimeout = time.Second
 	// waitingMax is the maximum number of callers per priority class that may wait for a permit.
 	waitingMax = 4096
@@ -144,8 +144,8 @@ func (limiter *RateLimiter) run() {
 	}
 }
 
-// prefetchMax returns how many permits to request in advance for each priority class, so that fewer requests to the
-// directory are needed. It returns 0 for rate limits below 200 per second, where permits are too scarce to risk leaving
+// prefetchMax returns how many permits for provider calls to fetch in advance per priority class, which saves round
+// trips to the cluster. It returns 0 for rate limits below 200 per second, where permits are too scarce to risk leaving
 // some unused.
 func (limiter *RateLimiter) prefetchMax() uint32 {
 	return min(limiter.limits.ReadsPerSecond/200, limiter.limits.WritesPerSecond/200, 16)
@@ -170,7 +170,7 @@ func (limiter *RateLimiter) countWaiting() (want payment.Permits, throttled, ok 
 	return want, throttled, true
 }
 
-// takeFromFallback returns permits from the local fallback budget.
+// takeFromFallback takes permits from the small local budget that is used while the cluster cannot hand out any.
 func (limiter *RateLimiter) takeFromFallback(want payment.Permits, throttled bool) payment.Permits {
 	now := time.Now()
 	limiter.fallback.Refill(now.Sub(limiter.fallbackRefilledAt))
@@ -181,8 +181,8 @@ func (limiter *RateLimiter) takeFromFallback(want payment.Permits, throttled boo
 	return limiter.fallback.Grant(want)
 }
 
-// distribute hands permits to waiting callers. It keeps some of the leftover permits for future callers, until validFor
-// has passed, and returns the rest.
+// distribute hands permits for provider calls to waiting callers. It keeps a few spare ones for the duration validFor,
+// and returns the rest.
 func (limiter *RateLimiter) distribute(permits payment.Permits, validFor time.Duration) (unused payment.Permits) {
 	limiter.mu.Lock()
 	defer limiter.mu.Unlock()
@@ -201,13 +201,14 @@ func (limiter *RateLimiter) distribute(permits payment.Permits, validFor time.Du
 	return unused
 }
 
-// returnPermits gives unused permits back to the directory. If that fails, the permits are lost, and the cluster can
-// make slightly fewer calls to the provider.
+// returnPermits gives unused permits for payment provider calls back to the cluster. If that fails, the permits are
+// lost, which only lowers the call rate slightly.
 func (limiter *RateLimiter) returnPermits(unused payment.Permits) {
 	_, _ = limiter.requestPermits(client.GrantRequest{Unused: unused[:]})
 }
 
-// requestPermits asks the directory for permits. It fails with errNoAccount while the provider account is unknown.
+// requestPermits asks the cluster for permits to call the payment provider. It fails with errNoAccount while the
+// provider account is unknown.
 func (limiter *RateLimiter) requestPermits(request client.GrantRequest) (client.Grant, error) {
 	if request.Account = limiter.accountID(); request.Account == "" {
 		return client.Grant{}, errNoAccount

@@ -43,8 +43,8 @@ type ReconcileOptions struct {
 	// LookBack is how far back to list the provider's payments (default one week). The range is extended to cover the
 	// oldest payment in the shard.
 	LookBack time.Duration
-	// Repair enables automatic repairs. They are limited to differences that go away once the shard is told the
-	// payment's state at the provider.
+	// Repair enables the one automatic repair: telling the shard the payment's current state at the provider.
+	// Differences that this cannot resolve are only reported.
 	Repair bool
 	// AcceptRefunds makes the shard record refunds that someone made directly at the provider. Each is deducted from
 	// the amount paid for its order, but the order's tickets stay valid.
@@ -73,8 +73,8 @@ type providerPayments struct {
 	byEvent map[holdfast.EventID][]payment.Payment
 }
 
-// reconcile does the work of Reconcile. The optional argument listed holds payments that were already fetched from the
-// provider, so that the caller can use one list for several events.
+// reconcile compares the provider's and the shard's records of one event's payments. To avoid fetching the provider's
+// payments again for each event, the caller may pass them as the last argument.
 func (w *Worker) reconcile(ctx context.Context, event client.EventRef, options ReconcileOptions, listed *providerPayments) (Report, error) {
 	records, err := w.readShardRecords(ctx, event)
 	if err != nil {
@@ -101,7 +101,7 @@ func (w *Worker) reconcile(ctx context.Context, event client.EventRef, options R
 	return r, err
 }
 
-// shardRecords are the payments and paid orders of an event in its shard.
+// shardRecords holds an event's payments and paid orders as the shard has recorded them.
 type shardRecords struct {
 	client.EventPayments
 	byRef                map[payment.Ref]*client.Payment
@@ -135,8 +135,8 @@ func (w *Worker) readShardRecords(ctx context.Context, event client.EventRef) (*
 	return records, nil
 }
 
-// listingStart returns the time from which to list the provider's payments. It is the earlier of two times: the
-// argument, and the start of the shard's oldest payment (minus clockSkewMax).
+// listingStart returns the time from which to list the provider's payments. It moves the given time back if necessary,
+// to include the shard's oldest payment with a margin of clockSkewMax.
 func (records *shardRecords) listingStart(since time.Time) time.Time {
 	for i := range records.Payments {
 		if begun := records.Payments[i].StartedAt.Add(-clockSkewMax); !records.Payments[i].StartedAt.IsZero() && begun.Before(since) {
@@ -255,8 +255,8 @@ func appendDifference(found []Difference, recorded *client.Payment, p *payment.P
 	return append(found, newDifference(kind, recorded, p))
 }
 
-// recheck takes suspected differences between the shard and the provider, reads the affected payments again from both,
-// and returns the differences that persist.
+// recheck reads the payments with suspected differences again, from both the shard and the provider, and returns the
+// differences that persist.
 func (w *Worker) recheck(ctx context.Context, event client.EventRef, suspected []Difference) (found []Difference, err error) {
 	records, err := w.readShardRecords(ctx, event)
 	if err != nil {
@@ -299,8 +299,8 @@ func (w *Worker) recheck(ctx context.Context, event client.EventRef, suspected [
 	return found, nil
 }
 
-// repair fixes the differences that options permits it to fix, by reporting each payment's state at the provider to the
-// shard.
+// repair resolves differences between the shard's and the provider's records, by telling the shard each payment's state
+// at the provider. The options select which kinds of difference it repairs.
 func (w *Worker) repair(ctx context.Context, event client.EventRef, found []Difference, options ReconcileOptions) {
 	for i := range found {
 		d := &found[i]
@@ -343,7 +343,8 @@ func (w *Worker) reconcilePeriodically(ctx context.Context) {
 	}
 }
 
-// ReconcileAll reconciles all events of the account and returns the number of differences that it could not repair.
+// ReconcileAll compares the provider's and the cluster's payment records for all events that use this worker's provider
+// account. It returns the number of differences that it could not repair.
 func (w *Worker) ReconcileAll(ctx context.Context) (differences int, err error) {
 	account, err := w.providerAccountID(ctx)
 	if err != nil {

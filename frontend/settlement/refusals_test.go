@@ -119,8 +119,8 @@ func TestFinalRefusalIsDeadLetteredAtOnce(t *testing.T) {
 		b := w.buy(1, "pm_card_visa")
 		p := w.refuse(payment.Invalid)
 		w.must(w.refundAll(b, holdfast.RefundBuyer))
-		// This buyer never pays, so the shard tries to void the payment. The provider refuses that too, and the void
-		// must also be dead-lettered.
+		// This buyer never pays, so the shard tries to cancel (void) the payment. The provider refuses that too, so the
+		// cancellation must also be left to an operator (dead-lettered).
 		unpaid := w.begin(2, 1, manual)
 		w.await("both effects are dead-lettered", 10*time.Minute, func() bool {
 			dead := map[holdfast.EffectKind]bool{}

@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// Stats are a worker's counters since its start, for metrics.
+// Stats counts what a payment worker has done since it started. The counters are exported as metrics.
 type Stats struct {
 	LeaseRequests, LeaseFailures atomic.Uint64 // requests to lease effects, and those that failed
 
@@ -28,7 +28,8 @@ type Stats struct {
 	WebhooksIgnored  atomic.Uint64 // not about a payment, or about one that the buyer has not paid yet
 
 	LastReconciledUnixMs atomic.Int64 // time of the last complete reconciliation
-	// Differences counts the mismatches that the last complete reconciliation found and could not repair.
+	// Differences counts the mismatches between the cluster's and the payment provider's records that the last complete
+	// reconciliation could not repair.
 	Differences atomic.Int64
 	// OldestWaitSeconds is the age of the oldest payment attempt that was still waiting for the provider when payments
 	// were last reconciled.
@@ -43,7 +44,7 @@ type EffectStats struct {
 	Acknowledged, Abandoned atomic.Uint64
 }
 
-// CallStats counts the provider calls of one priority class, by result.
+// CallStats counts the calls to the payment provider that have the same priority, by result.
 type CallStats struct {
 	OK, Refused, ResultUnknown, RateLimited atomic.Uint64
 	// Denied counts calls that the provider refused because of the API keys or the account's settings. An operator must

@@ -34,8 +34,8 @@ func (attempt paymentAttempt) operation(effect client.Effect) payment.Operation 
 	if faultinject.Active(faultinject.EffectTwice) {
 		effect.ID += holdfast.EffectID(effect.Tries) << 32
 	}
-	// The Provider uses FirstSentAt to judge whether the idempotency key may have expired. A time that is too early is
-	// safe, so use the start of the payment attempt.
+	// The Provider uses FirstSentAt to judge whether the idempotency key may have expired. It is safe to pass a time
+	// that is too early, so pass the start of the payment attempt.
 	return payment.Operation{Payment: attempt.Ref, Key: attempt.Key, Amount: effect.Amount, Effect: effect.ID, FirstSentAt: attempt.StartedAt}
 }
 
@@ -137,7 +137,7 @@ func (x *Executor) reportPayment(ctx context.Context, attempt paymentAttempt, p 
 	switch p.Status {
 	case payment.StatusAuthorised:
 	case payment.StatusCaptured:
-		// Subtract any amount that was refunded directly at the provider: it cannot pay for seats.
+		// Money that was refunded directly at the payment provider does not count as paid.
 		if paid.AmountMinor = p.CapturedMinor - p.RefundedMinor; paid.AmountMinor <= 0 {
 			return x.failAttempt(ctx, attempt, result)
 		}
@@ -209,8 +209,8 @@ func (x *Executor) paidOrder(ctx context.Context, attempt paymentAttempt) *clien
 	return x.FindPaidOrder(ctx, attempt.Event, attempt.Key, attempt.Ref)
 }
 
-// browserHeadStart is how long webhook handling is delayed so that the buyer's browser can report the payment first. If
-// it does, the webhook needs no call to the provider.
+// browserHeadStart is how long the handling of a payment webhook is delayed. If the buyer's browser reports the payment
+// within this time, the webhook handler does not need to call the payment provider.
 const browserHeadStart = 250 * time.Millisecond
 
 // awaitPaidOrder reports whether the attempt's order exists already, or is created within browserHeadStart.

@@ -18,8 +18,8 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// Config configures a Worker. Client and Name are required. Without a Provider, the worker only runs its Handlers,
-// which is enough for a shop that takes no payments.
+// Config configures a Worker. Client and Name are required. Without a payment Provider, the worker only sends mails and
+// webhooks, which is enough for a shop that takes no payments.
 type Config struct {
 	Client     *client.Client
 	Provider   payment.Provider
@@ -185,7 +185,7 @@ func (w *Worker) awaitAccount(ctx context.Context) {
 	}
 }
 
-// CheckStatus reads a payment and reports it to the shard: see Executor.CheckStatus.
+// CheckStatus fetches a payment's state from the provider and reports it to the shard: see Executor.CheckStatus.
 func (w *Worker) CheckStatus(ctx context.Context, ref payment.Ref, id client.ClusterIdentity) (CheckResult, error) {
 	return w.executor.CheckStatus(ctx, ref, id)
 }
@@ -441,9 +441,9 @@ func (w *Worker) logConfigurationError(err error) {
 	}
 }
 
-// CallProvider waits for the rate limit, runs the given function with a timeout, and records the result in the
-// statistics. The function must make one request to the payment provider. step is the name of that request for
-// Config.CrashPoint.
+// CallProvider makes one request to the payment provider through the given function. It waits for the rate limit,
+// applies a timeout, and records the result in the statistics. step names the request, so that a test can simulate a
+// crash there with Config.CrashPoint.
 func (w *Worker) CallProvider(ctx context.Context, class payment.PriorityClass, step string, call func(context.Context) error) error {
 	if err := w.cfg.CrashPoint(ctx, "before "+step); err != nil {
 		return err

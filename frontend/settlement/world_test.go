@@ -194,7 +194,6 @@ func testLog() *slog.Logger {
 	return slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug}))
 }
 
-// halt stops the worker.
 func (w *world) halt() {
 	w.mu.Lock()
 	stop := w.stop
@@ -218,7 +217,7 @@ type begun struct {
 	paying payment.Payment
 }
 
-// begin reserves seats, starts an attempt and creates its payment, like a frontend.
+// begin acts like a frontend: it holds seats, records a payment attempt, and creates the payment at the provider.
 func (w *world) begin(buyer byte, count uint8, capture holdfast.CaptureMethod) begun {
 	w.t.Helper()
 	b, err := w.tryBegin(buyer, count, capture)
@@ -316,7 +315,6 @@ func (w *world) wantOrder(b begun, want holdfast.OrderState) {
 	}
 }
 
-// pay pays with a test card.
 func (w *world) pay(b begun, method string) {
 	w.t.Helper()
 	err := w.bank.Act(b.paying.Ref, sandbox.ActConfirm, sandbox.ActArguments{Method: method})
@@ -379,7 +377,7 @@ func (w *world) settled(within time.Duration) settlement.Report {
 	return r
 }
 
-// moneyEqualsSeats compares the payments in the sandbox's own records with the sold seats.
+// moneyEqualsSeats checks that the money that the fake payment provider has taken matches the seats sold.
 func (w *world) moneyEqualsSeats() {
 	w.t.Helper()
 	paid, charged, sold := map[holdfast.HoldID]int64{}, map[holdfast.HoldID]int64{}, 0

@@ -57,7 +57,6 @@ func toSpooledCell(cell any) spooledCell {
 	return spooledCell{}
 }
 
-// workbook is an XLSX file that is being written.
 type workbook struct {
 	file    *excelize.File
 	columns []string

@@ -60,8 +60,8 @@ func (s *Service) FinishMail(ctx context.Context, req *CodeRequest) (Session, er
 	return s.NewSession(ctx, state.Mail)
 }
 
-// purposeOf returns a MAC purpose that includes the mailed code, so that the sign-in state verifies only with the right
-// code. Storing a plain hash of the code in the state would let the client brute-force it offline.
+// purposeOf returns the label under which the sign-in state is signed. The label includes the mailed code, so the
+// signature verifies only with the right code. A plain hash of the code in the state could be brute-forced offline.
 func purposeOf(code string) string {
 	return purposeCode + " " + strings.ToUpper(strings.ReplaceAll(strings.TrimSpace(code), "-", ""))
 }

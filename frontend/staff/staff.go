@@ -26,7 +26,7 @@ import (
 	"github.com/holdfast-db/holdfast/identity"
 )
 
-// Config configures a Service. Provider and Mail may be nil.
+// Config holds the dependencies of the staff sign-in Service. The fields Provider and Mail may be nil.
 type Config struct {
 	Client   *client.Client
 	Identity *identity.Identity // this frontend's certificate (role settlement); nil in a cluster without TLS
@@ -55,7 +55,7 @@ const (
 	pollTimeout = 20 * time.Second
 )
 
-// The purposes passed to AddMAC, which keep one kind of token from being used as another.
+// Each token is signed together with its purpose, so that one kind of token cannot be used as another.
 const (
 	purposeSession = "staff session"
 	purposeCode    = "staff code"
@@ -171,7 +171,7 @@ func (s *Service) Link(mail string, lifetime time.Duration) (string, error) {
 
 var errLink = apierror.New(http.StatusForbidden, "sign_in_failed", "this link is wrong or too old; ask for a new one")
 
-// FinishLink exchanges a token from Link for a session.
+// FinishLink verifies the token of a sign-in link, and returns a session.
 func (s *Service) FinishLink(ctx context.Context, link string) (Session, error) {
 	state, ok := s.verify(purposeLink, link)
 	if !ok {

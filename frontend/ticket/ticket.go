@@ -98,7 +98,7 @@ func (s *Signer) Code(t Ticket) string {
 	return codePrefix + encoding.EncodeToString(b)
 }
 
-// SeatCode is a seat with its code.
+// SeatCode is a seat together with the signed code that is printed on its ticket.
 type SeatCode struct {
 	Ticket
 	Label string
@@ -153,7 +153,7 @@ var (
 	ErrVoucher = errors.New("this is a voucher for an extra, and no ticket")
 )
 
-// Verify returns the content of a code with a valid signature. It cannot know whether the order is still paid.
+// Verify checks a ticket code's signature and returns the ticket. It cannot know whether the order is still paid.
 func (v *Verifier) Verify(code string) (Ticket, error) {
 	b, err := decode(code)
 	if err != nil {

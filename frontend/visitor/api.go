@@ -137,7 +137,7 @@ func (v *Visitor) Hold(ctx context.Context, key string, w SeatSelection) (Hold, 
 	return h, v.call(ctx, http.MethodPost, v.eventPath("/holds"), key, w, &h)
 }
 
-// SetPriceType chooses a price type for a seat of a hold.
+// SetPriceType chooses a price type, such as "child", for one seat of a hold.
 func (v *Visitor) SetPriceType(ctx context.Context, key, id string, seat uint32, priceType string) (Hold, error) {
 	var h Hold
 	return h, v.call(ctx, http.MethodPost, "/api/v1/holds/"+url.PathEscape(id)+"/price-types", key,

@@ -37,9 +37,8 @@ type Config struct {
 	Browser bool
 	// Cookies is the initial Cookie header. Set it to the result of Visitor.Cookies to resume an earlier visit.
 	Cookies string
-	// Patience limits how long a failed request is retried, and how long a Browser waits for each response. Unlike a
-	// context deadline, it lets a try that has started run to its end, so that its answer is not lost. 0 means no
-	// limit.
+	// Patience limits how long a failed request is retried and, if Browser is set, how long each response may take.
+	// Unlike a context deadline, the retry limit never interrupts a request, so no answer is lost. 0 means no limit.
 	Patience time.Duration
 	// OnRetry is called with the error of each try that is repeated; may be nil.
 	OnRetry func(error)

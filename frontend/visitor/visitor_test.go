@@ -112,9 +112,9 @@ func TestAwaitTurn(t *testing.T) {
 	}
 }
 
-// Config.Patience limits how long a request is retried. If it runs out while a try is in progress, the visitor must
-// still receive that try's answer. If a single try takes longer than Patience, the visitor must give up with an error
-// that is not an APIError.
+// A simulated visitor retries a request for at most Config.Patience. If that time runs out during a try, the visitor
+// must still receive that try's answer. If a single try takes longer than Patience, the visitor must give up with an
+// error that is not an APIError.
 func TestPatienceDoesNotCutOffTheLastAnswer(t *testing.T) {
 	for delay, wantAnswer := range map[time.Duration]bool{20 * time.Second: true, 31 * time.Second: false} {
 		synctest.Test(t, func(t *testing.T) {

@@ -15,15 +15,15 @@ import (
 )
 
 // Table stores the access codes of all events of a shard. Its methods identify an event by its index in the shard, and
-// a code by its slot (see container.Slab).
+// a code by its slot, which is the position of its record in the table.
 type Table struct {
 	codes container.Slab[record]
 	uses  container.Slab[use]
-	// terms lists the terms of all codes. Codes that were created together share one element. The slice is append-only,
-	// so Freeze need not copy it.
+	// terms lists what the access codes unlock and how often they may be used. Codes that were created together share
+	// one element. The slice is append-only, so read-only copies of the table can share it.
 	terms []command.CodeTerms
 
-	// The fields below are for lookups. They are not stored in snapshots or frozen copies; see Rebuild.
+	// The fields below speed up lookups. Snapshots and read-only copies omit them, and Rebuild recomputes them.
 	seed   uint64
 	byCode container.Index // finds a slot in t.codes by event and code
 	byHold container.Index // finds a slot in t.uses by hold id
@@ -46,10 +46,10 @@ type use struct {
 	Code uint32 // slot in Table.codes
 }
 
-// termsMax limits the length of Table.terms, from which nothing is ever removed.
+// termsMax limits how many sets of terms (what a code unlocks) a Table stores. They are never removed.
 const termsMax = 1 << 20
 
-// Code describes an access code: its hash, its terms and how often it is used.
+// Code describes an access code: its hash, what it unlocks, and how often it has been used.
 type Code struct {
 	Hash holdfast.AccessCode
 	command.CodeTerms
@@ -66,7 +66,7 @@ func (t *Table) hash(event uint16, code holdfast.AccessCode) uint64 {
 	return container.HashID(t.seed+uint64(event), code)
 }
 
-// Find returns the slot of an access code, or 0 if the event has no such code.
+// Find returns the position of an access code in the table (its slot), or 0 if the event has no such code.
 func (t *Table) Find(event uint16, code holdfast.AccessCode) uint32 {
 	if t.codes.Len() == 0 {
 		return 0
@@ -77,7 +77,7 @@ func (t *Table) Find(event uint16, code holdfast.AccessCode) uint32 {
 	})
 }
 
-// At returns the access code in a slot. The caller must not modify the result's Seats.
+// At returns the access code at a position in the table (slot). The caller must not modify the result's Seats.
 func (t *Table) At(slot uint32) Code {
 	r := t.codes.At(slot)
 	c := Code{Hash: r.Code, CodeTerms: t.terms[r.Terms], Uses: r.Uses}
@@ -93,8 +93,8 @@ func (t *Table) Len(event uint16) int {
 	return int(t.counts[event])
 }
 
-// Put creates access codes, or updates the terms of existing ones. It returns false, and changes nothing, if that would
-// exceed the maximum number of codes or of stored terms.
+// Put creates access codes with the given terms of use, or changes the terms of codes that already exist. If the table
+// has no room for the codes or the terms, Put returns false and changes nothing.
 func (t *Table) Put(event uint16, terms command.CodeTerms, codes []holdfast.AccessCode) bool {
 	added := 0
 	for _, code := range codes {
@@ -140,7 +140,8 @@ func (t *Table) Revoke(event uint16, codes []holdfast.AccessCode) bool {
 // index. It is needed when an edit of the event changes those indexes. Nothing changes until the caller calls commit.
 // If the edit removed something that a code refers to, the code is revoked and its terms are cleared.
 //
-// ok is false if a valid code would be revoked although mayRevoke is false, or if t.terms would exceed termsMax.
+// ok is false if a valid code would be revoked although mayRevoke is false, or if the table has no room for the new
+// terms.
 func (t *Table) Renumber(event uint16, renumbering *command.Renumbering, mayRevoke bool) (commit func(), ok bool) {
 	type change struct {
 		terms  uint32
@@ -180,7 +181,7 @@ func sameTerms(a, b *command.CodeTerms) bool {
 		slices.Equal(a.Seats, b.Seats)
 }
 
-// UsedBy returns the slot of the code that a hold uses, or 0 if there is none.
+// UsedBy returns the position in the table (slot) of the access code that a hold uses, or 0 if it uses none.
 func (t *Table) UsedBy(hold holdfast.HoldID) uint32 {
 	if slot := t.findUse(hold); slot != 0 {
 		return t.uses.At(slot).Code
@@ -195,8 +196,8 @@ func (t *Table) findUse(hold holdfast.HoldID) uint32 {
 	return t.byHold.Find(container.HashID(t.seed, hold), func(slot uint32) bool { return t.uses.At(slot).Hold == hold })
 }
 
-// Use registers the hold as a user of the access code in the given slot. It releases any code that the hold used
-// before.
+// Use records that the hold uses the access code at the given position in the table (slot). It releases any code that
+// the hold used before.
 func (t *Table) Use(slot uint32, hold holdfast.HoldID) {
 	t.Release(hold)
 	t.codes.Edit(slot).Uses++
@@ -243,8 +244,8 @@ func (t *Table) Freeze(pin *container.Pin) Table {
 }
 
 // CopyEvents copies the access codes of some events from another table, together with the records of which holds use
-// them. The events map has one entry per event to copy: its index in the other table, mapped to its index in t. The
-// caller must call Rebuild afterwards.
+// them. For each event to copy, the events map translates its index in the other table to its index in t. The caller
+// must call Rebuild afterwards.
 func (t *Table) CopyEvents(from *Table, events map[uint16]uint16) {
 	terms := map[uint32]uint32{} // maps an index in from.terms to its index in t.terms
 	slots := t.codes.CopyFrom(&from.codes, func(r *record) (copied bool) {
@@ -387,7 +388,7 @@ func (t *Table) Check(exists func(holdfast.HoldID) bool) (problems []string) {
 	return problems
 }
 
-// HoldsWith returns the holds and orders that use the given code. It needs no index, so it works on a frozen copy.
+// HoldsWith returns the holds and orders that use the given access code. It also works on a copy made by Freeze.
 func (t *Table) HoldsWith(code holdfast.AccessCode) map[holdfast.HoldID]bool {
 	holds := map[holdfast.HoldID]bool{}
 	for _, u := range t.uses.All() {

@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/frame"
 )
 
-// Record is one command with its author. It must not be changed after Log.Add.
+// A Record is an audit log entry: one command and its author. It must not be changed after Log.Add.
 type Record struct {
 	Index   uint64 // index of the Raft log entry that contained the command
 	WallMs  int64  // wall-clock time of that entry, in Unix milliseconds
@@ -19,8 +19,8 @@ type Record struct {
 	Before []byte
 }
 
-// Log holds the latest records, oldest first. Older changes remain in the archive of applied entries that each node
-// keeps on disk (package node/archive).
+// Log is a shard's audit log. It holds only the latest records, oldest first. Older changes remain in each node's
+// archive on disk.
 type Log struct {
 	records []*Record
 	bytes   int // approximate memory used by the records

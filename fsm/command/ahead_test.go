@@ -6,7 +6,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// The functions that peek at ids in an encoded command, such as HoldOf, must return the ids that were encoded.
+// HoldOf and similar functions read one id from a command without decoding the rest. They must return the right id.
 func TestLookingAheadSeesWhatDecodingGives(t *testing.T) {
 	head := Header{ID: holdfast.CommandID{1, 2, 3}, Event: 7}
 	t.Run("without a key", func(t *testing.T) { testLookingAhead(t, head) })

@@ -34,7 +34,7 @@ const (
 	tagStoredForm   uint8 = tagRemoved + 1
 )
 
-// appendBlock appends a block, unless its body is empty.
+// appendBlock appends one optional part of an event spec, with its tag and length. It appends nothing if body is empty.
 func appendBlock(b []byte, tag uint8, body []byte) []byte {
 	switch {
 	case len(body) == 0:

@@ -241,7 +241,7 @@ func (c *PutEvent) Append(b []byte) []byte {
 	return finishCommand(b, at)
 }
 
-// PutEvent decodes a PutEvent command from its binary form. The Spec field stays valid after later calls.
+// PutEvent decodes a PutEvent command from its binary form. Later calls to d do not overwrite the Spec's contents.
 func (d *Decoder) PutEvent(cmd []byte) (*PutEvent, error) {
 	r, c := newReader(cmd, KindPutEvent), &d.putEvent
 	c.Header, c.ExpectedVersion, c.Spec = r.header(), r.u32(), r.spec()
@@ -261,7 +261,7 @@ func (c *CorrectEvent) Append(b []byte) []byte {
 	return finishCommand(b, at)
 }
 
-// CorrectEvent decodes a CorrectEvent command from its binary form. The Spec field stays valid after later calls.
+// CorrectEvent decodes a CorrectEvent command from its binary form. Later calls to d leave the Spec's contents intact.
 func (d *Decoder) CorrectEvent(cmd []byte) (*CorrectEvent, error) {
 	r := newReader(cmd, KindCorrectEvent)
 	c := &CorrectEvent{Header: r.header(), ExpectedVersion: r.u32()}
@@ -279,7 +279,7 @@ func (c *AssignEvent) Append(b []byte) []byte {
 	return finishCommand(b, at)
 }
 
-// AssignEvent decodes an AssignEvent command from its binary form. The Spec field stays valid after later calls.
+// AssignEvent decodes an AssignEvent command from its binary form. Later calls to d leave the Spec's contents intact.
 func (d *Decoder) AssignEvent(cmd []byte) (*AssignEvent, error) {
 	r, c := newReader(cmd, KindAssignEvent), &d.assignEvent
 	c.Header = r.header()

@@ -46,8 +46,8 @@ func AccessCodeOf(code string) holdfast.AccessCode {
 	return accessHash("access code", strings.ToUpper(strings.NewReplacer(" ", "", "-", "").Replace(code)))
 }
 
-// AddressCodeOf returns the hash under which a mail address is listed in Phase.Addresses. Case does not matter. Never
-// change this computation: stored events contain the hashes.
+// AddressCodeOf returns the hash that represents an email address in a phase's list of allowed buyers. Case does not
+// matter. Never change this computation: stored events contain the hashes.
 func AddressCodeOf(address string) holdfast.AccessCode {
 	return accessHash("mail address", strings.ToLower(strings.TrimSpace(address)))
 }

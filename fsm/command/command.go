@@ -36,9 +36,8 @@ type Header struct {
 	IdempotencyKey holdfast.IdempotencyKey
 }
 
-// NewIdempotencyKey derives a fixed-size key from text, the idempotency key that the caller chose, and from the
-// request's kind, buyer and hold. Requests that differ in any of these get different keys. If text is empty, it returns
-// the zero key.
+// NewIdempotencyKey hashes the caller's idempotency key (text) together with the request's kind, buyer and hold into a
+// fixed-size key. Requests that differ in any of these get different keys. If text is empty, it returns the zero key.
 //
 // Never change this computation: a request that is repeated after an upgrade must have the same key.
 func NewIdempotencyKey(text string, kind Kind, buyer holdfast.BuyerID, hold holdfast.HoldID) (key holdfast.IdempotencyKey) {
@@ -68,7 +67,7 @@ type Command interface {
 // SelectionKind says how a SeatSelection chooses its seats.
 type SelectionKind uint8
 
-// The kinds of selections.
+// The ways to select seats.
 const (
 	SelectSeats   SelectionKind = 1 // exactly the seats listed in Seats
 	SelectBest    SelectionKind = 2 // the best Count free seats of a section or tier
@@ -81,7 +80,8 @@ const (
 	SelectExtra SelectionKind = 5
 )
 
-// SeatSelection is one part of what a Hold or Swap command asks for.
+// SeatSelection is one item of a request for seats, such as a list of specific seats or a number of best available
+// seats.
 type SeatSelection struct {
 	Kind SelectionKind
 	// Seats lists 1 to UnitsPerHoldMax seats. Only SelectSeats uses it.
@@ -109,8 +109,8 @@ type Hold struct {
 }
 
 // Swap atomically replaces a hold's seats with the selected ones, which may overlap with the current seats. The
-// deadline does not change. Add-ons such as parking stay in the hold unless a SelectExtra changes them. If all
-// selections are SelectExtra, the seats stay as they are.
+// deadline does not change. Extras such as parking stay in the hold unless a selection changes them. If only extras are
+// selected, the seats stay as they are.
 type Swap struct {
 	Header
 	Buyer      holdfast.BuyerID
@@ -165,7 +165,7 @@ type CancelPayment struct {
 // SaleKind says how an order is paid.
 type SaleKind uint8
 
-// The kinds of sales.
+// The ways in which an order can be paid.
 const (
 	SoldByPayment     SaleKind = 1 // paid through an attempt started by BeginPayment
 	SoldWithoutCharge SaleKind = 2 // the total is 0: no payment
@@ -174,8 +174,8 @@ const (
 
 // Sell turns a hold into an order. Repeating the same sale returns OK, even with another command id.
 //
-// For SoldByPayment, a BeginPayment with the same Attempt and Amount must come first, and Payment must not belong to
-// another order. For the other kinds of sale, Attempt is 0 and the hold must be open.
+// For an online payment, a BeginPayment with the same Attempt and Amount must come first, and Payment must not belong
+// to another order. For free and invoiced sales, Attempt is 0 and the hold must be open.
 type Sell struct {
 	Header
 	Hold     holdfast.HoldID
@@ -184,13 +184,15 @@ type Sell struct {
 	Amount   holdfast.Money
 	Payment  string // the provider's payment id, or an optional invoice reference
 
-	// Mode and Account identify the payment account. Paid sales of events with payment rules need them.
+	// Mode (test or live) and Account identify the provider account that received the payment. They are required for a
+	// paid sale if the event has payment rules.
 	Mode    holdfast.PaymentMode
 	Account string
 	// CaptureBeforeMs is when the authorisation ends, on the provider's clock in Unix milliseconds; 0 means not known.
 	CaptureBeforeMs int64
 
-	// Promo and MailHash are used only for free and invoiced sales. A paid sale takes them from its BeginPayment.
+	// Promo and MailHash are used only for free and invoiced sales. For an online payment, the shard uses the values
+	// that the earlier BeginPayment command gave it.
 	Promo    holdfast.PromoCode
 	MailHash holdfast.MailHash // identifies the mail address for the receipt
 }
@@ -205,14 +207,14 @@ type PutEvent struct {
 
 // CorrectEvent replaces an event's spec, and allows changes that PutEvent refuses. The payment account may change until
 // the first payment. Seats that are neither held nor sold may get new labels and tiers. In a draft with no holds,
-// orders or queue, everything but the name may change. Access codes and blocked seats are carried over to the new spec:
-// see Renumbering.
+// orders or queue, everything but the name may change. Access codes and blocked seats are carried over, even if the
+// seats are renumbered.
 type CorrectEvent struct {
 	Header
 	ExpectedVersion uint32 // must be the version of the event's current spec
 	Spec            EventSpec
-	// If RefuseIfTaken is set, the command fails with SeatTaken when it would move a held or sold seat to another
-	// allocation.
+	// RefuseIfTaken makes the command fail with SeatTaken if it would move a held or sold seat to another allocation
+	// (the public seats, or a reserved group).
 	RefuseIfTaken bool
 }
 
@@ -232,8 +234,8 @@ type Block struct {
 // HashState makes every replica hash its state at the same log entry, so that the replicas can be compared.
 type HashState struct{ Header }
 
-// AssignEvent asks the directory to give a new event an id and a shard. Repeating it with the same spec returns the
-// same result.
+// AssignEvent asks the cluster to give a new event an id and a shard. Repeating it with the same spec returns the same
+// result.
 type AssignEvent struct {
 	Header
 	Spec EventSpec
@@ -284,8 +286,8 @@ func Split(b []byte) (cmd, rest []byte, err error) {
 	return b[:n:n], b[n:], nil
 }
 
-// begin starts encoding a command: it sets h.Kind, and appends a length placeholder and the header. It also returns the
-// placeholder's offset, which the caller passes to finishCommand.
+// begin starts encoding a command of kind k: it sets h.Kind, and appends a length placeholder and the header to b. It
+// returns b and the placeholder's offset, where finishCommand later writes the length.
 func (h *Header) begin(b []byte, k Kind) ([]byte, int) {
 	h.Kind = k
 	at := len(b)
@@ -308,7 +310,7 @@ func (h *Header) begin(b []byte, k Kind) ([]byte, int) {
 	return b, at
 }
 
-// finishCommand fills in the length placeholder that begin left at offset at.
+// finishCommand writes the length of an encoded command into the placeholder at b[at:].
 func finishCommand(b []byte, at int) []byte {
 	if binary.LittleEndian.Uint16(b[at:]) == longLengthMarker {
 		binary.LittleEndian.PutUint32(b[at+2:], uint32(len(b)-at-6))
@@ -323,21 +325,21 @@ func malformed(field, format string, args ...any) error {
 	return &holdfast.Error{Kind: holdfast.Invalid, Op: "decode", Field: field, Message: fmt.Sprintf(format, args...)}
 }
 
-// KindOf returns the kind of an encoded command, as returned by Split.
+// KindOf returns the kind of an encoded command. cmd must not include the length prefix.
 func KindOf(cmd []byte) Kind { return Kind(cmd[0] &^ keyFlag) }
 
-// IDOf returns the id of an encoded command, as returned by Split.
+// IDOf returns the id of an encoded command. cmd must be a single command, as Split returns it.
 func IDOf(cmd []byte) holdfast.CommandID { return holdfast.CommandID(cmd[1:17]) }
 
-// SetID replaces the id in an encoded command, as returned by Split.
+// SetID replaces the id in an encoded command. cmd must not include the length prefix.
 func SetID(cmd []byte, id holdfast.CommandID) { copy(cmd[1:17], id[:]) }
 
-// EventOf returns the event id of an encoded command, as returned by Split.
+// EventOf returns the event id of an encoded command. cmd must not include the length prefix.
 func EventOf(cmd []byte) holdfast.EventID {
 	return holdfast.EventID(binary.LittleEndian.Uint32(cmd[17:]))
 }
 
-// HasKey reports whether an encoded command, as returned by Split, has an idempotency key.
+// HasKey reports whether an encoded command has an idempotency key. cmd must not include the length prefix.
 func HasKey(cmd []byte) bool { return cmd[0]&keyFlag != 0 }
 
 // KeyOf returns the idempotency key of a command for which HasKey is true.
@@ -346,8 +348,8 @@ func KeyOf(cmd []byte) holdfast.IdempotencyKey { return holdfast.IdempotencyKey(
 // FingerprintWithoutID returns a checksum of an encoded command that leaves out the command's id and event. It is for
 // comparing commands that have the same idempotency key but different ids.
 func FingerprintWithoutID(cmd []byte) uint32 {
-	// Each retry of a JoinWaitlist has a new offer id and a newly encrypted email address. Leave both out of the
-	// fingerprint, so that the retries compare as equal.
+	// A retried JoinWaitlist command contains a new id for a future seat offer and a newly encrypted email address.
+	// Leave both out of the checksum, so that the retry compares as equal to the original.
 	if KindOf(cmd) == KindJoinWaitlist {
 		if c, err := new(Decoder).JoinWaitlist(cmd); err == nil && c.Person != nil {
 			cmd = cmd[:len(cmd)-len(c.Offer)-2-len(c.Person)]
@@ -359,7 +361,8 @@ func FingerprintWithoutID(cmd []byte) uint32 {
 // HoldOf, SaleKindOf and BuyerAndFirstSeatOf read a field of an encoded command without decoding or validating it. If
 // the command has no such field, the result is zero.
 
-// HoldOf returns the hold that a command is about. For a Hold command it is the command's own id.
+// HoldOf returns the id of the hold that an encoded command refers to. A command that creates a hold gives the hold its
+// own id.
 func HoldOf(cmd []byte) holdfast.HoldID {
 	at := bodyOffset(cmd)
 	switch KindOf(cmd) {
@@ -368,7 +371,7 @@ func HoldOf(cmd []byte) holdfast.HoldID {
 	case KindSwap, KindExtend, KindRelease, KindBeginPayment, KindCancelPayment, KindSetPriceTypes:
 		at += 16 // skip the buyer id
 	case KindSell, KindAttachPayment, KindFailPayment, KindReportUnmatchedPayment, KindRefund, KindPutPerson, KindErasePerson:
-		// The body starts with the hold id.
+		// In these commands, the hold id is the first field after the header.
 	default:
 		return holdfast.HoldID{}
 	}
@@ -378,7 +381,7 @@ func HoldOf(cmd []byte) holdfast.HoldID {
 	return holdfast.HoldID(cmd[at:])
 }
 
-// SaleKindOf returns the kind of sale of a Sell command.
+// SaleKindOf returns how the order in an encoded Sell command is paid.
 func SaleKindOf(cmd []byte) SaleKind {
 	if KindOf(cmd) == KindSell && len(cmd) > bodyOffset(cmd)+16 { // the sale kind is the byte after the 16-byte hold id
 		return SaleKind(cmd[bodyOffset(cmd)+16])

@@ -30,8 +30,8 @@ func kinds() []command.Kind {
 		command.KindReseatOrder, command.KindReturnOrder, command.KindClaimOffer}
 }
 
-// pinnedKinds lists all kinds of commands: the number, the name, and the results of MayBeLong, HasPriority and
-// CanHaveKey. The numbers are stored in logs. New lines may be added; existing ones must not change.
+// pinnedKinds lists every kind of command with its number, name and properties (MayBeLong, HasPriority, CanHaveKey).
+// The numbers are stored in Raft logs, so existing lines must not change. New lines may be added.
 const pinnedKinds = `
 1 hold keyed
 2 swap keyed

@@ -13,7 +13,7 @@ type Details struct {
 	Description string // Markdown
 	Picture     Picture
 	Venue       Venue
-	// Doors, Starts and Ends are in the venue's time zone.
+	// Doors (when the doors open), Starts and Ends are in the venue's time zone.
 	Doors, Starts, Ends LocalTime
 	Performers          []string
 	Contact             Contact // the organizer's contact details
@@ -38,7 +38,7 @@ const (
 	PerformersMax       = 64
 )
 
-// Compile-time check that the largest encoded Details fit the block's 16-bit length field.
+// Compile-time check that the size of the largest encoded Details fits in its 16-bit length field.
 const _ = uint(1<<16 - 1 - DescriptionBytesMax - (PerformersMax+8)*(1+DetailBytesMax) - 1024)
 
 // MissingFields lists the fields that must still be set before the event can be published, by their names in the event
@@ -131,8 +131,7 @@ func (d *Details) isEmpty() bool {
 		!d.Doors.IsSet() && !d.Starts.IsSet() && !d.Ends.IsSet() && len(d.Performers) == 0
 }
 
-// body returns the encoded details, or nil if they are empty. appendBlocks stores the result as an optional block of
-// the encoded EventSpec.
+// body returns the binary encoding of the details, or nil if they are empty.
 func (d *Details) body() (b []byte) {
 	if d.isEmpty() {
 		return nil

@@ -39,7 +39,7 @@ func (d *Decoder) PutKey(cmd []byte) (*PutKey, error) {
 	return c, r.done()
 }
 
-// DecodeKey decodes an encoded key. Trailing bytes in b are an error.
+// DecodeKey decodes a frontend's public key from its binary form. Trailing bytes in b are an error.
 func DecodeKey(b []byte) (holdfast.FrontendKey, error) {
 	r := reader{b: b}
 	k := r.key()
@@ -181,8 +181,8 @@ func (r *reader) shardMembers() (members []ShardMember) {
 	return members
 }
 
-// MoveEvent performs one step of moving an event to another shard. After the last step, a ReassignEvent command updates
-// the directory.
+// MoveEvent performs one step of moving an event to another shard. After the last step, a ReassignEvent command records
+// the new shard in the cluster's list of events.
 type MoveEvent struct {
 	Header
 	Step       MoveStep
@@ -203,7 +203,7 @@ const (
 	MoveFinish  MoveStep = 4 // the source shard deletes its copy and redirects clients to the target
 )
 
-// MovePartBytesMax limits the Data of a MoveEvent.
+// MovePartBytesMax is the largest chunk of an event's data that one MoveEvent command can carry to another shard.
 const MovePartBytesMax = 256 << 10
 
 // Append appends the command's binary encoding to b.
@@ -232,8 +232,8 @@ func (d *Decoder) MoveEvent(cmd []byte) (*MoveEvent, error) {
 	return c, r.done()
 }
 
-// ReassignEvent tells the directory that an event has moved to another shard. It does nothing if the directory has
-// already recorded this move or a later one.
+// ReassignEvent records in the cluster's directory of events that an event has moved to another shard. It does nothing
+// if this move or a later one is already recorded.
 type ReassignEvent struct {
 	Header
 	MoveNumber uint16 // sequence number of the move; see MoveEvent.MoveNumber

@@ -51,11 +51,11 @@ const (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// BeginEntry starts an entry in b[:0]. Append encoded commands to the result, then call FinishEntry.
+// BeginEntry starts a log entry, reusing b's memory. Append encoded commands to the result, then call FinishEntry.
 func BeginEntry(b []byte) []byte { return BeginEntryAtVersion(b, RulesVersion) }
 
-// BeginEntryAtVersion starts a log entry in b[:0], like BeginEntry. The entry will be applied under the given version
-// of the state machine's rules, instead of the current RulesVersion.
+// BeginEntryAtVersion starts a log entry, reusing b's memory. The state machine will apply the entry with the given
+// version of its logic, instead of the current RulesVersion.
 func BeginEntryAtVersion(b []byte, rules uint8) []byte {
 	b = append(b[:0], make([]byte, entryHeaderBytes)...)
 	b[2] = rules
@@ -167,12 +167,12 @@ func OpenEntry(b []byte) (Entry, error) {
 	return e, nil
 }
 
-// RulesOf returns the version of the state machine's rules (see RulesVersion) that an encoded log entry is applied
-// under. The entry must be valid.
+// RulesOf returns the version of the state machine's logic (see RulesVersion) with which an encoded log entry must be
+// applied. The entry must be valid.
 func RulesOf(entry []byte) uint8 { return entry[2] }
 
-// CommandsOf returns a valid entry without its header. The result starts with the commands, and still includes the
-// authors and the checksum.
+// CommandsOf returns a valid log entry without its header. The result starts with the commands, and still ends with the
+// list of who sent them and the checksum.
 func CommandsOf(entry []byte) []byte { return entry[entryHeaderBytes:] }
 
 // CountOf returns the number of commands in a valid entry.
@@ -182,5 +182,5 @@ func CountOf(entry []byte) int { return int(binary.LittleEndian.Uint32(entry[16:
 // original command.
 func Fingerprint(cmd []byte) uint32 { return crc32.Checksum(cmd, castagnoli) }
 
-// ClockDeltaMax is holdfast.ClockDeltaMax in microseconds.
+// ClockDeltaMax is the most that one log entry may advance the shard's clock, in microseconds.
 const ClockDeltaMax = uint32(holdfast.ClockDeltaMax / 1000)

@@ -72,8 +72,8 @@ func (l *Layout) Tickets(units []holdfast.SeatIndex) []holdfast.SeatIndex {
 	return slices.DeleteFunc(slices.Clone(units), l.IsExtra)
 }
 
-// validateExtras checks the tiers and sections of add-ons such as parking. Sections and allocations must have been
-// validated first.
+// validateExtras checks the tiers and sections of add-ons such as parking. Call it after the general validation of
+// sections and allocations.
 func (s *EventSpec) validateExtras() error {
 	for i, t := range s.Tiers {
 		if t.Extra != (t.PerOrderMax > 0) || t.PerOrderMax >= holdfast.UnitsPerHoldMax {
@@ -156,7 +156,7 @@ const (
 	questionBytesMax = 255 // maximum length of a label or URL
 )
 
-// Compile-time check that the largest encoded list of questions fits the block's 16-bit length field.
+// This fails to compile if the largest encoded list of questions does not fit its 16-bit length field.
 const _ = uint(1<<16 - 1 - QuestionsMax*(6+2*questionBytesMax+(1+ChoicesMax)*(1+holdfast.NameBytesMax)))
 
 func (s *EventSpec) validateQuestions() error {

@@ -141,7 +141,8 @@ func (k Kind) String() string {
 	return fmt.Sprintf("kind_%d", uint8(k))
 }
 
-// ForDirectory reports whether only the directory executes commands of this kind.
+// ForDirectory reports whether commands of this kind are only for the directory, the special shard that records which
+// shard stores each event.
 func (k Kind) ForDirectory() bool { return kinds[k].directory }
 
 // MayBeLong reports whether commands of this kind may be longer than holdfast.CommandBytesMax.
@@ -158,14 +159,14 @@ func Audited(cmd []byte) bool {
 // command queue for them, so that a flood of new holds cannot keep buyers from paying.
 func (k Kind) HasPriority() bool { return kinds[k].priority }
 
-// CanHaveKey reports whether commands of this kind can have an idempotency key. Only buyers' commands can. Such a
-// command changes nothing if it is refused.
+// CanHaveKey reports whether commands of this kind can have an idempotency key. This is true only for commands that
+// buyers send and that change nothing when they are refused.
 func (k Kind) CanHaveKey() bool { return kinds[k].keyed }
 
 // IsPreparatory reports whether a command of this kind can be the first step of a request with two commands, such as
-// CancelPayment followed by BeginPayment. The first command then carries the idempotency key of the second. If the
-// shard already has an outcome for that key, the whole request is a repeat, and the first command is refused with
-// holdfast.CommandReused. Otherwise the shard executes the first command, and stores nothing under the key.
+// CancelPayment followed by BeginPayment. Both commands then carry the same idempotency key. If the shard already has
+// an outcome for that key, the whole request is a repeat, and the first command is refused with holdfast.CommandReused.
+// Otherwise the shard executes the first command, and stores nothing under the key.
 func (k Kind) IsPreparatory() bool { return kinds[k].preparatory }
 
 // bytesMax returns the limit of a command's length field.

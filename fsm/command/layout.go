@@ -32,9 +32,9 @@ type indexRange struct {
 	place   uint32 // for general admission: number of the first place in its section, from 0
 }
 
-// NewLayout computes the seat numbering of a validated spec. grown is the event's history of added rows and places,
-// oldest first; it is an error if they do not add up to the section sizes in spec. The layout keeps a reference to
-// spec, which must not change afterwards.
+// NewLayout computes the seat numbering of a validated spec, which must not change afterwards. The argument `grown`
+// lists the rows and places added to the event over time, oldest first. It is an error if they do not add up to the
+// section sizes in spec.
 func NewLayout(spec *EventSpec, grown []Growth) (*Layout, error) {
 	l := &Layout{spec: spec}
 	numbered := make([]uint32, len(spec.Sections)) // for each section, how many rows or places are numbered so far

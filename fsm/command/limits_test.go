@@ -91,7 +91,7 @@ func resized(c command.Command, n int) []byte {
 	return b
 }
 
-// Decoders must refuse commands that are invalid for every event. The error names the field.
+// Decoders must refuse a command that could not be valid for any event, with an error that names the invalid field.
 func TestDecodersRefuse(t *testing.T) {
 	eur := holdfast.Money{AmountMinor: 1, Currency: "eur"}
 	best := func(count uint8) command.SeatSelection {
@@ -209,8 +209,8 @@ func TestBatchesAreBounded(t *testing.T) {
 	}
 }
 
-// The largest valid EventSpec must fit in a batch both as AssignEvent and as PutEvent. Otherwise the directory could
-// accept an event that its shard cannot create.
+// The largest valid event spec must fit in both commands that create an event: AssignEvent, which chooses its shard,
+// and PutEvent, which stores it there. Otherwise an event could get a shard but never be created.
 func TestTheLargestDescriptionFitsABatch(t *testing.T) {
 	s := wide(command.SpansMax, command.RowsMax)
 	over := len(s.Append(nil)) - holdfast.SpecBytesMax
@@ -233,8 +233,8 @@ func TestTheLargestDescriptionFitsABatch(t *testing.T) {
 	}
 }
 
-// wide returns an event spec with the given numbers of rows and of allocated seat ranges (spans). Each row has one
-// seat, and each span covers one row.
+// wide returns an event spec with the given number of one-seat rows. The first `spans` rows are reserved in an
+// allocation, each as a separate range.
 func wide(spans, rows int) command.EventSpec {
 	s := command.EventSpec{Name: "wide", Currency: "eur", Tiers: []command.Tier{{Name: "t"}}, Sections: []command.Section{{Name: "s"}}}
 	for i := range rows {

@@ -64,11 +64,11 @@ func (r *reader) localTime(field string) LocalTime {
 // the zone's rules change.
 type TimeZone struct {
 	Name string // IANA name, like America/Vancouver; empty means the event has no local times
-	// Release is the version of the time zone database, such as 2026f, with which the local times were converted. A
-	// program with a newer database converts them again.
+	// Release is the version of the time zone database, such as 2026f, that was used to convert the event's local times
+	// to UTC. A program with a newer database converts them again.
 	Release string
-	// These fields hold the queue's three times (QueueRules.OpensMs, DrawMs and SaleMs) as the organizer wrote them, in
-	// the format of LocalTime.Local.
+	// These fields hold the local times at which the queue opens, the draw is made and the sale starts, as the
+	// organizer wrote them, such as "2026-12-15 10:00". QueueRules has the corresponding Unix times.
 	QueueOpens, QueueDraw, QueueSale string
 }
 
@@ -81,7 +81,8 @@ type TimeField struct {
 	Local  *string // the local time as text; see LocalTime.Local
 }
 
-// TimeFields returns pointers to all times in the schedule, so that newer zone data can be applied to them.
+// TimeFields returns pointers to all times in the event's schedule, so that they can be recomputed when a time zone's
+// rules change.
 func (s *EventSpec) TimeFields() []TimeField {
 	q, z, d := &s.Queue, &s.TimeZone, &s.Details
 	fields := []TimeField{

@@ -30,7 +30,8 @@ func (s EventSpec) MergedInto(old *EventSpec) EventSpec {
 			after, sections[at] = s.Sections[at], i
 		}
 		switch {
-		// A switch between seating and general admission is not merged here; ForbiddenChange refuses it later.
+		// A section that changes between numbered seats and general admission needs no merging: the update is refused
+		// later.
 		case at >= 0 && after.General() != before.General():
 		case after.Capacity < before.Capacity:
 			out.Removed = append(out.Removed, Removal{Section: i, Units: before.Capacity - after.Capacity})
@@ -59,8 +60,8 @@ func (s EventSpec) MergedInto(old *EventSpec) EventSpec {
 	return out
 }
 
-// mergeRows merges a section's rows, as the organizer wrote them, into its stored rows. It also returns where each
-// written seat is stored, and adds dropped rows to s.Removed.
+// mergeRows updates a section's stored rows (old) to match the rows in the organizer's file (written), and adds dropped
+// rows to s.Removed. It returns the updated rows, and the place where each seat from the file is now stored.
 func (s *EventSpec) mergeRows(section holdfast.SectionIndex, old, written []Row) ([]Row, map[int][]SeatLocation) {
 	rows, parts, moved := slices.Clone(old), rowsByLabel(old), map[int][]SeatLocation{}
 	for i, row := range written {
@@ -94,9 +95,9 @@ func (s *EventSpec) mergeRows(section holdfast.SectionIndex, old, written []Row)
 	return rows, moved
 }
 
-// updateRowParts updates a row whose seats the organizer has changed. Stored rows cannot change size, so one real row
-// may be stored as several; parts lists their indexes. Existing seats are matched by label, and new seats go into an
-// additional stored row.
+// updateRowParts updates a row whose seats the organizer has changed. Stored rows cannot change size, so new seats go
+// into an additional stored row. The argument `parts` lists the indexes of the stored rows that make up this row of the
+// venue. Existing seats are matched by label.
 func updateRowParts(rows []Row, parts []int, written *Row) ([]Row, []int) {
 	seats := written.SeatList()
 	unassigned := map[string]int{} // positions of the seats that are in no stored row yet, by label
@@ -111,8 +112,8 @@ func updateRowParts(rows []Row, parts []int, written *Row) ([]Row, []int) {
 			if places[i], list[i].Access = (Placement{Removed: true}), OrdinarySeat; kept {
 				places[i], list[i] = Placement{Position: uint16(position), Aisle: seats[position].Aisle}, seats[position]
 			}
-			// Mark an aisle between stored seats that are no longer side by side, or the shard would sell them as
-			// adjacent.
+			// If two consecutive entries of the list are no longer side by side in the venue, mark an aisle between
+			// them. Otherwise the shard would sell them as adjacent seats.
 			list[i].Aisle = i > 0 && !places[i].follows(places[i-1]) && !places[i-1].follows(places[i])
 			if len(written.Points) > 0 {
 				points = append(points, written.Points[position])
@@ -137,8 +138,8 @@ func (p Placement) follows(other Placement) bool {
 	return !p.Removed && !other.Removed && !p.Aisle && p.Position == other.Position+1
 }
 
-// mergeTiers reorders the tiers of s so that each keeps its index from the old spec. If a tier was dropped and a new
-// one is at the same index, the tier is treated as renamed.
+// mergeTiers reorders the price tiers of s so that each keeps its index from the old spec. A new tier at the index of a
+// dropped one is treated as the same tier under a new name.
 func (s *EventSpec) mergeTiers(old *EventSpec) {
 	tiers, indexes := edited(old.Tiers, func(t *Tier) { t.Removed = !t.Extra }), make([]int, len(s.Tiers))
 	for i, t := range s.Tiers {
@@ -150,9 +151,8 @@ func (s *EventSpec) mergeTiers(old *EventSpec) {
 	}
 	s.setTiers(tiers, indexes)
 
-	// Give a removed tier its default price in every price type, instead of 0. Each hold keeps a copy of the current
-	// prices. If the tier is added back later and a hold swaps to its seats, a price of 0 in that copy would give them
-	// away.
+	// Set a removed tier's price to its default rather than 0, in every price type. Holds keep a copy of the price
+	// list, so a 0 would let an existing hold get that tier's seats for free if the tier is added back later.
 	for at, tier := range tiers {
 		for _, t := range s.Prices.Types {
 			if t.TierMinor != nil && !slices.Contains(indexes, at) {
@@ -191,8 +191,8 @@ func (s *EventSpec) editTiers(edit func(*holdfast.TierIndex)) {
 	s.Prices.Steps = edited(s.Prices.Steps, func(step *PriceStep) { edit(&step.Tier) })
 }
 
-// mergePriceTypes reorders the price types of s so that each keeps its index from the old spec. It does nothing if s
-// has a different default type, because ForbiddenChange will refuse such a spec anyway.
+// mergePriceTypes reorders the price types of s so that each keeps its index from the old spec. It does nothing if the
+// default price type has changed, because such an update is refused anyway.
 func (s *EventSpec) mergePriceTypes(old *EventSpec) {
 	before, written := old.Prices.Types, s.Prices.Types
 	if len(before) == 0 || len(written) > 0 && !keepsDefault(before, written) {
@@ -214,7 +214,7 @@ func (s *EventSpec) mergePriceTypes(old *EventSpec) {
 	}
 	s.setPriceTypes(types, indexes)
 
-	// Give a removed price type the default price, in case a hold that still uses the type is repriced.
+	// Reset the prices of each removed price type to the defaults, because an existing hold may still use that type.
 	for k, t := range types {
 		if k > 0 && t.Removed {
 			for i := range s.Tiers {
@@ -241,7 +241,8 @@ func (s *EventSpec) setPriceTypes(types []PriceType, indexes []int) {
 	})
 }
 
-// isAsWritten reports whether the stored spec is exactly what the organizer wrote, with no removed or reordered parts.
+// isAsWritten reports whether the stored spec is identical to the organizer's input. It is not if it still records
+// removed parts, such as old rows, or keeps its parts in a different order.
 func (s *EventSpec) isAsWritten() bool { return len(s.Removed) == 0 && s.storedFormBody() == nil }
 
 // WithoutRemoved returns the spec as the organizer wrote it, without the seats, tiers and price types that are marked
@@ -284,8 +285,8 @@ func (s *EventSpec) WithoutRemoved() EventSpec {
 	return out
 }
 
-// copyAllocations copies the allocations of another spec into s. The move callback translates a seat's location in that
-// spec to its location in s, or returns false to leave the seat out.
+// copyAllocations copies the allocations (groups of seats withheld from public sale) of another spec into s. The
+// callback `move` translates a seat's location in that spec to its location in s, or returns false to omit the seat.
 func (s *EventSpec) copyAllocations(from *EventSpec, move func(SeatLocation) (SeatLocation, bool)) {
 	inParts := func(s *EventSpec, sp Span) bool {
 		return !s.Sections[sp.Section].General() && s.Sections[sp.Section].Rows[sp.Row].Placements != nil
@@ -342,7 +343,7 @@ func reindexed(prices []int64, indexes []int, size int) []int64 {
 	return out
 }
 
-// named is a part of an event description that organizers identify by its name.
+// The named interface is implemented by the parts of an event that have a name, such as tiers and sections.
 type named interface{ name() string }
 
 func (t Tier) name() string       { return t.Name }
@@ -356,9 +357,9 @@ func indexOf[T named](list []T, name string) int {
 	return slices.IndexFunc(list, func(element T) bool { return element.name() == name })
 }
 
-// matchingIndex returns the index of from[i] in the updated list to, or -1 if the update dropped it. Elements are
-// matched by name. An element also matches if it was renamed: its name is gone, to[i] has a new name, and the alike
-// callback accepts the pair.
+// matchingIndex returns the index that from[i] has in the updated list `to`, or -1 if the update dropped it. Elements
+// are matched by name. from[i] counts as renamed to to[i] if its old name is gone, the name of to[i] is new, and
+// alike(from[i], to[i]) is true.
 func matchingIndex[T named](from, to []T, i int, alike func(a, b T) bool) int {
 	at := indexOf(to, from[i].name())
 	if at < 0 && i < len(to) && indexOf(from, to[i].name()) < 0 && alike(from[i], to[i]) {

@@ -28,9 +28,9 @@ type FailPayment struct {
 	Payment string // empty if the payment was never created at the provider
 }
 
-// AckEffect reports the result of an effect, such as a capture or refund, to the shard. For a completed capture or
-// refund, Amount must equal the requested amount. If a payment could not be voided because it was already captured,
-// Amount is the captured amount, and the provider's payment id must be known.
+// AckEffect reports the result of a background task (an effect), such as a capture or refund, to the shard. For a
+// completed capture or refund, Amount must equal the requested amount. If a payment could not be voided because it was
+// already captured, Amount is the captured amount, and the provider's payment id must be known.
 type AckEffect struct {
 	Header
 	Effect    holdfast.EffectID
@@ -119,7 +119,7 @@ type SetRestoreEpoch struct {
 	Reconciled   bool
 }
 
-// PutPerson stores the encrypted personal data of a hold or order. It is deleted with the hold.
+// PutPerson stores the buyer's encrypted personal data for a hold or order. The data is deleted with the hold.
 type PutPerson struct {
 	Header
 	Hold       holdfast.HoldID
@@ -140,7 +140,7 @@ type MailOrder struct {
 	MailHash holdfast.MailHash
 }
 
-// ReseatOrder atomically moves tickets of an order to other, available seats. Each keeps its price and price type.
+// ReseatOrder atomically moves tickets of an order to other free seats. Each ticket keeps its price and price type.
 type ReseatOrder struct {
 	Header
 	Order    holdfast.OrderID

@@ -82,7 +82,7 @@ type Quote struct {
 	TotalMinor       int64
 }
 
-// LineItem is one line of an order.
+// LineItem is one part of an order's total, such as the seats, a discount, a fee or tax.
 type LineItem struct {
 	Kind        holdfast.LineItemKind
 	AmountMinor int64 // negative for a discount
@@ -100,8 +100,8 @@ func (q Quote) LineItems() (lines []LineItem) {
 	return lines
 }
 
-// Quote computes an order's discount, fees, tax and total. seatsMinor is the sum of the seat prices, and units is the
-// number of seats that incur the per-seat fee. promo may be nil.
+// Quote computes an order's discount, fees, tax and total. seatsMinor is the sum of the seat prices in minor units
+// (such as cents), and units is the number of seats that incur the per-seat fee. promo may be nil.
 func (c *PaymentRules) Quote(seatsMinor int64, units int, promo *Promo) Quote {
 	q := Quote{SeatsMinor: seatsMinor}
 	if promo != nil {
@@ -265,11 +265,10 @@ func (s *EventSpec) validateChargeStep() error {
 
 const promoBytes = 16 + 2 + 8 + 4
 
-// Compile-time check that the largest encoded PaymentRules fits the block's 16-bit length field.
+// Compile-time check that the size of the largest encoded PaymentRules fits in its 16-bit length field.
 const _ = uint(1<<16 - 1 - promoBytes*PromosMax - 128 - 2*holdfast.NameBytesMax)
 
-// body returns the binary encoding of the payment rules. It forms an optional block of an encoded EventSpec: see
-// appendBlocks.
+// body returns the binary encoding of the payment rules, which is an optional part of an encoded EventSpec.
 func (c *PaymentRules) body() (b []byte) {
 	b = append(b, byte(c.Mode))
 	b = appendString(b, c.Account)

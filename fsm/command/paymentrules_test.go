@@ -66,7 +66,7 @@ func TestBlocksAreRefused(t *testing.T) {
 	}
 }
 
-// TestPaymentRulesAreRefused: the error names the invalid field.
+// Invalid payment rules must be refused with an error that names the invalid field.
 func TestPaymentRulesAreRefused(t *testing.T) {
 	two := []command.Promo{{Code: holdfast.PromoCode{2}, Bps: 1}, {Code: holdfast.PromoCode{1}, Bps: 1}}
 	for _, c := range []struct {

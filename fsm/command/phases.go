@@ -22,7 +22,7 @@ type Phase struct {
 	// Addresses lists who may buy if Audience is ForAddresses. It holds the hashes of their mail addresses (see
 	// AddressCodeOf), sorted.
 	Addresses []holdfast.AccessCode
-	// Allocations lists the allocations on sale, in ascending order. Empty means the public allocation.
+	// Allocations lists the pools of seats that this phase sells, in ascending order. Empty means the public seats.
 	Allocations []holdfast.AllocationIndex
 	// SeatsPerOrder and SeatsPerPerson, if not 0, override the limits in Rules. The limit per person counts all of a
 	// buyer's seats for the event, including those from earlier phases.
@@ -51,7 +51,8 @@ const (
 	JoinLeadMsDefault = 1_800_000
 )
 
-// BeginsMs returns when the phase opens or, if it has a waiting room, when visitors may join.
+// BeginsMs returns the Unix time in milliseconds at which the phase opens or, if it has a waiting room, at which
+// visitors may join the queue.
 func (p *Phase) BeginsMs() int64 {
 	switch {
 	case !p.WaitingRoom:
@@ -70,8 +71,8 @@ func (s *EventSpec) PhaseEndMs(i int) int64 {
 	return s.Phases[i].Closes.UnixMs
 }
 
-// PhaseAt returns the index of the phase that is open at a time or, between phases, of the next one. After the last
-// phase, and for events without phases, it is len(Phases).
+// PhaseAt returns the index of the phase that is open at Unix time ms or, between phases, of the next phase. It returns
+// len(s.Phases) after the last phase, and for events without phases.
 func (s *EventSpec) PhaseAt(ms int64) int {
 	for i := range s.Phases {
 		if end := s.PhaseEndMs(i); end == 0 || ms < end {
@@ -81,9 +82,9 @@ func (s *EventSpec) PhaseAt(ms int64) int {
 	return len(s.Phases)
 }
 
-// RulesIn returns s.Rules and s.Queue, adjusted for the given phase if the event has phases. For a phase without a
-// waiting room, the returned QueueRules are disabled but keep their Identity field. The ticket limit per person works
-// only if buyers are identified in the same way in all phases.
+// RulesIn returns the sale rules and queue rules that apply in the given phase. For a phase without a waiting room, the
+// queue rules are disabled but keep their Identity field: the ticket limit per person works only if all phases identify
+// buyers in the same way.
 func (s *EventSpec) RulesIn(phase int) (Rules, QueueRules) {
 	rules, queue := s.Rules, s.Queue
 	if len(s.Phases) == 0 {
@@ -114,9 +115,9 @@ func (s *EventSpec) AllocationName(a holdfast.AllocationIndex) string {
 	return s.Allocations[a-1].Name
 }
 
-// AllocationsAt says which allocations are on sale at the Unix millisecond ms. The seats of allocation i are sold to
-// buyers who ask for allocation result[i]. For example, during a members' presale, the members' allocation maps to
-// Public, so a buyer who asks for ordinary seats gets the members' seats.
+// AllocationsAt says which allocations (pools of seats, such as those kept for members) are on sale at Unix time ms.
+// The seats of allocation i are sold to buyers who ask for allocation result[i]. For example, during a members'
+// presale, the members' allocation maps to Public, so a buyer who asks for ordinary seats gets the members' seats.
 //
 // If the current phase does not sell the public seats, Public maps to an out-of-range index that nobody can request.
 // Allocations past their Release time are treated like Public. A nil result means that each allocation maps to itself.
@@ -265,7 +266,7 @@ func (s *EventSpec) allocationTermsBody() (b []byte) {
 
 func (a Allocation) hasTerms() bool { return a.Owner != "" || a.Release.IsSet() }
 
-// Compile-time check that the largest encoded list of phases fits in a block, whose length field has 16 bits.
+// Compile-time check that the size of the largest encoded list of phases fits in its 16-bit length field.
 const _ = uint(0xFFFF - 1 - PhasesMax*(1+holdfast.NameBytesMax+2*(8+1+len(localTimeForm))+12+1+AllocationsMax) - PhaseAddressesMax*len(holdfast.AccessCode{}))
 
 func (p *Phase) append(b []byte) []byte {
@@ -303,7 +304,7 @@ func (r *reader) phases() (phases []Phase) {
 	return phases
 }
 
-// allocationTerms reads the owners and release dates of the allocations.
+// allocationTerms decodes, for each allocation (a reserved pool of seats), its owner and when it goes on public sale.
 func (r *reader) allocationTerms(allocations []Allocation) {
 	for i := range allocations {
 		a := &allocations[i]

@@ -98,9 +98,9 @@ func TestPhasesFollowTheClock(t *testing.T) {
 		phase    int
 		soldAs   []holdfast.AllocationIndex
 	}{
-		// soldAs maps each allocation to the one under which its seats are sold. In the presale, the members'
-		// allocation (1) is sold as public (0). The public seats map to index 3, which does not exist, so nobody can
-		// buy them.
+		// The seats of allocation i (a group of seats set aside) are sold as allocation soldAs[i]. In the presale, the
+		// members' seats (1) are sold as public (0). The public seats map to allocation 3, which does not exist, so
+		// nobody can buy them.
 		{0, 5_000, 0, []holdfast.AllocationIndex{3, 0, 2}},
 		{5_000, 10_000, 0, []holdfast.AllocationIndex{3, 0, 2}},
 		{19_999, 20_000, 0, []holdfast.AllocationIndex{3, 0, 2}},

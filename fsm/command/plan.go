@@ -58,7 +58,8 @@ type Accessible struct {
 // ReleaseScope is the part of the venue that must sell out before its accessible seats go on general sale.
 type ReleaseScope uint8
 
-// Accessible seats can be released when the whole venue, their section or their tier has sold out, or never.
+// Unsold accessible seats can go on general sale when the whole venue, their section or their tier has sold out, or
+// never.
 const (
 	ReleaseVenue   ReleaseScope = 0
 	ReleaseSection ReleaseScope = 1
@@ -115,8 +116,8 @@ func (r *SeatRun) extend(next *SeatRun) bool {
 	return true
 }
 
-// splitLabel splits a seat label such as "L12" into a prefix and a trailing number. step is the initial SeatRun.Step,
-// the increment between seat numbers: 1 if the label ends in a number, and 0 otherwise.
+// splitLabel splits a seat label such as "L12" into a prefix and a trailing number. step is the default increment to
+// the next seat's number: 1, or 0 if the label does not end in a number.
 func splitLabel(label string) (prefix string, number uint16, step int8) {
 	at := len(label)
 	for at > 0 && label[at-1] >= '0' && label[at-1] <= '9' {
@@ -179,7 +180,7 @@ func (row *Row) SeatList() []Seat {
 	return seats
 }
 
-// keepsSeats reports whether the updated row (next) has the same seat labels and tiers in the same order. Aisles,
+// keepsSeats reports whether next, the updated row, has the same seat labels and tiers in the same order. Aisles,
 // positions and accessibility may differ.
 func (row *Row) keepsSeats(next *Row) bool {
 	if next.Label != row.Label || next.Seats != row.Seats || next.Tier != row.Tier {
@@ -254,7 +255,7 @@ func (p Point) validate(field string) error {
 	return nil
 }
 
-// validatePlan checks the parts of the plan that are not specific to one row.
+// validatePlan checks the parts of the seating plan that are not specific to one row.
 func (s *EventSpec) validatePlan() error {
 	if len(s.Shapes) > ShapesMax {
 		return invalid("shapes", "%d shapes, at most %d", len(s.Shapes), ShapesMax)

@@ -23,7 +23,8 @@ func seatsOf(labels string) (seats []Seat) {
 }
 
 func TestRowsHaveAnyLabels(t *testing.T) {
-	// The map gives the number of SeatRuns expected for each row. A consecutively numbered row needs none.
+	// Each key is a row's seat labels. The value is the expected number of SeatRuns, the ranges in which the labels are
+	// stored. A consecutively numbered row needs none.
 	for labels, runs := range map[string]int{
 		"5 6 7":                               0,
 		"7":                                   0,

@@ -25,7 +25,7 @@ type PriceType struct {
 	TierMinor   []int64 // the price in each tier; nil for the default type
 	NeedsCode   bool    // the buyer needs an access code that unlocks this type: see CodeTerms.PriceType
 	// Removed marks a price type that was removed during the sale. Existing tickets keep the type, but buyers can no
-	// longer choose it: it has NeedsCode set, and no access code may unlock it.
+	// longer choose it: the type is set to require an access code, and no code may unlock it.
 	Removed bool
 }
 
@@ -45,7 +45,7 @@ const (
 	PriceStepsMax = 64
 )
 
-// Compile-time check that the largest encoding of Prices fits in a block, whose length field has 16 bits.
+// Compile-time check that the size of the largest encoded Prices fits in its 16-bit length field.
 const _ = uint(1<<16 - 1 - PriceTypesMax*(2+holdfast.NameBytesMax+8*TiersMax) - PriceStepsMax*(34+holdfast.NameBytesMax+8*PriceTypesMax))
 
 // PriceTypes returns the number of prices that each tier has, at least 1.
@@ -55,7 +55,7 @@ func (s *EventSpec) PriceTypes() int { return max(1, len(s.Prices.Types)) }
 // many seats of a tier are held, being paid for, or sold.
 func (s *EventSpec) PriceList(wallMs int64, taken func(holdfast.TierIndex) uint32) []int64 {
 	list := s.NormalPrices()
-	// Go backwards, so that a tier's earliest active step overwrites its later ones.
+	// Steps are temporary prices. If a tier has several active ones, the first must win, so apply them in reverse.
 	for i := len(s.Prices.Steps) - 1; i >= 0; i-- {
 		if step := &s.Prices.Steps[i]; (!step.Until.IsSet() || wallMs < step.Until.UnixMs) && (step.Seats == 0 || taken(step.Tier) < step.Seats) {
 			copy(list[int(step.Tier)*s.PriceTypes():], step.TypeMinor)

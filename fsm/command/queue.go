@@ -17,29 +17,29 @@ type OpenQueue struct {
 	Secret holdfast.QueueSecret
 }
 
-// JoinBatch adds Count visitors to the queue. Instead of their keys, it carries only the root of a Merkle tree of the
-// keys (see package draw). The result has the first visitor's queue number; the others are numbered consecutively, in
-// the order of the tree's leaves.
+// JoinBatch adds Count visitors to the queue. To stay small, it carries only a Merkle root over the keys that identify
+// the visitors (see package draw). The result has the first visitor's queue number; the others are numbered
+// consecutively, in the order of the tree's leaves.
 type JoinBatch struct {
 	Header
 	Count uint16 // number of entries, 1 to JoinBatchEntriesMax
 	Root  [32]byte
-	// Leaves is an alternative to Count and Root, which must then be zero. It lists the hash of each visitor's key (see
-	// draw.Leaf), for at most JoinLeavesMax visitors. The shard remembers these hashes, so a visitor who is listed
-	// again keeps their first queue entry. Result.Entries has the entry of each listed visitor.
+	// Leaves lists the visitors individually, by the hashes of their keys (see draw.Leaf). It has at most JoinLeavesMax
+	// items, and if it is set, Count and Root must be zero. The shard remembers these hashes, so a visitor who joins
+	// twice keeps their first queue entry. The visitors' entries are returned in Result.Entries.
 	Leaves [][32]byte
 }
 
-// JoinedEntry is a queue entry with the proof that it is part of a JoinBatch.
+// JoinedEntry holds a visitor's queue number and a Merkle proof that a JoinBatch command added that visitor.
 type JoinedEntry struct {
 	QueueNumber holdfast.QueueNumber
 	Index       uint16     // index within the batch
 	Path        [][32]byte // Merkle path from the entry to the batch's root
 }
 
-// Draw runs the lottery that puts the waiting visitors in random order. Only those who joined before the cut-off time
-// take part. If the event has neither a scheduled cut-off nor a randomness beacon, the cut-off is the time of this
-// command.
+// Draw runs the lottery that puts the waiting visitors in random order. Only those who joined before a cut-off time
+// take part. If the event has no scheduled cut-off and needs no public random value, everyone who has joined so far
+// takes part.
 type Draw struct {
 	Header
 	Beacon holdfast.BeaconRound // public randomness that seeds the draw; zero if there is none
@@ -53,16 +53,16 @@ type Proof struct {
 	Path        [][32]byte // Merkle path of at most MerklePathMax hashes
 }
 
-// StartSession starts the shopping session of a visitor who has been called from the queue. Repeating it during the
-// session returns OK.
+// StartSession lets a visitor enter the shop when their turn in the queue has come. Repeating it while the visitor is
+// still shopping returns OK.
 type StartSession struct {
 	Header
 	Proof
 }
 
 // AdvanceQueue gives the next Count visitors in the queue their turn, or fewer if the event's rules or the free seats
-// do not allow more. The other fields only save the state of the leader's admission controller (package
-// node/admission), so that a new leader can continue from that state.
+// do not allow more. The other fields save the state from which the leader computes how fast to admit visitors (package
+// node/admission), so that a new leader can continue with it.
 type AdvanceQueue struct {
 	Header
 	Count             uint32
@@ -103,8 +103,8 @@ type LeaveQueue struct {
 	Proof
 }
 
-// JoinWaitlist puts a visitor on the waitlist for Count adjacent public seats, optionally in a given section or tier.
-// If the visitor is already on the list, it updates their request and keeps their rank.
+// JoinWaitlist puts a visitor on the waitlist for Count adjacent seats, optionally in a given section or tier. Only
+// seats on public sale are offered. A visitor who is already on the list keeps their position, with the new request.
 type JoinWaitlist struct {
 	Header
 	Proof
@@ -112,17 +112,17 @@ type JoinWaitlist struct {
 	Tier    holdfast.TierIndex    // the wanted tier, or AnyTier
 	Count   uint8                 // number of seats, 1 to UnitsPerHoldMax
 
-	// WithoutEntry is set for a buyer who has no queue entry. In that case only Proof.Key is used, and Offer is
-	// required.
+	// WithoutEntry is set for a buyer who has not joined the queue. Such a buyer must set Offer; of the Proof, only Key
+	// is used.
 	WithoutEntry bool
-	// If Offer is set, the buyer is emailed when seats are offered. Offer is the id of the hold that will reserve those
-	// seats (see holdfast.NewOfferID). Person is the buyer's email address, encrypted for that hold.
+	// If Offer is set, the buyer gets an email when seats become available. Offer is the id for the hold that will
+	// reserve those seats (see holdfast.NewOfferID). Person is the buyer's encrypted email address.
 	Offer  holdfast.HoldID
 	Person []byte
 }
 
-// ClaimOffer transfers an emailed waitlist offer to the buyer who opened the email's link. This is needed because the
-// same person has a different buyer id on another device. The deadline does not change.
+// ClaimOffer transfers seats that were offered by email to someone on the waitlist. They go to the buyer who opened the
+// email's link, because the same person has a different buyer id on each device. The deadline does not change.
 type ClaimOffer struct {
 	Header
 	Hold  holdfast.HoldID
@@ -162,7 +162,7 @@ func appendHashes(b []byte, hashes [][32]byte) []byte {
 	return b
 }
 
-// Append appends the command's binary encoding to b. Without a beacon round it has no body.
+// Append appends the command's binary encoding to b. If c.Beacon is zero, only the header is encoded.
 func (c *Draw) Append(b []byte) []byte {
 	b, at := c.begin(b, KindDraw)
 	if !c.Beacon.IsZero() {

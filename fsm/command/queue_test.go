@@ -226,8 +226,8 @@ func TestQueueRuleErrorsNameTheField(t *testing.T) {
 		{"queue.beacon.genesis", func(l *command.QueueRules) { l.Beacon.GenesisMs = 0 }},
 		{"queue.beacon.period", func(l *command.QueueRules) { l.Beacon.PeriodMs = command.BeaconPeriodMsMin - 1 }},
 		{"queue.beacon.round", func(l *command.QueueRules) { l.Beacon.Round = command.BeaconRoundMax + 1 }},
-		// Invalid: the beacon publishes its random value for round 2 exactly at the draw's cut-off time. The draw must
-		// use a value that is published later.
+		// Invalid: the draw's public random value must be published after the deadline for joining, but value number 2
+		// appears exactly at that deadline.
 		{"queue.beacon.round", func(l *command.QueueRules) { l.Beacon.Round = 2 }},
 		{"", func(l *command.QueueRules) { l.Beacon.Round = 3 }},
 	} {
@@ -258,8 +258,7 @@ func TestQueueRulesHaveDefaults(t *testing.T) {
 	}
 }
 
-// TestSameDrawComparesEveryCommittedField: some rules must not change after the queue was opened. SameDrawSettings must
-// compare all of them.
+// The draw's settings must not change once the queue has opened. SameDrawSettings must detect a change to any of them.
 func TestSameDrawComparesEveryCommittedField(t *testing.T) {
 	l := command.QueueRules{Enabled: true}
 	for _, change := range []func(*command.QueueRules){
@@ -288,8 +287,8 @@ func TestASecretDoesNotPrint(t *testing.T) {
 	}
 }
 
-// An event must not override the genesis time or period of Quicknet, the public drand beacon. Otherwise it could base
-// its draw on a round that is already published.
+// The draw can use random values that drand's Quicknet service publishes on a fixed schedule. An event must not
+// override that schedule, or it could base its draw on a value that is already public.
 func TestQuicknetHasFixedTimes(t *testing.T) {
 	spec := command.EventSpec{Name: "evening", Currency: "eur", Tiers: []command.Tier{{Name: "seat", PriceMinor: 100}},
 		Sections: []command.Section{{Name: "Stalls", Rows: []command.Row{{Label: "A", First: 1, Seats: 3, Tier: holdfast.AnyTier}}}}}

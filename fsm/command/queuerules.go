@@ -64,7 +64,7 @@ const (
 	CeilingMax  = 1 << 20
 	RateMax     = 1 << 20
 
-	// InstantMsMax limits times to the year 9999.
+	// InstantMsMax is the latest time allowed, in Unix milliseconds: the end of the year 9999.
 	InstantMsMax = 253_402_300_799_999
 	// BeaconRoundMax and BeaconPeriodMsMin prevent overflows when converting between times and rounds of the randomness
 	// beacon.

@@ -26,8 +26,8 @@ type Placement struct {
 	Removed  bool   // the organizer deleted this seat, so it stays blocked
 }
 
-// Position converts a seat's index in this stored row to its position in the row as the organizer wrote it. It returns
-// false if the seat was removed.
+// Position returns a seat's position in the row as the organizer now describes it, or false if the seat was removed.
+// The position can differ from the seat's stored index, because stored seats never move when a row is edited.
 func (row *Row) Position(seat uint32) (uint32, bool) {
 	if row.Placements == nil {
 		return seat, true
@@ -60,7 +60,7 @@ func (s *EventSpec) RemovedUnits() map[SeatLocation]int {
 	return units
 }
 
-// RemovalKey returns the map key that the given seat or standing place would have in the result of RemovedUnits.
+// RemovalKey returns the key for looking up a seat or standing place in the map from EventSpec.RemovedUnits.
 func (l *Layout) RemovalKey(unit holdfast.SeatIndex) SeatLocation {
 	at, _ := l.SeatLocation(unit)
 	if l.spec.Sections[at.Section].General() {
@@ -105,8 +105,8 @@ func rowsByLabel(rows []Row) map[string][]int {
 	return all
 }
 
-// joinRows merges the stored rows listed in parts into one row, as the organizer wrote it. ok is false unless the parts
-// together have exactly one seat for each position in that row.
+// joinRows rebuilds a row that is stored in several parts, given by their indexes in stored. ok is false unless the
+// parts together have exactly one seat for each position in the row.
 func joinRows(stored []Row, parts []int) (row Row, ok bool) {
 	first := &stored[parts[0]]
 	if first.Placements == nil {
@@ -203,8 +203,8 @@ func (r *reader) removed() (all []Removal) {
 	return all
 }
 
-// storedFormBody encodes the fields that only the cluster's stored copy of a spec has (MergedInto adds them): which
-// tiers and price types were removed, and the rows' Placements. It returns nil if there are none.
+// storedFormBody encodes the fields that the cluster adds to a spec when an organizer edits the event: the removed
+// tiers and price types, and the seats' positions in edited rows. It returns nil if there are none.
 func (s *EventSpec) storedFormBody() (b []byte) {
 	var tiers, types uint64
 	for i := range s.Tiers {

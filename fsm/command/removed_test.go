@@ -39,8 +39,7 @@ func TestSmallerEventsKeepTheirUnits(t *testing.T) {
 	rows[2].Label = "D"
 	next.Sections = []command.Section{{Name: "box", Capacity: 4}, next.Sections[2], next.Sections[0]}
 	next.Sections[1].Capacity = 70
-	// The allocation still covers row C and the floor section. Their indexes have changed, so refer to them by the new
-	// ones.
+	// The allocation covers row C and the floor section, as before, but their indexes have changed.
 	next.Allocations[0].Spans = []command.Span{{Section: 2, Row: 1, Last: 3}, {Section: 1, Last: 9}}
 	merged := next.MergedInto(&old)
 	if err := merged.Validate(); err != nil {

@@ -25,7 +25,7 @@ type Result struct {
 	Alternatives []holdfast.SeatIndex
 	// RemainingLimit is how many more tickets the buyer may take for this event.
 	RemainingLimit uint16
-	// RetryAfterMs is the time until a retry can succeed, for example the end of a cool-down.
+	// RetryAfterMs is how long the caller must wait before a retry can succeed.
 	RetryAfterMs uint32
 	// Commands that manage events return the event's id, its shard, and the version of its spec.
 	Event   holdfast.EventID
@@ -37,13 +37,14 @@ type Result struct {
 	QueueNumber holdfast.QueueNumber
 	Position    holdfast.QueuePosition
 	CalledUpTo  holdfast.QueuePosition
-	// SessionDeadline is when the visitor's session or turn ends.
+	// SessionDeadline is when the visitor's time to enter the shop, or to stay in it, ends.
 	SessionDeadline holdfast.Clock
 	// OrderState is the state of the order that the command acted on.
 	OrderState holdfast.OrderState
 	// Effect identifies the task, such as a refund, that the command added to the outbox.
 	Effect holdfast.EffectID
-	// Entries has one queue entry for each visitor listed in the command's JoinBatch.Leaves, in the same order.
+	// Entries answers a JoinBatch command: it has one queue entry for each visitor that the command lists, in the same
+	// order.
 	Entries []JoinedEntry
 }
 

@@ -29,7 +29,7 @@ type EventSpec struct {
 	PaymentRules PaymentRules // fees, tax and payment account; if zero, the shard does not manage payments
 	Prices       Prices       // price types and early-bird steps; if zero, each tier has one price
 	Questions    []Question   // asked at the checkout
-	// Accessible and Shapes are part of the event's seating plan. Their types are described in plan.go.
+	// Accessible has the rules for selling accessible seats. Shapes are areas of the seat map, such as the stage.
 	Accessible Accessible
 	Shapes     []Shape
 	// Organization is the event's owner, and cannot be changed. The organization's users may see and edit the event. If
@@ -93,7 +93,7 @@ type Section struct {
 // General reports whether the section is general admission.
 func (s *Section) General() bool { return len(s.Rows) == 0 }
 
-// Row is a row of seats. A plain row has adjacent seats, whose numbers count up from First.
+// A Row is a row of seats. In the simplest case, its seats are adjacent and their numbers count up from First.
 type Row struct {
 	Label      string
 	First      uint16             // number of the first seat; 0 if there are Runs
@@ -425,7 +425,6 @@ func DecodeSpec(b []byte) (EventSpec, error) {
 	return s, r.done()
 }
 
-// The spec method decodes an EventSpec and validates it.
 func (r *reader) spec() (s EventSpec) {
 	s.Name = r.text("name", holdfast.NameBytesMax)
 	s.Title = r.text("title", holdfast.NameBytesMax)

@@ -87,7 +87,7 @@ func (r *reader) waitlistOrPostponement(tag uint8, s *EventSpec) {
 	}
 }
 
-// Published reports whether visitors may see the event: see Stage.
+// Published reports whether visitors may see the event.
 func (s *EventSpec) Published(sale holdfast.SaleState, queue holdfast.QueueState) bool {
 	if s.Stage != StageUnset {
 		return s.Stage == StagePublished || s.Stage == StageCancelled

@@ -16,8 +16,8 @@ func TestPromotionHashesAreStable(t *testing.T) {
 	}
 }
 
-// TestIdempotencyKeysAreStable: a request must have the same key before and after an upgrade of the frontends, because
-// shards remember keys for a day.
+// A request must map to the same idempotency key before and after an upgrade of the frontends, because shards remember
+// these keys for a day to recognize retries.
 func TestIdempotencyKeysAreStable(t *testing.T) {
 	const want = "01020304050607085f3686c26440cd2b"
 	key := command.NewIdempotencyKey("press", command.KindSwap, holdfast.BuyerID{1, 2, 3, 4, 5, 6, 7, 8, 9}, holdfast.HoldID{5})

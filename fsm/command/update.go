@@ -12,9 +12,9 @@ import (
 // updated one. Holds, orders and access codes refer to seats, tiers and phases by index, so an update must not change
 // what an index means. Throughout the file, next is the updated spec.
 
-// ForbiddenChange checks whether the spec s can be updated to next without renumbering or redefining existing seats. If
-// not, it returns the first offending field and the reason. Otherwise both strings are empty. Tiers, sections and rows
-// may be appended, and general admission may grow. Title, prices, rules and allocations may change freely.
+// ForbiddenChange checks whether the spec s can be replaced by `next` without renumbering or redefining existing seats.
+// If not, it returns the first offending field and the reason. Otherwise both strings are empty. Tiers, sections and
+// rows may be appended, and general admission may grow. Title, prices, rules and allocations may change freely.
 func (s *EventSpec) ForbiddenChange(next *EventSpec) (field, reason string) {
 	switch {
 	case next.Name != s.Name:
@@ -46,9 +46,9 @@ func (s *EventSpec) ForbiddenChange(next *EventSpec) (field, reason string) {
 	return "", ""
 }
 
-// ChangeThatBreaksCodes checks whether next would break access codes, which refer to phases and allocations
-// by index. It returns the field name and an error message for the first phase or allocation that is moved, renamed or
-// removed.
+// ChangeThatBreaksCodes checks whether the updated spec `next` would break existing access codes, which refer to phases
+// and allocations by index. It returns the field name and an error message for the first phase or allocation that is
+// moved, renamed or removed.
 func (s *EventSpec) ChangeThatBreaksCodes(next *EventSpec) (field, reason string) {
 	for i := range s.Phases {
 		if i >= len(next.Phases) || next.Phases[i].Name != s.Phases[i].Name {
@@ -82,10 +82,9 @@ func (s *Section) forbiddenChange(next *Section) (field, reason string) {
 	return "", ""
 }
 
-// Conflict checks whether the event can be updated to next. If not, it returns the offending field and the reason. It
-// applies the rules of ForbiddenChange, with two exceptions: a seat that is neither held nor sold may change its label
-// or tier, and a tier without buyers may be renamed. blockingUnits lists up to ResultSeatsMax held or sold seats that
-// the update would change.
+// Conflict checks whether the event's spec can be replaced by `next`. If not, it returns the offending field and the
+// reason. A held or sold seat must keep its label, its tier and that tier's name; ForbiddenChange has the other rules.
+// blockingUnits lists up to ResultSeatsMax held or sold seats that the update would change.
 func (l *Layout) Conflict(next *EventSpec, taken func(holdfast.SeatIndex) bool) (field, reason string, blockingUnits []holdfast.SeatIndex) {
 	s := l.spec
 	if field, reason = s.ForbiddenChange(next); field == "" {
@@ -108,7 +107,7 @@ func (l *Layout) Conflict(next *EventSpec, taken func(holdfast.SeatIndex) bool) 
 	return field, "buyers have seats whose label or tier would change: move or refund them first, or keep these seats as they are", blockingUnits
 }
 
-// relabelled returns a copy of s that has the tier names, seat labels and seat tiers of next.
+// relabelled returns a copy of s with the tier names, seat labels and seat tiers taken from the spec `next`.
 func (s EventSpec) relabelled(next *EventSpec) *EventSpec {
 	s.Tiers, s.Sections = slices.Clone(s.Tiers), slices.Clone(s.Sections)
 	for i := range min(len(s.Tiers), len(next.Tiers)) {
@@ -176,8 +175,8 @@ func (l *Layout) WithAllocations(allocationOf []holdfast.AllocationIndex) EventS
 	return next
 }
 
-// Reallocated returns the held and sold seats that the updated spec, next, would move to a different allocation.
-// Allocations are compared by name. next must contain every existing seat.
+// Reallocated returns the held and sold seats that the updated spec `next` would move to a different allocation (a pool
+// of seats, such as "press"). Allocations are matched by name. `next` must contain every existing seat.
 func (l *Layout) Reallocated(next *EventSpec, taken func(holdfast.SeatIndex) bool) (units []holdfast.SeatIndex) {
 	before, after := l.Allocations(l.spec), l.Allocations(next)
 	for u := range holdfast.SeatIndex(len(before)) {
@@ -200,8 +199,9 @@ type Renumbering struct {
 	rows    map[SeatLocation]map[string]holdfast.SeatIndex // caches the results of findRow
 }
 
-// Renumber returns the mapping from the layout's spec to an updated spec. If fromScratch is true, all seats get new
-// indexes, which is allowed while the event is a draft. Otherwise they keep their indexes.
+// Renumber returns a mapping from the indexes in the event's current spec to those in the updated spec `next`. If
+// fromScratch is true, all seats get new indexes, which is allowed while the event is a draft. Otherwise they keep
+// their indexes.
 func (l *Layout) Renumber(next *EventSpec, fromScratch bool) *Renumbering {
 	r := &Renumbering{from: l, next: next, rows: map[SeatLocation]map[string]holdfast.SeatIndex{}}
 	if !fromScratch {
@@ -239,8 +239,8 @@ func (r *Renumbering) Unit(unit holdfast.SeatIndex) (holdfast.SeatIndex, bool) {
 	return unit, ok && exists && there.Seat == at.Seat
 }
 
-// findRow looks up a row of the old event spec in the updated spec. It returns a map from each seat's label to its new
-// index. For a general-admission section, the map has only the key "", with the index of the first place.
+// findRow takes the location of a row in the event's old spec, and returns the new index of each of its seats, by
+// label. For a general-admission section, the map has only the key "", with the index of the first place.
 func (r *Renumbering) findRow(at SeatLocation) map[string]holdfast.SeatIndex {
 	units, old := map[string]holdfast.SeatIndex{}, &r.from.spec.Sections[at.Section]
 	section := matchingIndex(r.from.spec.Sections, r.next.Sections, int(at.Section), func(a, b Section) bool {
@@ -275,9 +275,9 @@ func (r *Renumbering) MayBreakAccessCodes() bool {
 		slices.ContainsFunc(r.next.Prices.Types, func(t PriceType) bool { return t.Removed })
 }
 
-// Terms translates the indexes in an access code's terms to the updated spec. The translation fails if the code refers
-// to something that the update removes. Terms then returns the spec's field, such as "phases", and the name of the
-// removed item.
+// Terms translates the indexes in an access code's terms (its phase, price type and so on) to match the event's updated
+// spec. If the update removes an item that the code refers to, Terms instead returns the item's field, such as
+// "phases", and its name.
 func (r *Renumbering) Terms(t CodeTerms) (translated CodeTerms, field, name string) {
 	s := r.from.spec
 	if i := int(t.Phase) - 1; i >= 0 && i < len(s.Phases) {

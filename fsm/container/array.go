@@ -40,8 +40,8 @@ type Array[T any] struct {
 	pool      *Pool[T]  // recycles pages; if nil, pages are allocated normally
 }
 
-// A leaf is a group of 64 pages. Each leaf and page has a generation: the array's viewCount when the leaf or page was
-// created. Views with a higher number were frozen later, so they share that leaf or page with the array.
+// A leaf is a group of 64 pages. The generation of a leaf or page is the number of views (read-only copies of the
+// array) that had been made when it was created. Only views made after that can share it with the array.
 type leaf[T any] struct {
 	generation uint64
 	pages      [pagesPerLeaf]page[T]
@@ -52,15 +52,14 @@ type page[T any] struct {
 	items      []T // the items in use; the capacity is a whole page
 }
 
-// viewRef tracks a frozen view that may still share pages with the array.
+// viewRef tracks a read-only view that may still share pages with the array.
 type viewRef struct {
 	number uint64 // sequence number of the view, starting at 1
 	pin    *Pin
 }
 
-// A Pin marks frozen views as in use: until it is released, their arrays copy a shared page before writing to it. One
-// pin can cover the views of many arrays. The reader may release it from any goroutine, and each array notices at its
-// next write.
+// A Pin keeps read-only views (see Array.Freeze) unchanged: until it is released, an array copies a page that such a
+// view uses before writing to it. One pin can cover the views of many arrays. Any goroutine may release it.
 type Pin struct{ released atomic.Bool }
 
 // Release declares that the frozen views protected by this pin are no longer in use. It may be called more than once
@@ -128,7 +127,7 @@ func (a *Array[T]) Freeze(pin *Pin) Array[T] {
 	return Array[T]{leaves: slices.Clone(a.leaves), count: a.count, shift: a.shift, frozen: true}
 }
 
-// Discard empties the array. Its pages go back to the pool, except those that a frozen view still uses.
+// Discard empties the array. Its pages go back to the pool, except those that a read-only view still uses.
 func (a *Array[T]) Discard() {
 	newest := a.newestView()
 	if a.pool != nil {
@@ -143,7 +142,7 @@ func (a *Array[T]) Discard() {
 	*a = Array[T]{pool: a.pool}
 }
 
-// copyShared makes private copies of a page and its leaf if a frozen view still uses them.
+// copyShared copies a page, and the group of pages (leaf) that holds it, if a read-only view still uses them.
 func (a *Array[T]) copyShared(pageIndex uint32) {
 	if a.frozen {
 		invariant.Fail("write to a frozen view")
@@ -177,7 +176,7 @@ func (a *Array[T]) newestView() uint64 {
 	return a.views[len(a.views)-1].number
 }
 
-// dropReleased removes released views from the list.
+// dropReleased removes the views that are no longer in use from a.views.
 func (a *Array[T]) dropReleased() {
 	a.views = slices.DeleteFunc(a.views, func(s viewRef) bool { return s.pin.Released() })
 	if len(a.views) == 0 {
@@ -206,13 +205,13 @@ func pageShift[T any]() (shift uint8) {
 // limits its size with Trim.
 type Pool[T any] struct{ free [][]T }
 
-// Put adds a page to the pool.
+// Put adds a spare memory page to the pool, for reuse.
 func (p *Pool[T]) Put(items []T) { p.free = append(p.free, items[:cap(items)]) }
 
 // Len returns the number of spare pages.
 func (p *Pool[T]) Len() int { return len(p.free) }
 
-// Take returns a zeroed page of n items. All pages of one pool must have the same length.
+// Take returns a zeroed memory page of n items. All pages of one pool must have the same length.
 func (p *Pool[T]) Take(n int) []T {
 	last := len(p.free) - 1
 	if last < 0 {

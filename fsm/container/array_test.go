@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// frozenPages is a view of an array, with its expected contents.
+// frozenPages is a read-only snapshot of an array, with its expected contents.
 type frozenPages struct {
 	view Array[uint64]
 	pin  *Pin
@@ -87,8 +87,8 @@ func TestFrozenViewsDoNotChange(t *testing.T) {
 	})
 }
 
-// TestPagesAreCopiedOnlyWhileShared: while a view exists, the first write to a page copies it. Without views, nothing
-// is copied.
+// While a read-only view of the array exists, the first write to a memory page must copy that page. Without views,
+// nothing is copied.
 func TestPagesAreCopiedOnlyWhileShared(t *testing.T) {
 	var p Array[uint64]
 	p.Grow(3 << pageShift[uint64]())

@@ -47,8 +47,7 @@ const (
 	// cellsMovedPerAdd is the minimum number of cells that each Add moves to the new table while the index grows.
 	// Moving is thus much faster than adding, so the old table cannot fill up before it has been emptied.
 	cellsMovedPerAdd = 16
-	// tableSizeMin is the size of the smallest table.
-	tableSizeMin = cellsPerPage
+	tableSizeMin     = cellsPerPage
 )
 
 // tableSize returns the size at which a table with n records is 80% full, but at least tableSizeMin.
@@ -89,7 +88,7 @@ func (x *Index) Add(hash uint64, slot uint32) {
 	x.count++
 }
 
-// Remove removes a slot, which must be in the index.
+// Remove removes a record's slot number from the index. It must have been added under this hash.
 func (x *Index) Remove(hash uint64, slot uint32) {
 	table := x.tableFor(hash)
 	found, at := table.find(hash, func(s uint32) bool { return s == slot })
@@ -129,11 +128,10 @@ func (x *Index) tableFor(hash uint64) *hashTable {
 	return &x.current
 }
 
-// moveCells moves a few cells from the old table to the new one while the index grows. It stops only at a cell that is
-// empty or in the position that its hash prefers (its home), so that no probe sequence is split between the tables.
+// moveCells moves a few cells from the old hash table to the new one while the index grows. To avoid splitting a probe
+// sequence between the tables, it stops only at an empty cell or at one in its home position (given by its hash).
 //
-// Cells are moved in hash order, so each belongs after all cells that are already in the new table. It can therefore be
-// appended without shifting any other.
+// Cells are moved in hash order, so each can be appended to the new table without shifting any other.
 func (x *Index) moveCells() {
 	next := uint32(0) // position after the cell that this step appended last
 	for n := 0; ; n++ {
@@ -237,7 +235,7 @@ func (t *hashTable) remove(i uint32) {
 	t.pages[i/cellsPerPage][i%cellsPerPage] = 0
 }
 
-// page returns the page of cell i, which is allocated if necessary.
+// page returns the page that contains cell i, allocating the page if necessary.
 func (t *hashTable) page(i uint32, pool *Pool[uint64]) []uint64 {
 	k := int(i / cellsPerPage)
 	if t.pages == nil {
@@ -254,10 +252,9 @@ func (t *hashTable) page(i uint32, pool *Pool[uint64]) []uint64 {
 	return t.pages[k]
 }
 
-// SeedFrom derives a state machine's hash seed from b, which is taken from the first log entry that it applies or the
-// snapshot that it restores. Unlike a random seed, this keeps runs reproducible. An attacker still cannot predict the
-// seed, because an entry contains the leader's clock and other clients' random ids. Replicas may have different seeds,
-// since no result depends on them.
+// SeedFrom derives a state machine's hash seed from b, which comes from its first log entry or restored snapshot.
+// Unlike a random seed, this keeps runs reproducible. An attacker still cannot predict it, because an entry contains
+// the leader's clock and other clients' random ids. Replicas may have different seeds; results do not depend on them.
 func SeedFrom(b []byte) uint64 { return Hash(0, b) }
 
 // Hash hashes a key of any length. Each bit of the key and the seed changes about half of the result's bits.

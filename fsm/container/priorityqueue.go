@@ -124,5 +124,5 @@ func (q *PriorityQueue) walk(tree uint32, yield func(uint32) bool) bool {
 	return q.walk(n.left, yield) && yield(tree) && q.walk(n.right, yield)
 }
 
-// Len returns the number of record slots in the queue.
+// Len returns the number of items in the queue.
 func (q *PriorityQueue) Len() int { return q.count }

@@ -14,8 +14,8 @@ import (
 // only one goroutine may write, and the pointers returned by At and Edit are short-lived.
 type Slab[T any] struct {
 	records Array[T] // slot n is at index n-1
-	// For an occupied slot, next holds slotInUse. Free slots form a stack: for each of them, next holds the free slot
-	// below it, or 0 at the bottom.
+	// next[slot] is slotInUse if the slot is occupied. Otherwise it is the next slot in the stack of free slots, or 0
+	// at the bottom.
 	next  Array[uint32]
 	free  uint32 // top of the stack of free slots
 	inUse int

@@ -53,7 +53,7 @@ const _ = uint(bucketMicros*bucketCount - 2*holdfast.ClockDeltaMax/1000)
 
 func bucketOf(at holdfast.Clock) uint32 { return uint32(at / bucketMicros % bucketCount) }
 
-// Add sets a deadline for a slot. It must be later than the clock passed to the last call of Due.
+// Add sets a deadline for the record in the given slot. The deadline must not be before the time last passed to Due.
 func (w *Wheel) Add(slot uint32, at holdfast.Clock) {
 	if w.buckets == nil {
 		w.buckets = make([]uint32, bucketCount)
@@ -73,7 +73,7 @@ func (w *Wheel) Add(slot uint32, at holdfast.Clock) {
 	w.count++
 }
 
-// Remove cancels a slot's deadline. The slot must have one.
+// Remove cancels the deadline of the record in the given slot. It panics if there is none.
 func (w *Wheel) Remove(slot uint32) {
 	if !w.Has(slot) {
 		invariant.Fail("slot %d has no deadline to remove", slot)
@@ -91,8 +91,8 @@ func (w *Wheel) Remove(slot uint32) {
 	w.count--
 }
 
-// Due appends to slots every slot whose deadline is at or before clock, ordered by deadline and then by idOf. The
-// caller must remove those slots from the wheel before calling Due again.
+// Due finds the records whose deadline is at or before the given time, and appends their indexes to slots. They are
+// ordered by deadline, then by hold id. The caller must remove them from the wheel before calling Due again.
 func (w *Wheel) Due(clock holdfast.Clock, slots []uint32, idOf func(slot uint32) holdfast.HoldID) []uint32 {
 	from, to := w.now/bucketMicros, clock/bucketMicros
 	w.now = max(w.now, clock)
@@ -124,13 +124,13 @@ func (w *Wheel) Due(clock holdfast.Clock, slots []uint32, idOf func(slot uint32)
 	return slots
 }
 
-// Has reports whether the slot has a deadline.
+// Has reports whether the record in the given slot has a deadline.
 func (w *Wheel) Has(slot uint32) bool {
 	return int(slot) < w.links.Len() && w.links.At(slot).inUse
 }
 
-// Deadline returns the slot's deadline.
+// Deadline returns the deadline of the record in the given slot.
 func (w *Wheel) Deadline(slot uint32) holdfast.Clock { return w.links.At(slot).at }
 
-// Len returns the number of slots that have a deadline.
+// Len returns the number of deadlines in the timing wheel.
 func (w *Wheel) Len() int { return w.count }

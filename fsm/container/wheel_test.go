@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// wheelModel is a simple, slow reference implementation of Wheel. It maps each slot to its deadline.
+// wheelModel is a simple, slow reference implementation of the timer wheel. It maps each timer to its deadline.
 type wheelModel map[uint32]holdfast.Clock
 
 func (m wheelModel) due(clock holdfast.Clock, idOf func(uint32) holdfast.HoldID) []uint32 {
@@ -30,7 +30,7 @@ func (m wheelModel) due(clock holdfast.Clock, idOf func(uint32) holdfast.HoldID)
 	return slots
 }
 
-// scrambledID returns IDs whose order differs from the order of their slots.
+// scrambledID maps a slot number to a hold ID, such that sorting by ID and by slot give different orders.
 func scrambledID(slot uint32) (id holdfast.HoldID) {
 	binary.BigEndian.PutUint32(id[:], slot*2654435761)
 	return id
@@ -75,8 +75,8 @@ func TestWheelAgainstAModel(t *testing.T) {
 				for i, slot := range got {
 					w.Remove(slot)
 					delete(want, slot)
-					// Give some expired slots a new deadline at once, as the state machine does when it starts a
-					// payment's grace period.
+					// Restart some expired timers at once, as the state machine does when it gives a payment extra
+					// time.
 					if i%3 == 0 {
 						want[slot] = clock + 15_000_000
 						w.Add(slot, want[slot])

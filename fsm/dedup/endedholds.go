@@ -68,7 +68,7 @@ func (e *EndedHolds) Find(id holdfast.HoldID) (holdfast.Outcome, bool) {
 	return e.ring.At(position - 1).outcome, true
 }
 
-// Len returns the number of holds.
+// Len returns the number of ended holds that are remembered.
 func (e *EndedHolds) Len() int { return e.ring.Len() }
 
 // Freeze returns a read-only copy for a snapshot. Only Write may be called on it.
@@ -76,7 +76,8 @@ func (e *EndedHolds) Freeze(pin *container.Pin) EndedHolds {
 	return EndedHolds{ring: e.ring.Freeze(pin), next: e.next}
 }
 
-// Write writes the holds to a snapshot, oldest first, so that the bytes do not depend on where the ring starts.
+// Write writes the ended holds to a snapshot, oldest first, so that the bytes do not depend on where the ring buffer
+// starts.
 func (e *EndedHolds) Write(f *frame.Writer) {
 	n := uint32(e.ring.Len())
 	f.U32(n)
@@ -88,7 +89,7 @@ func (e *EndedHolds) Write(f *frame.Writer) {
 	}
 }
 
-// Read restores what Write wrote.
+// Read restores the ended holds from a snapshot.
 func (e *EndedHolds) Read(f *frame.Reader) {
 	for range f.Count("ended holds", EndedHoldsMax) {
 		id, outcome := f.ID(), holdfast.Outcome(f.U8())

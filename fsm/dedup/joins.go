@@ -9,10 +9,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
-// Joins remembers who has joined one waiting room, so that a visitor who joins again gets the same queue entry.
-// Visitors join in batches, and each is identified by a "leaf": the hash of the visitor's key, which is a leaf of the
-// batch's Merkle tree (see package draw). Only batches that list their leaves are stored: see command.JoinBatch.Leaves.
-// A visitor takes 40 bytes, plus about 60 in the map. The zero value is an empty table.
+// Joins remembers who has joined one waiting room, so that a visitor who joins again gets the same queue entry. A
+// visitor is identified by a "leaf", the hash of their key in a Merkle tree (see package draw). Only visitors listed in
+// command.JoinBatch.Leaves are stored. Each takes about 100 bytes. The zero value is an empty table.
 type Joins struct {
 	visitors   container.Array[join] // in the order of their queue numbers
 	slotByLeaf map[draw.Hash]uint32  // a slot is an index into visitors; not stored in snapshots
@@ -27,8 +26,8 @@ type join struct {
 // Len returns the number of visitors.
 func (j *Joins) Len() int { return j.visitors.Len() }
 
-// Missing returns the Merkle leaves of those visitors who are not in the table yet. It keeps the order of leaves and
-// drops duplicates.
+// Missing takes the hashes (leaves) that identify visitors, and returns those that are not in the table yet, in the
+// same order and without duplicates.
 func (j *Joins) Missing(leaves []draw.Hash) (missing []draw.Hash) {
 	seen := make(map[draw.Hash]bool, len(leaves))
 	for _, leaf := range leaves {
@@ -39,8 +38,8 @@ func (j *Joins) Missing(leaves []draw.Hash) (missing []draw.Hash) {
 	return missing
 }
 
-// Add stores a batch of visitors, each identified by a Merkle leaf, and numbers them from first. Pass only leaves that
-// the method Missing has returned.
+// Add stores visitors who have joined the queue, each identified by a hash (a Merkle leaf). They get consecutive queue
+// numbers, starting at the argument first. Pass only leaves that the method Missing has returned.
 func (j *Joins) Add(first holdfast.QueueNumber, leaves []draw.Hash) {
 	if j.slotByLeaf == nil && len(leaves) > 0 {
 		j.slotByLeaf = map[draw.Hash]uint32{}
@@ -53,8 +52,8 @@ func (j *Joins) Add(first holdfast.QueueNumber, leaves []draw.Hash) {
 	}
 }
 
-// Batch returns the Merkle leaves of the batch of visitors that starts at queue number first, or nil if that batch is
-// not stored.
+// Batch returns the hashes (leaves) of the visitors who joined together in one batch. The argument is the queue number
+// of the batch's first visitor. The result is nil if that batch is not stored.
 func (j *Joins) Batch(first holdfast.QueueNumber) []draw.Hash {
 	slot := uint32(sort.Search(j.Len(), func(i int) bool { return j.visitors.At(uint32(i)).queueNumber >= first }))
 	if int(slot) == j.Len() || j.visitors.At(slot).queueNumber != first {
@@ -63,7 +62,7 @@ func (j *Joins) Batch(first holdfast.QueueNumber) []draw.Hash {
 	return j.batchAt(slot)
 }
 
-// batchAt returns the Merkle leaves of the batch of visitors that begins at j.visitors[slot].
+// batchAt returns the hashes (leaves) of the batch of visitors that begins at j.visitors[slot].
 func (j *Joins) batchAt(slot uint32) []draw.Hash {
 	leaves := make([]draw.Hash, j.visitors.At(slot).batchSize)
 	for i := range leaves {
@@ -72,8 +71,8 @@ func (j *Joins) batchAt(slot uint32) []draw.Hash {
 	return leaves
 }
 
-// Entries returns the queue entry of each visitor, identified by their Merkle leaf. It returns nil if any of them is
-// not in the table.
+// Entries returns the queue entry of each visitor, given the hashes (leaves) that identify them. It returns nil if any
+// of them is not in the table.
 func (j *Joins) Entries(leaves []draw.Hash) []command.JoinedEntry {
 	entries, trees := make([]command.JoinedEntry, len(leaves)), map[uint32]*draw.Tree{}
 	for i, leaf := range leaves {

@@ -44,9 +44,9 @@ type Request struct {
 }
 
 const (
-	// RequestsMax is the default capacity. It is enough for one day of a very large sale, and takes about 270 MB.
+	// RequestsMax is how many requests the table remembers by default: one day of a very large sale, about 270 MB.
 	RequestsMax = 4_000_000
-	// RequestsPerBuyerMax is the default limit per buyer. It is far more than a real buyer needs in a day.
+	// RequestsPerBuyerMax is the default limit on remembered requests per buyer. A real buyer sends far fewer in a day.
 	RequestsPerBuyerMax = 1000
 
 	requestLifeSeconds = uint32(holdfast.IdempotencyKeyLife / 1e9)
@@ -87,7 +87,7 @@ func (t *Requests) Full(buyer uint64) bool {
 	return t.Len() >= t.Capacity || t.countByBuyer[buyer] >= t.PerBuyerMax
 }
 
-// FullForRefusals reports whether refused requests have used up their half of the table. If so, only successful
+// FullForRefusals reports whether refused requests fill half of the table, which is their limit. If so, only successful
 // requests can be added.
 func (t *Requests) FullForRefusals() bool { return t.refusedCount >= t.Capacity/2 }
 
@@ -184,7 +184,7 @@ func (t *Requests) Write(f *frame.Writer) {
 	}
 }
 
-// Read decodes the snapshot data produced by Write.
+// Read restores the table from snapshot data that was produced by Write.
 func (t *Requests) Read(f *frame.Reader) {
 	last := uint32(0)
 	for range f.Count("requests", t.Capacity) {

@@ -21,9 +21,9 @@ import (
 // Table is the deduplication table: it keeps the outcome of every command while the command's id is valid, so that a
 // retry gets the same outcome.
 //
-// A command id starts with its expiry time. The table divides time into "spans" of 256 ms, and stores all outcomes
-// whose ids expire in the same span in one "window". When the span is over, the whole window is dropped at once. No
-// outcome is dropped early: if the table is full, the shard refuses new commands instead.
+// A command id starts with its expiry time. Outcomes whose ids expire in the same 256 ms interval are stored together,
+// in one "window". When that interval is over, the whole window is dropped at once. No outcome is dropped early: if the
+// table is full, the shard refuses new commands instead.
 //
 // A window has an append-only list of outcomes and a hash index. Snapshots store only the lists; the indexes are
 // rebuilt from them. List and index together take 26 to 32 bytes per outcome, and the client's ids are valid for 30
@@ -67,13 +67,12 @@ const (
 
 	// entryBytes is the size of an entry. The hash index needs about as many bytes again for each entry.
 	entryBytes = 16
-	// spareBytes limits the unused memory pages that are kept for reuse. Each pool keeps at most as much memory as is
-	// in use, plus this amount.
+	// spareBytes limits how much freed memory a pool keeps for reuse: as much as is in use, plus spareBytes.
 	spareBytes = 4 << 20
 )
 
-// Compile-time check: the ring buffer Table.windows has a slot for every 256 ms span in which a valid command id can
-// expire, including the current span.
+// Command ids are grouped by expiry time, in steps of 256 ms. This fails to compile if the ring buffer Table.windows is
+// too short to hold a group for every expiry time that a valid id can have.
 const _ = uint(windowsMax - (holdfast.CommandValidityMax/1_000_000/spanMs + 2))
 
 // NewTable returns an empty table that can store up to capacity outcomes.
@@ -143,8 +142,7 @@ func (t *Table) Add(id holdfast.CommandID, fingerprint uint32, outcome holdfast.
 	t.count++
 }
 
-// Expire forgets the outcomes of commands whose ids have expired by the time clock. It drops them in whole windows of
-// 256 ms.
+// Expire drops the outcomes of commands whose ids have expired by the given time, rounded down to a multiple of 256 ms.
 func (t *Table) Expire(clock holdfast.Clock) {
 	for now := spanAt(clock); t.oldestSpan < now; t.oldestSpan++ {
 		if t.count == 0 {
@@ -184,7 +182,7 @@ func spanOf(id holdfast.CommandID) uint64 {
 // spanAt divides time into spans of 256 ms, and returns the number of the span that contains clock.
 func spanAt(clock holdfast.Clock) uint64 { return uint64(clock) / 1000 / spanMs }
 
-// Write writes the table to a snapshot: the windows in order of expiry, each with its outcomes in order of arrival.
+// Write writes the table to a snapshot. Outcomes are grouped by expiry time, and in order of arrival within a group.
 func (t *Table) Write(f *frame.Writer) {
 	f.U32(uint32(t.count))
 	for span := t.oldestSpan; span < t.oldestSpan+windowsMax; span++ {
@@ -230,8 +228,8 @@ func (t *Table) Read(f *frame.Reader, clock holdfast.Clock) {
 	}
 }
 
-// Check verifies the table and describes each problem that it finds. stale describes wrong counters, and outcomes whose
-// command ids are not valid at clock. lost describes stored outcomes that Find fails to return.
+// Check verifies the table and describes each problem that it finds. The first result lists wrong counters, and
+// outcomes whose command ids are not valid at the given time. The second lists stored outcomes that Find misses.
 func (t *Table) Check(clock holdfast.Clock) (stale, lost []string) {
 	count, first, last := 0, spanAt(clock), spanAt(clock.Add(holdfast.CommandValidityMax))
 	for i := range t.windows {
@@ -259,7 +257,7 @@ func (t *Table) Check(clock holdfast.Clock) (stale, lost []string) {
 	return stale, lost
 }
 
-// entryID restores the id of a stored command.
+// entryID rebuilds a command's id from its first five bytes (span) and the rest, which the entry stores.
 func entryID(span uint64, e *entry) (id holdfast.CommandID) {
 	id = holdfast.CommandID{byte(span >> 32), byte(span >> 24), byte(span >> 16), byte(span >> 8), byte(span)}
 	copy(id[len(id)-len(e.idSuffix):], e.idSuffix[:])

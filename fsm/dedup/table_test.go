@@ -89,9 +89,9 @@ func TestTableAgainstAMap(t *testing.T) {
 	})
 }
 
-// TestTableKeepsEveryValidOutcome fills the table as fast as the rush at the start of a sale would. Every outcome must
-// be found until its command ID expires. The table must reuse the memory of deleted outcomes, and shrink when the load
-// drops.
+// TestTableKeepsEveryValidOutcome adds command outcomes to the deduplication table at the peak rate of a sale. Each
+// outcome must stay in the table until its command ID expires. The table must reuse the memory of deleted outcomes, and
+// shrink when the load drops.
 func TestTableKeepsEveryValidOutcome(t *testing.T) {
 	const perSpan, spans = 20_000, 8
 	m := NewTable(10_000_000)

@@ -30,7 +30,7 @@ const (
 	ruleLimits       = "limits"
 )
 
-// Check verifies the directory's invariants and returns every violation.
+// Check verifies the invariants of the directory, which maps events to shards, and returns every violation.
 func (m *Machine) Check() []Violation {
 	var found []Violation
 	broken := func(rule, format string, args ...any) {

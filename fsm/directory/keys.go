@@ -30,11 +30,10 @@ func (m *Machine) putKey(key holdfast.FrontendKey) command.Result {
 	return command.Result{Outcome: holdfast.OK}
 }
 
-// compareKeys orders frontend keys by the bytes of their public key.
 func compareKeys(a, b holdfast.FrontendKey) int { return bytes.Compare(a.Public[:], b.Public[:]) }
 
-// Keys returns the stored keys. Some may have expired, because only a PutKey command removes expired keys. The slice is
-// never modified.
+// Keys returns the frontends' public keys. Some may have expired, because only a PutKey command removes expired keys.
+// The slice is never modified.
 func (m *Machine) Keys() []holdfast.FrontendKey { return m.keys[:len(m.keys):len(m.keys)] }
 
 // checkKeys verifies the stored frontend keys, and calls broken for each violated invariant.

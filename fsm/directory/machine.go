@@ -17,7 +17,7 @@ const AllSpecsBytesMax = 256 << 20
 // Compile-time check that a single spec of maximum size fits within AllSpecsBytesMax.
 const _ = uint(AllSpecsBytesMax - holdfast.SpecBytesMax)
 
-// Config configures a directory Machine.
+// Config holds the initial settings of the directory, the Raft group that records which shard stores each event.
 type Config struct {
 	Shards int // initial number of shards, excluding the directory; at least 1
 }
@@ -30,7 +30,7 @@ type Assignment struct {
 	MoveCount uint16             // how often the event has moved to another shard
 }
 
-// Machine is the directory's state.
+// Machine is the replicated state machine of the event directory, which records the shard that stores each event.
 type Machine struct {
 	shardCount int
 
@@ -44,7 +44,7 @@ type Machine struct {
 	addedShards [][]command.ShardMember // initial members of each shard created by AddShard; append-only
 	audit       auditlog.Log            // audit log of changes to users
 
-	// The next three fields are derived from the assignments.
+	// The next three fields are derived from the list of events and their shards (assignments).
 	byName         map[string]holdfast.EventID
 	eventsPerShard []int // number of events of each shard; shard 1 is at index 0
 	specBytes      int   // total encoded size of all event specs
@@ -54,14 +54,14 @@ type Machine struct {
 	specBuffers   [2][]byte // reused buffers for comparing two encoded specs
 }
 
-// New returns an empty directory.
+// New returns a directory that lists no events yet.
 func New(cfg Config) *Machine {
 	invariant.Require(cfg.Shards >= 1, "a directory needs at least one shard, not %d", cfg.Shards)
 	return &Machine{shardCount: cfg.Shards, byName: map[string]holdfast.EventID{}, eventsPerShard: make([]int, cfg.Shards)}
 }
 
 // Apply executes the commands of a log entry. If out.WantResults is set, it adds their results to out. It panics with
-// an *invariant.Error if the entry is damaged or has a command that is not meant for the directory.
+// an *invariant.Error if the entry is damaged or has a command that is meant for another shard.
 func (m *Machine) Apply(index uint64, entry []byte, out *command.Output) {
 	invariant.Require(index > m.index, "entry %d came after entry %d", index, m.index)
 	e, err := command.OpenEntry(entry)
@@ -128,8 +128,8 @@ func (m *Machine) execute(cmd []byte) command.Result {
 	}
 }
 
-// assign gives a new event an id and a shard, unless its name is already assigned. For a spec marked as deleted, it
-// frees the name instead.
+// assign gives a new event an id and a shard, unless an event with that name already has them. If the spec marks the
+// event as deleted, assign makes its name available again instead.
 func (m *Machine) assign(spec command.EventSpec) command.Result {
 	if spec.Stage == command.StageDeleted {
 		return m.freeName(&spec)
@@ -189,7 +189,6 @@ func (m *Machine) leastLoadedShard() holdfast.ShardID {
 	return holdfast.ShardID(slices.Index(m.eventsPerShard, slices.Min(m.eventsPerShard)) + 1)
 }
 
-// add adds an assignment to the state.
 func (m *Machine) add(a Assignment, specBytes int) {
 	m.assignments = append(m.assignments, a)
 	if a.Spec.Stage != command.StageDeleted {
@@ -205,24 +204,24 @@ func (m *Machine) Index() uint64 { return m.index }
 // Clock returns the hold clock: the elapsed time, summed over all applied log entries.
 func (m *Machine) Clock() holdfast.Clock { return m.clock }
 
-// WallMs returns the wall clock in Unix milliseconds.
+// WallMs returns the latest wall-clock time of any applied log entry, in Unix milliseconds.
 func (m *Machine) WallMs() int64 { return m.wallMs }
 
-// HasTimers always returns false, because the directory has no deadlines that the leader must advance the clock for.
+// HasTimers always returns false, because nothing in the directory of events expires.
 func (m *Machine) HasTimers() bool { return false }
 
-// HashRequested reports whether the last entry had a HashState command.
+// HashRequested reports whether the last applied log entry asked all replicas to hash their state.
 func (m *Machine) HashRequested() bool { return m.hashRequested }
 
-// Assignments returns all assignments ordered by event id. The slice is never modified.
+// Assignments returns every event's assignment to a shard, ordered by event id. The slice is never modified.
 func (m *Machine) Assignments() []Assignment {
 	return m.assignments[:len(m.assignments):len(m.assignments)]
 }
 
-// Assignment finds an event by name.
+// Assignment returns the id, shard and spec of the event with this name, or false if there is none.
 func (m *Machine) Assignment(name string) (Assignment, bool) { return m.ByID(m.byName[name]) }
 
-// ByID returns the assignment of the event with this id, or false if there is none.
+// ByID returns the shard assignment of the event with this id, or false if there is no such event.
 func (m *Machine) ByID(id holdfast.EventID) (Assignment, bool) {
 	if id == 0 || int(id) > len(m.assignments) {
 		return Assignment{}, false

@@ -70,8 +70,8 @@ func (d *driver) snapshot() []byte {
 	return b.Bytes()
 }
 
-// restored returns a machine that was restored from a snapshot, and checks that it has the same digest. The directory
-// must have been created with one shard.
+// The restored method returns a copy of the machine, restored from a snapshot, and checks that the copy has the same
+// state hash. It assumes a cluster with one shard.
 func (d *driver) restored() *Machine {
 	d.t.Helper()
 	m, err := Restore(Config{Shards: 1}, bytes.NewReader(d.snapshot()))

@@ -25,7 +25,7 @@ func (m *Machine) setShards(n int) {
 	m.eventsPerShard = append(m.eventsPerShard, make([]int, n-len(m.eventsPerShard))...)
 }
 
-// Shards returns the number of shards, without the directory.
+// Shards returns the number of shards that store events, which excludes shard 0.
 func (m *Machine) Shards() int { return m.shardCount }
 
 // InitialMembers returns the initial Raft members of a shard created by AddShard. For any other shard it returns nil.

@@ -56,13 +56,13 @@ func (m *Machine) StateView() *StateView {
 	return &StateView{shardCount: m.shardCount, index: m.index, clock: m.clock, wallMs: m.wallMs, assignments: m.Assignments(), keys: m.Keys(), users: m.users, audit: m.Audit(), addedShards: m.addedShards[:len(m.addedShards):len(m.addedShards)]}
 }
 
-// Index returns the log index of the view.
+// Index returns the index of the last log entry that the view includes.
 func (v *StateView) Index() uint64 { return v.index }
 
 // Clock returns the hold clock at the time when the view was taken.
 func (v *StateView) Clock() holdfast.Clock { return v.clock }
 
-// Release does nothing, because a directory view holds no resources.
+// Release does nothing, because this view holds no resources.
 func (v *StateView) Release() {}
 
 // Digest returns the SHA-256 of the snapshot.

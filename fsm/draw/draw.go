@@ -125,7 +125,7 @@ func EmptyChain(event holdfast.EventID) Hash {
 	return sha256.Sum256(binary.BigEndian.AppendUint32([]byte{tagNoBatches}, uint32(event)))
 }
 
-// ExtendChain adds a batch to the hash chain, and returns the chain's new value.
+// ExtendChain adds a batch of visitors to the hash chain of queue joins, and returns the chain's new value.
 func ExtendChain(chain Hash, batch *JoinBatch) Hash {
 	b := append(make([]byte, 0, 80), tagBatch)
 	b = append(b, chain[:]...)
@@ -141,9 +141,9 @@ func Commitment(event holdfast.EventID, secret holdfast.QueueSecret) Hash {
 	return sha256.Sum256(append(b, secret[:]...))
 }
 
-// Seed returns the random seed that determines the queue order. chain is the hash over all batches in the draw, and
-// participants is the number of visitors in them. round is a public random value that was published only after the
-// participants were fixed, or nil if the draw uses none.
+// Seed returns the random seed that determines the queue order. chain is the hash of the list of visitors in the draw,
+// and participants is their number. round is a public random value that was published only after the participants were
+// fixed, or nil if the draw uses none.
 func Seed(secret holdfast.QueueSecret, chain Hash, participants uint32, round *holdfast.BeaconRound) Hash {
 	h := hmac.New(sha256.New, secret[:])
 	h.Write(chain[:])
@@ -175,13 +175,13 @@ func Position(seed Hash, participants uint32, number holdfast.QueueNumber, key h
 	return holdfast.QueuePosition(position)
 }
 
-// SignedMessage returns the message that a beacon of kind BeaconChain signs: the hash of its previous signature and the
-// round number.
+// SignedMessage returns the message that a randomness beacon of kind BeaconChain signs in a round: the hash of the
+// previous round's signature and the round number.
 func SignedMessage(round uint64, previous *[64]byte) Hash {
 	return sha256.Sum256(binary.BigEndian.AppendUint64(append(make([]byte, 0, 72), previous[:]...), round))
 }
 
-// ValidRound reports whether the beacon's signature of the round is valid.
+// ValidRound reports whether r, a round of public randomness, is correctly signed by the beacon b.
 func ValidRound(b *holdfast.Beacon, r *holdfast.BeaconRound) bool {
 	switch {
 	case r.Round == 0:
@@ -195,8 +195,9 @@ func ValidRound(b *holdfast.Beacon, r *holdfast.BeaconRound) bool {
 	return ed25519.Verify(b.PublicKey[:], message[:], r.Signature[:])
 }
 
-// RoundFor returns the beacon round that seeds a draw. frozenMs is the cut-off time for joining the draw. The result is
-// the configured round or the first one published after frozenMs, whichever is later, or 0 if there is no beacon.
+// RoundFor returns which round of the public randomness beacon b seeds a draw. frozenMs is the cut-off time for joining
+// the draw. The result is the configured round or the first one published after frozenMs, whichever is later, or 0 if
+// there is no beacon.
 func RoundFor(b *holdfast.Beacon, frozenMs int64) uint64 {
 	if b.Kind == holdfast.BeaconNone {
 		return 0

@@ -334,9 +334,8 @@ func TestMissingBeaconRoundIsRecordedAsFallback(t *testing.T) {
 	}
 }
 
-// TestTheRoundComesAfterTheFreeze: the beacon (a public source of randomness) publishes one value per round. The draw
-// must use a round published after the list of participants was closed, so that no participant can know the value when
-// joining.
+// The draw uses a value from a public source of randomness, which publishes one value per round. It must pick a round
+// published after the list of participants was closed, so that nobody can know the value when joining.
 func TestTheRoundComesAfterTheFreeze(t *testing.T) {
 	b := chainOf(t)
 	for ms := int64(0); ms < 5000; ms++ {
@@ -354,8 +353,8 @@ func TestTheRoundComesAfterTheFreeze(t *testing.T) {
 	}
 }
 
-// TestRecordHidesSecretBeforeDraw: before the draw, the JSON form contains neither the secret nor the seed, even
-// if the record has them.
+// The public JSON record of a draw that has not taken place yet must contain neither the secret nor the seed, even if
+// the Go struct has them.
 func TestRecordHidesSecretBeforeDraw(t *testing.T) {
 	r, _, _ := drawn(t, []int{2}, false)
 	r.Drawn = false

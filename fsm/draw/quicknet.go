@@ -29,8 +29,8 @@ const QuicknetSignatureBytes = 48
 
 func validQuicknetRound(r *holdfast.BeaconRound) bool {
 	if r.Previous != [64]byte{} || [64 - QuicknetSignatureBytes]byte(r.Signature[QuicknetSignatureBytes:]) != [64 - QuicknetSignatureBytes]byte{} {
-		// The beacon's signature does not protect these unused bytes, but they are an input to the lottery's seed.
-		// Require zeros, so that an attacker cannot use them to influence the result.
+		// Previous and the padding of Signature are not signed, but they go into the lottery's seed. Require zeros, so
+		// that an attacker cannot use them to influence the draw.
 		return false
 	}
 	raw, err := hex.DecodeString(quicknetKey)

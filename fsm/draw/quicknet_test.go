@@ -39,8 +39,8 @@ func TestRecordedRoundsOfQuicknetAreValid(t *testing.T) {
 	}
 }
 
-// The beacon's signature goes into the seed of the draw. Only the exact bytes that the beacon published may be
-// accepted. Otherwise the sender could influence the draw by choosing among several variants.
+// The draw is seeded with a signature from a public randomness beacon. Only the exact published bytes may be accepted.
+// Otherwise the sender could influence the draw by choosing among several variants.
 func TestForgedRoundsOfQuicknetAreRefused(t *testing.T) {
 	b, right := holdfast.Quicknet(), quicknetRounds[1000]
 	for name, change := range map[string]func(*holdfast.BeaconRound){
@@ -61,7 +61,8 @@ func TestForgedRoundsOfQuicknetAreRefused(t *testing.T) {
 }
 
 // Coordinates are taken modulo the field order, so x and x + order describe the same curve point. The BLS library must
-// reject the second form. Otherwise a round would have two valid signatures, and the draw two possible results.
+// reject the second form. Otherwise the randomness beacon's signature would have two valid encodings, and the draw two
+// possible results.
 func TestPointsHaveOneEncoding(t *testing.T) {
 	order, _ := new(big.Int).SetString("1a0111ea397fe69a4b1ba7b6434bacd764774b84f38512bf6730d2a0f6b0f6241eabfffeb153ffffb9feffffffffaaab", 16)
 	for p := bls12381.G1Generator(); ; p.Add(p, bls12381.G1Generator()) {
@@ -82,7 +83,7 @@ func TestPointsHaveOneEncoding(t *testing.T) {
 }
 
 func TestDrawWithQuicknetCanBeVerified(t *testing.T) {
-	// The queue freezes one second before round 1000 is published, so the draw must use that round.
+	// Entries to the draw close one second before the beacon publishes round 1000, so the draw must use that round.
 	secret, at := holdfast.QueueSecret{1, 2, 3}, int64(1_692_806_363_000)
 	round := quicknetRound(t, 1000, quicknetRounds[1000])
 	r := &draw.Record{Format: draw.Format, Event: event, Commitment: draw.Commitment(event, secret), Beacon: holdfast.Quicknet(), FallbackMs: 600_000, OpenedMs: at - 1000,
@@ -99,7 +100,7 @@ func TestDrawWithQuicknetCanBeVerified(t *testing.T) {
 	if r.Seed = draw.Seed(secret, r.Chain, 0, r.Round); draw.Verify(r) == nil {
 		t.Error("a later round is accepted")
 	}
-	// Forge the beacon's start time, so that round 1001 appears to be the first round after the freeze.
+	// The draw must use the beacon's first round after entries closed. Shift the start time to make that round 1001.
 	r.Beacon.GenesisMs -= 3000
 	if draw.Verify(r) == nil {
 		t.Error("other times are accepted")

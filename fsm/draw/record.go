@@ -43,7 +43,7 @@ type Record struct {
 // A RevealedSecret is the secret random input of a draw, after it has been made public.
 type RevealedSecret [32]byte
 
-// Format is the current version of the Record format.
+// Format is the current format version of a draw's public Record.
 const Format = 1
 
 // RecordError is the error returned for a record that fails verification. Field names the invalid field.
@@ -151,7 +151,7 @@ func verifyRound(r *Record) error {
 // VerifyEntry checks that the queue entry with this number and key took part in the draw, and returns its position. It
 // does not check the record itself: call Verify for that.
 func VerifyEntry(r *Record, number holdfast.QueueNumber, key holdfast.QueueKey, path []Hash) (holdfast.QueuePosition, error) {
-	// Find the first batch that starts after number. The entry must be in the batch before it.
+	// Find the batch that contains the queue entry: the one before the first batch with higher queue numbers.
 	after := sort.Search(len(r.Batches), func(i int) bool { return r.Batches[i].Base > number })
 	if after == 0 {
 		return 0, recordError("place", "%d is in no batch", number)
@@ -229,7 +229,7 @@ func (r *Record) MarshalJSON() ([]byte, error) {
 		if r.Round != nil {
 			j.Round = &roundJSON{r.Round.Round, hex.EncodeToString(r.Round.Previous[:]), hex.EncodeToString(r.Round.Signature[:])}
 			if r.Beacon.Kind == holdfast.BeaconQuicknet {
-				// Match the format in which the beacon drand publishes its values: no previous signature, and no zero
+				// Use the format of the randomness service drand, which omits the previous signature and the zero
 				// padding.
 				j.Round.Previous, j.Round.Signature = "", j.Round.Signature[:2*QuicknetSignatureBytes]
 			}

@@ -48,8 +48,8 @@ func lastJoiner(k holdfast.QueueKey) draw.Hash {
 	return draw.ExtendChain(draw.ExtendChain(chain, &first), &last)
 }
 
-// TestSecretHolderCanSteerDrawWithoutBeacon confirms a documented limit: without a beacon, a person
-// who knows the secret and joins last can choose a key that gets the first position.
+// TestSecretHolderCanSteerDrawWithoutBeacon confirms a documented weakness of draws that use no public randomness
+// beacon: a person who knows the draw's secret and joins last can choose a queue key that wins the first position.
 func TestSecretHolderCanSteerDrawWithoutBeacon(t *testing.T) {
 	secret := holdfast.QueueSecret{7}
 	best := holdfast.QueuePosition(1000)
@@ -65,8 +65,8 @@ func TestSecretHolderCanSteerDrawWithoutBeacon(t *testing.T) {
 }
 
 // TestBeaconPreventsSteeringTheDraw lets an attacker who knows the draw's secret join last, with a key chosen to get
-// the first position. The draw uses a beacon, so its seed also depends on a random value that the beacon publishes only
-// after the last visitor joined. The attacker can only guess that value, so the chosen key gets a random position.
+// the first position. But the draw's seed also depends on a value that a public randomness beacon publishes only after
+// the last visitor joined. The attacker can only guess that value, so the chosen key gets a random position.
 func TestBeaconPreventsSteeringTheDraw(t *testing.T) {
 	secret, guess := holdfast.QueueSecret{7}, signed(100)
 	sum := 0
@@ -84,7 +84,8 @@ func TestBeaconPreventsSteeringTheDraw(t *testing.T) {
 		}
 		sum += int(draw.Position(draw.Seed(secret, lastJoiner(best), 1000, signed(200+round)), 1000, 999, best))
 	}
-	// The mean of 60 uniform positions has a standard deviation of 37. Allow five standard deviations.
+	// If the attack fails, positions are uniform in 1..1000. The mean of 60 of them is then 500, with a standard
+	// deviation of 37. Allow five standard deviations.
 	if mean := sum / rounds; mean < 310 || mean > 690 {
 		t.Errorf("keys chosen in advance have position %d of 1,000 on average", mean)
 	}
@@ -103,7 +104,7 @@ func TestWithoutTheSecretNoKeyIsBetter(t *testing.T) {
 		for i := range 4000 {
 			sum += int(draw.Position(seed, 10_000, holdfast.QueueNumber(i), make(i)))
 		}
-		// The expected mean is 5,000, with a standard deviation of 46. Allow five standard deviations.
+		// If positions are random, their mean is 5,000 with a standard deviation of 46. Allow five standard deviations.
 		if mean := sum / 4000; mean < 4770 || mean > 5230 {
 			t.Errorf("keys that are %s have position %d of 10,000 on average", name, mean)
 		}

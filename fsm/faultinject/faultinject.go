@@ -17,7 +17,8 @@ package faultinject
 // Fault is the name of one deliberate bug.
 type Fault string
 
-// EnvVar is the environment variable that selects a fault in a build with the tag faultinject. Empty: no fault.
+// EnvVar names the environment variable that selects the deliberate bug to enable. It only has an effect in builds with
+// the tag faultinject.
 const EnvVar = "HOLDFAST_FAULT"
 
 // These are the faults that can be injected. The function All describes each of them.

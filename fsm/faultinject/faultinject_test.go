@@ -82,7 +82,7 @@ func TestAProductionBuildHasNoTrace(t *testing.T) {
 	if testing.Short() {
 		t.Skip("builds the program twice, which takes some time")
 	}
-	// Search for the package name too: it would appear in the binary's function and file names.
+	// The list includes the package's name, which would appear in the binary's function and file names.
 	traces := []string{EnvVar, "faultinject"}
 	traces = append(traces, "node.wallClock.", "node.answerEarly", "node.savePreviousView", "node.swapForPreviousView")
 	for _, d := range All() {

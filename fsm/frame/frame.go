@@ -37,12 +37,13 @@ const (
 	TakeMax = 16
 )
 
-// End is the part number of the last frame.
+// End is the special part number that marks the last frame of a snapshot.
 const End uint8 = 255
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// Writer packs fields into frames. After the first error it writes nothing, and Finish returns the error.
+// Writer writes a snapshot as a sequence of checksummed blocks (frames). After the first error it writes nothing, and
+// Finish returns the error.
 type Writer struct {
 	w       io.Writer
 	frame   []byte // the frame being built, including its header; empty if no frame is open
@@ -56,7 +57,7 @@ func NewWriter(w io.Writer) *Writer {
 	return &Writer{w: w, frame: make([]byte, 0, HeadBytes+payloadBytesMax+SumBytes)}
 }
 
-// Begin flushes the current frame and starts the given part of the snapshot.
+// Begin writes out the current frame and starts the given part of the snapshot, such as the holds or the buyers.
 func (f *Writer) Begin(part uint8) {
 	f.flush()
 	f.part = part
@@ -65,7 +66,8 @@ func (f *Writer) Begin(part uint8) {
 
 func (f *Writer) open() { f.frame = append(f.frame[:0], f.part, 0, 0, 0, 0) }
 
-// Record starts a record of at most recordBytesMax bytes. If the current frame is full, it starts a new one.
+// Record starts a group of fields that must stay in one frame, at most recordBytesMax bytes long. If the current frame
+// is full, it starts a new one.
 func (f *Writer) Record() {
 	if len(f.frame) >= HeadBytes+frameBytes {
 		f.flush()
@@ -99,7 +101,6 @@ func (f *Writer) Long(b []byte) {
 	}
 }
 
-// flush ends and writes the current frame.
 func (f *Writer) flush() {
 	if len(f.frame) == 0 {
 		return
@@ -127,7 +128,8 @@ func (f *Writer) Finish() (int64, error) {
 	return f.written, f.err
 }
 
-// Reader reads fields from frames. After the first error, every read returns zero, and Finish returns that error.
+// Reader reads a snapshot's fields from its checksummed blocks (frames). After the first error, every read returns
+// zero, and Finish returns that error.
 type Reader struct {
 	r           io.Reader
 	frame       []byte // buffer for one frame
@@ -142,7 +144,8 @@ type Reader struct {
 	zeros       [TakeMax]byte // what Take returns after an error
 }
 
-// NewReader returns a Reader of r. partName returns the name of a part, for error messages.
+// NewReader returns a Reader that reads a snapshot from r. The callback names the snapshot's numbered parts, such as
+// the holds or the buyers, in error messages.
 func NewReader(r io.Reader, partName func(part uint8) string) *Reader {
 	return &Reader{r: r, partName: partName, frame: make([]byte, HeadBytes+payloadBytesMax+SumBytes)}
 }
@@ -155,7 +158,7 @@ func (f *Reader) Fail(format string, args ...any) {
 	}
 }
 
-// Begin starts reading the next part of the snapshot. It records an error if that is not the expected part.
+// Begin starts reading the snapshot's next part, such as the holds. It records an error if the part's number differs.
 func (f *Reader) Begin(part uint8) {
 	if len(f.rest) > 0 {
 		f.Fail("%d unexpected bytes at the end of a part", len(f.rest))
@@ -164,7 +167,8 @@ func (f *Reader) Begin(part uint8) {
 	f.next()
 }
 
-// BeginEither is like Begin, but accepts either of two parts. It returns the one that it found.
+// BeginEither starts reading the snapshot's next part, such as the holds or the buyers, and returns that part's number.
+// It records an error if the number matches neither argument.
 func (f *Reader) BeginEither(one, other uint8) uint8 {
 	f.alternative = other
 	f.Begin(one)
@@ -172,7 +176,6 @@ func (f *Reader) BeginEither(one, other uint8) uint8 {
 	return f.part
 }
 
-// next reads the next frame of the current part.
 func (f *Reader) next() {
 	f.rest = nil
 	if f.err != nil {
@@ -257,7 +260,7 @@ func (f *Reader) Payload() []byte { return f.rest }
 // Failed reports whether an error has occurred.
 func (f *Reader) Failed() bool { return f.err != nil }
 
-// Bytes fills b from the current record.
+// Bytes reads the next len(b) bytes of the snapshot into b.
 func (f *Reader) Bytes(b []byte) {
 	for len(b) > 0 {
 		n := min(len(b), TakeMax)

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// This file implements an event, its seats, and the commands with which an organizer changes them.
+// This file implements the reference model's events and seats, and the commands with which an organizer changes them.
 
 type modelEvent struct {
 	id               holdfast.EventID

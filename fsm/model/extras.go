@@ -10,7 +10,7 @@ import (
 // This file adds two features to the reference model: extras (such as parking), and price types that need an access
 // code.
 
-// noAllocation is a placeholder allocation for extras such as parking, which belong to no real allocation.
+// noAllocation marks extras such as parking, which belong to none of the event's seat pools (allocations).
 const noAllocation holdfast.AllocationIndex = 200
 
 func (e *modelEvent) isExtra(u holdfast.SeatIndex) bool { return e.spec.Tiers[e.units[u].tier].Extra }
@@ -60,9 +60,9 @@ func (h *modelHold) lacksCodeFor(priceType holdfast.PriceTypeIndex) bool {
 	return priceType != 0 && h.event.spec.Prices.Types[priceType].NeedsCode && h.event.codes[h.code].PriceType != priceType
 }
 
-// giveCodePrice applies the price type that the hold's access code unlocks to the hold's seats, up to that type's limit
-// per order. The argument is the hold as it was before the current command. Seats that the hold already had under the
-// same code keep their price type.
+// giveCodePrice gives the hold's seats the special price that its access code unlocks, up to that price's limit per
+// order. The argument is the hold as it was before the current command. Seats that the hold already had under the same
+// code keep their price.
 func (h *modelHold) giveCodePrice(before modelHold) {
 	e, priceType, count := h.event, h.event.codes[h.code].PriceType, uint8(0)
 	for _, u := range h.units {

@@ -265,8 +265,8 @@ func (m *model) findHold(e *modelEvent, id holdfast.HoldID) (*modelHold, holdfas
 	return nil, holdfast.HoldUnknown
 }
 
-// openHold returns the hold if it is open and belongs to the buyer. Otherwise it returns the reason to refuse the
-// command.
+// openHold returns the hold if it belongs to the buyer and can still be changed. Otherwise it returns the reason to
+// refuse the command.
 func (m *model) openHold(e *modelEvent, id holdfast.HoldID, buyer holdfast.BuyerID) (*modelHold, holdfast.Outcome) {
 	h, o := m.findHold(e, id)
 	switch {
@@ -300,7 +300,7 @@ func (m *model) unsoldHolds(e *modelEvent, buyer holdfast.BuyerID) (unsold []*mo
 	return unsold
 }
 
-// ticketCount counts the tickets (not extras) that a buyer holds, is paying for, or has bought.
+// ticketCount counts the tickets that a buyer holds, is paying for, or has bought. Extras such as parking do not count.
 func (m *model) ticketCount(e *modelEvent, buyer holdfast.BuyerID) (n int) {
 	for _, h := range e.holdsOf[buyer] {
 		n += len(e.withoutExtras(h.units))

@@ -121,8 +121,7 @@ func (m *model) decide(c command.Command) (r command.Result) {
 		return command.Result{Outcome: holdfast.DedupTableFull}
 	default:
 		r.Outcome = m.execute(c)
-		// Make waitlist offers only after fillResult, because the command's result must show the state before the
-		// offers.
+		// Defer the offers to the waitlist, because the command's result must show the state before those offers.
 		defer m.offerWaitlist()
 		m.dedupTable[id] = modelOutcome{packed, r.Outcome}
 		if key.key != (holdfast.IdempotencyKey{}) && c.Head().Kind.CanHaveKey() {

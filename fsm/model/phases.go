@@ -7,8 +7,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// This file adds sale phases, allocations and access codes to the reference model. The model counts the uses of a code
-// by scanning all holds.
+// This file adds sale phases, allocations (reserved groups of seats) and access codes to the reference model, the
+// simple implementation that tests compare the real one with. It counts the uses of a code by scanning all holds.
 
 // phaseAt returns the index of the sale phase that is open at time ms. If none is open, it returns the index of the
 // next phase.
@@ -91,8 +91,8 @@ func sameDrawRules(a, b *command.QueueRules) bool {
 	return x == y
 }
 
-// keepsDrawRules reports whether the new spec leaves the rules of the queue's draw unchanged. Before the queue is
-// opened, the rules may still change, so it returns true.
+// keepsDrawRules reports whether the new spec leaves the rules of the queue's draw unchanged. It always returns true
+// before the queue has opened, because the rules may change until then.
 func (m *model) keepsDrawRules(e *modelEvent, spec *command.EventSpec) bool {
 	next, before := queueOf(spec, e.phase), e.queueSpec()
 	return e.queue == nil || sameDrawRules(&next, &before)
@@ -164,8 +164,8 @@ func (m *model) changePhase(e *modelEvent) {
 	}
 }
 
-// keepsIndexes reports whether every phase and allocation in old has the same index in next. This is required because
-// access codes refer to them by index.
+// keepsIndexes reports whether every sale phase and allocation (reserved group of seats) has the same index in both
+// specs. This is required because access codes refer to them by index.
 func keepsIndexes(old, next *command.EventSpec) bool {
 	if len(next.Phases) < len(old.Phases) || len(next.Allocations) < len(old.Allocations) {
 		return false
@@ -257,7 +257,7 @@ func (e *modelEvent) countedCode(code holdfast.AccessCode) holdfast.AccessCode {
 	return holdfast.AccessCode{}
 }
 
-// allocationFor returns the allocation from which a buyer with this access code gets seats.
+// allocationFor returns the group of seats (public or reserved) from which a buyer with this access code gets seats.
 func (e *modelEvent) allocationFor(allocation holdfast.AllocationIndex, code holdfast.AccessCode) holdfast.AllocationIndex {
 	if terms := e.codes[code]; terms.Allocation != holdfast.Public {
 		allocation = terms.Allocation

@@ -97,7 +97,7 @@ func (e *modelEvent) pickNamed(req seatRequest) modelPick {
 		}
 	}
 	if len(refusals) > 0 {
-		// Of these refusals, the one with the lowest numeric value takes precedence.
+		// If there are several reasons to refuse, report the one with the lowest numeric value.
 		return modelPick{outcome: slices.Min(refusals)}
 	}
 	return modelPick{holdfast.OK, req.namedSeats()}
@@ -129,16 +129,16 @@ func (e *modelEvent) unavailableSeats(req seatRequest) (units []holdfast.SeatInd
 	return units
 }
 
-// freeFor returns a predicate that tells whether the request can still take a seat: the seat must be free or already in
-// the buyer's hold, and must not be in chosen. The predicate ignores allocations.
+// freeFor returns a function that reports whether the request can still take a seat: the seat must be free or already
+// in the buyer's hold, and must not be in the list `chosen`. It does not check the seat's allocation.
 func (e *modelEvent) freeFor(req seatRequest, chosen []holdfast.SeatIndex) func(holdfast.SeatIndex) bool {
 	return func(u holdfast.SeatIndex) bool {
 		return (e.units[u].state == holdfast.Free || slices.Contains(req.ownSeats, u)) && !slices.Contains(chosen, u)
 	}
 }
 
-// fits reports whether seat u has the allocation, section and tier that a best-available or general-admission request
-// asks for. It does not check whether the seat is free.
+// fits reports whether seat u matches the allocation (group of reserved seats), section and tier of a request that does
+// not name specific seats. It does not check whether the seat is free.
 func (e *modelEvent) fits(req seatRequest, selection command.SeatSelection, u holdfast.SeatIndex) bool {
 	return e.units[u].allocation == req.allocation && e.isGeneralAdmission(u) == (selection.Kind == command.SelectGeneral) &&
 		(selection.Section == holdfast.AnySection || int(selection.Section) == e.units[u].section) &&
@@ -226,8 +226,8 @@ func (e *modelEvent) freeRuns(req seatRequest, row []holdfast.SeatIndex, n int, 
 }
 
 // bestRun returns the best group of n adjacent free seats within one row. Under the NoOrphans rule, it prefers groups
-// that leave no isolated free seat. Next it prefers the group closest to a target position, and then lower seat
-// numbers. twiceMiddle is twice the target position, so that an integer can express a position between two seats.
+// that leave no isolated free seat. Next it prefers the group closest to the position twiceMiddle/2, which may lie
+// between two seats, and then lower seat numbers.
 func (e *modelEvent) bestRun(req seatRequest, row []holdfast.SeatIndex, n int, twiceMiddle holdfast.SeatIndex, chosen []holdfast.SeatIndex) []holdfast.SeatIndex {
 	runs := e.freeRuns(req, row, n, chosen)
 	if len(runs) == 0 {
@@ -299,9 +299,9 @@ func (e *modelEvent) byRow(units []holdfast.SeatIndex) (rows [][]holdfast.SeatIn
 	return rows
 }
 
-// nearbyAlternative suggests other seats when a requested seat is unavailable; the argument missed is that seat. It
-// looks for as many adjacent free seats as the buyer asked for: first nearby in the same row, then around the middle of
-// the nearest row with the same section and tier. In general admission, it accepts any free places of the section.
+// nearbyAlternative suggests other seats in place of the unavailable seat `missed`. It looks for as many adjacent free
+// seats as the buyer asked for: first nearby in the same row, then around the middle of the nearest row with the same
+// section and tier. In general admission, it accepts any free places of the section.
 func (e *modelEvent) nearbyAlternative(req seatRequest, missed holdfast.SeatIndex) (units []holdfast.SeatIndex) {
 	req.ownSeats = nil // do not suggest the buyer's own seats
 	named, at := req.namedSeats(), e.units[missed]

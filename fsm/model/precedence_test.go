@@ -386,7 +386,7 @@ func (s *transcript) mustApply(lines string) {
 }
 
 // newSmallEvent returns a state machine with an event that has a single ticket. It is for tests that fill the machine's
-// tables, which would take too long with the reference model. The returned function do applies commands as one log
+// tables, which would take too long with the reference model. The returned function `do` applies commands as one log
 // entry, and counts their outcomes.
 func newSmallEvent(t *testing.T) (m *fsm.Machine, outcomes outcomeCounts, do func(...command.Command)) {
 	m, outcomes = fsm.New(fsm.Config{}), outcomeCounts{}
@@ -427,8 +427,7 @@ func fillQueue(t *testing.T) outcomeCounts {
 	do(&command.SetSale{State: holdfast.SaleOpen}, &command.OpenQueue{Secret: holdfast.QueueSecret{1}}, &command.Draw{})
 	three := leavesOf(1, []holdfast.QueueKey{key(0), key(1), key(2)})
 	cmds := []command.Command{&command.JoinBatch{Count: 3, Root: draw.Root(three)}}
-	// Fill the queue with batches of one visitor each. A visitor in such a batch can prove membership without a Merkle
-	// path.
+	// Fill the queue with batches of one visitor each, because such visitors need no Merkle proof.
 	for i := 3; i < holdfast.JoinBatchesMax+2; i++ {
 		cmds = append(cmds, &command.JoinBatch{Count: 1, Root: draw.Leaf(1, key(i))})
 	}
@@ -470,7 +469,7 @@ func fillCodes(t *testing.T) outcomeCounts {
 		}
 		do(&command.PutCodes{Codes: codes})
 	}
-	// The refused command must not have created any of its codes.
+	// The last command was refused, so none of its codes may exist. Revoking one of them must therefore fail.
 	do(&command.PutCodes{Codes: codes[:1], CodeTerms: command.CodeTerms{Revoked: true}})
 	want := outcomeCounts{holdfast.OK: 1 + batches, holdfast.CodesFull: 1, holdfast.CodeInvalid: 1}
 	if !maps.Equal(outcomes, want) {

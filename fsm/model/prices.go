@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// This file implements prices for the reference model.
+// This file implements prices for the reference model, which tests compare with the real state machine.
 
 // priceKey is the key of a price: a tier and a price type.
 type priceKey struct {

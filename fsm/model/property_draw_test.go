@@ -13,9 +13,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Generators for the property tests. To draw a value means to choose it at random, as in package rapid. Events
-// are small so that buyers compete for the same seats, timeouts are short so that holds expire, and most commands refer
-// to existing objects.
+// This file has the generators for the property tests ("draw" means to choose at random, as in package rapid). Events
+// are small so that buyers compete for seats, timeouts are short so that holds expire, and most commands refer to
+// existing objects.
 
 // uniform returns a generator of uniformly distributed numbers from 0 to n-1. The generators of package rapid favour
 // small numbers, so choosing from a list with them would mostly give its first elements.
@@ -536,7 +536,7 @@ func (d *driver) allocation(t *rapid.T, e *modelEvent) holdfast.AllocationIndex 
 	return holdfast.Public
 }
 
-// unit returns a generator of random seat indexes. One in 200 is out of range.
+// unit returns a generator of random seat indexes, of which 1 in 200 is out of range.
 func (d *driver) unit(e *modelEvent) *rapid.Generator[holdfast.SeatIndex] {
 	return rapid.Custom(func(t *rapid.T) holdfast.SeatIndex {
 		if often(t, "beyond", 1, 200) {

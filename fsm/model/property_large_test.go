@@ -11,10 +11,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// TestLargeEventAgainstTheModel compares the machine with the reference model on a large venue. The seat search works
-// on blocks of rows and of general-admission places, and the small venues of the other tests fit into one block. This
-// venue needs several, and its rows are longer than any hold. The test both takes and frees seats, to cover both kinds
-// of update to the free-seat index.
+// TestLargeEventAgainstTheModel compares the state machine with the reference model on a large venue. The index of free
+// seats is divided into blocks, and the venues of the other tests fit into one block. This venue needs several, and its
+// rows are longer than any hold. The test both takes and frees seats, to cover both kinds of update to the index.
 func TestLargeEventAgainstTheModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		d := &driver{cfg: fsm.Config{}, model: modelFor(fsm.Config{}), answering: fsm.New(fsm.Config{}), silent: fsm.New(fsm.Config{}), singly: fsm.New(fsm.Config{}),

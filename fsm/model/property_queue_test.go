@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
-// This file generates random waiting room commands for twelve visitors. Timeouts are short, so that turns, sessions and
-// waitlist offers expire during a run. Most commands carry a valid proof of the visitor's queue entry.
+// This file generates random waiting room commands for twelve visitors. All timeouts are short, so that they expire
+// during a run. Most commands carry a valid proof of the visitor's queue entry.
 
 var peopleNames = []string{"p0", "p1", "p2", "p3", "p4", "p5", "p6", "p7", "p8", "p9", "p10", "p11"}
 
@@ -42,8 +42,8 @@ func drawQueueRules(t *rapid.T) (l command.QueueRules) {
 	return l
 }
 
-// openAndDrawQueue opens the event's queue and makes the draw right away in three of four calls. Without this shortcut,
-// commands that are allowed only after the draw would rarely be tested.
+// openAndDrawQueue opens the event's queue and runs its lottery at once, with probability 3/4. Without this shortcut,
+// commands that are allowed only after the lottery would rarely be tested.
 func (d *driver) openAndDrawQueue(t *rapid.T, id holdfast.EventID) {
 	if !d.model.events[id].spec.Queue.Enabled || often(t, "slow", 1, 4) {
 		return

@@ -17,14 +17,14 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Random commands from competing buyers are applied to several machines and to the reference model. After each entry,
-// all results and all views of the machines must equal those of the model.
+// Random commands from competing buyers are applied to several state machines and to the reference model. After each
+// log entry, every machine must have the same results and the same visible state as the model.
 //
 // The machines differ in ways that must not matter: one is saved and restored from time to time, one returns no
 // results, and one gets each command in its own entry.
 
-// The number of log entries in one random test run. It is large enough for a hold to be paid for, or for a hold to
-// expire and its buyer to be allowed a new one.
+// The number of log entries in one random test run. A run is long enough for a buyer to pay for a hold, or to let it
+// expire and be allowed a new one.
 const (
 	entriesOfARun      = "100"
 	entriesOfAShortRun = "25" // used with -short, to keep runs under the race detector fast
@@ -50,8 +50,7 @@ func TestMachineAgainstTheModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) { againstTheModel(t, fsm.Config{Shard: 3}, reached) })
 }
 
-// TestMachineAgainstTheModelWithASmallDedupTable: a command that is refused because the deduplication table is full
-// must have no effect.
+// A command that is refused because the deduplication table is full must have no effect.
 func TestMachineAgainstTheModelWithASmallDedupTable(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) { againstTheModel(t, fsm.Config{Shard: 3, OutcomesMax: 40}, outcomeCounts{}) })
 }
@@ -70,7 +69,7 @@ func (r outcomeCounts) report(t *testing.T) {
 	}
 }
 
-// driver applies the same commands to the machines and the model.
+// driver applies the same commands to several real state machines and to the reference model.
 type driver struct {
 	cfg   fsm.Config
 	model *model
@@ -91,7 +90,7 @@ type driver struct {
 	reached outcomeCounts
 }
 
-// savedView is a state view with its digest at the time when it was taken.
+// savedView is a read-only view of a machine's state, with the hash that it had when it was created.
 type savedView struct {
 	view   *fsm.StateView
 	digest [32]byte
@@ -149,8 +148,8 @@ func (d *driver) idle(t *rapid.T) {
 	d.verify(t)
 }
 
-// apply generates count commands and applies them to all machines as one log entry. The model executes each command
-// before the next is generated.
+// apply generates count commands and applies them as one log entry to every state machine under test. The reference
+// model executes each command before the next is generated.
 func (d *driver) apply(t *rapid.T, step uint32, count int, draw func() command.Command) {
 	wall := int64(1_900_000_000_000) + int64(between(t, "wall", 0, 2000))
 	d.model.beginEntry(d.model.index+uint64(between(t, "index", 1, 2)), step, wall)
@@ -218,8 +217,8 @@ func (d *driver) verify(t *rapid.T) {
 	}
 }
 
-// takeView saves a StateView of the machine d.silent, so that the test can check later that the view has not changed.
-// Only the last three views are kept.
+// takeView saves a read-only view of one machine's state, so that the test can check later that the view has not
+// changed. Only the last three views are kept.
 func (d *driver) takeView(t *rapid.T) {
 	if len(d.views) == 3 {
 		d.views[0].view.Release()
@@ -317,7 +316,7 @@ func (d *driver) follow(t *rapid.T, changes []fsm.Change) {
 	}
 }
 
-// observe compares everything that a machine reports with the model.
+// observe reads the whole visible state of a state machine, and compares it with the reference model.
 func (d *driver) observe(t *rapid.T, m *fsm.Machine) {
 	must := func(what string, got, want any) {
 		if !reflect.DeepEqual(got, want) {
@@ -348,8 +347,8 @@ func (d *driver) observe(t *rapid.T, m *fsm.Machine) {
 		d.observeQueue(t, m, e)
 		got.GrowthSteps = nil // checkNumbers has verified this field, so leave it out of the comparison
 		hasQueue := m == d.singly && e.spec.Queue.Enabled
-		// Do not compare the event's revision on d.singly, the machine that gets each command in its own log entry. The
-		// revision grows once per log entry that changes the queue, so on that machine it runs ahead of the model's.
+		// Ignore the event's revision number on the machine that gets each command in its own log entry. The revision
+		// grows once per log entry that changes the queue, so on that machine it runs ahead of the model's.
 		if hasQueue {
 			got.Revision = e.revision
 		}
@@ -400,8 +399,8 @@ func (d *driver) observe(t *rapid.T, m *fsm.Machine) {
 	}
 }
 
-// checkNumbers checks that a client can compute the correct seat indexes from the event's spec and the list of seats
-// added later (view.GrowthSteps).
+// checkNumbers checks that a client can compute the correct seat indexes from the event's description and the list of
+// seats that were added later.
 func (d *driver) checkNumbers(t *rapid.T, e *modelEvent, view fsm.EventView) {
 	layout, err := command.NewLayout(view.Spec, view.GrowthSteps)
 	if err != nil {
@@ -464,7 +463,7 @@ func (d *driver) restore(t *rapid.T) {
 	for _, v := range restored.Check() {
 		t.Errorf("restored: %s", v)
 	}
-	// Snapshots do not store the HashRequested flag, so the model must expect it to be false now.
+	// Snapshots do not record that the last entry asked for a state hash, so clear that flag in the model too.
 	d.model.hashRequested = false
 	d.answering = restored
 	d.observe(t, restored)
@@ -492,7 +491,7 @@ const buyers = 5
 
 func buyerNo(n int) holdfast.BuyerID { return holdfast.BuyerID{0: byte(n), 15: byte(n)} }
 
-// header returns a header with a unique ID that is valid for a while.
+// header returns a command header with a new command ID that has not expired.
 func (d *driver) header(event holdfast.EventID) command.Header {
 	return d.headerUntil(event, d.model.clock.Add(30_000_000_000))
 }

@@ -8,13 +8,12 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
-// This file implements the waiting room for the reference model. Visitors join in batches, and the machine stores only
-// the Merkle root of each batch's keys. The model knows every visitor's key, so it can look up the owner of a queue
-// entry directly.
+// This file implements the waiting room of the reference model, which tests compare with the real state machine. The
+// real one stores only a Merkle root for each batch of visitors. The model stores every visitor's key instead.
 
-// modelQueue is the waiting room of one event. When the queue is frozen, a lottery (the draw) orders the visitors who
-// have joined so far. Later visitors queue behind them. Each visitor who reaches the front gets a turn: a limited time
-// in which to start a shopping session.
+// modelQueue is the waiting room of one event. A lottery (the draw) orders the visitors who joined before a cut-off,
+// the freeze. Later visitors queue behind them. Each visitor who reaches the front gets a turn: a limited time in which
+// to start a shopping session.
 type modelQueue struct {
 	state                        holdfast.QueueState
 	paused, frozen, drawn        bool
@@ -56,8 +55,8 @@ type modelJoinBatch struct {
 	listed []holdfast.QueueKey // empty unless the command listed its visitors
 }
 
-// listedEntry finds a visitor's queue entry by key. It can find only visitors who were listed individually in a
-// JoinBatch command.
+// listedEntry finds a visitor's queue entry by key. It finds only visitors whose JoinBatch command contained their key,
+// rather than just a Merkle root.
 func (e *modelEvent) listedEntry(key holdfast.QueueKey) (command.JoinedEntry, bool) {
 	for _, b := range e.queue.joinBatches {
 		if i := slices.Index(b.listed, key); i >= 0 {
@@ -75,7 +74,7 @@ type modelCall struct {
 	expired   bool
 }
 
-// modelVisitor is the queue entry of a visitor who has sent at least one command.
+// modelVisitor is a visitor's queue entry. It is created when the visitor first sends a command.
 type modelVisitor struct {
 	number                   holdfast.QueueNumber
 	state                    holdfast.QueueEntryState
@@ -200,7 +199,7 @@ func (m *model) joinBatch(e *modelEvent, c *command.JoinBatch) holdfast.Outcome 
 	return holdfast.OK
 }
 
-// applySchedule applies the scheduled changes whose wall clock time has come.
+// applySchedule carries out the event's scheduled steps that are due, such as opening the queue or starting the sale.
 func (m *model) applySchedule(e *modelEvent) {
 	m.changePhase(e)
 	rules, q := e.queueSpec(), e.queue
@@ -246,7 +245,7 @@ func (m *model) updateTurnClock(e *modelEvent) {
 	}
 }
 
-// chain returns the hash chain over all batches of visitors that take part in the waiting room's lottery.
+// chain returns a hash that covers all visitors in the waiting room's lottery. It is computed one batch at a time.
 func (q *modelQueue) chain(event holdfast.EventID) draw.Hash {
 	chain := draw.EmptyChain(event)
 	for _, batch := range q.joinBatches {
@@ -338,8 +337,8 @@ func (m *model) setQueue(e *modelEvent, c *command.SetQueue) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// checkQueueDrawn returns OK if the event's queue is usable and its draw has taken place. Otherwise it returns the
-// refusal.
+// checkQueueDrawn returns OK if the event's queue is usable and its draw has taken place, or else the reason for
+// refusing.
 func (e *modelEvent) checkQueueDrawn() holdfast.Outcome {
 	switch q := e.queue; {
 	case e.sale == holdfast.SaleClosed:

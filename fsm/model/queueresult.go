@@ -8,9 +8,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
-// This file fills in the results of queue commands.
+// This file computes the results that the reference model expects from queue commands.
 
-// modelEntry is the state of a queue entry. It has the fields of fsm.QueueEntryView.
+// modelEntry is the reference model's counterpart of fsm.QueueEntryView: the state of one visitor in the queue.
 type modelEntry struct {
 	Number      holdfast.QueueNumber
 	State       holdfast.QueueEntryState
@@ -95,7 +95,7 @@ func (m *model) fillJoined(e *modelEvent, c *command.JoinBatch, r *command.Resul
 	}
 }
 
-// entryView returns the expected view of a queue entry.
+// entryView returns the state that the reference model expects for a visitor's queue entry.
 func (m *model) entryView(e *modelEvent, p *command.Proof) modelEntry {
 	q := e.queue
 	out := modelEntry{Number: p.QueueNumber, CalledUpTo: q.calledUpTo, Drawn: q.drawn}

@@ -30,12 +30,12 @@ func (r *Replayer) SetClock(now holdfast.Clock) {
 	r.model.expireHolds()
 }
 
-// Apply executes a command and returns its result, without alternative seats. It sets the event in the command's
-// header. It does not recognize retries, so pass each command once, at its first position in the log. The result's
-// slices must not be changed.
+// Apply executes a command on the model and returns its result, without suggestions of alternative seats. It fills in
+// the command's event id. It does not recognize retries, so pass each command once, at its first position in the log.
+// The result's slices must not be changed.
 //
-// Apply differs from a real shard in two ways. It remembers how every hold ended, whereas a shard answers HoldUnknown
-// once dedup.EndedHoldsMax further holds have ended. And it never answers DedupTableFull or CommandIDInFuture.
+// Apply differs from a real shard in two ways. It remembers how every hold ended, whereas a shard remembers only the
+// last dedup.EndedHoldsMax. And it never answers DedupTableFull or CommandIDInFuture.
 func (r *Replayer) Apply(c command.Command) command.Result {
 	if c.Head().ID.ValidUntil() < r.model.clock {
 		return command.Result{Outcome: holdfast.CommandExpired}

@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// This file fills in the details of results. queueresult.go does the same for the commands of the queue.
+// This file fills in the details of command results. The results of queue commands are in queueresult.go.
 
 // fillResult fills in the details of a command's result, depending on its outcome. For a retried command, the details
 // describe the current state, not the state at the first execution.

@@ -194,7 +194,7 @@ func (m *model) holdEnded(h *modelHold, endReason holdfast.Outcome) {
 	}
 }
 
-// holdCreated adds a new hold to the queue's statistics, if its buyer has a session and no other hold.
+// holdCreated counts a new hold in the queue's statistics, if its buyer was admitted and has no other open hold.
 func (m *model) holdCreated(h *modelHold) {
 	q := h.event.queue
 	if q == nil || q.visitors[h.buyer] == nil || q.visitors[h.buyer].state != holdfast.EntryAdmitted || len(m.unsoldHolds(h.event, h.buyer)) > 0 {
@@ -284,8 +284,8 @@ func (m *model) advanceQueue(e *modelEvent, c *command.AdvanceQueue) holdfast.Ou
 	if e.rate() > 0 {
 		q.rateCredit -= uint64(n) * 1_000_000
 	}
-	// Record when these visitors got their turn. Like the state machine, round that time up to a multiple of 1/128 of
-	// the turn's length, and merge groups with the same rounded time.
+	// Record when these visitors were called from the queue. Like the state machine, round the time up to a step of
+	// 1/128 of CallMs (the time to respond to the call), and merge calls with the same rounded time.
 	slot := holdfast.Clock(rules.CallMs)*1000/128 + 1
 	at := (m.clock/slot + 1) * slot
 	if last := len(q.calls) - 1; last >= 0 && !q.calls[last].expired && q.calls[last].calledAt >= at {
@@ -330,7 +330,7 @@ func (m *model) countCallable(e *modelEvent, asked uint32) uint32 {
 	show, units := max(q.showRate, 65536/16), max(q.unitsPerOrder, 65536)
 	expected := int64(m.recentlyCalled(e)) * show / 65536
 	buyersForStock := free * 65536 / units
-	// While more than 1% of the seats are free, admit 20% more visitors, because not all of them buy.
+	// While more than 1% of the seats are free, admit 20% more visitors than there are seats for, since not all buy.
 	if free*100 > all {
 		buyersForStock = free * 65536 * 12 / 10 / units
 	}

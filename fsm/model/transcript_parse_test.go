@@ -9,10 +9,10 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// This file parses the transcripts in fsm/testdata. A line that cannot be parsed fails the test.
+// This file parses the test scripts (transcripts) in fsm/testdata. A line that cannot be parsed fails the test.
 
-// parse parses one command of a test script, and the indented lines below it. If the line names its result, as in "h1 =
-// ...", the returned label is "h1: ". Otherwise the label is empty.
+// parse parses one command of a test script, and the indented lines below it. For a line like "h1 = ...", which names
+// its result, label is "h1: ". Otherwise label is empty.
 func (s *transcript) parse(line string, below []string) (label string, c command.Command) {
 	name, key, valid := "", "", 30*time.Second
 	if before, after, labelled := strings.Cut(line, " = "); labelled {

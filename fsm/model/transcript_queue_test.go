@@ -134,8 +134,8 @@ func (s *transcript) parseJoinBatch(h command.Header, names []string) *command.J
 
 var beaconKey = ed25519.NewKeyFromSeed(make([]byte, 32))
 
-// chainOf returns a test randomness beacon that starts at the transcript's start time and publishes a round every
-// periodMs.
+// chainOf returns a test beacon (a public source of random values for the draw). It publishes a value every periodMs
+// from the start of the test script.
 func chainOf(periodMs uint32) holdfast.Beacon {
 	return holdfast.Beacon{Kind: holdfast.BeaconChain, PublicKey: [32]byte(beaconKey.Public().(ed25519.PublicKey)), GenesisMs: transcriptStart, PeriodMs: periodMs}
 }
@@ -187,7 +187,7 @@ func (s *transcript) queueRules(args []string) command.QueueRules {
 	return l
 }
 
-// showQueue prints the queue of evt_1 and compares it with the model.
+// showQueue formats the queue of the first event, and fails the test if it differs from the reference model's queue.
 func (s *transcript) showQueue() string {
 	v, ok := s.machine.Queue(1)
 	if !ok {

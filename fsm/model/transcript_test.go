@@ -86,7 +86,7 @@ func firstDifference(want, got string) string {
 	return ""
 }
 
-// transcript holds the state of a running transcript test.
+// transcript holds the state of a test script from fsm/testdata while it runs.
 type transcript struct {
 	t       *testing.T
 	cfg     fsm.Config
@@ -106,7 +106,7 @@ func newTranscript(t *testing.T, cfg fsm.Config) *transcript {
 		wallMs: transcriptStart, tickets: map[string]entryProof{}}
 }
 
-// run executes a transcript and returns its text with the actual output in place of the expected output.
+// run executes a test script and returns its text with the actual output in place of the expected output.
 func (s *transcript) run(source string) string {
 	var out strings.Builder
 	for _, block := range strings.Split(strings.TrimSpace(source), "\n\n") {
@@ -155,7 +155,7 @@ func (s *transcript) block(lines []string) string {
 	return s.entry(0, lines)
 }
 
-// entry applies the given transcript lines as one log entry, and returns the formatted output.
+// entry applies the given lines of a test script as one log entry, and returns the formatted output.
 func (s *transcript) entry(step time.Duration, lines []string) string {
 	var output strings.Builder
 	for _, a := range s.apply(step, lines) {

@@ -70,8 +70,7 @@ func (h *modelHold) seatPrices() (all []command.SeatPrice) {
 	return all
 }
 
-// The method counts the visitors who have been called: their turn has started and not expired, but they have not
-// entered the shop yet.
+// The called method counts the visitors whose turn has started and not expired, and who have not entered the shop yet.
 func (m *model) called(e *modelEvent) (n uint32) {
 	for _, c := range e.queue.calls {
 		if turn, _ := m.turnState(e, c.end-1); turn == holdfast.EntryCalled {
@@ -81,7 +80,7 @@ func (m *model) called(e *modelEvent) (n uint32) {
 	return n
 }
 
-// queueView returns the expected view of the queue.
+// queueView returns what the real state machine should report about the event's queue.
 func (m *model) queueView(e *modelEvent) fsm.QueueView {
 	rules, q := e.queueRules(), e.queue
 	v := fsm.QueueView{Ceiling: rules.Ceiling, Rate: rules.RatePerSecond,

@@ -12,24 +12,24 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/frame"
 )
 
-// Max limits the number of moves in a Table, and DataBytesMax the size of one exported event.
+// Max limits the number of moves between shards that a Table records. DataBytesMax limits the size of a moved event.
 const (
 	Max          = holdfast.ShardsMax * holdfast.EventsPerShardMax // one move for each event of a cluster
 	DataBytesMax = math.MaxInt32
 )
 
-// Move records the latest move of an event to or from this shard.
+// Move records the last time that an event was transferred from another shard to this one, or the reverse.
 type Move struct {
 	Event  holdfast.EventID
 	Number uint16           // counts the event's moves across all shards, from 1
 	To     holdfast.ShardID // the target shard
-	// Data is a snapshot of the event, and must not be modified. The source shard keeps it until the move is finished.
-	// On the target shard, it holds the bytes received so far, and is cleared by the import.
+	// Data is the exported event, and must not be modified. The source shard keeps it until the move is finished. On
+	// the target shard, it holds the bytes received so far, and is cleared by the import.
 	Data []byte
 }
 
-// Table lists the latest Move of each event, sorted by event ID. It is immutable, so it can be shared with concurrent
-// readers.
+// Table lists each event's latest move between shards, sorted by event ID. It is immutable, so it can be shared with
+// concurrent readers.
 type Table []Move
 
 func (t Table) search(event holdfast.EventID) (int, bool) {
@@ -53,9 +53,8 @@ func (t Table) With(m Move) Table {
 	return slices.Concat(t[:i], Table{m}, t[i:])
 }
 
-// Progress returns a counter that increases whenever an event starts or finishes moving to or from this shard. The
-// counter is a sum over all events: an event's n-th move counts as 2n while the shard stores the move's Data, and as
-// 2n+1 afterwards.
+// Progress returns a counter that increases whenever an event starts or finishes moving to or from this shard. It is a
+// sum over all events: an event contributes 2n during its n-th move, and 2n+1 after that move.
 func (t Table) Progress() (n uint64) {
 	for _, m := range t {
 		if n += 2 * uint64(m.Number); len(m.Data) == 0 {

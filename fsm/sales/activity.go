@@ -7,8 +7,8 @@ import (
 )
 
 // Activity holds the statistics of an event that cannot be computed from its orders: abandoned holds and the queue's
-// length over time. It also holds the organizer's message to waiting visitors. The state machine bases no decision on
-// it. Changing an Activity does not affect earlier copies of it.
+// length over time. It also holds the organizer's message to waiting visitors. None of this affects the outcome of
+// commands. Changing an Activity does not affect earlier copies of it.
 type Activity struct {
 	DropOuts DropOuts
 	Message  string // the organizer's message to the waiting room
@@ -76,7 +76,8 @@ func (a *Activity) Record(s Sample) {
 	a.latestSample = s
 }
 
-// EndQueue clears the queue's samples and message. Call it when the sale phase that used the queue ends.
+// EndQueue clears the queue's statistics and the organizer's message to waiting visitors. Call it when the sale phase
+// that used the queue ends.
 func (a *Activity) EndQueue() { *a = Activity{DropOuts: a.DropOuts} }
 
 // Samples returns the history of the queue, oldest first.
@@ -92,7 +93,7 @@ func (a *Activity) IsZero() bool {
 	return a.DropOuts == DropOuts{} && a.latestSample == Sample{} && a.Message == ""
 }
 
-// Write writes the activity to a snapshot.
+// Write writes the queue's statistics to a snapshot.
 func (a *Activity) Write(f *frame.Writer) {
 	f.Record()
 	d, samples := a.DropOuts, a.Samples()

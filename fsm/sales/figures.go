@@ -108,8 +108,8 @@ const (
 	intervalsMax = 72
 )
 
-// stepFactors gives the factor by which Series.StepMs grows when a series gets too long. The key is the current step.
-// For any other step, the factor is 2. This yields round steps: 1, 5, 15, 30 s; 1, 5, 15, 30 min; 1, 3 h.
+// A time series with too many points is merged into longer intervals. stepFactors maps the current interval in ms to
+// its growth factor (default 2). This yields round intervals: 1, 5, 15, 30 s; 1, 5, 15, 30 min; 1, 3 h.
 var stepFactors = map[int64]int{1000: 5, 5000: 3, minuteMs: 5, 5 * minuteMs: 3, 60 * minuteMs: 3}
 
 // add records that seats were sold at time ms. If the series would get too long, it first merges its intervals into
@@ -229,8 +229,8 @@ func (t *Tally) AddOrder(o *Order, day string) {
 	}
 }
 
-// addSeat adds g, the amounts for one seat, to the tally. It returns what it added to Total, which for an extra such as
-// parking omits the quantities.
+// addSeat adds one seat's counts and money, given in g, to the tally, and returns what it added to Total. For an extra
+// such as parking, Total gets only the money.
 func (t *Tally) addSeat(seat holdfast.SeatIndex, priceType holdfast.PriceTypeIndex, ms int64, g Group) Group {
 	tier := t.layout.Tier(seat)
 	t.Tiers[tier].add(g)

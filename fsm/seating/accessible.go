@@ -10,7 +10,7 @@ import (
 // held). The event's spec says which ordinary seats count: those of the whole venue, of the same section, or of the
 // same tier.
 
-// isOnGeneralSale reports whether the seats of accessibleZone are currently on general sale.
+// isOnGeneralSale reports whether the given wheelchair spaces and companion seats are currently on sale to everyone.
 func (inv *Inventory) isOnGeneralSale(req *Request, accessibleZone *zone) bool {
 	scope := inv.geometry.accessible.Release
 	if scope == command.ReleaseNever {
@@ -38,8 +38,8 @@ func (inv *Inventory) isOnGeneralSale(req *Request, accessibleZone *zone) bool {
 	if totalInScope > 0 {
 		return unsoldInScope <= 0
 	}
-	// Use the count for the whole venue: either the event's setting asks for that, or this section or tier has no
-	// ordinary seats.
+	// Release the accessible seats once all ordinary seats in the venue are sold. This applies if the event is set up
+	// that way, or if this section or tier has no ordinary seats.
 	return unsoldInVenue <= 0
 }
 
@@ -61,7 +61,7 @@ func (inv *Inventory) mayCrossAllocation(req *Request, u holdfast.SeatIndex) boo
 // the match with the fewest wheelchair spaces; on a tie, the one nearest the front.
 func (inv *Inventory) pickWheelchair(units []holdfast.SeatIndex, req *Request, sel *command.SeatSelection) []holdfast.SeatIndex {
 	g, count := inv.geometry, uint32(sel.Count)
-	// While no match has been found, fewestWheelchairs is count+1, a value that no match can have.
+	// fewestWheelchairs starts at the impossible value count+1, which means that no seats have been found yet.
 	bestFirst, fewestWheelchairs, bestSection := uint32(0), count+1, holdfast.AnySection
 	from, to := g.zonesFor(req.Allocation, sel.Section)
 	for i := from; i < to; i++ {
@@ -86,9 +86,9 @@ func (inv *Inventory) pickWheelchair(units []holdfast.SeatIndex, req *Request, s
 	return units
 }
 
-// wheelchairRun searches segment s of a row for count adjacent free seats that include a wheelchair space. It prefers
-// the group with the fewest wheelchair spaces, and returns that group's first seat and its number of wheelchair spaces.
-// If there is no such group, it returns wheelchairs = count+1.
+// wheelchairRun searches one stretch of a row (segment s) for count adjacent free seats that include a wheelchair
+// space. It prefers the group with the fewest wheelchair spaces, and returns that group's first seat and its number of
+// wheelchair spaces. If there is no such group, it returns wheelchairs = count+1.
 func (inv *Inventory) wheelchairRun(s, count uint32) (first, wheelchairs uint32) {
 	wheelchairs = count + 1
 	end := inv.geometry.segmentEnd(s)

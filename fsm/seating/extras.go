@@ -7,9 +7,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Extras is a pseudo-allocation for items that are not tickets, such as parking. Request.Allocation never has this
-// value, so a search for seats never finds an extra. ByAllocation leaves extras out, so an event can be sold out while
-// extras remain.
+// Extras marks inventory items that are not tickets, such as parking. It takes the place of an allocation (a pool of
+// seats), but requests for seats never name it, so they never get an extra. Extras do not count when deciding whether
+// an event is sold out.
 const Extras holdfast.AllocationIndex = 0xFF
 
 // IsExtra reports whether a unit is an extra rather than a ticket.
@@ -71,9 +71,9 @@ func (inv *Inventory) Reselect(units []holdfast.SeatIndex) []command.SeatSelecti
 	return all
 }
 
-// pickExtras appends the requested extras, such as parking, to p.Units after the seats have been picked. For a Swap
-// command it also keeps what the request does not mention. The hold keeps its seats if the request asks only for
-// extras, and keeps each extra for which the request gives no quantity.
+// pickExtras appends the requested extras, such as parking, to the seats already picked in p.Units. If the request
+// changes an existing hold, the hold keeps whatever the request does not mention: its seats if only extras are
+// requested, and each extra for which no quantity is given.
 func (p *Picker) pickExtras(inv *Inventory, req *Request) holdfast.Outcome {
 	keepSeats := len(p.Units) == 0
 	for _, u := range req.CurrentUnits {

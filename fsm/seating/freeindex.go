@@ -7,8 +7,8 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// freeIndex speeds up the search for runs of adjacent free seats. It consists of a bitmap of free seats and upper
-// bounds on run lengths (see the package comment). It is derived from the seat states, so snapshots do not store it.
+// freeIndex speeds up the search for adjacent free seats. It has a bitmap of free seats and, for each part of the
+// venue, an upper bound on how many of them are adjacent. It is derived from the seat states, so snapshots omit it.
 type freeIndex struct {
 	bits          []uint64 // one bit per unit, set if the unit is free
 	segmentBounds []uint8  // upper bound on each segment's longest run, indexed like geometry.searchOrder
@@ -17,8 +17,8 @@ type freeIndex struct {
 }
 
 const (
-	// segmentsPerGroup is the number of row segments that share one entry of groupBounds. Searches are fastest if it is
-	// near the square root of the number of rows in a large section.
+	// segmentsPerGroup is the number of segments (parts of a seat row) that share one entry of groupBounds. Searches
+	// are fastest if it is near the square root of the number of rows in a large section.
 	segmentsPerGroup = 64
 
 	// runLengthMax is the longest run of adjacent free units that the index distinguishes. No request can ask for more.
@@ -38,8 +38,7 @@ func newFreeIndex(g *geometry) freeIndex {
 		groupBounds: make([]uint8, groups), zoneBounds: make([]uint8, len(g.zones))}
 }
 
-// group returns the index in freeIndex.groupBounds of the group that contains the row segment
-// geometry.searchOrder[position].
+// group returns the index in freeIndex.groupBounds for the row segment at the given position in geometry.searchOrder.
 func (z *zone) group(position uint32) uint32 {
 	return z.firstGroup + (position-z.from)/segmentsPerGroup
 }
@@ -111,8 +110,8 @@ func (inv *Inventory) markFree(u, s uint32) {
 	inv.raiseBounds(s, uint8(min(end-begin, runLengthMax)))
 }
 
-// raiseBounds records that row segment s has the given number of adjacent free seats. It raises the upper bounds stored
-// for the segment, its group and its zone to at least that number.
+// raiseBounds records in the search index that row segment s has the given number of adjacent free seats. It raises the
+// stored maximum for s, and for the larger areas (group and zone) that contain s.
 func (inv *Inventory) raiseBounds(s uint32, length uint8) {
 	f, seg := &inv.free, &inv.geometry.segments[s]
 	z := &inv.geometry.zones[seg.zone]
@@ -121,8 +120,7 @@ func (inv *Inventory) raiseBounds(s uint32, length uint8) {
 	}
 }
 
-// computeBounds measures the longest run of adjacent free seats in row segment s. It raises the stored upper bounds of
-// the segment, its group and its zone to that length.
+// computeBounds measures the longest run of adjacent free seats in row segment s, and records it in the search index.
 func (inv *Inventory) computeBounds(s uint32) {
 	inv.raiseBounds(s, uint8(inv.free.longestRun(inv.geometry.segments[s].first, inv.geometry.segmentEnd(s), runLengthMax)))
 }
@@ -147,15 +145,15 @@ func (inv *Inventory) longestRunAt(position, lengthMax uint32) uint32 {
 	return n
 }
 
-// lowerGroupBound recomputes the upper bound on adjacent free seats for a group of row segments. Call it after a search
-// has lowered the bounds of the group's segments, which are geometry.searchOrder[from:to].
+// lowerGroupBound recomputes a group's upper bound on adjacent free seats from the bounds of its row segments,
+// geometry.searchOrder[from:to]. Call it after a search has lowered those.
 func (f *freeIndex) lowerGroupBound(group, from, to uint32) {
 	f.groupBounds[group] = slices.Max(f.segmentBounds[from:to])
 }
 
-// longestRunInZone finds the longest run of adjacent free seats in a zone. It returns the length, capped at lengthMax,
-// and the first row segment that has such a run. The length is 0 if no run is longer than longerThan. The search also
-// lowers any stored upper bounds on run lengths that it finds to be too high.
+// longestRunInZone finds the longest run of adjacent free seats in a zone (seats of one section, tier and allocation).
+// It returns the length, capped at lengthMax, and the first row segment with such a run. The length is 0 if no run
+// exceeds longerThan. As a side effect, it corrects stored upper bounds that it finds to be too high.
 func (inv *Inventory) longestRunInZone(zoneIndex int, longerThan, lengthMax uint32) (length, seg uint32) {
 	f, z := &inv.free, &inv.geometry.zones[zoneIndex]
 	if uint32(f.zoneBounds[zoneIndex]) <= longerThan {
@@ -184,8 +182,8 @@ func (inv *Inventory) longestRunInZone(zoneIndex int, longerThan, lengthMax uint
 	return length, seg
 }
 
-// firstRunFrom returns the position of the zone's first row segment, at or after position, that has n adjacent free
-// seats. It returns z.to if there is none. Positions are indexes into geometry.searchOrder.
+// firstRunFrom searches the row segments of z for n adjacent free seats, starting at the given position. It returns the
+// position of the first match, or z.to if there is none. Positions are indexes into geometry.searchOrder.
 func (inv *Inventory) firstRunFrom(z *zone, position, n uint32) uint32 {
 	for position < z.to {
 		group := z.group(position)
@@ -204,8 +202,8 @@ func (inv *Inventory) firstRunFrom(z *zone, position, n uint32) uint32 {
 	return z.to
 }
 
-// lastRunBefore returns the position of the zone's last row segment before position that has n adjacent free seats. It
-// returns z.to if there is none. Positions are indexes into geometry.searchOrder.
+// lastRunBefore searches the row segments of z backwards for n adjacent free seats, starting just before the given
+// position. It returns the match's position, or z.to if there is none. Positions index geometry.searchOrder.
 func (inv *Inventory) lastRunBefore(z *zone, position, n uint32) uint32 {
 	for position > z.from {
 		group := z.group(position - 1)

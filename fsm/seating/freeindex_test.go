@@ -54,9 +54,9 @@ func drawBits(t *rapid.T) uint64 {
 	return rapid.SampledFrom([]uint64{0, ^uint64(0), bit, ^bit, bit - 1, rapid.Uint64().Draw(t, "word")}).Draw(t, "of")
 }
 
-// The index of free seats keeps an upper bound on the number of adjacent free seats in each group of segments (parts of
-// rows). This test holds all seats of a section, searches without success, and frees three adjacent seats. Only the
-// bound of their group may rise, and only to 3.
+// The index of free seats divides rows into groups. For each group it keeps an upper bound on the number of adjacent
+// free seats. In a full section, freeing three adjacent seats must raise their group's bound to 3, and leave the other
+// bounds at 0.
 func TestBoundsCoverEveryRun(t *testing.T) {
 	inv := newInventory(t, stadium(1, 3*segmentsPerGroup))
 	inv.hold(func(uint32) bool { return true })

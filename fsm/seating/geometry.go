@@ -31,12 +31,12 @@ type geometry struct {
 	afterAisle         unitSet            // seats with an aisle between them and the seat before
 	wheelchairs        unitSet            // wheelchair spaces
 
-	// removedUnits counts the seats that the organizer has removed (see removal.go), by section and tier. In its keys,
-	// all other fields of zone are zero.
+	// removedUnits counts the seats that the organizer has removed (see removal.go), by section and tier. Only those
+	// two fields are set in the map's keys.
 	removedUnits map[zone]int
 
-	// soldAs[i] is the allocation under which the seats of allocation i are sold now: see Inventory.SetSpec. The
-	// allocation stored in each zone is the result of this mapping.
+	// soldAs redirects allocations (seats set aside for a group): the seats of allocation i are currently sold as part
+	// of allocation soldAs[i]. Each zone stores the redirected allocation. See Inventory.SetSpec.
 	soldAs []holdfast.AllocationIndex
 	// specAllocations holds each unit's allocation as the spec defines it, before the soldAs mapping is applied. It is
 	// nil if soldAs is nil.
@@ -64,7 +64,8 @@ type row struct {
 	tier         holdfast.TierIndex
 }
 
-// segment is a part of a row that has one allocation, one tier and no aisle.
+// segment is a stretch of a row, without aisles, whose seats have the same price tier and the same allocation (the
+// group of buyers that they are kept for).
 type segment struct {
 	first          uint32 // first unit; the segment ends where the next one begins
 	row            uint32 // index in geometry.rows
@@ -72,7 +73,7 @@ type segment struct {
 	searchPosition uint32 // index in geometry.searchOrder
 }
 
-// zone is the set of all segments that have the same allocation, section and tier.
+// A zone groups all parts of rows (segments) that share a section, a price tier and an allocation to a group of buyers.
 type zone struct {
 	section            holdfast.SectionIndex
 	tier               holdfast.TierIndex
@@ -275,9 +276,8 @@ func (g *geometry) splitRows(spec *command.EventSpec, allocation []holdfast.Allo
 	g.segments = append(g.segments, segment{first: g.unitCount, row: uint32(len(g.rows))})
 }
 
-// beginSeatRange is called at seat u, where one of the spec's seat ranges begins. It records the range's aisle and
-// wheelchair spaces, and sets *tier to the range's tier. It reports whether a new segment (a run of adjacent seats)
-// must begin at u, which is the case after an aisle or a change of tier.
+// beginSeatRange starts one of the spec's seat ranges at seat u. It records the range's aisle and wheelchair spaces,
+// and sets *tier to the range's price tier. It returns true if an aisle or a change of tier splits the row at u.
 func (g *geometry) beginSeatRange(row *row, seats *command.SeatRun, u uint32, tier *holdfast.TierIndex) (split bool) {
 	if seats.Aisle {
 		g.afterAisle.add(u, g.unitCount)
@@ -292,7 +292,7 @@ func (g *geometry) beginSeatRange(row *row, seats *command.SeatRun, u uint32, ti
 	return seats.Aisle || *tier != previousTier
 }
 
-// zoneKey packs a zone's identity into one number, which sorts by allocation, then section, then tier.
+// zoneKey packs an allocation, a section and a tier into one number, which sorts by them in that order.
 func zoneKey(a holdfast.AllocationIndex, s holdfast.SectionIndex, t holdfast.TierIndex) uint32 {
 	return uint32(a)<<24 | uint32(s)<<8 | uint32(t)
 }
@@ -349,24 +349,20 @@ func (g *geometry) segmentEnd(s uint32) uint32 { return g.segments[s+1].first }
 // zoneOf returns the index of the unit's zone.
 func (g *geometry) zoneOf(u holdfast.SeatIndex) uint32 { return g.segments[g.segmentOf(u)].zone }
 
-// rowOf returns the unit's row.
 func (g *geometry) rowOf(u holdfast.SeatIndex) *row { return &g.rows[g.segments[g.segmentOf(u)].row] }
 
-// tier returns the unit's price tier.
 func (g *geometry) tier(u holdfast.SeatIndex) holdfast.TierIndex { return g.zones[g.zoneOf(u)].tier }
 
-// section returns the unit's section.
 func (g *geometry) section(u holdfast.SeatIndex) holdfast.SectionIndex {
 	return g.zones[g.zoneOf(u)].section
 }
 
-// allocation returns the unit's allocation.
 func (g *geometry) allocation(u holdfast.SeatIndex) holdfast.AllocationIndex {
 	return g.zones[g.zoneOf(u)].allocation
 }
 
-// zonesFor returns the range g.zones[from:to] that belongs to allocation a and section s, which may be AnySection. The
-// range includes all price tiers, so the caller must filter by tier.
+// zonesFor returns the bounds of the elements of g.zones that belong to allocation a (a reserved share of the seats)
+// and section s, which may be AnySection. The range includes all price tiers, so the caller must filter by tier.
 func (g *geometry) zonesFor(a holdfast.AllocationIndex, s holdfast.SectionIndex) (from, to int) {
 	low, high := zoneKey(a, 0, 0), zoneKey(a, holdfast.AnySection, holdfast.AnyTier)
 	if s != holdfast.AnySection {

@@ -50,8 +50,8 @@ func samePlaces(t *rapid.T, g *geometry, h *referenceInventory) {
 		row := g.rowOf(unit)
 		got := referenceUnit{section: int(g.section(unit)), row: int(row.ordinal), position: u - int(row.first), general: g.isGeneralAdmission[row.section],
 			tier: g.tier(unit), allocation: g.allocation(unit), aisle: g.afterAisle.has(uint32(unit))}
-		// The geometry splits general admission into artificial rows, but the test's reference implementation does not.
-		// Do not compare row and position there.
+		// Skip the comparison of row and position for general admission. Only the real implementation splits such
+		// sections into artificial rows; the reference implementation does not.
 		if got.general {
 			got.row, got.position = plain.row, plain.position
 		}

@@ -26,8 +26,8 @@ type Inventory struct {
 	free       freeIndex
 }
 
-// A unit is the stored state of one seat or other sellable item. Every state change reads both fields. They are stored
-// side by side because, in a large event, CPU cache misses take most of the time.
+// A unit is the stored state of one seat or other sellable item. Its two fields are always read together, and are
+// stored side by side to avoid CPU cache misses.
 type unit struct {
 	// stateAndOwner holds the seat's state in its lowest stateBits bits. The higher bits hold the owner: the index of
 	// the seat's hold or order, or 0 for a free or blocked seat.
@@ -46,7 +46,7 @@ const (
 	linkMask = 1<<linkBits - 1
 )
 
-// Compile-time checks: every unit number fits in linkBits, and every price type in the remaining bits.
+// Compile-time checks that every seat index and every price type fits in its bits of unit.next.
 const (
 	_ = uint(linkMask - holdfast.UnitsPerEventMax)
 	_ = uint(1<<(32-linkBits) - command.PriceTypesMax)
@@ -72,16 +72,16 @@ var allowedTransitions = [holdfast.SeatStateCount]uint8{
 	holdfast.Blocked: 1 << holdfast.Free,
 }
 
-// SetSpec applies a new or changed event spec. Added seats start out free.
+// SetSpec applies new or changed event settings. Added seats start out free.
 //
-// soldAs comes from EventSpec.AllocationsAt: the seats of allocation i are sold to requests for allocation soldAs[i].
-// For example, the sponsors' allocation maps to Public once its seats go on general sale. Nil means that each
-// allocation maps to itself.
+// soldAs redirects allocations (seats set aside for a group): the seats of allocation i are sold as part of allocation
+// soldAs[i]. For example, the sponsors' allocation maps to Public once its seats go on general sale. Nil means no
+// redirection. EventSpec.AllocationsAt computes soldAs.
 func (inv *Inventory) SetSpec(spec *command.EventSpec, soldAs []holdfast.AllocationIndex) {
 	inv.setGeometry(newGeometry(spec, inv.geometry, soldAs))
 }
 
-// SoldAs returns, for each allocation, the allocation under which its seats are sold now, as last passed to SetSpec.
+// SoldAs maps each pool of seats (allocation) to the pool that now sells them, such as sponsors to public. See SetSpec.
 func (inv *Inventory) SoldAs() []holdfast.AllocationIndex { return inv.geometry.soldAs }
 
 func (inv *Inventory) setGeometry(g *geometry) {
@@ -90,8 +90,8 @@ func (inv *Inventory) setGeometry(g *geometry) {
 	inv.recomputeFor(g)
 }
 
-// recomputeFor switches to geometry g, and rebuilds the counters and the free-seat index. This takes a few milliseconds
-// per million seats.
+// recomputeFor switches to the seat layout g, and rebuilds the counters and the index of free seats. This takes a few
+// milliseconds per million seats.
 func (inv *Inventory) recomputeFor(g *geometry) {
 	invariant.Require(inv.Len() == g.len(), "the inventory and the geometry have different numbers of units")
 	inv.geometry = g
@@ -114,8 +114,8 @@ func (inv *Inventory) recomputeFor(g *geometry) {
 // Recompute rebuilds the counters and the index of free units, which a snapshot does not store. Call it after Read.
 func (inv *Inventory) Recompute() { inv.recomputeFor(inv.geometry) }
 
-// Freeze returns a read-only copy that later changes do not affect. Another goroutine may call Len, State, Owner, Next
-// and AppendStates on it until pin is released.
+// Freeze returns a read-only copy of the inventory that later changes do not affect. Another goroutine may call Len,
+// State, Owner, Next and AppendStates on the copy until the caller releases pin.
 func (inv *Inventory) Freeze(pin *container.Pin) Inventory {
 	return Inventory{units: inv.units.Freeze(pin), geometry: inv.geometry}
 }
@@ -286,8 +286,8 @@ func (inv *Inventory) TakenInTier(t holdfast.TierIndex) (count uint32) {
 	return count
 }
 
-// ByAllocation returns the number of seats in each state, per allocation. Seats count under the allocation that they
-// are sold as now (see SetSpec), so sponsors' seats that have gone on general sale count as holdfast.Public.
+// ByAllocation returns the number of seats in each state, per allocation (seats set aside for a group such as
+// sponsors). Once an allocation has gone on general sale, its seats count under holdfast.Public.
 func (inv *Inventory) ByAllocation() []Counts {
 	sums := make([]Counts, inv.geometry.allocationCount)
 	for zoneIndex := range inv.zoneCounts {
@@ -298,9 +298,9 @@ func (inv *Inventory) ByAllocation() []Counts {
 	return sums
 }
 
-// BySpecAllocation returns the number of seats in each state, per allocation. Unlike ByAllocation, it counts each seat
-// under its original allocation in the spec, even if that allocation has since gone on general sale. If any allocation
-// is remapped in this way (see SetSpec), it has to scan the whole inventory.
+// BySpecAllocation returns the number of seats in each state, per allocation (seats set aside for a group). Each seat
+// counts under its original allocation, even if that has since gone on general sale. In that case, the count needs a
+// scan of all seats.
 func (inv *Inventory) BySpecAllocation() []Counts {
 	if inv.geometry.soldAs == nil {
 		return inv.ByAllocation()
@@ -378,7 +378,7 @@ func (inv *Inventory) Write(f *frame.Writer) {
 	}
 }
 
-// Read decodes the snapshot data produced by Write. The caller must call Recompute afterwards.
+// Read restores the inventory from snapshot data that was produced by Write. The caller must call Recompute afterwards.
 func (inv *Inventory) Read(f *frame.Reader, spec *command.EventSpec) {
 	var growthSteps []command.Growth
 	units := uint64(0) // lower bound on the number of units: a whole row counts as one
@@ -407,8 +407,8 @@ func (inv *Inventory) Read(f *frame.Reader, spec *command.EventSpec) {
 	}
 }
 
-// requestsOnly reports whether req asks only for seat u, and u is the last seat in its current hold's list. It is used
-// only to trigger a deliberate bug (see package faultinject).
+// requestsOnly is the trigger condition of a deliberate bug that sells seat u twice (see package faultinject). It
+// reports whether req asks for a single seat, and u is the last seat of the hold that has it.
 func requestsOnly(inv *Inventory, u holdfast.SeatIndex, req *Request) bool {
 	return len(req.Selections) == 1 && len(req.Selections[0].Seats) == 1 && inv.Next(u) == noSeat
 }

@@ -6,8 +6,8 @@ import "github.com/holdfast-db/holdfast"
 // avoided.
 //
 // An orphan is a free seat that has no free neighbour: on each side there is a taken or blocked seat, an aisle, or the
-// end of the row. A free seat of another allocation counts as a free neighbour. Orphans that existed before the request
-// are ignored.
+// end of the row. A free seat of another allocation (seat pool) counts as a free neighbour. Orphans that existed before
+// the request are ignored.
 //
 // The rule checks each row separately. If a buyer chooses n seats in a row and they create an orphan, the picker looks
 // for n adjacent free seats in the same row and allocation that create none. It refuses the request only if it finds
@@ -24,9 +24,9 @@ func (inv *Inventory) wouldBeOrphan(r *row, u, side int64) bool {
 	if !inv.freeInRow(r, u) {
 		return false
 	}
-	// The "near side" of seat u faces the seats being taken. If there is an aisle on that side, taking them cannot
-	// isolate u. To look up an aisle in afterAisle, use the seat that follows it: u for an aisle before u, and u+1 for
-	// one after u.
+	// u is the seat next to those being taken. An aisle between them and u (nearSide) means that taking them cannot
+	// isolate u. afterAisle stores each aisle under the seat that follows it: u for an aisle before u, and u+1 for one
+	// after u.
 	nearSide, farSide := uint32(u+1), uint32(u)
 	if side > 0 {
 		nearSide, farSide = farSide, nearSide
@@ -41,8 +41,8 @@ func (inv *Inventory) freeInRow(r *row, u int64) bool {
 }
 
 // breaksOrphanRule reports whether the buyer's chosen seats leave a single free seat isolated (an orphan), although
-// another choice would not. If so, it sets p.Alternatives to the buyer's choice, with the seats of each offending row
-// replaced by the nearest acceptable ones. Call it after pickSpecificSeats.
+// another choice would not. If so, it suggests the nearest acceptable seats in p.Alternatives, changing only the rows
+// with an orphan. Call it after pickSpecificSeats.
 func (p *Picker) breaksOrphanRule(inv *Inventory, req *Request) (broken bool) {
 	p.sortSpecificSeats(req)
 	for rest := p.specificSeats; len(rest) > 0; {

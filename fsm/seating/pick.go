@@ -28,7 +28,7 @@ import (
 // Seats do not count as adjacent across an aisle, or if they differ in allocation or tier. Rows that an update of the
 // spec adds to a section count as its back rows.
 
-// A Request describes the units that a buyer wants for one hold.
+// A Request describes the seats, standing places and extras that a buyer wants for one hold.
 type Request struct {
 	Allocation   holdfast.AllocationIndex // the allocation to pick from
 	Selections   []command.SeatSelection  // must refer to existing units, sections and tiers, and to no unit twice
@@ -42,10 +42,9 @@ type Request struct {
 // Picker chooses the units for requests, and holds the result of the last one. It reuses its slices, so that picking
 // allocates nothing.
 type Picker struct {
-	// IgnoreRemoved affects when accessible seats go on general sale, which can depend on other seats selling out (see
-	// accessible.go). If it is set, seats that the organizer has removed from the event do not count as unsold. It is
-	// false only for log entries from before this rule was introduced, which must still give the same results when
-	// replayed.
+	// IgnoreRemoved keeps seats that the organizer removed from counting as unsold. This matters because accessible
+	// seats may go on general sale once the other seats are sold out (see accessible.go). It is false only for
+	// replaying log entries from before this rule existed.
 	IgnoreRemoved bool
 
 	Units         []holdfast.SeatIndex // the picked units; specific seats come first
@@ -149,8 +148,8 @@ func (inv *Inventory) availability(u holdfast.SeatIndex, req *Request) holdfast.
 	return 0
 }
 
-// pickSpecificSeats picks the specific seats that the request lists. If several are unavailable for different reasons,
-// it returns the Outcome with the lowest value.
+// pickSpecificSeats picks the seats that the request names. If several are unavailable for different reasons, it
+// reports the reason with the lowest numeric value.
 func (p *Picker) pickSpecificSeats(inv *Inventory, req *Request) holdfast.Outcome {
 	refusal := holdfast.OK
 	for i := range req.Selections {
@@ -210,7 +209,8 @@ func (inv *Inventory) shortageOutcome(req *Request, sel *command.SeatSelection, 
 	return holdfast.SoldOut
 }
 
-// countMatching returns how many of the units have the allocation, section and tier that req and sel ask for.
+// countMatching counts the seats in units that fit the request: they have the right allocation (public or reserved),
+// section and price tier.
 func (inv *Inventory) countMatching(req *Request, sel *command.SeatSelection, units []holdfast.SeatIndex) (n int) {
 	for _, u := range units {
 		z := &inv.geometry.zones[inv.geometry.zoneOf(u)]
@@ -230,7 +230,7 @@ func (z *zone) matches(sel *command.SeatSelection) bool {
 	return !z.isGeneralAdmission && (sel.Tier == holdfast.AnyTier || sel.Tier == z.tier)
 }
 
-// pickGeneral appends count free places of general-admission section s to units, or fewer if there are not enough.
+// pickGeneral appends up to count free standing places of section s to units.
 func (inv *Inventory) pickGeneral(units []holdfast.SeatIndex, a holdfast.AllocationIndex, s holdfast.SectionIndex, count uint32) []holdfast.SeatIndex {
 	from, to := inv.geometry.zonesFor(a, s)
 	for from < to && count > 0 {
@@ -249,7 +249,8 @@ func (inv *Inventory) pickGeneral(units []holdfast.SeatIndex, a holdfast.Allocat
 	return units
 }
 
-// pickBest appends the best seats for a selection to units. It appends fewer than sel.Count if there are not enough.
+// pickBest appends the best available seats for sel to units. If too few are available, it appends fewer than
+// requested.
 func (inv *Inventory) pickBest(units []holdfast.SeatIndex, req *Request, sel *command.SeatSelection) []holdfast.SeatIndex {
 	for left := uint32(sel.Count); left > 0; {
 		minLength := uint32(1)
@@ -278,7 +279,7 @@ func (inv *Inventory) bestRow(req *Request, sel *command.SeatSelection, minLengt
 	zones, segments := inv.geometry.zones, inv.geometry.segments
 	from, to := inv.geometry.zonesFor(req.Allocation, sel.Section)
 	for best := minLength - 1; from < to && best < maxLength; {
-		// Search all zones of this section (one per tier), because any of them may contain the frontmost row.
+		// A section has one zone of seats per price tier. Search them all, because any may contain the frontmost row.
 		bestOfEarlierSections := best
 		for section := zones[from].section; from < to && zones[from].section == section; from++ {
 			if uint32(inv.free.zoneBounds[from]) <= bestOfEarlierSections || !zones[from].matches(sel) ||
@@ -307,7 +308,7 @@ type runTarget struct {
 	noOrphans       bool   // prefer seats that leave no orphan
 }
 
-// A candidate is one possible choice of adjacent free seats in a row. Its number of seats is runTarget.count.
+// A candidate is a group of adjacent free seats in one row that could be offered to the buyer.
 type candidate struct {
 	found        bool
 	first        uint32 // the lowest unit number among the seats
@@ -347,9 +348,8 @@ func betterCandidate(a, b candidate) candidate {
 func (inv *Inventory) bestRunBetween(r *row, target runTarget, begin, end uint32) (best candidate) {
 	last := end - target.count // the last possible start
 	ideal := min(max((int64(target.doubledMidpoint)-int64(target.count)+1)>>1, int64(begin)), int64(last))
-	// The variable ideal is the first seat of the most central choice. Only two first seats, begin+1 and last-1, can
-	// leave a single free seat at an end of the range. The best choice therefore starts at most two seats away from
-	// ideal.
+	// The most central choice starts at `ideal`, but it may leave a single free seat at an end of the range. Only two
+	// starts do that (begin+1 and last-1), so the best choice starts at most two seats away from `ideal`.
 	for first := max(ideal-2, int64(begin)); first <= min(ideal+2, int64(last)); first++ {
 		run := candidate{found: true, first: uint32(first), offCenter: absDiff(2*uint32(first)+target.count-1, target.doubledMidpoint)}
 		run.leavesOrphan = target.noOrphans && inv.leavesOrphan(r, uint32(first), uint32(first)+target.count)

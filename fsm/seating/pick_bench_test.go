@@ -153,8 +153,8 @@ func BenchmarkSellThrough(b *testing.B) {
 	}
 }
 
-// BenchmarkRebuild measures rebuilding an inventory of 1,000,000 seats, as happens after a spec change or a snapshot
-// restore.
+// BenchmarkRebuild measures rebuilding an inventory of 1,000,000 seats, as happens after an event is edited or a
+// snapshot is restored.
 func BenchmarkRebuild(b *testing.B) {
 	spec := stadium(10, 5000)
 	inv := newInventory(b, spec)

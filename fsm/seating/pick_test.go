@@ -232,8 +232,8 @@ func TestGeneralAdmissionPicksTheFirstPlaces(t *testing.T) {
 		}
 	}
 
-	// General-admission places can also be requested by index, for example in a swap. If one is unavailable, the picker
-	// suggests other free places of the section.
+	// General-admission places can also be requested by index. If one is unavailable, the picker suggests other free
+	// places of the section.
 	var got Picker
 	req := &Request{Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{1, 2}}}}
 	got.Explain(inv, req, got.Pick(inv, req))

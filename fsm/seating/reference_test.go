@@ -117,8 +117,8 @@ func (h *referenceInventory) createsOrphan(row []int, take []int) bool {
 	return found
 }
 
-// bestRun returns the best n adjacent free seats of the given tier in a row, or nil if there are none. The best seats
-// are those centred closest to position middle/2; middle is doubled so that it can name a point between two seats.
+// bestRun returns the n adjacent free seats of the given tier that are closest to a target position in the row, or nil.
+// The argument `middle` is twice that position, so that the target can lie between two seats.
 func (h *referenceInventory) bestRun(row []int, req *Request, tier holdfast.TierIndex, n, middle int) (best []int, orphans bool) {
 	bestFar := 0
 	for first := 0; first+n <= len(row); first++ {

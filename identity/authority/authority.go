@@ -87,7 +87,7 @@ func newSigner(cluster string, oldNotBefore time.Time) (s signer, err error) {
 		SerialNumber: serialNumber(),
 		Subject:      pkix.Name{CommonName: cluster + " authority, " + now.UTC().Format(time.DateTime)},
 		URIs:         []*url.URL{{Scheme: "spiffe", Host: cluster}},
-		// Add a full second, because certificates store times in whole seconds.
+		// Start at least a full second after the old certificate, because certificates store times in whole seconds.
 		NotBefore:             later(now.Add(-backdate), oldNotBefore.Add(time.Second)),
 		NotAfter:              now.Add(authorityValidFor),
 		KeyUsage:              x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
@@ -110,7 +110,7 @@ func later(a, b time.Time) time.Time {
 	return b
 }
 
-// Open opens an authority that Create has made.
+// Open opens an existing certificate authority in dir.
 func Open(dir string) (*Authority, error) {
 	certs, err := readCerts(filepath.Join(dir, identity.CAFile))
 	if err != nil {
@@ -223,8 +223,7 @@ func (a *Authority) Issue(role identity.Role, instance, dir string, validFor tim
 	if err != nil {
 		return nil, err
 	}
-	// Record the certificate in the issued folder before handing it out, because only recorded certificates can be
-	// revoked.
+	// Save a copy of the certificate before handing it out, because only saved certificates can be revoked.
 	if err := writePEM(a.issuedPath(cert.SerialNumber), 0o644, "CERTIFICATE", der); err != nil {
 		return nil, err
 	}
@@ -319,8 +318,8 @@ func (a *Authority) revoked() (all []x509.RevocationListEntry, err error) {
 	}
 }
 
-// writeRevoked writes one revocation list per signing key, each with all the given entries. An entry cannot revoke the
-// wrong certificate, because serial numbers are unique across keys.
+// writeRevoked writes one revocation list per signing key, each with all the given entries. That is safe because serial
+// numbers are unique across keys.
 func (a *Authority) writeRevoked(entries []x509.RevocationListEntry) error {
 	now := time.Now()
 	var lists bytes.Buffer

@@ -14,11 +14,11 @@ const (
 	pause     = time.Millisecond       // the shortest sleep that Go's timers honour on Linux
 )
 
-// pausedCount is the number of computations in this process that a Pacer is pausing right now.
+// pausedCount is the number of goroutines in this process that are currently sleeping in Pacer.Step.
 var pausedCount atomic.Int64
 
-// Pacer limits one computation, on one goroutine, to about a quarter of a core. If several computations run at once,
-// each pauses longer, so that together they use little more than one does. The zero value is ready to use.
+// Pacer limits one computation, on one goroutine, to about a quarter of a CPU core. Concurrent computations pause
+// longer, so that their total stays near that limit. The zero value is ready to use.
 type Pacer struct {
 	// Limit is how long the computation may be slowed down. After that it runs at full speed, so that it can meet a
 	// deadline. Zero means no limit.
@@ -28,8 +28,8 @@ type Pacer struct {
 	next  time.Duration // when the next pause is due, measured from began
 }
 
-// Step sleeps if the computation is due for a pause. Call it after each small piece of work; it costs one read of the
-// clock.
+// Step sleeps now and then, to leave CPU time for other work. Call it after each small piece of a long computation. A
+// call that does not sleep costs one read of the clock.
 func (p *Pacer) Step() {
 	if p.began.IsZero() {
 		p.began, p.next = time.Now(), headStart

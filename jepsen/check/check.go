@@ -147,8 +147,7 @@ func searchParts(h *history.History) (parts []searchPart) {
 		parts = append(parts, searchPart{fmt.Sprintf("seat %d", s), seatModel, ops})
 	}
 	for id, ops := range byHold(h.Operations) {
-		// Skip holds whose only operation is their creation. The hold model accepts any outcome for a creation, and the
-		// per-seat checks already cover it.
+		// Skip a hold that was only created and never used. The per-seat checks already cover its creation.
 		if len(ops) > 1 || ops[0].Input.(model.HoldInput).Kind != history.Hold {
 			parts = append(parts, searchPart{id.String(), holdModel, ops})
 		}

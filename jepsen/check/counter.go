@@ -48,8 +48,8 @@ func counterParts(h *history.History) (parts []searchPart) {
 	return append(parts, generalAdmissionParts(h)...)
 }
 
-// generalAdmissionParts returns one counter check for each general admission section. It skips sections whose capacity
-// changed during the run, because places were added or blocked.
+// generalAdmissionParts returns one linearizability check for each general admission section, modelled as a counter. It
+// skips sections whose capacity changed during the run, because places were added or blocked.
 func generalAdmissionParts(h *history.History) (parts []searchPart) {
 	general := map[holdfast.SectionIndex]*searchPart{}
 	for _, b := range h.Layout {
@@ -136,8 +136,8 @@ func unitsBySection(o *history.Operation, sectionOf func(holdfast.SeatIndex) hol
 	return units
 }
 
-// counterOperation translates o into an operation on the model's counter of free places. ok is false if o's answer says
-// nothing about the counter, for example if o was refused with an outcome that is not in refusals.
+// counterOperation translates o into an operation on a counter of free seats. ok is false if o's answer says nothing
+// about that counter, for example if o was refused for a reason that the refusals argument does not list.
 func counterOperation(o *history.Operation, takes int, refusals ...holdfast.Outcome) (one porcupine.Operation, ok bool) {
 	switch o.Kind {
 	case history.Hold, history.Release, history.Swap:

@@ -57,15 +57,15 @@ func organizerHistory() *history.History {
 		with(op(6, history.Hold, 7, 6, nil, 86*ms, 27, holdfast.NotEnough), func(o *history.Operation) {
 			o.Selection, o.MoreSelections = &history.Selection{Count: 1, Seats: seats{8}}, []history.Selection{pit(2)}
 		}),
-		// Buyer 5 swaps to all three general-admission places. That succeeds because the two places that the hold
-		// already has count as free.
+		// Buyer 5, who holds two of the three general-admission places, asks for all three. That succeeds, because a
+		// hold's own places count as free when it is changed.
 		told(with(swap(6, seats{3, 4, 5}, seats{4, 5, 6}, 91*ms, 28, holdfast.OK), func(o *history.Operation) {
 			b := pit(3)
 			o.Selection, o.Buyer = &b, buyer(5)
 		}), 81*ms, time.Hour/2, 60),
 		told(swap(5, seats{7}, seats{7, 8}, 96*ms, 29, holdfast.OK), 71*ms, time.Hour/2, 40),
-		// Buyer 5 tries to swap the general-admission places for four seats. Too few are free, so the hold stays
-		// unchanged.
+		// Buyer 5 tries to exchange the held general-admission places for four seats. Too few seats are free, so the
+		// hold stays unchanged.
 		with(swap(6, seats{4, 5, 6}, nil, 101*ms, 30, holdfast.NotEnough), func(o *history.Operation) {
 			o.Selection, o.Buyer = &history.Selection{Count: 4, Tier: holdfast.AnyTier}, buyer(5)
 		}),

@@ -11,7 +11,7 @@ import (
 // must have an order, and every order must have been paid exactly once. The provider must keep no other money, and no
 // seat may still be held. Any mismatch that holdfast's own reconciliation reported is also a violation.
 //
-// If payments are not settled yet, the provider's payments are not compared.
+// The comparison with the provider's records is skipped if some payments were still pending at the end.
 func Money(h *history.History) (found []Violation) {
 	violation := func(format string, args ...any) {
 		found = append(found, Violation{"money", fmt.Sprintf(format, args...)})
@@ -101,9 +101,9 @@ const (
 	stateAdmitted = "admitted"
 )
 
-// stillPayable returns the payments of checkout attempts that were neither captured nor cancelled. After an error at
-// the provider, an attempt can have a duplicate payment, which no buyer can complete (see package payment). An attempt
-// therefore counts as ended as soon as one of its payments is captured or cancelled.
+// stillPayable returns the payments that a buyer could still complete: those neither captured nor cancelled. A provider
+// error can create a duplicate payment for the same checkout attempt (see package payment). Such a duplicate is left
+// out once any payment of that attempt is captured or cancelled.
 func stillPayable(charges []history.Charge) (open []history.Charge) {
 	type attempt struct {
 		hold   holdfast.HoldID

@@ -38,8 +38,8 @@ func refundsByOrder(all []history.Refund) refunds {
 	return orders
 }
 
-// explains reports whether the requested refunds account for the seats that the order has now. The order must have
-// exactly the seats in sold, except those that a refund may have put back on sale.
+// explains reports whether the requested refunds explain how the order's seats differ from those originally sold. The
+// order must not have gained a seat, and may lack only seats that a refund could have put back on sale.
 func (r refunds) explains(o *history.Order, sold []holdfast.SeatIndex) bool {
 	expected := r[o.ID]
 	if expected == nil {
@@ -53,8 +53,8 @@ func (r refunds) explains(o *history.Order, sold []holdfast.SeatIndex) bool {
 	return !slices.ContainsFunc(o.Seats, func(s holdfast.SeatIndex) bool { return !slices.Contains(sold, s) })
 }
 
-// check returns why a settled order does not match the requested refunds, or "" if it matches. It assumes that all
-// seats of an order have the same price.
+// check returns why an order's final state does not match the requested refunds, or "" if it matches. It assumes that
+// all seats of an order have the same price.
 func (r refunds) check(o *history.Order) string {
 	expected := r[o.ID]
 	if expected == nil {

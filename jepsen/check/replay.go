@@ -106,13 +106,13 @@ func replayCommand(event *model.Replayer, o *history.Operation) (found []Violati
 	if o.Outcome != want.Outcome {
 		differs("outcome", o.Outcome, want.Outcome)
 	}
-	// The answer to a retry also lists the seats that the shard chose, unless the hold has ended in the meantime.
+	// If the shard chose the seats, compare them too. Skip a retry whose answer lists none: its hold has ended.
 	chosen := o.Selection != nil && o.Outcome == holdfast.OK && (o.Seats != nil || !o.Repeated)
 	if chosen && !slices.Equal(o.Seats, want.Seats) {
 		differs("seats", o.Seats, want.Seats)
 	}
-	// If this is the answer to a retry, stop comparing. Its other fields describe the state at the time of the retry,
-	// not of the first execution.
+	// For a retry, compare nothing more: the rest of its answer describes the state at the time of the retry, not at
+	// the first execution.
 	if o.Repeated {
 		return found
 	}

@@ -13,8 +13,9 @@ import (
 // This file rebuilds the event and the commands from a history, so that Replay can run them through the reference
 // model.
 
-// specOf returns the event's spec at the start of the run. It leaves out names and labels, which affect no answer. A
-// workload that sets further rules, such as NoOrphans, must record them in history.Head and add them here.
+// specOf rebuilds the event's spec, as it was at the start of the run, from the recorded history. It leaves out names
+// and labels, which affect no answer. If a workload sets further rules, such as NoOrphans, record them in history.Head
+// and add them here.
 func specOf(h *history.History) command.EventSpec {
 	spec := command.EventSpec{Currency: "eur", Rules: command.Rules{
 		HoldTTLMs: milliseconds(h.HoldTTL), PayWindowMs: milliseconds(h.PayWindow),
@@ -28,8 +29,8 @@ func specOf(h *history.History) command.EventSpec {
 	return withUnits(spec, layout, h.Price)
 }
 
-// withUnits returns a copy of spec that also has the rows and standing places in added. It sets every tier to the given
-// price.
+// withUnits returns a copy of spec, extended by the rows and standing places that `added` lists. It sets every tier to
+// the given price.
 func withUnits(spec command.EventSpec, added history.Layout, price int64) command.EventSpec {
 	spec.Sections = slices.Clone(spec.Sections)
 	for i := range spec.Sections {
@@ -53,9 +54,9 @@ func withUnits(spec command.EventSpec, added history.Layout, price int64) comman
 
 func milliseconds(d time.Duration) uint32 { return uint32(d.Milliseconds()) }
 
-// commandOf reconstructs the command that an operation in a test history sent. Histories record neither the command's
-// amount nor its payment id. Both can be derived, because the test clients always offer the hold's price, and never use
-// one payment for two holds.
+// commandOf reconstructs the command that was sent for an operation in a test history. The history omits the amount and
+// the payment id. They can be derived, because test clients always pay the hold's price, and never use one payment for
+// two holds.
 func commandOf(event *model.Replayer, o *history.Operation) command.Command {
 	h := command.Header{ID: o.Command}
 	switch o.Kind {

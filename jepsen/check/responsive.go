@@ -35,9 +35,9 @@ func Responsive(h *history.History) (found []Violation) {
 	return found
 }
 
-// attackDuring returns the names of the attacks by hostile clients that were active for the whole time allowed to the
-// request, from its start until limit later. It returns nil if there were none, or if a different kind of fault may
-// have delayed the request.
+// attackDuring returns the names of the attacks by hostile clients that lasted for the request's whole time limit,
+// counted from its start. It returns nil if there were none, or if a different kind of fault may have delayed the
+// request.
 func attackDuring(faults []history.Fault, request *history.WebHold, limit time.Duration) (names []string) {
 	for _, f := range faults {
 		other := slices.ContainsFunc(f.Names, func(name string) bool { return !strings.HasPrefix(name, history.HostileFaultPrefix) })

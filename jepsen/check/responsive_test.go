@@ -24,7 +24,7 @@ func TestResponsive(t *testing.T) {
 		"after another fault": {history.Fault{Names: []string{"crash"}, From: s, Healed: 8 * s}, history.WebHold{Call: 12 * s, Return: 14 * s}, 0},
 		"at the attack's end": {attack, history.WebHold{Call: 20 * s, Return: 24 * s}, 0},
 	} {
-		// Add a request that took 250 ms before the attack, as a baseline for the normal latency.
+		// Add a request that took 250 ms and ended before the simulated attack. It sets the normal latency.
 		slow := history.WebHold{Call: s, Return: s + s/4}
 		if found := Check(&history.History{Faults: []history.Fault{c.fault}, WebHolds: []history.WebHold{c.hold, slow}}); len(found) != c.found {
 			t.Errorf("%s: %v", what, found)

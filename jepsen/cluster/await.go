@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// Shard is the cluster's only shard besides the directory.
+// Shard is the only shard that stores events in the test cluster.
 const Shard = holdfast.ShardID(1)
 
 const (
@@ -167,8 +167,8 @@ func (c *Cluster) digestsAt(ctx context.Context, at holdfast.LogPosition) (sums 
 				sums = append(sums, sum)
 				break
 			}
-			// NotFound means that the member never applied the log entry to be hashed, because it restored a later
-			// snapshot. Give up, so that Digests can retry with a new entry.
+			// NotFound means that the member restored a later snapshot, and so skipped the log entry that asks for the
+			// hash. Give up, so that Digests can retry with a new entry.
 			if ctx.Err() != nil || errors.Is(err, holdfast.NotFound) {
 				return nil, fmt.Errorf("%s: %w", Name(i), err)
 			}

@@ -26,8 +26,8 @@ const (
 	loseSyncsFiles     = `(/raft\.db|\.wal)$`
 )
 
-// mountCrashFS mounts a file system for every member. If this machine does not support crashfs, it returns nil, and
-// saves the reason for CheckPowerCuts to report.
+// mountCrashFS gives every member a file system that can simulate power failures. If this machine does not support
+// that, it returns nil, and saves the reason for CheckPowerCuts to report.
 func (d *disks) mountCrashFS(cfg Config) error {
 	for i := range cfg.machines() {
 		c := crashfs.Config{Dir: d.folder(i) + ".lossy", Mount: d.folder(i), Command: cfg.CrashFS.Server, WriteBack: defaultWriteBack}
@@ -58,7 +58,7 @@ func (c *Cluster) CheckPowerCuts() error {
 	return errors.New("needs --disk crashfs")
 }
 
-// powerCutTimeout bounds the wait for the disk operation that triggers the power failure.
+// powerCutTimeout is how long CutPower waits for the chosen disk write, at which the simulated power failure happens.
 const powerCutTimeout = 200 * time.Millisecond
 
 // CutPower simulates a simultaneous power failure of the given members. The power fails at the nth disk change that

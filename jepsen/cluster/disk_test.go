@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// Regression test: Stop must return even if strace ignores SIGTERM. A run once hung because strace waited for a killed
-// member (seed 23, with the faults stuck-sync and kill-snapshotter).
+// Regression test: Stop must return even if strace, which injects disk faults, ignores SIGTERM. A run once hung because
+// strace waited for a killed member (seed 23, with the faults stuck-sync and kill-snapshotter).
 func TestTracerStopDoesNotHang(t *testing.T) {
 	ready := filepath.Join(t.TempDir(), "ready")
 	p, err := startProcess(filepath.Join(t.TempDir(), "log"), nil, "sh", "-c", `trap "" TERM; : > "$0"; while :; do sleep 1; done`, ready)

@@ -43,7 +43,6 @@ func (l *LogReader) Positions(to holdfast.LogPosition) (at map[holdfast.CommandI
 	}
 }
 
-// archivedEntry is an entry from a member's archive.
 type archivedEntry struct {
 	term  uint64
 	entry []byte

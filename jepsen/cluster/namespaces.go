@@ -145,8 +145,8 @@ func (s *namespaces) heal() (err error) {
 // connection, because a socket stays in the namespace in which it was created.
 func (s *namespaces) dialInside(i int, address string) func(context.Context) (net.Conn, error) {
 	return func(ctx context.Context) (conn net.Conn, err error) {
-		// dialFrom moves its OS thread into the namespace. The goroutine never unlocks the thread, so Go discards it
-		// afterwards instead of reusing it.
+		// Dial on a throwaway OS thread, because dialFrom moves its thread into the network namespace. Go discards a
+		// thread that is still locked when its goroutine ends.
 		var dialling sync.WaitGroup
 		dialling.Go(func() {
 			runtime.LockOSThread()

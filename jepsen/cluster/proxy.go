@@ -193,7 +193,7 @@ func (p *proxy) forward(ctx context.Context, from io.Reader, to io.Writer, d *di
 	}
 }
 
-// delay picks a random delay for a chunk.
+// delay picks a random delay for forwarding one chunk of data.
 func (l Link) delay() time.Duration {
 	d := l.Delay
 	if l.Jitter > 0 {

@@ -43,7 +43,7 @@ type Shop struct {
 
 const (
 	shopFrontends = 2
-	// ShopAccount is the shop's account at the provider.
+	// ShopAccount is the account at the simulated payment provider that receives the buyers' payments.
 	ShopAccount = "acct_sandbox"
 )
 
@@ -53,7 +53,8 @@ const (
 const shopSettings = `limits: {frontends: 2, connections: 600, in_flight: 300, session_per_second: 100, session_burst: 200}
 `
 
-// OpenShop starts a shop and waits until it is ready. Cluster.Close ends it.
+// OpenShop starts two frontends and a simulated payment provider, and waits until they are ready. Cluster.Close stops
+// them.
 func (c *Cluster) OpenShop() (*Shop, error) {
 	s := &Shop{cluster: c, dir: filepath.Join(c.cfg.Dir, "shop")}
 	s.keys.secret, s.keys.publishable, s.keys.webhook = "sk_test_"+randomHex(16), "pk_test_"+randomHex(16), "whsec_"+randomHex(16)
@@ -100,8 +101,8 @@ func (s *Shop) Provider() string    { return s.provider }
 
 func (s *Shop) Frontends() int { return shopFrontends }
 
-// StartProvider starts the provider unless it is already running. The provider reloads its payments from its journal.
-// Its webhooks may be late, duplicated or lost.
+// StartProvider starts the simulated payment provider unless it is already running. After a restart, the provider still
+// has its earlier payments. Its webhooks may be late, duplicated or lost.
 func (s *Shop) StartProvider() (err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -208,8 +209,8 @@ func (s *Shop) recordExit(i int) {
 	s.cluster.exits = append(s.cluster.exits, Exit{Name: name, Error: fmt.Sprint(p.err), Log: tail(filepath.Join(s.cluster.cfg.Dir, name+".log"), 12)})
 }
 
-// SetProviderFaults replaces the provider's faults. Without arguments the provider works normally again. If the
-// provider is not running, the call does nothing: the provider always starts without faults.
+// SetProviderFaults sets the faults that the simulated payment provider injects; with no arguments, it works normally.
+// The call does nothing if the provider is not running, and a restart clears all faults.
 func (s *Shop) SetProviderFaults(faults ...sandbox.Fault) error {
 	body, err := json.Marshal(map[string]any{"faults": append([]sandbox.Fault{}, faults...)})
 	if err != nil {
@@ -245,7 +246,7 @@ func (s *Shop) SendWebhook(ctx context.Context, frontend int) {
 	}
 }
 
-// Payments returns all payments of the provider.
+// Payments returns all payments that the simulated payment provider has recorded.
 func (s *Shop) Payments() ([]sandbox.PaymentSummary, error) {
 	var books struct {
 		Payments []sandbox.PaymentSummary `json:"payments"`

@@ -218,8 +218,8 @@ func boltUnderCuts(t *testing.T, loseSyncs, fault string, cuts int) error {
 		}
 		confirmed, counts = powerCut(t, d, path+fault, nth, r.Uint64())
 		err := m.check(path, confirmed)
-		// bbolt cannot open a half-created file. That is not a data loss, because nothing was confirmed yet, so start
-		// again.
+		// bbolt cannot open a half-created file. No data is lost, because no transaction had committed yet. Start over
+		// with a new file.
 		if err != nil && confirmed == 0 && m.last == 0 {
 			half++
 			_ = os.Remove(path)

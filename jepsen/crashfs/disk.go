@@ -112,14 +112,14 @@ func (d *Disk) ask(r request) (Counts, error) {
 	return a.Counts, nil
 }
 
-// do is like ask, but discards the counters in the answer.
+// do sends a request to the child process, waits for the answer, and returns only its error.
 func (d *Disk) do(r request) error {
 	_, err := d.ask(r)
 	return err
 }
 
-// Freeze calls Store.Freeze in the child process. FreezeAt, FailOperations, Cut and Resume are forwarded in the same
-// way.
+// Freeze blocks all operations on the file system, as if the power had failed. It and the methods below call the Store
+// method of the same name in the child process.
 func (d *Disk) Freeze() error { return d.do(request{Action: "freeze"}) }
 
 func (d *Disk) FreezeAt(nth int, timeout time.Duration) error {

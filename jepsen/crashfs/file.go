@@ -117,8 +117,7 @@ func (s *Store) Sync(inode *Inode) error {
 	return s.persist(inode, len(inode.changes))
 }
 
-// SyncAll makes all changes durable. This includes the paths for which Options.LoseSyncs makes ordinary syncs do
-// nothing.
+// SyncAll makes all changes durable, even for paths whose ordinary syncs are ignored (Options.LoseSyncs).
 func (s *Store) SyncAll() error {
 	if err := s.lock(); err != nil {
 		return err

@@ -211,7 +211,7 @@ func TestEveryWayToSyncIsSeen(t *testing.T) {
 	}
 }
 
-// If the serving process or its parent dies, nothing hangs and the mount is removed.
+// If the process that serves the simulated disk dies, or its parent does, nothing hangs and the disk is unmounted.
 func TestNoMountIsLeftBehind(t *testing.T) {
 	mounted := func(path string) bool {
 		all, err := os.ReadFile("/proc/self/mounts")

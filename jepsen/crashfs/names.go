@@ -141,8 +141,8 @@ func (s *Store) changeNames(bindings ...nameBinding) {
 	}
 }
 
-// persistNames makes the directory operations in dir durable. If a file was moved between dir and another folder, the
-// earlier operations in that folder become durable too.
+// persistNames makes the pending file creations, renames and removals in dir durable. If a file was moved between dir
+// and another folder, the earlier such operations in that folder become durable too.
 func (s *Store) persistNames(dir *Inode) {
 	dirs, due := map[*Inode]bool{dir: true}, make([]bool, len(s.nameChanges))
 	for i, c := range slices.Backward(s.nameChanges) {
@@ -164,7 +164,7 @@ func (s *Store) persistNames(dir *Inode) {
 	s.collectGarbage()
 }
 
-// persistFirstNames makes the first n directory operations durable.
+// persistFirstNames makes the first n pending file creations, renames and removals durable.
 func (s *Store) persistFirstNames(n int) {
 	if n == 0 {
 		return

@@ -15,8 +15,8 @@ import (
 	"github.com/hanwen/go-fuse/v2/fuse"
 )
 
-// These types are the messages between a Disk and its server process. Each message is one line of JSON. The field Serve
-// is set only in the first request.
+// These types are the messages between a Disk and the child process that implements it. Each message is one line of
+// JSON. The field Serve is set only in the first request.
 type (
 	request struct {
 		Serve   *Config       `json:"serve,omitempty"`

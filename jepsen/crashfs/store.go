@@ -17,7 +17,7 @@ import (
 // Options configure a Store. Dir is required.
 type Options struct {
 	Dir string // an empty folder on a real file system
-	// WriteBack is the age at which changes become durable without a sync. Zero means never.
+	// WriteBack is how long it takes for an unsynced change to become durable on its own. Zero means never.
 	WriteBack time.Duration
 	// UnsyncedMax limits the unsynced bytes held in memory. Zero means 64 MiB.
 	UnsyncedMax int64
@@ -97,7 +97,7 @@ type Inode struct {
 	syncLost   bool     // a sync was acknowledged but skipped
 }
 
-// Stat describes an inode.
+// Stat holds the metadata of a file or folder.
 type Stat struct {
 	Number  uint64
 	Folder  bool
@@ -134,8 +134,8 @@ func (s *Store) lock(inodes ...*Inode) error {
 	return s.checkUsable(inodes...)
 }
 
-// lockForChange is like lock, but for operations that modify or sync data. It counts these operations, and freezes the
-// store when the count given to FreezeAt is reached.
+// lockForChange locks the store for an operation that modifies or syncs data. It counts these operations, and freezes
+// the store (all operations block) when the count given to FreezeAt is reached.
 func (s *Store) lockForChange(inodes ...*Inode) error {
 	s.mu.Lock()
 	if s.freezeCountdown > 0 && s.power == powered {
@@ -232,7 +232,7 @@ func (s *Store) Release(inode *Inode) {
 	}
 }
 
-// path returns an inode's path for matching against Options.LoseSyncs, or "" if it is unlinked.
+// path returns the path of an inode, or "" if it is unlinked.
 func (s *Store) path(inode *Inode) string {
 	end := ""
 	if inode.isFolder {

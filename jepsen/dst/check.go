@@ -20,8 +20,8 @@ const (
 	CheckOwner   = "owner"      // only the buyer who owns a hold can change, release or pay for it
 	CheckRepeats = "I7 repeats" // a repeated command returns its first outcome, or is refused once its id has expired
 	CheckAnswers = "I7 answers" // every answer to a caller agrees with the log, and no request succeeds twice
-	// CheckMoney names the check that the shard decided every capture, void and refund before it was made, and that the
-	// provider's final records agree with the shard's.
+	// CheckMoney names the check that the payment provider captured, voided or refunded only what the shard had
+	// ordered, and that their final records agree.
 	CheckMoney    = "I8 money"
 	CheckLiveness = "liveness"    // some time after the last fault no hold, effect or payment is pending
 	CheckSnapshot = "I10 restore" // a restored machine has the same state as one that was never restored
@@ -75,7 +75,6 @@ func (ch *checker) onLeaderReady(now time.Duration) {
 // clockRounding is the rounding error tolerated when the hold clock is compared with the simulation time.
 const clockRounding = 2 * time.Microsecond
 
-// onApplied checks the entry that was just applied.
 func (ch *checker) onApplied(e *entry, s *shard) {
 	ch.checkClock(e, s)
 	ch.checkCommands(e, s)
@@ -335,8 +334,7 @@ func (ch *checker) checkLeases(sim *simulation, m *member) {
 // onPermit checks that the workers together stay within the provider's rate limit.
 func (ch *checker) onPermit(sim *simulation) {
 	ch.permits++
-	// Allow 4 extra requests per second. While there is no leader to grant permits, each worker may still send a few
-	// requests (its spareBudget).
+	// Allow 4 extra requests per second, because each worker may send a few without asking while there is no leader.
 	rate := float64(providerLimits.ReadsPerSecond + providerLimits.WritesPerSecond + 4)
 	if most := rate*(sim.now.Seconds()+2) + float64(ch.leaderChanges)*rate; float64(ch.permits) > most {
 		sim.fail(CheckBounds, "%d permits for provider requests were granted in %v", ch.permits, sim.now)

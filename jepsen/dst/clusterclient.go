@@ -89,8 +89,8 @@ func (t *try) breakConnection() {
 	t.end(t.client.sim.networkDelay(t.random), retry.ConnectionLost(shardID, t.to, errStreamEnded), nil)
 }
 
-// onLeaderLost ends this transmission because the member that received it is no longer the leader. dead means that the
-// member is down; proposed means that it had already put the command into a log entry.
+// onLeaderLost ends this attempt to send a command, because the receiving member is no longer the leader. dead means
+// that the member is down; proposed means that it had already put the command into a log entry.
 func (t *try) onLeaderLost(dead, proposed bool) {
 	switch {
 	case !t.isWaiting():
@@ -103,7 +103,7 @@ func (t *try) onLeaderLost(dead, proposed bool) {
 	}
 }
 
-// receive simulates the arrival of one transmission of a command (a try) at the member named `to`.
+// receive simulates the arrival of a command at the named member.
 func (s *shard) receive(t *try, to string) {
 	switch m := s.sim.member(to); {
 	case !m.down && s.leader >= 0 && m == s.members[s.leader]:
@@ -307,7 +307,7 @@ func (c *clusterClient) runTry(co *coroutine, t *try, deadline time.Duration) (g
 	}
 }
 
-// send passes one transmission of a command (a try) to the simulated network, which may lose it.
+// send passes a command to the simulated network, which may lose it.
 func (c *clusterClient) send(t *try) {
 	sim := c.sim
 	to, lost := t.to, sim.faultHits(LostRequests, t.random)

@@ -49,7 +49,7 @@ func (sim *simulation) spawn(random *rand.Rand, body func(co *coroutine)) *corou
 	return co
 }
 
-// waker returns a callback that resumes the coroutine after its next call to park. The callback does nothing if the
+// waker returns a callback that resumes the coroutine from its next suspension (park). The callback does nothing if the
 // coroutine has already been resumed.
 func (co *coroutine) waker() func() {
 	token := co.generation

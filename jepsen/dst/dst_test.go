@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// The tests simulate plans of the same size as the default of the "jepsen dst" command.
+// Size of each simulated run. The "jepsen dst" command has the same defaults.
 const (
 	testSteps = 24
 	testSpan  = 45 * time.Second
@@ -86,8 +86,8 @@ func TestManySeeds(t *testing.T) {
 	}
 }
 
-// TestBugsAreDetectedAndMinimised injects each deliberate bug. The expected check must detect it, and the failing plan
-// must shrink to a few steps.
+// TestBugsAreDetectedAndMinimised injects each deliberate bug. The expected check must detect it, and the failing
+// simulation must shrink to a few steps.
 func TestBugsAreDetectedAndMinimised(t *testing.T) {
 	leaders := func(s *Step) { s.Kind = []Kind{LeaderStepsDown, LeaderIsolated}[s.Seed%2] }
 	refunds := func(s *Step) { s.Kind, s.Scenario, s.ImmediateCapture = ProviderErrorAfter, RequestsRefund, false }
@@ -122,8 +122,8 @@ func TestBugsAreDetectedAndMinimised(t *testing.T) {
 	}
 }
 
-// firstFailing tries one seed after another and returns the first plan that fails with the bug injected. The optional
-// callback adjusts each step before the plan runs.
+// firstFailing injects a bug, simulates one seed after another, and returns the first plan (list of buyers and faults)
+// that fails. The optional callback adjusts each step before the plan runs.
 func firstFailing(bug Bug, only func(*Step)) (plan Plan, o Result) {
 	for seed := range uint64(300) {
 		plan = NewPlan(seed, testSteps, testSpan)

@@ -41,8 +41,8 @@ func (s *shard) isolateLeader(lasts time.Duration) {
 	})
 }
 
-// killWorker crashes the payment worker at the given index when the worker has reached s.Size more crash points (calls
-// of maybeDie), or after the duration s.For at the latest. A replacement worker starts after s.For.
+// killWorker crashes the payment worker at the given index, once it has passed s.Size more of the points at which it
+// can crash. After the duration s.For, the worker is killed in any case and a replacement starts.
 func (sim *simulation) killWorker(index int, s Step) {
 	wk := sim.workers[index]
 	wk.dieIn = s.Size

@@ -31,8 +31,8 @@ type minimiser struct {
 	plays   int
 }
 
-// try runs plan p. If p fails the same check as the original plan, the method keeps p as the smallest plan so far and
-// returns true.
+// try simulates plan p. If p fails the same check as the original plan, it becomes the smallest failing plan so far,
+// and the result is true.
 func (m *minimiser) try(p Plan) bool {
 	if m.plays >= playsMax {
 		return false

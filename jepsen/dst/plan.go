@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Plan is the input of a simulation. The same plan always gives the same trace.
+// Plan is the input of a simulation. The same plan always gives the same run.
 type Plan struct {
 	Seed          uint64 `json:"seed"`                      // seeds the plan and all other randomness
 	Seats         int    `json:"seats"`                     // seats in one row; general admission gets half as many
@@ -181,7 +181,7 @@ func (p Plan) Describe() string {
 	return b.String()
 }
 
-// NewPlan generates a random plan from the seed, with the given number of steps spread over span.
+// NewPlan generates a random plan from the seed. It has the given number of steps, spread over the given time span.
 func NewPlan(seed uint64, steps int, span time.Duration) Plan {
 	rng := rand.New(rand.NewPCG(seed, 0))
 	p := Plan{Seed: seed, Seats: 2 + rng.IntN(8), SeatsPerBuyer: []int{0, 0, 3, 4}[rng.IntN(4)], ManyHolds: rng.IntN(2) == 0, KeepFees: rng.IntN(2) == 0,

@@ -56,7 +56,7 @@ func (pc *providerClient) request(op string, apply func() error) (err error) {
 	return err
 }
 
-// requestPayment simulates a call to the provider that answers with a payment, and waits for the answer. See request.
+// requestPayment simulates a call to the provider that returns a payment, and waits for the answer.
 func (pc *providerClient) requestPayment(op string, apply func() (*storedPayment, error)) (p payment.Payment, err error) {
 	err = pc.request(op, func() error {
 		stored, err := apply()
@@ -111,8 +111,8 @@ func (pc *providerClient) Void(_ context.Context, op payment.Operation) (payment
 func (pc *providerClient) Refund(_ context.Context, op payment.Operation) (r payment.Refund, err error) {
 	if pc.provider.sim.bug == RefundRepeated {
 		pc.provider.sim.lastID++
-		// Inject the bug RefundRepeated: give each try a new effect id. The id serves as the refund's idempotency key,
-		// so the provider refunds again.
+		// Inject the bug RefundRepeated: give each try a new idempotency key (op.Effect), so that the provider refunds
+		// again.
 		op.Effect = holdfast.EffectID(1<<40 + pc.provider.sim.lastID)
 	}
 	err = pc.request("refund", func() (err error) {

@@ -27,7 +27,7 @@ type Options struct {
 // deadline and the longest retry delay.
 const settleTimeout = 5 * time.Minute
 
-// Play runs a plan. The same plan always gives the same result.
+// Play simulates a plan: a schedule of buyers and faults. The same plan always gives the same result.
 func Play(p Plan, o Options) Result {
 	sim := &simulation{plan: p, bug: o.Bug, ctx: context.Background(), hash: fnv.New64a(), keepTrace: o.Trace, checker: newChecker(), randomUses: map[uint64]uint64{}}
 	defer sim.close()

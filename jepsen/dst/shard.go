@@ -37,7 +37,6 @@ type shard struct {
 	buffer       []byte
 }
 
-// member is one node of the cluster.
 type member struct {
 	name            string
 	down            bool
@@ -51,7 +50,6 @@ type member struct {
 	clock           holdfast.Clock // the latest hold clock value that this member has seen
 }
 
-// entry is a log entry that a leader has proposed.
 type entry struct {
 	tries       []*try
 	encoded     []byte
@@ -67,7 +65,7 @@ type entry struct {
 	leaderLost  bool // its callers were told that the leader was lost
 }
 
-// These constants mirror those of package node.
+// These constants have the same values as in package node, which runs the real shards.
 const (
 	inFlightMax       = 2
 	tickInterval      = 250 * time.Millisecond
@@ -283,7 +281,6 @@ func (s *shard) apply(e *entry) {
 	sim.checker.onApplied(e, s)
 }
 
-// snapshot returns a snapshot of the machine.
 func (s *shard) snapshot() []byte {
 	view := s.machine.StateView()
 	defer view.Release()

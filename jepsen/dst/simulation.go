@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/invariant"
 )
 
-// simulation is one run of a plan.
+// A simulation is the state of one simulated test run.
 type simulation struct {
 	plan Plan
 	bug  Bug
@@ -133,7 +133,7 @@ func (sim *simulation) trace(what, who string, a, b uint64) {
 // get independent random numbers from the same seed.
 func newRandom(seed, stream uint64) *rand.Rand { return rand.New(rand.NewPCG(seed, stream)) }
 
-// randomPart returns the random part of a hold's id. This part stays the same when a failing plan is shrunk by removing
+// randomPart returns the random bytes of a hold's id. They stay the same when a failing test is minimized by removing
 // other steps.
 func randomPart(id holdfast.HoldID) uint64 { return binary.LittleEndian.Uint64(id[6:]) }
 
@@ -144,7 +144,7 @@ func (sim *simulation) randomFor(subject uint64) *rand.Rand {
 	return newRandom(sim.plan.Seed+sim.randomUses[subject], subject)
 }
 
-// faultWindow describes a temporary fault by its end time (until) and its severity (size).
+// A faultWindow holds the end time and the severity of a temporary fault.
 type faultWindow struct {
 	until time.Duration
 	size  int

@@ -99,7 +99,7 @@ func TestTheEDNHasEveryCallAndItsEnd(t *testing.T) {
 			t.Errorf("%s %d times, want %d:\n%s", want, got, n, out.String())
 		}
 	}
-	// Expect one :info for the operation with an unknown outcome, and two for the start and end of the fault.
+	// In Jepsen's format, :info marks the operation with an unknown outcome, and the start and end of the fault.
 	if got := strings.Count(out.String(), ":type :info"); got != 3 {
 		t.Errorf(":info %d times", got)
 	}

@@ -42,9 +42,8 @@ type Operation struct {
 	Hold    holdfast.HoldID
 	Buyer   holdfast.BuyerID
 	Seats   []holdfast.SeatIndex
-	// Selection is set if the client lets the shard choose the seats of a hold or a swap. Seats then lists the seats
-	// that the shard chose, if the client learned them. If a request has several selections, MoreSelections lists those
-	// after the first.
+	// Selection is set if the client lets the shard choose the seats. Seats then lists the chosen seats, if the client
+	// learned them. If a request has several selections, MoreSelections lists those after the first.
 	Selection      *Selection
 	MoreSelections []Selection
 	PreviousSeats  []holdfast.SeatIndex // for a swap: the hold's previous seats, as known to the client
@@ -66,8 +65,8 @@ type Operation struct {
 	Deadline    holdfast.Clock       // deadline of a hold or a payment attempt; 0 if unknown
 	Amount      int64                // price of a hold in minor units; 0 if unknown
 	LogPosition holdfast.LogPosition
-	// Committed is the command's first position in the log, or zero if it is not in the log. It is valid only if
-	// Final.Logged is set.
+	// Committed is the log position at which the command first appears, or zero if it is not in the log. It is filled
+	// in only if the harness has read the Raft log (see Final.Logged).
 	Committed holdfast.LogPosition
 }
 
@@ -101,7 +100,7 @@ func (o *Operation) Units() (n int) {
 	return n
 }
 
-// SeatSelections converts what a hold or a swap asks for to the selections of its command.
+// SeatSelections returns the seats that the operation asks for, in the form that Hold and Swap commands use.
 func (o *Operation) SeatSelections() (all []command.SeatSelection) {
 	if o.Selection == nil {
 		return []command.SeatSelection{{Kind: command.SelectSeats, Seats: o.Seats}}
@@ -334,7 +333,7 @@ type Final struct {
 	Logged bool
 }
 
-// Order is an order in the final state.
+// An Order is an order as read from the cluster at the end of a test run.
 type Order struct {
 	ID    holdfast.OrderID
 	Buyer holdfast.BuyerID

@@ -16,7 +16,7 @@ type HoldInput struct {
 	Attempt holdfast.Attempt
 }
 
-// HoldOutput is the answer to an operation on a hold. It omits the seats, because SeatModel checks those.
+// HoldOutput is the answer to an operation on a hold. It omits the seats, which a separate model (SeatModel) checks.
 type HoldOutput struct {
 	Outcome holdfast.Outcome // zero if the client never learned the outcome
 }
@@ -80,7 +80,8 @@ func withExpiry(h holdState, mayExpire bool) []holdState {
 	return all
 }
 
-// step returns every possible state after the operation. An empty result means that the answer is impossible.
+// step returns the states that the hold can be in after request in was answered with out. It returns none if that
+// answer is impossible.
 func (h holdState) step(in HoldInput, out HoldOutput) []any {
 	after, expected := h.apply(in)
 	switch {

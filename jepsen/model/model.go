@@ -18,7 +18,7 @@ type SeatInput struct {
 	Kind       history.Kind
 	Hold       holdfast.HoldID
 	PaidOnline bool // for a sale: true if it was paid online, false if by invoice
-	// SwappedAway is true if the hold had this seat and the swap does not ask for it again.
+	// SwappedAway is true if the operation changes the hold's seats and gives up this one.
 	SwappedAway bool
 }
 
@@ -130,8 +130,8 @@ func refusalPossible(s seat, in SeatInput, out SeatOutput) bool {
 	case holdfast.HoldNotExtendable:
 		return in.Kind == history.Extend && ownedByHold && s.state == holdfast.Held
 	case holdfast.HoldInPayment:
-		// This refusal is valid if the hold owns this seat and is being paid for. It is also valid for a swap to a seat
-		// that the hold does not own.
+		// The answer "hold is being paid for" must match this seat's state. A seat that the hold only wants to switch
+		// to says nothing about the hold, so it may be in any state.
 		return needsHold && (in.Kind == history.Swap && !ownedByHold || ownedByHold && s.state == holdfast.Paying)
 	case holdfast.HoldAlreadySold:
 		return needsHold && (in.Kind == history.Swap && !ownedByHold || ownedByHold && s.state == holdfast.Sold)
@@ -141,7 +141,7 @@ func refusalPossible(s seat, in SeatInput, out SeatOutput) bool {
 	return false // the workloads never cause any other outcome
 }
 
-// stateOf maps each refusal outcome to the seat state that causes it.
+// stateOf maps each reason for refusing a seat to the seat state that causes it.
 var stateOf = map[holdfast.Outcome]holdfast.SeatState{
 	holdfast.SeatSold: holdfast.Sold, holdfast.SeatInPayment: holdfast.Paying, holdfast.SeatHeld: holdfast.Held, holdfast.SeatRestricted: holdfast.Blocked,
 }

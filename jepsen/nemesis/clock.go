@@ -47,7 +47,6 @@ func skew(target *Target, i int, s testhooks.Skew) (func() error, error) {
 	return func() error { return target.Cluster.Skew(i, testhooks.Skew{}) }, target.Cluster.Skew(i, s)
 }
 
-// healAll combines several heal functions into one.
 func healAll(heals []func() error) func() error {
 	return func() (err error) {
 		for _, heal := range heals {

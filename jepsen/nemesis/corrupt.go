@@ -31,8 +31,8 @@ var corruptionFaults = []Fault{
 // logFiles matches the names of Raft log files in both storage formats, bbolt and raft-wal.
 const logFiles = `(raft\.db|\.wal)$`
 
-// damage returns an Inject function that kills a random member and corrupts its files that match a pattern. Healing the
-// fault restarts the member.
+// damage returns a function that injects a fault: it kills a random member, and corrupts those of its files that match
+// a pattern. Healing the fault restarts the member.
 func damage(pattern string, corrupt func(path string, r *rand.Rand) error) func(target *Target, r *rand.Rand) (func() error, error) {
 	return func(target *Target, r *rand.Rand) (func() error, error) {
 		i := target.randomMember(r)

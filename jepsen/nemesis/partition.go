@@ -41,8 +41,8 @@ var partitionFaults = []Fault{
 		all, n := target.shuffled(r), target.Cluster.Members()
 		var links [][2]int
 		for i := range n {
-			// Cut the links to members more than n/4 places away on the ring. Each member and its remaining neighbours
-			// still form a majority.
+			// Arrange the members in a ring, and cut the links between those more than n/4 places apart. Each member
+			// and its remaining neighbours still form a majority.
 			for away := n/4 + 1; away <= n/2; away++ {
 				links = append(links, linksBetween([]int{all[i]}, []int{all[(i+away)%n]})...)
 			}

@@ -115,8 +115,8 @@ func (s *Schedule) inject(ctx context.Context, now func() time.Duration, faults 
 	if err == nil {
 		timing.Sleep(ctx, time.Duration(float64(duration)*s.Scale*(0.5+s.random.Float64()/2)))
 	}
-	// Faults that destroy data are healed after all others. Healing such a fault wipes the member's disk if the member
-	// does not recover, and another fault that is still active could prevent that recovery.
+	// Heal faults that destroy data last. Healing one waits for the member to recover and otherwise wipes its disk, so
+	// no other fault may still be keeping the member down.
 	for _, last := range []bool{false, true} {
 		for i, heal := range heals {
 			if faults[i].LosesData == last {

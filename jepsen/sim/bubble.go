@@ -38,7 +38,7 @@ func runBubble(t *testing.T, test func(t *testing.T)) {
 
 var bubbleNumber = regexp.MustCompile(`synctest bubble \d+\]`)
 
-// knownLeaks matches the two goroutines that runBubble tolerates.
+// knownLeaks matches the stacks of goroutines that a failed leadership transfer leaves blocked (hashicorp/raft#696).
 var knownLeaks = regexp.MustCompile(`raft\.\(\*Raft\)\.(leadershipTransfer|leaderLoop\.func2)\(|node\.\(\*group\)\.awaitFuture\.func`)
 
 // leakedGoroutines returns the stacks of the goroutines that remain in a testing/synctest bubble, except those that

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/node"
 )
 
-// This file simulates the network calls from a rawClient to a node. Calls have a short delay and fail if the node dies.
+// This file simulates the network calls from a client to a node. Calls have a short delay and fail if the node dies.
 
 var (
 	// errRefused means that the node was not reached.
@@ -23,7 +23,7 @@ var (
 
 const (
 	networkDelayMax = 2 * time.Millisecond // maximum one-way delay of a call
-	// requestTimeout is how long a rawClient waits for the answer to one request.
+	// requestTimeout is how long a simulated client waits for the answer to one request.
 	requestTimeout = time.Second
 )
 
@@ -84,7 +84,7 @@ func (c *Cluster) awaitUnpaused(proc *nodeProcess) bool {
 	}
 }
 
-// Submit sends a batch to a node, as package rpc would.
+// Submit sends a batch of commands to node i, as package rpc would.
 func (c *Cluster) Submit(i int, b node.Batch) node.Reply {
 	r, err := request(c, i, func(_ context.Context, n *node.Node) node.Reply {
 		b.Commands = slices.Clone(b.Commands) // copy, because the node keeps the slice and the caller may resend it
@@ -99,7 +99,7 @@ func (c *Cluster) Submit(i int, b node.Batch) node.Reply {
 	return r
 }
 
-// submitFromClient calls Submit, or the broken replacement that a test has set in Sabotage.
+// submitFromClient sends a batch of commands to node i. A test can inject a bug here by setting Sabotage.Submit.
 func (c *Cluster) submitFromClient(i int, b node.Batch) node.Reply {
 	if c.sabotage.Submit != nil {
 		return c.sabotage.Submit(c, i, b)

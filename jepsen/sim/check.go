@@ -128,8 +128,8 @@ func (sim *simulation) eventExists() bool {
 	return false
 }
 
-// check waits until the cluster is healthy, repeats commands with unknown outcomes, reads the final state and runs
-// every check.
+// The check method waits until the cluster is healthy, repeats commands with unknown outcomes, reads the final state
+// and runs every check.
 func (sim *simulation) check(r *Report) {
 	if err := sim.await("every node is ready after the faults", sim.cluster.ready); err != nil {
 		r.violation("liveness", "%v", err)

@@ -129,8 +129,8 @@ func (c *Cluster) startNode(i int) {
 		// new process.
 		proc.crashed.Store(true)
 		c.endProcess(m, proc)
-		// After a graceful stop, wait for the process to release its address and disk. A crash has released them
-		// already.
+		// After a graceful stop, wait for the process to release its address and disk. After a crash they are already
+		// free.
 		if m.crashes == crashes {
 			c.mu.Unlock()
 			<-proc.ended
@@ -193,13 +193,13 @@ func (c *Cluster) crash(i int) {
 	c.crashLocked(i)
 }
 
-// crashLocked is like crash, but the caller must hold c.mu.
+// crashLocked ends node i abruptly, and its disk loses unsynced data. The caller must hold c.mu.
 func (c *Cluster) crashLocked(i int) {
 	m := c.members[i]
 	m.stopCount++
 	m.crashes++
 	c.network.Crash(m.name)
-	// Use m.lastProcess, because m.process does not include a process that is still shutting down.
+	// Use m.lastProcess, because a process that is still shutting down is no longer in m.process.
 	if m.lastProcess != nil {
 		m.lastProcess.crashed.Store(true)
 	}

@@ -12,8 +12,8 @@
 //   - After a crash, a disk has the synced data and random parts of the rest. Goroutines of the crashed process cannot
 //     be killed; they continue without disk and network until the process is stopped.
 //   - A pause blocks everything that enters or leaves a node. Its goroutines continue, so a paused leader notices and
-//     steps down, unlike a stopped process. Sluggish members, whose leadership timeouts are seconds long, cover that
-//     case.
+//     steps down, unlike a stopped process. To test a leader that does not notice, a plan can give members Raft
+//     timeouts of several seconds (Plan.Sluggish).
 //   - A crash can be triggered just before or after a specific disk operation.
 //   - When a disk fails, its node must exit on its own. A node that ends without such a reason is a violation.
 //   - A disk can be damaged while its node is down. A node that notices gets an empty disk and becomes a new member.

@@ -21,8 +21,8 @@ type crashPoint struct {
 	matches   func(memory.Step) bool
 }
 
-// crashAtStep makes a node crash at its f.Nth matching disk operation. If the node never gets that far, it crashes when
-// the fault ends.
+// crashAtStep counts the node's disk operations for which matches returns true, and crashes the node at number f.Nth.
+// If the node never gets that far, it crashes when the fault ends.
 func (c *Cluster) crashAtStep(f Fault, matches func(memory.Step) bool) (end func()) {
 	m, point := c.members[f.Node], &crashPoint{f.Kind, max(f.Nth, 1), matches}
 	c.mu.Lock()
@@ -101,9 +101,9 @@ func (c *Cluster) handleExit(i int, proc *nodeProcess, err error) {
 	}
 }
 
-// handleDamagedEntry ends the process of member i, which has read a damaged log entry, and replaces its disk. crashes
-// is the member's crash count when that process started. If the count has changed, the process is already gone and
-// nothing is done.
+// handleDamagedEntry ends the process of member i, which has read a damaged log entry, and replaces its disk. It does
+// nothing if that process is already gone, which it detects by comparing the member's crash count with the argument
+// crashes, the count when the process started.
 func (c *Cluster) handleDamagedEntry(i, crashes int) {
 	m := c.members[i]
 	c.mu.Lock()

@@ -36,7 +36,7 @@ func runScenario(t *testing.T, ttl time.Duration, sluggish [Members]bool, scene 
 		defer sim.cluster.Close()
 		must(t, sim.openSale())
 		s := &scenario{simulation: sim, t: t, client: sim.newClient(1)}
-		// Wait until leadership has moved to the shard's preferred member, so that no rebalancing disturbs the test.
+		// Wait until the shard's preferred leader has taken over, so that no leadership transfer disturbs the test.
 		s.mustAwait("the preferred member leads", func() bool { return sim.cluster.leader() == preferred })
 		stop := s.watch()
 		defer stop()

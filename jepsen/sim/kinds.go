@@ -85,7 +85,7 @@ func lan(pb *planBuilder) {
 		pb.Sluggish[r.IntN(Members)] = true
 	}
 	pb.drawDrift()
-	// In half of the plans, move leadership back to the preferred member quickly.
+	// In half of the simulations, move leadership back to the shard's preferred leader quickly.
 	if r.IntN(2) == 0 {
 		pb.Timing.RebalanceInterval = time.Second
 	}
@@ -94,8 +94,8 @@ func lan(pb *planBuilder) {
 	pb.drawWorkloads()
 }
 
-// singleFault builds a plan for measuring outages. Each fault affects only one member, and the faults are far apart.
-// One client sends commands continuously, so an outage shows up as a gap between its answers.
+// singleFault builds a test plan for measuring outages. Each fault affects only one member, and the faults are far
+// apart. One client sends commands continuously, so an outage shows up as a gap between its answers.
 func singleFault(pb *planBuilder) {
 	r := pb.random
 	pb.Load = Load{Clients: 1 + r.IntN(4), BatchMax: 1 + r.IntN(3), Seats: pb.seatsFor(5), Think: pb.between(50*time.Millisecond, 300*time.Millisecond), Pulse: 40 * time.Millisecond}
@@ -119,10 +119,11 @@ var wanTiming = node.Timing{
 	PeerPoll: 5 * time.Second, RPC: 10 * time.Second, RebalanceInterval: time.Minute,
 }
 
-// wanFactor is how many times longer holds and faults last in a WAN plan than in a LAN plan.
+// wanFactor is how many times longer holds and faults last in a simulated WAN than in a simulated LAN.
 const wanFactor = 8
 
-// wan builds a long plan with few clients and distant members. Elections take seconds, and faults last up to a minute.
+// wan builds a long test plan for a wide-area network with few clients. Elections take seconds, and faults last up to a
+// minute.
 func wan(pb *planBuilder) {
 	r := pb.random
 	pb.Timing = wanTiming
@@ -170,9 +171,8 @@ func (pb *planBuilder) addFaults(scale, pauseScale time.Duration) {
 	}
 }
 
-// addDataLoss gives 40% of the test plans a fault that wipes or corrupts a member's disk. Half of those plans get
-// several such faults; they also set AutoReplace, so that the affected member becomes a voter again. See also
-// mayLoseDisk.
+// addDataLoss gives 40% of the test plans a fault that wipes or corrupts a member's disk. Half of those plans get five
+// such faults, and enable AutoReplace so that the member becomes a voter again after each.
 func (pb *planBuilder) addDataLoss(scale time.Duration) {
 	kind := map[int]Kind{0: Wipe, 1: Corrupt}[pb.random.IntN(5)]
 	if kind == "" || pb.Length <= 10*time.Second {

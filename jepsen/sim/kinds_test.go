@@ -103,7 +103,7 @@ func TestCrashedProcessReportsNoDamage(t *testing.T) {
 	})
 }
 
-// If a member exits although the simulation has no FailDisk fault active, the simulation must report an error.
+// If a member exits although no disk failure was injected, the simulation must report an error.
 func TestUnexpectedExitIsAnError(t *testing.T) {
 	runScenario(t, 10*time.Second, [Members]bool{}, func(s *scenario) {
 		follower := (preferred + 1) % Members

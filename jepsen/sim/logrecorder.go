@@ -52,14 +52,13 @@ func (rec *logRecorder) store(shard holdfast.ShardID, previousTerm uint64, logs 
 	}
 }
 
-// committedEntries returns the committed entries of a shard, up to an index.
+// committedEntries returns a shard's committed log entries, up to and including the given index.
 func (rec *logRecorder) committedEntries(shard holdfast.ShardID, until uint64) ([]*raft.Log, error) {
 	entries, term := make([]*raft.Log, until), uint64(math.MaxUint64)
 	for index := until; index > 0; index-- {
 		var at recordedEntry
-		// Nodes may have stored several entries at this index. The committed one has the term that the entry at index+1
-		// recorded as previousTerm. If previousTerm is unknown, pick the highest term that does not exceed the term at
-		// index+1.
+		// After leader changes, nodes may have stored different entries at this index. Pick the one with the highest
+		// Raft term that does not exceed term, the upper bound derived from the committed entry at index+1.
 		for _, one := range rec.entries[shard][index] {
 			if one.Term <= term && (at.Log == nil || at.Term < one.Term) {
 				at = one
@@ -169,7 +168,7 @@ func (rec *logRecorder) count(until uint64) (commits, leaders uint64) {
 			if shard != Shard || l.Type != raft.LogCommand {
 				continue
 			}
-			// Damaged entries are skipped here, because the positions method reports them.
+			// Skip damaged entries. logRecorder.positions reports them.
 			if e, err := command.OpenEntry(l.Data); err == nil && e.Count > 0 {
 				commits++
 			}

@@ -101,8 +101,8 @@ const (
 	callTimeout = 5 * time.Second // timeout for calls without a deadline
 )
 
-// impairHosts applies a fault to the network links that the predicate selects. Unlike impair, it also covers the links
-// of frontends and clients. The returned function removes the fault.
+// impairHosts applies a fault to the network links for which affects returns true, including links of frontends and
+// clients. The returned function removes the fault.
 func (c *Cluster) impairHosts(link memory.Link, affects func(from, to int) bool) (undo func()) {
 	fault := &linkFault{affects, link}
 	c.updateLinks(func() { c.linkFaults = append(c.linkFaults, fault) })

@@ -30,15 +30,14 @@ type Plan struct {
 	FrontFaults []Fault // faults of frontends and the payment provider; ordered by At
 }
 
-// Rules are the sales rules of the event on which rawClient works. That client calls the nodes directly.
+// Rules are the sales rules of the event that is used by the simulated clients that bypass the frontends.
 type Rules struct {
 	HoldTTL   time.Duration
 	PayWindow time.Duration
 	CoolDown  time.Duration // how long a buyer must wait for a new hold after one has expired
 }
 
-// Load configures the simulated clients that bypass the frontends and send commands directly to the nodes: see
-// rawClient.
+// Load configures the simulated clients that bypass the frontends and send commands directly to the nodes.
 type Load struct {
 	Clients    int
 	BatchMax   int // maximum number of buyers per batch
@@ -50,10 +49,10 @@ type Load struct {
 	Pulse time.Duration
 }
 
-// Kind is a kind of fault.
+// Kind names a type of fault that the simulator can inject.
 type Kind string
 
-// The kinds of faults. Size and Nth refer to the fields of Fault.
+// The kinds of faults. In the comments below, Size and Nth are the fault's parameters (Fault.Size and Fault.Nth).
 const (
 	Crash         Kind = "crash"          // the node loses what it did not sync, and restarts
 	CrashSync     Kind = "crash-sync"     // the node crashes at its Nth sync
@@ -92,7 +91,7 @@ var otherFaults = []Kind{
 // Leader is a special value for Fault.Node. It selects the node that is the leader when the fault starts.
 const Leader = -1
 
-// Fault is one fault of a plan.
+// Fault is one failure that a simulation is scheduled to inject.
 type Fault struct {
 	At, For time.Duration // when the fault starts, and how long it lasts
 	Kind    Kind

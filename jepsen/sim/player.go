@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/check"
 )
 
-// Player runs simulations (plans) in a worker process. It replaces the process after plansMax plans or a crash. A
+// Player runs simulations in a worker process. It replaces the process after a crash, or after plansMax simulations. A
 // Player is not safe for concurrent use.
 type Player struct {
 	// Command starts a worker: a program that calls RunWorker with its standard input and file descriptor 3.
@@ -32,13 +32,12 @@ type Player struct {
 }
 
 const (
-	// plansMax is the number of simulation runs (plans) after which a worker process is replaced, because each run may
-	// leak goroutines: see runBubble.
+	// plansMax is the number of simulations after which a worker process is replaced. Each one may leak goroutines.
 	plansMax = 200
 	// outputMax limits how many bytes of a worker's output are kept. It is large enough for the stack dump of a hung
 	// simulation.
 	outputMax = 1 << 20
-	// stackDumpTimeout is how long a worker has for printing its stacks.
+	// stackDumpTimeout is how long a worker process may take to print its goroutine stacks.
 	stackDumpTimeout = 10 * time.Second
 )
 

@@ -84,7 +84,7 @@ func TestWorkerCrashIsAViolation(t *testing.T) {
 		if worker == "panics" {
 			p.Timeout = time.Minute
 		}
-		// Play two seeds, to check that the Player starts a new worker after the first one has failed.
+		// Run two simulations, to check that the Player starts a new worker process after the first one has failed.
 		for seed := uint64(7); seed < 9; seed++ {
 			s, err := p.Play(t.Context(), Job{Seed: seed, Length: time.Minute})
 			must(t, err)

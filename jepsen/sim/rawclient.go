@@ -199,7 +199,8 @@ func (cl *rawClient) resolve() {
 	open := cl.unresolved
 	cl.unresolved = nil
 	for _, c := range open {
-		// Retry only while the id is valid. After that the shard would refuse it without revealing the first outcome.
+		// Retry only until the command's id expires. After that, the shard refuses the command without saying whether
+		// an earlier attempt succeeded.
 		if c.Command.ValidUntil() > cl.clock {
 			cl.do(c)
 		} else {

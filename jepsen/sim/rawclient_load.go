@@ -7,8 +7,8 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// This file generates the raw clients' load. To keep contention high, all clients request seats from the same small
-// range, which slides across the event during the run.
+// This file generates requests for the simulated clients that bypass the frontends. To keep contention high, all
+// clients request seats from the same small range, which slides across the event during the run.
 
 // work makes the client send a random mix of reads, holds and purchases until the given time.
 func (cl *rawClient) work(until time.Duration) {

@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// Report is the result of running a plan.
+// A Report is the result of one simulated test run.
 type Report struct {
 	Plan              Plan
 	Violations        []check.Violation
@@ -72,7 +72,7 @@ func (r *Report) String() string {
 // gapWindow is the period after the end of a fault in which an outage is still attributed to that fault.
 const gapWindow = 5 * time.Second
 
-// simulation is one run of a plan.
+// A simulation is the state of one simulated test run.
 type simulation struct {
 	cluster        *Cluster
 	plan           Plan

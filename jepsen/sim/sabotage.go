@@ -10,12 +10,12 @@ import (
 // Sabotage replaces parts of the system with deliberately broken ones, to prove that the checkers detect the bugs. The
 // zero value breaks nothing.
 type Sabotage struct {
-	// Submit is called instead of Cluster.Submit when a rawClient sends a batch of commands to a node.
+	// Submit replaces Cluster.Submit when a simulated client sends a batch of commands directly to a node.
 	Submit func(c *Cluster, i int, b node.Batch) node.Reply
 	// StaleReads, if it returns true, makes a node answer linearizable reads without confirming that it is the leader.
 	StaleReads func(n *node.Node) bool
-	// FreshIDs makes the simulator's raw clients retry an unanswered command with a new id, so that the command may be
-	// executed twice.
+	// FreshIDs makes simulated clients retry an unanswered command with a new id, so that the command may be executed
+	// twice.
 	FreshIDs bool
 	// Clock replaces a node's clock.
 	Clock func(node.Clock) node.Clock

@@ -259,7 +259,7 @@ func (f *frontendHost) start() error {
 	return nil
 }
 
-// crash ends the process and its connections.
+// crash simulates a crash of the frontend, which also breaks its connections.
 func (f *frontendHost) crash() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -332,8 +332,8 @@ var (
 	bubbleStart = time.Date(2000, time.January, 1, 0, 0, 0, 0, time.UTC)
 )
 
-// signRound returns the fake beacon's signature for a round. A real beacon also signs the previous round's signature;
-// this one uses zeros in its place.
+// signRound returns the random value that the fake randomness service (beacon) publishes in a round. The value is a
+// signature. A real beacon would also sign the previous round's value; this one signs zeros instead.
 func signRound(round uint64) []byte {
 	var previous [64]byte
 	message := draw.SignedMessage(round, &previous)

@@ -19,7 +19,7 @@ func targetedKinds() []planKind {
 	return kinds
 }
 
-// repeatFaults returns a plan generator that injects only the given kinds of faults, and runs no workloads.
+// repeatFaults returns a generator of simulation plans that inject only the given faults and run no workloads.
 func repeatFaults(kinds ...Kind) func(*planBuilder) {
 	return func(pb *planBuilder) {
 		lan(pb)

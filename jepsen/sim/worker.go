@@ -17,8 +17,8 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// This file implements the worker processes that run plans. They are separate processes so that a plan that crashes or
-// hangs does not stop the others.
+// This file implements the worker processes that run simulations. They are separate processes so that a simulation that
+// crashes or hangs does not stop the others.
 
 // Job asks a worker to run one simulation. The worker reads each Job as a line of JSON and answers with a Summary.
 type Job struct {
@@ -83,7 +83,6 @@ func playJobs(t *testing.T, sabotage Sabotage, in io.Reader, out io.Writer) erro
 	}
 }
 
-// planSuffix is the file name suffix of plan files.
 const planSuffix = ".plan.json"
 
 // SavedPlan is the format of a plan file. The whole plan is saved, not just its seed, because a later version of this
@@ -97,7 +96,7 @@ func outputPath(dir string, seed uint64) string {
 	return filepath.Join(dir, fmt.Sprintf("seed-%d", seed))
 }
 
-// PlanFile returns the path at which the plan generated from seed is saved if its simulation fails.
+// PlanFile returns the path at which a failed simulation saves its plan, given the plan's random seed.
 func PlanFile(dir string, seed uint64) string { return outputPath(dir, seed) + planSuffix }
 
 func savePlan(dir string, seed uint64, found string, p Plan) error {

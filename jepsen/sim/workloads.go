@@ -24,8 +24,8 @@ type WorkloadPlan struct {
 	Intensity float64 // relative request rate; 1 is the workload's default
 }
 
-// workloadWeights lists, for each workload, the percentage of plans that run it and its maximum intensity. The "seats"
-// workload is omitted because rawClient already sends the same requests.
+// workloadWeights lists, for each workload, the percentage of simulations that run it and its maximum intensity. The
+// "seats" workload is omitted because the simulation's own clients (rawClient) already send the same requests.
 var workloadWeights = []struct {
 	name      string
 	percent   int
@@ -74,8 +74,8 @@ func (p *Plan) drawWorkloads() {
 	p.drawFrontendFaults()
 }
 
-// runOnly makes the plan run only the named workload, at its maximum intensity. It keeps at most three raw clients,
-// which send commands directly to the nodes.
+// runOnly makes the plan run only the named workload, at its maximum intensity. It also limits the background clients,
+// which send commands directly to the nodes, to three.
 func (p *Plan) runOnly(name string) {
 	p.Load.Clients = min(p.Load.Clients, 3)
 	for _, o := range workloadWeights {
@@ -114,8 +114,8 @@ func (p *Plan) drawFrontendFaults() {
 	slices.SortStableFunc(p.FrontFaults, func(a, b Fault) int { return int(a.At - b.At) })
 }
 
-// drawAttacks adds to the plan random attacks against the frontends. It does so only if the plan runs the "direct-sale"
-// workload, which measures the effect of the attacks.
+// drawAttacks adds random attacks on the frontends to the simulation plan. It does so only if the plan runs the
+// "direct-sale" workload, which measures the effect of the attacks.
 func (p *Plan) drawAttacks() {
 	if !slices.ContainsFunc(p.Workloads, func(w WorkloadPlan) bool { return w.Name == "direct-sale" }) {
 		return
@@ -191,8 +191,8 @@ func (sim *simulation) closeWorkloads() {
 // lingerTime is how long closeWorkloads waits for leftover connection attempts and provider requests to time out.
 const lingerTime = 30 * time.Second
 
-// startFrontendFault starts a fault of a frontend or the provider, and returns a function that ends it. It returns nil
-// if the fault needs frontends and the plan has none.
+// startFrontendFault starts a fault of a frontend or the payment provider, and returns a function that ends it. It
+// returns nil if the fault needs frontends and the simulation has none.
 func (sim *simulation) startFrontendFault(f *Fault) (end func()) {
 	toMembers := func(from, to int) bool { return from == f.Node && to < Members || to == f.Node && from < Members }
 	switch {

@@ -22,8 +22,8 @@ import (
 	"github.com/holdfast-db/holdfast/node/transport"
 )
 
-// FolderEnvVar is the environment variable that holds the path of the hooks folder. If it is unset, no hooks are
-// installed.
+// FolderEnvVar is the environment variable that names the folder with clock.json and routes.json. If it is unset, no
+// test hooks are installed.
 const FolderEnvVar = "HOLDFAST_TEST_HOOKS"
 
 const (
@@ -47,7 +47,7 @@ type Routes struct {
 	Clients string            `json:"clients"` // proxy address that the node advertises to clients
 }
 
-// Install adds the hooks to a node's configuration.
+// Install configures a node so that the fault harness can change its clock and redirect its connections.
 func Install(c *node.Config) error {
 	dir := os.Getenv(FolderEnvVar)
 	if dir == "" {
@@ -68,10 +68,11 @@ func Install(c *node.Config) error {
 	return nil
 }
 
-// SetSkew changes the clocks of the process whose hooks folder is dir.
+// SetSkew changes the clocks of a process. dir is the folder that the process was given in FolderEnvVar.
 func SetSkew(dir string, s Skew) error { return write(filepath.Join(dir, clockFile), s) }
 
-// SetRoutes sets the proxies of the process whose hooks folder is dir. It must be called before the process starts.
+// SetRoutes sets the proxies that a process will use. dir is the folder that the process is given in FolderEnvVar. It
+// must be called before the process starts.
 func SetRoutes(dir string, r Routes) error { return write(filepath.Join(dir, routesFile), r) }
 
 func read(path string, into any) error {

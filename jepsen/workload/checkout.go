@@ -121,7 +121,7 @@ func (v *visit) pay(hold visitor.Hold) {
 	}
 	for _, card := range cards {
 		v.record.Paid = v.record.Paid || card == goodCard || card == slowCard || card == authenticateCard && authenticates
-		// Try up to three times if the request fails. Whether the payment succeeded is checked later, by confirm.
+		// Try up to three times if the request fails. The confirm method later checks whether the payment succeeded.
 		for range 3 {
 			err := v.Pay(v.ctx, v.Shop.Provider, c, card)
 			if err == nil && card == authenticateCard && authenticates {

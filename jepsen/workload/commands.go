@@ -51,7 +51,7 @@ var SentBy = map[command.Kind]string{
 	// which never happens in a simulation. Package frontend/settlement tests them.
 	command.KindReportRefunds: "",
 	command.KindMarkRefunded:  "",
-	// The next three are not sent, because the workloads use only one shard.
+	// No workload sends the next three commands, because the workloads use only one shard.
 	command.KindAddShard:      "",
 	command.KindMoveEvent:     "",
 	command.KindReassignEvent: "",

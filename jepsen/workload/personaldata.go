@@ -212,7 +212,7 @@ func (load *personalDataLoad) eraseKey(number int, p *person) {
 	})
 }
 
-// write replaces the personal data in the shard.
+// write stores a new random value as p's personal data, and records the operation in the history.
 func (load *personalDataLoad) write(lc *loadClient, p *person) {
 	value := fmt.Sprintf("%d-%d", lc.number, lc.random.Uint64())
 	load.record(lc.number, p, history.PersonalDataOp{Kind: history.WriteBlob, Value: value}, func(ctx context.Context, _ *history.PersonalDataOp) error {

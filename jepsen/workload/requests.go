@@ -26,7 +26,7 @@ func holdSelected(buyer holdfast.BuyerID, first history.Selection, more ...histo
 	return request{o, &command.Hold{Buyer: buyer, Selections: o.SeatSelections()}}
 }
 
-// onHold returns a request about the hold that h created. attempt is 0 unless the buyer pays online.
+// onHold builds a request on the hold that operation h created. attempt numbers an online payment; otherwise it is 0.
 func onHold(h history.Operation, kind history.Kind, attempt holdfast.Attempt, cmd command.Command) request {
 	return request{history.Operation{Kind: kind, Hold: h.Hold, Buyer: h.Buyer, Seats: h.Seats, Attempt: attempt}, cmd}
 }

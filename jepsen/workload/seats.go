@@ -80,8 +80,8 @@ func (s *seatLoad) drawSeats(lc *loadClient) (wanted []holdfast.SeatIndex) {
 func (s *seatLoad) holdAndBuy(lc *loadClient) {
 	held := lc.hold(s.options.batchSize, func() request {
 		buyer, wanted := lc.newBuyer(), s.drawSeats(lc)
-		// Sometimes decrease the counter that generates buyer ids, so that earlier buyers return. This exercises the
-		// cool-down: the time that a buyer must wait after their hold has expired.
+		// Sometimes decrease the counter that generates buyer ids, so that earlier buyers return. This tests the rule
+		// that a buyer must wait for a while after their hold has expired.
 		if s.options.holdsExpire && lc.random.IntN(4) == 0 {
 			lc.buyerCount -= min(lc.buyerCount, 1+lc.random.Uint64N(20))
 		}

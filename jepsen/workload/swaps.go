@@ -60,8 +60,8 @@ func (lc *loadClient) changeAndBuy(held []history.Operation, drawTarget swapDraw
 	lc.do(lc.endHolds(held)...)
 }
 
-// swapOrExtend sends a swap or an extension for some of the holds. It returns the holds that still exist, as far as the
-// client knows.
+// swapOrExtend picks holds at random, and asks either to swap their seats or to extend them. It returns the holds that
+// still exist, as far as the client knows.
 func (lc *loadClient) swapOrExtend(held []history.Operation, drawTarget swapDrawer) (remaining []history.Operation) {
 	var next []request
 	var asked []history.Operation // the hold that each request is about

@@ -30,7 +30,7 @@ type Shop struct {
 	// draws without a beacon are tested too, only runs with an even seed use Beacon. In other runs, or if Beacon is
 	// nil, the workload requests the draw itself.
 	Beacon *Beacon
-	// Act triggers a bank-side action on a payment at the provider, such as "dispute".
+	// Act makes the simulated payment provider perform an action on a payment as a bank would, such as "dispute".
 	Act func(payment, act string) error
 	// Payments returns the provider's payments.
 	Payments func() ([]history.Charge, error)
@@ -57,11 +57,11 @@ const (
 	holdTTL   = 5 * time.Second
 	payWindow = 5 * time.Second
 	// settleTimeout is how long to wait, after the last visit, for all holds to end and all payments to settle. It
-	// allows for slowCard, which takes 20 s to authorise.
+	// allows for a test card that takes 20 s to authorise.
 	settleTimeout = payWindow + holdfast.PaymentGracePeriod + 40*time.Second
 	// admitTimeout is how long a visitor who joins after all faults were healed may have to wait for admission.
 	admitTimeout = 2 * time.Minute
-	// visitorsMax is the number of concurrent visitors when Env.Intensity is 1.
+	// visitorsMax is the number of concurrent visitors at normal load (Env.Intensity 1).
 	visitorsMax = 40
 )
 
@@ -242,7 +242,7 @@ func (v *visit) recordPoll(call time.Duration, p visitor.QueueEntry) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.polls = append(v.polls, one)
-	// Only the answer to Join contains the entry's key. Save it, so that checkEntries can look the entry up.
+	// Only the response to joining has the visitor's queue key. Save it to look the entry up later.
 	if p.Key != "" {
 		v.record.Key = p.Key
 		v.entries = append(v.entries, entryRef(v.event, p, v.record.Key))
@@ -393,7 +393,7 @@ func (load *visitLoad) hasPendingEffects(ctx context.Context) bool {
 	return false
 }
 
-// Charges converts the sandbox's records to those of a history.
+// Charges converts the payments of the simulated payment provider to the form that the history checkers read.
 func Charges(entries []sandbox.PaymentSummary) (all []history.Charge, err error) {
 	for _, e := range entries {
 		key, err := payment.ParseKey(e.Key)

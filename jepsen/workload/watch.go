@@ -28,7 +28,7 @@ var watch = Workload{
 	},
 }
 
-// startWatchers starts watchers of an event.
+// startWatchers starts the given number of clients that follow an event's seat changes.
 func startWatchers(c *eventLoad, watchers int) *watchLoad {
 	load := &watchLoad{eventLoad: c}
 	load.ctx, load.stop = context.WithCancel(context.Background())
@@ -48,7 +48,7 @@ type watchLoad struct {
 	watching sync.WaitGroup
 }
 
-// Finish waits until the watchers have seen the final state.
+// Finish ends the workload, and waits until all clients that watch the event have seen its final state.
 func (load *watchLoad) Finish(ctx context.Context) (*history.History, error) {
 	h, err := load.eventLoad.Finish(ctx)
 	if err == nil {
@@ -63,8 +63,8 @@ func (load *watchLoad) Finish(ctx context.Context) (*history.History, error) {
 	return h, err
 }
 
-// await waits up to 15 s for every watcher to see the event's final revision. A watcher that is still behind is
-// reported later, by check.Feeds.
+// await waits up to 15 s until every client that watches the event has seen its last change. A client that is still
+// behind is reported later, by check.Feeds.
 func (load *watchLoad) await(ctx context.Context, h *history.History) error {
 	waitCtx, cancel := context.WithTimeout(ctx, 15*time.Second)
 	defer cancel()
@@ -76,7 +76,7 @@ func (load *watchLoad) await(ctx context.Context, h *history.History) error {
 	return ctx.Err()
 }
 
-// watcher follows an event's seat changes. It reconnects every few seconds to exercise resuming.
+// watcher is a client that follows an event's seat changes. It reconnects often, to test that the stream resumes.
 type watcher struct {
 	load   *watchLoad
 	number int
@@ -96,7 +96,7 @@ func (w *watcher) seenRevision() holdfast.Revision {
 func (w *watcher) run() {
 	for w.load.ctx.Err() == nil {
 		from := holdfast.Revision(0)
-		// Usually resume after the last revision seen. One time in five, start from scratch instead.
+		// Usually resume the stream after the last change seen. One time in five, start from scratch instead.
 		if r := w.seenRevision(); r > 0 && w.random.IntN(5) > 0 {
 			from = r + 1
 		}

@@ -57,7 +57,7 @@ type Env struct {
 	// Members maps each member's name to its client address, for requests to one specific member.
 	Members     map[string]string
 	DialOptions []grpc.DialOption // for connections to Members
-	// Closing Stop stops the clients early. It may be nil.
+	// Stop is an optional channel. Closing it ends the clients early.
 	Stop <-chan struct{}
 }
 
@@ -330,7 +330,8 @@ func (lc *loadClient) setIdentity(o *history.Operation, cmd command.Command, cal
 // resolveTimeout limits how long a client retries its unanswered commands when the workload ends.
 const resolveTimeout = 15 * time.Second
 
-// resolve repeats the operations with unknown outcomes one by one. Those that stay unknown are recorded as such.
+// resolve retries, one by one, the operations whose outcome is unknown. If a retry fails too, the history records the
+// outcome as unknown.
 func (lc *loadClient) resolve() {
 	ctx, cancel := context.WithTimeout(context.Background(), resolveTimeout)
 	defer cancel()

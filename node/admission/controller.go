@@ -9,8 +9,8 @@ import (
 
 // Inputs are the measurements that the shard's leader passes to each Controller.Step.
 //
-// The package comment explains "called", "arrived" and "browsing". Letters in parentheses, such as (C), are the symbols
-// used in docs/admission.md.
+// A visitor is "called" when their turn comes, and has "arrived" once they open a session. Letters in parentheses, such
+// as (C), are the symbols used in docs/admission.md.
 type Inputs struct {
 	Waiting        int // visitors in the queue who have not been called
 	Called         int // called visitors who have not arrived, and whose call window is still open (C)
@@ -41,7 +41,7 @@ type Inputs struct {
 	Paused bool // the organizer paused the queue, or the event is not on sale
 }
 
-// RecentCallDivisor sets the period that Inputs.CalledRecently covers: the last eighth of Inputs.CallWindow.
+// RecentCallDivisor defines "recently" for Inputs.CalledRecently: one eighth of the time that a visitor has to enter.
 const RecentCallDivisor = 8
 
 // Tuning constants of the admission controller. "The target" is the desired number of visitors who are browsing for
@@ -50,7 +50,7 @@ const (
 	utilizationGoal      = 0.5  // desired utilization of the shard
 	utilizationSaturated = 0.95 // at or above this utilization, no visitor is admitted
 	growMax              = 1.15 // the target grows by at most a factor of √growMax per second
-	// Each second, the target is multiplied by no less than √shrinkMax, or no less than shrinkMax if requests are slow.
+	// The target shrinks by at most a factor of √shrinkMax per second, or shrinkMax while requests are slow.
 	shrinkMax           = 0.7
 	growAboveShare      = 0.8 // the target grows only if the number of browsing visitors reaches this share of it
 	predictionFactorMax = 2   // the predicted utilization is at most this multiple of the current one
@@ -68,7 +68,7 @@ const (
 	floorShare    = 1. / 32 // below this share of the ceiling, high utilization stops lowering the target
 
 	fillSeconds = 4. // time over which the number of browsing visitors is brought to the target
-	// headroomSeconds is the time over which the number of open sessions is raised to the ceiling. It is long because
+	// headroomSeconds is the time over which the number of open sessions is raised to its limit. It is long because
 	// visitors who are admitted together also leave together, which would make the load oscillate.
 	headroomSeconds    = 30.
 	rateSeconds        = 10. // smoothing time constant for rates
@@ -84,7 +84,7 @@ const (
 	unitsPrior, unitsWeight   = 2.0, 5
 	holdsPrior, holdsWeight   = 0.9, 20
 	ordersPrior, ordersWeight = 0.8, 100
-	// Initial estimate of the time that a called visitor takes to open a session, as a share of Inputs.CallWindow.
+	// Initial estimate of how long a visitor takes to enter the shop, as a fraction of the time that they are allowed.
 	arrivalPrior, arrivalWeight = 1. / 24, 20
 )
 
@@ -119,7 +119,7 @@ type Controller struct {
 	HasLastInputs bool
 }
 
-// Estimates describe the behaviour of visitors. The symbols in parentheses are those of docs/admission.md.
+// Estimates are running estimates of how visitors behave. The parentheses give their symbols in docs/admission.md.
 type Estimates struct {
 	ShowUpRate       float64 // share of called visitors who arrive (ŝ)
 	UnitsPerHold     float64 // tickets per hold (û)
@@ -163,8 +163,8 @@ func Resume(inputs Inputs, handover Handover) Controller {
 	if inputs.CalledTotal == 0 {
 		return c
 	}
-	// Initialize the estimates from the totals of the sale so far. Scale the totals down to at most resumeWeight
-	// visitors, so that new observations can still change the estimates.
+	// Start the controller's estimates from the totals of the sale so far. Scale the totals down as if there had been
+	// at most resumeWeight visitors. Otherwise they would outweigh all new measurements.
 	due, arrived := float64(inputs.CalledTotal)-float64(inputs.CalledRecently), float64(inputs.ArrivedTotal)
 	scale := min(1, resumeWeight/max(due, arrived, 1))
 	c.ArrivedSum, c.DueSum, c.ArrivalSecondsSum = arrived*scale, max(due, arrived)*scale, float64(inputs.ArrivalMsTotal)/1000*scale
@@ -172,10 +172,10 @@ func Resume(inputs Inputs, handover Handover) Controller {
 	c.SessionsWithHoldSum, c.FinishedBrowsingSum = float64(inputs.HeldTotal)*scale, arrived*scale
 	c.OrdersSum, c.EndedSessionsSum = float64(inputs.SoldTotal)*scale, max(arrived-float64(inputs.Sessions), float64(inputs.SoldTotal))*scale
 
-	// PendingCalls, the number of called visitors who have yet to arrive, is not replicated. Estimate it with Little's
-	// law (population = rate × mean stay). meanStay is how long a called visitor counts toward CalledRecently: until
-	// they arrive, or until recentPeriod ends. CalledRecently / meanStay is therefore the rate of calls. That rate
-	// times the mean time until arrival gives PendingCalls.
+	// The new leader does not know PendingCalls, the number of visitors who got their turn and have yet to arrive.
+	// Estimate it as the rate of new turns times the mean time until arrival. By Little's law, that rate is
+	// CalledRecently / meanStay. meanStay is how long a visitor counts toward CalledRecently: until they arrive, or
+	// until recentPeriod ends.
 	est := c.Estimates()
 	recentPeriod := max(inputs.CallWindow.Seconds(), 1) / RecentCallDivisor
 	meanStay := est.ShowUpRate*est.ArrivalSeconds*(1-math.Exp(-recentPeriod/est.ArrivalSeconds)) + (1-est.ShowUpRate)*recentPeriod
@@ -247,7 +247,7 @@ func (c *Controller) updateEstimates(inputs *Inputs, dt float64) {
 	smooth(&c.ArrivalRate, arrived/dt, rateSeconds)
 	smooth(&c.BrowsingEndRate, finishedBrowsing/dt, rateSeconds)
 	smooth(&c.SessionEndRate, ended/dt, rateSeconds)
-	// Convert the command rate to sessions per second. Opening a session takes one command, a hold takes one, and a
+	// Estimate sessions per second from the command rate. Opening a session takes one command, a hold takes one, and a
 	// purchase takes two.
 	smooth(&c.WorkRate, (arrived+held+2*sold)/dt/(1+est.HoldsPerSession+2*est.OrdersPerSession), rateSeconds)
 }
@@ -260,9 +260,9 @@ func growth(now, before uint64) float64 {
 	return float64(now - before)
 }
 
-// PredictedUtilization returns the shard's utilization, scaled up to include the load that newly admitted visitors will
-// soon cause. It expects such load if ArrivalRate exceeds WorkRate: sessions have then opened whose commands have not
-// arrived yet.
+// PredictedUtilization returns how busy the shard will be once newly admitted visitors start sending commands. If
+// sessions open (ArrivalRate) faster than the current commands suggest (WorkRate), it scales the measured utilization
+// up by that ratio.
 func (c *Controller) PredictedUtilization() float64 {
 	if c.Utilization <= 0 || c.WorkRate <= 0 {
 		return c.Utilization
@@ -278,9 +278,9 @@ func (c *Controller) adjustTarget(inputs *Inputs, est Estimates, dt float64) {
 	if c.Target > floorShare*ceiling {
 		load = c.PredictedUtilization() / utilizationGoal // above 1 is too busy
 	}
-	// Raise the target number of browsing visitors quickly at first, like TCP slow start: each new hold adds to it. The
-	// increase gets smaller as latency or utilization approaches its goal. Check both the median latency (Slowness) and
-	// the worst recent latency, because a new leader has too few latency reports to compute a median.
+	// As in TCP slow start, each new hold raises the target number of browsing visitors. The increase shrinks as
+	// latency or utilization nears its goal. Use the worst recent latency in addition to the median (Slowness), because
+	// a new leader has too few measurements for a median.
 	headroom := math.Pow(max(1-max(c.Slowness, c.HoldLatency.worst(holdLatencyGoal(inputs.FastestHold)), load), 0), 2)
 	rampedUp := c.Target + rampUpGain*headroom*growth(inputs.HeldTotal, c.LastInputs.HeldTotal)
 	c.Target = max(c.Target, min(rampedUp, rampUpShare*ceiling, browsing*(1+rampUpLead*headroom)))
@@ -321,8 +321,8 @@ func (c *Controller) limitCalls(inputs *Inputs, est Estimates, dt float64) (int,
 			allowed, limitedBy = visitors, by
 		}
 	}
-	// Each limit below is a number of visitors who arrive in the shop. Not everyone who is called shows up, so dividing
-	// a limit by the show-up rate gives the number of visitors to call.
+	// Each limit below is a number of visitors who arrive in the shop. Not everyone uses their turn, so divide a limit
+	// by the show-up rate to get the number of turns to give out.
 	//
 	// Admit a new visitor for each one who finishes browsing, or fewer while requests are slow.
 	replaced := c.BrowsingEndRate / max(c.Slowness, 1)

@@ -35,16 +35,16 @@ func runSeconds(m *Controller, f *Inputs, seconds int) (called int) {
 	return called
 }
 
-// settled runs a controller for a simulated minute, starting from the given inputs. It returns the controller and the
-// updated inputs.
+// settled runs an admission controller for a simulated minute, so that it reaches a steady state. It returns the
+// controller and its updated inputs.
 func settled(f Inputs) (Controller, Inputs) {
 	m := Resume(f, Handover{})
 	runSeconds(&m, &f, 60)
 	return m, f
 }
 
-// If no visitor is browsing, each step of the controller must start roughly one new session. This holds even though its
-// target number of browsing visitors is tiny, and 70% of the visitors who get a turn never show up.
+// If no visitor is choosing seats, about one visitor per second must still enter the shop. This holds even if the
+// controller's target for the number of shoppers is tiny and 70% of the visitors miss their turn.
 func TestShopIsNotIdleWhileSeatsAreFree(t *testing.T) {
 	f := Inputs{Waiting: 10000, FreeUnits: 1000, Capacity: 1000, Utilization: 0.9, Ceiling: 40, CallWindow: 4 * time.Second}
 	m := Resume(f, Handover{Target: 1, Utilization: 0.9})

@@ -15,12 +15,10 @@ import (
 //   - Commands per second times b. This detects rising load early.
 //   - 1 - a/T, using the measured latency T. This detects a shard that is slower than expected.
 type Gauge struct {
-	// CommandCost is the time that each additional command adds to a log entry's latency. It is b in Gauge's formula T
-	// = a + b·k.
+	// CommandCost is the time that each additional command adds to a log entry's latency.
 	CommandCost time.Duration
-	// BaseLatency is the latency of a log entry without load, the term a in Gauge's formula T = a + b·k. It tracks the
-	// lowest mean latency seen, and drifts up by 1% every ten seconds so that it adapts if the disks or the network
-	// become slower.
+	// BaseLatency is the latency of a log entry without load. It tracks the lowest mean latency seen, and drifts up by
+	// 1% every ten seconds so that it adapts if the disks or the network become slower.
 	BaseLatency time.Duration
 }
 

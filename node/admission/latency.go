@@ -17,8 +17,8 @@ type Report struct {
 	OrdersPerSecondMax           float64       // orders per second allowed by the provider's rate limit; 0: unknown
 }
 
-// Reports has the latest report of each frontend for each event. The zero value is ready to use. It is not safe for
-// concurrent use. The now arguments are readings of a monotonic clock.
+// Reports stores the latest latency report from each frontend for each event. The zero value is ready to use. It is not
+// safe for concurrent use. Times passed to its methods must come from a monotonic clock.
 type Reports struct{ latest map[reporter]timedReport }
 
 type reporter struct {
@@ -47,8 +47,9 @@ func (r *Reports) Add(now time.Duration, event holdfast.EventID, frontend string
 	}
 }
 
-// Merged combines all frontends' recent reports for an event, and deletes expired reports. It averages the latencies,
-// weighted by each report's number of requests, and takes the highest FastestHold and the lowest rate limit.
+// Merged combines the frontends' recent latency reports for an event into one, and deletes expired reports. Latencies
+// are averaged, weighted by the number of requests. FastestHold is the highest value reported, and the rate limit the
+// lowest.
 func (r *Reports) Merged(now time.Duration, event holdfast.EventID) (merged Report) {
 	var holdSum, checkoutSum float64
 	for from, report := range r.latest {
@@ -98,11 +99,10 @@ type LatencyTracker struct {
 }
 
 // slowness records a reported latency (0 if there were no requests), and returns the median of the last three reports
-// divided by the latency goal. A result above 1 means too slow. If twice l.Base is larger than goal, it is used as the
-// goal instead.
+// divided by the latency goal. A result above 1 means too slow. The goal is raised to at least twice the latency under
+// light load (l.Base).
 //
-// It also measures l.Base, for which the load must be light: either the sale has just started, or only a few visitors
-// are browsing.
+// slowness also updates l.Base when the sale has just started, few visitors are browsing, or the latency is below it.
 func (l *LatencyTracker) slowness(report time.Duration, goal float64, saleJustStarted, fewVisitors bool, dt float64) float64 {
 	a, b, c := l.Recent[1], l.Recent[2], report.Seconds()
 	l.Recent = [3]float64{a, b, c}
@@ -115,8 +115,8 @@ func (l *LatencyTracker) slowness(report time.Duration, goal float64, saleJustSt
 	return median / max(goal, 2*l.Base)
 }
 
-// worst returns the highest of the last three reported latencies, divided by the latency goal. If twice l.Base is
-// larger than goal, it is used as the goal instead.
+// worst returns the highest of the last three reported latencies, divided by the latency goal. The goal is raised to at
+// least twice the latency under light load (l.Base).
 func (l *LatencyTracker) worst(goal float64) float64 {
 	return slices.Max(l.Recent[:]) / max(goal, 2*l.Base)
 }

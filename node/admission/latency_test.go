@@ -17,7 +17,7 @@ func TestAdmissionStartsSmallWhateverTheCeiling(t *testing.T) {
 	}
 }
 
-// High latency reported by the frontends must reduce admission, even though the shard itself is not busy.
+// When frontends report high latency, fewer visitors must be admitted from the queue, even if the shard is not busy.
 func TestSlowRequestsLowerAdmissionToAFew(t *testing.T) {
 	for name, slow := range map[string]func(*Inputs){
 		"holds":     func(f *Inputs) { f.HoldLatency = 400 * time.Millisecond },
@@ -42,9 +42,8 @@ func TestSlowRequestsLowerAdmissionToAFew(t *testing.T) {
 	}
 }
 
-// The controller's target is the number of visitors who may browse at once. Holds that take 20 ms must lower it if the
-// cluster's fastest hold took 2 ms. They must not if the fastest took 8 ms, because such a cluster is slow even without
-// load.
+// Slow holds must reduce the number of visitors who may browse at once, but "slow" is relative. A latency of 20 ms
+// counts as slow if the cluster's fastest hold took 2 ms, but not if it took 8 ms.
 func TestNewLeaderComparesHoldsWithTheFastest(t *testing.T) {
 	for fastest, lowered := range map[time.Duration]bool{2 * time.Millisecond: true, 8 * time.Millisecond: false, 0: false} {
 		old, f := settled(busyQueue())

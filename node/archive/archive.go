@@ -17,9 +17,9 @@ import (
 	"github.com/holdfast-db/holdfast/node/disk"
 )
 
-// Archive writes the segments and checkpoints of one shard; segment.go has their formats. When the archive exceeds its
-// size limit, the oldest files are deleted, but never the newest checkpoint or the entries after it. An Archive is safe
-// for concurrent use.
+// Archive writes one shard's applied log entries and snapshots of its state (checkpoints) to files; segment.go has
+// their formats. When the archive exceeds its size limit, the oldest files are deleted, but never the newest checkpoint
+// or the entries after it. An Archive is safe for concurrent use.
 //
 // Append is called for every applied entry, so it only copies the entry to a buffer, and blocks only if that is full. A
 // goroutine writes the buffer to disk and syncs every few MiB.
@@ -49,8 +49,8 @@ const (
 	bufferBytes   = 4 << 20                // Append blocks while the buffer exceeds this size
 )
 
-// Open opens an archive. New entries are appended after its last complete record.
-// shards is the cluster's initial number of shards, which a replay of the directory (shard 0) needs.
+// Open opens an archive. New entries are appended after its last complete record. The shards argument is the cluster's
+// initial number of shards, which is needed to replay shard 0, the list of events.
 func Open(dir disk.Dir, shard holdfast.ShardID, shards int, limits Limits) (*Archive, error) {
 	files, err := openSegmentStore(dir, shard, shards, limits)
 	if err != nil {
@@ -64,7 +64,8 @@ func Open(dir disk.Dir, shard holdfast.ShardID, shards int, limits Limits) (*Arc
 	return a, nil
 }
 
-// Last returns the index of the last entry, or of the checkpoint if no entry follows it; 0 if the archive is empty.
+// Last returns the index of the last log entry in the archive, or 0 if the archive is empty. If the archive ends with a
+// checkpoint (a copy of the state), it returns the checkpoint's index.
 func (a *Archive) Last() uint64 {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -109,7 +110,8 @@ func (a *Archive) Sync() error {
 	return a.err
 }
 
-// NeedsCheckpoint reports whether the next snapshot should also be written as a checkpoint.
+// NeedsCheckpoint reports whether the next Raft snapshot should also be stored in the archive, as a starting point for
+// replays.
 func (a *Archive) NeedsCheckpoint() bool { return a.files.needsCheckpoint() }
 
 // WriteCheckpoint stores a snapshot of the state at the given index, from which a replay can start. It then deletes the

@@ -124,7 +124,7 @@ func (s *sale) check(t testing.TB, r archive.Report, n int) {
 	}
 }
 
-// Replaying an archive must reproduce the state in each of its checkpoints, even if the archive has several segments
+// Replaying an archive must reproduce each state that it saved as a checkpoint, even if the archive spans several files
 // and was reopened in between.
 func TestReplayReachesTheSameState(t *testing.T) {
 	disktest.Each(t, func(t *testing.T, c disktest.Computer) {
@@ -132,8 +132,8 @@ func TestReplayReachesTheSameState(t *testing.T) {
 		for part := range 3 {
 			disk := c.Mount(t)
 			a, _ := openArchive(t, disk, limits)
-			// Append from entry 0 after every reopening. A restarted node also appends entries that the archive already
-			// has.
+			// After each reopening, start again at entry 0, because a restarted node also resends entries that the
+			// archive already has.
 			s.append(t, a, 0, 300*part+100)
 			s.base(t, a, 300*part+100)
 			s.append(t, a, 300*part+100, 300*part+300)
@@ -253,7 +253,7 @@ func TestArchiveKeepsSizeLimit(t *testing.T) {
 				state = max(state, size)
 			}
 		}
-		// The archive may exceed its size limit by at most two checkpoints.
+		// The archive may exceed its size limit by at most the size of two checkpoints (copies of the state).
 		if most := int(limits.TotalBytes) + 2*state; total > most {
 			t.Fatalf("after %d entries the archive has %d bytes, more than %d", n, total, most)
 		}
@@ -383,7 +383,7 @@ func TestVerifyNamesTheFailedCommand(t *testing.T) {
 	head := command.Header{ID: holdfast.NewCommandID(s.machine(50).Clock()+1_000_000, [10]byte{1}), Event: saleEvent}
 	release := command.Release{Header: head}
 	head.ID[15]++
-	// Only shard 0 accepts AssignEvent, so replaying it on this shard fails an assertion.
+	// AssignEvent is valid only on shard 0. On this shard, replaying it violates an assertion.
 	assign := command.AssignEvent{Header: head}
 	b := release.Append(release.Append(command.BeginEntry(nil)))
 	b = release.Append(assign.Append(b))

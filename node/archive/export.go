@@ -10,7 +10,8 @@ import (
 	"github.com/holdfast-db/holdfast/node/disk"
 )
 
-// Export is the set of archive files needed for a backup: a checkpoint and all entries after it. Close it after use.
+// Export is the set of archive files needed for a backup: a copy of the state (a checkpoint) and all later log entries.
+// Close it after use.
 type Export struct {
 	from  uint64 // index of the checkpoint at which the export starts; 0 for the start of the log
 	files []exportedFile
@@ -36,8 +37,8 @@ func (a *Archive) Export(since uint64) (*Export, error) {
 func (s *segmentStore) export(since, last uint64) (*Export, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	// Start at the newest checkpoint at or before the index `since`, or at the newest of all if since is 0. If there is
-	// no such checkpoint, start as early as the archive allows.
+	// Start at the newest checkpoint (saved copy of the state) at or before the requested index; index 0 means the
+	// newest of all. If there is no such checkpoint, start as early as the archive allows.
 	from := uint64(0)
 	for _, c := range s.checkpoints {
 		if since == 0 || c.index <= since || from == 0 && (len(s.segments) == 0 || s.segments[0].index > 0) {
@@ -54,8 +55,8 @@ func (s *segmentStore) export(since, last uint64) (*Export, error) {
 		}
 	}
 	// A node that installs a snapshot from the leader never receives the entries before it, which leaves a gap in its
-	// archive. A replay can continue after the gap only from a checkpoint (a copy of the whole state). A gap always
-	// ends at the start of a segment or at the end of the archive, so export the checkpoints at those indexes.
+	// archive. A replay can continue after the gap only from a checkpoint (a copy of the whole state). So export the
+	// checkpoints wherever a gap can end: at the start of each log file, and at the end of the archive.
 	segmentStarts := map[uint64]bool{last: true}
 	for i, segment := range s.segments {
 		segmentStarts[segment.index] = true
@@ -75,9 +76,9 @@ func (s *segmentStore) export(since, last uint64) (*Export, error) {
 	return e, nil
 }
 
-// WriteTar writes the files as a tar stream. Verify and Replay accept the extracted folder.
+// WriteTar writes the archive's files as a tar stream. Once extracted, they can be passed to Verify and Replay.
 //
-// It also verifies each file's checksums, and that no segment is missing. If a check fails, the error wraps
+// It also verifies each file's checksums, and that no log file is missing. If a check fails, the error wraps
 // disk.ErrDamaged, and the caller must discard the stream.
 func (e *Export) WriteTar(w io.Writer) error {
 	out := tar.NewWriter(w)

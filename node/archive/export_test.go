@@ -15,8 +15,8 @@ import (
 	"github.com/holdfast-db/holdfast/node/sim"
 )
 
-// An export of an archive must fail if a bit is flipped in any of the archive's files, or if a segment file is missing.
-// A gap in the entries is allowed if a checkpoint follows it.
+// An export of an archive must fail if a bit is flipped in any of the archive's files, or if a file of log entries is
+// missing. A gap in the entries is allowed if a checkpoint (a copy of the full state) follows it.
 func TestExportDetectsDamage(t *testing.T) {
 	s, d, limits := newSale(5, 200), sim.NewDisk(1, 1<<30), archive.Limits{SegmentBytes: 1}
 	a, _ := openArchive(t, d.Mount(), limits)

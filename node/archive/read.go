@@ -40,8 +40,8 @@ func Read(path string, after uint64, visit func(Record) error) (gaps []Gap, err 
 	return gaps, nil
 }
 
-// visitSegment calls visit for each record of one segment. It returns a nil reader if the segment's header is
-// incomplete.
+// visitSegment calls visit for each record in one file of the archive, and returns the reader that it used. The reader
+// is nil if the file's header is incomplete.
 func visitSegment(dir disk.Dir, before uint64, visit func(Record) error) (*segmentReader, error) {
 	f, err := dir.Open(segmentName(before))
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/directory"
 )
 
-// replayMachine is the state machine of a shard or of the directory during a replay.
+// replayMachine is a state machine to which archived log entries can be applied.
 type replayMachine interface {
 	Apply(index uint64, entry []byte, out *command.Output)
 	Index() uint64

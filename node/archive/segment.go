@@ -85,7 +85,7 @@ func (r Record) append(b []byte, chain uint32) ([]byte, uint32) {
 	return append(b, r.Entry...), chain
 }
 
-// segmentReader reads a segment from its beginning.
+// segmentReader reads one file (segment) of the archive from its beginning.
 type segmentReader struct {
 	r         *bufio.Reader
 	head      segmentHead
@@ -142,7 +142,7 @@ func (s *segmentReader) next() (Record, error) {
 	return r, nil
 }
 
-// asTorn turns an unexpected end of the file into errTorn, and returns other errors unchanged.
+// asTorn turns an unexpected end of the file into errTorn (incomplete record), and returns other errors unchanged.
 func asTorn(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return errTorn
@@ -160,7 +160,7 @@ func parseFileName(name, suffix string) (uint64, bool) {
 	return n, ok && err == nil && len(digits) == 20
 }
 
-// openCheckpoint verifies the checksum of a checkpoint and opens it at the beginning of its snapshot.
+// openCheckpoint opens a checkpoint, a snapshot stored in the archive. It verifies the checksum and skips the header.
 func openCheckpoint(dir disk.Dir, shard holdfast.ShardID, index uint64) (*disk.ChecksummedFile, error) {
 	name := checkpointName(index)
 	if err := disk.VerifyChecksum(dir, name); err != nil {

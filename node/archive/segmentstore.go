@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/node/disk"
 )
 
-// segmentStore manages the files of an archive: consecutive segments, and checkpoints.
+// segmentStore manages an archive's files: segments, which hold log entries, and checkpoints, which hold the state.
 type segmentStore struct {
 	dir    disk.Dir
 	shard  holdfast.ShardID
@@ -33,7 +33,7 @@ type segmentStore struct {
 	chain     uint32    // running checksum up to the last record in file
 }
 
-// archiveFile is a segment or a checkpoint.
+// archiveFile is a segment (a file of log entries) or a checkpoint (a copy of the state).
 type archiveFile struct {
 	index uint64 // for a segment, the index of the entry that precedes it; for a checkpoint, its own index
 	bytes int64
@@ -140,7 +140,7 @@ func (s *segmentStore) reopenLast() error {
 	return nil
 }
 
-// recordBatch is a group of records that are written to a segment together.
+// recordBatch is a group of records that are written to an archive file (a segment) together.
 type recordBatch struct {
 	head      segmentHead // the header to write if this batch starts a new segment
 	records   []byte
@@ -153,8 +153,8 @@ func (s *segmentStore) write(b recordBatch) error {
 	if len(b.records) == 0 {
 		return nil
 	}
-	// A segment without records never counts as full. Segment files are named after the log index at which they start,
-	// so the next segment would get the same name.
+	// A segment file without records is never full. Files are named after their starting log index, so a new file would
+	// get the same name.
 	full := s.size >= s.limits.SegmentBytes && s.size > segmentHeadBytes
 	if s.file == nil || full || b.head.Before != s.lastIndex || b.head.Chain != s.chain {
 		if err := s.startSegment(b.head); err != nil {
@@ -266,7 +266,7 @@ func (s *segmentStore) addCheckpoint(checkpoint archiveFile) (dropped []string) 
 	for total := s.totalBytes(); total > s.limits.TotalBytes/4*3; {
 		switch {
 		case len(s.segments) > 1 && s.segments[1].index <= s.checkpoints[0].index:
-			// The oldest checkpoint covers all entries of the first segment, so a replay no longer needs that segment.
+			// All entries of the first segment file are older than the oldest checkpoint, so no replay needs them.
 			dropped, total = append(dropped, segmentName(s.segments[0].index)), total-s.segments[0].bytes
 			s.segments = s.segments[1:]
 		case len(s.checkpoints) > 1:

@@ -18,7 +18,7 @@ import (
 	"github.com/holdfast-db/holdfast/node/disk"
 )
 
-// Report is the result of a replay.
+// A Report is the result of replaying and verifying an archive.
 type Report struct {
 	Shard       holdfast.ShardID
 	Segments    int            // number of replayed segment files
@@ -66,7 +66,7 @@ func damagedError(after uint64, format string, args ...any) error {
 
 // commandsPerCheck is the number of commands between two full checks of the invariants; an empty entry counts as one
 // command. With this value and a shard of a million seats, the checks take about as much time as the replay itself. The
-// entries since the last check stay in memory, so that locateViolation can replay them.
+// entries since the last check stay in memory, so that a violation can be traced to one of them.
 const commandsPerCheck = 1 << 18
 
 // Find lists the archives in a node's folder.
@@ -78,9 +78,9 @@ func Find(path string) ([]string, error) {
 	return found, err
 }
 
-// Verify replays archived log entries and checks all invariants. It works offline and changes nothing. path is an
-// archive folder or a single segment file. The replay begins at a checkpoint, unless the first segment is the start of
-// the log. If progress is not nil, it is called after each segment.
+// Verify replays archived log entries and checks all invariants. It works offline and changes nothing. path names an
+// archive folder or one of its log files (segments). If the start of the log is missing, the replay begins at a saved
+// state (a checkpoint). If progress is not nil, it is called after each segment.
 func Verify(path string, progress func(Report)) (Report, error) {
 	st, err := os.Stat(path)
 	if err != nil {
@@ -125,13 +125,13 @@ type verifier struct {
 	until        time.Time // time at which the replay stops; zero means no limit
 	atCheckpoint bool      // nothing was replayed since the last checkpoint was loaded
 
-	// locateViolation uses these fields to replay from the last state that passed the invariant check.
+	// If an invariant fails, these fields let locateViolation replay from the last valid state to find the cause.
 	lastGoodState      []byte // snapshot of that state; nil for an empty machine
 	recordsSinceCheck  []Record
 	commandsSinceCheck int // an entry without commands counts as one
 }
 
-// archiveFiles holds the indexes parsed from an archive's file names, in ascending order.
+// archiveFiles lists an archive's files by the Raft log index in each file's name, in ascending order.
 type archiveFiles struct{ segments, checkpoints []uint64 }
 
 func listArchive(dir disk.Dir) (files archiveFiles, err error) {
@@ -179,7 +179,7 @@ func newVerifier(dir disk.Dir, onlySegment string) (*verifier, error) {
 	return v, nil
 }
 
-// run replays all segments.
+// run replays all of the archive's log files in order.
 func (v *verifier) run(progress func(Report)) error {
 	for i, before := range v.files.segments {
 		if err := v.replaySegment(before, i == len(v.files.segments)-1); err != nil {
@@ -193,8 +193,8 @@ func (v *verifier) run(progress func(Report)) error {
 	return v.finish()
 }
 
-// finish checks the invariants of the final state. If the archive has a checkpoint that is newer than its last entry,
-// finish then loads that checkpoint.
+// finish checks the invariants of the final state. If the archive has a saved state (checkpoint) that is newer than its
+// last log entry, finish then loads that state.
 func (v *verifier) finish() error {
 	if err := v.checkInvariants(); err != nil {
 		return err
@@ -203,8 +203,8 @@ func (v *verifier) finish() error {
 	if n == 0 || v.files.checkpoints[n-1] <= v.machine.Index() {
 		return nil
 	}
-	// A checkpoint is written only after the entries before it have been synced. An incomplete entry before a
-	// checkpoint therefore means that the file is damaged; a crash cannot explain it.
+	// A saved state (checkpoint) is written only after the log entries before it have been synced. So if one of those
+	// entries is incomplete, a crash cannot explain it: the file is damaged.
 	if v.report.TornTail > 0 {
 		return damagedError(v.machine.Index(), "the checkpoint at entry %d exists, but the entries before it are damaged", v.files.checkpoints[n-1])
 	}
@@ -222,8 +222,8 @@ func (v *verifier) summary() Report {
 	return v.report
 }
 
-// replaySegment applies the entries of one segment file. The argument before identifies the file: it is the log index
-// just before the file's first entry.
+// replaySegment applies the entries of one archive file. The parameter "before" is the log index that precedes the
+// file's first entry.
 func (v *verifier) replaySegment(before uint64, isLast bool) error {
 	name := segmentName(before)
 	f, err := v.dir.Open(name)
@@ -338,7 +338,7 @@ func (v *verifier) restoreMachine(snapshot []byte) (replayMachine, error) {
 	return newReplayMachine(v.report.Shard, v.shards, bytes.NewReader(snapshot))
 }
 
-// apply replays one entry, and compares the result with the checkpoint of the same index if there is one.
+// apply replays one log entry. If the archive has a saved state (checkpoint) at that index, it compares the two states.
 func (v *verifier) apply(rec Record) error {
 	if rec.Index <= v.machine.Index() {
 		return nil // already included in the checkpoint that the replay started from
@@ -367,7 +367,7 @@ func (v *verifier) apply(rec Record) error {
 	return nil
 }
 
-// compareCheckpoint compares the replayed state with a checkpoint.
+// compareCheckpoint compares the replayed state with the state that the archive saved at the same log index.
 func (v *verifier) compareCheckpoint(index uint64) error {
 	if err := v.checkInvariants(); err != nil {
 		return err

@@ -12,8 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// counter is a state machine for tests. It silently corrupts its own state when it reaches the command chosen by
-// breaksAt.
+// counter is a state machine for tests. It counts commands, and violates its invariant once the count reaches breaksAt.
 type counter struct {
 	index, commands, breaksAt uint64
 }

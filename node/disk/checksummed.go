@@ -87,7 +87,7 @@ func (s *ChecksummedWriter) Discard() error {
 	return errors.Join(s.file.Close(), s.dir.Remove(s.temp))
 }
 
-// syncingWriter syncs its file after every SyncBytes.
+// syncingWriter calls fsync on its file each time that it has written SyncBytes bytes.
 type syncingWriter struct {
 	file     File
 	unsynced int

@@ -35,8 +35,8 @@ func OpenFolder(path string) (Disk, error) {
 	return OpenFolderWith(path, func() LogStore { return WAL })
 }
 
-// OpenFolderWith opens a folder as a Disk, as OpenFolder does, but lets the caller choose the store for Raft logs. It
-// calls logStore whenever a log is opened.
+// OpenFolderWith opens a folder as a Disk, and creates it if needed. Whenever a Raft log is opened, it calls logStore
+// to choose the storage engine.
 func OpenFolderWith(path string, logStore func() LogStore) (Disk, error) {
 	path, err := filepath.Abs(path)
 	if err != nil {
@@ -65,7 +65,7 @@ func flock(f *os.File) error {
 	}
 }
 
-// folder implements Disk with a folder in the operating system's file system.
+// A folder is a Disk that is backed by a real directory in the file system.
 type folder struct {
 	path     string
 	lock     *os.File // held while the disk is open

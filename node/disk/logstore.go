@@ -47,7 +47,8 @@ func (d *folder) Raft(name string, create bool) (RaftStore, error) {
 	return store, nil
 }
 
-// openLog opens the log in the requested store, converting it if needed, and removes leftovers of the other store.
+// openLog opens the Raft log with the wanted storage engine, converting it if needed. It deletes any data left over
+// from the other engine.
 func openLog(dir string, bolt boltStore, current, want LogStore) (RaftStore, error) {
 	segments := filepath.Join(dir, walDir)
 	if current == Bolt {
@@ -85,9 +86,9 @@ func openLog(dir string, bolt boltStore, current, want LogStore) (RaftStore, err
 	return bolt, os.RemoveAll(segments)
 }
 
-// convert switches a Raft log to the other storage engine. It copies the entries into to, which must be empty. It then
-// renames the bbolt file, whose name records which engine is in use. If the log has a gap, the entries before the gap
-// are not copied, because a snapshot covers them.
+// convert switches a Raft log to the other storage engine. It copies the entries into the new store, which must be
+// empty. It then renames the bbolt file, whose name records which engine is in use. If the log has a gap, the entries
+// before the gap are not copied, because a snapshot covers them.
 func convert(dir string, from, to raft.LogStore, oldName, newName string) error {
 	last, err := from.LastIndex()
 	if err != nil {
@@ -123,7 +124,7 @@ func clearLog(log raft.LogStore) error {
 	return log.DeleteRange(0, last)
 }
 
-// walStore keeps the log in raft-wal and the votes in raft-boltdb.
+// walStore keeps the Raft log in the raft-wal library, and Raft's term and vote in raft-boltdb.
 type walStore struct {
 	*wal.Log
 	raft.StableStore

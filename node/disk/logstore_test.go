@@ -86,7 +86,8 @@ func TestLostEntriesAreNoticed(t *testing.T) {
 	}
 }
 
-// The log must accept appends after a crash between filling one segment and recording the next.
+// The log is stored in segment files. It must accept appends after a crash that happens when one file is full and the
+// next is not registered yet.
 func TestLogContinuesAfterAFullSegment(t *testing.T) {
 	dir, key := t.TempDir(), []byte("Segments")
 	disktest.Must(t, withLog(t, dir, disk.WAL, func(log disk.RaftStore) {

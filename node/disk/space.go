@@ -42,8 +42,8 @@ func MonitorSpace(disk Disk, headroomBytes uint64, log *slog.Logger) (*SpaceMoni
 	if err != nil {
 		return nil, err
 	}
-	// With little free space, no ballast file is created now, but an earlier run may have left one. Assume that it
-	// exists, so that checkFreeSpace deletes it if space runs out.
+	// If space is short, this run does not create the ballast (a file that reserves disk space), but an earlier run may
+	// have left one. Assume that it exists, so that it gets deleted if space runs out.
 	m.hasBallast = free <= m.ballastThreshold()
 	if err := m.checkFreeSpace(); err != nil {
 		return nil, err
@@ -69,8 +69,8 @@ func (m *SpaceMonitor) run() {
 }
 
 // checkFreeSpace reads the free disk space, and creates or deletes the ballast file, which reserves space for
-// emergencies. To avoid flapping, the low-space state ends only when free space is 25% above the threshold at which the
-// state began (m.headroom).
+// emergencies. Space counts as low once it falls below m.headroom. To avoid flapping, it stays so until it is 25% above
+// that value.
 func (m *SpaceMonitor) checkFreeSpace() error {
 	free, err := m.disk.Free()
 	if err != nil {
@@ -94,8 +94,8 @@ func (m *SpaceMonitor) checkFreeSpace() error {
 	return err
 }
 
-// ballastThreshold is the free space, in bytes, above which the ballast file (a reserve of disk space) is created. It
-// is high enough that creating the file cannot make the node refuse holds for lack of space.
+// ballastThreshold returns how many bytes must be free before the node creates the ballast, a file that reserves disk
+// space. The threshold is high enough that creating the file cannot make the node refuse holds for lack of space.
 func (m *SpaceMonitor) ballastThreshold() uint64 { return m.headroom + 2*(m.headroom/ballastDivisor) }
 
 // IsLow reports whether the disk is nearly full, so that new holds must be refused.

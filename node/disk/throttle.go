@@ -21,7 +21,7 @@ const (
 	throttleBytes = 256 << 10
 )
 
-// NewThrottle returns a throttle that pauses only while enabled returns true.
+// NewThrottle returns a throttle that slows down background work, but only while enabled() is true.
 func NewThrottle(enabled func() bool) *throttle {
 	return &throttle{enabled: enabled, resumed: time.Now()}
 }
@@ -35,7 +35,7 @@ func (p *throttle) Pause() {
 	p.resumed = time.Now()
 }
 
-// NewThrottledWriter returns a writer to w that pauses after every throttleBytes while enabled returns true.
+// NewThrottledWriter wraps w. While enabled() is true, the writer pauses each time it has written throttleBytes.
 func NewThrottledWriter(w io.Writer, enabled func() bool) io.Writer {
 	return &throttledWriter{to: w, throttle: NewThrottle(enabled)}
 }

@@ -26,7 +26,7 @@ func (s *Stopwatch) Start(now time.Duration) { s.countedUntil = now }
 func (s *Stopwatch) NextDelta(now time.Duration) uint32 {
 	micros := s.SinceLastEntry(now) / time.Microsecond
 	if micros > holdfast.ClockDeltaMax/time.Microsecond {
-		// Cap the delta and drop the excess time, so that a long pause of the leader does not expire holds.
+		// Limit how far one entry advances the clock, so that a long pause of the leader does not expire holds.
 		micros = holdfast.ClockDeltaMax / time.Microsecond
 		s.countedUntil = now
 	} else {

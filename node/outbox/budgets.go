@@ -17,17 +17,16 @@ import (
 type Budgets struct{ accounts map[string]*account }
 
 const (
-	// AccountsMax is the maximum number of provider accounts with a budget. Requests for further accounts must wait.
+	// AccountsMax limits how many payment provider accounts can have a call budget. Any others must wait.
 	AccountsMax = 64
 	// PermitTTL is the time within which a permit to call the payment provider must be used.
 	PermitTTL = 2 * time.Second
-	// grantRetryDelay is how long a caller that got no permits should wait before asking again.
+	// grantRetryDelay is how long to wait before asking again, after permits to call the provider were refused.
 	grantRetryDelay = 50 * time.Millisecond
-	// Every request for permits includes the rate limits of its provider account. If requests disagree, the lowest
-	// limits apply. Those limits expire when no request has repeated them for limitsValidFor. An account that is idle
-	// for this long may be removed.
+	// limitsValidFor is how long a provider account's rate limits are remembered after a request last stated them. If
+	// requests state different limits, the lowest apply. An account that is idle for this long may be removed.
 	limitsValidFor = 30 * time.Second
-	// callsPerSecondDefault is the limit if none is set. It matches the default of payment.RateLimits.
+	// callsPerSecondDefault is the default limit on calls to the payment provider, the same as in payment.RateLimits.
 	callsPerSecondDefault = 80
 )
 
@@ -47,15 +46,15 @@ type PermitRequest struct {
 	RateLimited bool               // the provider has refused a call because of its rate limit
 }
 
-// PermitGrant is the answer to a PermitRequest.
+// PermitGrant is the answer to a PermitRequest: the calls to the payment provider that the caller may make.
 type PermitGrant struct {
 	Permits    payment.Permits
 	ValidFor   time.Duration // how long the permits are valid
 	RetryAfter time.Duration // retry delay if no permits were granted
 }
 
-// Grant hands out as many of the wanted permits as the budget allows, starting with the most urgent
-// payment.PriorityClass.
+// Grant hands out permits to call the payment provider, as many of the requested ones as its rate limit allows. The
+// most urgent payment.PriorityClass is served first.
 func (b *Budgets) Grant(now time.Duration, request PermitRequest) PermitGrant {
 	a := b.account(now, request.Account, request.Limits)
 	if a == nil {
@@ -93,8 +92,8 @@ func (b *Budgets) account(now time.Duration, name string, limits payment.RateLim
 			limits.WritesPerSecond = min(limits.WritesPerSecond, a.limits.WritesPerSecond)
 		}
 		a = &account{budget: payment.NewRateBudget(limits), limits: limits, refilledAt: now, limitsReportedAt: now}
-		// No rate limit was hit here. The call only empties the new budget, so that it does not start with a burst of
-		// permits.
+		// No rate limit was hit. ReportRateLimited is only used to empty the new budget, so that it cannot start with a
+		// burst of calls to the provider.
 		a.budget.ReportRateLimited()
 		if b.accounts == nil {
 			b.accounts = map[string]*account{}
@@ -106,5 +105,5 @@ func (b *Budgets) account(now time.Duration, name string, limits payment.RateLim
 	return a
 }
 
-// Clear removes all budgets. Call it when this node loses leadership.
+// Clear removes the call budgets of all payment provider accounts. Call it when this node loses leadership.
 func (b *Budgets) Clear() { *b = Budgets{} }

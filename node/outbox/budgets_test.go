@@ -10,8 +10,8 @@ import (
 
 var all = payment.RateLimits{ReadsPerSecond: 100, WritesPerSecond: 100, Burst: time.Second}
 
-// draw asks the rate budget for more permits to capture payments than it allows, every 10 ms for the given duration. It
-// returns how many permits were granted.
+// The draw helper requests 1,000 permits for payment captures every 10 ms for the given duration, far more than the
+// rate limit allows. It returns how many were granted.
 func draw(b *Budgets, from, lasting time.Duration, limits payment.RateLimits) (got uint32) {
 	for now := from; now < from+lasting; now += 10 * time.Millisecond {
 		got += b.Grant(now, PermitRequest{Account: "acct", Limits: limits, Want: payment.Permits{payment.PriorityCapture: 1000}}).Permits[payment.PriorityCapture]

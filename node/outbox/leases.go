@@ -48,10 +48,11 @@ const (
 	// needed to find due effects, because the search has to skip the leased ones. For comparison: workers that start
 	// 100 calls per second, of 10 seconds each, need 1,000 leases.
 	LeasesMax = 2048
-	// LeasesPerCallMax is the maximum number of effects that one request can lease.
+	// LeasesPerCallMax is the maximum number of background tasks (effects) that a worker can reserve in one request.
 	LeasesPerCallMax = 256
-	// LeaseTTL is the duration of a lease. It must outlast the slowest call to a provider, including one retry. It must
-	// also be short enough that, if a worker dies, another takes over while the buyer is still waiting.
+	// LeaseTTL is how long a background task stays reserved for one worker. It must outlast the slowest call to a
+	// provider, including one retry. It must also be short enough that, if a worker dies, another takes over while the
+	// buyer is still waiting.
 	LeaseTTL = 30 * time.Second
 
 	// workersMax is the maximum number of workers that are tracked. Further workers get no effects.
@@ -130,9 +131,9 @@ func (l *Leases) sweep(now time.Duration) {
 // pending effects can therefore delay the effects of other accounts.
 const searchMax = 4 * LeasesMax
 
-// LeaseDueEffects leases the most urgent due effects to the requesting worker, and returns them. It first ends that
-// worker's leases on all effects that are not in request.InProgress. It ignores a request if a newer one from the same
-// worker has already arrived.
+// LeaseDueEffects picks the most urgent tasks (effects) that are due, reserves them for the requesting worker, and
+// returns them. First it frees the worker's earlier tasks, except those in request.InProgress. It ignores the request
+// if a newer one from the same worker has already arrived.
 func (l *Leases) LeaseDueEffects(m *fsm.Machine, now time.Duration, request LeaseRequest) (leased []fsm.EffectView) {
 	if !l.recordRequest(now, request) {
 		return nil

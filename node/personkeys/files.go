@@ -49,7 +49,7 @@ const (
 	keyRecordBytes    = keyBytes + 4
 	erasedRecordBytes = 16 + 4
 
-	// segmentKeysMax keeps a segment file at about 1 MiB, because erasing a key rewrites its whole segment.
+	// segmentKeysMax limits each key file to about 1 MiB, because erasing one key rewrites the whole file.
 	segmentKeysMax = 11_000
 )
 
@@ -80,7 +80,7 @@ func recordChecksum(record []byte, writeStart int) uint32 {
 
 func segmentFileName(number uint32) string { return fmt.Sprintf("%s%08d", segmentPrefix, number) }
 
-// openKeyFiles reads the files into an index, and completes erasures that a crash interrupted.
+// openKeyFiles loads the encryption keys in dir into index, and finishes erasing keys if a crash interrupted that.
 func openKeyFiles(dir disk.Dir, index *keyIndex) (*keyFiles, error) {
 	f := &keyFiles{dir: dir}
 	names, err := dir.Names()
@@ -120,7 +120,7 @@ func (f *keyFiles) openErased(index *keyIndex) error {
 	return err
 }
 
-// openSegments loads all segments into index. Only the last segment may end in a write that a crash interrupted.
+// openSegments loads the numbered key files into index. Only the last may end in a write that a crash interrupted.
 func (f *keyFiles) openSegments(numbers []uint32, index *keyIndex) error {
 	if len(numbers) == 0 {
 		numbers = []uint32{1}
@@ -155,7 +155,7 @@ func (f *keyFiles) openSegments(numbers []uint32, index *keyIndex) error {
 	return nil
 }
 
-// readSegment calls visit for each record of a segment file. An incomplete record is an error.
+// readSegment calls visit for each record in one of the key files. An incomplete record is an error.
 func readSegment(dir disk.Dir, name string, visit func(record []byte)) error {
 	data, err := readWhole(dir, name)
 	if err != nil {
@@ -241,7 +241,7 @@ func splitRecords(name string, data []byte, magic string, recordBytes int, visit
 	return validBytes, nil
 }
 
-// addKeys appends keys to the last segment, syncs it, and returns the segment's number.
+// addKeys appends encryption keys to the newest key file, syncs it, and returns that file's number.
 func (f *keyFiles) addKeys(keys []holdfast.PersonKey) (segment uint32, err error) {
 	if f.activeRecords >= segmentKeysMax {
 		if err := f.nextSegment(); err != nil {
@@ -272,7 +272,7 @@ func (f *keyFiles) nextSegment() error {
 	return f.dir.Sync()
 }
 
-// addErased appends the hold ids to the file of erased holds, and syncs it.
+// addErased records on disk that the encryption keys of these holds have been erased, and syncs the file.
 func (f *keyFiles) addErased(holds []holdfast.HoldID) error {
 	var b []byte
 	start := magicBytes + f.erasedCount*erasedRecordBytes
@@ -287,9 +287,9 @@ func (f *keyFiles) addErased(holds []holdfast.HoldID) error {
 	return f.erased.Sync()
 }
 
-// rewriteSegment atomically replaces a segment file with a copy that omits the keys of erased holds. Each record is
-// checksummed as if it had been written separately. Otherwise, if the file were corrupted later, splitRecords would
-// mistake the damage for one large write that a crash had interrupted.
+// rewriteSegment atomically replaces one key file with a copy that omits the erased keys. It checksums each record as a
+// separate write. If the whole file counted as one write, later corruption would look like a write interrupted by a
+// crash, and splitRecords would ignore it.
 func (f *keyFiles) rewriteSegment(number uint32, index *keyIndex) error {
 	name, kept := segmentFileName(number), []byte(keyMagic)
 	err := readSegment(f.dir, name, func(record []byte) {

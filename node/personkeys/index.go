@@ -25,7 +25,7 @@ type keyIndex struct {
 	counts  [bucketCount]int32 // number of records in each bucket
 }
 
-// keySlot stores one key. The slots of a hold form a linked list, newest first.
+// keySlot stores one encryption key. The keys of a hold form a linked list, newest first.
 type keySlot struct {
 	key     holdfast.PersonKey
 	segment uint32 // number of the segment file that contains the key; 0 if the slot is free
@@ -37,12 +37,12 @@ const (
 	noSlot       = -1
 	bucketCount  = 1024
 
-	// keysMax and erasedMax limit the number of keys and of erased holds. A key takes about 150 bytes of memory and 96
-	// bytes of disk.
+	// keysMax limits the number of encryption keys, and erasedMax the number of holds whose keys have been erased. A
+	// key takes about 150 bytes of memory and 96 bytes of disk.
 	keysMax   = 1 << 21
 	erasedMax = 1 << 21
-	// keysPerHoldMax limits the number of keys of one hold, and thus how many times a buyer can change their personal
-	// data.
+	// keysPerHoldMax limits the number of encryption keys per hold, and thus how many times a buyer can change their
+	// personal data.
 	keysPerHoldMax = 8
 )
 
@@ -50,7 +50,7 @@ func newKeyIndex() *keyIndex {
 	return &keyIndex{newestSlot: map[holdfast.HoldID]int32{}, erased: map[holdfast.HoldID]struct{}{}}
 }
 
-// The digests type holds one digest for each hash bucket of the keyIndex.
+// The digests type holds one checksum for each hash bucket of keys. Members compare them to find differences.
 type digests = [bucketCount]uint64
 
 func bucketOf(hold holdfast.HoldID) int {
@@ -71,7 +71,7 @@ func erasedDigest(hold holdfast.HoldID) uint64 {
 
 func (x *keyIndex) slot(i int32) *keySlot { return &x.slots[i/slotsPerPage][i%slotsPerPage] }
 
-// keyStatus is the result of looking up a key.
+// keyStatus is the result of looking up an encryption key.
 type keyStatus uint8
 
 const (
@@ -104,8 +104,8 @@ func (x *keyIndex) status(k *holdfast.PersonKey) keyStatus {
 	return keyUnknown
 }
 
-// find returns the slot of the key with this hold and salt. If there is none, it returns nil and the number of keys
-// that the hold has. The caller holds x.mu.
+// find looks up the encryption key with this hold and salt. If there is none, it returns nil and the number of keys
+// that the hold has. The caller must have locked x.mu.
 func (x *keyIndex) find(hold holdfast.HoldID, salt [holdfast.PersonSaltBytes]byte) (found *keySlot, others int) {
 	head, ok := x.newestSlot[hold]
 	for i := head; ok && i != noSlot; i = x.slot(i).next {
@@ -117,7 +117,7 @@ func (x *keyIndex) find(hold holdfast.HoldID, salt [holdfast.PersonSaltBytes]byt
 	return nil, others
 }
 
-// get returns the key with this hold and salt. The key is valid only if the status is keyPresent.
+// get returns the encryption key with this hold and salt. The key is valid only if the status is keyPresent.
 func (x *keyIndex) get(hold holdfast.HoldID, salt [holdfast.PersonSaltBytes]byte) (holdfast.PersonKey, keyStatus) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -137,10 +137,10 @@ func (x *keyIndex) isErased(hold holdfast.HoldID) bool {
 	return gone
 }
 
-// keyCount returns the number of keys. The caller holds x.mu.
+// keyCount returns the number of encryption keys. The caller must have locked x.mu.
 func (x *keyIndex) keyCount() int { return int(x.used) - len(x.free) }
 
-// add stores a new key. The caller must first have checked that the status method returns keyUnknown for it.
+// add stores a new encryption key. The caller must have checked that x.status(k) is keyUnknown.
 func (x *keyIndex) add(k *holdfast.PersonKey, segment uint32) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -162,8 +162,8 @@ func (x *keyIndex) add(k *holdfast.PersonKey, segment uint32) {
 	x.updateBucket(k.Hold, keyDigest(k), 1)
 }
 
-// erase removes a hold's keys from the index and marks the hold as erased. It returns the segment files that still
-// contain the keys.
+// erase removes a hold's encryption keys from the index and marks the hold as erased. It returns the numbers of the
+// files that still contain the keys.
 func (x *keyIndex) erase(hold holdfast.HoldID) (segments []uint32) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -186,14 +186,14 @@ func (x *keyIndex) erase(hold holdfast.HoldID) (segments []uint32) {
 	return segments
 }
 
-// holdsPerCallMax and pagesPerCallMax limit how much work one call of holdsOfEvent does.
+// Limits on the work that one call of holdsOfEvent does.
 const (
 	holdsPerCallMax = 4096
 	pagesPerCallMax = 64
 )
 
-// holdsOfEvent lists the event's holds that have encryption keys, one batch per call. from is the slot at which to
-// start. next is the value of from for the following call, or 0 at the end. Concurrent changes may be missed.
+// holdsOfEvent lists the event's holds that have encryption keys, one batch per call. The from argument is a cursor:
+// pass 0 first, then each returned next, until next is 0. Concurrent changes may be missed.
 func (x *keyIndex) holdsOfEvent(event holdfast.EventID, from int32) (out []holdfast.HoldID, next int32) {
 	from -= from % slotsPerPage
 	for page := int32(0); page < pagesPerCallMax && len(out) < holdsPerCallMax; page++ {
@@ -217,14 +217,14 @@ func (x *keyIndex) holdsOfEvent(event holdfast.EventID, from int32) (out []holdf
 }
 
 // updateBucket updates the digest and record count of the hash bucket that the hold belongs to. count is 1 for an added
-// record and -1 for a removed one. The caller holds x.mu.
+// record and -1 for a removed one. The caller must have locked x.mu.
 func (x *keyIndex) updateBucket(hold holdfast.HoldID, digest uint64, count int32) {
 	b := bucketOf(hold)
 	x.digests[b] ^= digest
 	x.counts[b] += count
 }
 
-// Status summarizes the keys and erasures that one member stores. Members with the same digest hold the same records.
+// Status summarizes the encryption keys and erasures that one member stores. Equal Digests mean equal contents.
 type Status struct {
 	Keys, Erased int
 	Digest       [32]byte
@@ -247,8 +247,8 @@ func (x *keyIndex) bucketDigests() digests {
 	return x.digests
 }
 
-// syncBatch is the answer to another member's sync request. It covers some of the hash buckets in which the two members
-// differ, and contains every record in those buckets.
+// syncBatch carries encryption keys and erasures to a member that may lack them. It has all records from some of the
+// hash buckets in which the two members differ.
 type syncBatch struct {
 	erased []holdfast.HoldID
 	keys   []holdfast.PersonKey
@@ -256,12 +256,12 @@ type syncBatch struct {
 	more   bool   // true if more buckets differ than fit into this batch
 }
 
-// syncBatchRecords is the maximum number of records in a sync batch, about 1 MiB. A hash bucket is never split, so a
-// batch that consists of one large bucket may exceed it.
+// syncBatchRecords limits how many records one member sends to another in one batch, to about 1 MiB. Records are
+// grouped in hash buckets that are never split, so a batch with a single large bucket may exceed the limit.
 const syncBatchRecords = 8192
 
-// diff compares this member's digest of each hash bucket with another member's, starting at the given bucket number. It
-// returns one batch of records from the buckets that differ.
+// diff returns one batch of records that another member may lack. Records are grouped in buckets; diff picks the
+// buckets whose digest differs from the other member's, starting at the given bucket number.
 func (x *keyIndex) diff(theirs *digests, from uint16) syncBatch {
 	out := syncBatch{next: from % bucketCount}
 	var chosen [bucketCount]bool

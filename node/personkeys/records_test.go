@@ -31,12 +31,12 @@ func FuzzSyncBatch(f *testing.F) {
 	})
 }
 
-// For any content, a key file must be either refused or read completely. Each record that is read must have a valid
-// checksum.
+// Whatever its content, a file of encryption keys must be either refused or read completely. Each record that is read
+// must have a valid checksum.
 func FuzzKeyFile(f *testing.F) {
 	b := []byte(keyMagic)
-	// Seed the fuzzer with a file of three records. The first two belong to the same write, so they share a start
-	// offset.
+	// Seed the fuzzer with a file of three records. Each record stores the offset at which its write began; the first
+	// two were written together.
 	for i, start := range []int{magicBytes, magicBytes, magicBytes + 2*keyRecordBytes} {
 		at := len(b)
 		b = appendChecksum(appendKey(b, &holdfast.PersonKey{Event: 1, Hold: holdfast.HoldID{byte(i) + 1}}), at, start)

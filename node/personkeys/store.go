@@ -49,7 +49,7 @@ const (
 	EraseMax = 1024
 )
 
-// Config configures a Store.
+// Config holds the disk and the logger of a Store, and says how it handles disk problems.
 type Config struct {
 	Disk      disk.Disk
 	FailStop  *disk.FailStop // stops the node at the first write error
@@ -57,7 +57,7 @@ type Config struct {
 	Log       *slog.Logger
 }
 
-// Open reads the keys of a node.
+// Open loads a node's encryption keys for personal data from its disk.
 func Open(cfg Config) (*Store, error) {
 	dir, err := cfg.Disk.Dir(personKeysDir)
 	if err != nil {
@@ -108,8 +108,8 @@ func (s *Store) submit(ctx context.Context, req changeRequest) error {
 	}
 }
 
-// applyBatch applies the requests and answers each of them. Erasures go first, so that a new key is refused if the same
-// batch erases its hold.
+// applyBatch applies the requests and answers each of them. Erasures go first, so that no new key is stored for a hold
+// whose keys the same batch erases.
 func (s *Store) applyBatch(batch []changeRequest) {
 	failure := s.eraseAll(batch)
 	answers := make([]error, len(batch))
@@ -121,7 +121,7 @@ func (s *Store) applyBatch(batch []changeRequest) {
 			pending[req.key.Hold]++
 		}
 		for j := range req.mergeKeys {
-			// Store a key that another member has acknowledged even if its hold already has the maximum number of keys.
+			// Accept a key replicated from another member even if its hold already has the maximum number of keys.
 			// Otherwise the members would never end up with the same keys.
 			if status := s.index.status(&req.mergeKeys[j]); status == keyUnknown || status == holdFull {
 				newKeys = append(newKeys, req.mergeKeys[j])
@@ -157,7 +157,7 @@ func (s *Store) checkKey(k *holdfast.PersonKey, pending int, newKeys *[]holdfast
 	return nil
 }
 
-// errErased is returned for the keys of an erased hold.
+// errErased is returned for an attempt to store or read a key of a hold whose personal data was erased.
 var errErased = &holdfast.Error{Kind: holdfast.Denied, Message: "the personal data of this hold was erased; the key was not stored", Err: holdfast.ErrErased}
 
 func (s *Store) addKeys(newKeys []holdfast.PersonKey) error {
@@ -242,8 +242,8 @@ func (s *Store) Get(hold holdfast.HoldID, salt [holdfast.PersonSaltBytes]byte) (
 }
 
 // Erase destroys this member's keys for the given holds, and refuses any future keys for them. It returns nil once the
-// keys are gone from the disk. Members pass erasures on to each other, but only a call to every member proves that all
-// have erased the keys.
+// keys are gone from the disk. Members replicate erasures in the background; to be sure that all copies are gone, call
+// Erase on every member.
 func (s *Store) Erase(ctx context.Context, holds []holdfast.HoldID) error {
 	if len(holds) > EraseMax {
 		return invalid("holds", "%d holds, at most %d at once", len(holds), EraseMax)
@@ -254,22 +254,22 @@ func (s *Store) Erase(ctx context.Context, holds []holdfast.HoldID) error {
 	return s.submit(ctx, changeRequest{erase: holds})
 }
 
-// Merge applies keys and erasures that another member has acknowledged.
+// Merge stores the encryption keys, and applies the erasures, that come from another member or a backup.
 func (s *Store) Merge(ctx context.Context, keys []holdfast.PersonKey, erased []holdfast.HoldID) error {
 	return s.submit(ctx, changeRequest{mergeKeys: keys, erase: erased})
 }
 
-// HoldsOfEvent returns a batch of the event's holds that have keys on this member. next is the starting position for
-// the following call, or 0 at the end.
+// HoldsOfEvent returns one page of the event's holds that have encryption keys on this member. Pass next as the
+// argument `from` to get the following page. next is 0 after the last page.
 func (s *Store) HoldsOfEvent(event holdfast.EventID, from uint32) (holds []holdfast.HoldID, next uint32) {
 	holds, slot := s.index.holdsOfEvent(event, int32(min(from, keysMax+slotsPerPage)))
 	return holds, uint32(slot)
 }
 
-// All visits all keys and erased holds, in batches of about 1 MiB. It may miss changes that are made at the same time.
+// All calls visit with every key and erased hold, in batches of about 1 MiB. It may miss concurrent changes.
 func (s *Store) All(visit func(keys []holdfast.PersonKey, erased []holdfast.HoldID) error) error {
-	// Reuse the algorithm that replicates keys between members: pretend to send batches to a member that starts empty.
-	// sent holds the digests of what that member has received so far.
+	// To list all keys, run the replication algorithm against an imaginary member that starts empty. The variable
+	// `sent` holds the digests of what that member has received so far.
 	var sent digests
 	for more := true; more; {
 		now := s.index.bucketDigests()

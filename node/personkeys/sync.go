@@ -13,9 +13,10 @@ import (
 	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
-// This file replicates keys and erasures between members. The records are divided into buckets by hash. Each member
-// regularly sends a digest of every bucket to the others, which reply with their records from the buckets that differ.
-// In this way, even a member that was offline eventually learns of every key and erasure. The message formats are:
+// This file replicates the encryption keys of personal data, and their erasures, between members. The records are
+// divided into buckets by hash. Each member regularly sends a digest of every bucket to the others, which reply with
+// their records from the buckets that differ. In this way, even a member that was offline eventually learns of every
+// key and erasure. The message formats are:
 //
 //	request:  from uint16 | digests [1024] uint64
 //	answer:   next uint16 | more uint8 | erased uint32 | keys uint32 | holds | keys
@@ -26,8 +27,8 @@ const (
 
 	syncRequestBytes   = 2 + bucketCount*8
 	syncReplyHeadBytes = 2 + 1 + 4 + 4
-	// syncAnswerRecordsMax is the maximum number of records accepted in a sync answer. A member aims to send at most
-	// syncBatchRecords, but may send more because it never splits a bucket of records between answers.
+	// syncAnswerRecordsMax is the maximum number of key records accepted in one answer from another member. It exceeds
+	// the usual size, syncBatchRecords, because records in the same hash bucket are always sent together.
 	syncAnswerRecordsMax = 4 * syncBatchRecords
 )
 
@@ -37,8 +38,8 @@ type Member struct {
 	Dial func() (net.Conn, error)
 }
 
-// RunSync syncs with the other members until its context is cancelled. interval is the time between two syncs while all
-// members agree.
+// RunSync copies encryption keys and erasures from the other members until ctx is cancelled. interval is the time
+// between two syncs while all members have the same records.
 func (s *Store) RunSync(ctx context.Context, interval time.Duration, members func() []Member) {
 	from := map[string]uint16{} // by member id: the bucket at which the next request starts
 	for pause := syncPause; timing.Sleep(ctx, pause); {
@@ -69,8 +70,8 @@ func (s *Store) RunSync(ctx context.Context, interval time.Duration, members fun
 // Synced reports whether this member has copied all keys of the other members since it was started.
 func (s *Store) Synced() bool { return s.synced.Load() }
 
-// syncFrom fetches one batch of key records from the member m and merges it into the store. The result more is true if
-// the two members still differ in further buckets of records.
+// syncFrom fetches one batch of encryption keys and erasures from member m, and merges it into the store. It returns
+// where to continue, and whether m has more records that differ from ours.
 func (s *Store) syncFrom(ctx context.Context, m Member, from uint16) (next uint16, more bool, err error) {
 	conn, err := m.Dial()
 	if err != nil {
@@ -128,7 +129,8 @@ func readSyncBatch(r io.Reader) (batch syncBatch, err error) {
 	return batch, nil
 }
 
-// ServeSync answers one sync request of another member. The caller closes the connection.
+// ServeSync answers one request from another member for the keys and erasures that it may lack. The caller closes the
+// connection.
 func (s *Store) ServeSync(conn net.Conn) error {
 	conn.SetDeadline(time.Now().Add(syncTimeout))
 	request := make([]byte, syncRequestBytes)

@@ -90,7 +90,7 @@ func (c *conn) Read(b []byte) (n int, err error) {
 	return n, err
 }
 
-// read reads available data. If there is none, it returns channels to wait on.
+// read copies data that has arrived into b. If there is none, it returns two channels that signal when to try again.
 func (c *conn) read(b []byte) (n int, changed <-chan struct{}, arrival <-chan time.Time, err error) {
 	c.network.mu.Lock()
 	defer c.network.mu.Unlock()
@@ -130,7 +130,7 @@ func (c *conn) peerEnded() bool {
 	return n > 0 && c.arriving[n-1].data == nil && time.Until(c.arriving[n-1].at) <= 0 && !c.isCut()
 }
 
-// isCut reports whether the link to this end is cut.
+// isCut reports whether the simulated network blocks traffic from the peer to this end of the connection.
 func (c *conn) isCut() bool { return c.network.links[[2]string{c.peer.local, c.local}].Cut }
 
 // armTimer sets the timer for the next arrival or deadline. The caller holds the lock.

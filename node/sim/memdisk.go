@@ -175,7 +175,7 @@ func (d *Disk) Damage(name string, at int) {
 	f.synced = f.data
 }
 
-// DamageLog flips a bit in an entry of the Raft log in a folder.
+// DamageLog flips a bit in the entry with the given index, in the Raft log of the named folder.
 func (d *Disk) DamageLog(name string, index uint64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -68,7 +68,7 @@ func TestACrashLosesWhatWasNotSynced(t *testing.T) {
 	}
 }
 
-// A directory operation survives a crash only if all earlier ones do.
+// A file creation, rename or removal survives a crash only if all earlier ones in its directory do.
 func TestNewestNameChangesAreLostFirst(t *testing.T) {
 	seen := map[string]bool{}
 	for seed := range uint64(50) {

@@ -50,7 +50,7 @@ func NewNetwork(seed uint64) *Network {
 	}
 }
 
-// Host returns the network interface for a process on the named host. It stops working when the host crashes.
+// Host returns the network interface for a process on the named host. A crash of the host disables the interface.
 func (n *Network) Host(name string) transport.Network {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -97,8 +97,8 @@ func (n *Network) Reset(a, b string) {
 	n.reset(func(c *conn) bool { return c.local == a && c.peer.local == b || c.local == b && c.peer.local == a })
 }
 
-// Crash closes the listeners of a host, and all its connections on both sides. The old process can reach no other host.
-// The next call of Host restarts the host.
+// Crash closes the listeners of a host, and both ends of all its connections. The crashed process can no longer reach
+// any other host. To restart the host, call n.Host again.
 func (n *Network) Crash(name string) {
 	n.mu.Lock()
 	n.crashes[name]++

@@ -9,8 +9,8 @@ import (
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 )
 
-// raftLog simulates a shard's Raft log and stable store. visible is what the process reads, and durable is what
-// survives a crash.
+// raftLog simulates a shard's Raft log and the key-value pairs stored with it. The process reads the field `visible`;
+// only the field `durable` survives a crash.
 type raftLog struct {
 	visible, durable *raftState
 	pending          func(*raftState) // the change that is being written; nil: none
@@ -19,8 +19,8 @@ type raftLog struct {
 	writeLock chan struct{}
 }
 
-// raftState holds the entries and stable values of a Raft log. It tracks their size, because every write checks the
-// free disk space. Use clone to copy it.
+// raftState holds a Raft log's entries and the key-value pairs that Raft stores with them. It tracks their size,
+// because every write checks the free disk space. Use clone to copy it.
 type raftState struct {
 	entries map[uint64]raft.Log
 	values  map[string][]byte
@@ -31,7 +31,7 @@ func emptyRaft() *raftState {
 	return &raftState{entries: map[uint64]raft.Log{}, values: map[string][]byte{}}
 }
 
-// newRaftLog returns a log with a copy of the durable state.
+// newRaftLog returns a simulated Raft log that starts with a copy of the given state.
 func newRaftLog(durable *raftState) *raftLog {
 	l := &raftLog{visible: durable.clone(), durable: durable.clone(), writeLock: make(chan struct{}, 1)}
 	l.writeLock <- struct{}{}
@@ -75,8 +75,8 @@ type raftHandle struct {
 	log   *raftLog
 }
 
-// change applies do to the Raft state and makes the result durable. As with a bbolt transaction, the change survives a
-// crash completely or not at all.
+// The change method calls `do` on the Raft state and makes the result durable. As with a bbolt transaction, the change
+// survives a crash completely or not at all.
 func (h *raftHandle) change(what Op, bytes int, do func(*raftState)) error {
 	<-h.log.writeLock
 	defer func() { h.log.writeLock <- struct{}{} }()

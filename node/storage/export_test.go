@@ -2,7 +2,7 @@ package storage
 
 import "github.com/hashicorp/raft"
 
-// NewLogCache creates a cache over any store.
+// NewLogCache exports newLogCache for tests.
 var NewLogCache = newLogCache
 
 // CachedBytes returns the size of the cached entries. Uncached returns the store below the cache.

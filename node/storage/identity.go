@@ -28,8 +28,8 @@ type Identity struct {
 	// RestoreEpoch is when the cluster was last restored or recovered, in Unix seconds; 0: never. A member with an
 	// earlier epoch has data from before that restore.
 	RestoreEpoch holdfast.RestoreEpoch `json:"restore_epoch,omitempty"`
-	// ClusterVersion says which commands the log may contain: see package upgrade. Zero means that no version was
-	// stored, and is treated as the version upgrade.Unrecorded.
+	// ClusterVersion determines which commands the log may contain (see package upgrade). If no version was stored, it
+	// is zero, and the node assumes upgrade.Unrecorded.
 	ClusterVersion uint8 `json:"version,omitempty"`
 	// LeftCluster is true if an operator has removed the node from the cluster.
 	LeftCluster bool `json:"left,omitempty"`

@@ -36,8 +36,8 @@ func TestFullDiskRefusesHoldsBeforeRaftStops(t *testing.T) {
 		expect(false, 50)
 		disk.Fill(39 << 20)
 		expect(true, 39)
-		// Once the disk counts as nearly full, it stays so until its free space is 25% above the headroom of 40 MiB. So
-		// 45 MiB of free space is not enough.
+		// The disk counts as nearly full below 40 MiB of free space, and recovers only at 50 MiB (25% more). So 45 MiB
+		// is not enough.
 		disk.Fill(45 << 20)
 		expect(true, 45)
 		disk.Fill(51 << 20)
@@ -62,7 +62,7 @@ func TestFullDiskRefusesHoldsBeforeRaftStops(t *testing.T) {
 }
 
 // The ballast file reserves disk space for emergencies. A node that restarts on a full disk must find and delete the
-// one from its previous run, so that it has room to save its Raft term.
+// ballast file of its previous run, so that it has room to save its Raft term.
 func TestExistingBallastIsFoundAtStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := sim.NewDisk(1, 1<<30)
@@ -95,7 +95,7 @@ func TestBallastFileUsesSpace(t *testing.T) {
 	must(t, disk.Reserve(64<<20)) // reserving again must succeed when the ballast file already exists
 	after, err := disk.Free()
 	must(t, err)
-	// Require only half of the 64 MiB, because other processes change the free space too.
+	// Require free space to drop by only half of the reserved 64 MiB, because other processes use the disk too.
 	if taken := int64(before) - int64(after); taken < 32<<20 {
 		t.Errorf("the ballast file takes %d bytes", taken)
 	}

@@ -22,8 +22,8 @@ type stableStore struct {
 	inner disk.RaftStore
 	log   *logStore // counts changes and stops the node at the first error
 
-	// votedTerm holds a vote's term until Raft saves the candidate. It needs no lock, because the Raft library saves
-	// votes from one goroutine.
+	// votedTerm buffers the term of a vote, so that it can be written together with the candidate. It needs no lock,
+	// because the Raft library saves votes from one goroutine.
 	votedTerm   uint64
 	termPending bool // votedTerm is set, and not written yet
 }
@@ -111,9 +111,9 @@ func (s *Shard) RaftStableStore(raftStarted *atomic.Bool) raft.StableStore {
 	return failFastStableStore{s.Stable, raftStarted}
 }
 
-// failFastStableStore ends the calling goroutine when a write fails, because the Raft library would panic on the error
-// and hide the cause. Raft's goroutines clean up in deferred calls, so ending them is safe. The failed write is never
-// acknowledged, and disk.FailStop stops the node with a clear error.
+// failFastStableStore ends the calling goroutine when a write fails. If it returned the error instead, the Raft library
+// would panic and hide the cause. Raft's goroutines clean up in deferred calls, so ending them is safe. The failed
+// write is never acknowledged, and disk.FailStop stops the node with a clear error.
 type failFastStableStore struct {
 	raft.StableStore
 	// raftStarted is false while Raft is starting. During that time, a failed write returns its error. Afterwards, it

@@ -36,7 +36,7 @@ type Store struct {
 	identity Identity // in-memory copy of node.json
 }
 
-// Config configures a Store.
+// Config says which disk a Store uses, which node it belongs to, and what to do after a write error.
 type Config struct {
 	Disk          disk.Disk
 	Name          string         // the node's name; it must match that in an existing node.json
@@ -49,8 +49,8 @@ type Config struct {
 	Fatal func(error)
 }
 
-// Open reads or creates the identity and starts to monitor the free space. If Open fails, the caller must close the
-// disk.
+// Open reads or creates the node's identity file (node.json), and starts to monitor the free disk space. If Open fails,
+// the caller must close the disk.
 func Open(cfg Config) (*Store, error) {
 	failStop := &disk.FailStop{Fatal: cfg.Fatal}
 	rootDir, err := cfg.Disk.Dir("")
@@ -78,7 +78,7 @@ func Open(cfg Config) (*Store, error) {
 	return s, nil
 }
 
-// Identity returns a copy of the identity as last saved.
+// Identity returns a copy of the node's identity as it was last saved to disk.
 func (s *Store) Identity() Identity {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -240,12 +240,12 @@ func (s *Store) Disk() disk.Disk { return s.disk }
 // FailStop returns the guard that stops the node at the first write error.
 func (s *Store) FailStop() *disk.FailStop { return s.failStop }
 
-// SetWatchdog installs a watchdog for log appends, and must be called before Raft starts. While shouldThrottle returns
-// true, old entries are deleted slowly to leave the disk free for appends.
+// SetWatchdog installs w, which reports log appends that take too long. Call it before Raft starts. While
+// shouldThrottle returns true, old entries are deleted slowly to leave the disk free for appends.
 func (s *Shard) SetWatchdog(w AppendWatchdog, shouldThrottle func() bool) {
 	s.log.watchdog.AppendWatchdog, s.log.shouldThrottle = w, shouldThrottle
 }
 
-// LastAppend returns the start and end time of the last append to the log. If an append is in progress and has already
-// taken longer than that, it returns the start of that append and the current time instead.
+// LastAppend returns when the last completed write to the log started and ended. If a write in progress has already
+// taken longer, it returns that write's start time and the current time instead.
 func (s *Shard) LastAppend() Interval { return s.log.watchdog.latest() }

@@ -18,7 +18,6 @@ import (
 	"github.com/holdfast-db/holdfast/node/storage"
 )
 
-// Short names for helpers that most tests of this package use.
 var must, closeAll = disktest.Must, disktest.CloseAll
 var entry, entries = disktest.Entry, disktest.Entries
 

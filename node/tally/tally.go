@@ -51,8 +51,8 @@ type Shard struct {
 // outcomeOffset is the byte offset of the outcome in an encoded result.
 const outcomeOffset = 2
 
-// RecordAnswers records statistics for a log entry whose commands this leader has answered: the latency, the number of
-// commands, and each command's outcome. The entry must be well-formed.
+// RecordAnswers adds an answered log entry to the statistics: its latency, its number of commands, and each command's
+// outcome. The entry must be well-formed.
 func (s *Shard) RecordAnswers(entry []byte, out *command.Output, latency time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -27,7 +27,7 @@ type PeerInfo struct {
 	DiskLow         bool     `json:"disk_low,omitempty"` // its disk is nearly full
 	Draining        bool     `json:"draining,omitempty"` // an operator keeps the node from leading
 	LeftCluster     bool     `json:"left,omitempty"`     // an operator has removed the node
-	// RestoreEpoch is when the cluster was last restored or recovered, as far as this node knows; 0: never.
+	// RestoreEpoch increases each time the cluster is restored or recovered; 0 means never, as far as this node knows.
 	RestoreEpoch holdfast.RestoreEpoch `json:"restore_epoch,omitempty"`
 	// PersonKeysMissing is true until the node has copied the encryption keys of personal data from its peers.
 	PersonKeysMissing bool `json:"keys_missing,omitempty"`

@@ -85,7 +85,6 @@ var (
 	ErrNoShard   = errors.New("the node does not serve this shard: it is starting, or the shard has halted")
 )
 
-// err returns nil if the connection was accepted.
 func (r handshakeReply) err() error {
 	switch r {
 	case replyAccepted:

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// Decoding an encoded preamble must return the original, and leave the bytes that follow it unread.
+// A preamble is a connection's first message. Decoding it must return the original, and leave later bytes unread.
 
 func TestPreambleRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {

@@ -26,7 +26,7 @@ const (
 	handshakeTimeout = 5 * time.Second
 )
 
-// Timing is the part of the cluster's timing that concerns connections. All durations must be positive.
+// Timing holds the timeouts and intervals for connections between nodes. All durations must be positive.
 type Timing struct {
 	PeerPoll        time.Duration // interval between requests for a peer's info; also their timeout
 	RPCTimeout      time.Duration // timeout of an exchange between nodes
@@ -40,7 +40,7 @@ type Clock interface {
 	Monotonic() time.Duration // time since a fixed instant
 }
 
-// Config configures a Mux.
+// Config holds the settings of a Mux, the listener that carries all of a node's Raft traffic.
 type Config struct {
 	Network          Network
 	Address          string // listen address; also advertised to peers
@@ -177,7 +177,7 @@ func (m *Mux) route(p preamble) (handshakeReply, *streamLayer) {
 	return replyAccepted, layer
 }
 
-// dial opens a connection to a node and sends the preamble. The timeout covers the whole handshake.
+// dial connects to a node and sends p as the opening message. The timeout covers the whole handshake.
 func (m *Mux) dial(address string, p preamble, timeout time.Duration) (net.Conn, error) {
 	deadline := time.Now().Add(timeout)
 	conn, err := m.cfg.Network.Dial(address, timeout)
@@ -280,7 +280,7 @@ func (l *streamLayer) Dial(address raft.ServerAddress, timeout time.Duration) (n
 	return tracked, nil
 }
 
-// Close closes this shard's connections and unregisters it from the Mux, which then refuses new ones for it.
+// Close closes this shard's Raft connections, and tells the shared listener (Mux) to refuse new ones.
 func (l *streamLayer) Close() error {
 	l.once.Do(func() {
 		close(l.done)
@@ -333,8 +333,8 @@ func (t *RaftTransport) dialAddress(id raft.ServerID, configured raft.ServerAddr
 	return raft.ServerAddress(id) + "@" + configured
 }
 
-// errMuted is returned to the Raft library while RaftTransport.Muted blocks this node's messages. The library then
-// retries.
+// errMuted is the error for Raft messages that a leader withholds because its disk hangs (see RaftTransport.Muted). The
+// Raft library retries them.
 var errMuted = errors.New("the disk of this leader does not respond: followers should elect another leader")
 
 func (t *RaftTransport) AppendEntriesPipeline(id raft.ServerID, address raft.ServerAddress) (raft.AppendPipeline, error) {

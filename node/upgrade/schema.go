@@ -9,11 +9,11 @@ import (
 	"sync"
 )
 
-// previousText describes the commands of cluster version Previous. Each line has the name of a type, followed by its
-// fields if it is a struct, or by its values if it is an enumeration. Anything that is not listed counts as new, so
-// adding a command or a field needs no change here.
+// previousText describes the commands that the previous cluster version supports. Each line has the name of a type,
+// followed by its fields if it is a struct, or by its values if it is an enumeration. Anything that is not listed
+// counts as new, so adding a command or a field needs no change here.
 //
-//go:embed previous.txt
+// go:embed previous.txt
 var previousText string
 
 var previousSchema = parseSchema(previousText)
@@ -25,8 +25,7 @@ type schema struct {
 	checks      sync.Map            // caches the result of s.compile for each reflect.Type
 }
 
-// check reports whether the schema's cluster version supports a value of one Go type. A nil check means that all values
-// of the type are supported.
+// A check function reports whether a cluster version supports a given value. A nil check accepts every value.
 type check func(reflect.Value) bool
 
 func parseSchema(text string) *schema {
@@ -82,8 +81,8 @@ func (s *schema) compile(t reflect.Type) check {
 	return nil
 }
 
-// compileStruct builds a function that checks whether the schema supports a value of the struct type t. Fields that the
-// schema does not list must be empty.
+// compileStruct returns a function that checks a value of struct type t against the schema. Fields that the schema does
+// not list must be empty.
 func (s *schema) compileStruct(t reflect.Type) check {
 	fields := make([]check, t.NumField())
 	for i := range fields {

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// Latest is the newest cluster version that this build knows.
+	// Latest is the newest cluster version (set of commands and rules) that this build supports.
 	Latest = command.RulesVersion
 	// Previous is the cluster version from which this build can upgrade. The file previous.txt lists that version's
 	// commands.
@@ -37,11 +37,11 @@ func (v *Version) Raise(to uint8) {
 	}
 }
 
-// placeholder is the command that Withhold substitutes for a command that is too new. Every shard accepts it, but none
-// executes it, because its command id is zero. An id contains its own expiry time, so a zero id has always expired.
+// placeholder stands in for a command that is too new for the cluster. Every shard accepts it, but none executes it:
+// command ids contain an expiry time, and its id is zero and so has always expired.
 var placeholder = (&command.HashState{}).Append(nil)
 
-// Withhold filters out commands that are too new for a cluster that still runs at version Previous. It returns a copy
+// Withhold filters out commands that are too new for a cluster that still runs the previous version. It returns a copy
 // of the encoded batch in which a placeholder replaces each such command, and the indexes of the replaced commands. The
 // other commands are kept, because a batch can combine the commands of unrelated callers. Withhold returns an error if
 // a command is malformed.
@@ -57,8 +57,8 @@ func Withhold(commands []byte) (allowed []byte, withheld []int, err error) {
 		if err != nil {
 			return nil, nil, err
 		}
-		// Checking the schema is not enough. Version Previous supports idempotency keys, but not on commands that
-		// merely prepare another command, such as PutPerson: see command.Kind.IsPreparatory.
+		// Also reject an idempotency key on a command that merely prepares another, such as PutPerson. The previous
+		// version does not support that, although its schema has the field.
 		if previousSchema.supports(cmd) && !(command.HasKey(encoded) && command.KindOf(encoded).IsPreparatory()) {
 			allowed = append(allowed, commands[:len(commands)-len(rest)]...)
 		} else {
@@ -69,8 +69,8 @@ func Withhold(commands []byte) (allowed []byte, withheld []int, err error) {
 	return allowed, withheld, nil
 }
 
-// MarkUpgradePending rewrites the encoded results of a batch, so that each command that Withhold replaced gets the
-// outcome holdfast.UpgradePending. withheld is the list of indexes that Withhold returned.
+// MarkUpgradePending edits the encoded results of a batch. Each command that was too new for the cluster's version gets
+// the outcome holdfast.UpgradePending. withheld lists the indexes of those commands, as returned by Withhold.
 func MarkUpgradePending(results []byte, withheld []int) (rewritten []byte, err error) {
 	var r command.Result
 	for i := 0; len(withheld) > 0; i++ {

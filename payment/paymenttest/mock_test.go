@@ -45,9 +45,8 @@ func TestStripeMockAcceptsEveryRequest(t *testing.T) {
 	_, _ = client.List(ctx, payment.TimeRange{From: now.Add(-time.Hour), To: now}, "pi_3Mt")
 	act.FirstSentAt = time.Time{}
 	_, _ = client.Refund(ctx, act)
-	// The client sends two kinds of requests only after a particular response from Stripe: a payment with a disputed
-	// charge, or a refund marked as the repeated answer to an earlier request (Idempotent-Replayed). stripe-mock
-	// returns neither, so fake these responses.
+	// The client sends some follow-up requests only if Stripe reports a disputed charge, or marks a refund response as
+	// a repeat (Idempotent-Replayed). stripe-mock does neither, so fake these responses.
 	heard.rewrite = func(in *http.Request, body string) (string, http.Header) {
 		switch {
 		case in.Method == http.MethodGet && strings.HasPrefix(in.URL.Path, "/v1/payment_intents/"):

@@ -31,8 +31,8 @@ type attempt struct {
 	done    map[holdfast.EffectID]string
 }
 
-// Despite random faults and retries, every successful answer must match the sandbox's real state. Each payment key must
-// be charged at most once, and each refund task (EffectID) must cause at most one refund.
+// Despite random faults and retries, every successful answer must match the sandbox's real state. Each checkout attempt
+// must be charged at most once, and each requested refund must be made at most once.
 func TestPaymentsConvergeUnderFaults(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		s, err := sandbox.New(sandbox.Config{Seed: rapid.Uint64().Draw(rt, "seed"), ReadsPerSecond: 100_000, WritesPerSecond: 100_000})
@@ -292,7 +292,7 @@ func (w *world) check() {
 	}
 }
 
-// settle repeats every started operation without faults, until each has ended.
+// settle retries every started payment operation, now without faults, until each has ended.
 func (w *world) settle() {
 	for _, a := range w.keys {
 		if err := w.createOnce(a); err != nil {

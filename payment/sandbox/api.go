@@ -94,9 +94,9 @@ func (s *Server) requestedIntent(r *request) (*intent, *apiError) {
 	return in, nil
 }
 
-// visibleIntent returns a copy of the payment intent for the response. It hides the metadata from browsers. It embeds
-// the latest charge if the request's expand parameter is prefix+"latest_charge"; prefix is "data." in requests for
-// lists.
+// visibleIntent returns a copy of the payment intent for the response, without metadata if the caller is a browser. It
+// embeds the latest charge if the request asks for that with expand=latest_charge. For a list, Stripe spells this
+// data.latest_charge, so pass "data." as prefix.
 func (s *Server) visibleIntent(r *request, in *intent, prefix string) (*intent, *apiError) {
 	view := *in
 	for _, what := range r.form.takeList("expand") {
@@ -175,13 +175,13 @@ func (s *Server) cancelIntent(r *request) (any, *apiError) {
 	})
 }
 
-// changeIntent applies do to the requested intent, and returns the intent as the response.
+// changeIntent calls do on the payment intent that the request names, and returns that intent as the response.
 func (s *Server) changeIntent(r *request, do func(in *intent) *apiError) (any, *apiError) {
 	in, refused := s.requestedIntent(r)
 	if refused != nil {
 		return nil, refused
 	}
-	// Validate the expand parameter before changing the intent.
+	// Reject a bad "expand" parameter now, so that a failed request leaves the payment intent unchanged.
 	if _, refused := s.visibleIntent(r, in, ""); refused != nil {
 		return nil, refused
 	}

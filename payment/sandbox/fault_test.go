@@ -197,8 +197,8 @@ func TestStoredErrorsDoNotBlockNewKeys(t *testing.T) {
 	}
 }
 
-// A gate is an HTTP transport that delays the responses to refund lookups until every worker has made a lookup. All
-// workers therefore see the same state.
+// A gate is an HTTP transport that delays the responses to refund lookups until every worker has made a lookup. No
+// worker can therefore start a refund before the others have looked.
 type gate struct {
 	http.RoundTripper
 	looked *sync.WaitGroup
@@ -242,8 +242,8 @@ func TestConcurrentWorkersUseSameKeys(t *testing.T) {
 	}
 }
 
-// The request to create a payment has a FirstSentAt far in the future, as if the clock were wrong. The provider creates
-// the payment but returns an error. A retry must find that payment, although it was created before FirstSentAt.
+// The provider creates a payment but returns an error. The retry must find that payment, even if a wrong clock claims
+// that the request was first sent 44 minutes after the payment was created.
 func TestPaymentWithLaterCreationTimeIsFound(t *testing.T) {
 	b := open(t, sandbox.Config{})
 	in := b.intent(100_00)

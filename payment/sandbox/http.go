@@ -57,7 +57,7 @@ type request struct {
 	baseURL     string // the sandbox's base URL, as used in this request
 }
 
-// endpoint is one method of the API. handle runs with the server's lock held, and returns the response object.
+// An endpoint is one method of the API. Its handle function runs under the server's lock and returns the response.
 type endpoint struct {
 	op             string
 	openToBrowsers bool // also allowed with the publishable key

@@ -8,8 +8,8 @@ import (
 
 // This file implements the state changes of payments, refunds and disputes. Callers hold the server's lock.
 
-// confirm attempts to pay an intent with method m. If m requires authentication, the buyer is sent to the simulated
-// bank page under the base URL, and from there to returnURL.
+// confirm attempts to pay a Stripe payment intent with method m. If m requires authentication, the buyer is sent to the
+// simulated bank page under baseURL, and from there to returnURL.
 func (s *Server) confirm(in *intent, m Method, returnURL, baseURL string) *apiError {
 	if in.Status != needsMethod {
 		return unexpectedState(in, "confirmed")
@@ -213,8 +213,8 @@ func (s *Server) closeDispute(in *intent, won bool) *apiError {
 	return nil
 }
 
-// applyScheduled makes the state change that was scheduled for the refund or payment intent with the given id. It does
-// nothing if the object is no longer due at dueMs, because it has changed since.
+// applyScheduled makes the state change that was scheduled at dueMs for the refund or payment intent with the given id.
+// It does nothing if that change has since been cancelled or rescheduled.
 func (s *Server) applyScheduled(id string, dueMs int64) {
 	if r := s.data.refunds[id]; r != nil && r.dueMs == dueMs {
 		m, _ := methodByID(s.data.intents[r.PaymentIntent].private.Method)

@@ -50,7 +50,7 @@ func (t inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 }
 
-// answer records what a handler writes.
+// An answer records the HTTP response that a handler writes.
 type answer struct {
 	header http.Header
 	status int

@@ -103,8 +103,8 @@ func (c *Client) list(ctx context.Context, op string, period payment.TimeRange, 
 	return page, nil
 }
 
-// Find returns the payments with this key. It scans every payment in the period, because Stripe's list API cannot
-// filter by metadata, and its search API lags behind recent changes.
+// Find returns the payments that were created for the payment attempt identified by key. It scans every payment in the
+// period, because Stripe's list API cannot filter by metadata, and its search API lags behind recent changes.
 func (c *Client) Find(ctx context.Context, key payment.Key, period payment.TimeRange) ([]payment.Payment, error) {
 	return c.find(ctx, "find", key, period)
 }
@@ -158,7 +158,6 @@ func (c *Client) listRefunds(ctx context.Context, op string, ref payment.Ref) ([
 	return found, nil
 }
 
-// fetchRefund reads one refund.
 func (c *Client) fetchRefund(ctx context.Context, op, ref string) (payment.Refund, error) {
 	params := &api.RefundParams{}
 	params.Context = ctx
@@ -172,9 +171,9 @@ func (c *Client) fetchRefund(ctx context.Context, op, ref string) (payment.Refun
 // clockSkewMax is the largest expected difference between Stripe's clock and ours.
 const clockSkewMax = 10 * time.Minute
 
-// searchRange returns the period in which to search for a payment that was first requested at the given time. If that
-// time is in the future, it came from a wrong clock, and the range covers the last 20 hours
-// (payment.IdempotencyKeyValidFor) instead.
+// searchRange returns the period in which to search for a payment that was first requested at the given time. A time in
+// the future must have come from a wrong clock. In that case it returns the last 20 hours
+// (payment.IdempotencyKeyValidFor).
 func (c *Client) searchRange(since time.Time) payment.TimeRange {
 	now := c.cfg.Now()
 	if since.After(now.Add(clockSkewMax)) {

@@ -26,7 +26,7 @@ type operation[T any] struct {
 	// checkDone looks at the current state at Stripe, to find out whether the request still has to be sent. done is
 	// true if the operation has already been executed, or if it is no longer possible; in the second case err says why.
 	checkDone func(ctx context.Context) (result T, done bool, err error)
-	// reload fetches the current state of the payment or refund that send returned.
+	// reload fetches from Stripe the current state of the payment or refund that the request created or changed.
 	reload func(ctx context.Context, made T) (T, error)
 }
 
@@ -128,8 +128,8 @@ func (c *Client) Create(ctx context.Context, request payment.CreateRequest) (pay
 	return result, err
 }
 
-// callAndConvert runs call and converts the resulting payment intent to a Payment. It also reports whether Stripe
-// replayed a stored response.
+// callAndConvert runs call and converts the resulting payment intent to a Payment. The bool is true if Stripe had seen
+// the idempotency key before, and returned its stored response.
 func (c *Client) callAndConvert(op string, call func() (*api.PaymentIntent, error)) (payment.Payment, bool, error) {
 	intent, err := call()
 	if err != nil {
@@ -168,8 +168,8 @@ func (c *Client) Void(ctx context.Context, request payment.Operation) (payment.P
 	})
 }
 
-// captureOrVoid implements Capture and Void. It runs the function call to move a payment from the status "from" to the
-// final status "to". If from is 0, the payment may start in any status except captured, cancelled or processing.
+// captureOrVoid implements Capture and Void. It uses the callback to move a payment from the status "from" to the final
+// status "to". If "from" is 0, the payment may start in any status except captured, cancelled or processing.
 func (c *Client) captureOrVoid(ctx context.Context, op string, request payment.Operation, to, from payment.Status, call func(key string) (*api.PaymentIntent, error)) (payment.Payment, error) {
 	if err := checkRef(op, request.Payment); err != nil {
 		return payment.Payment{}, err

@@ -12,7 +12,7 @@ import (
 )
 
 // EventView holds the data for an api.Event message: the event, its queue (nil if it has none), and the payment
-// provider accounts for which frontends currently run captures and refunds.
+// accounts whose captures and refunds some frontend is currently processing.
 type EventView struct {
 	fsm.EventView
 	Queue           *fsm.QueueView

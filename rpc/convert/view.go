@@ -13,8 +13,8 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// LogPosition converts a log position to its API message. If the member has never heard from a leader, the age of its
-// data (s.Stale) is negative, and is sent as math.MaxUint32.
+// LogPosition converts a log position to its API message. s.Stale, the age of the member's data, is negative if the
+// member has never heard from a leader; that is sent as math.MaxUint32.
 func LogPosition(s holdfast.LogPosition) *api.LogPosition {
 	ms := millis(s.Stale)
 	if s.Stale < 0 {
@@ -155,8 +155,8 @@ func SeatMap(view *fsm.StateView, id holdfast.EventID, logPosition *api.LogPosit
 	return &api.SeatMap{LogPosition: logPosition, Revision: uint64(revision), States: states}, nil
 }
 
-// Events converts the directory shard's list of events to an API response. The directory does not see later edits to an
-// event, so the listing callback supplies the current title and whether the event is published.
+// Events converts the cluster's list of events to an API response. That list does not reflect later edits to an event,
+// so the callback supplies each event's current title and whether it is published.
 func Events(all []directory.Assignment, listing func(directory.Assignment) (title string, published bool)) *api.ListEventsResponse {
 	answer := &api.ListEventsResponse{Events: make([]*api.EventSummary, 0, len(all))}
 	for _, a := range all {

@@ -209,7 +209,6 @@ func (m raftMember) proposeEntries(r *raft.Raft) (ceilingReport, error) {
 	return ceilingReport{EntriesPerS: float64(len(took)) / time.Since(began).Seconds(), EntryP50Ms: timing.Percentile(took, 50)}, nil
 }
 
-// noopFSM is an empty state machine.
 type noopFSM struct{}
 
 func (noopFSM) Apply(*raft.Log) any                 { return nil }

@@ -1,9 +1,9 @@
 // Package bench benchmarks a cluster of real processes on this machine.
 //
 // "bench claims" (claims.go) measures throughput. It sells out one event after another, with several buyers competing
-// for each seat. Each successful hold, refused hold and sale counts as one operation. It then measures Raft alone,
-// which gives the upper limit, or "ceiling" (ceiling.go). "bench snapshots" (snapshots.go) measures how snapshots delay
-// holds, and how long restarts take.
+// for each seat. Each successful hold, refused hold and sale counts as one operation. For comparison, it then measures
+// the throughput of Raft alone, called the "ceiling" (ceiling.go). "bench snapshots" (snapshots.go) measures how
+// snapshots delay holds, and how long restarts take.
 package bench
 
 import (
@@ -121,7 +121,7 @@ type claimsReport struct {
 	CeilingRatio    float64 `json:"raft_ceiling_ratio,omitempty"` // OpsPerS / CeilingOps
 	CeilingEntryP50 float64 `json:"raft_ceiling_entry_p50_ms,omitempty"`
 	// IdleMs is the CPU time that all nodes together use while idle, in milliseconds per second. Each node runs two
-	// Raft groups: the directory and one shard.
+	// Raft groups: one shard, and the directory that maps events to shards.
 	IdleMs float64 `json:"idle_cpu_ms_per_s,omitempty"`
 	// CeilingIdleMs is the CPU time that one idle Raft group uses without holdfast, in milliseconds per second. It is a
 	// baseline for IdleMs.
@@ -229,8 +229,8 @@ type resourceUsage struct {
 	client, members          time.Duration
 }
 
-// measureUsage reads the current usage. It sums the disk syncs of all nodes, but takes the maximum for entries and
-// commands, because every node applies the same ones.
+// measureUsage reads the nodes' resource counters. It adds up their disk syncs, but takes the maximum of their counts
+// of log entries and commands, because every node applies the same ones.
 func (b *claimsLoad) measureUsage(ctx context.Context, cluster *localcluster.Cluster) (t resourceUsage) {
 	for _, m := range clusterstatus.Survey(ctx, b.client, cluster.Endpoints()) {
 		s := shardStatus(m.Status, b.events[0].ref.Shard)

@@ -72,7 +72,7 @@ type claimsLoad struct {
 	watchers sync.WaitGroup
 }
 
-// callerResult holds the counters of one caller.
+// callerResult holds the counters of one load-generating goroutine.
 type callerResult struct {
 	holdsTried, holdsWon, paymentsBegun, sold, errors, doubleSells int
 	holdLatencies                                                  []time.Duration

@@ -17,8 +17,8 @@ func TestRivalsWantTheSameSeatsWhileTheyChangeHands(t *testing.T) {
 	// The benchmark hands out seats to its buyers in groups (see nextBatch). Check three such groups.
 	for range 3 {
 		wanted := map[uint32]int{}
-		// Each group of seats fills two batches of holds. The group is handed out twice, so that two buyers compete for
-		// each seat.
+		// Each group of seats is enough for two batches of holds, and is handed out twice so that two buyers compete
+		// for each seat. That makes four batches.
 		for range 2 * 2 {
 			_, seats, buyer, err := b.nextBatch(t.Context(), nil)
 			if err != nil || len(seats) != 10 || buyer != lastBuyer+1 {

@@ -143,8 +143,8 @@ func benchSnapshots(ctx context.Context, con *console.Console, f snapshotFlags) 
 	return nil
 }
 
-// measureHolds creates f.holds long-lived holds, and then measures the latency of further holds. It returns the event
-// and its shuffled seats, of which the first f.holds remain held.
+// measureHolds fills an event with f.holds long-lived holds, and then measures the latency of further holds. It returns
+// the event and its seats in random order. The first f.holds of these seats are still held.
 func measureHolds(ctx context.Context, con *console.Console, f snapshotFlags, cluster *localcluster.Cluster, out *SnapshotsReport) (event client.EventRef, seats []uint32, err error) {
 	c, err := cluster.Connect(ctx)
 	if err != nil {

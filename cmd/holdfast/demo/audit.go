@@ -144,8 +144,8 @@ func (r *auditReport) checkQueue(e evidence) {
 		sum += int(n)
 	}
 	r.Joined, r.QueueEntriesLost, r.DrawVerified = int(e.queue.Joined), e.lostEntries, e.drawError == nil
-	// Count the visitors who were admitted at some point. The count may be too high, because EntryLeft also includes
-	// visitors who left before their turn.
+	// Count the visitors who were ever admitted. The count may be too high, because EntryLeft also includes visitors
+	// who left before their turn.
 	for _, s := range []holdfast.QueueEntryState{holdfast.EntryAdmitted, holdfast.EntryFinished, holdfast.EntrySessionExpired, holdfast.EntryOffered, holdfast.EntryLeft} {
 		r.Admitted += int(e.queue.Counts[s])
 	}

@@ -147,7 +147,7 @@ type demoReport struct {
 	OK               bool           `json:"ok"`
 }
 
-// demonstration is the state of one run.
+// demonstration is the state of one run of the demo.
 type demonstration struct {
 	demoFlags
 	console      *console.Console

@@ -62,8 +62,8 @@ func newFaultySale(t *testing.T, buyers int, rush time.Duration) *faultySale {
 	return s
 }
 
-// during runs the sale while the callback bad injects faults. Afterwards it checks that abandoned seats are freed in
-// time, that all payment work finishes within timeout, and that the audit passes.
+// The during method runs the sale while the given callback injects faults. Afterwards it checks that abandoned seats
+// are freed in time, that all payment work finishes within timeout, and that the audit passes.
 func (s *faultySale) during(bad func(ctx context.Context) error, timeout time.Duration) {
 	s.t.Helper()
 	ctx := s.t.Context()
@@ -212,8 +212,8 @@ func TestSaleEndsWhenAFrontendFails(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		// Kill both frontends. The first is killed through package localcluster, which therefore expects it to exit.
-		// The second (f2) is killed directly, so its exit must be reported as a crash.
+		// Kill both frontends. The first is killed through the demo's process manager, so its exit is expected. The
+		// second (f2) is killed directly, so its exit must be reported as a crash.
 		return errors.Join(s.shop.Frontends[0].Kill(), process.Kill())
 	})
 	if err == nil || !strings.Contains(err.Error(), "f2 exited unexpectedly") || !s.keepDir {

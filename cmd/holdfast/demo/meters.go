@@ -26,7 +26,7 @@ import (
 // This file measures the CPU and memory use of nodes and frontends for "bench minute". It needs no special support from
 // those processes, so it also works with older builds of holdfast.
 
-// measurements holds the readings that one run takes.
+// measurements holds the counters and timings collected during one demo run.
 type measurements struct {
 	start, atDraw, atOpening, end meters
 	atMostlySold                  meters // readings taken when 90% of the seats were sold
@@ -76,7 +76,6 @@ func (d *demonstration) measureWhenMostlySold(ctx context.Context, m *measuremen
 	}
 }
 
-// memory holds memory usage in bytes.
 type memory struct {
 	frontends int64 // live heap of all frontends
 	state     int64 // size of the shard's snapshot
@@ -187,8 +186,7 @@ func (d *demonstration) measureBasicCosts(ctx context.Context) (b basicCosts, er
 	idle, began := d.readMeters().serverCPU(), time.Now()
 	timing.Sleep(ctx, time.Second)
 	b.IdleMs = per(ms(d.readMeters().serverCPU()-idle), time.Since(began).Seconds())
-	// A linearizable read on an idle shard commits one empty log entry, so its CPU time is used as the cost of an
-	// entry.
+	// A linearizable read on an idle shard commits one empty log entry, so it measures the CPU cost of an entry.
 	b.EntryMs, b.ReadMs = read(), read(client.AllowStale())
 	b.RequestMs = cpuPerCall(func(m meters) time.Duration { return m.frontends }, func() error {
 		_, err := localcluster.Download(ctx, d.shop.Addresses[0]+"/livez")

@@ -148,9 +148,8 @@ func runMinute(ctx context.Context, out *console.Console, f minuteFlags) (r *Min
 	if d.spec, err = minuteSpec(f.seats); err != nil {
 		return nil, err
 	}
-	// CallMs is how long a visitor has to respond when their turn comes. It also sets the polling rate: before the
-	// draw, each visitor polls four times per CallMs. A longer run has more visitors, so raise CallMs to limit the
-	// polling load, as "holdfast event capacity" recommends.
+	// Before the draw, each visitor polls four times per CallMs, the time they get to respond when their turn comes. A
+	// longer run has more visitors, so raise CallMs to limit the polling load.
 	d.spec.Queue.CallMs = max(d.spec.Queue.CallMs, uint32(min(f.prequeue, 4*time.Minute).Milliseconds()))
 	cleanUp, err := d.createDir()
 	if err != nil {

@@ -6,8 +6,8 @@ import (
 )
 
 func TestCostsAreSplitBetweenVisitorsAndOrders(t *testing.T) {
-	// The measurements below correspond to 0.1 ms of CPU time per visitor and 3 ms per order. The 50 ms between the
-	// draw and the sale's opening are measurement overhead, which must not be counted.
+	// The measurements below correspond to 0.1 ms of CPU time per visitor and 3 ms per order. The 50 ms between atDraw
+	// and atOpening are measurement overhead, which must not be counted.
 	at := func(ms time.Duration, joined int) meters {
 		return meters{frontends: ms * time.Millisecond, joined: joined}
 	}

@@ -107,7 +107,7 @@ type figure struct {
 	hasRatioLimit bool // --max-ratio applies to this figure
 }
 
-// figures returns the figures that the table shows and that are compared between builds.
+// figures returns the measurements that the report prints and compares between builds.
 func (r *MinuteReport) figures() []figure {
 	return []figure{
 		{"product_cpu_ms_per_buyer", r.CPUPerBuyerMs, true}, {"product_cpu_ms_per_order", r.CPUPerOrderMs, true},
@@ -119,8 +119,8 @@ func (r *MinuteReport) figures() []figure {
 	}
 }
 
-// compare records the ratios between this report and that of another build. If ratioMax is positive, it also adds
-// checks that fail if a CPU time ratio exceeds ratioMax or could not be measured.
+// compare stores in r how its measurements relate to those of another build, as ratios. If ratioMax is positive, it
+// also adds checks that fail if a CPU time ratio exceeds ratioMax or could not be measured.
 func (r *MinuteReport) compare(other *MinuteReport, ratioMax float64) {
 	r.Against, r.Ratios = other, map[string]float64{}
 	for i, f := range r.figures() {

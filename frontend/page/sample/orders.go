@@ -109,7 +109,7 @@ func otherPages() []State {
 	}
 }
 
-// Limits returns sample notes on what the waiting room's lottery cannot guarantee, for the page that verifies it.
+// Limits returns sample caveats about the fairness of the draw, for the draw's verification page.
 func Limits() []string {
 	return []string{
 		"One person can join with several devices.",

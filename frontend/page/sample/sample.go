@@ -27,7 +27,7 @@ const (
 // All returns all sample pages, in the order in which a buyer would see them.
 func All() []State { return slices.Concat(shop(), waitingRoom(), buying(), orders(), otherPages()) }
 
-// state returns an example that renders v with a method of page.Pages.
+// state returns a named sample page, which is rendered by passing v to the given method of page.Pages.
 func state[V any](name string, write func(*page.Pages, io.Writer, V) error, v V) State {
 	return State{name, func(p *page.Pages, w io.Writer) error { return write(p, w, v) }}
 }
@@ -68,7 +68,7 @@ func soon() page.Sale {
 	return page.Sale{State: holdfast.SaleDraft, OpensInMs: 5_000_000, OpensMs: instant, Free: 2840, Total: 2840}
 }
 
-// Tiers are the price categories of the event.
+// Tiers returns the price categories of the sample event.
 func Tiers() []page.Tier {
 	return []page.Tier{
 		{Index: 0, Name: "Stalls", Price: euros(8900), Free: 312, Total: 900, Step: "Early bird", StepUntilMs: instant, Zone: Head().Zone, Others: PriceTypes()[1:]}, {Index: 1, Name: "Circle", Price: euros(6400), Free: 492, Total: 1100},
@@ -81,7 +81,7 @@ func PriceTypes() []page.PriceType {
 	return []page.PriceType{{Index: 0, Name: "Adult", Price: euros(8900)}, {Index: 1, Name: "Child", Price: euros(4500)}}
 }
 
-// Sections are the sections of the venue.
+// Sections returns the sections of the sample venue.
 func Sections() []page.Section {
 	section := func(i int, name string, tier int, price int64, free, total int, general bool) page.Section {
 		return page.Section{Index: holdfast.SectionIndex(i), Name: name, Tier: holdfast.TierIndex(tier), From: euros(price), To: euros(price), Free: free, Total: total, General: general}

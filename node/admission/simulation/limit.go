@@ -1,8 +1,8 @@
 package simulation
 
-// machineLimit models how the state machine limits the number of visitors that the admission controller lets in (see
-// fsm/advancequeue.go). That number is capped by the maximum number of sessions and by the remaining tickets. But if
-// tickets remain and no one is choosing seats, at least one visitor is admitted.
+// machineLimit models the limits that a real shard puts on admissions from the waiting room (see fsm/advancequeue.go).
+// Admissions are capped by the maximum number of shoppers and by the remaining tickets. But if tickets remain and no
+// one is choosing seats, at least one visitor is admitted.
 
 type machineLimit struct {
 	showRate, unitsPerOrder float64 // moving averages: share of admitted visitors who show up, and tickets per sale
@@ -17,7 +17,7 @@ type turn struct {
 
 func newMachineLimit() machineLimit { return machineLimit{showRate: 1, unitsPerOrder: 2} }
 
-// limitCalls applies the state machine's limits to the number of visitors that the controller wants to admit.
+// limitCalls returns how many of the requested visitors may be admitted, under the limits that a real shard applies.
 func (r *run) limitCalls(asked int) int {
 	limit := &r.limit
 	for len(limit.openTurns) > 0 && limit.openTurns[0].at+r.TurnLength.Seconds() <= r.now {

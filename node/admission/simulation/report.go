@@ -128,8 +128,8 @@ func (r *run) longestIdle() (longest int) {
 	return longest
 }
 
-// recovery returns how many seconds after the end of the last fault the arrival rate is back to at least 90% of its
-// rate before that fault. It returns -1 if that never happens, and 0 if there was no fault.
+// recovery returns how many seconds it takes, after the last fault has ended, until visitors enter the shop at 90% of
+// the rate from before that fault. It returns -1 if that never happens, and 0 if there was no fault.
 func (r *run) recovery() int {
 	if len(r.Faults) == 0 {
 		return 0

@@ -58,7 +58,7 @@ func (s *shard) commitNext() {
 	})
 }
 
-// busy returns the utilization since the last reading, measured the same way as on a real leader.
+// busy returns the shard's utilization since the previous call, measured the same way as on a real leader.
 func (s *shard) busy() float64 {
 	elapsed := s.run.now - s.lastReadAt
 	if elapsed <= 0 {

@@ -140,7 +140,8 @@ type run struct {
 	samples             []Sample
 }
 
-// requeuedVisitor is a visitor who missed their turn. They get another turn once run.served reaches dueAt.
+// requeuedVisitor is a visitor who missed their turn. They get another once dueAt visitors in total have been admitted
+// from the main queue.
 type requeuedVisitor struct{ number, dueAt int }
 
 // timedHold is the time of a hold request and its latency in milliseconds.
@@ -190,7 +191,7 @@ func (r *run) at(when float64, do func()) {
 
 func (r *run) after(seconds float64, do func()) { r.at(r.now+seconds, do) }
 
-// scheduleArrival schedules the time at which the next visitor of flow f joins the waiting room.
+// scheduleArrival schedules when the next visitor joins the waiting room, according to the arrival rate in f.
 func (r *run) scheduleArrival(f Flow, from float64) {
 	rate := f.Rate + (f.RateAtTheEnd-f.Rate)*(from-f.From)/(f.To-f.From)
 	next := from + r.rng.ExpFloat64()/max(rate, 0.01)
@@ -228,8 +229,8 @@ func (r *run) inputs() admission.Inputs {
 	}
 }
 
-// calledRecently returns how many visitors were admitted recently and have not entered the shop yet. "Recently" means
-// within one eighth of TurnLength, the time that they have to enter.
+// calledRecently returns how many visitors got their turn within the last TurnLength/8 and have not entered the shop
+// yet. TurnLength is how long they have to enter.
 func (r *run) calledRecently() (n int) {
 	from := max(0, int(r.now-r.TurnLength.Seconds()/8))
 	for second := from; second < len(r.outstanding); second++ {
@@ -262,8 +263,8 @@ func (r *run) tick() {
 		count, why := step(&r.controller, inputs)
 		s.Called, s.LimitedBy, s.controllerRan = r.call(r.limitCalls(count)), why.String(), true
 		r.limit.addTurn(r.now, s.Called)
-		// Save the admission controller's rounded target for the next leader. A real leader saves it in the
-		// AdvanceQueue command.
+		// Save the target number of browsing visitors for the next leader, rounded as a real leader would store it in
+		// the Raft log.
 		r.target = math.Round(r.controller.Target)
 	}
 	e := r.controller.Estimates()
@@ -284,8 +285,8 @@ func (r *run) ordersSince(from float64) (n int) {
 	return n
 }
 
-// call admits up to count waiting visitors and returns how many it admitted. Requeued visitors whose new turn is due
-// are admitted first.
+// call admits up to count waiting visitors and returns how many it admitted. Visitors who missed an earlier turn go
+// first, once their new turn is due.
 func (r *run) call(count int) (called int) {
 	for ; called < count; called++ {
 		var number int

@@ -99,8 +99,8 @@ func TestNothingIsLeftUnused(t *testing.T) {
 	}
 }
 
-// Deliberately simplified admission controllers must violate the limits that the other tests check. This shows that
-// those tests need the real controller, and cannot be passed by the state machine's own cap on admissions alone.
+// This test swaps in deliberately naive algorithms for admitting visitors, and expects them to violate the limits that
+// the other tests check. That shows that the other tests are strict enough.
 func TestWorseControllersViolateTheLimits(t *testing.T) {
 	full := func(_ *admission.Controller, f admission.Inputs) (int, holdfast.LimitedBy) {
 		return max(0, f.Ceiling-f.Sessions-f.Called), holdfast.LimitedByCeiling

@@ -26,7 +26,7 @@ func (r *run) callVisitor(number int) {
 }
 
 func (r *run) startSession(calledAt float64) {
-	// At the session limit the shard refuses the visitor, who retries a second later.
+	// If the shop is full, the shard refuses the visitor, who retries a second later.
 	if r.active >= r.Ceiling {
 		r.after(1, func() { r.startSession(calledAt) })
 		return

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/node/sim"
 )
 
-// Computer is test storage that keeps its data across simulated restarts. Each call of Mount opens it again.
+// Computer is a test disk that keeps its data across simulated restarts. Each call of Mount simulates a restart.
 type Computer struct {
 	Mount  func(t testing.TB) disk.Disk
 	Remove func(t testing.TB, name string) // removes a file; for a folder, removes the bbolt file of its Raft store

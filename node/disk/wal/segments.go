@@ -22,8 +22,8 @@ type segmentList struct {
 
 var segmentsKey = []byte("Segments")
 
-// Reset removes the list of files from meta, so that Open creates an empty log. The log's folder must be empty when
-// Open is called.
+// Reset erases the list of the log's files, which is kept in the store meta, so that Open creates an empty log. The
+// log's folder must be empty when Open is called.
 func Reset(meta raft.StableStore) error {
 	return (&segmentList{store: meta}).CommitState(types.PersistentState{})
 }
@@ -78,7 +78,7 @@ func (s *segmentList) checkEnd(last uint64) error {
 		"and start the node again, so that it joins as a new member", last, s.durableIndex)
 }
 
-// read returns the complete entries of the last segment. Its file may not have been created yet.
+// read returns the completely written entries in the log's last segment file, or none if the file does not exist yet.
 func (s *segmentList) read(info types.SegmentInfo) (entries []types.LogEntry, err error) {
 	file, err := s.filer.RecoverTail(info)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -98,7 +98,7 @@ func (s *segmentList) read(info types.SegmentInfo) (entries []types.LogEntry, er
 	return entries, nil
 }
 
-// write creates a segment with the given entries. It sets the segment's size limit high enough for further appends.
+// write creates a log file (segment) with the given entries. It sets the file's size limit high enough for all of them.
 func (s *segmentList) write(info *types.SegmentInfo, entries []types.LogEntry) error {
 	const overheadBytes = 32 // upper bound on the bytes that raft-wal adds to each entry
 	size := 4096

@@ -33,8 +33,8 @@ type Log struct {
 	lastIndexFile *os.File
 }
 
-// Open opens the log in an existing folder. The list of the log's files is kept in meta; without such a list, the log
-// starts empty. Open fails if acknowledged entries are missing.
+// Open opens the log in an existing folder. The store meta keeps the list of the log's files; if it has no list, the
+// log starts empty. Open fails if acknowledged entries are missing.
 func Open(dir string, meta raft.StableStore) (*Log, error) {
 	indexFile, err := os.OpenFile(filepath.Join(dir, "last-index"), os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {

@@ -31,7 +31,7 @@ type Config struct {
 	CPUSeconds int
 }
 
-// Report describes the contents of a bundle.
+// Report describes the contents of a bundle of diagnostic files.
 type Report struct {
 	Files   int      `json:"files"`
 	Missing []string `json:"missing"` // what could not be collected, and why

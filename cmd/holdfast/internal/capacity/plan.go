@@ -118,8 +118,8 @@ func New(s Sale, c Costs) Plan {
 }
 
 // planJoins estimates the load from requests to join the queue, which frontends collect and send to the cluster in
-// batches. It warns if there would be more batches than a queue can store. It also sets p.InFlight, a frontend's limit
-// on concurrent requests, high enough for the requests that wait for their batch.
+// batches. It warns if there would be more batches than a queue can store. It also sets a frontend's limit on
+// concurrent requests (p.InFlight), leaving room for joins that wait for their batch.
 func (p *Plan) planJoins(s *Sale) {
 	perFrontend := p.JoinsPerS / float64(p.Frontends)
 	wait, ok := queue.PredictBatchInterval(s.ArriveWithin, p.Frontends, perFrontend/float64(s.Dates))

@@ -61,8 +61,8 @@ func (a *App) SessionOptions() (endpoints []string, options []client.Option, err
 	return login.Site{URL: s.Site}.Options(s.Session, s.Organization)
 }
 
-// Session returns the session saved by "holdfast login". It returns nil if there is none, or if a.ConnectDirectly is
-// set.
+// Session returns the session saved by "holdfast login". It returns nil if there is none, or if the command must
+// connect straight to the cluster (a.ConnectDirectly).
 func (a *App) Session() (*SavedSession, error) {
 	path, err := SessionFile()
 	if a.ConnectDirectly || err != nil { // an error means that there is no home folder, and so no saved session

@@ -25,7 +25,7 @@ type MemberList struct {
 	Items []Member `json:"items"`
 }
 
-// MembersOf collects the members from the status of a cluster.
+// MembersOf lists the members that appear in a cluster's status.
 func MembersOf(s Status) MemberList {
 	byID := map[string]*Member{}
 	add := func(m Member) *Member {

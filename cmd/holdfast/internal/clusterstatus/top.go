@@ -28,7 +28,8 @@ type shardActivity struct {
 	Behind   uint64           `json:"behind"` // entries that the slowest replica has not applied
 }
 
-// NewTop computes rates from two results of Survey. It ignores the counters of members that restarted in between.
+// NewTop computes each shard's activity from two samples of the members' status. It ignores the counters of members
+// that restarted in between.
 func NewTop(before, now []memberStatus) Top {
 	status := New(now)
 	top := Top{Shards: []shardActivity{}, Problems: NewHealth(status).Problems}

@@ -143,7 +143,7 @@ func SeatsOf(layout *command.Layout, seats []holdfast.SeatIndex) []Seat {
 	return out
 }
 
-// PricedSeatsOf is like SeatsOf but adds each seat's price type, if known.
+// PricedSeatsOf returns each seat with its label and, if known, its price type, such as adult or child.
 func PricedSeatsOf(layout *command.Layout, seats []holdfast.SeatIndex, prices []command.SeatPrice) []Seat {
 	out := SeatsOf(layout, seats)
 	for i := range min(len(out), len(prices)) {

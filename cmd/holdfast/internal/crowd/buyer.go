@@ -132,8 +132,8 @@ func (b *buyer) shop(ctx context.Context) outcome {
 	return b.pay(ctx, hold)
 }
 
-// outcomeOfError decides how a visit ends after a failed request. It returns ifRefused if a frontend responded with an
-// error, and `unanswered` if there was no response.
+// outcomeOfError decides how a visit ends after a failed request. If a frontend responded with an error, the result is
+// the argument ifRefused. Without a response, the visit counts as unanswered.
 func (b *buyer) outcomeOfError(err error, ifRefused outcome) outcome {
 	if _, ok := errors.AsType[*visitor.APIError](err); ok {
 		return ifRefused
@@ -178,8 +178,8 @@ func (b *buyer) request(ctx context.Context, send func(context.Context) error) e
 	return err
 }
 
-// requestWrite is like request, but for writes that the cluster must commit. It also records when each write was
-// acknowledged, because the gaps between these times show how long the cluster was unavailable.
+// requestWrite sends a request that changes the cluster's state, and records when it was acknowledged. The gaps between
+// these times show how long the cluster was unavailable.
 func (b *buyer) requestWrite(ctx context.Context, send func(context.Context) error) error {
 	sent := time.Now()
 	err := b.request(ctx, send)

@@ -63,7 +63,7 @@ type Record struct {
 // epoch is the reference point for recorded times. To save memory, each time is stored as an offset from epoch.
 var epoch = time.Now()
 
-// Outcomes counts the buyers who have left, by the name of their outcome.
+// Outcomes counts the buyers who have left, by how their visit ended.
 func (r *Record) Outcomes() map[string]int {
 	endings := map[string]int{}
 	for how := ongoing + 1; how < outcomeCount; how++ {
@@ -121,7 +121,7 @@ func (r *Record) WriteGap(fault time.Time) (longest time.Duration) {
 	return longest
 }
 
-// Latencies holds the samples for one kind of request.
+// Latencies holds the measured response times for one kind of request.
 type Latencies []sample
 
 // sample is the timing of one request: `at` is its scheduled start, as an offset from epoch, and `took` is the time

@@ -136,7 +136,7 @@ func (b *buyer) pickOnMap(count int) (want visitor.SeatSelection) {
 	return want
 }
 
-// frontRow is a row of seats with consecutive numbers.
+// frontRow is a row in the front third of a section. Its seats have consecutive indexes.
 type frontRow struct {
 	first holdfast.SeatIndex
 	seats int

@@ -90,8 +90,7 @@ func (b *buyer) recordEntry(entry visitor.QueueEntry, due time.Time) {
 	})
 }
 
-// pollSlot holds the buyers whose next poll falls into the same time interval, of length slotLength. They share one
-// timer.
+// pollSlot groups the waiting buyers who will next poll the queue at about the same time, so that they share one timer.
 type pollSlot struct {
 	timer   *time.Timer
 	waiters []waiter
@@ -175,8 +174,8 @@ func (b *buyer) poll(ctx context.Context) (next time.Duration, result outcome) {
 	return queue.Jitter(max(o.NextPoll, retryDelayMin), b.rng.Uint32()), ongoing
 }
 
-// readDocument fetches the queue status that all visitors share, and derives this buyer's position from it. If
-// TurnHasCome is set in the result, the buyer must next ask a frontend directly.
+// readDocument fetches the queue status that all visitors share, and derives this buyer's position from it. If the
+// result has TurnHasCome set, the buyer must next ask a frontend for their own queue entry.
 func (b *buyer) readDocument(ctx context.Context) (queue.Outlook, error) {
 	if b.noSharedStatus.Load() {
 		return queue.Outlook{TurnHasCome: true}, nil

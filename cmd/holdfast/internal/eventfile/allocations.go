@@ -211,8 +211,7 @@ func formatSpans(s *command.EventSpec, spans []command.Span) (out []allocationSe
 			labels = append(labels, sec.Rows[next.Row].Label)
 		}
 		n, text := leadingLabelRange(labels)
-		// Do not abbreviate to a range such as "A-C" if a row has that very label, because it would be read back as
-		// that row.
+		// Do not abbreviate several rows as "A-C" if another row is itself called "A-C": the text would be ambiguous.
 		if n > 1 && slices.ContainsFunc(sec.Rows, func(r command.Row) bool { return r.Label == text }) {
 			n, text = 1, row.Label
 		}

@@ -65,8 +65,8 @@ func (f *reader) readCheckout(in *checkoutFile) {
 	for i := range in.Promos {
 		f.readPromo(&in.Promos[i], fmt.Sprintf("checkout.promos[%d]", i))
 	}
-	// EventSpec requires promotions sorted by code. After sorting, an index no longer matches a line of the file, so
-	// validation errors point to the list as a whole.
+	// EventSpec requires promotions sorted by code. Sorting loses each promotion's position in the file, so validation
+	// errors point to the list as a whole.
 	slices.SortFunc(c.Promos, func(a, b command.Promo) int { return bytes.Compare(a.Code[:], b.Code[:]) })
 	f.fileFields["checkout.promos"] = "checkout.promos"
 }

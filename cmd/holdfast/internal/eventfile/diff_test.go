@@ -31,7 +31,7 @@ func TestDiffNamesWhatChanges(t *testing.T) {
 		t.Errorf("other points: %v, %v", changes, err)
 	}
 
-	// Simulate an event saved with older time zone data, in which Vancouver was an hour further behind UTC in winter.
+	// Simulate an event that was saved with outdated time zone rules, which put the start of the sale an hour later.
 	stale := read(t, text)
 	stale.Queue.SaleMs += 3_600_000
 	changes, err = Diff(&stale, &before)

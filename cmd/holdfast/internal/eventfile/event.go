@@ -35,7 +35,7 @@ type rulesFile struct {
 	HoldTTL   duration `yaml:"hold_ttl,omitempty"`
 	PayWindow duration `yaml:"pay_window,omitempty"`
 	Extension duration `yaml:"extension,omitempty"`
-	// CoolDown is a duration, or "none" (parsed as noDuration) to turn the cool-down off.
+	// CoolDown is how long a buyer must wait to hold again after a hold expires. "none" (noDuration) turns it off.
 	CoolDown      duration `yaml:"cool_down,omitempty"`
 	SeatsPerHold  uint8    `yaml:"seats_per_hold,omitempty"`
 	SeatsPerBuyer uint16   `yaml:"seats_per_buyer,omitempty"`
@@ -139,10 +139,10 @@ func (f *reader) price(text, field string) int64 {
 	return minor
 }
 
-// optionalPrice parses a price in minor units of the currency. It returns 0 if the field is missing.
+// optionalPrice parses a price and returns it in minor units, or 0 if the field is missing.
 func (f *reader) optionalPrice(text, field string) int64 { return f.price(cmp.Or(text, "0"), field) }
 
-// formatOptionalPrice is the inverse of optionalPrice.
+// formatOptionalPrice formats a price given in minor units. It returns "" for 0.
 func formatOptionalPrice(minor int64, currency holdfast.Currency) string {
 	if minor == 0 {
 		return ""

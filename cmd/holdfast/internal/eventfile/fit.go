@@ -8,8 +8,8 @@ import (
 )
 
 // FitCapacity resizes an event to the given number of seats. It removes the same share of rows from each section, and
-// then resizes the first general admission section to reach the exact total. Removed seats are also removed from their
-// allocations.
+// then resizes the first general admission section to reach the exact total. Removed seats also leave the lists of
+// reserved seats (allocations).
 func FitCapacity(spec command.EventSpec, units int) (command.EventSpec, error) {
 	had := spec.Units()
 	if units == 0 || units == had {

@@ -118,8 +118,8 @@ func formatPoints(in []command.Point) (out []point) {
 	return out
 }
 
-// These are the default distances between seats and between rows on the seat map. They are in the units of
-// command.Point: ten of these make one unit of the event file.
+// These are the default distances between seats and between rows on the seat map, in tenths of the unit that event
+// files use for coordinates.
 const (
 	seatPitch = 250
 	rowPitch  = 300
@@ -173,7 +173,8 @@ func formatShapes(in []command.Shape) (out []shapeFile) {
 	return out
 }
 
-// readAccessible reserves the wheelchair spaces and companion seats by putting them into the event's first allocation.
+// readAccessible keeps wheelchair spaces and companion seats out of the public sale, by putting them into an allocation
+// (a reserved group of seats). It becomes the event's first allocation.
 func (f *reader) readAccessible(in *accessibleFile) {
 	spans := accessibleSpans(&f.spec)
 	if len(spans) == 0 {

@@ -79,8 +79,7 @@ func TestPlansThatCanBeReadInTwoWays(t *testing.T) {
 	}
 }
 
-// TestPlansAreWrittenAsTheyWereRead checks that each way of describing seats survives a round trip through Format and
-// Read.
+// Each way of describing a seating plan must survive a round trip through Format and Read.
 func TestPlansAreWrittenAsTheyWereRead(t *testing.T) {
 	const hall = `  - name: Stalls
     tier: one
@@ -115,8 +114,7 @@ func TestSectionsAreDrawnBehindTheirFirstRow(t *testing.T) {
   - {name: T, tier: one, at: [0, 0], turn: 90, rows: A-B x 1}
 `))
 	for _, c := range []struct{ section, row, seat, x, y int }{
-		// The expected coordinates assume that seats are 250 units apart. The aisle before the third seat adds another
-		// 250.
+		// Seats are drawn 250 units apart. The aisle before the third seat adds another 250.
 		{0, 0, 0, 625, 500}, {0, 0, 1, 875, 500}, {0, 0, 2, 1375, 500},
 		{0, 1, 0, 1000, 800}, {1, 1, 0, -300, 0},
 	} {
@@ -126,7 +124,7 @@ func TestSectionsAreDrawnBehindTheirFirstRow(t *testing.T) {
 	}
 }
 
-// TestTheatreOfTheDocs reads the plan that docs/events.md shows.
+// TestTheatreOfTheDocs reads the seating plan that docs/events.md shows.
 func TestTheatreOfTheDocs(t *testing.T) {
 	text, err := os.ReadFile("testdata/stadttheater.yaml")
 	must(t, err)

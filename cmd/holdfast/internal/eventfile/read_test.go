@@ -258,7 +258,8 @@ func TestFormatAndReadAreInverse(t *testing.T) {
 	})
 }
 
-// randomPrices returns random price types and steps, in the order of their tiers.
+// randomPrices returns random price types, such as "child", and random price steps, such as early-bird prices. The
+// steps are sorted by tier.
 func randomPrices(t *rapid.T, tiers int) (p command.Prices) {
 	amounts := func(n int) []int64 {
 		return rapid.SliceOfN(rapid.Int64Range(0, 2), n, n).Draw(t, "prices")

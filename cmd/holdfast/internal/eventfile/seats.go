@@ -24,7 +24,7 @@ type sectionFile struct {
 	Capacity uint32    `yaml:"capacity,omitempty"`
 }
 
-// rowList is a list of rows. A plain string is treated as a list of one element.
+// rowList is the list of a section's rows in an event file. In YAML, a single string may stand for a one-element list.
 type rowList []rowFile
 
 // rowFile is an entry of a section's "rows" list. It describes one or more rows.
@@ -98,8 +98,8 @@ func (f *reader) readSections(in []sectionFile) {
 	}
 }
 
-// mergeRows merges next into row, separated by an aisle, if both have the same label and tier. It reports whether it
-// merged them.
+// mergeRows appends the seats of `next` to `row`, after an aisle, if both rows have the same label and tier. It reports
+// whether it did.
 func mergeRows(row, next *command.Row) bool {
 	if next.Label != row.Label || next.Tier != row.Tier || next.Seats == 0 ||
 		int(row.Seats)+int(next.Seats) > command.RowSeatsMax {

@@ -9,7 +9,7 @@ import (
 
 // A time in an event file is either local to the venue, such as 2026-12-15 10:00, or has an explicit UTC offset.
 
-// checkTime checks only the syntax of a time. reader.time later checks that the time exists in the venue's time zone.
+// checkTime checks only the syntax of a time. Whether the time exists in the venue's time zone is checked later.
 func checkTime(text string) error {
 	_, err := timezone.Parse(text, "UTC")
 	return err
@@ -27,7 +27,7 @@ func (f *reader) time(text, field string) command.LocalTime {
 	return t
 }
 
-// formatTime is the inverse of reader.time.
+// formatTime formats a scheduled time as it is written in an event file.
 func formatTime(t command.LocalTime) string {
 	if t.Local != "" || !t.IsSet() {
 		return t.Local

@@ -64,8 +64,8 @@ type MemberConfig struct {
 	Peers  []string // Raft addresses of all nodes
 }
 
-// Start starts a cluster of one shard, with its data folders and logs in dir. The extra flags are passed to
-// "node run".
+// Start starts a local cluster with one shard. Its data folders and logs go in dir. The extra flags are passed to "node
+// run".
 func Start(dir string, nodes int, extra ...string) (*Cluster, error) {
 	return StartProcesses(dir, nodes, func(f MemberConfig) []string { return append(f.nodeRun(), extra...) })
 }

@@ -220,7 +220,7 @@ func Download(ctx context.Context, url string) ([]byte, error) {
 	return io.ReadAll(res.Body)
 }
 
-// Reconcile compares the sandbox's payments of an event with the cluster's.
+// Reconcile compares an event's payments in the payment sandbox with the cluster's records.
 func (s *Shop) Reconcile(ctx context.Context, c *client.Client, event client.EventRef) (settlement.Report, error) {
 	w, err := settlement.New(ctx, settlement.Config{Client: c, Provider: s.client, Name: "audit",
 		RateLimits: s.limits})

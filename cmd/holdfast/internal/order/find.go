@@ -131,8 +131,8 @@ func (r *orderRun) printOrders(text, state string) (err error) {
 	return r.a.Print(out)
 }
 
-// namesViaDashboard returns the buyers' names by order id, or none if the user's role may not see them. It needs only
-// one request, whereas findViaDashboard makes one for each order.
+// namesViaDashboard fetches the buyers' names from the frontend in a single request, keyed by order id. It returns none
+// if the user's role may not see them.
 func (r *orderRun) namesViaDashboard(state string) (map[string]string, error) {
 	var lines bytes.Buffer
 	form := url.Values{"state": {state}, "rows": {"orders"}, "format": {console.FormatJSON}}

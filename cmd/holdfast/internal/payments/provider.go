@@ -34,7 +34,7 @@ type ProviderFlags struct {
 	writesPerSecond uint32
 }
 
-// Names of the providers, and environment variables with their keys.
+// Names of the payment providers, and of the environment variables that hold Stripe's secrets.
 const (
 	providerStripe  = "stripe"
 	ProviderSandbox = "sandbox"

@@ -40,8 +40,8 @@ func (l Limits) LimitHeap(log *slog.Logger) {
 	}
 }
 
-// ReduceGCFrequency lets the heap grow to five times its live size, unless GOGC is set. The limit of LimitHeap still
-// applies. Use it in processes with a small heap, where frequent garbage collection would delay requests.
+// ReduceGCFrequency lets the heap grow to five times its live size, unless GOGC is set. A memory limit set by LimitHeap
+// still applies. Use it in processes with a small heap, where frequent garbage collection would delay requests.
 func ReduceGCFrequency() {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(400)
@@ -61,8 +61,8 @@ type Need struct {
 const connsMin = 64
 
 // Fit returns the connection limit to use, so that client connections cannot exhaust the process's file descriptors or
-// memory. If n.ConnsDefault is too high, Fit lowers it and logs a warning. It returns an error of kind holdfast.Invalid
-// if an explicit n.Conns is too high, or if fewer than 64 connections fit.
+// memory. If the default limit is too high, Fit lowers it and logs a warning. It returns an error of kind
+// holdfast.Invalid if an explicit limit (n.Conns) is too high, or if fewer than 64 connections fit.
 func (l Limits) Fit(n Need, log *slog.Logger) (conns int, err error) {
 	want := cmp.Or(n.Conns, n.ConnsDefault)
 	conns, field, advice := want, "", ""

@@ -273,9 +273,8 @@ type rowPart struct {
 	origin       position // pretix stores the position of each seat relative to this point
 }
 
-// rowParts divides a section into rows for export to pretix. If the section was imported from pretix, it restores the
-// original rows, which the import may have merged or dropped. It does so only if no seats have been added or removed
-// since.
+// rowParts divides a section into rows for export to pretix. For a section that was imported from pretix and still has
+// the same seats, it restores the original rows, which the import may have merged or dropped.
 func rowParts(plan *eventfile.Plan, sec *command.Section) []rowPart {
 	zone := plan.Pretix[sec.Name]
 	newPart := func(row *command.Row, first, count int, fields object) rowPart {

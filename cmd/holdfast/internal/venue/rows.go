@@ -18,7 +18,6 @@ const (
 	errorsMax = 20
 )
 
-// joinErrors joins the first errorsMax errors.
 func joinErrors(errs []error) error { return errors.Join(errs[:min(len(errs), errorsMax)]...) }
 
 // newRow builds a row from seats that each name their own tier. If all seats name the same tier, that tier is stored on

@@ -38,8 +38,7 @@ func parsed(t *testing.T, text []byte) (v any) {
 	return v
 }
 
-// TestPlansSurviveTheWayThroughHoldfast imports a plan with the fields that pretix's editor writes, and exports it
-// again.
+// TestPlansSurviveTheWayThroughHoldfast imports a seating plan in the format of pretix's editor, and exports it again.
 func TestPlansSurviveTheWayThroughHoldfast(t *testing.T) {
 	original, err := os.ReadFile("testdata/theatre.json")
 	must(t, err)
@@ -56,14 +55,14 @@ func TestPlansSurviveTheWayThroughHoldfast(t *testing.T) {
 	if len(plan.Spec.Sections) != 2 || rows[0].SeatLabel(3) != "2" || !rows[0].SeatList()[3].Aisle || rows[0].SeatList()[4].Access != command.WheelchairSpace {
 		t.Errorf("the plan is not as it was drawn:\n%s", file)
 	}
-	// In the pretix plan, the zone is at (100, 100) and the seat at (120, 0) within it. command.Point uses units that
-	// are ten times smaller.
+	// The imported pretix seating plan has a zone at (100, 100), and the seat at (120, 0) relative to that zone. One
+	// pretix unit is ten command.Point units.
 	if got := rows[0].Points[3]; got != (command.Point{X: 2200, Y: 1000}) {
 		t.Errorf("seat 2 is at %v", got)
 	}
 }
 
-// An organizer's edits to the file must not be undone on export by stale data from the pretix import.
+// A seating plan that was imported from pretix and then edited must be exported with those edits.
 func TestChangedPlansAreExportedAsTheyAre(t *testing.T) {
 	original, err := os.ReadFile("testdata/theatre.json")
 	must(t, err)
