@@ -119,9 +119,10 @@ func ExampleClient_PlanEvent() {
 	fmt.Println("published:", events[0].Published)
 	fmt.Println(c.DeleteEvent(ctx, client.Named("gala")))
 	// Output:
-	// publish event: invalid: venue.name: buyers need to know venue.name, venue.time_zone, starts: add this to the
-	// event's file and apply it; the event is not published changes: true refused: false published: true delete event:
-	// only drafts can be deleted, and buyers may have seen this event; close its sale instead; nothing was changed
+	// publish event: invalid: venue.name: buyers need to know venue.name, venue.time_zone, starts: add this to the event's file and apply it; the event is not published
+	// changes: true refused: false
+	// published: true
+	// delete event: only drafts can be deleted, and buyers may have seen this event; close its sale instead; nothing was changed
 }
 
 // This example shows the details in a Refusal: which of the requested seats are taken, and which nearby seats are free.

@@ -101,7 +101,7 @@ func TestTheEntryIsPinned(t *testing.T) {
 		t.Errorf("the checksum is not the CRC-32C of the preceding bytes: %s", got)
 	}
 	if command.ClockDeltaMax != 500_000 {
-		t.Errorf("StepMax is %d µs", command.ClockDeltaMax)
+		t.Errorf("ClockDeltaMax is %d µs", command.ClockDeltaMax)
 	}
 	// The expected value is the published CRC-32C checksum of "123456789".
 	if got := command.Fingerprint([]byte("123456789")); got != 0xE3069283 {

@@ -158,7 +158,7 @@ func (s *Store) checkKey(k *holdfast.PersonKey, pending int, newKeys *[]holdfast
 }
 
 // errErased is returned for an attempt to store or read a key of a hold whose personal data was erased.
-var errErased = &holdfast.Error{Kind: holdfast.Denied, Message: "the personal data of this hold was erased; the key was not stored", Err: holdfast.ErrErased}
+var errErased = &holdfast.Error{Kind: holdfast.Denied, Message: "the personal data of this hold was erased, so it can have no key", Err: holdfast.ErrErased}
 
 func (s *Store) addKeys(newKeys []holdfast.PersonKey) error {
 	segment, err := s.files.addKeys(newKeys)
