@@ -125,7 +125,7 @@ func (f folder) walk(visit func(name string, file fs.DirEntry) error) error {
 	})
 }
 
-// deletePartialFiles deletes what interrupted calls of Put wrote before the given time.
+// deletePartialFiles deletes the temporary files that a crash during Put leaves behind, if they predate the given time.
 func (f folder) deletePartialFiles(ctx context.Context, before time.Time) error {
 	return f.walk(func(name string, file fs.DirEntry) error {
 		if !strings.HasSuffix(name, atomicfile.TempSuffix) {

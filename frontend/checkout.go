@@ -92,7 +92,7 @@ func (s *Server) beginPayment(r *request, ref client.HoldRef, body *checkoutRequ
 	if err != nil {
 		return checkout.BeginResult{}, err
 	}
-	details.AfterPromoCheck = func() { done(false) }
+	details.OnPromoAccepted = func() { done(false) }
 	p, err := s.checkout.Begin(r.Context(), r.event, ref.Buyer, ref.Hold, details, ref.IdempotencyKey)
 	done(checkout.IsPromoError(err))
 	if err == nil {

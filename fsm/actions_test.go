@@ -113,7 +113,7 @@ func actInQueue(t *testing.T, state, name string) {
 		equal(t, "state of the entry", q.entryView(0).State, holdfast.EntryLeft)
 	case "StartSession":
 		r := q.entry(0, &command.StartSession{Proof: q.proof(0)})[0]
-		// TurnMissed also counts as success, because it changes the visitor's state too: it puts them back in the queue
+		// This test asks whether the action changed anything. TurnMissed does: it puts the visitor back in the queue
 		// at a new position.
 		if r.Outcome != holdfast.OK && r.Outcome != holdfast.TurnMissed {
 			t.Errorf("%s", r.Outcome.String())

@@ -56,13 +56,13 @@ func (c *checker) checkPayments() {
 		}
 	}
 	c.require(c.paymentByAttempt.Len() == c.state.payments.Len()-unmatched, RuleIndex, "%d attempts, but %d in the index", c.state.payments.Len()-unmatched, c.paymentByAttempt.Len())
-	c.require(c.paymentByID.Len() == refs, RuleIndex, "%d references, but %d in the index", refs, c.paymentByID.Len())
+	c.require(c.paymentByProviderPaymentID.Len() == refs, RuleIndex, "%d references, but %d in the index", refs, c.paymentByProviderPaymentID.Len())
 	c.checkEffects()
 	c.checkOrderMoney()
 	c.checkPromos()
 }
 
-// checkOutbox checks that the payment's pending outbox task, such as a capture or void, matches the payment's state.
+// checkOutbox checks that the payment's pending effect, such as a capture or void, matches the payment's state.
 func (c *checker) checkOutbox(p *paymentRecord) {
 	kind := holdfast.EffectKind(0)
 	if p.Effect != 0 {
@@ -98,7 +98,7 @@ func (c *checker) checkOutbox(p *paymentRecord) {
 	c.require(ok, RuleOutbox, "payment %q of %s, attempt %d, is %s; its hold is %s and its effect %s", p.ref(), p.Hold, p.Attempt, p.State, hold, kind)
 }
 
-// checkEffects checks each task in the outbox, and that the due tasks are sorted correctly.
+// checkEffects checks each effect in the outbox, and that the due effects are sorted correctly.
 func (c *checker) checkEffects() {
 	deadLettered, earlierRefunds, failedRefunds, manualByPayment := 0, map[uint32]int64{}, map[uint32]int64{}, map[uint32]int64{}
 	for slot, x := range c.state.effects.All() {

@@ -222,7 +222,7 @@ func (c *checker) checkOrders() {
 		}
 	}
 	c.require(len(detailsInUse) == c.state.orderDetails.Len(), RuleHold, "%d orders have totals, but there are %d", len(detailsInUse), c.state.orderDetails.Len())
-	c.require(c.orderByPaymentID.Len() == paid, RuleIndex, "%d paid orders, but %d payments in the index", paid, c.orderByPaymentID.Len())
+	c.require(c.orderByProviderPaymentID.Len() == paid, RuleIndex, "%d paid orders, but %d payments in the index", paid, c.orderByProviderPaymentID.Len())
 }
 
 // checkEvents checks that each event's rules, prices and counters agree with its spec and its holds.

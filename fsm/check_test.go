@@ -61,7 +61,7 @@ func TestCheckFindsEveryInjectedFault(t *testing.T) {
 			h := m.state.holds.At(slots[sold])
 			m.state.orders.Add(*m.state.orders.At(h.Order))
 		}},
-		"a payment is missing from the index": {RulePayment, func(m *Machine, e *event, slots []uint32) { m.orderByPaymentID = container.Index{} }},
+		"a payment is missing from the index": {RulePayment, func(m *Machine, e *event, slots []uint32) { m.orderByProviderPaymentID = container.Index{} }},
 		"an order belongs to another hold": {RuleHold, func(m *Machine, e *event, slots []uint32) {
 			m.state.orders.Edit(m.state.holds.At(slots[sold]).Order).Hold = slots[open]
 		}},

@@ -312,11 +312,11 @@ func (m *Machine) sellPaid(e *event, slot, payment uint32, ref string) {
 func (m *Machine) replacePayment(e *event, slot, payment uint32, ref string) {
 	m.attachRef(payment, ref)
 	order := m.state.holds.At(slot).Order
-	m.orderByPaymentID.Remove(container.Hash(m.hashSeed, m.state.orders.At(order).ref()), order)
+	m.orderByProviderPaymentID.Remove(container.Hash(m.hashSeed, m.state.orders.At(order).ref()), order)
 	o := m.state.orders.Edit(order)
 	o.Ref = [holdfast.PaymentRefBytesMax]byte{}
 	o.RefBytes = uint8(copy(o.Ref[:], ref))
-	m.orderByPaymentID.Add(container.Hash(m.hashSeed, o.ref()), order)
+	m.orderByProviderPaymentID.Add(container.Hash(m.hashSeed, o.ref()), order)
 	// Copy the hash of the buyer's email address from the new payment, unless the address on the order has been
 	// corrected. A payment that began before the correction still has the wrong address.
 	if c := m.state.payments.At(payment).MailHash; c != (holdfast.MailHash{}) && m.state.detailsOf(o).TicketVersion == 0 {
@@ -429,7 +429,7 @@ func (m *Machine) checkRepeatedSale(e *event, h *holdRecord, c *command.Sell) ho
 
 // findOrderByPayment returns the slot of the order with this payment, or 0 if there is none.
 func (m *Machine) findOrderByPayment(ref []byte) uint32 {
-	return m.orderByPaymentID.Find(container.Hash(m.hashSeed, ref), func(slot uint32) bool { return bytes.Equal(m.state.orders.At(slot).ref(), ref) })
+	return m.orderByProviderPaymentID.Find(container.Hash(m.hashSeed, ref), func(slot uint32) bool { return bytes.Equal(m.state.orders.At(slot).ref(), ref) })
 }
 
 // addOrder stores a new order and returns its index in state.orders. It also ends the buyer's queue and waitlist
@@ -437,7 +437,7 @@ func (m *Machine) findOrderByPayment(ref []byte) uint32 {
 func (m *Machine) addOrder(e *event, o orderRecord) uint32 {
 	slot := m.state.orders.Add(o)
 	if o.Kind == command.SoldByPayment {
-		m.orderByPaymentID.Add(container.Hash(m.hashSeed, o.ref()), slot)
+		m.orderByProviderPaymentID.Add(container.Hash(m.hashSeed, o.ref()), slot)
 	}
 	e.orderCount++
 	buyerSlot := m.state.holds.At(o.Hold).Buyer

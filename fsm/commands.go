@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"bytes"
+	"slices"
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/auditlog"
@@ -320,10 +321,10 @@ func (m *Machine) answerRepeatedRequest(cmd []byte) bool {
 	}
 	// Build the result from a copy of the command that has the original command's id. The id matters because a hold
 	// takes its id from the command that created it.
-	m.commandCopy = append(m.commandCopy[:0], cmd...)
-	command.SetID(m.commandCopy, first.CommandID)
+	cmd = slices.Clone(cmd)
+	command.SetID(cmd, first.CommandID)
 	r.Repeated = true
-	r.Outcome = m.execute(m.commandCopy, first.Outcome)
+	r.Outcome = m.execute(cmd, first.Outcome)
 	return true
 }
 

@@ -34,7 +34,7 @@ func record(s *shard) *history {
 	return h
 }
 
-// seen formats the machine's observable output after a log entry: command results, seat changes, outbox tasks that are
+// seen formats the machine's observable output after a log entry: command results, seat changes, effects that are
 // due, and the time by which the leader must write the next entry.
 func seen(m *Machine, out *command.Output) string {
 	var due []holdfast.EffectID

@@ -76,15 +76,15 @@ type Machine struct {
 	state state // everything that a snapshot stores
 
 	// Lookup tables, derived from the state. A container.Index maps a key to a slot: the row number of a record.
-	eventIndex       map[holdfast.EventID]uint16 // position in state.events
-	holdByID         container.Index
-	buyerByID        container.Index // by event and buyer ID
-	orderByPaymentID container.Index // by the id that the payment provider gave to the order's payment
-	paymentByID      container.Index // by the same id
-	paymentByAttempt container.Index // by hold and attempt number
-	effectByID       container.Index
-	promoByCode      container.Index // by event and promotion code
-	personByHold     container.Index // the personal data of a hold or order
+	eventIndex                 map[holdfast.EventID]uint16 // position in state.events
+	holdByID                   container.Index
+	buyerByID                  container.Index // by event and buyer ID
+	orderByProviderPaymentID   container.Index
+	paymentByProviderPaymentID container.Index
+	paymentByAttempt           container.Index // by hold and attempt number
+	effectByID                 container.Index
+	promoByCode                container.Index // by event and promotion code
+	personByHold               container.Index // the personal data of a hold or order
 
 	// Timers and counters. They are rebuilt from the state when a snapshot is loaded.
 	holdTimers      container.Wheel         // the deadlines of holds, by slot
@@ -102,9 +102,9 @@ type Machine struct {
 	// inform their buyers.
 	orderSweepRunning bool
 
-	// rulesVersion is the version of the state machine's logic. The leader writes it into each log entry. A condition
-	// such as m.rulesVersion >= 3 guards newer behaviour, so that replaying an old log gives the same results as
-	// before.
+	// rulesVersion is read from the log entry that is being applied, and selects a version of the state machine's
+	// logic. A condition such as m.rulesVersion >= 3 guards newer behaviour, so that an old log gives the same results
+	// as before.
 	rulesVersion uint8
 
 	// The remaining fields can differ between replicas, or matter only while an entry is applied.
@@ -125,8 +125,7 @@ type Machine struct {
 	changedQueues       []*event             // events whose queue has changed in this entry
 	eventsWithOffersDue []*event             // events with free units to offer to their waitlist
 	unmetSelections     []unmetSelection     // waitlist requests that the free units could not satisfy
-	commandCopy         []byte               // buffer in which the result of a repeated request is rebuilt
-	activatedEffects    []uint32             // slots of the effects that became due
+	activatedEffects    []uint32             // slots returned by delayedEffects
 }
 
 // applyOutput collects the output of one call to Apply.

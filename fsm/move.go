@@ -131,8 +131,8 @@ func (m *Machine) importEvent(move moves.Move) holdfast.Outcome {
 
 	m.state.lastEffectID = max(m.state.lastEffectID, from.state.lastEffectID)
 	for slot, x := range from.state.effects.All() {
-		// If the cluster was restored from a backup since the event was exported, this outbox task may have run
-		// already. Dead-letter the task, so that it does not run again until an operator has checked it.
+		// If the cluster was restored from a backup since the event was exported, this effect may have run
+		// already. Dead-letter the effect, so that it does not run again until an operator has checked it.
 		if from.state.restoreEpoch != m.state.restoreEpoch {
 			from.deadLetter(slot)
 		}

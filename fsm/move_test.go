@@ -100,7 +100,7 @@ func factsOf(m *Machine, event holdfast.EventID) string {
 		add(len(lines), o)
 	}
 	for p := range view.Payments(event) {
-		// The ID of the payment's outbox task may change on the new shard, so record only whether there is one.
+		// The ID of the payment's effect may change on the new shard, so record only whether there is one.
 		p.Effect = min(p.Effect, 1)
 		add(p)
 	}

@@ -235,7 +235,7 @@ func proportionalShare(amount, part, whole int64) int64 {
 	return int64(q)
 }
 
-// updateRefundedOrder updates the order's state after a refund, and adds an outbox task that asks the payment provider
+// updateRefundedOrder updates the order's state after a refund, and adds an effect that asks the payment provider
 // to return the money.
 func (m *Machine) updateRefundedOrder(slot uint32) {
 	h := *m.state.holds.At(slot)
@@ -267,7 +267,7 @@ func (m *Machine) voidOutdatedAttempt(h *holdRecord) {
 	}
 }
 
-// enqueueRefund adds an outbox task that refunds what is owed on a payment. It does nothing while the provider has not
+// enqueueRefund adds an effect that refunds what is owed on a payment. It does nothing while the provider has not
 // yet answered the payment's capture or an earlier refund request. It does not wait for an earlier refund to reach the
 // buyer, because a bank can take weeks for that.
 func (m *Machine) enqueueRefund(payment uint32) {

@@ -16,8 +16,8 @@ import (
 // A payment has at most one active effect, not counting earlier refunds that are pending at the bank. Due effects are
 // kept in a priority queue and delayed ones in a timing wheel, so a large outbox hardly slows down Apply.
 
-// enqueueEffect adds a task for a payment, such as a capture or refund, to the outbox. If the cluster was restored from
-// a backup after the payment began, the task does not run until an operator has checked it.
+// enqueueEffect adds an effect for a payment, such as a capture or refund, to the outbox. If the cluster was restored
+// from a backup after the payment began, the effect does not run until an operator has checked it.
 func (m *Machine) enqueueEffect(payment uint32, kind holdfast.EffectKind, urgent bool) uint32 {
 	p := m.state.payments.Edit(payment)
 	invariant.Require(p.Effect == 0, "a payment has two outstanding effects")
@@ -48,7 +48,7 @@ func (m *Machine) setCaptureDeadline(payment uint32, captureBeforeMs int64) {
 	m.scheduleEffect(slot)
 }
 
-// addEffect gives a task an ID, adds it to the outbox, and schedules it.
+// addEffect gives an effect its ID, adds it to the outbox, and schedules it.
 func (m *Machine) addEffect(effect effectRecord) uint32 {
 	m.state.lastEffectID++
 	effect.ID, effect.NotBefore = m.state.lastEffectID, m.state.clock
@@ -61,7 +61,7 @@ func (m *Machine) addEffect(effect effectRecord) uint32 {
 	return slot
 }
 
-// dropEffect removes a finished or superseded task from the outbox. It does nothing if slot is 0.
+// dropEffect removes a finished or superseded effect from the outbox. It does nothing if slot is 0.
 func (m *Machine) dropEffect(slot uint32) {
 	if slot == 0 {
 		return
@@ -88,7 +88,7 @@ func (m *Machine) hashEffect(id holdfast.EffectID) uint64 {
 	return container.Hash(m.hashSeed, binary.LittleEndian.AppendUint64(nil, uint64(id)))
 }
 
-// scheduleEffect adds an outbox task to dueEffects or delayedEffects, depending on when it should run. A task that has
+// scheduleEffect adds an effect to dueEffects or delayedEffects, depending on when it should run. An effect that has
 // failed permanently (dead-lettered) is only counted, and added to neither.
 func (m *Machine) scheduleEffect(slot uint32) {
 	effect := m.state.effects.At(slot)
@@ -106,7 +106,7 @@ func (m *Machine) scheduleEffect(slot uint32) {
 	}
 }
 
-// unscheduleEffect takes an outbox task off the schedule, undoing scheduleEffect.
+// unscheduleEffect takes an effect off the schedule, undoing scheduleEffect.
 func (m *Machine) unscheduleEffect(slot uint32) {
 	switch effect := m.state.effects.At(slot); {
 	case effect.State == holdfast.EffectDeadLettered:
@@ -135,9 +135,9 @@ func (m *Machine) activateDelayedEffects() {
 	}
 }
 
-// effectPriority returns the priority of an outbox task. Status checks of a payment come first, because a buyer is
-// waiting. They are followed by other urgent tasks, captures (earliest deadline first), voids, refunds, receipts and
-// notifications. Among equals, the older task comes first.
+// effectPriority returns the priority of an effect. Status checks of a payment come first, because a buyer is
+// waiting. They are followed by other urgent effects, captures (earliest deadline first), voids, refunds, receipts and
+// notifications. Among equals, the older effect comes first.
 func effectPriority(effect *effectRecord) container.Priority {
 	priority := container.Priority{ID: uint64(effect.ID)}
 	switch {
@@ -153,7 +153,7 @@ func effectPriority(effect *effectRecord) container.Priority {
 	return priority
 }
 
-// retryLater schedules a retry of a failed outbox task. After effectTriesMax tries it gives up, and marks the task as
+// retryLater schedules a retry of a failed effect. After effectTriesMax tries it gives up, and marks the effect as
 // dead-lettered for an operator to handle.
 func (m *Machine) retryLater(slot uint32, code string) {
 	m.recordTry(slot, code)
@@ -193,7 +193,7 @@ func (m *Machine) pollEffect(slot uint32, code string) {
 	m.scheduleEffect(slot)
 }
 
-// recordTry counts one try of an outbox task, and stores its error code.
+// recordTry counts one try of an effect, and stores its error code.
 func (m *Machine) recordTry(slot uint32, code string) {
 	effect := m.state.effects.Edit(slot)
 	effect.Code = [errorCodeBytesMax]byte{}
@@ -201,7 +201,7 @@ func (m *Machine) recordTry(slot uint32, code string) {
 	effect.Tries += min(1, ^effect.Tries) // stops at the maximum instead of overflowing
 }
 
-// deadLetter stops automatic retries of an outbox task until an operator requeues it.
+// deadLetter stops automatic retries of an effect until an operator requeues it.
 func (m *Machine) deadLetter(slot uint32) {
 	if m.state.effects.At(slot).State == holdfast.EffectDeadLettered {
 		return
@@ -215,7 +215,7 @@ func (m *Machine) deadLetter(slot uint32) {
 	m.scheduleEffect(slot)
 }
 
-// requeueEffect schedules an outbox task to run now, even if it was dead-lettered, and resets its retry count.
+// requeueEffect schedules an effect to run now, even if it was dead-lettered, and resets its retry count.
 func (m *Machine) requeueEffect(slot uint32) {
 	m.unscheduleEffect(slot)
 	effect := m.state.effects.Edit(slot)

@@ -45,7 +45,7 @@ func (m *Machine) findPaymentByRef(ref []byte) uint32 {
 	if len(ref) == 0 {
 		return 0
 	}
-	return m.paymentByID.Find(container.Hash(m.hashSeed, ref), func(slot uint32) bool { return bytes.Equal(m.state.payments.At(slot).ref(), ref) })
+	return m.paymentByProviderPaymentID.Find(container.Hash(m.hashSeed, ref), func(slot uint32) bool { return bytes.Equal(m.state.payments.At(slot).ref(), ref) })
 }
 
 // findAttempt returns the index in state.payments of one attempt to pay for a hold, or 0 if not found. Events that use
@@ -85,11 +85,11 @@ func (m *Machine) indexPayment(slot uint32) {
 		m.paymentByAttempt.Add(m.hashAttempt(p.Hold, p.Attempt), slot)
 	}
 	if p.RefBytes > 0 {
-		m.paymentByID.Add(container.Hash(m.hashSeed, p.ref()), slot)
+		m.paymentByProviderPaymentID.Add(container.Hash(m.hashSeed, p.ref()), slot)
 	}
 }
 
-// dropPayment deletes a payment record. No order or outbox task may still refer to it.
+// dropPayment deletes a payment record. No order or effect may still refer to it.
 func (m *Machine) dropPayment(slot uint32) {
 	p := m.state.payments.At(slot)
 	invariant.Require(p.Order == 0 && p.Effect == 0 && !p.CountsPromo, "a payment with an order or an effect cannot be deleted")
@@ -97,7 +97,7 @@ func (m *Machine) dropPayment(slot uint32) {
 		m.paymentByAttempt.Remove(m.hashAttempt(p.Hold, p.Attempt), slot)
 	}
 	if p.RefBytes > 0 {
-		m.paymentByID.Remove(container.Hash(m.hashSeed, p.ref()), slot)
+		m.paymentByProviderPaymentID.Remove(container.Hash(m.hashSeed, p.ref()), slot)
 	}
 	m.state.dropChunks(p.Seats)
 	m.state.payments.Remove(slot)
@@ -111,7 +111,7 @@ func (m *Machine) attachRef(slot uint32, ref string) {
 	}
 	p := m.state.payments.Edit(slot)
 	p.RefBytes = uint8(copy(p.Ref[:], ref))
-	m.paymentByID.Add(container.Hash(m.hashSeed, p.ref()), slot)
+	m.paymentByProviderPaymentID.Add(container.Hash(m.hashSeed, p.ref()), slot)
 }
 
 // canAttachRef reports whether ref can be stored as the payment's ID at the provider. It cannot if the payment already
@@ -131,7 +131,7 @@ func (m *Machine) setPaymentState(slot uint32, state holdfast.PaymentState) {
 	}
 }
 
-// voidAttempt ends a payment attempt that did not lead to an order. It adds an outbox task to cancel the payment at the
+// voidAttempt ends a payment attempt that did not lead to an order. It adds an effect to cancel the payment at the
 // provider.
 func (m *Machine) voidAttempt(slot uint32) {
 	p := m.state.payments.At(slot)
@@ -283,7 +283,7 @@ func (m *Machine) setRestoreEpoch(c *command.SetRestoreEpoch) holdfast.Outcome {
 }
 
 // abandonAttempt ends the hold's current payment attempt. It is called when the hold ends unsold or a new attempt
-// begins. If the payment is still in progress, it adds an outbox task to cancel it at the provider.
+// begins. If the payment is still in progress, it adds an effect to cancel it at the provider.
 func (m *Machine) abandonAttempt(h *holdRecord) {
 	slot := m.currentPayment(h)
 	if slot == 0 {
@@ -297,8 +297,8 @@ func (m *Machine) abandonAttempt(h *holdRecord) {
 	}
 }
 
-// sweepEffects deletes undeliverable receipts and notifications from the outbox (the list of background tasks) after
-// retentionMs. It never deletes tasks that involve money, such as refunds.
+// sweepEffects deletes undeliverable receipts and notifications from the outbox (the list of effects) after
+// retentionMs. It never deletes effects that involve money, such as refunds.
 func (m *Machine) sweepEffects(commandCount int) {
 	effects := &m.state.effects
 	for range min(sweepPerEntry+sweepPerCommand*commandCount, effects.Slots()) {

@@ -15,11 +15,11 @@ import (
 // step, so every step also covers a change of leader. States that differ only in irrelevant details count as one.
 //
 // The simulated environment assumes the worst. A webhook may report any state that the payment ever had, at any time
-// and any number of times. A worker may repeat an outbox task long after another worker completed it, and may crash
+// and any number of times. A worker may repeat an effect long after another worker completed it, and may crash
 // before reporting the result. The request that creates a payment may reach the provider after the shard has decided to
 // cancel that payment.
 //
-// The test assumes that time passes and that workers eventually do their current tasks. Actions based on outdated
+// The test assumes that time passes and that workers eventually do their current effects. Actions based on outdated
 // information may or may not happen.
 //
 // Every state must pass Machine.Check, which verifies that the money taken matches the seats sold (I8 in

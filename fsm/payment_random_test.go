@@ -116,7 +116,7 @@ func (r *randomPayments) markRefunded(s *shard) command.Command {
 	return c
 }
 
-// ack picks a random outbox task, and returns a command that reports its result or retries it.
+// ack picks a random effect, and returns a command that reports its result or retries it.
 func (r *randomPayments) ack(s *shard) command.Command {
 	pending := s.m.Effects(1, 1000)
 	if len(pending) == 0 {

@@ -47,7 +47,7 @@ func TestPaymentTransitionsMatchTheDocumentation(t *testing.T) {
 	}
 }
 
-// describe returns the payment's state, the state of its hold or order, and its pending outbox task. It uses the same
+// describe returns the payment's state, the state of its hold or order, and its pending effect. It uses the same
 // wording as the table in docs/payments.md, so that they can be compared.
 func (x *situation) describe() (payment, stands, owed string) {
 	payment, stands, owed = "none", "gone", "nothing"

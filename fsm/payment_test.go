@@ -290,7 +290,7 @@ func TestCheckFindsEveryInjectedPaymentFault(t *testing.T) {
 		}},
 		"an effect is missing from the index":           {RuleIndex, func(m *Machine, at marks) { m.effectByID = container.Index{} }},
 		"an attempt is missing from the index":          {RuleIndex, func(m *Machine, at marks) { m.paymentByAttempt = container.Index{} }},
-		"a payment reference is missing from the index": {RulePayment, func(m *Machine, at marks) { m.paymentByID = container.Index{} }},
+		"a payment reference is missing from the index": {RulePayment, func(m *Machine, at marks) { m.paymentByProviderPaymentID = container.Index{} }},
 		"a promotion code is counted twice":             {RulePromo, func(m *Machine, at marks) { m.addPromoUse(at.capturing); m.state.promos.Edit(1).Uses++ }},
 		"a promotion code is used but not counted":      {RulePromo, func(m *Machine, at marks) { m.state.payments.Edit(at.begun).CountsPromo = false }},
 		"a chunk of personal data belongs to no person": {RuleIndex, func(m *Machine, at marks) { m.state.chunks.Add(chunkRecord{}) }},
@@ -330,8 +330,8 @@ func TestUnbalancedLedgerStopsTheMachine(t *testing.T) {
 	s.entry(0, &command.Refund{Order: r.Hold.Order(), Reason: holdfast.RefundBuyer})
 }
 
-// TestApplyCostDoesNotDependOnTheBacklog: adding or completing an outbox task must cost about the same with 100,000
-// pending tasks as with 100. Cost is measured as the number of nodes visited in the priority queue, not as time.
+// TestApplyCostDoesNotDependOnTheBacklog: adding or completing an effect must cost about the same with 100,000
+// pending effects as with 100. Cost is measured as the number of nodes visited in the priority queue, not as time.
 func TestApplyCostDoesNotDependOnTheBacklog(t *testing.T) {
 	cost := func(backlog int) uint64 {
 		s := newCheckout(t)
@@ -374,7 +374,7 @@ func TestApplyCostDoesNotDependOnTheBacklog(t *testing.T) {
 }
 
 // TestEndedPaymentsAreDeleted: finished payments are deleted after the retention period, unless they belong to an order
-// or still have a task in the outbox.
+// or still have an effect in the outbox.
 func TestEndedPaymentsAreDeleted(t *testing.T) {
 	s := newCheckout(t)
 	r := s.hold(1, 1)
@@ -396,7 +396,7 @@ func TestEndedPaymentsAreDeleted(t *testing.T) {
 	equal(t, "effects", s.m.Stats().Effects, 2)
 }
 
-// TestRetriesBackOffAndAreDeadLettered: a failing outbox task is retried with growing delays, and is finally
+// TestRetriesBackOffAndAreDeadLettered: a failing effect is retried with growing delays, and is finally
 // dead-lettered with its error code. The RetryEffect command resets its retry count.
 func TestRetriesBackOffAndAreDeadLettered(t *testing.T) {
 	s := newCheckout(t)
@@ -546,7 +546,7 @@ func TestRefundsAddUpInAnyOrder(t *testing.T) {
 	}
 }
 
-// TestDueEffectsAreOrdered checks the priority queue that orders pending tasks, by comparing it with a sorted list.
+// TestDueEffectsAreOrdered checks the priority queue that orders pending effects, by comparing it with a sorted list.
 func TestDueEffectsAreOrdered(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 3))
 	var ranked container.PriorityQueue

@@ -35,7 +35,7 @@ type intent struct {
 	byHand   int64 // amount that the organizer refunded outside the provider
 }
 
-// job is an outbox task, such as a capture or refund, that a simulated worker has fetched.
+// job is an effect, such as a capture or refund, that a simulated worker has fetched.
 type job struct {
 	id      holdfast.EffectID
 	kind    holdfast.EffectKind
@@ -434,7 +434,7 @@ func (x *explorer) adoptJobs() {
 	x.s.inOutbox = map[holdfast.EffectID]bool{}
 	for i := range x.s.jobs {
 		if x.m.findEffect(x.s.jobs[i].id) == 0 {
-			x.s.jobs[i].result = 0 // the task has left the outbox, so there is nothing to report
+			x.s.jobs[i].result = 0 // the effect has left the outbox, so there is nothing to report
 		} else {
 			x.s.inOutbox[x.s.jobs[i].id] = true
 		}

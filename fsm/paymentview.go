@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/sales"
 )
 
-// This file has the read-only queries about money: price quotes, payments, outbox tasks, and the ledger of an event.
+// This file has the read-only queries about money: price quotes, payments, effects, and the ledger of an event.
 
 // EffectView describes an effect: a task in the outbox, such as a capture, a refund or an email.
 type EffectView struct {
@@ -31,7 +31,7 @@ type EffectView struct {
 	NotBefore    holdfast.Clock
 	DeadlineMs   int64 // for captures: the wall-clock deadline
 	Tries        int
-	BlocksSeats  bool // true if seats cannot be resold until this task is done
+	BlocksSeats  bool // true if seats cannot be resold until this effect is done
 	Mode         holdfast.PaymentMode
 	Account      string
 	Code         string // error code of the last try
@@ -51,8 +51,8 @@ type PaymentView struct {
 	StartedMs    int64 // when the attempt began, in Unix milliseconds
 	Unmatched    bool  // the payment belongs to no known attempt
 	Dispute      holdfast.DisputeState
-	Effect       holdfast.EffectID // the payment's unfinished outbox task, or 0
-	DeadLettered bool              // that task has failed and is no longer retried
+	Effect       holdfast.EffectID // the payment's unfinished effect, or 0
+	DeadLettered bool              // that effect has failed and is no longer retried
 	Ledger       Ledger
 }
 
@@ -114,7 +114,7 @@ func (m *Machine) Quote(event holdfast.EventID, hold holdfast.HoldID, code holdf
 	return view, holdfast.OK
 }
 
-// DueEffects calls visit for up to max outbox tasks that are ready to run, most urgent first. It stops if visit returns
+// DueEffects calls visit for up to max effects that are ready to run, most urgent first. It stops if visit returns
 // false. Tasks that a worker is already executing are included, so the caller must skip them.
 func (m *Machine) DueEffects(max int, visit func(EffectView) bool) {
 	m.dueEffects.All(func(slot uint32) bool {
@@ -173,7 +173,7 @@ func (sv *StateView) Effects(from holdfast.EffectID, max int) []EffectView {
 // Payments returns the payments of an event, for reconciliation.
 func (sv *StateView) Payments(event holdfast.EventID) iter.Seq[PaymentView] {
 	return func(yield func(PaymentView) bool) {
-		// A payment record points only to its current outbox task. Collect earlier refunds that have failed, keyed by
+		// A payment record points only to its current effect. Collect earlier refunds that have failed, keyed by
 		// the payment's slot, so that they can be reported too.
 		failed := map[uint32]holdfast.EffectID{}
 		for slot, x := range sv.state.effects.All() {
@@ -230,7 +230,7 @@ func (s *state) effectView(slot uint32) EffectView {
 		v.StartedMs, v.Refunded = p.StartedMs, p.refundedByProvider()+p.EarlierRefunds
 		// v.Refunded must be the sum of all the payment's refunds except x. If x is not the payment's current outbox
 		// task (p.Effect), the sum so far includes x and lacks the current task. So subtract x, and add the current
-		// task.
+		// effect.
 		if p.Effect != slot {
 			v.Refunded -= x.Amount
 			if p.Effect != 0 {
@@ -291,7 +291,7 @@ func (s *state) eventLedger(event holdfast.EventID) (sum Ledger) {
 }
 
 // countProblems counts what the organizer's dashboard warns about: open disputes, the share of recent payments that did
-// not lead to an order, and outbox tasks that are stuck.
+// not lead to an order, and effects that are stuck.
 func (s *state) countProblems(e *event, problems *sales.Problems) {
 	const recentMs, slowMs, triesStuck = 30 * 60_000, 2 * 60_000, 4
 	for slot, p := range s.payments.All() {
@@ -307,7 +307,7 @@ func (s *state) countProblems(e *event, problems *sales.Problems) {
 		}
 	}
 	for slot, x := range s.effects.All() {
-		// An outbox task that has been tried many times normally counts as stuck. A refund that is pending at the bank
+		// An effect that has been tried many times normally counts as stuck. A refund that is pending at the bank
 		// does not, because each of its tries only checks the refund's status.
 		atBank := x.isPendingAtBank()
 		switch stuck := x.State == holdfast.EffectDeadLettered || x.Tries >= triesStuck && !atBank; {
@@ -404,7 +404,7 @@ func (s *state) manualRefundsOf(order uint32) (views []ManualRefundView) {
 }
 
 // Progress counts the unfinished work for an event's orders, such as refunds after a cancellation. It scans all orders
-// and outbox tasks of the shard.
+// and effects of the shard.
 func (sv *StateView) Progress(id holdfast.EventID) (p holdfast.RefundProgress) {
 	s := &sv.state
 	for slot, o := range s.orders.All() {

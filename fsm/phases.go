@@ -73,7 +73,7 @@ const (
 	orderSweepChangesMax = 256    // orders changed per log entry
 	orderSweepScansMax   = 16_384 // orders scanned per log entry, including those of other events
 	// An order sweep, which notifies or refunds all buyers of an event, pauses while the event has orderSweepBacklogMax
-	// tasks due in the outbox. Without this limit, the refunds and emails of other events could be delayed for hours.
+	// effects due in the outbox. Without this limit, the refunds and emails of other events could be delayed for hours.
 	orderSweepBacklogMax = 1024
 )
 
@@ -108,8 +108,8 @@ func (e *event) isCancelledOrPostponed() bool {
 }
 
 // orderSweepMayContinue reports whether more buyers can be notified of the event's cancellation or postponement now.
-// This work pauses while the event has too many due tasks in the outbox. It never pauses for an event without a payment
-// provider, because there may be no worker that executes such an event's tasks.
+// This work pauses while the event has too many due effects in the outbox. It never pauses for an event without a
+// payment provider, because there may be no worker that executes such an event's effects.
 func (e *event) orderSweepMayContinue() bool {
 	return e.orderSweep.running() && (e.dueEffectCount < orderSweepBacklogMax || !e.paymentRules.Enabled())
 }

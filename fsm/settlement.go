@@ -10,7 +10,7 @@ import (
 )
 
 // This file handles what the payment provider and the workers report: unmatched payments, disputes, failed payments,
-// and the results of outbox tasks. An unmatched payment is money at the provider that no Sell has turned into an order.
+// and the results of effects. An unmatched payment is money at the provider that no Sell has turned into an order.
 
 // reportUnmatchedPayment handles a payment that exists at the provider but has no order. Payments are identified by the
 // provider's reference, so a repeated report is harmless, and a payment that does have an order is left alone.
@@ -368,7 +368,7 @@ func (m *Machine) closeReturnedPayment(payment uint32) {
 	}
 }
 
-// failEffect handles an outbox task that failed permanently. If the task was a check of a payment's status, failure
+// failEffect handles an effect that failed permanently. If the effect was a check of a payment's status, failure
 // means that the buyer never tried to pay. A failed refund is dead-lettered (set aside for an operator), and the money
 // is still owed to the buyer. A void (the cancellation of an authorisation) is also dead-lettered if it failed for an
 // unknown reason.
@@ -427,7 +427,7 @@ func (m *Machine) handleCaptureBeforeVoid(payment uint32, amount int64) {
 	m.captureUnmatched(payment, amount)
 }
 
-// retryEffect schedules an outbox task, such as a failed refund, to be tried again immediately.
+// retryEffect schedules an effect, such as a failed refund, to be tried again immediately.
 func (m *Machine) retryEffect(c *command.RetryEffect) holdfast.Outcome {
 	e := m.event(c.Event)
 	if e == nil {

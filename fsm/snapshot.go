@@ -379,10 +379,10 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 	}
 	m.orderCounts = nil
 	m.rebuildQueueIndexes()
-	m.orderByPaymentID = container.NewIndex(m.state.orders.Len(), nil)
+	m.orderByProviderPaymentID = container.NewIndex(m.state.orders.Len(), nil)
 	for slot, o := range m.state.orders.All() {
 		if o.Kind == command.SoldByPayment {
-			m.orderByPaymentID.Add(container.Hash(m.hashSeed, o.ref()), slot)
+			m.orderByProviderPaymentID.Add(container.Hash(m.hashSeed, o.ref()), slot)
 		}
 	}
 	m.holdByID = container.NewIndex(m.state.holds.Len(), nil)
@@ -410,7 +410,7 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 
 // rebuildPaymentIndexes recomputes the payment indexes and derived fields, which snapshots do not store.
 func (m *Machine) rebuildPaymentIndexes() {
-	m.paymentByID, m.paymentByAttempt = container.Index{}, container.NewIndex(m.state.payments.Len(), nil)
+	m.paymentByProviderPaymentID, m.paymentByAttempt = container.Index{}, container.NewIndex(m.state.payments.Len(), nil)
 	for slot, p := range m.state.payments.All() {
 		// Reset the payment's refund sums, because they are recomputed below. They can still hold old values if the
 		// event has just moved here from another shard.

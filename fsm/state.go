@@ -419,7 +419,7 @@ type effectRecord struct {
 	Kind        holdfast.EffectKind
 	State       holdfast.EffectState
 	Reason      holdfast.NotificationReason // what an email or webhook is about
-	BlocksSeats bool                        // whether seats stay unavailable to other buyers until this task is done
+	BlocksSeats bool                        // whether seats stay unavailable to other buyers until this effect is done
 	CodeBytes   uint8                       // length of Code
 	_           [3]uint8
 	Code        [errorCodeBytesMax]byte // error code of the last try

@@ -17,7 +17,7 @@ import (
 
 // This file runs the test scripts (transcripts) in testdata/payments. Each block of a script has commands, a line of
 // dashes, and the expected output. Each command is on its own line and is applied in its own log entry. The output
-// lists the results, seats, orders, payments, and pending outbox tasks in the order in which workers get them. Lines
+// lists the results, seats, orders, payments, and pending effects in the order in which workers get them. Lines
 // that begin with # are comments. Example commands:
 //
 //	rules fee-order=100 tax=1900 keep-fees promo=HALF:50%:2 …   puts the event on sale; its seats 1 to 9 cost 1000

@@ -21,8 +21,8 @@ type Stats struct {
 	Holds           int // holds that are not sold yet
 	Orders          int
 	Payments        int // payment attempts and unmatched payments
-	Effects         int // outbox tasks that are ready to run or scheduled for later
-	DeadLettered    int // outbox tasks that failed permanently and wait for an operator
+	Effects         int // effects that are ready to run or scheduled for later
+	DeadLettered    int // effects that failed permanently and wait for an operator
 	DedupEntries    int // outcomes in the deduplication table
 	DedupEntriesMax int
 }
@@ -116,7 +116,7 @@ func (m *Machine) Changes() []Change { return m.output.changes }
 func (m *Machine) HashRequested() bool { return m.output.hashRequested }
 
 // HasTimers reports whether anything is waiting for the hold clock to advance, such as a hold's deadline, a delayed
-// outbox task, or the expiry of a remembered command outcome. If so, the leader must write log entries regularly to
+// effect, or the expiry of a remembered command outcome. If so, the leader must write log entries regularly to
 // advance the clock. Otherwise the clock may stand still, even while a sale is open.
 func (m *Machine) HasTimers() bool {
 	return m.holdTimers.Len() > 0 || m.sessionTimers.Len() > 0 || m.delayedEffects.Len() > 0 || m.state.commandOutcomes.Len() > 0 ||

@@ -46,10 +46,10 @@ func (p *proposer) removeInFlight(i int) {
 
 // cacheMachineState copies the facts that the proposer needs from the state machine, so that the proposer never has to
 // lock the machine. It is called after each log entry is applied.
-func (p *proposer) cacheMachineState(expiriesPending bool, nextScheduledMs int64, dedupUsage tableUsage) {
+func (p *proposer) cacheMachineState(machineHasTimers bool, nextScheduledMs int64, dedupUsage tableUsage) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.expiriesPending, p.nextScheduledMs, p.dedupUsage = expiriesPending, nextScheduledMs, dedupUsage
+	p.machineHasTimers, p.nextScheduledMs, p.dedupUsage = machineHasTimers, nextScheduledMs, dedupUsage
 }
 
 // answerEntry replies to the commands and reads that were waiting for a log entry to be applied. If that entry is a new

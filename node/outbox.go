@@ -114,7 +114,8 @@ func (n *Node) PaymentAccounts(shard holdfast.ShardID) (accounts []holdfast.Paym
 }
 
 // GrantPermits tells a frontend's worker how many calls it may make to a payment provider without exceeding the
-// provider's rate limit: see outbox.Budgets. This node must be the leader of shard 0.
+// provider's rate limit: see outbox.Budgets. This node must lead the directory (shard 0), which keeps
+// these budgets.
 func (n *Node) GrantPermits(request outbox.PermitRequest) (grant outbox.PermitGrant, err error) {
 	err = n.withLeaderState(holdfast.Directory, func(state *leaderState, now time.Duration) { grant = state.budgets.Grant(now, request) })
 	return grant, err

@@ -56,7 +56,7 @@ func (p *proposer) untilNextEntry() time.Duration {
 		return time.Hour // nothing is due; p.wake interrupts the sleep
 	}
 	until := time.Hour
-	if p.expiriesPending {
+	if p.machineHasTimers {
 		until = p.tickInterval - p.stopwatch.SinceLastEntry(now)
 	}
 	// Wake up in time for the next scheduled change, such as the opening of a sale. Check at least once a second in
@@ -89,7 +89,7 @@ func (p *proposer) needsEmptyEntry(now time.Duration) bool {
 		return false // one empty entry at a time
 	}
 	readsWaiting := len(p.pendingReads) > 0
-	clockUpdateDue := p.expiriesPending && p.stopwatch.SinceLastEntry(now) >= p.tickInterval
+	clockUpdateDue := p.machineHasTimers && p.stopwatch.SinceLastEntry(now) >= p.tickInterval
 	return readsWaiting || clockUpdateDue || p.scheduledChangeDue()
 }
 

@@ -85,9 +85,9 @@ type proposer struct {
 	commitStats   commitStats         // throughput and latency, for the admission controller
 
 	// The next three fields are copied from the state machine after each log entry.
-	expiriesPending bool       // something, such as a hold, will expire, so entries must keep advancing the hold clock
-	nextScheduledMs int64      // Unix ms of the next scheduled change, such as the opening of a sale; 0 if none
-	dedupUsage      tableUsage // how full the deduplication table is
+	machineHasTimers bool       // something, such as a hold, will expire, so entries must keep advancing the hold clock
+	nextScheduledMs  int64      // Unix ms of the next scheduled change, such as the opening of a sale; 0 if none
+	dedupUsage       tableUsage // how full the deduplication table is
 
 	transferRefusalsSince time.Duration // Clock.Monotonic when a leadership transfer made Raft refuse entries, or 0
 	backOffUntil          time.Duration // Clock.Monotonic until which to wait after Raft has refused an entry

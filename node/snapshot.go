@@ -89,7 +89,7 @@ func (a *applier) Restore(from io.ReadCloser) error {
 		return err
 	}
 	// Read these values now, before other goroutines can access the machine.
-	index, expiriesPending, nextScheduledMs, dedupUsage := m.Index(), m.HasTimers(), m.NextScheduledMs(), m.dedupUsage()
+	index, machineHasTimers, nextScheduledMs, dedupUsage := m.Index(), m.HasTimers(), m.NextScheduledMs(), m.dedupUsage()
 	// If the snapshot is ahead of the archive, this node will never receive the log entries between the two. Write a
 	// checkpoint, a copy of the whole state, from which the archive can continue.
 	if index > a.archive.Last() {
@@ -105,7 +105,7 @@ func (a *applier) Restore(from io.ReadCloser) error {
 	a.machine, a.term = m, newest.Term
 	a.mu.Unlock()
 	a.feed.reset()
-	a.proposer.cacheMachineState(expiriesPending, nextScheduledMs, dedupUsage)
+	a.proposer.cacheMachineState(machineHasTimers, nextScheduledMs, dedupUsage)
 	a.snapshotSchedule.snapshotWritten(index, newest.Size, a.snapshotSchedule.appliedCounts())
 	if a.raftStarted.Load() {
 		a.onSnapshotInstalled(index)

@@ -52,8 +52,8 @@ func init() {
 		reflect.TypeFor[holdfast.BeaconKind](): oneOf(holdfast.BeaconChain),
 		reflect.TypeFor[holdfast.Kind]():       oneOf(holdfast.Kinds()...),
 		reflect.TypeFor[error]():               func(f *filler) any { return fmt.Errorf("cause %d", f.next()) },
-		// Each generated Clock is smaller than the previous one. Test cases declare their deadline fields before the
-		// field for the current time, so the deadlines always lie in the future.
+		// Fields are filled in the order of their declaration, and each Clock is earlier than the one before. So a test
+		// case must declare its deadlines before the current time, which puts them in the future.
 		reflect.TypeFor[holdfast.Clock]():      func(f *filler) any { return holdfast.Clock(1e12 - 1_234_567*f.next()) },
 		reflect.TypeFor[holdfast.ShardID]():    func(f *filler) any { return holdfast.ShardID(1 + f.next()%shardsMax) },
 		reflect.TypeFor[command.SaleKind]():    oneOf(command.SoldByPayment, command.SoldWithoutCharge, command.SoldByInvoice),

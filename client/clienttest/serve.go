@@ -293,7 +293,7 @@ func (m *member) Watch(q *api.WatchRequest, stream grpc.ServerStreamingServer[ap
 }
 
 // changesSince returns an event's changes starting at the given revision, or its full state if the revision is 0. If
-// there are no changes yet, it returns an empty heartbeat message if idle is true, and nil otherwise.
+// there are no changes, it returns nil. With idle set, it returns an empty message instead, as a heartbeat.
 func (s *shard) changesSince(id holdfast.EventID, from holdfast.Revision, logPosition *api.LogPosition, idle bool) (*api.Changes, error) {
 	e, ok := s.machine.Event(id)
 	if !ok {

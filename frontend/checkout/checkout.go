@@ -27,9 +27,9 @@ type BuyerDetails struct {
 	Mail, Name, PromoCode, Language string
 	Answers                         map[string]string // answers to the organizer's questions, keyed by AnswerKey
 
-	// AfterPromoCheck is an optional callback that Begin calls once it has accepted PromoCode, before the slow call to
-	// the payment provider. The frontend uses it to stop counting this code toward its limit on wrong guesses.
-	AfterPromoCheck func()
+	// To limit guessing, the frontend counts every promotion code as a wrong guess in advance. Begin calls the optional
+	// OnPromoAccepted if the code was right, so that the frontend can undo this without waiting for the provider.
+	OnPromoAccepted func()
 }
 
 // BeginResult is the result of starting a checkout. It has either the ClientSecret that the browser needs in order to
@@ -55,9 +55,8 @@ func (s *Service) HoldOfBuyer(ctx context.Context, event client.EventRef, buyer 
 // the provider. If the total is zero, it sells the seats at once. If an attempt is already in progress, Begin returns
 // that one, unless a promotion code changes the total.
 //
-// Browsers and proxies repeat requests, sometimes minutes later, when the buyer has cancelled the payment or changed
-// the seats. Such a duplicate has the same idempotency key, and the shard refuses to start a second attempt under that
-// key. If the first attempt has ended by then, the caller gets ErrAttemptFailed. retries.go has the details.
+// A duplicate of a request can arrive minutes after the original. By then the buyer may have cancelled the payment, so
+// the duplicate must not start a new one. Begin recognises it by its idempotency key: see retries.go.
 func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer holdfast.BuyerID, id holdfast.HoldID, details BuyerDetails, idempotencyKey string) (BeginResult, error) {
 	requestedAt := s.Now()
 	latencyStart := time.Now() // real time, even if a test has replaced s.Now
@@ -99,10 +98,12 @@ func (p *purchase) begin(ctx context.Context) (err error) {
 	p.newQuote, err = p.Quote(ctx, p.event, p.result.Hold, p.details.PromoCode)
 	p.result.Quote, p.request.Amount = p.newQuote, p.newQuote.Total
 	if err != nil {
-		return p.failAndBlockDuplicates(ctx, err) // for example, the promotion code is unknown
+		// The promotion code may be used up, for example. A duplicate of this request must fail too, even if the code
+		// is available again by then.
+		return p.failAndBlockDuplicates(ctx, err)
 	}
-	if p.details.AfterPromoCheck != nil {
-		p.details.AfterPromoCheck()
+	if p.details.OnPromoAccepted != nil {
+		p.details.OnPromoAccepted()
 	}
 	if p.needsNewAttempt() {
 		if err := p.prepareNewAttempt(ctx); err != nil {
@@ -163,39 +164,51 @@ func (p *purchase) startPayment(ctx context.Context) (err error) {
 		return ErrUnavailable
 	}
 	p.request.Capture = p.Payments.ProviderInfo().Methods.CaptureMethod(p.newQuote.Total.Currency)
-	prepared := p.result.Hold // in the state "held" if prepareNewAttempt has run
-	if prepared.State == holdfast.HoldHeld {
-		if err := p.recordNewAttempt(ctx); err != nil {
-			return err
-		}
+	if p.result.Hold.State == holdfast.HoldHeld {
+		err = p.startAttempt(ctx)
+	} else {
+		err = p.resumeAttempt(ctx)
 	}
-	attempt := p.CurrentAttempt(p.event, p.result.Hold)
-	attempt.prefill(prepared, p.request.Capture) // an optimization that avoids one read
-	p.result.ClientSecret, err = p.Payments.Create(ctx, attempt)
-	if err == nil && prepared.State == holdfast.HoldPaying {
-		// This request reused an existing payment attempt, so no command has stored the request's idempotency key in
-		// the cluster yet. Store it now.
-		return p.recordIdempotencyKey(ctx, p.request, prepared.Attempt)
+	if errors.Is(err, ErrAttemptFailed) {
+		// The provider has cancelled that payment, but the buyer still has the seats.
+		return p.startAttempt(ctx)
 	}
-	if !errors.Is(err, ErrAttemptFailed) {
-		return err
-	}
-	// The provider has cancelled the current payment. The buyer still has the seats, so start another payment attempt.
-	// If this request is only a retry, the shard refuses the new attempt.
-	if err := p.recordNewAttempt(ctx); err != nil {
-		return err
-	}
-	p.result.ClientSecret, err = p.Payments.Create(ctx, p.CurrentAttempt(p.event, p.result.Hold))
 	return err
 }
 
-// recordNewAttempt tells the shard that a new payment attempt for the hold has begun.
-func (p *purchase) recordNewAttempt(ctx context.Context) (err error) {
-	requestedAt := p.Now()
-	p.result.Quote, p.request.Attempt = p.newQuote, p.result.Hold.Attempt+1
+// startAttempt records the hold's next attempt in the shard, and creates its payment at the provider.
+func (p *purchase) startAttempt(ctx context.Context) (err error) {
+	requestedAt, hold := p.Now(), p.result.Hold
+	p.result.Quote, p.request.Attempt = p.newQuote, hold.Attempt+1
 	p.result.Hold, err = p.Client.BeginPayment(ctx, p.request)
 	p.result.Expires = requestedAt.Add(p.result.Hold.TimeLeft())
+	if err != nil {
+		return err
+	}
+	p.result.ClientSecret, err = p.Payments.Create(ctx, p.startedAttempt(hold.Quote))
 	return err
+}
+
+// resumeAttempt fetches the client secret of the attempt that is already in progress.
+func (p *purchase) resumeAttempt(ctx context.Context) (err error) {
+	hold := p.result.Hold
+	p.result.ClientSecret, err = p.Payments.Create(ctx, p.CurrentAttempt(p.event, hold))
+	if err != nil || hold.State != holdfast.HoldPaying {
+		return err
+	}
+	// This request sends no BeginPayment, so the shard would otherwise not recognise its duplicates.
+	return p.recordIdempotencyKey(ctx, p.request, hold.Attempt)
+}
+
+// startedAttempt returns the attempt that startAttempt has just recorded. Payments.Create needs the event's account at
+// the provider. If the shard's quote for the hold is known, it names that account, and Create need not look it up.
+func (p *purchase) startedAttempt(quote *client.Quote) Attempt {
+	attempt := p.CurrentAttempt(p.event, p.result.Hold)
+	if quote != nil {
+		attempt.quote = new(*quote)
+		attempt.quote.CaptureMethod = p.request.Capture
+	}
+	return attempt
 }
 
 var errNotBegun = apierror.New(http.StatusConflict, "payment_not_begun", "no payment has begun for this hold; begin it at the checkout")

@@ -84,15 +84,6 @@ type Attempt struct {
 	quote *client.Quote
 }
 
-// prefill caches the hold's price quote and provider account in the attempt, so that Create need not read them from the
-// shard again. It does nothing if the hold has no quote.
-func (a *Attempt) prefill(hold client.Hold, capture holdfast.CaptureMethod) {
-	if hold.Quote != nil {
-		a.quote = new(*hold.Quote)
-		a.quote.CaptureMethod = capture
-	}
-}
-
 // CurrentAttempt returns the current attempt to pay for a hold.
 func (s *Service) CurrentAttempt(event *eventcache.Event, h client.Hold) Attempt {
 	// Payment methods that charge immediately have a separate time limit for paying. The method is unknown here, so use

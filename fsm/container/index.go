@@ -182,8 +182,8 @@ func (t *hashTable) home(hash uint64) uint32 {
 	return uint32(hash >> 32 * uint64(t.size) >> 32)
 }
 
-// find returns the first slot that is stored under hash and for which hasKey returns true. at is the position of its
-// cell. Both are 0 if there is no such slot.
+// find returns the first record number (slot) that is stored under hash and for which hasKey returns true. It also
+// returns where in the table that number is stored. Both results are 0 if there is no match.
 func (t *hashTable) find(hash uint64, hasKey func(slot uint32) bool) (slot, at uint32) {
 	hash >>= 32
 	i := t.home(hash << 32)
