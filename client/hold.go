@@ -70,9 +70,9 @@ type PaymentRequest struct {
 	// payment rules.
 	Amount holdfast.Money
 	// The remaining fields apply only if the event has payment settings (command.PaymentRules).
-	Capture  holdfast.CaptureMethod // defaults to CaptureManual
-	Promo    holdfast.PromoCode
-	MailHash holdfast.MailHash // identifies the email address that gets the receipt
+	CaptureMethod holdfast.CaptureMethod // defaults to CaptureManual
+	Promo         holdfast.PromoCode
+	MailHash      holdfast.MailHash // identifies the email address that gets the receipt
 }
 
 // SellRequest turns a hold into an order. Attempt, Amount and Payment must match the hold's current payment attempt:
@@ -197,7 +197,7 @@ func (c *Client) Release(ctx context.Context, req HoldRef) error {
 func (c *Client) BeginPayment(ctx context.Context, req PaymentRequest) (Hold, error) {
 	result, err := c.submit(ctx, "begin payment", req.Event,
 		&command.BeginPayment{Header: buyerHeader(req.CommandID, req.IdempotencyKey, command.KindBeginPayment, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold, Attempt: req.Attempt, Amount: req.Amount,
-			Capture: req.Capture, Promo: req.Promo, MailHash: req.MailHash})
+			Capture: req.CaptureMethod, Promo: req.Promo, MailHash: req.MailHash})
 	return c.holdFromResult(ctx, &result, err, req.Buyer, holdfast.HoldPaying)
 }
 

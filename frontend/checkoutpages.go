@@ -103,8 +103,8 @@ func (p *pageRequest) writeCheckout(v page.CheckoutView, h client.Hold) error {
 	if v.Total.AmountMinor > 0 && s.cfg.Payments != nil {
 		v.Pay = s.payView(s.cfg.PublicURL+"/e/"+p.event.Ref.Name+"/checkout", v.Total.Currency)
 		if v.State == page.CheckoutPaying {
-			// A payment is already in progress at the provider, so Create returns it instead of making a new one.
-			v.Pay.ClientSecret, err = s.cfg.Payments.Create(ctx, s.checkout.CurrentAttempt(p.event, h))
+			// A payment is already in progress at the provider, so GetOrCreate returns it instead of making a new one.
+			v.Pay.ClientSecret, err = s.cfg.Payments.GetOrCreate(ctx, s.checkout.CurrentAttempt(p.event, h))
 			if errors.Is(err, checkout.ErrAttemptFailed) {
 				// The payment has failed. Show the checkout form again, so that the buyer can start a new payment.
 				v.State, v.Total, v.LineItems = page.CheckoutDetails, quote.Total, p.lineItems(quote.LineItems)
@@ -296,7 +296,7 @@ func (s *Server) payAgainPage(r *request, order client.Order) error {
 		return r.seeOther(orderPath)
 	}
 	pay := s.payView(s.cfg.PublicURL+payAgainPath(r.event.Ref.ID, order.ID, token), h.Amount.Currency)
-	if pay.ClientSecret, err = s.cfg.Payments.Create(r.Context(), s.checkout.PayAgainAttempt(r.event, h)); err != nil {
+	if pay.ClientSecret, err = s.cfg.Payments.GetOrCreate(r.Context(), s.checkout.PayAgainAttempt(r.event, h)); err != nil {
 		s.setErrorNotice(r, err)
 		return r.seeOther(orderPath)
 	}

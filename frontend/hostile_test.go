@@ -157,7 +157,7 @@ type watchedPayments struct {
 	begin func()
 }
 
-func (p watchedPayments) Create(context.Context, checkout.Attempt) (string, error) {
+func (p watchedPayments) GetOrCreate(context.Context, checkout.Attempt) (string, error) {
 	p.begin()
 	return "secret", nil
 }

@@ -299,9 +299,9 @@ type slow struct {
 	clock *testClock
 }
 
-func (s slow) Create(ctx context.Context, p checkout.Attempt) (string, error) {
+func (s slow) GetOrCreate(ctx context.Context, p checkout.Attempt) (string, error) {
 	s.clock.advance(4 * time.Second)
-	return s.Payments.Create(ctx, p)
+	return s.Payments.GetOrCreate(ctx, p)
 }
 
 func (s slow) CheckStatus(ctx context.Context, a checkout.Attempt) (checkout.PaymentStatus, error) {

@@ -51,7 +51,9 @@ func (unpaidPayments) ProviderInfo() checkout.ProviderInfo {
 	return checkout.ProviderInfo{Name: "sandbox"}
 }
 
-func (unpaidPayments) Create(context.Context, checkout.Attempt) (string, error) { return "secret", nil }
+func (unpaidPayments) GetOrCreate(context.Context, checkout.Attempt) (string, error) {
+	return "secret", nil
+}
 
 func newRepeatWorld(t *testing.T) *repeatWorld {
 	spec := pricedSpec()

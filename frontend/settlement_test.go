@@ -50,7 +50,7 @@ func TestOnlyFrontendsOfTheClusterAreSettledFor(t *testing.T) {
 		return c
 	}
 	begin := func(c *checkout.ForwardedPayments) error {
-		_, err := c.Create(t.Context(), checkout.Attempt{Event: g.event, Hold: holdfast.HoldID{1}, Number: 1, Amount: holdfast.Money{AmountMinor: 100, Currency: "eur"}, EarliestStart: time.Now()})
+		_, err := c.GetOrCreate(t.Context(), checkout.Attempt{Event: g.event, Hold: holdfast.HoldID{1}, Number: 1, Amount: holdfast.Money{AmountMinor: 100, Currency: "eur"}, EarliestStart: time.Now()})
 		return err
 	}
 	key := testSecrets.SettlementKeys

@@ -96,22 +96,22 @@ type Machine struct {
 	orderCounts     orderCounts             // number of orders of each buyer
 
 	// A buyer who lets a hold expire must wait for a cool-down before holding seats again. coolDownsEndAt is when the
-	// last of these waits ends; the hold clock must keep running until then.
+	// last of these waits ends.
 	coolDownsEndAt holdfast.Clock
 	// orderSweepRunning is true while the shard goes through the orders of a cancelled or postponed event, to refund or
 	// inform their buyers.
 	orderSweepRunning bool
-
-	// rulesVersion is read from the log entry that is being applied, and selects a version of the state machine's
-	// logic. A condition such as m.rulesVersion >= 3 guards newer behaviour, so that an old log gives the same results
-	// as before.
-	rulesVersion uint8
 
 	// The remaining fields can differ between replicas, or matter only while an entry is applied.
 
 	expiredHoldCount uint64 // number of holds that expired since New or Restore
 
 	hashSeed uint64 // seed of the lookup tables; it affects their layout, but no result
+
+	// rulesVersion is read from the log entry that is being applied, and selects a version of the state machine's
+	// logic. A condition such as m.rulesVersion >= 3 guards newer behaviour, so that an old log gives the same results
+	// as before.
+	rulesVersion uint8
 
 	output applyOutput // results of the current entry
 	author string      // the organizer or operator who sent the current command; empty for buyers
@@ -152,15 +152,14 @@ const NoSeat holdfast.SeatIndex = 0xFFFF_FFFF
 // old builds lack this version. After such a snapshot is loaded, the result is 0 until the next entry is applied.
 func (m *Machine) RulesVersion() uint8 { return m.rulesVersion }
 
-// ExpiredHolds returns how many holds have expired since the machine was created or restored. The count can differ
-// between replicas.
+// ExpiredHolds returns how many holds have expired since this process created or restored the machine.
 func (m *Machine) ExpiredHolds() uint64 { return m.expiredHoldCount }
 
 // clockFromMs converts milliseconds to the hold clock's microseconds.
 func clockFromMs(ms uint32) holdfast.Clock { return holdfast.Clock(ms) * 1000 }
 
 // orderCounts holds each buyer's number of orders, including refunded and cancelled ones, at the same index as the
-// buyer's record. The counts are kept outside buyerRecord so that it still fits in one cache line.
+// buyer's record. The counts are kept outside buyerRecord, which must fit in one cache line.
 type orderCounts []uint32
 
 func (c orderCounts) get(buyerSlot uint32) uint32 {

@@ -212,7 +212,7 @@ func (p *proposer) setDiskStalled(stalled bool) (wasLeading bool) {
 	p.diskStalled = stalled
 	if stalled {
 		wasLeading = p.leading
-		p.fencedByDiskStall, p.barrierProposed, p.serving = true, false, false
+		p.pausedForDiskStall, p.barrierProposed, p.serving = true, false, false
 		p.leaderEpoch++
 		batches, reads, p.pendingReads = p.queue.drain(), p.pendingReads, nil
 		for _, e := range p.inFlight {

@@ -75,7 +75,7 @@ func (p *proposer) scheduledChangeDue() bool {
 
 // mayPropose reports whether a new entry may be proposed now. The caller must hold p.mu.
 func (p *proposer) mayPropose(now time.Duration) bool {
-	suspended := p.pausedForTransfer || p.fencedByDiskStall
+	suspended := p.pausedForTransfer || p.pausedForDiskStall
 	pipelineFull := len(p.inFlight) >= p.limits.inFlightMax
 	awaitingBarrier := p.barrierProposed && !p.serving
 	backingOff := p.backOffUntil > now // Raft has just refused an entry
@@ -158,7 +158,7 @@ func (p *proposer) propose(e *entry) {
 		size += len(e.batches[i].Commands)
 	}
 	// During a rolling upgrade, old and new builds must apply the entry by the same rules (see package upgrade).
-	rulesVersion := p.clusterVersion.Get()
+	rulesVersion := p.clusterVersion.Get() // "cluster version" is the operator's name for this number
 	data := command.BeginEntryAtVersion(make([]byte, 0, size), rulesVersion)
 	var authors []command.AuthorRange // which organizer or operator sent which commands, for the audit log
 	firstCommand, author := uint32(0), ""

@@ -75,10 +75,10 @@ type proposer struct {
 	term              uint64 // term of the barrier entry
 	pausedForTransfer bool   // true during a leadership transfer, which stops packing
 
-	// A disk stall sets both flags below. diskStalled is cleared as soon as the write returns. fencedByDiskStall is
+	// A disk stall sets both flags below. diskStalled is cleared as soon as the write returns. pausedForDiskStall is
 	// cleared later, by resumeLeadership, which gives the node time to hand leadership to another member.
-	diskStalled       bool // a write to the Raft log is hanging
-	fencedByDiskStall bool // this node refuses requests and proposes nothing, even if it is still Raft's leader
+	diskStalled        bool // a write to the Raft log is hanging
+	pausedForDiskStall bool // this node refuses requests and proposes nothing, even if it is still Raft's leader
 
 	emptyInFlight int                 // number of entries in flight that have no commands
 	stopwatch     holdclock.Stopwatch // measures the time that each entry adds to the hold clock
@@ -185,7 +185,7 @@ func (p *proposer) checkReady() error {
 	if !p.leading {
 		return p.notLeaderError()
 	}
-	if p.fencedByDiskStall {
+	if p.pausedForDiskStall {
 		return p.diskStallError()
 	}
 	return nil
@@ -287,12 +287,12 @@ func (p *proposer) resume() {
 	p.notify()
 }
 
-// isFencedByDiskStall reports whether this node has stopped acting as leader because its disk stalled. Raft may still
+// isPausedForDiskStall reports whether this node has stopped acting as leader because its disk stalled. Raft may still
 // consider it the leader.
-func (p *proposer) isFencedByDiskStall() bool {
+func (p *proposer) isPausedForDiskStall() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.fencedByDiskStall
+	return p.pausedForDiskStall
 }
 
 // resumeLeadership allows this node to lead again once its disk has recovered from a stall. It has no effect while the
@@ -300,7 +300,7 @@ func (p *proposer) isFencedByDiskStall() bool {
 // newly elected leader does.
 func (p *proposer) resumeLeadership() {
 	p.mu.Lock()
-	p.fencedByDiskStall = p.diskStalled
+	p.pausedForDiskStall = p.diskStalled
 	p.mu.Unlock()
 	p.notify()
 }

@@ -89,7 +89,7 @@ func (n *Node) openGroup(s *shard) (*group, error) {
 	}
 	g.createComponents(n.limits, n.machineKind(s.id), n.snapshotDelayPercent(), n.cfg.SnapshotEntries)
 	g.transport = n.mux.Transport(s.id, raftlog.New(n.log.With("shard", uint32(s.id))))
-	g.transport.Muted = g.proposer.isFencedByDiskStall
+	g.transport.Muted = g.proposer.isPausedForDiskStall
 	if err := g.start(); err != nil {
 		g.transport.Close()
 		stores.Close()

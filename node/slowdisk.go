@@ -55,7 +55,7 @@ func (g *group) onAppendDone(took time.Duration) {
 
 // resumeLeadership lets this node lead again after a disk stall. It has no effect until the disk has responded.
 func (g *group) resumeLeadership() {
-	if g.proposer.isFencedByDiskStall() {
+	if g.proposer.isPausedForDiskStall() {
 		g.proposer.resumeLeadership()
 	}
 }

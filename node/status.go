@@ -205,7 +205,7 @@ func (n *Node) Routes() Routes {
 // leader returns the id and client address of the group's leader, if it is known.
 func (g *group) leader() (id, clientAddress string) {
 	_, leader := g.raft.LeaderWithID()
-	if leader == "" || string(leader) == g.nodeID && g.proposer.isFencedByDiskStall() {
+	if leader == "" || string(leader) == g.nodeID && g.proposer.isPausedForDiskStall() {
 		return "", ""
 	}
 	peer, _ := g.peers.ByID(leader)
@@ -221,7 +221,7 @@ func (g *group) status() ShardStatus {
 	switch state := g.raft.State(); {
 	case state == raft.Shutdown:
 		s.Role = "stopped"
-	case state == raft.Leader && g.proposer.isFencedByDiskStall():
+	case state == raft.Leader && g.proposer.isPausedForDiskStall():
 		s.Role = "stalled"
 	}
 	at, err := g.applier.withMachine(func(m machine) {

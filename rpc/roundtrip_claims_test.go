@@ -64,7 +64,7 @@ func testHolds(t *testing.T, w *wire) {
 	}, nothing)
 	claims(t, w, (*client.Client).BeginPayment, func(q client.PaymentRequest) command.Command {
 		return &command.BeginPayment{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindBeginPayment, q.Buyer, q.Hold), Buyer: q.Buyer, Hold: q.Hold, Attempt: q.Attempt,
-			Amount: q.Amount, Capture: q.Capture, Promo: q.Promo, MailHash: q.MailHash}
+			Amount: q.Amount, Capture: q.CaptureMethod, Promo: q.Promo, MailHash: q.MailHash}
 	}, func(q client.PaymentRequest, d decided) client.Hold {
 		if d.Result.Repeated {
 			return heldBy(q.Event, q.Buyer, holdfast.HoldHeld, d)

@@ -27,8 +27,8 @@ type BuyerDetails struct {
 	Mail, Name, PromoCode, Language string
 	Answers                         map[string]string // answers to the organizer's questions, keyed by AnswerKey
 
-	// To limit guessing, the frontend counts every promotion code as a wrong guess in advance. Begin calls the optional
-	// OnPromoAccepted if the code was right, so that the frontend can undo this without waiting for the provider.
+	// OnPromoAccepted is an optional callback for the frontend's rate limit on wrong codes. Begin calls it as soon as
+	// PromoCode has passed the check.
 	OnPromoAccepted func()
 }
 
@@ -98,8 +98,8 @@ func (p *purchase) begin(ctx context.Context) (err error) {
 	p.newQuote, err = p.Quote(ctx, p.event, p.result.Hold, p.details.PromoCode)
 	p.result.Quote, p.request.Amount = p.newQuote, p.newQuote.Total
 	if err != nil {
-		// The promotion code may be used up, for example. A duplicate of this request must fail too, even if the code
-		// is available again by then.
+		// Quote fails if the promotion code is used up, for example. The buyer is told so, and does not expect a late
+		// duplicate of this request to start a payment after all.
 		return p.failAndBlockDuplicates(ctx, err)
 	}
 	if p.details.OnPromoAccepted != nil {
@@ -163,7 +163,8 @@ func (p *purchase) startPayment(ctx context.Context) (err error) {
 	if p.Payments == nil || !p.event.Spec().PaymentRules.Enabled() {
 		return ErrUnavailable
 	}
-	p.request.Capture = p.Payments.ProviderInfo().Methods.CaptureMethod(p.newQuote.Total.Currency)
+	// Cards are authorised now and captured later. Some other payment methods, in some currencies, charge at once.
+	p.request.CaptureMethod = p.Payments.ProviderInfo().Methods.CaptureMethod(p.newQuote.Total.Currency)
 	if p.result.Hold.State == holdfast.HoldHeld {
 		err = p.startAttempt(ctx)
 	} else {
@@ -185,30 +186,22 @@ func (p *purchase) startAttempt(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	p.result.ClientSecret, err = p.Payments.Create(ctx, p.startedAttempt(hold.Quote))
+	p.result.ClientSecret, err = p.createPayment(ctx, hold)
 	return err
 }
 
 // resumeAttempt fetches the client secret of the attempt that is already in progress.
 func (p *purchase) resumeAttempt(ctx context.Context) (err error) {
 	hold := p.result.Hold
-	p.result.ClientSecret, err = p.Payments.Create(ctx, p.CurrentAttempt(p.event, hold))
-	if err != nil || hold.State != holdfast.HoldPaying {
+	p.result.ClientSecret, err = p.Payments.GetOrCreate(ctx, p.CurrentAttempt(p.event, hold))
+	if err != nil {
 		return err
+	}
+	if hold.State != holdfast.HoldPaying { // the time to pay is over, so a duplicate cannot start an attempt either
+		return nil
 	}
 	// This request sends no BeginPayment, so the shard would otherwise not recognise its duplicates.
 	return p.recordIdempotencyKey(ctx, p.request, hold.Attempt)
-}
-
-// startedAttempt returns the attempt that startAttempt has just recorded. Payments.Create needs the event's account at
-// the provider. If the shard's quote for the hold is known, it names that account, and Create need not look it up.
-func (p *purchase) startedAttempt(quote *client.Quote) Attempt {
-	attempt := p.CurrentAttempt(p.event, p.result.Hold)
-	if quote != nil {
-		attempt.quote = new(*quote)
-		attempt.quote.CaptureMethod = p.request.Capture
-	}
-	return attempt
 }
 
 var errNotBegun = apierror.New(http.StatusConflict, "payment_not_begun", "no payment has begun for this hold; begin it at the checkout")

@@ -43,11 +43,12 @@ func (s *DirectPayments) Collectors() []prometheus.Collector { return s.worker.C
 // ProviderInfo returns what browsers need to know about the provider.
 func (s *DirectPayments) ProviderInfo() ProviderInfo { return s.info }
 
-// Create creates the provider's payment for an attempt, or finds the existing one.
+// GetOrCreate creates the provider's payment for an attempt, or finds the existing one.
 //
-// If this process has just started the attempt, Create does not store the payment's id in the shard yet, which saves a
-// write. The id cannot get lost, because the provider returns the same payment if it is asked to create it again.
-func (s *DirectPayments) Create(ctx context.Context, a Attempt) (clientSecret string, err error) {
+// If this process has just started the attempt, GetOrCreate does not store the payment's id in the shard yet, which
+// saves a write. The id cannot get lost, because the provider returns the same payment if it is asked to create it
+// again.
+func (s *DirectPayments) GetOrCreate(ctx context.Context, a Attempt) (clientSecret string, err error) {
 	p, _, err := s.createAtProvider(ctx, a)
 	if err != nil {
 		return "", buyerError(err)

@@ -101,8 +101,8 @@ func messageOf(a Attempt) attemptMessage {
 // ProviderInfo returns what browsers need to know about the payment provider.
 func (c *ForwardedPayments) ProviderInfo() ProviderInfo { return c.info }
 
-// Create creates the provider's payment for a buyer's attempt to pay, or finds the one that already exists.
-func (c *ForwardedPayments) Create(ctx context.Context, a Attempt) (clientSecret string, err error) {
+// GetOrCreate creates the provider's payment for a buyer's attempt to pay, or finds the one that already exists.
+func (c *ForwardedPayments) GetOrCreate(ctx context.Context, a Attempt) (clientSecret string, err error) {
 	var r ForwardedResponse
 	err = c.call(ctx, actionBegin, messageOf(a), &r)
 	return r.ClientSecret, err
@@ -243,7 +243,7 @@ func HandleForwardedRequest(r *http.Request, payments Payments, keys mac.Keys, n
 	attempt := Attempt{Event: event, Hold: hold, Number: holdfast.Attempt(message.Attempt), Amount: message.Amount, EarliestStart: time.UnixMilli(message.SinceMs), Methods: message.Methods, Mode: holdfast.PaymentMode(message.Mode)}
 	switch action {
 	case actionBegin:
-		response.ClientSecret, err = payments.Create(r.Context(), attempt)
+		response.ClientSecret, err = payments.GetOrCreate(r.Context(), attempt)
 	case actionCheck:
 		var status PaymentStatus
 		status, err = payments.CheckStatus(r.Context(), attempt)

@@ -33,10 +33,10 @@ func LimitConcurrency(p Payments, max int64) *LimitedPayments {
 		Webhooks: &overload.ServiceLimiter{Name: "payment_webhooks", CallsMax: max/4 + 1, Timeout: webhookTimeout, ErrBusy: busy}}
 }
 
-// Create creates the provider's payment for an attempt, or returns the existing one.
-func (b *LimitedPayments) Create(ctx context.Context, a Attempt) (clientSecret string, err error) {
+// GetOrCreate creates the provider's payment for an attempt, or returns the existing one.
+func (b *LimitedPayments) GetOrCreate(ctx context.Context, a Attempt) (clientSecret string, err error) {
 	err = b.Buyers.Do(ctx, func(ctx context.Context) (err error) {
-		clientSecret, err = b.Payments.Create(ctx, a)
+		clientSecret, err = b.Payments.GetOrCreate(ctx, a)
 		return err
 	})
 	return clientSecret, err

@@ -32,8 +32,8 @@ func (s *Service) PayAgain(ctx context.Context, event *eventcache.Event, o clien
 		return result, err
 	}
 	request := client.PaymentRequest{IdempotencyKey: idempotencyKey, Event: event.Ref, Buyer: o.Buyer, Hold: result.Hold.ID,
-		Amount: result.Hold.Amount, MailHash: o.MailHash, Capture: s.Payments.ProviderInfo().Methods.CaptureMethod(o.Amount.Currency)}
-	result.ClientSecret, err = s.Payments.Create(ctx, s.PayAgainAttempt(event, result.Hold))
+		Amount: result.Hold.Amount, MailHash: o.MailHash, CaptureMethod: s.Payments.ProviderInfo().Methods.CaptureMethod(o.Amount.Currency)}
+	result.ClientSecret, err = s.Payments.GetOrCreate(ctx, s.PayAgainAttempt(event, result.Hold))
 	if err == nil {
 		err = s.recordIdempotencyKey(ctx, request, result.Hold.Attempt)
 	} else if errors.Is(err, ErrAttemptFailed) {
@@ -46,7 +46,7 @@ func (s *Service) PayAgain(ctx context.Context, event *eventcache.Event, o clien
 		if result.Hold, err = s.Client.BeginPayment(ctx, request); err != nil {
 			return result, explainReusedKey(err)
 		}
-		result.ClientSecret, err = s.Payments.Create(ctx, s.PayAgainAttempt(event, result.Hold))
+		result.ClientSecret, err = s.Payments.GetOrCreate(ctx, s.PayAgainAttempt(event, result.Hold))
 	}
 	result.Expires, result.Quote = requestedAt.Add(result.Hold.Remaining), QuoteOfAmountDue(result.Hold)
 	return result, err

@@ -23,7 +23,6 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/frontend/apierror"
-	"github.com/holdfast-db/holdfast/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/payment"
 )
 
@@ -31,9 +30,9 @@ import (
 type Payments interface {
 	// ProviderInfo returns what browsers need to know about the provider.
 	ProviderInfo() ProviderInfo
-	// Create creates the provider's payment for an attempt, unless it already exists, and returns the secret that the
-	// browser needs in order to pay. It returns ErrAttemptFailed if that payment has failed or was cancelled.
-	Create(ctx context.Context, a Attempt) (clientSecret string, err error)
+	// GetOrCreate creates the provider's payment for an attempt, unless it already exists, and returns the secret that
+	// the browser needs in order to pay. It returns ErrAttemptFailed if that payment has failed or was cancelled.
+	GetOrCreate(ctx context.Context, a Attempt) (clientSecret string, err error)
 	// CheckStatus asks the provider for the status of an attempt, and records it in the shard. If the buyer has paid,
 	// this creates the order.
 	CheckStatus(ctx context.Context, a Attempt) (PaymentStatus, error)
@@ -82,27 +81,6 @@ type Attempt struct {
 	// quote has the settings needed to create the payment, such as the provider account. It is set only if this process
 	// has just read them from the shard. It is always nil in an attempt forwarded by another frontend.
 	quote *client.Quote
-}
-
-// CurrentAttempt returns the current attempt to pay for a hold.
-func (s *Service) CurrentAttempt(event *eventcache.Event, h client.Hold) Attempt {
-	// Payment methods that charge immediately have a separate time limit for paying. The method is unknown here, so use
-	// the longer of the two limits.
-	spec := event.Spec()
-	return s.attemptOf(event, h, max(spec.Rules.WithDefaults().PayWindowMs, spec.PaymentRules.WithDefaults().AutoCaptureWindowMs))
-}
-
-// attemptOf returns the hold's current payment attempt. windowMs is the total time allowed for paying.
-func (s *Service) attemptOf(event *eventcache.Event, h client.Hold, windowMs uint32) Attempt {
-	// The hold does not record when the attempt began, so derive its maximum age from the time remaining. Add
-	// PaymentGracePeriod, because h.Remaining jumps back up to that value when the payment deadline passes.
-	elapsedMax := max(time.Duration(windowMs)*time.Millisecond-h.Remaining, 0) + holdfast.PaymentGracePeriod
-	a := Attempt{Event: event.Ref, Hold: h.ID, Number: h.Attempt, Amount: h.Amount, EarliestStart: s.Now().Add(-elapsedMax)}
-	if s.Payments != nil {
-		provider := s.Payments.ProviderInfo()
-		a.Methods, a.Mode = provider.Methods, provider.Mode()
-	}
-	return a
 }
 
 // PaymentStatus is the result of checking an attempt.

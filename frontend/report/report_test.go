@@ -72,7 +72,7 @@ func (s *theatre) total(h client.HoldRef) holdfast.Money {
 
 func (s *theatre) beginPayment(h client.HoldRef, how holdfast.CaptureMethod) client.Hold {
 	return must(s.client.BeginPayment(s.Context(), client.PaymentRequest{Event: s.event, Buyer: h.Buyer, Hold: h.Hold,
-		Attempt: 1, Amount: s.total(h), Capture: how}))
+		Attempt: 1, Amount: s.total(h), CaptureMethod: how}))
 }
 
 func (s *theatre) buy(h client.HoldRef, name string, answers ...person.Answer) holdfast.OrderID {

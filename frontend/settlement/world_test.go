@@ -242,7 +242,7 @@ func (w *world) attempt(ctx context.Context, b *begun, number holdfast.Attempt, 
 	}
 	since := time.Now()
 	if _, err := w.client.BeginPayment(ctx, client.PaymentRequest{Event: w.event, Buyer: b.hold.Buyer, Hold: b.hold.ID, Attempt: number, Amount: b.quote.Total,
-		Capture: capture}); err != nil {
+		CaptureMethod: capture}); err != nil {
 		return err
 	}
 	key := payment.Key{Cluster: b.quote.Cluster, RestoreEpoch: b.quote.RestoreEpoch, Event: w.event.ID, Hold: b.hold.ID, Attempt: number}
