@@ -102,16 +102,16 @@ type Machine struct {
 	// inform their buyers.
 	orderSweepRunning bool
 
+	// rulesVersion selects a version of the state machine's logic. Each log entry sets it, so it is the same on all
+	// replicas. A condition such as m.rulesVersion >= 3 guards newer behaviour, so that an old log gives the same
+	// results as before. A copy in state carries it through snapshots.
+	rulesVersion uint8
+
 	// The remaining fields can differ between replicas, or matter only while an entry is applied.
 
 	expiredHoldCount uint64 // number of holds that expired since New or Restore
 
 	hashSeed uint64 // seed of the lookup tables; it affects their layout, but no result
-
-	// rulesVersion is read from the log entry that is being applied, and selects a version of the state machine's
-	// logic. A condition such as m.rulesVersion >= 3 guards newer behaviour, so that an old log gives the same results
-	// as before.
-	rulesVersion uint8
 
 	output applyOutput // results of the current entry
 	author string      // the organizer or operator who sent the current command; empty for buyers

@@ -157,9 +157,9 @@ func (p *proposer) propose(e *entry) {
 	for i := range e.batches {
 		size += len(e.batches[i].Commands)
 	}
-	// During a rolling upgrade, old and new builds must apply the entry by the same rules (see package upgrade).
-	rulesVersion := p.clusterVersion.Get() // "cluster version" is the operator's name for this number
-	data := command.BeginEntryAtVersion(make([]byte, 0, size), rulesVersion)
+	// The entry records the cluster version, which becomes the state machine's rulesVersion. So during a rolling
+	// upgrade, old and new builds apply the entry by the same rules (see package upgrade).
+	data := command.BeginEntryAtVersion(make([]byte, 0, size), p.clusterVersion.Get())
 	var authors []command.AuthorRange // which organizer or operator sent which commands, for the audit log
 	firstCommand, author := uint32(0), ""
 	for i := range e.batches {

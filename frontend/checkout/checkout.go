@@ -27,8 +27,8 @@ type BuyerDetails struct {
 	Mail, Name, PromoCode, Language string
 	Answers                         map[string]string // answers to the organizer's questions, keyed by AnswerKey
 
-	// OnPromoAccepted is an optional callback for the frontend's rate limit on wrong codes. Begin calls it as soon as
-	// PromoCode has passed the check.
+	// OnPromoAccepted is an optional callback. The frontend rate-limits guessing by taking a token for each promotion
+	// code that is tried. It gives the token back when Begin calls this function to say that the code was right.
 	OnPromoAccepted func()
 }
 
@@ -98,8 +98,8 @@ func (p *purchase) begin(ctx context.Context) (err error) {
 	p.newQuote, err = p.Quote(ctx, p.event, p.result.Hold, p.details.PromoCode)
 	p.result.Quote, p.request.Amount = p.newQuote, p.newQuote.Total
 	if err != nil {
-		// Quote fails if the promotion code is used up, for example. The buyer is told so, and does not expect a late
-		// duplicate of this request to start a payment after all.
+		// For example, the promotion code is used up. It may become available again when another buyer's hold expires,
+		// and a late duplicate of this request would then start a payment. So record the failure in the shard.
 		return p.failAndBlockDuplicates(ctx, err)
 	}
 	if p.details.OnPromoAccepted != nil {
@@ -110,7 +110,7 @@ func (p *purchase) begin(ctx context.Context) (err error) {
 			return err
 		}
 	} else if hold := p.result.Hold; hold.State == holdfast.HoldPaying && hold.Amount != p.newQuote.Total {
-		p.result.Quote = QuoteOfAmountDue(hold) // the attempt in progress keeps its amount
+		p.result.Quote = QuoteOfAmountDue(hold) // no promotion code was entered, so the attempt keeps its amount
 	}
 	if p.result.Quote.Total.AmountMinor == 0 {
 		return p.sellWithoutCharge(ctx)
@@ -163,7 +163,7 @@ func (p *purchase) startPayment(ctx context.Context) (err error) {
 	if p.Payments == nil || !p.event.Spec().PaymentRules.Enabled() {
 		return ErrUnavailable
 	}
-	// Cards are authorised now and captured later. Some other payment methods, in some currencies, charge at once.
+	// Whether the payment can be authorised now and charged later depends on how buyers may pay in this currency.
 	p.request.CaptureMethod = p.Payments.ProviderInfo().Methods.CaptureMethod(p.newQuote.Total.Currency)
 	if p.result.Hold.State == holdfast.HoldHeld {
 		err = p.startAttempt(ctx)
@@ -197,8 +197,8 @@ func (p *purchase) resumeAttempt(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	if hold.State != holdfast.HoldPaying { // the time to pay is over, so a duplicate cannot start an attempt either
-		return nil
+	if hold.State == holdfast.HoldClosing || hold.State == holdfast.HoldCancelling {
+		return nil // the hold is past its payment deadline and accepts no new attempts, so duplicates are harmless
 	}
 	// This request sends no BeginPayment, so the shard would otherwise not recognise its duplicates.
 	return p.recordIdempotencyKey(ctx, p.request, hold.Attempt)
