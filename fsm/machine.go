@@ -104,7 +104,7 @@ type Machine struct {
 
 	// rulesVersion selects a version of the state machine's logic. Each log entry sets it, so it is the same on all
 	// replicas. A condition such as m.rulesVersion >= 3 guards newer behaviour, so that an old log gives the same
-	// results as before. A copy in state carries it through snapshots.
+	// results as before. Snapshots store it as m.state.rulesVersion.
 	rulesVersion uint8
 
 	// The remaining fields can differ between replicas, or matter only while an entry is applied.

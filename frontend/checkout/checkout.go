@@ -27,8 +27,8 @@ type BuyerDetails struct {
 	Mail, Name, PromoCode, Language string
 	Answers                         map[string]string // answers to the organizer's questions, keyed by AnswerKey
 
-	// OnPromoAccepted is an optional callback. The frontend rate-limits guessing by taking a token for each promotion
-	// code that is tried. It gives the token back when Begin calls this function to say that the code was right.
+	// OnPromoAccepted is an optional callback, which Begin calls if PromoCode is right or empty. The frontend allows
+	// only a few wrong guesses, and counts each code as one until this callback runs.
 	OnPromoAccepted func()
 }
 
@@ -163,7 +163,7 @@ func (p *purchase) startPayment(ctx context.Context) (err error) {
 	if p.Payments == nil || !p.event.Spec().PaymentRules.Enabled() {
 		return ErrUnavailable
 	}
-	// Whether the payment can be authorised now and charged later depends on how buyers may pay in this currency.
+	// Cards are authorised first and charged later. If other payment methods are enabled, they may charge at once.
 	p.request.CaptureMethod = p.Payments.ProviderInfo().Methods.CaptureMethod(p.newQuote.Total.Currency)
 	if p.result.Hold.State == holdfast.HoldHeld {
 		err = p.startAttempt(ctx)
