@@ -13,7 +13,7 @@ import (
 // followed by its fields if it is a struct, or by its values if it is an enumeration. Anything that is not listed
 // counts as new, so adding a command or a field needs no change here.
 //
-// go:embed previous.txt
+//go:embed previous.txt
 var previousText string
 
 var previousSchema = parseSchema(previousText)
