@@ -46,3 +46,23 @@ func ExampleClient_CancelEvent() {
 	// [3] refunded <nil>
 	// done: true invoices to pay back: 1 <nil>
 }
+
+// This example shows a buyer what two seats at 25.00 cost with a fee of 2.00 each, and how long they stay reserved.
+func ExampleEvent_HoldTotal() {
+	tb, ctx, spec := &exampleTB{}, context.Background(), concert
+	defer tb.cleanup()
+	spec.PaymentRules = command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_1", FeePerUnitMinor: 2_00}
+	cluster := clienttest.New(tb, clienttest.Config{})
+	ref, c := cluster.LoadEvent(spec), cluster.Client()
+	hold, err := c.Hold(ctx, client.HoldRequest{Event: ref, Buyer: holdfast.BuyerID{1},
+		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{0, 1}}}})
+	if err != nil {
+		log.Fatal(err)
+	}
+	event, err := c.Event(ctx, ref)
+	if err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println("seats:", hold.Amount.AmountMinor, "total:", event.HoldTotal(&hold).AmountMinor, "left:", hold.TimeLeft())
+	// Output: seats: 5000 total: 5400 left: 5m0s
+}
