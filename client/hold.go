@@ -81,7 +81,7 @@ type SellRequest struct {
 	CommandID      holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
 	IdempotencyKey string             // optional, for retries: see HoldRequest.IdempotencyKey
 	// IdempotencyScope lets this request share its IdempotencyKey with the given buyer's PaymentRequest, so that only
-	// one of the two is executed. It is optional; UseIdempotencyKeyOf sets it.
+	// one of the two is executed. It is optional.
 	IdempotencyScope holdfast.BuyerID
 	Event            EventRef
 	Hold             holdfast.HoldID
@@ -100,12 +100,6 @@ type SellRequest struct {
 	// that is paid online, set them in the PaymentRequest instead.
 	Promo    holdfast.PromoCode
 	MailHash holdfast.MailHash // identifies the email address that gets the receipt
-}
-
-// UseIdempotencyKeyOf gives this SellRequest the idempotency key of a PaymentRequest. Of these two requests, the shard
-// then executes only the one that arrives first.
-func (r *SellRequest) UseIdempotencyKeyOf(payment *PaymentRequest) {
-	r.IdempotencyKey, r.IdempotencyScope = payment.IdempotencyKey, payment.Buyer
 }
 
 // Hold is a set of seats or general-admission tickets that is reserved for one buyer until a deadline.

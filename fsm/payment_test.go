@@ -185,7 +185,7 @@ func TestPaymentRefusalsAreInOrder(t *testing.T) {
 	unmatched := func(money holdfast.Money, ref, account string) command.Command {
 		return &command.ReportUnmatchedPayment{Hold: b.Hold, Attempt: 1, Amount: money, Captured: true, Mode: holdfast.ModeTest, Account: account, Payment: ref}
 	}
-	ladder("stray money", s, refusal{holdfast.EventUnknown, &command.ReportUnmatchedPayment{Header: elsewhere, Attempt: 1, Amount: eur(1), Payment: "pi_b"}},
+	ladder("unmatched payment", s, refusal{holdfast.EventUnknown, &command.ReportUnmatchedPayment{Header: elsewhere, Attempt: 1, Amount: eur(1), Payment: "pi_b"}},
 		refusal{holdfast.AmountMismatch, unmatched(holdfast.Money{AmountMinor: 1, Currency: "usd"}, "pi_b", "other")},
 		refusal{holdfast.PaymentAccountMismatch, unmatched(eur(1), "pi_b", "other")}, refusal{holdfast.PaymentInUse, unmatched(eur(1), "pi_b", "acct")}, refusal{holdfast.OK, unmatched(eur(1), "pi_s", "acct")})
 
@@ -245,7 +245,7 @@ func TestPaymentRefusalsAreInOrder(t *testing.T) {
 // TestCheckFindsEveryInjectedPaymentFault corrupts the payment records in one way at a time, and expects Machine.Check
 // to report each corruption.
 func TestCheckFindsEveryInjectedPaymentFault(t *testing.T) {
-	type marks struct{ begun, capturing, refunding, stray uint32 } // slots in state.payments
+	type marks struct{ begun, capturing, refunding, unmatched uint32 } // slots in state.payments
 	for name, c := range map[string]struct {
 		rule  string
 		plant func(m *Machine, at marks)
@@ -254,9 +254,9 @@ func TestCheckFindsEveryInjectedPaymentFault(t *testing.T) {
 		"a refund is pending twice":           {RuleMoney, func(m *Machine, at marks) { m.state.payments.Edit(at.refunding).Owed *= 2 }},
 		"a line item is worth more than paid": {RuleMoney, func(m *Machine, at marks) { m.editDetails(m.state.payments.At(at.capturing).Order).RemainingMinor++ }},
 		"captured money without a capture":    {RuleMoney, func(m *Machine, at marks) { m.state.payments.Edit(at.begun).Captured = 1 }},
-		"a negative amount":                   {RuleMoney, func(m *Machine, at marks) { p := m.state.payments.Edit(at.stray); p.Owed++; p.Refunded-- }},
+		"a negative amount":                   {RuleMoney, func(m *Machine, at marks) { p := m.state.payments.Edit(at.unmatched); p.Owed++; p.Refunded-- }},
 		"an order refers to another order's payment": {RuleMoney, func(m *Machine, at marks) {
-			m.state.orders.Edit(m.state.payments.At(at.capturing).Order).Payment = at.stray
+			m.state.orders.Edit(m.state.payments.At(at.capturing).Order).Payment = at.unmatched
 		}},
 		"an order is paid before the capture": {RuleMoney, func(m *Machine, at marks) {
 			m.state.orders.Edit(m.state.payments.At(at.capturing).Order).State = holdfast.OrderPaid
@@ -276,17 +276,17 @@ func TestCheckFindsEveryInjectedPaymentFault(t *testing.T) {
 		}},
 		"a payment in progress is voided": {RuleOutbox, func(m *Machine, at marks) { m.enqueueEffect(at.begun, holdfast.EffectVoid, false) }},
 		"an effect refers to another payment": {RuleOutbox, func(m *Machine, at marks) {
-			m.state.effects.Edit(m.state.payments.At(at.stray).Effect).Payment = at.begun
+			m.state.effects.Edit(m.state.payments.At(at.unmatched).Effect).Payment = at.begun
 		}},
 		"an effect is missing from the due queue": {RuleOutbox, func(m *Machine, at marks) { m.dueEffects = container.PriorityQueue{} }},
 		"a dead-lettered effect is due": {RuleOutbox, func(m *Machine, at marks) {
-			m.state.effects.Edit(m.state.payments.At(at.stray).Effect).State = holdfast.EffectDeadLettered
+			m.state.effects.Edit(m.state.payments.At(at.unmatched).Effect).State = holdfast.EffectDeadLettered
 		}},
 		"effects are due out of order": {RuleOutbox, func(m *Machine, at marks) {
-			m.state.effects.Edit(m.state.payments.At(at.stray).Effect).BlocksSeats = true
+			m.state.effects.Edit(m.state.payments.At(at.unmatched).Effect).BlocksSeats = true
 		}},
 		"a due effect has a later start time": {RuleOutbox, func(m *Machine, at marks) {
-			m.state.effects.Edit(m.state.payments.At(at.stray).Effect).NotBefore = m.Clock() + 9
+			m.state.effects.Edit(m.state.payments.At(at.unmatched).Effect).NotBefore = m.Clock() + 9
 		}},
 		"an effect is missing from the index":           {RuleIndex, func(m *Machine, at marks) { m.effectByID = container.Index{} }},
 		"an attempt is missing from the index":          {RuleIndex, func(m *Machine, at marks) { m.paymentByAttempt = container.Index{} }},

@@ -163,7 +163,7 @@ func (x *explorer) steps(at int) (onward bool) {
 			if from.intents[a].seen>>status&1 != 0 {
 				old := from.intents[a].status != status
 				try(old, fmt.Sprintf("hint: %d is %d", a, status), func() bool { return x.reportProviderState(a, status) })
-				try(old, fmt.Sprintf("stray: %d is %d", a, status), func() bool { return x.reportUnmatched(a, status) })
+				try(old, fmt.Sprintf("unmatched: %d is %d", a, status), func() bool { return x.reportUnmatched(a, status) })
 			}
 		}
 	}

@@ -32,12 +32,12 @@ func (s *Service) attemptOf(event *eventcache.Event, h client.Hold, windowMs uin
 	return a
 }
 
-// createPayment creates the provider's payment for the attempt that the shard has just begun. unpaid is the hold as it
-// was read before. If that read included the event's account at the provider, GetOrCreate need not look it up again.
-func (p *purchase) createPayment(ctx context.Context, unpaid client.Hold) (clientSecret string, err error) {
+// createPayment creates the provider's payment for the attempt that the shard has just begun. earlier is the hold as
+// read before that. If that read included the event's account at the provider, GetOrCreate need not look it up again.
+func (p *purchase) createPayment(ctx context.Context, earlier client.Hold) (clientSecret string, err error) {
 	attempt := p.CurrentAttempt(p.event, p.result.Hold)
-	if unpaid.Quote != nil {
-		attempt.quote = new(*unpaid.Quote)
+	if earlier.Quote != nil {
+		attempt.quote = new(*earlier.Quote)
 		attempt.quote.CaptureMethod = p.request.CaptureMethod
 	}
 	return p.Payments.GetOrCreate(ctx, attempt)

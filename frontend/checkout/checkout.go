@@ -150,10 +150,11 @@ func (p *purchase) prepareNewAttempt(ctx context.Context) error {
 // sellWithoutCharge turns a hold whose total is zero into an order.
 func (p *purchase) sellWithoutCharge(ctx context.Context) error {
 	r := &p.request
-	sale := client.SellRequest{Event: r.Event, Hold: r.Hold, SaleKind: command.SoldWithoutCharge,
-		Amount: p.result.Quote.Total, Promo: r.Promo, MailHash: r.MailHash}
-	sale.UseIdempotencyKeyOf(r)
-	order, err := p.Client.Sell(ctx, sale)
+	// The sale shares its idempotency key with BeginPayment, so that a duplicate of this request cannot start a
+	// payment.
+	order, err := p.Client.Sell(ctx, client.SellRequest{IdempotencyKey: r.IdempotencyKey, IdempotencyScope: r.Buyer,
+		Event: r.Event, Hold: r.Hold, SaleKind: command.SoldWithoutCharge, Amount: p.result.Quote.Total,
+		Promo: r.Promo, MailHash: r.MailHash})
 	p.result.Order = &order
 	return err
 }

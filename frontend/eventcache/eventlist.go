@@ -111,10 +111,12 @@ func (l *EventList) read() ([]client.EventSummary, error) {
 		}
 		return nil, err
 	}
+	known := l.list
 	if leaderErr == nil {
-		l.lastLeaderRead, l.list = sequence, nil // the leader's list is complete, so any other event was deleted
+		l.lastLeaderRead = sequence
+		known = nil // the leader's list is complete, so an event that it lacks was deleted
 	}
-	l.list, l.loadedAt, l.failure = mergeEvents(fresh, l.list), l.now(), nil
+	l.list, l.loadedAt, l.failure = mergeEvents(fresh, known), l.now(), nil
 	return l.list, nil
 }
 

@@ -200,7 +200,7 @@ func TestThePackedFormIsPinned(t *testing.T) {
 			"2e00" + "48" + head + "0300000000000000" + "02" + "0201000000000000" + "657572" + "02" + "7069" + "01" + "78"},
 		{"refund", &command.Refund{Header: h, Order: holdfast.OrderID(hold), Reason: holdfast.RefundOrganizer, ReturnSeats: true, Seats: []holdfast.SeatIndex{5}},
 			"2c00" + "49" + head + d + "02" + "01" + "01" + "05000000"},
-		{"stray money", &command.ReportUnmatchedPayment{Header: h, Hold: hold, Attempt: 2, Amount: eur, Captured: true, Mode: holdfast.ModeTest, Account: "a", Payment: "pi"},
+		{"unmatched payment", &command.ReportUnmatchedPayment{Header: h, Hold: hold, Attempt: 2, Amount: eur, Captured: true, Mode: holdfast.ModeTest, Account: "a", Payment: "pi"},
 			"3b00" + "4a" + head + d + "02000000" + "0201000000000000" + "657572" + "01" + "01" + "0161" + "02" + "7069"},
 		{"dispute", &command.Dispute{Header: h, State: holdfast.DisputeLost, Amount: eur, Payment: "pi"},
 			"2400" + "4b" + head + "03" + "0201000000000000" + "657572" + "02" + "7069"},
