@@ -4,7 +4,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"log/slog"
-	"net"
 	"net/http"
 	"strings"
 	"testing"
@@ -16,16 +15,8 @@ import (
 	"github.com/holdfast-db/holdfast/admin"
 	"github.com/holdfast-db/holdfast/identity"
 	"github.com/holdfast-db/holdfast/identity/authority"
+	"github.com/holdfast-db/holdfast/internal/loopback"
 )
-
-func freeAddress(t *testing.T) string {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
-}
 
 func TestMetricsNeedAnOperator(t *testing.T) {
 	a, err := authority.Create(t.TempDir(), "tickets.example.org")
@@ -45,7 +36,11 @@ func TestMetricsNeedAnOperator(t *testing.T) {
 		return dir, i
 	}
 	_, own := issue(identity.Member)
-	address := freeAddress(t)
+	free, err := loopback.Reserve(1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	address := free[0]
 	s, err := admin.Serve(admin.Config{Address: address, Identity: own, Metrics: prometheus.NewRegistry(), Log: slog.New(slog.DiscardHandler),
 		Ready: func() error { return errors.New("no leader") }})
 	if err != nil {

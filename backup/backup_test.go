@@ -22,6 +22,7 @@ import (
 	"github.com/holdfast-db/holdfast/backup"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/internal/loopback"
 	"github.com/holdfast-db/holdfast/node"
 	"github.com/holdfast-db/holdfast/rpc"
 )
@@ -33,10 +34,9 @@ type server struct {
 }
 
 func nodeConfig(t testing.TB, dir string) node.Config {
-	free, err := net.Listen("tcp", "127.0.0.1:0")
+	free, err := loopback.Reserve(1)
 	must(t, err)
-	defer free.Close()
-	return node.Config{Name: "n1", Dir: dir, RaftAddress: free.Addr().String()}
+	return node.Config{Name: "n1", Dir: dir, RaftAddress: free[0]}
 }
 
 // start starts the node. On its first start, the node bootstraps a cluster.
@@ -62,15 +62,9 @@ func start(t testing.TB, cfg node.Config) server {
 // startThree starts a cluster of three nodes, n1 to n3, each with its own folder in dir. The nodes stop when the test
 // ends.
 func startThree(t testing.TB, dir string) (last server) {
-	var reserved []net.Listener // each port stays taken until its node starts
-	var peers []string
-	for range 3 {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		must(t, err)
-		reserved, peers = append(reserved, l), append(peers, l.Addr().String())
-	}
+	peers, err := loopback.Reserve(3)
+	must(t, err)
 	for i, name := range []string{"n1", "n2", "n3"} {
-		reserved[i].Close()
 		last = start(t, node.Config{Name: name, Dir: filepath.Join(dir, name), RaftAddress: peers[i], Peers: peers})
 		t.Cleanup(last.stop)
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
-	"net"
 	"slices"
 	"sync"
 	"syscall"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/internal/loopback"
 	"github.com/holdfast-db/holdfast/node"
 )
 
@@ -47,7 +47,7 @@ type pendingBatch struct {
 }
 
 func benchHolds(b *testing.B, size, inFlight int, limits node.Limits) {
-	c := loopback(b, limits)
+	c := newTCPCluster(b, limits)
 	defer c.closeAll()
 	l := newLoad(b, c)
 	b.ResetTimer()
@@ -69,7 +69,7 @@ func benchHolds(b *testing.B, size, inFlight int, limits node.Limits) {
 // BenchmarkHoldsDuringSnapshots compares the latency of holds with and without all three nodes continuously taking
 // snapshots. The event has a million seats, half of them held.
 func BenchmarkHoldsDuringSnapshots(b *testing.B) {
-	c := loopback(b, node.Limits{})
+	c := newTCPCluster(b, node.Limits{})
 	defer c.closeAll()
 	l := newLoad(b, c)
 	// Hold half of the million seats. That takes a million requests, because each seat is requested twice.
@@ -168,16 +168,12 @@ func cpuTime(b *testing.B) time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// loopback returns a three-node cluster that uses real TCP connections on this machine, and real disks.
-func loopback(t testing.TB, limits node.Limits) *cluster {
+// newTCPCluster returns a three-node cluster that uses real TCP connections on this machine, and real disks.
+func newTCPCluster(t testing.TB, limits node.Limits) *cluster {
 	c := newNodes(t, 3, node.Config{})
-	c.config.Peers, c.tune = nil, func(n *node.Node) { n.SetLimits(limits) }
-	for range c.nodes {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		must(t, err)
-		c.config.Peers = append(c.config.Peers, l.Addr().String())
-		l.Close()
-	}
+	peers, err := loopback.Reserve(len(c.nodes))
+	must(t, err)
+	c.config.Peers, c.tune = peers, func(n *node.Node) { n.SetLimits(limits) }
 	for i := range c.nodes {
 		cfg := c.config
 		cfg.Name, cfg.Dir = name(i), t.TempDir()

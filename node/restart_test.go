@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/internal/loopback"
 	"github.com/holdfast-db/holdfast/node"
 	"github.com/holdfast-db/holdfast/node/sim"
 )
@@ -253,7 +254,7 @@ func TestBootstrapWaitsForACorrectClock(t *testing.T) {
 
 func TestCloseLeavesNothingBehind(t *testing.T) {
 	before := goleak.IgnoreCurrent()
-	c := loopback(t, node.Limits{})
+	c := newTCPCluster(t, node.Limits{})
 	event, shard := c.event("one", 100, command.Rules{})
 	c.do(shard, c.hold(shard, event, 1, 5))
 	for _, n := range c.nodes {
@@ -369,7 +370,9 @@ func TestFullDiskAcceptsOnlyPaymentsAndReleases(t *testing.T) {
 
 func TestFailedOpenReleasesEverything(t *testing.T) {
 	before := goleak.IgnoreCurrent()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	free, err := loopback.Reserve(1)
+	must(t, err)
+	l, err := net.Listen("tcp", free[0])
 	must(t, err)
 	defer l.Close()
 	dir := t.TempDir()

@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/localcluster"
+	"github.com/holdfast-db/holdfast/internal/loopback"
 )
 
 func must(t testing.TB, err error) {
@@ -71,12 +72,9 @@ func skipIfShort(t testing.TB) {
 	}
 }
 
-func freeAddresses(t testing.TB, n int) (addresses []string) {
-	ports, err := localcluster.FreePorts(n)
+func freeAddresses(t testing.TB, n int) []string {
+	addresses, err := loopback.Reserve(n)
 	must(t, err)
-	for _, port := range ports {
-		addresses = append(addresses, localcluster.Loopback(port))
-	}
 	return addresses
 }
 

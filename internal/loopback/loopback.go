@@ -1,4 +1,4 @@
-// Package loopback decides which hosts may be reached without encryption.
+// Package loopback decides which hosts may be reached without encryption, and reserves ports for local clusters.
 package loopback
 
 import "net"

@@ -9,6 +9,7 @@ import (
 	"net"
 	"sync"
 
+	"github.com/holdfast-db/holdfast/internal/loopback"
 	"github.com/holdfast-db/holdfast/jepsen/testhooks"
 )
 
@@ -73,21 +74,12 @@ func (n *network) assignAddresses(members []*member) error {
 		}
 		return nil
 	}
-	// Keep every listener open until all ports are chosen, so that the kernel cannot hand out the same port twice.
-	var held []net.Listener
-	defer func() {
-		for _, l := range held {
-			l.Close()
-		}
-	}()
 	for _, m := range members {
-		for _, address := range []*string{&m.raftAddress, &m.clientAddress} {
-			l, err := listenLocal()
-			if err != nil {
-				return err
-			}
-			held, *address = append(held, l), l.Addr().String()
+		addresses, err := loopback.Reserve(2)
+		if err != nil {
+			return err
 		}
+		m.raftAddress, m.clientAddress = addresses[0], addresses[1]
 	}
 	return nil
 }

@@ -23,6 +23,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/identity"
+	"github.com/holdfast-db/holdfast/internal/loopback"
 	"github.com/holdfast-db/holdfast/payment/sandbox"
 )
 
@@ -71,13 +72,12 @@ func (c *Cluster) OpenShop() (*Shop, error) {
 		}
 		s.fileFlags = append(s.fileFlags, f.flag, path)
 	}
-	for range shopFrontends + 1 {
-		l, err := listenLocal()
-		if err != nil {
-			return nil, err
-		}
-		s.addresses = append(s.addresses, "http://"+l.Addr().String())
-		l.Close()
+	addresses, err := loopback.Reserve(shopFrontends + 1)
+	if err != nil {
+		return nil, err
+	}
+	for _, address := range addresses {
+		s.addresses = append(s.addresses, "http://"+address)
 	}
 	s.provider, s.addresses = s.addresses[shopFrontends], s.addresses[:shopFrontends]
 	c.mu.Lock()

@@ -18,6 +18,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/internal/loopback"
 	"github.com/holdfast-db/holdfast/node/raftlog"
 	"github.com/holdfast-db/holdfast/node/sim"
 	"github.com/holdfast-db/holdfast/node/storage"
@@ -400,10 +401,9 @@ func TestVoteRequestsRetryBrokenConnections(t *testing.T) {
 }
 
 func TestUnknownConnectionsAreRefused(t *testing.T) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	free, err := loopback.Reserve(1)
 	must(t, err)
-	address := listener.Addr().String()
-	must(t, listener.Close())
+	address := free[0]
 	log := newLogBook()
 	m, err := transport.Listen(transport.Config{
 		Network: transport.TCP(), Address: address, ID: "n1-1", Timing: timing, Log: slog.New(log),

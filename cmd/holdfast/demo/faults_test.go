@@ -220,7 +220,7 @@ func TestSaleEndsWhenAFrontendFails(t *testing.T) {
 		t.Errorf("after a crash: %v; the logs are kept: %v", err, s.keepDir)
 	}
 
-	silent, err := net.Listen("tcp", localcluster.Loopback(0))
+	silent, err := net.Listen("tcp", "127.0.0.1:0")
 	if err = errors.Join(err, s.cluster.Start(s.shop.Frontends[0]), s.shop.Frontends[1].Kill()); err != nil {
 		t.Fatal(err)
 	}

@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -22,6 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/clusterstatus"
 	"github.com/holdfast-db/holdfast/identity"
 	"github.com/holdfast-db/holdfast/identity/authority"
+	"github.com/holdfast-db/holdfast/internal/loopback"
 	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
@@ -106,17 +105,14 @@ func (f MemberConfig) nodeRun() []string {
 
 // StartProcesses starts processes that know each other's addresses, each with a folder and a log in dir.
 func StartProcesses(dir string, nodes int, args func(MemberConfig) []string) (*Cluster, error) {
-	ports, err := FreePorts(3 * nodes)
+	addresses, err := loopback.Reserve(3 * nodes)
 	if err != nil {
 		return nil, err
 	}
-	peers := make([]string, nodes)
-	for i := range peers {
-		peers[i] = Loopback(ports[i])
-	}
+	peers := addresses[:nodes]
 	c := &Cluster{}
 	for i := range nodes {
-		f := MemberConfig{name: fmt.Sprintf("n%d", i+1), Raft: peers[i], client: Loopback(ports[nodes+i]), admin: Loopback(ports[2*nodes+i]), Peers: peers}
+		f := MemberConfig{name: fmt.Sprintf("n%d", i+1), Raft: peers[i], client: addresses[nodes+i], admin: addresses[2*nodes+i], Peers: peers}
 		f.Dir = filepath.Join(dir, f.name)
 		c.Members = append(c.Members, &Member{Name: f.name, Dir: f.Dir, ClientAddress: f.client, AdminAddress: f.admin, args: args(f)})
 	}
@@ -133,33 +129,6 @@ func (c *Cluster) StartProcess(name, dir string, args ...string) (*Member, error
 	m := &Member{Name: name, Dir: dir, args: args}
 	c.Others = append(c.Others, m)
 	return m, c.Start(m)
-}
-
-func Loopback(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }
-
-// FreePorts finds n free ports. They lie below the range that the kernel uses for outgoing connections, so that no such
-// connection can take a node's port while the node is down.
-func FreePorts(n int) (ports []int, err error) {
-	const first, last, tries = 20000, 32000, 1000
-	var held []net.Listener
-	for range tries {
-		if len(ports) == n {
-			break
-		}
-		port := first + rand.IntN(last-first)
-		l, err := net.Listen("tcp", Loopback(port))
-		if err != nil {
-			continue
-		}
-		held, ports = append(held, l), append(ports, port)
-	}
-	for _, l := range held {
-		err = errors.Join(err, l.Close())
-	}
-	if len(ports) < n {
-		return nil, fmt.Errorf("there are no %d free ports between %d and %d", n, first, last)
-	}
-	return ports, err
 }
 
 func (c *Cluster) Endpoints() []string {

@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/frontend/settlement"
+	"github.com/holdfast-db/holdfast/internal/loopback"
 	"github.com/holdfast-db/holdfast/internal/timing"
 	"github.com/holdfast-db/holdfast/payment"
 	"github.com/holdfast-db/holdfast/payment/sandbox"
@@ -68,11 +69,11 @@ func SandboxConfig(seed uint64, limit uint32) sandbox.Config {
 // StartShop starts the sandbox and the frontends, with their files in dir, and waits until the frontends show the
 // event. Without a mailConfig no mails are sent.
 func StartShop(ctx context.Context, dir string, cluster *Cluster, event string, bank sandbox.Config, mailConfig string) (s *Shop, err error) {
-	ports, err := FreePorts(2 * shopFrontends)
+	addresses, err := loopback.Reserve(2 * shopFrontends)
 	if err != nil {
 		return nil, err
 	}
-	ports, adminPorts := ports[:shopFrontends], ports[shopFrontends:]
+	addresses, adminAddresses := addresses[:shopFrontends], addresses[shopFrontends:]
 	s = &Shop{stop: func() {}, limits: payment.RateLimits{ReadsPerSecond: bank.ReadsPerSecond * 4 / 5, WritesPerSecond: bank.WritesPerSecond * 4 / 5}}
 	defer func() {
 		if err != nil {
@@ -80,8 +81,8 @@ func StartShop(ctx context.Context, dir string, cluster *Cluster, event string, 
 		}
 	}()
 	keys := shopKeys{secret: "sk_test_" + randomHex(), publishable: "pk_test_" + randomHex(), webhook: "whsec_" + randomHex()}
-	for i := range ports {
-		s.Addresses = append(s.Addresses, "http://"+Loopback(ports[i]))
+	for _, address := range addresses {
+		s.Addresses = append(s.Addresses, "http://"+address)
 	}
 	// Register only one frontend for webhooks. With two endpoints, the provider would send every webhook to both.
 	bank.Endpoints = []sandbox.Endpoint{{URL: s.Addresses[0] + "/webhooks/stripe", Secret: payment.NewSecret(keys.webhook)}}
@@ -95,16 +96,16 @@ func StartShop(ctx context.Context, dir string, cluster *Cluster, event string, 
 	if mailConfig != "" {
 		files = append(files, "--mail-config", mailConfig)
 	}
-	for i := range ports {
+	for i, address := range addresses {
 		name := fmt.Sprintf("f%d", i+1)
-		m, err := cluster.StartProcess(name, filepath.Join(dir, name), append([]string{"frontend", "run", "--name", name, "--listen", Loopback(ports[i]),
+		m, err := cluster.StartProcess(name, filepath.Join(dir, name), append([]string{"frontend", "run", "--name", name, "--listen", address,
 			"--endpoints", strings.Join(cluster.Endpoints(), ","), "--payments", "sandbox", "--sandbox", s.SandboxURL, "--publishable-key", keys.publishable,
 			"--payments-reads", fmt.Sprint(s.limits.ReadsPerSecond), "--payments-writes", fmt.Sprint(s.limits.WritesPerSecond),
-			"--listen-admin", Loopback(adminPorts[i]), "--trusted-proxies", "127.0.0.0/8", "--log-level", "warn"}, files...)...)
+			"--listen-admin", adminAddresses[i], "--trusted-proxies", "127.0.0.0/8", "--log-level", "warn"}, files...)...)
 		if err != nil {
 			return s, err
 		}
-		m.AdminAddress = Loopback(adminPorts[i])
+		m.AdminAddress = adminAddresses[i]
 		s.Frontends = append(s.Frontends, m)
 	}
 	return s, s.Ready(ctx, event)
@@ -144,7 +145,7 @@ func (s *Shop) startSandbox(cfg sandbox.Config, keys shopKeys) (err error) {
 	if s.Sandbox, err = sandbox.New(cfg); err != nil {
 		return err
 	}
-	l, err := net.Listen("tcp", Loopback(0))
+	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return err
 	}
