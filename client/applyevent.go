@@ -200,7 +200,7 @@ func (c *Client) ApplyEvent(ctx context.Context, spec command.EventSpec) (Applie
 		return Applied{}, err
 	}
 	event := EventRef{Name: spec.Name, ID: assigned.Event, Shard: assigned.Shard}
-	c.cacheEvents(event)
+	c.cacheEvents(EventSummary{EventRef: event})
 
 	// Create the event on its shard. This changes nothing if the shard's leader has already learned of the new event
 	// from shard 0 and created it.
@@ -348,7 +348,7 @@ func (c *Client) PostponeEvent(ctx context.Context, event EventRef, to NewDate) 
 
 // DeleteEvent deletes a draft event and all its data, and frees its name for reuse. An event that has been published or
 // on sale cannot be deleted, because buyers may have seen it: close its sale instead. It is safe to retry. If the event
-// is already gone, the error is of kind holdfast.NotFound.
+// is already gone, the error is of kind holdfast.NotFound. Pass the event's ID if its name may be reused before a retry.
 func (c *Client) DeleteEvent(ctx context.Context, event EventRef) error {
 	const op = "delete event"
 	event, err := c.resolve(ctx, event)
@@ -362,7 +362,7 @@ func (c *Client) DeleteEvent(ctx context.Context, event EventRef) error {
 	next := current.Spec.Deleted()
 	// An earlier, interrupted call may have marked the event as deleted. In that case, skip ahead to freeing its name.
 	if current.Spec.Stage != command.StageDeleted {
-		if current.Spec.Stage == command.StagePublished || current.Sale != holdfast.SaleDraft || current.Orders > 0 {
+		if current.Spec.Published(current.Sale, holdfast.QueueUnopened) || current.Sale != holdfast.SaleDraft || current.Orders > 0 {
 			return &Refusal{Op: op, Outcome: holdfast.EventConflict, Version: current.Version, Reason: "only drafts can be deleted, and buyers may have seen this event; close its sale instead"}
 		}
 		if _, err := c.correctEvent(ctx, op, &current, next); err != nil {
@@ -370,7 +370,11 @@ func (c *Client) DeleteEvent(ctx context.Context, event EventRef) error {
 		}
 	}
 	defer c.evictEvent(current.EventRef)
-	_, err = c.submitToShard(ctx, op, holdfast.Directory, &command.AssignEvent{Spec: next})
+	freeName := &command.AssignEvent{Header: command.Header{Event: current.ID}, Spec: next}
+	_, err = c.submitToShard(ctx, op, holdfast.Directory, freeName)
+	if errors.Is(err, holdfast.EventUnknown) { // the name is free already, or belongs to a newer event
+		return deletedError(op, current.Name)
+	}
 	return err
 }
 

@@ -13,7 +13,8 @@ import (
 )
 
 // EventRef identifies an event. Set at least Name or ID; the client asks the cluster for the missing fields and caches
-// them. An EventRef that the client has returned needs no lookup.
+// them. An EventRef that the client has returned needs no lookup. The name of a draft is looked up on every call,
+// because it can pass to another event.
 type EventRef struct {
 	Name  string
 	ID    holdfast.EventID
@@ -173,11 +174,14 @@ func (c *Client) lookUp(ctx context.Context, event EventRef) (EventRef, error) {
 	if found, ok := c.events.Load().find(event); ok {
 		return found, nil
 	}
-	if _, err := c.Events(ctx); err != nil {
+	all, err := c.Events(ctx)
+	if err != nil {
 		return event, err
 	}
-	if found, ok := c.events.Load().find(event); ok {
-		return found, nil
+	for _, e := range all {
+		if e.ID == event.ID || event.ID == 0 && e.Name == event.Name {
+			return e.EventRef, nil
+		}
 	}
 	name := event.Name
 	if event.ID != 0 {
@@ -205,27 +209,28 @@ func (c *Client) Events(ctx context.Context, opts ...ReadOption) ([]EventSummary
 		return nil, err
 	}
 	events := make([]EventSummary, 0, len(answer.GetEvents()))
-	refs := make([]EventRef, 0, len(answer.GetEvents()))
 	for _, e := range answer.GetEvents() {
 		ref := EventRef{Name: e.GetName(), ID: holdfast.EventID(e.GetId()), Shard: holdfast.ShardID(e.GetShard())}
-		refs = append(refs, ref)
 		events = append(events, EventSummary{EventRef: ref, Title: e.GetTitle(), Published: e.GetPublished()})
 	}
-	c.cacheEvents(refs...)
+	c.cacheEvents(events...)
 	return events, nil
 }
 
-// cacheEvents adds events to the cache. It keeps cached events that are not in refs, because refs may come from a
-// lagging member that does not know them yet.
-func (c *Client) cacheEvents(refs ...EventRef) {
+// cacheEvents adds events to the cache. It keeps cached events that are not in the list, because the list may come from
+// a lagging member. It does not cache a draft's name: any client may delete the draft and reuse the name.
+func (c *Client) cacheEvents(events ...EventSummary) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	old := c.events.Load()
 	known := &eventCache{byName: map[string]EventRef{}, byID: map[holdfast.EventID]EventRef{}}
 	maps.Copy(known.byName, old.byName)
 	maps.Copy(known.byID, old.byID)
-	for _, ref := range refs {
-		known.byName[ref.Name], known.byID[ref.ID] = ref, ref
+	for _, e := range events {
+		known.byID[e.ID] = e.EventRef
+		if e.Published {
+			known.byName[e.Name] = e.EventRef
+		}
 	}
 	c.events.Store(known)
 }
@@ -245,9 +250,13 @@ func (c *Client) Event(ctx context.Context, event EventRef, opts ...ReadOption) 
 	e, err := c.event(ctx, event, opts)
 	if err == nil && e.Spec.Stage == command.StageDeleted {
 		c.evictEvent(e.EventRef) // drop it from the cache, because a new event may reuse the name
-		return Event{}, &holdfast.Error{Kind: holdfast.NotFound, Op: "get event", Field: "event", Message: "the event was deleted: " + e.Name}
+		return Event{}, deletedError("get event", e.Name)
 	}
 	return e, err
+}
+
+func deletedError(op, name string) error {
+	return &holdfast.Error{Kind: holdfast.NotFound, Op: op, Field: "event", Message: "the event was deleted: " + name}
 }
 
 // The event method reads an event's current state, even if the event was deleted.

@@ -131,39 +131,6 @@ func TestRoutesStatusAndDigest(t *testing.T) {
 	}
 }
 
-func TestDeletedDraftsFreeTheirNames(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{Shards: 2})
-	c, other := cluster.Client(), cluster.Client()
-	first, err := c.ApplyEvent(t.Context(), hall("gala", 10, 10))
-	must(t, err)
-	if _, err := other.Event(t.Context(), client.Named("gala")); err != nil {
-		t.Fatal(err)
-	}
-	for _, want := range []error{nil, holdfast.NotFound} {
-		if err := c.DeleteEvent(t.Context(), client.Named("gala")); !errors.Is(err, want) {
-			t.Errorf("deleting returned %v, want %v", err, want)
-		}
-	}
-	if events, err := c.Events(t.Context()); err != nil || len(events) > 0 {
-		t.Errorf("%d events after the deletion, %v", len(events), err)
-	}
-	again, err := c.ApplyEvent(t.Context(), hall("gala", 20, 10))
-	if err != nil || again.ID == first.ID {
-		t.Errorf("the same name again: %+v, %v", again, err)
-	}
-	// The other client has cached the deleted event's id. Its first read fails, and the second finds the new event.
-	if _, err := other.Event(t.Context(), client.Named("gala")); !errors.Is(err, holdfast.NotFound) {
-		t.Errorf("the old number returned %v", err)
-	}
-	if e, err := other.Event(t.Context(), client.Named("gala")); err != nil || e.ID != again.ID {
-		t.Errorf("the new event: %+v, %v", e.EventRef, err)
-	}
-	must(t, c.OpenSale(t.Context(), again.EventRef))
-	if err := c.DeleteEvent(t.Context(), again.EventRef); !errors.Is(err, holdfast.EventConflict) {
-		t.Errorf("deleting an event on sale returned %v", err)
-	}
-}
-
 func TestPlanEventChangesNothing(t *testing.T) {
 	cluster := clienttest.New(t, clienttest.Config{})
 	c := cluster.Client()

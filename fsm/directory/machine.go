@@ -84,7 +84,7 @@ func (m *Machine) Apply(index uint64, entry []byte, out *command.Output) {
 		if audited {
 			before = m.undoCommand(cmd)
 		}
-		result := m.execute(cmd)
+		result := m.execute(cmd, e.Rules)
 		if audited {
 			m.audit.Add(&auditlog.Record{Index: index, WallMs: m.wallMs, Author: author, Outcome: result.Outcome, Command: bytes.Clone(cmd), Before: before})
 		}
@@ -95,11 +95,14 @@ func (m *Machine) Apply(index uint64, entry []byte, out *command.Output) {
 	invariant.Require(len(rest) == 0, "entry %d: %d bytes after its last command", index, len(rest))
 }
 
-func (m *Machine) execute(cmd []byte) command.Result {
+func (m *Machine) execute(cmd []byte, rulesVersion uint8) command.Result {
 	switch kind := command.KindOf(cmd); kind {
 	case command.KindAssignEvent:
 		c, err := m.decoder.AssignEvent(cmd)
 		invariant.Require(err == nil, "%v", err)
+		if c.Spec.Stage == command.StageDeleted {
+			return m.freeName(c.Spec, c.Event, rulesVersion)
+		}
 		return m.assign(c.Spec)
 	case command.KindPutKey:
 		c, err := m.decoder.PutKey(cmd)
@@ -128,12 +131,8 @@ func (m *Machine) execute(cmd []byte) command.Result {
 	}
 }
 
-// assign gives a new event an id and a shard, unless an event with that name already has them. If the spec marks the
-// event as deleted, assign makes its name available again instead.
+// assign gives a new event an id and a shard, unless an event with that name already has them.
 func (m *Machine) assign(spec command.EventSpec) command.Result {
-	if spec.Stage == command.StageDeleted {
-		return m.freeName(&spec)
-	}
 	encoded := spec.Append(m.specBuffers[0][:0])
 	m.specBuffers[0] = encoded
 	if a, ok := m.Assignment(spec.Name); ok {
@@ -152,14 +151,16 @@ func (m *Machine) assign(spec command.EventSpec) command.Result {
 	return command.Result{Outcome: holdfast.OK, Event: a.Event, Shard: a.Shard}
 }
 
-// freeName makes the name of a deleted event available for a new event.
-func (m *Machine) freeName(deleted *command.EventSpec) command.Result {
+// freeName makes the name of a deleted event available for a new event. It refuses if the name now belongs to
+// another event than id, because the command may be a late retry. Older clients send no id.
+func (m *Machine) freeName(deleted command.EventSpec, id holdfast.EventID, rulesVersion uint8) command.Result {
 	a, ok := m.Assignment(deleted.Name)
-	if !ok || a.Spec.Organization != deleted.Organization {
+	reused := rulesVersion >= 3 && id != 0 && id != a.Event
+	if !ok || reused || a.Spec.Organization != deleted.Organization {
 		return command.Result{Outcome: holdfast.EventUnknown}
 	}
 	m.specBytes += len(deleted.Append(nil)) - len(a.Spec.Append(nil))
-	a.Spec = deleted
+	a.Spec = &deleted
 	m.assignments = slices.Clone(m.assignments) // copy, because a StateView may still read the old slice
 	m.assignments[a.Event-1] = a
 	delete(m.byName, deleted.Name)

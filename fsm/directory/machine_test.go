@@ -334,3 +334,24 @@ func TestADeletedEventFreesItsName(t *testing.T) {
 		t.Errorf("restored: %+v, %v", a, restored.Check())
 	}
 }
+
+func TestALateDeletionSparesTheNewEventOfThatName(t *testing.T) {
+	d := driver{t: t, m: New(Config{Shards: 1})}
+	draft := spec("a", 1)
+	deletion := &command.AssignEvent{Header: command.Header{Event: d.assign(draft).Event}, Spec: draft.Deleted()}
+	if got := d.apply(deletion)[0]; got.Outcome != holdfast.OK {
+		t.Fatalf("deleting: %s", got.Outcome)
+	}
+	d.assign(draft)
+	got := d.apply(deletion)[0]
+	if a, _ := d.m.Assignment("a"); got.Outcome != holdfast.EventUnknown || a.Event != 2 {
+		t.Errorf("deleting again: %s, and the name leads to event %d", got.Outcome, a.Event)
+	}
+
+	// Builds of cluster version 2 ignore the id. During an upgrade, this build must reach the same state.
+	entry := command.FinishEntry(deletion.Append(command.BeginEntryAtVersion(nil, 2)), 1000, 1_700_000_001_000, 1)
+	d.m.Apply(d.m.Index()+1, entry, &command.Output{})
+	if _, ok := d.m.Assignment("a"); ok {
+		t.Error("the id was checked under the rules of version 2")
+	}
+}

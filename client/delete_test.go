@@ -1,0 +1,71 @@
+package client_test
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/clienttest"
+)
+
+func TestDeletedDraftsFreeTheirNames(t *testing.T) {
+	cluster := clienttest.New(t, clienttest.Config{Shards: 2})
+	c, other := cluster.Client(), cluster.Client()
+	first, err := c.ApplyEvent(t.Context(), hall("gala", 10, 10))
+	must(t, err)
+	if _, err := other.Event(t.Context(), client.Named("gala")); err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []error{nil, holdfast.NotFound} {
+		if err := c.DeleteEvent(t.Context(), client.Named("gala")); !errors.Is(err, want) {
+			t.Errorf("deleting returned %v, want %v", err, want)
+		}
+	}
+	if events, err := c.Events(t.Context()); err != nil || len(events) > 0 {
+		t.Errorf("%d events after the deletion, %v", len(events), err)
+	}
+	again, err := c.ApplyEvent(t.Context(), hall("gala", 20, 10))
+	if err != nil || again.ID == first.ID {
+		t.Errorf("the same name again: %+v, %v", again, err)
+	}
+	// The other client has used the name for the deleted event.
+	must(t, other.OpenSale(t.Context(), client.Named("gala")))
+	if e, err := other.Event(t.Context(), client.Named("gala")); err != nil || e.ID != again.ID {
+		t.Errorf("the new event: %+v, %v", e.EventRef, err)
+	}
+	if err := c.DeleteEvent(t.Context(), again.EventRef); !errors.Is(err, holdfast.EventConflict) {
+		t.Errorf("deleting an event on sale returned %v", err)
+	}
+}
+
+func TestRepeatedDeleteSparesTheNewEventOfThatName(t *testing.T) {
+	cluster := clienttest.New(t, clienttest.Config{})
+	c := cluster.Client()
+	draft, err := c.ApplyEvent(t.Context(), hall("gala", 10, 10))
+	must(t, err)
+	must(t, c.DeleteEvent(t.Context(), draft.EventRef))
+	live, err := c.ApplyEvent(t.Context(), hall("gala", 20, 10))
+	must(t, err)
+	must(t, c.OpenSale(t.Context(), live.EventRef))
+
+	if err := c.DeleteEvent(t.Context(), draft.EventRef); !errors.Is(err, holdfast.NotFound) {
+		t.Errorf("deleting the draft again returned %v", err)
+	}
+	if found, err := cluster.Client().Locate(t.Context(), client.Named("gala")); err != nil || found != live.EventRef {
+		t.Errorf("the name leads to %+v, %v; want %+v", found, err, live.EventRef)
+	}
+}
+
+// An event without a stage is visible as soon as it has a schedule.
+func TestScheduledEventIsNotDeleted(t *testing.T) {
+	c := clienttest.New(t, clienttest.Config{}).Client()
+	spec := hall("gala", 10, 10)
+	spec.Queue.Enabled, spec.Queue.OpensMs = true, time.Now().Add(time.Hour).UnixMilli()
+	event, err := c.ApplyEvent(t.Context(), spec)
+	must(t, err)
+	if err := c.DeleteEvent(t.Context(), event.EventRef); !errors.Is(err, holdfast.EventConflict) {
+		t.Errorf("deleting returned %v", err)
+	}
+}
