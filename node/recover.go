@@ -29,9 +29,9 @@ import (
 
 // RecoveredShard describes the data of one shard that Recover found on this node.
 type RecoveredShard struct {
-	Shard holdfast.ShardID
-	Index uint64    // index of the last log entry that this node has
-	Wall  time.Time // when that entry was written
+	Shard holdfast.ShardID `json:"shard"`
+	Index uint64           `json:"last_index"` // index of the last log entry that this node has
+	Wall  time.Time        `json:"written_at"` // when that entry was written
 }
 
 // Recover rebuilds the cluster from this node's data after a majority of the members is permanently lost. Writes that

@@ -111,7 +111,7 @@ func (s *Schedule) inject(ctx context.Context, now func() time.Duration, faults 
 	for _, f := range faults {
 		duration = max(duration, cmp.Or(f.DurationMax, DurationDefault))
 	}
-	s.Log.Info("struck", "faults", record.Names, "error", err)
+	s.Log.Info("injected", "faults", record.Names, "error", err)
 	if err == nil {
 		timing.Sleep(ctx, time.Duration(float64(duration)*s.Scale*(0.5+s.random.Float64()/2)))
 	}
@@ -135,7 +135,7 @@ func (s *Schedule) inject(ctx context.Context, now func() time.Duration, faults 
 	if err != nil {
 		err = fmt.Errorf("%v: %w", record.Names, err)
 	}
-	s.Log.Info("healed", "faults", record.Names, "well_after", (now() - record.Healed).Round(time.Millisecond), "error", err)
+	s.Log.Info("healed", "faults", record.Names, "healthy_after", (now() - record.Healed).Round(time.Millisecond), "error", err)
 	return record, err
 }
 
