@@ -359,17 +359,22 @@ func (c *Client) DeleteEvent(ctx context.Context, event EventRef) error {
 	if err != nil {
 		return withOp(op, err)
 	}
+	defer c.evictEvent(current.EventRef)
 	next := current.Spec.Deleted()
-	// An earlier, interrupted call may have marked the event as deleted. In that case, skip ahead to freeing its name.
-	if current.Spec.Stage != command.StageDeleted {
-		if current.Spec.Published(current.Sale, holdfast.QueueUnopened) || current.Sale != holdfast.SaleDraft || current.Orders > 0 {
-			return &Refusal{Op: op, Outcome: holdfast.EventConflict, Version: current.Version, Reason: "only drafts can be deleted, and buyers may have seen this event; close its sale instead"}
+	switch {
+	case current.Spec.Stage == command.StageDeleted:
+		// An earlier call may have been interrupted before it freed the name. Check that first, because at cluster
+		// version 2 the directory would also take the name from a newer event.
+		if _, err := c.findListed(ctx, current.EventRef); err != nil {
+			return withOp(op, err)
 		}
+	case current.Spec.Published(current.Sale, holdfast.QueueUnopened) || current.Sale != holdfast.SaleDraft || current.Orders > 0:
+		return &Refusal{Op: op, Outcome: holdfast.EventConflict, Version: current.Version, Reason: "only drafts can be deleted, and buyers may have seen this event; close its sale instead"}
+	default:
 		if _, err := c.correctEvent(ctx, op, &current, next); err != nil {
 			return err
 		}
 	}
-	defer c.evictEvent(current.EventRef)
 	freeName := &command.AssignEvent{Header: command.Header{Event: current.ID}, Spec: next}
 	_, err = c.submitToShard(ctx, op, holdfast.Directory, freeName)
 	if errors.Is(err, holdfast.EventUnknown) { // the name is free already, or belongs to a newer event

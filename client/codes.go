@@ -22,8 +22,8 @@ type Code struct {
 }
 
 // PutCodes creates access codes, or updates the terms of existing ones. It sends them in batches, so after an error
-// only some may have been stored; it is safe to repeat the call. An event can have at most holdfast.CodesPerEventMax
-// codes.
+// only some may have been stored; repeat the call to store the rest. Storing a revoked code again makes it valid. An
+// event can have at most holdfast.CodesPerEventMax codes.
 func (c *Client) PutCodes(ctx context.Context, event EventRef, terms command.CodeTerms, codes ...holdfast.AccessCode) error {
 	for batch := range slices.Chunk(codes, command.CodesPerCommandMax) {
 		if _, err := c.submit(ctx, "put codes", event, &command.PutCodes{CodeTerms: terms, Codes: batch}); err != nil {

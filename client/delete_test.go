@@ -40,32 +40,56 @@ func TestDeletedDraftsFreeTheirNames(t *testing.T) {
 	}
 }
 
-func TestRepeatedDeleteSparesTheNewEventOfThatName(t *testing.T) {
+func TestLateDeleteSparesTheNewEventOfThatName(t *testing.T) {
 	cluster := clienttest.New(t, clienttest.Config{})
-	c := cluster.Client()
+	c, slow := cluster.Client(), cluster.Client()
 	draft, err := c.ApplyEvent(t.Context(), hall("gala", 10, 10))
 	must(t, err)
+	// The first call is delayed before it frees the name. A second call finishes the deletion, and the name is reused.
+	delayed, ended := cluster.SuspendNext(holdfast.Directory, false), make(chan error)
+	go func() { ended <- slow.DeleteEvent(t.Context(), draft.EventRef) }()
+	<-delayed.Arrived()
 	must(t, c.DeleteEvent(t.Context(), draft.EventRef))
 	live, err := c.ApplyEvent(t.Context(), hall("gala", 20, 10))
 	must(t, err)
 	must(t, c.OpenSale(t.Context(), live.EventRef))
-
-	if err := c.DeleteEvent(t.Context(), draft.EventRef); !errors.Is(err, holdfast.NotFound) {
-		t.Errorf("deleting the draft again returned %v", err)
+	delayed.Resume()
+	if err := <-ended; !errors.Is(err, holdfast.NotFound) {
+		t.Errorf("the delayed call returned %v", err)
 	}
 	if found, err := cluster.Client().Locate(t.Context(), client.Named("gala")); err != nil || found != live.EventRef {
 		t.Errorf("the name leads to %+v, %v; want %+v", found, err, live.EventRef)
 	}
+
+	// A later retry must send no command, because a cluster at version 2 would execute it.
+	cluster.FailNext(&holdfast.Error{Kind: holdfast.Invalid, Message: "a command was sent"}, 1)
+	if err := c.DeleteEvent(t.Context(), draft.EventRef); !errors.Is(err, holdfast.NotFound) {
+		t.Errorf("the retry returned %v", err)
+	}
 }
 
-// An event without a stage is visible as soon as it has a schedule.
-func TestScheduledEventIsNotDeleted(t *testing.T) {
-	c := clienttest.New(t, clienttest.Config{}).Client()
-	spec := hall("gala", 10, 10)
-	spec.Queue.Enabled, spec.Queue.OpensMs = true, time.Now().Add(time.Hour).UnixMilli()
-	event, err := c.ApplyEvent(t.Context(), spec)
-	must(t, err)
-	if err := c.DeleteEvent(t.Context(), event.EventRef); !errors.Is(err, holdfast.EventConflict) {
+// An event without a stage is visible as long as it has a schedule.
+func TestScheduledEventIsDeletedOnlyWithoutItsSchedule(t *testing.T) {
+	cluster := clienttest.New(t, clienttest.Config{})
+	c, other, gala := cluster.Client(), cluster.Client(), client.Named("gala")
+	apply := func(opensMs int64) client.EventRef {
+		spec := hall("gala", 10, 10)
+		spec.Queue.Enabled, spec.Queue.OpensMs = opensMs != 0, opensMs
+		applied, err := c.ApplyEvent(t.Context(), spec)
+		must(t, err)
+		return applied.EventRef
+	}
+	apply(time.Now().Add(time.Hour).UnixMilli())
+	if err := other.DeleteEvent(t.Context(), gala); !errors.Is(err, holdfast.EventConflict) {
 		t.Errorf("deleting returned %v", err)
+	}
+	_, err := other.Locate(t.Context(), gala) // caches the name
+	must(t, err)
+	must(t, c.DeleteEvent(t.Context(), apply(0)))
+	again := apply(0)
+	_, err = other.Events(t.Context())
+	must(t, err)
+	if found, err := other.Locate(t.Context(), gala); err != nil || found != again {
+		t.Errorf("the name leads to %+v, %v; want %+v", found, err, again)
 	}
 }

@@ -174,6 +174,11 @@ func (c *Client) lookUp(ctx context.Context, event EventRef) (EventRef, error) {
 	if found, ok := c.events.Load().find(event); ok {
 		return found, nil
 	}
+	return c.findListed(ctx, event)
+}
+
+// findListed finds an event in the cluster's current list, by its ID or else by its name.
+func (c *Client) findListed(ctx context.Context, event EventRef) (EventRef, error) {
 	all, err := c.Events(ctx)
 	if err != nil {
 		return event, err
@@ -230,6 +235,8 @@ func (c *Client) cacheEvents(events ...EventSummary) {
 		known.byID[e.ID] = e.EventRef
 		if e.Published {
 			known.byName[e.Name] = e.EventRef
+		} else if known.byName[e.Name].ID < e.ID { // the name has passed to this draft
+			delete(known.byName, e.Name)
 		}
 	}
 	c.events.Store(known)

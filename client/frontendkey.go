@@ -12,7 +12,7 @@ import (
 
 // PutKey stores a frontend's public key in the cluster, so that other frontends can verify the queue tokens that it
 // signs. For a key that is already stored, it updates the validity period: to revoke the key, set NotAfterMs to a time
-// in the past. It is safe to retry.
+// in the past. The last call wins, so a retry undoes a revocation that happened in between.
 func (c *Client) PutKey(ctx context.Context, key holdfast.FrontendKey) error {
 	_, err := c.submitToShard(ctx, "put key", holdfast.Directory, &command.PutKey{Key: key})
 	return err

@@ -12,7 +12,8 @@ import (
 )
 
 // PutUser adds a user to an organization, or changes the user's role. To remove a user, set the role to
-// holdfast.NoRole; tokens already issued to that user stay valid for up to 15 minutes. It is safe to retry.
+// holdfast.NoRole; tokens already issued to that user stay valid for up to 15 minutes. The last call wins, so a
+// retry overwrites a change that someone else made to this user in between.
 func (c *Client) PutUser(ctx context.Context, u holdfast.User) error {
 	_, err := c.submitToShard(ctx, "put user", holdfast.Directory, &command.PutUser{User: u})
 	return err
