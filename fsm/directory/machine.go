@@ -151,8 +151,8 @@ func (m *Machine) assign(spec command.EventSpec) command.Result {
 	return command.Result{Outcome: holdfast.OK, Event: a.Event, Shard: a.Shard}
 }
 
-// freeName makes the name of a deleted event available for a new event. It refuses if the name now belongs to
-// another event than id, because the command may be a late retry. Older clients send no id.
+// freeName makes the name of a deleted event available for a new event. The command may be a late retry, so it is
+// refused if a newer event has taken the name. That check needs the deleted event's id, which older clients leave at 0.
 func (m *Machine) freeName(deleted command.EventSpec, id holdfast.EventID, rulesVersion uint8) command.Result {
 	a, ok := m.Assignment(deleted.Name)
 	reused := rulesVersion >= 3 && id != 0 && id != a.Event
