@@ -7,10 +7,10 @@ import (
 	"fmt"
 	"log"
 
-	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/clienttest"
-	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // A visitor who joins the queue again, even through another client, keeps their first queue entry.

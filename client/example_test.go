@@ -9,11 +9,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/clienttest"
-	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // concert is the event used in the examples: eight seats at 25.00 and standing room for 100 people at 10.00.
@@ -344,7 +344,7 @@ func ExampleClient_Allocate() {
 	// Output: 2 seats for the press <nil>
 }
 
-// This example reads the sales figures that the dashboard shows. For spreadsheets, see package frontend/report.
+// This example reads the sales figures that the dashboard shows. For spreadsheets, see package internal/frontend/report.
 func ExampleClient_Sales() {
 	tb := &exampleTB{}
 	defer tb.cleanup()

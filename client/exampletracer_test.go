@@ -10,7 +10,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/clienttest"
-	"github.com/holdfast-db/holdfast/tracing"
+	"github.com/holdfast-db/holdfast/internal/tracing"
 )
 
 // With a tracer, each client call adds a span to the OpenTelemetry trace in its context. If the shard's leader runs

@@ -9,9 +9,9 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/memcluster"
 	"github.com/holdfast-db/holdfast/node"
-	"github.com/holdfast-db/holdfast/node/sim"
 	"github.com/holdfast-db/holdfast/rpc"
 )
 
@@ -39,7 +39,7 @@ func startNode() (address string, stop func()) {
 	listener := orExit(net.Listen("tcp", "127.0.0.1:0"))
 	address = listener.Addr().String()
 	n := orExit(node.New(node.Config{Name: "n1", RaftAddress: "n1:7000", ClientAddress: address, BootstrapExpect: 1,
-		Network: sim.NewNetwork(1).Host("n1"), Disk: sim.NewDisk(1, 4<<30).Mount()}))
+		Network: memcluster.NewNetwork(1).Host("n1"), Disk: memcluster.NewDisk(1, 4<<30).Mount()}))
 	orExit(n, n.Open(context.Background()))
 	server := orExit(rpc.New(rpc.Config{Node: n, Listener: listener}))
 	go server.Serve()

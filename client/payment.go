@@ -4,8 +4,8 @@ import (
 	"context"
 	"strings"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // This file contains the commands for payments, orders and background tasks (see Effect). The shard recognises a retry

@@ -8,8 +8,8 @@ import (
 
 	"google.golang.org/grpc"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/sales"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/sales"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
@@ -53,7 +53,7 @@ type OrderPage struct {
 
 // OrderPages lists all orders of an event, in pages, and allows 20 minutes for the whole listing. If the iterator
 // yields an error, the listing is incomplete. With persons=true, the pages also contain the buyers' encrypted personal
-// data, which package frontend/report decrypts. Only operators and settlement frontends (those that have the payment
+// data, which package internal/frontend/report decrypts. Only operators and settlement frontends (those that have the payment
 // provider's secret key) may request that data.
 func (c *Client) OrderPages(ctx context.Context, event EventRef, persons bool,
 	opts ...ReadOption) iter.Seq2[OrderPage, error] {

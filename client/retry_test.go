@@ -8,8 +8,8 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/rpc/convert"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/convert"
 )
 
 // Every field of a server's error must reach the caller, whether the error is sent as a gRPC status or inside the

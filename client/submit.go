@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/client/retry"
-	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/retry"
 )
 
 // This file sends commands: it finds the event's shard and gives each command an id. call.go encodes the commands and

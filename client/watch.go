@@ -7,8 +7,8 @@ import (
 	"math"
 	"time"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/client/retry"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/retry"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 

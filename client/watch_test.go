@@ -7,8 +7,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
 // watcher keeps a local copy of the seat states up to date by applying the changes from Client.Watch.

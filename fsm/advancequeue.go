@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/command"
-	"github.com/holdfast-db/holdfast/fsm/seating"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/seating"
 )
 
 // This file implements AdvanceQueue, which "calls" the next visitors in a waiting room: their turn has come, and each

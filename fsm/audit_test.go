@@ -5,9 +5,9 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/auditlog"
-	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/auditlog"
+	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // authored applies cmds as one log entry, with an author for the audit log. authors[i] is the author of cmds[i], or ""

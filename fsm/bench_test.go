@@ -7,8 +7,8 @@ import (
 	"runtime"
 	"testing"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // These benchmarks measure the state machine alone, without disk or network. Each iteration applies a prepared list of

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/command"
-	"github.com/holdfast-db/holdfast/fsm/seating"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/seating"
 )
 
 // This file defines the invariant checker and its rules for holds, seats, buyers, orders and events. The entry point is

@@ -3,9 +3,9 @@ package fsm
 import (
 	"testing"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/command"
-	"github.com/holdfast-db/holdfast/fsm/container"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/container"
 )
 
 // TestCheckFindsEveryInjectedFault corrupts a state machine in one way at a time, and expects Check to notice. The

@@ -3,10 +3,10 @@ package fsm
 import (
 	"bytes"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/command"
-	"github.com/holdfast-db/holdfast/fsm/container"
-	"github.com/holdfast-db/holdfast/fsm/faultinject"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/container"
+	"github.com/holdfast-db/holdfast/internal/faultinject"
 )
 
 // This file implements the checkout: a buyer begins a payment attempt for a hold, and Sell turns the hold into an

@@ -3,8 +3,8 @@ package fsm
 import (
 	"testing"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // draft returns an unpublished event. Its queue is scheduled to open at 10 s, and its sale at 20 s.

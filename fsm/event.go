@@ -5,11 +5,11 @@ import (
 	"crypto/sha256"
 	"slices"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/auditlog"
-	"github.com/holdfast-db/holdfast/fsm/command"
-	"github.com/holdfast-db/holdfast/fsm/invariant"
-	"github.com/holdfast-db/holdfast/fsm/seating"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/auditlog"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/invariant"
+	"github.com/holdfast-db/holdfast/internal/seating"
 )
 
 // This file has the organizer's commands for an event: creating it, changing its spec (seats, prices and rules),

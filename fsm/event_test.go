@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 func TestPutEventCreatesAndUpdates(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // TestCurrentSnapshotFormatStaysReadable restores a stored snapshot of the current format, with a queue, payments and

@@ -4,9 +4,9 @@ import (
 	"crypto/ed25519"
 	"testing"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // These tests check that queue timers fire at the same moment after a snapshot restore. instants_test.go explains the

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // These tests check that restoring a snapshot does not change when timers fire. For each kind of timer, a test records

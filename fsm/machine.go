@@ -51,10 +51,10 @@ package fsm
 import (
 	"slices"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/command"
-	"github.com/holdfast-db/holdfast/fsm/container"
-	"github.com/holdfast-db/holdfast/fsm/seating"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/container"
+	"github.com/holdfast-db/holdfast/internal/seating"
 )
 
 // Config has the settings of a machine. They must be the same on every replica of the shard.
@@ -345,7 +345,7 @@ func (m *Machine) markOffersDue(e *event) {
 }
 
 // The functions and constants named fault… implement deliberate bugs that the tests must detect. They are used only in
-// builds with the tag faultinject: see package fsm/faultinject.
+// builds with the tag faultinject: see package internal/faultinject.
 
 // faultEarlyExpiry is the time, in microseconds, by which the deliberate bug faultinject.EarlyExpiry shortens a hold.
 const faultEarlyExpiry holdfast.Clock = 250_000

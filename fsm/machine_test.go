@@ -7,9 +7,9 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/command"
-	"github.com/holdfast-db/holdfast/fsm/invariant"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/invariant"
 )
 
 // shard is a test harness that applies log entries to a Machine and checks the invariants after each one.

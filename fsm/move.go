@@ -4,13 +4,13 @@ import (
 	"bytes"
 	"slices"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/command"
-	"github.com/holdfast-db/holdfast/fsm/container"
-	"github.com/holdfast-db/holdfast/fsm/dedup"
-	"github.com/holdfast-db/holdfast/fsm/invariant"
-	"github.com/holdfast-db/holdfast/fsm/moves"
-	"github.com/holdfast-db/holdfast/fsm/pictures"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/internal/dedup"
+	"github.com/holdfast-db/holdfast/fsm/internal/moves"
+	"github.com/holdfast-db/holdfast/fsm/internal/pictures"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/container"
+	"github.com/holdfast-db/holdfast/internal/invariant"
 )
 
 // This file moves an event from one shard to another; command.MoveEvent lists the steps. The source shard removes the

@@ -3,9 +3,9 @@ package fsm
 import (
 	"encoding/binary"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/container"
-	"github.com/holdfast-db/holdfast/fsm/invariant"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/container"
+	"github.com/holdfast-db/holdfast/internal/invariant"
 )
 
 // This file implements the outbox, which stores effects: tasks to be done outside the cluster, such as captures,

@@ -3,8 +3,8 @@ package fsm
 import (
 	"testing"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // newPaidQueue creates a sale with a queue and online payments. Two seats are free, and one visitor has been admitted.

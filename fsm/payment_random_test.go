@@ -6,8 +6,8 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // randomPayments generates random payment commands. It uses only a few seats, buyers and payment IDs, so that commands

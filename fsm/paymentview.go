@@ -4,9 +4,9 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/command"
-	"github.com/holdfast-db/holdfast/fsm/sales"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/sales"
 )
 
 // This file has the read-only queries about money: price quotes, payments, effects, and the ledger of an event.

@@ -3,8 +3,8 @@ package fsm
 import (
 	"testing"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // holdWithTwoAttempts creates an expired hold that has personal data and two payment attempts. The first attempt used a

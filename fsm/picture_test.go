@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/command"
-	"github.com/holdfast-db/holdfast/fsm/pictures"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/internal/pictures"
+	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 func withPicture(name string, data []byte) command.EventSpec {

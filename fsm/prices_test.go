@@ -3,8 +3,8 @@ package fsm
 import (
 	"testing"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // newFamilySale creates a sale with adult/child prices of 50.00/20.00 in the gold tier and 30.00/0.00 in silver.

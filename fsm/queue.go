@@ -3,11 +3,11 @@ package fsm
 import (
 	"strings"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/fsm/draw"
-	"github.com/holdfast-db/holdfast/fsm/faultinject"
-	"github.com/holdfast-db/holdfast/fsm/sales"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/faultinject"
+	"github.com/holdfast-db/holdfast/internal/sales"
 )
 
 // This file implements an event's waiting room: opening the queue, joining it, and the draw that orders it.

@@ -8,10 +8,10 @@ import (
 	"testing"
 	"unsafe"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/fsm/draw"
-	"github.com/holdfast-db/holdfast/fsm/frame"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/frame"
 )
 
 // TestCheckFindsEveryInjectedQueueFault corrupts a queue's records in one way at a time, and expects Machine.Check to

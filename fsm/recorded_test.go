@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 var recordSales = flag.Bool("record", false, "record random sales of this build: see docs/upgrades.md")

@@ -1,9 +1,9 @@
 package fsm
 
 import (
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/command"
-	"github.com/holdfast-db/holdfast/fsm/sales"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/sales"
 )
 
 // salesAddUp checks that the sales statistics agree with the seat counters and with atProvider, the net amount that the

@@ -5,9 +5,9 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // This file handles shopping sessions. A visitor who reaches the front of the waiting room is "called", and gets a

@@ -9,13 +9,13 @@ import (
 	"io"
 	"math"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/command"
-	"github.com/holdfast-db/holdfast/fsm/container"
-	"github.com/holdfast-db/holdfast/fsm/dedup"
-	"github.com/holdfast-db/holdfast/fsm/frame"
-	"github.com/holdfast-db/holdfast/fsm/invariant"
-	"github.com/holdfast-db/holdfast/fsm/moves"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/internal/dedup"
+	"github.com/holdfast-db/holdfast/fsm/internal/moves"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/container"
+	"github.com/holdfast-db/holdfast/internal/frame"
+	"github.com/holdfast-db/holdfast/internal/invariant"
 )
 
 // A snapshot contains the machine's state, and the state hash is the SHA-256 of a snapshot. Machines that applied the

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/command"
-	"github.com/holdfast-db/holdfast/fsm/container"
-	"github.com/holdfast-db/holdfast/fsm/frame"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/container"
+	"github.com/holdfast-db/holdfast/internal/frame"
 )
 
 // This file lists the parts of a snapshot, and encodes holds, buyers, orders, payments, effects and personal data.

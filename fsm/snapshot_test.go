@@ -19,11 +19,11 @@ import (
 	"testing"
 	"testing/iotest"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/command"
-	"github.com/holdfast-db/holdfast/fsm/dedup"
-	"github.com/holdfast-db/holdfast/fsm/frame"
-	"github.com/holdfast-db/holdfast/fsm/invariant"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/internal/dedup"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/frame"
+	"github.com/holdfast-db/holdfast/internal/invariant"
 )
 
 // snapshot returns a machine's snapshot, and checks that Digest returns its hash.

@@ -1,17 +1,17 @@
 package fsm
 
 import (
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/accesscode"
-	"github.com/holdfast-db/holdfast/fsm/auditlog"
-	"github.com/holdfast-db/holdfast/fsm/command"
-	"github.com/holdfast-db/holdfast/fsm/container"
-	"github.com/holdfast-db/holdfast/fsm/dedup"
 	"github.com/holdfast-db/holdfast/fsm/draw"
-	"github.com/holdfast-db/holdfast/fsm/moves"
-	"github.com/holdfast-db/holdfast/fsm/pictures"
-	"github.com/holdfast-db/holdfast/fsm/sales"
-	"github.com/holdfast-db/holdfast/fsm/seating"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/internal/accesscode"
+	"github.com/holdfast-db/holdfast/fsm/internal/dedup"
+	"github.com/holdfast-db/holdfast/fsm/internal/moves"
+	"github.com/holdfast-db/holdfast/fsm/internal/pictures"
+	"github.com/holdfast-db/holdfast/internal/auditlog"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/container"
+	"github.com/holdfast-db/holdfast/internal/sales"
+	"github.com/holdfast-db/holdfast/internal/seating"
 )
 
 // This file defines a shard's state and its record types. The code that changes them is in other files, by topic:

@@ -5,11 +5,11 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/fsm/draw"
-	"github.com/holdfast-db/holdfast/fsm/sales"
-	"github.com/holdfast-db/holdfast/fsm/seating"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/sales"
+	"github.com/holdfast-db/holdfast/internal/seating"
 )
 
 // This file has the read-only queries of a machine's state. Callers may keep the results, but must not modify

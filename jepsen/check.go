@@ -10,8 +10,8 @@ import (
 	"io"
 	"os"
 
-	"github.com/holdfast-db/holdfast/jepsen/check"
-	"github.com/holdfast-db/holdfast/jepsen/history"
+	"github.com/holdfast-db/holdfast/jepsen/internal/check"
+	"github.com/holdfast-db/holdfast/jepsen/internal/history"
 )
 
 // checkResult is the output of the check command for one file.

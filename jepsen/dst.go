@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-db/holdfast/jepsen/dst"
+	"github.com/holdfast-db/holdfast/jepsen/internal/dst"
 )
 
 // dstResult is the output of the dst command.

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-db/holdfast/fsm/faultinject"
+	"github.com/holdfast-db/holdfast/internal/faultinject"
 )
 
 // faultInjectOptions are the flags of the faultinject command.

@@ -2,7 +2,7 @@
 
 package main
 
-import "github.com/holdfast-db/holdfast/fsm/faultinject"
+import "github.com/holdfast-db/holdfast/internal/faultinject"
 
 // faultCase lists the tests, simulations and checks that must detect one deliberately injected bug. Kinds of tests that
 // cannot reach the faulty code are left unset.
@@ -33,22 +33,22 @@ type processTarget struct {
 // testFlags are extra flags for a package's tests. To save time, they stop the rapid property-testing library from
 // shrinking and saving failures.
 var testFlags = map[string][]string{
-	"fsm/model": {"-rapid.checks=30", "-rapid.shrinktime=0s", "-rapid.nofailfile"},
-	"node":      {"-rapid.shrinktime=0s", "-rapid.nofailfile"},
+	"internal/refmodel": {"-rapid.checks=30", "-rapid.shrinktime=0s", "-rapid.nofailfile"},
+	"node":              {"-rapid.shrinktime=0s", "-rapid.nofailfile"},
 }
 
 // Test suites that are each expected to detect many of the deliberately injected bugs.
 var (
-	modelSuite   = testSuite{"fsm/model", []string{"TestMachineAgainstTheModel"}}
+	modelSuite   = testSuite{"internal/refmodel", []string{"TestMachineAgainstTheModel"}}
 	replicaSuite = testSuite{"fsm", []string{"TestReplicasAreEqual"}}
 	paymentSuite = testSuite{"fsm", []string{"TestRandomPaymentsKeepTheLedger", "TestEveryInterleavingKeepsMoneyAndSeatsEqual"}}
 )
 
 func fsmTests(names ...string) testSuite     { return testSuite{"fsm", names} }
 func nodeTests(names ...string) testSuite    { return testSuite{"node", names} }
-func storageTests(names ...string) testSuite { return testSuite{"node/storage", names} }
+func storageTests(names ...string) testSuite { return testSuite{"internal/storage", names} }
 func drawTests(names ...string) testSuite    { return testSuite{"fsm/draw", names} }
-func settleTests(names ...string) testSuite  { return testSuite{"frontend/settlement", names} }
+func settleTests(names ...string) testSuite  { return testSuite{"internal/frontend/settlement", names} }
 
 // Groups of checks that several fault cases share. answerChecks examine the answers that clients got, stateChecks
 // examine the replicas' state, and livenessChecks detect a cluster that has stopped working.

@@ -18,9 +18,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-db/holdfast/fsm/faultinject"
-	"github.com/holdfast-db/holdfast/jepsen/cluster"
-	"github.com/holdfast-db/holdfast/jepsen/crashfs"
+	"github.com/holdfast-db/holdfast/internal/crashfs"
+	"github.com/holdfast-db/holdfast/internal/faultinject"
+	"github.com/holdfast-db/holdfast/jepsen/internal/cluster"
 )
 
 // This file defines the test levels: holdfast's Go tests, the simulations, and real clusters under load. Each level

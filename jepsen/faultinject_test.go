@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast/fsm/faultinject"
-	"github.com/holdfast-db/holdfast/jepsen/sim"
+	"github.com/holdfast-db/holdfast/internal/faultinject"
+	"github.com/holdfast-db/holdfast/jepsen/internal/sim"
 )
 
 func TestEveryFaultHasACase(t *testing.T) {

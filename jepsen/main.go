@@ -10,7 +10,7 @@
 //   - workload: the clients. They record the answers they receive, for package check.
 //   - history: recorded operations, in memory and as a file.
 //   - model: specifications of a seat, a hold and a counter, for linearizability. They share no code with fsm.
-//   - check: checks a history against package model, the reference model (fsm/model), the log and real time.
+//   - check: checks a history against package model, the reference model (internal/refmodel), the log and real time.
 //   - dst: deterministic simulation of the shard, its clients and the payment workers, in one goroutine.
 //   - sim: simulation of whole clusters in virtual time, with the product's nodes and frontends.
 //

@@ -12,9 +12,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-db/holdfast/jepsen/cluster"
-	"github.com/holdfast-db/holdfast/jepsen/nemesis"
-	"github.com/holdfast-db/holdfast/jepsen/workload"
+	"github.com/holdfast-db/holdfast/jepsen/internal/cluster"
+	"github.com/holdfast-db/holdfast/jepsen/internal/nemesis"
+	"github.com/holdfast-db/holdfast/jepsen/internal/workload"
 )
 
 // runOptions are the flags of "jepsen run".

@@ -15,13 +15,13 @@ import (
 
 	"google.golang.org/grpc"
 
-	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/jepsen/check"
-	"github.com/holdfast-db/holdfast/jepsen/cluster"
-	"github.com/holdfast-db/holdfast/jepsen/history"
-	"github.com/holdfast-db/holdfast/jepsen/nemesis"
-	"github.com/holdfast-db/holdfast/jepsen/workload"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/jepsen/internal/check"
+	"github.com/holdfast-db/holdfast/jepsen/internal/cluster"
+	"github.com/holdfast-db/holdfast/jepsen/internal/history"
+	"github.com/holdfast-db/holdfast/jepsen/internal/nemesis"
+	"github.com/holdfast-db/holdfast/jepsen/internal/workload"
 )
 
 // clusterRun manages one cluster from its start to its shutdown, and runs rounds of workloads and faults on it.

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/holdfast-db/holdfast/jepsen/cluster"
-	"github.com/holdfast-db/holdfast/jepsen/crashfs"
+	"github.com/holdfast-db/holdfast/internal/crashfs"
+	"github.com/holdfast-db/holdfast/jepsen/internal/cluster"
 )
 
 // crashfsCommand is the hidden subcommand that serves a crashfs file system.

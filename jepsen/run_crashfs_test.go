@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast/jepsen/crashfs"
+	"github.com/holdfast-db/holdfast/internal/crashfs"
 )
 
 // TestMissingSyncsAreDetected runs real processes on disks that only pretend to sync the log, and cuts their power.

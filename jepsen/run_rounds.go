@@ -14,10 +14,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/holdfast-db/holdfast/jepsen/cluster"
-	"github.com/holdfast-db/holdfast/jepsen/history"
-	"github.com/holdfast-db/holdfast/jepsen/nemesis"
-	"github.com/holdfast-db/holdfast/jepsen/workload"
+	"github.com/holdfast-db/holdfast/jepsen/internal/cluster"
+	"github.com/holdfast-db/holdfast/jepsen/internal/history"
+	"github.com/holdfast-db/holdfast/jepsen/internal/nemesis"
+	"github.com/holdfast-db/holdfast/jepsen/internal/workload"
 )
 
 // A runner tests one cluster after another. On each cluster it runs several rounds, in which clients send requests

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-db/holdfast/jepsen/history"
+	"github.com/holdfast-db/holdfast/jepsen/internal/history"
 )
 
 // TestRunOnLoopback is a short run of the fault harness that needs no root privileges. It kills and pauses real

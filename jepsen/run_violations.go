@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-db/holdfast/jepsen/check"
-	"github.com/holdfast-db/holdfast/jepsen/history"
-	"github.com/holdfast-db/holdfast/jepsen/workload"
+	"github.com/holdfast-db/holdfast/jepsen/internal/check"
+	"github.com/holdfast-db/holdfast/jepsen/internal/history"
+	"github.com/holdfast-db/holdfast/jepsen/internal/workload"
 )
 
 // backgroundJob runs one function at a time in the background. The zero value is ready to use.

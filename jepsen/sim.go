@@ -14,7 +14,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/holdfast-db/holdfast/jepsen/sim"
+	"github.com/holdfast-db/holdfast/jepsen/internal/sim"
 )
 
 type simOptions struct {

@@ -12,20 +12,20 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm"
-	"github.com/holdfast-db/holdfast/fsm/command"
-	"github.com/holdfast-db/holdfast/fsm/directory"
-	"github.com/holdfast-db/holdfast/fsm/faultinject"
-	"github.com/holdfast-db/holdfast/node/archive"
-	"github.com/holdfast-db/holdfast/node/tally"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/archive"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/directory"
+	"github.com/holdfast-db/holdfast/internal/faultinject"
+	"github.com/holdfast-db/holdfast/internal/tally"
 )
 
 // This file applies committed log entries to a shard's state machine. It also computes state hashes, and halts the
 // shard if the state machine panics.
 
 // machine is the interface of both kinds of state machine: the one that sells tickets (package fsm), and the one that
-// records which shard stores each event (package fsm/directory).
+// records which shard stores each event (package internal/directory).
 type machine interface {
 	Apply(index uint64, entry []byte, out *command.Output)
 	Index() uint64          // log index of the last applied entry

@@ -3,7 +3,7 @@ package node
 import (
 	"time"
 
-	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
 // Batch is a sequence of encoded commands for one shard. They go into the same log entry, in order.

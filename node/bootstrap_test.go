@@ -9,9 +9,9 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/holdfast-db/holdfast/internal/storage"
+	"github.com/holdfast-db/holdfast/internal/transport"
 	"github.com/holdfast-db/holdfast/node"
-	"github.com/holdfast-db/holdfast/node/storage"
-	"github.com/holdfast-db/holdfast/node/transport"
 )
 
 // peerInfos returns the peer info of n members that have no cluster yet, with the addresses a:1, b:1, …

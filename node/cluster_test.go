@@ -13,18 +13,18 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm"
-	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/memcluster"
 	"github.com/holdfast-db/holdfast/node"
-	"github.com/holdfast-db/holdfast/node/sim"
 )
 
 // cluster is a test cluster that runs in one process, in virtual time, with an in-memory network and disks.
 type cluster struct {
 	t      testing.TB
-	net    *sim.Network
-	disks  []*sim.Disk
+	net    *memcluster.Network
+	disks  []*memcluster.Disk
 	nodes  []*node.Node     // an element is nil while that node is stopped
 	config node.Config      // shared by all nodes
 	tune   func(*node.Node) // if not nil, called on each node before it is opened
@@ -45,9 +45,9 @@ func inCluster(t *testing.T, members int, config node.Config, test func(*testing
 }
 
 func newNodes(t testing.TB, members int, config node.Config) *cluster {
-	c := &cluster{t: t, net: sim.NewNetwork(1), config: config, nodes: make([]*node.Node, members)}
+	c := &cluster{t: t, net: memcluster.NewNetwork(1), config: config, nodes: make([]*node.Node, members)}
 	for i := range members {
-		c.disks = append(c.disks, sim.NewDisk(uint64(i), 4<<30))
+		c.disks = append(c.disks, memcluster.NewDisk(uint64(i), 4<<30))
 		c.config.Peers = append(c.config.Peers, name(i)+":7000")
 	}
 	c.config.BootstrapExpect = cmp.Or(c.config.BootstrapExpect, members)

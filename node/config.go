@@ -9,10 +9,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/disk"
 	"github.com/holdfast-db/holdfast/internal/loopback"
-	"github.com/holdfast-db/holdfast/node/disk"
-	"github.com/holdfast-db/holdfast/node/transport"
+	"github.com/holdfast-db/holdfast/internal/transport"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
 func TestInvalidConfigNamesTheField(t *testing.T) {

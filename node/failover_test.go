@@ -8,12 +8,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm"
-	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/disk"
+	"github.com/holdfast-db/holdfast/internal/memcluster"
 	"github.com/holdfast-db/holdfast/node"
-	"github.com/holdfast-db/holdfast/node/disk"
-	"github.com/holdfast-db/holdfast/node/sim"
 )
 
 func TestWritesResumeSoonAfterLeaderCrash(t *testing.T) {
@@ -315,7 +315,7 @@ func TestNodeStopsWhenItCannotSaveItsTerm(t *testing.T) {
 		hold, shard := c.holder()
 		leader := c.awaitLeader(shard)
 		bad, good := (leader+1)%3, (leader+2)%3
-		c.disks[bad].SetFaults(sim.Faults{SyncError: syscall.EIO})
+		c.disks[bad].SetFaults(memcluster.Faults{SyncError: syscall.EIO})
 		// A leadership transfer starts a new term, which the node with the failing disk must save.
 		must(t, c.nodes[leader].TransferLeadership(t.Context(), shard, name(good)))
 		select {
@@ -330,7 +330,7 @@ func TestNodeStopsWhenItCannotSaveItsTerm(t *testing.T) {
 		if err := c.nodes[bad].Close(); err != nil && !errors.Is(err, syscall.EIO) {
 			t.Errorf("close: %v", err)
 		}
-		c.disks[bad].SetFaults(sim.Faults{})
+		c.disks[bad].SetFaults(memcluster.Faults{})
 		c.open(bad)
 		c.awaitReady()
 		c.checkReplicas(shard)
@@ -355,7 +355,7 @@ func TestLeaderWithStalledDiskIsReplaced(t *testing.T) {
 	inCluster(t, 3, node.Config{Timing: node.Timing{RebalanceInterval: time.Hour}}, func(t *testing.T, c *cluster) {
 		event, shard := c.event("one", 1000, command.Rules{})
 		old := c.awaitLeader(shard)
-		c.disks[old].SetFaults(sim.Faults{SyncTime: 20 * time.Second})
+		c.disks[old].SetFaults(memcluster.Faults{SyncTime: 20 * time.Second})
 		began := time.Now()
 		// This command's log write hangs on the stalled disk, so its outcome must be reported as unknown.
 		lost := submit(c.nodes[old], shard, c.hold(shard, event, 1, 5))
@@ -375,7 +375,7 @@ func TestLeaderWithStalledDiskIsReplaced(t *testing.T) {
 		if s := c.nodes[old].Status(); s.Shards[shard].Role == "leader" || s.LastAppend < 600*time.Millisecond {
 			t.Errorf("the member reports role %s and a write time of %v", s.Shards[shard].Role, s.LastAppend)
 		}
-		c.disks[old].SetFaults(sim.Faults{})
+		c.disks[old].SetFaults(memcluster.Faults{})
 		c.awaitReady()
 		c.checkReplicas(shard)
 	})
@@ -388,7 +388,7 @@ func TestLeaderStaysWhenAllDisksAreSlow(t *testing.T) {
 		hold, shard := c.holder()
 		leader := c.awaitLeader(shard)
 		for _, disk := range c.disks {
-			disk.SetFaults(sim.Faults{SyncTime: 800 * time.Millisecond})
+			disk.SetFaults(memcluster.Faults{SyncTime: 800 * time.Millisecond})
 		}
 		for range 20 {
 			hold()
@@ -397,7 +397,7 @@ func TestLeaderStaysWhenAllDisksAreSlow(t *testing.T) {
 			t.Errorf("leadership went from member %d to %d", leader+1, now+1)
 		}
 		for _, disk := range c.disks {
-			disk.SetFaults(sim.Faults{})
+			disk.SetFaults(memcluster.Faults{})
 		}
 		c.awaitReady()
 		c.checkReplicas(shard)
@@ -409,7 +409,7 @@ func TestLeaderWithSlowDiskTransfersLeadership(t *testing.T) {
 		inCluster(t, 3, node.Config{Timing: node.Timing{RebalanceInterval: time.Second}}, func(t *testing.T, c *cluster) {
 			hold, shard := c.holder()
 			old := c.awaitLeader(shard)
-			c.disks[old].SetFaults(sim.Faults{SyncTime: slow})
+			c.disks[old].SetFaults(memcluster.Faults{SyncTime: slow})
 			began := time.Now()
 			for time.Since(began) < 3*time.Second {
 				hold()

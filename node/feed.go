@@ -4,8 +4,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
 // Changes is one message to a caller of Watch. It contains either an event's changes since the previous message or the

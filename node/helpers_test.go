@@ -3,9 +3,9 @@ package node_test
 import (
 	"testing"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/node/disk/disktest"
-	"github.com/holdfast-db/holdfast/node/storage"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/disk/disktest"
+	"github.com/holdfast-db/holdfast/internal/storage"
 )
 
 // Short names for helpers that most tests of this package use.

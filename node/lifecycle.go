@@ -5,12 +5,12 @@ import (
 	"errors"
 	"sync"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/node/archive"
-	"github.com/holdfast-db/holdfast/node/disk"
-	"github.com/holdfast-db/holdfast/node/personkeys"
-	"github.com/holdfast-db/holdfast/node/storage"
-	"github.com/holdfast-db/holdfast/node/transport"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/archive"
+	"github.com/holdfast-db/holdfast/internal/disk"
+	"github.com/holdfast-db/holdfast/internal/personkeys"
+	"github.com/holdfast-db/holdfast/internal/storage"
+	"github.com/holdfast-db/holdfast/internal/transport"
 )
 
 // This file starts and stops a node.

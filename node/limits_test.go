@@ -5,8 +5,8 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
 func TestStrictReadsAreLimited(t *testing.T) {

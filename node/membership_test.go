@@ -9,11 +9,11 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm"
-	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/memcluster"
 	"github.com/holdfast-db/holdfast/node"
-	"github.com/holdfast-db/holdfast/node/sim"
 )
 
 // join starts node i on a host that the running nodes do not know. The new node lists the first three nodes as its
@@ -21,7 +21,7 @@ import (
 func (c *cluster) join(i int, host string) {
 	c.t.Helper()
 	for len(c.nodes) <= i {
-		c.nodes, c.disks = append(c.nodes, nil), append(c.disks, sim.NewDisk(uint64(len(c.disks)), 4<<30))
+		c.nodes, c.disks = append(c.nodes, nil), append(c.disks, memcluster.NewDisk(uint64(len(c.disks)), 4<<30))
 	}
 	cfg := c.configOf(i, host)
 	cfg.Peers, cfg.BootstrapExpect = []string{"n1:7000", "n2:7000", "n3:7000", cfg.RaftAddress}, 0
@@ -31,7 +31,7 @@ func (c *cluster) join(i int, host string) {
 // wipe restarts member i with a new, empty disk.
 func (c *cluster) wipe(i int) {
 	c.kill(i)
-	c.disks[i] = sim.NewDisk(uint64(100+i), 4<<30)
+	c.disks[i] = memcluster.NewDisk(uint64(100+i), 4<<30)
 	c.open(i)
 }
 
@@ -106,8 +106,8 @@ func TestLearnerCopiesKeysBeforeItVotes(t *testing.T) {
 			must(t, c.nodes[i].PersonKeys().Put(t.Context(), personKey(1)))
 		}
 		c.wipe(wiped)
-		c.net.Set(name(holder), name(wiped), sim.Link{PerKiB: 300 * time.Millisecond})
-		c.net.Set(name(wiped), name(holder), sim.Link{PerKiB: 300 * time.Millisecond})
+		c.net.Set(name(holder), name(wiped), memcluster.Link{PerKiB: 300 * time.Millisecond})
+		c.net.Set(name(wiped), name(holder), memcluster.Link{PerKiB: 300 * time.Millisecond})
 		c.change(node.Promote, c.nodes[wiped].Status().ID)
 		if _, err := c.nodes[wiped].PersonKeys().Get(personKey(1).Hold, personKey(1).Salt); err != nil {
 			t.Errorf("the member votes without the key: %v", err)

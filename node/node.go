@@ -14,13 +14,13 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/command"
-	"github.com/holdfast-db/holdfast/node/personkeys"
-	"github.com/holdfast-db/holdfast/node/storage"
-	"github.com/holdfast-db/holdfast/node/tally"
-	"github.com/holdfast-db/holdfast/node/transport"
-	"github.com/holdfast-db/holdfast/node/upgrade"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/personkeys"
+	"github.com/holdfast-db/holdfast/internal/storage"
+	"github.com/holdfast-db/holdfast/internal/tally"
+	"github.com/holdfast-db/holdfast/internal/transport"
+	"github.com/holdfast-db/holdfast/internal/upgrade"
 )
 
 // Node is one member of a cluster, with a replica of each shard. Its methods are safe for concurrent use between Open

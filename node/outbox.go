@@ -4,10 +4,10 @@ import (
 	"context"
 	"time"
 
-	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm"
-	"github.com/holdfast-db/holdfast/node/admission"
-	"github.com/holdfast-db/holdfast/node/outbox"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/admission"
+	"github.com/holdfast-db/holdfast/internal/outbox"
 )
 
 // This file serves the frontends' workers, which execute effects: tasks outside the cluster, such as captures and

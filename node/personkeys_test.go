@@ -13,11 +13,11 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/disk"
+	"github.com/holdfast-db/holdfast/internal/memcluster"
+	"github.com/holdfast-db/holdfast/internal/personkeys"
 	"github.com/holdfast-db/holdfast/node"
-	"github.com/holdfast-db/holdfast/node/disk"
-	"github.com/holdfast-db/holdfast/node/personkeys"
-	"github.com/holdfast-db/holdfast/node/sim"
 )
 
 // personKey returns a deterministic test key that differs for each n.
@@ -150,7 +150,7 @@ func TestKeysAndErasuresSurviveCrashes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newNodes(t, 1, node.Config{})
 		defer c.closeAll()
-		c.disks[0].SetFaults(sim.Faults{TearTails: true, SyncTime: 2 * time.Millisecond})
+		c.disks[0].SetFaults(memcluster.Faults{TearTails: true, SyncTime: 2 * time.Millisecond})
 		kept, gone := map[int]bool{}, map[int]bool{}
 		for round := range 40 {
 			c.open(0)

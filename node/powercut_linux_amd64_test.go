@@ -22,12 +22,12 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/jepsen/crashfs"
-	"github.com/holdfast-db/holdfast/node/archive"
-	"github.com/holdfast-db/holdfast/node/disk"
-	"github.com/holdfast-db/holdfast/node/personkeys"
-	"github.com/holdfast-db/holdfast/node/storage"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/archive"
+	"github.com/holdfast-db/holdfast/internal/crashfs"
+	"github.com/holdfast-db/holdfast/internal/disk"
+	"github.com/holdfast-db/holdfast/internal/personkeys"
+	"github.com/holdfast-db/holdfast/internal/storage"
 )
 
 // The tests in this file simulate power failures while a node writes to disk. A random seed decides whether unsynced

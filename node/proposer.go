@@ -6,11 +6,11 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/command"
-	"github.com/holdfast-db/holdfast/fsm/faultinject"
-	"github.com/holdfast-db/holdfast/node/holdclock"
-	"github.com/holdfast-db/holdfast/node/upgrade"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/faultinject"
+	"github.com/holdfast-db/holdfast/internal/holdclock"
+	"github.com/holdfast-db/holdfast/internal/upgrade"
 )
 
 const (
@@ -357,7 +357,7 @@ func (p *proposer) takeCommitStats() (commands int, latency time.Duration) {
 }
 
 // The rest of this file implements deliberate bugs, which test the correctness checkers. They run only in builds with
-// the tag faultinject: see package fsm/faultinject.
+// the tag faultinject: see package internal/faultinject.
 
 // wallClock is an injected fault that makes the hold clock follow the wall clock, which can jump.
 type wallClock struct{ Clock }

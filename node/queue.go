@@ -5,10 +5,10 @@ import (
 	"math"
 	"time"
 
-	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm"
-	"github.com/holdfast-db/holdfast/fsm/command"
-	"github.com/holdfast-db/holdfast/node/admission"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/admission"
+	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // This file contains the leader's work for waiting rooms, which it does once a second. "Queue" here means a waiting

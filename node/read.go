@@ -7,10 +7,10 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm"
-	"github.com/holdfast-db/holdfast/fsm/directory"
-	"github.com/holdfast-db/holdfast/fsm/faultinject"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/directory"
+	"github.com/holdfast-db/holdfast/internal/faultinject"
 )
 
 // This file implements reads. To make a read linearizable, the leader proposes a new log entry after the read arrives,

@@ -15,12 +15,12 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm"
-	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/loopback"
+	"github.com/holdfast-db/holdfast/internal/memcluster"
 	"github.com/holdfast-db/holdfast/node"
-	"github.com/holdfast-db/holdfast/node/sim"
 )
 
 func TestAllNodesRestart(t *testing.T) {
@@ -183,7 +183,7 @@ func TestNodeStopsAfterDiskError(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		event, shard := c.event("one", 1000, command.Rules{})
 		faulty := c.awaitLeader(shard)
-		c.disks[faulty].SetFaults(sim.Faults{SyncError: errors.New("input/output error")})
+		c.disks[faulty].SetFaults(memcluster.Faults{SyncError: errors.New("input/output error")})
 		submit(c.nodes[faulty], shard, c.hold(shard, event, 1, 5))
 		select {
 		case err := <-c.nodes[faulty].Failed():
@@ -193,7 +193,7 @@ func TestNodeStopsAfterDiskError(t *testing.T) {
 		}
 		c.kill(faulty)
 		c.expect(holdfast.OK, shard, c.hold(shard, event, 2, 6))
-		c.disks[faulty].SetFaults(sim.Faults{})
+		c.disks[faulty].SetFaults(memcluster.Faults{})
 		c.open(faulty)
 		c.awaitReady()
 		c.checkReplicas(shard)

@@ -8,9 +8,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/node/raftlog"
-	"github.com/holdfast-db/holdfast/node/storage"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/raftlog"
+	"github.com/holdfast-db/holdfast/internal/storage"
 )
 
 // This file creates, starts and restarts a shard's Raft group.

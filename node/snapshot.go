@@ -8,10 +8,10 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/faultinject"
-	"github.com/holdfast-db/holdfast/node/archive"
-	"github.com/holdfast-db/holdfast/node/disk"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/archive"
+	"github.com/holdfast-db/holdfast/internal/disk"
+	"github.com/holdfast-db/holdfast/internal/faultinject"
 )
 
 // This file writes and restores snapshots, and serves backups and state hashes. snapshotschedule.go decides when a

@@ -5,10 +5,10 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/node/disk"
-	"github.com/holdfast-db/holdfast/node/storage"
-	"github.com/holdfast-db/holdfast/node/upgrade"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/disk"
+	"github.com/holdfast-db/holdfast/internal/storage"
+	"github.com/holdfast-db/holdfast/internal/upgrade"
 )
 
 // This file tracks the cluster version, a number that says which commands and rules the Raft log may use (see package

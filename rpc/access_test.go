@@ -19,13 +19,13 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 	"google.golang.org/protobuf/types/known/emptypb"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/access"
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/fsm/command"
-	"github.com/holdfast-db/holdfast/identity"
-	"github.com/holdfast-db/holdfast/identity/authority"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/authority"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/permission"
 	"github.com/holdfast-db/holdfast/rpc"
+	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
 // The guarded type is an RPC server that requires client certificates. It serves the first node of a test cluster.
@@ -107,7 +107,7 @@ func rpcs() (all []string) {
 
 func TestEveryRoleCallsEveryRPC(t *testing.T) {
 	rows := map[string][]string{}
-	for _, row := range access.Methods() {
+	for _, row := range permission.Methods() {
 		rows[row.Name] = row.ProgramRoles
 	}
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {

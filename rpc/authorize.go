@@ -7,19 +7,19 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/access"
-	"github.com/holdfast-db/holdfast/fsm/directory"
-	"github.com/holdfast-db/holdfast/identity"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/directory"
+	"github.com/holdfast-db/holdfast/internal/permission"
+	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
-// callerKey is the context key under which authorize stores the access.Caller.
+// callerKey is the context key under which authorize stores the permission.Caller.
 type callerKey struct{}
 
 // callerOf returns the authenticated caller. It returns false if the cluster has no certificates, in which case the
 // caller is local and has full access.
-func callerOf(ctx context.Context) (access.Caller, bool) {
-	c, ok := ctx.Value(callerKey{}).(access.Caller)
+func callerOf(ctx context.Context) (permission.Caller, bool) {
+	c, ok := ctx.Value(callerKey{}).(permission.Caller)
 	return c, ok
 }
 
@@ -29,7 +29,7 @@ func (s *Server) authorize(ctx context.Context, method string) (context.Context,
 	if !ok {
 		return ctx, nil
 	}
-	caller := access.Caller{Program: program}
+	caller := permission.Caller{Program: program}
 	if given := metadata.ValueFromIncomingContext(ctx, "authorization"); len(given) > 0 {
 		token, _ := strings.CutPrefix(given[0], "Bearer ")
 		user, err := s.identity.VerifyUser(token)
@@ -38,7 +38,7 @@ func (s *Server) authorize(ctx context.Context, method string) (context.Context,
 		}
 		caller.User = user
 	}
-	return context.WithValue(ctx, callerKey{}, caller), access.CheckMethod(caller, method)
+	return context.WithValue(ctx, callerKey{}, caller), permission.CheckMethod(caller, method)
 }
 
 // authorizeEvent returns an error if message, a request or a response, is about an event that the caller may not see.
@@ -53,7 +53,7 @@ func (s *Server) authorizeEvent(ctx context.Context, message any) error {
 	if err != nil {
 		return err
 	}
-	return access.CheckEvent(caller, organization)
+	return permission.CheckEvent(caller, organization)
 }
 
 // organizationOf looks up the organization that owns an event. The owner never changes, so a stale read is safe. Only

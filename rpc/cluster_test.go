@@ -14,11 +14,11 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/test/bufconn"
 
-	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/memcluster"
 	"github.com/holdfast-db/holdfast/node"
-	"github.com/holdfast-db/holdfast/node/sim"
 	"github.com/holdfast-db/holdfast/rpc"
 )
 
@@ -34,7 +34,7 @@ func must(t testing.TB, err error) {
 // served is an in-process test cluster that runs in virtual time. Its RPC servers listen on in-memory pipes.
 type served struct {
 	t       *testing.T
-	network *sim.Network
+	network *memcluster.Network
 	silent  sync.Map // client addresses of the members that are cut off from the network
 	nodes   []*node.Node
 	servers []*rpc.Server
@@ -44,7 +44,7 @@ type served struct {
 // inCluster starts a cluster, waits until it is ready, and runs a test in the virtual time of testing/synctest.
 func inCluster(t *testing.T, members, shards int, test func(*testing.T, *served)) {
 	synctest.Test(t, func(t *testing.T) {
-		network := sim.NewNetwork(1)
+		network := memcluster.NewNetwork(1)
 		s := &served{t: t, network: network, pipes: map[string]*bufconn.Listener{}}
 		var peers []string
 		for i := range members {
@@ -53,7 +53,7 @@ func inCluster(t *testing.T, members, shards int, test func(*testing.T, *served)
 		for i := range members {
 			name := fmt.Sprintf("n%d", i+1)
 			n, err := node.New(node.Config{Name: name, RaftAddress: peers[i], ClientAddress: name, Peers: peers, BootstrapExpect: members,
-				Shards: shards, Network: network.Host(name), Disk: sim.NewDisk(uint64(i), 4<<30).Mount(), Version: "test"})
+				Shards: shards, Network: network.Host(name), Disk: memcluster.NewDisk(uint64(i), 4<<30).Mount(), Version: "test"})
 			must(t, err)
 			must(t, n.Open(t.Context()))
 			s.serve(name, n)

@@ -8,13 +8,13 @@ import (
 
 	"google.golang.org/grpc"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/access"
-	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/convert"
+	"github.com/holdfast-db/holdfast/internal/permission"
+	"github.com/holdfast-db/holdfast/internal/tracing"
 	"github.com/holdfast-db/holdfast/node"
 	"github.com/holdfast-db/holdfast/rpc/api"
-	"github.com/holdfast-db/holdfast/rpc/convert"
-	"github.com/holdfast-db/holdfast/tracing"
 )
 
 // claims implements the Claims service: it passes commands to the node's shards.
@@ -50,10 +50,10 @@ func (c *claims) submitToNode(ctx context.Context, decoder *command.Decoder, bat
 	if err != nil {
 		return err
 	}
-	author, omitAuthor := access.LocalAuthor, summary.AllFromBuyers
+	author, omitAuthor := permission.LocalAuthor, summary.AllFromBuyers
 	if caller, ok := callerOf(ctx); ok {
 		organizationOf := func(event holdfast.EventID) (string, error) { return c.organizationOf(ctx, event) }
-		if err := access.CheckBatch(caller, decoder, batch.GetCommands(), organizationOf); err != nil {
+		if err := permission.CheckBatch(caller, decoder, batch.GetCommands(), organizationOf); err != nil {
 			return err
 		}
 		author = caller.String()

@@ -7,13 +7,13 @@ import (
 
 	"google.golang.org/grpc"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/access"
 	"github.com/holdfast-db/holdfast/fsm"
-	"github.com/holdfast-db/holdfast/fsm/auditlog"
-	"github.com/holdfast-db/holdfast/fsm/directory"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/auditlog"
+	"github.com/holdfast-db/holdfast/internal/convert"
+	"github.com/holdfast-db/holdfast/internal/directory"
+	"github.com/holdfast-db/holdfast/internal/permission"
 	"github.com/holdfast-db/holdfast/rpc/api"
-	"github.com/holdfast-db/holdfast/rpc/convert"
 )
 
 // events implements the gRPC service Events.
@@ -66,7 +66,7 @@ func (s *events) List(ctx context.Context, req *api.ListEventsRequest) (*api.Lis
 		return nil, err
 	}
 	if caller, ok := callerOf(ctx); ok && caller.User.Role != holdfast.NoRole {
-		all = slices.DeleteFunc(slices.Clone(all), func(a directory.Assignment) bool { return access.CheckEvent(caller, a.Spec.Organization) != nil })
+		all = slices.DeleteFunc(slices.Clone(all), func(a directory.Assignment) bool { return permission.CheckEvent(caller, a.Spec.Organization) != nil })
 	}
 	type listing struct {
 		title     string
@@ -183,7 +183,7 @@ func (s *events) Codes(req *api.CodesRequest, stream grpc.ServerStreamingServer[
 		return stream.Send(page)
 	}
 	if caller, ok := callerOf(ctx); ok {
-		if err := access.CheckAllCodes(caller); err != nil {
+		if err := permission.CheckAllCodes(caller); err != nil {
 			return err
 		}
 	}
@@ -197,7 +197,7 @@ func (s *events) Codes(req *api.CodesRequest, stream grpc.ServerStreamingServer[
 
 func (s *events) Orders(req *api.OrdersRequest, stream grpc.ServerStreamingServer[api.OrderPage]) error {
 	if caller, ok := callerOf(stream.Context()); ok && len(req.GetContact()) == 0 {
-		if err := access.CheckAllOrders(caller); err != nil {
+		if err := permission.CheckAllOrders(caller); err != nil {
 			return err
 		}
 	}

@@ -11,8 +11,8 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/keepalive"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/rpc/convert"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/convert"
 )
 
 // Limits of the server, with what happens when they are reached. gRPC's defaults are too high: unlimited streams,

@@ -6,11 +6,11 @@ import (
 
 	"google.golang.org/grpc"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/access"
 	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/convert"
+	"github.com/holdfast-db/holdfast/internal/permission"
 	"github.com/holdfast-db/holdfast/rpc/api"
-	"github.com/holdfast-db/holdfast/rpc/convert"
 )
 
 // reports implements the gRPC service Reports.
@@ -43,7 +43,7 @@ func (s *reports) Sales(ctx context.Context, req *api.GetEventRequest) (*api.Sal
 
 func (s *reports) Orders(req *api.ReportOrdersRequest, stream grpc.ServerStreamingServer[api.ReportPage]) error {
 	if caller, ok := callerOf(stream.Context()); ok && req.GetPersons() {
-		if err := access.CheckMethod(caller, api.Persons_Find_FullMethodName); err != nil {
+		if err := permission.CheckMethod(caller, api.Persons_Find_FullMethodName); err != nil {
 			return err
 		}
 	}

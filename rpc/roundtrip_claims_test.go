@@ -6,10 +6,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 func head(id holdfast.CommandID, event client.EventRef) command.Header {

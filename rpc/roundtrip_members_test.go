@@ -7,14 +7,14 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/convert"
+	"github.com/holdfast-db/holdfast/internal/outbox"
+	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/node"
-	"github.com/holdfast-db/holdfast/node/outbox"
-	"github.com/holdfast-db/holdfast/payment"
 	"github.com/holdfast-db/holdfast/rpc"
 	"github.com/holdfast-db/holdfast/rpc/api"
-	"github.com/holdfast-db/holdfast/rpc/convert"
 )
 
 // testMembers tests the client calls that read node status, users and routes. The client returns status and routes as

@@ -12,13 +12,13 @@ import (
 
 	"google.golang.org/grpc"
 
-	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm"
-	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/convert"
 	"github.com/holdfast-db/holdfast/rpc/api"
-	"github.com/holdfast-db/holdfast/rpc/convert"
 )
 
 // observe returns dial options that record which fields are set in the messages of a real connection.

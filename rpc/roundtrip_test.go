@@ -7,13 +7,13 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm"
-	"github.com/holdfast-db/holdfast/fsm/auditlog"
-	"github.com/holdfast-db/holdfast/fsm/command"
-	"github.com/holdfast-db/holdfast/fsm/directory"
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/auditlog"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/directory"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 

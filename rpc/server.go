@@ -15,11 +15,11 @@ import (
 	healthpb "google.golang.org/grpc/health/grpc_health_v1"
 	"google.golang.org/grpc/status"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/identity"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/tracing"
 	"github.com/holdfast-db/holdfast/node"
 	"github.com/holdfast-db/holdfast/rpc/api"
-	"github.com/holdfast-db/holdfast/tracing"
+	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
 // Config gives a Server the node to serve, the listener to accept clients on, and optional settings.

@@ -6,10 +6,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/fsm/command"
-	"github.com/holdfast-db/holdfast/payment"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/payment"
 )
 
 // The sell method sells a seat with a payment that is only authorised, which leaves a pending capture in the outbox.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
 // A leadership transfer must work no matter which member the client contacts. Errors must reach the caller with their

@@ -6,8 +6,8 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/internal/convert"
 	"github.com/holdfast-db/holdfast/rpc/api"
-	"github.com/holdfast-db/holdfast/rpc/convert"
 )
 
 // reports implements the Reports gRPC service for one member of the in-memory cluster.

@@ -6,13 +6,13 @@ import (
 
 	"google.golang.org/grpc"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/access"
 	"github.com/holdfast-db/holdfast/fsm"
-	"github.com/holdfast-db/holdfast/fsm/command"
-	"github.com/holdfast-db/holdfast/fsm/directory"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/convert"
+	"github.com/holdfast-db/holdfast/internal/directory"
+	"github.com/holdfast-db/holdfast/internal/permission"
 	"github.com/holdfast-db/holdfast/rpc/api"
-	"github.com/holdfast-db/holdfast/rpc/convert"
 )
 
 func (m *member) Submit(ctx context.Context, b *api.Batch) (*api.BatchResult, error) {
@@ -90,7 +90,7 @@ func (c *Cluster) decide(m *member, d *command.Decoder, b *api.Batch) (*api.Batc
 func (c *Cluster) apply(shard holdfast.ShardID, commands []byte, opened convert.BatchSummary) (holdfast.LogPosition, []byte) {
 	if shard != holdfast.Directory {
 		s := c.shards[shard-1]
-		author := access.LocalAuthor
+		author := permission.LocalAuthor
 		if opened.AllFromBuyers {
 			author = ""
 		}

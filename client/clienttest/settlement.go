@@ -6,11 +6,11 @@ import (
 
 	"google.golang.org/grpc"
 
-	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm"
-	"github.com/holdfast-db/holdfast/node/outbox"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/convert"
+	"github.com/holdfast-db/holdfast/internal/outbox"
 	"github.com/holdfast-db/holdfast/rpc/api"
-	"github.com/holdfast-db/holdfast/rpc/convert"
 )
 
 // clusterName is the name of every test cluster.

@@ -20,12 +20,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/localcluster"
-	"github.com/holdfast-db/holdfast/frontend/mail/mailtest"
-	"github.com/holdfast-db/holdfast/frontend/visitor"
+	"github.com/holdfast-db/holdfast/cmd/internal/cli"
+	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/frontend/mail/mailtest"
+	"github.com/holdfast-db/holdfast/internal/frontend/visitor"
 )
 
 var cancelledOrders = flag.Int("cancelled-orders", 1000, "orders in TestCancellationSurvivesAKilledFrontend")

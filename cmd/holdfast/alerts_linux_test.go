@@ -19,11 +19,11 @@ import (
 	"github.com/hashicorp/raft"
 	"golang.org/x/sys/unix"
 
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/localcluster"
+	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
+	"github.com/holdfast-db/holdfast/internal/disk"
+	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/node"
-	"github.com/holdfast-db/holdfast/node/disk"
-	"github.com/holdfast-db/holdfast/payment"
-	"github.com/holdfast-db/holdfast/payment/sandbox"
 )
 
 var prometheusProgram = flag.String("prometheus", "", "the binary of Prometheus")

@@ -13,14 +13,14 @@ import (
 	"filippo.io/age"
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/backup"
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/archive"
 	"github.com/holdfast-db/holdfast/internal/atomicfile"
+	"github.com/holdfast-db/holdfast/internal/backup"
 	"github.com/holdfast-db/holdfast/internal/timing"
 	"github.com/holdfast-db/holdfast/node"
-	"github.com/holdfast-db/holdfast/node/archive"
 )
 
 func (a *app) backupCommand() *cobra.Command {

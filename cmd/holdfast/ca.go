@@ -9,9 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
-	"github.com/holdfast-db/holdfast/identity"
-	"github.com/holdfast-db/holdfast/identity/authority"
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/internal/authority"
+	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
 func (a *app) caCommand() *cobra.Command {

@@ -7,10 +7,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/clusterstatus"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
+	"github.com/holdfast-db/holdfast/cmd/internal/clusterstatus"
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/timing"
 )
 

@@ -11,12 +11,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/clienttest"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/golden"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/localcluster"
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/golden"
 )
 
 // dated is a fragment of an event file with a venue and a start time, which an event needs in order to be published.

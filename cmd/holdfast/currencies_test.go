@@ -15,13 +15,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/frontend"
-	"github.com/holdfast-db/holdfast/frontend/checkout"
-	"github.com/holdfast-db/holdfast/frontend/secretfile"
 	"github.com/holdfast-db/holdfast/fsm"
-	"github.com/holdfast-db/holdfast/payment"
-	"github.com/holdfast-db/holdfast/payment/sandbox"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/frontend"
+	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
+	"github.com/holdfast-db/holdfast/internal/frontend/secretfile"
+	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 )
 
 // browserShell is a test fixture that runs CLI commands (see paidShell). It also has a frontend, and an HTTP client

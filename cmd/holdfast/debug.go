@@ -8,9 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/bundle"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/clusterstatus"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
+	"github.com/holdfast-db/holdfast/cmd/internal/bundle"
+	"github.com/holdfast-db/holdfast/cmd/internal/clusterstatus"
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/internal/timing"
 )
 

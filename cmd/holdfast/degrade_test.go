@@ -12,10 +12,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/localcluster"
-	"github.com/holdfast-db/holdfast/frontend/visitor"
+	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/frontend/visitor"
 )
 
 // reportedWithin is how soon the waiting room must tell visitors about a problem such as an outage. The requirement is

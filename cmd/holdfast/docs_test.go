@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
+	"github.com/holdfast-db/holdfast/cmd/internal/cli"
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
 )
 
 // TestDocumentedCommandsExist parses every holdfast command line of the README and the docs, from code blocks and from

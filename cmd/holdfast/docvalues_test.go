@@ -16,9 +16,9 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/eventfile"
-	"github.com/holdfast-db/holdfast/frontend/page"
+	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/frontend/page"
 )
 
 // These tests check that the states, fields and error codes mentioned in the documentation exist in the program. They
@@ -95,7 +95,7 @@ type documentedEnum struct {
 // documentedEnums returns every enum of openapi.yaml with the name of its field.
 func documentedEnums(t *testing.T) (all []documentedEnum) {
 	var root yaml.Node
-	must(t, yaml.Unmarshal([]byte(readFile(t, "../../frontend/openapi.yaml")), &root))
+	must(t, yaml.Unmarshal([]byte(readFile(t, "../../internal/frontend/openapi.yaml")), &root))
 	var walk func(field string, n *yaml.Node)
 	walk = func(field string, n *yaml.Node) {
 		for i, child := range n.Content {
@@ -263,9 +263,9 @@ func TestEveryAlarmHasAnAction(t *testing.T) {
 		least         int
 		code          bool // true if the row must start with the exact name in backticks
 	}{
-		{"frontend/settlement/differences.go", `DifferenceKind = "(\w+)"`, 13, true},
+		{"internal/frontend/settlement/differences.go", `DifferenceKind = "(\w+)"`, 13, true},
 		{"deploy/prometheus/alerts.yaml", `- alert: (HoldfastPayment\w+|\w+Reconciled)`, 4, true},
-		{"cmd/holdfast/internal/clusterstatus/health.go", `problem\("([^":]*)`, 8, false},
+		{"cmd/internal/clusterstatus/health.go", `problem\("([^":]*)`, 8, false},
 	} {
 		found := regexp.MustCompile(source.pattern).FindAllStringSubmatch(readFile(t, "../../"+source.path), -1)
 		if len(found) < source.least {

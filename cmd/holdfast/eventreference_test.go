@@ -9,7 +9,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/eventfile"
+	"github.com/holdfast-db/holdfast/client/eventfile"
 )
 
 func TestEventFileReferenceIsCurrent(t *testing.T) {

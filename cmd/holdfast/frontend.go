@@ -17,25 +17,25 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/admin"
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/payments"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/resources"
-	"github.com/holdfast-db/holdfast/frontend"
-	"github.com/holdfast-db/holdfast/frontend/checkout"
-	"github.com/holdfast-db/holdfast/frontend/eventcheck"
-	"github.com/holdfast-db/holdfast/frontend/mail"
-	"github.com/holdfast-db/holdfast/frontend/notify"
-	"github.com/holdfast-db/holdfast/frontend/ordersummary"
-	"github.com/holdfast-db/holdfast/frontend/person"
-	"github.com/holdfast-db/holdfast/frontend/reload"
-	"github.com/holdfast-db/holdfast/frontend/secretfile"
-	"github.com/holdfast-db/holdfast/frontend/settlement"
+	"github.com/holdfast-db/holdfast/cmd/internal/adminserver"
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/cmd/internal/payments"
+	"github.com/holdfast-db/holdfast/cmd/internal/resources"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/frontend"
+	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
+	"github.com/holdfast-db/holdfast/internal/frontend/eventcheck"
+	"github.com/holdfast-db/holdfast/internal/frontend/mail"
+	"github.com/holdfast-db/holdfast/internal/frontend/notify"
+	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/frontend/person"
+	"github.com/holdfast-db/holdfast/internal/frontend/reload"
+	"github.com/holdfast-db/holdfast/internal/frontend/secretfile"
+	"github.com/holdfast-db/holdfast/internal/frontend/settlement"
 	"github.com/holdfast-db/holdfast/internal/loopback"
-	"github.com/holdfast-db/holdfast/payment"
-	"github.com/holdfast-db/holdfast/payment/sandbox"
+	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 )
 
 func (a *app) frontendCommand() *cobra.Command {
@@ -156,7 +156,7 @@ func (a *app) runFrontend(cmd *cobra.Command, f *frontendFlags) (err error) {
 	if err := s.Open(cmd.Context()); err != nil {
 		return err
 	}
-	if err := f.monitoring.serve(admin.Config{Identity: f.Identity, Metrics: s.Metrics(), Ready: s.Ready}); err != nil {
+	if err := f.monitoring.serve(adminserver.Config{Identity: f.Identity, Metrics: s.Metrics(), Ready: s.Ready}); err != nil {
 		return err
 	}
 	select {

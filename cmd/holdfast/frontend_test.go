@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client/clienttest"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/payments"
+	"github.com/holdfast-db/holdfast/cmd/internal/payments"
 	"github.com/holdfast-db/holdfast/fsm"
 )
 

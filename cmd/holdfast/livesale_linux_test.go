@@ -17,13 +17,13 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/localcluster"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/payments"
-	"github.com/holdfast-db/holdfast/frontend/visitor"
-	"github.com/holdfast-db/holdfast/identity"
+	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
+	"github.com/holdfast-db/holdfast/cmd/internal/payments"
+	"github.com/holdfast-db/holdfast/internal/frontend/visitor"
+	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/timing"
-	"github.com/holdfast-db/holdfast/payment"
-	"github.com/holdfast-db/holdfast/payment/sandbox"
+	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
 // Values that must not appear in metrics, traces or logs.

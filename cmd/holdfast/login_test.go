@@ -19,11 +19,11 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/localcluster"
-	"github.com/holdfast-db/holdfast/frontend/mail/mailtest"
-	"github.com/holdfast-db/holdfast/identity"
-	"github.com/holdfast-db/holdfast/identity/authority"
+	"github.com/holdfast-db/holdfast/cmd/internal/cli"
+	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
+	"github.com/holdfast-db/holdfast/internal/authority"
+	"github.com/holdfast-db/holdfast/internal/frontend/mail/mailtest"
+	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
 // site is a test fixture: a cluster with TLS, and a frontend at which organizers' staff sign in over HTTPS.

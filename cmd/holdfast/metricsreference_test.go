@@ -12,10 +12,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/frontend"
-	"github.com/holdfast-db/holdfast/frontend/settlement"
+	"github.com/holdfast-db/holdfast/cmd/internal/nodemetrics"
+	"github.com/holdfast-db/holdfast/internal/frontend"
+	"github.com/holdfast-db/holdfast/internal/frontend/settlement"
 	"github.com/holdfast-db/holdfast/node"
-	"github.com/holdfast-db/holdfast/node/metrics"
 	"github.com/holdfast-db/holdfast/rpc"
 )
 
@@ -34,7 +34,7 @@ func TestMetricReferenceIsCurrent(t *testing.T) {
 	must(t, err)
 	defer shop.Close()
 	all := shop.Metrics()
-	all.MustRegister(append((&settlement.Worker{}).Collectors(), metrics.Collector{}, server.Metrics())...)
+	all.MustRegister(append((&settlement.Worker{}).Collectors(), nodemetrics.Collector{}, server.Metrics())...)
 	(&monitoring{}).register(all, nil)
 
 	described, rows := make(chan *prometheus.Desc, 1000), map[string]bool{}

@@ -17,11 +17,11 @@ import (
 	"go.opentelemetry.io/otel/sdk/resource"
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
 
-	"github.com/holdfast-db/holdfast/admin"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/resources"
-	"github.com/holdfast-db/holdfast/identity"
-	"github.com/holdfast-db/holdfast/tracing"
+	"github.com/holdfast-db/holdfast/cmd/internal/adminserver"
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/cmd/internal/resources"
+	"github.com/holdfast-db/holdfast/internal/tracing"
+	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
 // monitoring holds the setup that nodes and frontends have in common: logging, tracing, resource limits and the admin
@@ -36,12 +36,12 @@ type monitoring struct {
 	// The open method sets the following fields.
 	role     string // "node" or "frontend"
 	log      *slog.Logger
-	recent   *admin.RecentLog
+	recent   *adminserver.RecentLog
 	limits   resources.Limits
 	tracer   *tracing.Tracer // nil means no traces
 	provider *sdktrace.TracerProvider
 
-	server *admin.Server // set by serve
+	server *adminserver.Server // set by serve
 
 	publicCertificate func() *tls.Certificate // returns the certificate that browsers see; nil without --tls-cert
 }
@@ -58,7 +58,7 @@ func (m *monitoring) addFlags(c *cobra.Command) {
 
 // open creates the log and the tracer. If it succeeds, close must be called.
 func (m *monitoring) open(cmd *cobra.Command, stderr io.Writer, role, name string) (err error) {
-	m.role, m.recent, m.limits = role, &admin.RecentLog{}, resources.Read()
+	m.role, m.recent, m.limits = role, &adminserver.RecentLog{}, resources.Read()
 	if m.log, err = newLogger(cmd, io.MultiWriter(m.recent, stderr), m.logFormat, m.logLevel); err != nil {
 		return err
 	}
@@ -115,13 +115,13 @@ func (m *monitoring) register(to *prometheus.Registry, self *identity.Identity) 
 }
 
 // serve starts the monitoring server, if a port is configured.
-func (m *monitoring) serve(cfg admin.Config) (err error) {
+func (m *monitoring) serve(cfg adminserver.Config) (err error) {
 	if m.listenAdmin == "" {
 		return nil
 	}
 	m.register(cfg.Metrics, cfg.Identity)
 	cfg.Address, cfg.Log, cfg.Recent = m.listenAdmin, m.log, m.recent
-	m.server, err = admin.Serve(cfg)
+	m.server, err = adminserver.Serve(cfg)
 	return err
 }
 

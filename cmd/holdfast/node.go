@@ -15,15 +15,15 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/admin"
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/resources"
-	"github.com/holdfast-db/holdfast/identity"
+	"github.com/holdfast-db/holdfast/cmd/internal/adminserver"
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/cmd/internal/nodemetrics"
+	"github.com/holdfast-db/holdfast/cmd/internal/resources"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/node"
-	"github.com/holdfast-db/holdfast/node/metrics"
 	"github.com/holdfast-db/holdfast/rpc"
+	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
 func (a *app) nodeCommand() *cobra.Command {
@@ -228,7 +228,7 @@ func (f *nodeFlags) openMonitored(ctx context.Context, n *node.Node, server *rpc
 		}
 	}
 	registry := prometheus.NewRegistry()
-	if err := f.monitoring.serve(admin.Config{Identity: self, Metrics: registry,
+	if err := f.monitoring.serve(adminserver.Config{Identity: self, Metrics: registry,
 		Ready:   probe(n.Ready, "the node is starting, or a shard has no leader"),
 		Started: probe(n.Started, "the node is starting or catching up")}); err != nil {
 		return err
@@ -236,7 +236,7 @@ func (f *nodeFlags) openMonitored(ctx context.Context, n *node.Node, server *rpc
 	if err := n.Open(ctx); err != nil {
 		return err
 	}
-	registry.MustRegister(metrics.Collector{Node: n}, server.Metrics())
+	registry.MustRegister(nodemetrics.Collector{Node: n}, server.Metrics())
 	opened.Store(true)
 	return nil
 }

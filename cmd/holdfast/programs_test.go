@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-db/holdfast/cmd/holdfast/bench"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/demo"
+	"github.com/holdfast-db/holdfast/cmd/internal/bench"
+	"github.com/holdfast-db/holdfast/cmd/internal/demo"
 )
 
 // runProgram runs a holdfast command that starts processes, and checks that it exits with one of the given codes. It

@@ -8,8 +8,8 @@ import (
 	"runtime"
 	"testing"
 
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/golden"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/simulate"
+	"github.com/holdfast-db/holdfast/cmd/internal/simulate"
+	"github.com/holdfast-db/holdfast/internal/golden"
 )
 
 func TestQueueSimulate(t *testing.T) {

@@ -7,10 +7,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-db/holdfast/client/login"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
-	"github.com/holdfast-db/holdfast/frontend/person"
-	"github.com/holdfast-db/holdfast/frontend/report"
+	"github.com/holdfast-db/holdfast/cmd/internal/cli"
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/internal/frontend/person"
+	"github.com/holdfast-db/holdfast/internal/frontend/report"
 )
 
 func (a *app) reportCommand() *cobra.Command {

@@ -9,15 +9,15 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/bench"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/demo"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/event"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/order"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/payments"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/suggest"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/venue"
+	"github.com/holdfast-db/holdfast/cmd/internal/bench"
+	"github.com/holdfast-db/holdfast/cmd/internal/cli"
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/cmd/internal/demo"
+	"github.com/holdfast-db/holdfast/cmd/internal/event"
+	"github.com/holdfast-db/holdfast/cmd/internal/order"
+	"github.com/holdfast-db/holdfast/cmd/internal/payments"
+	"github.com/holdfast-db/holdfast/cmd/internal/venue"
+	"github.com/holdfast-db/holdfast/internal/suggest"
 )
 
 // app is the state that all commands share. Each cobra command is built by a method of app, such as holdCreate.

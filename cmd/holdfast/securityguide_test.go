@@ -20,8 +20,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/localcluster"
-	"github.com/holdfast-db/holdfast/frontend/visitor"
+	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
+	"github.com/holdfast-db/holdfast/internal/frontend/visitor"
 )
 
 // machines simulates the hosts in docs/security.md with network namespaces, connected by an isolated bridge.

@@ -20,19 +20,19 @@ import (
 
 	"google.golang.org/grpc"
 
-	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/eventfile"
-	"github.com/holdfast-db/holdfast/frontend"
-	"github.com/holdfast-db/holdfast/frontend/checkout"
-	"github.com/holdfast-db/holdfast/frontend/person"
-	"github.com/holdfast-db/holdfast/frontend/secretfile"
-	"github.com/holdfast-db/holdfast/frontend/settlement"
-	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/frontend"
+	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
+	"github.com/holdfast-db/holdfast/internal/frontend/person"
+	"github.com/holdfast-db/holdfast/internal/frontend/secretfile"
+	"github.com/holdfast-db/holdfast/internal/frontend/settlement"
+	"github.com/holdfast-db/holdfast/internal/memcluster"
+	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
+	"github.com/holdfast-db/holdfast/internal/payment/stripe"
 	"github.com/holdfast-db/holdfast/node"
-	"github.com/holdfast-db/holdfast/node/sim"
-	"github.com/holdfast-db/holdfast/payment/sandbox"
-	"github.com/holdfast-db/holdfast/payment/stripe"
 	"github.com/holdfast-db/holdfast/rpc"
 )
 
@@ -100,7 +100,7 @@ func (w *theatreWorld) until(instant string) {
 
 func openTheatre(t *testing.T) *theatreWorld {
 	time.Sleep(time.Until(time.Date(2027, time.September, 13, 0, 0, 0, 0, time.UTC)))
-	w, network, ctx := &theatreWorld{t: t, Clock: node.SystemClock()}, sim.NewNetwork(1), t.Context()
+	w, network, ctx := &theatreWorld{t: t, Clock: node.SystemClock()}, memcluster.NewNetwork(1), t.Context()
 	var running sync.WaitGroup
 	t.Cleanup(running.Wait)
 	listen := func(host string) net.Listener {
@@ -114,7 +114,7 @@ func openTheatre(t *testing.T) *theatreWorld {
 	w.web = &http.Transport{DisableKeepAlives: true, DialContext: func(ctx context.Context, _, to string) (net.Conn, error) { return dial(ctx, to) }}
 
 	n, err := node.New(node.Config{Name: "n1", RaftAddress: "n1:7000", ClientAddress: "n1:80", Peers: []string{"n1:7000"},
-		BootstrapExpect: 1, Shards: 1, Clock: w, Network: network.Host("n1"), Disk: sim.NewDisk(1, 4<<30).Mount()})
+		BootstrapExpect: 1, Shards: 1, Clock: w, Network: network.Host("n1"), Disk: memcluster.NewDisk(1, 4<<30).Mount()})
 	must(t, err)
 	must(t, n.Open(context.Background()))
 	server, err := rpc.New(rpc.Config{Node: n, Listener: listen("n1")})

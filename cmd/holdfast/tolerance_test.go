@@ -16,14 +16,14 @@ import (
 
 	"google.golang.org/grpc"
 
-	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/clusterstatus"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
-	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/cmd/internal/cli"
+	"github.com/holdfast-db/holdfast/cmd/internal/clusterstatus"
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/memcluster"
 	"github.com/holdfast-db/holdfast/node"
-	"github.com/holdfast-db/holdfast/node/sim"
 	"github.com/holdfast-db/holdfast/rpc"
 )
 
@@ -31,7 +31,7 @@ import (
 // commands.
 type virtualCluster struct {
 	t       *testing.T
-	network *sim.Network
+	network *memcluster.Network
 	members map[string]*virtualMember
 	client  *client.Client
 	event   client.EventRef
@@ -40,7 +40,7 @@ type virtualCluster struct {
 
 type virtualMember struct {
 	host   string // host name on the simulated network
-	disk   *sim.Disk
+	disk   *memcluster.Disk
 	node   *node.Node
 	server *rpc.Server
 	served chan error
@@ -51,7 +51,7 @@ const virtualDiskBytes = 4 << 30
 // inVirtualCluster runs test against a simulated three-node cluster that has one event on sale.
 func inVirtualCluster(t *testing.T, test func(*virtualCluster)) {
 	synctest.Test(t, func(t *testing.T) {
-		c := &virtualCluster{t: t, network: sim.NewNetwork(1), members: map[string]*virtualMember{}}
+		c := &virtualCluster{t: t, network: memcluster.NewNetwork(1), members: map[string]*virtualMember{}}
 		for _, name := range []string{"n1", "n2", "n3"} {
 			c.start(name, name)
 		}
@@ -76,7 +76,7 @@ func (c *virtualCluster) start(name, host string) {
 	c.t.Helper()
 	m := c.members[name]
 	if m == nil {
-		m = &virtualMember{disk: sim.NewDisk(uint64(len(c.members)), virtualDiskBytes)}
+		m = &virtualMember{disk: memcluster.NewDisk(uint64(len(c.members)), virtualDiskBytes)}
 		c.members[name] = m
 	}
 	m.host = host

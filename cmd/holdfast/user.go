@@ -10,13 +10,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/login"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
-	"github.com/holdfast-db/holdfast/frontend"
-	"github.com/holdfast-db/holdfast/identity"
+	"github.com/holdfast-db/holdfast/cmd/internal/cli"
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/frontend"
+	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
 // This file has the commands for an organization's users, who sign in at a frontend instead of using a certificate.

@@ -34,8 +34,8 @@ import (
 	"encoding/binary"
 	"math/bits"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/faultinject"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/faultinject"
 )
 
 // Hash is a SHA-256 hash.

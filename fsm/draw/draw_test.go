@@ -17,8 +17,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write testdata/record.json again; pages written for the old format cannot read the new one")

@@ -7,7 +7,7 @@ import (
 
 	"github.com/cloudflare/circl/sign/bls"
 
-	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
 // This file verifies random values from quicknet, a network of the public randomness beacon drand. Each value is the

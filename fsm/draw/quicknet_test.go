@@ -7,8 +7,8 @@ import (
 
 	"github.com/cloudflare/circl/ecc/bls12381"
 
-	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
 // quicknetRounds maps round numbers to real signatures (in hex), as published by the drand randomness beacon.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"sort"
 
-	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
 // A Record has all public data of a draw, the lottery that orders the waiting room. Anyone can recompute the visitors'

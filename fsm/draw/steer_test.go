@@ -9,8 +9,8 @@ import (
 	"regexp"
 	"testing"
 
-	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
 // TestEveryTestThatThePageNamesIsThere checks that every test cited in docs/draw.md exists.

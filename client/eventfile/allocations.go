@@ -1,0 +1,226 @@
+package eventfile
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/suggest"
+)
+
+// This file reads and writes allocations, which are groups of seats withheld from public sale.
+
+type allocationFile struct {
+	Name    string                `yaml:"name"`
+	Owner   string                `yaml:"owner,omitempty"`
+	Release string                `yaml:"release,omitempty"`
+	Seats   []allocationSeatsFile `yaml:"seats,omitempty"`
+}
+
+// allocationSeatsFile selects seats by section, row and number. Omitting the seats or the rows selects all of them.
+type allocationSeatsFile struct {
+	Section  string    `yaml:"section,omitempty"`
+	Sections string    `yaml:"sections,omitempty"`
+	Rows     string    `yaml:"rows,omitempty"`
+	Seats    labelList `yaml:"seats,omitempty"`
+	// Units selects places in a general admission section, which has no rows or seats, for example "1-50".
+	Units string `yaml:"units,omitempty"`
+}
+
+func (f *reader) readAllocations(in []allocationFile) {
+	for i := range in {
+		a := command.Allocation{Name: in[i].Name, Owner: in[i].Owner, Release: f.time(in[i].Release, fmt.Sprintf("allocations[%d].release", i))}
+		for j := range in[i].Seats {
+			field := fmt.Sprintf("allocations[%d].seats[%d]", i, j)
+			for _, span := range f.readSpans(&in[i].Seats[j], field) {
+				f.fileFields[fmt.Sprintf("allocations[%d].seats[%d]", i, len(a.Spans))] = field
+				a.Spans = append(a.Spans, span)
+			}
+		}
+		f.spec.Allocations = append(f.spec.Allocations, a)
+	}
+}
+
+// readSpans converts one entry of an allocation's "seats" list to ranges of seats.
+func (f *reader) readSpans(in *allocationSeatsFile, field string) (spans []command.Span) {
+	q := allocationSeats{rows: in.Rows, units: f.ranges(in.Units, field+".units")}
+	if !in.Seats.IsZero() {
+		var err error
+		if q.seats, err = in.Seats.seats(); err != nil {
+			f.addError(field+".seats", "%v", err)
+			return nil
+		}
+	}
+	names := []string{in.Section}
+	if in.Sections != "" {
+		names = f.labels(in.Sections, field+".sections")
+	}
+	for _, name := range names {
+		index := slices.IndexFunc(f.spec.Sections, func(s command.Section) bool { return s.Name == name })
+		if index < 0 {
+			f.addError(field+".section", "there is no section %q%s", name, suggest.DidYouMean(name, f.sectionNames()))
+			continue
+		}
+		more, err := q.spansIn(&f.spec.Sections[index], holdfast.SectionIndex(index))
+		if err != nil {
+			f.addError(field, "section %q: %v", name, err)
+		}
+		if spans = append(spans, more...); len(spans) > command.SpansMax {
+			f.addError(field, "more than %d ranges of seats", command.SpansMax)
+			return nil
+		}
+	}
+	return spans
+}
+
+// ranges parses comma-separated number ranges, such as "1-4, 9". It returns nil for empty text.
+func (f *reader) ranges(text, field string) (ranges []numberRange) {
+	if text == "" {
+		return nil
+	}
+	for part := range strings.SplitSeq(text, ",") {
+		r, err := parseRange(strings.TrimSpace(part))
+		if err != nil {
+			f.addError(field, "%v", err)
+			return nil
+		}
+		ranges = append(ranges, r)
+	}
+	return ranges
+}
+
+func (f *reader) sectionNames() []string {
+	names := make([]string, len(f.spec.Sections))
+	for i := range f.spec.Sections {
+		names[i] = f.spec.Sections[i].Name
+	}
+	return names
+}
+
+// allocationSeats is a parsed entry of an allocation's "seats" list. It selects seats within a section.
+type allocationSeats struct {
+	rows  string         // empty means all rows
+	seats []command.Seat // nil means all seats
+	units []numberRange
+}
+
+// spansIn returns the allocated seats of one section.
+func (sel *allocationSeats) spansIn(sec *command.Section, index holdfast.SectionIndex) (spans []command.Span, err error) {
+	if sec.General() {
+		return sel.unitsIn(sec, index)
+	}
+	if sel.units != nil {
+		return nil, fmt.Errorf("it has rows: give rows and seats instead of units")
+	}
+	rows, err := sel.rowsIn(sec)
+	if err != nil {
+		return nil, err
+	}
+	for _, r := range rows {
+		row := &sec.Rows[r]
+		if sel.seats == nil {
+			spans = append(spans, command.Span{Section: index, Row: uint16(r), Last: uint32(row.Seats) - 1})
+			continue
+		}
+		begin := len(spans)
+		for _, s := range sel.seats {
+			at, ok := row.FindSeat(s.Label)
+			if !ok {
+				return nil, fmt.Errorf("row %q has no seat %q", row.Label, s.Label)
+			}
+			if n := len(spans); n > begin && spans[n-1].Last+1 == at {
+				spans[n-1].Last = at
+			} else {
+				spans = append(spans, command.Span{Section: index, Row: uint16(r), First: at, Last: at})
+			}
+		}
+	}
+	return spans, nil
+}
+
+// unitsIn returns the ranges of places that sel selects in a general admission section. The event file numbers these
+// places from 1.
+func (sel *allocationSeats) unitsIn(sec *command.Section, index holdfast.SectionIndex) (spans []command.Span, err error) {
+	if sel.rows != "" || sel.seats != nil {
+		return nil, fmt.Errorf("it is general admission: give units instead of rows and seats")
+	}
+	units := sel.units
+	if units == nil {
+		units = []numberRange{{1, sec.Capacity}}
+	}
+	for _, p := range units {
+		if p.From < 1 || p.To > sec.Capacity {
+			return nil, fmt.Errorf("it has units 1 to %d, not %s", sec.Capacity, p)
+		}
+		spans = append(spans, command.Span{Section: index, First: p.From - 1, Last: p.To - 1})
+	}
+	return spans, nil
+}
+
+// rowsIn returns the indexes of the section's rows that sel selects. A text such as "A-C" means the row with exactly
+// this label, if there is one, and otherwise the rows A to C.
+func (sel *allocationSeats) rowsIn(sec *command.Section) (rows []int, err error) {
+	at, all := make(map[string]int, len(sec.Rows)), make([]int, len(sec.Rows))
+	for i, row := range sec.Rows {
+		at[row.Label], all[i] = i, i
+	}
+	if sel.rows == "" {
+		return all, nil
+	}
+	if i, ok := at[sel.rows]; ok {
+		return []int{i}, nil
+	}
+	labels, err := expandLabels(sel.rows)
+	for _, label := range labels {
+		i, ok := at[label]
+		if !ok {
+			return nil, fmt.Errorf("there is no row %q", label)
+		}
+		rows = append(rows, i)
+	}
+	return rows, err
+}
+
+func formatAllocations(s *command.EventSpec) (out []allocationFile) {
+	for i, a := range s.Allocations {
+		if i+1 == int(s.Accessible.Allocation) {
+			// Skip the allocation of accessible seats: the event file lists those seats in their rows instead.
+			continue
+		}
+		out = append(out, allocationFile{Name: a.Name, Owner: a.Owner, Release: formatTime(a.Release), Seats: formatSpans(s, a.Spans)})
+	}
+	return out
+}
+
+func formatSpans(s *command.EventSpec, spans []command.Span) (out []allocationSeatsFile) {
+	for from := 0; from < len(spans); {
+		first, sec := spans[from], &s.Sections[spans[from].Section]
+		if sec.General() {
+			out = append(out, allocationSeatsFile{Section: sec.Name, Units: numberRange{first.First + 1, first.Last + 1}.String()})
+			from++
+			continue
+		}
+		row := sec.Rows[first.Row]
+		labels := []string{row.Label}
+		for _, next := range spans[from+1:] {
+			if next.Section != first.Section || next.First != first.First || next.Last != first.Last || !sameExceptLabel(&row, &sec.Rows[next.Row]) {
+				break
+			}
+			labels = append(labels, sec.Rows[next.Row].Label)
+		}
+		n, text := leadingLabelRange(labels)
+		// Do not abbreviate several rows as "A-C" if another row is itself called "A-C": the text would be ambiguous.
+		if n > 1 && slices.ContainsFunc(sec.Rows, func(r command.Row) bool { return r.Label == text }) {
+			n, text = 1, row.Label
+		}
+		seats := row.SeatList()[first.First : first.Last+1]
+		for i := range seats {
+			seats[i].Aisle = false
+		}
+		out = append(out, allocationSeatsFile{Section: sec.Name, Rows: text, Seats: formatSeats(seats)})
+		from += n
+	}
+	return out
+}

@@ -1,0 +1,219 @@
+package eventfile
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+)
+
+// This file reads and writes the details of a seating plan: accessible seats, per-seat tiers, and positions on the map.
+
+// point is an x, y position on the seat map. For scale, neighbouring seats are about 25 apart.
+type point [2]float64
+
+type shapeFile struct {
+	Text   string  `yaml:"text,omitempty"`
+	Points []point `yaml:"points,flow"`
+}
+
+type accessibleFile struct {
+	Release string `yaml:"release"`
+}
+
+var releaseScopes = []string{command.ReleaseVenue: "house", command.ReleaseSection: "section", command.ReleaseTier: "tier", command.ReleaseNever: "never"}
+
+const accessibleName = "accessible"
+
+// planRow builds a row from the file's description of its seats. The caller sets the row's label.
+func (f *reader) planRow(in *rowFile, field string) command.Row {
+	row, ok := f.plainRow(in.Seats, field+".seats")
+	if !ok {
+		seats, err := in.Seats.seats()
+		if err != nil || len(seats) == 0 {
+			f.addError(field+".seats", "%v", err)
+			return command.Row{}
+		}
+		row = command.NewRow("", holdfast.AnyTier, seats)
+	}
+	if !in.Wheelchair.IsZero() || !in.Companion.IsZero() || len(in.SeatTiers) > 0 {
+		seats := row.SeatList()
+		change := func(labels labelList, name string, set func(*command.Seat)) {
+			if labels.IsZero() {
+				return
+			}
+			list, err := labels.seats()
+			for _, s := range list {
+				if i, found := row.FindSeat(s.Label); found {
+					set(&seats[i])
+				} else if err == nil {
+					err = fmt.Errorf("the row has no seat %q", s.Label)
+				}
+			}
+			if err != nil {
+				f.addError(field+"."+name, "%v", err)
+			}
+		}
+		change(in.Wheelchair, "wheelchair", func(s *command.Seat) { s.Access = command.WheelchairSpace })
+		change(in.Companion, "companion", func(s *command.Seat) { s.Access = command.CompanionSeat })
+		for name, labels := range in.SeatTiers {
+			tier := f.tierNamed(name, field+".seat_tiers")
+			change(labels, "seat_tiers", func(s *command.Seat) { s.Tier = tier })
+		}
+		row = command.NewRow("", holdfast.AnyTier, seats)
+	}
+	row.Points = f.positions(in.Positions, int(row.Seats), field+".positions")
+	return row
+}
+
+// positions returns the position of each seat. If the file gives only two points, the seats are spaced evenly between
+// them.
+func (f *reader) positions(in []point, seats int, field string) []command.Point {
+	if len(in) == 2 && seats > 2 {
+		return pointsOnLine(in[0].inTenths(), in[1].inTenths(), seats)
+	}
+	if len(in) != 0 && len(in) != seats {
+		f.addError(field, "%d positions for %d seats: give one for each seat, or those of the first and the last seat", len(in), seats)
+		return nil
+	}
+	return pointsInTenths(in)
+}
+
+// inTenths converts p to a command.Point, whose unit is a tenth of the event file's.
+func (p point) inTenths() command.Point {
+	tenths := func(v float64) int32 {
+		return int32(math.Round(max(min(v*10, command.CoordinateMax+1), -command.CoordinateMax-1)))
+	}
+	return command.Point{X: tenths(p[0]), Y: tenths(p[1])}
+}
+
+func pointsInTenths(in []point) (out []command.Point) {
+	for _, p := range in {
+		out = append(out, p.inTenths())
+	}
+	return out
+}
+
+// pointsOnLine returns n evenly spaced points on the line from first to last.
+func pointsOnLine(first, last command.Point, n int) []command.Point {
+	at := func(a, b int32, i int) int32 {
+		return a + int32(math.Round(float64(b-a)*float64(i)/float64(n-1)))
+	}
+	points := make([]command.Point, n)
+	for i := range points {
+		points[i] = command.Point{X: at(first.X, last.X, i), Y: at(first.Y, last.Y, i)}
+	}
+	return points
+}
+
+func formatPoints(in []command.Point) (out []point) {
+	if n := len(in); n > 2 && slices.Equal(in, pointsOnLine(in[0], in[n-1], n)) {
+		in = []command.Point{in[0], in[n-1]}
+	}
+	for _, p := range in {
+		out = append(out, point{float64(p.X) / 10, float64(p.Y) / 10})
+	}
+	return out
+}
+
+// These are the default distances between seats and between rows on the seat map, in tenths of the unit that event
+// files use for coordinates.
+const (
+	seatPitch = 250
+	rowPitch  = 300
+)
+
+// arrange lays out the rows that have no explicit positions. Rows are centred one behind another, and aisles are one
+// seat wide. The first row is centred on the point `at`, and the section is rotated around it by `turn` degrees
+// clockwise.
+func arrange(rows []command.Row, at command.Point, turn float64) {
+	sin, cos := math.Sincos(turn * math.Pi / 180)
+	for i := range rows {
+		if len(rows[i].Points) > 0 {
+			continue
+		}
+		var x []float64
+		next := 0.0
+		for _, s := range rows[i].SeatList() {
+			if s.Aisle {
+				next += seatPitch
+			}
+			x = append(x, next)
+			next += seatPitch
+		}
+		middle, y := x[len(x)-1]/2, float64(i*rowPitch)
+		for _, x := range x {
+			x -= middle
+			rows[i].Points = append(rows[i].Points, command.Point{X: at.X + int32(math.Round(x*cos-y*sin)), Y: at.Y + int32(math.Round(x*sin+y*cos))})
+		}
+	}
+}
+
+func (f *reader) readShapes(in []shapeFile) {
+	for _, s := range in {
+		points := pointsInTenths(s.Points)
+		if len(points) == 2 { // two points are shorthand for a rectangle with these opposite corners
+			a, b := points[0], points[1]
+			points = []command.Point{a, {X: b.X, Y: a.Y}, b, {X: a.X, Y: b.Y}}
+		}
+		f.spec.Shapes = append(f.spec.Shapes, command.Shape{Text: s.Text, Points: points})
+	}
+}
+
+func formatShapes(in []command.Shape) (out []shapeFile) {
+	for _, s := range in {
+		shape := shapeFile{Text: s.Text}
+		for _, p := range s.Points {
+			shape.Points = append(shape.Points, point{float64(p.X) / 10, float64(p.Y) / 10})
+		}
+		out = append(out, shape)
+	}
+	return out
+}
+
+// readAccessible keeps wheelchair spaces and companion seats out of the public sale, by putting them into an allocation
+// (a reserved group of seats). It becomes the event's first allocation.
+func (f *reader) readAccessible(in *accessibleFile) {
+	spans := accessibleSpans(&f.spec)
+	if len(spans) == 0 {
+		if in != nil {
+			f.addError("accessible", "no row has wheelchair spaces")
+		}
+		return
+	}
+	f.spec.Accessible.Allocation = 1
+	if in != nil {
+		f.spec.Accessible.Release = command.ReleaseScope(slices.Index(releaseScopes, in.Release))
+	}
+	f.spec.Allocations = append([]command.Allocation{{Name: accessibleName, Spans: spans}}, f.spec.Allocations...)
+}
+
+func accessibleSpans(s *command.EventSpec) (spans []command.Span) {
+	for i := range s.Sections {
+		for j := range s.Sections[i].Rows {
+			first := uint32(0)
+			for _, run := range s.Sections[i].Rows[j].Runs {
+				end := first + uint32(run.Seats)
+				if n := len(spans); run.Access == command.OrdinarySeat {
+				} else if n > 0 && int(spans[n-1].Section) == i && int(spans[n-1].Row) == j && spans[n-1].Last+1 == first {
+					spans[n-1].Last = end - 1
+				} else {
+					spans = append(spans, command.Span{Section: holdfast.SectionIndex(i), Row: uint16(j), First: first, Last: end - 1})
+				}
+				first = end
+			}
+		}
+	}
+	return spans
+}
+
+// formatAccessible returns the event file's "accessible" block, which says when unsold wheelchair spaces go on general
+// sale. It returns nil if the event uses the default.
+func formatAccessible(a command.Accessible) *accessibleFile {
+	if a.Release == command.ReleaseVenue {
+		return nil
+	}
+	return &accessibleFile{Release: releaseScopes[a.Release]}
+}

@@ -1,0 +1,218 @@
+// Package eventfile reads and writes event files: YAML that describes an event, its seats, prices and rules.
+//
+// event.schema.json describes each field. It is used for validation, by text editors, and for the docs. To add a field:
+//
+//   - describe it in event.schema.json, with an example;
+//   - add it to eventFile or one of its nested structs, with a matching yaml tag;
+//   - convert it to EventSpec in that struct's read… method, and back in its format… function.
+//
+// Types whose names end in File, such as tierFile, mirror a block of the YAML file.
+//
+// Unknown and duplicate fields are errors. A file's errors are reported together, each with its line number.
+package eventfile
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+)
+
+const (
+	// BytesMax is the size limit of an event file. It is enough to list every seat of a large venue.
+	BytesMax = 4 << 20
+	// valuesMax limits the number of values in a file after YAML aliases are expanded. With nested aliases, a few lines
+	// could otherwise exhaust the memory.
+	valuesMax  = 1 << 20
+	nestingMax = 32
+	// errorsMax is how many errors of one file are reported.
+	errorsMax = 20
+)
+
+// fieldError is one error in a file.
+type fieldError struct {
+	File    string
+	Line    int
+	Field   string // such as sections[3].tier, numbered as in the file
+	Message string
+}
+
+func (f *fieldError) Error() string {
+	return fmt.Sprintf("%s:%d: %s: %s", f.File, f.Line, f.Field, f.Message)
+}
+
+// A reader holds the state of parsing one event file.
+type reader struct {
+	name       string
+	root       *yaml.Node
+	valueCount int // number of values read so far
+	tooLarge   bool
+	folder     fs.FS // where referenced files are read from; nil if there is no such folder
+	spec       command.EventSpec
+	picture    []byte
+	errs       []*fieldError
+	// fileFields maps EventSpec field paths to paths in the file, so that errors point to the right line. The paths can
+	// differ: for example, one entry with "names: 101-116" becomes 16 sections.
+	fileFields map[string]string
+}
+
+// File is a parsed event file, together with the picture that it refers to.
+type File struct {
+	Spec    command.EventSpec
+	Picture []byte // nil if there is no picture, or the file refers to it only by hash
+}
+
+// Read parses an event file that does not refer to other files, such as a picture. name is used in error messages.
+func Read(name string, text []byte) (command.EventSpec, error) {
+	file, err := ReadIn(nil, name, text)
+	return file.Spec, err
+}
+
+// Load reads an event file and the files that it refers to. If path is "-", it reads the event file from stdin.
+func Load(path string, stdin io.Reader) (File, error) {
+	if path == "-" {
+		text, err := io.ReadAll(io.LimitReader(stdin, BytesMax+1))
+		if err != nil {
+			return File{}, invalidFile(err)
+		}
+		return ReadIn(os.DirFS("."), "standard input", text)
+	}
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return File{}, invalidFile(err)
+	}
+	return ReadIn(os.DirFS(filepath.Dir(path)), path, text)
+}
+
+// ReadIn parses text as an event file. Files that it refers to, such as a picture, are read from folder.
+func ReadIn(folder fs.FS, name string, text []byte) (File, error) {
+	if len(text) > BytesMax {
+		return File{}, invalidFile(fmt.Errorf("%s: %d bytes, at most %d", name, len(text), BytesMax))
+	}
+	var doc yaml.Node
+	if err := yaml.Unmarshal(text, &doc); err != nil {
+		return File{}, invalidFile(fmt.Errorf("%s: %w", name, err))
+	}
+	if len(doc.Content) == 0 {
+		return File{}, invalidFile(fmt.Errorf("%s: the file is empty", name))
+	}
+	f := &reader{name: name, folder: folder, root: doc.Content[0], fileFields: map[string]string{}}
+	if f.checkSchema(schemaURL); len(f.errs) == 0 {
+		var in eventFile
+		if err := f.root.Decode(&in); err != nil {
+			return File{}, invalidFile(fmt.Errorf("%s: %w", name, err))
+		}
+		f.readEvent(&in)
+	}
+	if len(f.errs) == 0 {
+		f.checkSpec()
+	}
+	if len(f.errs) > 0 {
+		return File{}, invalidFile(f.errors())
+	}
+	return File{Spec: f.spec, Picture: f.picture}, nil
+}
+
+func invalidFile(err error) error {
+	return &holdfast.Error{Kind: holdfast.Invalid, Op: "event file", Message: "the event was not changed", Err: err}
+}
+
+// errors returns up to errorsMax of the recorded errors, sorted by line number.
+func (f *reader) errors() error {
+	slices.SortStableFunc(f.errs, func(a, b *fieldError) int { return cmp.Or(cmp.Compare(a.Line, b.Line), cmp.Compare(a.Field, b.Field)) })
+	var errs []error
+	for _, err := range f.errs[:min(len(f.errs), errorsMax)] {
+		errs = append(errs, err)
+	}
+	return errors.Join(errs...)
+}
+
+// checkSpec runs the server's validation on f.spec, and records any error with its line number in the event file.
+func (f *reader) checkSpec() {
+	var e *holdfast.Error
+	if err := f.spec.ValidateNew(); !errors.As(err, &e) {
+		return
+	}
+	for field := e.Field; field != ""; field = field[:max(strings.LastIndexAny(field, ".["), 0)] {
+		if place, ok := f.fileFields[field]; ok {
+			f.addError(place, "%s", e.Message)
+			return
+		}
+	}
+	f.addError(e.Field, "%s", e.Message)
+}
+
+// addError records an error for a field path such as sections[3].tier. If the field is missing from the file, the error
+// points to its closest existing parent.
+func (f *reader) addError(field, format string, args ...any) {
+	_, line, found := f.find(strings.FieldsFunc(field, func(r rune) bool { return strings.ContainsRune(".[]", r) }))
+	f.errs = append(f.errs, &fieldError{File: f.name, Line: line, Field: cmp.Or(found, field, "event"), Message: fmt.Sprintf(format, args...)})
+}
+
+// find walks a path of field names and list indexes through the YAML document. It returns the deepest node that exists,
+// with its line number and path.
+func (f *reader) find(path []string) (n *yaml.Node, line int, field string) {
+	n, line = f.root, f.root.Line
+	for _, name := range path {
+		at, named := resolve(n), field
+		var next *yaml.Node
+		switch at.Kind {
+		case yaml.SequenceNode:
+			if i, err := strconv.Atoi(name); err == nil && i < len(at.Content) {
+				next, named = at.Content[i], field+"["+name+"]"
+				line = next.Line
+			}
+		case yaml.MappingNode:
+			for i := 0; i+1 < len(at.Content); i += 2 {
+				if key := at.Content[i]; key.Value == name {
+					next, named = at.Content[i+1], join(field, name)
+					line = key.Line
+					break
+				}
+			}
+		}
+		if next == nil {
+			break
+		}
+		n, field = next, named
+	}
+	return resolve(n), line, field
+}
+
+// resolve returns the node that an alias refers to.
+func resolve(n *yaml.Node) *yaml.Node {
+	if n.Kind == yaml.AliasNode {
+		return n.Alias
+	}
+	return n
+}
+
+func join(field, name string) string {
+	if field == "" {
+		return name
+	}
+	return field + "." + name
+}
+
+// Format writes a valid EventSpec as an event file, abbreviating ranges where possible. It is the inverse of Read.
+func Format(s *command.EventSpec) ([]byte, error) {
+	var b bytes.Buffer
+	enc := yaml.NewEncoder(&b)
+	enc.SetIndent(2)
+	if err := enc.Encode(formatEvent(s)); err != nil {
+		return nil, fmt.Errorf("event file: %w", err)
+	}
+	return b.Bytes(), enc.Close()
+}

@@ -1,0 +1,334 @@
+package eventfile
+
+import (
+	"reflect"
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+)
+
+// smallest is the smallest valid event file.
+const smallest = `name: a
+currency: eur
+tiers:
+  - {name: one, price: 49}
+sections:
+  - {name: Floor, tier: one, capacity: 10}
+`
+
+// read parses the text of an event file, and fails the test if it is invalid.
+func read(t *testing.T, file string) command.EventSpec {
+	t.Helper()
+	spec, err := Read("x.yaml", []byte(file))
+	if err != nil {
+		t.Fatalf("%v in\n%s", err, file)
+	}
+	return spec
+}
+
+// refused checks that a file is invalid, and that the error contains want.
+func refused(t *testing.T, file, want string) {
+	t.Helper()
+	_, err := Read("x.yaml", []byte(file))
+	if holdfast.KindOf(err) != holdfast.Invalid || !strings.Contains(err.Error(), want) {
+		t.Errorf("want %s\ngot  %v\nof:\n%s", want, err, file)
+	}
+}
+
+// roundTrip formats an event, checks that reading the result gives the same event, and returns the formatted file.
+func roundTrip(t *testing.T, spec command.EventSpec) string {
+	t.Helper()
+	text, err := Format(&spec)
+	must(t, err)
+	if again := read(t, string(text)); !reflect.DeepEqual(again, spec) {
+		t.Errorf("formatting and reading changed the event:\n%s", text)
+	}
+	return string(text)
+}
+
+func TestExampleHasTheDescribedSeats(t *testing.T) {
+	spec := read(t, string(Example))
+	sizes, apart := map[string]int{}, map[string]int{}
+	for i := range spec.Sections {
+		sec := &spec.Sections[i]
+		sizes["all"] += int(sec.Capacity)
+		for _, row := range sec.Rows {
+			sizes["all"] += int(row.Seats)
+			if row.Tier != holdfast.AnyTier {
+				sizes[spec.Tiers[row.Tier].Name] += int(row.Seats)
+			}
+		}
+	}
+	for _, a := range spec.Allocations {
+		for _, s := range a.Spans {
+			apart[a.Name] += int(s.Last-s.First) + 1
+		}
+	}
+	if spec.Units() != sizes["all"] || spec.Units() < 19_000 || spec.Units() > 21_000 {
+		t.Errorf("%d units, counted %d", spec.Units(), sizes["all"])
+	}
+	if want := map[string]int{"accessible": 120, "sponsor": 2*6*20 + 100}; !reflect.DeepEqual(apart, want) {
+		t.Errorf("set apart: %v, want %v", apart, want)
+	}
+	if sizes["last rows"] != 24*6*18 {
+		t.Errorf("%d seats in the last rows", sizes["last rows"])
+	}
+	if sizes["all"] != 19_750 {
+		t.Errorf("the file says 19,750 places and has %d", sizes["all"])
+	}
+}
+
+func TestReadExpandsShortForms(t *testing.T) {
+	text := `
+name: short-forms
+title: Every form
+currency: jpy
+rules: {hold_ttl: 90s, cool_down: none, seats_per_hold: 4, seats_per_buyer: 1_000, no_orphans: true}
+tiers: [{name: gold, price: 5000}, {name: silver, price_minor: 3000}]
+sections:
+  - {names: "8-10", tier: gold, rows: "A-B x 3, AA x 5-7"}
+  - name: 11
+    tier: silver
+    rows:
+      - "Z-AB x 2"
+      - {row: A-B, seats: 7-7, tier: gold}
+      - {rows: "x-z", seats: 4}
+  - {name: Floor, tier: silver, capacity: 50}
+allocations:
+  - name: press
+    seats:
+      - {sections: 8-9, rows: "A, AA"}
+      - {section: 11, rows: A-B}
+      - {section: "11", rows: y-z, seats: "1, 3-4"}
+      - {section: Floor, units: "1-5, 9"}
+`
+	got := read(t, text)
+	row := func(label string, first, seats uint16, tier holdfast.TierIndex) command.Row {
+		return command.Row{Label: label, First: first, Seats: seats, Tier: tier}
+	}
+	alike := []command.Row{row("A", 1, 3, holdfast.AnyTier), row("B", 1, 3, holdfast.AnyTier), row("AA", 5, 3, holdfast.AnyTier)}
+	want := command.EventSpec{
+		Name: "short-forms", Title: "Every form", Currency: "jpy",
+		Rules: command.Rules{HoldTTLMs: 90_000, SkipCoolDown: true, SeatsPerHold: 4, SeatsPerBuyer: 1000, NoOrphans: true},
+		Tiers: []command.Tier{{Name: "gold", PriceMinor: 5000}, {Name: "silver", PriceMinor: 3000}},
+		Sections: []command.Section{
+			{Name: "8", Rows: alike}, {Name: "9", Rows: alike}, {Name: "10", Rows: alike},
+			{Name: "11", Tier: 1, Rows: []command.Row{
+				row("Z", 1, 2, holdfast.AnyTier), row("AA", 1, 2, holdfast.AnyTier), row("AB", 1, 2, holdfast.AnyTier),
+				row("A-B", 7, 1, 0),
+				row("x", 1, 4, holdfast.AnyTier), row("y", 1, 4, holdfast.AnyTier), row("z", 1, 4, holdfast.AnyTier)}},
+			{Name: "Floor", Tier: 1, Capacity: 50},
+		},
+		Allocations: []command.Allocation{{Name: "press", Spans: []command.Span{
+			{Section: 0, Row: 0, Last: 2}, {Section: 0, Row: 2, Last: 2}, {Section: 1, Row: 0, Last: 2}, {Section: 1, Row: 2, Last: 2},
+			{Section: 3, Row: 3},
+			{Section: 3, Row: 5}, {Section: 3, Row: 5, First: 2, Last: 3}, {Section: 3, Row: 6}, {Section: 3, Row: 6, First: 2, Last: 3},
+			{Section: 4, Last: 4}, {Section: 4, First: 8, Last: 8},
+		}}},
+	}
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("got  %+v\nwant %+v", got, want)
+	}
+}
+
+func TestErrorsNameLineAndField(t *testing.T) {
+	replace := func(old, new string) string { return strings.Replace(smallest, old, new, 1) }
+	for _, c := range []struct{ file, want string }{
+		{smallest + "colour: red\n", "x.yaml:7: colour: no such field"},
+		{smallest + "allocatons: []\n", `x.yaml:7: allocatons: no such field; did you mean "allocations"?`},
+		{smallest + "rules:\n  hold_tll: 5m\n", `x.yaml:8: rules.hold_tll: no such field; did you mean "hold_ttl"?`},
+		{smallest + "rules:\n  hold_ttl: 5\n", `x.yaml:8: rules.hold_ttl: "5" is not a time like 5m`},
+		{smallest + "rules:\n  seats_per_hold: 65\n", `x.yaml:8: rules.seats_per_hold: 65 is more than 64`},
+		{smallest + "rules:\n  no_orphans: yes\n", `x.yaml:8: rules.no_orphans: "yes" is neither true nor false`},
+		{smallest + "name: b\n", "x.yaml:7: name: is already set in line 1"},
+		{replace("name: a\n", ""), "x.yaml:1: name: is missing"},
+		{replace("name: a\n", "name: An Event\n"), "x.yaml:1: name: \"An Event\": "},
+		{replace("currency: eur", "currency: EUR"), "x.yaml:2: currency: "},
+		{replace("price: 49", "price: 49.5"), `x.yaml:4: tiers[0].price: "49.5": eur has 2 decimals: write all of them, or none`},
+		{replace("price: 49", "price: free"), `x.yaml:4: tiers[0].price: "free" is not a price like 49.00`},
+		{replace(", price: 49", ""), "x.yaml:4: tiers[0]: needs either price or price_minor"},
+		{replace("price: 49", "price: 49, price_minor: 4900"), "x.yaml:4: tiers[0]: needs either price or price_minor"},
+		{replace("tier: one", "tier: onne"), `x.yaml:6: sections[0].tier: there is no tier "onne"; did you mean "one"?`},
+		{replace("capacity: 10", "capacity: 0"), "x.yaml:6: sections[0].capacity: "},
+		{replace(", capacity: 10", ""), `x.yaml:6: sections[0]: "Floor" `},
+		{replace("capacity: 10", "rows: A-Z"), `x.yaml:6: sections[0].rows: "A-Z" is not rows and seats like A-Z x 24`},
+		{replace("capacity: 10", "rows: A-9 x 24"), "x.yaml:6: sections[0].rows: A-9 is neither"},
+		{replace("capacity: 10", "rows: C-A x 24"), "x.yaml:6: sections[0].rows: C-A does not count up"},
+		{replace("capacity: 10", "rows: A x 0"), `x.yaml:6: sections[0].rows: "0": a row has 1 to 4096 seats`},
+		{replace("capacity: 10", `rows: "A x 5, A x 6"`), `x.yaml:6: sections[0]: "A" `},
+		{replace("capacity: 10", `rows: [{row: A}]`), "x.yaml:6: sections[0].rows[0].seats: is missing"},
+		{replace("capacity: 10", `rows: [{seats: 3}]`), "x.yaml:6: sections[0].rows[0]: needs either row or rows"},
+		{replace("name: Floor", `names: "1-3, 2"`), `x.yaml:6: sections[0]: "2" `},
+		{replace("name: Floor", `names: 1-9999`), "x.yaml:6: sections[0]: more than 4096 sections"},
+		{smallest + "allocations:\n  - {name: x, seats: [{section: Flor}]}\n", `x.yaml:8: allocations[0].seats[0].section: there is no section "Flor"; did you mean "Floor"?`},
+		{smallest + "allocations:\n  - {name: x, seats: [{section: Floor, units: 5-11}]}\n", `x.yaml:8: allocations[0].seats[0]: section "Floor": it has units 1 to 10, not 5-11`},
+		{smallest + "allocations:\n  - {name: x, seats: [{section: Floor, rows: A}]}\n", "it is general admission: give units instead"},
+		{smallest + "allocations:\n  - name: x\n    seats:\n    - {section: Floor, units: 1-3}\n    - {section: Floor, units: 3}\n", "x.yaml:7: allocations: "},
+		{smallest + "queue: {opens: tomorrow}\n", `x.yaml:7: queue.opens: "tomorrow" is not a time like 2026-12-15 10:00`},
+		{smallest + "queue:\n  opens: 2026-11-27T10:00:00\n", `x.yaml:8: queue.opens: "2026-11-27T10:00:00" needs the venue's time zone`},
+		{smallest + "venue: {time_zone: Europe/Berln}\n", `x.yaml:7: venue.time_zone: there is no time zone "Europe/Berln"; names are like Europe/Berlin or America/New_York; did you mean "Europe/Berlin"?`},
+		{smallest + "venue: {time_zone: Europe/Berlin}\nqueue:\n  opens: 2027-03-28 02:30\n", `x.yaml:9: queue.opens: 2027-03-28 02:30 does not exist in Europe/Berlin`},
+		{smallest + "queue:\n  opens: 2026-11-27T10:00:00Z\n  draw: 2026-11-27T09:00:00Z\n", "x.yaml:9: queue.draw: "},
+		{smallest + "queue:\n  cieling: 5\n", `x.yaml:8: queue.cieling: no such field; did you mean "ceiling"?`},
+		{smallest + "queue: {identity: odic}\n", `x.yaml:7: queue.identity: "odic" is not one of anonymous, link, oidc and assertion; did you mean "oidc"?`},
+		{smallest + "queue: {challenge: work}\n", "x.yaml:7: queue: "},
+		{smallest + "queue:\n  challenge: none\n  work_bits: 9\n", "x.yaml:9: queue.work_bits: "},
+		{smallest + "queue:\n  beacon: {fallback: 30s}\n", "x.yaml:8: queue.beacon.network: is missing"},
+		{smallest + "queue: 5\n", "x.yaml:7: queue: expected fields with values"},
+		{replace("price: 49", `price: ""`), "x.yaml:4: tiers[0].price: is empty"},
+		{replace("capacity: 10", "capacity: 010"), `x.yaml:6: sections[0].capacity: "010" is not a whole number`},
+		{smallest + "title:\n", "x.yaml:7: title: expected a value"},
+		{smallest + "rules: &a {no_orphans: *a}\n", "nested more than 32 times"},
+		{"", "the file is empty"},
+		{"- 1\n", "x.yaml:1: event: expected fields with values"},
+		{"a: [\n", "x.yaml: "},
+	} {
+		refused(t, c.file, c.want)
+	}
+}
+
+func TestAllErrorsAreReportedAtOnce(t *testing.T) {
+	for _, want := range []string{`nam: no such field; did you mean "name"?`, "name: is missing", "needs either price or price_minor", "sections: expected a list"} {
+		refused(t, "nam: a\ncurrency: eur\ntiers: [{name: one}]\nsections: {}\n", want)
+	}
+}
+
+func TestAFewLinesCannotTakeMuchMemory(t *testing.T) {
+	file := strings.Replace(smallest, "{name: Floor, tier: one, capacity: 10}", `{names: 1-4096, tier: one, rows: "1-60000 x 4000"}`, 1)
+	refused(t, file, "rows in total")
+}
+
+// TestFormatAndReadAreInverse writes and reads random events with unusual labels.
+func TestFormatAndReadAreInverse(t *testing.T) {
+	label := rapid.SampledFrom([]string{"A", "B", "C", "D", "Z", "AA", "AB", "1", "2", "3", "01", "02", "A-C", "1-2", "x, y", "true", "~", "Ä", "a", "b", " s"})
+	rapid.Check(t, func(t *rapid.T) {
+		s := command.EventSpec{Name: "e", Title: rapid.SampledFrom([]string{"", "T: x"}).Draw(t, "title"), Currency: holdfast.Currency(rapid.SampledFrom([]string{"eur", "jpy", "kwd"}).Draw(t, "currency"))}
+		s.Rules = command.Rules{HoldTTLMs: rapid.Uint32Range(0, 100_000).Draw(t, "ttl"), SkipCoolDown: rapid.Bool().Draw(t, "skip"), NoOrphans: rapid.Bool().Draw(t, "orphans")}
+		if rapid.Bool().Draw(t, "line") {
+			s.Queue = randomQueue(t)
+		}
+		for _, name := range rapid.SliceOfNDistinct(label, 1, 3, rapid.ID).Draw(t, "tiers") {
+			s.Tiers = append(s.Tiers, command.Tier{Name: name, PriceMinor: rapid.Int64Range(0, 100_000).Draw(t, "price")})
+		}
+		s.Prices = randomPrices(t, len(s.Tiers))
+		tier := rapid.IntRange(0, len(s.Tiers)-1)
+		for _, name := range rapid.SliceOfNDistinct(label, 1, 3, rapid.ID).Draw(t, "sections") {
+			sec := command.Section{Name: name, Tier: holdfast.TierIndex(tier.Draw(t, "tier"))}
+			if rapid.Bool().Draw(t, "general") {
+				sec.Capacity = rapid.Uint32Range(1, 50).Draw(t, "places")
+			} else {
+				for _, l := range rapid.SliceOfNDistinct(label, 1, 8, rapid.ID).Draw(t, "rows") {
+					row := command.Row{Label: l, First: rapid.Uint16Range(0, 1).Draw(t, "first"), Seats: rapid.Uint16Range(1, 2).Draw(t, "seats"), Tier: holdfast.AnyTier}
+					if rapid.IntRange(0, 4).Draw(t, "row tier") == 0 {
+						row.Tier = holdfast.TierIndex(tier.Draw(t, "tier"))
+					}
+					sec.Rows = append(sec.Rows, row)
+				}
+			}
+			s.Sections = append(s.Sections, sec)
+		}
+		a := command.Allocation{Name: "press"}
+		for i := range s.Sections {
+			sec := &s.Sections[i]
+			if sec.General() {
+				a.Spans = append(a.Spans, command.Span{Section: holdfast.SectionIndex(i), Last: sec.Capacity - 1})
+			}
+			for r, row := range sec.Rows {
+				if rapid.Bool().Draw(t, "apart") {
+					a.Spans = append(a.Spans, command.Span{Section: holdfast.SectionIndex(i), Row: uint16(r), Last: uint32(row.Seats) - 1})
+				}
+			}
+		}
+		s.Allocations = append(s.Allocations, a)
+		text, err := Format(&s)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, err := Read("x.yaml", text)
+		if err != nil {
+			t.Fatalf("%v\n%s", err, text)
+		}
+		if !reflect.DeepEqual(got, s) {
+			t.Fatalf("got  %+v\nwant %+v\n%s", got, s, text)
+		}
+	})
+}
+
+// randomPrices returns random price types, such as "child", and random price steps, such as early-bird prices. The
+// steps are sorted by tier.
+func randomPrices(t *rapid.T, tiers int) (p command.Prices) {
+	amounts := func(n int) []int64 {
+		return rapid.SliceOfN(rapid.Int64Range(0, 2), n, n).Draw(t, "prices")
+	}
+	for i, name := range rapid.SliceOfNDistinct(rapid.SampledFrom([]string{"adult", "child", "2", "Ä: b"}), 0, 3, rapid.ID).Draw(t, "price types") {
+		kind := command.PriceType{Name: name}
+		if i > 0 {
+			kind.PerOrderMax, kind.TierMinor = rapid.Uint8Range(0, 3).Draw(t, "per order"), amounts(tiers)
+		}
+		p.Types = append(p.Types, kind)
+	}
+	for tier := range tiers {
+		for range rapid.IntRange(0, 2).Draw(t, "steps") {
+			p.Steps = append(p.Steps, command.PriceStep{Name: "early", Tier: holdfast.TierIndex(tier), Seats: rapid.Uint32Range(0, 5).Draw(t, "seats"),
+				Until: command.LocalTime{UnixMs: rapid.Int64Range(1, 1_900_000_000_000).Draw(t, "until")}, TypeMinor: amounts(max(1, len(p.Types)))})
+		}
+	}
+	return p
+}
+
+// randomQueue returns random queue rules, any of which may be left unset.
+func randomQueue(t *rapid.T) command.QueueRules {
+	var at int64
+	instant := func(name string) int64 {
+		if rapid.Bool().Draw(t, name) {
+			return 0
+		}
+		at += rapid.Int64Range(1_800_000_000_000, 1_900_000_000_000).Draw(t, name+" at")
+		return at
+	}
+	span := rapid.Uint32Range(0, command.DurationMsMax)
+	l := command.QueueRules{Enabled: true, OpensMs: instant("opens"), DrawMs: instant("draw"), SaleMs: instant("sale"),
+		Ceiling: rapid.Uint32Max(command.CeilingMax).Draw(t, "ceiling"), RatePerSecond: rapid.Uint32Max(command.RateMax).Draw(t, "rate"),
+		SessionMs: span.Draw(t, "session"), IdleMs: span.Draw(t, "idle"), CallMs: span.Draw(t, "call"), OfferMs: span.Draw(t, "offer"),
+		Identity: command.Identity(rapid.Uint8Max(3).Draw(t, "who")), Challenge: command.Challenge(rapid.Uint8Max(2).Draw(t, "challenge"))}
+	if l.Challenge == command.ChallengeWork {
+		l.WorkBits = rapid.Uint8Range(1, command.WorkBitsMax).Draw(t, "bits")
+	}
+	if rapid.Bool().Draw(t, "beacon") {
+		l.Beacon, l.FallbackMs = holdfast.Quicknet(), span.Draw(t, "fallback")
+	}
+	return l
+}
+
+func TestParsePrice(t *testing.T) {
+	for _, c := range []struct {
+		text     string
+		currency holdfast.Currency
+		minor    int64
+		again    string
+	}{
+		{"49", "eur", 4900, "49.00"}, {"49.00", "eur", 4900, "49.00"}, {"0.05", "usd", 5, "0.05"}, {"0", "eur", 0, "0.00"},
+		{"5000", "jpy", 5000, "5000"}, {"1.250", "kwd", 1250, "1.250"}, {"1", "kwd", 1000, "1.000"},
+	} {
+		got, err := parsePrice(c.text, c.currency)
+		if err != nil || got != c.minor || formatMinor(got, c.currency) != c.again {
+			t.Errorf("%s %s: %d, %v, again %s", c.text, c.currency, got, err, formatMinor(got, c.currency))
+		}
+	}
+	for _, text := range []string{"", ".", ".50", "4.5", "4.500", "-1", "+1", "1e3", "1,000", "99999999999999999999", "10000000000.00"} {
+		if got, err := parsePrice(text, "eur"); err == nil {
+			t.Errorf("%q was read as %d", text, got)
+		}
+	}
+}
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}

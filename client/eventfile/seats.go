@@ -1,0 +1,256 @@
+package eventfile
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+)
+
+// This file reads and writes sections and their rows.
+
+type sectionFile struct {
+	Name     string    `yaml:"name,omitempty"`
+	Names    string    `yaml:"names,omitempty"` // a range such as 101-116, for several identical sections
+	Tier     string    `yaml:"tier"`
+	Rows     rowList   `yaml:"rows,omitempty"`
+	At       []float64 `yaml:"at,omitempty,flow"`
+	Turn     float64   `yaml:"turn,omitempty"`
+	Capacity uint32    `yaml:"capacity,omitempty"`
+}
+
+// rowList is the list of a section's rows in an event file. In YAML, a single string may stand for a one-element list.
+type rowList []rowFile
+
+// rowFile is an entry of a section's "rows" list. It describes one or more rows.
+type rowFile struct {
+	shorthand  string               // set if the entry is a shorthand string, such as "A-C x 18, D-F x 5-22"
+	Row        string               `yaml:"row,omitempty"`
+	Rows       string               `yaml:"rows,omitempty"`
+	Seats      labelList            `yaml:"seats"`
+	Tier       string               `yaml:"tier,omitempty"`
+	SeatTiers  map[string]labelList `yaml:"seat_tiers,omitempty"`
+	Wheelchair labelList            `yaml:"wheelchair,omitempty"`
+	Companion  labelList            `yaml:"companion,omitempty"`
+	Positions  []point              `yaml:"positions,omitempty"`
+}
+
+func (l *rowList) UnmarshalYAML(n *yaml.Node) error {
+	if n.Kind == yaml.ScalarNode {
+		*l = rowList{{shorthand: n.Value}}
+		return nil
+	}
+	return n.Decode((*[]rowFile)(l))
+}
+
+func (r *rowFile) UnmarshalYAML(n *yaml.Node) error {
+	if n.Kind == yaml.ScalarNode {
+		r.shorthand = n.Value
+		return nil
+	}
+	type fields rowFile // a type without methods, so that Decode does not call UnmarshalYAML again
+	return n.Decode((*fields)(r))
+}
+
+// MarshalYAML implements yaml.Marshaler. It writes each row on one line.
+func (r rowFile) MarshalYAML() (any, error) {
+	type fields rowFile // a type without methods, so that Encode does not call MarshalYAML again
+	var n yaml.Node
+	err := n.Encode(fields(r))
+	n.Style = yaml.FlowStyle
+	return &n, err
+}
+
+func (f *reader) readSections(in []sectionFile) {
+	rows := 0
+	for i := range in {
+		field := fmt.Sprintf("sections[%d]", i)
+		sec := command.Section{Tier: f.tierNamed(in[i].Tier, field+".tier"), Capacity: in[i].Capacity}
+		for j := range in[i].Rows {
+			more := f.readRows(&in[i].Rows[j], fmt.Sprintf("%s.rows[%d]", field, j))
+			if len(more) != 1 || len(sec.Rows) == 0 || !mergeRows(&sec.Rows[len(sec.Rows)-1], &more[0]) {
+				sec.Rows = append(sec.Rows, more...)
+			}
+		}
+		names := []string{in[i].Name}
+		if in[i].Names != "" {
+			names = f.labels(in[i].Names, field+".names")
+		}
+		// One entry can name a range of sections, each of which gets a copy of its rows. Check the limits before
+		// copying, because a short range can expand to a huge number of rows.
+		if rows += len(names) * len(sec.Rows); len(f.spec.Sections)+len(names) > command.SectionsMax || rows > command.RowsMax {
+			f.addError(field, "more than %d sections, or %d rows in total", command.SectionsMax, command.RowsMax)
+			return
+		}
+		for _, name := range names {
+			f.fileFields[fmt.Sprintf("sections[%d]", len(f.spec.Sections))] = field
+			sec.Name, sec.Rows = name, slices.Clone(sec.Rows)
+			if len(in[i].At) == 2 {
+				arrange(sec.Rows, point(in[i].At).inTenths(), in[i].Turn)
+			}
+			f.spec.Sections = append(f.spec.Sections, sec)
+		}
+	}
+}
+
+// mergeRows appends the seats of `next` to `row`, after an aisle, if both rows have the same label and tier. It reports
+// whether it did.
+func mergeRows(row, next *command.Row) bool {
+	if next.Label != row.Label || next.Tier != row.Tier || next.Seats == 0 ||
+		int(row.Seats)+int(next.Seats) > command.RowSeatsMax {
+		return false
+	}
+	seats, points := append(row.SeatList(), next.SeatList()...), slices.Concat(row.Points, next.Points)
+	seats[row.Seats].Aisle = true
+	*row = command.NewRow(row.Label, row.Tier, seats)
+	row.Points = points
+	return true
+}
+
+func (f *reader) readRows(in *rowFile, field string) []command.Row {
+	if in.shorthand != "" {
+		return f.shorthandRows(in.shorthand, field)
+	}
+	tier, labels := holdfast.AnyTier, []string{in.Row}
+	if in.Tier != "" {
+		tier = f.tierNamed(in.Tier, field+".tier")
+	}
+	if in.Rows != "" {
+		labels = f.labels(in.Rows, field+".rows")
+	}
+	return makeRows(labels, f.planRow(in, field), tier)
+}
+
+// shorthandRows parses the shorthand for rows, such as "A-Z x 24" for rows A to Z with 24 seats each. The text may
+// contain several such groups, separated by commas.
+func (f *reader) shorthandRows(text, field string) (rows []command.Row) {
+	for part := range strings.SplitSeq(text, ",") {
+		run, seats, ok := strings.Cut(part, " x ")
+		if !ok {
+			f.addError(field, "%q is not rows and seats like A-Z x 24", strings.TrimSpace(part))
+			continue
+		}
+		rows = append(rows, makeRows(f.labels(run, field), f.rowSeats(strings.TrimSpace(seats), field), holdfast.AnyTier)...)
+	}
+	return rows
+}
+
+// plainRow parses a simple row, given as a seat count or as one ascending range. It returns false for any other form.
+func (f *reader) plainRow(in labelList, field string) (row command.Row, ok bool) {
+	leadingZero := len(in.text) > 1 && in.text[0] == '0'
+	if _, err := parseRange(in.text); in.labels != nil || leadingZero || err != nil && isSeatList(in.text) {
+		return row, false
+	}
+	return f.rowSeats(in.text, field), true
+}
+
+// rowSeats parses a seat count such as "24", or a range of seat numbers such as "5-28".
+func (f *reader) rowSeats(text, field string) (row command.Row) {
+	r, err := parseRange(text)
+	if err != nil {
+		f.addError(field, "%v", err)
+		return row
+	}
+	if !strings.Contains(text, "-") {
+		r.From = 1
+	}
+	if r.To < r.From || r.To-r.From >= command.RowSeatsMax || r.To >= math.MaxUint16 {
+		f.addError(field, "%q: a row has 1 to %d seats with numbers below %d", text, command.RowSeatsMax, math.MaxUint16)
+		return row
+	}
+	return command.Row{First: uint16(r.From), Seats: uint16(r.To - r.From + 1)}
+}
+
+func makeRows(labels []string, like command.Row, tier holdfast.TierIndex) []command.Row {
+	rows := make([]command.Row, len(labels))
+	for i, label := range labels {
+		rows[i], rows[i].Label, rows[i].Tier = like, label, tier
+	}
+	return rows
+}
+
+func (f *reader) labels(text, field string) []string {
+	labels, err := expandLabels(text)
+	if err != nil {
+		f.addError(field, "%v", err)
+	}
+	return labels
+}
+
+func formatSections(s *command.EventSpec) (out []sectionFile) {
+	for i := range s.Sections {
+		sec := &s.Sections[i]
+		if s.Tiers[sec.Tier].Extra {
+			continue
+		}
+		out = append(out, sectionFile{Name: sec.Name, Tier: s.Tiers[sec.Tier].Name, Rows: formatRows(s, sec), Capacity: sec.Capacity})
+	}
+	return out
+}
+
+func formatRows(s *command.EventSpec, sec *command.Section) (rows rowList) {
+	for from := 0; from < len(sec.Rows); {
+		first := &sec.Rows[from]
+		labels := []string{first.Label}
+		for i := from + 1; i < len(sec.Rows) && sameExceptLabel(first, &sec.Rows[i]); i++ {
+			labels = append(labels, sec.Rows[i].Label)
+		}
+		out := formatRow(s, first)
+		n, text := leadingLabelRange(labels)
+		if n > 1 {
+			out.Rows = text
+		} else {
+			out.Row = first.Label
+		}
+		rows, from = append(rows, out), from+n
+	}
+	return rows
+}
+
+// sameExceptLabel reports whether two rows differ in their labels only.
+func sameExceptLabel(a, b *command.Row) bool {
+	return a.First == b.First && a.Seats == b.Seats && a.Tier == b.Tier && slices.Equal(a.Runs, b.Runs) && len(a.Points) == 0 && len(b.Points) == 0
+}
+
+// formatRow converts a row to its form in the event file. The caller sets the row's label.
+func formatRow(s *command.EventSpec, row *command.Row) rowFile {
+	out := rowFile{Positions: formatPoints(row.Points)}
+	if row.Tier != holdfast.AnyTier {
+		out.Tier = s.Tiers[row.Tier].Name
+	}
+	if len(row.Runs) == 0 {
+		// Always write a range, even for one seat: "5-5" means seat number 5, but "5" would mean five seats.
+		out.Seats.text = fmt.Sprintf("%d-%d", row.First, uint32(row.First)+uint32(row.Seats)-1)
+		return out
+	}
+	seats := row.SeatList()
+	out.Seats = formatSeats(seats)
+	only := func(include func(*command.Seat) bool) (list labelList) {
+		var some []command.Seat
+		for i := range seats {
+			if include(&seats[i]) {
+				some = append(some, command.Seat{Label: seats[i].Label})
+			}
+		}
+		if len(some) > 0 {
+			list = formatSeats(some)
+		}
+		return list
+	}
+	out.Wheelchair = only(func(s *command.Seat) bool { return s.Access == command.WheelchairSpace })
+	out.Companion = only(func(s *command.Seat) bool { return s.Access == command.CompanionSeat })
+	for i := range s.Tiers {
+		if list := only(func(s *command.Seat) bool { return int(s.Tier) == i }); !list.IsZero() {
+			if out.SeatTiers == nil {
+				out.SeatTiers = map[string]labelList{}
+			}
+			out.SeatTiers[s.Tiers[i].Name] = list
+		}
+	}
+	return out
+}

@@ -1,0 +1,36 @@
+package eventfile
+
+import (
+	"time"
+
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/timezone"
+)
+
+// A time in an event file is either local to the venue, such as 2026-12-15 10:00, or has an explicit UTC offset.
+
+// checkTime checks only the syntax of a time. Whether the time exists in the venue's time zone is checked later.
+func checkTime(text string) error {
+	_, err := timezone.Parse(text, "UTC")
+	return err
+}
+
+// time parses a scheduled time. Empty text means that the time is not set.
+func (f *reader) time(text, field string) command.LocalTime {
+	if text == "" {
+		return command.LocalTime{}
+	}
+	t, err := timezone.Parse(text, f.spec.TimeZone.Name)
+	if err != nil {
+		f.addError(field, "%v", err)
+	}
+	return t
+}
+
+// formatTime formats a scheduled time as it is written in an event file.
+func formatTime(t command.LocalTime) string {
+	if t.Local != "" || !t.IsSet() {
+		return t.Local
+	}
+	return time.UnixMilli(t.UnixMs).UTC().Format(time.RFC3339Nano)
+}

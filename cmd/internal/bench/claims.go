@@ -1,0 +1,306 @@
+// Package bench benchmarks a cluster of real processes on this machine.
+//
+// "bench claims" (claims.go) measures throughput. It sells out one event after another, with several buyers competing
+// for each seat. Each successful hold, refused hold and sale counts as one operation. For comparison, it then measures
+// the throughput of Raft alone, called the "ceiling" (ceiling.go). "bench snapshots" (snapshots.go) measures how
+// snapshots delay holds, and how long restarts take.
+package bench
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"runtime"
+	"time"
+
+	"github.com/spf13/cobra"
+	"go.opentelemetry.io/otel/trace/noop"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/internal/clusterstatus"
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/cmd/internal/demo"
+	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/timing"
+	"github.com/holdfast-db/holdfast/internal/tracing"
+)
+
+func Command(out *console.Console) *cobra.Command {
+	c := &cobra.Command{Use: "bench", Short: "Measure the performance of this machine"}
+	c.AddCommand(claimsCommand(out), snapshotsCommand(out), demo.MinuteCommand(out), ceilingMemberCommand())
+	return c
+}
+
+type claimsFlags struct {
+	nodes         int
+	duration      time.Duration
+	callers       int
+	batchSize     int
+	buyersPerSeat int
+	pay           bool
+	noCeiling     bool
+	tls           bool
+	monitored     bool
+	dir           string
+}
+
+func claimsCommand(out *console.Console) *cobra.Command {
+	var f claimsFlags
+	c := &cobra.Command{
+		Use:   "claims",
+		Short: "Measure claims per second, and compare with plain Raft",
+		Long: `Measure claims per second through the client library, on a cluster of real processes that sync every entry to disk. One
+event is sold at a time, and two buyers want every seat. An operation is a won hold, a lost hold, or a sale. Then plain
+hashicorp/raft runs on the same machine with the same log store, entries of the same size and an empty state machine:
+that is the ceiling.`,
+		Example: `  holdfast bench claims --duration 10s -o json
+  holdfast bench claims --callers 256 --batch 1    # single claims, each caller waits for its reply
+  holdfast bench claims --callers 1 --batch 1      # latency without load`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			switch {
+			case f.batchSize < 1 || f.batchSize > holdfast.BatchCommandsMax:
+				return console.Usage(cmd, "--batch must be 1 to %d", holdfast.BatchCommandsMax)
+			case f.nodes < 1 || f.callers < 1 || f.buyersPerSeat < 1 || f.duration <= 0:
+				return console.Usage(cmd, "--nodes, --callers, --contend and --duration must be positive")
+			case f.tls && f.monitored:
+				return console.Usage(cmd, "--tls and --monitored are measured separately")
+			}
+			return benchClaims(cmd.Context(), out, f)
+		},
+	}
+	c.Flags().IntVar(&f.nodes, "nodes", 3, "number of nodes")
+	c.Flags().DurationVar(&f.duration, "duration", 10*time.Second, "how long to measure")
+	c.Flags().IntVar(&f.callers, "callers", 8, "number of concurrent callers; each waits for its reply")
+	c.Flags().IntVar(&f.batchSize, "batch", 4000, "claims per call")
+	c.Flags().IntVar(&f.buyersPerSeat, "contend", 2, "how many buyers want each seat")
+	c.Flags().BoolVar(&f.pay, "pay", false, "sell with payments, which takes two operations, instead of by invoice")
+	c.Flags().BoolVar(&f.tls, "tls", false, "encrypt and authenticate all connections, and authorize every command")
+	c.Flags().BoolVar(&f.monitored, "monitored", false, "follow each event's change feed, and have the nodes export traces of 1 % of the calls")
+	c.Flags().BoolVar(&f.noCeiling, "no-ceiling", false, "do not measure plain Raft")
+	c.Flags().StringVar(&f.dir, "data-dir", "", "folder for the nodes' data, for example on another disk; a temporary folder in it is deleted at the end")
+	return c
+}
+
+// claimsReport is the result of "bench claims". Keep its JSON field names stable, because results are compared over
+// time.
+type claimsReport struct {
+	OpsPerS          float64 `json:"ops_per_s"`    // counts successful holds, refused holds and sales
+	ClaimsPerS       float64 `json:"claims_per_s"` // counts seats that were held and then sold
+	HoldP50Ms        float64 `json:"hold_p50_ms"`
+	HoldP99Ms        float64 `json:"hold_p99_ms"`
+	DoubleSells      int     `json:"double_sells"`
+	LostSells        int     `json:"lost_sells"` // acknowledged sales that the cluster does not have
+	Sold             int     `json:"sold"`
+	HoldsRefused     int     `json:"holds_lost"`
+	Errors           int     `json:"errors"`
+	Nodes            int     `json:"nodes"`
+	LogSyncs         uint64  `json:"durable"` // number of log syncs on all nodes
+	Batch            int     `json:"batch"`
+	Callers          int     `json:"callers"`
+	Contend          int     `json:"contend"`
+	Pay              bool    `json:"pay"`
+	Seconds          float64 `json:"seconds"`
+	Entries          uint64  `json:"entries"`
+	CommandsPerEntry float64 `json:"commands_per_entry"`
+	BytesPerEntry    int     `json:"bytes_per_entry"`
+	Cores            int     `json:"cores"`
+	// CPUClientUs is the CPU time of the load generator and client library, in microseconds per operation. It is 0 if
+	// it could not be measured.
+	CPUClientUs     float64 `json:"cpu_client_us_per_op"`
+	CPUMembersUs    float64 `json:"cpu_members_us_per_op"`
+	CeilingOps      float64 `json:"raft_ceiling_ops_per_s,omitempty"`
+	CeilingRatio    float64 `json:"raft_ceiling_ratio,omitempty"` // OpsPerS / CeilingOps
+	CeilingEntryP50 float64 `json:"raft_ceiling_entry_p50_ms,omitempty"`
+	// IdleMs is the CPU time that all nodes together use while idle, in milliseconds per second. Each node runs two
+	// Raft groups: one shard, and the directory that maps events to shards.
+	IdleMs float64 `json:"idle_cpu_ms_per_s,omitempty"`
+	// CeilingIdleMs is the CPU time that one idle Raft group uses without holdfast, in milliseconds per second. It is a
+	// baseline for IdleMs.
+	CeilingIdleMs float64 `json:"raft_ceiling_idle_cpu_ms_per_s,omitempty"`
+	firstError    error
+}
+
+func (o claimsReport) Table(w io.Writer) {
+	console.Row(w, "OPS/S", "SOLD/S", "HOLD P50", "HOLD P99", "DOUBLE SELLS", "LOST SELLS", "ERRORS", "SYNCS", "COMMANDS/ENTRY", "PLAIN RAFT OPS/S", "RATIO")
+	ceiling, ratio := "-", "-"
+	if o.CeilingOps > 0 {
+		ceiling, ratio = fmt.Sprintf("%.0f", o.CeilingOps), fmt.Sprintf("%.2f", o.CeilingRatio)
+	}
+	console.Row(w, fmt.Sprintf("%.0f", o.OpsPerS), fmt.Sprintf("%.0f", o.ClaimsPerS), fmt.Sprintf("%.2f ms", o.HoldP50Ms), fmt.Sprintf("%.2f ms", o.HoldP99Ms),
+		o.DoubleSells, o.LostSells, o.Errors, o.LogSyncs, fmt.Sprintf("%.0f", o.CommandsPerEntry), ceiling, ratio)
+}
+
+func benchClaims(ctx context.Context, con *console.Console, f claimsFlags) (err error) {
+	dir, err := os.MkdirTemp(f.dir, "holdfast-bench-")
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	con.Progress("%d nodes in %s, %d callers with %d claims per call, %v", f.nodes, dir, f.callers, f.batchSize, f.duration)
+	out, err := f.measure(ctx, dir)
+	if err != nil {
+		return err
+	}
+	if !f.noCeiling {
+		con.Progress("plain Raft, entries of %d bytes", out.BytesPerEntry)
+		c, err := f.ceiling(ctx, dir, out)
+		if err != nil {
+			return err
+		}
+		out.CeilingOps, out.CeilingEntryP50 = c.EntriesPerS*out.CommandsPerEntry, c.EntryP50Ms
+		out.CeilingRatio, out.CeilingIdleMs = out.OpsPerS/out.CeilingOps, c.idleMs
+	}
+	if err := con.Print(out); err != nil {
+		return err
+	}
+	if out.firstError != nil {
+		con.Progress("the first of %d errors: %v", out.Errors, out.firstError)
+	}
+	if out.DoubleSells+out.LostSells > 0 {
+		return &console.CheckFailed{Message: "seats were sold twice, or acknowledged sales are missing"}
+	}
+	return nil
+}
+
+// measure starts a new cluster, runs the benchmark's simulated buyers against it, and checks what was sold.
+func (f claimsFlags) measure(ctx context.Context, dir string) (out claimsReport, err error) {
+	var cluster *localcluster.Cluster
+	var options []client.Option
+	switch {
+	case f.tls:
+		cluster, err = localcluster.StartWithTLS(dir, f.nodes)
+	case f.monitored:
+		collector := httptest.NewServer(http.HandlerFunc(discardSpans))
+		defer collector.Close()
+		options = append(options, client.WithTracer(tracing.New(noop.NewTracerProvider(), 0)))
+		cluster, err = localcluster.Start(dir, f.nodes, "--otlp-endpoint", collector.URL)
+	default:
+		cluster, err = localcluster.Start(dir, f.nodes)
+	}
+	if err != nil {
+		return out, err
+	}
+	defer func() { err = errors.Join(err, cluster.Stop()) }()
+	c, err := cluster.Connect(ctx, options...)
+	if err != nil {
+		return out, err
+	}
+	defer func() { err = errors.Join(err, c.Close()) }()
+	var idleMs float64
+	if !f.noCeiling {
+		idleMs = measureIdle(ctx, cluster)
+	}
+	b := &claimsLoad{claimsFlags: f, client: c, rng: rand.New(rand.NewPCG(1, 1))}
+	ctx, cancel := context.WithCancel(ctx)
+	defer b.watchers.Wait()
+	defer cancel()
+	if err := b.nextEvent(ctx); err != nil {
+		return out, err
+	}
+	before := b.measureUsage(ctx, cluster)
+	b.run(ctx)
+	after := b.measureUsage(ctx, cluster)
+	if ctx.Err() != nil {
+		return out, ctx.Err()
+	}
+	out = b.report()
+	out.IdleMs = idleMs
+	ops := out.OpsPerS * out.Seconds
+	out.CPUClientUs, out.CPUMembersUs = float64((after.client-before.client).Microseconds())/ops, float64((after.members-before.members).Microseconds())/ops
+	out.LogSyncs = after.syncs - before.syncs
+	out.Entries = after.entries - before.entries
+	out.CommandsPerEntry = float64(after.commands-before.commands) / float64(max(out.Entries, 1))
+	out.BytesPerEntry = command.EntryOverheadBytes + int(out.CommandsPerEntry*b.bytesPerCommand())
+	return out, b.check(ctx, &out)
+}
+
+// resourceUsage records the nodes' cumulative counters and the CPU time used, at one point in time.
+type resourceUsage struct {
+	syncs, entries, commands uint64
+	client, members          time.Duration
+}
+
+// measureUsage reads the nodes' resource counters. It adds up their disk syncs, but takes the maximum of their counts
+// of log entries and commands, because every node applies the same ones.
+func (b *claimsLoad) measureUsage(ctx context.Context, cluster *localcluster.Cluster) (t resourceUsage) {
+	for _, m := range clusterstatus.Survey(ctx, b.client, cluster.Endpoints()) {
+		s := shardStatus(m.Status, b.events[0].ref.Shard)
+		t.syncs += s.GetSyncs()
+		t.entries, t.commands = max(t.entries, s.GetEntries()), max(t.commands, s.GetCommands())
+	}
+	t.client, t.members = localcluster.CPUTime(os.Getpid()), localcluster.TotalCPUTime(cluster.Members)
+	return t
+}
+
+// bytesPerCommand returns the mean size of the commands that were sent.
+func (b *claimsLoad) bytesPerCommand() float64 {
+	hold := len((&command.Hold{Selections: selectSeat(1)}).Append(nil))
+	begin := len((&command.BeginPayment{}).Append(nil))
+	sell := len((&command.Sell{}).Append(nil))
+	if b.pay {
+		sell += len("1abcde-bench-1")
+	}
+	n, bytes := 0, 0
+	for _, r := range b.results {
+		n += r.holdsTried + r.paymentsBegun + r.sold
+		bytes += r.holdsTried*hold + r.paymentsBegun*begin + r.sold*sell
+	}
+	return float64(bytes) / float64(max(n, 1))
+}
+
+func (b *claimsLoad) report() claimsReport {
+	seconds := b.duration.Seconds() + time.Since(b.end).Seconds()
+	o := claimsReport{Nodes: b.nodes, Batch: b.batchSize, Callers: b.callers, Contend: b.buyersPerSeat, Pay: b.pay, Seconds: seconds, Cores: runtime.NumCPU()}
+	ops := 0
+	var took []time.Duration
+	for _, r := range b.results {
+		ops += r.holdsTried + r.paymentsBegun + r.sold
+		o.Sold += r.sold
+		o.HoldsRefused += r.holdsTried - r.holdsWon
+		o.Errors += r.errors
+		o.DoubleSells += r.doubleSells
+		o.firstError = cmp.Or(o.firstError, r.firstError)
+		took = append(took, r.holdLatencies...)
+	}
+	o.OpsPerS, o.ClaimsPerS = float64(ops)/seconds, float64(o.Sold)/seconds
+	o.HoldP50Ms, o.HoldP99Ms = timing.Percentile(took, 50), timing.Percentile(took, 99)
+	return o
+}
+
+// check compares the orders stored in the cluster with the sales that were confirmed during the benchmark. It counts
+// double sales and lost sales in o.
+func (b *claimsLoad) check(ctx context.Context, o *claimsReport) error {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
+	defer cancel()
+	for _, e := range b.events {
+		seen := make([]bool, len(e.owners))
+		for order, err := range b.client.Orders(ctx, e.ref) {
+			if err != nil {
+				return err
+			}
+			for _, seat := range order.Seats {
+				confirmedBuyer := e.owners[seat].Load()
+				// A seat is sold twice if it is in two orders, or if its sale was confirmed to a different buyer.
+				if seen[seat] || confirmedBuyer != 0 && order.Buyer != benchBuyer(confirmedBuyer) {
+					o.DoubleSells++
+				}
+				seen[seat] = true
+			}
+		}
+		for seat := range e.owners {
+			if e.owners[seat].Load() != 0 && !seen[seat] {
+				o.LostSells++
+			}
+		}
+	}
+	return nil
+}

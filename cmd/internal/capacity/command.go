@@ -1,0 +1,103 @@
+package capacity
+
+import (
+	"cmp"
+	_ "embed"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// defaultCostsJSON holds the default Costs as JSON. docs/capacity.md says how they were measured.
+//
+//go:embed measured.json
+var defaultCostsJSON []byte
+
+// Command returns the "holdfast event capacity" command.
+func Command(out *console.Console) *cobra.Command {
+	var s Sale
+	var costsFile string
+	var noCDN bool
+	c := &cobra.Command{
+		Use:   "capacity FILE --visitors N",
+		Short: "Compute the nodes, frontends, CDN traffic and payment rate limit that a sale needs",
+		Long: `Compute what the sale of an event file needs for a crowd. It needs no cluster. The costs of a visitor and an order
+were measured with "bench minute"; for your own machines, run that there and give its JSON to --measured. See
+docs/capacity.md.`,
+		Example: `  holdfast event capacity event.yaml --visitors 200000
+  holdfast event capacity event.yaml --tickets 48000 --dates 50 --visitors 14000000 --sell-within 8h`,
+		Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			file, err := eventfile.Load(args[0], cmd.InOrStdin())
+			if err != nil {
+				return err
+			}
+			s.Tickets, s.Queue, s.CDN = cmp.Or(s.Tickets, file.Spec.Capacity()), file.Spec.Queue, !noCDN
+			if err := s.check(); err != nil {
+				return console.Usage(cmd, "%v", err)
+			}
+			costs, err := readCosts(costsFile)
+			if err != nil {
+				return console.Usage(cmd, "--measured: %v", err)
+			}
+			return out.Print(New(s, costs))
+		},
+	}
+	f := c.Flags()
+	f.IntVar(&s.Visitors, "visitors", 0, "number of people who join the waiting room, for all dates together")
+	f.IntVar(&s.Tickets, "tickets", 0, "tickets of each date; 0: as in the file")
+	f.IntVar(&s.Dates, "dates", 1, "number of such events that go on sale together")
+	f.Float64Var(&s.TicketsPerOrder, "tickets-per-order", 2.5, "average size of an order")
+	f.DurationVar(&s.ArriveWithin, "arrive-within", 10*time.Minute, "time in which the visitors arrive")
+	f.DurationVar(&s.SellWithin, "sell-within", 30*time.Minute, "time in which the tickets should be sold")
+	f.DurationVar(&s.ShoppingTime, "shopping", 4*time.Minute, "how long a buyer needs to choose seats and pay")
+	f.IntVar(&s.ProviderLimit, "provider-limit", 100, "requests per second that the payment provider allows now")
+	f.IntVar(&s.Cores, "cores", 4, "cores of each machine")
+	f.BoolVar(&noCDN, "no-cdn", false, "frontends serve everything themselves")
+	f.StringVar(&costsFile, "measured", "", "file with the JSON that bench minute printed")
+	return c
+}
+
+// check returns an error for the first flag that is out of range.
+func (s *Sale) check() error {
+	const month = 31 * 24 * 3600
+	for _, f := range []struct {
+		name       string
+		value, max float64
+		unit       string
+	}{
+		{"visitors", float64(s.Visitors), 1e8, ""}, {"tickets", float64(s.Tickets), holdfast.UnitsPerEventMax, ""},
+		{"dates", float64(s.Dates), 500, ""}, {"tickets-per-order", s.TicketsPerOrder, holdfast.UnitsPerHoldMax, ""},
+		{"provider-limit", float64(s.ProviderLimit), 1e5, ""}, {"cores", float64(s.Cores), 1024, ""},
+		{"arrive-within", s.ArriveWithin.Seconds(), month, " seconds"}, {"sell-within", s.SellWithin.Seconds(), month, " seconds"},
+		{"shopping", s.ShoppingTime.Seconds(), 3600, " seconds"},
+	} {
+		if !(f.value >= 1 && f.value <= f.max) {
+			return fmt.Errorf("--%s must be 1 to %.0f%s", f.name, f.max, f.unit)
+		}
+	}
+	return nil
+}
+
+// readCosts reads CPU costs from a file with the JSON output of "holdfast bench minute". If path is empty, it returns
+// the default costs.
+func readCosts(path string) (c Costs, err error) {
+	text := defaultCostsJSON
+	if path != "" {
+		if text, err = os.ReadFile(path); err != nil {
+			return c, err
+		}
+	}
+	if json.Unmarshal(text, &c) != nil || min(c.VisitorMs, c.NodeOrderMs, c.OrderMs-c.NodeOrderMs, c.Bare.Request) <= 0 {
+		return c, errors.New(`the file does not have the CPU times of "holdfast bench minute -o json"`)
+	}
+	return c, nil
+}

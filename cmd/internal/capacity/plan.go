@@ -1,0 +1,178 @@
+// Package capacity computes what a sale needs: nodes, frontends, CDN traffic and the payment provider's rate limit.
+// docs/capacity.md explains the formulas.
+package capacity
+
+import (
+	"fmt"
+	"io"
+	"math"
+	"time"
+
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/frontend/queue"
+	"github.com/holdfast-db/holdfast/internal/payment"
+)
+
+// Costs are measured CPU times in milliseconds. The JSON names match the output of "bench minute".
+type Costs struct {
+	// VisitorMs is the CPU time per visitor. The plan assumes that all of it is spent on the frontends.
+	VisitorMs   float64 `json:"product_cpu_ms_per_buyer"`
+	OrderMs     float64 `json:"product_cpu_ms_per_order"`
+	NodeOrderMs float64 `json:"node_cpu_ms_per_order"` // the three nodes' part of OrderMs
+	Bare        struct {
+		Request float64 `json:"http_request_cpu_ms"` // one HTTP request that does no work
+	} `json:"bare"`
+}
+
+// Sale describes the size of a ticket sale and the expected demand. All numbers must be positive.
+type Sale struct {
+	Tickets, Dates  int // tickets per event, and the number of events that go on sale together
+	Visitors        int // total across all dates
+	TicketsPerOrder float64
+	ArriveWithin    time.Duration
+	SellWithin      time.Duration // the organizer's target time to sell out
+	ShoppingTime    time.Duration // time from a visitor's admission to the order
+	Queue           command.QueueRules
+	ProviderLimit   int // the payment account's current limit, in requests per second
+	Cores           int // CPU cores per machine
+	CDN             bool
+}
+
+// Plan lists the machines, settings and rate limits that a sale needs.
+type Plan struct {
+	JoinsPerS  float64 `json:"joins_per_s"`
+	OrdersPerS float64 `json:"orders_per_s"`
+
+	Nodes     int `json:"nodes"`
+	Shards    int `json:"shards"`
+	Frontends int `json:"frontends"`
+	Cores     int `json:"cores"`
+
+	PollBudget int `json:"polls_per_second"` // status polls per second allowed for all queues together
+	InFlight   int `json:"in_flight"`        // limit on concurrent requests per frontend
+	// Ceiling is the number of visitors per event who may shop at the same time.
+	Ceiling         int `json:"ceiling"`
+	CDNRequestsPerS int `json:"cdn_requests_per_s"`
+
+	ProviderLimit           int   `json:"provider_limit"`  // the rate limit to ask the provider for, per second
+	PaymentWrites           int   `json:"payments_writes"` // write requests to the provider per second
+	SaleWithCurrentLimitsMs int64 `json:"sale_with_current_limits_ms"`
+
+	Warnings []string `json:"warnings"`
+}
+
+const (
+	cpuShare          = 0.5 // planned CPU utilization per machine; the rest is for bursts and TLS
+	providerShare     = 0.8 // share of the provider's rate limit given to the frontends
+	orderShare        = 0.8 // share of admitted visitors who buy
+	leaderShare       = 0.5 // the leader's share of the nodes' CPU time per order
+	filesPerVisit     = 10  // shared pages, scripts and pictures that a new visitor loads
+	inFlightMin       = 2048
+	inFlightJoinShare = 0.5 // share of in-flight requests that may be requests to join the queue
+	nodesMin          = 3
+)
+
+func ceil(x float64) int { return int(math.Ceil(x - 1e-9)) }
+
+// New computes the resources that a sale needs. It assumes the worst case, in which the load from arriving, waiting and
+// buying visitors peaks at the same time.
+func New(s Sale, c Costs) Plan {
+	orders := min(float64(s.Tickets*s.Dates)/s.TicketsPerOrder, float64(s.Visitors)*orderShare)
+	p := Plan{JoinsPerS: float64(s.Visitors) / s.ArriveWithin.Seconds(), OrdersPerS: orders / s.SellWithin.Seconds(),
+		Cores: s.Cores, Warnings: []string{}}
+	if !s.Queue.Enabled {
+		p.warn("the event has no waiting room; the plan assumes one: add queue to the event file")
+		s.Queue.Enabled = true
+	}
+	s.Queue = s.Queue.WithDefaults()
+
+	// Waiting visitors learn by polling that it is their turn, and then have CallMs to respond. Allow enough polls per
+	// second for every visitor to poll at least four times within that period.
+	turn := time.Duration(s.Queue.CallMs) * time.Millisecond
+	p.PollBudget = max(ceil(float64(s.Visitors)/min(turn/4, queue.PollIntervalMax/2).Seconds()), queue.PollBudgetDefault)
+	// Visitors far back in the queues use half of PollBudget, the allowed polls per second. Visitors near the front of
+	// each queue poll more often, which adds to that.
+	polls := max(p.PollBudget, p.PollBudget/2+s.Dates*queue.ExtraPollsPerSecondMax)
+	cacheablePerS := min(float64(polls), float64(s.Visitors)) + p.JoinsPerS*filesPerVisit
+	frontendMs := p.JoinsPerS*c.VisitorMs + p.OrdersPerS*(c.OrderMs-c.NodeOrderMs)
+	if s.CDN {
+		p.CDNRequestsPerS = ceil(cacheablePerS)
+	} else {
+		frontendMs += cacheablePerS * c.Bare.Request
+	}
+	machineMs := float64(s.Cores) * 1000 * cpuShare
+	p.Frontends = ceil(frontendMs/machineMs) + 1 // add a spare, so that one frontend may fail
+
+	// Use enough shards that each shard's leader needs at most one core. After a failure, one node may lead all shards,
+	// so warn if their total load exceeds one machine.
+	leaderMs := p.OrdersPerS * c.NodeOrderMs * leaderShare
+	p.Nodes, p.Shards = nodesMin, min(ceil(leaderMs/1000), s.Dates, holdfast.ShardsMax)
+	if leaderMs > machineMs {
+		p.warn("nodes need %d cores, because every node applies every order", ceil(leaderMs/1000/cpuShare))
+	}
+	p.planJoins(&s)
+	p.planAdmission(&s, orders)
+	return p
+}
+
+// planJoins estimates the load from requests to join the queue, which frontends collect and send to the cluster in
+// batches. It warns if there would be more batches than a queue can store. It also sets a frontend's limit on
+// concurrent requests (p.InFlight), leaving room for joins that wait for their batch.
+func (p *Plan) planJoins(s *Sale) {
+	perFrontend := p.JoinsPerS / float64(p.Frontends)
+	wait, ok := queue.PredictBatchInterval(s.ArriveWithin, p.Frontends, perFrontend/float64(s.Dates))
+	if !ok {
+		p.warn("a queue would be full, with %d batches of joins: open it for a shorter time, or use fewer and larger frontends", holdfast.JoinBatchesMax)
+	}
+	p.InFlight = max(ceil(p.JoinsPerS/float64(p.Frontends-1)*wait.Seconds()/inFlightJoinShare), inFlightMin)
+}
+
+// planAdmission computes the payment and queue limits needed to sell out within s.SellWithin. It also estimates how
+// long the sale would take with the limits that are configured now.
+func (p *Plan) planAdmission(s *Sale, orders float64) {
+	p.PaymentWrites = ceil(p.OrdersPerS * payment.WritesPerOrder)
+	p.ProviderLimit = ceil(float64(p.PaymentWrites) / providerShare)
+	admitsPerS := p.OrdersPerS / orderShare / float64(s.Dates)
+	p.Ceiling = ceil(admitsPerS * s.ShoppingTime.Seconds()) // Little's law: sessions = admission rate × session length
+	speed := math.Inf(1)
+	for _, limit := range []struct {
+		name       string
+		have, need float64
+	}{
+		{"the provider's rate limit", float64(s.ProviderLimit), p.OrdersPerS * payment.WritesPerOrder / providerShare},
+		{"queue.ceiling", float64(s.Queue.Ceiling), admitsPerS * s.ShoppingTime.Seconds()},
+		{"queue.rate", float64(s.Queue.RatePerSecond), admitsPerS},
+	} {
+		if limit.have == 0 { // 0 means unlimited
+			continue
+		}
+		if speed = min(speed, limit.have/limit.need); limit.have < limit.need {
+			p.warn("%s is %.0f, too low to sell within %v", limit.name, limit.have, s.SellWithin)
+		}
+	}
+	p.SaleWithCurrentLimitsMs = int64(math.Round(orders / (p.OrdersPerS * speed) * 1000))
+}
+
+func (p *Plan) warn(format string, args ...any) {
+	p.Warnings = append(p.Warnings, fmt.Sprintf(format, args...))
+}
+
+// Table prints the plan with the settings that it recommends.
+func (p Plan) Table(w io.Writer) {
+	row := func(name, format string, args ...any) { console.Row(w, name, fmt.Sprintf(format, args...)) }
+	row("load", "%.0f joins and %.1f orders per second", p.JoinsPerS, p.OrdersPerS)
+	row("nodes", "%d with %d cores each; --shards %d", p.Nodes, p.Cores, p.Shards)
+	row("frontends", "%d with %d cores each, of which one may fail", p.Frontends, p.Cores)
+	row("settings", "limits: {frontends: %d, in_flight: %d, polls_per_second: %d}", p.Frontends, p.InFlight, p.PollBudget)
+	if p.CDNRequestsPerS > 0 {
+		row("CDN", "%d requests per second; obey Cache-Control for JSON and HTML, down to 1 s; combine requests", p.CDNRequestsPerS)
+	}
+	row("provider", "at least %d requests per second; --payments-writes and --payments-reads at least %d", p.ProviderLimit, p.PaymentWrites)
+	row("queue", "a ceiling of at least %d", p.Ceiling)
+	row("current limits", "admit all buyers within %v", (time.Duration(p.SaleWithCurrentLimitsMs) * time.Millisecond).Round(time.Second))
+	for _, text := range p.Warnings {
+		row("warning", "%s", text)
+	}
+}

@@ -1,0 +1,69 @@
+package capacity
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/internal/command"
+)
+
+// tour returns a test sale of 2.4 million tickets to 14 million visitors. The costs are round numbers for easy
+// arithmetic.
+func tour() (Sale, Costs) {
+	c := Costs{VisitorMs: 0.3, OrderMs: 20, NodeOrderMs: 10}
+	c.Bare.Request = 0.05
+	return Sale{Tickets: 48_000, Dates: 50, Visitors: 14_000_000, TicketsPerOrder: 2.5, ArriveWithin: 700 * time.Second,
+		SellWithin: 24_000 * time.Second, ShoppingTime: 4 * time.Minute, ProviderLimit: 100, Cores: 4, CDN: true,
+		Queue: command.QueueRules{Enabled: true, Ceiling: 2000, CallMs: 160_000}}, c
+}
+
+func TestPlanOfATour(t *testing.T) {
+	// The expected number of frontends is 5: 20,000 joins/s need 6 cores, and 40 orders/s need 0.4 cores. That takes
+	// four 4-core machines at half load, plus one spare.
+	want := Plan{JoinsPerS: 20_000, OrdersPerS: 40, Nodes: 3, Shards: 1, Frontends: 5, Cores: 4, PollBudget: 350_000, InFlight: 10_000,
+		Ceiling: 240, CDNRequestsPerS: 550_000, ProviderLimit: 175, PaymentWrites: 140, SaleWithCurrentLimitsMs: 42_000_000,
+		Warnings: []string{"the provider's rate limit is 100, too low to sell within 6h40m0s"}}
+	s, c := tour()
+	if got := New(s, c); fmt.Sprint(got) != fmt.Sprint(want) {
+		t.Errorf("got  %+v\nwant %+v", got, want)
+	}
+	if s.CDN = false; New(s, c).Frontends != 18 { // serving the CDN's 550,000 requests/s takes 27.5 more cores
+		t.Errorf("without a CDN: %+v", New(s, c))
+	}
+}
+
+func TestPlanWarnsOfLimits(t *testing.T) {
+	for want, change := range map[string]func(*Sale){
+		"no waiting room":  func(s *Sale) { s.Queue = command.QueueRules{} },
+		"queue.ceiling is": func(s *Sale) { s.Queue.Ceiling = 239 },
+		"queue.rate is":    func(s *Sale) { s.Queue.RatePerSecond, s.SellWithin = 1, time.Hour },
+		"would be full":    func(s *Sale) { s.ArriveWithin = 24 * time.Hour },
+		"need 16 cores":    func(s *Sale) { s.SellWithin = 10 * time.Minute },
+	} {
+		s, c := tour()
+		if change(&s); !strings.Contains(fmt.Sprint(New(s, c).Warnings), want) {
+			t.Errorf("no warning %q: %q", want, New(s, c).Warnings)
+		}
+	}
+}
+
+func TestCommandPlansAFileAndNamesWrongFlags(t *testing.T) {
+	for args, want := range map[string]string{
+		"--visitors 60000":                     "100 joins and 4.4 orders per second",
+		"":                                     "--visitors must be",
+		"--visitors 9 --tickets-per-order NaN": "--tickets-per-order must be",
+		"--visitors 9 --measured plan.go":      "--measured: the file",
+	} {
+		var out bytes.Buffer
+		c := Command(&console.Console{Out: &out, Err: &out})
+		c.SetArgs(strings.Fields("../eventfile/event.yaml " + args))
+		c.SilenceErrors, c.SilenceUsage = true, true
+		if err := c.Execute(); !strings.Contains(fmt.Sprint(err, &out), want) {
+			t.Errorf("%q: %v\n%s", args, err, &out)
+		}
+	}
+}

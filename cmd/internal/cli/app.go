@@ -1,0 +1,119 @@
+// Package cli holds the code that all subcommands share: the connection to the cluster, the session that "holdfast
+// login" creates, and argument parsers.
+package cli
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/tracing"
+	"github.com/holdfast-db/holdfast/rpc/identity"
+)
+
+// App holds the state that all commands share: the output, and a client for the cluster selected by the flags.
+type App struct {
+	*console.Console
+
+	Endpoints []string
+	// ConnectDirectly is true if the user specified node addresses or a certificate. Commands then connect directly to
+	// the nodes, and ignore any session saved by "holdfast login".
+	ConnectDirectly bool
+	Timeout         time.Duration
+	IdentityDir     string             // folder with the TLS certificate and key, or empty for no TLS
+	Identity        *identity.Identity // opened by OpenIdentity
+	Client          *client.Client     // created by Connect
+	Tracer          *tracing.Tracer    // set for frontends; nil means no tracing
+
+	Layout *command.Layout // the current event's layout, if known; used to name seats in errors
+}
+
+// Connect returns a client for the cluster, creating it on the first call.
+func (a *App) Connect() (*client.Client, error) {
+	if a.Client != nil {
+		return a.Client, nil
+	}
+	endpoints, options, err := a.SessionOptions()
+	if err != nil {
+		return nil, err
+	}
+	if endpoints == nil {
+		own, err := a.OpenIdentity(nil)
+		if err != nil {
+			return nil, err
+		}
+		if endpoints = a.Endpoints; own != nil {
+			options = append(options, client.WithCredentials(own.ClientCredentials()))
+		}
+	}
+	if a.Tracer != nil {
+		options = append(options, client.WithTracer(a.Tracer))
+	}
+	a.Client, err = client.New(endpoints, append(options, client.WithTimeout(a.Timeout))...)
+	return a.Client, err
+}
+
+// RunFunc is the type of cobra.Command.RunE.
+type RunFunc = func(cmd *cobra.Command, args []string) error
+
+// WithClient returns a RunE that connects to the cluster and then calls run.
+func (a *App) WithClient(run func(cmd *cobra.Command, c *client.Client, args []string) error) RunFunc {
+	return func(cmd *cobra.Command, args []string) error {
+		c, err := a.Connect()
+		if err != nil {
+			return err
+		}
+		return run(cmd, c, args)
+	}
+}
+
+// ConnectEvent connects to the cluster and reads the event that name refers to. ParseEventRef describes the accepted
+// names.
+func (a *App) ConnectEvent(ctx context.Context, name string) (*client.Client, client.Event, error) {
+	c, err := a.Connect()
+	if err != nil {
+		return nil, client.Event{}, err
+	}
+	event, err := c.Event(ctx, ParseEventRef(name))
+	return c, event, err
+}
+
+// ConnectEventRef connects to the cluster and looks up only the id and shard of the named event. ConnectEvent reads the
+// whole event.
+func (a *App) ConnectEventRef(ctx context.Context, name string) (*client.Client, client.EventRef, error) {
+	c, err := a.Connect()
+	if err != nil {
+		return nil, client.EventRef{}, err
+	}
+	event, err := c.Locate(ctx, ParseEventRef(name))
+	return c, event, err
+}
+
+// OpenIdentity loads the TLS identity from the --identity folder. It returns nil if the flag is not set.
+func (a *App) OpenIdentity(log *slog.Logger) (*identity.Identity, error) {
+	if a.IdentityDir == "" || a.Identity != nil {
+		return a.Identity, nil
+	}
+	own, err := identity.Load(a.IdentityDir, log)
+	if err != nil {
+		return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "start", Field: "identity", Message: err.Error()}
+	}
+	a.Identity = own
+	return own, nil
+}
+
+// FetchLayout returns an event's layout, which is used to print seat names. It returns nil if the event cannot be read;
+// seats are then printed as numbers.
+func FetchLayout(ctx context.Context, c *client.Client, event client.EventRef) *command.Layout {
+	e, err := c.Event(ctx, event, client.AllowStale())
+	if err != nil {
+		return nil
+	}
+	return e.Layout
+}

@@ -1,0 +1,89 @@
+package cli
+
+import (
+	"bufio"
+	"crypto/rand"
+	"crypto/sha256"
+	"errors"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/suggest"
+)
+
+// MasterKeysEnv names the environment variable that supplies the default for --master-keys-file.
+const MasterKeysEnv = "HOLDFAST_MASTER_KEYS_FILE"
+
+// ReadLine reads one line of input. Commands read personal data, such as an email address, this way, because arguments
+// are visible in the process list.
+func ReadLine(in io.Reader) (string, error) {
+	line, err := bufio.NewReader(io.LimitReader(in, 1<<10)).ReadString('\n')
+	if err != nil && !errors.Is(err, io.EOF) {
+		return "", err
+	}
+	return strings.TrimSpace(line), nil
+}
+
+// ParseEventRef parses an event's name, or its id in the form evt_7.
+func ParseEventRef(text string) client.EventRef {
+	if id, err := holdfast.ParseEventID(text); err == nil {
+		return client.EventRef{ID: id}
+	}
+	return client.Named(text)
+}
+
+// ParseSeats converts command-line arguments to seat indexes. Each argument is either SECTION/ROW/SEAT for one seat, or
+// SECTION/ROW for a whole row.
+func ParseSeats(cmd *cobra.Command, e *client.Event, texts []string) (seats []holdfast.SeatIndex, err error) {
+	if seats, err = e.Layout.FindSeats(texts...); err != nil {
+		return nil, console.Usage(cmd, "seat %v", err)
+	}
+	return seats, nil
+}
+
+// ParseBuyer parses a buyer id of the form buyer_<32 hex digits>. Any other text is hashed to an id, and an empty text
+// yields a random id.
+func ParseBuyer(text string) (id holdfast.BuyerID) {
+	if text == "" {
+		_, _ = rand.Read(id[:]) // crypto/rand never fails
+		return id
+	}
+	if id, err := holdfast.ParseBuyerID(text); err == nil {
+		return id
+	}
+	sum := sha256.Sum256([]byte(text))
+	copy(id[:], sum[:])
+	return id
+}
+
+// FindName returns the index of name in a list of n names; nameAt(i) returns the name at index i. If name is missing,
+// the error suggests a similar one. noun says what kind of name it is, such as "tier".
+func FindName(cmd *cobra.Command, noun, name string, n int, nameAt func(int) string) (int, error) {
+	names := make([]string, n)
+	for i := range names {
+		if names[i] = nameAt(i); names[i] == name {
+			return i, nil
+		}
+	}
+	return 0, console.Usage(cmd, "the event has no %s %q%s", noun, name, suggest.DidYouMean(name, names))
+}
+
+// AddCommandIDFlag adds the --command-id flag to c. With it, a user can safely retry a command that got no answer: the
+// cluster executes each id only once.
+func AddCommandIDFlag(c *cobra.Command, to *string) {
+	c.Flags().StringVar(to, "command-id", "", "repeat the command with this id after an unknown outcome")
+}
+
+func ParseCommandID(cmd *cobra.Command, text string) (id holdfast.CommandID, err error) {
+	if text != "" {
+		if id, err = holdfast.ParseCommandID(text); err != nil {
+			return id, console.Usage(cmd, "--command-id: %v", err)
+		}
+	}
+	return id, nil
+}

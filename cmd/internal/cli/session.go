@@ -1,0 +1,86 @@
+package cli
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/login"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// SessionFileEnv is the environment variable with the path of the session file. By default, the file is in
+// os.UserConfigDir.
+const SessionFileEnv = "HOLDFAST_SESSION_FILE"
+
+// SavedSession is the content of the session file.
+type SavedSession struct {
+	login.Session
+	Organization string `json:"organization"`
+}
+
+func SessionFile() (string, error) {
+	if path := os.Getenv(SessionFileEnv); path != "" {
+		return path, nil
+	}
+	dir, err := os.UserConfigDir()
+	return filepath.Join(dir, "holdfast", "session.json"), err
+}
+
+func SaveSession(s SavedSession) error {
+	path, err := SessionFile()
+	if err != nil {
+		return err
+	}
+	text, err := json.MarshalIndent(s, "", "  ")
+	if err != nil {
+		return err
+	}
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		return err
+	}
+	// Remove any old file first, because WriteFile applies mode 0600 only to new files.
+	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return os.WriteFile(path, text, 0o600)
+}
+
+// SessionOptions returns the arguments for client.New to connect through the frontend where the user signed in. If the
+// user is not signed in, endpoints is nil.
+func (a *App) SessionOptions() (endpoints []string, options []client.Option, err error) {
+	s, err := a.Session()
+	if s == nil {
+		return nil, nil, err
+	}
+	return login.Site{URL: s.Site}.Options(s.Session, s.Organization)
+}
+
+// Session returns the session saved by "holdfast login". It returns nil if there is none, or if the command must
+// connect straight to the cluster (a.ConnectDirectly).
+func (a *App) Session() (*SavedSession, error) {
+	path, err := SessionFile()
+	if a.ConnectDirectly || err != nil { // an error means that there is no home folder, and so no saved session
+		return nil, nil
+	}
+	text, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	var s SavedSession
+	if err := json.Unmarshal(text, &s); err != nil {
+		return nil, fmt.Errorf("%s is damaged; delete it with: holdfast logout", path)
+	}
+	if time.Now().UnixMilli() >= s.ExpiresMs {
+		return nil, &holdfast.Error{Kind: holdfast.Denied, Op: "login",
+			Message: "your session has expired; sign in again with: holdfast login " + s.Site}
+	}
+	return &s, nil
+}

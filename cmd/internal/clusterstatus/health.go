@@ -1,0 +1,176 @@
+package clusterstatus
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// lagEntriesMax is the number of log entries by which a replica may lag and still count as healthy. Under full load,
+// that is less than one second's worth.
+const lagEntriesMax = 500
+
+// appendDurationMax is the longest that a log write may take before the disk is reported as slow. It equals the time
+// after which a leader with a stalled disk steps down: two election timeouts.
+const appendDurationMax = 600 * time.Millisecond
+
+type Health struct {
+	Healthy bool `json:"healthy"`
+	Serving bool `json:"serving"` // every shard has a leader
+	// FailureTolerance is the number of nodes that can fail without any shard losing its quorum.
+	FailureTolerance int           `json:"failure_tolerance"`
+	Members          int           `json:"members"`
+	Reachable        int           `json:"reachable"`
+	Shards           []shardHealth `json:"shards"`
+	Problems         []string      `json:"problems"`
+}
+
+type shardHealth struct {
+	Shard            holdfast.ShardID `json:"shard"`
+	Leader           string           `json:"leader"`
+	Voters           int              `json:"voters"`
+	HealthyVoters    int              `json:"healthy_voters"`
+	FailureTolerance int              `json:"failure_tolerance"`
+}
+
+// NewHealth evaluates the status of a cluster.
+func NewHealth(s Status) Health {
+	out := Health{Serving: len(s.Shards) > 0, Members: len(s.Members), Shards: []shardHealth{}, Problems: []string{}}
+	problem := func(format string, args ...any) { out.Problems = append(out.Problems, fmt.Sprintf(format, args...)) }
+	for _, m := range s.Members {
+		name := cmp.Or(m.Name, m.ClientAddress)
+		if !m.Reachable {
+			problem("%s does not answer", name)
+			continue
+		}
+		if !m.Ready {
+			problem("%s is not ready", name)
+		}
+		if m.DiskLow {
+			problem("%s has little free disk space", name)
+		}
+		if m.lastAppend() > appendDurationMax {
+			problem("%s has a slow disk: its last write to the log took %v", name, m.lastAppend().Round(time.Millisecond))
+		}
+		out.Reachable++
+	}
+	atLimit := 0 // number of shards that one more node failure would stop
+	// For each zone, count the shards that tolerate a node failure but not the loss of that whole zone.
+	zones := map[string]int{}
+	for i, shard := range s.Shards {
+		one := shardHealth{Shard: shard.Shard, Leader: shard.Leader, Voters: shard.Voters, HealthyVoters: len(shard.HealthyVoters)}
+		for _, r := range shard.Replicas {
+			switch {
+			case r.Halted != "":
+				problem("shard %s is halted on %s: %s", shard.Shard, r.Member, r.Halted)
+				one.HealthyVoters--
+			case r.Behind > lagEntriesMax:
+				problem("shard %s on %s is %d entries behind", shard.Shard, r.Member, r.Behind)
+			}
+		}
+		if shard.Leader == "" {
+			out.Serving = false
+			problem("shard %s has no leader", shard.Shard)
+		}
+		one.FailureTolerance = max(one.HealthyVoters-(shard.Voters/2+1), 0)
+		if one.FailureTolerance == 0 && shard.Leader != "" {
+			atLimit++
+		}
+		for _, zone := range s.zonesWithMajority(shard) {
+			if one.FailureTolerance > 0 {
+				zones[zone]++
+			}
+		}
+		if i == 0 || one.FailureTolerance < out.FailureTolerance {
+			out.FailureTolerance = one.FailureTolerance
+		}
+		out.Shards = append(out.Shards, one)
+	}
+	if atLimit > 0 {
+		problem("one more failure stops the sales of %d of %d shards", atLimit, len(s.Shards))
+		out.Problems = append(out.Problems, advice(s)...)
+	}
+	for _, zone := range slices.Sorted(maps.Keys(zones)) {
+		problem("the loss of zone %s stops the sales of %d of %d shards: spread the voters over three zones", zone, zones[zone], len(s.Shards))
+	}
+	out.Healthy = out.Serving && len(out.Problems) == 0
+	return out
+}
+
+// zonesWithMajority returns the zones whose loss would leave a shard without a quorum of healthy voters.
+func (s Status) zonesWithMajority(shard shardOutput) (zones []string) {
+	inZone := map[string]int{}
+	for _, m := range s.Members {
+		if m.Zone != "" && slices.Contains(shard.HealthyVoters, m.ID) {
+			inZone[m.Zone]++
+		}
+	}
+	for zone, voters := range inZone {
+		if len(shard.HealthyVoters)-voters < shard.Voters/2+1 {
+			zones = append(zones, zone)
+		}
+	}
+	return zones
+}
+
+// advice returns the steps that an operator should take to restore the cluster's fault tolerance.
+func advice(s Status) (steps []string) {
+	add := func(format string, args ...any) {
+		if step := fmt.Sprintf(format, args...); !slices.Contains(steps, step) {
+			steps = append(steps, step)
+		}
+	}
+	most := 0
+	for _, shard := range s.Shards {
+		most = max(most, shard.Voters)
+		for _, id := range shard.voterIDs {
+			name := nameOf(id)
+			switch returned := slices.ContainsFunc(shard.learnerIDs, func(learner string) bool { return nameOf(learner) == name }); {
+			case slices.Contains(shard.HealthyVoters, id):
+			case returned:
+				add("%s came back without its data; let it vote again: holdfast cluster members replace %s", name, name)
+			default:
+				add("start %s again, or replace it: holdfast cluster members replace %s NEW", name, name)
+			}
+		}
+	}
+	if most < 3 {
+		add("a cluster needs three voters to survive a failure: holdfast cluster members add NAME")
+	}
+	return steps
+}
+
+// nameOf extracts the name from a member id of the form NAME-RANDOM.
+func nameOf(id string) string { return id[:max(0, strings.LastIndexByte(id, '-'))] }
+
+// ToError returns nil if the cluster is healthy. Otherwise it returns an error that determines the CLI's exit code.
+func (o Health) ToError() error {
+	switch {
+	case !o.Serving:
+		return &holdfast.Error{Kind: holdfast.Unavailable, Op: "cluster health", Message: "a shard has no leader: its events cannot be sold"}
+	case !o.Healthy:
+		return &console.CheckFailed{Message: "the cluster sells, but has problems"}
+	}
+	return nil
+}
+
+func (o Health) Table(w io.Writer) {
+	console.Row(w, "Healthy:", console.YesNo(o.Healthy))
+	console.Row(w, "Failure tolerance:", fmt.Sprintf("%d of %d members", o.FailureTolerance, o.Members))
+	console.Row(w, "Answering:", fmt.Sprintf("%d of %d members", o.Reachable, o.Members))
+	console.Row(w)
+	console.Row(w, "SHARD", "LEADER", "VOTERS", "HEALTHY", "FAILURE TOLERANCE")
+	for _, s := range o.Shards {
+		console.Row(w, s.Shard, cmp.Or(s.Leader, "none"), s.Voters, s.HealthyVoters, s.FailureTolerance)
+	}
+	for _, p := range o.Problems {
+		console.Row(w, "! "+p)
+	}
+}

@@ -1,0 +1,134 @@
+package clusterstatus
+
+import (
+	"bytes"
+	"errors"
+	"path/filepath"
+	"strings"
+	"testing"
+	"text/tabwriter"
+
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/golden"
+	"github.com/holdfast-db/holdfast/rpc/api"
+)
+
+// threeMembers returns the status of n1, n2 and n3; n2 leads both shards.
+func threeMembers() []memberStatus {
+	voters := []string{"n1-a", "n2-b", "n3-c"}
+	peers := []*api.Member{
+		{Id: "n1-a", Name: "n1", RaftAddress: "127.0.0.1:7301", ClientAddress: "127.0.0.1:7401"},
+		{Id: "n2-b", Name: "n2", RaftAddress: "127.0.0.1:7302", ClientAddress: "127.0.0.1:7402"},
+		{Id: "n3-c", Name: "n3", RaftAddress: "127.0.0.1:7303", ClientAddress: "127.0.0.1:7403"},
+	}
+	var members []memberStatus
+	for i, p := range peers {
+		s := &api.StatusResponse{Cluster: "c", Id: p.Id, Name: p.Name, Version: "v1", ZoneData: "2026f", UptimeMs: 61_000, Ready: true, WallMs: int64(1000 + 2*i), Members: peers, DiskFreeBytes: 3 << 30, LastAppendUs: 1830}
+		for shard := range uint32(2) {
+			one := &api.ShardStatus{Shard: shard, Role: "follower", Leader: "n2-b", Term: 7, CommitIndex: 100, AppliedIndex: 99, LastContactMs: 12, Voters: voters, Syncs: 5}
+			if p.Name == "n2" {
+				one.Role, one.CommitIndex, one.AppliedIndex, one.LastContactMs, one.Holds = "leader", 101, 101, 0, 3
+				one.HealthyVoters = voters
+			}
+			s.Shards = append(s.Shards, one)
+		}
+		members = append(members, memberStatus{address: p.ClientAddress, Status: s})
+	}
+	return members
+}
+
+func TestStatusOfHealthyCluster(t *testing.T) {
+	status := New(mergeMembers(threeMembers()))
+	goldenAnswer(t, "status", status)
+	health := NewHealth(status)
+	goldenAnswer(t, "health", health)
+	if health.ToError() != nil {
+		t.Error(health.ToError())
+	}
+}
+
+func TestStatusOfClusterWithProblems(t *testing.T) {
+	members := threeMembers()
+	members[0].Status.DiskLow, members[0].Status.Shards[1].Halted = true, "assertion failed: an example"
+	members[1].Status.LastAppendUs = 1_234_567
+	for _, s := range members[1].Status.Shards {
+		s.HealthyVoters, s.Learners = s.Voters[:2], []string{"n3-d"}
+	}
+	members[2].Status, members[2].err = nil, &holdfast.Error{Kind: holdfast.Unavailable, Op: "status", Message: "connection refused"}
+	status := New(mergeMembers(members))
+	goldenAnswer(t, "status-unwell", status)
+	health := NewHealth(status)
+	goldenAnswer(t, "health-unwell", health)
+	if failed := new(console.CheckFailed); !errors.As(health.ToError(), &failed) {
+		t.Errorf("the error is %v", health.ToError())
+	}
+}
+
+func TestLossOfAZoneThatHasTheMajorityIsAProblem(t *testing.T) {
+	for zones, want := range map[[3]string]int{{"a", "b", "c"}: 0, {"a", "b", "b"}: 1, {"", "", ""}: 0, {"a", "a", "a"}: 1} {
+		members := threeMembers()
+		for i, zone := range zones {
+			members[0].Status.Members[i].Zone = zone
+		}
+		health := NewHealth(New(mergeMembers(members)))
+		if len(health.Problems) != want || health.Healthy != (want == 0) || health.FailureTolerance != 1 {
+			t.Errorf("%v: %+v", zones, health)
+		}
+	}
+}
+
+func TestHigherTermOfCandidateMeansNoLeader(t *testing.T) {
+	members := threeMembers()
+	members[2].Status.Shards[1].Role, members[2].Status.Shards[1].Term = "candidate", 8
+	health := NewHealth(New(mergeMembers(members)))
+	if health.Serving || holdfast.KindOf(health.ToError()) != holdfast.Unavailable {
+		t.Errorf("%+v", health)
+	}
+}
+
+func TestNodeWithTwoAddressesIsListedOnce(t *testing.T) {
+	members := threeMembers()
+	twice := members[1]
+	twice.address = "localhost:7402"
+	silent := members[0]
+	silent.Status, silent.err = nil, errNoAddress
+	for _, m := range members[1:] {
+		m.Status.Members[0].ClientAddress = "" // no node knows the address of n1
+	}
+	got := mergeMembers([]memberStatus{members[2], members[1], twice})
+	if len(got) != 3 || got[0].name != "n1" || got[0].Status != nil || got[1].name != "n2" || got[2].name != "n3" {
+		t.Errorf("%+v", got)
+	}
+}
+
+func TestHashesOfEqualSilentAndDifferentNodes(t *testing.T) {
+	a, b := strings.Repeat("ab", 32), strings.Repeat("cd", 32)
+	goldenAnswer(t, "hashes", Hashes{Shards: []shardHashes{
+		{Shard: 0, Index: 5, Equal: true, Members: []memberHash{{Member: "n1", Hash: a}, {Member: "n2", Hash: a}}},
+		{Shard: 1, Index: 9, Members: []memberHash{{Member: "n1", Error: "it does not answer"}, {Member: "n2", Hash: a}, {Member: "n3", Hash: a}}},
+		{Shard: 2, Index: 7, Members: []memberHash{{Member: "n1", Hash: b}, {Member: "n2", Hash: a}}},
+	}})
+}
+
+// goldenAnswer compares the JSON and the table of an answer with a golden file.
+func goldenAnswer(t *testing.T, name string, v console.Answer) {
+	t.Helper()
+	var b bytes.Buffer
+	if err := console.PrintJSON(&b, v); err != nil {
+		t.Fatal(err)
+	}
+	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
+	v.Table(w)
+	w.Flush()
+	golden.Compare(t, filepath.Join("testdata", name+".golden"), b.String())
+}
+
+// An unused address left in a node's configuration must not count as a member or as a health problem.
+func TestAddressesWithoutAnAnswerAreNoMembers(t *testing.T) {
+	members := threeMembers()
+	members[0].Status.Members = append(members[0].Status.Members[:3:3], &api.Member{RaftAddress: "127.0.0.1:7309"})
+	if health := NewHealth(New(mergeMembers(members))); health.Members != 3 || len(health.Problems) > 0 {
+		t.Errorf("%+v", health)
+	}
+}

@@ -1,0 +1,61 @@
+package clusterstatus
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/internal/upgrade"
+)
+
+// Upgrade reports the progress of an upgrade.
+type Upgrade struct {
+	ClusterVersion uint32          `json:"cluster_version"`
+	Members        []memberUpgrade `json:"members"`
+	NextStep       string          `json:"next"` // the suggested next step for the operator
+}
+
+type memberUpgrade struct {
+	Name              string `json:"name"`
+	Build             string `json:"build"`
+	ClusterVersionMax uint32 `json:"cluster_version_max"` // 0 if the member does not respond
+}
+
+// NewUpgrade derives the state of an upgrade from the versions that the members report.
+func NewUpgrade(members []memberStatus) (u Upgrade) {
+	var oldest, newest memberUpgrade
+	for i, m := range members {
+		one := memberUpgrade{Name: cmp.Or(m.name, m.address), Build: m.Status.GetVersion()}
+		if m.Status != nil {
+			one.ClusterVersionMax = cmp.Or(m.Status.GetClusterVersionMax(), upgrade.Unrecorded)
+			u.ClusterVersion = max(u.ClusterVersion, m.Status.GetClusterVersion(), upgrade.Unrecorded)
+		}
+		if i == 0 || one.ClusterVersionMax < oldest.ClusterVersionMax {
+			oldest = one
+		}
+		if one.ClusterVersionMax > newest.ClusterVersionMax {
+			newest = one
+		}
+		u.Members = append(u.Members, one)
+	}
+	switch {
+	case oldest.ClusterVersionMax == 0:
+		u.NextStep = oldest.Name + " does not answer: start it or remove it"
+	case oldest.ClusterVersionMax < newest.ClusterVersionMax:
+		u.NextStep = "upgrade " + oldest.Name + ", or roll the others back"
+	case u.ClusterVersion < newest.ClusterVersionMax:
+		u.NextStep = "upgrade the frontends and run holdfast cluster upgrade finalize, or roll back"
+	default:
+		u.NextStep = "no upgrade is in progress"
+	}
+	return u
+}
+
+func (u Upgrade) Table(w io.Writer) {
+	console.Row(w, "MEMBER", "BUILD", "KNOWS UP TO")
+	for _, m := range u.Members {
+		console.Row(w, m.Name, cmp.Or(m.Build, "does not answer"), m.ClusterVersionMax)
+	}
+	fmt.Fprintf(w, "\nCluster version %d: %s.\n", u.ClusterVersion, u.NextStep)
+}

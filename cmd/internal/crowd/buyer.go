@@ -1,0 +1,190 @@
+package crowd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"net/netip"
+	"time"
+
+	"github.com/holdfast-db/holdfast/internal/frontend/queue"
+	"github.com/holdfast-db/holdfast/internal/frontend/visitor"
+	"github.com/holdfast-db/holdfast/internal/timing"
+)
+
+// These constants define how buyers behave. Each ...Share is the percentage of buyers who act as described. Delays are
+// short, so that a sale finishes in seconds.
+const (
+	pickOnMapShare        = 30 // buyers who choose seats in the front rows of the map
+	generalShare          = 20 // buyers who choose general admission
+	releaseShare          = 8  // buyers who release their hold
+	abandonHoldShare      = 4  // buyers who close the page, so that their hold expires
+	declineShare          = 10 // buyers whose first card is declined
+	authenticateShare     = 5  // buyers whose bank asks them to authenticate
+	refuseShare           = 20 // buyers who, if their bank asks them to authenticate, refuse and leave
+	lateShare             = 4  // buyers whose bank answers late
+	closePageShare        = 10 // buyers who, if they find no seats, close the page without leaving the queue
+	skipConfirmationShare = 5  // buyers who close the page after paying, without waiting for confirmation
+	thinkMax              = 600 * time.Millisecond
+	retryDelayMin         = 100 * time.Millisecond // pause before a buyer looks for seats again
+	retryDelayMax         = 500 * time.Millisecond
+	searchRoundsMax       = 3               // attempts to find seats before a buyer gives up
+	impatientShare        = 5               // buyers who leave the queue if a seat is unlikely
+	impatientWaitMin      = 3 * time.Second // minimum time before an impatient buyer leaves
+	impatientWaitMax      = 8 * time.Second
+	firstPollDelay        = time.Second
+	// With Config.EagerPolling, a buyer polls every eagerPoll once fewer than eagerAhead visitors are ahead.
+	eagerAhead     = 10
+	eagerPoll      = 200 * time.Millisecond
+	reconnectDelay = 4 * time.Second           // pause after a poll has failed
+	patience       = 30 * time.Second          // how long a buyer retries a request: see visitor.Config.Patience
+	queueTimeout   = 2 * queue.PollIntervalMax // buyers give up if the queue does not move for this long
+)
+
+// buyerHold is a hold and the earliest time at which it may expire: the time the request was sent, plus the remaining
+// time stated in the response.
+type buyerHold struct {
+	visitor.Hold
+	earliestExpiry time.Time
+}
+
+// buyer is one simulated buyer.
+type buyer struct {
+	*Crowd
+	*visitor.Visitor
+	waiter
+	rng *rand.Rand
+	// plannedClick is the time at which the buyer planned to send the next request; latency is measured from it. It is
+	// zero if that request is sent without a pause.
+	plannedClick time.Time
+}
+
+// newBuyer creates a buyer from its saved state and cookies, to start or resume a visit.
+func (crowd *Crowd) newBuyer(state waiter, cookies string) *buyer {
+	b, n := &buyer{Crowd: crowd, waiter: state}, state.buyerNumber
+	b.rng = rand.New(&b.random)
+	b.Visitor = visitor.New(visitor.Config{Frontends: crowd.frontends[n%len(crowd.frontends)], Event: crowd.cfg.Event.Spec.Name,
+		HTTP: crowd.http, Browser: true, Cookies: cookies, Patience: patience, OnRetry: crowd.recordRetry,
+		Address: netip.AddrFrom4([4]byte{10, byte(n >> 16), byte(n >> 8), byte(n)}).String()})
+	return b
+}
+
+// end records the outcome of the visit.
+func (b *buyer) end(result outcome) {
+	b.updateRecord(func(r *Record) { r.outcomes[result]++ })
+	b.visits.Done()
+}
+
+// recordRetry counts a request that is repeated.
+func (crowd *Crowd) recordRetry(err error) {
+	code := "unreachable"
+	if p, ok := errors.AsType[*visitor.APIError](err); ok {
+		code = p.Code
+	}
+	crowd.updateRecord(func(r *Record) { r.Retried[code]++ })
+}
+
+func (b *buyer) chance(share int) bool { return b.rng.IntN(100) < share }
+
+func (b *buyer) between(shortest, longest time.Duration) time.Duration {
+	return shortest + time.Duration(b.rng.Int64N(int64(longest-shortest)+1))
+}
+
+// think simulates the buyer's pause before a click. It saves the planned end of the pause. If the goroutine wakes up
+// late, the delay then counts toward the next request's latency.
+func (b *buyer) think(ctx context.Context) {
+	b.plannedClick = time.Now().Add(b.between(0, thinkMax))
+	timing.Sleep(ctx, time.Until(b.plannedClick))
+}
+
+// takeClickTime returns the start time for measuring the next request's latency: the planned click time if set,
+// otherwise now.
+func (b *buyer) takeClickTime() (at time.Time) {
+	at, b.plannedClick = cmp.Or(b.plannedClick, time.Now()), time.Time{}
+	return at
+}
+
+// shop takes an admitted buyer from the seat map to the order, and returns how the visit ended.
+func (b *buyer) shop(ctx context.Context) outcome {
+	b.Live.Shopping.Add(1)
+	defer b.Live.Shopping.Add(-1)
+	closeMap, err := b.openSeatMap(ctx)
+	if err != nil {
+		return b.outcomeOfError(err, gaveUp)
+	}
+	b.think(ctx)
+	hold, result := b.findSeats(ctx)
+	if closeMap(); result != ongoing {
+		return result
+	}
+	if err := b.open(ctx, "/checkout"); err != nil {
+		return b.outcomeOfError(err, abandonedHold)
+	}
+	b.think(ctx)
+	switch {
+	case b.chance(releaseShare):
+		return b.releaseHold(ctx, hold)
+	case b.chance(abandonHoldShare):
+		return abandonedHold
+	}
+	return b.pay(ctx, hold)
+}
+
+// outcomeOfError decides how a visit ends after a failed request. If a frontend responded with an error, the result is
+// the argument ifRefused. Without a response, the visit counts as unanswered.
+func (b *buyer) outcomeOfError(err error, ifRefused outcome) outcome {
+	if _, ok := errors.AsType[*visitor.APIError](err); ok {
+		return ifRefused
+	}
+	return unanswered
+}
+
+func (b *buyer) hold(ctx context.Context, want visitor.SeatSelection) (hold buyerHold, err error) {
+	asked, key := b.takeClickTime(), visitor.NewKey()
+	err = b.requestWrite(ctx, func(ctx context.Context) (err error) {
+		sent := time.Now()
+		hold.Hold, err = b.Hold(ctx, key, want)
+		hold.earliestExpiry = sent.Add(time.Duration(hold.RemainingMs) * time.Millisecond)
+		return err
+	})
+	b.updateRecord(func(r *Record) { r.Holds = append(r.Holds, sampleSince(asked)) })
+	return hold, err
+}
+
+func (b *buyer) releaseHold(ctx context.Context, hold buyerHold) outcome {
+	if err := b.requestWrite(ctx, func(ctx context.Context) error { return b.Release(ctx, hold.ID) }); err != nil {
+		return b.checkRefusal("release", hold, err)
+	}
+	return releasedHold
+}
+
+func (b *buyer) recordHoldViolation(format string, args ...any) {
+	b.updateRecord(func(r *Record) { r.HoldViolations = append(r.HoldViolations, fmt.Sprintf(format, args...)) })
+}
+
+// request sends a request, with retries, and counts its answer.
+func (b *buyer) request(ctx context.Context, send func(context.Context) error) error {
+	err := send(ctx)
+	var p *visitor.APIError
+	switch {
+	case err == nil:
+		b.Live.Answers.Add(1)
+	case errors.As(err, &p):
+		b.Live.Answers.Add(1)
+		b.updateRecord(func(r *Record) { r.Refused[p.Code]++ })
+	}
+	return err
+}
+
+// requestWrite sends a request that changes the cluster's state, and records when it was acknowledged. The gaps between
+// these times show how long the cluster was unavailable.
+func (b *buyer) requestWrite(ctx context.Context, send func(context.Context) error) error {
+	sent := time.Now()
+	err := b.request(ctx, send)
+	if err == nil {
+		b.updateRecord(func(r *Record) { r.acks = append(r.acks, sampleSince(sent)) })
+	}
+	return err
+}

@@ -1,0 +1,131 @@
+package crowd
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"runtime"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/frontend/visitor"
+	"github.com/holdfast-db/holdfast/internal/timing"
+)
+
+func TestBuyerReportsEarlyExpiry(t *testing.T) {
+	w := New(Config{})
+	b := &buyer{Crowd: w}
+	held := func(left time.Duration) buyerHold { return buyerHold{earliestExpiry: time.Now().Add(left)} }
+	expired := &visitor.APIError{Code: holdfast.HoldExpired.String()}
+	if how := b.checkRefusal("sell", held(-time.Second), expired); how != paidTooLate || len(w.record.HoldViolations) != 0 {
+		t.Errorf("a hold that expired in time was reported: %s, %v", how, w.record.HoldViolations)
+	}
+	if b.checkRefusal("sell", held(time.Hour), expired); len(w.record.HoldViolations) != 1 {
+		t.Error("a hold that expired early was not reported")
+	}
+	if b.checkRefusal("sell", held(-time.Second), &visitor.APIError{Code: "not_found"}); len(w.record.HoldViolations) != 2 {
+		t.Error("a missing hold was not reported")
+	}
+	if how := b.checkRefusal("sell", held(time.Hour), context.DeadlineExceeded); how != unanswered {
+		t.Errorf("a payment without an answer: %s", how)
+	}
+	id := holdfast.HoldID{1}
+	hold := buyerHold{Hold: visitor.Hold{ID: id.String() + ".7", Seats: []visitor.Seat{{Index: 3}}}}
+	if how := b.leaveUnconfirmed(hold, paidUnconfirmed); how != paidUnconfirmed || !w.record.Unconfirmed[id] {
+		t.Error("a payment without a known result must count as a possible sale")
+	}
+	if how := b.recordSale(hold, visitor.Checkout{}, id.Order().String()+".7"); how != bought || len(w.record.Confirmed) != 1 || w.record.Confirmed[0].Order != id.Order() {
+		t.Errorf("a confirmed sale: %s, %+v", how, w.record.Confirmed)
+	}
+	if how := b.recordSale(hold, visitor.Checkout{}, holdfast.OrderID{2}.String()); how != unanswered || len(w.record.HoldViolations) != 3 {
+		t.Error("the order of another hold was used")
+	}
+}
+
+func TestWriteGapBelongsToTheFault(t *testing.T) {
+	ms := func(all ...int) (d Latencies) { // returns writes that were sent at time 0 and took these milliseconds
+		for _, n := range all {
+			d = append(d, sample{took: time.Duration(n) * time.Millisecond})
+		}
+		return d
+	}
+	for _, c := range []struct {
+		name string
+		acks Latencies
+		at   int
+		want int
+	}{
+		{"simple", ms(10, 20, 30, 900, 910), 35, 870},
+		{"answers in flight still arrive", ms(10, 20, 30, 40, 900), 25, 860},
+		{"answers out of order", ms(900, 10, 30, 20), 25, 870},
+		{"a gap long before the fault does not count", ms(10, 2000, 2010, 2020, 2500), 2015, 480},
+		{"a gap long after the fault does not count", ms(10, 20, 30, 800, 5000), 25, 770},
+		{"late answers do not hide the gap", append(ms(10, 100, 200, 300, 400), sample{30 * time.Millisecond, 400 * time.Millisecond}), 25, 405},
+		{"never again", ms(10, 20), 25, 0},
+	} {
+		w := &Record{acks: c.acks}
+		if got := w.WriteGap(epoch.Add(time.Duration(c.at) * time.Millisecond)); got != time.Duration(c.want)*time.Millisecond {
+			t.Errorf("%s: %v, want %d ms", c.name, got, c.want)
+		}
+	}
+}
+
+// testCrowd returns a crowd connected to a fake frontend. The fake accepts requests to join the queue, and passes all
+// other requests to serve.
+func testCrowd(t *testing.T, serve http.HandlerFunc) *Crowd {
+	var joined atomic.Int64
+	shop := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodPost {
+			fmt.Fprintf(w, `{"number":%d,"state":"waiting"}`, joined.Add(1))
+			return
+		}
+		serve(w, r)
+	}))
+	t.Cleanup(shop.Close)
+	return New(Config{Frontends: []string{shop.URL}, CDN: true})
+}
+
+// Buyers must arrive on schedule without waiting for earlier requests. The fake frontend withholds its responses until
+// the last buyer has arrived, so the test would hang if they did wait.
+func TestArrivalsDoNotWaitForTheShop(t *testing.T) {
+	const buyers, window = 300, 600 * time.Millisecond
+	var arrived atomic.Int64
+	all := make(chan struct{})
+	w := testCrowd(t, func(http.ResponseWriter, *http.Request) {
+		if arrived.Add(1) == buyers {
+			close(all)
+		}
+		<-all
+	})
+	ctx, cancel := context.WithCancel(t.Context())
+	w.Arrive(ctx, buyers, window)
+	cancel()
+	w.Wait(ctx)
+	r := w.Record()
+	if p50, _ := r.Joins.Percentiles(); len(r.Joins) != buyers || p50 < float64(window.Milliseconds())*0.45 {
+		t.Errorf("%d joins with a median of %v ms; it must include the wait for the shop", len(r.Joins), p50)
+	}
+	if answered, dropped := r.Answered(); answered != 0 || dropped != buyers {
+		t.Errorf("%d answered and %d dropped, but no visit had ended", answered, dropped)
+	}
+}
+
+func TestWaitingBuyersHaveNoGoroutine(t *testing.T) {
+	const buyers = 1000
+	w := testCrowd(t, func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Cache-Control", "public, max-age=0, s-maxage=60")
+		fmt.Fprint(w, `{"page":"before_draw","poll_max_ms":300000}`)
+	})
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer w.Wait(ctx)
+	defer cancel()
+	w.Arrive(ctx, buyers, 500*time.Millisecond)
+	for w.Live.FromCDN.Load() == 0 || runtime.NumGoroutine() > buyers/20 || w.Live.InQueue.Load() != buyers {
+		if w.Disconnect(); !timing.Sleep(ctx, 50*time.Millisecond) {
+			t.Fatalf("%d goroutines for %d waiting buyers", runtime.NumGoroutine(), w.Live.InQueue.Load())
+		}
+	}
+}

@@ -1,0 +1,146 @@
+package crowd
+
+import (
+	"slices"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/timing"
+)
+
+// This file records the answers that buyers received, and their latencies.
+
+// outcome says how a buyer's visit ended.
+type outcome uint8
+
+const (
+	ongoing outcome = iota
+	bought
+	soldOut          // no suitable seat is left
+	gaveUp           // gave up after repeatedly finding the seats held by others
+	releasedHold     // released the hold
+	abandonedHold    // left the hold to expire
+	abandonedPayment // began a payment and did not finish it
+	paidUnconfirmed  // paid, and did not wait for the confirmation
+	paidTooLate      // the hold expired before the payment finished
+	sessionExpired   // the session expired before the buyer held any seats
+	joinRefused      // could not join the queue, and was told why
+	leftQueue        // left the queue because the chance of a ticket was low
+	entryLost        // was told that the queue entry does not exist
+	unanswered       // got no answer
+	outcomeCount
+)
+
+var outcomeNames = [outcomeCount]string{"still_here", "bought", "sold_out", "gave_up", "gave_back", "vanished", "abandoned", "paid_unseen", "late_to_pay", "shown_out",
+	"turned_off", "discouraged", "lost_place", "dropped"}
+
+func (e outcome) String() string { return outcomeNames[e] }
+
+// Sale is a purchase that a frontend confirmed to a buyer.
+type Sale struct {
+	Order  holdfast.OrderID
+	Buyer  holdfast.BuyerID
+	Seats  []holdfast.SeatIndex
+	Amount holdfast.Money
+}
+
+// Record collects the responses that the buyers received. After the sale, it is checked against the cluster's state.
+type Record struct {
+	Confirmed        []Sale
+	Unconfirmed      map[holdfast.HoldID]bool // holds that may have been paid without the buyer learning of it
+	HoldViolations   []string                 // holds that ended before the time that the buyer was told
+	QueueNumbers     int                      // count of distinct queue numbers that buyers received
+	DuplicateNumbers int                      // count of queue numbers that were issued twice
+	Refused          map[string]int           // number of refused requests, by error code
+	Retried          map[string]int           // number of retried requests, by error code
+
+	Joins, Holds, Checkouts Latencies
+
+	outcomes [outcomeCount]int
+	acks     Latencies // the acknowledged writes
+}
+
+// epoch is the reference point for recorded times. To save memory, each time is stored as an offset from epoch.
+var epoch = time.Now()
+
+// Outcomes counts the buyers who have left, by how their visit ended.
+func (r *Record) Outcomes() map[string]int {
+	endings := map[string]int{}
+	for how := ongoing + 1; how < outcomeCount; how++ {
+		endings[how.String()] = r.outcomes[how]
+	}
+	return endings
+}
+
+// Answered returns how many buyers finished their visit normally, and how many left because a request got no answer.
+func (r *Record) Answered() (answered, dropped int) {
+	for _, n := range r.outcomes {
+		answered += n
+	}
+	return answered - r.outcomes[unanswered], r.outcomes[unanswered]
+}
+
+// JoinsRefused counts the buyers who could not join the queue and were told why.
+func (r *Record) JoinsRefused() int { return r.outcomes[joinRefused] }
+
+// EntriesLost counts the buyers who were told that their queue entry does not exist.
+func (r *Record) EntriesLost() int { return r.outcomes[entryLost] }
+
+// PaidTooLate counts the buyers whose hold expired while they tried to pay.
+func (r *Record) PaidTooLate() int { return r.outcomes[paidTooLate] }
+
+// Writes returns the number of acknowledged write requests, that is, requests that the cluster had to commit.
+func (r *Record) Writes() int { return len(r.acks) }
+
+// gapStartMax is how long after a fault an outage may begin and still count as caused by that fault. An outage does not
+// show at once, because responses that were already in flight still arrive.
+const gapStartMax = 500 * time.Millisecond
+
+// WriteGap measures the outage caused by a fault at the given time. It returns the longest interval between two
+// acknowledged writes around that time, or 0 if no write was acknowledged afterwards.
+//
+// On an overloaded machine, late responses to earlier writes can hide the outage. The result is therefore at least the
+// time until the first acknowledgement of a write that was sent after the fault.
+func (r *Record) WriteGap(fault time.Time) (longest time.Duration) {
+	at := fault.Sub(epoch)
+	var acks, ofNewWrites []time.Duration
+	for _, s := range r.acks {
+		if acks = append(acks, s.at+s.took); s.at >= at {
+			ofNewWrites = append(ofNewWrites, s.at+s.took)
+		}
+	}
+	if len(ofNewWrites) > 0 {
+		longest = slices.Min(ofNewWrites) - at
+	}
+	slices.Sort(acks)
+	for i := 1; i < len(acks); i++ {
+		if acks[i] >= at && acks[i-1] <= at+gapStartMax {
+			longest = max(longest, acks[i]-acks[i-1])
+		}
+	}
+	return longest
+}
+
+// Latencies holds the measured response times for one kind of request.
+type Latencies []sample
+
+// sample is the timing of one request: `at` is its scheduled start, as an offset from epoch, and `took` is the time
+// from then until the response.
+type sample struct{ at, took time.Duration }
+
+func sampleSince(due time.Time) sample { return sample{due.Sub(epoch), time.Since(due)} }
+
+// Outside returns the samples that do not overlap the period with the given start and length.
+func (l Latencies) Outside(from time.Time, length time.Duration) Latencies {
+	at := from.Sub(epoch)
+	return slices.DeleteFunc(slices.Clone(l), func(s sample) bool { return s.at+s.took >= at && s.at <= at+length })
+}
+
+// Percentiles returns the median and the 99th percentile in milliseconds.
+func (l Latencies) Percentiles() (p50, p99 float64) {
+	took := make([]time.Duration, len(l))
+	for i, s := range l {
+		took[i] = s.took
+	}
+	return timing.Percentile(took, 50), timing.Percentile(took, 99)
+}

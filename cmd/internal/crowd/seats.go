@@ -1,0 +1,160 @@
+package crowd
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/frontend/visitor"
+	"github.com/holdfast-db/holdfast/internal/timing"
+)
+
+// This file simulates how buyers look for seats.
+
+// findSeats tries to hold the buyer's first choice, and then any seats that the event's page shows as free. It retries
+// a few times while other buyers' holds might still be released.
+func (b *buyer) findSeats(ctx context.Context) (buyerHold, outcome) {
+	count := []int{1, 2, 2, 2, 2, 3, 4, 4}[b.rng.IntN(8)]
+	selections := []visitor.SeatSelection{b.firstChoice(count)}
+	for round := 0; ; round++ {
+		for _, want := range selections {
+			if hold, result := b.tryHold(ctx, want); result != soldOut && result != gaveUp {
+				return hold, result
+			}
+		}
+		if round > 0 && !timing.Sleep(ctx, b.between(retryDelayMin, retryDelayMax)) {
+			return buyerHold{}, unanswered
+		}
+		sale, err := b.fetchAvailability(ctx)
+		switch {
+		case err != nil:
+			return buyerHold{}, b.outcomeOfError(err, gaveUp)
+		case sale.Free+sale.Held+sale.Paying == 0:
+			return buyerHold{}, soldOut
+		case round == searchRoundsMax:
+			return buyerHold{}, gaveUp
+		}
+		selections = sale.selections(count)
+	}
+}
+
+// availability holds the seat counts that the HTTP API reports for an event.
+type availability struct {
+	Free     int `json:"free"`
+	Held     int `json:"held"`
+	Paying   int `json:"paying"`
+	Sections []struct {
+		Index   int  `json:"index"`
+		General bool `json:"general"`
+		Free    int  `json:"free"`
+	} `json:"sections"`
+}
+
+func (b *buyer) fetchAvailability(ctx context.Context) (sale availability, err error) {
+	var doc json.RawMessage
+	if err = b.request(ctx, func(ctx context.Context) (err error) { doc, err = b.Event(ctx); return err }); err == nil {
+		err = json.Unmarshal(doc, &sale)
+	}
+	return sale, err
+}
+
+// selections returns the seat requests to try, in order: adjacent seats, separate seats, and general admission. They
+// ask for fewer than count tickets if not enough are free.
+func (s *availability) selections(count int) (wants []visitor.SeatSelection) {
+	seats := 0
+	for _, sec := range s.Sections {
+		if !sec.General {
+			seats += sec.Free
+		}
+	}
+	if count > 1 && seats >= count {
+		wants = append(wants, visitor.SeatSelection{Best: &visitor.Best{Count: count}})
+	}
+	if n := min(count, seats); n > 0 {
+		wants = append(wants, visitor.SeatSelection{Best: &visitor.Best{Count: n, AllowSplit: true}})
+	}
+	for _, sec := range s.Sections {
+		if n := min(count, sec.Free); sec.General && n > 0 {
+			wants = append(wants, visitor.SeatSelection{General: &visitor.General{Section: sec.Index, Count: n}})
+		}
+	}
+	size := func(s visitor.SeatSelection) int {
+		if s.General != nil {
+			return s.General.Count
+		}
+		return s.Best.Count
+	}
+	slices.SortStableFunc(wants, func(a, b visitor.SeatSelection) int { return size(b) - size(a) })
+	return wants
+}
+
+// tryHold tries to hold a selection, and if refused, the alternatives that the frontend suggests. It returns `ongoing`
+// on success, soldOut if the seats are sold, and gaveUp if other buyers hold them.
+func (b *buyer) tryHold(ctx context.Context, want visitor.SeatSelection) (buyerHold, outcome) {
+	for first := true; ; first = false {
+		hold, err := b.hold(ctx, want)
+		var apiErr *visitor.APIError
+		switch {
+		case err == nil:
+			return hold, ongoing
+		case !errors.As(err, &apiErr):
+			return hold, unanswered
+		case apiErr.Code == holdfast.SessionRequired.String():
+			return hold, sessionExpired
+		case apiErr.Code == holdfast.SoldOut.String() || apiErr.Code == holdfast.SeatRestricted.String() || apiErr.Code == holdfast.SeatSold.String():
+			return hold, soldOut
+		case !first || len(want.Seats) == 0 || len(apiErr.Alternatives) != len(want.Seats):
+			return hold, gaveUp
+		}
+		want = visitor.SeatSelection{Seats: apiErr.Alternatives}
+	}
+}
+
+// firstChoice returns the buyer's preferred selection.
+func (b *buyer) firstChoice(count int) visitor.SeatSelection {
+	switch kind := b.rng.IntN(100); {
+	case kind < pickOnMapShare && len(b.rows) > 0:
+		return b.pickOnMap(count)
+	case kind < pickOnMapShare+generalShare && len(b.general) > 0:
+		return visitor.SeatSelection{General: &visitor.General{Section: int(b.general[b.rng.IntN(len(b.general))]), Count: count}}
+	}
+	tier := b.rng.IntN(len(b.cfg.Event.Spec.Tiers))
+	return visitor.SeatSelection{Best: &visitor.Best{Count: count, Tier: &tier}}
+}
+
+// pickOnMap chooses adjacent seats on the map. Rows near the front are chosen more often.
+func (b *buyer) pickOnMap(count int) (want visitor.SeatSelection) {
+	r := b.rows[int(float64(len(b.rows))*b.rng.Float64()*b.rng.Float64())]
+	count = min(count, r.seats)
+	from := uint32(r.first) + uint32(b.rng.IntN(r.seats-count+1))
+	for i := range count {
+		want.Seats = append(want.Seats, from+uint32(i))
+	}
+	return want
+}
+
+// frontRow is a row in the front third of a section. Its seats have consecutive indexes.
+type frontRow struct {
+	first holdfast.SeatIndex
+	seats int
+}
+
+// findGoodSeats finds the front rows and the sections with general admission.
+func (crowd *Crowd) findGoodSeats() {
+	event := &crowd.cfg.Event
+	for i := range event.Spec.Sections {
+		sec, index := &event.Spec.Sections[i], holdfast.SectionIndex(i)
+		if sec.General() {
+			crowd.general = append(crowd.general, index)
+			continue
+		}
+		for r := range sec.Rows[:(len(sec.Rows)+2)/3] {
+			if first, ok := event.Layout.Unit(command.SeatLocation{Section: index, Row: r}); ok {
+				crowd.rows = append(crowd.rows, frontRow{first, int(sec.Rows[r].Seats)})
+			}
+		}
+	}
+}

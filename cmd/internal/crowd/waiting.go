@@ -1,0 +1,237 @@
+package crowd
+
+import (
+	"bytes"
+	"context"
+	"encoding/hex"
+	"errors"
+	"hash/crc32"
+	"math/rand/v2"
+	"net/http"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/frontend/queue"
+	"github.com/holdfast-db/holdfast/internal/frontend/visitor"
+)
+
+// This file takes a buyer from the event page to the front of the queue. It mirrors page/static/join.js and queue.js.
+
+// A waiter holds a simulated buyer's state, except for the cookies, between two polls of the queue. It must contain no
+// pointers. Otherwise the garbage collector would scan every waiting buyer, and inflate the measured request latencies.
+type waiter struct {
+	buyerNumber   int
+	random        rand.PCG
+	key           holdfast.QueueKey
+	queueNumber   holdfast.QueueNumber
+	position      holdfast.QueuePosition
+	hasPosition   bool
+	screen        screen
+	queueMovedAt  time.Duration // when the buyer last saw the queue move, as an offset from epoch
+	visitorsAhead int64
+	// leaveAt is the time, as an offset from epoch, after which the buyer leaves the queue if the chance of a ticket is
+	// low. 0 means that the buyer keeps waiting.
+	leaveAt time.Duration
+}
+
+// A screen identifies what the waiting room currently shows to a buyer. When that changes, the simulated browser
+// reloads the page.
+type screen struct {
+	hash                         uint32 // checksum of the page's name and the sale's state
+	saleOver, paused, leaderless bool
+}
+
+func newScreen(page, sale string, paused, leaderless bool) screen {
+	return screen{crc32.ChecksumIEEE([]byte(page + " " + sale)), page == "sold_out" || page == "sale_over", paused, leaderless}
+}
+
+// arrive opens the event's page and joins the queue. Latency is measured from due, the scheduled arrival time.
+func (b *buyer) arrive(ctx context.Context, due time.Time) {
+	page, err := b.load(ctx, b.pagePath(""))
+	if err != nil {
+		b.end(b.outcomeOfError(err, joinRefused))
+		return
+	}
+	b.loadFiles(ctx, "event", page, allFiles)
+	if bytes.Contains(page.Body, []byte(`id="action-h">Sold out<`)) {
+		b.end(soldOut)
+		return
+	}
+	var entry visitor.QueueEntry
+	err = b.requestWrite(ctx, func(ctx context.Context) (err error) { entry, err = b.Join(ctx); return err })
+	if err != nil {
+		b.end(b.outcomeOfError(err, joinRefused))
+		return
+	}
+	b.recordEntry(entry, due)
+	// A visitor who joins from a personalized (not cacheable) event page is sent to a separate queue page. Load that
+	// page, as a browser would.
+	if page.SharedFor == 0 && b.open(ctx, "/queue") == nil {
+		b.screen = newScreen(entry.Page, entry.Sale, false, false)
+	}
+	if b.queueMovedAt = time.Since(epoch); b.chance(impatientShare) {
+		b.leaveAt = b.queueMovedAt + b.between(impatientWaitMin, impatientWaitMax)
+	}
+	b.Live.InQueue.Add(1)
+	b.sleep(ctx, b.between(firstPollDelay/2, firstPollDelay))
+}
+
+func (b *buyer) recordEntry(entry visitor.QueueEntry, due time.Time) {
+	// The error is ignored, because the checks after the sale would detect an invalid key.
+	key, _ := hex.DecodeString(entry.Key)
+	copy(b.key[:], key)
+	b.queueNumber = holdfast.QueueNumber(entry.Number)
+	b.updateRecord(func(r *Record) {
+		if _, taken := b.queueNumbers[entry.Number]; taken {
+			r.DuplicateNumbers++
+		}
+		b.queueNumbers[entry.Number] = struct{}{}
+		r.Joins = append(r.Joins, sampleSince(due))
+	})
+}
+
+// pollSlot groups the waiting buyers who will next poll the queue at about the same time, so that they share one timer.
+type pollSlot struct {
+	timer   *time.Timer
+	waiters []waiter
+	cookies []string // cookies[i] belongs to waiters[i]
+}
+
+const slotLength = 5 * time.Millisecond
+
+// sleep schedules the next poll. The caller must not use the buyer afterwards.
+func (b *buyer) sleep(ctx context.Context, d time.Duration) {
+	crowd := b.Crowd
+	crowd.mu.Lock()
+	defer crowd.mu.Unlock()
+	if ctx.Err() != nil {
+		d = 0
+	}
+	due := (time.Since(epoch) + d).Truncate(slotLength)
+	slot := crowd.pollSlots[due]
+	if slot == nil {
+		slot = &pollSlot{timer: time.AfterFunc(d, func() { crowd.wakeSlot(ctx, due) })}
+		crowd.pollSlots[due] = slot
+	}
+	slot.waiters, slot.cookies = append(slot.waiters, b.waiter), append(slot.cookies, b.Cookies())
+}
+
+func (crowd *Crowd) wakeSlot(ctx context.Context, due time.Duration) {
+	crowd.mu.Lock()
+	slot := crowd.pollSlots[due]
+	delete(crowd.pollSlots, due)
+	crowd.mu.Unlock()
+	for i, state := range slot.waiters {
+		go crowd.newBuyer(state, slot.cookies[i]).wake(ctx)
+	}
+}
+
+// wake polls the queue. Depending on the result, the buyer keeps waiting, starts shopping or leaves.
+func (b *buyer) wake(ctx context.Context) {
+	next, result := b.poll(ctx)
+	if result == ongoing && next > 0 {
+		b.sleep(ctx, next)
+		return
+	}
+	b.Live.InQueue.Add(-1)
+	if result == ongoing {
+		result = b.shop(ctx)
+		if (result == gaveUp || result == soldOut) && !b.chance(closePageShare) {
+			result = b.leaveQueue(ctx, result)
+		}
+	}
+	b.end(result)
+}
+
+// poll checks the buyer's progress in the queue. It returns the delay until the next poll, or 0 if the wait is over.
+func (b *buyer) poll(ctx context.Context) (next time.Duration, result outcome) {
+	if ctx.Err() != nil || time.Since(epoch)-b.queueMovedAt > queueTimeout {
+		return 0, unanswered
+	}
+	o, err := b.readDocument(ctx)
+	eager := b.cfg.EagerPolling && o.Ahead >= 0 && o.Ahead < eagerAhead
+	if err == nil && (o.TurnHasCome || eager) {
+		if o, err = b.askFrontend(ctx); eager {
+			o.NextPoll = eagerPoll
+		}
+	}
+	var apiErr *visitor.APIError
+	switch {
+	case errors.As(err, &apiErr) && apiErr.Status == http.StatusUnauthorized:
+		return 0, entryLost
+	case err != nil:
+		return reconnectDelay, ongoing
+	case o.TurnHasCome:
+		return 0, ongoing
+	case b.screen.saleOver:
+		return 0, soldOut
+	case o.Ahead >= 0 && o.Availability == queue.AvailabilityUnlikely && b.leaveAt > 0 && time.Since(epoch) > b.leaveAt:
+		return 0, b.leaveQueue(ctx, leftQueue)
+	}
+	if o.Ahead != b.visitorsAhead || o.Ahead < 0 {
+		b.visitorsAhead, b.queueMovedAt = o.Ahead, time.Since(epoch)
+	}
+	return queue.Jitter(max(o.NextPoll, retryDelayMin), b.rng.Uint32()), ongoing
+}
+
+// readDocument fetches the queue status that all visitors share, and derives this buyer's position from it. If the
+// result has TurnHasCome set, the buyer must next ask a frontend for their own queue entry.
+func (b *buyer) readDocument(ctx context.Context) (queue.Outlook, error) {
+	if b.noSharedStatus.Load() {
+		return queue.Outlook{TurnHasCome: true}, nil
+	}
+	r, err := b.load(ctx, b.apiPath("/queue"))
+	if apiErr := (*visitor.APIError)(nil); errors.As(err, &apiErr) && apiErr.Status == http.StatusMethodNotAllowed {
+		b.noSharedStatus.Store(true)
+		return queue.Outlook{TurnHasCome: true}, nil
+	} else if err != nil {
+		return queue.Outlook{}, err
+	}
+	d, err := r.document()
+	if err != nil {
+		return queue.Outlook{}, err
+	}
+	if !b.hasPosition {
+		b.position, b.hasPosition = d.Position(b.queueNumber, b.key)
+	}
+	o := d.Outlook(b.position)
+	if now := newScreen(d.Screen, d.SaleState, d.Paused, d.Leaderless); now != b.screen && !o.TurnHasCome {
+		b.screen = now
+		_, err = b.load(ctx, b.pagePath("/queue/shared?lang=en"))
+	}
+	return o, err
+}
+
+// askFrontend asks a frontend for the buyer's own queue entry. If it is the buyer's turn, this starts the shopping
+// session, and TurnHasCome is set in the result.
+func (b *buyer) askFrontend(ctx context.Context) (queue.Outlook, error) {
+	var entry visitor.QueueEntry
+	err := b.request(ctx, func(ctx context.Context) (err error) {
+		entry, err = b.QueueEntry(ctx)
+		if apiErr := (*visitor.APIError)(nil); errors.As(err, &apiErr) && apiErr.Code == "token_expired" {
+			entry, err = b.Join(ctx)
+		}
+		return err
+	})
+	if err != nil {
+		return queue.Outlook{}, err
+	}
+	if now := newScreen(entry.Page, entry.Sale, false, false); now != b.screen {
+		b.screen = now
+		_, err = b.fetch(ctx, b.pagePath("/queue"))
+	}
+	return queue.Outlook{TurnHasCome: !visitor.IsWaiting(entry.State), Ahead: entry.Ahead, Availability: queue.Availability(entry.Availability),
+		NextPoll: time.Duration(entry.NextPollMs) * time.Millisecond}, err
+}
+
+// leaveQueue leaves the queue and then loads the event's page, as a browser would.
+func (b *buyer) leaveQueue(ctx context.Context, result outcome) outcome {
+	err := b.request(ctx, b.Leave)
+	if err == nil {
+		_, err = b.fetch(ctx, b.pagePath(""))
+	}
+	if err != nil {
+		return b.outcomeOfError(err, result)
+	}
+	return result
+}

@@ -1,0 +1,310 @@
+package demo
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/cmd/internal/crowd"
+	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/frontend/settlement"
+)
+
+// This file audits the demo's sale. It compares the cluster's state with what the buyers were told and with what the
+// payment provider charged. It uses only the client library, so it is independent of the nodes' own checks.
+
+// evidence is the input of the audit: what the cluster and the payment provider have recorded, and what buyers were
+// told.
+type evidence struct {
+	event          client.Event // includes the cluster's own seat counts
+	seats          []holdfast.SeatState
+	orders         []client.Order
+	blocked        int // seats that the demo took off sale
+	confirmed      []crowd.Sale
+	unconfirmed    map[holdfast.HoldID]bool // holds whose buyers left without learning whether they had paid
+	holdViolations []string                 // holds that ended earlier than their buyers were told
+
+	queue            client.Queue
+	drawError        error             // error from verifying the queue's draw, or nil
+	queueNumbers     int               // number of distinct queue numbers that buyers received
+	duplicateNumbers int               // queue numbers that two buyers received
+	lostEntries      int               // buyers who were told that their queue entry does not exist
+	reconciliation   settlement.Report // the provider's records compared with the cluster's
+	payments         []client.Payment
+}
+
+// collectEvidence reads the cluster and the provider after the sale.
+func (d *demonstration) collectEvidence(ctx context.Context, observed *crowd.Record) (evidence, error) {
+	c := d.client
+	e := evidence{blocked: d.blockedSeats, confirmed: observed.Confirmed, unconfirmed: observed.Unconfirmed, holdViolations: observed.HoldViolations,
+		queueNumbers: observed.QueueNumbers, duplicateNumbers: observed.DuplicateNumbers, lostEntries: observed.EntriesLost()}
+	err := e.read(ctx, c, d.event.EventRef)
+	if err != nil {
+		return e, err
+	}
+	if e.queue, err = c.Queue(ctx, d.event.EventRef); err != nil {
+		return e, err
+	}
+	record, err := c.DrawRecord(ctx, d.event.EventRef)
+	if err != nil {
+		return e, err
+	}
+	e.drawError = draw.Verify(record)
+	payments, err := c.Payments(ctx, d.event.EventRef)
+	if err != nil {
+		return e, err
+	}
+	e.payments = payments.Payments
+	e.reconciliation, err = d.shop.Reconcile(ctx, c, d.event.EventRef)
+	return e, err
+}
+
+// read reads the event's counters, seats and orders.
+func (e *evidence) read(ctx context.Context, c *client.Client, event client.EventRef) (err error) {
+	if e.event, err = c.Event(ctx, event); err != nil {
+		return err
+	}
+	seats, err := c.Seats(ctx, event)
+	if err != nil {
+		return err
+	}
+	e.seats = seats.States
+	for order, err := range c.Orders(ctx, event) {
+		if err != nil {
+			return err
+		}
+		e.orders = append(e.orders, order)
+	}
+	return nil
+}
+
+// auditReport is the result of the audit.
+type auditReport struct {
+	Capacity           int          `json:"capacity"`
+	Sold               int          `json:"sold"`
+	Held               int          `json:"held"`
+	Paying             int          `json:"paying"`
+	Free               int          `json:"free"`
+	Blocked            int          `json:"blocked"`
+	Orders             int          `json:"orders"`
+	DoubleSells        int          `json:"double_sells"`      // seats in two orders, or promised to two buyers
+	Oversold           int          `json:"oversold"`          // seats sold beyond the capacity of their section
+	LostAcknowledged   int          `json:"lost_acknowledged"` // lost confirmed sales, and holds that ended early
+	UnexplainedOrders  int          `json:"unexplained_orders"`
+	Joined             int          `json:"joined"` // number of queue entries
+	Admitted           int          `json:"admitted"`
+	QueueEntriesLost   int          `json:"places_lost"`
+	DrawVerified       bool         `json:"draw_verified"`
+	CapturedMinor      int64        `json:"captured_minor"`   // charged by the provider, minus refunds
+	SoldMinor          int64        `json:"sold_value_minor"` // total of all orders, minus refunds
+	PaymentDifferences int          `json:"payment_differences"`
+	OrdersPaidLate     int          `json:"rescued"` // orders paid by money that arrived after the hold had expired
+	Voided             int          `json:"voided"`  // payments that were cancelled or failed without taking money
+	Refunded           int          `json:"refunded"`
+	Checks             []auditCheck `json:"checks"`
+}
+
+type auditCheck struct {
+	Name   string `json:"name"`
+	OK     bool   `json:"ok"`
+	Detail string `json:"detail"`
+}
+
+func (r *auditReport) check(name string, ok bool, format string, args ...any) {
+	r.Checks = append(r.Checks, auditCheck{name, ok, fmt.Sprintf(format, args...)})
+}
+
+// auditSale runs all consistency checks on the evidence. It does no I/O, so tests can feed it corrupted evidence.
+func auditSale(e evidence) auditReport {
+	r := auditReport{Capacity: e.event.Spec.Units(), Orders: len(e.orders)}
+	states := [holdfast.SeatStateCount]int{}
+	for _, s := range e.seats {
+		states[s]++
+	}
+	r.Free, r.Held, r.Paying, r.Sold, r.Blocked =
+		states[holdfast.Free], states[holdfast.Held], states[holdfast.Paying], states[holdfast.Sold], states[holdfast.Blocked]
+
+	r.checkOwners(e)
+	r.checkConfirmedSales(e)
+	r.checkSections(e)
+	r.checkSeatMap(e)
+	r.checkQueue(e)
+	r.checkMoney(e)
+	return r
+}
+
+// checkQueue checks that every queue entry is counted in exactly one state, and that no queue number was issued twice
+// or lost.
+func (r *auditReport) checkQueue(e evidence) {
+	sum := 0
+	for _, n := range e.queue.Counts {
+		sum += int(n)
+	}
+	r.Joined, r.QueueEntriesLost, r.DrawVerified = int(e.queue.Joined), e.lostEntries, e.drawError == nil
+	// Count the visitors who were ever admitted. The count may be too high, because EntryLeft also includes visitors
+	// who left before their turn.
+	for _, s := range []holdfast.QueueEntryState{holdfast.EntryAdmitted, holdfast.EntryFinished, holdfast.EntrySessionExpired, holdfast.EntryOffered, holdfast.EntryLeft} {
+		r.Admitted += int(e.queue.Counts[s])
+	}
+	r.check("every queue entry has exactly one outcome", sum == r.Joined, "%d entries, %d outcomes", r.Joined, sum)
+	r.check("no queue number was issued twice", e.duplicateNumbers == 0 && e.queueNumbers <= r.Joined, "buyers received %d of %d numbers, %d of them twice", e.queueNumbers, r.Joined, e.duplicateNumbers)
+	r.check("no queue entry was lost", e.lostEntries == 0, "%d buyers were told that their queue entry does not exist", e.lostEntries)
+	why := "recomputed from its public record; visitors in the draw: " + fmt.Sprint(e.queue.DrawnEntries)
+	if e.drawError != nil {
+		why = e.drawError.Error()
+	}
+	r.check("the draw can be verified", r.DrawVerified, "%s", why)
+}
+
+// checkMoney compares what the provider charged with the total of the orders.
+func (r *auditReport) checkMoney(e evidence) {
+	for _, o := range e.orders {
+		r.SoldMinor += o.Amount.AmountMinor - o.RefundedMinor - o.OwedMinor
+	}
+	for _, p := range e.payments {
+		switch {
+		case p.State == holdfast.PaymentVoided || p.State == holdfast.PaymentFailed:
+			r.Voided++
+		case p.UnmatchedPayment && p.HasOrder:
+			r.OrdersPaidLate++
+		}
+		if p.RefundedMinor > 0 {
+			r.Refunded++
+		}
+	}
+	r.CapturedMinor, r.PaymentDifferences = e.reconciliation.CapturedMinor-e.reconciliation.RefundedMinor, len(e.reconciliation.Differences)
+	currency, example := e.event.Spec.Currency, ""
+	if r.PaymentDifferences > 0 {
+		example = ", as: " + string(e.reconciliation.Differences[0].Kind)
+	}
+	r.check("money taken equals the value of seats sold", r.CapturedMinor == r.SoldMinor, "the provider took %s, the orders total %s",
+		console.Minor(r.CapturedMinor, currency), console.Minor(r.SoldMinor, currency))
+	r.check("payments match the provider's records", r.PaymentDifferences == 0 && e.reconciliation.PaymentsInProgress == 0, "%d of %d payments differ, %d are in progress; %d were cancelled%s",
+		r.PaymentDifferences, e.reconciliation.PaymentsInShard, e.reconciliation.PaymentsInProgress, r.Voided, example)
+}
+
+// checkOwners looks for seats sold to two buyers, in both the cluster's orders and the confirmations that buyers
+// received.
+func (r *auditReport) checkOwners(e evidence) {
+	soldTwice, owner := map[holdfast.SeatIndex]bool{}, map[holdfast.SeatIndex]holdfast.BuyerID{}
+	claim := func(seat holdfast.SeatIndex, buyer holdfast.BuyerID) {
+		if other, taken := owner[seat]; taken && other != buyer {
+			soldTwice[seat] = true
+		}
+		owner[seat] = buyer
+	}
+	for _, sale := range e.confirmed {
+		for _, s := range sale.Seats {
+			claim(s, sale.Buyer)
+		}
+	}
+	inOrders := map[holdfast.SeatIndex]bool{}
+	for _, o := range e.orders {
+		for _, s := range o.Seats {
+			if inOrders[s] {
+				soldTwice[s] = true
+			}
+			inOrders[s] = true
+			claim(s, o.Buyer)
+		}
+	}
+	r.DoubleSells = len(soldTwice)
+	r.check("no seat was sold twice", r.DoubleSells == 0, "%d of %d sold seats have two buyers", r.DoubleSells, len(owner))
+}
+
+// checkConfirmedSales checks that the cluster has an order for every sale that was confirmed to a buyer, and that every
+// order belongs to a known buyer.
+func (r *auditReport) checkConfirmedSales(e evidence) {
+	orders := make(map[holdfast.OrderID]client.Order, len(e.orders))
+	for _, o := range e.orders {
+		orders[o.ID] = o
+	}
+	confirmed, lost := map[holdfast.OrderID]bool{}, 0
+	var toldMinor, ordersMinor int64
+	for _, sale := range e.confirmed {
+		confirmed[sale.Order] = true
+		toldMinor += sale.Amount.AmountMinor
+		o, ok := orders[sale.Order]
+		if !ok || o.Buyer != sale.Buyer || o.Amount != sale.Amount || !sameSeats(o.Seats, sale.Seats) {
+			lost++
+		}
+	}
+	for _, o := range e.orders {
+		switch {
+		case confirmed[o.ID]:
+			ordersMinor += o.Amount.AmountMinor
+		case !e.unconfirmed[o.ID.Hold()]:
+			r.UnexplainedOrders++
+		}
+	}
+	r.LostAcknowledged = lost + len(e.holdViolations)
+	r.check("every confirmed sale exists", lost == 0, "%d of %d orders confirmed to buyers are missing or different", lost, len(e.confirmed))
+	r.check("no hold ended early", len(e.holdViolations) == 0, "%d holds ended before their time%s", len(e.holdViolations), firstExample(e.holdViolations))
+	r.check("every order belongs to a known buyer", r.UnexplainedOrders == 0, "%d of %d orders are unexplained; %d buyers left without waiting for the answer", r.UnexplainedOrders, len(e.orders), len(e.unconfirmed))
+	currency := e.event.Spec.Currency
+	r.check("order totals match what buyers were told", toldMinor == ordersMinor, "buyers were told %s, their orders total %s",
+		console.Minor(toldMinor, currency), console.Minor(ordersMinor, currency))
+}
+
+func firstExample(all []string) string {
+	if len(all) == 0 {
+		return ""
+	}
+	return ", as: " + all[0]
+}
+
+func sameSeats(a, b []holdfast.SeatIndex) bool {
+	return slices.Equal(slices.Sorted(slices.Values(a)), slices.Sorted(slices.Values(b)))
+}
+
+// checkSections compares the sales of each section with its capacity and with the cluster's counters.
+func (r *auditReport) checkSections(e evidence) {
+	sold := make([]int, len(e.event.Spec.Sections))
+	outsideLayout := 0
+	for _, o := range e.orders {
+		for _, s := range o.Seats {
+			if p, ok := e.event.Layout.SeatLocation(s); ok {
+				sold[p.Section]++
+			} else {
+				outsideLayout++
+			}
+		}
+	}
+	wrong := 0
+	for i, n := range sold {
+		sec := &e.event.Spec.Sections[i]
+		units := int(sec.Capacity)
+		for _, row := range sec.Rows {
+			units += int(row.Seats)
+		}
+		r.Oversold += max(n-units, 0)
+		if c := console.CountsOf(e.event.Sections[i]); c.Sold != n || c.Capacity != units {
+			wrong++
+		}
+	}
+	r.Oversold += outsideLayout
+	r.check("no section is oversold", r.Oversold == 0, "%d seats sold beyond the capacity", r.Oversold)
+	r.check("the section counters are correct", wrong == 0, "%d of %d sections have wrong counters", wrong, len(sold))
+}
+
+// checkSeatMap compares the state of every seat with the orders and the counters.
+func (r *auditReport) checkSeatMap(e evidence) {
+	differ, sold := 0, 0
+	for _, o := range e.orders {
+		for _, s := range o.Seats {
+			if sold++; int(s) >= len(e.seats) || e.seats[s] != holdfast.Sold {
+				differ++
+			}
+		}
+	}
+	r.check("the seat map matches the orders", differ == 0 && r.Sold == sold, "%d seats sold on the map, %d in orders, %d differ", r.Sold, sold, differ)
+	sum := r.Free + r.Held + r.Paying + r.Sold + r.Blocked
+	total := console.CountsOf(e.event.Total)
+	addsUp := sum == r.Capacity && total == console.Counts{Capacity: r.Capacity, Free: r.Free, Held: r.Held, Paying: r.Paying, Sold: r.Sold, Blocked: r.Blocked}
+	r.check("seats by state add up to the capacity", addsUp, "free %d + held %d + paying %d + sold %d + blocked %d = %d of %d", r.Free, r.Held, r.Paying, r.Sold, r.Blocked, sum, r.Capacity)
+	r.check("abandoned seats are back on sale", r.Held+r.Paying == 0, "%d seats held and %d in payment after all buyers have left", r.Held, r.Paying)
+	r.check("blocked seats stayed blocked", r.Blocked == e.blocked, "%d blocked, %d were taken off sale", r.Blocked, e.blocked)
+}

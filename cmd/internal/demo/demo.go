@@ -1,0 +1,353 @@
+// Package demo runs a complete ticket sale on this machine, with a cluster, two frontends and thousands of simulated
+// buyers (package crowd). It kills the leader in the middle of the sale, and audits the result at the end. This file
+// has the overall sequence, sale.go runs the sale itself, and minute.go measures it for "bench minute".
+package demo
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/cmd/internal/crowd"
+	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+)
+
+// These settings override the event file's rules, so that the demo's sale finishes in seconds.
+const (
+	demoHoldTTL   = 4 * time.Second
+	demoPayWindow = 5 * time.Second
+	demoSession   = 2 * time.Minute
+	demoIdle      = 5 * time.Second
+	demoTurn      = 24 * time.Second // time that a buyer has to start a session once it is their turn
+	demoCeiling   = 4000             // limit on concurrent sessions; raised for more than 5000 buyers
+	demoRate      = 200              // buyers admitted per second; raised for more than 6000 buyers
+
+	// prequeueDefault is how long the queue is open before the draw, which puts the waiting buyers in random order.
+	prequeueDefault = 2 * time.Second
+
+	// restartDelay is how long a killed process stays down, to show that the sale continues without it.
+	restartDelay = 2 * time.Second
+
+	// writeGapMax is how long the cluster may stop acknowledging writes after its leader is killed. A longer gap fails
+	// the audit.
+	writeGapMax       = 2 * time.Second
+	WriteGapCheckName = "claims continued soon after the leader died"
+)
+
+type demoFlags struct {
+	exit, stay    bool
+	eventFile     string
+	buyers        int
+	seats         int
+	arrivalWindow time.Duration
+	nodes         int
+	dir           string
+	seed          uint64
+	noKill        bool
+
+	noCrowd               bool
+	prequeue              time.Duration
+	mailConfig            string
+	prometheusTargetsFile string
+
+	admissionRate int    // buyers admitted per second; if 0, derived from the number of buyers
+	providerLimit uint32 // the provider's requests per second; 0 means localcluster.ProviderLimitDefault
+	sellAll       bool   // if true, blockSeats takes no seats off sale
+}
+
+func Command(out *console.Console) *cobra.Command {
+	var f demoFlags
+	c := &cobra.Command{
+		Use:   "demo",
+		Short: "Run a complete ticket sale on this machine: cluster, buyers, a killed leader, and an audit",
+		Long: `Run a complete ticket sale on this machine. The demo starts a cluster, two frontends and a test payment provider, each with
+real network connections, and puts an arena on sale. Simulated buyers join the waiting room, choose seats and pay over
+HTTP. In the middle of the sale the leader is killed, and restarted later.
+
+At the end an audit compares the cluster's records with what the buyers were told and with what the payment provider
+charged. Exit code 3: the audit found an error, or no claim was possible for more than 2 s after the leader was killed.
+
+On a terminal the cluster keeps running after the sale until you press q or Ctrl-C. Its data is deleted at the end.
+
+With --no-crowd there are no simulated buyers: open the printed address in a browser and buy tickets yourself. Processes
+that you kill are restarted.`,
+		Example: `  holdfast demo
+  holdfast demo --exit --buyers 3000 --seats 4000 -o json
+  holdfast demo --no-crowd --prequeue 1m`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if f.buyers < 0 || f.nodes < 1 || f.seats < 0 {
+				return console.Usage(cmd, "--nodes must be at least 1, --buyers and --seats at least 0")
+			}
+			return runDemo(cmd.Context(), out, f)
+		},
+	}
+	c.Flags().BoolVar(&f.exit, "exit", false, "exit after the audit, also on a terminal")
+	c.Flags().BoolVar(&f.stay, "stay", false, "keep the shop and the dashboard running, also without a terminal")
+	c.MarkFlagsMutuallyExclusive("exit", "stay")
+	c.Flags().StringVar(&f.eventFile, "event", "", "sell the event of this file instead of the example arena")
+	c.Flags().IntVar(&f.buyers, "buyers", 0, "number of buyers; 0: one for each seat")
+	c.Flags().IntVar(&f.seats, "seats", 0, "number of seats; 0: as many as this machine can sell quickly, or as in the file of --event")
+	c.Flags().DurationVar(&f.arrivalWindow, "arrival-window", 10*time.Second, "how long buyers keep arriving after the sale has opened")
+	c.Flags().IntVar(&f.nodes, "nodes", 3, "number of nodes in the cluster")
+	c.Flags().StringVar(&f.dir, "data-dir", "", "data folder; without it a temporary one that is deleted at the end")
+	c.Flags().Uint64Var(&f.seed, "seed", 1, "seed of the buyers' random decisions")
+	c.Flags().BoolVar(&f.noKill, "no-kill", false, "do not kill the leader")
+	c.Flags().BoolVar(&f.noCrowd, "no-crowd", false, "start the shop without simulated buyers and keep it open until Ctrl-C")
+	c.Flags().DurationVar(&f.prequeue, "prequeue", prequeueDefault, "how long buyers can join the queue before the draw")
+	c.Flags().StringVar(&f.prometheusTargetsFile, "targets", "", "write the addresses of the metrics to this file, for file_sd_configs of Prometheus")
+	c.Flags().StringVar(&f.mailConfig, "mail-config", "", "file with the mail server that the frontends use; see frontend run")
+	return c
+}
+
+// faultReport describes one injected fault.
+type faultReport struct {
+	Kind        string `json:"kind"`
+	Member      string `json:"member"`
+	AtMs        int64  `json:"at_ms"`        // time of the fault, counted from the opening of the sale
+	WriteGapMs  int64  `json:"write_gap_ms"` // how long no write was acknowledged
+	RestartedMs int64  `json:"restarted_at_ms,omitempty"`
+	at          time.Time
+}
+
+// demoReport is what the demo prints. Its JSON field names must not change: figures are compared over time.
+type demoReport struct {
+	Event string `json:"event"`
+	auditReport
+	Buyers           int            `json:"buyers"`
+	BuyersAnswered   int            `json:"answered"`
+	BuyersUnanswered int            `json:"dropped"`
+	VisitOutcomes    map[string]int `json:"endings"`
+	Refused          map[string]int `json:"refused"`
+	JoinsRefused     int            `json:"refused_with_reason"` // buyers who could not join the queue and were told why
+	Retried          map[string]int `json:"failed"`              // requests repeated after an unknown outcome
+	Claims           int64          `json:"claims_acknowledged"`
+	ClaimsPerS       float64        `json:"claims_per_s"`
+	HoldP50Ms        float64        `json:"hold_p50_ms"` // excludes holds delayed by a leader election
+	HoldP99Ms        float64        `json:"hold_p99_ms"`
+	HoldP99AllMs     float64        `json:"hold_p99_with_faults_ms"`
+	Faults           []faultReport  `json:"faults"`
+	StateHashEqual   bool           `json:"state_hash_equal"`
+	Nodes            int            `json:"nodes"`
+	Seed             uint64         `json:"seed"`
+	SaleMs           int64          `json:"sale_ms"`
+	DurationMs       int64          `json:"duration_ms"`
+	OK               bool           `json:"ok"`
+}
+
+// demonstration is the state of one run of the demo.
+type demonstration struct {
+	demoFlags
+	console      *console.Console
+	keepDir      bool // set when a process fails, so that its log is not deleted
+	cluster      *localcluster.Cluster
+	shop         *localcluster.Shop
+	client       *client.Client
+	spec         command.EventSpec
+	event        client.Event
+	crowd        *crowd.Crowd
+	blockedSeats int
+	screen       *screen
+	started      time.Time
+	saleOpenedAt time.Time // when the sale opened
+	report       demoReport
+
+	dashboardLink string // dashboard sign-in link for the event's owner
+}
+
+func runDemo(ctx context.Context, out *console.Console, f demoFlags) (err error) {
+	if !f.noCrowd {
+		if err := f.chooseSize(ctx); err != nil {
+			return err
+		}
+	}
+	d := &demonstration{demoFlags: f, console: out, started: time.Now()}
+	if d.spec, err = f.spec(); err != nil {
+		return err
+	}
+	cleanUp, err := d.createDir()
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, cleanUp()) }()
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	d.screen = newScreen(out, stop)
+	defer d.screen.release()
+	if err := d.open(ctx); err != nil {
+		return errors.Join(err, d.close())
+	}
+	if f.noCrowd {
+		return errors.Join(d.serveVisitors(ctx), d.close())
+	}
+	if err = d.runSale(ctx); err == nil {
+		d.screen.close()
+		if err = out.Print(d.report); err == nil && (f.stay || d.screen.terminal && !f.exit) {
+			d.keepOpen(ctx)
+		} else {
+			out.Progress("\nThe organizer's dashboard stops now; --stay keeps it running:\n\n  %s", d.dashboardLink)
+		}
+	}
+	if err == nil && !d.report.OK {
+		err = &console.CheckFailed{Message: "the audit found errors: " + d.report.failedChecks()}
+	}
+	return errors.Join(err, d.close())
+}
+
+// spec reads the event file and adapts it for the demo, by resizing the venue and shortening the timeouts.
+func (f demoFlags) spec() (command.EventSpec, error) {
+	file, err := f.readEvent()
+	if err != nil {
+		return file.Spec, err
+	}
+	spec := file.Spec
+	if spec, err = eventfile.FitCapacity(spec, f.seats); err != nil {
+		return spec, &holdfast.Error{Kind: holdfast.Invalid, Op: "demo", Field: "seats", Err: err}
+	}
+	if !spec.PaymentRules.Enabled() {
+		spec.PaymentRules = command.PaymentRules{Mode: holdfast.ModeTest}
+	}
+	spec.PaymentRules.Account, spec.Organization = localcluster.ShopAccount, cmp.Or(spec.Organization, demoOrganization)
+	if f.noCrowd {
+		if !spec.Queue.Enabled {
+			spec.Queue = command.QueueRules{Enabled: true, Ceiling: demoCeiling}
+		}
+		return spec, nil
+	}
+	if f.eventFile == "" {
+		// Make all seats public so that the event can sell out: simulated buyers use no access codes or wheelchair
+		// spaces.
+		spec.Allocations, spec.Accessible = nil, command.Accessible{}
+	}
+	spec.Rules.HoldTTLMs = uint32(demoHoldTTL / time.Millisecond)
+	spec.Rules.PayWindowMs = uint32(demoPayWindow / time.Millisecond)
+	spec.Queue = command.QueueRules{Enabled: true, Ceiling: uint32(max(demoCeiling, f.buyers/5*4)), RatePerSecond: uint32(cmp.Or(f.admissionRate, max(demoRate, f.buyers/30))),
+		SessionMs: uint32(demoSession / time.Millisecond), IdleMs: uint32(demoIdle / time.Millisecond), CallMs: uint32(demoTurn / time.Millisecond)}
+	return spec, nil
+}
+
+// createDir creates a temporary data folder and returns a function that deletes it. If --data-dir is set, it uses that
+// folder instead, and the returned function does nothing.
+func (d *demonstration) createDir() (cleanUp func() error, err error) {
+	if d.dir != "" {
+		return func() error { return nil }, os.MkdirAll(d.dir, 0o755)
+	}
+	d.dir, err = os.MkdirTemp("", "holdfast-demo-")
+	return func() error {
+		if d.keepDir {
+			return nil
+		}
+		return os.RemoveAll(d.dir)
+	}, err
+}
+
+// open starts the cluster, creates the event, and starts the frontends and the test payment provider.
+func (d *demonstration) open(ctx context.Context) (err error) {
+	d.screen.log("starting %d nodes, each a process with its own data folder in %s", d.nodes, d.dir)
+	if d.cluster, err = localcluster.Start(d.dir, d.nodes); err != nil {
+		return err
+	}
+	if d.client, err = d.cluster.Connect(ctx); err != nil {
+		return err
+	}
+	d.screen.log("the cluster is ready after %v", time.Since(d.started).Round(time.Millisecond))
+	applied, err := d.client.ApplyEvent(ctx, d.spec)
+	if err != nil {
+		return err
+	}
+	if d.event, err = d.client.Event(ctx, applied.EventRef); err != nil {
+		return err
+	}
+	if file, err := d.readEvent(); err == nil && file.Picture != nil && d.spec.Details.Picture.Width > 0 {
+		if err := d.client.PutPicture(ctx, applied.EventRef, file.Picture); err != nil {
+			return err
+		}
+	}
+	if err := d.blockSeats(ctx); err != nil {
+		return err
+	}
+	if err := d.client.OpenQueue(ctx, d.event.EventRef); err != nil {
+		return err
+	}
+	if d.shop, err = localcluster.StartShop(ctx, d.dir, d.cluster, d.spec.Name, localcluster.SandboxConfig(d.seed, d.providerLimit), d.mailConfig); err != nil {
+		return err
+	}
+	d.screen.log("created the event %q with %d seats and a waiting room", d.spec.Title, d.spec.Units()-d.blockedSeats)
+	for _, address := range d.shop.Addresses {
+		d.screen.log("shop: %s/e/%s", address, d.spec.Name)
+	}
+	return errors.Join(d.cluster.WriteTargets(d.prometheusTargetsFile), d.openDashboard(ctx))
+}
+
+// blockSeats takes up to ten seats of the last row off sale, as an arena does for cameras.
+func (d *demonstration) blockSeats(ctx context.Context) error {
+	for s := len(d.spec.Sections) - 1; s >= 0 && !d.sellAll; s-- {
+		rows := d.spec.Sections[s].Rows
+		if len(rows) == 0 {
+			continue
+		}
+		var seats []holdfast.SeatIndex
+		for i := range min(int(rows[len(rows)-1].Seats), 10) {
+			if u, ok := d.event.Layout.Unit(command.SeatLocation{Section: holdfast.SectionIndex(s), Row: len(rows) - 1, Seat: uint32(i)}); ok {
+				seats = append(seats, u)
+			}
+		}
+		d.blockedSeats = len(seats)
+		return d.client.Block(ctx, d.event.EventRef, seats...)
+	}
+	return nil
+}
+
+// failedChecks lists the failed checks with their details.
+func (o *demoReport) failedChecks() string {
+	var names []string
+	for _, c := range o.Checks {
+		if !c.OK {
+			names = append(names, c.Name+" ("+c.Detail+")")
+		}
+	}
+	return strings.Join(names, "; ")
+}
+
+func (o demoReport) Table(w io.Writer) {
+	console.Row(w)
+	console.Row(w, "SOLD", "FREE", "HELD", "BLOCKED", "CAPACITY", "ORDERS", "BUYERS", "JOINED", "ADMITTED", "HOLD P50", "HOLD P99", "CLAIMS/S")
+	console.Row(w, o.Sold, o.Free, o.Held, o.Blocked, o.Capacity, o.Orders, o.Buyers, o.Joined, o.Admitted, fmt.Sprintf("%.1f ms", o.HoldP50Ms),
+		fmt.Sprintf("%.1f ms", o.HoldP99Ms), fmt.Sprintf("%.0f", o.ClaimsPerS))
+	console.Row(w)
+	console.Row(w, "AUDIT")
+	for _, c := range o.Checks {
+		mark := "ok"
+		if !c.OK {
+			mark = "FAILED"
+		}
+		fmt.Fprintf(w, "  %-6s  %-44s  %s\n", mark, c.Name, c.Detail)
+	}
+}
+
+// close stops everything that the demo has started. It is safe to call even if startup failed partway.
+func (d *demonstration) close() error {
+	var errs []error
+	if d.shop != nil {
+		errs = append(errs, d.shop.Close())
+	}
+	if d.client != nil {
+		errs = append(errs, d.client.Close())
+	}
+	if d.cluster != nil {
+		errs = append(errs, d.cluster.Stop())
+	}
+	return errors.Join(errs...)
+}

@@ -1,0 +1,230 @@
+package demo
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"runtime"
+	"sync"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/cmd/internal/crowd"
+	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
+	"github.com/holdfast-db/holdfast/cmd/internal/resources"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/timing"
+)
+
+// This file implements "bench minute", which runs the demo's sale with a realistically large crowd and measures the
+// CPU, memory and requests that the sale needs.
+
+type minuteFlags struct {
+	demoFlags
+	duration       time.Duration
+	noCDN          bool
+	short          bool
+	baselineBinary string
+	ratioMax       float64
+	profileDir     string
+}
+
+const (
+	minuteBuyersMax = 1<<24 - 1 // each buyer needs its own IP address in 10.0.0.0/8
+	minuteSeatsMin  = 100
+	minuteSeatsMax  = 200_000
+)
+
+// MinuteCommand returns the "bench minute" command.
+func MinuteCommand(out *console.Console) *cobra.Command {
+	f := minuteFlags{demoFlags: demoFlags{nodes: 3, sellAll: true}}
+	c := &cobra.Command{
+		Use:   "minute",
+		Short: "Measure the busiest minute of a sale, from the browser to the shard",
+		Long: `Measure the busiest minute of a sale with three nodes, two frontends and a test payment provider. Buyers arrive on a
+schedule, however slow the shop is, and load what browsers load through a simulated CDN. The first 40 % join before the
+draw; what they cost is the cost of a waiting visitor. Payments take 1 to 3 s, 10 % of the cards are declined, and 10 %
+of the payments are abandoned. The leader is killed during the sale. docs/performance.md explains the figures.
+
+Exit code 3: the audit of "holdfast demo" found an error, seats stayed unsold, holds expired under a --provider-limit,
+or a cost exceeds --max-ratio. CPU times need Linux.`,
+		Example: `  holdfast bench minute -o json
+  holdfast bench minute --provider-limit 100
+  holdfast bench minute --buyers 10000 --seats 1000 --duration 10s --against ./holdfast-old`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			switch {
+			case f.buyers < 10 || f.buyers > minuteBuyersMax:
+				return console.Usage(cmd, "--buyers must be 10 to %d", minuteBuyersMax)
+			case f.seats < minuteSeatsMin || f.seats > minuteSeatsMax:
+				return console.Usage(cmd, "--seats must be %d to %d", minuteSeatsMin, minuteSeatsMax)
+			case f.duration <= 0:
+				return console.Usage(cmd, "--duration must be positive")
+			case f.providerLimit < 10 || f.providerLimit > 100_000:
+				return console.Usage(cmd, "--provider-limit must be 10 to 100000")
+			case f.ratioMax < 0 || f.ratioMax > 0 && f.baselineBinary == "":
+				return console.Usage(cmd, "--max-ratio must be positive, and needs --against")
+			}
+			if _, err := os.Stat(f.baselineBinary); f.baselineBinary != "" && err != nil {
+				return console.Usage(cmd, "--against: %v", err)
+			}
+			return benchMinute(cmd.Context(), out, f)
+		},
+	}
+	flags := c.Flags()
+	flags.IntVar(&f.buyers, "buyers", 100_000, "number of buyers")
+	flags.IntVar(&f.seats, "seats", 5000, "number of seats")
+	flags.DurationVar(&f.duration, "duration", time.Minute, "how long buyers keep arriving")
+	flags.Uint32Var(&f.providerLimit, "provider-limit", localcluster.ProviderLimitDefault, "reads and writes per second that the payment provider allows; an ordinary Stripe account has 100")
+	flags.BoolVar(&f.noCDN, "no-cdn", false, "send every request to the frontends")
+	flags.BoolVar(&f.noKill, "no-kill", false, "do not kill the leader")
+	flags.BoolVar(&f.short, "short", false, "close the queue when the costs are measured, at nine tenths of the seats")
+	flags.Uint64Var(&f.seed, "seed", 1, "seed of the buyers' random decisions")
+	flags.StringVar(&f.baselineBinary, "against", "", "another holdfast binary, which then serves the same crowd")
+	flags.Float64Var(&f.ratioMax, "max-ratio", 0, "fail if an order or a waiting visitor costs more than this many times the CPU of --against")
+	flags.StringVar(&f.profileDir, "profiles", "", "folder for a CPU profile of each process, before the draw and during the sale")
+	return c
+}
+
+func benchMinute(ctx context.Context, out *console.Console, f minuteFlags) error {
+	resources.Read().LimitHeap(slog.Default())
+	resources.ReduceGCFrequency()
+	f.prequeue = f.duration * earlyPercent / 100
+	f.arrivalWindow = f.duration - f.prequeue
+	report, err := runMinute(ctx, out, f)
+	if err != nil {
+		return err
+	}
+	if f.baselineBinary != "" {
+		defer func(own string) { localcluster.Program = own }(localcluster.Program)
+		if localcluster.Program, err = filepath.Abs(f.baselineBinary); err != nil {
+			return err
+		}
+		out.Progress("the same with %s", f.baselineBinary)
+		f.profileDir = ""
+		other, err := runMinute(ctx, out, f)
+		if err != nil {
+			return fmt.Errorf("--against: %w", err)
+		}
+		report.compare(other, f.ratioMax)
+	}
+	return out.PrintCheck(report, report.OK, "checks failed: %s", report.failedChecks())
+}
+
+// minuteSpec returns the benchmark's event: a hall with sections of 500 seats, plus standing room. It avoids recent
+// features, so that older builds of holdfast can be benchmarked too. Its timeouts are short, so that abandoned seats go
+// back on sale during the run.
+func minuteSpec(seats int) (command.EventSpec, error) {
+	text := `name: minute
+title: The busiest minute
+venue: {name: Arena, address: Hamburg, time_zone: Europe/Berlin}
+starts: 2099-01-01 20:00
+organization: ` + demoOrganization + `
+currency: eur
+rules: {hold_ttl: 6s, pay_window: 10s, seats_per_hold: 6, seats_per_buyer: 8}
+queue: {ceiling: 4000, session: 2m, idle: 5s, call: 24s}
+checkout: {mode: test, account: ` + localcluster.ShopAccount + `}
+tiers: [{name: front, price: "129.00"}, {name: back, price: "69.00"}]
+sections:
+`
+	const rowSeats, sectionRows = 20, 25
+	rows := seats * 4 / 5 / rowSeats
+	text += fmt.Sprintf("  - {name: Floor, tier: front, capacity: %d}\n", seats-rows*rowSeats)
+	for i := 0; rows > 0; i, rows = i+1, rows-sectionRows {
+		text += fmt.Sprintf("  - {name: S%d, tier: %s, rows: \"1-%d x %d\"}\n", i+1, []string{"front", "back"}[i%2], min(rows, sectionRows), rowSeats)
+	}
+	return eventfile.Read("minute.yaml", []byte(text))
+}
+
+// runMinute runs one sale.
+func runMinute(ctx context.Context, out *console.Console, f minuteFlags) (r *MinuteReport, err error) {
+	d := &demonstration{demoFlags: f.demoFlags, console: out, started: time.Now(), screen: plainScreen(out)}
+	if d.spec, err = minuteSpec(f.seats); err != nil {
+		return nil, err
+	}
+	// Before the draw, each visitor polls four times per CallMs, the time they get to respond when their turn comes. A
+	// longer run has more visitors, so raise CallMs to limit the polling load.
+	d.spec.Queue.CallMs = max(d.spec.Queue.CallMs, uint32(min(f.prequeue, 4*time.Minute).Milliseconds()))
+	cleanUp, err := d.createDir()
+	if err != nil {
+		return nil, err
+	}
+	defer func() { d.screen.release(); err = errors.Join(err, d.close(), cleanUp()) }()
+	if err := d.open(ctx); err != nil {
+		return nil, err
+	}
+	cfg := d.crowdConfig()
+	cfg.CDN, cfg.PayMin, cfg.PayMax, cfg.AbandonPercent = !f.noCDN, time.Second, 3*time.Second, 10
+	cfg.EagerPolling = false
+	d.crowd = crowd.New(cfg)
+	r = &MinuteReport{CDN: cfg.CDN, ProviderLimit: f.providerLimit, Cores: runtime.NumCPU()}
+	if r.BasicCosts, err = d.measureBasicCosts(ctx); err != nil {
+		return nil, err
+	}
+	var m measurements
+	if err := d.measureSale(ctx, &m, &f); err != nil {
+		return nil, err
+	}
+	d.screen.close()
+	if err := d.audit(ctx); err != nil {
+		return nil, err
+	}
+	if m.entries, m.commands, err = d.readLog(); err != nil {
+		return nil, err
+	}
+	record := d.crowd.Record()
+	r.demoReport, r.HoldsExpiredPaying = d.report, record.PaidTooLate()
+	r.JoinP50Ms, r.JoinP99Ms = d.outsideFaults(record.Joins).Percentiles()
+	r.CheckoutP50Ms, r.CheckoutP99Ms = d.outsideFaults(record.Checkouts).Percentiles()
+	_, r.BasicCosts.RequestP99Ms = d.outsideFaults(m.livezLatencies).Percentiles()
+	r.setCosts(&m)
+	r.checkSale(f.short)
+	return r, nil
+}
+
+// measureSale runs the sale and records resource usage in m: at the start, at the draw, and when all payments are
+// settled.
+func (d *demonstration) measureSale(ctx context.Context, m *measurements, f *minuteFlags) (err error) {
+	if m.memoryAtStart, err = d.readMemory(ctx); err != nil {
+		return err
+	}
+	d.screen.watch(ctx, d)
+	profiled := d.profile(ctx, f.profileDir, "waiting", d.prequeue)
+	watching, stop := context.WithCancel(ctx)
+	var watcher sync.WaitGroup
+	defer watcher.Wait()
+	defer stop()
+	m.start = d.readMeters()
+	err = d.sendBuyers(ctx, func(ctx context.Context) (err error) {
+		m.atDraw = d.readMeters()
+		if err := profiled(); err != nil {
+			return err
+		}
+		if m.memoryAtDraw, err = d.readMemory(ctx); err != nil {
+			return err
+		}
+		m.atOpening, profiled = d.readMeters(), d.profile(ctx, f.profileDir, "sale", max(d.arrivalWindow, 20*time.Second))
+		watcher.Go(func() {
+			if d.measureWhenMostlySold(watching, m); f.short && m.mostlySoldSeats > 0 {
+				// With --short, the run ends once 90% of the seats are sold, so close the queue. If that fails, the
+				// sale simply runs to its end.
+				_ = d.client.SetQueue(watching, d.event.EventRef, command.QueueClose, 0)
+				// Wait for frontends and the CDN to see the closed queue.
+				timing.Sleep(watching, 2*time.Second)
+				d.crowd.Reload()
+			}
+		})
+		return d.openSale(ctx)
+	}, d.killLeader)
+	if err == nil {
+		err = d.awaitSettlement(ctx)
+	}
+	m.end = d.readMeters()
+	return errors.Join(err, profiled())
+}

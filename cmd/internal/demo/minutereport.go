@@ -1,0 +1,149 @@
+package demo
+
+import (
+	"fmt"
+	"io"
+	"math"
+	"time"
+
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
+)
+
+// MinuteReport is what "bench minute" prints. Its JSON field names must not change: figures are compared over time.
+// docs/performance.md explains them.
+type MinuteReport struct {
+	demoReport
+	CDN           bool   `json:"cdn"`
+	ProviderLimit uint32 `json:"provider_limit"`
+	Cores         int    `json:"cores"`
+
+	WriteGapMs    int64   `json:"write_gap_ms"`
+	JoinP50Ms     float64 `json:"join_p50_ms"`
+	JoinP99Ms     float64 `json:"join_p99_ms"`
+	CheckoutP50Ms float64 `json:"checkout_p50_ms"`
+	CheckoutP99Ms float64 `json:"checkout_p99_ms"`
+
+	CPUPerBuyerMs     float64    `json:"product_cpu_ms_per_buyer"` // CPU time for a visitor who only waits in the queue
+	CPUPerOrderMs     float64    `json:"product_cpu_ms_per_order"`
+	NodeCPUPerOrderMs float64    `json:"node_cpu_ms_per_order"` // the nodes' part of CPUPerOrderMs
+	CPUSeconds        float64    `json:"product_cpu_s"`
+	GeneratorShare    float64    `json:"generator_cpu_share"`
+	BasicCosts        basicCosts `json:"bare"`
+
+	BytesPerVisitor        float64 `json:"bytes_per_waiting_visitor"`
+	ClusterBytesPerVisitor float64 `json:"cluster_bytes_per_waiting_visitor"`
+
+	RequestsPerBuyer   float64            `json:"requests_per_buyer"`
+	RequestsPerOrder   float64            `json:"requests_per_order"`
+	CDNRequests        int64              `json:"cdn_requests"`
+	EntriesPerOrder    float64            `json:"log_entries_per_order"`
+	CommandsPerOrder   map[string]float64 `json:"commands_per_order"`
+	ProviderPerOrder   float64            `json:"provider_requests_per_order"` // includes browsers' requests
+	ProviderLimited    uint64             `json:"provider_requests_limited"`
+	HoldsExpiredPaying int                `json:"holds_expired_while_paying"`
+
+	Against *MinuteReport      `json:"against,omitempty"`
+	Ratios  map[string]float64 `json:"ratios,omitempty"` // this build's figures divided by those of Against
+}
+
+func ms(d time.Duration) float64 { return d.Seconds() * 1000 }
+
+// per returns sum/count rounded to four decimals, or 0 if count is 0.
+func per[A, B int | int64 | uint64 | float64](sum A, count B) float64 {
+	if count == 0 {
+		return 0
+	}
+	return math.Round(float64(sum)/float64(count)*1e4) / 1e4
+}
+
+// setCosts computes the resource usage per waiting visitor and per order. No one can buy before the draw, so all usage
+// until then is attributed to waiting visitors. Visitors who join later are assumed to cost the same, and all remaining
+// usage is attributed to orders.
+func (r *MinuteReport) setCosts(m *measurements) {
+	last, orders := m.end, float64(r.Orders)
+	if m.mostlySoldSeats > 0 {
+		last, orders = m.atMostlySold, orders*per(m.mostlySoldSeats, r.Sold)
+	}
+	early, late := m.atDraw.joined, float64(last.joined-m.atDraw.joined)
+	split := func(read func(meters) float64) (perVisitor, perOrder float64) {
+		perVisitor = per(read(m.atDraw)-read(m.start), early)
+		return perVisitor, per(read(last)-read(m.atOpening)-late*perVisitor, orders)
+	}
+	r.CPUPerBuyerMs, r.CPUPerOrderMs = split(func(m meters) float64 { return ms(m.serverCPU()) })
+	_, r.NodeCPUPerOrderMs = split(func(m meters) float64 { return ms(m.nodes) })
+	r.RequestsPerBuyer, r.RequestsPerOrder = split(func(m meters) float64 { return float64(m.requests) })
+	product, generator := ms(m.end.serverCPU()-m.start.serverCPU()), ms(m.end.generator-m.start.generator)
+	r.CPUSeconds, r.GeneratorShare = per(product, 1000), per(generator, product+generator)
+	r.BytesPerVisitor = per(m.memoryAtDraw.frontends-m.memoryAtStart.frontends, early)
+	r.ClusterBytesPerVisitor = per(m.memoryAtDraw.state-m.memoryAtStart.state, early)
+	r.CDNRequests, r.ProviderLimited = m.end.cdn, m.end.provider.Limited
+	r.ProviderPerOrder = per(m.end.provider.Requests-m.atOpening.provider.Requests, r.Orders)
+	r.EntriesPerOrder, r.CommandsPerOrder = per(m.entries, r.Orders), map[string]float64{}
+	for kind, n := range m.commands {
+		r.CommandsPerOrder[kind] = per(n, r.Orders)
+	}
+	for _, f := range r.Faults {
+		r.WriteGapMs = max(r.WriteGapMs, f.WriteGapMs)
+	}
+}
+
+// checkSale adds the checks that "bench minute" needs beyond the demo's audit. If short is true, the run was stopped
+// early, so the event need not be sold out.
+func (r *MinuteReport) checkSale(short bool) {
+	if !short && r.Buyers >= 2*r.Capacity {
+		r.check("the event sold out", r.Sold == r.Capacity, "%d of %d seats were sold", r.Sold, r.Capacity)
+	}
+	if r.ProviderLimit < localcluster.ProviderLimitDefault {
+		r.check("no hold expired under the provider's rate limit", r.HoldsExpiredPaying == 0,
+			"%d holds expired while their buyers paid; the provider refused %d requests", r.HoldsExpiredPaying, r.ProviderLimited)
+	}
+	r.OK = r.failedChecks() == ""
+}
+
+type figure struct {
+	name          string
+	value         float64
+	hasRatioLimit bool // --max-ratio applies to this figure
+}
+
+// figures returns the measurements that the report prints and compares between builds.
+func (r *MinuteReport) figures() []figure {
+	return []figure{
+		{"product_cpu_ms_per_buyer", r.CPUPerBuyerMs, true}, {"product_cpu_ms_per_order", r.CPUPerOrderMs, true},
+		{"generator_cpu_share", r.GeneratorShare, false}, {"bytes_per_waiting_visitor", r.BytesPerVisitor, false},
+		{"requests_per_buyer", r.RequestsPerBuyer, false}, {"requests_per_order", r.RequestsPerOrder, false},
+		{"log_entries_per_order", r.EntriesPerOrder, false}, {"provider_requests_per_order", r.ProviderPerOrder, false},
+		{"hold_p50_ms", r.HoldP50Ms, false}, {"hold_p99_ms", r.HoldP99Ms, false}, {"checkout_p99_ms", r.CheckoutP99Ms, false},
+		{"write_gap_ms", float64(r.WriteGapMs), false}, {"sale_ms", float64(r.SaleMs), false},
+	}
+}
+
+// compare stores in r how its measurements relate to those of another build, as ratios. If ratioMax is positive, it
+// also adds checks that fail if a CPU time ratio exceeds ratioMax or could not be measured.
+func (r *MinuteReport) compare(other *MinuteReport, ratioMax float64) {
+	r.Against, r.Ratios = other, map[string]float64{}
+	for i, f := range r.figures() {
+		ratio := per(f.value, other.figures()[i].value)
+		if r.Ratios[f.name] = ratio; f.hasRatioLimit && ratioMax > 0 {
+			r.check(f.name+" has not grown", ratio > 0 && ratio <= ratioMax, "%.2f times the other build's; the limit is %.2f", ratio, ratioMax)
+		}
+	}
+	r.OK = r.failedChecks() == ""
+}
+
+// Table prints the results of the sale and its audit, followed by the measured resource usage.
+func (r *MinuteReport) Table(w io.Writer) {
+	r.demoReport.Table(w)
+	console.Row(w)
+	if r.Against != nil {
+		console.Row(w, "", "THIS BUILD", "OTHER BUILD", "RATIO")
+	}
+	for i, f := range r.figures() {
+		if r.Against == nil {
+			console.Row(w, f.name, f.value)
+		} else {
+			console.Row(w, f.name, f.value, r.Against.figures()[i].value, fmt.Sprintf("%.2f", r.Ratios[f.name]))
+		}
+	}
+}

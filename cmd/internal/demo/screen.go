@@ -1,0 +1,236 @@
+package demo
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"sync"
+	"time"
+
+	"golang.org/x/term"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/internal/clusterstatus"
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/timing"
+)
+
+// This file shows the demo's progress on stderr: as a full-screen view on a terminal, and otherwise as plain lines.
+
+const (
+	frameInterval    = 250 * time.Millisecond // time between two frames of the full-screen view
+	progressInterval = time.Second            // time between two plain lines
+	messagesMax      = 6                      // messages that stay visible in the full-screen view
+	barCells         = 28
+)
+
+// screen prints the demo's progress.
+type screen struct {
+	out      io.Writer
+	terminal bool
+	restore  func() // resets the terminal
+	began    time.Time
+	wg       sync.WaitGroup     // tracks the goroutine that the watch method starts
+	stop     context.CancelFunc // stops that goroutine
+
+	mu       sync.Mutex
+	messages []string
+	hasFrame bool // true once a full-screen frame has been drawn
+	closed   bool
+}
+
+// plainScreen returns a screen that prints plain lines even on a terminal.
+func plainScreen(a *console.Console) *screen {
+	return &screen{out: a.Err, restore: func() {}, began: time.Now(), stop: func() {}}
+}
+
+// newScreen creates the progress display. On a terminal it also reads the keyboard, and calls quit when q or Ctrl-C is
+// pressed. Call the release method to restore the terminal.
+func newScreen(a *console.Console, quit func()) *screen {
+	s := plainScreen(a)
+	screen, ok := a.Err.(*os.File)
+	if !ok || !term.IsTerminal(int(screen.Fd())) || !term.IsTerminal(int(os.Stdin.Fd())) {
+		return s
+	}
+	before, err := term.MakeRaw(int(os.Stdin.Fd()))
+	if err != nil {
+		return s // the full-screen view needs raw mode, so fall back to plain lines
+	}
+	out, errs := a.Out, a.Err
+	a.Out, a.Err = crlfWriter{out}, crlfWriter{errs}
+	s.terminal, s.out = true, a.Err
+	s.restore = func() {
+		a.Out, a.Err = out, errs
+		_ = term.Restore(int(os.Stdin.Fd()), before) // nothing can be done about a terminal that cannot be reset
+	}
+	// Watch the keyboard for q or Ctrl-C. This goroutine is never stopped, because a read from a terminal cannot be
+	// cancelled.
+	go func() {
+		key := make([]byte, 1)
+		for {
+			if _, err := os.Stdin.Read(key); err != nil {
+				return
+			}
+			if key[0] == 'q' || key[0] == ctrlC {
+				quit()
+				return
+			}
+		}
+	}()
+	return s
+}
+
+// ctrlC is the byte that a terminal in raw mode sends instead of SIGINT.
+const ctrlC = 3
+
+// crlfWriter replaces \n by \r\n, which a terminal in raw mode needs.
+type crlfWriter struct{ w io.Writer }
+
+func (c crlfWriter) Write(b []byte) (int, error) {
+	_, err := io.WriteString(c.w, strings.ReplaceAll(string(b), "\n", "\r\n"))
+	return len(b), err
+}
+
+// log shows a message, prefixed with the time since the demo started.
+func (s *screen) log(format string, args ...any) {
+	line := fmt.Sprintf("%6.1fs  %s", time.Since(s.began).Seconds(), fmt.Sprintf(format, args...))
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.messages = append(s.messages, line); len(s.messages) > messagesMax {
+		s.messages = s.messages[1:]
+	}
+	if !s.hasFrame || s.closed {
+		fmt.Fprintln(s.out, line)
+	}
+}
+
+// watch updates the screen until close is called.
+func (s *screen) watch(ctx context.Context, d *demonstration) {
+	ctx, s.stop = context.WithCancel(ctx)
+	every := progressInterval
+	if s.terminal {
+		every = frameInterval
+	}
+	s.wg.Go(func() {
+		before, latest := int64(0), holdfast.Revision(0)
+		for timing.Sleep(ctx, every) {
+			acked := d.crowd.Live.Answers.Load()
+			rate := float64(acked-before) / every.Seconds()
+			before = acked
+			e, err := d.client.Event(ctx, d.event.EventRef, client.AllowStale())
+			if err != nil || e.Revision < latest {
+				// Skip this update if the read failed, or if a lagging node returned older data than is already shown.
+				continue
+			}
+			latest = e.Revision
+			if s.terminal {
+				s.render(ctx, d, e, rate)
+			} else {
+				live := &d.crowd.Live
+				s.log("sold %5d  held %5d  free %5d of %d | %5d in queue, %5d shopping | %s paid | %6.0f responses/s", e.Total.Sold, e.Total.Held+e.Total.Paying, e.Total.Free,
+					d.spec.Units(), live.InQueue.Load(), live.Shopping.Load(), d.paid(), rate)
+			}
+		}
+	})
+}
+
+// render prints one frame.
+func (s *screen) render(ctx context.Context, d *demonstration, e client.Event, rate float64) {
+	var b strings.Builder
+	fmt.Fprintf(&b, "holdfast demo   %s   %.1f s\n\n", d.spec.Title, time.Since(s.began).Seconds())
+	live := &d.crowd.Live
+	fmt.Fprintf(&b, "buyers    %6d arrived  %6d in queue  %6d shopping\n", live.Arrived.Load(), live.InQueue.Load(), live.Shopping.Load())
+	fmt.Fprintf(&b, "responses %6d  %6.0f/s\n", live.Answers.Load(), rate)
+	if queue := e.Queue; queue != nil {
+		fmt.Fprintf(&b, "queue     %6d entries  %6d called   %6d yet to come   %s, limited by %s\n", queue.Joined, queue.CalledUpTo, queue.Called, queue.State, queue.LimitedBy)
+	}
+	fmt.Fprintf(&b, "money     %6d orders   %s confirmed to buyers, %s sold\n", live.Orders.Load(), d.paid(), soldValue(e))
+	fmt.Fprintf(&b, "seats     %6d sold  %6d held  %6d free  %4d blocked  of %d\n\n", e.Total.Sold, e.Total.Held+e.Total.Paying, e.Total.Free, e.Total.Blocked, d.spec.Units())
+	for i, n := range e.Tiers {
+		fmt.Fprintf(&b, "%-12.12s %12s  %s %6d sold  %6d free\n", e.Spec.Tiers[i].Name,
+			holdfast.Money{AmountMinor: e.Spec.Tiers[i].PriceMinor, Currency: e.Spec.Currency}.Decimal(), bar(n), n.Sold, n.Free)
+	}
+	b.WriteString("\n")
+	for _, m := range memberLines(ctx, d) {
+		fmt.Fprintln(&b, m)
+	}
+	b.WriteString("\n")
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.closed || ctx.Err() != nil {
+		return
+	}
+	for _, line := range s.messages {
+		fmt.Fprintln(&b, line)
+	}
+	fmt.Fprintf(&b, "\nwatch it in a browser: %s\npress q to quit\n", d.dashboardLink)
+	const clear, home, clearLine, clearBelow = "\x1b[2J", "\x1b[H", "\x1b[K\n", "\x1b[J"
+	frame := home + strings.ReplaceAll(b.String(), "\n", clearLine) + clearBelow
+	if !s.hasFrame {
+		frame = clear + frame
+	}
+	s.hasFrame = true
+	fmt.Fprint(s.out, frame)
+}
+
+// paid returns the formatted total of all purchases that were confirmed to buyers.
+func (d *demonstration) paid() string {
+	return console.Minor(d.crowd.Live.PaidMinor.Load(), d.spec.Currency)
+}
+
+// soldValue is the value of all sold seats at the prices of their tiers.
+func soldValue(e client.Event) string {
+	total := int64(0)
+	for i, n := range e.Tiers {
+		total += int64(n.Sold) * e.Spec.Tiers[i].PriceMinor
+	}
+	return console.Minor(total, e.Spec.Currency)
+}
+
+// bar draws the shares of sold, held and free seats.
+func bar(n client.Counts) string {
+	c := console.CountsOf(n)
+	if c.Capacity == 0 {
+		return strings.Repeat(" ", barCells)
+	}
+	sold := c.Sold * barCells / c.Capacity
+	held := (c.Sold+c.Held+c.Paying)*barCells/c.Capacity - sold
+	return strings.Repeat("█", sold) + strings.Repeat("▒", held) + strings.Repeat("·", barCells-sold-held)
+}
+
+// memberLines describes the state of each node in one line.
+func memberLines(ctx context.Context, d *demonstration) (lines []string) {
+	ctx, cancel := context.WithTimeout(ctx, frameInterval)
+	defer cancel()
+	status := clusterstatus.New(clusterstatus.Survey(ctx, d.client, d.cluster.Endpoints()))
+	for _, m := range d.cluster.Members {
+		role := "down"
+		for _, s := range status.Shards {
+			for _, r := range s.Replicas {
+				if s.Shard == d.event.Shard && r.Member == m.Name {
+					role = fmt.Sprintf("%-9s  applied %8d", r.Role, r.Applied)
+				}
+			}
+		}
+		lines = append(lines, fmt.Sprintf("%-4s %s  %s", m.Name, m.ClientAddress, role))
+	}
+	return lines
+}
+
+// close stops updating the screen. Later messages are printed below the last frame.
+func (s *screen) close() {
+	s.stop()
+	s.wg.Wait()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.closed = true
+}
+
+// release stops updating the screen and resets the terminal.
+func (s *screen) release() {
+	s.close()
+	s.restore()
+}

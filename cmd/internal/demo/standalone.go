@@ -1,0 +1,155 @@
+package demo
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/timing"
+)
+
+// This file implements "demo --no-crowd", which runs the cluster, frontends and payment sandbox without simulated
+// buyers until Ctrl-C. The browser tests use it too.
+
+// shopOutput lists the running demo's addresses and processes. In JSON format it is printed as one line, followed by a
+// processOutput line whenever a process is restarted.
+type shopOutput struct {
+	Event     string          `json:"event"` // name of the event
+	Addresses []string        `json:"addresses"`
+	Dashboard string          `json:"dashboard"`
+	Sandbox   string          `json:"sandbox"`
+	Endpoints []string        `json:"endpoints"`
+	Processes []processOutput `json:"processes"`
+}
+
+type processOutput struct {
+	Name    string `json:"name"`
+	Role    string `json:"role"` // "member" or "frontend"
+	Address string `json:"address"`
+	PID     int    `json:"pid"`
+}
+
+func (o shopOutput) Table(w io.Writer) {
+	for _, address := range o.Addresses {
+		fmt.Fprintf(w, "%s/e/%s\n", address, o.Event)
+	}
+	console.Row(w)
+	console.Row(w, "NAME", "ROLE", "ADDRESS", "PROCESS")
+	for _, p := range o.Processes {
+		console.Row(w, p.Name, p.Role, p.Address, p.PID)
+	}
+}
+
+// Table prints nothing, because the demo's live display already reports restarts to the user.
+func (processOutput) Table(io.Writer) {}
+
+// serveVisitors opens the sale for real visitors, and restarts any process that exits, until ctx is cancelled.
+func (d *demonstration) serveVisitors(ctx context.Context) error {
+	if err := d.printAnswer(d.describeShop()); err != nil {
+		return err
+	}
+	if d.console.Format != console.FormatJSON {
+		d.screen.log("visitors can join the queue now; the draw is in %v, and then the sale opens", d.prequeue)
+	}
+	if !timing.Sleep(ctx, d.prequeue) {
+		return nil
+	}
+	if err := d.client.Draw(ctx, d.event.EventRef, holdfast.BeaconRound{}); err != nil {
+		return err
+	}
+	if err := d.client.OpenSale(ctx, d.event.EventRef); err != nil {
+		return err
+	}
+	d.screen.close()
+	if d.console.Format != console.FormatJSON {
+		d.console.Progress("\nThe sale is open. You can kill any process: it is restarted after %v.", restartDelay)
+		d.printInstructions("Ctrl-C")
+	}
+	for timing.Sleep(ctx, 100*time.Millisecond) {
+		for _, m := range d.cluster.Processes() {
+			if m.Running() {
+				continue
+			}
+			d.screen.log("%s has ended; restarting it in %v", m.Name, restartDelay)
+			if !timing.Sleep(ctx, restartDelay) {
+				return nil
+			}
+			if err := d.cluster.Start(m); err != nil {
+				return err
+			}
+			if err := d.printAnswer(d.describeProcess(m)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// printAnswer prints v in the output format that the user selected. JSON is printed on one line.
+func (d *demonstration) printAnswer(v console.Answer) error {
+	if d.console.Format == console.FormatJSON {
+		return console.PrintLine(d.console.Out, v)
+	}
+	return d.console.Print(v)
+}
+
+func (d *demonstration) describeShop() shopOutput {
+	o := shopOutput{Event: d.spec.Name, Addresses: d.shop.Addresses, Sandbox: d.shop.SandboxURL, Endpoints: d.cluster.Endpoints()}
+	o.Dashboard = d.dashboardLink
+	for _, m := range d.cluster.Processes() {
+		o.Processes = append(o.Processes, d.describeProcess(m))
+	}
+	return o
+}
+
+func (d *demonstration) describeProcess(m *localcluster.Member) processOutput {
+	p := processOutput{Name: m.Name, Role: "member", Address: m.ClientAddress, PID: m.PID()}
+	for i, f := range d.shop.Frontends {
+		if f == m {
+			p.Role, p.Address = "frontend", strings.TrimPrefix(d.shop.Addresses[i], "http://")
+		}
+	}
+	return p
+}
+
+// keepOpen keeps the cluster running after the demo has finished, so that the user can explore it, until ctx ends.
+func (d *demonstration) keepOpen(ctx context.Context) {
+	until := "Ctrl-C"
+	if d.screen.terminal {
+		until = "q or Ctrl-C"
+	}
+	d.printInstructions(until)
+	<-ctx.Done()
+}
+
+// printInstructions prints commands to try while the cluster runs.
+func (d *demonstration) printInstructions(until string) {
+	self, err := os.Executable()
+	if err != nil {
+		self = "holdfast"
+	}
+	d.console.Progress(`
+The cluster stays up until you press %[6]s. In a browser:
+
+  %[5]s/e/%[4]s
+
+In another terminal:
+
+  export %[1]s=%[2]s
+  %[3]s cluster status
+  %[3]s event show %[4]s
+  %[3]s event open %[4]s && %[3]s hold create %[4]s --buyer ada --best 2
+  %[3]s queue show %[4]s && %[3]s queue verify-draw %[4]s
+  %[3]s cluster verify
+
+The organizer's dashboard:
+
+  %[7]s
+`, console.EndpointsEnv, strings.Join(d.cluster.Endpoints(), ","), self, d.spec.Name, d.shop.Addresses[0], until, d.dashboardLink)
+}

@@ -1,0 +1,410 @@
+package event
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/cmd/internal/cli"
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/frontend/eventcheck"
+	"github.com/holdfast-db/holdfast/internal/frontend/mail"
+	"github.com/holdfast-db/holdfast/internal/timezone"
+)
+
+// This file implements the commands "event plan", "event apply", "event publish" and "event delete".
+
+func filesFlag(c *cobra.Command) *[]string {
+	return c.Flags().StringArrayP("file", "f", nil, "event file, or folder with event files; - reads standard input; repeatable")
+}
+
+func (a *app) eventPlan() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "plan -f FILE",
+		Short: "Show what \"event apply\" would change, and who is affected",
+		Long: `Show what "event apply" would change, and who is affected. Nothing is changed. The exit code is 0 if the files
+describe the events as they are, and 3 if there are changes, or if a change would be refused.`,
+		Example: `  holdfast event plan -f hamlet.yaml
+  holdfast event plan -f season-2027/ -o json`,
+		Args: cobra.NoArgs,
+	}
+	paths := filesFlag(c)
+	c.RunE = func(cmd *cobra.Command, _ []string) error {
+		_, plans, err := a.planEvents(cmd, *paths)
+		if err != nil {
+			return err
+		}
+		out, changes := planOutput{Events: []plannedEvent{}}, 0
+		for i := range plans {
+			one, err := newPlannedEvent(&plans[i])
+			if err != nil {
+				return err
+			}
+			if out.Events = append(out.Events, one); one.Action != "none" {
+				changes++
+			}
+		}
+		return a.PrintCheck(out, changes == 0, "%d of %d events differ from their files", changes, len(plans))
+	}
+	return c
+}
+
+// planEvents reads the files, and asks the cluster what applying them would change.
+func (a *app) planEvents(cmd *cobra.Command, paths []string) ([]eventfile.File, []client.Plan, error) {
+	if len(paths) == 0 {
+		return nil, nil, console.Usage(cmd, "no file: give -f FILE")
+	}
+	files, err := eventfile.LoadAll(paths, cmd.InOrStdin())
+	if err != nil {
+		return nil, nil, err
+	}
+	c, err := a.Connect()
+	if err != nil {
+		return nil, nil, err
+	}
+	var plans []client.Plan
+	for i := range files {
+		files[i].Spec.Stage = command.StageDraft // new events start as drafts; existing ones keep their stage
+		plan, err := c.PlanEvent(cmd.Context(), files[i].Spec)
+		if err != nil {
+			return nil, nil, err
+		}
+		if have := plan.Current.Spec.TimeZone.Release; plan.Changes() && have != "" && !timezone.IsNewerThan(have) && have != timezone.Release() {
+			return nil, nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "event", Field: "venue.time_zone", Message: fmt.Sprintf(
+				"%s was described with the time zone rules of release %s, and this program has the older %s: update the program or the package tzdata; nothing was changed", plan.Next.Name, have, timezone.Release())}
+		}
+		plans = append(plans, plan)
+	}
+	return files, plans, nil
+}
+
+type planOutput struct {
+	Events []plannedEvent `json:"events"`
+}
+
+type plannedEvent struct {
+	Name        string                 `json:"name"`
+	Action      string                 `json:"action"` // "create", "change", "none" or "refuse"
+	Changes     []eventfile.Difference `json:"changes"`
+	Orders      int                    `json:"orders"` // number of existing orders that the change may affect
+	Holds       int                    `json:"holds"`
+	Waiting     int                    `json:"waiting"` // visitors in the waiting room
+	Field       string                 `json:"refused_field,omitempty"`
+	Refusal     string                 `json:"refusal,omitempty"`
+	Seats       []console.Seat         `json:"seats_in_the_way,omitempty"`
+	Reallocated []console.Seat         `json:"seats_of_buyers_that_change_allocation,omitempty"`
+	Warnings    []string               `json:"warnings,omitempty"`
+	Capacity    int                    `json:"capacity"`
+}
+
+func newPlannedEvent(p *client.Plan) (plannedEvent, error) {
+	out := plannedEvent{Name: p.Next.Name, Action: "none", Changes: []eventfile.Difference{}, Capacity: p.Next.Capacity()}
+	if p.IsNew() {
+		out.Action = "create"
+		return out, nil
+	}
+	if !p.Changes() {
+		return out, nil
+	}
+	out.Action, out.Orders, out.Holds = "change", p.Current.Orders, p.Current.Holds
+	if q := p.Current.Queue; q != nil {
+		out.Waiting = max(int(q.Tail)-int(q.CalledUpTo), 0)
+	}
+	if p.Refusal != nil {
+		out.Action, out.Field, out.Refusal = "refuse", p.Refusal.Field, p.Refusal.Reason
+		out.Seats = console.SeatsOf(p.Current.Layout, p.Refusal.Unavailable)
+	} else if problem, ok := errors.AsType[*holdfast.Error](checkPayable(p)); ok {
+		out.Action, out.Field, out.Refusal = "refuse", problem.Field, "it "+problem.Message
+	}
+	out.Reallocated, out.Warnings = console.SeatsOf(p.Current.Layout, p.Reallocated), planWarnings(p)
+	changes, err := eventfile.Diff(&p.Current.Spec, &p.Next)
+	out.Changes = append(out.Changes, changes...)
+	return out, err
+}
+
+// checkPayable returns an error if the sale is open and buyers could not pay after the planned change.
+func checkPayable(p *client.Plan) error {
+	if p.Current.Sale != holdfast.SaleOpen || !p.Changes() {
+		return nil
+	}
+	return eventcheck.Payable(&p.Next, p.Current.PaymentAccounts, false)
+}
+
+func (o planOutput) Table(w io.Writer) {
+	console.Row(w, "EVENT", "ACTION", "CAPACITY", "ORDERS", "HOLDS", "WAITING")
+	for _, e := range o.Events {
+		console.Row(w, e.Name, e.Action, e.Capacity, e.Orders, e.Holds, e.Waiting)
+	}
+	for _, e := range o.Events {
+		if len(e.Changes) == 0 {
+			continue
+		}
+		console.Row(w)
+		console.Row(w, strings.ToUpper(e.Name), "NOW", "AFTER")
+		for _, d := range e.Changes {
+			console.Row(w, d.Field, d.Before, d.After)
+		}
+	}
+	for _, e := range o.Events {
+		for _, warning := range e.Warnings {
+			console.Row(w)
+			console.Row(w, e.Name+": "+warning)
+		}
+		if e.Refusal != "" {
+			console.Row(w)
+			console.Row(w, fmt.Sprintf("%s: %s cannot change: %s", e.Name, e.Field, e.Refusal))
+			if len(e.Seats) > 0 {
+				console.Row(w, "seats in the way: "+console.SeatList(e.Seats))
+			}
+		}
+	}
+}
+
+// planWarnings returns warnings about the side effects of the planned change to an event.
+func planWarnings(p *client.Plan) (warnings []string) {
+	add := func(text string, seats []holdfast.SeatIndex) {
+		const shown = 20
+		text += console.SeatList(console.SeatsOf(p.Current.Layout, seats[:min(len(seats), shown)]))
+		if len(seats) > shown {
+			text += fmt.Sprintf("; and %d more", len(seats)-shown)
+		}
+		if len(seats) > 0 {
+			warnings = append(warnings, text)
+		}
+	}
+	add("held or sold seats change their allocation; their buyers keep them: ", p.Reallocated)
+	add("blocked seats are no longer in the plan: ", p.LostBlocks)
+	if p.RevokedCodes > 0 {
+		warnings = append(warnings, fmt.Sprintf(
+			"access codes are revoked, because their phase, allocation, price type or seat is gone: %d", p.RevokedCodes))
+	}
+	return warnings
+}
+
+func (a *app) eventApply() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "apply -f FILE",
+		Short: "Create or update events from their files",
+		Long: `Create or update events from their files. Applying the same file again changes nothing. If one of several files cannot
+be applied, none is.
+
+A new event is a draft: visitors do not see it, and its schedule does not start, until "event publish", or until its
+sale or queue is opened by hand. A draft can change completely, except for its name. Its blocked seats and access codes
+follow by name.
+
+During the sale an update can change texts, rules, phases, allocations and the prices of new holds. It can add and
+remove tiers, price types, sections, rows and seats. Seats that buyers have keep their labels and tiers. The currency is
+fixed, and so is the payment account after the first payment. After the first order, only "event postpone" changes the
+date. "event plan" shows the changes first.`,
+		Example: `  holdfast event example > event.yaml
+  holdfast event apply -f event.yaml`,
+		Args: cobra.NoArgs,
+	}
+	paths := filesFlag(c)
+	c.RunE = func(cmd *cobra.Command, _ []string) error {
+		files, plans, err := a.planEvents(cmd, *paths)
+		if err != nil {
+			return err
+		}
+		for _, p := range plans {
+			if p.Refusal != nil && p.Changes() {
+				a.Layout = p.Current.Layout
+				p.Refusal.Op = "apply " + p.Next.Name
+				return p.Refusal
+			}
+			if err := checkPayable(&p); err != nil {
+				return err
+			}
+		}
+		var out appliedOutput
+		for i, f := range files {
+			one, err := a.applyFile(cmd.Context(), f)
+			if err != nil {
+				return err
+			}
+			out = append(out, one)
+			for _, warning := range planWarnings(&plans[i]) {
+				fmt.Fprintln(a.Err, "!", one.Name+":", warning)
+			}
+		}
+		if len(out) == 1 {
+			return a.Print(out[0])
+		}
+		return a.Print(out)
+	}
+	return c
+}
+
+func (a *app) applyFile(ctx context.Context, f eventfile.File) (appliedEvent, error) {
+	c, err := a.Connect()
+	if err != nil {
+		return appliedEvent{}, err
+	}
+	applied, err := c.ApplyEvent(ctx, f.Spec)
+	if err != nil {
+		return appliedEvent{}, err
+	}
+	if err := storePicture(ctx, c, applied.EventRef, f.Picture); err != nil {
+		return appliedEvent{}, err
+	}
+	current, err := c.Event(ctx, applied.EventRef)
+	if err == nil {
+		err = eventcheck.Payable(&f.Spec, current.PaymentAccounts, false)
+	}
+	if err != nil {
+		fmt.Fprintf(a.Err, "! %s: %v\n", f.Spec.Name, err)
+	}
+	return appliedEvent{Event: applied.ID.String(), Name: f.Spec.Name, Shard: applied.Shard, Version: applied.Version, Capacity: f.Spec.Capacity()}, nil
+}
+
+// storePicture uploads the event's picture, unless the cluster already has it.
+func storePicture(ctx context.Context, c *client.Client, event client.EventRef, picture []byte) error {
+	if picture == nil {
+		return nil
+	}
+	if _, err := c.Picture(ctx, event); !errors.Is(err, holdfast.NotFound) {
+		return err
+	}
+	return c.PutPicture(ctx, event, picture)
+}
+
+type appliedOutput []appliedEvent
+
+type appliedEvent struct {
+	Event    string           `json:"event"`
+	Name     string           `json:"name"`
+	Shard    holdfast.ShardID `json:"shard"`
+	Version  uint32           `json:"version"`
+	Capacity int              `json:"capacity"`
+}
+
+func (e appliedEvent) Table(w io.Writer) { appliedOutput{e}.Table(w) }
+
+func (o appliedOutput) Table(w io.Writer) {
+	console.Row(w, "EVENT", "NAME", "SHARD", "VERSION", "CAPACITY")
+	for _, e := range o {
+		console.Row(w, e.Event, e.Name, e.Shard, e.Version, e.Capacity)
+	}
+}
+
+func (a *app) eventPublish() *cobra.Command {
+	return &cobra.Command{
+		Use:   "publish EVENT",
+		Short: "Show a draft to visitors, and start its schedule",
+		Long: `Show a draft to visitors, and start its schedule: the waiting room and the sale open at their times. The event needs
+a title, a date and a venue. Other problems that "event check" finds are printed as warnings.`,
+		Example: "  holdfast event publish hamlet-2027-03-12",
+		Args:    cobra.ExactArgs(1),
+		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, args []string) error {
+			ref := cli.ParseEventRef(args[0])
+			e, err := c.Event(cmd.Context(), ref)
+			if err == nil {
+				err = eventcheck.Payable(&e.Spec, e.PaymentAccounts, false)
+			}
+			if err == nil {
+				err = c.PublishEvent(cmd.Context(), ref)
+			}
+			if err == nil {
+				e, err = c.Event(cmd.Context(), ref) // read it again, because publishing may have opened the sale
+			}
+			if err != nil {
+				return err
+			}
+			for _, p := range eventcheck.Problems(eventcheck.Run(cmd.Context(), c, &e, a.memberAddresses(), nil, time.Now())) {
+				fmt.Fprintf(a.Err, "! %s: %s\n", p.Check, p.Problem)
+			}
+			if e.Sale == holdfast.SaleDraft {
+				fmt.Fprintln(a.Err, `Visitors see the event now. Its sale opens by its schedule, or with "event open".`)
+			}
+			return a.Print(saleOutput{Event: e.ID.String(), Name: e.Name, Sale: e.Sale.String()})
+		}),
+	}
+}
+
+func (a *app) eventCheck() *cobra.Command {
+	var mailConfig string
+	check := &cobra.Command{
+		Use:   "check EVENT",
+		Short: "Check what buyers will need: payment, prices, codes, mail, times and the cluster",
+		Long: `Check what buyers will need: payment, prices, codes, mail, times and the cluster. The exit code is 3 if there is a problem.
+"event publish" does the same. Settlement frontends repeat it a day and an hour before the waiting room or the sale
+opens, and mail problems to the event's contact.`,
+		Example: "  holdfast event check hamlet-2027-03-12",
+		Args:    cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c, e, err := a.ConnectEvent(cmd.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			var sender mail.Sender
+			if mailConfig != "" {
+				if sender, err = mail.Open(mail.ModeSMTP, mailConfig, nil); err != nil {
+					return err
+				}
+			}
+			out := checkOutput{Checks: eventcheck.Run(cmd.Context(), c, &e, a.memberAddresses(), sender, time.Now())}
+			problems := len(eventcheck.Problems(out.Checks))
+			return a.PrintCheck(out, problems == 0, "%d of %d checks found a problem", problems, len(out.Checks))
+		},
+	}
+	check.Flags().StringVar(&mailConfig, "mail-config", "", "the frontends' mail settings, to test that the mail server accepts them")
+	return check
+}
+
+// memberAddresses returns the nodes' addresses, or none if the user is connected through a frontend.
+func (a *app) memberAddresses() []string {
+	if through, _, err := a.SessionOptions(); through != nil || err != nil {
+		return nil
+	}
+	return a.Endpoints
+}
+
+type checkOutput struct {
+	Checks []eventcheck.Result `json:"checks"`
+}
+
+func (o checkOutput) Table(w io.Writer) {
+	console.Row(w, "CHECK", "RESULT")
+	for _, c := range o.Checks {
+		console.Row(w, c.Check, cmp.Or(c.Problem, c.Advice, "ok"))
+	}
+}
+
+func (a *app) eventDelete() *cobra.Command {
+	return &cobra.Command{
+		Use:     "delete EVENT",
+		Short:   "Delete a draft that was never opened; its name becomes available",
+		Example: "  holdfast event delete hamlet-2027-03-12",
+		Args:    cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c, ref, err := a.ConnectEventRef(cmd.Context(), args[0])
+			if err == nil {
+				err = c.DeleteEvent(cmd.Context(), ref)
+			}
+			if err != nil {
+				return err
+			}
+			return a.Print(deletedOutput{Deleted: ref.ID.String(), Name: ref.Name})
+		},
+	}
+}
+
+type deletedOutput struct {
+	Deleted string `json:"deleted"`
+	Name    string `json:"name"`
+}
+
+func (o deletedOutput) Table(w io.Writer) {
+	console.Row(w, "DELETED", "NAME")
+	console.Row(w, o.Deleted, o.Name)
+}

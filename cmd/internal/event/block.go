@@ -1,0 +1,78 @@
+package event
+
+import (
+	"context"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/internal/cli"
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+func (a *app) eventBlock(verb, short string, change func(*client.Client, context.Context, client.EventRef, ...holdfast.SeatIndex) error) *cobra.Command {
+	return &cobra.Command{
+		Use:     verb + " EVENT SEAT...",
+		Short:   short,
+		Example: "  holdfast event " + verb + " harbour-arena-last-night 104/A/10 104/A/11\n  holdfast event " + verb + " harbour-arena-last-night 104/B    # a whole row",
+		Args:    cobra.MinimumNArgs(2),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c, e, err := a.ConnectEvent(cmd.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			a.Layout = e.Layout
+			seats, err := cli.ParseSeats(cmd, &e, args[1:])
+			if err != nil {
+				return err
+			}
+			if err := change(c, cmd.Context(), e.EventRef, seats...); err != nil {
+				return err
+			}
+			if e, err = c.Event(cmd.Context(), e.EventRef); err != nil {
+				return err
+			}
+			return a.Print(blockOutput{Event: e.ID.String(), Name: e.Name, Changed: len(seats), Blocked: e.Total.Blocked, Free: e.Total.Free})
+		},
+	}
+}
+
+func (a *app) eventAllocate() *cobra.Command {
+	var to string
+	var cmd *cobra.Command
+	cmd = a.eventBlock("allocate", "Move seats that no buyer has into another allocation: all of them or none",
+		func(c *client.Client, ctx context.Context, event client.EventRef, seats ...holdfast.SeatIndex) error {
+			e, err := c.Event(ctx, event)
+			if err != nil {
+				return err
+			}
+			name := func(i int) string { return e.Spec.AllocationName(holdfast.AllocationIndex(i)) }
+			at, err := cli.FindName(cmd, "allocation", to, 1+len(e.Spec.Allocations), name)
+			if err != nil {
+				return err
+			}
+			return c.Allocate(ctx, event, holdfast.AllocationIndex(at), seats...)
+		})
+	cmd.Long = cmd.Short + `.
+This changes the event's description. Copy the allocations from "event show -o yaml" into the event's file, because the
+next "event apply" would move the seats back.`
+	cmd.Example = "  holdfast event allocate harbour-arena-last-night 104/B 104/A/10 --to sponsor"
+	cmd.Flags().StringVar(&to, "to", "", "name of the allocation, or public")
+	_ = cmd.MarkFlagRequired("to") // cannot fail: the flag exists
+	return cmd
+}
+
+type blockOutput struct {
+	Event   string `json:"event"`
+	Name    string `json:"name"`
+	Changed int    `json:"changed"`
+	Blocked int    `json:"blocked"` // total number of blocked seats after the change
+	Free    int    `json:"free"`
+}
+
+func (o blockOutput) Table(w io.Writer) {
+	console.Row(w, "EVENT", "NAME", "CHANGED", "BLOCKED", "FREE")
+	console.Row(w, o.Event, o.Name, o.Changed, o.Blocked, o.Free)
+}

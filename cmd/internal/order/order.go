@@ -1,0 +1,272 @@
+// Package order has the commands of "holdfast order", which find, change and refund orders.
+package order
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"net/url"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/login"
+	"github.com/holdfast-db/holdfast/cmd/internal/cli"
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/frontend/orderdesk"
+	"github.com/holdfast-db/holdfast/internal/frontend/person"
+	"github.com/holdfast-db/holdfast/internal/frontend/sheet"
+)
+
+type app struct{ *cli.App }
+
+// Command returns the "holdfast order" command with its subcommands.
+func Command(shared *cli.App) *cobra.Command {
+	a := &app{shared}
+	c := &cobra.Command{Use: "order", Short: "Find, change and refund orders, and sell by invoice"}
+	c.AddCommand(a.orderShow(), a.orderList(), a.orderFind(), a.orderRefund(), a.orderInvoice(), a.orderResend(), a.orderChange(),
+		a.orderTickets())
+	return c
+}
+
+// orderRun holds the state of one invocation of an order subcommand.
+type orderRun struct {
+	orderdesk.Desk
+	a   *app
+	cmd *cobra.Command
+	id  holdfast.OrderID // set for commands that take an ORDER argument
+	// session is set if the user signed in with "holdfast login". Requests that involve buyers' personal data then go
+	// through the frontend, which has the keys to decrypt it.
+	session *cli.SavedSession
+}
+
+// orderDesk turns c into a subcommand of "holdfast order". When the subcommand is executed, it connects to the cluster,
+// loads the event named by the first argument, and calls run.
+func (a *app) orderDesk(c *cobra.Command, run func(r *orderRun, args []string) error) *cobra.Command {
+	keys := c.Flags().String("master-keys-file", os.Getenv(cli.MasterKeysEnv),
+		"file with the master keys, for names and addresses; also from "+cli.MasterKeysEnv+"; not needed after holdfast login")
+	c.Annotations = map[string]string{console.SupportsSheets: "yes"}
+	c.RunE = func(cmd *cobra.Command, args []string) (err error) {
+		r := &orderRun{a: a, cmd: cmd}
+		if err := a.CheckBinaryOutput(cmd); err != nil {
+			return err
+		}
+		if strings.Contains(cmd.Use, " ORDER") {
+			if r.id, err = holdfast.ParseOrderID(args[1]); err != nil {
+				return err
+			}
+		}
+		cluster, e, err := a.ConnectEvent(cmd.Context(), args[0])
+		if err != nil {
+			return err
+		}
+		r.StaffClient, r.DataClient, r.Event, a.Layout = cluster, cluster, &e, e.Layout
+		if r.session, err = a.Session(); err != nil {
+			return err
+		}
+		if r.session == nil && *keys != "" {
+			masters, err := person.ReadMasterKeys(*keys)
+			if err != nil {
+				return err
+			}
+			r.Vault = person.NewVault(masters, r.StaffClient)
+		}
+		return run(r, args)
+	}
+	return c
+}
+
+// postToDashboard posts a form to the frontend's dashboard and copies the response to out.
+func (r *orderRun) postToDashboard(out io.Writer, path string, form url.Values) error {
+	answer, err := login.Site{URL: r.session.Site}.Orders(r.cmd.Context(), r.session.Session, r.Event.Name, path, form)
+	if err != nil {
+		return err
+	}
+	defer answer.Close()
+	_, err = io.Copy(out, answer)
+	return err
+}
+
+func (r *orderRun) wantsSheet() bool { return r.a.Format == sheet.CSV || r.a.Format == sheet.XLSX }
+
+// printOrder fetches the order and prints it. page is the URL of the buyer's order page, or "" to omit it.
+func (r *orderRun) printOrder(page string) error {
+	if r.wantsSheet() {
+		return r.printOrders(r.id.String(), "")
+	}
+	o, err := r.Order(r.cmd.Context(), r.id)
+	if err != nil {
+		return err
+	}
+	if r.session != nil {
+		// Ask the frontend for the buyer's details. If that fails, print the order without them.
+		for found := range r.findViaDashboard(r.id.String()) {
+			o.Person = found.Person
+		}
+	}
+	out := newOrderOutput(o.Order, r.Event.Layout)
+	out.Name, out.Mail, out.Page = o.Person.Name, o.Person.Mail, page
+	return r.a.Print(out)
+}
+
+func (a *app) orderShow() *cobra.Command {
+	c := &cobra.Command{
+		Use:     "show EVENT ORDER",
+		Short:   "Show an order with its buyer, and with --secret-file the link to its page",
+		Example: `  holdfast order show evt_1 ord_0000018b0a5e4f1c9d2a6b3c8e7f0011`,
+		Args:    cobra.ExactArgs(2),
+	}
+	link := newLinkFlags(c)
+	return a.orderDesk(c, func(r *orderRun, _ []string) error {
+		if !link.given() {
+			return r.printOrder("")
+		}
+		secrets, err := link.secrets()
+		if err != nil {
+			return err
+		}
+		o, err := r.StaffClient.GetOrder(c.Context(), r.Event.EventRef, r.id)
+		if err != nil {
+			return err
+		}
+		return r.printOrder(link.page(secrets, r.Event.ID, r.id, o.TicketVersion))
+	})
+}
+
+type orderOutput struct {
+	Order   string           `json:"order"`
+	Event   string           `json:"event"`
+	Buyer   string           `json:"buyer"`
+	Name    string           `json:"name,omitempty"`
+	Mail    string           `json:"mail,omitempty"`
+	Page    string           `json:"page,omitempty"`
+	Seats   []console.Seat   `json:"seats"`
+	Amount  holdfast.Money   `json:"amount"`
+	Kind    string           `json:"kind"`
+	Payment string           `json:"payment,omitempty"`
+	Attempt holdfast.Attempt `json:"attempt,omitempty"`
+	SoldAt  string           `json:"sold_at"`
+	Shard   holdfast.ShardID `json:"shard"`
+	Index   uint64           `json:"index"`
+
+	State            string           `json:"state"`
+	LineItems        []lineItemOutput `json:"lines,omitempty"`
+	Refunded         []console.Seat   `json:"refunded,omitempty"` // refunded seats
+	CapturedMinor    int64            `json:"captured_minor"`
+	OwedMinor        int64            `json:"owed_minor"`
+	RefundedMinor    int64            `json:"refunded_minor"`
+	ChargedBackMinor int64            `json:"charged_back_minor"`
+	Disputed         bool             `json:"disputed"`
+	Contact          string           `json:"contact,omitempty"`
+
+	FailedRefunds []failedRefundOutput `json:"failed_refunds,omitempty"` // their amounts count towards OwedMinor
+	ManualRefunds []manualRefundOutput `json:"manual_refunds,omitempty"` // their amounts count towards RefundedMinor
+
+	Promo string `json:"promo,omitempty"`
+}
+
+type lineItemOutput struct {
+	Kind        string `json:"kind"`
+	AmountMinor int64  `json:"amount_minor"`
+}
+
+type failedRefundOutput struct {
+	Effect      string `json:"effect"`
+	AmountMinor int64  `json:"amount_minor"`
+	Code        string `json:"code,omitempty"`
+}
+
+// manualRefundOutput is a refund that the organizer paid outside the provider, for example by bank transfer.
+type manualRefundOutput struct {
+	At          string `json:"at"`
+	AmountMinor int64  `json:"amount_minor"`
+	Author      string `json:"author,omitempty"`
+	Reference   string `json:"reference"`
+}
+
+var saleKindNames = map[command.SaleKind]string{command.SoldByPayment: "paid", command.SoldWithoutCharge: "free", command.SoldByInvoice: "invoiced"}
+
+func newOrderOutput(o client.Order, layout *command.Layout) orderOutput {
+	out := orderOutput{Order: o.ID.String(), Event: o.Event.ID.String(), Buyer: o.Buyer.String(), Seats: console.PricedSeatsOf(layout, o.Seats, o.Prices), Amount: o.Amount,
+		Kind: saleKindNames[o.SaleKind], Payment: o.Payment, Attempt: o.Attempt, SoldAt: o.SoldAt.UTC().Format(console.TimeLayout), Shard: o.LogPosition.Shard, Index: o.LogPosition.Index,
+		State: o.State.String(), CapturedMinor: o.CapturedMinor, OwedMinor: o.OwedMinor, RefundedMinor: o.RefundedMinor, ChargedBackMinor: o.ChargedBackMinor,
+		Disputed: o.Disputed}
+	for _, l := range o.LineItems {
+		out.LineItems = append(out.LineItems, lineItemOutput{l.Kind.String(), l.AmountMinor})
+	}
+	for _, r := range o.FailedRefunds {
+		out.FailedRefunds = append(out.FailedRefunds, failedRefundOutput{r.Effect.String(), r.AmountMinor, r.Code})
+	}
+	for _, r := range o.ManualRefunds {
+		out.ManualRefunds = append(out.ManualRefunds, manualRefundOutput{r.At.UTC().Format(console.TimeLayout), r.AmountMinor, r.Author, r.Reference})
+	}
+	if len(o.Refunded) > 0 {
+		out.Refunded = console.SeatsOf(layout, o.Refunded)
+	}
+	if o.MailHash != (holdfast.MailHash{}) {
+		out.Contact = o.MailHash.String()
+	}
+	if o.Promo != (holdfast.PromoCode{}) {
+		out.Promo = o.Promo.String()
+	}
+	return out
+}
+
+func (o orderOutput) Table(w io.Writer) {
+	money := func(name string, amount int64) {
+		if amount != 0 {
+			console.Row(w, name, console.Minor(amount, o.Amount.Currency))
+		}
+	}
+	console.Row(w, "order", o.Order)
+	console.Row(w, "event", o.Event)
+	console.Row(w, "buyer", o.Buyer)
+	for _, row := range [][2]string{{"name", o.Name}, {"mail", o.Mail}, {"page", o.Page}} {
+		if row[1] != "" {
+			console.Row(w, row[0], row[1])
+		}
+	}
+	state := o.State
+	if o.Disputed {
+		state += ", disputed: the ticket is suspended"
+	}
+	if len(o.FailedRefunds) > 0 {
+		state += ", but a refund failed: the buyer does not have the money"
+	}
+	console.Row(w, "state", state)
+	console.Row(w, "amount", console.Money(o.Amount))
+	for _, l := range o.LineItems {
+		console.Row(w, "  "+strings.ReplaceAll(l.Kind, "_", " "), console.Minor(l.AmountMinor, o.Amount.Currency))
+	}
+	console.Row(w, "sold by", o.Kind)
+	if o.Payment != "" {
+		console.Row(w, "payment", o.Payment)
+	}
+	money("captured", o.CapturedMinor)
+	money("refund pending", o.OwedMinor)
+	for _, r := range o.FailedRefunds {
+		console.Row(w, "refund failed", fmt.Sprintf("%s, %s: %s", console.Minor(r.AmountMinor, o.Amount.Currency), r.Effect, cmp.Or(r.Code, "not tried yet")))
+	}
+	money("refunded", o.RefundedMinor)
+	for _, r := range o.ManualRefunds {
+		by := ""
+		if r.Author != "" {
+			by = " by " + r.Author
+		}
+		console.Row(w, "  by other means", fmt.Sprintf("%s, recorded at %s%s: %s", console.Minor(r.AmountMinor, o.Amount.Currency), r.At, by, r.Reference))
+	}
+	money("charged back", o.ChargedBackMinor)
+	console.Row(w, "sold at", o.SoldAt)
+	for _, s := range o.Seats {
+		if slices.ContainsFunc(o.Refunded, func(r console.Seat) bool { return r.Seat == s.Seat }) {
+			console.Row(w, "seat", s.String()+", refunded")
+			continue
+		}
+		console.Row(w, "seat", s)
+	}
+}

@@ -1,0 +1,444 @@
+// Package payments implements the "holdfast payments" commands, which reconcile payments, and list and retry effects.
+// An effect is work outside the cluster, such as a capture or refund. The package also defines the flags that select
+// the payment provider.
+package payments
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/internal/cli"
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/suggest"
+)
+
+type app struct{ *cli.App }
+
+// Command returns the "holdfast payments" command with its subcommands.
+func Command(shared *cli.App) *cobra.Command {
+	a := &app{shared}
+	c := &cobra.Command{Use: "payments", Short: "Show and repeat payment work, compare it with the provider"}
+	c.AddCommand(a.paymentsStatus(), a.paymentsEffects(), a.paymentsRetry(), a.paymentsMarkRefunded(), a.paymentsReconcile(), a.paymentsResume(), a.paymentsSandbox())
+	return c
+}
+
+func (a *app) paymentsStatus() *cobra.Command {
+	return &cobra.Command{
+		Use:   "status [EVENT…]",
+		Short: "Show pending and failed payment work, and the money of each event",
+		Long: `Show pending and dead-lettered payment work by kind, and the money of each event, for all events or the given ones.
+Exit code 3: some work is dead-lettered. It is not tried again before "payments retry"; a refund can also be returned by
+other means, and then be completed with "payments mark-refunded".`,
+		Example: `  holdfast payments status
+  holdfast payments status harbour-arena-last-night -o json`,
+		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, args []string) error {
+			events, err := resolveEvents(cmd, c, args)
+			if err != nil {
+				return err
+			}
+			out, err := countEffects(cmd, c, events)
+			if err != nil {
+				return err
+			}
+			if err := a.Print(out); err != nil {
+				return err
+			}
+			for _, e := range out.Effects {
+				if e.DeadLettered > 0 {
+					return &console.CheckFailed{Message: `some payment work is dead-lettered: see "payments effects --dead-lettered", remove the cause, then run "payments retry"; "payments mark-refunded" completes a refund whose money you returned by other means; "order mail" sends a receipt to another address`}
+				}
+			}
+			return nil
+		}),
+	}
+}
+
+// resolveEvents finds events by name. Without names it returns all events.
+func resolveEvents(cmd *cobra.Command, c *client.Client, names []string) (events []client.EventRef, err error) {
+	if len(names) == 0 {
+		all, err := c.Events(cmd.Context())
+		for _, e := range all {
+			events = append(events, e.EventRef)
+		}
+		return events, err
+	}
+	for _, name := range names {
+		e, err := c.Locate(cmd.Context(), cli.ParseEventRef(name))
+		if err != nil {
+			return nil, err
+		}
+		events = append(events, e)
+	}
+	return events, nil
+}
+
+// distinctShards returns the shards of the events, each once.
+func distinctShards(events []client.EventRef) (shards []holdfast.ShardID) {
+	for _, e := range events {
+		if !slices.Contains(shards, e.Shard) {
+			shards = append(shards, e.Shard)
+		}
+	}
+	slices.Sort(shards)
+	return shards
+}
+
+func countEffects(cmd *cobra.Command, c *client.Client, events []client.EventRef) (out paymentsStatusOutput, err error) {
+	byKind := map[holdfast.EffectKind]*effectCounts{}
+	for _, shard := range distinctShards(events) {
+		for e, err := range c.Effects(cmd.Context(), shard) {
+			if err != nil {
+				return out, err
+			}
+			if !slices.ContainsFunc(events, func(ref client.EventRef) bool { return ref.ID == e.Event.ID }) {
+				continue
+			}
+			n := byKind[e.Kind]
+			if n == nil {
+				n = &effectCounts{Kind: e.Kind.String()}
+				byKind[e.Kind] = n
+			}
+			n.add(e)
+		}
+	}
+	out.Effects = []effectCounts{}
+	for kind := holdfast.EffectCheckStatus; kind <= holdfast.EffectNotify; kind++ {
+		if n := byKind[kind]; n != nil {
+			out.Effects = append(out.Effects, *n)
+		}
+	}
+	out.Events = []ledgerOutput{}
+	for _, event := range events {
+		book, err := c.Payments(cmd.Context(), event)
+		if err != nil {
+			return out, err
+		}
+		if len(book.Payments) > 0 {
+			out.Events = append(out.Events, newLedgerOutput(event, book.Ledger, len(book.Payments)))
+		}
+	}
+	return out, nil
+}
+
+type paymentsStatusOutput struct {
+	Effects []effectCounts `json:"effects"`
+	Events  []ledgerOutput `json:"events"`
+}
+
+type effectCounts struct {
+	Kind         string `json:"kind"`
+	Pending      int    `json:"pending"`
+	Retrying     int    `json:"retrying"` // pending effects that have been tried at least once
+	DeadLettered int    `json:"dead_lettered"`
+	TriesMax     int    `json:"tries_max"`
+}
+
+func (n *effectCounts) add(e client.Effect) {
+	n.TriesMax = max(n.TriesMax, e.Tries)
+	switch {
+	case e.DeadLettered:
+		n.DeadLettered++
+	case e.Tries > 0:
+		n.Retrying++
+		n.Pending++
+	default:
+		n.Pending++
+	}
+}
+
+type ledgerOutput struct {
+	Event            string            `json:"event"`
+	Name             string            `json:"name,omitempty"`
+	Payments         int               `json:"payments"`
+	Currency         holdfast.Currency `json:"currency"`
+	CapturedMinor    int64             `json:"captured_minor"`
+	CapturingMinor   int64             `json:"capturing_minor"`
+	NetSalesMinor    int64             `json:"net_sales_minor"`
+	KeptMinor        int64             `json:"kept_minor"`
+	OwedMinor        int64             `json:"owed_minor"`
+	RefundedMinor    int64             `json:"refunded_minor"`
+	ChargedBackMinor int64             `json:"charged_back_minor"`
+}
+
+func newLedgerOutput(event client.EventRef, l client.Ledger, payments int) ledgerOutput {
+	return ledgerOutput{Event: event.ID.String(), Name: event.Name, Payments: payments, Currency: l.Currency, CapturedMinor: l.Captured, CapturingMinor: l.Capturing, NetSalesMinor: l.NetSales,
+		KeptMinor: l.RetainedFees, OwedMinor: l.Owed, RefundedMinor: l.Refunded, ChargedBackMinor: l.ChargedBack}
+}
+
+func (o paymentsStatusOutput) Table(w io.Writer) {
+	if len(o.Effects) == 0 {
+		console.Row(w, "no payment work is pending")
+	} else {
+		console.Row(w, "EFFECT", "PENDING", "RETRYING", "DEAD-LETTERED", "TRIES")
+		for _, e := range o.Effects {
+			console.Row(w, e.Kind, e.Pending, e.Retrying, e.DeadLettered, e.TriesMax)
+		}
+	}
+	if len(o.Events) > 0 {
+		console.Row(w)
+		console.Row(w, "EVENT", "PAYMENTS", "CAPTURED", "TO CAPTURE", "NET SALES", "FEES KEPT", "REFUND PENDING", "REFUNDED", "CHARGED BACK")
+	}
+	for _, e := range o.Events {
+		console.Row(w, cmp.Or(e.Name, e.Event), e.Payments, console.Minor(e.CapturedMinor, e.Currency), console.Minor(e.CapturingMinor, e.Currency), console.Minor(e.NetSalesMinor, e.Currency), console.Minor(e.KeptMinor, e.Currency),
+			console.Minor(e.OwedMinor, e.Currency), console.Minor(e.RefundedMinor, e.Currency), console.Minor(e.ChargedBackMinor, e.Currency))
+	}
+}
+
+func (a *app) paymentsEffects() *cobra.Command {
+	var deadLettered bool
+	var kind string
+	c := &cobra.Command{
+		Use:   "effects [EVENT…]",
+		Short: "List pending payment work: captures, voids, refunds, receipts, notifications",
+		Example: `  holdfast payments effects --dead-lettered
+  holdfast payments effects harbour-arena-last-night --kind capture -o json`,
+		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, args []string) error {
+			if err := checkEffectKind(cmd, kind); err != nil {
+				return err
+			}
+			events, err := resolveEvents(cmd, c, args)
+			if err != nil {
+				return err
+			}
+			out := effectListOutput{Items: []effectOutput{}}
+			for _, shard := range distinctShards(events) {
+				for e, err := range c.Effects(cmd.Context(), shard) {
+					if err != nil {
+						return err
+					}
+					named := slices.ContainsFunc(events, func(ref client.EventRef) bool { return ref.ID == e.Event.ID })
+					if named && (!deadLettered || e.DeadLettered) && (kind == "" || e.Kind.String() == kind) {
+						out.Items = append(out.Items, newEffectOutput(e))
+					}
+				}
+			}
+			return a.Print(out)
+		}),
+	}
+	c.Flags().BoolVar(&deadLettered, "dead-lettered", false, "only work that failed for good")
+	c.Flags().StringVar(&kind, "kind", "", "only this kind: check_status, capture, void, refund, receipt or notify")
+	return c
+}
+
+func checkEffectKind(cmd *cobra.Command, kind string) error {
+	var names []string
+	for k := holdfast.EffectCheckStatus; k <= holdfast.EffectNotify; k++ {
+		names = append(names, k.String())
+	}
+	if kind != "" && !slices.Contains(names, kind) {
+		return console.Usage(cmd, "--kind: there is no kind %q%s", kind, suggest.DidYouMean(kind, names))
+	}
+	return nil
+}
+
+type effectListOutput struct {
+	Items []effectOutput `json:"items"`
+}
+
+type effectOutput struct {
+	Effect  string           `json:"effect"`
+	Event   string           `json:"event"`
+	Shard   holdfast.ShardID `json:"shard"`
+	Kind    string           `json:"kind"`
+	State   string           `json:"state"`
+	Hold    string           `json:"hold"`
+	Attempt holdfast.Attempt `json:"attempt,omitempty"`
+	Payment string           `json:"payment,omitempty"`
+	Amount  *holdfast.Money  `json:"amount,omitempty"`
+	Reason  string           `json:"reason,omitempty"`
+	Tries   int              `json:"tries"`
+	Code    string           `json:"code,omitempty"`
+	Latest  string           `json:"latest,omitempty"`
+}
+
+func newEffectOutput(e client.Effect) effectOutput {
+	out := effectOutput{Effect: e.ID.String(), Event: e.Event.ID.String(), Shard: e.Event.Shard, Kind: e.Kind.String(), State: holdfast.EffectPending.String(),
+		Hold: e.Hold.String(), Attempt: e.Attempt, Payment: e.Payment, Tries: e.Tries, Code: e.Code}
+	if e.DeadLettered {
+		out.State = holdfast.EffectDeadLettered.String()
+	}
+	if e.Amount.AmountMinor != 0 {
+		out.Amount = &e.Amount
+	}
+	if e.Reason != 0 {
+		out.Reason = e.Reason.String()
+	}
+	if !e.Deadline.IsZero() {
+		out.Latest = e.Deadline.UTC().Format(console.TimeLayout)
+	}
+	return out
+}
+
+func (o effectListOutput) Table(w io.Writer) {
+	console.Row(w, "EFFECT", "EVENT", "KIND", "STATE", "HOLD", "PAYMENT", "AMOUNT", "TRIES", "LAST")
+	for _, e := range o.Items {
+		amount := ""
+		if e.Amount != nil {
+			amount = console.Money(*e.Amount)
+		}
+		console.Row(w, e.Effect, e.Event, e.Kind, e.State, e.Hold, e.Payment, amount, e.Tries, e.Code)
+	}
+}
+
+func (a *app) paymentsRetry() *cobra.Command {
+	var all bool
+	c := &cobra.Command{
+		Use:   "retry EVENT [EFFECT…]",
+		Short: "Retry dead-lettered payment work: the given effects, or all with --all",
+		Example: `  holdfast payments retry harbour-arena-last-night eff_712
+  holdfast payments retry harbour-arena-last-night --all`,
+		Args: cobra.MinimumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if all == (len(args) > 1) {
+				return console.Usage(cmd, "give effects or --all")
+			}
+			c, event, err := a.ConnectEventRef(cmd.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			ids, err := parseEffects(cmd, c, event, args[1:])
+			if err != nil {
+				return err
+			}
+			out := retriedOutput{Event: event.ID.String(), Effects: []string{}}
+			for _, id := range ids {
+				if err := c.RetryEffect(cmd.Context(), event, id); err != nil {
+					return err
+				}
+				out.Effects = append(out.Effects, id.String())
+			}
+			return a.Print(out)
+		},
+	}
+	c.Flags().BoolVar(&all, "all", false, "all dead-lettered effects of the event")
+	return c
+}
+
+func (a *app) paymentsMarkRefunded() *cobra.Command {
+	var reference string
+	c := &cobra.Command{
+		Use:   "mark-refunded EVENT EFFECT --reference TEXT",
+		Short: "Record that you returned the money of a failed refund by other means, such as a bank transfer",
+		Long: `Record that you returned the money of a failed refund by other means, such as a bank transfer: the buyer's card may be
+closed. Nothing is paid by this command. The order then shows the amount, the time, your name and the reference, and the
+failed refund is no longer an alarm. "order show" prints the effect.
+
+First look at the payment provider whether the refund was made after all, so that the buyer does not get the money twice.`,
+		Example: `  holdfast payments mark-refunded harbour-arena-last-night eff_712 --reference "SEPA 2026-12-22/0047"`,
+		Args:    cobra.ExactArgs(2),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if reference = strings.TrimSpace(reference); reference == "" || len(reference) > command.ReferenceBytesMax {
+				return console.Usage(cmd, "--reference: give the reference of the transfer, at most %d bytes", command.ReferenceBytesMax)
+			}
+			id, err := holdfast.ParseEffectID(args[1])
+			if err != nil {
+				return err
+			}
+			c, event, err := a.ConnectEventRef(cmd.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			if err := c.MarkRefunded(cmd.Context(), event, id, reference); err != nil {
+				return err
+			}
+			return a.Print(markedRefundedOutput{Event: event.ID.String(), Effect: id.String(), Reference: reference})
+		},
+	}
+	c.Flags().StringVar(&reference, "reference", "", "reference of the transfer, for the buyer's questions; no account numbers")
+	return c
+}
+
+type markedRefundedOutput struct {
+	Event     string `json:"event"`
+	Effect    string `json:"effect"`
+	Reference string `json:"reference"`
+}
+
+func (o markedRefundedOutput) Table(w io.Writer) {
+	console.Row(w, o.Effect, "is completed: the money was returned by other means, "+o.Reference)
+}
+
+// parseEffects parses args as ids of effects. If args is empty, it returns the ids of the event's effects that have
+// failed permanently (dead-lettered).
+func parseEffects(cmd *cobra.Command, c *client.Client, event client.EventRef, args []string) (ids []holdfast.EffectID, err error) {
+	for _, arg := range args {
+		id, err := holdfast.ParseEffectID(arg)
+		if err != nil {
+			return nil, err
+		}
+		ids = append(ids, id)
+	}
+	if len(args) > 0 {
+		return ids, nil
+	}
+	for e, err := range c.Effects(cmd.Context(), event.Shard) {
+		if err != nil {
+			return nil, err
+		}
+		if e.DeadLettered && e.Event.ID == event.ID {
+			ids = append(ids, e.ID)
+		}
+	}
+	return ids, nil
+}
+
+type retriedOutput struct {
+	Event   string   `json:"event"`
+	Effects []string `json:"effects"`
+}
+
+func (o retriedOutput) Table(w io.Writer) {
+	if len(o.Effects) == 0 {
+		console.Row(w, "nothing is dead-lettered")
+	}
+	for _, e := range o.Effects {
+		console.Row(w, e, "will be tried again")
+	}
+}
+
+func (a *app) paymentsResume() *cobra.Command {
+	var restoreEpoch uint32
+	c := &cobra.Command{
+		Use:   "resume EVENT --restore-epoch N",
+		Short: "Allow payments again after a restore and reconciliation",
+		Long: `Allow payments in the shard of an event again. A restore from a backup starts a new restore epoch: older payment work is
+dead-lettered and no payment can begin, because the backup does not know what happened after it. First reconcile every
+event of the shard and repair the differences, then resume, then retry the dead-lettered work.`,
+		Example: `  holdfast payments reconcile harbour-arena-last-night --payments stripe --repair
+  holdfast payments resume harbour-arena-last-night --restore-epoch 2
+  holdfast payments retry harbour-arena-last-night --all`,
+		Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if restoreEpoch == 0 {
+				return console.Usage(cmd, `--restore-epoch: give the epoch that "payments reconcile" has printed`)
+			}
+			c, event, err := a.ConnectEventRef(cmd.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			if err := c.SetRestoreEpoch(cmd.Context(), event.Shard, holdfast.RestoreEpoch(restoreEpoch), true); err != nil {
+				return err
+			}
+			return a.Print(resumedOutput{Shard: event.Shard, RestoreEpoch: restoreEpoch})
+		},
+	}
+	c.Flags().Uint32Var(&restoreEpoch, "restore-epoch", 0, "the shard's restore epoch when it was reconciled; refused if it has been restored again since")
+	return c
+}
+
+type resumedOutput struct {
+	Shard        holdfast.ShardID `json:"shard"`
+	RestoreEpoch uint32           `json:"restore_epoch"`
+}
+
+func (o resumedOutput) Table(w io.Writer) {
+	console.Row(w, fmt.Sprintf("shard %d accepts payments again, in restore epoch %d", o.Shard, o.RestoreEpoch))
+}

@@ -1,0 +1,216 @@
+package payments
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/internal/frontend/reload"
+	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
+	"github.com/holdfast-db/holdfast/internal/payment/stripe"
+)
+
+// ProviderFlags select the payment provider. Secret keys come from files or the environment, because other users of the
+// machine could see a flag's value in the process list.
+type ProviderFlags struct {
+	Name            string
+	SandboxURL      string
+	keyFile         string
+	webhookFile     string
+	allowSlow       bool
+	methodNames     []string
+	Methods         payment.Methods // ParseMethods sets this from methodNames
+	readsPerSecond  uint32
+	writesPerSecond uint32
+}
+
+// Names of the payment providers, and of the environment variables that hold Stripe's secrets.
+const (
+	providerStripe  = "stripe"
+	ProviderSandbox = "sandbox"
+
+	StripeKeyEnv      = "HOLDFAST_STRIPE_KEY"
+	StripeWebhookEnv  = "HOLDFAST_STRIPE_WEBHOOK_SECRET"
+	SandboxURLDefault = "http://127.0.0.1:7480"
+)
+
+func (f *ProviderFlags) Add(c *cobra.Command) {
+	c.Flags().StringVar(&f.Name, "payments", "", "payment provider: stripe or sandbox; required")
+	c.Flags().StringVar(&f.SandboxURL, "sandbox", SandboxURLDefault, "with --payments sandbox: address of the sandbox")
+	c.Flags().StringVar(&f.keyFile, "payments-key-file", "", "file with the provider's secret key; default: environment variable "+StripeKeyEnv)
+	c.Flags().StringVar(&f.webhookFile, "payments-webhook-file", "", "file with the secrets of the provider's webhooks, one on each line; default: environment variable "+StripeWebhookEnv)
+	c.Flags().Uint32Var(&f.readsPerSecond, "payments-reads", 80, "the provider's rate limit for reads per second, for the whole cluster")
+	c.Flags().Uint32Var(&f.writesPerSecond, "payments-writes", 80, "the provider's rate limit for writes per second, for the whole cluster")
+}
+
+// AddMethods adds the --payment-methods flag, for commands that create payments.
+func (f *ProviderFlags) AddMethods(c *cobra.Command) {
+	c.Flags().StringSliceVar(&f.methodNames, "payment-methods", []string{"card"},
+		"payment methods that buyers are offered, by Stripe's names, such as card,link,ideal; docs/providers.md lists them")
+	c.Flags().BoolVar(&f.allowSlow, "allow-slow-payments", false,
+		"allow direct debits in --payment-methods; their seats are kept for days, until the bank answers")
+}
+
+// ParseMethods validates --payment-methods and stores the result in f.Methods.
+func (f *ProviderFlags) ParseMethods(cmd *cobra.Command) (err error) {
+	if f.Methods, err = payment.ParseMethods(f.methodNames); err != nil {
+		return console.Usage(cmd, "--payment-methods: %v", err)
+	}
+	if slow := f.Methods.FirstSlow(); slow != "" && !f.allowSlow {
+		return console.Usage(cmd, "--payment-methods: %s confirms a payment only after days, and its seats are kept that long: "+
+			"remove it, or add --allow-slow-payments", slow)
+	}
+	return nil
+}
+
+// Limits returns the rate limits for calls to the payment provider. They apply to all frontends together.
+func (f *ProviderFlags) Limits() payment.RateLimits {
+	return payment.RateLimits{ReadsPerSecond: f.readsPerSecond, WritesPerSecond: f.writesPerSecond}
+}
+
+// CheckNoSecretKey validates the flags of a frontend that forwards payments to other frontends. It returns an error if
+// this frontend was given the payment provider's secret key.
+func (f *ProviderFlags) CheckNoSecretKey(cmd *cobra.Command) error {
+	switch {
+	case f.Name != providerStripe && f.Name != ProviderSandbox:
+		return console.Usage(cmd, "--payments is required: stripe or sandbox")
+	case f.keyFile != "" || os.Getenv(StripeKeyEnv) != "":
+		return console.Usage(cmd, "--settlement: a frontend that delegates payments must not have the provider's secret key; remove --payments-key-file and %s", StripeKeyEnv)
+	}
+	return nil
+}
+
+// providerKeys holds the API key and the webhook secrets for the account at the payment provider.
+type providerKeys struct {
+	key      payment.Secret
+	webhooks []payment.Secret
+}
+
+// openKeys loads the provider's API key and, if webhooks is true, its webhook secrets. The result is reloaded whenever
+// their files change.
+func (f *ProviderFlags) openKeys(webhooks bool, log *slog.Logger) (*reload.Value[providerKeys], error) {
+	read := func(last *providerKeys) (*providerKeys, error) {
+		var next providerKeys
+		var err error
+		if next.key, err = payment.ReadSecret(f.keyFile, StripeKeyEnv); err != nil {
+			return nil, fmt.Errorf("the provider's secret key: %w", err)
+		}
+		if webhooks {
+			if next.webhooks, err = payment.ReadSecrets(f.webhookFile, StripeWebhookEnv); err != nil {
+				return nil, fmt.Errorf("the secret of the webhooks: %w", err)
+			}
+		}
+		if last != nil && !stripe.SameMode(last.key, next.key) {
+			return nil, errors.New("the provider's secret key is of another mode (live or test)")
+		}
+		return &next, nil
+	}
+	files := slices.DeleteFunc([]string{f.keyFile, f.webhookFile}, func(file string) bool { return file == "" })
+	return reload.New(log, read, files...)
+}
+
+// Open creates a client for the selected provider. If webhooks is true, it also loads the secrets that verify webhooks.
+func (f *ProviderFlags) Open(cmd *cobra.Command, webhooks bool, log *slog.Logger) (payment.Provider, error) {
+	cfg := stripe.Config{Methods: f.Methods}
+	switch f.Name {
+	case providerStripe:
+	case ProviderSandbox:
+		cfg.BaseURL = cmp.Or(f.SandboxURL, SandboxURLDefault)
+	case "":
+		return nil, console.Usage(cmd, "--payments is required: stripe or sandbox")
+	default:
+		return nil, console.Usage(cmd, "--payments is stripe or sandbox, not %q", f.Name)
+	}
+	keys, err := f.openKeys(webhooks, log)
+	if err != nil {
+		return nil, console.Usage(cmd, "%v", err)
+	}
+	cfg.APIKey = keys.Get().key
+	cfg.CurrentKeys = func() (payment.Secret, []payment.Secret) { now := keys.Get(); return now.key, now.webhooks }
+	p, err := stripe.New(cfg)
+	if err != nil {
+		return nil, console.Usage(cmd, "--payments %s: %v", f.Name, err)
+	}
+	return p, nil
+}
+
+// PublishableEnv names the environment variable that holds Stripe's publishable key, which is safe to show to browsers.
+const PublishableEnv = "HOLDFAST_STRIPE_PUBLISHABLE_KEY"
+
+func (a *app) paymentsSandbox() *cobra.Command {
+	var listen, keyFile, webhookFile, journal string
+	var webhooks []string
+	var seed uint64
+	var latency, spread time.Duration
+	var duplicates, lost uint32
+	c := &cobra.Command{
+		Use:   "sandbox",
+		Short: "Run a test payment provider with Stripe's API",
+		Long: `Run a test payment provider that speaks the part of Stripe's API that holdfast uses. It moves no money. Frontends use it
+with --payments sandbox. The keys come from the environment or from files; invent them, but they must begin with sk_test_
+and pk_test_. docs/reference/sandbox.md lists the test cards and the faults that it can simulate.`,
+		Example: `  export HOLDFAST_STRIPE_KEY=sk_test_$(openssl rand -hex 12) HOLDFAST_STRIPE_PUBLISHABLE_KEY=pk_test_$(openssl rand -hex 12)
+  export HOLDFAST_STRIPE_WEBHOOK_SECRET=whsec_$(openssl rand -hex 12)
+  holdfast payments sandbox --webhook http://127.0.0.1:8080/webhooks/stripe --journal sandbox.journal`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			cfg := sandbox.Config{Seed: seed, Journal: journal, Latency: sandbox.Latency{Mean: latency, Max: 20 * latency},
+				Webhooks: sandbox.Webhooks{Spread: spread, DuplicatesPerMille: duplicates, LostPerMille: lost}}
+			var err error
+			if cfg.SecretKey, err = payment.ReadSecret(keyFile, StripeKeyEnv); err != nil {
+				return console.Usage(cmd, "the secret key: %v", err)
+			}
+			if cfg.PublishableKey, err = payment.ReadSecret("", PublishableEnv); err != nil {
+				return console.Usage(cmd, "the publishable key: %v", err)
+			}
+			if len(webhooks) > 0 {
+				secret, err := payment.ReadSecret(webhookFile, StripeWebhookEnv)
+				if err != nil {
+					return console.Usage(cmd, "the secret of the webhooks: %v", err)
+				}
+				for _, url := range webhooks {
+					cfg.Endpoints = append(cfg.Endpoints, sandbox.Endpoint{URL: url, Secret: secret})
+				}
+			}
+			return a.runSandbox(cmd, listen, cfg)
+		},
+	}
+	c.Flags().StringVar(&listen, "listen", strings.TrimPrefix(SandboxURLDefault, "http://"), "address to listen on; loopback only, because the connection is not encrypted")
+	c.Flags().StringVar(&keyFile, "payments-key-file", "", "file with the secret key; default: environment variable "+StripeKeyEnv)
+	c.Flags().StringVar(&webhookFile, "payments-webhook-file", "", "file with the secret of the webhooks; default: environment variable "+StripeWebhookEnv)
+	c.Flags().StringArrayVar(&webhooks, "webhook", nil, "send webhooks to this URL; can be repeated")
+	c.Flags().StringVar(&journal, "journal", "", "file that keeps the payments across restarts")
+	c.Flags().Uint64Var(&seed, "seed", 1, "seed of ids, latencies and the order of webhooks")
+	c.Flags().DurationVar(&latency, "latency", 0, "mean response time")
+	c.Flags().DurationVar(&spread, "webhook-spread", 0, "delay webhooks randomly by up to this time, which also changes their order")
+	c.Flags().Uint32Var(&duplicates, "webhook-duplicates", 0, "how many of 1000 webhooks are sent twice")
+	c.Flags().Uint32Var(&lost, "webhook-lost", 0, "how many of 1000 webhooks are not sent")
+	return c
+}
+
+func (a *app) runSandbox(cmd *cobra.Command, listen string, cfg sandbox.Config) error {
+	host, _, err := net.SplitHostPort(listen)
+	if ip := net.ParseIP(host); err != nil || ip == nil || !ip.IsLoopback() {
+		return console.Usage(cmd, "--listen %s: must be a loopback address like 127.0.0.1:7480", listen)
+	}
+	l, err := net.Listen("tcp", listen)
+	if err != nil {
+		return fmt.Errorf("the sandbox cannot listen: %w", err)
+	}
+	s, err := sandbox.New(cfg)
+	if err != nil {
+		return console.Usage(cmd, "%v", err)
+	}
+	fmt.Fprintf(a.Err, "holdfast: the payment sandbox (process %d) listens on http://%s; it moves no money\n", os.Getpid(), l.Addr())
+	return s.Serve(cmd.Context(), l)
+}

@@ -1,0 +1,480 @@
+package venue
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"math"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+)
+
+// This file imports and exports the seating plans of pretix, another ticketing system. A pretix zone becomes a section,
+// a category becomes a tier, and an area (such as the stage) becomes a shape. Fields that holdfast does not use, such
+// as colours, are saved in eventfile.Plan.Pretix, so that exporting an imported plan reproduces the original.
+
+type object = map[string]any
+
+type position struct{ X, Y float64 }
+
+type pretixPlan struct {
+	Name       string
+	Categories []struct{ Name string }
+	Zones      []struct {
+		Name     string
+		Position position
+		Rows     []pretixRow
+		Areas    []pretixArea
+	}
+}
+
+type pretixRow struct {
+	Number   string `json:"row_number"`
+	Position position
+	Seats    []struct {
+		Number   string `json:"seat_number"`
+		Position position
+		Category string
+	}
+}
+
+type pretixArea struct {
+	Shape     string
+	Position  position
+	Rotation  float64
+	Polygon   struct{ Points []position }
+	Rectangle struct{ Width, Height float64 }
+	Circle    struct{ Radius float64 }
+	Ellipse   struct{ Radius position }
+	Text      any // an object, or a string in old plans
+}
+
+// planKey is the key in eventfile.Plan.Pretix for details of the whole plan. The other keys have the form SECTION,
+// SECTION/ROW or SECTION/ROW/SEAT.
+const planKey = "/"
+
+func rowKey(sec *command.Section, row *command.Row) string { return sec.Name + "/" + row.Label }
+
+// ImportPretix converts a pretix seating plan and writes it to out. pretix has no marker for wheelchair spaces and
+// companion seats, so the access map says which of its categories stand for them.
+func ImportPretix(in io.Reader, access map[string]command.SeatAccess, out *eventfile.PlanWriter) error {
+	text, err := io.ReadAll(io.LimitReader(in, eventfile.PlanBytesMax+1))
+	if err != nil {
+		return err
+	}
+	if len(text) > eventfile.PlanBytesMax {
+		return fmt.Errorf("the plan has more than %d MiB", eventfile.PlanBytesMax>>20)
+	}
+	var typed pretixPlan
+	var raw object
+	if err := cmp.Or(json.Unmarshal(text, &typed), json.Unmarshal(text, &raw)); err != nil {
+		return fmt.Errorf("this is no seating plan of pretix: %w", err)
+	}
+	p := pretixImport{plan: &eventfile.Plan{Name: typed.Name, Pretix: map[string]eventfile.PretixFields{}}, out: out, access: access}
+	for _, c := range typed.Categories {
+		p.tier(c.Name)
+	}
+	for name := range access {
+		if !slices.ContainsFunc(p.plan.Spec.Tiers, func(t command.Tier) bool { return t.Name == name }) {
+			return fmt.Errorf("the plan has no category %q", name)
+		}
+	}
+	zones, _ := raw["zones"].([]any)
+	alone := object{} // zones without seats, keyed by their index in the list of zones
+	var sections []object
+	for i, z := range typed.Zones {
+		sec := p.section(cmp.Or(z.Name, fmt.Sprintf("Zone %d", i+1)), z.Position, z.Rows)
+		for _, a := range z.Areas {
+			p.plan.Spec.Shapes = append(p.plan.Spec.Shapes, a.shape(z.Position))
+		}
+		if zone := toObject(zones[i]); len(sec.Rows) == 0 {
+			alone[strconv.Itoa(i)] = zone
+		} else {
+			p.plan.Spec.Sections = append(p.plan.Spec.Sections, sec)
+			sections = append(sections, zone)
+		}
+	}
+	if len(p.errs) > 0 {
+		return joinErrors(p.errs)
+	}
+	p.keepDetails(raw, sections, alone)
+	for _, sec := range p.plan.Spec.Sections {
+		if err := out.WriteSection(sec); err != nil {
+			return err
+		}
+	}
+	return out.Close(p.plan)
+}
+
+type pretixImport struct {
+	plan   *eventfile.Plan
+	out    *eventfile.PlanWriter
+	access map[string]command.SeatAccess
+	errs   []error
+}
+
+func (p *pretixImport) fail(format string, args ...any) {
+	p.errs = append(p.errs, fmt.Errorf(format, args...))
+}
+
+func (p *pretixImport) tier(name string) holdfast.TierIndex {
+	tier, err := p.out.Tier(cmp.Or(name, standardTier))
+	if err != nil {
+		p.errs = append(p.errs, err)
+	} else if int(tier) == len(p.plan.Spec.Tiers) {
+		p.plan.Spec.Tiers = append(p.plan.Spec.Tiers, command.Tier{Name: cmp.Or(name, standardTier)})
+	}
+	return tier
+}
+
+// section converts a pretix zone to a section. Rows with the same number are merged, with an aisle between the parts.
+func (p *pretixImport) section(name string, origin position, rows []pretixRow) command.Section {
+	for n, unique := 2, name; ; n++ {
+		if !slices.ContainsFunc(p.plan.Spec.Sections, func(s command.Section) bool { return s.Name == unique }) {
+			name = unique
+			break
+		}
+		unique = fmt.Sprintf("%s %d", name, n)
+	}
+	sec := command.Section{Name: name}
+	var labels []string
+	seats, points := map[string][]command.Seat{}, map[string][]command.Point{}
+	for i, r := range rows {
+		label := cmp.Or(r.Number, strconv.Itoa(i+1))
+		if len(r.Seats) > 0 && seats[label] == nil {
+			labels = append(labels, label)
+		}
+		for _, s := range r.Seats {
+			if s.Number == "" {
+				p.fail("zone %q, row %q: a seat has no number", name, label)
+				continue
+			}
+			if slices.ContainsFunc(seats[label], func(other command.Seat) bool { return other.Label == s.Number }) {
+				p.fail("zone %q, row %q: there is another seat %q: give it another number, or put its row into another zone", name, label, s.Number)
+				continue
+			}
+			seats[label] = append(seats[label], command.Seat{Label: s.Number, Tier: p.tier(s.Category), Access: p.access[s.Category]})
+			points[label] = append(points[label], pointOf(origin.X+r.Position.X+s.Position.X, origin.Y+r.Position.Y+s.Position.Y))
+		}
+	}
+	for i, label := range labels {
+		if i == 0 {
+			sec.Tier = seats[label][0].Tier
+		}
+		if len(seats[label]) > command.RowSeatsMax {
+			p.fail("zone %q, row %q has more than %d seats", name, label, command.RowSeatsMax)
+			continue
+		}
+		findAisles(seats[label], points[label])
+		sec.Rows = append(sec.Rows, newRow(label, sec.Tier, seats[label], points[label]))
+	}
+	return sec
+}
+
+// shape converts an area of a pretix seating plan to a shape on the seat map.
+func (a *pretixArea) shape(origin position) command.Shape {
+	var outline []position
+	switch a.Shape {
+	case "polygon":
+		outline = a.Polygon.Points
+	case "rectangle":
+		w, h := a.Rectangle.Width, a.Rectangle.Height
+		outline = []position{{0, 0}, {w, 0}, {w, h}, {0, h}}
+	case "circle", "ellipse":
+		rx, ry := cmp.Or(a.Ellipse.Radius.X, a.Circle.Radius), cmp.Or(a.Ellipse.Radius.Y, a.Circle.Radius)
+		for i := range 24 {
+			sin, cos := math.Sincos(float64(i) * math.Pi / 12)
+			outline = append(outline, position{rx * cos, ry * sin})
+		}
+	}
+	if outline = outline[:min(len(outline), command.ShapePointsMax)]; len(outline) == 0 {
+		outline = []position{{0, 0}} // an area without an outline is a text label, placed at one point
+	}
+	s := command.Shape{}
+	switch text := a.Text.(type) {
+	case string:
+		s.Text = text
+	case object:
+		s.Text, _ = text["text"].(string)
+	}
+	if s.Text = strings.Join(strings.Fields(s.Text), " "); len(s.Text) > holdfast.NameBytesMax {
+		s.Text = ""
+	}
+	sin, cos := math.Sincos(a.Rotation * math.Pi / 180)
+	for _, p := range outline {
+		s.Points = append(s.Points, pointOf(origin.X+a.Position.X+p.X*cos-p.Y*sin, origin.Y+a.Position.Y+p.X*sin+p.Y*cos))
+	}
+	return s
+}
+
+// keepDetails saves the fields of the original pretix plan that an export could not otherwise reproduce.
+func (p *pretixImport) keepDetails(raw object, sections []object, alone object) {
+	keep := func(key string, original, exported object, without string) {
+		details := eventfile.PretixFields{}
+		for name, value := range original {
+			if other, ok := exported[name]; name != without && (!ok || !reflect.DeepEqual(value, other)) {
+				details[name] = value
+			}
+		}
+		if len(details) > 0 {
+			p.plan.Pretix[key] = details
+		}
+	}
+	keep(planKey, raw, object{"name": p.plan.Name}, "zones")
+	if len(alone) > 0 {
+		if p.plan.Pretix[planKey] == nil {
+			p.plan.Pretix[planKey] = eventfile.PretixFields{}
+		}
+		p.plan.Pretix[planKey]["zones"] = alone
+	}
+	for i, zone := range sections {
+		sec := &p.plan.Spec.Sections[i]
+		rows, _ := zone["rows"].([]any)
+		if len(rows) == len(sec.Rows) {
+			keep(sec.Name, zone, zoneObject(sec), "rows")
+			for j := range sec.Rows {
+				keep(rowKey(sec, &sec.Rows[j]), toObject(rows[j]), rowObject(&sec.Rows[j]), "seats")
+			}
+		} else { // some rows were merged, or are empty
+			keep(sec.Name, merge(maps.Clone(zone), object{"rows": withSeatCounts(rows)}), zoneObject(sec), "")
+		}
+		for j, part := range rowParts(p.plan, sec) {
+			seats, _ := toObject(rows[j])["seats"].([]any)
+			for k, exported := range part.seats(p.plan, sec) {
+				keep(seatKey(sec, part.row, exported), toObject(seats[k]), exported, "")
+			}
+		}
+	}
+}
+
+// withSeatCounts returns copies of pretix rows in which each list of seats is replaced by the number of seats.
+func withSeatCounts(rows []any) (counted []any) {
+	for _, r := range rows {
+		seats, _ := toObject(r)["seats"].([]any)
+		counted = append(counted, merge(merge(object{}, toObject(r)), object{"seats": len(seats)}))
+	}
+	return counted
+}
+
+// rowPart is a run of seats in a holdfast row that pretix stores as a separate row. It has `count` seats, starting at
+// index `first`.
+type rowPart struct {
+	row          *command.Row
+	first, count int
+	fields       object   // the row's fields in pretix
+	origin       position // pretix stores the position of each seat relative to this point
+}
+
+// rowParts divides a section into rows for export to pretix. For a section that was imported from pretix and still has
+// the same seats, it restores the original rows, which the import may have merged or dropped.
+func rowParts(plan *eventfile.Plan, sec *command.Section) []rowPart {
+	zone := plan.Pretix[sec.Name]
+	newPart := func(row *command.Row, first, count int, fields object) rowPart {
+		a, b := toPosition(zone["position"]), toPosition(fields["position"])
+		return rowPart{row, first, count, merge(object{}, fields), position{a.X + b.X, a.Y + b.Y}}
+	}
+	var whole, imported []rowPart
+	byLabel, seats, used := map[string]*command.Row{}, map[string]int{}, map[string]int{}
+	for i := range sec.Rows {
+		row := &sec.Rows[i]
+		byLabel[row.Label], seats[row.Label] = row, int(row.Seats)
+		whole = append(whole, newPart(row, 0, int(row.Seats), merge(rowObject(row), plan.Pretix[rowKey(sec, row)])))
+	}
+	saved, _ := zone["rows"].([]any)
+	for i, r := range saved {
+		label, _ := toObject(r)["row_number"].(string)
+		count, _ := toObject(r)["seats"].(int)
+		label = cmp.Or(label, strconv.Itoa(i+1))
+		imported = append(imported, newPart(byLabel[label], used[label], count, toObject(r)))
+		if count > 0 {
+			used[label] += count
+		}
+	}
+	if maps.Equal(used, seats) {
+		return imported
+	}
+	return whole
+}
+
+// The seats method returns the seats of this part of a row, in pretix's format. It leaves out the additional pretix
+// fields that were saved when the plan was imported.
+func (p *rowPart) seats(plan *eventfile.Plan, sec *command.Section) (seats []object) {
+	if p.count <= 0 {
+		return nil
+	}
+	for k, s := range p.row.SeatList()[p.first : p.first+p.count] {
+		seats = append(seats, seatObject(&plan.Spec, sec, p.row, &s, p.row.Points[p.first+k], p.origin))
+	}
+	return seats
+}
+
+func seatKey(sec *command.Section, row *command.Row, seat object) string {
+	return fmt.Sprint(rowKey(sec, row), "/", seat["seat_number"])
+}
+
+func toPosition(v any) position {
+	number := func(v any) float64 {
+		switch v := v.(type) {
+		case int:
+			return float64(v)
+		case float64:
+			return v
+		}
+		return 0
+	}
+	m := toObject(v)
+	return position{number(m["x"]), number(m["y"])}
+}
+
+// toObject returns the decoded JSON or YAML value v as a map, or nil if v is not a map.
+func toObject(v any) object {
+	switch v := v.(type) {
+	case object:
+		return v
+	case eventfile.PretixFields:
+		return v
+	}
+	return nil
+}
+
+func xy(x, y float64) object { return object{"x": x, "y": y} }
+
+func zoneObject(sec *command.Section) object { return object{"name": sec.Name, "position": xy(0, 0)} }
+
+func rowObject(row *command.Row) object { return object{"row_number": row.Label, "position": xy(0, 0)} }
+
+func seatObject(spec *command.EventSpec, sec *command.Section, row *command.Row, seat *command.Seat, at command.Point, origin position) object {
+	relative := func(tenths int32, from float64) float64 { return math.Round(float64(tenths)-from*10) / 10 }
+	return object{"seat_number": seat.Label, "seat_guid": rowKey(sec, row) + "/" + seat.Label, "category": spec.Tiers[tierOf(sec, row, seat)].Name,
+		"position": xy(relative(at.X, origin.X), relative(at.Y, origin.Y))}
+}
+
+// ExportPretix writes a plan for pretix. It returns the names of the sections that pretix cannot represent: those
+// without numbered seats.
+func ExportPretix(plan *eventfile.Plan, out io.Writer) (general []string, err error) {
+	plan.Arrange()
+	spec, details := &plan.Spec, plan.Pretix
+	var zones []any
+	used := map[any]bool{} // the set of categories that have at least one seat
+	for i := range spec.Sections {
+		sec := &spec.Sections[i]
+		if sec.General() {
+			general = append(general, sec.Name)
+			continue
+		}
+		var rows []any
+		for _, part := range rowParts(plan, sec) {
+			seats := []any{}
+			for k, seat := range part.seats(plan, sec) {
+				moved := seat["position"]
+				merge(seat, details[seatKey(sec, part.row, seat)])
+				at := toPosition(seat["position"])
+				if pointOf(at.X+part.origin.X, at.Y+part.origin.Y) != part.row.Points[part.first+k] {
+					seat["position"] = moved // the seat was moved after the import, so ignore its saved position
+				}
+				used[seat["category"]] = true
+				seats = append(seats, seat)
+			}
+			rows = append(rows, merge(part.fields, object{"seats": seats}))
+		}
+		zones = append(zones, merge(merge(zoneObject(sec), details[sec.Name]), object{"rows": rows}))
+	}
+	whole := merge(object{"name": plan.Name, "size": extent(spec)}, details[planKey])
+	alone := toObject(whole["zones"])
+	for i := 0; len(alone) > 0 && i <= len(zones); i++ {
+		if zone, ok := alone[strconv.Itoa(i)]; ok {
+			zones = slices.Insert(zones, i, zone)
+		}
+	}
+	whole["zones"] = exportAreas(spec, zones)
+	whole["categories"] = exportCategories(spec, whole["categories"], used)
+	enc := json.NewEncoder(out)
+	enc.SetIndent("", " ")
+	enc.SetEscapeHTML(false)
+	return general, enc.Encode(whole)
+}
+
+func merge(to object, details map[string]any) object {
+	maps.Copy(to, details)
+	return to
+}
+
+// exportCategories returns the price categories for a pretix file: those that were imported from pretix, plus a new one
+// for each tier that is in use and has no category yet.
+func exportCategories(spec *command.EventSpec, original any, used map[any]bool) []any {
+	list, _ := original.([]any)
+	for _, t := range spec.Tiers {
+		has := slices.ContainsFunc(list, func(c any) bool { return toObject(c)["name"] == t.Name })
+		if !has && used[t.Name] {
+			list = append(list, object{"name": t.Name})
+		}
+	}
+	return list
+}
+
+// exportAreas converts the shapes of the seating plan to "areas", their equivalent in pretix's file format. If the plan
+// was imported from pretix and its shapes are unchanged, the original areas are kept.
+func exportAreas(spec *command.EventSpec, zones []any) []any {
+	var shapes []command.Shape
+	for _, z := range zones {
+		var zone struct {
+			Position position
+			Areas    []pretixArea
+		}
+		z := toObject(z)
+		if text, err := json.Marshal(object{"position": z["position"], "areas": z["areas"]}); err != nil || json.Unmarshal(text, &zone) != nil {
+			continue
+		}
+		for _, a := range zone.Areas {
+			shapes = append(shapes, a.shape(zone.Position))
+		}
+	}
+	if reflect.DeepEqual(shapes, spec.Shapes) {
+		return zones
+	}
+	for _, z := range zones {
+		if z := toObject(z); z["areas"] != nil {
+			z["areas"] = []any{}
+		}
+	}
+	var areas []any
+	for _, s := range spec.Shapes {
+		var points []any
+		middle := position{}
+		for _, p := range s.Points {
+			x, y := float64(p.X)/10, float64(p.Y)/10
+			points = append(points, xy(x, y))
+			middle = position{middle.X + x/float64(len(s.Points)), middle.Y + y/float64(len(s.Points))}
+		}
+		areas = append(areas, object{"shape": "polygon", "position": xy(0, 0), "rotation": 0, "color": "#dddddd", "border_color": "#888888",
+			"polygon": object{"points": points}, "text": object{"text": s.Text, "color": "#333333", "position": xy(middle.X, middle.Y)}})
+	}
+	return append(zones, object{"name": "Areas", "position": xy(0, 0), "rows": []any{}, "areas": areas})
+}
+
+// extent returns the width and height of the seating plan in pretix's format.
+func extent(spec *command.EventSpec) object {
+	var size command.Point
+	grow := func(points []command.Point) {
+		for _, p := range points {
+			size = command.Point{X: max(size.X, p.X), Y: max(size.Y, p.Y)}
+		}
+	}
+	for i := range spec.Sections {
+		for _, row := range spec.Sections[i].Rows {
+			grow(row.Points)
+		}
+	}
+	for _, s := range spec.Shapes {
+		grow(s.Points)
+	}
+	return object{"width": size.X/10 + 25, "height": size.Y/10 + 25}
+}

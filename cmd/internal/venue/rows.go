@@ -1,0 +1,60 @@
+// Package venue converts seating plans between holdfast's YAML format, the JSON format of the pretix ticketing system,
+// and CSV with one line per seat.
+package venue
+
+import (
+	"errors"
+	"math"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+)
+
+const (
+	// standardTier is the tier (price category) given to imported seats that do not specify one.
+	standardTier = "Standard"
+	// errorsMax is how many errors of one file are reported.
+	errorsMax = 20
+)
+
+func joinErrors(errs []error) error { return errors.Join(errs[:min(len(errs), errorsMax)]...) }
+
+// newRow builds a row from seats that each name their own tier. If all seats name the same tier, that tier is stored on
+// the row instead.
+func newRow(label string, section holdfast.TierIndex, seats []command.Seat, points []command.Point) command.Row {
+	tier := seats[0].Tier
+	if slices.ContainsFunc(seats, func(s command.Seat) bool { return s.Tier != tier }) {
+		tier = section
+	}
+	for i := range seats {
+		if seats[i].Tier == tier {
+			seats[i].Tier = holdfast.AnyTier
+		}
+	}
+	if tier == section {
+		tier = holdfast.AnyTier
+	}
+	row := command.NewRow(label, tier, seats)
+	row.Points = slices.Clone(points)
+	return row
+}
+
+// findAisles marks an aisle wherever the gap between two adjacent seats is much wider than is usual in their row.
+func findAisles(seats []command.Seat, points []command.Point) {
+	if len(points) < 3 {
+		return
+	}
+	distance := func(i int) float64 {
+		return math.Hypot(float64(points[i].X-points[i-1].X), float64(points[i].Y-points[i-1].Y))
+	}
+	all := make([]float64, 0, len(points)-1)
+	for i := 1; i < len(points); i++ {
+		all = append(all, distance(i))
+	}
+	slices.Sort(all)
+	usual := all[(len(all)-1)/2]
+	for i := 1; i < len(points); i++ {
+		seats[i].Aisle = distance(i) > 1.8*usual
+	}
+}

@@ -1,0 +1,173 @@
+package venue
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"reflect"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/internal/command"
+)
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func importPretix(t *testing.T, text string, access map[string]command.SeatAccess) (file []byte, plan *eventfile.Plan) {
+	t.Helper()
+	var out bytes.Buffer
+	must(t, ImportPretix(strings.NewReader(text), access, eventfile.NewPlanWriter(&out)))
+	plan, err := eventfile.ReadPlan("plan.yaml", out.Bytes())
+	if err != nil {
+		t.Fatalf("%v\n%s", err, out.Bytes())
+	}
+	return out.Bytes(), plan
+}
+
+func parsed(t *testing.T, text []byte) (v any) {
+	t.Helper()
+	must(t, json.Unmarshal(text, &v))
+	return v
+}
+
+// TestPlansSurviveTheWayThroughHoldfast imports a seating plan in the format of pretix's editor, and exports it again.
+func TestPlansSurviveTheWayThroughHoldfast(t *testing.T) {
+	original, err := os.ReadFile("testdata/theatre.json")
+	must(t, err)
+	file, plan := importPretix(t, string(original), map[string]command.SeatAccess{"Rollstuhl": command.WheelchairSpace})
+	var exported bytes.Buffer
+	if general, err := ExportPretix(plan, &exported); err != nil || len(general) > 0 {
+		t.Fatal(general, err)
+	}
+	if got, want := parsed(t, exported.Bytes()), parsed(t, original); !reflect.DeepEqual(got, want) {
+		t.Errorf("exported:\n%s\nfrom:\n%s", exported.Bytes(), file)
+	}
+
+	rows := plan.Spec.Sections[0].Rows
+	if len(plan.Spec.Sections) != 2 || rows[0].SeatLabel(3) != "2" || !rows[0].SeatList()[3].Aisle || rows[0].SeatList()[4].Access != command.WheelchairSpace {
+		t.Errorf("the plan is not as it was drawn:\n%s", file)
+	}
+	// The imported pretix seating plan has a zone at (100, 100), and the seat at (120, 0) relative to that zone. One
+	// pretix unit is ten command.Point units.
+	if got := rows[0].Points[3]; got != (command.Point{X: 2200, Y: 1000}) {
+		t.Errorf("seat 2 is at %v", got)
+	}
+}
+
+// A seating plan that was imported from pretix and then edited must be exported with those edits.
+func TestChangedPlansAreExportedAsTheyAre(t *testing.T) {
+	original, err := os.ReadFile("testdata/theatre.json")
+	must(t, err)
+	_, plan := importPretix(t, string(original), nil)
+	plan.Spec.Sections[0].Rows[1].Points[1].X += 20
+	plan.Spec.Shapes = plan.Spec.Shapes[:1]
+	var exported bytes.Buffer
+	if _, err := ExportPretix(plan, &exported); err != nil {
+		t.Fatal(err)
+	}
+	_, again := importPretix(t, exported.String(), nil)
+	if !reflect.DeepEqual(again.Spec.Sections, plan.Spec.Sections) || len(again.Spec.Shapes) != 1 {
+		t.Errorf("the changes are lost:\n%s", exported.Bytes())
+	}
+}
+
+func TestPretixPlansWithoutClearSeatNames(t *testing.T) {
+	seat := `{"seat_number": "1", "position": {"x": %d, "y": 0}, "category": "A"}`
+	row := `{"row_number": "1", "seats": [` + seat + `]}`
+	text := fmt.Sprintf(`{"name": "x", "categories": [{"name": "A"}], "zones": [{"name": "Hall", "rows": [`+row+`, `+row+`]}]}`, 0, 500)
+	err := ImportPretix(strings.NewReader(text), nil, eventfile.NewPlanWriter(io.Discard))
+	if err == nil || !strings.Contains(err.Error(), `zone "Hall", row "1": there is another seat "1"`) {
+		t.Error(err)
+	}
+}
+
+const arena = `section,row,seat,tier,x,y,aisle,access
+Block D,6,1,Category II,0,0,,
+Block D,6,2,Category II,25,0,,
+Block D,6,13,Category II,100,0,yes,wheelchair
+Block D,7,12A,Category I,0,30.5,,
+Standing,,,Standing,,,,
+Standing,,,Standing,,,,
+`
+
+func TestCSVGoesInAndOut(t *testing.T) {
+	for _, text := range []string{arena, "\uFEFF" + strings.ReplaceAll(arena, ",", ";")} {
+		var out, again bytes.Buffer
+		must(t, ImportCSV(strings.NewReader(text), eventfile.NewPlanWriter(&out)))
+		plan, err := eventfile.ReadPlan("plan.yaml", out.Bytes())
+		if err != nil {
+			t.Fatalf("%v\n%s", err, out.Bytes())
+		}
+		if err := ExportCSV(plan, &again); err != nil || again.String() != arena {
+			t.Errorf("%v: exported:\n%s\nfrom:\n%s", err, again.Bytes(), out.Bytes())
+		}
+	}
+}
+
+func TestCSVErrorsNameTheLine(t *testing.T) {
+	for lines, want := range map[string]string{
+		"section,row,number\n":                       `line 1: there is no column "number"`,
+		"section,row\n":                              `line 1: the column "seat" is missing`,
+		"section,row,seat\nS,A,1\nS,A,1\n":           `line 3: seat "1" stands twice in row "A"`,
+		"section,row,seat\nS,A,1\nS,B,1\nS,A,2\n":    `line 4: row "A" of section "S" has other lines before`,
+		"section,row,seat\nS,A,1\nT,A,1\nS,B,2\n":    `line 4: section "S" has other lines before`,
+		"section,row,seat,access\nS,A,1,deaf\n":      `line 2: access is "deaf"`,
+		"section,row,seat,x,y\nS,A,1,1,1\nS,A,2,,\n": `line 3: some seats of row "A" have a position`,
+		"section,row,seat,x,y\nS,A,1,NaN,1\n":        `line 2: "NaN", "1" is not a position`,
+		"section,row,seat,tier\nF,,,A\nF,,,VIP\n":    `line 3: all standing places of section "F"`,
+		"section,row,seat,access\nF,,,wheelchair\n":  `line 2: all standing places of section "F"`,
+		"section,row,seat\nS,A,\n":                   "line 2: a seat needs a section, a row and a label",
+		"section,row,seat\nS,A,1\nS,A\n":             "line 3",
+		"section,row,seat\n":                         "the plan has no seats",
+	} {
+		if err := ImportCSV(strings.NewReader(lines), eventfile.NewPlanWriter(io.Discard)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: want %s, got %v", lines, want, err)
+		}
+	}
+}
+
+func BenchmarkImportMillionSeats(b *testing.B) {
+	text := []byte("section,row,seat\n")
+	for i := range 1_000_000 {
+		text = fmt.Appendf(text, "S%d,R%d,%d\n", i/10_000, i/100%100, i%100+1)
+	}
+	for b.Loop() {
+		must(b, ImportCSV(bytes.NewReader(text), eventfile.NewPlanWriter(io.Discard)))
+	}
+}
+
+// pretix's seating plan editor splits a row at an aisle into two rows with the same number. Such rows must survive
+// import and export.
+func TestRowsInSeveralPartsSurvive(t *testing.T) {
+	row := func(number, id string, x int, seats ...string) string {
+		for i, label := range seats {
+			seats[i] = fmt.Sprintf(`{"seat_number": %q, "seat_guid": "%s-%d", "position": {"x": %d, "y": 0}, "category": "A"}`, label, id, i, 25*i)
+		}
+		return fmt.Sprintf(`{"row_number": %q, "uuid": %q, "position": {"x": %d, "y": %s0}, "seats": [%s]}`, number, id, x, number, strings.Join(seats, ","))
+	}
+	rows := []string{row("1", "left", 0, "1", "2"), row("5", "back", 0, "1"), row("9", "empty", 0), row("1", "right", 200, "3", "4")}
+	text := `{"name": "x", "size": {"width": 300, "height": 99}, "categories": [{"name": "A"}],
+		"zones": [{"name": "Hall", "position": {"x": 5, "y": 5}, "rows": [` + strings.Join(rows, ",") + `]}]}`
+	file, plan := importPretix(t, text, nil)
+	var exported bytes.Buffer
+	if _, err := ExportPretix(plan, &exported); err != nil || !reflect.DeepEqual(parsed(t, exported.Bytes()), parsed(t, []byte(text))) {
+		t.Errorf("%v, exported:\n%s\nfrom:\n%s", err, exported.Bytes(), file)
+	}
+
+	plan.Spec.Sections[0].Rows = plan.Spec.Sections[0].Rows[:1]
+	exported.Reset()
+	if _, err := ExportPretix(plan, &exported); err != nil {
+		t.Fatal(err)
+	}
+	if _, again := importPretix(t, exported.String(), nil); !reflect.DeepEqual(again.Spec.Sections, plan.Spec.Sections) {
+		t.Errorf("after a row was removed:\n%s", exported.Bytes())
+	}
+}

@@ -1,0 +1,400 @@
+// Package accesscode stores a shard's access codes, which buyers enter to take part in a presale. Only the hash of each
+// code is stored. Each code has terms, which say what it unlocks and how often it may be used. Each hold and order that
+// uses a code is recorded, so that the number of uses is exact. Codes are never deleted, only revoked.
+package accesscode
+
+import (
+	"fmt"
+	"iter"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/container"
+	"github.com/holdfast-db/holdfast/internal/frame"
+)
+
+// Table stores the access codes of all events of a shard. Its methods identify an event by its index in the shard, and
+// a code by its slot, which is the position of its record in the table.
+type Table struct {
+	codes container.Slab[record]
+	uses  container.Slab[use]
+	// terms lists what the access codes unlock and how often they may be used. Codes that were created together share
+	// one element. The slice is append-only, so read-only copies of the table can share it.
+	terms []command.CodeTerms
+
+	// The fields below speed up lookups. Snapshots and read-only copies omit them, and Rebuild recomputes them.
+	seed   uint64
+	byCode container.Index // finds a slot in t.codes by event and code
+	byHold container.Index // finds a slot in t.uses by hold id
+	counts []uint32        // number of codes, indexed by event
+}
+
+// A record is the stored form of one access code.
+type record struct {
+	Code    holdfast.AccessCode
+	Uses    uint32 // number of holds and orders that use the code
+	Terms   uint32 // index in Table.terms
+	Event   uint16
+	Revoked bool
+	_       uint8 // padding
+}
+
+// A use links an access code to the hold or order that redeemed it.
+type use struct {
+	Hold holdfast.HoldID
+	Code uint32 // slot in Table.codes
+}
+
+// termsMax limits how many sets of terms (what a code unlocks) a Table stores. They are never removed.
+const termsMax = 1 << 20
+
+// Code describes an access code: its hash, what it unlocks, and how often it has been used.
+type Code struct {
+	Hash holdfast.AccessCode
+	command.CodeTerms
+	Uses uint32 // number of holds and orders that use the code
+}
+
+// UsedUp reports whether the code has reached its maximum number of uses.
+func (c *Code) UsedUp() bool { return c.UsesMax != 0 && c.Uses >= c.UsesMax }
+
+// SetSeed sets the seed of the table's hashes. The table must be empty, or the caller must call Rebuild afterwards.
+func (t *Table) SetSeed(seed uint64) { t.seed = seed }
+
+func (t *Table) hash(event uint16, code holdfast.AccessCode) uint64 {
+	return container.HashID(t.seed+uint64(event), code)
+}
+
+// Find returns the position of an access code in the table (its slot), or 0 if the event has no such code.
+func (t *Table) Find(event uint16, code holdfast.AccessCode) uint32 {
+	if t.codes.Len() == 0 {
+		return 0
+	}
+	return t.byCode.Find(t.hash(event, code), func(slot uint32) bool {
+		r := t.codes.At(slot)
+		return r.Code == code && r.Event == event
+	})
+}
+
+// At returns the access code at a position in the table (slot). The caller must not modify the result's Seats.
+func (t *Table) At(slot uint32) Code {
+	r := t.codes.At(slot)
+	c := Code{Hash: r.Code, CodeTerms: t.terms[r.Terms], Uses: r.Uses}
+	c.Revoked = r.Revoked
+	return c
+}
+
+// Len returns the number of codes of an event.
+func (t *Table) Len(event uint16) int {
+	if int(event) >= len(t.counts) {
+		return 0
+	}
+	return int(t.counts[event])
+}
+
+// Put creates access codes with the given terms of use, or changes the terms of codes that already exist. If the table
+// has no room for the codes or the terms, Put returns false and changes nothing.
+func (t *Table) Put(event uint16, terms command.CodeTerms, codes []holdfast.AccessCode) bool {
+	added := 0
+	for _, code := range codes {
+		if t.Find(event, code) == 0 {
+			added++
+		}
+	}
+	reuseTerms := len(t.terms) > 0 && sameTerms(&t.terms[len(t.terms)-1], &terms)
+	if t.Len(event)+added > holdfast.CodesPerEventMax || !reuseTerms && len(t.terms) == termsMax {
+		return false
+	}
+
+	if !reuseTerms {
+		terms.Seats = slices.Concat(terms.Seats) // copy the slice, because the command decoder reuses its memory
+		t.terms = append(t.terms, terms)
+	}
+	for _, code := range codes {
+		slot := t.Find(event, code)
+		if slot == 0 {
+			slot = t.codes.Add(record{Code: code, Event: event})
+			t.addToIndex(slot)
+		}
+		r := t.codes.Edit(slot)
+		r.Terms, r.Revoked = uint32(len(t.terms)-1), false
+	}
+	return true
+}
+
+// Revoke makes the given access codes invalid. It returns false, and changes nothing, if any of them does not exist.
+func (t *Table) Revoke(event uint16, codes []holdfast.AccessCode) bool {
+	for _, code := range codes {
+		if t.Find(event, code) == 0 {
+			return false
+		}
+	}
+	for _, code := range codes {
+		t.codes.Edit(t.Find(event, code)).Revoked = true
+	}
+	return true
+}
+
+// Renumber updates the terms of an event's access codes, which refer to seats, phases, allocations and price types by
+// index. It is needed when an edit of the event changes those indexes. Nothing changes until the caller calls commit.
+// If the edit removed something that a code refers to, the code is revoked and its terms are cleared.
+//
+// ok is false if a valid code would be revoked although mayRevoke is false, or if the table has no room for the new
+// terms.
+func (t *Table) Renumber(event uint16, renumbering *command.Renumbering, mayRevoke bool) (commit func(), ok bool) {
+	type change struct {
+		terms  uint32
+		revoke bool
+	}
+	var added []command.CodeTerms
+	changes := map[uint32]change{} // keyed by the index of the old terms
+	for _, r := range t.codes.All() {
+		if r.Event != event {
+			continue
+		}
+		c, known := changes[r.Terms]
+		if !known {
+			next, missing, _ := renumbering.Terms(t.terms[r.Terms])
+			if c = (change{r.Terms, missing != ""}); !sameTerms(&next, &t.terms[r.Terms]) {
+				c.terms, added = uint32(len(t.terms)+len(added)), append(added, next)
+			}
+			changes[r.Terms] = c
+		}
+		if c.revoke && !r.Revoked && !mayRevoke {
+			return nil, false
+		}
+	}
+	return func() {
+		t.terms = append(t.terms, added...)
+		for slot, r := range t.codes.All() {
+			if c := changes[r.Terms]; r.Event == event && c.terms != r.Terms {
+				changed := t.codes.Edit(slot)
+				changed.Terms, changed.Revoked = c.terms, changed.Revoked || c.revoke
+			}
+		}
+	}, len(t.terms)+len(added) <= termsMax
+}
+
+func sameTerms(a, b *command.CodeTerms) bool {
+	return a.UsesMax == b.UsesMax && a.Phase == b.Phase && a.Allocation == b.Allocation && a.PriceType == b.PriceType &&
+		slices.Equal(a.Seats, b.Seats)
+}
+
+// UsedBy returns the position in the table (slot) of the access code that a hold uses, or 0 if it uses none.
+func (t *Table) UsedBy(hold holdfast.HoldID) uint32 {
+	if slot := t.findUse(hold); slot != 0 {
+		return t.uses.At(slot).Code
+	}
+	return 0
+}
+
+func (t *Table) findUse(hold holdfast.HoldID) uint32 {
+	if t.uses.Len() == 0 {
+		return 0
+	}
+	return t.byHold.Find(container.HashID(t.seed, hold), func(slot uint32) bool { return t.uses.At(slot).Hold == hold })
+}
+
+// Use records that the hold uses the access code at the given position in the table (slot). It releases any code that
+// the hold used before.
+func (t *Table) Use(slot uint32, hold holdfast.HoldID) {
+	t.Release(hold)
+	t.codes.Edit(slot).Uses++
+	t.byHold.Add(container.HashID(t.seed, hold), t.uses.Add(use{Hold: hold, Code: slot}))
+}
+
+// Release undoes Use: the hold no longer counts toward its access code's uses. It does nothing if the hold has no code.
+func (t *Table) Release(hold holdfast.HoldID) {
+	slot := t.findUse(hold)
+	if slot == 0 {
+		return
+	}
+	t.codes.Edit(t.uses.At(slot).Code).Uses--
+	t.byHold.Remove(container.HashID(t.seed, hold), slot)
+	t.uses.Remove(slot)
+}
+
+// Holds returns the ids of all holds and orders that use any access code.
+func (t *Table) Holds() iter.Seq[holdfast.HoldID] {
+	return func(yield func(holdfast.HoldID) bool) {
+		for _, u := range t.uses.All() {
+			if !yield(u.Hold) {
+				return
+			}
+		}
+	}
+}
+
+// OfEvent returns the codes of an event in the order of creation.
+func (t *Table) OfEvent(event uint16) iter.Seq[Code] {
+	return func(yield func(Code) bool) {
+		for slot, r := range t.codes.All() {
+			if r.Event == event && !yield(t.At(slot)) {
+				return
+			}
+		}
+	}
+}
+
+// Freeze returns a read-only copy that is unaffected by later changes, and valid until pin is released. It has no
+// indexes, so methods that need them, such as Find, do not work on it.
+func (t *Table) Freeze(pin *container.Pin) Table {
+	return Table{codes: t.codes.Freeze(pin), uses: t.uses.Freeze(pin), terms: t.terms[:len(t.terms):len(t.terms)]}
+}
+
+// CopyEvents copies the access codes of some events from another table, together with the records of which holds use
+// them. For each event to copy, the events map translates its index in the other table to its index in t. The caller
+// must call Rebuild afterwards.
+func (t *Table) CopyEvents(from *Table, events map[uint16]uint16) {
+	terms := map[uint32]uint32{} // maps an index in from.terms to its index in t.terms
+	slots := t.codes.CopyFrom(&from.codes, func(r *record) (copied bool) {
+		if r.Event, copied = events[r.Event]; !copied {
+			return false
+		}
+		if _, known := terms[r.Terms]; !known {
+			terms[r.Terms] = uint32(len(t.terms))
+			t.terms = append(t.terms, from.terms[r.Terms])
+		}
+		r.Terms = terms[r.Terms]
+		return true
+	})
+	t.uses.CopyFrom(&from.uses, func(u *use) bool {
+		u.Code = slots[u.Code]
+		return u.Code != 0
+	})
+}
+
+// CanAddAll reports whether t has room for all access codes of the other table.
+func (t *Table) CanAddAll(other *Table) bool { return len(t.terms)+len(other.terms) <= termsMax }
+
+// IsEmpty reports whether the table has never had a code.
+func (t *Table) IsEmpty() bool { return t.codes.Slots() == 0 }
+
+// Write writes the table to a snapshot.
+func (t *Table) Write(f *frame.Writer) {
+	f.U32(uint32(len(t.terms)))
+	for i := range t.terms {
+		f.Record()
+		terms := &t.terms[i]
+		f.U32(terms.UsesMax)
+		f.U8(terms.Phase)
+		f.U8(uint8(terms.Allocation))
+		f.U16(uint16(len(terms.Seats)))
+		// Older snapshots stored the seat count in 32 bits, whose upper half was always 0. PriceType now occupies that
+		// half, so those snapshots can still be read, with price type 0.
+		f.U16(uint16(terms.PriceType))
+		for _, u := range terms.Seats {
+			f.U32(uint32(u))
+		}
+	}
+	t.codes.Write(f, func(r *record, f *frame.Writer) {
+		f.Bytes(r.Code[:])
+		f.U32(r.Uses)
+		f.U32(r.Terms)
+		f.U16(r.Event)
+		f.Bool(r.Revoked)
+	})
+	t.uses.Write(f, func(u *use, f *frame.Writer) {
+		f.Bytes(u.Hold[:])
+		f.U32(u.Code)
+	})
+}
+
+// Read decodes the snapshot data produced by Write. The caller must call Rebuild afterwards.
+func (t *Table) Read(f *frame.Reader) {
+	for range f.Count("terms of codes", termsMax) {
+		terms := command.CodeTerms{UsesMax: f.U32(), Phase: f.U8(), Allocation: holdfast.AllocationIndex(f.U8())}
+		seats, priceType := f.U16(), f.U16()
+		if seats > holdfast.UnitsPerHoldMax || priceType >= command.PriceTypesMax {
+			f.Fail("a code has %d seats and price type %d", seats, priceType)
+			return
+		}
+		terms.PriceType = holdfast.PriceTypeIndex(priceType)
+		for range seats {
+			terms.Seats = append(terms.Seats, holdfast.SeatIndex(f.U32()))
+		}
+		if f.Failed() {
+			return
+		}
+		t.terms = append(t.terms, terms)
+	}
+	t.codes.Read(f, func(r *record, f *frame.Reader) {
+		r.Code, r.Uses, r.Terms, r.Event, r.Revoked = f.ID(), f.U32(), f.U32(), f.U16(), f.Bool()
+	})
+	t.uses.Read(f, func(u *use, f *frame.Reader) { u.Hold, u.Code = f.ID(), f.U32() })
+}
+
+// Validate checks the references in a table that was read from a snapshot. The units callback returns an event's number
+// of seats and standing places, or 0 if the event does not exist.
+func (t *Table) Validate(units func(event uint16) int) error {
+	for slot, r := range t.codes.All() {
+		size := units(r.Event)
+		if size == 0 || int(r.Terms) >= len(t.terms) {
+			return fmt.Errorf("the access code in slot %d has the invalid event %d or terms %d", slot, r.Event, r.Terms)
+		}
+		for _, u := range t.terms[r.Terms].Seats {
+			if int(u) >= size {
+				return fmt.Errorf("the access code in slot %d is for unit %d of %d", slot, u, size)
+			}
+		}
+	}
+	for slot, u := range t.uses.All() {
+		if !t.codes.Has(u.Code) {
+			return fmt.Errorf("use %d of an access code has the invalid code %d", slot, u.Code)
+		}
+	}
+	return nil
+}
+
+// Rebuild recomputes the indexes and counts, which Write does not store.
+func (t *Table) Rebuild() {
+	t.byCode, t.byHold, t.counts = container.NewIndex(t.codes.Len(), nil), container.NewIndex(t.uses.Len(), nil), nil
+	for slot := range t.codes.All() {
+		t.addToIndex(slot)
+	}
+	for slot, u := range t.uses.All() {
+		t.byHold.Add(container.HashID(t.seed, u.Hold), slot)
+	}
+}
+
+func (t *Table) addToIndex(slot uint32) {
+	r := t.codes.At(slot)
+	t.byCode.Add(t.hash(r.Event, r.Code), slot)
+	for int(r.Event) >= len(t.counts) {
+		t.counts = append(t.counts, 0)
+	}
+	t.counts[r.Event]++
+}
+
+// Check recounts the uses of each code and returns a message for each mismatch. The exists callback reports whether a
+// hold or order with the given id exists.
+func (t *Table) Check(exists func(holdfast.HoldID) bool) (problems []string) {
+	uses := make(map[uint32]uint32, t.uses.Len()) // keyed by the code's slot
+	for slot, u := range t.uses.All() {
+		uses[u.Code]++
+		if !exists(u.Hold) || t.findUse(u.Hold) != slot {
+			problems = append(problems, fmt.Sprintf("%s uses a code, but does not exist or is not indexed", u.Hold))
+		}
+	}
+	for slot, r := range t.codes.All() {
+		if r.Uses != uses[slot] || t.Find(r.Event, r.Code) != slot {
+			problems = append(problems, fmt.Sprintf("%s counts %d uses, but there are %d, or it is not indexed", r.Code, r.Uses, uses[slot]))
+		}
+	}
+	if t.byCode.Len() != t.codes.Len() || t.byHold.Len() != t.uses.Len() {
+		problems = append(problems, fmt.Sprintf("%d codes and %d uses, but %d and %d in the indexes", t.codes.Len(), t.uses.Len(), t.byCode.Len(), t.byHold.Len()))
+	}
+	return problems
+}
+
+// HoldsWith returns the holds and orders that use the given access code. It also works on a copy made by Freeze.
+func (t *Table) HoldsWith(code holdfast.AccessCode) map[holdfast.HoldID]bool {
+	holds := map[holdfast.HoldID]bool{}
+	for _, u := range t.uses.All() {
+		if t.At(u.Code).Hash == code {
+			holds[u.Hold] = true
+		}
+	}
+	return holds
+}

@@ -1,0 +1,104 @@
+package dedup
+
+import (
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/container"
+	"github.com/holdfast-db/holdfast/internal/frame"
+)
+
+// EndedHolds remembers whether each recently ended hold expired or was released, so that a later command for the hold
+// can be refused with the right reason. It keeps the last EndedHoldsMax holds in a ring buffer.
+//
+// The ring is divided into eight parts. Each has its own hash index, which is small enough for the CPU cache. To save
+// time, an overwritten hold is not removed from its index. Instead, the whole index is discarded once its part has been
+// completely overwritten. Until then, the index may point to a position that has a newer hold, so Find compares the
+// ids.
+type EndedHolds struct {
+	ring     container.Array[endedHold]
+	next     uint32                     // position in the ring that is written next
+	seed     uint64                     // hash seed; set before the first Add
+	indexes  [ringParts]container.Index // one per part of the ring; maps a hold id to its ring position plus one
+	oldIndex container.Index            // index of the part that is being overwritten
+	pool     *container.Pool[uint64]
+}
+
+type endedHold struct {
+	id      holdfast.HoldID
+	outcome holdfast.Outcome // HoldExpired or HoldReleased
+}
+
+const (
+	// EndedHoldsMax is how many ended holds are remembered. That many take 9 MiB, and are enough for about the first
+	// five minutes of a sale with 50,000 seats.
+	EndedHoldsMax = 1 << 18
+	ringParts     = 8
+	holdsPerPart  = EndedHoldsMax / ringParts
+)
+
+func NewEndedHolds() EndedHolds { return EndedHolds{pool: &container.Pool[uint64]{}} }
+
+// SetSeed sets the hash seed. It must be called before the first Add.
+func (e *EndedHolds) SetSeed(seed uint64) { e.seed = seed }
+
+// Add stores how a hold ended.
+func (e *EndedHolds) Add(id holdfast.HoldID, outcome holdfast.Outcome) {
+	part := &e.indexes[e.next/holdsPerPart]
+	if e.next%holdsPerPart == 0 {
+		e.oldIndex.Discard()
+		e.oldIndex, *part = *part, container.NewIndex(holdsPerPart, e.pool)
+	}
+	if int(e.next) == e.ring.Len() {
+		e.ring.Grow(e.ring.Len() + 1)
+	}
+	*e.ring.Edit(e.next) = endedHold{id, outcome}
+	part.Add(container.HashID(e.seed, id), e.next+1)
+	e.next = (e.next + 1) % EndedHoldsMax
+}
+
+// Find returns how a hold ended, if it is still known.
+func (e *EndedHolds) Find(id holdfast.HoldID) (holdfast.Outcome, bool) {
+	hash, same := container.HashID(e.seed, id), func(position uint32) bool { return e.ring.At(position-1).id == id }
+	position := e.oldIndex.Find(hash, same)
+	for i := 0; i < ringParts && position == 0; i++ {
+		position = e.indexes[i].Find(hash, same)
+	}
+	if position == 0 {
+		return 0, false
+	}
+	return e.ring.At(position - 1).outcome, true
+}
+
+// Len returns the number of ended holds that are remembered.
+func (e *EndedHolds) Len() int { return e.ring.Len() }
+
+// Freeze returns a read-only copy for a snapshot. Only Write may be called on it.
+func (e *EndedHolds) Freeze(pin *container.Pin) EndedHolds {
+	return EndedHolds{ring: e.ring.Freeze(pin), next: e.next}
+}
+
+// Write writes the ended holds to a snapshot, oldest first, so that the bytes do not depend on where the ring buffer
+// starts.
+func (e *EndedHolds) Write(f *frame.Writer) {
+	n := uint32(e.ring.Len())
+	f.U32(n)
+	for i := range n {
+		h := e.ring.At((e.next + i) % n)
+		f.Record()
+		f.Bytes(h.id[:])
+		f.U8(uint8(h.outcome))
+	}
+}
+
+// Read restores the ended holds from a snapshot.
+func (e *EndedHolds) Read(f *frame.Reader) {
+	for range f.Count("ended holds", EndedHoldsMax) {
+		id, outcome := f.ID(), holdfast.Outcome(f.U8())
+		if outcome != holdfast.HoldExpired && outcome != holdfast.HoldReleased {
+			f.Fail("a hold with the unknown end %s", outcome)
+		}
+		if f.Failed() {
+			return
+		}
+		e.Add(id, outcome)
+	}
+}

@@ -1,0 +1,94 @@
+package dedup
+
+import (
+	"sort"
+
+	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/container"
+)
+
+// Joins remembers who has joined one waiting room, so that a visitor who joins again gets the same queue entry. A
+// visitor is identified by a "leaf", the hash of their key in a Merkle tree (see package draw). Only visitors listed in
+// command.JoinBatch.Leaves are stored. Each takes about 100 bytes. The zero value is an empty table.
+type Joins struct {
+	visitors   container.Array[join] // in the order of their queue numbers
+	slotByLeaf map[draw.Hash]uint32  // a slot is an index into visitors; not stored in snapshots
+}
+
+type join struct {
+	leaf                    draw.Hash
+	queueNumber             holdfast.QueueNumber
+	indexInBatch, batchSize uint16
+}
+
+// Len returns the number of visitors.
+func (j *Joins) Len() int { return j.visitors.Len() }
+
+// Missing takes the hashes (leaves) that identify visitors, and returns those that are not in the table yet, in the
+// same order and without duplicates.
+func (j *Joins) Missing(leaves []draw.Hash) (missing []draw.Hash) {
+	seen := make(map[draw.Hash]bool, len(leaves))
+	for _, leaf := range leaves {
+		if _, known := j.slotByLeaf[leaf]; !known && !seen[leaf] {
+			missing, seen[leaf] = append(missing, leaf), true
+		}
+	}
+	return missing
+}
+
+// Add stores visitors who have joined the queue, each identified by a hash (a Merkle leaf). They get consecutive queue
+// numbers, starting at the argument first. Pass only leaves that the method Missing has returned.
+func (j *Joins) Add(first holdfast.QueueNumber, leaves []draw.Hash) {
+	if j.slotByLeaf == nil && len(leaves) > 0 {
+		j.slotByLeaf = map[draw.Hash]uint32{}
+	}
+	for i, leaf := range leaves {
+		slot := uint32(j.Len())
+		j.visitors.Grow(j.Len() + 1)
+		*j.visitors.Edit(slot) = join{leaf, first + holdfast.QueueNumber(i), uint16(i), uint16(len(leaves))}
+		j.slotByLeaf[leaf] = slot
+	}
+}
+
+// Batch returns the hashes (leaves) of the visitors who joined together in one batch. The argument is the queue number
+// of the batch's first visitor. The result is nil if that batch is not stored.
+func (j *Joins) Batch(first holdfast.QueueNumber) []draw.Hash {
+	slot := uint32(sort.Search(j.Len(), func(i int) bool { return j.visitors.At(uint32(i)).queueNumber >= first }))
+	if int(slot) == j.Len() || j.visitors.At(slot).queueNumber != first {
+		return nil
+	}
+	return j.batchAt(slot)
+}
+
+// batchAt returns the hashes (leaves) of the batch of visitors that begins at j.visitors[slot].
+func (j *Joins) batchAt(slot uint32) []draw.Hash {
+	leaves := make([]draw.Hash, j.visitors.At(slot).batchSize)
+	for i := range leaves {
+		leaves[i] = j.visitors.At(slot + uint32(i)).leaf
+	}
+	return leaves
+}
+
+// Entries returns the queue entry of each visitor, given the hashes (leaves) that identify them. It returns nil if any
+// of them is not in the table.
+func (j *Joins) Entries(leaves []draw.Hash) []command.JoinedEntry {
+	entries, trees := make([]command.JoinedEntry, len(leaves)), map[uint32]*draw.Tree{}
+	for i, leaf := range leaves {
+		slot, known := j.slotByLeaf[leaf]
+		if !known {
+			return nil
+		}
+		v := j.visitors.At(slot)
+		first := slot - uint32(v.indexInBatch)
+		if trees[first] == nil {
+			trees[first] = draw.NewTree(j.batchAt(first))
+		}
+		entries[i] = command.JoinedEntry{QueueNumber: v.queueNumber, Index: v.indexInBatch, Path: trees[first].Path(int(v.indexInBatch))}
+	}
+	return entries
+}
+
+// Freeze returns a read-only copy for a snapshot. Only Len and Batch may be called on it.
+func (j *Joins) Freeze(pin *container.Pin) Joins { return Joins{visitors: j.visitors.Freeze(pin)} }

@@ -1,0 +1,106 @@
+package dedup
+
+import (
+	"bytes"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/container"
+	"github.com/holdfast-db/holdfast/internal/frame"
+)
+
+// TestRequestsAgainstAMap adds requests of a few buyers, advances the clock, and saves and restores the table. Each
+// request must be found for at least IdempotencyKeyLife, and for at most a second longer. The table must never exceed
+// Capacity requests in total or PerBuyerMax for one buyer.
+func TestRequestsAgainstAMap(t *testing.T) {
+	type known struct {
+		Request
+		at holdfast.Clock
+	}
+	rapid.Check(t, func(t *rapid.T) {
+		q, clock, want := NewRequests(), holdfast.Clock(0), map[holdfast.IdempotencyKey]known{}
+		q.Capacity, q.PerBuyerMax = 20, 8
+		t.Repeat(map[string]func(*rapid.T){
+			"add": func(t *rapid.T) {
+				r := Request{Event: 7, CommandID: holdfast.CommandID{rapid.Byte().Draw(t, "command")}, Fingerprint: rapid.Uint32().Draw(t, "contents"),
+					Outcome: rapid.SampledFrom([]holdfast.Outcome{holdfast.OK, holdfast.SeatHeld}).Draw(t, "outcome")}
+				r.Key = holdfast.IdempotencyKey{rapid.Byte().Draw(t, "buyer") % 4, 15: rapid.Byte().Draw(t, "key")}
+				ofBuyer, refused := 0, 0
+				for key, one := range want {
+					if key[0] == r.Key[0] {
+						ofBuyer++
+					}
+					if one.Outcome != holdfast.OK {
+						refused++
+					}
+				}
+				if full := len(want) == 20 || ofBuyer == 8; full != q.Full(r.Key.Buyer()) || q.FullForRefusals() != (refused >= 10) {
+					t.Fatalf("%d requests, %d of this buyer and %d refused: full %t, for refusals %t", len(want), ofBuyer, refused, q.Full(r.Key.Buyer()), q.FullForRefusals())
+				}
+				if _, twice := want[r.Key]; twice || q.Full(r.Key.Buyer()) || r.Outcome != holdfast.OK && q.FullForRefusals() {
+					t.Skip("not to be remembered")
+				}
+				q.Add(r, clock)
+				want[r.Key] = known{r, clock}
+			},
+			"wait": func(t *rapid.T) {
+				clock = clock.Add(time.Duration(rapid.Int64Range(0, int64(8*time.Hour)).Draw(t, "time")))
+				q.Expire(clock)
+				for key, one := range want {
+					if q.Find(key, 7) != nil {
+						continue
+					}
+					if age := one.at.Until(clock); age < holdfast.IdempotencyKeyLife {
+						t.Fatalf("a request is forgotten after %v", age)
+					}
+					delete(want, key)
+				}
+			},
+			"restore": func(t *rapid.T) {
+				before := written(&q)
+				restored := NewRequests()
+				restored.Capacity, restored.PerBuyerMax = 20, 8
+				f := frame.NewReader(bytes.NewReader(before), func(uint8) string { return "requests" })
+				f.Begin(1)
+				restored.Read(f)
+				if err := f.Finish(); err != nil || !bytes.Equal(written(&restored), before) {
+					t.Fatalf("the restored table differs: %v", err)
+				}
+				q = restored
+			},
+			"": func(t *rapid.T) {
+				if stale, lost := q.Check(clock); len(stale)+len(lost) > 0 || q.Len() != len(want) {
+					t.Fatalf("%d requests, want %d: %v %v", q.Len(), len(want), stale, lost)
+				}
+				for key, one := range want {
+					if r := q.Find(key, 7); r.CommandID != one.CommandID || r.Fingerprint != one.Fingerprint || r.Outcome != one.Outcome {
+						t.Fatalf("%+v, want %+v", r, one)
+					}
+					if q.Find(key, 8) != nil {
+						t.Fatal("the key of another event is found")
+					}
+					if age := one.at.Until(clock); age > holdfast.IdempotencyKeyLife+time.Second {
+						t.Fatalf("a request is remembered for %v", age)
+					}
+				}
+			},
+		})
+	})
+}
+
+func written(q *Requests) []byte {
+	var b bytes.Buffer
+	pin := &container.Pin{}
+	defer pin.Release()
+	view := q.Freeze(pin)
+	f := frame.NewWriter(&b)
+	f.Begin(1)
+	view.Write(f)
+	if _, err := f.Finish(); err != nil {
+		panic(err)
+	}
+	return b.Bytes()
+}

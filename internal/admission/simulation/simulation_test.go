@@ -1,0 +1,177 @@
+package simulation
+
+import (
+	"bytes"
+	"encoding/xml"
+	"errors"
+	"io"
+	"reflect"
+	"slices"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/admission"
+)
+
+// The limits documented in docs/admission.md. Every scenario must stay within them for every seed.
+const (
+	swingMax    = 0.35 // oscillation of the number of browsing visitors, relative to its mean
+	holdMsMax   = 50.  // 99th-percentile hold latency in ms, outside of faults
+	idleMax     = 16   // limit on Figures.IdleS, in seconds: Scenario.TurnLength/8 plus one
+	overRuleMax = 1.5  // limit on Figures.OverStockLimitMax; not zero, because admissions are rounded
+	recoveryMax = 60   // seconds until the arrival rate has recovered from a fault
+	burstMax    = 1.5  // admission rate after a fault, relative to the rate before it
+	ordersOver  = 1.15 // orders per second, averaged over ten seconds, relative to the provider's limit
+)
+
+var seeds = []uint64{1, 2, 3}
+
+// eachScenario runs every scenario with every seed.
+func eachScenario(t *testing.T, check func(t *testing.T, r Report)) {
+	for _, sc := range Scenarios() {
+		t.Run(sc.Name, func(t *testing.T) {
+			t.Parallel()
+			for _, seed := range seeds {
+				sc.Seed = seed
+				if check(t, Run(sc)); testing.Short() {
+					return
+				}
+			}
+		})
+	}
+}
+
+// scenarioNamed returns the scenario with the given name, which must exist.
+func scenarioNamed(name string) Scenario {
+	all := Scenarios()
+	return all[slices.IndexFunc(all, func(sc Scenario) bool { return sc.Name == name })]
+}
+
+func TestEverySurgeKeepsTheBounds(t *testing.T) {
+	eachScenario(t, func(t *testing.T, r Report) {
+		f, sc := r.Figures, r.Scenario
+		if f.Sold != f.Units || f.StillWaiting == 0 {
+			t.Errorf("seed %d: %d of %d units were sold while %d visitors waited", sc.Seed, f.Sold, f.Units, f.StillWaiting)
+		}
+		for _, c := range []struct {
+			what       string
+			got, bound float64
+		}{
+			{"swing", f.Swing, swingMax},
+			{"p99 of holds, ms", f.HoldP99, holdMsMax},
+			{"seconds with free units while no visitor looks for seats", float64(f.IdleS), idleMax},
+			{"visitors above the stock limit", f.OverStockLimitMax, overRuleMax},
+			{"seconds to recover", float64(f.RecoveryS), recoveryMax},
+			{"burst after the fault", f.Burst, burstMax},
+			{"sessions", float64(f.ActiveMax), float64(sc.Ceiling)},
+			{"calls out of order", float64(f.OutOfOrder), 0},
+		} {
+			if c.got > c.bound {
+				t.Errorf("seed %d: %s: %.2f, at most %.2f", sc.Seed, c.what, c.got, c.bound)
+			}
+		}
+		if sc.OrdersPerSecondMax > 0 && f.OrdersPerSecondMax > sc.OrdersPerSecondMax*ordersOver {
+			t.Errorf("seed %d: %.1f orders per second for a provider that accepts %.1f", sc.Seed, f.OrdersPerSecondMax, sc.OrdersPerSecondMax)
+		}
+		if f.RecoveryS < 0 {
+			t.Errorf("seed %d: the flow did not recover after the fault", sc.Seed)
+		}
+		if f.FoundNothing > f.Arrived/50 {
+			t.Errorf("seed %d: %d of %d admitted visitors found no free seats", sc.Seed, f.FoundNothing, f.Arrived)
+		}
+	})
+}
+
+// While many visitors wait, at least 85 % of the allowed number of shopping sessions must be in use.
+func TestNothingIsLeftUnused(t *testing.T) {
+	for _, sc := range []Scenario{scenarioNamed("herd"), scenarioNamed("noshow")} {
+		r := Run(sc)
+		used, n := 0.0, 0
+		for _, s := range r.Samples {
+			if s.Second >= 120 && s.Sold < sc.Units/2 {
+				used += float64(s.Active) / float64(sc.Ceiling)
+				n++
+			}
+		}
+		if used/float64(n) < 0.85 {
+			t.Errorf("%s: only %.0f%% of the ceiling is used although many visitors wait", sc.Name, 100*used/float64(n))
+		}
+	}
+}
+
+// This test swaps in deliberately naive algorithms for admitting visitors, and expects them to violate the limits that
+// the other tests check. That shows that the other tests are strict enough.
+func TestWorseControllersViolateTheLimits(t *testing.T) {
+	full := func(_ *admission.Controller, f admission.Inputs) (int, holdfast.LimitedBy) {
+		return max(0, f.Ceiling-f.Sessions-f.Called), holdfast.LimitedByCeiling
+	}
+	even := func(_ *admission.Controller, f admission.Inputs) (int, holdfast.LimitedBy) {
+		return 40, holdfast.LimitedByRate
+	}
+	nobody := func(_ *admission.Controller, f admission.Inputs) (int, holdfast.LimitedBy) {
+		return 0, holdfast.LimitedByTarget
+	}
+	for _, c := range []struct {
+		what, scenario string
+		law            func(*admission.Controller, admission.Inputs) (int, holdfast.LimitedBy)
+		broken         func(f Figures) bool
+	}{
+		{"fill the ceiling: a slow shard is overloaded", "weak", full, func(f Figures) bool { return f.HoldP99 > holdMsMax }},
+		{"fill the ceiling: more visitors look than seats are left", "weak", full, func(f Figures) bool { return f.OverStockLimitMax > overRuleMax }},
+		{"fill the ceiling: visitors who do not arrive keep it empty", "noshow", full, func(f Figures) bool { return f.SoldHalfS > 600 }},
+		{"fill the ceiling: visitors arrive in waves", "weak", full, func(f Figures) bool { return f.Swing > swingMax }},
+		{"forty per second at all times: the state machine's limit admits them in bursts", "herd", even, func(f Figures) bool { return f.Swing > swingMax }},
+		{"admit none: the state machine admits one at a time, and seats remain unsold", "herd", nobody, func(f Figures) bool { return f.Sold < f.Units && f.IdleS <= idleMax }},
+	} {
+		sc := scenarioNamed(c.scenario)
+		sc.step = c.law
+		if f := Run(sc).Figures; !c.broken(f) {
+			t.Errorf("%s: %+v", c.what, f)
+		}
+	}
+	dark := scenarioNamed("failover")
+	dark.Faults = []Fault{{From: 100, To: 8000}}
+	if f := Run(dark).Figures; f.RecoveryS != -1 {
+		t.Errorf("a shard without a leader recovered after %d s", f.RecoveryS)
+	}
+}
+
+func TestSimulationIsDeterministic(t *testing.T) {
+	sc := Scenarios()[0]
+	one, two := Run(sc), Run(sc)
+	if !reflect.DeepEqual(one.Samples, two.Samples) {
+		t.Error("two runs with the same seed differ")
+	}
+	sc.Seed++
+	if other := Run(sc); reflect.DeepEqual(one.Samples, other.Samples) {
+		t.Error("another seed gives the same result")
+	}
+}
+
+func TestThePlotIsAnXMLDocumentWithEveryCurve(t *testing.T) {
+	for _, sc := range Scenarios()[:1] {
+		var b bytes.Buffer
+		if err := Plot(&b, Run(sc)); err != nil {
+			t.Fatal(err)
+		}
+		lines := 0
+		for dec := xml.NewDecoder(&b); ; {
+			token, err := dec.Token()
+			if errors.Is(err, io.EOF) {
+				break
+			} else if err != nil {
+				t.Fatal(err)
+			}
+			if start, ok := token.(xml.StartElement); ok && start.Name.Local == "polyline" {
+				lines++
+			}
+		}
+		want := 0
+		for _, p := range panels {
+			want += len(p.curves)
+		}
+		if lines != want {
+			t.Errorf("%d curves are drawn, want %d", lines, want)
+		}
+	}
+}

@@ -1,0 +1,97 @@
+package backup_test
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/backup"
+)
+
+// damagedLocation corrupts every file that it stores. It imitates an S3 server that does not understand signed upload
+// chunks, and therefore stores the signatures as part of the file.
+type damagedLocation struct{ backup.Location }
+
+func (d damagedLocation) Put(ctx context.Context, name string, content io.Reader) error {
+	return d.Location.Put(ctx, name, io.MultiReader(strings.NewReader("10;chunk-signature"), content))
+}
+
+func TestDamagedUploadIsNoBackup(t *testing.T) {
+	dir := t.TempDir()
+	s := start(t, nodeConfig(t, filepath.Join(dir, "node")))
+	defer s.stop()
+	to, err := backup.Open(filepath.Join(dir, "backups"))
+	must(t, err)
+	if _, err := backup.Create(t.Context(), s.Client, damagedLocation{to}, backup.Options{Recipient: newKey(t).Recipient()}); err == nil || !strings.Contains(err.Error(), "its content is different") {
+		t.Errorf("a damaged upload: %v", err)
+	}
+	if all, err := backup.List(t.Context(), to); err != nil || len(all) > 0 {
+		t.Errorf("%v, %v", all, err)
+	}
+}
+
+// syncArchives downloads the shard's archive from every member, which makes each of them write it to disk.
+func (s server) syncArchives(t testing.TB, shard holdfast.ShardID) {
+	at, err := s.HashState(t.Context(), shard)
+	routes, routesErr := s.Routes(t.Context())
+	for _, m := range routes.GetMembers() {
+		err = errors.Join(err, s.BackupShard(t.Context(), m.GetClientAddress(), shard, 0, at.Index, io.Discard))
+	}
+	must(t, errors.Join(err, routesErr))
+}
+
+// A member whose archive is damaged is skipped and reported. If all are damaged, there is no backup.
+func TestDamagedArchiveIsNotBackedUp(t *testing.T) {
+	dir, key := t.TempDir(), newKey(t)
+	s := startThree(t, dir)
+	s.openHall(t, 1)
+	s.sell(t, 1, 3)
+	s.syncArchives(t, 1)
+	flip := func(members ...string) { // a second call repairs the damage
+		for _, member := range members {
+			file, err := os.OpenFile(filepath.Join(dir, member, "shard-1", "archive", "00000000000000000000.seg"), os.O_RDWR, 0)
+			b := []byte{0}
+			_, readErr := file.ReadAt(b, 100)
+			_, writeErr := file.WriteAt([]byte{^b[0]}, 100)
+			must(t, errors.Join(err, readErr, writeErr, file.Close()))
+		}
+	}
+	var skipped []string
+	create := func(location string) (backup.Location, backup.Manifest, error) {
+		to, err := backup.Open(filepath.Join(dir, location))
+		must(t, err)
+		m, err := backup.Create(t.Context(), s.Client, to, backup.Options{Recipient: key.Recipient(),
+			OnMemberSkipped: func(member string, err error) {
+				if strings.Contains(err.Error(), "the file is damaged") {
+					skipped = append(skipped, member)
+				}
+			}})
+		return to, m, err
+	}
+
+	flip("n1", "n2", "n3")
+	to, _, err := create("none")
+	if all, _ := backup.List(t.Context(), to); err == nil || len(all) > 0 || len(skipped) != 3 {
+		t.Fatalf("without a good member: %v; backups %v; skipped %v", err, all, skipped)
+	}
+
+	// Repair one member's archive; the next backup must succeed by copying it. The test does not check which damaged
+	// members are tried first, because a new leader may change that order.
+	good := skipped[1]
+	flip(good)
+	skipped = nil
+	to, m, err := create("one")
+	if err == nil {
+		err = backup.Restore(t.Context(), to, m, time.Time{}, key, nil, nodeConfig(t, filepath.Join(dir, "restored")))
+	}
+	if err != nil || slices.Contains(skipped, good) {
+		t.Errorf("with the good member %s: %v; skipped %v", good, err, skipped)
+	}
+}

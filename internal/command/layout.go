@@ -1,0 +1,210 @@
+package command
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// Growth records that Count rows were added to a section or, for general admission, Count places. Seats are numbered in
+// the order in which they were added, so an event's list of Growth records determines all seat indexes.
+type Growth struct {
+	Section holdfast.SectionIndex
+	Count   uint32
+}
+
+// Layout translates between seat indexes and the seats' sections, rows and labels. It is immutable and safe for
+// concurrent use.
+type Layout struct {
+	spec   *EventSpec
+	ranges []indexRange // sorted by the index of their first seat
+}
+
+// indexRange is a range of consecutive seat indexes: one row, or general-admission places that were added together.
+type indexRange struct {
+	first   holdfast.SeatIndex
+	count   uint32
+	section holdfast.SectionIndex
+	row     int    // row of the section; 0 for general admission
+	place   uint32 // for general admission: number of the first place in its section, from 0
+}
+
+// NewLayout computes the seat numbering of a validated spec, which must not change afterwards. The argument `grown`
+// lists the rows and places added to the event over time, oldest first. It is an error if they do not add up to the
+// section sizes in spec.
+func NewLayout(spec *EventSpec, grown []Growth) (*Layout, error) {
+	l := &Layout{spec: spec}
+	numbered := make([]uint32, len(spec.Sections)) // for each section, how many rows or places are numbered so far
+	unit := uint32(0)
+	for _, g := range grown {
+		if int(g.Section) >= len(spec.Sections) {
+			return nil, invalid("grown", "section %d of %d", g.Section, len(spec.Sections))
+		}
+		sec, from := &spec.Sections[g.Section], numbered[g.Section]
+		size := uint32(len(sec.Rows))
+		if sec.General() {
+			size = sec.Capacity
+		}
+		if g.Count == 0 || g.Count > size-from {
+			return nil, invalid("grown", "%d more of section %d, which has %d of %d", g.Count, g.Section, from, size)
+		}
+		numbered[g.Section] += g.Count
+		if sec.General() {
+			l.ranges = append(l.ranges, indexRange{first: holdfast.SeatIndex(unit), count: g.Count, section: g.Section, place: from})
+			unit += g.Count
+			continue
+		}
+		for row := from; row < numbered[g.Section]; row++ {
+			count := uint32(sec.Rows[row].Seats)
+			l.ranges = append(l.ranges, indexRange{first: holdfast.SeatIndex(unit), count: count, section: g.Section, row: int(row)})
+			unit += count
+		}
+	}
+	if int(unit) != spec.Units() {
+		return nil, invalid("grown", "%d units of %d", unit, spec.Units())
+	}
+	return l, nil
+}
+
+// SeatLocation identifies a seat or standing place by section, row and position.
+type SeatLocation struct {
+	Section holdfast.SectionIndex
+	Row     int    // row of the section, from 0; 0 for general admission
+	Seat    uint32 // position in the row, or in the section for general admission, from 0
+}
+
+// SeatLocation returns the section, row and position for a seat index, or false if there is no such seat.
+func (l *Layout) SeatLocation(seat holdfast.SeatIndex) (SeatLocation, bool) {
+	i, found := slices.BinarySearchFunc(l.ranges, seat, func(r indexRange, u holdfast.SeatIndex) int { return int(r.first) - int(u) })
+	if !found {
+		i--
+	}
+	if i < 0 || uint32(seat-l.ranges[i].first) >= l.ranges[i].count {
+		return SeatLocation{}, false
+	}
+	r := &l.ranges[i]
+	return SeatLocation{r.section, r.row, r.place + uint32(seat-r.first)}, true
+}
+
+// Unit returns the seat index for a location, or false if there is no such seat.
+func (l *Layout) Unit(p SeatLocation) (holdfast.SeatIndex, bool) {
+	for i := range l.ranges {
+		r := &l.ranges[i]
+		if r.section == p.Section && r.row == p.Row && p.Seat >= r.place && p.Seat-r.place < r.count {
+			return r.first + holdfast.SeatIndex(p.Seat-r.place), true
+		}
+	}
+	return 0, false
+}
+
+// Tier returns the price tier of a seat, which must exist.
+func (l *Layout) Tier(seat holdfast.SeatIndex) holdfast.TierIndex {
+	p, _ := l.SeatLocation(seat)
+	return l.spec.TierAt(p)
+}
+
+// TierAt returns the price tier of the seat at p, which must exist.
+func (s *EventSpec) TierAt(p SeatLocation) holdfast.TierIndex {
+	sec := &s.Sections[p.Section]
+	if sec.General() {
+		return sec.Tier
+	}
+	return sec.Rows[p.Row].seatTier(p.Seat, sec.Tier)
+}
+
+// seatTier returns the price tier of the seat at a zero-based position. It falls back to the row's tier, and then to
+// the section's tier, which the caller passes in.
+func (row *Row) seatTier(position uint32, section holdfast.TierIndex) holdfast.TierIndex {
+	tier := section
+	if row.Tier != holdfast.AnyTier {
+		tier = row.Tier
+	}
+	for i := range row.Runs {
+		if r := &row.Runs[i]; position < uint32(r.Seats) {
+			if r.Tier != holdfast.AnyTier {
+				tier = r.Tier
+			}
+			break
+		}
+		position -= uint32(row.Runs[i].Seats)
+	}
+	return tier
+}
+
+// PriceType returns the name of a price type; empty if the event has none.
+func (l *Layout) PriceType(t holdfast.PriceTypeIndex) string {
+	if int(t) >= len(l.spec.Prices.Types) {
+		return ""
+	}
+	return l.spec.Prices.Types[t].Name
+}
+
+// SeatName holds the labels that a ticket shows for a seat. Row and Number are empty for general admission.
+type SeatName struct{ Section, Row, Number string }
+
+// SeatName returns the name of a seat, or false if there is no such seat.
+func (l *Layout) SeatName(seat holdfast.SeatIndex) (SeatName, bool) {
+	location, ok := l.SeatLocation(seat)
+	if !ok {
+		return SeatName{}, false
+	}
+	section := &l.spec.Sections[location.Section]
+	if section.General() {
+		return SeatName{Section: section.Name}, true
+	}
+	row := &section.Rows[location.Row]
+	return SeatName{section.Name, row.Label, row.SeatLabel(location.Seat)}, true
+}
+
+// Label returns the name of a seat as one text, like "Lower 101, row C, seat 12", or "Floor" for general admission.
+func (l *Layout) Label(seat holdfast.SeatIndex) string {
+	switch name, ok := l.SeatName(seat); {
+	case !ok:
+		return "unit " + strconv.FormatUint(uint64(seat), 10)
+	case name.Number == "":
+		return name.Section
+	default:
+		return fmt.Sprintf("%s, row %s, seat %s", name.Section, name.Row, name.Number)
+	}
+}
+
+// FindSeat returns the seat with a name of the form SECTION/ROW/SEAT.
+func (l *Layout) FindSeat(name string) (holdfast.SeatIndex, error) {
+	if strings.Count(name, "/") < 2 {
+		return 0, fmt.Errorf("%q is not a seat like 101/A/12", name)
+	}
+	seats, err := l.FindSeats(name)
+	if err != nil {
+		return 0, err
+	}
+	return seats[0], nil
+}
+
+// FindSeats returns the seats with names of the form SECTION/ROW/SEAT. SECTION/ROW stands for all seats of the row.
+func (l *Layout) FindSeats(names ...string) (seats []holdfast.SeatIndex, err error) {
+	for _, name := range names {
+		parts, before := strings.SplitN(name, "/", 3), len(seats)
+		if len(parts) == 1 {
+			return nil, fmt.Errorf("%q is not a seat like 101/A/12", name)
+		}
+		for _, r := range l.ranges {
+			sec := &l.spec.Sections[r.section]
+			if sec.General() || sec.Name != parts[0] || sec.Rows[r.row].Label != parts[1] {
+				continue
+			}
+			for at := range r.count {
+				row := &sec.Rows[r.row]
+				if _, kept := row.Position(at); kept && (len(parts) == 2 || row.SeatLabel(at) == parts[2]) {
+					seats = append(seats, r.first+holdfast.SeatIndex(at))
+				}
+			}
+		}
+		if len(seats) == before {
+			return nil, fmt.Errorf("%q: there is no such seat", name)
+		}
+	}
+	return seats, nil
+}

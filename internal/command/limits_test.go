@@ -1,0 +1,250 @@
+package command_test
+
+import (
+	"encoding/binary"
+	"fmt"
+	"hash/crc32"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+)
+
+// seal appends the checksum of an entry.
+func seal(b []byte) []byte {
+	return binary.LittleEndian.AppendUint32(b[:len(b):len(b)], crc32.Checksum(b, crc32.MakeTable(crc32.Castagnoli)))
+}
+
+// command.Split must refuse input that does not start with a complete command of a valid length. The error must name
+// "length" as the invalid field.
+func TestSplitRefuses(t *testing.T) {
+	sized := func(kind command.Kind, n int) []byte {
+		b := binary.LittleEndian.AppendUint16(nil, uint16(n))
+		return append(append(b, byte(kind)), make([]byte, max(n-1, 0))...)
+	}
+	longSized := func(kind command.Kind, n int) []byte {
+		b := binary.LittleEndian.AppendUint32([]byte{0xFF, 0xFF}, uint32(n))
+		return append(append(b, byte(kind)), make([]byte, max(n-1, 0))...)
+	}
+	const shortMax, longMax = holdfast.CommandBytesMax - 2, 21 + 4 + holdfast.SpecBytesMax
+	for _, c := range []struct {
+		name string
+		b    []byte
+		ok   bool
+	}{
+		{"nothing", nil, false},
+		{"one byte", []byte{21}, false},
+		{"header only", sized(command.KindHashState, 21), true},
+		{"shorter than a header", sized(command.KindHashState, 20), false},
+		{"cut off", sized(command.KindHashState, 21)[:22], false},
+		{"largest", sized(command.KindHold, shortMax), true},
+		{"larger than the largest", sized(command.KindHold, shortMax+1), false},
+		{"unknown kind with a valid length", sized(99, 21), true},
+		{"truncated long length", []byte{0xFF, 0xFF, 30, 0, 0}, false},
+		{"long, only a header", longSized(command.KindPutEvent, 21), true},
+		{"long, largest", longSized(command.KindPutEvent, longMax), true},
+		{"long, larger than the largest", longSized(command.KindPutEvent, longMax+1), false},
+		{"long, length overflows", []byte{0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, byte(command.KindPutEvent)}, false},
+		{"a long length for a short kind", longSized(command.KindHold, 21), false},
+		{"a short length for a long kind", sized(command.KindAssignEvent, 21), false},
+	} {
+		cmd, rest, err := command.Split(append(c.b, 1, 2, 3)[:len(c.b)])
+		if c.ok && (err != nil || len(rest) != 0 || command.KindOf(cmd) == 0) || !c.ok && fieldOf(err) != "length" {
+			t.Errorf("%s: %d bytes, %d left, %v", c.name, len(cmd), len(rest), err)
+		}
+		if cap(cmd) != len(cmd) {
+			t.Errorf("%s: appending to the command would overwrite the following one", c.name)
+		}
+	}
+}
+
+// patched encodes a command and overwrites bytes of its body. A negative offset counts from the end.
+func patched(c command.Command, at int, with ...byte) []byte {
+	b := c.Append(nil)
+	if at < 0 {
+		at += len(b)
+	} else {
+		at += 2 + 21
+	}
+	copy(b[at:], with)
+	return b
+}
+
+// emptyKey encodes a command with an idempotency key of zeros, which is invalid.
+func emptyKey(c command.Command) []byte {
+	c.Head().IdempotencyKey = holdfast.IdempotencyKey{1}
+	b := c.Append(nil)
+	b[2+21] = 0
+	return b
+}
+
+// resized encodes a command, changes its size by n bytes (n may be negative), and updates the length prefix to match.
+func resized(c command.Command, n int) []byte {
+	b := c.Append(nil)
+	if n < 0 {
+		b = b[:len(b)+n]
+	} else {
+		b = append(b, make([]byte, n)...)
+	}
+	binary.LittleEndian.PutUint16(b, uint16(len(b)-2))
+	return b
+}
+
+// Decoders must refuse a command that could not be valid for any event, with an error that names the invalid field.
+func TestDecodersRefuse(t *testing.T) {
+	eur := holdfast.Money{AmountMinor: 1, Currency: "eur"}
+	best := func(count uint8) command.SeatSelection {
+		return command.SeatSelection{Kind: command.SelectBest, Count: count}
+	}
+	hold := func(selections ...command.SeatSelection) command.Command {
+		return &command.Hold{Selections: selections}
+	}
+	named := func(n int) command.SeatSelection {
+		return command.SeatSelection{Kind: command.SelectSeats, Seats: make([]holdfast.SeatIndex, n)}
+	}
+	sell := func(as command.SaleKind, attempt holdfast.Attempt, payment string) command.Command {
+		return &command.Sell{SaleKind: as, Attempt: attempt, Amount: eur, Payment: payment}
+	}
+	block := func(n int) command.Command { return &command.Block{Seats: make([]holdfast.SeatIndex, n)} }
+	const beyond = holdfast.UnitsPerEventMax
+	for _, c := range []struct {
+		name  string
+		cmd   []byte
+		field string // the field that the error must name; empty if the command is valid
+	}{
+		{"an idempotency key for a kind without", append([]byte{1 + 20 + 100, 0, 0x80 | byte(command.KindBlock)}, make([]byte, 120)...), "idempotency key"},
+		{"an idempotency key of zeros", emptyKey(&command.Release{}), "idempotency key"},
+		{"hold without selections", hold().Append(nil), "wants"},
+		{"the maximum number of selections", hold(best(1), best(1), best(1), best(1), best(1), best(1), best(1), best(1)).Append(nil), ""},
+		{"one selection too many", hold(best(1), best(1), best(1), best(1), best(1), best(1), best(1), best(1), best(1)).Append(nil), "wants"},
+		{"selection of zero best seats", hold(best(0)).Append(nil), "wants"},
+		{"selection of zero general admission units", hold(command.SeatSelection{Kind: command.SelectGeneral}).Append(nil), "wants"},
+		{"selection of zero named seats", hold(named(0)).Append(nil), "wants"},
+		{"selection without a kind", hold(command.SeatSelection{}).Append(nil), "wants"},
+		{"selection of an unknown kind", hold(command.SeatSelection{Kind: 99, Count: 1}).Append(nil), "wants"},
+		{"64 units", hold(best(64)).Append(nil), ""},
+		{"65 units", hold(best(65)).Append(nil), "wants"},
+		{"64 seats", hold(named(64)).Append(nil), ""},
+		{"65 seats", hold(named(65)).Append(nil), "wants"},
+		{"65 units in total", hold(named(32), best(33)).Append(nil), "wants"},
+		{"adjacent is neither 0 nor 1", patched(hold(best(1)), -1, 2), "flag"},
+		{"last seat", hold(command.SeatSelection{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{beyond - 1}}).Append(nil), ""},
+		{"seat index above the limit", hold(command.SeatSelection{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{beyond}}).Append(nil), "seats"},
+		{"truncated hold", resized(hold(best(1)), -1), "body"},
+		{"hold with extra bytes", resized(hold(best(1)), 1), "body"},
+		{"swap without selections", (&command.Swap{}).Append(nil), "wants"},
+		{"swap for too many units", (&command.Swap{Selections: []command.SeatSelection{best(65)}}).Append(nil), "wants"},
+
+		{"truncated extend", resized(&command.Extend{}, -1), "body"},
+		{"extend with extra bytes", resized(&command.Extend{}, 1), "body"},
+		{"truncated release", resized(&command.Release{}, -32), "body"},
+		{"release with extra bytes", resized(&command.Release{}, 300), "body"},
+		{"mark with extra bytes", resized(&command.HashState{}, 1), "body"},
+
+		{"first attempt", (&command.BeginPayment{Attempt: 1, Amount: eur}).Append(nil), ""},
+		{"attempt zero", (&command.BeginPayment{Amount: eur}).Append(nil), "attempt"},
+		{"negative amount", (&command.BeginPayment{Attempt: 1, Amount: holdfast.Money{AmountMinor: -1, Currency: "eur"}}).Append(nil), "amount"},
+		{"currency in upper case", (&command.BeginPayment{Attempt: 1, Amount: holdfast.Money{Currency: "EUR"}}).Append(nil), "currency"},
+		{"currency of two letters", (&command.BeginPayment{Attempt: 1, Amount: holdfast.Money{Currency: "eu"}}).Append(nil), "currency"},
+
+		{"sale kind zero", sell(0, 0, "").Append(nil), "as"},
+		{"unknown sale kind", sell(4, 0, "").Append(nil), "as"},
+		{"paid without an attempt", sell(command.SoldByPayment, 0, "pi").Append(nil), "attempt"},
+		{"paid without a payment", sell(command.SoldByPayment, 1, "").Append(nil), "payment"},
+		{"free", sell(command.SoldWithoutCharge, 0, "").Append(nil), ""},
+		{"free with an attempt", sell(command.SoldWithoutCharge, 1, "").Append(nil), "attempt"},
+		{"free with a payment", sell(command.SoldWithoutCharge, 0, "pi").Append(nil), "payment"},
+		{"invoiced with an attempt", sell(command.SoldByInvoice, 1, "").Append(nil), "attempt"},
+		{"invoiced without a reference", sell(command.SoldByInvoice, 0, "").Append(nil), ""},
+		{"longest reference", sell(command.SoldByInvoice, 0, strings.Repeat("x", 64)).Append(nil), ""},
+		{"reference too long", sell(command.SoldByInvoice, 0, strings.Repeat("x", 65)).Append(nil), "payment"},
+		{"reference with a control character", sell(command.SoldByInvoice, 0, "a\nb").Append(nil), "payment"},
+		{"reference that is not UTF-8", sell(command.SoldByInvoice, 0, "a\xFFb").Append(nil), "payment"},
+		{"reference longer than the command", patched(sell(command.SoldByInvoice, 0, "pi"), -3, 3), "body"},
+
+		{"sale set to draft", (&command.SetSale{State: holdfast.SaleDraft}).Append(nil), "state"},
+		{"sale set to closed", (&command.SetSale{State: holdfast.SaleClosed}).Append(nil), ""},
+		{"sale set to an unknown state", (&command.SetSale{State: 4}).Append(nil), "state"},
+
+		{"block without seats", block(0).Append(nil), "seats"},
+		{"largest block", block(4096).Append(nil), ""},
+		{"block too large", block(4097).Append(nil), "seats"},
+		{"block of a seat index above the limit", (&command.Block{Seats: []holdfast.SeatIndex{beyond}}).Append(nil), "seats"},
+		{"unblock is neither 0 nor 1", patched(block(1), 0, 2), "flag"},
+		{"block with more seats than its count", patched(block(2), 1, 1), "body"},
+		{"block with fewer seats than its count", patched(block(2), 1, 3), "body"},
+
+		{"unknown kind", patched(&command.HashState{}, -21, 99), "kind"},
+		{"kind zero", patched(&command.HashState{}, -21, 0), "kind"},
+	} {
+		var d command.Decoder
+		n, err := d.CheckBatch(c.cmd)
+		if c.field == "" && (err != nil || n != 1) || c.field != "" && fieldOf(err) != c.field {
+			t.Errorf("%s: want an error for field %q: %v", c.name, c.field, err)
+		}
+	}
+}
+
+func TestBatchesAreBounded(t *testing.T) {
+	mark := (&command.HashState{}).Append(nil)
+	repeat := func(n int) []byte { return []byte(strings.Repeat(string(mark), n)) }
+	var d command.Decoder
+	for _, c := range []struct {
+		name  string
+		b     []byte
+		count int
+		field string
+	}{
+		{"none", nil, 0, "batch"},
+		{"the maximum number of commands", repeat(holdfast.BatchCommandsMax), holdfast.BatchCommandsMax, ""},
+		{"one more", repeat(holdfast.BatchCommandsMax + 1), 0, "batch"},
+		{"too many bytes", make([]byte, holdfast.BatchBytesMax+1), 0, "batch"},
+		{"the second command truncated", append(repeat(1), mark[:5]...), 0, "length"},
+		{"the second command invalid", append(repeat(1), (&command.SetSale{}).Append(nil)...), 0, "state"},
+	} {
+		if n, err := d.CheckBatch(c.b); n != c.count || c.field == "" && err != nil || c.field != "" && fieldOf(err) != c.field {
+			t.Errorf("%s: %d commands, %v; want %d and field %q", c.name, n, err, c.count, c.field)
+		}
+	}
+}
+
+// The largest valid event spec must fit in both commands that create an event: AssignEvent, which chooses its shard,
+// and PutEvent, which stores it there. Otherwise an event could get a shard but never be created.
+func TestTheLargestDescriptionFitsABatch(t *testing.T) {
+	s := wide(command.SpansMax, command.RowsMax)
+	over := len(s.Append(nil)) - holdfast.SpecBytesMax
+	s.Allocations[0].Spans = s.Allocations[0].Spans[over/12+1:]
+	// Pad the title so that the encoded spec has exactly the maximum size.
+	s.Title = strings.Repeat("x", holdfast.SpecBytesMax-len(s.Append(nil)))
+	tooLong := s
+	tooLong.Title += "x"
+	if n := len(s.Append(nil)); n != holdfast.SpecBytesMax {
+		t.Fatalf("the largest description has %d bytes", n)
+	}
+	var d command.Decoder
+	for _, c := range []command.Command{&command.PutEvent{Spec: s}, &command.AssignEvent{Spec: s}} {
+		if _, err := d.CheckBatch(c.Append(nil)); err != nil {
+			t.Errorf("%T: %v", c, err)
+		}
+	}
+	if _, err := d.CheckBatch((&command.AssignEvent{Spec: tooLong}).Append(nil)); fieldOf(err) != "sections" {
+		t.Errorf("one byte more: %v", err)
+	}
+}
+
+// wide returns an event spec with the given number of one-seat rows. The first `spans` rows are reserved in an
+// allocation, each as a separate range.
+func wide(spans, rows int) command.EventSpec {
+	s := command.EventSpec{Name: "wide", Currency: "eur", Tiers: []command.Tier{{Name: "t"}}, Sections: []command.Section{{Name: "s"}}}
+	for i := range rows {
+		s.Sections[0].Rows = append(s.Sections[0].Rows, command.Row{Label: fmt.Sprint(i), Seats: 1, Tier: holdfast.AnyTier})
+	}
+	if spans > 0 {
+		s.Allocations = []command.Allocation{{Name: "a"}}
+		for i := range spans {
+			s.Allocations[0].Spans = append(s.Allocations[0].Spans, command.Span{Row: uint16(i)})
+		}
+	}
+	return s
+}

@@ -1,0 +1,150 @@
+package command
+
+import (
+	"encoding/binary"
+	"fmt"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// LocalTime is a time in an event's schedule. It stores both the venue's local time, as the organizer wrote it, and the
+// resulting Unix time. If the time zone's rules change, the Unix time can then be recomputed. The zero value means that
+// no time is set.
+type LocalTime struct {
+	// UnixMs is the time in Unix milliseconds. The state machine uses only this field.
+	UnixMs int64
+	// Local is the time as the organizer wrote it, such as "2026-12-15 10:00", optionally with seconds. It is empty if
+	// the organizer gave an explicit UTC offset; UnixMs is then never recomputed.
+	Local string
+}
+
+const (
+	localTimeForm        = "0000-00-00 00:00:00" // 0 stands for a digit
+	localTimeMinutesForm = "0000-00-00 00:00"
+)
+
+// IsSet reports whether t is not the zero value.
+func (t LocalTime) IsSet() bool { return t != (LocalTime{}) }
+
+// validate checks the time. field is the name to use for it in errors.
+func (t LocalTime) validate(field string) error {
+	if !t.IsSet() {
+		return nil
+	}
+	if t.UnixMs <= 0 || t.UnixMs > InstantMsMax {
+		return invalid(field, "%d is not an instant in Unix milliseconds", t.UnixMs)
+	}
+	if t.Local != "" && !isLocalTime(t.Local) {
+		return invalid(field, "%q is not a local time like 2026-12-15 10:00", t.Local)
+	}
+	return nil
+}
+
+func isLocalTime(s string) bool {
+	if len(s) != len(localTimeForm) && len(s) != len(localTimeMinutesForm) {
+		return false
+	}
+	for i := range len(s) {
+		if digit := s[i] >= '0' && s[i] <= '9'; digit != (localTimeForm[i] == '0') || !digit && s[i] != localTimeForm[i] {
+			return false
+		}
+	}
+	return true
+}
+
+func (t LocalTime) append(b []byte) []byte {
+	return appendString(binary.LittleEndian.AppendUint64(b, uint64(t.UnixMs)), t.Local)
+}
+
+func (r *reader) localTime(field string) LocalTime {
+	return LocalTime{UnixMs: int64(r.u64()), Local: r.text(field, len(localTimeForm))}
+}
+
+// TimeZone is the time zone of an event's venue. It also keeps what is needed to recompute the event's Unix times if
+// the zone's rules change.
+type TimeZone struct {
+	Name string // IANA name, like America/Vancouver; empty means the event has no local times
+	// Release is the version of the time zone database, such as 2026f, that was used to convert the event's local times
+	// to UTC. A program with a newer database converts them again.
+	Release string
+	// These fields hold the local times at which the queue opens, the draw is made and the sale starts, as the
+	// organizer wrote them, such as "2026-12-15 10:00". QueueRules has the corresponding Unix times.
+	QueueOpens, QueueDraw, QueueSale string
+}
+
+const zoneReleaseBytesMax = 16
+
+// TimeField points to one time value in an event description.
+type TimeField struct {
+	Field  string // name in the event file
+	UnixMs *int64
+	Local  *string // the local time as text; see LocalTime.Local
+}
+
+// TimeFields returns pointers to all times in the event's schedule, so that they can be recomputed when a time zone's
+// rules change.
+func (s *EventSpec) TimeFields() []TimeField {
+	q, z, d := &s.Queue, &s.TimeZone, &s.Details
+	fields := []TimeField{
+		{"doors", &d.Doors.UnixMs, &d.Doors.Local}, {"starts", &d.Starts.UnixMs, &d.Starts.Local}, {"ends", &d.Ends.UnixMs, &d.Ends.Local},
+		{"queue.opens", &q.OpensMs, &z.QueueOpens}, {"queue.draw", &q.DrawMs, &z.QueueDraw}, {"queue.sale", &q.SaleMs, &z.QueueSale},
+	}
+	add := func(field string, t *LocalTime) { fields = append(fields, TimeField{field, &t.UnixMs, &t.Local}) }
+	for i := range s.Phases {
+		add(fmt.Sprintf("phases[%d].opens", i), &s.Phases[i].Opens)
+		add(fmt.Sprintf("phases[%d].closes", i), &s.Phases[i].Closes)
+	}
+	for i := range s.Allocations {
+		add(fmt.Sprintf("allocations[%d].release", i), &s.Allocations[i].Release)
+	}
+	for i := range s.Prices.Steps {
+		add(fmt.Sprintf("price_steps[%d].until", i), &s.Prices.Steps[i].Until)
+	}
+	return fields
+}
+
+// validateTimes checks the time zone and all times of the schedule.
+func (s *EventSpec) validateTimes() error {
+	z := &s.TimeZone
+	if z.Name != "" {
+		if err := validName("venue.time_zone", z.Name, false); err != nil {
+			return err
+		}
+	}
+	if len(z.Release) > zoneReleaseBytesMax || !printable(z.Release) || z.Name == "" && z.Release != "" {
+		return invalid("venue.time_zone", "%q is not a release of zone data", z.Release)
+	}
+	for _, t := range s.TimeFields() {
+		if err := (LocalTime{*t.UnixMs, *t.Local}).validate(t.Field); err != nil {
+			return err
+		}
+		if *t.Local != "" && z.Name == "" {
+			return invalid(t.Field, "a local time needs the venue's time zone")
+		}
+	}
+	return nil
+}
+
+func (z *TimeZone) body() (b []byte) {
+	if *z == (TimeZone{}) {
+		return nil
+	}
+	for _, s := range z.fields() {
+		b = appendString(b, *s)
+	}
+	return b
+}
+
+func (z *TimeZone) fields() [5]*string {
+	return [5]*string{&z.Name, &z.Release, &z.QueueOpens, &z.QueueDraw, &z.QueueSale}
+}
+
+func (r *reader) timeZone() (z TimeZone) {
+	for _, s := range z.fields() {
+		*s = r.text("time zone", holdfast.NameBytesMax)
+	}
+	if r.err == nil && z == (TimeZone{}) {
+		r.fail("time zone", "the block is empty")
+	}
+	return z
+}

@@ -1,0 +1,369 @@
+package command
+
+import (
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// This file merges an organizer's update into an event's stored spec. An EventSpec has two forms. The "written" form is
+// what the organizer submits. The "stored" form also keeps removed seats, tiers and price types at their old indexes,
+// because holds and orders refer to them by index. MergedInto converts the written form to the stored form, and
+// WithoutRemoved converts it back. Both copy a slice before they change it, because several specs may share it.
+
+// MergedInto merges the organizer's new spec s with the stored spec (old), so that existing seats, tiers and price
+// types keep their indexes. Any that s omits are kept but marked as removed, and new ones are appended.
+func (s EventSpec) MergedInto(old *EventSpec) EventSpec {
+	if field, _ := old.ForbiddenChange(&s); field == "" && old.isAsWritten() {
+		return s
+	}
+	s.mergeTiers(old)
+	s.mergePriceTypes(old)
+	out := s
+	out.Sections, out.Removed = nil, nil
+	sections := make([]holdfast.SectionIndex, len(s.Sections)) // for each section of s, its index in the result
+	seats := make([]map[int][]SeatLocation, len(s.Sections))   // for each seat of s, its location in the result
+	for i := range holdfast.SectionIndex(len(old.Sections)) {
+		before := &old.Sections[i]
+		after, at := Section{Name: before.Name, Tier: before.Tier}, indexOf(s.Sections, before.Name)
+		if at >= 0 {
+			after, sections[at] = s.Sections[at], i
+		}
+		switch {
+		// A section that changes between numbered seats and general admission needs no merging: the update is refused
+		// later.
+		case at >= 0 && after.General() != before.General():
+		case after.Capacity < before.Capacity:
+			out.Removed = append(out.Removed, Removal{Section: i, Units: before.Capacity - after.Capacity})
+			after.Capacity = before.Capacity
+		case !before.General():
+			var moved map[int][]SeatLocation
+			if after.Rows, moved = out.mergeRows(i, before.Rows, after.Rows); at >= 0 {
+				seats[at] = moved
+			}
+		}
+		out.Sections = append(out.Sections, after)
+	}
+	for at := range s.Sections {
+		if indexOf(old.Sections, s.Sections[at].Name) < 0 {
+			sections[at] = holdfast.SectionIndex(len(out.Sections))
+			out.Sections = append(out.Sections, s.Sections[at])
+		}
+	}
+	out.copyAllocations(&s, func(at SeatLocation) (SeatLocation, bool) {
+		section := sections[at.Section]
+		if moved := seats[at.Section]; moved != nil {
+			at = moved[at.Row][at.Seat]
+		}
+		return SeatLocation{section, at.Row, at.Seat}, true
+	})
+	return out
+}
+
+// mergeRows updates a section's stored rows (old) to match the rows in the organizer's file (written), and adds dropped
+// rows to s.Removed. It returns the updated rows, and the place where each seat from the file is now stored.
+func (s *EventSpec) mergeRows(section holdfast.SectionIndex, old, written []Row) ([]Row, map[int][]SeatLocation) {
+	rows, parts, moved := slices.Clone(old), rowsByLabel(old), map[int][]SeatLocation{}
+	for i, row := range written {
+		same := parts[row.Label]
+		delete(parts, row.Label)
+		switch {
+		case same == nil:
+			same, rows = []int{len(rows)}, append(rows, row)
+		case old[same[0]].Placements == nil && old[same[0]].Seats == row.Seats:
+			rows[same[0]] = row // the seats keep their positions, but their labels may change
+		default:
+			rows, same = updateRowParts(rows, same, &row)
+		}
+		moved[i] = make([]SeatLocation, row.Seats)
+		for _, j := range same {
+			for seat := range uint32(rows[j].Seats) {
+				if position, ok := rows[j].Position(seat); ok {
+					moved[i][position] = SeatLocation{Row: j, Seat: seat}
+				}
+			}
+		}
+	}
+	for j := range old {
+		if row := &rows[j]; parts[row.Label] != nil {
+			row.Runs = edited(row.Runs, func(run *SeatRun) { run.Access = OrdinarySeat })
+			if row.Placements = edited(row.Placements, func(p *Placement) { *p = Placement{Removed: true} }); row.Placements == nil {
+				s.Removed = append(s.Removed, Removal{Section: section, Row: uint16(j), Units: uint32(row.Seats)})
+			}
+		}
+	}
+	return rows, moved
+}
+
+// updateRowParts updates a row whose seats the organizer has changed. Stored rows cannot change size, so new seats go
+// into an additional stored row. The argument `parts` lists the indexes of the stored rows that make up this row of the
+// venue. Existing seats are matched by label.
+func updateRowParts(rows []Row, parts []int, written *Row) ([]Row, []int) {
+	seats := written.SeatList()
+	unassigned := map[string]int{} // positions of the seats that are in no stored row yet, by label
+	for position, seat := range seats {
+		unassigned[seat.Label] = position
+	}
+	part := func(list []Seat) Row {
+		places, points := make([]Placement, len(list)), []Point(nil)
+		for i := range list {
+			position, kept := unassigned[list[i].Label]
+			delete(unassigned, list[i].Label)
+			if places[i], list[i].Access = (Placement{Removed: true}), OrdinarySeat; kept {
+				places[i], list[i] = Placement{Position: uint16(position), Aisle: seats[position].Aisle}, seats[position]
+			}
+			// If two consecutive entries of the list are no longer side by side in the venue, mark an aisle between
+			// them. Otherwise the shard would sell them as adjacent seats.
+			list[i].Aisle = i > 0 && !places[i].follows(places[i-1]) && !places[i-1].follows(places[i])
+			if len(written.Points) > 0 {
+				points = append(points, written.Points[position])
+			}
+		}
+		row := NewRow(written.Label, written.Tier, list)
+		row.Placements, row.Points = places, points
+		return row
+	}
+	for _, j := range parts {
+		rows[j] = part(rows[j].SeatList())
+	}
+	if len(unassigned) == 0 {
+		return rows, parts
+	}
+	added := slices.DeleteFunc(slices.Clone(seats), func(s Seat) bool { _, isNew := unassigned[s.Label]; return !isNew })
+	return append(rows, part(added)), append(parts, len(rows))
+}
+
+// follows reports whether seat p comes right after seat other, with no aisle between them.
+func (p Placement) follows(other Placement) bool {
+	return !p.Removed && !other.Removed && !p.Aisle && p.Position == other.Position+1
+}
+
+// mergeTiers reorders the price tiers of s so that each keeps its index from the old spec. A new tier at the index of a
+// dropped one is treated as the same tier under a new name.
+func (s *EventSpec) mergeTiers(old *EventSpec) {
+	tiers, indexes := edited(old.Tiers, func(t *Tier) { t.Removed = !t.Extra }), make([]int, len(s.Tiers))
+	for i, t := range s.Tiers {
+		at := matchingIndex(s.Tiers, old.Tiers, i, func(a, b Tier) bool { return !a.Extra && !b.Extra && !b.Removed })
+		if at < 0 {
+			at, tiers = len(tiers), append(tiers, t)
+		}
+		tiers[at], indexes[i] = t, at
+	}
+	s.setTiers(tiers, indexes)
+
+	// Set a removed tier's price to its default rather than 0, in every price type. Holds keep a copy of the price
+	// list, so a 0 would let an existing hold get that tier's seats for free if the tier is added back later.
+	for at, tier := range tiers {
+		for _, t := range s.Prices.Types {
+			if t.TierMinor != nil && !slices.Contains(indexes, at) {
+				t.TierMinor[at] = tier.PriceMinor
+			}
+		}
+	}
+}
+
+// setTiers replaces the tiers. indexes maps each old index to the new one, or to -1 if the tier was dropped.
+func (s *EventSpec) setTiers(tiers []Tier, indexes []int) {
+	move := func(t *holdfast.TierIndex) {
+		if *t != holdfast.AnyTier {
+			*t = holdfast.TierIndex(indexes[*t])
+		}
+	}
+	s.Tiers = tiers
+	s.editTiers(move)
+	s.Prices.Types = edited(s.Prices.Types, func(t *PriceType) {
+		if t.TierMinor != nil {
+			t.TierMinor = reindexed(t.TierMinor, indexes, len(tiers))
+		}
+	})
+}
+
+// editTiers calls edit on every tier index in the sections and price steps. It clones their slices first, since other
+// specs may share them.
+func (s *EventSpec) editTiers(edit func(*holdfast.TierIndex)) {
+	s.Sections = edited(s.Sections, func(sec *Section) {
+		edit(&sec.Tier)
+		sec.Rows = edited(sec.Rows, func(row *Row) {
+			edit(&row.Tier)
+			row.Runs = edited(row.Runs, func(run *SeatRun) { edit(&run.Tier) })
+		})
+	})
+	s.Prices.Steps = edited(s.Prices.Steps, func(step *PriceStep) { edit(&step.Tier) })
+}
+
+// mergePriceTypes reorders the price types of s so that each keeps its index from the old spec. It does nothing if the
+// default price type has changed, because such an update is refused anyway.
+func (s *EventSpec) mergePriceTypes(old *EventSpec) {
+	before, written := old.Prices.Types, s.Prices.Types
+	if len(before) == 0 || len(written) > 0 && !keepsDefault(before, written) {
+		return
+	}
+	types, indexes := []PriceType{{Name: before[0].Name, Removed: true}}, make([]int, s.PriceTypes())
+	for _, t := range before[1:] {
+		t = PriceType{Name: t.Name, TierMinor: make([]int64, len(s.Tiers)), NeedsCode: true, Removed: true}
+		types = append(types, t)
+	}
+	for i, t := range written {
+		if i > 0 {
+			indexes[i] = indexOf(types, t.Name)
+		}
+		if indexes[i] < 0 {
+			indexes[i], types = len(types), append(types, t)
+		}
+		types[indexes[i]] = t
+	}
+	s.setPriceTypes(types, indexes)
+
+	// Reset the prices of each removed price type to the defaults, because an existing hold may still use that type.
+	for k, t := range types {
+		if k > 0 && t.Removed {
+			for i := range s.Tiers {
+				t.TierMinor[i] = s.Tiers[i].PriceMinor
+			}
+			for _, step := range s.Prices.Steps {
+				step.TypeMinor[k] = step.TypeMinor[0]
+			}
+		}
+	}
+}
+
+// keepsDefault reports whether both lists have the same default (first) price type, even if it was renamed. Both lists
+// must be non-empty.
+func keepsDefault(old, next []PriceType) bool {
+	return matchingIndex(old, next, 0, func(_, _ PriceType) bool { return true }) == 0
+}
+
+// setPriceTypes replaces the price types. indexes maps each old index to the new one, or to -1 if the type was dropped.
+func (s *EventSpec) setPriceTypes(types []PriceType, indexes []int) {
+	s.Prices.Types = types
+	s.Prices.Steps = edited(s.Prices.Steps, func(step *PriceStep) {
+		step.TypeMinor = reindexed(step.TypeMinor, indexes, s.PriceTypes())
+	})
+}
+
+// isAsWritten reports whether the stored spec is identical to the organizer's input. It is not if it still records
+// removed parts, such as old rows, or keeps its parts in a different order.
+func (s *EventSpec) isAsWritten() bool { return len(s.Removed) == 0 && s.storedFormBody() == nil }
+
+// WithoutRemoved returns the spec as the organizer wrote it, without the seats, tiers and price types that are marked
+// as removed. Indexes in the result may differ from those in s.
+func (s *EventSpec) WithoutRemoved() EventSpec {
+	if s.isAsWritten() {
+		return *s
+	}
+	out, removed := *s, s.RemovedUnits()
+	out.Sections, out.Removed = slices.Clone(s.Sections), nil
+	rows := make([][]int, len(s.Sections))
+	for i := range holdfast.SectionIndex(len(s.Sections)) {
+		if sec := &out.Sections[i]; sec.General() {
+			sec.Capacity, rows[i] = sec.Capacity-uint32(removed[SeatLocation{Section: i}]), []int{0}
+		} else {
+			sec.Rows, rows[i] = s.WrittenRows(i)
+		}
+	}
+	var sections []int
+	out.Sections, sections = without(out.Sections, func(sec Section) bool { return sec.General() && sec.Capacity == 0 })
+	out.copyAllocations(s, func(at SeatLocation) (SeatLocation, bool) {
+		section, row, kept := sections[at.Section], rows[at.Section][at.Row], true
+		if sec := &s.Sections[at.Section]; !sec.General() {
+			at.Seat, kept = sec.Rows[at.Row].Position(at.Seat)
+		}
+		return SeatLocation{holdfast.SectionIndex(section), row, at.Seat}, kept && section >= 0 && row >= 0
+	})
+
+	used := map[string]bool{}
+	out.editTiers(func(t *holdfast.TierIndex) {
+		if *t != holdfast.AnyTier {
+			used[s.Tiers[*t].Name] = true
+		}
+	})
+	out.setTiers(without(s.Tiers, func(t Tier) bool { return t.Removed && !used[t.Name] }))
+	if types, indexes := without(out.Prices.Types, func(t PriceType) bool { return t.Removed }); indexes != nil {
+		indexes[0] = 0 // keep the default early-bird prices, even if all price types were removed
+		out.setPriceTypes(types, indexes)
+	}
+	return out
+}
+
+// copyAllocations copies the allocations (groups of seats withheld from public sale) of another spec into s. The
+// callback `move` translates a seat's location in that spec to its location in s, or returns false to omit the seat.
+func (s *EventSpec) copyAllocations(from *EventSpec, move func(SeatLocation) (SeatLocation, bool)) {
+	inParts := func(s *EventSpec, sp Span) bool {
+		return !s.Sections[sp.Section].General() && s.Sections[sp.Section].Rows[sp.Row].Placements != nil
+	}
+	s.Allocations = edited(from.Allocations, func(a *Allocation) {
+		var spans []Span
+		for _, sp := range a.Spans {
+			for seat := sp.First; seat <= sp.Last; seat++ {
+				to, kept := move(SeatLocation{sp.Section, int(sp.Row), seat})
+				if !kept {
+					continue
+				}
+				next := Span{Section: to.Section, Row: uint16(to.Row), First: to.Seat, Last: to.Seat}
+				if n := len(spans) - 1; n >= 0 && (seat > sp.First || inParts(from, sp) || inParts(s, next)) &&
+					spans[n].Section == next.Section && spans[n].Row == next.Row && spans[n].Last+1 == next.First {
+					spans[n].Last++
+				} else {
+					spans = append(spans, next)
+				}
+			}
+		}
+		a.Spans = spans
+	})
+}
+
+// edited copies list, calls edit on each element of the copy, and returns the copy.
+func edited[T any](list []T, edit func(*T)) []T {
+	list = slices.Clone(list)
+	for i := range list {
+		edit(&list[i])
+	}
+	return list
+}
+
+// without returns list without the elements for which gone returns true. It also returns each element's new index, or
+// -1 if the element was dropped.
+func without[T any](list []T, gone func(T) bool) (kept []T, indexes []int) {
+	for i, element := range list {
+		if indexes = append(indexes, -1); !gone(element) {
+			indexes[i], kept = len(kept), append(kept, element)
+		}
+	}
+	return kept, indexes
+}
+
+// reindexed returns a slice of the given size in which prices[i] is at indexes[i]. Prices with index -1 are dropped.
+func reindexed(prices []int64, indexes []int, size int) []int64 {
+	out := make([]int64, size)
+	for i, at := range indexes {
+		if at >= 0 {
+			out[at] = prices[i]
+		}
+	}
+	return out
+}
+
+// The named interface is implemented by the parts of an event that have a name, such as tiers and sections.
+type named interface{ name() string }
+
+func (t Tier) name() string       { return t.Name }
+func (t PriceType) name() string  { return t.Name }
+func (s Section) name() string    { return s.Name }
+func (row Row) name() string      { return row.Label }
+func (a Allocation) name() string { return a.Name }
+func (p Phase) name() string      { return p.Name }
+
+func indexOf[T named](list []T, name string) int {
+	return slices.IndexFunc(list, func(element T) bool { return element.name() == name })
+}
+
+// matchingIndex returns the index that from[i] has in the updated list `to`, or -1 if the update dropped it. Elements
+// are matched by name. from[i] counts as renamed to to[i] if its old name is gone, the name of to[i] is new, and
+// alike(from[i], to[i]) is true.
+func matchingIndex[T named](from, to []T, i int, alike func(a, b T) bool) int {
+	at := indexOf(to, from[i].name())
+	if at < 0 && i < len(to) && indexOf(from, to[i].name()) < 0 && alike(from[i], to[i]) {
+		return i
+	}
+	return at
+}

@@ -1,0 +1,315 @@
+package command
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/binary"
+	"fmt"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// PaymentRules are an event's provider account, fees, tax and promotion codes: the "checkout:" block of an event file.
+// With the zero value, the shard does not manage payments, and only stores a payment reference with each order.
+//
+// Once the sale has opened, the rules cannot be enabled or disabled, and Mode and Account are fixed. Other changes
+// apply to payments that begin later.
+type PaymentRules struct {
+	Mode    holdfast.PaymentMode // test or live; 0 disables all these rules
+	Account string               // label of the provider's account; payments of other accounts are refused
+
+	FeeName          string // optional label for the fees
+	FeePerUnitMinor  int64
+	FeePerOrderMinor int64
+	FeeBps           uint16 // percentage fee on the discounted seat total, in basis points
+	KeepFees         bool   // refunds at the buyer's request do not include fees
+	TaxBps           uint16 // tax rate in basis points
+	TaxIncluded      bool   // prices and fees include the tax
+
+	MinimumTotalMinor   int64  // smallest total that may be charged
+	PayAgainMs          uint32 // time to pay again after a failed capture; 0 means PayAgainMsDefault
+	AutoCaptureWindowMs uint32 // time to pay with methods that charge immediately; 0 means AutoCaptureWindowMsDefault
+
+	AllowInvoices bool // the organizer may sell by invoice
+	Notify        bool // send order notifications to the organizer's webhook
+	Promos        []Promo
+}
+
+// Promo is a promotion code: a discount on the seats by percentage or amount.
+type Promo struct {
+	Code        holdfast.PromoCode
+	Bps         uint16 // discount in basis points; if 0, AmountMinor is used instead
+	AmountMinor int64  // fixed discount in minor units, capped at the price of the seats
+	UsesMax     uint32 // number of holds and orders that may use it; 0 means no limit
+}
+
+// Limits and defaults of PaymentRules.
+const (
+	PromosMax                  = 1024
+	BpsMax                     = 10_000     // 100 % in basis points
+	PayAgainMsDefault          = 86_400_000 // one day
+	AutoCaptureWindowMsDefault = 1_800_000  // 30 minutes
+)
+
+// Enabled reports whether the shard manages the event's payments, which is the case if Mode is set.
+func (c *PaymentRules) Enabled() bool { return c.Mode != 0 }
+
+// WithDefaults returns the rules with defaults filled in.
+func (c PaymentRules) WithDefaults() PaymentRules {
+	c.PayAgainMs = cmp.Or(c.PayAgainMs, PayAgainMsDefault)
+	c.AutoCaptureWindowMs = cmp.Or(c.AutoCaptureWindowMs, AutoCaptureWindowMsDefault)
+	return c
+}
+
+// Promo returns the promotion with the given code, or nil if there is none.
+func (c *PaymentRules) Promo(code holdfast.PromoCode) *Promo {
+	for i := range c.Promos {
+		if c.Promos[i].Code == code {
+			return &c.Promos[i]
+		}
+	}
+	return nil
+}
+
+// Quote is the breakdown of an order's price, in minor units. Each computed amount is rounded once, half up. If the
+// seats cost nothing after the discount, there is no fee.
+type Quote struct {
+	SeatsMinor       int64 // sum of the tier prices
+	DiscountMinor    int64 // subtracted from SeatsMinor
+	FeeMinor         int64
+	TaxMinor         int64 // tax that is added on top of the discounted seats and the fees
+	TaxIncludedMinor int64 // tax that is already contained in the prices
+	TotalMinor       int64
+}
+
+// LineItem is one part of an order's total, such as the seats, a discount, a fee or tax.
+type LineItem struct {
+	Kind        holdfast.LineItemKind
+	AmountMinor int64 // negative for a discount
+}
+
+// LineItems returns the line item for the seats, followed by all others that are not zero. They add up to the total,
+// except for LineItemTaxIncluded, which is only informational.
+func (q Quote) LineItems() (lines []LineItem) {
+	for _, l := range []LineItem{{holdfast.LineItemSeats, q.SeatsMinor}, {holdfast.LineItemDiscount, -q.DiscountMinor}, {holdfast.LineItemFee, q.FeeMinor},
+		{holdfast.LineItemTax, q.TaxMinor}, {holdfast.LineItemTaxIncluded, q.TaxIncludedMinor}} {
+		if l.AmountMinor != 0 || l.Kind == holdfast.LineItemSeats {
+			lines = append(lines, l)
+		}
+	}
+	return lines
+}
+
+// Quote computes an order's discount, fees, tax and total. seatsMinor is the sum of the seat prices in minor units
+// (such as cents), and units is the number of seats that incur the per-seat fee. promo may be nil.
+func (c *PaymentRules) Quote(seatsMinor int64, units int, promo *Promo) Quote {
+	q := Quote{SeatsMinor: seatsMinor}
+	if promo != nil {
+		q.DiscountMinor = min(promo.AmountMinor, seatsMinor)
+		if promo.Bps > 0 {
+			q.DiscountMinor = fractionOf(seatsMinor, int64(promo.Bps), BpsMax)
+		}
+	}
+	discounted := q.SeatsMinor - q.DiscountMinor
+	if discounted > 0 {
+		q.FeeMinor = c.FeePerUnitMinor*int64(units) + c.FeePerOrderMinor + fractionOf(discounted, int64(c.FeeBps), BpsMax)
+	}
+	switch taxed := discounted + q.FeeMinor; {
+	case c.TaxIncluded:
+		q.TaxIncludedMinor = fractionOf(taxed, int64(c.TaxBps), BpsMax+int64(c.TaxBps))
+		q.TotalMinor = taxed
+	default:
+		q.TaxMinor = fractionOf(taxed, int64(c.TaxBps), BpsMax)
+		q.TotalMinor = taxed + q.TaxMinor
+	}
+	return q
+}
+
+// fractionOf returns a fraction of an amount, amount*numerator/denominator, rounded half up.
+func fractionOf(amount, numerator, denominator int64) int64 {
+	return (2*amount*numerator + denominator) / (2 * denominator)
+}
+
+// Compile-time check that the multiplication in fractionOf cannot overflow: an order's total with fees is below 2^45,
+// and 2*BpsMax is below 2^15.
+const _ = uint((1<<45)/((3*holdfast.UnitsPerHoldMax+1)*PriceMinorMax) - 1)
+
+func (c *PaymentRules) validate() error {
+	if !c.Enabled() {
+		if !bytes.Equal(c.body(), (&PaymentRules{}).body()) {
+			return invalid("checkout.mode", "rules for payments need a mode, test or live")
+		}
+		return nil
+	}
+	if c.Mode > holdfast.ModeLive {
+		return invalid("checkout.mode", "mode %d", c.Mode)
+	}
+	if err := validName("checkout.account", c.Account, false); err != nil {
+		return err
+	}
+	if len(c.FeeName) > holdfast.NameBytesMax || !printable(c.FeeName) {
+		return invalid("checkout.fees.name", "%q: at most %d bytes without control characters", c.FeeName, holdfast.NameBytesMax)
+	}
+	for _, a := range []struct {
+		field  string
+		amount int64
+	}{{"fee_per_unit", c.FeePerUnitMinor}, {"fee_per_order", c.FeePerOrderMinor}, {"least", c.MinimumTotalMinor}} {
+		if a.amount < 0 || a.amount > PriceMinorMax {
+			return invalid("checkout."+a.field, "%d minor units, 0 to %d", a.amount, int64(PriceMinorMax))
+		}
+	}
+	if c.FeeBps > BpsMax || c.TaxBps > BpsMax {
+		return invalid("checkout.fee", "%d and %d hundredths of a percent, at most %d", c.FeeBps, c.TaxBps, BpsMax)
+	}
+	if c.PayAgainMs > DurationMsMax || c.AutoCaptureWindowMs > DurationMsMax {
+		return invalid("checkout.pay_again", "%d and %d ms, at most a day", c.PayAgainMs, c.AutoCaptureWindowMs)
+	}
+	return c.validatePromos()
+}
+
+func (c *PaymentRules) validatePromos() error {
+	if len(c.Promos) > PromosMax {
+		return invalid("checkout.promos", "%d, at most %d", len(c.Promos), PromosMax)
+	}
+	for i := range c.Promos {
+		p, field := &c.Promos[i], fmt.Sprintf("checkout.promos[%d]", i)
+		switch {
+		case p.Code == (holdfast.PromoCode{}):
+			return invalid(field, "a promotion has no code")
+		case i > 0 && bytes.Compare(c.Promos[i-1].Code[:], p.Code[:]) >= 0:
+			return invalid(field, "promotion codes must be unique and in rising order")
+		case (p.Bps == 0) == (p.AmountMinor == 0) || p.Bps > BpsMax || p.AmountMinor < 0 || p.AmountMinor > PriceMinorMax:
+			return invalid(field, "either up to %d hundredths of a percent or an amount", BpsMax)
+		}
+	}
+	return nil
+}
+
+// ValidateNew checks a newly submitted spec. In addition to Validate, it checks that the payment provider can charge
+// the prices. Validate omits that check, because specs in old logs and snapshots must stay valid when a currency is
+// withdrawn or the provider's limits change.
+func (s *EventSpec) ValidateNew() error {
+	if err := s.Validate(); err != nil {
+		return err
+	}
+	switch rule, known := s.Currency.Rule(); {
+	case !known:
+		return invalid("currency", "%q is not the code of a currency in ISO 4217", s.Currency)
+	case rule.Successor != "":
+		return invalid("currency", "%s is no longer in use: write all prices in %s", s.Currency, rule.Successor)
+	}
+	if !s.PaymentRules.Enabled() {
+		return nil
+	}
+	if rule, _ := s.Currency.Rule(); rule.Unsupported {
+		return invalid("currency", "the payment provider does not charge in %s: choose another currency, or remove the checkout rules", s.Currency)
+	}
+	return s.validateChargeLimits()
+}
+
+// validateChargeLimits checks each price against the smallest and largest amounts that the provider can charge. One
+// seat must not cost more than the largest amount, and an order with the maximum number of seats must cost at least the
+// smallest.
+func (s *EventSpec) validateChargeLimits() error {
+	rule, _ := s.Currency.Rule()
+	seats, highestMinor := int64(s.Rules.WithDefaults().SeatsPerHold), int64(0)
+	_ = s.eachPrice(func(_ string, minor int64) error { highestMinor = max(highestMinor, minor); return nil })
+	text := func(minor int64) string { return holdfast.Money{AmountMinor: minor, Currency: s.Currency}.Decimal() }
+	return s.eachPrice(func(field string, minor int64) error {
+		if minor == 0 {
+			return nil // free seats need no payment
+		}
+		if total := s.PaymentRules.Quote(minor, 1, nil).TotalMinor; total > rule.ChargeMax {
+			return invalid(field, "one seat costs %s %s with fees and tax; the payment provider charges at most %s", text(total), s.Currency, text(rule.ChargeMax))
+		}
+		if total := s.PaymentRules.Quote(minor+(seats-1)*highestMinor, int(seats), nil).TotalMinor; total < rule.ChargeMin {
+			return invalid(field, "the largest order, %d seats, costs %s %s with fees and tax; the payment provider charges at least %s",
+				seats, text(total), s.Currency, text(rule.ChargeMin))
+		}
+		return nil
+	})
+}
+
+// validateChargeStep applies to currencies in which a charge must be a multiple of a fixed step, such as 10 minor
+// units. It refuses prices and fees that could produce a total that is not such a multiple.
+func (s *EventSpec) validateChargeStep() error {
+	c := &s.PaymentRules
+	rule, _ := s.Currency.Rule()
+	step := rule.ChargeStep
+	if !c.Enabled() || step == 1 {
+		return nil
+	}
+	amount := func(field string, minor int64) error {
+		if minor%step != 0 {
+			return invalid(field, "%d minor units of %s: card networks charge multiples of %d only", minor, s.Currency, step)
+		}
+		return nil
+	}
+	if err := s.eachPrice(amount); err != nil {
+		return err
+	}
+	for i := range c.Promos {
+		field := fmt.Sprintf("checkout.promos[%d]", i)
+		if c.Promos[i].Bps != 0 {
+			return invalid(field, "a part of a price in %s is often no multiple of %d minor units, which card networks ask for: take an amount off", s.Currency, step)
+		}
+		if err := amount(field, c.Promos[i].AmountMinor); err != nil {
+			return err
+		}
+	}
+	if c.FeeBps != 0 || c.TaxBps != 0 && !c.TaxIncluded {
+		return invalid("checkout.fee", "a part of a price in %s is often no multiple of %d minor units, which card networks ask for: fees as amounts, tax included", s.Currency, step)
+	}
+	return cmp.Or(amount("checkout.fee_per_unit", c.FeePerUnitMinor), amount("checkout.fee_per_order", c.FeePerOrderMinor))
+}
+
+const promoBytes = 16 + 2 + 8 + 4
+
+// Compile-time check that the size of the largest encoded PaymentRules fits in its 16-bit length field.
+const _ = uint(1<<16 - 1 - promoBytes*PromosMax - 128 - 2*holdfast.NameBytesMax)
+
+// body returns the binary encoding of the payment rules, which is an optional part of an encoded EventSpec.
+func (c *PaymentRules) body() (b []byte) {
+	b = append(b, byte(c.Mode))
+	b = appendString(b, c.Account)
+	b = binary.LittleEndian.AppendUint64(b, uint64(c.FeePerUnitMinor))
+	b = binary.LittleEndian.AppendUint64(b, uint64(c.FeePerOrderMinor))
+	b = binary.LittleEndian.AppendUint16(b, c.FeeBps)
+	b = append(b, boolByte(c.KeepFees))
+	b = binary.LittleEndian.AppendUint16(b, c.TaxBps)
+	b = append(b, boolByte(c.TaxIncluded))
+	b = binary.LittleEndian.AppendUint64(b, uint64(c.MinimumTotalMinor))
+	b = binary.LittleEndian.AppendUint32(b, c.PayAgainMs)
+	b = binary.LittleEndian.AppendUint32(b, c.AutoCaptureWindowMs)
+	b = append(b, boolByte(c.AllowInvoices), boolByte(c.Notify))
+	b = binary.LittleEndian.AppendUint16(b, uint16(len(c.Promos)))
+	for i := range c.Promos {
+		p := &c.Promos[i]
+		b = append(b, p.Code[:]...)
+		b = binary.LittleEndian.AppendUint16(b, p.Bps)
+		b = binary.LittleEndian.AppendUint64(b, uint64(p.AmountMinor))
+		b = binary.LittleEndian.AppendUint32(b, p.UsesMax)
+	}
+	if c.FeeName != "" { // optional, because earlier releases did not have this field
+		b = appendString(b, c.FeeName)
+	}
+	return b
+}
+
+func (r *reader) paymentRules() (c PaymentRules) {
+	c = PaymentRules{Mode: holdfast.PaymentMode(r.u8()), Account: r.text("account", holdfast.NameBytesMax),
+		FeePerUnitMinor: int64(r.u64()), FeePerOrderMinor: int64(r.u64()), FeeBps: r.u16(), KeepFees: r.bool(), TaxBps: r.u16(), TaxIncluded: r.bool(),
+		MinimumTotalMinor: int64(r.u64()), PayAgainMs: r.u32(), AutoCaptureWindowMs: r.u32(), AllowInvoices: r.bool(), Notify: r.bool()}
+	for range r.count("promos", int(r.u16()), PromosMax) {
+		c.Promos = append(c.Promos, Promo{Code: r.id16(), Bps: r.u16(), AmountMinor: int64(r.u64()), UsesMax: r.u32()})
+	}
+	if r.more() {
+		if c.FeeName = r.text("fee name", holdfast.NameBytesMax); c.FeeName == "" {
+			r.fail("fee name", "the name is empty")
+		}
+	}
+	if r.err == nil && !c.Enabled() {
+		r.fail("checkout.mode", "rules for payments without a mode")
+	}
+	return c
+}

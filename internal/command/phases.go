@@ -1,0 +1,316 @@
+package command
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// Phase is a period of an event's sale, such as a presale. It defines who may buy which seats. Phases start and end
+// automatically by the shard's wall clock, and nothing is on sale between them. An event without phases has a single
+// sale for everyone.
+type Phase struct {
+	Name  string
+	Opens LocalTime
+	// Closes is optional. By default a phase ends when the next phase or its waiting room opens, and the last phase
+	// never ends.
+	Closes   LocalTime
+	Audience Audience
+	// Addresses lists who may buy if Audience is ForAddresses. It holds the hashes of their mail addresses (see
+	// AddressCodeOf), sorted.
+	Addresses []holdfast.AccessCode
+	// Allocations lists the pools of seats that this phase sells, in ascending order. Empty means the public seats.
+	Allocations []holdfast.AllocationIndex
+	// SeatsPerOrder and SeatsPerPerson, if not 0, override the limits in Rules. The limit per person counts all of a
+	// buyer's seats for the event, including those from earlier phases.
+	SeatsPerOrder  uint8
+	SeatsPerPerson uint16
+	// WaitingRoom makes visitors queue for this phase, under the rules in EventSpec.Queue. When the phase opens, a
+	// lottery puts the waiting visitors in random order.
+	WaitingRoom bool
+	JoinLeadMs  uint32 // how long before Opens visitors may join the queue; 0 means 30 minutes
+}
+
+// Audience says who may buy in a phase.
+type Audience uint8
+
+// The groups of buyers to which a phase can be open.
+const (
+	ForEveryone  Audience = 0
+	ForCodes     Audience = 1 // holders of an access code
+	ForAddresses Audience = 2 // people who have confirmed one of Phase.Addresses
+)
+
+// Limits and defaults of phases.
+const (
+	PhasesMax         = 16
+	PhaseAddressesMax = 3_000 // total over all phases; use access codes for longer lists
+	JoinLeadMsDefault = 1_800_000
+)
+
+// BeginsMs returns the Unix time in milliseconds at which the phase opens or, if it has a waiting room, at which
+// visitors may join the queue.
+func (p *Phase) BeginsMs() int64 {
+	switch {
+	case !p.WaitingRoom:
+		return p.Opens.UnixMs
+	case p.JoinLeadMs == 0:
+		return p.Opens.UnixMs - JoinLeadMsDefault
+	}
+	return p.Opens.UnixMs - int64(p.JoinLeadMs)
+}
+
+// PhaseEndMs returns when phase i ends, in Unix milliseconds, or 0 if it never ends.
+func (s *EventSpec) PhaseEndMs(i int) int64 {
+	if s.Phases[i].Closes.UnixMs == 0 && i+1 < len(s.Phases) {
+		return s.Phases[i+1].BeginsMs()
+	}
+	return s.Phases[i].Closes.UnixMs
+}
+
+// PhaseAt returns the index of the phase that is open at Unix time ms or, between phases, of the next phase. It returns
+// len(s.Phases) after the last phase, and for events without phases.
+func (s *EventSpec) PhaseAt(ms int64) int {
+	for i := range s.Phases {
+		if end := s.PhaseEndMs(i); end == 0 || ms < end {
+			return i
+		}
+	}
+	return len(s.Phases)
+}
+
+// RulesIn returns the sale rules and queue rules that apply in the given phase. For a phase without a waiting room, the
+// queue rules are disabled but keep their Identity field: the ticket limit per person works only if all phases identify
+// buyers in the same way.
+func (s *EventSpec) RulesIn(phase int) (Rules, QueueRules) {
+	rules, queue := s.Rules, s.Queue
+	if len(s.Phases) == 0 {
+		return rules, queue
+	}
+	queue.Enabled = false
+	if phase >= len(s.Phases) {
+		return rules, queue
+	}
+	p := &s.Phases[phase]
+	if p.SeatsPerOrder != 0 {
+		rules.SeatsPerHold = p.SeatsPerOrder
+	}
+	if p.SeatsPerPerson != 0 {
+		rules.SeatsPerBuyer = p.SeatsPerPerson
+	}
+	if p.WaitingRoom {
+		queue.Enabled, queue.OpensMs, queue.DrawMs = true, p.BeginsMs(), p.Opens.UnixMs
+	}
+	return rules, queue
+}
+
+// AllocationName returns the name of an allocation, which must exist. For holdfast.Public it returns "public".
+func (s *EventSpec) AllocationName(a holdfast.AllocationIndex) string {
+	if a == holdfast.Public {
+		return "public"
+	}
+	return s.Allocations[a-1].Name
+}
+
+// AllocationsAt says which allocations (pools of seats, such as those kept for members) are on sale at Unix time ms.
+// The seats of allocation i are sold to buyers who ask for allocation result[i]. For example, during a members'
+// presale, the members' allocation maps to Public, so a buyer who asks for ordinary seats gets the members' seats.
+//
+// If the current phase does not sell the public seats, Public maps to an out-of-range index that nobody can request.
+// Allocations past their Release time are treated like Public. A nil result means that each allocation maps to itself.
+func (s *EventSpec) AllocationsAt(ms int64) []holdfast.AllocationIndex {
+	offered := []holdfast.AllocationIndex{holdfast.Public}
+	if phase := s.PhaseAt(ms); phase < len(s.Phases) && len(s.Phases[phase].Allocations) > 0 {
+		offered = s.Phases[phase].Allocations
+	}
+	public, changed := holdfast.Public, false
+	if !slices.Contains(offered, holdfast.Public) {
+		public, changed = holdfast.AllocationIndex(len(s.Allocations)+1), true
+	}
+	soldAs := []holdfast.AllocationIndex{public}
+	for i := range s.Allocations {
+		as, released := holdfast.AllocationIndex(i+1), s.Allocations[i].Release.UnixMs
+		switch {
+		case slices.Contains(offered, as):
+			as, changed = holdfast.Public, true
+		case released != 0 && released <= ms:
+			as, changed = public, true
+		}
+		soldAs = append(soldAs, as)
+	}
+	if !changed {
+		return nil
+	}
+	return soldAs
+}
+
+// NextChangeMs returns the next time after ms at which a phase or its waiting room opens, a phase ends, or an
+// allocation is released; 0 means none.
+func (s *EventSpec) NextChangeMs(ms int64) (next int64) {
+	at := func(when int64) {
+		if when > ms && (next == 0 || when < next) {
+			next = when
+		}
+	}
+	for i := range s.Phases {
+		at(s.Phases[i].BeginsMs())
+		at(s.Phases[i].Opens.UnixMs)
+		at(s.PhaseEndMs(i))
+	}
+	for i := range s.Allocations {
+		at(s.Allocations[i].Release.UnixMs)
+	}
+	return next
+}
+
+func (s *EventSpec) validatePhases() error {
+	if len(s.Phases) > PhasesMax {
+		return invalid("phases", "%d, at most %d", len(s.Phases), PhasesMax)
+	}
+	if len(s.Phases) > 0 && (s.Queue.OpensMs != 0 || s.Queue.DrawMs != 0 || s.Queue.SaleMs != 0) {
+		return invalid("queue", "the phases open the sale and the waiting room: remove the times of the queue")
+	}
+	names, addresses := map[string]bool{}, 0
+	for i := range s.Phases {
+		field := fmt.Sprintf("phases[%d]", i)
+		if err := validUnique(field+".name", s.Phases[i].Name, names); err != nil {
+			return err
+		}
+		if err := s.validatePhase(field, i); err != nil {
+			return err
+		}
+		addresses += len(s.Phases[i].Addresses)
+	}
+	if addresses > PhaseAddressesMax {
+		return invalid("phases", "%d mail addresses in all, at most %d: give access codes to longer lists", addresses, PhaseAddressesMax)
+	}
+	if a := s.Accessible.Allocation; a != holdfast.Public && int(a) <= len(s.Allocations) && s.Allocations[a-1].Release.IsSet() {
+		return invalid("accessible", "these seats are on sale in every phase: they have no time of release")
+	}
+	for i := range s.Allocations {
+		if owner := s.Allocations[i].Owner; len(owner) > holdfast.NameBytesMax || !printable(owner) {
+			return invalid(fmt.Sprintf("allocations[%d].owner", i), "at most %d bytes of UTF-8 without control characters", holdfast.NameBytesMax)
+		}
+	}
+	return nil
+}
+
+func (s *EventSpec) validatePhase(field string, i int) error {
+	p := &s.Phases[i]
+	switch {
+	case !p.Opens.IsSet():
+		return invalid(field+".opens", "a phase needs the time at which it opens")
+	case p.Closes.IsSet() && p.Closes.UnixMs <= p.Opens.UnixMs:
+		return invalid(field+".closes", "phase %q must close after it opens", p.Name)
+	case p.JoinLeadMs > DurationMsMax || p.JoinLeadMs != 0 && !p.WaitingRoom:
+		return invalid(field+".join", "at most a day, and only with a waiting room")
+	case p.BeginsMs() <= 0:
+		return invalid(field+".opens", "the waiting room would open before 1970")
+	case i > 0 && p.BeginsMs() <= s.Phases[i-1].Opens.UnixMs, i > 0 && p.BeginsMs() < s.Phases[i-1].Closes.UnixMs:
+		what := "it"
+		if p.WaitingRoom {
+			what = "its waiting room"
+		}
+		return invalid(field+".opens", "%s would open before phase %q has closed; phases must be in order and must not overlap", what, s.Phases[i-1].Name)
+	case p.SeatsPerOrder > holdfast.UnitsPerHoldMax:
+		return invalid(field+".seats_per_order", "%d, at most %d", p.SeatsPerOrder, holdfast.UnitsPerHoldMax)
+	case p.WaitingRoom && !s.Queue.Enabled:
+		return invalid("queue", "phase %q has a waiting room, so the event needs queue rules", p.Name)
+	case p.Audience > ForAddresses:
+		return invalid(field+".audience", "unknown audience %d", p.Audience)
+	case (p.Audience == ForAddresses) != (len(p.Addresses) > 0):
+		return invalid(field+".audience", "%d mail addresses for audience %d", len(p.Addresses), p.Audience)
+	case p.Audience == ForAddresses && s.Queue.Identity != ByLink:
+		return invalid(field+".audience", "buyers must confirm their mail address: set the queue's identity to link")
+	}
+	for j, a := range p.Allocations {
+		if int(a) > len(s.Allocations) || j > 0 && a <= p.Allocations[j-1] {
+			return invalid(field+".allocations", "allocation %d is unknown or named twice", a)
+		}
+		if a != holdfast.Public && a == s.Accessible.Allocation {
+			return invalid(field+".allocations", "buyers who need accessible seats may buy them in every phase: do not name them")
+		}
+	}
+	for j := range p.Addresses {
+		if j > 0 && bytes.Compare(p.Addresses[j-1][:], p.Addresses[j][:]) >= 0 {
+			return invalid(field+".audience", "a mail address is named twice")
+		}
+	}
+	return nil
+}
+
+func (s *EventSpec) phasesBody() (b []byte) {
+	if len(s.Phases) == 0 {
+		return nil
+	}
+	b = append(b, byte(len(s.Phases)))
+	for i := range s.Phases {
+		b = s.Phases[i].append(b)
+	}
+	return b
+}
+
+// allocationTermsBody encodes the owners and release dates of the allocations, or returns nil if there are none.
+func (s *EventSpec) allocationTermsBody() (b []byte) {
+	if !slices.ContainsFunc(s.Allocations, Allocation.hasTerms) {
+		return nil
+	}
+	for _, a := range s.Allocations {
+		b = a.Release.append(appendString(b, a.Owner))
+	}
+	return b
+}
+
+func (a Allocation) hasTerms() bool { return a.Owner != "" || a.Release.IsSet() }
+
+// Compile-time check that the size of the largest encoded list of phases fits in its 16-bit length field.
+const _ = uint(0xFFFF - 1 - PhasesMax*(1+holdfast.NameBytesMax+2*(8+1+len(localTimeForm))+12+1+AllocationsMax) - PhaseAddressesMax*len(holdfast.AccessCode{}))
+
+func (p *Phase) append(b []byte) []byte {
+	b = appendString(b, p.Name)
+	b = p.Closes.append(p.Opens.append(b))
+	b = append(b, byte(p.Audience), boolByte(p.WaitingRoom), p.SeatsPerOrder)
+	b = binary.LittleEndian.AppendUint16(b, p.SeatsPerPerson)
+	b = binary.LittleEndian.AppendUint32(b, p.JoinLeadMs)
+	b = append(b, byte(len(p.Allocations)))
+	for _, a := range p.Allocations {
+		b = append(b, byte(a))
+	}
+	b = binary.LittleEndian.AppendUint16(b, uint16(len(p.Addresses)))
+	for i := range p.Addresses {
+		b = append(b, p.Addresses[i][:]...)
+	}
+	return b
+}
+
+func (r *reader) phases() (phases []Phase) {
+	for range r.count("phases", int(r.u8()), PhasesMax) {
+		p := Phase{Name: r.text("phase", holdfast.NameBytesMax), Opens: r.localTime("opens"), Closes: r.localTime("closes"), Audience: Audience(r.u8()),
+			WaitingRoom: r.bool(), SeatsPerOrder: r.u8(), SeatsPerPerson: r.u16(), JoinLeadMs: r.u32()}
+		for range r.count("allocations", int(r.u8()), AllocationsMax+1) {
+			p.Allocations = append(p.Allocations, holdfast.AllocationIndex(r.u8()))
+		}
+		for range r.count("addresses", int(r.u16()), PhaseAddressesMax) {
+			p.Addresses = append(p.Addresses, r.id16())
+		}
+		phases = append(phases, p)
+	}
+	if r.err == nil && len(phases) == 0 {
+		r.fail("phases", "the block is empty")
+	}
+	return phases
+}
+
+// allocationTerms decodes, for each allocation (a reserved pool of seats), its owner and when it goes on public sale.
+func (r *reader) allocationTerms(allocations []Allocation) {
+	for i := range allocations {
+		a := &allocations[i]
+		a.Owner, a.Release = r.text("owner", holdfast.NameBytesMax), r.localTime("release")
+	}
+	if r.err == nil && !slices.ContainsFunc(allocations, Allocation.hasTerms) {
+		r.fail("allocations", "the block is empty")
+	}
+}

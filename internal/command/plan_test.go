@@ -1,0 +1,94 @@
+package command
+
+import (
+	"reflect"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// seatsOf parses a space-separated list of seat labels, in which "|" marks an aisle.
+func seatsOf(labels string) (seats []Seat) {
+	aisle := false
+	for _, label := range strings.Fields(labels) {
+		if label == "|" {
+			aisle = true
+			continue
+		}
+		seats = append(seats, Seat{Label: label, Aisle: aisle, Tier: holdfast.AnyTier})
+		aisle = false
+	}
+	return seats
+}
+
+func TestRowsHaveAnyLabels(t *testing.T) {
+	// Each key is a row's seat labels. The value is the expected number of SeatRuns, the ranges in which the labels are
+	// stored. A consecutively numbered row needs none.
+	for labels, runs := range map[string]int{
+		"5 6 7":                               0,
+		"7":                                   0,
+		"1 2 3 4 5 6 7 8 9 10 11 13 15 17 19": 2, // a real arena's row with wheelchair spaces
+		"5 3 1 | 2 4 6":                       2, // odd numbers left of the aisle, even ones right
+		"11 12 12A 13":                        3,
+		"L2 L1 | M | R1 R2":                   3,
+		"08 09 10 11":                         2,
+		"99999 100000":                        2, // numbers above 65535 are stored as text, one run each
+		"I II III":                            3,
+	} {
+		seats := seatsOf(labels)
+		row := NewRow("A", holdfast.AnyTier, seats)
+		if len(row.Runs) != runs {
+			t.Errorf("%s: %d runs, want %d", labels, len(row.Runs), runs)
+		}
+		if got := row.SeatList(); !reflect.DeepEqual(got, seats) {
+			t.Errorf("%s: the row has %v", labels, got)
+		}
+		for i, s := range seats {
+			if at, ok := row.FindSeat(s.Label); !ok || int(at) != i || row.SeatLabel(at) != s.Label {
+				t.Errorf("%s: seat %s is found at %d (%v)", labels, s.Label, at, ok)
+			}
+		}
+		spec := EventSpec{Name: "e", Currency: "eur", Tiers: []Tier{{Name: "t"}}, Sections: []Section{{Name: "s", Rows: []Row{row}}}}
+		if got, err := DecodeSpec(spec.Append(nil)); err != nil || !reflect.DeepEqual(got, spec) {
+			t.Errorf("%s: packed and decoded: %+v, %v", labels, got, err)
+		}
+	}
+}
+
+func TestPlansRefuseWhatCannotBeSold(t *testing.T) {
+	for field, change := range map[string]func(*EventSpec){
+		"sections[0].rows[0].seats":  func(s *EventSpec) { s.Sections[0].Rows[0] = NewRow("A", holdfast.AnyTier, seatsOf("1 2 | 2 3")) },
+		"sections[0].rows[0].points": func(s *EventSpec) { s.Sections[0].Rows[0].Points = make([]Point, 3) },
+		"sections[0].rows[0]": func(s *EventSpec) {
+			s.Sections[0].Rows[0].Runs, s.Sections[0].Rows[0].First = []SeatRun{{Seats: 2, First: 1, Step: 1, Access: WheelchairSpace, Tier: holdfast.AnyTier}}, 0
+		},
+		"shapes[0].points": func(s *EventSpec) { s.Shapes = []Shape{{Text: "Stage"}} },
+		"accessible":       func(s *EventSpec) { s.Accessible.Allocation = 1 },
+	} {
+		spec := EventSpec{Name: "e", Currency: "eur", Tiers: []Tier{{Name: "t"}}, Sections: []Section{{Name: "s", Rows: []Row{{Label: "A", First: 1, Seats: 2, Tier: holdfast.AnyTier}}}}}
+		if err := spec.Validate(); err != nil {
+			t.Fatal(err)
+		}
+		change(&spec)
+		var e *holdfast.Error
+		if err := spec.Validate(); err == nil {
+			t.Errorf("%s: accepted", field)
+		} else if e, _ = err.(*holdfast.Error); e.Field != field {
+			t.Errorf("%v, want an error for %s", err, field)
+		}
+	}
+}
+
+// TestUpdatesKeepSeats: an update of an event cannot rename or reorder the seats of a row, but can add an aisle between
+// them.
+func TestUpdatesKeepSeats(t *testing.T) {
+	section := func(labels string) *Section {
+		return &Section{Name: "s", Rows: []Row{NewRow("A", holdfast.AnyTier, seatsOf(labels))}}
+	}
+	for next, allowed := range map[string]bool{"1 2 | 3 4": true, "1 2 3 4": true, "1 2 3 5": false, "4 3 2 1": false} {
+		if field, _ := section("1 2 3 4").forbiddenChange(section(next)); (field == "") != allowed {
+			t.Errorf("%s: allowed %v, want %v", next, field == "", allowed)
+		}
+	}
+}

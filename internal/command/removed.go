@@ -1,0 +1,258 @@
+package command
+
+import (
+	"bytes"
+	"encoding/binary"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// A Removal marks a row or standing places that the organizer deleted during the sale. The deleted seats stay in the
+// spec, so that seat indexes do not shift. They are blocked from sale, and the organizer cannot unblock them with a
+// Block command.
+type Removal struct {
+	Section holdfast.SectionIndex
+	Row     uint16 // index of the removed row; 0 for general admission
+	Units   uint32 // number of seats in the row, or of standing places removed
+}
+
+// Placement gives a seat's position in the row as the organizer wrote it, which can differ from its position in the
+// stored row. A stored row never changes its size, because that would shift seat indexes. Seats that are added during
+// the sale go into a second stored row with the same label. See merge.go, and decision 58 in docs/decisions.
+type Placement struct {
+	Position uint16 // zero-based position in the organizer's row
+	Aisle    bool   // an aisle separates the seat from the position before
+	Removed  bool   // the organizer deleted this seat, so it stays blocked
+}
+
+// Position returns a seat's position in the row as the organizer now describes it, or false if the seat was removed.
+// The position can differ from the seat's stored index, because stored seats never move when a row is edited.
+func (row *Row) Position(seat uint32) (uint32, bool) {
+	if row.Placements == nil {
+		return seat, true
+	}
+	return uint32(row.Placements[seat].Position), !row.Placements[seat].Removed
+}
+
+// RemovedUnits counts the removed seats and standing places by location. Each removed seat has its own entry, with
+// count 1. Standing places are counted in one entry per section, with Row and Seat 0 in the key.
+func (s *EventSpec) RemovedUnits() map[SeatLocation]int {
+	units := map[SeatLocation]int{}
+	for _, r := range s.Removed {
+		if s.Sections[r.Section].General() {
+			units[SeatLocation{Section: r.Section}] = int(r.Units)
+			continue
+		}
+		for seat := range r.Units {
+			units[SeatLocation{r.Section, int(r.Row), seat}] = 1
+		}
+	}
+	for i := range s.Sections {
+		for j := range s.Sections[i].Rows {
+			for seat, p := range s.Sections[i].Rows[j].Placements {
+				if p.Removed {
+					units[SeatLocation{holdfast.SectionIndex(i), j, uint32(seat)}] = 1
+				}
+			}
+		}
+	}
+	return units
+}
+
+// RemovalKey returns the key for looking up a seat or standing place in the map from EventSpec.RemovedUnits.
+func (l *Layout) RemovalKey(unit holdfast.SeatIndex) SeatLocation {
+	at, _ := l.SeatLocation(unit)
+	if l.spec.Sections[at.Section].General() {
+		at.Seat = 0
+	}
+	return at
+}
+
+// WrittenRows returns the rows of a section as the organizer wrote them in the event file. These can differ from the
+// stored rows, which include removed seats and may be split into parts. indexes[i] is the position of stored row i in
+// the result, or -1 if that row was removed. Use Row.Position to translate seat positions.
+func (s *EventSpec) WrittenRows(section holdfast.SectionIndex) (rows []Row, indexes []int) {
+	stored := s.Sections[section].Rows
+	parts := rowsByLabel(stored)
+	for _, r := range s.Removed {
+		if r.Section == section && len(stored) > 0 {
+			delete(parts, stored[r.Row].Label)
+		}
+	}
+	indexes = slices.Repeat([]int{-1}, len(stored))
+	for j := range stored {
+		same := parts[stored[j].Label]
+		if same == nil || same[0] != j {
+			continue
+		}
+		if row, _ := joinRows(stored, same); row.Seats > 0 {
+			for _, part := range same {
+				indexes[part] = len(rows)
+			}
+			rows = append(rows, row)
+		}
+	}
+	return rows, indexes
+}
+
+// rowsByLabel returns the indexes of the rows with each label.
+func rowsByLabel(rows []Row) map[string][]int {
+	all := make(map[string][]int, len(rows))
+	for j := range rows {
+		all[rows[j].Label] = append(all[rows[j].Label], j)
+	}
+	return all
+}
+
+// joinRows rebuilds a row that is stored in several parts, given by their indexes in stored. ok is false unless the
+// parts together have exactly one seat for each position in the row.
+func joinRows(stored []Row, parts []int) (row Row, ok bool) {
+	first := &stored[parts[0]]
+	if first.Placements == nil {
+		return *first, len(parts) == 1
+	}
+	var seats []Seat
+	var points []Point
+	for _, j := range parts {
+		part := &stored[j]
+		if len(part.Placements) != int(part.Seats) || part.Tier != first.Tier {
+			return Row{}, false
+		}
+		for i, seat := range part.SeatList() {
+			p := part.Placements[i]
+			if p.Removed {
+				continue
+			}
+			for len(seats) <= int(p.Position) {
+				seats, points = append(seats, Seat{}), append(points, Point{})
+			}
+			if seats[p.Position].Label != "" || p.Position >= RowSeatsMax {
+				return Row{}, false
+			}
+			seat.Aisle = p.Aisle
+			if seats[p.Position] = seat; len(part.Points) > 0 {
+				points[p.Position] = part.Points[i]
+			}
+		}
+	}
+	if len(seats) > 0 {
+		if row = NewRow(first.Label, first.Tier, seats); len(first.Points) > 0 {
+			row.Points = points
+		}
+	}
+	return row, !slices.Contains(seats, Seat{})
+}
+
+// validateParts checks the rows that gained or lost seats during the sale. Such a row may be stored in several parts
+// (see Placement), which must join into one valid row. Each part must have been validated first.
+func (s *Section) validateParts(field string, tiers int) error {
+	if !slices.ContainsFunc(s.Rows, func(r Row) bool { return r.Placements != nil }) {
+		return nil
+	}
+	parts := rowsByLabel(s.Rows)
+	for j := range s.Rows {
+		if same := parts[s.Rows[j].Label]; same[0] == j {
+			if row, ok := joinRows(s.Rows, same); !ok || row.Seats > 0 && row.validate("", tiers) != nil {
+				return invalid(field+".rows", "the parts of row %q do not form one row", s.Rows[j].Label)
+			}
+		}
+	}
+	return nil
+}
+
+func (s *EventSpec) validateRemoved() error {
+	for i, t := range s.Prices.Types {
+		if t.Removed && i > 0 && !t.NeedsCode || !t.Removed && s.Prices.Types[0].Removed {
+			return invalid("price_types", "%q: a removed type needs a code, and the default is removed last", t.Name)
+		}
+	}
+	for i, r := range s.Removed {
+		if int(r.Section) >= len(s.Sections) {
+			return invalid("removed", "section %d of %d", r.Section, len(s.Sections))
+		}
+		sec, valid := &s.Sections[r.Section], false
+		if sec.General() {
+			valid = r.Row == 0 && r.Units > 0 && r.Units <= sec.Capacity
+		} else {
+			valid = int(r.Row) < len(sec.Rows) && r.Units == uint32(sec.Rows[r.Row].Seats) && sec.Rows[r.Row].Placements == nil
+		}
+		if last := max(i-1, 0); !valid || i > 0 && (r.Section < s.Removed[last].Section || r.Section == s.Removed[last].Section && r.Row <= s.Removed[last].Row) {
+			return invalid("removed", "%d units of row %d in section %q", r.Units, r.Row, sec.Name)
+		}
+	}
+	return nil
+}
+
+func (s *EventSpec) removedBody() (b []byte) {
+	for _, r := range s.Removed {
+		b = binary.LittleEndian.AppendUint16(b, uint16(r.Section))
+		b = binary.LittleEndian.AppendUint16(b, r.Row)
+		b = binary.LittleEndian.AppendUint32(b, r.Units)
+	}
+	return b
+}
+
+func (r *reader) removed() (all []Removal) {
+	if len(r.b) == 0 {
+		r.fail("removed", "the block is empty")
+	}
+	for r.more() {
+		all = append(all, Removal{Section: holdfast.SectionIndex(r.u16()), Row: r.u16(), Units: r.u32()})
+	}
+	return all
+}
+
+// storedFormBody encodes the fields that the cluster adds to a spec when an organizer edits the event: the removed
+// tiers and price types, and the seats' positions in edited rows. It returns nil if there are none.
+func (s *EventSpec) storedFormBody() (b []byte) {
+	var tiers, types uint64
+	for i := range s.Tiers {
+		tiers |= uint64(boolByte(s.Tiers[i].Removed)) << i
+	}
+	for i := range s.Prices.Types {
+		types |= uint64(boolByte(s.Prices.Types[i].Removed)) << i
+	}
+	var rows []byte
+	for i := range s.Sections {
+		for j := range s.Sections[i].Rows {
+			for n, p := range s.Sections[i].Rows[j].Placements {
+				if n == 0 {
+					rows = binary.LittleEndian.AppendUint16(rows, uint16(i))
+					rows = binary.LittleEndian.AppendUint16(rows, uint16(j))
+				}
+				rows = binary.LittleEndian.AppendUint16(rows, p.Position)
+				rows = append(rows, boolByte(p.Aisle), boolByte(p.Removed))
+			}
+		}
+	}
+	if tiers == 0 && types == 0 && rows == nil {
+		return nil
+	}
+	return append(binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(b, tiers), types), rows...)
+}
+
+func (r *reader) storedForm(s *EventSpec) {
+	encoded := r.b
+	tiers, types := r.u64(), r.u64()
+	for i := range s.Tiers {
+		s.Tiers[i].Removed = tiers>>i&1 != 0
+	}
+	for i := range s.Prices.Types {
+		s.Prices.Types[i].Removed = types>>i&1 != 0
+	}
+	for r.more() {
+		i, j := int(r.u16()), int(r.u16())
+		if i >= len(s.Sections) || j >= len(s.Sections[i].Rows) {
+			r.fail("rows", "row %d of section %d is unknown", j, i)
+			return
+		}
+		row := &s.Sections[i].Rows[j]
+		for range r.count("seats", int(row.Seats), RowSeatsMax) {
+			row.Placements = append(row.Placements, Placement{Position: r.u16(), Aisle: r.bool(), Removed: r.bool()})
+		}
+	}
+	if r.err == nil && !bytes.HasSuffix(appendBlock(nil, tagStoredForm, s.storedFormBody()), encoded) {
+		r.fail("removed", "the block is not in its shortest form")
+	}
+}

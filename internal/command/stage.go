@@ -1,0 +1,96 @@
+package command
+
+import (
+	"encoding/binary"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// Stage says whether an event is a draft, published, deleted or cancelled. Whether it is on sale is a separate state,
+// holdfast.SaleState.
+type Stage uint8
+
+// The stages of an event's lifecycle.
+const (
+	// StageUnset marks events created before stages were introduced. Visitors see such an event as soon as its sale or
+	// queue is open or scheduled.
+	StageUnset Stage = 0
+	// StageDraft: visitors do not see the event, and its sale does not start at the scheduled time.
+	StageDraft Stage = 1
+	// StagePublished: visitors see the event.
+	StagePublished Stage = 2
+	// StageDeleted: the event is a deleted draft. A placeholder remains, because event ids are never reused.
+	StageDeleted Stage = 3
+	// StageCancelled: the event does not take place. Its sale is closed, and the shard refunds all orders. This cannot
+	// be undone.
+	StageCancelled Stage = 4
+)
+
+var stageNames = [...]string{"unset", "draft", "published", "deleted", "cancelled"}
+
+func (s Stage) String() string { return stageNames[s] }
+
+// Deleted returns the minimal placeholder spec that replaces s when the draft event is deleted.
+func (s *EventSpec) Deleted() EventSpec {
+	return EventSpec{Name: s.Name, Organization: s.Organization, Currency: s.Currency, Stage: StageDeleted,
+		Tiers: []Tier{{Name: "deleted"}}, Sections: []Section{{Name: "deleted", Capacity: 1}}}
+}
+
+func (r *reader) stage() Stage {
+	s := Stage(r.u8())
+	if r.err == nil && (s == StageUnset || s > StageCancelled) {
+		r.fail("stage", "unknown stage %d", s)
+	}
+	return s
+}
+
+// Postponement records that an event has a new date. When an update changes this value, the shard notifies all buyers.
+// Times are Unix milliseconds.
+type Postponement struct {
+	FromMs        int64 // the previous start; 0 means the event was not postponed
+	RefundUntilMs int64 // deadline for buyers to return their orders; 0 means no returns
+}
+
+// WaitlistOfferMsDefault is how long seats stay reserved after they are offered by mail to a buyer on the waitlist.
+const WaitlistOfferMsDefault = 2 * 3_600_000
+
+func (s *EventSpec) validateWaitlistAndPostponement() error {
+	switch p := s.Postponed; {
+	case s.WaitlistOfferMs > DurationMsMax:
+		return invalid("waitlist.offer", "%d ms, at most a day", s.WaitlistOfferMs)
+	case p == Postponement{}:
+	case p.FromMs <= 0 || p.RefundUntilMs < 0 || max(p.FromMs, p.RefundUntilMs) > InstantMsMax:
+		return invalid("postponed", "%d and %d are not instants in Unix milliseconds", p.FromMs, p.RefundUntilMs)
+	case p.FromMs == s.Details.Starts.UnixMs:
+		return invalid("starts", "the event was postponed from this date: write the new date into the event's file")
+	}
+	return nil
+}
+
+func (p Postponement) body() (b []byte) {
+	if p == (Postponement{}) {
+		return nil
+	}
+	b = binary.LittleEndian.AppendUint64(b, uint64(p.FromMs))
+	return binary.LittleEndian.AppendUint64(b, uint64(p.RefundUntilMs))
+}
+
+func (r *reader) waitlistOrPostponement(tag uint8, s *EventSpec) {
+	if tag == tagWaitlist {
+		if s.WaitlistOfferMs = r.u32(); r.err == nil && s.WaitlistOfferMs == 0 {
+			r.fail("waitlist", "the block is empty")
+		}
+		return
+	}
+	if s.Postponed = (Postponement{int64(r.u64()), int64(r.u64())}); r.err == nil && s.Postponed.FromMs == 0 {
+		r.fail("postponed", "the previous start is missing")
+	}
+}
+
+// Published reports whether visitors may see the event.
+func (s *EventSpec) Published(sale holdfast.SaleState, queue holdfast.QueueState) bool {
+	if s.Stage != StageUnset {
+		return s.Stage == StagePublished || s.Stage == StageCancelled
+	}
+	return sale != holdfast.SaleDraft || queue != holdfast.QueueUnopened || len(s.Phases) > 0 || s.Queue.OpensMs != 0 || s.Queue.DrawMs != 0 || s.Queue.SaleMs != 0
+}

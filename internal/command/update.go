@@ -1,0 +1,313 @@
+package command
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// This file decides which updates of an event's spec are allowed, and translates indexes from the old spec to the
+// updated one. Holds, orders and access codes refer to seats, tiers and phases by index, so an update must not change
+// what an index means. Throughout the file, next is the updated spec.
+
+// ForbiddenChange checks whether the spec s can be replaced by `next` without renumbering or redefining existing seats.
+// If not, it returns the first offending field and the reason. Otherwise both strings are empty. Tiers, sections and
+// rows may be appended, and general admission may grow. Title, prices, rules and allocations may change freely.
+func (s *EventSpec) ForbiddenChange(next *EventSpec) (field, reason string) {
+	switch {
+	case next.Name != s.Name:
+		return "name", "the name is fixed"
+	case next.Organization != s.Organization:
+		return "organization", "the event belongs to an organization"
+	case next.Currency != s.Currency:
+		return "currency", fmt.Sprintf("the prices are in %s", s.Currency)
+	case len(next.Tiers) < len(s.Tiers):
+		return "tiers", fmt.Sprintf("%q is missing", s.Tiers[len(next.Tiers)].Name)
+	case len(next.Sections) < len(s.Sections):
+		return "sections", fmt.Sprintf("%q is missing", s.Sections[len(next.Sections)].Name)
+	}
+	for i := range s.Tiers {
+		if next.Tiers[i].Name != s.Tiers[i].Name || next.Tiers[i].Extra != s.Tiers[i].Extra {
+			return fmt.Sprintf("tiers[%d].name", i), fmt.Sprintf("%q must keep its place and its name", s.Tiers[i].Name)
+		}
+	}
+	for i, t := range s.Prices.Types {
+		if i >= len(next.Prices.Types) || next.Prices.Types[i].Name != t.Name {
+			return fmt.Sprintf("price_types[%d]", i), fmt.Sprintf("%q must keep its place and its name", t.Name)
+		}
+	}
+	for i := range s.Sections {
+		if field, reason := s.Sections[i].forbiddenChange(&next.Sections[i]); field != "" {
+			return fmt.Sprintf("sections[%d].%s", i, field), reason
+		}
+	}
+	return "", ""
+}
+
+// ChangeThatBreaksCodes checks whether the updated spec `next` would break existing access codes, which refer to phases
+// and allocations by index. It returns the field name and an error message for the first phase or allocation that is
+// moved, renamed or removed.
+func (s *EventSpec) ChangeThatBreaksCodes(next *EventSpec) (field, reason string) {
+	for i := range s.Phases {
+		if i >= len(next.Phases) || next.Phases[i].Name != s.Phases[i].Name {
+			return fmt.Sprintf("phases[%d]", i), fmt.Sprintf("phase %q must keep its place and its name, because there are access codes", s.Phases[i].Name)
+		}
+	}
+	for i := range s.Allocations {
+		if i >= len(next.Allocations) || next.Allocations[i].Name != s.Allocations[i].Name {
+			return fmt.Sprintf("allocations[%d]", i), fmt.Sprintf("allocation %q must keep its place and its name, because there are access codes", s.Allocations[i].Name)
+		}
+	}
+	return "", ""
+}
+
+func (s *Section) forbiddenChange(next *Section) (field, reason string) {
+	switch {
+	case next.Name != s.Name:
+		return "name", fmt.Sprintf("section %q must keep its place and its name", s.Name)
+	case next.Tier != s.Tier:
+		return "tier", fmt.Sprintf("section %q must keep its tier", s.Name)
+	case next.General() != s.General():
+		return "rows", fmt.Sprintf("section %q needs a new name to change between seats and general admission", s.Name)
+	case next.Capacity < s.Capacity:
+		return "capacity", fmt.Sprintf("section %q has %d places, and their number can only grow", s.Name, s.Capacity)
+	}
+	for i := range s.Rows {
+		if row := &s.Rows[i]; i >= len(next.Rows) || !row.keepsSeats(&next.Rows[i]) {
+			return fmt.Sprintf("rows[%d]", i), fmt.Sprintf("row %q of section %q must keep its place, its seats and its tier", row.Label, s.Name)
+		}
+	}
+	return "", ""
+}
+
+// Conflict checks whether the event's spec can be replaced by `next`. If not, it returns the offending field and the
+// reason. A held or sold seat must keep its label, its tier and that tier's name; ForbiddenChange has the other rules.
+// blockingUnits lists up to ResultSeatsMax held or sold seats that the update would change.
+func (l *Layout) Conflict(next *EventSpec, taken func(holdfast.SeatIndex) bool) (field, reason string, blockingUnits []holdfast.SeatIndex) {
+	s := l.spec
+	if field, reason = s.ForbiddenChange(next); field == "" {
+		return "", "", nil
+	}
+	if field, reason := s.relabelled(next).ForbiddenChange(next); field != "" {
+		return field, reason + ": keep it as it is, or create another event", nil
+	}
+	after := &Layout{spec: next, ranges: l.ranges}
+	for u := range holdfast.SeatIndex(s.Units()) {
+		if len(blockingUnits) < ResultSeatsMax && taken(u) {
+			if t := l.Tier(u); after.Tier(u) != t || next.Tiers[t].Name != s.Tiers[t].Name || after.Label(u) != l.Label(u) {
+				blockingUnits = append(blockingUnits, u)
+			}
+		}
+	}
+	if blockingUnits == nil {
+		return "", "", nil
+	}
+	return field, "buyers have seats whose label or tier would change: move or refund them first, or keep these seats as they are", blockingUnits
+}
+
+// relabelled returns a copy of s with the tier names, seat labels and seat tiers taken from the spec `next`.
+func (s EventSpec) relabelled(next *EventSpec) *EventSpec {
+	s.Tiers, s.Sections = slices.Clone(s.Tiers), slices.Clone(s.Sections)
+	for i := range min(len(s.Tiers), len(next.Tiers)) {
+		s.Tiers[i].Name = next.Tiers[i].Name
+	}
+	if old, types := s.Prices.Types, next.Prices.Types; len(old) > 0 && len(types) > 0 && keepsDefault(old, types) {
+		s.Prices.Types = slices.Concat(types[:1], old[1:])
+	}
+	for i := range min(len(s.Sections), len(next.Sections)) {
+		sec, rows := &s.Sections[i], next.Sections[i].Rows
+		sec.Tier, sec.Rows = next.Sections[i].Tier, slices.Clone(sec.Rows)
+		for j := range min(len(sec.Rows), len(rows)) {
+			if rows[j].Label == sec.Rows[j].Label && rows[j].Seats == sec.Rows[j].Seats {
+				sec.Rows[j] = rows[j]
+			}
+		}
+	}
+	return &s
+}
+
+// Allocations returns each seat's allocation according to spec, indexed by seat. spec must contain every seat of the
+// layout.
+func (l *Layout) Allocations(spec *EventSpec) []holdfast.AllocationIndex {
+	allocationOf, runs := make([]holdfast.AllocationIndex, l.spec.Units()), map[[2]int][]indexRange{}
+	for _, r := range l.ranges {
+		at := [2]int{int(r.section), r.row}
+		runs[at] = append(runs[at], r)
+	}
+	for i, a := range spec.Allocations {
+		for _, sp := range a.Spans {
+			for _, r := range runs[[2]int{int(sp.Section), int(sp.Row)}] {
+				for p := max(sp.First, r.place); p < min(sp.Last+1, r.place+r.count); p++ {
+					allocationOf[uint32(r.first)+p-r.place] = holdfast.AllocationIndex(i + 1)
+				}
+			}
+		}
+	}
+	return allocationOf
+}
+
+// WithAllocations is the inverse of Allocations: it returns a copy of the spec in which seat i belongs to
+// allocationOf[i]. Allocations that neither gain nor lose seats keep their Spans unchanged.
+func (l *Layout) WithAllocations(allocationOf []holdfast.AllocationIndex) EventSpec {
+	next, before := *l.spec, l.Allocations(l.spec)
+	spans, changed := map[holdfast.AllocationIndex][]Span{}, map[holdfast.AllocationIndex]bool{}
+	for _, r := range l.ranges {
+		for i := range r.count {
+			u := uint32(r.first) + i
+			if allocationOf[u] != before[u] {
+				changed[allocationOf[u]], changed[before[u]] = true, true
+			}
+			if list := spans[allocationOf[u]]; i > 0 && allocationOf[u-1] == allocationOf[u] {
+				list[len(list)-1].Last++
+			} else {
+				spans[allocationOf[u]] = append(list, Span{Section: r.section, Row: uint16(r.row), First: r.place + i, Last: r.place + i})
+			}
+		}
+	}
+	next.Allocations = slices.Clone(next.Allocations)
+	for i := range next.Allocations {
+		if a := holdfast.AllocationIndex(i + 1); changed[a] {
+			next.Allocations[i].Spans = spans[a]
+		}
+	}
+	return next
+}
+
+// Reallocated returns the held and sold seats that the updated spec `next` would move to a different allocation (a pool
+// of seats, such as "press"). Allocations are matched by name. `next` must contain every existing seat.
+func (l *Layout) Reallocated(next *EventSpec, taken func(holdfast.SeatIndex) bool) (units []holdfast.SeatIndex) {
+	before, after := l.Allocations(l.spec), l.Allocations(next)
+	for u := range holdfast.SeatIndex(len(before)) {
+		if taken(u) && l.spec.AllocationName(before[u]) != next.AllocationName(after[u]) {
+			units = append(units, u)
+		}
+	}
+	return units
+}
+
+// Renumbering translates the indexes of seats, phases, allocations and price types from an event's old spec to its
+// updated spec, matching them by name. This lets blocked seats and access codes survive an update. It is not safe for
+// concurrent use.
+type Renumbering struct {
+	from *Layout
+	next *EventSpec
+
+	removed map[SeatLocation]int                           // seats that the update removes; nil if seats are renumbered
+	to      *Layout                                        // the new layout; set only if seats are renumbered
+	rows    map[SeatLocation]map[string]holdfast.SeatIndex // caches the results of findRow
+}
+
+// Renumber returns a mapping from the indexes in the event's current spec to those in the updated spec `next`. If
+// fromScratch is true, all seats get new indexes, which is allowed while the event is a draft. Otherwise they keep
+// their indexes.
+func (l *Layout) Renumber(next *EventSpec, fromScratch bool) *Renumbering {
+	r := &Renumbering{from: l, next: next, rows: map[SeatLocation]map[string]holdfast.SeatIndex{}}
+	if !fromScratch {
+		before := l.spec.RemovedUnits()
+		r.removed = next.RemovedUnits()
+		maps.DeleteFunc(r.removed, func(at SeatLocation, _ int) bool { return before[at] > 0 })
+		return r
+	}
+	var grown []Growth
+	for i, sec := range next.Sections {
+		grown = append(grown, Growth{holdfast.SectionIndex(i), sec.Capacity + uint32(len(sec.Rows))})
+	}
+	r.to, _ = NewLayout(next, grown) // cannot fail: grown was built from next
+	return r
+}
+
+// Unit returns a seat's index in the updated spec, or false if the update removes the seat.
+func (r *Renumbering) Unit(unit holdfast.SeatIndex) (holdfast.SeatIndex, bool) {
+	at, ok := r.from.SeatLocation(unit)
+	old := &r.from.spec.Sections[at.Section]
+	if !ok || r.to == nil {
+		return unit, ok && (old.General() || r.removed[at] == 0)
+	}
+	key := SeatLocation{Section: at.Section, Row: at.Row}
+	if r.rows[key] == nil {
+		r.rows[key] = r.findRow(key)
+	}
+	if !old.General() {
+		unit, ok = r.rows[key][old.Rows[at.Row].SeatLabel(at.Seat)]
+		return unit, ok
+	}
+	first, ok := r.rows[key][""]
+	unit = first + holdfast.SeatIndex(at.Seat)
+	there, exists := r.to.SeatLocation(unit)
+	return unit, ok && exists && there.Seat == at.Seat
+}
+
+// findRow takes the location of a row in the event's old spec, and returns the new index of each of its seats, by
+// label. For a general-admission section, the map has only the key "", with the index of the first place.
+func (r *Renumbering) findRow(at SeatLocation) map[string]holdfast.SeatIndex {
+	units, old := map[string]holdfast.SeatIndex{}, &r.from.spec.Sections[at.Section]
+	section := matchingIndex(r.from.spec.Sections, r.next.Sections, int(at.Section), func(a, b Section) bool {
+		return len(a.Rows) == len(b.Rows) && a.Capacity == b.Capacity
+	})
+	if section < 0 || r.next.Sections[section].General() != old.General() {
+		return units
+	}
+	first, _ := r.to.Unit(SeatLocation{Section: holdfast.SectionIndex(section)})
+	if old.General() {
+		return map[string]holdfast.SeatIndex{"": first}
+	}
+	rows := r.next.Sections[section].Rows
+	same := matchingIndex(old.Rows, rows, at.Row, func(a, b Row) bool { return a.Seats == b.Seats })
+	for j := 0; same >= 0 && j < len(rows); j++ {
+		if rows[j].Label == rows[same].Label {
+			for i, seat := range rows[j].SeatList() {
+				units[seat.Label] = first + holdfast.SeatIndex(i)
+			}
+		}
+		first += holdfast.SeatIndex(rows[j].Seats)
+	}
+	return units
+}
+
+// MayBreakAccessCodes reports whether the update might remove a seat, phase, allocation or price type that an access
+// code refers to. If not, the caller need not check the codes.
+func (r *Renumbering) MayBreakAccessCodes() bool {
+	fixed, _ := r.from.spec.ForbiddenChange(r.next)
+	moved, _ := r.from.spec.ChangeThatBreaksCodes(r.next)
+	return fixed != "" || moved != "" || len(r.removed) > 0 ||
+		slices.ContainsFunc(r.next.Prices.Types, func(t PriceType) bool { return t.Removed })
+}
+
+// Terms translates the indexes in an access code's terms (its phase, price type and so on) to match the event's updated
+// spec. If the update removes an item that the code refers to, Terms instead returns the item's field, such as
+// "phases", and its name.
+func (r *Renumbering) Terms(t CodeTerms) (translated CodeTerms, field, name string) {
+	s := r.from.spec
+	if i := int(t.Phase) - 1; i >= 0 && i < len(s.Phases) {
+		alike := func(a, b Phase) bool { return a.Opens.UnixMs == b.Opens.UnixMs }
+		if t.Phase = uint8(1 + matchingIndex(s.Phases, r.next.Phases, i, alike)); t.Phase == 0 {
+			return CodeTerms{}, "phases", s.Phases[i].Name
+		}
+	}
+	if i := int(t.Allocation) - 1; i >= 0 && i < len(s.Allocations) {
+		at := matchingIndex(s.Allocations, r.next.Allocations, i, func(a, b Allocation) bool {
+			return slices.Equal(a.Spans, b.Spans)
+		})
+		if t.Allocation = holdfast.AllocationIndex(1 + at); at < 0 {
+			return CodeTerms{}, "allocations", s.Allocations[i].Name
+		}
+	}
+	if i := int(t.PriceType); i > 0 && i < len(s.Prices.Types) {
+		at := matchingIndex(s.Prices.Types, r.next.Prices.Types, i, func(a, b PriceType) bool {
+			return slices.Equal(a.TierMinor, b.TierMinor)
+		})
+		if t.PriceType = holdfast.PriceTypeIndex(at); at < 0 || r.next.Prices.Types[at].Removed {
+			return CodeTerms{}, "price_types", s.Prices.Types[i].Name
+		}
+	}
+	t.Seats = slices.Clone(t.Seats)
+	for i, unit := range t.Seats {
+		var kept bool
+		if t.Seats[i], kept = r.Unit(unit); !kept {
+			return CodeTerms{}, "sections", r.from.Label(unit)
+		}
+	}
+	return t, "", ""
+}

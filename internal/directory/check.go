@@ -1,0 +1,79 @@
+package directory
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+)
+
+// Violation is a broken invariant.
+type Violation struct {
+	Rule   string
+	Detail string
+}
+
+func (v Violation) String() string { return v.Rule + ": " + v.Detail }
+
+// The rules that Check verifies.
+const (
+	ruleNumbers      = "numbers"      // event numbers count from 1 without gaps
+	ruleNames        = "names"        // names are unique, and each resolves to its event
+	ruleOwners       = "owners"       // each event belongs to an existing shard
+	ruleDescriptions = "descriptions" // each event's spec is valid
+	ruleCounters     = "counters"     // the stored counters match the list of events
+	ruleKeys         = "keys"         // the keys are valid, ordered and unique
+	ruleUsers        = "users"        // the users are valid, ordered and unique
+	ruleShards       = "shards"       // each added shard has a valid list of initial members
+	ruleLimits       = "limits"
+)
+
+// Check verifies the invariants of the directory, which maps events to shards, and returns every violation.
+func (m *Machine) Check() []Violation {
+	var found []Violation
+	broken := func(rule, format string, args ...any) {
+		found = append(found, Violation{Rule: rule, Detail: fmt.Sprintf(format, args...)})
+	}
+	names, events, specBytes := map[string]bool{}, make([]int, m.shardCount), 0
+	for i, a := range m.assignments {
+		if int(a.Event) != i+1 {
+			broken(ruleNumbers, "the event at index %d has the number %d", i+1, a.Event)
+		}
+		deleted := a.Spec.Stage == command.StageDeleted
+		if !deleted && names[a.Spec.Name] {
+			broken(ruleNames, "the name %q is assigned twice", a.Spec.Name)
+		}
+		names[a.Spec.Name] = names[a.Spec.Name] || !deleted
+		if (m.byName[a.Spec.Name] == a.Event) == deleted {
+			broken(ruleNames, "the name %q leads to event %d, but belongs to event %d", a.Spec.Name, m.byName[a.Spec.Name], a.Event)
+		}
+		if err := a.Spec.Validate(); err != nil {
+			broken(ruleDescriptions, "event %d: %v", a.Event, err)
+		}
+		specBytes += len(a.Spec.Append(nil))
+		if a.Shard < 1 || int(a.Shard) > m.shardCount {
+			broken(ruleOwners, "event %d is assigned to shard %d of %d", a.Event, a.Shard, m.shardCount)
+			continue
+		}
+		events[a.Shard-1]++
+	}
+	if !slices.Equal(events, m.eventsPerShard) {
+		broken(ruleCounters, "the shards own %d events, but the counters say %d", events, m.eventsPerShard)
+	}
+	maps.DeleteFunc(names, func(_ string, used bool) bool { return !used })
+	if len(m.byName) != len(names) {
+		broken(ruleCounters, "%d names lead to events, but %d are used", len(m.byName), len(names))
+	}
+	if specBytes != m.specBytes {
+		broken(ruleCounters, "the descriptions have %d bytes, but the counter says %d", specBytes, m.specBytes)
+	}
+	if len(m.assignments) > m.shardCount*holdfast.EventsPerShardMax || specBytes > AllSpecsBytesMax {
+		broken(ruleLimits, "%d events with %d bytes exceed the limits", len(m.assignments), specBytes)
+	}
+	m.checkShards(broken)
+	m.checkKeys(broken)
+	m.checkUsers(broken)
+	return found
+}

@@ -1,0 +1,42 @@
+package frontend
+
+import (
+	"net/url"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+)
+
+// presaleSpec returns an event with an open access-code presale and a general sale that opens in an hour.
+func presaleSpec(now time.Time) command.EventSpec {
+	spec := hallSpec("evening")
+	spec.Phases = []command.Phase{{Name: "Members first", Audience: command.ForCodes, SeatsPerOrder: 2, Allocations: []holdfast.AllocationIndex{0, 1}}, {Name: "Everybody"}}
+	spec.Phases[0].Opens.UnixMs, spec.Phases[1].Opens.UnixMs = now.Add(-time.Hour).UnixMilli(), now.Add(time.Hour).UnixMilli()
+	return spec
+}
+
+func TestPresaleNeedsACode(t *testing.T) {
+	begin := time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC) // the wall clock of a new test cluster
+	g := newTestCluster(t, presaleSpec(begin))
+	g.clock.advance(time.Until(begin))
+	g.putCode("GOLD-2027", command.CodeTerms{UsesMax: 1, Phase: 1})
+	s := g.serve()
+	ann, ben := newBrowser(t), newBrowser(t)
+	ann.get(s, "/e/evening").want(200).wantText("Members first", "Everybody", `name="code"`)
+	// Ask for one public seat and one seat from the allocation for friends.
+	hold := theSeats(17, 18)
+	ann.requestHold(s, hold).wantError(403, "code_required")
+	ann.form(s, "/e/evening", "/e/evening/code", url.Values{"code": {"silver"}}).want(303)
+	ann.get(s, "/e/evening").want(200).wantText("This access code is not valid here now")
+	ann.form(s, "/e/evening", "/e/evening/code", url.Values{"code": {"gold 2027"}}).want(303)
+	ann.hold(s, hold)
+	ben.form(s, "/e/evening", "/e/evening/code", url.Values{"code": {"GOLD-2027"}}).want(303)
+	ben.get(s, "/e/evening").want(200).wantText("This access code was used already")
+
+	g.clock.advance(2 * time.Hour)
+	g.cluster.Advance(2 * time.Hour)
+	s = g.serve()
+	ben.get(s, "/e/evening").want(200).wantNoText("Members first", `name="code"`)
+}

@@ -1,0 +1,189 @@
+package browser
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
+
+	"github.com/holdfast-db/holdfast/internal/command"
+)
+
+// TestBuyTicket joins the queue, waits, chooses a seat on the map, and pays.
+func TestBuyTicket(t *testing.T) {
+	for _, s := range []screen{phone, desktop} {
+		t.Run(s.name, func(t *testing.T) {
+			v := visit(t, frontendURL(t), s)
+			v.joinAndWait()
+			v.openFirstSection()
+			v.check("buy-4-section")
+			v.do("press an available seat", chromedp.Click(chromedp.CSS(".plan .seat.free")))
+			v.until("the seat is reserved", `!document.querySelector('#held').hidden && document.querySelectorAll('.plan .seat.mine').length === 1`)
+			v.until("the countdown runs", `/^\d+:\d\d$/.test(document.querySelector('#held .countdown').textContent)`)
+			v.check("buy-5-hold")
+			v.wellBehaved()
+			v.do("go to the checkout", chromedp.Click(chromedp.CSS(`#held a[href$="/checkout"]`)), chromedp.WaitVisible(chromedp.CSS("#pay")))
+			v.check("buy-6-checkout")
+			v.do("fill in and pay",
+				chromedp.SendKeys(chromedp.CSS("#mail"), "ada@example.org"),
+				chromedp.SendKeys(chromedp.CSS("#name"), "Ada Lovelace"),
+				chromedp.Click(chromedp.CSS(`#pay button.large`)),
+				chromedp.WaitVisible(chromedp.CSS(".tickets .ticket")))
+			v.check("buy-7-ticket")
+			v.wellBehaved()
+			if where := eval[string](v, `location.pathname`); !strings.HasPrefix(where, "/o/") {
+				t.Errorf("the page after the payment is %s, not an order", where)
+			}
+		})
+	}
+}
+
+// When the buyer adds an extra such as parking, the page must update the total without losing what was typed. The
+// answers to the organizer's questions must be submitted with the order.
+func TestBuyWithAnExtraAndAnswers(t *testing.T) {
+	v := visit(t, testShop(t, func(s *command.EventSpec) {
+		s.AddExtra("Parking", 800, 5, 1)
+		s.Questions = []command.Question{{Name: "guest", Label: "Guest", PerTicket: true},
+			{Name: "terms", Label: "I accept the terms", Kind: command.AskConsent, Required: true}}
+	}).URL, phone)
+	v.joinAndWait()
+	v.do("reserve and fill in", chromedp.Click(chromedp.CSS("#best button")), chromedp.WaitVisible(chromedp.CSS("#pay")),
+		chromedp.SendKeys(chromedp.CSS("#mail"), "ada@example.org"), chromedp.SendKeys(chromedp.CSS("#name"), "Ada"),
+		chromedp.SendKeys(chromedp.CSS(".questions:first-of-type input"), "Ben Vogel"),
+		chromedp.Click(chromedp.CSS(`[name="answers.terms"]`)))
+	v.until("the script runs", `document.readyState === 'complete' && !document.querySelector('#update-prices').offsetParent`)
+	v.eval("add parking", `{ const s = document.querySelector('.extras select'); s.value = 1; s.dispatchEvent(new Event('change')); }`)
+	v.until("the total has it", `document.readyState === 'complete' && document.querySelector('#quote').textContent.includes('Parking')`)
+	v.check("extras-checkout")
+	v.do("pay", chromedp.Click(chromedp.CSS(`#pay button.large`)), chromedp.WaitVisible(chromedp.CSS(".tickets .ticket")))
+	v.until("the tickets have the answer and the voucher", `/Ben Vogel[^]*Parking/.test(document.querySelector('.tickets')?.textContent)`)
+	v.wellBehaved()
+}
+
+// joinAndWait joins the queue and continues to the seat map when it is the visitor's turn.
+func (v *tab) joinAndWait() {
+	v.t.Helper()
+	v.open("/e/" + *event)
+	v.check("buy-1-event")
+	v.wellBehaved()
+	v.do("join the queue", chromedp.Click(chromedp.CSS(`form#join button, a.main[href$="/queue"], a.main[href$="/seats"]`)))
+	v.until("the waiting room, or the seat map", `document.querySelector('#queue, #seats') !== null`)
+	v.check("buy-2-wait")
+	v.wellBehaved()
+	v.until("it is the visitor's turn", `document.querySelector('#seats, a.main[href$="/seats"], #queue form[action$="/queue"] button.large') !== null`)
+	v.shoot("buy-3-turn")
+	v.eval("continue to the seat map", `void document.querySelector('a.main[href$="/seats"], #queue form[action$="/queue"] button.large')?.click()`)
+	v.until("the seat map is ready", `document.body.dataset.ready === 'seats'`)
+	v.check("buy-3-map")
+	v.wellBehaved()
+}
+
+// openFirstSection opens the first section with an available numbered seat.
+func (v *tab) openFirstSection() {
+	v.t.Helper()
+	for i := range eval[int](v, `document.querySelectorAll('.sections a').length`) {
+		v.do("open a section", chromedp.Click(fmt.Sprintf(`.sections li:nth-child(%d) a`, i+1)))
+		if eval[bool](v, `document.querySelector('.plan .seat.free') !== null`) {
+			return
+		}
+	}
+	v.t.Fatal("no section has an available numbered seat")
+}
+
+// TestBuyTicketWithKeyboard buys a ticket without a mouse.
+func TestBuyTicketWithKeyboard(t *testing.T) {
+	v := visit(t, frontendURL(t), desktop)
+	v.open("/e/" + *event)
+	v.do("the first stop is the skip link", chromedp.KeyEvent(kb.Tab))
+	if class := eval[string](v, `document.activeElement.className`); class != "skip" {
+		t.Errorf("the first stop has class %q, want the skip link", class)
+	}
+	v.tabTo("what to do next", `document.activeElement.matches('#join button, a.main')`)
+	v.do("join", chromedp.KeyEvent(kb.Enter))
+	v.until("it is the visitor's turn", `document.querySelector('#seats, a.main[href$="/seats"], #queue form[action$="/queue"] button.large') !== null`)
+	v.tabTo("the way in", `document.activeElement.matches('a.main[href$="/seats"], button.large') || document.querySelector('#seats') !== null`)
+	v.do("go in", chromedp.KeyEvent(kb.Enter))
+	v.until("the seat map is ready", `document.body.dataset.ready === 'seats'`)
+	for {
+		v.tabTo("a section", `document.activeElement.matches('.sections a:not([aria-current=true])')`)
+		v.do("open it", chromedp.KeyEvent(kb.Enter))
+		if eval[bool](v, `document.activeElement.matches('#section h3')`) {
+			break
+		}
+		// This section has no numbered seats, so the focus has moved to its ticket count field. Press Shift+Tab until
+		// the focus is back in the list of sections.
+		for !eval[bool](v, `document.activeElement.matches('.sections a[aria-current=true]')`) {
+			v.do("go back", chromedp.KeyEvent(kb.Tab, chromedp.KeyModifiers(chromedp.ModifierShift)))
+		}
+		v.do("the next section", chromedp.KeyEvent(kb.Tab))
+	}
+	v.tabTo("a seat", `document.activeElement.matches('.seat')`)
+	from := v.focused()
+	v.do("go along the row", chromedp.KeyEvent(kb.ArrowRight))
+	if v.focused() == from {
+		t.Error("the arrow key to the right does not move")
+	}
+	v.do("go back, down, up", chromedp.KeyEvent(kb.ArrowLeft), chromedp.KeyEvent(kb.ArrowDown), chromedp.KeyEvent(kb.ArrowUp))
+	if got := v.focused(); got != from {
+		t.Errorf("left, down and up lead to %q, not back to %q", got, from)
+	}
+	for range 200 {
+		if strings.HasSuffix(v.focused(), "free") {
+			break
+		}
+		v.do("look for a free seat", chromedp.KeyEvent(kb.ArrowRight))
+	}
+	v.shoot("keyboard-seat")
+	v.do("hold it", chromedp.KeyEvent(kb.Enter))
+	v.until("it is held, and the focus stays on it", `document.activeElement.matches('.seat.mine[aria-pressed=true]') && !document.querySelector('#held').hidden`)
+	v.until("it is said", `document.querySelector('#announcer').textContent.includes('reserved')`)
+	v.tabTo("the checkout", `document.activeElement.matches('#held a.main')`)
+	v.do("go there", chromedp.KeyEvent(kb.Enter), chromedp.WaitVisible(chromedp.CSS("#pay")))
+	v.tabTo("the mail address", `document.activeElement.id === 'mail'`)
+	v.do("type", chromedp.KeyEvent("ada@example.org"), chromedp.KeyEvent(kb.Tab), chromedp.KeyEvent("Ada Lovelace"), chromedp.KeyEvent(kb.Enter))
+	v.do("the ticket", chromedp.WaitVisible(chromedp.CSS(".tickets .ticket")))
+	v.wellBehaved()
+}
+
+func (v *tab) focused() (label string) {
+	v.t.Helper()
+	return eval[string](v, `document.activeElement.getAttribute('aria-label') || ''`)
+}
+
+// tabTo presses Tab until the JavaScript expression `there` is true.
+func (v *tab) tabTo(what, there string) {
+	v.t.Helper()
+	for range 60 {
+		if eval[bool](v, there) {
+			return
+		}
+		v.do("tab to "+what, chromedp.KeyEvent(kb.Tab))
+	}
+	v.shoot("stuck-keyboard")
+	v.t.Fatalf("%s cannot be reached with the keyboard", what)
+}
+
+// TestBuyTicketWithoutJavaScript buys the best available seats with forms alone.
+func TestBuyTicketWithoutJavaScript(t *testing.T) {
+	s := phone
+	s.noScripts = true
+	v := visit(t, frontendURL(t), s)
+	v.open("/e/" + *event)
+	v.do("join the queue", chromedp.Click(chromedp.CSS(`form#join button, a.main[href$="/queue"], a.main[href$="/seats"]`)))
+	v.do("wait for the turn, and go in", chromedp.Click(chromedp.CSS(`a.main[href$="/seats"], #queue form[action$="/queue"] button.large`)))
+	v.do("the form of best available", chromedp.WaitVisible(chromedp.CSS("#best")))
+	v.shoot("no-js-map")
+	v.do("ask for two", chromedp.SetAttributeValue(chromedp.CSS(`#best-count option[value="2"]`), "selected", ""), chromedp.Click(chromedp.CSS("#best button")))
+	v.do("the checkout", chromedp.WaitVisible(chromedp.CSS("#pay")))
+	v.shoot("no-js-checkout")
+	v.do("say who buys", chromedp.SendKeys(chromedp.CSS("#mail"), "ada@example.org"), chromedp.SendKeys(chromedp.CSS("#name"), "Ada Lovelace"),
+		chromedp.Click(chromedp.CSS("#pay button.large")), chromedp.WaitVisible(chromedp.CSS("#pay-again")))
+	v.shoot("no-js-pay")
+	v.do("pay, at the bank's own address, and come back", chromedp.Click(chromedp.CSS("#pay-again button.large")), chromedp.WaitVisible(chromedp.CSS(".tickets .ticket")))
+	v.shoot("no-js-ticket")
+	if n := eval[int](v, `document.querySelectorAll('.tickets .ticket').length`); n != 2 {
+		t.Errorf("%d tickets, want 2", n)
+	}
+}

@@ -1,0 +1,358 @@
+package frontend
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strconv"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
+	"github.com/holdfast-db/holdfast/internal/frontend/page"
+	"github.com/holdfast-db/holdfast/internal/payment"
+)
+
+// This file serves the checkout pages. With JavaScript, the page starts the payment through the API. Without it, the
+// buyer submits a form, pays on the page of the test payment provider (the sandbox), and returns to see the result.
+
+func (s *Server) checkoutPage(p *pageRequest) error {
+	h, held := p.openHold()
+	if !held {
+		if order := p.lastOrder(); order != "" {
+			return p.seeOther(order)
+		}
+		v := page.CheckoutView{Frame: p.frame, Event: p.eventHead(), State: page.CheckoutExpired}
+		return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Checkout(w, v) })
+	}
+	v := page.CheckoutView{State: page.CheckoutDetails, Promo: p.FormValue("promo")}
+	switch h.State {
+	case holdfast.HoldPaying:
+		v.State = page.CheckoutPaying
+		if p.checkPayment(h) {
+			return p.seeOther(s.cfg.Secret.OrderPath(p.event.Ref.ID, h.ID.Order(), 0))
+		}
+	case holdfast.HoldClosing, holdfast.HoldCancelling:
+		v.State = page.CheckoutClosing
+	}
+	return p.writeCheckout(v, h)
+}
+
+// checkPayment checks the payment when the buyer returns to the checkout page, and reports whether the seats are sold.
+// If the payment has failed, it adds a notice to the page.
+func (p *pageRequest) checkPayment(h client.Hold) (sold bool) {
+	status, expires, err := p.s.checkout.Status(p.Context(), p.event, h.Buyer, h.ID)
+	if err != nil {
+		return false
+	}
+	p.s.paymentChecked(h.ID, status)
+	out := p.s.paymentStatusResponse(p.request, h.ID.Order(), "", status, expires)
+	if out.Message != "" {
+		p.frame.Notice = &page.Notice{Kind: page.NoticeRefusal, Text: out.Message}
+	}
+	return status.State == checkout.PaymentSold
+}
+
+// lastOrder returns the path of the order created from the browser's last hold, or "" if that hold was not sold.
+func (p *pageRequest) lastOrder() string {
+	id, ok := p.lastHold()
+	if !ok {
+		return ""
+	}
+	order, err := p.s.ownOrder(p.request, id.Order())
+	if err != nil {
+		return ""
+	}
+	return p.s.cfg.Secret.OrderPath(p.event.Ref.ID, order.ID, order.TicketVersion)
+}
+
+// writeCheckout completes the view v with the details of hold h, and renders the checkout page.
+func (p *pageRequest) writeCheckout(v page.CheckoutView, h client.Hold) error {
+	s, ctx := p.s, p.Context()
+	var quote checkout.Quote
+	err := s.useCode(p.request, v.Promo, checkout.IsPromoError, func() (err error) {
+		quote, err = s.checkout.Quote(ctx, p.event, h, v.Promo)
+		return err
+	})
+	if checkout.IsPromoError(err) || v.Promo != "" && errors.Is(err, holdfast.AmountTooSmall) {
+		v.Errors = map[string]string{"promo": errorText(p.locale, err)}
+		quote, err = s.checkout.Quote(ctx, p.event, h, "")
+	} else if err == nil && v.Promo != "" {
+		v.PromoOK = true
+	}
+	if errors.Is(err, holdfast.AmountTooSmall) {
+		// Show the checkout with a notice instead of an error page, so that the buyer can choose other seats.
+		p.frame.Notice, err = &page.Notice{Kind: page.NoticeRefusal, Text: errorText(p.locale, err)}, nil
+	}
+	if err != nil {
+		return err
+	}
+	v.Event, v.Hold, v.Total, v.LineItems = p.eventHead(), *p.holdView(h), quote.Total, p.lineItems(quote.LineItems)
+	if v.State == page.CheckoutDetails {
+		v.Extras, v.Questions = p.extras(h.Seats), p.questions(&v, h.Seats)
+		v.Hold.Seats = p.withPriceTypeChoices(slices.DeleteFunc(v.Hold.Seats, func(s page.Seat) bool { return s.Extra }))
+	}
+	if v.State != page.CheckoutDetails && quote.Total != h.Amount {
+		// The amount of the payment in progress differs from the new quote, for example because of a promotion code.
+		// Show the payment's amount.
+		v.Total, v.LineItems = h.Amount, p.lineItems(checkout.QuoteOfAmountDue(h).LineItems)
+	}
+	if v.Total.AmountMinor > 0 && s.cfg.Payments != nil {
+		v.Pay = s.payView(s.cfg.PublicURL+"/e/"+p.event.Ref.Name+"/checkout", v.Total.Currency)
+		if v.State == page.CheckoutPaying {
+			// A payment is already in progress at the provider, so GetOrCreate returns it instead of making a new one.
+			v.Pay.ClientSecret, err = s.cfg.Payments.GetOrCreate(ctx, s.checkout.CurrentAttempt(p.event, h))
+			if errors.Is(err, checkout.ErrAttemptFailed) {
+				// The payment has failed. Show the checkout form again, so that the buyer can start a new payment.
+				v.State, v.Total, v.LineItems = page.CheckoutDetails, quote.Total, p.lineItems(quote.LineItems)
+			} else if err != nil {
+				s.log.Warn("the checkout page cannot show the payment under way", "err", err)
+			}
+		}
+	}
+	p.policy.Pay, v.Frame = v.Pay, p.frame
+	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Checkout(w, v) })
+}
+
+// checkoutForm handles a submitted checkout form. Normally it starts the payment. If the buyer applied a promotion code
+// or changed the order, it shows the form again with the new total instead.
+func (s *Server) checkoutForm(p *pageRequest) error {
+	h, held := p.openHold()
+	if !held {
+		return p.redirect("/checkout")
+	}
+	body := checkoutRequest{Mail: p.PostFormValue("mail"), Name: p.PostFormValue("name"), Promo: p.PostFormValue("promo")}
+	v := page.CheckoutView{State: page.CheckoutDetails, Mail: body.Mail, Name: body.Name, Promo: body.Promo}
+	body.Answers = p.answers(h.Seats)
+	h, changed, err := p.changePriceTypes(h)
+	if extras := p.changedExtras(h.Seats); err == nil && len(extras) > 0 {
+		h, err = p.setExtras(h, extras)
+		changed = true
+	}
+	if err != nil {
+		p.frame.Notice = &page.Notice{Kind: page.NoticeRefusal, Text: errorText(p.locale, err)}
+	}
+	// If the total may have changed or the hold cannot be paid, show the form again instead of starting the payment. Do
+	// so even if the buyer pressed Pay: without JavaScript, they have not seen the new total yet.
+	if action := p.PostFormValue("action"); action == "promo" || action == "prices" || changed || err != nil || h.State != holdfast.HoldHeld && h.State != holdfast.HoldPaying {
+		return p.writeCheckout(v, h)
+	}
+	payment, err := s.beginFormPayment(p, h, &body)
+	var invalid *holdfast.Error
+	switch {
+	case checkout.IsPromoError(err), errors.Is(err, holdfast.AmountTooSmall):
+		return p.writeCheckout(v, h)
+	case errors.As(err, &invalid) && invalid.Kind == holdfast.Invalid && invalid.Field != "":
+		v.Errors = map[string]string{invalid.Field: errorText(p.locale, invalid)}
+		return p.writeCheckout(v, h)
+	case err != nil:
+		return p.redirectError(err, "/checkout")
+	case payment.Order != nil:
+		return p.seeOther(s.cfg.Secret.OrderPath(p.event.Ref.ID, payment.Order.ID, 0))
+	default:
+		return p.redirect("/checkout")
+	}
+}
+
+// extras returns the event's extras, such as parking, each with the quantity that the buyer holds. units lists the
+// seats and extras in the buyer's hold.
+func (p *pageRequest) extras(units []holdfast.SeatIndex) (all []page.Extra) {
+	e := p.view.Event
+	for _, section := range e.Spec.Extras() {
+		tier := e.Spec.Sections[section].Tier
+		extra := page.Extra{Field: fmt.Sprint("extra-", section), Name: e.Spec.Tiers[tier].Name, Price: e.FullPrice(tier, 0)}
+		for _, unit := range units {
+			if e.Layout.Tier(unit) == tier {
+				extra.Count++
+			}
+		}
+		stock := p.view.Tiers[tier]
+		extra.Max = max(extra.Count, min(int(e.Spec.Tiers[tier].PerOrderMax), extra.Count+stock.Free))
+		// Omit an extra whose entire stock is blocked, which means that the organizer has removed it from the event.
+		if stock.Blocked < totalSeats(stock) {
+			all = append(all, extra)
+		}
+	}
+	return all
+}
+
+// changedExtras returns the new quantity of each extra, such as parking, that the buyer changed in the checkout form.
+func (p *pageRequest) changedExtras(units []holdfast.SeatIndex) map[string]int {
+	changed := map[string]int{}
+	for _, extra := range p.extras(units) {
+		if count, err := strconv.Atoi(p.PostFormValue(extra.Field)); err == nil && count != extra.Count {
+			changed[extra.Name] = count
+		}
+	}
+	return changed
+}
+
+// setExtras sets the quantities of extras, such as parking, in a hold. On error it returns h unchanged.
+func (p *pageRequest) setExtras(h client.Hold, extras map[string]int) (client.Hold, error) {
+	body := createHoldRequest{Extras: extras}
+	claim, err := body.claim(p.event, client.HoldRef{Event: p.event.Ref, Buyer: h.Buyer, Hold: h.ID})
+	if err == nil {
+		_, err = p.s.checkout.Swap(p.Context(), swapRequest(h.ID, claim))
+	}
+	if err != nil {
+		return h, err
+	}
+	next, err := p.s.cfg.Client.GetHold(p.Context(), p.event.Ref, h.ID)
+	if err != nil {
+		return h, err
+	}
+	return next, nil
+}
+
+// answers reads the buyer's answers to the organizer's questions from the submitted checkout form.
+func (p *pageRequest) answers(units []holdfast.SeatIndex) map[string]string {
+	values := map[string]string{}
+	for q, seat := range checkout.Questions(p.view.Event, units) {
+		key := checkout.AnswerKey(q.Name, seat)
+		values[key] = p.PostFormValue(checkout.AnswerFieldPrefix + key)
+	}
+	return values
+}
+
+// questions returns the fields for the event's questions, with what the buyer has entered so far.
+func (p *pageRequest) questions(v *page.CheckoutView, units []holdfast.SeatIndex) (groups []page.QuestionGroup) {
+	for q, seat := range checkout.Questions(p.view.Event, units) {
+		if len(groups) == 0 || groups[len(groups)-1].Seat.Index != seat {
+			group := page.QuestionGroup{Seat: page.Seat{Index: seat}}
+			if at := slices.Index(units, seat); at >= 0 {
+				group.Seat, group.Ticket = v.Hold.Seats[at], len(groups)+1
+			}
+			groups = append(groups, group)
+		}
+		field, group := checkout.AnswerFieldPrefix+checkout.AnswerKey(q.Name, seat), &groups[len(groups)-1]
+		group.Questions = append(group.Questions, page.Question{Field: field, Label: q.Label, URL: q.URL, Choices: q.Choices,
+			Consent: q.Kind == command.AskConsent, Required: q.Required, Value: p.PostFormValue(field), Error: v.Errors[field]})
+	}
+	return groups
+}
+
+// ticketAnswers returns the buyer's answers to the event's questions, by seat. If the answers cannot be read, it
+// returns none, so that the tickets can still be shown.
+func (p *pageRequest) ticketAnswers(order *client.Order) map[holdfast.SeatIndex][]page.Question {
+	questions, bySeat := p.view.Event.Spec.Questions, map[holdfast.SeatIndex][]page.Question{}
+	if len(questions) == 0 || p.s.cfg.Persons == nil {
+		return nil
+	}
+	buyer, _, _ := p.s.cfg.Persons.Lookup(p.Context(), p.s.cfg.Client, p.event.Ref, order.ID.Hold())
+	for _, a := range buyer.Answers.List(order.Seats) {
+		at := slices.IndexFunc(questions, func(q command.Question) bool { return q.Name == a.Question })
+		if at >= 0 && questions[at].Kind != command.AskConsent {
+			bySeat[a.Seat] = append(bySeat[a.Seat], page.Question{Label: questions[at].Label, Value: a.Value})
+		}
+	}
+	return bySeat
+}
+
+func (s *Server) beginFormPayment(p *pageRequest, h client.Hold, body *checkoutRequest) (checkout.BeginResult, error) {
+	if err := s.limitPayments(p.request); err != nil {
+		return checkout.BeginResult{}, err
+	}
+	ref, err := s.holdRef(p.request, h.ID)
+	if err != nil {
+		return checkout.BeginResult{}, err
+	}
+	return s.beginPayment(p.request, ref, body)
+}
+
+// payAgainForm begins a new payment for an unpaid order, and redirects to payAgainPage, which asks for the card.
+func (s *Server) payAgainForm(r *request, order client.Order) error {
+	if err := s.checkCSRF(r); err != nil {
+		return err
+	}
+	if err := s.limitPayments(r); err != nil {
+		return err
+	}
+	token := s.linkToken(r, order)
+	next := payAgainPath(r.event.Ref.ID, order.ID, token)
+	if p, err := s.checkout.PayAgain(r.Context(), r.event, order, ""); err != nil {
+		s.setErrorNotice(r, err)
+		next = orderPath(r.event.Ref.ID, order.ID, token)
+	} else {
+		s.paymentBegun(r, &p, true)
+	}
+	return r.seeOther(next)
+}
+
+// payAgainPage shows the payment form for an unpaid order, or redirects to the order if there is nothing to pay. It
+// never starts a new payment attempt, because link scanners may fetch this page automatically.
+func (s *Server) payAgainPage(r *request, order client.Order) error {
+	token := s.linkToken(r, order)
+	orderPath := orderPath(r.event.Ref.ID, order.ID, token)
+	h, err := s.checkout.HoldOfUnpaidOrder(r.Context(), r.event, order)
+	if err != nil {
+		return r.seeOther(orderPath)
+	}
+	status, expires, statusErr := s.checkout.PayAgainStatus(r.Context(), r.event, order)
+	s.paymentChecked(h.ID, status)
+	if statusErr == nil && status.State != checkout.PaymentPending {
+		return r.seeOther(orderPath)
+	}
+	pay := s.payView(s.cfg.PublicURL+payAgainPath(r.event.Ref.ID, order.ID, token), h.Amount.Currency)
+	if pay.ClientSecret, err = s.cfg.Payments.GetOrCreate(r.Context(), s.checkout.PayAgainAttempt(r.event, h)); err != nil {
+		s.setErrorNotice(r, err)
+		return r.seeOther(orderPath)
+	}
+	p := s.pageRequest(r)
+	if out := s.paymentStatusResponse(r, order.ID, token, status, expires); statusErr == nil && out.Message != "" {
+		p.frame.Notice = &page.Notice{Kind: page.NoticeRefusal, Text: out.Message}
+	}
+	p.policy.Pay = pay
+	v := page.CheckoutView{Frame: p.frame, Event: p.eventHead(), State: page.CheckoutPaying, Hold: *p.holdView(h), Total: h.Amount, Pay: pay,
+		LineItems: p.lineItems(checkout.QuoteOfAmountDue(h).LineItems), Confirm: "/api/v1/orders/" + orderName(r.event.Ref.ID, order.ID) + "/confirm?t=" + token}
+	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Checkout(w, v) })
+}
+
+// payView returns what a page needs to know about the payment provider.
+func (s *Server) payView(returnURL string, currency holdfast.Currency) page.Pay {
+	provider := s.cfg.Payments.ProviderInfo()
+	capture := provider.Methods.CaptureMethod(currency)
+	pay := page.Pay{FormMethods: provider.Methods.Usable(currency, capture), AtOnce: capture == holdfast.CaptureAutomatic,
+		Provider: provider.Name, PublishableKey: provider.PublishableKey, TestMode: provider.TestMode, SandboxURL: provider.SandboxURL, ReturnURL: returnURL}
+	pay.Slow = payment.Methods(pay.FormMethods).FirstSlow() != ""
+	for _, card := range provider.TestCards {
+		pay.Methods = append(pay.Methods, page.SandboxMethod{ID: card.ID, Text: card.Text})
+	}
+	return pay
+}
+
+// priceTypeField returns the name of the form field in which the buyer picks a seat's price type, such as "child".
+func priceTypeField(seat holdfast.SeatIndex) string {
+	return "type-" + strconv.FormatUint(uint64(seat), 10)
+}
+
+// changePriceTypes applies the price types chosen in the checkout form to the hold, if they have changed.
+func (p *pageRequest) changePriceTypes(h client.Hold) (_ client.Hold, changed bool, err error) {
+	q := client.PriceTypesRequest{Event: p.event.Ref, Buyer: h.Buyer, Hold: h.ID}
+	for i, seat := range h.Seats {
+		kind, err := strconv.ParseUint(p.PostFormValue(priceTypeField(seat)), 10, 8)
+		if err == nil && holdfast.PriceTypeIndex(kind) != h.Prices[i].Type {
+			q.Seats = append(q.Seats, command.SeatPriceType{Seat: seat, Type: holdfast.PriceTypeIndex(kind)})
+		}
+	}
+	if len(q.Seats) == 0 {
+		return h, false, nil
+	}
+	next, err := p.s.checkout.SetPriceTypes(p.Context(), q)
+	if err != nil {
+		return h, false, err
+	}
+	return next, true, nil
+}
+
+// withPriceTypeChoices fills in Choices for each seat that has more than one price type, and returns the seats.
+func (p *pageRequest) withPriceTypeChoices(seats []page.Seat) []page.Seat {
+	for i := range seats {
+		if types := p.priceTypes(p.view.Event.Layout.Tier(seats[i].Index), seats); len(types) > 1 {
+			seats[i].Choices = types
+		}
+	}
+	return seats
+}

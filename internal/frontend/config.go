@@ -1,0 +1,373 @@
+package frontend
+
+import (
+	"cmp"
+	"context"
+	"crypto/ed25519"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/netip"
+	"net/url"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
+	"github.com/holdfast-db/holdfast/internal/frontend/locale"
+	"github.com/holdfast-db/holdfast/internal/frontend/page"
+	"github.com/holdfast-db/holdfast/internal/frontend/person"
+	"github.com/holdfast-db/holdfast/internal/frontend/queue"
+	"github.com/holdfast-db/holdfast/internal/frontend/yamlfile"
+	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/tracing"
+	"github.com/holdfast-db/holdfast/rpc/identity"
+)
+
+// Config configures a frontend. All fields that are not marked as required may be left zero.
+type Config struct {
+	Name     string         // this frontend's name in logs and in the list of signing keys; required
+	Client   *client.Client // required; Server.Close does not close it
+	Listener net.Listener   // required; Server.Close closes it
+	TLS      *tls.Config    // nil means plain HTTP, for loopback and behind a proxy
+	Secret   *Secrets       // the cluster secret, which all frontends share; required
+
+	// PublicURL is the address of the site, like https://tickets.example.org; required for mailed links and sign-in.
+	PublicURL string
+	// TrustedProxies are the proxies whose X-Forwarded-For header is trusted.
+	TrustedProxies []netip.Prefix
+	// Origins are other sites whose pages may use the API, like https://shop.example.org.
+	Origins []string
+	// ReturnTo lists the external origins, such as the organizer's own website, to which pages may link or redirect.
+	ReturnTo []string
+
+	// Identity is the certificate with which this frontend authenticates to the cluster, or nil if the cluster runs
+	// without certificates. Staff can sign in at this frontend only if Identity is nil or has the role "settlement".
+	Identity *identity.Identity
+
+	OIDC    *OIDCConfig    // lets visitors and staff sign in with OpenID Connect
+	Shops   []ShopConfig   // outside shops that may sign their customers in
+	Captcha *queue.Captcha // needed for events whose waiting room has a captcha
+	Mail    Mailer         // nil means that no mails are sent
+	// Persons stores buyers' names and mail addresses, encrypted. If it is nil, they are not stored, and orders cannot
+	// be found by mail address.
+	Persons *person.Vault
+	// Payments processes payments. If nil, only free orders are possible.
+	Payments checkout.Payments
+	// DrandRelays are the URLs from which to fetch drand's public random values for the waiting room's lottery. If nil,
+	// queue.DefaultDrandRelays is used.
+	DrandRelays []string
+	// FetchRound, if set, is called instead of asking DrandRelays for the draw's random value. Simulations use it.
+	FetchRound queue.FetchFunc
+
+	Theme page.Theme
+	// Locale is the fallback language, used if a browser accepts none of the supported ones. nil means English.
+	Locale *locale.Locale
+	Limits Limits
+	Logger *slog.Logger
+	Tracer *tracing.Tracer // nil means no traces
+
+	// LeaderTimeout is how long the frontend waits for a sign of life from a shard's leader before it tells visitors
+	// that the sale is interrupted (default 1.2 s). Updates normally arrive every half second.
+	LeaderTimeout time.Duration
+	// Now returns the current time. If nil, the system clock is used.
+	Now func() time.Time
+
+	// The following fields let tests override the defaults.
+	readTimeout    time.Duration
+	beaconInterval time.Duration
+	eventsMax      int
+}
+
+// usesHTTPS reports whether browsers reach the site by TLS.
+func (c *Config) usesHTTPS() bool {
+	return c.TLS != nil || strings.HasPrefix(c.PublicURL, "https://")
+}
+
+func (c Config) withDefaults() Config {
+	c.Limits = c.Limits.withDefaults()
+	c.PublicURL = strings.TrimSuffix(c.PublicURL, "/")
+	if c.DrandRelays == nil {
+		c.DrandRelays = queue.DefaultDrandRelays
+	}
+	c.Locale = cmp.Or(c.Locale, locale.English)
+	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
+	c.readTimeout = cmp.Or(c.readTimeout, readTimeout)
+	if c.Now == nil {
+		c.Now = time.Now
+	}
+	return c
+}
+
+func (c *Config) validate() error {
+	invalid := func(field, message string) error {
+		return &holdfast.Error{Kind: holdfast.Invalid, Op: "frontend", Field: field, Message: message}
+	}
+	switch {
+	case c.Name == "":
+		return invalid("name", "a frontend needs a name")
+	case c.Client == nil:
+		return invalid("client", "a frontend needs a client of the cluster")
+	case c.Listener == nil:
+		return invalid("listener", "a frontend needs a listener")
+	case c.Secret == nil:
+		return invalid("secret-file", "a frontend needs the cluster secret, which all frontends share")
+	case c.OIDC != nil && c.PublicURL == "":
+		return invalid("public-url", "sign-in needs the address of this site")
+	case c.Mail != nil && c.PublicURL == "":
+		return invalid("public-url", "mailed links need the address of this site")
+	}
+	for _, shop := range c.Shops {
+		if shop.Issuer == "" || (shop.Ed25519 == nil) == (shop.HMAC == nil) || shop.HMAC != nil && len(shop.HMAC) < 32 {
+			return invalid("shops", "a shop needs an issuer and one key: Ed25519, or HMAC of at least 32 bytes")
+		}
+	}
+	for _, relay := range c.DrandRelays {
+		if err := queue.CheckRelay(relay); err != nil {
+			return invalid("drand_relays", err.Error())
+		}
+	}
+	for _, list := range []struct {
+		field   string
+		origins []string
+	}{{"origins", c.Origins}, {"return-to", c.ReturnTo}} {
+		for _, o := range list.origins {
+			u, err := url.Parse(o)
+			if err != nil || u.Scheme+"://"+u.Host != o || u.Scheme != "https" && u.Scheme != "http" {
+				return invalid(list.field, "\""+o+"\" is not an origin like https://shop.example.org")
+			}
+		}
+	}
+	return nil
+}
+
+// Mailer sends a mail.
+type Mailer interface {
+	Send(ctx context.Context, to, subject, text string) error
+}
+
+// OIDCConfig configures an OpenID Connect provider.
+type OIDCConfig struct {
+	Issuer, ClientID string
+	ClientSecret     string // from a file; never printed
+}
+
+// ShopConfig describes an external web shop that embeds this site. The shop signs its customers in here by giving them
+// an assertion, which is a signed JWT. Set either Ed25519 or HMAC.
+type ShopConfig struct {
+	Issuer  string            // must match the "iss" claim of the shop's assertions
+	Ed25519 ed25519.PublicKey // verifies assertions signed with EdDSA
+	HMAC    []byte            // verifies assertions signed with HS256; at least 32 bytes
+}
+
+// Limits are the limits of one frontend. Zero fields use their defaults. docs/frontend.md says what happens at each
+// limit.
+type Limits struct {
+	// ConnsMax bounds open connections, 20,000 by default. Further connections are answered with 503 and closed.
+	ConnsMax int `yaml:"connections"`
+	// InFlightMax bounds concurrent requests (default 2,048). Package overload says which are refused first.
+	InFlightMax int `yaml:"in_flight"`
+	// StreamsMax bounds open server-sent event streams (default 4,096).
+	StreamsMax int `yaml:"streams"`
+	// JoinsPerSecond bounds the total rate of new queue entries (default 20,000).
+	JoinsPerSecond int `yaml:"joins_per_second"`
+	// PollsPerSecond is the target rate of status polls from all visitors in all queues, including polls that a CDN
+	// answers (default 5,000).
+	PollsPerSecond int `yaml:"polls_per_second"`
+	// AddressPerSecond and AddressBurst limit the requests from one IP address (defaults 1,000 and 4,000). The defaults
+	// are high because many people can share an address, for example in a mobile network.
+	//
+	// All per-address limits are totals for the site: each frontend enforces the limit divided by Frontends. An IPv6
+	// /64 counts as one address; a /56 gets twice the limit, and a /48 four times.
+	AddressPerSecond float64 `yaml:"address_per_second"`
+	AddressBurst     int     `yaml:"address_burst"`
+	// AddressJoinsPerMinute bounds the new queue entries of one IP address (default 1,200).
+	AddressJoinsPerMinute float64 `yaml:"address_joins_per_minute"`
+	// SessionPerSecond and SessionBurst bound the requests of one buyer (defaults 5 and 20).
+	SessionPerSecond float64 `yaml:"session_per_second"`
+	SessionBurst     int     `yaml:"session_burst"`
+	// AddressFailedPaymentsPerHour bounds the failed payments of one IP address (default 100), to stop card-testing
+	// fraud. Each successful payment allows three more failures.
+	AddressFailedPaymentsPerHour float64 `yaml:"address_failed_payments_per_hour"`
+	// Frontends is the number of frontends, among which the limits per IP address are divided (default 1).
+	Frontends int `yaml:"frontends"`
+}
+
+func (l Limits) withDefaults() Limits {
+	setDefault(&l.ConnsMax, ConnsMaxDefault)
+	setDefault(&l.InFlightMax, 2048)
+	setDefault(&l.StreamsMax, 4096)
+	setDefault(&l.JoinsPerSecond, 20_000)
+	setDefault(&l.PollsPerSecond, queue.PollBudgetDefault)
+	setDefault(&l.AddressPerSecond, 1000)
+	setDefault(&l.AddressBurst, 4000)
+	setDefault(&l.AddressJoinsPerMinute, 1200)
+	setDefault(&l.SessionPerSecond, 5)
+	setDefault(&l.SessionBurst, 20)
+	setDefault(&l.AddressFailedPaymentsPerHour, 100)
+	setDefault(&l.Frontends, 1)
+	return l
+}
+
+func setDefault[T int | float64](limit *T, value T) {
+	if *limit <= 0 {
+		*limit = value
+	}
+}
+
+// Size limits for a single request.
+const (
+	bodyBytesMax   int64 = 16 << 10
+	headerBytesMax       = 16 << 10
+)
+
+// ConnsMaxDefault is the default of Limits.ConnsMax.
+const ConnsMaxDefault = 20_000
+
+// Connection timeouts, chosen to be long enough for a phone on a bad network.
+const (
+	readHeaderTimeout = 5 * time.Second
+	readTimeout       = 15 * time.Second
+	writeTimeout      = 30 * time.Second // streams extend their own write deadline
+	idleTimeout       = 75 * time.Second
+)
+
+// settingsFile is the schema of the settings file, which configures outside services and limits. The file contains no
+// secrets, only the paths of the files in which they are stored.
+type settingsFile struct {
+	OIDC *struct {
+		Issuer     string `yaml:"issuer"`
+		ClientID   string `yaml:"client_id"`
+		SecretFile string `yaml:"client_secret_file"`
+	} `yaml:"oidc"`
+	Shops []struct {
+		Issuer      string `yaml:"issuer"`
+		Ed25519File string `yaml:"ed25519_file"` // path of a PEM-encoded public key
+		HMACFile    string `yaml:"hmac_file"`
+	} `yaml:"shops"`
+	Captcha *struct {
+		VerifyURL  string `yaml:"verify_url"`
+		SecretFile string `yaml:"secret_file"`
+		SiteKey    string `yaml:"site_key"`
+		Script     string `yaml:"script"`
+		Class      string `yaml:"class"`
+	} `yaml:"captcha"`
+	DrandRelays []string `yaml:"drand_relays"`
+	Theme       struct {
+		Name    string            `yaml:"name"`
+		LogoURL string            `yaml:"logo_url"`
+		Fonts   string            `yaml:"fonts"`
+		Footer  string            `yaml:"footer"`
+		Light   map[string]string `yaml:"light"`
+		Dark    map[string]string `yaml:"dark"`
+	} `yaml:"theme"`
+	Language string `yaml:"language"`
+	Limits   struct {
+		Limits      `yaml:",inline"`
+		AddressPays float64 `yaml:"address_pays_per_hour"` // the earlier name of address_failed_payments_per_hour
+	} `yaml:"limits"`
+}
+
+// settingsBytesMax bounds the size of the settings file.
+const settingsBytesMax = 1 << 20
+
+// ReadSettings reads a settings file into the configuration. Unknown fields are errors.
+func (c *Config) ReadSettings(path string) error {
+	fail := func(err error) error {
+		return &holdfast.Error{Kind: holdfast.Invalid, Op: "read settings", Field: "settings", Message: path, Err: err}
+	}
+	var s settingsFile
+	if err := yamlfile.Read(path, settingsBytesMax, &s); err != nil {
+		return fail(err)
+	}
+	if err := c.readSecrets(&s); err != nil {
+		return fail(err)
+	}
+	c.DrandRelays = s.DrandRelays
+	c.Theme = page.Theme{Name: s.Theme.Name, LogoURL: s.Theme.LogoURL, Fonts: s.Theme.Fonts, Footer: s.Theme.Footer}
+	if err := cmp.Or(setColours(&c.Theme.Light, s.Theme.Light), setColours(&c.Theme.Dark, s.Theme.Dark)); err != nil {
+		return fail(err)
+	}
+	if c.Locale = locale.Find(cmp.Or(s.Language, locale.English.Tag)); c.Locale == nil {
+		return fail(fmt.Errorf("language: %q is not a language of the pages", s.Language))
+	}
+	c.Limits = s.Limits.Limits
+	c.Limits.AddressFailedPaymentsPerHour = cmp.Or(c.Limits.AddressFailedPaymentsPerHour, s.Limits.AddressPays)
+	return nil
+}
+
+// readSecrets loads the secret and key files named in the settings, and configures the services that use them.
+func (c *Config) readSecrets(s *settingsFile) error {
+	if s.OIDC != nil {
+		secret, err := payment.ReadSecret(s.OIDC.SecretFile, "HOLDFAST_OIDC_SECRET")
+		if err != nil {
+			return fmt.Errorf("oidc: %w", err)
+		}
+		c.OIDC = &OIDCConfig{Issuer: s.OIDC.Issuer, ClientID: s.OIDC.ClientID, ClientSecret: secret.Reveal()}
+	}
+	if s.Captcha != nil {
+		secret, err := payment.ReadSecret(s.Captcha.SecretFile, "HOLDFAST_CAPTCHA_SECRET")
+		if err != nil {
+			return fmt.Errorf("captcha: %w", err)
+		}
+		c.Captcha = &queue.Captcha{VerifyURL: s.Captcha.VerifyURL, Secret: secret.Reveal(), SiteKey: s.Captcha.SiteKey, ScriptURL: s.Captcha.Script, CSSClass: s.Captcha.Class}
+	}
+	for i, shop := range s.Shops {
+		shopConfig := ShopConfig{Issuer: shop.Issuer}
+		var err error
+		switch {
+		case shop.Ed25519File != "" && shop.HMACFile == "":
+			shopConfig.Ed25519, err = readPublicKey(shop.Ed25519File)
+		case shop.HMACFile != "" && shop.Ed25519File == "":
+			var secret payment.Secret
+			secret, err = payment.ReadSecret(shop.HMACFile, "")
+			shopConfig.HMAC = []byte(secret.Reveal())
+		default:
+			err = errors.New("give either ed25519_file or hmac_file")
+		}
+		if err != nil {
+			return fmt.Errorf("shops[%d]: %w", i, err)
+		}
+		c.Shops = append(c.Shops, shopConfig)
+	}
+	return nil
+}
+
+func readPublicKey(path string) (ed25519.PublicKey, error) {
+	raw, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	block, _ := pem.Decode(raw)
+	if block == nil {
+		return nil, fmt.Errorf("%s: not a PEM file", path)
+	}
+	key, err := x509.ParsePKIXPublicKey(block.Bytes)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	public, ok := key.(ed25519.PublicKey)
+	if !ok {
+		return nil, fmt.Errorf("%s: not an Ed25519 key", path)
+	}
+	return public, nil
+}
+
+// setColours sets the colours of a palette by their names.
+func setColours(p *page.Palette, colours map[string]string) error {
+	fields := map[string]*string{"page": &p.Page, "surface": &p.Surface, "text": &p.Text, "muted": &p.Muted, "border": &p.Border, "accent": &p.Accent,
+		"on_accent": &p.OnAccent, "good": &p.Good, "warn": &p.Warn, "bad": &p.Bad}
+	for name, colour := range colours {
+		if fields[name] == nil {
+			return fmt.Errorf("theme: there is no colour %q", strings.TrimSpace(name))
+		}
+		*fields[name] = colour
+	}
+	return nil
+}

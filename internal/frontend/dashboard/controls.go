@@ -1,0 +1,113 @@
+package dashboard
+
+import (
+	"cmp"
+	"errors"
+	"strconv"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
+)
+
+func (d *Dashboard) controlsPage(req *request) (err error) {
+	page := struct {
+		Owner bool
+		Queue *client.Queue // nil if the event has no open queue
+		Links []link
+	}{Owner: req.hasRole(owners)}
+	queue := req.Event.Queue
+	if queue != nil && queue.State != holdfast.QueueUnopened && queue.State != holdfast.QueueOver {
+		state, err := req.Client.Queue(req.Context(), req.Event.EventRef)
+		if err != nil {
+			return err
+		}
+		page.Queue = &state
+	}
+	if page.Owner {
+		if page.Links, err = d.linksOf(req); err != nil {
+			return err
+		}
+	}
+	return req.render("controls", page)
+}
+
+// controlForm returns the handler for a form on the controls page. The callback applies the form and returns the
+// success message.
+func controlForm(apply func(*request) (message string, err error)) func(*request) error {
+	return func(req *request) error {
+		message, err := apply(req)
+		if err != nil {
+			return req.redirectWithError("/controls", err)
+		}
+		return req.redirectWithSuccess("/controls", message)
+	}
+}
+
+func pauseSale(req *request) (string, error) {
+	return "The sale is paused. Buyers who hold seats can still pay.",
+		req.Client.PauseSale(req.Context(), req.Event.EventRef)
+}
+
+func resumeSale(req *request) (string, error) {
+	// Refuse a draft event: OpenSale would publish it and bypass the checks of "holdfast event publish".
+	if req.Event.Sale == holdfast.SaleDraft {
+		return "", apierror.Invalid("sale", "it is not paused; nothing was changed")
+	}
+	return "The sale continues.", req.Client.OpenSale(req.Context(), req.Event.EventRef)
+}
+
+func pauseQueue(req *request) (string, error) {
+	return "Admission is paused. Visitors keep their positions.",
+		req.Client.SetQueue(req.Context(), req.Event.EventRef, command.QueuePause, 0)
+}
+
+func resumeQueue(req *request) (string, error) {
+	return "Admission continues.", req.Client.SetQueue(req.Context(), req.Event.EventRef, command.QueueResume, 0)
+}
+
+func setRate(req *request) (string, error) {
+	rate, err := strconv.ParseUint(cmp.Or(req.PostFormValue("rate"), "0"), 10, 32)
+	if err != nil {
+		return "", apierror.Invalid("rate", "give a whole number of visitors per second; nothing was changed")
+	}
+	return "The admission rate is set.",
+		req.Client.SetQueue(req.Context(), req.Event.EventRef, command.QueueRate, uint32(rate))
+}
+
+func setMessage(req *request) (string, error) {
+	text := strings.Join(strings.Fields(req.PostFormValue("message")), " ")
+	message := "The waiting room shows your message."
+	if text == "" {
+		message = "The message is removed."
+	}
+	return message, req.Client.SetQueueMessage(req.Context(), req.Event.EventRef, text)
+}
+
+func blockSeats(req *request) (string, error) {
+	var seats []holdfast.SeatIndex
+	for name := range strings.Lines(req.PostFormValue("seats")) {
+		if name = strings.TrimSpace(name); name == "" {
+			continue
+		}
+		found, err := req.Event.Layout.FindSeats(name)
+		if err != nil {
+			return "", apierror.Invalid("seats", "%v; nothing was changed", err)
+		}
+		if seats = append(seats, found...); len(seats) > holdfast.UnitsPerBlockMax {
+			return "", apierror.Invalid("seats", "at most %d at once; nothing was changed", holdfast.UnitsPerBlockMax)
+		}
+	}
+	if req.PostFormValue("unblock") != "" {
+		return "Seats back on sale: " + count(len(seats)) + ".",
+			req.Client.Unblock(req.Context(), req.Event.EventRef, seats...)
+	}
+	err := req.Client.Block(req.Context(), req.Event.EventRef, seats...)
+	if refusal, ok := errors.AsType[*client.Refusal](err); ok && len(refusal.Unavailable) > 0 {
+		err = apierror.Invalid("seats", "%s is held or sold; nothing was changed",
+			req.Event.Layout.Label(refusal.Unavailable[0]))
+	}
+	return "Seats blocked: " + count(len(seats)) + ".", err
+}

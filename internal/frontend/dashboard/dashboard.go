@@ -1,0 +1,162 @@
+// Package dashboard serves the organizer dashboard: the live figures of a sale, its controls, orders and reports.
+//
+// People sign in through package staff. Each request reads the person's current role, and Dashboard.routes lists the
+// roles allowed on each route. Commands go to the cluster with the person's token, so the nodes check the role again
+// and the audit log names the person. Pages are rendered on the server and work without JavaScript; one small script
+// keeps the overview page up to date (live.go).
+package dashboard
+
+import (
+	"html/template"
+	"log/slog"
+	"net/http"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
+	"github.com/holdfast-db/holdfast/internal/frontend/person"
+	"github.com/holdfast-db/holdfast/internal/frontend/staff"
+)
+
+// Path is the prefix of all URL paths of the dashboard.
+const Path = "/dashboard"
+
+// Config holds what a Dashboard needs from its frontend. All fields except Persons and PublicURL are required.
+type Config struct {
+	// Client uses the frontend's own identity, not a user's. It reads events, personal data and sales figures.
+	Client    *client.Client
+	Staff     *staff.Service
+	Persons   *person.Vault
+	PublicURL string
+	Secure    bool // true if browsers reach the site over HTTPS
+	Log       *slog.Logger
+
+	Explain    func(error) *apierror.Error              // maps an error to an HTTP status and message
+	LimitMails func(r *http.Request, mail string) error // rate-limits mailed sign-in codes
+	Draining   func() bool                              // reports whether the frontend is stopping
+
+	OrderPath func(event holdfast.EventID, order holdfast.OrderID, ticketVersion uint16) string // path of the buyer's order page
+}
+
+// Dashboard handles all requests below Path. It is safe for concurrent use, and has no goroutines of its own.
+type Dashboard struct {
+	Config
+	mux   *http.ServeMux
+	pages map[string]*template.Template
+	cache figureCache
+
+	// These semaphores limit concurrent requests. staffStreams limits the live-update streams of signed-in users, and
+	// sharedStreams those of people with a read-only link (links.go).
+	reports, searches, staffStreams, sharedStreams semaphore
+}
+
+// roles lists the user roles allowed on a route. nil means that the route needs no sign-in.
+type roles []holdfast.UserRole
+
+func (r roles) and(more ...holdfast.UserRole) roles { return slices.Concat(r, more) }
+
+var (
+	owners        = roles{holdfast.RoleOwner}
+	seatManagers  = owners.and(holdfast.RoleBoxOffice)
+	orderEditors  = seatManagers.and(holdfast.RoleSupport)
+	orderReaders  = orderEditors.and(holdfast.RoleAuditor) // these roles see buyers' names and addresses
+	guestReaders  = orderReaders.and(holdfast.RoleCheckIn)
+	figureReaders = orderReaders.and(holdfast.RoleViewer)
+	allStaff      = figureReaders.and(holdfast.RoleCheckIn)
+)
+
+// route maps an http.ServeMux pattern, relative to Path, to a handler. A handler that returns an error must not have
+// written a response.
+type route struct {
+	pattern string
+	roles   roles
+	handler func(*request) error
+}
+
+func (d *Dashboard) routes() []route {
+	return []route{
+		{"GET /static/{file}", nil, d.static},
+		{"POST /signin", nil, d.mailCode},
+		{"POST /signin/code", nil, d.checkCode},
+		{"GET /signin/{link}", nil, d.checkLink},
+		{"POST /signout", allStaff, d.signOut},
+		{"GET /{$}", allStaff, d.eventsPage},
+
+		{"GET /events/{event}", figureReaders, d.overviewPage},
+		{"GET /events/{event}/stream", figureReaders, d.overviewStream},
+		{"GET /shared/{link}", nil, d.sharedPage},
+		{"GET /shared/{link}/stream", nil, d.sharedStream},
+
+		{"GET /events/{event}/controls", seatManagers, d.controlsPage},
+		{"POST /events/{event}/pause", owners, controlForm(pauseSale)},
+		{"POST /events/{event}/resume", owners, controlForm(resumeSale)},
+		{"POST /events/{event}/queue/pause", owners, controlForm(pauseQueue)},
+		{"POST /events/{event}/queue/resume", owners, controlForm(resumeQueue)},
+		{"POST /events/{event}/queue/rate", owners, controlForm(setRate)},
+		{"POST /events/{event}/queue/message", owners, controlForm(setMessage)},
+		{"POST /events/{event}/block", seatManagers, controlForm(blockSeats)},
+		{"POST /events/{event}/links", owners, controlForm(d.createLink)},
+		{"POST /events/{event}/links/revoke", owners, controlForm(d.revokeLink)},
+
+		{"GET /events/{event}/orders", orderReaders, d.ordersPage},
+		// Searches use POST to keep buyers' names out of URLs.
+		{"POST /events/{event}/orders", orderReaders, d.ordersPage},
+		{"GET /events/{event}/orders/{order}", orderReaders, d.orderPage},
+		{"POST /events/{event}/orders/{order}/buyer", orderEditors, orderForm(changeBuyer)},
+		{"POST /events/{event}/orders/{order}/move", orderEditors, orderForm(reseat)},
+		{"POST /events/{event}/orders/{order}/refund", orderEditors, orderForm(refundSeats)},
+		{"POST /events/{event}/orders/{order}/failed-refund", refundManagers, orderForm(resolveFailedRefund)},
+		{"GET /events/{event}/date", orderReaders, d.datePage},
+		{"POST /events/{event}/date/postpone", owners, d.postpone},
+		{"POST /events/{event}/date/cancel", owners, d.cancel},
+
+		{"GET /events/{event}/reports", allStaff, d.reportsPage},
+		// The handler further restricts each report to the roles listed in reportReaders.
+		{"GET /events/{event}/reports/{file}", allStaff, d.download},
+		{"GET /events/{event}/guests", guestReaders, d.guestsPage},
+	}
+}
+
+// tab is one link in the navigation bar of an event's dashboard.
+type tab struct {
+	Text, Path string // Path is relative to request.Base
+	roles      roles
+}
+
+var tabs = []tab{
+	{"Overview", "", figureReaders},
+	{"Controls", "/controls", seatManagers},
+	{"Orders", "/orders", orderReaders},
+	{"Reports", "/reports", allStaff},
+	{"Postpone or cancel", "/date", owners},
+}
+
+func New(c Config) *Dashboard {
+	d := &Dashboard{Config: c, mux: http.NewServeMux(), pages: parsePages(), reports: make(semaphore, reportsMax),
+		searches: make(semaphore, searchesMax), staffStreams: make(semaphore, streamsMax), sharedStreams: make(semaphore, streamsMax)}
+	d.cache.events = map[holdfast.EventID]*cachedFigures{}
+	for _, r := range d.routes() {
+		d.mux.Handle(r.pattern, d.handler(r))
+	}
+	return d
+}
+
+func (d *Dashboard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	http.StripPrefix(Path, d.mux).ServeHTTP(w, r)
+}
+
+// semaphore limits how many long-running requests of one kind are handled at once.
+type semaphore chan struct{}
+
+// acquire takes one permit from the semaphore and returns the function that gives it back. If none is left, it fails
+// with status 503. The argument names the kind of request, for the error message.
+func (s semaphore) acquire(what string) (free func(), err error) {
+	select {
+	case s <- struct{}{}:
+		return func() { <-s }, nil
+	default:
+		return nil, apierror.New(http.StatusServiceUnavailable, "overloaded",
+			"this frontend is busy with other "+what+"; try again in a minute")
+	}
+}

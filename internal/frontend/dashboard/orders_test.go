@@ -1,0 +1,103 @@
+package dashboard_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/frontend/dashboard"
+)
+
+func TestSupportHelpsABuyer(t *testing.T) {
+	s := newSite(t)
+	order, b := gala+"/orders/"+s.sell(0, 1).String(), s.as(holdfast.RoleSupport)
+	s.sell(5)
+	b.post(order+"/buyer", "mail", "quux").want(200, "Mail: not an email address", "juergen@")
+	b.post(order+"/buyer", "name", "Ida Quux", "mail", "quux@example.org").want(200, "on its way", "Ida Quux", "?t=")
+	b.post(gala+"/orders", "query", "quux").want(200, order).lacks("Großmann")
+	b.post(gala+"/orders", "query", "Stalls/A/6", "format", "csv").want(200, "Großmann").lacks("Quux")
+	b.get(gala+"/orders?state=refunded").want(200, "No order was found")
+	b.post(order+"/move", "seat", "0", "to", "", "seat", "1", "to", "Stalls/A/6").want(200, "seat 6 is sold")
+	b.post(order+"/move", "seat", "0", "to", "", "seat", "1", "to", "Stalls/B/1", "block", "on").want(200, "row B, seat 1")
+	b.post(order+"/refund", "resell", "on").want(200, "choose at least one")
+	b.post(order+"/refund", "seat", "0").want(200, "refunded, not on sale")
+	b.post(order+"/refund", "seat", "0").want(200, "refunded before")
+	b.post(order+"/refund", "seat", "10", "resell", "on").want(200, "is recorded")
+	if got := s.current().Total; got != (client.Counts{Free: 17, Sold: 2, Blocked: 1}) {
+		t.Errorf("%+v", got)
+	}
+	audited := s.as(holdfast.RoleAuditor).get(order).want(200, "Ida Quux").lacks("?t=", "/refund")
+	metrics, err := s.server.Metrics().Gather()
+	s.must(err)
+	audited.text = s.log.String() + fmt.Sprint(metrics)
+	audited.lacks("uux")
+}
+
+func TestNameIsCorrectedWithoutAnAddress(t *testing.T) {
+	s, ctx := newSite(t), t.Context()
+	h, err := s.client.Hold(ctx, client.HoldRequest{Event: s.event, Buyer: holdfast.BuyerID{1},
+		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{0}}}})
+	s.must(err)
+	_, err = s.client.Sell(ctx, client.SellRequest{Event: s.event, Hold: h.ID, SaleKind: command.SoldByInvoice,
+		Amount: h.Amount})
+	s.must(err)
+	order, b := gala+"/orders/"+h.ID.Order().String(), s.as(holdfast.RoleSupport)
+	b.post(order+"/buyer", "name", " ").want(200, "nothing was sent").lacks(" required")
+	b.post(order+"/buyer", "name", "Ida\nQuux").want(200, "cannot be printed")
+	b.post(order+"/buyer", "name", "Ida Quux").want(200, "no mail was sent", "<h2>Ida Quux")
+}
+
+func TestSearchSaysThatItStopped(t *testing.T) {
+	before := *dashboard.SearchTimeMax
+	t.Cleanup(func() { *dashboard.SearchTimeMax = before })
+	*dashboard.SearchTimeMax = 0
+	s := newSite(t)
+	s.sell(0)
+	b := s.as(holdfast.RoleSupport)
+	b.post(gala+"/orders", "query", "grossmann").want(200, "has not read all orders").lacks("No order was found")
+	b.post(gala+"/orders", "query", "grossmann", "format", "csv").want(200, "Großmann")
+}
+
+func TestInvoiceIsReturnedByHand(t *testing.T) {
+	s := newSite(t)
+	order, b := gala+"/orders/"+s.sell(0, 1).String(), s.as(holdfast.RoleOwner)
+	b.post(order+"/refund", "seat", "0", "reference", "till 2").want(200, "€25.00 returned by hand: till 2")
+	b.post(gala+"/orders", "query", "till 2").want(200, order)
+	b.get(gala+"/reports/orders.json").want(200, `"refunded_minor":0,"refunded_by_hand_minor":2500`)
+	b.post(gala+"/date/cancel", "confirm", "gala").want(200, "return this money yourself</a><td>1")
+	b.get(gala+"/orders?state=refund_pending").want(200, order)
+	b.post(order+"/refund", "owed", "1").want(200, "nothing was recorded", "Return €25.00 yourself")
+	b.post(order+"/refund", "owed", "1", "reference", "SEPA 7").want(200, "€25.00 returned by hand: SEPA 7").
+		lacks("yourself")
+	b.get(gala+"/date").want(200, "Orders refunded<td>1", "Money refunded<td>€50.00").lacks("this money yourself")
+}
+
+func TestFailedRefundIsReturnedByHand(t *testing.T) {
+	s, ctx := newSite(t), t.Context()
+	h, err := s.client.Hold(ctx, client.HoldRequest{Event: s.event, Buyer: holdfast.BuyerID{1},
+		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{0}}}})
+	s.must(err)
+	_, err = s.client.BeginPayment(ctx, client.PaymentRequest{Event: s.event, Buyer: h.Buyer, Hold: h.ID, Attempt: 1, Amount: h.Amount})
+	s.must(err)
+	_, err = s.client.Sell(ctx, client.SellRequest{Event: s.event, Hold: h.ID, SaleKind: command.SoldByPayment, Attempt: 1,
+		Amount: h.Amount, Payment: "pi_1", Mode: holdfast.ModeTest, Account: "acct_test"})
+	s.must(err)
+	answer := func(effect holdfast.EffectID, result holdfast.EffectResult) {
+		s.must(s.client.ReportEffect(ctx, client.EffectReport{Event: s.event, Effect: effect, Result: result, Amount: h.Amount}))
+	}
+	answer(1, holdfast.EffectDone)
+	order, b := gala+"/orders/"+h.ID.Order().String(), s.as(holdfast.RoleOwner)
+	b.post(gala+"/date/cancel", "confirm", "yes").want(200, "nothing was cancelled")
+	b.post(gala+"/date/cancel", "confirm", "gala").want(200, "In progress", "Refunds being sent<td>1")
+	answer(2, holdfast.EffectFailed)
+	b.get(gala+"/date").want(200, "Needs your attention")
+	b.get(gala+"/orders?state=refund_failed").want(200, order)
+	b.get(gala+"/reports/orders.csv").want(200, ",refund_failed,0,")
+	b.post(order+"/failed-refund", "effect", "eff_2", "retry", "1").want(200, "Refund pending")
+	answer(2, holdfast.EffectFailed)
+	b.get(order).want(200, "The refund of €25.00 failed")
+	b.post(order+"/failed-refund", "effect", "eff_2", "reference", "transfer 7").want(200, "€25.00 returned by hand: transfer 7")
+	b.get(gala+"/date").want(200, ">Done<", "Orders refunded<td>1")
+}

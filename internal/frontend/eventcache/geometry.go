@@ -1,0 +1,334 @@
+package eventcache
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
+	"hash/fnv"
+	"slices"
+	"strconv"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/frontend/httpcache"
+)
+
+// Geometry is the seat layout of an event: the section and price tier of each seat, and the JSON document from which
+// browsers draw the seat map. It is rebuilt when the event's settings change.
+type Geometry struct {
+	Document *httpcache.Body
+	ETag     string
+	// Outlines holds one polygon per section for the seating plan. An entry is nil if the seats have no coordinates.
+	Outlines [][]command.Point
+
+	section    []uint16 // the section of each seat
+	tier       []uint8  // the tier of each seat
+	restricted []bool   // true for each seat that is not on public sale; nil if there are none
+	accessible []bool   // true for each wheelchair space or companion seat; nil if there are none
+}
+
+// mapDocument is the JSON form of an event's seat map. To keep it small, a row with consecutive seat indexes is stored
+// as its first index and a count.
+type mapDocument struct {
+	Event    string    `json:"event"`
+	Version  uint32    `json:"version"`
+	Units    int       `json:"units"` // number of seats, standing places and extras
+	Currency string    `json:"currency"`
+	Tiers    []Tier    `json:"tiers"`
+	Sections []Section `json:"sections"`
+	Shapes   []Shape   `json:"shapes,omitempty"`
+}
+
+// Shape is a non-seating area of the seating plan, such as the stage.
+type Shape struct {
+	Text   string     `json:"text"`
+	Points [][2]int32 `json:"points"`
+}
+
+// Tier is a price category in the API.
+type Tier struct {
+	Index      int    `json:"index"`
+	Name       string `json:"name"`
+	PriceMinor int64  `json:"price_minor"`         // includes fees and tax
+	Free       *int   `json:"free,omitempty"`      // number of free seats; omitted from the static seat map
+	Extra      bool   `json:"extra,omitempty"`     // the tier of an extra, such as parking
+	PerOrder   uint8  `json:"per_order,omitempty"` // per-order limit; extras only
+	// Removed marks a tier that the organizer deleted. It stays listed so that other tiers keep their indexes.
+	Removed bool `json:"removed,omitempty"`
+	// PriceTypes lists the tier's named prices, such as the child price. All include fees and tax.
+	PriceTypes []PriceType `json:"price_types,omitempty"`
+}
+
+// PriceType is a named price in the API, such as the price for children.
+type PriceType struct {
+	Name       string `json:"name"`
+	PriceMinor int64  `json:"price_minor"`
+}
+
+// Tiers returns the event's price categories. It does not fill in their counts of free seats.
+func Tiers(event *client.Event) (tiers []Tier) {
+	for i, t := range event.Spec.Tiers {
+		tier := Tier{Index: i, Name: t.Name, PriceMinor: event.FullPrice(holdfast.TierIndex(i), 0).AmountMinor}
+		tier.Extra, tier.PerOrder, tier.Removed = t.Extra, t.PerOrderMax, t.Removed
+		for k, kind := range event.Spec.Prices.Types {
+			if t.Extra || kind.NeedsCode || kind.Removed {
+				continue
+			}
+			tier.PriceTypes = append(tier.PriceTypes, PriceType{Name: kind.Name, PriceMinor: event.FullPrice(holdfast.TierIndex(i), holdfast.PriceTypeIndex(k)).AmountMinor})
+		}
+		tiers = append(tiers, tier)
+	}
+	return tiers
+}
+
+// Section is a part of the venue in the API.
+type Section struct {
+	Index   int       `json:"index"`
+	Name    string    `json:"name"`
+	Tier    int       `json:"tier"`
+	General bool      `json:"general"` // general admission: the section has no numbered seats
+	Free    *int      `json:"free,omitempty"`
+	Total   int       `json:"total"`
+	Rows    []Row     `json:"rows,omitempty"`
+	Runs    []SeatRun `json:"runs,omitempty"` // general-admission sections only
+}
+
+// Row is a row of seats in the API. Its seats have the indexes First to First+Seats-1, unless Indexes is set. The
+// "positions" in the fields below are offsets within the row, starting at 0.
+type Row struct {
+	Label       string             `json:"label"`
+	First       holdfast.SeatIndex `json:"first"`
+	Seats       int                `json:"seats"`
+	FirstNumber int                `json:"number"` // the number printed on the first seat; ignored if Labels is set
+	Tier        int                `json:"tier"`
+
+	Indexes []holdfast.SeatIndex `json:"indexes,omitempty"` // one index per seat, if they are not consecutive
+
+	Labels      []string `json:"labels,omitempty"`      // one label per seat
+	Tiers       []int    `json:"tiers,omitempty"`       // one tier per seat, if the row mixes tiers
+	Aisles      []int    `json:"aisles,omitempty"`      // positions of the seats that follow an aisle
+	Wheelchairs []int    `json:"wheelchairs,omitempty"` // positions of the wheelchair spaces
+	Companions  []int    `json:"companions,omitempty"`  // positions of the seats for companions
+	X           []int32  `json:"x,omitempty"`           // each seat's coordinates in the plan; neighbours are 25 apart
+	Y           []int32  `json:"y,omitempty"`
+}
+
+func newRow(row *command.Row, sectionTier holdfast.TierIndex) Row {
+	out := Row{Label: row.Label, Seats: int(row.Seats), FirstNumber: int(row.First), Tier: int(RowTier(sectionTier, row.Tier))}
+	for _, p := range row.Points {
+		out.X, out.Y = append(out.X, p.X/10), append(out.Y, p.Y/10)
+	}
+	if len(row.Runs) == 0 {
+		return out
+	}
+	for i, s := range row.SeatList() {
+		tier := int(RowTier(holdfast.TierIndex(out.Tier), s.Tier))
+		if out.Tiers == nil && tier != out.Tier {
+			out.Tiers = slices.Repeat([]int{out.Tier}, i)
+		}
+		if out.Tiers != nil {
+			out.Tiers = append(out.Tiers, tier)
+		}
+		out.Labels = append(out.Labels, s.Label)
+		if s.Aisle {
+			out.Aisles = append(out.Aisles, i)
+		}
+		switch s.Access {
+		case command.WheelchairSpace:
+			out.Wheelchairs = append(out.Wheelchairs, i)
+		case command.CompanionSeat:
+			out.Companions = append(out.Companions, i)
+		}
+	}
+	return out
+}
+
+// setIndex records the event-wide index of the seat at the given position in the row. If the row's indexes are
+// consecutive, only the first is stored.
+func (r *Row) setIndex(position uint32, unit holdfast.SeatIndex, consecutive bool) {
+	if position == 0 {
+		r.First = unit
+	}
+	if consecutive {
+		return
+	}
+	if r.Indexes == nil {
+		r.Indexes = make([]holdfast.SeatIndex, r.Seats)
+	}
+	r.Indexes[position] = unit
+}
+
+// SeatRun is a range of consecutive seat indexes in a general-admission section.
+type SeatRun struct {
+	First holdfast.SeatIndex `json:"first"`
+	Count int                `json:"count"`
+}
+
+func newGeometry(event client.Event, nowMs int64) *Geometry {
+	spec := &event.Spec
+	units := spec.Units()
+	g := &Geometry{section: make([]uint16, units), tier: make([]uint8, units), ETag: fmt.Sprintf(`"v%d.%x"`, event.Version, priceHash(event.Prices))}
+	out := mapDocument{Event: spec.Name, Version: event.Version, Units: units, Currency: string(spec.Currency)}
+	out.Tiers = Tiers(&event)
+	// The stored rows of a section can differ from those shown to buyers, for example after seats were removed.
+	// rowIndexes[section][storedRow] is the index of the row that is shown.
+	var rowIndexes [][]int
+	for i := range spec.Sections {
+		sec := &spec.Sections[i]
+		out.Sections = append(out.Sections, Section{Index: i, Name: sec.Name, Tier: int(sec.Tier), General: sec.General()})
+		rows, indexes := spec.WrittenRows(holdfast.SectionIndex(i))
+		g.Outlines, rowIndexes = append(g.Outlines, outline(rows)), append(rowIndexes, indexes)
+		for j := range rows {
+			out.Sections[i].Rows = append(out.Sections[i].Rows, newRow(&rows[j], sec.Tier))
+		}
+	}
+	for _, s := range spec.Shapes {
+		shape := Shape{Text: s.Text}
+		for _, p := range s.Points {
+			shape.Points = append(shape.Points, [2]int32{p.X / 10, p.Y / 10})
+		}
+		out.Shapes = append(out.Shapes, shape)
+	}
+	for unit := range holdfast.SeatIndex(units) {
+		location, ok := event.Layout.SeatLocation(unit)
+		if !ok {
+			continue
+		}
+		sec, sectionJSON := &spec.Sections[location.Section], &out.Sections[location.Section]
+		g.section[unit], g.tier[unit] = uint16(location.Section), uint8(spec.TierAt(location))
+		if !sec.General() {
+			stored, row := &sec.Rows[location.Row], rowIndexes[location.Section][location.Row]
+			if position, kept := stored.Position(location.Seat); kept && row >= 0 {
+				sectionJSON.Total++
+				sectionJSON.Rows[row].setIndex(position, unit, stored.Placements == nil)
+			}
+			continue
+		}
+		sectionJSON.Total++
+		if n := len(sectionJSON.Runs); n > 0 && sectionJSON.Runs[n-1].First+holdfast.SeatIndex(sectionJSON.Runs[n-1].Count) == unit {
+			sectionJSON.Runs[n-1].Count++
+		} else {
+			sectionJSON.Runs = append(sectionJSON.Runs, SeatRun{First: unit, Count: 1})
+		}
+	}
+	g.setRestricted(event, nowMs)
+	document, _ := json.Marshal(out) // cannot fail: plain structs of text and numbers
+	g.Document = httpcache.NewBody(document)
+	return g
+}
+
+// outline returns a polygon around a section. The polygon runs along the first and last rows, and through both ends of
+// each row in between. The result is nil if a row has no coordinates.
+func outline(rows []command.Row) (all []command.Point) {
+	var back []command.Point // the outline's return path, from the last row to the first
+	for i := range rows {
+		points := rows[i].Points
+		if len(points) == 0 {
+			return nil
+		}
+		first, last := points[0], points[len(points)-1]
+		switch {
+		case i == 0:
+			all = append(all, points...)
+		case i == len(rows)-1:
+			all = append(all, last)
+			for j := len(points) - 1; j >= 0; j-- {
+				all = append(all, points[j])
+			}
+		default:
+			all, back = append(all, last), append(back, first)
+		}
+	}
+	slices.Reverse(back)
+	return append(all, back...)
+}
+
+// priceHash returns a hash that changes when the prices do. The event's version number cannot serve this purpose,
+// because automatic price changes do not increase it.
+func priceHash(prices []int64) uint32 {
+	h := fnv.New32a()
+	_ = binary.Write(h, binary.LittleEndian, prices) // writing to a hash cannot fail
+	return h.Sum32()
+}
+
+// setRestricted marks the seats that the public cannot buy at the time nowMs. These belong to an allocation (seats set
+// aside for a group, such as sponsors) that is not on public sale. Wheelchair and companion seats are an exception:
+// they are marked in g.accessible, not in g.restricted.
+func (g *Geometry) setRestricted(event client.Event, nowMs int64) {
+	// Allocations (groups of seats) are numbered from 1; 0 stands for the ordinary public seats. soldAs[i] is Public if
+	// allocation i is on public sale now. If soldAs is nil, only the ordinary seats are on public sale.
+	soldAs := event.Spec.AllocationsAt(nowMs)
+	restricted := func(i int) bool { return soldAs == nil && i > 0 || soldAs != nil && soldAs[i] != holdfast.Public }
+	if len(event.Spec.Allocations) > 0 {
+		g.restricted = make([]bool, len(g.section))
+	}
+	if restricted(0) {
+		g.restricted = make([]bool, len(g.tier))
+		for unit, tier := range g.tier {
+			g.restricted[unit] = !event.Spec.Tiers[tier].Extra
+		}
+	}
+	for i, a := range event.Spec.Allocations {
+		accessible := i+1 == int(event.Spec.Accessible.Allocation)
+		if accessible {
+			g.accessible = make([]bool, len(g.section))
+		}
+		for _, span := range a.Spans {
+			for seat := span.First; seat <= span.Last; seat++ {
+				if unit, ok := event.Layout.Unit(command.SeatLocation{Section: span.Section, Row: int(span.Row), Seat: seat}); ok {
+					g.restricted[unit] = !accessible && restricted(i+1)
+					if accessible {
+						g.accessible[unit] = true
+					}
+				}
+			}
+		}
+	}
+}
+
+// publicState returns the seat state that visitors see. An unsold seat that is not on public sale appears as blocked,
+// so that buyers do not try to select it. All other seats show their real state.
+func (g *Geometry) publicState(unit holdfast.SeatIndex, state holdfast.SeatState) holdfast.SeatState {
+	if int(unit) < len(g.restricted) && g.restricted[unit] && state != holdfast.Sold {
+		return holdfast.Blocked
+	}
+	return state
+}
+
+func (g *Geometry) isAccessible(unit holdfast.SeatIndex) bool {
+	return int(unit) < len(g.accessible) && g.accessible[unit]
+}
+
+// RowTier returns the row's tier, or the section's tier if the row has none of its own.
+func RowTier(sectionTier, rowTier holdfast.TierIndex) holdfast.TierIndex {
+	if rowTier == holdfast.AnyTier {
+		return sectionTier
+	}
+	return rowTier
+}
+
+// SectionAndTier returns a seat's section and tier. It returns false if the seat was added after this Geometry was
+// built.
+func (g *Geometry) SectionAndTier(unit holdfast.SeatIndex) (section holdfast.SectionIndex, tier holdfast.TierIndex, ok bool) {
+	if int(unit) >= len(g.section) {
+		return 0, 0, false
+	}
+	return holdfast.SectionIndex(g.section[unit]), holdfast.TierIndex(g.tier[unit]), true
+}
+
+// stateChars maps each seat state to the digit that represents it in the HTTP API.
+const stateChars = "01234"
+
+// appendSeats appends to b a JSON document with the state of every seat as visitors see it, one digit per seat.
+func (g *Geometry) appendSeats(b []byte, revision holdfast.Revision, sale holdfast.SaleState, states []holdfast.SeatState) []byte {
+	b = append(b, `{"revision":`...)
+	b = strconv.AppendUint(b, uint64(revision), 10)
+	b = append(b, `,"sale":"`...)
+	b = append(b, sale.String()...)
+	b = append(b, `","states":"`...)
+	for unit, state := range states {
+		b = append(b, stateChars[min(int(g.publicState(holdfast.SeatIndex(unit), state)), len(stateChars)-1)])
+	}
+	return append(b, "\"}\n"...)
+}

@@ -1,0 +1,98 @@
+// Package eventinfo describes an event to buyers: when and where it takes place, as text, as a calendar entry, and as
+// structured data for search engines.
+package eventinfo
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/frontend/locale"
+	"github.com/holdfast-db/holdfast/internal/timezone"
+)
+
+// Title returns the title of an event, or its name if it has none.
+func Title(spec *command.EventSpec) string { return cmp.Or(spec.Title, spec.Name) }
+
+// VenueTime returns t in the venue's time zone. If the organizer entered a local time (t.Local), that is used instead
+// of t.UnixMs, because it stays correct when the zone's daylight saving rules change.
+func VenueTime(t command.LocalTime, zone string) time.Time {
+	at := timezone.In(t.UnixMs, zone)
+	for _, form := range []string{"2006-01-02 15:04", "2006-01-02 15:04:05"} {
+		if wall, err := time.ParseInLocation(form, t.Local, at.Location()); err == nil {
+			return wall
+		}
+	}
+	return at
+}
+
+// When formats the event's start, such as "Friday, 12 March 2027, 19:30". It returns "" if no start is set.
+func When(spec *command.EventSpec, l *locale.Locale) string {
+	if !spec.Details.Starts.IsSet() {
+		return ""
+	}
+	return l.Date(VenueTime(spec.Details.Starts, spec.TimeZone.Name))
+}
+
+// TimeOfDay formats t as the time of day at the venue, such as "19:30". It returns "" if t is not set.
+func TimeOfDay(t command.LocalTime, spec *command.EventSpec) string {
+	if !t.IsSet() {
+		return ""
+	}
+	return VenueTime(t, spec.TimeZone.Name).Format("15:04")
+}
+
+// Where returns the venue with its address; empty if none is set.
+func Where(spec *command.EventSpec) string {
+	v := spec.Details.Venue
+	return strings.Trim(v.Name+", "+v.Address, ", ")
+}
+
+// IsOver reports whether the event has ended. Without an end time, it is over a day after its start. Without a start
+// time, it is never over.
+func IsOver(spec *command.EventSpec, now time.Time) bool {
+	d := &spec.Details
+	ends := d.Ends.UnixMs
+	if ends == 0 && d.Starts.IsSet() {
+		ends = d.Starts.UnixMs + (24 * time.Hour).Milliseconds()
+	}
+	return ends != 0 && now.UnixMilli() > ends
+}
+
+// GroupByShow groups the events that belong to the same show, such as the performances of a play. Each group is sorted
+// by date, and the groups by their first date. Events without a date come last.
+func GroupByShow[E any](events []E, specOf func(E) *command.EventSpec) (shows [][]E) {
+	events = slices.Clone(events)
+	starts := func(e E) int64 { return cmp.Or(specOf(e).Details.Starts.UnixMs, math.MaxInt64) }
+	slices.SortStableFunc(events, func(a, b E) int { return cmp.Compare(starts(a), starts(b)) })
+	at := map[string]int{}
+	for _, e := range events {
+		name := specOf(e).Details.Show
+		if i, ok := at[name]; ok && name != "" {
+			shows[i] = append(shows[i], e)
+			continue
+		}
+		at[name] = len(shows)
+		shows = append(shows, []E{e})
+	}
+	return shows
+}
+
+// Date formats a Unix time in milliseconds in the venue's local time, such as "Friday, 12 March 2027, 19:30". It
+// returns "" for 0.
+func Date(unixMs int64, spec *command.EventSpec, l *locale.Locale) string {
+	if unixMs == 0 {
+		return ""
+	}
+	return l.Date(timezone.In(unixMs, spec.TimeZone.Name))
+}
+
+// PicturePath returns the URL path of an event's picture. It includes the picture's hash, so browsers can cache it
+// forever.
+func PicturePath(spec *command.EventSpec) string {
+	return fmt.Sprintf("/e/%s/picture?v=%x", spec.Name, spec.Details.Picture.Hash[:12])
+}

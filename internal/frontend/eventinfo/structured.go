@@ -1,0 +1,67 @@
+package eventinfo
+
+import (
+	"strings"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+)
+
+// An Offer is one price category in the structured data that describes an event to search engines.
+type Offer struct {
+	Name      string
+	Price     holdfast.Money
+	Available bool
+}
+
+// StructuredData returns the event in schema.org format, for search engines. It returns nil if the event lacks a date
+// or a venue, since both are required. picture is a URL and may be empty.
+func StructuredData(spec *command.EventSpec, url, picture string, offers []Offer) map[string]any {
+	d := &spec.Details
+	if !d.Starts.IsSet() || d.Venue.Name == "" {
+		return nil
+	}
+	event := map[string]any{
+		"@context": "https://schema.org", "@type": "Event", "name": Title(spec), "url": url, "eventStatus": "https://schema.org/EventScheduled",
+		"eventAttendanceMode": "https://schema.org/OfflineEventAttendanceMode",
+		"location":            map[string]any{"@type": "Place", "name": d.Venue.Name, "address": d.Venue.Address},
+	}
+	for name, at := range map[string]command.LocalTime{"startDate": d.Starts, "doorTime": d.Doors, "endDate": d.Ends} {
+		if at.IsSet() {
+			event[name] = VenueTime(at, spec.TimeZone.Name).Format(time.RFC3339)
+		}
+	}
+	if spec.Stage == command.StageCancelled {
+		event["eventStatus"] = "https://schema.org/EventCancelled"
+	} else if from := (command.LocalTime{UnixMs: spec.Postponed.FromMs}); from.IsSet() {
+		event["eventStatus"] = "https://schema.org/EventRescheduled"
+		event["previousStartDate"] = VenueTime(from, spec.TimeZone.Name).Format(time.RFC3339)
+	}
+	if picture != "" {
+		event["image"] = []string{picture}
+	}
+	if d.Description != "" {
+		event["description"] = d.Description
+	}
+	var performers []any
+	for _, name := range d.Performers {
+		performers = append(performers, map[string]any{"@type": "PerformingGroup", "name": name})
+	}
+	if performers != nil {
+		event["performer"] = performers
+	}
+	if d.Contact.Name != "" {
+		event["organizer"] = map[string]any{"@type": "Organization", "name": d.Contact.Name}
+	}
+	var all []any
+	for _, o := range offers {
+		availability := "https://schema.org/SoldOut"
+		if o.Available {
+			availability = "https://schema.org/InStock"
+		}
+		all = append(all, map[string]any{"@type": "Offer", "name": o.Name, "price": o.Price.Decimal(), "priceCurrency": strings.ToUpper(string(o.Price.Currency)), "availability": availability, "url": url})
+	}
+	event["offers"] = all
+	return event
+}

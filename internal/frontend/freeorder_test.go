@@ -1,0 +1,135 @@
+package frontend
+
+import (
+	"bytes"
+	"net/url"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/internal/command"
+)
+
+// TestEveryWayToPayLittle covers very small totals. A total of 0 needs no payment. A total below the provider's minimum
+// is refused before a payment begins, so the buyer can continue at once. The minimum itself is paid as usual.
+func TestEveryWayToPayLittle(t *testing.T) {
+	spec := pricedSpec() // a seat costs 50.00 plus 1.50 in fees
+	spec.PaymentRules.MinimumTotalMinor = 0
+	code := func(name string, bps uint16, off int64) command.Promo {
+		return command.Promo{Code: command.PromoOf(name), Bps: bps, AmountMinor: off}
+	}
+	spec.PaymentRules.Promos = []command.Promo{code("PRESS", 10_000, 0), code("PRICE", 0, 5000), code("VOUCHER", 0, 9000)}
+	spec.PaymentRules.FeePerUnitMinor = 0
+	spec.PaymentRules.Promos = append(spec.PaymentRules.Promos, code("LEAST", 0, 4950), code("BELOW", 0, 4951), code("CENT", 0, 4999), code("ALMOST", 9999, 0))
+	slices.SortFunc(spec.PaymentRules.Promos, func(a, b command.Promo) int { return bytes.Compare(a.Code[:], b.Code[:]) })
+	s, money := newPaidShop(t, spec)
+
+	for _, c := range []struct {
+		promo  string
+		status int
+		free   bool
+	}{{"PRESS", 200, true}, {"PRICE", 200, true}, {"VOUCHER", 200, true}, {"LEAST", 200, false}, {"BELOW", 409, false}, {"CENT", 409, false}, {"ALMOST", 200, true}} {
+		t.Run(c.promo, func(t *testing.T) {
+			b := newBrowser(t)
+			h := b.hold(s, bestSeats(1))
+			before := len(money.Payments())
+			a := b.requestCheckout(s, h, checkoutRequest{Mail: "ann@example.org", Name: "Ann", Promo: c.promo}).want(c.status)
+			var got checkoutResponse
+			a.into(&got)
+			if c.free != (got.Order != "") || (len(money.Payments()) > before) != (c.status == 200 && !c.free) {
+				t.Errorf("%s: %d payments were created", a.body, len(money.Payments())-before)
+			}
+			if c.free {
+				var tickets ticketsResponse
+				b.api(s, "GET", "/api/v1/orders/"+got.Order+"/tickets", nil).want(200).into(&tickets)
+				if len(tickets.Tickets) != 1 || !tickets.Tickets[0].Valid {
+					t.Errorf("%+v", tickets)
+				}
+				return
+			}
+			if c.status == 409 {
+				a.wantError(409, "amount_too_small").wantText("leave out the promotion code")
+				if again := b.api(s, "GET", "/api/v1/holds/"+h.ID, nil).want(200).hold(); again.State != "held" {
+					t.Errorf("after the refusal the hold is %s", again.State)
+				}
+				b.get(s, "/e/evening/checkout?promo="+c.promo).want(200).wantText(`id="promo-error"`)
+			}
+			b.api(s, "DELETE", "/api/v1/holds/"+h.ID, nil).want(204)
+		})
+	}
+}
+
+// Submitting the checkout form with a 100% promotion code leads straight to the order.
+func TestFreeTicketsWithoutJavaScript(t *testing.T) {
+	spec := pricedSpec()
+	spec.PaymentRules.Promos = []command.Promo{{Code: command.PromoOf("PRESS"), Bps: 10_000}}
+	s, _ := newPaidShop(t, spec)
+	b := newBrowser(t)
+	b.form(s, "/e/evening/seats", "/e/evening/hold", url.Values{"count": {"2"}, "section": {"0"}}).want(303)
+	who := url.Values{"mail": {"a@example.org"}, "name": {"Ann"}, "promo": {"PRESS"}, "action": {"pay"}}
+	if a := b.form(s, "/e/evening/checkout", "/e/evening/checkout", who).want(303); !strings.HasPrefix(a.header.Get("Location"), "/o/ord_") {
+		t.Errorf("the form leads to %s", a.header.Get("Location"))
+	}
+}
+
+// TestBuyerContinuesAfterADeclinedCard: after a declined card, a buyer can choose other seats, release the seats, or
+// enter a promotion code.
+func TestBuyerContinuesAfterADeclinedCard(t *testing.T) {
+	spec := pricedSpec()
+	spec.PaymentRules.Promos = []command.Promo{{Code: command.PromoOf("PRESS"), Bps: 10_000}}
+	s, money := newPaidShop(t, spec)
+	declined := func(t *testing.T) (b *browser, h holdResponse, first checkoutResponse) {
+		b = newBrowser(t)
+		h = b.hold(s, bestSeats(1))
+		first = b.checkout(s, h, annsDetails)
+		money.pay(first.ClientSecret, "pm_card_visa_chargeDeclined")
+		return b, h, first
+	}
+	pay := func(t *testing.T, b *browser, h holdResponse) {
+		t.Helper()
+		c := b.checkout(s, h, annsDetails)
+		money.pay(c.ClientSecret, "pm_card_visa")
+		b.confirm(s, h).wantPayment("sold")
+	}
+	t.Run("other seats", func(t *testing.T) {
+		b, h, _ := declined(t)
+		key := []string{"Idempotency-Key", "change"}
+		changed := b.api(s, "PATCH", "/api/v1/holds/"+h.ID, theSeats(7, 8), key...).want(200).hold()
+		again := b.api(s, "PATCH", "/api/v1/holds/"+h.ID, theSeats(7, 8), key...).want(200).hold()
+		if changed.State != "held" || len(changed.Seats) != 2 || changed.RemainingMs < h.RemainingMs-5000 || len(again.Seats) != 2 {
+			t.Errorf("%+v, repeated %+v", changed, again)
+		}
+		pay(t, b, h)
+	})
+	t.Run("no seats", func(t *testing.T) {
+		b, h, first := declined(t)
+		b.api(s, "DELETE", "/api/v1/holds/"+h.ID, nil).want(204)
+		next := b.hold(s, bestSeats(1))
+		// Releasing the hold cancels its payment asynchronously, so a late attempt to pay may still succeed. In that
+		// case the buyer must get the money back.
+		if money.pay(first.ClientSecret, "pm_card_visa") == 200 {
+			until(t, "the late payment is returned", func() bool {
+				for _, p := range money.Payments() {
+					if strings.HasPrefix(first.ClientSecret, p.Payment) {
+						return p.CapturedMinor == p.RefundedMinor && p.Status == "canceled"
+					}
+				}
+				return false
+			})
+		}
+		pay(t, b, next)
+	})
+	t.Run("a code for the full price", func(t *testing.T) {
+		b, h, _ := declined(t)
+		c := b.checkout(s, h, checkoutRequest{Mail: "ann@example.org", Name: "Ann", Promo: "PRESS"})
+		if c.Order == "" || c.Quote.Total.AmountMinor != 0 {
+			t.Errorf("%+v", c)
+		}
+	})
+	t.Run("without JavaScript", func(t *testing.T) {
+		b, _, _ := declined(t)
+		page := b.get(s, "/e/evening/checkout").want(200)
+		page.wantText("/e/evening/release", `href="/e/evening/seats"`, "The payment was declined")
+		b.form(s, "/e/evening/checkout", "/e/evening/release", nil).wantRedirect("/e/evening/seats")
+	})
+}

@@ -1,0 +1,135 @@
+// Package frontendtest runs a real frontend with payments over an in-memory cluster (client/clienttest), for tests such
+// as those with a real browser.
+package frontendtest
+
+import (
+	"context"
+	"crypto/rand"
+	"net"
+	"net/http/httptest"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/clienttest"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/frontend"
+	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
+	"github.com/holdfast-db/holdfast/internal/frontend/person"
+	"github.com/holdfast-db/holdfast/internal/frontend/secretfile"
+	"github.com/holdfast-db/holdfast/internal/frontend/settlement"
+	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
+	"github.com/holdfast-db/holdfast/internal/payment/stripe"
+	"github.com/holdfast-db/holdfast/internal/timing"
+)
+
+// tick is how often the cluster's clock advances and waiting visitors are admitted.
+const tick = 50 * time.Millisecond
+
+// Shop is a frontend on loopback that sells tickets for one event, with the sandbox as payment provider.
+type Shop struct {
+	URL      string
+	Event    client.EventRef
+	Provider *sandbox.Server
+
+	tb      testing.TB
+	cluster *clienttest.Cluster
+	client  *client.Client
+
+	mu     sync.Mutex // guards paused
+	paused bool
+}
+
+// New starts a shop that runs until the test ends. Visitors who join the queue are admitted almost at once. The options
+// modify the provider settings that are sent to browsers.
+func New(tb testing.TB, spec command.EventSpec, options ...func(*checkout.ProviderInfo)) *Shop {
+	tb.Helper()
+	s := &Shop{tb: tb, cluster: clienttest.New(tb, clienttest.Config{})}
+	s.Event, s.client = s.cluster.LoadEvent(spec), s.cluster.Client()
+	s.must(s.client.OpenQueue(tb.Context(), s.Event))
+	s.must(s.client.Draw(tb.Context(), s.Event, holdfast.BeaconRound{}))
+
+	ctx, cancel := context.WithCancel(context.Background())
+	var running sync.WaitGroup
+	tb.Cleanup(func() { cancel(); running.Wait() })
+	running.Go(func() { s.run(ctx) })
+
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	s.must(err)
+	s.URL = "http://" + listener.Addr().String()
+	var secret secretfile.Secret
+	rand.Read(secret[:])
+	server, err := frontend.New(frontend.Config{Name: "frontendtest", Client: s.client, Listener: listener, Secret: frontend.NewSecrets(secret), PublicURL: s.URL,
+		Persons: person.NewVault(person.RandomMasterKeys(), s.client), Payments: s.payments(options)})
+	s.must(err)
+	s.must(server.Open(tb.Context()))
+	tb.Cleanup(func() {
+		if err := server.Close(); err != nil {
+			tb.Error(err)
+		}
+	})
+	return s
+}
+
+// The payments method starts the sandbox payment provider on loopback, and returns a checkout.Payments that uses it.
+func (s *Shop) payments(options []func(*checkout.ProviderInfo)) checkout.Payments {
+	sandboxServer, err := sandbox.New(sandbox.Config{})
+	s.must(err)
+	s.Provider = sandboxServer
+	web := httptest.NewServer(sandboxServer.Handler())
+	s.tb.Cleanup(func() { web.Close(); sandboxServer.Close() })
+	secret, publishable := sandboxServer.Keys()
+	provider, err := stripe.New(stripe.Config{APIKey: secret, BaseURL: web.URL})
+	s.must(err)
+	worker, err := settlement.New(s.tb.Context(), settlement.Config{Client: s.client, Provider: provider, Name: "frontendtest", ReconcileEvery: -1})
+	s.must(err)
+	ctx, cancel := context.WithCancel(context.Background())
+	var running sync.WaitGroup
+	running.Go(func() { _ = worker.Run(ctx) })
+	s.tb.Cleanup(func() { cancel(); running.Wait(); worker.Close() })
+	public := checkout.ProviderInfo{Name: "sandbox", PublishableKey: publishable.Reveal(), SandboxURL: web.URL, TestMode: true}
+	for _, m := range sandbox.Methods() {
+		if m.Type == "card" {
+			public.TestCards = append(public.TestCards, checkout.TestCard{ID: m.ID, Text: m.Description})
+		}
+	}
+	for _, change := range options {
+		change(&public)
+	}
+	return checkout.NewDirectPayments(s.client, provider, worker, public)
+}
+
+// run simulates the periodic work of a shard leader: it advances the clock and admits visitors from the waiting room.
+func (s *Shop) run(ctx context.Context) {
+	for range timing.Ticks(ctx, tick) {
+		s.cluster.Advance(tick)
+		s.mu.Lock()
+		if !s.paused {
+			s.cluster.AdvanceQueue(s.Event, 100)
+		}
+		s.mu.Unlock()
+	}
+}
+
+// PauseQueue stops admitting visitors from the waiting room until ResumeQueue is called.
+func (s *Shop) PauseQueue() { s.setPaused(true, command.QueuePause) }
+
+// ResumeQueue resumes admitting visitors from the waiting room.
+func (s *Shop) ResumeQueue() { s.setPaused(false, command.QueueResume) }
+
+func (s *Shop) setPaused(paused bool, change command.QueueChange) {
+	s.tb.Helper()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.must(s.client.SetQueue(s.tb.Context(), s.Event, change, 0))
+	s.paused = paused
+}
+
+func (s *Shop) must(err error) {
+	s.tb.Helper()
+	if err != nil {
+		s.tb.Fatal(err)
+	}
+}

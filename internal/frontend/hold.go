@@ -1,0 +1,441 @@
+package frontend
+
+import (
+	"cmp"
+	"context"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
+	"github.com/holdfast-db/holdfast/internal/frontend/eventcache"
+)
+
+// createHoldRequest is the request body for holding seats. It may combine Best (best available), Seats (specific seats)
+// and General (general admission). Either all requested seats are held, or none.
+//
+// Extras gives the quantity of each add-on, such as parking, by name. A request that changes an existing hold may
+// consist of Extras alone; a new hold needs seats.
+type createHoldRequest struct {
+	Best       *bestRequest         `json:"best"`
+	Seats      []holdfast.SeatIndex `json:"seats"`
+	General    *generalRequest      `json:"general"`
+	Extras     map[string]int       `json:"extras,omitempty"`
+	Accessible bool                 `json:"accessible"` // makes Best pick a wheelchair space and adjacent seats
+	Code       string               `json:"code"`       // access code
+}
+
+type bestRequest struct {
+	Count      int  `json:"count"`
+	Tier       *int `json:"tier"`
+	Section    *int `json:"section"`
+	AllowSplit bool `json:"allow_split"` // accept seats that are not adjacent
+}
+
+type generalRequest struct {
+	Section int `json:"section"`
+	Count   int `json:"count"`
+}
+
+// holdResponse is a hold as its buyer sees it.
+type holdResponse struct {
+	ID             string         `json:"id"`
+	Event          string         `json:"event"`
+	State          string         `json:"state"`
+	Seats          []seatResponse `json:"seats"`
+	Amount         holdfast.Money `json:"amount"` // with fees and tax
+	DeadlineMs     int64          `json:"deadline_ms"`
+	RemainingMs    int64          `json:"remaining_ms"`
+	Attempt        uint32         `json:"attempt,omitempty"`
+	RemainingLimit *int           `json:"remaining_limit,omitempty"` // how many more seats the buyer may take
+	// LogIndex is the position in the shard's Raft log at which the hold had this state.
+	LogIndex uint64 `json:"log_index"`
+}
+
+type seatResponse struct {
+	Index      holdfast.SeatIndex `json:"index"`
+	Label      string             `json:"label"`
+	Section    string             `json:"section"`
+	Row        string             `json:"row,omitempty"`
+	Number     string             `json:"number,omitempty"`
+	Tier       string             `json:"tier"`
+	PriceType  string             `json:"price_type,omitempty"`
+	Extra      bool               `json:"extra,omitempty"`
+	PriceMinor int64              `json:"price_minor"` // includes fees and tax
+}
+
+// cookieHold names the cookie that stores the id of the browser's last hold. Pages use it to find the hold, and the API
+// uses it to find the hold's event. Do not rename it: browsers would lose their holds.
+const cookieHold = "hf_hold"
+
+// parseHoldOrOrderName parses a hold or order name, such as "hold_<hex id>.<event number>". If the event number is
+// missing, the event is taken from the request, or else from the browser's last hold.
+func parseHoldOrOrderName(r *request, prefix, text string) (id [16]byte, event string, err error) {
+	name, number, numbered := strings.Cut(text, ".")
+	digits, ok := strings.CutPrefix(name, prefix)
+	raw, parseErr := hex.DecodeString(digits)
+	if !ok || parseErr != nil || len(raw) != len(id) {
+		return id, "", apierror.NotFound(strings.TrimSuffix(prefix, "_"))
+	}
+	copy(id[:], raw)
+	switch {
+	case numbered:
+		event = "evt_" + number
+	case r.FormValue("event") != "":
+		event = r.FormValue("event")
+	default:
+		if _, number, ok := strings.Cut(r.cookie(cookieHold), "."); ok {
+			event = "evt_" + number
+		}
+	}
+	if event == "" {
+		return id, "", apierror.Invalid("event", "name the event as ?event=NAME")
+	}
+	if id == [16]byte{} { // handlers take the zero id to mean "no hold yet"
+		return id, "", apierror.NotFound(strings.TrimSuffix(prefix, "_"))
+	}
+	return id, event, nil
+}
+
+// withBuyer wraps a handler that creates a hold, and identifies the buyer for it. If the visitor cookie is missing, it
+// sets one first: without a waiting room, a request for seats can be a browser's very first request.
+func (s *Server) withBuyer(next func(*request, client.HoldRef) error) handler {
+	return func(r *request) error {
+		if r.visitor.token == "" && r.event.Spec().Queue.Identity == command.Anonymous {
+			s.ensureSecret(r)
+		}
+		ref, err := s.holdRef(r, holdfast.HoldID{})
+		if err != nil {
+			return err
+		}
+		return next(r, ref)
+	}
+}
+
+func (s *Server) createHold(r *request, ref client.HoldRef) error {
+	var body createHoldRequest
+	if err := r.readJSON(&body); err != nil {
+		return err
+	}
+	hold, err := s.holdSeats(r, ref, &body)
+	if err != nil {
+		return err
+	}
+	s.setCookie(r.w, cookieHold, holdName(ref.Event.ID, hold.ID), visitorLife)
+	return s.writeNewSeats(r, http.StatusCreated, hold)
+}
+
+// holdSeats reserves the seats that body asks for. If ref names an existing hold, it replaces that hold's seats;
+// otherwise it creates a new hold. The API and the pages both call it, so that the same limits apply.
+func (s *Server) holdSeats(r *request, ref client.HoldRef, body *createHoldRequest) (hold client.Hold, err error) {
+	code := cmp.Or(body.Code, storedCode(r))
+	// If the event has a waiting room, only admitted visitors may try out access codes. For a new hold, the shard
+	// ensures this by checking admission before the code. When a hold's seats are changed, the shard checks the code
+	// first, so admission must be checked here.
+	if code != "" && !ref.Hold.IsZero() && r.event.Spec().Queue.Enabled {
+		if err := s.requireSession(r.Context(), ref); err != nil {
+			return hold, err
+		}
+	}
+	claim, err := body.claim(r.event, ref)
+	if err != nil {
+		return hold, err
+	}
+	claim.Code = s.accessCode(r, code)
+	done, err := s.limitSeats(r, ref.Hold, body.seatCount())
+	if err != nil {
+		return hold, err
+	}
+	err = s.useCode(r, code, wrongCode, func() error {
+		hold, err = s.sendClaim(r, ref.Hold, claim)
+		return err
+	})
+	done(hold, err)
+	return hold, err
+}
+
+// sendClaim asks the shard for a new hold or, if id is not zero, to change that hold's seats. It records the latency,
+// from which the waiting room decides how fast to admit visitors.
+func (s *Server) sendClaim(r *request, id holdfast.HoldID, claim client.HoldRequest) (hold client.Hold, err error) {
+	began := time.Now()
+	if id.IsZero() {
+		hold, err = s.cfg.Client.Hold(r.Context(), claim)
+	} else {
+		hold, err = s.checkout.Swap(r.Context(), swapRequest(id, claim))
+	}
+	if !errors.Is(err, holdfast.Invalid) {
+		r.event.HoldLatencies.Record(began)
+	}
+	if err == nil {
+		r.event.HoldLatencies.RecordSuccess(began)
+	}
+	return hold, err
+}
+
+func swapRequest(id holdfast.HoldID, claim client.HoldRequest) client.SwapRequest {
+	return client.SwapRequest{IdempotencyKey: claim.IdempotencyKey, Event: claim.Event, Buyer: claim.Buyer, Hold: id,
+		Allocation: claim.Allocation, Selections: claim.Selections, Code: claim.Code}
+}
+
+// requireSession returns an error unless the buyer has been admitted from the waiting room or has a waitlist offer.
+func (s *Server) requireSession(ctx context.Context, ref client.HoldRef) error {
+	v, err := s.cfg.Client.Visitor(ctx, ref.Event, ref.Buyer)
+	if errors.Is(err, holdfast.NotFound) || err == nil && v.State != holdfast.EntryAdmitted && v.State != holdfast.EntryOffered {
+		return &client.Refusal{Op: "hold", Outcome: holdfast.SessionRequired}
+	}
+	return err
+}
+
+// seatCount returns how many seats a valid request asks for, not counting add-ons such as parking.
+func (body *createHoldRequest) seatCount() int {
+	n := len(body.Seats)
+	if body.Best != nil {
+		n += body.Best.Count
+	}
+	if body.General != nil {
+		n += body.General.Count
+	}
+	return n
+}
+
+// claim validates the HTTP request and converts it to a hold request for the cluster. The caller must add the access
+// code.
+func (body *createHoldRequest) claim(event *eventcache.Event, ref client.HoldRef) (claim client.HoldRequest, err error) {
+	claim = client.HoldRequest{IdempotencyKey: ref.IdempotencyKey, Event: ref.Event, Buyer: ref.Buyer}
+	if claim.Selections, err = body.selections(); err != nil {
+		return claim, err
+	}
+	// Sort the add-ons by name, so that a retried request produces an identical command.
+	for _, name := range slices.Sorted(maps.Keys(body.Extras)) {
+		extra, err := event.Settings().SelectExtra(name, body.Extras[name])
+		if err != nil {
+			return claim, err
+		}
+		claim.Selections = append(claim.Selections, extra)
+	}
+	if len(claim.Selections) == 0 || ref.Hold.IsZero() && len(claim.Selections) == len(body.Extras) {
+		return claim, apierror.Invalid("seats", "give seats, or a count of best seats, or a count in a section")
+	}
+	claim.Allocation, err = body.allocation(event)
+	return claim, err
+}
+
+// selections converts the request to seat selections and validates them. The shard validates them too, but its errors
+// do not name the JSON field.
+func (body *createHoldRequest) selections() (list []command.SeatSelection, err error) {
+	if body.Best != nil {
+		selection, err := body.Best.selection()
+		if err != nil {
+			return nil, err
+		}
+		if body.Accessible {
+			selection.Kind, selection.Adjacent = command.SelectWheelchair, false
+		}
+		list = append(list, selection)
+	}
+	if len(body.Seats) > holdfast.UnitsPerHoldMax {
+		return nil, apierror.Invalid("seats", "%d, at most %d", len(body.Seats), holdfast.UnitsPerHoldMax)
+	}
+	if len(body.Seats) > 0 {
+		list = append(list, command.SeatSelection{Kind: command.SelectSeats, Seats: body.Seats})
+	}
+	if g := body.General; g != nil {
+		if g.Count < 1 || g.Count > holdfast.UnitsPerHoldMax {
+			return nil, apierror.Invalid("general.count", "%d, 1 to %d", g.Count, holdfast.UnitsPerHoldMax)
+		}
+		if g.Section < 0 || g.Section >= int(holdfast.AnySection) {
+			return nil, apierror.Invalid("general.section", "there is no section %d", g.Section)
+		}
+		list = append(list, command.SeatSelection{Kind: command.SelectGeneral, Count: uint8(g.Count), Section: holdfast.SectionIndex(g.Section)})
+	}
+	return list, nil
+}
+
+func (b *bestRequest) selection() (command.SeatSelection, error) {
+	out := command.SeatSelection{Kind: command.SelectBest, Count: uint8(b.Count), Section: holdfast.AnySection, Tier: holdfast.AnyTier, Adjacent: !b.AllowSplit}
+	if b.Count < 1 || b.Count > holdfast.UnitsPerHoldMax {
+		return out, apierror.Invalid("best.count", "%d, 1 to %d", b.Count, holdfast.UnitsPerHoldMax)
+	}
+	if b.Section != nil {
+		if *b.Section < 0 || *b.Section >= int(holdfast.AnySection) {
+			return out, apierror.Invalid("best.section", "there is no section %d", *b.Section)
+		}
+		out.Section = holdfast.SectionIndex(*b.Section)
+	}
+	if b.Tier != nil {
+		if *b.Tier < 0 || *b.Tier >= int(holdfast.AnyTier) {
+			return out, apierror.Invalid("best.tier", "there is no tier %d", *b.Tier)
+		}
+		out.Tier = holdfast.TierIndex(*b.Tier)
+	}
+	return out, nil
+}
+
+// allocation returns the pool of seats to pick from: the wheelchair seats if body.Accessible is set, otherwise the
+// public seats. A request cannot name any other pool; those are unlocked by access codes.
+func (body *createHoldRequest) allocation(event *eventcache.Event) (holdfast.AllocationIndex, error) {
+	if !body.Accessible {
+		return holdfast.Public, nil
+	}
+	if a := event.Spec().Accessible.Allocation; a != holdfast.Public {
+		return a, nil
+	}
+	return 0, apierror.Invalid("accessible", "the event has no wheelchair spaces")
+}
+
+// writeNewSeats sends the response to a request that created a hold or changed its seats.
+func (s *Server) writeNewSeats(r *request, status int, hold client.Hold) error {
+	// Seats of one tier can differ in price if the event has price types (such as "child") or prices that change during
+	// the sale. In that case, read the hold's actual prices from the cluster.
+	spec := r.event.Spec()
+	if len(spec.Prices.Types)+len(spec.Prices.Steps) > 0 {
+		if current, err := s.cfg.Client.GetHold(r.Context(), r.event.Ref, hold.ID); err == nil {
+			hold.Prices = current.Prices
+		}
+	}
+	out := s.holdResponse(r.event.Settings(), hold)
+	if spec.Rules.SeatsPerBuyer > 0 {
+		out.RemainingLimit = &hold.RemainingLimit
+	}
+	return r.json(status, out)
+}
+
+func (s *Server) holdResponse(event *client.Event, hold client.Hold) holdResponse {
+	remaining := hold.TimeLeft()
+	return holdResponse{ID: holdName(event.ID, hold.ID), Event: event.Name, State: hold.State.String(),
+		Seats: seatResponses(event, hold.Seats, event.SeatPrices(&hold)), Amount: event.HoldTotal(&hold),
+		RemainingMs: remaining.Milliseconds(), DeadlineMs: s.now().Add(remaining).UnixMilli(),
+		Attempt: uint32(hold.Attempt), LogIndex: hold.LogPosition.Index}
+}
+
+func seatResponses(event *client.Event, seats []holdfast.SeatIndex, prices []command.SeatPrice) []seatResponse {
+	out := make([]seatResponse, len(seats))
+	for i, seat := range seats {
+		out[i] = describeSeat(event, seat, prices[i])
+	}
+	return out
+}
+
+func describeSeat(event *client.Event, seat holdfast.SeatIndex, price command.SeatPrice) seatResponse {
+	tier := event.Layout.Tier(seat)
+	out := seatResponse{Index: seat, Label: event.Layout.Label(seat), PriceType: event.Layout.PriceType(price.Type),
+		PriceMinor: event.Spec.FullPrice(tier, price.AmountMinor)}
+	name, ok := event.Layout.SeatName(seat)
+	if !ok { // the seat was added so recently that this frontend has not heard of it
+		return out
+	}
+	out.Section, out.Row, out.Number, out.Tier = name.Section, name.Row, name.Number, event.Spec.Tiers[tier].Name
+	if out.Extra = event.Spec.Tiers[tier].Extra; out.Extra {
+		out.PriceType = ""
+	}
+	return out
+}
+
+// withHold wraps a handler whose URL path names a hold. It looks up the hold's event and identifies the buyer.
+func (s *Server) withHold(next func(*request, client.HoldRef) error) handler {
+	return func(r *request) error {
+		id, event, err := parseHoldOrOrderName(r, "hold_", r.PathValue("hold"))
+		if err != nil {
+			return err
+		}
+		if r.event, err = s.events.Get(r.Context(), event); err != nil {
+			return err
+		}
+		ref, err := s.holdRef(r, id)
+		if err != nil {
+			return err
+		}
+		return next(r, ref)
+	}
+}
+
+func (s *Server) getHold(r *request, ref client.HoldRef) error {
+	hold, err := s.checkout.HoldOfBuyer(r.Context(), ref.Event, ref.Buyer, ref.Hold)
+	if err != nil {
+		return err
+	}
+	return r.json(http.StatusOK, s.holdResponse(r.event.Settings(), hold))
+}
+
+// changeHold exchanges the seats of a hold. If the new seats cannot be held, the buyer keeps the old ones.
+func (s *Server) changeHold(r *request, ref client.HoldRef) error {
+	var body createHoldRequest
+	if err := r.readJSON(&body); err != nil {
+		return err
+	}
+	hold, err := s.holdSeats(r, ref, &body)
+	if err != nil {
+		return err
+	}
+	return s.writeNewSeats(r, http.StatusOK, hold)
+}
+
+func (s *Server) releaseHold(r *request, ref client.HoldRef) error {
+	if err := s.release(r.Context(), ref); err != nil {
+		return err
+	}
+	return r.noContent()
+}
+
+// release frees the seats of a hold. It also succeeds if the hold has already ended.
+func (s *Server) release(ctx context.Context, ref client.HoldRef) error {
+	ref.CoolDown = true
+	err := s.checkout.Release(ctx, ref)
+	if errors.Is(err, holdfast.HoldReleased) || errors.Is(err, holdfast.HoldExpired) {
+		err = nil
+	}
+	if err == nil {
+		s.holds.End(ref.Hold)
+	}
+	return err
+}
+
+// priceTypesRequest assigns a price type, such as "child", to seats of a hold.
+type priceTypesRequest struct {
+	Seats []seatPriceTypeRequest `json:"seats"`
+}
+
+type seatPriceTypeRequest struct {
+	Index     holdfast.SeatIndex `json:"index"`
+	PriceType string             `json:"price_type"`
+}
+
+func (s *Server) setPriceTypes(r *request, ref client.HoldRef) error {
+	var body priceTypesRequest
+	if err := r.readJSON(&body); err != nil {
+		return err
+	}
+	seats, err := body.seats(r.event.Spec().Prices.Types)
+	if err != nil {
+		return err
+	}
+	q := client.PriceTypesRequest{IdempotencyKey: ref.IdempotencyKey, Event: ref.Event, Buyer: ref.Buyer, Hold: ref.Hold, Seats: seats}
+	hold, err := s.checkout.SetPriceTypes(r.Context(), q)
+	if err != nil {
+		return err
+	}
+	return r.json(http.StatusOK, s.holdResponse(r.event.Settings(), hold))
+}
+
+// seats validates the request, and replaces the name of each seat's price type with that type's index in types.
+func (body *priceTypesRequest) seats(types []command.PriceType) (seats []command.SeatPriceType, err error) {
+	if len(body.Seats) == 0 || len(body.Seats) > holdfast.UnitsPerHoldMax {
+		return nil, apierror.Invalid("seats", "%d, 1 to %d", len(body.Seats), holdfast.UnitsPerHoldMax)
+	}
+	for i, seat := range body.Seats {
+		at := slices.IndexFunc(types, func(t command.PriceType) bool { return t.Name == seat.PriceType })
+		if at < 0 {
+			return nil, apierror.Invalid(fmt.Sprintf("seats[%d].price_type", i), "there is no price type %q", seat.PriceType)
+		}
+		seats = append(seats, command.SeatPriceType{Seat: seat.Index, Type: holdfast.PriceTypeIndex(at)})
+	}
+	return seats, nil
+}

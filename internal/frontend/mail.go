@@ -1,0 +1,188 @@
+package frontend
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
+	"github.com/holdfast-db/holdfast/internal/frontend/eventcache"
+	"github.com/holdfast-db/holdfast/internal/frontend/locale"
+	"github.com/holdfast-db/holdfast/internal/frontend/page"
+)
+
+// When a visitor with a verified mail address joins a queue, they are mailed a recovery link that restores their queue
+// entry on any device. The link does not expire. Frontends do not store the address for this mail: it is encrypted in
+// the visitor's sign-in link and cookie.
+
+// mailRecoveryLink mails a link to a visitor who has just joined the queue. The link restores their queue entry on any
+// device.
+func (s *Server) mailRecoveryLink(r *request, entry *queueEntry, token string) {
+	if kind := r.event.Spec().Queue.Identity; s.cfg.Mail == nil || kind != command.ByLink && kind != command.ByAccount {
+		return
+	}
+	address, ok := s.decryptAddress(r.visitor.account, r.cookie(cookieMail))
+	if !ok {
+		return // the cookie is missing, or left over from a different account
+	}
+	if _, ok := s.perMailbox.Take(s.cfg.Secret.contactHash(address)); !ok {
+		return // this address has reached its mail rate limit
+	}
+	link := s.cfg.PublicURL + "/e/" + url.PathEscape(r.event.Ref.Name) + "/queue?" + url.Values{"token": {token}}.Encode()
+	l := s.locale(r)
+	text := l.Text("You're in the queue. This link restores your position on any device. Keep it to yourself: anyone who has it can take your position.") + "\n\n" + link + "\n"
+	select {
+	case s.mailQueue <- email{address, l.Text("Your position in the queue"), text}:
+	default:
+		s.log.Warn("too many mails wait to be sent; one with a link to a queue entry was dropped")
+	}
+}
+
+// sendMails sends mails until the server closes.
+func (s *Server) sendMails() {
+	for {
+		select {
+		case <-s.ctx.Done():
+			return
+		case m := <-s.mailQueue:
+			ctx, cancel := context.WithTimeout(s.ctx, mailTimeout)
+			if err := s.cfg.Mail.Send(ctx, m.to, m.subject, m.text); err != nil {
+				s.log.Warn("a mail could not be sent", "err", err)
+			}
+			cancel()
+		}
+	}
+}
+
+// canMailTickets reports whether buyers of an event get their tickets by mail.
+func (s *Server) canMailTickets(event *eventcache.Event) bool {
+	return s.cfg.Mail != nil && s.cfg.Persons != nil && event.Spec().PaymentRules.Enabled()
+}
+
+// mailOrderForm handles the form that resends an order's tickets. The buyer may enter a new mail address, in case the
+// first one had a typo.
+func (s *Server) mailOrderForm(r *request, order client.Order) error {
+	if err := s.checkCSRF(r); err != nil {
+		return err
+	}
+	if !s.canMailTickets(r.event) {
+		return apierror.NotFound("mail: this shop sends none for the event")
+	}
+	if err := s.mailOrder(r, &order); err != nil {
+		s.setErrorNotice(r, err)
+	} else {
+		s.setNotice(r.w, page.NoticeSuccess, s.locale(r).Text("Your tickets are on their way. The mail should arrive within a few minutes."))
+	}
+	return r.seeOther(orderPath(r.event.Ref.ID, order.ID, s.linkToken(r, order)))
+}
+
+// mailOrder resends an order's tickets, optionally to a new address. Changing the address revokes the old link to the
+// order. In that case mailOrder updates order.TicketVersion, from which the caller builds the new link.
+func (s *Server) mailOrder(r *request, order *client.Order) error {
+	address := strings.TrimSpace(r.PostFormValue("mail"))
+	if address != "" && s.linkToken(r, *order) != s.cfg.Secret.orderToken(r.event.Ref.ID, order.ID, order.TicketVersion) {
+		return &holdfast.Error{Kind: holdfast.Denied, Message: "this link is temporary, so the tickets are sent only to the address of the order"}
+	}
+	// Rate-limit the mails both per order and per recipient.
+	for _, key := range [][16]byte{order.ID, s.cfg.Secret.contactHash(address)} {
+		if wait, ok := s.perMailbox.Take(key); !ok {
+			return &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: wait, Message: "a mail was just sent; check your inbox, and try again later"}
+		}
+		if address == "" {
+			break
+		}
+	}
+	var contact holdfast.MailHash
+	if address != "" {
+		var err error
+		if contact, err = s.cfg.Persons.ChangeMail(r.Context(), s.cfg.Client, r.event.Ref, order.ID, address); err != nil {
+			return err
+		}
+	}
+	if err := s.cfg.Client.MailOrder(r.Context(), r.event.Ref, order.ID, contact); err != nil || address == "" {
+		return err
+	}
+	changed, err := s.cfg.Client.GetOrder(r.Context(), r.event.Ref, order.ID)
+	if err == nil && changed.MailHash == contact {
+		order.TicketVersion = changed.TicketVersion
+	}
+	return err
+}
+
+const (
+	orderSearchesMax   = 256
+	orderSearchTimeout = 2 * time.Minute
+	foundLinksMax      = 50 // maximum number of order links in one mail
+	// foundLinkLife is the lifetime of the links in a "find my orders" mail. It is short, because anybody can trigger
+	// the mail and it may stay in a mailbox for years. If you change it, also change the text on the request page.
+	foundLinkLife = time.Hour
+)
+
+// canFindOrders reports whether this shop can mail links to orders.
+func (s *Server) canFindOrders() bool { return s.cfg.Mail != nil && s.cfg.Persons != nil }
+
+// requestOrderLinks queues a search for the orders of a mail address. Links to the orders found are then mailed to that
+// address. The search reads the orders of all events, so it runs in the background, for one address at a time.
+func (s *Server) requestOrderLinks(address string, l *locale.Locale) error {
+	if !s.canFindOrders() {
+		return apierror.NotFound("way to find orders: this shop sends no mail")
+	}
+	if wait, ok := s.perMailbox.Take(s.cfg.Secret.contactHash(address)); !ok {
+		return &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: wait, Message: "a mail was just sent to this address; check your inbox"}
+	}
+	select {
+	case s.orderSearches <- orderSearch{address, l}:
+		return nil
+	default:
+		return &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: time.Minute, Message: "many people are looking for their orders right now; try again in a minute"}
+	}
+}
+
+// runOrderSearches processes the queued "find my orders" requests until the server closes.
+func (s *Server) runOrderSearches() {
+	for {
+		select {
+		case <-s.ctx.Done():
+			return
+		case search := <-s.orderSearches:
+			if err := s.mailOrderLinks(search); err != nil {
+				s.log.Warn("the orders of a mail address could not be found", "err", err)
+			}
+		}
+	}
+}
+
+func (s *Server) mailOrderLinks(search orderSearch) error {
+	ctx, cancel := context.WithTimeout(s.ctx, orderSearchTimeout)
+	defer cancel()
+	events, err := s.events.List(ctx)
+	if err != nil {
+		return err
+	}
+	var links []string
+	for _, e := range events {
+		contact := s.checkout.MailHash(e.ID, search.address)
+		if contact == (holdfast.MailHash{}) {
+			continue // a zero mail hash would match all orders without an address
+		}
+		for order, err := range s.cfg.Client.OrdersOf(ctx, e.EventRef, contact, client.AllowStale()) {
+			if err != nil {
+				return err
+			}
+			if len(links) < foundLinksMax {
+				token := s.cfg.Secret.orderTokenUntil(e.ID, order.ID, order.TicketVersion, s.now().Add(foundLinkLife))
+				links = append(links, fmt.Sprintf("%s\n%s", e.Title, s.cfg.PublicURL+orderPath(e.ID, order.ID, token)))
+			}
+		}
+	}
+	if len(links) == 0 {
+		return nil
+	}
+	return s.cfg.Mail.Send(ctx, search.address, search.locale.Text("Your orders"),
+		search.locale.Text("You asked for your orders. These links work for one hour:")+"\n\n"+strings.Join(links, "\n\n")+"\n")
+}

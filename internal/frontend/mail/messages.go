@@ -1,0 +1,178 @@
+package mail
+
+import (
+	"bytes"
+	_ "embed"
+	html "html/template"
+	"net/url"
+	"strings"
+	text "text/template"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/frontend/eventinfo"
+	"github.com/holdfast-db/holdfast/internal/frontend/locale"
+	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
+)
+
+//go:embed message.txt
+var textSource string
+
+//go:embed message.html
+var htmlSource string
+
+// templates are the plain text and the HTML form of a message in one language.
+type templates struct {
+	locale *locale.Locale
+	text   *text.Template
+	html   *html.Template
+}
+
+func parseTemplates() map[*locale.Locale]templates {
+	all := map[*locale.Locale]templates{}
+	for _, l := range locale.All {
+		all[l] = templates{locale: l, text: text.Must(text.New("text").Parse(l.Template(textSource))),
+			html: html.Must(html.New("html").Parse(l.Template(htmlSource)))}
+	}
+	return all
+}
+
+// messageView is the data passed to the mail templates.
+type messageView struct {
+	Locale     *locale.Locale
+	Greeting   string
+	Paragraphs []string
+	Title      string // the event's title
+	When       string // When, Doors and Where may be empty
+	Doors      string
+	Where      string
+	Picture    string // URL of the event's picture; may be empty
+	Performers string
+	About      string // the event's description in Markdown; only receipts have it
+	AboutHTML  html.HTML
+	Contact    string // the organizer's name and mail address
+	Order      string
+	Seats      []string
+	LineItems  []lineItemView
+	Total      string
+	Refunded   string // empty means nothing was refunded
+	Link       string
+	LinkText   string
+	Footnote   string
+}
+
+type lineItemView struct{ What, Amount string }
+
+// messageTexts holds the wording of the mail for each notification reason. Reasons that are not listed send no mail.
+var messageTexts = map[holdfast.NotificationReason]struct {
+	subject, linkText string
+	paragraphs        []string
+}{
+	holdfast.NotificationPaid: {subject: locale.Message("Your tickets for {title}"), linkText: locale.Message("View my tickets"),
+		paragraphs: []string{locale.Message("Thank you for your order. Your tickets are ready.")}},
+	holdfast.NotificationRefunded: {subject: locale.Message("Your refund for {title}"), linkText: locale.Message("View my order"),
+		paragraphs: []string{locale.Message("We have refunded your payment. It can take a few days until your bank shows the refund. The refunded tickets are no longer valid.")}},
+	holdfast.NotificationUnpaid: {subject: locale.Message("Your payment for {title} failed"), linkText: locale.Message("Pay again"),
+		paragraphs: []string{locale.Message("Your bank did not complete the payment. We keep your seats for a short time. Your tickets are not valid until you have paid."), locale.Message("If you do not pay in time, your order is cancelled and you are not charged.")}},
+	holdfast.NotificationCancelled: {subject: locale.Message("Your order for {title} was cancelled"), linkText: locale.Message("View my order"),
+		paragraphs: []string{locale.Message("We did not receive your payment, so we have cancelled your order. You were not charged.")}},
+	holdfast.NotificationDisputed: {subject: locale.Message("Your tickets for {title} are on hold"), linkText: locale.Message("View my order"),
+		paragraphs: []string{locale.Message("Your bank has told us that the payment is disputed. Your tickets are not valid until this is resolved. If you did not dispute the payment, please contact your bank.")}},
+	holdfast.NotificationMoved: {subject: locale.Message("Your new seats for {title}"), linkText: locale.Message("View my tickets"),
+		paragraphs: []string{locale.Message("We have changed your seats. Please use your new tickets: those for the old seats are no longer valid.")}},
+	holdfast.NotificationEventCancelled: {subject: locale.Message("{title} is cancelled"), linkText: locale.Message("View my order"),
+		paragraphs: []string{locale.Message("We are sorry: the event does not take place. Your tickets are no longer valid.")}},
+	holdfast.NotificationPostponed: {subject: locale.Message("New date for {title}"), linkText: locale.Message("View my tickets"),
+		paragraphs: []string{locale.Message("The event has a new date. Your tickets stay valid.")}},
+	holdfast.NotificationOffered: {subject: locale.Message("Tickets for {title} are available for you"), linkText: locale.Message("Buy these seats")},
+}
+
+// compose renders the mail that notifies a buyer about an order. ok is false if this kind of notification has no mail.
+func (t templates) compose(data *messageData, reason holdfast.NotificationReason, name string) (message Message, ok bool, err error) {
+	texts, ok := messageTexts[reason]
+	if !ok {
+		return Message{}, false, nil
+	}
+	tr, link := t.locale, data.link
+	v := messageView{Locale: tr, Greeting: tr.Text("Hello,"), Title: data.Title, Order: data.Order.String(), Total: tr.Money(data.Total), Link: link, LinkText: tr.Text(texts.linkText),
+		Footnote: tr.Text("You receive this email because tickets were ordered with this address. Anyone with the link above can use the tickets, so please do not share it.")}
+	if name != "" {
+		v.Greeting = tr.Text("Hello {name},", "name", name)
+	}
+	for _, paragraph := range texts.paragraphs {
+		v.Paragraphs = append(v.Paragraphs, tr.Text(paragraph))
+	}
+	v.addDetails(data, reason)
+	for _, seat := range data.Seats {
+		label := seat.LabelIn(tr)
+		if !seat.Live && reason == holdfast.NotificationRefunded {
+			label += " (" + tr.Text("refunded") + ")"
+		}
+		v.Seats = append(v.Seats, label)
+	}
+	for _, item := range data.LineItems {
+		v.LineItems = append(v.LineItems, lineItemView{tr.Text(ordersummary.LineItemText(data.Spec, item.Kind)), tr.Money(item.Amount)})
+	}
+	if data.Refunded.AmountMinor > 0 {
+		v.Refunded = tr.Money(data.Refunded)
+	}
+	v.When, v.Doors, v.Where = eventinfo.When(data.Spec, tr), eventinfo.TimeOfDay(data.Spec.Details.Doors, data.Spec), eventinfo.Where(data.Spec)
+	d := &data.Spec.Details
+	v.Performers, v.Contact = strings.Join(d.Performers, ", "), strings.Trim(d.Contact.Name+", "+d.Contact.Mail, ", ")
+	if reason == holdfast.NotificationPaid {
+		v.About, v.AboutHTML = strings.TrimSpace(d.Description), eventinfo.HTML(d.Description)
+	}
+	site := ""
+	if u, err := url.Parse(link); err == nil && u.Host != "" {
+		site = u.Scheme + "://" + u.Host
+	}
+	if d.Picture.Width > 0 && site != "" {
+		v.Picture = site + eventinfo.PicturePath(data.Spec)
+	}
+	if message, err = t.render(v); err != nil {
+		return message, true, err
+	}
+	if reason == holdfast.NotificationPaid || reason == holdfast.NotificationPostponed {
+		// People share calendar entries, so the entry links to the event page. A link to the order would give others
+		// access to the tickets.
+		message.Calendar = eventinfo.Calendar(data.Spec, site+"/e/"+data.EventName, data.EventVersion, data.SoldAt, tr)
+	}
+	message.Subject = oneLine(tr.Text(texts.subject, "title", data.Title))
+	return message, true, nil
+}
+
+// addDetails adds to a mail the paragraphs that depend on the particular order or event, such as deadlines.
+func (v *messageView) addDetails(data *messageData, reason holdfast.NotificationReason) {
+	tr := v.Locale
+	add := func(text string) { v.Paragraphs = append(v.Paragraphs, text) }
+	date := func(ms int64) string { return eventinfo.Date(ms, data.Spec, tr) }
+	switch reason {
+	case holdfast.NotificationOffered:
+		add(tr.Text("Tickets were returned. We keep them for you until {time}.", "time", date(data.offerEnds.UnixMilli())))
+		v.Order, v.Footnote = "", tr.Text("You receive this email because this address was on the waitlist. If you do not buy, we delete it.")
+	case holdfast.NotificationPostponed:
+		p := data.Spec.Postponed
+		add(tr.Text("It takes place on {new} instead of {old}.", "new", eventinfo.When(data.Spec, tr), "old", date(p.FromMs)))
+		if p.RefundUntilMs > 0 && !data.PaidExternally {
+			add(tr.Text("If you cannot come, you can return your tickets for a full refund until {time}.", "time", date(p.RefundUntilMs)))
+		} else {
+			add(tr.Text("If you cannot come, please contact the organizer."))
+		}
+	case holdfast.NotificationEventCancelled:
+		if data.PaidExternally {
+			add(tr.Text("The organizer returns what you have paid."))
+		} else if data.RefundPending.AmountMinor+data.Refunded.AmountMinor > 0 {
+			add(tr.Text("We refund your tickets, including fees, in the way you paid. You do not need to do anything."))
+		}
+	}
+}
+
+func (t templates) render(v messageView) (message Message, err error) {
+	var plain, rich bytes.Buffer
+	if err := t.text.Execute(&plain, v); err != nil {
+		return Message{}, err
+	}
+	if err := t.html.Execute(&rich, v); err != nil {
+		return Message{}, err
+	}
+	return Message{Text: plain.String(), HTML: rich.String()}, nil
+}

@@ -1,0 +1,113 @@
+package mail
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/frontend/locale"
+	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/frontend/person"
+)
+
+// ReceiptsConfig configures Receipts. All fields but OfferLink, Locale and Logger are required.
+type ReceiptsConfig struct {
+	Orders       *ordersummary.OrderReader
+	PersonalData person.CiphertextReader
+	Vault        *person.Vault
+	Sender       Sender
+	// OrderLink returns the link to an order. The link gives access to the tickets.
+	OrderLink func(event holdfast.EventID, order holdfast.OrderID, ticketVersion uint16) string
+	// OfferLink returns the link with which a buyer on the waitlist accepts offered seats. If nil, offers are not
+	// mailed.
+	OfferLink func(event client.EventRef, offer holdfast.HoldID) string
+	Locale    *locale.Locale // language of buyers who chose none; nil means English
+	Logger    *slog.Logger   // nil means no logs
+}
+
+// Receipts mails buyers about their orders. It is safe for concurrent use.
+type Receipts struct {
+	cfg       ReceiptsConfig
+	templates map[*locale.Locale]templates
+}
+
+// NewReceipts parses the mail templates and returns a Receipts. It fails if a required field of cfg is missing.
+func NewReceipts(cfg ReceiptsConfig) (*Receipts, error) {
+	for field, missing := range map[string]bool{"orders": cfg.Orders == nil, "personal-data": cfg.PersonalData == nil, "vault": cfg.Vault == nil,
+		"sender": cfg.Sender == nil, "order-link": cfg.OrderLink == nil} {
+		if missing {
+			return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "receipts", Field: field, Message: "required"}
+		}
+	}
+	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
+	return &Receipts{cfg: cfg, templates: parseTemplates()}, nil
+}
+
+// Handle sends the mail requested by e, a task from the shard's outbox. It is a settlement.EffectHandler.
+func (r *Receipts) Handle(ctx context.Context, e client.Effect) error {
+	return r.Send(ctx, ordersummary.NotificationFor(e))
+}
+
+// Send mails a notification to an order's buyer. It does nothing if the buyer gave no address or their personal data
+// was erased.
+func (r *Receipts) Send(ctx context.Context, notification ordersummary.Notification) error {
+	data, err := r.readMessageData(ctx, notification)
+	if err != nil || data == nil {
+		return err
+	}
+	to, found, err := r.cfg.Vault.Lookup(ctx, r.cfg.PersonalData, notification.Event, notification.Order.Hold())
+	switch {
+	case err == nil && (!found || to.Mail == ""):
+		r.cfg.Logger.Debug("no receipt: the buyer gave no address, or it was erased", "order", notification.Order.String())
+		return nil
+	case errors.Is(err, holdfast.Internal):
+		r.cfg.Logger.Error("a buyer's address cannot be decrypted; no receipt was sent", "order", notification.Order.String(), "error", err)
+		return permanentError("unreadable", "the buyer's address cannot be decrypted: check the master keys of this frontend")
+	case err != nil:
+		return err
+	}
+	message, ok, err := r.templates[cmp.Or(locale.Find(to.Language), r.cfg.Locale, locale.English)].compose(data, notification.Reason, to.Name)
+	if err != nil || !ok {
+		return err
+	}
+	message.To, message.ID = to, messageID(notification)
+	if err := r.cfg.Sender.Deliver(ctx, message); err != nil {
+		return err
+	}
+	r.cfg.Logger.Debug("receipt sent", "order", notification.Order.String(), "topic", notification.Reason.String(), "message", message.ID)
+	return nil
+}
+
+// messageData is the order or waitlist offer that a message describes.
+type messageData struct {
+	ordersummary.Summary
+	link      string
+	offerEnds time.Time
+}
+
+// readMessageData reads the order or waitlist offer that a notification refers to. It returns nil if no mail should be
+// sent any more, for example because the offer has ended.
+func (r *Receipts) readMessageData(ctx context.Context, notification ordersummary.Notification) (*messageData, error) {
+	if notification.Reason == holdfast.NotificationOffered {
+		data, ends, err := r.cfg.Orders.Offer(ctx, notification.Event, notification.Order.Hold())
+		if ends.IsZero() || r.cfg.OfferLink == nil {
+			return nil, err
+		}
+		notification.Event.Name = data.EventName
+		return &messageData{data, r.cfg.OfferLink(notification.Event, notification.Order.Hold()), ends}, nil
+	}
+	data, err := r.cfg.Orders.Summary(ctx, notification.Event, notification.Order)
+	if err != nil || data.EventCancelled() && notification.Reason != holdfast.NotificationEventCancelled && notification.Reason != holdfast.NotificationRefunded {
+		return nil, err
+	}
+	return &messageData{Summary: data, link: r.cfg.OrderLink(data.Event, notification.Order, data.TicketVersion)}, nil
+}
+
+// messageID returns an id that is stable across retries of a receipt, even after an upgrade.
+func messageID(n ordersummary.Notification) string {
+	return "receipt." + n.Hash("holdfast receipt v1", 12)
+}

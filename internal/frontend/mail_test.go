@@ -1,0 +1,117 @@
+package frontend
+
+import (
+	"context"
+	"net/http/httptest"
+	"net/url"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/internal/frontend/person"
+)
+
+// mailbox receives the mails of a test.
+type mailbox struct {
+	mu   sync.Mutex
+	sent []string // each entry is the recipient followed by the mail's text
+}
+
+func (m *mailbox) Send(_ context.Context, to, _, text string) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.sent = append(m.sent, to+"\n"+text)
+	return nil
+}
+
+func (m *mailbox) all() []string {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return append([]string(nil), m.sent...)
+}
+
+// link returns the path and query of the first link in the i-th mail.
+func (m *mailbox) link(i int) string {
+	_, link, _ := strings.Cut(m.all()[i], "http://shop.test")
+	link, _, _ = strings.Cut(link, "\n")
+	return link
+}
+
+// withMail makes the frontend send mails to box.
+func withMail(box *mailbox) func(*Config) {
+	return func(c *Config) { c.PublicURL, c.Mail = "http://shop.test", box }
+}
+
+// withPersons makes the frontend store names and mail addresses.
+func withPersons(c *Config) { c.Persons = person.NewVault(person.RandomMasterKeys(), c.Client) }
+
+// The "find my orders" form mails a link to each order, and its response does not reveal whether any exist. The cluster
+// must not store the buyer's address or name in plain text.
+func TestFindOrdersByMailAddress(t *testing.T) {
+	box := &mailbox{}
+	s, money := newPaidShop(t, pricedSpec(), withMail(box), withPersons)
+	g, b := s.g, newBrowser(t)
+	h := b.hold(s, bestSeats(1))
+	c := b.checkout(s, h, checkoutRequest{Mail: "Ann@Example.org", Name: "Ann Vogel"})
+	money.pay(c.ClientSecret, "pm_card_visa")
+	k := b.confirm(s, h).wantPayment("sold")
+	ask := func(address string) string {
+		return string(newBrowser(t).form(s, "/find", "/find", url.Values{"mail": {address}}).want(200).body)
+	}
+	known, unknown := ask("ann@example.org"), ask("bob@example.org")
+	strip := func(page, address string) string {
+		_, page, _ = strings.Cut(page, "<main")
+		page, _, _ = strings.Cut(page, `name="csrf"`)
+		return strings.ReplaceAll(page, address, "")
+	}
+	if strip(known, "ann@example.org") != strip(unknown, "bob@example.org") {
+		t.Errorf("the answers differ:\n%s\n%s", strip(known, ""), strip(unknown, ""))
+	}
+	until(t, "the mail is sent", func() bool { return len(box.all()) > 0 })
+	mails := box.all()
+	if len(mails) != 1 || !strings.HasPrefix(mails[0], "ann@example.org\n") || !strings.Contains(mails[0], "http://shop.test/o/ord_") {
+		t.Fatalf("%q", mails)
+	}
+	link := box.link(0)
+	// The mailed link is valid for only an hour, so its page must not contain the order's permanent link.
+	lasting := s.cfg.Secret.orderToken(g.event.ID, mustOrder(t, k.Order), 0)
+	newBrowser(t).get(s, link).want(200).wantNoText(lasting)
+	var order orderResponse
+	newBrowser(t).api(s, "GET", "/api/v1/orders/"+k.Order+link[strings.Index(link, "?"):], nil).want(200).into(&order)
+	if !strings.HasSuffix(order.URL, link) {
+		t.Errorf("the order's address is %s, want %s", order.URL, link)
+	}
+
+	// The buyer corrects their mail address on the order's page, and can then find the order by the new address.
+	at := "/o/" + k.Order
+	mailed := s.cfg.Secret.OrderPath(g.event.ID, mustOrder(t, k.Order), 0)
+	newBrowser(t).get(s, mailed).want(200)
+	next := b.form(s, at, at+"/mail", url.Values{"mail": {"anna@example.org"}}).want(303).header.Get("Location")
+	newBrowser(t).get(s, next).want(200)
+	for _, revoked := range []string{mailed, link} {
+		newBrowser(t).get(s, revoked).want(401)
+		b.get(s, revoked).want(200) // the buyer's own browser still has access through its cookie
+	}
+	ask("anna@example.org")
+	until(t, "the mail is sent to the new address", func() bool { return len(box.all()) > 1 })
+	if mails := box.all(); !strings.HasPrefix(mails[1], "anna@example.org\n") {
+		t.Errorf("%q", mails)
+	}
+
+	link = box.link(1)
+	newBrowser(t).get(s, link).want(200)
+	g.clock.advance(foundLinkLife + time.Second)
+	newBrowser(t).get(s, link).want(401)
+	// If a temporary order link expires while its request is being served, the response must not contain the order's
+	// permanent link.
+	late := httptest.NewRequest("GET", link, nil)
+	if s.linkToken(&request{Request: late}, client.Order{Event: client.EventRef{ID: g.event.ID}, ID: mustOrder(t, k.Order), TicketVersion: 1}) !=
+		late.FormValue("t") {
+		t.Error("a link that has just expired was exchanged for another one")
+	}
+	if strings.Contains(ask("nonsense"), "Look into your mail") {
+		t.Error("an invalid address was accepted")
+	}
+}

@@ -1,0 +1,175 @@
+package orderdesk_test
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/clienttest"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/frontend/orderdesk"
+	"github.com/holdfast-db/holdfast/internal/frontend/person"
+	"github.com/holdfast-db/holdfast/internal/frontend/ticket"
+	"github.com/holdfast-db/holdfast/internal/timezone"
+)
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+// newDesk returns a desk with two orders, and a second, unrelated event. The first order used a promotion code, an
+// access code and two payment attempts.
+func newDesk(t *testing.T) (d orderdesk.Desk, orders []holdfast.OrderID, other client.Event) {
+	promo, code := command.PromoOf("SPRING"), command.AccessCodeOf("FANCLUB7")
+	spec := command.EventSpec{Name: "gala", Currency: "eur", Tiers: []command.Tier{{Name: "all", PriceMinor: 25_00}},
+		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", Promos: []command.Promo{{Code: promo, AmountMinor: 100}}},
+		Sections:     []command.Section{{Name: "Stalls", Rows: []command.Row{{Label: "A", First: 1, Seats: 10, Tier: holdfast.AnyTier}}}}}
+	cluster, ctx := clienttest.New(t, clienttest.Config{Shards: 1}), t.Context()
+	event, c := cluster.LoadEvent(spec), cluster.Client()
+	e := must(c.Event(ctx, event))
+	d = orderdesk.Desk{Event: &e, StaffClient: c, DataClient: c, Vault: person.NewVault(person.RandomMasterKeys(), c)}
+	must(0, c.PutCodes(ctx, event, command.CodeTerms{}, code))
+	meal, _ := person.NewAnswers([]person.Answer{{Question: "meal", Seat: 0, Value: "fish"}})
+	for i, p := range []person.Person{{Name: "Jürgen Großmann", Mail: "jg@exmaple.org", Answers: meal}, {Name: "Zoë O’Neill", Mail: "zoe@example.org"}} {
+		buyer := holdfast.BuyerID{byte(1 + i)}
+		h := must(c.Hold(ctx, client.HoldRequest{Event: event, Buyer: buyer, Code: code,
+			Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(i)}}}}))
+		must(0, c.PutPerson(ctx, event, h.ID, must(d.Vault.Encrypt(ctx, event.ID, h.ID, p))))
+		sale := client.SellRequest{Event: event, Hold: h.ID, SaleKind: command.SoldByPayment, Mode: holdfast.ModeTest, Account: "acct",
+			Amount: must(c.Quote(ctx, event, h.ID, promo)).Total}
+		for range 2 - i {
+			sale.Attempt++
+			sale.Payment = fmt.Sprintf("pi_%d_%d", i, sale.Attempt)
+			must(c.BeginPayment(ctx, client.PaymentRequest{Event: event, Buyer: buyer, Hold: h.ID, Attempt: sale.Attempt,
+				Amount: sale.Amount, Promo: promo, MailHash: d.Vault.MailHash(event.ID, p.Mail)}))
+			must(0, c.AttachPayment(ctx, client.AttemptRef{Event: event, Hold: h.ID, Attempt: sale.Attempt, Payment: sale.Payment}))
+		}
+		orders, promo, code = append(orders, must(c.Sell(ctx, sale)).ID), holdfast.PromoCode{}, holdfast.AccessCode{}
+	}
+	spec.Name, spec.PaymentRules.AllowInvoices = "other", true
+	return d, orders, must(c.Event(ctx, cluster.LoadEvent(spec)))
+}
+
+func finds(t *testing.T, d orderdesk.Desk, want []holdfast.OrderID, texts ...any) {
+	t.Helper()
+	for _, text := range texts {
+		var got []holdfast.OrderID
+		for o, err := range d.Find(t.Context(), fmt.Sprint(text)) {
+			got = append(got, must(o, err).ID)
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("%q finds %v, want %v", text, got, want)
+		}
+	}
+}
+
+func TestFind(t *testing.T) {
+	d, orders, other := newDesk(t)
+	o := must(d.Order(t.Context(), orders[0]))
+	code := must(ticket.NewSigner(make([]byte, 32))).Code(ticket.Ticket{Order: o.ID})
+	finds(t, d, orders[:1], "grossmann, JURGEN", "Ju\u0308rg", "@exmaple", "Stalls/A/1", "Stalls, row A, seat 1",
+		code, strings.ToLower(code), "spring", "fanclub7", "pi_0_1", " pi_0_2 ", "eff_1",
+		o.ID, o.ID.Hold(), holdfast.CommandID(o.ID), o.Buyer, o.MailHash, o.Promo, command.AccessCodeOf("FANCLUB7"),
+		"https://shop.example/o/"+o.ID.String()+".1?t=x", o.ID.String()[20:])
+	finds(t, d, orders[1:], "zoe o'neill", "Zoe@Example.org", "oe@example.or")
+	finds(t, d, orders, "", "Stalls/A")
+	finds(t, d, nil, "zoe grossmann", "Stalls/A/3", "pi_0", ",", "eff_99", holdfast.OrderID{1}, holdfast.PromoCode{})
+
+	must(d.StaffClient.ErasePersons(t.Context(), []holdfast.HoldID{o.ID.Hold()}))
+	finds(t, d, nil, "jurgen", "jg@exmaple.org")
+	// Searching in a different event must not find these orders, because that event may belong to another organization.
+	d.Event = &other
+	finds(t, d, nil, orders[1], "zoe", "eff_1")
+}
+
+func TestChangesKeepTheRest(t *testing.T) {
+	d, orders, _ := newDesk(t)
+	ctx, first := t.Context(), []holdfast.SeatIndex{0}
+	for _, err := range []error{
+		d.ChangeBuyer(ctx, orders[0], "Jürgen", "jürgen"), d.Reseat(ctx, orders[0], first, []string{"Stalls/A/2"}, false),
+		d.Reseat(ctx, orders[0], first, []string{"Roof"}, false), d.Reseat(ctx, orders[0], first, nil, false),
+	} {
+		if !errors.Is(err, holdfast.Invalid) || strings.Contains(err.Error(), "rgen") {
+			t.Errorf("bad input: %v", err)
+		}
+	}
+	// First change the address the way a buyer does on the order page.
+	must(d.Vault.ChangeMail(ctx, d.StaffClient, d.Event.EventRef, orders[0], "jg@example.com"))
+
+	// Changing the buyer's details can add an encryption key, and an order can have only a few. Repeating the same
+	// change must not use them up.
+	for range 10 {
+		must(0, d.ChangeBuyer(ctx, orders[0], "", "jg@example.org"))
+	}
+	must(0, d.Reseat(ctx, orders[0], first, []string{"Stalls/A/5"}, false))
+	o := must(d.Order(ctx, orders[0]))
+	if got := fmt.Sprint(o.Person.Name, o.Seats, o.Person.Answers.List(o.Seats)); got != "Jürgen Großmann[4] [{meal 4 fish}]" {
+		t.Error(got)
+	}
+	if o.TicketVersion != 1 {
+		t.Errorf("the ticketVersion is %d after one change of the address", o.TicketVersion)
+	}
+	finds(t, d, orders[:1], d.Vault.MailHash(d.Event.ID, "jg@example.org"))
+}
+
+func TestOnlyANewAddressRevokesTickets(t *testing.T) {
+	d, _, withCheckout := newDesk(t)
+	ctx, c, spec := t.Context(), d.StaffClient, withCheckout.Spec
+	spec.Name, spec.PaymentRules = "counter", command.PaymentRules{}
+	counter := must(c.ApplyEvent(ctx, spec)).EventRef
+	must(0, c.OpenSale(ctx, counter))
+	closed := must(client.New([]string{"127.0.0.1:1"}, client.WithTimeout(time.Millisecond)))
+	defer closed.Close()
+	for _, e := range []client.Event{withCheckout, must(c.Event(ctx, counter))} {
+		d.Event = &e
+		h := must(c.Hold(ctx, client.HoldRequest{Event: e.EventRef, Buyer: holdfast.BuyerID{1},
+			Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{0}}}}))
+		buyer := person.Person{Mail: "a@example.org", Language: "de"}
+		must(0, c.PutPerson(ctx, e.EventRef, h.ID, must(d.Vault.Encrypt(ctx, e.ID, h.ID, buyer))))
+		// Simulate an order whose email hash was computed with a master key that has since been removed.
+		id := must(c.Sell(ctx, client.SellRequest{Event: e.EventRef, Hold: h.ID, SaleKind: command.SoldByInvoice,
+			Amount: h.Amount, MailHash: holdfast.MailHash{1}})).ID
+		send := func(name, mail string, ticketVersion uint16) {
+			t.Helper()
+			must(0, d.ChangeBuyer(ctx, id, name, mail))
+			if o := must(d.Order(ctx, id)); o.TicketVersion != ticketVersion || o.Person.Language != "de" {
+				t.Errorf("%s, %s: ticketVersion %d, want %d; language %s", e.Name, mail, o.TicketVersion, ticketVersion, o.Person.Language)
+			}
+		}
+		send("", "a@example.org", 0)
+		send("Ann", "A@example.org", 0)
+		broken := d
+		broken.StaffClient = closed
+		if broken.ChangeBuyer(ctx, id, "", "b@example.org") == nil {
+			t.Fatal("the mail was sent without a cluster")
+		}
+		send("", "b@example.org", 1)
+		send("", "b@example.org", 1)
+	}
+}
+
+func TestNewDate(t *testing.T) {
+	spec := command.EventSpec{TimeZone: command.TimeZone{Name: "Europe/Berlin"}}
+	spec.Details.Doors = must(timezone.Parse("2027-01-08 18:30", "Europe/Berlin"))
+	spec.Details.Starts = must(timezone.Parse("2027-01-08 20:00", "Europe/Berlin"))
+	now, summer := time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC), "2027-07-02T19:00"
+	to := must(orderdesk.NewDate{Starts: summer, RefundUntil: orderdesk.NoReturns}.Parse(&spec, now))
+	if to.Doors.Local != "2027-07-02 17:30" || to.Ends.IsSet() || to.RefundUntil.IsSet() {
+		t.Errorf("%+v", to)
+	}
+	for field, date := range map[string]orderdesk.NewDate{"starts": {Starts: "2026-07-02 19:00"},
+		"doors": {Starts: summer, Doors: "18:00"}, "refund-until": {Starts: summer, RefundUntil: "2027-07-03 10:00"}} {
+		var e *holdfast.Error
+		if _, err := date.Parse(&spec, now); !errors.As(err, &e) || e.Field != field {
+			t.Errorf("%s: %v", field, err)
+		}
+	}
+}

@@ -1,0 +1,227 @@
+package orderdesk
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"iter"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+
+	"golang.org/x/text/unicode/norm"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/frontend/report"
+	"github.com/holdfast-db/holdfast/internal/frontend/sheet"
+	"github.com/holdfast-db/holdfast/internal/frontend/ticket"
+)
+
+// queryBytesMax limits the search text. It is large enough for a pasted order link.
+const queryBytesMax = 512
+
+// Find returns the orders that match a search text, oldest first. An empty text matches all orders. The text can be:
+//
+//   - parts of the buyer's name and address, in any order, with or without accents; this needs a Vault;
+//   - a seat, as Stalls/C/12 or as tickets print it, or a row, as Stalls/C;
+//   - a ticket code, an access code or a promotion code;
+//   - the reference of a payment attempt, an invoice or a manual refund;
+//   - an id with the prefix ord, hold, cmd, buyer, contact, promo, code or eff, the link to an order, or at least
+//     six digits of its id.
+//
+// Unless the text names one order or is a buyer's complete address, Find reads all orders of the event, because names
+// are encrypted and have no index. An error ends the sequence.
+func (d Desk) Find(ctx context.Context, text string) iter.Seq2[report.Order, error] {
+	text = strings.TrimSpace(text)
+	return func(yield func(report.Order, error) bool) {
+		if id, ok := namedOrder(text); ok {
+			if o, err := d.Order(ctx, id); !errors.Is(err, holdfast.NotFound) {
+				yield(o, err)
+			}
+			return
+		}
+		if d.findByAddress(ctx, text, yield) {
+			return
+		}
+		q, err := d.parseQuery(ctx, text)
+		if err != nil {
+			yield(report.Order{}, err)
+			return
+		}
+		for o, err := range report.Orders(ctx, d.DataClient, d.Vault, d.Event.EventRef) {
+			if (err != nil || text == "" || q.matches(&o)) && !yield(o, err) {
+				return
+			}
+		}
+	}
+}
+
+// findByAddress is the fast path of Find for a complete email address: the shard looks up the orders by the address's
+// hash. It passes them to yield, and reports whether it called yield at all. It does nothing for events without online
+// payment, because their orders may lack that hash.
+func (d Desk) findByAddress(ctx context.Context, text string, yield func(report.Order, error) bool) (found bool) {
+	if d.Vault == nil || !d.Event.Spec.PaymentRules.Enabled() {
+		return false
+	}
+	contact := d.Vault.MailHash(d.Event.ID, text)
+	if contact == (holdfast.MailHash{}) {
+		return false
+	}
+	for order, err := range d.DataClient.OrdersOf(ctx, d.Event.EventRef, contact) {
+		o, hasPerson := report.Order{Order: order}, false
+		if err == nil {
+			o.Person, hasPerson, err = d.Vault.Lookup(ctx, d.DataClient, d.Event.EventRef, o.ID.Hold())
+		}
+		if err == nil && !hasPerson { // skip orders whose personal data was erased
+			continue
+		}
+		if found = true; !yield(o, err) || err != nil {
+			break
+		}
+	}
+	return found
+}
+
+var (
+	// An order, its hold and the command that created the hold share the same hex id; only the prefix differs.
+	orderIDPattern        = regexp.MustCompile(`(?i)\b(?:ord|hold|cmd)_([0-9a-f]{32})\b`)
+	partialOrderIDPattern = regexp.MustCompile(`^(ord_)?[0-9a-f]{6,32}$`)
+	seatLabelToPath       = strings.NewReplacer(", row ", "/", ", seat ", "/")
+)
+
+// namedOrder returns the order that text identifies directly, by a full id or a ticket code.
+func namedOrder(text string) (id holdfast.OrderID, ok bool) {
+	if match := orderIDPattern.FindStringSubmatch(text); match != nil {
+		_, err := hex.Decode(id[:], []byte(match[1]))
+		return id, err == nil
+	}
+	id, err := ticket.OrderOf(text)
+	return id, err == nil
+}
+
+// A query holds each possible interpretation of a search text. Fields that do not apply are zero.
+type query struct {
+	text           string
+	words          []string // without case and accents; see foldForSearch
+	partialOrderID string
+	seats          []holdfast.SeatIndex
+	buyer          holdfast.BuyerID
+	mailHash       holdfast.MailHash
+	promo          holdfast.PromoCode
+	orders         map[holdfast.OrderID]bool // orders that match by access code, payment attempt or outbox task
+}
+
+func (d Desk) parseQuery(ctx context.Context, text string) (q query, err error) {
+	switch {
+	case text == "":
+		return q, nil
+	case len(text) > queryBytesMax:
+		return q, invalid("query", "%d bytes, at most %d", len(text), queryBytesMax)
+	}
+	q = query{text: text, words: strings.Fields(foldForSearch(text)), orders: map[holdfast.OrderID]bool{}}
+	if lower := strings.ToLower(text); partialOrderIDPattern.MatchString(lower) {
+		q.partialOrderID = lower
+	}
+	q.seats, _ = d.Event.Layout.FindSeats(seatLabelToPath.Replace(text))
+	q.buyer, _ = holdfast.ParseBuyerID(text)
+	q.mailHash, _ = holdfast.ParseMailHash(text)
+	if q.promo, err = holdfast.ParsePromoCode(text); err != nil {
+		q.promo = command.PromoOf(text)
+	}
+	code, err := holdfast.ParseAccessCode(text)
+	if err != nil {
+		code = command.AccessCodeOf(text)
+	}
+	for o, err := range d.DataClient.OrdersWithCode(ctx, d.Event.EventRef, code) {
+		if err != nil {
+			return q, err
+		}
+		q.orders[o.ID] = true
+	}
+	// Ignore a permission error: if the user's role may not read payments, the search continues without this lookup.
+	if err := d.findByPaymentOrEffect(ctx, &q); !errors.Is(err, holdfast.Denied) {
+		return q, err
+	}
+	return q, nil
+}
+
+// findByPaymentOrEffect adds an order to q.orders if the search text is the id of one of its payments (such as
+// pi_3Mt1abc), or of one of its effects (background tasks), for example a pending refund (such as eff_1).
+func (d Desk) findByPaymentOrEffect(ctx context.Context, q *query) error {
+	if id, err := holdfast.ParseEffectID(q.text); err == nil {
+		for e, err := range d.DataClient.Effects(ctx, d.Event.Shard) {
+			if err != nil || e.ID == id {
+				q.orders[e.Hold.Order()] = err == nil
+				return err
+			}
+		}
+	}
+	if !strings.HasPrefix(q.text, "pi_") {
+		return nil
+	}
+	all, err := d.DataClient.Payments(ctx, d.Event.EventRef)
+	for _, p := range all.Payments {
+		if p.Ref == q.text {
+			q.orders[p.Hold.Order()] = true
+		}
+	}
+	return err
+}
+
+func (q *query) matches(o *report.Order) bool {
+	switch {
+	case q.orders[o.ID], o.Payment == q.text, equalNonZero(q.buyer, o.Buyer), equalNonZero(q.mailHash, o.MailHash), equalNonZero(q.promo, o.Promo),
+		q.partialOrderID != "" && strings.Contains(o.ID.String(), q.partialOrderID),
+		slices.ContainsFunc(o.Seats, func(s holdfast.SeatIndex) bool { return slices.Contains(q.seats, s) }),
+		slices.ContainsFunc(o.ManualRefunds, func(r client.ManualRefund) bool { return r.Reference == q.text }):
+		return true
+	}
+	buyer := foldForSearch(o.Person.Name + " " + o.Person.Mail)
+	return len(q.words) > 0 && !slices.ContainsFunc(q.words,
+		func(word string) bool { return !strings.Contains(buyer, word) })
+}
+
+// equalNonZero reports whether two ids are equal and not zero.
+func equalNonZero[T ~[16]byte](a, b T) bool { return a == b && a != T{} }
+
+// plainLetters replaces with ASCII those letters that Unicode normalization cannot simplify. It also turns commas into
+// spaces, so that "Doe, Jo" matches "Jo Doe".
+var plainLetters = strings.NewReplacer("ß", "ss", "ø", "o", "ł", "l", "ı", "i", "đ", "d", "æ", "ae", "’", "'", ",", " ")
+
+// foldForSearch lowercases text and strips accents, so that a search for "jurgen" finds "Jürgen".
+func foldForSearch(text string) string {
+	return plainLetters.Replace(strings.Map(func(r rune) rune {
+		if unicode.Is(unicode.Mn, r) {
+			return -1
+		}
+		return unicode.ToLower(r)
+	}, norm.NFKD.String(text)))
+}
+
+// States lists the state names that InState accepts.
+var States = []string{"capturing", "paid", "unpaid", "refunded", "cancelled", "disputed", "refund_pending",
+	"refund_failed"}
+
+// InState filters orders by state. An empty state matches all orders.
+func InState(orders iter.Seq2[report.Order, error], state string) iter.Seq2[report.Order, error] {
+	return func(yield func(report.Order, error) bool) {
+		for o, err := range orders {
+			if (err != nil || state == "" || state == o.State.String() || state == o.DisplayState()) && !yield(o, err) {
+				return
+			}
+		}
+	}
+}
+
+// Table returns the orders that match a search text and a state, as a spreadsheet. If text and state are both empty,
+// the table has one row for each ticket. Otherwise it has one row for each order, so that it can show refunded orders
+// that have no tickets left.
+func (d Desk) Table(ctx context.Context, text, state string) sheet.Table {
+	if text == "" && state == "" {
+		return report.TicketTable(d.Event, d.Find(ctx, ""))
+	}
+	return report.OrderTable(d.Event, InState(d.Find(ctx, text), state))
+}

@@ -1,0 +1,222 @@
+// Package ordersummary builds a human-readable summary of an order: the names of its seats, its line items and amounts.
+// Emails, webhooks and tickets use it. A summary contains no personal data.
+package ordersummary
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/hex"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/frontend/locale"
+)
+
+// Summary is the current state of an order.
+type Summary struct {
+	Event     holdfast.EventID
+	EventName string // the event's short name, as used in URLs
+	Title     string // display title
+	// Spec holds the event's settings and must not be modified. EventVersion increases when they change.
+	Spec           *command.EventSpec
+	EventVersion   uint32
+	Order          holdfast.OrderID
+	TicketVersion  uint16 // incremented each time the tickets are reissued
+	State          holdfast.OrderState
+	Disputed       bool
+	PaidExternally bool // paid outside the payment provider, for example by invoice
+	SoldAt         time.Time
+	Seats          []Seat
+	LineItems      []LineItem
+	Total          holdfast.Money
+	// The amounts charged, being refunded, and already refunded.
+	Captured, RefundPending, Refunded holdfast.Money
+	LogIndex                          uint64 // shard log index at which the order was read
+}
+
+// Seat is one seat of an order.
+type Seat struct {
+	Unit  holdfast.SeatIndex
+	Label string // such as "Stalls, row C, seat 12", with the price type in parentheses if the event has any
+	Live  bool   // false once the seat has been refunded
+	Extra bool   // an add-on, such as parking, rather than a ticket
+
+	// Section, Row, Number and Suffix are the parts of a numbered seat's Label. They are kept separately so that
+	// LabelIn can translate the label. Suffix contains the price type, such as "child".
+	Section, Row, Number, Suffix string
+}
+
+// LabelIn returns the seat's label in the language l.
+func (s Seat) LabelIn(l *locale.Locale) string {
+	if s.Row == "" {
+		return s.Label
+	}
+	return l.Text("{section}, row {row}, seat {seat}", "section", s.Section, "row", s.Row, "seat", s.Number) + s.Suffix
+}
+
+// LineItem is one part of an order's total, such as the tickets, a discount, a fee or tax.
+type LineItem struct {
+	Kind   holdfast.LineItemKind
+	Amount holdfast.Money
+}
+
+// LineItemTexts names the kinds of line items on pages and in emails.
+var LineItemTexts = map[holdfast.LineItemKind]string{
+	holdfast.LineItemSeats: locale.Message("Tickets"), holdfast.LineItemDiscount: locale.Message("Discount"), holdfast.LineItemFee: locale.Message("Fees"), holdfast.LineItemTax: locale.Message("Tax"),
+	holdfast.LineItemTaxIncluded: locale.Message("Tax, included"),
+}
+
+// TicketsValid reports whether the order's tickets are valid: it is paid and the payment is not disputed. Free and
+// invoiced orders count as paid. The ticket of a refunded seat is never valid.
+func (s Summary) TicketsValid() bool {
+	return s.State == holdfast.OrderPaid && !s.Disputed && !s.EventCancelled()
+}
+
+// EventCancelled reports whether the event was called off. The order may still be waiting for its refund.
+func (s Summary) EventCancelled() bool {
+	return s.Spec != nil && s.Spec.Stage == command.StageCancelled
+}
+
+// OrderReader reads orders. It caches the events' seat names, so that reading an order is one small request. It is safe
+// for concurrent use.
+type OrderReader struct {
+	client *client.Client
+
+	mu     sync.Mutex
+	events map[client.EventRef]cachedEvent
+}
+
+type cachedEvent struct {
+	event  client.Event
+	readAt time.Time
+}
+
+const (
+	eventsMax     = 64          // cache size; the oldest entry is evicted first
+	eventCacheTTL = time.Minute // how long a cached event is used
+)
+
+// NewOrderReader returns a reader with an empty cache.
+func NewOrderReader(c *client.Client) *OrderReader {
+	return &OrderReader{client: c, events: map[client.EventRef]cachedEvent{}}
+}
+
+// Summary reads an order and its event, and returns the order's summary.
+func (reader *OrderReader) Summary(ctx context.Context, ref client.EventRef, id holdfast.OrderID) (Summary, error) {
+	order, err := reader.client.GetOrder(ctx, ref, id)
+	if err != nil {
+		return Summary{}, err
+	}
+	event, err := reader.event(ctx, ref, false)
+	if err == nil && event.Version < order.EventVersion {
+		event, err = reader.event(ctx, ref, true) // bypass the cache: its version of the event is out of date
+	}
+	if err != nil {
+		return Summary{}, err
+	}
+	s := New(order, event.Spec, event.Layout)
+	s.EventVersion = event.Version
+	return s, nil
+}
+
+// Offer returns the summary of a hold that is offered to a buyer on the waitlist, and the time at which the offer
+// expires. That time is zero if the offer has ended or its buyer has begun to pay.
+func (reader *OrderReader) Offer(ctx context.Context, ref client.EventRef, id holdfast.HoldID) (s Summary, ends time.Time, err error) {
+	hold, err := reader.client.GetHold(ctx, ref, id)
+	if errors.Is(err, holdfast.NotFound) || errors.Is(err, holdfast.HoldExpired) || errors.Is(err, holdfast.HoldReleased) {
+		return s, ends, nil
+	}
+	if err != nil || hold.State != holdfast.HoldHeld {
+		return s, ends, err
+	}
+	quote, err := reader.client.Quote(ctx, ref, id, holdfast.PromoCode{})
+	if err != nil || quote.Refused > holdfast.OK && quote.Refused != holdfast.AmountTooSmall {
+		return s, ends, err
+	}
+	event, err := reader.event(ctx, ref, true)
+	if err != nil {
+		return s, ends, err
+	}
+	order := client.Order{ID: id.Order(), Event: ref, Seats: hold.Seats, Prices: hold.Prices, Amount: quote.Total, LineItems: quote.LineItems}
+	return New(order, event.Spec, event.Layout), time.Now().Add(hold.Remaining), nil
+}
+
+func (reader *OrderReader) event(ctx context.Context, ref client.EventRef, bypassCache bool) (client.Event, error) {
+	now := time.Now()
+	reader.mu.Lock()
+	cached, ok := reader.events[ref]
+	reader.mu.Unlock()
+	if ok && !bypassCache && now.Sub(cached.readAt) < eventCacheTTL {
+		return cached.event, nil
+	}
+	event, err := reader.client.Event(ctx, ref)
+	if err != nil {
+		return client.Event{}, err
+	}
+	reader.mu.Lock()
+	defer reader.mu.Unlock()
+	if _, ok := reader.events[ref]; !ok && len(reader.events) >= eventsMax {
+		byAge := func(x, y client.EventRef) int { return reader.events[x].readAt.Compare(reader.events[y].readAt) }
+		delete(reader.events, slices.MinFunc(slices.Collect(maps.Keys(reader.events)), byAge))
+	}
+	reader.events[ref] = cachedEvent{event, now}
+	return event, nil
+}
+
+// New builds the summary of an order.
+func New(o client.Order, spec command.EventSpec, layout *command.Layout) Summary {
+	money := func(minor int64) holdfast.Money {
+		return holdfast.Money{AmountMinor: minor, Currency: o.Amount.Currency}
+	}
+	s := Summary{Event: o.Event.ID, EventName: spec.Name, Title: cmp.Or(spec.Title, spec.Name), Spec: &spec,
+		Order: o.ID, TicketVersion: o.TicketVersion, State: o.State, Disputed: o.Disputed, SoldAt: o.SoldAt,
+		Total: o.Amount, Captured: money(o.CapturedMinor), RefundPending: money(o.OwedMinor), Refunded: money(o.RefundedMinor), LogIndex: o.LogPosition.Index}
+	s.PaidExternally = o.Amount.AmountMinor > 0 && (o.SaleKind == command.SoldByInvoice || !spec.PaymentRules.Enabled())
+	for i, unit := range o.Seats {
+		seat := Seat{Unit: unit, Extra: layout.IsExtra(unit), Live: !slices.Contains(o.Refunded, unit)}
+		if i < len(o.Prices) && !seat.Extra && layout.PriceType(o.Prices[i].Type) != "" {
+			seat.Suffix = " (" + layout.PriceType(o.Prices[i].Type) + ")"
+		}
+		if name, _ := layout.SeatName(unit); name.Number != "" {
+			seat.Section, seat.Row, seat.Number = name.Section, name.Row, name.Number
+		}
+		seat.Label = layout.Label(unit) + seat.Suffix
+		s.Seats = append(s.Seats, seat)
+	}
+	for _, item := range o.LineItems {
+		s.LineItems = append(s.LineItems, LineItem{Kind: item.Kind, Amount: money(item.AmountMinor)})
+	}
+	return s
+}
+
+// Notification identifies an order and the reason why its buyer or organizer is notified.
+type Notification struct {
+	Effect holdfast.EffectID
+	Event  client.EventRef // Event.ID and Event.Shard must be set
+	Order  holdfast.OrderID
+	Reason holdfast.NotificationReason
+}
+
+// NotificationFor returns the notification that an effect (a task in the shard's outbox) asks for. The effect must be
+// of kind EffectReceipt or EffectNotify.
+func NotificationFor(e client.Effect) Notification {
+	return Notification{Effect: e.ID, Event: e.Event, Order: e.Hold.Order(), Reason: e.Reason}
+}
+
+// Hash returns an id for the notification: a hash truncated to size bytes, in hex. It is the same for every delivery
+// attempt, but differs between orders and between clusters. Do not change the computation: receivers use the id to
+// detect duplicates, even after an upgrade.
+func (n Notification) Hash(purpose string, size int) string {
+	b := binary.LittleEndian.AppendUint64([]byte(purpose), uint64(n.Effect))
+	b = append(append(b, n.Order[:]...), byte(n.Reason))
+	sum := sha256.Sum256(b)
+	return hex.EncodeToString(sum[:size])
+}

@@ -1,0 +1,186 @@
+package page
+
+import (
+	"html/template"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/frontend/locale"
+)
+
+// Frame holds the layout data that all pages have in common.
+type Frame struct {
+	// Locale is the language of the page; nil means the configured default. The page's texts are already translated.
+	Locale *locale.Locale
+	// Languages links to this page in each language. If it is empty, no language switcher is shown.
+	Languages []LanguageLink
+	// Nonce is the nonce of this response's Content-Security-Policy. Every script element carries it.
+	Nonce string
+	// CSRF is the token against cross-site request forgery. Forms send it in the field csrf, scripts in the header
+	// X-CSRF-Token.
+	CSRF string
+	// Notice is a message about the result of the buyer's last request. Screen readers announce it.
+	Notice *Notice
+	// Back is a link to the external shop that sent the buyer here. It may be nil.
+	Back *Link
+	// Refresh is the number of seconds after which the page reloads in browsers without JavaScript; 0 means never.
+	Refresh int
+}
+
+// LanguageLink is the address of a page in one language.
+type LanguageLink struct {
+	Locale *locale.Locale
+	URL    string
+}
+
+// Link is a hyperlink. html/template filters out URLs with a scheme other than http, https or mailto.
+type Link struct{ Text, URL string }
+
+// NoticeKind selects how a notice looks: its label, symbol and colour.
+type NoticeKind uint8
+
+// The kinds of notice, each with its own styling.
+const (
+	NoticeInfo    NoticeKind = 0
+	NoticeSuccess NoticeKind = 1
+	NoticeRefusal NoticeKind = 2 // the cluster refused the request; the text says why
+	NoticeFailure NoticeKind = 3 // the request failed without a result, for example in a cluster outage
+)
+
+// Notice is a message that tells the buyer the result of a request, including whether seats are held or money was
+// charged.
+type Notice struct {
+	Kind NoticeKind
+	Text string
+	Link *Link // next step; may be nil
+}
+
+// EventHead holds the basic facts about an event that page headers and tickets show.
+type EventHead struct {
+	// Name is the event's name in URLs: /e/NAME.
+	Name  string
+	Title string
+	// When is the formatted start time at the venue, such as "Friday, 12 March 2027, 19:30". Doors is the time at which
+	// the doors open. Where is the venue's name and address. Each may be empty.
+	When, Doors, Where string
+	Picture            *Picture       // may be nil
+	Zone               *time.Location // the venue's time zone; nil means UTC
+	Cancelled          bool
+	PostponedFrom      string // the original start, formatted like When; empty unless postponed
+
+	// About renders the event's description. It is nil if the event has none. It is a function so that pages that do
+	// not show the description skip the work.
+	About func() template.HTML
+
+	// Optional details that are printed on tickets.
+	Performers               []string
+	ContactName, ContactMail string
+}
+
+// Picture is an image supplied by the organizer. Its dimensions let the browser reserve space before it loads.
+type Picture struct {
+	URL           string
+	Width, Height int
+}
+
+// Sale is the state of an event's sale when the page was rendered.
+type Sale struct {
+	State holdfast.SaleState
+	// Cancelled is true if the sale is closed because the event was called off.
+	Cancelled bool
+	// Presale is true if the current phase is only for people with an access code or an invitation.
+	Presale bool
+	// OpensInMs is the time until the sale opens; 0 means it is open, or no time is set.
+	OpensInMs int64
+	OpensMs   int64 // opening time in Unix milliseconds; 0 if not set
+	// Leaderless is true while the event's shard has no leader. No seats can be held or sold until one is elected.
+	Leaderless bool
+	// Free, Held, Paying and Total are numbers of seats. Total includes seats that are sold or blocked.
+	Free, Held, Paying, Total int
+}
+
+// Reserved counts the seats in holds and open payments. They may become available again.
+func (s Sale) Reserved() int { return s.Held + s.Paying }
+
+// SoldOut reports that no seat is available and none can become available without a refund.
+func (s Sale) SoldOut() bool { return s.Total > 0 && s.Free+s.Held+s.Paying == 0 }
+
+// Tier is a price category. Price is the total for buying a single ticket, including fees and tax.
+type Tier struct {
+	Index       holdfast.TierIndex
+	Name        string
+	Price       holdfast.Money
+	Others      []PriceType // prices other than the standard one, such as for children
+	Free, Total int
+	// Step names the temporary price that currently applies, such as "Early bird", or is empty. StepUntilMs is its end
+	// in Unix milliseconds, or 0 if it has no end time.
+	Step        string
+	StepUntilMs int64
+	Zone        *time.Location // the venue's time zone; nil means UTC
+}
+
+// PriceType is a price for a group of buyers, such as children. Price is the total for buying a single ticket,
+// including fees and tax.
+type PriceType struct {
+	Index holdfast.PriceTypeIndex
+	Name  string
+	Price holdfast.Money
+}
+
+// Seat is one seat of a hold or an order. Row and Number are empty for general admission.
+type Seat struct {
+	Index                holdfast.SeatIndex
+	Section, Row, Number string
+	Tier                 string
+	Extra                bool           // true for an extra such as parking; Section then holds its name
+	PriceType            string         // empty means the event has no price types
+	Price                holdfast.Money // without fees and tax
+	// Choices lists the price types, such as adult or child, that the buyer can pick for this seat at checkout.
+	Choices []PriceType
+}
+
+// Hold is the buyer's open hold.
+type Hold struct {
+	ID    string // the hold's id in the HTTP API
+	State holdfast.HoldState
+	Seats []Seat
+	Total holdfast.Money
+	// RemainingMs is the time until the hold expires, by the shard's clock.
+	RemainingMs int64
+}
+
+// LineItem is one line of an order or a quote.
+type LineItem struct {
+	Text   string
+	Count  int // 0 for items without a quantity, such as fees
+	Amount holdfast.Money
+}
+
+// Extra is an add-on, such as parking, that buyers can order with their tickets.
+type Extra struct {
+	Field, Name string         // Field is the name of the form field for the quantity
+	Price       holdfast.Money // unit price including fees and tax
+	Count, Max  int            // current and maximum quantity in the hold
+}
+
+// QuestionGroup has the organizer's questions for one ticket, or for the whole order.
+type QuestionGroup struct {
+	Ticket    int // 1-based ticket number; 0 for the whole order
+	Seat      Seat
+	Questions []Question
+}
+
+// Question is a checkout form field: a checkbox if Consent is set, a drop-down if it has Choices, otherwise a text
+// input.
+type Question struct {
+	Field, Label, URL string
+	Choices           []string
+	Consent, Required bool
+	Value, Error      string
+}
+
+// SharedCSRF is the placeholder CSRF token in pages that are cached for all visitors. It never passes the CSRF check.
+const SharedCSRF = "shared"
+
+// IsShared reports whether the page is cached and served to all visitors, rather than rendered for one.
+func (f *Frame) IsShared() bool { return f.CSRF == SharedCSRF }

@@ -1,0 +1,143 @@
+package page
+
+import (
+	"bytes"
+	"cmp"
+	"embed"
+	"fmt"
+	"html/template"
+	"io"
+
+	"github.com/holdfast-db/holdfast/internal/frontend/locale"
+)
+
+//go:embed templates
+var templateFiles embed.FS
+
+// Config sets the design and the default language of the shop's pages.
+type Config struct {
+	// Theme is the organizer's design; the zero value is the default design.
+	Theme Theme
+	// Locale is the default language for views that do not set one. nil means English.
+	Locale *locale.Locale
+}
+
+// Pages renders the pages of the shop. Its methods may be called concurrently.
+type Pages struct {
+	theme  Theme
+	locale *locale.Locale
+	assets map[*locale.Locale]*assets
+	pages  map[*locale.Locale]map[string]*template.Template
+}
+
+// pageNames lists the pages. Each has a template of the same name.
+var pageNames = []string{"list", "event", "queue", "seats", "checkout", "order", "waitlist", "find", "draw", "confirm", "error"}
+
+// New parses the templates. If the theme is invalid, the error names the field.
+func New(c Config) (*Pages, error) {
+	theme := c.Theme.withDefaults()
+	if err := theme.check(); err != nil {
+		return nil, err
+	}
+	p := &Pages{theme: theme, locale: cmp.Or(c.Locale, locale.English), assets: map[*locale.Locale]*assets{}, pages: map[*locale.Locale]map[string]*template.Template{}}
+	served := map[string]asset{}
+	for _, l := range locale.All {
+		a, err := newAssets(theme.css(), l, served)
+		if err != nil {
+			return nil, err
+		}
+		p.assets[l] = a
+		if p.pages[l], err = parseTemplates(l, a); err != nil {
+			return nil, err
+		}
+	}
+	return p, nil
+}
+
+// parseTemplates translates and parses the templates of all pages.
+func parseTemplates(l *locale.Locale, a *assets) (map[string]*template.Template, error) {
+	parse := func(t *template.Template, name string) (*template.Template, error) {
+		source, err := templateFiles.ReadFile("templates/" + name + ".html")
+		if err != nil {
+			return nil, err
+		}
+		return t.Parse(l.Template(string(source)))
+	}
+	shared, err := parse(template.New("").Funcs(funcs(l, a)), "frame")
+	if err == nil {
+		shared, err = parse(shared, "parts")
+	}
+	if err != nil {
+		return nil, err
+	}
+	pages := map[string]*template.Template{}
+	for _, name := range pageNames {
+		own, err := shared.Clone()
+		if err == nil {
+			own, err = parse(own, name)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%s in %s: %w", name, l.Name, err)
+		}
+		pages[name] = own
+	}
+	return pages, nil
+}
+
+// List renders the page that lists all events.
+func (p *Pages) List(w io.Writer, v ListView) error { return p.write(w, "list", &v.Frame, v) }
+
+// Event renders an event's page.
+func (p *Pages) Event(w io.Writer, v EventView) error { return p.write(w, "event", &v.Frame, v) }
+
+// WaitingRoom renders the waiting room page.
+func (p *Pages) WaitingRoom(w io.Writer, v WaitingRoomView) error {
+	return p.write(w, "queue", &v.Frame, v)
+}
+
+// Seats renders the seat selection page.
+func (p *Pages) Seats(w io.Writer, v SeatsView) error { return p.write(w, "seats", &v.Frame, v) }
+
+// Checkout renders the checkout page.
+func (p *Pages) Checkout(w io.Writer, v CheckoutView) error {
+	return p.write(w, "checkout", &v.Frame, v)
+}
+
+// Order renders the page of an order with its tickets.
+func (p *Pages) Order(w io.Writer, v OrderView) error { return p.write(w, "order", &v.Frame, v) }
+
+// Waitlist renders the page on which visitors join the waitlist for returned tickets.
+func (p *Pages) Waitlist(w io.Writer, v WaitlistView) error {
+	return p.write(w, "waitlist", &v.Frame, v)
+}
+
+// Find renders the page on which buyers look up their orders by email address.
+func (p *Pages) Find(w io.Writer, v FindView) error { return p.write(w, "find", &v.Frame, v) }
+
+// Draw renders the page on which visitors can verify the waiting room's lottery.
+func (p *Pages) Draw(w io.Writer, v DrawView) error { return p.write(w, "draw", &v.Frame, v) }
+
+// Confirm renders a page that asks the visitor to confirm an action.
+func (p *Pages) Confirm(w io.Writer, v ConfirmView) error { return p.write(w, "confirm", &v.Frame, v) }
+
+// Error renders the page for a failed request.
+func (p *Pages) Error(w io.Writer, v ErrorView) error { return p.write(w, "error", &v.Frame, v) }
+
+// content is the data passed to the "frame" layout template. V is the page's own data, such as an EventView.
+type content struct {
+	*Frame
+	Page  string
+	Theme Theme
+	V     any
+}
+
+// write renders into memory first, so that a template error does not send half a page with status 200.
+func (p *Pages) write(w io.Writer, name string, f *Frame, v any) error {
+	f.Locale = cmp.Or(f.Locale, p.locale)
+	var b bytes.Buffer
+	if err := p.pages[f.Locale][name].ExecuteTemplate(&b, "frame", content{Frame: f, Page: name, Theme: p.theme, V: v}); err != nil {
+		return fmt.Errorf("page %s: %w", name, err)
+	}
+	_, err := w.Write(b.Bytes())
+	return err
+}

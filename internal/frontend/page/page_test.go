@@ -1,0 +1,314 @@
+package page
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"io/fs"
+	"iter"
+	"net/http"
+	"net/http/httptest"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/frontend/locale"
+)
+
+func newPages(t testing.TB, c Config) *Pages {
+	t.Helper()
+	p, err := New(c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p
+}
+
+func rendered[V any](t *testing.T, write func(io.Writer, V) error, view V) string {
+	t.Helper()
+	var b strings.Builder
+	if err := write(&b, view); err != nil {
+		t.Error(err)
+	}
+	return b.String()
+}
+
+// evil is an XSS payload that tries to escape from text, attribute and URL contexts.
+const evil = `"><script>alert(1)</script><img src=x onerror=alert(1)>'`
+
+func TestUserInputIsEscaped(t *testing.T) {
+	p := newPages(t, Config{Theme: Theme{Name: evil, Footer: evil, Links: []Link{{Text: evil, URL: "javascript:alert(1)"}}}})
+	frame := Frame{Nonce: "n", CSRF: evil, Notice: &Notice{Text: evil, Link: &Link{Text: evil, URL: "javascript:alert(1)"}}, Back: &Link{Text: evil, URL: "javascript:alert(1)"}}
+	head := EventHead{Name: evil, Title: evil, Where: evil, When: evil, Doors: evil}
+	hold := Hold{ID: evil, Seats: []Seat{{Section: evil, Row: evil, Number: evil, Tier: evil}}}
+	tiers := []Tier{{Name: evil, Price: holdfast.Money{AmountMinor: 1, Currency: evil}}}
+	sections := []Section{{Name: evil}}
+	join := JoinForm{Open: true, NeedsMail: true, Challenge: Challenge{Kind: "work", Value: evil, Other: &Link{evil, "javascript:alert(1)"}}}
+	draw := Draw{Commit: evil, Root: evil, Seed: evil, Beacon: evil}
+	for name, html := range map[string]string{
+		"list":  rendered(t, p.List, ListView{frame, []ListedShow{{head, []ListedEvent{{EventHead: head}}}}}),
+		"event": rendered(t, p.Event, EventView{Frame: frame, Event: head, ContactName: evil, ContactMail: evil, Performers: []string{evil}, Structured: map[string]any{"name": evil}, Tiers: tiers, HasQueue: true, Join: join, Draw: &draw, Sale: Sale{State: 2}}),
+		"room":  rendered(t, p.WaitingRoom, WaitingRoomView{Frame: frame, Event: head, Screen: ScreenWaiting, Paused: true, Message: evil, Entry: QueueEntry{DelayReason: evil}, Draw: &draw}),
+		"seats": rendered(t, p.Seats, SeatsView{Frame: frame, Event: head, Tiers: tiers, Sections: sections, Hold: &hold, AcceptsCode: true, Request: SeatRequest{Code: evil}}),
+		"checkout": rendered(t, p.Checkout, CheckoutView{Frame: frame, Event: head, Hold: hold, Mail: evil, Name: evil, Promo: evil, LineItems: []LineItem{{Text: evil}},
+			Errors: map[string]string{"mail": evil, "name": evil, "promo": evil}, Pay: Pay{Provider: "sandbox", PublishableKey: evil, SandboxURL: evil, Methods: []SandboxMethod{{evil, evil}}}}),
+		"order":   rendered(t, p.Order, OrderView{Frame: frame, Event: head, Mail: evil, Tickets: []Ticket{{Seat: hold.Seats[0], Code: evil, QR: []byte(`<svg onload="alert(1)">`)}, {InvalidReason: evil}}}),
+		"returns": rendered(t, p.Waitlist, WaitlistView{Frame: frame, Event: head, Offer: &hold, Tiers: tiers, Sections: sections}),
+		"find":    rendered(t, p.Find, FindView{Frame: frame, Mail: evil, Sent: true, Errors: map[string]string{"mail": evil}}),
+		"draw":    rendered(t, p.Draw, DrawView{Frame: frame, Event: head, Draw: draw, RecordURL: "javascript:alert(1)", Own: &OwnEntry{Key: evil, Path: []string{evil}}, Limits: []string{evil}}),
+		"error":   rendered(t, p.Error, ErrorView{Frame: frame, Title: evil, Message: evil, Code: evil, Next: &Link{evil, "javascript:alert(1)"}}),
+	} {
+		if n := strings.Count(html, "&lt;script&gt;"); n < 2 {
+			t.Errorf("%s shows the text %d times, expected it escaped in several places", name, n)
+		}
+		for _, bad := range []string{"<script>alert", "<img src=x", `="javascript:`, "<svg onload"} {
+			if strings.Contains(html, bad) {
+				t.Errorf("%s contains %q without escaping", name, bad)
+			}
+		}
+	}
+}
+
+func TestTemplateErrorWritesNothing(t *testing.T) {
+	p := newPages(t, Config{})
+	// Force a template error by swapping in a template that does not fit the data.
+	p.pages[locale.English]["find"] = p.pages[locale.English]["draw"]
+	var b bytes.Buffer
+	if err := p.Find(&b, FindView{}); err == nil || b.Len() > 0 {
+		t.Errorf("error %v, and %d bytes were written", err, b.Len())
+	}
+}
+
+func TestThemeErrorsNameField(t *testing.T) {
+	for field, theme := range map[string]Theme{
+		"theme.fonts":           {Fonts: `Arial; } body { background: url(//evil.example)`},
+		"theme.light.accent":    {Light: Palette{Accent: "red"}},
+		"theme.dark.text":       {Dark: Palette{Text: "#fff;}"}},
+		"theme.light.muted":     {Light: Palette{Muted: "#cccccc"}}, // contrast too low on white
+		"theme.light.on-accent": {Light: Palette{OnAccent: "#2f4bc0"}},
+		"theme.logo_url":        {LogoURL: "javascript:alert(1)"},
+		"theme.name":            {Name: strings.Repeat("x", holdfast.NameBytesMax+1)},
+	} {
+		_, err := New(Config{Theme: theme})
+		var failure *holdfast.Error
+		if !errors.As(err, &failure) || failure.Kind != holdfast.Invalid || failure.Field != field {
+			t.Errorf("%s: %v", field, err)
+		}
+	}
+	for _, logo := range []string{"http://shop.example/logo.png", "//shop.example/logo.png", "https://shop.example/a.png; script-src *", "data:image/png;base64,xx"} {
+		if _, err := New(Config{Theme: Theme{LogoURL: logo}}); !errors.Is(err, holdfast.Invalid) {
+			t.Errorf("the logo %s: %v", logo, err)
+		}
+	}
+}
+
+func TestThemeIsApplied(t *testing.T) {
+	p := newPages(t, Config{Theme: Theme{Name: "Harbour Hall", LogoURL: "https://hall.example/logo.svg", Light: Palette{Accent: "#7a1f4f"}, Fonts: `"Hall Sans", serif`}})
+	css := fetch(t, p, p.assets[locale.English].urls["style.css"], "").Body.String()
+	if !strings.Contains(css, "--accent:#7a1f4f;") || !strings.Contains(css, `--fonts:"Hall Sans", serif;`) {
+		t.Errorf("the style sheet begins %.300s", css)
+	}
+	if !strings.Contains(rendered(t, p.Find, FindView{}), `<img src="https://hall.example/logo.svg" alt=""`) {
+		t.Error("the logo is missing")
+	}
+	if policy := p.Policy(PolicyOptions{Nonce: "n"}); !strings.Contains(policy, "img-src 'self' data: https://hall.example;") {
+		t.Errorf("the policy does not allow the logo: %s", policy)
+	}
+	other := newPages(t, Config{})
+	if other.assets[locale.English].urls["style.css"] == p.assets[locale.English].urls["style.css"] {
+		t.Error("two themes have the same address")
+	}
+}
+
+// TestDefaultContrast checks the contrast of the default palettes and of the colours of the price categories.
+func TestDefaultContrast(t *testing.T) {
+	theme := DefaultTheme()
+	if err := checkContrast(theme); err != nil {
+		t.Error(err)
+	}
+	css, err := fs.ReadFile(staticFiles, "static/style.css")
+	if err != nil {
+		t.Fatal(err)
+	}
+	light, dark, found := strings.Cut(string(css[:2000]), "prefers-color-scheme: dark")
+	if !found {
+		t.Fatal("the style sheet has no colours for dark screens at its head")
+	}
+	for name, one := range map[string]struct {
+		text    string
+		palette Palette
+	}{"light": {light, theme.Light}, "dark": {dark, theme.Dark}} {
+		on := regexp.MustCompile(`--on-tier: (#[0-9a-f]{6});`).FindStringSubmatch(one.text)
+		tiers := regexp.MustCompile(`--t\d: (#[0-9a-f]{6});`).FindAllStringSubmatch(one.text, -1)
+		if on == nil || len(tiers) != tierColours {
+			t.Fatalf("%s: %d tier colours, and text colour %v", name, len(tiers), on)
+		}
+		for i, tier := range tiers {
+			if c := contrast(on[1], tier[1]); c < textContrastMin {
+				t.Errorf("%s: the number on a seat of tier %d has a contrast of %.2f", name, i, c)
+			}
+			for _, below := range []string{one.palette.Surface, one.palette.Page} {
+				if c := contrast(tier[1], below); c < edgeContrastMin {
+					t.Errorf("%s: tier %d has a contrast of %.2f on %s", name, i, c, below)
+				}
+			}
+		}
+	}
+	if c := contrast("#000000", "#ffffff"); c < 20.99 || c > 21.01 {
+		t.Errorf("black on white has a contrast of %.2f, WCAG says 21", c)
+	}
+	if c := contrast("#777777", "#ffffff"); c < 4.47 || c > 4.49 {
+		t.Errorf("#777777 on white has a contrast of %.2f, known as 4.48", c)
+	}
+}
+
+// scriptBytesMax limits the size of all scripts together as they are served, uncompressed.
+const scriptBytesMax = 44_000
+
+func TestScriptSize(t *testing.T) {
+	total := 0
+	files, err := fs.Glob(staticFiles, "static/*.js")
+	if err != nil || len(files) == 0 {
+		t.Fatal(files, err)
+	}
+	for _, file := range files {
+		raw, err := fs.ReadFile(staticFiles, file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		total += len(shrink(raw))
+	}
+	if total >= scriptBytesMax {
+		t.Errorf("the scripts have %d bytes, the budget is %d", total, scriptBytesMax)
+	}
+}
+
+func fetch(t *testing.T, p *Pages, path, encoding string) *httptest.ResponseRecorder {
+	t.Helper()
+	r, w := httptest.NewRequest(http.MethodGet, path, nil), httptest.NewRecorder()
+	r.Header.Set("Accept-Encoding", encoding)
+	p.Static().ServeHTTP(w, r)
+	return w
+}
+
+// allAssets yields the name and URL of each static file, in each language.
+func allAssets(p *Pages) iter.Seq2[string, string] {
+	return func(yield func(name, url string) bool) {
+		for _, a := range p.assets {
+			for name, url := range a.urls {
+				if !yield(name, url) {
+					return
+				}
+			}
+		}
+	}
+}
+
+func TestStaticFilesAreCachedForever(t *testing.T) {
+	p := newPages(t, Config{})
+	for name, url := range allAssets(p) {
+		plain, packed := fetch(t, p, url, ""), fetch(t, p, url, "br, gzip;q=0.8")
+		h := packed.Header()
+		if plain.Code != 200 || !strings.Contains(h.Get("Cache-Control"), "immutable") || h.Get("X-Content-Type-Options") != "nosniff" {
+			t.Errorf("%s: %d %v", name, plain.Code, h)
+		}
+		if h.Get("Content-Encoding") != "gzip" || h.Get("Vary") != "Accept-Encoding" {
+			t.Errorf("%s: not compressed for a client that accepts gzip: %v", name, h)
+		}
+		if got := fetch(t, p, url, "gzip;q=0").Header().Get("Content-Encoding"); got != "" {
+			t.Errorf("%s: encoding %s for a client that refuses gzip", name, got)
+		}
+		for _, m := range imports.FindAllStringSubmatch(plain.Body.String(), -1) {
+			t.Errorf("%s imports ./%s, whose address has a hash", name, m[2])
+		}
+	}
+	if code := fetch(t, p, "/static/style.css", "").Code; code != http.StatusNotFound {
+		t.Errorf("a name without a hash: %d", code)
+	}
+	if code := fetch(t, p, "/static/../page.go", "").Code; code != http.StatusNotFound {
+		t.Errorf("a path with ..: %d", code)
+	}
+}
+
+// TestScriptImportsResolve checks that every file imported by a served script can be fetched.
+func TestScriptImportsResolve(t *testing.T) {
+	p := newPages(t, Config{})
+	imported := regexp.MustCompile(`(?:from|import) '\./([^']+)'`)
+	found := 0
+	for name, url := range allAssets(p) {
+		if !strings.HasSuffix(name, ".js") {
+			continue
+		}
+		for _, m := range imported.FindAllStringSubmatch(fetch(t, p, url, "").Body.String(), -1) {
+			found++
+			if code := fetch(t, p, staticPath+m[1], "").Code; code != 200 {
+				t.Errorf("%s imports %s: %d", name, m[1], code)
+			}
+		}
+	}
+	if found < 6 {
+		t.Errorf("only %d imports were found", found)
+	}
+}
+
+func TestPolicy(t *testing.T) {
+	p := newPages(t, Config{})
+	plain := p.Policy(PolicyOptions{Nonce: "abc"})
+	for _, part := range []string{"default-src 'none'", "script-src 'self' 'nonce-abc';", "style-src 'self';", "base-uri 'none'", "form-action 'self';", "frame-ancestors 'none'", "frame-src 'none'", "connect-src 'self';"} {
+		if !strings.Contains(plain+";", part) {
+			t.Errorf("%q is not in %s", part, plain)
+		}
+	}
+	if strings.Contains(plain, "unsafe") || strings.Contains(plain, "stripe") {
+		t.Errorf("the policy allows too much: %s", plain)
+	}
+	if got := p.Policy(PolicyOptions{Pay: Pay{Provider: "stripe"}}); !strings.Contains(got, "https://js.stripe.com") || !strings.Contains(got, "connect-src 'self' https://api.stripe.com") {
+		t.Errorf("the policy blocks Stripe: %s", got)
+	}
+	sandbox := p.Policy(PolicyOptions{Pay: Pay{Provider: "sandbox", SandboxURL: "http://127.0.0.1:9/x"}, Captcha: []string{"https://c.example"}, Ancestors: []string{"https://shop.example"}})
+	for _, part := range []string{"connect-src 'self' https://c.example http://127.0.0.1:9;", "form-action 'self' http://127.0.0.1:9;", "frame-ancestors https://shop.example", "frame-src https://c.example"} {
+		if !strings.Contains(sandbox+";", part) {
+			t.Errorf("%q is not in %s", part, sandbox)
+		}
+	}
+}
+
+func TestVenueMap(t *testing.T) {
+	if venueMap(nil, nil) != nil || venueMap(make([]Section, mapSectionsMax+1), nil) != nil {
+		t.Error("a venue without sections, or with too many, is not drawn")
+	}
+	number := regexp.MustCompile(`\d+\.\d`)
+	for _, n := range []int{1, 2, 3, 4, 8, 12, 13, 27, mapSectionsMax} {
+		v := venueMap(make([]Section, n), nil)
+		if len(v.Shapes) != n {
+			t.Fatalf("%d shapes of %d sections", len(v.Shapes), n)
+		}
+		for _, s := range v.Shapes {
+			if s.X < 0 || s.X > v.Width || s.NoteY > v.Height || s.NameY < v.StageY {
+				t.Errorf("%d sections: a name at %d,%d in %d×%d", n, s.X, s.NameY, v.Width, v.Height)
+			}
+			if strings.Contains(s.Path, "-") || len(number.FindAllString(s.Path, -1)) != 8 {
+				t.Errorf("%d sections: the path %s leaves the frame", n, s.Path)
+			}
+		}
+	}
+	if got := shorten("Orchestra stalls, left wing", 14); got != "Orchestra sta…" {
+		t.Errorf("shortened to %q", got)
+	}
+}
+
+// The hall in this test has a stage above two sections, one of them general admission.
+func TestVenueMapOfDrawnHall(t *testing.T) {
+	square := func(x, y int32) []Point { return []Point{{x, y}, {x + 4000, y}, {x + 4000, y + 1000}, {x, y + 1000}} }
+	sections := []Section{{Name: "Stalls", Outline: square(0, 2000)}, {Name: "Floor", General: true}}
+	v := venueMap(sections, []Shape{{"Stage", square(0, 0)}, {"Floor", square(0, 4000)}})
+	// The hall is 4000 units wide, plus a margin of 250 on each side. The SVG is 900 wide, so the scale is 900 / 4500 =
+	// 0.2.
+	if v.Width != 900 || v.Height != 1100 || len(v.Areas) != 1 || v.Areas[0].X != 450 || len(v.Shapes) != 2 || v.Shapes[1].Path != "M50 850L850 850L850 1050L50 1050Z" {
+		t.Errorf("%+v", v)
+	}
+	if v := venueMap(append(sections, Section{Name: "Balcony"}), nil); v.Edge != 0 {
+		t.Error("a hall in which some seats have no position is drawn as it is")
+	}
+}

@@ -1,0 +1,260 @@
+package frontend
+
+import (
+	"html/template"
+	"net/url"
+	"slices"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
+	"github.com/holdfast-db/holdfast/internal/frontend/eventcache"
+	"github.com/holdfast-db/holdfast/internal/frontend/eventinfo"
+	"github.com/holdfast-db/holdfast/internal/frontend/page"
+	"github.com/holdfast-db/holdfast/internal/timezone"
+)
+
+// page wraps a function that renders an HTML page, so that it can be used as a handler.
+func (s *Server) page(next func(*pageRequest) error) handler {
+	return func(r *request) error { return next(s.pageRequest(r)) }
+}
+
+// form wraps the handler of a submitted HTML form, and checks the form's CSRF token before calling it.
+func (s *Server) form(next func(*pageRequest) error) handler {
+	return s.page(func(p *pageRequest) error {
+		if err := s.checkCSRF(p.request); err != nil {
+			return err
+		}
+		return next(p)
+	})
+}
+
+// The following functions return parts that several pages have in common.
+
+func (p *pageRequest) eventHead() page.EventHead { return p.eventHeadOf(&p.view.Event.Spec) }
+
+func (p *pageRequest) eventHeadOf(spec *command.EventSpec) page.EventHead {
+	head := page.EventHead{Name: spec.Name, Title: eventinfo.Title(spec), When: eventinfo.When(spec, p.locale), Doors: eventinfo.TimeOfDay(spec.Details.Doors, spec), Where: eventinfo.Where(spec), Zone: timezone.In(0, spec.TimeZone.Name).Location()}
+	if text := spec.Details.Description; text != "" {
+		head.About = func() template.HTML { return eventinfo.HTML(text) }
+	}
+	head.Performers, head.ContactName, head.ContactMail = spec.Details.Performers, spec.Details.Contact.Name, spec.Details.Contact.Mail
+	head.Cancelled, head.PostponedFrom = spec.Stage == command.StageCancelled, eventinfo.Date(spec.Postponed.FromMs, spec, p.locale)
+	if picture := spec.Details.Picture; picture.Width > 0 {
+		head.Picture = &page.Picture{URL: eventinfo.PicturePath(spec), Width: int(picture.Width), Height: int(picture.Height)}
+	}
+	return head
+}
+
+func saleOf(v *eventcache.View, now time.Time) page.Sale {
+	sale := page.Sale{State: v.Sale, Leaderless: v.Leaderless, OpensMs: v.Event.Spec.Queue.SaleMs, Free: v.Stock.Free, Held: v.Stock.Held, Paying: v.Stock.Paying,
+		Total: totalSeats(v.Event.Total), Cancelled: v.Event.Spec.Stage == command.StageCancelled}
+	if spec := &v.Event.Spec; spec.PhaseAt(now.UnixMilli()) < len(spec.Phases) {
+		sale.Presale = spec.Phases[spec.PhaseAt(now.UnixMilli())].Audience != command.ForEveryone
+	}
+	if sale.OpensMs > 0 && v.Sale == holdfast.SaleDraft {
+		sale.OpensInMs = max(0, sale.OpensMs-now.UnixMilli())
+	}
+	return sale
+}
+
+func (p *pageRequest) sale() page.Sale { return saleOf(&p.view, p.s.now()) }
+
+func (p *pageRequest) money(minor int64) holdfast.Money {
+	return holdfast.Money{AmountMinor: minor, Currency: p.view.Event.Spec.Currency}
+}
+
+func (p *pageRequest) seatsPerHold() int {
+	return int(p.view.Event.Spec.Rules.WithDefaults().SeatsPerHold)
+}
+
+func (p *pageRequest) tiers() []page.Tier {
+	spec, zone := &p.view.Event.Spec, p.eventHead().Zone
+	tiers := make([]page.Tier, len(spec.Tiers))
+	for i, t := range spec.Tiers {
+		n := p.view.Tiers[i]
+		tiers[i] = page.Tier{Index: holdfast.TierIndex(i), Name: t.Name, Price: p.view.Event.FullPrice(holdfast.TierIndex(i), 0), Free: n.Free, Total: totalSeats(n), Zone: zone,
+			Others: p.priceTypes(holdfast.TierIndex(i), nil)[1:]}
+		if step := p.view.Event.PriceStep(holdfast.TierIndex(i)); step != nil {
+			tiers[i].Step, tiers[i].StepUntilMs = step.Name, step.Until.UnixMs
+		}
+	}
+	return slices.DeleteFunc(tiers, func(t page.Tier) bool {
+		return spec.Tiers[t.Index].Extra || spec.Tiers[t.Index].Removed
+	})
+}
+
+// priceTypes returns a tier's price for each price type (such as adult or child), including fees and tax. An event
+// without price types yields a single unnamed price. A type that needs an access code is included only if one of the
+// held seats already uses it.
+func (p *pageRequest) priceTypes(tier holdfast.TierIndex, held []page.Seat) []page.PriceType {
+	types := make([]page.PriceType, p.view.Event.Spec.PriceTypes())
+	for i := range types {
+		kind := holdfast.PriceTypeIndex(i)
+		types[i] = page.PriceType{Index: kind, Name: p.view.Event.Layout.PriceType(kind), Price: p.view.Event.FullPrice(tier, kind)}
+	}
+	return slices.DeleteFunc(types, func(t page.PriceType) bool {
+		has := func(s page.Seat) bool { return s.PriceType == t.Name }
+		return t.Index > 0 && p.view.Event.Spec.Prices.Types[t.Index].NeedsCode && !slices.ContainsFunc(held, has)
+	})
+}
+
+func (p *pageRequest) sections() []page.Section {
+	spec := &p.view.Event.Spec
+	sections := make([]page.Section, len(spec.Sections))
+	for i := range spec.Sections {
+		sec, n := &spec.Sections[i], p.view.Sections[i]
+		low := p.view.Event.FullPrice(sec.Tier, 0).AmountMinor
+		high := low
+		add := func(tier holdfast.TierIndex) {
+			price := p.view.Event.FullPrice(tier, 0).AmountMinor
+			if !spec.Tiers[tier].Removed {
+				low, high = min(low, price), max(high, price)
+			}
+		}
+		for _, row := range sec.Rows {
+			tier := eventcache.RowTier(sec.Tier, row.Tier)
+			if len(row.Runs) == 0 {
+				add(tier)
+			}
+			for _, run := range row.Runs {
+				add(eventcache.RowTier(tier, run.Tier))
+			}
+		}
+		sections[i] = page.Section{Index: holdfast.SectionIndex(i), Name: sec.Name, General: sec.General(), From: p.money(low), To: p.money(high), Tier: sec.Tier,
+			Free: n.Free, Total: totalSeats(n), Outline: planPoints(p.view.Geometry.Outlines[i])}
+	}
+	return slices.DeleteFunc(sections, func(s page.Section) bool {
+		// Hide the sections that only sell add-ons, such as parking, and those whose seats were all removed.
+		return spec.IsExtra(s.Index) || totalSeats(p.view.Event.Sections[s.Index]) == 0
+	})
+}
+
+// planPoints converts seating plan coordinates to the page's point type.
+func planPoints(points []command.Point) []page.Point {
+	out := make([]page.Point, len(points))
+	for i, p := range points {
+		out[i] = page.Point(p)
+	}
+	return out
+}
+
+func (p *pageRequest) shapes() (out []page.Shape) {
+	for _, s := range p.view.Event.Spec.Shapes {
+		out = append(out, page.Shape{Text: s.Text, Points: planPoints(s.Points)})
+	}
+	return out
+}
+
+func (p *pageRequest) seats(indexes []holdfast.SeatIndex, prices []command.SeatPrice) []page.Seat {
+	seats := make([]page.Seat, len(indexes))
+	for i, index := range indexes {
+		seat := describeSeat(p.view.Event, index, prices[i])
+		seats[i] = page.Seat{Index: index, Section: seat.Section, Row: seat.Row, Number: seat.Number, Tier: seat.Tier,
+			Extra: seat.Extra, PriceType: seat.PriceType, Price: p.money(seat.PriceMinor)}
+	}
+	return seats
+}
+
+func (p *pageRequest) lineItems(items []checkout.LineItem) []page.LineItem {
+	out := make([]page.LineItem, len(items))
+	for i, item := range items {
+		out[i] = page.LineItem{Text: p.locale.Text(item.Text), Count: item.Count, Amount: p.money(item.AmountMinor)}
+	}
+	return out
+}
+
+func (p *pageRequest) holdView(h client.Hold) *page.Hold {
+	return &page.Hold{ID: holdName(p.event.Ref.ID, h.ID), State: h.State, Seats: p.seats(h.Seats, p.view.Event.SeatPrices(&h)), Total: p.view.Event.HoldTotal(&h), RemainingMs: h.TimeLeft().Milliseconds()}
+}
+
+// openHold returns the visitor's current, unsold hold for this event. It first tries the hold id in the browser's
+// cookie. Then it asks the shard, which also knows holds that the browser has not seen, such as a waitlist offer.
+func (p *pageRequest) openHold() (client.Hold, bool) {
+	key, err := p.s.queueKey(p.request)
+	if err != nil || p.isFirstVisit {
+		return client.Hold{}, false
+	}
+	ifOpen := func(id holdfast.HoldID) (client.Hold, bool) {
+		h, err := p.s.checkout.HoldOfBuyer(p.Context(), p.event.Ref, key.Buyer(), id)
+		return h, err == nil && h.State != holdfast.HoldSold
+	}
+	if id, ok := p.lastHold(); ok {
+		if h, ok := ifOpen(id); ok {
+			return h, true
+		}
+	}
+	record, err := p.s.cfg.Client.Visitor(p.Context(), p.event.Ref, key.Buyer(), client.AllowStale())
+	if err != nil || len(record.Holds) == 0 {
+		return client.Hold{}, false
+	}
+	h, ok := ifOpen(record.Holds[0])
+	if ok {
+		p.s.setCookie(p.w, cookieHold, holdName(p.event.Ref.ID, h.ID), visitorLife)
+	}
+	return h, ok
+}
+
+// lastHold returns the hold id from the browser's cookie, if that hold belongs to this event.
+func (p *pageRequest) lastHold() (holdfast.HoldID, bool) {
+	id, event, err := parseHoldOrOrderName(p.request, "hold_", p.cookie(cookieHold))
+	return id, err == nil && event == p.event.Ref.ID.String()
+}
+
+// joinFormView returns the form with which the visitor joins the queue.
+func (p *pageRequest) joinFormView() page.JoinForm {
+	rules, now := p.s.challengeRules(p.request), p.s.now()
+	form := page.JoinForm{OpensMs: rules.OpensMs, Zone: p.eventHead().Zone, NeedsCode: p.needsCode()}
+	if q := p.view.Queue; q != nil {
+		form.Open = q.State != holdfast.QueueUnopened && q.State != holdfast.QueueOver
+	}
+	if !form.Open && rules.OpensMs > 0 {
+		form.OpensInMs = max(0, rules.OpensMs-now.UnixMilli())
+	}
+	path := "/e/" + url.PathEscape(p.event.Ref.Name)
+	signedIn := p.visitor.account.kind == rules.Identity
+	switch rules.Identity {
+	case command.ByLink:
+		form.NeedsMail = !signedIn
+	case command.ByAccount:
+		form.NeedsAccount, form.SignIn = !signedIn, "/signin/oidc?to="+url.QueryEscape(path+"/queue")
+	case command.ByAssertion:
+		form.NeedsAccount = !signedIn
+	}
+	key, err := p.s.queueKey(p.request)
+	if err != nil && !p.frame.IsShared() {
+		return form
+	}
+	// An anti-bot challenge is valid for only one visitor. If this page is cached for all visitors, it carries a
+	// placeholder, and each browser later fetches its own challenge.
+	challenge := p.event.Challenger.Issue(&rules, key, now)
+	switch rules.Challenge {
+	case command.ChallengeWork:
+		form.Challenge = page.Challenge{Kind: "work", Value: challenge.Value, Bits: challenge.ZeroBits,
+			Other: &page.Link{Text: p.locale.Text("wait {time} instead", "time", p.locale.Duration(challenge.DelayMs)), URL: path + "/delay"}}
+	case command.ChallengeCaptcha:
+		form.Challenge = page.Challenge{Kind: "captcha", Script: challenge.ScriptURL, SiteKey: challenge.SiteKey}
+		if p.s.cfg.Captcha != nil {
+			form.Challenge.Class = p.s.cfg.Captcha.CSSClass
+		}
+		if u, err := url.Parse(challenge.ScriptURL); err == nil && u.Host != "" {
+			p.policy.Captcha = []string{u.Scheme + "://" + u.Host}
+		}
+	}
+	return form
+}
+
+// phases returns the sale's current phase and all later ones.
+func (p *pageRequest) phases() (phases []page.Phase) {
+	spec, now, zone := &p.view.Event.Spec, p.s.now().UnixMilli(), p.eventHead().Zone
+	for i := spec.PhaseAt(now); i < len(spec.Phases); i++ {
+		phase := &spec.Phases[i]
+		phases = append(phases, page.Phase{Name: phase.Name, OpensMs: phase.Opens.UnixMs, ClosesMs: spec.PhaseEndMs(i), Open: phase.Opens.UnixMs <= now, Zone: zone,
+			ForCodes: phase.Audience == command.ForCodes, ForInvited: phase.Audience == command.ForAddresses})
+	}
+	return phases
+}
+
+func totalSeats(n client.Counts) int { return n.Free + n.Held + n.Paying + n.Sold + n.Blocked }

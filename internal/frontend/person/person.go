@@ -1,0 +1,181 @@
+// Package person encrypts buyers' personal data: names and email addresses.
+//
+// A frontend encrypts each buyer's data with a separate data key before sending it to the cluster (Vault.Encrypt). The
+// ciphertext goes into the Raft log, and stays in logs, snapshots, archives and backups for as long as those are kept.
+// The nodes store the data key outside the log, and never back it up. Erasing personal data means destroying its data
+// key, which makes every copy of the ciphertext unreadable. Data keys are in turn encrypted with a master key that only
+// frontends have, so that a node's disk alone reveals nothing.
+//
+// docs/personal-data.md says what this guarantees and what it does not.
+package person
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"strconv"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// Person is a buyer's personal data. Printing or logging a Person does not reveal it.
+type Person struct {
+	Mail string
+	Name string // may be empty
+	// Language is the tag of the language in which the person ordered, such as de; may be empty.
+	Language string
+	Answers  Answers
+	// TicketVersionMin is set when Mail is corrected. The order's ticket version must then be raised to at least this
+	// value, which revokes the ticket links that were sent to the old address. Until then, those links still work.
+	TicketVersionMin uint16
+}
+
+// redacted is printed instead of personal data.
+const redacted = "(person)"
+
+// Format implements fmt.Formatter. It prints a placeholder instead of the personal data.
+func (p Person) Format(s fmt.State, _ rune) { _, _ = io.WriteString(s, redacted) }
+
+// LogValue implements slog.LogValuer. It logs a placeholder instead of the personal data.
+func (p Person) LogValue() slog.Value { return slog.StringValue(redacted) }
+
+// MarshalJSON returns an error, so that personal data is not written by accident. Code that does need to output the
+// data must encode the individual fields.
+func (p Person) MarshalJSON() ([]byte, error) {
+	return nil, errors.New("personal data must not be written as JSON by accident: write the fields one by one")
+}
+
+// Size limits of a Person's fields, chosen so that the encrypted record always fits in holdfast.PersonBytesMax.
+const (
+	mailBytesMax     = 254 // longest valid address (RFC 5321, 4.5.3.1.3)
+	nameBytesMax     = 200
+	languageBytesMax = 35 // room for a language tag (RFC 5646, 4.4.1)
+)
+
+// Clean returns the person in the form that is stored, or an error that names the invalid field but does not contain
+// its value.
+func Clean(p Person) (Person, error) {
+	if p.Mail = cleanMail(p.Mail); !plausibleMail(p.Mail) {
+		return Person{}, invalidField("mail", "not an email address, or longer than %d bytes", mailBytesMax)
+	}
+	return cleanWithoutMail(p)
+}
+
+func cleanWithoutMail(p Person) (Person, error) {
+	p.Name = strings.TrimSpace(strings.Map(plainSpace, p.Name))
+	switch {
+	case len(p.Language) > languageBytesMax || !printable(p.Language):
+		return Person{}, invalidField("language", "not the tag of a language")
+	case !plausibleName(p.Name):
+		return Person{}, invalidField("name", "longer than %d bytes, or has characters that cannot be printed", nameBytesMax)
+	}
+	return p, nil
+}
+
+// plausibleName reports whether s is one printable line within the size limit. Zero-width joiners are allowed because
+// some writing systems need them in names.
+func plausibleName(s string) bool {
+	return len(s) <= nameBytesMax && printable(strings.NewReplacer("\u200c", "", "\u200d", "").Replace(s))
+}
+
+// plainSpace maps Unicode spaces, such as the no-break spaces in pasted text, to an ASCII space.
+func plainSpace(r rune) rune {
+	if unicode.Is(unicode.Zs, r) {
+		return ' '
+	}
+	return r
+}
+
+// cleanMail removes invisible characters from a pasted address: zero-width spaces, byte order marks and soft hyphens.
+func cleanMail(s string) string {
+	return strings.TrimSpace(strings.NewReplacer("\u200b", "", "\u2060", "", "\ufeff", "", "\u00ad", "").Replace(s))
+}
+
+// plausibleMail refuses addresses that no server accepts, and those that could inject a header or a recipient. It
+// cannot tell whether the address exists.
+func plausibleMail(s string) bool {
+	local, domain, ok := strings.Cut(s, "@")
+	if !ok || len(s) > mailBytesMax || local == "" || domain == "" || len(local) > 64 || !printable(s) {
+		return false
+	}
+	if strings.ContainsAny(s, " \t,;:<>()[]\\\"") || strings.Contains(domain, "@") {
+		// These characters are legal only in quoted addresses, which are rare and which mail servers parse
+		// inconsistently.
+		return false
+	}
+	for label := range strings.SplitSeq(domain, ".") {
+		if label == "" || len(label) > 63 || label[0] == '-' || label[len(label)-1] == '-' {
+			return false
+		}
+	}
+	return !strings.HasPrefix(local, ".") && !strings.HasSuffix(local, ".") && !strings.Contains(local, "..")
+}
+
+func printable(s string) bool {
+	return utf8.ValidString(s) && !strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsPrint(r) })
+}
+
+// normalizeMail normalizes an address for comparison.
+func normalizeMail(mail string) string { return strings.ToLower(cleanMail(mail)) }
+
+func invalidField(field, format string, args ...any) error {
+	return &holdfast.Error{Kind: holdfast.Invalid, Op: "person", Field: field, Message: fmt.Sprintf(format, args...)}
+}
+
+// Before encryption, a Person is encoded as a version byte followed by mail, name, language and answers, each prefixed
+// by a uint16 length. Zero padding to a multiple of padBytes hides the length of the address. Language and answers were
+// added to the format later, so older builds cannot read a record that contains them.
+const (
+	plaintextVersion = 1
+	padBytes         = 128
+	// Person.TicketVersionMin is encoded as a suffix of the language tag (a private-use subtag), as in "de-x-s2".
+	// Because the record gets no new field, older builds can still read it after a rollback.
+	ticketVersionSubtag = "-x-s"
+	serialSubtagBytes   = len(ticketVersionSubtag + "65535")
+)
+
+func (p Person) pack() []byte {
+	if p.TicketVersionMin != 0 {
+		p.Language += ticketVersionSubtag + strconv.Itoa(int(p.TicketVersionMin))
+	}
+	b := []byte{plaintextVersion}
+	for _, text := range []string{p.Mail, p.Name, p.Language, p.Answers.packed} {
+		b = append(binary.LittleEndian.AppendUint16(b, uint16(len(text))), text...)
+	}
+	return append(b, make([]byte, (padBytes-len(b)%padBytes)%padBytes)...)
+}
+
+func unpack(b []byte) (p Person, err error) {
+	errMalformed := errors.New("the decrypted data is not a person")
+	if len(b) == 0 || b[0] != plaintextVersion {
+		return Person{}, errMalformed
+	}
+	b = b[1:]
+	for _, text := range []*string{&p.Mail, &p.Name, &p.Language, &p.Answers.packed} {
+		if (text == &p.Language || text == &p.Answers.packed) && len(b) < 2 {
+			break // older records have no language or answers
+		}
+		if len(b) < 2 {
+			return Person{}, errMalformed
+		}
+		n := int(binary.LittleEndian.Uint16(b))
+		if len(b) < 2+n {
+			return Person{}, errMalformed
+		}
+		*text, b = string(b[2:2+n]), b[2+n:]
+	}
+	if len(bytes.TrimLeft(b, "\x00")) > 0 { // only padding may follow
+		return Person{}, errMalformed
+	}
+	language, ticketVersion, _ := strings.Cut(p.Language, ticketVersionSubtag)
+	if n, err := strconv.ParseUint(ticketVersion, 10, 16); err == nil {
+		p.Language, p.TicketVersionMin = language, uint16(n)
+	}
+	return p, nil
+}

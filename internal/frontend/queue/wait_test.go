@@ -1,0 +1,138 @@
+package queue
+
+import (
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// advanceQueue advances the queue at a constant rate, and lets the estimator observe the queue once a second.
+func advanceQueue(o *WaitEstimator, from time.Time, served, rate float64, seconds int) (time.Time, float64) {
+	for range seconds {
+		from, served = from.Add(time.Second), served+rate
+		o.Observe(from, uint64(served), WaitNormal)
+	}
+	return from, served
+}
+
+func TestWaitIsUnknownAtFirst(t *testing.T) {
+	var o WaitEstimator
+	o.Observe(noon, 0, WaitNormal)
+	if low, high, cause := o.estimate(noon, 100); low != 0 || high != 0 || cause != WaitNormal {
+		t.Errorf("without observations the estimate is %v to %v, cause %q", low, high, cause)
+	}
+	at, _ := advanceQueue(&o, noon, 0, 10, 9)
+	if _, high, _ := o.estimate(at, 100); high != 0 {
+		t.Errorf("after 9 seconds the estimate is %v", high)
+	}
+	at, _ = advanceQueue(&o, at, 90, 10, 10)
+	if low, high, _ := o.estimate(at, 100); low < 9*time.Second || high > 12*time.Second || low > high {
+		t.Errorf("100 visitors ahead at 10 per second: %v to %v", low, high)
+	}
+}
+
+// Whenever a visitor's estimated turn moves noticeably later, the estimator must give a reason, such as WaitSlower.
+func TestWaitGrowsOnlyWithAReason(t *testing.T) {
+	var o WaitEstimator
+	at, served := noon, 0.0
+	const mine = 20_000
+	var due time.Time // the admission time that the previous estimate predicted
+	for _, phase := range []struct {
+		rate    float64
+		seconds int
+	}{{20, 60}, {40, 60}, {15, 60}, {14, 60}, {30, 30}, {2, 60}} {
+		for range phase.seconds {
+			at, served = advanceQueue(&o, at, served, phase.rate, 1)
+			_, high, cause := o.estimate(at, uint64(mine-served))
+			if high == 0 {
+				continue
+			}
+			if end := at.Add(high); cause == WaitNormal && !due.IsZero() && end.After(due.Add(time.Duration(float64(high)*(1/slowdownFactor-1))+time.Second)) {
+				t.Fatalf("at %v per second the end moved from %v to %v without a cause", phase.rate, due, end)
+			} else {
+				due = end
+			}
+		}
+	}
+	if _, _, cause := o.estimate(at, uint64(mine-served)); cause != WaitSlower {
+		t.Errorf("after the rate has dropped, the cause is %q", cause)
+	}
+}
+
+func TestWaitIsNotMeasuredDuringAPause(t *testing.T) {
+	var o WaitEstimator
+	at, served := advanceQueue(&o, noon, 0, 20, 60)
+	before, _, _ := o.estimate(at, 1000)
+	for range 30 {
+		at = at.Add(time.Second)
+		o.Observe(at, uint64(served), WaitPaused)
+	}
+	if low, high, cause := o.estimate(at, 1000); low != 0 || high != 0 || cause != WaitPaused {
+		t.Errorf("while paused: %v to %v, cause %q", low, high, cause)
+	}
+	at, _ = advanceQueue(&o, at, served, 20, 60)
+	if after, _, _ := o.estimate(at, 1000); after > before+before/10 {
+		t.Errorf("the wait is %v after the pause and was %v before it: the pause must not count as a lower rate", after, before)
+	}
+}
+
+func TestAvailabilityDependsOnSeatsAndPeopleAhead(t *testing.T) {
+	for _, c := range []struct {
+		free, held int
+		ahead      uint64
+		want       Availability
+	}{
+		{1000, 0, 100, AvailabilityLikely}, {1000, 0, 450, AvailabilityPossible}, {1000, 0, 5000, AvailabilityUnlikely},
+		{0, 100, 0, AvailabilityLikely}, {0, 10, 50, AvailabilityUnlikely}, {0, 0, 0, AvailabilityNone},
+	} {
+		if got := EstimateAvailability(c.free, c.held, c.ahead); got != c.want {
+			t.Errorf("%d free and %d held seats with %d ahead: %s, want %s", c.free, c.held, c.ahead, got, c.want)
+		}
+	}
+}
+
+// estimate returns the estimated time until the given number of visitors have had their turn. It uses
+// StatusDocument.Outlook, as a visitor's client would.
+func (e *WaitEstimator) estimate(now time.Time, entries uint64) (low, high time.Duration, reason WaitReason) {
+	d := StatusDocument{Seed: "00"}
+	d.TurnsPerSecondMin, d.TurnsPerSecondMax, reason = e.Rates(now)
+	o := d.Outlook(holdfast.QueuePosition(entries - 1))
+	return o.WaitMin, o.WaitMax, reason
+}
+
+func TestPollsStayWithinTheBudget(t *testing.T) {
+	for _, c := range []struct{ waiting, budget int }{{100, 5000}, {100_000, 5000}, {700_000, 5000}, {14_000_000, 100_000}} {
+		for _, seed := range []string{"", "00"} {
+			d := StatusDocument{Seed: seed, Joined: uint32(c.waiting + 500), CalledUpTo: 500, TurnsPerSecondMin: 30, TurnsPerSecondMax: 40}
+			d.SetPollIntervals(c.budget, 2*time.Minute, time.Hour)
+			perSecond := 0.0
+			for ahead := 0; ahead < c.waiting; ahead += 20 {
+				perSecond += 20 / d.Outlook(holdfast.QueuePosition(500+ahead)).NextPoll.Seconds()
+			}
+			if perSecond > float64(c.budget) || perSecond < 0.45*float64(min(c.budget, c.waiting)) {
+				t.Errorf("%+v, seed %q: %.0f polls per second", c, seed, perSecond)
+			}
+		}
+	}
+}
+
+// The poll budget limits how often the waiting visitors poll in total. Even with a tiny budget, every visitor must poll
+// often enough not to miss their turn.
+func TestPollsComeBeforeTheTurn(t *testing.T) {
+	const turn = 2 * time.Minute
+	d := StatusDocument{Joined: 5_000_000}
+	if d.SetPollIntervals(10, turn, time.Minute); Jitter(d.Outlook(0).NextPoll, 0xFFFF) > time.Minute+turn/2 {
+		t.Errorf("a minute before the draw, the interval is %v", d.Outlook(0).NextPoll)
+	}
+	d.Seed, d.TurnsPerSecondMin, d.TurnsPerSecondMax = "00", 500, 800
+	d.SetPollIntervals(10, turn, 0)
+	for position := holdfast.QueuePosition(1); position < 5_000_000; position *= 2 {
+		if o := d.Outlook(position); o.NextPoll > max(o.WaitMin/2, time.Second) {
+			t.Errorf("position %d: %+v", position, o)
+		}
+	}
+	if Jitter(time.Second, 0) >= Jitter(time.Second, 0xFFFF) {
+		t.Error("visitors who joined together poll at the same time")
+	}
+}

@@ -1,0 +1,292 @@
+// Package report builds the reports for organizers (see Kinds and Open) and the live overview of a sale (Overview). The
+// dashboard and the command line both use it. Each report shows one consistent state of the event. Times are in the
+// venue's time zone.
+package report
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"iter"
+	"slices"
+	"strings"
+
+	"golang.org/x/text/collate"
+	"golang.org/x/text/language"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/frontend/person"
+	"github.com/holdfast-db/holdfast/internal/frontend/sheet"
+	"github.com/holdfast-db/holdfast/internal/pace"
+	"github.com/holdfast-db/holdfast/internal/sales"
+	"github.com/holdfast-db/holdfast/internal/timezone"
+)
+
+// Order is an order with its buyer.
+type Order struct {
+	client.Order
+	Person person.Person // zero if not requested, never provided, or erased
+}
+
+// Orders returns all orders of an event, oldest first. If vault is set, the buyers' personal data is included,
+// and c must have the settlement or operator role. An error ends the sequence early. The iterator sleeps at intervals,
+// so that a large report does not slow down buyers' requests (see package pace).
+func Orders(ctx context.Context, c *client.Client, vault *person.Vault, event client.EventRef) iter.Seq2[Order, error] {
+	return func(yield func(Order, error) bool) {
+		var pacer pace.Pacer
+		for page, err := range c.OrderPages(ctx, event, vault != nil) {
+			persons := make([]person.Person, len(page.Orders))
+			if err == nil && vault != nil {
+				persons, err = vault.DecryptPage(ctx, c, page)
+			}
+			if err != nil {
+				yield(Order{}, err)
+				return
+			}
+			for i := range page.Orders {
+				pacer.Step()
+				if !yield(Order{page.Orders[i], persons[i]}, nil) {
+					return
+				}
+			}
+		}
+	}
+}
+
+func (o *Order) salesOrder() *sales.Order {
+	return &sales.Order{State: o.State, Seats: o.Seats, Prices: o.Prices, Refunded: o.Refunded, LineItems: o.LineItems,
+		RemainingMinor: o.RemainingMinor}
+}
+
+// DisplayState returns the order's state as pages and reports show it. If several states apply, it prefers one that
+// indicates a problem, such as a failed refund.
+func (o *Order) DisplayState() string {
+	switch {
+	case len(o.FailedRefunds) > 0:
+		return "refund_failed"
+	case o.Disputed:
+		return "disputed"
+	case o.OwedMinor > 0:
+		return "refund_pending"
+	}
+	return o.State.String()
+}
+
+// ticketState returns "valid" if the seat's ticket admits its holder to the event, and otherwise the reason why it does
+// not.
+func (o *Order) ticketState(seat holdfast.SeatIndex) string {
+	switch {
+	case slices.Contains(o.Refunded, seat):
+		return "refunded"
+	case o.Disputed:
+		return "disputed"
+	case o.State == holdfast.OrderPaid:
+		return "valid"
+	}
+	return o.State.String()
+}
+
+var (
+	buyerColumns  = []string{"order", "sold_at", "name", "mail"}
+	amountColumns = []string{"phase", "sold_by", "payment", "currency", "price", "discount", "fees", "tax",
+		"tax_included", "total", "revenue"}
+
+	soldBy = map[command.SaleKind]string{
+		command.SoldByPayment: "payment", command.SoldWithoutCharge: "free", command.SoldByInvoice: "invoice"}
+)
+
+// row builds the order's row in a report. The cells in middle are placed right after the buyer's name and email
+// address.
+func (o *Order) row(e *client.Event, a sales.Amounts, middle ...any) []any {
+	ms, phase := o.SoldAt.UnixMilli(), ""
+	if len(e.Spec.Phases) > 0 {
+		phase = e.Spec.Phases[sales.PhaseOf(&e.Spec, ms)].Name
+	}
+	row := append(make([]any, 0, 32), o.ID.String(), timezone.In(ms, e.Spec.TimeZone.Name), o.Person.Name, o.Person.Mail)
+	row = append(append(row, middle...), phase, soldBy[o.SaleKind], o.Payment, string(e.Spec.Currency))
+	return appendMoney(row, e, a.Price, a.Discount, a.Fees, a.Tax, a.TaxIncluded, a.Total, a.Revenue)
+}
+
+func appendMoney(row []any, e *client.Event, amounts ...int64) []any {
+	for _, minor := range amounts {
+		row = append(row, holdfast.Money{AmountMinor: minor, Currency: e.Spec.Currency})
+	}
+	return row
+}
+
+var errEventGrew = &holdfast.Error{Kind: holdfast.Unavailable, Op: "report",
+	Message: "seats were added to the event while the report began: try again"}
+
+// rowsOf turns a sequence of orders into a sequence of table rows, using the callback to build each order's rows.
+func rowsOf(e *client.Event, orders iter.Seq2[Order, error], rows func(*Order) [][]any) iter.Seq2[[]any, error] {
+	units := e.Spec.Units()
+	return func(yield func([]any, error) bool) {
+		for o, err := range orders {
+			if len(o.Seats) > 0 && int(slices.Max(o.Seats)) >= units {
+				err = errEventGrew
+			}
+			if err != nil {
+				yield(nil, err)
+				return
+			}
+			for _, row := range rows(&o) {
+				if !yield(row, nil) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// TicketTable has one row for each ticket and each add-on, such as parking. docs/organizer.md explains the columns.
+func TicketTable(e *client.Event, orders iter.Seq2[Order, error]) sheet.Table {
+	ticketColumns := []string{"kind", "state", "section", "row", "seat", "tier", "price_type"}
+	rows := rowsOf(e, orders, func(o *Order) (rows [][]any) {
+		for i, amounts := range o.salesOrder().Split(nil) {
+			unit := o.Seats[i]
+			name, _ := e.Layout.SeatName(unit)
+			kind, priceType := "ticket", e.Layout.PriceType(o.Prices[i].Type)
+			if e.Layout.IsExtra(unit) {
+				kind, priceType = "extra", ""
+			}
+			cells := o.row(e, amounts, kind, o.ticketState(unit), name.Section, name.Row, name.Number,
+				e.Spec.Tiers[e.Layout.Tier(unit)].Name, priceType)
+			rows = append(rows, o.appendAnswers(cells, e, o.Seats[i:i+1]))
+		}
+		return rows
+	})
+	columns := slices.Concat(buyerColumns, ticketColumns, amountColumns, answerColumns(e))
+	return sheet.Table{Name: "Tickets", Columns: columns, Rows: rows}
+}
+
+func answerColumns(e *client.Event) (columns []string) {
+	for _, q := range e.Spec.Questions {
+		columns = append(columns, "answer_"+strings.ReplaceAll(q.Name, "-", "_"))
+	}
+	return columns
+}
+
+// appendAnswers appends one cell per checkout question to row. It includes the buyer's answers for the order as a whole
+// and for the given seats.
+func (o *Order) appendAnswers(row []any, e *client.Event, seats []holdfast.SeatIndex) []any {
+	answers := o.Person.Answers.List(seats)
+	for _, q := range e.Spec.Questions {
+		var values []string
+		for _, a := range answers {
+			if a.Question == q.Name {
+				values = append(values, a.Value)
+			}
+		}
+		row = append(row, strings.Join(values, "; "))
+	}
+	return row
+}
+
+// OrderTable has one row for each order. docs/organizer.md explains the columns.
+func OrderTable(e *client.Event, orders iter.Seq2[Order, error]) sheet.Table {
+	columns := slices.Concat(buyerColumns, []string{"state", "tickets", "seats", "tiers"}, amountColumns,
+		[]string{"captured", "refunded", "refunded_by_hand", "refund_pending", "refund_failed", "charged_back"},
+		answerColumns(e))
+	return sheet.Table{Name: "Orders", Columns: columns, Rows: rowsOf(e, orders, func(o *Order) [][]any {
+		var tiers []string
+		seats := o.keptSeats()
+		for _, seat := range seats {
+			if tier := e.Spec.Tiers[e.Layout.Tier(seat)].Name; !slices.Contains(tiers, tier) {
+				tiers = append(tiers, tier)
+			}
+		}
+		var byHand, failed int64
+		for _, r := range o.ManualRefunds {
+			byHand += r.AmountMinor
+		}
+		for _, r := range o.FailedRefunds {
+			failed += r.AmountMinor
+		}
+		row := o.row(e, o.salesOrder().Amounts(), o.DisplayState(), len(e.Layout.Tickets(seats)), seatNames(e, seats),
+			strings.Join(tiers, "; "))
+		row = appendMoney(row, e, o.CapturedMinor, o.RefundedMinor-byHand, byHand, o.OwedMinor-failed, failed,
+			o.ChargedBackMinor)
+		return [][]any{o.appendAnswers(row, e, seats)}
+	})}
+}
+
+// keptSeats returns the seats that are not refunded.
+func (o *Order) keptSeats() []holdfast.SeatIndex {
+	refunded := func(s holdfast.SeatIndex) bool { return slices.Contains(o.Refunded, s) }
+	return slices.DeleteFunc(slices.Clone(o.Seats), refunded)
+}
+
+// seatNames lists seats grouped by row: "Stalls, row C, seat 11, 12; 2 × Parking".
+func seatNames(e *client.Event, seats []holdfast.SeatIndex) string {
+	var names []string
+	last, count := command.SeatLocation{}, 0
+	for i, seat := range slices.Sorted(slices.Values(seats)) {
+		at, _ := e.Layout.SeatLocation(seat)
+		switch section := &e.Spec.Sections[at.Section]; {
+		case i == 0 || at.Section != last.Section || at.Row != last.Row:
+			names, count = append(names, e.Layout.Label(seat)), 0
+		case section.General():
+			names[len(names)-1] = fmt.Sprint(count+1, " × ", section.Name)
+		default:
+			names[len(names)-1] += ", " + section.Rows[at.Row].SeatLabel(at.Seat)
+		}
+		last, count = at, count+1
+	}
+	return strings.Join(names, "; ")
+}
+
+// guestsMax limits a guest list, because it is sorted in memory.
+const guestsMax = 100_000
+
+var errGuests = &holdfast.Error{Kind: holdfast.Invalid, Op: "report",
+	Message: "a guest list has at most 100,000 orders: use the report of tickets"}
+
+// GuestTable is the guest list for the entrance: the orders with valid tickets, sorted by name, without addresses and
+// amounts. Orders without a name come last, except that invoiced orders are listed under their reference.
+func GuestTable(e *client.Event, orders iter.Seq2[Order, error]) sheet.Table {
+	unsorted := rowsOf(e, orders, func(o *Order) [][]any {
+		seats, name := o.keptSeats(), o.Person.Name
+		if len(seats) == 0 || o.ticketState(seats[0]) != "valid" {
+			return nil
+		}
+		if o.SaleKind == command.SoldByInvoice {
+			name = cmp.Or(name, o.Payment)
+		}
+		return [][]any{{name, len(e.Layout.Tickets(seats)), seatNames(e, seats), o.ID.String()}}
+	})
+	sorted := func(yield func([]any, error) bool) {
+		var rows [][]any
+		for row, err := range unsorted {
+			if len(rows) == guestsMax {
+				err = errGuests
+			}
+			if err != nil {
+				yield(nil, err)
+				return
+			}
+			rows = append(rows, row)
+		}
+		alphabet := collate.New(language.Und)
+		slices.SortStableFunc(rows, func(a, b []any) int {
+			x, y := a[0].(string), b[0].(string)
+			if x == "" || y == "" {
+				return len(y) - len(x)
+			}
+			return alphabet.CompareString(x, y)
+		})
+		rowSeq(rows)(yield)
+	}
+	return sheet.Table{Name: "Guests", Columns: []string{"name", "tickets", "seats", "order"}, Rows: sorted}
+}
+
+func rowSeq(rows [][]any) iter.Seq2[[]any, error] {
+	return func(yield func([]any, error) bool) {
+		for _, row := range rows {
+			if !yield(row, nil) {
+				return
+			}
+		}
+	}
+}

@@ -1,0 +1,196 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/sales"
+)
+
+// Overview is the summary of a sale that the dashboard and the "event watch" command show. All its numbers come from
+// the same revision of the event.
+type Overview struct {
+	Revision holdfast.Revision `json:"revision"`
+	Index    uint64            `json:"index"` // shard log index of these figures
+	Status   string            `json:"status"`
+	Currency holdfast.Currency `json:"currency"`
+	Orders   int               `json:"orders"`
+	Free     int               `json:"free"`
+	Blocked  int               `json:"blocked"`
+	sales.Figures
+
+	Breakdowns []Breakdown `json:"-"`
+	Queue      *Queue      `json:"queue,omitempty"`
+	Funnel     []Count     `json:"funnel"`           // how many people reached each step of the purchase
+	Reasons    []Count     `json:"drop_out_reasons"` // why people did not buy, most frequent reason first
+	Alerts     []Alert     `json:"alerts"`
+}
+
+// Breakdown is a table of sales grouped by tier, price type, sale phase or add-on (such as parking).
+type Breakdown struct {
+	By     string
+	Shared bool // true if the rows share the same free seats, so their Free counts overlap
+	Rows   []Row
+}
+
+// Row is one row of a Breakdown.
+type Row struct {
+	sales.Group
+	Free int
+}
+
+// Count is a labelled number.
+type Count struct {
+	Text  string `json:"text"`
+	Count int    `json:"count"`
+}
+
+// Alert describes a problem and what to do about it.
+type Alert struct {
+	Title  string   `json:"title"`
+	Text   string   `json:"text"`
+	Orders []string `json:"orders,omitempty"` // ids of some orders that have the problem
+}
+
+// NewOverview builds the overview from an event's sales figures.
+func NewOverview(s *client.Sales) *Overview {
+	e := &s.Event
+	o := &Overview{Revision: e.Revision, Index: e.LogPosition.Index, Status: Status(e), Currency: e.Spec.Currency,
+		Orders: e.Orders, Free: e.Total.Free, Blocked: e.Total.Blocked, Figures: s.Figures, Alerts: alerts(s)}
+	o.addBreakdowns(s)
+	if s.Queue != nil {
+		o.Queue = newQueue(s)
+	}
+	o.addFunnel(s)
+	return o
+}
+
+// Capacity returns the number of seats that are not blocked.
+func (o *Overview) Capacity() int { return o.Total.Sold + o.Total.Held + o.Free }
+
+// Status texts that the pages highlight.
+const (
+	OnSale  = "on sale"
+	Paused  = "paused"
+	SoldOut = "sold out"
+)
+
+// Status returns a short label for the state of an event's sale.
+func Status(e *client.Event) string {
+	switch {
+	case e.Spec.Stage == command.StageCancelled:
+		return "cancelled"
+	case e.Sale == holdfast.SaleClosed:
+		return "sale closed"
+	case e.Sale == holdfast.SalePaused:
+		return Paused
+	case e.Total.Sold > 0 && e.Total.Free+e.Total.Held+e.Total.Paying == 0:
+		return SoldOut
+	case e.Sale == holdfast.SaleOpen:
+		return OnSale
+	case e.Spec.Stage == command.StageDraft:
+		return "draft"
+	}
+	return "not on sale"
+}
+
+// RefreshInterval returns how long to wait before the figures are read again. The leader adds up all orders for each
+// read, so large events are read less often.
+func RefreshInterval(orders int) time.Duration {
+	return time.Second + time.Duration(orders)*10*time.Microsecond
+}
+
+func (o *Overview) addBreakdowns(s *client.Sales) {
+	var tiers, extras, types, phases []Row
+	for i, g := range s.Tiers {
+		switch row := (Row{g, s.Event.Tiers[i].Free}); {
+		case s.Event.Tiers[i] == client.Counts{}: // skip tiers without seats
+		case s.Event.Spec.Tiers[i].Extra:
+			extras = append(extras, row)
+		default:
+			tiers = append(tiers, row)
+		}
+	}
+	for i := range s.Event.Spec.Prices.Types {
+		types = append(types, Row{s.PriceTypes[i], o.Free})
+	}
+	for i, g := range s.Phases {
+		phases = append(phases, Row{g, freeInPhase(s, i)})
+	}
+	all := []Breakdown{{"tier", false, tiers}, {"extra", false, extras},
+		{"price type", true, types}, {"phase", true, phases}}
+	o.Breakdowns = slices.DeleteFunc(all, func(b Breakdown) bool { return len(b.Rows) == 0 })
+}
+
+// freeInPhase returns how many of the free seats are on offer in a sale phase, or 0 if the phase has ended.
+func freeInPhase(s *client.Sales, phase int) (free int) {
+	spec := &s.Event.Spec
+	if phase < spec.PhaseAt(s.AtMs) {
+		return 0
+	}
+	soldAs := spec.AllocationsAt(max(s.AtMs, spec.Phases[phase].Opens.UnixMs))
+	for i, n := range s.Event.Allocations {
+		offered := soldAs == nil && i == 0 || soldAs != nil && soldAs[i] == holdfast.Public
+		if offered || i > 0 && i == int(spec.Accessible.Allocation) {
+			free += n.Free
+		}
+	}
+	return free
+}
+
+func (o *Overview) addFunnel(s *client.Sales) {
+	d := s.DropOuts
+	checkouts := o.Orders + int(d.Cancelled+d.NotPaid)
+	holds := checkouts + int(d.Released+d.Expired) + s.Event.Holds
+	o.Reasons = []Count{
+		{"gave the seats back before checkout", int(d.Released)}, {"let the hold expire before checkout", int(d.Expired)},
+		{"gave the seats back at payment", int(d.Cancelled)}, {"were declined or did not pay in time", int(d.NotPaid)},
+	}
+	if q := s.Queue; q != nil {
+		o.Funnel = []Count{{"joined the queue", int(q.Joined)}, {"entered the shop", o.Queue.Admitted}}
+		o.Reasons = append(o.Reasons, Count{"left the queue", int(q.Counts[holdfast.EntryLeft])},
+			Count{"did not come when called", int(q.Counts[holdfast.EntryNoShow])},
+			Count{"left the shop without choosing seats", max(o.Queue.Admitted-int(q.Browsing)-holds, 0)})
+		if o.Status == SoldOut {
+			o.Reasons = append(o.Reasons, Count{"still waited when it sold out", int(q.Counts[holdfast.EntryWaiting])})
+		}
+	}
+	o.Funnel = append(o.Funnel, Count{"held seats", holds},
+		Count{"checked out", checkouts + s.HoldsPaying}, Count{"bought", o.Orders})
+	o.Reasons = slices.DeleteFunc(o.Reasons, func(c Count) bool { return c.Count == 0 })
+	slices.SortStableFunc(o.Reasons, func(a, b Count) int { return b.Count - a.Count })
+}
+
+func alerts(s *client.Sales) []Alert {
+	const unpaidAtLeast = 5 // minimum number of recently failed payments for an alert; fewer could be coincidence
+	all, p, rules := []Alert{}, s.Problems, s.Event.Spec.PaymentRules
+	account := holdfast.PaymentAccount{Name: rules.Account, Mode: rules.Mode}
+	// Right after a leader change, the list of connected payment accounts is still empty. To avoid a false alert, also
+	// treat the account as connected if anything was sold in the last minute.
+	connected := slices.Contains(s.Event.PaymentAccounts, account) || s.SoldLastMinute > 0
+	if rules.Enabled() && s.Event.Sale == holdfast.SaleOpen && !connected {
+		all = append(all, Alert{"Payments are not connected", "No frontend has lately reported for the payment account " +
+			account.Name + ". If this lasts, buyers cannot pay: tell the operator.", nil})
+	}
+	if p.RecentUnpaid >= unpaidAtLeast && p.RecentUnpaid > p.RecentPaid {
+		all = append(all, Alert{"Payments are failing", fmt.Sprintf("%d of %d payments in the last 30 minutes were not "+
+			"completed. Check the payment provider, and consider a pause.",
+			p.RecentUnpaid, p.RecentUnpaid+p.RecentPaid), nil})
+	}
+	add := func(p sales.Problem, title, text string) {
+		if p.Count > 0 {
+			all = append(all, Alert{fmt.Sprintf("%s: %d", title, p.Count), text, p.Orders})
+		}
+	}
+	add(p.StuckPayments, "Payments stuck", "The payment provider refuses them or does not answer. Tell the operator.")
+	add(p.StuckRefunds, "Refunds stuck", "These buyers do not have their money yet. Try again, or return it by hand.")
+	add(p.StuckMails, "Mails refused", "These buyers may lack their tickets. Correct the addresses and send them again.")
+	add(p.StuckWebhooks, "Webhooks refused", "Your own system has not been told of these orders.")
+	add(p.UnpaidOrders, "Orders unpaid", "The money could not be captured. The buyers are asked to pay again.")
+	add(p.Disputes, "Payments disputed", "The tickets are suspended. Answer the disputes at the payment provider.")
+	return all
+}

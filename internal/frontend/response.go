@@ -1,0 +1,395 @@
+package frontend
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"io"
+	"log/slog"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
+	"github.com/holdfast-db/holdfast/internal/frontend/eventcache"
+	"github.com/holdfast-db/holdfast/internal/frontend/httpcache"
+	"github.com/holdfast-db/holdfast/internal/frontend/locale"
+	"github.com/holdfast-db/holdfast/internal/frontend/page"
+	"github.com/holdfast-db/holdfast/internal/tracing"
+)
+
+// kindStatus maps kinds of errors to HTTP status codes.
+var kindStatus = map[holdfast.Kind]int{
+	holdfast.Invalid:     http.StatusBadRequest,
+	holdfast.NotFound:    http.StatusNotFound,
+	holdfast.Denied:      http.StatusForbidden,
+	holdfast.NotLeader:   http.StatusServiceUnavailable,
+	holdfast.Unavailable: http.StatusServiceUnavailable,
+	holdfast.Overloaded:  http.StatusTooManyRequests,
+	holdfast.Unknown:     http.StatusServiceUnavailable,
+	holdfast.Halted:      http.StatusServiceUnavailable,
+	holdfast.Compacted:   http.StatusGone,
+	holdfast.Internal:    http.StatusInternalServerError,
+}
+
+// outcomeStatus maps the outcomes of refused commands to HTTP status codes. All others are 409 Conflict.
+var outcomeStatus = map[holdfast.Outcome]int{
+	holdfast.DedupTableFull:    http.StatusServiceUnavailable,
+	holdfast.CommandReused:     http.StatusUnprocessableEntity,
+	holdfast.EventUnknown:      http.StatusNotFound,
+	holdfast.SelectionInvalid:  http.StatusBadRequest,
+	holdfast.HoldTooLarge:      http.StatusBadRequest,
+	holdfast.HoldUnknown:       http.StatusNotFound,
+	holdfast.HoldExpired:       http.StatusGone,
+	holdfast.HoldReleased:      http.StatusGone,
+	holdfast.HoldNotYours:      http.StatusForbidden,
+	holdfast.SeatRestricted:    http.StatusForbidden,
+	holdfast.BuyerCoolingDown:  http.StatusTooManyRequests,
+	holdfast.SessionRequired:   http.StatusForbidden,
+	holdfast.CodeRequired:      http.StatusForbidden,
+	holdfast.CodeInvalid:       http.StatusForbidden,
+	holdfast.CodeUsedUp:        http.StatusForbidden,
+	holdfast.SessionsFull:      http.StatusTooManyRequests,
+	holdfast.QueueFull:         http.StatusTooManyRequests,
+	holdfast.QueueProofInvalid: http.StatusUnauthorized,
+	holdfast.QueueEnded:        http.StatusGone,
+	holdfast.QueueEntryUsed:    http.StatusGone,
+	holdfast.OrderUnknown:      http.StatusNotFound,
+	holdfast.PromoUnknown:      http.StatusBadRequest,
+}
+
+// errorResponse is the JSON body of every error response.
+type errorResponse struct {
+	Error errorBody `json:"error"`
+}
+
+type errorBody struct {
+	Code             string               `json:"code"`
+	Message          string               `json:"message"`
+	Field            string               `json:"field,omitempty"`
+	RetryAfterMs     int64                `json:"retry_after_ms,omitempty"`
+	Hold             string               `json:"hold,omitempty"`              // the buyer's existing, conflicting hold
+	UnavailableSeats []holdfast.SeatIndex `json:"unavailable_seats,omitempty"` // requested seats that are not free
+	Alternatives     []holdfast.SeatIndex `json:"alternatives,omitempty"`      // the nearest free seats
+	RemainingLimit   *int                 `json:"remaining_limit,omitempty"`   // how many more seats the buyer may take
+}
+
+var internalMessage = locale.Message("an internal error occurred and was logged; it is not known whether anything was changed")
+
+// httpError translates an error to an HTTP status and a body. It omits the underlying cause, which may contain internal
+// addresses. Pass 0 as the event if the request is not about one.
+func httpError(err error, event holdfast.EventID) (status int, body errorBody) {
+	var (
+		apiErr  *apierror.Error
+		refused *client.Refusal
+		failed  *holdfast.Error
+	)
+	switch {
+	case errors.As(err, &apiErr):
+		return apiErr.Status, errorBody{Code: apiErr.Code, Message: apiErr.Message, Field: apiErr.Field, RetryAfterMs: apiErr.RetryAfter.Milliseconds()}
+	case errors.As(err, &refused):
+		status = cmp.Or(outcomeStatus[refused.Outcome], http.StatusConflict)
+		body = errorBody{Code: refused.Outcome.String(), Message: refused.Outcome.Error(), RetryAfterMs: ceilMs(refused.RetryAfter),
+			UnavailableSeats: refused.Unavailable, Alternatives: refused.Alternatives}
+		if !refused.Hold.IsZero() && event != 0 {
+			body.Hold = holdName(event, refused.Hold)
+		}
+		switch refused.Outcome {
+		case holdfast.BuyerOverLimit:
+			body.RemainingLimit = &refused.RemainingLimit
+		case holdfast.CodeRequired, holdfast.CodeInvalid, holdfast.CodeUsedUp:
+			body.Field = "code"
+		}
+		return status, body
+	case errors.As(err, &failed):
+		body = errorBody{Code: failed.Kind.String(), Message: failed.Message, Field: failed.Field, RetryAfterMs: ceilMs(failed.RetryAfter)}
+		status = kindStatus[failed.Kind]
+		switch failed.Kind {
+		case holdfast.Unavailable, holdfast.NotLeader:
+			body.Code, body.Message = holdfast.Unavailable.String(), "we are recovering from a fault; nothing was changed, and your seats stay held: try again"
+		case holdfast.Unknown:
+			body.Message = "it is not known yet whether this was done; send exactly the same request again, with the same Idempotency-Key"
+		case holdfast.Halted, holdfast.Internal:
+			body.Message = internalMessage
+		}
+		if body.RetryAfterMs == 0 && (status == http.StatusServiceUnavailable || status == http.StatusTooManyRequests) {
+			body.RetryAfterMs = retryAfterDefault.Milliseconds()
+		}
+		return status, body
+	}
+	return http.StatusInternalServerError, errorBody{Code: holdfast.Internal.String(), Message: internalMessage}
+}
+
+func ceilMs(d time.Duration) int64 { return int64((d + time.Millisecond - 1) / time.Millisecond) }
+
+// retryAfter sets the header that says when to retry, in whole seconds.
+func retryAfter(h http.Header, ms int64) {
+	if ms > 0 {
+		h.Set("Retry-After", strconv.FormatInt((ms+999)/1000, 10))
+	}
+}
+
+// fail writes an error response: JSON for API requests, an HTML page otherwise.
+func (s *Server) fail(r *request, err error) {
+	var event holdfast.EventID
+	if r.event != nil {
+		event = r.event.Ref.ID
+	}
+	status, body := httpError(err, event)
+	if status >= http.StatusInternalServerError {
+		level := slog.LevelDebug
+		if status == http.StatusInternalServerError {
+			level = slog.LevelError
+		}
+		s.log.Log(r.Context(), level, "a request failed", "method", r.Method, "route", r.Pattern, "err", err,
+			"event", event.String(), "hold", loggedHold(r), "trace_id", tracing.ID(r.Context()))
+	}
+	s.metrics.refusals.WithLabelValues(body.Code).Inc()
+	retryAfter(r.w.Header(), body.RetryAfterMs)
+	if isPage(r.Request) {
+		err = s.errorPage(r, status, body)
+	} else {
+		body.Message = s.locale(r).Text(body.Message)
+		err = r.json(status, errorResponse{body})
+	}
+	if err != nil {
+		s.log.Error("an error cannot be shown", "route", r.Pattern, "err", err)
+		http.Error(r.w, internalMessage, http.StatusInternalServerError)
+	}
+}
+
+// loggedHold returns the hold id in a request's path, for logging. It returns "" if the path has no valid hold id.
+func loggedHold(r *request) string {
+	id, _, _ := strings.Cut(r.PathValue("hold"), ".")
+	if _, err := holdfast.ParseHoldID(id); err != nil {
+		return ""
+	}
+	return id
+}
+
+// The following methods write a response. A handler calls one of them as its last step, and returns the result.
+
+func (r *request) json(status int, v any) error {
+	body, err := json.Marshal(v)
+	if err != nil {
+		return err
+	}
+	return r.bytes(status, "application/json", append(body, '\n'))
+}
+
+// bytes writes a response. Caches may not keep it unless the handler set Cache-Control.
+func (r *request) bytes(status int, contentType string, body []byte) error {
+	h := r.w.Header()
+	h.Set("Content-Type", contentType)
+	h.Set("Content-Length", strconv.Itoa(len(body)))
+	if h.Get("Cache-Control") == "" {
+		h.Set("Cache-Control", "no-store")
+	}
+	r.w.WriteHeader(status)
+	_, _ = r.w.Write(body) // fails only if the visitor has disconnected
+	return nil
+}
+
+// html writes a page with its Content-Security-Policy.
+func (r *request) html(status int, page httpcache.Response) error {
+	r.w.Header().Set("Content-Security-Policy", page.Policy)
+	return r.bytes(status, "text/html; charset=utf-8", page.Body)
+}
+
+func (r *request) noContent() error {
+	r.w.WriteHeader(http.StatusNoContent)
+	return nil
+}
+
+func (r *request) seeOther(to string) error {
+	http.Redirect(r.w, r.Request, to, http.StatusSeeOther)
+	return nil
+}
+
+// holdName returns the id under which the HTTP API exposes a hold. It includes the event id, so that any frontend can
+// find the hold's shard.
+func holdName(event holdfast.EventID, hold holdfast.HoldID) string {
+	return hold.String() + "." + strconv.FormatUint(uint64(event), 10)
+}
+
+// The rest of this file handles HTML responses: the common page layout, flash messages and error pages.
+
+// pageRequest is a request for an HTML page, with the state needed to render it.
+type pageRequest struct {
+	*request
+	s            *Server
+	locale       *locale.Locale
+	view         eventcache.View // zero if the page does not belong to an event
+	frame        page.Frame
+	policy       page.PolicyOptions
+	isFirstVisit bool // the browser sent no identifying cookie, so it has no hold
+}
+
+// pageRequest collects the state needed to render a page. It gives a new browser a cookie with a random secret, from
+// which the CSRF tokens of its forms are derived.
+func (s *Server) pageRequest(r *request) *pageRequest {
+	p := &pageRequest{request: r, s: s, locale: s.locale(r)}
+	if r.event != nil {
+		p.view = r.event.View(s.now())
+	}
+	p.isFirstVisit = !r.visitor.hasSecret && r.visitor.account.kind == command.Anonymous
+	s.ensureSecret(r)
+	nonce := rand.Text()
+	p.frame = page.Frame{Locale: p.locale, Languages: s.languages(r), Nonce: nonce, CSRF: s.csrf(&p.visitor), Notice: s.takeNotice(r)}
+	if r.URL.Query().Has(languageField) {
+		s.setCookie(r.w, cookieLanguage, p.locale.Tag, visitorLife)
+	}
+	if back, err := s.redirectTarget(r.FormValue("back")); err == nil && strings.HasPrefix(back, "http") {
+		p.frame.Back = &page.Link{Text: p.locale.Text("Back to the shop"), URL: back}
+	}
+	p.policy = page.PolicyOptions{Nonce: nonce, Ancestors: s.cfg.Origins}
+	return p
+}
+
+// languages returns links to this page in each language. It returns nil unless the request is a GET, because a link
+// cannot repeat a form submission.
+func (s *Server) languages(r *request) []page.LanguageLink {
+	if r.Method != http.MethodGet {
+		return nil
+	}
+	links := make([]page.LanguageLink, len(locale.All))
+	query := r.URL.Query()
+	for i, l := range locale.All {
+		query.Set(languageField, l.Tag)
+		links[i] = page.LanguageLink{Locale: l, URL: s.cfg.PublicURL + r.URL.EscapedPath() + "?" + query.Encode()}
+	}
+	return links
+}
+
+func (p *pageRequest) write(status int, render func(io.Writer) error) error {
+	var b bytes.Buffer
+	if err := render(&b); err != nil {
+		return err
+	}
+	return p.html(status, httpcache.Response{Body: b.Bytes(), Policy: p.s.pages.Policy(p.policy)})
+}
+
+// redirect sends the browser to another page of the event.
+func (p *pageRequest) redirect(path string) error {
+	return p.seeOther("/e/" + url.PathEscape(p.event.Ref.Name) + path)
+}
+
+// redirectError sends the browser to another page of the event, which shows the error.
+func (p *pageRequest) redirectError(err error, path string) error {
+	p.s.setErrorNotice(p.request, err)
+	return p.redirect(path)
+}
+
+func (s *Server) setErrorNotice(r *request, err error) {
+	status, body := httpError(err, 0)
+	s.metrics.refusals.WithLabelValues(body.Code).Inc()
+	kind := page.NoticeRefusal
+	if status >= http.StatusInternalServerError || status == http.StatusTooManyRequests {
+		kind = page.NoticeFailure
+	}
+	s.setNotice(r.w, kind, errorText(s.locale(r), err))
+}
+
+// errorText returns err's message in the visitor's language.
+func errorText(l *locale.Locale, err error) string {
+	status, body := httpError(err, 0)
+	return errorSentence(l, status, body.Message)
+}
+
+// errorSentence translates an error message. A message without a translation is replaced with a general one.
+func errorSentence(l *locale.Locale, status int, message string) string {
+	switch {
+	case message == "":
+		return ""
+	case l.Has(message):
+		return capitalize(l.Text(message)) + "."
+	case status == http.StatusNotFound:
+		return l.Text("We can't find this page, event or order.")
+	case status == http.StatusTooManyRequests:
+		return l.Text("The shop is very busy. Please try again in a moment.")
+	case status < http.StatusInternalServerError:
+		return l.Text("This is not possible. Please check what you entered.")
+	}
+	return l.Text("Something went wrong. Please try again.")
+}
+
+// A notice is a flash message that shows a form's result on the next page. It travels in a short-lived cookie,
+// protected by a MAC.
+const (
+	cookieNotice = "hf_notice"
+	noticeLife   = time.Minute
+	noticeMax    = 512 // maximum length of the text, in bytes
+)
+
+func (s *Server) setNotice(w http.ResponseWriter, kind page.NoticeKind, text string) {
+	b := append([]byte{byte(kind)}, text[:min(len(text), noticeMax)]...)
+	s.setCookie(w, cookieNotice, s.signCookie("notice", b), noticeLife)
+}
+
+func (s *Server) takeNotice(r *request) *page.Notice {
+	c, err := r.Cookie(cookieNotice)
+	if err != nil || r.Method != http.MethodGet {
+		return nil
+	}
+	s.dropCookie(r.w, cookieNotice)
+	b := s.openCookie("notice", c.Value)
+	if len(b) == 0 {
+		return nil
+	}
+	return &page.Notice{Kind: page.NoticeKind(b[0]), Text: string(b[1:])}
+}
+
+func capitalize(text string) string {
+	first, size := utf8.DecodeRuneInString(text)
+	return string(unicode.ToUpper(first)) + text[size:]
+}
+
+var errorTitles = map[int]string{http.StatusNotFound: locale.Message("This page does not exist"), http.StatusTooManyRequests: locale.Message("One moment, please"),
+	http.StatusServiceUnavailable: locale.Message("One moment, please"), http.StatusForbidden: locale.Message("This is not possible"),
+	http.StatusUnauthorized: locale.Message("Please sign in")}
+
+func (s *Server) errorPage(r *request, status int, body errorBody) error {
+	p := s.pageRequest(r)
+	p.frame.Languages = nil // error pages have no language switcher
+	title := cmp.Or(errorTitles[status], locale.Message("Something went wrong"))
+	v := page.ErrorView{Frame: p.frame, Status: status, Title: p.locale.Text(title), Message: errorSentence(p.locale, status, body.Message), Code: body.Code, RetryAfterMs: body.RetryAfterMs}
+	if status == http.StatusNotFound {
+		v.Next = &page.Link{Text: p.locale.Text("All events"), URL: "/"}
+	} else if event := r.PathValue("event"); event != "" {
+		v.Next = &page.Link{Text: p.locale.Text("To the event"), URL: "/e/" + url.PathEscape(event)}
+	}
+	if r.Method == http.MethodGet && body.RetryAfterMs > 0 {
+		v.Refresh = int((body.RetryAfterMs + 999) / 1000)
+	}
+	return p.write(status, func(w io.Writer) error { return s.pages.Error(w, v) })
+}
+
+// redirectTarget validates a redirect target, to prevent open redirects. It accepts only a path on this site or a URL
+// of a configured origin.
+func (s *Server) redirectTarget(to string) (string, error) {
+	if to == "" {
+		return "/", nil
+	}
+	u, err := url.Parse(to)
+	if err != nil || len(to) > 2048 || strings.ContainsAny(to, "\\\r\n\t") {
+		return "", apierror.Invalid("to", "this is not an address")
+	}
+	if u.Scheme == "" && u.Host == "" && strings.HasPrefix(to, "/") && !strings.HasPrefix(to, "//") {
+		return to, nil
+	}
+	origin := u.Scheme + "://" + u.Host
+	if slices.Contains(s.cfg.ReturnTo, origin) && u.User == nil {
+		return to, nil
+	}
+	return "", apierror.Invalid("to", "%s is not one of the configured return addresses", origin)
+}

@@ -1,0 +1,246 @@
+package frontend
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
+	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
+	"github.com/holdfast-db/holdfast/internal/frontend/overload"
+	"github.com/holdfast-db/holdfast/internal/frontend/staff"
+)
+
+// A route pairs an http.ServeMux pattern with its handler. class is the route's priority: an overloaded server refuses
+// requests of low priority first.
+type route struct {
+	pattern string
+	class   overload.Class
+	handler handler
+}
+
+// The routes method lists all HTTP routes. Those under /api are also described in openapi.yaml, and a test checks that
+// the two lists match.
+func (s *Server) routes() []route {
+	return slices.Concat(s.apiRoutes(), s.pageRoutes(), s.clusterRoutes(), []route{
+		{"GET /dashboard/", overload.Staff, s.serveDashboard},
+		{"POST /dashboard/", overload.Staff, s.serveDashboard},
+		{"POST /webhooks/stripe", overload.Internal, s.webhook},
+		{"POST " + checkout.SettlementPath + "{action}", overload.Internal, s.serveSettlement},
+		{"GET /livez", overload.Internal, s.livez},
+		{"GET /readyz", overload.Internal, s.readyz},
+	})
+}
+
+func (s *Server) apiRoutes() []route {
+	return []route{
+		{"GET /api/v1/openapi.json", overload.Arrival, s.openAPI},
+		{"GET /api/v1/keys", overload.Viewer, s.publicKeys},
+		{"GET /api/v1/events", overload.Arrival, s.listEvents},
+		{"GET /api/v1/events/{event}", overload.Viewer, s.getEvent},
+		{"GET /api/v1/events/{event}/map", overload.Viewer, s.getMap},
+		{"GET /api/v1/events/{event}/seats", overload.Viewer, s.getSeats},
+		{"GET /api/v1/events/{event}/stream", overload.Viewer, s.streamEvent},
+		{"GET /api/v1/events/{event}/draw", overload.Arrival, s.getDraw},
+		{"GET /api/v1/events/{event}/queue/challenge", overload.Arrival, s.getChallenge},
+		{"GET /api/v1/events/{event}/queue", overload.Waiter, s.getQueue},
+		{"POST /api/v1/events/{event}/queue", overload.Arrival, s.joinQueue},
+		{"GET /api/v1/events/{event}/queue/entry", overload.Waiter, s.getQueueEntry},
+		{"DELETE /api/v1/events/{event}/queue/entry", overload.Waiter, s.leaveQueue},
+		{"POST /api/v1/events/{event}/waitlist", overload.Waiter, s.joinWaitlist},
+		{"DELETE /api/v1/events/{event}/waitlist", overload.Waiter, s.leaveWaitlist},
+		{"POST /api/v1/events/{event}/holds", overload.Buyer, s.withBuyer(s.createHold)},
+		{"GET /api/v1/holds/{hold}", overload.Buyer, s.withHold(s.getHold)},
+		{"PATCH /api/v1/holds/{hold}", overload.Buyer, s.withHold(s.changeHold)},
+		{"DELETE /api/v1/holds/{hold}", overload.Buyer, s.withHold(s.releaseHold)},
+		{"POST /api/v1/holds/{hold}/price-types", overload.Buyer, s.withHold(s.setPriceTypes)},
+		{"POST /api/v1/holds/{hold}/checkout", overload.Buyer, s.withHold(s.beginCheckout)},
+		{"POST /api/v1/holds/{hold}/confirm", overload.Buyer, s.withHold(s.getPaymentStatus)},
+		{"GET /api/v1/orders/{order}", overload.Buyer, s.withOrder(s.getOrder)},
+		{"GET /api/v1/orders/{order}/tickets", overload.Buyer, s.withOrder(s.getTickets)},
+		{"POST /api/v1/orders/{order}/pay", overload.Buyer, s.withOrder(s.payAgain)},
+		{"POST /api/v1/orders/{order}/confirm", overload.Buyer, s.withOrder(s.getRepaymentStatus)},
+		{"POST /api/v1/login/device", overload.Staff, loginStep(s, (*staff.Service).BeginDevice)},
+		{"POST /api/v1/login/device/session", overload.Staff, loginStep(s, (*staff.Service).FinishDevice)},
+		{"POST /api/v1/login/mail", overload.Staff, loginStep(s, (*staff.Service).BeginMail)},
+		{"POST /api/v1/login/mail/session", overload.Staff, loginStep(s, (*staff.Service).FinishMail)},
+		{"POST /api/v1/login/token", overload.Staff, loginStep(s, (*staff.Service).Token)},
+	}
+}
+
+// clusterRoutes returns the routes that forward gRPC calls of signed-in staff to the cluster.
+func (s *Server) clusterRoutes() (routes []route) {
+	for _, service := range []string{"Claims", "Events", "Queue", "Cluster", "Settlement", "Reports"} {
+		routes = append(routes, route{"POST " + clusterPath + service + "/", overload.Internal, s.forwardToCluster})
+	}
+	return routes
+}
+
+func (s *Server) pageRoutes() []route {
+	return []route{
+		{"GET /{$}", overload.Arrival, s.page(s.listPage)},
+		{"GET /e/{event}", overload.Arrival, s.eventPage},
+		{"GET /e/{event}/calendar.ics", overload.Arrival, s.calendarFile},
+		{"GET /e/{event}/picture", overload.Arrival, s.pictureFile},
+		{"GET /e/{event}/queue", overload.Waiter, s.page(s.queuePage)},
+		{"GET /e/{event}/queue/shared", overload.Waiter, s.sharedQueuePage},
+		{"GET /e/{event}/line", overload.Waiter, s.page(s.legacyQueuePage)},
+		{"POST /e/{event}/queue", overload.Waiter, s.joinForm},
+		{"POST /e/{event}/queue/leave", overload.Waiter, s.form(s.leaveForm)},
+		{"POST /e/{event}/code", overload.Arrival, s.form(s.codeForm)},
+		{"GET /e/{event}/seats", overload.Viewer, s.page(s.seatsPage)},
+		{"POST /e/{event}/hold", overload.Buyer, s.form(s.holdForm)},
+		{"POST /e/{event}/release", overload.Buyer, s.form(s.releaseForm)},
+		{"GET /e/{event}/checkout", overload.Buyer, s.page(s.checkoutPage)},
+		{"POST /e/{event}/checkout", overload.Buyer, s.form(s.checkoutForm)},
+		{"GET /e/{event}/waitlist", overload.Waiter, s.page(s.waitlistPage)},
+		{"POST /e/{event}/waitlist", overload.Waiter, s.form(s.waitlistForm)},
+		{"GET /e/{event}/offer", overload.Waiter, s.page(s.offerPage)},
+		{"POST /e/{event}/offer", overload.Buyer, s.form(s.offerForm)},
+		{"GET /e/{event}/draw", overload.Arrival, s.page(s.drawPage)},
+		{"GET /e/{event}/delay", overload.Arrival, s.page(s.delayPage)},
+		{"GET /o/{order}", overload.Buyer, s.withOrder(s.orderPage)},
+		{"GET /o/{order}/pay", overload.Buyer, s.withOrder(s.payAgainPage)},
+		{"POST /o/{order}/pay", overload.Buyer, s.withOrder(s.payAgainForm)},
+		{"POST /o/{order}/mail", overload.Buyer, s.withOrder(s.mailOrderForm)},
+		{"POST /o/{order}/return", overload.Buyer, s.withOrder(s.returnOrderForm)},
+		{"GET /find", overload.Viewer, s.page(s.findPage)},
+		{"POST /find", overload.Viewer, s.form(s.findForm)},
+		{"GET /signin/oidc", overload.Arrival, s.beginOIDC},
+		{"GET /signin/oidc/callback", overload.Arrival, s.oidcCallback},
+		{"GET /signin/assertion", overload.Arrival, s.signInByAssertion},
+		{"POST /signin/assertion", overload.Arrival, s.signInByAssertion},
+		{"GET /signin/link", overload.Arrival, s.signInByLink},
+		{"POST /signin/link", overload.Arrival, s.mailSignInLink},
+	}
+}
+
+// handler builds the server's root HTTP handler.
+func (s *Server) handler() http.Handler {
+	// routesOnly has the same routes as mux, but not the catch-all pattern below. It is used to tell an unknown path
+	// (404) from a wrong method (405).
+	mux, routesOnly := http.NewServeMux(), http.NewServeMux()
+	for _, r := range s.routes() {
+		handler := s.serve(r)
+		mux.HandleFunc(r.pattern, handler)
+		routesOnly.HandleFunc(r.pattern, handler)
+	}
+	mux.Handle("GET /static/", s.pages.Static())
+	mux.HandleFunc("OPTIONS /api/", s.preflight)
+	mux.HandleFunc("/", s.withMetrics("/", s.guard(overload.Arrival, func(r *request) error {
+		if allowed := allowedMethods(routesOnly, r.Request); allowed != "" {
+			r.w.Header().Set("Allow", allowed)
+			return errMethod
+		}
+		return apierror.NotFound("page: " + r.Method + " " + r.URL.Path)
+	})))
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !s.handlers.enter() {
+			panic(http.ErrAbortHandler) // the server is shutting down: abort the request without a response
+		}
+		defer s.handlers.leave()
+		limit := bodyBytesMax
+		if strings.HasPrefix(r.URL.Path, clusterPath) {
+			// A forwarded gRPC stream gets no body size limit. The nodes limit the size of each command in it.
+			mux.ServeHTTP(w, r)
+			return
+		}
+		if strings.HasPrefix(r.URL.Path, "/webhooks/") || strings.HasPrefix(r.URL.Path, checkout.SettlementPath) {
+			// Webhooks and payment requests from other frontends may be larger. Their handlers check the size too.
+			limit = max(limit, checkout.MessageBytesMax)
+		}
+		r.Body = http.MaxBytesReader(w, r.Body, limit)
+		s.setHeaders(w, r)
+		mux.ServeHTTP(w, r)
+	})
+}
+
+// The serve method returns the HTTP handler of a route. Before running the route's own code, the handler parses the
+// request, applies the limits (see guard), checks the headers, and looks up the event named in the path.
+func (s *Server) serve(route route) http.HandlerFunc {
+	return s.withMetrics(route.pattern, s.guard(route.class, func(r *request) (err error) {
+		if err := s.checkOrigin(r); err != nil {
+			return err
+		}
+		if len(r.idempotencyKey) > idempotencyKeyMax {
+			return apierror.Invalid("idempotency-key", "%d bytes, at most %d", len(r.idempotencyKey), idempotencyKeyMax)
+		}
+		if name := r.PathValue("event"); name != "" {
+			if r.event, err = s.events.Get(r.Context(), name); err != nil {
+				return err
+			}
+		}
+		return route.handler(r)
+	}))
+}
+
+var errMethod = apierror.New(http.StatusMethodNotAllowed, "method_not_allowed", "this address does not take that method; the header Allow lists those that it takes")
+
+// allowedMethods lists the HTTP methods that the request's path accepts, or returns "" if the path is unknown.
+func allowedMethods(routesOnly *http.ServeMux, r *http.Request) string {
+	var allowed []string
+	for _, method := range []string{http.MethodGet, http.MethodPost, http.MethodPatch, http.MethodDelete} {
+		other := http.Request{Method: method, URL: r.URL, Host: r.Host}
+		if _, pattern := routesOnly.Handler(&other); pattern != "" {
+			allowed = append(allowed, method)
+		}
+	}
+	if len(allowed) > 0 && allowed[0] == http.MethodGet {
+		allowed = slices.Insert(allowed, 1, http.MethodHead)
+	}
+	return strings.Join(allowed, ", ")
+}
+
+// setHeaders sets the headers that all responses have in common.
+func (s *Server) setHeaders(w http.ResponseWriter, r *http.Request) {
+	h := w.Header()
+	h.Set("X-Content-Type-Options", "nosniff")
+	// The URL of an order page contains a secret token, so it must not reach other sites in the Referer header.
+	h.Set("Referrer-Policy", "same-origin")
+	if s.cfg.usesHTTPS() {
+		h.Set("Strict-Transport-Security", "max-age=31536000")
+	}
+	if !isPage(r) {
+		h.Set("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'")
+		s.allowOrigin(h, r)
+		return
+	}
+	h.Set("Cross-Origin-Opener-Policy", "same-origin")
+	h.Set("Permissions-Policy", "camera=(), microphone=(), geolocation=()")
+}
+
+// allowOrigin sets the CORS headers if the request comes from one of Config.Origins, and reports whether it does. Pages
+// of those origins authenticate with the Authorization header, not with cookies.
+func (s *Server) allowOrigin(h http.Header, r *http.Request) (allowed bool) {
+	h.Add("Vary", "Origin")
+	origin := r.Header.Get("Origin")
+	if origin == "" || !slices.Contains(s.cfg.Origins, origin) {
+		return false
+	}
+	h.Set("Access-Control-Allow-Origin", origin)
+	h.Set("Access-Control-Expose-Headers", "ETag, Retry-After")
+	return true
+}
+
+func (s *Server) preflight(w http.ResponseWriter, r *http.Request) {
+	h := w.Header()
+	if s.allowOrigin(h, r) {
+		h.Set("Access-Control-Allow-Methods", "GET, POST, PATCH, DELETE")
+		h.Set("Access-Control-Allow-Headers", "Authorization, Content-Type, Idempotency-Key, If-None-Match, Last-Event-ID, Traceparent")
+		h.Set("Access-Control-Max-Age", "7200")
+	}
+	w.WriteHeader(http.StatusNoContent)
+}
+
+var crossOrigin = http.NewCrossOriginProtection()
+
+// checkOrigin refuses requests that another site triggers in the visitor's browser (CSRF). It relies on the origin
+// headers that browsers send; other clients omit them, but are not vulnerable to CSRF. Requests from Config.Origins are
+// accepted if they have no cookies.
+func (s *Server) checkOrigin(r *request) error {
+	configured := slices.Contains(s.cfg.Origins, r.Header.Get("Origin")) && len(r.Cookies()) == 0
+	if r.Pattern != "POST /webhooks/stripe" && !configured && crossOrigin.Check(r.Request) != nil {
+		return errOrigin
+	}
+	return nil
+}

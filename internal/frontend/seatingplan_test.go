@@ -1,0 +1,99 @@
+package frontend
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+)
+
+// arenaSpec returns an event with two irregularly numbered rows. The first has seats 1 to 11, then wheelchair spaces
+// 13, 15, 17 and 19. The second has odd numbers left of the aisle and even numbers right of it.
+func arenaSpec(name string) command.EventSpec {
+	var first, second []command.Seat
+	for _, label := range strings.Fields("1 2 3 4 5 6 7 8 9 10 11") {
+		first = append(first, command.Seat{Label: label, Tier: holdfast.AnyTier})
+	}
+	for _, label := range strings.Fields("13 15 17 19") {
+		first = append(first, command.Seat{Label: label, Tier: holdfast.AnyTier, Access: command.WheelchairSpace})
+	}
+	for _, label := range strings.Fields("5 3 1 2 4 6") {
+		second = append(second, command.Seat{Label: label, Tier: holdfast.AnyTier, Aisle: label == "2"})
+	}
+	rows := []command.Row{command.NewRow("6", holdfast.AnyTier, first), command.NewRow("7", holdfast.AnyTier, second)}
+	for i := range rows {
+		for x := range int32(rows[i].Seats) {
+			rows[i].Points = append(rows[i].Points, command.Point{X: 250 * x, Y: 300 * int32(i)})
+		}
+	}
+	return command.EventSpec{Name: name, Title: "Handball", Currency: "eur", Rules: command.Rules{SeatsPerHold: 10}, Tiers: []command.Tier{{Name: "Category II", PriceMinor: 1800}},
+		Sections:    []command.Section{{Name: "Block D", Rows: rows}},
+		Shapes:      []command.Shape{{Text: "Field", Points: []command.Point{{Y: 900}, {X: 4000, Y: 900}, {X: 4000, Y: 1500}}}},
+		Allocations: []command.Allocation{{Name: "accessible", Spans: []command.Span{{First: 11, Last: 14}}}},
+		Accessible:  command.Accessible{Allocation: 1}}
+}
+
+func TestRealHallsSellWithTheirSeatLabels(t *testing.T) {
+	g := newTestCluster(t, arenaSpec("handball"))
+	s := g.serve()
+	labels := func(h holdResponse) (all []string) {
+		for _, seat := range h.Seats {
+			all = append(all, seat.Label)
+		}
+		return all
+	}
+	for _, c := range []struct {
+		what string
+		in   createHoldRequest
+		want []string // the expected seats, or nil if the request must be refused
+	}{
+		{"a wheelchair space without asking for it", theSeats(12), nil},
+		{"a wheelchair space", createHoldRequest{Seats: []holdfast.SeatIndex{12}, Accessible: true}, []string{"Block D, row 6, seat 15"}},
+		{"the best wheelchair space", createHoldRequest{Best: &bestRequest{Count: 1}, Accessible: true}, []string{"Block D, row 6, seat 13"}},
+		{"with other seats in the same hold", createHoldRequest{Seats: []holdfast.SeatIndex{10, 13}, Accessible: true}, []string{"Block D, row 6, seat 11", "Block D, row 6, seat 17"}},
+		{"ten seats beside one another", bestSeats(10), []string{"Block D, row 6, seat 1", "…", "Block D, row 6, seat 10"}},
+		{"two seats on one side of the aisle", bestSeats(2), []string{"Block D, row 7, seat 3", "Block D, row 7, seat 1"}},
+		{"two more", bestSeats(2), []string{"Block D, row 7, seat 2", "Block D, row 7, seat 4"}},
+		{"two single seats are not side by side", bestSeats(2), nil},
+	} {
+		got := newBrowser(t).requestHold(s, c.in)
+		if c.want == nil {
+			if !slices.Contains([]string{"seat_restricted", "not_enough", "sold_out"}, got.code()) {
+				t.Errorf("%s: %s", c.what, got.body)
+			}
+			continue
+		}
+		all := labels(got.want(201).hold())
+		if len(all) == 10 {
+			all = []string{all[0], "…", all[9]}
+		}
+		if !slices.Equal(all, c.want) {
+			t.Errorf("%s: %v, want %v", c.what, all, c.want)
+		}
+	}
+	// The page must have the checkbox for wheelchair spaces, and must not ask for an access code.
+	newBrowser(t).get(s, "/e/handball/seats").want(200).wantText(`name="accessible"`).wantNoText(`name="code"`)
+	newBrowser(t).api(s, "GET", "/api/v1/events/handball/map", nil).want(200)
+}
+
+func TestPagesShowThePlanAsItWasChangedDuringTheSale(t *testing.T) {
+	first := arenaSpec("handball")
+	first.Tiers = append(first.Tiers, command.Tier{Name: "Cheap", PriceMinor: 500})
+	first.Sections = append(first.Sections, command.Section{Name: "Terrace", Tier: 1, Capacity: 9})
+	g, next := newTestCluster(t, first), arenaSpec("handball")
+	// In the new plan, remove seats 4 and 6 from the second row and add seat 7.
+	row := &next.Sections[0].Rows[1]
+	*row = command.NewRow("7", holdfast.AnyTier, append([]command.Seat{{Label: "7"}}, row.SeatList()[:4]...))
+	if _, err := g.client.ApplyEvent(t.Context(), next); err != nil {
+		t.Fatal(err)
+	}
+	s, b := g.serve(), newBrowser(t)
+	b.api(s, "GET", "/api/v1/events/handball/map", nil).
+		wantText(`"indexes":[30,15,16,17,18],"labels":["7","5","3","1","2"],"aisles":[4]`)
+	for _, path := range []string{"/", "/e/handball", "/e/handball/seats"} {
+		b.get(s, path).want(200).wantText("€18.00").wantNoText("5.00", "Terrace")
+	}
+	b.requestHold(s, theSeats(30, 15)).wantText("row 7, seat 7", "row 7, seat 5")
+}

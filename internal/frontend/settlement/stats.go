@@ -1,0 +1,97 @@
+package settlement
+
+import (
+	"sync/atomic"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/payment"
+)
+
+// Stats counts what a payment worker has done since it started. The counters are exported as metrics.
+type Stats struct {
+	LeaseRequests, LeaseFailures atomic.Uint64 // requests to lease effects, and those that failed
+
+	Effects       [holdfast.EffectNotify + 1]EffectStats // indexed by effect kind
+	ProviderCalls [payment.NumPriorityClasses]CallStats  // indexed by priority class
+
+	// Done, Failed and Retried count the results of effects (such as captures and refunds) that the worker reported to
+	// the shard. Unacknowledged counts results that could not be committed to the shard's log.
+	Done, Failed, Retried, Unacknowledged atomic.Uint64
+
+	UnmatchedPayments  atomic.Uint64 // the buyer paid, but the shard refused the sale: see CheckResult.Unmatched
+	UnreportedPayments atomic.Uint64 // like UnmatchedPayments, but the shard did not record them; an operator must act
+
+	WebhooksHandled  atomic.Uint64 // processed successfully
+	WebhooksForeign  atomic.Uint64 // about a payment of another cluster or account
+	WebhooksForged   atomic.Uint64 // with a bad signature
+	WebhooksDeferred atomic.Uint64 // answered with an error, so that the provider sends them again
+	WebhooksIgnored  atomic.Uint64 // not about a payment, or about one that the buyer has not paid yet
+
+	LastReconciledUnixMs atomic.Int64 // time of the last complete reconciliation
+	// Differences counts the mismatches between the cluster's and the payment provider's records that the last complete
+	// reconciliation could not repair.
+	Differences atomic.Int64
+	// OldestWaitSeconds is the age of the oldest payment attempt that was still waiting for the provider when payments
+	// were last reconciled.
+	OldestWaitSeconds atomic.Int64
+	ReconcileFailures atomic.Uint64
+}
+
+// EffectStats holds the counters for one kind of effect.
+type EffectStats struct {
+	// Acknowledged counts the executions of an effect whose result the worker reported to the shard. Abandoned counts
+	// those whose result did not reach the shard; these effects are executed again.
+	Acknowledged, Abandoned atomic.Uint64
+}
+
+// CallStats counts the calls to the payment provider that have the same priority, by result.
+type CallStats struct {
+	OK, Refused, ResultUnknown, RateLimited atomic.Uint64
+	// Denied counts calls that the provider refused because of the API keys or the account's settings. An operator must
+	// fix such problems.
+	Denied atomic.Uint64
+}
+
+func (s *Stats) countEffect(kind holdfast.EffectKind, err error) {
+	if int(kind) >= len(s.Effects) {
+		return
+	}
+	e := &s.Effects[kind]
+	if err != nil {
+		e.Abandoned.Add(1)
+		return
+	}
+	e.Acknowledged.Add(1)
+}
+
+func (s *Stats) countCall(class payment.PriorityClass, err error) {
+	c := &s.ProviderCalls[class]
+	switch kind := payment.KindOf(err); {
+	case err == nil:
+		c.OK.Add(1)
+	case kind == payment.RateLimited:
+		c.RateLimited.Add(1)
+	case kind == payment.WrongAccount:
+		c.Denied.Add(1)
+	case kind.Retryable():
+		c.ResultUnknown.Add(1)
+	default:
+		c.Refused.Add(1)
+	}
+}
+
+func (s *Stats) countAck(result holdfast.EffectResult, err error) {
+	switch {
+	case err != nil:
+		s.Unacknowledged.Add(1)
+	case result == holdfast.EffectDone:
+		s.Done.Add(1)
+	case result == holdfast.EffectFailed:
+		s.Failed.Add(1)
+	default:
+		s.Retried.Add(1)
+	}
+}
+
+// Stats returns the worker's counters.
+func (w *Worker) Stats() *Stats { return &w.stats }

@@ -1,0 +1,274 @@
+package frontend
+
+import (
+	"crypto/rand"
+	"errors"
+	"io"
+	"net/http"
+	"net/url"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
+	"github.com/holdfast-db/holdfast/internal/frontend/page"
+	"github.com/holdfast-db/holdfast/internal/frontend/person"
+	"github.com/holdfast-db/holdfast/internal/frontend/queue"
+)
+
+// joinWaitlistRequest describes the seats that a visitor wants to be offered when other buyers return theirs.
+type joinWaitlistRequest struct {
+	Count   int  `json:"count"`
+	Tier    *int `json:"tier"`
+	Section *int `json:"section"`
+	// Mail is the address to which offers are sent. It is required for visitors without a queue entry.
+	Mail string `json:"mail"`
+}
+
+type waitlistResponse struct {
+	Joined bool   `json:"joined"`
+	Rank   uint32 `json:"rank"`            // people ahead on the list
+	Token  string `json:"token,omitempty"` // new queue token; the visitor polls with it to learn of an offer
+}
+
+// waitlistJoinsPerMinute bounds how many mail addresses one IP address can add to waitlists.
+const waitlistJoinsPerMinute = 10
+
+// waitlistVisitor identifies the sender of a waitlist API request, normally by their queue token. A visitor who never
+// joined the queue has no token. In that case the result's token is empty except for Key, which is derived from the
+// visitor's identity.
+func (s *Server) waitlistVisitor(r *request) (queueEntry, error) {
+	entry, err := s.queueEntry(r)
+	if errors.Is(err, errTokenMissing) && entry.tokenText == "" {
+		entry.token.Key, err = s.queueKey(r)
+	}
+	return entry, err
+}
+
+func (s *Server) joinWaitlist(r *request) error {
+	entry, err := s.waitlistVisitor(r)
+	var body joinWaitlistRequest
+	if err == nil {
+		err = r.readJSON(&body)
+	}
+	if err != nil {
+		return err
+	}
+	response, err := s.addToWaitlist(r, &entry, body)
+	if err != nil {
+		return err
+	}
+	return r.json(http.StatusOK, response)
+}
+
+func (s *Server) addToWaitlist(r *request, entry *queueEntry,
+	body joinWaitlistRequest) (response waitlistResponse, err error) {
+	ctx, hasToken := r.Context(), entry.tokenText != ""
+	if hasToken {
+		if err := s.verifyToken(r, entry); err != nil {
+			return response, err
+		}
+	}
+	best := bestRequest{Count: body.Count, Tier: body.Tier, Section: body.Section}
+	if best.Section == nil {
+		best.Section = standingSection(r.event.Spec(), body.Tier)
+	}
+	want, err := best.selection()
+	if err != nil {
+		return response, err
+	}
+	if tiers := r.event.Spec().Tiers; int(want.Tier) < len(tiers) && tiers[want.Tier].Extra {
+		return response, apierror.Invalid("tier", "the waitlist is for tickets, not for extras")
+	}
+	join := client.JoinWaitlistRequest{QueueEntryRef: entry.entryRef(r), WithoutEntry: !hasToken, Count: int(want.Count),
+		Tier: want.Tier, Section: want.Section}
+	if !hasToken || body.Mail != "" {
+		if err := s.addMailAddress(r, &join, body.Mail); err != nil {
+			return response, err
+		}
+	}
+	_, err = s.cfg.Client.JoinWaitlist(ctx, join)
+	// During an upgrade, the cluster may not yet support sending waitlist offers by mail. Join without the mail address
+	// then: this visitor has a queue entry, and will see the offer on the waiting room page.
+	if hasToken && errors.Is(err, holdfast.UpgradePending) {
+		join.Offer, join.Person = holdfast.HoldID{}, nil
+		_, err = s.cfg.Client.JoinWaitlist(ctx, join)
+	}
+	if err != nil {
+		return response, err
+	}
+	if hasToken {
+		// Mark the queue token as waitlisted, so that each poll by this visitor checks the shard for offered seats. An
+		// admitted visitor needs no mark, because their polls always go to the shard.
+		if entry.token.State != queue.TokenAdmitted {
+			entry.token.State = queue.TokenWaitlisted
+		}
+		response.Token = s.issueToken(r, entry)
+	}
+	record, err := s.cfg.Client.Visitor(ctx, r.event.Ref, entry.token.Key.Buyer())
+	// It is not an error if the shard has no record of the visitor. This request may be a retry, and the visitor may
+	// have been removed from the waitlist since the first try.
+	if errors.Is(err, holdfast.NotFound) {
+		err = nil
+	}
+	response.Joined, response.Rank = record.Waitlisted, record.WaitlistRank
+	return response, err
+}
+
+// standingSection returns the index of the first standing (general-admission) section in the given tier, or in any tier
+// if tier is nil. It returns nil if the tier has numbered seats. A waitlist entry for a tier with only standing places
+// needs this section, because an entry without a section matches only numbered seats.
+func standingSection(spec *command.EventSpec, tier *int) (section *int) {
+	wanted := func(t holdfast.TierIndex) bool { return tier == nil || *tier == int(t) }
+	for i, s := range spec.Sections {
+		for _, row := range s.Rows {
+			if wanted(row.Tier) || row.Tier == holdfast.AnyTier && wanted(s.Tier) {
+				return nil
+			}
+		}
+		if section == nil && s.General() && wanted(s.Tier) && !spec.IsExtra(holdfast.SectionIndex(i)) {
+			section = &i
+		}
+	}
+	return section
+}
+
+// addMailAddress validates the mail address for waitlist offers, and stores it in join, encrypted.
+func (s *Server) addMailAddress(r *request, join *client.JoinWaitlistRequest, address string) error {
+	if s.cfg.Persons == nil {
+		return errTokenMissing
+	}
+	to, err := person.Clean(person.Person{Mail: address, Language: s.locale(r).Tag})
+	if err != nil {
+		return err
+	}
+	wait, ok := s.waitlistJoins.Take(r.address)
+	if ok {
+		wait, ok = s.perMailbox.Take(s.cfg.Secret.contactHash(to.Mail))
+	}
+	if !ok {
+		return s.limitExceeded(wait, "too many requests to join the waitlist; nothing was changed: try again in a minute")
+	}
+	var random [6]byte
+	_, _ = rand.Read(random[:]) // crypto/rand does not fail
+	join.Offer = holdfast.NewOfferID(s.now(), random)
+	join.Person, err = s.cfg.Persons.Encrypt(r.Context(), join.Event.ID, join.Offer, to)
+	return err
+}
+
+func (s *Server) leaveWaitlist(r *request) error {
+	entry, err := s.waitlistVisitor(r)
+	if err == nil {
+		err = s.removeFromWaitlist(r, &entry)
+	}
+	if err != nil {
+		return err
+	}
+	return r.noContent()
+}
+
+// removeFromWaitlist takes the visitor off the waitlist.
+func (s *Server) removeFromWaitlist(r *request, entry *queueEntry) error {
+	if entry.tokenText != "" {
+		if err := s.verifyToken(r, entry); err != nil {
+			return err
+		}
+	}
+	err := s.cfg.Client.LeaveWaitlist(r.Context(), client.BuyerRef{IdempotencyKey: r.idempotencyKey, Event: r.event.Ref,
+		Buyer: entry.token.Key.Buyer()})
+	// QueueNotOpen means that the event has neither a queue nor waitlist entries, so there is nothing to leave.
+	if errors.Is(err, holdfast.QueueNotOpen) {
+		return nil
+	}
+	return err
+}
+
+// waitlistVisitor identifies the visitor who requests a waitlist page, normally by their queue token. If the visitor
+// never joined the queue, only token.Key is set in the result.
+func (p *pageRequest) waitlistVisitor() (queueEntry, error) {
+	if entry, ok := p.renewedEntry(); ok {
+		return entry, nil
+	}
+	key, err := p.s.queueKey(p.request)
+	return queueEntry{token: queue.Token{Key: key}}, err
+}
+
+func (s *Server) waitlistPage(p *pageRequest) error {
+	v := page.WaitlistView{Frame: p.frame, Event: p.eventHead(), Sale: p.sale(), Tiers: p.tiers(),
+		Sections: p.sections(), PerHold: p.seatsPerHold(),
+		Request: seatRequest(p.request), NeedsMail: s.cfg.Persons != nil}
+	if p.view.Queue != nil {
+		v.Length = int(p.view.Queue.Waitlisted)
+	}
+	entry, err := p.waitlistVisitor()
+	v.Joinable = v.Sale.State != holdfast.SaleClosed && (v.NeedsMail || entry.tokenText != "")
+	if err == nil && !p.isFirstVisit {
+		if record, err := s.cfg.Client.Visitor(p.Context(), p.event.Ref, entry.token.Key.Buyer()); err == nil {
+			v.Joined, v.Ahead, v.AheadKnown = record.Waitlisted, int(record.WaitlistRank), record.Waitlisted
+			if len(record.Holds) > 0 && (record.State == holdfast.EntryOffered || record.Holds[0].IsMailedOffer()) {
+				if h, ok := p.openHold(); ok {
+					v.Offer = p.holdView(h)
+				}
+			}
+		}
+	}
+	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Waitlist(w, v) })
+}
+
+func (s *Server) waitlistForm(p *pageRequest) error {
+	entry, err := p.waitlistVisitor()
+	if err != nil {
+		return p.redirectError(err, "/queue") // the visitor must sign in first, which the queue page offers
+	}
+	if p.PostFormValue("action") == "leave" {
+		err = s.removeFromWaitlist(p.request, &entry)
+	} else {
+		best := readBestSeatsForm(p.request)
+		_, err = s.addToWaitlist(p.request, &entry, joinWaitlistRequest{Count: best.Count, Tier: best.Tier,
+			Section: best.Section, Mail: p.PostFormValue("mail")})
+	}
+	switch {
+	case errors.Is(err, holdfast.SessionRequired):
+		return p.redirectError(errTokenMissing, "/queue")
+	case err != nil:
+		return p.redirectError(err, "/waitlist")
+	default:
+		return p.redirect("/waitlist")
+	}
+}
+
+// OfferPath returns the URL path of the link in an email that offers seats to a waitlisted visitor. Anyone with the
+// link can buy these seats. event must have both its name and its id set.
+func (s *Secrets) OfferPath(event client.EventRef, offer holdfast.HoldID) string {
+	token := s.keys(forOrderLinks, event.ID).Append(offer[:], []byte("offer link"), offer[:])
+	return "/e/" + url.PathEscape(event.Name) + "/offer?t=" + b64.EncodeToString(token)
+}
+
+// offerPage serves the link in a waitlist offer email. It shows a confirmation button instead of accepting the offer at
+// once, because mail scanners open links automatically.
+func (s *Server) offerPage(p *pageRequest) error {
+	v := page.ConfirmView{Frame: p.frame, Title: p.locale.Text("Tickets are available for you"), Message: p.eventHead().Title,
+		Button: p.locale.Text("Show my offer"), Action: p.URL.EscapedPath(), Fields: []page.Field{{Name: "t",
+			Value: p.FormValue("t")}}}
+	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Confirm(w, v) })
+}
+
+// offerForm accepts an emailed waitlist offer by transferring the held seats to the visitor who submits the form. The
+// emailed link deliberately does not act as a sign-in. If it did, a recipient who forwarded the link to a friend could
+// later see the friend's order.
+func (s *Server) offerForm(p *pageRequest) error {
+	raw, err := b64.DecodeString(p.PostFormValue("t"))
+	id, valid := s.cfg.Secret.keys(forOrderLinks, p.event.Ref.ID).Cut(raw, "offer link")
+	if err != nil || !valid || len(id) != len(holdfast.HoldID{}) {
+		return apierror.NotFound("offer")
+	}
+	ref, err := s.holdRef(p.request, holdfast.HoldID(id))
+	if err != nil {
+		return p.redirectError(err, "/queue")
+	}
+	if err := s.cfg.Client.ClaimOffer(p.Context(), ref.Event, ref.Hold, ref.Buyer); err != nil {
+		return p.redirectError(err, "/waitlist")
+	}
+	s.setCookie(p.w, cookieHold, holdName(ref.Event.ID, ref.Hold), visitorLife)
+	return p.redirect("/waitlist")
+}

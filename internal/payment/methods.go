@@ -1,0 +1,119 @@
+package payment
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// Methods lists the payment method types that a shop offers, using Stripe's names, such as "card" or "ideal". Stripe
+// requires the browser's payment form and the payment to list the same types. The zero value means cards, including
+// Apple Pay and Google Pay.
+type Methods []string
+
+const methodCard = "card"
+
+// methodRule says how a type of payment method behaves. Source: docs.stripe.com/payments/payment-methods/
+// payment-method-support (2026).
+type methodRule struct {
+	capturesImmediately bool   // the money is taken when the buyer confirms; others are authorised first
+	takesDays           bool   // the bank takes days to confirm the payment
+	currencies          string // the supported currencies, separated by spaces; empty means all
+}
+
+// methodRules describes the known payment methods. Some methods can show their form only after the payment has been
+// created. They are left out, because our checkout shows the form first.
+var methodRules = map[string]methodRule{
+	methodCard: {}, "link": {},
+	"affirm": {currencies: "cad usd"}, "alma": {currencies: "eur"}, "amazon_pay": {currencies: "usd"}, "cashapp": {currencies: "usd"},
+	"klarna":    {currencies: "aud cad chf czk dkk eur gbp nok nzd pln ron sek usd"},
+	"mobilepay": {currencies: "dkk eur nok sek"},
+	"paypal":    {currencies: "aud cad chf czk dkk eur gbp hkd nok nzd pln sek sgd usd"},
+
+	"alipay":     {capturesImmediately: true, currencies: "aud cad cny eur gbp hkd jpy myr nzd sgd usd"},
+	"bancontact": {capturesImmediately: true, currencies: "eur"}, "eps": {capturesImmediately: true, currencies: "eur"}, "fpx": {capturesImmediately: true, currencies: "myr"},
+	"grabpay": {capturesImmediately: true, currencies: "myr sgd"}, "ideal": {capturesImmediately: true, currencies: "eur"}, "mb_way": {capturesImmediately: true, currencies: "eur"},
+	"p24": {capturesImmediately: true, currencies: "eur pln"}, "pay_by_bank": {capturesImmediately: true, currencies: "gbp"}, "paynow": {capturesImmediately: true, currencies: "sgd"},
+	"promptpay": {capturesImmediately: true, currencies: "thb"}, "swish": {capturesImmediately: true, currencies: "sek"}, "twint": {capturesImmediately: true, currencies: "chf"},
+
+	"au_becs_debit": directDebit("aud"), "bacs_debit": directDebit("gbp"), "nz_bank_account": directDebit("nzd"), "sepa_debit": directDebit("eur"),
+
+	"acss_debit": neverOffered, "boleto": neverOffered, "customer_balance": neverOffered,
+	"konbini": neverOffered, "multibanco": neverOffered, "oxxo": neverOffered, "payto": neverOffered,
+	"us_bank_account": neverOffered,
+}
+
+// neverOffered marks payment methods that holdfast never offers. They give the buyer days to pay, so a buyer who never
+// pays would block the seats for all that time.
+var neverOffered = methodRule{capturesImmediately: true, takesDays: true}
+
+// directDebit returns the rule for a direct debit in the given currency. The bank takes days to confirm a debit. The
+// method can be offered nevertheless, because it needs no further action from the buyer after checkout.
+func directDebit(currency string) methodRule {
+	return methodRule{capturesImmediately: true, takesDays: true, currencies: currency}
+}
+
+// FirstSlow returns the first method in m that takes days to confirm a payment, or "" if there is none.
+func (m Methods) FirstSlow() string {
+	if i := slices.IndexFunc(m, func(name string) bool { return methodRules[name].takesDays }); i >= 0 {
+		return m[i]
+	}
+	return ""
+}
+
+// ParseMethods validates payment method names. It refuses unknown, unsupported and duplicate names.
+func ParseMethods(names []string) (Methods, error) {
+	refused := func(format string, args ...any) (Methods, error) {
+		return nil, &Error{Kind: Invalid, Op: "payment methods", Message: fmt.Sprintf(format, args...)}
+	}
+	for i, name := range names {
+		rule, known := methodRules[name]
+		switch {
+		case rule == neverOffered:
+			return refused("with %s a buyer may pay only after days, or never, and seats cannot be kept for that: remove it", name)
+		case !known:
+			return refused("%.40q is not one of %s", name, strings.Join(offerableMethods(), ", "))
+		case slices.Contains(names[:i], name):
+			return refused("%s is listed twice", name)
+		}
+	}
+	return Methods(names), nil
+}
+
+// offerableMethods returns the sorted names of all methods that a shop can offer.
+func offerableMethods() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(methodRules)), func(name string) bool { return methodRules[name] == neverOffered })
+}
+
+// forCurrency returns the methods in m that support currency c.
+func (m Methods) forCurrency(c holdfast.Currency) Methods {
+	return slices.DeleteFunc(slices.Clone(m), func(name string) bool {
+		currencies := methodRules[name].currencies
+		return currencies != "" && !strings.Contains(currencies, string(c))
+	})
+}
+
+// CaptureMethod chooses the capture method for a new payment in currency c. The choice is made before the buyer picks a
+// payment method, so it must work for all of them. It is CaptureManual (authorise now, charge later) if every method
+// offered in c supports that, and otherwise CaptureAutomatic.
+func (m Methods) CaptureMethod(c holdfast.Currency) holdfast.CaptureMethod {
+	if slices.ContainsFunc(m.forCurrency(c), func(name string) bool { return methodRules[name].capturesImmediately }) {
+		return holdfast.CaptureAutomatic
+	}
+	return holdfast.CaptureManual
+}
+
+// Usable returns the methods that support both the currency and the capture method. If none does, it falls back to
+// cards.
+func (m Methods) Usable(c holdfast.Currency, capture holdfast.CaptureMethod) []string {
+	types := slices.DeleteFunc(m.forCurrency(c), func(name string) bool {
+		return capture != holdfast.CaptureAutomatic && methodRules[name].capturesImmediately
+	})
+	if len(types) == 0 {
+		return []string{methodCard}
+	}
+	return types
+}

@@ -1,0 +1,97 @@
+package stripe
+
+import (
+	"cmp"
+	"strconv"
+	"time"
+
+	api "github.com/stripe/stripe-go/v76"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/payment"
+)
+
+func toStripe(m holdfast.Money) *int64 { return api.Int64(m.ProviderAmount()) }
+
+func fromStripe(amount int64, c api.Currency) holdfast.Money {
+	return holdfast.MoneyFromProvider(amount, holdfast.Currency(c))
+}
+
+var statuses = map[api.PaymentIntentStatus]payment.Status{
+	api.PaymentIntentStatusRequiresPaymentMethod: payment.StatusOpen,
+	api.PaymentIntentStatusRequiresConfirmation:  payment.StatusOpen,
+	api.PaymentIntentStatusRequiresAction:        payment.StatusRequiresAction,
+	api.PaymentIntentStatusProcessing:            payment.StatusProcessing,
+	api.PaymentIntentStatusRequiresCapture:       payment.StatusAuthorised,
+	api.PaymentIntentStatusSucceeded:             payment.StatusCaptured,
+	api.PaymentIntentStatusCanceled:              payment.StatusCancelled,
+}
+
+// paymentOf converts Stripe's payment intent to a payment.Payment. It returns an error if a client with a test key gets
+// a live payment, or the other way round.
+func (c *Client) paymentOf(op string, intent *api.PaymentIntent) (payment.Payment, error) {
+	if intent.Livemode != (c.mode == holdfast.ModeLive) {
+		return payment.Payment{}, &payment.Error{Kind: payment.WrongAccount, Op: op, Message: "the payment's mode (live or test) is not the key's"}
+	}
+	status, known := statuses[intent.Status]
+	if !known {
+		return payment.Payment{}, invalidError(op, "this version does not know the payment's state: "+strconv.Quote(string(intent.Status)))
+	}
+	key, _ := payment.ParseKey(intent.Metadata[MetadataKey])
+	p := payment.Payment{
+		Ref: payment.Ref(intent.ID), Key: key, Mode: c.mode, Status: status, CaptureMethod: holdfast.CaptureAutomatic,
+		Amount: fromStripe(intent.Amount, intent.Currency), CapturedMinor: fromStripe(intent.AmountReceived, intent.Currency).AmountMinor,
+		Created: time.Unix(intent.Created, 0).UTC(), ClientSecret: payment.NewSecret(intent.ClientSecret),
+	}
+	if intent.CaptureMethod == api.PaymentIntentCaptureMethodManual {
+		p.CaptureMethod = holdfast.CaptureManual
+	}
+	if e := intent.LastPaymentError; e != nil {
+		p.LastFailure = payment.Failure{Code: string(e.Code), DeclineCode: string(e.DeclineCode)}
+	}
+	// Object is empty if Stripe sent only the charge's id instead of the full charge.
+	if charge := intent.LatestCharge; charge != nil && charge.Object != "" {
+		p.RefundedMinor = fromStripe(charge.AmountRefunded, intent.Currency).AmountMinor
+		if d := charge.PaymentMethodDetails; d != nil && d.Card != nil && d.Card.CaptureBefore > 0 {
+			p.CaptureBefore = time.Unix(d.Card.CaptureBefore, 0).UTC()
+		}
+	}
+	return p, nil
+}
+
+var disputeStates = map[api.DisputeStatus]holdfast.DisputeState{
+	api.DisputeStatusNeedsResponse: holdfast.DisputeOpened, api.DisputeStatusUnderReview: holdfast.DisputeOpened,
+	api.DisputeStatusWarningNeedsResponse: holdfast.DisputeOpened, api.DisputeStatusWarningUnderReview: holdfast.DisputeOpened,
+	api.DisputeStatusWon: holdfast.DisputeWon, api.DisputeStatusWarningClosed: holdfast.DisputeWon,
+	api.DisputeStatusLost: holdfast.DisputeLost,
+}
+
+func refundOf(stripeRefund *api.Refund) payment.Refund {
+	r := payment.Refund{
+		Ref: stripeRefund.ID, Amount: fromStripe(stripeRefund.Amount, stripeRefund.Currency), Status: payment.RefundPending,
+		FailureReason: string(stripeRefund.FailureReason), Created: time.Unix(stripeRefund.Created, 0).UTC(),
+	}
+	if stripeRefund.PaymentIntent != nil {
+		r.Payment = payment.Ref(stripeRefund.PaymentIntent.ID)
+	}
+	r.Key, _ = payment.ParseKey(stripeRefund.Metadata[MetadataKey])
+	if effect, err := holdfast.ParseEffectID(stripeRefund.Metadata[MetadataEffect]); err == nil && !r.Key.IsZero() {
+		r.Effect = effect
+	}
+	switch stripeRefund.Status {
+	case api.RefundStatusSucceeded:
+		r.Status = payment.RefundDone
+	case api.RefundStatusFailed, api.RefundStatusCanceled:
+		r.Status = payment.RefundFailed
+	}
+	return r
+}
+
+// compareByProgress orders payments by how far they have advanced: captured first, cancelled last, and the oldest first
+// among equals.
+func compareByProgress(a, b payment.Payment) int {
+	weight := map[payment.Status]int{
+		payment.StatusCaptured: 5, payment.StatusAuthorised: 4, payment.StatusProcessing: 3, payment.StatusRequiresAction: 2, payment.StatusOpen: 1,
+	}
+	return cmp.Or(cmp.Compare(weight[b.Status], weight[a.Status]), a.Created.Compare(b.Created), cmp.Compare(a.Ref, b.Ref))
+}

@@ -1,0 +1,125 @@
+package sales
+
+import (
+	"slices"
+
+	"github.com/holdfast-db/holdfast/internal/frame"
+)
+
+// Activity holds the statistics of an event that cannot be computed from its orders: abandoned holds and the queue's
+// length over time. It also holds the organizer's message to waiting visitors. None of this affects the outcome of
+// commands. Changing an Activity does not affect earlier copies of it.
+type Activity struct {
+	DropOuts DropOuts
+	Message  string // the organizer's message to the waiting room
+
+	earlierSamples []Sample // samples of the queue before latest, oldest first; replaced, never modified
+	latestSample   Sample   // the newest sample; zero if there is none
+}
+
+// DropOuts counts the holds that ended without an order.
+type DropOuts struct {
+	Released  uint64 `json:"released"`  // released by the buyer before any payment
+	Expired   uint64 `json:"expired"`   // expired before any payment
+	Cancelled uint64 `json:"cancelled"` // released after a payment had begun
+	NotPaid   uint64 `json:"not_paid"`  // expired after a payment had begun
+}
+
+// Add counts one abandoned hold in the matching category.
+func (d *DropOuts) Add(expired, paymentBegun bool) {
+	switch {
+	case expired && paymentBegun:
+		d.NotPaid++
+	case paymentBegun:
+		d.Cancelled++
+	case expired:
+		d.Expired++
+	default:
+		d.Released++
+	}
+}
+
+// Sample holds the counters of an event's queue at one moment. The counters are totals since the queue opened.
+type Sample struct {
+	AtMs     int64  `json:"at_ms"`    // when the sample was taken, in Unix milliseconds
+	Tail     uint32 `json:"tail"`     // number of queue positions assigned
+	Called   uint32 `json:"called"`   // number of positions whose turn has come
+	Admitted uint32 `json:"admitted"` // sessions started
+}
+
+// Waiting returns the length of the queue.
+func (s Sample) Waiting() int { return int(s.Tail - min(s.Called, s.Tail)) }
+
+// At most samplesMax samples are kept, and at most one per second. When the limit is reached, Record deletes the sample
+// whose neighbours are closest together in time. The newest samplesRecent samples are never deleted.
+const (
+	samplesMax    = 192
+	samplesRecent = 64
+)
+
+// Record adds a sample of the queue's current state. It allocates memory at most once a second.
+func (a *Activity) Record(s Sample) {
+	if a.latestSample != (Sample{}) && s.AtMs/1000 != a.latestSample.AtMs/1000 {
+		all := a.Samples()
+		if len(all) == samplesMax {
+			gap := func(i int) int64 { return all[i+1].AtMs - all[i-1].AtMs }
+			densest := 1
+			for i := 2; i < samplesMax-samplesRecent; i++ {
+				if gap(i) < gap(densest) {
+					densest = i
+				}
+			}
+			all = slices.Delete(all, densest, densest+1)
+		}
+		a.earlierSamples = all
+	}
+	a.latestSample = s
+}
+
+// EndQueue clears the queue's statistics and the organizer's message to waiting visitors. Call it when the sale phase
+// that used the queue ends.
+func (a *Activity) EndQueue() { *a = Activity{DropOuts: a.DropOuts} }
+
+// Samples returns the history of the queue, oldest first.
+func (a *Activity) Samples() []Sample {
+	if a.latestSample == (Sample{}) {
+		return nil
+	}
+	return slices.Concat(a.earlierSamples, []Sample{a.latestSample})
+}
+
+// IsZero reports whether nothing is recorded.
+func (a *Activity) IsZero() bool {
+	return a.DropOuts == DropOuts{} && a.latestSample == Sample{} && a.Message == ""
+}
+
+// Write writes the queue's statistics to a snapshot.
+func (a *Activity) Write(f *frame.Writer) {
+	f.Record()
+	d, samples := a.DropOuts, a.Samples()
+	for _, n := range []uint64{d.Released, d.Expired, d.Cancelled, d.NotPaid} {
+		f.U64(n)
+	}
+	f.U32(uint32(len(samples)))
+	for _, s := range samples {
+		f.Record()
+		f.U64(uint64(s.AtMs))
+		f.U32(s.Tail)
+		f.U32(s.Called)
+		f.U32(s.Admitted)
+	}
+	f.U8(uint8(len(a.Message)))
+	f.Long([]byte(a.Message))
+}
+
+// Read decodes the snapshot data produced by Write.
+func (a *Activity) Read(f *frame.Reader) {
+	a.DropOuts = DropOuts{Released: f.U64(), Expired: f.U64(), Cancelled: f.U64(), NotPaid: f.U64()}
+	for i := range f.Count("samples of the queue", samplesMax) {
+		if i > 0 {
+			a.earlierSamples = append(a.earlierSamples, a.latestSample)
+		}
+		a.latestSample = Sample{AtMs: int64(f.U64()), Tail: f.U32(), Called: f.U32(), Admitted: f.U32()}
+	}
+	a.Message = string(f.Long(int(f.U8())))
+}

@@ -1,0 +1,3 @@
+// Package tidy has only tests. They enforce the project's rules on imports, deterministic state machines, package names
+// and links.
+package tidy

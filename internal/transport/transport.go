@@ -1,0 +1,403 @@
+package transport
+
+import (
+	"errors"
+	"io"
+	"log/slog"
+	"net"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/faultinject"
+)
+
+// Limits on the number of connections. In normal operation, each pair of members uses about four per shard.
+const (
+	muxConnsMax      = 4096 // incoming connections, across all shards
+	muxConnsPerPeer  = 1024 // incoming connections from one address, so that one peer cannot use them all
+	streamConnsMax   = 128  // connections per shard, incoming and outgoing
+	streamBacklog    = 16   // accepted connections per shard that the Raft library has not picked up yet
+	raftPoolMax      = 3    // idle connections per shard and peer
+	handshakeTimeout = 5 * time.Second
+)
+
+// Timing holds the timeouts and intervals for connections between nodes. All durations must be positive.
+type Timing struct {
+	PeerPoll        time.Duration // interval between requests for a peer's info; also their timeout
+	RPCTimeout      time.Duration // timeout of an exchange between nodes
+	ElectionTimeout time.Duration // how long a candidate waits for votes
+	SkewMax         time.Duration // how far the local wall clock may be from the median of the members
+}
+
+// Clock is the local clock, used to measure the peers' clock offsets and response times.
+type Clock interface {
+	Now() time.Time           // the wall clock
+	Monotonic() time.Duration // time since a fixed instant
+}
+
+// Config holds the settings of a Mux, the listener that carries all of a node's Raft traffic.
+type Config struct {
+	Network          Network
+	Address          string // listen address; also advertised to peers
+	ID               string // this node's id; connections for another id are refused
+	Timing           Timing
+	Log              *slog.Logger
+	OwnInfo          func() PeerInfo // returns what peers are told about this node
+	OnPeerInfo       func(PeerInfo)  // called with the info of each node that asks for ours; may be nil
+	CheckMayCampaign func() error    // if it returns an error, this node does not ask for votes or pre-votes
+	// AddressOf returns a peer's current address, or "" to use the address in Raft's configuration.
+	AddressOf func(id raft.ServerID) string
+	// ServeKeySync answers a peer's request to sync the encryption keys of personal data, and closes the connection. It
+	// may be nil.
+	ServeKeySync func(conn net.Conn, peerID string) error
+}
+
+// Mux multiplexes the Raft traffic of all of a node's shards over one listener. Each shard runs a standard
+// raft.NetworkTransport on top of the Mux, and so keeps the library's pipelining, pre-votes and fast heartbeats.
+type Mux struct {
+	cfg      Config
+	listener net.Listener
+	conns    connSet // connections opened by other nodes
+
+	mu     sync.Mutex
+	layers map[holdfast.ShardID]*streamLayer
+	closed bool
+
+	running sync.WaitGroup // the accepting goroutine, and one for each handshake
+}
+
+// Listen returns a Mux that accepts connections on cfg.Address. The caller must close it.
+func Listen(cfg Config) (*Mux, error) {
+	listener, err := cfg.Network.Listen(cfg.Address)
+	if err != nil {
+		return nil, err
+	}
+	m := &Mux{cfg: cfg, listener: listener, layers: map[holdfast.ShardID]*streamLayer{}}
+	m.running.Go(m.accept)
+	return m, nil
+}
+
+// Close stops listening, closes every connection and waits for the Mux's goroutines to end. Close the shards'
+// transports first.
+func (m *Mux) Close() error {
+	m.mu.Lock()
+	alreadyClosed := m.closed
+	m.closed = true
+	m.mu.Unlock()
+	if alreadyClosed {
+		return nil
+	}
+	err := m.listener.Close()
+	m.conns.close()
+	m.running.Wait()
+	return err
+}
+
+// accept is the listener's accept loop.
+func (m *Mux) accept() {
+	const pause = 50 * time.Millisecond // delay after a failed Accept, e.g. when file descriptors run out
+	for {
+		conn, err := m.listener.Accept()
+		switch {
+		case err == nil:
+			if tracked, ok := m.conns.add(conn, muxConnsMax, muxConnsPerPeer); ok {
+				m.running.Go(func() { m.handshake(tracked) })
+			}
+		case m.isClosed():
+			return
+		default:
+			m.cfg.Log.Error("cannot accept connections of other nodes", "error", err)
+			time.Sleep(pause)
+		}
+	}
+}
+
+func (m *Mux) isClosed() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.closed
+}
+
+// handshake reads the opening message (preamble) of an incoming connection, and accepts or refuses the connection. If
+// accepted, the connection goes to the handler for its purpose: Raft traffic, a status request, or the syncing of
+// encryption keys.
+func (m *Mux) handshake(conn net.Conn) {
+	conn.SetDeadline(time.Now().Add(handshakeTimeout))
+	p, err := readPreamble(conn)
+	if err != nil {
+		m.cfg.Log.Warn("refused a connection that is not from a node", "remote", conn.RemoteAddr(), "error", err)
+		conn.Close()
+		return
+	}
+	answer, layer := m.route(p)
+	_, err = conn.Write([]byte{byte(answer)})
+	switch {
+	case err != nil || answer != replyAccepted:
+		m.cfg.Log.Debug("a connection was refused", "source", p.source, "target", p.target, "shard", p.shard, "reason", answer.err(), "error", err)
+		conn.Close()
+	case p.purpose == purposePersonKeys:
+		if err := m.cfg.ServeKeySync(conn, p.source); err != nil {
+			m.cfg.Log.Debug("could not answer a sync request for keys to personal data", "source", p.source, "error", err)
+		}
+	case layer == nil: // a request for peer info
+		peer, err := answerPeerInfo(conn, m.cfg.OwnInfo)
+		conn.Close()
+		if err != nil {
+			m.cfg.Log.Debug("could not answer a request for peer info", "source", p.source, "error", err)
+		} else if m.cfg.OnPeerInfo != nil {
+			m.cfg.OnPeerInfo(peer)
+		}
+	default:
+		conn.SetDeadline(time.Time{})
+		layer.deliver(conn)
+	}
+}
+
+// route decides whether to accept a connection, and returns the streamLayer of the shard that the connection is for.
+// The streamLayer is nil if the connection asks for this node's status or syncs encryption keys.
+func (m *Mux) route(p preamble) (handshakeReply, *streamLayer) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	layer := m.layers[p.shard]
+	switch {
+	case p.purpose == purposePeerInfo:
+		return replyAccepted, nil
+	case p.target != m.cfg.ID:
+		return replyOtherNode, nil
+	case p.purpose == purposePersonKeys && m.cfg.ServeKeySync != nil:
+		return replyAccepted, nil
+	case p.purpose != purposeRaft || layer == nil:
+		return replyNoShard, nil
+	}
+	return replyAccepted, layer
+}
+
+// dial connects to a node and sends p as the opening message. The timeout covers the whole handshake.
+func (m *Mux) dial(address string, p preamble, timeout time.Duration) (net.Conn, error) {
+	deadline := time.Now().Add(timeout)
+	conn, err := m.cfg.Network.Dial(address, timeout)
+	if err != nil {
+		return nil, err
+	}
+	conn.SetDeadline(deadline)
+	var answer [1]byte
+	_, err = conn.Write(p.append(nil))
+	if err == nil {
+		_, err = io.ReadFull(conn, answer[:])
+	}
+	if err == nil {
+		err = handshakeReply(answer[0]).err()
+	}
+	if err != nil {
+		conn.Close()
+		return nil, &net.OpError{Op: "greet", Net: "node", Addr: nodeAddr(address), Err: err}
+	}
+	return conn, nil
+}
+
+// FetchPeerInfo asks the node at address for its PeerInfo. sent is the local time of the request, rtt the duration
+// until the answer.
+func (m *Mux) FetchPeerInfo(address string, clock Clock) (info PeerInfo, sent time.Time, rtt time.Duration, err error) {
+	conn, err := m.dial(address, preamble{purpose: purposePeerInfo, source: m.cfg.ID}, m.cfg.Timing.PeerPoll)
+	if err != nil {
+		return PeerInfo{}, time.Time{}, 0, err
+	}
+	defer conn.Close()
+	sent, began := clock.Now(), clock.Monotonic()
+	info, err = requestPeerInfo(conn, m.cfg.OwnInfo())
+	return info, sent, clock.Monotonic() - began, err
+}
+
+// DialKeySync opens a connection to the given node for syncing the encryption keys of personal data.
+func (m *Mux) DialKeySync(id, address string) (net.Conn, error) {
+	return m.dial(address, preamble{purpose: purposePersonKeys, target: id, source: m.cfg.ID}, m.cfg.Timing.RPCTimeout)
+}
+
+// nodeAddr is the address that a node advertises to its peers.
+type nodeAddr string
+
+func (nodeAddr) Network() string  { return "node" }
+func (a nodeAddr) String() string { return string(a) }
+
+// streamLayer is the raft.StreamLayer of one shard: the listener and dialer that the shard's raft.NetworkTransport
+// uses.
+type streamLayer struct {
+	mux      *Mux
+	shard    holdfast.ShardID
+	conns    connSet
+	incoming chan net.Conn // connections that wait for Accept; never closed
+	done     chan struct{} // closed by Close
+	once     sync.Once
+}
+
+// deliver passes a connection to the Raft library, or closes it if the backlog is full.
+func (l *streamLayer) deliver(conn net.Conn) {
+	tracked, ok := l.conns.add(conn, streamConnsMax, streamConnsMax)
+	if !ok {
+		return
+	}
+	select {
+	case l.incoming <- tracked:
+	default:
+		tracked.Close()
+	}
+}
+
+func (l *streamLayer) Accept() (net.Conn, error) {
+	select {
+	case conn := <-l.incoming:
+		return conn, nil
+	case <-l.done:
+		return nil, net.ErrClosed
+	}
+}
+
+func (l *streamLayer) Addr() net.Addr { return nodeAddr(l.mux.cfg.Address) }
+
+// AddressSeparator joins an address and a node id, as in "host:port/id". Raft requires unique addresses, and the suffix
+// lets a new node use the same host and port as the member that it replaces.
+const AddressSeparator = "/"
+
+// Dial opens a connection to a server. The address has the form id@host:port, as built by dialAddress. A suffix after
+// AddressSeparator is ignored.
+func (l *streamLayer) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
+	id, hostPort, _ := strings.Cut(string(address), "@")
+	hostPort, _, _ = strings.Cut(hostPort, AddressSeparator)
+	conn, err := l.mux.dial(hostPort, preamble{purpose: purposeRaft, shard: l.shard, target: id, source: l.mux.cfg.ID}, timeout)
+	if err != nil {
+		return nil, err
+	}
+	conn.SetDeadline(time.Time{})
+	tracked, ok := l.conns.add(conn, streamConnsMax, streamConnsMax)
+	if !ok {
+		return nil, net.ErrClosed
+	}
+	return tracked, nil
+}
+
+// Close closes this shard's Raft connections, and tells the shared listener (Mux) to refuse new ones.
+func (l *streamLayer) Close() error {
+	l.once.Do(func() {
+		close(l.done)
+		l.mux.mu.Lock()
+		if l.mux.layers[l.shard] == l {
+			delete(l.mux.layers, l.shard)
+		}
+		l.mux.mu.Unlock()
+		l.conns.close()
+	})
+	return nil
+}
+
+// RaftTransport wraps the Raft library's transport for one shard. It sends the intended server's id with every new
+// connection. It can also block this node's outgoing RequestVote and AppendEntries messages, to keep the node from
+// being the leader.
+type RaftTransport struct {
+	*raft.NetworkTransport
+	cfg *Config
+	// While Muted returns true, this leader sends nothing to its followers, so that they elect a new leader. This is
+	// used when the leader's disk stalls. The field must be set before Raft starts.
+	Muted func() bool
+	Acks  FollowerAcks
+}
+
+var (
+	_ raft.Transport = (*RaftTransport)(nil)
+	// Without WithPreVote, the Raft library would disable pre-votes and only log a warning.
+	_ raft.WithPreVote = (*RaftTransport)(nil)
+	_ raft.WithClose   = (*RaftTransport)(nil)
+)
+
+// Transport creates the Raft transport for a shard. Closing it closes only that shard's connections, after which
+// Transport may be called again for the same shard.
+func (m *Mux) Transport(shard holdfast.ShardID, log hclog.Logger) *RaftTransport {
+	l := &streamLayer{mux: m, shard: shard, incoming: make(chan net.Conn, streamBacklog), done: make(chan struct{})}
+	m.mu.Lock()
+	m.layers[shard] = l
+	m.mu.Unlock()
+	return &RaftTransport{cfg: &m.cfg, Muted: func() bool { return false }, NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
+		Stream: l, MaxPool: raftPoolMax, Timeout: m.cfg.Timing.RPCTimeout, Logger: log,
+	})}
+}
+
+// dialAddress returns id@host:port for streamLayer.Dial. It prefers the server's current address to the configured one.
+func (t *RaftTransport) dialAddress(id raft.ServerID, configured raft.ServerAddress) raft.ServerAddress {
+	if hostPort := t.cfg.AddressOf(id); hostPort != "" {
+		configured = raft.ServerAddress(hostPort)
+	}
+	return raft.ServerAddress(id) + "@" + configured
+}
+
+// errMuted is the error for Raft messages that a leader withholds because its disk hangs (see RaftTransport.Muted). The
+// Raft library retries them.
+var errMuted = errors.New("the disk of this leader does not respond: followers should elect another leader")
+
+func (t *RaftTransport) AppendEntriesPipeline(id raft.ServerID, address raft.ServerAddress) (raft.AppendPipeline, error) {
+	if faultinject.Active(faultinject.MinorityWrite) {
+		return nil, raft.ErrPipelineReplicationNotSupported
+	}
+	p, err := t.NetworkTransport.AppendEntriesPipeline(id, t.dialAddress(id, address))
+	if err != nil {
+		return nil, err
+	}
+	return newPipeline(p, t.Muted, func(a raft.AppendFuture) { t.Acks.record(id, a.Start(), a.Request(), a.Response()) }), nil
+}
+
+func (t *RaftTransport) AppendEntries(id raft.ServerID, address raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+	if faultinject.Active(faultinject.MinorityWrite) {
+		return assumeAck(t, id, address, args, resp)
+	}
+	if t.Muted() {
+		return errMuted
+	}
+	began := time.Now()
+	err := t.NetworkTransport.AppendEntries(id, t.dialAddress(id, address), args, resp)
+	if err == nil {
+		t.Acks.record(id, began, args, resp)
+	}
+	return err
+}
+
+func (t *RaftTransport) RequestVote(id raft.ServerID, address raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
+	if err := t.cfg.CheckMayCampaign(); err != nil {
+		return err
+	}
+	return t.retryVote(func() error { return t.NetworkTransport.RequestVote(id, t.dialAddress(id, address), args, resp) })
+}
+
+func (t *RaftTransport) RequestPreVote(id raft.ServerID, address raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
+	if err := t.cfg.CheckMayCampaign(); err != nil {
+		return err
+	}
+	return t.retryVote(func() error { return t.NetworkTransport.RequestPreVote(id, t.dialAddress(id, address), args, resp) })
+}
+
+// retryVote calls ask, which sends a vote request, and retries it if it fails. The Raft library asks only once per
+// election, so a single broken connection could cost the election. The pool keeps up to raftPoolMax idle connections,
+// and all of them may be broken. So retryVote tries up to raftPoolMax+1 times, or until the election times out.
+// Retrying is safe, because a voter that is asked twice gives the same answer.
+func (t *RaftTransport) retryVote(ask func() error) (err error) {
+	began := time.Now()
+	for range raftPoolMax + 1 {
+		if err = ask(); err == nil || time.Since(began) >= t.cfg.Timing.ElectionTimeout {
+			return err
+		}
+	}
+	return err
+}
+
+func (t *RaftTransport) InstallSnapshot(id raft.ServerID, address raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
+	if t.Muted() {
+		return errMuted
+	}
+	return t.NetworkTransport.InstallSnapshot(id, t.dialAddress(id, address), args, resp, data)
+}
+
+func (t *RaftTransport) TimeoutNow(id raft.ServerID, address raft.ServerAddress, args *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse) error {
+	return t.NetworkTransport.TimeoutNow(id, t.dialAddress(id, address), args, resp)
+}

@@ -1,0 +1,90 @@
+package check
+
+import (
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/jepsen/internal/history"
+)
+
+// personalDataHistory returns a history in which an encryption key is stored, read, erased on two of three members, and
+// finally erased on all three.
+func personalDataHistory() *history.History {
+	h := &history.History{}
+	add := func(what, value, told string) *history.PersonalDataOp {
+		at := time.Duration(len(h.PersonalData)+1) * 10 * ms
+		h.PersonalData = append(h.PersonalData, history.PersonalDataOp{Client: 1, Kind: what, Hold: id(1), Key: "k", Value: value, Call: at, Return: at + ms, Answer: told})
+		return &h.PersonalData[len(h.PersonalData)-1]
+	}
+	erase := func(members ...string) {
+		p := add(history.EraseKey, "", "")
+		p.Confirmed, p.Members = members, 3
+	}
+	add(history.GetKey, "", history.AnswerNotFound)
+	add(history.PutKey, "v", history.AnswerOK)
+	add(history.GetKey, "v", history.AnswerOK)
+	add(history.WriteBlob, "b", "")
+	add(history.ReadBlob, "b", "")
+	erase("n1", "n2")
+	add(history.GetKeyFromMember, "v", history.AnswerOK).Member = "n3" // n3 does not know of the erasure yet
+	add(history.GetKey, "", history.AnswerErased)
+	add(history.PutKey, "v", history.AnswerErased)
+	erase("n1", "n2", "n3")
+	add(history.GetKeyFromMember, "", history.AnswerErased).Member = "n3"
+	add(history.WriteBlob, "", "")
+	add(history.ReadBlob, "", "")
+	return h
+}
+
+func TestPersonalDataHistoryPasses(t *testing.T) {
+	wantNoViolation(t, personalDataHistory())
+}
+
+func TestEveryMutationOfAPersonalDataHistoryIsCaught(t *testing.T) {
+	for _, c := range []struct {
+		name, check string
+		mutate      func(p []history.PersonalDataOp)
+	}{
+		{"a key that is lost", "persons", func(p []history.PersonalDataOp) { p[2].Answer, p[2].Value = history.AnswerNotFound, "" }},
+		{"a key that is another", "persons", func(p []history.PersonalDataOp) { p[2].Value = "w" }},
+		{"a key before it was put", "persons", func(p []history.PersonalDataOp) { p[0].Answer, p[0].Value = history.AnswerOK, "v" }},
+		{"a key that nobody wanted to be forgotten", "persons", func(p []history.PersonalDataOp) { p[2].Answer = history.AnswerErased }},
+		{"a key that is told after most have forgotten", "persons", func(p []history.PersonalDataOp) { p[7].Answer, p[7].Value = history.AnswerOK, "v" }},
+		{"a key that comes back", "persons", func(p []history.PersonalDataOp) { p[8].Answer = history.AnswerOK }},
+		{"a member that remembers", "persons", func(p []history.PersonalDataOp) { p[6].Member = "n2" }},
+		{"a member that remembers after all have forgotten", "persons", func(p []history.PersonalDataOp) { p[10].Answer, p[10].Value = history.AnswerOK, "v" }},
+		{"a person whom the shard does not forget", "linearizable", func(p []history.PersonalDataOp) { p[12].Value = "b" }},
+		{"a person whom the shard has lost", "linearizable", func(p []history.PersonalDataOp) { p[4].Value = "" }},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			h := personalDataHistory()
+			c.mutate(h.PersonalData)
+			wantViolation(t, h, c.check)
+		})
+	}
+}
+
+// A member that loses its disk may have been part of the majority that stored an encryption key. After a disk loss, the
+// checker must therefore accept that a read does not find the key.
+func TestAKeyMayBeMissedWhileALostDiskIsFilledAgain(t *testing.T) {
+	h := personalDataHistory()
+	h.PersonalData[2].Answer, h.PersonalData[2].Value = history.AnswerNotFound, ""
+	h.Faults = []history.Fault{{Destroys: true, From: h.PersonalData[1].Return}}
+	wantNoViolation(t, h)
+}
+
+// Two of three members have erased an encryption key, and one of them then loses its disk. That member and the one that
+// missed the erasure form a majority, so the checker must accept that a read finds the key again.
+func TestKeyErasedByMajorityOnlyMayReturnAfterDiskLoss(t *testing.T) {
+	h := personalDataHistory()
+	h.PersonalData[7].Answer, h.PersonalData[7].Value = history.AnswerOK, "v"
+	h.Faults = []history.Fault{{Destroys: true, From: h.PersonalData[5].Return}}
+	wantNoViolation(t, h)
+	h = personalDataHistory()
+	last := h.PersonalData[len(h.PersonalData)-1]
+	last.Kind, last.Value, last.Answer, last.Call, last.Return = history.GetKey, "v", history.AnswerOK, last.Return+ms, last.Return+2*ms
+	h.PersonalData, h.Faults = append(h.PersonalData, last), []history.Fault{{Destroys: true, From: last.Call - ms}}
+	if len(PersonalData(h)) == 0 {
+		t.Error("a key is found after all members have confirmed its erasure")
+	}
+}

@@ -1,0 +1,91 @@
+package check
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/refmodel"
+	"github.com/holdfast-db/holdfast/jepsen/internal/history"
+)
+
+// This file rebuilds the event and the commands from a history, so that Replay can run them through the reference
+// model.
+
+// specOf rebuilds the event's spec, as it was at the start of the run, from the recorded history. It leaves out names
+// and labels, which affect no answer. If a workload sets further rules, such as NoOrphans, record them in history.Head
+// and add them here.
+func specOf(h *history.History) command.EventSpec {
+	spec := command.EventSpec{Currency: "eur", Rules: command.Rules{
+		HoldTTLMs: milliseconds(h.HoldTTL), PayWindowMs: milliseconds(h.PayWindow),
+		ExtensionMs: milliseconds(h.Extension), CoolDownMs: milliseconds(h.CoolDown), SkipCoolDown: h.CoolDown == 0,
+		SeatsPerBuyer: uint16(h.SeatsPerBuyer), ManyOpenHolds: h.ManyHolds,
+	}}
+	layout := h.Layout
+	if len(layout) == 0 { // the clients only asked for specific seats, so rows do not matter
+		layout = history.Layout{{Count: len(h.Final.Seats), General: true}}
+	}
+	return withUnits(spec, layout, h.Price)
+}
+
+// withUnits returns a copy of spec, extended by the rows and standing places that `added` lists. It sets every tier to
+// the given price.
+func withUnits(spec command.EventSpec, added history.Layout, price int64) command.EventSpec {
+	spec.Sections = slices.Clone(spec.Sections)
+	for i := range spec.Sections {
+		spec.Sections[i].Rows = slices.Clone(spec.Sections[i].Rows)
+	}
+	tiers := len(spec.Tiers)
+	for _, b := range added {
+		for len(spec.Sections) <= int(b.Section) {
+			spec.Sections = append(spec.Sections, command.Section{Tier: b.Tier})
+		}
+		if s := &spec.Sections[b.Section]; b.General {
+			s.Capacity += uint32(b.Count)
+		} else {
+			s.Rows = append(s.Rows, command.Row{Seats: uint16(b.Count), Tier: b.Tier})
+		}
+		tiers = max(tiers, int(b.Tier)+1)
+	}
+	spec.Tiers = slices.Repeat([]command.Tier{{PriceMinor: price}}, tiers)
+	return spec
+}
+
+func milliseconds(d time.Duration) uint32 { return uint32(d.Milliseconds()) }
+
+// commandOf reconstructs the command that was sent for an operation in a test history. The history omits the amount and
+// the payment id. They can be derived, because test clients always pay the hold's price, and never use one payment for
+// two holds.
+func commandOf(event *refmodel.Replayer, o *history.Operation) command.Command {
+	h := command.Header{ID: o.Command}
+	switch o.Kind {
+	case history.Hold:
+		return &command.Hold{Header: h, Buyer: o.Buyer, Selections: o.SeatSelections()}
+	case history.Swap:
+		return &command.Swap{Header: h, Buyer: o.Buyer, Hold: o.Hold, Selections: o.SeatSelections()}
+	case history.Extend:
+		return &command.Extend{Header: h, Buyer: o.Buyer, Hold: o.Hold}
+	case history.Release:
+		return &command.Release{Header: h, Buyer: o.Buyer, Hold: o.Hold}
+	case history.Pay:
+		amount := event.Amount(o.Hold)
+		return &command.BeginPayment{Header: h, Buyer: o.Buyer, Hold: o.Hold, Attempt: o.Attempt, Amount: amount}
+	case history.Sell:
+		c := &command.Sell{Header: h, Hold: o.Hold, SaleKind: command.SoldByInvoice, Amount: event.Amount(o.Hold)}
+		if o.Attempt != 0 {
+			c.SaleKind, c.Attempt, c.Payment = command.SoldByPayment, o.Attempt, o.Hold.String()
+		}
+		return c
+	case history.Block, history.Unblock:
+		return &command.Block{Header: h, Seats: o.Seats, Unblock: o.Kind == history.Unblock}
+	case history.SetSale:
+		return &command.SetSale{Header: h, State: o.Sale}
+	case history.PutEvent:
+		spec := withUnits(event.Spec(), o.EventChange.Added, o.EventChange.Price)
+		spec.Rules.HoldTTLMs = milliseconds(o.EventChange.HoldTTL)
+		spec.Title = o.Command.String() // as in the workload, every change has a new title
+		return &command.PutEvent{Header: h, ExpectedVersion: o.EventChange.Version, Spec: spec}
+	}
+	panic(fmt.Sprintf("a %s is not a command", o.Kind))
+}

@@ -1,0 +1,192 @@
+//go:build linux
+
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os/exec"
+	"slices"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/rpc/api"
+)
+
+// Shard is the only shard that stores events in the test cluster.
+const Shard = holdfast.ShardID(1)
+
+const (
+	pollInterval  = 10 * time.Millisecond
+	statusTimeout = time.Second
+)
+
+func (c *Cluster) status(i int) (*api.StatusResponse, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), statusTimeout)
+	defer cancel()
+	return c.client.Status(ctx, c.Address(i))
+}
+
+// Await waits until every member runs, is ready and has caught up with the leader.
+func (c *Cluster) Await(timeout time.Duration) error {
+	for deadline := time.Now().Add(timeout); ; time.Sleep(pollInterval) {
+		why := c.checkHealthy()
+		if why == nil {
+			return nil
+		}
+		if time.Now().After(deadline) {
+			logs := ""
+			for i := range c.Members() {
+				logs += fmt.Sprintf("\n%s: %s", Name(i), c.LogTail(i))
+			}
+			return fmt.Errorf("waited %v: %w%s", timeout, why, logs)
+		}
+	}
+}
+
+// Recover waits until the cluster is healthy, and meanwhile restarts members that exit because of an injected fault.
+// The restarts are needed because a member whose disk failed may exit some time after the fault was healed.
+func (c *Cluster) Recover(timeout time.Duration) error {
+	for deadline := time.Now().Add(timeout); ; {
+		err := errors.Join(c.restartExited(), c.Await(time.Second))
+		if err == nil || time.Now().After(deadline) {
+			return err
+		}
+	}
+}
+
+// lagMax is how many entries behind the leader a healthy member may be. The harness waits for members that lag further.
+// Otherwise the next fault could leave only one member that is up to date.
+const lagMax = 200
+
+// checkHealthy returns an error describing why the cluster is unhealthy, or nil if it is healthy.
+func (c *Cluster) checkHealthy() error {
+	committed, voters, applied := uint64(0), 0, make([]uint64, c.Members())
+	for i := range c.Members() {
+		if !c.Running(i) {
+			return fmt.Errorf("%s is not running", Name(i))
+		}
+		s, err := c.status(i)
+		if err != nil {
+			return err
+		}
+		if !s.GetReady() {
+			return fmt.Errorf("%s is not ready", Name(i))
+		}
+		for _, shard := range s.GetShards() {
+			if shard.GetShard() != uint32(Shard) {
+				continue
+			}
+			if applied[i] = shard.GetAppliedIndex(); shard.GetRole() == "leader" {
+				committed, voters = shard.GetCommitIndex(), len(shard.GetVoters())
+			}
+		}
+	}
+	if voters != c.Members() {
+		return fmt.Errorf("%d of %d members are voters", voters, c.Members())
+	}
+	for i, at := range applied {
+		if at+lagMax < committed {
+			return fmt.Errorf("%s has applied entry %d, but the leader has committed %d", Name(i), at, committed)
+		}
+	}
+	return nil
+}
+
+// learners returns the members that have no vote in some shard, because they have lost their disk.
+func (c *Cluster) learners() (learners []int, err error) {
+	ids, voters := make([]string, c.Members()), [][]string{}
+	for i := range ids {
+		s, err := c.status(i)
+		if err != nil {
+			return nil, err
+		}
+		ids[i] = s.GetId()
+		for _, shard := range s.GetShards() {
+			if shard.GetRole() == "leader" {
+				voters = append(voters, shard.GetVoters())
+			}
+		}
+	}
+	for i, id := range ids {
+		if slices.ContainsFunc(voters, func(of []string) bool { return !slices.Contains(of, id) }) {
+			learners = append(learners, i)
+		}
+	}
+	return learners, nil
+}
+
+// AllVoters reports whether every member answers and has a vote.
+func (c *Cluster) AllVoters() bool {
+	learners, err := c.learners()
+	return err == nil && len(learners) == 0
+}
+
+// Leader returns the member that leads the shard, or -1 if there is none. If a majority is running, it waits for an
+// election.
+func (c *Cluster) Leader() int {
+	for deadline := time.Now().Add(3 * time.Second); time.Now().Before(deadline); time.Sleep(pollInterval) {
+		responsive := 0
+		for i := range c.Members() {
+			if !c.responsive(i) {
+				continue
+			}
+			responsive++
+			s, err := c.status(i)
+			for _, shard := range s.GetShards() {
+				if err == nil && shard.GetShard() == uint32(Shard) && shard.GetRole() == "leader" {
+					return i
+				}
+			}
+		}
+		if responsive <= c.Members()/2 {
+			break
+		}
+	}
+	return -1
+}
+
+// Digests returns the state hashes of all members at the same index of a shard's log. The cluster must be healthy.
+func (c *Cluster) Digests(ctx context.Context, shard holdfast.ShardID) (at holdfast.LogPosition, sums [][32]byte, err error) {
+	for {
+		if at, err = c.client.HashState(ctx, shard); err != nil {
+			return at, nil, err
+		}
+		if sums, err = c.digestsAt(ctx, at); err == nil || ctx.Err() != nil || !errors.Is(err, holdfast.NotFound) {
+			return at, sums, err
+		}
+	}
+}
+
+func (c *Cluster) digestsAt(ctx context.Context, at holdfast.LogPosition) (sums [][32]byte, err error) {
+	for i := range c.Members() {
+		for {
+			var sum [32]byte
+			if sum, err = c.client.Digest(ctx, c.Address(i), at.Shard, at.Index); err == nil {
+				sums = append(sums, sum)
+				break
+			}
+			// NotFound means that the member restored a later snapshot, and so skipped the log entry that asks for the
+			// hash. Give up, so that Digests can retry with a new entry.
+			if ctx.Err() != nil || errors.Is(err, holdfast.NotFound) {
+				return nil, fmt.Errorf("%s: %w", Name(i), err)
+			}
+			time.Sleep(pollInterval)
+		}
+	}
+	return sums, nil
+}
+
+// VerifyArchive runs "holdfast archive verify" on a member's archive, at low CPU priority. If the command fails, the
+// error contains its output.
+func (c *Cluster) VerifyArchive(i int) error {
+	command := []string{c.cfg.Binary, "archive", "verify", c.DataDir(i)}
+	if nice, err := exec.LookPath("nice"); err == nil {
+		command = append([]string{nice, "-n", "19"}, command...)
+	}
+	if out, err := exec.Command(command[0], command[1:]...).CombinedOutput(); err != nil {
+		return fmt.Errorf("%s: %w\n%s", Name(i), err, out)
+	}
+	return nil
+}

@@ -1,0 +1,119 @@
+//go:build linux
+
+package cluster
+
+import (
+	"fmt"
+	"math"
+	"path/filepath"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/archive"
+	"github.com/holdfast-db/holdfast/internal/command"
+)
+
+// LogReader reads the shard's log from the members' archives, to find where each command was committed.
+type LogReader struct {
+	cluster   *Cluster
+	readUntil uint64         // last entry that was read
+	clock     holdfast.Clock // hold clock after that entry
+}
+
+// NewLogReader returns a reader that starts at the first log entry.
+func (c *Cluster) NewLogReader() *LogReader { return &LogReader{cluster: c} }
+
+// Positions continues reading the log up to the given position, and returns where each command first appears. It
+// combines all members' archives, because a snapshot restore or a disk loss leaves gaps in a single archive. The result
+// ok is false if an entry is missing from every archive.
+func (l *LogReader) Positions(to holdfast.LogPosition) (at map[holdfast.CommandID]holdfast.LogPosition, ok bool, err error) {
+	// Poll, because members write their archives asynchronously.
+	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(50 * time.Millisecond) {
+		entries, missing, last, err := l.collect(to.Index)
+		switch {
+		case err != nil:
+			return nil, false, err
+		case last >= to.Index && len(missing) == 0:
+			at, err = l.read(entries, to)
+			return at, err == nil, err
+		case time.Now().After(deadline):
+			l.readUntil, l.clock = to.Index, to.Clock // give up on this range; the next call starts after it
+			return nil, false, nil
+		}
+	}
+}
+
+type archivedEntry struct {
+	term  uint64
+	entry []byte
+}
+
+// collect reads the unread log entries up to the given index from all members' archives. It also returns the index
+// ranges that are missing from every archive, and the highest index that it reached.
+func (l *LogReader) collect(until uint64) (entries map[uint64]archivedEntry, missing []archive.Gap, last uint64, err error) {
+	entries = map[uint64]archivedEntry{}
+	for i := range l.cluster.Members() {
+		gaps, reached := []archive.Gap(nil), l.readUntil
+		path := filepath.Join(l.cluster.DataDir(i), fmt.Sprintf("shard-%d", Shard), "archive")
+		gaps, err := archive.Read(path, l.readUntil, func(e archive.Record) error {
+			reached = max(reached, e.Index)
+			if _, had := entries[e.Index]; !had && e.Index > l.readUntil && e.Index <= until {
+				entries[e.Index] = archivedEntry{e.Term, append([]byte(nil), e.Entry...)}
+			}
+			return nil
+		})
+		if err != nil { // the archive is damaged; treat the remainder as missing
+			l.cluster.cfg.Logger.Warn("an archive cannot be read", "member", Name(i), "error", err)
+			gaps = append(gaps, archive.Gap{After: reached, From: math.MaxUint64})
+		}
+		if last = max(last, reached); i == 0 {
+			missing = gaps
+		} else {
+			missing = intersect(missing, gaps)
+		}
+		if len(missing) == 0 && last >= until {
+			return entries, nil, last, nil
+		}
+	}
+	return entries, missing, last, nil
+}
+
+// intersect returns the gaps that are in both lists.
+func intersect(a, b []archive.Gap) (common []archive.Gap) {
+	for _, x := range a {
+		for _, y := range b {
+			if g := (archive.Gap{After: max(x.After, y.After), From: min(x.From, y.From)}); g.After < g.From {
+				common = append(common, g)
+			}
+		}
+	}
+	return common
+}
+
+func (l *LogReader) read(entries map[uint64]archivedEntry, to holdfast.LogPosition) (map[holdfast.CommandID]holdfast.LogPosition, error) {
+	at := map[holdfast.CommandID]holdfast.LogPosition{}
+	for index := l.readUntil + 1; index <= to.Index; index++ {
+		// Skip missing indexes: they are Raft's internal entries, which are not archived.
+		one, ours := entries[index]
+		if !ours {
+			continue
+		}
+		e, err := command.OpenEntry(one.entry)
+		if err != nil {
+			return nil, fmt.Errorf("entry %d: %w", index, err)
+		}
+		l.clock += holdfast.Clock(min(e.ClockDeltaMicros, command.ClockDeltaMax))
+		rest := e.Commands
+		for slot := range e.Count {
+			var cmd []byte
+			if cmd, rest, err = command.Split(rest); err != nil {
+				return nil, fmt.Errorf("entry %d: %w", index, err)
+			}
+			if _, before := at[command.IDOf(cmd)]; !before {
+				at[command.IDOf(cmd)] = holdfast.LogPosition{Shard: Shard, Term: one.term, Index: index, Slot: uint32(slot), Clock: l.clock}
+			}
+		}
+	}
+	l.readUntil = to.Index
+	return at, nil
+}

@@ -1,0 +1,182 @@
+//go:build linux
+
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"sync"
+
+	"github.com/holdfast-db/holdfast/internal/loopback"
+	"github.com/holdfast-db/holdfast/internal/testhooks"
+)
+
+// A network connects the test cluster through proxies: one for each ordered pair of members, and one for the clients of
+// each member. On loopback, the proxies simulate all faults. With Linux network namespaces, they simulate only delay,
+// limited bandwidth and resets, and the kernel drops packets.
+type network struct {
+	memberCount   int
+	directions    map[[2]int]*direction
+	peers         map[[2]int]*proxy // proxies between members, keyed by {sender, receiver}
+	clients       []*proxy          // each member's proxy for client connections
+	raftAddresses []string          // the address at which each member's peers reach it
+	namespaces    *namespaces       // nil if the members run on loopback, without namespaces
+	mu            sync.Mutex        // held while packet filters change
+}
+
+func newNetwork(useNamespaces bool, members []*member) (_ *network, err error) {
+	n := &network{memberCount: len(members), directions: map[[2]int]*direction{}, peers: map[[2]int]*proxy{}}
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, n.Close())
+		}
+	}()
+	for from := Clients; from < n.memberCount; from++ {
+		for to := Clients; to < n.memberCount; to++ {
+			n.directions[[2]int{from, to}] = newDirection()
+		}
+	}
+	if useNamespaces {
+		if n.namespaces, err = newNamespaces(n.memberCount); err != nil {
+			return n, err
+		}
+	}
+	if err := n.assignAddresses(members); err != nil {
+		return n, err
+	}
+	for to, m := range members {
+		n.raftAddresses = append(n.raftAddresses, m.raftAddress)
+		l, err := listenLocal()
+		if err != nil {
+			return n, err
+		}
+		n.clients = append(n.clients, newProxy(l, n.dialClients(to, m.clientAddress), n.directions[[2]int{Clients, to}], n.directions[[2]int{to, Clients}]))
+		for from := range members {
+			if from == to {
+				continue
+			}
+			if l, err = n.listenFor(to); err != nil {
+				return n, err
+			}
+			n.peers[[2]int{from, to}] = newProxy(l, n.dialAs(from, m.raftAddress), n.directions[[2]int{from, to}], n.directions[[2]int{to, from}])
+		}
+	}
+	return n, nil
+}
+
+// assignAddresses chooses the members' addresses.
+func (n *network) assignAddresses(members []*member) error {
+	if n.namespaces != nil {
+		for i, m := range members {
+			m.raftAddress, m.clientAddress = n.namespaces.memberAddress(i)+":7300", fmt.Sprintf("127.0.0.1:%d", 7400+i)
+		}
+		return nil
+	}
+	for _, m := range members {
+		addresses, err := loopback.Reserve(2)
+		if err != nil {
+			return err
+		}
+		m.raftAddress, m.clientAddress = addresses[0], addresses[1]
+	}
+	return nil
+}
+
+// listenFor opens a listener for a proxy through which other members reach the given member.
+func (n *network) listenFor(member int) (net.Listener, error) {
+	if n.namespaces == nil {
+		return listenLocal()
+	}
+	return net.Listen("tcp", n.namespaces.proxyAddress(member)+":0")
+}
+
+// dialAs returns a function that dials address on behalf of a member. With network namespaces, the connection's source
+// address is that of the member's proxy.
+func (n *network) dialAs(member int, address string) func(context.Context) (net.Conn, error) {
+	var d net.Dialer
+	if n.namespaces != nil {
+		d.LocalAddr = &net.TCPAddr{IP: net.ParseIP(n.namespaces.proxyAddress(member))}
+	}
+	return func(ctx context.Context) (net.Conn, error) { return d.DialContext(ctx, "tcp", address) }
+}
+
+// dialClients returns a function that connects to a member's client port. That port is open only on loopback, so if the
+// member has its own network namespace, the function dials from inside it.
+func (n *network) dialClients(member int, address string) func(context.Context) (net.Conn, error) {
+	if n.namespaces != nil {
+		return n.namespaces.dialInside(member, address)
+	}
+	return func(ctx context.Context) (net.Conn, error) {
+		var d net.Dialer
+		return d.DialContext(ctx, "tcp", address)
+	}
+}
+
+// routes returns the proxy addresses that a member needs to know: one for reaching each peer, and the one at which
+// clients reach the member.
+func (n *network) routes(member int) testhooks.Routes {
+	r := testhooks.Routes{Peers: map[string]string{}, Clients: n.clients[member].address()}
+	for pair, p := range n.peers {
+		if pair[0] == member {
+			r.Peers[n.raftAddresses[pair[1]]] = p.address()
+		}
+	}
+	return r
+}
+
+// commandPrefix returns the command prefix that runs a program in a member's namespace.
+func (n *network) commandPrefix(member int) []string {
+	if n.namespaces == nil {
+		return nil
+	}
+	return n.namespaces.commandPrefix(member)
+}
+
+func (n *network) set(from, to int, l Link) error {
+	if n.namespaces != nil && from != Clients && to != Clients {
+		n.mu.Lock()
+		err := n.namespaces.drop(from, to, l)
+		n.mu.Unlock()
+		if err != nil {
+			return err
+		}
+		l.Cut, l.LossPercent = false, 0
+	}
+	n.directions[[2]int{from, to}].set(l)
+	return nil
+}
+
+func (n *network) heal() (err error) {
+	if n.namespaces != nil {
+		n.mu.Lock()
+		err = n.namespaces.heal()
+		n.mu.Unlock()
+	}
+	for _, d := range n.directions {
+		d.set(Link{})
+	}
+	return err
+}
+
+func (n *network) reset(from, to int) {
+	if from == Clients {
+		n.clients[to].reset()
+		return
+	}
+	n.peers[[2]int{from, to}].reset()
+}
+
+func (n *network) Close() (err error) {
+	for _, p := range n.peers {
+		err = errors.Join(err, p.Close())
+	}
+	for _, p := range n.clients {
+		err = errors.Join(err, p.Close())
+	}
+	if n.namespaces != nil {
+		err = errors.Join(err, n.namespaces.Close())
+	}
+	return err
+}

@@ -1,0 +1,133 @@
+//go:build linux
+
+package cluster
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/rpc/identity"
+)
+
+// This file runs operator tasks through the CLI: membership changes, backups and restores. For these tasks, a cluster
+// has a spare machine that is not initially a member.
+
+// spare returns the index of the spare machine, which tests can add to the cluster.
+func (c *Cluster) spare() int { return c.Members() }
+
+// cliTimeout is the time limit for one CLI command. It must be long enough for a newly added member to catch up.
+const cliTimeout = time.Minute
+
+// RunCLI runs the holdfast CLI against the cluster with an operator's certificate, and returns its output.
+func (c *Cluster) RunCLI(args ...string) ([]byte, error) {
+	return c.runCLI([]string{c.operatorEnv(), "HOLDFAST_ENDPOINTS=" + strings.Join(c.Endpoints(), ",")}, append([]string{c.cfg.Binary}, args...))
+}
+
+func (c *Cluster) runCLI(env, command []string) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), cliTimeout)
+	defer cancel()
+	var printed strings.Builder
+	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
+	cmd.Env, cmd.Stderr = append(os.Environ(), env...), &printed
+	out, err := cmd.Output()
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w: %s%s", strings.Join(command, " "), err, out, printed.String())
+	}
+	return out, nil
+}
+
+// changeMembers runs a subcommand of "holdfast cluster members".
+func (c *Cluster) changeMembers(args ...string) error {
+	_, err := c.RunCLI(append([]string{"cluster", "members"}, args...)...)
+	return err
+}
+
+// AddSpare makes the spare machine a member.
+func (c *Cluster) AddSpare() error {
+	return errors.Join(c.Start(c.spare()), c.changeMembers("add", Name(c.spare())))
+}
+
+// RemoveSpare removes the spare machine from the cluster and deletes its data.
+func (c *Cluster) RemoveSpare() error {
+	err := c.changeMembers("remove", Name(c.spare()))
+	c.Kill(c.spare())
+	return errors.Join(err, c.Wipe(c.spare()))
+}
+
+// ReplaceMemberWithSpare replaces a dead member with the spare machine.
+func (c *Cluster) ReplaceMemberWithSpare(i int) error {
+	return errors.Join(c.Start(c.spare()), c.changeMembers("replace", Name(i), Name(c.spare())))
+}
+
+// ReplaceSpareWithMember replaces the spare machine with member i, which starts with an empty disk.
+func (c *Cluster) ReplaceSpareWithMember(i int) error {
+	err := errors.Join(c.Wipe(i), c.Start(i), c.changeMembers("replace", Name(c.spare()), Name(i)))
+	c.Kill(c.spare())
+	return errors.Join(err, c.Wipe(c.spare()))
+}
+
+// PromoteWiped promotes members that lost their disks back to voters. The cluster must otherwise be healthy.
+func (c *Cluster) PromoteWiped() error {
+	learners, err := c.learners()
+	for _, i := range learners {
+		err = errors.Join(err, c.changeMembers("replace", Name(i)))
+	}
+	if len(learners) > 0 && err == nil {
+		err = c.Await(cliTimeout)
+	}
+	return err
+}
+
+func (c *Cluster) backups() string   { return filepath.Join(c.cfg.Dir, "backups") }
+func (c *Cluster) backupKey() string { return filepath.Join(c.cfg.Dir, "backup.key") }
+
+// HasBackup reports whether Backup has succeeded before.
+func (c *Cluster) HasBackup() bool {
+	_, err := os.Stat(c.backups())
+	return err == nil
+}
+
+// Backup makes a backup of the running cluster.
+func (c *Cluster) Backup() error {
+	if c.backupRecipient == "" {
+		out, err := c.RunCLI("backup", "key", c.backupKey(), "-o", "json")
+		if err != nil {
+			return err
+		}
+		var key struct {
+			Recipient string `json:"recipient"`
+		}
+		if err := json.Unmarshal(out, &key); err != nil {
+			return err
+		}
+		c.backupRecipient = key.Recipient
+	}
+	_, err := c.RunCLI("backup", "create", c.backups(), "--recipient", c.backupRecipient, "--keep", "2")
+	return err
+}
+
+// Restore restores the latest backup to the spare machine, and returns a client for it. All members must be stopped.
+func (c *Cluster) Restore() (*client.Client, error) {
+	i := c.spare()
+	certificate, err := c.issue(identity.Member, Name(i))
+	if err != nil {
+		return nil, err
+	}
+	command := append(c.network.commandPrefix(i), c.cfg.Binary, "backup", "restore", c.backups(), "--key", c.backupKey(),
+		"--name", Name(i), "--data-dir", c.DataDir(i), "--listen-raft", c.members[i].raftAddress)
+	if _, err := c.runCLI([]string{identityEnv + certificate}, command); err != nil {
+		return nil, err
+	}
+	if err := c.Start(i); err != nil {
+		return nil, err
+	}
+	return client.New([]string{c.Address(i)}, client.WithCredentials(c.harnessIdentity.ClientCredentials()), client.WithTimeout(cliTimeout))
+}

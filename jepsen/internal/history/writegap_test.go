@@ -1,0 +1,28 @@
+package history
+
+import (
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+func TestTheLongestTimeWithoutAnAnswer(t *testing.T) {
+	var operations []Operation
+	for _, at := range []time.Duration{50, 10, 30, 11} { // deliberately unsorted
+		operations = append(operations, Operation{Kind: Sell, Outcome: holdfast.OK, Return: at})
+	}
+	operations = append(operations, Operation{Kind: Read, Outcome: holdfast.OK, Return: 20}, Operation{Kind: Hold, Call: 25})
+	answers := AnswerTimesOf(operations)
+	for _, c := range []struct{ from, until, want time.Duration }{
+		{0, 60, 20},  // the longest gap is between the answers at 30 and 50
+		{10, 30, 19}, // the longest gap is from 11 to 30; the read at 20 does not count
+		{12, 20, 8},  // no answer falls in the range, so all of it is one gap
+		{32, 100, 50},
+		{31, 40, 9},
+	} {
+		if got := answers.LongestGap(c.from, c.until); got != c.want {
+			t.Errorf("from %d until %d: %d, want %d", c.from, c.until, got, c.want)
+		}
+	}
+}

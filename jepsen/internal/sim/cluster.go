@@ -1,0 +1,305 @@
+package sim
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/memcluster"
+	"github.com/holdfast-db/holdfast/node"
+)
+
+// Shard is the shard that holds the events.
+const Shard holdfast.ShardID = 1
+
+// Cluster is a simulated cluster of three nodes, whose network and disks are in memory.
+type Cluster struct {
+	plan     Plan
+	sabotage Sabotage
+	network  *memcluster.Network
+	members  [Members]*member
+	log      *logRecorder
+	logger   *slog.Logger
+
+	mu              sync.Mutex // guards the fields below and the members' processes; never held while waiting
+	linkFaults      []*linkFault
+	underLoad       bool // the setup is done and the clients have started
+	endingProcesses sync.WaitGroup
+	nodeWatchers    sync.WaitGroup // goroutines that wait for processes to fail
+	errors          []string       // violations that the cluster detects itself, such as an unexpected exit
+	lostDisks       int            // number of disks lost so far
+	triggered       map[Kind]int   // how often each conditional fault took effect; see Report.Triggered
+}
+
+// member is a machine, with or without a running node.
+type member struct {
+	name        string
+	clock       *clock
+	disk        *memcluster.Disk
+	process     *nodeProcess // nil while the node is stopped
+	lastProcess *nodeProcess // the current process, or the previous one if stopped
+	stopCount   int          // number of active faults that keep the node stopped
+
+	crashes  int
+	starting chan struct{} // a semaphore, held while the node is being started
+
+	crashPoints     []*crashPoint
+	diskFailures    int  // number of active faults that make the disk fail
+	exitedOnFailure bool // the node ended because of a failing disk
+	corrupted       bool // a fault has corrupted data on the disk
+}
+
+type nodeProcess struct {
+	node          *node.Node
+	server        *server       // gRPC server for clients; nil if it was never started
+	stopRequested chan struct{} // closed when the process crashes or is told to stop
+	ended         chan struct{} // closed when all its goroutines have ended
+	crashed       atomic.Bool   // if set, errors during shutdown are expected
+	paused        chan struct{} // non-nil while the process is paused; closed when it resumes
+}
+
+func nodeName(i int) string { return fmt.Sprintf("n%d", i+1) }
+
+// NewCluster makes a cluster of stopped nodes.
+func NewCluster(p Plan, sabotage Sabotage, logger *slog.Logger) *Cluster {
+	c := &Cluster{plan: p, sabotage: sabotage, network: memcluster.NewNetwork(p.Seed), log: newLogRecorder(), logger: logger, triggered: map[Kind]int{}}
+	for i := range c.members {
+		c.members[i] = &member{
+			name: nodeName(i), clock: newClock(p.Drift[i]), disk: memcluster.NewDisk(p.Seed+uint64(i), diskBytes), stopCount: 1, starting: make(chan struct{}, 1),
+		}
+		c.members[i].disk.SetFaults(c.defaultDiskFaults())
+		c.members[i].disk.Hook(func(s memcluster.Step) { c.onDiskStep(i, s) })
+	}
+	c.updateLinks(func() {})
+	return c
+}
+
+const diskBytes = 4 << 30
+
+// defaultDiskFaults returns the baseline behaviour of a simulated disk, which applies while no planned fault affects
+// it.
+func (c *Cluster) defaultDiskFaults() memcluster.Faults {
+	return memcluster.Faults{TearTails: true, LoseSyncs: c.sabotage.LoseSyncs && c.underLoad}
+}
+
+// startNode starts node i, unless another active fault keeps it stopped. If the node finds its disk damaged, the disk
+// is wiped and the node is started again.
+func (c *Cluster) startNode(i int) {
+	m := c.members[i]
+	// Allow only one call of startNode at a time for this member. An earlier call may still be running, even if the
+	// process that it was starting has crashed.
+	m.starting <- struct{}{}
+	defer func() { <-m.starting }()
+	c.mu.Lock()
+	m.stopCount--
+	// If the previous process is shutting down gracefully, wait until it has finished.
+	if last := m.lastProcess; m.stopCount == 0 && last != nil && !last.crashed.Load() {
+		c.mu.Unlock()
+		<-last.ended
+		c.mu.Lock()
+	}
+	if m.stopCount > 0 {
+		c.mu.Unlock()
+		return
+	}
+	cfg, crashes := c.config(i), m.crashes
+	c.mu.Unlock()
+	n, err := node.New(cfg)
+	if err == nil {
+		err = n.Open(context.Background())
+	}
+	var s *server
+	opened := err == nil
+	if opened {
+		s, err = serve(cfg, n)
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	proc := &nodeProcess{node: n, server: s, stopRequested: make(chan struct{}), ended: make(chan struct{})}
+	switch {
+	case m.stopCount > 0 && opened:
+		// The node started successfully, but an injected fault crashed or stopped this member in the meantime. End the
+		// new process.
+		proc.crashed.Store(true)
+		c.endProcess(m, proc)
+		// After a graceful stop, wait for the process to release its address and disk. After a crash they are already
+		// free.
+		if m.crashes == crashes {
+			c.mu.Unlock()
+			<-proc.ended
+			c.mu.Lock()
+		}
+	case m.stopCount > 0:
+	case err != nil && m.diskFailures > 0:
+		m.stopCount++
+		m.exitedOnFailure = true
+		c.triggered[FailDisk]++
+	case err != nil && m.corrupted:
+		m.stopCount++
+		c.triggered[Corrupt]++
+		c.endingProcesses.Go(func() { c.replaceDisk(i) })
+	case err != nil:
+		c.errors = append(c.errors, fmt.Sprintf("%s does not start: %v", m.name, err))
+	default:
+		m.process, m.lastProcess = proc, proc
+		c.nodeWatchers.Go(func() { c.watchNode(i, proc) })
+	}
+}
+
+// watchNode waits for a node to report a fatal error, and then simulates the exit of its process. It returns early if
+// the process is stopped or crashed first.
+func (c *Cluster) watchNode(i int, proc *nodeProcess) {
+	select {
+	case err := <-proc.node.Failed():
+		time.Sleep(rand.N(exitDelayMax))
+		c.handleExit(i, proc, err)
+	case <-proc.stopRequested:
+	}
+}
+
+// config returns the configuration of node i. The caller must hold c.mu.
+func (c *Cluster) config(i int) node.Config {
+	m := c.members[i]
+	crashes := m.crashes // lets handleDamagedEntry ignore reports from this process after it has crashed
+	cfg := node.Config{
+		Name: m.name, RaftAddress: m.name + ":7000", ClientAddress: clientAddress(i), BootstrapExpect: Members, Shards: int(Shard),
+		AutoReplace: c.plan.AutoReplace, SnapshotEntries: c.plan.Snapshot, Version: "sim", Logger: c.logger, Clock: m.clock, Network: c.network.Host(m.name), Timing: c.plan.Timing,
+		Disk: recordingDisk{m.disk.Mount(), c.log, m.name, c.sabotage.AlterEntry, func() { c.handleDamagedEntry(i, crashes) }},
+	}
+	for j := range Members {
+		cfg.Peers = append(cfg.Peers, nodeName(j)+":7000")
+	}
+	if c.sabotage.Clock != nil {
+		cfg.Clock = c.sabotage.Clock(cfg.Clock)
+	}
+	if c.plan.Sluggish[i] {
+		const long = 5 * time.Second
+		cfg.Timing.HeartbeatTimeout, cfg.Timing.ElectionTimeout, cfg.Timing.Lease, cfg.Timing.RPC = long, long, long, long
+	}
+	return cfg
+}
+
+// crash ends a node abruptly. Its disk loses data that was not synced.
+func (c *Cluster) crash(i int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.crashLocked(i)
+}
+
+// crashLocked ends node i abruptly, and its disk loses unsynced data. The caller must hold c.mu.
+func (c *Cluster) crashLocked(i int) {
+	m := c.members[i]
+	m.stopCount++
+	m.crashes++
+	c.network.Crash(m.name)
+	// Use m.lastProcess, because a process that is still shutting down is no longer in m.process.
+	if m.lastProcess != nil {
+		m.lastProcess.crashed.Store(true)
+	}
+	m.disk = m.disk.PowerOff()
+	c.endProcess(m, m.process)
+	m.process = nil
+}
+
+// stop shuts a node down gracefully.
+func (c *Cluster) stop(i int) {
+	m := c.members[i]
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	m.stopCount++
+	c.endProcess(m, m.process)
+	m.process = nil
+}
+
+// endProcess ends a process in the background; the caller holds the lock.
+func (c *Cluster) endProcess(m *member, proc *nodeProcess) {
+	if proc == nil {
+		return
+	}
+	close(proc.stopRequested)
+	c.endingProcesses.Go(func() {
+		defer close(proc.ended)
+		proc.server.close()
+		// Ignore EIO: it comes only from an injected disk failure, which the node may first notice in Close.
+		if err := proc.node.Close(); err != nil && !proc.crashed.Load() && !errors.Is(err, syscall.EIO) {
+			c.addError("%s: close: %v", m.name, err)
+		}
+	})
+}
+
+// Close stops every node and waits for all processes, including crashed ones.
+func (c *Cluster) Close() {
+	for i := range c.members {
+		c.stop(i)
+	}
+	c.nodeWatchers.Wait()
+	c.endingProcesses.Wait()
+}
+
+func (c *Cluster) addError(format string, args ...any) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.errors = append(c.errors, fmt.Sprintf(format, args...))
+}
+
+// process returns the running process of a member, or nil if there is none.
+func (c *Cluster) process(i int) *nodeProcess {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.members[i].process
+}
+
+// leader returns the index of the node that leads the shard, or -1 if there is none. If two nodes both believe that
+// they lead, it returns the one with the higher term.
+func (c *Cluster) leader() int {
+	leader, term := -1, uint64(0)
+	for i := range c.members {
+		if proc := c.process(i); proc != nil && proc.node.IsLeader(Shard) {
+			if at := proc.node.Routes().Shards[Shard].Term; at > term {
+				leader, term = i, at
+			}
+		}
+	}
+	return leader
+}
+
+// linkFault describes how one fault degrades network links. If several faults affect a link, their effects add up.
+type linkFault struct {
+	affects func(from, to int) bool
+	link    memcluster.Link
+}
+
+// impair degrades the network links between members for which the predicate returns true. The returned function removes
+// the fault.
+func (c *Cluster) impair(link memcluster.Link, affects func(from, to int) bool) (undo func()) {
+	return c.impairHosts(link, func(from, to int) bool { return from < Members && to < Members && affects(from, to) })
+}
+
+// updateLinks calls change with the lock held, and then recomputes every link from c.linkFaults.
+func (c *Cluster) updateLinks(change func()) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	change()
+	for from := range hostCount {
+		for to := range hostCount {
+			sum := memcluster.Link{Delay: 50 * time.Microsecond, Jitter: 200 * time.Microsecond} // typical LAN latency
+			for _, fault := range c.linkFaults {
+				if from != to && fault.affects(from, to) {
+					sum.Cut = sum.Cut || fault.link.Cut
+					sum.Delay += fault.link.Delay
+					sum.Jitter += fault.link.Jitter
+					sum.PerKiB += fault.link.PerKiB
+					sum.Loss = max(sum.Loss, fault.link.Loss)
+				}
+			}
+			c.network.Set(hostName(from), hostName(to), sum)
+		}
+	}
+}

@@ -1,0 +1,30 @@
+package sim
+
+import (
+	"testing"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// The entry with the highest term at an index is not always the committed one (figure 8 of the Raft paper). Here the
+// leader of term 3 writes index 3 and dies before replicating it. The leader of term 4 then commits the older entry of
+// term 2 at that index.
+func TestLogRecorderFollowsTerms(t *testing.T) {
+	entry := func(index, term uint64) *raft.Log { return &raft.Log{Index: index, Term: term} }
+	tape, shard := newLogRecorder(), holdfast.ShardID(1)
+	tape.store(shard, 0, []*raft.Log{entry(1, 1), entry(2, 2), entry(3, 2)})
+	tape.store(shard, 2, []*raft.Log{entry(3, 3)})
+	tape.store(shard, 2, []*raft.Log{entry(4, 4)})
+	// A node that was restored from a snapshot stores the same entries, but does not know the term of the entry before
+	// them.
+	tape.store(shard, 0, []*raft.Log{entry(3, 2), entry(4, 4)})
+	entries, err := tape.committedEntries(shard, 4)
+	must(t, err)
+	for i, term := range []uint64{1, 2, 2, 4} {
+		if entries[i].Index != uint64(i)+1 || entries[i].Term != term {
+			t.Errorf("entry %d has term %d, want %d", entries[i].Index, entries[i].Term, term)
+		}
+	}
+}

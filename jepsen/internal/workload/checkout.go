@@ -1,0 +1,172 @@
+package workload
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/frontend/visitor"
+)
+
+// checkout is a workload of complete HTTP visits: queue, seats, payment, order. At each step, some visitors abandon the
+// visit.
+var checkout = Workload{
+	Name: "checkout", NeedsShop: true,
+	Start: func(ctx context.Context, e *Env) (Job, error) {
+		return startVisits(ctx, e, "checkout", rows(4+int(e.Length.Seconds())/3), func(v *visit) {
+			if !v.buy() {
+				v.leave(v.record.LastAnswer)
+			}
+		})
+	},
+}
+
+// buy holds seats and pays for them, or abandons the visit. It reports false if no seats could be held.
+func (v *visit) buy() bool {
+	want := visitor.SeatSelection{Best: &visitor.Best{Count: 1 + v.random.IntN(4), AllowSplit: true}}
+	key, hold := visitor.NewKey(), visitor.Hold{}
+	err := v.retry(func(ctx context.Context) (err error) { hold, err = v.Hold(ctx, key, want); return err })
+	defer v.repeatHold(key, want, hold.ID, err)
+	if err != nil {
+		return false
+	}
+	name, _, _ := strings.Cut(hold.ID, ".")
+	v.record.Hold, _ = holdfast.ParseHoldID(name)
+	for _, s := range hold.Seats {
+		v.record.Seats = append(v.record.Seats, holdfast.SeatIndex(s.Index))
+	}
+	switch n := v.random.IntN(20); {
+	case n == 0:
+		v.record.LastAnswer = "left with an open hold"
+	case n == 1:
+		_ = v.retry(func(ctx context.Context) error { return v.Release(ctx, hold.ID) })
+		v.leave("released the hold")
+	default:
+		v.pay(hold)
+	}
+	return true
+}
+
+// repeatHold tests idempotency: at the end of the visit, it resends the hold request with the same idempotency key
+// through a different frontend. The answer must be the same hold, or the same refusal, as the first time.
+func (v *visit) repeatHold(key string, want visitor.SeatSelection, hold string, refused error) {
+	record := v.record
+	defer func() { v.record = record }()
+	v.SwitchFrontend()
+	var again visitor.Hold
+	err := v.retry(func(ctx context.Context) (err error) { again, err = v.Hold(ctx, key, want); return err })
+	first, now := codeOf(refused), codeOf(err)
+	switch {
+	case first == undecided || now == undecided:
+	case first == "" && slices.Contains([]string{"hold_expired", "hold_released", "hold_unknown"}, now) && !v.record.Sold:
+	case first != now || hold != again.ID:
+		v.addError(fmt.Errorf("visitor %d: a request was answered with hold %q %s, and when it was repeated with %q %s", v.record.Number, hold, first, again.ID, now))
+	}
+}
+
+// undecided is what codeOf returns for a request that got no definite answer, for example after a timeout.
+const undecided = "undecided"
+
+// codeOf returns the code with which a frontend refused a request, or "" if it was not refused.
+func codeOf(err error) string {
+	var refused *visitor.APIError
+	switch {
+	case err == nil:
+		return ""
+	case !errors.As(err, &refused) || refused.Status >= 500 || refused.Status == http.StatusTooManyRequests || refused.Status == http.StatusUnauthorized:
+		return undecided
+	}
+	return refused.Code
+}
+
+// Test cards of the sandbox.
+const (
+	goodCard         = "pm_card_visa"
+	declinedCard     = "pm_card_visa_chargeDeclined"
+	authenticateCard = "pm_card_authenticationRequired"
+	slowCard         = "pm_sandbox_late" // authorised after a while
+)
+
+// pay begins the checkout, submits a card to the payment provider, and then asks the frontend for the result.
+func (v *visit) pay(hold visitor.Hold) {
+	if v.head.Workload == "checkout" && v.random.IntN(3) == 0 {
+		priceKey := visitor.NewKey()
+		_ = v.retry(func(ctx context.Context) error {
+			_, err := v.SetPriceType(ctx, priceKey, hold.ID, hold.Seats[0].Index, "child")
+			return err
+		})
+	}
+	key, c := visitor.NewKey(), visitor.Checkout{}
+	buyer := visitor.Buyer{Mail: fmt.Sprintf("buyer-%d@example.org", v.record.Number), Name: "A Buyer"}
+	if v.retry(func(ctx context.Context) (err error) { c, err = v.Checkout(ctx, key, hold.ID, buyer); return err }) != nil {
+		return
+	}
+	v.record.Amount = c.Quote.Total.AmountMinor
+	cards, authenticates := []string{goodCard}, v.random.IntN(2) == 0
+	switch v.random.IntN(12) {
+	case 0:
+		v.record.LastAnswer = "left before paying"
+		return
+	case 1, 2:
+		cards = []string{declinedCard, goodCard}
+	case 3, 4:
+		cards = []string{authenticateCard}
+	case 5:
+		cards = []string{slowCard}
+	}
+	for _, card := range cards {
+		v.record.Paid = v.record.Paid || card == goodCard || card == slowCard || card == authenticateCard && authenticates
+		// Try up to three times if the request fails. The confirm method later checks whether the payment succeeded.
+		for range 3 {
+			err := v.Pay(v.ctx, v.Shop.Provider, c, card)
+			if err == nil && card == authenticateCard && authenticates {
+				err = v.Authenticate(v.ctx, v.Shop.Provider, c, "yes")
+			}
+			if err == nil {
+				break
+			}
+		}
+		if v.random.IntN(15) == 0 {
+			v.record.LastAnswer = "did not return from the provider"
+			return
+		}
+		if v.confirm(hold) {
+			return
+		}
+		// One in four buyers gives up after a declined card. Releasing the hold also cancels its payment.
+		if v.random.IntN(4) == 0 {
+			_ = v.retry(func(ctx context.Context) error { return v.Release(ctx, hold.ID) })
+			v.leave("released the hold after a declined card")
+			return
+		}
+	}
+}
+
+// confirm polls until the payment has succeeded or failed. It returns false only if the card was declined, in which
+// case the buyer may try another card.
+func (v *visit) confirm(hold visitor.Hold) bool {
+	for {
+		var c visitor.Confirmation
+		if v.retry(func(ctx context.Context) (err error) { c, err = v.Confirm(ctx, hold.ID); return err }) != nil {
+			return true
+		}
+		switch v.record.LastAnswer = c.State; c.State {
+		case "sold":
+			v.record.Sold = true
+			return true
+		case "failed":
+			return true
+		case "declined":
+			return false
+		}
+		if v.shouldStop() || v.ctx.Err() != nil {
+			return true
+		}
+		time.Sleep(max(time.Duration(c.NextPollMs)*time.Millisecond, 100*time.Millisecond))
+	}
+}

@@ -1,0 +1,119 @@
+package identity
+
+import (
+	"crypto/ecdsa"
+	"crypto/ed25519"
+	"crypto/rsa"
+	"crypto/x509"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/golang-jwt/jwt/v5"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// A user token is a JWT that identifies a member of an organizer's staff. A frontend with the Settlement role signs it,
+// and puts its own certificate in the x5c header (RFC 7515). Nodes therefore need no additional keys to verify the
+// token, and revoking the certificate invalidates all tokens signed with it.
+
+// UserTokenLife is how long a user token is valid. A user who was removed can keep their access for at most this long.
+const UserTokenLife = 15 * time.Minute
+
+// userClaims is the JWT payload of a user token. Its audience field is the cluster's name.
+type userClaims struct {
+	jwt.RegisteredClaims
+	Organization string            `json:"org"`
+	Role         holdfast.UserRole `json:"role"`
+}
+
+// SignUser returns a signed token that identifies the user u. It fails unless this program has the certificate of a
+// settlement frontend (one that has the payment provider's secret key).
+func (i *Identity) SignUser(u holdfast.User) (token string, expires time.Time, err error) {
+	now, own := time.Now(), i.current.Load()
+	if own.name.Role != Settlement {
+		return "", expires, fmt.Errorf("%s may not sign in users: only settlement frontends may", own.name)
+	}
+	method, err := signingMethodOf(own.svid.Certificates[0])
+	if err != nil {
+		return "", expires, err
+	}
+	expires = now.Add(UserTokenLife)
+	t := jwt.NewWithClaims(method, userClaims{Organization: u.Organization, Role: u.Role, RegisteredClaims: jwt.RegisteredClaims{
+		Issuer: own.name.String(), Subject: u.Mail, Audience: jwt.ClaimStrings{own.name.Cluster}, IssuedAt: jwt.NewNumericDate(now), ExpiresAt: jwt.NewNumericDate(expires)}})
+	var chain []string
+	for _, c := range own.svid.Certificates {
+		chain = append(chain, base64.StdEncoding.EncodeToString(c.Raw))
+	}
+	t.Header["x5c"] = chain
+	token, err = t.SignedString(own.svid.PrivateKey)
+	return token, expires, err
+}
+
+// VerifyUser checks a token created by SignUser and returns the user that it identifies. The signer must be one of this
+// cluster's settlement frontends (those that have the payment provider's secret key).
+func (i *Identity) VerifyUser(token string) (holdfast.User, error) {
+	var claims userClaims
+	var signer Name
+	own := i.current.Load()
+	_, err := jwt.ParseWithClaims(token, &claims, func(t *jwt.Token) (any, error) {
+		certs, err := certsOf(t)
+		if err != nil {
+			return nil, err
+		}
+		if signer, err = own.verify(certs, time.Now()); err != nil {
+			return nil, err
+		}
+		if signer.Role != Settlement {
+			return nil, fmt.Errorf("%s may not sign in users", signer)
+		}
+		return certs[0].PublicKey, nil
+	}, jwt.WithValidMethods([]string{"ES256", "EdDSA", "RS256"}), jwt.WithAudience(own.name.Cluster), jwt.WithExpirationRequired(), jwt.WithIssuedAt(),
+		jwt.WithTimeFunc(time.Now), jwt.WithLeeway(10*time.Second))
+	if err != nil {
+		return holdfast.User{}, err
+	}
+	if claims.Issuer != signer.String() || claims.Role == holdfast.NoRole || claims.Organization == "" || claims.Subject == "" {
+		return holdfast.User{}, errors.New("the token is incomplete")
+	}
+	return holdfast.User{Organization: claims.Organization, Mail: claims.Subject, Role: claims.Role}, nil
+}
+
+// signingMethodOf returns the JWT signing method for a certificate's key type.
+func signingMethodOf(cert *x509.Certificate) (jwt.SigningMethod, error) {
+	switch cert.PublicKey.(type) {
+	case *ecdsa.PublicKey:
+		return jwt.SigningMethodES256, nil
+	case ed25519.PublicKey:
+		return jwt.SigningMethodEdDSA, nil
+	case *rsa.PublicKey:
+		return jwt.SigningMethodRS256, nil
+	}
+	return nil, errors.New("the key of this certificate cannot sign user tokens: use ECDSA P-256, Ed25519 or RSA")
+}
+
+// chainLengthMax is the maximum length of the certificate chain in a token.
+const chainLengthMax = 5
+
+// certsOf reads the certificate chain in a token's header.
+func certsOf(t *jwt.Token) (certs []*x509.Certificate, err error) {
+	chain, _ := t.Header["x5c"].([]any)
+	if len(chain) == 0 || len(chain) > chainLengthMax {
+		return nil, errors.New("the token has no certificate")
+	}
+	for _, one := range chain {
+		text, _ := one.(string)
+		der, err := base64.StdEncoding.DecodeString(text)
+		if err != nil {
+			return nil, err
+		}
+		cert, err := x509.ParseCertificate(der)
+		if err != nil {
+			return nil, err
+		}
+		certs = append(certs, cert)
+	}
+	return certs, nil
+}
