@@ -13,41 +13,18 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/role"
 	"github.com/holdfast-db/holdfast/rpc/identity"
-)
-
-// roles is a set of roles, with one bit for each. It covers both programs (such as frontends) and human users.
-type roles uint16
-
-const (
-	// The following roles are for programs rather than human users.
-	member     roles = 1 << iota // a node
-	edge                         // a public frontend, without the payment provider's secret key
-	settlement                   // a frontend that has this key, and moves money
-	operator                     // the command line and automation
-	leader                       // the shard leader proposes the command itself; no client may send it
-
-	// The following roles are for human users rather than programs.
-	owner
-	boxOffice
-	checkIn
-	viewer
-	support
-	auditor
-
-	settlementOrOperator = settlement | operator
-	frontendOrOperator   = edge | settlementOrOperator
-	anyUser              = owner | boxOffice | checkIn | viewer | support | auditor
 )
 
 // programRoles and userRoles give the name of each role, in the order in which docs/security.md lists them.
 var (
-	programRoles = []namedRole{{edge, "edge"}, {settlement, "settlement"}, {operator, "operator"}, {member, "member"}}
-	userRoles    = []namedRole{{owner, "owner"}, {boxOffice, "box-office"}, {checkIn, "check-in"}, {viewer, "viewer"}, {support, "support"}, {auditor, "auditor"}}
+	programRoles = []namedRole{{role.Edge, "edge"}, {role.Settlement, "settlement"}, {role.Operator, "operator"}, {role.Member, "member"}}
+	userRoles    = []namedRole{{role.Owner, "owner"}, {role.BoxOffice, "box-office"}, {role.CheckIn, "check-in"}, {role.Viewer, "viewer"}, {role.Support, "support"}, {role.Auditor, "auditor"}}
 )
 
 type namedRole struct {
-	role roles
+	role role.Set
 	name string
 }
 
@@ -65,7 +42,7 @@ func (c Caller) roleName() string {
 	return string(c.Program.Role)
 }
 
-func (c Caller) role() roles {
+func (c Caller) role() role.Set {
 	name, all := c.roleName(), programRoles
 	if c.User.Role != holdfast.NoRole {
 		all = userRoles
@@ -87,108 +64,108 @@ func (c Caller) String() string {
 }
 
 // methodRoles maps each RPC to the roles that may call it.
-var methodRoles = map[string]roles{
-	"/holdfast.v1.Claims/Submit":   frontendOrOperator | anyUser, // CheckBatch also checks each command in the batch
-	"/holdfast.v1.Claims/Stream":   frontendOrOperator | anyUser,
-	"/holdfast.v1.Events/List":     frontendOrOperator | anyUser,
-	"/holdfast.v1.Events/Get":      frontendOrOperator | anyUser,
-	"/holdfast.v1.Events/Picture":  frontendOrOperator | anyUser,
-	"/holdfast.v1.Events/Seats":    frontendOrOperator | anyUser,
-	"/holdfast.v1.Events/GetHold":  frontendOrOperator | anyUser,
-	"/holdfast.v1.Events/GetOrder": frontendOrOperator | anyUser,
+var methodRoles = map[string]role.Set{
+	"/holdfast.v1.Claims/Submit":   role.Frontend | role.Operator | role.AnyUser, // CheckBatch also checks each command in the batch
+	"/holdfast.v1.Claims/Stream":   role.Frontend | role.Operator | role.AnyUser,
+	"/holdfast.v1.Events/List":     role.Frontend | role.Operator | role.AnyUser,
+	"/holdfast.v1.Events/Get":      role.Frontend | role.Operator | role.AnyUser,
+	"/holdfast.v1.Events/Picture":  role.Frontend | role.Operator | role.AnyUser,
+	"/holdfast.v1.Events/Seats":    role.Frontend | role.Operator | role.AnyUser,
+	"/holdfast.v1.Events/GetHold":  role.Frontend | role.Operator | role.AnyUser,
+	"/holdfast.v1.Events/GetOrder": role.Frontend | role.Operator | role.AnyUser,
 	// A public (edge) frontend may list one buyer's orders, but not everyone's: see CheckAllOrders.
-	"/holdfast.v1.Events/Orders": frontendOrOperator | anyUser&^checkIn,
+	"/holdfast.v1.Events/Orders": role.Frontend | role.Operator | role.AnyUser&^role.CheckIn,
 	// A public (edge) frontend may look up one access code, but may not list them all: see CheckAllCodes.
-	"/holdfast.v1.Events/Codes":            frontendOrOperator | owner | auditor,
-	"/holdfast.v1.Events/Watch":            frontendOrOperator | anyUser,
-	"/holdfast.v1.Events/Audit":            operator | owner | auditor,
-	"/holdfast.v1.Queue/Get":               frontendOrOperator | anyUser,
-	"/holdfast.v1.Queue/Entry":             frontendOrOperator,
-	"/holdfast.v1.Queue/Visitor":           frontendOrOperator,
-	"/holdfast.v1.Queue/DrawRecord":        frontendOrOperator | anyUser,
-	"/holdfast.v1.Queue/ReportLatency":     frontendOrOperator,
-	"/holdfast.v1.Queue/Keys":              frontendOrOperator | anyUser,
-	"/holdfast.v1.Cluster/Routes":          frontendOrOperator | anyUser,
-	"/holdfast.v1.Cluster/Status":          settlementOrOperator,
-	"/holdfast.v1.Cluster/Backup":          operator,
-	"/holdfast.v1.Cluster/Digest":          operator,
-	"/holdfast.v1.Cluster/Users":           settlementOrOperator | owner,
-	"/holdfast.v1.Cluster/ChangeMember":    operator,
-	"/holdfast.v1.Cluster/FinalizeUpgrade": operator,
-	"/holdfast.v1.Cluster/Drain":           operator,
-	"/holdfast.v1.Cluster/Leave":           operator,
-	"/holdfast.v1.Cluster/Transfer":        operator,
-	"/holdfast.v1.Moves/Get":               operator,
-	"/holdfast.v1.Persons/Put":             frontendOrOperator,
-	"/holdfast.v1.Persons/Get":             settlementOrOperator,
-	"/holdfast.v1.Persons/Erase":           settlementOrOperator,
-	"/holdfast.v1.Persons/Export":          operator,
-	"/holdfast.v1.Persons/Holds":           settlementOrOperator,
-	"/holdfast.v1.Persons/Find":            settlementOrOperator,
-	"/holdfast.v1.Persons/Summary":         settlementOrOperator,
-	"/holdfast.v1.Reports/Sales":           settlementOrOperator | anyUser&^checkIn,
+	"/holdfast.v1.Events/Codes":            role.Frontend | role.Operator | role.Owner | role.Auditor,
+	"/holdfast.v1.Events/Watch":            role.Frontend | role.Operator | role.AnyUser,
+	"/holdfast.v1.Events/Audit":            role.Operator | role.Owner | role.Auditor,
+	"/holdfast.v1.Queue/Get":               role.Frontend | role.Operator | role.AnyUser,
+	"/holdfast.v1.Queue/Entry":             role.Frontend | role.Operator,
+	"/holdfast.v1.Queue/Visitor":           role.Frontend | role.Operator,
+	"/holdfast.v1.Queue/DrawRecord":        role.Frontend | role.Operator | role.AnyUser,
+	"/holdfast.v1.Queue/ReportLatency":     role.Frontend | role.Operator,
+	"/holdfast.v1.Queue/Keys":              role.Frontend | role.Operator | role.AnyUser,
+	"/holdfast.v1.Cluster/Routes":          role.Frontend | role.Operator | role.AnyUser,
+	"/holdfast.v1.Cluster/Status":          role.Settlement | role.Operator,
+	"/holdfast.v1.Cluster/Backup":          role.Operator,
+	"/holdfast.v1.Cluster/Digest":          role.Operator,
+	"/holdfast.v1.Cluster/Users":           role.Settlement | role.Operator | role.Owner,
+	"/holdfast.v1.Cluster/ChangeMember":    role.Operator,
+	"/holdfast.v1.Cluster/FinalizeUpgrade": role.Operator,
+	"/holdfast.v1.Cluster/Drain":           role.Operator,
+	"/holdfast.v1.Cluster/Leave":           role.Operator,
+	"/holdfast.v1.Cluster/Transfer":        role.Operator,
+	"/holdfast.v1.Moves/Get":               role.Operator,
+	"/holdfast.v1.Persons/Put":             role.Frontend | role.Operator,
+	"/holdfast.v1.Persons/Get":             role.Settlement | role.Operator,
+	"/holdfast.v1.Persons/Erase":           role.Settlement | role.Operator,
+	"/holdfast.v1.Persons/Export":          role.Operator,
+	"/holdfast.v1.Persons/Holds":           role.Settlement | role.Operator,
+	"/holdfast.v1.Persons/Find":            role.Settlement | role.Operator,
+	"/holdfast.v1.Persons/Summary":         role.Settlement | role.Operator,
+	"/holdfast.v1.Reports/Sales":           role.Settlement | role.Operator | role.AnyUser&^role.CheckIn,
 	// To see the buyers' personal data in this report, the caller also needs access to Persons/Find.
-	"/holdfast.v1.Reports/Orders":      settlementOrOperator | anyUser&^checkIn,
-	"/holdfast.v1.Reports/Keys":        settlementOrOperator,
-	"/holdfast.v1.Settlement/Lease":    settlementOrOperator,
-	"/holdfast.v1.Settlement/Grant":    settlementOrOperator,
-	"/holdfast.v1.Settlement/Effects":  settlementOrOperator,
-	"/holdfast.v1.Settlement/Payments": settlementOrOperator | owner | support | auditor,
-	"/holdfast.v1.Settlement/Progress": settlementOrOperator | anyUser&^checkIn,
-	"/holdfast.v1.Settlement/Quote":    frontendOrOperator | boxOffice | owner,
-	"/grpc.health.v1.Health/Check":     member | frontendOrOperator,
-	"/grpc.health.v1.Health/List":      member | frontendOrOperator,
-	"/grpc.health.v1.Health/Watch":     member | frontendOrOperator,
+	"/holdfast.v1.Reports/Orders":      role.Settlement | role.Operator | role.AnyUser&^role.CheckIn,
+	"/holdfast.v1.Reports/Keys":        role.Settlement | role.Operator,
+	"/holdfast.v1.Settlement/Lease":    role.Settlement | role.Operator,
+	"/holdfast.v1.Settlement/Grant":    role.Settlement | role.Operator,
+	"/holdfast.v1.Settlement/Effects":  role.Settlement | role.Operator,
+	"/holdfast.v1.Settlement/Payments": role.Settlement | role.Operator | role.Owner | role.Support | role.Auditor,
+	"/holdfast.v1.Settlement/Progress": role.Settlement | role.Operator | role.AnyUser&^role.CheckIn,
+	"/holdfast.v1.Settlement/Quote":    role.Frontend | role.Operator | role.BoxOffice | role.Owner,
+	"/grpc.health.v1.Health/Check":     role.Member | role.Frontend | role.Operator,
+	"/grpc.health.v1.Health/List":      role.Member | role.Frontend | role.Operator,
+	"/grpc.health.v1.Health/Watch":     role.Member | role.Frontend | role.Operator,
 }
 
 // commandRoles lists the roles that may send each kind of command. checkSale restricts Sell commands further.
-var commandRoles = [256]roles{
-	command.KindHold:                   frontendOrOperator | owner | boxOffice,
-	command.KindSwap:                   frontendOrOperator | owner | boxOffice,
-	command.KindExtend:                 frontendOrOperator | owner | boxOffice,
-	command.KindRelease:                frontendOrOperator | owner | boxOffice,
-	command.KindBeginPayment:           frontendOrOperator,
-	command.KindCancelPayment:          frontendOrOperator | owner | boxOffice,
-	command.KindSetPriceTypes:          frontendOrOperator | owner | boxOffice,
-	command.KindSell:                   frontendOrOperator | owner | boxOffice,
-	command.KindJoinBatch:              frontendOrOperator,
-	command.KindDraw:                   frontendOrOperator,
-	command.KindStartSession:           frontendOrOperator,
-	command.KindLeaveQueue:             frontendOrOperator,
-	command.KindJoinWaitlist:           frontendOrOperator,
-	command.KindLeaveWaitlist:          frontendOrOperator,
-	command.KindPutKey:                 frontendOrOperator,
-	command.KindPutUser:                operator | owner,
-	command.KindPutPerson:              frontendOrOperator,
-	command.KindMailOrder:              frontendOrOperator | owner | boxOffice | support,
-	command.KindReseatOrder:            operator | owner | boxOffice | support,
-	command.KindReturnOrder:            frontendOrOperator,
-	command.KindClaimOffer:             frontendOrOperator,
-	command.KindAttachPayment:          settlementOrOperator,
-	command.KindFailPayment:            settlementOrOperator,
-	command.KindAckEffect:              settlementOrOperator,
-	command.KindReportUnmatchedPayment: settlementOrOperator,
-	command.KindDispute:                settlementOrOperator,
-	command.KindReportRefunds:          settlementOrOperator,
-	command.KindErasePerson:            settlementOrOperator,
-	command.KindPutEvent:               operator | owner,
-	command.KindCorrectEvent:           operator | owner,
-	command.KindPutPicture:             operator | owner,
-	command.KindSetSale:                operator | owner,
-	command.KindBlock:                  operator | owner | boxOffice,
-	command.KindPutCodes:               operator | owner,
-	command.KindOpenQueue:              operator | owner,
-	command.KindSetQueue:               operator | owner,
-	command.KindAssignEvent:            operator | owner,
-	command.KindRefund:                 operator | owner | boxOffice | support,
-	command.KindRetryEffect:            operator | owner | support,
-	command.KindMarkRefunded:           operator | owner | support,
-	command.KindSetRestoreEpoch:        operator,
-	command.KindAddShard:               operator,
-	command.KindMoveEvent:              operator,
-	command.KindReassignEvent:          operator,
-	command.KindHashState:              operator,
-	command.KindAdvanceQueue:           leader,
+var commandRoles = [256]role.Set{
+	command.KindHold:                   role.Frontend | role.Operator | role.Owner | role.BoxOffice,
+	command.KindSwap:                   role.Frontend | role.Operator | role.Owner | role.BoxOffice,
+	command.KindExtend:                 role.Frontend | role.Operator | role.Owner | role.BoxOffice,
+	command.KindRelease:                role.Frontend | role.Operator | role.Owner | role.BoxOffice,
+	command.KindBeginPayment:           role.Frontend | role.Operator,
+	command.KindCancelPayment:          role.Frontend | role.Operator | role.Owner | role.BoxOffice,
+	command.KindSetPriceTypes:          role.Frontend | role.Operator | role.Owner | role.BoxOffice,
+	command.KindSell:                   role.Frontend | role.Operator | role.Owner | role.BoxOffice,
+	command.KindJoinBatch:              role.Frontend | role.Operator,
+	command.KindDraw:                   role.Frontend | role.Operator,
+	command.KindStartSession:           role.Frontend | role.Operator,
+	command.KindLeaveQueue:             role.Frontend | role.Operator,
+	command.KindJoinWaitlist:           role.Frontend | role.Operator,
+	command.KindLeaveWaitlist:          role.Frontend | role.Operator,
+	command.KindPutKey:                 role.Frontend | role.Operator,
+	command.KindPutUser:                role.Operator | role.Owner,
+	command.KindPutPerson:              role.Frontend | role.Operator,
+	command.KindMailOrder:              role.Frontend | role.Operator | role.Owner | role.BoxOffice | role.Support,
+	command.KindReseatOrder:            role.Operator | role.Owner | role.BoxOffice | role.Support,
+	command.KindReturnOrder:            role.Frontend | role.Operator,
+	command.KindClaimOffer:             role.Frontend | role.Operator,
+	command.KindAttachPayment:          role.Settlement | role.Operator,
+	command.KindFailPayment:            role.Settlement | role.Operator,
+	command.KindAckEffect:              role.Settlement | role.Operator,
+	command.KindReportUnmatchedPayment: role.Settlement | role.Operator,
+	command.KindDispute:                role.Settlement | role.Operator,
+	command.KindReportRefunds:          role.Settlement | role.Operator,
+	command.KindErasePerson:            role.Settlement | role.Operator,
+	command.KindPutEvent:               role.Operator | role.Owner,
+	command.KindCorrectEvent:           role.Operator | role.Owner,
+	command.KindPutPicture:             role.Operator | role.Owner,
+	command.KindSetSale:                role.Operator | role.Owner,
+	command.KindBlock:                  role.Operator | role.Owner | role.BoxOffice,
+	command.KindPutCodes:               role.Operator | role.Owner,
+	command.KindOpenQueue:              role.Operator | role.Owner,
+	command.KindSetQueue:               role.Operator | role.Owner,
+	command.KindAssignEvent:            role.Operator | role.Owner,
+	command.KindRefund:                 role.Operator | role.Owner | role.BoxOffice | role.Support,
+	command.KindRetryEffect:            role.Operator | role.Owner | role.Support,
+	command.KindMarkRefunded:           role.Operator | role.Owner | role.Support,
+	command.KindSetRestoreEpoch:        role.Operator,
+	command.KindAddShard:               role.Operator,
+	command.KindMoveEvent:              role.Operator,
+	command.KindReassignEvent:          role.Operator,
+	command.KindHashState:              role.Operator,
+	command.KindAdvanceQueue:           role.Leader,
 }
 
 // CheckMethod returns an error if a caller may not use an RPC. method has the form /package.Service/Method.
@@ -211,7 +188,7 @@ func CheckEvent(caller Caller, organization string) error {
 // CheckBatch returns an error if the batch contains a command that the caller may not send. The organizationOf callback
 // looks up the owner of an event. The batch must be well-formed, as checked by command.Decoder.CheckBatch.
 func CheckBatch(caller Caller, d *command.Decoder, batch []byte, organizationOf func(holdfast.EventID) (string, error)) error {
-	role := caller.role()
+	has := caller.role()
 	for len(batch) > 0 {
 		cmd, rest, err := command.Split(batch)
 		if err != nil {
@@ -219,7 +196,7 @@ func CheckBatch(caller Caller, d *command.Decoder, batch []byte, organizationOf 
 		}
 		batch = rest
 		kind := command.KindOf(cmd)
-		if commandRoles[kind]&role == 0 {
+		if commandRoles[kind]&has == 0 {
 			return denied(caller, "send "+kind.String()+" commands")
 		}
 		if kind == command.KindSell {
@@ -240,10 +217,10 @@ func CheckBatch(caller Caller, d *command.Decoder, batch []byte, organizationOf 
 // secret key and cannot verify a payment, so they may not complete a paid sale. Only operators, owners and box office
 // staff may sell by invoice.
 func checkSale(caller Caller, kind command.SaleKind) error {
-	switch role := caller.role(); {
-	case kind == command.SoldByPayment && role&settlementOrOperator == 0:
+	switch has := caller.role(); {
+	case kind == command.SoldByPayment && has&(role.Settlement|role.Operator) == 0:
 		return denied(caller, "sell against a payment")
-	case kind == command.SoldByInvoice && role&(operator|owner|boxOffice) == 0:
+	case kind == command.SoldByInvoice && has&(role.Operator|role.Owner|role.BoxOffice) == 0:
 		return denied(caller, "sell by invoice")
 	}
 	return nil
@@ -278,7 +255,7 @@ func checkOrganization(caller Caller, d *command.Decoder, cmd []byte, organizati
 
 // CheckAllOrders returns an error if the caller may not list the orders of all buyers.
 func CheckAllOrders(caller Caller) error {
-	if caller.role() == edge {
+	if caller.role() == role.Edge {
 		return denied(caller, "list the orders of all buyers")
 	}
 	return nil
@@ -286,7 +263,7 @@ func CheckAllOrders(caller Caller) error {
 
 // CheckAllCodes returns an error if the caller may not list all access codes.
 func CheckAllCodes(caller Caller) error {
-	if caller.role() == edge {
+	if caller.role() == role.Edge {
 		return denied(caller, "list access codes")
 	}
 	return nil
@@ -295,11 +272,11 @@ func CheckAllCodes(caller Caller) error {
 // IsBuyerCommand reports whether cmd is one that frontends send on behalf of buyers, such as a hold. For all other
 // commands, the node records who sent them.
 func IsBuyerCommand(cmd []byte) bool {
-	return commandRoles[command.KindOf(cmd)]&edge != 0 && command.SaleKindOf(cmd) != command.SoldByInvoice
+	return commandRoles[command.KindOf(cmd)]&role.Edge != 0 && command.SaleKindOf(cmd) != command.SoldByInvoice
 }
 
 // IsStaff reports whether the caller is a user or an operator, and not a frontend that acts for buyers.
-func (c Caller) IsStaff() bool { return c.role()&(anyUser|operator) != 0 }
+func (c Caller) IsStaff() bool { return c.role()&(role.AnyUser|role.Operator) != 0 }
 
 // LocalAuthor is recorded in the audit log as the author of a change when the cluster runs without certificates. Such a
 // cluster accepts only local callers and cannot identify them.
@@ -334,7 +311,7 @@ func Commands() (rows []Row) {
 	return rows
 }
 
-func row(name string, allowed roles) Row {
+func row(name string, allowed role.Set) Row {
 	list := func(all []namedRole) (names []string) {
 		for _, r := range all {
 			if allowed&r.role != 0 {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/role"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
@@ -73,7 +74,7 @@ func TestBatchIsRefusedForOneForbiddenCommand(t *testing.T) {
 		}
 		for _, caller := range everybody() {
 			batch := bare(kind)
-			if caller.role()&frontendOrOperator != 0 {
+			if caller.role()&(role.Frontend|role.Operator) != 0 {
 				batch = append(bare(command.KindHold), batch...)
 			}
 			err := CheckBatch(caller, &d, batch, ownedBy("acme"))

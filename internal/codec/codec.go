@@ -1,0 +1,43 @@
+// Package codec encodes commands, reads and event descriptions as deterministic CBOR (RFC 8949, section 4.2.1): equal
+// values have equal bytes in every build, which state hashes rely on.
+//
+// Give each field a number that never changes, as in `cbor:"1,keyasint,omitzero"`. Use omitempty for slices and maps,
+// so that empty and nil encode alike, and integers for times.
+package codec
+
+import (
+	"fmt"
+
+	"github.com/fxamacker/cbor/v2"
+)
+
+// elementsMax bounds a list or a map. Callers limit the size of the input, and every element takes at least one byte.
+const elementsMax = 1 << 24
+
+var (
+	encoder = must(cbor.CoreDetEncOptions().EncMode())
+	strict  = must(decodeOptions(cbor.ExtraDecErrorUnknownField).DecMode())
+	lenient = must(decodeOptions(cbor.ExtraDecErrorNone).DecMode())
+)
+
+func decodeOptions(extra cbor.ExtraDecErrorCond) cbor.DecOptions {
+	return cbor.DecOptions{MaxArrayElements: elementsMax, MaxMapPairs: elementsMax, DupMapKey: cbor.DupMapKeyEnforcedAPF,
+		IndefLength: cbor.IndefLengthForbidden, TagsMd: cbor.TagsForbidden, ExtraReturnErrors: extra}
+}
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(fmt.Sprintf("codec: %v", err))
+	}
+	return v
+}
+
+// Append appends the encoding of v to b. It panics if v's type cannot be encoded, which is a bug.
+func Append(b []byte, v any) []byte { return append(b, must(encoder.Marshal(v))...) }
+
+// Decode decodes all of b into the value that v points to, which must be a zero value. An unknown field is an error.
+// Use it for what a node receives or stores.
+func Decode(b []byte, v any) error { return strict.Unmarshal(b, v) }
+
+// DecodeAnswer is like Decode, but skips unknown fields, so that a client can read the answers of a newer node.
+func DecodeAnswer(b []byte, v any) error { return lenient.Unmarshal(b, v) }
