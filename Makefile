@@ -1,5 +1,5 @@
 # The few commands of this project. `make` prints them.
-.PHONY: help check test race fuzz browser demo bench proto clean
+.PHONY: help check test soak race fuzz browser demo bench proto clean
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z]+:.*## /{printf "  make %-8s %s\n", $$1, $$2}' Makefile
@@ -7,8 +7,11 @@ help: ## this list
 check: ## everything that CI runs
 	.ci/run
 
-test: ## all tests
+test: ## all tests, each in its short form
 	go test ./...
+
+soak: ## the long runs: more seeds, larger sizes, more faults
+	.ci/soak
 
 race: ## the concurrent packages under the race detector
 	go test -race -short -timeout 15m ./fsm/... ./node/... ./client/... ./payment/...

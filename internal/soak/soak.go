@@ -1,0 +1,27 @@
+// Package soak is the switch for long test runs. `go test ./...` runs the short form of each test; `make soak` sets
+// HOLDFAST_SOAK=1 and gets the long form: more seeds, larger sizes, and the tests that have no short form.
+package soak
+
+import (
+	"os"
+	"testing"
+)
+
+// Enabled reports whether this is a long run.
+func Enabled() bool { return os.Getenv("HOLDFAST_SOAK") == "1" }
+
+// Pick returns long in a long run, and short otherwise.
+func Pick[T any](short, long T) T {
+	if Enabled() {
+		return long
+	}
+	return short
+}
+
+// Only skips the test unless this is a long run.
+func Only(t testing.TB) {
+	t.Helper()
+	if !Enabled() {
+		t.Skip("a long test: set HOLDFAST_SOAK=1, or run `make soak`")
+	}
+}
