@@ -11,7 +11,6 @@ type faultCase struct {
 	// checks names the checks whose failure counts as detecting the fault. It does not apply to Go tests.
 	checks    []string
 	tests     []testSuite
-	dst       bool   // jepsen dst must detect the fault
 	simPlan   string // kind of "jepsen sim" plan that exercises the faulty code
 	processes *processTarget
 	crashfs   *processTarget // a run on a file system that simulates power failures
@@ -61,14 +60,14 @@ var (
 func faultCases() []faultCase {
 	kill, killAll, isolate := "kill-leader", "kill-all", "isolate-leader"
 	return []faultCase{
-		{fault: faultinject.DoubleSell, dst: true, checks: append([]string{"double_sell", "machine", "assertion"}, append(answerChecks, stateChecks...)...), tests: []testSuite{replicaSuite, modelSuite}, simPlan: "partitions",
+		{fault: faultinject.DoubleSell, checks: append([]string{"double_sell", "assertion"}, append(answerChecks, stateChecks...)...), tests: []testSuite{replicaSuite, modelSuite}, simPlan: "partitions",
 			processes: &processTarget{workloads: []string{"seats"}}},
 		{fault: faultinject.OwnerUnchecked, checks: []string{"answers", "replay"}, tests: []testSuite{replicaSuite, modelSuite}, processes: &processTarget{workloads: []string{"seats"}}},
-		{fault: faultinject.CounterOff, dst: true, checks: append([]string{"machine"}, stateChecks...), tests: []testSuite{paymentSuite, modelSuite}, simPlan: "partitions", processes: &processTarget{workloads: []string{"expiry"}}},
+		{fault: faultinject.CounterOff, checks: stateChecks, tests: []testSuite{paymentSuite, modelSuite}, simPlan: "partitions", processes: &processTarget{workloads: []string{"expiry"}}},
 		{fault: faultinject.PartialHold, checks: answerChecks, tests: []testSuite{replicaSuite, fsmTests("TestHoldIsAllOrNothing"), modelSuite}, simPlan: "partitions", processes: &processTarget{workloads: []string{"seats"}}},
-		{fault: faultinject.IgnoredExpiry, dst: true, checks: append([]string{"machine", "liveness"}, append(answerChecks, stateChecks...)...), tests: []testSuite{fsmTests("TestHoldExpiresAndReturnsSeats"), modelSuite}, simPlan: "partitions",
+		{fault: faultinject.IgnoredExpiry, checks: append([]string{"liveness"}, append(answerChecks, stateChecks...)...), tests: []testSuite{fsmTests("TestHoldExpiresAndReturnsSeats"), modelSuite}, simPlan: "partitions",
 			processes: &processTarget{workloads: []string{"expiry"}}},
-		{fault: faultinject.EarlyExpiry, dst: true, checks: append([]string{"holds"}, answerChecks...), tests: []testSuite{fsmTests("TestHoldExpiresAndReturnsSeats"), modelSuite}, simPlan: "partitions",
+		{fault: faultinject.EarlyExpiry, checks: answerChecks, tests: []testSuite{fsmTests("TestHoldExpiresAndReturnsSeats"), modelSuite}, simPlan: "partitions",
 			processes: &processTarget{workloads: []string{"expiry"}}},
 		{fault: faultinject.WallClock, checks: []string{"clock", "replay"}, simPlan: "clock-jumps",
 			processes: &processTarget{workloads: []string{"expiry"}, nemeses: []string{"clock-jump", "clock-strobe"}}},
@@ -88,19 +87,19 @@ func faultCases() []faultCase {
 		{fault: faultinject.FeedGap, checks: []string{"feed"}, simPlan: "watch", processes: &processTarget{workloads: []string{"watch"}}},
 		{fault: faultinject.LimitLate, checks: answerChecks, tests: []testSuite{fsmTests("TestBuyerLimitCountsHeldAndSoldSeats"), modelSuite}, processes: &processTarget{workloads: []string{"limits"}}},
 		{fault: faultinject.ReusedID, checks: []string{"answers"}, tests: []testSuite{fsmTests("TestRetryGetsTheFirstOutcome"), replicaSuite, modelSuite}, processes: &processTarget{workloads: []string{"seats"}}},
-		{fault: faultinject.ForgottenOutcome, dst: true, checks: append([]string{"answers", "repeats"}, answerChecks...), tests: []testSuite{fsmTests("TestRetryGetsTheFirstOutcome"), modelSuite}, simPlan: "partitions",
+		{fault: faultinject.ForgottenOutcome, checks: append([]string{"answers"}, answerChecks...), tests: []testSuite{fsmTests("TestRetryGetsTheFirstOutcome"), modelSuite}, simPlan: "partitions",
 			processes: &processTarget{workloads: []string{"seats"}, nemeses: []string{"reset-clients"}}},
 		{fault: faultinject.ForgottenKey, checks: []string{"answers"}, tests: []testSuite{modelSuite}, simPlan: "checkout", processes: &processTarget{workloads: []string{"checkout"}}},
 		{fault: faultinject.PoisonEntry, checks: livenessChecks, tests: []testSuite{fsmTests("TestReleaseFreesSeatsAtOnce"), modelSuite}, simPlan: "partitions", processes: &processTarget{workloads: []string{"expiry"}}},
 		{fault: faultinject.AmountUnchecked, checks: []string{"answers", "money"}, tests: []testSuite{fsmTests("TestFreeAndInvoicedSales"), paymentSuite}, processes: &processTarget{workloads: []string{"seats"}}},
-		{fault: faultinject.VoidForgotten, dst: true, checks: []string{"money", "machine", "invariants", "archive"}, simPlan: "checkout", tests: []testSuite{paymentSuite}, processes: &processTarget{workloads: []string{"checkout"}}},
-		{fault: faultinject.RefundLost, dst: true, checks: []string{"money", "machine", "invariants", "archive", "liveness"}, simPlan: "checkout", tests: []testSuite{fsmTests("TestPaymentScenarios"), paymentSuite}},
-		{fault: faultinject.EffectTwice, dst: true, checks: []string{"money"}, simPlan: "checkout", tests: []testSuite{settleTests("TestMoneyMatchesSeatsUnderRandomFaults", "TestRefunds", "TestBankDecisions")}},
+		{fault: faultinject.VoidForgotten, checks: []string{"money", "invariants", "archive"}, simPlan: "checkout", tests: []testSuite{paymentSuite}, processes: &processTarget{workloads: []string{"checkout"}}},
+		{fault: faultinject.RefundLost, checks: []string{"money", "invariants", "archive", "liveness"}, simPlan: "checkout", tests: []testSuite{fsmTests("TestPaymentScenarios"), paymentSuite}},
+		{fault: faultinject.EffectTwice, checks: []string{"money"}, simPlan: "checkout", tests: []testSuite{settleTests("TestMoneyMatchesSeatsUnderRandomFaults", "TestRefunds", "TestBankDecisions")}},
 		{fault: faultinject.DrawSteered, checks: []string{"draw", "queue"}, simPlan: "queue", tests: []testSuite{modelSuite}, processes: &processTarget{workloads: []string{"queue"}}},
 		{fault: faultinject.QueueEntryLost, checks: append([]string{"fairness", "answers"}, stateChecks...), simPlan: "queue", tests: []testSuite{replicaSuite, modelSuite}, processes: &processTarget{workloads: []string{"queue"}, nemeses: []string{kill}}},
 		{fault: faultinject.Overtaking, checks: []string{"fairness", "draw", "queue"}, simPlan: "queue", tests: []testSuite{drawTests("TestArrivalDoesNotHelp", "TestHashesAreWhatTheDocumentationSays"), modelSuite},
 			processes: &processTarget{workloads: []string{"queue"}}},
-		{fault: faultinject.MapOrder, dst: true, checks: append([]string{"feed", "restore"}, stateChecks...), tests: []testSuite{fsmTests("TestHoldsExpireInOrderOfDeadlineAndId"), replicaSuite}, simPlan: "partitions",
+		{fault: faultinject.MapOrder, checks: append([]string{"feed"}, stateChecks...), tests: []testSuite{fsmTests("TestHoldsExpireInOrderOfDeadlineAndId"), replicaSuite}, simPlan: "partitions",
 			processes: &processTarget{workloads: []string{"expiry"}}},
 	}
 }

@@ -23,7 +23,7 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/internal/cluster"
 )
 
-// This file defines the test levels: holdfast's Go tests, the simulations, and real clusters under load. Each level
+// This file defines the test levels: holdfast's Go tests, the simulation, and real clusters under load. Each level
 // runs in a child process, with an environment variable that names the fault to inject. A fault counts as detected only
 // if a test or check listed in its faultCase fails.
 
@@ -43,7 +43,6 @@ func testLevels() []testLevel {
 	onRun, onCrashfs := func(fc *faultCase) *processTarget { return fc.processes }, func(fc *faultCase) *processTarget { return fc.crashfs }
 	return []testLevel{
 		{name: "tests", covers: func(fc *faultCase) bool { return len(fc.tests) > 0 }, run: runTests},
-		{name: "dst", covers: func(fc *faultCase) bool { return fc.dst }, run: runDST},
 		{name: "sim", covers: func(fc *faultCase) bool { return fc.simPlan != "" }, run: runSim},
 		{name: "run", covers: func(fc *faultCase) bool { return fc.processes != nil }, run: runProcesses("auto", onRun)},
 		{name: "crashfs", covers: func(fc *faultCase) bool { return fc.crashfs != nil }, run: runProcesses("crashfs", onCrashfs), unavailable: crashfs.CheckSupported},
@@ -72,7 +71,7 @@ func (inj *faultInjector) build(ctx context.Context, level testLevel) error {
 				return err
 			}
 		}
-	case "dst", "sim":
+	case "sim":
 		return tool("build", "-tags", "faultinject", "-o", inj.harnessBinary(), "./jepsen")
 	case "run", "crashfs":
 		return cluster.Build(inj.productBinary(), "faultinject")
@@ -201,26 +200,6 @@ func (fc *faultCase) detectingCheck(violation string) string {
 
 // startupMax is the time that a test process gets for starting up, in addition to its time budget.
 const startupMax = 4 * time.Minute
-
-// dstPlansPerSecondMin is a low estimate of how many test plans the deterministic simulation (dst) runs per second. It
-// converts a time budget to a number of plans.
-const dstPlansPerSecondMin = 10
-
-func runDST(ctx context.Context, inj *faultInjector, cases []faultCase, f faultinject.Fault) (res levelResult, err error) {
-	seeds := int(inj.options.budget.Seconds()) * dstPlansPerSecondMin
-	out, stderr, code, err := runProgram(ctx, inj.options.dir, f, inj.options.budget+startupMax, inj.harnessBinary(), "dst", "--fail-fast", "--seeds", fmt.Sprint(seeds), "-o", "json")
-	if err != nil || ctx.Err() != nil {
-		return res, cmp.Or(err, ctx.Err())
-	}
-	var got dstResult
-	var found []string
-	if err := json.Unmarshal([]byte(out), &got); err == nil {
-		for _, one := range got.Failures {
-			found = append(found, one.Violation.Check+": "+one.Violation.Detail)
-		}
-	}
-	return evaluate(cases, f, code, stderr, found), nil
-}
 
 // simLength is how long the simulated clients of one plan send requests.
 const simLength = 20 * time.Second

@@ -11,7 +11,6 @@
 //   - history: recorded operations, in memory and as a file.
 //   - model: specifications of a seat, a hold and a counter, for linearizability. They share no code with fsm.
 //   - check: checks a history against package model, the reference model (internal/refmodel), the log and real time.
-//   - dst: deterministic simulation of the shard, its clients and the payment workers, in one goroutine.
 //   - sim: simulation of whole clusters in virtual time, with the product's nodes and frontends.
 //
 // Run "go run ./jepsen" to list the commands. See docs/verification.md.
@@ -39,7 +38,6 @@ func commands() []command {
 	return []command{
 		{"run", "inject faults into a cluster of real processes under load, and check what clients saw", runCommand},
 		{"sim", "the same for whole clusters in virtual time, thousands of times faster", simCommand},
-		{"dst", "simulate shard, clients and payments deterministically by seed, and minimise failing plans", dstCommand},
 		{"faultinject", "inject deliberate bugs into the product, and measure which tests detect them", faultInjectCommand},
 		{"check", "check saved histories again, or convert them", checkCommand},
 	}
