@@ -9,8 +9,8 @@
 //   - nemesis: the faults, and a schedule that a seed determines.
 //   - workload: the clients. They record the answers they receive, for package check.
 //   - history: recorded operations, in memory and as a file.
-//   - model: specifications of a seat, a hold and a counter, for linearizability. They share no code with fsm.
-//   - check: checks a history against package model, the reference model (internal/refmodel), the log and real time.
+//   - sequential: specifications of a seat, a hold and a counter, for linearizability. They share no code with fsm.
+//   - check: checks a history against package sequential, the reference model (internal/refmodel), the log and real time.
 //   - sim: simulation of whole clusters in virtual time, with the product's nodes and frontends.
 //
 // Run "go run ./jepsen" to list the commands. See docs/verification.md.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
-	"github.com/holdfast-db/holdfast/jepsen/internal/model"
+	"github.com/holdfast-db/holdfast/jepsen/internal/sequential"
 )
 
 // Violation is a violated guarantee, with the check that found it.
@@ -142,13 +142,13 @@ func Linearizable(h *history.History) (found []Violation) {
 // searchParts splits the history into one linearizability check per seat and one per hold.
 func searchParts(h *history.History) (parts []searchPart) {
 	mayExpire := h.HoldTTL > 0 && h.HoldTTL <= expiringTTLMax
-	seatModel, holdModel := model.SeatModel(mayExpire), model.HoldModel(mayExpire)
+	seatModel, holdModel := sequential.SeatModel(mayExpire), sequential.HoldModel(mayExpire)
 	for s, ops := range bySeat(h.Operations) {
 		parts = append(parts, searchPart{fmt.Sprintf("seat %d", s), seatModel, ops})
 	}
 	for id, ops := range byHold(h.Operations) {
 		// Skip a hold that was only created and never used. The per-seat checks already cover its creation.
-		if len(ops) > 1 || ops[0].Input.(model.HoldInput).Kind != history.Hold {
+		if len(ops) > 1 || ops[0].Input.(sequential.HoldInput).Kind != history.Hold {
 			parts = append(parts, searchPart{id.String(), holdModel, ops})
 		}
 	}
@@ -178,7 +178,7 @@ func bySeat(operations []history.Operation) map[holdfast.SeatIndex][]porcupine.O
 			}
 		}
 		for j, s := range affected {
-			out := model.SeatOutput{Outcome: o.Outcome, Unavailable: slices.Contains(o.Unavailable, s)}
+			out := sequential.SeatOutput{Outcome: o.Outcome, Unavailable: slices.Contains(o.Unavailable, s)}
 			// When a refused request is retried, the answer lists the seats that are unavailable now, not those that
 			// caused the refusal. So the seat that caused it is known only if a single seat was requested.
 			if o.Repeated {
@@ -191,7 +191,7 @@ func bySeat(operations []history.Operation) map[holdfast.SeatIndex][]porcupine.O
 				out.State = o.States[j]
 			}
 			seats[s] = append(seats[s], porcupine.Operation{ClientId: o.Client, Call: int64(o.Call), Return: returnTime(o),
-				Input: model.SeatInput{Kind: o.Kind, Hold: o.Hold, PaidOnline: o.Attempt != 0, SwappedAway: j >= len(o.Seats)}, Output: out})
+				Input: sequential.SeatInput{Kind: o.Kind, Hold: o.Hold, PaidOnline: o.Attempt != 0, SwappedAway: j >= len(o.Seats)}, Output: out})
 		}
 	}
 	return seats
@@ -203,7 +203,7 @@ func byHold(operations []history.Operation) map[holdfast.HoldID][]porcupine.Oper
 	for i := range operations {
 		if o := &operations[i]; o.Hold != (holdfast.HoldID{}) {
 			holds[o.Hold] = append(holds[o.Hold], porcupine.Operation{ClientId: o.Client, Call: int64(o.Call), Return: returnTime(o),
-				Input: model.HoldInput{Kind: o.Kind, Buyer: o.Buyer, Attempt: o.Attempt}, Output: model.HoldOutput{Outcome: o.Outcome}})
+				Input: sequential.HoldInput{Kind: o.Kind, Buyer: o.Buyer, Attempt: o.Attempt}, Output: sequential.HoldOutput{Outcome: o.Outcome}})
 		}
 	}
 	return holds

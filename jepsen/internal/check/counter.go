@@ -8,7 +8,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
-	"github.com/holdfast-db/holdfast/jepsen/internal/model"
+	"github.com/holdfast-db/holdfast/jepsen/internal/sequential"
 )
 
 // Counters checks each buyer's ticket limit and each general-admission section's capacity, by modelling them as
@@ -42,7 +42,7 @@ func counterParts(h *history.History) (parts []searchPart) {
 			}
 		}
 		for buyer, ops := range buyers {
-			parts = append(parts, searchPart{fmt.Sprintf("limit of %s", buyer), model.CounterModel(h.SeatsPerBuyer), ops})
+			parts = append(parts, searchPart{fmt.Sprintf("limit of %s", buyer), sequential.CounterModel(h.SeatsPerBuyer), ops})
 		}
 	}
 	return append(parts, generalAdmissionParts(h)...)
@@ -54,7 +54,7 @@ func generalAdmissionParts(h *history.History) (parts []searchPart) {
 	general := map[holdfast.SectionIndex]*searchPart{}
 	for _, b := range h.Layout {
 		if b.General {
-			general[b.Section] = &searchPart{name: fmt.Sprintf("capacity of section %d", b.Section), model: model.CounterModel(b.Count)}
+			general[b.Section] = &searchPart{name: fmt.Sprintf("capacity of section %d", b.Section), model: sequential.CounterModel(b.Count)}
 		}
 	}
 	sectionOf := func(s holdfast.SeatIndex) holdfast.SectionIndex {
@@ -144,9 +144,9 @@ func counterOperation(o *history.Operation, takes int, refusals ...holdfast.Outc
 	default:
 		return one, false
 	}
-	out := model.CounterOutput{Unknown: o.Unknown(), Refused: slices.Contains(refusals, o.Outcome)}
+	out := sequential.CounterOutput{Unknown: o.Unknown(), Refused: slices.Contains(refusals, o.Outcome)}
 	if !out.Unknown && o.Outcome != holdfast.OK && !out.Refused {
 		return one, false
 	}
-	return porcupine.Operation{ClientId: o.Client, Call: int64(o.Call), Return: returnTime(o), Input: model.CounterInput{Take: takes}, Output: out}, true
+	return porcupine.Operation{ClientId: o.Client, Call: int64(o.Call), Return: returnTime(o), Input: sequential.CounterInput{Take: takes}, Output: out}, true
 }

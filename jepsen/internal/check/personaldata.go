@@ -10,7 +10,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
-	"github.com/holdfast-db/holdfast/jepsen/internal/model"
+	"github.com/holdfast-db/holdfast/jepsen/internal/sequential"
 )
 
 // PersonalData checks the storage of buyers' encrypted data and of its encryption keys. A read of the data must return
@@ -43,7 +43,7 @@ func PersonalData(h *history.History) (found []Violation) {
 				end = math.MaxInt64
 			}
 			registers[p.Hold] = append(registers[p.Hold], porcupine.Operation{ClientId: p.Client, Call: int64(p.Call), Return: end,
-				Input: model.RegisterInput{Write: p.Kind == history.WriteBlob, Value: p.Value}, Output: model.RegisterOutput{Unknown: p.Return == 0, Value: p.Value}})
+				Input: sequential.RegisterInput{Write: p.Kind == history.WriteBlob, Value: p.Value}, Output: sequential.RegisterOutput{Unknown: p.Return == 0, Value: p.Value}})
 		}
 	}
 	for i := range h.PersonalData {
@@ -53,7 +53,7 @@ func PersonalData(h *history.History) (found []Violation) {
 		}
 	}
 	for hold, ops := range registers {
-		found = append(found, checkLinearizable(fmt.Sprintf("personal data of %s", hold), model.RegisterModel(), ops)...)
+		found = append(found, checkLinearizable(fmt.Sprintf("personal data of %s", hold), sequential.RegisterModel(), ops)...)
 	}
 	return found
 }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
-	"github.com/holdfast-db/holdfast/jepsen/internal/model"
+	"github.com/holdfast-db/holdfast/jepsen/internal/sequential"
 )
 
 // Sale checks that opening, pausing and closing the sale are linearizable with buyers' requests: some order of the
@@ -22,11 +22,11 @@ func Sale(h *history.History) []Violation {
 }
 
 func salePart(h *history.History) (p searchPart, ok bool) {
-	p = searchPart{name: "the sale", model: model.SaleModel()}
+	p = searchPart{name: "the sale", model: sequential.SaleModel()}
 	requests := map[holdfast.SaleState][]porcupine.Operation{} // by the sale state that they found
 	for i := range h.Operations {
 		o := &h.Operations[i]
-		in, out := model.SaleInput{}, model.SaleOutput{Unknown: o.Unknown(), State: holdfast.SaleOpen}
+		in, out := sequential.SaleInput{}, sequential.SaleOutput{Unknown: o.Unknown(), State: holdfast.SaleOpen}
 		switch o.Outcome {
 		case holdfast.EventPaused:
 			out.State = holdfast.SalePaused

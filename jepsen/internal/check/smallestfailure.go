@@ -11,7 +11,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
-	"github.com/holdfast-db/holdfast/jepsen/internal/model"
+	"github.com/holdfast-db/holdfast/jepsen/internal/sequential"
 )
 
 // SmallestFailure renders the smallest linearizability violation in h as an HTML page. Among the seats, holds and
@@ -80,12 +80,12 @@ func shortestFailingPrefix(m porcupine.Model, ops []porcupine.Operation) []porcu
 // unknownOutput returns the value that means "no answer", of the same type as output.
 func unknownOutput(output any) any {
 	switch output.(type) {
-	case model.CounterOutput:
-		return model.CounterOutput{Unknown: true}
-	case model.HoldOutput:
-		return model.HoldOutput{}
-	case model.SaleOutput:
-		return model.SaleOutput{Unknown: true}
+	case sequential.CounterOutput:
+		return sequential.CounterOutput{Unknown: true}
+	case sequential.HoldOutput:
+		return sequential.HoldOutput{}
+	case sequential.SaleOutput:
+		return sequential.SaleOutput{Unknown: true}
 	}
-	return model.SeatOutput{State: holdfast.Free}
+	return sequential.SeatOutput{State: holdfast.Free}
 }

@@ -73,7 +73,7 @@ func reportFailure(t *testing.T, r *Report) {
 			again++
 		}
 	}
-	t.Logf("repeated %d times, failed %d times; repeat with: go test ./jepsen/sim -run TestSimulation -plan %s -seed %d -seeds 1 -load %v", more, again, r.Plan.Name, r.Plan.Seed, *loadFlag)
+	t.Logf("repeated %d times, failed %d times; repeat with: go test ./jepsen/internal/sim -run TestSimulation -plan %s -seed %d -seeds 1 -load %v", more, again, r.Plan.Name, r.Plan.Seed, *loadFlag)
 }
 
 func must(t testing.TB, err error) {
