@@ -46,7 +46,7 @@ func docPages(t *testing.T) map[string]string {
 
 // TestWrongCommandLinesAreFound shows that checkCommandLine rejects each kind of mistake.
 func TestWrongCommandLinesAreFound(t *testing.T) {
-	for _, line := range []string{"evnt list", "event lst", "event list --all", "cluster health --timeout soon", "queue simulate herd"} {
+	for _, line := range []string{"evnt list", "event lst", "event list --all", "cluster health --timeout soon", "version herd"} {
 		if checkCommandLine(strings.Fields(line)) == nil {
 			t.Errorf("%q was accepted", line)
 		}

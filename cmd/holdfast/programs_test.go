@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-db/holdfast/cmd/internal/bench"
 	"github.com/holdfast-db/holdfast/cmd/internal/demo"
 )
 
@@ -56,16 +55,6 @@ func TestDemo(t *testing.T) {
 	}
 	if got["capacity"] != 600.0 || got["sold"] == 0.0 || got["held"] != 0.0 {
 		t.Errorf("capacity %v, sold %v, held %v", got["capacity"], got["sold"], got["held"])
-	}
-}
-
-// TestBenchSnapshots runs a small benchmark with real processes, and checks that its output has every expected field.
-func TestBenchSnapshots(t *testing.T) {
-	var got bench.SnapshotsReport
-	const load = "--seats 3200 --holds 1600 --callers 8 --pace 10ms --duration 3s"
-	out := runProgram(t, "bench snapshots --snapshot-entries 100 "+load, &got, exitOK)
-	if got.Snapshots == 0 || got.Claims == 0 || got.Errors != 0 || got.HoldsLive < 1600 || got.RestartMs == 0 || got.RestartAllMs == 0 {
-		t.Error(out)
 	}
 }
 

@@ -17,7 +17,6 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/internal/event"
-	"github.com/holdfast-db/holdfast/cmd/internal/simulate"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
@@ -32,7 +31,7 @@ func (a *app) queueCommand() *cobra.Command {
 		a.queueChangeCommand("resume", "Resume a paused queue", command.QueueResume),
 		a.queueChangeCommand("freeze", "End the time to join before the draw, for a queue without a draw time in its event file", command.QueueFreeze),
 		a.queueChangeCommand("close", "Close a queue for good: no buyer can join or is called any more", command.QueueClose),
-		a.queueRecord(), a.queueVerifyDraw(), simulate.Command(a.Console))
+		a.queueRecord(), a.queueVerifyDraw())
 	return c
 }
 

@@ -12,7 +12,7 @@
 // (Gauge) or when frontends report slow requests (Reports), and raises it otherwise. Start with Controller.Step.
 // docs/admission.md explains the algorithm and shows simulations.
 //
-// The controller reads no clock and uses no randomness, so that package simulation can run it in virtual time. Unlike
+// The controller reads no clock and uses no randomness, so that its tests can run it in virtual time. Unlike
 // the state machine, it may use floating point: only the shard's leader runs it, and only the resulting integers go
 // into the log.
 package admission

@@ -2,8 +2,9 @@
 //
 // "bench claims" (claims.go) measures throughput. It sells out one event after another, with several buyers competing
 // for each seat. Each successful hold, refused hold and sale counts as one operation. For comparison, it then measures
-// the throughput of Raft alone, called the "ceiling" (ceiling.go). "bench snapshots" (snapshots.go) measures how
-// snapshots delay holds, and how long restarts take.
+// the throughput of Raft alone, called the "ceiling" (ceiling.go).
+//
+// BenchmarkSnapshots, for developers, measures how snapshots delay holds, and how long restarts take.
 package bench
 
 import (
@@ -31,11 +32,12 @@ import (
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/timing"
 	"github.com/holdfast-db/holdfast/internal/tracing"
+	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
 func Command(out *console.Console) *cobra.Command {
 	c := &cobra.Command{Use: "bench", Short: "Measure the performance of this machine"}
-	c.AddCommand(claimsCommand(out), snapshotsCommand(out), demo.MinuteCommand(out), ceilingMemberCommand())
+	c.AddCommand(claimsCommand(out), demo.MinuteCommand(out), ceilingMemberCommand())
 	return c
 }
 
@@ -239,6 +241,17 @@ func (b *claimsLoad) measureUsage(ctx context.Context, cluster *localcluster.Clu
 	}
 	t.client, t.members = localcluster.CPUTime(os.Getpid()), localcluster.TotalCPUTime(cluster.Members)
 	return t
+}
+
+// shardStatus returns the entry for one shard in a node's status response. If there is none it returns nil, on which
+// callers can still use the protobuf getters.
+func shardStatus(s *api.StatusResponse, shard holdfast.ShardID) *api.ShardStatus {
+	for _, one := range s.GetShards() {
+		if holdfast.ShardID(one.GetShard()) == shard {
+			return one
+		}
+	}
+	return nil
 }
 
 // bytesPerCommand returns the mean size of the commands that were sent.

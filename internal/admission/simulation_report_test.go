@@ -1,4 +1,4 @@
-package simulation
+package admission_test
 
 import (
 	"slices"
@@ -6,37 +6,37 @@ import (
 
 // Report is the result of a simulation.
 type Report struct {
-	Scenario Scenario `json:"-"`
-	Figures  Figures  `json:"figures"`
-	Samples  []Sample `json:"samples"`
+	Scenario Scenario
+	Figures  Figures
+	Samples  []Sample
 }
 
 // Figures summarize a simulation.
 type Figures struct {
-	Scenario           string  `json:"scenario"`
-	Seconds            int     `json:"seconds"`
-	Visitors           int     `json:"people"`
-	Called             int     `json:"called"`
-	Arrived            int     `json:"came"`
-	MissedTurns        int     `json:"never_came"`
-	FoundNothing       int     `json:"found_nothing"` // visitors who opened a session but got no hold
-	StillWaiting       int     `json:"still_waiting"`
-	Units              int     `json:"units"`
-	Sold               int     `json:"sold"`
-	SoldHalfS          int     `json:"sold_half_s"` // seconds until half of the tickets were sold
-	Sold99S            int     `json:"sold_99_s"`   // the same for 99% of the tickets
-	HoldP50            float64 `json:"hold_p50_ms"` // median hold latency outside of faults
-	HoldP99            float64 `json:"hold_p99_ms"`
-	HoldMax            float64 `json:"hold_max_ms"`
-	ActiveMax          int     `json:"active_max"`
-	OverStockLimitMax  float64 `json:"over_stock_rule_max"` // most browsing visitors beyond what StockLimit allows
-	OrdersPerSecondMax float64 `json:"orders_per_s_max"`    // peak order rate over any ten seconds
-	Swing              float64 `json:"swing"`               // oscillation in browsing visitors: see run.swing
-	IdleS              int     `json:"idle_s"`              // longest needless pause in admission: see run.longestIdle
-	RecoveryS          int     `json:"recovery_s"`          // seconds to recover from the last fault
-	CalledMax          int     `json:"called_max_in_second"`
-	Burst              float64 `json:"burst"`        // spike in admissions after a fault: see run.burst
-	OutOfOrder         int     `json:"out_of_order"` // visitors admitted after someone who had joined later
+	Scenario           string
+	Seconds            int
+	Visitors           int
+	Called             int
+	Arrived            int
+	MissedTurns        int
+	FoundNothing       int // visitors who opened a session but got no hold
+	StillWaiting       int
+	Units              int
+	Sold               int
+	SoldHalfS          int     // seconds until half of the tickets were sold
+	Sold99S            int     // the same for 99% of the tickets
+	HoldP50            float64 // median hold latency outside of faults
+	HoldP99            float64
+	HoldMax            float64
+	ActiveMax          int
+	OverStockLimitMax  float64 // most browsing visitors beyond what StockLimit allows
+	OrdersPerSecondMax float64 // peak order rate over any ten seconds
+	Swing              float64 // oscillation in browsing visitors: see run.swing
+	IdleS              int     // longest needless pause in admission: see run.longestIdle
+	RecoveryS          int     // seconds to recover from the last fault
+	CalledMax          int
+	Burst              float64 // spike in admissions after a fault: see run.burst
+	OutOfOrder         int     // visitors admitted after someone who had joined later
 }
 
 func (r *run) report() Report {

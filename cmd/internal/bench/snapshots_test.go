@@ -2,23 +2,23 @@ package bench
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
+	"flag"
 	"fmt"
-	"io"
-	"os"
+	"os/exec"
+	"path/filepath"
 	"strconv"
+	"testing"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
-// This file implements "bench snapshots". On a cluster with many seats and holds, it measures how much a Raft snapshot
+// This file implements BenchmarkSnapshots. On a cluster with many seats and holds, it measures how much a Raft snapshot
 // slows down new holds, and how long a restart takes.
 
 type snapshotFlags struct {
@@ -28,7 +28,6 @@ type snapshotFlags struct {
 	pace            time.Duration
 	duration        time.Duration
 	snapshotEntries int
-	dir             string
 }
 
 // snapshotMembers is the number of nodes in the benchmark's cluster.
@@ -38,42 +37,69 @@ const snapshotMembers = 3
 // leadership to the shard's preferred node. That briefly delays requests, which would distort the results.
 const leadershipSettleTime = 12 * time.Second
 
-func snapshotsCommand(out *console.Console) *cobra.Command {
-	var f snapshotFlags
-	c := &cobra.Command{
-		Use:   "snapshots",
-		Short: "Measure how snapshots slow down claims, and how long restarts take",
-		Long: `Measure how snapshots slow down claims, and how long restarts take: three nodes, one event, many holds. Callers hold and
-release single seats at a rate far below the cluster's capacity. Holds during a snapshot, or while the log is truncated
-after it, are compared with the others. Then one node is killed and restarted, and then all of them.`,
-		Example: `  holdfast bench snapshots -o json
-  holdfast bench snapshots --snapshot-entries 200000 --duration 5m    # the default of nodes`,
-		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			switch {
-			case f.seats < benchRowSeats || f.seats%benchRowSeats != 0 || f.seats > holdfast.UnitsPerEventMax:
-				return console.Usage(cmd, "--seats must be a multiple of %d up to %d", benchRowSeats, holdfast.UnitsPerEventMax)
-			case f.callers < 1 || f.holds < 0 || f.seats-f.holds < f.callers:
-				return console.Usage(cmd, "--holds must leave at least one seat for each of the --callers")
-			case f.pace <= 0 || f.duration <= 0 || f.snapshotEntries < 2:
-				return console.Usage(cmd, "--pace and --duration must be positive, --snapshot-entries at least 2")
-			}
-			return benchSnapshots(cmd.Context(), out, f)
-		},
-	}
-	c.Flags().IntVar(&f.seats, "seats", 1_000_000, "number of seats")
-	c.Flags().IntVar(&f.holds, "holds", 500_000, "number of seats that are held all the time")
-	c.Flags().IntVar(&f.callers, "callers", 64, "number of callers that hold and release other seats")
-	c.Flags().DurationVar(&f.pace, "pace", 64*time.Millisecond, "interval between the holds of one caller")
-	c.Flags().DurationVar(&f.duration, "duration", time.Minute, "how long to measure")
-	c.Flags().IntVar(&f.snapshotEntries, "snapshot-entries", 10_000, "take a snapshot after this many log entries")
-	c.Flags().StringVar(&f.dir, "data-dir", "", "folder for the nodes' data, for example on another disk; a temporary folder in it is deleted at the end")
-	return c
+var (
+	snapshotOptions snapshotFlags
+	programFlag     = flag.String("program", "", "the holdfast binary to measure; default: one built from this tree")
+)
+
+func init() {
+	f := &snapshotOptions
+	flag.IntVar(&f.seats, "seats", 1_000_000, "number of seats")
+	flag.IntVar(&f.holds, "holds", 500_000, "number of seats that are held all the time")
+	flag.IntVar(&f.callers, "callers", 64, "number of callers that hold and release other seats")
+	flag.DurationVar(&f.pace, "pace", 64*time.Millisecond, "interval between the holds of one caller")
+	flag.DurationVar(&f.duration, "duration", time.Minute, "how long to measure")
+	flag.IntVar(&f.snapshotEntries, "snapshot-entries", 10_000, "take a snapshot after this many log entries")
 }
 
-// SnapshotsReport is the result of "bench snapshots". Keep its JSON field names stable, because results are compared
+// BenchmarkSnapshots runs three nodes with one event and many holds. Callers hold and release single seats at a rate
+// far below the cluster's capacity. Holds during a snapshot, or while the log is truncated after it, are compared with
+// the others. Then one node is killed and restarted, and then all of them. The nodes keep their data in $TMPDIR.
+//
+//	go test ./cmd/internal/bench -run '^$' -bench Snapshots -benchtime 1x
+func BenchmarkSnapshots(b *testing.B) {
+	f := snapshotOptions
+	switch {
+	case f.seats < benchRowSeats || f.seats%benchRowSeats != 0 || f.seats > holdfast.UnitsPerEventMax:
+		b.Fatalf("-seats must be a multiple of %d up to %d", benchRowSeats, holdfast.UnitsPerEventMax)
+	case f.callers < 1 || f.holds < 0 || f.seats-f.holds < f.callers:
+		b.Fatal("-holds must leave at least one seat for each of the -callers")
+	case f.pace <= 0 || f.duration <= 0 || f.snapshotEntries < 2:
+		b.Fatal("-pace and -duration must be positive, -snapshot-entries at least 2")
+	}
+	if localcluster.Program = *programFlag; localcluster.Program == "" {
+		localcluster.Program = filepath.Join(b.TempDir(), "holdfast")
+		if out, err := exec.Command("go", "build", "-o", localcluster.Program, "../../holdfast").CombinedOutput(); err != nil {
+			b.Fatalf("%v\n%s", err, out)
+		}
+	}
+	var out snapshotsReport
+	for b.Loop() {
+		out = snapshotsReport{Seats: f.seats}
+		switch err := benchSnapshots(b.Context(), b.TempDir(), f, &out); {
+		case err != nil:
+			b.Fatal(err)
+		case out.HoldsLive < uint64(f.holds):
+			b.Fatalf("%d holds were acknowledged, but only %d exist after the restarts", f.holds, out.HoldsLive)
+		case out.Snapshots == 0:
+			b.Error("no snapshot was taken: use a longer -duration or a smaller -snapshot-entries")
+		case out.Claims == 0 || out.Errors > 0:
+			b.Errorf("%d holds and %d errors; the first: %v", out.Claims, out.Errors, out.firstError)
+		}
+	}
+	b.ReportMetric(out.Ratio, "ratio")
+	b.ReportMetric(out.RestartMs, "restart_ms")
+	b.ReportMetric(out.RestartAllMs, "restart_all_ms")
+	all, err := json.Marshal(out)
+	if err != nil {
+		b.Fatal(err)
+	}
+	b.Logf("%s", all)
+}
+
+// snapshotsReport is the result of BenchmarkSnapshots. Keep its JSON field names stable, because results are compared
 // over time.
-type SnapshotsReport struct {
+type snapshotsReport struct {
 	HoldP50Ms         float64 `json:"hold_p50_ms"` // median latency while no node took a snapshot
 	HoldP99Ms         float64 `json:"hold_p99_ms"`
 	HoldP50SnapshotMs float64 `json:"hold_p50_snapshot_ms"` // median latency while a node took a snapshot
@@ -96,70 +122,38 @@ type SnapshotsReport struct {
 	firstError        error
 }
 
-func (o SnapshotsReport) Table(w io.Writer) {
-	ms := func(v float64) string { return fmt.Sprintf("%.2f ms", v) }
-	console.Row(w, "HOLD P99", "IN SNAPSHOTS", "RATIO", "DURING THE LEADER'S", "SNAPSHOTS", "MEAN TIME", "CLAIMS", "IN SNAPSHOTS", "ERRORS", "RESTART OF ONE", "OF ALL")
-	console.Row(w, ms(o.HoldP99Ms), ms(o.HoldP99SnapshotMs), fmt.Sprintf("%.2f", o.Ratio), ms(o.HoldP99LeaderMs), o.Snapshots, ms(o.SnapshotMs), o.Claims,
-		o.ClaimsSnapshot, o.Errors, ms(o.RestartMs), ms(o.RestartAllMs))
-}
-
-func benchSnapshots(ctx context.Context, con *console.Console, f snapshotFlags) (err error) {
-	dir, err := os.MkdirTemp(f.dir, "holdfast-bench-")
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+func benchSnapshots(ctx context.Context, dir string, f snapshotFlags, out *snapshotsReport) (err error) {
 	cluster, err := localcluster.Start(dir, snapshotMembers, "--snapshot-entries", strconv.Itoa(f.snapshotEntries))
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, cluster.Stop()) }()
-	out := SnapshotsReport{Seats: f.seats}
-	event, seats, err := measureHolds(ctx, con, f, cluster, &out)
+	event, seats, err := measureHolds(ctx, f, cluster, out)
 	if err != nil {
 		return err
 	}
 	r := &restartBenchmark{cluster: cluster, event: event, seat: seats[f.holds]}
-	con.Progress("killing and restarting one node")
 	if out.RestartMs, out.RestartEntries, err = r.restartFollower(ctx); err != nil {
 		return err
 	}
-	con.Progress("killing and restarting all nodes")
-	if err := r.restartAll(ctx, &out); err != nil {
-		return err
-	}
-	if err := con.Print(out); err != nil {
-		return err
-	}
-	if out.firstError != nil {
-		con.Progress("the first of %d errors: %v", out.Errors, out.firstError)
-	}
-	switch {
-	case out.HoldsLive < uint64(f.holds):
-		return &console.CheckFailed{Message: fmt.Sprintf("%d holds were acknowledged, but only %d exist after the restarts", f.holds, out.HoldsLive)}
-	case out.Snapshots == 0:
-		return &console.CheckFailed{Message: "no snapshot was taken: use a longer --duration or a smaller --snapshot-entries"}
-	}
-	return nil
+	return r.restartAll(ctx, out)
 }
 
 // measureHolds fills an event with f.holds long-lived holds, and then measures the latency of further holds. It returns
 // the event and its seats in random order. The first f.holds of these seats are still held.
-func measureHolds(ctx context.Context, con *console.Console, f snapshotFlags, cluster *localcluster.Cluster, out *SnapshotsReport) (event client.EventRef, seats []uint32, err error) {
+func measureHolds(ctx context.Context, f snapshotFlags, cluster *localcluster.Cluster, out *snapshotsReport) (event client.EventRef, seats []uint32, err error) {
 	c, err := cluster.Connect(ctx)
 	if err != nil {
 		return event, nil, err
 	}
 	defer func() { err = errors.Join(err, c.Close()) }()
 	s := &steadyLoad{snapshotFlags: f, client: c}
-	con.Progress("holding %d of %d seats", f.holds, f.seats)
 	if err := s.fill(ctx); err != nil {
 		return event, nil, err
 	}
 	if !timing.Sleep(ctx, leadershipSettleTime) {
 		return event, nil, ctx.Err()
 	}
-	con.Progress("%d callers hold and release a seat every %v, for %v", f.callers, f.pace, f.duration)
 	watch := &snapshotWatch{client: c, shard: s.event.Shard}
 	stop := watch.start(ctx, cluster.Endpoints())
 	s.run(ctx)
@@ -209,7 +203,7 @@ func (r *restartBenchmark) restartFollower(ctx context.Context) (ms float64, ent
 }
 
 // restartAll kills all nodes at once and restarts them.
-func (r *restartBenchmark) restartAll(ctx context.Context, out *SnapshotsReport) error {
+func (r *restartBenchmark) restartAll(ctx context.Context, out *snapshotsReport) error {
 	applied := make([]uint64, len(r.cluster.Members))
 	c, err := client.New(r.cluster.Endpoints())
 	if err != nil {
@@ -264,7 +258,7 @@ func (r *restartBenchmark) claim(ctx context.Context) (err error) {
 }
 
 // countHolds reads the number of holds from the leader.
-func (r *restartBenchmark) countHolds(ctx context.Context, out *SnapshotsReport) (err error) {
+func (r *restartBenchmark) countHolds(ctx context.Context, out *snapshotsReport) (err error) {
 	c, err := client.New(r.cluster.Endpoints())
 	if err != nil {
 		return err

@@ -1,4 +1,4 @@
-package simulation
+package admission_test
 
 // This file simulates what a visitor does after being admitted from the waiting room. Each action that needs a command
 // goes through the simulated shard.

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sync"
+	"testing"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
@@ -15,7 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// This file generates the load for "bench snapshots" and detects when nodes take snapshots.
+// This file generates the load for BenchmarkSnapshots and detects when nodes take snapshots.
 
 const (
 	// statusInterval is how often each node is polled for a snapshot in progress. It is short because a snapshot may
@@ -144,7 +145,7 @@ func (s *steadyLoad) call(ctx context.Context, seats []uint32, due, end time.Tim
 
 // report fills in the latency figures. It separates the hold requests that ran during a snapshot from those that did
 // not.
-func (s *steadyLoad) report(periods []snapshotPeriod, out *SnapshotsReport) {
+func (s *steadyLoad) report(periods []snapshotPeriod, out *snapshotsReport) {
 	var outside, during, duringLeaders []time.Duration
 	for _, hold := range s.samples {
 		took := hold.to.Sub(hold.from)
@@ -243,13 +244,13 @@ func (w *snapshotWatch) add(one snapshotPeriod) {
 	w.periods = append(w.periods, one)
 }
 
-// shardStatus returns the entry for one shard in a node's status response. If there is none it returns nil, on which
-// callers can still use the protobuf getters.
-func shardStatus(s *api.StatusResponse, shard holdfast.ShardID) *api.ShardStatus {
-	for _, one := range s.GetShards() {
-		if holdfast.ShardID(one.GetShard()) == shard {
-			return one
-		}
+// The latency of a hold request counts as "during a snapshot" even if the request only partly overlaps the snapshot.
+func TestAHoldBelongsToTheSnapshotThatItMet(t *testing.T) {
+	at := func(ms int) time.Time { return time.UnixMilli(int64(ms)) }
+	s := &steadyLoad{samples: []sample{{at(0), at(1)}, {at(8), at(11)}, {at(12), at(16)}, {at(19), at(24)}, {at(30), at(36)}}}
+	var out snapshotsReport
+	s.report([]snapshotPeriod{{from: at(10), to: at(20)}, {from: at(15), to: at(20), leader: true}}, &out)
+	if out.Claims != 5 || out.ClaimsSnapshot != 3 || out.HoldP50Ms != 1 || out.HoldP50SnapshotMs != 4 || out.HoldMaxMs != 6 || out.SnapshotsLeader != 1 || out.SnapshotMs != 7.5 {
+		t.Errorf("%+v", out)
 	}
-	return nil
 }

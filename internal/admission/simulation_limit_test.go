@@ -1,4 +1,4 @@
-package simulation
+package admission_test
 
 // machineLimit models the limits that a real shard puts on admissions from the waiting room (see fsm/advancequeue.go).
 // Admissions are capped by the maximum number of shoppers and by the remaining tickets. But if tickets remain and no

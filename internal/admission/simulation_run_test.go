@@ -1,4 +1,4 @@
-package simulation
+package admission_test
 
 import (
 	"container/heap"
@@ -61,23 +61,23 @@ type Fault struct {
 
 // Sample records the state of the simulation at the end of one second.
 type Sample struct {
-	Second      int     `json:"second"`
-	Busy        float64 `json:"busy"`     // utilization of the shard, from 0 to 1
-	Called      int     `json:"called"`   // visitors admitted in this second
-	Arrived     int     `json:"came"`     // sessions opened in this second
-	Target      float64 `json:"target"`   // the controller's target for Browsing
-	Active      int     `json:"active"`   // open sessions
-	Browsing    int     `json:"looking"`  // open sessions without a hold
-	Expected    float64 `json:"expected"` // admitted visitors who are still expected to open a session
-	Waiting     int     `json:"waiting"`
-	Free        int     `json:"free"` // Free, Held and Sold count tickets
-	Held        int     `json:"held"`
-	Sold        int     `json:"sold"`
-	Orders      int     `json:"orders"` // orders in this second
-	HoldP99     float64 `json:"hold_p99_ms"`
-	LimitedBy   string  `json:"why"` // what limited admission; see holdfast.LimitedBy
-	DuringFault bool    `json:"faulty"`
-	StockLimit  float64 `json:"rule"` // browsing visitors allowed by Controller.StockLimit
+	Second      int
+	Busy        float64 // utilization of the shard, from 0 to 1
+	Called      int     // visitors admitted in this second
+	Arrived     int     // sessions opened in this second
+	Target      float64 // the controller's target for Browsing
+	Active      int     // open sessions
+	Browsing    int     // open sessions without a hold
+	Expected    float64 // admitted visitors who are still expected to open a session
+	Waiting     int
+	Free        int // Free, Held and Sold count tickets
+	Held        int
+	Sold        int
+	Orders      int // orders in this second
+	HoldP99     float64
+	LimitedBy   string // what limited admission; see holdfast.LimitedBy
+	DuringFault bool
+	StockLimit  float64 // browsing visitors allowed by Controller.StockLimit
 
 	controllerRan bool
 	couldAdmit    bool // visitors were waiting and tickets were available

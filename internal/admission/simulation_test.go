@@ -1,4 +1,4 @@
-package simulation
+package admission_test
 
 import (
 	"bytes"
@@ -7,11 +7,23 @@ import (
 	"io"
 	"reflect"
 	"slices"
+	"sync"
 	"testing"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/admission"
+	"github.com/holdfast-db/holdfast/internal/soak"
 )
+
+// The files simulation_*_test.go test the controller against a model of a sale, in virtual time. The simulation is
+// deterministic: the same scenario always gives the same result. The controller decides how many visitors to admit
+// ("call") from the waiting room each second. A called visitor gets a turn: a limited time to open a shopping session.
+// Start with Scenario and Run.
+//
+// The model is simplified. There is no Raft: a commit just takes a time that depends on its number of commands. All
+// tickets are interchangeable, and there are no web pages. The model keeps what makes admission hard to control:
+// visitors who do not show up, are slow or never pay; commands that queue up; periods without a leader; and the delay
+// between admitting a visitor and the load that they cause.
 
 // The limits documented in docs/admission.md. Every scenario must stay within them for every seed.
 const (
@@ -24,18 +36,24 @@ const (
 	ordersOver  = 1.15 // orders per second, averaged over ten seconds, relative to the provider's limit
 )
 
-var seeds = []uint64{1, 2, 3}
+// reportOf runs the named scenario with its own seed, once for all tests.
+var reportOf = func() map[string]func() Report {
+	reports := map[string]func() Report{}
+	for _, sc := range Scenarios() {
+		reports[sc.Name] = sync.OnceValue(func() Report { return Run(sc) })
+	}
+	return reports
+}()
 
-// eachScenario runs every scenario with every seed.
+// eachScenario runs every scenario with its own seed, and in a long run with two more.
 func eachScenario(t *testing.T, check func(t *testing.T, r Report)) {
 	for _, sc := range Scenarios() {
 		t.Run(sc.Name, func(t *testing.T) {
 			t.Parallel()
-			for _, seed := range seeds {
-				sc.Seed = seed
-				if check(t, Run(sc)); testing.Short() {
-					return
-				}
+			check(t, reportOf[sc.Name]())
+			for range soak.Pick(0, 2) {
+				sc.Seed++
+				check(t, Run(sc))
 			}
 		})
 	}
@@ -85,7 +103,7 @@ func TestEverySurgeKeepsTheBounds(t *testing.T) {
 // While many visitors wait, at least 85 % of the allowed number of shopping sessions must be in use.
 func TestNothingIsLeftUnused(t *testing.T) {
 	for _, sc := range []Scenario{scenarioNamed("herd"), scenarioNamed("noshow")} {
-		r := Run(sc)
+		r := reportOf[sc.Name]()
 		used, n := 0.0, 0
 		for _, s := range r.Samples {
 			if s.Second >= 120 && s.Sold < sc.Units/2 {
@@ -138,7 +156,7 @@ func TestWorseControllersViolateTheLimits(t *testing.T) {
 
 func TestSimulationIsDeterministic(t *testing.T) {
 	sc := Scenarios()[0]
-	one, two := Run(sc), Run(sc)
+	one, two := reportOf[sc.Name](), Run(sc)
 	if !reflect.DeepEqual(one.Samples, two.Samples) {
 		t.Error("two runs with the same seed differ")
 	}
@@ -151,7 +169,7 @@ func TestSimulationIsDeterministic(t *testing.T) {
 func TestThePlotIsAnXMLDocumentWithEveryCurve(t *testing.T) {
 	for _, sc := range Scenarios()[:1] {
 		var b bytes.Buffer
-		if err := Plot(&b, Run(sc)); err != nil {
+		if err := Plot(&b, reportOf[sc.Name]()); err != nil {
 			t.Fatal(err)
 		}
 		lines := 0

@@ -1,4 +1,4 @@
-package simulation
+package admission_test
 
 import (
 	"fmt"
