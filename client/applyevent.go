@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -23,9 +24,9 @@ type Applied struct {
 
 // Plan says what ApplyEvent would do.
 type Plan struct {
-	Current Event             // the event as it is now; its ID is 0 if it does not exist yet
-	Next    command.EventSpec // the event's spec after the change
-	Refusal *Refusal          // why ApplyEvent would refuse the change, or nil
+	Current Event          // the event as it is now; its ID is 0 if it does not exist yet
+	Next    eventspec.Spec // the event's spec after the change
+	Refusal *Refusal       // why ApplyEvent would refuse the change, or nil
 	// Reallocated lists the held and sold seats that would move to another allocation (pool of seats). Their buyers
 	// would keep these seats.
 	Reallocated []holdfast.SeatIndex
@@ -46,7 +47,7 @@ func (p *Plan) Changes() bool {
 
 // PlanEvent reports what ApplyEvent would change, without changing anything. A later ApplyEvent may have a different
 // result if the event changes in between.
-func (c *Client) PlanEvent(ctx context.Context, spec command.EventSpec) (Plan, error) {
+func (c *Client) PlanEvent(ctx context.Context, spec eventspec.Spec) (Plan, error) {
 	if err := spec.ValidateNew(); err != nil {
 		return Plan{}, err
 	}
@@ -70,11 +71,11 @@ func (c *Client) PlanEvent(ctx context.Context, spec command.EventSpec) (Plan, e
 
 // checkDetails refuses an update that removes the title, date or venue of a published event, or that changes the date
 // without telling the buyers. Otherwise it returns nil.
-func (e *Event) checkDetails(op string, next *command.EventSpec) *Refusal {
+func (e *Event) checkDetails(op string, next *eventspec.Spec) *Refusal {
 	refuse := func(field, reason string) *Refusal {
 		return &Refusal{Op: op, Outcome: holdfast.EventConflict, Version: e.Version, Field: field, Reason: reason}
 	}
-	published := e.Spec.Stage == command.StagePublished || e.Sale != holdfast.SaleDraft
+	published := e.Spec.Stage == eventspec.StagePublished || e.Sale != holdfast.SaleDraft
 	for _, field := range next.MissingFields() {
 		if published && !slices.Contains(e.Spec.MissingFields(), field) {
 			return refuse(field, "the event is published, and buyers need to know this: keep it")
@@ -123,7 +124,7 @@ func (c *Client) completePlan(ctx context.Context, p *Plan, refused bool) error 
 		case err != nil:
 			return err
 		case field == "" || code.Revoked:
-		case e.Spec.Stage == command.StageDraft:
+		case e.Spec.Stage == eventspec.StageDraft:
 			p.RevokedCodes++
 		default:
 			r.Field, r.Reason = field, fmt.Sprintf("there are access codes for %q: revoke them first, or keep it", name)
@@ -178,14 +179,14 @@ func (c *Client) Allocate(ctx context.Context, event EventRef, to holdfast.Alloc
 }
 
 // ApplyEvent creates the event named in spec, or updates it to match spec. Applying the same spec twice changes
-// nothing, so it is safe to retry after a holdfast.Unknown error. A new event whose Stage is command.StageDraft is
+// nothing, so it is safe to retry after a holdfast.Unknown error. A new event whose Stage is eventspec.StageDraft is
 // hidden from visitors until PublishEvent is called. ApplyEvent never changes the Stage of an existing event.
 //
 // While the event is a draft without holds or orders, everything but its name can change. Later, seats, tiers and price
 // types can still be added, but they can be removed only if no buyer has them. The payment account cannot change after
 // the first payment, and after the first order only PostponeEvent changes the date. Disallowed changes fail with
 // holdfast.EventConflict, and concurrent changes with holdfast.EventChanged.
-func (c *Client) ApplyEvent(ctx context.Context, spec command.EventSpec) (Applied, error) {
+func (c *Client) ApplyEvent(ctx context.Context, spec eventspec.Spec) (Applied, error) {
 	const op = "apply event"
 	if err := spec.ValidateNew(); err != nil {
 		return Applied{}, err
@@ -229,7 +230,7 @@ func (c *Client) ApplyEvent(ctx context.Context, spec command.EventSpec) (Applie
 }
 
 // correctEvent replaces the event's settings with `next`. It fails if they have changed since `current` was read.
-func (c *Client) correctEvent(ctx context.Context, op string, current *Event, next command.EventSpec) (eventResult, error) {
+func (c *Client) correctEvent(ctx context.Context, op string, current *Event, next eventspec.Spec) (eventResult, error) {
 	result, err := c.submit(ctx, op, current.EventRef, &command.CorrectEvent{ExpectedVersion: current.Version, Spec: next})
 	if refused := (*Refusal)(nil); errors.As(err, &refused) && refused.Outcome == holdfast.EventConflict {
 		p := Plan{Current: *current, Next: next}
@@ -246,7 +247,7 @@ func (c *Client) correctEvent(ctx context.Context, op string, current *Event, ne
 
 // conflict checks whether the event's settings can be replaced with `next` without renumbering its seats. If not, it
 // returns the offending field, the reason, and any held or sold seats that prevent the change. Otherwise field is "".
-func (e *Event) conflict(next *command.EventSpec, seats *SeatMap, refused bool) (
+func (e *Event) conflict(next *eventspec.Spec, seats *SeatMap, refused bool) (
 	field, reason string, blockingUnits []holdfast.SeatIndex) {
 	if field, reason, blockingUnits = e.Layout.Conflict(next, seats.taken); field != "" {
 		return field, reason, blockingUnits
@@ -262,7 +263,7 @@ func (e *Event) conflict(next *command.EventSpec, seats *SeatMap, refused bool) 
 // blockingUnits returns the held and sold seats that stand in the way of removing seats from the event. The `removed`
 // map says how many seats are to go at each location, such as a general-admission section. A location with enough
 // unused seats contributes none to the result. The function modifies the map.
-func (e *Event) blockingUnits(removed map[command.SeatLocation]int, seats *SeatMap) (units []holdfast.SeatIndex) {
+func (e *Event) blockingUnits(removed map[eventspec.SeatLocation]int, seats *SeatMap) (units []holdfast.SeatIndex) {
 	for unit := range holdfast.SeatIndex(len(seats.States)) {
 		switch at := e.Layout.RemovalKey(unit); {
 		case removed[at] == 0:
@@ -277,7 +278,7 @@ func (e *Event) blockingUnits(removed map[command.SeatLocation]int, seats *SeatM
 }
 
 // PublishEvent makes a draft event visible to visitors and activates its sale schedule. It fails if the event's spec
-// lacks details that buyers need: see command.EventSpec.MissingFields. Publishing an event again does nothing.
+// lacks details that buyers need: see eventspec.Spec.MissingFields. Publishing an event again does nothing.
 func (c *Client) PublishEvent(ctx context.Context, event EventRef) error {
 	const op = "publish event"
 	current, err := c.Event(ctx, event)
@@ -289,7 +290,7 @@ func (c *Client) PublishEvent(ctx context.Context, event EventRef) error {
 			Message: "buyers need to know " + strings.Join(missing, ", ") + ": add this to the event's file and apply it; the event is not published"}
 	}
 	next := current.Spec
-	next.Stage = command.StagePublished
+	next.Stage = eventspec.StagePublished
 	_, err = c.correctEvent(ctx, op, &current, next)
 	return err
 }
@@ -303,20 +304,20 @@ func (c *Client) CancelEvent(ctx context.Context, event EventRef) error {
 	if err != nil {
 		return withOp(op, err)
 	}
-	if current.Spec.Stage == command.StageDraft {
+	if current.Spec.Stage == eventspec.StageDraft {
 		return withOp(op, invalid("event", "it is a draft that buyers have not seen: delete it instead"))
 	}
 	next := current.Spec
-	next.Stage = command.StageCancelled
+	next.Stage = eventspec.StageCancelled
 	_, err = c.correctEvent(ctx, op, &current, next)
 	return err
 }
 
 // NewDate is when a postponed event takes place. Use package timezone to construct the times.
 type NewDate struct {
-	Doors, Starts, Ends command.LocalTime // only Starts is required
+	Doors, Starts, Ends eventspec.LocalTime // only Starts is required
 	// RefundUntil is the deadline for buyers to return their orders themselves. If zero, only the organizer can refund.
-	RefundUntil command.LocalTime
+	RefundUntil eventspec.LocalTime
 }
 
 // PostponeEvent gives an event a new date. Tickets stay valid, and every buyer is emailed; use Progress to follow this.
@@ -333,7 +334,7 @@ func (c *Client) PostponeEvent(ctx context.Context, event EventRef, to NewDate) 
 		next.Postponed.FromMs = d.Starts.UnixMs
 	}
 	switch {
-	case next.Stage == command.StageCancelled:
+	case next.Stage == eventspec.StageCancelled:
 		return withOp(op, invalid("event", "it is cancelled"))
 	case !to.Starts.IsSet() || next.Postponed.FromMs == 0:
 		return withOp(op, invalid("starts", "the event needs a date, and the new date must be another one"))
@@ -362,7 +363,7 @@ func (c *Client) DeleteEvent(ctx context.Context, event EventRef) error {
 	defer c.evictEvent(current.EventRef)
 	next := current.Spec.Deleted()
 	switch {
-	case current.Spec.Stage == command.StageDeleted:
+	case current.Spec.Stage == eventspec.StageDeleted:
 		// An earlier call may have been interrupted before it freed the name. Check that first, because at cluster
 		// version 2 the directory would also take the name from a newer event.
 		if _, err := c.findListed(ctx, current.EventRef); err != nil {
@@ -385,7 +386,7 @@ func (c *Client) DeleteEvent(ctx context.Context, event EventRef) error {
 
 // successor adapts spec so that it can replace the event's current settings. The result keeps the current Stage and
 // Postponed fields. If the event is already in use, existing seats also keep their indexes.
-func (e *Event) successor(spec command.EventSpec) command.EventSpec {
+func (e *Event) successor(spec eventspec.Spec) eventspec.Spec {
 	spec.Stage, spec.Postponed = e.Spec.Stage, e.Spec.Postponed
 	if !e.isUntouched() {
 		spec = spec.MergedInto(&e.Spec)
@@ -412,9 +413,9 @@ func (e *Event) isUntouched() bool {
 //
 // Some fields are locked only once buyers have paid. With refused=true, which says that the shard has already refused
 // the change, fixedRule treats those as locked too.
-func (e *Event) fixedRule(next *command.EventSpec, refused bool) (field, reason string) {
+func (e *Event) fixedRule(next *eventspec.Spec, refused bool) (field, reason string) {
 	before := &e.Spec
-	if before.Stage == command.StageCancelled && next.Stage != before.Stage {
+	if before.Stage == eventspec.StageCancelled && next.Stage != before.Stage {
 		return "stage", "the event is cancelled"
 	}
 	phase := before.PhaseAt(time.Now().UnixMilli())

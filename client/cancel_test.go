@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/rpc/api"
@@ -107,7 +108,7 @@ func TestCancelledCallsCanBeRepeated(t *testing.T) {
 // sellSeats tests cancellation of the calls for events, holds, payments and orders.
 func (q *cancellingCaller) sellSeats() {
 	spec := hall("paid", 10, 10)
-	spec.PaymentRules = command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_1"}
+	spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_1"}
 	var event client.EventRef
 	q.call("create event", holdfast.Directory, func(ctx context.Context, _ holdfast.CommandID) (any, error) {
 		applied, err := q.ApplyEvent(ctx, spec)
@@ -195,7 +196,7 @@ func (q *cancellingCaller) settle(event client.EventRef, sold client.Hold) {
 // runWaitingRoom tests cancellation of the waiting room calls and of Client.Do.
 func (q *cancellingCaller) runWaitingRoom() {
 	spec := hall("queued", 10, 10)
-	spec.Queue = command.QueueRules{Enabled: true}
+	spec.Queue = eventspec.QueueRules{Enabled: true}
 	event := q.cluster.LoadEvent(spec)
 	q.plain("open waiting room", event, func(ctx context.Context) error { return q.OpenQueue(ctx, event) })
 	entry := client.QueueEntryRef{Event: event, Key: sha256.Sum256([]byte("ann"))}
@@ -253,7 +254,7 @@ func TestEffectWithLostLeaseAnswerIsLeasedAgain(t *testing.T) {
 		return err
 	}
 	spec := hall("paid", 10, 10)
-	spec.PaymentRules = command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_1"}
+	spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_1"}
 	event, c := cluster.LoadEvent(spec), cluster.Client()
 	ask := client.LeaseRequest{Shard: event.Shard, Worker: "w", Sequence: 1, Account: "acct_1", Mode: holdfast.ModeTest,
 		Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Max: 1, Wait: 8 * time.Second}

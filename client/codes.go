@@ -14,8 +14,8 @@ import (
 
 // Code is an access code, with its terms and usage count. The cluster stores only the hash of the code.
 type Code struct {
-	Code holdfast.AccessCode // hash of the code, from command.AccessCodeOf
-	command.CodeTerms
+	Code holdfast.AccessCode // hash of the code, from eventspec.AccessCodeOf
+	holdfast.CodeTerms
 	Uses uint32 // number of holds and orders that use the code
 	// Outcome says whether the code could be used now: holdfast.OK, holdfast.CodeInvalid or holdfast.CodeUsedUp.
 	Outcome holdfast.Outcome
@@ -24,7 +24,7 @@ type Code struct {
 // PutCodes creates access codes, or updates the terms of existing ones. It sends them in batches, so after an error
 // only some may have been stored; repeat the call to store the rest. Storing a revoked code again makes it valid. An
 // event can have at most holdfast.CodesPerEventMax codes.
-func (c *Client) PutCodes(ctx context.Context, event EventRef, terms command.CodeTerms, codes ...holdfast.AccessCode) error {
+func (c *Client) PutCodes(ctx context.Context, event EventRef, terms holdfast.CodeTerms, codes ...holdfast.AccessCode) error {
 	for batch := range slices.Chunk(codes, command.CodesPerCommandMax) {
 		if _, err := c.submit(ctx, "put codes", event, &command.PutCodes{CodeTerms: terms, Codes: batch}); err != nil {
 			return err
@@ -69,7 +69,7 @@ func (c *Client) codes(ctx context.Context, event EventRef, code []byte, opts []
 }
 
 func codeOf(m *api.Code) Code {
-	c := Code{Uses: m.GetUses(), Outcome: holdfast.Outcome(m.GetOutcome()), CodeTerms: command.CodeTerms{UsesMax: m.GetUsesMax(), Phase: uint8(m.GetPhase()),
+	c := Code{Uses: m.GetUses(), Outcome: holdfast.Outcome(m.GetOutcome()), CodeTerms: holdfast.CodeTerms{UsesMax: m.GetUsesMax(), Phase: uint8(m.GetPhase()),
 		Allocation: holdfast.AllocationIndex(m.GetAllocation()), PriceType: holdfast.PriceTypeIndex(m.GetPriceType()),
 		Revoked: m.GetRevoked()}}
 	copy(c.Code[:], m.GetCode())

@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/grpc"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/rpc/api"
@@ -37,9 +38,9 @@ type Event struct {
 	Sale     holdfast.SaleState
 	Version  uint32 // version of Spec; ApplyEvent increments it on each change
 	Revision holdfast.Revision
-	Spec     command.EventSpec
-	Layout   *command.Layout // converts between SeatIndex and the names of sections, rows and seats
-	Total    Counts          // tickets only; extras such as parking appear in Sections and Tiers
+	Spec     eventspec.Spec
+	Layout   *eventspec.Layout // converts between SeatIndex and the names of sections, rows and seats
+	Total    Counts            // tickets only; extras such as parking appear in Sections and Tiers
 	// Seat counts for each section, tier and allocation (pool of reserved seats), in the same order as in Spec.
 	// Allocations has an additional first element for the seats on public sale.
 	Sections, Tiers, Allocations []Counts
@@ -61,7 +62,7 @@ func (e *Event) Price(tier holdfast.TierIndex, kind holdfast.PriceTypeIndex) int
 
 // PriceStep returns the special pricing, such as an early-bird price, that currently applies to a tier. It returns nil
 // if the tier has its normal prices.
-func (e *Event) PriceStep(tier holdfast.TierIndex) *command.PriceStep {
+func (e *Event) PriceStep(tier holdfast.TierIndex) *eventspec.PriceStep {
 	types := e.Spec.PriceTypes()
 	now, normal := e.Prices[int(tier)*types:][:types], e.Spec.NormalPrices()[int(tier)*types:][:types]
 	for i := range e.Spec.Prices.Steps {
@@ -73,11 +74,11 @@ func (e *Event) PriceStep(tier holdfast.TierIndex) *command.PriceStep {
 }
 
 // SeatPrices returns the prices of a hold's seats. If h carries no prices, it returns the event's current prices.
-func (e *Event) SeatPrices(h *Hold) []command.SeatPrice {
+func (e *Event) SeatPrices(h *Hold) []holdfast.SeatPrice {
 	if len(h.Prices) == len(h.Seats) {
 		return h.Prices
 	}
-	prices := make([]command.SeatPrice, len(h.Seats))
+	prices := make([]holdfast.SeatPrice, len(h.Seats))
 	for i, seat := range h.Seats {
 		prices[i].AmountMinor = e.Price(e.Layout.Tier(seat), 0)
 	}
@@ -255,7 +256,7 @@ func (c *Client) evictEvent(ref EventRef) {
 // Event reads an event.
 func (c *Client) Event(ctx context.Context, event EventRef, opts ...ReadOption) (Event, error) {
 	e, err := c.event(ctx, event, opts)
-	if err == nil && e.Spec.Stage == command.StageDeleted {
+	if err == nil && e.Spec.Stage == eventspec.StageDeleted {
 		c.evictEvent(e.EventRef) // drop it from the cache, because a new event may reuse the name
 		return Event{}, deletedError("get event", e.Name)
 	}
@@ -279,15 +280,15 @@ func (c *Client) event(ctx context.Context, event EventRef, opts []ReadOption) (
 }
 
 func eventOf(op string, event EventRef, e *api.Event) (Event, error) {
-	spec, err := command.DecodeSpec(e.GetSpec())
+	spec, err := eventspec.Decode(e.GetSpec())
 	if err != nil {
 		return Event{}, &holdfast.Error{Kind: holdfast.Internal, Op: op, Message: "the event's description cannot be decoded", Err: err}
 	}
-	grown := make([]command.Growth, len(e.GetGrowthSteps())/2)
+	grown := make([]eventspec.Growth, len(e.GetGrowthSteps())/2)
 	for i := range grown {
-		grown[i] = command.Growth{Section: holdfast.SectionIndex(e.GetGrowthSteps()[2*i]), Count: e.GetGrowthSteps()[2*i+1]}
+		grown[i] = eventspec.Growth{Section: holdfast.SectionIndex(e.GetGrowthSteps()[2*i]), Count: e.GetGrowthSteps()[2*i+1]}
 	}
-	layout, err := command.NewLayout(&spec, grown)
+	layout, err := eventspec.NewLayout(&spec, grown)
 	if err != nil {
 		return Event{}, &holdfast.Error{Kind: holdfast.Internal, Op: op, Message: "the event's seat names cannot be decoded", Err: err}
 	}

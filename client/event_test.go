@@ -7,8 +7,8 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/clienttest"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 func TestApplyEventCreatesAndChanges(t *testing.T) {
@@ -45,7 +45,7 @@ func TestApplyEventCreatesAndChanges(t *testing.T) {
 		refused.Reason == "" || len(refused.Unavailable) != 1 {
 		t.Errorf("removing a held seat returned %v", err)
 	}
-	if _, err := c.ApplyEvent(t.Context(), command.EventSpec{Name: "Not a name"}); !errors.Is(err, holdfast.Invalid) {
+	if _, err := c.ApplyEvent(t.Context(), eventspec.Spec{Name: "Not a name"}); !errors.Is(err, holdfast.Invalid) {
 		t.Errorf("an invalid description returned %v", err)
 	}
 	e, err := c.Event(t.Context(), client.Named("evening"))
@@ -134,7 +134,7 @@ func TestRoutesStatusAndDigest(t *testing.T) {
 func TestPlanEventChangesNothing(t *testing.T) {
 	cluster := clienttest.New(t, clienttest.Config{})
 	c := cluster.Client()
-	plan := func(spec command.EventSpec) client.Plan {
+	plan := func(spec eventspec.Spec) client.Plan {
 		t.Helper()
 		p, err := c.PlanEvent(t.Context(), spec)
 		must(t, err)
@@ -146,7 +146,7 @@ func TestPlanEventChangesNothing(t *testing.T) {
 	created, err := c.ApplyEvent(t.Context(), hall("gala", 10, 10))
 	must(t, err)
 	newer := hall("gala", 10, 10)
-	newer.TimeZone = command.TimeZone{Name: "Europe/Berlin", Release: "2026f"}
+	newer.TimeZone = eventspec.TimeZone{Name: "Europe/Berlin", Release: "2026f"}
 	if _, err := c.ApplyEvent(t.Context(), newer); err != nil {
 		t.Fatal(err)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/clienttest"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -30,7 +31,7 @@ func ExampleClient_CancelEvent() {
 		log.Fatal(err)
 	}
 
-	autumn := command.LocalTime{UnixMs: time.Date(2040, 9, 18, 19, 0, 0, 0, time.UTC).UnixMilli()}
+	autumn := eventspec.LocalTime{UnixMs: time.Date(2040, 9, 18, 19, 0, 0, 0, time.UTC).UnixMilli()}
 	err = errors.Join(
 		c.ReseatOrder(ctx, client.ReseatRequest{Event: event, Order: order.ID, From: order.Seats, To: []holdfast.SeatIndex{3}}),
 		c.PostponeEvent(ctx, event, client.NewDate{Starts: autumn}),
@@ -51,7 +52,7 @@ func ExampleClient_CancelEvent() {
 func ExampleEvent_HoldTotal() {
 	tb, ctx, spec := &exampleTB{}, context.Background(), concert
 	defer tb.cleanup()
-	spec.PaymentRules = command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_1", FeePerUnitMinor: 2_00}
+	spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_1", FeePerUnitMinor: 2_00}
 	cluster := clienttest.New(tb, clienttest.Config{})
 	ref, c := cluster.LoadEvent(spec), cluster.Client()
 	hold, err := c.Hold(ctx, client.HoldRequest{Event: ref, Buyer: holdfast.BuyerID{1},

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/clienttest"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -18,7 +19,7 @@ func ExampleClient_JoinOnce() {
 	tb := &exampleTB{}
 	defer tb.cleanup()
 	cluster, spec, ctx := clienttest.New(tb, clienttest.Config{}), concert, context.Background()
-	spec.Queue = command.QueueRules{Enabled: true}
+	spec.Queue = eventspec.QueueRules{Enabled: true}
 	event := cluster.LoadEvent(spec)
 	if err := cluster.Client().OpenQueue(ctx, event); err != nil {
 		log.Fatal(err)

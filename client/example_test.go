@@ -12,16 +12,17 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // concert is the event used in the examples: eight seats at 25.00 and standing room for 100 people at 10.00.
-var concert = command.EventSpec{
+var concert = eventspec.Spec{
 	Name: "concert", Title: "The concert", Currency: "eur",
-	Tiers: []command.Tier{{Name: "seat", PriceMinor: 25_00}, {Name: "floor", PriceMinor: 10_00}},
-	Sections: []command.Section{
-		{Name: "stalls", Tier: 0, Rows: []command.Row{{Label: "A", First: 1, Seats: 8, Tier: holdfast.AnyTier}}},
+	Tiers: []eventspec.Tier{{Name: "seat", PriceMinor: 25_00}, {Name: "floor", PriceMinor: 10_00}},
+	Sections: []eventspec.Section{
+		{Name: "stalls", Tier: 0, Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 8, Tier: holdfast.AnyTier}}},
 		{Name: "floor", Tier: 1, Capacity: 100},
 	},
 }
@@ -92,7 +93,7 @@ func ExampleClient_PlanEvent() {
 	c, ctx := clienttest.New(tb, clienttest.Config{}).Client(), context.Background()
 
 	gala := concert
-	gala.Name, gala.Stage = "gala", command.StageDraft
+	gala.Name, gala.Stage = "gala", eventspec.StageDraft
 	if _, err := c.ApplyEvent(ctx, gala); err != nil {
 		log.Fatal(err)
 	}
@@ -100,7 +101,7 @@ func ExampleClient_PlanEvent() {
 
 	gala.TimeZone.Name, gala.Details.Venue.Name = "Europe/Berlin", "City Hall"
 	// Real programs use package timezone to compute UnixMs from the local time.
-	gala.Details.Starts = command.LocalTime{UnixMs: 1_804_876_200_000, Local: "2027-03-12 19:30"}
+	gala.Details.Starts = eventspec.LocalTime{UnixMs: 1_804_876_200_000, Local: "2027-03-12 19:30"}
 	plan, err := c.PlanEvent(ctx, gala)
 	if err != nil {
 		log.Fatal(err)
@@ -261,7 +262,7 @@ func Example_queue() {
 	// A queue with a schedule opens, stops taking lottery entries and runs its lottery automatically. This one has no
 	// schedule, so the example triggers each step itself.
 	spec := concert
-	spec.Queue = command.QueueRules{Enabled: true}
+	spec.Queue = eventspec.QueueRules{Enabled: true}
 	applied, err := c.ApplyEvent(ctx, spec)
 	if err == nil {
 		err = errors.Join(c.OpenQueue(ctx, applied.EventRef), c.OpenSale(ctx, applied.EventRef))
@@ -333,7 +334,7 @@ func ExampleClient_Allocate() {
 	tb := &exampleTB{}
 	defer tb.cleanup()
 	cluster, spec, ctx := clienttest.New(tb, clienttest.Config{}), concert, context.Background()
-	spec.Allocations = []command.Allocation{{Name: "press"}}
+	spec.Allocations = []eventspec.Allocation{{Name: "press"}}
 	const press = 1 // named allocations are numbered from 1, because 0 is the public one
 	c, ref := cluster.Client(), cluster.LoadEvent(spec)
 	if err := c.Allocate(ctx, ref, press, 3, 4); err != nil {

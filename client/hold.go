@@ -31,7 +31,7 @@ type HoldRequest struct {
 	// Allocation restricts the request to one pool of seats. 0 allows any seat that is on sale now.
 	Allocation holdfast.AllocationIndex
 	Selections []command.SeatSelection
-	Code       holdfast.AccessCode // optional; create it with command.AccessCodeOf or command.AddressCodeOf
+	Code       holdfast.AccessCode // optional; create it with eventspec.AccessCodeOf or eventspec.AddressCodeOf
 }
 
 // SwapRequest asks to replace a hold's seats or tickets with others. The hold keeps its deadline.
@@ -69,7 +69,7 @@ type PaymentRequest struct {
 	// Amount is the price to pay. It must equal the hold's Quote.Total, or the hold's Amount if the event has no
 	// payment rules.
 	Amount holdfast.Money
-	// The remaining fields apply only if the event has payment settings (command.PaymentRules).
+	// The remaining fields apply only if the event has payment settings (eventspec.PaymentRules).
 	CaptureMethod holdfast.CaptureMethod // defaults to CaptureManual
 	Promo         holdfast.PromoCode
 	MailHash      holdfast.MailHash // identifies the email address that gets the receipt
@@ -90,7 +90,7 @@ type SellRequest struct {
 	Amount           holdfast.Money
 	Payment          string
 	// Mode (test or live) and Account identify the account at the payment provider that received the money. A paid sale
-	// needs them if the event has payment settings (command.PaymentRules).
+	// needs them if the event has payment settings (eventspec.PaymentRules).
 	Mode    holdfast.PaymentMode
 	Account string
 	// CaptureBefore is when the payment's authorisation expires, or zero if unknown. Payments that expire first are
@@ -110,7 +110,7 @@ type Hold struct {
 	State holdfast.HoldState
 	Seats []holdfast.SeatIndex
 	// Prices[i] is the price of Seats[i] without fees and tax, and its type, such as "child". Only GetHold sets it.
-	Prices []command.SeatPrice
+	Prices []holdfast.SeatPrice
 	// Amount is the price of the seats. While a payment is in progress, Amount also includes any discount, fees and
 	// tax.
 	Amount holdfast.Money
@@ -364,15 +364,15 @@ func quoteOf(answer *api.QuoteResponse, logPosition *api.LogPosition) Quote {
 		Mode: holdfast.PaymentMode(answer.GetMode()), Account: answer.GetAccount(), CaptureMethod: holdfast.CaptureMethod(answer.GetMethod()),
 		LogPosition: logPositionOf(logPosition)}
 	for _, item := range answer.GetLineItems() {
-		quote.LineItems = append(quote.LineItems, command.LineItem{Kind: holdfast.LineItemKind(item.GetKind()), AmountMinor: item.GetAmountMinor()})
+		quote.LineItems = append(quote.LineItems, holdfast.LineItem{Kind: holdfast.LineItemKind(item.GetKind()), AmountMinor: item.GetAmountMinor()})
 	}
 	return quote
 }
 
-func pricesOf(prices []*api.SeatPrice) []command.SeatPrice {
-	all := make([]command.SeatPrice, len(prices))
+func pricesOf(prices []*api.SeatPrice) []holdfast.SeatPrice {
+	all := make([]holdfast.SeatPrice, len(prices))
 	for i, p := range prices {
-		all[i] = command.SeatPrice{Type: holdfast.PriceTypeIndex(p.GetType()), AmountMinor: p.GetAmountMinor()}
+		all[i] = holdfast.SeatPrice{Type: holdfast.PriceTypeIndex(p.GetType()), AmountMinor: p.GetAmountMinor()}
 	}
 	return all
 }

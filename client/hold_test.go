@@ -12,19 +12,20 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // hall is an event with one row of seats at 25 eur and a floor for general admission at 10 eur.
-func hall(name string, seats, places int) command.EventSpec {
-	return command.EventSpec{Name: name, Title: "An evening", Currency: "eur",
-		Tiers: []command.Tier{{Name: "seat", PriceMinor: 2500}, {Name: "floor", PriceMinor: 1000}},
-		Sections: []command.Section{
-			{Name: "stalls", Rows: []command.Row{{Label: "A", First: 1, Seats: uint16(seats), Tier: holdfast.AnyTier}}},
+func hall(name string, seats, places int) eventspec.Spec {
+	return eventspec.Spec{Name: name, Title: "An evening", Currency: "eur",
+		Tiers: []eventspec.Tier{{Name: "seat", PriceMinor: 2500}, {Name: "floor", PriceMinor: 1000}},
+		Sections: []eventspec.Section{
+			{Name: "stalls", Rows: []eventspec.Row{{Label: "A", First: 1, Seats: uint16(seats), Tier: holdfast.AnyTier}}},
 			{Name: "floor", Tier: 1, Capacity: uint32(places)},
 		},
-		Rules: command.Rules{SkipCoolDown: true},
+		Rules: eventspec.Rules{SkipCoolDown: true},
 	}
 }
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/memcluster"
 	"github.com/holdfast-db/holdfast/node"
 	"github.com/holdfast-db/holdfast/rpc"
@@ -22,8 +22,8 @@ func ExampleClient_MoveEvent() {
 	c := orExit(client.New([]string{address}))
 	defer c.Close()
 	ctx := context.Background()
-	created := orExit(c.ApplyEvent(ctx, command.EventSpec{Name: "final", Currency: "eur",
-		Tiers: []command.Tier{{Name: "all"}}, Sections: []command.Section{{Name: "floor", Capacity: 100}}}))
+	created := orExit(c.ApplyEvent(ctx, eventspec.Spec{Name: "final", Currency: "eur",
+		Tiers: []eventspec.Tier{{Name: "all"}}, Sections: []eventspec.Section{{Name: "floor", Capacity: 100}}}))
 
 	shard := orExit(c.AddShard(ctx))
 	orExit(c.MoveEvent(ctx, created.EventRef, shard))
@@ -62,9 +62,9 @@ func TestPutPictureFollowsAMovedEvent(t *testing.T) {
 		return c
 	}
 	ctx, picture := t.Context(), []byte("\xFF\xD8\xFF picture")
-	spec := command.EventSpec{Name: "final", Currency: "eur", Tiers: []command.Tier{{Name: "all"}},
-		Sections: []command.Section{{Name: "floor", Capacity: 100}}}
-	spec.Details.Picture = command.Picture{Hash: sha256.Sum256(picture), Width: 1600, Height: 900}
+	spec := eventspec.Spec{Name: "final", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all"}},
+		Sections: []eventspec.Section{{Name: "floor", Capacity: 100}}}
+	spec.Details.Picture = eventspec.Picture{Hash: sha256.Sum256(picture), Width: 1600, Height: 900}
 	operator := connect()
 	before := orExit(operator.ApplyEvent(ctx, spec)).EventRef
 	orExit(operator.MoveEvent(ctx, before, orExit(operator.AddShard(ctx))))

@@ -26,11 +26,11 @@ type Order struct {
 	State    holdfast.OrderState
 	// The fields below are not set in the Order that Client.Sell returns; use GetOrder to read them. Amounts are in
 	// minor units (such as cents) of Amount.Currency.
-	LineItems []command.LineItem
+	LineItems []holdfast.LineItem
 	// Refunded lists the seats that have been refunded.
 	Refunded []holdfast.SeatIndex
 	// Prices has the price of each seat, without fees and tax.
-	Prices                                                    []command.SeatPrice
+	Prices                                                    []holdfast.SeatPrice
 	CapturedMinor, OwedMinor, RefundedMinor, ChargedBackMinor int64
 	// RemainingMinor is Amount minus refunds and chargebacks.
 	RemainingMinor int64
@@ -129,7 +129,7 @@ func orderOf(event EventRef, o *api.Order, logPosition holdfast.LogPosition) Ord
 		RemainingMinor: o.GetRemainingMinor(), TicketVersion: uint16(o.GetTicketVersion()),
 		Disputed: o.GetDisputed(), Deadline: holdfast.Clock(o.GetDeadlineUs()), LogPosition: logPosition}
 	if len(order.Prices) < len(order.Seats) { // older servers do not send prices
-		order.Prices = make([]command.SeatPrice, len(order.Seats))
+		order.Prices = make([]holdfast.SeatPrice, len(order.Seats))
 	}
 	copy(order.ID[:], o.GetId())
 	copy(order.MailHash[:], o.GetContact())
@@ -141,7 +141,7 @@ func orderOf(event EventRef, o *api.Order, logPosition holdfast.LogPosition) Ord
 		order.ManualRefunds = append(order.ManualRefunds, ManualRefund{At: timeOf(r.GetAtMs()), AmountMinor: r.GetAmountMinor(), Author: r.GetAuthor(), Reference: r.GetReference()})
 	}
 	for _, l := range o.GetLineItems() {
-		order.LineItems = append(order.LineItems, command.LineItem{Kind: holdfast.LineItemKind(l.GetKind()), AmountMinor: l.GetAmountMinor()})
+		order.LineItems = append(order.LineItems, holdfast.LineItem{Kind: holdfast.LineItemKind(l.GetKind()), AmountMinor: l.GetAmountMinor()})
 	}
 	return order
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -34,16 +35,16 @@ func joined(t *testing.T, c *client.Client, event client.EventRef, names ...stri
 // openQueue starts a test cluster with one event, whose queue has no schedule and is already open.
 func openQueue(t *testing.T) (*clienttest.Cluster, client.EventRef, *client.Client) {
 	cluster, spec := clienttest.New(t, clienttest.Config{}), hall("evening", 10, 10)
-	spec.Queue = command.QueueRules{Enabled: true}
+	spec.Queue = eventspec.QueueRules{Enabled: true}
 	event, c := cluster.LoadEvent(spec), cluster.Client()
 	must(t, c.OpenQueue(t.Context(), event))
 	return cluster, event, c
 }
 
 // queuedSpec returns an event whose queue opens in one hour, whose lottery runs in two, and whose sale opens in three.
-func queuedSpec(cluster *clienttest.Cluster) command.EventSpec {
+func queuedSpec(cluster *clienttest.Cluster) eventspec.Spec {
 	spec, at := hall("evening", 10, 10), func(hours int) int64 { return cluster.Wall().Add(time.Duration(hours) * time.Hour).UnixMilli() }
-	spec.Queue = command.QueueRules{Enabled: true, OpensMs: at(1), DrawMs: at(2), SaleMs: at(3), Ceiling: 10}
+	spec.Queue = eventspec.QueueRules{Enabled: true, OpensMs: at(1), DrawMs: at(2), SaleMs: at(3), Ceiling: 10}
 	return spec
 }
 

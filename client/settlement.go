@@ -8,7 +8,6 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/retry"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
@@ -293,7 +292,7 @@ func paymentOf(event EventRef, p *api.Payment) Payment {
 // Quote is the itemized price of a hold. The amount passed to BeginPayment must equal Total.
 type Quote struct {
 	ClusterIdentity
-	LineItems     []command.LineItem
+	LineItems     []holdfast.LineItem
 	Total         holdfast.Money
 	Refused       holdfast.Outcome       // why BeginPayment would be refused, or 0
 	Attempt       holdfast.Attempt       // the hold's current payment attempt; 0 if none

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -95,7 +96,7 @@ func (x *situation) act(name string) {
 // actInQueue brings the queue's first visitor into the given state, and executes the command with the given name. It
 // fails the test if the command is refused.
 func actInQueue(t *testing.T, state, name string) {
-	q := newQueue(t, command.QueueRules{CallMs: 5000, IdleMs: 5000, SessionMs: 60_000}, 3)
+	q := newQueue(t, eventspec.QueueRules{CallMs: 5000, IdleMs: 5000, SessionMs: 60_000}, 3)
 	if state != "waiting" {
 		q.must(holdfast.OK, &command.AdvanceQueue{Count: 1})
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/seating"
@@ -43,7 +44,7 @@ func newAdmissionState(clock holdfast.Clock) admissionState {
 
 // activeLimits returns how many visitors may shop at once, and how many may be given their turn per second (0 for no
 // limit). Values set by an operator override the event's rules.
-func (q *queueRecord) activeLimits(rules *command.QueueRules) (ceiling, rate uint32) {
+func (q *queueRecord) activeLimits(rules *eventspec.QueueRules) (ceiling, rate uint32) {
 	return cmp.Or(q.ceilingOverride, rules.Ceiling), cmp.Or(q.rateOverride, rules.RatePerSecond)
 }
 
@@ -203,7 +204,7 @@ func (m *Machine) fillAdvanceQueueResult(c *command.AdvanceQueue, o holdfast.Out
 
 // refillRateCredit refills the token bucket that limits how many visitors get their turn per second. It adds credit for
 // the time since the last refill, but for at most one second.
-func (m *Machine) refillRateCredit(q *queueRecord, rules *command.QueueRules) {
+func (m *Machine) refillRateCredit(q *queueRecord, rules *eventspec.QueueRules) {
 	_, rate := q.activeLimits(rules)
 	elapsedMicros := min(uint64(m.state.clock-min(q.admission.rateCreditAt, m.state.clock)), 1_000_000)
 	q.admission.rateCredit = min(q.admission.rateCredit+elapsedMicros*uint64(rate), 1_000_000*uint64(max(rate, 1)))
@@ -212,7 +213,7 @@ func (m *Machine) refillRateCredit(q *queueRecord, rules *command.QueueRules) {
 
 // countCallable returns how many more visitors may be given their turn now, at most `requested`. It allows for visitors
 // who will not show up, based on the recent average.
-func (m *Machine) countCallable(e *event, rules *command.QueueRules, requested uint32) uint32 {
+func (m *Machine) countCallable(e *event, rules *eventspec.QueueRules, requested uint32) uint32 {
 	q := e.queue
 	ceiling, rate := q.activeLimits(rules)
 	public := e.units.ByAllocation()[holdfast.Public]

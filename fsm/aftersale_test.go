@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -59,7 +60,7 @@ func (s *shard) finishEffects() (refunds map[string]int64, mails map[holdfast.No
 	}
 }
 
-func (s *shard) respecify(want holdfast.Outcome, change func(*command.EventSpec)) {
+func (s *shard) respecify(want holdfast.Outcome, change func(*eventspec.Spec)) {
 	s.Helper()
 	e := s.m.event(theEvent)
 	spec := *e.spec
@@ -67,7 +68,7 @@ func (s *shard) respecify(want holdfast.Outcome, change func(*command.EventSpec)
 	s.must(want, &command.CorrectEvent{ExpectedVersion: e.version, Spec: spec})
 }
 
-func cancelSpec(spec *command.EventSpec) { spec.Stage = command.StageCancelled }
+func cancelSpec(spec *eventspec.Spec) { spec.Stage = eventspec.StageCancelled }
 
 func (s *shard) progress() holdfast.RefundProgress {
 	view := s.m.StateView()
@@ -125,7 +126,7 @@ func TestRefundByHandDoesNotReachTheProvider(t *testing.T) {
 }
 
 func TestRefundByHandWithoutAPayment(t *testing.T) {
-	s := newCheckout(t, func(spec *command.EventSpec) { spec.PaymentRules.AllowInvoices = true })
+	s := newCheckout(t, func(spec *eventspec.Spec) { spec.PaymentRules.AllowInvoices = true })
 	s.compareWithRestored()
 	r := s.hold(1, 0, 10)
 	order := s.must(holdfast.OK, &command.Sell{Hold: r.Hold, SaleKind: command.SoldByInvoice, Amount: r.Amount}).Hold.Order()
@@ -171,7 +172,7 @@ func TestCancellationRefundsOrdersInEveryState(t *testing.T) {
 	s.must(holdfast.OK, &command.ReportUnmatchedPayment{Hold: paying.Hold, Attempt: 1, Amount: eur(5000), Captured: true,
 		Mode: holdfast.ModeTest, Account: "acct", Payment: "late"})
 	s.must(holdfast.EventClosed, wantSeats(2, 8))
-	s.respecify(holdfast.EventConflict, func(spec *command.EventSpec) { spec.Stage = command.StagePublished })
+	s.respecify(holdfast.EventConflict, func(spec *eventspec.Spec) { spec.Stage = eventspec.StagePublished })
 	equal(t, "disputed", s.progress().Disputed, 2)
 	dispute("won", holdfast.DisputeWon)
 	dispute("lost", holdfast.DisputeLost)
@@ -183,7 +184,7 @@ func TestCancellationRefundsOrdersInEveryState(t *testing.T) {
 
 func TestCancellationWaitsForTheWorkers(t *testing.T) {
 	const orders = orderSweepBacklogMax + 100
-	s := newCheckout(t, func(spec *command.EventSpec) { spec.Sections[2].Capacity = orders })
+	s := newCheckout(t, func(spec *eventspec.Spec) { spec.Sections[2].Capacity = orders })
 	var cmds []command.Command
 	for range orders {
 		id := s.newID(30_000)
@@ -210,10 +211,10 @@ func TestPostponementInformsAndLetsBuyersReturn(t *testing.T) {
 	s := newCheckout(t)
 	s.compareWithRestored()
 	early, late := s.paidOrder("early", 0), s.paidOrder("late", 1)
-	s.respecify(holdfast.OK, func(spec *command.EventSpec) {
-		spec.Postponed = command.Postponement{FromMs: 1, RefundUntilMs: s.m.WallMs() + 10_000}
+	s.respecify(holdfast.OK, func(spec *eventspec.Spec) {
+		spec.Postponed = eventspec.Postponement{FromMs: 1, RefundUntilMs: s.m.WallMs() + 10_000}
 	})
-	s.respecify(holdfast.OK, func(spec *command.EventSpec) { spec.Title = "No reason for a mail" })
+	s.respecify(holdfast.OK, func(spec *eventspec.Spec) { spec.Title = "No reason for a mail" })
 	s.must(holdfast.OK, &command.ReturnOrder{Order: early})
 	s.must(holdfast.OK, &command.ReturnOrder{Order: early})
 	s.hold(2, 0)
@@ -233,8 +234,8 @@ func (s *shard) joinByMail(buyer, count byte) *command.JoinWaitlist {
 		Section: holdfast.AnySection, Tier: holdfast.AnyTier, Offer: holdfast.NewOfferID(time.Unix(int64(s.ids), 0), [6]byte{}), Person: []byte{buyer}}
 }
 
-func twoSeatHall(spec *command.EventSpec) {
-	spec.Sections = []command.Section{{Name: "box", Rows: []command.Row{{Label: "A", First: 1, Seats: 2, Tier: holdfast.AnyTier}}}}
+func twoSeatHall(spec *eventspec.Spec) {
+	spec.Sections = []eventspec.Section{{Name: "box", Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 2, Tier: holdfast.AnyTier}}}}
 	spec.Allocations, spec.WaitlistOfferMs = nil, 2000
 }
 
@@ -306,7 +307,7 @@ func TestRandomSaleEndsInCancellation(t *testing.T) {
 }
 
 func TestWaitlistBesideAQueue(t *testing.T) {
-	s := newSale(t, twoSeatHall, func(spec *command.EventSpec) { spec.Queue.Enabled = true })
+	s := newSale(t, twoSeatHall, func(spec *eventspec.Spec) { spec.Queue.Enabled = true })
 	s.compareWithRestored()
 	key, both := holdfast.QueueKey{0: 1, 15: 1}, []holdfast.SeatIndex{0, 1}
 	s.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
@@ -332,8 +333,8 @@ func TestWaitlistOutlivesItsPhase(t *testing.T) {
 	s := newShard(t)
 	spec, both := hall(), []holdfast.SeatIndex{0, 1}
 	twoSeatHall(&spec)
-	spec.Phases = []command.Phase{{Name: "first", Opens: command.LocalTime{UnixMs: 1}, Closes: command.LocalTime{UnixMs: 10_000}},
-		{Name: "second", Opens: command.LocalTime{UnixMs: 10_000}}}
+	spec.Phases = []eventspec.Phase{{Name: "first", Opens: eventspec.LocalTime{UnixMs: 1}, Closes: eventspec.LocalTime{UnixMs: 10_000}},
+		{Name: "second", Opens: eventspec.LocalTime{UnixMs: 10_000}}}
 	s.must(holdfast.OK, &command.PutEvent{Spec: spec})
 	s.must(holdfast.OK, &command.Block{Seats: both})
 	join := s.joinByMail(2, 2)
@@ -358,7 +359,7 @@ func TestOnlyAnotherAddressRaisesTheTicketVersion(t *testing.T) {
 }
 
 func TestWaitlistIsNotForExtras(t *testing.T) {
-	s := newCheckout(t, twoSeatHall, func(spec *command.EventSpec) { spec.AddExtra("parking", 800, 3, 2) })
+	s := newCheckout(t, twoSeatHall, func(spec *eventspec.Spec) { spec.AddExtra("parking", 800, 3, 2) })
 	join := s.joinByMail(2, 1)
 	join.Tier = holdfast.TierIndex(len(s.m.event(theEvent).spec.Tiers) - 1)
 	s.must(holdfast.SelectionInvalid, join)

@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"testing"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/auditlog"
 	"github.com/holdfast-db/holdfast/internal/command"
@@ -43,7 +44,7 @@ func decoded(t *testing.T, r *auditlog.Record) (is, before command.Command) {
 }
 
 func TestAuditLogHasAuthorAndStateBefore(t *testing.T) {
-	s := newSale(t, func(spec *command.EventSpec) { spec.Queue.Enabled = true })
+	s := newSale(t, func(spec *eventspec.Spec) { spec.Queue.Enabled = true })
 	equal(t, "records without authors", len(s.m.state.audit.Records()), 0)
 	renamed := hall()
 	renamed.Queue.Enabled, renamed.Title = true, "New"

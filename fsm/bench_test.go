@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"testing"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -79,16 +80,16 @@ func (c *crowd) finish() {
 }
 
 // arena returns an event with a million seats.
-func arena() command.EventSpec {
-	spec := command.EventSpec{
-		Name: "arena", Currency: "eur", Tiers: []command.Tier{{Name: "one", PriceMinor: 5000}, {Name: "two", PriceMinor: 3000}},
-		Rules: command.Rules{SeatsPerBuyer: 8},
+func arena() eventspec.Spec {
+	spec := eventspec.Spec{
+		Name: "arena", Currency: "eur", Tiers: []eventspec.Tier{{Name: "one", PriceMinor: 5000}, {Name: "two", PriceMinor: 3000}},
+		Rules: eventspec.Rules{SeatsPerBuyer: 8},
 	}
 	const sections = 256
 	for i := range sections {
-		s := command.Section{Name: fmt.Sprint(i), Tier: holdfast.TierIndex(i % 2)}
+		s := eventspec.Section{Name: fmt.Sprint(i), Tier: holdfast.TierIndex(i % 2)}
 		for j := range benchSeats / sections / benchRowSeats {
-			s.Rows = append(s.Rows, command.Row{Label: fmt.Sprint(j), Seats: benchRowSeats, Tier: holdfast.AnyTier})
+			s.Rows = append(s.Rows, eventspec.Row{Label: fmt.Sprint(j), Seats: benchRowSeats, Tier: holdfast.AnyTier})
 		}
 		spec.Sections = append(spec.Sections, s)
 	}

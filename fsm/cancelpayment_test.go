@@ -3,6 +3,7 @@ package fsm
 import (
 	"testing"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -66,7 +67,7 @@ func TestMoneyOfACancelledPaymentIsRefunded(t *testing.T) {
 // payment provider answers.
 func TestCancellingAfterTheDeadlineEndsTheHold(t *testing.T) {
 	for capture, ms := range map[holdfast.CaptureMethod]uint32{holdfast.CaptureManual: 2000, holdfast.CaptureAutomatic: 2000 + 15_000} {
-		s := newCheckout(t, func(spec *command.EventSpec) {
+		s := newCheckout(t, func(spec *eventspec.Spec) {
 			spec.Rules.HoldTTLMs, spec.Rules.PayWindowMs, spec.PaymentRules.AutoCaptureWindowMs = 2000, 2000, 2000
 		})
 		r := s.hold(1, 1)
@@ -95,7 +96,7 @@ func TestOnlyTheBuyerCancelsAPayment(t *testing.T) {
 // could shorten it, and log entries from that version must still replay that way.
 func TestPaymentNeverShortensAHold(t *testing.T) {
 	for _, old := range []bool{false, true} {
-		s := newSale(t, func(spec *command.EventSpec) { spec.Rules = command.Rules{HoldTTLMs: 600_000, PayWindowMs: 60_000} })
+		s := newSale(t, func(spec *eventspec.Spec) { spec.Rules = eventspec.Rules{HoldTTLMs: 600_000, PayWindowMs: 60_000} })
 		r := s.hold(1, 1)
 		s.oldRules = old
 		want := r.Deadline
@@ -112,9 +113,9 @@ func TestTotalsBelowTheProvidersMinimumAreRefused(t *testing.T) {
 		off  int64
 		want holdfast.Outcome
 	}{{4950, holdfast.OK}, {4951, holdfast.AmountTooSmall}, {4999, holdfast.AmountTooSmall}} {
-		s := newCheckout(t, func(spec *command.EventSpec) {
+		s := newCheckout(t, func(spec *eventspec.Spec) {
 			spec.PaymentRules.MinimumTotalMinor = 0
-			spec.PaymentRules.Promos = []command.Promo{{Code: holdfast.PromoCode{1}, AmountMinor: c.off}}
+			spec.PaymentRules.Promos = []eventspec.Promo{{Code: holdfast.PromoCode{1}, AmountMinor: c.off}}
 		})
 		r := s.hold(1, 1)
 		q, _ := s.m.Quote(theEvent, r.Hold, holdfast.PromoCode{1})
@@ -131,11 +132,11 @@ func TestTotalsBelowTheProvidersMinimumAreRefused(t *testing.T) {
 // A promotion code that covers the full price needs no payment. The use of the code is counted, and the order can be
 // refunded.
 func TestCodeForTheFullPriceSellsWithoutAPayment(t *testing.T) {
-	for name, promo := range map[string]command.Promo{"percent": {Bps: 10_000}, "the price": {AmountMinor: 5000}, "more than the price": {AmountMinor: 9999}} {
+	for name, promo := range map[string]eventspec.Promo{"percent": {Bps: 10_000}, "the price": {AmountMinor: 5000}, "more than the price": {AmountMinor: 9999}} {
 		t.Run(name, func(t *testing.T) {
-			s := newCheckout(t, func(spec *command.EventSpec) {
+			s := newCheckout(t, func(spec *eventspec.Spec) {
 				promo.Code, promo.UsesMax = holdfast.PromoCode{1}, 1
-				spec.PaymentRules.Promos, spec.PaymentRules.FeePerOrderMinor, spec.PaymentRules.FeePerUnitMinor = []command.Promo{promo}, 200, 100
+				spec.PaymentRules.Promos, spec.PaymentRules.FeePerOrderMinor, spec.PaymentRules.FeePerUnitMinor = []eventspec.Promo{promo}, 200, 100
 			})
 			r, late := s.hold(1, 1), s.hold(2, 2)
 			free := func(r command.Result, code byte) *command.Sell {

@@ -3,6 +3,7 @@ package fsm
 import (
 	"bytes"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/container"
@@ -42,7 +43,7 @@ func (m *Machine) beginPayment(c *command.BeginPayment) holdfast.Outcome {
 	case !e.paymentRules.Enabled() && repeated && h.State == holdfast.HoldHeld:
 		return holdfast.AttemptOver
 	}
-	var quote command.Quote
+	var quote eventspec.Quote
 	if e.paymentRules.Enabled() {
 		if quote, o = m.checkAttempt(e, h, c, repeated); o != holdfast.OK {
 			return o
@@ -102,9 +103,9 @@ func (m *Machine) cancelPayment(c *command.CancelPayment) holdfast.Outcome {
 
 // checkAttempt returns the price breakdown for a payment attempt, and OK if the attempt may begin. repeated is true if
 // the command has the same attempt number as the hold's latest attempt.
-func (m *Machine) checkAttempt(e *event, h *holdRecord, c *command.BeginPayment, repeated bool) (quote command.Quote, o holdfast.Outcome) {
+func (m *Machine) checkAttempt(e *event, h *holdRecord, c *command.BeginPayment, repeated bool) (quote eventspec.Quote, o holdfast.Outcome) {
 	current := m.currentPayment(h)
-	promo := (*command.Promo)(nil)
+	promo := (*eventspec.Promo)(nil)
 	if c.Promo != (holdfast.PromoCode{}) {
 		promo = e.paymentRules.Promo(c.Promo)
 	}
@@ -144,10 +145,10 @@ func (e *event) smallestCharge(rulesVersion uint8) int64 {
 
 // The quote method returns the price of a hold. If the hold is already an order whose charge failed, it returns the
 // amount that is still to be paid.
-func (m *Machine) quote(e *event, h *holdRecord, promo *command.Promo, rulesVersion uint8) command.Quote {
+func (m *Machine) quote(e *event, h *holdRecord, promo *eventspec.Promo, rulesVersion uint8) eventspec.Quote {
 	if h.State == holdfast.HoldSold {
 		remaining := m.state.detailsOf(m.state.orders.At(h.Order)).RemainingMinor
-		return command.Quote{SeatsMinor: remaining, TotalMinor: remaining}
+		return eventspec.Quote{SeatsMinor: remaining, TotalMinor: remaining}
 	}
 	return e.paymentRules.Quote(h.Amount, e.pricedTicketCount(h, rulesVersion), promo)
 }
@@ -173,7 +174,7 @@ func (m *Machine) countsPromo(payment uint32, code holdfast.PromoCode) bool {
 }
 
 // beginAttempt records a new payment attempt for a hold, and voids the previous attempt.
-func (m *Machine) beginAttempt(e *event, slot uint32, c *command.BeginPayment, quote command.Quote) {
+func (m *Machine) beginAttempt(e *event, slot uint32, c *command.BeginPayment, quote eventspec.Quote) {
 	h := *m.state.holds.At(slot)
 	m.abandonAttempt(&h)
 	p := paymentRecord{
@@ -290,7 +291,7 @@ func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment ui
 
 // saleTotal returns the total price of a hold. If there is a payment attempt, that is the price fixed when the attempt
 // began. Otherwise it is computed with the event's current fees and tax.
-func (m *Machine) saleTotal(e *event, h *holdRecord, payment uint32, promo *command.Promo) int64 {
+func (m *Machine) saleTotal(e *event, h *holdRecord, payment uint32, promo *eventspec.Promo) int64 {
 	switch {
 	case payment != 0:
 		return m.state.payments.At(payment).Quote.TotalMinor

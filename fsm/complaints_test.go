@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -26,12 +27,12 @@ func queueKey(i int) (k holdfast.QueueKey) {
 }
 
 // newUnopenedQueue creates an event that is on sale and has the given queue rules. Its queue is not open yet.
-func newUnopenedQueue(t testing.TB, rules command.QueueRules) *queue {
-	return &queue{shard: newSale(t, func(spec *command.EventSpec) { spec.Queue = rules })}
+func newUnopenedQueue(t testing.TB, rules eventspec.QueueRules) *queue {
+	return &queue{shard: newSale(t, func(spec *eventspec.Spec) { spec.Queue = rules })}
 }
 
 // newQueue opens a sale with the given number of people in its queue. Person 0 is first, person 1 second, and so on.
-func newQueue(t testing.TB, rules command.QueueRules, people int) *queue {
+func newQueue(t testing.TB, rules eventspec.QueueRules, people int) *queue {
 	t.Helper()
 	rules.Enabled = true
 	q := newUnopenedQueue(t, rules)
@@ -84,7 +85,7 @@ func (q *queue) entryView(i int) QueueEntryView {
 }
 
 func TestLeavingDoesNotBlockTheQueue(t *testing.T) {
-	q := newQueue(t, command.QueueRules{CallMs: 5000, Ceiling: 3}, 40)
+	q := newQueue(t, eventspec.QueueRules{CallMs: 5000, Ceiling: 3}, 40)
 	for i := range 30 { // 30 of 40 people give up: half leave the queue, half just disappear
 		if i%2 == 0 {
 			q.must(holdfast.OK, &command.LeaveQueue{Proof: q.proof(i)})
@@ -102,7 +103,7 @@ func TestLeavingDoesNotBlockTheQueue(t *testing.T) {
 }
 
 func TestEveryEntryIsCountedOnce(t *testing.T) {
-	q := newQueue(t, command.QueueRules{CallMs: 3000, IdleMs: 10_000}, 60)
+	q := newQueue(t, eventspec.QueueRules{CallMs: 3000, IdleMs: 10_000}, 60)
 	q.must(holdfast.OK, &command.AdvanceQueue{Count: 20})
 	q.redeem(holdfast.OK, 0)
 	q.redeem(holdfast.OK, 1)
@@ -119,7 +120,7 @@ func TestEveryEntryIsCountedOnce(t *testing.T) {
 }
 
 func TestATwiceJoinedKeyHasOneSession(t *testing.T) {
-	q := newQueue(t, command.QueueRules{}, 1)
+	q := newQueue(t, eventspec.QueueRules{}, 1)
 	q.must(holdfast.OK, &command.JoinBatch{Count: 1, Root: draw.Leaf(theEvent, queueKey(0))})
 	q.must(holdfast.OK, &command.AdvanceQueue{Count: 9})
 	q.must(holdfast.OK, &command.AdvanceQueue{Count: 9})
@@ -136,7 +137,7 @@ func TestATwiceJoinedKeyHasOneSession(t *testing.T) {
 func TestOneKeyIsOneVisitor(t *testing.T) {
 	for seed := range uint64(50) {
 		r := rand.New(rand.NewPCG(seed, 7))
-		q := newUnopenedQueue(t, command.QueueRules{
+		q := newUnopenedQueue(t, eventspec.QueueRules{
 			Enabled: true, CallMs: 3_600_000, IdleMs: 3_600_000, SessionMs: 7_200_000, Ceiling: 1000})
 		q.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{byte(seed + 1)}})
 		var people []int       // the person who owns each entry
@@ -198,7 +199,7 @@ func TestOneKeyIsOneVisitor(t *testing.T) {
 }
 
 func TestAnAbandonedHoldReturnsAndCannotBeRenewedForEver(t *testing.T) {
-	q := newQueue(t, command.QueueRules{}, 2)
+	q := newQueue(t, eventspec.QueueRules{}, 2)
 	q.must(holdfast.OK, &command.AdvanceQueue{Count: 9})
 	q.redeem(holdfast.OK, 0)
 	h := q.must(holdfast.OK, holdBy(queueKey(0), 1))
@@ -214,7 +215,7 @@ func TestAnAbandonedHoldReturnsAndCannotBeRenewedForEver(t *testing.T) {
 }
 
 func TestYourOwnHoldDoesNotBlockYou(t *testing.T) {
-	q := newQueue(t, command.QueueRules{}, 1)
+	q := newQueue(t, eventspec.QueueRules{}, 1)
 	q.must(holdfast.OK, &command.AdvanceQueue{Count: 1})
 	q.redeem(holdfast.OK, 0)
 	h := q.must(holdfast.OK, holdBy(queueKey(0), 1, 2))
@@ -228,7 +229,7 @@ func TestYourOwnHoldDoesNotBlockYou(t *testing.T) {
 }
 
 func TestWaitlistFollowsQueueOrderAndShowsRank(t *testing.T) {
-	q := newQueue(t, command.QueueRules{OfferMs: 10_000, IdleMs: 3_600_000, SessionMs: 3_600_000}, 6)
+	q := newQueue(t, eventspec.QueueRules{OfferMs: 10_000, IdleMs: 3_600_000, SessionMs: 3_600_000}, 6)
 	q.must(holdfast.OK, &command.AdvanceQueue{Count: 1})
 	q.redeem(holdfast.OK, 0)
 	q.must(holdfast.WaitlistNotNeeded, &command.JoinWaitlist{Proof: q.proof(4), Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: 2})
@@ -255,7 +256,7 @@ func TestWaitlistFollowsQueueOrderAndShowsRank(t *testing.T) {
 }
 
 func TestNothingIsOfferedWhenTheSaleIsNotOpen(t *testing.T) {
-	q := newQueue(t, command.QueueRules{}, 3)
+	q := newQueue(t, eventspec.QueueRules{}, 3)
 	q.must(holdfast.OK, &command.AdvanceQueue{Count: 1})
 	q.redeem(holdfast.OK, 0)
 	q.blockAllBut(1)
@@ -269,7 +270,7 @@ func TestNothingIsOfferedWhenTheSaleIsNotOpen(t *testing.T) {
 }
 
 func TestFreezingStockCostsTheTurn(t *testing.T) {
-	q := newQueue(t, command.QueueRules{CallMs: 30_000}, 3)
+	q := newQueue(t, eventspec.QueueRules{CallMs: 30_000}, 3)
 	frozen := 0
 	for range 20 { // a bot holds seats until they expire, then tries again immediately
 		q.must(holdfast.OK, &command.AdvanceQueue{Count: 1})
@@ -288,7 +289,7 @@ func TestFreezingStockCostsTheTurn(t *testing.T) {
 }
 
 func TestManyTabsAreOneBuyer(t *testing.T) {
-	q := newQueue(t, command.QueueRules{}, 1)
+	q := newQueue(t, eventspec.QueueRules{}, 1)
 	q.must(holdfast.OK, &command.AdvanceQueue{Count: 1})
 	for range 5 {
 		q.redeem(holdfast.OK, 0)
@@ -299,7 +300,7 @@ func TestManyTabsAreOneBuyer(t *testing.T) {
 }
 
 func TestPollingForReturnsGetsNothing(t *testing.T) {
-	q := newQueue(t, command.QueueRules{}, 3)
+	q := newQueue(t, eventspec.QueueRules{}, 3)
 	q.must(holdfast.OK, &command.AdvanceQueue{Count: 3})
 	q.redeem(holdfast.OK, 0)
 	q.redeem(holdfast.OK, 1)

@@ -3,15 +3,16 @@ package fsm
 import (
 	"testing"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // draft returns an unpublished event. Its queue is scheduled to open at 10 s, and its sale at 20 s.
-func draft() command.EventSpec {
+func draft() eventspec.Spec {
 	spec := hall()
-	spec.Stage = command.StageDraft
-	spec.Queue = command.QueueRules{Enabled: true, OpensMs: 10_000, SaleMs: 20_000}
+	spec.Stage = eventspec.StageDraft
+	spec.Queue = eventspec.QueueRules{Enabled: true, OpensMs: 10_000, SaleMs: 20_000}
 	return spec
 }
 
@@ -25,7 +26,7 @@ func TestScheduleOfADraftStartsWhenItIsPublished(t *testing.T) {
 		t.Error("the draft is visible, on sale, or has a queue")
 	}
 	published := draft()
-	published.Stage = command.StagePublished
+	published.Stage = eventspec.StagePublished
 	s.must(holdfast.OK, &command.CorrectEvent{ExpectedVersion: 1, Spec: published})
 	if _, published := s.m.Listing(theEvent); !published || s.m.event(theEvent).saleState != holdfast.SaleOpen {
 		t.Error("the event is not visible, or its sale is not open although its time has come")
@@ -35,8 +36,8 @@ func TestScheduleOfADraftStartsWhenItIsPublished(t *testing.T) {
 func TestPhasesOfADraftStartWhenItIsPublished(t *testing.T) {
 	s := newShard(t)
 	spec := hall()
-	spec.Stage = command.StageDraft
-	spec.Phases = []command.Phase{{Name: "presale", Opens: command.LocalTime{UnixMs: 10_000}, Audience: command.ForCodes}, {Name: "sale", Opens: command.LocalTime{UnixMs: 20_000}}}
+	spec.Stage = eventspec.StageDraft
+	spec.Phases = []eventspec.Phase{{Name: "presale", Opens: eventspec.LocalTime{UnixMs: 10_000}, Audience: eventspec.ForCodes}, {Name: "sale", Opens: eventspec.LocalTime{UnixMs: 20_000}}}
 	s.must(holdfast.OK, &command.PutEvent{Spec: spec})
 	for range 50 {
 		s.wait(500)
@@ -44,7 +45,7 @@ func TestPhasesOfADraftStartWhenItIsPublished(t *testing.T) {
 	if e := s.m.event(theEvent); e.saleState != holdfast.SaleDraft || e.phaseIndex != 1 {
 		t.Errorf("sale state %v in phase %d", e.saleState, e.phaseIndex)
 	}
-	spec.Stage = command.StagePublished
+	spec.Stage = eventspec.StagePublished
 	s.must(holdfast.OK, &command.CorrectEvent{ExpectedVersion: 1, Spec: spec})
 	if e := s.m.event(theEvent); e.saleState != holdfast.SaleOpen {
 		t.Error("the sale is not open although its phase has come")

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"slices"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/auditlog"
 	"github.com/holdfast-db/holdfast/internal/command"
@@ -44,7 +45,7 @@ func (m *Machine) putEvent(c *command.PutEvent) holdfast.Outcome {
 	return m.updateEvent(e, c.ExpectedVersion, &spec)
 }
 
-func (m *Machine) createEvent(id holdfast.EventID, expectedVersion uint32, spec *command.EventSpec) holdfast.Outcome {
+func (m *Machine) createEvent(id holdfast.EventID, expectedVersion uint32, spec *eventspec.Spec) holdfast.Outcome {
 	switch {
 	case id == 0 || expectedVersion != 0:
 		return holdfast.EventUnknown
@@ -63,20 +64,20 @@ func (m *Machine) createEvent(id holdfast.EventID, expectedVersion uint32, spec 
 
 	m.state.events = append(m.state.events, e)
 	m.eventIndex[id] = e.index
-	m.startOrderSweep(e, &command.EventSpec{})
+	m.startOrderSweep(e, &eventspec.Spec{})
 	m.publishEventChange(e)
 	m.applySchedule(e)
 	m.updateNextScheduled()
 	return holdfast.OK
 }
 
-func (m *Machine) updateEvent(e *event, expectedVersion uint32, spec *command.EventSpec) holdfast.Outcome {
+func (m *Machine) updateEvent(e *event, expectedVersion uint32, spec *eventspec.Spec) holdfast.Outcome {
 	switch {
-	case e.spec.Stage == command.StageDeleted:
+	case e.spec.Stage == eventspec.StageDeleted:
 		return holdfast.EventUnknown
 	case expectedVersion != e.version:
 		return holdfast.EventChanged
-	case spec.Stage == command.StageDeleted:
+	case spec.Stage == eventspec.StageDeleted:
 		return holdfast.EventConflict
 	case e.saleState != holdfast.SaleDraft && !samePaymentAccount(spec, e.spec), !m.isCompatibleSpec(e, spec, false):
 		return holdfast.EventConflict
@@ -94,7 +95,7 @@ func (m *Machine) correctEvent(c *command.CorrectEvent) holdfast.Outcome {
 		return holdfast.EventUnknown
 	case bytes.Equal(spec.Append(nil), e.spec.Append(nil)):
 		return holdfast.OK
-	case e.spec.Stage == command.StageDeleted:
+	case e.spec.Stage == eventspec.StageDeleted:
 		return holdfast.EventUnknown
 	case c.ExpectedVersion != e.version:
 		return holdfast.EventChanged
@@ -102,7 +103,7 @@ func (m *Machine) correctEvent(c *command.CorrectEvent) holdfast.Outcome {
 	resetSeats, layout := m.canResetSeats(e, &spec), e.units.Layout(e.spec)
 	switch {
 	case resetSeats: // nothing depends on the old spec, so any change is allowed
-	case spec.Stage == command.StageDeleted:
+	case spec.Stage == eventspec.StageDeleted:
 		return holdfast.EventConflict
 	case !samePaymentAccount(&spec, e.spec) && m.hasPayments(e), !m.isCompatibleSpec(e, &spec, m.rulesVersion >= 3):
 		return holdfast.EventConflict
@@ -112,7 +113,7 @@ func (m *Machine) correctEvent(c *command.CorrectEvent) holdfast.Outcome {
 
 	renumbering, renumberCodes, ok := layout.Renumber(&spec, resetSeats), func() {}, true
 	if m.rulesVersion >= 3 && m.state.accessCodes.Len(e.index) > 0 {
-		unpublished := e.spec.Stage == command.StageDraft || spec.Stage == command.StageDeleted
+		unpublished := e.spec.Stage == eventspec.StageDraft || spec.Stage == eventspec.StageDeleted
 		if renumberCodes, ok = m.state.accessCodes.Renumber(e.index, renumbering, unpublished); !ok {
 			return holdfast.EventConflict
 		}
@@ -130,8 +131,8 @@ func (m *Machine) correctEvent(c *command.CorrectEvent) holdfast.Outcome {
 
 // canResetSeats reports whether the event's seats can be discarded and rebuilt from a new spec. Rebuilding renumbers
 // the seats, so the event must still be a draft without a queue, holds or orders.
-func (m *Machine) canResetSeats(e *event, next *command.EventSpec) bool {
-	deleted := next.Stage == command.StageDeleted
+func (m *Machine) canResetSeats(e *event, next *eventspec.Spec) bool {
+	deleted := next.Stage == eventspec.StageDeleted
 	switch {
 	case e.saleState != holdfast.SaleDraft || e.queue != nil || len(e.waitlist) > 0 || e.holdCount > 0 || e.orderCount > 0,
 		next.Name != e.spec.Name || len(next.RemovedUnits()) > 0:
@@ -144,7 +145,7 @@ func (m *Machine) canResetSeats(e *event, next *command.EventSpec) bool {
 
 // resetSeats discards the event's seats and prices, so that they can be rebuilt from a new spec. It returns the new
 // indexes of the seats that were blocked, so that the caller can block them again.
-func (e *event) resetSeats(next *command.EventSpec, renumbering *command.Renumbering) (blocked []holdfast.SeatIndex) {
+func (e *event) resetSeats(next *eventspec.Spec, renumbering *eventspec.Renumbering) (blocked []holdfast.SeatIndex) {
 	for unit := range holdfast.SeatIndex(e.units.Len()) {
 		if e.units.State(unit) == holdfast.Blocked {
 			if to, kept := renumbering.Unit(unit); kept {
@@ -153,7 +154,7 @@ func (e *event) resetSeats(next *command.EventSpec, renumbering *command.Renumbe
 		}
 	}
 	e.units, e.priceLists = seating.Inventory{}, nil
-	if next.Stage == command.StageDeleted {
+	if next.Stage == eventspec.StageDeleted {
 		e.saleState, blocked = holdfast.SaleClosed, nil
 	}
 	slices.Sort(blocked)
@@ -181,7 +182,7 @@ func (m *Machine) hasPayments(e *event) bool {
 // isCompatibleSpec reports whether spec can replace the event's current spec without changing existing seats or the
 // rules of the waiting room's draw. If relabel is true, seats that are neither held nor sold may get a new label or
 // tier. The caller must then update the access codes that refer to those seats.
-func (m *Machine) isCompatibleSpec(e *event, spec *command.EventSpec, relabel bool) bool {
+func (m *Machine) isCompatibleSpec(e *event, spec *eventspec.Spec, relabel bool) bool {
 	conflictingField, _ := e.spec.ForbiddenChange(spec)
 	if relabel {
 		conflictingField, _, _ = e.units.Layout(e.spec).Conflict(spec, e.units.IsTaken)
@@ -197,11 +198,11 @@ func (m *Machine) isCompatibleSpec(e *event, spec *command.EventSpec, relabel bo
 
 // setSpec replaces the event's spec. blocked lists new seats that start out blocked. Pass 1 as skipRevisions to leave a
 // gap in the event's revision numbers, which makes watchers such as frontends reload all seat states.
-func (m *Machine) setSpec(e *event, spec *command.EventSpec, skipRevisions holdfast.Revision,
+func (m *Machine) setSpec(e *event, spec *eventspec.Spec, skipRevisions holdfast.Revision,
 	blocked ...holdfast.SeatIndex) holdfast.Outcome {
 	prices, listIndex, ok := addPriceList(extendPriceLists(e, spec), spec.NormalPrices())
 	block, free, removable := e.units.PlanRemoval(e.spec, spec)
-	if !ok || !removable || e.spec.Stage == command.StageCancelled && spec.Stage != command.StageCancelled {
+	if !ok || !removable || e.spec.Stage == eventspec.StageCancelled && spec.Stage != eventspec.StageCancelled {
 		return holdfast.EventConflict
 	}
 
@@ -249,7 +250,7 @@ func (m *Machine) removeUnusedPicture(hash [32]byte) {
 }
 
 // samePaymentAccount reports whether two specs have the same provider account and mode (test or live).
-func samePaymentAccount(next, before *command.EventSpec) bool {
+func samePaymentAccount(next, before *eventspec.Spec) bool {
 	return next.PaymentRules.Mode == before.PaymentRules.Mode && next.PaymentRules.Account == before.PaymentRules.Account
 }
 

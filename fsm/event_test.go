@@ -4,20 +4,21 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 func TestPutEventCreatesAndUpdates(t *testing.T) {
 	s := newShard(t)
-	put := func(expect uint32, want holdfast.Outcome, change func(*command.EventSpec)) command.Result {
+	put := func(expect uint32, want holdfast.Outcome, change func(*eventspec.Spec)) command.Result {
 		t.Helper()
 		spec := hall()
 		change(&spec)
 		return s.must(want, &command.PutEvent{ExpectedVersion: expect, Spec: spec})
 	}
-	same := func(*command.EventSpec) {}
-	title := func(spec *command.EventSpec) { spec.Title = "New" }
+	same := func(*eventspec.Spec) {}
+	title := func(spec *eventspec.Spec) { spec.Title = "New" }
 	put(1, holdfast.EventUnknown, same)
 	r := put(0, holdfast.OK, same)
 	equal(t, "version", r.Version, 1)
@@ -29,20 +30,20 @@ func TestPutEventCreatesAndUpdates(t *testing.T) {
 	equalAll(t, "changes", s.m.Changes(), Change{Event: theEvent, Revision: 2, Seat: NoSeat})
 	equal(t, "version", put(1, holdfast.OK, title).Version, 2)
 
-	for name, change := range map[string]func(*command.EventSpec){
-		"another name":                    func(spec *command.EventSpec) { spec.Name = "other" },
-		"another currency":                func(spec *command.EventSpec) { spec.Currency = "gbp" },
-		"a tier removed":                  func(spec *command.EventSpec) { spec.Tiers = spec.Tiers[:2]; spec.Sections[2].Tier = 0 },
-		"a tier renamed":                  func(spec *command.EventSpec) { spec.Tiers[0].Name = "lead" },
-		"a section removed":               func(spec *command.EventSpec) { spec.Sections = spec.Sections[:2] },
-		"a section renamed":               func(spec *command.EventSpec) { spec.Sections[0].Name = "middle" },
-		"a section moved to another tier": func(spec *command.EventSpec) { spec.Sections[0].Tier = 1 },
-		"a row removed":                   func(spec *command.EventSpec) { spec.Sections[0].Rows = spec.Sections[0].Rows[:1] },
-		"a shorter row":                   func(spec *command.EventSpec) { spec.Sections[0].Rows[0].Seats-- },
-		"a longer row":                    func(spec *command.EventSpec) { spec.Sections[0].Rows[0].Seats++ },
-		"a row inserted in front":         func(spec *command.EventSpec) { spec.Sections[0].Rows[0].Label = "0" },
-		"fewer places":                    func(spec *command.EventSpec) { spec.Sections[2].Capacity-- },
-		"general admission changed to rows": func(spec *command.EventSpec) {
+	for name, change := range map[string]func(*eventspec.Spec){
+		"another name":                    func(spec *eventspec.Spec) { spec.Name = "other" },
+		"another currency":                func(spec *eventspec.Spec) { spec.Currency = "gbp" },
+		"a tier removed":                  func(spec *eventspec.Spec) { spec.Tiers = spec.Tiers[:2]; spec.Sections[2].Tier = 0 },
+		"a tier renamed":                  func(spec *eventspec.Spec) { spec.Tiers[0].Name = "lead" },
+		"a section removed":               func(spec *eventspec.Spec) { spec.Sections = spec.Sections[:2] },
+		"a section renamed":               func(spec *eventspec.Spec) { spec.Sections[0].Name = "middle" },
+		"a section moved to another tier": func(spec *eventspec.Spec) { spec.Sections[0].Tier = 1 },
+		"a row removed":                   func(spec *eventspec.Spec) { spec.Sections[0].Rows = spec.Sections[0].Rows[:1] },
+		"a shorter row":                   func(spec *eventspec.Spec) { spec.Sections[0].Rows[0].Seats-- },
+		"a longer row":                    func(spec *eventspec.Spec) { spec.Sections[0].Rows[0].Seats++ },
+		"a row inserted in front":         func(spec *eventspec.Spec) { spec.Sections[0].Rows[0].Label = "0" },
+		"fewer places":                    func(spec *eventspec.Spec) { spec.Sections[2].Capacity-- },
+		"general admission changed to rows": func(spec *eventspec.Spec) {
 			spec.Sections[2].Rows, spec.Sections[2].Capacity = hall().Sections[0].Rows, 0
 		},
 	} {
@@ -76,8 +77,8 @@ func TestPriceListsAreKeptAndLimited(t *testing.T) {
 
 func TestEventsPerShardAreLimited(t *testing.T) {
 	s := newShard(t)
-	spec := command.EventSpec{Name: "small", Currency: "eur", Tiers: []command.Tier{{Name: "one"}},
-		Sections: []command.Section{{Name: "floor", Capacity: 1}}}
+	spec := eventspec.Spec{Name: "small", Currency: "eur", Tiers: []eventspec.Tier{{Name: "one"}},
+		Sections: []eventspec.Section{{Name: "floor", Capacity: 1}}}
 	var cmds []command.Command
 	for i := range holdfast.EventsPerShardMax {
 		spec.Name = fmt.Sprint("small-", i)
@@ -165,20 +166,20 @@ func TestRemovedUnitsStayBlocked(t *testing.T) {
 	s := newSale(t)
 	s.hold(1, 59)
 	s.must(holdfast.OK, &command.Block{Seats: []holdfast.SeatIndex{30, 58}})
-	change := func(version uint32, want holdfast.Outcome, removed ...command.Removal) {
+	change := func(version uint32, want holdfast.Outcome, removed ...eventspec.Removal) {
 		t.Helper()
 		spec := hall()
 		spec.Removed = removed
 		s.must(want, &command.CorrectEvent{ExpectedVersion: version, Spec: spec})
 	}
-	row := command.Removal{Section: 1, Row: 1, Units: 10}
+	row := eventspec.Removal{Section: 1, Row: 1, Units: 10}
 	// Removing all 20 places of the floor must fail, because unit 59 is held.
-	change(1, holdfast.EventConflict, row, command.Removal{Section: 2, Units: 20})
-	change(1, holdfast.OK, row, command.Removal{Section: 2, Units: 2})
+	change(1, holdfast.EventConflict, row, eventspec.Removal{Section: 2, Units: 20})
+	change(1, holdfast.OK, row, eventspec.Removal{Section: 2, Units: 2})
 	equalAll(t, "states", s.states(30, 39, 55, 56, 57, 58, 59), holdfast.Blocked, holdfast.Blocked, holdfast.Free, holdfast.Blocked, holdfast.Blocked, holdfast.Blocked, holdfast.Held)
 	s.must(holdfast.SelectionInvalid, &command.Block{Unblock: true, Seats: []holdfast.SeatIndex{30}})
 	s.must(holdfast.OK, &command.Block{Unblock: true, Seats: []holdfast.SeatIndex{58}})
 	s.must(holdfast.SelectionInvalid, &command.Block{Unblock: true, Seats: []holdfast.SeatIndex{57}})
-	change(2, holdfast.OK, command.Removal{Section: 2, Units: 1})
+	change(2, holdfast.OK, eventspec.Removal{Section: 2, Units: 1})
 	equalAll(t, "states", s.states(30, 39, 56, 57, 58), holdfast.Free, holdfast.Free, holdfast.Blocked, holdfast.Free, holdfast.Free)
 }

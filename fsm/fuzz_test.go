@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -19,24 +20,24 @@ func FuzzApply(f *testing.F) {
 	const valid, step = 30_000_000, 100_000
 	id := func(n byte) holdfast.CommandID { return holdfast.NewCommandID(valid, [10]byte{n}) }
 	head := func(n byte) command.Header { return command.Header{ID: id(n), Event: 1} }
-	spec := command.EventSpec{Name: "gala", Currency: "eur", Rules: command.Rules{HoldTTLMs: 300, PayWindowMs: 300, NoOrphans: true, SeatsPerBuyer: 9},
-		Tiers: []command.Tier{{Name: "std", PriceMinor: 1000}, {Name: "free"}},
-		Sections: []command.Section{
-			{Name: "stalls", Rows: []command.Row{{Label: "A", First: 1, Seats: 9, Tier: holdfast.AnyTier}, {Label: "B", First: 1, Seats: 5, Tier: 1}}},
+	spec := eventspec.Spec{Name: "gala", Currency: "eur", Rules: eventspec.Rules{HoldTTLMs: 300, PayWindowMs: 300, NoOrphans: true, SeatsPerBuyer: 9},
+		Tiers: []eventspec.Tier{{Name: "std", PriceMinor: 1000}, {Name: "free"}},
+		Sections: []eventspec.Section{
+			{Name: "stalls", Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 9, Tier: holdfast.AnyTier}, {Label: "B", First: 1, Seats: 5, Tier: 1}}},
 			{Name: "floor", Capacity: 5}},
-		Allocations: []command.Allocation{{Name: "sponsor", Spans: []command.Span{{Section: 0, Row: 0, First: 7, Last: 8}}}}}
+		Allocations: []eventspec.Allocation{{Name: "sponsor", Spans: []eventspec.Span{{Section: 0, Row: 0, First: 7, Last: 8}}}}}
 	withCheckout := spec
-	withCheckout.Name, withCheckout.PaymentRules = "paid", command.PaymentRules{Mode: holdfast.ModeTest, Account: "a", FeeBps: 100, KeepFees: true, PayAgainMs: 300, AutoCaptureWindowMs: 300,
-		Promos: []command.Promo{{Code: holdfast.PromoCode{1}, Bps: 5000, UsesMax: 1}}}
+	withCheckout.Name, withCheckout.PaymentRules = "paid", eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "a", FeeBps: 100, KeepFees: true, PayAgainMs: 300, AutoCaptureWindowMs: 300,
+		Promos: []eventspec.Promo{{Code: holdfast.PromoCode{1}, Bps: 5000, UsesMax: 1}}}
 	through := func(n byte) command.Header { return command.Header{ID: id(n), Event: 3} }
 	larger := spec
-	larger.Tiers = []command.Tier{{Name: "std", PriceMinor: 1200}, {Name: "free"}, {Name: "vip", PriceMinor: 1}}
-	larger.Sections = append([]command.Section{}, spec.Sections...)
+	larger.Tiers = []eventspec.Tier{{Name: "std", PriceMinor: 1200}, {Name: "free"}, {Name: "vip", PriceMinor: 1}}
+	larger.Sections = append([]eventspec.Section{}, spec.Sections...)
 	larger.Sections[1].Capacity = 9
 	larger.Allocations = nil
 
 	queued := spec
-	queued.Name, queued.Queue = "lined", command.QueueRules{Enabled: true, CallMs: 200, IdleMs: 300, OfferMs: 200}
+	queued.Name, queued.Queue = "lined", eventspec.QueueRules{Enabled: true, CallMs: 200, IdleMs: 300, OfferMs: 200}
 	of := func(n byte) command.Header { return command.Header{ID: id(n), Event: 2} }
 	keyOf := func(name string) holdfast.QueueKey { return sha256.Sum256([]byte("key of " + name)) }
 	proof := func(n int) command.Proof {

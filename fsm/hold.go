@@ -3,6 +3,7 @@ package fsm
 import (
 	"slices"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/faultinject"
@@ -39,7 +40,7 @@ func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 		}
 	}
 	codeSlot := uint32(0) // the buyer's access code, if any
-	if e.audience != command.ForEveryone || c.Code != (holdfast.AccessCode{}) {
+	if e.audience != eventspec.ForEveryone || c.Code != (holdfast.AccessCode{}) {
 		var outcome holdfast.Outcome
 		if codeSlot, outcome = m.checkAccess(e, c.Allocation, c.Code, 0); outcome != holdfast.OK {
 			return outcome
@@ -341,7 +342,7 @@ func (m *Machine) setPriceTypes(c *command.SetPriceTypes) holdfast.Outcome {
 
 // withinTypeLimits reports whether the hold would stay within each price type's per-order limit after the change.
 func (e *event) withinTypeLimits(h *holdRecord, changes []command.SeatPriceType) bool {
-	var counts [command.PriceTypesMax]uint8
+	var counts [eventspec.PriceTypesMax]uint8
 	unit := h.FirstUnit
 	for range h.UnitCount {
 		priceType := e.units.PriceType(unit)
@@ -389,7 +390,7 @@ func (m *Machine) reseatOrder(c *command.ReseatOrder) holdfast.Outcome {
 	switch {
 	case e == nil:
 		return outcome
-	case e.spec.Stage == command.StageCancelled:
+	case e.spec.Stage == eventspec.StageCancelled:
 		return holdfast.EventClosed
 	case !e.validSeats(c.From) || !e.validSeats(c.To):
 		return holdfast.SelectionInvalid
@@ -458,7 +459,7 @@ func (e *event) takenDestinations(c *command.ReseatOrder) []holdfast.SeatIndex {
 //
 // It returns false if two seats of the same tier and price type would need different prices. It also returns false
 // instead of growing the lists beyond half of priceListsMax, to leave room for the organizer's price changes.
-func (e *event) priceListForReseat(oldListIndex uint16, units []holdfast.SeatIndex, paid []command.SeatPrice) ([][]int64, uint16, bool) {
+func (e *event) priceListForReseat(oldListIndex uint16, units []holdfast.SeatIndex, paid []holdfast.SeatPrice) ([][]int64, uint16, bool) {
 	list := slices.Clone(e.priceLists[oldListIndex])
 	price := func(i int) *int64 { return &list[int(e.units.Tier(units[i]))*e.priceTypeCount+int(paid[i].Type)] }
 	for i := range units {

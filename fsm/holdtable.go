@@ -3,8 +3,8 @@ package fsm
 import (
 	"slices"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/container"
 	"github.com/holdfast-db/holdfast/internal/invariant"
 )
@@ -275,10 +275,10 @@ func unitStateFor(h holdfast.HoldState) (s holdfast.SeatState, ok bool) {
 // the event's prices change later. Each of its seats also keeps its price type, such as "child".
 
 // seatPrices returns the price of each unit of a hold or order.
-func (e *event) seatPrices(h *holdRecord) (all []command.SeatPrice) {
+func (e *event) seatPrices(h *holdRecord) (all []holdfast.SeatPrice) {
 	unit := h.FirstUnit
 	for range h.UnitCount {
-		all = append(all, command.SeatPrice{Type: e.units.PriceType(unit), AmountMinor: e.unitPrice(h.PriceList, unit)})
+		all = append(all, holdfast.SeatPrice{Type: e.units.PriceType(unit), AmountMinor: e.unitPrice(h.PriceList, unit)})
 		unit = e.units.Next(unit)
 	}
 	return all
@@ -334,7 +334,7 @@ func (m *Machine) priceListForNewHold(e *event) uint16 {
 
 // extendPriceLists returns copies of the event's price lists, extended with the tiers and price types that spec adds.
 // Old prices are unchanged. This lets existing holds switch to a new tier or price type.
-func extendPriceLists(e *event, spec *command.EventSpec) (lists [][]int64) {
+func extendPriceLists(e *event, spec *eventspec.Spec) (lists [][]int64) {
 	newTypeCount, newPrices := spec.PriceTypes(), spec.NormalPrices()
 	for _, list := range e.priceLists {
 		extended := slices.Clone(newPrices)

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -15,7 +16,7 @@ import (
 // queueHistory creates a queue of eight visitors whose draw is complete, starts recording log entries, and gives the
 // first three visitors their turn.
 func queueHistory(t *testing.T) (*history, *queue) {
-	q := newQueue(t, command.QueueRules{CallMs: 2500, IdleMs: 2000, SessionMs: 5000, OfferMs: 1500}, 8)
+	q := newQueue(t, eventspec.QueueRules{CallMs: 2500, IdleMs: 2000, SessionMs: 5000, OfferMs: 1500}, 8)
 	h := record(q.shard)
 	q.must(holdfast.OK, &command.AdvanceQueue{Count: 3})
 	return h, q
@@ -70,7 +71,7 @@ var queueInstants = map[string]func(t *testing.T) *history{
 	"a queue and a sale open": func(t *testing.T) *history {
 		h := record(newShard(t))
 		spec := hall()
-		spec.Queue = command.QueueRules{Enabled: true, OpensMs: 20_000, DrawMs: 30_000, SaleMs: 40_000}
+		spec.Queue = eventspec.QueueRules{Enabled: true, OpensMs: 20_000, DrawMs: 30_000, SaleMs: 40_000}
 		h.must(holdfast.OK, &command.PutEvent{Spec: spec})
 		h.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
 		line := func() any {
@@ -90,7 +91,7 @@ var queueInstants = map[string]func(t *testing.T) *history{
 		h := record(q.shard)
 		key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)).Public().(ed25519.PublicKey)
 		spec := hall()
-		spec.Queue = command.QueueRules{Enabled: true, FallbackMs: 5_000,
+		spec.Queue = eventspec.QueueRules{Enabled: true, FallbackMs: 5_000,
 			Beacon: holdfast.Beacon{Kind: holdfast.BeaconChain, PublicKey: [32]byte(key), GenesisMs: 1_000, PeriodMs: 2_000}}
 		q.must(holdfast.OK, &command.PutEvent{ExpectedVersion: 1, Spec: spec})
 		q.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -107,8 +108,8 @@ func (h *history) stateOf(hold holdfast.HoldID) func() any {
 
 var instants = map[string]func(t *testing.T) *history{
 	"holds expire": func(t *testing.T) *history {
-		h := record(newSale(t, func(spec *command.EventSpec) {
-			spec.Rules = command.Rules{HoldTTLMs: 2000, ExtensionMs: 1000, CoolDownMs: 1500}
+		h := record(newSale(t, func(spec *eventspec.Spec) {
+			spec.Rules = eventspec.Rules{HoldTTLMs: 2000, ExtensionMs: 1000, CoolDownMs: 1500}
 		}))
 		first, second := h.hold(1, 1), h.hold(2, 2)
 		extended := h.must(holdfast.OK, &command.Extend{Buyer: buyerNo(2), Hold: second.Hold})
@@ -130,7 +131,7 @@ var instants = map[string]func(t *testing.T) *history{
 		return h
 	},
 	"payments time out": func(t *testing.T) *history {
-		h := record(newCheckout(t, func(spec *command.EventSpec) {
+		h := record(newCheckout(t, func(spec *eventspec.Spec) {
 			spec.Rules.HoldTTLMs, spec.Rules.PayWindowMs, spec.PaymentRules.AutoCaptureWindowMs, spec.Rules.SkipCoolDown = 1000, 1000, 1500, true
 		}))
 		for seat, capture := range []holdfast.CaptureMethod{holdfast.CaptureManual, holdfast.CaptureAutomatic} {
@@ -144,7 +145,7 @@ var instants = map[string]func(t *testing.T) *history{
 		return h
 	},
 	"an unpaid order expires": func(t *testing.T) *history {
-		h := record(newCheckout(t, func(spec *command.EventSpec) { spec.PaymentRules.PayAgainMs = 1500 }))
+		h := record(newCheckout(t, func(spec *eventspec.Spec) { spec.PaymentRules.PayAgainMs = 1500 }))
 		r := h.order(1, "pi_1")
 		h.must(holdfast.OK, &command.AckEffect{Effect: r.Effect, Result: holdfast.EffectFailed, Amount: eur(0)})
 		o, _ := h.m.Order(r.Hold.Order())

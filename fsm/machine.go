@@ -51,6 +51,7 @@ package fsm
 import (
 	"slices"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/container"
@@ -302,7 +303,7 @@ func (e *event) phaseOpen(wallMs int64) bool {
 }
 
 // currentPhase returns the phase that is open or opens next; nil if the event has no phases, or the last one has ended.
-func (e *event) currentPhase() *command.Phase {
+func (e *event) currentPhase() *eventspec.Phase {
 	if e.phaseIndex >= len(e.spec.Phases) {
 		return nil
 	}

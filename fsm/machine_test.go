@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/invariant"
@@ -38,13 +39,13 @@ func newShard(t testing.TB) *shard {
 
 // newSale creates a shard with one event on sale: two sections with two rows of ten seats, and general admission for
 // twenty.
-func newSale(t testing.TB, change ...func(*command.EventSpec)) *shard {
+func newSale(t testing.TB, change ...func(*eventspec.Spec)) *shard {
 	s := newShard(t)
 	s.sale(change...)
 	return s
 }
 
-func (s *shard) sale(change ...func(*command.EventSpec)) {
+func (s *shard) sale(change ...func(*eventspec.Spec)) {
 	spec := hall()
 	for _, c := range change {
 		c(&spec)
@@ -53,13 +54,13 @@ func (s *shard) sale(change ...func(*command.EventSpec)) {
 	s.must(holdfast.OK, &command.SetSale{State: holdfast.SaleOpen})
 }
 
-func hall() command.EventSpec {
-	rows := []command.Row{{Label: "A", First: 1, Seats: 10, Tier: holdfast.AnyTier}, {Label: "B", First: 1, Seats: 10, Tier: 1}}
-	return command.EventSpec{
+func hall() eventspec.Spec {
+	rows := []eventspec.Row{{Label: "A", First: 1, Seats: 10, Tier: holdfast.AnyTier}, {Label: "B", First: 1, Seats: 10, Tier: 1}}
+	return eventspec.Spec{
 		Name: "hall", Title: "Hall", Currency: "eur",
-		Tiers:       []command.Tier{{Name: "gold", PriceMinor: 5000}, {Name: "silver", PriceMinor: 3000}, {Name: "gift"}},
-		Sections:    []command.Section{{Name: "left", Rows: rows}, {Name: "right", Rows: rows}, {Name: "floor", Tier: 2, Capacity: 20}},
-		Allocations: []command.Allocation{{Name: "sponsor", Spans: []command.Span{{Section: 1, Row: 1, First: 0, Last: 4}}}},
+		Tiers:       []eventspec.Tier{{Name: "gold", PriceMinor: 5000}, {Name: "silver", PriceMinor: 3000}, {Name: "gift"}},
+		Sections:    []eventspec.Section{{Name: "left", Rows: rows}, {Name: "right", Rows: rows}, {Name: "floor", Tier: 2, Capacity: 20}},
+		Allocations: []eventspec.Allocation{{Name: "sponsor", Spans: []eventspec.Span{{Section: 1, Row: 1, First: 0, Last: 4}}}},
 	}
 }
 
@@ -224,7 +225,7 @@ func TestNamedGeneralAndBestInOneHold(t *testing.T) {
 }
 
 func TestBuyerLimitCountsHeldAndSoldSeats(t *testing.T) {
-	s := newSale(t, func(spec *command.EventSpec) { spec.Rules.SeatsPerBuyer, spec.Rules.ManyOpenHolds = 3, true })
+	s := newSale(t, func(spec *eventspec.Spec) { spec.Rules.SeatsPerBuyer, spec.Rules.ManyOpenHolds = 3, true })
 	first := s.hold(1, 1)
 	s.must(holdfast.OK, &command.Sell{Hold: first.Hold, SaleKind: command.SoldByInvoice, Amount: first.Amount})
 	equal(t, "allowance", s.hold(1, 2).RemainingLimit, 1)

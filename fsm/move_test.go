@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -29,7 +30,7 @@ func (s *shard) addNeighbour() {
 		return s.must(holdfast.OK, c)
 	}
 	spec := hall()
-	spec.PaymentRules = command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct"}
+	spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct"}
 	must(&command.PutEvent{Spec: spec})
 	must(&command.SetSale{State: holdfast.SaleOpen})
 	must(&command.PutCodes{Codes: []holdfast.AccessCode{{1}}})

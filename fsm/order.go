@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -441,7 +442,7 @@ func (m *Machine) mailOrder(c *command.MailOrder) holdfast.Outcome {
 	}
 	reason := mailReasons[o.State]
 	switch {
-	case e.spec.Stage == command.StageCancelled:
+	case e.spec.Stage == eventspec.StageCancelled:
 		reason = holdfast.NotificationEventCancelled
 	case o.Payment != 0 && m.state.payments.At(o.Payment).Dispute == holdfast.DisputeOpened:
 		reason = holdfast.NotificationDisputed

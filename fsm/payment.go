@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/container"
@@ -320,7 +321,7 @@ func (m *Machine) sweepEffects(commandCount int) {
 // are not stored but derived from the hold's amount. Call editDetails to store them before that amount changes, for
 // example when seats are released.
 func defaultDetails(amount int64) orderDetails {
-	return orderDetails{Quote: command.Quote{SeatsMinor: amount, TotalMinor: amount}, RemainingMinor: amount}
+	return orderDetails{Quote: eventspec.Quote{SeatsMinor: amount, TotalMinor: amount}, RemainingMinor: amount}
 }
 
 // detailsOf returns an order's fees, discounts and other details, or the defaults if none are stored.
@@ -384,7 +385,7 @@ func (m *Machine) promoUses(event uint16, code holdfast.PromoCode) uint32 {
 
 // canUsePromo reports whether a promotion code is below its usage limit. Set replacesUse if the new payment attempt
 // replaces one with the same code, so that the replaced attempt is not counted.
-func (m *Machine) canUsePromo(e *event, promo *command.Promo, replacesUse bool) bool {
+func (m *Machine) canUsePromo(e *event, promo *eventspec.Promo, replacesUse bool) bool {
 	uses := m.promoUses(e.index, promo.Code)
 	if replacesUse {
 		uses--

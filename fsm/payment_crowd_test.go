@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/seating"
@@ -28,14 +29,14 @@ type randomQueuePayments struct {
 // newRandomQueuePayments creates a sale of six seats, and a generator of random commands for it. The sale has a queue,
 // fees, tax, promotion codes and short timeouts.
 func newRandomQueuePayments(t testing.TB, seed uint64) (*shard, *randomQueuePayments) {
-	s := newCheckout(t, func(spec *command.EventSpec) {
+	s := newCheckout(t, func(spec *eventspec.Spec) {
 		spec.Tiers, spec.Allocations = spec.Tiers[:1], nil
-		spec.Sections = []command.Section{{Name: "row", Rows: []command.Row{{Label: "A", Seats: 6, Tier: holdfast.AnyTier}}}}
-		spec.Rules = command.Rules{HoldTTLMs: 8000, PayWindowMs: 5000, CoolDownMs: 1000, ManyOpenHolds: seed%3 == 0, SeatsPerBuyer: uint16(seed % 2 * 3)}
+		spec.Sections = []eventspec.Section{{Name: "row", Rows: []eventspec.Row{{Label: "A", Seats: 6, Tier: holdfast.AnyTier}}}}
+		spec.Rules = eventspec.Rules{HoldTTLMs: 8000, PayWindowMs: 5000, CoolDownMs: 1000, ManyOpenHolds: seed%3 == 0, SeatsPerBuyer: uint16(seed % 2 * 3)}
 		spec.PaymentRules.AutoCaptureWindowMs, spec.PaymentRules.PayAgainMs, spec.PaymentRules.FeePerOrderMinor, spec.PaymentRules.TaxBps = 5000, 9000, 150, 700
 		spec.PaymentRules.KeepFees, spec.PaymentRules.Notify, spec.PaymentRules.AllowInvoices = true, true, seed%2 == 0
-		spec.PaymentRules.Promos = []command.Promo{{Code: holdfast.PromoCode{1}, Bps: 10_000, UsesMax: 3}, {Code: holdfast.PromoCode{2}, AmountMinor: 777, UsesMax: 5}}
-		spec.Queue = command.QueueRules{Enabled: true, Ceiling: 6, SessionMs: 30_000, IdleMs: 6000, CallMs: 8000, OfferMs: 7000}
+		spec.PaymentRules.Promos = []eventspec.Promo{{Code: holdfast.PromoCode{1}, Bps: 10_000, UsesMax: 3}, {Code: holdfast.PromoCode{2}, AmountMinor: 777, UsesMax: 5}}
+		spec.Queue = eventspec.QueueRules{Enabled: true, Ceiling: 6, SessionMs: 30_000, IdleMs: 6000, CallMs: 8000, OfferMs: 7000}
 	})
 	q := &queue{shard: s}
 	q.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})

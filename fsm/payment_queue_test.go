@@ -3,6 +3,7 @@ package fsm
 import (
 	"testing"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -11,8 +12,8 @@ import (
 func newPaidQueue(t *testing.T) *queue {
 	q := &queue{shard: newCheckout(t)}
 	spec := hall()
-	spec.Queue = command.QueueRules{Enabled: true, IdleMs: 600_000, OfferMs: 60_000}
-	spec.PaymentRules = command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", AutoCaptureWindowMs: 5_000, PayAgainMs: 5_000}
+	spec.Queue = eventspec.QueueRules{Enabled: true, IdleMs: 600_000, OfferMs: 60_000}
+	spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", AutoCaptureWindowMs: 5_000, PayAgainMs: 5_000}
 	spec.Rules.HoldTTLMs, spec.Rules.PayWindowMs = 5_000, 5_000
 	q.must(holdfast.OK, &command.PutEvent{ExpectedVersion: 1, Spec: spec})
 	q.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})

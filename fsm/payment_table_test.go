@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -75,8 +76,8 @@ func (x *situation) describe() (payment, stands, owed string) {
 // newSituation creates a shard with one payment and its hold or order. The arguments are the states of the payment and
 // of the hold or order, as named in docs/payments.md.
 func newSituation(t *testing.T, payment, stands string) *situation {
-	s := newCheckout(t, func(spec *command.EventSpec) {
-		spec.Rules = command.Rules{HoldTTLMs: 2000, PayWindowMs: 2000, CoolDownMs: 1}
+	s := newCheckout(t, func(spec *eventspec.Spec) {
+		spec.Rules = eventspec.Rules{HoldTTLMs: 2000, PayWindowMs: 2000, CoolDownMs: 1}
 		spec.PaymentRules.AutoCaptureWindowMs, spec.PaymentRules.PayAgainMs, spec.PaymentRules.Notify = 2000, 2000, true
 	})
 	x := &situation{shard: s, hold: s.hold(1, 1), attempt: 1}

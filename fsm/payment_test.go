@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/container"
@@ -16,9 +17,9 @@ import (
 
 // newCheckout creates a shard with one event on sale (see newSale), and gives the event a test account at the payment
 // provider.
-func newCheckout(t testing.TB, change ...func(*command.EventSpec)) *shard {
-	return newSale(t, append([]func(*command.EventSpec){func(spec *command.EventSpec) {
-		spec.PaymentRules = command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct"}
+func newCheckout(t testing.TB, change ...func(*eventspec.Spec)) *shard {
+	return newSale(t, append([]func(*eventspec.Spec){func(spec *eventspec.Spec) {
+		spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct"}
 		spec.Rules.ManyOpenHolds = true
 	}}, change...)...)
 }
@@ -122,9 +123,9 @@ func TestPaymentRefusalsAreInOrder(t *testing.T) {
 		})
 	}
 	elsewhere := command.Header{Event: 99}
-	s := newCheckout(t, func(spec *command.EventSpec) {
+	s := newCheckout(t, func(spec *eventspec.Spec) {
 		spec.PaymentRules.MinimumTotalMinor = 4000
-		spec.PaymentRules.Promos = []command.Promo{{Code: holdfast.PromoCode{1}, AmountMinor: 1, UsesMax: 1}, {Code: holdfast.PromoCode{2}, AmountMinor: 2000}}
+		spec.PaymentRules.Promos = []eventspec.Promo{{Code: holdfast.PromoCode{1}, AmountMinor: 1, UsesMax: 1}, {Code: holdfast.PromoCode{2}, AmountMinor: 2000}}
 	})
 	pay := func(h command.Result, attempt holdfast.Attempt, minor int64, promo byte) *command.BeginPayment {
 		return &command.BeginPayment{Buyer: buyerNo(1), Hold: h.Hold, Attempt: attempt, Amount: eur(minor), Promo: holdfast.PromoCode{promo}}
@@ -298,8 +299,8 @@ func TestCheckFindsEveryInjectedPaymentFault(t *testing.T) {
 		"an order's buyer can be deleted":               {RuleBuyer, func(m *Machine, at marks) { m.orderCounts[1]-- }},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newCheckout(t, func(spec *command.EventSpec) {
-				spec.PaymentRules.Promos = []command.Promo{{Code: holdfast.PromoCode{1}, AmountMinor: 1}}
+			s := newCheckout(t, func(spec *eventspec.Spec) {
+				spec.PaymentRules.Promos = []eventspec.Promo{{Code: holdfast.PromoCode{1}, AmountMinor: 1}}
 			})
 			capturing, refunding := s.order(1, "pi_1"), s.order(2, "pi_2")
 			s.must(holdfast.OK, &command.AckEffect{Effect: refunding.Effect, Result: holdfast.EffectDone, Amount: eur(5000)})
@@ -451,21 +452,21 @@ func TestPaymentAccountCannotChange(t *testing.T) {
 	s := newCheckout(t)
 	spec := hall()
 	spec.Rules.ManyOpenHolds = true
-	for _, c := range []command.PaymentRules{{}, {Mode: holdfast.ModeLive, Account: "acct"}, {Mode: holdfast.ModeTest, Account: "other"}} {
+	for _, c := range []eventspec.PaymentRules{{}, {Mode: holdfast.ModeLive, Account: "acct"}, {Mode: holdfast.ModeTest, Account: "other"}} {
 		spec.PaymentRules = c
 		s.must(holdfast.EventConflict, &command.PutEvent{ExpectedVersion: 1, Spec: spec})
 	}
-	spec.PaymentRules = command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", FeePerUnitMinor: 1}
+	spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", FeePerUnitMinor: 1}
 	s.must(holdfast.OK, &command.PutEvent{ExpectedVersion: 1, Spec: spec})
 }
 
 // A wrong payment account is often noticed only when the first buyer cannot pay. CorrectEvent can change the account
 // until a payment for the event begins.
 func TestPaymentAccountCanBeCorrectedBeforeTheFirstPayment(t *testing.T) {
-	s := newSale(t, func(spec *command.EventSpec) { spec.Rules.ManyOpenHolds = true })
+	s := newSale(t, func(spec *eventspec.Spec) { spec.Rules.ManyOpenHolds = true })
 	spec, version := hall(), uint32(1)
 	spec.Rules.ManyOpenHolds = true
-	set := func(want holdfast.Outcome, c command.PaymentRules) {
+	set := func(want holdfast.Outcome, c eventspec.PaymentRules) {
 		t.Helper()
 		spec.PaymentRules = c
 		s.must(want, &command.CorrectEvent{ExpectedVersion: version, Spec: spec})
@@ -474,22 +475,22 @@ func TestPaymentAccountCanBeCorrectedBeforeTheFirstPayment(t *testing.T) {
 		}
 	}
 	s.hold(1, 3)
-	set(holdfast.OK, command.PaymentRules{Mode: holdfast.ModeTest, Account: "wrong"})
-	set(holdfast.OK, command.PaymentRules{})
-	set(holdfast.OK, command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct"})
+	set(holdfast.OK, eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "wrong"})
+	set(holdfast.OK, eventspec.PaymentRules{})
+	set(holdfast.OK, eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct"})
 	r := s.hold(1, 4)
 	s.must(holdfast.OK, begin(r, 1))
-	set(holdfast.EventConflict, command.PaymentRules{Mode: holdfast.ModeTest, Account: "other"})
+	set(holdfast.EventConflict, eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "other"})
 	s.must(holdfast.OK, paidBy(r, 1, "pi_1"))
-	set(holdfast.EventConflict, command.PaymentRules{Mode: holdfast.ModeLive, Account: "acct"})
-	set(holdfast.OK, command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", FeePerUnitMinor: 1})
+	set(holdfast.EventConflict, eventspec.PaymentRules{Mode: holdfast.ModeLive, Account: "acct"})
+	set(holdfast.OK, eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", FeePerUnitMinor: 1})
 }
 
 // Payment rules (the provider account, fees and tax) cannot be added to an event after a buyer has started paying.
 func TestPaymentsWithoutPaymentRulesKeepThemOut(t *testing.T) {
 	s := newSale(t)
 	spec := hall()
-	spec.PaymentRules = command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct"}
+	spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct"}
 	r := s.hold(1, 4)
 	s.must(holdfast.OK, begin(r, 1))
 	s.must(holdfast.EventConflict, &command.CorrectEvent{ExpectedVersion: 1, Spec: spec})
@@ -524,7 +525,7 @@ func TestOrderIsMailedAgain(t *testing.T) {
 func TestRefundsAddUpInAnyOrder(t *testing.T) {
 	for seed := range uint64(50) {
 		r := rand.New(rand.NewPCG(seed, 2))
-		s := newCheckout(t, func(spec *command.EventSpec) {
+		s := newCheckout(t, func(spec *eventspec.Spec) {
 			spec.Tiers[0].PriceMinor, spec.Tiers[1].PriceMinor = 1+r.Int64N(9999), 1+r.Int64N(9999)
 			spec.PaymentRules.FeePerOrderMinor, spec.PaymentRules.TaxBps, spec.PaymentRules.KeepFees = r.Int64N(777), uint16(r.IntN(2500)), r.IntN(2) == 0
 		})

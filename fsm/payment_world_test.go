@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -114,11 +115,11 @@ func explore(t testing.TB, p play) *explorer {
 
 // open creates the initial state: the buyer holds the seat.
 func (x *explorer) open() {
-	sale := newSale(x.TB, func(spec *command.EventSpec) {
-		spec.Rules = command.Rules{HoldTTLMs: 300, PayWindowMs: 300, CoolDownMs: 1}
+	sale := newSale(x.TB, func(spec *eventspec.Spec) {
+		spec.Rules = eventspec.Rules{HoldTTLMs: 300, PayWindowMs: 300, CoolDownMs: 1}
 		spec.Tiers, spec.Allocations = spec.Tiers[:1], nil
-		spec.Sections = []command.Section{{Name: "floor", Capacity: 1}}
-		spec.PaymentRules = command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", PayAgainMs: 300, AutoCaptureWindowMs: 300}
+		spec.Sections = []eventspec.Section{{Name: "floor", Capacity: 1}}
+		spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", PayAgainMs: 300, AutoCaptureWindowMs: 300}
 	})
 	x.hold = sale.must(holdfast.OK, &command.Hold{Buyer: buyerNo(1), Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}}}).Hold
 	x.m, x.s = sale.m, systemState{parent: -1}

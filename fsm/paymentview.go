@@ -4,6 +4,7 @@ import (
 	"iter"
 	"slices"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/sales"
@@ -77,7 +78,7 @@ type Ledger struct {
 
 // QuoteView is the price of a hold.
 type QuoteView struct {
-	LineItems []command.LineItem
+	LineItems []holdfast.LineItem
 	Total     holdfast.Money
 	Mode      holdfast.PaymentMode // test or live; 0 if the event uses no payment provider
 	Account   string
@@ -96,7 +97,7 @@ func (m *Machine) Quote(event holdfast.EventID, hold holdfast.HoldID, code holdf
 	if h.State == holdfast.HoldSold && m.state.orders.At(h.Order).State != holdfast.OrderUnpaid {
 		return QuoteView{}, holdfast.HoldAlreadySold
 	}
-	var promo *command.Promo
+	var promo *eventspec.Promo
 	if code != (holdfast.PromoCode{}) {
 		if promo = e.paymentRules.Promo(code); promo == nil {
 			return QuoteView{}, holdfast.PromoUnknown

@@ -5,6 +5,7 @@ import (
 	"iter"
 	"slices"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/internal/accesscode"
 	"github.com/holdfast-db/holdfast/internal/command"
@@ -33,7 +34,7 @@ func (m *Machine) applyPhase(e *event) {
 		m.markOffersDue(e)
 	}
 	switch open := e.phaseOpen(m.state.wallMs); {
-	case len(e.spec.Phases) > 0 && open && e.saleState == holdfast.SaleDraft && e.spec.Stage != command.StageDraft:
+	case len(e.spec.Phases) > 0 && open && e.saleState == holdfast.SaleDraft && e.spec.Stage != eventspec.StageDraft:
 		m.setSaleState(e, holdfast.SaleOpen)
 	case !open && e.saleState == holdfast.SaleOpen:
 		m.setSaleState(e, holdfast.SaleDraft)
@@ -79,11 +80,11 @@ const (
 
 // startOrderSweep checks whether the event's new spec cancels or postpones it. If so, it starts a
 // gradual pass over all orders that notifies their buyers and, for a cancellation, refunds them.
-func (m *Machine) startOrderSweep(e *event, old *command.EventSpec) {
+func (m *Machine) startOrderSweep(e *event, old *eventspec.Spec) {
 	switch {
-	case old.Stage == command.StageCancelled:
+	case old.Stage == eventspec.StageCancelled:
 		return
-	case e.spec.Stage == command.StageCancelled:
+	case e.spec.Stage == eventspec.StageCancelled:
 		m.setSaleState(e, holdfast.SaleClosed)
 		for unit := range holdfast.SeatIndex(e.units.Len()) {
 			if s := e.units.State(unit); s == holdfast.Held || s == holdfast.Paying {
@@ -104,7 +105,7 @@ func (m *Machine) startOrderSweep(e *event, old *command.EventSpec) {
 // isCancelledOrPostponed reports whether the event was cancelled or postponed. Only for such an event do snapshots
 // include e.orderSweep, the progress of notifying and refunding its buyers.
 func (e *event) isCancelledOrPostponed() bool {
-	return e.spec.Stage == command.StageCancelled || e.spec.Postponed.FromMs != 0
+	return e.spec.Stage == eventspec.StageCancelled || e.spec.Postponed.FromMs != 0
 }
 
 // orderSweepMayContinue reports whether more buyers can be notified of the event's cancellation or postponement now.
@@ -140,7 +141,7 @@ func (m *Machine) notifyOrRefund(e *event, order uint32) bool {
 	switch {
 	case h.Event != e.index || m.unrefundedUnits(&o) == 0:
 		return false
-	case e.spec.Stage != command.StageCancelled:
+	case e.spec.Stage != eventspec.StageCancelled:
 		m.notify(order, holdfast.NotificationPostponed)
 		return true
 	}
@@ -221,13 +222,13 @@ func codeOutcome(c *accesscode.Code, phase int) holdfast.Outcome {
 // currentSlot identifies the code that the hold already uses, and the result slot identifies the code that it will use.
 // Both are indexes into state.accessCodes, or 0 for no code.
 func (m *Machine) checkAccess(e *event, allocation holdfast.AllocationIndex, code holdfast.AccessCode, currentSlot uint32) (slot uint32, outcome holdfast.Outcome) {
-	needsCode := e.audience != command.ForEveryone && (allocation == holdfast.Public || e.isAccessible(allocation))
+	needsCode := e.audience != eventspec.ForEveryone && (allocation == holdfast.Public || e.isAccessible(allocation))
 	switch {
 	case code == holdfast.AccessCode{} && needsCode:
 		return 0, holdfast.CodeRequired
 	case code == holdfast.AccessCode{}:
 		return 0, holdfast.OK
-	case e.audience == command.ForAddresses && needsCode:
+	case e.audience == eventspec.ForAddresses && needsCode:
 		if _, invited := slices.BinarySearchFunc(e.currentPhase().Addresses, code, compareCodes); !invited {
 			return 0, holdfast.CodeInvalid
 		}
@@ -413,22 +414,22 @@ func (m *Machine) setSaleState(e *event, to holdfast.SaleState) {
 
 // publish makes a draft event visible to visitors. It is called when the event's sale or queue is opened.
 func (e *event) publish() {
-	if e.spec.Stage != command.StageDraft {
+	if e.spec.Stage != eventspec.StageDraft {
 		return
 	}
 	spec := *e.spec // modify a copy, because a StateView may still be reading the old spec
-	spec.Stage = command.StagePublished
+	spec.Stage = eventspec.StagePublished
 	e.spec = &spec
 	e.version++
 }
 
 // setRules recomputes the event's cached rules from its spec and its current sale phase.
 func (e *event) setRules() {
-	var rules command.Rules
+	var rules eventspec.Rules
 	rules, e.queueSpec = e.spec.RulesIn(e.phaseIndex)
 	e.rules, e.paymentRules, e.needsSession = rules.WithDefaults(), e.spec.PaymentRules.WithDefaults(), e.queueSpec.Enabled
 	e.priceTypeCount = e.spec.PriceTypes()
-	e.audience = command.ForEveryone
+	e.audience = eventspec.ForEveryone
 	if phase := e.currentPhase(); phase != nil {
 		e.audience = phase.Audience
 	}

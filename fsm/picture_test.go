@@ -6,14 +6,15 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/internal/pictures"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
 
-func withPicture(name string, data []byte) command.EventSpec {
-	return command.EventSpec{Name: name, Currency: "eur", Tiers: []command.Tier{{Name: "one"}}, Sections: []command.Section{{Name: "floor", Capacity: 1}},
-		Details: command.Details{Picture: command.Picture{Hash: sha256.Sum256(data), Width: 16, Height: 9}}}
+func withPicture(name string, data []byte) eventspec.Spec {
+	return eventspec.Spec{Name: name, Currency: "eur", Tiers: []eventspec.Tier{{Name: "one"}}, Sections: []eventspec.Section{{Name: "floor", Capacity: 1}},
+		Details: eventspec.Details{Picture: eventspec.Picture{Hash: sha256.Sum256(data), Width: 16, Height: 9}}}
 }
 
 func TestEventsShareAPicture(t *testing.T) {

@@ -3,14 +3,15 @@ package fsm
 import (
 	"testing"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // newFamilySale creates a sale with adult/child prices of 50.00/20.00 in the gold tier and 30.00/0.00 in silver.
-func newFamilySale(t testing.TB, rules command.PaymentRules) *shard {
-	return newCheckout(t, func(spec *command.EventSpec) {
-		spec.Prices.Types = []command.PriceType{{Name: "adult"}, {Name: "child", TierMinor: []int64{2000, 0, 0}}}
+func newFamilySale(t testing.TB, rules eventspec.PaymentRules) *shard {
+	return newCheckout(t, func(spec *eventspec.Spec) {
+		spec.Prices.Types = []eventspec.PriceType{{Name: "adult"}, {Name: "child", TierMinor: []int64{2000, 0, 0}}}
 		rules.Mode, rules.Account = holdfast.ModeTest, "acct"
 		spec.PaymentRules = rules
 	})
@@ -28,7 +29,7 @@ func (s *shard) setChildren(h command.Result, seats ...holdfast.SeatIndex) comma
 // TestFeesOfOrdersWithFreeSeats: a free child ticket incurs no per-seat fee, so adding one does not change the total.
 // Log entries written under the rules of an older version still charge the fee for both seats.
 func TestFeesOfOrdersWithFreeSeats(t *testing.T) {
-	s := newFamilySale(t, command.PaymentRules{FeePerUnitMinor: 100, FeePerOrderMinor: 50})
+	s := newFamilySale(t, eventspec.PaymentRules{FeePerUnitMinor: 100, FeePerOrderMinor: 50})
 	h := s.hold(1, 10, 11) // two seats in the silver tier, where children are free
 	equal(t, "price with a child", s.setChildren(h, 11).Amount, eur(3000))
 	quote, _ := s.m.Quote(theEvent, h.Hold, holdfast.PromoCode{})
@@ -36,7 +37,7 @@ func TestFeesOfOrdersWithFreeSeats(t *testing.T) {
 	h.Amount = eur(3150)
 	s.must(holdfast.OK, begin(h, 1))
 
-	old := newFamilySale(t, command.PaymentRules{FeePerUnitMinor: 100, FeePerOrderMinor: 50})
+	old := newFamilySale(t, eventspec.PaymentRules{FeePerUnitMinor: 100, FeePerOrderMinor: 50})
 	old.oldRules = true
 	h = old.hold(1, 10, 11)
 	old.setChildren(h, 11)
@@ -46,7 +47,7 @@ func TestFeesOfOrdersWithFreeSeats(t *testing.T) {
 
 // TestRefundsFollowThePriceTypes: refunding a child's or an adult's seat returns the price paid for that seat.
 func TestRefundsFollowThePriceTypes(t *testing.T) {
-	s := newFamilySale(t, command.PaymentRules{})
+	s := newFamilySale(t, eventspec.PaymentRules{})
 	h := s.hold(1, 0, 1)
 	h.Amount = s.setChildren(h, 0).Amount
 	equal(t, "price", h.Amount, eur(7000))
@@ -55,14 +56,14 @@ func TestRefundsFollowThePriceTypes(t *testing.T) {
 	s.must(holdfast.OK, &command.Refund{Order: h.Hold.Order(), Reason: holdfast.RefundBuyer, Seats: []holdfast.SeatIndex{0}, ReturnSeats: true})
 	order, _ := s.m.Order(h.Hold.Order())
 	equal(t, "refund of the child", order.Ledger.Owed, 2000)
-	equalAll(t, "prices that are left", order.Prices, command.SeatPrice{Type: 0, AmountMinor: 5000})
+	equalAll(t, "prices that are left", order.Prices, holdfast.SeatPrice{Type: 0, AmountMinor: 5000})
 	equal(t, "price of the returned seat", s.hold(2, 0).Amount, eur(5000))
 }
 
 // TestLatePaymentsKeepThePriceTypes: if a payment arrives after its hold has ended, the order still has the price types
 // (here adult and child) that the buyer chose.
 func TestLatePaymentsKeepThePriceTypes(t *testing.T) {
-	s := newFamilySale(t, command.PaymentRules{AutoCaptureWindowMs: 1000})
+	s := newFamilySale(t, eventspec.PaymentRules{AutoCaptureWindowMs: 1000})
 	h := s.hold(1, 0, 1)
 	h.Amount = s.setChildren(h, 1).Amount
 	pay := begin(h, 1)
@@ -76,15 +77,15 @@ func TestLatePaymentsKeepThePriceTypes(t *testing.T) {
 	s.must(holdfast.OK, &command.ReportUnmatchedPayment{Hold: h.Hold, Attempt: 1, Amount: h.Amount, Captured: true, Mode: holdfast.ModeTest, Account: "acct", Payment: "pi_1"})
 	order, ok := s.m.Order(h.Hold.Order())
 	equal(t, "there is an order", ok, true)
-	equalAll(t, "prices", order.Prices, command.SeatPrice{AmountMinor: 5000}, command.SeatPrice{Type: 1, AmountMinor: 2000})
+	equalAll(t, "prices", order.Prices, holdfast.SeatPrice{AmountMinor: 5000}, holdfast.SeatPrice{Type: 1, AmountMinor: 2000})
 }
 
 // TestMoneyOfExtras checks payments for extras, here a parking space. Parking incurs no per-seat fee. A payment that
 // arrives after its hold expired gets another space if necessary. A refund puts the space back on sale.
 func TestMoneyOfExtras(t *testing.T) {
 	var parking command.SeatSelection
-	s := newCheckout(t, func(spec *command.EventSpec) {
-		spec.PaymentRules = command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", FeePerUnitMinor: 100, AutoCaptureWindowMs: 1000, KeepFees: true}
+	s := newCheckout(t, func(spec *eventspec.Spec) {
+		spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", FeePerUnitMinor: 100, AutoCaptureWindowMs: 1000, KeepFees: true}
 		spec.AddExtra("parking", 800, 2, 1)
 		parking = command.SeatSelection{Kind: command.SelectExtra, Section: spec.Extras()[0], Count: 1}
 	})

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/faultinject"
@@ -103,7 +104,7 @@ func (m *Machine) fillJoinBatchResult(c *command.JoinBatch, o holdfast.Outcome) 
 		return
 	}
 	if o == holdfast.QueueNotOpen && e.queueSpec.OpensMs > m.state.wallMs {
-		r.RetryAfterMs = uint32(min(e.queueSpec.OpensMs-m.state.wallMs, int64(command.DurationMsMax)))
+		r.RetryAfterMs = uint32(min(e.queueSpec.OpensMs-m.state.wallMs, int64(eventspec.DurationMsMax)))
 	}
 	if o != holdfast.OK || e.queue == nil {
 		return
@@ -125,7 +126,7 @@ func (m *Machine) fillJoinBatchResult(c *command.JoinBatch, o holdfast.Outcome) 
 // the draw, and opening the sale.
 func (m *Machine) applySchedule(e *event) {
 	m.applyPhase(e)
-	if e.spec.Stage == command.StageDraft {
+	if e.spec.Stage == eventspec.StageDraft {
 		return
 	}
 	rules, q := &e.queueSpec, e.queue
@@ -152,7 +153,7 @@ func (m *Machine) cutOffDraw(e *event) {
 // nextScheduledMs returns the wall-clock time of the event's next scheduled change, such as the opening of its queue.
 // It returns 0 if nothing is scheduled.
 func (e *event) nextScheduledMs(nowMs int64) (earliestMs int64) {
-	if e.spec.Stage == command.StageDraft {
+	if e.spec.Stage == eventspec.StageDraft {
 		return e.spec.NextChangeMs(nowMs)
 	}
 	rules, q := &e.queueSpec, e.queue
@@ -256,7 +257,7 @@ func (m *Machine) fillDrawResult(c *command.Draw, o holdfast.Outcome) {
 	if e := m.event(c.Event); o == holdfast.BeaconPending && e.queue.state == holdfast.QueueFrozen {
 		rules := e.queueRules()
 		at := rules.Beacon.RoundTimeMs(draw.RoundFor(&rules.Beacon, e.queue.cutOffMs)) + int64(rules.FallbackMs)
-		m.output.result.RetryAfterMs = uint32(min(max(at-m.state.wallMs, 0), int64(command.DurationMsMax)))
+		m.output.result.RetryAfterMs = uint32(min(max(at-m.state.wallMs, 0), int64(eventspec.DurationMsMax)))
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"unsafe"
 
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frame"
@@ -77,7 +78,7 @@ func TestCheckFindsEveryInjectedQueueFault(t *testing.T) {
 // and two more are on the waitlist. It also returns the first three visitors' indexes in state.buyers.
 func randomQueue(t testing.TB) (*queue, []uint32) {
 	t.Helper()
-	q := newQueue(t, command.QueueRules{IdleMs: 60_000, OfferMs: 5_000}, 8)
+	q := newQueue(t, eventspec.QueueRules{IdleMs: 60_000, OfferMs: 5_000}, 8)
 	q.must(holdfast.OK, &command.AdvanceQueue{Count: 2})
 	q.redeem(holdfast.OK, 0)
 	q.redeem(holdfast.OK, 1)
@@ -96,7 +97,7 @@ func randomQueue(t testing.TB) (*queue, []uint32) {
 func TestBuyerRecordFitsACacheLine(t *testing.T) {
 	equal(t, "bytes of a visitor", unsafe.Sizeof(buyerRecord{}), 64)
 	equal(t, "bytes of a join batch", unsafe.Sizeof(draw.JoinBatch{}), 40)
-	q := newQueue(t, command.QueueRules{}, 0)
+	q := newQueue(t, eventspec.QueueRules{}, 0)
 	buyers := q.m.state.buyers.Len()
 	q.must(holdfast.OK, &command.JoinBatch{Count: holdfast.JoinBatchEntriesMax, Root: [32]byte{1}})
 	equal(t, "records for 4096 waiting people", q.m.state.buyers.Len()-buyers, 0)
@@ -131,7 +132,7 @@ func TestQueueEntriesAreKeptForADayAfterTheSale(t *testing.T) {
 func TestSecretIsNotReadableBeforeTheDraw(t *testing.T) {
 	secret := holdfast.QueueSecret{}
 	copy(secret[:], "a very secret secret, thirty-two")
-	q := newUnopenedQueue(t, command.QueueRules{Enabled: true})
+	q := newUnopenedQueue(t, eventspec.QueueRules{Enabled: true})
 	r := q.must(holdfast.OK, &command.OpenQueue{Secret: secret})
 	q.join(3)
 	stateView := q.m.StateView()
@@ -192,7 +193,7 @@ func TestOfferIDsDifferFromCommandIDs(t *testing.T) {
 func TestSchedulesFollowTheWallClock(t *testing.T) {
 	s := newShard(t)
 	spec := hall()
-	spec.Queue = command.QueueRules{Enabled: true, OpensMs: 20_000, DrawMs: 30_000, SaleMs: 40_000}
+	spec.Queue = eventspec.QueueRules{Enabled: true, OpensMs: 20_000, DrawMs: 30_000, SaleMs: 40_000}
 	// The test shard advances the wall clock by one second per entry, so the scheduled times are still in the future.
 	s.must(holdfast.OK, &command.PutEvent{Spec: spec})
 	equal(t, "the next scheduled time", s.m.NextScheduledMs(), 40_000)
@@ -219,7 +220,7 @@ func TestSchedulesFollowTheWallClock(t *testing.T) {
 
 // While a sale is paused, visitors keep their turn to enter the shop, and shopping sessions do not expire.
 func TestTurnsDoNotExpireWhilePaused(t *testing.T) {
-	q := newQueue(t, command.QueueRules{CallMs: 10_000, IdleMs: 10_000, SessionMs: 20_000}, 5)
+	q := newQueue(t, eventspec.QueueRules{CallMs: 10_000, IdleMs: 10_000, SessionMs: 20_000}, 5)
 	q.must(holdfast.OK, &command.AdvanceQueue{Count: 2})
 	q.redeem(holdfast.OK, 0)
 	q.wait(5_000)
@@ -235,7 +236,7 @@ func TestTurnsDoNotExpireWhilePaused(t *testing.T) {
 
 // TestNoCallsWhenSoldOut: waiting visitors get their turn only if there are free seats for them.
 func TestNoCallsWhenSoldOut(t *testing.T) {
-	q := newQueue(t, command.QueueRules{}, 20)
+	q := newQueue(t, eventspec.QueueRules{}, 20)
 	q.blockAllBut(1, 2)
 	q.must(holdfast.OK, &command.AdvanceQueue{Count: 20})
 	equal(t, "called for two seats, at two seats per visitor", q.queueView().CalledUpTo, 1)
@@ -259,8 +260,8 @@ func BenchmarkApplyStartSession(b *testing.B) {
 	var entry []byte
 	for b.Loop() {
 		b.StopTimer()
-		s := newSale(b, func(spec *command.EventSpec) {
-			spec.Queue = command.QueueRules{Enabled: true, Ceiling: command.CeilingMax}
+		s := newSale(b, func(spec *eventspec.Spec) {
+			spec.Queue = eventspec.QueueRules{Enabled: true, Ceiling: eventspec.CeilingMax}
 			spec.Sections[2].Capacity = 100_000
 		})
 		s.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
@@ -307,7 +308,7 @@ func TestInconsistentQueueSnapshotIsRefused(t *testing.T) {
 // The visitors who have joined the queue must survive a snapshot and restore. The test adds several thousand, so that
 // the snapshot stores them in many pieces.
 func TestListedJoinsSurviveASnapshot(t *testing.T) {
-	s := newCheckout(t, func(spec *command.EventSpec) { spec.Queue.Enabled = true })
+	s := newCheckout(t, func(spec *eventspec.Spec) { spec.Queue.Enabled = true })
 	s.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
 	var firsts []draw.Hash
 	for batch := range holdfast.JoinLeavesMax {
@@ -332,7 +333,7 @@ func TestListedJoinsAreLimited(t *testing.T) {
 	if testing.Short() {
 		t.Skip("stores four million visitors")
 	}
-	s := newCheckout(t, func(spec *command.EventSpec) { spec.Queue.Enabled = true })
+	s := newCheckout(t, func(spec *eventspec.Spec) { spec.Queue.Enabled = true })
 	s.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
 	list := func(first, count int) *command.JoinBatch {
 		c := &command.JoinBatch{Header: command.Header{Event: theEvent}}

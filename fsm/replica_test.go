@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -17,11 +18,11 @@ func TestReplicasAreEqual(t *testing.T) {
 		entries = 300
 	}
 	random := rand.New(rand.NewPCG(3, 4))
-	leader := newSale(t, func(spec *command.EventSpec) {
-		spec.Rules = command.Rules{HoldTTLMs: 2000, PayWindowMs: 3000, ExtensionMs: 1000, CoolDownMs: 500, SeatsPerBuyer: 9, NoOrphans: true}
+	leader := newSale(t, func(spec *eventspec.Spec) {
+		spec.Rules = eventspec.Rules{HoldTTLMs: 2000, PayWindowMs: 3000, ExtensionMs: 1000, CoolDownMs: 500, SeatsPerBuyer: 9, NoOrphans: true}
 		// Add 20 rows, so that the event does not sell out.
 		for i := range 20 {
-			spec.Sections[1].Rows = append(spec.Sections[1].Rows[:2+i:2+i], command.Row{Label: fmt.Sprint(i), Seats: 11, Tier: holdfast.AnyTier})
+			spec.Sections[1].Rows = append(spec.Sections[1].Rows[:2+i:2+i], eventspec.Row{Label: fmt.Sprint(i), Seats: 11, Tier: holdfast.AnyTier})
 		}
 	})
 	follower, restarted := leader.restoredCopy(), leader.restoredCopy()

@@ -1,8 +1,8 @@
 package fsm
 
 import (
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/sales"
 )
 
@@ -10,7 +10,7 @@ import (
 // payment provider has received. The random payment tests call it after each log entry.
 func (s *shard) salesAddUp(atProvider int64) {
 	e, _ := s.m.Event(theEvent)
-	layout, err := command.NewLayout(e.Spec, e.GrowthSteps)
+	layout, err := eventspec.NewLayout(e.Spec, e.GrowthSteps)
 	if err != nil {
 		s.Fatalf("%v", err)
 	}

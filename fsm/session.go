@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -207,7 +208,7 @@ func (m *Machine) closeSession(e *event, slot uint32) {
 		e.queue.idleSessions--
 	}
 	startedAt := m.state.buyers.At(slot).SessionEnds - min(clockFromMs(e.queueRules().SessionMs), m.state.buyers.At(slot).SessionEnds)
-	e.queue.admission.recordSession(uint32(min((m.state.clock-min(startedAt, m.state.clock))/1000, command.DurationMsMax)))
+	e.queue.admission.recordSession(uint32(min((m.state.clock-min(startedAt, m.state.clock))/1000, eventspec.DurationMsMax)))
 	b := m.state.buyers.Edit(slot)
 	b.SessionEnds, b.IdleEnds = 0, 0
 }

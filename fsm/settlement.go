@@ -3,6 +3,7 @@ package fsm
 import (
 	"slices"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/faultinject"
@@ -49,7 +50,7 @@ func (m *Machine) reportUnmatchedPayment(c *command.ReportUnmatchedPayment) hold
 // unmatchedPayment builds the record for a payment that belongs to no known attempt.
 func (m *Machine) unmatchedPayment(e *event, c *command.ReportUnmatchedPayment) paymentRecord {
 	return paymentRecord{Hold: c.Hold, Attempt: c.Attempt, Event: e.index, Unmatched: true, State: holdfast.PaymentVoided, Capture: holdfast.CaptureManual,
-		Quote: command.Quote{TotalMinor: c.Amount.AmountMinor}}
+		Quote: eventspec.Quote{TotalMinor: c.Amount.AmountMinor}}
 }
 
 func (m *Machine) fillUnmatchedPaymentResult(c *command.ReportUnmatchedPayment, o holdfast.Outcome) {
@@ -107,7 +108,7 @@ func (m *Machine) captureUnmatched(payment uint32, amount int64) {
 func (m *Machine) sellFromLatePayment(payment uint32) bool {
 	p := *m.state.payments.At(payment)
 	e := m.state.events[p.Event]
-	if p.Seats == 0 || p.Captured != p.Quote.TotalMinor || m.findHold(p.Hold) != 0 || e.saleState != holdfast.SaleOpen || e.audience != command.ForEveryone {
+	if p.Seats == 0 || p.Captured != p.Quote.TotalMinor || m.findHold(p.Hold) != 0 || e.saleState != holdfast.SaleOpen || e.audience != eventspec.ForEveryone {
 		return false
 	}
 	seats, types := m.state.attemptSeats(&p)

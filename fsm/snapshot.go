@@ -9,6 +9,7 @@ import (
 	"io"
 	"math"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/internal/dedup"
 	"github.com/holdfast-db/holdfast/fsm/internal/moves"
@@ -249,7 +250,7 @@ func readEvent(f *frame.Reader) *event {
 	if f.Failed() {
 		return nil
 	}
-	spec, err := command.DecodeSpec(packed)
+	spec, err := eventspec.Decode(packed)
 	if err != nil {
 		f.Fail("invalid event description: %v", err)
 		return nil

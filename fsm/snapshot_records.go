@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/container"
@@ -206,13 +207,13 @@ func (s *state) readPayments(f *frame.Reader) {
 	readSlab(f, partChunks, &s.chunks, (*chunkRecord).read)
 }
 
-func writeQuote(f *frame.Writer, q *command.Quote) {
+func writeQuote(f *frame.Writer, q *eventspec.Quote) {
 	for _, v := range [...]int64{q.SeatsMinor, q.DiscountMinor, q.FeeMinor, q.TaxMinor, q.TaxIncludedMinor, q.TotalMinor} {
 		f.U64(uint64(v))
 	}
 }
 
-func readQuote(f *frame.Reader) (q command.Quote) {
+func readQuote(f *frame.Reader) (q eventspec.Quote) {
 	for _, v := range [...]*int64{&q.SeatsMinor, &q.DiscountMinor, &q.FeeMinor, &q.TaxMinor, &q.TaxIncludedMinor, &q.TotalMinor} {
 		*v = int64(f.U64())
 	}

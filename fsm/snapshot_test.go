@@ -19,6 +19,7 @@ import (
 	"testing"
 	"testing/iotest"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/internal/dedup"
 	"github.com/holdfast-db/holdfast/internal/command"
@@ -126,8 +127,8 @@ func aRandomSale(t testing.TB, seed uint64, entries int) (*shard, *randomCommand
 }
 
 func randomSale(s *shard, seed uint64, entries int) (*shard, *randomCommands) {
-	s.sale(func(spec *command.EventSpec) {
-		spec.Rules = command.Rules{HoldTTLMs: 8000, PayWindowMs: 5000, CoolDownMs: 3000}
+	s.sale(func(spec *eventspec.Spec) {
+		spec.Rules = eventspec.Rules{HoldTTLMs: 8000, PayWindowMs: 5000, CoolDownMs: 3000}
 	})
 	r := &randomCommands{Rand: rand.New(rand.NewPCG(seed, 1))}
 	other := hall()
@@ -484,9 +485,9 @@ func onlyAssertions(t *testing.T, f func()) {
 func BenchmarkSnapshot(b *testing.B) {
 	const seats, holds, row, packed = 1_000_000, 500_000, 1000, 2000
 	spec := hall()
-	spec.Allocations, spec.Sections = nil, []command.Section{{Name: "all"}}
+	spec.Allocations, spec.Sections = nil, []eventspec.Section{{Name: "all"}}
 	for r := range seats / row {
-		spec.Sections[0].Rows = append(spec.Sections[0].Rows, command.Row{Label: holdfast.ShardID(r).String(), First: 1, Seats: row, Tier: holdfast.AnyTier})
+		spec.Sections[0].Rows = append(spec.Sections[0].Rows, eventspec.Row{Label: holdfast.ShardID(r).String(), First: 1, Seats: row, Tier: holdfast.AnyTier})
 	}
 	s := newShard(b)
 	s.must(holdfast.OK, &command.PutEvent{Spec: spec})

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/internal/accesscode"
 	"github.com/holdfast-db/holdfast/fsm/internal/dedup"
@@ -148,7 +149,7 @@ type orderRecord struct {
 // orderDetails stores the fields that many orders do not need: fees, discounts, refunds and the buyer's mail hash. An
 // order without any of them has no such record. These records are never deleted.
 type orderDetails struct {
-	Quote             command.Quote      // price breakdown at the time of the sale
+	Quote             eventspec.Quote    // price breakdown at the time of the sale
 	RemainingMinor    int64              // the total minus refunds; for an unpaid order, the amount to pay
 	RemainingFeeMinor int64              // the part of RemainingMinor that is fees and the tax on them
 	RefundedUnits     uint64             // bit i: the order's i-th unit was refunded, but not put back on sale
@@ -195,15 +196,15 @@ type event struct {
 	saleState      holdfast.SaleState
 	version        uint32            // version of spec, starting at 1
 	revision       holdfast.Revision // counts the changes that watchers are told about
-	spec           *command.EventSpec
-	rules          command.Rules        // hold time and purchase limits of the current phase, with defaults
-	paymentRules   command.PaymentRules // spec.PaymentRules, with defaults
-	priceTypeCount int                  // number of price types in spec, such as adult and child
-	phaseIndex     int                  // current or next phase in spec.Phases; len(spec.Phases) if none
-	queueSpec      command.QueueRules   // the current phase's queue rules, without defaults: see queueRules
-	audience       command.Audience     // who may buy in the current phase
-	needsSession   bool                 // whether buyers must pass the waiting room before they can hold seats
-	queue          *queueRecord         // nil until OpenQueue
+	spec           *eventspec.Spec
+	rules          eventspec.Rules        // hold time and purchase limits of the current phase, with defaults
+	paymentRules   eventspec.PaymentRules // spec.PaymentRules, with defaults
+	priceTypeCount int                    // number of price types in spec, such as adult and child
+	phaseIndex     int                    // current or next phase in spec.Phases; len(spec.Phases) if none
+	queueSpec      eventspec.QueueRules   // the current phase's queue rules, without defaults: see queueRules
+	audience       eventspec.Audience     // who may buy in the current phase
+	needsSession   bool                   // whether buyers must pass the waiting room before they can hold seats
+	queue          *queueRecord           // nil until OpenQueue
 
 	// priceLists has every price list that the event has ever had, because holds and orders keep the prices at which
 	// they were created. A list has one price for each tier and price type. regularPriceList is the index of the list
@@ -282,7 +283,7 @@ type queueRecord struct {
 }
 
 // queueRules returns the event's queue rules with the defaults filled in.
-func (e *event) queueRules() command.QueueRules { return e.queueSpec.WithDefaults() }
+func (e *event) queueRules() eventspec.QueueRules { return e.queueSpec.WithDefaults() }
 
 // freeze returns a read-only copy of the queue that later changes do not affect.
 func (q *queueRecord) freeze(pin *container.Pin) *queueRecord {
@@ -361,7 +362,7 @@ type paymentRecord struct {
 	Promo    holdfast.PromoCode // the promotion code; counts as used while CountsPromo is set
 	MailHash holdfast.MailHash  // keyed hash of the buyer's email address, or zero
 
-	Quote command.Quote // price breakdown when the attempt began; an unmatched payment has only a total
+	Quote eventspec.Quote // price breakdown when the attempt began; an unmatched payment has only a total
 
 	// The next fields say what became of the payment's money. They must satisfy the equation on the type Ledger.
 	Captured       int64

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -141,10 +142,10 @@ func promoNamed(name string) (code holdfast.PromoCode) {
 
 // rules executes a "rules" line of a test script: it creates or updates the event, and opens its sale.
 func (s *paymentTranscript) rules(words []string) string {
-	spec := command.EventSpec{Name: "hall", Currency: "eur", Tiers: []command.Tier{{Name: "std", PriceMinor: 1000}, {Name: "gift"}},
-		Rules:        command.Rules{HoldTTLMs: 60_000, PayWindowMs: 60_000, CoolDownMs: 1000, ManyOpenHolds: true},
-		Sections:     []command.Section{{Name: "row", Rows: []command.Row{{Label: "A", First: 0, Seats: 10, Tier: holdfast.AnyTier}}}, {Name: "gifts", Tier: 1, Capacity: 2}},
-		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", AutoCaptureWindowMs: 120_000, PayAgainMs: 60_000}}
+	spec := eventspec.Spec{Name: "hall", Currency: "eur", Tiers: []eventspec.Tier{{Name: "std", PriceMinor: 1000}, {Name: "gift"}},
+		Rules:        eventspec.Rules{HoldTTLMs: 60_000, PayWindowMs: 60_000, CoolDownMs: 1000, ManyOpenHolds: true},
+		Sections:     []eventspec.Section{{Name: "row", Rows: []eventspec.Row{{Label: "A", First: 0, Seats: 10, Tier: holdfast.AnyTier}}}, {Name: "gifts", Tier: 1, Capacity: 2}},
+		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", AutoCaptureWindowMs: 120_000, PayAgainMs: 60_000}}
 	c := &spec.PaymentRules
 	for _, word := range words {
 		key, value, _ := strings.Cut(word, "=")
@@ -176,10 +177,10 @@ func (s *paymentTranscript) rules(words []string) string {
 		case "per-buyer":
 			spec.Rules.SeatsPerBuyer = uint16(s.number(value))
 		case "none":
-			*c = command.PaymentRules{}
+			*c = eventspec.PaymentRules{}
 		case "promo":
 			parts := strings.Split(value, ":")
-			p := command.Promo{Code: promoNamed(parts[0]), UsesMax: uint32(s.number(parts[2]))}
+			p := eventspec.Promo{Code: promoNamed(parts[0]), UsesMax: uint32(s.number(parts[2]))}
 			if percent, ok := strings.CutSuffix(parts[1], "%"); ok {
 				p.Bps = uint16(s.number(percent)) * 100
 			} else {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/sales"
@@ -33,13 +34,13 @@ type EventView struct {
 	Sale        holdfast.SaleState
 	Version     uint32 // version of Spec
 	Revision    holdfast.Revision
-	Spec        *command.EventSpec // shared with the machine; must not be modified
-	GrowthSteps []command.Growth   // order in which units were added, for command.NewLayout; must not be modified
+	Spec        *eventspec.Spec    // shared with the machine; must not be modified
+	GrowthSteps []eventspec.Growth // order in which units were added, for eventspec.NewLayout; must not be modified
 	Total       seating.Counts     // number of units in each state
 	Sections    []seating.Counts   // unit counts per section, indexed like Spec.Sections
 	Tiers       []seating.Counts   // unit counts per tier, indexed like Spec.Tiers
 	Allocations []seating.Counts   // unit counts per allocation; index 0 is holdfast.Public
-	Prices      []int64            // the prices that a new hold would get: see command.EventSpec.PriceList
+	Prices      []int64            // the prices that a new hold would get: see eventspec.Spec.PriceList
 	Holds       int                // holds that are not sold
 	Orders      int
 	Waitlist    int // number of buyers on the waitlist
@@ -52,7 +53,7 @@ type HoldView struct {
 	Buyer    holdfast.BuyerID
 	State    holdfast.HoldState
 	Seats    []holdfast.SeatIndex
-	Prices   []command.SeatPrice // one for each seat, in the same order
+	Prices   []holdfast.SeatPrice // one for each seat, in the same order
 	Amount   holdfast.Money
 	Deadline holdfast.Clock   // 0 if it is sold
 	Attempt  holdfast.Attempt // the current payment attempt; 0: none
@@ -65,7 +66,7 @@ type OrderView struct {
 	Event    holdfast.EventID
 	Buyer    holdfast.BuyerID
 	Seats    []holdfast.SeatIndex
-	Prices   []command.SeatPrice // one for each seat, in the same order
+	Prices   []holdfast.SeatPrice // one for each seat, in the same order
 	Amount   holdfast.Money
 	SaleKind command.SaleKind
 	Payment  string // the provider's id of the payment, or an invoice's reference
@@ -73,7 +74,7 @@ type OrderView struct {
 	SoldAtMs int64 // time of the sale, in Unix milliseconds
 
 	State         holdfast.OrderState
-	LineItems     []command.LineItem   // price breakdown at the time of the sale; adds up to Amount
+	LineItems     []holdfast.LineItem  // price breakdown at the time of the sale; adds up to Amount
 	Refunded      []holdfast.SeatIndex // refunded seats among Seats
 	Promo         holdfast.PromoCode
 	MailHash      holdfast.MailHash
@@ -325,14 +326,14 @@ type QueueView struct {
 type QueuedEvent struct {
 	ID    holdfast.EventID
 	Sale  holdfast.SaleState
-	Rules command.QueueRules // with defaults applied
+	Rules eventspec.QueueRules // with defaults applied
 	Queue QueueView
 }
 
 // EventsWithQueue returns the non-draft events that are configured to have a waiting room, in order of creation.
 func (m *Machine) EventsWithQueue() (all []QueuedEvent) {
 	for _, e := range m.state.events {
-		if e.queueSpec.Enabled && e.spec.Stage != command.StageDraft {
+		if e.queueSpec.Enabled && e.spec.Stage != eventspec.StageDraft {
 			all = append(all, QueuedEvent{ID: e.id, Sale: e.saleState, Rules: e.queueRules(), Queue: e.queueView(m.state.clock)})
 		}
 	}
@@ -443,7 +444,7 @@ func (m *Machine) Visitor(id holdfast.EventID, buyer holdfast.BuyerID) (VisitorV
 
 // Sales adds up the holds, orders and payments of an event, which must exist. dayOf returns the date of a wall-clock
 // time.
-func (sv *StateView) Sales(id holdfast.EventID, layout *command.Layout, dayOf func(ms int64) string) *sales.Tally {
+func (sv *StateView) Sales(id holdfast.EventID, layout *eventspec.Layout, dayOf func(ms int64) string) *sales.Tally {
 	s := &sv.state
 	e := s.events[slices.IndexFunc(s.events, func(e *event) bool { return e.id == id })]
 	tally := sales.NewTally(e.spec, layout, e.units.AppendStates(nil), s.wallMs)

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"slices"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/seating"
@@ -41,7 +42,7 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 	}
 	// There is no waitlist during a restricted presale. Otherwise buyers could get seats from the waitlist without an
 	// access code.
-	if e.audience != command.ForEveryone {
+	if e.audience != eventspec.ForEveryone {
 		return holdfast.CodeRequired
 	}
 	entry := waitlistEntry{Event: e.index, Section: c.Section, Tier: c.Tier, Count: c.Count, Offer: c.Offer}
@@ -183,7 +184,7 @@ const unmetSelectionsMax = 64
 // offerUnits goes through the waitlist once. For each entry, it looks for matching free units and offers them to the
 // buyer as a hold. It does nothing unless the sale is open to everyone.
 func (m *Machine) offerUnits(e *event) {
-	if e.saleState != holdfast.SaleOpen || m.state.pausedAfterRestore || e.audience != command.ForEveryone {
+	if e.saleState != holdfast.SaleOpen || m.state.pausedAfterRestore || e.audience != eventspec.ForEveryone {
 		return
 	}
 	m.unmetSelections = m.unmetSelections[:0]
@@ -235,9 +236,9 @@ func (m *Machine) makeOffer(e *event, buyerSlot uint32, id holdfast.HoldID) {
 // mailedOfferMs returns how long a buyer has to accept an emailed waitlist offer. Shortly before the event starts, the
 // buyer gets only half of the time until the start, so that the next buyer also gets a chance.
 func (e *event) mailedOfferMs(wallMs int64) uint32 {
-	ms := int64(cmp.Or(e.spec.WaitlistOfferMs, command.WaitlistOfferMsDefault))
+	ms := int64(cmp.Or(e.spec.WaitlistOfferMs, eventspec.WaitlistOfferMsDefault))
 	if starts := e.spec.Details.Starts; starts.IsSet() {
-		ms = min(ms, max((starts.UnixMs-wallMs)/2, command.OfferMsDefault))
+		ms = min(ms, max((starts.UnixMs-wallMs)/2, eventspec.OfferMsDefault))
 	}
 	return uint32(ms)
 }

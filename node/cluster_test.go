@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/memcluster"
@@ -260,15 +261,15 @@ func (c *cluster) header(shard holdfast.ShardID, event holdfast.EventID) command
 }
 
 // event creates an event with numbered seats in rows of 100, waits until it exists on its shard, and opens its sale.
-func (c *cluster) event(name string, seats int, rules command.Rules) (holdfast.EventID, holdfast.ShardID) {
+func (c *cluster) event(name string, seats int, rules eventspec.Rules) (holdfast.EventID, holdfast.ShardID) {
 	c.t.Helper()
-	spec := command.EventSpec{
-		Name: name, Title: name, Currency: "eur", Rules: rules, Tiers: []command.Tier{{Name: "all", PriceMinor: 5000}},
-		Sections: []command.Section{{Name: "floor"}},
+	spec := eventspec.Spec{
+		Name: name, Title: name, Currency: "eur", Rules: rules, Tiers: []eventspec.Tier{{Name: "all", PriceMinor: 5000}},
+		Sections: []eventspec.Section{{Name: "floor"}},
 	}
 	for i := 0; i < seats; i += 100 {
 		spec.Sections[0].Rows = append(spec.Sections[0].Rows,
-			command.Row{Label: fmt.Sprint(i / 100), First: 1, Seats: uint16(min(100, seats-i)), Tier: holdfast.AnyTier})
+			eventspec.Row{Label: fmt.Sprint(i / 100), First: 1, Seats: uint16(min(100, seats-i)), Tier: holdfast.AnyTier})
 	}
 	event, shard := c.create(spec)
 	c.expect(holdfast.OK, shard, &command.SetSale{Header: c.header(shard, event), State: holdfast.SaleOpen})
@@ -276,7 +277,7 @@ func (c *cluster) event(name string, seats int, rules command.Rules) (holdfast.E
 }
 
 // create creates an event and waits until it exists on its shard.
-func (c *cluster) create(spec command.EventSpec) (holdfast.EventID, holdfast.ShardID) {
+func (c *cluster) create(spec eventspec.Spec) (holdfast.EventID, holdfast.ShardID) {
 	c.t.Helper()
 	assign := &command.AssignEvent{Header: c.header(holdfast.Directory, 0), Spec: spec}
 	assigned := c.expect(holdfast.OK, holdfast.Directory, assign)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/node"
@@ -18,15 +19,15 @@ import (
 // assignment returns a well-formed command that assigns an event to a shard. Shards that sell tickets cannot execute
 // this kind of command, and halt if it gets into their log.
 func (c *cluster) assignment(shard holdfast.ShardID) *command.AssignEvent {
-	return &command.AssignEvent{Header: c.header(shard, 0), Spec: command.EventSpec{
-		Name: "poison", Currency: "eur", Tiers: []command.Tier{{Name: "all"}}, Sections: []command.Section{{Name: "floor", Capacity: 1}},
+	return &command.AssignEvent{Header: c.header(shard, 0), Spec: eventspec.Spec{
+		Name: "poison", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all"}}, Sections: []eventspec.Section{{Name: "floor", Capacity: 1}},
 	}}
 }
 
 func TestFailedAssertionHaltsOnlyItsShard(t *testing.T) {
 	inCluster(t, 3, node.Config{Shards: 2, Timing: node.Timing{RebalanceInterval: time.Hour}}, func(t *testing.T, c *cluster) {
-		one, faulty := c.event("one", 100, command.Rules{})
-		two, well := c.event("two", 100, command.Rules{})
+		one, faulty := c.event("one", 100, eventspec.Rules{})
+		two, well := c.event("two", 100, eventspec.Rules{})
 		if faulty == well {
 			t.Fatal("both events are on one shard")
 		}
@@ -107,7 +108,7 @@ func checkEvidence(t *testing.T, c *cluster, i int, shard holdfast.ShardID) {
 // A command in the wrong kind of shard would halt every replica, so the leader must refuse it.
 func TestSubmitRefusesCommandsThatWouldHaltTheShard(t *testing.T) {
 	inCluster(t, 1, node.Config{}, func(t *testing.T, c *cluster) {
-		event, shard := c.event("one", 100, command.Rules{})
+		event, shard := c.event("one", 100, eventspec.Rules{})
 		assign := c.assignment(shard)
 		hold := c.hold(shard, event, 1, 5)
 		miscounted := batch(shard, hold)

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/directory"
@@ -93,7 +94,7 @@ func (g *group) createAssignedEvents(ctx context.Context) {
 	}
 	for ; g.tasks.assignmentsDone < len(assigned); g.tasks.assignmentsDone++ {
 		a := assigned[g.tasks.assignmentsDone]
-		if a.Shard != g.shard || a.MoveCount > 0 || a.Spec.Stage == command.StageDeleted {
+		if a.Shard != g.shard || a.MoveCount > 0 || a.Spec.Stage == eventspec.StageDeleted {
 			continue
 		}
 		found, clock := false, holdfast.Clock(0)

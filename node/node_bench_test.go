@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/loopback"
@@ -112,7 +113,7 @@ const loadSeats = 1_000_000
 
 func newLoad(b *testing.B, c *cluster) *commitLoad {
 	l := &commitLoad{c: c}
-	l.event, l.shard = c.event("bench", loadSeats, command.Rules{ManyOpenHolds: true, HoldTTLMs: 3_600_000})
+	l.event, l.shard = c.event("bench", loadSeats, eventspec.Rules{ManyOpenHolds: true, HoldTTLMs: 3_600_000})
 	l.leader = c.nodes[c.awaitLeader(l.shard)]
 	l.valid = c.id(l.shard)
 	return l

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/node"
@@ -17,22 +18,22 @@ import (
 // theatre returns the spec of an event with 1,200 seats. Members buy with codes from Tuesday 10:00 to Thursday 22:00,
 // and the public sale opens on Friday at 10:00. Each phase has a waiting room that opens half an hour earlier. The
 // members' seats are on sale only in the presale. The sponsor's 20 seats go on sale on Saturday.
-func theatre(tuesday time.Time) command.EventSpec {
-	s := command.EventSpec{Name: "hamlet", Title: "Hamlet", Currency: "eur", Queue: command.QueueRules{Enabled: true}, Rules: command.Rules{SeatsPerBuyer: 4},
-		Tiers:    []command.Tier{{Name: "Stalls", PriceMinor: 4900}, {Name: "Circle", PriceMinor: 3900}, {Name: "Balcony", PriceMinor: 1900}},
-		Sections: []command.Section{{Name: "Stalls"}, {Name: "Circle", Tier: 1}, {Name: "Balcony", Tier: 2}}}
+func theatre(tuesday time.Time) eventspec.Spec {
+	s := eventspec.Spec{Name: "hamlet", Title: "Hamlet", Currency: "eur", Queue: eventspec.QueueRules{Enabled: true}, Rules: eventspec.Rules{SeatsPerBuyer: 4},
+		Tiers:    []eventspec.Tier{{Name: "Stalls", PriceMinor: 4900}, {Name: "Circle", PriceMinor: 3900}, {Name: "Balcony", PriceMinor: 1900}},
+		Sections: []eventspec.Section{{Name: "Stalls"}, {Name: "Circle", Tier: 1}, {Name: "Balcony", Tier: 2}}}
 	for i, rows := range []int{20, 12, 8} {
 		for r := range rows {
-			s.Sections[i].Rows = append(s.Sections[i].Rows, command.Row{Label: fmt.Sprint(r + 1), First: 1, Seats: 30, Tier: holdfast.AnyTier})
+			s.Sections[i].Rows = append(s.Sections[i].Rows, eventspec.Row{Label: fmt.Sprint(r + 1), First: 1, Seats: 30, Tier: holdfast.AnyTier})
 		}
 	}
-	s.Allocations = []command.Allocation{{Name: "members", Spans: []command.Span{{Row: 0, Last: 29}}}, {Name: "sponsor", Owner: "ACME", Spans: []command.Span{{Row: 1, Last: 19}}}}
-	at := func(day, hour int) command.LocalTime {
-		return command.LocalTime{UnixMs: tuesday.AddDate(0, 0, day).Add(time.Duration(hour) * time.Hour).UnixMilli()}
+	s.Allocations = []eventspec.Allocation{{Name: "members", Spans: []eventspec.Span{{Row: 0, Last: 29}}}, {Name: "sponsor", Owner: "ACME", Spans: []eventspec.Span{{Row: 1, Last: 19}}}}
+	at := func(day, hour int) eventspec.LocalTime {
+		return eventspec.LocalTime{UnixMs: tuesday.AddDate(0, 0, day).Add(time.Duration(hour) * time.Hour).UnixMilli()}
 	}
 	s.Allocations[1].Release = at(4, 10)
-	s.Phases = []command.Phase{
-		{Name: "Members' presale", Opens: at(0, 10), Closes: at(2, 22), Audience: command.ForCodes, Allocations: []holdfast.AllocationIndex{0, 1}, SeatsPerOrder: 2, WaitingRoom: true},
+	s.Phases = []eventspec.Phase{
+		{Name: "Members' presale", Opens: at(0, 10), Closes: at(2, 22), Audience: eventspec.ForCodes, Allocations: []holdfast.AllocationIndex{0, 1}, SeatsPerOrder: 2, WaitingRoom: true},
 		{Name: "General sale", Opens: at(3, 10), WaitingRoom: true},
 	}
 	return s
@@ -56,9 +57,9 @@ func TestPhasesOpenByThemselves(t *testing.T) {
 		cr := c.crowdAt(theatre(tuesday))
 		var codes []holdfast.AccessCode
 		for i := range 20 {
-			codes = append(codes, command.AccessCodeOf(fmt.Sprint("member ", i)))
+			codes = append(codes, eventspec.AccessCodeOf(fmt.Sprint("member ", i)))
 		}
-		if r := cr.one(&command.PutCodes{Codes: codes, CodeTerms: command.CodeTerms{UsesMax: 1, Phase: 1}}); r.Outcome != holdfast.OK {
+		if r := cr.one(&command.PutCodes{Codes: codes, CodeTerms: holdfast.CodeTerms{UsesMax: 1, Phase: 1}}); r.Outcome != holdfast.OK {
 			t.Fatal(r.Outcome)
 		}
 		state := func(when string, queue holdfast.QueueState, sale holdfast.SaleState, free int) fsm.QueueView {
@@ -123,8 +124,8 @@ func TestNewerZoneDataMovesTheOpening(t *testing.T) {
 			c.openAll()
 			c.awaitReady()
 			spec := theatre(right)
-			spec.TimeZone = command.TimeZone{Name: "America/Vancouver", Release: release}
-			spec.Phases = []command.Phase{{Name: "Sale", Opens: command.LocalTime{UnixMs: right.Add(time.Hour).UnixMilli(), Local: "2026-12-15 10:00"}}}
+			spec.TimeZone = eventspec.TimeZone{Name: "America/Vancouver", Release: release}
+			spec.Phases = []eventspec.Phase{{Name: "Sale", Opens: eventspec.LocalTime{UnixMs: right.Add(time.Hour).UnixMilli(), Local: "2026-12-15 10:00"}}}
 			cr := c.crowdAt(spec)
 			time.Sleep(time.Until(right) - time.Second)
 			before := cr.sale()

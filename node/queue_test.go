@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/node"
@@ -46,18 +47,18 @@ const browseTime = 5 * time.Second
 
 // newCrowd creates an event with a queue and returns an empty crowd for it. The durations say when, counted from now,
 // the queue opens, its order is drawn, and the sale starts.
-func newCrowd(t *testing.T, c *cluster, places uint32, rules command.QueueRules, opens, draws, sale time.Duration) *crowd {
+func newCrowd(t *testing.T, c *cluster, places uint32, rules eventspec.QueueRules, opens, draws, sale time.Duration) *crowd {
 	t.Helper()
 	at := func(d time.Duration) int64 { return time.Now().Add(d).UnixMilli() }
 	rules.Enabled, rules.OpensMs, rules.DrawMs, rules.SaleMs = true, at(opens), at(draws), at(sale)
-	return c.crowdAt(command.EventSpec{
-		Name: "one", Title: "one", Currency: "eur", Tiers: []command.Tier{{Name: "all", PriceMinor: 5000}},
-		Sections: []command.Section{{Name: "floor", Capacity: places}}, Queue: rules,
+	return c.crowdAt(eventspec.Spec{
+		Name: "one", Title: "one", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all", PriceMinor: 5000}},
+		Sections: []eventspec.Section{{Name: "floor", Capacity: places}}, Queue: rules,
 	})
 }
 
 // crowdAt creates an event and returns an empty crowd for it.
-func (c *cluster) crowdAt(spec command.EventSpec) *crowd {
+func (c *cluster) crowdAt(spec eventspec.Spec) *crowd {
 	c.t.Helper()
 	event, shard := c.create(spec)
 	return &crowd{cluster: c, event: event, shard: shard}
@@ -186,7 +187,7 @@ func (c *crowd) inOrder(v fsm.QueueView) {
 
 func TestQueueAndSaleFollowTheirSchedule(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		cr := newCrowd(t, c, 100, command.QueueRules{Ceiling: 100}, 2*time.Minute, 3*time.Minute, 4*time.Minute)
+		cr := newCrowd(t, c, 100, eventspec.QueueRules{Ceiling: 100}, 2*time.Minute, 3*time.Minute, 4*time.Minute)
 		began := time.Now()
 		until := func(d time.Duration) { time.Sleep(time.Until(began.Add(d))) }
 		state := func(what string, want holdfast.QueueState, committed bool, sale holdfast.SaleState) {
@@ -226,7 +227,7 @@ func TestQueueAndSaleFollowTheirSchedule(t *testing.T) {
 
 func TestFailoverKeepsAdmissionSteady(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		cr := newCrowd(t, c, 3000, command.QueueRules{Ceiling: 120}, time.Second, 3*time.Second, 4*time.Second)
+		cr := newCrowd(t, c, 3000, eventspec.QueueRules{Ceiling: 120}, time.Second, 3*time.Second, 4*time.Second)
 		time.Sleep(2 * time.Second)
 		for range 8 {
 			cr.join(250)
@@ -251,7 +252,7 @@ func TestFailoverKeepsAdmissionSteady(t *testing.T) {
 // Frequent leader changes must not stall the waiting room: each new leader must admit a visitor within two seconds.
 func TestQueueAdvancesUnderEachLeader(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		cr := newCrowd(t, c, 1000, command.QueueRules{Ceiling: 40}, time.Second, 3*time.Second, 4*time.Second)
+		cr := newCrowd(t, c, 1000, eventspec.QueueRules{Ceiling: 40}, time.Second, 3*time.Second, 4*time.Second)
 		time.Sleep(2 * time.Second)
 		cr.join(400)
 		cr.live(5)
@@ -274,7 +275,7 @@ func TestQueueAdvancesUnderEachLeader(t *testing.T) {
 
 func TestQueueSurvivesRestartOfAllNodes(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		cr := newCrowd(t, c, 1000, command.QueueRules{Ceiling: 40}, time.Second, 3*time.Second, 4*time.Second)
+		cr := newCrowd(t, c, 1000, eventspec.QueueRules{Ceiling: 40}, time.Second, 3*time.Second, 4*time.Second)
 		time.Sleep(2 * time.Second)
 		cr.join(200)
 		cr.live(10)
@@ -333,7 +334,7 @@ func TestQueueSurvivesRestartOfAllNodes(t *testing.T) {
 func TestLeaderDrawsWithoutALateBeacon(t *testing.T) {
 	inCluster(t, 1, node.Config{}, func(t *testing.T, c *cluster) {
 		beacon := holdfast.Beacon{Kind: holdfast.BeaconChain, PublicKey: [32]byte{1}, GenesisMs: time.Now().UnixMilli(), PeriodMs: 10_000}
-		cr := newCrowd(t, c, 100, command.QueueRules{Beacon: beacon, FallbackMs: 20_000}, time.Second, 5*time.Second, 6*time.Second)
+		cr := newCrowd(t, c, 100, eventspec.QueueRules{Beacon: beacon, FallbackMs: 20_000}, time.Second, 5*time.Second, 6*time.Second)
 		time.Sleep(2 * time.Second)
 		cr.join(10)
 		// Wait until the draw is due. The draw needs a value from a public source of randomness (the beacon), but no

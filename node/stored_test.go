@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/archive"
 	"github.com/holdfast-db/holdfast/internal/command"
@@ -141,7 +142,7 @@ func writeMember(t *testing.T) {
 	c := newNodes(t, 1, node.Config{HeadroomBytes: 1 << 20, ArchiveBytes: 800})
 	c.openFolder(dir)
 	c.awaitReady()
-	event, shard := c.event("stored", 100, command.Rules{ManyOpenHolds: true})
+	event, shard := c.event("stored", 100, eventspec.Rules{ManyOpenHolds: true})
 	ok := func(cmd packable) { c.expect(holdfast.OK, shard, cmd) }
 	header := func() command.Header { return c.header(shard, event) }
 	paid, invoiced := c.hold(shard, event, 1, 0, 1), c.hold(shard, event, 2, 2)

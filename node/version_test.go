@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/upgrade"
 	"github.com/holdfast-db/holdfast/node"
 )
@@ -24,7 +24,7 @@ func TestClusterVersionRisesOnlyWhenAllMembersKnowIt(t *testing.T) {
 		c.open(2)
 		c.tune = nil
 		c.awaitReady()
-		_, shard := c.event("one", 100, command.Rules{})
+		_, shard := c.event("one", 100, eventspec.Rules{})
 		expect := func(version uint8) {
 			t.Helper()
 			time.Sleep(15 * time.Second)

@@ -20,9 +20,9 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/authority"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/permission"
 	"github.com/holdfast-db/holdfast/rpc"
 	"github.com/holdfast-db/holdfast/rpc/identity"
@@ -204,9 +204,9 @@ func TestUserTokens(t *testing.T) {
 			t.Cleanup(func() { c.Close() })
 			return c
 		}
-		hall := func(organization string) command.EventSpec {
-			return command.EventSpec{Name: "hall-" + organization, Currency: "eur", Organization: organization, Tiers: []command.Tier{{Name: "seat"}},
-				Sections: []command.Section{{Name: "floor", Capacity: 9}}}
+		hall := func(organization string) eventspec.Spec {
+			return eventspec.Spec{Name: "hall-" + organization, Currency: "eur", Organization: organization, Tiers: []eventspec.Tier{{Name: "seat"}},
+				Sections: []eventspec.Section{{Name: "floor", Capacity: 9}}}
 		}
 		anna := as(frontend, holdfast.User{Organization: "acme", Mail: "anna@example.org", Role: holdfast.RoleOwner})
 		viewer := as(frontend, holdfast.User{Organization: "acme", Mail: "ben@example.org", Role: holdfast.RoleViewer})

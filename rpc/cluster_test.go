@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/test/bufconn"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/memcluster"
@@ -158,7 +159,7 @@ func (s *served) conn(address string, options ...grpc.DialOption) *grpc.ClientCo
 }
 
 // onSale creates an event and opens its sale.
-func (s *served) onSale(c *client.Client, spec command.EventSpec) client.EventRef {
+func (s *served) onSale(c *client.Client, spec eventspec.Spec) client.EventRef {
 	s.t.Helper()
 	applied, err := c.ApplyEvent(s.t.Context(), spec)
 	must(s.t, err)
@@ -167,11 +168,11 @@ func (s *served) onSale(c *client.Client, spec command.EventSpec) client.EventRe
 }
 
 // concert returns an event with one row of seats.
-func concert(seats uint16) command.EventSpec {
-	return command.EventSpec{Name: "concert", Currency: "eur",
-		Tiers:    []command.Tier{{Name: "seat", PriceMinor: 2500}},
-		Sections: []command.Section{{Name: "stalls", Rows: []command.Row{{Label: "A", First: 1, Seats: seats, Tier: holdfast.AnyTier}}}},
-		Rules:    command.Rules{SkipCoolDown: true}}
+func concert(seats uint16) eventspec.Spec {
+	return eventspec.Spec{Name: "concert", Currency: "eur",
+		Tiers:    []eventspec.Tier{{Name: "seat", PriceMinor: 2500}},
+		Sections: []eventspec.Section{{Name: "stalls", Rows: []eventspec.Row{{Label: "A", First: 1, Seats: seats, Tier: holdfast.AnyTier}}}},
+		Rules:    eventspec.Rules{SkipCoolDown: true}}
 }
 
 func wantSeats(seats ...holdfast.SeatIndex) []command.SeatSelection {

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -68,17 +69,17 @@ func init() {
 					Count: 3, Adjacent: f.flag()},
 				{Kind: command.SelectGeneral, Section: filled[holdfast.SectionIndex](f), Count: 4}}
 		},
-		// A minimal EventSpec is enough here, because package command tests the encoding of all its fields.
-		reflect.TypeFor[*command.EventSpec](): func(f *filler) any { s := filled[command.EventSpec](f); return &s },
-		reflect.TypeFor[command.EventSpec](): func(f *filler) any {
-			return command.EventSpec{Name: fmt.Sprint("name-", f.next()), Title: fmt.Sprint("title ", f.next()),
+		// A minimal eventspec.Spec is enough here, because package command tests the encoding of all its fields.
+		reflect.TypeFor[*eventspec.Spec](): func(f *filler) any { s := filled[eventspec.Spec](f); return &s },
+		reflect.TypeFor[eventspec.Spec](): func(f *filler) any {
+			return eventspec.Spec{Name: fmt.Sprint("name-", f.next()), Title: fmt.Sprint("title ", f.next()),
 				Currency: "eur",
-				Tiers:    []command.Tier{{Name: "one", PriceMinor: int64(f.next())}},
-				Sections: []command.Section{{Name: "floor", Capacity: 10}}}
+				Tiers:    []eventspec.Tier{{Name: "one", PriceMinor: int64(f.next())}},
+				Sections: []eventspec.Section{{Name: "floor", Capacity: 10}}}
 		},
-		reflect.TypeFor[[]command.Growth](): func(f *filler) any {
+		reflect.TypeFor[[]eventspec.Growth](): func(f *filler) any {
 			first := 1 + uint32(f.next()%9)
-			return []command.Growth{{Section: 0, Count: first}, {Section: 0, Count: 10 - first}}
+			return []eventspec.Growth{{Section: 0, Count: first}, {Section: 0, Count: 10 - first}}
 		},
 	}
 }

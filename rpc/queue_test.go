@@ -11,8 +11,8 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
@@ -22,9 +22,9 @@ func TestQueueFromOpeningToSession(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		c, ctx := s.client(), t.Context()
 		at := func(d time.Duration) int64 { return time.Now().Add(d).UnixMilli() }
-		applied, err := c.ApplyEvent(ctx, command.EventSpec{Name: "night", Title: "Night", Currency: "eur", Tiers: []command.Tier{{Name: "all"}},
-			Sections: []command.Section{{Name: "floor", Capacity: 10}},
-			Queue:    command.QueueRules{Enabled: true, OpensMs: at(5 * time.Second), DrawMs: at(10 * time.Second), SaleMs: at(15 * time.Second), Ceiling: 10}})
+		applied, err := c.ApplyEvent(ctx, eventspec.Spec{Name: "night", Title: "Night", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all"}},
+			Sections: []eventspec.Section{{Name: "floor", Capacity: 10}},
+			Queue:    eventspec.QueueRules{Enabled: true, OpensMs: at(5 * time.Second), DrawMs: at(10 * time.Second), SaleMs: at(15 * time.Second), Ceiling: 10}})
 		must(t, err)
 		event := applied.EventRef
 		time.Sleep(6 * time.Second)
@@ -92,8 +92,8 @@ func TestQueueReadsRejectInvalidRequests(t *testing.T) {
 func TestAdmissionFollowsTheReportsOfFrontends(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		c, ctx := s.client(), t.Context()
-		applied, err := c.ApplyEvent(ctx, command.EventSpec{Name: "night", Title: "Night", Currency: "eur", Tiers: []command.Tier{{Name: "all"}},
-			Sections: []command.Section{{Name: "floor", Capacity: 10_000}}, Queue: command.QueueRules{Enabled: true}})
+		applied, err := c.ApplyEvent(ctx, eventspec.Spec{Name: "night", Title: "Night", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all"}},
+			Sections: []eventspec.Section{{Name: "floor", Capacity: 10_000}}, Queue: eventspec.QueueRules{Enabled: true}})
 		must(t, err)
 		report := client.LatencyReport{Event: applied.EventRef, Frontend: "f1", Holds: 10, Hold: 5 * time.Millisecond, OrdersPerMinute: 60}
 		err = errors.Join(c.OpenQueue(ctx, report.Event), c.Draw(ctx, report.Event, holdfast.BeaconRound{}), c.OpenSale(ctx, report.Event))

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/convert"
@@ -89,7 +90,7 @@ func testFailures(t *testing.T, w *wire) {
 // testApply covers ApplyEvent when it updates an existing event.
 func testApply(t *testing.T, w *wire) {
 	type applied struct {
-		Spec          command.EventSpec
+		Spec          eventspec.Spec
 		Event         holdfast.EventID
 		Shard         holdfast.ShardID
 		Was, Is       uint32

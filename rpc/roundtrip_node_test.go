@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/convert"
@@ -85,7 +86,7 @@ func testNode(t *testing.T, w *wire) {
 
 // create creates an event and stores it in p.event. It keeps creating events until one has an id that differs from its
 // shard's id and is not the shard's first event, so that tests notice if ids are mixed up.
-func (p *shop) create(spec command.EventSpec) {
+func (p *shop) create(spec eventspec.Spec) {
 	for _, name := range []string{"a", "b", "c", "d", "e", "f"} {
 		spec.Name = spec.Title + name
 		applied, err := p.c.ApplyEvent(p.Context(), spec)
@@ -125,11 +126,11 @@ func same[T any](p *shop, read func(...client.ReadOption) (T, error), logPositio
 func (p *shop) sale() {
 	ctx, c := p.Context(), p.c
 	promo, contact := holdfast.PromoCode{7}, holdfast.MailHash{8}
-	p.create(command.EventSpec{Title: "sale", Currency: "eur", Tiers: []command.Tier{{Name: "one", PriceMinor: 1000}},
-		Sections: []command.Section{{Name: "floor", Capacity: 100}},
-		Rules:    command.Rules{ManyOpenHolds: true, SkipCoolDown: true},
-		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_1", FeePerUnitMinor: 50,
-			Promos: []command.Promo{{Code: promo, AmountMinor: 300}}}})
+	p.create(eventspec.Spec{Title: "sale", Currency: "eur", Tiers: []eventspec.Tier{{Name: "one", PriceMinor: 1000}},
+		Sections: []eventspec.Section{{Name: "floor", Capacity: 100}},
+		Rules:    eventspec.Rules{ManyOpenHolds: true, SkipCoolDown: true},
+		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_1", FeePerUnitMinor: 50,
+			Promos: []eventspec.Promo{{Code: promo, AmountMinor: 300}}}})
 	must(p, c.OpenSale(ctx, p.event))
 	hold := func(count uint8) client.Hold {
 		h, err := c.Hold(ctx, client.HoldRequest{Event: p.event, Buyer: anna,
@@ -273,9 +274,9 @@ func (p *shop) money(hold holdfast.HoldID, promo holdfast.PromoCode) {
 func (p *shop) queue() {
 	ctx, c := p.Context(), p.c
 	at := func(d time.Duration) int64 { return time.Now().Add(d).UnixMilli() }
-	p.create(command.EventSpec{Title: "line", Currency: "eur", Tiers: []command.Tier{{Name: "all"}},
-		Sections: []command.Section{{Name: "floor", Capacity: 10}},
-		Queue: command.QueueRules{Enabled: true, OpensMs: at(5 * time.Second), DrawMs: at(10 * time.Second),
+	p.create(eventspec.Spec{Title: "line", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all"}},
+		Sections: []eventspec.Section{{Name: "floor", Capacity: 10}},
+		Queue: eventspec.QueueRules{Enabled: true, OpensMs: at(5 * time.Second), DrawMs: at(10 * time.Second),
 			SaleMs: at(15 * time.Second), Ceiling: 10}})
 	time.Sleep(6 * time.Second)
 	entry := client.QueueEntryRef{Event: p.event, Key: sha256.Sum256([]byte("ann"))}

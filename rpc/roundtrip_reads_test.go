@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/auditlog"
 	"github.com/holdfast-db/holdfast/internal/command"
@@ -46,7 +47,7 @@ func allCountsOf(all []seating.Counts) (counts []client.Counts) {
 }
 
 func eventOf(shard holdfast.ShardID, e convert.EventView, at holdfast.LogPosition) client.Event {
-	layout, _ := command.NewLayout(e.Spec, e.GrowthSteps)
+	layout, _ := eventspec.NewLayout(e.Spec, e.GrowthSteps)
 	return client.Event{EventRef: client.EventRef{Name: e.Spec.Name, ID: e.ID, Shard: shard}, Sale: e.Sale, Waitlisted: e.Waitlist,
 		Version: e.Version, Revision: e.Revision, Spec: *e.Spec, Layout: layout, Total: countsOf(e.Total),
 		Sections: allCountsOf(e.Sections), Tiers: allCountsOf(e.Tiers), Allocations: allCountsOf(e.Allocations), Prices: e.Prices,
@@ -153,9 +154,9 @@ func ledgerOf(currency holdfast.Currency, l fsm.Ledger) client.Ledger {
 		PaidElsewhere: l.PaidElsewhere}
 }
 
-func lineItemsOf(lines []*api.LineItem) (all []command.LineItem) {
+func lineItemsOf(lines []*api.LineItem) (all []holdfast.LineItem) {
 	for _, l := range lines {
-		all = append(all, command.LineItem{Kind: holdfast.LineItemKind(l.GetKind()), AmountMinor: l.GetAmountMinor()})
+		all = append(all, holdfast.LineItem{Kind: holdfast.LineItemKind(l.GetKind()), AmountMinor: l.GetAmountMinor()})
 	}
 	return all
 }

@@ -18,6 +18,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/node"
@@ -83,8 +84,8 @@ func TestLargestPictureThroughServer(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
 		c, ctx := s.client(), t.Context()
 		picture := bytes.Repeat([]byte{7}, command.PictureBytesMax)
-		event, err := c.ApplyEvent(ctx, command.EventSpec{Name: "show", Title: "Show", Currency: "eur", Tiers: []command.Tier{{Name: "one"}}, Sections: []command.Section{{Name: "floor", Capacity: 1}},
-			Details: command.Details{Picture: command.Picture{Hash: sha256.Sum256(picture), Width: 16, Height: 9}}})
+		event, err := c.ApplyEvent(ctx, eventspec.Spec{Name: "show", Title: "Show", Currency: "eur", Tiers: []eventspec.Tier{{Name: "one"}}, Sections: []eventspec.Section{{Name: "floor", Capacity: 1}},
+			Details: eventspec.Details{Picture: eventspec.Picture{Hash: sha256.Sum256(picture), Width: 16, Height: 9}}})
 		must(t, err)
 		if _, err := c.Picture(ctx, event.EventRef); !errors.Is(err, holdfast.NotFound) {
 			t.Errorf("a picture that is not stored: %v", err)
@@ -133,8 +134,8 @@ func TestServerRejectsInvalidBatches(t *testing.T) {
 		c, conn := s.client(), s.conn("n1")
 		s.onSale(c, concert(10))
 		extend := (&command.Extend{Header: command.Header{Event: 1}}).Append(nil)
-		assign := (&command.AssignEvent{Spec: command.EventSpec{Name: "x", Currency: "eur", Tiers: []command.Tier{{Name: "t"}},
-			Sections: []command.Section{{Name: "s", Capacity: 1}}}}).Append(nil)
+		assign := (&command.AssignEvent{Spec: eventspec.Spec{Name: "x", Currency: "eur", Tiers: []eventspec.Tier{{Name: "t"}},
+			Sections: []eventspec.Section{{Name: "s", Capacity: 1}}}}).Append(nil)
 		stream, err := api.NewClaimsClient(conn).Stream(t.Context())
 		must(t, err)
 		for name, b := range map[string]*api.Batch{

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/payment"
@@ -31,11 +32,11 @@ func (s *served) sell(c *client.Client, event client.EventRef, payment string) h
 func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		c := s.client()
-		event := s.onSale(c, command.EventSpec{Name: "paid", Currency: "eur",
-			Tiers:        []command.Tier{{Name: "one", PriceMinor: 1000}},
-			Sections:     []command.Section{{Name: "Floor", Capacity: 100}},
-			Rules:        command.Rules{ManyOpenHolds: true},
-			PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_1"}})
+		event := s.onSale(c, eventspec.Spec{Name: "paid", Currency: "eur",
+			Tiers:        []eventspec.Tier{{Name: "one", PriceMinor: 1000}},
+			Sections:     []eventspec.Section{{Name: "Floor", Capacity: 100}},
+			Rules:        eventspec.Rules{ManyOpenHolds: true},
+			PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_1"}})
 		number := uint64(0)
 		lease := func(worker string, wait time.Duration, have ...holdfast.EffectID) client.Lease {
 			t.Helper()

@@ -15,6 +15,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/admission"
 	"github.com/holdfast-db/holdfast/internal/command"
@@ -173,7 +174,7 @@ func (c *Cluster) Client(opts ...client.Option) *client.Client {
 }
 
 // LoadEvent creates an event and opens its sale.
-func (c *Cluster) LoadEvent(spec command.EventSpec) client.EventRef {
+func (c *Cluster) LoadEvent(spec eventspec.Spec) client.EventRef {
 	c.tb.Helper()
 	cl, err := client.New(c.Endpoints(), c.DialOption())
 	if err != nil {

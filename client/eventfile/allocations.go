@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/suggest"
 )
 
@@ -31,7 +31,7 @@ type allocationSeatsFile struct {
 
 func (f *reader) readAllocations(in []allocationFile) {
 	for i := range in {
-		a := command.Allocation{Name: in[i].Name, Owner: in[i].Owner, Release: f.time(in[i].Release, fmt.Sprintf("allocations[%d].release", i))}
+		a := eventspec.Allocation{Name: in[i].Name, Owner: in[i].Owner, Release: f.time(in[i].Release, fmt.Sprintf("allocations[%d].release", i))}
 		for j := range in[i].Seats {
 			field := fmt.Sprintf("allocations[%d].seats[%d]", i, j)
 			for _, span := range f.readSpans(&in[i].Seats[j], field) {
@@ -44,7 +44,7 @@ func (f *reader) readAllocations(in []allocationFile) {
 }
 
 // readSpans converts one entry of an allocation's "seats" list to ranges of seats.
-func (f *reader) readSpans(in *allocationSeatsFile, field string) (spans []command.Span) {
+func (f *reader) readSpans(in *allocationSeatsFile, field string) (spans []eventspec.Span) {
 	q := allocationSeats{rows: in.Rows, units: f.ranges(in.Units, field+".units")}
 	if !in.Seats.IsZero() {
 		var err error
@@ -58,7 +58,7 @@ func (f *reader) readSpans(in *allocationSeatsFile, field string) (spans []comma
 		names = f.labels(in.Sections, field+".sections")
 	}
 	for _, name := range names {
-		index := slices.IndexFunc(f.spec.Sections, func(s command.Section) bool { return s.Name == name })
+		index := slices.IndexFunc(f.spec.Sections, func(s eventspec.Section) bool { return s.Name == name })
 		if index < 0 {
 			f.addError(field+".section", "there is no section %q%s", name, suggest.DidYouMean(name, f.sectionNames()))
 			continue
@@ -67,8 +67,8 @@ func (f *reader) readSpans(in *allocationSeatsFile, field string) (spans []comma
 		if err != nil {
 			f.addError(field, "section %q: %v", name, err)
 		}
-		if spans = append(spans, more...); len(spans) > command.SpansMax {
-			f.addError(field, "more than %d ranges of seats", command.SpansMax)
+		if spans = append(spans, more...); len(spans) > eventspec.SpansMax {
+			f.addError(field, "more than %d ranges of seats", eventspec.SpansMax)
 			return nil
 		}
 	}
@@ -101,13 +101,13 @@ func (f *reader) sectionNames() []string {
 
 // allocationSeats is a parsed entry of an allocation's "seats" list. It selects seats within a section.
 type allocationSeats struct {
-	rows  string         // empty means all rows
-	seats []command.Seat // nil means all seats
+	rows  string           // empty means all rows
+	seats []eventspec.Seat // nil means all seats
 	units []numberRange
 }
 
 // spansIn returns the allocated seats of one section.
-func (sel *allocationSeats) spansIn(sec *command.Section, index holdfast.SectionIndex) (spans []command.Span, err error) {
+func (sel *allocationSeats) spansIn(sec *eventspec.Section, index holdfast.SectionIndex) (spans []eventspec.Span, err error) {
 	if sec.General() {
 		return sel.unitsIn(sec, index)
 	}
@@ -121,7 +121,7 @@ func (sel *allocationSeats) spansIn(sec *command.Section, index holdfast.Section
 	for _, r := range rows {
 		row := &sec.Rows[r]
 		if sel.seats == nil {
-			spans = append(spans, command.Span{Section: index, Row: uint16(r), Last: uint32(row.Seats) - 1})
+			spans = append(spans, eventspec.Span{Section: index, Row: uint16(r), Last: uint32(row.Seats) - 1})
 			continue
 		}
 		begin := len(spans)
@@ -133,7 +133,7 @@ func (sel *allocationSeats) spansIn(sec *command.Section, index holdfast.Section
 			if n := len(spans); n > begin && spans[n-1].Last+1 == at {
 				spans[n-1].Last = at
 			} else {
-				spans = append(spans, command.Span{Section: index, Row: uint16(r), First: at, Last: at})
+				spans = append(spans, eventspec.Span{Section: index, Row: uint16(r), First: at, Last: at})
 			}
 		}
 	}
@@ -142,7 +142,7 @@ func (sel *allocationSeats) spansIn(sec *command.Section, index holdfast.Section
 
 // unitsIn returns the ranges of places that sel selects in a general admission section. The event file numbers these
 // places from 1.
-func (sel *allocationSeats) unitsIn(sec *command.Section, index holdfast.SectionIndex) (spans []command.Span, err error) {
+func (sel *allocationSeats) unitsIn(sec *eventspec.Section, index holdfast.SectionIndex) (spans []eventspec.Span, err error) {
 	if sel.rows != "" || sel.seats != nil {
 		return nil, fmt.Errorf("it is general admission: give units instead of rows and seats")
 	}
@@ -154,14 +154,14 @@ func (sel *allocationSeats) unitsIn(sec *command.Section, index holdfast.Section
 		if p.From < 1 || p.To > sec.Capacity {
 			return nil, fmt.Errorf("it has units 1 to %d, not %s", sec.Capacity, p)
 		}
-		spans = append(spans, command.Span{Section: index, First: p.From - 1, Last: p.To - 1})
+		spans = append(spans, eventspec.Span{Section: index, First: p.From - 1, Last: p.To - 1})
 	}
 	return spans, nil
 }
 
 // rowsIn returns the indexes of the section's rows that sel selects. A text such as "A-C" means the row with exactly
 // this label, if there is one, and otherwise the rows A to C.
-func (sel *allocationSeats) rowsIn(sec *command.Section) (rows []int, err error) {
+func (sel *allocationSeats) rowsIn(sec *eventspec.Section) (rows []int, err error) {
 	at, all := make(map[string]int, len(sec.Rows)), make([]int, len(sec.Rows))
 	for i, row := range sec.Rows {
 		at[row.Label], all[i] = i, i
@@ -183,7 +183,7 @@ func (sel *allocationSeats) rowsIn(sec *command.Section) (rows []int, err error)
 	return rows, err
 }
 
-func formatAllocations(s *command.EventSpec) (out []allocationFile) {
+func formatAllocations(s *eventspec.Spec) (out []allocationFile) {
 	for i, a := range s.Allocations {
 		if i+1 == int(s.Accessible.Allocation) {
 			// Skip the allocation of accessible seats: the event file lists those seats in their rows instead.
@@ -194,7 +194,7 @@ func formatAllocations(s *command.EventSpec) (out []allocationFile) {
 	return out
 }
 
-func formatSpans(s *command.EventSpec, spans []command.Span) (out []allocationSeatsFile) {
+func formatSpans(s *eventspec.Spec, spans []eventspec.Span) (out []allocationSeatsFile) {
 	for from := 0; from < len(spans); {
 		first, sec := spans[from], &s.Sections[spans[from].Section]
 		if sec.General() {
@@ -212,7 +212,7 @@ func formatSpans(s *command.EventSpec, spans []command.Span) (out []allocationSe
 		}
 		n, text := leadingLabelRange(labels)
 		// Do not abbreviate several rows as "A-C" if another row is itself called "A-C": the text would be ambiguous.
-		if n > 1 && slices.ContainsFunc(sec.Rows, func(r command.Row) bool { return r.Label == text }) {
+		if n > 1 && slices.ContainsFunc(sec.Rows, func(r eventspec.Row) bool { return r.Label == text }) {
 			n, text = 1, row.Label
 		}
 		seats := row.SeatList()[first.First : first.Last+1]

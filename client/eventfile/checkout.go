@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // This file reads and writes the checkout block: payment account, fees, tax and promotion codes.
@@ -51,7 +51,7 @@ func (f *reader) readCheckout(in *checkoutFile) {
 		return
 	}
 	c := &f.spec.PaymentRules
-	*c = command.PaymentRules{Mode: holdfast.ModeTest, Account: in.Account, FeeName: in.Fees.Name, FeeBps: uint16(in.Fees.Percent), KeepFees: in.Fees.Keep,
+	*c = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: in.Account, FeeName: in.Fees.Name, FeeBps: uint16(in.Fees.Percent), KeepFees: in.Fees.Keep,
 		PayAgainMs: uint32(in.PayAgain), AutoCaptureWindowMs: uint32(in.AtOnce), AllowInvoices: in.Invoices, Notify: in.Notify}
 	if in.Mode == holdfast.ModeLive.String() {
 		c.Mode = holdfast.ModeLive
@@ -67,18 +67,18 @@ func (f *reader) readCheckout(in *checkoutFile) {
 	}
 	// EventSpec requires promotions sorted by code. Sorting loses each promotion's position in the file, so validation
 	// errors point to the list as a whole.
-	slices.SortFunc(c.Promos, func(a, b command.Promo) int { return bytes.Compare(a.Code[:], b.Code[:]) })
+	slices.SortFunc(c.Promos, func(a, b eventspec.Promo) int { return bytes.Compare(a.Code[:], b.Code[:]) })
 	f.fileFields["checkout.promos"] = "checkout.promos"
 }
 
 func (f *reader) readPromo(in *promoFile, field string) {
-	p := command.Promo{Bps: uint16(in.Percent), AmountMinor: f.optionalPrice(in.Amount, field+".amount"), UsesMax: in.Uses}
+	p := eventspec.Promo{Bps: uint16(in.Percent), AmountMinor: f.optionalPrice(in.Amount, field+".amount"), UsesMax: in.Uses}
 	if in.Hash != "" {
 		var err error
 		if p.Code, err = holdfast.ParsePromoCode(in.Hash); err != nil {
 			f.addError(field+".hash", "%q is not a hash: promo_ and 32 hex digits", in.Hash)
 		}
-	} else if p.Code = command.PromoOf(in.Code); strings.TrimSpace(in.Code) == "" {
+	} else if p.Code = eventspec.PromoOf(in.Code); strings.TrimSpace(in.Code) == "" {
 		f.addError(field+".code", "a promotion code needs letters or digits")
 	}
 	if f.spec.PaymentRules.Promo(p.Code) != nil {
@@ -87,7 +87,7 @@ func (f *reader) readPromo(in *promoFile, field string) {
 	f.spec.PaymentRules.Promos = append(f.spec.PaymentRules.Promos, p)
 }
 
-func formatCheckout(s *command.EventSpec) *checkoutFile {
+func formatCheckout(s *eventspec.Spec) *checkoutFile {
 	c := &s.PaymentRules
 	if !c.Enabled() {
 		return nil

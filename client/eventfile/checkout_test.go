@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/golden"
 )
 
@@ -43,7 +43,7 @@ func TestCheckoutIsReadAndWritten(t *testing.T) {
 		c.TaxBps != 1900 || !c.TaxIncluded || c.MinimumTotalMinor != 50 || c.PayAgainMs != 86_400_000 || c.AutoCaptureWindowMs != 1_800_000 || !c.AllowInvoices || !c.Notify || len(c.Promos) != 2 {
 		t.Errorf("the payment rules are %+v", c)
 	}
-	if p := c.Promo(command.PromoOf(" early ")); p == nil || p.Bps != 1050 || p.UsesMax != 100 {
+	if p := c.Promo(eventspec.PromoOf(" early ")); p == nil || p.Bps != 1050 || p.UsesMax != 100 {
 		t.Errorf("the promotion is %+v", p)
 	}
 	golden.Compare(t, filepath.Join("testdata", "paid-formatted.yaml"), roundTrip(t, spec))

@@ -15,6 +15,7 @@ import (
 	"go.yaml.in/yaml/v3"
 	_ "golang.org/x/image/webp"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/suggest"
 	"github.com/holdfast-db/holdfast/internal/timezone"
@@ -69,7 +70,7 @@ func (f *reader) readDetails(in *detailsFile) {
 	d := &f.spec.Details
 	d.Show, d.Description, d.Performers = in.Show, in.Description, in.Performers
 	if in.DescriptionFile != "" {
-		text, err := f.readReferencedFile(in.DescriptionFile, command.DescriptionBytesMax)
+		text, err := f.readReferencedFile(in.DescriptionFile, eventspec.DescriptionBytesMax)
 		if err != nil {
 			f.addError("description_file", "%v", err)
 		} else if in.Description != "" {
@@ -78,12 +79,12 @@ func (f *reader) readDetails(in *detailsFile) {
 		d.Description = strings.ReplaceAll(strings.TrimPrefix(string(text), "\uFEFF"), "\r\n", "\n")
 	}
 	if v := in.Venue; v != nil { // read first, because parsing times needs the venue's time zone
-		d.Venue = command.Venue{Name: v.Name, Address: v.Address}
+		d.Venue = eventspec.Venue{Name: v.Name, Address: v.Address}
 		f.readTimeZone(v.TimeZone)
 	}
 	d.Doors, d.Starts, d.Ends = f.time(in.Doors, "doors"), f.time(in.Starts, "starts"), f.time(in.Ends, "ends")
 	if in.Contact != nil {
-		d.Contact = command.Contact{Name: in.Contact.Name, Mail: in.Contact.Mail}
+		d.Contact = eventspec.Contact{Name: in.Contact.Name, Mail: in.Contact.Mail}
 	}
 	if in.Picture != nil {
 		var err error
@@ -101,19 +102,19 @@ func (f *reader) readTimeZone(name string) {
 		f.addError("venue.time_zone", "%v%s", err, suggest.DidYouMean(name, timezone.Names()))
 		name = "UTC" // continue with UTC; otherwise every time field would report an error too
 	}
-	f.spec.TimeZone = command.TimeZone{Name: name, Release: timezone.Release()}
+	f.spec.TimeZone = eventspec.TimeZone{Name: name, Release: timezone.Release()}
 }
 
 const pictureSideMax = 6000 // maximum width and height, in pixels
 
 // readPicture returns the hash and size of the event's picture. It decodes the whole image, to reject damaged files.
-func (f *reader) readPicture(in *pictureFile) (p command.Picture, err error) {
+func (f *reader) readPicture(in *pictureFile) (p eventspec.Picture, err error) {
 	if in.file == "" {
 		hash, err := hex.DecodeString(in.SHA256)
 		if err != nil || len(hash) != len(p.Hash) {
 			return p, fmt.Errorf("%q is not a SHA-256: 64 hex digits", in.SHA256)
 		}
-		return command.Picture{Hash: [32]byte(hash), Width: in.Width, Height: in.Height}, nil
+		return eventspec.Picture{Hash: [32]byte(hash), Width: in.Width, Height: in.Height}, nil
 	}
 	data, err := f.readReferencedFile(in.file, command.PictureBytesMax)
 	if err != nil {
@@ -130,7 +131,7 @@ func (f *reader) readPicture(in *pictureFile) (p command.Picture, err error) {
 		return p, fmt.Errorf("%s has %d × %d pixels, at most %d on each side", in.file, size.Width, size.Height, pictureSideMax)
 	}
 	f.picture = data
-	return command.Picture{Hash: sha256.Sum256(data), Width: uint16(size.Width), Height: uint16(size.Height)}, nil
+	return eventspec.Picture{Hash: sha256.Sum256(data), Width: uint16(size.Width), Height: uint16(size.Height)}, nil
 }
 
 // readReferencedFile reads a file that the event file refers to, such as a picture. name is relative to the event
@@ -156,16 +157,16 @@ func (f *reader) readReferencedFile(name string, bytesMax int64) ([]byte, error)
 	return fs.ReadFile(f.folder, name)
 }
 
-func formatDetails(s *command.EventSpec) detailsFile {
+func formatDetails(s *eventspec.Spec) detailsFile {
 	d := &s.Details
 	out := detailsFile{Show: d.Show, Description: d.Description, Doors: formatTime(d.Doors), Starts: formatTime(d.Starts), Ends: formatTime(d.Ends), Performers: d.Performers}
 	if v := (venueFile{Name: d.Venue.Name, Address: d.Venue.Address, TimeZone: s.TimeZone.Name}); v != (venueFile{}) {
 		out.Venue = &v
 	}
-	if d.Contact != (command.Contact{}) {
+	if d.Contact != (eventspec.Contact{}) {
 		out.Contact = &contactFile{d.Contact.Name, d.Contact.Mail}
 	}
-	if p := d.Picture; p != (command.Picture{}) {
+	if p := d.Picture; p != (eventspec.Picture{}) {
 		out.Picture = &pictureFile{SHA256: hex.EncodeToString(p.Hash[:]), Width: p.Width, Height: p.Height}
 	}
 	return out

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
 
@@ -38,15 +39,15 @@ func TestDetailsAreReadAndWritten(t *testing.T) {
 	folder := fstest.MapFS{"hamlet.png": {Data: picture}}
 	file, err := ReadIn(folder, "hamlet.yaml", []byte(hamlet))
 	must(t, err)
-	want := command.Details{
+	want := eventspec.Details{
 		Show: "hamlet", Description: "The *Danish* play.\n\nIn four acts.\n",
-		Picture: command.Picture{Hash: sha256.Sum256(picture), Width: 160, Height: 90},
-		Venue:   command.Venue{Name: "Stadttheater", Address: "Theaterplatz 1, 10115 Berlin, Germany"},
+		Picture: eventspec.Picture{Hash: sha256.Sum256(picture), Width: 160, Height: 90},
+		Venue:   eventspec.Venue{Name: "Stadttheater", Address: "Theaterplatz 1, 10115 Berlin, Germany"},
 		// 18:45 in Berlin is 17:45 UTC.
-		Doors:      command.LocalTime{UnixMs: 1_804_873_500_000, Local: "2027-03-12 18:45"},
-		Starts:     command.LocalTime{UnixMs: 1_804_876_200_000, Local: "2027-03-12 19:30"},
-		Ends:       command.LocalTime{UnixMs: 1_804_886_100_000},
-		Performers: []string{"Ensemble", "1984"}, Contact: command.Contact{Name: "Stadttheater", Mail: "tickets@example.org"},
+		Doors:      eventspec.LocalTime{UnixMs: 1_804_873_500_000, Local: "2027-03-12 18:45"},
+		Starts:     eventspec.LocalTime{UnixMs: 1_804_876_200_000, Local: "2027-03-12 19:30"},
+		Ends:       eventspec.LocalTime{UnixMs: 1_804_886_100_000},
+		Performers: []string{"Ensemble", "1984"}, Contact: eventspec.Contact{Name: "Stadttheater", Mail: "tickets@example.org"},
 	}
 	if !reflect.DeepEqual(file.Spec.Details, want) || file.Spec.TimeZone.Name != "Europe/Berlin" || !bytes.Equal(file.Picture, picture) {
 		t.Errorf("got  %+v\nwant %+v", file.Spec.Details, want)
@@ -70,7 +71,7 @@ func TestErrorsOfDetailsNameLineAndField(t *testing.T) {
 		{"starts: tomorrow", "x.yaml:7: starts: "},
 		{"contact: {mail: nobody}", "x.yaml:7: contact.mail: "},
 		{"performers: [A, '']", "x.yaml:7: performers[1]: "},
-		{"description: " + strings.Repeat("x", command.DescriptionBytesMax+1), "x.yaml:7: description: 16385 bytes, at most 16384"},
+		{"description: " + strings.Repeat("x", eventspec.DescriptionBytesMax+1), "x.yaml:7: description: 16385 bytes, at most 16384"},
 	} {
 		_, err := ReadIn(folder, "x.yaml", []byte(smallest+c.line+"\n"))
 		if err == nil || !strings.Contains(err.Error(), c.want) {

@@ -8,7 +8,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/timezone"
 )
 
@@ -20,7 +20,7 @@ type Difference struct {
 }
 
 // Diff returns the fields that differ between two versions of an event, in the order in which an event file lists them.
-func Diff(before, after *command.EventSpec) (changes []Difference, err error) {
+func Diff(before, after *eventspec.Spec) (changes []Difference, err error) {
 	olds, err := fieldValues(before)
 	if err != nil {
 		return nil, err
@@ -49,11 +49,11 @@ func Diff(before, after *command.EventSpec) (changes []Difference, err error) {
 
 // movedTimes returns the fields whose local time is unchanged but now means a different instant, for example because
 // the time zone's rules changed.
-func movedTimes(before, after *command.EventSpec) (changes []Difference) {
-	text := func(f command.TimeField, zone string) string {
+func movedTimes(before, after *eventspec.Spec) (changes []Difference) {
+	text := func(f eventspec.TimeField, zone string) string {
 		return fmt.Sprintf("%s in %s = %s", *f.Local, zone, timezone.In(*f.UnixMs, "").Format(time.RFC3339))
 	}
-	olds := map[string]command.TimeField{}
+	olds := map[string]eventspec.TimeField{}
 	for _, f := range before.TimeFields() {
 		olds[f.Field] = f
 	}
@@ -67,7 +67,7 @@ func movedTimes(before, after *command.EventSpec) (changes []Difference) {
 
 // fieldValues lists the path and value of every field of s. It reuses the Difference type, and stores each value in
 // Before.
-func fieldValues(s *command.EventSpec) (all []Difference, err error) {
+func fieldValues(s *eventspec.Spec) (all []Difference, err error) {
 	var doc yaml.Node
 	if err := doc.Encode(formatEvent(s)); err != nil {
 		return nil, fmt.Errorf("event file: %w", err)

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 )
 
 func TestDiffNamesWhatChanges(t *testing.T) {
@@ -23,7 +23,7 @@ func TestDiffNamesWhatChanges(t *testing.T) {
 		t.Errorf("got  %v, %v\nwant %v", changes, err, want)
 	}
 
-	stage := func(x string) command.EventSpec {
+	stage := func(x string) eventspec.Spec {
 		return read(t, text+"shapes: [{points: [[0, 0], ["+x+", 9]]}]\n")
 	}
 	narrow, wide := stage("5"), stage("7")

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"fmt"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/suggest"
 )
 
@@ -75,7 +75,7 @@ func (f *reader) readEvent(in *eventFile) {
 	f.readCheckout(in.Checkout)
 }
 
-func formatEvent(all *command.EventSpec) *eventFile {
+func formatEvent(all *eventspec.Spec) *eventFile {
 	visible := all.WithoutRemoved()
 	s := &visible
 	out := &eventFile{Name: s.Name, Title: s.Title, Organization: s.Organization, Details: formatDetails(s), Currency: string(s.Currency), Rules: formatRules(s.Rules),
@@ -91,8 +91,8 @@ func formatEvent(all *command.EventSpec) *eventFile {
 	return out
 }
 
-func (r *rulesFile) rules() command.Rules {
-	out := command.Rules{HoldTTLMs: uint32(r.HoldTTL), PayWindowMs: uint32(r.PayWindow), ExtensionMs: uint32(r.Extension), CoolDownMs: uint32(r.CoolDown),
+func (r *rulesFile) rules() eventspec.Rules {
+	out := eventspec.Rules{HoldTTLMs: uint32(r.HoldTTL), PayWindowMs: uint32(r.PayWindow), ExtensionMs: uint32(r.Extension), CoolDownMs: uint32(r.CoolDown),
 		SeatsPerHold: r.SeatsPerHold, SeatsPerBuyer: r.SeatsPerBuyer, NoOrphans: r.NoOrphans, ManyOpenHolds: r.ManyOpenHolds}
 	if r.CoolDown == noDuration {
 		out.CoolDownMs, out.SkipCoolDown = 0, true
@@ -100,7 +100,7 @@ func (r *rulesFile) rules() command.Rules {
 	return out
 }
 
-func formatRules(r command.Rules) rulesFile {
+func formatRules(r eventspec.Rules) rulesFile {
 	out := rulesFile{HoldTTL: duration(r.HoldTTLMs), PayWindow: duration(r.PayWindowMs), Extension: duration(r.ExtensionMs), CoolDown: duration(r.CoolDownMs),
 		SeatsPerHold: r.SeatsPerHold, SeatsPerBuyer: r.SeatsPerBuyer, NoOrphans: r.NoOrphans, ManyOpenHolds: r.ManyOpenHolds}
 	if r.SkipCoolDown {
@@ -110,7 +110,7 @@ func formatRules(r command.Rules) rulesFile {
 }
 
 func (f *reader) readTier(in tierFile, field string) {
-	t := command.Tier{Name: in.Name, PriceMinor: in.PriceMinor}
+	t := eventspec.Tier{Name: in.Name, PriceMinor: in.PriceMinor}
 	if in.Price != "" {
 		t.PriceMinor = f.price(in.Price, field+".price")
 	}
@@ -120,7 +120,7 @@ func (f *reader) readTier(in tierFile, field string) {
 // tierNamed returns the index of a tier by its name.
 func (f *reader) tierNamed(name, field string) holdfast.TierIndex {
 	var names []string
-	for i, t := range f.spec.Tiers[:min(len(f.spec.Tiers), command.TiersMax)] {
+	for i, t := range f.spec.Tiers[:min(len(f.spec.Tiers), eventspec.TiersMax)] {
 		if t.Name == name {
 			return holdfast.TierIndex(i)
 		}

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 )
 
 // This file reads and writes the event file's extras (add-ons such as parking) and checkout questions.
@@ -37,7 +37,7 @@ func (f *reader) readExtras(in []extraFile) {
 	}
 }
 
-func formatExtras(s *command.EventSpec) (out []extraFile) {
+func formatExtras(s *eventspec.Spec) (out []extraFile) {
 	for _, i := range s.Extras() {
 		t := s.Tiers[s.Sections[i].Tier]
 		out = append(out, extraFile{Name: t.Name, Price: formatMinor(t.PriceMinor, s.Currency),
@@ -47,14 +47,14 @@ func formatExtras(s *command.EventSpec) (out []extraFile) {
 }
 
 func (f *reader) readQuestions(in []questionFile) {
-	kinds := map[string]command.QuestionKind{"choice": command.AskChoice, "consent": command.AskConsent}
+	kinds := map[string]eventspec.QuestionKind{"choice": eventspec.AskChoice, "consent": eventspec.AskConsent}
 	for _, q := range in {
-		f.spec.Questions = append(f.spec.Questions, command.Question{Name: q.Name, Label: q.Label, Kind: kinds[q.Type],
+		f.spec.Questions = append(f.spec.Questions, eventspec.Question{Name: q.Name, Label: q.Label, Kind: kinds[q.Type],
 			PerTicket: q.Per == "ticket", Required: q.Required, Choices: q.Choices, URL: q.URL})
 	}
 }
 
-func formatQuestions(s *command.EventSpec) (out []questionFile) {
+func formatQuestions(s *eventspec.Spec) (out []questionFile) {
 	for _, q := range s.Questions {
 		one := questionFile{Name: q.Name, Label: q.Label, Type: q.Kind.String(), Required: q.Required, Choices: q.Choices, URL: q.URL}
 		if q.PerTicket {

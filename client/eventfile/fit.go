@@ -4,18 +4,18 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 )
 
 // FitCapacity resizes an event to the given number of seats. It removes the same share of rows from each section, and
 // then resizes the first general admission section to reach the exact total. Removed seats also leave the lists of
 // reserved seats (allocations).
-func FitCapacity(spec command.EventSpec, units int) (command.EventSpec, error) {
+func FitCapacity(spec eventspec.Spec, units int) (eventspec.Spec, error) {
 	had := spec.Units()
 	if units == 0 || units == had {
 		return spec, nil
 	}
-	floor := slices.IndexFunc(spec.Sections, func(s command.Section) bool { return s.General() })
+	floor := slices.IndexFunc(spec.Sections, func(s eventspec.Section) bool { return s.General() })
 	if floor < 0 {
 		return spec, fmt.Errorf("an event without general admission cannot be scaled to %d seats", units)
 	}
@@ -46,7 +46,7 @@ func FitCapacity(spec command.EventSpec, units int) (command.EventSpec, error) {
 }
 
 // clipSpans shortens or drops the ranges of seats that extend beyond their row or section after the event was resized.
-func clipSpans(spec *command.EventSpec, spans []command.Span) (kept []command.Span) {
+func clipSpans(spec *eventspec.Spec, spans []eventspec.Span) (kept []eventspec.Span) {
 	for _, s := range spans {
 		sec := &spec.Sections[s.Section]
 		size := sec.Capacity

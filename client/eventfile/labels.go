@@ -5,13 +5,13 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 )
 
 // This file expands and abbreviates ranges of row and section labels, such as A-Z, 101-124 and I-VIII roman.
 
 // labelsMax limits how many labels a range such as "1-500" may expand to.
-const labelsMax = command.RowsMax
+const labelsMax = eventspec.RowsMax
 
 // expandLabels expands a comma-separated list of labels and ranges. For example, "A-C, F" becomes A, B, C and F.
 func expandLabels(text string) ([]string, error) {

@@ -8,8 +8,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/suggest"
 )
 
@@ -59,7 +59,7 @@ const publicAllocation = "public"
 func (f *reader) readPhases(in []phaseFile) {
 	for i := range in {
 		p, field := &in[i], fmt.Sprintf("phases[%d]", i)
-		out := command.Phase{Name: p.Name, Opens: f.time(p.Opens, field+".opens"), Closes: f.time(p.Closes, field+".closes"),
+		out := eventspec.Phase{Name: p.Name, Opens: f.time(p.Opens, field+".opens"), Closes: f.time(p.Closes, field+".closes"),
 			SeatsPerOrder: p.SeatsPerOrder, SeatsPerPerson: p.SeatsPerPerson, WaitingRoom: p.WaitingRoom, JoinLeadMs: uint32(p.JoinBefore)}
 		f.fileFields[field+".join"] = field + ".join_before"
 		f.readAudience(p.Audience, &out, field+".audience")
@@ -67,29 +67,29 @@ func (f *reader) readPhases(in []phaseFile) {
 			out.Allocations = append(out.Allocations, f.allocationNamed(name, field+".allocations"))
 		}
 		slices.Sort(out.Allocations)
-		if p.WaitingRoom || out.Audience == command.ForAddresses {
+		if p.WaitingRoom || out.Audience == eventspec.ForAddresses {
 			f.spec.Queue.Enabled = true // such a phase needs the queue, even if the file has no queue block
 		}
 		f.spec.Phases = append(f.spec.Phases, out)
 	}
 }
 
-func (f *reader) readAudience(in audience, out *command.Phase, field string) {
+func (f *reader) readAudience(in audience, out *eventspec.Phase, field string) {
 	switch {
 	case len(in) == 0 || len(in) == 1 && in[0] == audienceEveryone:
 		return
 	case len(in) == 1 && in[0] == audienceCodes:
-		out.Audience = command.ForCodes
+		out.Audience = eventspec.ForCodes
 		return
 	}
-	out.Audience = command.ForAddresses
+	out.Audience = eventspec.ForAddresses
 	for _, text := range in {
 		code, err := holdfast.ParseAccessCode(text)
 		if err != nil {
 			if address, err := mail.ParseAddress(text); err != nil || address.Address != text {
 				f.addError(field, "%q is neither everyone, codes nor a mail address", text)
 			}
-			code = command.AddressCodeOf(text)
+			code = eventspec.AddressCodeOf(text)
 		}
 		out.Addresses = append(out.Addresses, code)
 	}
@@ -110,12 +110,12 @@ func (f *reader) allocationNamed(name, field string) holdfast.AllocationIndex {
 	return holdfast.AllocationIndex(index)
 }
 
-func formatPhases(s *command.EventSpec) (out []phaseFile) {
+func formatPhases(s *eventspec.Spec) (out []phaseFile) {
 	for i := range s.Phases {
 		p := &s.Phases[i]
 		file := phaseFile{Name: p.Name, Opens: formatTime(p.Opens), Closes: formatTime(p.Closes), SeatsPerOrder: p.SeatsPerOrder, SeatsPerPerson: p.SeatsPerPerson,
 			WaitingRoom: p.WaitingRoom, JoinBefore: duration(p.JoinLeadMs)}
-		if p.Audience == command.ForCodes {
+		if p.Audience == eventspec.ForCodes {
 			file.Audience = audience{audienceCodes}
 		}
 		for _, a := range p.Addresses {

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 const membersFirst = smallest + `venue: {time_zone: Europe/Berlin}
@@ -34,10 +34,10 @@ func TestPhasesInAFile(t *testing.T) {
 		must(t, err)
 		return at.UnixMilli()
 	}
-	want := []command.Phase{
-		{Name: "Members' presale", Opens: command.LocalTime{UnixMs: utc("2027-01-12T09:00:00Z"), Local: "2027-01-12 10:00"}, Closes: command.LocalTime{UnixMs: utc("2027-01-14T21:00:00Z"), Local: "2027-01-14 22:00"},
-			Audience: command.ForCodes, Allocations: []holdfast.AllocationIndex{0, 1}, SeatsPerOrder: 4, SeatsPerPerson: 6, WaitingRoom: true, JoinLeadMs: 3_600_000},
-		{Name: "General sale", Opens: command.LocalTime{UnixMs: utc("2027-01-15T09:00:00Z"), Local: "2027-01-15 10:00"}, WaitingRoom: true},
+	want := []eventspec.Phase{
+		{Name: "Members' presale", Opens: eventspec.LocalTime{UnixMs: utc("2027-01-12T09:00:00Z"), Local: "2027-01-12 10:00"}, Closes: eventspec.LocalTime{UnixMs: utc("2027-01-14T21:00:00Z"), Local: "2027-01-14 22:00"},
+			Audience: eventspec.ForCodes, Allocations: []holdfast.AllocationIndex{0, 1}, SeatsPerOrder: 4, SeatsPerPerson: 6, WaitingRoom: true, JoinLeadMs: 3_600_000},
+		{Name: "General sale", Opens: eventspec.LocalTime{UnixMs: utc("2027-01-15T09:00:00Z"), Local: "2027-01-15 10:00"}, WaitingRoom: true},
 	}
 	if !reflect.DeepEqual(spec.Phases, want) {
 		t.Errorf("got\n%+v\nwant\n%+v", spec.Phases, want)
@@ -51,7 +51,7 @@ func TestPhasesInAFile(t *testing.T) {
 func TestMailAddressesAsAudience(t *testing.T) {
 	text := smallest + "queue: {identity: link}\nphases:\n  - {name: Friends, opens: 2027-01-12T10:00:00Z, audience: [ann@example.org, Ben@example.org]}\n"
 	spec := read(t, text)
-	if p := spec.Phases[0]; p.Audience != command.ForAddresses || len(p.Addresses) != 2 {
+	if p := spec.Phases[0]; p.Audience != eventspec.ForAddresses || len(p.Addresses) != 2 {
 		t.Errorf("%+v", p)
 	}
 	if formatted := roundTrip(t, spec); strings.Contains(formatted, "example.org") {

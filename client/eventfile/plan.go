@@ -5,8 +5,8 @@ import (
 	"math"
 	"slices"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // This file reads and writes the details of a seating plan: accessible seats, per-seat tiers, and positions on the map.
@@ -23,24 +23,24 @@ type accessibleFile struct {
 	Release string `yaml:"release"`
 }
 
-var releaseScopes = []string{command.ReleaseVenue: "house", command.ReleaseSection: "section", command.ReleaseTier: "tier", command.ReleaseNever: "never"}
+var releaseScopes = []string{eventspec.ReleaseVenue: "house", eventspec.ReleaseSection: "section", eventspec.ReleaseTier: "tier", eventspec.ReleaseNever: "never"}
 
 const accessibleName = "accessible"
 
 // planRow builds a row from the file's description of its seats. The caller sets the row's label.
-func (f *reader) planRow(in *rowFile, field string) command.Row {
+func (f *reader) planRow(in *rowFile, field string) eventspec.Row {
 	row, ok := f.plainRow(in.Seats, field+".seats")
 	if !ok {
 		seats, err := in.Seats.seats()
 		if err != nil || len(seats) == 0 {
 			f.addError(field+".seats", "%v", err)
-			return command.Row{}
+			return eventspec.Row{}
 		}
-		row = command.NewRow("", holdfast.AnyTier, seats)
+		row = eventspec.NewRow("", holdfast.AnyTier, seats)
 	}
 	if !in.Wheelchair.IsZero() || !in.Companion.IsZero() || len(in.SeatTiers) > 0 {
 		seats := row.SeatList()
-		change := func(labels labelList, name string, set func(*command.Seat)) {
+		change := func(labels labelList, name string, set func(*eventspec.Seat)) {
 			if labels.IsZero() {
 				return
 			}
@@ -56,13 +56,13 @@ func (f *reader) planRow(in *rowFile, field string) command.Row {
 				f.addError(field+"."+name, "%v", err)
 			}
 		}
-		change(in.Wheelchair, "wheelchair", func(s *command.Seat) { s.Access = command.WheelchairSpace })
-		change(in.Companion, "companion", func(s *command.Seat) { s.Access = command.CompanionSeat })
+		change(in.Wheelchair, "wheelchair", func(s *eventspec.Seat) { s.Access = eventspec.WheelchairSpace })
+		change(in.Companion, "companion", func(s *eventspec.Seat) { s.Access = eventspec.CompanionSeat })
 		for name, labels := range in.SeatTiers {
 			tier := f.tierNamed(name, field+".seat_tiers")
-			change(labels, "seat_tiers", func(s *command.Seat) { s.Tier = tier })
+			change(labels, "seat_tiers", func(s *eventspec.Seat) { s.Tier = tier })
 		}
-		row = command.NewRow("", holdfast.AnyTier, seats)
+		row = eventspec.NewRow("", holdfast.AnyTier, seats)
 	}
 	row.Points = f.positions(in.Positions, int(row.Seats), field+".positions")
 	return row
@@ -70,7 +70,7 @@ func (f *reader) planRow(in *rowFile, field string) command.Row {
 
 // positions returns the position of each seat. If the file gives only two points, the seats are spaced evenly between
 // them.
-func (f *reader) positions(in []point, seats int, field string) []command.Point {
+func (f *reader) positions(in []point, seats int, field string) []eventspec.Point {
 	if len(in) == 2 && seats > 2 {
 		return pointsOnLine(in[0].inTenths(), in[1].inTenths(), seats)
 	}
@@ -81,15 +81,15 @@ func (f *reader) positions(in []point, seats int, field string) []command.Point 
 	return pointsInTenths(in)
 }
 
-// inTenths converts p to a command.Point, whose unit is a tenth of the event file's.
-func (p point) inTenths() command.Point {
+// inTenths converts p to a eventspec.Point, whose unit is a tenth of the event file's.
+func (p point) inTenths() eventspec.Point {
 	tenths := func(v float64) int32 {
-		return int32(math.Round(max(min(v*10, command.CoordinateMax+1), -command.CoordinateMax-1)))
+		return int32(math.Round(max(min(v*10, eventspec.CoordinateMax+1), -eventspec.CoordinateMax-1)))
 	}
-	return command.Point{X: tenths(p[0]), Y: tenths(p[1])}
+	return eventspec.Point{X: tenths(p[0]), Y: tenths(p[1])}
 }
 
-func pointsInTenths(in []point) (out []command.Point) {
+func pointsInTenths(in []point) (out []eventspec.Point) {
 	for _, p := range in {
 		out = append(out, p.inTenths())
 	}
@@ -97,20 +97,20 @@ func pointsInTenths(in []point) (out []command.Point) {
 }
 
 // pointsOnLine returns n evenly spaced points on the line from first to last.
-func pointsOnLine(first, last command.Point, n int) []command.Point {
+func pointsOnLine(first, last eventspec.Point, n int) []eventspec.Point {
 	at := func(a, b int32, i int) int32 {
 		return a + int32(math.Round(float64(b-a)*float64(i)/float64(n-1)))
 	}
-	points := make([]command.Point, n)
+	points := make([]eventspec.Point, n)
 	for i := range points {
-		points[i] = command.Point{X: at(first.X, last.X, i), Y: at(first.Y, last.Y, i)}
+		points[i] = eventspec.Point{X: at(first.X, last.X, i), Y: at(first.Y, last.Y, i)}
 	}
 	return points
 }
 
-func formatPoints(in []command.Point) (out []point) {
+func formatPoints(in []eventspec.Point) (out []point) {
 	if n := len(in); n > 2 && slices.Equal(in, pointsOnLine(in[0], in[n-1], n)) {
-		in = []command.Point{in[0], in[n-1]}
+		in = []eventspec.Point{in[0], in[n-1]}
 	}
 	for _, p := range in {
 		out = append(out, point{float64(p.X) / 10, float64(p.Y) / 10})
@@ -128,7 +128,7 @@ const (
 // arrange lays out the rows that have no explicit positions. Rows are centred one behind another, and aisles are one
 // seat wide. The first row is centred on the point `at`, and the section is rotated around it by `turn` degrees
 // clockwise.
-func arrange(rows []command.Row, at command.Point, turn float64) {
+func arrange(rows []eventspec.Row, at eventspec.Point, turn float64) {
 	sin, cos := math.Sincos(turn * math.Pi / 180)
 	for i := range rows {
 		if len(rows[i].Points) > 0 {
@@ -146,7 +146,7 @@ func arrange(rows []command.Row, at command.Point, turn float64) {
 		middle, y := x[len(x)-1]/2, float64(i*rowPitch)
 		for _, x := range x {
 			x -= middle
-			rows[i].Points = append(rows[i].Points, command.Point{X: at.X + int32(math.Round(x*cos-y*sin)), Y: at.Y + int32(math.Round(x*sin+y*cos))})
+			rows[i].Points = append(rows[i].Points, eventspec.Point{X: at.X + int32(math.Round(x*cos-y*sin)), Y: at.Y + int32(math.Round(x*sin+y*cos))})
 		}
 	}
 }
@@ -156,13 +156,13 @@ func (f *reader) readShapes(in []shapeFile) {
 		points := pointsInTenths(s.Points)
 		if len(points) == 2 { // two points are shorthand for a rectangle with these opposite corners
 			a, b := points[0], points[1]
-			points = []command.Point{a, {X: b.X, Y: a.Y}, b, {X: a.X, Y: b.Y}}
+			points = []eventspec.Point{a, {X: b.X, Y: a.Y}, b, {X: a.X, Y: b.Y}}
 		}
-		f.spec.Shapes = append(f.spec.Shapes, command.Shape{Text: s.Text, Points: points})
+		f.spec.Shapes = append(f.spec.Shapes, eventspec.Shape{Text: s.Text, Points: points})
 	}
 }
 
-func formatShapes(in []command.Shape) (out []shapeFile) {
+func formatShapes(in []eventspec.Shape) (out []shapeFile) {
 	for _, s := range in {
 		shape := shapeFile{Text: s.Text}
 		for _, p := range s.Points {
@@ -185,22 +185,22 @@ func (f *reader) readAccessible(in *accessibleFile) {
 	}
 	f.spec.Accessible.Allocation = 1
 	if in != nil {
-		f.spec.Accessible.Release = command.ReleaseScope(slices.Index(releaseScopes, in.Release))
+		f.spec.Accessible.Release = eventspec.ReleaseScope(slices.Index(releaseScopes, in.Release))
 	}
-	f.spec.Allocations = append([]command.Allocation{{Name: accessibleName, Spans: spans}}, f.spec.Allocations...)
+	f.spec.Allocations = append([]eventspec.Allocation{{Name: accessibleName, Spans: spans}}, f.spec.Allocations...)
 }
 
-func accessibleSpans(s *command.EventSpec) (spans []command.Span) {
+func accessibleSpans(s *eventspec.Spec) (spans []eventspec.Span) {
 	for i := range s.Sections {
 		for j := range s.Sections[i].Rows {
 			first := uint32(0)
 			for _, run := range s.Sections[i].Rows[j].Runs {
 				end := first + uint32(run.Seats)
-				if n := len(spans); run.Access == command.OrdinarySeat {
+				if n := len(spans); run.Access == eventspec.OrdinarySeat {
 				} else if n > 0 && int(spans[n-1].Section) == i && int(spans[n-1].Row) == j && spans[n-1].Last+1 == first {
 					spans[n-1].Last = end - 1
 				} else {
-					spans = append(spans, command.Span{Section: holdfast.SectionIndex(i), Row: uint16(j), First: first, Last: end - 1})
+					spans = append(spans, eventspec.Span{Section: holdfast.SectionIndex(i), Row: uint16(j), First: first, Last: end - 1})
 				}
 				first = end
 			}
@@ -211,8 +211,8 @@ func accessibleSpans(s *command.EventSpec) (spans []command.Span) {
 
 // formatAccessible returns the event file's "accessible" block, which says when unsold wheelchair spaces go on general
 // sale. It returns nil if the event uses the default.
-func formatAccessible(a command.Accessible) *accessibleFile {
-	if a.Release == command.ReleaseVenue {
+func formatAccessible(a eventspec.Accessible) *accessibleFile {
+	if a.Release == eventspec.ReleaseVenue {
 		return nil
 	}
 	return &accessibleFile{Release: releaseScopes[a.Release]}

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 )
 
 // inHall returns an event file with these sections.
@@ -15,7 +15,7 @@ func inHall(sections string) string {
 }
 
 // labels returns a row's seat labels as one string, with | marking each aisle.
-func labels(row *command.Row) string {
+func labels(row *eventspec.Row) string {
 	var b strings.Builder
 	for _, s := range row.SeatList() {
 		if s.Aisle {
@@ -118,7 +118,7 @@ func TestSectionsAreDrawnBehindTheirFirstRow(t *testing.T) {
 		{0, 0, 0, 625, 500}, {0, 0, 1, 875, 500}, {0, 0, 2, 1375, 500},
 		{0, 1, 0, 1000, 800}, {1, 1, 0, -300, 0},
 	} {
-		if got := spec.Sections[c.section].Rows[c.row].Points[c.seat]; got != (command.Point{X: int32(c.x), Y: int32(c.y)}) {
+		if got := spec.Sections[c.section].Rows[c.row].Points[c.seat]; got != (eventspec.Point{X: int32(c.x), Y: int32(c.y)}) {
 			t.Errorf("section %d, row %d, seat %d is at %v, want %d, %d", c.section, c.row, c.seat, got, c.x, c.y)
 		}
 	}

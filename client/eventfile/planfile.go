@@ -8,8 +8,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // PlanBytesMax is the size limit of a seating plan file. It is large because plans imported from pretix, another
@@ -19,7 +19,7 @@ const PlanBytesMax = 32 << 20
 // Plan is a seating plan stored in its own file, which several events can share through their venue.plan field.
 type Plan struct {
 	Name string
-	Spec command.EventSpec // only the sections, shapes and tier names are set
+	Spec eventspec.Spec // only the sections, shapes and tier names are set
 	// Pretix is set for a plan imported from the pretix ticketing system. It keeps the fields that holdfast does not
 	// use, so that the plan can be exported again without loss.
 	Pretix map[string]PretixFields
@@ -59,7 +59,7 @@ func ReadPlan(name string, text []byte) (*Plan, error) {
 }
 
 // readPlanFile parses the sections and shapes of a seating plan. If tiers is nil, it uses the tiers listed in the plan.
-func readPlanFile(name string, text []byte, tiers []command.Tier) (*reader, *planFile) {
+func readPlanFile(name string, text []byte, tiers []eventspec.Tier) (*reader, *planFile) {
 	f, in := &reader{name: name, root: &yaml.Node{}, fileFields: map[string]string{}}, &planFile{}
 	var doc yaml.Node
 	if err := yaml.Unmarshal(text, &doc); err != nil || len(doc.Content) == 0 {
@@ -76,7 +76,7 @@ func readPlanFile(name string, text []byte, tiers []command.Tier) (*reader, *pla
 	}
 	if f.spec.Tiers = tiers; tiers == nil {
 		for _, name := range in.Tiers {
-			f.spec.Tiers = append(f.spec.Tiers, command.Tier{Name: name})
+			f.spec.Tiers = append(f.spec.Tiers, eventspec.Tier{Name: name})
 		}
 	}
 	f.readSections(in.Sections)
@@ -106,28 +106,28 @@ func (f *reader) readVenuePlan(in *venueFile) {
 // PlanWriter writes the file of a seating plan section by section, so that the whole plan never has to be in memory.
 type PlanWriter struct {
 	out     io.Writer
-	spec    command.EventSpec // collects the tiers seen so far
+	spec    eventspec.Spec // collects the tiers seen so far
 	started bool
 }
 
 // NewPlanWriter returns a PlanWriter that writes to out.
 func NewPlanWriter(out io.Writer) *PlanWriter { return &PlanWriter{out: out} }
 
-// Tier returns the index of the named tier, adding the tier if it is new. It fails beyond command.TiersMax tiers.
+// Tier returns the index of the named tier, adding the tier if it is new. It fails beyond eventspec.TiersMax tiers.
 func (p *PlanWriter) Tier(name string) (holdfast.TierIndex, error) {
-	at := slices.IndexFunc(p.spec.Tiers, func(t command.Tier) bool { return t.Name == name })
+	at := slices.IndexFunc(p.spec.Tiers, func(t eventspec.Tier) bool { return t.Name == name })
 	if at < 0 {
-		if at = len(p.spec.Tiers); at == command.TiersMax {
-			return 0, fmt.Errorf("more than %d price categories", command.TiersMax)
+		if at = len(p.spec.Tiers); at == eventspec.TiersMax {
+			return 0, fmt.Errorf("more than %d price categories", eventspec.TiersMax)
 		}
-		p.spec.Tiers = append(p.spec.Tiers, command.Tier{Name: name})
+		p.spec.Tiers = append(p.spec.Tiers, eventspec.Tier{Name: name})
 	}
 	return holdfast.TierIndex(at), nil
 }
 
 // WriteSection writes the next section.
-func (p *PlanWriter) WriteSection(s command.Section) error {
-	p.spec.Sections = []command.Section{s}
+func (p *PlanWriter) WriteSection(s eventspec.Section) error {
+	p.spec.Sections = []eventspec.Section{s}
 	out := planFile{Sections: formatSections(&p.spec)}
 	if p.started {
 		return p.encode(out.Sections)
@@ -170,8 +170,8 @@ func (p *Plan) Arrange() {
 		}
 	}
 	for i := range p.Spec.Sections {
-		if rows := p.Spec.Sections[i].Rows; slices.ContainsFunc(rows, func(r command.Row) bool { return len(r.Points) == 0 }) {
-			arrange(rows, command.Point{Y: bottom}, 0)
+		if rows := p.Spec.Sections[i].Rows; slices.ContainsFunc(rows, func(r eventspec.Row) bool { return len(r.Points) == 0 }) {
+			arrange(rows, eventspec.Point{Y: bottom}, 0)
 			bottom += int32(len(rows)+1) * rowPitch
 		}
 	}

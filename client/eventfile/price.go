@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // parsePrice reads a price in major units: 49 or 49.00 for eur, 5000 for jpy. It refuses 49.5, which could be a typing
@@ -25,7 +25,7 @@ func parsePrice(text string, currency holdfast.Currency) (minor int64, err error
 		return 0, fmt.Errorf("%q is not a price like %s", text, formatMinor(4900, currency))
 	}
 	minor, err = strconv.ParseInt(whole+fraction, 10, 64)
-	if err != nil || minor > command.PriceMinorMax {
+	if err != nil || minor > eventspec.PriceMinorMax {
 		return 0, fmt.Errorf("%q is more than the highest price of a seat", text)
 	}
 	return minor, nil

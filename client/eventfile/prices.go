@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/suggest"
 )
 
@@ -31,7 +31,7 @@ type priceStepFile struct {
 func (f *reader) readPrices(types []priceTypeFile, tiers []tierFile) {
 	p := &f.spec.Prices
 	for i, t := range types {
-		p.Types = append(p.Types, command.PriceType{Name: t.Name, PerOrderMax: t.PerOrder, NeedsCode: t.NeedsCode})
+		p.Types = append(p.Types, eventspec.PriceType{Name: t.Name, PerOrderMax: t.PerOrder, NeedsCode: t.NeedsCode})
 		f.fileFields[fmt.Sprintf("price_types[%d]", i)] = fmt.Sprintf("price_types[%d]", i)
 	}
 	for i, t := range tiers {
@@ -44,7 +44,7 @@ func (f *reader) readPrices(types []priceTypeFile, tiers []tierFile) {
 		for j, step := range t.Steps {
 			at := fmt.Sprintf("%s.steps[%d]", field, j)
 			f.fileFields[fmt.Sprintf("price_steps[%d]", len(p.Steps))] = at
-			p.Steps = append(p.Steps, command.PriceStep{Name: step.Name, Tier: holdfast.TierIndex(i), Until: f.time(step.Until, at+".until"), Seats: step.Seats,
+			p.Steps = append(p.Steps, eventspec.PriceStep{Name: step.Name, Tier: holdfast.TierIndex(i), Until: f.time(step.Until, at+".until"), Seats: step.Seats,
 				TypeMinor: f.typePrices(f.price(step.Price, at+".price"), step.Prices, at+".prices")})
 		}
 	}
@@ -68,7 +68,7 @@ func (f *reader) typePrices(normal int64, byName map[string]string, field string
 	return minor
 }
 
-func formatPriceTypes(s *command.EventSpec) (types []priceTypeFile) {
+func formatPriceTypes(s *eventspec.Spec) (types []priceTypeFile) {
 	for _, t := range s.Prices.Types {
 		types = append(types, priceTypeFile{Name: t.Name, PerOrder: t.PerOrderMax, NeedsCode: t.NeedsCode})
 	}
@@ -76,7 +76,7 @@ func formatPriceTypes(s *command.EventSpec) (types []priceTypeFile) {
 }
 
 // formatTier converts a tier and all its prices to their form in the event file.
-func formatTier(s *command.EventSpec, tier int) tierFile {
+func formatTier(s *eventspec.Spec, tier int) tierFile {
 	t := &s.Tiers[tier]
 	out := tierFile{Name: t.Name, Price: formatMinor(t.PriceMinor, s.Currency)}
 	normal := []int64{t.PriceMinor}
@@ -94,7 +94,7 @@ func formatTier(s *command.EventSpec, tier int) tierFile {
 }
 
 // formatTypePrices returns the prices that differ from the base price minor[0], keyed by price type name.
-func formatTypePrices(s *command.EventSpec, minor []int64) map[string]string {
+func formatTypePrices(s *eventspec.Spec, minor []int64) map[string]string {
 	byName := map[string]string{}
 	for i, m := range minor {
 		if m != minor[0] {

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 )
 
 const family = `name: family
@@ -26,11 +26,11 @@ sections:
 
 func TestPriceTypesAndSteps(t *testing.T) {
 	spec := read(t, family)
-	want := command.Prices{
-		Types: []command.PriceType{{Name: "adult"}, {Name: "child", PerOrderMax: 4, TierMinor: []int64{2000, 3000}}},
-		Steps: []command.PriceStep{
+	want := eventspec.Prices{
+		Types: []eventspec.PriceType{{Name: "adult"}, {Name: "child", PerOrderMax: 4, TierMinor: []int64{2000, 3000}}},
+		Steps: []eventspec.PriceStep{
 			// 23:59 at the venue is 22:59 UTC.
-			{Name: "Early bird", Until: command.LocalTime{UnixMs: 1_801_436_340_000, Local: "2027-01-31 23:59"}, TypeMinor: []int64{3900, 1500}},
+			{Name: "Early bird", Until: eventspec.LocalTime{UnixMs: 1_801_436_340_000, Local: "2027-01-31 23:59"}, TypeMinor: []int64{3900, 1500}},
 			{Name: "First seats", Seats: 200, TypeMinor: []int64{4500, 4500}}},
 	}
 	if !reflect.DeepEqual(spec.Prices, want) {

@@ -3,8 +3,8 @@ package eventfile
 import (
 	"slices"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // This file reads and writes the queue block, which configures the waiting room. An empty block, `queue: {}`, enables a
@@ -37,8 +37,8 @@ type beaconFile struct {
 
 // The values allowed for queue.identity and queue.challenge in an event file. The first in each list is the default.
 var (
-	identities = []string{command.Anonymous: "anonymous", command.ByLink: "link", command.ByAccount: "oidc", command.ByAssertion: "assertion"}
-	challenges = []string{command.ChallengeNone: "none", command.ChallengeWork: "work", command.ChallengeCaptcha: "captcha"}
+	identities = []string{eventspec.Anonymous: "anonymous", eventspec.ByLink: "link", eventspec.ByAccount: "oidc", eventspec.ByAssertion: "assertion"}
+	challenges = []string{eventspec.ChallengeNone: "none", eventspec.ChallengeWork: "work", eventspec.ChallengeCaptcha: "captcha"}
 )
 
 func (f *reader) readQueue(in *queueFile) {
@@ -46,9 +46,9 @@ func (f *reader) readQueue(in *queueFile) {
 		return
 	}
 	q := &f.spec.Queue
-	*q = command.QueueRules{Enabled: true, Ceiling: in.Ceiling, RatePerSecond: in.Rate,
+	*q = eventspec.QueueRules{Enabled: true, Ceiling: in.Ceiling, RatePerSecond: in.Rate,
 		SessionMs: uint32(in.Session), IdleMs: uint32(in.Idle), CallMs: uint32(in.Call), OfferMs: uint32(in.Offer), WorkBits: in.WorkBits,
-		Identity: command.Identity(max(slices.Index(identities, in.Identity), 0)), Challenge: command.Challenge(max(slices.Index(challenges, in.Challenge), 0))}
+		Identity: eventspec.Identity(max(slices.Index(identities, in.Identity), 0)), Challenge: eventspec.Challenge(max(slices.Index(challenges, in.Challenge), 0))}
 	opens, draw, sale := f.time(in.Opens, "queue.opens"), f.time(in.Draw, "queue.draw"), f.time(in.Sale, "queue.sale")
 	q.OpensMs, q.DrawMs, q.SaleMs = opens.UnixMs, draw.UnixMs, sale.UnixMs
 	z := &f.spec.TimeZone
@@ -62,17 +62,17 @@ func (f *reader) readQueue(in *queueFile) {
 }
 
 // formatQueue converts queue rules to the file's queue block. It returns nil for an event without a queue.
-func formatQueue(q *command.QueueRules, z *command.TimeZone) *queueFile {
+func formatQueue(q *eventspec.QueueRules, z *eventspec.TimeZone) *queueFile {
 	if !q.Enabled {
 		return nil
 	}
-	out := &queueFile{Opens: formatTime(command.LocalTime{UnixMs: q.OpensMs, Local: z.QueueOpens}),
-		Draw: formatTime(command.LocalTime{UnixMs: q.DrawMs, Local: z.QueueDraw}), Sale: formatTime(command.LocalTime{UnixMs: q.SaleMs, Local: z.QueueSale}), Ceiling: q.Ceiling, Rate: q.RatePerSecond,
+	out := &queueFile{Opens: formatTime(eventspec.LocalTime{UnixMs: q.OpensMs, Local: z.QueueOpens}),
+		Draw: formatTime(eventspec.LocalTime{UnixMs: q.DrawMs, Local: z.QueueDraw}), Sale: formatTime(eventspec.LocalTime{UnixMs: q.SaleMs, Local: z.QueueSale}), Ceiling: q.Ceiling, Rate: q.RatePerSecond,
 		Session: duration(q.SessionMs), Idle: duration(q.IdleMs), Call: duration(q.CallMs), Offer: duration(q.OfferMs), WorkBits: q.WorkBits}
-	if q.Identity != command.Anonymous {
+	if q.Identity != eventspec.Anonymous {
 		out.Identity = identities[q.Identity]
 	}
-	if q.Challenge != command.ChallengeNone {
+	if q.Challenge != eventspec.ChallengeNone {
 		out.Challenge = challenges[q.Challenge]
 	}
 	if q.Beacon.Kind == holdfast.BeaconQuicknet {

@@ -26,8 +26,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 const (
@@ -60,7 +60,7 @@ type reader struct {
 	valueCount int // number of values read so far
 	tooLarge   bool
 	folder     fs.FS // where referenced files are read from; nil if there is no such folder
-	spec       command.EventSpec
+	spec       eventspec.Spec
 	picture    []byte
 	errs       []*fieldError
 	// fileFields maps EventSpec field paths to paths in the file, so that errors point to the right line. The paths can
@@ -70,12 +70,12 @@ type reader struct {
 
 // File is a parsed event file, together with the picture that it refers to.
 type File struct {
-	Spec    command.EventSpec
+	Spec    eventspec.Spec
 	Picture []byte // nil if there is no picture, or the file refers to it only by hash
 }
 
 // Read parses an event file that does not refer to other files, such as a picture. name is used in error messages.
-func Read(name string, text []byte) (command.EventSpec, error) {
+func Read(name string, text []byte) (eventspec.Spec, error) {
 	file, err := ReadIn(nil, name, text)
 	return file.Spec, err
 }
@@ -207,7 +207,7 @@ func join(field, name string) string {
 }
 
 // Format writes a valid EventSpec as an event file, abbreviating ranges where possible. It is the inverse of Read.
-func Format(s *command.EventSpec) ([]byte, error) {
+func Format(s *eventspec.Spec) ([]byte, error) {
 	var b bytes.Buffer
 	enc := yaml.NewEncoder(&b)
 	enc.SetIndent(2)

@@ -7,8 +7,8 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // smallest is the smallest valid event file.
@@ -21,7 +21,7 @@ sections:
 `
 
 // read parses the text of an event file, and fails the test if it is invalid.
-func read(t *testing.T, file string) command.EventSpec {
+func read(t *testing.T, file string) eventspec.Spec {
 	t.Helper()
 	spec, err := Read("x.yaml", []byte(file))
 	if err != nil {
@@ -40,7 +40,7 @@ func refused(t *testing.T, file, want string) {
 }
 
 // roundTrip formats an event, checks that reading the result gives the same event, and returns the formatted file.
-func roundTrip(t *testing.T, spec command.EventSpec) string {
+func roundTrip(t *testing.T, spec eventspec.Spec) string {
 	t.Helper()
 	text, err := Format(&spec)
 	must(t, err)
@@ -107,23 +107,23 @@ allocations:
       - {section: Floor, units: "1-5, 9"}
 `
 	got := read(t, text)
-	row := func(label string, first, seats uint16, tier holdfast.TierIndex) command.Row {
-		return command.Row{Label: label, First: first, Seats: seats, Tier: tier}
+	row := func(label string, first, seats uint16, tier holdfast.TierIndex) eventspec.Row {
+		return eventspec.Row{Label: label, First: first, Seats: seats, Tier: tier}
 	}
-	alike := []command.Row{row("A", 1, 3, holdfast.AnyTier), row("B", 1, 3, holdfast.AnyTier), row("AA", 5, 3, holdfast.AnyTier)}
-	want := command.EventSpec{
+	alike := []eventspec.Row{row("A", 1, 3, holdfast.AnyTier), row("B", 1, 3, holdfast.AnyTier), row("AA", 5, 3, holdfast.AnyTier)}
+	want := eventspec.Spec{
 		Name: "short-forms", Title: "Every form", Currency: "jpy",
-		Rules: command.Rules{HoldTTLMs: 90_000, SkipCoolDown: true, SeatsPerHold: 4, SeatsPerBuyer: 1000, NoOrphans: true},
-		Tiers: []command.Tier{{Name: "gold", PriceMinor: 5000}, {Name: "silver", PriceMinor: 3000}},
-		Sections: []command.Section{
+		Rules: eventspec.Rules{HoldTTLMs: 90_000, SkipCoolDown: true, SeatsPerHold: 4, SeatsPerBuyer: 1000, NoOrphans: true},
+		Tiers: []eventspec.Tier{{Name: "gold", PriceMinor: 5000}, {Name: "silver", PriceMinor: 3000}},
+		Sections: []eventspec.Section{
 			{Name: "8", Rows: alike}, {Name: "9", Rows: alike}, {Name: "10", Rows: alike},
-			{Name: "11", Tier: 1, Rows: []command.Row{
+			{Name: "11", Tier: 1, Rows: []eventspec.Row{
 				row("Z", 1, 2, holdfast.AnyTier), row("AA", 1, 2, holdfast.AnyTier), row("AB", 1, 2, holdfast.AnyTier),
 				row("A-B", 7, 1, 0),
 				row("x", 1, 4, holdfast.AnyTier), row("y", 1, 4, holdfast.AnyTier), row("z", 1, 4, holdfast.AnyTier)}},
 			{Name: "Floor", Tier: 1, Capacity: 50},
 		},
-		Allocations: []command.Allocation{{Name: "press", Spans: []command.Span{
+		Allocations: []eventspec.Allocation{{Name: "press", Spans: []eventspec.Span{
 			{Section: 0, Row: 0, Last: 2}, {Section: 0, Row: 2, Last: 2}, {Section: 1, Row: 0, Last: 2}, {Section: 1, Row: 2, Last: 2},
 			{Section: 3, Row: 3},
 			{Section: 3, Row: 5}, {Section: 3, Row: 5, First: 2, Last: 3}, {Section: 3, Row: 6}, {Section: 3, Row: 6, First: 2, Last: 3},
@@ -206,23 +206,23 @@ func TestAFewLinesCannotTakeMuchMemory(t *testing.T) {
 func TestFormatAndReadAreInverse(t *testing.T) {
 	label := rapid.SampledFrom([]string{"A", "B", "C", "D", "Z", "AA", "AB", "1", "2", "3", "01", "02", "A-C", "1-2", "x, y", "true", "~", "Ä", "a", "b", " s"})
 	rapid.Check(t, func(t *rapid.T) {
-		s := command.EventSpec{Name: "e", Title: rapid.SampledFrom([]string{"", "T: x"}).Draw(t, "title"), Currency: holdfast.Currency(rapid.SampledFrom([]string{"eur", "jpy", "kwd"}).Draw(t, "currency"))}
-		s.Rules = command.Rules{HoldTTLMs: rapid.Uint32Range(0, 100_000).Draw(t, "ttl"), SkipCoolDown: rapid.Bool().Draw(t, "skip"), NoOrphans: rapid.Bool().Draw(t, "orphans")}
+		s := eventspec.Spec{Name: "e", Title: rapid.SampledFrom([]string{"", "T: x"}).Draw(t, "title"), Currency: holdfast.Currency(rapid.SampledFrom([]string{"eur", "jpy", "kwd"}).Draw(t, "currency"))}
+		s.Rules = eventspec.Rules{HoldTTLMs: rapid.Uint32Range(0, 100_000).Draw(t, "ttl"), SkipCoolDown: rapid.Bool().Draw(t, "skip"), NoOrphans: rapid.Bool().Draw(t, "orphans")}
 		if rapid.Bool().Draw(t, "line") {
 			s.Queue = randomQueue(t)
 		}
 		for _, name := range rapid.SliceOfNDistinct(label, 1, 3, rapid.ID).Draw(t, "tiers") {
-			s.Tiers = append(s.Tiers, command.Tier{Name: name, PriceMinor: rapid.Int64Range(0, 100_000).Draw(t, "price")})
+			s.Tiers = append(s.Tiers, eventspec.Tier{Name: name, PriceMinor: rapid.Int64Range(0, 100_000).Draw(t, "price")})
 		}
 		s.Prices = randomPrices(t, len(s.Tiers))
 		tier := rapid.IntRange(0, len(s.Tiers)-1)
 		for _, name := range rapid.SliceOfNDistinct(label, 1, 3, rapid.ID).Draw(t, "sections") {
-			sec := command.Section{Name: name, Tier: holdfast.TierIndex(tier.Draw(t, "tier"))}
+			sec := eventspec.Section{Name: name, Tier: holdfast.TierIndex(tier.Draw(t, "tier"))}
 			if rapid.Bool().Draw(t, "general") {
 				sec.Capacity = rapid.Uint32Range(1, 50).Draw(t, "places")
 			} else {
 				for _, l := range rapid.SliceOfNDistinct(label, 1, 8, rapid.ID).Draw(t, "rows") {
-					row := command.Row{Label: l, First: rapid.Uint16Range(0, 1).Draw(t, "first"), Seats: rapid.Uint16Range(1, 2).Draw(t, "seats"), Tier: holdfast.AnyTier}
+					row := eventspec.Row{Label: l, First: rapid.Uint16Range(0, 1).Draw(t, "first"), Seats: rapid.Uint16Range(1, 2).Draw(t, "seats"), Tier: holdfast.AnyTier}
 					if rapid.IntRange(0, 4).Draw(t, "row tier") == 0 {
 						row.Tier = holdfast.TierIndex(tier.Draw(t, "tier"))
 					}
@@ -231,15 +231,15 @@ func TestFormatAndReadAreInverse(t *testing.T) {
 			}
 			s.Sections = append(s.Sections, sec)
 		}
-		a := command.Allocation{Name: "press"}
+		a := eventspec.Allocation{Name: "press"}
 		for i := range s.Sections {
 			sec := &s.Sections[i]
 			if sec.General() {
-				a.Spans = append(a.Spans, command.Span{Section: holdfast.SectionIndex(i), Last: sec.Capacity - 1})
+				a.Spans = append(a.Spans, eventspec.Span{Section: holdfast.SectionIndex(i), Last: sec.Capacity - 1})
 			}
 			for r, row := range sec.Rows {
 				if rapid.Bool().Draw(t, "apart") {
-					a.Spans = append(a.Spans, command.Span{Section: holdfast.SectionIndex(i), Row: uint16(r), Last: uint32(row.Seats) - 1})
+					a.Spans = append(a.Spans, eventspec.Span{Section: holdfast.SectionIndex(i), Row: uint16(r), Last: uint32(row.Seats) - 1})
 				}
 			}
 		}
@@ -260,12 +260,12 @@ func TestFormatAndReadAreInverse(t *testing.T) {
 
 // randomPrices returns random price types, such as "child", and random price steps, such as early-bird prices. The
 // steps are sorted by tier.
-func randomPrices(t *rapid.T, tiers int) (p command.Prices) {
+func randomPrices(t *rapid.T, tiers int) (p eventspec.Prices) {
 	amounts := func(n int) []int64 {
 		return rapid.SliceOfN(rapid.Int64Range(0, 2), n, n).Draw(t, "prices")
 	}
 	for i, name := range rapid.SliceOfNDistinct(rapid.SampledFrom([]string{"adult", "child", "2", "Ä: b"}), 0, 3, rapid.ID).Draw(t, "price types") {
-		kind := command.PriceType{Name: name}
+		kind := eventspec.PriceType{Name: name}
 		if i > 0 {
 			kind.PerOrderMax, kind.TierMinor = rapid.Uint8Range(0, 3).Draw(t, "per order"), amounts(tiers)
 		}
@@ -273,15 +273,15 @@ func randomPrices(t *rapid.T, tiers int) (p command.Prices) {
 	}
 	for tier := range tiers {
 		for range rapid.IntRange(0, 2).Draw(t, "steps") {
-			p.Steps = append(p.Steps, command.PriceStep{Name: "early", Tier: holdfast.TierIndex(tier), Seats: rapid.Uint32Range(0, 5).Draw(t, "seats"),
-				Until: command.LocalTime{UnixMs: rapid.Int64Range(1, 1_900_000_000_000).Draw(t, "until")}, TypeMinor: amounts(max(1, len(p.Types)))})
+			p.Steps = append(p.Steps, eventspec.PriceStep{Name: "early", Tier: holdfast.TierIndex(tier), Seats: rapid.Uint32Range(0, 5).Draw(t, "seats"),
+				Until: eventspec.LocalTime{UnixMs: rapid.Int64Range(1, 1_900_000_000_000).Draw(t, "until")}, TypeMinor: amounts(max(1, len(p.Types)))})
 		}
 	}
 	return p
 }
 
 // randomQueue returns random queue rules, any of which may be left unset.
-func randomQueue(t *rapid.T) command.QueueRules {
+func randomQueue(t *rapid.T) eventspec.QueueRules {
 	var at int64
 	instant := func(name string) int64 {
 		if rapid.Bool().Draw(t, name) {
@@ -290,13 +290,13 @@ func randomQueue(t *rapid.T) command.QueueRules {
 		at += rapid.Int64Range(1_800_000_000_000, 1_900_000_000_000).Draw(t, name+" at")
 		return at
 	}
-	span := rapid.Uint32Range(0, command.DurationMsMax)
-	l := command.QueueRules{Enabled: true, OpensMs: instant("opens"), DrawMs: instant("draw"), SaleMs: instant("sale"),
-		Ceiling: rapid.Uint32Max(command.CeilingMax).Draw(t, "ceiling"), RatePerSecond: rapid.Uint32Max(command.RateMax).Draw(t, "rate"),
+	span := rapid.Uint32Range(0, eventspec.DurationMsMax)
+	l := eventspec.QueueRules{Enabled: true, OpensMs: instant("opens"), DrawMs: instant("draw"), SaleMs: instant("sale"),
+		Ceiling: rapid.Uint32Max(eventspec.CeilingMax).Draw(t, "ceiling"), RatePerSecond: rapid.Uint32Max(eventspec.RateMax).Draw(t, "rate"),
 		SessionMs: span.Draw(t, "session"), IdleMs: span.Draw(t, "idle"), CallMs: span.Draw(t, "call"), OfferMs: span.Draw(t, "offer"),
-		Identity: command.Identity(rapid.Uint8Max(3).Draw(t, "who")), Challenge: command.Challenge(rapid.Uint8Max(2).Draw(t, "challenge"))}
-	if l.Challenge == command.ChallengeWork {
-		l.WorkBits = rapid.Uint8Range(1, command.WorkBitsMax).Draw(t, "bits")
+		Identity: eventspec.Identity(rapid.Uint8Max(3).Draw(t, "who")), Challenge: eventspec.Challenge(rapid.Uint8Max(2).Draw(t, "challenge"))}
+	if l.Challenge == eventspec.ChallengeWork {
+		l.WorkBits = rapid.Uint8Range(1, eventspec.WorkBitsMax).Draw(t, "bits")
 	}
 	if rapid.Bool().Draw(t, "beacon") {
 		l.Beacon, l.FallbackMs = holdfast.Quicknet(), span.Draw(t, "fallback")

@@ -9,7 +9,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 )
 
 // This file has the YAML types for durations and percentages. Their values are validated by the schema before decoding.
@@ -22,7 +22,7 @@ const noDuration duration = math.MaxUint32
 
 func parseDuration(text string) (duration, error) {
 	d, err := time.ParseDuration(text)
-	if err != nil || d < time.Millisecond || d%time.Millisecond != 0 || d > command.DurationMsMax*time.Millisecond {
+	if err != nil || d < time.Millisecond || d%time.Millisecond != 0 || d > eventspec.DurationMsMax*time.Millisecond {
 		return 0, fmt.Errorf("%q is not a time like 5m or 90s, between 1ms and 24h", text)
 	}
 	return duration(d / time.Millisecond), nil
@@ -51,7 +51,7 @@ type percent uint16
 func parsePercent(text string) (percent, error) {
 	whole, fraction, _ := strings.Cut(text, ".")
 	bps, err := strconv.ParseUint(whole+(fraction + "00")[:2], 10, 16)
-	if err != nil || len(fraction) > 2 || whole == "" || bps > command.BpsMax {
+	if err != nil || len(fraction) > 2 || whole == "" || bps > eventspec.BpsMax {
 		return 0, fmt.Errorf("%q is not a percentage from 0 to 100 with at most two decimals", text)
 	}
 	return percent(bps), nil

@@ -8,8 +8,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // labelList holds the seat labels of a row, either as shorthand such as "1-11, 13-19 odd | 12A" or as a list of literal
@@ -42,7 +42,7 @@ func (l labelList) MarshalYAML() (any, error) {
 func (l labelList) IsZero() bool { return l.text == "" && l.labels == nil }
 
 // seats expands the list into individual seats.
-func (l labelList) seats() ([]command.Seat, error) {
+func (l labelList) seats() ([]eventspec.Seat, error) {
 	sides := [][]string{nil}
 	for _, label := range l.labels {
 		if label == "|" {
@@ -57,16 +57,16 @@ func (l labelList) seats() ([]command.Seat, error) {
 			return nil, err
 		}
 	}
-	var seats []command.Seat
+	var seats []eventspec.Seat
 	for i, side := range sides {
 		if len(side) == 0 {
 			return nil, fmt.Errorf("there are no seats beside an aisle")
 		}
 		for j, label := range side {
-			seats = append(seats, command.Seat{Label: label, Aisle: i > 0 && j == 0, Tier: holdfast.AnyTier})
+			seats = append(seats, eventspec.Seat{Label: label, Aisle: i > 0 && j == 0, Tier: holdfast.AnyTier})
 		}
-		if len(seats) > command.RowSeatsMax {
-			return nil, fmt.Errorf("a row has at most %d seats", command.RowSeatsMax)
+		if len(seats) > eventspec.RowSeatsMax {
+			return nil, fmt.Errorf("a row has at most %d seats", eventspec.RowSeatsMax)
 		}
 	}
 	return seats, nil
@@ -89,8 +89,8 @@ func splitSides(text string) (sides [][]string, err error) {
 			if err != nil {
 				return nil, err
 			}
-			if labels = append(labels, more...); len(labels) > command.RowSeatsMax {
-				return nil, fmt.Errorf("%q: a row has at most %d seats", text, command.RowSeatsMax)
+			if labels = append(labels, more...); len(labels) > eventspec.RowSeatsMax {
+				return nil, fmt.Errorf("%q: a row has at most %d seats", text, eventspec.RowSeatsMax)
 			}
 		}
 		sides = append(sides, labels)
@@ -119,8 +119,8 @@ func expandSeats(text string) ([]string, error) {
 	if order != "" && ((first%2 == 1) != (order == "odd") || (last-first)%2 != 0) {
 		return nil, fmt.Errorf("%q: the first and the last number must be %s", text, order)
 	}
-	if (last-first)/step >= command.RowSeatsMax || (first-last)/step >= command.RowSeatsMax {
-		return nil, fmt.Errorf("%q: a row has at most %d seats", text, command.RowSeatsMax)
+	if (last-first)/step >= eventspec.RowSeatsMax || (first-last)/step >= eventspec.RowSeatsMax {
+		return nil, fmt.Errorf("%q: a row has at most %d seats", text, eventspec.RowSeatsMax)
 	}
 	if last < first {
 		step = -step
@@ -143,15 +143,15 @@ func numberAtEnd(label string) (prefix, digits string) {
 }
 
 // formatSeats returns the seats' labels as shorthand with ranges if possible, and otherwise as an explicit list.
-func formatSeats(seats []command.Seat) labelList {
-	plain := make([]command.Seat, len(seats)) // a copy of the seats that keeps only labels and aisles
+func formatSeats(seats []eventspec.Seat) labelList {
+	plain := make([]eventspec.Seat, len(seats)) // a copy of the seats that keeps only labels and aisles
 	for i, s := range seats {
-		plain[i] = command.Seat{Label: s.Label, Aisle: s.Aisle && i > 0, Tier: holdfast.AnyTier}
+		plain[i] = eventspec.Seat{Label: s.Label, Aisle: s.Aisle && i > 0, Tier: holdfast.AnyTier}
 	}
 	var b strings.Builder
-	row, at := command.NewRow("", holdfast.AnyTier, plain), 0
+	row, at := eventspec.NewRow("", holdfast.AnyTier, plain), 0
 	if len(row.Runs) == 0 {
-		row.Runs = []command.SeatRun{{Seats: row.Seats, Step: 1}}
+		row.Runs = []eventspec.SeatRun{{Seats: row.Seats, Step: 1}}
 	}
 	for i, run := range row.Runs {
 		if run.Aisle {

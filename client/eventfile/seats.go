@@ -8,8 +8,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // This file reads and writes sections and their rows.
@@ -70,7 +70,7 @@ func (f *reader) readSections(in []sectionFile) {
 	rows := 0
 	for i := range in {
 		field := fmt.Sprintf("sections[%d]", i)
-		sec := command.Section{Tier: f.tierNamed(in[i].Tier, field+".tier"), Capacity: in[i].Capacity}
+		sec := eventspec.Section{Tier: f.tierNamed(in[i].Tier, field+".tier"), Capacity: in[i].Capacity}
 		for j := range in[i].Rows {
 			more := f.readRows(&in[i].Rows[j], fmt.Sprintf("%s.rows[%d]", field, j))
 			if len(more) != 1 || len(sec.Rows) == 0 || !mergeRows(&sec.Rows[len(sec.Rows)-1], &more[0]) {
@@ -83,8 +83,8 @@ func (f *reader) readSections(in []sectionFile) {
 		}
 		// One entry can name a range of sections, each of which gets a copy of its rows. Check the limits before
 		// copying, because a short range can expand to a huge number of rows.
-		if rows += len(names) * len(sec.Rows); len(f.spec.Sections)+len(names) > command.SectionsMax || rows > command.RowsMax {
-			f.addError(field, "more than %d sections, or %d rows in total", command.SectionsMax, command.RowsMax)
+		if rows += len(names) * len(sec.Rows); len(f.spec.Sections)+len(names) > eventspec.SectionsMax || rows > eventspec.RowsMax {
+			f.addError(field, "more than %d sections, or %d rows in total", eventspec.SectionsMax, eventspec.RowsMax)
 			return
 		}
 		for _, name := range names {
@@ -100,19 +100,19 @@ func (f *reader) readSections(in []sectionFile) {
 
 // mergeRows appends the seats of `next` to `row`, after an aisle, if both rows have the same label and tier. It reports
 // whether it did.
-func mergeRows(row, next *command.Row) bool {
+func mergeRows(row, next *eventspec.Row) bool {
 	if next.Label != row.Label || next.Tier != row.Tier || next.Seats == 0 ||
-		int(row.Seats)+int(next.Seats) > command.RowSeatsMax {
+		int(row.Seats)+int(next.Seats) > eventspec.RowSeatsMax {
 		return false
 	}
 	seats, points := append(row.SeatList(), next.SeatList()...), slices.Concat(row.Points, next.Points)
 	seats[row.Seats].Aisle = true
-	*row = command.NewRow(row.Label, row.Tier, seats)
+	*row = eventspec.NewRow(row.Label, row.Tier, seats)
 	row.Points = points
 	return true
 }
 
-func (f *reader) readRows(in *rowFile, field string) []command.Row {
+func (f *reader) readRows(in *rowFile, field string) []eventspec.Row {
 	if in.shorthand != "" {
 		return f.shorthandRows(in.shorthand, field)
 	}
@@ -128,7 +128,7 @@ func (f *reader) readRows(in *rowFile, field string) []command.Row {
 
 // shorthandRows parses the shorthand for rows, such as "A-Z x 24" for rows A to Z with 24 seats each. The text may
 // contain several such groups, separated by commas.
-func (f *reader) shorthandRows(text, field string) (rows []command.Row) {
+func (f *reader) shorthandRows(text, field string) (rows []eventspec.Row) {
 	for part := range strings.SplitSeq(text, ",") {
 		run, seats, ok := strings.Cut(part, " x ")
 		if !ok {
@@ -141,7 +141,7 @@ func (f *reader) shorthandRows(text, field string) (rows []command.Row) {
 }
 
 // plainRow parses a simple row, given as a seat count or as one ascending range. It returns false for any other form.
-func (f *reader) plainRow(in labelList, field string) (row command.Row, ok bool) {
+func (f *reader) plainRow(in labelList, field string) (row eventspec.Row, ok bool) {
 	leadingZero := len(in.text) > 1 && in.text[0] == '0'
 	if _, err := parseRange(in.text); in.labels != nil || leadingZero || err != nil && isSeatList(in.text) {
 		return row, false
@@ -150,7 +150,7 @@ func (f *reader) plainRow(in labelList, field string) (row command.Row, ok bool)
 }
 
 // rowSeats parses a seat count such as "24", or a range of seat numbers such as "5-28".
-func (f *reader) rowSeats(text, field string) (row command.Row) {
+func (f *reader) rowSeats(text, field string) (row eventspec.Row) {
 	r, err := parseRange(text)
 	if err != nil {
 		f.addError(field, "%v", err)
@@ -159,15 +159,15 @@ func (f *reader) rowSeats(text, field string) (row command.Row) {
 	if !strings.Contains(text, "-") {
 		r.From = 1
 	}
-	if r.To < r.From || r.To-r.From >= command.RowSeatsMax || r.To >= math.MaxUint16 {
-		f.addError(field, "%q: a row has 1 to %d seats with numbers below %d", text, command.RowSeatsMax, math.MaxUint16)
+	if r.To < r.From || r.To-r.From >= eventspec.RowSeatsMax || r.To >= math.MaxUint16 {
+		f.addError(field, "%q: a row has 1 to %d seats with numbers below %d", text, eventspec.RowSeatsMax, math.MaxUint16)
 		return row
 	}
-	return command.Row{First: uint16(r.From), Seats: uint16(r.To - r.From + 1)}
+	return eventspec.Row{First: uint16(r.From), Seats: uint16(r.To - r.From + 1)}
 }
 
-func makeRows(labels []string, like command.Row, tier holdfast.TierIndex) []command.Row {
-	rows := make([]command.Row, len(labels))
+func makeRows(labels []string, like eventspec.Row, tier holdfast.TierIndex) []eventspec.Row {
+	rows := make([]eventspec.Row, len(labels))
 	for i, label := range labels {
 		rows[i], rows[i].Label, rows[i].Tier = like, label, tier
 	}
@@ -182,7 +182,7 @@ func (f *reader) labels(text, field string) []string {
 	return labels
 }
 
-func formatSections(s *command.EventSpec) (out []sectionFile) {
+func formatSections(s *eventspec.Spec) (out []sectionFile) {
 	for i := range s.Sections {
 		sec := &s.Sections[i]
 		if s.Tiers[sec.Tier].Extra {
@@ -193,7 +193,7 @@ func formatSections(s *command.EventSpec) (out []sectionFile) {
 	return out
 }
 
-func formatRows(s *command.EventSpec, sec *command.Section) (rows rowList) {
+func formatRows(s *eventspec.Spec, sec *eventspec.Section) (rows rowList) {
 	for from := 0; from < len(sec.Rows); {
 		first := &sec.Rows[from]
 		labels := []string{first.Label}
@@ -213,12 +213,12 @@ func formatRows(s *command.EventSpec, sec *command.Section) (rows rowList) {
 }
 
 // sameExceptLabel reports whether two rows differ in their labels only.
-func sameExceptLabel(a, b *command.Row) bool {
+func sameExceptLabel(a, b *eventspec.Row) bool {
 	return a.First == b.First && a.Seats == b.Seats && a.Tier == b.Tier && slices.Equal(a.Runs, b.Runs) && len(a.Points) == 0 && len(b.Points) == 0
 }
 
 // formatRow converts a row to its form in the event file. The caller sets the row's label.
-func formatRow(s *command.EventSpec, row *command.Row) rowFile {
+func formatRow(s *eventspec.Spec, row *eventspec.Row) rowFile {
 	out := rowFile{Positions: formatPoints(row.Points)}
 	if row.Tier != holdfast.AnyTier {
 		out.Tier = s.Tiers[row.Tier].Name
@@ -230,11 +230,11 @@ func formatRow(s *command.EventSpec, row *command.Row) rowFile {
 	}
 	seats := row.SeatList()
 	out.Seats = formatSeats(seats)
-	only := func(include func(*command.Seat) bool) (list labelList) {
-		var some []command.Seat
+	only := func(include func(*eventspec.Seat) bool) (list labelList) {
+		var some []eventspec.Seat
 		for i := range seats {
 			if include(&seats[i]) {
-				some = append(some, command.Seat{Label: seats[i].Label})
+				some = append(some, eventspec.Seat{Label: seats[i].Label})
 			}
 		}
 		if len(some) > 0 {
@@ -242,10 +242,10 @@ func formatRow(s *command.EventSpec, row *command.Row) rowFile {
 		}
 		return list
 	}
-	out.Wheelchair = only(func(s *command.Seat) bool { return s.Access == command.WheelchairSpace })
-	out.Companion = only(func(s *command.Seat) bool { return s.Access == command.CompanionSeat })
+	out.Wheelchair = only(func(s *eventspec.Seat) bool { return s.Access == eventspec.WheelchairSpace })
+	out.Companion = only(func(s *eventspec.Seat) bool { return s.Access == eventspec.CompanionSeat })
 	for i := range s.Tiers {
-		if list := only(func(s *command.Seat) bool { return int(s.Tier) == i }); !list.IsZero() {
+		if list := only(func(s *eventspec.Seat) bool { return int(s.Tier) == i }); !list.IsZero() {
 			if out.SeatTiers == nil {
 				out.SeatTiers = map[string]labelList{}
 			}

@@ -3,7 +3,7 @@ package eventfile
 import (
 	"time"
 
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/timezone"
 )
 
@@ -16,9 +16,9 @@ func checkTime(text string) error {
 }
 
 // time parses a scheduled time. Empty text means that the time is not set.
-func (f *reader) time(text, field string) command.LocalTime {
+func (f *reader) time(text, field string) eventspec.LocalTime {
 	if text == "" {
-		return command.LocalTime{}
+		return eventspec.LocalTime{}
 	}
 	t, err := timezone.Parse(text, f.spec.TimeZone.Name)
 	if err != nil {
@@ -28,7 +28,7 @@ func (f *reader) time(text, field string) command.LocalTime {
 }
 
 // formatTime formats a scheduled time as it is written in an event file.
-func formatTime(t command.LocalTime) string {
+func formatTime(t eventspec.LocalTime) string {
 	if t.Local != "" || !t.IsSet() {
 		return t.Local
 	}

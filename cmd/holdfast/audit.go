@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -41,7 +42,7 @@ type auditOutput struct {
 type auditListOutput struct {
 	Items []auditOutput `json:"items"`
 
-	layout *command.Layout // used to name seats; nil when listing changes to users
+	layout *eventspec.Layout // used to name seats; nil when listing changes to users
 }
 
 func (l auditListOutput) Table(w io.Writer) {
@@ -52,7 +53,7 @@ func (l auditListOutput) Table(w io.Writer) {
 }
 
 // summary describes the changed fields with their old and new values. For long values it gives only the field's name.
-func (r auditOutput) summary(layout *command.Layout) string {
+func (r auditOutput) summary(layout *eventspec.Layout) string {
 	const valueMax = 40
 	long := func(v any) bool {
 		kind := reflect.ValueOf(v).Kind()
@@ -83,7 +84,7 @@ func (r auditOutput) summary(layout *command.Layout) string {
 }
 
 // firstSeats returns the labels of the first four seats, followed by the number of remaining seats.
-func firstSeats(layout *command.Layout, seats []holdfast.SeatIndex) string {
+func firstSeats(layout *eventspec.Layout, seats []holdfast.SeatIndex) string {
 	const namedMax = 4
 	var names []string
 	for _, seat := range seats[:min(len(seats), namedMax)] {
@@ -182,7 +183,7 @@ func describeChange(c command.Command) (map[string]any, error) {
 			return nil, err
 		}
 		fields := map[string]any{}
-		if stage := c.Spec.Stage; stage != command.StageUnset {
+		if stage := c.Spec.Stage; stage != eventspec.StageUnset {
 			fields["stage"] = stage.String()
 		}
 		return fields, yaml.Unmarshal(text, &fields)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/settlement"
@@ -33,8 +34,8 @@ func (fakeProvider) Capture(ctx context.Context, act payment.Operation) (payment
 func BenchmarkHoldsBesideABacklog(b *testing.B) {
 	const backlog, places = 100_000, 200_000
 	_, c := startCluster(b, b.TempDir(), 3)
-	spec := command.EventSpec{Name: "backlog", Currency: "eur", Tiers: []command.Tier{{Name: "a", PriceMinor: 4900}},
-		Sections: []command.Section{{Name: "floor", Capacity: places}}, PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: localcluster.ShopAccount}}
+	spec := eventspec.Spec{Name: "backlog", Currency: "eur", Tiers: []eventspec.Tier{{Name: "a", PriceMinor: 4900}},
+		Sections: []eventspec.Section{{Name: "floor", Capacity: places}}, PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: localcluster.ShopAccount}}
 	applied, err := c.ApplyEvent(b.Context(), spec)
 	must(b, err)
 	must(b, c.OpenSale(b.Context(), applied.EventRef))

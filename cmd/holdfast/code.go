@@ -19,9 +19,9 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/atomicfile"
-	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 func (a *app) codeCommand() *cobra.Command {
@@ -51,7 +51,7 @@ func (f *codeFlags) add(c *cobra.Command) {
 	c.Flags().StringArrayVar(&f.seats, "seat", nil, "the codes are good for this seat only, as SECTION/ROW/NUMBER; can be repeated")
 }
 
-func (f *codeFlags) terms(cmd *cobra.Command, e *client.Event) (t command.CodeTerms, err error) {
+func (f *codeFlags) terms(cmd *cobra.Command, e *client.Event) (t holdfast.CodeTerms, err error) {
 	t.UsesMax = f.uses
 	if f.phase != "" {
 		i, err := cli.FindName(cmd, "phase", f.phase, len(e.Spec.Phases), func(i int) string { return e.Spec.Phases[i].Name })
@@ -169,7 +169,7 @@ func (a *app) putCodes(cmd *cobra.Command, event string, f *codeFlags, codes []s
 	}
 	var hashes []holdfast.AccessCode
 	for _, code := range codes {
-		if hash := command.AccessCodeOf(code); !revoked[hash] {
+		if hash := eventspec.AccessCodeOf(code); !revoked[hash] {
 			hashes = append(hashes, hash)
 		}
 	}
@@ -252,7 +252,7 @@ func readCodes(cmd *cobra.Command, file string) (codes []string, err error) {
 		if err != nil || len(strings.TrimSpace(row[0])) < codeCharsMin || len(row[0]) > codeBytesMax {
 			return nil, badCode(file, n, fmt.Sprintf("a code has %d to %d characters", codeCharsMin, codeBytesMax))
 		}
-		hash := command.AccessCodeOf(row[0])
+		hash := eventspec.AccessCodeOf(row[0])
 		if first := seen[hash]; first != 0 {
 			return nil, badCode(file, n, fmt.Sprintf("the same code is in line %d", first))
 		}
@@ -296,10 +296,10 @@ func (a *app) codeRevoke() *cobra.Command {
 			for i, code := range codes {
 				// Accept either a code's hash or the code itself. Anything that does not parse as a hash is hashed.
 				if hashes[i], err = holdfast.ParseAccessCode(code); err != nil {
-					hashes[i] = command.AccessCodeOf(code)
+					hashes[i] = eventspec.AccessCodeOf(code)
 				}
 			}
-			err = c.PutCodes(cmd.Context(), cli.ParseEventRef(args[0]), command.CodeTerms{Revoked: true}, hashes...)
+			err = c.PutCodes(cmd.Context(), cli.ParseEventRef(args[0]), holdfast.CodeTerms{Revoked: true}, hashes...)
 			if errors.Is(err, holdfast.CodeInvalid) {
 				return console.Usage(cmd, "the event does not have one of these codes: correct it and repeat the command")
 			}
@@ -445,7 +445,7 @@ codes in the file that --codes names, for example the one from "code create --fi
 					return err
 				}
 				for _, code := range codes {
-					codeByHash[command.AccessCodeOf(code).String()] = code
+					codeByHash[eventspec.AccessCodeOf(code).String()] = code
 				}
 			}
 			w := csv.NewWriter(a.Out)

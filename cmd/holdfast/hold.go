@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -304,7 +305,7 @@ type holdOutput struct {
 	Index          uint64           `json:"index"`
 }
 
-func newHoldOutput(h client.Hold, layout *command.Layout) holdOutput {
+func newHoldOutput(h client.Hold, layout *eventspec.Layout) holdOutput {
 	return holdOutput{Hold: h.ID.String(), Event: h.Event.ID.String(), Buyer: h.Buyer.String(), State: h.State.String(), Seats: console.PricedSeatsOf(layout, h.Seats, h.Prices),
 		Amount: h.Amount, RemainingMs: h.Remaining.Milliseconds(), Attempt: h.Attempt, Extended: h.Extended, RemainingLimit: h.RemainingLimit,
 		Repeated: h.Repeated, Shard: h.LogPosition.Shard, Index: h.LogPosition.Index}

@@ -16,8 +16,8 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/payments"
 	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/settlement"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
@@ -68,10 +68,10 @@ func (s *paidShell) buy(buyer string, seats ...string) holdfast.OrderID {
 	hold, err := holdfast.ParseHoldID(field(s.t, s.must(args...), "hold"))
 	must(s.t, err)
 	ctx := s.t.Context()
-	q, err := s.client.Quote(ctx, s.event, hold, command.PromoOf("early"))
+	q, err := s.client.Quote(ctx, s.event, hold, eventspec.PromoOf("early"))
 	must(s.t, err)
 	if _, err := s.client.BeginPayment(ctx, client.PaymentRequest{Event: s.event, Buyer: cli.ParseBuyer(buyer), Hold: hold, Attempt: 1, Amount: q.Total,
-		Promo: command.PromoOf("early"), MailHash: holdfast.MailHash{1}}); err != nil {
+		Promo: eventspec.PromoOf("early"), MailHash: holdfast.MailHash{1}}); err != nil {
 		s.t.Fatal(err)
 	}
 	p, err := s.pay.Create(ctx, payment.CreateRequest{Key: payment.Key{Cluster: q.Cluster, RestoreEpoch: q.RestoreEpoch, Event: s.event.ID, Hold: hold, Attempt: 1},

@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/internal/event"
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -135,8 +136,8 @@ func (a *app) queueLimitCommand(verb, short string, change command.QueueChange) 
 		Args:    cobra.ExactArgs(2),
 		RunE: a.changeQueue(func(cmd *cobra.Command, c *client.Client, e client.EventRef, args []string) error {
 			n, err := strconv.ParseUint(args[1], 10, 32)
-			if err != nil || n > command.CeilingMax {
-				return console.Usage(cmd, "%q is not a number up to %d", args[1], command.CeilingMax)
+			if err != nil || n > eventspec.CeilingMax {
+				return console.Usage(cmd, "%q is not a number up to %d", args[1], eventspec.CeilingMax)
 			}
 			return c.SetQueue(cmd.Context(), e, change, uint32(n))
 		}),

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
@@ -29,9 +30,9 @@ type festival struct {
 
 func newFestival(tb testing.TB, c *client.Client, keys string, capacity int) *festival {
 	masters, keysErr := person.ReadMasterKeys(keys)
-	e, err := c.ApplyEvent(tb.Context(), command.EventSpec{Name: "fest", Organization: "acme", Currency: "eur",
-		Tiers:    []command.Tier{{Name: "day", PriceMinor: 49_50}},
-		Sections: []command.Section{{Name: "Field", Capacity: uint32(capacity)}}})
+	e, err := c.ApplyEvent(tb.Context(), eventspec.Spec{Name: "fest", Organization: "acme", Currency: "eur",
+		Tiers:    []eventspec.Tier{{Name: "day", PriceMinor: 49_50}},
+		Sections: []eventspec.Section{{Name: "Field", Capacity: uint32(capacity)}}})
 	must(tb, errors.Join(keysErr, err, c.OpenSale(tb.Context(), e.EventRef)))
 	return &festival{client: c, vault: person.NewVault(masters, c), event: e.EventRef}
 }

@@ -22,8 +22,8 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend"
 	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
@@ -126,11 +126,11 @@ func openTheatre(t *testing.T) *theatreWorld {
 
 	spec, err := eventfile.Read("theatre.yaml", eventfile.Theatre)
 	must(t, err)
-	spec.Stage = command.StageDraft
+	spec.Stage = eventspec.StageDraft
 	event, err := c.ApplyEvent(ctx, spec)
 	must(t, err)
-	codes := []holdfast.AccessCode{command.AccessCodeOf("MEMBER-1"), command.AccessCodeOf("MEMBER-2")}
-	must(t, c.PutCodes(ctx, event.EventRef, command.CodeTerms{UsesMax: 1, Phase: 1}, codes...))
+	codes := []holdfast.AccessCode{eventspec.AccessCodeOf("MEMBER-1"), eventspec.AccessCodeOf("MEMBER-2")}
+	must(t, c.PutCodes(ctx, event.EventRef, holdfast.CodeTerms{UsesMax: 1, Phase: 1}, codes...))
 	must(t, c.PublishEvent(ctx, event.EventRef))
 
 	w.bank, err = sandbox.New(sandbox.Config{})

@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/clusterstatus"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/memcluster"
@@ -122,8 +123,8 @@ func (c *virtualCluster) loseDisk(name string) {
 
 func (c *virtualCluster) openSale(name string) client.EventRef {
 	c.t.Helper()
-	spec := command.EventSpec{Name: name, Title: name, Currency: "eur", Tiers: []command.Tier{{Name: "all", PriceMinor: 1000}},
-		Sections: []command.Section{{Name: "floor", Rows: []command.Row{{Label: "A", First: 1, Seats: 500, Tier: holdfast.AnyTier}}}}}
+	spec := eventspec.Spec{Name: name, Title: name, Currency: "eur", Tiers: []eventspec.Tier{{Name: "all", PriceMinor: 1000}},
+		Sections: []eventspec.Section{{Name: "floor", Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 500, Tier: holdfast.AnyTier}}}}}
 	applied, err := c.client.ApplyEvent(c.t.Context(), spec)
 	must(c.t, err)
 	must(c.t, c.client.OpenSale(c.t.Context(), applied.EventRef))

@@ -123,13 +123,14 @@ const (
 // For BeaconChain, the signed message is SHA-256(previous signature || r), with r as eight big-endian bytes. For
 // BeaconQuicknet, package draw has the format and the public key.
 type Beacon struct {
-	Kind      BeaconKind
-	PublicKey [32]byte // Ed25519, for BeaconChain
-	GenesisMs int64    // when round 1 was published, in Unix milliseconds
-	PeriodMs  uint32
+	Kind      BeaconKind `cbor:"1,keyasint,omitzero"`
+	PublicKey [32]byte   `cbor:"2,keyasint,omitzero"` // Ed25519, for BeaconChain
+	// GenesisMs: when round 1 was published, in Unix milliseconds.
+	GenesisMs int64  `cbor:"3,keyasint,omitzero"`
+	PeriodMs  uint32 `cbor:"4,keyasint,omitzero"`
 	// Round selects which of the beacon's numbered random values the draw uses. If Round is 0, or that value was
 	// already published when entry to the draw closed, the draw uses the first value published after the closing time.
-	Round uint64
+	Round uint64 `cbor:"5,keyasint,omitzero"`
 }
 
 // Quicknet returns the Beacon for quicknet, a service of the drand project that publishes a random value every three

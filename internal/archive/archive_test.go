@@ -16,6 +16,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/archive"
 	"github.com/holdfast-db/holdfast/internal/command"
@@ -53,10 +54,10 @@ func newSale(seed uint64, entries int) *sale {
 		s.indexes = append(s.indexes, index)
 		s.entries = append(s.entries, command.FinishEntry(b, stepMs*1000, int64(index)*10, len(cmds)))
 	}
-	add(10, &command.PutEvent{Spec: command.EventSpec{
-		Name: "hall", Title: "Hall", Currency: "eur", Rules: command.Rules{HoldTTLMs: 2000, ManyOpenHolds: true, SkipCoolDown: true},
-		Tiers:    []command.Tier{{Name: "gold", PriceMinor: 5000}},
-		Sections: []command.Section{{Name: "left", Rows: []command.Row{{Label: "A", First: 1, Seats: 200}}}, {Name: "floor", Capacity: 300}},
+	add(10, &command.PutEvent{Spec: eventspec.Spec{
+		Name: "hall", Title: "Hall", Currency: "eur", Rules: eventspec.Rules{HoldTTLMs: 2000, ManyOpenHolds: true, SkipCoolDown: true},
+		Tiers:    []eventspec.Tier{{Name: "gold", PriceMinor: 5000}},
+		Sections: []eventspec.Section{{Name: "left", Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 200}}}, {Name: "floor", Capacity: 300}},
 	}})
 	add(10, &command.SetSale{State: holdfast.SaleOpen})
 	var holds []holdfast.HoldID
@@ -422,8 +423,8 @@ func TestVerifyDirectoryArchive(t *testing.T) {
 	disktest.Must(t, err)
 	m := directory.New(directory.Config{Shards: 3})
 	for i := uint64(1); i <= 9; i++ {
-		assign := command.AssignEvent{Spec: command.EventSpec{
-			Name: "event-" + string(rune('a'+i)), Title: "T", Currency: "eur", Tiers: []command.Tier{{Name: "t"}}, Sections: []command.Section{{Name: "s", Capacity: 10}},
+		assign := command.AssignEvent{Spec: eventspec.Spec{
+			Name: "event-" + string(rune('a'+i)), Title: "T", Currency: "eur", Tiers: []eventspec.Tier{{Name: "t"}}, Sections: []eventspec.Section{{Name: "s", Capacity: 10}},
 		}}
 		e := command.FinishEntry(assign.Append(command.BeginEntry(nil)), 0, 0, 1)
 		m.Apply(i, e, &command.Output{})

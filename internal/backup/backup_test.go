@@ -19,6 +19,7 @@ import (
 	"github.com/rclone/gofakes3/s3mem"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/backup"
 	"github.com/holdfast-db/holdfast/internal/command"
@@ -71,8 +72,8 @@ func startThree(t testing.TB, dir string) (last server) {
 	return last
 }
 
-var hall = command.EventSpec{Name: "hall", Title: "Hall", Currency: "eur", Tiers: []command.Tier{{Name: "all", PriceMinor: 1000}},
-	Sections: []command.Section{{Name: "floor", Rows: []command.Row{{Label: "A", First: 1, Seats: 20, Tier: holdfast.AnyTier}}}}}
+var hall = eventspec.Spec{Name: "hall", Title: "Hall", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all", PriceMinor: 1000}},
+	Sections: []eventspec.Section{{Name: "floor", Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 20, Tier: holdfast.AnyTier}}}}}
 
 // sell sells a seat by invoice, and stores an encryption key for the buyer's personal data.
 func (s server) sell(t testing.TB, buyer byte, seat holdfast.SeatIndex) holdfast.HoldID {

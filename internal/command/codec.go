@@ -254,7 +254,7 @@ func (c *CorrectEvent) Append(b []byte) []byte {
 	b = binary.LittleEndian.AppendUint32(b, c.ExpectedVersion)
 	if c.RefuseIfTaken {
 		// An extra zero byte means that RefuseIfTaken is set. The decoder cannot mistake it for the first byte of the
-		// spec, which is the length of the name and never zero.
+		// spec, which begins a CBOR map and is never zero.
 		b = append(b, 0)
 	}
 	b = c.Spec.Append(b)

@@ -1,9 +1,7 @@
 package command
 
 import (
-	"crypto/sha256"
 	"encoding/binary"
-	"strings"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
@@ -13,25 +11,8 @@ import (
 // must exist.
 type PutCodes struct {
 	Header
-	CodeTerms
+	holdfast.CodeTerms
 	Codes []holdfast.AccessCode // 1 to CodesPerCommandMax codes
-}
-
-// CodeTerms defines what an access code unlocks, and its limits.
-type CodeTerms struct {
-	// UsesMax limits the holds and orders that use the code; 0 means no limit. A hold that ends without an order no
-	// longer counts.
-	UsesMax uint32
-	// Phase restricts the code to one phase of the sale, numbered from 1. Zero means any phase.
-	Phase uint8
-	// Allocation is the set of reserved seats that the code unlocks. If it is holdfast.Public, the code can buy only
-	// the seats that the current phase offers anyway.
-	Allocation holdfast.AllocationIndex
-	// PriceType is a price type that the code unlocks. It is applied to seats held with the code. Zero means none.
-	PriceType holdfast.PriceTypeIndex
-	// Seats, if not empty, lists the only seats that the code can buy.
-	Seats   []holdfast.SeatIndex // at most UnitsPerHoldMax seats
-	Revoked bool
 }
 
 // CodesPerCommandMax is the number of codes that fit in one command.
@@ -39,23 +20,6 @@ const CodesPerCommandMax = 1000
 
 // Compile-time check that the largest PutCodes command fits in CommandBytesMax.
 const _ = uint(holdfast.CommandBytesMax - 2 - headerBytes - 11 - 4*holdfast.UnitsPerHoldMax - CodesPerCommandMax*len(holdfast.AccessCode{}))
-
-// AccessCodeOf returns the hash of an access code. Case, spaces and dashes do not matter. The hash keeps codes out of
-// the log, snapshots and backups. Never change this computation: it would invalidate all codes.
-func AccessCodeOf(code string) holdfast.AccessCode {
-	return accessHash("access code", strings.ToUpper(strings.NewReplacer(" ", "", "-", "").Replace(code)))
-}
-
-// AddressCodeOf returns the hash that represents an email address in a phase's list of allowed buyers. Case does not
-// matter. Never change this computation: stored events contain the hashes.
-func AddressCodeOf(address string) holdfast.AccessCode {
-	return accessHash("mail address", strings.ToLower(strings.TrimSpace(address)))
-}
-
-func accessHash(kind, text string) holdfast.AccessCode {
-	sum := sha256.Sum256([]byte("holdfast " + kind + "\x00" + text))
-	return holdfast.AccessCode(sum[:16])
-}
 
 // Append appends the command's binary encoding to b.
 func (c *PutCodes) Append(b []byte) []byte {
@@ -123,12 +87,4 @@ func (r *reader) code() (code holdfast.AccessCode) {
 		r.fail("body", "the access code has only zeros")
 	}
 	return code
-}
-
-// PromoOf returns the hash of a promotion code. Case and surrounding spaces do not matter. Only the hash appears in
-// event specs, logs and change feeds. A short code can still be recovered by brute force, so valuable codes must be
-// long. Never change this computation: it would invalidate the codes of all events.
-func PromoOf(code string) holdfast.PromoCode {
-	sum := sha256.Sum256([]byte("holdfast promotion\x00" + strings.ToUpper(strings.TrimSpace(code))))
-	return holdfast.PromoCode(sum[:16])
 }

@@ -1,9 +1,8 @@
 // Package command defines the commands that change a shard, their results, and the log entries that carry them, each
 // with its binary encoding. The client encodes commands, the node copies them into log entries unchanged, and the state
-// machines decode them. The package also defines EventSpec, the description of an event's seats, prices and rules.
+// machines decode them.
 //
-// Start with this file, which has the commands on seats, and with kind.go, which lists all commands. EventSpec is in
-// spec.go.
+// Start with this file, which has the commands on seats, and with kind.go, which lists all commands.
 //
 // Integers are little-endian. The format is canonical: each value has exactly one encoding. Decoders check every length
 // against its limit before they allocate memory.
@@ -23,6 +22,7 @@ import (
 	"fmt"
 	"hash/crc32"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
@@ -202,7 +202,7 @@ type Sell struct {
 type PutEvent struct {
 	Header
 	ExpectedVersion uint32
-	Spec            EventSpec
+	Spec            eventspec.Spec
 }
 
 // CorrectEvent replaces an event's spec, and allows changes that PutEvent refuses. The payment account may change until
@@ -212,7 +212,7 @@ type PutEvent struct {
 type CorrectEvent struct {
 	Header
 	ExpectedVersion uint32 // must be the version of the event's current spec
-	Spec            EventSpec
+	Spec            eventspec.Spec
 	// RefuseIfTaken makes the command fail with SeatTaken if it would move a held or sold seat to another allocation
 	// (the public seats, or a reserved group).
 	RefuseIfTaken bool
@@ -238,7 +238,7 @@ type HashState struct{ Header }
 // result. If Spec.Stage is StageDeleted, the command frees the name of the event Header.Event instead.
 type AssignEvent struct {
 	Header
-	Spec EventSpec
+	Spec eventspec.Spec
 }
 
 const (

@@ -14,6 +14,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -143,15 +144,13 @@ func TestThePackedFormIsPinned(t *testing.T) {
 	const id, b, d = "c00000000000000000000000000000c1", "b00000000000000000000000000000b1", "d00000000000000000000000000000d1"
 	const head = id + "07000000"
 	eur := holdfast.Money{AmountMinor: 0x0102, Currency: "eur"}
-	spec := command.EventSpec{Name: "a", Title: "A", Currency: "eur",
-		Rules:       command.Rules{HoldTTLMs: 1, PayWindowMs: 2, ExtensionMs: 3, CoolDownMs: 4, SeatsPerHold: 5, SeatsPerBuyer: 6, NoOrphans: true},
-		Tiers:       []command.Tier{{Name: "t", PriceMinor: 9}},
-		Sections:    []command.Section{{Name: "s", Rows: []command.Row{{Label: "r", First: 10, Seats: 11, Tier: 255}}}, {Name: "g", Capacity: 12}},
-		Allocations: []command.Allocation{{Name: "x", Spans: []command.Span{{Section: 0, Row: 0, First: 1, Last: 2}}}}}
-	const packedSpec = "0161" + "0141" + "03657572" + "01000000" + "02000000" + "03000000" + "04000000" + "05" + "0600" + "010000" +
-		"0100" + "0174" + "0900000000000000" +
-		"0200" + "0173" + "00" + "00000000" + "01000000" + "0172" + "0a00" + "0b00" + "ff" + "0167" + "00" + "0c000000" + "00000000" +
-		"0100" + "0178" + "01000000" + "0000" + "0000" + "01000000" + "02000000"
+	spec := eventspec.Spec{Name: "a", Title: "A", Currency: "eur",
+		Rules:       eventspec.Rules{HoldTTLMs: 1, PayWindowMs: 2, ExtensionMs: 3, CoolDownMs: 4, SeatsPerHold: 5, SeatsPerBuyer: 6, NoOrphans: true},
+		Tiers:       []eventspec.Tier{{Name: "t", PriceMinor: 9}},
+		Sections:    []eventspec.Section{{Name: "s", Rows: []eventspec.Row{{Label: "r", First: 10, Seats: 11, Tier: 255}}}, {Name: "g", Capacity: 12}},
+		Allocations: []eventspec.Allocation{{Name: "x", Spans: []eventspec.Span{{Section: 0, Row: 0, First: 1, Last: 2}}}}}
+	packedSpec := hex.EncodeToString(spec.Append(nil)) // package eventspec pins it
+	long := func(before int) string { return fmt.Sprintf("ffff%02x000000", before+len(packedSpec)/2) }
 	for _, c := range []struct {
 		name string
 		cmd  command.Command
@@ -173,8 +172,8 @@ func TestThePackedFormIsPinned(t *testing.T) {
 			"4400" + "05" + head + b + d + "02000000" + "0201000000000000" + "657572"},
 		{"sell", &command.Sell{Header: h, Hold: hold, SaleKind: command.SoldByPayment, Attempt: 2, Amount: eur, Payment: "pi"},
 			"3800" + "06" + head + d + "01" + "02000000" + "0201000000000000" + "657572" + "02" + "7069"},
-		{"put event", &command.PutEvent{Header: h, ExpectedVersion: 3, Spec: spec}, "ffff" + "76000000" + "10" + head + "03000000" + packedSpec},
-		{"assign event", &command.AssignEvent{Header: h, Spec: spec}, "ffff" + "72000000" + "40" + head + packedSpec},
+		{"put event", &command.PutEvent{Header: h, ExpectedVersion: 3, Spec: spec}, long(25) + "10" + head + "03000000" + packedSpec},
+		{"assign event", &command.AssignEvent{Header: h, Spec: spec}, long(21) + "40" + head + packedSpec},
 		{"put key", &command.PutKey{Header: h, Key: holdfast.FrontendKey{Frontend: "f", Public: [32]byte{31: 7}, NotBeforeMs: 1, NotAfterMs: 2}},
 			"4700" + "41" + head + strings.Repeat("00", 31) + "07" + "0100000000000000" + "0200000000000000" + "0166"},
 		{"put user", &command.PutUser{Header: h, User: holdfast.User{Organization: "o", Mail: "a@b", Role: holdfast.RoleViewer}}, "1c00" + "42" + head + "016f" + "03614062" + "04"},
@@ -204,7 +203,7 @@ func TestThePackedFormIsPinned(t *testing.T) {
 			"3b00" + "4a" + head + d + "02000000" + "0201000000000000" + "657572" + "01" + "01" + "0161" + "02" + "7069"},
 		{"dispute", &command.Dispute{Header: h, State: holdfast.DisputeLost, Amount: eur, Payment: "pi"},
 			"2400" + "4b" + head + "03" + "0201000000000000" + "657572" + "02" + "7069"},
-		{"correct event", &command.CorrectEvent{Header: h, ExpectedVersion: 3, Spec: spec}, "ffff" + "76000000" + "13" + head + "03000000" + packedSpec},
+		{"correct event", &command.CorrectEvent{Header: h, ExpectedVersion: 3, Spec: spec}, long(25) + "13" + head + "03000000" + packedSpec},
 		{"mail order", &command.MailOrder{Header: h, Order: [16]byte{1}, MailHash: [16]byte{2}},
 			"3500" + "50" + head + "01" + strings.Repeat("00", 15) + "02" + strings.Repeat("00", 15)},
 		{"move order", &command.ReseatOrder{Header: h, Order: [16]byte{1}, From: []holdfast.SeatIndex{2}, To: []holdfast.SeatIndex{3}, Block: true},

@@ -268,3 +268,18 @@ func (r *reader) move() (number uint16, to holdfast.ShardID) {
 	}
 	return number, to
 }
+
+func validName(field, name string, slug bool) error {
+	if name == "" || len(name) > holdfast.NameBytesMax {
+		return malformed(field, "%d bytes, 1 to %d", len(name), holdfast.NameBytesMax)
+	}
+	for _, c := range []byte(name) {
+		if slug && !(c >= 'a' && c <= 'z' || c >= '0' && c <= '9' || c == '-') {
+			return malformed(field, "%q: lower-case letters, digits and dashes only", name)
+		}
+	}
+	if !printable(name) {
+		return malformed(field, "%q is not UTF-8 without control characters", name)
+	}
+	return nil
+}

@@ -3,8 +3,10 @@ package command
 import (
 	"encoding/binary"
 	"strings"
+	"unicode/utf8"
 	"unsafe"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
@@ -228,4 +230,35 @@ func (r *reader) selections(selections []SeatSelection, seats []holdfast.SeatInd
 		selections = append(selections, selection)
 	}
 	return selections, seats
+}
+
+// spec reads an event's description, which takes up the rest of the command.
+func (r *reader) spec() (s eventspec.Spec) {
+	if r.err == nil {
+		s, r.err = eventspec.Decode(r.b)
+		r.b = nil
+	}
+	return s
+}
+
+// printable reports whether s is UTF-8 without control characters.
+func printable(s string) bool {
+	for _, c := range []byte(s) {
+		if c < 0x20 || c == 0x7F {
+			return false
+		}
+	}
+	return utf8.ValidString(s)
+}
+
+// count returns n, the decoded length of a list. If n exceeds max or the number of remaining bytes, count records an
+// error and returns 0, so that corrupt input cannot cause a large allocation.
+func (r *reader) count(field string, n, max int) int {
+	if r.err == nil && (n > max || n > len(r.b)) {
+		r.fail(field, "%d, at most %d", n, max)
+	}
+	if r.err != nil {
+		return 0
+	}
+	return n
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/spectest"
 )
 
 // The fuzz targets decode arbitrary bytes. If a decoder accepts the input, encoding the result must give the same
@@ -21,7 +22,7 @@ func seedCommands() (seeds [][]byte) {
 		&command.Extend{}, &command.Release{}, &command.HashState{},
 		&command.BeginPayment{Attempt: 1, Amount: eur},
 		&command.Sell{SaleKind: command.SoldByPayment, Attempt: 1, Amount: eur, Payment: "pi_1"},
-		&command.PutEvent{Spec: wide(2, 2)}, &command.AssignEvent{Spec: wide(0, 1)},
+		&command.PutEvent{Spec: spectest.Wide(2, 2)}, &command.AssignEvent{Spec: spectest.Wide(0, 1)},
 		&command.PutUser{User: holdfast.User{Organization: "o", Mail: "a@b", Role: holdfast.RoleOwner}},
 		&command.AddShard{Shard: 2, Members: []command.ShardMember{{ID: "n1-a", Address: "n1:7000"}}},
 		&command.PutKey{Key: holdfast.FrontendKey{Frontend: "f", Public: [32]byte{1}, NotAfterMs: 1}},
@@ -40,7 +41,7 @@ func seedCommands() (seeds [][]byte) {
 		&command.Dispute{State: holdfast.DisputeLost, Amount: eur, Payment: "pi_1"}, &command.RetryEffect{Effect: 1},
 		&command.ReportRefunds{Payment: "pi_1", Refunded: eur, RecordedMinor: 1}, &command.MarkRefunded{Effect: 1, Reference: "r"},
 		&command.SetRestoreEpoch{RestoreEpoch: 2, Reconciled: true}, &command.PutPerson{Ciphertext: []byte{1}}, &command.ErasePerson{},
-		&command.PutEvent{Spec: priced()},
+		&command.PutEvent{Spec: spectest.Priced()},
 	} {
 		seeds = append(seeds, c.Append(nil))
 	}
@@ -147,33 +148,6 @@ func FuzzOpenEntry(f *testing.F) {
 			if !bytes.Equal(again, b) {
 				t.Fatalf("finished again:\n%x\n%x", again, b)
 			}
-		}
-	})
-}
-
-func FuzzDecodeSpec(f *testing.F) {
-	general, reserved := wide(0, 1), wide(2, 2)
-	general.Sections = append(general.Sections, command.Section{Name: "g", Capacity: 100})
-	f.Add(general.Append(nil))
-	f.Add(reserved.Append(nil))
-	reserved.Queue = command.QueueRules{Enabled: true, OpensMs: 1, DrawMs: 2, SaleMs: 3, WorkBits: 4, Challenge: command.ChallengeWork,
-		Beacon: holdfast.Beacon{Kind: holdfast.BeaconChain, PublicKey: [32]byte{5}, GenesisMs: 6, PeriodMs: 1000, Round: 7}}
-	f.Add(reserved.Append(nil))
-	withRules := priced()
-	f.Add(withRules.Append(nil))
-	f.Fuzz(func(t *testing.T, b []byte) {
-		s, err := command.DecodeSpec(b)
-		if err != nil {
-			if f := fieldOf(err); f == "" || !errors.Is(err, holdfast.Invalid) {
-				t.Fatal(err)
-			}
-			return
-		}
-		if err := s.Validate(); err != nil {
-			t.Fatalf("accepted, but Validate returns %v", err)
-		}
-		if again := s.Append(nil); !bytes.Equal(again, b) {
-			t.Fatalf("encoded again:\n%x\n%x", again, b)
 		}
 	})
 }

@@ -2,11 +2,13 @@ package command_test
 
 import (
 	"fmt"
+	"slices"
 
 	"pgregory.net/rapid"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/spectest"
 )
 
 // This file has random generators for property tests with package rapid. They produce only valid values, including
@@ -114,9 +116,9 @@ func commandOf(t *rapid.T, kind command.Kind) command.Command {
 		}
 		return c
 	case command.KindPutEvent:
-		return &command.PutEvent{Header: header(t, kind), ExpectedVersion: rapid.Uint32().Draw(t, "expect"), Spec: spec(t)}
+		return &command.PutEvent{Header: header(t, kind), ExpectedVersion: rapid.Uint32().Draw(t, "expect"), Spec: spectest.Any(t)}
 	case command.KindAssignEvent:
-		return &command.AssignEvent{Header: header(t, kind), Spec: spec(t)}
+		return &command.AssignEvent{Header: header(t, kind), Spec: spectest.Any(t)}
 	case command.KindPutKey:
 		from := rapid.Int64Range(0, 1<<50).Draw(t, "from")
 		return &command.PutKey{Header: header(t, kind), Key: holdfast.FrontendKey{
@@ -141,7 +143,7 @@ func commandOf(t *rapid.T, kind command.Kind) command.Command {
 		}
 		return c
 	case command.KindCorrectEvent:
-		return &command.CorrectEvent{Header: header(t, kind), ExpectedVersion: rapid.Uint32().Draw(t, "expect"), Spec: spec(t),
+		return &command.CorrectEvent{Header: header(t, kind), ExpectedVersion: rapid.Uint32().Draw(t, "expect"), Spec: spectest.Any(t),
 			RefuseIfTaken: rapid.Bool().Draw(t, "keep taken")}
 	case command.KindPutPicture:
 		return &command.PutPicture{Header: header(t, kind), Data: rapid.SliceOfN(rapid.Byte(), 1, 300).Draw(t, "picture")}
@@ -233,277 +235,8 @@ func anyPaymentCommand(t *rapid.T, kind command.Kind) command.Command {
 	}
 }
 
-// paymentRules randomly generates payment rules, or none.
-func paymentRules(t *rapid.T) (c command.PaymentRules) {
-	if c.Mode = mode(t); c.Mode == 0 {
-		return c
-	}
-	price := rapid.Int64Range(0, command.PriceMinorMax)
-	c.Account = rapid.StringMatching(`[a-z_0-9]{1,64}`).Draw(t, "account")
-	c.FeeName = rapid.StringMatching(`[A-Z a-z]{0,64}`).Draw(t, "fee name")
-	c.FeePerUnitMinor, c.FeePerOrderMinor, c.MinimumTotalMinor = price.Draw(t, "fee per unit"), price.Draw(t, "fee per order"), price.Draw(t, "least")
-	c.FeeBps, c.TaxBps = rapid.Uint16Max(command.BpsMax).Draw(t, "fee"), rapid.Uint16Max(command.BpsMax).Draw(t, "tax")
-	c.KeepFees, c.TaxIncluded = rapid.Bool().Draw(t, "keep"), rapid.Bool().Draw(t, "included")
-	c.AllowInvoices, c.Notify = rapid.Bool().Draw(t, "invoices"), rapid.Bool().Draw(t, "notify")
-	c.PayAgainMs, c.AutoCaptureWindowMs = rapid.Uint32Max(command.DurationMsMax).Draw(t, "pay again"), rapid.Uint32Max(command.DurationMsMax).Draw(t, "at once")
-	for i := range rapid.IntRange(0, 4).Draw(t, "promos") {
-		p := command.Promo{Code: holdfast.PromoCode{byte(i + 1)}, UsesMax: rapid.Uint32().Draw(t, "uses")}
-		if rapid.Bool().Draw(t, "percent") {
-			p.Bps = rapid.Uint16Range(1, command.BpsMax).Draw(t, "bps")
-		} else {
-			p.AmountMinor = rapid.Int64Range(1, command.PriceMinorMax).Draw(t, "off")
-		}
-		c.Promos = append(c.Promos, p)
-	}
-	return c
-}
-
 func allocation(t *rapid.T) holdfast.AllocationIndex {
 	return holdfast.AllocationIndex(rapid.Uint8().Draw(t, "allocation"))
-}
-
-// spec generates a random event description with reserved seats, general admission, rows with their own tier, and
-// allocations.
-func spec(t *rapid.T) command.EventSpec {
-	name := rapid.StringMatching(`[a-zäß ]{1,20}`)
-	s := command.EventSpec{
-		Name:         rapid.StringMatching(`[a-z0-9-]{1,64}`).Draw(t, "name"),
-		Organization: rapid.StringMatching(`[a-z0-9-]{0,64}`).Draw(t, "organization"),
-		Title:        rapid.StringMatching(`[A-Za-zéø ]{0,32}`).Draw(t, "title"),
-		Currency:     holdfast.Currency(rapid.StringMatching(`[a-z]{3}|omr`).Draw(t, "currency")),
-		Rules: command.Rules{
-			HoldTTLMs: rapid.Uint32Max(command.DurationMsMax).Draw(t, "ttl"), PayWindowMs: rapid.Uint32Max(command.DurationMsMax).Draw(t, "pay window"),
-			ExtensionMs: rapid.Uint32Max(command.DurationMsMax).Draw(t, "extension"), CoolDownMs: rapid.Uint32Max(command.DurationMsMax).Draw(t, "cool-down"),
-			SeatsPerHold: rapid.Uint8Max(holdfast.UnitsPerHoldMax).Draw(t, "per hold"), SeatsPerBuyer: rapid.Uint16().Draw(t, "per buyer"),
-			NoOrphans: rapid.Bool().Draw(t, "no orphans"), ManyOpenHolds: rapid.Bool().Draw(t, "many"), SkipCoolDown: rapid.Bool().Draw(t, "skip"),
-		},
-	}
-	for _, n := range rapid.SliceOfNDistinct(name, 1, 6, rapid.ID).Draw(t, "tiers") {
-		s.Tiers = append(s.Tiers, command.Tier{Name: n, PriceMinor: rapid.Int64Range(0, command.PriceMinorMax).Draw(t, "price")})
-	}
-	tier := rapid.Custom(func(t *rapid.T) holdfast.TierIndex {
-		return holdfast.TierIndex(rapid.IntRange(0, len(s.Tiers)-1).Draw(t, "tier"))
-	})
-	for _, n := range rapid.SliceOfNDistinct(name, 1, 4, rapid.ID).Draw(t, "sections") {
-		sec := command.Section{Name: n, Tier: tier.Draw(t, "section tier")}
-		if rapid.Bool().Draw(t, "general") {
-			sec.Capacity = rapid.Uint32Range(1, 1000).Draw(t, "places")
-		} else {
-			for _, label := range rapid.SliceOfNDistinct(name, 1, 4, rapid.ID).Draw(t, "rows") {
-				row := command.Row{Label: label, Seats: rapid.Uint16Range(1, command.RowSeatsMax).Draw(t, "seats"), Tier: holdfast.AnyTier}
-				row.First = rapid.Uint16Range(0, uint16(0x10000-int(row.Seats))).Draw(t, "first")
-				if rapid.Bool().Draw(t, "own tier") {
-					row.Tier = tier.Draw(t, "row tier")
-				}
-				if rapid.Bool().Draw(t, "labels") {
-					row.Seats = min(row.Seats, 40)
-					row = anyPlan(t, row, tier)
-				}
-				sec.Rows = append(sec.Rows, row)
-			}
-		}
-		s.Sections = append(s.Sections, sec)
-	}
-	for _, n := range rapid.SliceOfNDistinct(name, 0, 3, rapid.ID).Draw(t, "allocations") {
-		if n == "public" {
-			continue
-		}
-		a := command.Allocation{Name: n}
-		for range rapid.IntRange(0, 3).Draw(t, "spans") {
-			if sp := span(t, &s); apart(sp, append(s.Allocations, a)) {
-				a.Spans = append(a.Spans, sp)
-			}
-		}
-		s.Allocations = append(s.Allocations, a)
-	}
-	accessible(t, &s)
-	for range rapid.IntRange(0, 2).Draw(t, "shapes") {
-		s.Shapes = append(s.Shapes, command.Shape{Text: name.Draw(t, "shape"), Points: points(t, rapid.IntRange(1, 9).Draw(t, "corners"))})
-	}
-	s.Queue = queueRules(t)
-	phases(t, &s)
-	s.PaymentRules = paymentRules(t)
-	s.Details = details(t)
-	s.Prices = prices(t, len(s.Tiers))
-	extras(t, &s)
-	if holdfast.CurrencyDecimals(s.Currency) == 3 && s.PaymentRules.Enabled() {
-		chargeable(&s)
-	}
-	localTimes(t, &s)
-	removed(t, &s)
-	s.Stage = command.Stage(rapid.Uint8Max(4).Draw(t, "stage"))
-	s.WaitlistOfferMs = rapid.Uint32Max(command.DurationMsMax).Draw(t, "offer")
-	if from := rapid.Int64Range(0, command.InstantMsMax).Draw(t, "postponed"); from != 0 && from != s.Details.Starts.UnixMs {
-		s.Postponed = command.Postponement{FromMs: from, RefundUntilMs: rapid.Int64Range(0, command.InstantMsMax).Draw(t, "refunds")}
-	}
-	return s
-}
-
-// extras randomly adds a parking add-on and checkout questions to s, and makes some price types require an access code.
-func extras(t *rapid.T, s *command.EventSpec) {
-	if rapid.Bool().Draw(t, "extra") {
-		s.AddExtra("parking in the yard behind the house", 800, rapid.Uint32Range(1, 99).Draw(t, "stock"), rapid.Uint8Range(1, 63).Draw(t, "per order"))
-	}
-	for i := 1; i < len(s.Prices.Types); i++ {
-		s.Prices.Types[i].NeedsCode = rapid.Bool().Draw(t, "needs code")
-		s.Prices.Types[i].Removed = s.Prices.Types[i].NeedsCode && rapid.Bool().Draw(t, "type removed")
-	}
-	s.Tiers[0].Removed = rapid.Bool().Draw(t, "tier removed")
-	for _, name := range rapid.SliceOfNDistinct(rapid.StringMatching(`[a-z]{1,9}`), 0, 3, rapid.ID).Draw(t, "questions") {
-		q := command.Question{Name: name, Label: name + "?", Kind: command.QuestionKind(rapid.Uint8Max(2).Draw(t, "kind")),
-			PerTicket: rapid.Bool().Draw(t, "per ticket"), Required: rapid.Bool().Draw(t, "required"),
-			URL: rapid.StringMatching(`(https://[a-z]{1,9})?`).Draw(t, "url")}
-		if q.Kind == command.AskChoice {
-			q.Choices = []string{name, "Other"}
-		}
-		s.Questions = append(s.Questions, q)
-	}
-}
-
-// removed randomly picks some of the event's seats and standing places, and marks them as removed from the event.
-func removed(t *rapid.T, s *command.EventSpec) {
-	for i := range s.Sections {
-		sec := &s.Sections[i]
-		if sec.General() && rapid.Bool().Draw(t, "fewer places") {
-			s.Removed = append(s.Removed, command.Removal{Section: holdfast.SectionIndex(i), Units: rapid.Uint32Range(1, sec.Capacity).Draw(t, "places removed")})
-		}
-		for j := range sec.Rows {
-			if rapid.IntRange(0, 3).Draw(t, "row removed") == 0 {
-				s.Removed = append(s.Removed, command.Removal{Section: holdfast.SectionIndex(i), Row: uint16(j), Units: uint32(sec.Rows[j].Seats)})
-			} else if row := &sec.Rows[j]; row.Seats < 50 && rapid.Bool().Draw(t, "first seat removed") {
-				row.Placements = []command.Placement{{Removed: true}}
-				for n := range row.Seats - 1 {
-					row.Placements = append(row.Placements, command.Placement{Position: n, Aisle: n == 1})
-				}
-			}
-		}
-	}
-}
-
-// localTimes may give the event a random time zone, and then also adds local times to its schedule.
-func localTimes(t *rapid.T, s *command.EventSpec) {
-	if s.TimeZone.Name = rapid.StringMatching(`([A-Z][a-z]{1,9}/[A-Z][a-z]{1,9})?`).Draw(t, "time zone"); s.TimeZone.Name == "" {
-		return
-	}
-	s.TimeZone.Release = rapid.StringMatching(`(20[0-9]{2}[a-z])?`).Draw(t, "release")
-	for _, f := range s.TimeFields() {
-		if *f.UnixMs != 0 {
-			*f.Local = rapid.StringMatching(`(20[0-9]{2}-0[1-9]-1[0-9] 1[0-9]:[0-5][0-9](:[0-5][0-9])?)?`).Draw(t, f.Field)
-		}
-	}
-}
-
-// anyPlan returns the row with random seat labels, aisles, tiers and positions.
-func anyPlan(t *rapid.T, row command.Row, tier *rapid.Generator[holdfast.TierIndex]) command.Row {
-	seats := row.SeatList()
-	for i := range seats {
-		seats[i].Label += rapid.SampledFrom([]string{"", "", "A"}).Draw(t, "suffix")
-		seats[i].Aisle = i > 0 && rapid.IntRange(0, 9).Draw(t, "aisle") == 0
-		if rapid.IntRange(0, 9).Draw(t, "seat tier") == 0 {
-			seats[i].Tier = tier.Draw(t, "seat tier")
-		}
-	}
-	row = command.NewRow(row.Label, row.Tier, seats)
-	if rapid.Bool().Draw(t, "drawn") {
-		row.Points = points(t, len(seats))
-	}
-	return row
-}
-
-func points(t *rapid.T, n int) []command.Point {
-	coordinate := rapid.Int32Range(-command.CoordinateMax, command.CoordinateMax)
-	all := make([]command.Point, n)
-	for i := range all {
-		all[i] = command.Point{X: coordinate.Draw(t, "x"), Y: coordinate.Draw(t, "y")}
-	}
-	return all
-}
-
-// accessible sometimes marks the first allocation as the one for wheelchair users.
-func accessible(t *rapid.T, s *command.EventSpec) {
-	if len(s.Allocations) == 0 || rapid.Bool().Draw(t, "no accessible seats") {
-		return
-	}
-	s.Accessible = command.Accessible{Allocation: 1, Release: command.ReleaseScope(rapid.Uint8Max(3).Draw(t, "release"))}
-	for _, span := range s.Allocations[0].Spans {
-		if sec := &s.Sections[span.Section]; !sec.General() {
-			row := &sec.Rows[span.Row]
-			seats := row.SeatList()
-			seats[span.First].Access = command.WheelchairSpace
-			seats[span.Last].Access = command.CompanionSeat
-			points := row.Points
-			*row = command.NewRow(row.Label, row.Tier, seats)
-			row.Points = points
-		}
-	}
-}
-
-// prices randomly generates price types and early-bird prices, or none.
-func prices(t *rapid.T, tiers int) (p command.Prices) {
-	amounts := func(n int) []int64 {
-		return rapid.SliceOfN(rapid.Int64Range(0, command.PriceMinorMax), n, n).Draw(t, "prices")
-	}
-	for i, name := range rapid.SliceOfNDistinct(rapid.StringMatching(`[a-z]{1,20}`), 0, 3, rapid.ID).Draw(t, "price types") {
-		one := command.PriceType{Name: name}
-		if i > 0 {
-			one.PerOrderMax, one.TierMinor = rapid.Uint8Max(holdfast.UnitsPerHoldMax).Draw(t, "per order"), amounts(tiers)
-		}
-		p.Types = append(p.Types, one)
-	}
-	for range rapid.IntRange(0, 2).Draw(t, "price steps") {
-		p.Steps = append(p.Steps, command.PriceStep{Name: "early", Tier: holdfast.TierIndex(rapid.IntRange(0, tiers-1).Draw(t, "tier")),
-			Until: command.LocalTime{UnixMs: rapid.Int64Range(1, command.InstantMsMax).Draw(t, "until")}, Seats: rapid.Uint32().Draw(t, "seats"), TypeMinor: amounts(max(1, len(p.Types)))})
-	}
-	return p
-}
-
-// chargeable adjusts the prices for currencies with three decimals: card networks require totals that end in 0.
-func chargeable(s *command.EventSpec) {
-	tenfold := func(minor *int64) { *minor -= *minor % 10 }
-	for i := range s.Tiers {
-		tenfold(&s.Tiers[i].PriceMinor)
-	}
-	for _, one := range s.Prices.Types {
-		for i := range one.TierMinor {
-			tenfold(&one.TierMinor[i])
-		}
-	}
-	for _, step := range s.Prices.Steps {
-		for i := range step.TypeMinor {
-			tenfold(&step.TypeMinor[i])
-		}
-	}
-	c := &s.PaymentRules
-	tenfold(&c.FeePerUnitMinor)
-	tenfold(&c.FeePerOrderMinor)
-	c.FeeBps, c.TaxIncluded = 0, c.TaxIncluded || c.TaxBps != 0
-	for i := range c.Promos {
-		c.Promos[i].Bps, c.Promos[i].AmountMinor = 0, max(c.Promos[i].AmountMinor-c.Promos[i].AmountMinor%10, 10)
-	}
-}
-
-func span(t *rapid.T, s *command.EventSpec) command.Span {
-	at := rapid.IntRange(0, len(s.Sections)-1).Draw(t, "section")
-	sp, size := command.Span{Section: holdfast.SectionIndex(at)}, s.Sections[at].Capacity
-	if rows := s.Sections[at].Rows; len(rows) > 0 {
-		sp.Row = uint16(rapid.IntRange(0, len(rows)-1).Draw(t, "row"))
-		size = uint32(rows[sp.Row].Seats)
-	}
-	sp.First = rapid.Uint32Max(size-1).Draw(t, "from")
-	sp.Last = rapid.Uint32Range(sp.First, size-1).Draw(t, "to")
-	return sp
-}
-
-// apart reports whether the seat range sp overlaps none of the allocations.
-func apart(sp command.Span, allocations []command.Allocation) bool {
-	for _, a := range allocations {
-		for _, other := range a.Spans {
-			if sp.Section == other.Section && sp.Row == other.Row && sp.First <= other.Last && other.First <= sp.Last {
-				return false
-			}
-		}
-	}
-	return true
 }
 
 // result generates a random result in which any field may be absent.
@@ -542,4 +275,15 @@ func result(t *rapid.T) command.Result {
 		r.Alternatives = seats(t, 0, command.ResultSeatsMax)
 	}
 	return r
+}
+
+func putCodes(t *rapid.T) *command.PutCodes {
+	c := &command.PutCodes{Header: header(t, command.KindPutCodes), Codes: []holdfast.AccessCode{{1}, id16(t, "code")}}
+	c.Codes[1][15] |= 1
+	if c.Revoked = rapid.Bool().Draw(t, "revoked"); !c.Revoked {
+		// slices.Concat turns an empty seat list into nil, so that it compares equal to the decoded command's.
+		c.UsesMax, c.Phase, c.Allocation, c.Seats = rapid.Uint32().Draw(t, "uses"), rapid.Uint8().Draw(t, "phase"), allocation(t), slices.Concat(seats(t, 0, 64))
+		c.PriceType = holdfast.PriceTypeIndex(rapid.Uint8Max(3).Draw(t, "price type"))
+	}
+	return c
 }

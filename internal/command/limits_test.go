@@ -2,13 +2,14 @@ package command_test
 
 import (
 	"encoding/binary"
-	"fmt"
 	"hash/crc32"
 	"strings"
 	"testing"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/spectest"
 )
 
 // seal appends the checksum of an entry.
@@ -212,11 +213,15 @@ func TestBatchesAreBounded(t *testing.T) {
 // The largest valid event spec must fit in both commands that create an event: AssignEvent, which chooses its shard,
 // and PutEvent, which stores it there. Otherwise an event could get a shard but never be created.
 func TestTheLargestDescriptionFitsABatch(t *testing.T) {
-	s := wide(command.SpansMax, command.RowsMax)
-	over := len(s.Append(nil)) - holdfast.SpecBytesMax
-	s.Allocations[0].Spans = s.Allocations[0].Spans[over/12+1:]
-	// Pad the title so that the encoded spec has exactly the maximum size.
-	s.Title = strings.Repeat("x", holdfast.SpecBytesMax-len(s.Append(nil)))
+	s := spectest.Wide(0, eventspec.RowsMax)
+	rows := s.Sections[0].Rows
+	// Pad labels and the title so that the encoded spec has exactly the maximum size.
+	s.Title = "x"
+	room := holdfast.SpecBytesMax - len(s.Append(nil))
+	for i := range room / 10 {
+		rows[i].Label += "----------"
+	}
+	s.Title += strings.Repeat("x", room%10)
 	tooLong := s
 	tooLong.Title += "x"
 	if n := len(s.Append(nil)); n != holdfast.SpecBytesMax {
@@ -231,20 +236,4 @@ func TestTheLargestDescriptionFitsABatch(t *testing.T) {
 	if _, err := d.CheckBatch((&command.AssignEvent{Spec: tooLong}).Append(nil)); fieldOf(err) != "sections" {
 		t.Errorf("one byte more: %v", err)
 	}
-}
-
-// wide returns an event spec with the given number of one-seat rows. The first `spans` rows are reserved in an
-// allocation, each as a separate range.
-func wide(spans, rows int) command.EventSpec {
-	s := command.EventSpec{Name: "wide", Currency: "eur", Tiers: []command.Tier{{Name: "t"}}, Sections: []command.Section{{Name: "s"}}}
-	for i := range rows {
-		s.Sections[0].Rows = append(s.Sections[0].Rows, command.Row{Label: fmt.Sprint(i), Seats: 1, Tier: holdfast.AnyTier})
-	}
-	if spans > 0 {
-		s.Allocations = []command.Allocation{{Name: "a"}}
-		for i := range spans {
-			s.Allocations[0].Spans = append(s.Allocations[0].Spans, command.Span{Row: uint16(i)})
-		}
-	}
-	return s
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/hex"
 	"fmt"
-	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -77,44 +76,6 @@ func queueCommand(t *rapid.T, kind command.Kind) command.Command {
 	return nil
 }
 
-// queueRules generates random valid rules for a waiting room, or the zero value for an event without one.
-func queueRules(t *rapid.T) (l command.QueueRules) {
-	if !rapid.Bool().Draw(t, "line") {
-		return l
-	}
-	last := int64(0)
-	instant := func(label string) int64 {
-		ms := rapid.Int64Range(last, command.InstantMsMax).Draw(t, label)
-		if rapid.Bool().Draw(t, "by hand") {
-			return 0
-		}
-		last = ms
-		return ms
-	}
-	l = command.QueueRules{Enabled: true, OpensMs: instant("opens"), DrawMs: instant("draw"), SaleMs: instant("sale"),
-		Ceiling: rapid.Uint32Max(command.CeilingMax).Draw(t, "ceiling"), RatePerSecond: rapid.Uint32Max(command.RateMax).Draw(t, "rate"),
-		SessionMs: rapid.Uint32Max(command.DurationMsMax).Draw(t, "session"), IdleMs: rapid.Uint32Max(command.DurationMsMax).Draw(t, "idle"),
-		CallMs: rapid.Uint32Max(command.DurationMsMax).Draw(t, "call"), OfferMs: rapid.Uint32Max(command.DurationMsMax).Draw(t, "offer"),
-		Identity: command.Identity(rapid.Uint8Max(3).Draw(t, "who")), Challenge: command.Challenge(rapid.Uint8Max(2).Draw(t, "challenge"))}
-	if l.Challenge == command.ChallengeWork {
-		l.WorkBits = rapid.Uint8Range(1, command.WorkBitsMax).Draw(t, "work")
-	}
-	if rapid.Bool().Draw(t, "beacon") {
-		key := id32(t, "beacon key")
-		key[0] |= 1
-		l.FallbackMs = rapid.Uint32Max(command.DurationMsMax).Draw(t, "fallback")
-		l.Beacon = holdfast.Beacon{Kind: holdfast.BeaconChain, PublicKey: key, GenesisMs: rapid.Int64Range(1, command.InstantMsMax).Draw(t, "genesis"),
-			PeriodMs: rapid.Uint32Range(command.BeaconPeriodMsMin, command.DurationMsMax).Draw(t, "period"), Round: rapid.Uint64Max(command.BeaconRoundMax).Draw(t, "round")}
-		if rapid.Bool().Draw(t, "quicknet") {
-			l.Beacon = holdfast.Quicknet()
-		}
-		if l.Beacon.Round != 0 && l.Beacon.RoundTimeMs(l.Beacon.Round) <= l.DrawMs {
-			l.Beacon.Round = 0
-		}
-	}
-	return l
-}
-
 // TestQueueEncodingIsPinned: the encoding of queue commands must not change, because existing logs and archives
 // contain it.
 func TestQueueEncodingIsPinned(t *testing.T) {
@@ -143,25 +104,6 @@ func TestQueueEncodingIsPinned(t *testing.T) {
 		if got := hex.EncodeToString(c.cmd.Append(nil)); got != c.want {
 			t.Errorf("the encoding of %T changed:\n got %s\nwant %s", c.cmd, got, c.want)
 		}
-	}
-	l := command.QueueRules{Enabled: true, OpensMs: 1, DrawMs: 2, SaleMs: 3, Ceiling: 4, RatePerSecond: 5, SessionMs: 6, IdleMs: 7, CallMs: 8, OfferMs: 9,
-		Identity: command.ByAccount, Challenge: command.ChallengeWork, WorkBits: 10, FallbackMs: 11,
-		Beacon: holdfast.Beacon{Kind: holdfast.BeaconChain, PublicKey: thirtyTwo(0xFF), GenesisMs: 12, PeriodMs: 1000, Round: 14}}
-	s := command.EventSpec{Name: "a", Currency: "eur", Tiers: []command.Tier{{Name: "t"}}, Sections: []command.Section{{Name: "s", Capacity: 1}}}
-	bare := s.Append(nil)
-	s.Queue = l
-	const want = "01" + "6c00" + "0100000000000000" + "0200000000000000" + "0300000000000000" + "04000000" + "05000000" + "06000000" + "07000000" +
-		"08000000" + "09000000" + "0b000000" + "02" + "01" + "0a" + "01"
-	got := s.Append(nil)
-	if !bytes.HasPrefix(got, bare) {
-		t.Fatal("a block changes the bytes before it")
-	}
-	if block := hex.EncodeToString(got[len(bare):]); block != want+rep("ff", 32)+"0c00000000000000"+"e8030000"+"0e00000000000000" {
-		t.Errorf("the encoding of the queue block changed:\n got %s", block)
-	}
-	back, err := command.DecodeSpec(got)
-	if err != nil || !reflect.DeepEqual(back.Queue, l) {
-		t.Errorf("%+v: %v", back.Queue, err)
 	}
 }
 
@@ -195,111 +137,11 @@ func TestInvalidQueueCommandsAreRefused(t *testing.T) {
 	}
 }
 
-func TestQueueRuleErrorsNameTheField(t *testing.T) {
-	for _, c := range []struct {
-		field  string // the field that the error must name; empty if the rules are valid
-		change func(l *command.QueueRules)
-	}{
-		{"", func(l *command.QueueRules) {}},
-		{"", func(l *command.QueueRules) { *l = command.QueueRules{} }},
-		{"queue", func(l *command.QueueRules) { l.Enabled = false }},
-		{"queue.opens", func(l *command.QueueRules) { l.OpensMs = -1 }},
-		{"queue.draw", func(l *command.QueueRules) { l.DrawMs = l.OpensMs - 1 }},
-		{"queue.sale", func(l *command.QueueRules) { l.SaleMs = l.DrawMs - 1 }},
-		{"", func(l *command.QueueRules) { l.OpensMs, l.DrawMs = 0, 0 }},
-		{"queue.ceiling", func(l *command.QueueRules) { l.Ceiling = command.CeilingMax + 1 }},
-		{"queue.rate", func(l *command.QueueRules) { l.RatePerSecond = command.RateMax + 1 }},
-		{"queue.session", func(l *command.QueueRules) { l.SessionMs = command.DurationMsMax + 1 }},
-		{"queue.idle", func(l *command.QueueRules) { l.IdleMs = command.DurationMsMax + 1 }},
-		{"queue.call", func(l *command.QueueRules) { l.CallMs = command.DurationMsMax + 1 }},
-		{"queue.offer", func(l *command.QueueRules) { l.OfferMs = command.DurationMsMax + 1 }},
-		{"queue.fallback", func(l *command.QueueRules) { l.FallbackMs = command.DurationMsMax + 1 }},
-		{"queue.identity", func(l *command.QueueRules) { l.Identity = 4 }},
-		{"queue.challenge", func(l *command.QueueRules) { l.Challenge = 3 }},
-		{"queue.work_bits", func(l *command.QueueRules) { l.WorkBits = 1 }},
-		{"queue.work_bits", func(l *command.QueueRules) { l.Challenge = command.ChallengeWork }},
-		{"queue.work_bits", func(l *command.QueueRules) { l.Challenge, l.WorkBits = command.ChallengeWork, 33 }},
-		{"queue.beacon", func(l *command.QueueRules) { l.Beacon.Kind = 2 }},
-		{"queue.beacon", func(l *command.QueueRules) { l.Beacon.Kind = holdfast.BeaconNone }},
-		{"queue.beacon", func(l *command.QueueRules) { l.Beacon = holdfast.Beacon{}; l.FallbackMs = 1 }},
-		{"queue.beacon.key", func(l *command.QueueRules) { l.Beacon.PublicKey = [32]byte{} }},
-		{"queue.beacon.genesis", func(l *command.QueueRules) { l.Beacon.GenesisMs = 0 }},
-		{"queue.beacon.period", func(l *command.QueueRules) { l.Beacon.PeriodMs = command.BeaconPeriodMsMin - 1 }},
-		{"queue.beacon.round", func(l *command.QueueRules) { l.Beacon.Round = command.BeaconRoundMax + 1 }},
-		// Invalid: the draw's public random value must be published after the deadline for joining, but value number 2
-		// appears exactly at that deadline.
-		{"queue.beacon.round", func(l *command.QueueRules) { l.Beacon.Round = 2 }},
-		{"", func(l *command.QueueRules) { l.Beacon.Round = 3 }},
-	} {
-		s := command.EventSpec{Name: "gala", Currency: "eur", Tiers: []command.Tier{{Name: "t"}}, Sections: []command.Section{{Name: "s", Capacity: 1}}}
-		s.Queue = command.QueueRules{Enabled: true, OpensMs: 1000, DrawMs: 2000, SaleMs: 3000,
-			Beacon: holdfast.Beacon{Kind: holdfast.BeaconChain, PublicKey: [32]byte{1}, GenesisMs: 1000, PeriodMs: 1000}}
-		c.change(&s.Queue)
-		err := s.Validate()
-		if c.field == "" && err != nil || c.field != "" && fieldOf(err) != c.field {
-			t.Errorf("want an error for field %q: %v", c.field, err)
-		}
-		if !s.Queue.Enabled || s.Queue.Beacon.Kind == holdfast.BeaconNone {
-			continue // skip the decoding check: the fields of a disabled queue or beacon are not encoded
-		}
-		if _, decoded := command.DecodeSpec(s.Append(nil)); (decoded == nil) != (err == nil) {
-			t.Errorf("Validate returns %v, DecodeSpec %v", err, decoded)
-		}
-	}
-}
-
-func TestQueueRulesHaveDefaults(t *testing.T) {
-	if got := (command.QueueRules{}).WithDefaults(); got != (command.QueueRules{}) {
-		t.Errorf("the defaults of a disabled queue are %+v, want none", got)
-	}
-	want := command.QueueRules{Enabled: true, Ceiling: 2000, SessionMs: 900_000, IdleMs: 240_000, CallMs: 120_000, OfferMs: 600_000, FallbackMs: 600_000}
-	if got := (command.QueueRules{Enabled: true}).WithDefaults(); got != want {
-		t.Errorf("%+v", got)
-	}
-}
-
-// The draw's settings must not change once the queue has opened. SameDrawSettings must detect a change to any of them.
-func TestSameDrawComparesEveryCommittedField(t *testing.T) {
-	l := command.QueueRules{Enabled: true}
-	for _, change := range []func(*command.QueueRules){
-		func(l *command.QueueRules) { l.Enabled = false }, func(l *command.QueueRules) { l.OpensMs++ }, func(l *command.QueueRules) { l.DrawMs++ },
-		func(l *command.QueueRules) { l.Beacon.Round++ }, func(l *command.QueueRules) { l.FallbackMs++ }, func(l *command.QueueRules) { l.Identity++ },
-	} {
-		other := l
-		change(&other)
-		if l.SameDrawSettings(&other) {
-			t.Errorf("SameDrawSettings accepts %+v", other)
-		}
-	}
-	other := l
-	other.Ceiling, other.SaleMs, other.RatePerSecond = 1, 2, 3
-	if !l.SameDrawSettings(&other) {
-		t.Error("SameDrawSettings must ignore the rate at which visitors are called")
-	}
-}
-
 func TestASecretDoesNotPrint(t *testing.T) {
 	c := command.OpenQueue{Secret: holdfast.QueueSecret{0xAB, 0xCD}}
 	for _, verb := range []string{"%v", "%+v", "%#v", "%s"} {
 		if s := strings.ToLower(fmt.Sprintf(verb, c)); strings.Contains(s, "ab") && strings.Contains(s, "171") || strings.Contains(s, "abcd") || strings.Contains(s, "0xab") || strings.Contains(s, "171") {
 			t.Errorf("%s is printed as %s", verb, s)
-		}
-	}
-}
-
-// The draw can use random values that drand's Quicknet service publishes on a fixed schedule. An event must not
-// override that schedule, or it could base its draw on a value that is already public.
-func TestQuicknetHasFixedTimes(t *testing.T) {
-	spec := command.EventSpec{Name: "evening", Currency: "eur", Tiers: []command.Tier{{Name: "seat", PriceMinor: 100}},
-		Sections: []command.Section{{Name: "Stalls", Rows: []command.Row{{Label: "A", First: 1, Seats: 3, Tier: holdfast.AnyTier}}}}}
-	spec.Queue = command.QueueRules{Enabled: true, Beacon: holdfast.Quicknet()}
-	if err := spec.Validate(); err != nil {
-		t.Fatal(err)
-	}
-	for _, change := range []func(*holdfast.Beacon){func(b *holdfast.Beacon) { b.GenesisMs-- }, func(b *holdfast.Beacon) { b.PeriodMs++ }, func(b *holdfast.Beacon) { b.PublicKey[0] = 1 }} {
-		spec.Queue.Beacon = holdfast.Quicknet()
-		if change(&spec.Queue.Beacon); spec.Validate() == nil {
-			t.Errorf("%+v is accepted", spec.Queue.Beacon)
 		}
 	}
 }

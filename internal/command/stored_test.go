@@ -8,14 +8,6 @@ import (
 	"github.com/holdfast-db/holdfast/internal/command"
 )
 
-// TestPromotionHashesAreStable: the hash of a promotion code must not change, because stored events contain it.
-func TestPromotionHashesAreStable(t *testing.T) {
-	const want = "37df7a0a1006ff94b1fa36c1e259368c"
-	if got := command.PromoOf(" friends "); hex.EncodeToString(got[:]) != want {
-		t.Errorf("%x, want %s", got[:], want)
-	}
-}
-
 // A request must map to the same idempotency key before and after an upgrade of the frontends, because shards remember
 // these keys for a day to recognize retries.
 func TestIdempotencyKeysAreStable(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/pace"
 	"github.com/holdfast-db/holdfast/internal/timezone"
 	"github.com/holdfast-db/holdfast/rpc/api"
@@ -15,7 +15,7 @@ import (
 
 // Sales computes an event's sales figures. The arguments e and view must have been read at the same log index.
 func Sales(e EventView, view *fsm.StateView, at *api.LogPosition) (*api.SalesFigures, error) {
-	layout, err := command.NewLayout(e.Spec, e.GrowthSteps)
+	layout, err := eventspec.NewLayout(e.Spec, e.GrowthSteps)
 	if err != nil {
 		return nil, err
 	}

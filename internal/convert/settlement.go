@@ -7,7 +7,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/outbox"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/rpc/api"
@@ -128,7 +127,7 @@ func Quote(m *fsm.Machine, req *api.QuoteRequest) (*api.QuoteResponse, error) {
 	return answer, nil
 }
 
-func lineItems(lines []command.LineItem) (all []*api.LineItem) {
+func lineItems(lines []holdfast.LineItem) (all []*api.LineItem) {
 	for _, l := range lines {
 		all = append(all, &api.LineItem{Kind: uint32(l.Kind), AmountMinor: l.AmountMinor})
 	}

@@ -3,13 +3,13 @@ package convert
 import (
 	"bytes"
 	"fmt"
-	"github.com/holdfast-db/holdfast/internal/seating"
 	"math"
 
 	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/directory"
+	"github.com/holdfast-db/holdfast/internal/seating"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
@@ -160,7 +160,7 @@ func SeatMap(view *fsm.StateView, id holdfast.EventID, logPosition *api.LogPosit
 func Events(all []directory.Assignment, listing func(directory.Assignment) (title string, published bool)) *api.ListEventsResponse {
 	answer := &api.ListEventsResponse{Events: make([]*api.EventSummary, 0, len(all))}
 	for _, a := range all {
-		if a.Spec.Stage == command.StageDeleted {
+		if a.Spec.Stage == eventspec.StageDeleted {
 			continue
 		}
 		title, published := listing(a)
@@ -169,7 +169,7 @@ func Events(all []directory.Assignment, listing func(directory.Assignment) (titl
 	return answer
 }
 
-func seatPrices(prices []command.SeatPrice) []*api.SeatPrice {
+func seatPrices(prices []holdfast.SeatPrice) []*api.SeatPrice {
 	all := make([]*api.SeatPrice, len(prices))
 	for i, p := range prices {
 		all[i] = &api.SeatPrice{Type: uint32(p.Type), AmountMinor: p.AmountMinor}

@@ -5,8 +5,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // Violation is a broken invariant.
@@ -41,7 +41,7 @@ func (m *Machine) Check() []Violation {
 		if int(a.Event) != i+1 {
 			broken(ruleNumbers, "the event at index %d has the number %d", i+1, a.Event)
 		}
-		deleted := a.Spec.Stage == command.StageDeleted
+		deleted := a.Spec.Stage == eventspec.StageDeleted
 		if !deleted && names[a.Spec.Name] {
 			broken(ruleNames, "the name %q is assigned twice", a.Spec.Name)
 		}

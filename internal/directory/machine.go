@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/auditlog"
 	"github.com/holdfast-db/holdfast/internal/command"
@@ -26,8 +27,8 @@ type Config struct {
 type Assignment struct {
 	Event     holdfast.EventID
 	Shard     holdfast.ShardID
-	Spec      *command.EventSpec // the spec that the event was created with; must not be modified
-	MoveCount uint16             // how often the event has moved to another shard
+	Spec      *eventspec.Spec // the spec that the event was created with; must not be modified
+	MoveCount uint16          // how often the event has moved to another shard
 }
 
 // Machine is the replicated state machine of the event directory, which records the shard that stores each event.
@@ -100,7 +101,7 @@ func (m *Machine) execute(cmd []byte, rulesVersion uint8) command.Result {
 	case command.KindAssignEvent:
 		c, err := m.decoder.AssignEvent(cmd)
 		invariant.Require(err == nil, "%v", err)
-		if c.Spec.Stage == command.StageDeleted {
+		if c.Spec.Stage == eventspec.StageDeleted {
 			return m.freeName(c.Spec, c.Event, rulesVersion)
 		}
 		return m.assign(c.Spec)
@@ -132,7 +133,7 @@ func (m *Machine) execute(cmd []byte, rulesVersion uint8) command.Result {
 }
 
 // assign gives a new event an id and a shard, unless an event with that name already has them.
-func (m *Machine) assign(spec command.EventSpec) command.Result {
+func (m *Machine) assign(spec eventspec.Spec) command.Result {
 	encoded := spec.Append(m.specBuffers[0][:0])
 	m.specBuffers[0] = encoded
 	if a, ok := m.Assignment(spec.Name); ok {
@@ -153,7 +154,7 @@ func (m *Machine) assign(spec command.EventSpec) command.Result {
 
 // freeName makes the name of a deleted event available for a new event. The command may be a late retry, so it is
 // refused if a newer event has taken the name. That check needs the deleted event's id, which older clients leave at 0.
-func (m *Machine) freeName(deleted command.EventSpec, id holdfast.EventID, rulesVersion uint8) command.Result {
+func (m *Machine) freeName(deleted eventspec.Spec, id holdfast.EventID, rulesVersion uint8) command.Result {
 	a, ok := m.Assignment(deleted.Name)
 	reused := rulesVersion >= 3 && id != 0 && id != a.Event
 	if !ok || reused || a.Spec.Organization != deleted.Organization {
@@ -192,7 +193,7 @@ func (m *Machine) leastLoadedShard() holdfast.ShardID {
 
 func (m *Machine) add(a Assignment, specBytes int) {
 	m.assignments = append(m.assignments, a)
-	if a.Spec.Stage != command.StageDeleted {
+	if a.Spec.Stage != eventspec.StageDeleted {
 		m.byName[a.Spec.Name] = a.Event
 	}
 	m.eventsPerShard[a.Shard-1]++

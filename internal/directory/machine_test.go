@@ -10,16 +10,17 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/invariant"
 )
 
-func spec(name string, places uint32) command.EventSpec {
-	return command.EventSpec{
+func spec(name string, places uint32) eventspec.Spec {
+	return eventspec.Spec{
 		Name: name, Title: "The " + name, Currency: "eur",
-		Tiers:    []command.Tier{{Name: "one", PriceMinor: 4900}},
-		Sections: []command.Section{{Name: "floor", Capacity: places}},
+		Tiers:    []eventspec.Tier{{Name: "one", PriceMinor: 4900}},
+		Sections: []eventspec.Section{{Name: "floor", Capacity: places}},
 	}
 }
 
@@ -56,7 +57,7 @@ func (d *driver) apply(cmds ...command.Command) []command.Result {
 	return results
 }
 
-func (d *driver) assign(s command.EventSpec) command.Result {
+func (d *driver) assign(s eventspec.Spec) command.Result {
 	d.t.Helper()
 	return d.apply(&command.AssignEvent{Spec: s})[0]
 }
@@ -323,7 +324,7 @@ func TestADeletedEventFreesItsName(t *testing.T) {
 	if got := d.assign(gone); got.Outcome != holdfast.OK || got.Event != 1 {
 		t.Errorf("deleting: %s, event %s", got.Outcome, got.Event)
 	}
-	if before[0].Spec.Stage == command.StageDeleted {
+	if before[0].Spec.Stage == eventspec.StageDeleted {
 		t.Error("a view changed")
 	}
 	if got := d.assign(first); got.Outcome != holdfast.OK || got.Event != 2 {

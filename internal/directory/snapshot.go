@@ -9,6 +9,7 @@ import (
 	"hash/crc32"
 	"io"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/auditlog"
 	"github.com/holdfast-db/holdfast/internal/command"
@@ -192,11 +193,11 @@ func (m *Machine) restoreAssignment(in *checksumReader) error {
 	if b, err = in.take(int(size)); err != nil {
 		return err
 	}
-	spec, err := command.DecodeSpec(b)
+	spec, err := eventspec.Decode(b)
 	if err != nil {
 		return err
 	}
-	if _, twice := m.byName[spec.Name]; twice && spec.Stage != command.StageDeleted {
+	if _, twice := m.byName[spec.Name]; twice && spec.Stage != eventspec.StageDeleted {
 		return damaged("%q stands twice", spec.Name)
 	}
 	m.add(Assignment{Event: holdfast.EventID(len(m.assignments) + 1), Shard: holdfast.ShardID(shard), Spec: &spec, MoveCount: moves}, int(size))

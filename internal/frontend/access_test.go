@@ -14,8 +14,8 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
 )
@@ -24,7 +24,7 @@ import (
 // kinds of visitor, and compares the responses with accessTable. Each request must leave the other buyers' data
 // unchanged, and its response must reveal none of it.
 func TestAccess(t *testing.T) {
-	for _, identity := range []command.Identity{command.ByLink, command.Anonymous} {
+	for _, identity := range []eventspec.Identity{eventspec.ByLink, eventspec.Anonymous} {
 		t.Run(identityNames[identity], func(t *testing.T) {
 			a := newAccessTest(t, identity)
 			a.ownersSeeTheirSecrets()
@@ -72,7 +72,7 @@ const (
 // accessTest is the fixture of TestAccess: a frontend that serves one event, and the people who own its seats.
 type accessTest struct {
 	*testing.T
-	identity command.Identity // the kind of identity that the event requires
+	identity eventspec.Identity // the kind of identity that the event requires
 	s        *testFrontend
 	money    *bank
 	persons  *person.Vault
@@ -83,14 +83,14 @@ type accessTest struct {
 // newAccessTest creates an event and five buyers (owners) in different states. Four of them take all the seats: one has
 // an open hold, one is paying, one has a paid order, and one has an order whose payment failed. The fifth is in the
 // waiting room and on the waitlist.
-func newAccessTest(t *testing.T, identity command.Identity) *accessTest {
+func newAccessTest(t *testing.T, identity eventspec.Identity) *accessTest {
 	spec := pricedSpec()
-	spec.Prices.Types = []command.PriceType{{Name: "adult"}}
-	spec.Queue, spec.Allocations = command.QueueRules{Enabled: true, Identity: identity}, nil
-	spec.Sections = []command.Section{{Name: "Stalls"}}
+	spec.Prices.Types = []eventspec.PriceType{{Name: "adult"}}
+	spec.Queue, spec.Allocations = eventspec.QueueRules{Enabled: true, Identity: identity}, nil
+	spec.Sections = []eventspec.Section{{Name: "Stalls"}}
 	methods := []struct{ what, card string }{{"open hold", ""}, {"payment", noCard}, {"paid order", "pm_card_visa"}, {"unpaid order", "pm_sandbox_captureFail"}}
 	for i := range methods {
-		spec.Sections[0].Rows = append(spec.Sections[0].Rows, command.Row{Label: fmt.Sprintf("secret-row-%d", i), First: 1, Seats: 2, Tier: holdfast.AnyTier})
+		spec.Sections[0].Rows = append(spec.Sections[0].Rows, eventspec.Row{Label: fmt.Sprintf("secret-row-%d", i), First: 1, Seats: 2, Tier: holdfast.AnyTier})
 	}
 	g := newTestCluster(t, spec)
 	a := &accessTest{T: t, identity: identity, money: newBank(g), persons: person.NewVault(person.RandomMasterKeys(), g.cluster.Client())}
@@ -140,7 +140,7 @@ func (a *accessTest) addOwner(what string) *seatOwner {
 // signIn signs the browser in with a mailed link, if the event requires a verified mail address.
 func (a *accessTest) signIn(b *browser, address string) {
 	a.Helper()
-	if a.identity == command.Anonymous {
+	if a.identity == eventspec.Anonymous {
 		return
 	}
 	b.signInByMail(a.s, address)
@@ -321,7 +321,7 @@ func (a *accessTest) try(pattern string, row access) {
 		}
 		for _, v := range visitorKinds {
 			switch {
-			case v.apiOnly && isPageRoute(path), v.ofOwner && a.identity == command.Anonymous, !v.ofOwner && tried[v.name+path]:
+			case v.apiOnly && isPageRoute(path), v.ofOwner && a.identity == eventspec.Anonymous, !v.ofOwner && tried[v.name+path]:
 			default:
 				tried[v.name+path] = true
 				a.tryAs(v, o, pattern, row)
@@ -338,7 +338,7 @@ func isPageRoute(path string) bool { return isPage(&http.Request{URL: &url.URL{P
 // tryAs sends one request as a visitor of kind v. It checks the response, and that the seat owner's data is unchanged.
 func (a *accessTest) tryAs(v visitorKind, o *seatOwner, pattern string, row access) {
 	b, before, want := v.open(a, o), a.read(o), v.answer(row)
-	if v.name == stranger && a.identity == command.Anonymous && row.newcomer.class != "" {
+	if v.name == stranger && a.identity == eventspec.Anonymous && row.newcomer.class != "" {
 		want = row.newcomer
 	}
 	method, path, _ := o.path(pattern)

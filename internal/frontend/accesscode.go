@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcache"
 )
@@ -30,16 +30,16 @@ func codeCookie(event holdfast.EventID) string {
 }
 
 // audience returns who may buy in the event's current or next phase.
-func audience(event *eventcache.Event) command.Audience {
+func audience(event *eventcache.Event) eventspec.Audience {
 	if p := event.Phase(); p != nil {
 		return p.Audience
 	}
-	return command.ForEveryone
+	return eventspec.ForEveryone
 }
 
 // storedCode returns the event's access code from the cookie, or "" if there is none or no code is currently required.
 func storedCode(r *request) string {
-	if audience(r.event) != command.ForCodes {
+	if audience(r.event) != eventspec.ForCodes {
 		return ""
 	}
 	return r.cookie(codeCookie(r.event.Ref.ID))
@@ -50,11 +50,11 @@ func storedCode(r *request) string {
 // visitor's verified address. If the visitor has neither, the result is zero.
 func (s *Server) accessCode(r *request, code string) holdfast.AccessCode {
 	if code != "" {
-		return command.AccessCodeOf(code)
+		return eventspec.AccessCodeOf(code)
 	}
-	if audience(r.event) == command.ForAddresses {
+	if audience(r.event) == eventspec.ForAddresses {
 		if address, ok := s.decryptAddress(r.visitor.account, r.cookie(cookieMail)); ok {
-			return command.AddressCodeOf(address)
+			return eventspec.AddressCodeOf(address)
 		}
 	}
 	return holdfast.AccessCode{}
@@ -68,7 +68,7 @@ func wrongCode(err error) bool { return errors.Is(err, holdfast.CodeInvalid) }
 func (s *Server) checkAudience(r *request, code string) error {
 	refused := func(o holdfast.Outcome) error { return &client.Refusal{Op: "check code", Outcome: o} }
 	phase := r.event.Phase()
-	if phase == nil || phase.Audience == command.ForEveryone {
+	if phase == nil || phase.Audience == eventspec.ForEveryone {
 		return nil
 	}
 	if len(code) > codeCharsMax {
@@ -81,7 +81,7 @@ func (s *Server) checkAudience(r *request, code string) error {
 	switch {
 	case proof == holdfast.AccessCode{}:
 		return refused(holdfast.CodeRequired)
-	case phase.Audience == command.ForAddresses:
+	case phase.Audience == eventspec.ForAddresses:
 		if slices.Contains(phase.Addresses, proof) {
 			return nil
 		}
@@ -110,7 +110,7 @@ func (s *Server) setCodeCookie(r *request, code string) {
 
 // needsCode reports whether the visitor must enter an access code before they can buy or join the waiting room.
 func (p *pageRequest) needsCode() bool {
-	return audience(p.event) == command.ForCodes && storedCode(p.request) == ""
+	return audience(p.event) == eventspec.ForCodes && storedCode(p.request) == ""
 }
 
 // phaseResponse is a phase of the sale.
@@ -124,9 +124,9 @@ type phaseResponse struct {
 }
 
 // audienceNames maps each audience (who may buy during a sale phase) to its name in the HTTP API.
-var audienceNames = map[command.Audience]string{command.ForEveryone: "everyone", command.ForCodes: "codes", command.ForAddresses: "invited"}
+var audienceNames = map[eventspec.Audience]string{eventspec.ForEveryone: "everyone", eventspec.ForCodes: "codes", eventspec.ForAddresses: "invited"}
 
-func newPhaseResponses(spec *command.EventSpec, now time.Time) (phases []phaseResponse) {
+func newPhaseResponses(spec *eventspec.Spec, now time.Time) (phases []phaseResponse) {
 	current := spec.PhaseAt(now.UnixMilli())
 	for i := range spec.Phases {
 		p := &spec.Phases[i]

@@ -5,14 +5,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // presaleSpec returns an event with an open access-code presale and a general sale that opens in an hour.
-func presaleSpec(now time.Time) command.EventSpec {
+func presaleSpec(now time.Time) eventspec.Spec {
 	spec := hallSpec("evening")
-	spec.Phases = []command.Phase{{Name: "Members first", Audience: command.ForCodes, SeatsPerOrder: 2, Allocations: []holdfast.AllocationIndex{0, 1}}, {Name: "Everybody"}}
+	spec.Phases = []eventspec.Phase{{Name: "Members first", Audience: eventspec.ForCodes, SeatsPerOrder: 2, Allocations: []holdfast.AllocationIndex{0, 1}}, {Name: "Everybody"}}
 	spec.Phases[0].Opens.UnixMs, spec.Phases[1].Opens.UnixMs = now.Add(-time.Hour).UnixMilli(), now.Add(time.Hour).UnixMilli()
 	return spec
 }
@@ -21,7 +21,7 @@ func TestPresaleNeedsACode(t *testing.T) {
 	begin := time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC) // the wall clock of a new test cluster
 	g := newTestCluster(t, presaleSpec(begin))
 	g.clock.advance(time.Until(begin))
-	g.putCode("GOLD-2027", command.CodeTerms{UsesMax: 1, Phase: 1})
+	g.putCode("GOLD-2027", holdfast.CodeTerms{UsesMax: 1, Phase: 1})
 	s := g.serve()
 	ann, ben := newBrowser(t), newBrowser(t)
 	ann.get(s, "/e/evening").want(200).wantText("Members first", "Everybody", `name="code"`)

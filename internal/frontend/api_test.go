@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // openapi.yaml must describe exactly the routes that the API serves.
@@ -134,7 +133,7 @@ func TestRefusedHolds(t *testing.T) {
 
 func TestCodeUnlocksAnAllocation(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
-	g.putCode("SESAME", command.CodeTerms{Allocation: 1})
+	g.putCode("SESAME", holdfast.CodeTerms{Allocation: 1})
 	s := g.serve()
 	h := newBrowser(t).hold(s, createHoldRequest{Seats: []holdfast.SeatIndex{18, 19}, Code: "SESAME"})
 	if len(h.Seats) != 2 {

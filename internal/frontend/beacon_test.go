@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
@@ -42,7 +43,7 @@ func (r *relay) ServeHTTP(w http.ResponseWriter, q *http.Request) {
 // frontend polls drand's relay servers until the round is published, and that a forged round is rejected.
 func TestFrontendFetchesRandomness(t *testing.T) {
 	spec := hallSpec("evening")
-	spec.Queue = command.QueueRules{Enabled: true, Beacon: holdfast.Quicknet()}
+	spec.Queue = eventspec.QueueRules{Enabled: true, Beacon: holdfast.Quicknet()}
 	g := newTestCluster(t, spec)
 	var r relay
 	web, down := httptest.NewServer(&r), httptest.NewServer(http.NotFoundHandler())

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // cancelPoint is the moment at which a browser cancels its request.
@@ -120,9 +120,9 @@ func (q *cancellingBrowser) handlersEnd(name string) {
 // so the test fails if cancelled requests keep counting towards that limit.
 func newCancellingBrowser(t *testing.T, when cancelPoint) *cancellingBrowser {
 	t.Helper()
-	g := newTestCluster(t, command.EventSpec{Name: "evening", Currency: "eur", Tiers: []command.Tier{{Name: "A"}}, Queue: command.QueueRules{Enabled: true},
-		Sections: []command.Section{{Name: "Stalls", Rows: []command.Row{{Label: "1", First: 1, Seats: 2, Tier: holdfast.AnyTier}}}},
-		Rules:    command.Rules{SkipCoolDown: true}})
+	g := newTestCluster(t, eventspec.Spec{Name: "evening", Currency: "eur", Tiers: []eventspec.Tier{{Name: "A"}}, Queue: eventspec.QueueRules{Enabled: true},
+		Sections: []eventspec.Section{{Name: "Stalls", Rows: []eventspec.Row{{Label: "1", First: 1, Seats: 2, Tier: holdfast.AnyTier}}}},
+		Rules:    eventspec.Rules{SkipCoolDown: true}})
 	s := g.serve(withoutLimits, func(c *Config) { c.Limits.InFlightMax = 4 })
 	q := &cancellingBrowser{browser: newBrowser(t), site: s, when: when}
 	q.get(s, "/e/evening").want(200) // sets the visitor's cookie

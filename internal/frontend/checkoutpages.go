@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
@@ -229,7 +230,7 @@ func (p *pageRequest) questions(v *page.CheckoutView, units []holdfast.SeatIndex
 		}
 		field, group := checkout.AnswerFieldPrefix+checkout.AnswerKey(q.Name, seat), &groups[len(groups)-1]
 		group.Questions = append(group.Questions, page.Question{Field: field, Label: q.Label, URL: q.URL, Choices: q.Choices,
-			Consent: q.Kind == command.AskConsent, Required: q.Required, Value: p.PostFormValue(field), Error: v.Errors[field]})
+			Consent: q.Kind == eventspec.AskConsent, Required: q.Required, Value: p.PostFormValue(field), Error: v.Errors[field]})
 	}
 	return groups
 }
@@ -243,8 +244,8 @@ func (p *pageRequest) ticketAnswers(order *client.Order) map[holdfast.SeatIndex]
 	}
 	buyer, _, _ := p.s.cfg.Persons.Lookup(p.Context(), p.s.cfg.Client, p.event.Ref, order.ID.Hold())
 	for _, a := range buyer.Answers.List(order.Seats) {
-		at := slices.IndexFunc(questions, func(q command.Question) bool { return q.Name == a.Question })
-		if at >= 0 && questions[at].Kind != command.AskConsent {
+		at := slices.IndexFunc(questions, func(q eventspec.Question) bool { return q.Name == a.Question })
+		if at >= 0 && questions[at].Kind != eventspec.AskConsent {
 			bySeat[a.Seat] = append(bySeat[a.Seat], page.Question{Label: questions[at].Label, Value: a.Value})
 		}
 	}

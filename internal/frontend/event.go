@@ -14,8 +14,8 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/frontend/httpcache"
@@ -77,12 +77,12 @@ type detailsResponse struct {
 	Performers  []string `json:"performers,omitempty"`
 }
 
-func newDetailsResponse(spec *command.EventSpec) *detailsResponse {
+func newDetailsResponse(spec *eventspec.Spec) *detailsResponse {
 	d := &spec.Details
 	if !d.Starts.IsSet() && d.Venue.Name == "" {
 		return nil
 	}
-	at := func(t command.LocalTime) string {
+	at := func(t eventspec.LocalTime) string {
 		if !t.IsSet() {
 			return ""
 		}

@@ -6,20 +6,20 @@ import (
 	"net/url"
 	"testing"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/ticket"
 )
 
 // dinnerSpec returns an event with two seats (20.00 plus a 1.00 fee each), three parking spaces (8.00 each) and three
 // checkout questions.
-func dinnerSpec() command.EventSpec {
+func dinnerSpec() eventspec.Spec {
 	spec := familySpec()
 	spec.Sections[0].Rows[0].Seats, spec.Rules.SeatsPerHold, spec.PaymentRules.Account = 2, 2, pricedSpec().PaymentRules.Account
 	spec.AddExtra("Parking", 800, 3, 2)
-	spec.Questions = []command.Question{{Name: "guest", Label: "Guest", PerTicket: true, Required: true},
-		{Name: "meal", Label: "Meal", Kind: command.AskChoice, PerTicket: true, Choices: []string{"Fish", "Greens"}},
-		{Name: "terms", Label: "I accept the terms", Kind: command.AskConsent, Required: true}}
+	spec.Questions = []eventspec.Question{{Name: "guest", Label: "Guest", PerTicket: true, Required: true},
+		{Name: "meal", Label: "Meal", Kind: eventspec.AskChoice, PerTicket: true, Choices: []string{"Fish", "Greens"}},
+		{Name: "terms", Label: "I accept the terms", Kind: eventspec.AskConsent, Required: true}}
 	return spec
 }
 
@@ -91,7 +91,7 @@ func TestPriceTypeThatNeedsACode(t *testing.T) {
 	spec := familySpec()
 	spec.Prices.Types[1].NeedsCode = true
 	g := newTestCluster(t, spec)
-	g.putCode("SCHOOL", command.CodeTerms{PriceType: 1})
+	g.putCode("SCHOOL", holdfast.CodeTerms{PriceType: 1})
 	s, b := g.serve(), newBrowser(t)
 	b.form(s, "/e/family/seats", "/e/family/hold", url.Values{"count": {"3"}}).want(303)
 	for _, path := range []string{"/e/family", "/e/family/checkout", "/api/v1/events/family"} {

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 )
 
 // TestEveryWayToPayLittle covers very small totals. A total of 0 needs no payment. A total below the provider's minimum
@@ -15,13 +15,13 @@ import (
 func TestEveryWayToPayLittle(t *testing.T) {
 	spec := pricedSpec() // a seat costs 50.00 plus 1.50 in fees
 	spec.PaymentRules.MinimumTotalMinor = 0
-	code := func(name string, bps uint16, off int64) command.Promo {
-		return command.Promo{Code: command.PromoOf(name), Bps: bps, AmountMinor: off}
+	code := func(name string, bps uint16, off int64) eventspec.Promo {
+		return eventspec.Promo{Code: eventspec.PromoOf(name), Bps: bps, AmountMinor: off}
 	}
-	spec.PaymentRules.Promos = []command.Promo{code("PRESS", 10_000, 0), code("PRICE", 0, 5000), code("VOUCHER", 0, 9000)}
+	spec.PaymentRules.Promos = []eventspec.Promo{code("PRESS", 10_000, 0), code("PRICE", 0, 5000), code("VOUCHER", 0, 9000)}
 	spec.PaymentRules.FeePerUnitMinor = 0
 	spec.PaymentRules.Promos = append(spec.PaymentRules.Promos, code("LEAST", 0, 4950), code("BELOW", 0, 4951), code("CENT", 0, 4999), code("ALMOST", 9999, 0))
-	slices.SortFunc(spec.PaymentRules.Promos, func(a, b command.Promo) int { return bytes.Compare(a.Code[:], b.Code[:]) })
+	slices.SortFunc(spec.PaymentRules.Promos, func(a, b eventspec.Promo) int { return bytes.Compare(a.Code[:], b.Code[:]) })
 	s, money := newPaidShop(t, spec)
 
 	for _, c := range []struct {
@@ -62,7 +62,7 @@ func TestEveryWayToPayLittle(t *testing.T) {
 // Submitting the checkout form with a 100% promotion code leads straight to the order.
 func TestFreeTicketsWithoutJavaScript(t *testing.T) {
 	spec := pricedSpec()
-	spec.PaymentRules.Promos = []command.Promo{{Code: command.PromoOf("PRESS"), Bps: 10_000}}
+	spec.PaymentRules.Promos = []eventspec.Promo{{Code: eventspec.PromoOf("PRESS"), Bps: 10_000}}
 	s, _ := newPaidShop(t, spec)
 	b := newBrowser(t)
 	b.form(s, "/e/evening/seats", "/e/evening/hold", url.Values{"count": {"2"}, "section": {"0"}}).want(303)
@@ -76,7 +76,7 @@ func TestFreeTicketsWithoutJavaScript(t *testing.T) {
 // enter a promotion code.
 func TestBuyerContinuesAfterADeclinedCard(t *testing.T) {
 	spec := pricedSpec()
-	spec.PaymentRules.Promos = []command.Promo{{Code: command.PromoOf("PRESS"), Bps: 10_000}}
+	spec.PaymentRules.Promos = []eventspec.Promo{{Code: eventspec.PromoOf("PRESS"), Bps: 10_000}}
 	s, money := newPaidShop(t, spec)
 	declined := func(t *testing.T) (b *browser, h holdResponse, first checkoutResponse) {
 		b = newBrowser(t)

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
@@ -23,9 +24,9 @@ func TestNoPriceIsBelowTheTotal(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("first"))
 	s := g.serve()
 	for i := range events {
-		spec := command.EventSpec{Name: fmt.Sprintf("event-%d", i), Currency: "eur", Tiers: []command.Tier{{Name: "A", PriceMinor: 100 + random.Int64N(20_000)}},
-			Sections: []command.Section{{Name: "Floor", Rows: []command.Row{{Label: "1", First: 1, Seats: 20, Tier: holdfast.AnyTier}}}}, Queue: command.QueueRules{Enabled: true},
-			PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "main", AllowInvoices: true,
+		spec := eventspec.Spec{Name: fmt.Sprintf("event-%d", i), Currency: "eur", Tiers: []eventspec.Tier{{Name: "A", PriceMinor: 100 + random.Int64N(20_000)}},
+			Sections: []eventspec.Section{{Name: "Floor", Rows: []eventspec.Row{{Label: "1", First: 1, Seats: 20, Tier: holdfast.AnyTier}}}}, Queue: eventspec.QueueRules{Enabled: true},
+			PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "main", AllowInvoices: true,
 				FeePerUnitMinor: random.Int64N(500), FeePerOrderMinor: random.Int64N(500),
 				FeeBps: uint16(random.IntN(1500)), TaxBps: uint16(random.IntN(2500)), TaxIncluded: random.IntN(2) == 0}}
 		event := g.load(spec)

@@ -18,8 +18,8 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/clienttest"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
 	"github.com/holdfast-db/holdfast/internal/frontend/secretfile"
@@ -67,25 +67,25 @@ func (m *testClock) advance(d time.Duration) {
 }
 
 // hallSpec is an event with two tiers, two sections with rows, and one for general admission.
-func hallSpec(name string) command.EventSpec {
-	return command.EventSpec{Name: name, Title: "An evening", Currency: "eur",
-		Tiers: []command.Tier{{Name: "A", PriceMinor: 5000}, {Name: "B", PriceMinor: 0}},
-		Sections: []command.Section{
-			{Name: "Parkett", Rows: []command.Row{{Label: "1", First: 1, Seats: 10, Tier: holdfast.AnyTier}, {Label: "2", First: 1, Seats: 10, Tier: holdfast.AnyTier}}},
-			{Name: "Balcony", Tier: 1, Rows: []command.Row{{Label: "A", First: 5, Seats: 6, Tier: holdfast.AnyTier}}},
+func hallSpec(name string) eventspec.Spec {
+	return eventspec.Spec{Name: name, Title: "An evening", Currency: "eur",
+		Tiers: []eventspec.Tier{{Name: "A", PriceMinor: 5000}, {Name: "B", PriceMinor: 0}},
+		Sections: []eventspec.Section{
+			{Name: "Parkett", Rows: []eventspec.Row{{Label: "1", First: 1, Seats: 10, Tier: holdfast.AnyTier}, {Label: "2", First: 1, Seats: 10, Tier: holdfast.AnyTier}}},
+			{Name: "Balcony", Tier: 1, Rows: []eventspec.Row{{Label: "A", First: 5, Seats: 6, Tier: holdfast.AnyTier}}},
 			{Name: "Floor", Tier: 1, Capacity: 20}},
-		Allocations: []command.Allocation{{Name: "friends", Spans: []command.Span{{Section: 0, Row: 1, First: 8, Last: 9}}}}}
+		Allocations: []eventspec.Allocation{{Name: "friends", Spans: []eventspec.Span{{Section: 0, Row: 1, First: 8, Last: 9}}}}}
 }
 
 // queuedSpec returns the test event with a waiting room. A test must run the draw before it can admit visitors.
-func queuedSpec(name string) command.EventSpec {
+func queuedSpec(name string) eventspec.Spec {
 	spec := hallSpec(name)
-	spec.Queue = command.QueueRules{Enabled: true}
+	spec.Queue = eventspec.QueueRules{Enabled: true}
 	return spec
 }
 
 // signInSpec returns an event with a waiting room that requires visitors to sign in by the given method.
-func signInSpec(who command.Identity) command.EventSpec {
+func signInSpec(who eventspec.Identity) eventspec.Spec {
 	spec := queuedSpec("evening")
 	spec.Queue.Identity = who
 	return spec
@@ -97,7 +97,7 @@ func newEmptyCluster(t testing.TB, cfg clienttest.Config) *testCluster {
 	return &testCluster{t: t, cluster: cluster, client: cluster.Client(), clock: &testClock{}}
 }
 
-func newTestCluster(t testing.TB, spec command.EventSpec) *testCluster {
+func newTestCluster(t testing.TB, spec eventspec.Spec) *testCluster {
 	t.Helper()
 	g := newEmptyCluster(t, clienttest.Config{})
 	g.event = g.load(spec)
@@ -105,7 +105,7 @@ func newTestCluster(t testing.TB, spec command.EventSpec) *testCluster {
 }
 
 // load creates an event, and opens its sale and its waiting room.
-func (g *testCluster) load(spec command.EventSpec) client.EventRef {
+func (g *testCluster) load(spec eventspec.Spec) client.EventRef {
 	g.t.Helper()
 	event := g.cluster.LoadEvent(spec)
 	if spec.Queue.Enabled {
@@ -123,9 +123,9 @@ func (g *testCluster) queue(options ...client.ReadOption) client.Queue {
 }
 
 // putCode creates an access code.
-func (g *testCluster) putCode(code string, terms command.CodeTerms) {
+func (g *testCluster) putCode(code string, terms holdfast.CodeTerms) {
 	g.t.Helper()
-	must(g.t, g.client.PutCodes(g.t.Context(), g.event, terms, command.AccessCodeOf(code)))
+	must(g.t, g.client.PutCodes(g.t.Context(), g.event, terms, eventspec.AccessCodeOf(code)))
 }
 
 // draw runs the lottery that puts the waiting visitors in random order.

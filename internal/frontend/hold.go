@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
@@ -109,7 +110,7 @@ func parseHoldOrOrderName(r *request, prefix, text string) (id [16]byte, event s
 // sets one first: without a waiting room, a request for seats can be a browser's very first request.
 func (s *Server) withBuyer(next func(*request, client.HoldRef) error) handler {
 	return func(r *request) error {
-		if r.visitor.token == "" && r.event.Spec().Queue.Identity == command.Anonymous {
+		if r.visitor.token == "" && r.event.Spec().Queue.Identity == eventspec.Anonymous {
 			s.ensureSecret(r)
 		}
 		ref, err := s.holdRef(r, holdfast.HoldID{})
@@ -316,7 +317,7 @@ func (s *Server) holdResponse(event *client.Event, hold client.Hold) holdRespons
 		Attempt: uint32(hold.Attempt), LogIndex: hold.LogPosition.Index}
 }
 
-func seatResponses(event *client.Event, seats []holdfast.SeatIndex, prices []command.SeatPrice) []seatResponse {
+func seatResponses(event *client.Event, seats []holdfast.SeatIndex, prices []holdfast.SeatPrice) []seatResponse {
 	out := make([]seatResponse, len(seats))
 	for i, seat := range seats {
 		out[i] = describeSeat(event, seat, prices[i])
@@ -324,7 +325,7 @@ func seatResponses(event *client.Event, seats []holdfast.SeatIndex, prices []com
 	return out
 }
 
-func describeSeat(event *client.Event, seat holdfast.SeatIndex, price command.SeatPrice) seatResponse {
+func describeSeat(event *client.Event, seat holdfast.SeatIndex, price holdfast.SeatPrice) seatResponse {
 	tier := event.Layout.Tier(seat)
 	out := seatResponse{Index: seat, Label: event.Layout.Label(seat), PriceType: event.Layout.PriceType(price.Type),
 		PriceMinor: event.Spec.FullPrice(tier, price.AmountMinor)}
@@ -426,12 +427,12 @@ func (s *Server) setPriceTypes(r *request, ref client.HoldRef) error {
 }
 
 // seats validates the request, and replaces the name of each seat's price type with that type's index in types.
-func (body *priceTypesRequest) seats(types []command.PriceType) (seats []command.SeatPriceType, err error) {
+func (body *priceTypesRequest) seats(types []eventspec.PriceType) (seats []command.SeatPriceType, err error) {
 	if len(body.Seats) == 0 || len(body.Seats) > holdfast.UnitsPerHoldMax {
 		return nil, apierror.Invalid("seats", "%d, 1 to %d", len(body.Seats), holdfast.UnitsPerHoldMax)
 	}
 	for i, seat := range body.Seats {
-		at := slices.IndexFunc(types, func(t command.PriceType) bool { return t.Name == seat.PriceType })
+		at := slices.IndexFunc(types, func(t eventspec.PriceType) bool { return t.Name == seat.PriceType })
 		if at < 0 {
 			return nil, apierror.Invalid(fmt.Sprintf("seats[%d].price_type", i), "there is no price type %q", seat.PriceType)
 		}

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
 	"github.com/holdfast-db/holdfast/internal/frontend/overload"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
@@ -28,9 +28,9 @@ func failedPaymentsPerHour(limit float64) func(*Config) {
 }
 
 // floorSpec is an event with one general-admission section and no waiting room.
-func floorSpec(places uint32) command.EventSpec {
+func floorSpec(places uint32) eventspec.Spec {
 	spec := pricedSpec()
-	spec.Allocations, spec.Sections = nil, []command.Section{{Name: "Hall", Capacity: places}}
+	spec.Allocations, spec.Sections = nil, []eventspec.Section{{Name: "Hall", Capacity: places}}
 	return spec
 }
 
@@ -136,7 +136,7 @@ func TestAccessCodesCannotBeGuessed(t *testing.T) {
 		b.api(queued, "PATCH", "/api/v1/holds/"+holdName(1, holdfast.HoldID{1}), with(code)).wantError(403, "session_required")
 	}
 	g := newTestCluster(t, hallSpec("evening"))
-	g.putCode("SESAME", command.CodeTerms{Allocation: 1})
+	g.putCode("SESAME", holdfast.CodeTerms{Allocation: 1})
 	s := g.serve()
 	for i := 0; ; i++ {
 		a := newBrowser(t).requestHold(s, with("GUESS"))
@@ -178,7 +178,7 @@ func TestValidCodesInFlightAreNotWrong(t *testing.T) {
 	// Guessing codes is rate-limited. This address has no tries left, but earns three by using the valid code GOLD.
 	// Then start lookups that never finish: GOLD is free, a, b and c cost one try each, and the rest are refused.
 	r := &request{address: netip.MustParseAddr("127.0.0.1")}
-	s.creditOnce(s.wrongCodes, r.address, command.AccessCodeOf("GOLD"))
+	s.creditOnce(s.wrongCodes, r.address, eventspec.AccessCodeOf("GOLD"))
 	for i, code := range strings.Fields("GOLD GOLD GOLD GOLD a b c d GOLD") {
 		if _, err := s.tryCode(r, code); (err == nil) != (i < 7) {
 			t.Errorf("parallel lookup %d, of %s: %v", i, code, err)
@@ -275,7 +275,7 @@ func TestRepeatedSuccessEarnsNoMoreTries(t *testing.T) {
 	begin := time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC) // the wall clock of a new test cluster
 	g, box := newTestCluster(t, presaleSpec(begin)), &mailbox{}
 	g.clock.advance(time.Until(begin))
-	g.putCode("GOLD", command.CodeTerms{Phase: 1})
+	g.putCode("GOLD", holdfast.CodeTerms{Phase: 1})
 	s := g.serve(withMail(box))
 	for _, code := range strings.Fields("a b c d e f g h i j GOLD gold GOLD") {
 		newBrowser(t).form(s, "/e/evening", "/e/evening/code", url.Values{"code": {code}}).want(303)
@@ -328,7 +328,7 @@ func TestMailsToStrangersAreLimited(t *testing.T) {
 // many such waits in parallel, so each IP address may join this way only a few times per minute.
 func TestDelaysDoNotReplaceTheWork(t *testing.T) {
 	spec := queuedSpec("evening")
-	spec.Queue.Challenge, spec.Queue.WorkBits = command.ChallengeWork, 8
+	spec.Queue.Challenge, spec.Queue.WorkBits = eventspec.ChallengeWork, 8
 	g := newTestCluster(t, spec)
 	s := g.serve()
 	path := "/api/v1/events/evening/queue"
@@ -438,7 +438,7 @@ func TestCloseWaitsForHandlers(t *testing.T) {
 // challenges in advance does not avoid the rise. Other networks are not affected.
 func TestManyEntriesOfOneNetworkCostMoreWork(t *testing.T) {
 	spec := queuedSpec("evening")
-	spec.Queue.Challenge, spec.Queue.WorkBits = command.ChallengeWork, 4
+	spec.Queue.Challenge, spec.Queue.WorkBits = eventspec.ChallengeWork, 4
 	s := newTestCluster(t, spec).serve(behindProxy, func(c *Config) { c.Limits.AddressJoinsPerMinute = 24 })
 	const path = "/api/v1/events/evening/queue"
 	type challenge struct {

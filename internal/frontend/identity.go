@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
@@ -26,15 +26,15 @@ import (
 
 // identityNames maps each way of identifying buyers to its name in the API. An event uses only one of these ways,
 // because a person with two identities could buy twice the ticket limit.
-var identityNames = map[command.Identity]string{command.Anonymous: "anonymous", command.ByLink: "link", command.ByAccount: "oidc", command.ByAssertion: "assertion"}
+var identityNames = map[eventspec.Identity]string{eventspec.Anonymous: "anonymous", eventspec.ByLink: "link", eventspec.ByAccount: "oidc", eventspec.ByAssertion: "assertion"}
 
 // identityStrength says, for each way of identifying buyers, how hard it is to get around the ticket limit per person.
 // The API returns this text with the limit.
-var identityStrength = map[command.Identity]string{
-	command.Anonymous:   "counts browsers: one person with several browsers or devices counts several times",
-	command.ByLink:      "counts mail addresses: one person with several addresses counts several times",
-	command.ByAccount:   "counts accounts at the sign-in provider: as strong as its rules for opening one",
-	command.ByAssertion: "counts accounts of the shop: as strong as its rules for opening one",
+var identityStrength = map[eventspec.Identity]string{
+	eventspec.Anonymous:   "counts browsers: one person with several browsers or devices counts several times",
+	eventspec.ByLink:      "counts mail addresses: one person with several addresses counts several times",
+	eventspec.ByAccount:   "counts accounts at the sign-in provider: as strong as its rules for opening one",
+	eventspec.ByAssertion: "counts accounts of the shop: as strong as its rules for opening one",
 }
 
 const (
@@ -49,7 +49,7 @@ const (
 
 // newAccount returns the account of a signed-in visitor. kind is the sign-in method, and subject is the visitor's
 // unique name under that method, such as a mail address.
-func (s *Server) newAccount(kind command.Identity, subject string) account {
+func (s *Server) newAccount(kind eventspec.Identity, subject string) account {
 	a := account{kind: kind}
 	h := hmac.New(sha256.New, s.cfg.Secret.oldestKey(forAccounts, 0))
 	h.Write([]byte{byte(kind)})
@@ -143,15 +143,15 @@ func (s *Server) parseQueueToken(text string, event *eventcache.Event) (queue.To
 // visitor of an event that requires sign-in. The second case lets mailed links work on any device; the visitor must
 // still sign in to buy.
 func (s *Server) ownsToken(r *request, t *queue.Token) bool {
-	if r.visitor.token != "" || r.event.Spec().Queue.Identity != command.Anonymous && r.visitor.account.kind == command.Anonymous {
+	if r.visitor.token != "" || r.event.Spec().Queue.Identity != eventspec.Anonymous && r.visitor.account.kind == eventspec.Anonymous {
 		return true
 	}
 	key, err := s.queueKey(r)
 	return err == nil && key == t.Key
 }
 
-func errIdentityRequired(kind command.Identity) error {
-	advice := map[command.Identity]string{command.ByLink: "request a link by mail first", command.ByAccount: "sign in first", command.ByAssertion: "come from the shop that sells this event"}[kind]
+func errIdentityRequired(kind eventspec.Identity) error {
+	advice := map[eventspec.Identity]string{eventspec.ByLink: "request a link by mail first", eventspec.ByAccount: "sign in first", eventspec.ByAssertion: "come from the shop that sells this event"}[kind]
 	return &apierror.Error{Status: http.StatusUnauthorized, Code: "identity_required", Field: "identity", Message: fmt.Sprintf("this event requires an identity (%s); %s", identityNames[kind], advice)}
 }
 
@@ -159,7 +159,7 @@ func errIdentityRequired(kind command.Identity) error {
 func (s *Server) queueKey(r *request) (holdfast.QueueKey, error) {
 	v, event := &r.visitor, r.event
 	kind := event.Spec().Queue.Identity
-	if kind != command.Anonymous {
+	if kind != eventspec.Anonymous {
 		if v.account.kind != kind {
 			return holdfast.QueueKey{}, errIdentityRequired(kind)
 		}

@@ -10,19 +10,19 @@ import (
 
 	"github.com/golang-jwt/jwt/v5"
 
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
 )
 
 // An attacker, Mallory, sends a link that contains her own queue token. A victim who opens it must not end up buying
 // under her identity, which would give her the tickets.
 func TestLinkDoesNotDecideWhoBuys(t *testing.T) {
-	for _, who := range []command.Identity{command.Anonymous, command.ByLink} {
+	for _, who := range []eventspec.Identity{eventspec.Anonymous, eventspec.ByLink} {
 		t.Run(identityNames[who], func(t *testing.T) {
 			g := newTestCluster(t, signInSpec(who))
 			s := g.serve(withMail(&mailbox{}))
 			mallory, victim := newBrowser(t), newBrowser(t)
-			if who == command.ByLink {
+			if who == eventspec.ByLink {
 				mallory.signInByMail(s, "mallory@example.org")
 			}
 			hers := mallory.join(s)
@@ -37,7 +37,7 @@ func TestLinkDoesNotDecideWhoBuys(t *testing.T) {
 			if a := victim.requestHold(s, hold); a.status < 400 {
 				t.Fatalf("the visitor holds seats in the sender's session: %s", a.body)
 			}
-			if who == command.ByLink {
+			if who == eventspec.ByLink {
 				victim.get(s, "/e/evening/queue").want(200).wantText("Sign in to buy tickets")
 				victim.signInByMail(s, "victim@example.org")
 			}
@@ -56,7 +56,7 @@ func TestLinkDoesNotDecideWhoBuys(t *testing.T) {
 
 // If a browser with a queue entry opens a link to another entry, the visitor is asked before the entry is replaced.
 func TestReplacingOwnQueueEntryNeedsConfirmation(t *testing.T) {
-	g := newTestCluster(t, signInSpec(command.ByLink))
+	g := newTestCluster(t, signInSpec(eventspec.ByLink))
 	s := g.serve(withMail(&mailbox{}))
 	var entries []queueEntryResponse
 	for _, address := range []string{"ann@example.org", "bob@example.org"} {
@@ -86,12 +86,12 @@ func TestReplacingOwnQueueEntryNeedsConfirmation(t *testing.T) {
 // The queue token stored in a browser must stop working once another person signs in on that browser, even with a
 // different sign-in method.
 func TestOldTokenDoesNotCountForAnotherIdentity(t *testing.T) {
-	g := newTestCluster(t, signInSpec(command.ByLink))
+	g := newTestCluster(t, signInSpec(eventspec.ByLink))
 	s := g.serve(withMail(&mailbox{}))
 	b := newBrowser(t)
 	b.signInByMail(s, "ann@example.org")
 	p := b.join(s)
-	other := s.encodeAccount(s.newAccount(command.ByAccount, "bob"), g.clock.now().Add(time.Hour))
+	other := s.encodeAccount(s.newAccount(eventspec.ByAccount, "bob"), g.clock.now().Add(time.Hour))
 	b.setCookie(s, &http.Cookie{Name: cookieAccount, Value: other})
 	b.api(s, "GET", "/api/v1/events/evening/queue/entry", nil).want(401)
 	b.signInByMail(s, "ann@example.org")
@@ -134,7 +134,7 @@ func TestQueueTokenOpensNoOrder(t *testing.T) {
 
 // A sign-in link works once, and only in the browser that asked for it.
 func TestSignInLinkWorksOnceInItsBrowser(t *testing.T) {
-	g := newTestCluster(t, signInSpec(command.ByLink))
+	g := newTestCluster(t, signInSpec(eventspec.ByLink))
 	box := &mailbox{}
 	s := g.serve(withMail(box))
 	ann, other := newBrowser(t), newBrowser(t)
@@ -161,7 +161,7 @@ func TestSignInLinkWorksOnceInItsBrowser(t *testing.T) {
 // such a link to a victim, visitors who did not arrive from that shop must confirm the sign-in.
 func TestShopLinkFromElsewhereNeedsConfirmation(t *testing.T) {
 	key := []byte(strings.Repeat("k", 32))
-	g := newTestCluster(t, signInSpec(command.ByAssertion))
+	g := newTestCluster(t, signInSpec(eventspec.ByAssertion))
 	s := g.serve(func(c *Config) { c.Shops = []ShopConfig{{Issuer: "https://shop.test", HMAC: key}} })
 	claims := jwt.MapClaims{"iss": "https://shop.test", "sub": "mallory", "aud": "evening", "exp": g.clock.now().Add(time.Minute).Unix()}
 	text, err := jwt.NewWithClaims(jwt.SigningMethodHS256, claims).SignedString(key)

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
 )
@@ -54,7 +54,7 @@ func (s *Server) identifyJoiner(r *request, body *joinQueueRequest) (entry queue
 		}
 		hasToken = err == nil
 	}
-	if r.event.Spec().Queue.Identity == command.Anonymous {
+	if r.event.Spec().Queue.Identity == eventspec.Anonymous {
 		s.ensureSecret(r)
 	}
 	key, err := s.queueKey(r)
@@ -118,7 +118,7 @@ func (s *Server) addEntry(r *request, entry *queueEntry) (queue.Entry, error) {
 // findEarlierEntry looks up the earlier queue entry of a signed-in visitor who has no queue token. The shard stores
 // only visitors whose turn has come. For anyone else, the result is the zero Visitor (state holdfast.EntryWaiting).
 func (s *Server) findEarlierEntry(r *request, entry *queueEntry) (client.Visitor, error) {
-	if r.event.Spec().Queue.Identity == command.Anonymous {
+	if r.event.Spec().Queue.Identity == eventspec.Anonymous {
 		return client.Visitor{}, nil // an anonymous visitor cannot be recognised without the cookie
 	}
 	// Read from the leader: an outdated answer from a follower could cost the visitor their place in the queue.
@@ -152,13 +152,13 @@ func (s *Server) mayJoin(r *request, entry *queueEntry, body *joinQueueRequest) 
 	check := func(ctx context.Context) error {
 		return r.event.Challenger.Check(ctx, &rules, entry.token.Key, &body.ChallengeAnswer, address.String(), s.now())
 	}
-	if unlimited := check; rules.Challenge == command.ChallengeCaptcha {
+	if unlimited := check; rules.Challenge == eventspec.ChallengeCaptcha {
 		check = func(ctx context.Context) error { return s.external.captcha.Do(ctx, unlimited) }
 	}
 	if err := check(r.Context()); err != nil {
 		return err
 	}
-	if r.event.Spec().Queue.Challenge != command.ChallengeNone && body.WaitToken != "" {
+	if r.event.Spec().Queue.Challenge != eventspec.ChallengeNone && body.WaitToken != "" {
 		if wait, ok := s.delayedJoins.Take(address); !ok {
 			return s.limitExceeded(wait, "many people on your network join without the check that they are not bots; you are not in the queue yet: try again")
 		}

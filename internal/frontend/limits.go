@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
@@ -69,11 +70,11 @@ func (s *Server) limitMails(from netip.Addr, address string) error {
 // challengeRules returns the queue rules with the proof-of-work difficulty adjusted for the visitor's network, to make
 // mass joining expensive. The difficulty rises by one bit when the network has used a sixth of its limit on joins per
 // minute (by default, after 200 joins). It rises by another bit each time that count doubles.
-func (s *Server) challengeRules(r *request) command.QueueRules {
+func (s *Server) challengeRules(r *request) eventspec.QueueRules {
 	rules := r.event.Spec().Queue
-	if rules.Challenge == command.ChallengeWork {
+	if rules.Challenge == eventspec.ChallengeWork {
 		used := uint(12 * s.joinsPerAddress.Used(r.address))
-		rules.WorkBits = min(rules.WorkBits+uint8(bits.Len(used/2)), command.WorkBitsMax)
+		rules.WorkBits = min(rules.WorkBits+uint8(bits.Len(used/2)), eventspec.WorkBitsMax)
 	}
 	return rules
 }
@@ -127,7 +128,7 @@ func (s *Server) tryCode(r *request, code string) (done func(wrong bool), err er
 	// presale code that was recently found valid. Once the limit is reached, refuse even such a code; otherwise the
 	// answers would still tell valid codes from invalid ones.
 	admit := s.wrongCodes.Check
-	_, counted := s.recentCredits.Check(command.AccessCodeOf(code))
+	_, counted := s.recentCredits.Check(eventspec.AccessCodeOf(code))
 	if counted {
 		admit = s.wrongCodes.Take
 	}

@@ -14,8 +14,8 @@ import (
 	"golang.org/x/net/html"
 
 	"github.com/holdfast-db/holdfast/client/clienttest"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // crawler follows every link of a shop as one visitor, and submits every form with every button.
@@ -204,7 +204,7 @@ func (c *crawler) prepare(money *bank, steps string) (start string) {
 }
 
 // newDraft makes a cluster with an event whose sale is not open.
-func newDraft(t testing.TB, spec command.EventSpec) *testCluster {
+func newDraft(t testing.TB, spec eventspec.Spec) *testCluster {
 	t.Helper()
 	g := newEmptyCluster(t, clienttest.Config{})
 	applied, err := g.client.ApplyEvent(t.Context(), spec)
@@ -219,11 +219,11 @@ func TestEveryLinkLeadsSomewhere(t *testing.T) {
 		t.Skip("renders every page, one at a time")
 	}
 	const hour = int64(time.Hour / time.Millisecond)
-	queue := command.QueueRules{Enabled: true}
+	queue := eventspec.QueueRules{Enabled: true}
 	now := time.Now().UnixMilli()
-	announced := command.QueueRules{Enabled: true, OpensMs: now + hour, DrawMs: now + 2*hour, SaleMs: now + 3*hour}
+	announced := eventspec.QueueRules{Enabled: true, OpensMs: now + hour, DrawMs: now + 2*hour, SaleMs: now + 3*hour}
 	for name, c := range map[string]struct {
-		queue command.QueueRules
+		queue eventspec.QueueRules
 		steps string // see crawler.prepare
 	}{
 		"announced":              {queue: announced},

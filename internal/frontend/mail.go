@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
@@ -23,7 +23,7 @@ import (
 // mailRecoveryLink mails a link to a visitor who has just joined the queue. The link restores their queue entry on any
 // device.
 func (s *Server) mailRecoveryLink(r *request, entry *queueEntry, token string) {
-	if kind := r.event.Spec().Queue.Identity; s.cfg.Mail == nil || kind != command.ByLink && kind != command.ByAccount {
+	if kind := r.event.Spec().Queue.Identity; s.cfg.Mail == nil || kind != eventspec.ByLink && kind != eventspec.ByAccount {
 		return
 	}
 	address, ok := s.decryptAddress(r.visitor.account, r.cookie(cookieMail))

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
@@ -203,7 +204,7 @@ func (s *Server) getOrder(r *request, order client.Order) error {
 
 // promisedRefunds returns the amount that the buyer has received back or will receive automatically. It excludes money
 // that the organizer still has to return by hand.
-func promisedRefunds(o client.Order, spec *command.EventSpec) int64 {
+func promisedRefunds(o client.Order, spec *eventspec.Spec) int64 {
 	if o.SaleKind == command.SoldByInvoice || !spec.PaymentRules.Enabled() {
 		return o.RefundedMinor
 	}
@@ -256,7 +257,7 @@ func (s *Server) ticketsOf(event *client.Event, o client.Order) ([]ticketRespons
 		t := ticketResponse{Seat: describeSeat(event, seat, o.Prices[i]), Reason: invalidReasons[o.State]}
 		t.Seat.PriceMinor = paidPrices[i]
 		switch {
-		case event.Spec.Stage == command.StageCancelled:
+		case event.Spec.Stage == eventspec.StageCancelled:
 			t.Reason = locale.Message("cancelled")
 		case o.Disputed:
 			t.Reason = locale.Message("the payment is disputed")

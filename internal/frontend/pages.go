@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventinfo"
@@ -35,13 +35,13 @@ func (s *Server) form(next func(*pageRequest) error) handler {
 
 func (p *pageRequest) eventHead() page.EventHead { return p.eventHeadOf(&p.view.Event.Spec) }
 
-func (p *pageRequest) eventHeadOf(spec *command.EventSpec) page.EventHead {
+func (p *pageRequest) eventHeadOf(spec *eventspec.Spec) page.EventHead {
 	head := page.EventHead{Name: spec.Name, Title: eventinfo.Title(spec), When: eventinfo.When(spec, p.locale), Doors: eventinfo.TimeOfDay(spec.Details.Doors, spec), Where: eventinfo.Where(spec), Zone: timezone.In(0, spec.TimeZone.Name).Location()}
 	if text := spec.Details.Description; text != "" {
 		head.About = func() template.HTML { return eventinfo.HTML(text) }
 	}
 	head.Performers, head.ContactName, head.ContactMail = spec.Details.Performers, spec.Details.Contact.Name, spec.Details.Contact.Mail
-	head.Cancelled, head.PostponedFrom = spec.Stage == command.StageCancelled, eventinfo.Date(spec.Postponed.FromMs, spec, p.locale)
+	head.Cancelled, head.PostponedFrom = spec.Stage == eventspec.StageCancelled, eventinfo.Date(spec.Postponed.FromMs, spec, p.locale)
 	if picture := spec.Details.Picture; picture.Width > 0 {
 		head.Picture = &page.Picture{URL: eventinfo.PicturePath(spec), Width: int(picture.Width), Height: int(picture.Height)}
 	}
@@ -50,9 +50,9 @@ func (p *pageRequest) eventHeadOf(spec *command.EventSpec) page.EventHead {
 
 func saleOf(v *eventcache.View, now time.Time) page.Sale {
 	sale := page.Sale{State: v.Sale, Leaderless: v.Leaderless, OpensMs: v.Event.Spec.Queue.SaleMs, Free: v.Stock.Free, Held: v.Stock.Held, Paying: v.Stock.Paying,
-		Total: totalSeats(v.Event.Total), Cancelled: v.Event.Spec.Stage == command.StageCancelled}
+		Total: totalSeats(v.Event.Total), Cancelled: v.Event.Spec.Stage == eventspec.StageCancelled}
 	if spec := &v.Event.Spec; spec.PhaseAt(now.UnixMilli()) < len(spec.Phases) {
-		sale.Presale = spec.Phases[spec.PhaseAt(now.UnixMilli())].Audience != command.ForEveryone
+		sale.Presale = spec.Phases[spec.PhaseAt(now.UnixMilli())].Audience != eventspec.ForEveryone
 	}
 	if sale.OpensMs > 0 && v.Sale == holdfast.SaleDraft {
 		sale.OpensInMs = max(0, sale.OpensMs-now.UnixMilli())
@@ -133,7 +133,7 @@ func (p *pageRequest) sections() []page.Section {
 }
 
 // planPoints converts seating plan coordinates to the page's point type.
-func planPoints(points []command.Point) []page.Point {
+func planPoints(points []eventspec.Point) []page.Point {
 	out := make([]page.Point, len(points))
 	for i, p := range points {
 		out[i] = page.Point(p)
@@ -148,7 +148,7 @@ func (p *pageRequest) shapes() (out []page.Shape) {
 	return out
 }
 
-func (p *pageRequest) seats(indexes []holdfast.SeatIndex, prices []command.SeatPrice) []page.Seat {
+func (p *pageRequest) seats(indexes []holdfast.SeatIndex, prices []holdfast.SeatPrice) []page.Seat {
 	seats := make([]page.Seat, len(indexes))
 	for i, index := range indexes {
 		seat := describeSeat(p.view.Event, index, prices[i])
@@ -216,11 +216,11 @@ func (p *pageRequest) joinFormView() page.JoinForm {
 	path := "/e/" + url.PathEscape(p.event.Ref.Name)
 	signedIn := p.visitor.account.kind == rules.Identity
 	switch rules.Identity {
-	case command.ByLink:
+	case eventspec.ByLink:
 		form.NeedsMail = !signedIn
-	case command.ByAccount:
+	case eventspec.ByAccount:
 		form.NeedsAccount, form.SignIn = !signedIn, "/signin/oidc?to="+url.QueryEscape(path+"/queue")
-	case command.ByAssertion:
+	case eventspec.ByAssertion:
 		form.NeedsAccount = !signedIn
 	}
 	key, err := p.s.queueKey(p.request)
@@ -231,10 +231,10 @@ func (p *pageRequest) joinFormView() page.JoinForm {
 	// placeholder, and each browser later fetches its own challenge.
 	challenge := p.event.Challenger.Issue(&rules, key, now)
 	switch rules.Challenge {
-	case command.ChallengeWork:
+	case eventspec.ChallengeWork:
 		form.Challenge = page.Challenge{Kind: "work", Value: challenge.Value, Bits: challenge.ZeroBits,
 			Other: &page.Link{Text: p.locale.Text("wait {time} instead", "time", p.locale.Duration(challenge.DelayMs)), URL: path + "/delay"}}
-	case command.ChallengeCaptcha:
+	case eventspec.ChallengeCaptcha:
 		form.Challenge = page.Challenge{Kind: "captcha", Script: challenge.ScriptURL, SiteKey: challenge.SiteKey}
 		if p.s.cfg.Captcha != nil {
 			form.Challenge.Class = p.s.cfg.Captcha.CSSClass
@@ -252,7 +252,7 @@ func (p *pageRequest) phases() (phases []page.Phase) {
 	for i := spec.PhaseAt(now); i < len(spec.Phases); i++ {
 		phase := &spec.Phases[i]
 		phases = append(phases, page.Phase{Name: phase.Name, OpensMs: phase.Opens.UnixMs, ClosesMs: spec.PhaseEndMs(i), Open: phase.Opens.UnixMs <= now, Zone: zone,
-			ForCodes: phase.Audience == command.ForCodes, ForInvited: phase.Audience == command.ForAddresses})
+			ForCodes: phase.Audience == eventspec.ForCodes, ForInvited: phase.Audience == eventspec.ForAddresses})
 	}
 	return phases
 }

@@ -12,7 +12,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 )
 
 // Every page shows the event's date and venue, and buyers can add the event to their calendar.
@@ -20,9 +20,9 @@ func TestPagesShowDateVenueAndPicture(t *testing.T) {
 	picture := []byte("\xFF\xD8\xFF picture")
 	spec := hallSpec("evening")
 	spec.TimeZone.Name = "America/New_York"
-	spec.Details = command.Details{Venue: command.Venue{Name: "Old Theatre", Address: "4 Harbour Street, Boston"}, Description: "A *new* play.",
-		Starts: command.LocalTime{UnixMs: 1_804_894_200_000, Local: "2027-03-12 18:30"}, // 23:30 UTC
-		Doors:  command.LocalTime{UnixMs: 1_804_891_200_000, Local: "2027-03-12 17:40"}, Picture: command.Picture{Hash: sha256.Sum256(picture), Width: 1600, Height: 900}}
+	spec.Details = eventspec.Details{Venue: eventspec.Venue{Name: "Old Theatre", Address: "4 Harbour Street, Boston"}, Description: "A *new* play.",
+		Starts: eventspec.LocalTime{UnixMs: 1_804_894_200_000, Local: "2027-03-12 18:30"}, // 23:30 UTC
+		Doors:  eventspec.LocalTime{UnixMs: 1_804_891_200_000, Local: "2027-03-12 17:40"}, Picture: eventspec.Picture{Hash: sha256.Sum256(picture), Width: 1600, Height: 900}}
 	g := newTestCluster(t, spec)
 	must(t, g.client.PutPicture(t.Context(), g.event, picture))
 	s, b := g.serve(), newBrowser(t)

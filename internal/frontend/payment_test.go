@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/settlement"
@@ -79,7 +79,7 @@ func (b *bank) settlement() *checkout.DirectPayments {
 func (b *bank) payments(c *Config) { c.Payments = b.settlement() }
 
 // newPaidShop starts a cluster with the event, a sandbox payment provider (the bank), and a frontend that uses both.
-func newPaidShop(t *testing.T, spec command.EventSpec, change ...func(*Config)) (*testFrontend, *bank) {
+func newPaidShop(t *testing.T, spec eventspec.Spec, change ...func(*Config)) (*testFrontend, *bank) {
 	t.Helper()
 	money := newBank(newTestCluster(t, spec))
 	return money.g.serve(append(change, money.payments)...), money
@@ -98,10 +98,10 @@ func (g *testCluster) serveEdge(provider checkout.ProviderInfo, addresses ...str
 // clientSecretField matches the form field that carries the payment's client secret on the checkout page.
 const clientSecretField = `name="client_secret" value="([^"]+)"`
 
-func pricedSpec() command.EventSpec {
+func pricedSpec() eventspec.Spec {
 	spec := hallSpec("evening")
-	spec.PaymentRules = command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_sandbox", FeePerUnitMinor: 150, MinimumTotalMinor: 50,
-		Promos: []command.Promo{{Code: command.PromoOf("FRIENDS"), Bps: 1000}}}
+	spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_sandbox", FeePerUnitMinor: 150, MinimumTotalMinor: 50,
+		Promos: []eventspec.Promo{{Code: eventspec.PromoOf("FRIENDS"), Bps: 1000}}}
 	return spec
 }
 
@@ -192,9 +192,9 @@ func TestKeysOfTwoModesAreRefused(t *testing.T) {
 // A frontend with the payment provider's test keys must refuse checkout for an event that takes real money. It must
 // also refuse an event that uses a different account at the provider.
 func TestEventOfAnotherPaymentModeIsNotPaid(t *testing.T) {
-	for what, change := range map[string]func(*command.PaymentRules){
-		"live":            func(c *command.PaymentRules) { c.Mode = holdfast.ModeLive },
-		"another account": func(c *command.PaymentRules) { c.Account = "acct_other" },
+	for what, change := range map[string]func(*eventspec.PaymentRules){
+		"live":            func(c *eventspec.PaymentRules) { c.Mode = holdfast.ModeLive },
+		"another account": func(c *eventspec.PaymentRules) { c.Account = "acct_other" },
 	} {
 		spec := pricedSpec()
 		change(&spec.PaymentRules)

@@ -7,16 +7,16 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // familySpec sells seats for 20.00, and for 12.00 to children, with a booking fee of 1.00 a seat.
-func familySpec() command.EventSpec {
-	return command.EventSpec{Name: "family", Title: "For all", Currency: "eur", Tiers: []command.Tier{{Name: "Stalls", PriceMinor: 2000}},
-		Sections:     []command.Section{{Name: "Floor", Rows: []command.Row{{Label: "1", First: 1, Seats: 10, Tier: holdfast.AnyTier}}}},
-		Prices:       command.Prices{Types: []command.PriceType{{Name: "Adult"}, {Name: "Child", PerOrderMax: 2, TierMinor: []int64{1200}}}},
-		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "main", FeeName: "Booking fee", FeePerUnitMinor: 100}}
+func familySpec() eventspec.Spec {
+	return eventspec.Spec{Name: "family", Title: "For all", Currency: "eur", Tiers: []eventspec.Tier{{Name: "Stalls", PriceMinor: 2000}},
+		Sections:     []eventspec.Section{{Name: "Floor", Rows: []eventspec.Row{{Label: "1", First: 1, Seats: 10, Tier: holdfast.AnyTier}}}},
+		Prices:       eventspec.Prices{Types: []eventspec.PriceType{{Name: "Adult"}, {Name: "Child", PerOrderMax: 2, TierMinor: []int64{1200}}}},
+		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "main", FeeName: "Booking fee", FeePerUnitMinor: 100}}
 }
 
 // Without JavaScript, a buyer sees both prices, reserves three seats, and chooses a price for each at the checkout.

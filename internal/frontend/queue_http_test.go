@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
@@ -197,7 +198,7 @@ func TestSameSecretHasTheSameEntry(t *testing.T) {
 // who joins again from another device gets the same queue entry.
 func TestEventRequiresItsKindOfIdentity(t *testing.T) {
 	spec := queuedSpec("evening")
-	spec.Queue.Identity, spec.Rules.SeatsPerBuyer = command.ByLink, 4
+	spec.Queue.Identity, spec.Rules.SeatsPerBuyer = eventspec.ByLink, 4
 	g := newTestCluster(t, spec)
 	s := g.serve(withMail(&mailbox{}))
 	b := newBrowser(t)
@@ -219,7 +220,7 @@ func TestEventRequiresItsKindOfIdentity(t *testing.T) {
 // A mailed recovery link restores a visitor's queue entry on another device. It works even at a different frontend,
 // after the draw, and after the queue token has expired.
 func TestMailedLinkRestoresTheQueueEntry(t *testing.T) {
-	g := newTestCluster(t, signInSpec(command.ByLink))
+	g := newTestCluster(t, signInSpec(eventspec.ByLink))
 	box := &mailbox{}
 	one, two := g.serve(withMail(box)), g.serve(withMail(box))
 	b := newBrowser(t)
@@ -248,7 +249,7 @@ func TestMailedLinkRestoresTheQueueEntry(t *testing.T) {
 
 func TestJoiningNeedsTheChallenge(t *testing.T) {
 	spec := queuedSpec("evening")
-	spec.Queue.Challenge, spec.Queue.WorkBits = command.ChallengeWork, 8
+	spec.Queue.Challenge, spec.Queue.WorkBits = eventspec.ChallengeWork, 8
 	g := newTestCluster(t, spec)
 	s := g.serve()
 	b := newBrowser(t)
@@ -307,7 +308,7 @@ func TestFinalStateOfEveryEntry(t *testing.T) {
 	h := buyer.hold(one, createHoldRequest{General: &generalRequest{Section: 2, Count: 1}})
 	buyer.checkout(one, h, annsDetails)
 	call(func() bool { return truth(1) == holdfast.EntryCalled })
-	g.cluster.Advance(command.CallMsDefault*time.Millisecond + time.Second)
+	g.cluster.Advance(eventspec.CallMsDefault*time.Millisecond + time.Second)
 	must(t, g.client.CloseSale(t.Context(), g.event))
 	for _, s := range []*testFrontend{one, two} {
 		until(t, "the frontend knows the end of the sale", func() bool {
@@ -363,7 +364,7 @@ func TestMissedCallIsRequeued(t *testing.T) {
 	// Advance the queue and let each turn expire, until this visitor's turn has passed too.
 	for called := false; !called; {
 		g.cluster.AdvanceQueue(g.event, 10)
-		g.cluster.Advance(command.CallMsDefault*time.Millisecond + time.Second)
+		g.cluster.Advance(eventspec.CallMsDefault*time.Millisecond + time.Second)
 		called = uint32(g.queue().CalledUpTo) > position
 	}
 	g.cluster.AdvanceQueue(g.event, 1)

@@ -10,8 +10,8 @@ import (
 	"net/url"
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/httpcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
@@ -237,7 +237,7 @@ func (s *Server) joinForm(r *request) error {
 		}
 		s.gate.Leave(overload.Arrival, r.address)
 	}
-	if p.event.Spec().Queue.Identity == command.ByLink && p.visitor.account.kind != command.ByLink {
+	if p.event.Spec().Queue.Identity == eventspec.ByLink && p.visitor.account.kind != eventspec.ByLink {
 		p.Form.Set("to", "/e/"+url.PathEscape(p.event.Ref.Name)+"/queue")
 		return s.mailSignInLink(r)
 	}

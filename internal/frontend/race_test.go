@@ -14,8 +14,8 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/clienttest"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // withoutLimits lifts the per-IP rate limits and makes the frontend evict cached events constantly.
@@ -58,7 +58,7 @@ func TestManyEventsChangeWhileVisitorsBuy(t *testing.T) {
 }
 
 // organize acts as an organizer: it creates an event, changes the event while visitors buy, and closes it.
-func (g *testCluster) organize(spec command.EventSpec, sites []*testFrontend, visitors int, orders chan<- string) {
+func (g *testCluster) organize(spec eventspec.Spec, sites []*testFrontend, visitors int, orders chan<- string) {
 	ctx := context.Background()
 	must := func(what string, err error) {
 		if err != nil {

@@ -18,6 +18,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
@@ -57,7 +58,7 @@ func (unpaidPayments) GetOrCreate(context.Context, checkout.Attempt) (string, er
 
 func newRepeatWorld(t *testing.T) *repeatWorld {
 	spec := pricedSpec()
-	spec.Prices.Types = []command.PriceType{{Name: "Adult"}, {Name: "Child", TierMinor: []int64{3000, 0}}}
+	spec.Prices.Types = []eventspec.PriceType{{Name: "Adult"}, {Name: "Child", TierMinor: []int64{3000, 0}}}
 	g := newTestCluster(t, spec)
 	many := func(c *Config) {
 		c.Limits = Limits{AddressPerSecond: 1e6, AddressBurst: 1e6, SessionPerSecond: 1e6, SessionBurst: 1e6,

@@ -19,8 +19,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcache"
@@ -129,7 +129,7 @@ var b64 = base64.RawURLEncoding
 // account identifies a signed-in visitor. It holds only a keyed hash of the visitor's mail address or account name, so
 // that these do not appear in cookies or logs.
 type account struct {
-	kind command.Identity
+	kind eventspec.Identity
 	hash [32]byte
 }
 
@@ -155,7 +155,7 @@ func (s *Server) decodeAccount(text string) (account, bool) {
 	if len(b) != 1+32+8 {
 		return account{}, false
 	}
-	a := account{kind: command.Identity(b[0]), hash: [32]byte(b[1:])}
+	a := account{kind: eventspec.Identity(b[0]), hash: [32]byte(b[1:])}
 	return a, s.now().Before(time.Unix(int64(binary.LittleEndian.Uint64(b[33:])), 0))
 }
 
@@ -165,7 +165,7 @@ type visitor struct {
 	hasSecret bool
 	ownSecret bool                       // the secret was chosen by an API client, and is used unchanged for every event
 	rejoins   map[holdfast.EventID]uint8 // how often the browser has left the queue, by event
-	account   account                    // has the kind command.Anonymous if not signed in
+	account   account                    // has the kind eventspec.Anonymous if not signed in
 	token     string                     // the queue token from the Authorization header, if any
 }
 

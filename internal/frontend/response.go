@@ -18,8 +18,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/httpcache"
@@ -242,7 +242,7 @@ func (s *Server) pageRequest(r *request) *pageRequest {
 	if r.event != nil {
 		p.view = r.event.View(s.now())
 	}
-	p.isFirstVisit = !r.visitor.hasSecret && r.visitor.account.kind == command.Anonymous
+	p.isFirstVisit = !r.visitor.hasSecret && r.visitor.account.kind == eventspec.Anonymous
 	s.ensureSecret(r)
 	nonce := rand.Text()
 	p.frame = page.Frame{Locale: p.locale, Languages: s.languages(r), Nonce: nonce, CSRF: s.csrf(&p.visitor), Notice: s.takeNotice(r)}

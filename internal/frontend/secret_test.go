@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/frontend/secretfile"
 )
 
@@ -19,7 +19,7 @@ func TestKeysDifferByPurposeAndEvent(t *testing.T) {
 // The cluster secret is rotated during a sale, and the frontends load the new one at different times. Queue entries,
 // sign-ins, open forms, holds and order links must all stay valid.
 func TestSecretIsReplacedDuringTheSale(t *testing.T) {
-	g := newTestCluster(t, signInSpec(command.ByLink))
+	g := newTestCluster(t, signInSpec(eventspec.ByLink))
 	old, added := secretfile.Secret{1}, secretfile.Secret{2}
 	before := &secretfile.Set{Secrets: []secretfile.Secret{old}}
 	copied := &secretfile.Set{Secrets: []secretfile.Secret{old, added}, ChangedAt: time.Now()}

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/httpcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/page"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
@@ -139,9 +139,9 @@ func TestSeatMapOfAStadiumIsCompressed(t *testing.T) {
 	spec := hallSpec("evening")
 	spec.Sections, spec.Allocations = nil, nil
 	for i := range 90 {
-		section := command.Section{Name: strconv.Itoa(100 + i)}
+		section := eventspec.Section{Name: strconv.Itoa(100 + i)}
 		for row := range 40 {
-			section.Rows = append(section.Rows, command.Row{Label: strconv.Itoa(row + 1), First: 1, Seats: 25, Tier: holdfast.AnyTier})
+			section.Rows = append(section.Rows, eventspec.Row{Label: strconv.Itoa(row + 1), First: 1, Seats: 25, Tier: holdfast.AnyTier})
 		}
 		spec.Sections = append(spec.Sections, section)
 	}

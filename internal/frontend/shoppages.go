@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcache"
@@ -54,7 +54,7 @@ func (p *pageRequest) shows() ([]page.ListedShow, error) {
 		}
 	}
 	var shows []page.ListedShow
-	for _, dates := range eventinfo.GroupByShow(events, func(v *eventcache.View) *command.EventSpec { return &v.Event.Spec }) {
+	for _, dates := range eventinfo.GroupByShow(events, func(v *eventcache.View) *eventspec.Spec { return &v.Event.Spec }) {
 		listed := page.ListedShow{EventHead: p.eventHeadOf(&dates[0].Event.Spec)}
 		for _, v := range dates {
 			date := page.ListedEvent{EventHead: p.eventHeadOf(&v.Event.Spec), Sale: saleOf(v, p.s.now())}
@@ -102,7 +102,7 @@ func (s *Server) eventPage(r *request) error {
 // an access code.
 func isNewcomer(r *request) bool {
 	rules, query := &r.event.Spec().Queue, r.URL.Query()
-	return rules.Enabled && rules.Identity != command.ByLink && audience(r.event) != command.ForCodes &&
+	return rules.Enabled && rules.Identity != eventspec.ByLink && audience(r.event) != eventspec.ForCodes &&
 		!strings.Contains(r.Header.Get("Cookie"), "hf_") && !query.Has(languageField) && !query.Has("back")
 }
 
@@ -143,7 +143,7 @@ func (p *pageRequest) structuredData() map[string]any {
 	return eventinfo.StructuredData(spec, site+"/e/"+url.PathEscape(spec.Name), picture, offers)
 }
 
-func calendarPath(spec *command.EventSpec) string {
+func calendarPath(spec *eventspec.Spec) string {
 	return "/e/" + url.PathEscape(spec.Name) + "/calendar.ics"
 }
 
@@ -191,7 +191,7 @@ func (s *Server) seatsPage(p *pageRequest) error {
 	spec := &p.view.Event.Spec
 	v := page.SeatsView{Frame: p.frame, Event: p.eventHead(), Sale: p.sale(), Tiers: p.tiers(), Sections: p.sections(), Shapes: p.shapes(), Revision: p.view.Revision,
 		PerHold: p.seatsPerHold(), RemainingLimit: -1, AcceptsCode: len(spec.Allocations) > min(int(spec.Accessible.Allocation), 1), Accessible: spec.Accessible.Allocation != holdfast.Public, Request: seatRequest(p.request)}
-	v.AcceptsCode = v.AcceptsCode || slices.ContainsFunc(spec.Prices.Types, func(t command.PriceType) bool {
+	v.AcceptsCode = v.AcceptsCode || slices.ContainsFunc(spec.Prices.Types, func(t eventspec.PriceType) bool {
 		return t.NeedsCode && !t.Removed
 	})
 	if spec.Queue.Enabled {
@@ -241,7 +241,7 @@ func readBestSeatsForm(r *request) bestRequest {
 func (p *pageRequest) holdFormRequest() *createHoldRequest {
 	best, code := readBestSeatsForm(p.request), p.PostFormValue("code")
 	sections := p.view.Event.Spec.Sections
-	section, general := 0, !slices.ContainsFunc(sections, func(s command.Section) bool { return !s.General() })
+	section, general := 0, !slices.ContainsFunc(sections, func(s eventspec.Section) bool { return !s.General() })
 	if best.Section != nil {
 		section = *best.Section
 		general = section >= 0 && section < len(sections) && sections[section].General()

@@ -19,7 +19,7 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 	"golang.org/x/oauth2"
 
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/dashboard"
 	"github.com/holdfast-db/holdfast/internal/frontend/mac"
@@ -168,7 +168,7 @@ func (s *Server) finishOIDC(ctx context.Context, r *request) (a account, address
 	if err := id.Claims(&claims); err == nil && claims.Verified && len(claims.Mail) <= mailAddressMax {
 		address = claims.Mail
 	}
-	return s.newAccount(command.ByAccount, id.Issuer+"\x00"+id.Subject), address, parts[4], nil
+	return s.newAccount(eventspec.ByAccount, id.Issuer+"\x00"+id.Subject), address, parts[4], nil
 }
 
 // oidcRefusal converts an error from the sign-in provider into one for the visitor. It distinguishes a failed sign-in
@@ -203,7 +203,7 @@ func (s *Server) checkAssertion(text, event string) (account, error) {
 			continue
 		}
 		if slices.Contains(claims.Audience, "holdfast") || event != "" && slices.Contains(claims.Audience, event) {
-			return s.newAccount(command.ByAssertion, shop.Issuer+"\x00"+claims.Subject), nil
+			return s.newAccount(eventspec.ByAssertion, shop.Issuer+"\x00"+claims.Subject), nil
 		}
 	}
 	return account{}, errAssertion
@@ -276,7 +276,7 @@ const mailLinkLife = 30 * time.Minute
 // signInLink returns a link that signs in the owner of an email address. The link works only in the browser whose
 // cookie holds secret. It works only once, because signing in deletes that cookie.
 func (s *Server) signInLink(address, to string, secret []byte) string {
-	a := s.newAccount(command.ByLink, normalizeAddress(address))
+	a := s.newAccount(eventspec.ByLink, normalizeAddress(address))
 	b := append(binary.LittleEndian.AppendUint64(nil, uint64(s.now().Add(mailLinkLife).Unix())), a.hash[:]...)
 	b = s.cfg.Secret.keys(forMailLinks, 0).Append(b, b, secret)
 	return s.cfg.PublicURL + "/signin/link?" + url.Values{"t": {b64.EncodeToString(b)}, "m": {s.encryptAddress(a, address)}, "to": {to}}.Encode()
@@ -344,7 +344,7 @@ func (s *Server) readSignInLink(r *request) (a account, bound, ok bool) {
 	if err != nil || len(raw) != body+mac.Size {
 		return a, false, false
 	}
-	a.kind = command.ByLink
+	a.kind = eventspec.ByLink
 	copy(a.hash[:], raw[8:])
 	secret, keys := linkSecret(r), s.cfg.Secret.keys(forMailLinks, 0)
 	bound = secret != nil && keys.Valid(raw[body:], raw[:body], secret)
@@ -362,7 +362,7 @@ func (s *Server) signInByLink(r *request) error {
 	if !ok {
 		// The link is not valid. Show no error if the visitor is already signed in to the link's account, which happens
 		// when they click the link twice.
-		if r.visitor.account != a || a.kind == command.Anonymous {
+		if r.visitor.account != a || a.kind == eventspec.Anonymous {
 			s.setErrorNotice(r, errLink)
 		}
 		return r.seeOther(to) // the target page has a form to request a new link

@@ -20,8 +20,8 @@ import (
 
 	"github.com/golang-jwt/jwt/v5"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // issuer is a fake OIDC provider that signs in every browser with the identity that the test sets.
@@ -102,7 +102,7 @@ const callback = "/signin/oidc/callback?code=c1&state="
 // A sign-in can begin at one frontend and end at another. Two devices signed in to one account share a queue entry.
 func TestAccountHasOneQueueEntry(t *testing.T) {
 	provider := newIssuer(t)
-	g := newTestCluster(t, signInSpec(command.ByAccount))
+	g := newTestCluster(t, signInSpec(eventspec.ByAccount))
 	one, two := g.serve(provider.configure), g.serve(provider.configure)
 	b := newBrowser(t)
 	b.api(one, "POST", "/api/v1/events/evening/queue", map[string]any{}).want(401)
@@ -131,7 +131,7 @@ func TestAccountHasOneQueueEntry(t *testing.T) {
 // and after the draw. A visitor who has already been admitted to the shop needs no link, and only has to sign in again.
 func TestAccountReturnsWithoutCookies(t *testing.T) {
 	provider := newIssuer(t)
-	g := newTestCluster(t, signInSpec(command.ByAccount))
+	g := newTestCluster(t, signInSpec(eventspec.ByAccount))
 	box := &mailbox{}
 	one, two := g.serve(provider.configure, withMail(box)), g.serve(provider.configure, withMail(box))
 	signedIn := func(subject, mail string, s *testFrontend) *browser {
@@ -149,7 +149,7 @@ func TestAccountReturnsWithoutCookies(t *testing.T) {
 	two.draw()
 	// Carol's browser sends an email-address cookie that was issued to another account. The frontend must ignore it.
 	carol := signedIn("carol", "carol@example.org", two)
-	carol.setCookie(two, &http.Cookie{Name: cookieMail, Value: two.encryptAddress(two.newAccount(command.ByAccount, "another"), "ann@example.org")})
+	carol.setCookie(two, &http.Cookie{Name: cookieMail, Value: two.encryptAddress(two.newAccount(eventspec.ByAccount, "another"), "ann@example.org")})
 	carol.join(two)
 	phone := newBrowser(t)
 	phone.get(two, box.link(0)).want(303)
@@ -201,7 +201,7 @@ func TestJoiningAfterLeaving(t *testing.T) {
 		b.hold(s, bestSeats(1))
 	}
 
-	g := newTestCluster(t, signInSpec(command.ByLink))
+	g := newTestCluster(t, signInSpec(eventspec.ByLink))
 	s := g.serve(withMail(&mailbox{}))
 	b := newBrowser(t)
 	b.signInByMail(s, "ann@example.org")
@@ -300,7 +300,7 @@ func TestSignInWithoutTheProvidersKeys(t *testing.T) {
 func TestShopAssertions(t *testing.T) {
 	public, private, _ := ed25519.GenerateKey(rand.Reader)
 	shared := []byte(strings.Repeat("k", 32))
-	g := newTestCluster(t, signInSpec(command.ByAssertion))
+	g := newTestCluster(t, signInSpec(eventspec.ByAssertion))
 	s := g.serve(func(c *Config) {
 		c.Shops = []ShopConfig{{Issuer: "https://shop.test", Ed25519: public}, {Issuer: "https://other.test", HMAC: shared}}
 	})

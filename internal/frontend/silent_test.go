@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 )
@@ -61,7 +61,7 @@ func TestSilentServicesDelayOnlyWhoNeedsThem(t *testing.T) {
 		"captcha": {func(t *testing.T, c *Config) { c.Captcha = &queue.Captcha{VerifyURL: silentServer(t), Secret: "s3"} },
 			func(t *testing.T, g *testCluster, s *testFrontend, _ *bank) request {
 				spec := queuedSpec("crowded")
-				spec.Queue.Challenge = command.ChallengeCaptcha
+				spec.Queue.Challenge = eventspec.ChallengeCaptcha
 				g.load(spec)
 				return func(int) (*browser, *http.Request) {
 					return newBrowser(t), newRequest(t, "POST", s.base+"/api/v1/events/crowded/queue", map[string]any{"captcha": "solved"})

@@ -15,6 +15,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/mac"
@@ -55,9 +56,9 @@ var storedFile = filepath.Join("testdata", "stored.json")
 //	go test ./frontend -run TestStoredLinks -rewrite
 func TestStoredLinksAndCookiesAreRead(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
-	who := command.QueueRules{Enabled: true, Identity: command.ByLink, Challenge: command.ChallengeWork, WorkBits: 8}
+	who := eventspec.QueueRules{Enabled: true, Identity: eventspec.ByLink, Challenge: eventspec.ChallengeWork, WorkBits: 8}
 	club, crowd := hallSpec("club"), queuedSpec("crowd")
-	club.Queue, crowd.Queue.Identity = who, command.ByLink
+	club.Queue, crowd.Queue.Identity = who, eventspec.ByLink
 	g.load(club)
 	g.load(crowd)
 	if *rewrite {
@@ -192,12 +193,12 @@ func formsStored(s *testFrontend) []storedRequest {
 // which frontends authenticate to each other.
 func signInsStored(t *testing.T, s *testFrontend, at time.Time) []storedRequest {
 	account := func(address string) (cookie string, key holdfast.QueueKey) {
-		a := s.newAccount(command.ByLink, address)
+		a := s.newAccount(eventspec.ByLink, address)
 		return "hf_account=" + s.encodeAccount(a, at.Add(accountLife)), s.accountKey(a, 2)
 	}
 	const line = "/api/v1/events/club/queue"
 	asJSON := map[string]string{"Content-Type": "application/json"}
-	rules, c := command.QueueRules{Challenge: command.ChallengeWork, WorkBits: 8}, queue.Challenger{Event: 2, MACKeys: func() mac.Keys { return s.cfg.Secret.keys(forChallenges, 2) }}
+	rules, c := eventspec.QueueRules{Challenge: eventspec.ChallengeWork, WorkBits: 8}, queue.Challenger{Event: 2, MACKeys: func() mac.Keys { return s.cfg.Secret.keys(forChallenges, 2) }}
 	ann, annKey := account("ann@example.org")
 	bob, bobKey := account("bob@example.org")
 	value := c.Issue(&rules, annKey, at).Value

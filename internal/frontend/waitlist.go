@@ -8,8 +8,8 @@ import (
 	"net/url"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/page"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
@@ -118,7 +118,7 @@ func (s *Server) addToWaitlist(r *request, entry *queueEntry,
 // standingSection returns the index of the first standing (general-admission) section in the given tier, or in any tier
 // if tier is nil. It returns nil if the tier has numbered seats. A waitlist entry for a tier with only standing places
 // needs this section, because an entry without a section matches only numbered seats.
-func standingSection(spec *command.EventSpec, tier *int) (section *int) {
+func standingSection(spec *eventspec.Spec, tier *int) (section *int) {
 	wanted := func(t holdfast.TierIndex) bool { return tier == nil || *tier == int(t) }
 	for i, s := range spec.Sections {
 		for _, row := range s.Rows {

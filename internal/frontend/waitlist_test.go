@@ -4,15 +4,15 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
 )
 
 // Returned seats are held for the first visitor on the waitlist, and for no one else.
 func TestReturnedSeatsAreOfferedToTheWaitlist(t *testing.T) {
-	spec := command.EventSpec{Name: "evening", Currency: "eur", Tiers: []command.Tier{{Name: "A"}},
-		Sections: []command.Section{{Name: "Stalls", Rows: []command.Row{{Label: "1", First: 1, Seats: 2, Tier: holdfast.AnyTier}}}}, Queue: command.QueueRules{Enabled: true}}
+	spec := eventspec.Spec{Name: "evening", Currency: "eur", Tiers: []eventspec.Tier{{Name: "A"}},
+		Sections: []eventspec.Section{{Name: "Stalls", Rows: []eventspec.Row{{Label: "1", First: 1, Seats: 2, Tier: holdfast.AnyTier}}}}, Queue: eventspec.QueueRules{Enabled: true}}
 	g := newTestCluster(t, spec)
 	s := g.serve()
 	first, second := newBrowser(t), newBrowser(t)

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/role"
@@ -105,8 +106,8 @@ func TestUsersStayInTheirOrganization(t *testing.T) {
 		return (&command.PutUser{User: holdfast.User{Organization: organization, Mail: "ben@example.org", Role: holdfast.RoleOwner}}).Append(nil)
 	}
 	assign := func(organization string) []byte {
-		return (&command.AssignEvent{Spec: command.EventSpec{Name: "x", Currency: "eur", Organization: organization, Tiers: []command.Tier{{Name: "t"}},
-			Sections: []command.Section{{Name: "s", Capacity: 1}}}}).Append(nil)
+		return (&command.AssignEvent{Spec: eventspec.Spec{Name: "x", Currency: "eur", Organization: organization, Tiers: []eventspec.Tier{{Name: "t"}},
+			Sections: []eventspec.Section{{Name: "s", Capacity: 1}}}}).Append(nil)
 	}
 	for _, c := range []struct {
 		caller Caller

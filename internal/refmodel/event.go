@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -13,7 +14,7 @@ import (
 
 type modelEvent struct {
 	id               holdfast.EventID
-	spec             command.EventSpec
+	spec             eventspec.Spec
 	version          uint32            // counts the changes of spec
 	revision         holdfast.Revision // counts the changes that watchers are told about
 	sale             holdfast.SaleState
@@ -25,7 +26,7 @@ type modelEvent struct {
 	waitlistCheckDue bool                       // seats may have become available since offerWaitlist last ran
 	phase            int                        // index of the phase that is open, or else of the next one
 	soldAs           []holdfast.AllocationIndex // cached result of model.computeSoldAs
-	codes            map[holdfast.AccessCode]command.CodeTerms
+	codes            map[holdfast.AccessCode]holdfast.CodeTerms
 }
 
 // modelRow is a row of seats, or all places of a general-admission section.
@@ -52,7 +53,7 @@ func (m *model) putEvent(e *modelEvent, c *command.PutEvent) holdfast.Outcome {
 	case e == nil && len(m.events) == holdfast.EventsPerShardMax:
 		return holdfast.EventsFull
 	case e == nil:
-		e = &modelEvent{id: c.Event, coolDownUntil: map[holdfast.BuyerID]holdfast.Clock{}, codes: map[holdfast.AccessCode]command.CodeTerms{}}
+		e = &modelEvent{id: c.Event, coolDownUntil: map[holdfast.BuyerID]holdfast.Clock{}, codes: map[holdfast.AccessCode]holdfast.CodeTerms{}}
 		e.holdsOf = map[holdfast.BuyerID][]*modelHold{}
 		e.phase = phaseAt(&spec, m.wallMs)
 		m.events[c.Event] = e
@@ -118,7 +119,7 @@ func (m *model) block(e *modelEvent, c *command.Block) holdfast.Outcome {
 }
 
 // setSpec replaces the event's spec. Seats that the new spec adds are numbered after the existing ones.
-func (e *modelEvent) setSpec(spec command.EventSpec) {
+func (e *modelEvent) setSpec(spec eventspec.Spec) {
 	e.spec = spec
 	add := func(section, row, count int) {
 		if row == len(e.rows[section]) {
@@ -145,7 +146,7 @@ func (e *modelEvent) setSpec(spec command.EventSpec) {
 
 // compatible reports whether the event spec old may be replaced by new. Title, prices, rules and allocations may
 // change. Tiers, sections, rows and general-admission places may be added. Nothing else may change.
-func compatible(old, new *command.EventSpec) bool {
+func compatible(old, new *eventspec.Spec) bool {
 	if new.Name != old.Name || new.Currency != old.Currency || len(new.Tiers) < len(old.Tiers) || len(new.Sections) < len(old.Sections) {
 		return false
 	}
@@ -174,7 +175,7 @@ func compatible(old, new *command.EventSpec) bool {
 }
 
 // tierIn looks up the price tier of a seat in the event's spec.
-func tierIn(spec *command.EventSpec, at modelUnit) holdfast.TierIndex {
+func tierIn(spec *eventspec.Spec, at modelUnit) holdfast.TierIndex {
 	section := spec.Sections[at.section]
 	if len(section.Rows) > 0 && section.Rows[at.row].Tier != holdfast.AnyTier {
 		return section.Rows[at.row].Tier
@@ -182,7 +183,7 @@ func tierIn(spec *command.EventSpec, at modelUnit) holdfast.TierIndex {
 	return section.Tier
 }
 
-func allocationIn(spec *command.EventSpec, at modelUnit) holdfast.AllocationIndex {
+func allocationIn(spec *eventspec.Spec, at modelUnit) holdfast.AllocationIndex {
 	for i, a := range spec.Allocations {
 		for _, span := range a.Spans {
 			if int(span.Section) == at.section && int(span.Row) == at.row && int(span.First) <= at.position && at.position <= int(span.Last) {

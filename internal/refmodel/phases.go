@@ -3,6 +3,7 @@ package refmodel
 import (
 	"slices"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -12,7 +13,7 @@ import (
 
 // phaseAt returns the index of the sale phase that is open at time ms. If none is open, it returns the index of the
 // next phase.
-func phaseAt(spec *command.EventSpec, ms int64) (index int) {
+func phaseAt(spec *eventspec.Spec, ms int64) (index int) {
 	for i, p := range spec.Phases {
 		end := p.Closes.UnixMs
 		if end == 0 && i+1 < len(spec.Phases) {
@@ -26,7 +27,7 @@ func phaseAt(spec *command.EventSpec, ms int64) (index int) {
 }
 
 // joinTimeMs returns when the phase's waiting room opens or, if it has no waiting room, when the phase itself opens.
-func joinTimeMs(p command.Phase) int64 {
+func joinTimeMs(p eventspec.Phase) int64 {
 	if !p.WaitingRoom {
 		return p.Opens.UnixMs
 	}
@@ -37,7 +38,7 @@ func joinTimeMs(p command.Phase) int64 {
 }
 
 // currentPhase returns the phase that is open or comes next; nil if there is none.
-func (e *modelEvent) currentPhase() *command.Phase {
+func (e *modelEvent) currentPhase() *eventspec.Phase {
 	if e.phase >= len(e.spec.Phases) {
 		return nil
 	}
@@ -49,14 +50,14 @@ func (m *model) inPhase(e *modelEvent) bool {
 	return len(e.spec.Phases) == 0 || e.currentPhase() != nil && e.currentPhase().Opens.UnixMs <= m.wallMs
 }
 
-func (e *modelEvent) audience() command.Audience {
+func (e *modelEvent) audience() eventspec.Audience {
 	if p := e.currentPhase(); p != nil {
 		return p.Audience
 	}
-	return command.ForEveryone
+	return eventspec.ForEveryone
 }
 
-func (e *modelEvent) rules() command.Rules {
+func (e *modelEvent) rules() eventspec.Rules {
 	rules := e.spec.Rules
 	if p := e.currentPhase(); p != nil && p.SeatsPerOrder > 0 {
 		rules.SeatsPerHold = p.SeatsPerOrder
@@ -67,11 +68,11 @@ func (e *modelEvent) rules() command.Rules {
 	return rules.WithDefaults()
 }
 
-func (e *modelEvent) queueSpec() command.QueueRules { return queueOf(&e.spec, e.phase) }
+func (e *modelEvent) queueSpec() eventspec.QueueRules { return queueOf(&e.spec, e.phase) }
 
 // queueOf returns the queue rules that apply in the given sale phase. They are spec.Queue, with the times of the
 // opening and the draw taken from the phase.
-func queueOf(spec *command.EventSpec, phase int) command.QueueRules {
+func queueOf(spec *eventspec.Spec, phase int) eventspec.QueueRules {
 	queue := spec.Queue
 	if len(spec.Phases) == 0 {
 		return queue
@@ -83,17 +84,17 @@ func queueOf(spec *command.EventSpec, phase int) command.QueueRules {
 }
 
 // sameDrawRules reports whether a and b agree on the rules that cannot change once the queue is open.
-func sameDrawRules(a, b *command.QueueRules) bool {
+func sameDrawRules(a, b *eventspec.QueueRules) bool {
 	x, y := *a, *b
-	for _, l := range []*command.QueueRules{&x, &y} {
-		*l = command.QueueRules{Enabled: l.Enabled, OpensMs: l.OpensMs, DrawMs: l.DrawMs, Beacon: l.Beacon, FallbackMs: l.FallbackMs, Identity: l.Identity}
+	for _, l := range []*eventspec.QueueRules{&x, &y} {
+		*l = eventspec.QueueRules{Enabled: l.Enabled, OpensMs: l.OpensMs, DrawMs: l.DrawMs, Beacon: l.Beacon, FallbackMs: l.FallbackMs, Identity: l.Identity}
 	}
 	return x == y
 }
 
 // keepsDrawRules reports whether the new spec leaves the rules of the queue's draw unchanged. It always returns true
 // before the queue has opened, because the rules may change until then.
-func (m *model) keepsDrawRules(e *modelEvent, spec *command.EventSpec) bool {
+func (m *model) keepsDrawRules(e *modelEvent, spec *eventspec.Spec) bool {
 	next, before := queueOf(spec, e.phase), e.queueSpec()
 	return e.queue == nil || sameDrawRules(&next, &before)
 }
@@ -166,7 +167,7 @@ func (m *model) changePhase(e *modelEvent) {
 
 // keepsIndexes reports whether every sale phase and allocation (reserved group of seats) has the same index in both
 // specs. This is required because access codes refer to them by index.
-func keepsIndexes(old, next *command.EventSpec) bool {
+func keepsIndexes(old, next *eventspec.Spec) bool {
 	if len(next.Phases) < len(old.Phases) || len(next.Allocations) < len(old.Allocations) {
 		return false
 	}
@@ -213,13 +214,13 @@ func (m *model) putCodes(e *modelEvent, c *command.PutCodes) holdfast.Outcome {
 // argument own is the code that the buyer's hold already uses, if any.
 func (m *model) checkAccess(e *modelEvent, allocation holdfast.AllocationIndex, code, own holdfast.AccessCode) holdfast.Outcome {
 	none := code == holdfast.AccessCode{}
-	if allocation == holdfast.Public && e.audience() != command.ForEveryone && none {
+	if allocation == holdfast.Public && e.audience() != eventspec.ForEveryone && none {
 		return holdfast.CodeRequired
 	}
 	if none {
 		return holdfast.OK
 	}
-	if allocation == holdfast.Public && e.audience() == command.ForAddresses {
+	if allocation == holdfast.Public && e.audience() == eventspec.ForAddresses {
 		if slices.Contains(e.currentPhase().Addresses, code) {
 			return holdfast.OK
 		}

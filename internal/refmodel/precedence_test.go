@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -410,8 +411,8 @@ func newSmallEvent(t *testing.T) (m *fsm.Machine, outcomes outcomeCounts, do fun
 			outcomes[r.Outcome]++
 		}
 	}
-	spec := command.EventSpec{Name: "small", Currency: "eur", Queue: command.QueueRules{Enabled: true},
-		Tiers: []command.Tier{{Name: "std"}}, Sections: []command.Section{{Name: "floor", Capacity: 1}}}
+	spec := eventspec.Spec{Name: "small", Currency: "eur", Queue: eventspec.QueueRules{Enabled: true},
+		Tiers: []eventspec.Tier{{Name: "std"}}, Sections: []eventspec.Section{{Name: "floor", Capacity: 1}}}
 	do(&command.PutEvent{Spec: spec})
 	return m, outcomes, do
 }
@@ -470,7 +471,7 @@ func fillCodes(t *testing.T) outcomeCounts {
 		do(&command.PutCodes{Codes: codes})
 	}
 	// The last command was refused, so none of its codes may exist. Revoking one of them must therefore fail.
-	do(&command.PutCodes{Codes: codes[:1], CodeTerms: command.CodeTerms{Revoked: true}})
+	do(&command.PutCodes{Codes: codes[:1], CodeTerms: holdfast.CodeTerms{Revoked: true}})
 	want := outcomeCounts{holdfast.OK: 1 + batches, holdfast.CodesFull: 1, holdfast.CodeInvalid: 1}
 	if !maps.Equal(outcomes, want) {
 		t.Errorf("the outcomes are %v, want %v", outcomes, want)

@@ -3,6 +3,7 @@ package refmodel
 import (
 	"slices"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -36,7 +37,7 @@ func (e *modelEvent) normalPrices() map[priceKey]int64 {
 func (m *model) pricesNow(e *modelEvent) map[priceKey]int64 {
 	prices := e.normalPrices()
 	for i := range e.spec.Tiers {
-		at := slices.IndexFunc(e.spec.Prices.Steps, func(s command.PriceStep) bool {
+		at := slices.IndexFunc(e.spec.Prices.Steps, func(s eventspec.PriceStep) bool {
 			ended := s.Until.IsSet() && s.Until.UnixMs <= m.wallMs || s.Seats > 0 && int(s.Seats) <= e.takenIn(s.Tier)
 			return int(s.Tier) == i && !ended
 		})

@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -45,10 +46,10 @@ func between[T ~int | ~uint8 | ~uint16 | ~uint32](t *rapid.T, what string, least
 // word returns a random word from a space-separated list. Repeat a word in the list to make it more likely.
 func word(t *rapid.T, what, words string) string { return one(t, what, strings.Fields(words)...) }
 
-func drawSpec(t *rapid.T) command.EventSpec {
-	s := command.EventSpec{Name: "gala", Currency: "eur", Rules: drawRules(t)}
+func drawSpec(t *rapid.T) eventspec.Spec {
+	s := eventspec.Spec{Name: "gala", Currency: "eur", Rules: drawRules(t)}
 	for i := range between(t, "tiers", 1, 3) {
-		s.Tiers = append(s.Tiers, command.Tier{Name: fmt.Sprint(i), PriceMinor: drawPrice(t)})
+		s.Tiers = append(s.Tiers, eventspec.Tier{Name: fmt.Sprint(i), PriceMinor: drawPrice(t)})
 	}
 	for range between(t, "sections", 1, 3) {
 		addSection(t, &s)
@@ -68,7 +69,7 @@ func drawSpec(t *rapid.T) command.EventSpec {
 
 // drawPhases adds random sale phases and allocation release dates to an event, with probability 1/3. The times are
 // close together, because the wall clock in these tests advances by only two seconds.
-func drawPhases(t *rapid.T, s *command.EventSpec) {
+func drawPhases(t *rapid.T, s *eventspec.Spec) {
 	if s.Phases = nil; !often(t, "phases", 1, 3) {
 		return
 	}
@@ -77,7 +78,7 @@ func drawPhases(t *rapid.T, s *command.EventSpec) {
 	s.Queue.Beacon.Round = 0
 	at := int64(begins - 2000 + 500*between(t, "begins", 0, 5))
 	for i := range between(t, "phases", 1, 3) {
-		p := command.Phase{Name: fmt.Sprint(i), Audience: one(t, "audience", command.ForEveryone, command.ForEveryone, command.ForCodes),
+		p := eventspec.Phase{Name: fmt.Sprint(i), Audience: one(t, "audience", eventspec.ForEveryone, eventspec.ForEveryone, eventspec.ForCodes),
 			SeatsPerOrder: one[uint8](t, "per order", 0, 0, 3), SeatsPerPerson: one[uint16](t, "per person", 0, 0, 5)}
 		if p.WaitingRoom = s.Queue.Enabled && often(t, "waiting room", 1, 2); p.WaitingRoom {
 			p.JoinLeadMs = 200
@@ -100,7 +101,7 @@ func drawPhases(t *rapid.T, s *command.EventSpec) {
 
 // fitPhases sets the spec's sale phases, adjusting them so that they are valid with its current allocations and queue
 // settings.
-func fitPhases(s *command.EventSpec, phases []command.Phase) {
+func fitPhases(s *eventspec.Spec, phases []eventspec.Phase) {
 	s.Phases = slices.Clone(phases)
 	if len(s.Phases) > 0 {
 		s.Queue.OpensMs, s.Queue.DrawMs, s.Queue.SaleMs, s.Queue.Beacon.Round = 0, 0, 0, 0
@@ -142,8 +143,8 @@ func (d *driver) putCodes(t *rapid.T, h command.Header, e *modelEvent) *command.
 	return c
 }
 
-func addPriceType(t *rapid.T, s *command.EventSpec) {
-	p := command.PriceType{Name: fmt.Sprint(len(s.Prices.Types))}
+func addPriceType(t *rapid.T, s *eventspec.Spec) {
+	p := eventspec.PriceType{Name: fmt.Sprint(len(s.Prices.Types))}
 	if len(s.Prices.Types) > 0 {
 		p.PerOrderMax = one[uint8](t, "per order", 0, 1, 2)
 		p.NeedsCode = often(t, "needs a code", 1, 3)
@@ -154,9 +155,9 @@ func addPriceType(t *rapid.T, s *command.EventSpec) {
 	s.Prices.Types, s.Prices.Steps = append(s.Prices.Types, p), nil
 }
 
-func drawSteps(t *rapid.T, s *command.EventSpec) (steps []command.PriceStep) {
+func drawSteps(t *rapid.T, s *eventspec.Spec) (steps []eventspec.PriceStep) {
 	for range one(t, "price steps", 0, 0, 1, 2) {
-		step := command.PriceStep{Name: "early", Tier: drawTier(t, s), Until: command.LocalTime{UnixMs: one[int64](t, "until", 0, 1_900_000_001_000, 1_900_000_002_000)},
+		step := eventspec.PriceStep{Name: "early", Tier: drawTier(t, s), Until: eventspec.LocalTime{UnixMs: one[int64](t, "until", 0, 1_900_000_001_000, 1_900_000_002_000)},
 			Seats: one[uint32](t, "first seats", 0, 1, 3, 6)}
 		if !step.Until.IsSet() && step.Seats == 0 {
 			step.Seats = 2
@@ -173,8 +174,8 @@ func drawPrice(t *rapid.T) int64 {
 	return one[int64](t, "price", 0, 1500, 2500)
 }
 
-func drawRules(t *rapid.T) command.Rules {
-	return command.Rules{
+func drawRules(t *rapid.T) eventspec.Rules {
+	return eventspec.Rules{
 		HoldTTLMs:     one[uint32](t, "ttl", 0, 200, 1000, 2500),
 		PayWindowMs:   one[uint32](t, "pay window", 0, 500, 3000),
 		ExtensionMs:   one[uint32](t, "extension", 0, 1, 700),
@@ -187,8 +188,8 @@ func drawRules(t *rapid.T) command.Rules {
 	}
 }
 
-func addSection(t *rapid.T, s *command.EventSpec) {
-	section := command.Section{Name: fmt.Sprint(len(s.Sections)), Tier: drawTier(t, s)}
+func addSection(t *rapid.T, s *eventspec.Spec) {
+	section := eventspec.Section{Name: fmt.Sprint(len(s.Sections)), Tier: drawTier(t, s)}
 	if often(t, "general", 1, 4) {
 		section.Capacity = between[uint32](t, "places", 1, 9)
 	} else {
@@ -199,24 +200,24 @@ func addSection(t *rapid.T, s *command.EventSpec) {
 	s.Sections = append(s.Sections, section)
 }
 
-func addRow(t *rapid.T, s *command.EventSpec, section *command.Section) {
-	row := command.Row{Label: fmt.Sprint(len(section.Rows)), First: 1, Seats: between[uint16](t, "seats", 1, 9), Tier: holdfast.AnyTier}
+func addRow(t *rapid.T, s *eventspec.Spec, section *eventspec.Section) {
+	row := eventspec.Row{Label: fmt.Sprint(len(section.Rows)), First: 1, Seats: between[uint16](t, "seats", 1, 9), Tier: holdfast.AnyTier}
 	if often(t, "own tier", 1, 3) {
 		row.Tier = drawTier(t, s)
 	}
 	section.Rows = append(section.Rows, row)
 }
 
-func drawTier(t *rapid.T, s *command.EventSpec) holdfast.TierIndex {
+func drawTier(t *rapid.T, s *eventspec.Spec) holdfast.TierIndex {
 	return holdfast.TierIndex(uniform(len(s.Tiers)).Draw(t, "tier"))
 }
 
-func drawAllocations(t *rapid.T, s *command.EventSpec) (allocations []command.Allocation) {
+func drawAllocations(t *rapid.T, s *eventspec.Spec) (allocations []eventspec.Allocation) {
 	for i := range one(t, "allocations", 0, 0, 1, 2) {
-		a := command.Allocation{Name: fmt.Sprint(i)}
+		a := eventspec.Allocation{Name: fmt.Sprint(i)}
 		for range between(t, "spans", 0, 3) {
 			at := uniform(len(s.Sections)).Draw(t, "section")
-			span, size := command.Span{Section: holdfast.SectionIndex(at)}, s.Sections[at].Capacity
+			span, size := eventspec.Span{Section: holdfast.SectionIndex(at)}, s.Sections[at].Capacity
 			if rows := s.Sections[at].Rows; len(rows) > 0 {
 				span.Row = uint16(uniform(len(rows)).Draw(t, "row"))
 				size = uint32(rows[span.Row].Seats)
@@ -440,7 +441,7 @@ func (d *driver) put(t *rapid.T, h command.Header) *command.PutEvent {
 		s.Allocations = drawAllocations(t, s)
 		fitPhases(s, phases)
 	case "tier":
-		s.Tiers = append(s.Tiers, command.Tier{Name: fmt.Sprint(len(s.Tiers)), PriceMinor: drawPrice(t)})
+		s.Tiers = append(s.Tiers, eventspec.Tier{Name: fmt.Sprint(len(s.Tiers)), PriceMinor: drawPrice(t)})
 		for i := range s.Prices.Types {
 			if i > 0 {
 				s.Prices.Types[i].TierMinor = append(slices.Clone(s.Prices.Types[i].TierMinor), drawPrice(t))
@@ -478,7 +479,7 @@ func (d *driver) put(t *rapid.T, h command.Header) *command.PutEvent {
 }
 
 // makeInvalid changes the spec in a way that is not allowed for an existing event, such as renaming it.
-func (d *driver) makeInvalid(t *rapid.T, s *command.EventSpec, section *command.Section) {
+func (d *driver) makeInvalid(t *rapid.T, s *eventspec.Spec, section *eventspec.Section) {
 	switch word(t, "not", "name currency tier sections section price-tier fewer seats label first row-tier") {
 	case "name":
 		s.Name = "other"
@@ -497,7 +498,7 @@ func (d *driver) makeInvalid(t *rapid.T, s *command.EventSpec, section *command.
 		if section.Capacity--; section.Rows != nil {
 			section.Capacity, section.Rows = 0, section.Rows[:1]
 		} else if section.Capacity == 0 {
-			section.Rows = []command.Row{{Label: "0", Seats: 1, Tier: holdfast.AnyTier}}
+			section.Rows = []eventspec.Row{{Label: "0", Seats: 1, Tier: holdfast.AnyTier}}
 		}
 	default:
 		if section.Rows == nil {
@@ -518,8 +519,8 @@ func (d *driver) makeInvalid(t *rapid.T, s *command.EventSpec, section *command.
 }
 
 // copied returns a deep copy, made by encoding and decoding.
-func copied(s *command.EventSpec) command.EventSpec {
-	c, err := command.DecodeSpec(s.Append(nil))
+func copied(s *eventspec.Spec) eventspec.Spec {
+	c, err := eventspec.Decode(s.Append(nil))
 	if err != nil {
 		panic(err)
 	}

@@ -7,6 +7,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -32,28 +33,28 @@ func TestLargeEventAgainstTheModel(t *testing.T) {
 	})
 }
 
-func drawLargeSpec(t *rapid.T) command.EventSpec {
-	s := command.EventSpec{Name: "gala", Currency: "eur",
-		Tiers:    []command.Tier{{Name: "std", PriceMinor: 1000}, {Name: "vip", PriceMinor: 3000}},
-		Sections: []command.Section{{Name: "stalls"}, {Name: "long"}, {Name: "floor", Capacity: 4096 + between[uint32](t, "places", 1, 200)}},
-		Rules: command.Rules{HoldTTLMs: one[uint32](t, "ttl", 0, 1200), SeatsPerHold: 64, ManyOpenHolds: true, SkipCoolDown: true,
+func drawLargeSpec(t *rapid.T) eventspec.Spec {
+	s := eventspec.Spec{Name: "gala", Currency: "eur",
+		Tiers:    []eventspec.Tier{{Name: "std", PriceMinor: 1000}, {Name: "vip", PriceMinor: 3000}},
+		Sections: []eventspec.Section{{Name: "stalls"}, {Name: "long"}, {Name: "floor", Capacity: 4096 + between[uint32](t, "places", 1, 200)}},
+		Rules: eventspec.Rules{HoldTTLMs: one[uint32](t, "ttl", 0, 1200), SeatsPerHold: 64, ManyOpenHolds: true, SkipCoolDown: true,
 			NoOrphans: rapid.Bool().Draw(t, "no orphans")},
-		Allocations: []command.Allocation{{Name: "sponsor", Spans: []command.Span{{Section: 2, First: 4000, Last: 4095 + between[uint32](t, "over the edge", 0, 1)}}}},
+		Allocations: []eventspec.Allocation{{Name: "sponsor", Spans: []eventspec.Span{{Section: 2, First: 4000, Last: 4095 + between[uint32](t, "over the edge", 0, 1)}}}},
 	}
 	salt := between(t, "salt", 0, 99)
 	for i := range between(t, "rows", 60, 140) {
-		row := command.Row{Label: fmt.Sprint(i), Seats: uint16(1 + (i*i+salt)%11), Tier: holdfast.AnyTier}
+		row := eventspec.Row{Label: fmt.Sprint(i), Seats: uint16(1 + (i*i+salt)%11), Tier: holdfast.AnyTier}
 		if (i+salt)%3 == 0 {
 			row.Tier = 1
 		}
 		if (i+salt)%4 == 0 {
 			middle := uint32(row.Seats / 2)
-			s.Allocations[0].Spans = append(s.Allocations[0].Spans, command.Span{Row: uint16(i), First: middle, Last: middle + uint32(row.Seats-1)/3})
+			s.Allocations[0].Spans = append(s.Allocations[0].Spans, eventspec.Span{Row: uint16(i), First: middle, Last: middle + uint32(row.Seats-1)/3})
 		}
 		s.Sections[0].Rows = append(s.Sections[0].Rows, row)
 	}
 	for i := range 3 {
-		s.Sections[1].Rows = append(s.Sections[1].Rows, command.Row{Label: fmt.Sprint(i), Seats: between[uint16](t, "long", 60, 140), Tier: holdfast.AnyTier})
+		s.Sections[1].Rows = append(s.Sections[1].Rows, eventspec.Row{Label: fmt.Sprint(i), Seats: between[uint16](t, "long", 60, 140), Tier: holdfast.AnyTier})
 	}
 	return s
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -17,7 +18,7 @@ import (
 var peopleNames = []string{"p0", "p1", "p2", "p3", "p4", "p5", "p6", "p7", "p8", "p9", "p10", "p11"}
 
 // drawQueueRules generates random waiting room rules. Half of the time the waiting room is disabled.
-func drawQueueRules(t *rapid.T) (l command.QueueRules) {
+func drawQueueRules(t *rapid.T) (l eventspec.QueueRules) {
 	if often(t, "no line", 1, 2) {
 		return l
 	}
@@ -31,10 +32,10 @@ func drawQueueRules(t *rapid.T) (l command.QueueRules) {
 		last = max(last, transcriptStart+ms)
 		return last
 	}
-	l = command.QueueRules{Enabled: true, OpensMs: instant("opens"), DrawMs: instant("draw"), SaleMs: instant("sale"),
+	l = eventspec.QueueRules{Enabled: true, OpensMs: instant("opens"), DrawMs: instant("draw"), SaleMs: instant("sale"),
 		Ceiling: one[uint32](t, "ceiling", 0, 1, 3, 100), RatePerSecond: one[uint32](t, "rate", 0, 0, 1, 10),
 		SessionMs: one[uint32](t, "session", 0, 1500, 60_000), IdleMs: one[uint32](t, "idle", 0, 700, 20_000),
-		CallMs: one[uint32](t, "call", 0, 600, 30_000), OfferMs: one[uint32](t, "offer", 0, 900, 30_000), Identity: one(t, "who", command.Anonymous, command.ByLink)}
+		CallMs: one[uint32](t, "call", 0, 600, 30_000), OfferMs: one[uint32](t, "offer", 0, 900, 30_000), Identity: one(t, "who", eventspec.Anonymous, eventspec.ByLink)}
 	if often(t, "beacon", 1, 3) {
 		l.Beacon = chainOf(one[uint32](t, "period", 100, 900))
 		l.FallbackMs = one[uint32](t, "fallback", 0, 1, 500)

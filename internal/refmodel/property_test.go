@@ -13,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -402,14 +403,14 @@ func (d *driver) observe(t *rapid.T, m *fsm.Machine) {
 // checkNumbers checks that a client can compute the correct seat indexes from the event's description and the list of
 // seats that were added later.
 func (d *driver) checkNumbers(t *rapid.T, e *modelEvent, view fsm.EventView) {
-	layout, err := command.NewLayout(view.Spec, view.GrowthSteps)
+	layout, err := eventspec.NewLayout(view.Spec, view.GrowthSteps)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for u, at := range e.units {
 		p, ok := layout.SeatLocation(holdfast.SeatIndex(u))
 		back, there := layout.Unit(p)
-		if !ok || !there || back != holdfast.SeatIndex(u) || p != (command.SeatLocation{Section: holdfast.SectionIndex(at.section), Row: at.row, Seat: uint32(at.position)}) {
+		if !ok || !there || back != holdfast.SeatIndex(u) || p != (eventspec.SeatLocation{Section: holdfast.SectionIndex(at.section), Row: at.row, Seat: uint32(at.position)}) {
 			t.Fatalf("unit %d of %s is at %+v; the layout has it at %+v, which is unit %d", u, e.id, at, p, back)
 		}
 	}
@@ -421,7 +422,7 @@ func (d *driver) checkNumbers(t *rapid.T, e *modelEvent, view fsm.EventView) {
 func orderOf(h *modelHold) fsm.OrderView {
 	return fsm.OrderView{ID: h.id.Order(), Event: h.event.id, Buyer: h.buyer, Seats: h.units, Prices: h.seatPrices(), Amount: h.amount(),
 		SaleKind: h.sale.SaleKind, Payment: h.sale.Payment, Attempt: h.attempt, SoldAtMs: h.soldAtMs, EventVersion: h.event.version, Remaining: h.amount().AmountMinor,
-		State: holdfast.OrderPaid, LineItems: []command.LineItem{{Kind: holdfast.LineItemSeats, AmountMinor: h.amount().AmountMinor}}}
+		State: holdfast.OrderPaid, LineItems: []holdfast.LineItem{{Kind: holdfast.LineItemSeats, AmountMinor: h.amount().AmountMinor}}}
 }
 
 func (d *driver) viewOf(e *modelEvent) fsm.EventView {

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -86,7 +87,7 @@ type modelVisitor struct {
 	waitlistArrival          uint32
 }
 
-func (e *modelEvent) queueRules() command.QueueRules { return e.queueSpec().WithDefaults() }
+func (e *modelEvent) queueRules() eventspec.QueueRules { return e.queueSpec().WithDefaults() }
 
 // validProof reports whether the visitor who got queue number p.Number joined with the key p.Key.
 func (m *model) validProof(e *modelEvent, p *command.Proof) bool {

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -46,11 +47,11 @@ func (m *model) fillQueue(e *modelEvent, c command.Command, r *command.Result) {
 		if r.Outcome == holdfast.BeaconPending && e.queue.state == holdfast.QueueFrozen {
 			rules := e.queueRules()
 			at := rules.Beacon.RoundTimeMs(max(rules.Beacon.Round, rules.Beacon.RoundAfter(e.queue.frozenMs))) + int64(rules.FallbackMs)
-			r.RetryAfterMs = uint32(min(max(at-m.wallMs, 0), command.DurationMsMax))
+			r.RetryAfterMs = uint32(min(max(at-m.wallMs, 0), eventspec.DurationMsMax))
 		}
 	case *command.JoinBatch:
 		if e != nil && r.Outcome == holdfast.QueueNotOpen && e.queueSpec().OpensMs > m.wallMs {
-			r.RetryAfterMs = uint32(min(e.queueSpec().OpensMs-m.wallMs, command.DurationMsMax))
+			r.RetryAfterMs = uint32(min(e.queueSpec().OpensMs-m.wallMs, eventspec.DurationMsMax))
 		}
 		if e != nil && r.Outcome == holdfast.OK && e.queue != nil {
 			m.fillJoined(e, c, r)

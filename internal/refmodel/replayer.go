@@ -1,6 +1,7 @@
 package refmodel
 
 import (
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -15,7 +16,7 @@ type Replayer struct {
 }
 
 // NewReplayer returns a Replayer for a new event: its version is 1, its seats are free and its sale is open.
-func NewReplayer(spec command.EventSpec) *Replayer {
+func NewReplayer(spec eventspec.Spec) *Replayer {
 	const id = 1
 	m := newModel(0, 0)
 	m.noAlternatives = true
@@ -47,7 +48,7 @@ func (r *Replayer) Apply(c command.Command) command.Result {
 }
 
 // Spec returns the event's current spec. Its slices must not be changed.
-func (r *Replayer) Spec() command.EventSpec { return r.event.spec }
+func (r *Replayer) Spec() eventspec.Spec { return r.event.spec }
 
 // Amount returns the price of a hold or order, or zero if there is none with this ID.
 func (r *Replayer) Amount(id holdfast.HoldID) holdfast.Money {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -159,7 +160,7 @@ func (m *model) expireSession(e *modelEvent, v *modelVisitor) {
 func (m *model) closeSession(e *modelEvent, v *modelVisitor) {
 	q := e.queue
 	begun := v.sessionEnd - min(v.sessionEnd, holdfast.Clock(e.queueRules().SessionMs)*1000)
-	took := min(begun.Until(m.clock)/time.Millisecond, command.DurationMsMax)
+	took := min(begun.Until(m.clock)/time.Millisecond, eventspec.DurationMsMax)
 	if q.sessionMeanMs == 0 {
 		q.sessionMeanMs = int64(took)
 	} else {

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -147,7 +148,7 @@ func (s *transcript) units(event holdfast.EventID, names []string) (units []hold
 func (s *transcript) wants(event holdfast.EventID, words []string) (allocation holdfast.AllocationIndex, selections []command.SeatSelection) {
 	spec := s.specOf(event)
 	if name, ok := strings.CutSuffix(words[0], ":"); ok {
-		at := indexOrLen(spec.Allocations, func(a command.Allocation) bool { return a.Name == name })
+		at := indexOrLen(spec.Allocations, func(a eventspec.Allocation) bool { return a.Name == name })
 		allocation, words = holdfast.AllocationIndex(at+1), words[1:]
 	}
 	for _, part := range strings.Split(strings.Join(words, " "), " and ") {
@@ -181,11 +182,11 @@ func (s *transcript) wants(event holdfast.EventID, words []string) (allocation h
 }
 
 // specOf returns the description of an event, or an empty one if the event is unknown.
-func (s *transcript) specOf(event holdfast.EventID) command.EventSpec {
+func (s *transcript) specOf(event holdfast.EventID) eventspec.Spec {
 	if e := s.model.events[event]; e != nil {
 		return e.spec
 	}
-	return command.EventSpec{}
+	return eventspec.Spec{}
 }
 
 // indexOrLen is like slices.IndexFunc, but returns len(list) if nothing matches. So an unknown name in a transcript
@@ -199,15 +200,15 @@ func indexOrLen[T any](list []T, match func(T) bool) int {
 
 func (s *transcript) priceType(event holdfast.EventID, name string) holdfast.PriceTypeIndex {
 	types := s.specOf(event).Prices.Types
-	return holdfast.PriceTypeIndex(indexOrLen(types, func(t command.PriceType) bool { return t.Name == name }))
+	return holdfast.PriceTypeIndex(indexOrLen(types, func(t eventspec.PriceType) bool { return t.Name == name }))
 }
 
-func tierNamed(spec *command.EventSpec, name string) holdfast.TierIndex {
-	return holdfast.TierIndex(indexOrLen(spec.Tiers, func(t command.Tier) bool { return t.Name == name }))
+func tierNamed(spec *eventspec.Spec, name string) holdfast.TierIndex {
+	return holdfast.TierIndex(indexOrLen(spec.Tiers, func(t eventspec.Tier) bool { return t.Name == name }))
 }
 
-func sectionNamed(spec *command.EventSpec, name string) holdfast.SectionIndex {
-	return holdfast.SectionIndex(indexOrLen(spec.Sections, func(s command.Section) bool { return s.Name == name }))
+func sectionNamed(spec *eventspec.Spec, name string) holdfast.SectionIndex {
+	return holdfast.SectionIndex(indexOrLen(spec.Sections, func(s eventspec.Section) bool { return s.Name == name }))
 }
 
 // spec parses an event description. The defaults are the name gala, no title, and the currency eur.
@@ -223,8 +224,8 @@ func sectionNamed(spec *command.EventSpec, name string) holdfast.SectionIndex {
 //	allocation sponsor A1-4 floor.1-10 owner=ACME release=50s
 //	phase members opens=10s closes=20s codes on=public,members per-order=2 per-person=4 waiting-room=5s
 //	rules ttl=5s pay=10s extension=2s cool-down=3s per-hold=4 per-buyer=6 no-orphans many-holds skip-cool-down
-func (s *transcript) spec(lines []string) command.EventSpec {
-	spec := command.EventSpec{Name: "gala", Currency: "eur"}
+func (s *transcript) spec(lines []string) eventspec.Spec {
+	spec := eventspec.Spec{Name: "gala", Currency: "eur"}
 	for _, line := range lines {
 		words := strings.Fields(line)
 		switch verb, args := words[0], words[1:]; verb {
@@ -235,7 +236,7 @@ func (s *transcript) spec(lines []string) command.EventSpec {
 		case "currency":
 			spec.Currency = holdfast.Currency(args[0])
 		case "tier":
-			spec.Tiers = append(spec.Tiers, command.Tier{Name: args[0], PriceMinor: int64(number(s.t, args[1]))})
+			spec.Tiers = append(spec.Tiers, eventspec.Tier{Name: args[0], PriceMinor: int64(number(s.t, args[1]))})
 			for i, price := range args[2:] {
 				t := &spec.Prices.Types[i+1]
 				t.TierMinor = append(t.TierMinor, int64(number(s.t, price)))
@@ -243,7 +244,7 @@ func (s *transcript) spec(lines []string) command.EventSpec {
 		case "types":
 			for _, arg := range args {
 				name, most, limited := strings.Cut(arg, "=")
-				t := command.PriceType{Name: name}
+				t := eventspec.PriceType{Name: name}
 				if limited {
 					t.PerOrderMax = uint8(number(s.t, most))
 				}
@@ -254,7 +255,7 @@ func (s *transcript) spec(lines []string) command.EventSpec {
 		case "extra": // arguments: name, price, stock, limit per order
 			spec.AddExtra(args[0], int64(number(s.t, args[1])), uint32(number(s.t, args[2])), uint8(number(s.t, args[3])))
 		case "step":
-			step := command.PriceStep{Name: "early", Tier: tierNamed(&spec, args[0])}
+			step := eventspec.PriceStep{Name: "early", Tier: tierNamed(&spec, args[0])}
 			for _, arg := range args[1:] {
 				if until, ok := strings.CutPrefix(arg, "until="); ok {
 					step.Until.UnixMs = transcriptStart + duration(s.t, until).Milliseconds()
@@ -266,9 +267,9 @@ func (s *transcript) spec(lines []string) command.EventSpec {
 			}
 			spec.Prices.Steps = append(spec.Prices.Steps, step)
 		case "section":
-			spec.Sections = append(spec.Sections, command.Section{Name: args[0], Tier: tierNamed(&spec, args[1])})
+			spec.Sections = append(spec.Sections, eventspec.Section{Name: args[0], Tier: tierNamed(&spec, args[1])})
 		case "row":
-			row := command.Row{Label: args[0], First: 1, Tier: holdfast.AnyTier}
+			row := eventspec.Row{Label: args[0], First: 1, Tier: holdfast.AnyTier}
 			first, last, numbered := strings.Cut(args[1], "-")
 			if numbered {
 				row.First = uint16(number(s.t, first))
@@ -286,7 +287,7 @@ func (s *transcript) spec(lines []string) command.EventSpec {
 		case "phase":
 			spec.Phases = append(spec.Phases, s.phase(&spec, args))
 		case "allocation":
-			a := command.Allocation{Name: args[0]}
+			a := eventspec.Allocation{Name: args[0]}
 			for _, text := range args[1:] {
 				if owner, ok := strings.CutPrefix(text, "owner="); ok {
 					a.Owner = owner
@@ -312,24 +313,24 @@ func (s *transcript) spec(lines []string) command.EventSpec {
 
 // span parses a range of seats, such as "A1-4" (seats 1 to 4 of row A) or "floor.1-10" (places 1 to 10 of the
 // general-admission section "floor").
-func (s *transcript) span(spec *command.EventSpec, text string) command.Span {
+func (s *transcript) span(spec *eventspec.Spec, text string) eventspec.Span {
 	from, to, _ := strings.Cut(text, "-")
 	for i, section := range spec.Sections {
 		if digits, ok := strings.CutPrefix(from, section.Name+"."); ok && section.General() {
-			return command.Span{Section: holdfast.SectionIndex(i), First: uint32(number(s.t, digits)) - 1, Last: uint32(number(s.t, to)) - 1}
+			return eventspec.Span{Section: holdfast.SectionIndex(i), First: uint32(number(s.t, digits)) - 1, Last: uint32(number(s.t, to)) - 1}
 		}
 		for j, row := range section.Rows {
 			if digits, ok := strings.CutPrefix(from, row.Label); ok {
 				first := uint32(row.First)
-				return command.Span{Section: holdfast.SectionIndex(i), Row: uint16(j), First: uint32(number(s.t, digits)) - first, Last: uint32(number(s.t, to)) - first}
+				return eventspec.Span{Section: holdfast.SectionIndex(i), Row: uint16(j), First: uint32(number(s.t, digits)) - first, Last: uint32(number(s.t, to)) - first}
 			}
 		}
 	}
 	s.t.Fatalf("unknown seats %s", text)
-	return command.Span{}
+	return eventspec.Span{}
 }
 
-func (s *transcript) rules(args []string) (r command.Rules) {
+func (s *transcript) rules(args []string) (r eventspec.Rules) {
 	for _, arg := range args {
 		name, value, _ := strings.Cut(arg, "=")
 		ms := func() uint32 { return uint32(duration(s.t, value) / time.Millisecond) }
@@ -367,8 +368,8 @@ func (s *transcript) rules(args []string) (r command.Rules) {
 //	codes ann-1 revoked
 //	hold ann A1 code=ann-1
 
-func (s *transcript) phase(spec *command.EventSpec, args []string) command.Phase {
-	p := command.Phase{Name: args[0]}
+func (s *transcript) phase(spec *eventspec.Spec, args []string) eventspec.Phase {
+	p := eventspec.Phase{Name: args[0]}
 	for _, arg := range args[1:] {
 		name, value, _ := strings.Cut(arg, "=")
 		instant := func() int64 { return transcriptStart + duration(s.t, value).Milliseconds() }
@@ -378,12 +379,12 @@ func (s *transcript) phase(spec *command.EventSpec, args []string) command.Phase
 		case "closes":
 			p.Closes.UnixMs = instant()
 		case "codes":
-			p.Audience = command.ForCodes
+			p.Audience = eventspec.ForCodes
 		case "addresses":
-			p.Audience, p.Addresses = command.ForAddresses, []holdfast.AccessCode{command.AddressCodeOf(value)}
+			p.Audience, p.Addresses = eventspec.ForAddresses, []holdfast.AccessCode{eventspec.AddressCodeOf(value)}
 		case "on":
 			for _, name := range strings.Split(value, ",") {
-				at := slices.IndexFunc(spec.Allocations, func(a command.Allocation) bool { return a.Name == name })
+				at := slices.IndexFunc(spec.Allocations, func(a eventspec.Allocation) bool { return a.Name == name })
 				// Named allocations are numbered from 1. An unknown name gives `at` = -1 and thus index 0, the public
 				// allocation.
 				p.Allocations = append(p.Allocations, holdfast.AllocationIndex(at+1))
@@ -406,10 +407,10 @@ func (s *transcript) phase(spec *command.EventSpec, args []string) command.Phase
 func accessCode(args []string) (holdfast.AccessCode, []string) {
 	last := len(args) - 1
 	if code, ok := strings.CutPrefix(args[last], "code="); ok {
-		return command.AccessCodeOf(code), args[:last]
+		return eventspec.AccessCodeOf(code), args[:last]
 	}
 	if address, ok := strings.CutPrefix(args[last], "address="); ok {
-		return command.AddressCodeOf(address), args[:last]
+		return eventspec.AddressCodeOf(address), args[:last]
 	}
 	return holdfast.AccessCode{}, args
 }
@@ -422,17 +423,17 @@ func (s *transcript) putCodes(h command.Header, args []string) *command.PutCodes
 		case "uses":
 			c.UsesMax = uint32(number(s.t, value))
 		case "phase":
-			c.Phase = uint8(1 + slices.IndexFunc(spec.Phases, func(p command.Phase) bool { return p.Name == value }))
+			c.Phase = uint8(1 + slices.IndexFunc(spec.Phases, func(p eventspec.Phase) bool { return p.Name == value }))
 		case "type":
 			c.PriceType = s.priceType(h.Event, value)
 		case "allocation":
-			c.Allocation = holdfast.AllocationIndex(1 + slices.IndexFunc(spec.Allocations, func(a command.Allocation) bool { return a.Name == value }))
+			c.Allocation = holdfast.AllocationIndex(1 + slices.IndexFunc(spec.Allocations, func(a eventspec.Allocation) bool { return a.Name == value }))
 		case "seats":
 			c.Seats = s.units(h.Event, strings.Split(value, ","))
 		case "revoked":
 			c.Revoked = true
 		default:
-			c.Codes = append(c.Codes, command.AccessCodeOf(name))
+			c.Codes = append(c.Codes, eventspec.AccessCodeOf(name))
 		}
 	}
 	return c

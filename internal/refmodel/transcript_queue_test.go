@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -21,7 +22,7 @@ import (
 //	queue opens=10s draw=20s sale=30s ceiling=5 rate=2 session=60s idle=20s call=10s offer=30s fallback=5s beacon=1s who=2
 //
 // Times count from the start of the transcript. "beacon" is the interval at which a test randomness beacon publishes
-// values, and "who" is the numeric value of a command.Identity. Commands:
+// values, and "who" is the numeric value of a eventspec.Identity. Commands:
 //
 //	open-queue s                          opens the queue, with s as the secret of its draw
 //	join ann ben cid                      adds three entries with one command
@@ -149,8 +150,8 @@ func beaconRound(round uint64) holdfast.BeaconRound {
 
 const transcriptStart = 1_900_000_000_000
 
-func (s *transcript) queueRules(args []string) command.QueueRules {
-	l := command.QueueRules{Enabled: true}
+func (s *transcript) queueRules(args []string) eventspec.QueueRules {
+	l := eventspec.QueueRules{Enabled: true}
 	for _, arg := range args {
 		name, value, _ := strings.Cut(arg, "=")
 		ms := func() uint32 { return uint32(duration(s.t, value) / time.Millisecond) }
@@ -177,7 +178,7 @@ func (s *transcript) queueRules(args []string) command.QueueRules {
 		case "rate":
 			l.RatePerSecond = uint32(number(s.t, value))
 		case "who":
-			l.Identity = command.Identity(number(s.t, value))
+			l.Identity = eventspec.Identity(number(s.t, value))
 		case "beacon":
 			l.Beacon = chainOf(ms())
 		default:

@@ -7,7 +7,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/seating"
 )
 
@@ -63,9 +62,9 @@ func (e *modelEvent) counts(of func(u holdfast.SeatIndex) bool) (counts seating.
 	return counts
 }
 
-func (h *modelHold) seatPrices() (all []command.SeatPrice) {
+func (h *modelHold) seatPrices() (all []holdfast.SeatPrice) {
 	for _, u := range h.units {
-		all = append(all, command.SeatPrice{Type: h.priceTypes[u], AmountMinor: h.priceOf(u)})
+		all = append(all, holdfast.SeatPrice{Type: h.priceTypes[u], AmountMinor: h.priceOf(u)})
 	}
 	return all
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"slices"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -31,7 +32,7 @@ func (m *model) joinWaitlist(e *modelEvent, c *command.JoinWaitlist) holdfast.Ou
 		return holdfast.QueueProofInvalid
 	case v != nil && (v.state == holdfast.EntryFinished || v.state == holdfast.EntryLeft):
 		return holdfast.QueueEntryUsed
-	case e.audience() != command.ForEveryone:
+	case e.audience() != eventspec.ForEveryone:
 		return holdfast.CodeRequired
 	case !e.validSelections(holdfast.Public, e.waitlistSelection(c)), int(c.Tier) < len(e.spec.Tiers) && e.spec.Tiers[c.Tier].Extra:
 		return holdfast.SelectionInvalid
@@ -89,7 +90,7 @@ func (m *model) offerWaitlist() {
 		e := m.events[id]
 		due := e.waitlistCheckDue
 		e.waitlistCheckDue = false
-		if !due || e.queue == nil || e.sale != holdfast.SaleOpen || e.audience() != command.ForEveryone {
+		if !due || e.queue == nil || e.sale != holdfast.SaleOpen || e.audience() != eventspec.ForEveryone {
 			continue
 		}
 		rules := e.rules()

@@ -3,8 +3,8 @@ package sales
 import (
 	"slices"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // Figures holds an event's sales statistics at one moment. It contains no personal data.
@@ -146,7 +146,7 @@ const (
 
 // PhaseOf returns the index of the sale phase under which an order made at time ms is reported. That is the latest
 // phase that had opened by then, or 0 if none had.
-func PhaseOf(spec *command.EventSpec, ms int64) (phase int) {
+func PhaseOf(spec *eventspec.Spec, ms int64) (phase int) {
 	for i := range spec.Phases {
 		if spec.Phases[i].Opens.UnixMs <= ms {
 			phase = i
@@ -160,15 +160,15 @@ type Tally struct {
 	Figures
 	Seats []Heat // heat map value of each unit
 
-	spec         *command.EventSpec
-	layout       *command.Layout
+	spec         *eventspec.Spec
+	layout       *eventspec.Layout
 	ticketsTotal int       // tickets in all orders, including those not yet added; scales the heat map
 	tickets      []Amounts // buffer for Order.Split
 }
 
 // NewTally returns an empty tally of sales figures for the time nowMs. The states slice has one holdfast.SeatState per
 // unit; the tally keeps that slice as its Seats field and modifies it.
-func NewTally(spec *command.EventSpec, layout *command.Layout, states []byte, nowMs int64) *Tally {
+func NewTally(spec *eventspec.Spec, layout *eventspec.Layout, states []byte, nowMs int64) *Tally {
 	t := &Tally{spec: spec, layout: layout, Seats: states}
 	t.AtMs, t.LastHour = nowMs, Series{FromMs: (nowMs/minuteMs - 59) * minuteMs, StepMs: minuteMs, Sold: make([]int, 60)}
 	for unit, state := range states {
@@ -192,7 +192,7 @@ func NewTally(spec *command.EventSpec, layout *command.Layout, states []byte, no
 }
 
 // AddHold counts the seats of a hold that is not sold.
-func (t *Tally) AddHold(seats []holdfast.SeatIndex, prices []command.SeatPrice) {
+func (t *Tally) AddHold(seats []holdfast.SeatIndex, prices []holdfast.SeatPrice) {
 	for i, seat := range seats {
 		t.addSeat(seat, prices[i].Type, t.AtMs, Group{Held: 1})
 	}

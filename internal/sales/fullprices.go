@@ -1,11 +1,11 @@
 package sales
 
-import "github.com/holdfast-db/holdfast/internal/command"
+import "github.com/holdfast-db/holdfast/fsm/eventspec"
 
 // FullPrices returns what the buyer paid for each seat, including fees, tax and discount. It divides the order's total
-// among the seats in proportion to their advertised prices (EventSpec.FullPrice), so the results add up to that total
+// among the seats in proportion to their advertised prices (eventspec.Spec.FullPrice), so the results add up to that total
 // even if the event's fees have changed since. Without a discount, each result is normally the advertised price.
-func (o *Order) FullPrices(spec command.EventSpec, layout *command.Layout) []int64 {
+func (o *Order) FullPrices(spec eventspec.Spec, layout *eventspec.Layout) []int64 {
 	var total, tickets, weight int64
 	prices := make([]int64, len(o.Prices))
 	for i, amounts := range o.Split(nil) {

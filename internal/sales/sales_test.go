@@ -9,24 +9,24 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frame"
 )
 
 func TestTicketsAddUpToTheirOrder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		amount, bps := rapid.Int64Range(0, command.PriceMinorMax), rapid.Uint16Max(command.BpsMax)
+		amount, bps := rapid.Int64Range(0, eventspec.PriceMinorMax), rapid.Uint16Max(eventspec.BpsMax)
 		o, seats := Order{State: holdfast.OrderPaid}, int64(0)
 		for i, price := range rapid.SliceOfN(amount, 1, 12).Draw(t, "prices") {
-			o.Seats, o.Prices = append(o.Seats, holdfast.SeatIndex(i)), append(o.Prices, command.SeatPrice{AmountMinor: price})
+			o.Seats, o.Prices = append(o.Seats, holdfast.SeatIndex(i)), append(o.Prices, holdfast.SeatPrice{AmountMinor: price})
 			if seats += price; i > 0 && rapid.Bool().Draw(t, "refunded") {
 				o.Refunded = append(o.Refunded, o.Seats[i])
 			}
 		}
-		rules := command.PaymentRules{FeePerOrderMinor: amount.Draw(t, "fee"), TaxBps: bps.Draw(t, "tax"),
+		rules := eventspec.PaymentRules{FeePerOrderMinor: amount.Draw(t, "fee"), TaxBps: bps.Draw(t, "tax"),
 			TaxIncluded: rapid.Bool().Draw(t, "included")}
-		q := rules.Quote(seats, len(o.Seats), &command.Promo{Bps: bps.Draw(t, "discount")})
+		q := rules.Quote(seats, len(o.Seats), &eventspec.Promo{Bps: bps.Draw(t, "discount")})
 		if o.LineItems, o.RemainingMinor = q.LineItems(), q.TotalMinor; o.Refunded != nil {
 			o.RemainingMinor = rapid.Int64Range(0, q.TotalMinor).Draw(t, "remaining")
 		}

@@ -11,7 +11,6 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // Order holds the fields of an order that are needed to compute sales statistics.
@@ -20,9 +19,9 @@ type Order struct {
 	State          holdfast.OrderState
 	SoldAtMs       int64
 	Seats          []holdfast.SeatIndex
-	Prices         []command.SeatPrice  // one for each element of Seats
+	Prices         []holdfast.SeatPrice // one for each element of Seats
 	Refunded       []holdfast.SeatIndex // a subset of Seats
-	LineItems      []command.LineItem
+	LineItems      []holdfast.LineItem
 	RemainingMinor int64 // the part of the total that is neither refunded nor charged back
 }
 

@@ -1,6 +1,7 @@
 package seating
 
 import (
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -13,7 +14,7 @@ import (
 // isOnGeneralSale reports whether the given wheelchair spaces and companion seats are currently on sale to everyone.
 func (inv *Inventory) isOnGeneralSale(req *Request, accessibleZone *zone) bool {
 	scope := inv.geometry.accessible.Release
-	if scope == command.ReleaseNever {
+	if scope == eventspec.ReleaseNever {
 		return false
 	}
 	// Count the ordinary (not accessible) seats. "In scope" means in the same section or tier as accessibleZone,
@@ -21,7 +22,7 @@ func (inv *Inventory) isOnGeneralSale(req *Request, accessibleZone *zone) bool {
 	unsoldInVenue, unsoldInScope, totalInScope := 0, 0, 0
 	countSeats := func(z *zone, units, sold int) {
 		unsoldInVenue += units - sold
-		if scope == command.ReleaseSection && z.section == accessibleZone.section || scope == command.ReleaseTier && z.tier == accessibleZone.tier {
+		if scope == eventspec.ReleaseSection && z.section == accessibleZone.section || scope == eventspec.ReleaseTier && z.tier == accessibleZone.tier {
 			unsoldInScope, totalInScope = unsoldInScope+units-sold, totalInScope+units
 		}
 	}

@@ -4,9 +4,11 @@ import (
 	"slices"
 	"testing"
 
+	"pgregory.net/rapid"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
-	"pgregory.net/rapid"
 )
 
 // accessibleVenue has two sections in two tiers. w is a wheelchair space, c a companion seat, | an aisle:
@@ -14,26 +16,26 @@ import (
 //	Stalls   A  ....     units 0 to 3
 //	         B  wcc.|wc  units 4 to 9
 //	Circle   A  wccc.    units 10 to 14
-func accessibleVenue(release command.ReleaseScope) *command.EventSpec {
-	row := func(label, seats string) command.Row {
-		var list []command.Seat
+func accessibleVenue(release eventspec.ReleaseScope) *eventspec.Spec {
+	row := func(label, seats string) eventspec.Row {
+		var list []eventspec.Seat
 		aisle := false
 		for _, c := range seats {
 			if c == '|' {
 				aisle = true
 				continue
 			}
-			access := map[rune]command.SeatAccess{'w': command.WheelchairSpace, 'c': command.CompanionSeat}[c]
-			list = append(list, command.Seat{Label: string(rune('1' + len(list))), Aisle: aisle, Access: access, Tier: holdfast.AnyTier})
+			access := map[rune]eventspec.SeatAccess{'w': eventspec.WheelchairSpace, 'c': eventspec.CompanionSeat}[c]
+			list = append(list, eventspec.Seat{Label: string(rune('1' + len(list))), Aisle: aisle, Access: access, Tier: holdfast.AnyTier})
 			aisle = false
 		}
-		return command.NewRow(label, holdfast.AnyTier, list)
+		return eventspec.NewRow(label, holdfast.AnyTier, list)
 	}
-	return &command.EventSpec{Name: "play", Currency: "eur", Tiers: []command.Tier{{Name: "stalls"}, {Name: "circle"}},
-		Sections: []command.Section{{Name: "Stalls", Rows: []command.Row{row("A", "...."), row("B", "wcc.|wc")}},
-			{Name: "Circle", Tier: 1, Rows: []command.Row{row("A", "wccc.")}}},
-		Allocations: []command.Allocation{{Name: "accessible", Spans: []command.Span{{Row: 1, First: 0, Last: 2}, {Row: 1, First: 4, Last: 5}, {Section: 1, First: 0, Last: 3}}}},
-		Accessible:  command.Accessible{Allocation: 1, Release: release}}
+	return &eventspec.Spec{Name: "play", Currency: "eur", Tiers: []eventspec.Tier{{Name: "stalls"}, {Name: "circle"}},
+		Sections: []eventspec.Section{{Name: "Stalls", Rows: []eventspec.Row{row("A", "...."), row("B", "wcc.|wc")}},
+			{Name: "Circle", Tier: 1, Rows: []eventspec.Row{row("A", "wccc.")}}},
+		Allocations: []eventspec.Allocation{{Name: "accessible", Spans: []eventspec.Span{{Row: 1, First: 0, Last: 2}, {Row: 1, First: 4, Last: 5}, {Section: 1, First: 0, Last: 3}}}},
+		Accessible:  eventspec.Accessible{Allocation: 1, Release: release}}
 }
 
 var accessibleUnits = []holdfast.SeatIndex{4, 5, 6, 8, 9, 10, 11, 12, 13}
@@ -69,8 +71,8 @@ func TestWheelchairSpacesComeWithCompanionsBesideThem(t *testing.T) {
 func TestAccessibleSeatsAreReleasedWhenTheScopeIsSold(t *testing.T) {
 	// A release scope says which ordinary seats must be sold before anyone may buy accessible seats. For each scope,
 	// want lists the accessible seats that a regular buyer gets once the ordinary seats in the section Stalls are sold.
-	for release, want := range map[command.ReleaseScope][]holdfast.SeatIndex{
-		command.ReleaseVenue: nil, command.ReleaseNever: nil, command.ReleaseSection: {5, 6}, command.ReleaseTier: {5, 6},
+	for release, want := range map[eventspec.ReleaseScope][]holdfast.SeatIndex{
+		eventspec.ReleaseVenue: nil, eventspec.ReleaseNever: nil, eventspec.ReleaseSection: {5, 6}, eventspec.ReleaseTier: {5, 6},
 	} {
 		inv := newInventory(t, accessibleVenue(release))
 		for _, u := range []holdfast.SeatIndex{0, 1, 2, 3} {
@@ -97,7 +99,7 @@ func TestAccessibleSeatsAreReleasedWhenTheScopeIsSold(t *testing.T) {
 // checks that companions sit beside the wheelchair space.
 func TestNobodyElseGetsAccessibleSeats(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		release := command.ReleaseScope(rapid.IntRange(0, 3).Draw(t, "release"))
+		release := eventspec.ReleaseScope(rapid.IntRange(0, 3).Draw(t, "release"))
 		inv := newInventory(t, accessibleVenue(release))
 		mostlySold := rapid.Bool().Draw(t, "mostly sold")
 		for u := range holdfast.SeatIndex(inv.Len()) {
@@ -120,8 +122,8 @@ func TestNobodyElseGetsAccessibleSeats(t *testing.T) {
 			}
 			for u := range holdfast.SeatIndex(inv.Len()) {
 				// Seats 0 to 9 share one section and tier, and the remaining seats share another.
-				inScope := release == command.ReleaseVenue || (u < 10) == (got < 10)
-				if !slices.Contains(accessibleUnits, u) && inScope && inv.State(u) != holdfast.Sold || release == command.ReleaseNever {
+				inScope := release == eventspec.ReleaseVenue || (u < 10) == (got < 10)
+				if !slices.Contains(accessibleUnits, u) && inScope && inv.State(u) != holdfast.Sold || release == eventspec.ReleaseNever {
 					t.Fatalf("release %d: a buyer got the accessible seat %d while seat %d is %s", release, got, u, inv.State(u))
 				}
 			}

@@ -2,7 +2,7 @@
 //
 // A unit is one thing that can be sold: a numbered seat, a general-admission place, or an extra such as parking. The
 // units of an event are numbered from 0 (holdfast.SeatIndex). A hold reserves units for one buyer, and a swap exchanges
-// a hold's units for others. The spec (command.EventSpec) is the organizer's description of the event.
+// a hold's units for others. The spec (eventspec.Spec) is the organizer's description of the event.
 //
 // There are two main types. Inventory (inventory.go) stores each unit's state (free, held, paying, sold, blocked) and
 // the hold that owns it. Picker (pick.go) chooses the units for a Request without taking them; the caller then takes

@@ -4,8 +4,8 @@ import (
 	"math"
 	"slices"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/invariant"
 )
 
@@ -15,21 +15,21 @@ import (
 // A unit's number never changes. When an update of the spec adds rows, their units are numbered after all existing
 // ones. The numbering therefore depends on both the spec and the order in which rows were added (growthSteps).
 type geometry struct {
-	growthSteps        []command.Growth // the rows and general-admission places, in the order they were added
-	rows               []row            // ordered by first unit
-	segments           []segment        // ordered by first unit; an extra last element marks the end
-	zones              []zone           // sorted by zoneKey
-	zoneKeys           []uint32         // the zoneKey of each zone, for binary search
-	searchOrder        []uint32         // indexes into segments, zone by zone, and front to back within each zone
-	segmentHints       []uint32         // element i is the segment of unit i*unitsPerHint: see segmentOf
+	growthSteps        []eventspec.Growth // the rows and general-admission places, in the order they were added
+	rows               []row              // ordered by first unit
+	segments           []segment          // ordered by first unit; an extra last element marks the end
+	zones              []zone             // sorted by zoneKey
+	zoneKeys           []uint32           // the zoneKey of each zone, for binary search
+	searchOrder        []uint32           // indexes into segments, zone by zone, and front to back within each zone
+	segmentHints       []uint32           // element i is the segment of unit i*unitsPerHint: see segmentOf
 	unitCount          uint32
 	tierCount          int
 	isGeneralAdmission []bool // indexed by section
 	allocationCount    int    // includes Public
 	hasExtras          bool
-	accessible         command.Accessible // how wheelchair spaces and companion seats are sold
-	afterAisle         unitSet            // seats with an aisle between them and the seat before
-	wheelchairs        unitSet            // wheelchair spaces
+	accessible         eventspec.Accessible // how wheelchair spaces and companion seats are sold
+	afterAisle         unitSet              // seats with an aisle between them and the seat before
+	wheelchairs        unitSet              // wheelchair spaces
 
 	// removedUnits counts the seats that the organizer has removed (see removal.go), by section and tier. Only those
 	// two fields are set in the map's keys.
@@ -91,17 +91,17 @@ const (
 
 	// unitsPerGeneralRow is the number of places per artificial row. General-admission sections are divided into such
 	// rows internally, so that a search can skip the full ones.
-	unitsPerGeneralRow = command.RowSeatsMax
+	unitsPerGeneralRow = eventspec.RowSeatsMax
 )
 
 // Compile-time check: a row's length fits into its field.
-const _ = uint(math.MaxUint16 - command.RowSeatsMax)
+const _ = uint(math.MaxUint16 - eventspec.RowSeatsMax)
 
 // newGeometry builds the geometry for a validated event spec. The argument old is the event's previous geometry, or
 // nil. Existing seats keep their indexes, and new seats are numbered after them, section by section. The seats of
 // allocation i are sold as allocation soldAs[i]: see Inventory.SetSpec.
-func newGeometry(spec *command.EventSpec, old *geometry, soldAs []holdfast.AllocationIndex) *geometry {
-	var growthSteps []command.Growth
+func newGeometry(spec *eventspec.Spec, old *geometry, soldAs []holdfast.AllocationIndex) *geometry {
+	var growthSteps []eventspec.Growth
 	if old != nil {
 		growthSteps = slices.Clone(old.growthSteps)
 	}
@@ -110,7 +110,7 @@ func newGeometry(spec *command.EventSpec, old *geometry, soldAs []holdfast.Alloc
 		size := sectionSize(&spec.Sections[s])
 		invariant.Require(size >= oldSizes[s], "an event update makes a section smaller")
 		if added := size - oldSizes[s]; added > 0 {
-			growthSteps = appendGrowth(growthSteps, command.Growth{Section: holdfast.SectionIndex(s), Count: added})
+			growthSteps = appendGrowth(growthSteps, eventspec.Growth{Section: holdfast.SectionIndex(s), Count: added})
 		}
 	}
 	return buildGeometry(spec, growthSteps, soldAs)
@@ -118,7 +118,7 @@ func newGeometry(spec *command.EventSpec, old *geometry, soldAs []holdfast.Alloc
 
 // restoreGeometry rebuilds the geometry from a snapshot. It returns false if the rows and places in growthSteps do not
 // add up to the section sizes in spec.
-func restoreGeometry(spec *command.EventSpec, growthSteps []command.Growth) (*geometry, bool) {
+func restoreGeometry(spec *eventspec.Spec, growthSteps []eventspec.Growth) (*geometry, bool) {
 	for _, g := range growthSteps {
 		if int(g.Section) >= len(spec.Sections) || g.Count == 0 || g.Count > holdfast.UnitsPerEventMax {
 			return nil, false
@@ -136,14 +136,14 @@ func restoreGeometry(spec *command.EventSpec, growthSteps []command.Growth) (*ge
 }
 
 // sectionSize returns the number of rows, or of places for general admission.
-func sectionSize(s *command.Section) uint32 {
+func sectionSize(s *eventspec.Section) uint32 {
 	if s.General() {
 		return s.Capacity
 	}
 	return uint32(len(s.Rows))
 }
 
-func sectionSizes(growthSteps []command.Growth, sections int) []uint32 {
+func sectionSizes(growthSteps []eventspec.Growth, sections int) []uint32 {
 	size := make([]uint32, sections)
 	for _, g := range growthSteps {
 		size[g.Section] += g.Count
@@ -153,7 +153,7 @@ func sectionSizes(growthSteps []command.Growth, sections int) []uint32 {
 
 // appendGrowth appends g, which adds units to a section, to growthSteps. If the last element is for the same section,
 // it merges the two instead.
-func appendGrowth(growthSteps []command.Growth, g command.Growth) []command.Growth {
+func appendGrowth(growthSteps []eventspec.Growth, g eventspec.Growth) []eventspec.Growth {
 	if n := len(growthSteps); n > 0 && growthSteps[n-1].Section == g.Section {
 		growthSteps[n-1].Count += g.Count
 		return growthSteps
@@ -161,7 +161,7 @@ func appendGrowth(growthSteps []command.Growth, g command.Growth) []command.Grow
 	return append(growthSteps, g)
 }
 
-func buildGeometry(spec *command.EventSpec, growthSteps []command.Growth, soldAs []holdfast.AllocationIndex) *geometry {
+func buildGeometry(spec *eventspec.Spec, growthSteps []eventspec.Growth, soldAs []holdfast.AllocationIndex) *geometry {
 	g := &geometry{growthSteps: growthSteps, soldAs: soldAs, tierCount: len(spec.Tiers), allocationCount: 1 + len(spec.Allocations), accessible: spec.Accessible}
 	for i := range spec.Sections {
 		g.isGeneralAdmission = append(g.isGeneralAdmission, spec.Sections[i].General())
@@ -195,7 +195,7 @@ func buildGeometry(spec *command.EventSpec, growthSteps []command.Growth, soldAs
 }
 
 // numberRows assigns indexes to all rows and seats. It returns the row indexes of each section.
-func (g *geometry) numberRows(spec *command.EventSpec) [][]uint32 {
+func (g *geometry) numberRows(spec *eventspec.Spec) [][]uint32 {
 	bySection := make([][]uint32, len(spec.Sections))
 	for _, step := range g.growthSteps {
 		s := step.Section
@@ -222,7 +222,7 @@ func (g *geometry) numberRows(spec *command.EventSpec) [][]uint32 {
 }
 
 // assignAllocations returns the allocation of every unit.
-func (g *geometry) assignAllocations(spec *command.EventSpec, bySection [][]uint32) []holdfast.AllocationIndex {
+func (g *geometry) assignAllocations(spec *eventspec.Spec, bySection [][]uint32) []holdfast.AllocationIndex {
 	allocation := make([]holdfast.AllocationIndex, g.unitCount) // units start as holdfast.Public, the zero value
 	for i, a := range spec.Allocations {
 		for _, span := range a.Spans {
@@ -248,11 +248,11 @@ func (g *geometry) assignAllocations(spec *command.EventSpec, bySection [][]uint
 
 // splitRows divides rows into segments at aisles, and wherever the allocation or tier changes. It temporarily stores a
 // zoneKey in each segment's zone field; groupByZone later replaces it with the zone's index.
-func (g *geometry) splitRows(spec *command.EventSpec, allocation []holdfast.AllocationIndex) {
+func (g *geometry) splitRows(spec *eventspec.Spec, allocation []holdfast.AllocationIndex) {
 	for r := range g.rows {
 		row := &g.rows[r]
 		row.firstSegment = uint32(len(g.segments))
-		var seatRanges []command.SeatRun // the spec's seat ranges for this row that are still ahead
+		var seatRanges []eventspec.SeatRun // the spec's seat ranges for this row that are still ahead
 		if !g.isGeneralAdmission[row.section] {
 			seatRanges = spec.Sections[row.section].Rows[row.ordinal].Runs
 		}
@@ -278,11 +278,11 @@ func (g *geometry) splitRows(spec *command.EventSpec, allocation []holdfast.Allo
 
 // beginSeatRange starts one of the spec's seat ranges at seat u. It records the range's aisle and wheelchair spaces,
 // and sets *tier to the range's price tier. It returns true if an aisle or a change of tier splits the row at u.
-func (g *geometry) beginSeatRange(row *row, seats *command.SeatRun, u uint32, tier *holdfast.TierIndex) (split bool) {
+func (g *geometry) beginSeatRange(row *row, seats *eventspec.SeatRun, u uint32, tier *holdfast.TierIndex) (split bool) {
 	if seats.Aisle {
 		g.afterAisle.add(u, g.unitCount)
 	}
-	for i := uint32(0); i < uint32(seats.Seats) && seats.Access == command.WheelchairSpace; i++ {
+	for i := uint32(0); i < uint32(seats.Seats) && seats.Access == eventspec.WheelchairSpace; i++ {
 		g.wheelchairs.add(u+i, g.unitCount)
 	}
 	previousTier := *tier

@@ -6,16 +6,17 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"pgregory.net/rapid"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
 // TestUnitsKeepTheirNumbers changes an event's spec repeatedly. After each change, every existing seat index must still
 // refer to the same seat, and must agree with the reference implementation.
 func TestUnitsKeepTheirNumbers(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		versions := []*command.EventSpec{drawSpec(t)}
+		versions := []*eventspec.Spec{drawSpec(t)}
 		g := newGeometry(versions[0], nil, nil)
 		for range rapid.IntRange(0, 4).Draw(t, "updates") {
 			before, plainBefore := g, newReferenceInventory(versions...)
@@ -62,9 +63,9 @@ func samePlaces(t *rapid.T, g *geometry, h *referenceInventory) {
 }
 
 func TestGeneralAdmissionIsDividedIntoRows(t *testing.T) {
-	spec := &command.EventSpec{Name: "festival", Currency: "eur", Tiers: []command.Tier{{Name: "day"}},
-		Sections:    []command.Section{{Name: "field", Capacity: 2*unitsPerGeneralRow + 10}},
-		Allocations: []command.Allocation{{Name: "crew", Spans: []command.Span{{First: unitsPerGeneralRow - 2, Last: unitsPerGeneralRow + 1}}}},
+	spec := &eventspec.Spec{Name: "festival", Currency: "eur", Tiers: []eventspec.Tier{{Name: "day"}},
+		Sections:    []eventspec.Section{{Name: "field", Capacity: 2*unitsPerGeneralRow + 10}},
+		Allocations: []eventspec.Allocation{{Name: "crew", Spans: []eventspec.Span{{First: unitsPerGeneralRow - 2, Last: unitsPerGeneralRow + 1}}}},
 	}
 	inv := newInventory(t, spec)
 	var sizes []uint16
@@ -81,20 +82,20 @@ func TestGeneralAdmissionIsDividedIntoRows(t *testing.T) {
 }
 
 func TestRestoredGrowthMustMatchTheDescription(t *testing.T) {
-	spec := &command.EventSpec{Name: "concert", Currency: "eur", Tiers: []command.Tier{{Name: "all"}}, Sections: []command.Section{
-		{Name: "stalls", Rows: []command.Row{{Label: "A", First: 1, Seats: 3}, {Label: "B", First: 1, Seats: 3}}}, {Name: "floor", Capacity: 7}}}
+	spec := &eventspec.Spec{Name: "concert", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all"}}, Sections: []eventspec.Section{
+		{Name: "stalls", Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 3}, {Label: "B", First: 1, Seats: 3}}}, {Name: "floor", Capacity: 7}}}
 	for _, c := range []struct {
-		growthSteps []command.Growth
+		growthSteps []eventspec.Growth
 		ok          bool
 	}{
-		{[]command.Growth{{Section: 0, Count: 2}, {Section: 1, Count: 7}}, true},
-		{[]command.Growth{{Section: 1, Count: 3}, {Section: 0, Count: 1}, {Section: 1, Count: 4}, {Section: 0, Count: 1}}, true},
+		{[]eventspec.Growth{{Section: 0, Count: 2}, {Section: 1, Count: 7}}, true},
+		{[]eventspec.Growth{{Section: 1, Count: 3}, {Section: 0, Count: 1}, {Section: 1, Count: 4}, {Section: 0, Count: 1}}, true},
 		{nil, false},
-		{[]command.Growth{{Section: 0, Count: 2}, {Section: 1, Count: 6}}, false},
-		{[]command.Growth{{Section: 0, Count: 3}, {Section: 1, Count: 7}}, false},
-		{[]command.Growth{{Section: 0, Count: 2}, {Section: 1, Count: 7}, {Section: 2, Count: 1}}, false},
-		{[]command.Growth{{Section: 0, Count: 2}, {Section: 1, Count: 7}, {Section: 1, Count: 0}}, false},
-		{[]command.Growth{{Section: 0, Count: 2}, {Section: 1, Count: 1<<32 - 1}, {Section: 1, Count: 8}}, false},
+		{[]eventspec.Growth{{Section: 0, Count: 2}, {Section: 1, Count: 6}}, false},
+		{[]eventspec.Growth{{Section: 0, Count: 3}, {Section: 1, Count: 7}}, false},
+		{[]eventspec.Growth{{Section: 0, Count: 2}, {Section: 1, Count: 7}, {Section: 2, Count: 1}}, false},
+		{[]eventspec.Growth{{Section: 0, Count: 2}, {Section: 1, Count: 7}, {Section: 1, Count: 0}}, false},
+		{[]eventspec.Growth{{Section: 0, Count: 2}, {Section: 1, Count: 1<<32 - 1}, {Section: 1, Count: 8}}, false},
 	} {
 		if _, ok := restoreGeometry(spec, c.growthSteps); ok != c.ok {
 			t.Errorf("%v: %v", c.growthSteps, ok)
@@ -103,10 +104,10 @@ func TestRestoredGrowthMustMatchTheDescription(t *testing.T) {
 }
 
 func TestRowWithThreeAllocations(t *testing.T) {
-	spec := &command.EventSpec{Name: "concert", Currency: "eur", Tiers: []command.Tier{{Name: "all"}},
-		Sections: []command.Section{{Name: "stalls", Rows: []command.Row{{Label: "A", First: 1, Seats: 8, Tier: holdfast.AnyTier}}}},
-		Allocations: []command.Allocation{{Name: "sponsor", Spans: []command.Span{{First: 6, Last: 6}, {First: 1, Last: 2}}},
-			{Name: "artist", Spans: []command.Span{{First: 3, Last: 4}}}}}
+	spec := &eventspec.Spec{Name: "concert", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all"}},
+		Sections: []eventspec.Section{{Name: "stalls", Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 8, Tier: holdfast.AnyTier}}}},
+		Allocations: []eventspec.Allocation{{Name: "sponsor", Spans: []eventspec.Span{{First: 6, Last: 6}, {First: 1, Last: 2}}},
+			{Name: "artist", Spans: []eventspec.Span{{First: 3, Last: 4}}}}}
 	inv, drawn := newInventory(t, spec), ""
 	for u := range holdfast.SeatIndex(8) {
 		drawn += fmt.Sprint(inv.geometry.allocation(u))

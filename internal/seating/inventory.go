@@ -3,8 +3,8 @@ package seating
 import (
 	"fmt"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/container"
 	"github.com/holdfast-db/holdfast/internal/faultinject"
 	"github.com/holdfast-db/holdfast/internal/frame"
@@ -49,7 +49,7 @@ const (
 // Compile-time checks that every seat index and every price type fits in its bits of unit.next.
 const (
 	_ = uint(linkMask - holdfast.UnitsPerEventMax)
-	_ = uint(1<<(32-linkBits) - command.PriceTypesMax)
+	_ = uint(1<<(32-linkBits) - eventspec.PriceTypesMax)
 )
 
 // Compile-time check: every state fits into stateBits.
@@ -76,8 +76,8 @@ var allowedTransitions = [holdfast.SeatStateCount]uint8{
 //
 // soldAs redirects allocations (seats set aside for a group): the seats of allocation i are sold as part of allocation
 // soldAs[i]. For example, the sponsors' allocation maps to Public once its seats go on general sale. Nil means no
-// redirection. EventSpec.AllocationsAt computes soldAs.
-func (inv *Inventory) SetSpec(spec *command.EventSpec, soldAs []holdfast.AllocationIndex) {
+// redirection. eventspec.Spec.AllocationsAt computes soldAs.
+func (inv *Inventory) SetSpec(spec *eventspec.Spec, soldAs []holdfast.AllocationIndex) {
 	inv.setGeometry(newGeometry(spec, inv.geometry, soldAs))
 }
 
@@ -223,8 +223,8 @@ func (inv *Inventory) Allocation(u holdfast.SeatIndex) holdfast.AllocationIndex 
 }
 
 // GrowthSteps lists the event's rows and general-admission places in the order they were added. That order determines
-// the unit numbers: see command.NewLayout.
-func (inv *Inventory) GrowthSteps() []command.Growth { return inv.geometry.growthSteps }
+// the unit numbers: see eventspec.NewLayout.
+func (inv *Inventory) GrowthSteps() []eventspec.Growth { return inv.geometry.growthSteps }
 
 // Next returns the next unit of the same hold, or fsm.NoSeat after the last one.
 func (inv *Inventory) Next(u holdfast.SeatIndex) holdfast.SeatIndex {
@@ -379,11 +379,11 @@ func (inv *Inventory) Write(f *frame.Writer) {
 }
 
 // Read restores the inventory from snapshot data that was produced by Write. The caller must call Recompute afterwards.
-func (inv *Inventory) Read(f *frame.Reader, spec *command.EventSpec) {
-	var growthSteps []command.Growth
+func (inv *Inventory) Read(f *frame.Reader, spec *eventspec.Spec) {
+	var growthSteps []eventspec.Growth
 	units := uint64(0) // lower bound on the number of units: a whole row counts as one
 	for range f.Count("growth steps", holdfast.UnitsPerEventMax) {
-		g := command.Growth{Section: holdfast.SectionIndex(f.U16()), Count: f.U32()}
+		g := eventspec.Growth{Section: holdfast.SectionIndex(f.U16()), Count: f.U32()}
 		if units += uint64(g.Count); units > holdfast.UnitsPerEventMax {
 			f.Fail("the event has %d rows and places", units)
 		}

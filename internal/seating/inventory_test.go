@@ -6,11 +6,12 @@ import (
 	"slices"
 	"testing"
 
+	"pgregory.net/rapid"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/container"
 	"github.com/holdfast-db/holdfast/internal/invariant"
-	"pgregory.net/rapid"
 )
 
 // TestTransitionPanicsOnUnexpectedState checks that Transition panics on state changes that only a buggy caller would
@@ -159,10 +160,10 @@ func TestCheckFindsEveryDamage(t *testing.T) {
 // counting holds.
 func TestAMillionUnitsFitIn15MB(t *testing.T) {
 	spec := stadium(10, 5000)
-	sponsor := command.Allocation{Name: "sponsor"}
+	sponsor := eventspec.Allocation{Name: "sponsor"}
 	for s := range spec.Sections {
 		for r := range uint16(1000) {
-			sponsor.Spans = append(sponsor.Spans, command.Span{Section: holdfast.SectionIndex(s), Row: r, First: 4, Last: 9})
+			sponsor.Spans = append(sponsor.Spans, eventspec.Span{Section: holdfast.SectionIndex(s), Row: r, First: 4, Last: 9})
 		}
 	}
 	spec.Allocations = append(spec.Allocations, sponsor)

@@ -5,26 +5,28 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"pgregory.net/rapid"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
-	"pgregory.net/rapid"
 )
 
 // stadium returns an event description with the given number of sections and rows per section. Each row has 20 seats,
 // all in one tier.
-func stadium(sections, rows int) *command.EventSpec {
-	spec := &command.EventSpec{Name: "final", Currency: "eur", Tiers: []command.Tier{{Name: "all", PriceMinor: 5000}}}
+func stadium(sections, rows int) *eventspec.Spec {
+	spec := &eventspec.Spec{Name: "final", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all", PriceMinor: 5000}}}
 	for s := range sections {
-		section := command.Section{Name: fmt.Sprint("section ", s)}
+		section := eventspec.Section{Name: fmt.Sprint("section ", s)}
 		for r := range rows {
-			section.Rows = append(section.Rows, command.Row{Label: fmt.Sprint(r), First: 1, Seats: 20, Tier: holdfast.AnyTier})
+			section.Rows = append(section.Rows, eventspec.Row{Label: fmt.Sprint(r), First: 1, Seats: 20, Tier: holdfast.AnyTier})
 		}
 		spec.Sections = append(spec.Sections, section)
 	}
 	return spec
 }
 
-func newInventory(tb rapid.TB, spec *command.EventSpec) *Inventory {
+func newInventory(tb rapid.TB, spec *eventspec.Spec) *Inventory {
 	tb.Helper()
 	if err := spec.Validate(); err != nil {
 		tb.Fatal(err)
@@ -91,7 +93,7 @@ func BenchmarkBest(b *testing.B) {
 // BenchmarkBestOfManySections picks the best seats in a venue with the maximum number of sections. Only the last
 // section has free seats.
 func BenchmarkBestOfManySections(b *testing.B) {
-	inv := newInventory(b, stadium(command.SectionsMax, 2))
+	inv := newInventory(b, stadium(eventspec.SectionsMax, 2))
 	inv.hold(func(u uint32) bool { return int(u) < inv.Len()-10 })
 	req := bestOf(2, true)
 	var c Picker

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -22,35 +23,35 @@ import (
 // drawn is a test inventory built from an ASCII drawing of the seats.
 type drawn struct {
 	inv   *Inventory
-	spec  *command.EventSpec
+	spec  *eventspec.Spec
 	lines []string
 	own   []holdfast.SeatIndex
 }
 
 func inventoryFromDrawing(tb testing.TB, lines ...string) *drawn {
 	tb.Helper()
-	d := &drawn{lines: lines, spec: &command.EventSpec{Name: "play", Currency: "eur", Tiers: []command.Tier{{Name: "near"}, {Name: "far"}}}}
-	apart := command.Allocation{Name: "apart"}
-	d.spec.Sections = []command.Section{{Name: "section 0"}}
+	d := &drawn{lines: lines, spec: &eventspec.Spec{Name: "play", Currency: "eur", Tiers: []eventspec.Tier{{Name: "near"}, {Name: "far"}}}}
+	apart := eventspec.Allocation{Name: "apart"}
+	d.spec.Sections = []eventspec.Section{{Name: "section 0"}}
 	for _, line := range lines {
 		section := &d.spec.Sections[len(d.spec.Sections)-1]
 		if line == "" {
-			d.spec.Sections = append(d.spec.Sections, command.Section{Name: fmt.Sprint("section ", len(d.spec.Sections))})
+			d.spec.Sections = append(d.spec.Sections, eventspec.Section{Name: fmt.Sprint("section ", len(d.spec.Sections))})
 			continue
 		}
 		seats := strings.TrimPrefix(line, "2")
-		row := command.Row{Label: fmt.Sprint(len(section.Rows)), First: 1, Seats: uint16(len(seats)), Tier: holdfast.AnyTier}
+		row := eventspec.Row{Label: fmt.Sprint(len(section.Rows)), First: 1, Seats: uint16(len(seats)), Tier: holdfast.AnyTier}
 		if seats != line {
 			row.Tier = 1
 		}
 		for i, mark := range seats {
 			if mark == 'a' {
-				apart.Spans = append(apart.Spans, command.Span{Section: holdfast.SectionIndex(len(d.spec.Sections) - 1), Row: uint16(len(section.Rows)), First: uint32(i), Last: uint32(i)})
+				apart.Spans = append(apart.Spans, eventspec.Span{Section: holdfast.SectionIndex(len(d.spec.Sections) - 1), Row: uint16(len(section.Rows)), First: uint32(i), Last: uint32(i)})
 			}
 		}
 		section.Rows = append(section.Rows, row)
 	}
-	d.spec.Allocations = []command.Allocation{apart}
+	d.spec.Allocations = []eventspec.Allocation{apart}
 	d.inv = newInventory(tb, d.spec)
 	for u, mark := range d.marks() {
 		if i := strings.IndexRune("hpsb", mark); i >= 0 {
@@ -215,8 +216,8 @@ func TestSelectionsDoNotOverlap(t *testing.T) {
 }
 
 func TestGeneralAdmissionPicksTheFirstPlaces(t *testing.T) {
-	spec := &command.EventSpec{Name: "festival", Currency: "eur", Tiers: []command.Tier{{Name: "day"}},
-		Sections: []command.Section{{Name: "field", Capacity: 6}}}
+	spec := &eventspec.Spec{Name: "festival", Currency: "eur", Tiers: []eventspec.Tier{{Name: "day"}},
+		Sections: []eventspec.Section{{Name: "field", Capacity: 6}}}
 	inv := newInventory(t, spec)
 	putInState(inv, 1, holdfast.Sold, 7)
 	putInState(inv, 4, holdfast.Held, 7)

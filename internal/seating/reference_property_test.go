@@ -6,9 +6,11 @@ import (
 	"strings"
 	"testing"
 
+	"pgregory.net/rapid"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
-	"pgregory.net/rapid"
 )
 
 // TestPickerAgainstTheReference makes random seat state changes and random requests, and checks that Picker always
@@ -16,7 +18,7 @@ import (
 func TestPickerAgainstTheReference(t *testing.T) { rapid.Check(t, comparePicks) }
 
 func comparePicks(t *rapid.T) {
-	versions := []*command.EventSpec{drawSpec(t)}
+	versions := []*eventspec.Spec{drawSpec(t)}
 	var inv Inventory
 	inv.setGeometry(newGeometry(versions[0], nil, nil))
 	h := newReferenceInventory(versions...)
@@ -87,10 +89,10 @@ func sameUnits(a []holdfast.SeatIndex, b []int) bool {
 }
 
 // drawSpec generates a random event description.
-func drawSpec(t *rapid.T) *command.EventSpec {
-	spec := &command.EventSpec{Name: "concert", Currency: "eur"}
+func drawSpec(t *rapid.T) *eventspec.Spec {
+	spec := &eventspec.Spec{Name: "concert", Currency: "eur"}
 	for i := range rapid.IntRange(1, 3).Draw(t, "tiers") {
-		spec.Tiers = append(spec.Tiers, command.Tier{Name: fmt.Sprint("tier ", i), PriceMinor: int64(i)})
+		spec.Tiers = append(spec.Tiers, eventspec.Tier{Name: fmt.Sprint("tier ", i), PriceMinor: int64(i)})
 	}
 	drawSections(t, spec)
 	drawAllocations(t, spec)
@@ -100,7 +102,7 @@ func drawSpec(t *rapid.T) *command.EventSpec {
 	return spec
 }
 
-func drawUpdate(t *rapid.T, old *command.EventSpec) *command.EventSpec {
+func drawUpdate(t *rapid.T, old *eventspec.Spec) *eventspec.Spec {
 	spec := *old
 	spec.Sections = slices.Clone(old.Sections)
 	for i := range spec.Sections {
@@ -118,9 +120,9 @@ func drawUpdate(t *rapid.T, old *command.EventSpec) *command.EventSpec {
 	return &spec
 }
 
-func drawSections(t *rapid.T, spec *command.EventSpec) {
+func drawSections(t *rapid.T, spec *eventspec.Spec) {
 	for range rapid.IntRange(1, 3).Draw(t, "sections") {
-		s := command.Section{Name: fmt.Sprint("section ", len(spec.Sections)), Tier: drawTier(t, spec.Tiers)}
+		s := eventspec.Section{Name: fmt.Sprint("section ", len(spec.Sections)), Tier: drawTier(t, spec.Tiers)}
 		if rapid.IntRange(0, 3).Draw(t, "general") == 0 {
 			s.Capacity = uint32(rapid.IntRange(1, 20).Draw(t, "places"))
 		} else {
@@ -130,21 +132,21 @@ func drawSections(t *rapid.T, spec *command.EventSpec) {
 	}
 }
 
-func drawTier(t *rapid.T, tiers []command.Tier) holdfast.TierIndex {
+func drawTier(t *rapid.T, tiers []eventspec.Tier) holdfast.TierIndex {
 	return holdfast.TierIndex(rapid.IntRange(0, len(tiers)-1).Draw(t, "tier"))
 }
 
-func drawRows(t *rapid.T, tiers []command.Tier, have, least int) (rows []command.Row) {
+func drawRows(t *rapid.T, tiers []eventspec.Tier, have, least int) (rows []eventspec.Row) {
 	if rapid.IntRange(0, 9).Draw(t, "deep") == 0 {
 		// Occasionally generate many rows, so that the free-seat index has to split them into several groups.
 		seats := rapid.IntRange(1, 3).Draw(t, "few seats")
 		for i := range 3*segmentsPerGroup + seats {
-			rows = append(rows, command.Row{Label: fmt.Sprint(have + i), First: 1, Tier: holdfast.AnyTier, Seats: uint16(seats + i%2)})
+			rows = append(rows, eventspec.Row{Label: fmt.Sprint(have + i), First: 1, Tier: holdfast.AnyTier, Seats: uint16(seats + i%2)})
 		}
 		return rows
 	}
 	for i := range rapid.IntRange(least, 6).Draw(t, "rows") {
-		row := command.Row{Label: fmt.Sprint(have + i), First: 1, Tier: holdfast.AnyTier, Seats: uint16(rapid.IntRange(1, 16).Draw(t, "seats"))}
+		row := eventspec.Row{Label: fmt.Sprint(have + i), First: 1, Tier: holdfast.AnyTier, Seats: uint16(rapid.IntRange(1, 16).Draw(t, "seats"))}
 		if rapid.IntRange(0, 15).Draw(t, "long") == 0 {
 			row.Seats = uint16(rapid.IntRange(60, 200).Draw(t, "many seats"))
 		}
@@ -159,7 +161,7 @@ func drawRows(t *rapid.T, tiers []command.Tier, have, least int) (rows []command
 					seats[i].Tier = drawTier(t, tiers)
 				}
 			}
-			row = command.NewRow(row.Label, row.Tier, seats)
+			row = eventspec.NewRow(row.Label, row.Tier, seats)
 		}
 		rows = append(rows, row)
 	}
@@ -168,17 +170,17 @@ func drawRows(t *rapid.T, tiers []command.Tier, have, least int) (rows []command
 
 // drawAllocations creates up to two allocations, and assigns random seat ranges of each row or general-admission
 // section to them.
-func drawAllocations(t *rapid.T, spec *command.EventSpec) {
+func drawAllocations(t *rapid.T, spec *eventspec.Spec) {
 	spec.Allocations = nil
 	for i := range rapid.IntRange(0, 2).Draw(t, "allocations") {
-		spec.Allocations = append(spec.Allocations, command.Allocation{Name: fmt.Sprint("allocation ", i)})
+		spec.Allocations = append(spec.Allocations, eventspec.Allocation{Name: fmt.Sprint("allocation ", i)})
 	}
 	span := func(s, r, seats int) {
 		for next := 0; next < seats && rapid.IntRange(0, 2).Draw(t, "set apart") == 0; {
 			first := rapid.IntRange(next, seats-1).Draw(t, "from")
 			last := rapid.IntRange(first, seats-1).Draw(t, "to")
 			a := &spec.Allocations[rapid.IntRange(0, len(spec.Allocations)-1).Draw(t, "for")]
-			a.Spans = append(a.Spans, command.Span{Section: holdfast.SectionIndex(s), Row: uint16(r), First: uint32(first), Last: uint32(last)})
+			a.Spans = append(a.Spans, eventspec.Span{Section: holdfast.SectionIndex(s), Row: uint16(r), First: uint32(first), Last: uint32(last)})
 			next = last + 1
 		}
 	}
@@ -193,7 +195,7 @@ func drawAllocations(t *rapid.T, spec *command.EventSpec) {
 }
 
 // drawRequest generates a random valid request: it names only existing units, each at most once.
-func drawRequest(t *rapid.T, spec *command.EventSpec, h *referenceInventory, own []holdfast.SeatIndex) *Request {
+func drawRequest(t *rapid.T, spec *eventspec.Spec, h *referenceInventory, own []holdfast.SeatIndex) *Request {
 	req := &Request{CurrentUnits: own, NoOrphans: rapid.Bool().Draw(t, "no orphans"),
 		Allocation: holdfast.AllocationIndex(rapid.IntRange(0, len(spec.Allocations)).Draw(t, "allocation"))}
 	var named []holdfast.SeatIndex

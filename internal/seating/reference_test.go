@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -30,7 +31,7 @@ type referenceInventory struct {
 }
 
 // newReferenceInventory builds the reference inventory from successive versions of an event description, oldest first.
-func newReferenceInventory(versions ...*command.EventSpec) *referenceInventory {
+func newReferenceInventory(versions ...*eventspec.Spec) *referenceInventory {
 	h := &referenceInventory{}
 	for _, spec := range versions {
 		for s := range spec.Sections {
@@ -73,7 +74,7 @@ func (h *referenceInventory) add(u referenceUnit) {
 	h.units = append(h.units, u)
 }
 
-func referenceAllocation(spec *command.EventSpec, u referenceUnit) holdfast.AllocationIndex {
+func referenceAllocation(spec *eventspec.Spec, u referenceUnit) holdfast.AllocationIndex {
 	for i, a := range spec.Allocations {
 		for _, span := range a.Spans {
 			if int(span.Section) == u.section && int(span.Row) == u.row && int(span.First) <= u.position && u.position <= int(span.Last) {

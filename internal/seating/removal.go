@@ -1,18 +1,18 @@
 package seating
 
 import (
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/invariant"
 )
 
 // An organizer can remove seats from an event. Unit numbers must not shift, so removed seats stay in the inventory as
-// Blocked units. Removed units are counted per removal key (command.Layout.RemovalKey). Each numbered seat has its own
+// Blocked units. Removed units are counted per removal key (eventspec.Layout.RemovalKey). Each numbered seat has its own
 // key. All places of a general-admission section share one key, because they are interchangeable.
 
 // Layout returns the mapping between unit numbers and seat names. spec must be the event's current spec.
-func (inv *Inventory) Layout(spec *command.EventSpec) *command.Layout {
-	layout, err := command.NewLayout(spec, inv.GrowthSteps())
+func (inv *Inventory) Layout(spec *eventspec.Spec) *eventspec.Layout {
+	layout, err := eventspec.NewLayout(spec, inv.GrowthSteps())
 	invariant.Require(err == nil, "the description does not fit the units: %v", err)
 	return layout
 }
@@ -22,7 +22,7 @@ func (inv *Inventory) IsTaken(u holdfast.SeatIndex) bool { return inv.Owner(u) !
 
 // PlanRemoval works out which units to block and which to unblock when an event's spec is replaced by next. ok is false
 // if held or sold units prevent a removal.
-func (inv *Inventory) PlanRemoval(spec, next *command.EventSpec) (block, unblock []holdfast.SeatIndex, ok bool) {
+func (inv *Inventory) PlanRemoval(spec, next *eventspec.Spec) (block, unblock []holdfast.SeatIndex, ok bool) {
 	// toRemove will hold the number of units still to be removed, per numbered seat or general-admission section. It
 	// starts as all units that next removes, and the loop below subtracts those already removed. A negative number
 	// means that next brings units back.
@@ -32,7 +32,7 @@ func (inv *Inventory) PlanRemoval(spec, next *command.EventSpec) (block, unblock
 	}
 	// blockedByHand counts the units that are blocked but not removed. If there are not enough free units to remove,
 	// these are removed instead.
-	blockedByHand := map[command.SeatLocation]int{}
+	blockedByHand := map[eventspec.SeatLocation]int{}
 	for key, units := range alreadyRemoved {
 		toRemove[key] -= units
 		blockedByHand[key] -= units
@@ -63,13 +63,13 @@ func (inv *Inventory) PlanRemoval(spec, next *command.EventSpec) (block, unblock
 }
 
 // CanUnblock reports whether the units may be unblocked. Units that the organizer has removed from the event's spec
-// must stay blocked. They are counted per numbered seat or general-admission section: see command.Layout.RemovalKey.
-func (inv *Inventory) CanUnblock(spec *command.EventSpec, units []holdfast.SeatIndex) bool {
+// must stay blocked. They are counted per numbered seat or general-admission section: see eventspec.Layout.RemovalKey.
+func (inv *Inventory) CanUnblock(spec *eventspec.Spec, units []holdfast.SeatIndex) bool {
 	removed := spec.RemovedUnits()
 	if len(removed) == 0 {
 		return true
 	}
-	keyOf, blocked := inv.Layout(spec).RemovalKey, map[command.SeatLocation]int{}
+	keyOf, blocked := inv.Layout(spec).RemovalKey, map[eventspec.SeatLocation]int{}
 	for unit := range holdfast.SeatIndex(inv.Len()) {
 		if inv.State(unit) == holdfast.Blocked {
 			blocked[keyOf(unit)]++

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 )
 
 // The accepted time formats. Formats that include a UTC offset need no time zone.
@@ -23,13 +23,13 @@ var (
 // Parse parses either a local time in zone, like 2026-12-15 10:00, or a time with a UTC offset, like
 // 2026-12-15T10:00:00-07:00. If zone is empty, the offset is required. If a local time occurs twice because the clocks
 // are set back, Parse returns an error that lists both possible offsets.
-func Parse(text, zone string) (command.LocalTime, error) {
+func Parse(text, zone string) (eventspec.LocalTime, error) {
 	for _, form := range offsetForms {
 		if t, err := time.Parse(form, text); err == nil {
 			if t.UnixMilli() <= 0 || t.Nanosecond()%int(time.Millisecond) != 0 {
-				return command.LocalTime{}, fmt.Errorf("%q is before 1970, or has more than three decimals", text)
+				return eventspec.LocalTime{}, fmt.Errorf("%q is before 1970, or has more than three decimals", text)
 			}
-			return command.LocalTime{UnixMs: t.UnixMilli()}, nil
+			return eventspec.LocalTime{UnixMs: t.UnixMilli()}, nil
 		}
 	}
 	for _, form := range localForms {
@@ -38,26 +38,26 @@ func Parse(text, zone string) (command.LocalTime, error) {
 			continue
 		}
 		if zone == "" {
-			return command.LocalTime{}, fmt.Errorf("%q needs the venue's time zone, or an offset like 2026-12-15T10:00:00-07:00", text)
+			return eventspec.LocalTime{}, fmt.Errorf("%q needs the venue's time zone, or an offset like 2026-12-15T10:00:00-07:00", text)
 		}
 		t, err := instant(wall, zone)
 		if err != nil {
-			return command.LocalTime{}, err
+			return eventspec.LocalTime{}, err
 		}
 		local := wall.Format("2006-01-02 15:04")
 		if wall.Second() != 0 {
 			local = wall.Format("2006-01-02 15:04:05")
 		}
-		return command.LocalTime{UnixMs: t.UnixMilli(), Local: local}, nil
+		return eventspec.LocalTime{UnixMs: t.UnixMilli(), Local: local}, nil
 	}
-	return command.LocalTime{}, fmt.Errorf("%q is not a time like 2026-12-15 10:00, or 2026-12-15T10:00:00-07:00", text)
+	return eventspec.LocalTime{}, fmt.Errorf("%q is not a time like 2026-12-15 10:00, or 2026-12-15T10:00:00-07:00", text)
 }
 
 // Recompute adjusts an event to new time zone rules. If this process has newer rules than spec was computed with, it
 // converts the event's local times to Unix times again. It changes only times that are in the future under both the old
 // and the new rules. It returns an updated copy of spec and the names of the changed fields. If no field changed,
 // ignore the copy.
-func Recompute(spec *command.EventSpec, now time.Time) (next command.EventSpec, changed []string) {
+func Recompute(spec *eventspec.Spec, now time.Time) (next eventspec.Spec, changed []string) {
 	if spec.TimeZone.Name == "" || !IsNewerThan(spec.TimeZone.Release) {
 		return next, nil
 	}

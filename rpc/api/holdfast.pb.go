@@ -794,19 +794,19 @@ type Event struct {
 	Sale        uint32                 `protobuf:"varint,3,opt,name=sale,proto3" json:"sale,omitempty"`       // holdfast.SaleState
 	Version     uint32                 `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"` // of the description
 	Revision    uint64                 `protobuf:"varint,5,opt,name=revision,proto3" json:"revision,omitempty"`
-	Spec        []byte                 `protobuf:"bytes,6,opt,name=spec,proto3" json:"spec,omitempty"` // packed description, see command.DecodeSpec
+	Spec        []byte                 `protobuf:"bytes,6,opt,name=spec,proto3" json:"spec,omitempty"` // packed description, see eventspec.Decode
 	Total       *Counts                `protobuf:"bytes,7,opt,name=total,proto3" json:"total,omitempty"`
 	Sections    []*Counts              `protobuf:"bytes,8,rep,name=sections,proto3" json:"sections,omitempty"` // in the description's order
 	Tiers       []*Counts              `protobuf:"bytes,9,rep,name=tiers,proto3" json:"tiers,omitempty"`
 	Allocations []*Counts              `protobuf:"bytes,10,rep,name=allocations,proto3" json:"allocations,omitempty"` // public first
 	Holds       uint32                 `protobuf:"varint,11,opt,name=holds,proto3" json:"holds,omitempty"`
 	Orders      uint32                 `protobuf:"varint,12,opt,name=orders,proto3" json:"orders,omitempty"`
-	// Sections that were enlarged later, as pairs of section and count. command.NewLayout needs them to number the units.
+	// Sections that were enlarged later, as pairs of section and count. eventspec.NewLayout needs them to number the units.
 	GrowthSteps []uint32      `protobuf:"varint,13,rep,packed,name=growth_steps,json=growthSteps,proto3" json:"growth_steps,omitempty"`
 	Queue       *QueueSummary `protobuf:"bytes,14,opt,name=queue,proto3" json:"queue,omitempty"` // absent: the event has no queue
 	// Accounts for which settlement workers have lately asked this member for work. Only the shard's leader knows them.
 	PaymentAccounts []*PaymentAccount `protobuf:"bytes,15,rep,name=payment_accounts,json=paymentAccounts,proto3" json:"payment_accounts,omitempty"`
-	Prices          []int64           `protobuf:"varint,24,rep,packed,name=prices,proto3" json:"prices,omitempty"` // for new holds, see command.EventSpec.PriceList
+	Prices          []int64           `protobuf:"varint,24,rep,packed,name=prices,proto3" json:"prices,omitempty"` // for new holds, see eventspec.Spec.PriceList
 	Waitlist        uint32            `protobuf:"varint,50,opt,name=waitlist,proto3" json:"waitlist,omitempty"`    // number of entries
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
@@ -2248,7 +2248,7 @@ func (x *CodePage) GetCodes() []*Code {
 	return nil
 }
 
-// Code is an access code: see command.CodeTerms.
+// Code is an access code: see holdfast.CodeTerms.
 type Code struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Code          []byte                 `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"` // holdfast.AccessCode

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -27,21 +28,21 @@ const (
 	benchSections = holdfast.UnitsPerEventMax / benchRowSeats / benchRows
 
 	// The next two lines fail to compile if the layout exceeds the limits of an event.
-	_ uint = command.SectionsMax - benchSections
-	_ uint = command.RowsMax - benchSections*benchRows
+	_ uint = eventspec.SectionsMax - benchSections
+	_ uint = eventspec.RowsMax - benchSections*benchRows
 )
 
 // benchSpec returns the spec of a benchmark event. The number of seats must be a multiple of benchRowSeats.
-func benchSpec(number, seats int) command.EventSpec {
-	s := command.EventSpec{Name: fmt.Sprintf("bench-%d", number), Currency: "eur",
-		Rules: command.Rules{HoldTTLMs: 600_000, SkipCoolDown: true, ManyOpenHolds: true},
-		Tiers: []command.Tier{{Name: "one", PriceMinor: 4900}}}
-	rows := make([]command.Row, benchRows)
+func benchSpec(number, seats int) eventspec.Spec {
+	s := eventspec.Spec{Name: fmt.Sprintf("bench-%d", number), Currency: "eur",
+		Rules: eventspec.Rules{HoldTTLMs: 600_000, SkipCoolDown: true, ManyOpenHolds: true},
+		Tiers: []eventspec.Tier{{Name: "one", PriceMinor: 4900}}}
+	rows := make([]eventspec.Row, benchRows)
 	for i := range rows {
-		rows[i] = command.Row{Label: strconv.Itoa(i + 1), First: 1, Seats: benchRowSeats, Tier: holdfast.AnyTier}
+		rows[i] = eventspec.Row{Label: strconv.Itoa(i + 1), First: 1, Seats: benchRowSeats, Tier: holdfast.AnyTier}
 	}
 	for left := seats / benchRowSeats; left > 0; left -= benchRows {
-		s.Sections = append(s.Sections, command.Section{Name: strconv.Itoa(len(s.Sections) + 1), Rows: rows[:min(left, benchRows)]})
+		s.Sections = append(s.Sections, eventspec.Section{Name: strconv.Itoa(len(s.Sections) + 1), Rows: rows[:min(left, benchRows)]})
 	}
 	return s
 }

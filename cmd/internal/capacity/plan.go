@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
 	"github.com/holdfast-db/holdfast/internal/payment"
 )
@@ -34,7 +34,7 @@ type Sale struct {
 	ArriveWithin    time.Duration
 	SellWithin      time.Duration // the organizer's target time to sell out
 	ShoppingTime    time.Duration // time from a visitor's admission to the order
-	Queue           command.QueueRules
+	Queue           eventspec.QueueRules
 	ProviderLimit   int // the payment account's current limit, in requests per second
 	Cores           int // CPU cores per machine
 	CDN             bool

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 )
 
 // tour returns a test sale of 2.4 million tickets to 14 million visitors. The costs are round numbers for easy
@@ -18,7 +18,7 @@ func tour() (Sale, Costs) {
 	c.Bare.Request = 0.05
 	return Sale{Tickets: 48_000, Dates: 50, Visitors: 14_000_000, TicketsPerOrder: 2.5, ArriveWithin: 700 * time.Second,
 		SellWithin: 24_000 * time.Second, ShoppingTime: 4 * time.Minute, ProviderLimit: 100, Cores: 4, CDN: true,
-		Queue: command.QueueRules{Enabled: true, Ceiling: 2000, CallMs: 160_000}}, c
+		Queue: eventspec.QueueRules{Enabled: true, Ceiling: 2000, CallMs: 160_000}}, c
 }
 
 func TestPlanOfATour(t *testing.T) {
@@ -38,7 +38,7 @@ func TestPlanOfATour(t *testing.T) {
 
 func TestPlanWarnsOfLimits(t *testing.T) {
 	for want, change := range map[string]func(*Sale){
-		"no waiting room":  func(s *Sale) { s.Queue = command.QueueRules{} },
+		"no waiting room":  func(s *Sale) { s.Queue = eventspec.QueueRules{} },
 		"queue.ceiling is": func(s *Sale) { s.Queue.Ceiling = 239 },
 		"queue.rate is":    func(s *Sale) { s.Queue.RatePerSecond, s.SellWithin = 1, time.Hour },
 		"would be full":    func(s *Sale) { s.ArriveWithin = 24 * time.Hour },

@@ -11,8 +11,8 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/tracing"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
@@ -31,7 +31,7 @@ type App struct {
 	Client          *client.Client     // created by Connect
 	Tracer          *tracing.Tracer    // set for frontends; nil means no tracing
 
-	Layout *command.Layout // the current event's layout, if known; used to name seats in errors
+	Layout *eventspec.Layout // the current event's layout, if known; used to name seats in errors
 }
 
 // Connect returns a client for the cluster, creating it on the first call.
@@ -110,7 +110,7 @@ func (a *App) OpenIdentity(log *slog.Logger) (*identity.Identity, error) {
 
 // FetchLayout returns an event's layout, which is used to print seat names. It returns nil if the event cannot be read;
 // seats are then printed as numbers.
-func FetchLayout(ctx context.Context, c *client.Client, event client.EventRef) *command.Layout {
+func FetchLayout(ctx context.Context, c *client.Client, event client.EventRef) *eventspec.Layout {
 	e, err := c.Event(ctx, event, client.AllowStale())
 	if err != nil {
 		return nil

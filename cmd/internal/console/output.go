@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // Conventions for JSON output: field names are in snake_case, money is amount_minor plus currency, durations are
@@ -132,7 +132,7 @@ type Seat struct {
 }
 
 // SeatsOf looks up the label of each seat. If layout is nil, the labels stay empty.
-func SeatsOf(layout *command.Layout, seats []holdfast.SeatIndex) []Seat {
+func SeatsOf(layout *eventspec.Layout, seats []holdfast.SeatIndex) []Seat {
 	out := make([]Seat, len(seats))
 	for i, s := range seats {
 		out[i].Seat = s
@@ -144,7 +144,7 @@ func SeatsOf(layout *command.Layout, seats []holdfast.SeatIndex) []Seat {
 }
 
 // PricedSeatsOf returns each seat with its label and, if known, its price type, such as adult or child.
-func PricedSeatsOf(layout *command.Layout, seats []holdfast.SeatIndex, prices []command.SeatPrice) []Seat {
+func PricedSeatsOf(layout *eventspec.Layout, seats []holdfast.SeatIndex, prices []holdfast.SeatPrice) []Seat {
 	out := SeatsOf(layout, seats)
 	for i := range min(len(out), len(prices)) {
 		if layout != nil {

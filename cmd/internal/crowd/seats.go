@@ -6,8 +6,8 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/visitor"
 	"github.com/holdfast-db/holdfast/internal/timing"
 )
@@ -152,7 +152,7 @@ func (crowd *Crowd) findGoodSeats() {
 			continue
 		}
 		for r := range sec.Rows[:(len(sec.Rows)+2)/3] {
-			if first, ok := event.Layout.Unit(command.SeatLocation{Section: index, Row: r}); ok {
+			if first, ok := event.Layout.Unit(eventspec.SeatLocation{Section: index, Row: r}); ok {
 				crowd.rows = append(crowd.rows, frontRow{first, int(sec.Rows[r].Seats)})
 			}
 		}

@@ -20,8 +20,8 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/internal/crowd"
 	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // These settings override the event file's rules, so that the demo's sale finishes in seconds.
@@ -155,7 +155,7 @@ type demonstration struct {
 	cluster      *localcluster.Cluster
 	shop         *localcluster.Shop
 	client       *client.Client
-	spec         command.EventSpec
+	spec         eventspec.Spec
 	event        client.Event
 	crowd        *crowd.Crowd
 	blockedSeats int
@@ -207,7 +207,7 @@ func runDemo(ctx context.Context, out *console.Console, f demoFlags) (err error)
 }
 
 // spec reads the event file and adapts it for the demo, by resizing the venue and shortening the timeouts.
-func (f demoFlags) spec() (command.EventSpec, error) {
+func (f demoFlags) spec() (eventspec.Spec, error) {
 	file, err := f.readEvent()
 	if err != nil {
 		return file.Spec, err
@@ -217,23 +217,23 @@ func (f demoFlags) spec() (command.EventSpec, error) {
 		return spec, &holdfast.Error{Kind: holdfast.Invalid, Op: "demo", Field: "seats", Err: err}
 	}
 	if !spec.PaymentRules.Enabled() {
-		spec.PaymentRules = command.PaymentRules{Mode: holdfast.ModeTest}
+		spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest}
 	}
 	spec.PaymentRules.Account, spec.Organization = localcluster.ShopAccount, cmp.Or(spec.Organization, demoOrganization)
 	if f.noCrowd {
 		if !spec.Queue.Enabled {
-			spec.Queue = command.QueueRules{Enabled: true, Ceiling: demoCeiling}
+			spec.Queue = eventspec.QueueRules{Enabled: true, Ceiling: demoCeiling}
 		}
 		return spec, nil
 	}
 	if f.eventFile == "" {
 		// Make all seats public so that the event can sell out: simulated buyers use no access codes or wheelchair
 		// spaces.
-		spec.Allocations, spec.Accessible = nil, command.Accessible{}
+		spec.Allocations, spec.Accessible = nil, eventspec.Accessible{}
 	}
 	spec.Rules.HoldTTLMs = uint32(demoHoldTTL / time.Millisecond)
 	spec.Rules.PayWindowMs = uint32(demoPayWindow / time.Millisecond)
-	spec.Queue = command.QueueRules{Enabled: true, Ceiling: uint32(max(demoCeiling, f.buyers/5*4)), RatePerSecond: uint32(cmp.Or(f.admissionRate, max(demoRate, f.buyers/30))),
+	spec.Queue = eventspec.QueueRules{Enabled: true, Ceiling: uint32(max(demoCeiling, f.buyers/5*4)), RatePerSecond: uint32(cmp.Or(f.admissionRate, max(demoRate, f.buyers/30))),
 		SessionMs: uint32(demoSession / time.Millisecond), IdleMs: uint32(demoIdle / time.Millisecond), CallMs: uint32(demoTurn / time.Millisecond)}
 	return spec, nil
 }
@@ -300,7 +300,7 @@ func (d *demonstration) blockSeats(ctx context.Context) error {
 		}
 		var seats []holdfast.SeatIndex
 		for i := range min(int(rows[len(rows)-1].Seats), 10) {
-			if u, ok := d.event.Layout.Unit(command.SeatLocation{Section: holdfast.SectionIndex(s), Row: len(rows) - 1, Seat: uint32(i)}); ok {
+			if u, ok := d.event.Layout.Unit(eventspec.SeatLocation{Section: holdfast.SectionIndex(s), Row: len(rows) - 1, Seat: uint32(i)}); ok {
 				seats = append(seats, u)
 			}
 		}

@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/crowd"
 	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/cmd/internal/resources"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/timing"
 )
@@ -120,7 +121,7 @@ func benchMinute(ctx context.Context, out *console.Console, f minuteFlags) error
 // minuteSpec returns the benchmark's event: a hall with sections of 500 seats, plus standing room. It avoids recent
 // features, so that older builds of holdfast can be benchmarked too. Its timeouts are short, so that abandoned seats go
 // back on sale during the run.
-func minuteSpec(seats int) (command.EventSpec, error) {
+func minuteSpec(seats int) (eventspec.Spec, error) {
 	text := `name: minute
 title: The busiest minute
 venue: {name: Arena, address: Hamburg, time_zone: Europe/Berlin}

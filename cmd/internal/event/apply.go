@@ -15,8 +15,8 @@ import (
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcheck"
 	"github.com/holdfast-db/holdfast/internal/frontend/mail"
 	"github.com/holdfast-db/holdfast/internal/timezone"
@@ -74,7 +74,7 @@ func (a *app) planEvents(cmd *cobra.Command, paths []string) ([]eventfile.File, 
 	}
 	var plans []client.Plan
 	for i := range files {
-		files[i].Spec.Stage = command.StageDraft // new events start as drafts; existing ones keep their stage
+		files[i].Spec.Stage = eventspec.StageDraft // new events start as drafts; existing ones keep their stage
 		plan, err := c.PlanEvent(cmd.Context(), files[i].Spec)
 		if err != nil {
 			return nil, nil, err

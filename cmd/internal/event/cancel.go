@@ -9,8 +9,8 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/orderdesk"
 	"github.com/holdfast-db/holdfast/internal/frontend/sheet"
 	"github.com/holdfast-db/holdfast/internal/timing"
@@ -27,7 +27,7 @@ undone, and it is safe to repeat.`,
 	}
 	yes := cmd.Flags().Bool("yes", false, "confirm that all orders are refunded")
 	return a.withProgress(cmd, func(c *client.Client, e *client.Event) error {
-		if !*yes && e.Spec.Stage != command.StageCancelled {
+		if !*yes && e.Spec.Stage != eventspec.StageCancelled {
 			return console.Usage(cmd, "this refunds all %d orders of %s and cannot be undone: add --yes", e.Orders, e.Name)
 		}
 		return c.CancelEvent(cmd.Context(), e.EventRef)

@@ -15,8 +15,8 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/capacity"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcheck"
 	"github.com/holdfast-db/holdfast/internal/timezone"
 )
@@ -178,7 +178,7 @@ type allocationCounts struct {
 }
 
 // utc converts t to UTC for JSON output. It returns nil if t is not set.
-func utc(t command.LocalTime) *time.Time {
+func utc(t eventspec.LocalTime) *time.Time {
 	if !t.IsSet() {
 		return nil
 	}
@@ -190,7 +190,7 @@ func newEventOutput(e client.Event) eventOutput {
 	o := eventOutput{DoorsAt: utc(d.Doors), StartsAt: utc(d.Starts), EndsAt: utc(d.Ends), TimeZone: e.Spec.TimeZone.Name, Venue: d.Venue.Name,
 		Event: e.ID.String(), Name: e.Name, Title: e.Spec.Title, Shard: e.Shard, Sale: e.Sale.String(), Version: e.Version,
 		Revision: e.Revision, Index: e.LogPosition.Index, Currency: e.Spec.Currency, Holds: e.Holds, Orders: e.Orders, Total: console.CountsOf(e.Total)}
-	o.Waitlisted, o.Cancelled = e.Waitlisted, e.Spec.Stage == command.StageCancelled
+	o.Waitlisted, o.Cancelled = e.Waitlisted, e.Spec.Stage == eventspec.StageCancelled
 	for i, n := range e.Sections {
 		sec := &e.Spec.Sections[i]
 		// Skip sections that only represent an add-on, such as parking, and sections whose seats have all been removed.
@@ -267,9 +267,9 @@ type phaseOutput struct {
 }
 
 // audienceNames maps each audience (who may buy during a sale phase) to its name in the output.
-var audienceNames = map[command.Audience]string{command.ForEveryone: "everyone", command.ForCodes: "codes", command.ForAddresses: "mail addresses"}
+var audienceNames = map[eventspec.Audience]string{eventspec.ForEveryone: "everyone", eventspec.ForCodes: "codes", eventspec.ForAddresses: "mail addresses"}
 
-func phaseOutputs(spec *command.EventSpec, now time.Time) []phaseOutput {
+func phaseOutputs(spec *eventspec.Spec, now time.Time) []phaseOutput {
 	phases, current := []phaseOutput{}, spec.PhaseAt(now.UnixMilli())
 	for i := range spec.Phases {
 		p := &spec.Phases[i]
@@ -335,7 +335,7 @@ func (a *app) eventSale(verb, short string, set func(*client.Client, context.Con
 
 // PublishDraft publishes the event if it is still a draft. This fails if the draft lacks a date or venue.
 func PublishDraft(ctx context.Context, c *client.Client, e *client.Event) error {
-	if e.Spec.Stage != command.StageDraft {
+	if e.Spec.Stage != eventspec.StageDraft {
 		return nil
 	}
 	return c.PublishEvent(ctx, e.EventRef)

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend"
@@ -162,9 +163,9 @@ func readAnswers(cmd *cobra.Command, path string, e *client.Event, units []holdf
 	return answers, err
 }
 
-func describeQuestion(q command.Question) string {
+func describeQuestion(q eventspec.Question) string {
 	form := cmp.Or(strings.Join(q.Choices, " | "), "one line")
-	if q.Kind == command.AskConsent {
+	if q.Kind == eventspec.AskConsent {
 		form = person.Yes
 	}
 	if q.PerTicket {

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/login"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/orderdesk"
@@ -191,7 +192,7 @@ type manualRefundOutput struct {
 
 var saleKindNames = map[command.SaleKind]string{command.SoldByPayment: "paid", command.SoldWithoutCharge: "free", command.SoldByInvoice: "invoiced"}
 
-func newOrderOutput(o client.Order, layout *command.Layout) orderOutput {
+func newOrderOutput(o client.Order, layout *eventspec.Layout) orderOutput {
 	out := orderOutput{Order: o.ID.String(), Event: o.Event.ID.String(), Buyer: o.Buyer.String(), Seats: console.PricedSeatsOf(layout, o.Seats, o.Prices), Amount: o.Amount,
 		Kind: saleKindNames[o.SaleKind], Payment: o.Payment, Attempt: o.Attempt, SoldAt: o.SoldAt.UTC().Format(console.TimeLayout), Shard: o.LogPosition.Shard, Index: o.LogPosition.Index,
 		State: o.State.String(), CapturedMinor: o.CapturedMinor, OwedMinor: o.OwedMinor, RefundedMinor: o.RefundedMinor, ChargedBackMinor: o.ChargedBackMinor,

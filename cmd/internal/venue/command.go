@@ -9,8 +9,8 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // Command returns the "venue" command.
@@ -53,12 +53,12 @@ row. Places without numbers have neither row nor seat.`,
 			out := eventfile.NewPlanWriter(scratch)
 			switch format {
 			case "pretix":
-				access := map[string]command.SeatAccess{}
+				access := map[string]eventspec.SeatAccess{}
 				for _, name := range wheelchair {
-					access[name] = command.WheelchairSpace
+					access[name] = eventspec.WheelchairSpace
 				}
 				for _, name := range companion {
-					access[name] = command.CompanionSeat
+					access[name] = eventspec.CompanionSeat
 				}
 				err = ImportPretix(in, access, out)
 			case "csv":

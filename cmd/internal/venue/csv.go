@@ -15,15 +15,15 @@ import (
 	"unicode/utf8"
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // columns lists the columns of a CSV seating plan. The file has one line per seat. General admission sections have one
 // line per ticket, with empty row and seat columns.
 var columns = []string{"section", "row", "seat", "tier", "x", "y", "aisle", "access"}
 
-var accessNames = []string{command.OrdinarySeat: "", command.WheelchairSpace: "wheelchair", command.CompanionSeat: "companion"}
+var accessNames = []string{eventspec.OrdinarySeat: "", eventspec.WheelchairSpace: "wheelchair", eventspec.CompanionSeat: "companion"}
 
 // ImportCSV converts a CSV seating plan and writes it to out. It keeps only one section in memory at a time.
 func ImportCSV(in io.Reader, out *eventfile.PlanWriter) error {
@@ -82,13 +82,13 @@ type csvImport struct {
 	columnIndex map[string]int // maps column names to their indexes
 	errs        []error
 
-	sections map[string]bool // section names seen so far
-	section  command.Section // the section being read; its name is empty at the start
-	rows     map[string]bool // row labels seen in the current section
+	sections map[string]bool   // section names seen so far
+	section  eventspec.Section // the section being read; its name is empty at the start
+	rows     map[string]bool   // row labels seen in the current section
 	row      string
 	labels   map[string]bool // seat labels seen in the current row
-	seats    []command.Seat
-	points   []command.Point
+	seats    []eventspec.Seat
+	points   []eventspec.Point
 	units    int
 	rowCount int
 }
@@ -126,7 +126,7 @@ func (c *csvImport) seat(record []string) error {
 		}
 		section = strings.Clone(section)
 		c.sections[section], c.rows = true, map[string]bool{}
-		c.section = command.Section{Name: section, Tier: tier}
+		c.section = eventspec.Section{Name: section, Tier: tier}
 	}
 	if row == "" {
 		if tier != c.section.Tier || c.text(record, "access") != "" {
@@ -142,27 +142,27 @@ func (c *csvImport) seat(record []string) error {
 		}
 		c.row = strings.Clone(row)
 		c.rows[c.row] = true
-		if c.rowCount++; c.rowCount > command.RowsMax {
-			return fmt.Errorf("more than %d rows", command.RowsMax)
+		if c.rowCount++; c.rowCount > eventspec.RowsMax {
+			return fmt.Errorf("more than %d rows", eventspec.RowsMax)
 		}
 	}
 	if c.labels[label] {
 		return fmt.Errorf("seat %q stands twice in row %q of section %q", label, row, section)
 	}
-	if len(c.seats) == command.RowSeatsMax {
-		return fmt.Errorf("row %q has more than %d seats", row, command.RowSeatsMax)
+	if len(c.seats) == eventspec.RowSeatsMax {
+		return fmt.Errorf("row %q has more than %d seats", row, eventspec.RowSeatsMax)
 	}
 	c.labels[label] = true
-	return c.describeSeat(record, command.Seat{Label: label, Tier: tier})
+	return c.describeSeat(record, eventspec.Seat{Label: label, Tier: tier})
 }
 
 // describeSeat fills in a seat from the record's optional columns, and adds it to the current row.
-func (c *csvImport) describeSeat(record []string, seat command.Seat) error {
+func (c *csvImport) describeSeat(record []string, seat eventspec.Seat) error {
 	access := slices.Index(accessNames, strings.ToLower(c.text(record, "access")))
 	if access < 0 {
 		return fmt.Errorf("access is %q, not wheelchair, companion or empty", c.text(record, "access"))
 	}
-	seat.Access = command.SeatAccess(access)
+	seat.Access = eventspec.SeatAccess(access)
 	switch aisle := strings.ToLower(c.text(record, "aisle")); aisle {
 	case "", "no", "0", "false":
 	case "yes", "1", "true", "x":
@@ -184,17 +184,17 @@ func (c *csvImport) describeSeat(record []string, seat command.Seat) error {
 	return nil
 }
 
-func parsePoint(x, y string) (command.Point, error) {
+func parsePoint(x, y string) (eventspec.Point, error) {
 	a, err1 := strconv.ParseFloat(strings.Replace(x, ",", ".", 1), 64)
 	b, err2 := strconv.ParseFloat(strings.Replace(y, ",", ".", 1), 64)
-	if err1 != nil || err2 != nil || !(math.Max(math.Abs(a), math.Abs(b)) <= command.CoordinateMax/10) {
-		return command.Point{}, fmt.Errorf("%q, %q is not a position of two numbers up to %d", x, y, command.CoordinateMax/10)
+	if err1 != nil || err2 != nil || !(math.Max(math.Abs(a), math.Abs(b)) <= eventspec.CoordinateMax/10) {
+		return eventspec.Point{}, fmt.Errorf("%q, %q is not a position of two numbers up to %d", x, y, eventspec.CoordinateMax/10)
 	}
 	return pointOf(a, b), nil
 }
 
-func pointOf(x, y float64) command.Point {
-	return command.Point{X: int32(math.Round(x * 10)), Y: int32(math.Round(y * 10))}
+func pointOf(x, y float64) eventspec.Point {
+	return eventspec.Point{X: int32(math.Round(x * 10)), Y: int32(math.Round(y * 10))}
 }
 
 func (c *csvImport) endRow() {
@@ -210,7 +210,7 @@ func (c *csvImport) endRow() {
 func (c *csvImport) endSection() error {
 	c.endRow()
 	s := c.section
-	c.section = command.Section{}
+	c.section = eventspec.Section{}
 	if s.Name == "" || len(c.errs) > 0 {
 		return nil
 	}
@@ -250,7 +250,7 @@ func ExportCSV(plan *eventfile.Plan, out io.Writer) error {
 	return lines.Error()
 }
 
-func tierOf(sec *command.Section, row *command.Row, seat *command.Seat) holdfast.TierIndex {
+func tierOf(sec *eventspec.Section, row *eventspec.Row, seat *eventspec.Seat) holdfast.TierIndex {
 	switch {
 	case seat.Tier != holdfast.AnyTier:
 		return seat.Tier

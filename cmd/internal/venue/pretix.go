@@ -13,8 +13,8 @@ import (
 	"strings"
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // This file imports and exports the seating plans of pretix, another ticketing system. A pretix zone becomes a section,
@@ -61,11 +61,11 @@ type pretixArea struct {
 // SECTION/ROW or SECTION/ROW/SEAT.
 const planKey = "/"
 
-func rowKey(sec *command.Section, row *command.Row) string { return sec.Name + "/" + row.Label }
+func rowKey(sec *eventspec.Section, row *eventspec.Row) string { return sec.Name + "/" + row.Label }
 
 // ImportPretix converts a pretix seating plan and writes it to out. pretix has no marker for wheelchair spaces and
 // companion seats, so the access map says which of its categories stand for them.
-func ImportPretix(in io.Reader, access map[string]command.SeatAccess, out *eventfile.PlanWriter) error {
+func ImportPretix(in io.Reader, access map[string]eventspec.SeatAccess, out *eventfile.PlanWriter) error {
 	text, err := io.ReadAll(io.LimitReader(in, eventfile.PlanBytesMax+1))
 	if err != nil {
 		return err
@@ -83,7 +83,7 @@ func ImportPretix(in io.Reader, access map[string]command.SeatAccess, out *event
 		p.tier(c.Name)
 	}
 	for name := range access {
-		if !slices.ContainsFunc(p.plan.Spec.Tiers, func(t command.Tier) bool { return t.Name == name }) {
+		if !slices.ContainsFunc(p.plan.Spec.Tiers, func(t eventspec.Tier) bool { return t.Name == name }) {
 			return fmt.Errorf("the plan has no category %q", name)
 		}
 	}
@@ -117,7 +117,7 @@ func ImportPretix(in io.Reader, access map[string]command.SeatAccess, out *event
 type pretixImport struct {
 	plan   *eventfile.Plan
 	out    *eventfile.PlanWriter
-	access map[string]command.SeatAccess
+	access map[string]eventspec.SeatAccess
 	errs   []error
 }
 
@@ -130,23 +130,23 @@ func (p *pretixImport) tier(name string) holdfast.TierIndex {
 	if err != nil {
 		p.errs = append(p.errs, err)
 	} else if int(tier) == len(p.plan.Spec.Tiers) {
-		p.plan.Spec.Tiers = append(p.plan.Spec.Tiers, command.Tier{Name: cmp.Or(name, standardTier)})
+		p.plan.Spec.Tiers = append(p.plan.Spec.Tiers, eventspec.Tier{Name: cmp.Or(name, standardTier)})
 	}
 	return tier
 }
 
 // section converts a pretix zone to a section. Rows with the same number are merged, with an aisle between the parts.
-func (p *pretixImport) section(name string, origin position, rows []pretixRow) command.Section {
+func (p *pretixImport) section(name string, origin position, rows []pretixRow) eventspec.Section {
 	for n, unique := 2, name; ; n++ {
-		if !slices.ContainsFunc(p.plan.Spec.Sections, func(s command.Section) bool { return s.Name == unique }) {
+		if !slices.ContainsFunc(p.plan.Spec.Sections, func(s eventspec.Section) bool { return s.Name == unique }) {
 			name = unique
 			break
 		}
 		unique = fmt.Sprintf("%s %d", name, n)
 	}
-	sec := command.Section{Name: name}
+	sec := eventspec.Section{Name: name}
 	var labels []string
-	seats, points := map[string][]command.Seat{}, map[string][]command.Point{}
+	seats, points := map[string][]eventspec.Seat{}, map[string][]eventspec.Point{}
 	for i, r := range rows {
 		label := cmp.Or(r.Number, strconv.Itoa(i+1))
 		if len(r.Seats) > 0 && seats[label] == nil {
@@ -157,11 +157,11 @@ func (p *pretixImport) section(name string, origin position, rows []pretixRow) c
 				p.fail("zone %q, row %q: a seat has no number", name, label)
 				continue
 			}
-			if slices.ContainsFunc(seats[label], func(other command.Seat) bool { return other.Label == s.Number }) {
+			if slices.ContainsFunc(seats[label], func(other eventspec.Seat) bool { return other.Label == s.Number }) {
 				p.fail("zone %q, row %q: there is another seat %q: give it another number, or put its row into another zone", name, label, s.Number)
 				continue
 			}
-			seats[label] = append(seats[label], command.Seat{Label: s.Number, Tier: p.tier(s.Category), Access: p.access[s.Category]})
+			seats[label] = append(seats[label], eventspec.Seat{Label: s.Number, Tier: p.tier(s.Category), Access: p.access[s.Category]})
 			points[label] = append(points[label], pointOf(origin.X+r.Position.X+s.Position.X, origin.Y+r.Position.Y+s.Position.Y))
 		}
 	}
@@ -169,8 +169,8 @@ func (p *pretixImport) section(name string, origin position, rows []pretixRow) c
 		if i == 0 {
 			sec.Tier = seats[label][0].Tier
 		}
-		if len(seats[label]) > command.RowSeatsMax {
-			p.fail("zone %q, row %q has more than %d seats", name, label, command.RowSeatsMax)
+		if len(seats[label]) > eventspec.RowSeatsMax {
+			p.fail("zone %q, row %q has more than %d seats", name, label, eventspec.RowSeatsMax)
 			continue
 		}
 		findAisles(seats[label], points[label])
@@ -180,7 +180,7 @@ func (p *pretixImport) section(name string, origin position, rows []pretixRow) c
 }
 
 // shape converts an area of a pretix seating plan to a shape on the seat map.
-func (a *pretixArea) shape(origin position) command.Shape {
+func (a *pretixArea) shape(origin position) eventspec.Shape {
 	var outline []position
 	switch a.Shape {
 	case "polygon":
@@ -195,10 +195,10 @@ func (a *pretixArea) shape(origin position) command.Shape {
 			outline = append(outline, position{rx * cos, ry * sin})
 		}
 	}
-	if outline = outline[:min(len(outline), command.ShapePointsMax)]; len(outline) == 0 {
+	if outline = outline[:min(len(outline), eventspec.ShapePointsMax)]; len(outline) == 0 {
 		outline = []position{{0, 0}} // an area without an outline is a text label, placed at one point
 	}
-	s := command.Shape{}
+	s := eventspec.Shape{}
 	switch text := a.Text.(type) {
 	case string:
 		s.Text = text
@@ -267,7 +267,7 @@ func withSeatCounts(rows []any) (counted []any) {
 // rowPart is a run of seats in a holdfast row that pretix stores as a separate row. It has `count` seats, starting at
 // index `first`.
 type rowPart struct {
-	row          *command.Row
+	row          *eventspec.Row
 	first, count int
 	fields       object   // the row's fields in pretix
 	origin       position // pretix stores the position of each seat relative to this point
@@ -275,14 +275,14 @@ type rowPart struct {
 
 // rowParts divides a section into rows for export to pretix. For a section that was imported from pretix and still has
 // the same seats, it restores the original rows, which the import may have merged or dropped.
-func rowParts(plan *eventfile.Plan, sec *command.Section) []rowPart {
+func rowParts(plan *eventfile.Plan, sec *eventspec.Section) []rowPart {
 	zone := plan.Pretix[sec.Name]
-	newPart := func(row *command.Row, first, count int, fields object) rowPart {
+	newPart := func(row *eventspec.Row, first, count int, fields object) rowPart {
 		a, b := toPosition(zone["position"]), toPosition(fields["position"])
 		return rowPart{row, first, count, merge(object{}, fields), position{a.X + b.X, a.Y + b.Y}}
 	}
 	var whole, imported []rowPart
-	byLabel, seats, used := map[string]*command.Row{}, map[string]int{}, map[string]int{}
+	byLabel, seats, used := map[string]*eventspec.Row{}, map[string]int{}, map[string]int{}
 	for i := range sec.Rows {
 		row := &sec.Rows[i]
 		byLabel[row.Label], seats[row.Label] = row, int(row.Seats)
@@ -306,7 +306,7 @@ func rowParts(plan *eventfile.Plan, sec *command.Section) []rowPart {
 
 // The seats method returns the seats of this part of a row, in pretix's format. It leaves out the additional pretix
 // fields that were saved when the plan was imported.
-func (p *rowPart) seats(plan *eventfile.Plan, sec *command.Section) (seats []object) {
+func (p *rowPart) seats(plan *eventfile.Plan, sec *eventspec.Section) (seats []object) {
 	if p.count <= 0 {
 		return nil
 	}
@@ -316,7 +316,7 @@ func (p *rowPart) seats(plan *eventfile.Plan, sec *command.Section) (seats []obj
 	return seats
 }
 
-func seatKey(sec *command.Section, row *command.Row, seat object) string {
+func seatKey(sec *eventspec.Section, row *eventspec.Row, seat object) string {
 	return fmt.Sprint(rowKey(sec, row), "/", seat["seat_number"])
 }
 
@@ -347,11 +347,13 @@ func toObject(v any) object {
 
 func xy(x, y float64) object { return object{"x": x, "y": y} }
 
-func zoneObject(sec *command.Section) object { return object{"name": sec.Name, "position": xy(0, 0)} }
+func zoneObject(sec *eventspec.Section) object { return object{"name": sec.Name, "position": xy(0, 0)} }
 
-func rowObject(row *command.Row) object { return object{"row_number": row.Label, "position": xy(0, 0)} }
+func rowObject(row *eventspec.Row) object {
+	return object{"row_number": row.Label, "position": xy(0, 0)}
+}
 
-func seatObject(spec *command.EventSpec, sec *command.Section, row *command.Row, seat *command.Seat, at command.Point, origin position) object {
+func seatObject(spec *eventspec.Spec, sec *eventspec.Section, row *eventspec.Row, seat *eventspec.Seat, at eventspec.Point, origin position) object {
 	relative := func(tenths int32, from float64) float64 { return math.Round(float64(tenths)-from*10) / 10 }
 	return object{"seat_number": seat.Label, "seat_guid": rowKey(sec, row) + "/" + seat.Label, "category": spec.Tiers[tierOf(sec, row, seat)].Name,
 		"position": xy(relative(at.X, origin.X), relative(at.Y, origin.Y))}
@@ -409,7 +411,7 @@ func merge(to object, details map[string]any) object {
 
 // exportCategories returns the price categories for a pretix file: those that were imported from pretix, plus a new one
 // for each tier that is in use and has no category yet.
-func exportCategories(spec *command.EventSpec, original any, used map[any]bool) []any {
+func exportCategories(spec *eventspec.Spec, original any, used map[any]bool) []any {
 	list, _ := original.([]any)
 	for _, t := range spec.Tiers {
 		has := slices.ContainsFunc(list, func(c any) bool { return toObject(c)["name"] == t.Name })
@@ -422,8 +424,8 @@ func exportCategories(spec *command.EventSpec, original any, used map[any]bool) 
 
 // exportAreas converts the shapes of the seating plan to "areas", their equivalent in pretix's file format. If the plan
 // was imported from pretix and its shapes are unchanged, the original areas are kept.
-func exportAreas(spec *command.EventSpec, zones []any) []any {
-	var shapes []command.Shape
+func exportAreas(spec *eventspec.Spec, zones []any) []any {
+	var shapes []eventspec.Shape
 	for _, z := range zones {
 		var zone struct {
 			Position position
@@ -461,11 +463,11 @@ func exportAreas(spec *command.EventSpec, zones []any) []any {
 }
 
 // extent returns the width and height of the seating plan in pretix's format.
-func extent(spec *command.EventSpec) object {
-	var size command.Point
-	grow := func(points []command.Point) {
+func extent(spec *eventspec.Spec) object {
+	var size eventspec.Point
+	grow := func(points []eventspec.Point) {
 		for _, p := range points {
-			size = command.Point{X: max(size.X, p.X), Y: max(size.Y, p.Y)}
+			size = eventspec.Point{X: max(size.X, p.X), Y: max(size.Y, p.Y)}
 		}
 	}
 	for i := range spec.Sections {

@@ -7,8 +7,8 @@ import (
 	"math"
 	"slices"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 const (
@@ -22,9 +22,9 @@ func joinErrors(errs []error) error { return errors.Join(errs[:min(len(errs), er
 
 // newRow builds a row from seats that each name their own tier. If all seats name the same tier, that tier is stored on
 // the row instead.
-func newRow(label string, section holdfast.TierIndex, seats []command.Seat, points []command.Point) command.Row {
+func newRow(label string, section holdfast.TierIndex, seats []eventspec.Seat, points []eventspec.Point) eventspec.Row {
 	tier := seats[0].Tier
-	if slices.ContainsFunc(seats, func(s command.Seat) bool { return s.Tier != tier }) {
+	if slices.ContainsFunc(seats, func(s eventspec.Seat) bool { return s.Tier != tier }) {
 		tier = section
 	}
 	for i := range seats {
@@ -35,13 +35,13 @@ func newRow(label string, section holdfast.TierIndex, seats []command.Seat, poin
 	if tier == section {
 		tier = holdfast.AnyTier
 	}
-	row := command.NewRow(label, tier, seats)
+	row := eventspec.NewRow(label, tier, seats)
 	row.Points = slices.Clone(points)
 	return row
 }
 
 // findAisles marks an aisle wherever the gap between two adjacent seats is much wider than is usual in their row.
-func findAisles(seats []command.Seat, points []command.Point) {
+func findAisles(seats []eventspec.Seat, points []eventspec.Point) {
 	if len(points) < 3 {
 		return
 	}

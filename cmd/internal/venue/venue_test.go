@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 )
 
 func must(t testing.TB, err error) {
@@ -21,7 +21,7 @@ func must(t testing.TB, err error) {
 	}
 }
 
-func importPretix(t *testing.T, text string, access map[string]command.SeatAccess) (file []byte, plan *eventfile.Plan) {
+func importPretix(t *testing.T, text string, access map[string]eventspec.SeatAccess) (file []byte, plan *eventfile.Plan) {
 	t.Helper()
 	var out bytes.Buffer
 	must(t, ImportPretix(strings.NewReader(text), access, eventfile.NewPlanWriter(&out)))
@@ -42,7 +42,7 @@ func parsed(t *testing.T, text []byte) (v any) {
 func TestPlansSurviveTheWayThroughHoldfast(t *testing.T) {
 	original, err := os.ReadFile("testdata/theatre.json")
 	must(t, err)
-	file, plan := importPretix(t, string(original), map[string]command.SeatAccess{"Rollstuhl": command.WheelchairSpace})
+	file, plan := importPretix(t, string(original), map[string]eventspec.SeatAccess{"Rollstuhl": eventspec.WheelchairSpace})
 	var exported bytes.Buffer
 	if general, err := ExportPretix(plan, &exported); err != nil || len(general) > 0 {
 		t.Fatal(general, err)
@@ -52,12 +52,12 @@ func TestPlansSurviveTheWayThroughHoldfast(t *testing.T) {
 	}
 
 	rows := plan.Spec.Sections[0].Rows
-	if len(plan.Spec.Sections) != 2 || rows[0].SeatLabel(3) != "2" || !rows[0].SeatList()[3].Aisle || rows[0].SeatList()[4].Access != command.WheelchairSpace {
+	if len(plan.Spec.Sections) != 2 || rows[0].SeatLabel(3) != "2" || !rows[0].SeatList()[3].Aisle || rows[0].SeatList()[4].Access != eventspec.WheelchairSpace {
 		t.Errorf("the plan is not as it was drawn:\n%s", file)
 	}
 	// The imported pretix seating plan has a zone at (100, 100), and the seat at (120, 0) relative to that zone. One
-	// pretix unit is ten command.Point units.
-	if got := rows[0].Points[3]; got != (command.Point{X: 2200, Y: 1000}) {
+	// pretix unit is ten eventspec.Point units.
+	if got := rows[0].Points[3]; got != (eventspec.Point{X: 2200, Y: 1000}) {
 		t.Errorf("seat 2 is at %v", got)
 	}
 }

@@ -8,8 +8,8 @@ import (
 	"iter"
 	"slices"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/container"
 	"github.com/holdfast-db/holdfast/internal/frame"
 )
@@ -21,7 +21,7 @@ type Table struct {
 	uses  container.Slab[use]
 	// terms lists what the access codes unlock and how often they may be used. Codes that were created together share
 	// one element. The slice is append-only, so read-only copies of the table can share it.
-	terms []command.CodeTerms
+	terms []holdfast.CodeTerms
 
 	// The fields below speed up lookups. Snapshots and read-only copies omit them, and Rebuild recomputes them.
 	seed   uint64
@@ -52,7 +52,7 @@ const termsMax = 1 << 20
 // Code describes an access code: its hash, what it unlocks, and how often it has been used.
 type Code struct {
 	Hash holdfast.AccessCode
-	command.CodeTerms
+	holdfast.CodeTerms
 	Uses uint32 // number of holds and orders that use the code
 }
 
@@ -95,7 +95,7 @@ func (t *Table) Len(event uint16) int {
 
 // Put creates access codes with the given terms of use, or changes the terms of codes that already exist. If the table
 // has no room for the codes or the terms, Put returns false and changes nothing.
-func (t *Table) Put(event uint16, terms command.CodeTerms, codes []holdfast.AccessCode) bool {
+func (t *Table) Put(event uint16, terms holdfast.CodeTerms, codes []holdfast.AccessCode) bool {
 	added := 0
 	for _, code := range codes {
 		if t.Find(event, code) == 0 {
@@ -142,12 +142,12 @@ func (t *Table) Revoke(event uint16, codes []holdfast.AccessCode) bool {
 //
 // ok is false if a valid code would be revoked although mayRevoke is false, or if the table has no room for the new
 // terms.
-func (t *Table) Renumber(event uint16, renumbering *command.Renumbering, mayRevoke bool) (commit func(), ok bool) {
+func (t *Table) Renumber(event uint16, renumbering *eventspec.Renumbering, mayRevoke bool) (commit func(), ok bool) {
 	type change struct {
 		terms  uint32
 		revoke bool
 	}
-	var added []command.CodeTerms
+	var added []holdfast.CodeTerms
 	changes := map[uint32]change{} // keyed by the index of the old terms
 	for _, r := range t.codes.All() {
 		if r.Event != event {
@@ -176,7 +176,7 @@ func (t *Table) Renumber(event uint16, renumbering *command.Renumbering, mayRevo
 	}, len(t.terms)+len(added) <= termsMax
 }
 
-func sameTerms(a, b *command.CodeTerms) bool {
+func sameTerms(a, b *holdfast.CodeTerms) bool {
 	return a.UsesMax == b.UsesMax && a.Phase == b.Phase && a.Allocation == b.Allocation && a.PriceType == b.PriceType &&
 		slices.Equal(a.Seats, b.Seats)
 }
@@ -304,9 +304,9 @@ func (t *Table) Write(f *frame.Writer) {
 // Read decodes the snapshot data produced by Write. The caller must call Rebuild afterwards.
 func (t *Table) Read(f *frame.Reader) {
 	for range f.Count("terms of codes", termsMax) {
-		terms := command.CodeTerms{UsesMax: f.U32(), Phase: f.U8(), Allocation: holdfast.AllocationIndex(f.U8())}
+		terms := holdfast.CodeTerms{UsesMax: f.U32(), Phase: f.U8(), Allocation: holdfast.AllocationIndex(f.U8())}
 		seats, priceType := f.U16(), f.U16()
-		if seats > holdfast.UnitsPerHoldMax || priceType >= command.PriceTypesMax {
+		if seats > holdfast.UnitsPerHoldMax || priceType >= eventspec.PriceTypesMax {
 			f.Fail("a code has %d seats and price type %d", seats, priceType)
 			return
 		}

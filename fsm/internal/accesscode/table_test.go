@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frame"
 )
 
@@ -15,7 +14,7 @@ func holdNo(n int) holdfast.HoldID     { return holdfast.HoldID{byte(n), 2} }
 
 func TestUsesAreCounted(t *testing.T) {
 	table := &Table{}
-	one, all := command.CodeTerms{UsesMax: 1, Seats: []holdfast.SeatIndex{3}}, []holdfast.AccessCode{codeNo(1), codeNo(2)}
+	one, all := holdfast.CodeTerms{UsesMax: 1, Seats: []holdfast.SeatIndex{3}}, []holdfast.AccessCode{codeNo(1), codeNo(2)}
 	if !table.Put(7, one, all) || table.Revoke(7, []holdfast.AccessCode{codeNo(1), codeNo(3)}) {
 		t.Fatal("codes were not created, or an unknown one was revoked")
 	}
@@ -31,7 +30,7 @@ func TestUsesAreCounted(t *testing.T) {
 	if a, b := table.At(first), table.At(second); a.Uses != 0 || b.Uses != 1 || !b.UsedUp() || table.UsedBy(holdNo(1)) != second || table.UsedBy(holdNo(2)) != 0 {
 		t.Errorf("got %+v and %+v", a, b)
 	}
-	if !table.Put(7, command.CodeTerms{}, all[1:]) || table.At(second).Uses != 1 || table.At(second).UsesMax != 0 || len(table.At(first).Seats) != 1 {
+	if !table.Put(7, holdfast.CodeTerms{}, all[1:]) || table.At(second).Uses != 1 || table.At(second).UsesMax != 0 || len(table.At(first).Seats) != 1 {
 		t.Errorf("after new terms for the second: %+v and %+v", table.At(first), table.At(second))
 	}
 	if !table.Revoke(7, all) || !table.At(first).Revoked || table.Len(7) != 2 {

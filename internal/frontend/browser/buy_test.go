@@ -8,7 +8,7 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 )
 
 // TestBuyTicket joins the queue, waits, chooses a seat on the map, and pays.
@@ -43,10 +43,10 @@ func TestBuyTicket(t *testing.T) {
 // When the buyer adds an extra such as parking, the page must update the total without losing what was typed. The
 // answers to the organizer's questions must be submitted with the order.
 func TestBuyWithAnExtraAndAnswers(t *testing.T) {
-	v := visit(t, testShop(t, func(s *command.EventSpec) {
+	v := visit(t, testShop(t, func(s *eventspec.Spec) {
 		s.AddExtra("Parking", 800, 5, 1)
-		s.Questions = []command.Question{{Name: "guest", Label: "Guest", PerTicket: true},
-			{Name: "terms", Label: "I accept the terms", Kind: command.AskConsent, Required: true}}
+		s.Questions = []eventspec.Question{{Name: "guest", Label: "Guest", PerTicket: true},
+			{Name: "terms", Label: "I accept the terms", Kind: eventspec.AskConsent, Required: true}}
 	}).URL, phone)
 	v.joinAndWait()
 	v.do("reserve and fill in", chromedp.Click(chromedp.CSS("#best button")), chromedp.WaitVisible(chromedp.CSS("#pay")),

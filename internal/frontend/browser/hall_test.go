@@ -9,39 +9,39 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // theatre turns the event into a hall with 1,200 seats in curved rows: odd numbers on the left of the aisle and even
 // ones on the right, three price categories, wheelchair spaces at the ends of the last row of the stalls, and a
 // balcony.
-func theatre(s *command.EventSpec) {
-	row := func(label string, side, radius int, tier holdfast.TierIndex, accessible bool) command.Row {
-		var seats []command.Seat
-		var points []command.Point
+func theatre(s *eventspec.Spec) {
+	row := func(label string, side, radius int, tier holdfast.TierIndex, accessible bool) eventspec.Row {
+		var seats []eventspec.Seat
+		var points []eventspec.Point
 		for i := range 2 * side {
 			// distance is measured from the middle of the row, in seat widths.
 			number, distance := 2*(side-i)-1, float64(i-side)-0.5
 			if i >= side {
 				number, distance = 2*(i-side)+2, float64(i-side)+1.5
 			}
-			seat := command.Seat{Label: fmt.Sprint(number), Aisle: i == side, Tier: holdfast.AnyTier}
+			seat := eventspec.Seat{Label: fmt.Sprint(number), Aisle: i == side, Tier: holdfast.AnyTier}
 			if end := min(i, 2*side-1-i); accessible && end < 4 {
-				seat.Access = command.CompanionSeat
+				seat.Access = eventspec.CompanionSeat
 				if end == 0 {
-					seat.Access = command.WheelchairSpace
+					seat.Access = eventspec.WheelchairSpace
 				}
 			}
 			sin, cos := math.Sincos(distance * 25 / float64(radius))
 			seats = append(seats, seat)
-			points = append(points, command.Point{X: int32(10 * (500 + float64(radius)*sin)), Y: int32(10 * (float64(radius)*cos - 1100))})
+			points = append(points, eventspec.Point{X: int32(10 * (500 + float64(radius)*sin)), Y: int32(10 * (float64(radius)*cos - 1100))})
 		}
-		row := command.NewRow(label, tier, seats)
+		row := eventspec.NewRow(label, tier, seats)
 		row.Points = points
 		return row
 	}
-	stalls, balcony := command.Section{Name: "Stalls"}, command.Section{Name: "Balcony", Tier: 2}
+	stalls, balcony := eventspec.Section{Name: "Stalls"}, eventspec.Section{Name: "Balcony", Tier: 2}
 	for r := range 22 {
 		tier := holdfast.AnyTier
 		if r >= 12 {
@@ -54,11 +54,11 @@ func theatre(s *command.EventSpec) {
 	}
 	last := len(stalls.Rows) - 1
 	seats := uint32(stalls.Rows[last].Seats)
-	s.Tiers = []command.Tier{{Name: "Front stalls", PriceMinor: 5900}, {Name: "Rear stalls", PriceMinor: 4500}, {Name: "Balcony", PriceMinor: 2900}}
-	s.Sections = []command.Section{stalls, balcony}
-	s.Allocations = []command.Allocation{{Name: "accessible", Spans: []command.Span{{Row: uint16(last), Last: 3}, {Row: uint16(last), First: seats - 4, Last: seats - 1}}}}
-	s.Accessible = command.Accessible{Allocation: 1}
-	s.Shapes = []command.Shape{{Text: "Stage", Points: []command.Point{{X: 2600}, {X: 7400}, {X: 7000, Y: 900}, {X: 3000, Y: 900}}}}
+	s.Tiers = []eventspec.Tier{{Name: "Front stalls", PriceMinor: 5900}, {Name: "Rear stalls", PriceMinor: 4500}, {Name: "Balcony", PriceMinor: 2900}}
+	s.Sections = []eventspec.Section{stalls, balcony}
+	s.Allocations = []eventspec.Allocation{{Name: "accessible", Spans: []eventspec.Span{{Row: uint16(last), Last: 3}, {Row: uint16(last), First: seats - 4, Last: seats - 1}}}}
+	s.Accessible = eventspec.Accessible{Allocation: 1}
+	s.Shapes = []eventspec.Shape{{Text: "Stage", Points: []eventspec.Point{{X: 2600}, {X: 7400}, {X: 7000, Y: 900}, {X: 3000, Y: 900}}}}
 }
 
 // TestHallIsDrawnAsItIs opens the seat map of a theatre on a desktop and on a phone, and reserves a wheelchair space.
@@ -102,9 +102,9 @@ func TestHallIsDrawnAsItIs(t *testing.T) {
 
 // For a small hall, the seat map must show all seats as soon as it loads, without shifting the page's layout.
 func TestSmallHallShowsAllSeatsAtOnce(t *testing.T) {
-	s := testShop(t, func(s *command.EventSpec) {
+	s := testShop(t, func(s *eventspec.Spec) {
 		theatre(s)
-		s.Allocations, s.Accessible = nil, command.Accessible{}
+		s.Allocations, s.Accessible = nil, eventspec.Accessible{}
 		for i := range s.Sections {
 			rows := s.Sections[i].Rows[:5]
 			for r := range rows {
@@ -112,7 +112,7 @@ func TestSmallHallShowsAllSeatsAtOnce(t *testing.T) {
 				for j := range points {
 					points[j].Y -= int32(i) * 4500
 				}
-				rows[r] = command.NewRow(rows[r].Label, rows[r].Tier, seats)
+				rows[r] = eventspec.NewRow(rows[r].Label, rows[r].Tier, seats)
 				rows[r].Points = points
 			}
 			s.Sections[i].Rows = rows

@@ -9,14 +9,14 @@ import (
 
 	"github.com/chromedp/chromedp"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
 	"github.com/holdfast-db/holdfast/internal/frontend/visitor"
 )
 
 func TestBrowserSolvesProofOfWork(t *testing.T) {
-	s := testShop(t, func(e *command.EventSpec) { e.Queue.Challenge, e.Queue.WorkBits = command.ChallengeWork, 8 })
+	s := testShop(t, func(e *eventspec.Spec) { e.Queue.Challenge, e.Queue.WorkBits = eventspec.ChallengeWork, 8 })
 	v := visit(t, s.URL, desktop)
 	v.open("/e/" + *event)
 	v.do("join", chromedp.Click(chromedp.CSS("#join button")))
@@ -60,7 +60,7 @@ func requests(suffix string) string {
 
 // A waiting visitor must fetch only responses that are the same for everyone, so that a CDN can absorb a traffic spike.
 func TestWaitingNeedsOnlySharedResponses(t *testing.T) {
-	s := testShop(t, func(e *command.EventSpec) { e.Queue.Challenge, e.Queue.WorkBits = command.ChallengeWork, 8 })
+	s := testShop(t, func(e *eventspec.Spec) { e.Queue.Challenge, e.Queue.WorkBits = eventspec.ChallengeWork, 8 })
 	s.PauseQueue()
 	leaving, v := visit(t, s.URL, desktop), visit(t, s.URL, phone)
 	rush(t, s.URL)

@@ -7,7 +7,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/frontend/frontendtest"
 )
 
@@ -97,7 +97,7 @@ func TestDeclinedCardCanBeReplaced(t *testing.T) {
 }
 
 func TestSeatMapOfStandingPlacesOnly(t *testing.T) {
-	s := testShop(t, func(s *command.EventSpec) { s.Sections = s.Sections[3:] })
+	s := testShop(t, func(s *eventspec.Spec) { s.Sections = s.Sections[3:] })
 	v := visit(t, s.URL, desktop)
 	v.joinAndWait()
 	v.wellBehaved()

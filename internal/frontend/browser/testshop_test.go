@@ -3,8 +3,8 @@ package browser
 import (
 	"testing"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
 	"github.com/holdfast-db/holdfast/internal/frontend/frontendtest"
 	"github.com/holdfast-db/holdfast/internal/frontend/visitor"
@@ -13,7 +13,7 @@ import (
 const eventName = "moonlight"
 
 // testShop starts a real frontend backed by an in-memory cluster. The optional callback modifies the event first.
-func testShop(t testing.TB, change func(*command.EventSpec), provider ...func(*checkout.ProviderInfo)) *frontendtest.Shop {
+func testShop(t testing.TB, change func(*eventspec.Spec), provider ...func(*checkout.ProviderInfo)) *frontendtest.Shop {
 	t.Helper()
 	skipIfExternal(t)
 	spec := moonlight()
@@ -24,22 +24,22 @@ func testShop(t testing.TB, change func(*command.EventSpec), provider ...func(*c
 }
 
 // moonlight returns the spec of a test event. Its sections have several shapes, and one section has no numbered seats.
-func moonlight() command.EventSpec {
-	spec := command.EventSpec{Name: eventName, Title: "Moonlight Serenade", Currency: "eur", Queue: command.QueueRules{Enabled: true},
-		Rules:        command.Rules{SeatsPerHold: 6, SkipCoolDown: true},
-		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_sandbox", MinimumTotalMinor: 50},
-		Tiers:        []command.Tier{{Name: "Stalls", PriceMinor: 8900}, {Name: "Circle", PriceMinor: 6400}, {Name: "Standing", PriceMinor: 4500}}}
+func moonlight() eventspec.Spec {
+	spec := eventspec.Spec{Name: eventName, Title: "Moonlight Serenade", Currency: "eur", Queue: eventspec.QueueRules{Enabled: true},
+		Rules:        eventspec.Rules{SeatsPerHold: 6, SkipCoolDown: true},
+		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_sandbox", MinimumTotalMinor: 50},
+		Tiers:        []eventspec.Tier{{Name: "Stalls", PriceMinor: 8900}, {Name: "Circle", PriceMinor: 6400}, {Name: "Standing", PriceMinor: 4500}}}
 	for _, s := range []struct {
 		name              string
 		tier, rows, seats int
 	}{{"Stalls left", 0, 5, 14}, {"Stalls centre", 0, 11, 22}, {"Circle", 1, 6, 24}} {
-		section := command.Section{Name: s.name, Tier: holdfast.TierIndex(s.tier)}
+		section := eventspec.Section{Name: s.name, Tier: holdfast.TierIndex(s.tier)}
 		for row := range s.rows {
-			section.Rows = append(section.Rows, command.Row{Label: string(rune('A' + row)), First: 1, Seats: uint16(s.seats), Tier: holdfast.AnyTier})
+			section.Rows = append(section.Rows, eventspec.Row{Label: string(rune('A' + row)), First: 1, Seats: uint16(s.seats), Tier: holdfast.AnyTier})
 		}
 		spec.Sections = append(spec.Sections, section)
 	}
-	spec.Sections = append(spec.Sections, command.Section{Name: "Standing", Tier: 2, Capacity: 400})
+	spec.Sections = append(spec.Sections, eventspec.Section{Name: "Standing", Tier: 2, Capacity: 400})
 	return spec
 }
 

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
@@ -31,8 +31,8 @@ func AnswerKey(question string, seat holdfast.SeatIndex) string {
 
 // Questions yields the checkout questions that a buyer of the given seats must be asked. Per-ticket questions come
 // first, each with the ticket's seat. Per-order questions follow, with person.WholeOrder in place of a seat.
-func Questions(event *client.Event, seats []holdfast.SeatIndex) iter.Seq2[command.Question, holdfast.SeatIndex] {
-	return func(yield func(command.Question, holdfast.SeatIndex) bool) {
+func Questions(event *client.Event, seats []holdfast.SeatIndex) iter.Seq2[eventspec.Question, holdfast.SeatIndex] {
+	return func(yield func(eventspec.Question, holdfast.SeatIndex) bool) {
 		for _, seat := range append(event.Layout.Tickets(seats), person.WholeOrder) {
 			for _, q := range event.Spec.Questions {
 				if q.PerTicket == (seat != person.WholeOrder) && !yield(q, seat) {
@@ -73,20 +73,20 @@ func CheckAnswers(event *client.Event, seats []holdfast.SeatIndex, values map[st
 }
 
 // checkAnswer returns the cleaned answer, and a message for the buyer if the answer is not acceptable.
-func checkAnswer(q *command.Question, value string) (clean, problem string) {
+func checkAnswer(q *eventspec.Question, value string) (clean, problem string) {
 	ok := true
-	if q.Kind == command.AskText {
+	if q.Kind == eventspec.AskText {
 		value, ok = person.CleanAnswer(value)
 	}
 	switch {
 	case !ok:
 		problem = locale.Message("this answer is too long, or has characters that cannot be printed")
 	case value == "" && !q.Required:
-	case q.Kind == command.AskConsent && value != person.Yes:
+	case q.Kind == eventspec.AskConsent && value != person.Yes:
 		problem = locale.Message("please tick this box to continue")
 	case value == "":
 		problem = locale.Message("please answer this question")
-	case q.Kind == command.AskChoice && !slices.Contains(q.Choices, value):
+	case q.Kind == eventspec.AskChoice && !slices.Contains(q.Choices, value):
 		problem = locale.Message("please choose one of the answers")
 	}
 	return value, problem

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
@@ -28,9 +28,9 @@ type LineItem struct {
 
 // LineItems turns the shard's line items into the lines that a buyer sees, with one line for each kind of ticket. If
 // items is empty, the whole amount is shown as the price of the seats.
-func LineItems(event *client.Event, items []command.LineItem, seats []holdfast.SeatIndex, prices []command.SeatPrice, amount holdfast.Money) (out []LineItem) {
+func LineItems(event *client.Event, items []holdfast.LineItem, seats []holdfast.SeatIndex, prices []holdfast.SeatPrice, amount holdfast.Money) (out []LineItem) {
 	if len(items) == 0 {
-		items = []command.LineItem{{Kind: holdfast.LineItemSeats, AmountMinor: amount.AmountMinor}}
+		items = []holdfast.LineItem{{Kind: holdfast.LineItemSeats, AmountMinor: amount.AmountMinor}}
 	}
 	for _, item := range items {
 		if item.Kind == holdfast.LineItemSeats {
@@ -84,7 +84,7 @@ func hashPromoCode(code string) holdfast.PromoCode {
 	if strings.TrimSpace(code) == "" {
 		return holdfast.PromoCode{}
 	}
-	return command.PromoOf(code)
+	return eventspec.PromoOf(code)
 }
 
 // MailHash returns a keyed hash of an email address, by which the buyer's orders for the event can be looked up. It

@@ -3,8 +3,8 @@ package dashboard
 import (
 	"strings"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/orderdesk"
 )
@@ -15,7 +15,7 @@ func (d *Dashboard) datePage(req *request) error {
 	if err != nil {
 		return err
 	}
-	cancelled := req.Event.Spec.Stage == command.StageCancelled
+	cancelled := req.Event.Spec.Stage == eventspec.StageCancelled
 	// Auto-refresh only when the page shows no forms, because a reload would discard their input.
 	busy := !p.Done() && (cancelled || req.Event.Spec.Postponed.FromMs != 0 && req.URL.Query().Has("watch"))
 	if busy {

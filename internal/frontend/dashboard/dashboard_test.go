@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/dashboard"
 )
 
@@ -155,7 +155,7 @@ func TestStreamShowsSalesAndAlerts(t *testing.T) {
 }
 
 func TestControls(t *testing.T) {
-	s := newSite(t, func(e *command.EventSpec) { e.Queue.Enabled = true })
+	s := newSite(t, func(e *eventspec.Spec) { e.Queue.Enabled = true })
 	s.must(s.client.OpenQueue(t.Context(), s.event))
 	b := s.as(holdfast.RoleOwner)
 	for _, step := range []struct{ path, field, value, says, state string }{
@@ -251,10 +251,10 @@ func TestHeatMap(t *testing.T) {
 		10:     {`"heat5" d="m50 100h0"`, `"heat7" d="m0 100h0"`, `"heat0" d="m25 100h0"`, ">Stalls</text>"},
 		50_000: {"Stalls: 2 of 3 sold", "Field: 0 of 50,000 sold"},
 	} {
-		s := newSite(t, func(e *command.EventSpec) {
-			e.Sections[0].Rows = []command.Row{{Label: "A", First: 1, Seats: 3, Tier: holdfast.AnyTier,
-				Points: []command.Point{{X: 0, Y: 1000}, {X: 250, Y: 1000}, {X: 500, Y: 1000}}}}
-			e.Sections = append(e.Sections, command.Section{Name: "Field", Capacity: standing})
+		s := newSite(t, func(e *eventspec.Spec) {
+			e.Sections[0].Rows = []eventspec.Row{{Label: "A", First: 1, Seats: 3, Tier: holdfast.AnyTier,
+				Points: []eventspec.Point{{X: 0, Y: 1000}, {X: 250, Y: 1000}, {X: 500, Y: 1000}}}}
+			e.Sections = append(e.Sections, eventspec.Section{Name: "Field", Capacity: standing})
 		})
 		s.sell(2)
 		s.sell(0)

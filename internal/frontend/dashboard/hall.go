@@ -6,8 +6,8 @@ import (
 	"math"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/sales"
 )
 
@@ -70,7 +70,7 @@ func (d *drawing) addLabel(text string, in image.Rectangle) {
 func seatBox(p image.Point) image.Rectangle {
 	return image.Rectangle{Min: p, Max: p}.Inset(-seatWidth / 2)
 }
-func pointOf(p command.Point) image.Point { return image.Pt(int(p.X/10), int(p.Y/10)) }
+func pointOf(p eventspec.Point) image.Point { return image.Pt(int(p.X/10), int(p.Y/10)) }
 
 func renderHall(s *client.Sales) (h hall) {
 	e, plan := &s.Event, &drawing{Name: "The hall"}
@@ -118,7 +118,7 @@ func renderHall(s *client.Sales) (h hall) {
 
 // isStrip reports whether a section would be drawn as a thin strip: it has no seat coordinates, and is more than twice
 // as wide as it is deep. In a small tile, such a section is drawn as a compact grid instead.
-func isStrip(s *command.Section) bool {
+func isStrip(s *eventspec.Section) bool {
 	return len(s.Rows[0].Points) == 0 && int(s.Rows[0].Seats) > 2*len(s.Rows)
 }
 

@@ -18,6 +18,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/clienttest"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend"
@@ -65,11 +66,11 @@ func (r *record) String() string {
 	return r.text.String()
 }
 
-func newSite(t *testing.T, changes ...func(*command.EventSpec)) *site {
-	spec := command.EventSpec{Name: "gala", Title: "Winter Gala", Organization: "acme", Currency: "eur",
-		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_test", AllowInvoices: true},
-		Tiers:        []command.Tier{{Name: "stalls", PriceMinor: 25_00}},
-		Sections: []command.Section{{Name: "Stalls", Rows: []command.Row{
+func newSite(t *testing.T, changes ...func(*eventspec.Spec)) *site {
+	spec := eventspec.Spec{Name: "gala", Title: "Winter Gala", Organization: "acme", Currency: "eur",
+		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_test", AllowInvoices: true},
+		Tiers:        []eventspec.Tier{{Name: "stalls", PriceMinor: 25_00}},
+		Sections: []eventspec.Section{{Name: "Stalls", Rows: []eventspec.Row{
 			{Label: "A", First: 1, Seats: 10, Tier: holdfast.AnyTier}, {Label: "B", First: 1, Seats: 10, Tier: holdfast.AnyTier}}}}}
 	for _, change := range changes {
 		change(&spec)

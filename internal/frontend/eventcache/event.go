@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/httpcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
 	"github.com/holdfast-db/holdfast/internal/timing"
@@ -113,10 +113,10 @@ func (e *Event) Settings() *client.Event { return &e.settings.Load().Event }
 
 // Spec returns the event's cached settings, including any limits and queue settings that the current sale phase
 // overrides.
-func (e *Event) Spec() *command.EventSpec { return &e.settings.Load().Spec }
+func (e *Event) Spec() *eventspec.Spec { return &e.settings.Load().Spec }
 
 // Phase returns the open sale phase or, between phases, the next one. It returns nil if there is neither.
-func (e *Event) Phase() *command.Phase {
+func (e *Event) Phase() *eventspec.Phase {
 	s := e.settings.Load()
 	if s.phase >= len(s.Spec.Phases) {
 		return nil
@@ -364,7 +364,7 @@ func addTo(counts *client.Counts, state holdfast.SeatState, delta int) {
 // accessibleOnGeneralSale reports whether anyone may now buy the wheelchair and companion seats. This happens once all
 // other seats are sold, unless the organizer has disabled it. The caller must hold e.mu.
 func (e *Event) accessibleOnGeneralSale() bool {
-	return e.ticketStock(e.countsByTier).SoldOut() && e.settings.Load().Spec.Accessible.Release != command.ReleaseNever
+	return e.ticketStock(e.countsByTier).SoldOut() && e.settings.Load().Spec.Accessible.Release != eventspec.ReleaseNever
 }
 
 // addAccessible corrects the counts for wheelchair and companion seats. On input, counts lists all of them as blocked

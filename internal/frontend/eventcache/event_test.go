@@ -6,8 +6,8 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/clienttest"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 var noon = time.Date(2026, time.May, 1, 12, 0, 0, 0, time.UTC)
@@ -17,13 +17,13 @@ var noon = time.Date(2026, time.May, 1, 12, 0, 0, 0, time.UTC)
 func testEvent(t *testing.T) *Event {
 	t.Helper()
 	cluster := clienttest.New(t, clienttest.Config{})
-	ref := cluster.LoadEvent(command.EventSpec{Name: "evening", Title: "An evening", Currency: "eur",
-		Tiers: []command.Tier{{Name: "A", PriceMinor: 5000}, {Name: "B", PriceMinor: 0}},
-		Sections: []command.Section{
-			{Name: "Stalls", Rows: []command.Row{{Label: "1", First: 1, Seats: 10, Tier: holdfast.AnyTier}, {Label: "2", First: 1, Seats: 10, Tier: holdfast.AnyTier}}},
-			{Name: "Balcony", Tier: 1, Rows: []command.Row{{Label: "A", First: 5, Seats: 6, Tier: holdfast.AnyTier}}},
+	ref := cluster.LoadEvent(eventspec.Spec{Name: "evening", Title: "An evening", Currency: "eur",
+		Tiers: []eventspec.Tier{{Name: "A", PriceMinor: 5000}, {Name: "B", PriceMinor: 0}},
+		Sections: []eventspec.Section{
+			{Name: "Stalls", Rows: []eventspec.Row{{Label: "1", First: 1, Seats: 10, Tier: holdfast.AnyTier}, {Label: "2", First: 1, Seats: 10, Tier: holdfast.AnyTier}}},
+			{Name: "Balcony", Tier: 1, Rows: []eventspec.Row{{Label: "A", First: 5, Seats: 6, Tier: holdfast.AnyTier}}},
 			{Name: "Floor", Tier: 1, Capacity: 20}},
-		Allocations: []command.Allocation{{Name: "friends", Spans: []command.Span{{Section: 0, Row: 1, First: 8, Last: 9}}}}})
+		Allocations: []eventspec.Allocation{{Name: "friends", Spans: []eventspec.Span{{Section: 0, Row: 1, First: 8, Last: 9}}}}})
 	event, err := cluster.Client().Event(t.Context(), ref)
 	if err != nil {
 		t.Fatal(err)

@@ -9,8 +9,8 @@ import (
 	"strconv"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/httpcache"
 )
 
@@ -20,7 +20,7 @@ type Geometry struct {
 	Document *httpcache.Body
 	ETag     string
 	// Outlines holds one polygon per section for the seating plan. An entry is nil if the seats have no coordinates.
-	Outlines [][]command.Point
+	Outlines [][]eventspec.Point
 
 	section    []uint16 // the section of each seat
 	tier       []uint8  // the tier of each seat
@@ -114,7 +114,7 @@ type Row struct {
 	Y           []int32  `json:"y,omitempty"`
 }
 
-func newRow(row *command.Row, sectionTier holdfast.TierIndex) Row {
+func newRow(row *eventspec.Row, sectionTier holdfast.TierIndex) Row {
 	out := Row{Label: row.Label, Seats: int(row.Seats), FirstNumber: int(row.First), Tier: int(RowTier(sectionTier, row.Tier))}
 	for _, p := range row.Points {
 		out.X, out.Y = append(out.X, p.X/10), append(out.Y, p.Y/10)
@@ -135,9 +135,9 @@ func newRow(row *command.Row, sectionTier holdfast.TierIndex) Row {
 			out.Aisles = append(out.Aisles, i)
 		}
 		switch s.Access {
-		case command.WheelchairSpace:
+		case eventspec.WheelchairSpace:
 			out.Wheelchairs = append(out.Wheelchairs, i)
-		case command.CompanionSeat:
+		case eventspec.CompanionSeat:
 			out.Companions = append(out.Companions, i)
 		}
 	}
@@ -220,8 +220,8 @@ func newGeometry(event client.Event, nowMs int64) *Geometry {
 
 // outline returns a polygon around a section. The polygon runs along the first and last rows, and through both ends of
 // each row in between. The result is nil if a row has no coordinates.
-func outline(rows []command.Row) (all []command.Point) {
-	var back []command.Point // the outline's return path, from the last row to the first
+func outline(rows []eventspec.Row) (all []eventspec.Point) {
+	var back []eventspec.Point // the outline's return path, from the last row to the first
 	for i := range rows {
 		points := rows[i].Points
 		if len(points) == 0 {
@@ -276,7 +276,7 @@ func (g *Geometry) setRestricted(event client.Event, nowMs int64) {
 		}
 		for _, span := range a.Spans {
 			for seat := span.First; seat <= span.Last; seat++ {
-				if unit, ok := event.Layout.Unit(command.SeatLocation{Section: span.Section, Row: int(span.Row), Seat: seat}); ok {
+				if unit, ok := event.Layout.Unit(eventspec.SeatLocation{Section: span.Section, Row: int(span.Row), Seat: seat}); ok {
 					g.restricted[unit] = !accessible && restricted(i+1)
 					if accessible {
 						g.accessible[unit] = true

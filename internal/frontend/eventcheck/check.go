@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/mail"
 	"github.com/holdfast-db/holdfast/internal/timezone"
 )
@@ -55,7 +55,7 @@ func errorText(err error) string {
 	return err.Error()
 }
 
-func checkDescription(s *command.EventSpec) string {
+func checkDescription(s *eventspec.Spec) string {
 	if missing := s.MissingFields(); len(missing) > 0 {
 		return "buyers need to know " + strings.Join(missing, ", ")
 	}
@@ -65,7 +65,7 @@ func checkDescription(s *command.EventSpec) string {
 // Payable returns an error if buyers could not pay: the event has prices, but no running frontend serves its payment
 // account. accounts lists the accounts that running frontends serve. An empty list is accepted unless requireFrontend
 // is set, because the frontends may simply not have started yet.
-func Payable(s *command.EventSpec, accounts []holdfast.PaymentAccount, requireFrontend bool) error {
+func Payable(s *eventspec.Spec, accounts []holdfast.PaymentAccount, requireFrontend bool) error {
 	priced := slices.Max(s.NormalPrices()) > 0
 	wanted := holdfast.PaymentAccount{Name: s.PaymentRules.Account, Mode: s.PaymentRules.Mode}
 	if !priced || len(accounts) == 0 && !requireFrontend || slices.Contains(accounts, wanted) {
@@ -92,7 +92,7 @@ func Payable(s *command.EventSpec, accounts []holdfast.PaymentAccount, requireFr
 func checkAccessCodes(ctx context.Context, c *client.Client, e *client.Event, now time.Time) string {
 phases:
 	for i, p := range e.Spec.Phases {
-		if p.Audience != command.ForCodes || p.Opens.UnixMs <= now.UnixMilli() {
+		if p.Audience != eventspec.ForCodes || p.Opens.UnixMs <= now.UnixMilli() {
 			continue
 		}
 		for code, err := range c.Codes(ctx, e.EventRef) {
@@ -109,14 +109,14 @@ phases:
 }
 
 // checkWheelchairSpaces returns advice that lists the tiers that have numbered seats but no wheelchair space.
-func checkWheelchairSpaces(stored *command.EventSpec) string {
+func checkWheelchairSpaces(stored *eventspec.Spec) string {
 	spec, hasSpace := stored.WithoutRemoved(), map[holdfast.TierIndex]bool{}
 	for _, sec := range spec.Sections {
 		for _, row := range sec.Rows {
 			for _, seat := range row.SeatList() {
 				tiers := []holdfast.TierIndex{seat.Tier, row.Tier, sec.Tier}
 				tier := tiers[slices.IndexFunc(tiers, func(t holdfast.TierIndex) bool { return t != holdfast.AnyTier })]
-				hasSpace[tier] = hasSpace[tier] || seat.Access == command.WheelchairSpace
+				hasSpace[tier] = hasSpace[tier] || seat.Access == eventspec.WheelchairSpace
 			}
 		}
 	}
@@ -167,7 +167,7 @@ func checkFailedMails(ctx context.Context, c *client.Client, e *client.Event) Re
 
 // checkLocalTimes reports a problem if a scheduled local time no longer matches its stored timestamp, which happens
 // when time zone rules change.
-func checkLocalTimes(s *command.EventSpec) string {
+func checkLocalTimes(s *eventspec.Spec) string {
 	for _, f := range s.TimeFields() {
 		if *f.Local == "" {
 			continue

@@ -11,26 +11,26 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/clienttest"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcheck"
 	"github.com/holdfast-db/holdfast/internal/frontend/mail"
 	"github.com/holdfast-db/holdfast/internal/timezone"
 )
 
 // gala returns an event that passes all checks, provided that a frontend takes payments for the account "main".
-func gala(t *testing.T) command.EventSpec {
+func gala(t *testing.T) eventspec.Spec {
 	t.Helper()
 	sale, err := timezone.Parse("2027-03-01 10:00", "Europe/Berlin")
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := command.EventSpec{Name: "gala", Title: "Gala", Currency: "eur", Stage: command.StagePublished,
-		Tiers: []command.Tier{{Name: "all", PriceMinor: 2500}}, Sections: []command.Section{{Name: "Floor", Capacity: 20}},
-		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "main"},
-		TimeZone:     command.TimeZone{Name: "Europe/Berlin", QueueSale: sale.Local}, Queue: command.QueueRules{Enabled: true, SaleMs: sale.UnixMs}}
-	s.Details.Venue.Name, s.Details.Starts = "City Hall", command.LocalTime{UnixMs: sale.UnixMs + 1e9}
-	s.Details.Contact = command.Contact{Name: "Box office", Mail: "box@example.org"}
+	s := eventspec.Spec{Name: "gala", Title: "Gala", Currency: "eur", Stage: eventspec.StagePublished,
+		Tiers: []eventspec.Tier{{Name: "all", PriceMinor: 2500}}, Sections: []eventspec.Section{{Name: "Floor", Capacity: 20}},
+		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "main"},
+		TimeZone:     eventspec.TimeZone{Name: "Europe/Berlin", QueueSale: sale.Local}, Queue: eventspec.QueueRules{Enabled: true, SaleMs: sale.UnixMs}}
+	s.Details.Venue.Name, s.Details.Starts = "City Hall", eventspec.LocalTime{UnixMs: sale.UnixMs + 1e9}
+	s.Details.Contact = eventspec.Contact{Name: "Box office", Mail: "box@example.org"}
 	return s
 }
 
@@ -45,7 +45,7 @@ func unreachableServer(t *testing.T) mail.Sender {
 func TestEachProblemIsFound(t *testing.T) {
 	cluster := clienttest.New(t, clienttest.Config{})
 	c, spec := cluster.Client(), gala(t)
-	spec.Stage = command.StageDraft // only a draft can lose its venue
+	spec.Stage = eventspec.StageDraft // only a draft can lose its venue
 	var sender mail.Sender
 	problems := func() string {
 		t.Helper()
@@ -90,15 +90,15 @@ func TestEachProblemIsFound(t *testing.T) {
 func TestPresaleWithoutCodesIsAProblem(t *testing.T) {
 	cluster, spec := clienttest.New(t, clienttest.Config{}), gala(t)
 	opens := spec.Queue.SaleMs
-	spec.Queue, spec.TimeZone.QueueSale = command.QueueRules{}, ""
-	spec.Phases = []command.Phase{{Name: "Members", Audience: command.ForCodes, Opens: command.LocalTime{UnixMs: opens}},
-		{Name: "All", Opens: command.LocalTime{UnixMs: opens + 1e8}}}
-	spec.Sections = []command.Section{{Name: "Stalls", Rows: []command.Row{{Label: "A", Seats: 9, Tier: holdfast.AnyTier}}}}
+	spec.Queue, spec.TimeZone.QueueSale = eventspec.QueueRules{}, ""
+	spec.Phases = []eventspec.Phase{{Name: "Members", Audience: eventspec.ForCodes, Opens: eventspec.LocalTime{UnixMs: opens}},
+		{Name: "All", Opens: eventspec.LocalTime{UnixMs: opens + 1e8}}}
+	spec.Sections = []eventspec.Section{{Name: "Stalls", Rows: []eventspec.Row{{Label: "A", Seats: 9, Tier: holdfast.AnyTier}}}}
 	c := cluster.Client()
 	if _, err := c.ApplyEvent(t.Context(), spec); err != nil {
 		t.Fatal(err)
 	}
-	for i, terms := range []command.CodeTerms{{Phase: 2}, {Phase: 1}, {Revoked: true}} {
+	for i, terms := range []holdfast.CodeTerms{{Phase: 2}, {Phase: 1}, {Revoked: true}} {
 		e, err := c.Event(t.Context(), client.Named("gala"))
 		if err := cmp.Or(err, c.PutCodes(t.Context(), e.EventRef, terms, holdfast.AccessCode{1})); err != nil {
 			t.Fatal(err)

@@ -8,7 +8,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
 )
 
@@ -23,7 +23,7 @@ const durationDefault = 2 * time.Hour
 // lets calendar apps replace an older entry.
 //
 // Times are in UTC, so that every calendar shows the right instant without knowing the rules of the venue's time zone.
-func Calendar(spec *command.EventSpec, address string, version uint32, changedAt time.Time, l *locale.Locale) []byte {
+func Calendar(spec *eventspec.Spec, address string, version uint32, changedAt time.Time, l *locale.Locale) []byte {
 	d := &spec.Details
 	if !d.Starts.IsSet() {
 		return nil
@@ -50,7 +50,7 @@ func Calendar(spec *command.EventSpec, address string, version uint32, changedAt
 	line("SEQUENCE", strconv.FormatUint(uint64(version), 10))
 	line("DTSTART", at(d.Starts.UnixMs))
 	line("DTEND", at(ends))
-	if spec.Stage == command.StageCancelled {
+	if spec.Stage == eventspec.StageCancelled {
 		line("STATUS", "CANCELLED")
 	}
 	text("SUMMARY", Title(spec))

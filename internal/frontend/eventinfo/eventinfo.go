@@ -10,17 +10,17 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
 	"github.com/holdfast-db/holdfast/internal/timezone"
 )
 
 // Title returns the title of an event, or its name if it has none.
-func Title(spec *command.EventSpec) string { return cmp.Or(spec.Title, spec.Name) }
+func Title(spec *eventspec.Spec) string { return cmp.Or(spec.Title, spec.Name) }
 
 // VenueTime returns t in the venue's time zone. If the organizer entered a local time (t.Local), that is used instead
 // of t.UnixMs, because it stays correct when the zone's daylight saving rules change.
-func VenueTime(t command.LocalTime, zone string) time.Time {
+func VenueTime(t eventspec.LocalTime, zone string) time.Time {
 	at := timezone.In(t.UnixMs, zone)
 	for _, form := range []string{"2006-01-02 15:04", "2006-01-02 15:04:05"} {
 		if wall, err := time.ParseInLocation(form, t.Local, at.Location()); err == nil {
@@ -31,7 +31,7 @@ func VenueTime(t command.LocalTime, zone string) time.Time {
 }
 
 // When formats the event's start, such as "Friday, 12 March 2027, 19:30". It returns "" if no start is set.
-func When(spec *command.EventSpec, l *locale.Locale) string {
+func When(spec *eventspec.Spec, l *locale.Locale) string {
 	if !spec.Details.Starts.IsSet() {
 		return ""
 	}
@@ -39,7 +39,7 @@ func When(spec *command.EventSpec, l *locale.Locale) string {
 }
 
 // TimeOfDay formats t as the time of day at the venue, such as "19:30". It returns "" if t is not set.
-func TimeOfDay(t command.LocalTime, spec *command.EventSpec) string {
+func TimeOfDay(t eventspec.LocalTime, spec *eventspec.Spec) string {
 	if !t.IsSet() {
 		return ""
 	}
@@ -47,14 +47,14 @@ func TimeOfDay(t command.LocalTime, spec *command.EventSpec) string {
 }
 
 // Where returns the venue with its address; empty if none is set.
-func Where(spec *command.EventSpec) string {
+func Where(spec *eventspec.Spec) string {
 	v := spec.Details.Venue
 	return strings.Trim(v.Name+", "+v.Address, ", ")
 }
 
 // IsOver reports whether the event has ended. Without an end time, it is over a day after its start. Without a start
 // time, it is never over.
-func IsOver(spec *command.EventSpec, now time.Time) bool {
+func IsOver(spec *eventspec.Spec, now time.Time) bool {
 	d := &spec.Details
 	ends := d.Ends.UnixMs
 	if ends == 0 && d.Starts.IsSet() {
@@ -65,7 +65,7 @@ func IsOver(spec *command.EventSpec, now time.Time) bool {
 
 // GroupByShow groups the events that belong to the same show, such as the performances of a play. Each group is sorted
 // by date, and the groups by their first date. Events without a date come last.
-func GroupByShow[E any](events []E, specOf func(E) *command.EventSpec) (shows [][]E) {
+func GroupByShow[E any](events []E, specOf func(E) *eventspec.Spec) (shows [][]E) {
 	events = slices.Clone(events)
 	starts := func(e E) int64 { return cmp.Or(specOf(e).Details.Starts.UnixMs, math.MaxInt64) }
 	slices.SortStableFunc(events, func(a, b E) int { return cmp.Compare(starts(a), starts(b)) })
@@ -84,7 +84,7 @@ func GroupByShow[E any](events []E, specOf func(E) *command.EventSpec) (shows []
 
 // Date formats a Unix time in milliseconds in the venue's local time, such as "Friday, 12 March 2027, 19:30". It
 // returns "" for 0.
-func Date(unixMs int64, spec *command.EventSpec, l *locale.Locale) string {
+func Date(unixMs int64, spec *eventspec.Spec, l *locale.Locale) string {
 	if unixMs == 0 {
 		return ""
 	}
@@ -93,6 +93,6 @@ func Date(unixMs int64, spec *command.EventSpec, l *locale.Locale) string {
 
 // PicturePath returns the URL path of an event's picture. It includes the picture's hash, so browsers can cache it
 // forever.
-func PicturePath(spec *command.EventSpec) string {
+func PicturePath(spec *eventspec.Spec) string {
 	return fmt.Sprintf("/e/%s/picture?v=%x", spec.Name, spec.Details.Picture.Hash[:12])
 }

@@ -5,16 +5,16 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
 )
 
-func hamlet() *command.EventSpec {
-	return &command.EventSpec{Name: "hamlet", Title: "Hamlet", TimeZone: command.TimeZone{Name: "Europe/Berlin"}, Details: command.Details{
-		Show: "hamlet", Description: "The *Danish* play.", Venue: command.Venue{Name: "Stadttheater", Address: "Theaterplatz 1, 10115 Berlin; Germany"},
-		Doors:  command.LocalTime{UnixMs: 1_804_873_500_000, Local: "2027-03-12 18:45"}, // 17:45 UTC
-		Starts: command.LocalTime{UnixMs: 1_804_876_200_000, Local: "2027-03-12 19:30"}, Performers: []string{"Ensemble"}}}
+func hamlet() *eventspec.Spec {
+	return &eventspec.Spec{Name: "hamlet", Title: "Hamlet", TimeZone: eventspec.TimeZone{Name: "Europe/Berlin"}, Details: eventspec.Details{
+		Show: "hamlet", Description: "The *Danish* play.", Venue: eventspec.Venue{Name: "Stadttheater", Address: "Theaterplatz 1, 10115 Berlin; Germany"},
+		Doors:  eventspec.LocalTime{UnixMs: 1_804_873_500_000, Local: "2027-03-12 18:45"}, // 17:45 UTC
+		Starts: eventspec.LocalTime{UnixMs: 1_804_876_200_000, Local: "2027-03-12 19:30"}, Performers: []string{"Ensemble"}}}
 }
 
 func TestDatesAreLocalTimesOfTheVenue(t *testing.T) {
@@ -53,7 +53,7 @@ func TestCalendarEntry(t *testing.T) {
 	if !strings.Contains(strings.ReplaceAll(folded, "\r\n ", ""), "SUMMARY:"+long.Title+"\r\n") {
 		t.Errorf("folding changed the title:\n%s", folded)
 	}
-	long.Details.Starts = command.LocalTime{}
+	long.Details.Starts = eventspec.LocalTime{}
 	if Calendar(long, "", 1, time.Now(), german) != nil {
 		t.Error("an event without a date has an entry")
 	}
@@ -83,19 +83,19 @@ func TestStructuredDataNamesDatePlaceAndOffers(t *testing.T) {
 		t.Errorf("%v", got)
 	}
 	without := hamlet()
-	without.Details.Venue = command.Venue{}
+	without.Details.Venue = eventspec.Venue{}
 	if StructuredData(without, "", "", nil) != nil {
 		t.Error("search engines refuse an event without a place")
 	}
 }
 
 func TestGroupPutsTheDatesOfAShowTogether(t *testing.T) {
-	event := func(name, show string, starts int64) *command.EventSpec {
-		return &command.EventSpec{Name: name, Details: command.Details{Show: show, Starts: command.LocalTime{UnixMs: starts}}}
+	event := func(name, show string, starts int64) *eventspec.Spec {
+		return &eventspec.Spec{Name: name, Details: eventspec.Details{Show: show, Starts: eventspec.LocalTime{UnixMs: starts}}}
 	}
-	events := []*command.EventSpec{event("undated", "", 0), event("hamlet-2", "hamlet", 30), event("gala", "", 20), event("hamlet-1", "hamlet", 10), event("party", "", 25)}
+	events := []*eventspec.Spec{event("undated", "", 0), event("hamlet-2", "hamlet", 30), event("gala", "", 20), event("hamlet-1", "hamlet", 10), event("party", "", 25)}
 	var got []string
-	for _, dates := range GroupByShow(events, func(e *command.EventSpec) *command.EventSpec { return e }) {
+	for _, dates := range GroupByShow(events, func(e *eventspec.Spec) *eventspec.Spec { return e }) {
 		for _, e := range dates {
 			got = append(got, e.Name)
 		}
@@ -113,7 +113,7 @@ func TestEventsThatAreOver(t *testing.T) {
 		t.Error("an event without an end is over a day after its start")
 	}
 	spec.Details.Ends.UnixMs = starts.Add(2 * time.Hour).UnixMilli()
-	if IsOver(spec, starts.Add(time.Hour)) || !IsOver(spec, starts.Add(3*time.Hour)) || IsOver(&command.EventSpec{}, starts) {
+	if IsOver(spec, starts.Add(time.Hour)) || !IsOver(spec, starts.Add(3*time.Hour)) || IsOver(&eventspec.Spec{}, starts) {
 		t.Error("an event is over at its end")
 	}
 }

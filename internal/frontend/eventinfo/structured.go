@@ -4,8 +4,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // An Offer is one price category in the structured data that describes an event to search engines.
@@ -17,7 +17,7 @@ type Offer struct {
 
 // StructuredData returns the event in schema.org format, for search engines. It returns nil if the event lacks a date
 // or a venue, since both are required. picture is a URL and may be empty.
-func StructuredData(spec *command.EventSpec, url, picture string, offers []Offer) map[string]any {
+func StructuredData(spec *eventspec.Spec, url, picture string, offers []Offer) map[string]any {
 	d := &spec.Details
 	if !d.Starts.IsSet() || d.Venue.Name == "" {
 		return nil
@@ -27,14 +27,14 @@ func StructuredData(spec *command.EventSpec, url, picture string, offers []Offer
 		"eventAttendanceMode": "https://schema.org/OfflineEventAttendanceMode",
 		"location":            map[string]any{"@type": "Place", "name": d.Venue.Name, "address": d.Venue.Address},
 	}
-	for name, at := range map[string]command.LocalTime{"startDate": d.Starts, "doorTime": d.Doors, "endDate": d.Ends} {
+	for name, at := range map[string]eventspec.LocalTime{"startDate": d.Starts, "doorTime": d.Doors, "endDate": d.Ends} {
 		if at.IsSet() {
 			event[name] = VenueTime(at, spec.TimeZone.Name).Format(time.RFC3339)
 		}
 	}
-	if spec.Stage == command.StageCancelled {
+	if spec.Stage == eventspec.StageCancelled {
 		event["eventStatus"] = "https://schema.org/EventCancelled"
-	} else if from := (command.LocalTime{UnixMs: spec.Postponed.FromMs}); from.IsSet() {
+	} else if from := (eventspec.LocalTime{UnixMs: spec.Postponed.FromMs}); from.IsSet() {
 		event["eventStatus"] = "https://schema.org/EventRescheduled"
 		event["previousStartDate"] = VenueTime(from, spec.TimeZone.Name).Format(time.RFC3339)
 	}

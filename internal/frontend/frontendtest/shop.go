@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/clienttest"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend"
@@ -44,7 +45,7 @@ type Shop struct {
 
 // New starts a shop that runs until the test ends. Visitors who join the queue are admitted almost at once. The options
 // modify the provider settings that are sent to browsers.
-func New(tb testing.TB, spec command.EventSpec, options ...func(*checkout.ProviderInfo)) *Shop {
+func New(tb testing.TB, spec eventspec.Spec, options ...func(*checkout.ProviderInfo)) *Shop {
 	tb.Helper()
 	s := &Shop{tb: tb, cluster: clienttest.New(tb, clienttest.Config{})}
 	s.Event, s.client = s.cluster.LoadEvent(spec), s.cluster.Client()

@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/clienttest"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/mail"
@@ -36,8 +37,8 @@ func newShop(t *testing.T, buyer person.Person) *shop {
 	s := &shop{client: cluster.Client(), server: mailtest.New(t)}
 	s.vault = person.NewVault(person.RandomMasterKeys(), s.client)
 	ctx := t.Context()
-	event := cluster.LoadEvent(command.EventSpec{Name: "concert", Title: "Spring <Concert>", Currency: "eur", Tiers: []command.Tier{{Name: "seat", PriceMinor: 4950}},
-		Sections: []command.Section{{Name: "Stalls", Rows: []command.Row{{Label: "A", First: 1, Seats: 10, Tier: holdfast.AnyTier}}}}})
+	event := cluster.LoadEvent(eventspec.Spec{Name: "concert", Title: "Spring <Concert>", Currency: "eur", Tiers: []eventspec.Tier{{Name: "seat", PriceMinor: 4950}},
+		Sections: []eventspec.Section{{Name: "Stalls", Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 10, Tier: holdfast.AnyTier}}}}})
 	h, err := s.client.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{1}, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{2, 3}}}})
 	must(t, err)
 	if buyer != (person.Person{}) {
@@ -96,10 +97,10 @@ func TestReceiptHasDateVenueAndCalendarEntry(t *testing.T) {
 	event, err := s.client.Event(t.Context(), s.cause.Event)
 	must(t, err)
 	event.Spec.TimeZone.Name = "Europe/Berlin"
-	event.Spec.Details = command.Details{Venue: command.Venue{Name: "Stadttheater", Address: "Theaterplatz 1, Berlin"},
-		Doors: command.LocalTime{UnixMs: 1_804_873_500_000, Local: "2027-03-12 18:45"}, Starts: command.LocalTime{UnixMs: 1_804_876_200_000, Local: "2027-03-12 19:30"}}
+	event.Spec.Details = eventspec.Details{Venue: eventspec.Venue{Name: "Stadttheater", Address: "Theaterplatz 1, Berlin"},
+		Doors: eventspec.LocalTime{UnixMs: 1_804_873_500_000, Local: "2027-03-12 18:45"}, Starts: eventspec.LocalTime{UnixMs: 1_804_876_200_000, Local: "2027-03-12 19:30"}}
 	event.Spec.Details.Description = "One interval."
-	event.Spec.Details.Picture = command.Picture{Hash: [32]byte{0xAB}, Width: 16, Height: 9}
+	event.Spec.Details.Picture = eventspec.Picture{Hash: [32]byte{0xAB}, Width: 16, Height: 9}
 	if _, err := s.client.ApplyEvent(t.Context(), event.Spec); err != nil {
 		t.Fatal(err)
 	}

@@ -21,6 +21,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/clienttest"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
@@ -94,8 +95,8 @@ func newShop(t *testing.T) *shop {
 	t.Helper()
 	cluster := clienttest.New(t, clienttest.Config{})
 	c, ctx := cluster.Client(), t.Context()
-	event := cluster.LoadEvent(command.EventSpec{Name: "concert", Title: "Spring Concert", Currency: "eur", Tiers: []command.Tier{{Name: "seat", PriceMinor: 0}},
-		Sections: []command.Section{{Name: "Stalls", Rows: []command.Row{{Label: "A", First: 1, Seats: 10, Tier: holdfast.AnyTier}}}}})
+	event := cluster.LoadEvent(eventspec.Spec{Name: "concert", Title: "Spring Concert", Currency: "eur", Tiers: []eventspec.Tier{{Name: "seat", PriceMinor: 0}},
+		Sections: []eventspec.Section{{Name: "Stalls", Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 10, Tier: holdfast.AnyTier}}}}})
 	buyer := holdfast.BuyerID{1}
 	hold, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: buyer, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{2, 3}}}})
 	must(t, err)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/clienttest"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/orderdesk"
@@ -28,15 +29,15 @@ func must[T any](v T, err error) T {
 // newDesk returns a desk with two orders, and a second, unrelated event. The first order used a promotion code, an
 // access code and two payment attempts.
 func newDesk(t *testing.T) (d orderdesk.Desk, orders []holdfast.OrderID, other client.Event) {
-	promo, code := command.PromoOf("SPRING"), command.AccessCodeOf("FANCLUB7")
-	spec := command.EventSpec{Name: "gala", Currency: "eur", Tiers: []command.Tier{{Name: "all", PriceMinor: 25_00}},
-		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", Promos: []command.Promo{{Code: promo, AmountMinor: 100}}},
-		Sections:     []command.Section{{Name: "Stalls", Rows: []command.Row{{Label: "A", First: 1, Seats: 10, Tier: holdfast.AnyTier}}}}}
+	promo, code := eventspec.PromoOf("SPRING"), eventspec.AccessCodeOf("FANCLUB7")
+	spec := eventspec.Spec{Name: "gala", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all", PriceMinor: 25_00}},
+		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", Promos: []eventspec.Promo{{Code: promo, AmountMinor: 100}}},
+		Sections:     []eventspec.Section{{Name: "Stalls", Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 10, Tier: holdfast.AnyTier}}}}}
 	cluster, ctx := clienttest.New(t, clienttest.Config{Shards: 1}), t.Context()
 	event, c := cluster.LoadEvent(spec), cluster.Client()
 	e := must(c.Event(ctx, event))
 	d = orderdesk.Desk{Event: &e, StaffClient: c, DataClient: c, Vault: person.NewVault(person.RandomMasterKeys(), c)}
-	must(0, c.PutCodes(ctx, event, command.CodeTerms{}, code))
+	must(0, c.PutCodes(ctx, event, holdfast.CodeTerms{}, code))
 	meal, _ := person.NewAnswers([]person.Answer{{Question: "meal", Seat: 0, Value: "fish"}})
 	for i, p := range []person.Person{{Name: "Jürgen Großmann", Mail: "jg@exmaple.org", Answers: meal}, {Name: "Zoë O’Neill", Mail: "zoe@example.org"}} {
 		buyer := holdfast.BuyerID{byte(1 + i)}
@@ -77,7 +78,7 @@ func TestFind(t *testing.T) {
 	code := must(ticket.NewSigner(make([]byte, 32))).Code(ticket.Ticket{Order: o.ID})
 	finds(t, d, orders[:1], "grossmann, JURGEN", "Ju\u0308rg", "@exmaple", "Stalls/A/1", "Stalls, row A, seat 1",
 		code, strings.ToLower(code), "spring", "fanclub7", "pi_0_1", " pi_0_2 ", "eff_1",
-		o.ID, o.ID.Hold(), holdfast.CommandID(o.ID), o.Buyer, o.MailHash, o.Promo, command.AccessCodeOf("FANCLUB7"),
+		o.ID, o.ID.Hold(), holdfast.CommandID(o.ID), o.Buyer, o.MailHash, o.Promo, eventspec.AccessCodeOf("FANCLUB7"),
 		"https://shop.example/o/"+o.ID.String()+".1?t=x", o.ID.String()[20:])
 	finds(t, d, orders[1:], "zoe o'neill", "Zoe@Example.org", "oe@example.or")
 	finds(t, d, orders, "", "Stalls/A")
@@ -123,7 +124,7 @@ func TestChangesKeepTheRest(t *testing.T) {
 func TestOnlyANewAddressRevokesTickets(t *testing.T) {
 	d, _, withCheckout := newDesk(t)
 	ctx, c, spec := t.Context(), d.StaffClient, withCheckout.Spec
-	spec.Name, spec.PaymentRules = "counter", command.PaymentRules{}
+	spec.Name, spec.PaymentRules = "counter", eventspec.PaymentRules{}
 	counter := must(c.ApplyEvent(ctx, spec)).EventRef
 	must(0, c.OpenSale(ctx, counter))
 	closed := must(client.New([]string{"127.0.0.1:1"}, client.WithTimeout(time.Millisecond)))
@@ -157,7 +158,7 @@ func TestOnlyANewAddressRevokesTickets(t *testing.T) {
 }
 
 func TestNewDate(t *testing.T) {
-	spec := command.EventSpec{TimeZone: command.TimeZone{Name: "Europe/Berlin"}}
+	spec := eventspec.Spec{TimeZone: eventspec.TimeZone{Name: "Europe/Berlin"}}
 	spec.Details.Doors = must(timezone.Parse("2027-01-08 18:30", "Europe/Berlin"))
 	spec.Details.Starts = must(timezone.Parse("2027-01-08 20:00", "Europe/Berlin"))
 	now, summer := time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC), "2027-07-02T19:00"

@@ -13,8 +13,8 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/report"
 	"github.com/holdfast-db/holdfast/internal/frontend/sheet"
 	"github.com/holdfast-db/holdfast/internal/frontend/ticket"
@@ -129,11 +129,11 @@ func (d Desk) parseQuery(ctx context.Context, text string) (q query, err error) 
 	q.buyer, _ = holdfast.ParseBuyerID(text)
 	q.mailHash, _ = holdfast.ParseMailHash(text)
 	if q.promo, err = holdfast.ParsePromoCode(text); err != nil {
-		q.promo = command.PromoOf(text)
+		q.promo = eventspec.PromoOf(text)
 	}
 	code, err := holdfast.ParseAccessCode(text)
 	if err != nil {
-		code = command.AccessCodeOf(text)
+		code = eventspec.AccessCodeOf(text)
 	}
 	for o, err := range d.DataClient.OrdersWithCode(ctx, d.Event.EventRef, code) {
 		if err != nil {

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/timezone"
 )
 
@@ -20,7 +20,7 @@ type NewDate struct {
 const NoReturns = "none"
 
 // Parse interprets n's times in the venue's time zone. If one is invalid, the error says which.
-func (n NewDate) Parse(spec *command.EventSpec, now time.Time) (to client.NewDate, err error) {
+func (n NewDate) Parse(spec *eventspec.Spec, now time.Time) (to client.NewDate, err error) {
 	zone, old := spec.TimeZone.Name, &spec.Details
 	if to.Starts, err = timezone.Parse(n.Starts, zone); err != nil {
 		return to, invalid("starts", "%v", err)
@@ -37,7 +37,7 @@ func (n NewDate) Parse(spec *command.EventSpec, now time.Time) (to client.NewDat
 	}
 	for _, f := range []struct {
 		field, text string
-		time        *command.LocalTime
+		time        *eventspec.LocalTime
 	}{{"doors", n.Doors, &to.Doors}, {"ends", n.Ends, &to.Ends}, {"refund-until", n.RefundUntil, &to.RefundUntil}} {
 		if f.text == "" {
 			continue
@@ -54,12 +54,12 @@ func (n NewDate) Parse(spec *command.EventSpec, now time.Time) (to client.NewDat
 
 // shifted returns t moved by ms milliseconds, or t itself if it is unset. The result is a local time in the given time
 // zone. If a daylight saving change makes that ambiguous, the result has only the Unix time.
-func shifted(t command.LocalTime, ms int64, zone string) command.LocalTime {
+func shifted(t eventspec.LocalTime, ms int64, zone string) eventspec.LocalTime {
 	if !t.IsSet() {
 		return t
 	}
 	if local, err := timezone.Parse(timezone.In(t.UnixMs+ms, zone).Format(time.DateTime), zone); err == nil {
 		return local
 	}
-	return command.LocalTime{UnixMs: t.UnixMs + ms}
+	return eventspec.LocalTime{UnixMs: t.UnixMs + ms}
 }

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
@@ -26,7 +27,7 @@ type Summary struct {
 	EventName string // the event's short name, as used in URLs
 	Title     string // display title
 	// Spec holds the event's settings and must not be modified. EventVersion increases when they change.
-	Spec           *command.EventSpec
+	Spec           *eventspec.Spec
 	EventVersion   uint32
 	Order          holdfast.OrderID
 	TicketVersion  uint16 // incremented each time the tickets are reissued
@@ -82,7 +83,7 @@ func (s Summary) TicketsValid() bool {
 
 // EventCancelled reports whether the event was called off. The order may still be waiting for its refund.
 func (s Summary) EventCancelled() bool {
-	return s.Spec != nil && s.Spec.Stage == command.StageCancelled
+	return s.Spec != nil && s.Spec.Stage == eventspec.StageCancelled
 }
 
 // OrderReader reads orders. It caches the events' seat names, so that reading an order is one small request. It is safe
@@ -172,7 +173,7 @@ func (reader *OrderReader) event(ctx context.Context, ref client.EventRef, bypas
 }
 
 // New builds the summary of an order.
-func New(o client.Order, spec command.EventSpec, layout *command.Layout) Summary {
+func New(o client.Order, spec eventspec.Spec, layout *eventspec.Layout) Summary {
 	money := func(minor int64) holdfast.Money {
 		return holdfast.Money{AmountMinor: minor, Currency: o.Amount.Currency}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/clienttest"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
@@ -27,9 +28,9 @@ func TestTicketsValid(t *testing.T) {
 func TestSummary(t *testing.T) {
 	cluster := clienttest.New(t, clienttest.Config{})
 	c, ctx := cluster.Client(), t.Context()
-	spec := command.EventSpec{Name: "concert", Title: "Spring Concert", Currency: "eur", Tiers: []command.Tier{{Name: "seat", PriceMinor: 4950}},
-		Sections: []command.Section{{Name: "Stalls", Rows: []command.Row{{Label: "A", First: 1, Seats: 3, Tier: holdfast.AnyTier}}}},
-		Rules:    command.Rules{SkipCoolDown: true, ManyOpenHolds: true}, PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "sandbox", AllowInvoices: true, FeePerOrderMinor: 100}}
+	spec := eventspec.Spec{Name: "concert", Title: "Spring Concert", Currency: "eur", Tiers: []eventspec.Tier{{Name: "seat", PriceMinor: 4950}},
+		Sections: []eventspec.Section{{Name: "Stalls", Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 3, Tier: holdfast.AnyTier}}}},
+		Rules:    eventspec.Rules{SkipCoolDown: true, ManyOpenHolds: true}, PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "sandbox", AllowInvoices: true, FeePerOrderMinor: 100}}
 	event, book := cluster.LoadEvent(spec), ordersummary.NewOrderReader(c)
 	buy := func(seats ...holdfast.SeatIndex) holdfast.OrderID {
 		t.Helper()
@@ -58,7 +59,7 @@ func TestSummary(t *testing.T) {
 	if len(s.Seats) != 2 || s.Seats[1] != (ordersummary.Seat{Unit: 2, Label: "Stalls, row A, seat 3", Live: true, Section: "Stalls", Row: "A", Number: "3"}) {
 		t.Errorf("its seats are %+v", s.Seats)
 	}
-	spec.Sections[0].Rows = append(spec.Sections[0].Rows, command.Row{Label: "B", First: 1, Seats: 3, Tier: holdfast.AnyTier})
+	spec.Sections[0].Rows = append(spec.Sections[0].Rows, eventspec.Row{Label: "B", First: 1, Seats: 3, Tier: holdfast.AnyTier})
 	if _, err := c.ApplyEvent(ctx, spec); err != nil {
 		t.Fatal(err)
 	}

@@ -1,8 +1,8 @@
 package ordersummary
 
 import (
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // TicketItem groups an order's tickets that have the same tier (price category) and price type (such as child).
@@ -14,7 +14,7 @@ type TicketItem struct {
 
 // TicketItems splits the total price of the seats into one item per tier and price type. If some seats were returned,
 // the prices may not add up to the total; it then returns a single combined item.
-func TicketItems(spec *command.EventSpec, layout *command.Layout, seats []holdfast.SeatIndex, prices []command.SeatPrice, totalMinor int64) (items []TicketItem) {
+func TicketItems(spec *eventspec.Spec, layout *eventspec.Layout, seats []holdfast.SeatIndex, prices []holdfast.SeatPrice, totalMinor int64) (items []TicketItem) {
 	type group struct {
 		tier holdfast.TierIndex
 		kind holdfast.PriceTypeIndex
@@ -39,7 +39,7 @@ func TicketItems(spec *command.EventSpec, layout *command.Layout, seats []holdfa
 
 // ticketText returns a label for tickets. It includes the tier and the price type where these are needed to distinguish
 // the tickets from the event's other tickets.
-func ticketText(spec *command.EventSpec, tier holdfast.TierIndex, priceType string) string {
+func ticketText(spec *eventspec.Spec, tier holdfast.TierIndex, priceType string) string {
 	switch {
 	case spec.Tiers[tier].Extra:
 		return spec.Tiers[tier].Name
@@ -54,7 +54,7 @@ func ticketText(spec *command.EventSpec, tier holdfast.TierIndex, priceType stri
 }
 
 // LineItemText names a kind of line item. Fees have the name that the organizer gave them.
-func LineItemText(spec *command.EventSpec, kind holdfast.LineItemKind) string {
+func LineItemText(spec *eventspec.Spec, kind holdfast.LineItemKind) string {
 	if kind == holdfast.LineItemFee && spec.PaymentRules.FeeName != "" {
 		return spec.PaymentRules.FeeName
 	}

@@ -18,7 +18,7 @@ type Answers struct {
 
 // Answer is a buyer's answer to one checkout question.
 type Answer struct {
-	Question string             // the Name of the command.Question that is answered
+	Question string             // the Name of the eventspec.Question that is answered
 	Seat     holdfast.SeatIndex // the ticket's seat, or WholeOrder
 	Value    string             // the entered text, the selected option, or the constant Yes
 }

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/mail"
@@ -193,9 +194,9 @@ func (w *world) ack(t *testing.T, e client.Effect, moved holdfast.Money) {
 func buy(t *testing.T, w *world, vault *person.Vault, buyer person.Person) (event client.EventRef, blob []byte, order holdfast.OrderID) {
 	t.Helper()
 	ctx := t.Context()
-	applied, err := w.client.ApplyEvent(ctx, command.EventSpec{Name: "concert", Currency: "eur", Tiers: []command.Tier{{Name: "seat", PriceMinor: 2500}},
-		Sections:     []command.Section{{Name: "Stalls", Rows: []command.Row{{Label: "A", First: 1, Seats: 10, Tier: holdfast.AnyTier}}}},
-		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "sandbox", Notify: true}})
+	applied, err := w.client.ApplyEvent(ctx, eventspec.Spec{Name: "concert", Currency: "eur", Tiers: []eventspec.Tier{{Name: "seat", PriceMinor: 2500}},
+		Sections:     []eventspec.Section{{Name: "Stalls", Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 10, Tier: holdfast.AnyTier}}}},
+		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "sandbox", Notify: true}})
 	must(t, err)
 	must(t, w.client.OpenSale(ctx, applied.EventRef))
 	event = applied.EventRef

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/clienttest"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
@@ -18,10 +19,10 @@ func TestSweepErasesAbandonedHoldsOnly(t *testing.T) {
 	cluster := clienttest.New(t, clienttest.Config{})
 	c, ctx := cluster.Client(), t.Context()
 	vault := person.NewVault(person.RandomMasterKeys(), c)
-	event := cluster.LoadEvent(command.EventSpec{Name: "concert", Currency: "eur", Tiers: []command.Tier{{Name: "seat", PriceMinor: 2500}},
-		Sections:     []command.Section{{Name: "Floor", Capacity: 20}},
-		Rules:        command.Rules{SkipCoolDown: true, HoldTTLMs: 120_000, PayWindowMs: 120_000},
-		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "sandbox", AllowInvoices: true}})
+	event := cluster.LoadEvent(eventspec.Spec{Name: "concert", Currency: "eur", Tiers: []eventspec.Tier{{Name: "seat", PriceMinor: 2500}},
+		Sections:     []eventspec.Section{{Name: "Floor", Capacity: 20}},
+		Rules:        eventspec.Rules{SkipCoolDown: true, HoldTTLMs: 120_000, PayWindowMs: 120_000},
+		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "sandbox", AllowInvoices: true}})
 	buyer := byte(0)
 	hold := func() client.Hold {
 		t.Helper()
@@ -81,8 +82,8 @@ func TestSweepErasesAbandonedHoldsOnly(t *testing.T) {
 func TestSweepKeepsAddressesOfTheWaitlist(t *testing.T) {
 	cluster := clienttest.New(t, clienttest.Config{})
 	c, ctx := cluster.Client(), t.Context()
-	event := cluster.LoadEvent(command.EventSpec{Name: "full", Currency: "eur", Tiers: []command.Tier{{Name: "seat"}},
-		Sections: []command.Section{{Name: "Floor", Capacity: 1}}})
+	event := cluster.LoadEvent(eventspec.Spec{Name: "full", Currency: "eur", Tiers: []eventspec.Tier{{Name: "seat"}},
+		Sections: []eventspec.Section{{Name: "Floor", Capacity: 1}}})
 	vault, yesterday := person.NewVault(person.RandomMasterKeys(), c), time.Now().Add(-24*time.Hour)
 	joining, refused := holdfast.NewOfferID(time.Now(), [6]byte{1}), holdfast.NewOfferID(yesterday, [6]byte{2})
 	join := client.JoinWaitlistRequest{QueueEntryRef: client.QueueEntryRef{Event: event}, WithoutEntry: true, Count: 2,

@@ -14,8 +14,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/mac"
 )
@@ -85,17 +85,17 @@ const (
 )
 
 // ChallengeNames maps each kind of challenge to its name in the HTTP API.
-var ChallengeNames = map[command.Challenge]string{command.ChallengeNone: "none", command.ChallengeWork: "work", command.ChallengeCaptcha: "captcha"}
+var ChallengeNames = map[eventspec.Challenge]string{eventspec.ChallengeNone: "none", eventspec.ChallengeWork: "work", eventspec.ChallengeCaptcha: "captcha"}
 
 // Issue returns the challenge that the visitor with the given queue key must pass to join.
-func (c *Challenger) Issue(rules *command.QueueRules, key holdfast.QueueKey, now time.Time) Challenge {
+func (c *Challenger) Issue(rules *eventspec.QueueRules, key holdfast.QueueKey, now time.Time) Challenge {
 	challenge := Challenge{Kind: ChallengeNames[rules.Challenge]}
-	if rules.Challenge == command.ChallengeNone {
+	if rules.Challenge == eventspec.ChallengeNone {
 		return challenge
 	}
 	challenge.ExpiresMs = (epochAt(now) + 2) * challengeEpoch.Milliseconds()
 	switch {
-	case rules.Challenge == command.ChallengeWork:
+	case rules.Challenge == eventspec.ChallengeWork:
 		challenge.Value, challenge.ZeroBits = c.workValue(key, epochAt(now)), int(rules.WorkBits)
 		delay := delayFor(int(rules.WorkBits))
 		challenge.WaitToken, challenge.DelayMs = c.waitToken(key, now.Add(delay)), delay.Milliseconds()
@@ -109,11 +109,11 @@ func (c *Challenger) Issue(rules *command.QueueRules, key holdfast.QueueKey, now
 
 // Check returns nil if the visitor with this key has solved their challenge (a proof of work or a captcha). address is
 // the visitor's IP address, which is sent to the captcha provider.
-func (c *Challenger) Check(ctx context.Context, rules *command.QueueRules, key holdfast.QueueKey, answer *ChallengeAnswer, address string, now time.Time) error {
+func (c *Challenger) Check(ctx context.Context, rules *eventspec.QueueRules, key holdfast.QueueKey, answer *ChallengeAnswer, address string, now time.Time) error {
 	switch {
-	case rules.Challenge == command.ChallengeNone:
+	case rules.Challenge == eventspec.ChallengeNone:
 		return nil
-	case answer.WaitToken != "" && rules.Challenge == command.ChallengeWork:
+	case answer.WaitToken != "" && rules.Challenge == eventspec.ChallengeWork:
 		remaining, ok := c.CheckWaitToken(key, answer.WaitToken, now)
 		if !ok {
 			return errChallengeFailed
@@ -122,7 +122,7 @@ func (c *Challenger) Check(ctx context.Context, rules *command.QueueRules, key h
 			return &apierror.Error{Status: http.StatusTooManyRequests, Code: "challenge_wait", Message: "the delay is not over; you are not in the queue yet", Field: "delay", RetryAfter: remaining}
 		}
 		return nil
-	case rules.Challenge == command.ChallengeWork:
+	case rules.Challenge == eventspec.ChallengeWork:
 		if answer.Challenge == "" {
 			return errChallengeRequired
 		}

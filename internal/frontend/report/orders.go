@@ -15,6 +15,7 @@ import (
 	"golang.org/x/text/language"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
@@ -221,7 +222,7 @@ func (o *Order) keptSeats() []holdfast.SeatIndex {
 // seatNames lists seats grouped by row: "Stalls, row C, seat 11, 12; 2 × Parking".
 func seatNames(e *client.Event, seats []holdfast.SeatIndex) string {
 	var names []string
-	last, count := command.SeatLocation{}, 0
+	last, count := eventspec.SeatLocation{}, 0
 	for i, seat := range slices.Sorted(slices.Values(seats)) {
 		at, _ := e.Layout.SeatLocation(seat)
 		switch section := &e.Spec.Sections[at.Section]; {

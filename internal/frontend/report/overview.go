@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/sales"
 )
 
@@ -82,7 +82,7 @@ const (
 // Status returns a short label for the state of an event's sale.
 func Status(e *client.Event) string {
 	switch {
-	case e.Spec.Stage == command.StageCancelled:
+	case e.Spec.Stage == eventspec.StageCancelled:
 		return "cancelled"
 	case e.Sale == holdfast.SaleClosed:
 		return "sale closed"
@@ -92,7 +92,7 @@ func Status(e *client.Event) string {
 		return SoldOut
 	case e.Sale == holdfast.SaleOpen:
 		return OnSale
-	case e.Spec.Stage == command.StageDraft:
+	case e.Spec.Stage == eventspec.StageDraft:
 		return "draft"
 	}
 	return "not on sale"

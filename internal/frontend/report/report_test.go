@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/clienttest"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
@@ -37,14 +38,14 @@ func must[T any](v T, err error) T {
 
 func newTheatre(t *testing.T) *theatre {
 	const zone = "Europe/Berlin"
-	spec := command.EventSpec{Name: "play", Currency: "eur",
-		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", FeeBps: 1000, TaxBps: 2000, KeepFees: true, AllowInvoices: true},
-		Tiers:        []command.Tier{{Name: "seat", PriceMinor: 50_00}, {Name: "standing", PriceMinor: 20_00}},
-		Prices:       command.Prices{Types: []command.PriceType{{Name: "adult"}, {Name: "child", TierMinor: []int64{25_00, 10_00}}}},
-		Sections: []command.Section{{Name: "Stalls", Rows: []command.Row{{Label: "A", First: 1, Seats: 10, Tier: holdfast.AnyTier}}},
+	spec := eventspec.Spec{Name: "play", Currency: "eur",
+		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", FeeBps: 1000, TaxBps: 2000, KeepFees: true, AllowInvoices: true},
+		Tiers:        []eventspec.Tier{{Name: "seat", PriceMinor: 50_00}, {Name: "standing", PriceMinor: 20_00}},
+		Prices:       eventspec.Prices{Types: []eventspec.PriceType{{Name: "adult"}, {Name: "child", TierMinor: []int64{25_00, 10_00}}}},
+		Sections: []eventspec.Section{{Name: "Stalls", Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 10, Tier: holdfast.AnyTier}}},
 			{Name: "Pit", Tier: 1, Capacity: 2000}},
-		Questions: []command.Question{{Name: "diet", Label: "Diet", PerTicket: true}},
-		Phases: []command.Phase{{Name: "early", Opens: must(timezone.Parse("2025-12-01 10:00", zone))},
+		Questions: []eventspec.Question{{Name: "diet", Label: "Diet", PerTicket: true}},
+		Phases: []eventspec.Phase{{Name: "early", Opens: must(timezone.Parse("2025-12-01 10:00", zone))},
 			{Name: "general", Opens: must(timezone.Parse("2026-01-01 18:00", zone))}}}
 	spec.TimeZone.Name, spec.TimeZone.Release = zone, timezone.Release()
 	spec.AddExtra("Parking", 5_00, 10, 2)

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/settlement"
@@ -51,7 +52,7 @@ func TestBacklogDrainsAtRateLimit(t *testing.T) {
 		time.Sleep(time.Until(time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)))
 		cluster := clienttest.New(t, clienttest.Config{})
 		c := cluster.Client()
-		event := cluster.LoadEvent(concert(func(s *command.EventSpec) { s.Sections[0].Capacity = uint32(effects) + 10 }))
+		event := cluster.LoadEvent(concert(func(s *eventspec.Spec) { s.Sections[0].Capacity = uint32(effects) + 10 }))
 		sellUncaptured(t, c, event, effects)
 
 		bank := &counting{captured: map[payment.Ref]int{}, seconds: map[int64]int{}, latency: 300 * time.Millisecond}

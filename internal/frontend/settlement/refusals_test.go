@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/settlement"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
@@ -99,7 +99,7 @@ func TestSilentServiceDoesNotDelayCaptures(t *testing.T) {
 			<-ctx.Done()
 			return ctx.Err()
 		}}
-		w.event = w.cluster.LoadEvent(concert(func(s *command.EventSpec) { s.Name, s.PaymentRules.Notify = "notified", true }))
+		w.event = w.cluster.LoadEvent(concert(func(s *eventspec.Spec) { s.Name, s.PaymentRules.Notify = "notified", true }))
 		w.start()
 		// The worker runs 16 outbox tasks at a time, so 17 hanging notifications could keep it from doing anything
 		// else.

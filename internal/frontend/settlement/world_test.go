@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/settlement"
@@ -61,7 +62,7 @@ func inWorld(t *testing.T, cfg sandbox.Config, test func(t *testing.T, w *world)
 		w.client = w.cluster.Client()
 		w.openBank(cfg)
 		defer w.bank.Close()
-		w.event, w.capacity = w.cluster.LoadEvent(concert(func(*command.EventSpec) {})), 40
+		w.event, w.capacity = w.cluster.LoadEvent(concert(func(*eventspec.Spec) {})), 40
 		ticking, done := context.WithCancel(context.Background())
 		var ticker sync.WaitGroup
 		ticker.Go(func() { w.tick(ticking) })
@@ -73,11 +74,11 @@ func inWorld(t *testing.T, cfg sandbox.Config, test func(t *testing.T, w *world)
 	})
 }
 
-func concert(change func(*command.EventSpec)) command.EventSpec {
-	spec := command.EventSpec{Name: "concert", Currency: "eur", Tiers: []command.Tier{{Name: "one", PriceMinor: 5000}},
-		Sections: []command.Section{{Name: "Floor", Capacity: 40}},
-		Rules:    command.Rules{HoldTTLMs: 120_000, PayWindowMs: 180_000, SkipCoolDown: true, ManyOpenHolds: true},
-		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_sandbox", FeePerUnitMinor: 150, TaxBps: 1900, TaxIncluded: true, MinimumTotalMinor: 50,
+func concert(change func(*eventspec.Spec)) eventspec.Spec {
+	spec := eventspec.Spec{Name: "concert", Currency: "eur", Tiers: []eventspec.Tier{{Name: "one", PriceMinor: 5000}},
+		Sections: []eventspec.Section{{Name: "Floor", Capacity: 40}},
+		Rules:    eventspec.Rules{HoldTTLMs: 120_000, PayWindowMs: 180_000, SkipCoolDown: true, ManyOpenHolds: true},
+		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_sandbox", FeePerUnitMinor: 150, TaxBps: 1900, TaxIncluded: true, MinimumTotalMinor: 50,
 			PayAgainMs: 600_000, AutoCaptureWindowMs: 180_000}}
 	change(&spec)
 	return spec

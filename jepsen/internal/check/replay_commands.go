@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/refmodel"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
@@ -16,8 +17,8 @@ import (
 // specOf rebuilds the event's spec, as it was at the start of the run, from the recorded history. It leaves out names
 // and labels, which affect no answer. If a workload sets further rules, such as NoOrphans, record them in history.Head
 // and add them here.
-func specOf(h *history.History) command.EventSpec {
-	spec := command.EventSpec{Currency: "eur", Rules: command.Rules{
+func specOf(h *history.History) eventspec.Spec {
+	spec := eventspec.Spec{Currency: "eur", Rules: eventspec.Rules{
 		HoldTTLMs: milliseconds(h.HoldTTL), PayWindowMs: milliseconds(h.PayWindow),
 		ExtensionMs: milliseconds(h.Extension), CoolDownMs: milliseconds(h.CoolDown), SkipCoolDown: h.CoolDown == 0,
 		SeatsPerBuyer: uint16(h.SeatsPerBuyer), ManyOpenHolds: h.ManyHolds,
@@ -31,7 +32,7 @@ func specOf(h *history.History) command.EventSpec {
 
 // withUnits returns a copy of spec, extended by the rows and standing places that `added` lists. It sets every tier to
 // the given price.
-func withUnits(spec command.EventSpec, added history.Layout, price int64) command.EventSpec {
+func withUnits(spec eventspec.Spec, added history.Layout, price int64) eventspec.Spec {
 	spec.Sections = slices.Clone(spec.Sections)
 	for i := range spec.Sections {
 		spec.Sections[i].Rows = slices.Clone(spec.Sections[i].Rows)
@@ -39,16 +40,16 @@ func withUnits(spec command.EventSpec, added history.Layout, price int64) comman
 	tiers := len(spec.Tiers)
 	for _, b := range added {
 		for len(spec.Sections) <= int(b.Section) {
-			spec.Sections = append(spec.Sections, command.Section{Tier: b.Tier})
+			spec.Sections = append(spec.Sections, eventspec.Section{Tier: b.Tier})
 		}
 		if s := &spec.Sections[b.Section]; b.General {
 			s.Capacity += uint32(b.Count)
 		} else {
-			s.Rows = append(s.Rows, command.Row{Seats: uint16(b.Count), Tier: b.Tier})
+			s.Rows = append(s.Rows, eventspec.Row{Seats: uint16(b.Count), Tier: b.Tier})
 		}
 		tiers = max(tiers, int(b.Tier)+1)
 	}
-	spec.Tiers = slices.Repeat([]command.Tier{{PriceMinor: price}}, tiers)
+	spec.Tiers = slices.Repeat([]eventspec.Tier{{PriceMinor: price}}, tiers)
 	return spec
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/archive"
 	"github.com/holdfast-db/holdfast/internal/command"
@@ -35,17 +36,17 @@ func (sim *simulation) openSale() error {
 	if err := sim.await("every node is ready", sim.cluster.ready); err != nil {
 		return err
 	}
-	spec := command.EventSpec{
-		Name: "simulated", Title: "Simulated", Currency: "eur", Tiers: []command.Tier{{Name: "all", PriceMinor: priceMinor}},
-		Rules: command.Rules{
+	spec := eventspec.Spec{
+		Name: "simulated", Title: "Simulated", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all", PriceMinor: priceMinor}},
+		Rules: eventspec.Rules{
 			HoldTTLMs: ms(sim.plan.Rules.HoldTTL), PayWindowMs: ms(sim.plan.Rules.PayWindow), CoolDownMs: ms(sim.plan.Rules.CoolDown),
 			SkipCoolDown: sim.plan.Rules.CoolDown == 0,
 		},
-		Sections: []command.Section{{Name: "floor"}},
+		Sections: []eventspec.Section{{Name: "floor"}},
 	}
 	for row, left := 1, sim.plan.Load.Seats; left > 0; row, left = row+1, left-rowSeats {
 		spec.Sections[0].Rows = append(spec.Sections[0].Rows,
-			command.Row{Label: strconv.Itoa(row), First: 1, Seats: uint16(min(left, rowSeats)), Tier: holdfast.AnyTier})
+			eventspec.Row{Label: strconv.Itoa(row), First: 1, Seats: uint16(min(left, rowSeats)), Tier: holdfast.AnyTier})
 	}
 	assigned, _, err := sim.submit(holdfast.Directory, &command.AssignEvent{Header: sim.adminHeader(0, idAssign), Spec: spec})
 	if err != nil {

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
 )
 
@@ -15,8 +15,8 @@ var bestAvailable = Workload{
 	Name: "best",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
 		n := 3 + int(e.Length.Seconds())/4
-		c, err := openEvent(ctx, e, "best", command.EventSpec{Rules: rulesWithoutExpiry(), Tiers: []command.Tier{{Name: "dear", PriceMinor: price}, {Name: "cheap", PriceMinor: price}},
-			Sections: []command.Section{{Name: "stalls", Rows: rows(n)}, {Name: "circle", Tier: 1, Rows: rows(n)}}})
+		c, err := openEvent(ctx, e, "best", eventspec.Spec{Rules: rulesWithoutExpiry(), Tiers: []eventspec.Tier{{Name: "dear", PriceMinor: price}, {Name: "cheap", PriceMinor: price}},
+			Sections: []eventspec.Section{{Name: "stalls", Rows: rows(n)}, {Name: "circle", Tier: 1, Rows: rows(n)}}})
 		if err != nil {
 			return nil, err
 		}
@@ -42,7 +42,7 @@ var generalAdmission = Workload{
 	Name: "general-admission",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
 		n := uint32(100 + int(e.Length.Seconds())*10)
-		c, err := openEvent(ctx, e, "general-admission", command.EventSpec{Rules: rulesWithoutExpiry(), Sections: []command.Section{{Name: "pit", Capacity: n}, {Name: "hill", Capacity: n}}})
+		c, err := openEvent(ctx, e, "general-admission", eventspec.Spec{Rules: rulesWithoutExpiry(), Sections: []eventspec.Section{{Name: "pit", Capacity: n}, {Name: "hill", Capacity: n}}})
 		if err != nil {
 			return nil, err
 		}

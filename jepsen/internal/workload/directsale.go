@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/frontend/visitor"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
 )
@@ -16,8 +16,8 @@ import (
 var directSale = Workload{
 	Name: "direct-sale", NeedsShop: true,
 	Start: func(ctx context.Context, e *Env) (Job, error) {
-		l, err := openEvent(ctx, e, "direct-sale", command.EventSpec{Rules: command.Rules{HoldTTLMs: uint32(holdTTL / time.Millisecond), SkipCoolDown: true},
-			Sections: []command.Section{{Name: "floor", Rows: rows(10)}}})
+		l, err := openEvent(ctx, e, "direct-sale", eventspec.Spec{Rules: eventspec.Rules{HoldTTLMs: uint32(holdTTL / time.Millisecond), SkipCoolDown: true},
+			Sections: []eventspec.Section{{Name: "floor", Rows: rows(10)}}})
 		if err != nil {
 			return nil, err
 		}

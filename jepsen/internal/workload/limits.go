@@ -5,8 +5,8 @@ import (
 	"encoding/binary"
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
 )
 
@@ -23,7 +23,7 @@ var limits = Workload{
 		rules := rulesWithoutExpiry()
 		rules.SeatsPerBuyer, rules.ManyOpenHolds = limitSeats, true
 		n := 10 + int(e.Length.Seconds())*4
-		c, err := openEvent(ctx, e, "limits", command.EventSpec{Rules: rules, Sections: []command.Section{{Name: "floor", Rows: rows(n)}}})
+		c, err := openEvent(ctx, e, "limits", eventspec.Spec{Rules: rules, Sections: []eventspec.Section{{Name: "floor", Rows: rows(n)}}})
 		if err != nil {
 			return nil, err
 		}

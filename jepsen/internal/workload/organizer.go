@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
@@ -20,7 +21,7 @@ var organizer = Workload{
 		rules := rulesWithoutExpiry()
 		rules.SeatsPerBuyer, rules.ManyOpenHolds = 12, true
 		n := 4 + int(e.Length.Seconds())/2
-		c, err := openEvent(ctx, e, "organizer", command.EventSpec{Rules: rules, Sections: []command.Section{
+		c, err := openEvent(ctx, e, "organizer", eventspec.Spec{Rules: rules, Sections: []eventspec.Section{
 			{Name: "floor", Rows: rows(n)},
 			{Name: "circle", Rows: rows(1)},           // small enough to sell out; putEvent adds rows to it
 			{Name: "pit", Capacity: uint32(60 + 4*n)}, // never resized, so sales can be checked against its capacity
@@ -144,7 +145,7 @@ func (c *organizerLoad) putEvent(lc *loadClient) {
 	spec.Title = fmt.Sprintf("at %v by %d", lc.now(), lc.number)
 	spec.Tiers = slices.Clone(spec.Tiers)
 	spec.Tiers[0].PriceMinor = prices[lc.random.IntN(len(prices))]
-	spec.Rules.HoldTTLMs = command.DurationMsMax - uint32(lc.random.IntN(3))*60_000
+	spec.Rules.HoldTTLMs = eventspec.DurationMsMax - uint32(lc.random.IntN(3))*60_000
 	units := holdfast.SeatIndex(spec.Units())
 	var grown []history.UnitBlock
 	add := func(n int, section holdfast.SectionIndex) {
@@ -154,7 +155,7 @@ func (c *organizerLoad) putEvent(lc *loadClient) {
 	spec.Sections = slices.Clone(spec.Sections)
 	if lc.random.IntN(3) == 0 && len(spec.Sections[circle].Rows) < 200 {
 		s := &spec.Sections[circle]
-		s.Rows = append(slices.Clone(s.Rows), command.Row{Label: fmt.Sprint(len(s.Rows) + 1), First: 1, Seats: 10, Tier: holdfast.AnyTier})
+		s.Rows = append(slices.Clone(s.Rows), eventspec.Row{Label: fmt.Sprint(len(s.Rows) + 1), First: 1, Seats: 10, Tier: holdfast.AnyTier})
 		add(10, circle)
 	}
 	if lc.random.IntN(3) == 0 {

@@ -13,8 +13,8 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
@@ -25,7 +25,7 @@ import (
 var personalData = Workload{
 	Name: "personal-data",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
-		c, err := openEvent(ctx, e, "personal-data", command.EventSpec{Rules: rulesWithoutExpiry(), Sections: []command.Section{{Name: "floor", Rows: rows(5 + int(e.Length.Seconds())/2)}}})
+		c, err := openEvent(ctx, e, "personal-data", eventspec.Spec{Rules: rulesWithoutExpiry(), Sections: []eventspec.Section{{Name: "floor", Rows: rows(5 + int(e.Length.Seconds())/2)}}})
 		if err != nil {
 			return nil, err
 		}

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // seats is a workload in which buyers compete for specific seats within a small range, and then buy or release them.
@@ -22,7 +22,7 @@ var seats = Workload{
 var expiry = Workload{
 	Name: "expiry",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
-		rules := command.Rules{HoldTTLMs: 1500, PayWindowMs: 2000, CoolDownMs: 1000}
+		rules := eventspec.Rules{HoldTTLMs: 1500, PayWindowMs: 2000, CoolDownMs: 1000}
 		return startSeats(ctx, e, "expiry", rules, seatLoadOptions{seatsPerSecond: 60, batchSize: 4, clients: 3, meanPause: 10 * time.Millisecond, holdsExpire: true})
 	},
 }
@@ -44,9 +44,9 @@ type seatLoad struct {
 	units   int
 }
 
-func startSeats(ctx context.Context, e *Env, name string, rules command.Rules, o seatLoadOptions) (Job, error) {
+func startSeats(ctx context.Context, e *Env, name string, rules eventspec.Rules, o seatLoadOptions) (Job, error) {
 	n := 10 + int(e.Length.Seconds()*float64(o.seatsPerSecond))/100
-	c, err := openEvent(ctx, e, name, command.EventSpec{Rules: rules, Sections: []command.Section{{Name: "floor", Rows: rows(n)}}})
+	c, err := openEvent(ctx, e, name, eventspec.Spec{Rules: rules, Sections: []eventspec.Section{{Name: "floor", Rows: rows(n)}}})
 	if err != nil {
 		return nil, err
 	}

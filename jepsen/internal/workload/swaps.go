@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
@@ -16,9 +17,9 @@ import (
 var swaps = Workload{
 	Name: "swaps",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
-		rules := command.Rules{HoldTTLMs: 1500, PayWindowMs: 2000, ExtensionMs: 1000, SkipCoolDown: true, ManyOpenHolds: true, SeatsPerBuyer: 6}
+		rules := eventspec.Rules{HoldTTLMs: 1500, PayWindowMs: 2000, ExtensionMs: 1000, SkipCoolDown: true, ManyOpenHolds: true, SeatsPerBuyer: 6}
 		n := 4 + int(e.Length.Seconds())
-		c, err := openEvent(ctx, e, "swaps", command.EventSpec{Rules: rules, Sections: []command.Section{{Name: "floor", Rows: rows(n)}}})
+		c, err := openEvent(ctx, e, "swaps", eventspec.Spec{Rules: rules, Sections: []eventspec.Section{{Name: "floor", Rows: rows(n)}}})
 		if err != nil {
 			return nil, err
 		}

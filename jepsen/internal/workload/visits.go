@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/visitor"
@@ -83,9 +84,9 @@ type visitLoad struct {
 
 // startVisits opens the sale of an event that has a waiting room, and starts the simulated visitors. It calls
 // onAdmitted for each visitor who is admitted to the shop.
-func startVisits(ctx context.Context, e *Env, name string, seatRows []command.Row, onAdmitted func(*visit)) (*visitLoad, error) {
+func startVisits(ctx context.Context, e *Env, name string, seatRows []eventspec.Row, onAdmitted func(*visit)) (*visitLoad, error) {
 	ms := func(d time.Duration) uint32 { return uint32(d / time.Millisecond) }
-	rules := command.QueueRules{Enabled: true, Ceiling: 40, SessionMs: 20_000, IdleMs: 5000, CallMs: 4000, OfferMs: 3000}
+	rules := eventspec.QueueRules{Enabled: true, Ceiling: 40, SessionMs: 20_000, IdleMs: 5000, CallMs: 4000, OfferMs: 3000}
 	load := &visitLoad{http: &http.Client{Transport: e.Shop.Transport, Timeout: 10 * time.Second}, disputed: map[holdfast.OrderID]bool{}}
 	if load.http.Transport == nil {
 		load.http.Transport = &http.Transport{MaxIdleConnsPerHost: 2 * visitorsMax}
@@ -95,12 +96,12 @@ func startVisits(ctx context.Context, e *Env, name string, seatRows []command.Ro
 		rules.Beacon, rules.DrawMs, rules.FallbackMs = load.beacon.Beacon, time.Now().Add(3*time.Second).UnixMilli(), 30_000
 	}
 	var err error
-	load.eventLoad, err = openEvent(ctx, e, name, command.EventSpec{
-		Rules:        command.Rules{HoldTTLMs: ms(holdTTL), PayWindowMs: ms(payWindow), SkipCoolDown: true},
+	load.eventLoad, err = openEvent(ctx, e, name, eventspec.Spec{
+		Rules:        eventspec.Rules{HoldTTLMs: ms(holdTTL), PayWindowMs: ms(payWindow), SkipCoolDown: true},
 		Queue:        rules,
-		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: e.Shop.Account},
-		Sections:     []command.Section{{Name: "floor", Rows: seatRows}},
-		Prices:       command.Prices{Types: []command.PriceType{{Name: "adult"}, {Name: "child", TierMinor: []int64{price / 2}}}},
+		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: e.Shop.Account},
+		Sections:     []eventspec.Section{{Name: "floor", Rows: seatRows}},
+		Prices:       eventspec.Prices{Types: []eventspec.PriceType{{Name: "adult"}, {Name: "child", TierMinor: []int64{price / 2}}}},
 	})
 	if err != nil {
 		return nil, err

@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
 )
 
@@ -17,8 +17,8 @@ import (
 var watch = Workload{
 	Name: "watch",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
-		rules := command.Rules{HoldTTLMs: 2000, PayWindowMs: 2000, SkipCoolDown: true}
-		c, err := openEvent(ctx, e, "watch", command.EventSpec{Rules: rules, Sections: []command.Section{{Name: "floor", Rows: rows(4)}}})
+		rules := eventspec.Rules{HoldTTLMs: 2000, PayWindowMs: 2000, SkipCoolDown: true}
+		c, err := openEvent(ctx, e, "watch", eventspec.Spec{Rules: rules, Sections: []eventspec.Section{{Name: "floor", Rows: rows(4)}}})
 		if err != nil {
 			return nil, err
 		}

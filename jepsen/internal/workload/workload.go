@@ -18,6 +18,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
@@ -117,10 +118,10 @@ const (
 )
 
 // openEvent creates an event and opens its sale.
-func openEvent(ctx context.Context, e *Env, name string, spec command.EventSpec) (*eventLoad, error) {
+func openEvent(ctx context.Context, e *Env, name string, spec eventspec.Spec) (*eventLoad, error) {
 	spec.Name, spec.Title, spec.Currency = fmt.Sprintf("%s-%d-%d", name, e.Seed, e.Round), name, currency
 	if len(spec.Tiers) == 0 {
-		spec.Tiers = []command.Tier{{Name: "all", PriceMinor: price}}
+		spec.Tiers = []eventspec.Tier{{Name: "all", PriceMinor: price}}
 	}
 	applied, err := e.Client.ApplyEvent(ctx, spec)
 	if err != nil {
@@ -144,7 +145,7 @@ func openEvent(ctx context.Context, e *Env, name string, spec command.EventSpec)
 func milliseconds(n uint32) time.Duration { return time.Duration(n) * time.Millisecond }
 
 // layoutOf lists an event's rows and general admission sections, with the range of seat indexes that each covers.
-func layoutOf(spec command.EventSpec) (layout history.Layout) {
+func layoutOf(spec eventspec.Spec) (layout history.Layout) {
 	first := holdfast.SeatIndex(0)
 	add := func(count int, section int, tier holdfast.TierIndex, general bool) {
 		layout = append(layout, history.UnitBlock{First: first, Count: count, Section: holdfast.SectionIndex(section), Tier: tier, General: general})
@@ -166,16 +167,16 @@ func layoutOf(spec command.EventSpec) (layout history.Layout) {
 }
 
 // rows returns n rows of 100 seats each.
-func rows(n int) (all []command.Row) {
+func rows(n int) (all []eventspec.Row) {
 	for i := range n {
-		all = append(all, command.Row{Label: fmt.Sprint(i + 1), First: 1, Seats: 100, Tier: holdfast.AnyTier})
+		all = append(all, eventspec.Row{Label: fmt.Sprint(i + 1), First: 1, Seats: 100, Tier: holdfast.AnyTier})
 	}
 	return all
 }
 
 // rulesWithoutExpiry returns event rules with such long deadlines that no hold expires during the run.
-func rulesWithoutExpiry() command.Rules {
-	return command.Rules{HoldTTLMs: command.DurationMsMax, PayWindowMs: command.DurationMsMax, SkipCoolDown: true}
+func rulesWithoutExpiry() eventspec.Rules {
+	return eventspec.Rules{HoldTTLMs: eventspec.DurationMsMax, PayWindowMs: eventspec.DurationMsMax, SkipCoolDown: true}
 }
 
 // A loadClient is one of the simulated clients that send a workload's commands.

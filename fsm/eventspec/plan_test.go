@@ -1,4 +1,4 @@
-package command
+package eventspec
 
 import (
 	"reflect"
@@ -49,24 +49,24 @@ func TestRowsHaveAnyLabels(t *testing.T) {
 				t.Errorf("%s: seat %s is found at %d (%v)", labels, s.Label, at, ok)
 			}
 		}
-		spec := EventSpec{Name: "e", Currency: "eur", Tiers: []Tier{{Name: "t"}}, Sections: []Section{{Name: "s", Rows: []Row{row}}}}
-		if got, err := DecodeSpec(spec.Append(nil)); err != nil || !reflect.DeepEqual(got, spec) {
+		spec := Spec{Name: "e", Currency: "eur", Tiers: []Tier{{Name: "t"}}, Sections: []Section{{Name: "s", Rows: []Row{row}}}}
+		if got, err := Decode(spec.Append(nil)); err != nil || !reflect.DeepEqual(got, spec) {
 			t.Errorf("%s: packed and decoded: %+v, %v", labels, got, err)
 		}
 	}
 }
 
 func TestPlansRefuseWhatCannotBeSold(t *testing.T) {
-	for field, change := range map[string]func(*EventSpec){
-		"sections[0].rows[0].seats":  func(s *EventSpec) { s.Sections[0].Rows[0] = NewRow("A", holdfast.AnyTier, seatsOf("1 2 | 2 3")) },
-		"sections[0].rows[0].points": func(s *EventSpec) { s.Sections[0].Rows[0].Points = make([]Point, 3) },
-		"sections[0].rows[0]": func(s *EventSpec) {
+	for field, change := range map[string]func(*Spec){
+		"sections[0].rows[0].seats":  func(s *Spec) { s.Sections[0].Rows[0] = NewRow("A", holdfast.AnyTier, seatsOf("1 2 | 2 3")) },
+		"sections[0].rows[0].points": func(s *Spec) { s.Sections[0].Rows[0].Points = make([]Point, 3) },
+		"sections[0].rows[0]": func(s *Spec) {
 			s.Sections[0].Rows[0].Runs, s.Sections[0].Rows[0].First = []SeatRun{{Seats: 2, First: 1, Step: 1, Access: WheelchairSpace, Tier: holdfast.AnyTier}}, 0
 		},
-		"shapes[0].points": func(s *EventSpec) { s.Shapes = []Shape{{Text: "Stage"}} },
-		"accessible":       func(s *EventSpec) { s.Accessible.Allocation = 1 },
+		"shapes[0].points": func(s *Spec) { s.Shapes = []Shape{{Text: "Stage"}} },
+		"accessible":       func(s *Spec) { s.Accessible.Allocation = 1 },
 	} {
-		spec := EventSpec{Name: "e", Currency: "eur", Tiers: []Tier{{Name: "t"}}, Sections: []Section{{Name: "s", Rows: []Row{{Label: "A", First: 1, Seats: 2, Tier: holdfast.AnyTier}}}}}
+		spec := Spec{Name: "e", Currency: "eur", Tiers: []Tier{{Name: "t"}}, Sections: []Section{{Name: "s", Rows: []Row{{Label: "A", First: 1, Seats: 2, Tier: holdfast.AnyTier}}}}}
 		if err := spec.Validate(); err != nil {
 			t.Fatal(err)
 		}

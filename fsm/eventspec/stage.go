@@ -1,10 +1,6 @@
-package command
+package eventspec
 
-import (
-	"encoding/binary"
-
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
-)
+import "github.com/holdfast-db/holdfast/fsm/holdfast"
 
 // Stage says whether an event is a draft, published, deleted or cancelled. Whether it is on sale is a separate state,
 // holdfast.SaleState.
@@ -12,8 +8,7 @@ type Stage uint8
 
 // The stages of an event's lifecycle.
 const (
-	// StageUnset marks events created before stages were introduced. Visitors see such an event as soon as its sale or
-	// queue is open or scheduled.
+	// StageUnset: the event needs no publishing. Visitors see it as soon as its sale or queue is open or scheduled.
 	StageUnset Stage = 0
 	// StageDraft: visitors do not see the event, and its sale does not start at the scheduled time.
 	StageDraft Stage = 1
@@ -31,30 +26,24 @@ var stageNames = [...]string{"unset", "draft", "published", "deleted", "cancelle
 func (s Stage) String() string { return stageNames[s] }
 
 // Deleted returns the minimal placeholder spec that replaces s when the draft event is deleted.
-func (s *EventSpec) Deleted() EventSpec {
-	return EventSpec{Name: s.Name, Organization: s.Organization, Currency: s.Currency, Stage: StageDeleted,
+func (s *Spec) Deleted() Spec {
+	return Spec{Name: s.Name, Organization: s.Organization, Currency: s.Currency, Stage: StageDeleted,
 		Tiers: []Tier{{Name: "deleted"}}, Sections: []Section{{Name: "deleted", Capacity: 1}}}
-}
-
-func (r *reader) stage() Stage {
-	s := Stage(r.u8())
-	if r.err == nil && (s == StageUnset || s > StageCancelled) {
-		r.fail("stage", "unknown stage %d", s)
-	}
-	return s
 }
 
 // Postponement records that an event has a new date. When an update changes this value, the shard notifies all buyers.
 // Times are Unix milliseconds.
 type Postponement struct {
-	FromMs        int64 // the previous start; 0 means the event was not postponed
-	RefundUntilMs int64 // deadline for buyers to return their orders; 0 means no returns
+	// FromMs: the previous start; 0 means the event was not postponed.
+	FromMs int64 `cbor:"1,keyasint,omitzero"`
+	// RefundUntilMs: deadline for buyers to return their orders; 0 means no returns.
+	RefundUntilMs int64 `cbor:"2,keyasint,omitzero"`
 }
 
 // WaitlistOfferMsDefault is how long seats stay reserved after they are offered by mail to a buyer on the waitlist.
 const WaitlistOfferMsDefault = 2 * 3_600_000
 
-func (s *EventSpec) validateWaitlistAndPostponement() error {
+func (s *Spec) validateWaitlistAndPostponement() error {
 	switch p := s.Postponed; {
 	case s.WaitlistOfferMs > DurationMsMax:
 		return invalid("waitlist.offer", "%d ms, at most a day", s.WaitlistOfferMs)
@@ -67,28 +56,8 @@ func (s *EventSpec) validateWaitlistAndPostponement() error {
 	return nil
 }
 
-func (p Postponement) body() (b []byte) {
-	if p == (Postponement{}) {
-		return nil
-	}
-	b = binary.LittleEndian.AppendUint64(b, uint64(p.FromMs))
-	return binary.LittleEndian.AppendUint64(b, uint64(p.RefundUntilMs))
-}
-
-func (r *reader) waitlistOrPostponement(tag uint8, s *EventSpec) {
-	if tag == tagWaitlist {
-		if s.WaitlistOfferMs = r.u32(); r.err == nil && s.WaitlistOfferMs == 0 {
-			r.fail("waitlist", "the block is empty")
-		}
-		return
-	}
-	if s.Postponed = (Postponement{int64(r.u64()), int64(r.u64())}); r.err == nil && s.Postponed.FromMs == 0 {
-		r.fail("postponed", "the previous start is missing")
-	}
-}
-
 // Published reports whether visitors may see the event.
-func (s *EventSpec) Published(sale holdfast.SaleState, queue holdfast.QueueState) bool {
+func (s *Spec) Published(sale holdfast.SaleState, queue holdfast.QueueState) bool {
 	if s.Stage != StageUnset {
 		return s.Stage == StagePublished || s.Stage == StageCancelled
 	}

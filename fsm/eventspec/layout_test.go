@@ -1,4 +1,4 @@
-package command
+package eventspec
 
 import (
 	"testing"
@@ -8,8 +8,8 @@ import (
 
 // venueSpec returns an event that was built up in stages, and the order in which its seats were added: first one row
 // and two standing places, then a second row, two more standing places and another section.
-func venueSpec() (*EventSpec, []Growth) {
-	return &EventSpec{Sections: []Section{
+func venueSpec() (*Spec, []Growth) {
+	return &Spec{Sections: []Section{
 		{Name: "Stalls", Rows: []Row{{Label: "A", First: 1, Seats: 3, Tier: holdfast.AnyTier}, {Label: "B", First: 101, Seats: 2, Tier: holdfast.AnyTier}}},
 		{Name: "Floor", Capacity: 4},
 		{Name: "Box", Rows: []Row{{Label: "1", First: 1, Seats: 1, Tier: holdfast.AnyTier}}},

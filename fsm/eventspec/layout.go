@@ -1,4 +1,4 @@
-package command
+package eventspec
 
 import (
 	"fmt"
@@ -19,7 +19,7 @@ type Growth struct {
 // Layout translates between seat indexes and the seats' sections, rows and labels. It is immutable and safe for
 // concurrent use.
 type Layout struct {
-	spec   *EventSpec
+	spec   *Spec
 	ranges []indexRange // sorted by the index of their first seat
 }
 
@@ -35,7 +35,7 @@ type indexRange struct {
 // NewLayout computes the seat numbering of a validated spec, which must not change afterwards. The argument `grown`
 // lists the rows and places added to the event over time, oldest first. It is an error if they do not add up to the
 // section sizes in spec.
-func NewLayout(spec *EventSpec, grown []Growth) (*Layout, error) {
+func NewLayout(spec *Spec, grown []Growth) (*Layout, error) {
 	l := &Layout{spec: spec}
 	numbered := make([]uint32, len(spec.Sections)) // for each section, how many rows or places are numbered so far
 	unit := uint32(0)
@@ -107,7 +107,7 @@ func (l *Layout) Tier(seat holdfast.SeatIndex) holdfast.TierIndex {
 }
 
 // TierAt returns the price tier of the seat at p, which must exist.
-func (s *EventSpec) TierAt(p SeatLocation) holdfast.TierIndex {
+func (s *Spec) TierAt(p SeatLocation) holdfast.TierIndex {
 	sec := &s.Sections[p.Section]
 	if sec.General() {
 		return sec.Tier

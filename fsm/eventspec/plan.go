@@ -1,7 +1,6 @@
-package command
+package eventspec
 
 import (
-	"encoding/binary"
 	"fmt"
 	"math"
 	"slices"
@@ -11,19 +10,20 @@ import (
 )
 
 // This file defines the seating plan: custom seat labels, aisles, wheelchair spaces, and positions on the seat map.
-// Most rows need none of this: they are "plain" rows of adjacent seats, numbered up from Row.First. The plan is encoded
-// as an optional block of the spec: see blocks.go.
+// Most rows need none of this: they are "plain" rows of adjacent seats, numbered up from Row.First.
 
 // SeatRun describes consecutive seats with regular labels, such as 1 to 11 or 2, 4, ... 20. An irregular label such as
 // 12A is a run of one seat.
 type SeatRun struct {
-	Seats  uint16
-	Prefix string // text before the number in each label
-	First  uint16 // number of the first seat
-	Step   int8   // increment between seat numbers; 0 for a single seat whose label is just Prefix
-	Aisle  bool   // an aisle separates the first seat from the one before it
-	Access SeatAccess
-	Tier   holdfast.TierIndex // AnyTier means inherit the row's tier
+	Seats  uint16 `cbor:"1,keyasint,omitzero"`
+	Prefix string `cbor:"2,keyasint,omitzero"` // text before the number in each label
+	First  uint16 `cbor:"3,keyasint,omitzero"` // number of the first seat
+	// Step: increment between seat numbers; 0 for a single seat whose label is just Prefix.
+	Step int8 `cbor:"4,keyasint,omitzero"`
+	// Aisle: an aisle separates the first seat from the one before it.
+	Aisle  bool               `cbor:"5,keyasint,omitzero"`
+	Access SeatAccess         `cbor:"6,keyasint,omitzero"`
+	Tier   holdfast.TierIndex `cbor:"7,keyasint,omitzero"` // AnyTier means inherit the row's tier
 }
 
 // SeatAccess is a seat's accessibility category.
@@ -43,16 +43,17 @@ type Point struct{ X, Y int32 }
 // A Shape is an area of the seat map that is not a seat, such as the stage. If its text is the name of a
 // general-admission section, the shape marks that section on the map.
 type Shape struct {
-	Text   string
-	Points []Point // the outline
+	Text   string `cbor:"1,keyasint,omitzero"`
+	Points Points `cbor:"2,keyasint,omitzero"` // the outline
 }
 
 // Accessible says how wheelchair spaces and companion seats are sold. They form an allocation (a reserved set of
 // seats), from which any buyer who needs them can buy without an access code or proof of disability. They go on general
 // sale only when all other seats have sold out in the venue, section or tier, as chosen by Release.
 type Accessible struct {
-	Allocation holdfast.AllocationIndex // the allocation of all accessible seats; 0 means the event has none
-	Release    ReleaseScope
+	// Allocation: the allocation of all accessible seats; 0 means the event has none.
+	Allocation holdfast.AllocationIndex `cbor:"1,keyasint,omitzero"`
+	Release    ReleaseScope             `cbor:"2,keyasint,omitzero"`
 }
 
 // ReleaseScope is the part of the venue that must sell out before its accessible seats go on general sale.
@@ -249,14 +250,14 @@ func (row *Row) validateRuns(field string, tiers int) error {
 }
 
 func (p Point) validate(field string) error {
-	if max(p.X, p.Y, -p.X, -p.Y) > CoordinateMax {
+	if max(p.X, p.Y) > CoordinateMax || min(p.X, p.Y) < -CoordinateMax {
 		return invalid(field, "the position %d, %d is outside the drawing", p.X/10, p.Y/10)
 	}
 	return nil
 }
 
 // validatePlan checks the parts of the seating plan that are not specific to one row.
-func (s *EventSpec) validatePlan() error {
+func (s *Spec) validatePlan() error {
 	if len(s.Shapes) > ShapesMax {
 		return invalid("shapes", "%d shapes, at most %d", len(s.Shapes), ShapesMax)
 	}
@@ -283,7 +284,7 @@ func (s *EventSpec) validatePlan() error {
 
 // validateAccessible checks that every wheelchair space and companion seat is in the allocation reserved for them.
 // Otherwise anyone could buy these seats.
-func (s *EventSpec) validateAccessible() error {
+func (s *Spec) validateAccessible() error {
 	inside := map[[2]int][]Span{} // the accessible allocation's spans, keyed by section and row
 	if a := s.Accessible.Allocation; a != 0 {
 		for _, span := range s.Allocations[a-1].Spans {
@@ -306,113 +307,4 @@ func (s *EventSpec) validateAccessible() error {
 		}
 	}
 	return nil
-}
-
-// planBody encodes the seating plan, or returns nil if all rows are simply numbered and there is no seat map.
-func (s *EventSpec) planBody() (b []byte) {
-	b = append(b, byte(s.Accessible.Allocation), byte(s.Accessible.Release))
-	b = binary.LittleEndian.AppendUint16(b, uint16(len(s.Shapes)))
-	for i := range s.Shapes {
-		b = appendString(b, s.Shapes[i].Text)
-		b = append(b, byte(len(s.Shapes[i].Points)))
-		b = appendPoints(b, s.Shapes[i].Points)
-	}
-	rows := len(b)
-	for i := range s.Sections {
-		for j := range s.Sections[i].Rows {
-			row := &s.Sections[i].Rows[j]
-			if len(row.Runs) == 0 && len(row.Points) == 0 {
-				continue
-			}
-			b = binary.LittleEndian.AppendUint16(b, uint16(i))
-			b = binary.LittleEndian.AppendUint16(b, uint16(j))
-			b = binary.LittleEndian.AppendUint16(b, uint16(len(row.Runs)))
-			for k := range row.Runs {
-				r := &row.Runs[k]
-				b = binary.LittleEndian.AppendUint16(b, r.Seats)
-				b = appendString(b, r.Prefix)
-				b = binary.LittleEndian.AppendUint16(b, r.First)
-				b = append(b, byte(r.Step), boolByte(r.Aisle), byte(r.Access), byte(r.Tier))
-			}
-			b = append(b, boolByte(len(row.Points) > 0))
-			b = appendPoints(b, row.Points)
-		}
-	}
-	if len(b) == rows && len(s.Shapes) == 0 && s.Accessible == (Accessible{}) {
-		return nil
-	}
-	return b
-}
-
-// appendPoints encodes points as second differences: it computes the step from each point to the next, and stores how
-// that step differs from the previous step. In an evenly spaced row all steps are equal, so most seats take only two
-// zero bytes.
-func appendPoints(b []byte, points []Point) []byte {
-	var last, step Point
-	for _, p := range points {
-		next := Point{p.X - last.X, p.Y - last.Y}
-		b = binary.AppendVarint(b, int64(next.X-step.X))
-		b = binary.AppendVarint(b, int64(next.Y-step.Y))
-		last, step = p, next
-	}
-	return b
-}
-
-func (r *reader) points(n int) []Point {
-	if n = r.count("points", n, RowSeatsMax); n == 0 {
-		return nil
-	}
-	points := make([]Point, n)
-	var last, step Point
-	for i := range points {
-		step.X += r.varint()
-		step.Y += r.varint()
-		last.X += step.X
-		last.Y += step.Y
-		points[i] = last
-	}
-	return points
-}
-
-func (r *reader) varint() int32 {
-	v, n := binary.Varint(r.b)
-	if r.err == nil && (n <= 0 || v > math.MaxInt32 || v < math.MinInt32) {
-		r.fail("points", "a distance is incomplete or too long")
-	}
-	if r.err != nil {
-		return 0
-	}
-	r.b = r.b[n:]
-	return int32(v)
-}
-
-// The plan method decodes the seating plan that EventSpec.planBody encoded.
-func (r *reader) plan(s *EventSpec) {
-	s.Accessible = Accessible{Allocation: holdfast.AllocationIndex(r.u8()), Release: ReleaseScope(r.u8())}
-	for range r.count("shapes", int(r.u16()), ShapesMax) {
-		shape := Shape{Text: r.text("shape", holdfast.NameBytesMax)}
-		shape.Points = r.points(int(r.u8()))
-		s.Shapes = append(s.Shapes, shape)
-	}
-	for last := -1; r.more(); {
-		i, j := int(r.u16()), int(r.u16())
-		if r.err == nil && (i<<16|j <= last || i >= len(s.Sections) || j >= len(s.Sections[i].Rows)) {
-			r.fail("rows", "row %d of section %d is unknown or stands twice", j, i)
-		}
-		if r.err != nil {
-			return
-		}
-		last = i<<16 | j
-		row := &s.Sections[i].Rows[j]
-		for range r.count("seats", int(r.u16()), RowSeatsMax) {
-			row.Runs = append(row.Runs, SeatRun{Seats: r.u16(), Prefix: r.text("seat", holdfast.NameBytesMax), First: r.u16(), Step: int8(r.u8()),
-				Aisle: r.bool(), Access: SeatAccess(r.u8()), Tier: holdfast.TierIndex(r.u8())})
-		}
-		if r.bool() {
-			row.Points = r.points(int(row.Seats))
-		}
-		if len(row.Runs) == 0 && len(row.Points) == 0 {
-			r.fail("rows", "row %d of section %d has neither seats nor positions", j, i)
-		}
-	}
 }

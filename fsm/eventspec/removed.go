@@ -1,35 +1,37 @@
-package command
+package eventspec
 
 import (
-	"bytes"
-	"encoding/binary"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
 // A Removal marks a row or standing places that the organizer deleted during the sale. The deleted seats stay in the
-// spec, so that seat indexes do not shift. They are blocked from sale, and the organizer cannot unblock them with a
-// Block command.
+// spec, so that seat indexes do not shift. They are blocked from sale, and the organizer cannot unblock them.
 type Removal struct {
-	Section holdfast.SectionIndex
-	Row     uint16 // index of the removed row; 0 for general admission
-	Units   uint32 // number of seats in the row, or of standing places removed
+	Section holdfast.SectionIndex `cbor:"1,keyasint,omitzero"`
+	// Row: index of the removed row; 0 for general admission.
+	Row uint16 `cbor:"2,keyasint,omitzero"`
+	// Units: number of seats in the row, or of standing places removed.
+	Units uint32 `cbor:"3,keyasint,omitzero"`
 }
 
 // Placement gives a seat's position in the row as the organizer wrote it, which can differ from its position in the
 // stored row. A stored row never changes its size, because that would shift seat indexes. Seats that are added during
 // the sale go into a second stored row with the same label. See merge.go, and decision 58 in docs/decisions.
 type Placement struct {
-	Position uint16 // zero-based position in the organizer's row
-	Aisle    bool   // an aisle separates the seat from the position before
-	Removed  bool   // the organizer deleted this seat, so it stays blocked
+	// Position: zero-based position in the organizer's row.
+	Position uint16 `cbor:"1,keyasint,omitzero"`
+	// Aisle: an aisle separates the seat from the position before.
+	Aisle bool `cbor:"2,keyasint,omitzero"`
+	// Removed: the organizer deleted this seat, so it stays blocked.
+	Removed bool `cbor:"3,keyasint,omitzero"`
 }
 
 // Position returns a seat's position in the row as the organizer now describes it, or false if the seat was removed.
 // The position can differ from the seat's stored index, because stored seats never move when a row is edited.
 func (row *Row) Position(seat uint32) (uint32, bool) {
-	if row.Placements == nil {
+	if len(row.Placements) == 0 {
 		return seat, true
 	}
 	return uint32(row.Placements[seat].Position), !row.Placements[seat].Removed
@@ -37,7 +39,7 @@ func (row *Row) Position(seat uint32) (uint32, bool) {
 
 // RemovedUnits counts the removed seats and standing places by location. Each removed seat has its own entry, with
 // count 1. Standing places are counted in one entry per section, with Row and Seat 0 in the key.
-func (s *EventSpec) RemovedUnits() map[SeatLocation]int {
+func (s *Spec) RemovedUnits() map[SeatLocation]int {
 	units := map[SeatLocation]int{}
 	for _, r := range s.Removed {
 		if s.Sections[r.Section].General() {
@@ -60,7 +62,7 @@ func (s *EventSpec) RemovedUnits() map[SeatLocation]int {
 	return units
 }
 
-// RemovalKey returns the key for looking up a seat or standing place in the map from EventSpec.RemovedUnits.
+// RemovalKey returns the key for looking up a seat or standing place in the map from Spec.RemovedUnits.
 func (l *Layout) RemovalKey(unit holdfast.SeatIndex) SeatLocation {
 	at, _ := l.SeatLocation(unit)
 	if l.spec.Sections[at.Section].General() {
@@ -72,7 +74,7 @@ func (l *Layout) RemovalKey(unit holdfast.SeatIndex) SeatLocation {
 // WrittenRows returns the rows of a section as the organizer wrote them in the event file. These can differ from the
 // stored rows, which include removed seats and may be split into parts. indexes[i] is the position of stored row i in
 // the result, or -1 if that row was removed. Use Row.Position to translate seat positions.
-func (s *EventSpec) WrittenRows(section holdfast.SectionIndex) (rows []Row, indexes []int) {
+func (s *Spec) WrittenRows(section holdfast.SectionIndex) (rows []Row, indexes []int) {
 	stored := s.Sections[section].Rows
 	parts := rowsByLabel(stored)
 	for _, r := range s.Removed {
@@ -109,7 +111,7 @@ func rowsByLabel(rows []Row) map[string][]int {
 // parts together have exactly one seat for each position in the row.
 func joinRows(stored []Row, parts []int) (row Row, ok bool) {
 	first := &stored[parts[0]]
-	if first.Placements == nil {
+	if len(first.Placements) == 0 {
 		return *first, len(parts) == 1
 	}
 	var seats []Seat
@@ -144,10 +146,15 @@ func joinRows(stored []Row, parts []int) (row Row, ok bool) {
 	return row, !slices.Contains(seats, Seat{})
 }
 
+// hasParts reports whether a row of the section gained or lost seats during the sale.
+func (s Section) hasParts() bool {
+	return slices.ContainsFunc(s.Rows, func(r Row) bool { return len(r.Placements) > 0 })
+}
+
 // validateParts checks the rows that gained or lost seats during the sale. Such a row may be stored in several parts
 // (see Placement), which must join into one valid row. Each part must have been validated first.
 func (s *Section) validateParts(field string, tiers int) error {
-	if !slices.ContainsFunc(s.Rows, func(r Row) bool { return r.Placements != nil }) {
+	if !s.hasParts() {
 		return nil
 	}
 	parts := rowsByLabel(s.Rows)
@@ -161,7 +168,7 @@ func (s *Section) validateParts(field string, tiers int) error {
 	return nil
 }
 
-func (s *EventSpec) validateRemoved() error {
+func (s *Spec) validateRemoved() error {
 	for i, t := range s.Prices.Types {
 		if t.Removed && i > 0 && !t.NeedsCode || !t.Removed && s.Prices.Types[0].Removed {
 			return invalid("price_types", "%q: a removed type needs a code, and the default is removed last", t.Name)
@@ -175,84 +182,11 @@ func (s *EventSpec) validateRemoved() error {
 		if sec.General() {
 			valid = r.Row == 0 && r.Units > 0 && r.Units <= sec.Capacity
 		} else {
-			valid = int(r.Row) < len(sec.Rows) && r.Units == uint32(sec.Rows[r.Row].Seats) && sec.Rows[r.Row].Placements == nil
+			valid = int(r.Row) < len(sec.Rows) && r.Units == uint32(sec.Rows[r.Row].Seats) && len(sec.Rows[r.Row].Placements) == 0
 		}
 		if last := max(i-1, 0); !valid || i > 0 && (r.Section < s.Removed[last].Section || r.Section == s.Removed[last].Section && r.Row <= s.Removed[last].Row) {
 			return invalid("removed", "%d units of row %d in section %q", r.Units, r.Row, sec.Name)
 		}
 	}
 	return nil
-}
-
-func (s *EventSpec) removedBody() (b []byte) {
-	for _, r := range s.Removed {
-		b = binary.LittleEndian.AppendUint16(b, uint16(r.Section))
-		b = binary.LittleEndian.AppendUint16(b, r.Row)
-		b = binary.LittleEndian.AppendUint32(b, r.Units)
-	}
-	return b
-}
-
-func (r *reader) removed() (all []Removal) {
-	if len(r.b) == 0 {
-		r.fail("removed", "the block is empty")
-	}
-	for r.more() {
-		all = append(all, Removal{Section: holdfast.SectionIndex(r.u16()), Row: r.u16(), Units: r.u32()})
-	}
-	return all
-}
-
-// storedFormBody encodes the fields that the cluster adds to a spec when an organizer edits the event: the removed
-// tiers and price types, and the seats' positions in edited rows. It returns nil if there are none.
-func (s *EventSpec) storedFormBody() (b []byte) {
-	var tiers, types uint64
-	for i := range s.Tiers {
-		tiers |= uint64(boolByte(s.Tiers[i].Removed)) << i
-	}
-	for i := range s.Prices.Types {
-		types |= uint64(boolByte(s.Prices.Types[i].Removed)) << i
-	}
-	var rows []byte
-	for i := range s.Sections {
-		for j := range s.Sections[i].Rows {
-			for n, p := range s.Sections[i].Rows[j].Placements {
-				if n == 0 {
-					rows = binary.LittleEndian.AppendUint16(rows, uint16(i))
-					rows = binary.LittleEndian.AppendUint16(rows, uint16(j))
-				}
-				rows = binary.LittleEndian.AppendUint16(rows, p.Position)
-				rows = append(rows, boolByte(p.Aisle), boolByte(p.Removed))
-			}
-		}
-	}
-	if tiers == 0 && types == 0 && rows == nil {
-		return nil
-	}
-	return append(binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(b, tiers), types), rows...)
-}
-
-func (r *reader) storedForm(s *EventSpec) {
-	encoded := r.b
-	tiers, types := r.u64(), r.u64()
-	for i := range s.Tiers {
-		s.Tiers[i].Removed = tiers>>i&1 != 0
-	}
-	for i := range s.Prices.Types {
-		s.Prices.Types[i].Removed = types>>i&1 != 0
-	}
-	for r.more() {
-		i, j := int(r.u16()), int(r.u16())
-		if i >= len(s.Sections) || j >= len(s.Sections[i].Rows) {
-			r.fail("rows", "row %d of section %d is unknown", j, i)
-			return
-		}
-		row := &s.Sections[i].Rows[j]
-		for range r.count("seats", int(row.Seats), RowSeatsMax) {
-			row.Placements = append(row.Placements, Placement{Position: r.u16(), Aisle: r.bool(), Removed: r.bool()})
-		}
-	}
-	if r.err == nil && !bytes.HasSuffix(appendBlock(nil, tagStoredForm, s.storedFormBody()), encoded) {
-		r.fail("removed", "the block is not in its shortest form")
-	}
 }

@@ -1,8 +1,7 @@
-package command
+package eventspec
 
 import (
 	"bytes"
-	"encoding/binary"
 	"fmt"
 	"slices"
 
@@ -13,25 +12,26 @@ import (
 // automatically by the shard's wall clock, and nothing is on sale between them. An event without phases has a single
 // sale for everyone.
 type Phase struct {
-	Name  string
-	Opens LocalTime
+	Name  string    `cbor:"1,keyasint,omitzero"`
+	Opens LocalTime `cbor:"2,keyasint,omitzero"`
 	// Closes is optional. By default a phase ends when the next phase or its waiting room opens, and the last phase
 	// never ends.
-	Closes   LocalTime
-	Audience Audience
+	Closes   LocalTime `cbor:"3,keyasint,omitzero"`
+	Audience Audience  `cbor:"4,keyasint,omitzero"`
 	// Addresses lists who may buy if Audience is ForAddresses. It holds the hashes of their mail addresses (see
 	// AddressCodeOf), sorted.
-	Addresses []holdfast.AccessCode
+	Addresses []holdfast.AccessCode `cbor:"5,keyasint,omitempty"`
 	// Allocations lists the pools of seats that this phase sells, in ascending order. Empty means the public seats.
-	Allocations []holdfast.AllocationIndex
+	Allocations []holdfast.AllocationIndex `cbor:"6,keyasint,omitempty"`
 	// SeatsPerOrder and SeatsPerPerson, if not 0, override the limits in Rules. The limit per person counts all of a
 	// buyer's seats for the event, including those from earlier phases.
-	SeatsPerOrder  uint8
-	SeatsPerPerson uint16
-	// WaitingRoom makes visitors queue for this phase, under the rules in EventSpec.Queue. When the phase opens, a
+	SeatsPerOrder  uint8  `cbor:"7,keyasint,omitzero"`
+	SeatsPerPerson uint16 `cbor:"8,keyasint,omitzero"`
+	// WaitingRoom makes visitors queue for this phase, under the rules in Spec.Queue. When the phase opens, a
 	// lottery puts the waiting visitors in random order.
-	WaitingRoom bool
-	JoinLeadMs  uint32 // how long before Opens visitors may join the queue; 0 means 30 minutes
+	WaitingRoom bool `cbor:"9,keyasint,omitzero"`
+	// JoinLeadMs: how long before Opens visitors may join the queue; 0 means 30 minutes.
+	JoinLeadMs uint32 `cbor:"10,keyasint,omitzero"`
 }
 
 // Audience says who may buy in a phase.
@@ -64,7 +64,7 @@ func (p *Phase) BeginsMs() int64 {
 }
 
 // PhaseEndMs returns when phase i ends, in Unix milliseconds, or 0 if it never ends.
-func (s *EventSpec) PhaseEndMs(i int) int64 {
+func (s *Spec) PhaseEndMs(i int) int64 {
 	if s.Phases[i].Closes.UnixMs == 0 && i+1 < len(s.Phases) {
 		return s.Phases[i+1].BeginsMs()
 	}
@@ -73,7 +73,7 @@ func (s *EventSpec) PhaseEndMs(i int) int64 {
 
 // PhaseAt returns the index of the phase that is open at Unix time ms or, between phases, of the next phase. It returns
 // len(s.Phases) after the last phase, and for events without phases.
-func (s *EventSpec) PhaseAt(ms int64) int {
+func (s *Spec) PhaseAt(ms int64) int {
 	for i := range s.Phases {
 		if end := s.PhaseEndMs(i); end == 0 || ms < end {
 			return i
@@ -85,7 +85,7 @@ func (s *EventSpec) PhaseAt(ms int64) int {
 // RulesIn returns the sale rules and queue rules that apply in the given phase. For a phase without a waiting room, the
 // queue rules are disabled but keep their Identity field: the ticket limit per person works only if all phases identify
 // buyers in the same way.
-func (s *EventSpec) RulesIn(phase int) (Rules, QueueRules) {
+func (s *Spec) RulesIn(phase int) (Rules, QueueRules) {
 	rules, queue := s.Rules, s.Queue
 	if len(s.Phases) == 0 {
 		return rules, queue
@@ -108,7 +108,7 @@ func (s *EventSpec) RulesIn(phase int) (Rules, QueueRules) {
 }
 
 // AllocationName returns the name of an allocation, which must exist. For holdfast.Public it returns "public".
-func (s *EventSpec) AllocationName(a holdfast.AllocationIndex) string {
+func (s *Spec) AllocationName(a holdfast.AllocationIndex) string {
 	if a == holdfast.Public {
 		return "public"
 	}
@@ -121,7 +121,7 @@ func (s *EventSpec) AllocationName(a holdfast.AllocationIndex) string {
 //
 // If the current phase does not sell the public seats, Public maps to an out-of-range index that nobody can request.
 // Allocations past their Release time are treated like Public. A nil result means that each allocation maps to itself.
-func (s *EventSpec) AllocationsAt(ms int64) []holdfast.AllocationIndex {
+func (s *Spec) AllocationsAt(ms int64) []holdfast.AllocationIndex {
 	offered := []holdfast.AllocationIndex{holdfast.Public}
 	if phase := s.PhaseAt(ms); phase < len(s.Phases) && len(s.Phases[phase].Allocations) > 0 {
 		offered = s.Phases[phase].Allocations
@@ -149,7 +149,7 @@ func (s *EventSpec) AllocationsAt(ms int64) []holdfast.AllocationIndex {
 
 // NextChangeMs returns the next time after ms at which a phase or its waiting room opens, a phase ends, or an
 // allocation is released; 0 means none.
-func (s *EventSpec) NextChangeMs(ms int64) (next int64) {
+func (s *Spec) NextChangeMs(ms int64) (next int64) {
 	at := func(when int64) {
 		if when > ms && (next == 0 || when < next) {
 			next = when
@@ -166,7 +166,7 @@ func (s *EventSpec) NextChangeMs(ms int64) (next int64) {
 	return next
 }
 
-func (s *EventSpec) validatePhases() error {
+func (s *Spec) validatePhases() error {
 	if len(s.Phases) > PhasesMax {
 		return invalid("phases", "%d, at most %d", len(s.Phases), PhasesMax)
 	}
@@ -198,7 +198,7 @@ func (s *EventSpec) validatePhases() error {
 	return nil
 }
 
-func (s *EventSpec) validatePhase(field string, i int) error {
+func (s *Spec) validatePhase(field string, i int) error {
 	p := &s.Phases[i]
 	switch {
 	case !p.Opens.IsSet():
@@ -240,77 +240,4 @@ func (s *EventSpec) validatePhase(field string, i int) error {
 		}
 	}
 	return nil
-}
-
-func (s *EventSpec) phasesBody() (b []byte) {
-	if len(s.Phases) == 0 {
-		return nil
-	}
-	b = append(b, byte(len(s.Phases)))
-	for i := range s.Phases {
-		b = s.Phases[i].append(b)
-	}
-	return b
-}
-
-// allocationTermsBody encodes the owners and release dates of the allocations, or returns nil if there are none.
-func (s *EventSpec) allocationTermsBody() (b []byte) {
-	if !slices.ContainsFunc(s.Allocations, Allocation.hasTerms) {
-		return nil
-	}
-	for _, a := range s.Allocations {
-		b = a.Release.append(appendString(b, a.Owner))
-	}
-	return b
-}
-
-func (a Allocation) hasTerms() bool { return a.Owner != "" || a.Release.IsSet() }
-
-// Compile-time check that the size of the largest encoded list of phases fits in its 16-bit length field.
-const _ = uint(0xFFFF - 1 - PhasesMax*(1+holdfast.NameBytesMax+2*(8+1+len(localTimeForm))+12+1+AllocationsMax) - PhaseAddressesMax*len(holdfast.AccessCode{}))
-
-func (p *Phase) append(b []byte) []byte {
-	b = appendString(b, p.Name)
-	b = p.Closes.append(p.Opens.append(b))
-	b = append(b, byte(p.Audience), boolByte(p.WaitingRoom), p.SeatsPerOrder)
-	b = binary.LittleEndian.AppendUint16(b, p.SeatsPerPerson)
-	b = binary.LittleEndian.AppendUint32(b, p.JoinLeadMs)
-	b = append(b, byte(len(p.Allocations)))
-	for _, a := range p.Allocations {
-		b = append(b, byte(a))
-	}
-	b = binary.LittleEndian.AppendUint16(b, uint16(len(p.Addresses)))
-	for i := range p.Addresses {
-		b = append(b, p.Addresses[i][:]...)
-	}
-	return b
-}
-
-func (r *reader) phases() (phases []Phase) {
-	for range r.count("phases", int(r.u8()), PhasesMax) {
-		p := Phase{Name: r.text("phase", holdfast.NameBytesMax), Opens: r.localTime("opens"), Closes: r.localTime("closes"), Audience: Audience(r.u8()),
-			WaitingRoom: r.bool(), SeatsPerOrder: r.u8(), SeatsPerPerson: r.u16(), JoinLeadMs: r.u32()}
-		for range r.count("allocations", int(r.u8()), AllocationsMax+1) {
-			p.Allocations = append(p.Allocations, holdfast.AllocationIndex(r.u8()))
-		}
-		for range r.count("addresses", int(r.u16()), PhaseAddressesMax) {
-			p.Addresses = append(p.Addresses, r.id16())
-		}
-		phases = append(phases, p)
-	}
-	if r.err == nil && len(phases) == 0 {
-		r.fail("phases", "the block is empty")
-	}
-	return phases
-}
-
-// allocationTerms decodes, for each allocation (a reserved pool of seats), its owner and when it goes on public sale.
-func (r *reader) allocationTerms(allocations []Allocation) {
-	for i := range allocations {
-		a := &allocations[i]
-		a.Owner, a.Release = r.text("owner", holdfast.NameBytesMax), r.localTime("release")
-	}
-	if r.err == nil && !slices.ContainsFunc(allocations, Allocation.hasTerms) {
-		r.fail("allocations", "the block is empty")
-	}
 }

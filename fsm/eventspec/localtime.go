@@ -1,21 +1,16 @@
-package command
+package eventspec
 
-import (
-	"encoding/binary"
-	"fmt"
-
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
-)
+import "fmt"
 
 // LocalTime is a time in an event's schedule. It stores both the venue's local time, as the organizer wrote it, and the
 // resulting Unix time. If the time zone's rules change, the Unix time can then be recomputed. The zero value means that
 // no time is set.
 type LocalTime struct {
 	// UnixMs is the time in Unix milliseconds. The state machine uses only this field.
-	UnixMs int64
+	UnixMs int64 `cbor:"1,keyasint,omitzero"`
 	// Local is the time as the organizer wrote it, such as "2026-12-15 10:00", optionally with seconds. It is empty if
 	// the organizer gave an explicit UTC offset; UnixMs is then never recomputed.
-	Local string
+	Local string `cbor:"2,keyasint,omitzero"`
 }
 
 const (
@@ -52,24 +47,19 @@ func isLocalTime(s string) bool {
 	return true
 }
 
-func (t LocalTime) append(b []byte) []byte {
-	return appendString(binary.LittleEndian.AppendUint64(b, uint64(t.UnixMs)), t.Local)
-}
-
-func (r *reader) localTime(field string) LocalTime {
-	return LocalTime{UnixMs: int64(r.u64()), Local: r.text(field, len(localTimeForm))}
-}
-
 // TimeZone is the time zone of an event's venue. It also keeps what is needed to recompute the event's Unix times if
 // the zone's rules change.
 type TimeZone struct {
-	Name string // IANA name, like America/Vancouver; empty means the event has no local times
+	// Name: IANA name, like America/Vancouver; empty means the event has no local times.
+	Name string `cbor:"1,keyasint,omitzero"`
 	// Release is the version of the time zone database, such as 2026f, that was used to convert the event's local times
 	// to UTC. A program with a newer database converts them again.
-	Release string
+	Release string `cbor:"2,keyasint,omitzero"`
 	// These fields hold the local times at which the queue opens, the draw is made and the sale starts, as the
 	// organizer wrote them, such as "2026-12-15 10:00". QueueRules has the corresponding Unix times.
-	QueueOpens, QueueDraw, QueueSale string
+	QueueOpens string `cbor:"3,keyasint,omitzero"`
+	QueueDraw  string `cbor:"4,keyasint,omitzero"`
+	QueueSale  string `cbor:"5,keyasint,omitzero"`
 }
 
 const zoneReleaseBytesMax = 16
@@ -83,7 +73,7 @@ type TimeField struct {
 
 // TimeFields returns pointers to all times in the event's schedule, so that they can be recomputed when a time zone's
 // rules change.
-func (s *EventSpec) TimeFields() []TimeField {
+func (s *Spec) TimeFields() []TimeField {
 	q, z, d := &s.Queue, &s.TimeZone, &s.Details
 	fields := []TimeField{
 		{"doors", &d.Doors.UnixMs, &d.Doors.Local}, {"starts", &d.Starts.UnixMs, &d.Starts.Local}, {"ends", &d.Ends.UnixMs, &d.Ends.Local},
@@ -104,7 +94,7 @@ func (s *EventSpec) TimeFields() []TimeField {
 }
 
 // validateTimes checks the time zone and all times of the schedule.
-func (s *EventSpec) validateTimes() error {
+func (s *Spec) validateTimes() error {
 	z := &s.TimeZone
 	if z.Name != "" {
 		if err := validName("venue.time_zone", z.Name, false); err != nil {
@@ -123,28 +113,4 @@ func (s *EventSpec) validateTimes() error {
 		}
 	}
 	return nil
-}
-
-func (z *TimeZone) body() (b []byte) {
-	if *z == (TimeZone{}) {
-		return nil
-	}
-	for _, s := range z.fields() {
-		b = appendString(b, *s)
-	}
-	return b
-}
-
-func (z *TimeZone) fields() [5]*string {
-	return [5]*string{&z.Name, &z.Release, &z.QueueOpens, &z.QueueDraw, &z.QueueSale}
-}
-
-func (r *reader) timeZone() (z TimeZone) {
-	for _, s := range z.fields() {
-		*s = r.text("time zone", holdfast.NameBytesMax)
-	}
-	if r.err == nil && z == (TimeZone{}) {
-		r.fail("time zone", "the block is empty")
-	}
-	return z
 }

@@ -1,9 +1,8 @@
-package command
+package eventspec
 
 import (
 	"bytes"
 	"cmp"
-	"encoding/binary"
 	"fmt"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -15,32 +14,42 @@ import (
 // Once the sale has opened, the rules cannot be enabled or disabled, and Mode and Account are fixed. Other changes
 // apply to payments that begin later.
 type PaymentRules struct {
-	Mode    holdfast.PaymentMode // test or live; 0 disables all these rules
-	Account string               // label of the provider's account; payments of other accounts are refused
+	// Mode: test or live; 0 disables all these rules.
+	Mode holdfast.PaymentMode `cbor:"1,keyasint,omitzero"`
+	// Account: label of the provider's account; payments of other accounts are refused.
+	Account string `cbor:"2,keyasint,omitzero"`
 
-	FeeName          string // optional label for the fees
-	FeePerUnitMinor  int64
-	FeePerOrderMinor int64
-	FeeBps           uint16 // percentage fee on the discounted seat total, in basis points
-	KeepFees         bool   // refunds at the buyer's request do not include fees
-	TaxBps           uint16 // tax rate in basis points
-	TaxIncluded      bool   // prices and fees include the tax
+	FeeName          string `cbor:"3,keyasint,omitzero"` // optional label for the fees
+	FeePerUnitMinor  int64  `cbor:"4,keyasint,omitzero"`
+	FeePerOrderMinor int64  `cbor:"5,keyasint,omitzero"`
+	// FeeBps: percentage fee on the discounted seat total, in basis points.
+	FeeBps uint16 `cbor:"6,keyasint,omitzero"`
+	// KeepFees: refunds at the buyer's request do not include fees.
+	KeepFees    bool   `cbor:"7,keyasint,omitzero"`
+	TaxBps      uint16 `cbor:"8,keyasint,omitzero"` // tax rate in basis points
+	TaxIncluded bool   `cbor:"9,keyasint,omitzero"` // prices and fees include the tax
 
-	MinimumTotalMinor   int64  // smallest total that may be charged
-	PayAgainMs          uint32 // time to pay again after a failed capture; 0 means PayAgainMsDefault
-	AutoCaptureWindowMs uint32 // time to pay with methods that charge immediately; 0 means AutoCaptureWindowMsDefault
+	MinimumTotalMinor int64 `cbor:"10,keyasint,omitzero"` // smallest total that may be charged
+	// PayAgainMs: time to pay again after a failed capture; 0 means PayAgainMsDefault.
+	PayAgainMs uint32 `cbor:"11,keyasint,omitzero"`
+	// AutoCaptureWindowMs: time to pay with methods that charge immediately; 0 means AutoCaptureWindowMsDefault.
+	AutoCaptureWindowMs uint32 `cbor:"12,keyasint,omitzero"`
 
-	AllowInvoices bool // the organizer may sell by invoice
-	Notify        bool // send order notifications to the organizer's webhook
-	Promos        []Promo
+	AllowInvoices bool `cbor:"13,keyasint,omitzero"` // the organizer may sell by invoice
+	// Notify: send order notifications to the organizer's webhook.
+	Notify bool    `cbor:"14,keyasint,omitzero"`
+	Promos []Promo `cbor:"15,keyasint,omitempty"`
 }
 
 // Promo is a promotion code: a discount on the seats by percentage or amount.
 type Promo struct {
-	Code        holdfast.PromoCode
-	Bps         uint16 // discount in basis points; if 0, AmountMinor is used instead
-	AmountMinor int64  // fixed discount in minor units, capped at the price of the seats
-	UsesMax     uint32 // number of holds and orders that may use it; 0 means no limit
+	Code holdfast.PromoCode `cbor:"1,keyasint,omitzero"`
+	// Bps: discount in basis points; if 0, AmountMinor is used instead.
+	Bps uint16 `cbor:"2,keyasint,omitzero"`
+	// AmountMinor: fixed discount in minor units, capped at the price of the seats.
+	AmountMinor int64 `cbor:"3,keyasint,omitzero"`
+	// UsesMax: number of holds and orders that may use it; 0 means no limit.
+	UsesMax uint32 `cbor:"4,keyasint,omitzero"`
 }
 
 // Limits and defaults of PaymentRules.
@@ -82,17 +91,11 @@ type Quote struct {
 	TotalMinor       int64
 }
 
-// LineItem is one part of an order's total, such as the seats, a discount, a fee or tax.
-type LineItem struct {
-	Kind        holdfast.LineItemKind
-	AmountMinor int64 // negative for a discount
-}
-
 // LineItems returns the line item for the seats, followed by all others that are not zero. They add up to the total,
 // except for LineItemTaxIncluded, which is only informational.
-func (q Quote) LineItems() (lines []LineItem) {
-	for _, l := range []LineItem{{holdfast.LineItemSeats, q.SeatsMinor}, {holdfast.LineItemDiscount, -q.DiscountMinor}, {holdfast.LineItemFee, q.FeeMinor},
-		{holdfast.LineItemTax, q.TaxMinor}, {holdfast.LineItemTaxIncluded, q.TaxIncludedMinor}} {
+func (q Quote) LineItems() (lines []holdfast.LineItem) {
+	for _, l := range []holdfast.LineItem{{Kind: holdfast.LineItemSeats, AmountMinor: q.SeatsMinor}, {Kind: holdfast.LineItemDiscount, AmountMinor: -q.DiscountMinor}, {Kind: holdfast.LineItemFee, AmountMinor: q.FeeMinor},
+		{Kind: holdfast.LineItemTax, AmountMinor: q.TaxMinor}, {Kind: holdfast.LineItemTaxIncluded, AmountMinor: q.TaxIncludedMinor}} {
 		if l.AmountMinor != 0 || l.Kind == holdfast.LineItemSeats {
 			lines = append(lines, l)
 		}
@@ -136,7 +139,7 @@ const _ = uint((1<<45)/((3*holdfast.UnitsPerHoldMax+1)*PriceMinorMax) - 1)
 
 func (c *PaymentRules) validate() error {
 	if !c.Enabled() {
-		if !bytes.Equal(c.body(), (&PaymentRules{}).body()) {
+		if !Equal(*c, PaymentRules{}) {
 			return invalid("checkout.mode", "rules for payments need a mode, test or live")
 		}
 		return nil
@@ -186,9 +189,9 @@ func (c *PaymentRules) validatePromos() error {
 }
 
 // ValidateNew checks a newly submitted spec. In addition to Validate, it checks that the payment provider can charge
-// the prices. Validate omits that check, because specs in old logs and snapshots must stay valid when a currency is
+// the prices. Validate omits that check, because stored specs must stay valid when a currency is
 // withdrawn or the provider's limits change.
-func (s *EventSpec) ValidateNew() error {
+func (s *Spec) ValidateNew() error {
 	if err := s.Validate(); err != nil {
 		return err
 	}
@@ -210,7 +213,7 @@ func (s *EventSpec) ValidateNew() error {
 // validateChargeLimits checks each price against the smallest and largest amounts that the provider can charge. One
 // seat must not cost more than the largest amount, and an order with the maximum number of seats must cost at least the
 // smallest.
-func (s *EventSpec) validateChargeLimits() error {
+func (s *Spec) validateChargeLimits() error {
 	rule, _ := s.Currency.Rule()
 	seats, highestMinor := int64(s.Rules.WithDefaults().SeatsPerHold), int64(0)
 	_ = s.eachPrice(func(_ string, minor int64) error { highestMinor = max(highestMinor, minor); return nil })
@@ -232,7 +235,7 @@ func (s *EventSpec) validateChargeLimits() error {
 
 // validateChargeStep applies to currencies in which a charge must be a multiple of a fixed step, such as 10 minor
 // units. It refuses prices and fees that could produce a total that is not such a multiple.
-func (s *EventSpec) validateChargeStep() error {
+func (s *Spec) validateChargeStep() error {
 	c := &s.PaymentRules
 	rule, _ := s.Currency.Rule()
 	step := rule.ChargeStep
@@ -261,55 +264,4 @@ func (s *EventSpec) validateChargeStep() error {
 		return invalid("checkout.fee", "a part of a price in %s is often no multiple of %d minor units, which card networks ask for: fees as amounts, tax included", s.Currency, step)
 	}
 	return cmp.Or(amount("checkout.fee_per_unit", c.FeePerUnitMinor), amount("checkout.fee_per_order", c.FeePerOrderMinor))
-}
-
-const promoBytes = 16 + 2 + 8 + 4
-
-// Compile-time check that the size of the largest encoded PaymentRules fits in its 16-bit length field.
-const _ = uint(1<<16 - 1 - promoBytes*PromosMax - 128 - 2*holdfast.NameBytesMax)
-
-// body returns the binary encoding of the payment rules, which is an optional part of an encoded EventSpec.
-func (c *PaymentRules) body() (b []byte) {
-	b = append(b, byte(c.Mode))
-	b = appendString(b, c.Account)
-	b = binary.LittleEndian.AppendUint64(b, uint64(c.FeePerUnitMinor))
-	b = binary.LittleEndian.AppendUint64(b, uint64(c.FeePerOrderMinor))
-	b = binary.LittleEndian.AppendUint16(b, c.FeeBps)
-	b = append(b, boolByte(c.KeepFees))
-	b = binary.LittleEndian.AppendUint16(b, c.TaxBps)
-	b = append(b, boolByte(c.TaxIncluded))
-	b = binary.LittleEndian.AppendUint64(b, uint64(c.MinimumTotalMinor))
-	b = binary.LittleEndian.AppendUint32(b, c.PayAgainMs)
-	b = binary.LittleEndian.AppendUint32(b, c.AutoCaptureWindowMs)
-	b = append(b, boolByte(c.AllowInvoices), boolByte(c.Notify))
-	b = binary.LittleEndian.AppendUint16(b, uint16(len(c.Promos)))
-	for i := range c.Promos {
-		p := &c.Promos[i]
-		b = append(b, p.Code[:]...)
-		b = binary.LittleEndian.AppendUint16(b, p.Bps)
-		b = binary.LittleEndian.AppendUint64(b, uint64(p.AmountMinor))
-		b = binary.LittleEndian.AppendUint32(b, p.UsesMax)
-	}
-	if c.FeeName != "" { // optional, because earlier releases did not have this field
-		b = appendString(b, c.FeeName)
-	}
-	return b
-}
-
-func (r *reader) paymentRules() (c PaymentRules) {
-	c = PaymentRules{Mode: holdfast.PaymentMode(r.u8()), Account: r.text("account", holdfast.NameBytesMax),
-		FeePerUnitMinor: int64(r.u64()), FeePerOrderMinor: int64(r.u64()), FeeBps: r.u16(), KeepFees: r.bool(), TaxBps: r.u16(), TaxIncluded: r.bool(),
-		MinimumTotalMinor: int64(r.u64()), PayAgainMs: r.u32(), AutoCaptureWindowMs: r.u32(), AllowInvoices: r.bool(), Notify: r.bool()}
-	for range r.count("promos", int(r.u16()), PromosMax) {
-		c.Promos = append(c.Promos, Promo{Code: r.id16(), Bps: r.u16(), AmountMinor: int64(r.u64()), UsesMax: r.u32()})
-	}
-	if r.more() {
-		if c.FeeName = r.text("fee name", holdfast.NameBytesMax); c.FeeName == "" {
-			r.fail("fee name", "the name is empty")
-		}
-	}
-	if r.err == nil && !c.Enabled() {
-		r.fail("checkout.mode", "rules for payments without a mode")
-	}
-	return c
 }

@@ -1,8 +1,7 @@
-package command
+package eventspec
 
 import (
 	"cmp"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"math"
@@ -12,49 +11,61 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// EventSpec describes an event: its seats, prices and rules. Units (seats and standing places) are numbered in the
+// Spec describes an event: its seats, prices and rules. Units (seats and standing places) are numbered in the
 // order of their section, row and position. Units added by an update are numbered after all existing ones, so that
 // numbers never change.
-type EventSpec struct {
-	Name     string // unique in the cluster: lower-case letters, digits and dashes
-	Title    string
-	Currency holdfast.Currency
-	Rules    Rules
-	Tiers    []Tier    // 1 to TiersMax price tiers
-	Sections []Section // 1 to SectionsMax sections
+type Spec struct {
+	// Name: unique in the cluster: lower-case letters, digits and dashes.
+	Name     string            `cbor:"1,keyasint,omitzero"`
+	Title    string            `cbor:"2,keyasint,omitzero"`
+	Currency holdfast.Currency `cbor:"3,keyasint,omitzero"`
+	Rules    Rules             `cbor:"4,keyasint,omitzero"`
+	Tiers    []Tier            `cbor:"5,keyasint,omitempty"` // 1 to TiersMax price tiers
+	Sections []Section         `cbor:"6,keyasint,omitempty"` // 1 to SectionsMax sections
 	// Allocations are sets of seats kept off public sale. AllocationIndex counts them from 1, since 0 means public.
-	Allocations  []Allocation
-	Queue        QueueRules   // waiting room rules; zero means no waiting room
-	Phases       []Phase      // periods of the sale, in order; if empty, there is one sale for everyone
-	PaymentRules PaymentRules // fees, tax and payment account; if zero, the shard does not manage payments
-	Prices       Prices       // price types and early-bird steps; if zero, each tier has one price
-	Questions    []Question   // asked at the checkout
+	Allocations []Allocation `cbor:"7,keyasint,omitempty"`
+	// Queue: waiting room rules; zero means no waiting room.
+	Queue QueueRules `cbor:"8,keyasint,omitzero"`
+	// Phases: periods of the sale, in order; if empty, there is one sale for everyone.
+	Phases []Phase `cbor:"9,keyasint,omitempty"`
+	// PaymentRules: fees, tax and payment account; if zero, the shard does not manage payments.
+	PaymentRules PaymentRules `cbor:"10,keyasint"`
+	// Prices: price types and early-bird steps; if zero, each tier has one price.
+	Prices    Prices     `cbor:"11,keyasint"`
+	Questions []Question `cbor:"12,keyasint,omitempty"` // asked at the checkout
 	// Accessible has the rules for selling accessible seats. Shapes are areas of the seat map, such as the stage.
-	Accessible Accessible
-	Shapes     []Shape
+	Accessible Accessible `cbor:"13,keyasint,omitzero"`
+	Shapes     []Shape    `cbor:"14,keyasint,omitempty"`
 	// Organization is the event's owner, and cannot be changed. The organization's users may see and edit the event. If
 	// the field is empty, only operators have that access.
-	Organization string
-	TimeZone     TimeZone // the venue's time zone
-	Details      Details  // what buyers read about the show
-	Stage        Stage
-	Removed      []Removal // rows and places deleted during the sale, sorted by section and row
+	Organization string   `cbor:"15,keyasint,omitzero"`
+	TimeZone     TimeZone `cbor:"16,keyasint,omitzero"` // the venue's time zone
+	Details      Details  `cbor:"17,keyasint"`          // what buyers read about the show
+	Stage        Stage    `cbor:"18,keyasint,omitzero"`
+	// Removed: rows and places deleted during the sale, sorted by section and row.
+	Removed []Removal `cbor:"19,keyasint,omitempty"`
 	// WaitlistOfferMs is how long an emailed waitlist offer lasts; 0 means WaitlistOfferMsDefault.
-	WaitlistOfferMs uint32
-	Postponed       Postponement
+	WaitlistOfferMs uint32       `cbor:"20,keyasint,omitzero"`
+	Postponed       Postponement `cbor:"21,keyasint,omitzero"`
 }
 
 // Rules are an event's time limits and seat limits for holds. A field that is 0 takes its default, if it has one.
 type Rules struct {
-	HoldTTLMs     uint32 // length of a hold; default 300,000
-	PayWindowMs   uint32 // time to pay after BeginPayment; default 600,000
-	ExtensionMs   uint32 // what Extend adds to the deadline; default 120,000
-	CoolDownMs    uint32 // delay before a buyer can hold again after a hold expires; default 30,000
-	SeatsPerHold  uint8  // maximum seats in one hold; default 8
-	SeatsPerBuyer uint16 // maximum seats, held plus sold, per buyer; 0 means no limit
-	NoOrphans     bool   // refuse a selection that needlessly leaves a single seat between taken ones
-	ManyOpenHolds bool   // allow several open holds per buyer
-	SkipCoolDown  bool   // disable the cool-down; needed because a CoolDownMs of 0 means the default
+	HoldTTLMs uint32 `cbor:"1,keyasint,omitzero"` // length of a hold; default 300,000
+	// PayWindowMs: time to pay after BeginPayment; default 600,000.
+	PayWindowMs uint32 `cbor:"2,keyasint,omitzero"`
+	// ExtensionMs: what Extend adds to the deadline; default 120,000.
+	ExtensionMs uint32 `cbor:"3,keyasint,omitzero"`
+	// CoolDownMs: delay before a buyer can hold again after a hold expires; default 30,000.
+	CoolDownMs   uint32 `cbor:"4,keyasint,omitzero"`
+	SeatsPerHold uint8  `cbor:"5,keyasint,omitzero"` // maximum seats in one hold; default 8
+	// SeatsPerBuyer: maximum seats, held plus sold, per buyer; 0 means no limit.
+	SeatsPerBuyer uint16 `cbor:"6,keyasint,omitzero"`
+	// NoOrphans: refuse a selection that needlessly leaves a single seat between taken ones.
+	NoOrphans     bool `cbor:"7,keyasint,omitzero"`
+	ManyOpenHolds bool `cbor:"8,keyasint,omitzero"` // allow several open holds per buyer
+	// SkipCoolDown: disable the cool-down; needed because a CoolDownMs of 0 means the default.
+	SkipCoolDown bool `cbor:"9,keyasint,omitzero"`
 }
 
 // Defaults of Rules.
@@ -71,23 +82,24 @@ const DurationMsMax = 86_400_000
 
 // Tier is a price category.
 type Tier struct {
-	Name       string
-	PriceMinor int64
+	Name       string `cbor:"1,keyasint,omitzero"`
+	PriceMinor int64  `cbor:"2,keyasint,omitzero"`
 	// Extra marks a tier that sells an add-on, such as parking, instead of tickets. PerOrderMax limits its quantity per
-	// order. See EventSpec.AddExtra.
-	Extra       bool
-	PerOrderMax uint8
-	Removed     bool // removed during the sale, but kept so that tier indexes stay valid
+	// order. See Spec.AddExtra.
+	Extra       bool  `cbor:"3,keyasint,omitzero"`
+	PerOrderMax uint8 `cbor:"4,keyasint,omitzero"`
+	// Removed: removed during the sale, but kept so that tier indexes stay valid.
+	Removed bool `cbor:"5,keyasint,omitzero"`
 }
 
 // Section is a part of the venue: rows of numbered seats, or general admission.
 type Section struct {
-	Name string
-	Tier holdfast.TierIndex
+	Name string             `cbor:"1,keyasint,omitzero"`
+	Tier holdfast.TierIndex `cbor:"2,keyasint,omitzero"`
 	// Rows are ordered from best to worst. A general-admission section has none.
-	Rows []Row
+	Rows []Row `cbor:"3,keyasint,omitempty"`
 	// Capacity of a general-admission section; 0 for one with rows.
-	Capacity uint32
+	Capacity uint32 `cbor:"4,keyasint,omitzero"`
 }
 
 // General reports whether the section is general admission.
@@ -95,30 +107,36 @@ func (s *Section) General() bool { return len(s.Rows) == 0 }
 
 // A Row is a row of seats. In the simplest case, its seats are adjacent and their numbers count up from First.
 type Row struct {
-	Label      string
-	First      uint16             // number of the first seat; 0 if there are Runs
-	Seats      uint16             // number of seats
-	Tier       holdfast.TierIndex // AnyTier means inherit the section's tier
-	Runs       []SeatRun          // custom labels and aisles; empty for a plain row
-	Points     []Point            // position of each seat in the drawing of the hall; empty: not known
-	Placements []Placement        // one per seat; set only if the row lost or gained seats during the sale
+	Label string `cbor:"1,keyasint,omitzero"`
+	// First: number of the first seat; 0 if there are Runs.
+	First uint16 `cbor:"2,keyasint,omitzero"`
+	Seats uint16 `cbor:"3,keyasint,omitzero"` // number of seats
+	// Tier: AnyTier means inherit the section's tier.
+	Tier holdfast.TierIndex `cbor:"4,keyasint,omitzero"`
+	// Runs: custom labels and aisles; empty for a plain row.
+	Runs []SeatRun `cbor:"5,keyasint,omitempty"`
+	// Points: position of each seat in the drawing of the hall; empty: not known.
+	Points Points `cbor:"6,keyasint,omitzero"`
+	// Placements: one per seat; set only if the row lost or gained seats during the sale.
+	Placements []Placement `cbor:"7,keyasint,omitempty"`
 }
 
 // Allocation is a set of seats kept off public sale, for example for a sponsor.
 type Allocation struct {
-	Name  string
-	Spans []Span
-	Owner string // who sells or uses the seats; optional
+	Name  string `cbor:"1,keyasint,omitzero"`
+	Spans []Span `cbor:"2,keyasint,omitempty"`
+	Owner string `cbor:"3,keyasint,omitzero"` // who sells or uses the seats; optional
 	// Release, if set, is when the allocation's unsold seats go on general sale.
-	Release LocalTime
+	Release LocalTime `cbor:"4,keyasint,omitzero"`
 }
 
 // Span is an inclusive range of seats in one row, by zero-based position. In a general-admission section it is a range
 // of places, and Row is 0. The spans of an event must not overlap.
 type Span struct {
-	Section     holdfast.SectionIndex
-	Row         uint16
-	First, Last uint32
+	Section holdfast.SectionIndex `cbor:"1,keyasint,omitzero"`
+	Row     uint16                `cbor:"2,keyasint,omitzero"`
+	First   uint32                `cbor:"3,keyasint,omitzero"`
+	Last    uint32                `cbor:"4,keyasint,omitzero"`
 }
 
 // Limits of an event description.
@@ -136,7 +154,7 @@ const (
 const _ = uint64(math.MaxInt64)/holdfast.UnitsPerHoldMax/PriceMinorMax - 1
 
 // Units returns the total number of seats and general-admission places.
-func (s *EventSpec) Units() int {
+func (s *Spec) Units() int {
 	n := 0
 	for i := range s.Sections {
 		n += int(s.Sections[i].Capacity)
@@ -161,7 +179,22 @@ func (r Rules) WithDefaults() Rules {
 }
 
 // Validate checks the event description. The error names the invalid field.
-func (s *EventSpec) Validate() error {
+func (s *Spec) Validate() error {
+	if err := s.validateFields(); err != nil {
+		return err
+	}
+	return validSize(len(s.Append(nil)))
+}
+
+func validSize(bytes int) error {
+	if bytes > holdfast.SpecBytesMax {
+		return invalid("sections", "the event needs %d bytes, at most %d: leave out the positions of seats, or split it",
+			bytes, holdfast.SpecBytesMax)
+	}
+	return nil
+}
+
+func (s *Spec) validateFields() error {
 	if err := validName("name", s.Name, true); err != nil {
 		return err
 	}
@@ -175,6 +208,9 @@ func (s *EventSpec) Validate() error {
 		if err := validName("organization", s.Organization, true); err != nil {
 			return err
 		}
+	}
+	if s.Stage > StageCancelled {
+		return invalid("stage", "unknown stage %d", s.Stage)
 	}
 	if !validCurrency(s.Currency) {
 		return invalid("currency", "%q is not an ISO 4217 code in lower case, like eur", s.Currency)
@@ -201,13 +237,7 @@ func (s *EventSpec) Validate() error {
 	if err := cmp.Or(s.validatePrices(), s.Queue.validate(), s.validatePhases(), s.PaymentRules.validate(), s.validateTimes(), s.validateRemoved(), s.Details.validate()); err != nil {
 		return err
 	}
-	if err := cmp.Or(s.validateExtras(), s.validateQuestions(), s.validateChargeStep()); err != nil {
-		return err
-	}
-	if n := len(s.Append(nil)); n > holdfast.SpecBytesMax {
-		return invalid("sections", "the event needs %d bytes, at most %d: leave out the positions of seats, or split it", n, holdfast.SpecBytesMax)
-	}
-	return nil
+	return cmp.Or(s.validateExtras(), s.validateQuestions(), s.validateChargeStep())
 }
 
 func (r *Rules) validate() error {
@@ -225,7 +255,7 @@ func (r *Rules) validate() error {
 	return nil
 }
 
-func (s *EventSpec) validateSections() error {
+func (s *Spec) validateSections() error {
 	if len(s.Sections) == 0 || len(s.Sections) > SectionsMax {
 		return invalid("sections", "%d sections, 1 to %d", len(s.Sections), SectionsMax)
 	}
@@ -246,7 +276,7 @@ func (s *EventSpec) validateSections() error {
 		}
 		labels := make(map[string]bool, len(sec.Rows))
 		for j := range sec.Rows {
-			if sec.Rows[j].Placements != nil {
+			if len(sec.Rows[j].Placements) > 0 {
 				delete(labels, sec.Rows[j].Label) // a row may be stored in parts that share a label: see validateParts
 			}
 			// Build the row's field path only on error: formatting it costs more than validating the row.
@@ -272,7 +302,7 @@ func (s *EventSpec) validateSections() error {
 	return nil
 }
 
-func (s *EventSpec) validateAllocations() error {
+func (s *Spec) validateAllocations() error {
 	if len(s.Allocations) > AllocationsMax {
 		return invalid("allocations", "%d, at most %d", len(s.Allocations), AllocationsMax)
 	}
@@ -308,7 +338,7 @@ func (s *EventSpec) validateAllocations() error {
 }
 
 // validateDisjoint returns an error if any seat belongs to two allocations.
-func (s *EventSpec) validateDisjoint(count int) error {
+func (s *Spec) validateDisjoint(count int) error {
 	spans := make([]Span, 0, count)
 	for _, a := range s.Allocations {
 		spans = append(spans, a.Spans...)
@@ -371,98 +401,4 @@ func validCurrency(c holdfast.Currency) bool {
 
 func invalid(field, format string, args ...any) error {
 	return &holdfast.Error{Kind: holdfast.Invalid, Op: "event", Field: field, Message: fmt.Sprintf(format, args...)}
-}
-
-// Append appends the spec's binary encoding to b.
-func (s *EventSpec) Append(b []byte) []byte {
-	b = appendString(b, s.Name)
-	b = appendString(b, s.Title)
-	b = appendString(b, string(s.Currency))
-	r := &s.Rules
-	for _, v := range []uint32{r.HoldTTLMs, r.PayWindowMs, r.ExtensionMs, r.CoolDownMs} {
-		b = binary.LittleEndian.AppendUint32(b, v)
-	}
-	b = append(b, r.SeatsPerHold)
-	b = binary.LittleEndian.AppendUint16(b, r.SeatsPerBuyer)
-	b = append(b, boolByte(r.NoOrphans), boolByte(r.ManyOpenHolds), boolByte(r.SkipCoolDown))
-	b = binary.LittleEndian.AppendUint16(b, uint16(len(s.Tiers)))
-	for _, t := range s.Tiers {
-		b = appendString(b, t.Name)
-		b = binary.LittleEndian.AppendUint64(b, uint64(t.PriceMinor))
-	}
-	b = binary.LittleEndian.AppendUint16(b, uint16(len(s.Sections)))
-	for i := range s.Sections {
-		sec := &s.Sections[i]
-		b = appendString(b, sec.Name)
-		b = append(b, byte(sec.Tier))
-		b = binary.LittleEndian.AppendUint32(b, sec.Capacity)
-		b = binary.LittleEndian.AppendUint32(b, uint32(len(sec.Rows)))
-		for _, row := range sec.Rows {
-			b = appendString(b, row.Label)
-			b = binary.LittleEndian.AppendUint16(b, row.First)
-			b = binary.LittleEndian.AppendUint16(b, row.Seats)
-			b = append(b, byte(row.Tier))
-		}
-	}
-	b = binary.LittleEndian.AppendUint16(b, uint16(len(s.Allocations)))
-	for _, a := range s.Allocations {
-		b = appendString(b, a.Name)
-		b = binary.LittleEndian.AppendUint32(b, uint32(len(a.Spans)))
-		for _, sp := range a.Spans {
-			b = binary.LittleEndian.AppendUint16(b, uint16(sp.Section))
-			b = binary.LittleEndian.AppendUint16(b, sp.Row)
-			b = binary.LittleEndian.AppendUint32(b, sp.First)
-			b = binary.LittleEndian.AppendUint32(b, sp.Last)
-		}
-	}
-	return s.appendBlocks(b)
-}
-
-// DecodeSpec decodes and validates an encoded EventSpec. Trailing bytes in b are an error.
-func DecodeSpec(b []byte) (EventSpec, error) {
-	r := reader{b: b}
-	s := r.spec()
-	return s, r.done()
-}
-
-func (r *reader) spec() (s EventSpec) {
-	s.Name = r.text("name", holdfast.NameBytesMax)
-	s.Title = r.text("title", holdfast.NameBytesMax)
-	s.Currency = holdfast.Currency(r.text("currency", 3))
-	s.Rules = Rules{HoldTTLMs: r.u32(), PayWindowMs: r.u32(), ExtensionMs: r.u32(), CoolDownMs: r.u32(),
-		SeatsPerHold: r.u8(), SeatsPerBuyer: r.u16(), NoOrphans: r.bool(), ManyOpenHolds: r.bool(), SkipCoolDown: r.bool()}
-	for range r.count("tiers", int(r.u16()), TiersMax) {
-		s.Tiers = append(s.Tiers, Tier{Name: r.text("tier", holdfast.NameBytesMax), PriceMinor: int64(r.u64())})
-	}
-	for range r.count("sections", int(r.u16()), SectionsMax) {
-		sec := Section{Name: r.text("section", holdfast.NameBytesMax), Tier: holdfast.TierIndex(r.u8()), Capacity: r.u32()}
-		for range r.count("rows", int(r.u32()), RowsMax) {
-			sec.Rows = append(sec.Rows, Row{Label: r.text("row", holdfast.NameBytesMax), First: r.u16(), Seats: r.u16(), Tier: holdfast.TierIndex(r.u8())})
-		}
-		s.Sections = append(s.Sections, sec)
-	}
-	for range r.count("allocations", int(r.u16()), AllocationsMax) {
-		a := Allocation{Name: r.text("allocation", holdfast.NameBytesMax)}
-		for range r.count("spans", int(r.u32()), SpansMax) {
-			a.Spans = append(a.Spans, Span{Section: holdfast.SectionIndex(r.u16()), Row: r.u16(), First: r.u32(), Last: r.u32()})
-		}
-		s.Allocations = append(s.Allocations, a)
-	}
-	r.blocks(&s)
-	if r.err == nil {
-		r.err = s.Validate()
-	}
-	return s
-}
-
-// count returns n, the decoded length of a list. If n exceeds max or the number of remaining bytes, count records an
-// error and returns 0, so that corrupt input cannot cause a large allocation.
-func (r *reader) count(field string, n, max int) int {
-	if r.err == nil && (n > max || n > len(r.b)) {
-		r.fail(field, "%d, at most %d", n, max)
-	}
-	if r.err != nil {
-		return 0
-	}
-	return n
 }

@@ -1,8 +1,8 @@
-package command
+package eventspec
 
 import "testing"
 
-func TestLocalTimeKeepsItsValue(t *testing.T) {
+func TestLocalTimeAcceptsItsForms(t *testing.T) {
 	for _, want := range []LocalTime{
 		{},
 		{UnixMs: 1_797_354_000_000, Local: "2026-12-15 10:00"},
@@ -11,11 +11,6 @@ func TestLocalTimeKeepsItsValue(t *testing.T) {
 	} {
 		if err := want.validate("starts"); err != nil {
 			t.Errorf("%+v: %v", want, err)
-		}
-		b := want.append(nil)
-		r := reader{b: b}
-		if got := r.localTime("starts"); got != want || r.done() != nil || len(b) != 8+1+len(want.Local) {
-			t.Errorf("got %+v, %v, %d of %d bytes; want %+v", got, r.done(), 8+1+len(want.Local), len(b), want)
 		}
 	}
 }

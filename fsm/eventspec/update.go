@@ -1,4 +1,4 @@
-package command
+package eventspec
 
 import (
 	"fmt"
@@ -15,7 +15,7 @@ import (
 // ForbiddenChange checks whether the spec s can be replaced by `next` without renumbering or redefining existing seats.
 // If not, it returns the first offending field and the reason. Otherwise both strings are empty. Tiers, sections and
 // rows may be appended, and general admission may grow. Title, prices, rules and allocations may change freely.
-func (s *EventSpec) ForbiddenChange(next *EventSpec) (field, reason string) {
+func (s *Spec) ForbiddenChange(next *Spec) (field, reason string) {
 	switch {
 	case next.Name != s.Name:
 		return "name", "the name is fixed"
@@ -49,7 +49,7 @@ func (s *EventSpec) ForbiddenChange(next *EventSpec) (field, reason string) {
 // ChangeThatBreaksCodes checks whether the updated spec `next` would break existing access codes, which refer to phases
 // and allocations by index. It returns the field name and an error message for the first phase or allocation that is
 // moved, renamed or removed.
-func (s *EventSpec) ChangeThatBreaksCodes(next *EventSpec) (field, reason string) {
+func (s *Spec) ChangeThatBreaksCodes(next *Spec) (field, reason string) {
 	for i := range s.Phases {
 		if i >= len(next.Phases) || next.Phases[i].Name != s.Phases[i].Name {
 			return fmt.Sprintf("phases[%d]", i), fmt.Sprintf("phase %q must keep its place and its name, because there are access codes", s.Phases[i].Name)
@@ -84,8 +84,8 @@ func (s *Section) forbiddenChange(next *Section) (field, reason string) {
 
 // Conflict checks whether the event's spec can be replaced by `next`. If not, it returns the offending field and the
 // reason. A held or sold seat must keep its label, its tier and that tier's name; ForbiddenChange has the other rules.
-// blockingUnits lists up to ResultSeatsMax held or sold seats that the update would change.
-func (l *Layout) Conflict(next *EventSpec, taken func(holdfast.SeatIndex) bool) (field, reason string, blockingUnits []holdfast.SeatIndex) {
+// blockingUnits lists up to holdfast.UnitsPerHoldMax held or sold seats that the update would change.
+func (l *Layout) Conflict(next *Spec, taken func(holdfast.SeatIndex) bool) (field, reason string, blockingUnits []holdfast.SeatIndex) {
 	s := l.spec
 	if field, reason = s.ForbiddenChange(next); field == "" {
 		return "", "", nil
@@ -95,7 +95,7 @@ func (l *Layout) Conflict(next *EventSpec, taken func(holdfast.SeatIndex) bool) 
 	}
 	after := &Layout{spec: next, ranges: l.ranges}
 	for u := range holdfast.SeatIndex(s.Units()) {
-		if len(blockingUnits) < ResultSeatsMax && taken(u) {
+		if len(blockingUnits) < holdfast.UnitsPerHoldMax && taken(u) {
 			if t := l.Tier(u); after.Tier(u) != t || next.Tiers[t].Name != s.Tiers[t].Name || after.Label(u) != l.Label(u) {
 				blockingUnits = append(blockingUnits, u)
 			}
@@ -108,7 +108,7 @@ func (l *Layout) Conflict(next *EventSpec, taken func(holdfast.SeatIndex) bool) 
 }
 
 // relabelled returns a copy of s with the tier names, seat labels and seat tiers taken from the spec `next`.
-func (s EventSpec) relabelled(next *EventSpec) *EventSpec {
+func (s Spec) relabelled(next *Spec) *Spec {
 	s.Tiers, s.Sections = slices.Clone(s.Tiers), slices.Clone(s.Sections)
 	for i := range min(len(s.Tiers), len(next.Tiers)) {
 		s.Tiers[i].Name = next.Tiers[i].Name
@@ -130,7 +130,7 @@ func (s EventSpec) relabelled(next *EventSpec) *EventSpec {
 
 // Allocations returns each seat's allocation according to spec, indexed by seat. spec must contain every seat of the
 // layout.
-func (l *Layout) Allocations(spec *EventSpec) []holdfast.AllocationIndex {
+func (l *Layout) Allocations(spec *Spec) []holdfast.AllocationIndex {
 	allocationOf, runs := make([]holdfast.AllocationIndex, l.spec.Units()), map[[2]int][]indexRange{}
 	for _, r := range l.ranges {
 		at := [2]int{int(r.section), r.row}
@@ -150,7 +150,7 @@ func (l *Layout) Allocations(spec *EventSpec) []holdfast.AllocationIndex {
 
 // WithAllocations is the inverse of Allocations: it returns a copy of the spec in which seat i belongs to
 // allocationOf[i]. Allocations that neither gain nor lose seats keep their Spans unchanged.
-func (l *Layout) WithAllocations(allocationOf []holdfast.AllocationIndex) EventSpec {
+func (l *Layout) WithAllocations(allocationOf []holdfast.AllocationIndex) Spec {
 	next, before := *l.spec, l.Allocations(l.spec)
 	spans, changed := map[holdfast.AllocationIndex][]Span{}, map[holdfast.AllocationIndex]bool{}
 	for _, r := range l.ranges {
@@ -177,7 +177,7 @@ func (l *Layout) WithAllocations(allocationOf []holdfast.AllocationIndex) EventS
 
 // Reallocated returns the held and sold seats that the updated spec `next` would move to a different allocation (a pool
 // of seats, such as "press"). Allocations are matched by name. `next` must contain every existing seat.
-func (l *Layout) Reallocated(next *EventSpec, taken func(holdfast.SeatIndex) bool) (units []holdfast.SeatIndex) {
+func (l *Layout) Reallocated(next *Spec, taken func(holdfast.SeatIndex) bool) (units []holdfast.SeatIndex) {
 	before, after := l.Allocations(l.spec), l.Allocations(next)
 	for u := range holdfast.SeatIndex(len(before)) {
 		if taken(u) && l.spec.AllocationName(before[u]) != next.AllocationName(after[u]) {
@@ -192,7 +192,7 @@ func (l *Layout) Reallocated(next *EventSpec, taken func(holdfast.SeatIndex) boo
 // concurrent use.
 type Renumbering struct {
 	from *Layout
-	next *EventSpec
+	next *Spec
 
 	removed map[SeatLocation]int                           // seats that the update removes; nil if seats are renumbered
 	to      *Layout                                        // the new layout; set only if seats are renumbered
@@ -202,7 +202,7 @@ type Renumbering struct {
 // Renumber returns a mapping from the indexes in the event's current spec to those in the updated spec `next`. If
 // fromScratch is true, all seats get new indexes, which is allowed while the event is a draft. Otherwise they keep
 // their indexes.
-func (l *Layout) Renumber(next *EventSpec, fromScratch bool) *Renumbering {
+func (l *Layout) Renumber(next *Spec, fromScratch bool) *Renumbering {
 	r := &Renumbering{from: l, next: next, rows: map[SeatLocation]map[string]holdfast.SeatIndex{}}
 	if !fromScratch {
 		before := l.spec.RemovedUnits()
@@ -278,12 +278,12 @@ func (r *Renumbering) MayBreakAccessCodes() bool {
 // Terms translates the indexes in an access code's terms (its phase, price type and so on) to match the event's updated
 // spec. If the update removes an item that the code refers to, Terms instead returns the item's field, such as
 // "phases", and its name.
-func (r *Renumbering) Terms(t CodeTerms) (translated CodeTerms, field, name string) {
+func (r *Renumbering) Terms(t holdfast.CodeTerms) (translated holdfast.CodeTerms, field, name string) {
 	s := r.from.spec
 	if i := int(t.Phase) - 1; i >= 0 && i < len(s.Phases) {
 		alike := func(a, b Phase) bool { return a.Opens.UnixMs == b.Opens.UnixMs }
 		if t.Phase = uint8(1 + matchingIndex(s.Phases, r.next.Phases, i, alike)); t.Phase == 0 {
-			return CodeTerms{}, "phases", s.Phases[i].Name
+			return holdfast.CodeTerms{}, "phases", s.Phases[i].Name
 		}
 	}
 	if i := int(t.Allocation) - 1; i >= 0 && i < len(s.Allocations) {
@@ -291,7 +291,7 @@ func (r *Renumbering) Terms(t CodeTerms) (translated CodeTerms, field, name stri
 			return slices.Equal(a.Spans, b.Spans)
 		})
 		if t.Allocation = holdfast.AllocationIndex(1 + at); at < 0 {
-			return CodeTerms{}, "allocations", s.Allocations[i].Name
+			return holdfast.CodeTerms{}, "allocations", s.Allocations[i].Name
 		}
 	}
 	if i := int(t.PriceType); i > 0 && i < len(s.Prices.Types) {
@@ -299,14 +299,14 @@ func (r *Renumbering) Terms(t CodeTerms) (translated CodeTerms, field, name stri
 			return slices.Equal(a.TierMinor, b.TierMinor)
 		})
 		if t.PriceType = holdfast.PriceTypeIndex(at); at < 0 || r.next.Prices.Types[at].Removed {
-			return CodeTerms{}, "price_types", s.Prices.Types[i].Name
+			return holdfast.CodeTerms{}, "price_types", s.Prices.Types[i].Name
 		}
 	}
 	t.Seats = slices.Clone(t.Seats)
 	for i, unit := range t.Seats {
 		var kept bool
 		if t.Seats[i], kept = r.Unit(unit); !kept {
-			return CodeTerms{}, "sections", r.from.Label(unit)
+			return holdfast.CodeTerms{}, "sections", r.from.Label(unit)
 		}
 	}
 	return t, "", ""

@@ -1,4 +1,4 @@
-package command
+package eventspec
 
 import (
 	"slices"
@@ -6,14 +6,14 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// This file merges an organizer's update into an event's stored spec. An EventSpec has two forms. The "written" form is
+// This file merges an organizer's update into an event's stored spec. A Spec has two forms. The "written" form is
 // what the organizer submits. The "stored" form also keeps removed seats, tiers and price types at their old indexes,
 // because holds and orders refer to them by index. MergedInto converts the written form to the stored form, and
 // WithoutRemoved converts it back. Both copy a slice before they change it, because several specs may share it.
 
 // MergedInto merges the organizer's new spec s with the stored spec (old), so that existing seats, tiers and price
 // types keep their indexes. Any that s omits are kept but marked as removed, and new ones are appended.
-func (s EventSpec) MergedInto(old *EventSpec) EventSpec {
+func (s Spec) MergedInto(old *Spec) Spec {
 	if field, _ := old.ForbiddenChange(&s); field == "" && old.isAsWritten() {
 		return s
 	}
@@ -62,7 +62,7 @@ func (s EventSpec) MergedInto(old *EventSpec) EventSpec {
 
 // mergeRows updates a section's stored rows (old) to match the rows in the organizer's file (written), and adds dropped
 // rows to s.Removed. It returns the updated rows, and the place where each seat from the file is now stored.
-func (s *EventSpec) mergeRows(section holdfast.SectionIndex, old, written []Row) ([]Row, map[int][]SeatLocation) {
+func (s *Spec) mergeRows(section holdfast.SectionIndex, old, written []Row) ([]Row, map[int][]SeatLocation) {
 	rows, parts, moved := slices.Clone(old), rowsByLabel(old), map[int][]SeatLocation{}
 	for i, row := range written {
 		same := parts[row.Label]
@@ -70,7 +70,7 @@ func (s *EventSpec) mergeRows(section holdfast.SectionIndex, old, written []Row)
 		switch {
 		case same == nil:
 			same, rows = []int{len(rows)}, append(rows, row)
-		case old[same[0]].Placements == nil && old[same[0]].Seats == row.Seats:
+		case len(old[same[0]].Placements) == 0 && old[same[0]].Seats == row.Seats:
 			rows[same[0]] = row // the seats keep their positions, but their labels may change
 		default:
 			rows, same = updateRowParts(rows, same, &row)
@@ -87,7 +87,7 @@ func (s *EventSpec) mergeRows(section holdfast.SectionIndex, old, written []Row)
 	for j := range old {
 		if row := &rows[j]; parts[row.Label] != nil {
 			row.Runs = edited(row.Runs, func(run *SeatRun) { run.Access = OrdinarySeat })
-			if row.Placements = edited(row.Placements, func(p *Placement) { *p = Placement{Removed: true} }); row.Placements == nil {
+			if row.Placements = edited(row.Placements, func(p *Placement) { *p = Placement{Removed: true} }); len(row.Placements) == 0 {
 				s.Removed = append(s.Removed, Removal{Section: section, Row: uint16(j), Units: uint32(row.Seats)})
 			}
 		}
@@ -140,7 +140,7 @@ func (p Placement) follows(other Placement) bool {
 
 // mergeTiers reorders the price tiers of s so that each keeps its index from the old spec. A new tier at the index of a
 // dropped one is treated as the same tier under a new name.
-func (s *EventSpec) mergeTiers(old *EventSpec) {
+func (s *Spec) mergeTiers(old *Spec) {
 	tiers, indexes := edited(old.Tiers, func(t *Tier) { t.Removed = !t.Extra }), make([]int, len(s.Tiers))
 	for i, t := range s.Tiers {
 		at := matchingIndex(s.Tiers, old.Tiers, i, func(a, b Tier) bool { return !a.Extra && !b.Extra && !b.Removed })
@@ -155,7 +155,7 @@ func (s *EventSpec) mergeTiers(old *EventSpec) {
 	// list, so a 0 would let an existing hold get that tier's seats for free if the tier is added back later.
 	for at, tier := range tiers {
 		for _, t := range s.Prices.Types {
-			if t.TierMinor != nil && !slices.Contains(indexes, at) {
+			if len(t.TierMinor) > 0 && !slices.Contains(indexes, at) {
 				t.TierMinor[at] = tier.PriceMinor
 			}
 		}
@@ -163,7 +163,7 @@ func (s *EventSpec) mergeTiers(old *EventSpec) {
 }
 
 // setTiers replaces the tiers. indexes maps each old index to the new one, or to -1 if the tier was dropped.
-func (s *EventSpec) setTiers(tiers []Tier, indexes []int) {
+func (s *Spec) setTiers(tiers []Tier, indexes []int) {
 	move := func(t *holdfast.TierIndex) {
 		if *t != holdfast.AnyTier {
 			*t = holdfast.TierIndex(indexes[*t])
@@ -172,7 +172,7 @@ func (s *EventSpec) setTiers(tiers []Tier, indexes []int) {
 	s.Tiers = tiers
 	s.editTiers(move)
 	s.Prices.Types = edited(s.Prices.Types, func(t *PriceType) {
-		if t.TierMinor != nil {
+		if len(t.TierMinor) > 0 {
 			t.TierMinor = reindexed(t.TierMinor, indexes, len(tiers))
 		}
 	})
@@ -180,7 +180,7 @@ func (s *EventSpec) setTiers(tiers []Tier, indexes []int) {
 
 // editTiers calls edit on every tier index in the sections and price steps. It clones their slices first, since other
 // specs may share them.
-func (s *EventSpec) editTiers(edit func(*holdfast.TierIndex)) {
+func (s *Spec) editTiers(edit func(*holdfast.TierIndex)) {
 	s.Sections = edited(s.Sections, func(sec *Section) {
 		edit(&sec.Tier)
 		sec.Rows = edited(sec.Rows, func(row *Row) {
@@ -193,7 +193,7 @@ func (s *EventSpec) editTiers(edit func(*holdfast.TierIndex)) {
 
 // mergePriceTypes reorders the price types of s so that each keeps its index from the old spec. It does nothing if the
 // default price type has changed, because such an update is refused anyway.
-func (s *EventSpec) mergePriceTypes(old *EventSpec) {
+func (s *Spec) mergePriceTypes(old *Spec) {
 	before, written := old.Prices.Types, s.Prices.Types
 	if len(before) == 0 || len(written) > 0 && !keepsDefault(before, written) {
 		return
@@ -234,7 +234,7 @@ func keepsDefault(old, next []PriceType) bool {
 }
 
 // setPriceTypes replaces the price types. indexes maps each old index to the new one, or to -1 if the type was dropped.
-func (s *EventSpec) setPriceTypes(types []PriceType, indexes []int) {
+func (s *Spec) setPriceTypes(types []PriceType, indexes []int) {
 	s.Prices.Types = types
 	s.Prices.Steps = edited(s.Prices.Steps, func(step *PriceStep) {
 		step.TypeMinor = reindexed(step.TypeMinor, indexes, s.PriceTypes())
@@ -243,11 +243,15 @@ func (s *EventSpec) setPriceTypes(types []PriceType, indexes []int) {
 
 // isAsWritten reports whether the stored spec is identical to the organizer's input. It is not if it still records
 // removed parts, such as old rows, or keeps its parts in a different order.
-func (s *EventSpec) isAsWritten() bool { return len(s.Removed) == 0 && s.storedFormBody() == nil }
+func (s *Spec) isAsWritten() bool {
+	return len(s.Removed) == 0 && !slices.ContainsFunc(s.Tiers, func(t Tier) bool { return t.Removed }) &&
+		!slices.ContainsFunc(s.Prices.Types, func(t PriceType) bool { return t.Removed }) &&
+		!slices.ContainsFunc(s.Sections, Section.hasParts)
+}
 
 // WithoutRemoved returns the spec as the organizer wrote it, without the seats, tiers and price types that are marked
 // as removed. Indexes in the result may differ from those in s.
-func (s *EventSpec) WithoutRemoved() EventSpec {
+func (s *Spec) WithoutRemoved() Spec {
 	if s.isAsWritten() {
 		return *s
 	}
@@ -287,9 +291,9 @@ func (s *EventSpec) WithoutRemoved() EventSpec {
 
 // copyAllocations copies the allocations (groups of seats withheld from public sale) of another spec into s. The
 // callback `move` translates a seat's location in that spec to its location in s, or returns false to omit the seat.
-func (s *EventSpec) copyAllocations(from *EventSpec, move func(SeatLocation) (SeatLocation, bool)) {
-	inParts := func(s *EventSpec, sp Span) bool {
-		return !s.Sections[sp.Section].General() && s.Sections[sp.Section].Rows[sp.Row].Placements != nil
+func (s *Spec) copyAllocations(from *Spec, move func(SeatLocation) (SeatLocation, bool)) {
+	inParts := func(s *Spec, sp Span) bool {
+		return !s.Sections[sp.Section].General() && len(s.Sections[sp.Section].Rows[sp.Row].Placements) > 0
 	}
 	s.Allocations = edited(from.Allocations, func(a *Allocation) {
 		var spans []Span

@@ -1,4 +1,4 @@
-package command_test
+package eventspec_test
 
 import (
 	"bytes"
@@ -8,20 +8,20 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // venueSpec returns an event with two seated sections and a floor with 100 standing places.
-func venueSpec() command.EventSpec {
-	row := func(label string) command.Row {
-		return command.Row{Label: label, First: 1, Seats: 10, Tier: holdfast.AnyTier}
+func venueSpec() eventspec.Spec {
+	row := func(label string) eventspec.Row {
+		return eventspec.Row{Label: label, First: 1, Seats: 10, Tier: holdfast.AnyTier}
 	}
-	return command.EventSpec{Name: "house", Currency: "eur", Tiers: []command.Tier{{Name: "all"}},
-		Sections: []command.Section{
-			{Name: "left", Rows: []command.Row{row("A"), row("B"), row("C")}}, {Name: "right", Rows: []command.Row{row("A"), row("B")}}, {Name: "floor", Capacity: 100},
+	return eventspec.Spec{Name: "house", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all"}},
+		Sections: []eventspec.Section{
+			{Name: "left", Rows: []eventspec.Row{row("A"), row("B"), row("C")}}, {Name: "right", Rows: []eventspec.Row{row("A"), row("B")}}, {Name: "floor", Capacity: 100},
 		},
-		Allocations: []command.Allocation{{Name: "guests", Spans: []command.Span{{Section: 0, Row: 2, Last: 3}, {Section: 2, Last: 9}}}},
+		Allocations: []eventspec.Allocation{{Name: "guests", Spans: []eventspec.Span{{Section: 0, Row: 2, Last: 3}, {Section: 2, Last: 9}}}},
 	}
 }
 
@@ -37,10 +37,10 @@ func TestSmallerEventsKeepTheirUnits(t *testing.T) {
 	rows := next.Sections[0].Rows
 	rows[1] = rows[2]
 	rows[2].Label = "D"
-	next.Sections = []command.Section{{Name: "box", Capacity: 4}, next.Sections[2], next.Sections[0]}
+	next.Sections = []eventspec.Section{{Name: "box", Capacity: 4}, next.Sections[2], next.Sections[0]}
 	next.Sections[1].Capacity = 70
 	// The allocation covers row C and the floor section, as before, but their indexes have changed.
-	next.Allocations[0].Spans = []command.Span{{Section: 2, Row: 1, Last: 3}, {Section: 1, Last: 9}}
+	next.Allocations[0].Spans = []eventspec.Span{{Section: 2, Row: 1, Last: 3}, {Section: 1, Last: 9}}
 	merged := next.MergedInto(&old)
 	if err := merged.Validate(); err != nil {
 		t.Fatal(err)
@@ -48,10 +48,10 @@ func TestSmallerEventsKeepTheirUnits(t *testing.T) {
 	if field, reason := old.ForbiddenChange(&merged); field != "" {
 		t.Errorf("%s: %s", field, reason)
 	}
-	if want := []command.Removal{{Section: 0, Row: 1, Units: 10}, {Section: 1, Row: 0, Units: 10}, {Section: 1, Row: 1, Units: 10}, {Section: 2, Units: 30}}; !reflect.DeepEqual(merged.Removed, want) {
+	if want := []eventspec.Removal{{Section: 0, Row: 1, Units: 10}, {Section: 1, Row: 0, Units: 10}, {Section: 1, Row: 1, Units: 10}, {Section: 2, Units: 30}}; !reflect.DeepEqual(merged.Removed, want) {
 		t.Errorf("removed %+v\nwant    %+v", merged.Removed, want)
 	}
-	if want := (command.Span{Section: 0, Row: 2, Last: 3}); merged.Allocations[0].Spans[0] != want {
+	if want := (eventspec.Span{Section: 0, Row: 2, Last: 3}); merged.Allocations[0].Spans[0] != want {
 		t.Errorf("the allocation has %+v, want %+v", merged.Allocations[0].Spans[0], want)
 	}
 
@@ -69,46 +69,46 @@ func TestSmallerEventsKeepTheirUnits(t *testing.T) {
 
 	// Applying the original spec again restores the removed seats, and removes the added row and box.
 	back := venueSpec().MergedInto(&merged)
-	if want := []command.Removal{{Section: 0, Row: 3, Units: 10}, {Section: 3, Units: 4}}; !reflect.DeepEqual(back.Removed, want) {
+	if want := []eventspec.Removal{{Section: 0, Row: 3, Units: 10}, {Section: 3, Units: 4}}; !reflect.DeepEqual(back.Removed, want) {
 		t.Errorf("back to the old file: removed %+v, want %+v", back.Removed, want)
 	}
 }
 
 // anyHouse generates a random event spec from a small set of names, so that any two specs share many sections, rows and
 // tiers.
-func anyHouse(t *rapid.T) command.EventSpec {
+func anyHouse(t *rapid.T) eventspec.Spec {
 	some := func(least int, names ...string) []string {
 		return rapid.Permutation(names).Draw(t, "names")[:rapid.IntRange(least, len(names)).Draw(t, "count")]
 	}
 	number := func(n int) int { return rapid.IntRange(0, n-1).Draw(t, "number") }
-	s := command.EventSpec{Name: "house", Currency: "eur", Allocations: []command.Allocation{{Name: "accessible"}},
-		Accessible: command.Accessible{Allocation: 1}}
+	s := eventspec.Spec{Name: "house", Currency: "eur", Allocations: []eventspec.Allocation{{Name: "accessible"}},
+		Accessible: eventspec.Accessible{Allocation: 1}}
 	for _, name := range some(1, "a", "b", "c") {
-		s.Tiers = append(s.Tiers, command.Tier{Name: name, PriceMinor: int64(number(99))})
+		s.Tiers = append(s.Tiers, eventspec.Tier{Name: name, PriceMinor: int64(number(99))})
 	}
 	prices := func(n int) []int64 { return rapid.SliceOfN(rapid.Int64Range(0, 99), n, n).Draw(t, "prices") }
 	for _, name := range some(0, "child", "student") {
 		if s.Prices.Types == nil {
-			s.Prices.Types = []command.PriceType{{Name: some(1, "adult", "normal")[0]}}
+			s.Prices.Types = []eventspec.PriceType{{Name: some(1, "adult", "normal")[0]}}
 		}
-		s.Prices.Types = append(s.Prices.Types, command.PriceType{Name: name, TierMinor: prices(len(s.Tiers))})
+		s.Prices.Types = append(s.Prices.Types, eventspec.PriceType{Name: name, TierMinor: prices(len(s.Tiers))})
 	}
-	s.Prices.Steps = []command.PriceStep{{Name: "early", Seats: 1, TypeMinor: prices(s.PriceTypes())}}
+	s.Prices.Steps = []eventspec.PriceStep{{Name: "early", Seats: 1, TypeMinor: prices(s.PriceTypes())}}
 	for i, name := range some(1, "left", "right") {
-		sec := command.Section{Name: name}
+		sec := eventspec.Section{Name: name}
 		for j, label := range some(1, "A", "B") {
-			var seats []command.Seat
-			var points []command.Point
+			var seats []eventspec.Seat
+			var points []eventspec.Point
 			for n, label := range some(1, "1", "2", "3", "4", "4A") {
-				seats = append(seats, command.Seat{Label: label, Aisle: number(3) == 1,
-					Access: command.SeatAccess(number(2)), Tier: holdfast.TierIndex(number(len(s.Tiers)))})
-				points = append(points, command.Point{X: int32(number(99))})
-				if a := &s.Allocations[0]; seats[n].Access != command.OrdinarySeat {
+				seats = append(seats, eventspec.Seat{Label: label, Aisle: number(3) == 1,
+					Access: eventspec.SeatAccess(number(2)), Tier: holdfast.TierIndex(number(len(s.Tiers)))})
+				points = append(points, eventspec.Point{X: int32(number(99))})
+				if a := &s.Allocations[0]; seats[n].Access != eventspec.OrdinarySeat {
 					a.Spans = append(a.Spans,
-						command.Span{Section: holdfast.SectionIndex(i), Row: uint16(j), First: uint32(n), Last: uint32(n)})
+						eventspec.Span{Section: holdfast.SectionIndex(i), Row: uint16(j), First: uint32(n), Last: uint32(n)})
 				}
 			}
-			if sec.Rows = append(sec.Rows, command.NewRow(label, holdfast.AnyTier, seats)); number(2) == 1 {
+			if sec.Rows = append(sec.Rows, eventspec.NewRow(label, holdfast.AnyTier, seats)); number(2) == 1 {
 				sec.Rows[j].Points = points
 			}
 		}
@@ -118,7 +118,7 @@ func anyHouse(t *rapid.T) command.EventSpec {
 }
 
 // facts returns an event spec's contents as a set of strings that do not depend on indexes.
-func facts(s command.EventSpec) map[string]bool {
+func facts(s eventspec.Spec) map[string]bool {
 	all := map[string]bool{}
 	add := func(values ...any) { all[fmt.Sprintln(values...)] = true }
 	early := s.PriceList(0, func(holdfast.TierIndex) uint32 { return 0 })
@@ -150,15 +150,15 @@ func TestAnyPlanFollowsAnyOther(t *testing.T) {
 		for range 4 {
 			written := anyHouse(t)
 			kept := written.MergedInto(&stored)
-			next, err := command.DecodeSpec(kept.Append(nil))
+			next, err := eventspec.Decode(kept.Append(nil))
 			if err != nil {
 				t.Fatal(err)
 			}
-			var grown []command.Growth
+			var grown []eventspec.Growth
 			for i, sec := range stored.Sections {
-				grown = append(grown, command.Growth{Section: holdfast.SectionIndex(i), Count: uint32(len(sec.Rows))})
+				grown = append(grown, eventspec.Growth{Section: holdfast.SectionIndex(i), Count: uint32(len(sec.Rows))})
 			}
-			layout, _ := command.NewLayout(&stored, grown)
+			layout, _ := eventspec.NewLayout(&stored, grown)
 			if field, reason, _ := layout.Conflict(&next, func(holdfast.SeatIndex) bool { return false }); field != "" {
 				t.Fatalf("refused without buyers: %s: %s", field, reason)
 			}
@@ -168,7 +168,7 @@ func TestAnyPlanFollowsAnyOther(t *testing.T) {
 			if got := next.Units() - len(next.RemovedUnits()); got != written.Units() {
 				t.Fatalf("%d units on sale, want %d", got, written.Units())
 			}
-			for _, same := range []command.EventSpec{written, next.WithoutRemoved()} {
+			for _, same := range []eventspec.Spec{written, next.WithoutRemoved()} {
 				if again := same.MergedInto(&next); !bytes.Equal(again.Append(nil), next.Append(nil)) {
 					t.Fatalf("applied again:\n%+v\nwant\n%+v", again, next)
 				}
@@ -183,9 +183,9 @@ func TestAnyPlanFollowsAnyOther(t *testing.T) {
 // cost nothing.
 func TestRemovedTierIsNotFree(t *testing.T) {
 	old, next := venueSpec(), venueSpec()
-	old.Tiers = append(old.Tiers, command.Tier{Name: "box", PriceMinor: 9000})
-	old.Prices.Types = []command.PriceType{{Name: "adult"}, {Name: "child", TierMinor: []int64{0, 4500}}}
-	next.Prices.Types = []command.PriceType{{Name: "adult"}, {Name: "child", TierMinor: []int64{0}}}
+	old.Tiers = append(old.Tiers, eventspec.Tier{Name: "box", PriceMinor: 9000})
+	old.Prices.Types = []eventspec.PriceType{{Name: "adult"}, {Name: "child", TierMinor: []int64{0, 4500}}}
+	next.Prices.Types = []eventspec.PriceType{{Name: "adult"}, {Name: "child", TierMinor: []int64{0}}}
 	kept := next.MergedInto(&old)
 	if got, want := kept.NormalPrices(), []int64{0, 0, 9000, 9000}; !reflect.DeepEqual(got, want) {
 		t.Errorf("prices %v, want %v", got, want)

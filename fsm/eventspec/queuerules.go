@@ -1,8 +1,7 @@
-package command
+package eventspec
 
 import (
 	"cmp"
-	"encoding/binary"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
@@ -10,24 +9,35 @@ import (
 // QueueRules configures an event's waiting room. If Enabled is false, there is no waiting room, and buyers can hold
 // seats without being admitted first. Fields that list a default use it when they are zero.
 type QueueRules struct {
-	Enabled bool
+	Enabled bool `cbor:"1,keyasint,omitzero"`
 	// OpensMs is when visitors may start joining, DrawMs is when entry to the draw closes, and SaleMs is when the sale
 	// opens, all in Unix milliseconds. Zero means that the step is triggered by a command instead.
-	OpensMs, DrawMs, SaleMs int64
+	OpensMs int64 `cbor:"2,keyasint,omitzero"`
+	DrawMs  int64 `cbor:"3,keyasint,omitzero"`
+	SaleMs  int64 `cbor:"4,keyasint,omitzero"`
 
-	Ceiling       uint32 // maximum concurrent sessions; default 2,000
-	RatePerSecond uint32 // maximum visitors called per second; 0 means no limit
-	SessionMs     uint32 // maximum length of a session; default 15 minutes
-	IdleMs        uint32 // idle time after which a session ends; default 4 minutes
-	CallMs        uint32 // time that a called visitor has to respond; default 2 minutes
-	OfferMs       uint32 // how long seats offered to the waitlist stay reserved; default 10 minutes
+	// Ceiling: maximum concurrent sessions; default 2,000.
+	Ceiling uint32 `cbor:"5,keyasint,omitzero"`
+	// RatePerSecond: maximum visitors called per second; 0 means no limit.
+	RatePerSecond uint32 `cbor:"6,keyasint,omitzero"`
+	// SessionMs: maximum length of a session; default 15 minutes.
+	SessionMs uint32 `cbor:"7,keyasint,omitzero"`
+	// IdleMs: idle time after which a session ends; default 4 minutes.
+	IdleMs uint32 `cbor:"8,keyasint,omitzero"`
+	// CallMs: time that a called visitor has to respond; default 2 minutes.
+	CallMs uint32 `cbor:"9,keyasint,omitzero"`
+	// OfferMs: how long seats offered to the waitlist stay reserved; default 10 minutes.
+	OfferMs uint32 `cbor:"10,keyasint,omitzero"`
 
-	Identity  Identity
-	Challenge Challenge
-	WorkBits  uint8 // difficulty of ChallengeWork, as the number of leading zero bits
+	Identity  Identity  `cbor:"11,keyasint,omitzero"`
+	Challenge Challenge `cbor:"12,keyasint,omitzero"`
+	// WorkBits: difficulty of ChallengeWork, as the number of leading zero bits.
+	WorkBits uint8 `cbor:"13,keyasint,omitzero"`
 
-	Beacon     holdfast.Beacon // public source of randomness for the draw
-	FallbackMs uint32          // how long the draw waits for the beacon; default 10 minutes
+	// Beacon: public source of randomness for the draw.
+	Beacon holdfast.Beacon `cbor:"14,keyasint,omitzero"`
+	// FallbackMs: how long the draw waits for the beacon; default 10 minutes.
+	FallbackMs uint32 `cbor:"15,keyasint,omitzero"`
 }
 
 // Identity is the method by which the queue tells one visitor from another.
@@ -165,33 +175,4 @@ func (q *QueueRules) validateBeacon() error {
 func (q *QueueRules) SameDrawSettings(other *QueueRules) bool {
 	return q.Enabled == other.Enabled && q.OpensMs == other.OpensMs && q.DrawMs == other.DrawMs && q.Beacon == other.Beacon &&
 		q.FallbackMs == other.FallbackMs && q.Identity == other.Identity
-}
-
-func (q *QueueRules) body() (b []byte) {
-	for _, v := range []int64{q.OpensMs, q.DrawMs, q.SaleMs} {
-		b = binary.LittleEndian.AppendUint64(b, uint64(v))
-	}
-	for _, v := range []uint32{q.Ceiling, q.RatePerSecond, q.SessionMs, q.IdleMs, q.CallMs, q.OfferMs, q.FallbackMs} {
-		b = binary.LittleEndian.AppendUint32(b, v)
-	}
-	b = append(b, byte(q.Identity), byte(q.Challenge), q.WorkBits, byte(q.Beacon.Kind))
-	if q.Beacon.Kind != holdfast.BeaconNone {
-		b = append(b, q.Beacon.PublicKey[:]...)
-		b = binary.LittleEndian.AppendUint64(b, uint64(q.Beacon.GenesisMs))
-		b = binary.LittleEndian.AppendUint32(b, q.Beacon.PeriodMs)
-		b = binary.LittleEndian.AppendUint64(b, q.Beacon.Round)
-	}
-	return b
-}
-
-func (r *reader) queueRules(q *QueueRules) {
-	*q = QueueRules{Enabled: true,
-		OpensMs: int64(r.u64()), DrawMs: int64(r.u64()), SaleMs: int64(r.u64()),
-		Ceiling: r.u32(), RatePerSecond: r.u32(), SessionMs: r.u32(), IdleMs: r.u32(), CallMs: r.u32(), OfferMs: r.u32(), FallbackMs: r.u32(),
-		Identity: Identity(r.u8()), Challenge: Challenge(r.u8()), WorkBits: r.u8(),
-	}
-	if q.Beacon.Kind = holdfast.BeaconKind(r.u8()); q.Beacon.Kind != holdfast.BeaconNone {
-		q.Beacon.PublicKey = r.id32()
-		q.Beacon.GenesisMs, q.Beacon.PeriodMs, q.Beacon.Round = int64(r.u64()), r.u32(), r.u64()
-	}
 }

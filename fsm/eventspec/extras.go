@@ -1,4 +1,4 @@
-package command
+package eventspec
 
 import (
 	"cmp"
@@ -18,7 +18,7 @@ import (
 // AddExtra adds an add-on, such as parking, to the event, as a new tier and section. priceMinor excludes fees and tax.
 // stock is the total quantity available, and perOrderMax is the limit per order. Call AddExtra after adding all other
 // tiers and price types.
-func (s *EventSpec) AddExtra(name string, priceMinor int64, stock uint32, perOrderMax uint8) {
+func (s *Spec) AddExtra(name string, priceMinor int64, stock uint32, perOrderMax uint8) {
 	s.Sections = append(s.Sections, Section{Name: name, Tier: holdfast.TierIndex(len(s.Tiers)), Capacity: stock})
 	s.Tiers = append(s.Tiers, Tier{Name: name, PriceMinor: priceMinor, Extra: true, PerOrderMax: perOrderMax})
 	for i := 1; i < len(s.Prices.Types); i++ {
@@ -27,12 +27,12 @@ func (s *EventSpec) AddExtra(name string, priceMinor int64, stock uint32, perOrd
 }
 
 // IsExtra reports whether a section exists and sells an add-on, such as parking, instead of tickets.
-func (s *EventSpec) IsExtra(section holdfast.SectionIndex) bool {
+func (s *Spec) IsExtra(section holdfast.SectionIndex) bool {
 	return int(section) < len(s.Sections) && s.Tiers[s.Sections[section].Tier].Extra
 }
 
 // Extras returns the sections that sell add-ons, such as parking.
-func (s *EventSpec) Extras() (sections []holdfast.SectionIndex) {
+func (s *Spec) Extras() (sections []holdfast.SectionIndex) {
 	for i := range holdfast.SectionIndex(len(s.Sections)) {
 		if s.IsExtra(i) {
 			sections = append(sections, i)
@@ -42,7 +42,7 @@ func (s *EventSpec) Extras() (sections []holdfast.SectionIndex) {
 }
 
 // Capacity returns the number of seats and standing places. Removed seats and add-ons such as parking do not count.
-func (s *EventSpec) Capacity() int {
+func (s *Spec) Capacity() int {
 	visible := s.WithoutRemoved()
 	n := visible.Units()
 	for _, i := range visible.Extras() {
@@ -53,7 +53,7 @@ func (s *EventSpec) Capacity() int {
 
 // FullPrice adds fees and tax to a tier's price, in minor units. Tickets incur all fees, while add-ons such as parking
 // incur only the percentage fee.
-func (s *EventSpec) FullPrice(tier holdfast.TierIndex, priceMinor int64) int64 {
+func (s *Spec) FullPrice(tier holdfast.TierIndex, priceMinor int64) int64 {
 	c := s.PaymentRules
 	if s.Tiers[tier].Extra {
 		c.FeePerUnitMinor, c.FeePerOrderMinor = 0, 0
@@ -74,7 +74,7 @@ func (l *Layout) Tickets(units []holdfast.SeatIndex) []holdfast.SeatIndex {
 
 // validateExtras checks the tiers and sections of add-ons such as parking. Call it after the general validation of
 // sections and allocations.
-func (s *EventSpec) validateExtras() error {
+func (s *Spec) validateExtras() error {
 	for i, t := range s.Tiers {
 		if t.Extra != (t.PerOrderMax > 0) || t.PerOrderMax >= holdfast.UnitsPerHoldMax {
 			return invalid(fmt.Sprintf("tiers[%d].per_order", i), "%d: an extra needs 1 to %d, other tiers have none",
@@ -100,38 +100,20 @@ func (s *EventSpec) validateExtras() error {
 	return nil
 }
 
-// extrasBody encodes the event's extras (add-ons such as parking) as one byte per tier: its PerOrderMax. It returns nil
-// if the event has no extras.
-func (s *EventSpec) extrasBody() (b []byte) {
-	if !slices.ContainsFunc(s.Tiers, func(t Tier) bool { return t.Extra }) {
-		return nil
-	}
-	for _, t := range s.Tiers {
-		b = append(b, t.PerOrderMax)
-	}
-	return b
-}
-
-func (r *reader) extras(tiers []Tier) {
-	for i := range tiers {
-		tiers[i].PerOrderMax = r.u8()
-		tiers[i].Extra = tiers[i].PerOrderMax > 0
-	}
-	if !slices.ContainsFunc(tiers, func(t Tier) bool { return t.Extra }) {
-		r.fail("extras", "the block is empty")
-	}
-}
-
 // Question is a field that buyers fill in at the checkout. Answers are personal data: frontends check and encrypt them,
 // and the shard cannot read them.
 type Question struct {
-	Name      string // identifies the answers in the API and in reports: lower-case letters, digits and dashes
-	Label     string // the text shown to buyers
-	Kind      QuestionKind
-	PerTicket bool     // asked for each ticket; otherwise once for the order
-	Required  bool     // an answer is mandatory; for AskConsent, the box must be ticked
-	Choices   []string // the options for AskChoice
-	URL       string   // optional link to more information, such as the terms
+	// Name: identifies the answers in the API and in reports: lower-case letters, digits and dashes.
+	Name  string       `cbor:"1,keyasint,omitzero"`
+	Label string       `cbor:"2,keyasint,omitzero"` // the text shown to buyers
+	Kind  QuestionKind `cbor:"3,keyasint,omitzero"`
+	// PerTicket: asked for each ticket; otherwise once for the order.
+	PerTicket bool `cbor:"4,keyasint,omitzero"`
+	// Required: an answer is mandatory; for AskConsent, the box must be ticked.
+	Required bool     `cbor:"5,keyasint,omitzero"`
+	Choices  []string `cbor:"6,keyasint,omitempty"` // the options for AskChoice
+	// URL: optional link to more information, such as the terms.
+	URL string `cbor:"7,keyasint,omitzero"`
 }
 
 // QuestionKind is the type of answer that a question expects.
@@ -156,10 +138,7 @@ const (
 	questionBytesMax = 255 // maximum length of a label or URL
 )
 
-// This fails to compile if the largest encoded list of questions does not fit its 16-bit length field.
-const _ = uint(1<<16 - 1 - QuestionsMax*(6+2*questionBytesMax+(1+ChoicesMax)*(1+holdfast.NameBytesMax)))
-
-func (s *EventSpec) validateQuestions() error {
+func (s *Spec) validateQuestions() error {
 	if len(s.Questions) > QuestionsMax {
 		return invalid("questions", "%d, at most %d", len(s.Questions), QuestionsMax)
 	}
@@ -187,34 +166,4 @@ func (s *EventSpec) validateQuestions() error {
 		}
 	}
 	return nil
-}
-
-func (s *EventSpec) questionsBody() (b []byte) {
-	if len(s.Questions) == 0 {
-		return nil
-	}
-	b = append(b, byte(len(s.Questions)))
-	for _, q := range s.Questions {
-		b = appendString(appendString(appendString(b, q.Name), q.Label), q.URL)
-		b = append(b, byte(q.Kind), boolByte(q.PerTicket), boolByte(q.Required), byte(len(q.Choices)))
-		for _, c := range q.Choices {
-			b = appendString(b, c)
-		}
-	}
-	return b
-}
-
-func (r *reader) questions() (all []Question) {
-	for range r.count("questions", int(r.u8()), QuestionsMax) {
-		q := Question{Name: r.text("question", holdfast.NameBytesMax), Label: r.text("label", questionBytesMax),
-			URL: r.text("url", questionBytesMax), Kind: QuestionKind(r.u8()), PerTicket: r.bool(), Required: r.bool()}
-		for range r.count("choices", int(r.u8()), ChoicesMax) {
-			q.Choices = append(q.Choices, r.text("choice", holdfast.NameBytesMax))
-		}
-		all = append(all, q)
-	}
-	if len(all) == 0 {
-		r.fail("questions", "the block is empty")
-	}
-	return all
 }

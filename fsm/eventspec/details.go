@@ -1,0 +1,133 @@
+package eventspec
+
+import (
+	"fmt"
+	"strings"
+)
+
+// Details describe the show to buyers. The state machine only stores them.
+type Details struct {
+	// Show: groups events that are different dates of the same show.
+	Show        string  `cbor:"1,keyasint,omitzero"`
+	Description string  `cbor:"2,keyasint,omitzero"` // Markdown
+	Picture     Picture `cbor:"3,keyasint,omitzero"`
+	Venue       Venue   `cbor:"4,keyasint,omitzero"`
+	// Doors (when the doors open), Starts and Ends are in the venue's time zone.
+	Doors      LocalTime `cbor:"5,keyasint,omitzero"`
+	Starts     LocalTime `cbor:"6,keyasint,omitzero"`
+	Ends       LocalTime `cbor:"7,keyasint,omitzero"`
+	Performers []string  `cbor:"8,keyasint,omitempty"`
+	Contact    Contact   `cbor:"9,keyasint,omitzero"` // the organizer's contact details
+}
+
+// Picture identifies the event's picture. The image data is stored separately, to keep the spec small.
+type Picture struct {
+	// Hash: SHA-256 of the file; zero means no picture.
+	Hash   [32]byte `cbor:"1,keyasint,omitzero"`
+	Width  uint16   `cbor:"2,keyasint,omitzero"`
+	Height uint16   `cbor:"3,keyasint,omitzero"`
+}
+
+// Venue is where the event takes place. Spec.TimeZone has its time zone.
+type Venue struct {
+	Name    string `cbor:"1,keyasint,omitzero"`
+	Address string `cbor:"2,keyasint,omitzero"`
+}
+
+// Contact is the point of contact for buyers' questions.
+type Contact struct {
+	Name string `cbor:"1,keyasint,omitzero"`
+	Mail string `cbor:"2,keyasint,omitzero"`
+}
+
+// Limits of Details.
+const (
+	DescriptionBytesMax = 16 << 10
+	DetailBytesMax      = 200 // limit for all other text fields
+	PerformersMax       = 64
+)
+
+// MissingFields lists the fields that must still be set before the event can be published, by their names in the event
+// file.
+func (s *Spec) MissingFields() (fields []string) {
+	for _, f := range []struct {
+		name    string
+		present bool
+	}{
+		{"title", s.Title != ""}, {"venue.name", s.Details.Venue.Name != ""}, {"venue.time_zone", s.TimeZone.Name != ""},
+		{"starts", s.Details.Starts.IsSet()},
+	} {
+		if !f.present {
+			fields = append(fields, f.name)
+		}
+	}
+	return fields
+}
+
+// A detail pairs a pointer to a field of Details with that field's name in the event file.
+type detail[T any] struct {
+	field string
+	value *T
+}
+
+// texts returns the short text fields.
+func (d *Details) texts() []detail[string] {
+	return []detail[string]{
+		{"show", &d.Show}, {"venue.name", &d.Venue.Name}, {"venue.address", &d.Venue.Address},
+		{"contact.name", &d.Contact.Name}, {"contact.mail", &d.Contact.Mail},
+	}
+}
+
+func (d *Details) times() []detail[LocalTime] {
+	return []detail[LocalTime]{{"doors", &d.Doors}, {"starts", &d.Starts}, {"ends", &d.Ends}}
+}
+
+func (d *Details) validate() error {
+	for _, f := range d.texts() {
+		if err := validDetail(f.field, *f.value); err != nil {
+			return err
+		}
+	}
+	if len(d.Description) > DescriptionBytesMax {
+		return invalid("description", "%d bytes, at most %d", len(d.Description), DescriptionBytesMax)
+	}
+	if !printable(strings.ReplaceAll(d.Description, "\n", "")) {
+		return invalid("description", "it has control characters, or is not UTF-8")
+	}
+	if len(d.Performers) > PerformersMax {
+		return invalid("performers", "%d, at most %d", len(d.Performers), PerformersMax)
+	}
+	for i, p := range d.Performers {
+		field := fmt.Sprintf("performers[%d]", i)
+		if err := validDetail(field, p); err != nil {
+			return err
+		}
+		if p == "" {
+			return invalid(field, "it is empty")
+		}
+	}
+	last := int64(0)
+	for _, f := range d.times() {
+		if f.value.UnixMs != 0 && f.value.UnixMs < last {
+			return invalid(f.field, "the times must be in order: doors, starts, ends")
+		}
+		last = max(last, f.value.UnixMs)
+	}
+	if mail := d.Contact.Mail; mail != "" && (strings.Count(mail, "@") != 1 || strings.ContainsAny(mail, " <>,;\"'&?")) {
+		return invalid("contact.mail", "%q is not a mail address", mail)
+	}
+	if p := d.Picture; (p.Hash == [32]byte{}) != (p.Width == 0) || (p.Width == 0) != (p.Height == 0) {
+		return invalid("picture", "%d × %d pixels", p.Width, p.Height)
+	}
+	return nil
+}
+
+func validDetail(field, text string) error {
+	if len(text) > DetailBytesMax {
+		return invalid(field, "%d bytes, at most %d", len(text), DetailBytesMax)
+	}
+	if !printable(text) {
+		return invalid(field, "%q is not UTF-8 without control characters", text)
+	}
+	return nil
+}
