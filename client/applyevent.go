@@ -75,7 +75,7 @@ func (e *Event) checkDetails(op string, next *eventspec.Spec) *Refusal {
 	refuse := func(field, reason string) *Refusal {
 		return &Refusal{Op: op, Outcome: holdfast.EventConflict, Version: e.Version, Field: field, Reason: reason}
 	}
-	published := e.Spec.Stage == eventspec.StagePublished || e.Sale != holdfast.SaleDraft
+	published := e.Spec.Status == eventspec.StatusPublished || e.Sale != holdfast.SaleDraft
 	for _, field := range next.MissingFields() {
 		if published && !slices.Contains(e.Spec.MissingFields(), field) {
 			return refuse(field, "the event is published, and buyers need to know this: keep it")
@@ -124,7 +124,7 @@ func (c *Client) completePlan(ctx context.Context, p *Plan, refused bool) error 
 		case err != nil:
 			return err
 		case field == "" || code.Revoked:
-		case e.Spec.Stage == eventspec.StageDraft:
+		case e.Spec.Status == eventspec.StatusDraft:
 			p.RevokedCodes++
 		default:
 			r.Field, r.Reason = field, fmt.Sprintf("there are access codes for %q: revoke them first, or keep it", name)
@@ -179,7 +179,7 @@ func (c *Client) Allocate(ctx context.Context, event EventRef, to holdfast.Alloc
 }
 
 // ApplyEvent creates the event named in spec, or updates it to match spec. Applying the same spec twice changes
-// nothing, so it is safe to retry after a holdfast.Unknown error. A new event whose Stage is eventspec.StageDraft is
+// nothing, so it is safe to retry after a holdfast.Unknown error. A new event whose Status is eventspec.StatusDraft is
 // hidden from visitors until PublishEvent is called. ApplyEvent never changes the Stage of an existing event.
 //
 // While the event is a draft without holds or orders, everything but its name can change. Later, seats, tiers and price
@@ -290,7 +290,7 @@ func (c *Client) PublishEvent(ctx context.Context, event EventRef) error {
 			Message: "buyers need to know " + strings.Join(missing, ", ") + ": add this to the event's file and apply it; the event is not published"}
 	}
 	next := current.Spec
-	next.Stage = eventspec.StagePublished
+	next.Status = eventspec.StatusPublished
 	_, err = c.correctEvent(ctx, op, &current, next)
 	return err
 }
@@ -304,11 +304,11 @@ func (c *Client) CancelEvent(ctx context.Context, event EventRef) error {
 	if err != nil {
 		return withOp(op, err)
 	}
-	if current.Spec.Stage == eventspec.StageDraft {
+	if current.Spec.Status == eventspec.StatusDraft {
 		return withOp(op, invalid("event", "it is a draft that buyers have not seen: delete it instead"))
 	}
 	next := current.Spec
-	next.Stage = eventspec.StageCancelled
+	next.Status = eventspec.StatusCancelled
 	_, err = c.correctEvent(ctx, op, &current, next)
 	return err
 }
@@ -334,7 +334,7 @@ func (c *Client) PostponeEvent(ctx context.Context, event EventRef, to NewDate) 
 		next.Postponed.FromMs = d.Starts.UnixMs
 	}
 	switch {
-	case next.Stage == eventspec.StageCancelled:
+	case next.Status == eventspec.StatusCancelled:
 		return withOp(op, invalid("event", "it is cancelled"))
 	case !to.Starts.IsSet() || next.Postponed.FromMs == 0:
 		return withOp(op, invalid("starts", "the event needs a date, and the new date must be another one"))
@@ -363,7 +363,7 @@ func (c *Client) DeleteEvent(ctx context.Context, event EventRef) error {
 	defer c.evictEvent(current.EventRef)
 	next := current.Spec.Deleted()
 	switch {
-	case current.Spec.Stage == eventspec.StageDeleted:
+	case current.Spec.Status == eventspec.StatusDeleted:
 		// An earlier call may have been interrupted before it freed the name. Check that first, because at cluster
 		// version 2 the directory would also take the name from a newer event.
 		if _, err := c.findListed(ctx, current.EventRef); err != nil {
@@ -387,7 +387,7 @@ func (c *Client) DeleteEvent(ctx context.Context, event EventRef) error {
 // successor adapts spec so that it can replace the event's current settings. The result keeps the current Stage and
 // Postponed fields. If the event is already in use, existing seats also keep their indexes.
 func (e *Event) successor(spec eventspec.Spec) eventspec.Spec {
-	spec.Stage, spec.Postponed = e.Spec.Stage, e.Spec.Postponed
+	spec.Status, spec.Postponed = e.Spec.Status, e.Spec.Postponed
 	if !e.isUntouched() {
 		spec = spec.MergedInto(&e.Spec)
 	}
@@ -415,7 +415,7 @@ func (e *Event) isUntouched() bool {
 // the change, fixedRule treats those as locked too.
 func (e *Event) fixedRule(next *eventspec.Spec, refused bool) (field, reason string) {
 	before := &e.Spec
-	if before.Stage == eventspec.StageCancelled && next.Stage != before.Stage {
+	if before.Status == eventspec.StatusCancelled && next.Status != before.Status {
 		return "stage", "the event is cancelled"
 	}
 	phase := before.PhaseAt(time.Now().UnixMilli())

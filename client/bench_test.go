@@ -23,7 +23,7 @@ import (
 func floor(b *testing.B) (*clienttest.Cluster, client.EventRef) {
 	cluster := clienttest.New(b, clienttest.Config{Loopback: true})
 	spec := hall("evening", 10, 200_000)
-	spec.Rules.ManyOpenHolds = true
+	spec.HoldRules.ManyOpenHolds = true
 	event := cluster.LoadEvent(spec)
 	stop := make(chan struct{})
 	var clock sync.WaitGroup

@@ -66,7 +66,7 @@ func (e *Event) PriceStep(tier holdfast.TierIndex) *eventspec.PriceStep {
 	types := e.Spec.PriceTypes()
 	now, normal := e.Prices[int(tier)*types:][:types], e.Spec.NormalPrices()[int(tier)*types:][:types]
 	for i := range e.Spec.Prices.Steps {
-		if step := &e.Spec.Prices.Steps[i]; step.Tier == tier && slices.Equal(step.TypeMinor, now) && !slices.Equal(now, normal) {
+		if step := &e.Spec.Prices.Steps[i]; step.Tier.Index() == tier && slices.Equal(step.TypeMinor, now) && !slices.Equal(now, normal) {
 			return step
 		}
 	}
@@ -123,7 +123,7 @@ type SeatMap struct {
 // returns an error of kind holdfast.Invalid if the event has no such extra, or if count exceeds the limit per order.
 func (e *Event) SelectExtra(name string, count int) (command.SeatSelection, error) {
 	for _, section := range e.Spec.Extras() {
-		if t := e.Spec.Tiers[e.Spec.Sections[section].Tier]; t.Name == name {
+		if t := e.Spec.Tiers[e.Spec.Sections[section].Tier.Index()]; t.Name == name {
 			if count < 0 || count > int(t.PerOrderMax) {
 				return command.SeatSelection{}, invalid("extras", "%d of %q, 0 to %d", count, name, t.PerOrderMax)
 			}
@@ -256,7 +256,7 @@ func (c *Client) evictEvent(ref EventRef) {
 // Event reads an event.
 func (c *Client) Event(ctx context.Context, event EventRef, opts ...ReadOption) (Event, error) {
 	e, err := c.event(ctx, event, opts)
-	if err == nil && e.Spec.Stage == eventspec.StageDeleted {
+	if err == nil && e.Spec.Status == eventspec.StatusDeleted {
 		c.evictEvent(e.EventRef) // drop it from the cache, because a new event may reuse the name
 		return Event{}, deletedError("get event", e.Name)
 	}

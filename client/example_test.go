@@ -22,8 +22,8 @@ var concert = eventspec.Spec{
 	Name: "concert", Title: "The concert", Currency: "eur",
 	Tiers: []eventspec.Tier{{Name: "seat", PriceMinor: 25_00}, {Name: "floor", PriceMinor: 10_00}},
 	Sections: []eventspec.Section{
-		{Name: "stalls", Tier: 0, Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 8, Tier: holdfast.AnyTier}}},
-		{Name: "floor", Tier: 1, Capacity: 100},
+		{Name: "stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 8}}},
+		{Name: "floor", Tier: eventspec.TierOf(1), Capacity: 100},
 	},
 }
 
@@ -93,7 +93,7 @@ func ExampleClient_PlanEvent() {
 	c, ctx := clienttest.New(tb, clienttest.Config{}).Client(), context.Background()
 
 	gala := concert
-	gala.Name, gala.Stage = "gala", eventspec.StageDraft
+	gala.Name, gala.Status = "gala", eventspec.StatusDraft
 	if _, err := c.ApplyEvent(ctx, gala); err != nil {
 		log.Fatal(err)
 	}

@@ -22,10 +22,10 @@ func hall(name string, seats, places int) eventspec.Spec {
 	return eventspec.Spec{Name: name, Title: "An evening", Currency: "eur",
 		Tiers: []eventspec.Tier{{Name: "seat", PriceMinor: 2500}, {Name: "floor", PriceMinor: 1000}},
 		Sections: []eventspec.Section{
-			{Name: "stalls", Rows: []eventspec.Row{{Label: "A", First: 1, Seats: uint16(seats), Tier: holdfast.AnyTier}}},
-			{Name: "floor", Tier: 1, Capacity: uint32(places)},
+			{Name: "stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: uint16(seats)}}},
+			{Name: "floor", Tier: eventspec.TierOf(1), Capacity: uint32(places)},
 		},
-		Rules: eventspec.Rules{SkipCoolDown: true},
+		HoldRules: eventspec.HoldRules{SkipCoolDown: true},
 	}
 }
 

@@ -23,7 +23,7 @@ func ExampleClient_MoveEvent() {
 	defer c.Close()
 	ctx := context.Background()
 	created := orExit(c.ApplyEvent(ctx, eventspec.Spec{Name: "final", Currency: "eur",
-		Tiers: []eventspec.Tier{{Name: "all"}}, Sections: []eventspec.Section{{Name: "floor", Capacity: 100}}}))
+		Tiers: []eventspec.Tier{{Name: "all"}}, Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 100}}}))
 
 	shard := orExit(c.AddShard(ctx))
 	orExit(c.MoveEvent(ctx, created.EventRef, shard))
@@ -63,7 +63,7 @@ func TestPutPictureFollowsAMovedEvent(t *testing.T) {
 	}
 	ctx, picture := t.Context(), []byte("\xFF\xD8\xFF picture")
 	spec := eventspec.Spec{Name: "final", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all"}},
-		Sections: []eventspec.Section{{Name: "floor", Capacity: 100}}}
+		Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 100}}}
 	spec.Details.Picture = eventspec.Picture{Hash: sha256.Sum256(picture), Width: 1600, Height: 900}
 	operator := connect()
 	before := orExit(operator.ApplyEvent(ctx, spec)).EventRef

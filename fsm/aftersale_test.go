@@ -68,7 +68,7 @@ func (s *shard) respecify(want holdfast.Outcome, change func(*eventspec.Spec)) {
 	s.must(want, &command.CorrectEvent{ExpectedVersion: e.version, Spec: spec})
 }
 
-func cancelSpec(spec *eventspec.Spec) { spec.Stage = eventspec.StageCancelled }
+func cancelSpec(spec *eventspec.Spec) { spec.Status = eventspec.StatusCancelled }
 
 func (s *shard) progress() holdfast.RefundProgress {
 	view := s.m.StateView()
@@ -172,7 +172,7 @@ func TestCancellationRefundsOrdersInEveryState(t *testing.T) {
 	s.must(holdfast.OK, &command.ReportUnmatchedPayment{Hold: paying.Hold, Attempt: 1, Amount: eur(5000), Captured: true,
 		Mode: holdfast.ModeTest, Account: "acct", Payment: "late"})
 	s.must(holdfast.EventClosed, wantSeats(2, 8))
-	s.respecify(holdfast.EventConflict, func(spec *eventspec.Spec) { spec.Stage = eventspec.StagePublished })
+	s.respecify(holdfast.EventConflict, func(spec *eventspec.Spec) { spec.Status = eventspec.StatusPublished })
 	equal(t, "disputed", s.progress().Disputed, 2)
 	dispute("won", holdfast.DisputeWon)
 	dispute("lost", holdfast.DisputeLost)
@@ -235,7 +235,7 @@ func (s *shard) joinByMail(buyer, count byte) *command.JoinWaitlist {
 }
 
 func twoSeatHall(spec *eventspec.Spec) {
-	spec.Sections = []eventspec.Section{{Name: "box", Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 2, Tier: holdfast.AnyTier}}}}
+	spec.Sections = []eventspec.Section{{Name: "box", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 2}}}}
 	spec.Allocations, spec.WaitlistOfferMs = nil, 2000
 }
 

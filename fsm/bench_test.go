@@ -83,13 +83,13 @@ func (c *crowd) finish() {
 func arena() eventspec.Spec {
 	spec := eventspec.Spec{
 		Name: "arena", Currency: "eur", Tiers: []eventspec.Tier{{Name: "one", PriceMinor: 5000}, {Name: "two", PriceMinor: 3000}},
-		Rules: eventspec.Rules{SeatsPerBuyer: 8},
+		HoldRules: eventspec.HoldRules{SeatsPerBuyer: 8},
 	}
 	const sections = 256
 	for i := range sections {
-		s := eventspec.Section{Name: fmt.Sprint(i), Tier: holdfast.TierIndex(i % 2)}
+		s := eventspec.Section{Name: fmt.Sprint(i), Tier: eventspec.TierOf(holdfast.TierIndex(i % 2))}
 		for j := range benchSeats / sections / benchRowSeats {
-			s.Rows = append(s.Rows, eventspec.Row{Label: fmt.Sprint(j), Seats: benchRowSeats, Tier: holdfast.AnyTier})
+			s.Rows = append(s.Rows, eventspec.Row{Label: fmt.Sprint(j), Seats: benchRowSeats})
 		}
 		spec.Sections = append(spec.Sections, s)
 	}

@@ -68,7 +68,7 @@ func TestMoneyOfACancelledPaymentIsRefunded(t *testing.T) {
 func TestCancellingAfterTheDeadlineEndsTheHold(t *testing.T) {
 	for capture, ms := range map[holdfast.CaptureMethod]uint32{holdfast.CaptureManual: 2000, holdfast.CaptureAutomatic: 2000 + 15_000} {
 		s := newCheckout(t, func(spec *eventspec.Spec) {
-			spec.Rules.HoldTTLMs, spec.Rules.PayWindowMs, spec.PaymentRules.AutoCaptureWindowMs = 2000, 2000, 2000
+			spec.HoldRules.HoldTTLMs, spec.HoldRules.PayWindowMs, spec.PaymentRules.AutoCaptureWindowMs = 2000, 2000, 2000
 		})
 		r := s.hold(1, 1)
 		c := begin(r, 1)
@@ -96,7 +96,9 @@ func TestOnlyTheBuyerCancelsAPayment(t *testing.T) {
 // could shorten it, and log entries from that version must still replay that way.
 func TestPaymentNeverShortensAHold(t *testing.T) {
 	for _, old := range []bool{false, true} {
-		s := newSale(t, func(spec *eventspec.Spec) { spec.Rules = eventspec.Rules{HoldTTLMs: 600_000, PayWindowMs: 60_000} })
+		s := newSale(t, func(spec *eventspec.Spec) {
+			spec.HoldRules = eventspec.HoldRules{HoldTTLMs: 600_000, PayWindowMs: 60_000}
+		})
 		r := s.hold(1, 1)
 		s.oldRules = old
 		want := r.Deadline

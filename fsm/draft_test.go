@@ -11,7 +11,7 @@ import (
 // draft returns an unpublished event. Its queue is scheduled to open at 10 s, and its sale at 20 s.
 func draft() eventspec.Spec {
 	spec := hall()
-	spec.Stage = eventspec.StageDraft
+	spec.Status = eventspec.StatusDraft
 	spec.Queue = eventspec.QueueRules{Enabled: true, OpensMs: 10_000, SaleMs: 20_000}
 	return spec
 }
@@ -26,7 +26,7 @@ func TestScheduleOfADraftStartsWhenItIsPublished(t *testing.T) {
 		t.Error("the draft is visible, on sale, or has a queue")
 	}
 	published := draft()
-	published.Stage = eventspec.StagePublished
+	published.Status = eventspec.StatusPublished
 	s.must(holdfast.OK, &command.CorrectEvent{ExpectedVersion: 1, Spec: published})
 	if _, published := s.m.Listing(theEvent); !published || s.m.event(theEvent).saleState != holdfast.SaleOpen {
 		t.Error("the event is not visible, or its sale is not open although its time has come")
@@ -36,7 +36,7 @@ func TestScheduleOfADraftStartsWhenItIsPublished(t *testing.T) {
 func TestPhasesOfADraftStartWhenItIsPublished(t *testing.T) {
 	s := newShard(t)
 	spec := hall()
-	spec.Stage = eventspec.StageDraft
+	spec.Status = eventspec.StatusDraft
 	spec.Phases = []eventspec.Phase{{Name: "presale", Opens: eventspec.LocalTime{UnixMs: 10_000}, Audience: eventspec.ForCodes}, {Name: "sale", Opens: eventspec.LocalTime{UnixMs: 20_000}}}
 	s.must(holdfast.OK, &command.PutEvent{Spec: spec})
 	for range 50 {
@@ -45,7 +45,7 @@ func TestPhasesOfADraftStartWhenItIsPublished(t *testing.T) {
 	if e := s.m.event(theEvent); e.saleState != holdfast.SaleDraft || e.phaseIndex != 1 {
 		t.Errorf("sale state %v in phase %d", e.saleState, e.phaseIndex)
 	}
-	spec.Stage = eventspec.StagePublished
+	spec.Status = eventspec.StatusPublished
 	s.must(holdfast.OK, &command.CorrectEvent{ExpectedVersion: 1, Spec: spec})
 	if e := s.m.event(theEvent); e.saleState != holdfast.SaleOpen {
 		t.Error("the sale is not open although its phase has come")

@@ -73,11 +73,11 @@ func (m *Machine) createEvent(id holdfast.EventID, expectedVersion uint32, spec 
 
 func (m *Machine) updateEvent(e *event, expectedVersion uint32, spec *eventspec.Spec) holdfast.Outcome {
 	switch {
-	case e.spec.Stage == eventspec.StageDeleted:
+	case e.spec.Status == eventspec.StatusDeleted:
 		return holdfast.EventUnknown
 	case expectedVersion != e.version:
 		return holdfast.EventChanged
-	case spec.Stage == eventspec.StageDeleted:
+	case spec.Status == eventspec.StatusDeleted:
 		return holdfast.EventConflict
 	case e.saleState != holdfast.SaleDraft && !samePaymentAccount(spec, e.spec), !m.isCompatibleSpec(e, spec, false):
 		return holdfast.EventConflict
@@ -95,7 +95,7 @@ func (m *Machine) correctEvent(c *command.CorrectEvent) holdfast.Outcome {
 		return holdfast.EventUnknown
 	case bytes.Equal(spec.Append(nil), e.spec.Append(nil)):
 		return holdfast.OK
-	case e.spec.Stage == eventspec.StageDeleted:
+	case e.spec.Status == eventspec.StatusDeleted:
 		return holdfast.EventUnknown
 	case c.ExpectedVersion != e.version:
 		return holdfast.EventChanged
@@ -103,7 +103,7 @@ func (m *Machine) correctEvent(c *command.CorrectEvent) holdfast.Outcome {
 	resetSeats, layout := m.canResetSeats(e, &spec), e.units.Layout(e.spec)
 	switch {
 	case resetSeats: // nothing depends on the old spec, so any change is allowed
-	case spec.Stage == eventspec.StageDeleted:
+	case spec.Status == eventspec.StatusDeleted:
 		return holdfast.EventConflict
 	case !samePaymentAccount(&spec, e.spec) && m.hasPayments(e), !m.isCompatibleSpec(e, &spec, m.rulesVersion >= 3):
 		return holdfast.EventConflict
@@ -113,7 +113,7 @@ func (m *Machine) correctEvent(c *command.CorrectEvent) holdfast.Outcome {
 
 	renumbering, renumberCodes, ok := layout.Renumber(&spec, resetSeats), func() {}, true
 	if m.rulesVersion >= 3 && m.state.accessCodes.Len(e.index) > 0 {
-		unpublished := e.spec.Stage == eventspec.StageDraft || spec.Stage == eventspec.StageDeleted
+		unpublished := e.spec.Status == eventspec.StatusDraft || spec.Status == eventspec.StatusDeleted
 		if renumberCodes, ok = m.state.accessCodes.Renumber(e.index, renumbering, unpublished); !ok {
 			return holdfast.EventConflict
 		}
@@ -132,7 +132,7 @@ func (m *Machine) correctEvent(c *command.CorrectEvent) holdfast.Outcome {
 // canResetSeats reports whether the event's seats can be discarded and rebuilt from a new spec. Rebuilding renumbers
 // the seats, so the event must still be a draft without a queue, holds or orders.
 func (m *Machine) canResetSeats(e *event, next *eventspec.Spec) bool {
-	deleted := next.Stage == eventspec.StageDeleted
+	deleted := next.Status == eventspec.StatusDeleted
 	switch {
 	case e.saleState != holdfast.SaleDraft || e.queue != nil || len(e.waitlist) > 0 || e.holdCount > 0 || e.orderCount > 0,
 		next.Name != e.spec.Name || len(next.RemovedUnits()) > 0:
@@ -154,7 +154,7 @@ func (e *event) resetSeats(next *eventspec.Spec, renumbering *eventspec.Renumber
 		}
 	}
 	e.units, e.priceLists = seating.Inventory{}, nil
-	if next.Stage == eventspec.StageDeleted {
+	if next.Status == eventspec.StatusDeleted {
 		e.saleState, blocked = holdfast.SaleClosed, nil
 	}
 	slices.Sort(blocked)
@@ -202,7 +202,7 @@ func (m *Machine) setSpec(e *event, spec *eventspec.Spec, skipRevisions holdfast
 	blocked ...holdfast.SeatIndex) holdfast.Outcome {
 	prices, listIndex, ok := addPriceList(extendPriceLists(e, spec), spec.NormalPrices())
 	block, free, removable := e.units.PlanRemoval(e.spec, spec)
-	if !ok || !removable || e.spec.Stage == eventspec.StageCancelled && spec.Stage != eventspec.StageCancelled {
+	if !ok || !removable || e.spec.Status == eventspec.StatusCancelled && spec.Status != eventspec.StatusCancelled {
 		return holdfast.EventConflict
 	}
 

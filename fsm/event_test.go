@@ -33,11 +33,11 @@ func TestPutEventCreatesAndUpdates(t *testing.T) {
 	for name, change := range map[string]func(*eventspec.Spec){
 		"another name":                    func(spec *eventspec.Spec) { spec.Name = "other" },
 		"another currency":                func(spec *eventspec.Spec) { spec.Currency = "gbp" },
-		"a tier removed":                  func(spec *eventspec.Spec) { spec.Tiers = spec.Tiers[:2]; spec.Sections[2].Tier = 0 },
+		"a tier removed":                  func(spec *eventspec.Spec) { spec.Tiers = spec.Tiers[:2]; spec.Sections[2].Tier = eventspec.TierOf(0) },
 		"a tier renamed":                  func(spec *eventspec.Spec) { spec.Tiers[0].Name = "lead" },
 		"a section removed":               func(spec *eventspec.Spec) { spec.Sections = spec.Sections[:2] },
 		"a section renamed":               func(spec *eventspec.Spec) { spec.Sections[0].Name = "middle" },
-		"a section moved to another tier": func(spec *eventspec.Spec) { spec.Sections[0].Tier = 1 },
+		"a section moved to another tier": func(spec *eventspec.Spec) { spec.Sections[0].Tier = eventspec.TierOf(1) },
 		"a row removed":                   func(spec *eventspec.Spec) { spec.Sections[0].Rows = spec.Sections[0].Rows[:1] },
 		"a shorter row":                   func(spec *eventspec.Spec) { spec.Sections[0].Rows[0].Seats-- },
 		"a longer row":                    func(spec *eventspec.Spec) { spec.Sections[0].Rows[0].Seats++ },
@@ -78,7 +78,7 @@ func TestPriceListsAreKeptAndLimited(t *testing.T) {
 func TestEventsPerShardAreLimited(t *testing.T) {
 	s := newShard(t)
 	spec := eventspec.Spec{Name: "small", Currency: "eur", Tiers: []eventspec.Tier{{Name: "one"}},
-		Sections: []eventspec.Section{{Name: "floor", Capacity: 1}}}
+		Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 1}}}
 	var cmds []command.Command
 	for i := range holdfast.EventsPerShardMax {
 		spec.Name = fmt.Sprint("small-", i)

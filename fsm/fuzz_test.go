@@ -20,11 +20,11 @@ func FuzzApply(f *testing.F) {
 	const valid, step = 30_000_000, 100_000
 	id := func(n byte) holdfast.CommandID { return holdfast.NewCommandID(valid, [10]byte{n}) }
 	head := func(n byte) command.Header { return command.Header{ID: id(n), Event: 1} }
-	spec := eventspec.Spec{Name: "gala", Currency: "eur", Rules: eventspec.Rules{HoldTTLMs: 300, PayWindowMs: 300, NoOrphans: true, SeatsPerBuyer: 9},
+	spec := eventspec.Spec{Name: "gala", Currency: "eur", HoldRules: eventspec.HoldRules{HoldTTLMs: 300, PayWindowMs: 300, NoOrphans: true, SeatsPerBuyer: 9},
 		Tiers: []eventspec.Tier{{Name: "std", PriceMinor: 1000}, {Name: "free"}},
 		Sections: []eventspec.Section{
-			{Name: "stalls", Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 9, Tier: holdfast.AnyTier}, {Label: "B", First: 1, Seats: 5, Tier: 1}}},
-			{Name: "floor", Capacity: 5}},
+			{Name: "stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 9}, {Label: "B", First: 1, Seats: 5, Tier: eventspec.TierOf(1)}}},
+			{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 5}},
 		Allocations: []eventspec.Allocation{{Name: "sponsor", Spans: []eventspec.Span{{Section: 0, Row: 0, First: 7, Last: 8}}}}}
 	withCheckout := spec
 	withCheckout.Name, withCheckout.PaymentRules = "paid", eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "a", FeeBps: 100, KeepFees: true, PayAgainMs: 300, AutoCaptureWindowMs: 300,

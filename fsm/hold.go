@@ -279,7 +279,7 @@ func (e *event) validSelections(allocation holdfast.AllocationIndex, selections 
 			}
 		case command.SelectExtra:
 			if !e.spec.IsExtra(selection.Section) || seating.SelectsExtra(selections[:i], selection.Section) ||
-				selection.Count > e.spec.Tiers[e.spec.Sections[selection.Section].Tier].PerOrderMax {
+				selection.Count > e.spec.Tiers[e.spec.Sections[selection.Section].Tier.Index()].PerOrderMax {
 				return false
 			}
 		}
@@ -390,7 +390,7 @@ func (m *Machine) reseatOrder(c *command.ReseatOrder) holdfast.Outcome {
 	switch {
 	case e == nil:
 		return outcome
-	case e.spec.Stage == eventspec.StageCancelled:
+	case e.spec.Status == eventspec.StatusCancelled:
 		return holdfast.EventClosed
 	case !e.validSeats(c.From) || !e.validSeats(c.To):
 		return holdfast.SelectionInvalid

@@ -109,7 +109,7 @@ func (h *history) stateOf(hold holdfast.HoldID) func() any {
 var instants = map[string]func(t *testing.T) *history{
 	"holds expire": func(t *testing.T) *history {
 		h := record(newSale(t, func(spec *eventspec.Spec) {
-			spec.Rules = eventspec.Rules{HoldTTLMs: 2000, ExtensionMs: 1000, CoolDownMs: 1500}
+			spec.HoldRules = eventspec.HoldRules{HoldTTLMs: 2000, ExtensionMs: 1000, CoolDownMs: 1500}
 		}))
 		first, second := h.hold(1, 1), h.hold(2, 2)
 		extended := h.must(holdfast.OK, &command.Extend{Buyer: buyerNo(2), Hold: second.Hold})
@@ -132,7 +132,7 @@ var instants = map[string]func(t *testing.T) *history{
 	},
 	"payments time out": func(t *testing.T) *history {
 		h := record(newCheckout(t, func(spec *eventspec.Spec) {
-			spec.Rules.HoldTTLMs, spec.Rules.PayWindowMs, spec.PaymentRules.AutoCaptureWindowMs, spec.Rules.SkipCoolDown = 1000, 1000, 1500, true
+			spec.HoldRules.HoldTTLMs, spec.HoldRules.PayWindowMs, spec.PaymentRules.AutoCaptureWindowMs, spec.HoldRules.SkipCoolDown = 1000, 1000, 1500, true
 		}))
 		for seat, capture := range []holdfast.CaptureMethod{holdfast.CaptureManual, holdfast.CaptureAutomatic} {
 			r := h.hold(1, holdfast.SeatIndex(seat))

@@ -55,11 +55,11 @@ func (s *shard) sale(change ...func(*eventspec.Spec)) {
 }
 
 func hall() eventspec.Spec {
-	rows := []eventspec.Row{{Label: "A", First: 1, Seats: 10, Tier: holdfast.AnyTier}, {Label: "B", First: 1, Seats: 10, Tier: 1}}
+	rows := []eventspec.Row{{Label: "A", First: 1, Seats: 10}, {Label: "B", First: 1, Seats: 10, Tier: eventspec.TierOf(1)}}
 	return eventspec.Spec{
 		Name: "hall", Title: "Hall", Currency: "eur",
 		Tiers:       []eventspec.Tier{{Name: "gold", PriceMinor: 5000}, {Name: "silver", PriceMinor: 3000}, {Name: "gift"}},
-		Sections:    []eventspec.Section{{Name: "left", Rows: rows}, {Name: "right", Rows: rows}, {Name: "floor", Tier: 2, Capacity: 20}},
+		Sections:    []eventspec.Section{{Name: "left", Tier: eventspec.TierOf(0), Rows: rows}, {Name: "right", Tier: eventspec.TierOf(0), Rows: rows}, {Name: "floor", Tier: eventspec.TierOf(2), Capacity: 20}},
 		Allocations: []eventspec.Allocation{{Name: "sponsor", Spans: []eventspec.Span{{Section: 1, Row: 1, First: 0, Last: 4}}}},
 	}
 }
@@ -225,7 +225,7 @@ func TestNamedGeneralAndBestInOneHold(t *testing.T) {
 }
 
 func TestBuyerLimitCountsHeldAndSoldSeats(t *testing.T) {
-	s := newSale(t, func(spec *eventspec.Spec) { spec.Rules.SeatsPerBuyer, spec.Rules.ManyOpenHolds = 3, true })
+	s := newSale(t, func(spec *eventspec.Spec) { spec.HoldRules.SeatsPerBuyer, spec.HoldRules.ManyOpenHolds = 3, true })
 	first := s.hold(1, 1)
 	s.must(holdfast.OK, &command.Sell{Hold: first.Hold, SaleKind: command.SoldByInvoice, Amount: first.Amount})
 	equal(t, "allowance", s.hold(1, 2).RemainingLimit, 1)

@@ -442,7 +442,7 @@ func (m *Machine) mailOrder(c *command.MailOrder) holdfast.Outcome {
 	}
 	reason := mailReasons[o.State]
 	switch {
-	case e.spec.Stage == eventspec.StageCancelled:
+	case e.spec.Status == eventspec.StatusCancelled:
 		reason = holdfast.NotificationEventCancelled
 	case o.Payment != 0 && m.state.payments.At(o.Payment).Dispute == holdfast.DisputeOpened:
 		reason = holdfast.NotificationDisputed

@@ -14,7 +14,7 @@ func newPaidQueue(t *testing.T) *queue {
 	spec := hall()
 	spec.Queue = eventspec.QueueRules{Enabled: true, IdleMs: 600_000, OfferMs: 60_000}
 	spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", AutoCaptureWindowMs: 5_000, PayAgainMs: 5_000}
-	spec.Rules.HoldTTLMs, spec.Rules.PayWindowMs = 5_000, 5_000
+	spec.HoldRules.HoldTTLMs, spec.HoldRules.PayWindowMs = 5_000, 5_000
 	q.must(holdfast.OK, &command.PutEvent{ExpectedVersion: 1, Spec: spec})
 	q.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
 	q.join(1)

@@ -77,7 +77,7 @@ func (x *situation) describe() (payment, stands, owed string) {
 // of the hold or order, as named in docs/payments.md.
 func newSituation(t *testing.T, payment, stands string) *situation {
 	s := newCheckout(t, func(spec *eventspec.Spec) {
-		spec.Rules = eventspec.Rules{HoldTTLMs: 2000, PayWindowMs: 2000, CoolDownMs: 1}
+		spec.HoldRules = eventspec.HoldRules{HoldTTLMs: 2000, PayWindowMs: 2000, CoolDownMs: 1}
 		spec.PaymentRules.AutoCaptureWindowMs, spec.PaymentRules.PayAgainMs, spec.PaymentRules.Notify = 2000, 2000, true
 	})
 	x := &situation{shard: s, hold: s.hold(1, 1), attempt: 1}

@@ -20,7 +20,7 @@ import (
 func newCheckout(t testing.TB, change ...func(*eventspec.Spec)) *shard {
 	return newSale(t, append([]func(*eventspec.Spec){func(spec *eventspec.Spec) {
 		spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct"}
-		spec.Rules.ManyOpenHolds = true
+		spec.HoldRules.ManyOpenHolds = true
 	}}, change...)...)
 }
 
@@ -451,7 +451,7 @@ func TestPersonalDataIsDeletedWithTheHold(t *testing.T) {
 func TestPaymentAccountCannotChange(t *testing.T) {
 	s := newCheckout(t)
 	spec := hall()
-	spec.Rules.ManyOpenHolds = true
+	spec.HoldRules.ManyOpenHolds = true
 	for _, c := range []eventspec.PaymentRules{{}, {Mode: holdfast.ModeLive, Account: "acct"}, {Mode: holdfast.ModeTest, Account: "other"}} {
 		spec.PaymentRules = c
 		s.must(holdfast.EventConflict, &command.PutEvent{ExpectedVersion: 1, Spec: spec})
@@ -463,9 +463,9 @@ func TestPaymentAccountCannotChange(t *testing.T) {
 // A wrong payment account is often noticed only when the first buyer cannot pay. CorrectEvent can change the account
 // until a payment for the event begins.
 func TestPaymentAccountCanBeCorrectedBeforeTheFirstPayment(t *testing.T) {
-	s := newSale(t, func(spec *eventspec.Spec) { spec.Rules.ManyOpenHolds = true })
+	s := newSale(t, func(spec *eventspec.Spec) { spec.HoldRules.ManyOpenHolds = true })
 	spec, version := hall(), uint32(1)
-	spec.Rules.ManyOpenHolds = true
+	spec.HoldRules.ManyOpenHolds = true
 	set := func(want holdfast.Outcome, c eventspec.PaymentRules) {
 		t.Helper()
 		spec.PaymentRules = c

@@ -116,9 +116,9 @@ func explore(t testing.TB, p play) *explorer {
 // open creates the initial state: the buyer holds the seat.
 func (x *explorer) open() {
 	sale := newSale(x.TB, func(spec *eventspec.Spec) {
-		spec.Rules = eventspec.Rules{HoldTTLMs: 300, PayWindowMs: 300, CoolDownMs: 1}
+		spec.HoldRules = eventspec.HoldRules{HoldTTLMs: 300, PayWindowMs: 300, CoolDownMs: 1}
 		spec.Tiers, spec.Allocations = spec.Tiers[:1], nil
-		spec.Sections = []eventspec.Section{{Name: "floor", Capacity: 1}}
+		spec.Sections = []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 1}}
 		spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", PayAgainMs: 300, AutoCaptureWindowMs: 300}
 	})
 	x.hold = sale.must(holdfast.OK, &command.Hold{Buyer: buyerNo(1), Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}}}).Hold

@@ -13,7 +13,7 @@ import (
 // still in the outbox, and its ID is the last return value.
 func holdWithTwoAttempts(t *testing.T) (s *shard, r command.Result, void holdfast.EffectID) {
 	s = newCheckout(t, func(spec *eventspec.Spec) {
-		spec.Rules.HoldTTLMs, spec.Rules.PayWindowMs, spec.PaymentRules.AutoCaptureWindowMs = 5_000, 5_000, 5_000
+		spec.HoldRules.HoldTTLMs, spec.HoldRules.PayWindowMs, spec.PaymentRules.AutoCaptureWindowMs = 5_000, 5_000, 5_000
 	})
 	r = s.hold(1, 1)
 	first := begin(r, 1)
@@ -89,7 +89,7 @@ func TestBuyerOfALatePaymentGetsAReceipt(t *testing.T) {
 // TestUnneededPersonalDataIsDeleted checks that a buyer's personal data is deleted as soon as the hold ends, provided
 // that no payment can still arrive and buy the seats.
 func TestUnneededPersonalDataIsDeleted(t *testing.T) {
-	s := newCheckout(t, func(spec *eventspec.Spec) { spec.Rules.HoldTTLMs, spec.Rules.PayWindowMs = 5_000, 5_000 })
+	s := newCheckout(t, func(spec *eventspec.Spec) { spec.HoldRules.HoldTTLMs, spec.HoldRules.PayWindowMs = 5_000, 5_000 })
 	r := s.hold(1, 1)
 	// Pay by card. A card is charged only after the sale, so no money can arrive after the hold has expired.
 	s.must(holdfast.OK, begin(r, 1))

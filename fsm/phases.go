@@ -34,7 +34,7 @@ func (m *Machine) applyPhase(e *event) {
 		m.markOffersDue(e)
 	}
 	switch open := e.phaseOpen(m.state.wallMs); {
-	case len(e.spec.Phases) > 0 && open && e.saleState == holdfast.SaleDraft && e.spec.Stage != eventspec.StageDraft:
+	case len(e.spec.Phases) > 0 && open && e.saleState == holdfast.SaleDraft && e.spec.Status != eventspec.StatusDraft:
 		m.setSaleState(e, holdfast.SaleOpen)
 	case !open && e.saleState == holdfast.SaleOpen:
 		m.setSaleState(e, holdfast.SaleDraft)
@@ -82,9 +82,9 @@ const (
 // gradual pass over all orders that notifies their buyers and, for a cancellation, refunds them.
 func (m *Machine) startOrderSweep(e *event, old *eventspec.Spec) {
 	switch {
-	case old.Stage == eventspec.StageCancelled:
+	case old.Status == eventspec.StatusCancelled:
 		return
-	case e.spec.Stage == eventspec.StageCancelled:
+	case e.spec.Status == eventspec.StatusCancelled:
 		m.setSaleState(e, holdfast.SaleClosed)
 		for unit := range holdfast.SeatIndex(e.units.Len()) {
 			if s := e.units.State(unit); s == holdfast.Held || s == holdfast.Paying {
@@ -105,7 +105,7 @@ func (m *Machine) startOrderSweep(e *event, old *eventspec.Spec) {
 // isCancelledOrPostponed reports whether the event was cancelled or postponed. Only for such an event do snapshots
 // include e.orderSweep, the progress of notifying and refunding its buyers.
 func (e *event) isCancelledOrPostponed() bool {
-	return e.spec.Stage == eventspec.StageCancelled || e.spec.Postponed.FromMs != 0
+	return e.spec.Status == eventspec.StatusCancelled || e.spec.Postponed.FromMs != 0
 }
 
 // orderSweepMayContinue reports whether more buyers can be notified of the event's cancellation or postponement now.
@@ -141,7 +141,7 @@ func (m *Machine) notifyOrRefund(e *event, order uint32) bool {
 	switch {
 	case h.Event != e.index || m.unrefundedUnits(&o) == 0:
 		return false
-	case e.spec.Stage != eventspec.StageCancelled:
+	case e.spec.Status != eventspec.StatusCancelled:
 		m.notify(order, holdfast.NotificationPostponed)
 		return true
 	}
@@ -414,18 +414,18 @@ func (m *Machine) setSaleState(e *event, to holdfast.SaleState) {
 
 // publish makes a draft event visible to visitors. It is called when the event's sale or queue is opened.
 func (e *event) publish() {
-	if e.spec.Stage != eventspec.StageDraft {
+	if e.spec.Status != eventspec.StatusDraft {
 		return
 	}
 	spec := *e.spec // modify a copy, because a StateView may still be reading the old spec
-	spec.Stage = eventspec.StagePublished
+	spec.Status = eventspec.StatusPublished
 	e.spec = &spec
 	e.version++
 }
 
 // setRules recomputes the event's cached rules from its spec and its current sale phase.
 func (e *event) setRules() {
-	var rules eventspec.Rules
+	var rules eventspec.HoldRules
 	rules, e.queueSpec = e.spec.RulesIn(e.phaseIndex)
 	e.rules, e.paymentRules, e.needsSession = rules.WithDefaults(), e.spec.PaymentRules.WithDefaults(), e.queueSpec.Enabled
 	e.priceTypeCount = e.spec.PriceTypes()

@@ -13,7 +13,7 @@ import (
 )
 
 func withPicture(name string, data []byte) eventspec.Spec {
-	return eventspec.Spec{Name: name, Currency: "eur", Tiers: []eventspec.Tier{{Name: "one"}}, Sections: []eventspec.Section{{Name: "floor", Capacity: 1}},
+	return eventspec.Spec{Name: name, Currency: "eur", Tiers: []eventspec.Tier{{Name: "one"}}, Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 1}},
 		Details: eventspec.Details{Picture: eventspec.Picture{Hash: sha256.Sum256(data), Width: 16, Height: 9}}}
 }
 

@@ -126,7 +126,7 @@ func (m *Machine) fillJoinBatchResult(c *command.JoinBatch, o holdfast.Outcome) 
 // the draw, and opening the sale.
 func (m *Machine) applySchedule(e *event) {
 	m.applyPhase(e)
-	if e.spec.Stage == eventspec.StageDraft {
+	if e.spec.Status == eventspec.StatusDraft {
 		return
 	}
 	rules, q := &e.queueSpec, e.queue
@@ -153,7 +153,7 @@ func (m *Machine) cutOffDraw(e *event) {
 // nextScheduledMs returns the wall-clock time of the event's next scheduled change, such as the opening of its queue.
 // It returns 0 if nothing is scheduled.
 func (e *event) nextScheduledMs(nowMs int64) (earliestMs int64) {
-	if e.spec.Stage == eventspec.StageDraft {
+	if e.spec.Status == eventspec.StatusDraft {
 		return e.spec.NextChangeMs(nowMs)
 	}
 	rules, q := &e.queueSpec, e.queue

@@ -19,10 +19,10 @@ func TestReplicasAreEqual(t *testing.T) {
 	}
 	random := rand.New(rand.NewPCG(3, 4))
 	leader := newSale(t, func(spec *eventspec.Spec) {
-		spec.Rules = eventspec.Rules{HoldTTLMs: 2000, PayWindowMs: 3000, ExtensionMs: 1000, CoolDownMs: 500, SeatsPerBuyer: 9, NoOrphans: true}
+		spec.HoldRules = eventspec.HoldRules{HoldTTLMs: 2000, PayWindowMs: 3000, ExtensionMs: 1000, CoolDownMs: 500, SeatsPerBuyer: 9, NoOrphans: true}
 		// Add 20 rows, so that the event does not sell out.
 		for i := range 20 {
-			spec.Sections[1].Rows = append(spec.Sections[1].Rows[:2+i:2+i], eventspec.Row{Label: fmt.Sprint(i), Seats: 11, Tier: holdfast.AnyTier})
+			spec.Sections[1].Rows = append(spec.Sections[1].Rows[:2+i:2+i], eventspec.Row{Label: fmt.Sprint(i), Seats: 11})
 		}
 	})
 	follower, restarted := leader.restoredCopy(), leader.restoredCopy()

@@ -128,7 +128,7 @@ func aRandomSale(t testing.TB, seed uint64, entries int) (*shard, *randomCommand
 
 func randomSale(s *shard, seed uint64, entries int) (*shard, *randomCommands) {
 	s.sale(func(spec *eventspec.Spec) {
-		spec.Rules = eventspec.Rules{HoldTTLMs: 8000, PayWindowMs: 5000, CoolDownMs: 3000}
+		spec.HoldRules = eventspec.HoldRules{HoldTTLMs: 8000, PayWindowMs: 5000, CoolDownMs: 3000}
 	})
 	r := &randomCommands{Rand: rand.New(rand.NewPCG(seed, 1))}
 	other := hall()
@@ -485,9 +485,9 @@ func onlyAssertions(t *testing.T, f func()) {
 func BenchmarkSnapshot(b *testing.B) {
 	const seats, holds, row, packed = 1_000_000, 500_000, 1000, 2000
 	spec := hall()
-	spec.Allocations, spec.Sections = nil, []eventspec.Section{{Name: "all"}}
+	spec.Allocations, spec.Sections = nil, []eventspec.Section{{Name: "all", Tier: eventspec.TierOf(0)}}
 	for r := range seats / row {
-		spec.Sections[0].Rows = append(spec.Sections[0].Rows, eventspec.Row{Label: holdfast.ShardID(r).String(), First: 1, Seats: row, Tier: holdfast.AnyTier})
+		spec.Sections[0].Rows = append(spec.Sections[0].Rows, eventspec.Row{Label: holdfast.ShardID(r).String(), First: 1, Seats: row})
 	}
 	s := newShard(b)
 	s.must(holdfast.OK, &command.PutEvent{Spec: spec})

@@ -197,7 +197,7 @@ type event struct {
 	version        uint32            // version of spec, starting at 1
 	revision       holdfast.Revision // counts the changes that watchers are told about
 	spec           *eventspec.Spec
-	rules          eventspec.Rules        // hold time and purchase limits of the current phase, with defaults
+	rules          eventspec.HoldRules    // hold time and purchase limits of the current phase, with defaults
 	paymentRules   eventspec.PaymentRules // spec.PaymentRules, with defaults
 	priceTypeCount int                    // number of price types in spec, such as adult and child
 	phaseIndex     int                    // current or next phase in spec.Phases; len(spec.Phases) if none

@@ -143,8 +143,8 @@ func promoNamed(name string) (code holdfast.PromoCode) {
 // rules executes a "rules" line of a test script: it creates or updates the event, and opens its sale.
 func (s *paymentTranscript) rules(words []string) string {
 	spec := eventspec.Spec{Name: "hall", Currency: "eur", Tiers: []eventspec.Tier{{Name: "std", PriceMinor: 1000}, {Name: "gift"}},
-		Rules:        eventspec.Rules{HoldTTLMs: 60_000, PayWindowMs: 60_000, CoolDownMs: 1000, ManyOpenHolds: true},
-		Sections:     []eventspec.Section{{Name: "row", Rows: []eventspec.Row{{Label: "A", First: 0, Seats: 10, Tier: holdfast.AnyTier}}}, {Name: "gifts", Tier: 1, Capacity: 2}},
+		HoldRules:    eventspec.HoldRules{HoldTTLMs: 60_000, PayWindowMs: 60_000, CoolDownMs: 1000, ManyOpenHolds: true},
+		Sections:     []eventspec.Section{{Name: "row", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 0, Seats: 10}}}, {Name: "gifts", Tier: eventspec.TierOf(1), Capacity: 2}},
 		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", AutoCaptureWindowMs: 120_000, PayAgainMs: 60_000}}
 	c := &spec.PaymentRules
 	for _, word := range words {
@@ -175,7 +175,7 @@ func (s *paymentTranscript) rules(words []string) string {
 		case "price":
 			spec.Tiers[0].PriceMinor = s.number(value)
 		case "per-buyer":
-			spec.Rules.SeatsPerBuyer = uint16(s.number(value))
+			spec.HoldRules.SeatsPerBuyer = uint16(s.number(value))
 		case "none":
 			*c = eventspec.PaymentRules{}
 		case "promo":

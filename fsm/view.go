@@ -333,7 +333,7 @@ type QueuedEvent struct {
 // EventsWithQueue returns the non-draft events that are configured to have a waiting room, in order of creation.
 func (m *Machine) EventsWithQueue() (all []QueuedEvent) {
 	for _, e := range m.state.events {
-		if e.queueSpec.Enabled && e.spec.Stage != eventspec.StageDraft {
+		if e.queueSpec.Enabled && e.spec.Status != eventspec.StatusDraft {
 			all = append(all, QueuedEvent{ID: e.id, Sale: e.saleState, Rules: e.queueRules(), Queue: e.queueView(m.state.clock)})
 		}
 	}

@@ -19,7 +19,7 @@ import (
 
 func TestWritesResumeSoonAfterLeaderCrash(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		event, shard := c.event("one", 1000, eventspec.Rules{})
+		event, shard := c.event("one", 1000, eventspec.HoldRules{})
 		first := c.hold(shard, event, 1, 5)
 		c.do(shard, first)
 		c.kill(c.awaitLeader(shard))
@@ -61,7 +61,7 @@ func TestElectionStartsAfterElectionTimeout(t *testing.T) {
 // answered exactly once.
 func TestBatchesAreAnsweredOnceWhenLeadershipIsLost(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		event, shard := c.event("one", 1000, eventspec.Rules{ManyOpenHolds: true, SeatsPerBuyer: 1000})
+		event, shard := c.event("one", 1000, eventspec.HoldRules{ManyOpenHolds: true, SeatsPerBuyer: 1000})
 		old := c.awaitLeader(shard)
 		c.isolate(old)
 		const batches = 100
@@ -116,7 +116,7 @@ func TestBatchesAreAnsweredOnceWhenLeadershipIsLost(t *testing.T) {
 
 func TestStaleReadsReportTheirAge(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		event, shard := c.event("one", 1000, eventspec.Rules{})
+		event, shard := c.event("one", 1000, eventspec.HoldRules{})
 		_, at := c.do(shard, c.hold(shard, event, 1, 5))
 		leader := c.awaitLeader(shard)
 		follower := (leader + 1) % 3
@@ -152,7 +152,7 @@ func TestStaleReadsReportTheirAge(t *testing.T) {
 // A leader that is cut off must not answer linearizable reads, even if it still considers itself the leader.
 func TestDisconnectedLeaderRefusesStrictReads(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		_, shard := c.event("one", 1000, eventspec.Rules{})
+		_, shard := c.event("one", 1000, eventspec.HoldRules{})
 		old := c.awaitLeader(shard)
 		c.isolate(old)
 		if _, err := c.nodes[old].Read(t.Context(), shard, false, func(*fsm.Machine) {}); err == nil {
@@ -164,7 +164,7 @@ func TestDisconnectedLeaderRefusesStrictReads(t *testing.T) {
 func TestFailoversNeverExpireAHoldEarly(t *testing.T) {
 	const ttl = 20 * time.Second
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		event, shard := c.event("one", 1000, eventspec.Rules{HoldTTLMs: uint32(ttl.Milliseconds()), SkipCoolDown: true})
+		event, shard := c.event("one", 1000, eventspec.HoldRules{HoldTTLMs: uint32(ttl.Milliseconds()), SkipCoolDown: true})
 		r, _ := c.do(shard, c.hold(shard, event, 1, 5))
 		began := time.Now() // slightly later than the real start of the hold
 		lives := func() bool {
@@ -199,7 +199,7 @@ func TestFailoversNeverExpireAHoldEarly(t *testing.T) {
 
 func TestWatchContinuesAfterFailover(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		event, shard := c.event("one", 1000, eventspec.Rules{ManyOpenHolds: true, SeatsPerBuyer: 1000})
+		event, shard := c.event("one", 1000, eventspec.HoldRules{ManyOpenHolds: true, SeatsPerBuyer: 1000})
 		seen := map[holdfast.SeatIndex]holdfast.SeatState{}
 		var revision holdfast.Revision
 		var cuts int
@@ -257,7 +257,7 @@ func TestWatchContinuesAfterFailover(t *testing.T) {
 
 func TestSlowWatcherGetsFullState(t *testing.T) {
 	inCluster(t, 1, node.Config{}, func(t *testing.T, c *cluster) {
-		event, shard := c.event("one", 40_000, eventspec.Rules{ManyOpenHolds: true, SeatsPerHold: 64, SeatsPerBuyer: 60_000})
+		event, shard := c.event("one", 40_000, eventspec.HoldRules{ManyOpenHolds: true, SeatsPerHold: 64, SeatsPerBuyer: 60_000})
 		enough, messages := errors.New("enough"), 0
 		states := make([]byte, 40_000)
 		err := c.nodes[0].Watch(t.Context(), shard, event, 0, func(ch node.Changes) error {
@@ -341,7 +341,7 @@ func TestNodeStopsWhenItCannotSaveItsTerm(t *testing.T) {
 // holder creates an event, and returns a function that holds one more of its seats at each call.
 func (c *cluster) holder() (hold func(), shard holdfast.ShardID) {
 	c.t.Helper()
-	event, shard := c.event("one", 10_000, eventspec.Rules{ManyOpenHolds: true, SeatsPerBuyer: 10_000})
+	event, shard := c.event("one", 10_000, eventspec.HoldRules{ManyOpenHolds: true, SeatsPerBuyer: 10_000})
 	seat := holdfast.SeatIndex(0)
 	return func() {
 		c.t.Helper()
@@ -354,7 +354,7 @@ func (c *cluster) holder() (hold func(), shard holdfast.ShardID) {
 // but its heartbeats continue.
 func TestLeaderWithStalledDiskIsReplaced(t *testing.T) {
 	inCluster(t, 3, node.Config{Timing: node.Timing{RebalanceInterval: time.Hour}}, func(t *testing.T, c *cluster) {
-		event, shard := c.event("one", 1000, eventspec.Rules{})
+		event, shard := c.event("one", 1000, eventspec.HoldRules{})
 		old := c.awaitLeader(shard)
 		c.disks[old].SetFaults(memcluster.Faults{SyncTime: 20 * time.Second})
 		began := time.Now()

@@ -15,7 +15,7 @@ import (
 // and then apply the later entries again. Even so, the revisions that Watch reports must never decrease.
 func TestWatcherNeverGetsAnOlderRevision(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		event, shard := c.event("one", 100, eventspec.Rules{ManyOpenHolds: true})
+		event, shard := c.event("one", 100, eventspec.HoldRules{ManyOpenHolds: true})
 		follower := c.nodes[(c.awaitLeader(shard)+1)%len(c.nodes)]
 		time.Sleep(time.Second) // wait until the event has been replicated to the follower
 		view, _, err := follower.StateView(t.Context(), shard, true)

@@ -20,14 +20,14 @@ import (
 // this kind of command, and halt if it gets into their log.
 func (c *cluster) assignment(shard holdfast.ShardID) *command.AssignEvent {
 	return &command.AssignEvent{Header: c.header(shard, 0), Spec: eventspec.Spec{
-		Name: "poison", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all"}}, Sections: []eventspec.Section{{Name: "floor", Capacity: 1}},
+		Name: "poison", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all"}}, Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 1}},
 	}}
 }
 
 func TestFailedAssertionHaltsOnlyItsShard(t *testing.T) {
 	inCluster(t, 3, node.Config{Shards: 2, Timing: node.Timing{RebalanceInterval: time.Hour}}, func(t *testing.T, c *cluster) {
-		one, faulty := c.event("one", 100, eventspec.Rules{})
-		two, well := c.event("two", 100, eventspec.Rules{})
+		one, faulty := c.event("one", 100, eventspec.HoldRules{})
+		two, well := c.event("two", 100, eventspec.HoldRules{})
 		if faulty == well {
 			t.Fatal("both events are on one shard")
 		}
@@ -108,7 +108,7 @@ func checkEvidence(t *testing.T, c *cluster, i int, shard holdfast.ShardID) {
 // A command in the wrong kind of shard would halt every replica, so the leader must refuse it.
 func TestSubmitRefusesCommandsThatWouldHaltTheShard(t *testing.T) {
 	inCluster(t, 1, node.Config{}, func(t *testing.T, c *cluster) {
-		event, shard := c.event("one", 100, eventspec.Rules{})
+		event, shard := c.event("one", 100, eventspec.HoldRules{})
 		assign := c.assignment(shard)
 		hold := c.hold(shard, event, 1, 5)
 		miscounted := batch(shard, hold)

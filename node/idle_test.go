@@ -15,7 +15,7 @@ import (
 func TestIdleSaleWritesNothing(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		const ttl = 10 * time.Second
-		event, shard := c.event("quiet", 100, eventspec.Rules{HoldTTLMs: uint32(ttl.Milliseconds()), CoolDownMs: 40_000})
+		event, shard := c.event("quiet", 100, eventspec.HoldRules{HoldTTLMs: uint32(ttl.Milliseconds()), CoolDownMs: 40_000})
 		index := func() uint64 { return c.read(c.awaitLeader(shard), shard, true, func(*fsm.Machine) {}).Index }
 		for seat := range holdfast.SeatIndex(2) {
 			held := c.expect(holdfast.OK, shard, c.hold(shard, event, byte(seat), seat))

@@ -94,7 +94,7 @@ func (g *group) createAssignedEvents(ctx context.Context) {
 	}
 	for ; g.tasks.assignmentsDone < len(assigned); g.tasks.assignmentsDone++ {
 		a := assigned[g.tasks.assignmentsDone]
-		if a.Shard != g.shard || a.MoveCount > 0 || a.Spec.Stage == eventspec.StageDeleted {
+		if a.Shard != g.shard || a.MoveCount > 0 || a.Spec.Status == eventspec.StatusDeleted {
 			continue
 		}
 		found, clock := false, holdfast.Clock(0)

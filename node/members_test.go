@@ -16,7 +16,7 @@ import (
 // the old leader must either execute it, or refuse it with NotLeader or Unavailable.
 func TestTransferLosesNoRequest(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		event, shard := c.event("one", 4000, eventspec.Rules{ManyOpenHolds: true, SeatsPerBuyer: 4000})
+		event, shard := c.event("one", 4000, eventspec.HoldRules{ManyOpenHolds: true, SeatsPerBuyer: 4000})
 		for round := range 6 {
 			from := c.awaitLeader(shard)
 			to := (from + 1 + round%2) % 3
@@ -109,7 +109,7 @@ func TestInvalidTransfersAreRefused(t *testing.T) {
 			t.Errorf("to a member that was cut off for ten seconds: %v", got)
 		}
 		// The shard still accepts commands.
-		event, _ := c.event("one", 10, eventspec.Rules{})
+		event, _ := c.event("one", 10, eventspec.HoldRules{})
 		c.expect(holdfast.OK, shard, c.hold(shard, event, 1, 1))
 	})
 }
@@ -123,7 +123,7 @@ func TestRestartedMemberIsNotAskedToLead(t *testing.T) {
 		leader := c.awaitLeader(shard)
 		gone := (leader + 1) % 3
 		c.kill(gone)
-		c.event("one", 10, eventspec.Rules{}) // write log entries that the stopped member misses
+		c.event("one", 10, eventspec.HoldRules{}) // write log entries that the stopped member misses
 		time.Sleep(22 * time.Second)
 		c.open(gone)
 		refused := 0

@@ -76,7 +76,7 @@ func (c *cluster) voters(shard holdfast.ShardID) []string {
 
 func TestTwoDisksAreReplacedInTurn(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		event, shard := c.event("one", 100, eventspec.Rules{ManyOpenHolds: true})
+		event, shard := c.event("one", 100, eventspec.HoldRules{ManyOpenHolds: true})
 		for i := range 2 {
 			old := c.nodes[i].Status().ID
 			c.wipe(i)
@@ -135,7 +135,7 @@ func TestWipedMemberVotesAgainByItself(t *testing.T) {
 
 func TestClusterGrowsAndShrinks(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		event, shard := c.event("one", 100, eventspec.Rules{ManyOpenHolds: true})
+		event, shard := c.event("one", 100, eventspec.HoldRules{ManyOpenHolds: true})
 		for _, i := range []int{3, 4} {
 			c.join(i, name(i))
 			c.await("the new node is ready", func() bool { return c.nodes[i].Ready() })
@@ -191,10 +191,10 @@ func TestChangesThatWouldStopSalesAreRefused(t *testing.T) {
 
 func TestShardIsAddedToARunningCluster(t *testing.T) {
 	inCluster(t, 3, node.Config{SnapshotEntries: 20}, func(t *testing.T, c *cluster) {
-		c.event("one", 100, eventspec.Rules{ManyOpenHolds: true})
+		c.event("one", 100, eventspec.HoldRules{ManyOpenHolds: true})
 		c.kill(2) // this member learns of the new shard when it returns
 		c.addShard(2)
-		event, shard := c.event("two", 100, eventspec.Rules{ManyOpenHolds: true})
+		event, shard := c.event("two", 100, eventspec.HoldRules{ManyOpenHolds: true})
 		if shard != 2 {
 			t.Errorf("the new event is on shard %s", shard)
 		}
@@ -213,7 +213,7 @@ func TestShardIsAddedToARunningCluster(t *testing.T) {
 		// Write enough entries that shard 0, which stores the list of shards, takes a snapshot and truncates its log.
 		// The node that is wiped below can then learn of the new shard only from that snapshot.
 		for i := range 40 {
-			c.event(fmt.Sprint("more-", i), 1, eventspec.Rules{})
+			c.event(fmt.Sprint("more-", i), 1, eventspec.HoldRules{})
 		}
 		old := c.nodes[1].Status().ID
 		c.wipe(1)
@@ -313,7 +313,7 @@ func TestDrainedNodeDoesNotLead(t *testing.T) {
 
 func TestClusterContinuesWithTheLastMember(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		event, shard := c.event("one", 100, eventspec.Rules{ManyOpenHolds: true})
+		event, shard := c.event("one", 100, eventspec.HoldRules{ManyOpenHolds: true})
 		c.expect(holdfast.OK, shard, c.hold(shard, event, 1, 5))
 		c.checkReplicas(shard) // ensures that the member to be recovered has every entry
 		recover := func(accept bool) ([]node.RecoveredShard, error) {

@@ -113,7 +113,7 @@ const loadSeats = 1_000_000
 
 func newLoad(b *testing.B, c *cluster) *commitLoad {
 	l := &commitLoad{c: c}
-	l.event, l.shard = c.event("bench", loadSeats, eventspec.Rules{ManyOpenHolds: true, HoldTTLMs: 3_600_000})
+	l.event, l.shard = c.event("bench", loadSeats, eventspec.HoldRules{ManyOpenHolds: true, HoldTTLMs: 3_600_000})
 	l.leader = c.nodes[c.awaitLeader(l.shard)]
 	l.valid = c.id(l.shard)
 	return l

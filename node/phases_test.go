@@ -19,12 +19,12 @@ import (
 // and the public sale opens on Friday at 10:00. Each phase has a waiting room that opens half an hour earlier. The
 // members' seats are on sale only in the presale. The sponsor's 20 seats go on sale on Saturday.
 func theatre(tuesday time.Time) eventspec.Spec {
-	s := eventspec.Spec{Name: "hamlet", Title: "Hamlet", Currency: "eur", Queue: eventspec.QueueRules{Enabled: true}, Rules: eventspec.Rules{SeatsPerBuyer: 4},
+	s := eventspec.Spec{Name: "hamlet", Title: "Hamlet", Currency: "eur", Queue: eventspec.QueueRules{Enabled: true}, HoldRules: eventspec.HoldRules{SeatsPerBuyer: 4},
 		Tiers:    []eventspec.Tier{{Name: "Stalls", PriceMinor: 4900}, {Name: "Circle", PriceMinor: 3900}, {Name: "Balcony", PriceMinor: 1900}},
-		Sections: []eventspec.Section{{Name: "Stalls"}, {Name: "Circle", Tier: 1}, {Name: "Balcony", Tier: 2}}}
+		Sections: []eventspec.Section{{Name: "Stalls", Tier: eventspec.TierOf(0)}, {Name: "Circle", Tier: eventspec.TierOf(1)}, {Name: "Balcony", Tier: eventspec.TierOf(2)}}}
 	for i, rows := range []int{20, 12, 8} {
 		for r := range rows {
-			s.Sections[i].Rows = append(s.Sections[i].Rows, eventspec.Row{Label: fmt.Sprint(r + 1), First: 1, Seats: 30, Tier: holdfast.AnyTier})
+			s.Sections[i].Rows = append(s.Sections[i].Rows, eventspec.Row{Label: fmt.Sprint(r + 1), First: 1, Seats: 30})
 		}
 	}
 	s.Allocations = []eventspec.Allocation{{Name: "members", Spans: []eventspec.Span{{Row: 0, Last: 29}}}, {Name: "sponsor", Owner: "ACME", Spans: []eventspec.Span{{Row: 1, Last: 19}}}}

@@ -53,7 +53,7 @@ func newCrowd(t *testing.T, c *cluster, places uint32, rules eventspec.QueueRule
 	rules.Enabled, rules.OpensMs, rules.DrawMs, rules.SaleMs = true, at(opens), at(draws), at(sale)
 	return c.crowdAt(eventspec.Spec{
 		Name: "one", Title: "one", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all", PriceMinor: 5000}},
-		Sections: []eventspec.Section{{Name: "floor", Capacity: places}}, Queue: rules,
+		Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: places}}, Queue: rules,
 	})
 }
 

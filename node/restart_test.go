@@ -25,7 +25,7 @@ import (
 
 func TestAllNodesRestart(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		event, shard := c.event("one", 1000, eventspec.Rules{})
+		event, shard := c.event("one", 1000, eventspec.HoldRules{})
 		hold := c.hold(shard, event, 1, 5)
 		_, before := c.do(shard, hold)
 		c.killAll()
@@ -44,7 +44,7 @@ func TestAllNodesRestart(t *testing.T) {
 
 func TestNodeRestartsFromSnapshot(t *testing.T) {
 	inCluster(t, 1, node.Config{}, func(t *testing.T, c *cluster) {
-		event, shard := c.event("one", 1000, eventspec.Rules{ManyOpenHolds: true, SeatsPerBuyer: 1000})
+		event, shard := c.event("one", 1000, eventspec.HoldRules{ManyOpenHolds: true, SeatsPerBuyer: 1000})
 		for i := range 100 {
 			c.do(shard, c.hold(shard, event, 1, holdfast.SeatIndex(i)))
 		}
@@ -66,7 +66,7 @@ func TestNodeRestartsFromSnapshot(t *testing.T) {
 		if s := c.nodes[0].Status().Shards[shard]; s.SnapshotIndex == 0 || s.Entries > 150 {
 			t.Errorf("status %+v", s)
 		}
-		if second, _ := c.event("two", 10, eventspec.Rules{}); second != event+1 {
+		if second, _ := c.event("two", 10, eventspec.HoldRules{}); second != event+1 {
 			t.Errorf("the directory has lost the event: creating it again gives %v", second)
 		}
 	})
@@ -76,7 +76,7 @@ func TestNodeRestartsFromSnapshot(t *testing.T) {
 // archive must continue from that snapshot.
 func TestReturningFollowerReceivesSnapshot(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		event, shard := c.event("one", 1000, eventspec.Rules{ManyOpenHolds: true, SeatsPerBuyer: 1000})
+		event, shard := c.event("one", 1000, eventspec.HoldRules{ManyOpenHolds: true, SeatsPerBuyer: 1000})
 		away := (c.awaitLeader(shard) + 1) % 3
 		c.kill(away)
 		for i := range 300 {
@@ -99,7 +99,7 @@ func TestReturningFollowerReceivesSnapshot(t *testing.T) {
 
 func TestNodeWithEmptyDiskJoinsAsLearner(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		event, shard := c.event("one", 1000, eventspec.Rules{})
+		event, shard := c.event("one", 1000, eventspec.HoldRules{})
 		c.do(shard, c.hold(shard, event, 1, 5))
 		wiped := (c.awaitLeader(shard) + 1) % 3
 		was := c.nodes[wiped].Status().ID
@@ -141,7 +141,7 @@ func TestNodeWithEmptyDiskJoinsAsLearner(t *testing.T) {
 
 func TestGroupRestartLosesNothing(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		event, shard := c.event("one", 1000, eventspec.Rules{ManyOpenHolds: true, SeatsPerBuyer: 1000})
+		event, shard := c.event("one", 1000, eventspec.HoldRules{ManyOpenHolds: true, SeatsPerBuyer: 1000})
 		for i := range 20 {
 			if i%5 == 0 {
 				c.nodes[c.awaitLeader(shard)].Reopen(shard)
@@ -181,7 +181,7 @@ func TestDigestFailsWhenTheGroupRestarts(t *testing.T) {
 
 func TestNodeStopsAfterDiskError(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		event, shard := c.event("one", 1000, eventspec.Rules{})
+		event, shard := c.event("one", 1000, eventspec.HoldRules{})
 		faulty := c.awaitLeader(shard)
 		c.disks[faulty].SetFaults(memcluster.Faults{SyncError: errors.New("input/output error")})
 		submit(c.nodes[faulty], shard, c.hold(shard, event, 1, 5))
@@ -218,7 +218,7 @@ func TestLeaderWithWrongClockTransfersLeadership(t *testing.T) {
 			c.open(i)
 		}
 		c.awaitReady()
-		event, shard := c.event("one", 100, eventspec.Rules{})
+		event, shard := c.event("one", 100, eventspec.HoldRules{})
 		wrong := c.awaitLeader(shard)
 		skews[wrong].Store(int64(time.Minute))
 		c.await("the node with the wrong clock leads no shard", func() bool { return !c.nodes[wrong].IsLeader(holdfast.Directory) && !c.nodes[wrong].IsLeader(shard) })
@@ -255,7 +255,7 @@ func TestBootstrapWaitsForACorrectClock(t *testing.T) {
 func TestCloseLeavesNothingBehind(t *testing.T) {
 	before := goleak.IgnoreCurrent()
 	c := newTCPCluster(t, node.Limits{})
-	event, shard := c.event("one", 100, eventspec.Rules{})
+	event, shard := c.event("one", 100, eventspec.HoldRules{})
 	c.do(shard, c.hold(shard, event, 1, 5))
 	for _, n := range c.nodes {
 		if err := n.Close(); err != nil {
@@ -270,7 +270,7 @@ func TestCloseLeavesNothingBehind(t *testing.T) {
 
 func TestRepeatedSnapshotInstallRestartsTheGroup(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		event, shard := c.event("one", 1000, eventspec.Rules{})
+		event, shard := c.event("one", 1000, eventspec.HoldRules{})
 		i := (c.awaitLeader(shard) + 1) % 3
 		was := c.nodes[i].GroupOf(shard)
 		c.nodes[i].Restored(shard, 5)
@@ -291,7 +291,7 @@ func TestRepeatedSnapshotInstallRestartsTheGroup(t *testing.T) {
 // causes only short delays.
 func TestRollingRestartAnswersEveryRequest(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		event, shard := c.event("one", 10_000, eventspec.Rules{ManyOpenHolds: true, SeatsPerBuyer: 10_000})
+		event, shard := c.event("one", 10_000, eventspec.HoldRules{ManyOpenHolds: true, SeatsPerBuyer: 10_000})
 		stop, done := make(chan struct{}), make(chan struct{})
 		var claims, refused int
 		var longest time.Duration
@@ -352,7 +352,7 @@ func TestRollingRestartAnswersEveryRequest(t *testing.T) {
 
 func TestFullDiskAcceptsOnlyPaymentsAndReleases(t *testing.T) {
 	inCluster(t, 1, node.Config{HeadroomBytes: 1 << 20}, func(t *testing.T, c *cluster) {
-		event, shard := c.event("one", 100, eventspec.Rules{})
+		event, shard := c.event("one", 100, eventspec.HoldRules{})
 		hold := c.hold(shard, event, 1, 5)
 		c.do(shard, hold)
 		c.disks[0].Fill(512 << 10)

@@ -142,7 +142,7 @@ func writeMember(t *testing.T) {
 	c := newNodes(t, 1, node.Config{HeadroomBytes: 1 << 20, ArchiveBytes: 800})
 	c.openFolder(dir)
 	c.awaitReady()
-	event, shard := c.event("stored", 100, eventspec.Rules{ManyOpenHolds: true})
+	event, shard := c.event("stored", 100, eventspec.HoldRules{ManyOpenHolds: true})
 	ok := func(cmd packable) { c.expect(holdfast.OK, shard, cmd) }
 	header := func() command.Header { return c.header(shard, event) }
 	paid, invoiced := c.hold(shard, event, 1, 0, 1), c.hold(shard, event, 2, 2)

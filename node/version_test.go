@@ -24,7 +24,7 @@ func TestClusterVersionRisesOnlyWhenAllMembersKnowIt(t *testing.T) {
 		c.open(2)
 		c.tune = nil
 		c.awaitReady()
-		_, shard := c.event("one", 100, eventspec.Rules{})
+		_, shard := c.event("one", 100, eventspec.HoldRules{})
 		expect := func(version uint8) {
 			t.Helper()
 			time.Sleep(15 * time.Second)

@@ -37,7 +37,7 @@ type watchedEvent struct {
 func (c *cluster) watchedEvent(seats int) *watchedEvent {
 	c.t.Helper()
 	e := &watchedEvent{cluster: c, states: [][]holdfast.SeatState{make([]holdfast.SeatState, seats)}, holds: map[holdfast.SeatIndex]*command.Hold{}}
-	e.event, e.shard = c.event("one", seats, eventspec.Rules{ManyOpenHolds: true, SeatsPerBuyer: uint16(seats), SkipCoolDown: true})
+	e.event, e.shard = c.event("one", seats, eventspec.HoldRules{ManyOpenHolds: true, SeatsPerBuyer: uint16(seats), SkipCoolDown: true})
 	e.first = e.revisionAt(c.awaitLeader(e.shard))
 	return e
 }

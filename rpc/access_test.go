@@ -206,7 +206,7 @@ func TestUserTokens(t *testing.T) {
 		}
 		hall := func(organization string) eventspec.Spec {
 			return eventspec.Spec{Name: "hall-" + organization, Currency: "eur", Organization: organization, Tiers: []eventspec.Tier{{Name: "seat"}},
-				Sections: []eventspec.Section{{Name: "floor", Capacity: 9}}}
+				Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 9}}}
 		}
 		anna := as(frontend, holdfast.User{Organization: "acme", Mail: "anna@example.org", Role: holdfast.RoleOwner})
 		viewer := as(frontend, holdfast.User{Organization: "acme", Mail: "ben@example.org", Role: holdfast.RoleViewer})

@@ -170,9 +170,9 @@ func (s *served) onSale(c *client.Client, spec eventspec.Spec) client.EventRef {
 // concert returns an event with one row of seats.
 func concert(seats uint16) eventspec.Spec {
 	return eventspec.Spec{Name: "concert", Currency: "eur",
-		Tiers:    []eventspec.Tier{{Name: "seat", PriceMinor: 2500}},
-		Sections: []eventspec.Section{{Name: "stalls", Rows: []eventspec.Row{{Label: "A", First: 1, Seats: seats, Tier: holdfast.AnyTier}}}},
-		Rules:    eventspec.Rules{SkipCoolDown: true}}
+		Tiers:     []eventspec.Tier{{Name: "seat", PriceMinor: 2500}},
+		Sections:  []eventspec.Section{{Name: "stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: seats}}}},
+		HoldRules: eventspec.HoldRules{SkipCoolDown: true}}
 }
 
 func wantSeats(seats ...holdfast.SeatIndex) []command.SeatSelection {

@@ -75,7 +75,7 @@ func init() {
 			return eventspec.Spec{Name: fmt.Sprint("name-", f.next()), Title: fmt.Sprint("title ", f.next()),
 				Currency: "eur",
 				Tiers:    []eventspec.Tier{{Name: "one", PriceMinor: int64(f.next())}},
-				Sections: []eventspec.Section{{Name: "floor", Capacity: 10}}}
+				Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 10}}}
 		},
 		reflect.TypeFor[[]eventspec.Growth](): func(f *filler) any {
 			first := 1 + uint32(f.next()%9)

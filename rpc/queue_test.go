@@ -23,7 +23,7 @@ func TestQueueFromOpeningToSession(t *testing.T) {
 		c, ctx := s.client(), t.Context()
 		at := func(d time.Duration) int64 { return time.Now().Add(d).UnixMilli() }
 		applied, err := c.ApplyEvent(ctx, eventspec.Spec{Name: "night", Title: "Night", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all"}},
-			Sections: []eventspec.Section{{Name: "floor", Capacity: 10}},
+			Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 10}},
 			Queue:    eventspec.QueueRules{Enabled: true, OpensMs: at(5 * time.Second), DrawMs: at(10 * time.Second), SaleMs: at(15 * time.Second), Ceiling: 10}})
 		must(t, err)
 		event := applied.EventRef
@@ -93,7 +93,7 @@ func TestAdmissionFollowsTheReportsOfFrontends(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		c, ctx := s.client(), t.Context()
 		applied, err := c.ApplyEvent(ctx, eventspec.Spec{Name: "night", Title: "Night", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all"}},
-			Sections: []eventspec.Section{{Name: "floor", Capacity: 10_000}}, Queue: eventspec.QueueRules{Enabled: true}})
+			Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 10_000}}, Queue: eventspec.QueueRules{Enabled: true}})
 		must(t, err)
 		report := client.LatencyReport{Event: applied.EventRef, Frontend: "f1", Holds: 10, Hold: 5 * time.Millisecond, OrdersPerMinute: 60}
 		err = errors.Join(c.OpenQueue(ctx, report.Event), c.Draw(ctx, report.Event, holdfast.BeaconRound{}), c.OpenSale(ctx, report.Event))

@@ -23,7 +23,7 @@ func TestStreamsAreCancelledAndReconnected(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		c := s.client()
 		spec := concert(submitters)
-		spec.Rules.ManyOpenHolds = true
+		spec.HoldRules.ManyOpenHolds = true
 		event := s.onSale(c, spec)
 		conns := map[string]*grpc.ClientConn{}
 		for address := range s.pipes {

@@ -127,8 +127,8 @@ func (p *shop) sale() {
 	ctx, c := p.Context(), p.c
 	promo, contact := holdfast.PromoCode{7}, holdfast.MailHash{8}
 	p.create(eventspec.Spec{Title: "sale", Currency: "eur", Tiers: []eventspec.Tier{{Name: "one", PriceMinor: 1000}},
-		Sections: []eventspec.Section{{Name: "floor", Capacity: 100}},
-		Rules:    eventspec.Rules{ManyOpenHolds: true, SkipCoolDown: true},
+		Sections:  []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 100}},
+		HoldRules: eventspec.HoldRules{ManyOpenHolds: true, SkipCoolDown: true},
 		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_1", FeePerUnitMinor: 50,
 			Promos: []eventspec.Promo{{Code: promo, AmountMinor: 300}}}})
 	must(p, c.OpenSale(ctx, p.event))
@@ -275,7 +275,7 @@ func (p *shop) queue() {
 	ctx, c := p.Context(), p.c
 	at := func(d time.Duration) int64 { return time.Now().Add(d).UnixMilli() }
 	p.create(eventspec.Spec{Title: "line", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all"}},
-		Sections: []eventspec.Section{{Name: "floor", Capacity: 10}},
+		Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 10}},
 		Queue: eventspec.QueueRules{Enabled: true, OpensMs: at(5 * time.Second), DrawMs: at(10 * time.Second),
 			SaleMs: at(15 * time.Second), Ceiling: 10}})
 	time.Sleep(6 * time.Second)

@@ -84,7 +84,7 @@ func TestLargestPictureThroughServer(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
 		c, ctx := s.client(), t.Context()
 		picture := bytes.Repeat([]byte{7}, command.PictureBytesMax)
-		event, err := c.ApplyEvent(ctx, eventspec.Spec{Name: "show", Title: "Show", Currency: "eur", Tiers: []eventspec.Tier{{Name: "one"}}, Sections: []eventspec.Section{{Name: "floor", Capacity: 1}},
+		event, err := c.ApplyEvent(ctx, eventspec.Spec{Name: "show", Title: "Show", Currency: "eur", Tiers: []eventspec.Tier{{Name: "one"}}, Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 1}},
 			Details: eventspec.Details{Picture: eventspec.Picture{Hash: sha256.Sum256(picture), Width: 16, Height: 9}}})
 		must(t, err)
 		if _, err := c.Picture(ctx, event.EventRef); !errors.Is(err, holdfast.NotFound) {
@@ -135,7 +135,7 @@ func TestServerRejectsInvalidBatches(t *testing.T) {
 		s.onSale(c, concert(10))
 		extend := (&command.Extend{Header: command.Header{Event: 1}}).Append(nil)
 		assign := (&command.AssignEvent{Spec: eventspec.Spec{Name: "x", Currency: "eur", Tiers: []eventspec.Tier{{Name: "t"}},
-			Sections: []eventspec.Section{{Name: "s", Capacity: 1}}}}).Append(nil)
+			Sections: []eventspec.Section{{Name: "s", Tier: eventspec.TierOf(0), Capacity: 1}}}}).Append(nil)
 		stream, err := api.NewClaimsClient(conn).Stream(t.Context())
 		must(t, err)
 		for name, b := range map[string]*api.Batch{

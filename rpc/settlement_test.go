@@ -34,8 +34,8 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 		c := s.client()
 		event := s.onSale(c, eventspec.Spec{Name: "paid", Currency: "eur",
 			Tiers:        []eventspec.Tier{{Name: "one", PriceMinor: 1000}},
-			Sections:     []eventspec.Section{{Name: "Floor", Capacity: 100}},
-			Rules:        eventspec.Rules{ManyOpenHolds: true},
+			Sections:     []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Capacity: 100}},
+			HoldRules:    eventspec.HoldRules{ManyOpenHolds: true},
 			PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_1"}})
 		number := uint64(0)
 		lease := func(worker string, wait time.Duration, have ...holdfast.EffectID) client.Lease {

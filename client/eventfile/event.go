@@ -56,7 +56,7 @@ type tierFile struct {
 func (f *reader) readEvent(in *eventFile) {
 	s := &f.spec
 	s.Name, s.Title, s.Organization, s.Currency = in.Name, in.Title, in.Organization, holdfast.Currency(in.Currency)
-	s.Rules = in.Rules.rules()
+	s.HoldRules = in.Rules.rules()
 	f.readDetails(&in.Details) // must come first: it sets the time zone for all other times
 	for i, t := range in.Tiers {
 		f.readTier(t, fmt.Sprintf("tiers[%d]", i))
@@ -78,7 +78,7 @@ func (f *reader) readEvent(in *eventFile) {
 func formatEvent(all *eventspec.Spec) *eventFile {
 	visible := all.WithoutRemoved()
 	s := &visible
-	out := &eventFile{Name: s.Name, Title: s.Title, Organization: s.Organization, Details: formatDetails(s), Currency: string(s.Currency), Rules: formatRules(s.Rules),
+	out := &eventFile{Name: s.Name, Title: s.Title, Organization: s.Organization, Details: formatDetails(s), Currency: string(s.Currency), Rules: formatRules(s.HoldRules),
 		Queue: formatQueue(&s.Queue, &s.TimeZone), Sections: formatSections(s), Allocations: formatAllocations(s), Phases: formatPhases(s), Checkout: formatCheckout(s),
 		PriceTypes: formatPriceTypes(s), Extras: formatExtras(s), Questions: formatQuestions(s)}
 	out.Shapes, out.Accessible = formatShapes(s.Shapes), formatAccessible(s.Accessible)
@@ -91,8 +91,8 @@ func formatEvent(all *eventspec.Spec) *eventFile {
 	return out
 }
 
-func (r *rulesFile) rules() eventspec.Rules {
-	out := eventspec.Rules{HoldTTLMs: uint32(r.HoldTTL), PayWindowMs: uint32(r.PayWindow), ExtensionMs: uint32(r.Extension), CoolDownMs: uint32(r.CoolDown),
+func (r *rulesFile) rules() eventspec.HoldRules {
+	out := eventspec.HoldRules{HoldTTLMs: uint32(r.HoldTTL), PayWindowMs: uint32(r.PayWindow), ExtensionMs: uint32(r.Extension), CoolDownMs: uint32(r.CoolDown),
 		SeatsPerHold: r.SeatsPerHold, SeatsPerBuyer: r.SeatsPerBuyer, NoOrphans: r.NoOrphans, ManyOpenHolds: r.ManyOpenHolds}
 	if r.CoolDown == noDuration {
 		out.CoolDownMs, out.SkipCoolDown = 0, true
@@ -100,7 +100,7 @@ func (r *rulesFile) rules() eventspec.Rules {
 	return out
 }
 
-func formatRules(r eventspec.Rules) rulesFile {
+func formatRules(r eventspec.HoldRules) rulesFile {
 	out := rulesFile{HoldTTL: duration(r.HoldTTLMs), PayWindow: duration(r.PayWindowMs), Extension: duration(r.ExtensionMs), CoolDown: duration(r.CoolDownMs),
 		SeatsPerHold: r.SeatsPerHold, SeatsPerBuyer: r.SeatsPerBuyer, NoOrphans: r.NoOrphans, ManyOpenHolds: r.ManyOpenHolds}
 	if r.SkipCoolDown {

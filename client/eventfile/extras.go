@@ -39,7 +39,7 @@ func (f *reader) readExtras(in []extraFile) {
 
 func formatExtras(s *eventspec.Spec) (out []extraFile) {
 	for _, i := range s.Extras() {
-		t := s.Tiers[s.Sections[i].Tier]
+		t := s.Tiers[s.Sections[i].Tier.Index()]
 		out = append(out, extraFile{Name: t.Name, Price: formatMinor(t.PriceMinor, s.Currency),
 			Stock: s.Sections[i].Capacity, PerOrder: t.PerOrderMax})
 	}

@@ -36,7 +36,7 @@ func (f *reader) planRow(in *rowFile, field string) eventspec.Row {
 			f.addError(field+".seats", "%v", err)
 			return eventspec.Row{}
 		}
-		row = eventspec.NewRow("", holdfast.AnyTier, seats)
+		row = eventspec.NewRow("", eventspec.TierRef{}, seats)
 	}
 	if !in.Wheelchair.IsZero() || !in.Companion.IsZero() || len(in.SeatTiers) > 0 {
 		seats := row.SeatList()
@@ -60,9 +60,9 @@ func (f *reader) planRow(in *rowFile, field string) eventspec.Row {
 		change(in.Companion, "companion", func(s *eventspec.Seat) { s.Access = eventspec.CompanionSeat })
 		for name, labels := range in.SeatTiers {
 			tier := f.tierNamed(name, field+".seat_tiers")
-			change(labels, "seat_tiers", func(s *eventspec.Seat) { s.Tier = tier })
+			change(labels, "seat_tiers", func(s *eventspec.Seat) { s.Tier = eventspec.TierOf(tier) })
 		}
-		row = eventspec.NewRow("", holdfast.AnyTier, seats)
+		row = eventspec.NewRow("", eventspec.TierRef{}, seats)
 	}
 	row.Points = f.positions(in.Positions, int(row.Seats), field+".positions")
 	return row

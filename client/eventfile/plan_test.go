@@ -147,7 +147,7 @@ func TestManyEventsShareAPlan(t *testing.T) {
 	}
 	got, err := ReadIn(folder, "x.yaml", event("hall.yaml", "sections: [{name: Floor, tier: one, capacity: 7}]\n"))
 	must(t, err)
-	if s := got.Spec; s.Units() != 17 || s.Sections[0].Name != "Hall" || s.Sections[0].Tier != 1 || len(s.Shapes) != 1 || len(s.Shapes[0].Points) != 4 {
+	if s := got.Spec; s.Units() != 17 || s.Sections[0].Name != "Hall" || s.Sections[0].Tier.Index() != 1 || len(s.Shapes) != 1 || len(s.Shapes[0].Points) != 4 {
 		t.Errorf("%+v", s)
 	}
 	for plan, want := range map[string]string{"wrong.yaml": `wrong.yaml:2: sections[0].tier: there is no tier "sied"; did you mean "side"?`, "none.yaml": "venue.plan"} {

@@ -44,7 +44,7 @@ func (f *reader) readPrices(types []priceTypeFile, tiers []tierFile) {
 		for j, step := range t.Steps {
 			at := fmt.Sprintf("%s.steps[%d]", field, j)
 			f.fileFields[fmt.Sprintf("price_steps[%d]", len(p.Steps))] = at
-			p.Steps = append(p.Steps, eventspec.PriceStep{Name: step.Name, Tier: holdfast.TierIndex(i), Until: f.time(step.Until, at+".until"), Seats: step.Seats,
+			p.Steps = append(p.Steps, eventspec.PriceStep{Name: step.Name, Tier: eventspec.TierOf(holdfast.TierIndex(i)), Until: f.time(step.Until, at+".until"), Seats: step.Seats,
 				TypeMinor: f.typePrices(f.price(step.Price, at+".price"), step.Prices, at+".prices")})
 		}
 	}
@@ -85,7 +85,7 @@ func formatTier(s *eventspec.Spec, tier int) tierFile {
 	}
 	out.Prices = formatTypePrices(s, normal)
 	for _, step := range s.Prices.Steps {
-		if int(step.Tier) == tier {
+		if int(step.Tier.Index()) == tier {
 			out.Steps = append(out.Steps, priceStepFile{Name: step.Name, Price: formatMinor(step.TypeMinor[0], s.Currency), Prices: formatTypePrices(s, step.TypeMinor),
 				Until: formatTime(step.Until), Seats: step.Seats})
 		}

@@ -58,8 +58,8 @@ func TestExampleHasTheDescribedSeats(t *testing.T) {
 		sizes["all"] += int(sec.Capacity)
 		for _, row := range sec.Rows {
 			sizes["all"] += int(row.Seats)
-			if row.Tier != holdfast.AnyTier {
-				sizes[spec.Tiers[row.Tier].Name] += int(row.Seats)
+			if row.Tier.IsSet() {
+				sizes[spec.Tiers[row.Tier.Index()].Name] += int(row.Seats)
 			}
 		}
 	}
@@ -108,20 +108,20 @@ allocations:
 `
 	got := read(t, text)
 	row := func(label string, first, seats uint16, tier holdfast.TierIndex) eventspec.Row {
-		return eventspec.Row{Label: label, First: first, Seats: seats, Tier: tier}
+		return eventspec.Row{Label: label, First: first, Seats: seats, Tier: eventspec.TierOf(tier)}
 	}
 	alike := []eventspec.Row{row("A", 1, 3, holdfast.AnyTier), row("B", 1, 3, holdfast.AnyTier), row("AA", 5, 3, holdfast.AnyTier)}
 	want := eventspec.Spec{
 		Name: "short-forms", Title: "Every form", Currency: "jpy",
-		Rules: eventspec.Rules{HoldTTLMs: 90_000, SkipCoolDown: true, SeatsPerHold: 4, SeatsPerBuyer: 1000, NoOrphans: true},
-		Tiers: []eventspec.Tier{{Name: "gold", PriceMinor: 5000}, {Name: "silver", PriceMinor: 3000}},
+		HoldRules: eventspec.HoldRules{HoldTTLMs: 90_000, SkipCoolDown: true, SeatsPerHold: 4, SeatsPerBuyer: 1000, NoOrphans: true},
+		Tiers:     []eventspec.Tier{{Name: "gold", PriceMinor: 5000}, {Name: "silver", PriceMinor: 3000}},
 		Sections: []eventspec.Section{
-			{Name: "8", Rows: alike}, {Name: "9", Rows: alike}, {Name: "10", Rows: alike},
-			{Name: "11", Tier: 1, Rows: []eventspec.Row{
+			{Name: "8", Tier: eventspec.TierOf(0), Rows: alike}, {Name: "9", Tier: eventspec.TierOf(0), Rows: alike}, {Name: "10", Tier: eventspec.TierOf(0), Rows: alike},
+			{Name: "11", Tier: eventspec.TierOf(1), Rows: []eventspec.Row{
 				row("Z", 1, 2, holdfast.AnyTier), row("AA", 1, 2, holdfast.AnyTier), row("AB", 1, 2, holdfast.AnyTier),
 				row("A-B", 7, 1, 0),
 				row("x", 1, 4, holdfast.AnyTier), row("y", 1, 4, holdfast.AnyTier), row("z", 1, 4, holdfast.AnyTier)}},
-			{Name: "Floor", Tier: 1, Capacity: 50},
+			{Name: "Floor", Tier: eventspec.TierOf(1), Capacity: 50},
 		},
 		Allocations: []eventspec.Allocation{{Name: "press", Spans: []eventspec.Span{
 			{Section: 0, Row: 0, Last: 2}, {Section: 0, Row: 2, Last: 2}, {Section: 1, Row: 0, Last: 2}, {Section: 1, Row: 2, Last: 2},
@@ -207,7 +207,7 @@ func TestFormatAndReadAreInverse(t *testing.T) {
 	label := rapid.SampledFrom([]string{"A", "B", "C", "D", "Z", "AA", "AB", "1", "2", "3", "01", "02", "A-C", "1-2", "x, y", "true", "~", "Ä", "a", "b", " s"})
 	rapid.Check(t, func(t *rapid.T) {
 		s := eventspec.Spec{Name: "e", Title: rapid.SampledFrom([]string{"", "T: x"}).Draw(t, "title"), Currency: holdfast.Currency(rapid.SampledFrom([]string{"eur", "jpy", "kwd"}).Draw(t, "currency"))}
-		s.Rules = eventspec.Rules{HoldTTLMs: rapid.Uint32Range(0, 100_000).Draw(t, "ttl"), SkipCoolDown: rapid.Bool().Draw(t, "skip"), NoOrphans: rapid.Bool().Draw(t, "orphans")}
+		s.HoldRules = eventspec.HoldRules{HoldTTLMs: rapid.Uint32Range(0, 100_000).Draw(t, "ttl"), SkipCoolDown: rapid.Bool().Draw(t, "skip"), NoOrphans: rapid.Bool().Draw(t, "orphans")}
 		if rapid.Bool().Draw(t, "line") {
 			s.Queue = randomQueue(t)
 		}
@@ -217,14 +217,14 @@ func TestFormatAndReadAreInverse(t *testing.T) {
 		s.Prices = randomPrices(t, len(s.Tiers))
 		tier := rapid.IntRange(0, len(s.Tiers)-1)
 		for _, name := range rapid.SliceOfNDistinct(label, 1, 3, rapid.ID).Draw(t, "sections") {
-			sec := eventspec.Section{Name: name, Tier: holdfast.TierIndex(tier.Draw(t, "tier"))}
+			sec := eventspec.Section{Name: name, Tier: eventspec.TierOf(holdfast.TierIndex(tier.Draw(t, "tier")))}
 			if rapid.Bool().Draw(t, "general") {
 				sec.Capacity = rapid.Uint32Range(1, 50).Draw(t, "places")
 			} else {
 				for _, l := range rapid.SliceOfNDistinct(label, 1, 8, rapid.ID).Draw(t, "rows") {
-					row := eventspec.Row{Label: l, First: rapid.Uint16Range(0, 1).Draw(t, "first"), Seats: rapid.Uint16Range(1, 2).Draw(t, "seats"), Tier: holdfast.AnyTier}
+					row := eventspec.Row{Label: l, First: rapid.Uint16Range(0, 1).Draw(t, "first"), Seats: rapid.Uint16Range(1, 2).Draw(t, "seats")}
 					if rapid.IntRange(0, 4).Draw(t, "row tier") == 0 {
-						row.Tier = holdfast.TierIndex(tier.Draw(t, "tier"))
+						row.Tier = eventspec.TierOf(holdfast.TierIndex(tier.Draw(t, "tier")))
 					}
 					sec.Rows = append(sec.Rows, row)
 				}
@@ -273,7 +273,7 @@ func randomPrices(t *rapid.T, tiers int) (p eventspec.Prices) {
 	}
 	for tier := range tiers {
 		for range rapid.IntRange(0, 2).Draw(t, "steps") {
-			p.Steps = append(p.Steps, eventspec.PriceStep{Name: "early", Tier: holdfast.TierIndex(tier), Seats: rapid.Uint32Range(0, 5).Draw(t, "seats"),
+			p.Steps = append(p.Steps, eventspec.PriceStep{Name: "early", Tier: eventspec.TierOf(holdfast.TierIndex(tier)), Seats: rapid.Uint32Range(0, 5).Draw(t, "seats"),
 				Until: eventspec.LocalTime{UnixMs: rapid.Int64Range(1, 1_900_000_000_000).Draw(t, "until")}, TypeMinor: amounts(max(1, len(p.Types)))})
 		}
 	}

@@ -9,7 +9,6 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
 // labelList holds the seat labels of a row, either as shorthand such as "1-11, 13-19 odd | 12A" or as a list of literal
@@ -63,7 +62,7 @@ func (l labelList) seats() ([]eventspec.Seat, error) {
 			return nil, fmt.Errorf("there are no seats beside an aisle")
 		}
 		for j, label := range side {
-			seats = append(seats, eventspec.Seat{Label: label, Aisle: i > 0 && j == 0, Tier: holdfast.AnyTier})
+			seats = append(seats, eventspec.Seat{Label: label, Aisle: i > 0 && j == 0})
 		}
 		if len(seats) > eventspec.RowSeatsMax {
 			return nil, fmt.Errorf("a row has at most %d seats", eventspec.RowSeatsMax)
@@ -146,10 +145,10 @@ func numberAtEnd(label string) (prefix, digits string) {
 func formatSeats(seats []eventspec.Seat) labelList {
 	plain := make([]eventspec.Seat, len(seats)) // a copy of the seats that keeps only labels and aisles
 	for i, s := range seats {
-		plain[i] = eventspec.Seat{Label: s.Label, Aisle: s.Aisle && i > 0, Tier: holdfast.AnyTier}
+		plain[i] = eventspec.Seat{Label: s.Label, Aisle: s.Aisle && i > 0}
 	}
 	var b strings.Builder
-	row, at := eventspec.NewRow("", holdfast.AnyTier, plain), 0
+	row, at := eventspec.NewRow("", eventspec.TierRef{}, plain), 0
 	if len(row.Runs) == 0 {
 		row.Runs = []eventspec.SeatRun{{Seats: row.Seats, Step: 1}}
 	}

@@ -70,7 +70,7 @@ func (f *reader) readSections(in []sectionFile) {
 	rows := 0
 	for i := range in {
 		field := fmt.Sprintf("sections[%d]", i)
-		sec := eventspec.Section{Tier: f.tierNamed(in[i].Tier, field+".tier"), Capacity: in[i].Capacity}
+		sec := eventspec.Section{Tier: eventspec.TierOf(f.tierNamed(in[i].Tier, field+".tier")), Capacity: in[i].Capacity}
 		for j := range in[i].Rows {
 			more := f.readRows(&in[i].Rows[j], fmt.Sprintf("%s.rows[%d]", field, j))
 			if len(more) != 1 || len(sec.Rows) == 0 || !mergeRows(&sec.Rows[len(sec.Rows)-1], &more[0]) {
@@ -169,7 +169,7 @@ func (f *reader) rowSeats(text, field string) (row eventspec.Row) {
 func makeRows(labels []string, like eventspec.Row, tier holdfast.TierIndex) []eventspec.Row {
 	rows := make([]eventspec.Row, len(labels))
 	for i, label := range labels {
-		rows[i], rows[i].Label, rows[i].Tier = like, label, tier
+		rows[i], rows[i].Label, rows[i].Tier = like, label, eventspec.TierOf(tier)
 	}
 	return rows
 }
@@ -185,10 +185,10 @@ func (f *reader) labels(text, field string) []string {
 func formatSections(s *eventspec.Spec) (out []sectionFile) {
 	for i := range s.Sections {
 		sec := &s.Sections[i]
-		if s.Tiers[sec.Tier].Extra {
+		if s.Tiers[sec.Tier.Index()].Extra {
 			continue
 		}
-		out = append(out, sectionFile{Name: sec.Name, Tier: s.Tiers[sec.Tier].Name, Rows: formatRows(s, sec), Capacity: sec.Capacity})
+		out = append(out, sectionFile{Name: sec.Name, Tier: s.Tiers[sec.Tier.Index()].Name, Rows: formatRows(s, sec), Capacity: sec.Capacity})
 	}
 	return out
 }
@@ -220,8 +220,8 @@ func sameExceptLabel(a, b *eventspec.Row) bool {
 // formatRow converts a row to its form in the event file. The caller sets the row's label.
 func formatRow(s *eventspec.Spec, row *eventspec.Row) rowFile {
 	out := rowFile{Positions: formatPoints(row.Points)}
-	if row.Tier != holdfast.AnyTier {
-		out.Tier = s.Tiers[row.Tier].Name
+	if row.Tier.IsSet() {
+		out.Tier = s.Tiers[row.Tier.Index()].Name
 	}
 	if len(row.Runs) == 0 {
 		// Always write a range, even for one seat: "5-5" means seat number 5, but "5" would mean five seats.
@@ -245,7 +245,7 @@ func formatRow(s *eventspec.Spec, row *eventspec.Row) rowFile {
 	out.Wheelchair = only(func(s *eventspec.Seat) bool { return s.Access == eventspec.WheelchairSpace })
 	out.Companion = only(func(s *eventspec.Seat) bool { return s.Access == eventspec.CompanionSeat })
 	for i := range s.Tiers {
-		if list := only(func(s *eventspec.Seat) bool { return int(s.Tier) == i }); !list.IsZero() {
+		if list := only(func(s *eventspec.Seat) bool { return int(s.Tier.Index()) == i }); !list.IsZero() {
 			if out.SeatTiers == nil {
 				out.SeatTiers = map[string]labelList{}
 			}

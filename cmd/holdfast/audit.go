@@ -183,7 +183,7 @@ func describeChange(c command.Command) (map[string]any, error) {
 			return nil, err
 		}
 		fields := map[string]any{}
-		if stage := c.Spec.Stage; stage != eventspec.StageUnset {
+		if stage := c.Spec.Status; stage != eventspec.StatusUnset {
 			fields["stage"] = stage.String()
 		}
 		return fields, yaml.Unmarshal(text, &fields)

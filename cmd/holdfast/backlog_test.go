@@ -35,7 +35,7 @@ func BenchmarkHoldsBesideABacklog(b *testing.B) {
 	const backlog, places = 100_000, 200_000
 	_, c := startCluster(b, b.TempDir(), 3)
 	spec := eventspec.Spec{Name: "backlog", Currency: "eur", Tiers: []eventspec.Tier{{Name: "a", PriceMinor: 4900}},
-		Sections: []eventspec.Section{{Name: "floor", Capacity: places}}, PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: localcluster.ShopAccount}}
+		Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: places}}, PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: localcluster.ShopAccount}}
 	applied, err := c.ApplyEvent(b.Context(), spec)
 	must(b, err)
 	must(b, c.OpenSale(b.Context(), applied.EventRef))

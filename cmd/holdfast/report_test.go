@@ -32,7 +32,7 @@ func newFestival(tb testing.TB, c *client.Client, keys string, capacity int) *fe
 	masters, keysErr := person.ReadMasterKeys(keys)
 	e, err := c.ApplyEvent(tb.Context(), eventspec.Spec{Name: "fest", Organization: "acme", Currency: "eur",
 		Tiers:    []eventspec.Tier{{Name: "day", PriceMinor: 49_50}},
-		Sections: []eventspec.Section{{Name: "Field", Capacity: uint32(capacity)}}})
+		Sections: []eventspec.Section{{Name: "Field", Tier: eventspec.TierOf(0), Capacity: uint32(capacity)}}})
 	must(tb, errors.Join(keysErr, err, c.OpenSale(tb.Context(), e.EventRef)))
 	return &festival{client: c, vault: person.NewVault(masters, c), event: e.EventRef}
 }

@@ -126,7 +126,7 @@ func openTheatre(t *testing.T) *theatreWorld {
 
 	spec, err := eventfile.Read("theatre.yaml", eventfile.Theatre)
 	must(t, err)
-	spec.Stage = eventspec.StageDraft
+	spec.Status = eventspec.StatusDraft
 	event, err := c.ApplyEvent(ctx, spec)
 	must(t, err)
 	codes := []holdfast.AccessCode{eventspec.AccessCodeOf("MEMBER-1"), eventspec.AccessCodeOf("MEMBER-2")}

@@ -124,7 +124,7 @@ func (c *virtualCluster) loseDisk(name string) {
 func (c *virtualCluster) openSale(name string) client.EventRef {
 	c.t.Helper()
 	spec := eventspec.Spec{Name: name, Title: name, Currency: "eur", Tiers: []eventspec.Tier{{Name: "all", PriceMinor: 1000}},
-		Sections: []eventspec.Section{{Name: "floor", Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 500, Tier: holdfast.AnyTier}}}}}
+		Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 500}}}}}
 	applied, err := c.client.ApplyEvent(c.t.Context(), spec)
 	must(c.t, err)
 	must(c.t, c.client.OpenSale(c.t.Context(), applied.EventRef))

@@ -158,7 +158,7 @@ func TestOtherEncodingsAreRefused(t *testing.T) {
 
 func FuzzDecodeSpec(f *testing.F) {
 	general, reserved := spectest.Wide(0, 1), spectest.Wide(2, 2)
-	general.Sections = append(general.Sections, eventspec.Section{Name: "g", Capacity: 100})
+	general.Sections = append(general.Sections, eventspec.Section{Name: "g", Tier: eventspec.TierOf(0), Capacity: 100})
 	f.Add(general.Append(nil))
 	f.Add(reserved.Append(nil))
 	reserved.Queue = eventspec.QueueRules{Enabled: true, OpensMs: 1, DrawMs: 2, SaleMs: 3, WorkBits: 4, Challenge: eventspec.ChallengeWork,

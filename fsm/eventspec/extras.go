@@ -19,7 +19,7 @@ import (
 // stock is the total quantity available, and perOrderMax is the limit per order. Call AddExtra after adding all other
 // tiers and price types.
 func (s *Spec) AddExtra(name string, priceMinor int64, stock uint32, perOrderMax uint8) {
-	s.Sections = append(s.Sections, Section{Name: name, Tier: holdfast.TierIndex(len(s.Tiers)), Capacity: stock})
+	s.Sections = append(s.Sections, Section{Name: name, Tier: TierOf(holdfast.TierIndex(len(s.Tiers))), Capacity: stock})
 	s.Tiers = append(s.Tiers, Tier{Name: name, PriceMinor: priceMinor, Extra: true, PerOrderMax: perOrderMax})
 	for i := 1; i < len(s.Prices.Types); i++ {
 		s.Prices.Types[i].TierMinor = append(s.Prices.Types[i].TierMinor, priceMinor)
@@ -28,7 +28,7 @@ func (s *Spec) AddExtra(name string, priceMinor int64, stock uint32, perOrderMax
 
 // IsExtra reports whether a section exists and sells an add-on, such as parking, instead of tickets.
 func (s *Spec) IsExtra(section holdfast.SectionIndex) bool {
-	return int(section) < len(s.Sections) && s.Tiers[s.Sections[section].Tier].Extra
+	return int(section) < len(s.Sections) && s.Tiers[s.Sections[section].Tier.Index()].Extra
 }
 
 // Extras returns the sections that sell add-ons, such as parking.
@@ -81,10 +81,10 @@ func (s *Spec) validateExtras() error {
 				t.PerOrderMax, holdfast.UnitsPerHoldMax-1)
 		}
 	}
-	extra := func(t holdfast.TierIndex) bool { return t != holdfast.AnyTier && s.Tiers[t].Extra }
+	extra := func(t TierRef) bool { return t.IsSet() && s.Tiers[t.Index()].Extra }
 	for i := range s.Sections {
 		sec := &s.Sections[i]
-		wrong := extra(sec.Tier) && (!sec.General() || sec.Name != s.Tiers[sec.Tier].Name)
+		wrong := extra(sec.Tier) && (!sec.General() || sec.Name != s.Tiers[sec.Tier.Index()].Name)
 		for _, row := range sec.Rows {
 			wrong = wrong || extra(row.Tier) || slices.ContainsFunc(row.Runs, func(r SeatRun) bool { return extra(r.Tier) })
 		}

@@ -110,24 +110,18 @@ func (l *Layout) Tier(seat holdfast.SeatIndex) holdfast.TierIndex {
 func (s *Spec) TierAt(p SeatLocation) holdfast.TierIndex {
 	sec := &s.Sections[p.Section]
 	if sec.General() {
-		return sec.Tier
+		return sec.Tier.Index()
 	}
-	return sec.Rows[p.Row].seatTier(p.Seat, sec.Tier)
+	return sec.Rows[p.Row].seatTier(p.Seat, sec.Tier.Index())
 }
 
 // seatTier returns the price tier of the seat at a zero-based position. It falls back to the row's tier, and then to
 // the section's tier, which the caller passes in.
 func (row *Row) seatTier(position uint32, section holdfast.TierIndex) holdfast.TierIndex {
-	tier := section
-	if row.Tier != holdfast.AnyTier {
-		tier = row.Tier
-	}
+	tier := row.Tier.Or(section)
 	for i := range row.Runs {
 		if r := &row.Runs[i]; position < uint32(r.Seats) {
-			if r.Tier != holdfast.AnyTier {
-				tier = r.Tier
-			}
-			break
+			return r.Tier.Or(tier)
 		}
 		position -= uint32(row.Runs[i].Seats)
 	}

@@ -164,9 +164,9 @@ func (s *Spec) mergeTiers(old *Spec) {
 
 // setTiers replaces the tiers. indexes maps each old index to the new one, or to -1 if the tier was dropped.
 func (s *Spec) setTiers(tiers []Tier, indexes []int) {
-	move := func(t *holdfast.TierIndex) {
-		if *t != holdfast.AnyTier {
-			*t = holdfast.TierIndex(indexes[*t])
+	move := func(t *TierRef) {
+		if t.IsSet() {
+			*t = TierOf(holdfast.TierIndex(indexes[t.Index()]))
 		}
 	}
 	s.Tiers = tiers
@@ -180,7 +180,7 @@ func (s *Spec) setTiers(tiers []Tier, indexes []int) {
 
 // editTiers calls edit on every tier index in the sections and price steps. It clones their slices first, since other
 // specs may share them.
-func (s *Spec) editTiers(edit func(*holdfast.TierIndex)) {
+func (s *Spec) editTiers(edit func(*TierRef)) {
 	s.Sections = edited(s.Sections, func(sec *Section) {
 		edit(&sec.Tier)
 		sec.Rows = edited(sec.Rows, func(row *Row) {
@@ -276,9 +276,9 @@ func (s *Spec) WithoutRemoved() Spec {
 	})
 
 	used := map[string]bool{}
-	out.editTiers(func(t *holdfast.TierIndex) {
-		if *t != holdfast.AnyTier {
-			used[s.Tiers[*t].Name] = true
+	out.editTiers(func(t *TierRef) {
+		if t.IsSet() {
+			used[s.Tiers[t.Index()].Name] = true
 		}
 	})
 	out.setTiers(without(s.Tiers, func(t Tier) bool { return t.Removed && !used[t.Name] }))

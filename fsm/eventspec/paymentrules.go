@@ -215,7 +215,7 @@ func (s *Spec) ValidateNew() error {
 // smallest.
 func (s *Spec) validateChargeLimits() error {
 	rule, _ := s.Currency.Rule()
-	seats, highestMinor := int64(s.Rules.WithDefaults().SeatsPerHold), int64(0)
+	seats, highestMinor := int64(s.HoldRules.WithDefaults().SeatsPerHold), int64(0)
 	_ = s.eachPrice(func(_ string, minor int64) error { highestMinor = max(highestMinor, minor); return nil })
 	text := func(minor int64) string { return holdfast.Money{AmountMinor: minor, Currency: s.Currency}.Decimal() }
 	return s.eachPrice(func(field string, minor int64) error {

@@ -23,7 +23,7 @@ type Phase struct {
 	Addresses []holdfast.AccessCode `cbor:"5,keyasint,omitempty"`
 	// Allocations lists the pools of seats that this phase sells, in ascending order. Empty means the public seats.
 	Allocations []holdfast.AllocationIndex `cbor:"6,keyasint,omitempty"`
-	// SeatsPerOrder and SeatsPerPerson, if not 0, override the limits in Rules. The limit per person counts all of a
+	// SeatsPerOrder and SeatsPerPerson, if not 0, override the limits in HoldRules. The limit per person counts all of a
 	// buyer's seats for the event, including those from earlier phases.
 	SeatsPerOrder  uint8  `cbor:"7,keyasint,omitzero"`
 	SeatsPerPerson uint16 `cbor:"8,keyasint,omitzero"`
@@ -85,8 +85,8 @@ func (s *Spec) PhaseAt(ms int64) int {
 // RulesIn returns the sale rules and queue rules that apply in the given phase. For a phase without a waiting room, the
 // queue rules are disabled but keep their Identity field: the ticket limit per person works only if all phases identify
 // buyers in the same way.
-func (s *Spec) RulesIn(phase int) (Rules, QueueRules) {
-	rules, queue := s.Rules, s.Queue
+func (s *Spec) RulesIn(phase int) (HoldRules, QueueRules) {
+	rules, queue := s.HoldRules, s.Queue
 	if len(s.Phases) == 0 {
 		return rules, queue
 	}

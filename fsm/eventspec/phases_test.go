@@ -24,7 +24,7 @@ func TestCodesAreStable(t *testing.T) {
 // at 5 s. The general sale starts at 30 s, and its waiting room opens at 27 s. At 40 s, the sponsor's seats go on
 // general sale.
 func twoPhases() eventspec.Spec {
-	s := eventspec.Spec{Name: "gala", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all"}}, Sections: []eventspec.Section{{Name: "floor", Capacity: 9}},
+	s := eventspec.Spec{Name: "gala", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all"}}, Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 9}},
 		Allocations: []eventspec.Allocation{{Name: "members", Spans: []eventspec.Span{{First: 0, Last: 1}}}, {Name: "sponsor", Spans: []eventspec.Span{{First: 2, Last: 3}}}},
 		Queue:       eventspec.QueueRules{Enabled: true, Identity: eventspec.ByLink}}
 	s.Allocations[1].Release.UnixMs = 40_000

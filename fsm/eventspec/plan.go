@@ -21,9 +21,9 @@ type SeatRun struct {
 	// Step: increment between seat numbers; 0 for a single seat whose label is just Prefix.
 	Step int8 `cbor:"4,keyasint,omitzero"`
 	// Aisle: an aisle separates the first seat from the one before it.
-	Aisle  bool               `cbor:"5,keyasint,omitzero"`
-	Access SeatAccess         `cbor:"6,keyasint,omitzero"`
-	Tier   holdfast.TierIndex `cbor:"7,keyasint,omitzero"` // AnyTier means inherit the row's tier
+	Aisle  bool       `cbor:"5,keyasint,omitzero"`
+	Access SeatAccess `cbor:"6,keyasint,omitzero"`
+	Tier   TierRef    `cbor:"7,keyasint,omitzero"` // if not set, the row's tier
 }
 
 // SeatAccess is a seat's accessibility category.
@@ -81,12 +81,12 @@ type Seat struct {
 	Label  string
 	Aisle  bool // an aisle separates it from the seat before
 	Access SeatAccess
-	Tier   holdfast.TierIndex // AnyTier means inherit the row's tier
+	Tier   TierRef // if not set, the row's tier
 }
 
 // NewRow builds a Row from a list of seats, which must have between 1 and RowSeatsMax elements. It compresses regularly
 // numbered seats into runs.
-func NewRow(label string, tier holdfast.TierIndex, seats []Seat) Row {
+func NewRow(label string, tier TierRef, seats []Seat) Row {
 	row := Row{Label: label, Seats: uint16(len(seats)), Tier: tier}
 	for i := range seats {
 		s := &seats[i]
@@ -96,7 +96,7 @@ func NewRow(label string, tier holdfast.TierIndex, seats []Seat) Row {
 			row.Runs = append(row.Runs, next)
 		}
 	}
-	if r := &row.Runs[0]; len(row.Runs) == 1 && r.Prefix == "" && r.Step == 1 && r.Access == OrdinarySeat && r.Tier == holdfast.AnyTier {
+	if r := &row.Runs[0]; len(row.Runs) == 1 && r.Prefix == "" && r.Step == 1 && r.Access == OrdinarySeat && !r.Tier.IsSet() {
 		row.First, row.Runs = r.First, nil
 	}
 	return row
@@ -176,7 +176,7 @@ func (row *Row) SeatList() []Seat {
 		}
 	}
 	for len(seats) < int(row.Seats) { // only for a row without Runs, whose seats count up from row.First
-		seats = append(seats, Seat{Label: row.SeatLabel(uint32(len(seats))), Tier: holdfast.AnyTier})
+		seats = append(seats, Seat{Label: row.SeatLabel(uint32(len(seats)))})
 	}
 	return seats
 }
@@ -194,8 +194,8 @@ func (row *Row) keepsSeats(next *Row) bool {
 }
 
 func (row *Row) validate(field string, tiers int) error {
-	if row.Tier != holdfast.AnyTier && int(row.Tier) >= tiers {
-		return invalid(field+".tier", "tier %d of %d", row.Tier, tiers)
+	if row.Tier.IsSet() && int(row.Tier.Index()) >= tiers {
+		return invalid(field+".tier", "tier %d of %d", row.Tier.Index(), tiers)
 	}
 	if row.Seats == 0 || row.Seats > RowSeatsMax || int(row.First)+int(row.Seats)-1 > math.MaxUint16 {
 		return invalid(field+".seats", "%d seats from number %d; 1 to %d seats, numbers below 65536", row.Seats, row.First, RowSeatsMax)
@@ -229,8 +229,8 @@ func (row *Row) validateRuns(field string, tiers int) error {
 			return invalid(field, "there is an aisle before the first seat")
 		case r.Access > CompanionSeat:
 			return invalid(field, "unknown kind of seat %d", r.Access)
-		case r.Tier != holdfast.AnyTier && int(r.Tier) >= tiers:
-			return invalid(field, "tier %d of %d", r.Tier, tiers)
+		case r.Tier.IsSet() && int(r.Tier.Index()) >= tiers:
+			return invalid(field, "tier %d of %d", r.Tier.Index(), tiers)
 		}
 	}
 	if seats != int(row.Seats) || row.First != 0 {

@@ -16,7 +16,7 @@ func seatsOf(labels string) (seats []Seat) {
 			aisle = true
 			continue
 		}
-		seats = append(seats, Seat{Label: label, Aisle: aisle, Tier: holdfast.AnyTier})
+		seats = append(seats, Seat{Label: label, Aisle: aisle})
 		aisle = false
 	}
 	return seats
@@ -37,7 +37,7 @@ func TestRowsHaveAnyLabels(t *testing.T) {
 		"I II III":                            3,
 	} {
 		seats := seatsOf(labels)
-		row := NewRow("A", holdfast.AnyTier, seats)
+		row := NewRow("A", TierRef{}, seats)
 		if len(row.Runs) != runs {
 			t.Errorf("%s: %d runs, want %d", labels, len(row.Runs), runs)
 		}
@@ -49,7 +49,7 @@ func TestRowsHaveAnyLabels(t *testing.T) {
 				t.Errorf("%s: seat %s is found at %d (%v)", labels, s.Label, at, ok)
 			}
 		}
-		spec := Spec{Name: "e", Currency: "eur", Tiers: []Tier{{Name: "t"}}, Sections: []Section{{Name: "s", Rows: []Row{row}}}}
+		spec := Spec{Name: "e", Currency: "eur", Tiers: []Tier{{Name: "t"}}, Sections: []Section{{Name: "s", Tier: TierOf(0), Rows: []Row{row}}}}
 		if got, err := Decode(spec.Append(nil)); err != nil || !reflect.DeepEqual(got, spec) {
 			t.Errorf("%s: packed and decoded: %+v, %v", labels, got, err)
 		}
@@ -58,15 +58,15 @@ func TestRowsHaveAnyLabels(t *testing.T) {
 
 func TestPlansRefuseWhatCannotBeSold(t *testing.T) {
 	for field, change := range map[string]func(*Spec){
-		"sections[0].rows[0].seats":  func(s *Spec) { s.Sections[0].Rows[0] = NewRow("A", holdfast.AnyTier, seatsOf("1 2 | 2 3")) },
+		"sections[0].rows[0].seats":  func(s *Spec) { s.Sections[0].Rows[0] = NewRow("A", TierRef{}, seatsOf("1 2 | 2 3")) },
 		"sections[0].rows[0].points": func(s *Spec) { s.Sections[0].Rows[0].Points = make([]Point, 3) },
 		"sections[0].rows[0]": func(s *Spec) {
-			s.Sections[0].Rows[0].Runs, s.Sections[0].Rows[0].First = []SeatRun{{Seats: 2, First: 1, Step: 1, Access: WheelchairSpace, Tier: holdfast.AnyTier}}, 0
+			s.Sections[0].Rows[0].Runs, s.Sections[0].Rows[0].First = []SeatRun{{Seats: 2, First: 1, Step: 1, Access: WheelchairSpace}}, 0
 		},
 		"shapes[0].points": func(s *Spec) { s.Shapes = []Shape{{Text: "Stage"}} },
 		"accessible":       func(s *Spec) { s.Accessible.Allocation = 1 },
 	} {
-		spec := Spec{Name: "e", Currency: "eur", Tiers: []Tier{{Name: "t"}}, Sections: []Section{{Name: "s", Rows: []Row{{Label: "A", First: 1, Seats: 2, Tier: holdfast.AnyTier}}}}}
+		spec := Spec{Name: "e", Currency: "eur", Tiers: []Tier{{Name: "t"}}, Sections: []Section{{Name: "s", Tier: TierOf(0), Rows: []Row{{Label: "A", First: 1, Seats: 2}}}}}
 		if err := spec.Validate(); err != nil {
 			t.Fatal(err)
 		}
@@ -84,7 +84,7 @@ func TestPlansRefuseWhatCannotBeSold(t *testing.T) {
 // them.
 func TestUpdatesKeepSeats(t *testing.T) {
 	section := func(labels string) *Section {
-		return &Section{Name: "s", Rows: []Row{NewRow("A", holdfast.AnyTier, seatsOf(labels))}}
+		return &Section{Name: "s", Tier: TierOf(0), Rows: []Row{NewRow("A", TierRef{}, seatsOf(labels))}}
 	}
 	for next, allowed := range map[string]bool{"1 2 | 3 4": true, "1 2 3 4": true, "1 2 3 5": false, "4 3 2 1": false} {
 		if field, _ := section("1 2 3 4").forbiddenChange(section(next)); (field == "") != allowed {

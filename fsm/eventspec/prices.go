@@ -1,6 +1,7 @@
 package eventspec
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -34,9 +35,9 @@ type PriceType struct {
 // PriceStep is an early-bird price for one tier. It ends at a given time or once enough seats are taken, whichever
 // comes first.
 type PriceStep struct {
-	Name  string             `cbor:"1,keyasint,omitzero"`
-	Tier  holdfast.TierIndex `cbor:"2,keyasint,omitzero"`
-	Until LocalTime          `cbor:"3,keyasint,omitzero"`
+	Name  string    `cbor:"1,keyasint,omitzero"`
+	Tier  TierRef   `cbor:"2,keyasint,omitzero"`
+	Until LocalTime `cbor:"3,keyasint,omitzero"`
 	// Seats: the step ends once this many seats of the tier are taken; 0 means no limit.
 	Seats uint32 `cbor:"4,keyasint,omitzero"`
 	// TypeMinor: price of each type; one price if there are no types.
@@ -58,8 +59,8 @@ func (s *Spec) PriceList(wallMs int64, taken func(holdfast.TierIndex) uint32) []
 	list := s.NormalPrices()
 	// Steps are temporary prices. If a tier has several active ones, the first must win, so apply them in reverse.
 	for i := len(s.Prices.Steps) - 1; i >= 0; i-- {
-		if step := &s.Prices.Steps[i]; (!step.Until.IsSet() || wallMs < step.Until.UnixMs) && (step.Seats == 0 || taken(step.Tier) < step.Seats) {
-			copy(list[int(step.Tier)*s.PriceTypes():], step.TypeMinor)
+		if step := &s.Prices.Steps[i]; (!step.Until.IsSet() || wallMs < step.Until.UnixMs) && (step.Seats == 0 || taken(step.Tier.Index()) < step.Seats) {
+			copy(list[int(step.Tier.Index())*s.PriceTypes():], step.TypeMinor)
 		}
 	}
 	return list
@@ -93,7 +94,7 @@ func (s *Spec) eachPrice(visit func(field string, minor int64) error) error {
 	}
 	for _, step := range s.Prices.Steps {
 		for _, minor := range step.TypeMinor {
-			if err := visit(fmt.Sprintf("tiers[%d].steps", step.Tier), minor); err != nil {
+			if err := visit(fmt.Sprintf("tiers[%d].steps", step.Tier.Index()), minor); err != nil {
 				return err
 			}
 		}
@@ -123,12 +124,10 @@ func (s *Spec) validatePrices() error {
 	}
 	for i, step := range p.Steps {
 		field := fmt.Sprintf("price_steps[%d]", i)
-		if err := validName(field+".name", step.Name, false); err != nil {
+		if err := cmp.Or(validName(field+".name", step.Name, false), step.Tier.validateRequired(field+".tier", len(s.Tiers))); err != nil {
 			return err
 		}
 		switch {
-		case int(step.Tier) >= len(s.Tiers):
-			return invalid(field+".tier", "tier %d of %d", step.Tier, len(s.Tiers))
 		case !step.Until.IsSet() && step.Seats == 0:
 			return invalid(field, "%q needs a time or a number of seats at which it ends", step.Name)
 		case len(step.TypeMinor) != s.PriceTypes():

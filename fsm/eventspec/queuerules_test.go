@@ -43,7 +43,7 @@ func TestQueueRuleErrorsNameTheField(t *testing.T) {
 		{"queue.beacon.round", func(l *eventspec.QueueRules) { l.Beacon.Round = 2 }},
 		{"", func(l *eventspec.QueueRules) { l.Beacon.Round = 3 }},
 	} {
-		s := eventspec.Spec{Name: "gala", Currency: "eur", Tiers: []eventspec.Tier{{Name: "t"}}, Sections: []eventspec.Section{{Name: "s", Capacity: 1}}}
+		s := eventspec.Spec{Name: "gala", Currency: "eur", Tiers: []eventspec.Tier{{Name: "t"}}, Sections: []eventspec.Section{{Name: "s", Tier: eventspec.TierOf(0), Capacity: 1}}}
 		s.Queue = eventspec.QueueRules{Enabled: true, OpensMs: 1000, DrawMs: 2000, SaleMs: 3000,
 			Beacon: holdfast.Beacon{Kind: holdfast.BeaconChain, PublicKey: [32]byte{1}, GenesisMs: 1000, PeriodMs: 1000}}
 		c.change(&s.Queue)
@@ -91,7 +91,7 @@ func TestSameDrawComparesEveryCommittedField(t *testing.T) {
 // override that schedule, or it could base its draw on a value that is already public.
 func TestQuicknetHasFixedTimes(t *testing.T) {
 	spec := eventspec.Spec{Name: "evening", Currency: "eur", Tiers: []eventspec.Tier{{Name: "seat", PriceMinor: 100}},
-		Sections: []eventspec.Section{{Name: "Stalls", Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 3, Tier: holdfast.AnyTier}}}}}
+		Sections: []eventspec.Section{{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 3}}}}}
 	spec.Queue = eventspec.QueueRules{Enabled: true, Beacon: holdfast.Quicknet()}
 	if err := spec.Validate(); err != nil {
 		t.Fatal(err)

@@ -16,12 +16,12 @@ import (
 // numbers never change.
 type Spec struct {
 	// Name: unique in the cluster: lower-case letters, digits and dashes.
-	Name     string            `cbor:"1,keyasint,omitzero"`
-	Title    string            `cbor:"2,keyasint,omitzero"`
-	Currency holdfast.Currency `cbor:"3,keyasint,omitzero"`
-	Rules    Rules             `cbor:"4,keyasint,omitzero"`
-	Tiers    []Tier            `cbor:"5,keyasint,omitempty"` // 1 to TiersMax price tiers
-	Sections []Section         `cbor:"6,keyasint,omitempty"` // 1 to SectionsMax sections
+	Name      string            `cbor:"1,keyasint,omitzero"`
+	Title     string            `cbor:"2,keyasint,omitzero"`
+	Currency  holdfast.Currency `cbor:"3,keyasint,omitzero"`
+	HoldRules HoldRules         `cbor:"4,keyasint,omitzero"`
+	Tiers     []Tier            `cbor:"5,keyasint,omitempty"` // 1 to TiersMax price tiers
+	Sections  []Section         `cbor:"6,keyasint,omitempty"` // 1 to SectionsMax sections
 	// Allocations are sets of seats kept off public sale. AllocationIndex counts them from 1, since 0 means public.
 	Allocations []Allocation `cbor:"7,keyasint,omitempty"`
 	// Queue: waiting room rules; zero means no waiting room.
@@ -41,7 +41,7 @@ type Spec struct {
 	Organization string   `cbor:"15,keyasint,omitzero"`
 	TimeZone     TimeZone `cbor:"16,keyasint,omitzero"` // the venue's time zone
 	Details      Details  `cbor:"17,keyasint"`          // what buyers read about the show
-	Stage        Stage    `cbor:"18,keyasint,omitzero"`
+	Status       Status   `cbor:"18,keyasint,omitzero"`
 	// Removed: rows and places deleted during the sale, sorted by section and row.
 	Removed []Removal `cbor:"19,keyasint,omitempty"`
 	// WaitlistOfferMs is how long an emailed waitlist offer lasts; 0 means WaitlistOfferMsDefault.
@@ -49,8 +49,8 @@ type Spec struct {
 	Postponed       Postponement `cbor:"21,keyasint,omitzero"`
 }
 
-// Rules are an event's time limits and seat limits for holds. A field that is 0 takes its default, if it has one.
-type Rules struct {
+// HoldRules are an event's time limits and seat limits for holds. A field that is 0 takes its default, if it has one.
+type HoldRules struct {
 	HoldTTLMs uint32 `cbor:"1,keyasint,omitzero"` // length of a hold; default 300,000
 	// PayWindowMs: time to pay after BeginPayment; default 600,000.
 	PayWindowMs uint32 `cbor:"2,keyasint,omitzero"`
@@ -68,7 +68,7 @@ type Rules struct {
 	SkipCoolDown bool `cbor:"9,keyasint,omitzero"`
 }
 
-// Defaults of Rules.
+// Defaults of HoldRules.
 const (
 	HoldTTLMsDefault    = 300_000
 	PayWindowMsDefault  = 600_000
@@ -94,8 +94,8 @@ type Tier struct {
 
 // Section is a part of the venue: rows of numbered seats, or general admission.
 type Section struct {
-	Name string             `cbor:"1,keyasint,omitzero"`
-	Tier holdfast.TierIndex `cbor:"2,keyasint,omitzero"`
+	Name string  `cbor:"1,keyasint,omitzero"`
+	Tier TierRef `cbor:"2,keyasint,omitzero"`
 	// Rows are ordered from best to worst. A general-admission section has none.
 	Rows []Row `cbor:"3,keyasint,omitempty"`
 	// Capacity of a general-admission section; 0 for one with rows.
@@ -111,8 +111,8 @@ type Row struct {
 	// First: number of the first seat; 0 if there are Runs.
 	First uint16 `cbor:"2,keyasint,omitzero"`
 	Seats uint16 `cbor:"3,keyasint,omitzero"` // number of seats
-	// Tier: AnyTier means inherit the section's tier.
-	Tier holdfast.TierIndex `cbor:"4,keyasint,omitzero"`
+	// Tier: if not set, the section's tier.
+	Tier TierRef `cbor:"4,keyasint,omitzero"`
 	// Runs: custom labels and aisles; empty for a plain row.
 	Runs []SeatRun `cbor:"5,keyasint,omitempty"`
 	// Points: position of each seat in the drawing of the hall; empty: not known.
@@ -166,7 +166,7 @@ func (s *Spec) Units() int {
 }
 
 // WithDefaults returns the rules with defaults filled in.
-func (r Rules) WithDefaults() Rules {
+func (r HoldRules) WithDefaults() HoldRules {
 	r.HoldTTLMs = cmp.Or(r.HoldTTLMs, HoldTTLMsDefault)
 	r.PayWindowMs = cmp.Or(r.PayWindowMs, PayWindowMsDefault)
 	r.ExtensionMs = cmp.Or(r.ExtensionMs, ExtensionMsDefault)
@@ -209,13 +209,13 @@ func (s *Spec) validateFields() error {
 			return err
 		}
 	}
-	if s.Stage > StageCancelled {
-		return invalid("stage", "unknown stage %d", s.Stage)
+	if s.Status > StatusCancelled {
+		return invalid("status", "unknown status %d", s.Status)
 	}
 	if !validCurrency(s.Currency) {
 		return invalid("currency", "%q is not an ISO 4217 code in lower case, like eur", s.Currency)
 	}
-	if err := s.Rules.validate(); err != nil {
+	if err := s.HoldRules.validate(); err != nil {
 		return err
 	}
 	if len(s.Tiers) == 0 || len(s.Tiers) > TiersMax {
@@ -240,7 +240,7 @@ func (s *Spec) validateFields() error {
 	return cmp.Or(s.validateExtras(), s.validateQuestions(), s.validateChargeStep())
 }
 
-func (r *Rules) validate() error {
+func (r *HoldRules) validate() error {
 	for _, d := range []struct {
 		field string
 		ms    uint32
@@ -265,8 +265,8 @@ func (s *Spec) validateSections() error {
 		if err := validUnique(field+".name", sec.Name, names); err != nil {
 			return err
 		}
-		if int(sec.Tier) >= len(s.Tiers) {
-			return invalid(field+".tier", "tier %d of %d", sec.Tier, len(s.Tiers))
+		if err := sec.Tier.validateRequired(field+".tier", len(s.Tiers)); err != nil {
+			return err
 		}
 		if sec.General() == (sec.Capacity == 0) {
 			return invalid(field, "%q needs either rows or a number of places", sec.Name)

@@ -12,7 +12,7 @@ import (
 
 func TestUnitsAreCounted(t *testing.T) {
 	s := eventspec.Spec{Sections: []eventspec.Section{
-		{Rows: []eventspec.Row{{Seats: 3}, {Seats: 4}}}, {Capacity: 10}, {Rows: []eventspec.Row{{Seats: 1}}},
+		{Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Seats: 3}, {Seats: 4}}}, {Tier: eventspec.TierOf(0), Capacity: 10}, {Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Seats: 1}}},
 	}}
 	if s.Units() != 18 {
 		t.Errorf("%d units", s.Units())
@@ -23,11 +23,11 @@ func TestUnitsAreCounted(t *testing.T) {
 }
 
 func TestDefaultsFillWhatIsZero(t *testing.T) {
-	for _, c := range []struct{ in, want eventspec.Rules }{
-		{eventspec.Rules{}, eventspec.Rules{HoldTTLMs: 300_000, PayWindowMs: 600_000, ExtensionMs: 120_000, CoolDownMs: 30_000, SeatsPerHold: 8}},
-		{eventspec.Rules{HoldTTLMs: 1, PayWindowMs: 2, ExtensionMs: 3, CoolDownMs: 4, SeatsPerHold: 5, SeatsPerBuyer: 6, NoOrphans: true, ManyOpenHolds: true},
-			eventspec.Rules{HoldTTLMs: 1, PayWindowMs: 2, ExtensionMs: 3, CoolDownMs: 4, SeatsPerHold: 5, SeatsPerBuyer: 6, NoOrphans: true, ManyOpenHolds: true}},
-		{eventspec.Rules{CoolDownMs: 4, SkipCoolDown: true}, eventspec.Rules{HoldTTLMs: 300_000, PayWindowMs: 600_000, ExtensionMs: 120_000, SeatsPerHold: 8, SkipCoolDown: true}},
+	for _, c := range []struct{ in, want eventspec.HoldRules }{
+		{eventspec.HoldRules{}, eventspec.HoldRules{HoldTTLMs: 300_000, PayWindowMs: 600_000, ExtensionMs: 120_000, CoolDownMs: 30_000, SeatsPerHold: 8}},
+		{eventspec.HoldRules{HoldTTLMs: 1, PayWindowMs: 2, ExtensionMs: 3, CoolDownMs: 4, SeatsPerHold: 5, SeatsPerBuyer: 6, NoOrphans: true, ManyOpenHolds: true},
+			eventspec.HoldRules{HoldTTLMs: 1, PayWindowMs: 2, ExtensionMs: 3, CoolDownMs: 4, SeatsPerHold: 5, SeatsPerBuyer: 6, NoOrphans: true, ManyOpenHolds: true}},
+		{eventspec.HoldRules{CoolDownMs: 4, SkipCoolDown: true}, eventspec.HoldRules{HoldTTLMs: 300_000, PayWindowMs: 600_000, ExtensionMs: 120_000, SeatsPerHold: 8, SkipCoolDown: true}},
 	} {
 		if got := c.in.WithDefaults(); got != c.want {
 			t.Errorf("%+v changed to\n%+v, want\n%+v", c.in, got, c.want)
@@ -57,7 +57,7 @@ func TestValidateNamesTheField(t *testing.T) {
 		{"currency", func(s *eventspec.Spec) { s.Currency = "EUR" }},
 		{"currency", func(s *eventspec.Spec) { s.Currency = "euro" }},
 		{"", func(s *eventspec.Spec) {
-			s.Rules = eventspec.Rules{HoldTTLMs: eventspec.DurationMsMax, PayWindowMs: eventspec.DurationMsMax, ExtensionMs: eventspec.DurationMsMax, CoolDownMs: eventspec.DurationMsMax, SeatsPerHold: 64, SeatsPerBuyer: 65535}
+			s.HoldRules = eventspec.HoldRules{HoldTTLMs: eventspec.DurationMsMax, PayWindowMs: eventspec.DurationMsMax, ExtensionMs: eventspec.DurationMsMax, CoolDownMs: eventspec.DurationMsMax, SeatsPerHold: 64, SeatsPerBuyer: 65535}
 		}},
 		{"", func(s *eventspec.Spec) { s.TimeZone = eventspec.TimeZone{Name: "Europe/Berlin", Release: "2026f"} }},
 		{"venue.time_zone", func(s *eventspec.Spec) { s.TimeZone.Name = "Europe\n" }},
@@ -70,11 +70,11 @@ func TestValidateNamesTheField(t *testing.T) {
 			// Invalid: there is a local time, but no time zone.
 			s.Queue, s.TimeZone.QueueSale = eventspec.QueueRules{Enabled: true, SaleMs: 1}, "2026-12-15 10:00"
 		}},
-		{"rules.hold_ttl", func(s *eventspec.Spec) { s.Rules.HoldTTLMs = eventspec.DurationMsMax + 1 }},
-		{"rules.pay_window", func(s *eventspec.Spec) { s.Rules.PayWindowMs = eventspec.DurationMsMax + 1 }},
-		{"rules.extension", func(s *eventspec.Spec) { s.Rules.ExtensionMs = eventspec.DurationMsMax + 1 }},
-		{"rules.cool_down", func(s *eventspec.Spec) { s.Rules.CoolDownMs = eventspec.DurationMsMax + 1 }},
-		{"rules.seats_per_hold", func(s *eventspec.Spec) { s.Rules.SeatsPerHold = 65 }},
+		{"rules.hold_ttl", func(s *eventspec.Spec) { s.HoldRules.HoldTTLMs = eventspec.DurationMsMax + 1 }},
+		{"rules.pay_window", func(s *eventspec.Spec) { s.HoldRules.PayWindowMs = eventspec.DurationMsMax + 1 }},
+		{"rules.extension", func(s *eventspec.Spec) { s.HoldRules.ExtensionMs = eventspec.DurationMsMax + 1 }},
+		{"rules.cool_down", func(s *eventspec.Spec) { s.HoldRules.CoolDownMs = eventspec.DurationMsMax + 1 }},
+		{"rules.seats_per_hold", func(s *eventspec.Spec) { s.HoldRules.SeatsPerHold = 65 }},
 		{"tiers", func(s *eventspec.Spec) { s.Tiers = nil }},
 		{"", func(s *eventspec.Spec) { s.Tiers = tiers(eventspec.TiersMax) }},
 		{"tiers", func(s *eventspec.Spec) { s.Tiers = tiers(eventspec.TiersMax + 1) }},
@@ -89,8 +89,8 @@ func TestValidateNamesTheField(t *testing.T) {
 		{"sections", func(s *eventspec.Spec) { s.Sections = sections(eventspec.SectionsMax + 1) }},
 		{"", func(s *eventspec.Spec) { s.Sections, s.Allocations = sections(eventspec.SectionsMax), nil }},
 		{"sections[1].name", func(s *eventspec.Spec) { s.Sections[1].Name = s.Sections[0].Name }},
-		{"sections[1].tier", func(s *eventspec.Spec) { s.Sections[1].Tier = 2 }},
-		{"sections[1].tier", func(s *eventspec.Spec) { s.Sections[1].Tier = holdfast.AnyTier }},
+		{"sections[1].tier", func(s *eventspec.Spec) { s.Sections[1].Tier = eventspec.TierOf(2) }},
+		{"sections[1].tier", func(s *eventspec.Spec) { s.Sections[1].Tier = eventspec.TierRef{} }},
 		{"sections[0]", func(s *eventspec.Spec) { s.Sections[0].Capacity = 1 }},
 		{"sections[1]", func(s *eventspec.Spec) { s.Sections[1].Capacity = 0 }},
 		{"sections[1].capacity", func(s *eventspec.Spec) { s.Sections[1].Capacity = holdfast.UnitsPerEventMax + 1 }},
@@ -106,7 +106,7 @@ func TestValidateNamesTheField(t *testing.T) {
 		{"sections[0].rows[0].seats", func(s *eventspec.Spec) { s.Sections[0].Rows[0].Seats = eventspec.RowSeatsMax + 1 }},
 		{"", func(s *eventspec.Spec) { s.Sections[0].Rows[0].First = 65535 - 9 }},
 		{"sections[0].rows[0].seats", func(s *eventspec.Spec) { s.Sections[0].Rows[0].First = 65535 - 8 }},
-		{"sections[0].rows[0].tier", func(s *eventspec.Spec) { s.Sections[0].Rows[0].Tier = 2 }},
+		{"sections[0].rows[0].tier", func(s *eventspec.Spec) { s.Sections[0].Rows[0].Tier = eventspec.TierOf(2) }},
 		{"allocations", func(s *eventspec.Spec) { s.Allocations = allocations(eventspec.AllocationsMax + 1) }},
 		{"", func(s *eventspec.Spec) { s.Allocations = allocations(eventspec.AllocationsMax) }},
 		{"allocations[0].name", func(s *eventspec.Spec) { s.Allocations[0].Name = "public" }},
@@ -132,8 +132,8 @@ func TestValidateNamesTheField(t *testing.T) {
 		s := eventspec.Spec{Name: "gala-2030", Title: "Gala", Currency: "eur",
 			Tiers: []eventspec.Tier{{Name: "one", PriceMinor: 1}, {Name: "two", PriceMinor: 2}},
 			Sections: []eventspec.Section{
-				{Name: "Stalls", Rows: []eventspec.Row{{Label: "A", Seats: 10, Tier: holdfast.AnyTier}, {Label: "B", Seats: 10, Tier: 1}}},
-				{Name: "Floor", Capacity: 100, Tier: 1}},
+				{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", Seats: 10}, {Label: "B", Seats: 10, Tier: eventspec.TierOf(1)}}},
+				{Name: "Floor", Capacity: 100, Tier: eventspec.TierOf(1)}},
 			Allocations: []eventspec.Allocation{{Name: "sponsor", Spans: []eventspec.Span{{Section: 0, Row: 1, First: 0, Last: 4}, {Section: 1, First: 50, Last: 59}}}}}
 		c.change(&s)
 		err := s.Validate()
@@ -159,7 +159,7 @@ func TestTooManyRowsInAll(t *testing.T) {
 	if err := s.Validate(); err != nil {
 		t.Errorf("the maximum: %v", err)
 	}
-	s.Sections = append(s.Sections, eventspec.Section{Name: "more", Rows: []eventspec.Row{{Label: "A", Seats: 1, Tier: holdfast.AnyTier}}})
+	s.Sections = append(s.Sections, eventspec.Section{Name: "more", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", Seats: 1}}})
 	if fieldOf(s.Validate()) != "sections" {
 		t.Errorf("one more than the maximum: %v", s.Validate())
 	}
@@ -174,7 +174,7 @@ func tiers(n int) (tiers []eventspec.Tier) {
 
 func sections(n int) (sections []eventspec.Section) {
 	for i := range n {
-		sections = append(sections, eventspec.Section{Name: fmt.Sprint(i), Capacity: 1})
+		sections = append(sections, eventspec.Section{Name: fmt.Sprint(i), Tier: eventspec.TierOf(0), Capacity: 1})
 	}
 	return sections
 }
@@ -184,4 +184,31 @@ func allocations(n int) (allocations []eventspec.Allocation) {
 		allocations = append(allocations, eventspec.Allocation{Name: fmt.Sprint(i)})
 	}
 	return allocations
+}
+
+// A tier that is left out never means the first tier, which may be the cheapest.
+func TestATierThatIsLeftOutIsInheritedOrRefused(t *testing.T) {
+	s := eventspec.Spec{Name: "gala", Currency: "eur",
+		Tiers: []eventspec.Tier{{Name: "gallery", PriceMinor: 20_00}, {Name: "box", PriceMinor: 200_00}},
+		Sections: []eventspec.Section{{Name: "Boxes", Tier: eventspec.TierOf(1), Rows: []eventspec.Row{
+			{Label: "A", First: 1, Seats: 2},
+			{Label: "B", Seats: 2, Runs: []eventspec.SeatRun{{Seats: 2, First: 2, Step: 2}}},
+			eventspec.NewRow("C", eventspec.TierRef{}, []eventspec.Seat{{Label: "1"}, {Label: "1A"}}),
+		}}}}
+	if err := s.Validate(); err != nil {
+		t.Fatal(err)
+	}
+	for row := range 3 {
+		if price := s.Tiers[s.TierAt(eventspec.SeatLocation{Row: row, Seat: 1})].PriceMinor; price != 200_00 {
+			t.Errorf("a seat in row %d costs %d, want 20000", row, price)
+		}
+	}
+	s.Prices.Steps = []eventspec.PriceStep{{Name: "early", Seats: 1, TypeMinor: []int64{150_00}}}
+	if err := s.Validate(); fieldOf(err) != "price_steps[0].tier" {
+		t.Errorf("a price step without a tier: %v", err)
+	}
+	s.Sections[0].Tier = eventspec.TierRef{}
+	if err := s.Validate(); fieldOf(err) != "sections[0].tier" {
+		t.Errorf("a section without a tier: %v", err)
+	}
 }

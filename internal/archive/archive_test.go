@@ -55,9 +55,9 @@ func newSale(seed uint64, entries int) *sale {
 		s.entries = append(s.entries, command.FinishEntry(b, stepMs*1000, int64(index)*10, len(cmds)))
 	}
 	add(10, &command.PutEvent{Spec: eventspec.Spec{
-		Name: "hall", Title: "Hall", Currency: "eur", Rules: eventspec.Rules{HoldTTLMs: 2000, ManyOpenHolds: true, SkipCoolDown: true},
+		Name: "hall", Title: "Hall", Currency: "eur", HoldRules: eventspec.HoldRules{HoldTTLMs: 2000, ManyOpenHolds: true, SkipCoolDown: true},
 		Tiers:    []eventspec.Tier{{Name: "gold", PriceMinor: 5000}},
-		Sections: []eventspec.Section{{Name: "left", Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 200}}}, {Name: "floor", Capacity: 300}},
+		Sections: []eventspec.Section{{Name: "left", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 200}}}, {Name: "floor", Tier: eventspec.TierOf(0), Capacity: 300}},
 	}})
 	add(10, &command.SetSale{State: holdfast.SaleOpen})
 	var holds []holdfast.HoldID
@@ -424,7 +424,7 @@ func TestVerifyDirectoryArchive(t *testing.T) {
 	m := directory.New(directory.Config{Shards: 3})
 	for i := uint64(1); i <= 9; i++ {
 		assign := command.AssignEvent{Spec: eventspec.Spec{
-			Name: "event-" + string(rune('a'+i)), Title: "T", Currency: "eur", Tiers: []eventspec.Tier{{Name: "t"}}, Sections: []eventspec.Section{{Name: "s", Capacity: 10}},
+			Name: "event-" + string(rune('a'+i)), Title: "T", Currency: "eur", Tiers: []eventspec.Tier{{Name: "t"}}, Sections: []eventspec.Section{{Name: "s", Tier: eventspec.TierOf(0), Capacity: 10}},
 		}}
 		e := command.FinishEntry(assign.Append(command.BeginEntry(nil)), 0, 0, 1)
 		m.Apply(i, e, &command.Output{})

@@ -73,7 +73,7 @@ func startThree(t testing.TB, dir string) (last server) {
 }
 
 var hall = eventspec.Spec{Name: "hall", Title: "Hall", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all", PriceMinor: 1000}},
-	Sections: []eventspec.Section{{Name: "floor", Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 20, Tier: holdfast.AnyTier}}}}}
+	Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 20}}}}}
 
 // sell sells a seat by invoice, and stores an encryption key for the buyer's personal data.
 func (s server) sell(t testing.TB, buyer byte, seat holdfast.SeatIndex) holdfast.HoldID {

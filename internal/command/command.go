@@ -235,7 +235,7 @@ type Block struct {
 type HashState struct{ Header }
 
 // AssignEvent asks the cluster to give a new event an id and a shard. Repeating it with the same spec returns the same
-// result. If Spec.Stage is StageDeleted, the command frees the name of the event Header.Event instead.
+// result. If Spec.Status is StatusDeleted, the command frees the name of the event Header.Event instead.
 type AssignEvent struct {
 	Header
 	Spec eventspec.Spec

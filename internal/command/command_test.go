@@ -145,9 +145,9 @@ func TestThePackedFormIsPinned(t *testing.T) {
 	const head = id + "07000000"
 	eur := holdfast.Money{AmountMinor: 0x0102, Currency: "eur"}
 	spec := eventspec.Spec{Name: "a", Title: "A", Currency: "eur",
-		Rules:       eventspec.Rules{HoldTTLMs: 1, PayWindowMs: 2, ExtensionMs: 3, CoolDownMs: 4, SeatsPerHold: 5, SeatsPerBuyer: 6, NoOrphans: true},
+		HoldRules:   eventspec.HoldRules{HoldTTLMs: 1, PayWindowMs: 2, ExtensionMs: 3, CoolDownMs: 4, SeatsPerHold: 5, SeatsPerBuyer: 6, NoOrphans: true},
 		Tiers:       []eventspec.Tier{{Name: "t", PriceMinor: 9}},
-		Sections:    []eventspec.Section{{Name: "s", Rows: []eventspec.Row{{Label: "r", First: 10, Seats: 11, Tier: 255}}}, {Name: "g", Capacity: 12}},
+		Sections:    []eventspec.Section{{Name: "s", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "r", First: 10, Seats: 11, Tier: eventspec.TierOf(255)}}}, {Name: "g", Tier: eventspec.TierOf(0), Capacity: 12}},
 		Allocations: []eventspec.Allocation{{Name: "x", Spans: []eventspec.Span{{Section: 0, Row: 0, First: 1, Last: 2}}}}}
 	packedSpec := hex.EncodeToString(spec.Append(nil)) // package eventspec pins it
 	long := func(before int) string { return fmt.Sprintf("ffff%02x000000", before+len(packedSpec)/2) }

@@ -160,7 +160,7 @@ func SeatMap(view *fsm.StateView, id holdfast.EventID, logPosition *api.LogPosit
 func Events(all []directory.Assignment, listing func(directory.Assignment) (title string, published bool)) *api.ListEventsResponse {
 	answer := &api.ListEventsResponse{Events: make([]*api.EventSummary, 0, len(all))}
 	for _, a := range all {
-		if a.Spec.Stage == eventspec.StageDeleted {
+		if a.Spec.Status == eventspec.StatusDeleted {
 			continue
 		}
 		title, published := listing(a)

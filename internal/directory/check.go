@@ -41,7 +41,7 @@ func (m *Machine) Check() []Violation {
 		if int(a.Event) != i+1 {
 			broken(ruleNumbers, "the event at index %d has the number %d", i+1, a.Event)
 		}
-		deleted := a.Spec.Stage == eventspec.StageDeleted
+		deleted := a.Spec.Status == eventspec.StatusDeleted
 		if !deleted && names[a.Spec.Name] {
 			broken(ruleNames, "the name %q is assigned twice", a.Spec.Name)
 		}

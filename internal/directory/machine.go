@@ -101,7 +101,7 @@ func (m *Machine) execute(cmd []byte, rulesVersion uint8) command.Result {
 	case command.KindAssignEvent:
 		c, err := m.decoder.AssignEvent(cmd)
 		invariant.Require(err == nil, "%v", err)
-		if c.Spec.Stage == eventspec.StageDeleted {
+		if c.Spec.Status == eventspec.StatusDeleted {
 			return m.freeName(c.Spec, c.Event, rulesVersion)
 		}
 		return m.assign(c.Spec)
@@ -193,7 +193,7 @@ func (m *Machine) leastLoadedShard() holdfast.ShardID {
 
 func (m *Machine) add(a Assignment, specBytes int) {
 	m.assignments = append(m.assignments, a)
-	if a.Spec.Stage != eventspec.StageDeleted {
+	if a.Spec.Status != eventspec.StatusDeleted {
 		m.byName[a.Spec.Name] = a.Event
 	}
 	m.eventsPerShard[a.Shard-1]++

@@ -20,7 +20,7 @@ func spec(name string, places uint32) eventspec.Spec {
 	return eventspec.Spec{
 		Name: name, Title: "The " + name, Currency: "eur",
 		Tiers:    []eventspec.Tier{{Name: "one", PriceMinor: 4900}},
-		Sections: []eventspec.Section{{Name: "floor", Capacity: places}},
+		Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: places}},
 	}
 }
 
@@ -324,7 +324,7 @@ func TestADeletedEventFreesItsName(t *testing.T) {
 	if got := d.assign(gone); got.Outcome != holdfast.OK || got.Event != 1 {
 		t.Errorf("deleting: %s, event %s", got.Outcome, got.Event)
 	}
-	if before[0].Spec.Stage == eventspec.StageDeleted {
+	if before[0].Spec.Status == eventspec.StatusDeleted {
 		t.Error("a view changed")
 	}
 	if got := d.assign(first); got.Outcome != holdfast.OK || got.Event != 2 {

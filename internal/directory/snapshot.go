@@ -197,7 +197,7 @@ func (m *Machine) restoreAssignment(in *checksumReader) error {
 	if err != nil {
 		return err
 	}
-	if _, twice := m.byName[spec.Name]; twice && spec.Stage != eventspec.StageDeleted {
+	if _, twice := m.byName[spec.Name]; twice && spec.Status != eventspec.StatusDeleted {
 		return damaged("%q stands twice", spec.Name)
 	}
 	m.add(Assignment{Event: holdfast.EventID(len(m.assignments) + 1), Shard: holdfast.ShardID(shard), Spec: &spec, MoveCount: moves}, int(size))

@@ -87,10 +87,10 @@ func newAccessTest(t *testing.T, identity eventspec.Identity) *accessTest {
 	spec := pricedSpec()
 	spec.Prices.Types = []eventspec.PriceType{{Name: "adult"}}
 	spec.Queue, spec.Allocations = eventspec.QueueRules{Enabled: true, Identity: identity}, nil
-	spec.Sections = []eventspec.Section{{Name: "Stalls"}}
+	spec.Sections = []eventspec.Section{{Name: "Stalls", Tier: eventspec.TierOf(0)}}
 	methods := []struct{ what, card string }{{"open hold", ""}, {"payment", noCard}, {"paid order", "pm_card_visa"}, {"unpaid order", "pm_sandbox_captureFail"}}
 	for i := range methods {
-		spec.Sections[0].Rows = append(spec.Sections[0].Rows, eventspec.Row{Label: fmt.Sprintf("secret-row-%d", i), First: 1, Seats: 2, Tier: holdfast.AnyTier})
+		spec.Sections[0].Rows = append(spec.Sections[0].Rows, eventspec.Row{Label: fmt.Sprintf("secret-row-%d", i), First: 1, Seats: 2})
 	}
 	g := newTestCluster(t, spec)
 	a := &accessTest{T: t, identity: identity, money: newBank(g), persons: person.NewVault(person.RandomMasterKeys(), g.cluster.Client())}

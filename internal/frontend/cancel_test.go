@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
 // cancelPoint is the moment at which a browser cancels its request.
@@ -121,8 +120,8 @@ func (q *cancellingBrowser) handlersEnd(name string) {
 func newCancellingBrowser(t *testing.T, when cancelPoint) *cancellingBrowser {
 	t.Helper()
 	g := newTestCluster(t, eventspec.Spec{Name: "evening", Currency: "eur", Tiers: []eventspec.Tier{{Name: "A"}}, Queue: eventspec.QueueRules{Enabled: true},
-		Sections: []eventspec.Section{{Name: "Stalls", Rows: []eventspec.Row{{Label: "1", First: 1, Seats: 2, Tier: holdfast.AnyTier}}}},
-		Rules:    eventspec.Rules{SkipCoolDown: true}})
+		Sections:  []eventspec.Section{{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "1", First: 1, Seats: 2}}}},
+		HoldRules: eventspec.HoldRules{SkipCoolDown: true}})
 	s := g.serve(withoutLimits, func(c *Config) { c.Limits.InFlightMax = 4 })
 	q := &cancellingBrowser{browser: newBrowser(t), site: s, when: when}
 	q.get(s, "/e/evening").want(200) // sets the visitor's cookie

@@ -163,7 +163,7 @@ func (s *Server) checkoutForm(p *pageRequest) error {
 func (p *pageRequest) extras(units []holdfast.SeatIndex) (all []page.Extra) {
 	e := p.view.Event
 	for _, section := range e.Spec.Extras() {
-		tier := e.Spec.Sections[section].Tier
+		tier := e.Spec.Sections[section].Tier.Index()
 		extra := page.Extra{Field: fmt.Sprint("extra-", section), Name: e.Spec.Tiers[tier].Name, Price: e.FullPrice(tier, 0)}
 		for _, unit := range units {
 			if e.Layout.Tier(unit) == tier {

@@ -128,7 +128,7 @@ func (s *Server) getEvent(r *request) error {
 
 func newEventResponse(v *eventcache.View, now time.Time) eventResponse {
 	spec := &v.Event.Spec
-	rules := spec.Rules.WithDefaults()
+	rules := spec.HoldRules.WithDefaults()
 	response := eventResponse{ID: v.Event.ID.String(), Name: spec.Name, Title: spec.Title, Details: newDetailsResponse(spec), Currency: string(spec.Currency), Sale: v.Sale.String(), OpensMs: spec.Queue.SaleMs,
 		Version: v.Event.Version, Revision: uint64(v.Revision), Free: v.Stock.Free, Held: v.Stock.Held, Paying: v.Stock.Paying, Sold: v.Stock.Sold,
 		Total: totalSeats(v.Event.Total), SeatsPerHold: int(rules.SeatsPerHold), SeatsPerBuyer: int(rules.SeatsPerBuyer),
@@ -139,7 +139,7 @@ func newEventResponse(v *eventcache.View, now time.Time) eventResponse {
 	}
 	for i := range spec.Sections {
 		sec, n := &spec.Sections[i], &v.Sections[i]
-		response.Sections = append(response.Sections, eventcache.Section{Index: i, Name: sec.Name, Tier: int(sec.Tier), General: sec.General(), Free: &n.Free, Total: totalSeats(*n)})
+		response.Sections = append(response.Sections, eventcache.Section{Index: i, Name: sec.Name, Tier: int(sec.Tier.Index()), General: sec.General(), Free: &n.Free, Total: totalSeats(*n)})
 	}
 	for _, a := range spec.Allocations {
 		response.Allocations = append(response.Allocations, a.Name)

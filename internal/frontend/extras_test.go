@@ -15,7 +15,7 @@ import (
 // checkout questions.
 func dinnerSpec() eventspec.Spec {
 	spec := familySpec()
-	spec.Sections[0].Rows[0].Seats, spec.Rules.SeatsPerHold, spec.PaymentRules.Account = 2, 2, pricedSpec().PaymentRules.Account
+	spec.Sections[0].Rows[0].Seats, spec.HoldRules.SeatsPerHold, spec.PaymentRules.Account = 2, 2, pricedSpec().PaymentRules.Account
 	spec.AddExtra("Parking", 800, 3, 2)
 	spec.Questions = []eventspec.Question{{Name: "guest", Label: "Guest", PerTicket: true, Required: true},
 		{Name: "meal", Label: "Meal", Kind: eventspec.AskChoice, PerTicket: true, Choices: []string{"Fish", "Greens"}},

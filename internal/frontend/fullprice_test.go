@@ -25,7 +25,7 @@ func TestNoPriceIsBelowTheTotal(t *testing.T) {
 	s := g.serve()
 	for i := range events {
 		spec := eventspec.Spec{Name: fmt.Sprintf("event-%d", i), Currency: "eur", Tiers: []eventspec.Tier{{Name: "A", PriceMinor: 100 + random.Int64N(20_000)}},
-			Sections: []eventspec.Section{{Name: "Floor", Rows: []eventspec.Row{{Label: "1", First: 1, Seats: 20, Tier: holdfast.AnyTier}}}}, Queue: eventspec.QueueRules{Enabled: true},
+			Sections: []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "1", First: 1, Seats: 20}}}}, Queue: eventspec.QueueRules{Enabled: true},
 			PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "main", AllowInvoices: true,
 				FeePerUnitMinor: random.Int64N(500), FeePerOrderMinor: random.Int64N(500),
 				FeeBps: uint16(random.IntN(1500)), TaxBps: uint16(random.IntN(2500)), TaxIncluded: random.IntN(2) == 0}}

@@ -71,9 +71,9 @@ func hallSpec(name string) eventspec.Spec {
 	return eventspec.Spec{Name: name, Title: "An evening", Currency: "eur",
 		Tiers: []eventspec.Tier{{Name: "A", PriceMinor: 5000}, {Name: "B", PriceMinor: 0}},
 		Sections: []eventspec.Section{
-			{Name: "Parkett", Rows: []eventspec.Row{{Label: "1", First: 1, Seats: 10, Tier: holdfast.AnyTier}, {Label: "2", First: 1, Seats: 10, Tier: holdfast.AnyTier}}},
-			{Name: "Balcony", Tier: 1, Rows: []eventspec.Row{{Label: "A", First: 5, Seats: 6, Tier: holdfast.AnyTier}}},
-			{Name: "Floor", Tier: 1, Capacity: 20}},
+			{Name: "Parkett", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "1", First: 1, Seats: 10}, {Label: "2", First: 1, Seats: 10}}},
+			{Name: "Balcony", Tier: eventspec.TierOf(1), Rows: []eventspec.Row{{Label: "A", First: 5, Seats: 6}}},
+			{Name: "Floor", Tier: eventspec.TierOf(1), Capacity: 20}},
 		Allocations: []eventspec.Allocation{{Name: "friends", Spans: []eventspec.Span{{Section: 0, Row: 1, First: 8, Last: 9}}}}}
 }
 

@@ -303,7 +303,7 @@ func (s *Server) writeNewSeats(r *request, status int, hold client.Hold) error {
 		}
 	}
 	out := s.holdResponse(r.event.Settings(), hold)
-	if spec.Rules.SeatsPerBuyer > 0 {
+	if spec.HoldRules.SeatsPerBuyer > 0 {
 		out.RemainingLimit = &hold.RemainingLimit
 	}
 	return r.json(status, out)

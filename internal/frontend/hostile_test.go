@@ -30,7 +30,7 @@ func failedPaymentsPerHour(limit float64) func(*Config) {
 // floorSpec is an event with one general-admission section and no waiting room.
 func floorSpec(places uint32) eventspec.Spec {
 	spec := pricedSpec()
-	spec.Allocations, spec.Sections = nil, []eventspec.Section{{Name: "Hall", Capacity: places}}
+	spec.Allocations, spec.Sections = nil, []eventspec.Section{{Name: "Hall", Tier: eventspec.TierOf(0), Capacity: places}}
 	return spec
 }
 

@@ -87,7 +87,7 @@ func (s *Server) limitSeats(r *request, id holdfast.HoldID, count int) (done fun
 	if count == 0 || r.event.Spec().Queue.Enabled {
 		return func(client.Hold, error) {}, nil
 	}
-	now, perHold := s.now(), int(r.event.Spec().Rules.WithDefaults().SeatsPerHold)
+	now, perHold := s.now(), int(r.event.Spec().HoldRules.WithDefaults().SeatsPerHold)
 	free := r.event.Summary(now).Stock.Free / s.cfg.Limits.Frontends
 	count = min(count, perHold) // the shard refuses larger requests anyway
 	taken, ok := s.holds.Take(r.event.Ref.ID, r.address, id, count, free, max(seatsPerNetworkMin, perHold), now)

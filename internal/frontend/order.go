@@ -257,7 +257,7 @@ func (s *Server) ticketsOf(event *client.Event, o client.Order) ([]ticketRespons
 		t := ticketResponse{Seat: describeSeat(event, seat, o.Prices[i]), Reason: invalidReasons[o.State]}
 		t.Seat.PriceMinor = paidPrices[i]
 		switch {
-		case event.Spec.Stage == eventspec.StageCancelled:
+		case event.Spec.Status == eventspec.StatusCancelled:
 			t.Reason = locale.Message("cancelled")
 		case o.Disputed:
 			t.Reason = locale.Message("the payment is disputed")

@@ -41,7 +41,7 @@ func (p *pageRequest) eventHeadOf(spec *eventspec.Spec) page.EventHead {
 		head.About = func() template.HTML { return eventinfo.HTML(text) }
 	}
 	head.Performers, head.ContactName, head.ContactMail = spec.Details.Performers, spec.Details.Contact.Name, spec.Details.Contact.Mail
-	head.Cancelled, head.PostponedFrom = spec.Stage == eventspec.StageCancelled, eventinfo.Date(spec.Postponed.FromMs, spec, p.locale)
+	head.Cancelled, head.PostponedFrom = spec.Status == eventspec.StatusCancelled, eventinfo.Date(spec.Postponed.FromMs, spec, p.locale)
 	if picture := spec.Details.Picture; picture.Width > 0 {
 		head.Picture = &page.Picture{URL: eventinfo.PicturePath(spec), Width: int(picture.Width), Height: int(picture.Height)}
 	}
@@ -50,7 +50,7 @@ func (p *pageRequest) eventHeadOf(spec *eventspec.Spec) page.EventHead {
 
 func saleOf(v *eventcache.View, now time.Time) page.Sale {
 	sale := page.Sale{State: v.Sale, Leaderless: v.Leaderless, OpensMs: v.Event.Spec.Queue.SaleMs, Free: v.Stock.Free, Held: v.Stock.Held, Paying: v.Stock.Paying,
-		Total: totalSeats(v.Event.Total), Cancelled: v.Event.Spec.Stage == eventspec.StageCancelled}
+		Total: totalSeats(v.Event.Total), Cancelled: v.Event.Spec.Status == eventspec.StatusCancelled}
 	if spec := &v.Event.Spec; spec.PhaseAt(now.UnixMilli()) < len(spec.Phases) {
 		sale.Presale = spec.Phases[spec.PhaseAt(now.UnixMilli())].Audience != eventspec.ForEveryone
 	}
@@ -67,7 +67,7 @@ func (p *pageRequest) money(minor int64) holdfast.Money {
 }
 
 func (p *pageRequest) seatsPerHold() int {
-	return int(p.view.Event.Spec.Rules.WithDefaults().SeatsPerHold)
+	return int(p.view.Event.Spec.HoldRules.WithDefaults().SeatsPerHold)
 }
 
 func (p *pageRequest) tiers() []page.Tier {
@@ -106,7 +106,7 @@ func (p *pageRequest) sections() []page.Section {
 	sections := make([]page.Section, len(spec.Sections))
 	for i := range spec.Sections {
 		sec, n := &spec.Sections[i], p.view.Sections[i]
-		low := p.view.Event.FullPrice(sec.Tier, 0).AmountMinor
+		low := p.view.Event.FullPrice(sec.Tier.Index(), 0).AmountMinor
 		high := low
 		add := func(tier holdfast.TierIndex) {
 			price := p.view.Event.FullPrice(tier, 0).AmountMinor
@@ -115,15 +115,15 @@ func (p *pageRequest) sections() []page.Section {
 			}
 		}
 		for _, row := range sec.Rows {
-			tier := eventcache.RowTier(sec.Tier, row.Tier)
+			tier := row.Tier.Or(sec.Tier.Index())
 			if len(row.Runs) == 0 {
 				add(tier)
 			}
 			for _, run := range row.Runs {
-				add(eventcache.RowTier(tier, run.Tier))
+				add(run.Tier.Or(tier))
 			}
 		}
-		sections[i] = page.Section{Index: holdfast.SectionIndex(i), Name: sec.Name, General: sec.General(), From: p.money(low), To: p.money(high), Tier: sec.Tier,
+		sections[i] = page.Section{Index: holdfast.SectionIndex(i), Name: sec.Name, General: sec.General(), From: p.money(low), To: p.money(high), Tier: sec.Tier.Index(),
 			Free: n.Free, Total: totalSeats(n), Outline: planPoints(p.view.Geometry.Outlines[i])}
 	}
 	return slices.DeleteFunc(sections, func(s page.Section) bool {

@@ -312,7 +312,7 @@ func (s slow) CheckStatus(ctx context.Context, a checkout.Attempt) (checkout.Pay
 // Time spent waiting for the provider is subtracted from the countdown on the page.
 func TestRemainingTimeExcludesTheProvidersResponseTime(t *testing.T) {
 	spec := pricedSpec()
-	spec.Rules.HoldTTLMs, spec.Rules.PayWindowMs = 10_000, 10_000
+	spec.HoldRules.HoldTTLMs, spec.HoldRules.PayWindowMs = 10_000, 10_000
 	g := newTestCluster(t, spec)
 	settlement := newBank(g).settlement()
 	s := g.serve(func(c *Config) { c.Payments = slow{settlement, g.clock} })
@@ -333,7 +333,7 @@ func TestRemainingTimeExcludesTheProvidersResponseTime(t *testing.T) {
 // while the provider's answer is awaited.
 func TestNoRemainingTimeInTheGracePeriod(t *testing.T) {
 	spec := pricedSpec()
-	spec.Rules.HoldTTLMs, spec.Rules.PayWindowMs = 10_000, 10_000
+	spec.HoldRules.HoldTTLMs, spec.HoldRules.PayWindowMs = 10_000, 10_000
 	s, money := newPaidShop(t, spec)
 	b := newBrowser(t)
 	h := b.hold(s, theSeats(2))

@@ -14,7 +14,7 @@ import (
 // familySpec sells seats for 20.00, and for 12.00 to children, with a booking fee of 1.00 a seat.
 func familySpec() eventspec.Spec {
 	return eventspec.Spec{Name: "family", Title: "For all", Currency: "eur", Tiers: []eventspec.Tier{{Name: "Stalls", PriceMinor: 2000}},
-		Sections:     []eventspec.Section{{Name: "Floor", Rows: []eventspec.Row{{Label: "1", First: 1, Seats: 10, Tier: holdfast.AnyTier}}}},
+		Sections:     []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "1", First: 1, Seats: 10}}}},
 		Prices:       eventspec.Prices{Types: []eventspec.PriceType{{Name: "Adult"}, {Name: "Child", PerOrderMax: 2, TierMinor: []int64{1200}}}},
 		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "main", FeeName: "Booking fee", FeePerUnitMinor: 100}}
 }

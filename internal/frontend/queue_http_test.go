@@ -198,7 +198,7 @@ func TestSameSecretHasTheSameEntry(t *testing.T) {
 // who joins again from another device gets the same queue entry.
 func TestEventRequiresItsKindOfIdentity(t *testing.T) {
 	spec := queuedSpec("evening")
-	spec.Queue.Identity, spec.Rules.SeatsPerBuyer = eventspec.ByLink, 4
+	spec.Queue.Identity, spec.HoldRules.SeatsPerBuyer = eventspec.ByLink, 4
 	g := newTestCluster(t, spec)
 	s := g.serve(withMail(&mailbox{}))
 	b := newBrowser(t)

@@ -14,22 +14,22 @@ import (
 func arenaSpec(name string) eventspec.Spec {
 	var first, second []eventspec.Seat
 	for _, label := range strings.Fields("1 2 3 4 5 6 7 8 9 10 11") {
-		first = append(first, eventspec.Seat{Label: label, Tier: holdfast.AnyTier})
+		first = append(first, eventspec.Seat{Label: label})
 	}
 	for _, label := range strings.Fields("13 15 17 19") {
-		first = append(first, eventspec.Seat{Label: label, Tier: holdfast.AnyTier, Access: eventspec.WheelchairSpace})
+		first = append(first, eventspec.Seat{Label: label, Access: eventspec.WheelchairSpace})
 	}
 	for _, label := range strings.Fields("5 3 1 2 4 6") {
-		second = append(second, eventspec.Seat{Label: label, Tier: holdfast.AnyTier, Aisle: label == "2"})
+		second = append(second, eventspec.Seat{Label: label, Aisle: label == "2"})
 	}
-	rows := []eventspec.Row{eventspec.NewRow("6", holdfast.AnyTier, first), eventspec.NewRow("7", holdfast.AnyTier, second)}
+	rows := []eventspec.Row{eventspec.NewRow("6", eventspec.TierRef{}, first), eventspec.NewRow("7", eventspec.TierRef{}, second)}
 	for i := range rows {
 		for x := range int32(rows[i].Seats) {
 			rows[i].Points = append(rows[i].Points, eventspec.Point{X: 250 * x, Y: 300 * int32(i)})
 		}
 	}
-	return eventspec.Spec{Name: name, Title: "Handball", Currency: "eur", Rules: eventspec.Rules{SeatsPerHold: 10}, Tiers: []eventspec.Tier{{Name: "Category II", PriceMinor: 1800}},
-		Sections:    []eventspec.Section{{Name: "Block D", Rows: rows}},
+	return eventspec.Spec{Name: name, Title: "Handball", Currency: "eur", HoldRules: eventspec.HoldRules{SeatsPerHold: 10}, Tiers: []eventspec.Tier{{Name: "Category II", PriceMinor: 1800}},
+		Sections:    []eventspec.Section{{Name: "Block D", Tier: eventspec.TierOf(0), Rows: rows}},
 		Shapes:      []eventspec.Shape{{Text: "Field", Points: []eventspec.Point{{Y: 900}, {X: 4000, Y: 900}, {X: 4000, Y: 1500}}}},
 		Allocations: []eventspec.Allocation{{Name: "accessible", Spans: []eventspec.Span{{First: 11, Last: 14}}}},
 		Accessible:  eventspec.Accessible{Allocation: 1}}
@@ -81,11 +81,11 @@ func TestRealHallsSellWithTheirSeatLabels(t *testing.T) {
 func TestPagesShowThePlanAsItWasChangedDuringTheSale(t *testing.T) {
 	first := arenaSpec("handball")
 	first.Tiers = append(first.Tiers, eventspec.Tier{Name: "Cheap", PriceMinor: 500})
-	first.Sections = append(first.Sections, eventspec.Section{Name: "Terrace", Tier: 1, Capacity: 9})
+	first.Sections = append(first.Sections, eventspec.Section{Name: "Terrace", Tier: eventspec.TierOf(1), Capacity: 9})
 	g, next := newTestCluster(t, first), arenaSpec("handball")
 	// In the new plan, remove seats 4 and 6 from the second row and add seat 7.
 	row := &next.Sections[0].Rows[1]
-	*row = eventspec.NewRow("7", holdfast.AnyTier, append([]eventspec.Seat{{Label: "7"}}, row.SeatList()[:4]...))
+	*row = eventspec.NewRow("7", eventspec.TierRef{}, append([]eventspec.Seat{{Label: "7"}}, row.SeatList()[:4]...))
 	if _, err := g.client.ApplyEvent(t.Context(), next); err != nil {
 		t.Fatal(err)
 	}

@@ -139,9 +139,9 @@ func TestSeatMapOfAStadiumIsCompressed(t *testing.T) {
 	spec := hallSpec("evening")
 	spec.Sections, spec.Allocations = nil, nil
 	for i := range 90 {
-		section := eventspec.Section{Name: strconv.Itoa(100 + i)}
+		section := eventspec.Section{Name: strconv.Itoa(100 + i), Tier: eventspec.TierOf(0)}
 		for row := range 40 {
-			section.Rows = append(section.Rows, eventspec.Row{Label: strconv.Itoa(row + 1), First: 1, Seats: 25, Tier: holdfast.AnyTier})
+			section.Rows = append(section.Rows, eventspec.Row{Label: strconv.Itoa(row + 1), First: 1, Seats: 25})
 		}
 		spec.Sections = append(spec.Sections, section)
 	}

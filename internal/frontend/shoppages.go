@@ -110,7 +110,7 @@ func (p *pageRequest) writeEvent(w io.Writer) error {
 	spec := &p.view.Event.Spec
 	d := &spec.Details
 	v := page.EventView{Ends: eventinfo.TimeOfDay(d.Ends, spec), Performers: d.Performers, ContactName: d.Contact.Name, ContactMail: d.Contact.Mail,
-		Event: p.eventHead(), Sale: p.sale(), Tiers: p.tiers(), HasQueue: spec.Queue.Enabled, PerBuyer: int(spec.Rules.SeatsPerBuyer),
+		Event: p.eventHead(), Sale: p.sale(), Tiers: p.tiers(), HasQueue: spec.Queue.Enabled, PerBuyer: int(spec.HoldRules.SeatsPerBuyer),
 		PerHold: p.seatsPerHold(), Draw: p.drawFacts()}
 	if d.Starts.IsSet() {
 		v.Calendar = calendarPath(spec)

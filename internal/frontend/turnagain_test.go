@@ -14,7 +14,7 @@ import (
 // "admitted" from the first time. The page and the API must nevertheless show the new admission and let them shop.
 func TestVisitorIsAdmittedAgainAfterAnExpiredHold(t *testing.T) {
 	spec := queuedSpec("evening")
-	spec.Rules.HoldTTLMs, spec.Queue.IdleMs = 2000, 60_000
+	spec.HoldRules.HoldTTLMs, spec.Queue.IdleMs = 2000, 60_000
 	g := newTestCluster(t, spec)
 	s := g.serve()
 	byPoll, byForm := newBrowser(t), newBrowser(t)

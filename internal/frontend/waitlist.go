@@ -122,11 +122,11 @@ func standingSection(spec *eventspec.Spec, tier *int) (section *int) {
 	wanted := func(t holdfast.TierIndex) bool { return tier == nil || *tier == int(t) }
 	for i, s := range spec.Sections {
 		for _, row := range s.Rows {
-			if wanted(row.Tier) || row.Tier == holdfast.AnyTier && wanted(s.Tier) {
+			if wanted(row.Tier.Or(s.Tier.Index())) {
 				return nil
 			}
 		}
-		if section == nil && s.General() && wanted(s.Tier) && !spec.IsExtra(holdfast.SectionIndex(i)) {
+		if section == nil && s.General() && wanted(s.Tier.Index()) && !spec.IsExtra(holdfast.SectionIndex(i)) {
 			section = &i
 		}
 	}

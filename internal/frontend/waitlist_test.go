@@ -12,7 +12,7 @@ import (
 // Returned seats are held for the first visitor on the waitlist, and for no one else.
 func TestReturnedSeatsAreOfferedToTheWaitlist(t *testing.T) {
 	spec := eventspec.Spec{Name: "evening", Currency: "eur", Tiers: []eventspec.Tier{{Name: "A"}},
-		Sections: []eventspec.Section{{Name: "Stalls", Rows: []eventspec.Row{{Label: "1", First: 1, Seats: 2, Tier: holdfast.AnyTier}}}}, Queue: eventspec.QueueRules{Enabled: true}}
+		Sections: []eventspec.Section{{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "1", First: 1, Seats: 2}}}}, Queue: eventspec.QueueRules{Enabled: true}}
 	g := newTestCluster(t, spec)
 	s := g.serve()
 	first, second := newBrowser(t), newBrowser(t)

@@ -107,7 +107,7 @@ func TestUsersStayInTheirOrganization(t *testing.T) {
 	}
 	assign := func(organization string) []byte {
 		return (&command.AssignEvent{Spec: eventspec.Spec{Name: "x", Currency: "eur", Organization: organization, Tiers: []eventspec.Tier{{Name: "t"}},
-			Sections: []eventspec.Section{{Name: "s", Capacity: 1}}}}).Append(nil)
+			Sections: []eventspec.Section{{Name: "s", Tier: eventspec.TierOf(0), Capacity: 1}}}}).Append(nil)
 	}
 	for _, c := range []struct {
 		caller Caller

@@ -177,10 +177,10 @@ func compatible(old, new *eventspec.Spec) bool {
 // tierIn looks up the price tier of a seat in the event's spec.
 func tierIn(spec *eventspec.Spec, at modelUnit) holdfast.TierIndex {
 	section := spec.Sections[at.section]
-	if len(section.Rows) > 0 && section.Rows[at.row].Tier != holdfast.AnyTier {
-		return section.Rows[at.row].Tier
+	if len(section.Rows) > 0 && section.Rows[at.row].Tier.IsSet() {
+		return section.Rows[at.row].Tier.Index()
 	}
-	return section.Tier
+	return section.Tier.Index()
 }
 
 func allocationIn(spec *eventspec.Spec, at modelUnit) holdfast.AllocationIndex {

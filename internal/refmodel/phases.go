@@ -57,8 +57,8 @@ func (e *modelEvent) audience() eventspec.Audience {
 	return eventspec.ForEveryone
 }
 
-func (e *modelEvent) rules() eventspec.Rules {
-	rules := e.spec.Rules
+func (e *modelEvent) rules() eventspec.HoldRules {
+	rules := e.spec.HoldRules
 	if p := e.currentPhase(); p != nil && p.SeatsPerOrder > 0 {
 		rules.SeatsPerHold = p.SeatsPerOrder
 	}

@@ -32,7 +32,7 @@ func (e *modelEvent) validSelections(allocation holdfast.AllocationIndex, select
 				return false
 			}
 		case command.SelectExtra:
-			if !e.spec.IsExtra(selection.Section) || extras[selection.Section] || selection.Count > e.spec.Tiers[e.spec.Sections[selection.Section].Tier].PerOrderMax {
+			if !e.spec.IsExtra(selection.Section) || extras[selection.Section] || selection.Count > e.spec.Tiers[e.spec.Sections[selection.Section].Tier.Index()].PerOrderMax {
 				return false
 			}
 			extras[selection.Section] = true

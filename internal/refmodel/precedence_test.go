@@ -412,7 +412,7 @@ func newSmallEvent(t *testing.T) (m *fsm.Machine, outcomes outcomeCounts, do fun
 		}
 	}
 	spec := eventspec.Spec{Name: "small", Currency: "eur", Queue: eventspec.QueueRules{Enabled: true},
-		Tiers: []eventspec.Tier{{Name: "std"}}, Sections: []eventspec.Section{{Name: "floor", Capacity: 1}}}
+		Tiers: []eventspec.Tier{{Name: "std"}}, Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 1}}}
 	do(&command.PutEvent{Spec: spec})
 	return m, outcomes, do
 }

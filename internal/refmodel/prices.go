@@ -38,8 +38,8 @@ func (m *model) pricesNow(e *modelEvent) map[priceKey]int64 {
 	prices := e.normalPrices()
 	for i := range e.spec.Tiers {
 		at := slices.IndexFunc(e.spec.Prices.Steps, func(s eventspec.PriceStep) bool {
-			ended := s.Until.IsSet() && s.Until.UnixMs <= m.wallMs || s.Seats > 0 && int(s.Seats) <= e.takenIn(s.Tier)
-			return int(s.Tier) == i && !ended
+			ended := s.Until.IsSet() && s.Until.UnixMs <= m.wallMs || s.Seats > 0 && int(s.Seats) <= e.takenIn(s.Tier.Index())
+			return int(s.Tier.Index()) == i && !ended
 		})
 		if at >= 0 {
 			for k, minor := range e.spec.Prices.Steps[at].TypeMinor {

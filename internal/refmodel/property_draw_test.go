@@ -47,7 +47,7 @@ func between[T ~int | ~uint8 | ~uint16 | ~uint32](t *rapid.T, what string, least
 func word(t *rapid.T, what, words string) string { return one(t, what, strings.Fields(words)...) }
 
 func drawSpec(t *rapid.T) eventspec.Spec {
-	s := eventspec.Spec{Name: "gala", Currency: "eur", Rules: drawRules(t)}
+	s := eventspec.Spec{Name: "gala", Currency: "eur", HoldRules: drawRules(t)}
 	for i := range between(t, "tiers", 1, 3) {
 		s.Tiers = append(s.Tiers, eventspec.Tier{Name: fmt.Sprint(i), PriceMinor: drawPrice(t)})
 	}
@@ -157,7 +157,7 @@ func addPriceType(t *rapid.T, s *eventspec.Spec) {
 
 func drawSteps(t *rapid.T, s *eventspec.Spec) (steps []eventspec.PriceStep) {
 	for range one(t, "price steps", 0, 0, 1, 2) {
-		step := eventspec.PriceStep{Name: "early", Tier: drawTier(t, s), Until: eventspec.LocalTime{UnixMs: one[int64](t, "until", 0, 1_900_000_001_000, 1_900_000_002_000)},
+		step := eventspec.PriceStep{Name: "early", Tier: eventspec.TierOf(drawTier(t, s)), Until: eventspec.LocalTime{UnixMs: one[int64](t, "until", 0, 1_900_000_001_000, 1_900_000_002_000)},
 			Seats: one[uint32](t, "first seats", 0, 1, 3, 6)}
 		if !step.Until.IsSet() && step.Seats == 0 {
 			step.Seats = 2
@@ -174,8 +174,8 @@ func drawPrice(t *rapid.T) int64 {
 	return one[int64](t, "price", 0, 1500, 2500)
 }
 
-func drawRules(t *rapid.T) eventspec.Rules {
-	return eventspec.Rules{
+func drawRules(t *rapid.T) eventspec.HoldRules {
+	return eventspec.HoldRules{
 		HoldTTLMs:     one[uint32](t, "ttl", 0, 200, 1000, 2500),
 		PayWindowMs:   one[uint32](t, "pay window", 0, 500, 3000),
 		ExtensionMs:   one[uint32](t, "extension", 0, 1, 700),
@@ -189,7 +189,7 @@ func drawRules(t *rapid.T) eventspec.Rules {
 }
 
 func addSection(t *rapid.T, s *eventspec.Spec) {
-	section := eventspec.Section{Name: fmt.Sprint(len(s.Sections)), Tier: drawTier(t, s)}
+	section := eventspec.Section{Name: fmt.Sprint(len(s.Sections)), Tier: eventspec.TierOf(drawTier(t, s))}
 	if often(t, "general", 1, 4) {
 		section.Capacity = between[uint32](t, "places", 1, 9)
 	} else {
@@ -201,9 +201,9 @@ func addSection(t *rapid.T, s *eventspec.Spec) {
 }
 
 func addRow(t *rapid.T, s *eventspec.Spec, section *eventspec.Section) {
-	row := eventspec.Row{Label: fmt.Sprint(len(section.Rows)), First: 1, Seats: between[uint16](t, "seats", 1, 9), Tier: holdfast.AnyTier}
+	row := eventspec.Row{Label: fmt.Sprint(len(section.Rows)), First: 1, Seats: between[uint16](t, "seats", 1, 9)}
 	if often(t, "own tier", 1, 3) {
-		row.Tier = drawTier(t, s)
+		row.Tier = eventspec.TierOf(drawTier(t, s))
 	}
 	section.Rows = append(section.Rows, row)
 }
@@ -434,7 +434,7 @@ func (d *driver) put(t *rapid.T, h command.Header) *command.PutEvent {
 	case "price":
 		s.Tiers[drawTier(t, s)].PriceMinor = drawPrice(t)
 	case "rules":
-		s.Rules = drawRules(t)
+		s.HoldRules = drawRules(t)
 	case "allocations":
 		phases := s.Phases
 		s.Phases = nil
@@ -492,13 +492,13 @@ func (d *driver) makeInvalid(t *rapid.T, s *eventspec.Spec, section *eventspec.S
 	case "section":
 		section.Name = "other"
 	case "price-tier":
-		section.Tier = drawTier(t, s)
+		section.Tier = eventspec.TierOf(drawTier(t, s))
 	case "fewer":
 		s.Allocations = nil
 		if section.Capacity--; section.Rows != nil {
 			section.Capacity, section.Rows = 0, section.Rows[:1]
 		} else if section.Capacity == 0 {
-			section.Rows = []eventspec.Row{{Label: "0", Seats: 1, Tier: holdfast.AnyTier}}
+			section.Rows = []eventspec.Row{{Label: "0", Seats: 1}}
 		}
 	default:
 		if section.Rows == nil {
@@ -513,7 +513,7 @@ func (d *driver) makeInvalid(t *rapid.T, s *eventspec.Spec, section *eventspec.S
 		case "first":
 			row.First++
 		case "tier":
-			row.Tier = drawTier(t, s)
+			row.Tier = eventspec.TierOf(drawTier(t, s))
 		}
 	}
 }

@@ -36,16 +36,16 @@ func TestLargeEventAgainstTheModel(t *testing.T) {
 func drawLargeSpec(t *rapid.T) eventspec.Spec {
 	s := eventspec.Spec{Name: "gala", Currency: "eur",
 		Tiers:    []eventspec.Tier{{Name: "std", PriceMinor: 1000}, {Name: "vip", PriceMinor: 3000}},
-		Sections: []eventspec.Section{{Name: "stalls"}, {Name: "long"}, {Name: "floor", Capacity: 4096 + between[uint32](t, "places", 1, 200)}},
-		Rules: eventspec.Rules{HoldTTLMs: one[uint32](t, "ttl", 0, 1200), SeatsPerHold: 64, ManyOpenHolds: true, SkipCoolDown: true,
+		Sections: []eventspec.Section{{Name: "stalls", Tier: eventspec.TierOf(0)}, {Name: "long", Tier: eventspec.TierOf(0)}, {Name: "floor", Tier: eventspec.TierOf(0), Capacity: 4096 + between[uint32](t, "places", 1, 200)}},
+		HoldRules: eventspec.HoldRules{HoldTTLMs: one[uint32](t, "ttl", 0, 1200), SeatsPerHold: 64, ManyOpenHolds: true, SkipCoolDown: true,
 			NoOrphans: rapid.Bool().Draw(t, "no orphans")},
 		Allocations: []eventspec.Allocation{{Name: "sponsor", Spans: []eventspec.Span{{Section: 2, First: 4000, Last: 4095 + between[uint32](t, "over the edge", 0, 1)}}}},
 	}
 	salt := between(t, "salt", 0, 99)
 	for i := range between(t, "rows", 60, 140) {
-		row := eventspec.Row{Label: fmt.Sprint(i), Seats: uint16(1 + (i*i+salt)%11), Tier: holdfast.AnyTier}
+		row := eventspec.Row{Label: fmt.Sprint(i), Seats: uint16(1 + (i*i+salt)%11)}
 		if (i+salt)%3 == 0 {
-			row.Tier = 1
+			row.Tier = eventspec.TierOf(1)
 		}
 		if (i+salt)%4 == 0 {
 			middle := uint32(row.Seats / 2)
@@ -54,7 +54,7 @@ func drawLargeSpec(t *rapid.T) eventspec.Spec {
 		s.Sections[0].Rows = append(s.Sections[0].Rows, row)
 	}
 	for i := range 3 {
-		s.Sections[1].Rows = append(s.Sections[1].Rows, eventspec.Row{Label: fmt.Sprint(i), Seats: between[uint16](t, "long", 60, 140), Tier: holdfast.AnyTier})
+		s.Sections[1].Rows = append(s.Sections[1].Rows, eventspec.Row{Label: fmt.Sprint(i), Seats: between[uint16](t, "long", 60, 140)})
 	}
 	return s
 }

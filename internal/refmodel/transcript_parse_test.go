@@ -255,7 +255,7 @@ func (s *transcript) spec(lines []string) eventspec.Spec {
 		case "extra": // arguments: name, price, stock, limit per order
 			spec.AddExtra(args[0], int64(number(s.t, args[1])), uint32(number(s.t, args[2])), uint8(number(s.t, args[3])))
 		case "step":
-			step := eventspec.PriceStep{Name: "early", Tier: tierNamed(&spec, args[0])}
+			step := eventspec.PriceStep{Name: "early", Tier: eventspec.TierOf(tierNamed(&spec, args[0]))}
 			for _, arg := range args[1:] {
 				if until, ok := strings.CutPrefix(arg, "until="); ok {
 					step.Until.UnixMs = transcriptStart + duration(s.t, until).Milliseconds()
@@ -267,9 +267,9 @@ func (s *transcript) spec(lines []string) eventspec.Spec {
 			}
 			spec.Prices.Steps = append(spec.Prices.Steps, step)
 		case "section":
-			spec.Sections = append(spec.Sections, eventspec.Section{Name: args[0], Tier: tierNamed(&spec, args[1])})
+			spec.Sections = append(spec.Sections, eventspec.Section{Name: args[0], Tier: eventspec.TierOf(tierNamed(&spec, args[1]))})
 		case "row":
-			row := eventspec.Row{Label: args[0], First: 1, Tier: holdfast.AnyTier}
+			row := eventspec.Row{Label: args[0], First: 1}
 			first, last, numbered := strings.Cut(args[1], "-")
 			if numbered {
 				row.First = uint16(number(s.t, first))
@@ -278,7 +278,7 @@ func (s *transcript) spec(lines []string) eventspec.Spec {
 				row.Seats = uint16(number(s.t, first))
 			}
 			if len(args) > 2 {
-				row.Tier = tierNamed(&spec, args[2])
+				row.Tier = eventspec.TierOf(tierNamed(&spec, args[2]))
 			}
 			section := &spec.Sections[len(spec.Sections)-1]
 			section.Rows = append(section.Rows, row)
@@ -301,7 +301,7 @@ func (s *transcript) spec(lines []string) eventspec.Spec {
 			}
 			spec.Allocations = append(spec.Allocations, a)
 		case "rules":
-			spec.Rules = s.rules(args)
+			spec.HoldRules = s.rules(args)
 		case "queue":
 			spec.Queue = s.queueRules(args)
 		default:
@@ -330,7 +330,7 @@ func (s *transcript) span(spec *eventspec.Spec, text string) eventspec.Span {
 	return eventspec.Span{}
 }
 
-func (s *transcript) rules(args []string) (r eventspec.Rules) {
+func (s *transcript) rules(args []string) (r eventspec.HoldRules) {
 	for _, arg := range args {
 		name, value, _ := strings.Cut(arg, "=")
 		ms := func() uint32 { return uint32(duration(s.t, value) / time.Millisecond) }

@@ -9,7 +9,7 @@ import (
 )
 
 func TestTicketsShowWhatWasPaidForThem(t *testing.T) {
-	spec := eventspec.Spec{Tiers: []eventspec.Tier{{}}, Sections: []eventspec.Section{{Capacity: 3}}}
+	spec := eventspec.Spec{Tiers: []eventspec.Tier{{}}, Sections: []eventspec.Section{{Tier: eventspec.TierOf(0), Capacity: 3}}}
 	spec.AddExtra("Parking", 800, 1, 1)
 	layout, err := eventspec.NewLayout(&spec, []eventspec.Growth{{Count: 3}, {Section: 1, Count: 1}})
 	if err != nil {

@@ -26,14 +26,14 @@ func accessibleVenue(release eventspec.ReleaseScope) *eventspec.Spec {
 				continue
 			}
 			access := map[rune]eventspec.SeatAccess{'w': eventspec.WheelchairSpace, 'c': eventspec.CompanionSeat}[c]
-			list = append(list, eventspec.Seat{Label: string(rune('1' + len(list))), Aisle: aisle, Access: access, Tier: holdfast.AnyTier})
+			list = append(list, eventspec.Seat{Label: string(rune('1' + len(list))), Aisle: aisle, Access: access})
 			aisle = false
 		}
-		return eventspec.NewRow(label, holdfast.AnyTier, list)
+		return eventspec.NewRow(label, eventspec.TierRef{}, list)
 	}
 	return &eventspec.Spec{Name: "play", Currency: "eur", Tiers: []eventspec.Tier{{Name: "stalls"}, {Name: "circle"}},
-		Sections: []eventspec.Section{{Name: "Stalls", Rows: []eventspec.Row{row("A", "...."), row("B", "wcc.|wc")}},
-			{Name: "Circle", Tier: 1, Rows: []eventspec.Row{row("A", "wccc.")}}},
+		Sections: []eventspec.Section{{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{row("A", "...."), row("B", "wcc.|wc")}},
+			{Name: "Circle", Tier: eventspec.TierOf(1), Rows: []eventspec.Row{row("A", "wccc.")}}},
 		Allocations: []eventspec.Allocation{{Name: "accessible", Spans: []eventspec.Span{{Row: 1, First: 0, Last: 2}, {Row: 1, First: 4, Last: 5}, {Section: 1, First: 0, Last: 3}}}},
 		Accessible:  eventspec.Accessible{Allocation: 1, Release: release}}
 }

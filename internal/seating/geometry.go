@@ -201,16 +201,14 @@ func (g *geometry) numberRows(spec *eventspec.Spec) [][]uint32 {
 		s := step.Section
 		section := &spec.Sections[s]
 		for left := step.Count; left > 0; {
-			r := row{first: g.unitCount, section: s, tier: section.Tier, ordinal: uint32(len(bySection[s]))}
+			r := row{first: g.unitCount, section: s, tier: section.Tier.Index(), ordinal: uint32(len(bySection[s]))}
 			if section.General() {
 				r.count = uint16(min(left, unitsPerGeneralRow))
 				left -= uint32(r.count)
 			} else {
 				specRow := &section.Rows[r.ordinal]
 				r.count = specRow.Seats
-				if specRow.Tier != holdfast.AnyTier {
-					r.tier = specRow.Tier
-				}
+				r.tier = specRow.Tier.Or(r.tier)
 				left--
 			}
 			bySection[s] = append(bySection[s], uint32(len(g.rows)))
@@ -286,9 +284,7 @@ func (g *geometry) beginSeatRange(row *row, seats *eventspec.SeatRun, u uint32, 
 		g.wheelchairs.add(u+i, g.unitCount)
 	}
 	previousTier := *tier
-	if *tier = seats.Tier; seats.Tier == holdfast.AnyTier {
-		*tier = row.tier
-	}
+	*tier = seats.Tier.Or(row.tier)
 	return seats.Aisle || *tier != previousTier
 }
 

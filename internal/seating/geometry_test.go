@@ -64,7 +64,7 @@ func samePlaces(t *rapid.T, g *geometry, h *referenceInventory) {
 
 func TestGeneralAdmissionIsDividedIntoRows(t *testing.T) {
 	spec := &eventspec.Spec{Name: "festival", Currency: "eur", Tiers: []eventspec.Tier{{Name: "day"}},
-		Sections:    []eventspec.Section{{Name: "field", Capacity: 2*unitsPerGeneralRow + 10}},
+		Sections:    []eventspec.Section{{Name: "field", Tier: eventspec.TierOf(0), Capacity: 2*unitsPerGeneralRow + 10}},
 		Allocations: []eventspec.Allocation{{Name: "crew", Spans: []eventspec.Span{{First: unitsPerGeneralRow - 2, Last: unitsPerGeneralRow + 1}}}},
 	}
 	inv := newInventory(t, spec)
@@ -83,7 +83,7 @@ func TestGeneralAdmissionIsDividedIntoRows(t *testing.T) {
 
 func TestRestoredGrowthMustMatchTheDescription(t *testing.T) {
 	spec := &eventspec.Spec{Name: "concert", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all"}}, Sections: []eventspec.Section{
-		{Name: "stalls", Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 3}, {Label: "B", First: 1, Seats: 3}}}, {Name: "floor", Capacity: 7}}}
+		{Name: "stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 3}, {Label: "B", First: 1, Seats: 3}}}, {Name: "floor", Tier: eventspec.TierOf(0), Capacity: 7}}}
 	for _, c := range []struct {
 		growthSteps []eventspec.Growth
 		ok          bool
@@ -105,7 +105,7 @@ func TestRestoredGrowthMustMatchTheDescription(t *testing.T) {
 
 func TestRowWithThreeAllocations(t *testing.T) {
 	spec := &eventspec.Spec{Name: "concert", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all"}},
-		Sections: []eventspec.Section{{Name: "stalls", Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 8, Tier: holdfast.AnyTier}}}},
+		Sections: []eventspec.Section{{Name: "stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 8}}}},
 		Allocations: []eventspec.Allocation{{Name: "sponsor", Spans: []eventspec.Span{{First: 6, Last: 6}, {First: 1, Last: 2}}},
 			{Name: "artist", Spans: []eventspec.Span{{First: 3, Last: 4}}}}}
 	inv, drawn := newInventory(t, spec), ""

@@ -17,9 +17,9 @@ import (
 func stadium(sections, rows int) *eventspec.Spec {
 	spec := &eventspec.Spec{Name: "final", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all", PriceMinor: 5000}}}
 	for s := range sections {
-		section := eventspec.Section{Name: fmt.Sprint("section ", s)}
+		section := eventspec.Section{Name: fmt.Sprint("section ", s), Tier: eventspec.TierOf(0)}
 		for r := range rows {
-			section.Rows = append(section.Rows, eventspec.Row{Label: fmt.Sprint(r), First: 1, Seats: 20, Tier: holdfast.AnyTier})
+			section.Rows = append(section.Rows, eventspec.Row{Label: fmt.Sprint(r), First: 1, Seats: 20})
 		}
 		spec.Sections = append(spec.Sections, section)
 	}

@@ -32,17 +32,17 @@ func inventoryFromDrawing(tb testing.TB, lines ...string) *drawn {
 	tb.Helper()
 	d := &drawn{lines: lines, spec: &eventspec.Spec{Name: "play", Currency: "eur", Tiers: []eventspec.Tier{{Name: "near"}, {Name: "far"}}}}
 	apart := eventspec.Allocation{Name: "apart"}
-	d.spec.Sections = []eventspec.Section{{Name: "section 0"}}
+	d.spec.Sections = []eventspec.Section{{Name: "section 0", Tier: eventspec.TierOf(0)}}
 	for _, line := range lines {
 		section := &d.spec.Sections[len(d.spec.Sections)-1]
 		if line == "" {
-			d.spec.Sections = append(d.spec.Sections, eventspec.Section{Name: fmt.Sprint("section ", len(d.spec.Sections))})
+			d.spec.Sections = append(d.spec.Sections, eventspec.Section{Name: fmt.Sprint("section ", len(d.spec.Sections)), Tier: eventspec.TierOf(0)})
 			continue
 		}
 		seats := strings.TrimPrefix(line, "2")
-		row := eventspec.Row{Label: fmt.Sprint(len(section.Rows)), First: 1, Seats: uint16(len(seats)), Tier: holdfast.AnyTier}
+		row := eventspec.Row{Label: fmt.Sprint(len(section.Rows)), First: 1, Seats: uint16(len(seats))}
 		if seats != line {
-			row.Tier = 1
+			row.Tier = eventspec.TierOf(1)
 		}
 		for i, mark := range seats {
 			if mark == 'a' {
@@ -217,7 +217,7 @@ func TestSelectionsDoNotOverlap(t *testing.T) {
 
 func TestGeneralAdmissionPicksTheFirstPlaces(t *testing.T) {
 	spec := &eventspec.Spec{Name: "festival", Currency: "eur", Tiers: []eventspec.Tier{{Name: "day"}},
-		Sections: []eventspec.Section{{Name: "field", Capacity: 6}}}
+		Sections: []eventspec.Section{{Name: "field", Tier: eventspec.TierOf(0), Capacity: 6}}}
 	inv := newInventory(t, spec)
 	putInState(inv, 1, holdfast.Sold, 7)
 	putInState(inv, 4, holdfast.Held, 7)

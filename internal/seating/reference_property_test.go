@@ -122,7 +122,7 @@ func drawUpdate(t *rapid.T, old *eventspec.Spec) *eventspec.Spec {
 
 func drawSections(t *rapid.T, spec *eventspec.Spec) {
 	for range rapid.IntRange(1, 3).Draw(t, "sections") {
-		s := eventspec.Section{Name: fmt.Sprint("section ", len(spec.Sections)), Tier: drawTier(t, spec.Tiers)}
+		s := eventspec.Section{Name: fmt.Sprint("section ", len(spec.Sections)), Tier: eventspec.TierOf(drawTier(t, spec.Tiers))}
 		if rapid.IntRange(0, 3).Draw(t, "general") == 0 {
 			s.Capacity = uint32(rapid.IntRange(1, 20).Draw(t, "places"))
 		} else {
@@ -141,24 +141,24 @@ func drawRows(t *rapid.T, tiers []eventspec.Tier, have, least int) (rows []event
 		// Occasionally generate many rows, so that the free-seat index has to split them into several groups.
 		seats := rapid.IntRange(1, 3).Draw(t, "few seats")
 		for i := range 3*segmentsPerGroup + seats {
-			rows = append(rows, eventspec.Row{Label: fmt.Sprint(have + i), First: 1, Tier: holdfast.AnyTier, Seats: uint16(seats + i%2)})
+			rows = append(rows, eventspec.Row{Label: fmt.Sprint(have + i), First: 1, Seats: uint16(seats + i%2)})
 		}
 		return rows
 	}
 	for i := range rapid.IntRange(least, 6).Draw(t, "rows") {
-		row := eventspec.Row{Label: fmt.Sprint(have + i), First: 1, Tier: holdfast.AnyTier, Seats: uint16(rapid.IntRange(1, 16).Draw(t, "seats"))}
+		row := eventspec.Row{Label: fmt.Sprint(have + i), First: 1, Seats: uint16(rapid.IntRange(1, 16).Draw(t, "seats"))}
 		if rapid.IntRange(0, 15).Draw(t, "long") == 0 {
 			row.Seats = uint16(rapid.IntRange(60, 200).Draw(t, "many seats"))
 		}
 		if rapid.Bool().Draw(t, "own tier") {
-			row.Tier = drawTier(t, tiers)
+			row.Tier = eventspec.TierOf(drawTier(t, tiers))
 		}
 		if rapid.IntRange(0, 2).Draw(t, "odd plan") == 0 {
 			seats := row.SeatList()
 			for i := range seats {
 				seats[i].Aisle = i > 0 && rapid.IntRange(0, 5).Draw(t, "aisle") == 0
 				if rapid.IntRange(0, 5).Draw(t, "seat's own tier") == 0 {
-					seats[i].Tier = drawTier(t, tiers)
+					seats[i].Tier = eventspec.TierOf(drawTier(t, tiers))
 				}
 			}
 			row = eventspec.NewRow(row.Label, row.Tier, seats)

@@ -43,19 +43,19 @@ func newReferenceInventory(versions ...*eventspec.Spec) *referenceInventory {
 				h.rows[s] = [][]int{nil}
 			}
 			for section.General() && len(h.rows[s][0]) < int(section.Capacity) {
-				h.add(referenceUnit{section: s, position: len(h.rows[s][0]), general: true, tier: section.Tier})
+				h.add(referenceUnit{section: s, position: len(h.rows[s][0]), general: true, tier: section.Tier.Index()})
 			}
 			for r := len(h.rows[s]); !section.General() && r < len(section.Rows); r++ {
 				h.rows[s] = append(h.rows[s], nil)
-				tier := section.Rows[r].Tier
+				tier := section.Rows[r].Tier.Index()
 				if tier == holdfast.AnyTier {
-					tier = section.Tier
+					tier = section.Tier.Index()
 				}
 				for p, seat := range section.Rows[r].SeatList() {
-					if seat.Tier == holdfast.AnyTier {
-						seat.Tier = tier
+					if !seat.Tier.IsSet() {
+						seat.Tier = eventspec.TierOf(tier)
 					}
-					h.add(referenceUnit{section: s, row: r, position: p, tier: seat.Tier, aisle: seat.Aisle})
+					h.add(referenceUnit{section: s, row: r, position: p, tier: seat.Tier.Index(), aisle: seat.Aisle})
 				}
 			}
 		}

@@ -19,7 +19,7 @@ func Any(t *rapid.T) eventspec.Spec {
 		Organization: rapid.StringMatching(`[a-z0-9-]{0,64}`).Draw(t, "organization"),
 		Title:        rapid.StringMatching(`[A-Za-zéø ]{0,32}`).Draw(t, "title"),
 		Currency:     holdfast.Currency(rapid.StringMatching(`[a-z]{3}|omr`).Draw(t, "currency")),
-		Rules: eventspec.Rules{
+		HoldRules: eventspec.HoldRules{
 			HoldTTLMs: rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "ttl"), PayWindowMs: rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "pay window"),
 			ExtensionMs: rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "extension"), CoolDownMs: rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "cool-down"),
 			SeatsPerHold: rapid.Uint8Max(holdfast.UnitsPerHoldMax).Draw(t, "per hold"), SeatsPerBuyer: rapid.Uint16().Draw(t, "per buyer"),
@@ -33,15 +33,15 @@ func Any(t *rapid.T) eventspec.Spec {
 		return holdfast.TierIndex(rapid.IntRange(0, len(s.Tiers)-1).Draw(t, "tier"))
 	})
 	for _, n := range rapid.SliceOfNDistinct(name, 1, 4, rapid.ID).Draw(t, "sections") {
-		sec := eventspec.Section{Name: n, Tier: tier.Draw(t, "section tier")}
+		sec := eventspec.Section{Name: n, Tier: eventspec.TierOf(tier.Draw(t, "section tier"))}
 		if rapid.Bool().Draw(t, "general") {
 			sec.Capacity = rapid.Uint32Range(1, 1000).Draw(t, "places")
 		} else {
 			for _, label := range rapid.SliceOfNDistinct(name, 1, 4, rapid.ID).Draw(t, "rows") {
-				row := eventspec.Row{Label: label, Seats: rapid.Uint16Range(1, eventspec.RowSeatsMax).Draw(t, "seats"), Tier: holdfast.AnyTier}
+				row := eventspec.Row{Label: label, Seats: rapid.Uint16Range(1, eventspec.RowSeatsMax).Draw(t, "seats")}
 				row.First = rapid.Uint16Range(0, uint16(0x10000-int(row.Seats))).Draw(t, "first")
 				if rapid.Bool().Draw(t, "own tier") {
-					row.Tier = tier.Draw(t, "row tier")
+					row.Tier = eventspec.TierOf(tier.Draw(t, "row tier"))
 				}
 				if rapid.Bool().Draw(t, "labels") {
 					row.Seats = min(row.Seats, 40)
@@ -79,7 +79,7 @@ func Any(t *rapid.T) eventspec.Spec {
 	}
 	localTimes(t, &s)
 	removed(t, &s)
-	s.Stage = eventspec.Stage(rapid.Uint8Max(4).Draw(t, "stage"))
+	s.Status = eventspec.Status(rapid.Uint8Max(4).Draw(t, "stage"))
 	s.WaitlistOfferMs = rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "offer")
 	if from := rapid.Int64Range(0, eventspec.InstantMsMax).Draw(t, "postponed"); from != 0 && from != s.Details.Starts.UnixMs {
 		s.Postponed = eventspec.Postponement{FromMs: from, RefundUntilMs: rapid.Int64Range(0, eventspec.InstantMsMax).Draw(t, "refunds")}
@@ -173,7 +173,7 @@ func anyPlan(t *rapid.T, row eventspec.Row, tier *rapid.Generator[holdfast.TierI
 		seats[i].Label += rapid.SampledFrom([]string{"", "", "A"}).Draw(t, "suffix")
 		seats[i].Aisle = i > 0 && rapid.IntRange(0, 9).Draw(t, "aisle") == 0
 		if rapid.IntRange(0, 9).Draw(t, "seat tier") == 0 {
-			seats[i].Tier = tier.Draw(t, "seat tier")
+			seats[i].Tier = eventspec.TierOf(tier.Draw(t, "seat tier"))
 		}
 	}
 	row = eventspec.NewRow(row.Label, row.Tier, seats)
@@ -224,7 +224,7 @@ func prices(t *rapid.T, tiers int) (p eventspec.Prices) {
 		p.Types = append(p.Types, one)
 	}
 	for range rapid.IntRange(0, 2).Draw(t, "price steps") {
-		p.Steps = append(p.Steps, eventspec.PriceStep{Name: "early", Tier: holdfast.TierIndex(rapid.IntRange(0, tiers-1).Draw(t, "tier")),
+		p.Steps = append(p.Steps, eventspec.PriceStep{Name: "early", Tier: eventspec.TierOf(holdfast.TierIndex(rapid.IntRange(0, tiers-1).Draw(t, "tier"))),
 			Until: eventspec.LocalTime{UnixMs: rapid.Int64Range(1, eventspec.InstantMsMax).Draw(t, "until")}, Seats: rapid.Uint32().Draw(t, "seats"), TypeMinor: amounts(max(1, len(p.Types)))})
 	}
 	return p
@@ -383,9 +383,9 @@ func queueRules(t *rapid.T) (l eventspec.QueueRules) {
 // Wide returns an event spec with the given number of one-seat rows. The first `spans` rows are reserved in an
 // allocation, each as a separate range.
 func Wide(spans, rows int) eventspec.Spec {
-	s := eventspec.Spec{Name: "wide", Currency: "eur", Tiers: []eventspec.Tier{{Name: "t"}}, Sections: []eventspec.Section{{Name: "s"}}}
+	s := eventspec.Spec{Name: "wide", Currency: "eur", Tiers: []eventspec.Tier{{Name: "t"}}, Sections: []eventspec.Section{{Name: "s", Tier: eventspec.TierOf(0)}}}
 	for i := range rows {
-		s.Sections[0].Rows = append(s.Sections[0].Rows, eventspec.Row{Label: fmt.Sprint(i), Seats: 1, Tier: holdfast.AnyTier})
+		s.Sections[0].Rows = append(s.Sections[0].Rows, eventspec.Row{Label: fmt.Sprint(i), Seats: 1})
 	}
 	if spans > 0 {
 		s.Allocations = []eventspec.Allocation{{Name: "a"}}

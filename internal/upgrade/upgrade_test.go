@@ -53,6 +53,7 @@ func constants(t *testing.T, name, dir string) map[string][]string {
 func today(t *testing.T) map[string][]string {
 	values, members := constants(t, "holdfast", "../../fsm/holdfast"), map[string][]string{}
 	maps.Copy(values, constants(t, "command", "../command"))
+	maps.Copy(values, constants(t, "eventspec", "../../fsm/eventspec"))
 	var visit func(reflect.Type)
 	visit = func(typ reflect.Type) {
 		switch name := typ.String(); typ.Kind() {

@@ -2,7 +2,7 @@
 //
 // "bench claims" (claims.go) measures throughput. It sells out one event after another, with several buyers competing
 // for each seat. Each successful hold, refused hold and sale counts as one operation. For comparison, it then measures
-// the throughput of Raft alone, called the "ceiling" (ceiling.go).
+// the throughput of Raft alone, called the "ceiling" (plainraft.go).
 //
 // BenchmarkSnapshots, for developers, measures how snapshots delay holds, and how long restarts take.
 package bench
@@ -37,7 +37,7 @@ import (
 
 func Command(out *console.Console) *cobra.Command {
 	c := &cobra.Command{Use: "bench", Short: "Measure the performance of this machine"}
-	c.AddCommand(claimsCommand(out), demo.MinuteCommand(out), ceilingMemberCommand())
+	c.AddCommand(claimsCommand(out), demo.MinuteCommand(out), plainRaftMemberCommand())
 	return c
 }
 
@@ -48,7 +48,7 @@ type claimsFlags struct {
 	batchSize     int
 	buyersPerSeat int
 	pay           bool
-	noCeiling     bool
+	noPlainRaft   bool
 	tls           bool
 	monitored     bool
 	dir           string
@@ -87,7 +87,7 @@ that is the ceiling.`,
 	c.Flags().BoolVar(&f.pay, "pay", false, "sell with payments, which takes two operations, instead of by invoice")
 	c.Flags().BoolVar(&f.tls, "tls", false, "encrypt and authenticate all connections, and authorize every command")
 	c.Flags().BoolVar(&f.monitored, "monitored", false, "follow each event's change feed, and have the nodes export traces of 1 % of the calls")
-	c.Flags().BoolVar(&f.noCeiling, "no-ceiling", false, "do not measure plain Raft")
+	c.Flags().BoolVar(&f.noPlainRaft, "no-ceiling", false, "do not measure plain Raft")
 	c.Flags().StringVar(&f.dir, "data-dir", "", "folder for the nodes' data, for example on another disk; a temporary folder in it is deleted at the end")
 	return c
 }
@@ -117,28 +117,28 @@ type claimsReport struct {
 	Cores            int     `json:"cores"`
 	// CPUClientUs is the CPU time of the load generator and client library, in microseconds per operation. It is 0 if
 	// it could not be measured.
-	CPUClientUs     float64 `json:"cpu_client_us_per_op"`
-	CPUMembersUs    float64 `json:"cpu_members_us_per_op"`
-	CeilingOps      float64 `json:"raft_ceiling_ops_per_s,omitempty"`
-	CeilingRatio    float64 `json:"raft_ceiling_ratio,omitempty"` // OpsPerS / CeilingOps
-	CeilingEntryP50 float64 `json:"raft_ceiling_entry_p50_ms,omitempty"`
+	CPUClientUs       float64 `json:"cpu_client_us_per_op"`
+	CPUMembersUs      float64 `json:"cpu_members_us_per_op"`
+	PlainRaftOps      float64 `json:"raft_ceiling_ops_per_s,omitempty"`
+	PlainRaftRatio    float64 `json:"raft_ceiling_ratio,omitempty"` // OpsPerS / PlainRaftOps
+	PlainRaftEntryP50 float64 `json:"raft_ceiling_entry_p50_ms,omitempty"`
 	// IdleMs is the CPU time that all nodes together use while idle, in milliseconds per second. Each node runs two
 	// Raft groups: one shard, and the directory that maps events to shards.
 	IdleMs float64 `json:"idle_cpu_ms_per_s,omitempty"`
-	// CeilingIdleMs is the CPU time that one idle Raft group uses without holdfast, in milliseconds per second. It is a
+	// PlainRaftIdleMs is the CPU time that one idle Raft group uses without holdfast, in milliseconds per second. It is a
 	// baseline for IdleMs.
-	CeilingIdleMs float64 `json:"raft_ceiling_idle_cpu_ms_per_s,omitempty"`
-	firstError    error
+	PlainRaftIdleMs float64 `json:"raft_ceiling_idle_cpu_ms_per_s,omitempty"`
+	firstError      error
 }
 
 func (o claimsReport) Table(w io.Writer) {
 	console.Row(w, "OPS/S", "SOLD/S", "HOLD P50", "HOLD P99", "DOUBLE SELLS", "LOST SELLS", "ERRORS", "SYNCS", "COMMANDS/ENTRY", "PLAIN RAFT OPS/S", "RATIO")
-	ceiling, ratio := "-", "-"
-	if o.CeilingOps > 0 {
-		ceiling, ratio = fmt.Sprintf("%.0f", o.CeilingOps), fmt.Sprintf("%.2f", o.CeilingRatio)
+	plainRaft, ratio := "-", "-"
+	if o.PlainRaftOps > 0 {
+		plainRaft, ratio = fmt.Sprintf("%.0f", o.PlainRaftOps), fmt.Sprintf("%.2f", o.PlainRaftRatio)
 	}
 	console.Row(w, fmt.Sprintf("%.0f", o.OpsPerS), fmt.Sprintf("%.0f", o.ClaimsPerS), fmt.Sprintf("%.2f ms", o.HoldP50Ms), fmt.Sprintf("%.2f ms", o.HoldP99Ms),
-		o.DoubleSells, o.LostSells, o.Errors, o.LogSyncs, fmt.Sprintf("%.0f", o.CommandsPerEntry), ceiling, ratio)
+		o.DoubleSells, o.LostSells, o.Errors, o.LogSyncs, fmt.Sprintf("%.0f", o.CommandsPerEntry), plainRaft, ratio)
 }
 
 func benchClaims(ctx context.Context, con *console.Console, f claimsFlags) (err error) {
@@ -152,14 +152,14 @@ func benchClaims(ctx context.Context, con *console.Console, f claimsFlags) (err 
 	if err != nil {
 		return err
 	}
-	if !f.noCeiling {
+	if !f.noPlainRaft {
 		con.Progress("plain Raft, entries of %d bytes", out.BytesPerEntry)
-		c, err := f.ceiling(ctx, dir, out)
+		c, err := f.plainRaft(ctx, dir, out)
 		if err != nil {
 			return err
 		}
-		out.CeilingOps, out.CeilingEntryP50 = c.EntriesPerS*out.CommandsPerEntry, c.EntryP50Ms
-		out.CeilingRatio, out.CeilingIdleMs = out.OpsPerS/out.CeilingOps, c.idleMs
+		out.PlainRaftOps, out.PlainRaftEntryP50 = c.EntriesPerS*out.CommandsPerEntry, c.EntryP50Ms
+		out.PlainRaftRatio, out.PlainRaftIdleMs = out.OpsPerS/out.PlainRaftOps, c.idleMs
 	}
 	if err := con.Print(out); err != nil {
 		return err
@@ -198,7 +198,7 @@ func (f claimsFlags) measure(ctx context.Context, dir string) (out claimsReport,
 	}
 	defer func() { err = errors.Join(err, c.Close()) }()
 	var idleMs float64
-	if !f.noCeiling {
+	if !f.noPlainRaft {
 		idleMs = measureIdle(ctx, cluster)
 	}
 	b := &claimsLoad{claimsFlags: f, client: c, rng: rand.New(rand.NewPCG(1, 1))}

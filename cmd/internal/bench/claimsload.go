@@ -35,14 +35,14 @@ const (
 // benchSpec returns the spec of a benchmark event. The number of seats must be a multiple of benchRowSeats.
 func benchSpec(number, seats int) eventspec.Spec {
 	s := eventspec.Spec{Name: fmt.Sprintf("bench-%d", number), Currency: "eur",
-		Rules: eventspec.Rules{HoldTTLMs: 600_000, SkipCoolDown: true, ManyOpenHolds: true},
-		Tiers: []eventspec.Tier{{Name: "one", PriceMinor: 4900}}}
+		HoldRules: eventspec.HoldRules{HoldTTLMs: 600_000, SkipCoolDown: true, ManyOpenHolds: true},
+		Tiers:     []eventspec.Tier{{Name: "one", PriceMinor: 4900}}}
 	rows := make([]eventspec.Row, benchRows)
 	for i := range rows {
-		rows[i] = eventspec.Row{Label: strconv.Itoa(i + 1), First: 1, Seats: benchRowSeats, Tier: holdfast.AnyTier}
+		rows[i] = eventspec.Row{Label: strconv.Itoa(i + 1), First: 1, Seats: benchRowSeats}
 	}
 	for left := seats / benchRowSeats; left > 0; left -= benchRows {
-		s.Sections = append(s.Sections, eventspec.Section{Name: strconv.Itoa(len(s.Sections) + 1), Rows: rows[:min(left, benchRows)]})
+		s.Sections = append(s.Sections, eventspec.Section{Name: strconv.Itoa(len(s.Sections) + 1), Tier: eventspec.TierOf(0), Rows: rows[:min(left, benchRows)]})
 	}
 	return s
 }

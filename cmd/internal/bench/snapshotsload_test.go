@@ -50,7 +50,7 @@ type sample struct{ from, to time.Time }
 // fill creates the event, opens its sale, and places the holds that last for the whole benchmark.
 func (s *steadyLoad) fill(ctx context.Context) error {
 	spec := benchSpec(1, s.snapshotFlags.seats)
-	spec.Rules.HoldTTLMs = fillTTLMs
+	spec.HoldRules.HoldTTLMs = fillTTLMs
 	applied, err := s.client.ApplyEvent(ctx, spec)
 	if err != nil {
 		return err

@@ -30,7 +30,7 @@ func saleEvidence(t *testing.T) evidence {
 	if err != nil {
 		t.Fatal(err)
 	}
-	spec.Rules.HoldTTLMs = 1000
+	spec.HoldRules.HoldTTLMs = 1000
 	e := evidence{queue: client.Queue{QueueSummary: client.QueueSummary{Joined: 13, DrawnEntries: 5}}, queueNumbers: 12}
 	ref := cluster.LoadEvent(spec)
 	for n := range byte(12) {

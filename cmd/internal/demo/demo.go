@@ -231,8 +231,8 @@ func (f demoFlags) spec() (eventspec.Spec, error) {
 		// spaces.
 		spec.Allocations, spec.Accessible = nil, eventspec.Accessible{}
 	}
-	spec.Rules.HoldTTLMs = uint32(demoHoldTTL / time.Millisecond)
-	spec.Rules.PayWindowMs = uint32(demoPayWindow / time.Millisecond)
+	spec.HoldRules.HoldTTLMs = uint32(demoHoldTTL / time.Millisecond)
+	spec.HoldRules.PayWindowMs = uint32(demoPayWindow / time.Millisecond)
 	spec.Queue = eventspec.QueueRules{Enabled: true, Ceiling: uint32(max(demoCeiling, f.buyers/5*4)), RatePerSecond: uint32(cmp.Or(f.admissionRate, max(demoRate, f.buyers/30))),
 		SessionMs: uint32(demoSession / time.Millisecond), IdleMs: uint32(demoIdle / time.Millisecond), CallMs: uint32(demoTurn / time.Millisecond)}
 	return spec, nil

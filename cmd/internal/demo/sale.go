@@ -118,7 +118,7 @@ func (d *demonstration) killLeader(ctx context.Context) error {
 
 // awaitSettlement waits until no seat is held and no payment work is pending. Abandoned holds expire by themselves.
 func (d *demonstration) awaitSettlement(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, time.Duration(d.spec.Rules.PayWindowMs)*time.Millisecond+holdfast.PaymentGracePeriod+localcluster.StartTimeout)
+	ctx, cancel := context.WithTimeout(ctx, time.Duration(d.spec.HoldRules.PayWindowMs)*time.Millisecond+holdfast.PaymentGracePeriod+localcluster.StartTimeout)
 	defer cancel()
 	for {
 		e, err := d.client.Event(ctx, d.event.EventRef)

@@ -74,7 +74,7 @@ func (a *app) planEvents(cmd *cobra.Command, paths []string) ([]eventfile.File, 
 	}
 	var plans []client.Plan
 	for i := range files {
-		files[i].Spec.Stage = eventspec.StageDraft // new events start as drafts; existing ones keep their stage
+		files[i].Spec.Status = eventspec.StatusDraft // new events start as drafts; existing ones keep their status
 		plan, err := c.PlanEvent(cmd.Context(), files[i].Spec)
 		if err != nil {
 			return nil, nil, err

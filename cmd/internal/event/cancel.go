@@ -27,7 +27,7 @@ undone, and it is safe to repeat.`,
 	}
 	yes := cmd.Flags().Bool("yes", false, "confirm that all orders are refunded")
 	return a.withProgress(cmd, func(c *client.Client, e *client.Event) error {
-		if !*yes && e.Spec.Stage != eventspec.StageCancelled {
+		if !*yes && e.Spec.Status != eventspec.StatusCancelled {
 			return console.Usage(cmd, "this refunds all %d orders of %s and cannot be undone: add --yes", e.Orders, e.Name)
 		}
 		return c.CancelEvent(cmd.Context(), e.EventRef)

@@ -190,14 +190,14 @@ func newEventOutput(e client.Event) eventOutput {
 	o := eventOutput{DoorsAt: utc(d.Doors), StartsAt: utc(d.Starts), EndsAt: utc(d.Ends), TimeZone: e.Spec.TimeZone.Name, Venue: d.Venue.Name,
 		Event: e.ID.String(), Name: e.Name, Title: e.Spec.Title, Shard: e.Shard, Sale: e.Sale.String(), Version: e.Version,
 		Revision: e.Revision, Index: e.LogPosition.Index, Currency: e.Spec.Currency, Holds: e.Holds, Orders: e.Orders, Total: console.CountsOf(e.Total)}
-	o.Waitlisted, o.Cancelled = e.Waitlisted, e.Spec.Stage == eventspec.StageCancelled
+	o.Waitlisted, o.Cancelled = e.Waitlisted, e.Spec.Status == eventspec.StatusCancelled
 	for i, n := range e.Sections {
 		sec := &e.Spec.Sections[i]
 		// Skip sections that only represent an add-on, such as parking, and sections whose seats have all been removed.
-		if e.Spec.Tiers[sec.Tier].Extra || n == (client.Counts{}) {
+		if e.Spec.Tiers[sec.Tier.Index()].Extra || n == (client.Counts{}) {
 			continue
 		}
-		o.Sections = append(o.Sections, sectionCounts{Name: sec.Name, Tier: e.Spec.Tiers[sec.Tier].Name, General: sec.General(), Counts: console.CountsOf(n)})
+		o.Sections = append(o.Sections, sectionCounts{Name: sec.Name, Tier: e.Spec.Tiers[sec.Tier.Index()].Name, General: sec.General(), Counts: console.CountsOf(n)})
 	}
 	for i, n := range e.Tiers {
 		t, list := e.Spec.Tiers[i], &o.Tiers
@@ -335,7 +335,7 @@ func (a *app) eventSale(verb, short string, set func(*client.Client, context.Con
 
 // PublishDraft publishes the event if it is still a draft. This fails if the draft lacks a date or venue.
 func PublishDraft(ctx context.Context, c *client.Client, e *client.Event) error {
-	if e.Spec.Stage != eventspec.StageDraft {
+	if e.Spec.Status != eventspec.StatusDraft {
 		return nil
 	}
 	return c.PublishEvent(ctx, e.EventRef)

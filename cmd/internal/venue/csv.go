@@ -126,10 +126,10 @@ func (c *csvImport) seat(record []string) error {
 		}
 		section = strings.Clone(section)
 		c.sections[section], c.rows = true, map[string]bool{}
-		c.section = eventspec.Section{Name: section, Tier: tier}
+		c.section = eventspec.Section{Name: section, Tier: eventspec.TierOf(tier)}
 	}
 	if row == "" {
-		if tier != c.section.Tier || c.text(record, "access") != "" {
+		if tier != c.section.Tier.Index() || c.text(record, "access") != "" {
 			return fmt.Errorf("all standing places of section %q need the same tier and an empty access: put this one in another section", section)
 		}
 		c.section.Capacity++
@@ -153,7 +153,7 @@ func (c *csvImport) seat(record []string) error {
 		return fmt.Errorf("row %q has more than %d seats", row, eventspec.RowSeatsMax)
 	}
 	c.labels[label] = true
-	return c.describeSeat(record, eventspec.Seat{Label: label, Tier: tier})
+	return c.describeSeat(record, eventspec.Seat{Label: label, Tier: eventspec.TierOf(tier)})
 }
 
 // describeSeat fills in a seat from the record's optional columns, and adds it to the current row.
@@ -202,7 +202,7 @@ func (c *csvImport) endRow() {
 		if _, ok := c.columnIndex["aisle"]; !ok {
 			findAisles(c.seats, c.points)
 		}
-		c.section.Rows = append(c.section.Rows, newRow(c.row, c.section.Tier, c.seats, c.points))
+		c.section.Rows = append(c.section.Rows, newRow(c.row, c.section.Tier.Index(), c.seats, c.points))
 	}
 	c.row, c.seats, c.points, c.labels = "", c.seats[:0], c.points[:0], map[string]bool{}
 }
@@ -230,7 +230,7 @@ func ExportCSV(plan *eventfile.Plan, out io.Writer) error {
 	for i := range spec.Sections {
 		sec := &spec.Sections[i]
 		for range sec.Capacity {
-			write(sec.Name, "", "", spec.Tiers[sec.Tier].Name, "", "", "", "")
+			write(sec.Name, "", "", spec.Tiers[sec.Tier.Index()].Name, "", "", "", "")
 		}
 		for j := range sec.Rows {
 			row := &sec.Rows[j]
@@ -251,11 +251,5 @@ func ExportCSV(plan *eventfile.Plan, out io.Writer) error {
 }
 
 func tierOf(sec *eventspec.Section, row *eventspec.Row, seat *eventspec.Seat) holdfast.TierIndex {
-	switch {
-	case seat.Tier != holdfast.AnyTier:
-		return seat.Tier
-	case row.Tier != holdfast.AnyTier:
-		return row.Tier
-	}
-	return sec.Tier
+	return seat.Tier.Or(row.Tier.Or(sec.Tier.Index()))
 }

@@ -144,7 +144,7 @@ func (p *pretixImport) section(name string, origin position, rows []pretixRow) e
 		}
 		unique = fmt.Sprintf("%s %d", name, n)
 	}
-	sec := eventspec.Section{Name: name}
+	sec := eventspec.Section{Name: name, Tier: eventspec.TierOf(0)}
 	var labels []string
 	seats, points := map[string][]eventspec.Seat{}, map[string][]eventspec.Point{}
 	for i, r := range rows {
@@ -161,7 +161,7 @@ func (p *pretixImport) section(name string, origin position, rows []pretixRow) e
 				p.fail("zone %q, row %q: there is another seat %q: give it another number, or put its row into another zone", name, label, s.Number)
 				continue
 			}
-			seats[label] = append(seats[label], eventspec.Seat{Label: s.Number, Tier: p.tier(s.Category), Access: p.access[s.Category]})
+			seats[label] = append(seats[label], eventspec.Seat{Label: s.Number, Tier: eventspec.TierOf(p.tier(s.Category)), Access: p.access[s.Category]})
 			points[label] = append(points[label], pointOf(origin.X+r.Position.X+s.Position.X, origin.Y+r.Position.Y+s.Position.Y))
 		}
 	}
@@ -174,7 +174,7 @@ func (p *pretixImport) section(name string, origin position, rows []pretixRow) e
 			continue
 		}
 		findAisles(seats[label], points[label])
-		sec.Rows = append(sec.Rows, newRow(label, sec.Tier, seats[label], points[label]))
+		sec.Rows = append(sec.Rows, newRow(label, sec.Tier.Index(), seats[label], points[label]))
 	}
 	return sec
 }

@@ -23,19 +23,19 @@ func joinErrors(errs []error) error { return errors.Join(errs[:min(len(errs), er
 // newRow builds a row from seats that each name their own tier. If all seats name the same tier, that tier is stored on
 // the row instead.
 func newRow(label string, section holdfast.TierIndex, seats []eventspec.Seat, points []eventspec.Point) eventspec.Row {
-	tier := seats[0].Tier
-	if slices.ContainsFunc(seats, func(s eventspec.Seat) bool { return s.Tier != tier }) {
+	tier := seats[0].Tier.Index()
+	if slices.ContainsFunc(seats, func(s eventspec.Seat) bool { return s.Tier.Index() != tier }) {
 		tier = section
 	}
 	for i := range seats {
-		if seats[i].Tier == tier {
-			seats[i].Tier = holdfast.AnyTier
+		if seats[i].Tier.Index() == tier {
+			seats[i].Tier = eventspec.TierRef{}
 		}
 	}
 	if tier == section {
 		tier = holdfast.AnyTier
 	}
-	row := eventspec.NewRow(label, tier, seats)
+	row := eventspec.NewRow(label, eventspec.TierOf(tier), seats)
 	row.Points = slices.Clone(points)
 	return row
 }

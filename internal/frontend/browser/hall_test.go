@@ -26,7 +26,7 @@ func theatre(s *eventspec.Spec) {
 			if i >= side {
 				number, distance = 2*(i-side)+2, float64(i-side)+1.5
 			}
-			seat := eventspec.Seat{Label: fmt.Sprint(number), Aisle: i == side, Tier: holdfast.AnyTier}
+			seat := eventspec.Seat{Label: fmt.Sprint(number), Aisle: i == side}
 			if end := min(i, 2*side-1-i); accessible && end < 4 {
 				seat.Access = eventspec.CompanionSeat
 				if end == 0 {
@@ -37,11 +37,11 @@ func theatre(s *eventspec.Spec) {
 			seats = append(seats, seat)
 			points = append(points, eventspec.Point{X: int32(10 * (500 + float64(radius)*sin)), Y: int32(10 * (float64(radius)*cos - 1100))})
 		}
-		row := eventspec.NewRow(label, tier, seats)
+		row := eventspec.NewRow(label, eventspec.TierOf(tier), seats)
 		row.Points = points
 		return row
 	}
-	stalls, balcony := eventspec.Section{Name: "Stalls"}, eventspec.Section{Name: "Balcony", Tier: 2}
+	stalls, balcony := eventspec.Section{Name: "Stalls", Tier: eventspec.TierOf(0)}, eventspec.Section{Name: "Balcony", Tier: eventspec.TierOf(2)}
 	for r := range 22 {
 		tier := holdfast.AnyTier
 		if r >= 12 {

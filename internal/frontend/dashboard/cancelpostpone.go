@@ -15,7 +15,7 @@ func (d *Dashboard) datePage(req *request) error {
 	if err != nil {
 		return err
 	}
-	cancelled := req.Event.Spec.Stage == eventspec.StageCancelled
+	cancelled := req.Event.Spec.Status == eventspec.StatusCancelled
 	// Auto-refresh only when the page shows no forms, because a reload would discard their input.
 	busy := !p.Done() && (cancelled || req.Event.Spec.Postponed.FromMs != 0 && req.URL.Query().Has("watch"))
 	if busy {

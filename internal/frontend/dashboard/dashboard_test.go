@@ -252,9 +252,9 @@ func TestHeatMap(t *testing.T) {
 		50_000: {"Stalls: 2 of 3 sold", "Field: 0 of 50,000 sold"},
 	} {
 		s := newSite(t, func(e *eventspec.Spec) {
-			e.Sections[0].Rows = []eventspec.Row{{Label: "A", First: 1, Seats: 3, Tier: holdfast.AnyTier,
+			e.Sections[0].Rows = []eventspec.Row{{Label: "A", First: 1, Seats: 3,
 				Points: []eventspec.Point{{X: 0, Y: 1000}, {X: 250, Y: 1000}, {X: 500, Y: 1000}}}}
-			e.Sections = append(e.Sections, eventspec.Section{Name: "Field", Capacity: standing})
+			e.Sections = append(e.Sections, eventspec.Section{Name: "Field", Tier: eventspec.TierOf(0), Capacity: standing})
 		})
 		s.sell(2)
 		s.sell(0)

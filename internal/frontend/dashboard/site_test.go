@@ -70,8 +70,8 @@ func newSite(t *testing.T, changes ...func(*eventspec.Spec)) *site {
 	spec := eventspec.Spec{Name: "gala", Title: "Winter Gala", Organization: "acme", Currency: "eur",
 		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_test", AllowInvoices: true},
 		Tiers:        []eventspec.Tier{{Name: "stalls", PriceMinor: 25_00}},
-		Sections: []eventspec.Section{{Name: "Stalls", Rows: []eventspec.Row{
-			{Label: "A", First: 1, Seats: 10, Tier: holdfast.AnyTier}, {Label: "B", First: 1, Seats: 10, Tier: holdfast.AnyTier}}}}}
+		Sections: []eventspec.Section{{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{
+			{Label: "A", First: 1, Seats: 10}, {Label: "B", First: 1, Seats: 10}}}}}
 	for _, change := range changes {
 		change(&spec)
 	}

@@ -78,7 +78,7 @@ func newSettings(event client.Event, now time.Time) *settings {
 	s, nowMs := &settings{Event: event, geometry: newGeometry(event, now.UnixMilli()), original: event}, now.UnixMilli()
 	spec := &s.Event.Spec
 	s.phase = spec.PhaseAt(nowMs)
-	spec.Rules, spec.Queue = spec.RulesIn(s.phase)
+	spec.HoldRules, spec.Queue = spec.RulesIn(s.phase)
 	if s.phase < len(spec.Phases) {
 		spec.Queue.SaleMs = spec.Phases[s.phase].Opens.UnixMs
 	}

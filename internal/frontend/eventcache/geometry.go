@@ -115,7 +115,7 @@ type Row struct {
 }
 
 func newRow(row *eventspec.Row, sectionTier holdfast.TierIndex) Row {
-	out := Row{Label: row.Label, Seats: int(row.Seats), FirstNumber: int(row.First), Tier: int(RowTier(sectionTier, row.Tier))}
+	out := Row{Label: row.Label, Seats: int(row.Seats), FirstNumber: int(row.First), Tier: int(row.Tier.Or(sectionTier))}
 	for _, p := range row.Points {
 		out.X, out.Y = append(out.X, p.X/10), append(out.Y, p.Y/10)
 	}
@@ -123,7 +123,7 @@ func newRow(row *eventspec.Row, sectionTier holdfast.TierIndex) Row {
 		return out
 	}
 	for i, s := range row.SeatList() {
-		tier := int(RowTier(holdfast.TierIndex(out.Tier), s.Tier))
+		tier := int(s.Tier.Or(holdfast.TierIndex(out.Tier)))
 		if out.Tiers == nil && tier != out.Tier {
 			out.Tiers = slices.Repeat([]int{out.Tier}, i)
 		}
@@ -176,11 +176,11 @@ func newGeometry(event client.Event, nowMs int64) *Geometry {
 	var rowIndexes [][]int
 	for i := range spec.Sections {
 		sec := &spec.Sections[i]
-		out.Sections = append(out.Sections, Section{Index: i, Name: sec.Name, Tier: int(sec.Tier), General: sec.General()})
+		out.Sections = append(out.Sections, Section{Index: i, Name: sec.Name, Tier: int(sec.Tier.Index()), General: sec.General()})
 		rows, indexes := spec.WrittenRows(holdfast.SectionIndex(i))
 		g.Outlines, rowIndexes = append(g.Outlines, outline(rows)), append(rowIndexes, indexes)
 		for j := range rows {
-			out.Sections[i].Rows = append(out.Sections[i].Rows, newRow(&rows[j], sec.Tier))
+			out.Sections[i].Rows = append(out.Sections[i].Rows, newRow(&rows[j], sec.Tier.Index()))
 		}
 	}
 	for _, s := range spec.Shapes {
@@ -298,14 +298,6 @@ func (g *Geometry) publicState(unit holdfast.SeatIndex, state holdfast.SeatState
 
 func (g *Geometry) isAccessible(unit holdfast.SeatIndex) bool {
 	return int(unit) < len(g.accessible) && g.accessible[unit]
-}
-
-// RowTier returns the row's tier, or the section's tier if the row has none of its own.
-func RowTier(sectionTier, rowTier holdfast.TierIndex) holdfast.TierIndex {
-	if rowTier == holdfast.AnyTier {
-		return sectionTier
-	}
-	return rowTier
 }
 
 // SectionAndTier returns a seat's section and tier. It returns false if the seat was added after this Geometry was

@@ -114,8 +114,7 @@ func checkWheelchairSpaces(stored *eventspec.Spec) string {
 	for _, sec := range spec.Sections {
 		for _, row := range sec.Rows {
 			for _, seat := range row.SeatList() {
-				tiers := []holdfast.TierIndex{seat.Tier, row.Tier, sec.Tier}
-				tier := tiers[slices.IndexFunc(tiers, func(t holdfast.TierIndex) bool { return t != holdfast.AnyTier })]
+				tier := seat.Tier.Or(row.Tier.Or(sec.Tier.Index()))
 				hasSpace[tier] = hasSpace[tier] || seat.Access == eventspec.WheelchairSpace
 			}
 		}

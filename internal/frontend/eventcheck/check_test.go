@@ -25,8 +25,8 @@ func gala(t *testing.T) eventspec.Spec {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := eventspec.Spec{Name: "gala", Title: "Gala", Currency: "eur", Stage: eventspec.StagePublished,
-		Tiers: []eventspec.Tier{{Name: "all", PriceMinor: 2500}}, Sections: []eventspec.Section{{Name: "Floor", Capacity: 20}},
+	s := eventspec.Spec{Name: "gala", Title: "Gala", Currency: "eur", Status: eventspec.StatusPublished,
+		Tiers: []eventspec.Tier{{Name: "all", PriceMinor: 2500}}, Sections: []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Capacity: 20}},
 		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "main"},
 		TimeZone:     eventspec.TimeZone{Name: "Europe/Berlin", QueueSale: sale.Local}, Queue: eventspec.QueueRules{Enabled: true, SaleMs: sale.UnixMs}}
 	s.Details.Venue.Name, s.Details.Starts = "City Hall", eventspec.LocalTime{UnixMs: sale.UnixMs + 1e9}
@@ -45,7 +45,7 @@ func unreachableServer(t *testing.T) mail.Sender {
 func TestEachProblemIsFound(t *testing.T) {
 	cluster := clienttest.New(t, clienttest.Config{})
 	c, spec := cluster.Client(), gala(t)
-	spec.Stage = eventspec.StageDraft // only a draft can lose its venue
+	spec.Status = eventspec.StatusDraft // only a draft can lose its venue
 	var sender mail.Sender
 	problems := func() string {
 		t.Helper()
@@ -93,7 +93,7 @@ func TestPresaleWithoutCodesIsAProblem(t *testing.T) {
 	spec.Queue, spec.TimeZone.QueueSale = eventspec.QueueRules{}, ""
 	spec.Phases = []eventspec.Phase{{Name: "Members", Audience: eventspec.ForCodes, Opens: eventspec.LocalTime{UnixMs: opens}},
 		{Name: "All", Opens: eventspec.LocalTime{UnixMs: opens + 1e8}}}
-	spec.Sections = []eventspec.Section{{Name: "Stalls", Rows: []eventspec.Row{{Label: "A", Seats: 9, Tier: holdfast.AnyTier}}}}
+	spec.Sections = []eventspec.Section{{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", Seats: 9}}}}
 	c := cluster.Client()
 	if _, err := c.ApplyEvent(t.Context(), spec); err != nil {
 		t.Fatal(err)

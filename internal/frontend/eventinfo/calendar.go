@@ -50,7 +50,7 @@ func Calendar(spec *eventspec.Spec, address string, version uint32, changedAt ti
 	line("SEQUENCE", strconv.FormatUint(uint64(version), 10))
 	line("DTSTART", at(d.Starts.UnixMs))
 	line("DTEND", at(ends))
-	if spec.Stage == eventspec.StageCancelled {
+	if spec.Status == eventspec.StatusCancelled {
 		line("STATUS", "CANCELLED")
 	}
 	text("SUMMARY", Title(spec))

@@ -32,7 +32,7 @@ func StructuredData(spec *eventspec.Spec, url, picture string, offers []Offer) m
 			event[name] = VenueTime(at, spec.TimeZone.Name).Format(time.RFC3339)
 		}
 	}
-	if spec.Stage == eventspec.StageCancelled {
+	if spec.Status == eventspec.StatusCancelled {
 		event["eventStatus"] = "https://schema.org/EventCancelled"
 	} else if from := (eventspec.LocalTime{UnixMs: spec.Postponed.FromMs}); from.IsSet() {
 		event["eventStatus"] = "https://schema.org/EventRescheduled"

@@ -38,7 +38,7 @@ func newShop(t *testing.T, buyer person.Person) *shop {
 	s.vault = person.NewVault(person.RandomMasterKeys(), s.client)
 	ctx := t.Context()
 	event := cluster.LoadEvent(eventspec.Spec{Name: "concert", Title: "Spring <Concert>", Currency: "eur", Tiers: []eventspec.Tier{{Name: "seat", PriceMinor: 4950}},
-		Sections: []eventspec.Section{{Name: "Stalls", Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 10, Tier: holdfast.AnyTier}}}}})
+		Sections: []eventspec.Section{{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 10}}}}})
 	h, err := s.client.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{1}, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{2, 3}}}})
 	must(t, err)
 	if buyer != (person.Person{}) {

@@ -32,7 +32,7 @@ func newDesk(t *testing.T) (d orderdesk.Desk, orders []holdfast.OrderID, other c
 	promo, code := eventspec.PromoOf("SPRING"), eventspec.AccessCodeOf("FANCLUB7")
 	spec := eventspec.Spec{Name: "gala", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all", PriceMinor: 25_00}},
 		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", Promos: []eventspec.Promo{{Code: promo, AmountMinor: 100}}},
-		Sections:     []eventspec.Section{{Name: "Stalls", Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 10, Tier: holdfast.AnyTier}}}}}
+		Sections:     []eventspec.Section{{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 10}}}}}
 	cluster, ctx := clienttest.New(t, clienttest.Config{Shards: 1}), t.Context()
 	event, c := cluster.LoadEvent(spec), cluster.Client()
 	e := must(c.Event(ctx, event))

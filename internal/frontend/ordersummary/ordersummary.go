@@ -83,7 +83,7 @@ func (s Summary) TicketsValid() bool {
 
 // EventCancelled reports whether the event was called off. The order may still be waiting for its refund.
 func (s Summary) EventCancelled() bool {
-	return s.Spec != nil && s.Spec.Stage == eventspec.StageCancelled
+	return s.Spec != nil && s.Spec.Status == eventspec.StatusCancelled
 }
 
 // OrderReader reads orders. It caches the events' seat names, so that reading an order is one small request. It is safe

@@ -29,8 +29,8 @@ func TestSummary(t *testing.T) {
 	cluster := clienttest.New(t, clienttest.Config{})
 	c, ctx := cluster.Client(), t.Context()
 	spec := eventspec.Spec{Name: "concert", Title: "Spring Concert", Currency: "eur", Tiers: []eventspec.Tier{{Name: "seat", PriceMinor: 4950}},
-		Sections: []eventspec.Section{{Name: "Stalls", Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 3, Tier: holdfast.AnyTier}}}},
-		Rules:    eventspec.Rules{SkipCoolDown: true, ManyOpenHolds: true}, PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "sandbox", AllowInvoices: true, FeePerOrderMinor: 100}}
+		Sections:  []eventspec.Section{{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 3}}}},
+		HoldRules: eventspec.HoldRules{SkipCoolDown: true, ManyOpenHolds: true}, PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "sandbox", AllowInvoices: true, FeePerOrderMinor: 100}}
 	event, book := cluster.LoadEvent(spec), ordersummary.NewOrderReader(c)
 	buy := func(seats ...holdfast.SeatIndex) holdfast.OrderID {
 		t.Helper()
@@ -59,7 +59,7 @@ func TestSummary(t *testing.T) {
 	if len(s.Seats) != 2 || s.Seats[1] != (ordersummary.Seat{Unit: 2, Label: "Stalls, row A, seat 3", Live: true, Section: "Stalls", Row: "A", Number: "3"}) {
 		t.Errorf("its seats are %+v", s.Seats)
 	}
-	spec.Sections[0].Rows = append(spec.Sections[0].Rows, eventspec.Row{Label: "B", First: 1, Seats: 3, Tier: holdfast.AnyTier})
+	spec.Sections[0].Rows = append(spec.Sections[0].Rows, eventspec.Row{Label: "B", First: 1, Seats: 3})
 	if _, err := c.ApplyEvent(ctx, spec); err != nil {
 		t.Fatal(err)
 	}

@@ -20,8 +20,8 @@ func TestSweepErasesAbandonedHoldsOnly(t *testing.T) {
 	c, ctx := cluster.Client(), t.Context()
 	vault := person.NewVault(person.RandomMasterKeys(), c)
 	event := cluster.LoadEvent(eventspec.Spec{Name: "concert", Currency: "eur", Tiers: []eventspec.Tier{{Name: "seat", PriceMinor: 2500}},
-		Sections:     []eventspec.Section{{Name: "Floor", Capacity: 20}},
-		Rules:        eventspec.Rules{SkipCoolDown: true, HoldTTLMs: 120_000, PayWindowMs: 120_000},
+		Sections:     []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Capacity: 20}},
+		HoldRules:    eventspec.HoldRules{SkipCoolDown: true, HoldTTLMs: 120_000, PayWindowMs: 120_000},
 		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "sandbox", AllowInvoices: true}})
 	buyer := byte(0)
 	hold := func() client.Hold {
@@ -83,7 +83,7 @@ func TestSweepKeepsAddressesOfTheWaitlist(t *testing.T) {
 	cluster := clienttest.New(t, clienttest.Config{})
 	c, ctx := cluster.Client(), t.Context()
 	event := cluster.LoadEvent(eventspec.Spec{Name: "full", Currency: "eur", Tiers: []eventspec.Tier{{Name: "seat"}},
-		Sections: []eventspec.Section{{Name: "Floor", Capacity: 1}}})
+		Sections: []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Capacity: 1}}})
 	vault, yesterday := person.NewVault(person.RandomMasterKeys(), c), time.Now().Add(-24*time.Hour)
 	joining, refused := holdfast.NewOfferID(time.Now(), [6]byte{1}), holdfast.NewOfferID(yesterday, [6]byte{2})
 	join := client.JoinWaitlistRequest{QueueEntryRef: client.QueueEntryRef{Event: event}, WithoutEntry: true, Count: 2,

@@ -82,7 +82,7 @@ const (
 // Status returns a short label for the state of an event's sale.
 func Status(e *client.Event) string {
 	switch {
-	case e.Spec.Stage == eventspec.StageCancelled:
+	case e.Spec.Status == eventspec.StatusCancelled:
 		return "cancelled"
 	case e.Sale == holdfast.SaleClosed:
 		return "sale closed"
@@ -92,7 +92,7 @@ func Status(e *client.Event) string {
 		return SoldOut
 	case e.Sale == holdfast.SaleOpen:
 		return OnSale
-	case e.Spec.Stage == eventspec.StageDraft:
+	case e.Spec.Status == eventspec.StatusDraft:
 		return "draft"
 	}
 	return "not on sale"

@@ -42,8 +42,8 @@ func newTheatre(t *testing.T) *theatre {
 		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", FeeBps: 1000, TaxBps: 2000, KeepFees: true, AllowInvoices: true},
 		Tiers:        []eventspec.Tier{{Name: "seat", PriceMinor: 50_00}, {Name: "standing", PriceMinor: 20_00}},
 		Prices:       eventspec.Prices{Types: []eventspec.PriceType{{Name: "adult"}, {Name: "child", TierMinor: []int64{25_00, 10_00}}}},
-		Sections: []eventspec.Section{{Name: "Stalls", Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 10, Tier: holdfast.AnyTier}}},
-			{Name: "Pit", Tier: 1, Capacity: 2000}},
+		Sections: []eventspec.Section{{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 10}}},
+			{Name: "Pit", Tier: eventspec.TierOf(1), Capacity: 2000}},
 		Questions: []eventspec.Question{{Name: "diet", Label: "Diet", PerTicket: true}},
 		Phases: []eventspec.Phase{{Name: "early", Opens: must(timezone.Parse("2025-12-01 10:00", zone))},
 			{Name: "general", Opens: must(timezone.Parse("2026-01-01 18:00", zone))}}}

@@ -76,8 +76,8 @@ func inWorld(t *testing.T, cfg sandbox.Config, test func(t *testing.T, w *world)
 
 func concert(change func(*eventspec.Spec)) eventspec.Spec {
 	spec := eventspec.Spec{Name: "concert", Currency: "eur", Tiers: []eventspec.Tier{{Name: "one", PriceMinor: 5000}},
-		Sections: []eventspec.Section{{Name: "Floor", Capacity: 40}},
-		Rules:    eventspec.Rules{HoldTTLMs: 120_000, PayWindowMs: 180_000, SkipCoolDown: true, ManyOpenHolds: true},
+		Sections:  []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Capacity: 40}},
+		HoldRules: eventspec.HoldRules{HoldTTLMs: 120_000, PayWindowMs: 180_000, SkipCoolDown: true, ManyOpenHolds: true},
 		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_sandbox", FeePerUnitMinor: 150, TaxBps: 1900, TaxIncluded: true, MinimumTotalMinor: 50,
 			PayAgainMs: 600_000, AutoCaptureWindowMs: 180_000}}
 	change(&spec)

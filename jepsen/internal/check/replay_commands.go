@@ -18,7 +18,7 @@ import (
 // and labels, which affect no answer. If a workload sets further rules, such as NoOrphans, record them in history.Head
 // and add them here.
 func specOf(h *history.History) eventspec.Spec {
-	spec := eventspec.Spec{Currency: "eur", Rules: eventspec.Rules{
+	spec := eventspec.Spec{Currency: "eur", HoldRules: eventspec.HoldRules{
 		HoldTTLMs: milliseconds(h.HoldTTL), PayWindowMs: milliseconds(h.PayWindow),
 		ExtensionMs: milliseconds(h.Extension), CoolDownMs: milliseconds(h.CoolDown), SkipCoolDown: h.CoolDown == 0,
 		SeatsPerBuyer: uint16(h.SeatsPerBuyer), ManyOpenHolds: h.ManyHolds,
@@ -40,12 +40,12 @@ func withUnits(spec eventspec.Spec, added history.Layout, price int64) eventspec
 	tiers := len(spec.Tiers)
 	for _, b := range added {
 		for len(spec.Sections) <= int(b.Section) {
-			spec.Sections = append(spec.Sections, eventspec.Section{Tier: b.Tier})
+			spec.Sections = append(spec.Sections, eventspec.Section{Tier: eventspec.TierOf(b.Tier)})
 		}
 		if s := &spec.Sections[b.Section]; b.General {
 			s.Capacity += uint32(b.Count)
 		} else {
-			s.Rows = append(s.Rows, eventspec.Row{Seats: uint16(b.Count), Tier: b.Tier})
+			s.Rows = append(s.Rows, eventspec.Row{Seats: uint16(b.Count), Tier: eventspec.TierOf(b.Tier)})
 		}
 		tiers = max(tiers, int(b.Tier)+1)
 	}
@@ -84,7 +84,7 @@ func commandOf(event *refmodel.Replayer, o *history.Operation) command.Command {
 		return &command.SetSale{Header: h, State: o.Sale}
 	case history.PutEvent:
 		spec := withUnits(event.Spec(), o.EventChange.Added, o.EventChange.Price)
-		spec.Rules.HoldTTLMs = milliseconds(o.EventChange.HoldTTL)
+		spec.HoldRules.HoldTTLMs = milliseconds(o.EventChange.HoldTTL)
 		spec.Title = o.Command.String() // as in the workload, every change has a new title
 		return &command.PutEvent{Header: h, ExpectedVersion: o.EventChange.Version, Spec: spec}
 	}

@@ -38,15 +38,15 @@ func (sim *simulation) openSale() error {
 	}
 	spec := eventspec.Spec{
 		Name: "simulated", Title: "Simulated", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all", PriceMinor: priceMinor}},
-		Rules: eventspec.Rules{
+		HoldRules: eventspec.HoldRules{
 			HoldTTLMs: ms(sim.plan.Rules.HoldTTL), PayWindowMs: ms(sim.plan.Rules.PayWindow), CoolDownMs: ms(sim.plan.Rules.CoolDown),
 			SkipCoolDown: sim.plan.Rules.CoolDown == 0,
 		},
-		Sections: []eventspec.Section{{Name: "floor"}},
+		Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0)}},
 	}
 	for row, left := 1, sim.plan.Load.Seats; left > 0; row, left = row+1, left-rowSeats {
 		spec.Sections[0].Rows = append(spec.Sections[0].Rows,
-			eventspec.Row{Label: strconv.Itoa(row), First: 1, Seats: uint16(min(left, rowSeats)), Tier: holdfast.AnyTier})
+			eventspec.Row{Label: strconv.Itoa(row), First: 1, Seats: uint16(min(left, rowSeats))})
 	}
 	assigned, _, err := sim.submit(holdfast.Directory, &command.AssignEvent{Header: sim.adminHeader(0, idAssign), Spec: spec})
 	if err != nil {

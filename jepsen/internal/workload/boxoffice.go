@@ -20,7 +20,7 @@ import (
 var boxOffice = Workload{
 	Name: "box-office", NeedsShop: true,
 	Start: func(ctx context.Context, e *Env) (Job, error) {
-		seatRows := []eventspec.Row{{Label: "1", First: 1, Seats: uint16(10 + min(e.Length.Seconds(), 1000)), Tier: holdfast.AnyTier}}
+		seatRows := []eventspec.Row{{Label: "1", First: 1, Seats: uint16(10 + min(e.Length.Seconds(), 1000))}}
 		load, err := startVisits(ctx, e, "box-office", seatRows, func(v *visit) { v.buyOrWait() })
 		if err != nil {
 			return nil, err

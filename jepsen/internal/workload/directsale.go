@@ -16,8 +16,8 @@ import (
 var directSale = Workload{
 	Name: "direct-sale", NeedsShop: true,
 	Start: func(ctx context.Context, e *Env) (Job, error) {
-		l, err := openEvent(ctx, e, "direct-sale", eventspec.Spec{Rules: eventspec.Rules{HoldTTLMs: uint32(holdTTL / time.Millisecond), SkipCoolDown: true},
-			Sections: []eventspec.Section{{Name: "floor", Rows: rows(10)}}})
+		l, err := openEvent(ctx, e, "direct-sale", eventspec.Spec{HoldRules: eventspec.HoldRules{HoldTTLMs: uint32(holdTTL / time.Millisecond), SkipCoolDown: true},
+			Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Rows: rows(10)}}})
 		if err != nil {
 			return nil, err
 		}

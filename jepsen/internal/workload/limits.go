@@ -23,7 +23,7 @@ var limits = Workload{
 		rules := rulesWithoutExpiry()
 		rules.SeatsPerBuyer, rules.ManyOpenHolds = limitSeats, true
 		n := 10 + int(e.Length.Seconds())*4
-		c, err := openEvent(ctx, e, "limits", eventspec.Spec{Rules: rules, Sections: []eventspec.Section{{Name: "floor", Rows: rows(n)}}})
+		c, err := openEvent(ctx, e, "limits", eventspec.Spec{HoldRules: rules, Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Rows: rows(n)}}})
 		if err != nil {
 			return nil, err
 		}

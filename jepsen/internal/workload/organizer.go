@@ -21,11 +21,11 @@ var organizer = Workload{
 		rules := rulesWithoutExpiry()
 		rules.SeatsPerBuyer, rules.ManyOpenHolds = 12, true
 		n := 4 + int(e.Length.Seconds())/2
-		c, err := openEvent(ctx, e, "organizer", eventspec.Spec{Rules: rules, Sections: []eventspec.Section{
-			{Name: "floor", Rows: rows(n)},
-			{Name: "circle", Rows: rows(1)},           // small enough to sell out; putEvent adds rows to it
-			{Name: "pit", Capacity: uint32(60 + 4*n)}, // never resized, so sales can be checked against its capacity
-			{Name: "hill", Capacity: uint32(60 + 4*n)},
+		c, err := openEvent(ctx, e, "organizer", eventspec.Spec{HoldRules: rules, Sections: []eventspec.Section{
+			{Name: "floor", Tier: eventspec.TierOf(0), Rows: rows(n)},
+			{Name: "circle", Tier: eventspec.TierOf(0), Rows: rows(1)},           // small enough to sell out; putEvent adds rows to it
+			{Name: "pit", Tier: eventspec.TierOf(0), Capacity: uint32(60 + 4*n)}, // never resized, so sales can be checked against its capacity
+			{Name: "hill", Tier: eventspec.TierOf(0), Capacity: uint32(60 + 4*n)},
 		}})
 		if err != nil {
 			return nil, err
@@ -145,7 +145,7 @@ func (c *organizerLoad) putEvent(lc *loadClient) {
 	spec.Title = fmt.Sprintf("at %v by %d", lc.now(), lc.number)
 	spec.Tiers = slices.Clone(spec.Tiers)
 	spec.Tiers[0].PriceMinor = prices[lc.random.IntN(len(prices))]
-	spec.Rules.HoldTTLMs = eventspec.DurationMsMax - uint32(lc.random.IntN(3))*60_000
+	spec.HoldRules.HoldTTLMs = eventspec.DurationMsMax - uint32(lc.random.IntN(3))*60_000
 	units := holdfast.SeatIndex(spec.Units())
 	var grown []history.UnitBlock
 	add := func(n int, section holdfast.SectionIndex) {
@@ -155,7 +155,7 @@ func (c *organizerLoad) putEvent(lc *loadClient) {
 	spec.Sections = slices.Clone(spec.Sections)
 	if lc.random.IntN(3) == 0 && len(spec.Sections[circle].Rows) < 200 {
 		s := &spec.Sections[circle]
-		s.Rows = append(slices.Clone(s.Rows), eventspec.Row{Label: fmt.Sprint(len(s.Rows) + 1), First: 1, Seats: 10, Tier: holdfast.AnyTier})
+		s.Rows = append(slices.Clone(s.Rows), eventspec.Row{Label: fmt.Sprint(len(s.Rows) + 1), First: 1, Seats: 10})
 		add(10, circle)
 	}
 	if lc.random.IntN(3) == 0 {
@@ -167,6 +167,6 @@ func (c *organizerLoad) putEvent(lc *loadClient) {
 		change = &command.CorrectEvent{ExpectedVersion: e.Version, Spec: spec}
 	}
 	recorded := &history.EventChange{Version: e.Version, Price: spec.Tiers[0].PriceMinor,
-		HoldTTL: milliseconds(spec.Rules.HoldTTLMs), Added: grown}
+		HoldTTL: milliseconds(spec.HoldRules.HoldTTLMs), Added: grown}
 	lc.do(request{history.Operation{Kind: history.PutEvent, EventChange: recorded}, change})
 }

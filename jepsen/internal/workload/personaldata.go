@@ -25,7 +25,7 @@ import (
 var personalData = Workload{
 	Name: "personal-data",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
-		c, err := openEvent(ctx, e, "personal-data", eventspec.Spec{Rules: rulesWithoutExpiry(), Sections: []eventspec.Section{{Name: "floor", Rows: rows(5 + int(e.Length.Seconds())/2)}}})
+		c, err := openEvent(ctx, e, "personal-data", eventspec.Spec{HoldRules: rulesWithoutExpiry(), Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Rows: rows(5 + int(e.Length.Seconds())/2)}}})
 		if err != nil {
 			return nil, err
 		}

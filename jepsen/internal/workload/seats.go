@@ -22,7 +22,7 @@ var seats = Workload{
 var expiry = Workload{
 	Name: "expiry",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
-		rules := eventspec.Rules{HoldTTLMs: 1500, PayWindowMs: 2000, CoolDownMs: 1000}
+		rules := eventspec.HoldRules{HoldTTLMs: 1500, PayWindowMs: 2000, CoolDownMs: 1000}
 		return startSeats(ctx, e, "expiry", rules, seatLoadOptions{seatsPerSecond: 60, batchSize: 4, clients: 3, meanPause: 10 * time.Millisecond, holdsExpire: true})
 	},
 }
@@ -44,9 +44,9 @@ type seatLoad struct {
 	units   int
 }
 
-func startSeats(ctx context.Context, e *Env, name string, rules eventspec.Rules, o seatLoadOptions) (Job, error) {
+func startSeats(ctx context.Context, e *Env, name string, rules eventspec.HoldRules, o seatLoadOptions) (Job, error) {
 	n := 10 + int(e.Length.Seconds()*float64(o.seatsPerSecond))/100
-	c, err := openEvent(ctx, e, name, eventspec.Spec{Rules: rules, Sections: []eventspec.Section{{Name: "floor", Rows: rows(n)}}})
+	c, err := openEvent(ctx, e, name, eventspec.Spec{HoldRules: rules, Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Rows: rows(n)}}})
 	if err != nil {
 		return nil, err
 	}

@@ -97,10 +97,10 @@ func startVisits(ctx context.Context, e *Env, name string, seatRows []eventspec.
 	}
 	var err error
 	load.eventLoad, err = openEvent(ctx, e, name, eventspec.Spec{
-		Rules:        eventspec.Rules{HoldTTLMs: ms(holdTTL), PayWindowMs: ms(payWindow), SkipCoolDown: true},
+		HoldRules:    eventspec.HoldRules{HoldTTLMs: ms(holdTTL), PayWindowMs: ms(payWindow), SkipCoolDown: true},
 		Queue:        rules,
 		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: e.Shop.Account},
-		Sections:     []eventspec.Section{{Name: "floor", Rows: seatRows}},
+		Sections:     []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Rows: seatRows}},
 		Prices:       eventspec.Prices{Types: []eventspec.PriceType{{Name: "adult"}, {Name: "child", TierMinor: []int64{price / 2}}}},
 	})
 	if err != nil {

@@ -130,7 +130,7 @@ func openEvent(ctx context.Context, e *Env, name string, spec eventspec.Spec) (*
 	if err := e.Client.OpenSale(ctx, applied.EventRef); err != nil {
 		return nil, err
 	}
-	r := spec.Rules.WithDefaults()
+	r := spec.HoldRules.WithDefaults()
 	c := &eventLoad{Env: e, event: applied.EventRef, head: history.Head{
 		Workload: name, Seed: e.Seed, Began: e.Began, Length: e.Length, Layout: layoutOf(spec), ManyHolds: r.ManyOpenHolds, SeatsPerBuyer: int(r.SeatsPerBuyer),
 		HoldTTL: milliseconds(r.HoldTTLMs), PayWindow: milliseconds(r.PayWindowMs), CoolDown: milliseconds(r.CoolDownMs),
@@ -153,14 +153,11 @@ func layoutOf(spec eventspec.Spec) (layout history.Layout) {
 	}
 	for i, s := range spec.Sections {
 		for _, row := range s.Rows {
-			tier := row.Tier
-			if tier == holdfast.AnyTier {
-				tier = s.Tier
-			}
+			tier := row.Tier.Or(s.Tier.Index())
 			add(int(row.Seats), i, tier, false)
 		}
 		if s.Capacity > 0 {
-			add(int(s.Capacity), i, s.Tier, true)
+			add(int(s.Capacity), i, s.Tier.Index(), true)
 		}
 	}
 	return layout
@@ -169,14 +166,14 @@ func layoutOf(spec eventspec.Spec) (layout history.Layout) {
 // rows returns n rows of 100 seats each.
 func rows(n int) (all []eventspec.Row) {
 	for i := range n {
-		all = append(all, eventspec.Row{Label: fmt.Sprint(i + 1), First: 1, Seats: 100, Tier: holdfast.AnyTier})
+		all = append(all, eventspec.Row{Label: fmt.Sprint(i + 1), First: 1, Seats: 100})
 	}
 	return all
 }
 
 // rulesWithoutExpiry returns event rules with such long deadlines that no hold expires during the run.
-func rulesWithoutExpiry() eventspec.Rules {
-	return eventspec.Rules{HoldTTLMs: eventspec.DurationMsMax, PayWindowMs: eventspec.DurationMsMax, SkipCoolDown: true}
+func rulesWithoutExpiry() eventspec.HoldRules {
+	return eventspec.HoldRules{HoldTTLMs: eventspec.DurationMsMax, PayWindowMs: eventspec.DurationMsMax, SkipCoolDown: true}
 }
 
 // A loadClient is one of the simulated clients that send a workload's commands.

@@ -2,33 +2,33 @@ package eventspec
 
 import "github.com/holdfast-db/holdfast/fsm/holdfast"
 
-// Stage says whether an event is a draft, published, deleted or cancelled. Whether it is on sale is a separate state,
+// Status says whether an event is a draft, published, deleted or cancelled. Whether it is on sale is a separate state,
 // holdfast.SaleState.
-type Stage uint8
+type Status uint8
 
-// The stages of an event's lifecycle.
+// The statuses of an event.
 const (
-	// StageUnset: the event needs no publishing. Visitors see it as soon as its sale or queue is open or scheduled.
-	StageUnset Stage = 0
-	// StageDraft: visitors do not see the event, and its sale does not start at the scheduled time.
-	StageDraft Stage = 1
-	// StagePublished: visitors see the event.
-	StagePublished Stage = 2
-	// StageDeleted: the event is a deleted draft. A placeholder remains, because event ids are never reused.
-	StageDeleted Stage = 3
-	// StageCancelled: the event does not take place. Its sale is closed, and the shard refunds all orders. This cannot
+	// StatusUnset: the event needs no publishing. Visitors see it as soon as its sale or queue is open or scheduled.
+	StatusUnset Status = 0
+	// StatusDraft: visitors do not see the event, and its sale does not start at the scheduled time.
+	StatusDraft Status = 1
+	// StatusPublished: visitors see the event.
+	StatusPublished Status = 2
+	// StatusDeleted: the event is a deleted draft. A placeholder remains, because event ids are never reused.
+	StatusDeleted Status = 3
+	// StatusCancelled: the event does not take place. Its sale is closed, and the shard refunds all orders. This cannot
 	// be undone.
-	StageCancelled Stage = 4
+	StatusCancelled Status = 4
 )
 
-var stageNames = [...]string{"unset", "draft", "published", "deleted", "cancelled"}
+var statusNames = [...]string{"unset", "draft", "published", "deleted", "cancelled"}
 
-func (s Stage) String() string { return stageNames[s] }
+func (s Status) String() string { return statusNames[s] }
 
 // Deleted returns the minimal placeholder spec that replaces s when the draft event is deleted.
 func (s *Spec) Deleted() Spec {
-	return Spec{Name: s.Name, Organization: s.Organization, Currency: s.Currency, Stage: StageDeleted,
-		Tiers: []Tier{{Name: "deleted"}}, Sections: []Section{{Name: "deleted", Capacity: 1}}}
+	return Spec{Name: s.Name, Organization: s.Organization, Currency: s.Currency, Status: StatusDeleted,
+		Tiers: []Tier{{Name: "deleted"}}, Sections: []Section{{Name: "deleted", Tier: TierOf(0), Capacity: 1}}}
 }
 
 // Postponement records that an event has a new date. When an update changes this value, the shard notifies all buyers.
@@ -58,8 +58,8 @@ func (s *Spec) validateWaitlistAndPostponement() error {
 
 // Published reports whether visitors may see the event.
 func (s *Spec) Published(sale holdfast.SaleState, queue holdfast.QueueState) bool {
-	if s.Stage != StageUnset {
-		return s.Stage == StagePublished || s.Stage == StageCancelled
+	if s.Status != StatusUnset {
+		return s.Status == StatusPublished || s.Status == StatusCancelled
 	}
 	return sale != holdfast.SaleDraft || queue != holdfast.QueueUnopened || len(s.Phases) > 0 || s.Queue.OpensMs != 0 || s.Queue.DrawMs != 0 || s.Queue.SaleMs != 0
 }

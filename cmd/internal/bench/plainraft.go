@@ -25,29 +25,29 @@ import (
 // This file measures the "ceiling": the highest throughput that Raft itself reaches on this machine. It runs plain
 // hashicorp/raft with a no-op state machine, using the same log store and entry size as "bench claims".
 
-// ceilingEntriesInFlight is how many log entries the plain Raft benchmark keeps in flight (proposed but not yet
+// plainRaftEntriesInFlight is how many log entries the plain Raft benchmark keeps in flight (proposed but not yet
 // applied). It matches the limit in a holdfast node.
-const ceilingEntriesInFlight = 2
+const plainRaftEntriesInFlight = 2
 
-// ceilingDurationMax limits how long the plain Raft benchmark runs.
-const ceilingDurationMax = 5 * time.Second
+// plainRaftDurationMax limits how long the plain Raft benchmark runs.
+const plainRaftDurationMax = 5 * time.Second
 
-// ceilingReport is the result of the plain Raft benchmark. The leader process writes it to ceilingFile.
-type ceilingReport struct {
+// plainRaftReport is the result of the plain Raft benchmark. The leader process writes it to plainRaftFile.
+type plainRaftReport struct {
 	EntriesPerS float64 `json:"entries_per_s"`
 	EntryP50Ms  float64 `json:"entry_p50_ms"`
 	idleMs      float64 // CPU milliseconds per second that the group uses while idle
 }
 
-const ceilingFile = "ceiling.json"
+const plainRaftFile = "ceiling.json"
 
-// ceiling benchmarks a plain Raft group, whose throughput is an upper bound for holdfast's on this machine.
-func (f claimsFlags) ceiling(ctx context.Context, dir string, run claimsReport) (out ceilingReport, err error) {
+// plainRaft benchmarks a plain Raft group, whose throughput is an upper bound for holdfast's on this machine.
+func (f claimsFlags) plainRaft(ctx context.Context, dir string, run claimsReport) (out plainRaftReport, err error) {
 	dir = filepath.Join(dir, "ceiling")
-	measure := min(f.duration, ceilingDurationMax)
+	measure := min(f.duration, plainRaftDurationMax)
 	cluster, err := localcluster.StartProcesses(dir, f.nodes, func(m localcluster.MemberConfig) []string {
 		return []string{"bench", "ceiling-member", "--data-dir", m.Dir, "--listen-raft", m.Raft, "--peers", strings.Join(m.Peers, ","),
-			"--entry-bytes", strconv.Itoa(run.BytesPerEntry), "--depth", strconv.Itoa(min(ceilingEntriesInFlight, f.callers)), "--duration", measure.String()}
+			"--entry-bytes", strconv.Itoa(run.BytesPerEntry), "--depth", strconv.Itoa(min(plainRaftEntriesInFlight, f.callers)), "--duration", measure.String()}
 	})
 	if err != nil {
 		return out, err
@@ -57,7 +57,7 @@ func (f claimsFlags) ceiling(ctx context.Context, dir string, run claimsReport) 
 	defer cancel()
 	for timing.Sleep(ctx, 50*time.Millisecond) {
 		for _, m := range cluster.Members {
-			if text, err := os.ReadFile(filepath.Join(m.Dir, ceilingFile)); err == nil {
+			if text, err := os.ReadFile(filepath.Join(m.Dir, plainRaftFile)); err == nil {
 				err = json.Unmarshal(text, &out)
 				out.idleMs = measureIdle(ctx, cluster)
 				return out, err
@@ -87,7 +87,7 @@ type raftMember struct {
 	duration        time.Duration
 }
 
-func ceilingMemberCommand() *cobra.Command {
+func plainRaftMemberCommand() *cobra.Command {
 	var m raftMember
 	c := &cobra.Command{
 		Use:    "ceiling-member",
@@ -99,8 +99,8 @@ func ceilingMemberCommand() *cobra.Command {
 	c.Flags().StringVar(&m.address, "listen-raft", "", "")
 	c.Flags().StringSliceVar(&m.peers, "peers", nil, "")
 	c.Flags().IntVar(&m.entryBytes, "entry-bytes", 1024, "")
-	c.Flags().IntVar(&m.entriesInFlight, "depth", ceilingEntriesInFlight, "")
-	c.Flags().DurationVar(&m.duration, "duration", ceilingDurationMax, "")
+	c.Flags().IntVar(&m.entriesInFlight, "depth", plainRaftEntriesInFlight, "")
+	c.Flags().DurationVar(&m.duration, "duration", plainRaftDurationMax, "")
 	return c
 }
 
@@ -128,7 +128,7 @@ func (m raftMember) run(ctx context.Context) error {
 		return err
 	}
 	// Write to a temporary file and rename it, so that the parent process never reads a partial report.
-	path := filepath.Join(m.dir, ceilingFile)
+	path := filepath.Join(m.dir, plainRaftFile)
 	if err := os.WriteFile(path+".new", text, 0o644); err != nil {
 		return err
 	}
@@ -185,7 +185,7 @@ func (m raftMember) open() (r *raft.Raft, closeAll func(), err error) {
 }
 
 // proposeEntries measures throughput and latency by proposing entries continuously, with m.depth of them in flight.
-func (m raftMember) proposeEntries(r *raft.Raft) (ceilingReport, error) {
+func (m raftMember) proposeEntries(r *raft.Raft) (plainRaftReport, error) {
 	entry := make([]byte, m.entryBytes)
 	_, _ = crand.Read(entry) // make the entry incompressible; crypto/rand never fails
 	type proposed struct {
@@ -201,12 +201,12 @@ func (m raftMember) proposeEntries(r *raft.Raft) (ceilingReport, error) {
 			continue
 		}
 		if err := inFlight[0].future.Error(); err != nil {
-			return ceilingReport{}, err
+			return plainRaftReport{}, err
 		}
 		took = append(took, time.Since(inFlight[0].at))
 		inFlight = inFlight[1:]
 	}
-	return ceilingReport{EntriesPerS: float64(len(took)) / time.Since(began).Seconds(), EntryP50Ms: timing.Percentile(took, 50)}, nil
+	return plainRaftReport{EntriesPerS: float64(len(took)) / time.Since(began).Seconds(), EntryP50Ms: timing.Percentile(took, 50)}, nil
 }
 
 type noopFSM struct{}
