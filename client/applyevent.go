@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/conn"
 )
 
 // Applied is the result of ApplyEvent.
@@ -151,24 +152,24 @@ func (c *Client) Allocate(ctx context.Context, event EventRef, to holdfast.Alloc
 	const op = "allocate"
 	e, err := c.Event(ctx, event)
 	if err != nil {
-		return withOp(op, err)
+		return conn.WithOp(op, err)
 	}
 	accessible := func(a holdfast.AllocationIndex) bool {
 		return a != holdfast.Public && a == e.Spec.Accessible.Allocation
 	}
 	if int(to) > len(e.Spec.Allocations) || accessible(to) {
-		return withOp(op, invalid("allocation", "it does not exist, or is that of the wheelchair spaces"))
+		return conn.WithOp(op, conn.Invalid("allocation", "it does not exist, or is that of the wheelchair spaces"))
 	}
 	of := e.Layout.Allocations(&e.Spec)
 	for _, u := range seats {
 		if int(u) >= len(of) || accessible(of[u]) || e.Layout.IsExtra(u) {
-			return withOp(op, invalid("seats", "%s is no ordinary seat; nothing was changed", e.Layout.Label(u)))
+			return conn.WithOp(op, conn.Invalid("seats", "%s is no ordinary seat; nothing was changed", e.Layout.Label(u)))
 		}
 		of[u] = to
 	}
 	next := e.Layout.WithAllocations(of)
 	change := &command.CorrectEvent{ExpectedVersion: e.Version, Spec: next, RefuseIfTaken: true}
-	_, err = c.submit(ctx, op, e.EventRef, change)
+	_, err = c.conn().Submit(ctx, op, e.EventRef, change)
 	if refused, ok := errors.AsType[*Refusal](err); ok && refused.Outcome == holdfast.SeatTaken {
 		// Look up which seats are held or sold, so that the error can list them. If the lookup fails, it lists none.
 		states, _ := c.Seats(ctx, e.EventRef)
@@ -191,21 +192,21 @@ func (c *Client) ApplyEvent(ctx context.Context, spec eventspec.Spec) (Applied, 
 	if err := spec.ValidateNew(); err != nil {
 		return Applied{}, err
 	}
-	ctx, cancel := context.WithDeadline(ctx, c.deadline(ctx)) // one deadline for all steps
+	ctx, cancel := context.WithDeadline(ctx, c.conn().Deadline(ctx)) // one deadline for all steps
 	defer cancel()
 
 	// Ask shard 0, which lists all events, to assign an id and a shard to this one. If an event with this name already
 	// exists, it returns that event's id and shard instead.
-	assigned, err := c.submitToShard(ctx, op, holdfast.Directory, &command.AssignEvent{Spec: spec})
+	assigned, err := c.conn().SubmitToShard(ctx, op, holdfast.Directory, &command.AssignEvent{Spec: spec})
 	if err != nil && (assigned.Outcome != holdfast.EventConflict || assigned.Event == 0) {
 		return Applied{}, err
 	}
 	event := EventRef{Name: spec.Name, ID: assigned.Event, Shard: assigned.Shard}
-	c.cacheEvents(EventSummary{EventRef: event})
+	c.conn().CacheEvents(EventSummary{EventRef: event})
 
 	// Create the event on its shard. This changes nothing if the shard's leader has already learned of the new event
 	// from shard 0 and created it.
-	result, err := c.submit(ctx, op, event, &command.PutEvent{Spec: spec})
+	result, err := c.conn().Submit(ctx, op, event, &command.PutEvent{Spec: spec})
 	if result.Outcome == holdfast.EventChanged {
 		// The event already exists, so update it.
 		var current Event
@@ -226,12 +227,12 @@ func (c *Client) ApplyEvent(ctx context.Context, spec eventspec.Spec) (Applied, 
 	if err != nil {
 		return Applied{}, err
 	}
-	return Applied{EventRef: result.event, Version: result.Version, LogPosition: result.LogPosition}, nil
+	return Applied{EventRef: result.Ref, Version: result.Version, LogPosition: result.LogPosition}, nil
 }
 
 // correctEvent replaces the event's settings with `next`. It fails if they have changed since `current` was read.
-func (c *Client) correctEvent(ctx context.Context, op string, current *Event, next eventspec.Spec) (eventResult, error) {
-	result, err := c.submit(ctx, op, current.EventRef, &command.CorrectEvent{ExpectedVersion: current.Version, Spec: next})
+func (c *Client) correctEvent(ctx context.Context, op string, current *Event, next eventspec.Spec) (conn.EventResult, error) {
+	result, err := c.conn().Submit(ctx, op, current.EventRef, &command.CorrectEvent{ExpectedVersion: current.Version, Spec: next})
 	if refused := (*Refusal)(nil); errors.As(err, &refused) && refused.Outcome == holdfast.EventConflict {
 		p := Plan{Current: *current, Next: next}
 		// The shard does not say why it refused. Start with a default reason; completePlan replaces it if it finds
@@ -283,7 +284,7 @@ func (c *Client) PublishEvent(ctx context.Context, event EventRef) error {
 	const op = "publish event"
 	current, err := c.Event(ctx, event)
 	if err != nil {
-		return withOp(op, err)
+		return conn.WithOp(op, err)
 	}
 	if missing := current.Spec.MissingFields(); len(missing) > 0 {
 		return &holdfast.Error{Kind: holdfast.Invalid, Op: op, Field: missing[0],
@@ -302,10 +303,10 @@ func (c *Client) CancelEvent(ctx context.Context, event EventRef) error {
 	const op = "cancel event"
 	current, err := c.Event(ctx, event)
 	if err != nil {
-		return withOp(op, err)
+		return conn.WithOp(op, err)
 	}
 	if current.Spec.Status == eventspec.StatusDraft {
-		return withOp(op, invalid("event", "it is a draft that buyers have not seen: delete it instead"))
+		return conn.WithOp(op, conn.Invalid("event", "it is a draft that buyers have not seen: delete it instead"))
 	}
 	next := current.Spec
 	next.Status = eventspec.StatusCancelled
@@ -326,7 +327,7 @@ func (c *Client) PostponeEvent(ctx context.Context, event EventRef, to NewDate) 
 	const op = "postpone event"
 	current, err := c.Event(ctx, event)
 	if err != nil {
-		return withOp(op, err)
+		return conn.WithOp(op, err)
 	}
 	next := current.Spec
 	d := &next.Details
@@ -335,13 +336,13 @@ func (c *Client) PostponeEvent(ctx context.Context, event EventRef, to NewDate) 
 	}
 	switch {
 	case next.Status == eventspec.StatusCancelled:
-		return withOp(op, invalid("event", "it is cancelled"))
+		return conn.WithOp(op, conn.Invalid("event", "it is cancelled"))
 	case !to.Starts.IsSet() || next.Postponed.FromMs == 0:
-		return withOp(op, invalid("starts", "the event needs a date, and the new date must be another one"))
+		return conn.WithOp(op, conn.Invalid("starts", "the event needs a date, and the new date must be another one"))
 	}
 	d.Doors, d.Starts, d.Ends, next.Postponed.RefundUntilMs = to.Doors, to.Starts, to.Ends, to.RefundUntil.UnixMs
 	if err := next.Validate(); err != nil {
-		return withOp(op, err)
+		return conn.WithOp(op, err)
 	}
 	_, err = c.correctEvent(ctx, op, &current, next)
 	return err
@@ -352,22 +353,22 @@ func (c *Client) PostponeEvent(ctx context.Context, event EventRef, to NewDate) 
 // is already gone, the error is of kind holdfast.NotFound. Pass the event's ID if its name may be reused before a retry.
 func (c *Client) DeleteEvent(ctx context.Context, event EventRef) error {
 	const op = "delete event"
-	event, err := c.resolve(ctx, event)
+	event, err := c.conn().Resolve(ctx, event)
 	if err != nil {
-		return withOp(op, err)
+		return conn.WithOp(op, err)
 	}
 	current, err := c.event(ctx, event, nil)
 	if err != nil {
-		return withOp(op, err)
+		return conn.WithOp(op, err)
 	}
-	defer c.evictEvent(current.EventRef)
+	defer c.conn().EvictEvent(current.EventRef)
 	next := current.Spec.Deleted()
 	switch {
 	case current.Spec.Status == eventspec.StatusDeleted:
 		// An earlier call may have been interrupted before it freed the name. Check that first, because at cluster
 		// version 2 the directory would also take the name from a newer event.
-		if _, err := c.findListed(ctx, current.EventRef); err != nil {
-			return withOp(op, err)
+		if _, err := c.conn().FindListed(ctx, current.EventRef); err != nil {
+			return conn.WithOp(op, err)
 		}
 	case current.Spec.Published(current.Sale, holdfast.QueueUnopened) || current.Sale != holdfast.SaleDraft || current.Orders > 0:
 		return &Refusal{Op: op, Outcome: holdfast.EventConflict, Version: current.Version, Reason: "only drafts can be deleted, and buyers may have seen this event; close its sale instead"}
@@ -377,7 +378,7 @@ func (c *Client) DeleteEvent(ctx context.Context, event EventRef) error {
 		}
 	}
 	freeName := &command.AssignEvent{Header: command.Header{Event: current.ID}, Spec: next}
-	_, err = c.submitToShard(ctx, op, holdfast.Directory, freeName)
+	_, err = c.conn().SubmitToShard(ctx, op, holdfast.Directory, freeName)
 	if errors.Is(err, holdfast.EventUnknown) { // the name is free already, or belongs to a newer event
 		return deletedError(op, current.Name)
 	}

@@ -12,6 +12,8 @@ import (
 	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/conn"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // These benchmarks measure how long a command takes without replication: in the client, gRPC, loopback TCP and a single
@@ -94,7 +96,7 @@ func BenchmarkBatches(b *testing.B) {
 				all.Go(func() {
 					holds, releases := make([]command.Hold, size), make([]command.Release, size)
 					takes, gives := make([]command.Command, size), make([]command.Command, size)
-					var results []client.Result
+					var results []conn.Result
 					selections := []command.SeatSelection{{Kind: command.SelectGeneral, Section: 1, Count: 1}}
 					for next.Add(uint64(2*size)) <= uint64(b.N+2*size) {
 						for i := range holds {
@@ -102,7 +104,7 @@ func BenchmarkBatches(b *testing.B) {
 							takes[i] = &holds[i]
 						}
 						var err error
-						if results, err = c.Do(b.Context(), event, takes, results); err != nil {
+						if results, err = plumbing.Of(c).Do(b.Context(), event, takes, results); err != nil {
 							b.Error(err)
 							return
 						}
@@ -110,7 +112,7 @@ func BenchmarkBatches(b *testing.B) {
 							releases[i] = command.Release{Buyer: buyer(uint64(i)), Hold: results[i].Hold}
 							gives[i] = &releases[i]
 						}
-						if results, err = c.Do(b.Context(), event, gives, results); err != nil {
+						if results, err = plumbing.Of(c).Do(b.Context(), event, gives, results); err != nil {
 							b.Error(err)
 							return
 						}

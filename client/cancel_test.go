@@ -12,11 +12,13 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
@@ -121,7 +123,7 @@ func (q *cancellingCaller) sellSeats() {
 	q.plain("block", event, func(ctx context.Context) error { return q.Block(ctx, event, 9) })
 	q.plain("unblock", event, func(ctx context.Context) error { return q.Unblock(ctx, event, 9) })
 	q.plain("hash state", event, func(ctx context.Context) error {
-		_, err := q.HashState(ctx, event.Shard)
+		_, err := admin.Of(q.Client).HashState(ctx, event.Shard)
 		return err
 	})
 
@@ -162,8 +164,10 @@ func (q *cancellingCaller) sellSeats() {
 			Mode: holdfast.ModeTest, Account: "acct_1"})
 		return o.ID, err
 	})
-	q.plain("put person", event, func(ctx context.Context) error { return q.PutPerson(ctx, event, held.ID, []byte("encrypted")) })
-	q.plain("erase person", event, func(ctx context.Context) error { return q.ErasePerson(ctx, event, held.ID) })
+	q.plain("put person", event, func(ctx context.Context) error {
+		return plumbing.Of(q.Client).PutPerson(ctx, event, held.ID, []byte("encrypted"))
+	})
+	q.plain("erase person", event, func(ctx context.Context) error { return plumbing.Of(q.Client).ErasePerson(ctx, event, held.ID) })
 	q.settle(event, held)
 	q.plain("close sale", event, func(ctx context.Context) error { return q.CloseSale(ctx, event) })
 }
@@ -199,11 +203,11 @@ func (q *cancellingCaller) runWaitingRoom() {
 	spec.Queue = eventspec.QueueRules{Enabled: true}
 	event := q.cluster.LoadEvent(spec)
 	q.plain("open waiting room", event, func(ctx context.Context) error { return q.OpenQueue(ctx, event) })
-	entry := client.QueueEntryRef{Event: event, Key: sha256.Sum256([]byte("ann"))}
+	entry := plumbing.QueueEntryRef{Event: event, Key: sha256.Sum256([]byte("ann"))}
 	leaves := []draw.Hash{draw.Leaf(event.ID, entry.Key), draw.Leaf(event.ID, sha256.Sum256([]byte("bob")))}
 	entry.Path = draw.Path(leaves, 0)
 	q.call("join batch", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
-		number, _, err := q.JoinBatch(ctx, client.JoinBatchRequest{CommandID: id, Event: event, Count: 2, Root: draw.Root(leaves)})
+		number, _, err := plumbing.Of(q.Client).JoinBatch(ctx, plumbing.JoinBatchRequest{CommandID: id, Event: event, Count: 2, Root: draw.Root(leaves)})
 		entry.Number = number
 		return number, err
 	})
@@ -213,13 +217,13 @@ func (q *cancellingCaller) runWaitingRoom() {
 	q.call("start session", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
 		p := entry
 		p.CommandID = id
-		turn, err := q.StartSession(ctx, p)
+		turn, err := plumbing.Of(q.Client).StartSession(ctx, p)
 		return turn.Until, err
 	})
 	wants := []command.Command{&command.Hold{Buyer: entry.Key.Buyer(), Selections: wantSeats(1)}}
 	q.call("do", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
 		wants[0].Head().ID = id
-		results, err := q.Do(ctx, event, wants, nil)
+		results, err := plumbing.Of(q.Client).Do(ctx, event, wants, nil)
 		if err != nil {
 			return nil, err
 		}
@@ -229,12 +233,12 @@ func (q *cancellingCaller) runWaitingRoom() {
 		q.t.Error(err)
 	}
 	q.plain("leave waitlist", event, func(ctx context.Context) error {
-		return q.LeaveWaitlist(ctx, client.BuyerRef{Event: event, Buyer: entry.Key.Buyer()})
+		return plumbing.Of(q.Client).LeaveWaitlist(ctx, plumbing.BuyerRef{Event: event, Buyer: entry.Key.Buyer()})
 	})
 	q.call("leave waiting room", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
 		p := entry
 		p.CommandID = id
-		return nil, q.LeaveQueue(ctx, p)
+		return nil, plumbing.Of(q.Client).LeaveQueue(ctx, p)
 	})
 }
 
@@ -299,7 +303,7 @@ func TestCancelledReadReturnsContextCanceled(t *testing.T) {
 	if _, err := c.Event(ctx, event); !errors.Is(err, context.Canceled) || !errors.Is(err, holdfast.Unavailable) {
 		t.Errorf("a cancelled read returned %v", err)
 	}
-	if _, err := c.Status(ctx, cluster.Leader()); !errors.Is(err, context.Canceled) {
+	if _, err := admin.Of(c).Status(ctx, cluster.Leader()); !errors.Is(err, context.Canceled) {
 		t.Errorf("a cancelled request to one member returned %v", err)
 	}
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/conn"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
@@ -26,7 +27,7 @@ type Code struct {
 // event can have at most holdfast.CodesPerEventMax codes.
 func (c *Client) PutCodes(ctx context.Context, event EventRef, terms holdfast.CodeTerms, codes ...holdfast.AccessCode) error {
 	for batch := range slices.Chunk(codes, command.CodesPerCommandMax) {
-		if _, err := c.submit(ctx, "put codes", event, &command.PutCodes{CodeTerms: terms, Codes: batch}); err != nil {
+		if _, err := c.conn().Submit(ctx, "put codes", event, &command.PutCodes{CodeTerms: terms, Codes: batch}); err != nil {
 			return err
 		}
 	}
@@ -50,11 +51,11 @@ func (c *Client) CheckCode(ctx context.Context, event EventRef, code holdfast.Ac
 func (c *Client) codes(ctx context.Context, event EventRef, code []byte, opts []ReadOption) iter.Seq2[Code, error] {
 	return func(yield func(Code, error) bool) {
 		event := event
-		open := func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (grpc.ServerStreamingClient[api.CodePage], error) {
+		open := func(ctx context.Context, cc *grpc.ClientConn, consistency api.Consistency) (grpc.ServerStreamingClient[api.CodePage], error) {
 			request := &api.CodesRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: consistency, Code: code}
-			return api.NewEventsClient(conn).Codes(ctx, request)
+			return api.NewEventsClient(cc).Codes(ctx, request)
 		}
-		err := readPages(ctx, c, "read codes", &event, opts, open, func(page *api.CodePage) bool {
+		err := conn.ReadPages(ctx, c.conn(), "read codes", &event, conn.ReadOptions(opts), open, func(page *api.CodePage) bool {
 			for _, found := range page.GetCodes() {
 				if !yield(codeOf(found), nil) {
 					return false

@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"maps"
 	"slices"
 
 	"google.golang.org/grpc"
@@ -10,27 +9,12 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/conn"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// EventRef identifies an event. Set at least Name or ID; the client asks the cluster for the missing fields and caches
-// them. An EventRef that the client has returned needs no lookup. The name of a draft is looked up on every call,
-// because it can pass to another event.
-type EventRef struct {
-	Name  string
-	ID    holdfast.EventID
-	Shard holdfast.ShardID // if 0, the client looks up the shard
-}
-
 // Named returns a reference to the event with this name.
 func Named(name string) EventRef { return EventRef{Name: name} }
-
-// EventSummary is one entry of the list of events.
-type EventSummary struct {
-	EventRef
-	Title     string
-	Published bool // false for drafts, which visitors cannot see
-}
 
 // Event is an event's configuration (Spec) and current state.
 type Event struct {
@@ -125,139 +109,29 @@ func (e *Event) SelectExtra(name string, count int) (command.SeatSelection, erro
 	for _, section := range e.Spec.Extras() {
 		if t := e.Spec.Tiers[e.Spec.Sections[section].Tier.Index()]; t.Name == name {
 			if count < 0 || count > int(t.PerOrderMax) {
-				return command.SeatSelection{}, invalid("extras", "%d of %q, 0 to %d", count, name, t.PerOrderMax)
+				return command.SeatSelection{}, conn.Invalid("extras", "%d of %q, 0 to %d", count, name, t.PerOrderMax)
 			}
 			return command.SeatSelection{Kind: command.SelectExtra, Section: section, Count: uint8(count)}, nil
 		}
 	}
-	return command.SeatSelection{}, invalid("extras", "the event has no extra %q", name)
-}
-
-// eventCache maps event names and ids to fully resolved EventRefs. It is immutable: an update replaces it with a copy.
-type eventCache struct {
-	byName map[string]EventRef
-	byID   map[holdfast.EventID]EventRef
-}
-
-func (n *eventCache) find(event EventRef) (EventRef, bool) {
-	found, ok := n.byName[event.Name]
-	if event.ID != 0 {
-		found, ok = n.byID[event.ID]
-	}
-	return found, ok
-}
-
-// resolve fills in the ID and Shard of an EventRef, from the cache or by asking the cluster.
-func (c *Client) resolve(ctx context.Context, event EventRef) (EventRef, error) {
-	event, err := c.lookUp(ctx, event)
-	if shard, moved := (*c.movedEvents.Load())[event.ID]; moved {
-		event.Shard = shard
-	}
-	return event, err
-}
-
-// recordMove caches an event's new shard, which then overrides the shard in any EventRef that callers pass.
-func (c *Client) recordMove(event holdfast.EventID, to holdfast.ShardID) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	moved := maps.Clone(*c.movedEvents.Load())
-	moved[event] = to
-	c.movedEvents.Store(&moved)
-}
-
-func (c *Client) lookUp(ctx context.Context, event EventRef) (EventRef, error) {
-	if event.ID != 0 && event.Shard != holdfast.Directory {
-		return event, nil
-	}
-	if event.ID == 0 && event.Name == "" {
-		return event, invalid("event", "the event's name or number is missing")
-	}
-	if found, ok := c.events.Load().find(event); ok {
-		return found, nil
-	}
-	return c.findListed(ctx, event)
-}
-
-// findListed finds an event in the cluster's current list, by its ID or else by its name.
-func (c *Client) findListed(ctx context.Context, event EventRef) (EventRef, error) {
-	all, err := c.Events(ctx)
-	if err != nil {
-		return event, err
-	}
-	for _, e := range all {
-		if e.ID == event.ID || event.ID == 0 && e.Name == event.Name {
-			return e.EventRef, nil
-		}
-	}
-	name := event.Name
-	if event.ID != 0 {
-		name = event.ID.String()
-	}
-	return event, &holdfast.Error{Kind: holdfast.NotFound, Field: "event", Message: "the event does not exist: " + name}
+	return command.SeatSelection{}, conn.Invalid("extras", "the event has no extra %q", name)
 }
 
 // Locate looks up an event by name or id, and returns a reference with its ID and Shard set. If the event does not
 // exist, the error is of kind holdfast.NotFound.
 func (c *Client) Locate(ctx context.Context, event EventRef) (EventRef, error) {
-	event, err := c.resolve(ctx, event)
+	event, err := c.conn().Resolve(ctx, event)
 	if err != nil {
-		return event, withOp("find event", err)
+		return event, conn.WithOp("find event", err)
 	}
 	return event, nil
-}
-
-// Events returns all events of the cluster, ordered by id. The client remembers their shards.
-func (c *Client) Events(ctx context.Context, opts ...ReadOption) ([]EventSummary, error) {
-	answer, err := read(ctx, c, "list events", holdfast.Directory, opts, func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (*api.ListEventsResponse, error) {
-		return api.NewEventsClient(conn).List(ctx, &api.ListEventsRequest{Consistency: consistency})
-	})
-	if err != nil {
-		return nil, err
-	}
-	events := make([]EventSummary, 0, len(answer.GetEvents()))
-	for _, e := range answer.GetEvents() {
-		ref := EventRef{Name: e.GetName(), ID: holdfast.EventID(e.GetId()), Shard: holdfast.ShardID(e.GetShard())}
-		events = append(events, EventSummary{EventRef: ref, Title: e.GetTitle(), Published: e.GetPublished()})
-	}
-	c.cacheEvents(events...)
-	return events, nil
-}
-
-// cacheEvents adds events to the cache. It keeps cached events that are not in the list, because the list may come from
-// a lagging member. It does not cache a draft's name: any client may delete the draft and reuse the name.
-func (c *Client) cacheEvents(events ...EventSummary) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	old := c.events.Load()
-	known := &eventCache{byName: map[string]EventRef{}, byID: map[holdfast.EventID]EventRef{}}
-	maps.Copy(known.byName, old.byName)
-	maps.Copy(known.byID, old.byID)
-	for _, e := range events {
-		known.byID[e.ID] = e.EventRef
-		if e.Published {
-			known.byName[e.Name] = e.EventRef
-		} else if known.byName[e.Name].ID < e.ID { // the name has passed to this draft
-			delete(known.byName, e.Name)
-		}
-	}
-	c.events.Store(known)
-}
-
-// evictEvent removes an event from the cache.
-func (c *Client) evictEvent(ref EventRef) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	known := &eventCache{byName: maps.Clone(c.events.Load().byName), byID: maps.Clone(c.events.Load().byID)}
-	delete(known.byName, ref.Name)
-	delete(known.byID, ref.ID)
-	c.events.Store(known)
 }
 
 // Event reads an event.
 func (c *Client) Event(ctx context.Context, event EventRef, opts ...ReadOption) (Event, error) {
 	e, err := c.event(ctx, event, opts)
 	if err == nil && e.Spec.Status == eventspec.StatusDeleted {
-		c.evictEvent(e.EventRef) // drop it from the cache, because a new event may reuse the name
+		c.conn().EvictEvent(e.EventRef) // drop it from the cache, because a new event may reuse the name
 		return Event{}, deletedError("get event", e.Name)
 	}
 	return e, err
@@ -270,8 +144,8 @@ func deletedError(op, name string) error {
 // The event method reads an event's current state, even if the event was deleted.
 func (c *Client) event(ctx context.Context, event EventRef, opts []ReadOption) (Event, error) {
 	const op = "get event"
-	e, err := readEvent(ctx, c, op, &event, opts, func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (*api.Event, error) {
-		return api.NewEventsClient(conn).Get(ctx, &api.GetEventRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: consistency})
+	e, err := conn.ReadEvent(ctx, c.conn(), op, &event, conn.ReadOptions(opts), func(ctx context.Context, cc *grpc.ClientConn, consistency api.Consistency) (*api.Event, error) {
+		return api.NewEventsClient(cc).Get(ctx, &api.GetEventRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: consistency})
 	})
 	if err != nil {
 		return Event{}, err
@@ -304,7 +178,7 @@ func eventOf(op string, event EventRef, e *api.Event) (Event, error) {
 	found := Event{PaymentAccounts: accounts, EventRef: event, Layout: layout, Sale: holdfast.SaleState(e.GetSale()), Version: e.GetVersion(), Revision: holdfast.Revision(e.GetRevision()),
 		Spec: spec, Total: countsOf(e.GetTotal()), Sections: countsOfAll(e.GetSections()), Tiers: countsOfAll(e.GetTiers()),
 		Allocations: countsOfAll(e.GetAllocations()), Prices: prices, Holds: int(e.GetHolds()), Orders: int(e.GetOrders()), Waitlisted: int(e.GetWaitlist()),
-		Queue: summaryOf(e.GetQueue()), LogPosition: logPositionOf(e.GetLogPosition())}
+		Queue: summaryOf(e.GetQueue()), LogPosition: conn.LogPositionOf(e.GetLogPosition())}
 	found.uncountRemoved()
 	found.uncountExtras()
 	return found, nil
@@ -347,19 +221,19 @@ func countsOfAll(ns []*api.Counts) []Counts {
 
 // Seats returns a consistent snapshot of the states of all seats of an event.
 func (c *Client) Seats(ctx context.Context, event EventRef, opts ...ReadOption) (SeatMap, error) {
-	m, err := readEvent(ctx, c, "get seats", &event, opts, func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (*api.SeatMap, error) {
-		return api.NewEventsClient(conn).Seats(ctx, &api.SeatsRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: consistency})
+	m, err := conn.ReadEvent(ctx, c.conn(), "get seats", &event, conn.ReadOptions(opts), func(ctx context.Context, cc *grpc.ClientConn, consistency api.Consistency) (*api.SeatMap, error) {
+		return api.NewEventsClient(cc).Seats(ctx, &api.SeatsRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: consistency})
 	})
 	if err != nil {
 		return SeatMap{}, err
 	}
-	return SeatMap{Event: event, Revision: holdfast.Revision(m.GetRevision()), States: statesOf(m.GetStates()), LogPosition: logPositionOf(m.GetLogPosition())}, nil
+	return SeatMap{Event: event, Revision: holdfast.Revision(m.GetRevision()), States: statesOf(m.GetStates()), LogPosition: conn.LogPositionOf(m.GetLogPosition())}, nil
 }
 
 // Picture downloads an event's picture. It returns an error of kind holdfast.NotFound if no picture has been uploaded.
 func (c *Client) Picture(ctx context.Context, event EventRef, opts ...ReadOption) ([]byte, error) {
-	p, err := readEvent(ctx, c, "get picture", &event, opts, func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (*api.PictureContent, error) {
-		return api.NewEventsClient(conn).Picture(ctx, &api.GetEventRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: consistency})
+	p, err := conn.ReadEvent(ctx, c.conn(), "get picture", &event, conn.ReadOptions(opts), func(ctx context.Context, cc *grpc.ClientConn, consistency api.Consistency) (*api.PictureContent, error) {
+		return api.NewEventsClient(cc).Picture(ctx, &api.GetEventRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: consistency})
 	})
 	return p.GetData(), err
 }
@@ -367,7 +241,7 @@ func (c *Client) Picture(ctx context.Context, event EventRef, opts ...ReadOption
 // PutPicture uploads an event's picture. The event's spec must already contain the picture's hash; otherwise the upload
 // is refused with holdfast.EventChanged.
 func (c *Client) PutPicture(ctx context.Context, event EventRef, data []byte) error {
-	_, err := c.submit(ctx, "put picture", event, &command.PutPicture{Data: data})
+	_, err := c.conn().Submit(ctx, "put picture", event, &command.PutPicture{Data: data})
 	return err
 }
 
@@ -387,18 +261,23 @@ func (c *Client) CloseSale(ctx context.Context, event EventRef) error {
 }
 
 func (c *Client) setSale(ctx context.Context, op string, event EventRef, state holdfast.SaleState) error {
-	_, err := c.submit(ctx, op, event, &command.SetSale{State: state})
+	_, err := c.conn().Submit(ctx, op, event, &command.SetSale{State: state})
 	return err
 }
 
 // Block takes free seats off sale. If any of the given seats is held or sold, it blocks none.
 func (c *Client) Block(ctx context.Context, event EventRef, seats ...holdfast.SeatIndex) error {
-	_, err := c.submit(ctx, "block", event, &command.Block{Seats: seats})
+	_, err := c.conn().Submit(ctx, "block", event, &command.Block{Seats: seats})
 	return err
 }
 
 // Unblock atomically puts blocked seats back on sale.
 func (c *Client) Unblock(ctx context.Context, event EventRef, seats ...holdfast.SeatIndex) error {
-	_, err := c.submit(ctx, "unblock", event, &command.Block{Unblock: true, Seats: seats})
+	_, err := c.conn().Submit(ctx, "unblock", event, &command.Block{Unblock: true, Seats: seats})
 	return err
+}
+
+// Events returns all events of the cluster, ordered by id. The client remembers their shards.
+func (c *Client) Events(ctx context.Context, opts ...ReadOption) ([]EventSummary, error) {
+	return c.conn().Events(ctx, conn.ReadOptions(opts)...)
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -111,22 +112,22 @@ func TestEventsAreFoundByNameAndNumber(t *testing.T) {
 
 func TestRoutesStatusAndDigest(t *testing.T) {
 	cluster, event, c := evening(t)
-	routes, err := c.Routes(t.Context())
+	routes, err := admin.Of(c).Routes(t.Context())
 	if err != nil || len(routes.GetMembers()) != 3 || len(routes.GetShards()) != 2 {
 		t.Errorf("the routes are %v, %v", routes, err)
 	}
 	for _, address := range cluster.Endpoints() {
-		if s, err := c.Status(t.Context(), address); err != nil || s.GetId() != address {
+		if s, err := admin.Of(c).Status(t.Context(), address); err != nil || s.GetId() != address {
 			t.Errorf("%s returned %v, %v", address, s, err)
 		}
 	}
-	mark, err := c.HashState(t.Context(), event.Shard)
+	mark, err := admin.Of(c).HashState(t.Context(), event.Shard)
 	must(t, err)
-	first, err := c.Digest(t.Context(), cluster.Endpoints()[0], event.Shard, mark.Index)
+	first, err := admin.Of(c).Digest(t.Context(), cluster.Endpoints()[0], event.Shard, mark.Index)
 	if err != nil || first == [32]byte{} {
 		t.Errorf("the state hash is %x, %v", first, err)
 	}
-	if _, err := c.Digest(t.Context(), cluster.Endpoints()[0], event.Shard, mark.Index+1); !errors.Is(err, holdfast.NotFound) {
+	if _, err := admin.Of(c).Digest(t.Context(), cluster.Endpoints()[0], event.Shard, mark.Index+1); !errors.Is(err, holdfast.NotFound) {
 		t.Errorf("the hash of an entry without HashState returned %v", err)
 	}
 }

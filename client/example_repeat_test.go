@@ -12,10 +12,11 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // A visitor who joins the queue again, even through another client, keeps their first queue entry.
-func ExampleClient_JoinOnce() {
+func Example_joinOnce() {
 	tb := &exampleTB{}
 	defer tb.cleanup()
 	cluster, spec, ctx := clienttest.New(tb, clienttest.Config{}), concert, context.Background()
@@ -26,10 +27,10 @@ func ExampleClient_JoinOnce() {
 	}
 
 	ada, bob := sha256.Sum256([]byte("ada's secret")), sha256.Sum256([]byte("bob's secret"))
-	if _, err := cluster.Client().JoinOnce(ctx, event, ada); err != nil {
+	if _, err := plumbing.Of(cluster.Client()).JoinOnce(ctx, event, ada); err != nil {
 		log.Fatal(err)
 	}
-	entries, err := cluster.Client().JoinOnce(ctx, event, bob, ada)
+	entries, err := plumbing.Of(cluster.Client()).JoinOnce(ctx, event, bob, ada)
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -40,7 +41,7 @@ func ExampleClient_JoinOnce() {
 
 // To change seats during a payment, cancel the payment and then call Swap. Use one idempotency key for both calls, so
 // that a late retry cannot cancel a newer payment by the same buyer.
-func ExampleClient_CancelPaymentOnce() {
+func Example_cancelPaymentOnce() {
 	tb := &exampleTB{}
 	defer tb.cleanup()
 	cluster, ctx, buyer := clienttest.New(tb, clienttest.Config{}), context.Background(), holdfast.BuyerID{1}
@@ -60,7 +61,7 @@ func ExampleClient_CancelPaymentOnce() {
 			log.Fatal(err)
 		}
 		ref := client.HoldRef{IdempotencyKey: key, Event: event, Buyer: buyer, Hold: hold.ID}
-		if _, err := c.CancelPaymentOnce(ctx, command.KindSwap, ref); err != nil && !errors.Is(err, holdfast.CommandReused) {
+		if _, err := plumbing.Of(c).CancelPaymentOnce(ctx, command.KindSwap, ref); err != nil && !errors.Is(err, holdfast.CommandReused) {
 			log.Fatal(err)
 		}
 		swap := client.SwapRequest{IdempotencyKey: key, Event: event, Buyer: buyer, Hold: hold.ID, Selections: places(2)}

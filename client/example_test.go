@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // concert is the event used in the examples: eight seats at 25.00 and standing room for 100 people at 10.00.
@@ -205,7 +206,7 @@ func ExampleClient_Hold_idempotencyKey() {
 }
 
 // Do sends several commands in one batch. Each has its own outcome.
-func ExampleClient_Do() {
+func Example_do() {
 	tb := &exampleTB{}
 	defer tb.cleanup()
 	cluster := clienttest.New(tb, clienttest.Config{})
@@ -215,7 +216,7 @@ func ExampleClient_Do() {
 	for buyer := range byte(3) {
 		cmds = append(cmds, &command.Hold{Buyer: holdfast.BuyerID{buyer}, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{0}}}})
 	}
-	results, err := c.Do(context.Background(), event, cmds, nil)
+	results, err := plumbing.Of(c).Do(context.Background(), event, cmds, nil)
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -273,9 +274,9 @@ func Example_queue() {
 	event := applied.EventRef
 
 	// Ada and Bob join.
-	entries := []client.QueueEntryRef{{Event: event, Key: sha256.Sum256([]byte("ada's secret"))}, {Event: event, Key: sha256.Sum256([]byte("bob's secret"))}}
+	entries := []plumbing.QueueEntryRef{{Event: event, Key: sha256.Sum256([]byte("ada's secret"))}, {Event: event, Key: sha256.Sum256([]byte("bob's secret"))}}
 	leaves := []draw.Hash{draw.Leaf(event.ID, entries[0].Key), draw.Leaf(event.ID, entries[1].Key)}
-	base, _, err := c.JoinBatch(ctx, client.JoinBatchRequest{Event: event, Count: 2, Root: draw.Root(leaves)})
+	base, _, err := plumbing.Of(c).JoinBatch(ctx, plumbing.JoinBatchRequest{Event: event, Count: 2, Root: draw.Root(leaves)})
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -293,7 +294,7 @@ func Example_queue() {
 	fmt.Println("the draw holds:", draw.Verify(record) == nil)
 
 	cluster.AdvanceQueue(event, 2) // admit two visitors; a real cluster does this automatically
-	if _, err := c.StartSession(ctx, entries[0]); err != nil {
+	if _, err := plumbing.Of(c).StartSession(ctx, entries[0]); err != nil {
 		log.Fatal(err)
 	}
 	ada, bob := entries[0].Key.Buyer(), entries[1].Key.Buyer()
@@ -375,7 +376,7 @@ func ExampleClient_Sales() {
 
 // If you write your own frontend, call ReportLatency once a second with the response times that buyers see. The waiting
 // room uses these reports to admit only as many visitors as the frontend and the payment provider can serve.
-func ExampleClient_ReportLatency() {
+func Example_reportLatency() {
 	tb := &exampleTB{}
 	defer tb.cleanup()
 	cluster := clienttest.New(tb, clienttest.Config{})
@@ -383,7 +384,7 @@ func ExampleClient_ReportLatency() {
 	queued.Queue.Enabled = true
 	event := cluster.LoadEvent(queued)
 
-	err := cluster.Client().ReportLatency(context.Background(), client.LatencyReport{Event: event, Frontend: "web-1",
+	err := plumbing.Of(cluster.Client()).ReportLatency(context.Background(), plumbing.LatencyReport{Event: event, Frontend: "web-1",
 		Holds: 40, Hold: 18 * time.Millisecond, OrdersPerMinute: 1200})
 	if err != nil {
 		log.Fatal(err)

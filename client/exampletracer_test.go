@@ -10,18 +10,18 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/clienttest"
-	"github.com/holdfast-db/holdfast/internal/tracing"
+	"github.com/holdfast-db/holdfast/client/clienttrace"
 )
 
 // With a tracer, each client call adds a span to the OpenTelemetry trace in its context. If the shard's leader runs
 // with --otlp-endpoint, it also adds spans for committing the command.
-func ExampleWithTracer() {
+func Example_tracing() {
 	tb := &exampleTB{}
 	defer tb.cleanup()
 	cluster := clienttest.New(tb, clienttest.Config{})
 	spans := tracetest.NewSpanRecorder()
 	provider := sdktrace.NewTracerProvider(sdktrace.WithSpanProcessor(spans))
-	c, err := client.New(cluster.Endpoints(), cluster.DialOption(), client.WithTracer(tracing.New(provider, 0)))
+	c, err := client.New(cluster.Endpoints(), cluster.DialOption(), clienttrace.Option(provider))
 	if err != nil {
 		log.Fatal(err)
 	}

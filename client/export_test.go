@@ -4,9 +4,5 @@ import "github.com/holdfast-db/holdfast/fsm/holdfast"
 
 // SawClock lets tests feed the client a reading of a shard's hold clock, as if a member had sent it.
 func (c *Client) SawClock(shard holdfast.ShardID, clock holdfast.Clock) {
-	sc, failure := c.shardConn(shard)
-	if failure != nil {
-		panic(failure)
-	}
-	sc.observeClock(clock)
+	c.conn().ObserveClock(shard, clock)
 }

@@ -1,7 +1,6 @@
 package client
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -10,7 +9,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
-	"github.com/holdfast-db/holdfast/internal/retry"
+	"github.com/holdfast-db/holdfast/internal/conn"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
@@ -145,14 +144,14 @@ func (h *Hold) TimeLeft() time.Duration {
 // Hold reserves seats for a buyer until the hold's Deadline. If it cannot reserve all of them, it reserves none and
 // returns a *Refusal that suggests alternatives.
 func (c *Client) Hold(ctx context.Context, req HoldRequest) (Hold, error) {
-	result, err := c.submit(ctx, "hold", req.Event, &command.Hold{Header: buyerHeader(req.CommandID, req.IdempotencyKey, command.KindHold, req.Buyer, holdfast.HoldID{}), Buyer: req.Buyer, Allocation: req.Allocation, Selections: req.Selections, Code: req.Code})
+	result, err := c.conn().Submit(ctx, "hold", req.Event, &command.Hold{Header: conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindHold, req.Buyer, holdfast.HoldID{}), Buyer: req.Buyer, Allocation: req.Allocation, Selections: req.Selections, Code: req.Code})
 	return c.holdFromResult(ctx, &result, err, req.Buyer, holdfast.HoldHeld)
 }
 
 // Swap replaces the seats of an open hold. If it fails, the hold keeps its old seats.
 func (c *Client) Swap(ctx context.Context, req SwapRequest) (Hold, error) {
-	result, err := c.submit(ctx, "swap", req.Event,
-		&command.Swap{Header: buyerHeader(req.CommandID, req.IdempotencyKey, command.KindSwap, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold, Allocation: req.Allocation, Selections: req.Selections, Code: req.Code})
+	result, err := c.conn().Submit(ctx, "swap", req.Event,
+		&command.Swap{Header: conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindSwap, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold, Allocation: req.Allocation, Selections: req.Selections, Code: req.Code})
 	return c.holdFromResult(ctx, &result, err, req.Buyer, holdfast.HoldHeld)
 }
 
@@ -169,28 +168,28 @@ type PriceTypesRequest struct {
 // SetPriceTypes chooses price types, such as "child", for seats of an open hold. By default, a held seat has the
 // event's first price type.
 func (c *Client) SetPriceTypes(ctx context.Context, req PriceTypesRequest) (Hold, error) {
-	result, err := c.submit(ctx, "set price types", req.Event,
-		&command.SetPriceTypes{Header: buyerHeader(req.CommandID, req.IdempotencyKey, command.KindSetPriceTypes, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold, Seats: req.Seats})
+	result, err := c.conn().Submit(ctx, "set price types", req.Event,
+		&command.SetPriceTypes{Header: conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindSetPriceTypes, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold, Seats: req.Seats})
 	return c.holdFromResult(ctx, &result, err, req.Buyer, holdfast.HoldHeld)
 }
 
 // Extend postpones the deadline of an open hold by the time set in the event's rules. A hold can be extended only once.
 func (c *Client) Extend(ctx context.Context, req HoldRef) (Hold, error) {
-	result, err := c.submit(ctx, "extend", req.Event, &command.Extend{Header: buyerHeader(req.CommandID, req.IdempotencyKey, command.KindExtend, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold})
+	result, err := c.conn().Submit(ctx, "extend", req.Event, &command.Extend{Header: conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindExtend, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold})
 	return c.holdFromResult(ctx, &result, err, req.Buyer, holdfast.HoldHeld)
 }
 
 // Release ends an open hold and makes its units available again.
 func (c *Client) Release(ctx context.Context, req HoldRef) error {
-	_, err := c.submit(ctx, "release", req.Event, &command.Release{Header: buyerHeader(req.CommandID, req.IdempotencyKey, command.KindRelease, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold, CoolDown: req.CoolDown})
+	_, err := c.conn().Submit(ctx, "release", req.Event, &command.Release{Header: conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindRelease, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold, CoolDown: req.CoolDown})
 	return err
 }
 
 // BeginPayment starts a payment attempt and locks in the amount to pay. The first attempt also resets the hold's
 // deadline, so that the buyer has as long to pay as the event's rules allow.
 func (c *Client) BeginPayment(ctx context.Context, req PaymentRequest) (Hold, error) {
-	result, err := c.submit(ctx, "begin payment", req.Event,
-		&command.BeginPayment{Header: buyerHeader(req.CommandID, req.IdempotencyKey, command.KindBeginPayment, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold, Attempt: req.Attempt, Amount: req.Amount,
+	result, err := c.conn().Submit(ctx, "begin payment", req.Event,
+		&command.BeginPayment{Header: conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindBeginPayment, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold, Attempt: req.Attempt, Amount: req.Amount,
 			Capture: req.CaptureMethod, Promo: req.Promo, MailHash: req.MailHash})
 	return c.holdFromResult(ctx, &result, err, req.Buyer, holdfast.HoldPaying)
 }
@@ -206,89 +205,23 @@ func unixMilli(t time.Time) int64 {
 // CancelPayment cancels a hold's payment attempt, so that the hold's seats can be changed or released. If the payment
 // goes through anyway, it is refunded. If no payment is in progress, CancelPayment does nothing.
 func (c *Client) CancelPayment(ctx context.Context, req HoldRef) (Hold, error) {
-	result, err := c.submit(ctx, "cancel payment", req.Event, &command.CancelPayment{Header: command.Header{ID: req.CommandID}, Buyer: req.Buyer, Hold: req.Hold})
-	return result.hold(req.Buyer, holdfast.HoldHeld), err
-}
-
-// CancelPaymentOnce cancels a hold's payment to prepare for another command, of kind next. The caller sends that
-// command afterwards, with req.IdempotencyKey. If the shard has already seen that command, this call is a late
-// duplicate: it fails with holdfast.CommandReused and changes nothing, so it cannot cancel a newer payment.
-func (c *Client) CancelPaymentOnce(ctx context.Context, next command.Kind, req HoldRef) (Hold, error) {
-	result, err := c.submitOnce(ctx, "cancel payment", next, req, &command.CancelPayment{Buyer: req.Buyer, Hold: req.Hold})
-	return result.hold(req.Buyer, holdfast.HoldHeld), err
-}
-
-// submitOnce sends cmd, which prepares for a later command of kind next. If the shard has already seen that later
-// command's idempotency key, cmd is a late duplicate and is refused. Normally the shard checks the key and executes cmd
-// in one step. During a rolling upgrade it cannot, so submitOnce checks the key first.
-func (c *Client) submitOnce(ctx context.Context, op string, next command.Kind, req HoldRef, cmd command.Command) (eventResult, error) {
-	*cmd.Head() = buyerHeader(req.CommandID, req.IdempotencyKey, next, req.Buyer, req.Hold)
-	result, err := c.submit(ctx, op, req.Event, cmd)
-	if !errors.Is(err, holdfast.UpgradePending) {
-		return result, err
-	}
-	if used, err := c.IdempotencyKeyUsed(ctx, next, req); err != nil || used {
-		return eventResult{}, cmp.Or(err, error(&Refusal{Op: op, Outcome: holdfast.CommandReused}))
-	}
-	*cmd.Head() = command.Header{ID: req.CommandID}
-	return c.submit(ctx, op, req.Event, cmd)
-}
-
-// IdempotencyKeyUsed reports whether the shard has already stored an outcome for req.IdempotencyKey, for a command of
-// the given kind with req.Buyer and req.Hold. It changes nothing and does not use up the key. Use it to recognise a
-// repeated request before doing work outside the shard. A false result can be outdated at once, because a concurrent
-// copy of the request may use the key right afterwards.
-func (c *Client) IdempotencyKeyUsed(ctx context.Context, kind command.Kind, req HoldRef) (used bool, err error) {
-	if req.IdempotencyKey == "" {
-		return false, nil
-	}
-	const op = "look up key"
-	event, err := c.resolve(ctx, req.Event)
-	if err != nil {
-		return false, withOp(op, err)
-	}
-	conn, err := c.shardConn(event.Shard)
-	if err != nil {
-		return false, withOp(op, err)
-	}
-	validUntil, err := conn.validUntil(ctx, c.deadline(ctx))
-	if err != nil {
-		return false, withOp(op, err)
-	}
-	// Find out whether the shard knows the idempotency key by sending a command with an invalid id. The shard never
-	// executes such a command, but it checks the key before the id, and answers CommandReused if it knows the key.
-	//
-	// An expired id is normally used. If the shard's clock has not started, no id has expired yet, so use one that lies
-	// too far in the future.
-	id := newID(0)
-	if validUntil == holdfast.Clock(0).Add(retry.Validity) {
-		id = newID(validUntil.Add(24 * time.Hour))
-	}
-	probe := &command.Release{Header: buyerHeader(id, req.IdempotencyKey, kind, req.Buyer, req.Hold), Buyer: req.Buyer,
-		Hold: holdfast.HoldID(id)}
-	result, err := c.submit(ctx, op, event, probe)
-	if errors.Is(err, holdfast.Unknown) { // submit does not retry an expired id
-		result, err = c.submit(ctx, op, event, probe)
-	}
-	if used = result.Outcome == holdfast.CommandReused; used || retry.OutsideValidity(result.Outcome) {
-		return used, nil
-	}
-	return false, err
+	result, err := c.conn().Submit(ctx, "cancel payment", req.Event, &command.CancelPayment{Header: command.Header{ID: req.CommandID}, Buyer: req.Buyer, Hold: req.Hold})
+	return resultHold(&result, req.Buyer, holdfast.HoldHeld), err
 }
 
 // Sell turns a hold into an order. Repeating the same request returns the same order.
 func (c *Client) Sell(ctx context.Context, req SellRequest) (Order, error) {
-	head := buyerHeader(req.CommandID, req.IdempotencyKey, command.KindSell, holdfast.BuyerID(req.Hold), req.Hold)
+	head := conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindSell, holdfast.BuyerID(req.Hold), req.Hold)
 	if req.IdempotencyScope != (holdfast.BuyerID{}) {
-		head = buyerHeader(req.CommandID, req.IdempotencyKey, command.KindBeginPayment, req.IdempotencyScope, req.Hold)
+		head = conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindBeginPayment, req.IdempotencyScope, req.Hold)
 	}
-	result, err := c.submit(ctx, "sell", req.Event,
+	result, err := c.conn().Submit(ctx, "sell", req.Event,
 		&command.Sell{Header: head, Hold: req.Hold, SaleKind: req.SaleKind, Attempt: req.Attempt, Amount: req.Amount, Payment: req.Payment,
 			Mode: req.Mode, Account: req.Account, CaptureBeforeMs: unixMilli(req.CaptureBefore), Promo: req.Promo, MailHash: req.MailHash})
 	if err != nil {
 		return Order{}, err
 	}
-	return Order{ID: req.Hold.Order(), Event: result.event, Seats: result.Seats, Amount: req.Amount, SaleKind: req.SaleKind, Payment: req.Payment, Attempt: req.Attempt,
+	return Order{ID: req.Hold.Order(), Event: result.Ref, Seats: result.Seats, Amount: req.Amount, SaleKind: req.SaleKind, Payment: req.Payment, Attempt: req.Attempt,
 		State: result.OrderState, LogPosition: result.LogPosition}, nil
 }
 
@@ -296,14 +229,14 @@ func (c *Client) Sell(ctx context.Context, req SellRequest) (Order, error) {
 // holdfast.HoldReleased. If the shard no longer has a record of the hold, the error is of kind holdfast.NotFound.
 func (c *Client) GetHold(ctx context.Context, event EventRef, id holdfast.HoldID, opts ...ReadOption) (Hold, error) {
 	const op = "get hold"
-	answer, err := readEvent(ctx, c, op, &event, opts, func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (*api.Hold, error) {
-		return api.NewEventsClient(conn).GetHold(ctx, &api.GetHoldRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Hold: id[:], Consistency: consistency})
+	answer, err := conn.ReadEvent(ctx, c.conn(), op, &event, conn.ReadOptions(opts), func(ctx context.Context, cc *grpc.ClientConn, consistency api.Consistency) (*api.Hold, error) {
+		return api.NewEventsClient(cc).GetHold(ctx, &api.GetHoldRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Hold: id[:], Consistency: consistency})
 	})
 	if err != nil {
 		return Hold{}, err
 	}
 	if over := holdfast.Outcome(answer.GetEndReason()); over != 0 {
-		return Hold{}, &Refusal{Op: op, Outcome: over, Hold: id, LogPosition: logPositionOf(answer.GetLogPosition())}
+		return Hold{}, &Refusal{Op: op, Outcome: over, Hold: id, LogPosition: conn.LogPositionOf(answer.GetLogPosition())}
 	}
 	var quote *Quote
 	if answer.GetQuote() != nil {
@@ -313,14 +246,14 @@ func (c *Client) GetHold(ctx context.Context, event EventRef, id holdfast.HoldID
 		Amount:   holdfast.Money{AmountMinor: answer.GetAmountMinor(), Currency: holdfast.Currency(answer.GetCurrency())},
 		Deadline: holdfast.Clock(answer.GetDeadlineUs()), Remaining: time.Duration(answer.GetRemainingMs()) * time.Millisecond,
 		Attempt: holdfast.Attempt(answer.GetAttempt()), Extended: answer.GetExtended(), Quote: quote, HasPerson: answer.GetHasPerson(),
-		LogPosition: logPositionOf(answer.GetLogPosition())}, nil
+		LogPosition: conn.LogPositionOf(answer.GetLogPosition())}, nil
 }
 
 // holdFromResult converts a command's result to a Hold with the given state. If the command was a retry, the hold may
 // have changed since the first execution. In that case holdFromResult returns the hold as it is now, or an error if it
 // has ended.
-func (c *Client) holdFromResult(ctx context.Context, result *eventResult, err error, buyer holdfast.BuyerID, state holdfast.HoldState) (Hold, error) {
-	hold := result.hold(buyer, state)
+func (c *Client) holdFromResult(ctx context.Context, result *conn.EventResult, err error, buyer holdfast.BuyerID, state holdfast.HoldState) (Hold, error) {
+	hold := resultHold(result, buyer, state)
 	if err != nil || !result.Repeated {
 		return hold, err
 	}
@@ -329,7 +262,7 @@ func (c *Client) holdFromResult(ctx context.Context, result *eventResult, err er
 		hold.State = holdfast.HoldHeld
 		return hold, nil
 	}
-	current, err := c.GetHold(ctx, result.event, result.Hold)
+	current, err := c.GetHold(ctx, result.Ref, result.Hold)
 	var refused *Refusal
 	switch {
 	case err == nil:
@@ -340,15 +273,15 @@ func (c *Client) holdFromResult(ctx context.Context, result *eventResult, err er
 	case errors.Is(err, holdfast.NotFound): // the hold ended so long ago that the shard no longer has a record of it
 		return Hold{}, &Refusal{Op: "get hold", Outcome: holdfast.HoldUnknown, Hold: result.Hold, LogPosition: result.LogPosition}
 	}
-	return Hold{}, &holdfast.Error{Kind: holdfast.Unknown, Op: "get hold", Shard: result.event.Shard, Command: holdfast.CommandID(result.Hold),
+	return Hold{}, &holdfast.Error{Kind: holdfast.Unknown, Op: "get hold", Shard: result.Ref.Shard, Command: holdfast.CommandID(result.Hold),
 		Message: "the command was executed, but what became of its hold could not be read; repeat the request", Err: err}
 }
 
-func (result *eventResult) hold(buyer holdfast.BuyerID, state holdfast.HoldState) Hold {
+func resultHold(result *conn.EventResult, buyer holdfast.BuyerID, state holdfast.HoldState) Hold {
 	if result.Outcome != holdfast.OK {
 		return Hold{}
 	}
-	return Hold{ID: result.Hold, Event: result.event, Buyer: buyer, State: state, Seats: result.Seats, Amount: result.Amount, Deadline: result.Deadline,
+	return Hold{ID: result.Hold, Event: result.Ref, Buyer: buyer, State: state, Seats: result.Seats, Amount: result.Amount, Deadline: result.Deadline,
 		Remaining: result.LogPosition.Clock.Until(result.Deadline), Attempt: result.Attempt, RemainingLimit: int(result.RemainingLimit), Repeated: result.Repeated, LogPosition: result.LogPosition}
 }
 
@@ -362,7 +295,7 @@ func quoteOf(answer *api.QuoteResponse, logPosition *api.LogPosition) Quote {
 		Total:   holdfast.Money{AmountMinor: answer.GetTotalMinor(), Currency: holdfast.Currency(answer.GetCurrency())},
 		Refused: holdfast.Outcome(answer.GetRefused()), Attempt: holdfast.Attempt(answer.GetAttempt()),
 		Mode: holdfast.PaymentMode(answer.GetMode()), Account: answer.GetAccount(), CaptureMethod: holdfast.CaptureMethod(answer.GetMethod()),
-		LogPosition: logPositionOf(logPosition)}
+		LogPosition: conn.LogPositionOf(logPosition)}
 	for _, item := range answer.GetLineItems() {
 		quote.LineItems = append(quote.LineItems, holdfast.LineItem{Kind: holdfast.LineItemKind(item.GetKind()), AmountMinor: item.GetAmountMinor()})
 	}

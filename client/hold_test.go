@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // hall is an event with one row of seats at 25 eur and a floor for general admission at 10 eur.
@@ -194,7 +195,7 @@ func TestExpiredIDIsReplacedOnce(t *testing.T) {
 		t.Errorf("the hold %+v has Repeated set", h)
 	}
 	cluster.Advance(2 * time.Minute)
-	results, err := c.Do(t.Context(), event, []command.Command{&command.Hold{Buyer: holdfast.BuyerID{3}, Selections: wantSeats(5)}}, nil)
+	results, err := plumbing.Of(c).Do(t.Context(), event, []command.Command{&command.Hold{Buyer: holdfast.BuyerID{3}, Selections: wantSeats(5)}}, nil)
 	if err != nil || results[0].Outcome != holdfast.OK {
 		t.Errorf("a batch returned %+v, %v", results, err)
 	}
@@ -326,18 +327,18 @@ func TestDoReturnsOneOutcomePerCommand(t *testing.T) {
 	_, event, c := evening(t)
 	first, second := &command.Hold{Buyer: anna, Selections: wantSeats(1)}, &command.Hold{Buyer: bert, Selections: wantSeats(1)}
 	cmds := []command.Command{first, second}
-	results, err := c.Do(t.Context(), event, cmds, nil)
+	results, err := plumbing.Of(c).Do(t.Context(), event, cmds, nil)
 	if err != nil || results[0].Outcome != holdfast.OK || results[1].Outcome != holdfast.SeatHeld {
 		t.Fatalf("the batch returned %+v, %v", results, err)
 	}
 	if results[0].LogPosition.Index != results[1].LogPosition.Index || results[1].LogPosition.Slot != results[0].LogPosition.Slot+1 {
 		t.Errorf("the log positions are %+v and %+v", results[0].LogPosition, results[1].LogPosition)
 	}
-	again, err := c.Do(t.Context(), event, cmds, results) // a retry: cmds still carry the ids that the first Do set
+	again, err := plumbing.Of(c).Do(t.Context(), event, cmds, results) // a retry: cmds still carry the ids that the first Do set
 	if err != nil || !again[0].Repeated || again[0].Hold != holdfast.HoldID(first.ID) || again[1].Outcome != holdfast.SeatHeld {
 		t.Errorf("the repeated batch returned %+v, %v", again, err)
 	}
-	if _, err := c.Do(t.Context(), event, nil, nil); !errors.Is(err, holdfast.Invalid) {
+	if _, err := plumbing.Of(c).Do(t.Context(), event, nil, nil); !errors.Is(err, holdfast.Invalid) {
 		t.Errorf("an empty batch returned %v", err)
 	}
 }

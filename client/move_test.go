@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/memcluster"
 	"github.com/holdfast-db/holdfast/node"
@@ -25,8 +26,8 @@ func ExampleClient_MoveEvent() {
 	created := orExit(c.ApplyEvent(ctx, eventspec.Spec{Name: "final", Currency: "eur",
 		Tiers: []eventspec.Tier{{Name: "all"}}, Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 100}}}))
 
-	shard := orExit(c.AddShard(ctx))
-	orExit(c.MoveEvent(ctx, created.EventRef, shard))
+	shard := orExit(admin.Of(c).AddShard(ctx))
+	orExit(admin.Of(c).MoveEvent(ctx, created.EventRef, shard))
 
 	event := orExit(c.Event(ctx, created.EventRef))
 	fmt.Println("from shard", created.Shard, "to shard", event.Shard, "with", event.Total.Free, "places")
@@ -67,7 +68,7 @@ func TestPutPictureFollowsAMovedEvent(t *testing.T) {
 	spec.Details.Picture = eventspec.Picture{Hash: sha256.Sum256(picture), Width: 1600, Height: 900}
 	operator := connect()
 	before := orExit(operator.ApplyEvent(ctx, spec)).EventRef
-	orExit(operator.MoveEvent(ctx, before, orExit(operator.AddShard(ctx))))
+	orExit(admin.Of(operator).MoveEvent(ctx, before, orExit(admin.Of(operator).AddShard(ctx))))
 
 	uninformed := connect() // this client has not heard of the move
 	if err := uninformed.PutPicture(ctx, before, picture); err != nil {

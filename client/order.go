@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/conn"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
@@ -71,8 +72,8 @@ type ManualRefund struct {
 // GetOrder reads an order. It returns an error of kind holdfast.NotFound if the order does not exist.
 func (c *Client) GetOrder(ctx context.Context, event EventRef, id holdfast.OrderID, opts ...ReadOption) (Order, error) {
 	const op = "get order"
-	o, err := readEvent(ctx, c, op, &event, opts, func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (*api.Order, error) {
-		return api.NewEventsClient(conn).GetOrder(ctx, &api.GetOrderRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Order: id[:], Consistency: consistency})
+	o, err := conn.ReadEvent(ctx, c.conn(), op, &event, conn.ReadOptions(opts), func(ctx context.Context, cc *grpc.ClientConn, consistency api.Consistency) (*api.Order, error) {
+		return api.NewEventsClient(cc).GetOrder(ctx, &api.GetOrderRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Order: id[:], Consistency: consistency})
 	})
 	if err != nil {
 		return Order{}, err
@@ -80,7 +81,7 @@ func (c *Client) GetOrder(ctx context.Context, event EventRef, id holdfast.Order
 	if holdfast.EventID(o.GetEvent()) != event.ID { // the order belongs to another event on the same shard
 		return Order{}, &holdfast.Error{Kind: holdfast.NotFound, Op: op, Field: "order", Message: id.String() + " is not an order of this event"}
 	}
-	return orderOf(event, o, logPositionOf(o.GetLogPosition())), nil
+	return orderOf(event, o, conn.LogPositionOf(o.GetLogPosition())), nil
 }
 
 // Orders returns a consistent listing of all orders of an event. If the iterator yields an error, it stops, and the
@@ -102,13 +103,13 @@ func (c *Client) OrdersWithCode(ctx context.Context, event EventRef, code holdfa
 func (c *Client) orders(ctx context.Context, event EventRef, mailHash, code []byte, opts []ReadOption) iter.Seq2[Order, error] {
 	return func(yield func(Order, error) bool) {
 		event := event
-		open := func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (grpc.ServerStreamingClient[api.OrderPage], error) {
+		open := func(ctx context.Context, cc *grpc.ClientConn, consistency api.Consistency) (grpc.ServerStreamingClient[api.OrderPage], error) {
 			request := &api.OrdersRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: consistency, Contact: mailHash, Code: code}
-			return api.NewEventsClient(conn).Orders(ctx, request)
+			return api.NewEventsClient(cc).Orders(ctx, request)
 		}
-		err := readPages(ctx, c, "list orders", &event, opts, open, func(page *api.OrderPage) bool {
+		err := conn.ReadPages(ctx, c.conn(), "list orders", &event, conn.ReadOptions(opts), open, func(page *api.OrderPage) bool {
 			for _, o := range page.GetOrders() {
-				if !yield(orderOf(event, o, logPositionOf(page.GetLogPosition())), nil) {
+				if !yield(orderOf(event, o, conn.LogPositionOf(page.GetLogPosition())), nil) {
 					return false
 				}
 			}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/conn"
 )
 
 // This file contains the commands for payments, orders and background tasks (see Effect). The shard recognises a retry
@@ -22,7 +23,7 @@ type AttemptRef struct {
 
 // AttachPayment records the provider's payment id for an attempt.
 func (c *Client) AttachPayment(ctx context.Context, req AttemptRef) error {
-	_, err := c.submit(ctx, "attach payment", req.Event,
+	_, err := c.conn().Submit(ctx, "attach payment", req.Event,
 		&command.AttachPayment{Header: command.Header{ID: req.CommandID}, Hold: req.Hold, Attempt: req.Attempt, Payment: req.Payment})
 	return err
 }
@@ -30,7 +31,7 @@ func (c *Client) AttachPayment(ctx context.Context, req AttemptRef) error {
 // ReportPaymentFailure records that a payment attempt has failed permanently. Leave req.Payment empty if the attempt
 // never created a payment at the provider.
 func (c *Client) ReportPaymentFailure(ctx context.Context, req AttemptRef) error {
-	_, err := c.submit(ctx, "fail payment", req.Event,
+	_, err := c.conn().Submit(ctx, "fail payment", req.Event,
 		&command.FailPayment{Header: command.Header{ID: req.CommandID}, Hold: req.Hold, Attempt: req.Attempt, Payment: req.Payment})
 	return err
 }
@@ -48,7 +49,7 @@ type UnmatchedPayment struct {
 // hold had expired. The shard sells the hold's seats to the buyer if they are still free, and otherwise cancels or
 // refunds the payment.
 func (c *Client) ReportUnmatchedPayment(ctx context.Context, req UnmatchedPayment) error {
-	_, err := c.submit(ctx, "report unmatched payment", req.Event, &command.ReportUnmatchedPayment{Header: command.Header{ID: req.CommandID}, Hold: req.Hold, Attempt: req.Attempt,
+	_, err := c.conn().Submit(ctx, "report unmatched payment", req.Event, &command.ReportUnmatchedPayment{Header: command.Header{ID: req.CommandID}, Hold: req.Hold, Attempt: req.Attempt,
 		Payment: req.Payment, Amount: req.Amount, Captured: req.Captured, Mode: req.Mode, Account: req.Account})
 	return err
 }
@@ -66,7 +67,7 @@ type EffectReport struct {
 
 // ReportEffect tells the shard the result of a capture, refund or other Effect that a settlement worker has tried.
 func (c *Client) ReportEffect(ctx context.Context, req EffectReport) error {
-	_, err := c.submit(ctx, "acknowledge effect", req.Event, &command.AckEffect{Header: command.Header{ID: req.CommandID}, Effect: req.Effect, Result: req.Result,
+	_, err := c.conn().Submit(ctx, "acknowledge effect", req.Event, &command.AckEffect{Header: command.Header{ID: req.CommandID}, Effect: req.Effect, Result: req.Result,
 		Payment: req.Payment, Amount: req.Amount, ErrorCode: shortCode(req.Code)})
 	return err
 }
@@ -80,7 +81,7 @@ func shortCode(code string) string {
 // RetryEffect restarts a capture, refund or other Effect that the settlement workers have given up on. The event
 // argument only selects the shard.
 func (c *Client) RetryEffect(ctx context.Context, event EventRef, id holdfast.EffectID) error {
-	_, err := c.submit(ctx, "retry effect", event, &command.RetryEffect{Effect: id})
+	_, err := c.conn().Submit(ctx, "retry effect", event, &command.RetryEffect{Effect: id})
 	return err
 }
 
@@ -98,7 +99,7 @@ type RefundReport struct {
 // failed, the buyer is still owed that money. Then either repeat the refund with RetryEffect, or pay it by other means
 // and call MarkRefunded.
 func (c *Client) ReportRefunds(ctx context.Context, req RefundReport) error {
-	_, err := c.submit(ctx, "report refunds", req.Event, &command.ReportRefunds{Header: command.Header{ID: req.CommandID}, Payment: req.Payment, Refunded: req.Refunded,
+	_, err := c.conn().Submit(ctx, "report refunds", req.Event, &command.ReportRefunds{Header: command.Header{ID: req.CommandID}, Payment: req.Payment, Refunded: req.Refunded,
 		RecordedMinor: req.RecordedMinor, ErrorCode: shortCode(req.Code)})
 	return err
 }
@@ -106,7 +107,7 @@ func (c *Client) ReportRefunds(ctx context.Context, req RefundReport) error {
 // MarkRefunded records that the organizer has paid a failed refund by other means, such as a bank transfer. The
 // reference identifies that transfer and is shown with the order. It must be 1 to command.ReferenceBytesMax bytes long.
 func (c *Client) MarkRefunded(ctx context.Context, event EventRef, refund holdfast.EffectID, reference string) error {
-	_, err := c.submit(ctx, "mark refunded", event, &command.MarkRefunded{Effect: refund, Reference: reference})
+	_, err := c.conn().Submit(ctx, "mark refunded", event, &command.MarkRefunded{Effect: refund, Reference: reference})
 	return err
 }
 
@@ -116,7 +117,7 @@ func (c *Client) MarkRefunded(ctx context.Context, event EventRef, refund holdfa
 // Pass a zero mailHash to use the order's current address. To change the address, store the new one with PutPerson and
 // pass its MailHash. Changing the address invalidates the links in earlier emails: see Order.TicketVersion.
 func (c *Client) MailOrder(ctx context.Context, event EventRef, id holdfast.OrderID, mailHash holdfast.MailHash) error {
-	_, err := c.submit(ctx, "mail order", event, &command.MailOrder{Order: id, MailHash: mailHash})
+	_, err := c.conn().Submit(ctx, "mail order", event, &command.MailOrder{Order: id, MailHash: mailHash})
 	return err
 }
 
@@ -143,7 +144,7 @@ type Refunded struct {
 
 // Refund records a refund in the shard. A background worker then sends it to the payment provider.
 func (c *Client) Refund(ctx context.Context, req RefundRequest) (Refunded, error) {
-	result, err := c.submit(ctx, "refund", req.Event, &command.Refund{Header: command.Header{ID: req.CommandID}, Order: req.Order, Reason: req.Reason, ReturnSeats: req.ReturnSeats, Seats: req.Seats,
+	result, err := c.conn().Submit(ctx, "refund", req.Event, &command.Refund{Header: command.Header{ID: req.CommandID}, Order: req.Order, Reason: req.Reason, ReturnSeats: req.ReturnSeats, Seats: req.Seats,
 		ManualReference: req.ManualReference})
 	if err != nil {
 		return Refunded{}, err
@@ -166,9 +167,9 @@ type ReseatRequest struct {
 func (c *Client) ReseatOrder(ctx context.Context, req ReseatRequest) error {
 	const op = "move order"
 	if len(req.From) == 0 || len(req.From) != len(req.To) || len(req.From) > holdfast.UnitsPerHoldMax {
-		return withOp(op, invalid("seats", "%d old and %d new seats; give one new seat for each old one", len(req.From), len(req.To)))
+		return conn.WithOp(op, conn.Invalid("seats", "%d old and %d new seats; give one new seat for each old one", len(req.From), len(req.To)))
 	}
-	_, err := c.submit(ctx, op, req.Event,
+	_, err := c.conn().Submit(ctx, op, req.Event,
 		&command.ReseatOrder{Header: command.Header{ID: req.CommandID}, Order: req.Order, From: req.From, To: req.To, Block: req.Block})
 	return err
 }
@@ -177,7 +178,7 @@ func (c *Client) ReseatOrder(ctx context.Context, req ReseatRequest) error {
 // the seats back on sale. It is refused with holdfast.ReturnNotAllowed unless the organizer has offered such refunds:
 // see NewDate.RefundUntil.
 func (c *Client) ReturnOrder(ctx context.Context, event EventRef, id holdfast.OrderID) error {
-	_, err := c.submit(ctx, "return order", event, &command.ReturnOrder{Order: id})
+	_, err := c.conn().Submit(ctx, "return order", event, &command.ReturnOrder{Order: id})
 	return err
 }
 
@@ -192,35 +193,6 @@ type DisputeRequest struct {
 
 // ReportDispute records the state of a chargeback. While it is open, the order's tickets are suspended.
 func (c *Client) ReportDispute(ctx context.Context, req DisputeRequest) error {
-	_, err := c.submit(ctx, "dispute", req.Event, &command.Dispute{Header: command.Header{ID: req.CommandID}, Payment: req.Payment, State: req.State, Amount: req.Amount})
-	return err
-}
-
-// SetRestoreEpoch sets a shard's restore epoch, a number that changes with each restore from a backup. Call it first
-// with reconciled=false, which blocks new payments. Once the shard's payments have been reconciled with the provider,
-// call it with reconciled=true to allow them again.
-func (c *Client) SetRestoreEpoch(ctx context.Context, shard holdfast.ShardID, restoreEpoch holdfast.RestoreEpoch, reconciled bool) error {
-	_, err := c.submitToShard(ctx, "set restore epoch", shard, &command.SetRestoreEpoch{RestoreEpoch: restoreEpoch, Reconciled: reconciled})
-	return err
-}
-
-// PutPerson stores the buyer's personal data for a hold or an order. The blob must already be encrypted, with a key
-// that the caller has stored with PutPersonKey.
-func (c *Client) PutPerson(ctx context.Context, event EventRef, hold holdfast.HoldID, blob []byte) error {
-	_, err := c.submit(ctx, "put person", event, &command.PutPerson{Hold: hold, Ciphertext: blob})
-	return err
-}
-
-// PutPersonOnce stores a buyer's encrypted personal data before the caller sends a request's main command, of kind
-// next. If the shard has already seen that command with req.IdempotencyKey, the request is a retry. PutPersonOnce is
-// then refused with holdfast.CommandReused, so that it cannot overwrite newer data.
-func (c *Client) PutPersonOnce(ctx context.Context, next command.Kind, req HoldRef, blob []byte) error {
-	_, err := c.submitOnce(ctx, "put person", next, req, &command.PutPerson{Hold: req.Hold, Ciphertext: blob})
-	return err
-}
-
-// ErasePerson deletes the encrypted personal data of a hold or an order from the shard's state.
-func (c *Client) ErasePerson(ctx context.Context, event EventRef, hold holdfast.HoldID) error {
-	_, err := c.submit(ctx, "erase person", event, &command.ErasePerson{Hold: hold})
+	_, err := c.conn().Submit(ctx, "dispute", req.Event, &command.Dispute{Header: command.Header{ID: req.CommandID}, Payment: req.Payment, State: req.State, Amount: req.Amount})
 	return err
 }

@@ -7,22 +7,24 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // joined adds one visitor per name to the queue, all in one batch, and returns their queue entries.
-func joined(t *testing.T, c *client.Client, event client.EventRef, names ...string) []client.QueueEntryRef {
+func joined(t *testing.T, c *client.Client, event client.EventRef, names ...string) []plumbing.QueueEntryRef {
 	t.Helper()
-	entries, leaves := make([]client.QueueEntryRef, len(names)), make([]draw.Hash, len(names))
+	entries, leaves := make([]plumbing.QueueEntryRef, len(names)), make([]draw.Hash, len(names))
 	for i, name := range names {
-		entries[i] = client.QueueEntryRef{Event: event, Key: sha256.Sum256([]byte(name))}
+		entries[i] = plumbing.QueueEntryRef{Event: event, Key: sha256.Sum256([]byte(name))}
 		leaves[i] = draw.Leaf(event.ID, entries[i].Key)
 	}
-	base, logPosition, err := c.JoinBatch(t.Context(), client.JoinBatchRequest{Event: event, Count: len(names), Root: draw.Root(leaves)})
+	base, logPosition, err := plumbing.Of(c).JoinBatch(t.Context(), plumbing.JoinBatchRequest{Event: event, Count: len(names), Root: draw.Root(leaves)})
 	if err != nil || logPosition.Index == 0 {
 		t.Fatalf("JoinBatch returned %+v, %v", logPosition, err)
 	}
@@ -58,14 +60,14 @@ func TestQueueEntryLeadsToOrder(t *testing.T) {
 		t.Errorf("before the queue opens: %+v, %v", l, err)
 	}
 	must(t, c.OpenQueue(ctx, event))
-	early := client.JoinBatchRequest{Event: event, Count: 1, Root: draw.Hash{1}}
+	early := plumbing.JoinBatchRequest{Event: event, Count: 1, Root: draw.Hash{1}}
 	var refused *client.Refusal
-	if _, _, err := c.JoinBatch(ctx, early); !errors.Is(err, holdfast.QueueNotOpen) || !errors.As(err, &refused) || refused.RetryAfter != time.Hour {
+	if _, _, err := plumbing.Of(c).JoinBatch(ctx, early); !errors.Is(err, holdfast.QueueNotOpen) || !errors.As(err, &refused) || refused.RetryAfter != time.Hour {
 		t.Errorf("joining an hour too early returned %v", err)
 	}
 	cluster.SetWall(start.Add(time.Hour))
 	entries := joined(t, c, event, "ann", "bob", "cid")
-	if p, err := c.QueueEntry(ctx, entries[1]); err != nil || p.State != holdfast.EntryWaiting || p.Drawn || p.Number != entries[1].Number {
+	if p, err := plumbing.Of(c).QueueEntry(ctx, entries[1]); err != nil || p.State != holdfast.EntryWaiting || p.Drawn || p.Number != entries[1].Number {
 		t.Errorf("the queue entry before the draw: %+v, %v", p, err)
 	}
 
@@ -85,7 +87,7 @@ func TestQueueEntryLeadsToOrder(t *testing.T) {
 	if e, err := c.Event(ctx, event); err != nil || e.Sale != holdfast.SaleOpen || e.Queue == nil || e.Queue.Units.Free != 20 {
 		t.Errorf("the event when its sale opens: %+v, %v", e, err)
 	}
-	if _, err := c.StartSession(ctx, late); !errors.Is(err, holdfast.TurnPending) || !errors.As(err, &refused) || refused.Entry.Position != 3 || refused.Entry.CalledUpTo != 0 {
+	if _, err := plumbing.Of(c).StartSession(ctx, late); !errors.Is(err, holdfast.TurnPending) || !errors.As(err, &refused) || refused.Entry.Position != 3 || refused.Entry.CalledUpTo != 0 {
 		t.Errorf("starting a session before the call returned %v, %+v", err, refused.Entry)
 	}
 	cluster.AdvanceQueue(event, 3)
@@ -98,30 +100,30 @@ func TestQueueEntryLeadsToOrder(t *testing.T) {
 			first, front = p, at
 		}
 	}
-	turn, err := c.StartSession(ctx, first)
+	turn, err := plumbing.Of(c).StartSession(ctx, first)
 	if err != nil || turn.Position != front || turn.CalledUpTo != 3 || turn.Remaining <= 0 {
 		t.Fatalf("starting a session after the call returned %+v, %v", turn, err)
 	}
 	buyer := first.Key.Buyer()
-	if v, err := c.Visitor(ctx, event, buyer); err != nil || v.State != holdfast.EntryAdmitted || v.Number != first.Number || v.SessionRemaining <= 0 {
+	if v, err := plumbing.Of(c).Visitor(ctx, event, buyer); err != nil || v.State != holdfast.EntryAdmitted || v.Number != first.Number || v.SessionRemaining <= 0 {
 		t.Errorf("the visitor: %+v, %v", v, err)
 	}
 	if _, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: late.Key.Buyer(), Selections: wantSeats(1)}); !errors.Is(err, holdfast.SessionRequired) {
 		t.Errorf("a hold without a session: %v", err)
 	}
 	held := hold(t, c, event, buyer, 1)
-	if v, err := c.Visitor(ctx, event, buyer); err != nil || len(v.Holds) != 1 || v.Holds[0] != held.ID {
+	if v, err := plumbing.Of(c).Visitor(ctx, event, buyer); err != nil || len(v.Holds) != 1 || v.Holds[0] != held.ID {
 		t.Errorf("the visitor with a hold: %+v, %v", v, err)
 	}
 	if _, err := c.Sell(ctx, client.SellRequest{Event: event, Hold: held.ID, SaleKind: command.SoldByInvoice, Amount: held.Amount}); err != nil {
 		t.Fatal(err)
 	}
-	if p, err := c.QueueEntry(ctx, first); err != nil || p.State != holdfast.EntryFinished {
+	if p, err := plumbing.Of(c).QueueEntry(ctx, first); err != nil || p.State != holdfast.EntryFinished {
 		t.Errorf("the queue entry of a buyer with an order: %+v, %v", p, err)
 	}
 	forged := late
 	forged.Key[0] ^= 1
-	if _, err := c.QueueEntry(ctx, forged); !errors.Is(err, holdfast.NotFound) {
+	if _, err := plumbing.Of(c).QueueEntry(ctx, forged); !errors.Is(err, holdfast.NotFound) {
 		t.Errorf("an entry with a wrong proof: %v", err)
 	}
 }
@@ -152,30 +154,30 @@ func TestQueueIsPausedLimitedLeftAndClosed(t *testing.T) {
 			t.Errorf("after change %d: %+v, %v", s.change, l, err)
 		}
 	}
-	if err := c.LeaveQueue(ctx, entries[0]); err != nil {
+	if err := plumbing.Of(c).LeaveQueue(ctx, entries[0]); err != nil {
 		t.Errorf("leaving returned %v", err)
 	}
-	if _, err := c.StartSession(ctx, entries[0]); !errors.Is(err, holdfast.QueueEntryUsed) {
+	if _, err := plumbing.Of(c).StartSession(ctx, entries[0]); !errors.Is(err, holdfast.QueueEntryUsed) {
 		t.Errorf("starting a session after leaving returned %v", err)
 	}
-	request := client.JoinWaitlistRequest{QueueEntryRef: entries[1], Count: 2, Section: holdfast.AnySection, Tier: holdfast.AnyTier}
-	if _, err := c.JoinWaitlist(ctx, request); !errors.Is(err, holdfast.WaitlistNotNeeded) {
+	request := plumbing.JoinWaitlistRequest{QueueEntryRef: entries[1], Count: 2, Section: holdfast.AnySection, Tier: holdfast.AnyTier}
+	if _, err := plumbing.Of(c).JoinWaitlist(ctx, request); !errors.Is(err, holdfast.WaitlistNotNeeded) {
 		t.Errorf("joining the waitlist while seats are free returned %v", err)
 	}
 	request.Count = 0
-	if _, err := c.JoinWaitlist(ctx, request); !errors.Is(err, holdfast.Invalid) {
+	if _, err := plumbing.Of(c).JoinWaitlist(ctx, request); !errors.Is(err, holdfast.Invalid) {
 		t.Errorf("joining the waitlist for zero seats returned %v", err)
 	}
-	if err := c.LeaveWaitlist(ctx, client.BuyerRef{Event: event, Buyer: entries[1].Key.Buyer()}); err != nil {
+	if err := plumbing.Of(c).LeaveWaitlist(ctx, plumbing.BuyerRef{Event: event, Buyer: entries[1].Key.Buyer()}); err != nil {
 		t.Errorf("leaving the waitlist without an entry returned %v", err)
 	}
 	if err := c.SetQueue(ctx, event, command.QueueClose, 0); err != nil {
 		t.Errorf("closing the queue returned %v", err)
 	}
-	if _, _, err := c.JoinBatch(ctx, client.JoinBatchRequest{Event: event, Count: 1, Root: draw.Hash{1}}); !errors.Is(err, holdfast.QueueEnded) {
+	if _, _, err := plumbing.Of(c).JoinBatch(ctx, plumbing.JoinBatchRequest{Event: event, Count: 1, Root: draw.Hash{1}}); !errors.Is(err, holdfast.QueueEnded) {
 		t.Errorf("joining a closed queue returned %v", err)
 	}
-	if _, _, err := c.JoinBatch(ctx, client.JoinBatchRequest{Event: event}); !errors.Is(err, holdfast.Invalid) {
+	if _, _, err := plumbing.Of(c).JoinBatch(ctx, plumbing.JoinBatchRequest{Event: event}); !errors.Is(err, holdfast.Invalid) {
 		t.Errorf("joining with 0 entries returned %v", err)
 	}
 }
@@ -210,20 +212,20 @@ func TestFrontendKeysArePublished(t *testing.T) {
 	c, ctx, now := cluster.Client(), t.Context(), cluster.Wall()
 	key := holdfast.FrontendKey{Frontend: "front-1", Public: [32]byte{7}, NotBeforeMs: now.UnixMilli(), NotAfterMs: now.Add(time.Hour).UnixMilli()}
 	for range 2 {
-		must(t, c.PutKey(ctx, key))
+		must(t, admin.Of(c).PutKey(ctx, key))
 	}
-	keys, err := c.Keys(ctx)
+	keys, err := admin.Of(c).Keys(ctx)
 	if err != nil || len(keys) != 1 || keys[0] != key {
 		t.Errorf("the keys are %+v, %v", keys, err)
 	}
 	cluster.SetWall(now.Add(2 * time.Hour))
 	next := key
 	next.Public, next.NotAfterMs = [32]byte{8}, now.Add(3*time.Hour).UnixMilli()
-	must(t, c.PutKey(ctx, next))
-	if keys, err := c.Keys(ctx, client.AllowStale()); err != nil || len(keys) != 1 || keys[0] != next {
+	must(t, admin.Of(c).PutKey(ctx, next))
+	if keys, err := admin.Of(c).Keys(ctx, client.AllowStale()); err != nil || len(keys) != 1 || keys[0] != next {
 		t.Errorf("after the first key has expired: %+v, %v", keys, err)
 	}
-	if key.Frontend = ""; !errors.Is(c.PutKey(ctx, key), holdfast.Invalid) {
+	if key.Frontend = ""; !errors.Is(admin.Of(c).PutKey(ctx, key), holdfast.Invalid) {
 		t.Error("an empty key was published")
 	}
 }

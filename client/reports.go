@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/conn"
 	"github.com/holdfast-db/holdfast/internal/sales"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
@@ -26,10 +27,10 @@ type Sales struct {
 // holdfast.NotFound.
 func (c *Client) Sales(ctx context.Context, event EventRef, opts ...ReadOption) (s Sales, err error) {
 	const op = "get sales"
-	opts = append(slices.Clip(opts), func(r *readState) { r.timeout = TimeoutDefault })
-	m, err := readEvent(ctx, c, op, &event, opts, func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (*api.SalesFigures, error) {
+	opts = append(slices.Clip(opts), ReadOption(conn.MemberTimeout(TimeoutDefault)))
+	m, err := conn.ReadEvent(ctx, c.conn(), op, &event, conn.ReadOptions(opts), func(ctx context.Context, cc *grpc.ClientConn, consistency api.Consistency) (*api.SalesFigures, error) {
 		q := &api.GetEventRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: consistency}
-		return api.NewReportsClient(conn).Sales(ctx, q)
+		return api.NewReportsClient(cc).Sales(ctx, q)
 	})
 	if err != nil {
 		return s, err
@@ -59,14 +60,14 @@ func (c *Client) OrderPages(ctx context.Context, event EventRef, persons bool,
 	opts ...ReadOption) iter.Seq2[OrderPage, error] {
 	return func(yield func(OrderPage, error) bool) {
 		event := event
-		open := func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (grpc.ServerStreamingClient[api.ReportPage], error) {
-			return api.NewReportsClient(conn).Orders(ctx, &api.ReportOrdersRequest{Shard: uint32(event.Shard),
+		open := func(ctx context.Context, cc *grpc.ClientConn, consistency api.Consistency) (grpc.ServerStreamingClient[api.ReportPage], error) {
+			return api.NewReportsClient(cc).Orders(ctx, &api.ReportOrdersRequest{Shard: uint32(event.Shard),
 				Event: uint32(event.ID), Consistency: consistency, Persons: persons})
 		}
-		err := readPages(ctx, c, "list orders", &event, opts, open, func(m *api.ReportPage) bool {
+		err := conn.ReadPages(ctx, c.conn(), "list orders", &event, conn.ReadOptions(opts), open, func(m *api.ReportPage) bool {
 			page := OrderPage{Orders: make([]Order, len(m.GetPage().GetOrders())), Persons: m.GetPersons()}
 			for i, o := range m.GetPage().GetOrders() {
-				page.Orders[i] = orderOf(event, o, logPositionOf(m.GetPage().GetLogPosition()))
+				page.Orders[i] = orderOf(event, o, conn.LogPositionOf(m.GetPage().GetLogPosition()))
 			}
 			return yield(page, nil)
 		})
@@ -74,37 +75,4 @@ func (c *Client) OrderPages(ctx context.Context, event EventRef, persons bool,
 			yield(OrderPage{}, err)
 		}
 	}
-}
-
-// FillPersonKeys looks up the keys that encrypt buyers' personal data, at most 1,000 per call. The caller sets Hold and
-// Salt in each element. The other fields are filled in, or stay zero if the key is erased or unknown.
-func (c *Client) FillPersonKeys(ctx context.Context, keys []holdfast.PersonKey) error {
-	if len(keys) == 0 {
-		return nil
-	}
-	q := &api.PersonKeysRequest{}
-	for _, k := range keys {
-		q.Keys = append(q.Keys, &api.GetPersonKeyRequest{Hold: k.Hold[:], Salt: k.Salt[:]})
-	}
-	ask := func(ctx context.Context, conn *grpc.ClientConn) ([]*api.PersonKeyResponse, error) {
-		m, err := api.NewReportsClient(conn).Keys(ctx, q)
-		if err == nil && len(m.GetKeys()) != len(q.Keys) {
-			err = &holdfast.Error{Kind: holdfast.Internal, Message: "a member returned the wrong number of keys"}
-		}
-		return m.GetKeys(), err
-	}
-	members, err := askMajority(ctx, c, ask)
-	if err != nil {
-		return withOp("get person keys", err)
-	}
-	answers := make([]*api.PersonKeyResponse, len(members))
-	for i := range keys {
-		for m := range members {
-			answers[m] = members[m][i]
-		}
-		found, _ := mergeKeyAnswers(answers) // an erased key yields nil, so its fields stay zero
-		keys[i].Event = holdfast.EventID(found.GetEvent())
-		copy(keys[i].Wrapped[:], found.GetWrapped())
-	}
-	return nil
 }

@@ -8,7 +8,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/retry"
+	"github.com/holdfast-db/holdfast/internal/conn"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
@@ -78,7 +78,7 @@ type Lease struct {
 func (c *Client) LeaseEffects(ctx context.Context, req LeaseRequest) (Lease, error) {
 	const op = "lease effects"
 	if req.Shard == holdfast.Directory {
-		return Lease{}, withOp(op, invalid("shard", "the directory shard has no effects"))
+		return Lease{}, conn.WithOp(op, conn.Invalid("shard", "the directory shard has no effects"))
 	}
 	ask := &api.LeaseRequest{Shard: uint32(req.Shard), Worker: req.Worker, Number: req.Sequence, Account: req.Account, Mode: uint32(req.Mode), Max: uint32(max(req.Max, 0)), WaitMs: uint32(req.Wait.Milliseconds())}
 	for _, kind := range req.Kinds {
@@ -87,15 +87,15 @@ func (c *Client) LeaseEffects(ctx context.Context, req LeaseRequest) (Lease, err
 	for _, id := range req.InProgress {
 		ask.InProgress = append(ask.InProgress, uint64(id))
 	}
-	blocks := func(r *readState) { r.timeout, r.serverWait = readTimeout+req.Wait, req.Wait }
-	answer, err := read(ctx, c, op, req.Shard, []ReadOption{blocks}, func(ctx context.Context, conn *grpc.ClientConn, _ api.Consistency) (*api.LeaseResponse, error) {
-		return api.NewSettlementClient(conn).Lease(ctx, ask)
+	blocks := conn.Blocking(req.Wait)
+	answer, err := conn.Read(ctx, c.conn(), op, req.Shard, []conn.ReadOption{blocks}, func(ctx context.Context, cc *grpc.ClientConn, _ api.Consistency) (*api.LeaseResponse, error) {
+		return api.NewSettlementClient(cc).Lease(ctx, ask)
 	})
 	if err != nil {
 		return Lease{}, err
 	}
 	given := Lease{ClusterIdentity: ClusterIdentity{answer.GetCluster(), holdfast.RestoreEpoch(answer.GetRestoreEpoch())},
-		ValidFor: time.Duration(answer.GetLeaseMs()) * time.Millisecond, LogPosition: logPositionOf(answer.GetLogPosition())}
+		ValidFor: time.Duration(answer.GetLeaseMs()) * time.Millisecond, LogPosition: conn.LogPositionOf(answer.GetLogPosition())}
 	for _, e := range answer.GetEffects() {
 		given.Effects = append(given.Effects, effectOf(req.Shard, e))
 	}
@@ -122,38 +122,6 @@ func timeOf(ms int64) time.Time {
 	return time.UnixMilli(ms)
 }
 
-// GrantRequest asks for permits to call a payment provider; one permit allows one call. Want and Unused have one
-// element for each priority class, most urgent first. Package payment defines the classes.
-type GrantRequest struct {
-	Account                         string // the provider account
-	ReadsPerSecond, WritesPerSecond uint32 // the account's rate limits at the provider
-	Burst                           time.Duration
-	Want, Unused                    []uint32 // per priority class: permits requested, and unused permits being returned
-	RateLimited                     bool     // the provider has rejected a request because of its rate limit
-}
-
-// Grant is the result of RequestPermits. Permits says how many calls to the provider the caller may make in each
-// priority class. They expire after ValidFor. If none were granted, RetryAfter says when to ask again.
-type Grant struct {
-	Permits    []uint32
-	ValidFor   time.Duration
-	RetryAfter time.Duration
-}
-
-// RequestPermits asks for permission to make calls to a payment provider. All frontends ask the same node, so that
-// together they stay within the rate limit of the provider account.
-func (c *Client) RequestPermits(ctx context.Context, req GrantRequest) (Grant, error) {
-	answer, err := read(ctx, c, "grant permits", holdfast.Directory, nil, func(ctx context.Context, conn *grpc.ClientConn, _ api.Consistency) (*api.GrantResponse, error) {
-		return api.NewSettlementClient(conn).Grant(ctx, &api.GrantRequest{Account: req.Account, ReadsPerSecond: req.ReadsPerSecond,
-			WritesPerSecond: req.WritesPerSecond, BurstMs: uint32(req.Burst.Milliseconds()), Want: req.Want, Unused: req.Unused, Limited: req.RateLimited})
-	})
-	if err != nil {
-		return Grant{}, err
-	}
-	return Grant{Permits: answer.GetGranted(), ValidFor: time.Duration(answer.GetValidMs()) * time.Millisecond,
-		RetryAfter: time.Duration(answer.GetRetryAfterMs()) * time.Millisecond}, nil
-}
-
 // effectsPageSize is the number of items that Client.Effects fetches with each request.
 const effectsPageSize = 1000
 
@@ -162,8 +130,8 @@ const effectsPageSize = 1000
 func (c *Client) Effects(ctx context.Context, shard holdfast.ShardID, opts ...ReadOption) iter.Seq2[Effect, error] {
 	return func(yield func(Effect, error) bool) {
 		for from := uint64(1); from != 0; {
-			answer, err := read(ctx, c, "list effects", shard, opts, func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (*api.EffectsResponse, error) {
-				return api.NewSettlementClient(conn).Effects(ctx, &api.EffectsRequest{Shard: uint32(shard), From: from, Max: effectsPageSize, Consistency: consistency})
+			answer, err := conn.Read(ctx, c.conn(), "list effects", shard, conn.ReadOptions(opts), func(ctx context.Context, cc *grpc.ClientConn, consistency api.Consistency) (*api.EffectsResponse, error) {
+				return api.NewSettlementClient(cc).Effects(ctx, &api.EffectsRequest{Shard: uint32(shard), From: from, Max: effectsPageSize, Consistency: consistency})
 			})
 			if err != nil {
 				yield(Effect{}, err)
@@ -238,27 +206,15 @@ const paymentsMax = 2 * holdfast.UnitsPerEventMax
 
 // Payments reads all payments of an event, from one consistent state.
 func (c *Client) Payments(ctx context.Context, event EventRef, opts ...ReadOption) (EventPayments, error) {
+	open := func(ctx context.Context, cc *grpc.ClientConn, consistency api.Consistency) (grpc.ServerStreamingClient[api.PaymentPage], error) {
+		return api.NewSettlementClient(cc).Payments(ctx, &api.PaymentsRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: consistency})
+	}
 	const op = "list payments"
-	r, err := c.newEventRead(ctx, &event, opts)
-	for err == nil {
-		var all EventPayments
-		if all, err = r.readPayments(ctx, event); err == nil {
-			return all, nil
-		}
-		err = r.awaitRetry(ctx, err)
-	}
-	return EventPayments{}, withOp(op, err)
-}
-
-// readPayments reads all of an event's payments from one node, page by page.
-func (r *readState) readPayments(ctx context.Context, event EventRef) (EventPayments, error) {
-	open := func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (grpc.ServerStreamingClient[api.PaymentPage], error) {
-		return api.NewSettlementClient(conn).Payments(ctx, &api.PaymentsRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: consistency})
-	}
-	all := EventPayments{Event: event}
-	err := readPagesOnce(ctx, r, open, func(page *api.PaymentPage) bool {
+	var all EventPayments
+	restart := func() { all = EventPayments{Event: event} }
+	err := conn.ReadAllPages(ctx, c.conn(), op, &event, conn.ReadOptions(opts), restart, open, func(page *api.PaymentPage) bool {
 		all.ClusterIdentity = ClusterIdentity{page.GetCluster(), holdfast.RestoreEpoch(page.GetRestoreEpoch())}
-		all.WallClock, all.LogPosition = timeOf(page.GetWallMs()), logPositionOf(page.GetLogPosition())
+		all.WallClock, all.LogPosition = timeOf(page.GetWallMs()), conn.LogPositionOf(page.GetLogPosition())
 		all.Suspended, all.Ledger = page.GetSuspended(), ledgerOf(page.GetLedger())
 		for _, p := range page.GetPayments() {
 			all.Payments = append(all.Payments, paymentOf(event, p))
@@ -266,9 +222,12 @@ func (r *readState) readPayments(ctx context.Context, event EventRef) (EventPaym
 		return len(all.Payments) <= paymentsMax
 	})
 	if len(all.Payments) > paymentsMax {
-		err = &holdfast.Error{Kind: holdfast.Internal, Shard: event.Shard, Message: "more payments than an event can have"}
+		err = &holdfast.Error{Kind: holdfast.Internal, Op: op, Shard: event.Shard, Message: "more payments than an event can have"}
 	}
-	return all, err
+	if err != nil {
+		return EventPayments{}, err
+	}
+	return all, nil
 }
 
 func ledgerOf(l *api.Ledger) Ledger {
@@ -304,8 +263,8 @@ type Quote struct {
 
 // Quote returns the price of a hold after applying a promotion code. Pass a zero promo for no code.
 func (c *Client) Quote(ctx context.Context, event EventRef, hold holdfast.HoldID, promo holdfast.PromoCode, opts ...ReadOption) (Quote, error) {
-	q, err := readEvent(ctx, c, "quote", &event, opts, func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (*api.QuoteResponse, error) {
-		return api.NewSettlementClient(conn).Quote(ctx, &api.QuoteRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Hold: hold[:], Promo: promo[:],
+	q, err := conn.ReadEvent(ctx, c.conn(), "quote", &event, conn.ReadOptions(opts), func(ctx context.Context, cc *grpc.ClientConn, consistency api.Consistency) (*api.QuoteResponse, error) {
+		return api.NewSettlementClient(cc).Quote(ctx, &api.QuoteRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Hold: hold[:], Promo: promo[:],
 			Consistency: consistency})
 	})
 	if err != nil {
@@ -314,29 +273,11 @@ func (c *Client) Quote(ctx context.Context, event EventRef, hold holdfast.HoldID
 	return quoteOf(q, q.GetLogPosition()), nil
 }
 
-// Shards returns the sorted ids of the shards that can store events, which excludes shard 0.
-func (c *Client) Shards(ctx context.Context) ([]holdfast.ShardID, error) {
-	deadline := c.deadline(ctx)
-	var backoff retry.Backoff
-	for {
-		err := c.routes.awaitRefresh(ctx, deadline)
-		if err == nil {
-			if shards := c.routes.shards(); len(shards) > 0 {
-				return shards, nil
-			}
-			err = &holdfast.Error{Kind: holdfast.Unavailable, Message: "no shard has a leader"}
-		}
-		if err = c.awaitRetry(ctx, &backoff, deadline, err); err != nil {
-			return nil, withOp("list shards", err)
-		}
-	}
-}
-
 // Progress returns how many refunds and emails are still pending for an event, for example after its cancellation.
 func (c *Client) Progress(ctx context.Context, event EventRef, opts ...ReadOption) (holdfast.RefundProgress, error) {
-	p, err := readEvent(ctx, c, "get progress", &event, opts, func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (*api.EventProgress, error) {
+	p, err := conn.ReadEvent(ctx, c.conn(), "get progress", &event, conn.ReadOptions(opts), func(ctx context.Context, cc *grpc.ClientConn, consistency api.Consistency) (*api.EventProgress, error) {
 		q := &api.PaymentsRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: consistency}
-		return api.NewSettlementClient(conn).Progress(ctx, q)
+		return api.NewSettlementClient(cc).Progress(ctx, q)
 	})
 	if err != nil {
 		return holdfast.RefundProgress{}, err

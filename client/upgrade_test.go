@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/upgrade"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
@@ -59,11 +60,11 @@ func TestPaymentIsCancelledOnceDuringAnUpgrade(t *testing.T) {
 	}
 
 	pay(1, "")
-	if _, err := c.CancelPaymentOnce(ctx, command.KindBeginPayment, ref); err != nil || state() != holdfast.HoldHeld {
+	if _, err := plumbing.Of(c).CancelPaymentOnce(ctx, command.KindBeginPayment, ref); err != nil || state() != holdfast.HoldHeld {
 		t.Fatalf("the first request: %v; the hold is %s", err, state())
 	}
 	pay(2, ref.IdempotencyKey)
-	_, err := c.CancelPaymentOnce(ctx, command.KindBeginPayment, ref)
+	_, err := plumbing.Of(c).CancelPaymentOnce(ctx, command.KindBeginPayment, ref)
 	if !errors.Is(err, holdfast.CommandReused) || state() != holdfast.HoldPaying {
 		t.Errorf("the repeated request: %v; the hold is %s", err, state())
 	}

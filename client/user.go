@@ -2,12 +2,12 @@ package client
 
 import (
 	"context"
-	"slices"
 
 	"google.golang.org/grpc"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/conn"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
@@ -15,7 +15,7 @@ import (
 // holdfast.NoRole; tokens already issued to that user stay valid for up to 15 minutes. The last call wins, so a
 // retry overwrites a change that someone else made to this user in between.
 func (c *Client) PutUser(ctx context.Context, u holdfast.User) error {
-	_, err := c.submitToShard(ctx, "put user", holdfast.Directory, &command.PutUser{User: u})
+	_, err := c.conn().SubmitToShard(ctx, "put user", holdfast.Directory, &command.PutUser{User: u})
 	return err
 }
 
@@ -30,8 +30,8 @@ func (c *Client) UsersByMail(ctx context.Context, mail string) ([]holdfast.User,
 }
 
 func (c *Client) users(ctx context.Context, req *api.UsersRequest) ([]holdfast.User, error) {
-	answer, err := read(ctx, c, "list users", holdfast.Directory, nil, func(ctx context.Context, conn *grpc.ClientConn, _ api.Consistency) (*api.UsersResponse, error) {
-		return api.NewClusterClient(conn).Users(ctx, req)
+	answer, err := conn.Read(ctx, c.conn(), "list users", holdfast.Directory, nil, func(ctx context.Context, cc *grpc.ClientConn, _ api.Consistency) (*api.UsersResponse, error) {
+		return api.NewClusterClient(cc).Users(ctx, req)
 	})
 	if err != nil {
 		return nil, err
@@ -41,15 +41,4 @@ func (c *Client) users(ctx context.Context, req *api.UsersRequest) ([]holdfast.U
 		users = append(users, holdfast.User{Organization: u.GetOrganization(), Mail: u.GetMail(), Role: holdfast.UserRole(u.GetRole())})
 	}
 	return users, nil
-}
-
-// As returns a new client that acts on behalf of the user identified by token. Its calls have that user's permissions,
-// and appear under that user's name in the audit log. The original client must authenticate with a certificate, not
-// with a user token. The caller must close the new client.
-func (c *Client) As(token string) (*Client, error) {
-	c.routes.mu.Lock()
-	members := slices.Clone(c.routes.members)
-	c.routes.mu.Unlock()
-	return New(members, WithTimeout(c.timeout), func(user *Client) { user.dialOptions = slices.Clone(c.dialOptions) },
-		WithUserToken(func(context.Context) (string, error) { return token, nil }))
 }

@@ -8,8 +8,10 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // Moving an event to another shard is interrupted, the old shard's leader dies, and two operators retry the move at
@@ -21,7 +23,7 @@ func TestClientsFollowAnInterruptedMove(t *testing.T) {
 		hold, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: [16]byte{1}, Selections: wantSeats(1)})
 		must(t, err)
 		for shard, want := range map[holdfast.ShardID]error{2: holdfast.EventNotMovable, 3: holdfast.Invalid} {
-			if _, err := c.MoveEvent(ctx, event, shard); !errors.Is(err, want) {
+			if _, err := admin.Of(c).MoveEvent(ctx, event, shard); !errors.Is(err, want) {
 				t.Errorf("move of an open sale to shard %s: %v", shard, err)
 			}
 		}
@@ -48,7 +50,7 @@ func TestClientsFollowAnInterruptedMove(t *testing.T) {
 			return errors.New("it ended")
 		})
 		time.Sleep(time.Second)
-		_, err = c.Do(ctx, event, []command.Command{&command.MoveEvent{Step: command.MoveExport, MoveNumber: 1, To: 2}}, nil)
+		_, err = plumbing.Of(c).Do(ctx, event, []command.Command{&command.MoveEvent{Step: command.MoveExport, MoveNumber: 1, To: 2}}, nil)
 		must(t, err)
 		s.stop(s.leader(1))
 
@@ -61,12 +63,15 @@ func TestClientsFollowAnInterruptedMove(t *testing.T) {
 			return firstError(c.Orders(ctx, event))
 		})
 		start("batch", func(ctx context.Context, c *client.Client) error {
-			_, err := c.Do(ctx, event, []command.Command{&command.Block{Seats: []holdfast.SeatIndex{5}}}, nil)
+			_, err := plumbing.Of(c).Do(ctx, event, []command.Command{&command.Block{Seats: []holdfast.SeatIndex{5}}}, nil)
 			return err
 		})
 		time.Sleep(3 * time.Second)
 		for range 2 {
-			start("move", func(ctx context.Context, c *client.Client) error { _, err := c.MoveEvent(ctx, event, 2); return err })
+			start("move", func(ctx context.Context, c *client.Client) error {
+				_, err := admin.Of(c).MoveEvent(ctx, event, 2)
+				return err
+			})
 		}
 		running.Wait()
 

@@ -10,9 +10,11 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
@@ -28,10 +30,10 @@ func TestQueueFromOpeningToSession(t *testing.T) {
 		must(t, err)
 		event := applied.EventRef
 		time.Sleep(6 * time.Second)
-		entry := client.QueueEntryRef{Event: event, Key: sha256.Sum256([]byte("ann"))}
+		entry := plumbing.QueueEntryRef{Event: event, Key: sha256.Sum256([]byte("ann"))}
 		other := draw.Leaf(event.ID, sha256.Sum256([]byte("bob")))
 		leaves := []draw.Hash{draw.Leaf(event.ID, entry.Key), other}
-		if entry.Number, _, err = c.JoinBatch(ctx, client.JoinBatchRequest{Event: event, Count: 2, Root: draw.Root(leaves)}); err != nil {
+		if entry.Number, _, err = plumbing.Of(c).JoinBatch(ctx, plumbing.JoinBatchRequest{Event: event, Count: 2, Root: draw.Root(leaves)}); err != nil {
 			t.Fatal(err)
 		}
 		entry.Path = draw.Path(leaves, 0)
@@ -41,7 +43,7 @@ func TestQueueFromOpeningToSession(t *testing.T) {
 			if err != nil || l.State != holdfast.QueueDrawn || l.Joined != 2 || l.CalledUpTo != 2 || l.Ceiling != 10 {
 				t.Errorf("the queue is %+v, %v", l, err)
 			}
-			p, err := c.QueueEntry(ctx, entry, opts...)
+			p, err := plumbing.Of(c).QueueEntry(ctx, entry, opts...)
 			if err != nil || p.State != holdfast.EntryCalled || p.Remaining <= 0 {
 				t.Errorf("the queue entry is %+v, %v", p, err)
 			}
@@ -49,19 +51,19 @@ func TestQueueFromOpeningToSession(t *testing.T) {
 			if err != nil || draw.Verify(record) != nil || record.Participants != 2 {
 				t.Errorf("reading the draw's record returned %+v, %v", record, err)
 			}
-			if _, err := c.Visitor(ctx, event, entry.Key.Buyer(), opts...); !errors.Is(err, holdfast.NotFound) {
+			if _, err := plumbing.Of(c).Visitor(ctx, event, entry.Key.Buyer(), opts...); !errors.Is(err, holdfast.NotFound) {
 				t.Errorf("a buyer without a session returned %v", err)
 			}
 		}
-		if _, err := c.StartSession(ctx, entry); err != nil {
+		if _, err := plumbing.Of(c).StartSession(ctx, entry); err != nil {
 			t.Fatal(err)
 		}
-		if v, err := c.Visitor(ctx, event, entry.Key.Buyer()); err != nil || v.State != holdfast.EntryAdmitted {
+		if v, err := plumbing.Of(c).Visitor(ctx, event, entry.Key.Buyer()); err != nil || v.State != holdfast.EntryAdmitted {
 			t.Errorf("the visitor reads %+v, %v", v, err)
 		}
 		key := holdfast.FrontendKey{Frontend: "front-1", Public: [32]byte{1}, NotBeforeMs: at(0), NotAfterMs: at(time.Hour)}
-		must(t, c.PutKey(ctx, key))
-		if keys, err := c.Keys(ctx); err != nil || len(keys) != 1 || keys[0] != key {
+		must(t, admin.Of(c).PutKey(ctx, key))
+		if keys, err := admin.Of(c).Keys(ctx); err != nil || len(keys) != 1 || keys[0] != key {
 			t.Errorf("the keys read %+v, %v", keys, err)
 		}
 	})
@@ -95,14 +97,14 @@ func TestAdmissionFollowsTheReportsOfFrontends(t *testing.T) {
 		applied, err := c.ApplyEvent(ctx, eventspec.Spec{Name: "night", Title: "Night", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all"}},
 			Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 10_000}}, Queue: eventspec.QueueRules{Enabled: true}})
 		must(t, err)
-		report := client.LatencyReport{Event: applied.EventRef, Frontend: "f1", Holds: 10, Hold: 5 * time.Millisecond, OrdersPerMinute: 60}
+		report := plumbing.LatencyReport{Event: applied.EventRef, Frontend: "f1", Holds: 10, Hold: 5 * time.Millisecond, OrdersPerMinute: 60}
 		err = errors.Join(c.OpenQueue(ctx, report.Event), c.Draw(ctx, report.Event, holdfast.BeaconRound{}), c.OpenSale(ctx, report.Event))
-		if _, _, failed := c.JoinBatch(ctx, client.JoinBatchRequest{Event: report.Event, Count: 4000, Root: [32]byte{1}}); err != nil || failed != nil {
+		if _, _, failed := plumbing.Of(c).JoinBatch(ctx, plumbing.JoinBatchRequest{Event: report.Event, Count: 4000, Root: [32]byte{1}}); err != nil || failed != nil {
 			t.Fatal(err, failed)
 		}
 		after := func(seconds int) client.Queue {
 			for range seconds {
-				err = errors.Join(err, c.ReportLatency(ctx, report))
+				err = errors.Join(err, plumbing.Of(c).ReportLatency(ctx, report))
 				time.Sleep(time.Second)
 			}
 			q, failed := c.Queue(ctx, report.Event)
@@ -119,7 +121,7 @@ func TestAdmissionFollowsTheReportsOfFrontends(t *testing.T) {
 			t.Errorf("with slow holds: %+v", q)
 		}
 		report.Frontend = ""
-		if err := c.ReportLatency(ctx, report); !errors.Is(err, holdfast.Invalid) {
+		if err := plumbing.Of(c).ReportLatency(ctx, report); !errors.Is(err, holdfast.Invalid) {
 			t.Errorf("a report without a name: %v", err)
 		}
 	})

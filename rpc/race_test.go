@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/rpc/api"
@@ -38,7 +39,7 @@ func TestStreamsAreCancelledAndReconnected(t *testing.T) {
 			work.Go(func() { s.watchBriefly(c, event, rounds*(i+1)) })
 		}
 		for _, to := range []string{"n1", "n2", "n3"} {
-			if err := c.TransferLeadership(t.Context(), event.Shard, to); err != nil {
+			if err := admin.Of(c).TransferLeadership(t.Context(), event.Shard, to); err != nil {
 				t.Error(err)
 			}
 		}

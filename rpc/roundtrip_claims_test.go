@@ -7,9 +7,11 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 func head(id holdfast.CommandID, event client.EventRef) command.Header {
@@ -29,8 +31,8 @@ func heldBy(event client.EventRef, buyer holdfast.BuyerID, state holdfast.HoldSt
 		RemainingLimit: int(r.RemainingLimit), Repeated: r.Repeated, LogPosition: d.LogPosition}
 }
 
-func entryStatusOf(d decided) client.EntryStatus {
-	return client.EntryStatus{Number: d.Result.QueueNumber, Position: d.Result.Position, CalledUpTo: d.Result.CalledUpTo,
+func entryStatusOf(d decided) holdfast.EntryStatus {
+	return holdfast.EntryStatus{Number: d.Result.QueueNumber, Position: d.Result.Position, CalledUpTo: d.Result.CalledUpTo,
 		Until: d.Result.SessionDeadline, Remaining: d.LogPosition.Clock.Until(d.Result.SessionDeadline), LogPosition: d.LogPosition}
 }
 
@@ -169,7 +171,7 @@ func testPayments(t *testing.T, w *wire) {
 		Reconciled   bool
 	}
 	claims(t, w, plain(func(c *client.Client, ctx context.Context, q life) error {
-		return c.SetRestoreEpoch(ctx, q.Shard, q.RestoreEpoch, q.Reconciled)
+		return admin.Of(c).SetRestoreEpoch(ctx, q.Shard, q.RestoreEpoch, q.Reconciled)
 	}), func(q life) command.Command {
 		return &command.SetRestoreEpoch{RestoreEpoch: q.RestoreEpoch, Reconciled: q.Reconciled}
 	}, nothing)
@@ -179,12 +181,12 @@ func testPayments(t *testing.T, w *wire) {
 		Blob  []byte
 	}
 	claims(t, w, plain(func(c *client.Client, ctx context.Context, q person) error {
-		return c.PutPerson(ctx, q.Event, q.Hold, q.Blob)
+		return plumbing.Of(c).PutPerson(ctx, q.Event, q.Hold, q.Blob)
 	}), func(q person) command.Command {
 		return &command.PutPerson{Header: head(holdfast.CommandID{}, q.Event), Hold: q.Hold, Ciphertext: q.Blob}
 	}, nothing)
 	claims(t, w, plain(func(c *client.Client, ctx context.Context, q person) error {
-		return c.ErasePerson(ctx, q.Event, q.Hold)
+		return plumbing.Of(c).ErasePerson(ctx, q.Event, q.Hold)
 	}), func(q person) command.Command {
 		return &command.ErasePerson{Header: head(holdfast.CommandID{}, q.Event), Hold: q.Hold}
 	}, nothing)
@@ -215,16 +217,16 @@ func testOrganizers(t *testing.T, w *wire) {
 	}), func(q block) command.Command {
 		return &command.Block{Header: head(holdfast.CommandID{}, q.Event), Unblock: q.Unblock, Seats: q.Seats}
 	}, nothing)
-	claims(t, w, plain((*client.Client).PutKey), func(q holdfast.FrontendKey) command.Command {
+	claims(t, w, plain(via(admin.Of, (*admin.Client).PutKey)), func(q holdfast.FrontendKey) command.Command {
 		return &command.PutKey{Key: q}
 	}, nothing)
-	claims(t, w, (*client.Client).HashState, func(holdfast.ShardID) command.Command { return &command.HashState{} },
+	claims(t, w, viaResult(admin.Of, (*admin.Client).HashState), func(holdfast.ShardID) command.Command { return &command.HashState{} },
 		func(_ holdfast.ShardID, d decided) holdfast.LogPosition { return d.LogPosition })
 }
 
 // testQueues covers the commands about queues.
 func testQueues(t *testing.T, w *wire) {
-	proof := func(p client.QueueEntryRef) command.Proof {
+	proof := func(p plumbing.QueueEntryRef) command.Proof {
 		return command.Proof{QueueNumber: p.Number, Key: p.Key, Path: p.Path}
 	}
 	type entered struct {
@@ -238,7 +240,7 @@ func testQueues(t *testing.T, w *wire) {
 		Root  draw.Hash
 	}
 	claims(t, w, func(c *client.Client, ctx context.Context, q enter) (a entered, err error) {
-		a.First, a.LogPosition, err = c.JoinBatch(ctx, client.JoinBatchRequest{CommandID: q.ID, Event: q.Event, Count: int(q.Count),
+		a.First, a.LogPosition, err = plumbing.Of(c).JoinBatch(ctx, plumbing.JoinBatchRequest{CommandID: q.ID, Event: q.Event, Count: int(q.Count),
 			Root: q.Root})
 		return a, err
 	}, func(q enter) command.Command {
@@ -251,7 +253,7 @@ func testQueues(t *testing.T, w *wire) {
 		Keys  [2]holdfast.QueueKey
 	}
 	claims(t, w, func(c *client.Client, ctx context.Context, q once) ([]command.JoinedEntry, error) {
-		return c.JoinOnce(ctx, q.Event, q.Keys[:]...)
+		return plumbing.Of(c).JoinOnce(ctx, q.Event, q.Keys[:]...)
 	}, func(q once) command.Command {
 		return &command.JoinBatch{Header: head(holdfast.CommandID{}, q.Event),
 			Leaves: []draw.Hash{draw.Leaf(q.Event.ID, q.Keys[0]), draw.Leaf(q.Event.ID, q.Keys[1])}}
@@ -265,10 +267,10 @@ func testQueues(t *testing.T, w *wire) {
 	}), func(q round) command.Command {
 		return &command.Draw{Header: head(holdfast.CommandID{}, q.Event), Beacon: q.Round}
 	}, nothing)
-	claims(t, w, (*client.Client).StartSession, func(q client.QueueEntryRef) command.Command {
+	claims(t, w, viaResult(plumbing.Of, plumbing.Client.StartSession), func(q plumbing.QueueEntryRef) command.Command {
 		return &command.StartSession{Header: head(q.CommandID, q.Event), Proof: proof(q)}
-	}, func(_ client.QueueEntryRef, d decided) client.EntryStatus { return entryStatusOf(d) })
-	claims(t, w, plain((*client.Client).LeaveQueue), func(q client.QueueEntryRef) command.Command {
+	}, func(_ plumbing.QueueEntryRef, d decided) holdfast.EntryStatus { return entryStatusOf(d) })
+	claims(t, w, plain(via(plumbing.Of, plumbing.Client.LeaveQueue)), func(q plumbing.QueueEntryRef) command.Command {
 		return &command.LeaveQueue{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindLeaveQueue, q.Key.Buyer(), holdfast.HoldID{}), Proof: proof(q)}
 	}, nothing)
 	type change struct {
@@ -290,18 +292,29 @@ func testQueues(t *testing.T, w *wire) {
 	}), func(q message) command.Command {
 		return &command.SetQueue{Header: head(holdfast.CommandID{}, q.Event), Change: command.QueueMessage, Message: q.Message}
 	}, nothing)
-	count := func(q client.JoinWaitlistRequest) int { return 1 + q.Count%holdfast.UnitsPerHoldMax }
-	offer := func(q client.JoinWaitlistRequest) holdfast.HoldID {
+	count := func(q plumbing.JoinWaitlistRequest) int { return 1 + q.Count%holdfast.UnitsPerHoldMax }
+	offer := func(q plumbing.JoinWaitlistRequest) holdfast.HoldID {
 		return holdfast.NewOfferID(time.Unix(1, 0), [6]byte(q.Offer[:]))
 	}
-	claims(t, w, func(c *client.Client, ctx context.Context, q client.JoinWaitlistRequest) (client.EntryStatus, error) {
+	claims(t, w, func(c *client.Client, ctx context.Context, q plumbing.JoinWaitlistRequest) (holdfast.EntryStatus, error) {
 		q.Count, q.Offer = count(q), offer(q)
-		return c.JoinWaitlist(ctx, q)
-	}, func(q client.JoinWaitlistRequest) command.Command {
+		return plumbing.Of(c).JoinWaitlist(ctx, q)
+	}, func(q plumbing.JoinWaitlistRequest) command.Command {
 		return &command.JoinWaitlist{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindJoinWaitlist, q.Key.Buyer(), holdfast.HoldID{}), Proof: proof(q.QueueEntryRef), Section: q.Section,
 			Tier: q.Tier, Count: uint8(count(q)), WithoutEntry: q.WithoutEntry, Offer: offer(q), Person: q.Person}
-	}, func(_ client.JoinWaitlistRequest, d decided) client.EntryStatus { return entryStatusOf(d) })
-	claims(t, w, plain((*client.Client).LeaveWaitlist), func(q client.BuyerRef) command.Command {
+	}, func(_ plumbing.JoinWaitlistRequest, d decided) holdfast.EntryStatus { return entryStatusOf(d) })
+	claims(t, w, plain(via(plumbing.Of, plumbing.Client.LeaveWaitlist)), func(q plumbing.BuyerRef) command.Command {
 		return &command.LeaveWaitlist{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindLeaveWaitlist, q.Buyer, holdfast.HoldID{}), Buyer: q.Buyer}
 	}, nothing)
+}
+
+// via turns a method of the admin or plumbing client into a function of the public client.
+func via[C, Q any](of func(*client.Client) C, method func(C, context.Context, Q) error) func(*client.Client, context.Context, Q) error {
+	return func(c *client.Client, ctx context.Context, q Q) error { return method(of(c), ctx, q) }
+}
+
+// viaResult is like via, for methods that return a result.
+func viaResult[C, Q, A any](of func(*client.Client) C,
+	method func(C, context.Context, Q) (A, error)) func(*client.Client, context.Context, Q) (A, error) {
+	return func(c *client.Client, ctx context.Context, q Q) (A, error) { return method(of(c), ctx, q) }
 }

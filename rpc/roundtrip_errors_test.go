@@ -10,10 +10,13 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/conn"
 	"github.com/holdfast-db/holdfast/internal/convert"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
@@ -61,7 +64,7 @@ func testFailures(t *testing.T, w *wire) {
 			Shard: e.Shard, Leader: e.Leader, RetryAfter: e.RetryAfter}
 
 		w.answers(func(proto.Message) ([]proto.Message, error) { return nil, convert.Status(&e) })
-		_, err := w.client.Digest(t.Context(), "n1", 1, 1)
+		_, err := admin.Of(w.client).Digest(t.Context(), "n1", 1, 1)
 		var got *holdfast.Error
 		if !errors.As(err, &got) {
 			t.Fatal(err)
@@ -152,12 +155,12 @@ func testBatches(t *testing.T, w *wire) {
 			}
 			return single(convert.BatchResult(b, in.LogPosition, in.Results[1].Append(in.Results[0].Append(nil)), nil)), nil
 		})
-		got, err := w.client.Do(t.Context(), in.Event, cmds, nil)
+		got, err := plumbing.Of(w.client).Do(t.Context(), in.Event, cmds, nil)
 		must(t, err)
 		w.traced.trace(f, reflect.ValueOf(&in.Results[0]), func() any { return in.Results[0].Append(nil) })
 		next := in.LogPosition
 		next.Slot++
-		w.checked(t, f, got, []client.Result{{Result: in.Results[0], LogPosition: in.LogPosition},
+		w.checked(t, f, got, []conn.Result{{Result: in.Results[0], LogPosition: in.LogPosition},
 			{Result: in.Results[1], LogPosition: next}})
 	}
 }

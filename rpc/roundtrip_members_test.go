@@ -8,10 +8,12 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/convert"
 	"github.com/holdfast-db/holdfast/internal/outbox"
 	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/node"
 	"github.com/holdfast-db/holdfast/rpc"
 	"github.com/holdfast-db/holdfast/rpc/api"
@@ -22,7 +24,7 @@ import (
 func testMembers(t *testing.T, w *wire) {
 	reads(t, w, func(n node.Status) []proto.Message { return single(rpc.StatusMessage(n)) },
 		func(ctx context.Context, c *client.Client, _ node.Status) (node.Status, error) {
-			m, err := c.Status(ctx, "n1")
+			m, err := admin.Of(c).Status(ctx, "n1")
 			return statusOf(m), err
 		}, func(n node.Status) node.Status { return n })
 	reads(t, w, func(all []holdfast.User) []proto.Message { return single(convert.Users(all, &api.UsersRequest{})) },
@@ -38,7 +40,7 @@ func testMembers(t *testing.T, w *wire) {
 	own.customRoutes, own.seen, own.traced = true, w.seen, w.traced
 	reads(t, own, func(r node.Routes) []proto.Message { return single(rpc.RoutesMessage(r)) },
 		func(ctx context.Context, c *client.Client, _ node.Routes) (r node.Routes, err error) {
-			m, err := c.Routes(ctx, client.AllowStale())
+			m, err := admin.Of(c).Routes(ctx, client.AllowStale())
 			for _, s := range m.GetShards() {
 				r.Shards = append(r.Shards, node.Route{Shard: holdfast.ShardID(s.Shard), Leader: s.Leader,
 					LeaderAddress: s.LeaderAddress, Term: s.Term, Clock: holdfast.Clock(s.ClockUs)})
@@ -107,16 +109,16 @@ func testWorkers(t *testing.T, w *wire) {
 			return want
 		})
 	type grant struct {
-		Q     client.GrantRequest
+		Q     plumbing.GrantRequest
 		Given outbox.PermitGrant
 	}
 	type granted struct {
 		Ask   outbox.PermitRequest
-		Grant client.Grant
+		Grant plumbing.Grant
 	}
 	reads(t, w, func(f grant) []proto.Message { return single(convert.GrantAnswer(f.Given)) },
 		func(ctx context.Context, c *client.Client, f grant) (got granted, err error) {
-			if got.Grant, err = c.RequestPermits(ctx, f.Q); err == nil {
+			if got.Grant, err = plumbing.Of(c).RequestPermits(ctx, f.Q); err == nil {
 				got.Ask, err = convert.GrantQuery(w.question().(*api.GrantRequest))
 			}
 			return got, err
@@ -125,6 +127,6 @@ func testWorkers(t *testing.T, w *wire) {
 				WritesPerSecond: f.Q.WritesPerSecond, Burst: f.Q.Burst},
 				Want: payment.Permits{f.Q.Want[0], f.Q.Want[1]}, Unused: payment.Permits{f.Q.Unused[0], f.Q.Unused[1]},
 				RateLimited: f.Q.RateLimited},
-				client.Grant{Permits: f.Given.Permits[:], ValidFor: f.Given.ValidFor, RetryAfter: f.Given.RetryAfter}}
+				plumbing.Grant{Permits: f.Given.Permits[:], ValidFor: f.Given.ValidFor, RetryAfter: f.Given.RetryAfter}}
 		})
 }

@@ -13,12 +13,14 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/convert"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
@@ -151,8 +153,8 @@ func (p *shop) sale() {
 		must(p, err)
 		sold = append(sold, h)
 	}
-	must(p, c.PutPerson(ctx, p.event, sold[1].ID, []byte("sealed")))
-	if blob, err := c.Person(ctx, p.event, sold[1].ID); err != nil || string(blob) != "sealed" {
+	must(p, plumbing.Of(c).PutPerson(ctx, p.event, sold[1].ID, []byte("sealed")))
+	if blob, err := plumbing.Of(c).Person(ctx, p.event, sold[1].ID); err != nil || string(blob) != "sealed" {
 		p.Errorf("what is kept about a person reads %q, %v", blob, err)
 	}
 	open, released := hold(3), hold(1)
@@ -215,9 +217,9 @@ func (p *shop) sale() {
 		Amount: holdfast.Money{AmountMinor: 3150, Currency: "eur"}})
 	must(p, err)
 	p.money(open.ID, promo)
-	must(p, c.SetRestoreEpoch(ctx, p.event.Shard, 7, false))
+	must(p, admin.Of(c).SetRestoreEpoch(ctx, p.event.Shard, 7, false))
 	p.money(open.ID, promo)
-	must(p, c.SetRestoreEpoch(ctx, p.event.Shard, 7, true))
+	must(p, admin.Of(c).SetRestoreEpoch(ctx, p.event.Shard, 7, true))
 }
 
 // money checks the client's reads of payments, outbox tasks and price quotes against the node's state.
@@ -279,13 +281,13 @@ func (p *shop) queue() {
 		Queue: eventspec.QueueRules{Enabled: true, OpensMs: at(5 * time.Second), DrawMs: at(10 * time.Second),
 			SaleMs: at(15 * time.Second), Ceiling: 10}})
 	time.Sleep(6 * time.Second)
-	entry := client.QueueEntryRef{Event: p.event, Key: sha256.Sum256([]byte("ann"))}
+	entry := plumbing.QueueEntryRef{Event: p.event, Key: sha256.Sum256([]byte("ann"))}
 	leaves := []draw.Hash{draw.Leaf(p.event.ID, sha256.Sum256([]byte("bob"))), draw.Leaf(p.event.ID, entry.Key)}
-	first, _, err := c.JoinBatch(ctx, client.JoinBatchRequest{Event: p.event, Count: 2, Root: draw.Root(leaves)})
+	first, _, err := plumbing.Of(c).JoinBatch(ctx, plumbing.JoinBatchRequest{Event: p.event, Count: 2, Root: draw.Root(leaves)})
 	must(p, err)
 	entry.Number, entry.Path = first+1, draw.Path(leaves, 1)
 	time.Sleep(20 * time.Second)
-	_, err = c.StartSession(ctx, entry)
+	_, err = plumbing.Of(c).StartSession(ctx, entry)
 	must(p, err)
 
 	same(p, func(o ...client.ReadOption) (client.Queue, error) { return c.Queue(ctx, p.event, o...) },
@@ -295,18 +297,20 @@ func (p *shop) queue() {
 				return convert.FindQueue(m, p.event.ID)
 			}), at)
 		})
-	same(p, func(o ...client.ReadOption) (client.QueueEntry, error) { return c.QueueEntry(ctx, entry, o...) },
-		func(l client.QueueEntry) holdfast.LogPosition { return l.LogPosition },
-		func(at holdfast.LogPosition) client.QueueEntry {
+	same(p, func(o ...client.ReadOption) (plumbing.QueueEntry, error) {
+		return plumbing.Of(c).QueueEntry(ctx, entry, o...)
+	},
+		func(l plumbing.QueueEntry) holdfast.LogPosition { return l.LogPosition },
+		func(at holdfast.LogPosition) plumbing.QueueEntry {
 			return queueEntryOf(p.event, machine(p, func(m *fsm.Machine) fsm.QueueEntryView {
 				v, _ := m.QueueEntry(p.event.ID, entry.Number, entry.Key, entry.Path)
 				return v
 			}), at)
 		})
-	same(p, func(o ...client.ReadOption) (client.Visitor, error) {
-		return c.Visitor(ctx, p.event, entry.Key.Buyer(), o...)
-	}, func(v client.Visitor) holdfast.LogPosition { return v.LogPosition },
-		func(at holdfast.LogPosition) client.Visitor {
+	same(p, func(o ...client.ReadOption) (plumbing.Visitor, error) {
+		return plumbing.Of(c).Visitor(ctx, p.event, entry.Key.Buyer(), o...)
+	}, func(v plumbing.Visitor) holdfast.LogPosition { return v.LogPosition },
+		func(at holdfast.LogPosition) plumbing.Visitor {
 			return visitorOf(p.event, machine(p, func(m *fsm.Machine) fsm.VisitorView {
 				v, _ := m.Visitor(p.event.ID, entry.Key.Buyer())
 				return v
@@ -317,7 +321,7 @@ func (p *shop) queue() {
 		if err != nil || record.Event != p.event.ID || draw.Verify(record) != nil {
 			p.Errorf("the draw's record is %+v, %v", record, err)
 		}
-		_, err = c.Keys(ctx, opts...)
+		_, err = admin.Of(c).Keys(ctx, opts...)
 		must(p, err)
 		_, err = c.Events(ctx, opts...)
 		must(p, err)
@@ -328,31 +332,31 @@ func (p *shop) queue() {
 func (p *shop) persons() {
 	ctx, c := p.Context(), p.c
 	k := filled[holdfast.PersonKey](&filler{})
-	must(p, c.PutPersonKey(ctx, k))
-	got, err := c.PersonKey(ctx, k.Hold, k.Salt)
+	must(p, plumbing.Of(c).PutPersonKey(ctx, k))
+	got, err := plumbing.Of(c).PersonKey(ctx, k.Hold, k.Salt)
 	must(p, err)
 	p.w.checked(p.T, &filler{}, got, k)
-	holds, all, err := c.PersonHolds(ctx, k.Event)
+	holds, all, err := plumbing.Of(c).PersonHolds(ctx, k.Event)
 	if err != nil || !all || !slices.Equal(holds, []holdfast.HoldID{k.Hold}) {
 		p.Errorf("the holds with keys are %v, %v, %v", holds, all, err)
 	}
 	for _, erased := range []bool{false, true} {
-		summaries, err := c.PersonsSummaries(ctx)
+		summaries, err := admin.Of(c).PersonsSummaries(ctx)
 		have, me := p.s.nodes[0].PersonKeys().Status(), p.s.nodes[0].Status()
 		must(p, err)
-		p.w.checked(p.T, &filler{}, summaries, []client.PersonsSummary{{ID: me.ID, Name: me.Name, Address: "n1",
+		p.w.checked(p.T, &filler{}, summaries, []admin.PersonsSummary{{ID: me.ID, Name: me.Name, Address: "n1",
 			Keys: have.Keys, Erased: have.Erased, Digest: have.Digest}})
-		export, err := c.ExportPersonKeys(ctx, true)
+		export, err := admin.Of(c).ExportPersonKeys(ctx, true)
 		must(p, err)
 		if slices.Contains(export.Keys, k) == erased || slices.Contains(export.Erased, k.Hold) != erased {
 			p.Errorf("erased: %t, but the export is %v", erased, export)
 		}
-		f, err := c.ErasePersons(ctx, []holdfast.HoldID{k.Hold})
+		f, err := plumbing.Of(c).ErasePersons(ctx, []holdfast.HoldID{k.Hold})
 		must(p, err)
-		p.w.checked(p.T, &filler{}, f, client.Erasure{Members: []client.MemberErasure{{ID: me.ID, Name: me.Name,
+		p.w.checked(p.T, &filler{}, f, plumbing.Erasure{Members: []plumbing.MemberErasure{{ID: me.ID, Name: me.Name,
 			Address: "n1"}}})
 	}
-	if _, err := c.PersonKey(ctx, k.Hold, k.Salt); !errors.Is(err, holdfast.ErrErased) {
+	if _, err := plumbing.Of(c).PersonKey(ctx, k.Hold, k.Salt); !errors.Is(err, holdfast.ErrErased) {
 		p.Errorf("a destroyed key reads %v", err)
 	}
 }
@@ -360,16 +364,16 @@ func (p *shop) persons() {
 // The members step tests the client's membership and status calls.
 func (p *shop) members() {
 	ctx, c := p.Context(), p.c
-	must(p, c.TransferLeadership(ctx, p.event.Shard, "n1"))
-	must(p, c.ChangeMember(ctx, client.Promote, p.s.nodes[0].Status().ID))
-	must(p, c.FinalizeUpgrade(ctx))
-	must(p, c.Drain(ctx, "n1", true))
-	must(p, c.Leave(ctx, "n1"))
-	at, err := c.HashState(ctx, p.event.Shard)
+	must(p, admin.Of(c).TransferLeadership(ctx, p.event.Shard, "n1"))
+	must(p, admin.Of(c).ChangeMember(ctx, admin.Promote, p.s.nodes[0].Status().ID))
+	must(p, admin.Of(c).FinalizeUpgrade(ctx))
+	must(p, admin.Of(c).Drain(ctx, "n1", true))
+	must(p, admin.Of(c).Leave(ctx, "n1"))
+	at, err := admin.Of(c).HashState(ctx, p.event.Shard)
 	must(p, err)
-	got, err := c.Digest(ctx, "n1", p.event.Shard, at.Index)
+	got, err := admin.Of(c).Digest(ctx, "n1", p.event.Shard, at.Index)
 	must(p, err)
-	must(p, c.BackupShard(ctx, "n1", p.event.Shard, 1, at.Index, io.Discard))
+	must(p, admin.Of(c).BackupShard(ctx, "n1", p.event.Shard, 1, at.Index, io.Discard))
 	if want, err := p.s.nodes[0].Digest(ctx, p.event.Shard, at.Index); err != nil || got != want {
 		p.Errorf("the state hash is %x, want %x, %v", got, want, err)
 	}

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -19,6 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/convert"
 	"github.com/holdfast-db/holdfast/internal/directory"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/seating"
 	"github.com/holdfast-db/holdfast/node"
 	"github.com/holdfast-db/holdfast/rpc"
@@ -78,14 +80,14 @@ func until(at holdfast.LogPosition, later holdfast.Clock) time.Duration {
 	return at.Clock.Until(later).Truncate(time.Millisecond)
 }
 
-func queueEntryOf(event client.EventRef, p fsm.QueueEntryView, at holdfast.LogPosition) client.QueueEntry {
-	return client.QueueEntry{Event: event, Number: p.Number, State: p.State, Drawn: p.Drawn, Position: p.Position,
+func queueEntryOf(event client.EventRef, p fsm.QueueEntryView, at holdfast.LogPosition) plumbing.QueueEntry {
+	return plumbing.QueueEntry{Event: event, Number: p.Number, State: p.State, Drawn: p.Drawn, Position: p.Position,
 		CalledUpTo: p.CalledUpTo, Ahead: p.Ahead, Until: p.Until, Remaining: until(at, p.Until), Requeues: int(p.MissedTurns),
 		Waitlisted: p.Waitlist, WaitlistRank: p.Rank, LogPosition: logPositionOf(at)}
 }
 
-func visitorOf(event client.EventRef, v fsm.VisitorView, at holdfast.LogPosition) client.Visitor {
-	return client.Visitor{Event: event, Buyer: v.Buyer, Number: v.Number, State: v.State, Position: v.Position,
+func visitorOf(event client.EventRef, v fsm.VisitorView, at holdfast.LogPosition) plumbing.Visitor {
+	return plumbing.Visitor{Event: event, Buyer: v.Buyer, Number: v.Number, State: v.State, Position: v.Position,
 		Session: v.Session, SessionLimit: v.SessionLimit, SessionRemaining: until(at, v.Session),
 		SessionLimitRemaining: until(at, v.SessionLimit), Holds: v.Holds, Units: int(v.Units), Waitlisted: v.Waitlist, WaitlistRank: v.Rank,
 		LogPosition: logPositionOf(at)}
@@ -258,10 +260,10 @@ func testReads(t *testing.T, w *wire) {
 			t.Error(err)
 		}
 		return pages
-	}, func(ctx context.Context, c *client.Client, f change) ([]client.AuditRecord, error) {
-		return collect(c.Audit(ctx, f.Event), 9)
-	}, func(f change) []client.AuditRecord {
-		return []client.AuditRecord{{Time: time.UnixMilli(f.Record.WallMs), Author: f.Record.Author, Outcome: f.Record.Outcome, Command: paused, Before: open,
+	}, func(ctx context.Context, c *client.Client, f change) ([]plumbing.AuditRecord, error) {
+		return collect(plumbing.Of(c).Audit(ctx, f.Event), 9)
+	}, func(f change) []plumbing.AuditRecord {
+		return []plumbing.AuditRecord{{Time: time.UnixMilli(f.Record.WallMs), Author: f.Record.Author, Outcome: f.Record.Outcome, Command: paused, Before: open,
 			LogPosition: holdfast.LogPosition{Shard: f.Event.Shard, Index: f.Record.Index}}}
 	})
 	published := func(a directory.Assignment) (string, bool) { return "now " + a.Spec.Title, a.Event%2 == 1 }
@@ -314,7 +316,7 @@ func testQueueReads(t *testing.T, w *wire) {
 	},
 		func(f line) client.Queue { return queueOf(f.Event, &f.View, f.At) })
 	type place struct {
-		Ref  client.QueueEntryRef
+		Ref  plumbing.QueueEntryRef
 		View fsm.QueueEntryView
 		At   holdfast.LogPosition
 	}
@@ -322,10 +324,10 @@ func testQueueReads(t *testing.T, w *wire) {
 		m := convert.QueueEntry(f.View, f.At.Clock)
 		m.LogPosition = convert.LogPosition(f.At)
 		return single(m)
-	}, func(ctx context.Context, c *client.Client, f place) (client.QueueEntry, error) {
-		return c.QueueEntry(ctx, f.Ref)
+	}, func(ctx context.Context, c *client.Client, f place) (plumbing.QueueEntry, error) {
+		return plumbing.Of(c).QueueEntry(ctx, f.Ref)
 	},
-		func(f place) client.QueueEntry { return queueEntryOf(f.Ref.Event, f.View, f.At) })
+		func(f place) plumbing.QueueEntry { return queueEntryOf(f.Ref.Event, f.View, f.At) })
 	type visitor struct {
 		Event client.EventRef
 		View  fsm.VisitorView
@@ -335,19 +337,19 @@ func testQueueReads(t *testing.T, w *wire) {
 		m := convert.Visitor(f.View, f.At.Clock)
 		m.LogPosition = convert.LogPosition(f.At)
 		return single(m)
-	}, func(ctx context.Context, c *client.Client, f visitor) (client.Visitor, error) {
-		return c.Visitor(ctx, f.Event, f.View.Buyer)
-	}, func(f visitor) client.Visitor { return visitorOf(f.Event, f.View, f.At) })
-	reads(t, w, func(client.LatencyReport) []proto.Message { return single(&api.LatencyReported{}) },
-		func(ctx context.Context, c *client.Client, f client.LatencyReport) (client.LatencyReport, error) {
-			if err := c.ReportLatency(ctx, f); err != nil {
+	}, func(ctx context.Context, c *client.Client, f visitor) (plumbing.Visitor, error) {
+		return plumbing.Of(c).Visitor(ctx, f.Event, f.View.Buyer)
+	}, func(f visitor) plumbing.Visitor { return visitorOf(f.Event, f.View, f.At) })
+	reads(t, w, func(plumbing.LatencyReport) []proto.Message { return single(&api.LatencyReported{}) },
+		func(ctx context.Context, c *client.Client, f plumbing.LatencyReport) (plumbing.LatencyReport, error) {
+			if err := plumbing.Of(c).ReportLatency(ctx, f); err != nil {
 				return f, err
 			}
 			q := w.question().(*api.LatencyReport)
 			r := convert.LatencyReport(q)
-			return client.LatencyReport{Event: f.Event, Frontend: q.GetFrontend(), Holds: uint32(r.HoldCount), Hold: r.HoldLatency, Checkouts: uint32(r.CheckoutCount),
+			return plumbing.LatencyReport{Event: f.Event, Frontend: q.GetFrontend(), Holds: uint32(r.HoldCount), Hold: r.HoldLatency, Checkouts: uint32(r.CheckoutCount),
 				Checkout: r.CheckoutLatency, FastestHold: r.FastestHold, OrdersPerMinute: uint32(math.Round(r.OrdersPerSecondMax * 60))}, nil
-		}, func(f client.LatencyReport) client.LatencyReport { return f })
+		}, func(f plumbing.LatencyReport) plumbing.LatencyReport { return f })
 	type record struct {
 		Event  client.EventRef
 		Record draw.Record
@@ -367,7 +369,7 @@ func testQueueReads(t *testing.T, w *wire) {
 	})
 	reads(t, w, func(keys []holdfast.FrontendKey) []proto.Message { return single(convert.Keys(keys)) },
 		func(ctx context.Context, c *client.Client, _ []holdfast.FrontendKey) ([]holdfast.FrontendKey, error) {
-			return c.Keys(ctx)
+			return admin.Of(c).Keys(ctx)
 		}, func(keys []holdfast.FrontendKey) []holdfast.FrontendKey { return keys })
 }
 

@@ -8,12 +8,14 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/auditlog"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/directory"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
@@ -59,8 +61,8 @@ var notSet = []exempt{
 	field(func(v *api.PictureContent) any { return &v.Data }, "see TestLargestPictureThroughServer"),
 	field(func(v *api.FindPersonRequest) any { return &v.Consistency }, "the client always uses a linearizable read"),
 	field(func(v *api.PersonHoldsResponse) any { return &v.Next }, "only after thousands of keys"),
-	field(func(v *client.MemberErasure) any { return &v.Err }, "no member is away"),
-	field(func(v *client.PersonsSummary) any { return &v.Err }, "no member is away"),
+	field(func(v *plumbing.MemberErasure) any { return &v.Err }, "no member is away"),
+	field(func(v *admin.PersonsSummary) any { return &v.Err }, "no member is away"),
 }
 
 // notCarried lists the fields that may be lost in the conversion to a protobuf message, each with the reason.

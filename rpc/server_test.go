@@ -18,6 +18,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
@@ -200,17 +201,17 @@ func TestStatusOfNode(t *testing.T) {
 	inCluster(t, 1, 2, func(t *testing.T, s *served) {
 		c, conn := s.client(), s.conn("n1")
 		ctx := t.Context()
-		st, err := c.Status(ctx, "n1")
+		st, err := admin.Of(c).Status(ctx, "n1")
 		if err != nil || st.GetName() != "n1" || st.GetVersion() != "test" || !st.GetReady() || len(st.GetShards()) != 3 || st.GetShards()[1].GetRole() != "leader" {
 			t.Errorf("the status is %v, %v", st, err)
 		}
-		routes, err := c.Routes(ctx)
+		routes, err := admin.Of(c).Routes(ctx)
 		if err != nil || len(routes.GetShards()) != 3 || routes.GetShards()[2].GetLeaderAddress() != "n1" || routes.GetMembers()[0].GetName() != "n1" {
 			t.Errorf("the routes are %v, %v", routes, err)
 		}
-		at, err := c.HashState(ctx, 1)
+		at, err := admin.Of(c).HashState(ctx, 1)
 		must(t, err)
-		if hash, err := c.Digest(ctx, "n1", 1, at.Index); err != nil || hash == [32]byte{} {
+		if hash, err := admin.Of(c).Digest(ctx, "n1", 1, at.Index); err != nil || hash == [32]byte{} {
 			t.Errorf("the state hash is %x, %v", hash, err)
 		}
 		for service, want := range map[string]healthpb.HealthCheckResponse_ServingStatus{

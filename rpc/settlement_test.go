@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // The sell method sells a seat with a payment that is only authorised, which leaves a pending capture in the outbox.
@@ -129,12 +130,12 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 func TestProviderBudgetIsShared(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		a, b := s.client(), s.client()
-		ask := func(c *client.Client, want uint32) client.Grant {
+		ask := func(c *client.Client, want uint32) plumbing.Grant {
 			t.Helper()
 			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 			defer cancel()
 			acts := payment.Permits{payment.PriorityCapture: want}
-			g, err := c.RequestPermits(ctx, client.GrantRequest{Account: "acct_1", ReadsPerSecond: 50, WritesPerSecond: 50, Burst: time.Second, Want: acts[:]})
+			g, err := plumbing.Of(c).RequestPermits(ctx, plumbing.GrantRequest{Account: "acct_1", ReadsPerSecond: 50, WritesPerSecond: 50, Burst: time.Second, Want: acts[:]})
 			must(t, err)
 			return g
 		}

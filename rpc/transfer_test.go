@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
@@ -15,15 +16,15 @@ func TestTransferThroughAnyMember(t *testing.T) {
 		c := s.client()
 		for round := range 4 {
 			to := round % 3
-			if err := c.TransferLeadership(t.Context(), 1, fmt.Sprintf("n%d", to+1)); err != nil {
+			if err := admin.Of(c).TransferLeadership(t.Context(), 1, fmt.Sprintf("n%d", to+1)); err != nil {
 				t.Fatalf("round %d: %v", round, err)
 			}
 			s.await("the member leads", func() bool { return s.nodes[to].IsLeader(1) })
 		}
-		if err := c.TransferLeadership(t.Context(), 1, "nobody"); !errors.Is(err, holdfast.NotFound) {
+		if err := admin.Of(c).TransferLeadership(t.Context(), 1, "nobody"); !errors.Is(err, holdfast.NotFound) {
 			t.Errorf("to an unknown member: %v", err)
 		}
-		if err := c.TransferLeadership(t.Context(), 1, ""); !errors.Is(err, holdfast.Invalid) {
+		if err := admin.Of(c).TransferLeadership(t.Context(), 1, ""); !errors.Is(err, holdfast.Invalid) {
 			t.Errorf("to an empty name: %v", err)
 		}
 	})

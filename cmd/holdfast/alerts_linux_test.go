@@ -19,6 +19,7 @@ import (
 	"github.com/hashicorp/raft"
 	"golang.org/x/sys/unix"
 
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/internal/disk"
 	"github.com/holdfast-db/holdfast/internal/payment"
@@ -305,7 +306,7 @@ func (d *alertDrill) machineFaults() {
 		d.await("leaders have changed", func() bool {
 			for _, p := range d.nodes {
 				// A leadership transfer may fail. Ignore the error: the loop keeps trying until the alert fires.
-				_ = c.TransferLeadership(d.Context(), 0, p.name)
+				_ = admin.Of(c).TransferLeadership(d.Context(), 0, p.name)
 			}
 			return d.firing("LeaderChangesOften")
 		})
@@ -328,7 +329,7 @@ func (d *alertDrill) paymentFaults() {
 	})
 	// Simulate a restore from backup by starting a new restore epoch, which suspends sales.
 	d.expect("EffectsDeadLettered SalesSuspended", func() {
-		must(d, d.connect().SetRestoreEpoch(d.Context(), 1, 7, false))
+		must(d, admin.Of(d.connect()).SetRestoreEpoch(d.Context(), 1, 7, false))
 		must(d, d.bank.SetFaults())
 	})
 	d.expect("PaymentKeysRefused NotReconciled", func() { d.keyRevoked.Store(true) })

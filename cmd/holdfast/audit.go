@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 func (a *app) auditCommand() *cobra.Command {
@@ -149,7 +150,7 @@ func (a *app) eachAuditRecord(cmd *cobra.Command, args []string, each func(audit
 	if len(args) > 0 {
 		event = cli.ParseEventRef(args[0])
 	}
-	for r, err := range c.Audit(cmd.Context(), event) {
+	for r, err := range plumbing.Of(c).Audit(cmd.Context(), event) {
 		if err != nil {
 			return err
 		}
@@ -164,7 +165,7 @@ func (a *app) eachAuditRecord(cmd *cobra.Command, args []string, each func(audit
 	return nil
 }
 
-func auditOutputOf(r client.AuditRecord) (out auditOutput, err error) {
+func auditOutputOf(r plumbing.AuditRecord) (out auditOutput, err error) {
 	out = auditOutput{Time: r.Time.UTC(), Author: r.Author, Action: r.Command.Head().Kind.String(), Outcome: r.Outcome.String(), LogIndex: r.LogPosition.Index}
 	if out.After, err = describeChange(r.Command); err == nil && r.Before != nil {
 		out.Before, err = describeChange(r.Before)

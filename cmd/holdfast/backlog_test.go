@@ -13,8 +13,10 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/conn"
 	"github.com/holdfast-db/holdfast/internal/frontend/settlement"
 	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
@@ -65,8 +67,8 @@ func BenchmarkHoldsBesideABacklog(b *testing.B) {
 // createPendingCaptures sells seats with authorised payments, so that captures are pending.
 func createPendingCaptures(b *testing.B, c *client.Client, event client.EventRef, from, count int) {
 	b.Helper()
-	do := func(cmds []command.Command) []client.Result {
-		results, err := c.Do(b.Context(), event, cmds, nil)
+	do := func(cmds []command.Command) []conn.Result {
+		results, err := plumbing.Of(c).Do(b.Context(), event, cmds, nil)
 		must(b, err)
 		for _, r := range results {
 			if r.Outcome != holdfast.OK {

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/cmd/internal/clusterstatus"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -110,7 +111,7 @@ leading, stop it. Shard 0 is the event directory.`,
 				return err
 			}
 			began := time.Now()
-			if err := c.TransferLeadership(cmd.Context(), holdfast.ShardID(shard), to); err != nil {
+			if err := admin.Of(c).TransferLeadership(cmd.Context(), holdfast.ShardID(shard), to); err != nil {
 				return err
 			}
 			return a.Print(transferOutput{Shard: holdfast.ShardID(shard), Leader: to, TookMs: time.Since(began).Milliseconds()})
@@ -142,7 +143,7 @@ removed. All members must run the same version.`,
 		Example: `  holdfast cluster shards add -o json`,
 		Args:    cobra.NoArgs,
 		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, _ []string) error {
-			shard, err := c.AddShard(cmd.Context())
+			shard, err := admin.Of(c).AddShard(cmd.Context())
 			if err != nil {
 				return err
 			}
@@ -166,8 +167,8 @@ func (a *app) clusterMembers() *cobra.Command {
 receive everything, but do not count for the majority. A change after which a shard could not sell is refused.`,
 	}
 	c.AddCommand(a.membersList(), a.membersAdd(),
-		a.membersChange("promote", "Make a learner that has caught up a voter", client.Promote),
-		a.membersChange("demote", "Make a voter a learner", client.Demote),
+		a.membersChange("promote", "Make a learner that has caught up a voter", admin.Promote),
+		a.membersChange("demote", "Make a voter a learner", admin.Demote),
 		a.membersRemove(), a.membersReplace())
 	return c
 }
@@ -219,17 +220,17 @@ func (a *app) surveyLeaders(cmd *cobra.Command, c *client.Client) (status cluste
 	}
 }
 
-func (a *app) membersChange(verb, short string, change client.MemberChange) *cobra.Command {
+func (a *app) membersChange(verb, short string, change admin.MemberChange) *cobra.Command {
 	return &cobra.Command{
 		Use:   verb + " NAME",
 		Short: short,
 		Args:  cobra.ExactArgs(1),
 		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, args []string) error {
-			m, err := a.findMember(cmd, c, args[0], change == client.Demote)
+			m, err := a.findMember(cmd, c, args[0], change == admin.Demote)
 			if err != nil {
 				return err
 			}
-			if err := c.ChangeMember(cmd.Context(), change, m.ID); err != nil {
+			if err := admin.Of(c).ChangeMember(cmd.Context(), change, m.ID); err != nil {
 				return err
 			}
 			a.Progress("%s: done in all shards", m.Name)
@@ -265,7 +266,7 @@ func (a *app) awaitPromotion(cmd *cobra.Command, c *client.Client, name, deadID 
 		case m.ID == deadID:
 			err = &holdfast.Error{Kind: holdfast.NotFound, Op: "cluster members", Field: "name", Message: "the new node has not joined yet: start it with an empty data folder"}
 		default:
-			err = c.ChangeMember(cmd.Context(), client.Promote, m.ID)
+			err = admin.Of(c).ChangeMember(cmd.Context(), admin.Promote, m.ID)
 		}
 		if err == nil {
 			a.Progress("%s votes in all shards", name)
@@ -301,11 +302,11 @@ its data folder, or it is a learner again.`,
 
 func (a *app) removeMember(cmd *cobra.Command, c *client.Client, m clusterstatus.Member) error {
 	if m.Reachable {
-		if err := c.Leave(cmd.Context(), m.ClientAddress); err != nil {
+		if err := admin.Of(c).Leave(cmd.Context(), m.ClientAddress); err != nil {
 			return err
 		}
 	}
-	if err := c.ChangeMember(cmd.Context(), client.Remove, m.ID); err != nil {
+	if err := admin.Of(c).ChangeMember(cmd.Context(), admin.Remove, m.ID); err != nil {
 		return err
 	}
 	a.Progress("%s (%s) is removed from all shards", m.Name, m.ID)
@@ -361,7 +362,7 @@ func (a *app) clusterUpgrade() *cobra.Command {
 build. Upgrade the frontends first. Afterwards earlier builds cannot use the data; see docs/upgrades.md.`,
 		Args: cobra.NoArgs,
 		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, _ []string) error {
-			if err := c.FinalizeUpgrade(cmd.Context()); err != nil {
+			if err := admin.Of(c).FinalizeUpgrade(cmd.Context()); err != nil {
 				return err
 			}
 			return show(cmd, c, nil)

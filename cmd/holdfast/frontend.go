@@ -36,6 +36,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/loopback"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 func (a *app) frontendCommand() *cobra.Command {
@@ -248,7 +249,7 @@ func (f *frontendFlags) openPayments(cmd *cobra.Command, c *client.Client) (stop
 			return nil, err
 		}
 	}
-	f.Persons = person.NewVault(person.NewMasterKeys(masterKeys), c)
+	f.Persons = person.NewVault(person.NewMasterKeys(masterKeys), plumbing.Of(c))
 	sender, err := f.openMailSender(cmd)
 	if err != nil {
 		return nil, err
@@ -353,7 +354,7 @@ func (f *frontendFlags) openMailSender(cmd *cobra.Command) (mail.Sender, error) 
 // no mail server or webhook is configured, the handler just marks each task as done, so that tasks do not pile up.
 func (f *frontendFlags) effectHandlers(c *client.Client, sender mail.Sender) (_ map[holdfast.EffectKind]settlement.EffectHandler, closeAll func(), err error) {
 	orders := ordersummary.NewOrderReader(c)
-	receipts, err := mail.NewReceipts(mail.ReceiptsConfig{Orders: orders, PersonalData: c, Vault: f.Persons, Sender: sender, Locale: f.Locale, Logger: f.Logger,
+	receipts, err := mail.NewReceipts(mail.ReceiptsConfig{Orders: orders, PersonalData: plumbing.Of(c), Vault: f.Persons, Sender: sender, Locale: f.Locale, Logger: f.Logger,
 		OrderLink: func(event holdfast.EventID, order holdfast.OrderID, ticketVersion uint16) string {
 			return f.PublicURL + f.Secret.OrderPath(event, order, ticketVersion)
 		},
@@ -369,7 +370,7 @@ func (f *frontendFlags) effectHandlers(c *client.Client, sender mail.Sender) (_ 
 			return nil, nil, err
 		}
 	}
-	hooks, err := notify.New(notify.Options{Config: webhookConfig, Orders: orders, PersonalData: c, Vault: f.Persons, Logger: f.Logger})
+	hooks, err := notify.New(notify.Options{Config: webhookConfig, Orders: orders, PersonalData: plumbing.Of(c), Vault: f.Persons, Logger: f.Logger})
 	if err != nil {
 		return nil, nil, err
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/cmd/internal/adminserver"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/internal/nodemetrics"
@@ -96,7 +97,7 @@ func (a *app) nodeDrain() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return c.Drain(cmd.Context(), m.ClientAddress, end)
+			return admin.Of(c).Drain(cmd.Context(), m.ClientAddress, end)
 		}),
 	}
 	c.Flags().BoolVar(&end, "end", false, "let the node lead again; a restart does the same")

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // An invoice must include fees and tax. Repeating the command must not create a second order. The command must fail if
@@ -60,14 +61,14 @@ func TestCounterCustomerGetsTickets(t *testing.T) {
 	masters, err := person.ReadMasterKeys(keys)
 	must(t, err)
 	id, _ := holdfast.ParseHoldID(hold)
-	if p, found, err := person.NewVault(masters, s.client).Lookup(t.Context(), s.client, s.event, id); err != nil || !found || p.Mail != "ann@example.org" || p.Name != "Ann" {
+	if p, found, err := person.NewVault(masters, plumbing.Of(s.client)).Lookup(t.Context(), plumbing.Of(s.client), s.event, id); err != nil || !found || p.Mail != "ann@example.org" || p.Name != "Ann" {
 		t.Errorf("the stored buyer: found %t, %v", found, err)
 	}
 
 	// Correct the buyer's email address. The stored name must stay the same.
 	withStdin(t, "anna@example.org\n")
 	s.must("order", "mail", "paid", order, "--mail", "--master-keys-file", keys)
-	if p, _, err := person.NewVault(masters, s.client).Lookup(t.Context(), s.client, s.event, id); err != nil || p.Mail != "anna@example.org" || p.Name != "Ann" {
+	if p, _, err := person.NewVault(masters, plumbing.Of(s.client)).Lookup(t.Context(), plumbing.Of(s.client), s.event, id); err != nil || p.Mail != "anna@example.org" || p.Name != "Ann" {
 		t.Errorf("the corrected address was not stored: %v", err)
 	}
 
@@ -97,7 +98,7 @@ func TestOrderFindReadsMailFromStdin(t *testing.T) {
 	q, err := s.client.Quote(t.Context(), s.event, hold, holdfast.PromoCode{})
 	must(t, err)
 	_, err = s.client.BeginPayment(t.Context(), client.PaymentRequest{Event: s.event, Buyer: cli.ParseBuyer("ann"), Hold: hold, Attempt: 1, Amount: q.Total,
-		MailHash: person.NewVault(masters, s.client).MailHash(s.event.ID, "ann@example.org")})
+		MailHash: person.NewVault(masters, plumbing.Of(s.client)).MailHash(s.event.ID, "ann@example.org")})
 	must(t, err)
 	_, err = s.client.Sell(t.Context(), client.SellRequest{Event: s.event, Hold: hold, SaleKind: command.SoldByPayment,
 		Attempt: 1, Amount: q.Total, Payment: "pi_1", Mode: holdfast.ModeTest, Account: "acct_sandbox"})

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/payments"
 	"github.com/holdfast-db/holdfast/fsm"
@@ -161,7 +162,7 @@ func TestDeadLetteredEffectsAreShownAndRetried(t *testing.T) {
 	s.buy("ada", "Stalls/A/2")
 	// Simulate a restore from backup. The shard then suspends (dead-letters) the pending capture, until an operator has
 	// reconciled the payments with the provider.
-	must(t, s.client.SetRestoreEpoch(t.Context(), s.event.Shard, 2, false))
+	must(t, admin.Of(s.client).SetRestoreEpoch(t.Context(), s.event.Shard, 2, false))
 	code, out, _ := s.run("payments", "status", "paid")
 	if compareGolden(t, "payments-status-dead-lettered", stable(out)); code != exitUnhealthy {
 		t.Errorf("with a dead-lettered effect: exit code %d", code)

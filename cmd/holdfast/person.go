@@ -11,10 +11,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 func (a *app) personCommand() *cobra.Command {
@@ -84,11 +86,11 @@ func (f eraseFlags) find(cmd *cobra.Command, c *client.Client, event client.Even
 		if err != nil {
 			return nil, err
 		}
-		return person.NewVault(masters, c).FindByMail(ctx, c, event, mail)
+		return person.NewVault(masters, plumbing.Of(c)).FindByMail(ctx, c, event, mail)
 	case f.abandoned:
-		return person.AbandonedHolds(ctx, c, event, client.PersonHoldsMax)
+		return person.AbandonedHolds(ctx, c, event, plumbing.PersonHoldsMax)
 	case f.all:
-		holds, complete, err := c.PersonHolds(ctx, event.ID)
+		holds, complete, err := plumbing.Of(c).PersonHolds(ctx, event.ID)
 		if err == nil && !complete {
 			cmd.PrintErrln("Not everyone could be erased in one call: run the command again.")
 		}
@@ -112,7 +114,7 @@ func (f eraseFlags) find(cmd *cobra.Command, c *client.Client, event client.Even
 func (a *app) erase(ctx context.Context, c *client.Client, event client.EventRef, holds []holdfast.HoldID) error {
 	out := erasedOutput{Event: event.ID.String(), Holds: len(holds), Orders: []string{}, Complete: true, Members: []erasedMember{}}
 	for batch := range slices.Chunk(holds, eraseBatchSize) {
-		erasure, err := c.ErasePersons(ctx, batch)
+		erasure, err := plumbing.Of(c).ErasePersons(ctx, batch)
 		if err != nil {
 			return err
 		}
@@ -147,7 +149,7 @@ func deleteCiphertexts(ctx context.Context, c *client.Client, event client.Event
 		slots <- struct{}{}
 		deleting.Go(func() {
 			defer func() { <-slots }()
-			if err := c.ErasePerson(ctx, event, hold); err != nil {
+			if err := plumbing.Of(c).ErasePerson(ctx, event, hold); err != nil {
 				once.Do(func() { failure = err })
 			}
 		})
@@ -175,7 +177,7 @@ type erasedMember struct {
 
 // addBatch merges the result of erasing one batch of holds into o. A node is marked Confirmed only if it has confirmed
 // the erasure of every batch.
-func (o *erasedOutput) addBatch(erasure client.Erasure) {
+func (o *erasedOutput) addBatch(erasure plumbing.Erasure) {
 	for i, m := range erasure.Members {
 		if i == len(o.Members) {
 			o.Members = append(o.Members, erasedMember{Member: m.Name, Address: m.Address, Confirmed: true})
@@ -210,7 +212,7 @@ func (a *app) personStatus() *cobra.Command {
 a node that still differs after that is not reachable for the others. Exit code 3: they differ.`,
 		Args: cobra.NoArgs,
 		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, _ []string) error {
-			all, err := c.PersonsSummaries(cmd.Context())
+			all, err := admin.Of(c).PersonsSummaries(cmd.Context())
 			if err != nil {
 				return err
 			}

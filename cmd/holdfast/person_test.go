@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // createPerson holds a seat and stores the buyer's email address with the hold. Then it either buys or releases the
@@ -24,7 +25,7 @@ func createPerson(t *testing.T, s *shell, v *person.Vault, seat holdfast.SeatInd
 	must(t, err)
 	blob, err := v.Encrypt(ctx, event.ID, h.ID, person.Person{Mail: mail})
 	must(t, err)
-	must(t, c.PutPerson(ctx, event, h.ID, blob))
+	must(t, plumbing.Of(c).PutPerson(ctx, event, h.ID, blob))
 	if buys {
 		_, err = c.Sell(ctx, client.SellRequest{Event: event, Hold: h.ID, SaleKind: command.SoldByInvoice, Amount: h.Amount})
 	} else {
@@ -41,12 +42,12 @@ func TestPersonErase(t *testing.T) {
 	keys := secretFile(t, 0o600)
 	masters, err := person.ReadMasterKeys(keys)
 	must(t, err)
-	v := person.NewVault(masters, s.cluster.Client())
+	v := person.NewVault(masters, plumbing.Of(s.cluster.Client()))
 	anna, ben, anna2 := createPerson(t, s, v, 0, "anna@example.org", true), createPerson(t, s, v, 1, "ben@example.org", true), createPerson(t, s, v, 2, "Anna@example.org", true)
 	gone := createPerson(t, s, v, 3, "dora@example.org", false)
 
 	known := func(hold holdfast.HoldID) bool {
-		holds, _, err := s.cluster.Client().PersonHolds(t.Context(), 1)
+		holds, _, err := plumbing.Of(s.cluster.Client()).PersonHolds(t.Context(), 1)
 		must(t, err)
 		return slices.Contains(holds, hold)
 	}

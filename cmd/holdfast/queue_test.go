@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // withQueue creates an event whose waiting room is controlled by hand rather than by a schedule, and opens its sale.
@@ -25,7 +26,7 @@ func (s *shell) join(names ...string) {
 	for _, name := range names {
 		leaves = append(leaves, draw.Leaf(1, sha256.Sum256([]byte(name))))
 	}
-	if _, _, err := s.cluster.Client().JoinBatch(s.t.Context(), client.JoinBatchRequest{Event: client.Named("club"), Count: len(names), Root: draw.Root(leaves)}); err != nil {
+	if _, _, err := plumbing.Of(s.cluster.Client()).JoinBatch(s.t.Context(), plumbing.JoinBatchRequest{Event: client.Named("club"), Count: len(names), Root: draw.Root(leaves)}); err != nil {
 		s.t.Fatal(err)
 	}
 }

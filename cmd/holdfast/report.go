@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/report"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 func (a *app) reportCommand() *cobra.Command {
@@ -58,7 +59,7 @@ func (a *app) printReport(cmd *cobra.Command, kind report.Kind, event, keys stri
 		if err != nil {
 			return err
 		}
-		vault = person.NewVault(masters, c)
+		vault = person.NewVault(masters, plumbing.Of(c))
 	}
 	table, err := report.Open(cmd.Context(), c, vault, &e, kind.Name)
 	if err != nil {

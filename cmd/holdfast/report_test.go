@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
@@ -34,7 +35,7 @@ func newFestival(tb testing.TB, c *client.Client, keys string, capacity int) *fe
 		Tiers:    []eventspec.Tier{{Name: "day", PriceMinor: 49_50}},
 		Sections: []eventspec.Section{{Name: "Field", Tier: eventspec.TierOf(0), Capacity: uint32(capacity)}}})
 	must(tb, errors.Join(keysErr, err, c.OpenSale(tb.Context(), e.EventRef)))
-	return &festival{client: c, vault: person.NewVault(masters, c), event: e.EventRef}
+	return &festival{client: c, vault: person.NewVault(masters, plumbing.Of(c)), event: e.EventRef}
 }
 
 func (f *festival) hold(ctx context.Context) (client.Hold, error) {
@@ -48,7 +49,7 @@ func (f *festival) sell(ctx context.Context) error {
 	if err == nil {
 		var blob []byte
 		if blob, err = f.vault.Encrypt(ctx, f.event.ID, h.ID, person.Person{Name: "Zoë Müller", Mail: "zoe@example.org"}); err == nil {
-			err = f.client.PutPerson(ctx, f.event, h.ID, blob)
+			err = plumbing.Of(f.client).PutPerson(ctx, f.event, h.ID, blob)
 		}
 	}
 	if err == nil {
@@ -116,7 +117,7 @@ func TestDashboardAndReportsWithCertificates(t *testing.T) {
 	for organization, persons := range map[string]bool{"acme": true, "rival": false} {
 		token, _, err := signer.SignUser(holdfast.User{Organization: organization, Mail: "eve@example.org", Role: holdfast.RoleOwner})
 		must(t, err)
-		c, err := frontend.As(token)
+		c, err := plumbing.Of(frontend).As(token)
 		must(t, err)
 		for _, err = range c.OrderPages(ctx, f.event, persons) {
 			break

@@ -32,6 +32,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/memcluster"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/node"
 	"github.com/holdfast-db/holdfast/rpc"
 )
@@ -142,7 +143,7 @@ func openTheatre(t *testing.T) *theatreWorld {
 	must(t, err)
 	running.Go(func() { _ = worker.Run(ctx) })
 	shop, err := frontend.New(frontend.Config{Name: "shop", Client: c, Listener: listen("shop"), Now: w.Now, PublicURL: "http://shop",
-		Secret: frontend.NewSecrets(secretfile.Secret{1}), Persons: person.NewVault(person.RandomMasterKeys(), c),
+		Secret: frontend.NewSecrets(secretfile.Secret{1}), Persons: person.NewVault(person.RandomMasterKeys(), plumbing.Of(c)),
 		Payments: checkout.NewDirectPayments(c, provider, worker, checkout.ProviderInfo{Name: "sandbox", SandboxURL: "http://bank",
 			PublishableKey: publishable.Reveal(), TestMode: true})})
 	must(t, err)

@@ -215,3 +215,15 @@ func (id HoldID) IsMailedOffer() bool { return [6]byte(id[:]) == mailedOfferPref
 func (id HoldID) WaitlistJoinTime() time.Time {
 	return time.Unix(int64(binary.BigEndian.Uint32(id[6:])), 0)
 }
+
+// EntryStatus is a visitor's position in the queue, and the time that they have left to start or finish shopping.
+type EntryStatus struct {
+	Number     QueueNumber
+	Position   QueuePosition
+	CalledUpTo QueuePosition // every visitor before this position has been given a turn
+	// Until is the time, on the hold clock, at which the visitor's turn or shopping session expires if they stay idle.
+	// 0 means never.
+	Until       Clock
+	Remaining   time.Duration // how far away Until was when the shard answered
+	LogPosition LogPosition
+}

@@ -19,11 +19,13 @@ import (
 	"github.com/rclone/gofakes3/s3mem"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/backup"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/loopback"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/node"
 	"github.com/holdfast-db/holdfast/rpc"
 )
@@ -84,7 +86,7 @@ func (s server) sell(t testing.TB, buyer byte, seat holdfast.SeatIndex) holdfast
 	if _, err := s.Sell(ctx, client.SellRequest{Event: event, Hold: hold.ID, SaleKind: command.SoldByInvoice, Amount: hold.Amount, Payment: "invoice " + string('a'+rune(buyer))}); err != nil {
 		t.Fatal(err)
 	}
-	must(t, s.PutPersonKey(ctx, keyOf(hold.ID)))
+	must(t, plumbing.Of(s.Client).PutPersonKey(ctx, keyOf(hold.ID)))
 	return hold.ID
 }
 
@@ -153,7 +155,7 @@ func TestClusterIsRestoredFromS3(t *testing.T) {
 	erased := s.sell(t, 2, 7)
 	m, err := backup.Create(t.Context(), s.Client, to, options)
 	must(t, err)
-	if _, err := s.ErasePersons(t.Context(), []holdfast.HoldID{erased}); err != nil {
+	if _, err := plumbing.Of(s.Client).ErasePersons(t.Context(), []holdfast.HoldID{erased}); err != nil {
 		t.Fatal(err)
 	}
 	must(t, backup.UpdateErased(t.Context(), s.Client, to))
@@ -193,7 +195,7 @@ func TestAddedShardIsRestored(t *testing.T) {
 	// A restore includes changes to the list of shards up to two seconds after the requested time. Wait longer than
 	// that, so that a restore to the time `before` does not include the new shard.
 	time.Sleep(2100 * time.Millisecond)
-	if shard, err := s.AddShard(t.Context()); err != nil || shard != 2 {
+	if shard, err := admin.Of(s.Client).AddShard(t.Context()); err != nil || shard != 2 {
 		t.Fatalf("shard %s, %v", shard, err)
 	}
 	s.openHall(t, 2)
@@ -209,7 +211,7 @@ func TestAddedShardIsRestored(t *testing.T) {
 			if got := restored.sold(t); !slices.Equal(got, []holdfast.SeatIndex{3}) {
 				t.Errorf("sold: %v", got)
 			}
-		} else if shard, err := restored.AddShard(t.Context()); err != nil || shard != 2 {
+		} else if shard, err := admin.Of(restored.Client).AddShard(t.Context()); err != nil || shard != 2 {
 			t.Errorf("adding the shard again: %s, %v", shard, err)
 		} else {
 			restored.openHall(t, 2)
@@ -229,12 +231,12 @@ func TestMovedEventIsRestored(t *testing.T) {
 	s := start(t, nodeConfig(t, filepath.Join(dir, "old")))
 	s.openHall(t, 1)
 	s.sell(t, 1, 3)
-	_, err = s.AddShard(ctx)
+	_, err = admin.Of(s.Client).AddShard(ctx)
 	must(t, err)
 	must(t, s.PauseSale(ctx, event))
 	before := time.Now()
 	time.Sleep(5 * time.Millisecond)
-	_, err = s.MoveEvent(ctx, event, 2)
+	_, err = admin.Of(s.Client).MoveEvent(ctx, event, 2)
 	must(t, err)
 	quick := time.Since(before) < 2*time.Second
 	must(t, s.OpenSale(ctx, event))
@@ -255,11 +257,11 @@ func TestMovedEventIsRestored(t *testing.T) {
 	defer s.stop()
 	payments, err := s.Payments(ctx, event)
 	must(t, err)
-	must(t, s.SetRestoreEpoch(ctx, 2, payments.RestoreEpoch, true))
+	must(t, admin.Of(s.Client).SetRestoreEpoch(ctx, 2, payments.RestoreEpoch, true))
 	must(t, s.PauseSale(ctx, event))
-	_, err = s.AddShard(ctx)
+	_, err = admin.Of(s.Client).AddShard(ctx)
 	must(t, err)
-	_, err = s.MoveEvent(ctx, event, 3)
+	_, err = admin.Of(s.Client).MoveEvent(ctx, event, 3)
 	must(t, err)
 	if got := s.sold(t); !slices.Equal(got, []holdfast.SeatIndex{3, 7}) {
 		t.Errorf("sold: %v", got)
@@ -290,12 +292,12 @@ func checkRestored(t *testing.T, s server, want []holdfast.SeatIndex, kept, eras
 	}
 	payments, err := s.Payments(t.Context(), client.Named("hall"))
 	must(t, err)
-	must(t, s.SetRestoreEpoch(t.Context(), 1, payments.RestoreEpoch, true))
+	must(t, admin.Of(s.Client).SetRestoreEpoch(t.Context(), 1, payments.RestoreEpoch, true))
 	s.sell(t, 9, 9) // seat 9 is free again, because it was sold after the last backup
-	if got, err := s.PersonKey(t.Context(), kept, [8]byte{1}); err != nil || got != keyOf(kept) {
+	if got, err := plumbing.Of(s.Client).PersonKey(t.Context(), kept, [8]byte{1}); err != nil || got != keyOf(kept) {
 		t.Errorf("the key to personal data: %v, %v", got, err)
 	}
-	if _, err := s.PersonKey(t.Context(), erased, [8]byte{1}); !errors.Is(err, holdfast.ErrErased) {
+	if _, err := plumbing.Of(s.Client).PersonKey(t.Context(), erased, [8]byte{1}); !errors.Is(err, holdfast.ErrErased) {
 		t.Errorf("the key that was erased after the backup: %v", err)
 	}
 }

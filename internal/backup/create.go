@@ -18,6 +18,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
@@ -47,7 +48,7 @@ func Create(ctx context.Context, c *client.Client, to Location, opts Options) (m
 	if err != nil {
 		return m, err
 	}
-	routes, err := c.Routes(ctx)
+	routes, err := admin.Of(c).Routes(ctx)
 	if err != nil {
 		return m, err
 	}
@@ -121,7 +122,7 @@ func copyShards(ctx context.Context, c *client.Client, to Location, name string,
 func copyShard(ctx context.Context, c *client.Client, to Location, name string, shard *api.Route, since uint64,
 	members []*api.Member, opts Options) (f File, err error) {
 	f.Shard = holdfast.ShardID(shard.GetShard())
-	at, err := c.HashState(ctx, f.Shard)
+	at, err := admin.Of(c).HashState(ctx, f.Shard)
 	if err != nil {
 		return f, err
 	}
@@ -133,7 +134,7 @@ func copyShard(ctx context.Context, c *client.Client, to Location, name string, 
 	}
 	for _, m := range sources {
 		if f.Bytes, f.SHA256, err = storeEncrypted(ctx, to, shardPath(name, f.Shard), opts.Recipient, func(w io.Writer) error {
-			err := c.BackupShard(ctx, m.GetClientAddress(), f.Shard, since, f.Index, w)
+			err := admin.Of(c).BackupShard(ctx, m.GetClientAddress(), f.Shard, since, f.Index, w)
 			// Report the node as skipped only if the download failed. A closed pipe means that storing the file failed.
 			if err != nil && !errors.Is(err, io.ErrClosedPipe) && opts.OnMemberSkipped != nil {
 				opts.OnMemberSkipped(m.GetName(), err)
@@ -183,7 +184,7 @@ func storeEncrypted(ctx context.Context, to Location, name string, r age.Recipie
 
 // copyKeys backs up the encryption keys for personal data, encrypted to the recipient r.
 func copyKeys(ctx context.Context, c *client.Client, to Location, name string, r age.Recipient) error {
-	all, err := c.ExportPersonKeys(ctx, true)
+	all, err := admin.Of(c).ExportPersonKeys(ctx, true)
 	if err != nil {
 		return err
 	}
@@ -198,7 +199,7 @@ func UpdateErased(ctx context.Context, c *client.Client, to Location) error {
 	if err != nil {
 		return err
 	}
-	all, err := c.ExportPersonKeys(ctx, false)
+	all, err := admin.Of(c).ExportPersonKeys(ctx, false)
 	if err != nil {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/backup"
 )
@@ -39,10 +40,10 @@ func TestDamagedUploadIsNoBackup(t *testing.T) {
 
 // syncArchives downloads the shard's archive from every member, which makes each of them write it to disk.
 func (s server) syncArchives(t testing.TB, shard holdfast.ShardID) {
-	at, err := s.HashState(t.Context(), shard)
-	routes, routesErr := s.Routes(t.Context())
+	at, err := admin.Of(s.Client).HashState(t.Context(), shard)
+	routes, routesErr := admin.Of(s.Client).Routes(t.Context())
 	for _, m := range routes.GetMembers() {
-		err = errors.Join(err, s.BackupShard(t.Context(), m.GetClientAddress(), shard, 0, at.Index, io.Discard))
+		err = errors.Join(err, admin.Of(s.Client).BackupShard(t.Context(), m.GetClientAddress(), shard, 0, at.Index, io.Discard))
 	}
 	must(t, errors.Join(err, routesErr))
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/archive"
@@ -19,7 +20,7 @@ import (
 // stores no events, so with two shards no event can move and the result is 0.
 func moveProgress(ctx context.Context, c *client.Client, shardCount int) (sum uint64, err error) {
 	for shard := 1; shard < shardCount && shardCount > 2; shard++ {
-		n, err := c.MoveProgress(ctx, holdfast.ShardID(shard))
+		n, err := admin.Of(c).MoveProgress(ctx, holdfast.ShardID(shard))
 		if err != nil {
 			return 0, err
 		}

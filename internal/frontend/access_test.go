@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // TestAccess checks that no route lets a visitor see or change another buyer's data. It calls every route as several
@@ -56,7 +57,7 @@ func TestAccessTableHasNoOldRoutes(t *testing.T) {
 type seatOwner struct {
 	what    string // describes the owner in failure messages, such as "paid order"
 	browser *browser
-	entry   client.QueueEntryRef
+	entry   plumbing.QueueEntryRef
 	hold    holdfast.HoldID   // zero means none
 	paths   map[string]string // the values of wildcards in route patterns
 	secrets map[string]string // values that must not leak, keyed by a label such as mailOfOwner
@@ -93,7 +94,7 @@ func newAccessTest(t *testing.T, identity eventspec.Identity) *accessTest {
 		spec.Sections[0].Rows = append(spec.Sections[0].Rows, eventspec.Row{Label: fmt.Sprintf("secret-row-%d", i), First: 1, Seats: 2})
 	}
 	g := newTestCluster(t, spec)
-	a := &accessTest{T: t, identity: identity, money: newBank(g), persons: person.NewVault(person.RandomMasterKeys(), g.cluster.Client())}
+	a := &accessTest{T: t, identity: identity, money: newBank(g), persons: person.NewVault(person.RandomMasterKeys(), plumbing.Of(g.cluster.Client()))}
 	a.s = g.serve(a.money.payments, withMail(&mailbox{}), func(c *Config) {
 		c.Persons = a.persons
 		c.Limits = Limits{AddressPerSecond: 1e6, AddressBurst: 1e6, AddressJoinsPerMinute: 1e6, AddressFailedPaymentsPerHour: 1e6, SessionPerSecond: 1e6, SessionBurst: 1e6}
@@ -117,7 +118,7 @@ func newAccessTest(t *testing.T, identity eventspec.Identity) *accessTest {
 
 func (a *accessTest) enter(count int) {
 	a.Helper()
-	_, _, err := a.s.g.client.JoinBatch(a.Context(), client.JoinBatchRequest{Event: a.s.g.event, Count: count, Root: [32]byte{1}})
+	_, _, err := plumbing.Of(a.s.g.client).JoinBatch(a.Context(), plumbing.JoinBatchRequest{Event: a.s.g.event, Count: count, Root: [32]byte{1}})
 	must(a, err)
 }
 
@@ -234,7 +235,7 @@ func (a *accessTest) text(got answer) string {
 type owned struct {
 	hold     client.Hold
 	order    client.Order
-	entry    client.QueueEntry
+	entry    plumbing.QueueEntry
 	person   person.Person
 	payments int // total across all owners
 	errs     [4]error
@@ -245,10 +246,10 @@ type owned struct {
 func (a *accessTest) read(o *seatOwner) (now owned) {
 	ctx, c, event := a.Context(), a.s.g.client, a.s.g.event
 	now.payments = len(a.money.Payments())
-	now.entry, now.errs[0] = c.QueueEntry(ctx, o.entry)
+	now.entry, now.errs[0] = plumbing.Of(c).QueueEntry(ctx, o.entry)
 	if !o.hold.IsZero() {
 		now.hold, now.errs[1] = c.GetHold(ctx, event, o.hold)
-		now.person, _, now.errs[2] = a.persons.Lookup(ctx, c, event, o.hold)
+		now.person, _, now.errs[2] = a.persons.Lookup(ctx, plumbing.Of(c), event, o.hold)
 	}
 	if o.paths["{order}"] != "" {
 		now.order, now.errs[3] = c.GetOrder(ctx, event, o.hold.Order())

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
 	"github.com/holdfast-db/holdfast/internal/frontend/page"
 	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // This file serves the checkout pages. With JavaScript, the page starts the payment through the API. Without it, the
@@ -242,7 +243,7 @@ func (p *pageRequest) ticketAnswers(order *client.Order) map[holdfast.SeatIndex]
 	if len(questions) == 0 || p.s.cfg.Persons == nil {
 		return nil
 	}
-	buyer, _, _ := p.s.cfg.Persons.Lookup(p.Context(), p.s.cfg.Client, p.event.Ref, order.ID.Hold())
+	buyer, _, _ := p.s.cfg.Persons.Lookup(p.Context(), plumbing.Of(p.s.cfg.Client), p.event.Ref, order.ID.Hold())
 	for _, a := range buyer.Answers.List(order.Seats) {
 		at := slices.IndexFunc(questions, func(q eventspec.Question) bool { return q.Name == a.Question })
 		if at >= 0 && questions[at].Kind != eventspec.AskConsent {

@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcache"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // createHoldRequest is the request body for holding seats. It may combine Best (best available), Seats (specific seats)
@@ -188,7 +189,7 @@ func swapRequest(id holdfast.HoldID, claim client.HoldRequest) client.SwapReques
 
 // requireSession returns an error unless the buyer has been admitted from the waiting room or has a waitlist offer.
 func (s *Server) requireSession(ctx context.Context, ref client.HoldRef) error {
-	v, err := s.cfg.Client.Visitor(ctx, ref.Event, ref.Buyer)
+	v, err := plumbing.Of(s.cfg.Client).Visitor(ctx, ref.Event, ref.Buyer)
 	if errors.Is(err, holdfast.NotFound) || err == nil && v.State != holdfast.EntryAdmitted && v.State != holdfast.EntryOffered {
 		return &client.Refusal{Op: "hold", Outcome: holdfast.SessionRequired}
 	}

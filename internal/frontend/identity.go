@@ -22,6 +22,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // identityNames maps each way of identifying buyers to its name in the API. An event uses only one of these ways,
@@ -241,7 +242,7 @@ type queueEntry struct {
 	justCreated bool   // true if the current request created the entry
 }
 
-func (entry *queueEntry) entryRef(r *request) client.QueueEntryRef {
+func (entry *queueEntry) entryRef(r *request) plumbing.QueueEntryRef {
 	ref := entry.token.EntryRef(r.event.Ref)
 	ref.IdempotencyKey = r.idempotencyKey
 	return ref
@@ -265,10 +266,10 @@ func (s *Server) queueEntry(r *request) (entry queueEntry, err error) {
 
 // readEntry reads a queue entry from any cluster member. If that member lags and does not have the entry yet, readEntry
 // asks the leader.
-func (s *Server) readEntry(r *request, entry *queueEntry) (client.QueueEntry, error) {
-	stored, err := s.cfg.Client.QueueEntry(r.Context(), entry.entryRef(r), client.AllowStale())
+func (s *Server) readEntry(r *request, entry *queueEntry) (plumbing.QueueEntry, error) {
+	stored, err := plumbing.Of(s.cfg.Client).QueueEntry(r.Context(), entry.entryRef(r), client.AllowStale())
 	if errors.Is(err, holdfast.NotFound) {
-		return s.cfg.Client.QueueEntry(r.Context(), entry.entryRef(r))
+		return plumbing.Of(s.cfg.Client).QueueEntry(r.Context(), entry.entryRef(r))
 	}
 	return stored, err
 }

@@ -7,11 +7,11 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // joinQueueRequest is the body of a request to join the waiting room.
@@ -117,14 +117,14 @@ func (s *Server) addEntry(r *request, entry *queueEntry) (queue.Entry, error) {
 
 // findEarlierEntry looks up the earlier queue entry of a signed-in visitor who has no queue token. The shard stores
 // only visitors whose turn has come. For anyone else, the result is the zero Visitor (state holdfast.EntryWaiting).
-func (s *Server) findEarlierEntry(r *request, entry *queueEntry) (client.Visitor, error) {
+func (s *Server) findEarlierEntry(r *request, entry *queueEntry) (plumbing.Visitor, error) {
 	if r.event.Spec().Queue.Identity == eventspec.Anonymous {
-		return client.Visitor{}, nil // an anonymous visitor cannot be recognised without the cookie
+		return plumbing.Visitor{}, nil // an anonymous visitor cannot be recognised without the cookie
 	}
 	// Read from the leader: an outdated answer from a follower could cost the visitor their place in the queue.
-	record, err := s.cfg.Client.Visitor(r.Context(), r.event.Ref, entry.token.Key.Buyer())
+	record, err := plumbing.Of(s.cfg.Client).Visitor(r.Context(), r.event.Ref, entry.token.Key.Buyer())
 	if errors.Is(err, holdfast.NotFound) {
-		return client.Visitor{}, nil
+		return plumbing.Visitor{}, nil
 	}
 	return record, err
 }

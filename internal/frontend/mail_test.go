@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // mailbox receives the mails of a test.
@@ -45,7 +46,9 @@ func withMail(box *mailbox) func(*Config) {
 }
 
 // withPersons makes the frontend store names and mail addresses.
-func withPersons(c *Config) { c.Persons = person.NewVault(person.RandomMasterKeys(), c.Client) }
+func withPersons(c *Config) {
+	c.Persons = person.NewVault(person.RandomMasterKeys(), plumbing.Of(c.Client))
+}
 
 // The "find my orders" form mails a link to each order, and its response does not reveal whether any exist. The cluster
 // must not store the buyer's address or name in plain text.

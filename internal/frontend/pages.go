@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/frontend/page"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/timezone"
 )
 
@@ -186,7 +187,7 @@ func (p *pageRequest) openHold() (client.Hold, bool) {
 			return h, true
 		}
 	}
-	record, err := p.s.cfg.Client.Visitor(p.Context(), p.event.Ref, key.Buyer(), client.AllowStale())
+	record, err := plumbing.Of(p.s.cfg.Client).Visitor(p.Context(), p.event.Ref, key.Buyer(), client.AllowStale())
 	if err != nil || len(record.Holds) == 0 {
 		return client.Hold{}, false
 	}

@@ -11,7 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
@@ -20,6 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // bank is a sandbox payment provider for one test.
@@ -228,7 +228,7 @@ func TestPaymentPollsCreateNoPayments(t *testing.T) {
 
 // countedKeys wraps a client to count how many encryption keys for personal data are stored.
 type countedKeys struct {
-	*client.Client
+	plumbing.Client
 	put atomic.Int64
 }
 
@@ -242,7 +242,7 @@ func (k *countedKeys) PutPersonKey(ctx context.Context, key holdfast.PersonKey) 
 func TestCheckoutRetriesWhileTheProviderIsDown(t *testing.T) {
 	g := newTestCluster(t, pricedSpec())
 	money := newBank(g)
-	keys := &countedKeys{Client: g.cluster.Client()}
+	keys := &countedKeys{Client: plumbing.Of(g.cluster.Client())}
 	s := g.serve(money.payments, failedPaymentsPerHour(1000), func(c *Config) {
 		c.Persons = person.NewVault(person.RandomMasterKeys(), keys)
 	})

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // TestQueueToTickets runs a whole purchase over HTTP. A visitor joins the queue, is admitted after the lottery, holds
@@ -276,7 +277,7 @@ func TestFinalStateOfEveryEntry(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	one, two := g.serve(), g.serve()
 	const crowd = 12
-	people, proofs := make([]*browser, crowd), make([]client.QueueEntryRef, crowd)
+	people, proofs := make([]*browser, crowd), make([]plumbing.QueueEntryRef, crowd)
 	for i := range people {
 		people[i] = newBrowser(t)
 		proofs[i] = g.proof(t, people[i].join(one))
@@ -284,10 +285,10 @@ func TestFinalStateOfEveryEntry(t *testing.T) {
 	gone := newBrowser(t) // this visitor leaves the queue, but keeps the token
 	left := gone.join(one)
 	text := left.Token
-	must(t, g.client.LeaveQueue(t.Context(), g.proof(t, left)))
+	must(t, plumbing.Of(g.client).LeaveQueue(t.Context(), g.proof(t, left)))
 	g.draw()
 	truth := func(i int) holdfast.QueueEntryState {
-		entry, err := g.client.QueueEntry(t.Context(), proofs[i])
+		entry, err := plumbing.Of(g.client).QueueEntry(t.Context(), proofs[i])
 		must(t, err)
 		return entry.State
 	}
@@ -341,9 +342,9 @@ func TestFinalStateOfEveryEntry(t *testing.T) {
 
 // The proof method converts the HTTP response for joining a queue into a QueueEntryRef, including the Merkle proof that
 // the shard verifies.
-func (g *testCluster) proof(t *testing.T, p queueEntryResponse) client.QueueEntryRef {
+func (g *testCluster) proof(t *testing.T, p queueEntryResponse) plumbing.QueueEntryRef {
 	t.Helper()
-	ref := client.QueueEntryRef{Event: g.event, Number: holdfast.QueueNumber(p.Number), Key: holdfast.QueueKey(decodeHex(t, p.Key))}
+	ref := plumbing.QueueEntryRef{Event: g.event, Number: holdfast.QueueNumber(p.Number), Key: holdfast.QueueKey(decodeHex(t, p.Key))}
 	for _, hash := range p.Proof {
 		ref.Path = append(ref.Path, [32]byte(decodeHex(t, hash)))
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/httpcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/page"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // queueResponse is the public state of a queue. Fields that also exist in queue.StatusDocument are documented there.
@@ -201,7 +202,7 @@ func (s *Server) finalStatus(r *request, entry *queueEntry, status queue.Status)
 
 // startSession asks the shard to admit a visitor whose turn has come.
 func (s *Server) startSession(r *request, entry *queueEntry, status queue.Status) (queue.Status, error) {
-	turn, err := s.cfg.Client.StartSession(r.Context(), entry.entryRef(r))
+	turn, err := plumbing.Of(s.cfg.Client).StartSession(r.Context(), entry.entryRef(r))
 	var refused *client.Refusal
 	switch {
 	case err == nil:
@@ -225,7 +226,7 @@ func (s *Server) startSession(r *request, entry *queueEntry, status queue.Status
 	case holdfast.SessionsFull, holdfast.QueuePaused:
 		status.RetryAfter = max(refused.RetryAfter, pollDuringTurn)
 	case holdfast.QueueEntryUsed: // the visitor has already bought tickets or left the queue
-		record, err := s.cfg.Client.Visitor(r.Context(), r.event.Ref, entry.token.Key.Buyer())
+		record, err := plumbing.Of(s.cfg.Client).Visitor(r.Context(), r.event.Ref, entry.token.Key.Buyer())
 		if err == nil {
 			status.State = record.State
 		}
@@ -241,10 +242,10 @@ func (s *Server) startSession(r *request, entry *queueEntry, status queue.Status
 // sessionStatus reads an admitted visitor's state from a cluster member. Doing so on every poll is affordable because
 // only a limited number of visitors are admitted at a time.
 func (s *Server) sessionStatus(r *request, entry *queueEntry, status queue.Status) (queue.Status, error) {
-	record, err := s.cfg.Client.Visitor(r.Context(), r.event.Ref, entry.token.Key.Buyer(), client.AllowStale())
+	record, err := plumbing.Of(s.cfg.Client).Visitor(r.Context(), r.event.Ref, entry.token.Key.Buyer(), client.AllowStale())
 	if errors.Is(err, holdfast.NotFound) || err == nil && (record.State == holdfast.EntryWaiting || record.State == holdfast.EntryCalled) {
 		// The visitor's token says that they were admitted, but the member disagrees. It may lag, so ask the leader.
-		record, err = s.cfg.Client.Visitor(r.Context(), r.event.Ref, entry.token.Key.Buyer())
+		record, err = plumbing.Of(s.cfg.Client).Visitor(r.Context(), r.event.Ref, entry.token.Key.Buyer())
 	}
 	if err != nil {
 		return status, err
@@ -261,7 +262,7 @@ func (s *Server) sessionStatus(r *request, entry *queueEntry, status queue.Statu
 
 // findOffer asks the shard whether a waitlisted visitor has been offered seats that became free again.
 func (s *Server) findOffer(r *request, entry *queueEntry, status queue.Status) (queue.Status, error) {
-	record, err := s.cfg.Client.Visitor(r.Context(), r.event.Ref, entry.token.Key.Buyer(), client.AllowStale())
+	record, err := plumbing.Of(s.cfg.Client).Visitor(r.Context(), r.event.Ref, entry.token.Key.Buyer(), client.AllowStale())
 	if errors.Is(err, holdfast.NotFound) {
 		return status, nil
 	}
@@ -359,7 +360,7 @@ func (s *Server) leave(r *request, entry *queueEntry) error {
 	shardHasRecord := !entry.isStillWaiting(r.event)
 	err := s.verifyToken(r, entry)
 	if err == nil && shardHasRecord {
-		err = s.cfg.Client.LeaveQueue(r.Context(), entry.entryRef(r))
+		err = plumbing.Of(s.cfg.Client).LeaveQueue(r.Context(), entry.entryRef(r))
 	}
 	if errors.Is(err, holdfast.QueueEntryUsed) {
 		err = nil

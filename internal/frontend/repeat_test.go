@@ -23,6 +23,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // sentRequest is an HTTP request that the test has sent with an Idempotency-Key, and the first response to it.
@@ -63,7 +64,7 @@ func newRepeatWorld(t *testing.T) *repeatWorld {
 	many := func(c *Config) {
 		c.Limits = Limits{AddressPerSecond: 1e6, AddressBurst: 1e6, SessionPerSecond: 1e6, SessionBurst: 1e6,
 			AddressFailedPaymentsPerHour: 1e6}
-		c.Payments, c.Persons = unpaidPayments{}, person.NewVault(person.NewMasterKeys(testSecrets.Set), c.Client)
+		c.Payments, c.Persons = unpaidPayments{}, person.NewVault(person.NewMasterKeys(testSecrets.Set), plumbing.Of(c.Client))
 	}
 	return &repeatWorld{testCluster: g, frontends: []*testFrontend{g.serve(many), g.serve(many)}}
 }
@@ -259,7 +260,7 @@ func (w *repeatWorld) state() (all []any) {
 	})
 	for _, name := range w.holds {
 		id, _ := holdfast.ParseHoldID(name[:len(name)-len(".1")])
-		buyer, _, _ := w.frontends[0].cfg.Persons.Lookup(w.t.Context(), w.client, w.event, id)
+		buyer, _, _ := w.frontends[0].cfg.Persons.Lookup(w.t.Context(), plumbing.Of(w.client), w.event, id)
 		all = append(all, buyer)
 	}
 	return all
@@ -346,8 +347,8 @@ func TestAStalledCopyLeavesALaterPaymentAlone(t *testing.T) {
 	h, err := w.client.GetHold(t.Context(), w.event, id)
 	must(t, err)
 	before, ref := w.state(), client.HoldRef{IdempotencyKey: "first", Event: w.event, Buyer: h.Buyer, Hold: id}
-	_, err = w.client.CancelPaymentOnce(t.Context(), command.KindBeginPayment, ref)
-	for _, err := range []error{err, w.client.PutPersonOnce(t.Context(), command.KindBeginPayment, ref, []byte("Ann"))} {
+	_, err = plumbing.Of(w.client).CancelPaymentOnce(t.Context(), command.KindBeginPayment, ref)
+	for _, err := range []error{err, plumbing.Of(w.client).PutPersonOnce(t.Context(), command.KindBeginPayment, ref, []byte("Ann"))} {
 		if !errors.Is(err, holdfast.CommandReused) {
 			t.Errorf("a late step returned %v", err)
 		}

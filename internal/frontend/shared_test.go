@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/httpcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/page"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 func wantShared(t *testing.T, a answer) {
@@ -171,7 +172,7 @@ func TestQueuesShareThePollBudget(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	other := g.load(queuedSpec("matinee"))
 	for event, visitors := range map[client.EventRef]int{g.event: 1000, other: 3000} {
-		if _, _, err := g.client.JoinBatch(t.Context(), client.JoinBatchRequest{Event: event, Count: visitors}); err != nil {
+		if _, _, err := plumbing.Of(g.client).JoinBatch(t.Context(), plumbing.JoinBatchRequest{Event: event, Count: visitors}); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/settlement"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // TestCheckoutIsShort counts the cluster and provider calls between pressing Pay and receiving the order.
@@ -36,7 +37,7 @@ func TestCheckoutIsShort(t *testing.T) {
 	must(t, err)
 	defer worker.Close()
 	s := g.serve(func(cfg *Config) {
-		cfg.Client, cfg.Persons = c, person.NewVault(person.NewMasterKeys(testSecrets.Set), c)
+		cfg.Client, cfg.Persons = c, person.NewVault(person.NewMasterKeys(testSecrets.Set), plumbing.Of(c))
 		cfg.Payments = checkout.NewDirectPayments(c, money.provider, worker, checkout.ProviderInfo{Name: "sandbox", PublishableKey: "pk_test_x"})
 	})
 	// Delay the webhooks until the buyer's own requests have completed the sale.

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -21,6 +22,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/mac"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
 	"github.com/holdfast-db/holdfast/internal/frontend/ticket"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // stored is a test fixture for backward compatibility. It holds requests with links, cookies and tokens issued by an
@@ -107,9 +109,9 @@ func (f *stored) prepare(t *testing.T, g *testCluster) {
 		must(t, err)
 	}
 	root := draw.Leaf(3, holdfast.QueueKey(f.PlaceKey))
-	_, _, err := g.client.JoinBatch(t.Context(), client.JoinBatchRequest{Event: client.EventRef{ID: 3}, Count: 1, Root: root})
+	_, _, err := plumbing.Of(g.client).JoinBatch(t.Context(), plumbing.JoinBatchRequest{Event: client.EventRef{ID: 3}, Count: 1, Root: root})
 	must(t, err)
-	must(t, g.client.PutKey(t.Context(), holdfast.FrontendKey{Frontend: "earlier", Public: [32]byte(f.Signer),
+	must(t, admin.Of(g.client).PutKey(t.Context(), holdfast.FrontendKey{Frontend: "earlier", Public: [32]byte(f.Signer),
 		NotBeforeMs: f.At.Add(-time.Hour).UnixMilli(), NotAfterMs: f.At.Add(time.Hour).UnixMilli()}))
 }
 

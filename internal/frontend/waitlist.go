@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/page"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // joinWaitlistRequest describes the seats that a visitor wants to be offered when other buyers return theirs.
@@ -80,19 +81,19 @@ func (s *Server) addToWaitlist(r *request, entry *queueEntry,
 	if tiers := r.event.Spec().Tiers; int(want.Tier) < len(tiers) && tiers[want.Tier].Extra {
 		return response, apierror.Invalid("tier", "the waitlist is for tickets, not for extras")
 	}
-	join := client.JoinWaitlistRequest{QueueEntryRef: entry.entryRef(r), WithoutEntry: !hasToken, Count: int(want.Count),
+	join := plumbing.JoinWaitlistRequest{QueueEntryRef: entry.entryRef(r), WithoutEntry: !hasToken, Count: int(want.Count),
 		Tier: want.Tier, Section: want.Section}
 	if !hasToken || body.Mail != "" {
 		if err := s.addMailAddress(r, &join, body.Mail); err != nil {
 			return response, err
 		}
 	}
-	_, err = s.cfg.Client.JoinWaitlist(ctx, join)
+	_, err = plumbing.Of(s.cfg.Client).JoinWaitlist(ctx, join)
 	// During an upgrade, the cluster may not yet support sending waitlist offers by mail. Join without the mail address
 	// then: this visitor has a queue entry, and will see the offer on the waiting room page.
 	if hasToken && errors.Is(err, holdfast.UpgradePending) {
 		join.Offer, join.Person = holdfast.HoldID{}, nil
-		_, err = s.cfg.Client.JoinWaitlist(ctx, join)
+		_, err = plumbing.Of(s.cfg.Client).JoinWaitlist(ctx, join)
 	}
 	if err != nil {
 		return response, err
@@ -105,7 +106,7 @@ func (s *Server) addToWaitlist(r *request, entry *queueEntry,
 		}
 		response.Token = s.issueToken(r, entry)
 	}
-	record, err := s.cfg.Client.Visitor(ctx, r.event.Ref, entry.token.Key.Buyer())
+	record, err := plumbing.Of(s.cfg.Client).Visitor(ctx, r.event.Ref, entry.token.Key.Buyer())
 	// It is not an error if the shard has no record of the visitor. This request may be a retry, and the visitor may
 	// have been removed from the waitlist since the first try.
 	if errors.Is(err, holdfast.NotFound) {
@@ -134,7 +135,7 @@ func standingSection(spec *eventspec.Spec, tier *int) (section *int) {
 }
 
 // addMailAddress validates the mail address for waitlist offers, and stores it in join, encrypted.
-func (s *Server) addMailAddress(r *request, join *client.JoinWaitlistRequest, address string) error {
+func (s *Server) addMailAddress(r *request, join *plumbing.JoinWaitlistRequest, address string) error {
 	if s.cfg.Persons == nil {
 		return errTokenMissing
 	}
@@ -174,7 +175,7 @@ func (s *Server) removeFromWaitlist(r *request, entry *queueEntry) error {
 			return err
 		}
 	}
-	err := s.cfg.Client.LeaveWaitlist(r.Context(), client.BuyerRef{IdempotencyKey: r.idempotencyKey, Event: r.event.Ref,
+	err := plumbing.Of(s.cfg.Client).LeaveWaitlist(r.Context(), plumbing.BuyerRef{IdempotencyKey: r.idempotencyKey, Event: r.event.Ref,
 		Buyer: entry.token.Key.Buyer()})
 	// QueueNotOpen means that the event has neither a queue nor waitlist entries, so there is nothing to leave.
 	if errors.Is(err, holdfast.QueueNotOpen) {
@@ -203,7 +204,7 @@ func (s *Server) waitlistPage(p *pageRequest) error {
 	entry, err := p.waitlistVisitor()
 	v.Joinable = v.Sale.State != holdfast.SaleClosed && (v.NeedsMail || entry.tokenText != "")
 	if err == nil && !p.isFirstVisit {
-		if record, err := s.cfg.Client.Visitor(p.Context(), p.event.Ref, entry.token.Key.Buyer()); err == nil {
+		if record, err := plumbing.Of(s.cfg.Client).Visitor(p.Context(), p.event.Ref, entry.token.Key.Buyer()); err == nil {
 			v.Joined, v.Ahead, v.AheadKnown = record.Waitlisted, int(record.WaitlistRank), record.Waitlisted
 			if len(record.Holds) > 0 && (record.State == holdfast.EntryOffered || record.Holds[0].IsMailedOffer()) {
 				if h, ok := p.openHold(); ok {
@@ -266,7 +267,7 @@ func (s *Server) offerForm(p *pageRequest) error {
 	if err != nil {
 		return p.redirectError(err, "/queue")
 	}
-	if err := s.cfg.Client.ClaimOffer(p.Context(), ref.Event, ref.Hold, ref.Buyer); err != nil {
+	if err := plumbing.Of(s.cfg.Client).ClaimOffer(p.Context(), ref.Event, ref.Hold, ref.Buyer); err != nil {
 		return p.redirectError(err, "/waitlist")
 	}
 	s.setCookie(p.w, cookieHold, holdName(ref.Event.ID, ref.Hold), visitorLife)

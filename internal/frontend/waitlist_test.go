@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // Returned seats are held for the first visitor on the waitlist, and for no one else.
@@ -36,7 +37,7 @@ func TestReturnedSeatsAreOfferedToTheWaitlist(t *testing.T) {
 	g.cluster.Advance(time.Second)
 	var offer string
 	until(t, "the seats are offered", func() bool {
-		v, err := g.client.Visitor(t.Context(), g.event, anonymousKeyOf(t, s, second).Buyer())
+		v, err := plumbing.Of(g.client).Visitor(t.Context(), g.event, anonymousKeyOf(t, s, second).Buyer())
 		if err == nil && v.State == holdfast.EntryOffered && len(v.Holds) == 1 {
 			offer = holdName(g.event.ID, v.Holds[0])
 		}

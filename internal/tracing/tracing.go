@@ -31,7 +31,7 @@ const traceparentHeader = "traceparent"
 // forcedTracesPerSecond limits how many traces HTTP clients can force by sending a traceparent header.
 const forcedTracesPerSecond = 20
 
-// Tracer records spans. It implements client.Tracer, and is safe for concurrent use.
+// Tracer records spans. It implements conn.Tracer, and is safe for concurrent use.
 type Tracer struct {
 	spans         trace.Tracer
 	sampleRatio   float64
@@ -95,7 +95,7 @@ func (t *Tracer) Request(r *http.Request, route string) (_ *http.Request, end fu
 	}
 }
 
-// Commands implements client.Tracer. It starts one span for a batch of encoded commands, and names it after the first
+// Commands implements conn.Tracer. It starts one span for a batch of encoded commands, and names it after the first
 // command.
 func (t *Tracer) Commands(ctx context.Context, packed []byte) (parent string, end func(results []byte, err error)) {
 	if !sampled(ctx) {
@@ -119,7 +119,7 @@ func (t *Tracer) Commands(ctx context.Context, packed []byte) (parent string, en
 	}
 }
 
-// Invoke implements client.Tracer. It is a gRPC client interceptor that records a span for each traced read.
+// Invoke implements conn.Tracer. It is a gRPC client interceptor that records a span for each traced read.
 func (t *Tracer) Invoke(ctx context.Context, method string, request, reply any, conn *grpc.ClientConn,
 	invoke grpc.UnaryInvoker, opts ...grpc.CallOption) (err error) {
 	if sampled(ctx) {

@@ -30,6 +30,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/timing"
 	"github.com/holdfast-db/holdfast/internal/tracing"
 	"github.com/holdfast-db/holdfast/rpc/api"
@@ -183,7 +184,7 @@ func (f claimsFlags) measure(ctx context.Context, dir string) (out claimsReport,
 	case f.monitored:
 		collector := httptest.NewServer(http.HandlerFunc(discardSpans))
 		defer collector.Close()
-		options = append(options, client.WithTracer(tracing.New(noop.NewTracerProvider(), 0)))
+		options = append(options, plumbing.WithTracer(tracing.New(noop.NewTracerProvider(), 0)))
 		cluster, err = localcluster.Start(dir, f.nodes, "--otlp-endpoint", collector.URL)
 	default:
 		cluster, err = localcluster.Start(dir, f.nodes)

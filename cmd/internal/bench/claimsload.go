@@ -16,6 +16,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/conn"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // This file generates the load for "bench claims".
@@ -162,7 +164,7 @@ type caller struct {
 	begins   []command.BeginPayment
 	sells    []command.Sell
 	commands []command.Command
-	results  []client.Result
+	results  []conn.Result
 	won      []int // indexes of the holds that succeeded
 }
 
@@ -272,7 +274,7 @@ func (c *caller) doAll(ctx context.Context, event *benchEvent, what string) erro
 // do sends the commands in c.commands. If their outcome is unknown, it retries with the same ids.
 func (c *caller) do(ctx context.Context, event *benchEvent) (err error) {
 	for range 3 {
-		c.results, err = c.client.Do(ctx, event.ref, c.commands, c.results)
+		c.results, err = plumbing.Of(c.client).Do(ctx, event.ref, c.commands, c.results)
 		if !errors.Is(err, holdfast.Unknown) {
 			return err
 		}

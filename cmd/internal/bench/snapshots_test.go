@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/timing"
@@ -184,7 +185,7 @@ func (r *restartBenchmark) restartFollower(ctx context.Context) (ms float64, ent
 	if m == leader {
 		m = r.cluster.Members[1]
 	}
-	before, err := c.Status(ctx, m.ClientAddress)
+	before, err := admin.Of(c).Status(ctx, m.ClientAddress)
 	if err != nil {
 		return 0, 0, err
 	}
@@ -210,7 +211,7 @@ func (r *restartBenchmark) restartAll(ctx context.Context, out *snapshotsReport)
 		return err
 	}
 	for i, m := range r.cluster.Members {
-		status, err := c.Status(ctx, m.ClientAddress)
+		status, err := admin.Of(c).Status(ctx, m.ClientAddress)
 		if err != nil {
 			return errors.Join(err, c.Close())
 		}
@@ -284,7 +285,7 @@ func (r *restartBenchmark) awaitCaughtUp(ctx context.Context, m *localcluster.Me
 	}
 	defer func() { err = errors.Join(err, c.Close()) }()
 	for timing.Sleep(ctx, statusInterval) {
-		status, err := c.Status(ctx, m.ClientAddress)
+		status, err := admin.Of(c).Status(ctx, m.ClientAddress)
 		if err == nil && status.GetReady() && shardStatus(status, r.event.Shard).GetAppliedIndex() >= applied {
 			return nil
 		}

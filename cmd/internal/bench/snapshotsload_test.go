@@ -10,8 +10,10 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/timing"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
@@ -84,7 +86,7 @@ func (s *steadyLoad) hold(ctx context.Context, seats []uint32) error {
 	for i, seat := range seats {
 		commands[i] = &command.Hold{Buyer: benchBuyer(seat + 1), Selections: selectSeat(seat)}
 	}
-	results, err := s.client.Do(ctx, s.event, commands, nil)
+	results, err := plumbing.Of(s.client).Do(ctx, s.event, commands, nil)
 	if err != nil {
 		return err
 	}
@@ -217,7 +219,7 @@ func (w *snapshotWatch) watchMember(ctx context.Context, address string) {
 	previousPoll, inPeriod := time.Now(), false
 	for timing.Sleep(ctx, statusInterval) {
 		polledAt := time.Now()
-		status, err := w.client.Status(ctx, address)
+		status, err := admin.Of(w.client).Status(ctx, address)
 		if err != nil {
 			continue
 		}

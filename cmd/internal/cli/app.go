@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/tracing"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
@@ -53,7 +54,7 @@ func (a *App) Connect() (*client.Client, error) {
 		}
 	}
 	if a.Tracer != nil {
-		options = append(options, client.WithTracer(a.Tracer))
+		options = append(options, plumbing.WithTracer(a.Tracer))
 	}
 	a.Client, err = client.New(endpoints, append(options, client.WithTimeout(a.Timeout))...)
 	return a.Client, err

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/timing"
@@ -40,7 +41,7 @@ func CompareStates(ctx context.Context, c *client.Client, status Status, timeout
 	defer cancel()
 	out := Hashes{Equal: true}
 	for _, shard := range status.Shards {
-		logPosition, err := c.HashState(ctx, shard.Shard)
+		logPosition, err := admin.Of(c).HashState(ctx, shard.Shard)
 		if err != nil {
 			return Hashes{}, err
 		}
@@ -69,7 +70,7 @@ func fetchHash(ctx context.Context, c *client.Client, m memberOutput, at holdfas
 		return out
 	}
 	for {
-		hash, err := c.Digest(ctx, m.ClientAddress, at.Shard, at.Index)
+		hash, err := admin.Of(c).Digest(ctx, m.ClientAddress, at.Shard, at.Index)
 		if err == nil {
 			out.Hash = hex.EncodeToString(hash[:])
 			return out

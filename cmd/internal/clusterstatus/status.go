@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/rpc/api"
@@ -44,7 +45,7 @@ func Survey(ctx context.Context, c *client.Client, endpoints []string) []memberS
 			wg.Go(func() {
 				ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 				defer cancel()
-				status, err := c.Status(ctx, address)
+				status, err := admin.Of(c).Status(ctx, address)
 				found[i] = memberStatus{address: address, Status: status, err: err}
 			})
 		}

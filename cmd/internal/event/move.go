@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -30,7 +31,7 @@ If the command is interrupted, repeat it: the event is unavailable until the mov
 			if err != nil {
 				return err
 			}
-			e, err := c.MoveEvent(cmd.Context(), cli.ParseEventRef(args[0]), holdfast.ShardID(shard))
+			e, err := admin.Of(c).MoveEvent(cmd.Context(), cli.ParseEventRef(args[0]), holdfast.ShardID(shard))
 			if err != nil {
 				return err
 			}

@@ -22,6 +22,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/yamlfile"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 func (a *app) orderInvoice() *cobra.Command {
@@ -102,7 +103,7 @@ func (f *customerFlags) store(cmd *cobra.Command, c *client.Client, e *client.Ev
 	if err != nil {
 		return contact, err
 	}
-	vault := person.NewVault(masters, c)
+	vault := person.NewVault(masters, plumbing.Of(c))
 	if f.mail {
 		text, err := io.ReadAll(io.LimitReader(cmd.InOrStdin(), 1<<10))
 		if err != nil {
@@ -118,7 +119,7 @@ func (f *customerFlags) store(cmd *cobra.Command, c *client.Client, e *client.Ev
 	if err != nil {
 		return contact, err
 	}
-	return contact, c.PutPerson(cmd.Context(), e.EventRef, hold, blob)
+	return contact, plumbing.Of(c).PutPerson(cmd.Context(), e.EventRef, hold, blob)
 }
 
 // answerList holds the answers to one checkout question: a single value, or a list with one value per ticket.

@@ -22,6 +22,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/orderdesk"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/sheet"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 type app struct{ *cli.App }
@@ -75,7 +76,7 @@ func (a *app) orderDesk(c *cobra.Command, run func(r *orderRun, args []string) e
 			if err != nil {
 				return err
 			}
-			r.Vault = person.NewVault(masters, r.StaffClient)
+			r.Vault = person.NewVault(masters, plumbing.Of(r.StaffClient))
 		}
 		return run(r, args)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -424,7 +425,7 @@ event of the shard and repair the differences, then resume, then retry the dead-
 			if err != nil {
 				return err
 			}
-			if err := c.SetRestoreEpoch(cmd.Context(), event.Shard, holdfast.RestoreEpoch(restoreEpoch), true); err != nil {
+			if err := admin.Of(c).SetRestoreEpoch(cmd.Context(), event.Shard, holdfast.RestoreEpoch(restoreEpoch), true); err != nil {
 				return err
 			}
 			return a.Print(resumedOutput{Shard: event.Shard, RestoreEpoch: restoreEpoch})

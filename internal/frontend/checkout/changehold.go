@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // This file releases or changes holds, including those with a payment in progress.
@@ -63,7 +64,7 @@ func (s *Service) changeHold(ctx context.Context, kind command.Kind, ref client.
 	}
 	// If this request is a repeat, the cancellation fails with CommandReused. That is harmless: the buyer's newer
 	// payment continues, and send returns the stored result of the original request.
-	if _, err := s.Client.CancelPaymentOnce(ctx, kind, ref); err != nil && !errors.Is(err, holdfast.CommandReused) {
+	if _, err := plumbing.Of(s.Client).CancelPaymentOnce(ctx, kind, ref); err != nil && !errors.Is(err, holdfast.CommandReused) {
 		return err
 	}
 	return send(ref.IdempotencyKey)

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // Quote is the amount due for a hold, with its line items.
@@ -118,7 +119,7 @@ func (s *Service) encryptDetails(ctx context.Context, e *client.Event, h *client
 	// If the same buyer details are already stored, do not encrypt them again. Skip the lookup if the hold is known to
 	// have no details. (h.HasPerson is valid only if h.Quote is set.)
 	if h.Quote == nil || h.HasPerson {
-		if stored, found, err := s.Vault.Lookup(ctx, s.Client, e.EventRef, h.ID); err == nil && found && stored == p {
+		if stored, found, err := s.Vault.Lookup(ctx, plumbing.Of(s.Client), e.EventRef, h.ID); err == nil && found && stored == p {
 			return nil, nil
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // This file makes a checkout request safe to repeat. A copy of a request can arrive minutes after the original, when
@@ -52,7 +53,7 @@ func (p *purchase) checkNotAlreadyFailed(ctx context.Context) error {
 	if p.result.Hold.Attempt == 0 {
 		return nil
 	}
-	used, err := p.Client.IdempotencyKeyUsed(ctx, nextCommand, p.holdRef())
+	used, err := plumbing.Of(p.Client).IdempotencyKeyUsed(ctx, nextCommand, p.holdRef())
 	if err == nil && used {
 		return ErrAttemptFailed
 	}
@@ -71,7 +72,7 @@ func explainReusedKey(err error) error {
 // cancelAttempt cancels the payment attempt in progress, unless this request is a retry. A retry must cancel nothing:
 // the attempt in progress was started by the request's first try, or by a later request.
 func (p *purchase) cancelAttempt(ctx context.Context) (err error) {
-	p.result.Hold, err = p.Client.CancelPaymentOnce(ctx, nextCommand, p.holdRef())
+	p.result.Hold, err = plumbing.Of(p.Client).CancelPaymentOnce(ctx, nextCommand, p.holdRef())
 	return err
 }
 
@@ -81,7 +82,7 @@ func (p *purchase) storeDetails(ctx context.Context, encrypted []byte) error {
 	if encrypted == nil {
 		return nil
 	}
-	if err := p.Client.PutPersonOnce(ctx, nextCommand, p.holdRef(), encrypted); !errors.Is(err, holdfast.CommandReused) {
+	if err := plumbing.Of(p.Client).PutPersonOnce(ctx, nextCommand, p.holdRef(), encrypted); !errors.Is(err, holdfast.CommandReused) {
 		return err
 	}
 	return nil

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // request is an HTTP request with its signed-in user and its event. Templates get it as their data.
@@ -94,7 +95,7 @@ func (d *Dashboard) withClientOf(user holdfast.User, use func(*client.Client) er
 	if err != nil {
 		return err
 	}
-	c, err := d.Client.As(token)
+	c, err := plumbing.Of(d.Client).As(token)
 	if err != nil {
 		return err
 	}

@@ -24,6 +24,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/secretfile"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // site is a frontend backed by an in-memory cluster, in which the organization "acme" owns the event "gala".
@@ -77,7 +78,7 @@ func newSite(t *testing.T, changes ...func(*eventspec.Spec)) *site {
 	}
 	s := &site{T: t, cluster: clienttest.New(t, clienttest.Config{}), secrets: frontend.NewSecrets(secretfile.Secret{1})}
 	s.event, s.client = s.cluster.LoadEvent(spec), s.cluster.Client()
-	s.vault = person.NewVault(person.RandomMasterKeys(), s.client)
+	s.vault = person.NewVault(person.RandomMasterKeys(), plumbing.Of(s.client))
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	s.must(err)
 	s.url = "http://" + listener.Addr().String()
@@ -107,7 +108,7 @@ func (s *site) sell(seats ...holdfast.SeatIndex) holdfast.OrderID {
 	s.must(err)
 	blob, err := s.vault.Encrypt(ctx, s.event.ID, h.ID, buyer)
 	s.must(err)
-	s.must(s.client.PutPerson(ctx, s.event, h.ID, blob))
+	s.must(plumbing.Of(s.client).PutPerson(ctx, s.event, h.ID, blob))
 	_, err = s.client.Sell(ctx, client.SellRequest{Event: s.event, Hold: h.ID, SaleKind: command.SoldByInvoice,
 		Amount: h.Amount, Payment: "invoice-7", MailHash: s.vault.MailHash(s.event.ID, buyer.Mail)})
 	s.must(err)

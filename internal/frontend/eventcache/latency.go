@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
@@ -70,7 +70,7 @@ func (c *Cache) ReportLatencies(frontendName string, ordersPerSecond float64, ob
 				ctx, cancel := context.WithTimeout(c.ctx, time.Second)
 				defer cancel()
 				// Errors are ignored because the next report follows in a second.
-				_ = c.cfg.Client.ReportLatency(ctx, r)
+				_ = plumbing.Of(c.cfg.Client).ReportLatency(ctx, r)
 			})
 		}
 	}
@@ -78,11 +78,11 @@ func (c *Cache) ReportLatencies(frontendName string, ordersPerSecond float64, ob
 
 // takeLatencies collects and resets the request latencies of all cached events, and updates c.waitingVisitors.
 // movingQueues counts the queues that have waiting visitors and are neither paused nor sold out.
-func (c *Cache) takeLatencies() (reports []client.LatencyReport, movingQueues int, slowestHold time.Duration) {
+func (c *Cache) takeLatencies() (reports []plumbing.LatencyReport, movingQueues int, slowestHold time.Duration) {
 	var visitors int64
 	defer func() { c.waitingVisitors.Store(visitors) }()
 	for _, e := range c.Cached() {
-		r, v := client.LatencyReport{Event: e.Ref}, e.Summary(c.cfg.Now())
+		r, v := plumbing.LatencyReport{Event: e.Ref}, e.Summary(c.cfg.Now())
 		visitors += v.waitingVisitors()
 		r.Holds, r.Hold, r.FastestHold = e.HoldLatencies.take()
 		r.Checkouts, r.Checkout, _ = e.CheckoutLatencies.take()

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/mail"
@@ -191,7 +192,7 @@ func checkCluster(ctx context.Context, c *client.Client, endpoints []string) Res
 	}
 	var problems []string
 	for _, address := range endpoints {
-		status, err := c.Status(ctx, address)
+		status, err := admin.Of(c).Status(ctx, address)
 		switch {
 		case err != nil:
 			problems = append(problems, fmt.Sprintf("member %s does not answer", address))

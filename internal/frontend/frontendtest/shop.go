@@ -23,6 +23,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/settlement"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
@@ -63,7 +64,7 @@ func New(tb testing.TB, spec eventspec.Spec, options ...func(*checkout.ProviderI
 	var secret secretfile.Secret
 	rand.Read(secret[:])
 	server, err := frontend.New(frontend.Config{Name: "frontendtest", Client: s.client, Listener: listener, Secret: frontend.NewSecrets(secret), PublicURL: s.URL,
-		Persons: person.NewVault(person.RandomMasterKeys(), s.client), Payments: s.payments(options)})
+		Persons: person.NewVault(person.RandomMasterKeys(), plumbing.Of(s.client)), Payments: s.payments(options)})
 	s.must(err)
 	s.must(server.Open(tb.Context()))
 	tb.Cleanup(func() {

@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // shop is a test fixture: a cluster with one order, and the service that mails receipts.
@@ -35,7 +36,7 @@ func newShop(t *testing.T, buyer person.Person) *shop {
 	t.Helper()
 	cluster := clienttest.New(t, clienttest.Config{})
 	s := &shop{client: cluster.Client(), server: mailtest.New(t)}
-	s.vault = person.NewVault(person.RandomMasterKeys(), s.client)
+	s.vault = person.NewVault(person.RandomMasterKeys(), plumbing.Of(s.client))
 	ctx := t.Context()
 	event := cluster.LoadEvent(eventspec.Spec{Name: "concert", Title: "Spring <Concert>", Currency: "eur", Tiers: []eventspec.Tier{{Name: "seat", PriceMinor: 4950}},
 		Sections: []eventspec.Section{{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 10}}}}})
@@ -44,12 +45,12 @@ func newShop(t *testing.T, buyer person.Person) *shop {
 	if buyer != (person.Person{}) {
 		blob, err := s.vault.Encrypt(ctx, event.ID, h.ID, buyer)
 		must(t, err)
-		must(t, s.client.PutPerson(ctx, event, h.ID, blob))
+		must(t, plumbing.Of(s.client).PutPerson(ctx, event, h.ID, blob))
 	}
 	if _, err := s.client.Sell(ctx, client.SellRequest{Event: event, Hold: h.ID, SaleKind: command.SoldByInvoice, Amount: h.Amount}); err != nil {
 		t.Fatal(err)
 	}
-	s.receipts, err = mail.NewReceipts(mail.ReceiptsConfig{Orders: ordersummary.NewOrderReader(s.client), PersonalData: s.client, Vault: s.vault, Sender: outbox(t, s.server, nil),
+	s.receipts, err = mail.NewReceipts(mail.ReceiptsConfig{Orders: ordersummary.NewOrderReader(s.client), PersonalData: plumbing.Of(s.client), Vault: s.vault, Sender: outbox(t, s.server, nil),
 		OrderLink: func(event holdfast.EventID, order holdfast.OrderID, _ uint16) string {
 			return "https://tickets.example/o/" + order.String() + "?event=" + event.String() + "&t=1"
 		}})
@@ -171,7 +172,7 @@ func TestNoReceiptWithoutAddress(t *testing.T) {
 		t.Errorf("an order without an email address returned %v", err)
 	}
 	s = newShop(t, anna)
-	if f, err := s.client.ErasePersons(t.Context(), []holdfast.HoldID{s.cause.Order.Hold()}); err != nil || !f.Complete() {
+	if f, err := plumbing.Of(s.client).ErasePersons(t.Context(), []holdfast.HoldID{s.cause.Order.Hold()}); err != nil || !f.Complete() {
 		t.Fatal(f, err)
 	}
 	if err := s.receipts.Send(t.Context(), s.cause); err != nil {

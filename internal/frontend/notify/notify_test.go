@@ -27,6 +27,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 func must(t testing.TB, err error) {
@@ -103,7 +104,7 @@ func newShop(t *testing.T) *shop {
 	if _, err := c.Sell(ctx, client.SellRequest{Event: event, Hold: hold.ID, SaleKind: command.SoldWithoutCharge, Amount: hold.Amount}); err != nil {
 		t.Fatal(err)
 	}
-	s := &shop{book: ordersummary.NewOrderReader(c), vault: person.NewVault(person.RandomMasterKeys(), c), people: people{}}
+	s := &shop{book: ordersummary.NewOrderReader(c), vault: person.NewVault(person.RandomMasterKeys(), plumbing.Of(c)), people: people{}}
 	s.cause = ordersummary.Notification{Effect: 7, Event: event, Order: hold.ID.Order(), Reason: holdfast.NotificationPaid}
 	if s.people[hold.ID], err = s.vault.Encrypt(ctx, event.ID, hold.ID, person.Person{Mail: "anna@example.org", Name: "Anna"}); err != nil {
 		t.Fatal(err)

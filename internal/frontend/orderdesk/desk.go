@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/report"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // Desk finds and changes the orders of one event. It is safe for concurrent use. Its errors never contain a buyer's
@@ -39,7 +40,7 @@ var errNoVault = invalid("master-keys-file", "names, addresses and answers need 
 // returns an error of kind holdfast.NotFound.
 func (d Desk) Order(ctx context.Context, id holdfast.OrderID) (o report.Order, err error) {
 	if o.Order, err = d.DataClient.GetOrder(ctx, d.Event.EventRef, id); err == nil && d.Vault != nil {
-		o.Person, _, err = d.Vault.Lookup(ctx, d.DataClient, d.Event.EventRef, id.Hold())
+		o.Person, _, err = d.Vault.Lookup(ctx, plumbing.Of(d.DataClient), d.Event.EventRef, id.Hold())
 	}
 	return o, err
 }
@@ -139,7 +140,7 @@ func (d Desk) storeBuyer(ctx context.Context, id holdfast.OrderID, buyer person.
 	if err != nil {
 		return err
 	}
-	return d.DataClient.PutPerson(ctx, d.Event.EventRef, id.Hold(), blob)
+	return plumbing.Of(d.DataClient).PutPerson(ctx, d.Event.EventRef, id.Hold(), blob)
 }
 
 // Seats converts seat names to the indexes of unrefunded seats in order o. A numbered seat is named SECTION/ROW/NUMBER.

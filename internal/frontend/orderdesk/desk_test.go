@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/orderdesk"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/ticket"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/timezone"
 )
 
@@ -36,14 +37,14 @@ func newDesk(t *testing.T) (d orderdesk.Desk, orders []holdfast.OrderID, other c
 	cluster, ctx := clienttest.New(t, clienttest.Config{Shards: 1}), t.Context()
 	event, c := cluster.LoadEvent(spec), cluster.Client()
 	e := must(c.Event(ctx, event))
-	d = orderdesk.Desk{Event: &e, StaffClient: c, DataClient: c, Vault: person.NewVault(person.RandomMasterKeys(), c)}
+	d = orderdesk.Desk{Event: &e, StaffClient: c, DataClient: c, Vault: person.NewVault(person.RandomMasterKeys(), plumbing.Of(c))}
 	must(0, c.PutCodes(ctx, event, holdfast.CodeTerms{}, code))
 	meal, _ := person.NewAnswers([]person.Answer{{Question: "meal", Seat: 0, Value: "fish"}})
 	for i, p := range []person.Person{{Name: "Jürgen Großmann", Mail: "jg@exmaple.org", Answers: meal}, {Name: "Zoë O’Neill", Mail: "zoe@example.org"}} {
 		buyer := holdfast.BuyerID{byte(1 + i)}
 		h := must(c.Hold(ctx, client.HoldRequest{Event: event, Buyer: buyer, Code: code,
 			Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(i)}}}}))
-		must(0, c.PutPerson(ctx, event, h.ID, must(d.Vault.Encrypt(ctx, event.ID, h.ID, p))))
+		must(0, plumbing.Of(c).PutPerson(ctx, event, h.ID, must(d.Vault.Encrypt(ctx, event.ID, h.ID, p))))
 		sale := client.SellRequest{Event: event, Hold: h.ID, SaleKind: command.SoldByPayment, Mode: holdfast.ModeTest, Account: "acct",
 			Amount: must(c.Quote(ctx, event, h.ID, promo)).Total}
 		for range 2 - i {
@@ -84,7 +85,7 @@ func TestFind(t *testing.T) {
 	finds(t, d, orders, "", "Stalls/A")
 	finds(t, d, nil, "zoe grossmann", "Stalls/A/3", "pi_0", ",", "eff_99", holdfast.OrderID{1}, holdfast.PromoCode{})
 
-	must(d.StaffClient.ErasePersons(t.Context(), []holdfast.HoldID{o.ID.Hold()}))
+	must(plumbing.Of(d.StaffClient).ErasePersons(t.Context(), []holdfast.HoldID{o.ID.Hold()}))
 	finds(t, d, nil, "jurgen", "jg@exmaple.org")
 	// Searching in a different event must not find these orders, because that event may belong to another organization.
 	d.Event = &other
@@ -134,7 +135,7 @@ func TestOnlyANewAddressRevokesTickets(t *testing.T) {
 		h := must(c.Hold(ctx, client.HoldRequest{Event: e.EventRef, Buyer: holdfast.BuyerID{1},
 			Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{0}}}}))
 		buyer := person.Person{Mail: "a@example.org", Language: "de"}
-		must(0, c.PutPerson(ctx, e.EventRef, h.ID, must(d.Vault.Encrypt(ctx, e.ID, h.ID, buyer))))
+		must(0, plumbing.Of(c).PutPerson(ctx, e.EventRef, h.ID, must(d.Vault.Encrypt(ctx, e.ID, h.ID, buyer))))
 		// Simulate an order whose email hash was computed with a master key that has since been removed.
 		id := must(c.Sell(ctx, client.SellRequest{Event: e.EventRef, Hold: h.ID, SaleKind: command.SoldByInvoice,
 			Amount: h.Amount, MailHash: holdfast.MailHash{1}})).ID

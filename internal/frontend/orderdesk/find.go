@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/report"
 	"github.com/holdfast-db/holdfast/internal/frontend/sheet"
 	"github.com/holdfast-db/holdfast/internal/frontend/ticket"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // queryBytesMax limits the search text. It is large enough for a pasted order link.
@@ -73,7 +74,7 @@ func (d Desk) findByAddress(ctx context.Context, text string, yield func(report.
 	for order, err := range d.DataClient.OrdersOf(ctx, d.Event.EventRef, contact) {
 		o, hasPerson := report.Order{Order: order}, false
 		if err == nil {
-			o.Person, hasPerson, err = d.Vault.Lookup(ctx, d.DataClient, d.Event.EventRef, o.ID.Hold())
+			o.Person, hasPerson, err = d.Vault.Lookup(ctx, plumbing.Of(d.DataClient), d.Event.EventRef, o.ID.Hold())
 		}
 		if err == nil && !hasPerson { // skip orders whose personal data was erased
 			continue

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
@@ -32,7 +33,7 @@ func (v *Vault) FindByMail(ctx context.Context, c *client.Client, event client.E
 			hasContact[o.ID.Hold()] = true
 		}
 	}
-	holds, complete, err := c.PersonHolds(ctx, event.ID)
+	holds, complete, err := plumbing.Of(c).PersonHolds(ctx, event.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -43,7 +44,7 @@ func (v *Vault) FindByMail(ctx context.Context, c *client.Client, event client.E
 		if hasContact[hold] {
 			continue
 		}
-		p, ok, err := v.Lookup(ctx, c, event, hold)
+		p, ok, err := v.Lookup(ctx, plumbing.Of(c), event, hold)
 		if err != nil {
 			return nil, err
 		}
@@ -58,7 +59,7 @@ func (v *Vault) FindByMail(ctx context.Context, c *client.Client, event client.E
 // order, and no pending payment could still create one. It examines at most max holds.
 func AbandonedHolds(ctx context.Context, c *client.Client, event client.EventRef, max int) (abandoned []holdfast.HoldID, err error) {
 	sold := map[holdfast.HoldID]bool{}
-	holds, _, err := c.PersonHolds(ctx, event.ID)
+	holds, _, err := plumbing.Of(c).PersonHolds(ctx, event.ID)
 	if err != nil || len(holds) == 0 {
 		return nil, err
 	}
@@ -101,7 +102,7 @@ func onWaitlist(ctx context.Context, c *client.Client, event client.EventRef, ho
 	if !hold.IsMailedOffer() {
 		return false, nil
 	}
-	blob, err := c.Person(ctx, event, hold)
+	blob, err := plumbing.Of(c).Person(ctx, event, hold)
 	return len(blob) > 0 || time.Since(hold.WaitlistJoinTime()) < sweepEvery, err
 }
 
@@ -157,7 +158,7 @@ func (s *Sweeper) Sweep(ctx context.Context) (erased int, err error) {
 	for _, event := range events {
 		abandoned, err := AbandonedHolds(ctx, s.Client, event.EventRef, holdsPerSweepMax)
 		if err == nil && len(abandoned) > 0 {
-			_, err = s.Client.ErasePersons(ctx, abandoned)
+			_, err = plumbing.Of(s.Client).ErasePersons(ctx, abandoned)
 			erased += len(abandoned)
 		}
 		failures = append(failures, err)

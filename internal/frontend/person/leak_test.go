@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
@@ -28,6 +29,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/settlement"
 	"github.com/holdfast-db/holdfast/internal/memcluster"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/node"
 	"github.com/holdfast-db/holdfast/rpc"
 )
@@ -120,7 +122,7 @@ func TestNoPersonalDataInLogsAndErrors(t *testing.T) {
 	ctx := t.Context()
 	buyer := person.Person{Mail: "Quirina.Zwetschge@obstgarten.example", Name: "Quirina Zwetschge"}
 	masters := person.RandomMasterKeys()
-	vault := person.NewVault(masters, w.client)
+	vault := person.NewVault(masters, plumbing.Of(w.client))
 	event, blob, order := buy(t, w, vault, buyer)
 
 	// Send the buyer's receipt and the organizer's webhook twice each. One delivery succeeds and one is refused, so
@@ -152,13 +154,13 @@ func TestNoPersonalDataInLogsAndErrors(t *testing.T) {
 
 	// Erasing a buyer's personal data leaves the ciphertext in the Raft log, so the erasure must remove the encryption
 	// key from every file. First check that the key is on disk now; otherwise its later absence would prove nothing.
-	key, err := w.client.PersonKey(ctx, order.Hold(), [8]byte(blob[1:]))
+	key, err := plumbing.Of(w.client).PersonKey(ctx, order.Hold(), [8]byte(blob[1:]))
 	if err != nil || !strings.Contains(written, string(key.Wrapped[:])) {
 		t.Fatalf("the key is in no file: %v", err)
 	}
 	within, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
-	if f, err := w.client.AwaitErasure(within, []holdfast.HoldID{order.Hold()}); err != nil || !f.Complete() {
+	if f, err := plumbing.Of(w.client).AwaitErasure(within, []holdfast.HoldID{order.Hold()}); err != nil || !f.Complete() {
 		t.Fatalf("%+v, %v", f, err)
 	}
 	written = w.disks(t)
@@ -211,14 +213,14 @@ func buy(t *testing.T, w *world, vault *person.Vault, buyer person.Person) (even
 	must(t, err)
 	blob, err = vault.Encrypt(ctx, event.ID, h.ID, buyer)
 	must(t, err)
-	must(t, w.client.PutPerson(ctx, event, h.ID, blob))
+	must(t, plumbing.Of(w.client).PutPerson(ctx, event, h.ID, blob))
 	_, err = w.client.BeginPayment(ctx, client.PaymentRequest{Event: event, Buyer: h.Buyer, Hold: h.ID, Attempt: 1, Amount: h.Amount, MailHash: vault.MailHash(event.ID, buyer.Mail)})
 	must(t, err)
 	_, err = w.client.Sell(ctx, client.SellRequest{Event: event, Hold: h.ID, SaleKind: command.SoldByPayment, Attempt: 1, Amount: h.Amount, Payment: "pi_1", Mode: holdfast.ModeTest, Account: "sandbox"})
 	must(t, err)
 	// Append enough log entries to trigger a snapshot, so that snapshot files are searched for leaks too.
 	for range 30 {
-		if _, err := w.client.HashState(ctx, event.Shard); err != nil {
+		if _, err := admin.Of(w.client).HashState(ctx, event.Shard); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -238,7 +240,7 @@ func tellAll(t *testing.T, w *world, vault *person.Vault, log *slog.Logger, rece
 	outbox, err := mail.NewSMTP(mail.Config{Host: server.Host, Port: server.Port, CAFile: server.CAFile, From: "tickets@shop.example"})
 	must(t, err)
 	for _, box := range []mail.Sender{outbox, mail.LogSender{Logger: log}} {
-		receipts, err := mail.NewReceipts(mail.ReceiptsConfig{Orders: book, PersonalData: w.client, Vault: vault, Sender: box, Logger: log,
+		receipts, err := mail.NewReceipts(mail.ReceiptsConfig{Orders: book, PersonalData: plumbing.Of(w.client), Vault: vault, Sender: box, Logger: log,
 			OrderLink: func(holdfast.EventID, holdfast.OrderID, uint16) string { return "https://tickets.example/o" }})
 		must(t, err)
 		var carry settlement.EffectHandler = receipts.Handle

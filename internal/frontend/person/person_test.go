@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/secretfile"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 var (
@@ -38,7 +39,7 @@ func must(t testing.TB, err error) {
 func vault(t *testing.T) (*person.Vault, *client.Client, *clienttest.Cluster) {
 	cluster := clienttest.New(t, clienttest.Config{})
 	c := cluster.Client()
-	return person.NewVault(person.RandomMasterKeys(), c), c, cluster
+	return person.NewVault(person.RandomMasterKeys(), plumbing.Of(c)), c, cluster
 }
 
 func TestEncryptBindsToEventAndHold(t *testing.T) {
@@ -65,7 +66,7 @@ func TestEncryptBindsToEventAndHold(t *testing.T) {
 			t.Fatalf("the data can be decrypted with byte %d changed", i)
 		}
 	}
-	if _, err := person.NewVault(person.RandomMasterKeys(), c).Decrypt(ctx, event, hold, blob); err == nil {
+	if _, err := person.NewVault(person.RandomMasterKeys(), plumbing.Of(c)).Decrypt(ctx, event, hold, blob); err == nil {
 		t.Error("the data can be decrypted with another master key")
 	}
 	second, err := v.Encrypt(ctx, event, hold, anna)
@@ -86,7 +87,7 @@ func TestErasureMakesCiphertextsUnreadable(t *testing.T) {
 	}
 	other, err := v.Encrypt(ctx, event, holdfast.HoldID{8}, anna)
 	must(t, err)
-	if f, err := c.ErasePersons(ctx, []holdfast.HoldID{hold}); err != nil || !f.Complete() {
+	if f, err := plumbing.Of(c).ErasePersons(ctx, []holdfast.HoldID{hold}); err != nil || !f.Complete() {
 		t.Fatalf("%+v, %v", f, err)
 	}
 	for _, blob := range copies {
@@ -122,7 +123,7 @@ func TestReplaceMasterKey(t *testing.T) {
 	line := func(b byte) string { return base64.StdEncoding.EncodeToString(bytes.Repeat([]byte{b}, 32)) }
 	cluster := clienttest.New(t, clienttest.Config{})
 	at := func(lines ...string) *person.Vault {
-		return person.NewVault(masterKeys(t, "# keys\n\n"+strings.Join(lines, "\n")+"\n"), cluster.Client())
+		return person.NewVault(masterKeys(t, "# keys\n\n"+strings.Join(lines, "\n")+"\n"), plumbing.Of(cluster.Client()))
 	}
 	old, both, wrong := at(line(1)), at(line(1), line(2)), at(line(2))
 	blob, err := old.Encrypt(t.Context(), event, hold, anna)
@@ -140,7 +141,7 @@ func TestReplaceMasterKey(t *testing.T) {
 	}
 	// The same secret must work whether the file holds it in hex or as raw bytes.
 	for _, same := range []string{strings.Repeat("01", 32), strings.Repeat("\x01", 32)} {
-		v := person.NewVault(masterKeys(t, same), cluster.Client())
+		v := person.NewVault(masterKeys(t, same), plumbing.Of(cluster.Client()))
 		if got, err := v.Decrypt(t.Context(), event, hold, blob); err != nil || got != anna {
 			t.Errorf("with the same key written as %q decrypting returned %v", same, err)
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // The background cleanup must not erase a buyer's personal data while the buyer holds seats, has an order, or has an
@@ -18,7 +19,7 @@ import (
 func TestSweepErasesAbandonedHoldsOnly(t *testing.T) {
 	cluster := clienttest.New(t, clienttest.Config{})
 	c, ctx := cluster.Client(), t.Context()
-	vault := person.NewVault(person.RandomMasterKeys(), c)
+	vault := person.NewVault(person.RandomMasterKeys(), plumbing.Of(c))
 	event := cluster.LoadEvent(eventspec.Spec{Name: "concert", Currency: "eur", Tiers: []eventspec.Tier{{Name: "seat", PriceMinor: 2500}},
 		Sections:     []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Capacity: 20}},
 		HoldRules:    eventspec.HoldRules{SkipCoolDown: true, HoldTTLMs: 120_000, PayWindowMs: 120_000},
@@ -31,7 +32,7 @@ func TestSweepErasesAbandonedHoldsOnly(t *testing.T) {
 		must(t, err)
 		blob, err := vault.Encrypt(ctx, event.ID, h.ID, person.Person{Mail: "anna@example.org"})
 		must(t, err)
-		must(t, c.PutPerson(ctx, event, h.ID, blob))
+		must(t, plumbing.Of(c).PutPerson(ctx, event, h.ID, blob))
 		return h
 	}
 	pay := func(h client.Hold) {
@@ -53,7 +54,7 @@ func TestSweepErasesAbandonedHoldsOnly(t *testing.T) {
 
 	known := func() []holdfast.HoldID {
 		t.Helper()
-		all, _, err := c.PersonHolds(ctx, event.ID)
+		all, _, err := plumbing.Of(c).PersonHolds(ctx, event.ID)
 		must(t, err)
 		return all
 	}
@@ -84,9 +85,9 @@ func TestSweepKeepsAddressesOfTheWaitlist(t *testing.T) {
 	c, ctx := cluster.Client(), t.Context()
 	event := cluster.LoadEvent(eventspec.Spec{Name: "full", Currency: "eur", Tiers: []eventspec.Tier{{Name: "seat"}},
 		Sections: []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Capacity: 1}}})
-	vault, yesterday := person.NewVault(person.RandomMasterKeys(), c), time.Now().Add(-24*time.Hour)
+	vault, yesterday := person.NewVault(person.RandomMasterKeys(), plumbing.Of(c)), time.Now().Add(-24*time.Hour)
 	joining, refused := holdfast.NewOfferID(time.Now(), [6]byte{1}), holdfast.NewOfferID(yesterday, [6]byte{2})
-	join := client.JoinWaitlistRequest{QueueEntryRef: client.QueueEntryRef{Event: event}, WithoutEntry: true, Count: 2,
+	join := plumbing.JoinWaitlistRequest{QueueEntryRef: plumbing.QueueEntryRef{Event: event}, WithoutEntry: true, Count: 2,
 		Offer: holdfast.NewOfferID(yesterday, [6]byte{3})}
 	var err error
 	for _, id := range []holdfast.HoldID{joining, refused, join.Offer} {
@@ -94,7 +95,7 @@ func TestSweepKeepsAddressesOfTheWaitlist(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if _, err := c.JoinWaitlist(ctx, join); err != nil {
+	if _, err := plumbing.Of(c).JoinWaitlist(ctx, join); err != nil {
 		t.Fatal(err)
 	}
 	if got, err := person.AbandonedHolds(ctx, c, event, 9); err != nil || len(got) != 1 || got[0] != refused {

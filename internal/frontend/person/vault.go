@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // A KeyStore stores, in encrypted form, the keys that encrypt buyers' personal data. *client.Client implements it.
@@ -106,7 +107,7 @@ func (v *Vault) DecryptPage(ctx context.Context, c *client.Client, page client.O
 		}
 		keys, orders = append(keys, key), append(orders, i)
 	}
-	persons, err := make([]Person, len(page.Orders)), c.FillPersonKeys(ctx, keys)
+	persons, err := make([]Person, len(page.Orders)), plumbing.Of(c).FillPersonKeys(ctx, keys)
 	for k, i := range orders {
 		if err == nil && keys[k].Event != 0 {
 			persons[i], err = v.open(page.Orders[i].Event.ID, keys[k], page.Persons[i])
@@ -180,7 +181,7 @@ func (v *Vault) ChangeMail(ctx context.Context, c *client.Client, event client.E
 	if err != nil {
 		return contact, err
 	}
-	old, _, err := v.Lookup(ctx, c, event, order.Hold())
+	old, _, err := v.Lookup(ctx, plumbing.Of(c), event, order.Hold())
 	if err != nil && !errors.Is(err, holdfast.Denied) && !errors.Is(err, holdfast.Internal) {
 		return contact, err
 	}
@@ -189,7 +190,7 @@ func (v *Vault) ChangeMail(ctx context.Context, c *client.Client, event client.E
 	if err != nil {
 		return contact, err
 	}
-	return v.MailHash(event.ID, p.Mail), c.PutPerson(ctx, event, order.Hold(), blob)
+	return v.MailHash(event.ID, p.Mail), plumbing.Of(c).PutPerson(ctx, event, order.Hold(), blob)
 }
 
 // MailHash returns a keyed hash of an email address, used to look up an event's orders. The hash differs between

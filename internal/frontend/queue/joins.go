@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
@@ -90,11 +91,11 @@ const (
 func NewJoinBatcher(ctx context.Context, wg *sync.WaitGroup, c *client.Client, event client.EventRef) *JoinBatcher {
 	return &JoinBatcher{event: event.ID, ctx: ctx, wg: wg, pendingByKey: map[holdfast.QueueKey]*pendingJoin{},
 		sendRoot: func(ctx context.Context, id holdfast.CommandID, count int, root [32]byte) (holdfast.QueueNumber, error) {
-			firstNumber, _, err := c.JoinBatch(ctx, client.JoinBatchRequest{CommandID: id, Event: event, Count: count, Root: root})
+			firstNumber, _, err := plumbing.Of(c).JoinBatch(ctx, plumbing.JoinBatchRequest{CommandID: id, Event: event, Count: count, Root: root})
 			return firstNumber, err
 		},
 		sendKeys: func(ctx context.Context, keys ...holdfast.QueueKey) ([]Entry, error) {
-			return c.JoinOnce(ctx, event, keys...)
+			return plumbing.Of(c).JoinOnce(ctx, event, keys...)
 		}}
 }
 

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/timing"
@@ -103,7 +104,7 @@ func (k *SigningKeys) PublicKeys() []holdfast.FrontendKey {
 func (k *SigningKeys) publish(ctx context.Context, s *Signer) error {
 	ctx, cancel := context.WithTimeout(ctx, directoryTimeout)
 	defer cancel()
-	err := k.client.PutKey(ctx, holdfast.FrontendKey{Frontend: k.frontendName, Public: [32]byte(s.Public),
+	err := admin.Of(k.client).PutKey(ctx, holdfast.FrontendKey{Frontend: k.frontendName, Public: [32]byte(s.Public),
 		NotBeforeMs: k.now().Add(-clockSkew).UnixMilli(), NotAfterMs: s.signsUntil.Add(TokenLifetime + clockSkew).UnixMilli()})
 	if err != nil {
 		return err
@@ -116,7 +117,7 @@ func (k *SigningKeys) publish(ctx context.Context, s *Signer) error {
 
 // reload fetches the public keys of all frontends from the cluster.
 func (k *SigningKeys) reload(ctx context.Context) error {
-	keys, err := k.client.Keys(ctx, client.AllowStale())
+	keys, err := admin.Of(k.client).Keys(ctx, client.AllowStale())
 	if err != nil {
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/mac"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // Token proves that a visitor has a queue entry. A frontend issues it when the visitor joins, and the visitor sends it
@@ -186,8 +187,8 @@ func (t *Token) Expired(now time.Time) bool { return !now.Before(t.ExpiresAt) }
 func (t *Token) NeedsRenewal(now time.Time) bool { return now.After(t.IssuedAt.Add(TokenLifetime / 2)) }
 
 // EntryRef returns the fields that the shard needs to find and verify the queue entry.
-func (t *Token) EntryRef(event client.EventRef) client.QueueEntryRef {
-	return client.QueueEntryRef{Event: event, Number: t.Number, Key: t.Key, Path: t.Proof}
+func (t *Token) EntryRef(event client.EventRef) plumbing.QueueEntryRef {
+	return plumbing.QueueEntryRef{Event: event, Number: t.Number, Key: t.Key, Path: t.Proof}
 }
 
 // verifySignature checks the signature of a token whose MAC was already verified.

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/sheet"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/sales"
 	"github.com/holdfast-db/holdfast/internal/timezone"
 )
@@ -51,7 +52,7 @@ func newTheatre(t *testing.T) *theatre {
 	spec.AddExtra("Parking", 5_00, 10, 2)
 	cluster := clienttest.New(t, clienttest.Config{})
 	c := cluster.Client()
-	return &theatre{T: t, cluster: cluster, client: c, vault: person.NewVault(person.RandomMasterKeys(), c), event: cluster.LoadEvent(spec)}
+	return &theatre{T: t, cluster: cluster, client: c, vault: person.NewVault(person.RandomMasterKeys(), plumbing.Of(c)), event: cluster.LoadEvent(spec)}
 }
 
 func seats(units ...holdfast.SeatIndex) command.SeatSelection {
@@ -79,7 +80,7 @@ func (s *theatre) beginPayment(h client.HoldRef, how holdfast.CaptureMethod) cli
 func (s *theatre) buy(h client.HoldRef, name string, answers ...person.Answer) holdfast.OrderID {
 	p := person.Person{Name: name, Mail: fmt.Sprint("b", s.buyers, "@example.org")}
 	p.Answers, _ = person.NewAnswers(answers)
-	must(0, s.client.PutPerson(s.Context(), s.event, h.Hold, must(s.vault.Encrypt(s.Context(), s.event.ID, h.Hold, p))))
+	must(0, plumbing.Of(s.client).PutPerson(s.Context(), s.event, h.Hold, must(s.vault.Encrypt(s.Context(), s.event.ID, h.Hold, p))))
 	return must(s.client.Sell(s.Context(), client.SellRequest{Event: s.event, Hold: h.Hold, SaleKind: command.SoldByPayment,
 		Attempt: 1, Amount: s.beginPayment(h, holdfast.CaptureAutomatic).Amount, Payment: fmt.Sprint("pi_", s.buyers),
 		Mode: holdfast.ModeTest, Account: "acct"})).ID
@@ -125,7 +126,7 @@ func TestReportsOfASale(t *testing.T) {
 		must(s.client.Refund(ctx, client.RefundRequest{Event: s.event, Order: friends, Seats: []holdfast.SeatIndex{seat},
 			ReturnSeats: back, Reason: holdfast.RefundBuyer}))
 	}
-	must(s.client.ErasePersons(ctx, []holdfast.HoldID{s.buy(s.hold(pit), "Erased").Hold()}))
+	must(plumbing.Of(s.client).ErasePersons(ctx, []holdfast.HoldID{s.buy(s.hold(pit), "Erased").Hold()}))
 	s.invoice(s.hold(pit))
 
 	s.shows("tickets", `name|kind|state|section|row|seat|tier|price_type|phase|payment|price|fees|tax|total|revenue|answer_diet
@@ -191,7 +192,7 @@ func TestOrdersAreFromOneState(t *testing.T) {
 	if count != orders {
 		t.Error(count)
 	}
-	for _, err := range Orders(t.Context(), s.client, person.NewVault(person.RandomMasterKeys(), s.client), s.event) {
+	for _, err := range Orders(t.Context(), s.client, person.NewVault(person.RandomMasterKeys(), plumbing.Of(s.client)), s.event) {
 		if err == nil {
 			t.Fatal("the wrong master key gives a list without names instead of an error")
 		}

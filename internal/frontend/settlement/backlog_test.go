@@ -14,8 +14,10 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/conn"
 	"github.com/holdfast-db/holdfast/internal/frontend/settlement"
 	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // counting is a fake payment provider that accepts and counts all captures.
@@ -122,8 +124,8 @@ func indexOf(c *clienttest.Cluster, event client.EventRef) (index uint64) {
 func sellUncaptured(t *testing.T, c *client.Client, event client.EventRef, count int) {
 	t.Helper()
 	const size = 1000
-	do := func(cmds []command.Command) []client.Result {
-		results, err := c.Do(t.Context(), event, cmds, nil)
+	do := func(cmds []command.Command) []conn.Result {
+		results, err := plumbing.Of(c).Do(t.Context(), event, cmds, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

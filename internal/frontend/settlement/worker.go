@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/timing"
@@ -235,7 +236,7 @@ func (w *Worker) Run(ctx context.Context) error {
 	}
 	started := map[holdfast.ShardID]bool{}
 	for {
-		shards, err := w.cfg.Client.Shards(ctx)
+		shards, err := admin.Of(w.cfg.Client).Shards(ctx)
 		if err != nil && ctx.Err() == nil {
 			w.log.Warn("the list of shards cannot be read", "error", err)
 		}

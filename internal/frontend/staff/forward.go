@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 )
 
@@ -88,7 +89,7 @@ func (s *Service) Forward(w http.ResponseWriter, r *http.Request) error {
 
 // members returns the client addresses of the reachable members.
 func (s *Service) members(ctx context.Context) (addresses []string, err error) {
-	routes, err := s.Client.Routes(ctx, client.AllowStale())
+	routes, err := admin.Of(s.Client).Routes(ctx, client.AllowStale())
 	if err != nil {
 		return nil, err
 	}

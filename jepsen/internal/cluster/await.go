@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
@@ -25,7 +26,7 @@ const (
 func (c *Cluster) status(i int) (*api.StatusResponse, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), statusTimeout)
 	defer cancel()
-	return c.client.Status(ctx, c.Address(i))
+	return admin.Of(c.client).Status(ctx, c.Address(i))
 }
 
 // Await waits until every member runs, is ready and has caught up with the leader.
@@ -150,7 +151,7 @@ func (c *Cluster) Leader() int {
 // Digests returns the state hashes of all members at the same index of a shard's log. The cluster must be healthy.
 func (c *Cluster) Digests(ctx context.Context, shard holdfast.ShardID) (at holdfast.LogPosition, sums [][32]byte, err error) {
 	for {
-		if at, err = c.client.HashState(ctx, shard); err != nil {
+		if at, err = admin.Of(c.client).HashState(ctx, shard); err != nil {
 			return at, nil, err
 		}
 		if sums, err = c.digestsAt(ctx, at); err == nil || ctx.Err() != nil || !errors.Is(err, holdfast.NotFound) {
@@ -163,7 +164,7 @@ func (c *Cluster) digestsAt(ctx context.Context, at holdfast.LogPosition) (sums 
 	for i := range c.Members() {
 		for {
 			var sum [32]byte
-			if sum, err = c.client.Digest(ctx, c.Address(i), at.Shard, at.Index); err == nil {
+			if sum, err = admin.Of(c.client).Digest(ctx, c.Address(i), at.Shard, at.Index); err == nil {
 				sums = append(sums, sum)
 				break
 			}

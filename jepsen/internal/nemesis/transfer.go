@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/jepsen/internal/cluster"
 )
@@ -32,7 +33,7 @@ const transferTimeout = 2 * time.Second
 func transfer(target *Target, shard holdfast.ShardID, to int) error {
 	ctx, cancel := context.WithTimeout(context.Background(), transferTimeout)
 	defer cancel()
-	err := target.Cluster.Client().TransferLeadership(ctx, shard, cluster.Name(to))
+	err := admin.Of(target.Cluster.Client()).TransferLeadership(ctx, shard, cluster.Name(to))
 	switch holdfast.KindOf(err) {
 	case holdfast.Unavailable, holdfast.NotLeader, holdfast.Unknown, holdfast.Overloaded, holdfast.Halted:
 		return nil

@@ -25,6 +25,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/transport"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
 	"github.com/holdfast-db/holdfast/jepsen/internal/workload"
@@ -297,7 +298,7 @@ func (f *frontendHost) serve(ctx context.Context, c *client.Client, network tran
 	// All simulated visitors share one IP address, so the per-address rate limits must be disabled.
 	const unlimited = 1 << 30
 	server, err := frontend.New(frontend.Config{
-		Name: name, Client: c, Listener: listener, Secret: frontend.NewSecrets(secretfile.Secret{1}), Persons: person.NewVault(s.masterKeys, c), Logger: logger, FetchRound: fetchRound,
+		Name: name, Client: c, Listener: listener, Secret: frontend.NewSecrets(secretfile.Secret{1}), Persons: person.NewVault(s.masterKeys, plumbing.Of(c)), Logger: logger, FetchRound: fetchRound,
 		Payments: checkout.NewDirectPayments(c, provider, worker, checkout.ProviderInfo{Name: "sandbox", PublishableKey: publishable.Reveal()}),
 		Limits: frontend.Limits{InFlightMax: inFlightMax, Frontends: frontendCount, AddressPerSecond: unlimited, AddressBurst: unlimited, AddressJoinsPerMinute: unlimited, AddressFailedPaymentsPerHour: unlimited,
 			SessionPerSecond: 100, SessionBurst: 200},

@@ -13,8 +13,10 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
 
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
@@ -157,13 +159,13 @@ func applyKeyResult(op *history.PersonalDataOp, key holdfast.PersonKey, err erro
 
 func (load *personalDataLoad) put(lc *loadClient, p *person) {
 	load.record(lc.number, p, history.PersonalDataOp{Kind: history.PutKey, Value: keyPrefix(p.key.Wrapped[:])}, func(ctx context.Context, op *history.PersonalDataOp) error {
-		return applyKeyResult(op, p.key, load.Client.PutPersonKey(ctx, p.key))
+		return applyKeyResult(op, p.key, plumbing.Of(load.Client).PutPersonKey(ctx, p.key))
 	})
 }
 
 func (load *personalDataLoad) get(client int, p *person) {
 	load.record(client, p, history.PersonalDataOp{Kind: history.GetKey}, func(ctx context.Context, op *history.PersonalDataOp) error {
-		key, err := load.Client.PersonKey(ctx, p.hold, p.key.Salt)
+		key, err := plumbing.Of(load.Client).PersonKey(ctx, p.hold, p.key.Salt)
 		return applyKeyResult(op, key, err)
 	})
 }
@@ -195,13 +197,13 @@ func (load *personalDataLoad) erase(lc *loadClient, p *person) {
 	load.mu.Unlock()
 	load.eraseKey(lc.number, p)
 	load.record(lc.number, p, history.PersonalDataOp{Kind: history.WriteBlob}, func(ctx context.Context, _ *history.PersonalDataOp) error {
-		return load.Client.ErasePerson(ctx, load.event, p.hold)
+		return plumbing.Of(load.Client).ErasePerson(ctx, load.event, p.hold)
 	})
 }
 
 func (load *personalDataLoad) eraseKey(number int, p *person) {
 	load.record(number, p, history.PersonalDataOp{Kind: history.EraseKey}, func(ctx context.Context, op *history.PersonalDataOp) error {
-		f, err := load.Client.ErasePersons(ctx, []holdfast.HoldID{p.hold})
+		f, err := plumbing.Of(load.Client).ErasePersons(ctx, []holdfast.HoldID{p.hold})
 		op.Members = len(f.Members)
 		for _, m := range f.Members {
 			if m.Err == nil {
@@ -216,13 +218,13 @@ func (load *personalDataLoad) eraseKey(number int, p *person) {
 func (load *personalDataLoad) write(lc *loadClient, p *person) {
 	value := fmt.Sprintf("%d-%d", lc.number, lc.random.Uint64())
 	load.record(lc.number, p, history.PersonalDataOp{Kind: history.WriteBlob, Value: value}, func(ctx context.Context, _ *history.PersonalDataOp) error {
-		return load.Client.PutPerson(ctx, load.event, p.hold, []byte(value))
+		return plumbing.Of(load.Client).PutPerson(ctx, load.event, p.hold, []byte(value))
 	})
 }
 
 func (load *personalDataLoad) read(lc *loadClient, p *person) {
 	load.record(lc.number, p, history.PersonalDataOp{Kind: history.ReadBlob}, func(ctx context.Context, op *history.PersonalDataOp) error {
-		blob, err := load.Client.Person(ctx, load.event, p.hold)
+		blob, err := plumbing.Of(load.Client).Person(ctx, load.event, p.hold)
 		op.Value = string(blob)
 		return err
 	})
@@ -244,7 +246,7 @@ func (load *personalDataLoad) Finish(ctx context.Context) (*history.History, err
 		}
 	}
 	if len(erased) > 0 {
-		f, err := load.Client.AwaitErasure(waitCtx, erased)
+		f, err := plumbing.Of(load.Client).AwaitErasure(waitCtx, erased)
 		if err == nil && !f.Complete() {
 			err = fmt.Errorf("after all faults were healed, not every member completed the erasures within %v: %+v", eraseTimeout, f)
 		}
@@ -276,7 +278,7 @@ func (load *personalDataLoad) Finish(ctx context.Context) (*history.History, err
 // awaitSameKeys waits until all members agree on which encryption keys for personal data exist and which are erased.
 func (load *personalDataLoad) awaitSameKeys(ctx context.Context) error {
 	for {
-		all, err := load.Client.PersonsSummaries(ctx)
+		all, err := admin.Of(load.Client).PersonsSummaries(ctx)
 		same := err == nil
 		for _, one := range all {
 			same = same && one.Err == nil && one.Digest == all[0].Digest

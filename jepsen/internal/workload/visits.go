@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/visitor"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
 )
 
@@ -76,7 +77,7 @@ type visitLoad struct {
 	mu           sync.Mutex // guards the fields below
 	visits       []history.Visit
 	polls        []history.Poll
-	entries      []client.QueueEntryRef
+	entries      []plumbing.QueueEntryRef
 	refunds      []history.Refund
 	disputed     map[holdfast.OrderID]bool // orders with a dispute; the workload does not refund these
 	openDisputes []*disputeScript
@@ -252,8 +253,8 @@ func (v *visit) recordPoll(call time.Duration, p visitor.QueueEntry) {
 
 // entryRef builds the reference needed to read a visitor's queue entry from the cluster: its number, its key and its
 // Merkle path.
-func entryRef(event client.EventRef, p visitor.QueueEntry, key string) client.QueueEntryRef {
-	ref := client.QueueEntryRef{Event: event, Number: holdfast.QueueNumber(p.Number)}
+func entryRef(event client.EventRef, p visitor.QueueEntry, key string) plumbing.QueueEntryRef {
+	ref := plumbing.QueueEntryRef{Event: event, Number: holdfast.QueueNumber(p.Number)}
 	_, _ = hex.Decode(ref.Key[:], []byte(key)) // a malformed key causes an error later, when the entry is read
 	for _, text := range p.Proof {
 		var hash draw.Hash
@@ -315,7 +316,7 @@ func (load *visitLoad) Finish(ctx context.Context) (*history.History, error) {
 // checkEntries verifies that the cluster still has every queue entry that was issued to a visitor.
 func (load *visitLoad) checkEntries(ctx context.Context) error {
 	for _, ref := range load.entries {
-		if _, err := load.Client.QueueEntry(ctx, ref); err != nil {
+		if _, err := plumbing.Of(load.Client).QueueEntry(ctx, ref); err != nil {
 			return fmt.Errorf("queue entry %d, which a visitor was given: %w", ref.Number, err)
 		}
 	}
@@ -333,17 +334,17 @@ func (load *visitLoad) checkLateAdmission(ctx context.Context) error {
 		return fmt.Errorf("resume the queue after all faults were healed: %w", err)
 	}
 	key := draw.Leaf(load.event.ID, holdfast.QueueKey{1})
-	base, _, err := load.Client.JoinBatch(ctx, client.JoinBatchRequest{Event: load.event, Count: 1, Root: draw.Leaf(load.event.ID, key)})
+	base, _, err := plumbing.Of(load.Client).JoinBatch(ctx, plumbing.JoinBatchRequest{Event: load.event, Count: 1, Root: draw.Leaf(load.event.ID, key)})
 	if errors.Is(err, holdfast.QueueEnded) {
 		return nil
 	} else if err != nil {
 		return fmt.Errorf("join after all faults were healed: %w", err)
 	}
-	ref := client.QueueEntryRef{Event: load.event, Number: base, Key: key}
+	ref := plumbing.QueueEntryRef{Event: load.event, Number: base, Key: key}
 	for {
-		turn, err := load.Client.StartSession(ctx, ref)
+		turn, err := plumbing.Of(load.Client).StartSession(ctx, ref)
 		if err == nil {
-			return load.Client.LeaveQueue(ctx, ref)
+			return plumbing.Of(load.Client).LeaveQueue(ctx, ref)
 		}
 		q, failed := load.Client.Queue(ctx, load.event)
 		if failed == nil && (q.Units.Free == 0 || q.State < holdfast.QueueDrawn) {

@@ -21,6 +21,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/conn"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
 )
 
@@ -182,7 +184,7 @@ type loadClient struct {
 	number     int
 	random     *rand.Rand
 	buyerCount uint64
-	results    []client.Result
+	results    []conn.Result
 	unresolved []request // requests with an unknown outcome
 }
 
@@ -247,7 +249,7 @@ func (lc *loadClient) do(requests ...request) []history.Operation {
 	call, maybeExecuted := lc.now(), false
 	for try := 0; ; try++ {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
-		results, err := lc.Client.Do(ctx, lc.event, cmds, lc.results)
+		results, err := plumbing.Of(lc.Client).Do(ctx, lc.event, cmds, lc.results)
 		cancel()
 		switch {
 		case err == nil && maybeExecuted && results[0].Outcome == holdfast.CommandExpired:
@@ -291,7 +293,7 @@ func (lc *loadClient) do(requests ...request) []history.Operation {
 func (lc *loadClient) resend(operations []history.Operation, cmds []command.Command) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
-	results, err := lc.Client.Do(ctx, lc.event, cmds, nil)
+	results, err := plumbing.Of(lc.Client).Do(ctx, lc.event, cmds, nil)
 	if err != nil {
 		return // without an answer there is nothing to compare
 	}
@@ -303,7 +305,7 @@ func (lc *loadClient) resend(operations []history.Operation, cmds []command.Comm
 	}
 }
 
-func (lc *loadClient) applyResult(o *history.Operation, r *client.Result) {
+func (lc *loadClient) applyResult(o *history.Operation, r *conn.Result) {
 	o.Return, o.Outcome, o.Repeated, o.Unavailable, o.Deadline, o.LogPosition = lc.now(), r.Outcome, r.Repeated, clone(r.Unavailable), r.Deadline, r.LogPosition
 	o.Amount = r.Amount.AmountMinor
 	if o.Selection != nil && r.Outcome == holdfast.OK {
@@ -334,7 +336,7 @@ func (lc *loadClient) resolve() {
 	ctx, cancel := context.WithTimeout(context.Background(), resolveTimeout)
 	defer cancel()
 	for _, d := range lc.unresolved {
-		results, err := lc.Client.Do(ctx, lc.event, []command.Command{d.cmd}, nil)
+		results, err := plumbing.Of(lc.Client).Do(ctx, lc.event, []command.Command{d.cmd}, nil)
 		// CommandExpired does not reveal whether an earlier try took effect, so the outcome then stays unknown.
 		if err == nil && results[0].Outcome != holdfast.CommandExpired {
 			lc.applyResult(&d.Operation, &results[0])

@@ -1,4 +1,4 @@
-package client
+package conn
 
 import (
 	"context"
@@ -17,7 +17,7 @@ import (
 // A routes value caches the addresses of the members and of each shard's leader. It is refreshed by asking all members;
 // if they disagree about a leader, the answer with the highest Raft term wins. It is safe for concurrent use.
 type routes struct {
-	c         *Client
+	c         *Conn
 	endpoints []string
 
 	mu             sync.Mutex
@@ -50,7 +50,7 @@ const (
 	membersMax = 32
 )
 
-func (r *routes) init(c *Client, endpoints []string) {
+func (r *routes) init(c *Conn, endpoints []string) {
 	r.c, r.endpoints = c, endpoints
 	r.members = append([]string(nil), endpoints...)
 	r.leaders, r.inFlight, r.unresponsiveAt = map[holdfast.ShardID]retry.Leader{}, map[string]bool{}, map[string]time.Time{}
@@ -195,8 +195,8 @@ func (r *routes) ask(n *refreshRound, address string) {
 	}
 }
 
-func fetchRoutes(ctx context.Context, c *Client, address string) (*api.RoutesResponse, error) {
-	conn, err := c.conn(address)
+func fetchRoutes(ctx context.Context, c *Conn, address string) (*api.RoutesResponse, error) {
+	conn, err := c.Member(address)
 	if err != nil {
 		return nil, err
 	}
@@ -219,9 +219,7 @@ func (r *routes) merge(from string, answer *api.RoutesResponse) (moved []holdfas
 	}
 	for _, route := range answer.GetShards() {
 		shard, known := holdfast.ShardID(route.GetShard()), r.leaders[holdfast.ShardID(route.GetShard())]
-		if sc, err := r.c.shardConn(shard); err == nil {
-			sc.observeClock(holdfast.Clock(route.GetClockUs()))
-		}
+		r.c.ObserveClock(shard, holdfast.Clock(route.GetClockUs()))
 		now := known.UpdateFromMember(route.GetLeaderAddress(), route.GetTerm())
 		r.leaders[shard] = now
 		if now.Address != known.Address {
@@ -252,7 +250,7 @@ func (r *routes) setMembers(members []*api.Member) {
 }
 
 // leaderChanged tells the shard's connection about the new leader.
-func (c *Client) leaderChanged(shard holdfast.ShardID) {
+func (c *Conn) leaderChanged(shard holdfast.ShardID) {
 	address, _ := c.routes.leader(shard)
 	c.log.Info("shard has a new leader", "shard", shard, "leader", address)
 	if conn, ok := (*c.shardConns.Load())[shard]; ok {
@@ -260,8 +258,8 @@ func (c *Client) leaderChanged(shard holdfast.ShardID) {
 	}
 }
 
-// conn returns the connection to a member, creating it on first use.
-func (c *Client) conn(address string) (*grpc.ClientConn, error) {
+// Member returns the connection to a member, creating it on first use.
+func (c *Conn) Member(address string) (*grpc.ClientConn, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed {
@@ -273,14 +271,14 @@ func (c *Client) conn(address string) (*grpc.ClientConn, error) {
 	}
 	conn, err := grpc.NewClient("passthrough:///"+address, c.dialOptions...)
 	if err != nil {
-		return nil, invalid("endpoints", "%s: %v", address, err)
+		return nil, Invalid("endpoints", "%s: %v", address, err)
 	}
 	c.conns[address] = conn
 	return conn, nil
 }
 
 // shardConn returns the connection to a shard's leader, creating it on first use.
-func (c *Client) shardConn(shard holdfast.ShardID) (*shardConn, error) {
+func (c *Conn) shardConn(shard holdfast.ShardID) (*shardConn, error) {
 	if conn, ok := (*c.shardConns.Load())[shard]; ok {
 		return conn, nil
 	}
@@ -299,4 +297,22 @@ func (c *Client) shardConn(shard holdfast.ShardID) (*shardConn, error) {
 	c.shardConns.Store(&conns)
 	c.wg.Go(conn.sendLoop)
 	return conn, nil
+}
+
+// Shards returns the sorted ids of the shards that can store events, which excludes shard 0.
+func (c *Conn) Shards(ctx context.Context) ([]holdfast.ShardID, error) {
+	deadline := c.Deadline(ctx)
+	var backoff retry.Backoff
+	for {
+		err := c.routes.awaitRefresh(ctx, deadline)
+		if err == nil {
+			if shards := c.routes.shards(); len(shards) > 0 {
+				return shards, nil
+			}
+			err = &holdfast.Error{Kind: holdfast.Unavailable, Message: "no shard has a leader"}
+		}
+		if err = c.awaitRetry(ctx, &backoff, deadline, err); err != nil {
+			return nil, WithOp("list shards", err)
+		}
+	}
 }

@@ -1,4 +1,4 @@
-package client
+package conn
 
 import (
 	"context"
@@ -17,21 +17,21 @@ import (
 func TestErrorsKeepAllFieldsOverTheWire(t *testing.T) {
 	for _, kind := range holdfast.Kinds() {
 		said := &holdfast.Error{Kind: kind, Message: "why", Field: "wants", Shard: 7, Leader: "127.0.0.1:7", RetryAfter: 250 * time.Millisecond}
-		for way, heard := range map[string]*holdfast.Error{"status": toError(convert.Status(said)), "message": batchError(convert.Failure(said))} {
+		for way, heard := range map[string]*holdfast.Error{"status": ToError(convert.Status(said)), "message": batchError(convert.Failure(said))} {
 			if *heard != *said {
 				t.Errorf("as a %s %+v became %+v", way, said, heard)
 			}
 		}
 	}
 	for code, kind := range kindsByCode {
-		if e := toError(status.Error(code, "not ours")); e.Kind != kind {
+		if e := ToError(status.Error(code, "not ours")); e.Kind != kind {
 			t.Errorf("%v is %s, want %s", code, e.Kind, kind)
 		}
 	}
-	if e := toError(status.Error(codes.DataLoss, "not ours")); e.Kind != holdfast.Internal {
+	if e := ToError(status.Error(codes.DataLoss, "not ours")); e.Kind != holdfast.Internal {
 		t.Errorf("a code without a rule is %s", e.Kind)
 	}
-	if e := toError(convert.Status(context.DeadlineExceeded)); e.Kind != holdfast.Unavailable {
+	if e := ToError(convert.Status(context.DeadlineExceeded)); e.Kind != holdfast.Unavailable {
 		t.Errorf("a deadline on the server is %s", e.Kind)
 	}
 }

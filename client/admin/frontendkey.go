@@ -1,12 +1,14 @@
-package client
+package admin
 
 import (
 	"context"
 
 	"google.golang.org/grpc"
 
+	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/conn"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
@@ -14,14 +16,14 @@ import (
 // signs. For a key that is already stored, it updates the validity period: to revoke the key, set NotAfterMs to a time
 // in the past. The last call wins, so a retry undoes a revocation that happened in between.
 func (c *Client) PutKey(ctx context.Context, key holdfast.FrontendKey) error {
-	_, err := c.submitToShard(ctx, "put key", holdfast.Directory, &command.PutKey{Key: key})
+	_, err := c.conn().SubmitToShard(ctx, "put key", holdfast.Directory, &command.PutKey{Key: key})
 	return err
 }
 
 // Keys returns the frontends' public keys. Some may have expired already.
-func (c *Client) Keys(ctx context.Context, opts ...ReadOption) ([]holdfast.FrontendKey, error) {
-	a, err := read(ctx, c, "get keys", holdfast.Directory, opts, func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (*api.KeysResponse, error) {
-		return api.NewQueueClient(conn).Keys(ctx, &api.KeysRequest{Consistency: consistency})
+func (c *Client) Keys(ctx context.Context, opts ...client.ReadOption) ([]holdfast.FrontendKey, error) {
+	a, err := conn.Read(ctx, c.conn(), "get keys", holdfast.Directory, conn.ReadOptions(opts), func(ctx context.Context, cc *grpc.ClientConn, consistency api.Consistency) (*api.KeysResponse, error) {
+		return api.NewQueueClient(cc).Keys(ctx, &api.KeysRequest{Consistency: consistency})
 	})
 	if err != nil {
 		return nil, err

@@ -1,4 +1,4 @@
-package client
+package plumbing
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/conn"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
@@ -28,14 +29,14 @@ type AuditRecord struct {
 // Audit returns the recent changes that organizers and operators made to an event, oldest first. A shard usually keeps
 // its last 10,000 changes; older ones remain only in the nodes' log archives. Pass the zero EventRef to get the changes
 // to staff accounts instead. The iterator stops after yielding an error.
-func (c *Client) Audit(ctx context.Context, event EventRef) iter.Seq2[AuditRecord, error] {
+func (c Client) Audit(ctx context.Context, event holdfast.EventRef) iter.Seq2[AuditRecord, error] {
 	const op = "audit"
 	return func(yield func(AuditRecord, error) bool) {
 		event := event
-		ask := func(ctx context.Context, conn *grpc.ClientConn, _ api.Consistency) ([]*api.AuditRecord, error) {
+		ask := func(ctx context.Context, cc *grpc.ClientConn, _ api.Consistency) ([]*api.AuditRecord, error) {
 			request := &api.AuditRequest{Shard: uint32(event.Shard), Event: uint32(event.ID)}
 			var all []*api.AuditRecord
-			for page, err := range messages(api.NewEventsClient(conn).Audit(ctx, request)) {
+			for page, err := range conn.Messages(api.NewEventsClient(cc).Audit(ctx, request)) {
 				if err != nil {
 					return nil, err
 				}
@@ -45,10 +46,10 @@ func (c *Client) Audit(ctx context.Context, event EventRef) iter.Seq2[AuditRecor
 		}
 		var pages []*api.AuditRecord
 		var err error
-		if event == (EventRef{}) {
-			pages, err = read(ctx, c, op, holdfast.Directory, nil, ask)
+		if event == (holdfast.EventRef{}) {
+			pages, err = conn.Read(ctx, c.conn(), op, holdfast.Directory, nil, ask)
 		} else {
-			pages, err = readEvent(ctx, c, op, &event, nil, ask)
+			pages, err = conn.ReadEvent(ctx, c.conn(), op, &event, nil, ask)
 		}
 		if err != nil {
 			yield(AuditRecord{}, err)

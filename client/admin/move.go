@@ -1,4 +1,4 @@
-package client
+package admin
 
 import (
 	"context"
@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/conn"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
@@ -17,13 +18,13 @@ import (
 //
 // If MoveEvent fails halfway, no data is lost, but the event is unavailable until MoveEvent is called again. Any client
 // may make that call, and concurrent calls are safe.
-func (c *Client) MoveEvent(ctx context.Context, event EventRef, to holdfast.ShardID) (EventRef, error) {
-	event, err := c.resolve(ctx, event)
+func (c *Client) MoveEvent(ctx context.Context, event holdfast.EventRef, to holdfast.ShardID) (holdfast.EventRef, error) {
+	event, err := c.conn().Resolve(ctx, event)
 	for done := false; err == nil && !done; {
 		done, err = c.continueMove(ctx, &event, to)
 	}
-	if _, refused := err.(*Refusal); err != nil && !refused {
-		err = withOp(opMove, err)
+	if _, refused := err.(*holdfast.Refusal); err != nil && !refused {
+		err = conn.WithOp(opMove, err)
 	}
 	return event, err
 }
@@ -32,12 +33,12 @@ const opMove = "move event"
 
 // continueMove performs the next step of MoveEvent. It completes a move that is already in progress, or else starts
 // moving the event to the given shard.
-func (c *Client) continueMove(ctx context.Context, event *EventRef, to holdfast.ShardID) (done bool, err error) {
-	all, err := c.Events(ctx)
+func (c *Client) continueMove(ctx context.Context, event *holdfast.EventRef, to holdfast.ShardID) (done bool, err error) {
+	all, err := c.conn().Events(ctx)
 	if err != nil {
 		return false, err
 	}
-	i := slices.IndexFunc(all, func(e EventSummary) bool { return e.ID == event.ID })
+	i := slices.IndexFunc(all, func(e holdfast.EventSummary) bool { return e.ID == event.ID })
 	if i < 0 {
 		return false, &holdfast.Error{Kind: holdfast.NotFound, Field: "event", Message: event.ID.String() + " does not exist"}
 	}
@@ -49,7 +50,7 @@ func (c *Client) continueMove(ctx context.Context, event *EventRef, to holdfast.
 	case source.GetNumber() != 0 && holdfast.ShardID(source.GetTo()) != event.Shard:
 		return false, c.completeMove(ctx, *event, source)
 	case event.Shard == to:
-		c.recordMove(event.ID, to)
+		c.conn().RecordMove(event.ID, to)
 		return true, nil
 	}
 	if err := c.checkMoveTarget(ctx, source, to); err != nil {
@@ -57,7 +58,7 @@ func (c *Client) continueMove(ctx context.Context, event *EventRef, to holdfast.
 	}
 	export := &command.MoveEvent{Step: command.MoveExport, MoveNumber: uint16(source.GetNumber() + 1), To: to}
 	export.Event = event.ID
-	_, err = c.submitToShard(ctx, opMove, event.Shard, export)
+	_, err = c.conn().SubmitToShard(ctx, opMove, event.Shard, export)
 	return false, err
 }
 
@@ -67,15 +68,15 @@ func (c *Client) checkMoveTarget(ctx context.Context, source *api.MoveState, to 
 		return err
 	}
 	if shards := len(routes.GetShards()) - 1; to == holdfast.Directory || int(to) > shards {
-		return invalid("shard", "the cluster has the shards 1 to %d; nothing was changed", shards)
+		return conn.Invalid("shard", "the cluster has the shards 1 to %d; nothing was changed", shards)
 	}
 	switch target, err := c.readMove(ctx, to, 0, 0); {
 	case err != nil:
 		return err
 	case target.GetFull():
-		return invalid("shard", "shard %s has the maximum number of events or pictures; nothing was changed", to)
+		return conn.Invalid("shard", "shard %s has the maximum number of events or pictures; nothing was changed", to)
 	case target.GetRestoreEpoch() != source.GetRestoreEpoch():
-		return invalid("shard", "shard %s has another restore epoch, so it would not accept the event's payments; "+
+		return conn.Invalid("shard", "shard %s has another restore epoch, so it would not accept the event's payments; "+
 			"nothing was changed: add a shard and move the event there", to)
 	}
 	return nil
@@ -83,11 +84,11 @@ func (c *Client) checkMoveTarget(ctx context.Context, source *api.MoveState, to 
 
 // completeMove copies an event to the target shard and finishes the move. The source shard must already have exported
 // the event. The last argument is the state of the move, as read from the source shard.
-func (c *Client) completeMove(ctx context.Context, source EventRef, move *api.MoveState) (err error) {
+func (c *Client) completeMove(ctx context.Context, source holdfast.EventRef, move *api.MoveState) (err error) {
 	head, number, to := command.Header{Event: source.ID}, uint16(move.GetNumber()), holdfast.ShardID(move.GetTo())
 	send := func(shard holdfast.ShardID, step command.MoveEvent) error {
 		step.Header, step.MoveNumber, step.To = head, number, to
-		_, err := c.submitToShard(ctx, opMove, shard, &step)
+		_, err := c.conn().SubmitToShard(ctx, opMove, shard, &step)
 		return err
 	}
 	for offset := uint32(0); len(move.GetData()) > 0 && uint16(move.GetNumber()) == number; {
@@ -105,14 +106,14 @@ func (c *Client) completeMove(ctx context.Context, source EventRef, move *api.Mo
 	if err := send(source.Shard, command.MoveEvent{Step: command.MoveFinish}); err != nil {
 		return err
 	}
-	_, err = c.submitToShard(ctx, opMove, holdfast.Directory, &command.ReassignEvent{Header: head, MoveNumber: number, To: to})
+	_, err = c.conn().SubmitToShard(ctx, opMove, holdfast.Directory, &command.ReassignEvent{Header: head, MoveNumber: number, To: to})
 	return err
 }
 
 func (c *Client) readMove(ctx context.Context, shard holdfast.ShardID, event holdfast.EventID, offset uint32) (*api.MoveState, error) {
 	q := &api.MoveRequest{Shard: uint32(shard), MovedEvent: uint32(event), Offset: offset}
-	return read(ctx, c, "read moves", shard, nil, func(ctx context.Context, conn *grpc.ClientConn, _ api.Consistency) (*api.MoveState, error) {
-		return api.NewMovesClient(conn).Get(ctx, q)
+	return conn.Read(ctx, c.conn(), "read moves", shard, nil, func(ctx context.Context, cc *grpc.ClientConn, _ api.Consistency) (*api.MoveState, error) {
+		return api.NewMovesClient(cc).Get(ctx, q)
 	})
 }
 
@@ -121,18 +122,4 @@ func (c *Client) readMove(ctx context.Context, shard holdfast.ShardID, event hol
 func (c *Client) MoveProgress(ctx context.Context, shard holdfast.ShardID) (uint64, error) {
 	state, err := c.readMove(ctx, shard, 0, 0)
 	return state.GetProgress(), err
-}
-
-// copyRestoreEpoch gives a newly added shard the restore epoch of shard 1. The epoch is a number that changes with each
-// restore from a backup. Events can move only between shards that have the same epoch.
-func (c *Client) copyRestoreEpoch(ctx context.Context, to holdfast.ShardID) error {
-	first, err := c.readMove(ctx, 1, 0, 0)
-	if err != nil {
-		return withOp("add shard", err)
-	}
-	epoch := holdfast.RestoreEpoch(first.GetRestoreEpoch())
-	if err := c.SetRestoreEpoch(ctx, to, epoch, false); err != nil {
-		return err
-	}
-	return c.SetRestoreEpoch(ctx, to, epoch, true)
 }

@@ -1,10 +1,9 @@
-package client
+package conn
 
 import (
 	"context"
 	"encoding/binary"
 	"math/rand/v2"
-	"slices"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -15,81 +14,56 @@ import (
 // This file sends commands: it finds the event's shard and gives each command an id. call.go encodes the commands and
 // retries them, and shardconn.go packs the calls of all callers into batches for the leader.
 
-// Result is the shard's answer to one command of a batch that Client.Do sent. Its Outcome is holdfast.OK, or the reason
+// Result is the shard's answer to one command of a batch that was sent. Its Outcome is holdfast.OK, or the reason
 // why the shard refused the command.
 type Result struct {
 	command.Result
 	LogPosition holdfast.LogPosition
 }
 
-// Do sends several commands about one event in one batch. The shard executes them in order and in one log entry. Do
-// returns one Result for each command; a refusal is reported in the Result, not as an error.
-//
-// An error applies to the whole batch. If its kind is holdfast.Unknown, the commands may have been executed: call Do
-// again with the same cmds to get their results. After any other kind of error, no command was executed.
-//
-// Do writes the event's id into each command's header. If the first command has no command id, Do also gives every
-// command a new one; otherwise each must already have its own. A batch has 1 to holdfast.BatchCommandsMax commands and
-// at most holdfast.BatchBytesMax bytes. The results argument is an optional buffer to reuse.
-func (c *Client) Do(ctx context.Context, event EventRef, cmds []command.Command, results []Result) ([]Result, error) {
-	const op = "do"
-	if len(cmds) == 0 || len(cmds) > holdfast.BatchCommandsMax {
-		return nil, withOp(op, invalid("commands", "%d commands; a batch has 1 to %d", len(cmds), holdfast.BatchCommandsMax))
-	}
-	results = slices.Grow(results[:0], len(cmds))[:len(cmds)]
-	if err := c.sendToEvent(ctx, &event, cmds, results); err != nil {
-		return nil, withOp(op, err)
-	}
-	return results, nil
-}
-
-func buyerHeader(id holdfast.CommandID, key string, kind command.Kind, buyer holdfast.BuyerID, hold holdfast.HoldID) command.Header {
-	return command.Header{ID: id, IdempotencyKey: command.NewIdempotencyKey(key, kind, buyer, hold)}
-}
-
-// eventResult is a Result together with the event that it is about, whose ID and Shard are filled in.
-type eventResult struct {
+// EventResult is a Result together with the event that it is about, whose ID and Shard are filled in.
+type EventResult struct {
 	Result
-	event EventRef
+	Ref holdfast.EventRef
 }
 
-// submit sends one command about an event. A refusal is returned as a *Refusal, together with the result.
-func (c *Client) submit(ctx context.Context, op string, event EventRef, cmd command.Command) (eventResult, error) {
+// Submit sends one command about an event. A refusal is returned as a *Refusal, together with the result.
+func (c *Conn) Submit(ctx context.Context, op string, event holdfast.EventRef, cmd command.Command) (EventResult, error) {
 	var results [1]Result
-	if err := c.sendToEvent(ctx, &event, []command.Command{cmd}, results[:]); err != nil {
-		return eventResult{}, withOp(op, err)
+	if err := c.SendToEvent(ctx, &event, []command.Command{cmd}, results[:]); err != nil {
+		return EventResult{}, WithOp(op, err)
 	}
-	return eventResult{results[0], event}, results[0].refusal(op, cmd)
+	return EventResult{results[0], event}, results[0].refusal(op, cmd)
 }
 
-// submitToShard sends one command to the given shard and returns its result. If the shard refuses the command, it
+// SubmitToShard sends one command to the given shard and returns its result. If the shard refuses the command, it
 // returns an error.
-func (c *Client) submitToShard(ctx context.Context, op string, shard holdfast.ShardID, cmd command.Command) (Result, error) {
+func (c *Conn) SubmitToShard(ctx context.Context, op string, shard holdfast.ShardID, cmd command.Command) (Result, error) {
 	var results [1]Result
-	if err := c.sendToShard(ctx, shard, c.deadline(ctx), []command.Command{cmd}, results[:]); err != nil {
-		return Result{}, withOp(op, err)
+	if err := c.sendToShard(ctx, shard, c.Deadline(ctx), []command.Command{cmd}, results[:]); err != nil {
+		return Result{}, WithOp(op, err)
 	}
 	return results[0], results[0].refusal(op, cmd)
 }
 
-// sendToEvent sends commands to the shard that stores the event, and fills in event.ID and event.Shard. If the event
+// SendToEvent sends commands to the shard that stores the event, and fills in event.ID and event.Shard. If the event
 // has moved, it resends them to the new shard with new command ids. If the caller chose the ids, they cannot be
 // replaced, so the commands get the outcome holdfast.EventMoved instead.
-func (c *Client) sendToEvent(ctx context.Context, event *EventRef, cmds []command.Command, results []Result) (err error) {
-	if *event, err = c.resolve(ctx, *event); err != nil {
+func (c *Conn) SendToEvent(ctx context.Context, event *holdfast.EventRef, cmds []command.Command, results []Result) (err error) {
+	if *event, err = c.Resolve(ctx, *event); err != nil {
 		return err
 	}
 	for _, cmd := range cmds {
 		cmd.Head().Event = event.ID
 	}
-	callerSetIDs, deadline := cmds[0].Head().ID != holdfast.CommandID{}, c.deadline(ctx)
+	callerSetIDs, deadline := cmds[0].Head().ID != holdfast.CommandID{}, c.Deadline(ctx)
 	for backoff := (retry.Backoff{}); ; {
 		err := c.sendToShard(ctx, event.Shard, deadline, cmds, results)
 		if err != nil || results[0].Outcome != holdfast.EventMoved {
 			return err
 		}
 		event.Shard = results[0].Shard
-		c.recordMove(event.ID, event.Shard)
+		c.RecordMove(event.ID, event.Shard)
 		if callerSetIDs {
 			return nil
 		}
@@ -103,7 +77,7 @@ func (c *Client) sendToEvent(ctx context.Context, event *EventRef, cmds []comman
 // sendToShard sends commands to a shard and fills in one result for each. If the commands have no ids, it generates
 // them. Ids contain an expiry time; if the shard rejects that time as too early or too late, sendToShard retries once
 // with new ids.
-func (c *Client) sendToShard(ctx context.Context, shard holdfast.ShardID, deadline time.Time, cmds []command.Command, results []Result) error {
+func (c *Conn) sendToShard(ctx context.Context, shard holdfast.ShardID, deadline time.Time, cmds []command.Command, results []Result) error {
 	conn, err := c.shardConn(shard)
 	if err != nil {
 		return err
@@ -137,6 +111,13 @@ func newID(validUntil holdfast.Clock) holdfast.CommandID {
 	return holdfast.NewCommandID(validUntil, random)
 }
 
+// ObserveClock records a member's reading of a shard's hold clock.
+func (c *Conn) ObserveClock(shard holdfast.ShardID, clock holdfast.Clock) {
+	if sc, err := c.shardConn(shard); err == nil {
+		sc.observeClock(clock)
+	}
+}
+
 // observeClock records the time that a member just reported for the shard's hold clock, which decides when holds
 // expire.
 func (sc *shardConn) observeClock(clock holdfast.Clock) {
@@ -158,15 +139,21 @@ func (sc *shardConn) validUntil(ctx context.Context, deadline time.Time) (holdfa
 		if validUntil, fresh := sc.clock.ValidUntil(time.Since(sc.clockBase)); fresh {
 			return validUntil, nil
 		}
-		err := sc.client.routes.awaitRefresh(ctx, deadline)
+		err := sc.conn.routes.awaitRefresh(ctx, deadline)
 		if _, fresh := sc.clock.ValidUntil(time.Since(sc.clockBase)); fresh {
 			continue
 		}
 		if err == nil {
 			err = &holdfast.Error{Kind: holdfast.Unavailable, Shard: sc.shard, Message: "no member knows the shard; nothing was changed"}
 		}
-		if err = sc.client.awaitRetry(ctx, &backoff, deadline, err); err != nil {
+		if err = sc.conn.awaitRetry(ctx, &backoff, deadline, err); err != nil {
 			return 0, err
 		}
 	}
+}
+
+// EntryStatus returns the visitor's status from the result of a waiting room command.
+func (r *Result) EntryStatus() holdfast.EntryStatus {
+	return holdfast.EntryStatus{Number: r.QueueNumber, Position: r.Position, CalledUpTo: r.CalledUpTo, Until: r.SessionDeadline,
+		Remaining: r.LogPosition.Clock.Until(r.SessionDeadline), LogPosition: r.LogPosition}
 }

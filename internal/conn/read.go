@@ -1,4 +1,4 @@
-package client
+package conn
 
 import (
 	"context"
@@ -23,7 +23,24 @@ func AllowStale() ReadOption {
 	return func(r *readState) { r.stale, r.timeout = true, staleReadTimeout }
 }
 
-func logPositionOf(logPosition *api.LogPosition) holdfast.LogPosition {
+// MemberTimeout sets how long a read waits for one member, for reads that are expensive to answer.
+func MemberTimeout(d time.Duration) ReadOption { return func(r *readState) { r.timeout = d } }
+
+// Blocking marks a read that the leader may hold for up to d before it answers.
+func Blocking(d time.Duration) ReadOption {
+	return func(r *readState) { r.timeout, r.serverWait = readTimeout+d, d }
+}
+
+// ReadOptions converts a list of client.ReadOption.
+func ReadOptions[O ~func(*readState)](opts []O) (all []ReadOption) {
+	for _, opt := range opts {
+		all = append(all, ReadOption(opt))
+	}
+	return all
+}
+
+// LogPositionOf converts a log position from its gRPC form.
+func LogPositionOf(logPosition *api.LogPosition) holdfast.LogPosition {
 	return holdfast.LogPosition{Shard: holdfast.ShardID(logPosition.GetShard()), Term: logPosition.GetTerm(), Index: logPosition.GetIndex(), Clock: holdfast.Clock(logPosition.GetClockUs()),
 		Stale: time.Duration(logPosition.GetStaleMs()) * time.Millisecond}
 }
@@ -38,9 +55,9 @@ const (
 
 // readState is the state of one read across its tries.
 type readState struct {
-	c                *Client
+	c                *Conn
 	shard            holdfast.ShardID
-	event            *EventRef // event.Shard is updated if the event moves; nil if the read has no event
+	event            *holdfast.EventRef // event.Shard is updated if the event moves; nil if the read has no event
 	stale            bool
 	deadline         time.Time
 	timeout          time.Duration // how long to wait for one member's answer
@@ -49,8 +66,8 @@ type readState struct {
 	followedRedirect bool
 }
 
-func (c *Client) newRead(ctx context.Context, shard holdfast.ShardID, opts []ReadOption) *readState {
-	r := &readState{c: c, shard: shard, deadline: c.deadline(ctx), timeout: readTimeout}
+func (c *Conn) newRead(ctx context.Context, shard holdfast.ShardID, opts []ReadOption) *readState {
+	r := &readState{c: c, shard: shard, deadline: c.Deadline(ctx), timeout: readTimeout}
 	for _, opt := range opts {
 		opt(r)
 	}
@@ -59,8 +76,8 @@ func (c *Client) newRead(ctx context.Context, shard holdfast.ShardID, opts []Rea
 
 // newEventRead prepares a read from the shard that stores the event. It fills in the event's ID and Shard. If a try
 // finds that the event has moved, event.Shard is updated before the next try.
-func (c *Client) newEventRead(ctx context.Context, event *EventRef, opts []ReadOption) (r *readState, err error) {
-	if *event, err = c.resolve(ctx, *event); err != nil {
+func (c *Conn) newEventRead(ctx context.Context, event *holdfast.EventRef, opts []ReadOption) (r *readState, err error) {
+	if *event, err = c.Resolve(ctx, *event); err != nil {
 		return nil, err
 	}
 	r = c.newRead(ctx, event.Shard, opts)
@@ -82,7 +99,7 @@ func (r *readState) nextMember(ctx context.Context) (address string, conn *grpc.
 	} else if address, err = r.c.routes.awaitLeader(ctx, r.shard, r.deadline); err != nil {
 		return "", nil, err
 	}
-	conn, err = r.c.conn(address)
+	conn, err = r.c.Member(address)
 	return address, conn, err
 }
 
@@ -99,7 +116,7 @@ func (r *readState) tryContext(ctx context.Context, address string) (context.Con
 
 // cancelOnLeaderChange calls cancel if the member at address stops being the shard's leader. It checks in the
 // background, first after the given delay and then periodically until ctx ends.
-func (c *Client) cancelOnLeaderChange(ctx context.Context, cancel context.CancelFunc, shard holdfast.ShardID, address string,
+func (c *Conn) cancelOnLeaderChange(ctx context.Context, cancel context.CancelFunc, shard holdfast.ShardID, address string,
 	after time.Duration) *time.Timer {
 	return time.AfterFunc(after, func() {
 		switch leader, _ := c.routes.leader(shard); {
@@ -119,9 +136,9 @@ func (r *readState) awaitRetry(ctx context.Context, err error) error {
 	if isFinal(err) {
 		return err
 	}
-	failure := toError(err)
+	failure := ToError(err)
 	if failure.Moved() && r.event != nil {
-		r.c.recordMove(r.event.ID, failure.Shard)
+		r.c.RecordMove(r.event.ID, failure.Shard)
 		r.shard, r.event.Shard = failure.Shard, failure.Shard
 	}
 	if failure.Leader != "" {
@@ -136,23 +153,23 @@ func (r *readState) awaitRetry(ctx context.Context, err error) error {
 }
 
 // isFinal reports whether err is not retryable.
-func isFinal(err error) bool { return retry.PolicyFor(toError(err).Kind) == retry.NoRetry }
+func isFinal(err error) bool { return retry.PolicyFor(ToError(err).Kind) == retry.NoRetry }
 
 // A query sends one read to a member, with the given consistency. It may be called several times.
 type query[T any] func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (T, error)
 
-// read sends a read request to a shard. It retries, possibly with other members, until it succeeds, fails with an error
+// Read sends a read request to a shard. It retries, possibly with other members, until it succeeds, fails with an error
 // that cannot be retried, or the deadline passes. op names the operation in errors.
-func read[T any](ctx context.Context, c *Client, op string, shard holdfast.ShardID, opts []ReadOption, ask query[T]) (T, error) {
+func Read[T any](ctx context.Context, c *Conn, op string, shard holdfast.ShardID, opts []ReadOption, ask query[T]) (T, error) {
 	return askWithRetries(ctx, c.newRead(ctx, shard, opts), op, ask)
 }
 
-// readEvent sends a read request, with retries, to the shard that stores the event. It fills in the ID and Shard of
+// ReadEvent sends a read request, with retries, to the shard that stores the event. It fills in the ID and Shard of
 // *event, and updates Shard if the event has moved.
-func readEvent[T any](ctx context.Context, c *Client, op string, event *EventRef, opts []ReadOption, ask query[T]) (none T, err error) {
+func ReadEvent[T any](ctx context.Context, c *Conn, op string, event *holdfast.EventRef, opts []ReadOption, ask query[T]) (none T, err error) {
 	r, err := c.newEventRead(ctx, event, opts)
 	if err != nil {
-		return none, withOp(op, err)
+		return none, WithOp(op, err)
 	}
 	return askWithRetries(ctx, r, op, ask)
 }
@@ -164,7 +181,7 @@ func askWithRetries[T any](ctx context.Context, r *readState, op string, ask que
 			return answer, nil
 		}
 		if err = r.awaitRetry(ctx, err); err != nil {
-			return none, withOp(op, err)
+			return none, WithOp(op, err)
 		}
 	}
 }
@@ -195,9 +212,9 @@ func receive[T any](r *readState, address string, limit time.Duration, cancel co
 	return next()
 }
 
-// messages wraps a streaming gRPC call, as in messages(client.List(…)), and yields the stream's messages. If the call
+// Messages wraps a streaming gRPC call, as in messages(client.List(…)), and yields the stream's messages. If the call
 // or the stream fails, the error is yielded last.
-func messages[T any](stream grpc.ServerStreamingClient[T], err error) iter.Seq2[*T, error] {
+func Messages[T any](stream grpc.ServerStreamingClient[T], err error) iter.Seq2[*T, error] {
 	return func(yield func(*T, error) bool) {
 		if err != nil {
 			yield(nil, err)
@@ -242,9 +259,9 @@ func readPagesOnce[T any](ctx context.Context, r *readState, open query[grpc.Ser
 	}
 }
 
-// readPages reads a list in pages from the shard that stores the event. It calls use(page) for each page, until that
+// ReadPages reads a list in pages from the shard that stores the event. It calls use(page) for each page, until that
 // returns false. Failures are retried only until the first page has arrived.
-func readPages[T any](ctx context.Context, c *Client, op string, event *EventRef, opts []ReadOption,
+func ReadPages[T any](ctx context.Context, c *Conn, op string, event *holdfast.EventRef, opts []ReadOption,
 	open query[grpc.ServerStreamingClient[T]], use func(*T) bool) error {
 	r, err := c.newEventRead(ctx, event, opts)
 	for err == nil {
@@ -260,5 +277,19 @@ func readPages[T any](ctx context.Context, c *Client, op string, event *EventRef
 			err = r.awaitRetry(ctx, err)
 		}
 	}
-	return withOp(op, err)
+	return WithOp(op, err)
+}
+
+// ReadAllPages is like ReadPages, but starts the list again if it fails halfway. It calls restart before each try.
+func ReadAllPages[T any](ctx context.Context, c *Conn, op string, event *holdfast.EventRef, opts []ReadOption, restart func(),
+	open query[grpc.ServerStreamingClient[T]], use func(*T) bool) error {
+	r, err := c.newEventRead(ctx, event, opts)
+	for err == nil {
+		restart()
+		if err = readPagesOnce(ctx, r, open, use); err == nil {
+			return nil
+		}
+		err = r.awaitRetry(ctx, err)
+	}
+	return WithOp(op, err)
 }

@@ -1,4 +1,4 @@
-package client
+package conn
 
 import (
 	"context"
@@ -17,45 +17,14 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// Refusal is the error returned when the shard refuses a command. Outcome is the reason, which can also be tested with
-// errors.Is, as in errors.Is(err, holdfast.SeatSold). Which of the other fields are set depends on the outcome.
-type Refusal struct {
-	Op          string
-	Outcome     holdfast.Outcome
-	Command     holdfast.CommandID // the command that was refused
-	LogPosition holdfast.LogPosition
-
-	Hold           holdfast.HoldID      // for BuyerHasHold: the buyer's open hold
-	Unavailable    []holdfast.SeatIndex // requested seats that are not available
-	Alternatives   []holdfast.SeatIndex // free seats near the requested ones, as many as were requested
-	RemainingLimit int                  // how many more tickets the buyer may hold or buy
-	RetryAfter     time.Duration        // how long to wait before trying again
-	Version        uint32               // for a refused change to an event: the current version of its spec
-	Field, Reason  string               // for EventConflict: the first conflicting field, if any, and why
-	Entry          EntryStatus          // for a refused waiting room command: the visitor's status
-}
-
-func (r *Refusal) Error() string {
-	switch {
-	case r.Field != "":
-		return r.Op + ": " + r.Field + " cannot change: " + r.Reason + "; nothing was changed"
-	case r.Reason != "":
-		return r.Op + ": " + r.Reason + "; nothing was changed"
-	}
-	return r.Op + ": " + r.Outcome.Error()
-}
-
-// Unwrap returns the Outcome, so that errors.Is(err, holdfast.SeatSold) works.
-func (r *Refusal) Unwrap() error { return r.Outcome }
-
 // refusal returns a *Refusal if the shard refused cmd, and nil if it executed it.
 func (r *Result) refusal(op string, cmd command.Command) error {
 	if r.Outcome == holdfast.OK {
 		return nil
 	}
-	return &Refusal{Op: op, Outcome: r.Outcome, Command: cmd.Head().ID, LogPosition: r.LogPosition,
+	return &holdfast.Refusal{Op: op, Outcome: r.Outcome, Command: cmd.Head().ID, LogPosition: r.LogPosition,
 		Hold: r.Hold, Unavailable: r.Unavailable, Alternatives: r.Alternatives, RemainingLimit: int(r.RemainingLimit),
-		RetryAfter: time.Duration(r.RetryAfterMs) * time.Millisecond, Version: r.Version, Entry: r.entryStatus()}
+		RetryAfter: time.Duration(r.RetryAfterMs) * time.Millisecond, Version: r.Version, Entry: r.EntryStatus()}
 }
 
 // batchError converts the failure in a batch's response to a *holdfast.Error.
@@ -85,10 +54,10 @@ var contextErrors = map[codes.Code]error{
 	codes.DeadlineExceeded: context.DeadlineExceeded,
 }
 
-// toError converts err to a *holdfast.Error. For a gRPC error, it rebuilds the server's original error from the status
+// ToError converts err to a *holdfast.Error. For a gRPC error, it rebuilds the server's original error from the status
 // details or, if there are none, derives the kind from the status code. Do not use toError when a stream breaks with
 // commands in flight: they may have been executed, so the kind must be holdfast.Unknown regardless of the status code.
-func toError(err error) *holdfast.Error {
+func ToError(err error) *holdfast.Error {
 	if known, ok := errors.AsType[*holdfast.Error](err); ok {
 		return known
 	}
@@ -121,21 +90,22 @@ func toError(err error) *holdfast.Error {
 	return e
 }
 
-// withOp returns a copy of err with its Op field set. It must not modify err, which all calls of a failed batch share.
-func withOp(op string, err error) error {
-	e := *toError(err)
+// WithOp returns a copy of err with its Op field set. It must not modify err, which all calls of a failed batch share.
+func WithOp(op string, err error) error {
+	e := *ToError(err)
 	e.Op = op
 	return &e
 }
 
 // atMember returns a copy of err whose message begins with the member's address.
 func atMember(address string, err error) error {
-	e := *toError(err)
+	e := *ToError(err)
 	e.Message = address + ": " + e.Message
 	return &e
 }
 
-func invalid(field, format string, args ...any) error {
+// Invalid returns an error of kind holdfast.Invalid that names the field.
+func Invalid(field, format string, args ...any) error {
 	return &holdfast.Error{Kind: holdfast.Invalid, Field: field, Message: fmt.Sprintf(format, args...)}
 }
 

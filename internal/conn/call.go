@@ -1,4 +1,4 @@
-package client
+package conn
 
 import (
 	"cmp"
@@ -15,10 +15,10 @@ import (
 
 // execute sends the commands to the shard, and decodes the answers into results. The commands must already have ids.
 func (sc *shardConn) execute(ctx context.Context, deadline time.Time, cmds []command.Command, results []Result) (err error) {
-	call, inUse := sc.client.newCall(deadline), false
+	call, inUse := sc.conn.newCall(deadline), false
 	defer func() {
 		if !inUse {
-			sc.client.freeCall(call)
+			sc.conn.freeCall(call)
 		}
 	}()
 	if err := call.pack(cmds...); err != nil {
@@ -79,13 +79,13 @@ func newCall() *call {
 	return &call{done: make(chan struct{}, 1), timer: timer}
 }
 
-func (c *Client) newCall(deadline time.Time) *call {
+func (c *Conn) newCall(deadline time.Time) *call {
 	call := c.calls.Get().(*call)
 	call.deadline = deadline
 	return call
 }
 
-func (c *Client) freeCall(call *call) {
+func (c *Conn) freeCall(call *call) {
 	call.err, call.results = nil, nil
 	c.calls.Put(call)
 }
@@ -99,12 +99,12 @@ func (call *call) pack(cmds ...command.Command) error {
 		call.packed = cmd.Append(call.packed)
 		kind := cmd.Head().Kind
 		if size := len(call.packed) - before; !kind.MayBeLong() && size > holdfast.CommandBytesMax {
-			return invalid("commands", "a %s command of %d bytes; the limit is %d", kind, size, holdfast.CommandBytesMax)
+			return Invalid("commands", "a %s command of %d bytes; the limit is %d", kind, size, holdfast.CommandBytesMax)
 		}
 		call.priority = call.priority && kind.HasPriority()
 	}
 	if _, err := call.decoder.CheckBatch(call.packed); err != nil {
-		return toError(err)
+		return ToError(err)
 	}
 	return nil
 }
@@ -127,7 +127,7 @@ func (call *call) unpack(cmds []command.Command, results []Result) (err error) {
 
 // complete ends one try of a call and hands the result to the waiting caller. If the caller has stopped waiting, it
 // frees the call instead.
-func (c *Client) complete(call *call, from uint32, err error, results []byte, logPosition holdfast.LogPosition) {
+func (c *Conn) complete(call *call, from uint32, err error, results []byte, logPosition holdfast.LogPosition) {
 	call.err, call.results, call.logPosition = err, results, logPosition
 	if call.state.CompareAndSwap(from, ended) {
 		call.done <- struct{}{}
@@ -142,16 +142,16 @@ func randomDuration(d time.Duration) time.Duration { return rand.N(d) }
 // awaitRetry sleeps before a retry, for the next backoff delay or err's RetryAfter, whichever is longer, and then
 // returns nil. It returns err instead if the caller should give up: because the sleep would pass the deadline, ctx has
 // ended, or the client is closed.
-func (c *Client) awaitRetry(ctx context.Context, backoff *retry.Backoff, deadline time.Time, err error) error {
-	d := max(backoff.Next(randomDuration), toError(err).RetryAfter)
-	if time.Until(deadline) > d && c.wait(ctx, d) {
+func (c *Conn) awaitRetry(ctx context.Context, backoff *retry.Backoff, deadline time.Time, err error) error {
+	d := max(backoff.Next(randomDuration), ToError(err).RetryAfter)
+	if time.Until(deadline) > d && c.Wait(ctx, d) {
 		return nil
 	}
 	return withCause(err, ctx.Err())
 }
 
-// wait waits for d. It returns false if ctx ends first or the client is closed.
-func (c *Client) wait(ctx context.Context, d time.Duration) bool {
+// Wait waits for d. It returns false if ctx ends first or the client is closed.
+func (c *Conn) Wait(ctx context.Context, d time.Duration) bool {
 	if ctx.Err() != nil {
 		return false
 	}
@@ -167,9 +167,9 @@ func (c *Client) wait(ctx context.Context, d time.Duration) bool {
 // callWithRetries sends the call repeatedly until it is answered, an error cannot be retried, or the deadline passes.
 // inUse is true if the call is still queued or in flight; the connection's goroutines then free it later.
 func (sc *shardConn) callWithRetries(ctx context.Context, call *call) (inUse bool, err error) {
-	if sc.client.tracer != nil {
+	if sc.conn.tracer != nil {
 		var endSpan func([]byte, error)
-		call.trace, endSpan = sc.client.tracer.Commands(ctx, call.packed)
+		call.trace, endSpan = sc.conn.tracer.Commands(ctx, call.packed)
 		defer func() {
 			if endSpan != nil && err != nil {
 				endSpan(nil, err)
@@ -185,23 +185,23 @@ func (sc *shardConn) callWithRetries(ctx context.Context, call *call) (inUse boo
 		inUse, err := sc.try(ctx, call)
 		result := retry.TryResult{Abandoned: inUse}
 		if err != nil {
-			result.Err = toError(err)
+			result.Err = ToError(err)
 		} else {
 			result.Results = call.results
 		}
 		next := tries.NextAction(result, timeLeft, randomDuration)
 		if next.Leader != "" {
-			sc.client.routes.recordRedirect(sc.shard, next.Leader)
+			sc.conn.routes.recordRedirect(sc.shard, next.Leader)
 		}
 		switch next.Kind {
 		case retry.ActionRetry:
 			continue
 		case retry.ActionRetryLater:
-			sc.client.routes.refresh()
-			if sc.client.wait(ctx, next.Delay) {
+			sc.conn.routes.refresh()
+			if sc.conn.Wait(ctx, next.Delay) {
 				continue
 			}
-			next.Err = tries.FinalError(toError(withCause(next.Err, ctx.Err())))
+			next.Err = tries.FinalError(ToError(withCause(next.Err, ctx.Err())))
 		}
 		if next.Err != nil {
 			return inUse, next.Err
@@ -234,7 +234,7 @@ func (sc *shardConn) try(ctx context.Context, call *call) (inUse bool, err error
 		if timeLeft = time.Until(call.deadline); timeLeft <= 0 {
 			return sc.abandon(call, context.DeadlineExceeded)
 		}
-		sc.client.routes.refreshAfter(retry.LookupInterval)
+		sc.conn.routes.refreshAfter(retry.LookupInterval)
 	}
 }
 
@@ -256,13 +256,13 @@ func withCause(err, cause error) error {
 	if cause == nil || errors.Is(err, cause) {
 		return err
 	}
-	e := *toError(err)
+	e := *ToError(err)
 	e.Err = cause
 	return &e
 }
 
-// deadline returns the deadline of ctx or, if it has none, the current time plus the client's default timeout.
-func (c *Client) deadline(ctx context.Context) time.Time {
+// Deadline returns the deadline of ctx or, if it has none, the current time plus the client's default timeout.
+func (c *Conn) Deadline(ctx context.Context) time.Time {
 	if d, ok := ctx.Deadline(); ok {
 		return d
 	}

@@ -1,4 +1,4 @@
-package client
+package conn
 
 import (
 	"context"
@@ -21,7 +21,7 @@ func idleConn(t *testing.T) *shardConn {
 
 func (sc *shardConn) add(t *testing.T, count, bytes int, priority bool) (*call, error) {
 	t.Helper()
-	k := sc.client.newCall(time.Now().Add(time.Minute))
+	k := sc.conn.newCall(time.Now().Add(time.Minute))
 	k.count, k.priority, k.packed = count, priority, make([]byte, bytes)
 	return k, sc.enqueue(k)
 }

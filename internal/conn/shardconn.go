@@ -1,4 +1,4 @@
-package client
+package conn
 
 import (
 	"context"
@@ -32,8 +32,8 @@ const (
 // shardConn sends the commands of all callers to the leader of one shard. It runs one sending goroutine, and one
 // receiving goroutine per stream.
 type shardConn struct {
-	client *Client
-	shard  holdfast.ShardID
+	conn  *Conn
+	shard holdfast.ShardID
 	// clockBase is the zero point of the client's own times when it estimates the shard's clock. It is set slightly in
 	// the past, because ShardClock treats a time of 0 as "no reading yet".
 	clockBase     time.Time
@@ -64,8 +64,8 @@ type leaderStream struct {
 	retired  bool // true once no more batches may be sent on this stream
 }
 
-func newShardConn(c *Client, shard holdfast.ShardID) *shardConn {
-	sc := &shardConn{client: c, shard: shard, clockBase: time.Now().Add(-time.Second), leaderChanged: make(chan struct{}, 1)}
+func newShardConn(c *Conn, shard holdfast.ShardID) *shardConn {
+	sc := &shardConn{conn: c, shard: shard, clockBase: time.Now().Add(-time.Second), leaderChanged: make(chan struct{}, 1)}
 	sc.changed.L = &sc.mu
 	return sc
 }
@@ -99,7 +99,7 @@ func (sc *shardConn) sendLoop() {
 		stream, err := sc.connect()
 		if err != nil {
 			sc.connectFailed(err)
-			sc.client.routes.refresh()
+			sc.conn.routes.refresh()
 			sc.pause(backoff.Next(randomDuration))
 			continue
 		}
@@ -152,7 +152,7 @@ func (sc *shardConn) nextBatch(stream *leaderStream) *batch {
 		}
 		sc.subtractQueued(q.pop())
 		if !next.state.CompareAndSwap(queued, sent) {
-			sc.client.freeCall(next)
+			sc.conn.freeCall(next)
 			continue
 		}
 		b.buf = append(b.buf, next.packed...)
@@ -191,15 +191,15 @@ func (sc *shardConn) connect() (*leaderStream, error) {
 	if stream != nil {
 		return stream, nil
 	}
-	address, ok := sc.client.routes.leader(sc.shard)
+	address, ok := sc.conn.routes.leader(sc.shard)
 	if !ok {
 		return nil, &holdfast.Error{Kind: holdfast.Unavailable, Shard: sc.shard, Message: "the shard has no known leader"}
 	}
-	conn, err := sc.client.conn(address)
+	conn, err := sc.conn.Member(address)
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithCancel(sc.client.ctx)
+	ctx, cancel := context.WithCancel(sc.conn.ctx)
 	sc.mu.Lock()
 	sc.dialing, sc.stopDialing = address, cancel
 	sc.mu.Unlock()
@@ -212,7 +212,7 @@ func (sc *shardConn) connect() (*leaderStream, error) {
 		return nil, atMember(address, err)
 	}
 	stream = &leaderStream{address: address, stream: connected, cancel: cancel, inFlight: map[uint64]*batch{}}
-	if !sc.client.startGoroutine(func() { sc.receiveLoop(stream) }) {
+	if !sc.conn.startGoroutine(func() { sc.receiveLoop(stream) }) {
 		cancel()
 		return nil, errClosed
 	}
@@ -256,7 +256,7 @@ func (sc *shardConn) deliver(b *batch, answer *api.BatchResult) {
 	if f := answer.GetFailure(); f != nil {
 		err := batchError(f)
 		for _, call := range b.calls {
-			sc.client.complete(call, sent, err, nil, logPosition)
+			sc.conn.complete(call, sent, err, nil, logPosition)
 		}
 		return
 	}
@@ -270,7 +270,7 @@ func (sc *shardConn) deliver(b *batch, answer *api.BatchResult) {
 		}
 		// Read call.count now, because the call may be reused as soon as it is completed.
 		count := uint32(call.count)
-		sc.client.complete(call, sent, err, results, logPosition)
+		sc.conn.complete(call, sent, err, results, logPosition)
 		logPosition.Slot += count
 	}
 }
@@ -283,13 +283,13 @@ func (sc *shardConn) streamEnded(stream *leaderStream, err error) {
 	stream.inFlight = nil
 	sc.mu.Unlock()
 	if len(batches) > 0 {
-		sc.client.log.Warn("stream to leader ended", "shard", sc.shard, "leader", stream.address, "in flight", len(batches), "err", err)
-		sc.client.routes.refresh()
+		sc.conn.log.Warn("stream to leader ended", "shard", sc.shard, "leader", stream.address, "in flight", len(batches), "err", err)
+		sc.conn.routes.refresh()
 	}
 	err = retry.ConnectionLost(sc.shard, stream.address, err)
 	for _, b := range batches {
 		for _, call := range b.calls {
-			sc.client.complete(call, sent, err, nil, holdfast.LogPosition{})
+			sc.conn.complete(call, sent, err, nil, holdfast.LogPosition{})
 		}
 		b.release()
 	}
@@ -337,7 +337,7 @@ func (sc *shardConn) pause(d time.Duration) {
 	select {
 	case <-time.After(d):
 	case <-sc.leaderChanged:
-	case <-sc.client.ctx.Done():
+	case <-sc.conn.ctx.Done():
 	}
 }
 
@@ -345,12 +345,12 @@ func (sc *shardConn) pause(d time.Duration) {
 func (sc *shardConn) connectFailed(err error) {
 	sc.mu.Lock()
 	defer sc.mu.Unlock()
-	sc.connectErr = toError(err)
+	sc.connectErr = ToError(err)
 	for _, q := range []*callQueue{&sc.priority, &sc.normal} {
 		for n := q.len(); n > 0; n-- {
 			if call := q.pop(); call.state.Load() == abandoned {
 				sc.subtractQueued(call)
-				sc.client.freeCall(call)
+				sc.conn.freeCall(call)
 			} else {
 				q.push(call)
 			}
@@ -380,7 +380,7 @@ func (sc *shardConn) drain(err error) {
 		for q.len() > 0 {
 			call := q.pop()
 			sc.subtractQueued(call)
-			sc.client.complete(call, queued, err, nil, holdfast.LogPosition{})
+			sc.conn.complete(call, queued, err, nil, holdfast.LogPosition{})
 		}
 	}
 }

@@ -1,0 +1,67 @@
+package admin
+
+import (
+	"context"
+
+	"google.golang.org/grpc"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/conn"
+	"github.com/holdfast-db/holdfast/rpc/api"
+)
+
+// Routes returns the cluster's members and each shard's leader. It asks the leader of the directory (shard 0) or, with
+// AllowStale, any member. Leaders can change at any time, so the result may already be out of date.
+func (c *Client) Routes(ctx context.Context, opts ...client.ReadOption) (*api.RoutesResponse, error) {
+	return conn.Read(ctx, c.conn(), "routes", holdfast.Directory, conn.ReadOptions(opts), conn.AskRoutes)
+}
+
+// Status returns the state of the member at the given address. It does not retry, so it fails if that member is
+// unreachable.
+func (c *Client) Status(ctx context.Context, address string) (*api.StatusResponse, error) {
+	return conn.CallMember(ctx, c.conn(), "status", address, api.ClusterClient.Status, &api.StatusRequest{})
+}
+
+// MemberChange is a change of a member's role in the cluster.
+type MemberChange uint8
+
+const (
+	Promote MemberChange = 1 // a learner that has caught up becomes a voter
+	Demote  MemberChange = 2 // a voter becomes a learner
+	Remove  MemberChange = 3 // the member leaves the cluster
+)
+
+// ChangeMember promotes, demotes or removes the member with this id, in one shard after another. A shard refuses a
+// change that would leave it without a working majority. Shards that were already changed are not rolled back. It is
+// safe to repeat the call.
+func (c *Client) ChangeMember(ctx context.Context, change MemberChange, id string) error {
+	const op = "change member"
+	routes, err := c.Routes(ctx)
+	if err != nil {
+		return conn.WithOp(op, err)
+	}
+	for _, shard := range routes.GetShards() {
+		_, err := conn.Read(ctx, c.conn(), op, holdfast.ShardID(shard.GetShard()), nil, func(ctx context.Context, cc *grpc.ClientConn, _ api.Consistency) (*api.ChangeMemberResponse, error) {
+			return api.NewClusterClient(cc).ChangeMember(ctx, &api.ChangeMemberRequest{Shard: shard.GetShard(), Change: uint32(change), Id: id})
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Drain makes the member at the given address hand over the leadership of all its shards, so that it can be stopped
+// without interrupting service. Call it with end=true to allow the member to lead again.
+func (c *Client) Drain(ctx context.Context, address string, end bool) error {
+	_, err := conn.CallMember(ctx, c.conn(), "drain", address, api.ClusterClient.Drain, &api.DrainRequest{End: end})
+	return err
+}
+
+// Leave tells the member at the given address that it is being removed from the cluster. Without this notice, the
+// member would be added back automatically.
+func (c *Client) Leave(ctx context.Context, address string) error {
+	_, err := conn.CallMember(ctx, c.conn(), "leave", address, api.ClusterClient.Leave, &api.LeaveRequest{})
+	return err
+}

@@ -1,0 +1,31 @@
+package admin
+
+import (
+	"context"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/conn"
+)
+
+// SetRestoreEpoch sets a shard's restore epoch, a number that changes with each restore from a backup. Call it first
+// with reconciled=false, which blocks new payments. Once the shard's payments have been reconciled with the provider,
+// call it with reconciled=true to allow them again.
+func (c *Client) SetRestoreEpoch(ctx context.Context, shard holdfast.ShardID, restoreEpoch holdfast.RestoreEpoch, reconciled bool) error {
+	_, err := c.conn().SubmitToShard(ctx, "set restore epoch", shard, &command.SetRestoreEpoch{RestoreEpoch: restoreEpoch, Reconciled: reconciled})
+	return err
+}
+
+// copyRestoreEpoch gives a newly added shard the restore epoch of shard 1. The epoch is a number that changes with each
+// restore from a backup. Events can move only between shards that have the same epoch.
+func (c *Client) copyRestoreEpoch(ctx context.Context, to holdfast.ShardID) error {
+	first, err := c.readMove(ctx, 1, 0, 0)
+	if err != nil {
+		return conn.WithOp("add shard", err)
+	}
+	epoch := holdfast.RestoreEpoch(first.GetRestoreEpoch())
+	if err := c.SetRestoreEpoch(ctx, to, epoch, false); err != nil {
+		return err
+	}
+	return c.SetRestoreEpoch(ctx, to, epoch, true)
+}

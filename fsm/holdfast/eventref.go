@@ -1,0 +1,17 @@
+package holdfast
+
+// EventRef identifies an event. Set at least Name or ID; the client asks the cluster for the missing fields and caches
+// them. An EventRef that the client has returned needs no lookup. The name of a draft is looked up on every call,
+// because it can pass to another event.
+type EventRef struct {
+	Name  string
+	ID    EventID
+	Shard ShardID // if 0, the client looks up the shard
+}
+
+// EventSummary is one entry of the list of events.
+type EventSummary struct {
+	EventRef
+	Title     string
+	Published bool // false for drafts, which visitors cannot see
+}

@@ -1,0 +1,57 @@
+package conn
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/retry"
+)
+
+// IdempotencyKeyUsed reports whether the shard has stored an outcome for the key that BuyerHeader derives from the same
+// arguments. It changes nothing and does not use up the key.
+func (c *Conn) IdempotencyKeyUsed(ctx context.Context, event holdfast.EventRef, key string, kind command.Kind,
+	buyer holdfast.BuyerID, hold holdfast.HoldID) (used bool, err error) {
+	if key == "" {
+		return false, nil
+	}
+	const op = "look up key"
+	event, err = c.Resolve(ctx, event)
+	if err != nil {
+		return false, WithOp(op, err)
+	}
+	conn, err := c.shardConn(event.Shard)
+	if err != nil {
+		return false, WithOp(op, err)
+	}
+	validUntil, err := conn.validUntil(ctx, c.Deadline(ctx))
+	if err != nil {
+		return false, WithOp(op, err)
+	}
+	// Find out whether the shard knows the idempotency key by sending a command with an invalid id. The shard never
+	// executes such a command, but it checks the key before the id, and answers CommandReused if it knows the key.
+	//
+	// An expired id is normally used. If the shard's clock has not started, no id has expired yet, so use one that lies
+	// too far in the future.
+	id := newID(0)
+	if validUntil == holdfast.Clock(0).Add(retry.Validity) {
+		id = newID(validUntil.Add(24 * time.Hour))
+	}
+	probe := &command.Release{Header: BuyerHeader(id, key, kind, buyer, hold), Buyer: buyer,
+		Hold: holdfast.HoldID(id)}
+	result, err := c.Submit(ctx, op, event, probe)
+	if errors.Is(err, holdfast.Unknown) { // submit does not retry an expired id
+		result, err = c.Submit(ctx, op, event, probe)
+	}
+	if used = result.Outcome == holdfast.CommandReused; used || retry.OutsideValidity(result.Outcome) {
+		return used, nil
+	}
+	return false, err
+}
+
+// BuyerHeader returns a command's header with the idempotency key that a buyer's key has for this kind and hold.
+func BuyerHeader(id holdfast.CommandID, key string, kind command.Kind, buyer holdfast.BuyerID, hold holdfast.HoldID) command.Header {
+	return command.Header{ID: id, IdempotencyKey: command.NewIdempotencyKey(key, kind, buyer, hold)}
+}

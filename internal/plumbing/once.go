@@ -1,0 +1,57 @@
+package plumbing
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/conn"
+)
+
+// CancelPaymentOnce cancels a hold's payment to prepare for another command, of kind next. The caller sends that
+// command afterwards, with req.IdempotencyKey. If the shard has already seen that command, this call is a late
+// duplicate: it fails with holdfast.CommandReused and changes nothing, so it cannot cancel a newer payment.
+func (c Client) CancelPaymentOnce(ctx context.Context, next command.Kind, req client.HoldRef) (client.Hold, error) {
+	result, err := c.submitOnce(ctx, "cancel payment", next, req, &command.CancelPayment{Buyer: req.Buyer, Hold: req.Hold})
+	if err != nil {
+		return client.Hold{}, err
+	}
+	return client.Hold{ID: result.Hold, Event: result.Ref, Buyer: req.Buyer, State: holdfast.HoldHeld, Seats: result.Seats,
+		Amount: result.Amount, Deadline: result.Deadline, Remaining: result.LogPosition.Clock.Until(result.Deadline),
+		Attempt: result.Attempt, Repeated: result.Repeated, LogPosition: result.LogPosition}, nil
+}
+
+// submitOnce sends cmd, which prepares for a later command of kind next. If the shard has already seen that later
+// command's idempotency key, cmd is a late duplicate and is refused. Normally the shard checks the key and executes cmd
+// in one step. During a rolling upgrade it cannot, so submitOnce checks the key first.
+func (c Client) submitOnce(ctx context.Context, op string, next command.Kind, req client.HoldRef, cmd command.Command) (conn.EventResult, error) {
+	*cmd.Head() = conn.BuyerHeader(req.CommandID, req.IdempotencyKey, next, req.Buyer, req.Hold)
+	result, err := c.conn().Submit(ctx, op, req.Event, cmd)
+	if !errors.Is(err, holdfast.UpgradePending) {
+		return result, err
+	}
+	if used, err := c.IdempotencyKeyUsed(ctx, next, req); err != nil || used {
+		return conn.EventResult{}, cmp.Or(err, error(&holdfast.Refusal{Op: op, Outcome: holdfast.CommandReused}))
+	}
+	*cmd.Head() = command.Header{ID: req.CommandID}
+	return c.conn().Submit(ctx, op, req.Event, cmd)
+}
+
+// PutPersonOnce stores a buyer's encrypted personal data before the caller sends a request's main command, of kind
+// next. If the shard has already seen that command with req.IdempotencyKey, the request is a retry. PutPersonOnce is
+// then refused with holdfast.CommandReused, so that it cannot overwrite newer data.
+func (c Client) PutPersonOnce(ctx context.Context, next command.Kind, req client.HoldRef, blob []byte) error {
+	_, err := c.submitOnce(ctx, "put person", next, req, &command.PutPerson{Hold: req.Hold, Ciphertext: blob})
+	return err
+}
+
+// IdempotencyKeyUsed reports whether the shard has already stored an outcome for req.IdempotencyKey, for a command of
+// the given kind with req.Buyer and req.Hold. It changes nothing and does not use up the key. Use it to recognise a
+// repeated request before doing work outside the shard. A false result can be outdated at once, because a concurrent
+// copy of the request may use the key right afterwards.
+func (c Client) IdempotencyKeyUsed(ctx context.Context, kind command.Kind, req client.HoldRef) (bool, error) {
+	return c.conn().IdempotencyKeyUsed(ctx, req.Event, req.IdempotencyKey, kind, req.Buyer, req.Hold)
+}

@@ -1,0 +1,33 @@
+package plumbing
+
+import (
+	"context"
+
+	"google.golang.org/grpc"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/conn"
+	"github.com/holdfast-db/holdfast/rpc/api"
+)
+
+// PutPerson stores the buyer's personal data for a hold or an order. The blob must already be encrypted, with a key
+// that the caller has stored with PutPersonKey.
+func (c Client) PutPerson(ctx context.Context, event holdfast.EventRef, hold holdfast.HoldID, blob []byte) error {
+	_, err := c.conn().Submit(ctx, "put person", event, &command.PutPerson{Hold: hold, Ciphertext: blob})
+	return err
+}
+
+// ErasePerson deletes the encrypted personal data of a hold or an order from the shard's state.
+func (c Client) ErasePerson(ctx context.Context, event holdfast.EventRef, hold holdfast.HoldID) error {
+	_, err := c.conn().Submit(ctx, "erase person", event, &command.ErasePerson{Hold: hold})
+	return err
+}
+
+// Person returns the encrypted personal data of a hold or an order, or nil if there is none.
+func (c Client) Person(ctx context.Context, event holdfast.EventRef, hold holdfast.HoldID) (blob []byte, err error) {
+	found, err := conn.ReadEvent(ctx, c.conn(), "find person", &event, nil, func(ctx context.Context, cc *grpc.ClientConn, consistency api.Consistency) (*api.FoundPerson, error) {
+		return api.NewPersonsClient(cc).Find(ctx, &api.FindPersonRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Hold: hold[:], Consistency: consistency})
+	})
+	return found.GetBlob(), err
+}

@@ -1,0 +1,206 @@
+package plumbing
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"google.golang.org/grpc"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/conn"
+	"github.com/holdfast-db/holdfast/rpc/api"
+)
+
+// The keys that encrypt personal data are stored on every member, outside the Raft log. PutPersonKey writes to a
+// majority of the members and PersonKey reads from a majority. Any two majorities overlap, so a read always finds a
+// stored key, or learns that it was erased. An erasure is complete only when every member has confirmed it.
+
+// PutPersonKey stores an encryption key for personal data on the disks of a majority of the members. Storing the same
+// key again changes nothing. If the hold's data was erased, errors.Is(err, holdfast.ErrErased) is true.
+func (c Client) PutPersonKey(ctx context.Context, k holdfast.PersonKey) error {
+	q := &api.PutPersonKeyRequest{Hold: k.Hold[:], Salt: k.Salt[:], Wrapped: k.Wrapped[:], Event: uint32(k.Event)}
+	answers, err := conn.AskMajority(ctx, c.conn(), func(ctx context.Context, cc *grpc.ClientConn) (*api.PersonKeyResponse, error) {
+		return api.NewPersonsClient(cc).Put(ctx, q)
+	})
+	if err == nil {
+		_, err = mergeKeyAnswers(answers)
+	}
+	if err != nil {
+		return conn.WithOp("put person key", err)
+	}
+	return nil
+}
+
+// PersonKey returns the encryption key for a hold's personal data. The error matches holdfast.NotFound if the key does
+// not exist, and holdfast.ErrErased if the data was erased.
+func (c Client) PersonKey(ctx context.Context, hold holdfast.HoldID, salt [holdfast.PersonSaltBytes]byte) (holdfast.PersonKey, error) {
+	k, q := holdfast.PersonKey{Hold: hold, Salt: salt}, &api.GetPersonKeyRequest{Hold: hold[:], Salt: salt[:]}
+	answers, err := conn.AskMajority(ctx, c.conn(), func(ctx context.Context, cc *grpc.ClientConn) (*api.PersonKeyResponse, error) {
+		return api.NewPersonsClient(cc).Get(ctx, q)
+	})
+	var found *api.PersonKeyResponse
+	if err == nil {
+		found, err = mergeKeyAnswers(answers)
+	}
+	k.Event = holdfast.EventID(found.GetEvent())
+	if err == nil && copy(k.Wrapped[:], found.GetWrapped()) != len(k.Wrapped) {
+		err = &holdfast.Error{Kind: holdfast.NotFound, Message: "the key does not exist"}
+	}
+	if err != nil {
+		return holdfast.PersonKey{}, conn.WithOp("get person key", err)
+	}
+	return k, nil
+}
+
+// mergeKeyAnswers combines the answers of several members. If any member has erased the key, it counts as erased.
+func mergeKeyAnswers(answers []*api.PersonKeyResponse) (found *api.PersonKeyResponse, err error) {
+	for _, a := range answers {
+		if a.GetErased() {
+			return nil, &holdfast.Error{Kind: holdfast.Denied, Message: "the personal data was erased", Err: holdfast.ErrErased}
+		}
+		if len(a.GetWrapped()) > 0 {
+			found = a
+		}
+	}
+	return found, nil
+}
+
+// Erasure is the result of ErasePersons. It shows which members have destroyed the encryption keys.
+type Erasure struct {
+	Members []MemberErasure
+}
+
+// MemberErasure says whether one cluster member has destroyed the keys that encrypt the personal data to be erased.
+type MemberErasure struct {
+	ID, Name, Address string // Address is empty if the member's client address is not known
+	Err               error  // nil if the member has destroyed the keys
+}
+
+// Complete reports whether every member has destroyed the keys that encrypt the erased personal data.
+func (f Erasure) Complete() bool {
+	return len(f.Members) > 0 && !slices.ContainsFunc(f.Members, func(m MemberErasure) bool { return m.Err != nil })
+}
+
+// ErasePersons permanently erases the buyers' personal data for the given holds and their orders, by destroying the
+// encryption keys. It sends one request to each member and reports which members succeeded. An unreachable member
+// learns of the erasure from the others later. To confirm that all members have erased the keys, call ErasePersons
+// again or use AwaitErasure.
+func (c Client) ErasePersons(ctx context.Context, holds []holdfast.HoldID) (Erasure, error) {
+	const op = "erase persons"
+	q := &api.ErasePersonsRequest{}
+	for _, hold := range holds {
+		q.Holds = append(q.Holds, hold[:])
+	}
+	members, err := c.conn().Members(ctx)
+	if err != nil {
+		return Erasure{}, conn.WithOp(op, err)
+	}
+	asked := conn.AskAll(c.conn(), members, func(ctx context.Context, cc *grpc.ClientConn) (*api.ErasePersonsResponse, error) {
+		return api.NewPersonsClient(cc).Erase(ctx, q)
+	})
+	f := Erasure{}
+	for _, m := range members {
+		f.Members = append(f.Members, MemberErasure{ID: m.GetId(), Name: m.GetName(), Address: m.GetClientAddress(),
+			Err: &holdfast.Error{Kind: holdfast.Unavailable, Op: op, Message: "the member has not answered yet"}})
+	}
+	for range members {
+		select {
+		case a := <-asked:
+			f.Members[a.Member].Err = nil
+			if a.Err != nil {
+				f.Members[a.Member].Err = conn.WithOp(op, a.Err)
+			}
+		case <-ctx.Done():
+			return f, nil
+		}
+	}
+	return f, nil
+}
+
+// PersonHolds lists the holds of an event that have an encryption key for personal data, by asking a majority of the
+// members. If there are more than PersonHoldsMax, it truncates the list and returns false as its second result.
+func (c Client) PersonHolds(ctx context.Context, event holdfast.EventID) (holds []holdfast.HoldID, all bool, err error) {
+	answers, err := conn.AskMajority(ctx, c.conn(), func(ctx context.Context, cc *grpc.ClientConn) (page [][]byte, err error) {
+		for from := uint32(0); len(page) <= PersonHoldsMax; {
+			answer, err := api.NewPersonsClient(cc).Holds(ctx, &api.PersonHoldsRequest{Event: uint32(event), From: from})
+			if err != nil {
+				return nil, err
+			}
+			page = append(page, answer.GetHolds()...)
+			if from = answer.GetNext(); from == 0 {
+				break
+			}
+		}
+		return page, nil
+	})
+	if err != nil {
+		return nil, false, conn.WithOp("persons", err)
+	}
+	known := map[holdfast.HoldID]bool{}
+	for _, answer := range answers {
+		for _, b := range answer {
+			if len(b) != len(holdfast.HoldID{}) {
+				return nil, false, &holdfast.Error{Kind: holdfast.Internal, Op: "persons", Message: "a member returned an id of the wrong size"}
+			}
+			if hold := holdfast.HoldID(b); !known[hold] {
+				known[hold] = true
+				holds = append(holds, hold)
+			}
+		}
+	}
+	if all = len(holds) <= PersonHoldsMax; !all {
+		holds = holds[:PersonHoldsMax]
+	}
+	return holds, all, nil
+}
+
+// PersonHoldsMax is the maximum number of hold ids that Client.PersonHolds returns.
+const PersonHoldsMax = 1 << 18
+
+// erasePollInterval is the time between the requests of AwaitErasure.
+const erasePollInterval = 500 * time.Millisecond
+
+// AwaitErasure repeats ErasePersons until all members have confirmed or ctx ends. When ctx ends it returns the
+// results so far and no error: check Erasure.Complete.
+func (c Client) AwaitErasure(ctx context.Context, holds []holdfast.HoldID) (Erasure, error) {
+	for {
+		f, err := c.ErasePersons(ctx, holds)
+		if err != nil || f.Complete() || !c.conn().Wait(ctx, erasePollInterval) {
+			return f, err
+		}
+	}
+}
+
+// FillPersonKeys looks up the keys that encrypt buyers' personal data, at most 1,000 per call. The caller sets Hold and
+// Salt in each element. The other fields are filled in, or stay zero if the key is erased or unknown.
+func (c Client) FillPersonKeys(ctx context.Context, keys []holdfast.PersonKey) error {
+	if len(keys) == 0 {
+		return nil
+	}
+	q := &api.PersonKeysRequest{}
+	for _, k := range keys {
+		q.Keys = append(q.Keys, &api.GetPersonKeyRequest{Hold: k.Hold[:], Salt: k.Salt[:]})
+	}
+	ask := func(ctx context.Context, cc *grpc.ClientConn) ([]*api.PersonKeyResponse, error) {
+		m, err := api.NewReportsClient(cc).Keys(ctx, q)
+		if err == nil && len(m.GetKeys()) != len(q.Keys) {
+			err = &holdfast.Error{Kind: holdfast.Internal, Message: "a member returned the wrong number of keys"}
+		}
+		return m.GetKeys(), err
+	}
+	members, err := conn.AskMajority(ctx, c.conn(), ask)
+	if err != nil {
+		return conn.WithOp("get person keys", err)
+	}
+	answers := make([]*api.PersonKeyResponse, len(members))
+	for i := range keys {
+		for m := range members {
+			answers[m] = members[m][i]
+		}
+		found, _ := mergeKeyAnswers(answers) // an erased key yields nil, so its fields stay zero
+		keys[i].Event = holdfast.EventID(found.GetEvent())
+		copy(keys[i].Wrapped[:], found.GetWrapped())
+	}
+	return nil
+}
