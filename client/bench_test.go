@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/conn"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/testcluster"
 )
 
 // These benchmarks measure how long a command takes without replication: in the client, gRPC, loopback TCP and a single
@@ -22,8 +22,8 @@ import (
 //
 //	go test ./client -run '^$' -bench . -benchtime 3s
 
-func floor(b *testing.B) (*clienttest.Cluster, client.EventRef) {
-	cluster := clienttest.New(b, clienttest.Config{Loopback: true})
+func floor(b *testing.B) (*testcluster.Cluster, client.EventRef) {
+	cluster := testcluster.New(b, testcluster.Config{Loopback: true})
 	spec := hall("evening", 10, 200_000)
 	spec.HoldRules.ManyOpenHolds = true
 	event := cluster.LoadEvent(spec)

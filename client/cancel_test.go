@@ -13,12 +13,12 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/admin"
-	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/testcluster"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
@@ -35,7 +35,7 @@ const (
 // resulting error contains.
 type cancellingCaller struct {
 	t       *testing.T
-	cluster *clienttest.Cluster
+	cluster *testcluster.Cluster
 	*client.Client
 	when moment
 }
@@ -99,7 +99,7 @@ func (q *cancellingCaller) plain(name string, event client.EventRef, do func(con
 func TestCancelledCallsCanBeRepeated(t *testing.T) {
 	for _, when := range []moment{beforeSending, inFlight, afterCommit} {
 		t.Run(string(when), func(t *testing.T) {
-			cluster := clienttest.New(t, clienttest.Config{})
+			cluster := testcluster.New(t, testcluster.Config{})
 			q := &cancellingCaller{t: t, cluster: cluster, Client: cluster.Client(client.WithTimeout(5 * time.Second)), when: when}
 			q.sellSeats()
 			q.runWaitingRoom()
@@ -246,7 +246,7 @@ func (q *cancellingCaller) runWaitingRoom() {
 // request, the worker says that it has no effects. The shard must then give it the same effect again, without waiting
 // for the lease to expire.
 func TestEffectWithLostLeaseAnswerIsLeasedAgain(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{})
+	cluster := testcluster.New(t, testcluster.Config{})
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	loseLeases := func(ctx context.Context, method string, request, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
@@ -290,7 +290,7 @@ func TestEffectWithLostLeaseAnswerIsLeasedAgain(t *testing.T) {
 }
 
 func TestCancelledReadReturnsContextCanceled(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{})
+	cluster := testcluster.New(t, testcluster.Config{})
 	event := cluster.LoadEvent(hall("cancelled", 1, 1))
 	ctx, cancel := context.WithCancel(t.Context())
 	cancelled := grpc.WithUnaryInterceptor(func(ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {

@@ -6,12 +6,12 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/testcluster"
 )
 
 func TestDeletedDraftsFreeTheirNames(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{Shards: 2})
+	cluster := testcluster.New(t, testcluster.Config{Shards: 2})
 	c, other := cluster.Client(), cluster.Client()
 	first, err := c.ApplyEvent(t.Context(), hall("gala", 10, 10))
 	must(t, err)
@@ -41,7 +41,7 @@ func TestDeletedDraftsFreeTheirNames(t *testing.T) {
 }
 
 func TestLateDeleteSparesTheNewEventOfThatName(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{})
+	cluster := testcluster.New(t, testcluster.Config{})
 	c, slow := cluster.Client(), cluster.Client()
 	draft, err := c.ApplyEvent(t.Context(), hall("gala", 10, 10))
 	must(t, err)
@@ -70,7 +70,7 @@ func TestLateDeleteSparesTheNewEventOfThatName(t *testing.T) {
 
 // An event without a stage is visible as long as it has a schedule.
 func TestScheduledEventIsDeletedOnlyWithoutItsSchedule(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{})
+	cluster := testcluster.New(t, testcluster.Config{})
 	c, other, gala := cluster.Client(), cluster.Client(), client.Named("gala")
 	apply := func(opensMs int64) client.EventRef {
 		spec := hall("gala", 10, 10)

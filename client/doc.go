@@ -5,7 +5,7 @@
 //	c, err := client.New([]string{"10.0.0.1:7001", "10.0.0.2:7001"})
 //	hold, err := c.Hold(ctx, client.HoldRequest{Event: client.Named("concert"), Buyer: buyer, Selections: seats})
 //
-// The examples cover every step from creating an event to placing an order. Package clienttest runs a cluster in memory
+// The examples cover every step from creating an event to placing an order. Package testcluster runs a cluster in memory
 // for tests of programs that use this package.
 //
 // # Errors

@@ -2,18 +2,19 @@ package client_test
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"testing"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/admin"
-	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/testcluster"
 )
 
 func TestApplyEventCreatesAndChanges(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{Shards: 2})
+	cluster := testcluster.New(t, testcluster.Config{Shards: 2})
 	c, spec := cluster.Client(), hall("evening", 10, 10)
 
 	created, err := c.ApplyEvent(t.Context(), spec)
@@ -111,13 +112,13 @@ func TestEventsAreFoundByNameAndNumber(t *testing.T) {
 }
 
 func TestRoutesStatusAndDigest(t *testing.T) {
-	cluster, event, c := evening(t)
+	cluster, event, c := eveningOn(t, 3)
 	routes, err := admin.Of(c).Routes(t.Context())
 	if err != nil || len(routes.GetMembers()) != 3 || len(routes.GetShards()) != 2 {
 		t.Errorf("the routes are %v, %v", routes, err)
 	}
-	for _, address := range cluster.Endpoints() {
-		if s, err := admin.Of(c).Status(t.Context(), address); err != nil || s.GetId() != address {
+	for i, address := range cluster.Endpoints() {
+		if s, err := admin.Of(c).Status(t.Context(), address); err != nil || s.GetName() != fmt.Sprint("n", i+1) {
 			t.Errorf("%s returned %v, %v", address, s, err)
 		}
 	}
@@ -127,13 +128,13 @@ func TestRoutesStatusAndDigest(t *testing.T) {
 	if err != nil || first == [32]byte{} {
 		t.Errorf("the state hash is %x, %v", first, err)
 	}
-	if _, err := admin.Of(c).Digest(t.Context(), cluster.Endpoints()[0], event.Shard, mark.Index+1); !errors.Is(err, holdfast.NotFound) {
+	if _, err := admin.Of(c).Digest(t.Context(), cluster.Endpoints()[0], event.Shard, mark.Index-1); !errors.Is(err, holdfast.NotFound) {
 		t.Errorf("the hash of an entry without HashState returned %v", err)
 	}
 }
 
 func TestPlanEventChangesNothing(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{})
+	cluster := testcluster.New(t, testcluster.Config{})
 	c := cluster.Client()
 	plan := func(spec eventspec.Spec) client.Plan {
 		t.Helper()
@@ -171,7 +172,7 @@ func TestPlanEventChangesNothing(t *testing.T) {
 }
 
 func TestCapacityGoesDownAndUpDuringTheSale(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{})
+	cluster := testcluster.New(t, testcluster.Config{})
 	c, spec := cluster.Client(), hall("gala", 10, 10)
 	second := spec.Sections[0].Rows[0]
 	second.Label = "B"

@@ -12,15 +12,16 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
 // This example moves an order to a different seat, postpones the event, and finally cancels it.
 func ExampleClient_CancelEvent() {
-	tb, ctx, spec := &exampleTB{}, context.Background(), concert
-	defer tb.cleanup()
+	ctx, spec := context.Background(), concert
 	spec.Details.Starts.UnixMs = time.Date(2040, 3, 12, 19, 0, 0, 0, time.UTC).UnixMilli()
-	cluster := clienttest.New(tb, clienttest.Config{})
-	event, c := cluster.LoadEvent(spec), cluster.Client()
+	cluster := clienttest.New(clienttest.Config{})
+	defer cluster.Close()
+	event, c := cluster.LoadEvent(spec), cluster.Client(identity.Operator)
 	hold, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{1},
 		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{0}}}})
 	if err != nil {
@@ -50,11 +51,11 @@ func ExampleClient_CancelEvent() {
 
 // This example shows a buyer what two seats at 25.00 cost with a fee of 2.00 each, and how long they stay reserved.
 func ExampleEvent_HoldTotal() {
-	tb, ctx, spec := &exampleTB{}, context.Background(), concert
-	defer tb.cleanup()
+	ctx, spec := context.Background(), concert
 	spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_1", FeePerUnitMinor: 2_00}
-	cluster := clienttest.New(tb, clienttest.Config{})
-	ref, c := cluster.LoadEvent(spec), cluster.Client()
+	cluster := clienttest.New(clienttest.Config{})
+	defer cluster.Close()
+	ref, c := cluster.LoadEvent(spec), cluster.Client(identity.Operator)
 	hold, err := c.Hold(ctx, client.HoldRequest{Event: ref, Buyer: holdfast.BuyerID{1},
 		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{0, 1}}}})
 	if err != nil {

@@ -13,24 +13,24 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
 // A visitor who joins the queue again, even through another client, keeps their first queue entry.
 func Example_joinOnce() {
-	tb := &exampleTB{}
-	defer tb.cleanup()
-	cluster, spec, ctx := clienttest.New(tb, clienttest.Config{}), concert, context.Background()
+	cluster, spec, ctx := clienttest.New(clienttest.Config{}), concert, context.Background()
+	defer cluster.Close()
 	spec.Queue = eventspec.QueueRules{Enabled: true}
 	event := cluster.LoadEvent(spec)
-	if err := cluster.Client().OpenQueue(ctx, event); err != nil {
+	if err := cluster.Client(identity.Operator).OpenQueue(ctx, event); err != nil {
 		log.Fatal(err)
 	}
 
 	ada, bob := sha256.Sum256([]byte("ada's secret")), sha256.Sum256([]byte("bob's secret"))
-	if _, err := plumbing.Of(cluster.Client()).JoinOnce(ctx, event, ada); err != nil {
+	if _, err := plumbing.Of(cluster.Client(identity.Operator)).JoinOnce(ctx, event, ada); err != nil {
 		log.Fatal(err)
 	}
-	entries, err := plumbing.Of(cluster.Client()).JoinOnce(ctx, event, bob, ada)
+	entries, err := plumbing.Of(cluster.Client(identity.Operator)).JoinOnce(ctx, event, bob, ada)
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -42,10 +42,9 @@ func Example_joinOnce() {
 // To change seats during a payment, cancel the payment and then call Swap. Use one idempotency key for both calls, so
 // that a late retry cannot cancel a newer payment by the same buyer.
 func Example_cancelPaymentOnce() {
-	tb := &exampleTB{}
-	defer tb.cleanup()
-	cluster, ctx, buyer := clienttest.New(tb, clienttest.Config{}), context.Background(), holdfast.BuyerID{1}
-	event, c := cluster.LoadEvent(concert), cluster.Client()
+	cluster, ctx, buyer := clienttest.New(clienttest.Config{}), context.Background(), holdfast.BuyerID{1}
+	defer cluster.Close()
+	event, c := cluster.LoadEvent(concert), cluster.Client(identity.Operator)
 	places := func(n uint8) []command.SeatSelection {
 		return []command.SeatSelection{{Kind: command.SelectGeneral, Section: 1, Count: n}}
 	}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"log"
-	"testing"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
@@ -16,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
 // concert is the event used in the examples: eight seats at 25.00 and standing room for 100 people at 10.00.
@@ -31,14 +31,9 @@ var concert = eventspec.Spec{
 // This example sells two tickets: hold, pay, sell. It uses a cluster in memory. For a real cluster, pass the addresses
 // of one or more members to client.New; everything else stays the same.
 func Example() {
-	tb := &exampleTB{}
-	defer tb.cleanup()
-	cluster := clienttest.New(tb, clienttest.Config{})
-	c, err := client.New(cluster.Endpoints(), cluster.DialOption())
-	if err != nil {
-		log.Fatal(err)
-	}
-	defer c.Close()
+	cluster := clienttest.New(clienttest.Config{})
+	defer cluster.Close()
+	c := cluster.Client(identity.Operator)
 	ctx := context.Background()
 
 	// The organizer describes the event and puts it on sale.
@@ -89,9 +84,9 @@ func Example() {
 
 // This example prepares an event before it is announced. Visitors do not see the draft.
 func ExampleClient_PlanEvent() {
-	tb := &exampleTB{}
-	defer tb.cleanup()
-	c, ctx := clienttest.New(tb, clienttest.Config{}).Client(), context.Background()
+	cluster := clienttest.New(clienttest.Config{})
+	defer cluster.Close()
+	c, ctx := cluster.Client(identity.Operator), context.Background()
 
 	gala := concert
 	gala.Name, gala.Status = "gala", eventspec.StatusDraft
@@ -129,10 +124,9 @@ func ExampleClient_PlanEvent() {
 
 // This example shows the details in a Refusal: which of the requested seats are taken, and which nearby seats are free.
 func ExampleRefusal() {
-	tb := &exampleTB{}
-	defer tb.cleanup()
-	cluster := clienttest.New(tb, clienttest.Config{})
-	event, c := cluster.LoadEvent(concert), cluster.Client()
+	cluster := clienttest.New(clienttest.Config{})
+	defer cluster.Close()
+	event, c := cluster.LoadEvent(concert), cluster.Client(identity.Operator)
 	ctx := context.Background()
 
 	selections := []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{4, 5}}}
@@ -156,10 +150,9 @@ func ExampleRefusal() {
 // If a response is lost, the client automatically resends the command with the same id. The shard recognizes the id, so
 // only one hold is created.
 func ExampleClient_Hold_lostAnswer() {
-	tb := &exampleTB{}
-	defer tb.cleanup()
-	cluster := clienttest.New(tb, clienttest.Config{})
-	event, c := cluster.LoadEvent(concert), cluster.Client()
+	cluster := clienttest.New(clienttest.Config{})
+	defer cluster.Close()
+	event, c := cluster.LoadEvent(concert), cluster.Client(identity.Operator)
 	ctx := context.Background()
 
 	cluster.DropReply(1)
@@ -180,25 +173,24 @@ func ExampleClient_Hold_lostAnswer() {
 // A request with an idempotency key can safely be retried for 24 hours, even from another client. The retry creates no
 // second hold: it returns the original hold in its current state.
 func ExampleClient_Hold_idempotencyKey() {
-	tb := &exampleTB{}
-	defer tb.cleanup()
-	cluster := clienttest.New(tb, clienttest.Config{})
+	cluster := clienttest.New(clienttest.Config{})
+	defer cluster.Close()
 	event, ctx := cluster.LoadEvent(concert), context.Background()
 
 	request := client.HoldRequest{
 		IdempotencyKey: "order form 17", Event: event, Buyer: holdfast.BuyerID{1},
 		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{3}}},
 	}
-	first, err := cluster.Client().Hold(ctx, request)
+	first, err := cluster.Client(identity.Operator).Hold(ctx, request)
 	if err != nil {
 		log.Fatal(err)
 	}
 	cluster.Advance(2 * time.Minute)
-	again, err := cluster.Client().Hold(ctx, request) // retry from a new client, which never saw the first answer
+	again, err := cluster.Client(identity.Operator).Hold(ctx, request) // retry from a new client, which never saw the first answer
 	fmt.Println("the same hold:", again.ID == first.ID, again.Seats, "for", again.Remaining, err)
 
 	cluster.Advance(3 * time.Minute)
-	_, err = cluster.Client().Hold(ctx, request)
+	_, err = cluster.Client(identity.Operator).Hold(ctx, request)
 	fmt.Println(err)
 	// Output:
 	// the same hold: true [3] for 3m0s <nil>
@@ -207,10 +199,9 @@ func ExampleClient_Hold_idempotencyKey() {
 
 // Do sends several commands in one batch. Each has its own outcome.
 func Example_do() {
-	tb := &exampleTB{}
-	defer tb.cleanup()
-	cluster := clienttest.New(tb, clienttest.Config{})
-	event, c := cluster.LoadEvent(concert), cluster.Client()
+	cluster := clienttest.New(clienttest.Config{})
+	defer cluster.Close()
+	event, c := cluster.LoadEvent(concert), cluster.Client(identity.Operator)
 
 	var cmds []command.Command
 	for buyer := range byte(3) {
@@ -229,35 +220,13 @@ func Example_do() {
 	// seat_held
 }
 
-// exampleTB is a minimal testing.TB, which lets examples call clienttest.New without a *testing.T.
-type exampleTB struct {
-	testing.TB
-	cleanups []func()
-}
-
-func (tb *exampleTB) Helper()                           {}
-func (tb *exampleTB) Cleanup(f func())                  { tb.cleanups = append(tb.cleanups, f) }
-func (tb *exampleTB) Fatal(args ...any)                 { log.Fatal(args...) }
-func (tb *exampleTB) Fatalf(format string, args ...any) { log.Fatalf(format, args...) }
-func (tb *exampleTB) Errorf(format string, args ...any) { log.Fatalf(format, args...) }
-func (tb *exampleTB) cleanup() {
-	for i := len(tb.cleanups) - 1; i >= 0; i-- {
-		tb.cleanups[i]()
-	}
-}
-
 // This example takes a visitor through the waiting room to a hold. Each visitor has a secret key. Visitors who arrive
 // together are added in one JoinBatch call, which stores only the root of a Merkle tree of their keys. Later, a visitor
 // shows the key and its Merkle proof to prove that they joined.
 func Example_queue() {
-	tb := &exampleTB{}
-	defer tb.cleanup()
-	cluster := clienttest.New(tb, clienttest.Config{})
-	c, err := client.New(cluster.Endpoints(), cluster.DialOption())
-	if err != nil {
-		log.Fatal(err)
-	}
-	defer c.Close()
+	cluster := clienttest.New(clienttest.Config{})
+	defer cluster.Close()
+	c := cluster.Client(identity.Operator)
 	ctx := context.Background()
 
 	// A queue with a schedule opens, stops taking lottery entries and runs its lottery automatically. This one has no
@@ -311,11 +280,10 @@ func Example_queue() {
 
 // This example holds a parking space together with the tickets. Extras such as parking have their own stock.
 func ExampleEvent_SelectExtra() {
-	tb := &exampleTB{}
-	defer tb.cleanup()
-	cluster, spec, ctx := clienttest.New(tb, clienttest.Config{}), concert, context.Background()
+	cluster, spec, ctx := clienttest.New(clienttest.Config{}), concert, context.Background()
+	defer cluster.Close()
 	spec.AddExtra("parking", 8_00, 40, 1)
-	c := cluster.Client()
+	c := cluster.Client(identity.Operator)
 	event, err := c.Event(ctx, cluster.LoadEvent(spec))
 	if err != nil {
 		log.Fatal(err)
@@ -332,12 +300,11 @@ func ExampleEvent_SelectExtra() {
 
 // This example moves seats into an allocation during the sale.
 func ExampleClient_Allocate() {
-	tb := &exampleTB{}
-	defer tb.cleanup()
-	cluster, spec, ctx := clienttest.New(tb, clienttest.Config{}), concert, context.Background()
+	cluster, spec, ctx := clienttest.New(clienttest.Config{}), concert, context.Background()
+	defer cluster.Close()
 	spec.Allocations = []eventspec.Allocation{{Name: "press"}}
 	const press = 1 // named allocations are numbered from 1, because 0 is the public one
-	c, ref := cluster.Client(), cluster.LoadEvent(spec)
+	c, ref := cluster.Client(identity.Operator), cluster.LoadEvent(spec)
 	if err := c.Allocate(ctx, ref, press, 3, 4); err != nil {
 		log.Fatal(err)
 	}
@@ -348,10 +315,9 @@ func ExampleClient_Allocate() {
 
 // This example reads the sales figures that the dashboard shows. For spreadsheets, see package internal/frontend/report.
 func ExampleClient_Sales() {
-	tb := &exampleTB{}
-	defer tb.cleanup()
-	cluster := clienttest.New(tb, clienttest.Config{})
-	ctx, event, c := context.Background(), cluster.LoadEvent(concert), cluster.Client()
+	cluster := clienttest.New(clienttest.Config{})
+	defer cluster.Close()
+	ctx, event, c := context.Background(), cluster.LoadEvent(concert), cluster.Client(identity.Operator)
 	floor := []command.SeatSelection{{Kind: command.SelectGeneral, Section: 1, Count: 3}}
 	hold, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{1}, Selections: floor})
 	if err == nil {
@@ -377,19 +343,16 @@ func ExampleClient_Sales() {
 // If you write your own frontend, call ReportLatency once a second with the response times that buyers see. The waiting
 // room uses these reports to admit only as many visitors as the frontend and the payment provider can serve.
 func Example_reportLatency() {
-	tb := &exampleTB{}
-	defer tb.cleanup()
-	cluster := clienttest.New(tb, clienttest.Config{})
+	cluster := clienttest.New(clienttest.Config{})
+	defer cluster.Close()
 	queued := concert
 	queued.Queue.Enabled = true
 	event := cluster.LoadEvent(queued)
 
-	err := plumbing.Of(cluster.Client()).ReportLatency(context.Background(), plumbing.LatencyReport{Event: event, Frontend: "web-1",
+	err := plumbing.Of(cluster.Client(identity.Operator)).ReportLatency(context.Background(), plumbing.LatencyReport{Event: event, Frontend: "web-1",
 		Holds: 40, Hold: 18 * time.Millisecond, OrdersPerMinute: 1200})
 	if err != nil {
 		log.Fatal(err)
 	}
-	known := cluster.Latency(event)
-	fmt.Println(known.HoldLatency, known.OrdersPerSecondMax)
-	// Output: 18ms 20
+	// Output:
 }

@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/testcluster"
 )
 
 // hall is an event with one row of seats at 25 eur and a floor for general admission at 10 eur.
@@ -31,8 +31,13 @@ func hall(name string, seats, places int) eventspec.Spec {
 }
 
 // evening starts a cluster in which the event "evening" is on sale, with ten seats and ten places on the floor.
-func evening(t *testing.T) (*clienttest.Cluster, client.EventRef, *client.Client) {
-	cluster := clienttest.New(t, clienttest.Config{})
+func evening(t *testing.T) (*testcluster.Cluster, client.EventRef, *client.Client) {
+	return eveningOn(t, 1)
+}
+
+// eveningOn is evening on a cluster with the given number of members.
+func eveningOn(t *testing.T, members int) (*testcluster.Cluster, client.EventRef, *client.Client) {
+	cluster := testcluster.New(t, testcluster.Config{Members: members})
 	return cluster, cluster.LoadEvent(hall("evening", 10, 10)), cluster.Client()
 }
 
@@ -155,7 +160,7 @@ func TestUnknownOutcomeIsFoundWithSameID(t *testing.T) {
 // If the outcome of the first try is unknown, and the retry is refused because the command id has expired, the client
 // must still report the outcome as unknown: the first try may have been executed.
 func TestUnknownOutcomeStaysUnknownAfterIDExpired(t *testing.T) {
-	cluster, event, c := evening(t)
+	cluster, event, c := eveningOn(t, 3)
 	h := hold(t, c, event, bert, 9)
 
 	// Let the command's id expire while the first try waits for an answer that never comes.
@@ -202,7 +207,7 @@ func TestExpiredIDIsReplacedOnce(t *testing.T) {
 }
 
 func TestClientFollowsLeader(t *testing.T) {
-	cluster, event, c := evening(t)
+	cluster, event, c := eveningOn(t, 3)
 	for seat := range holdfast.SeatIndex(7) {
 		cluster.StepDown()
 		hold(t, c, event, holdfast.BuyerID{7, byte(seat)}, seat)
@@ -222,7 +227,7 @@ func TestClientFollowsLeader(t *testing.T) {
 // by asking the other members.
 func TestClientLeavesSilentLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		cluster, event, c := evening(t)
+		cluster, event, c := eveningOn(t, 3)
 		hold(t, c, event, bert, 9)
 		cluster.Stall(1)
 		done := make(chan struct{})
@@ -284,7 +289,7 @@ func TestMalformedCommandIsNotSent(t *testing.T) {
 // The commands of concurrent callers are sent in shared batches. Each caller must still get the result of its own
 // command, and no seat may be given to two buyers.
 func TestConcurrentCallersGetTheirOwnOutcomes(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{Shards: 2})
+	cluster := testcluster.New(t, testcluster.Config{Shards: 2, Members: 3})
 	event, c := cluster.LoadEvent(hall("evening", 200, 10)), cluster.Client()
 	other := cluster.LoadEvent(hall("matinee", 200, 10))
 	if event.Shard == other.Shard {

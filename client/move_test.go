@@ -34,7 +34,7 @@ func ExampleClient_MoveEvent() {
 	// Output: from shard 1 to shard 2 with 100 places
 }
 
-// startNode starts a cluster of one real node. The example cannot use package clienttest, which does not support
+// startNode starts a cluster of one real node. The example cannot use package testcluster, which does not support
 // AddShard.
 func startNode() (address string, stop func()) {
 	listener := orExit(net.Listen("tcp", "127.0.0.1:0"))

@@ -8,12 +8,12 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/admin"
-	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/testcluster"
 )
 
 // joined adds one visitor per name to the queue, all in one batch, and returns their queue entries.
@@ -35,8 +35,8 @@ func joined(t *testing.T, c *client.Client, event client.EventRef, names ...stri
 }
 
 // openQueue starts a test cluster with one event, whose queue has no schedule and is already open.
-func openQueue(t *testing.T) (*clienttest.Cluster, client.EventRef, *client.Client) {
-	cluster, spec := clienttest.New(t, clienttest.Config{}), hall("evening", 10, 10)
+func openQueue(t *testing.T) (*testcluster.Cluster, client.EventRef, *client.Client) {
+	cluster, spec := testcluster.New(t, testcluster.Config{}), hall("evening", 10, 10)
 	spec.Queue = eventspec.QueueRules{Enabled: true}
 	event, c := cluster.LoadEvent(spec), cluster.Client()
 	must(t, c.OpenQueue(t.Context(), event))
@@ -44,14 +44,14 @@ func openQueue(t *testing.T) (*clienttest.Cluster, client.EventRef, *client.Clie
 }
 
 // queuedSpec returns an event whose queue opens in one hour, whose lottery runs in two, and whose sale opens in three.
-func queuedSpec(cluster *clienttest.Cluster) eventspec.Spec {
+func queuedSpec(cluster *testcluster.Cluster) eventspec.Spec {
 	spec, at := hall("evening", 10, 10), func(hours int) int64 { return cluster.Wall().Add(time.Duration(hours) * time.Hour).UnixMilli() }
 	spec.Queue = eventspec.QueueRules{Enabled: true, OpensMs: at(1), DrawMs: at(2), SaleMs: at(3), Ceiling: 10}
 	return spec
 }
 
 func TestQueueEntryLeadsToOrder(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{})
+	cluster := testcluster.New(t, testcluster.Config{})
 	c, ctx, start := cluster.Client(), t.Context(), cluster.Wall()
 	applied, err := c.ApplyEvent(ctx, queuedSpec(cluster))
 	must(t, err)
@@ -208,7 +208,7 @@ func TestWatchIncludesQueueSummary(t *testing.T) {
 }
 
 func TestFrontendKeysArePublished(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{})
+	cluster := testcluster.New(t, testcluster.Config{})
 	c, ctx, now := cluster.Client(), t.Context(), cluster.Wall()
 	key := holdfast.FrontendKey{Frontend: "front-1", Public: [32]byte{7}, NotBeforeMs: now.UnixMilli(), NotAfterMs: now.Add(time.Hour).UnixMilli()}
 	for range 2 {

@@ -16,7 +16,7 @@ import (
 // valid. The test retries both after leader changes, while the shard's clock is stopped, and just before the ids
 // expire.
 func TestRepeatReturnsFirstOutcomeWhileIDIsValid(t *testing.T) {
-	cluster, event, c := evening(t)
+	cluster, event, c := eveningOn(t, 3)
 	clock := func() (now holdfast.Clock) {
 		cluster.Machine(event.Shard, func(m *fsm.Machine) { now = m.Clock() })
 		return now

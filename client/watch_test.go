@@ -47,7 +47,7 @@ func (w *watcher) until(revision holdfast.Revision) {
 }
 
 func TestWatchMatchesSeatMap(t *testing.T) {
-	cluster, event, c := evening(t)
+	cluster, event, c := eveningOn(t, 3)
 	w := watch(t, c, event, 0)
 	for seat := range holdfast.SeatIndex(6) {
 		hold(t, c, event, holdfast.BuyerID{byte(seat)}, seat)

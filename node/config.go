@@ -172,6 +172,8 @@ type Timing struct {
 	SkewMax time.Duration
 	// RebalanceInterval is the minimum time between two leadership transfers for load balancing.
 	RebalanceInterval time.Duration
+	// AdmissionInterval is how often a leader opens and draws waiting rooms that are due, and admits visitors.
+	AdmissionInterval time.Duration
 }
 
 // DefaultTiming returns the default timing. Its timeouts are shorter than the Raft library's default of one second. In
@@ -188,6 +190,7 @@ func DefaultTiming() Timing {
 		RPC:               2 * time.Second,
 		SkewMax:           500 * time.Millisecond,
 		RebalanceInterval: 10 * time.Second,
+		AdmissionInterval: time.Second,
 	}
 }
 
@@ -203,6 +206,7 @@ func (t Timing) withDefaults() Timing {
 	t.RPC = cmp.Or(t.RPC, d.RPC)
 	t.SkewMax = cmp.Or(t.SkewMax, d.SkewMax)
 	t.RebalanceInterval = cmp.Or(t.RebalanceInterval, d.RebalanceInterval)
+	t.AdmissionInterval = cmp.Or(t.AdmissionInterval, d.AdmissionInterval)
 	return t
 }
 
@@ -227,8 +231,8 @@ func (t Timing) check() error {
 		return refuse("tick", "%v is not between 0 and %v", t.Tick, holdfast.ClockDeltaMax)
 	case t.RPC < t.HeartbeatTimeout:
 		return refuse("rpc", "%v is shorter than the heartbeat of %v", t.RPC, t.HeartbeatTimeout)
-	case t.PeerPoll <= 0 || t.SkewMax <= 0 || t.RebalanceInterval <= 0:
-		return refuse("peer-poll", "PeerPoll, SkewMax and RebalanceInterval must be positive")
+	case t.PeerPoll <= 0 || t.SkewMax <= 0 || t.RebalanceInterval <= 0 || t.AdmissionInterval <= 0:
+		return refuse("peer-poll", "PeerPoll, SkewMax, RebalanceInterval and AdmissionInterval must be positive")
 	}
 	return nil
 }

@@ -24,7 +24,7 @@ import (
 
 // runLeaderTasks runs the tasks of the shard's leader until ctx is cancelled.
 func (g *group) runLeaderTasks(ctx context.Context) {
-	memberTicker, queueTicker := time.NewTicker(g.timing.PeerPoll), time.NewTicker(time.Second)
+	memberTicker, queueTicker := time.NewTicker(g.timing.PeerPoll), time.NewTicker(g.timing.AdmissionInterval)
 	defer memberTicker.Stop()
 	defer queueTicker.Stop()
 	// After a slow write to the Raft log, this loop checks whether the followers write faster than this node. They may

@@ -53,6 +53,20 @@ func (n *Node) TransferLeadership(ctx context.Context, shard holdfast.ShardID, n
 	return g.awaitNewLeader(ctx, server)
 }
 
+// Campaign makes this node start an election for a shard now, even if it leads the shard, and does not wait for the
+// result. It lets a cluster with long timeouts start at once. If this node's log is behind, it loses, and the shard has
+// no leader until the next election; use TransferLeadership to move a leader.
+func (n *Node) Campaign(shard holdfast.ShardID) error {
+	g, err := n.group(shard)
+	if err != nil {
+		return err
+	}
+	// Raft has no method for this, but it obeys the message with which a leader hands over.
+	request := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}
+	self, address := raft.ServerID(g.nodeID), raft.ServerAddress(n.cfg.RaftAddress)
+	return g.transport.TimeoutNow(self, address, request, &raft.TimeoutNowResponse{})
+}
+
 func (g *group) unavailableError(message string, err error) error {
 	return &holdfast.Error{Kind: holdfast.Unavailable, Shard: g.shard, RetryAfter: retryAfterElection, Message: message, Err: err}
 }

@@ -160,6 +160,13 @@ func (n *Node) ReportLatency(shard holdfast.ShardID, event holdfast.EventID, fro
 	return n.withLeaderState(shard, func(o *leaderState, now time.Duration) { o.latencyReports.Add(now, event, frontend, r) })
 }
 
+// Latency returns the frontends' recent reports for an event, merged as the admission controller sees them. This node
+// must lead the event's shard.
+func (n *Node) Latency(shard holdfast.ShardID, event holdfast.EventID) (r admission.Report, err error) {
+	err = n.withLeaderState(shard, func(o *leaderState, now time.Duration) { r = o.latencyReports.Merged(now, event) })
+	return r, err
+}
+
 const frontendNameMax = 256
 
 // controllerInputs returns the inputs of the admission controller for a queue.

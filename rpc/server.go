@@ -31,6 +31,8 @@ type Config struct {
 	Logger   *slog.Logger    // nil: no logging
 	Tracer   *tracing.Tracer // nil: no traces
 	ConnsMax int             // maximum number of client connections; 0 means ConnsMaxDefault
+	// ServerOptions are added to the server's own. Chained interceptors run after the caller has been authorized.
+	ServerOptions []grpc.ServerOption
 }
 
 // Server serves one node to clients.
@@ -80,7 +82,7 @@ func New(cfg Config) (*Server, error) {
 	if cfg.Tracer != nil {
 		options = append(options, grpc.ChainUnaryInterceptor(cfg.Tracer.Serve))
 	}
-	s.grpc = grpc.NewServer(options...)
+	s.grpc = grpc.NewServer(append(options, cfg.ServerOptions...)...)
 	api.RegisterClaimsServer(s.grpc, &claims{Server: s})
 	api.RegisterEventsServer(s.grpc, &events{Server: s})
 	api.RegisterQueueServer(s.grpc, &queues{Server: s})

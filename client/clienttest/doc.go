@@ -1,9 +1,10 @@
-// Package clienttest runs a cluster in memory for tests of programs that use package client. It uses the real state
-// machines and the real wire protocol, without replication, disks or a running clock, so tests get the same decisions
-// as from a real cluster.
+// Package clienttest runs a Holdfast cluster inside a test, for programs that use package client. It is the real
+// server, with one member whose disk and network are in memory, and it starts in milliseconds. Connections use TLS, so
+// a call that the client's role may not make is denied, as in production.
 //
-// Time stands still until Advance. One of several members is the leader; StepDown changes it. FailNext, DropReply and
-// Stall simulate errors and network failures. At the end of a test the invariants of the state machines are checked.
+// Two things differ from production, so that tests give the same result on every run. The cluster's clocks start at
+// 2026-01-01 00:00 UTC and stand still until Advance. And the cluster does not run waiting rooms by itself: open and
+// draw them through the client, and admit visitors with AdvanceQueue.
 //
-// Tests that depend on replication are in jepsen.
+// Like net/http/httptest, the package panics if it cannot set something up. It works with testing/synctest.
 package clienttest

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -12,11 +13,11 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/golden"
+	"github.com/holdfast-db/holdfast/internal/testcluster"
 )
 
 // dated is a fragment of an event file with a venue and a start time, which an event needs in order to be published.
@@ -40,12 +41,15 @@ const clubFile = "testdata/club.yaml"
 // shell runs holdfast commands against an in-memory cluster.
 type shell struct {
 	t         *testing.T
-	cluster   *clienttest.Cluster
+	cluster   *testcluster.Cluster
 	endpoints string
 }
 
-func newShell(t *testing.T) *shell {
-	c := clienttest.New(t, clienttest.Config{Loopback: true})
+func newShell(t *testing.T) *shell { return newShellOn(t, 1) }
+
+// newShellOn returns a shell whose cluster has the given number of members.
+func newShellOn(t *testing.T, members int) *shell {
+	c := testcluster.New(t, testcluster.Config{Members: members, Loopback: true})
 	return &shell{t: t, cluster: c, endpoints: strings.Join(c.Endpoints(), ",")}
 }
 
@@ -177,10 +181,10 @@ func TestClusterStatusAndHealthPrintTables(t *testing.T) {
 }
 
 func TestClusterTransfer(t *testing.T) {
-	s := newShell(t)
-	// The --to flag takes a member's name. In a clienttest cluster, each member's name is its address.
-	for _, to := range s.cluster.Endpoints() {
-		if got := field(t, s.must("cluster", "transfer", "--shard", "1", "--to", to, "-o", "json"), "leader"); got != to || s.cluster.Leader() != to {
+	s := newShellOn(t, 3)
+	for i, address := range s.cluster.Endpoints() {
+		to := fmt.Sprint("n", i+1)
+		if got := field(t, s.must("cluster", "transfer", "--shard", "1", "--to", to, "-o", "json"), "leader"); got != to || s.cluster.Leader() != address {
 			t.Errorf("%s should lead; the command printed %q, and %s leads", to, got, s.cluster.Leader())
 		}
 	}

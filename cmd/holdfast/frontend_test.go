@@ -15,9 +15,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/cmd/internal/payments"
 	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/internal/testcluster"
 )
 
 // syncBuffer is a buffer that can be read while it is written.
@@ -107,7 +107,7 @@ func (f *runningFrontend) read(path string) (status int, body string) {
 
 // The frontend logs its address, becomes ready, and stops with exit code 0.
 func TestFrontendRunServesUntilStopped(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{Loopback: true})
+	cluster := testcluster.New(t, testcluster.Config{Loopback: true})
 	f := startFrontend(t, strings.Join(cluster.Endpoints(), ","), "--payments", "none")
 	if got := f.get("/readyz"); got != http.StatusOK {
 		t.Errorf("ready: %d", got)

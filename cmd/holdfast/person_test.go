@@ -36,7 +36,7 @@ func createPerson(t *testing.T, s *shell, v *person.Vault, seat holdfast.SeatInd
 }
 
 func TestPersonErase(t *testing.T) {
-	s := newShell(t)
+	s := newShellOn(t, 3)
 	s.must("event", "apply", "-f", clubFile)
 	s.must("event", "open", "club")
 	keys := secretFile(t, 0o600)

@@ -17,12 +17,12 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
 	"github.com/holdfast-db/holdfast/internal/frontend/secretfile"
+	"github.com/holdfast-db/holdfast/internal/testcluster"
 )
 
 func TestMain(m *testing.M) {
@@ -42,7 +42,7 @@ var testSecrets = NewSecrets(secretfile.Secret{1, 2, 3})
 // testCluster is an in-memory cluster with one event. Its serve method starts frontends for it.
 type testCluster struct {
 	t       testing.TB
-	cluster *clienttest.Cluster
+	cluster *testcluster.Cluster
 	event   client.EventRef
 	client  *client.Client
 	clock   *testClock
@@ -92,14 +92,14 @@ func signInSpec(who eventspec.Identity) eventspec.Spec {
 }
 
 // newEmptyCluster starts a cluster without an event.
-func newEmptyCluster(t testing.TB, cfg clienttest.Config) *testCluster {
-	cluster := clienttest.New(t, cfg)
+func newEmptyCluster(t testing.TB, cfg testcluster.Config) *testCluster {
+	cluster := testcluster.New(t, cfg)
 	return &testCluster{t: t, cluster: cluster, client: cluster.Client(), clock: &testClock{}}
 }
 
 func newTestCluster(t testing.TB, spec eventspec.Spec) *testCluster {
 	t.Helper()
-	g := newEmptyCluster(t, clienttest.Config{})
+	g := newEmptyCluster(t, testcluster.Config{})
 	g.event = g.load(spec)
 	return g
 }

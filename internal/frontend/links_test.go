@@ -13,9 +13,9 @@ import (
 
 	"golang.org/x/net/html"
 
-	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/testcluster"
 )
 
 // crawler follows every link of a shop as one visitor, and submits every form with every button.
@@ -206,7 +206,7 @@ func (c *crawler) prepare(money *bank, steps string) (start string) {
 // newDraft makes a cluster with an event whose sale is not open.
 func newDraft(t testing.TB, spec eventspec.Spec) *testCluster {
 	t.Helper()
-	g := newEmptyCluster(t, clienttest.Config{})
+	g := newEmptyCluster(t, testcluster.Config{})
 	applied, err := g.client.ApplyEvent(t.Context(), spec)
 	must(t, err)
 	g.event = applied.EventRef

@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/testcluster"
 )
 
 // withoutLimits lifts the per-IP rate limits and makes the frontend evict cached events constantly.
@@ -32,7 +32,7 @@ func TestManyEventsChangeWhileVisitorsBuy(t *testing.T) {
 	if testing.Short() {
 		events, visitors = 8, 3
 	}
-	g := newEmptyCluster(t, clienttest.Config{Shards: 2})
+	g := newEmptyCluster(t, testcluster.Config{Shards: 2})
 	sites := []*testFrontend{g.serve(withoutLimits), g.serve(withoutLimits)}
 	var work sync.WaitGroup
 	orders := make(chan string, events*visitors)

@@ -16,7 +16,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/client/clienttest"
+	"github.com/holdfast-db/holdfast/internal/testcluster"
 )
 
 // A known path with the wrong method returns 405 and an Allow header, not 404.
@@ -82,7 +82,7 @@ func (w *cuttableConn) set(cut bool) {
 // A frontend that loses its connection to the cluster reports that it is not ready, but only once the outage has lasted
 // longer than an election. It keeps serving cached data, and no request has to wait for the timeout of another.
 func TestReadyzWithoutTheCluster(t *testing.T) {
-	g := newEmptyCluster(t, clienttest.Config{Loopback: true})
+	g := newEmptyCluster(t, testcluster.Config{Loopback: true})
 	g.event = g.load(hallSpec("evening"))
 	var w cuttableConn
 	cl, err := client.New(g.cluster.Endpoints(), client.WithDialOptions(grpc.WithContextDialer(w.dial)))

@@ -46,7 +46,7 @@ var importRules = []struct{ pkg, banned, reason string }{
 const machines = `fsm(/.*)?|internal/(codec|role|command|query|container|directory|auditlog|frame|invariant|sales|seating|faultinject|refmodel)`
 
 // testSupport matches the packages that only tests import, and that may therefore start a whole cluster.
-const testSupport = `.*test`
+const testSupport = `.*test|internal/testcluster`
 
 func matches(pattern, name string) bool {
 	return regexp.MustCompile(`^(` + pattern + `)$`).MatchString(name)

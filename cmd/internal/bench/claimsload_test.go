@@ -4,11 +4,11 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"github.com/holdfast-db/holdfast/client/clienttest"
+	"github.com/holdfast-db/holdfast/internal/testcluster"
 )
 
 func TestRivalsWantTheSameSeatsWhileTheyChangeHands(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{})
+	cluster := testcluster.New(t, testcluster.Config{})
 	b := &claimsLoad{claimsFlags: claimsFlags{callers: 4, batchSize: 10, buyersPerSeat: 2}, client: cluster.Client(), rng: rand.New(rand.NewPCG(1, 1))}
 	if err := b.nextEvent(t.Context()); err != nil {
 		t.Fatal(err)

@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/cmd/internal/adminserver"
+	"github.com/holdfast-db/holdfast/internal/testcluster"
 )
 
 func TestBundleHasTheEndOfALogWithoutSecrets(t *testing.T) {
@@ -22,7 +22,7 @@ func TestBundleHasTheEndOfALogWithoutSecrets(t *testing.T) {
 	fmt.Fprintln(log, "sk_live_abc whsec_abc pi_1_secret_abc <jörg@example.org> smtp://u:abc@host payment=pi_1 raft@v1.7.3")
 	server := httptest.NewServer(log)
 	defer server.Close()
-	endpoints := clienttest.New(t, clienttest.Config{Loopback: true}).Endpoints()
+	endpoints := testcluster.New(t, testcluster.Config{Loopback: true}).Endpoints()
 	c, err := client.New(endpoints)
 	if err != nil {
 		t.Fatal(err)

@@ -8,19 +8,19 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/cmd/internal/crowd"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/settlement"
+	"github.com/holdfast-db/holdfast/internal/testcluster"
 )
 
 // saleEvidence runs a small sale on an in-memory cluster, in which twelve buyers each buy or abandon a hold. It returns
 // the records of that sale as input for auditSale, which should find no errors in them.
 func saleEvidence(t *testing.T) evidence {
 	t.Helper()
-	cluster := clienttest.New(t, clienttest.Config{})
+	cluster := testcluster.New(t, testcluster.Config{})
 	c := cluster.Client()
 	club, err := os.ReadFile("../../holdfast/testdata/club.yaml")
 	if err != nil {

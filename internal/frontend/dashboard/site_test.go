@@ -17,7 +17,6 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
@@ -25,13 +24,14 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/secretfile"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/testcluster"
 )
 
 // site is a frontend backed by an in-memory cluster, in which the organization "acme" owns the event "gala".
 type site struct {
 	*testing.T
 	url     string
-	cluster *clienttest.Cluster
+	cluster *testcluster.Cluster
 	client  *client.Client
 	server  *frontend.Server
 	vault   *person.Vault
@@ -76,7 +76,7 @@ func newSite(t *testing.T, changes ...func(*eventspec.Spec)) *site {
 	for _, change := range changes {
 		change(&spec)
 	}
-	s := &site{T: t, cluster: clienttest.New(t, clienttest.Config{}), secrets: frontend.NewSecrets(secretfile.Secret{1})}
+	s := &site{T: t, cluster: testcluster.New(t, testcluster.Config{}), secrets: frontend.NewSecrets(secretfile.Secret{1})}
 	s.event, s.client = s.cluster.LoadEvent(spec), s.cluster.Client()
 	s.vault = person.NewVault(person.RandomMasterKeys(), plumbing.Of(s.client))
 	listener, err := net.Listen("tcp", "127.0.0.1:0")

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/testcluster"
 )
 
 var noon = time.Date(2026, time.May, 1, 12, 0, 0, 0, time.UTC)
@@ -16,7 +16,7 @@ var noon = time.Date(2026, time.May, 1, 12, 0, 0, 0, time.UTC)
 // general-admission section.
 func testEvent(t *testing.T) *Event {
 	t.Helper()
-	cluster := clienttest.New(t, clienttest.Config{})
+	cluster := testcluster.New(t, testcluster.Config{})
 	ref := cluster.LoadEvent(eventspec.Spec{Name: "evening", Title: "An evening", Currency: "eur",
 		Tiers: []eventspec.Tier{{Name: "A", PriceMinor: 5000}, {Name: "B", PriceMinor: 0}},
 		Sections: []eventspec.Section{

@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcheck"
 	"github.com/holdfast-db/holdfast/internal/frontend/mail"
+	"github.com/holdfast-db/holdfast/internal/testcluster"
 	"github.com/holdfast-db/holdfast/internal/timezone"
 )
 
@@ -43,7 +43,7 @@ func unreachableServer(t *testing.T) mail.Sender {
 }
 
 func TestEachProblemIsFound(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{})
+	cluster := testcluster.New(t, testcluster.Config{Members: 3})
 	c, spec := cluster.Client(), gala(t)
 	spec.Status = eventspec.StatusDraft // only a draft can lose its venue
 	var sender mail.Sender
@@ -88,7 +88,7 @@ func TestEachProblemIsFound(t *testing.T) {
 }
 
 func TestPresaleWithoutCodesIsAProblem(t *testing.T) {
-	cluster, spec := clienttest.New(t, clienttest.Config{}), gala(t)
+	cluster, spec := testcluster.New(t, testcluster.Config{Members: 3}), gala(t)
 	opens := spec.Queue.SaleMs
 	spec.Queue, spec.TimeZone.QueueSale = eventspec.QueueRules{}, ""
 	spec.Phases = []eventspec.Phase{{Name: "Members", Audience: eventspec.ForCodes, Opens: eventspec.LocalTime{UnixMs: opens}},
@@ -121,7 +121,7 @@ func (b *mailbox) Deliver(_ context.Context, m mail.Message) error {
 }
 
 func TestOrganizerIsToldADayAndAnHourBefore(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{})
+	cluster := testcluster.New(t, testcluster.Config{Members: 3})
 	c, spec := cluster.Client(), gala(t)
 	if _, err := c.ApplyEvent(t.Context(), spec); err != nil {
 		t.Fatal(err)

@@ -1,4 +1,4 @@
-// Package frontendtest runs a real frontend with payments over an in-memory cluster (client/clienttest), for tests such
+// Package frontendtest runs a real frontend with payments over an in-memory cluster (internal/testcluster), for tests such
 // as those with a real browser.
 package frontendtest
 
@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
@@ -24,6 +23,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/testcluster"
 	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
@@ -37,7 +37,7 @@ type Shop struct {
 	Provider *sandbox.Server
 
 	tb      testing.TB
-	cluster *clienttest.Cluster
+	cluster *testcluster.Cluster
 	client  *client.Client
 
 	mu     sync.Mutex // guards paused
@@ -48,7 +48,7 @@ type Shop struct {
 // modify the provider settings that are sent to browsers.
 func New(tb testing.TB, spec eventspec.Spec, options ...func(*checkout.ProviderInfo)) *Shop {
 	tb.Helper()
-	s := &Shop{tb: tb, cluster: clienttest.New(tb, clienttest.Config{})}
+	s := &Shop{tb: tb, cluster: testcluster.New(tb, testcluster.Config{})}
 	s.Event, s.client = s.cluster.LoadEvent(spec), s.cluster.Client()
 	s.must(s.client.OpenQueue(tb.Context(), s.Event))
 	s.must(s.client.Draw(tb.Context(), s.Event, holdfast.BeaconRound{}))

@@ -11,7 +11,6 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
@@ -21,6 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/testcluster"
 )
 
 // shop is a test fixture: a cluster with one order, and the service that mails receipts.
@@ -34,7 +34,7 @@ type shop struct {
 
 func newShop(t *testing.T, buyer person.Person) *shop {
 	t.Helper()
-	cluster := clienttest.New(t, clienttest.Config{})
+	cluster := testcluster.New(t, testcluster.Config{})
 	s := &shop{client: cluster.Client(), server: mailtest.New(t)}
 	s.vault = person.NewVault(person.RandomMasterKeys(), plumbing.Of(s.client))
 	ctx := t.Context()

@@ -20,7 +20,6 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
@@ -28,6 +27,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/testcluster"
 )
 
 func must(t testing.TB, err error) {
@@ -94,7 +94,7 @@ func (p people) Person(_ context.Context, _ client.EventRef, hold holdfast.HoldI
 
 func newShop(t *testing.T) *shop {
 	t.Helper()
-	cluster := clienttest.New(t, clienttest.Config{})
+	cluster := testcluster.New(t, testcluster.Config{})
 	c, ctx := cluster.Client(), t.Context()
 	event := cluster.LoadEvent(eventspec.Spec{Name: "concert", Title: "Spring Concert", Currency: "eur", Tiers: []eventspec.Tier{{Name: "seat", PriceMinor: 0}},
 		Sections: []eventspec.Section{{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 10}}}}})

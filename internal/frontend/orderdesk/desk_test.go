@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
@@ -17,6 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/ticket"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/testcluster"
 	"github.com/holdfast-db/holdfast/internal/timezone"
 )
 
@@ -34,7 +34,7 @@ func newDesk(t *testing.T) (d orderdesk.Desk, orders []holdfast.OrderID, other c
 	spec := eventspec.Spec{Name: "gala", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all", PriceMinor: 25_00}},
 		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", Promos: []eventspec.Promo{{Code: promo, AmountMinor: 100}}},
 		Sections:     []eventspec.Section{{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 10}}}}}
-	cluster, ctx := clienttest.New(t, clienttest.Config{Shards: 1}), t.Context()
+	cluster, ctx := testcluster.New(t, testcluster.Config{Shards: 1}), t.Context()
 	event, c := cluster.LoadEvent(spec), cluster.Client()
 	e := must(c.Event(ctx, event))
 	d = orderdesk.Desk{Event: &e, StaffClient: c, DataClient: c, Vault: person.NewVault(person.RandomMasterKeys(), plumbing.Of(c))}

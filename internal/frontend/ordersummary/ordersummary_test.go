@@ -5,11 +5,11 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/testcluster"
 )
 
 func TestTicketsValid(t *testing.T) {
@@ -26,7 +26,7 @@ func TestTicketsValid(t *testing.T) {
 
 // An OrderReader caches events, but must read an event again for an order that was placed after the event changed.
 func TestSummary(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{})
+	cluster := testcluster.New(t, testcluster.Config{})
 	c, ctx := cluster.Client(), t.Context()
 	spec := eventspec.Spec{Name: "concert", Title: "Spring Concert", Currency: "eur", Tiers: []eventspec.Tier{{Name: "seat", PriceMinor: 4950}},
 		Sections:  []eventspec.Section{{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 3}}}},

@@ -16,11 +16,11 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/secretfile"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/testcluster"
 )
 
 var (
@@ -36,8 +36,8 @@ func must(t testing.TB, err error) {
 	}
 }
 
-func vault(t *testing.T) (*person.Vault, *client.Client, *clienttest.Cluster) {
-	cluster := clienttest.New(t, clienttest.Config{})
+func vault(t *testing.T) (*person.Vault, *client.Client, *testcluster.Cluster) {
+	cluster := testcluster.New(t, testcluster.Config{Members: 3})
 	c := cluster.Client()
 	return person.NewVault(person.RandomMasterKeys(), plumbing.Of(c)), c, cluster
 }
@@ -121,7 +121,7 @@ func masterKeys(t *testing.T, content string) *person.MasterKeys {
 
 func TestReplaceMasterKey(t *testing.T) {
 	line := func(b byte) string { return base64.StdEncoding.EncodeToString(bytes.Repeat([]byte{b}, 32)) }
-	cluster := clienttest.New(t, clienttest.Config{})
+	cluster := testcluster.New(t, testcluster.Config{})
 	at := func(lines ...string) *person.Vault {
 		return person.NewVault(masterKeys(t, "# keys\n\n"+strings.Join(lines, "\n")+"\n"), plumbing.Of(cluster.Client()))
 	}

@@ -6,18 +6,18 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/testcluster"
 )
 
 // The background cleanup must not erase a buyer's personal data while the buyer holds seats, has an order, or has an
 // unfinished payment that could still produce an order.
 func TestSweepErasesAbandonedHoldsOnly(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{})
+	cluster := testcluster.New(t, testcluster.Config{})
 	c, ctx := cluster.Client(), t.Context()
 	vault := person.NewVault(person.RandomMasterKeys(), plumbing.Of(c))
 	event := cluster.LoadEvent(eventspec.Spec{Name: "concert", Currency: "eur", Tiers: []eventspec.Tier{{Name: "seat", PriceMinor: 2500}},
@@ -81,7 +81,7 @@ func TestSweepErasesAbandonedHoldsOnly(t *testing.T) {
 }
 
 func TestSweepKeepsAddressesOfTheWaitlist(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{})
+	cluster := testcluster.New(t, testcluster.Config{})
 	c, ctx := cluster.Client(), t.Context()
 	event := cluster.LoadEvent(eventspec.Spec{Name: "full", Currency: "eur", Tiers: []eventspec.Tier{{Name: "seat"}},
 		Sections: []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Capacity: 1}}})

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
@@ -16,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/sheet"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/sales"
+	"github.com/holdfast-db/holdfast/internal/testcluster"
 	"github.com/holdfast-db/holdfast/internal/timezone"
 )
 
@@ -23,7 +23,7 @@ import (
 // buyers, and two sale phases.
 type theatre struct {
 	*testing.T
-	cluster *clienttest.Cluster
+	cluster *testcluster.Cluster
 	client  *client.Client
 	vault   *person.Vault
 	event   client.EventRef
@@ -50,7 +50,7 @@ func newTheatre(t *testing.T) *theatre {
 			{Name: "general", Opens: must(timezone.Parse("2026-01-01 18:00", zone))}}}
 	spec.TimeZone.Name, spec.TimeZone.Release = zone, timezone.Release()
 	spec.AddExtra("Parking", 5_00, 10, 2)
-	cluster := clienttest.New(t, clienttest.Config{})
+	cluster := testcluster.New(t, testcluster.Config{})
 	c := cluster.Client()
 	return &theatre{T: t, cluster: cluster, client: c, vault: person.NewVault(person.RandomMasterKeys(), plumbing.Of(c)), event: cluster.LoadEvent(spec)}
 }

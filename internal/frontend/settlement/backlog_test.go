@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -18,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/settlement"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/testcluster"
 )
 
 // counting is a fake payment provider that accepts and counts all captures.
@@ -52,7 +52,7 @@ func TestBacklogDrainsAtRateLimit(t *testing.T) {
 	const rate = 80
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)))
-		cluster := clienttest.New(t, clienttest.Config{})
+		cluster := testcluster.New(t, testcluster.Config{})
 		c := cluster.Client()
 		event := cluster.LoadEvent(concert(func(s *eventspec.Spec) { s.Sections[0].Capacity = uint32(effects) + 10 }))
 		sellUncaptured(t, c, event, effects)
@@ -115,7 +115,7 @@ func TestBacklogDrainsAtRateLimit(t *testing.T) {
 	})
 }
 
-func indexOf(c *clienttest.Cluster, event client.EventRef) (index uint64) {
+func indexOf(c *testcluster.Cluster, event client.EventRef) (index uint64) {
 	c.Machine(event.Shard, func(m *fsm.Machine) { index = m.Index() })
 	return index
 }

@@ -78,7 +78,7 @@ func TestLostResponseIsNotRepeated(t *testing.T) {
 		for _, step := range []string{"after capture", "after void", "after refund"} {
 			t.Run(step+" "+ahead.String(), func(t *testing.T) {
 				inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
-					w.cluster.Advance(ahead)
+					w.cluster.Leap(ahead)
 					b := w.begin(1, 2, manual)
 					if step == "after refund" {
 						w.pay(b, "pm_card_visa")

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -23,6 +22,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
+	"github.com/holdfast-db/holdfast/internal/testcluster"
 )
 
 // world is the test fixture: a cluster, a fake payment provider (the sandbox) and a settlement worker, in virtual time.
@@ -30,7 +30,7 @@ type world struct {
 	methods  payment.Methods // methods for new payments; nil uses the provider's default
 	t        *testing.T
 	ctx      context.Context
-	cluster  *clienttest.Cluster
+	cluster  *testcluster.Cluster
 	client   *client.Client
 	bank     *sandbox.Server
 	provider payment.Provider
@@ -58,7 +58,7 @@ func inWorld(t *testing.T, cfg sandbox.Config, test func(t *testing.T, w *world)
 		// Advance the virtual clock of testing/synctest to the date at which the test cluster's wall clock starts.
 		time.Sleep(time.Until(time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)))
 		w := &world{t: t, ctx: t.Context(), hints: map[int]int{}, online: true, reconcileEvery: -1}
-		w.cluster = clienttest.New(t, clienttest.Config{})
+		w.cluster = testcluster.New(t, testcluster.Config{})
 		w.client = w.cluster.Client()
 		w.openBank(cfg)
 		defer w.bank.Close()
@@ -127,7 +127,7 @@ func (w *world) leap(d time.Duration) {
 	defer close(leaping)
 	defer set(nil)
 	time.Sleep(d)
-	w.cluster.Advance(d)
+	w.cluster.Leap(d)
 }
 
 // hookTransport delivers webhooks to the running worker.

@@ -20,10 +20,10 @@ import (
 
 	"crypto"
 
-	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/mac"
+	"github.com/holdfast-db/holdfast/internal/testcluster"
 )
 
 // provider is a fake OIDC provider that supports the device flow. Like npm's oidc-provider, it requires the client's
@@ -87,7 +87,7 @@ func (p *provider) authenticated(answer func(*http.Request) (int, any)) http.Han
 }
 
 func (p *provider) service(t *testing.T) *Service {
-	c := clienttest.New(t, clienttest.Config{}).Client()
+	c := testcluster.New(t, testcluster.Config{}).Client()
 	if err := c.PutUser(t.Context(), holdfast.User{Organization: "acme", Mail: "anna@example.org", Role: holdfast.RoleOwner}); err != nil {
 		t.Fatal(err)
 	}

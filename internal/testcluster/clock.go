@@ -1,0 +1,84 @@
+package testcluster
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// This file moves the clocks of the members.
+
+// wallStart is the wall-clock time at which every test cluster starts.
+var wallStart = time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)
+
+// clock is the node.Clock of all members.
+type clock struct {
+	elapsed   atomic.Int64 // a time.Duration
+	wallAhead atomic.Int64 // the time.Duration that SetWall has added
+}
+
+func (c *clock) Monotonic() time.Duration { return time.Duration(c.elapsed.Load()) }
+func (c *clock) Now() time.Time {
+	return wallStart.Add(c.Monotonic() + time.Duration(c.wallAhead.Load())).Local()
+}
+
+// Wall returns the members' time of day.
+func (c *Cluster) Wall() time.Time { return c.clock.Now() }
+
+// SetWall moves the wall clock forward to the given time, and leaves the hold clocks alone. Anything scheduled up to
+// that time, such as the opening of a sale, takes effect.
+func (c *Cluster) SetWall(to time.Time) {
+	c.turn <- struct{}{}
+	defer func() { <-c.turn }()
+	c.clock.wallAhead.Add(int64(to.Sub(c.clock.Now())))
+	c.tick(c.shards()[1:])
+}
+
+// Advance lets d pass, and returns when the holds and sessions that end in that time have expired. As in production,
+// the hold clock of a shard stops while nothing waits for it. Otherwise each half second costs one log entry.
+func (c *Cluster) Advance(d time.Duration) {
+	c.turn <- struct{}{}
+	defer func() { <-c.turn }()
+	shards := c.shards()[1:]
+	for step := min(d, holdfast.ClockDeltaMax); d > 0; {
+		c.clock.elapsed.Add(int64(step))
+		d -= step
+		if step = d; c.tick(shards) {
+			step = min(d, holdfast.ClockDeltaMax)
+		}
+	}
+}
+
+// Leap is Advance for hours and days, on a cluster of one member. It bypasses the log, so watchers miss the changes.
+// The hold clocks advance by d even if nothing waits for them.
+func (c *Cluster) Leap(d time.Duration) {
+	if len(c.members) > 1 {
+		c.fail(errors.New("test cluster: Leap would make the replicas differ"))
+	}
+	c.turn <- struct{}{}
+	defer func() { <-c.turn }()
+	shards := c.shards()[1:]
+	for _, shard := range shards {
+		c.Machine(shard, func(m *fsm.Machine) { m.FastForward(d-holdfast.ClockDeltaMax, c.clock.Now().UnixMilli()) })
+	}
+	// The next entry counts the last ClockDeltaMax, as after a pause of the leader.
+	c.clock.elapsed.Add(int64(d))
+	c.tick(shards)
+}
+
+// tick makes each shard apply an entry with the current time. It reports whether anything waits for a hold clock.
+func (c *Cluster) tick(shards []holdfast.ShardID) (hasTimers bool) {
+	for _, shard := range shards {
+		c.await("a shard applies an entry", func() bool {
+			_, err := c.members[c.leader(shard)].node.Read(context.Background(), shard, false, func(m *fsm.Machine) {
+				hasTimers = hasTimers || m.HasTimers()
+			})
+			return err == nil
+		})
+	}
+	return hasTimers
+}
