@@ -208,7 +208,7 @@ func (m *Machine) hasAddress(e *event, o *orderRecord) bool {
 	if e.paymentRules.Enabled() {
 		return m.state.detailsOf(o).MailHash != holdfast.MailHash{}
 	}
-	return m.rulesVersion >= 3 && m.findPerson(m.state.holds.At(o.Hold).ID) != 0
+	return m.findPerson(m.state.holds.At(o.Hold).ID) != 0
 }
 
 // The functions below maintain waitlist entries. The waitlist's commands and offers are in waitlist.go.
@@ -237,9 +237,6 @@ func (m *Machine) dropWaitlistEntries(e *event, withEmail bool) {
 		buyers = append(buyers, r.Buyer)
 		return true
 	})
-	// Delete the waitlist records in the order of their buyers' table slots, as earlier versions of holdfast did. The
-	// order affects which freed slot is reused next, so changing it would make an old log replay to a different state.
-	slices.Sort(buyers)
 	for _, buyerSlot := range buyers {
 		m.deleteWaitlistRecord(buyerSlot)
 	}

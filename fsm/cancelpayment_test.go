@@ -92,21 +92,13 @@ func TestOnlyTheBuyerCancelsAPayment(t *testing.T) {
 	s.must(holdfast.HoldAlreadySold, cancel(r))
 }
 
-// Beginning a payment may extend the hold's deadline, but never shorten it. Version 0 of the state machine's rules
-// could shorten it, and log entries from that version must still replay that way.
+// Beginning a payment may extend the hold's deadline, but never shorten it.
 func TestPaymentNeverShortensAHold(t *testing.T) {
-	for _, old := range []bool{false, true} {
-		s := newSale(t, func(spec *eventspec.Spec) {
-			spec.HoldRules = eventspec.HoldRules{HoldTTLMs: 600_000, PayWindowMs: 60_000}
-		})
-		r := s.hold(1, 1)
-		s.oldRules = old
-		want := r.Deadline
-		if old {
-			want = s.m.Clock() + 60_000_000
-		}
-		equal(t, "deadline", s.must(holdfast.OK, begin(r, 1)).Deadline, want)
-	}
+	s := newSale(t, func(spec *eventspec.Spec) {
+		spec.HoldRules = eventspec.HoldRules{HoldTTLMs: 600_000, PayWindowMs: 60_000}
+	})
+	r := s.hold(1, 1)
+	equal(t, "deadline", s.must(holdfast.OK, begin(r, 1)).Deadline, r.Deadline)
 }
 
 // A total below the provider's minimum is refused before the payment begins, even if the event sets no minimum itself.

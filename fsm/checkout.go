@@ -64,11 +64,7 @@ func (m *Machine) beginPayment(c *command.BeginPayment) holdfast.Outcome {
 		if c.Capture == holdfast.CaptureAutomatic {
 			windowMs = e.paymentRules.AutoCaptureWindowMs
 		}
-		deadline := m.state.clock + clockFromMs(windowMs)
-		if m.rulesVersion >= 1 {
-			deadline = max(deadline, m.state.holds.At(slot).Deadline)
-		}
-		m.setDeadline(slot, deadline)
+		m.setDeadline(slot, max(m.state.clock+clockFromMs(windowMs), m.state.holds.At(slot).Deadline))
 	}
 	return holdfast.OK
 }
@@ -109,7 +105,7 @@ func (m *Machine) checkAttempt(e *event, h *holdRecord, c *command.BeginPayment,
 	if c.Promo != (holdfast.PromoCode{}) {
 		promo = e.paymentRules.Promo(c.Promo)
 	}
-	quote = m.quote(e, h, promo, m.rulesVersion)
+	quote = m.quote(e, h, promo)
 	if repeated && current != 0 {
 		quote = m.state.payments.At(current).Quote
 	}
@@ -123,7 +119,7 @@ func (m *Machine) checkAttempt(e *event, h *holdRecord, c *command.BeginPayment,
 		return quote, m.checkRepeatedAttempt(current, c)
 	case c.Attempt > holdfast.AttemptsMax:
 		return quote, holdfast.AttemptsExhausted
-	case promoValid && quote.TotalMinor > 0 && quote.TotalMinor < e.smallestCharge(m.rulesVersion):
+	case promoValid && quote.TotalMinor > 0 && quote.TotalMinor < e.smallestCharge():
 		return quote, holdfast.AmountTooSmall
 	case !promoValid:
 		return quote, holdfast.PromoUnknown
@@ -135,22 +131,19 @@ func (m *Machine) checkAttempt(e *event, h *holdRecord, c *command.BeginPayment,
 
 // smallestCharge returns the smallest amount that a payment may have. The event or the payment provider sets this
 // minimum.
-func (e *event) smallestCharge(rulesVersion uint8) int64 {
-	if rulesVersion == 0 {
-		return e.paymentRules.MinimumTotalMinor
-	}
+func (e *event) smallestCharge() int64 {
 	currency, _ := e.spec.Currency.Rule()
 	return max(e.paymentRules.MinimumTotalMinor, currency.ChargeMin)
 }
 
 // The quote method returns the price of a hold. If the hold is already an order whose charge failed, it returns the
 // amount that is still to be paid.
-func (m *Machine) quote(e *event, h *holdRecord, promo *eventspec.Promo, rulesVersion uint8) eventspec.Quote {
+func (m *Machine) quote(e *event, h *holdRecord, promo *eventspec.Promo) eventspec.Quote {
 	if h.State == holdfast.HoldSold {
 		remaining := m.state.detailsOf(m.state.orders.At(h.Order)).RemainingMinor
 		return eventspec.Quote{SeatsMinor: remaining, TotalMinor: remaining}
 	}
-	return e.paymentRules.Quote(h.Amount, e.pricedTicketCount(h, rulesVersion), promo)
+	return e.paymentRules.Quote(h.Amount, e.pricedTicketCount(h), promo)
 }
 
 // checkRepeatedAttempt handles a retry of BeginPayment, recognized by its unchanged attempt number. It returns OK if
@@ -296,7 +289,7 @@ func (m *Machine) saleTotal(e *event, h *holdRecord, payment uint32, promo *even
 	case payment != 0:
 		return m.state.payments.At(payment).Quote.TotalMinor
 	case e.paymentRules.Enabled():
-		return m.quote(e, h, promo, m.rulesVersion).TotalMinor
+		return m.quote(e, h, promo).TotalMinor
 	}
 	return h.Amount
 }
@@ -361,7 +354,7 @@ func (m *Machine) markPaid(order uint32) {
 func (m *Machine) sellWithoutPayment(e *event, slot, payment uint32, c *command.Sell) {
 	h := *m.state.holds.At(slot)
 	o := orderRecord{Kind: c.SaleKind, State: holdfast.OrderPaid}
-	details := orderDetails{Quote: m.quote(e, &h, e.paymentRules.Promo(c.Promo), m.rulesVersion), Promo: c.Promo, MailHash: c.MailHash}
+	details := orderDetails{Quote: m.quote(e, &h, e.paymentRules.Promo(c.Promo)), Promo: c.Promo, MailHash: c.MailHash}
 	switch {
 	case payment != 0:
 		p := *m.state.payments.At(payment)

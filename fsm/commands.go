@@ -159,13 +159,9 @@ func (m *Machine) Apply(index uint64, data []byte, out *command.Output) {
 	}
 	m.output = applyOutput{changes: m.output.changes[:0], wantResults: out.WantResults, result: m.output.result}
 	out.Reset()
-	// Never lower the version of the state machine's rules. An entry can carry an older version if it was written by a
-	// new leader that had not yet learned of an upgrade.
-	m.state.index, m.rulesVersion = index, max(entry.Rules, m.state.rulesVersion)
-	m.picker.IgnoreRemoved = m.rulesVersion >= 3
-	if m.rulesVersion >= firstStoredRulesVersion {
-		m.state.rulesVersion = m.rulesVersion
-	}
+	// Never lower the cluster version. An entry can carry an older one if it was written by a new leader that had not
+	// yet learned of an upgrade.
+	m.state.index, m.state.clusterVersion = index, max(entry.ClusterVersion, m.state.clusterVersion)
 	m.state.clock += holdfast.Clock(min(entry.ClockDeltaMicros, command.ClockDeltaMax))
 	m.state.wallMs = max(m.state.wallMs, entry.WallMs)
 

@@ -105,14 +105,14 @@ func (m *Machine) correctEvent(c *command.CorrectEvent) holdfast.Outcome {
 	case resetSeats: // nothing depends on the old spec, so any change is allowed
 	case spec.Status == eventspec.StatusDeleted:
 		return holdfast.EventConflict
-	case !samePaymentAccount(&spec, e.spec) && m.hasPayments(e), !m.isCompatibleSpec(e, &spec, m.rulesVersion >= 3):
+	case !samePaymentAccount(&spec, e.spec) && m.hasPayments(e), !m.isCompatibleSpec(e, &spec, true):
 		return holdfast.EventConflict
 	case c.RefuseIfTaken && len(layout.Reallocated(&spec, e.units.IsTaken)) > 0:
 		return holdfast.SeatTaken
 	}
 
 	renumbering, renumberCodes, ok := layout.Renumber(&spec, resetSeats), func() {}, true
-	if m.rulesVersion >= 3 && m.state.accessCodes.Len(e.index) > 0 {
+	if m.state.accessCodes.Len(e.index) > 0 {
 		unpublished := e.spec.Status == eventspec.StatusDraft || spec.Status == eventspec.StatusDeleted
 		if renumberCodes, ok = m.state.accessCodes.Renumber(e.index, renumbering, unpublished); !ok {
 			return holdfast.EventConflict
@@ -137,8 +137,6 @@ func (m *Machine) canResetSeats(e *event, next *eventspec.Spec) bool {
 	case e.saleState != holdfast.SaleDraft || e.queue != nil || len(e.waitlist) > 0 || e.holdCount > 0 || e.orderCount > 0,
 		next.Name != e.spec.Name || len(next.RemovedUnits()) > 0:
 		return false
-	case m.rulesVersion < 3:
-		return m.state.accessCodes.Len(e.index) == 0 && (deleted || e.units.Total()[holdfast.Blocked] == 0)
 	}
 	return !m.hasPayments(e) && (deleted || len(e.spec.RemovedUnits()) == 0)
 }

@@ -94,8 +94,8 @@ func TestEventsPerShardAreLimited(t *testing.T) {
 	s.must(holdfast.EventsFull, &command.PutEvent{Header: next, Spec: spec})
 }
 
-// Before its sale or queue has opened, CorrectEvent can change everything about an event except its name. The older
-// PutEvent command still refuses such changes, so that replaying old logs gives the same results.
+// Before its sale or queue has opened, CorrectEvent can change everything about an event except its name. PutEvent
+// refuses such changes.
 func TestDraftTakesAnyDescription(t *testing.T) {
 	s := newShard(t)
 	s.must(holdfast.OK, &command.PutEvent{Spec: hall()})

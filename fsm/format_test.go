@@ -2,9 +2,7 @@ package fsm
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -18,16 +16,15 @@ import (
 // format number, members disagree during a rolling upgrade and old snapshots become unreadable.
 //
 // The test also compares the restored values with a golden text file, to catch a value that is misread but written back
-// correctly. If the printed structs gain fields, regenerate that file with -rewrite-payments and review the diff.
+// correctly. -rewrite-payments writes both files again; review the diff.
 func TestCurrentSnapshotFormatStaysReadable(t *testing.T) {
-	file, words := filepath.Join("testdata", "format-2.snapshot"), filepath.Join("testdata", "format-2.words")
+	file, words := filepath.Join("testdata", "stored.snapshot"), filepath.Join("testdata", "stored.words")
 	kept, err := os.ReadFile(file)
-	if errors.Is(err, fs.ErrNotExist) {
+	if *rewriteMoney {
 		kept = snapshot(t, runRandomQueuePayments(t, 5, 260).m)
 		if err := os.WriteFile(file, kept, 0o644); err != nil {
 			t.Fatal(err)
 		}
-		t.Errorf("%s did not exist and was created", file)
 	} else if err != nil {
 		t.Fatal(err)
 	}
@@ -109,15 +106,15 @@ func runRandomQueuePayments(t testing.TB, seed uint64, entries int) *shard {
 	return s
 }
 
-// Each log entry states the version of the rules under which it is applied. A leader that does not yet know of an
-// upgrade may still write the old version. A machine that has seen the new version must keep using it, even after it is
-// restored from a snapshot.
-func TestRulesNeverGoBack(t *testing.T) {
+// A leader that does not yet know of an upgrade may still write the old cluster version into its entries. A machine that
+// has seen the new version must keep it, even after it is restored from a snapshot.
+func TestClusterVersionNeverGoesBack(t *testing.T) {
+	const old, latest = command.ClusterVersion - 1, command.ClusterVersion
 	m := New(Config{Shard: newShard(t).m.shard})
-	for i, step := range []struct{ entry, want uint8 }{{2, 2}, {3, 3}, {2, 3}} {
+	for i, step := range []struct{ entry, want uint8 }{{old, old}, {latest, latest}, {old, latest}} {
 		m.Apply(uint64(i+1), command.FinishEntry(command.BeginEntryAtVersion(nil, step.entry), 0, 0, 0), &command.Output{})
-		if m.RulesVersion() != step.want {
-			t.Errorf("entry %d was decided by rules %d, want %d", i+1, m.RulesVersion(), step.want)
+		if m.ClusterVersion() != step.want {
+			t.Errorf("entry %d was decided at cluster version %d, want %d", i+1, m.ClusterVersion(), step.want)
 		}
 		m = restored(t, snapshot(t, m))
 	}

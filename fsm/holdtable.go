@@ -96,9 +96,8 @@ func (m *Machine) endHold(slot uint32, endReason holdfast.Outcome) {
 	m.deleteUnneededPerson(h.ID)
 	m.state.holds.Remove(slot)
 	m.state.endedHolds.Add(h.ID, endReason)
-	if m.rulesVersion >= 3 { // count abandoned holds for the dashboard
-		m.state.events[h.Event].activity.DropOuts.Add(endReason == holdfast.HoldExpired, h.Attempt > 0)
-	}
+	// Count abandoned holds for the dashboard.
+	m.state.events[h.Event].activity.DropOuts.Add(endReason == holdfast.HoldExpired, h.Attempt > 0)
 	if m.state.buyers.At(h.Buyer).QueueEntryState != notInQueue {
 		m.updateEntryAfterHold(&h, endReason)
 	}
@@ -303,11 +302,7 @@ func (e *event) totalPrice(listIndex uint16, units []holdfast.SeatIndex) (amount
 }
 
 // pricedTicketCount returns the number of tickets in the hold that incur the per-seat fee: those with a non-zero price.
-// In a cluster that runs at a rulesVersion below 2, every seat and every extra (such as parking) incurs the fee.
-func (e *event) pricedTicketCount(h *holdRecord, rulesVersion uint8) (count int) {
-	if rulesVersion < 2 {
-		return int(h.UnitCount)
-	}
+func (e *event) pricedTicketCount(h *holdRecord) (count int) {
 	unit := h.FirstUnit
 	for range h.UnitCount {
 		if e.unitPrice(h.PriceList, unit) > 0 && !e.units.IsExtra(unit) {

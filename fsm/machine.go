@@ -103,11 +103,6 @@ type Machine struct {
 	// inform their buyers.
 	orderSweepRunning bool
 
-	// rulesVersion selects a version of the state machine's logic. Each log entry sets it, so it is the same on all
-	// replicas. A condition such as m.rulesVersion >= 3 guards newer behaviour, so that an old log gives the same
-	// results as before. Snapshots store it as m.state.rulesVersion.
-	rulesVersion uint8
-
 	// The remaining fields can differ between replicas, or matter only while an entry is applied.
 
 	expiredHoldCount uint64 // number of holds that expired since New or Restore
@@ -149,9 +144,8 @@ type Change struct {
 // NoSeat is a SeatIndex that refers to no seat.
 const NoSeat holdfast.SeatIndex = 0xFFFF_FFFF
 
-// RulesVersion returns the version of the state machine's logic that applied the last log entry. Snapshots written by
-// old builds lack this version. After such a snapshot is loaded, the result is 0 until the next entry is applied.
-func (m *Machine) RulesVersion() uint8 { return m.rulesVersion }
+// ClusterVersion returns the highest cluster version of any entry so far, or 0 before the first. See docs/upgrades.md.
+func (m *Machine) ClusterVersion() uint8 { return m.state.clusterVersion }
 
 // ExpiredHolds returns how many holds have expired since this process created or restored the machine.
 func (m *Machine) ExpiredHolds() uint64 { return m.expiredHoldCount }

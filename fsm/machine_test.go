@@ -3,7 +3,6 @@ package fsm
 import (
 	"encoding/binary"
 	"errors"
-	"hash/crc32"
 	"slices"
 	"testing"
 
@@ -21,9 +20,8 @@ type shard struct {
 	ids   uint64 // serial number for command IDs
 	out   command.Output
 
-	packed   []byte // the most recent log entry, encoded
-	oldRules bool   // if true, log entries are written with rules version 0, as in old logs
-	applied  func() // called after each entry; may be nil
+	packed  []byte // the most recent log entry, encoded
+	applied func() // called after each entry; may be nil
 
 	idsNameShard bool // if true, command IDs include the shard number; needed after an event changes shards
 }
@@ -80,14 +78,6 @@ func (s *shard) entry(stepMs uint32, cmds ...command.Command) []command.Result {
 	}
 	s.out.WantResults = true
 	packed := command.FinishEntry(b, stepMs*1000, int64(s.index+1)*1000, len(cmds))
-	if s.oldRules {
-		// Run this entry under version 0 of the state machine's rules. The test's setup has raised the version, and no
-		// log entry can lower it, so reset it directly. Then patch the entry's version byte and checksum.
-		s.m.state.rulesVersion = 0
-		body := packed[:len(packed)-command.ChecksumBytes]
-		body[2] = 0
-		packed = binary.LittleEndian.AppendUint32(body, crc32.Checksum(body, crc32.MakeTable(crc32.Castagnoli)))
-	}
 	s.apply(packed)
 	results, rest := make([]command.Result, len(cmds)), s.out.Results
 	for i := range results {

@@ -239,7 +239,7 @@ func (m *Machine) refuseIfMoved(cmd []byte) (refused bool) {
 func (s *state) withoutEvents() state {
 	return state{
 		index: s.index, clock: s.clock, wallMs: s.wallMs, restoreEpoch: s.restoreEpoch, lastEffectID: s.lastEffectID,
-		rulesVersion: s.rulesVersion, commandOutcomes: s.commandOutcomes, endedHolds: s.endedHolds, requestOutcomes: dedup.NewRequests(),
+		clusterVersion: s.clusterVersion, commandOutcomes: s.commandOutcomes, endedHolds: s.endedHolds, requestOutcomes: dedup.NewRequests(),
 	}
 }
 

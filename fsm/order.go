@@ -276,7 +276,7 @@ func (m *Machine) enqueueRefund(payment uint32) {
 	if p.State != holdfast.PaymentCaptured || p.Dispute == holdfast.DisputeOpened {
 		return
 	}
-	if p.Effect != 0 && m.rulesVersion >= 1 {
+	if p.Effect != 0 {
 		x := m.state.effects.At(p.Effect)
 		// A refund counts as answered once the provider has reported that it is pending at the bank (DeadlineMs is set)
 		// or that it failed.
@@ -401,7 +401,7 @@ func (m *Machine) recordManualRefund(order uint32, amount int64, reference strin
 		m.addManualRefund(payment, amount, reference)
 		p := m.state.payments.Edit(payment)
 		p.Owed, p.Refunded = p.Owed-amount, p.Refunded+amount
-	} else if m.rulesVersion >= 3 {
+	} else {
 		m.state.manualRefunds = append(m.state.manualRefunds, manualRefund{Order: order, AtMs: m.state.wallMs,
 			AmountMinor: amount, Author: m.author, Reference: strings.Clone(reference)})
 		details := m.editDetails(order)
@@ -433,7 +433,7 @@ func (m *Machine) mailOrder(c *command.MailOrder) holdfast.Outcome {
 	}
 
 	if c.MailHash != (holdfast.MailHash{}) {
-		corrected := m.rulesVersion >= 3 && m.hasAddress(e, o) && m.state.detailsOf(o).MailHash != c.MailHash
+		corrected := m.hasAddress(e, o) && m.state.detailsOf(o).MailHash != c.MailHash
 		details := m.editDetails(order)
 		details.MailHash = c.MailHash
 		if corrected && details.TicketVersion < math.MaxUint16 {

@@ -173,7 +173,7 @@ func (m *Machine) retryLater(slot uint32, code string) {
 // regardless of the number of tries.
 func (m *Machine) pollEffect(slot uint32, code string) {
 	effect := m.state.effects.Edit(slot)
-	if effect.Kind != holdfast.EffectRefund && (effect.Kind != holdfast.EffectVoid || m.rulesVersion < 3) {
+	if effect.Kind != holdfast.EffectRefund && effect.Kind != holdfast.EffectVoid {
 		m.retryLater(slot, code)
 		return
 	}

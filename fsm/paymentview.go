@@ -6,7 +6,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/sales"
 )
 
@@ -106,9 +105,9 @@ func (m *Machine) Quote(event holdfast.EventID, hold holdfast.HoldID, code holdf
 			return QuoteView{}, holdfast.PromoUsedUp
 		}
 	}
-	quote := m.quote(e, h, promo, command.RulesVersion)
+	quote := m.quote(e, h, promo)
 	view := QuoteView{LineItems: quote.LineItems(), Total: e.money(quote.TotalMinor), Mode: e.paymentRules.Mode, Account: e.paymentRules.Account,
-		TooSmall: quote.TotalMinor > 0 && quote.TotalMinor < e.smallestCharge(command.RulesVersion)}
+		TooSmall: quote.TotalMinor > 0 && quote.TotalMinor < e.smallestCharge()}
 	if payment := m.currentPayment(h); payment != 0 {
 		view.Capture = m.state.payments.At(payment).Capture
 	}

@@ -149,7 +149,7 @@ func (m *Machine) notifyOrRefund(e *event, order uint32) bool {
 	// not paid out if a chargeback returns the money.
 	all, _ := m.selectRefundUnits(e, h, &o, &command.Refund{})
 	owed := m.refundUnits(e, o.Hold, all, holdfast.RefundOrganizer)
-	if m.rulesVersion >= 3 && o.Payment == 0 && o.State == holdfast.OrderPaid {
+	if o.Payment == 0 && o.State == holdfast.OrderPaid {
 		m.editDetails(order).ManualRefundDue = owed
 	}
 	m.updateRefundedOrder(o.Hold)

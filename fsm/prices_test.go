@@ -27,7 +27,6 @@ func (s *shard) setChildren(h command.Result, seats ...holdfast.SeatIndex) comma
 }
 
 // TestFeesOfOrdersWithFreeSeats: a free child ticket incurs no per-seat fee, so adding one does not change the total.
-// Log entries written under the rules of an older version still charge the fee for both seats.
 func TestFeesOfOrdersWithFreeSeats(t *testing.T) {
 	s := newFamilySale(t, eventspec.PaymentRules{FeePerUnitMinor: 100, FeePerOrderMinor: 50})
 	h := s.hold(1, 10, 11) // two seats in the silver tier, where children are free
@@ -36,13 +35,6 @@ func TestFeesOfOrdersWithFreeSeats(t *testing.T) {
 	equal(t, "total", quote.Total, eur(3150))
 	h.Amount = eur(3150)
 	s.must(holdfast.OK, begin(h, 1))
-
-	old := newFamilySale(t, eventspec.PaymentRules{FeePerUnitMinor: 100, FeePerOrderMinor: 50})
-	old.oldRules = true
-	h = old.hold(1, 10, 11)
-	old.setChildren(h, 11)
-	h.Amount = eur(3250)
-	old.must(holdfast.OK, begin(h, 1))
 }
 
 // TestRefundsFollowThePriceTypes: refunding a child's or an adult's seat returns the price paid for that seat.

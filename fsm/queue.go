@@ -316,10 +316,9 @@ func (m *Machine) setQueue(c *command.SetQueue) holdfast.Outcome {
 func (m *Machine) publishQueueChanges() {
 	for _, e := range m.changedQueues {
 		e.queue.changed = false
-		if q := e.queue; m.rulesVersion >= 3 {
-			e.activity.Record(sales.Sample{AtMs: m.state.wallMs, Tail: uint32(q.tail), Called: uint32(q.calledUpTo),
-				Admitted: uint32(q.admission.totals.Arrived)})
-		}
+		q := e.queue
+		e.activity.Record(sales.Sample{AtMs: m.state.wallMs, Tail: uint32(q.tail), Called: uint32(q.calledUpTo),
+			Admitted: uint32(q.admission.totals.Arrived)})
 		m.publishEventChange(e)
 	}
 	m.changedQueues = m.changedQueues[:0]

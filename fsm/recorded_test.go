@@ -17,7 +17,7 @@ import (
 
 var recordSales = flag.Bool("record", false, "record random sales of this build: see docs/upgrades.md")
 
-// A recordedSale is a sale that an earlier build of holdfast recorded. It has the initial snapshot and the log entries
+// A recordedSale is a sale that a build of holdfast recorded. It has the initial snapshot and the log entries
 // that follow. For each entry, it also has checksums of the results and of the state after that entry.
 type recordedSale struct {
 	Start           []byte
@@ -26,16 +26,13 @@ type recordedSale struct {
 }
 
 // During an upgrade, members running different builds apply the same log. Their results and states must be
-// byte-identical.
-func TestEntriesOfEarlierBuildsAreDecidedTheSame(t *testing.T) {
+// byte-identical. Each release adds its recording to testdata. The test also replays one that it has just made.
+func TestRecordedEntriesAreDecidedTheSame(t *testing.T) {
 	if *recordSales {
-		writeRecordedSales(t)
+		writeRecordedSales(t, "testdata", 6)
 	}
-	files, _ := filepath.Glob("testdata/rules-*.gob.gz")
-	if len(files) == 0 {
-		t.Fatal("there are no recorded sales")
-	}
-	for _, file := range files {
+	released, _ := filepath.Glob("testdata/sales-v*.gob.gz")
+	for _, file := range append(released, writeRecordedSales(t, t.TempDir(), 1)) {
 		for n, sale := range readRecordedSales(t, file) {
 			m, out := restored(t, sale.Start), &command.Output{WantResults: true}
 			for i, entry := range sale.Entries {
@@ -67,9 +64,9 @@ func readRecordedSales(t *testing.T, file string) (sales []recordedSale) {
 	return sales
 }
 
-func writeRecordedSales(t *testing.T) {
+func writeRecordedSales(t *testing.T, dir string, count uint64) (file string) {
 	var sales []recordedSale
-	for seed := range uint64(6) {
+	for seed := range count {
 		s, r := newRandomQueuePayments(t, seed)
 		sale := recordedSale{Start: snapshot(t, s.m)}
 		for range 400 {
@@ -82,9 +79,10 @@ func writeRecordedSales(t *testing.T) {
 		sales = append(sales, sale)
 	}
 	var data bytes.Buffer
-	w, file := gzip.NewWriter(&data), fmt.Sprintf("testdata/rules-%d.gob.gz", command.RulesVersion)
+	w, file := gzip.NewWriter(&data), filepath.Join(dir, fmt.Sprintf("sales-v%d.gob.gz", command.ClusterVersion))
 	if err := errors.Join(gob.NewEncoder(w).Encode(sales), w.Close(),
 		os.WriteFile(file, data.Bytes(), 0o644)); err != nil {
 		t.Fatal(err)
 	}
+	return file
 }

@@ -122,7 +122,7 @@ func (m *Machine) sellFromLatePayment(payment uint32) bool {
 	}
 	// Do not sell if the seats' price differs from the price that the buyer was quoted. This happens when seats have
 	// moved to another tier.
-	if m.rulesVersion >= 3 && price != p.Quote.SeatsMinor {
+	if price != p.Quote.SeatsMinor {
 		return false
 	}
 	selections, tickets := e.units.Reselect(seats), e.units.TicketsAmong(seats)

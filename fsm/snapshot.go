@@ -25,8 +25,7 @@ import (
 // incremental cleanups. It omits whatever can be recomputed.
 //
 // A snapshot starts with snapshotMagic and the format number. Its parts, which snapshot_records.go lists, follow in
-// checksummed frames (see package frame). Each release of holdfast reads its own format and all older ones, and refuses
-// newer ones.
+// checksummed frames (see package frame). A build refuses every format that it does not know.
 
 // WriteTo writes the snapshot and returns the number of bytes.
 func (sv *StateView) WriteTo(w io.Writer) (int64, error) {
@@ -63,49 +62,35 @@ func (s *state) write(f *frame.Writer, shard holdfast.ShardID) {
 	f.U32(s.buyerSweepCursor)
 	f.U32(uint32(s.commandOutcomes.Capacity))
 	f.U32(uint32(len(s.events)))
-	if s.rulesVersion != 0 {
-		f.U8(s.rulesVersion)
-	}
+	f.U8(s.clusterVersion)
 	for _, e := range s.events {
 		e.write(f)
 	}
-	if len(s.audit.Records()) > 0 {
-		f.Begin(partAudit)
-		s.audit.Write(f)
-	}
+	f.Begin(partAudit)
+	s.audit.Write(f)
 	writeSlab(f, partHolds, &s.holds, (*holdRecord).write)
-	if s.pictures.Len() > 0 {
-		f.Begin(partPictures)
-		s.pictures.Write(f)
-	}
+	f.Begin(partPictures)
+	s.pictures.Write(f)
 	writeSlab(f, partOrders, &s.orders, s.writeOrder)
 	writeSlab(f, partBuyers, &s.buyers, (*buyerRecord).write)
-	if len(s.moves) > 0 {
-		f.Begin(partMoves)
-		s.moves.Write(f)
-	}
+	f.Begin(partMoves)
+	s.moves.Write(f)
 	f.Begin(partOutcomes)
 	s.commandOutcomes.Write(f)
-	if s.requestOutcomes.Len() > 0 {
-		f.Begin(partRequests)
-		s.requestOutcomes.Write(f)
-	}
+	f.Begin(partRequests)
+	s.requestOutcomes.Write(f)
 	f.Begin(partEndedHolds)
 	s.endedHolds.Write(f)
 	s.writeQueues(f)
-	if !s.accessCodes.IsEmpty() {
-		f.Begin(partCodes)
-		s.accessCodes.Write(f)
-	}
+	f.Begin(partCodes)
+	s.accessCodes.Write(f)
 	s.writePayments(f)
 }
 
 func (e *event) write(f *frame.Writer) {
-	if !e.activity.IsZero() {
-		f.Begin(partActivity)
-		e.activity.Write(f)
-	}
 	f.Begin(partEvent)
+	e.activity.Write(f)
+	f.Record()
 	f.U32(uint32(e.id))
 	f.U8(uint8(e.saleState))
 	f.U32(e.version)
@@ -133,16 +118,14 @@ func (e *event) write(f *frame.Writer) {
 // Restore creates a machine from a snapshot, which must be the whole content of r. The size of the deduplication table
 // comes from the snapshot and not from cfg, because all replicas must use the same size.
 //
-// Restore returns an error if the snapshot is damaged, belongs to another shard, or has a newer format. Memory use is
+// Restore returns an error if the snapshot is damaged, belongs to another shard, or has another format. Memory use is
 // bounded by the size of the input. Restore checks that all references between records are valid; Machine.Check
 // verifies the rest.
 func Restore(cfg Config, r io.Reader) (*Machine, error) {
-	format, err := readHead(r)
-	if err != nil {
+	if err := readHead(r); err != nil {
 		return nil, err
 	}
 	f := frame.NewReader(r, partName)
-	f.Format = format
 	m := New(cfg)
 	seed := m.state.read(f, cfg.Shard)
 	if err := f.Finish(); err != nil {
@@ -157,24 +140,24 @@ func Restore(cfg Config, r io.Reader) (*Machine, error) {
 }
 
 // readHead reads the start of a snapshot: the magic bytes and the format number.
-func readHead(r io.Reader) (format uint32, err error) {
-	fault := func(format string, args ...any) (uint32, error) {
-		return 0, &holdfast.Error{Kind: holdfast.Invalid, Op: "restore", Field: "format", Message: fmt.Sprintf(format, args...)}
+func readHead(r io.Reader) error {
+	fault := func(format string, args ...any) error {
+		return &holdfast.Error{Kind: holdfast.Invalid, Op: "restore", Field: "format", Message: fmt.Sprintf(format, args...)}
 	}
 	head := make([]byte, len(snapshotMagic)+4)
 	if _, err := io.ReadFull(r, head); err == io.EOF || err == io.ErrUnexpectedEOF {
 		return fault("not a snapshot: the file is too short")
 	} else if err != nil {
-		return 0, fmt.Errorf("restore: %w", err)
+		return fmt.Errorf("restore: %w", err)
 	}
 	number, ok := bytes.CutPrefix(head, []byte(snapshotMagic))
 	if !ok {
 		return fault("not a snapshot of a shard: it begins with %q", head)
 	}
-	if format = binary.LittleEndian.Uint32(number); format == 0 || format > snapshotFormat {
-		return fault("the snapshot has format %d, but this version supports only formats up to %d: upgrade this node", format, snapshotFormat)
+	if format := binary.LittleEndian.Uint32(number); format != snapshotFormat {
+		return fault("the snapshot has format %d, but this build reads only format %d: see docs/upgrades.md", format, snapshotFormat)
 	}
-	return format, nil
+	return nil
 }
 
 // read decodes the state from a snapshot. It returns the seed for the machine's hash indexes.
@@ -194,55 +177,40 @@ func (s *state) read(f *frame.Reader, shard holdfast.ShardID) (seed uint64) {
 	s.buyerSweepCursor = f.U32()
 	s.commandOutcomes.Capacity = f.Count("entries of the deduplication table", math.MaxInt32)
 	events := f.Count("events", holdfast.EventsPerShardMax)
-	if len(f.Payload()) > 0 {
-		if s.rulesVersion = f.U8(); s.rulesVersion < firstStoredRulesVersion || s.rulesVersion > command.RulesVersion {
-			f.Fail("rules version %d, this version knows %d: upgrade this node", s.rulesVersion, command.RulesVersion)
-		}
+	if s.clusterVersion = f.U8(); s.clusterVersion > command.ClusterVersion {
+		f.Fail("cluster version %d, this build knows %d: upgrade this node", s.clusterVersion, command.ClusterVersion)
 	}
 	for range events {
 		if e := readEvent(f); !f.Failed() {
 			s.events = append(s.events, e)
 		}
 	}
-	if f.BeginEither(partAudit, partHolds) == partAudit {
-		s.audit.Read(f)
-		f.Begin(partHolds)
-	}
-	s.holds.Read(f, (*holdRecord).read)
-	if f.BeginEither(partPictures, partOrders) == partPictures {
-		s.pictures.Read(f)
-		f.Begin(partOrders)
-	}
-	s.orders.Read(f, s.readOrder)
+	f.Begin(partAudit)
+	s.audit.Read(f)
+	readSlab(f, partHolds, &s.holds, (*holdRecord).read)
+	f.Begin(partPictures)
+	s.pictures.Read(f)
+	readSlab(f, partOrders, &s.orders, s.readOrder)
 	readSlab(f, partBuyers, &s.buyers, (*buyerRecord).read)
-	if f.BeginEither(partMoves, partOutcomes) == partMoves {
-		s.moves = moves.Read(f)
-		f.Begin(partOutcomes)
-	}
+	f.Begin(partMoves)
+	s.moves = moves.Read(f)
+	f.Begin(partOutcomes)
 	s.commandOutcomes.Read(f, s.clock)
-	if f.BeginEither(partRequests, partEndedHolds) == partRequests {
-		s.requestOutcomes.Read(f)
-		f.Begin(partEndedHolds)
-	}
+	f.Begin(partRequests)
+	s.requestOutcomes.Read(f)
+	f.Begin(partEndedHolds)
 	s.endedHolds.Read(f)
-	if f.Format == formatWithoutQueues {
-		return seed
-	}
 	s.readQueues(f)
-	if f.BeginEither(partCodes, partOutbox) == partCodes {
-		s.accessCodes.Read(f)
-		f.Begin(partOutbox)
-	}
+	f.Begin(partCodes)
+	s.accessCodes.Read(f)
 	s.readPayments(f)
 	return seed
 }
 
 func readEvent(f *frame.Reader) *event {
 	e := &event{}
-	if f.BeginEither(partActivity, partEvent) == partActivity {
-		e.activity.Read(f)
-		f.Begin(partEvent)
-	}
+	f.Begin(partEvent)
+	e.activity.Read(f)
 	e.id, e.saleState, e.version, e.revision = holdfast.EventID(f.U32()), holdfast.SaleState(f.U8()), f.U32(), holdfast.Revision(f.U64())
 	packed := f.Long(f.Count("bytes of description", holdfast.SpecBytesMax))
 	e.regularPriceList = f.U16()
@@ -359,7 +327,7 @@ func New(cfg Config) *Machine {
 // rebuildIndexes recomputes all fields that snapshots do not store. It runs after a restore, and after an event has
 // moved between shards.
 func (m *Machine) rebuildIndexes(seed uint64) {
-	m.hashSeed, m.rulesVersion = seed, m.state.rulesVersion
+	m.hashSeed = seed
 	m.eventIndex = make(map[holdfast.EventID]uint16, len(m.state.events))
 	for index, e := range m.state.events {
 		e.index, e.holdCount, e.orderCount = uint16(index), 0, 0

@@ -79,22 +79,18 @@ func (q *queueRecord) write(f *frame.Writer) {
 		f.Record()
 		h := q.batches.At(i)
 		leaves := q.listedJoins.Batch(h.Base)
-		if leaves == nil {
-			f.U32(h.Count)
+		f.U32(h.Count)
+		// A batch that listed its visitors is stored with their hashes, the leaves of its Merkle tree, and no root.
+		if f.Bool(leaves != nil); leaves == nil {
 			f.Bytes(h.Root[:])
 			continue
 		}
-		f.U32(h.Count | leavesFollow)
 		for i := range leaves {
 			f.Record()
 			f.Bytes(leaves[i][:])
 		}
 	}
 }
-
-// leavesFollow is a flag bit in a snapshot's count of the visitors who joined in one batch. If it is set, the snapshot
-// stores each visitor's hash (the leaves of a Merkle tree) instead of only the tree's root.
-const leavesFollow = 1 << 31
 
 // readListed reads and stores the hashes of the visitors in one batch of queue joins, and returns their Merkle root.
 func (q *queueRecord) readListed(f *frame.Reader, count uint32) (root draw.Hash) {
@@ -145,17 +141,9 @@ func (r *waitlistEntry) write(f *frame.Writer) {
 	f.U16(r.Event)
 	f.U16(uint16(r.Section))
 	f.U8(uint8(r.Tier))
-	if r.Offer.IsZero() {
-		f.U8(r.Count)
-		return
-	}
-	f.U8(r.Count | offerFollows)
+	f.U8(r.Count)
 	f.Bytes(r.Offer[:])
 }
-
-// offerFollows is a flag bit that a snapshot sets in the seat count of a waitlist entry. It means that the snapshot
-// also stores the entry's Offer field: the ID reserved for a future offer of seats.
-const offerFollows = 0x80
 
 // readQueues reads the queues and the waitlist from a snapshot.
 func (s *state) readQueues(f *frame.Reader) {
@@ -207,8 +195,7 @@ func (q *queueRecord) read(f *frame.Reader, event holdfast.EventID) {
 	q.admission.read(f)
 	for range f.Count("join batches", holdfast.JoinBatchesMax) {
 		h := draw.JoinBatch{Base: holdfast.QueueNumber(q.entryCount), Count: f.U32()}
-		if h.Count&leavesFollow != 0 {
-			h.Count &^= leavesFollow
+		if listed := f.Bool(); listed {
 			h.Root = q.readListed(f, h.Count)
 		} else {
 			f.Bytes(h.Root[:])
@@ -270,10 +257,8 @@ func (r *waitlistEntry) read(f *frame.Reader) {
 	r.Event = f.U16()
 	r.Section = holdfast.SectionIndex(f.U16())
 	r.Tier = holdfast.TierIndex(f.U8())
-	if r.Count = f.U8(); r.Count&offerFollows != 0 {
-		if r.Count, r.Offer = r.Count&^offerFollows, f.ID(); !r.Offer.IsMailedOffer() {
-			f.Fail("%s is not the id of an offer", r.Offer)
-		}
+	if r.Count, r.Offer = f.U8(), f.ID(); !r.Offer.IsZero() && !r.Offer.IsMailedOffer() {
+		f.Fail("%s is not the id of an offer", r.Offer)
 	}
 }
 

@@ -16,13 +16,7 @@ import (
 
 const (
 	snapshotMagic  = "holdfast snapshot\n"
-	snapshotFormat = 2
-
-	// formatWithoutQueues is the first snapshot format, which predates queues and payments.
-	formatWithoutQueues = 1
-	// firstStoredRulesVersion is the oldest version of the state machine's rules whose snapshots record that version
-	// number.
-	firstStoredRulesVersion = 3
+	snapshotFormat = 3
 )
 
 // These numbers identify the parts of a snapshot. They are stored on disk: never change them, only add new ones.
@@ -32,44 +26,39 @@ const (
 	partHolds      uint8 = 3
 	partOrders     uint8 = 4
 	partBuyers     uint8 = 5
-	partOutcomes   uint8 = 6  // the deduplication table
-	partEndedHolds uint8 = 7  // whether each recently ended hold expired or was released
-	partRequests   uint8 = 8  // omitted if no idempotency keys are stored
-	partAudit      uint8 = 9  // omitted if the audit log is empty
-	partPictures   uint8 = 10 // omitted if there are no pictures
+	partOutcomes   uint8 = 6 // the deduplication table
+	partEndedHolds uint8 = 7 // whether each recently ended hold expired or was released
+	partRequests   uint8 = 8
+	partAudit      uint8 = 9
+	partPictures   uint8 = 10
 	partQueue      uint8 = 16 // written once per event that has a queue
 	partWaitlist   uint8 = 17
-	partCodes      uint8 = 18 // omitted if no access code was ever created
-	partMoves      uint8 = 61 // omitted if no event has moved between shards
+	partCodes      uint8 = 18
+	partMoves      uint8 = 61
 
-	partActivity uint8 = 50 // dashboard statistics of an event, if it has any; written before its partEvent
-
-	partOutbox   uint8 = 32
-	partPayments uint8 = 33
-	partEffects  uint8 = 34
-	partPromos   uint8 = 35
-	partPersons  uint8 = 36
-	partChunks   uint8 = 37
-
-	partManualRefunds uint8 = 38 // omitted if there are no manual refunds
+	partOutbox        uint8 = 32
+	partPayments      uint8 = 33
+	partEffects       uint8 = 34
+	partPromos        uint8 = 35
+	partPersons       uint8 = 36
+	partChunks        uint8 = 37
+	partManualRefunds uint8 = 38
 )
 
-// partNames names the parts in error messages. "memory", "line" and "returns" are old names for the deduplication
-// table, the queue and the waitlist.
+// partNames names the parts in error messages.
 var partNames = map[uint8]string{
 	partMachine:       "machine",
 	partEvent:         "event",
-	partActivity:      "activity",
 	partHolds:         "holds",
 	partOrders:        "orders",
 	partBuyers:        "buyers",
-	partOutcomes:      "memory",
-	partEndedHolds:    "ended",
+	partOutcomes:      "outcomes",
+	partEndedHolds:    "ended holds",
 	partRequests:      "requests",
 	partAudit:         "audit",
 	partPictures:      "pictures",
-	partQueue:         "line",
-	partWaitlist:      "returns",
+	partQueue:         "queue",
+	partWaitlist:      "waitlist",
 	partCodes:         "codes",
 	partMoves:         "moves",
 	partOutbox:        "outbox",
@@ -152,9 +141,6 @@ func (b *buyerRecord) read(f *frame.Reader) {
 	b.Tickets = f.U32()
 	b.NewestHold = f.U32()
 	b.Event = f.U16()
-	if f.Format == formatWithoutQueues {
-		return
-	}
 	if b.QueueEntryState = f.U8(); b.QueueEntryState == notInQueue {
 		return
 	}
@@ -171,12 +157,10 @@ func (s *state) writePayments(f *frame.Writer) {
 	f.U64(uint64(s.lastEffectID))
 	f.U32(s.paymentSweepCursor)
 	f.U32(s.effectSweepCursor)
-	if len(s.manualRefunds) > 0 {
-		f.Begin(partManualRefunds)
-		f.U32(uint32(len(s.manualRefunds)))
-		for i := range s.manualRefunds {
-			s.manualRefunds[i].write(f)
-		}
+	f.Begin(partManualRefunds)
+	f.U32(uint32(len(s.manualRefunds)))
+	for i := range s.manualRefunds {
+		s.manualRefunds[i].write(f)
 	}
 	writeSlab(f, partPayments, &s.payments, (*paymentRecord).write)
 	writeSlab(f, partEffects, &s.effects, (*effectRecord).write)
@@ -186,21 +170,20 @@ func (s *state) writePayments(f *frame.Writer) {
 }
 
 func (s *state) readPayments(f *frame.Reader) {
+	f.Begin(partOutbox)
 	s.restoreEpoch = holdfast.RestoreEpoch(f.U32())
 	s.pausedAfterRestore = f.Bool()
 	s.lastEffectID = holdfast.EffectID(f.U64())
 	s.paymentSweepCursor, s.effectSweepCursor = f.U32(), f.U32()
-	if f.BeginEither(partManualRefunds, partPayments) == partManualRefunds {
-		for range f.Count("manual refunds", math.MaxInt32) {
-			var r manualRefund
-			if r.read(f); f.Failed() {
-				return
-			}
-			s.manualRefunds = append(s.manualRefunds, r)
+	f.Begin(partManualRefunds)
+	for range f.Count("manual refunds", math.MaxInt32) {
+		var r manualRefund
+		if r.read(f); f.Failed() {
+			return
 		}
-		f.Begin(partPayments)
+		s.manualRefunds = append(s.manualRefunds, r)
 	}
-	s.payments.Read(f, (*paymentRecord).read)
+	readSlab(f, partPayments, &s.payments, (*paymentRecord).read)
 	readSlab(f, partEffects, &s.effects, (*effectRecord).read)
 	readSlab(f, partPromos, &s.promos, (*promoRecord).read)
 	readSlab(f, partPersons, &s.persons, (*personRecord).read)
@@ -329,33 +312,14 @@ func (c *chunkRecord) read(f *frame.Reader) {
 	f.Bytes(c.Bytes[:])
 }
 
-// ticketVersionFollows is a flag bit in the encoded Kind of an order. If it is set, orderDetails.TicketVersion is
-// encoded next. Orders whose TicketVersion is 0 keep the encoding of earlier versions.
-const ticketVersionFollows = 0x80
-
-// manualRefundsFollow is a flag bit in the encoded Kind of an order. If it is set, orderDetails.ManuallyRefunded and
-// ManualRefundDue are encoded after the ticket version.
-const manualRefundsFollow = 0x40
-
-// writeOrder writes an order to a snapshot: first the fields of snapshot format 1, then those that format 2 added.
 func (s *state) writeOrder(o *orderRecord, f *frame.Writer) {
 	details := s.detailsOf(o)
 	f.U64(uint64(o.SoldAtMs))
 	f.U32(o.Hold)
-	kind := uint8(o.Kind)
-	if details.TicketVersion != 0 {
-		kind |= ticketVersionFollows
-	}
-	if details.ManuallyRefunded|details.ManualRefundDue != 0 {
-		kind |= manualRefundsFollow
-	}
-	if f.U8(kind); kind&ticketVersionFollows != 0 {
-		f.U16(details.TicketVersion)
-	}
-	if kind&manualRefundsFollow != 0 {
-		f.U64(uint64(details.ManuallyRefunded))
-		f.U64(uint64(details.ManualRefundDue))
-	}
+	f.U8(uint8(o.Kind))
+	f.U16(details.TicketVersion)
+	f.U64(uint64(details.ManuallyRefunded))
+	f.U64(uint64(details.ManualRefundDue))
 	f.U8(o.RefBytes)
 	f.Bytes(o.ref())
 	f.U8(uint8(o.State))
@@ -369,24 +333,12 @@ func (s *state) writeOrder(o *orderRecord, f *frame.Writer) {
 	f.Bytes(details.MailHash[:])
 }
 
-// readOrder reads an order from a snapshot. Snapshot format 1 has no payment data, so its orders are restored as paid,
-// with default details and no payment record.
 func (s *state) readOrder(o *orderRecord, f *frame.Reader) {
 	o.SoldAtMs = int64(f.U64())
 	o.Hold = f.U32()
-	kind, details := f.U8(), orderDetails{}
-	if kind&ticketVersionFollows != 0 {
-		details.TicketVersion = f.U16()
-	}
-	if kind&manualRefundsFollow != 0 {
-		details.ManuallyRefunded, details.ManualRefundDue = int64(f.U64()), int64(f.U64())
-	}
-	o.Kind = command.SaleKind(kind &^ (ticketVersionFollows | manualRefundsFollow))
+	o.Kind = command.SaleKind(f.U8())
+	details := orderDetails{TicketVersion: f.U16(), ManuallyRefunded: int64(f.U64()), ManualRefundDue: int64(f.U64())}
 	o.RefBytes = readRef(f, &o.Ref)
-	if f.Format == formatWithoutQueues {
-		o.State = holdfast.OrderPaid
-		return
-	}
 	o.State, o.CountsPromo, o.Payment = holdfast.OrderState(f.U8()), f.Bool(), f.U32()
 	details.Quote = readQuote(f)
 	details.RemainingMinor, details.RemainingFeeMinor, details.RefundedUnits = int64(f.U64()), int64(f.U64()), f.U64()
@@ -476,9 +428,8 @@ func (s *state) unitsExist(p *paymentRecord) bool {
 
 func (r *manualRefund) write(f *frame.Writer) {
 	f.Record()
-	if f.U32(r.Payment); r.Payment == 0 {
-		f.U32(r.Order)
-	}
+	f.U32(r.Payment)
+	f.U32(r.Order)
 	f.U64(uint64(r.AtMs))
 	f.U64(uint64(r.AmountMinor))
 	f.U8(uint8(len(r.Author)))
@@ -488,9 +439,7 @@ func (r *manualRefund) write(f *frame.Writer) {
 }
 
 func (r *manualRefund) read(f *frame.Reader) {
-	if r.Payment = f.U32(); r.Payment == 0 {
-		r.Order = f.U32()
-	}
+	r.Payment, r.Order = f.U32(), f.U32()
 	r.AtMs, r.AmountMinor = int64(f.U64()), int64(f.U64())
 	author, reference := int(f.U8()), int(f.U8())
 	r.Author, r.Reference = string(f.Long(author)), string(f.Long(reference))

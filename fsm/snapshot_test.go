@@ -10,8 +10,6 @@ import (
 	"hash/crc32"
 	"io"
 	"math/rand/v2"
-	"os"
-	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
@@ -294,7 +292,7 @@ func TestRestoreErrors(t *testing.T) {
 		shard      holdfast.ShardID
 		b          []byte
 	}{
-		{"a newer format", "upgrade this node", 3, newer},
+		{"a newer format", "reads only format", 3, newer},
 		{"something else", "not a snapshot", 3, []byte("PK\x03\x04 and then much more, as archives have")},
 		{"nothing", "not a snapshot", 3, nil},
 		{"another shard's", "of shard 3, and not of 4", 4, whole},
@@ -341,33 +339,6 @@ func TestWriteToReturnsTheWritersError(t *testing.T) {
 	c.Release()
 	if !panics(func() { c.Digest() }) {
 		t.Error("a state view was readable after its release")
-	}
-}
-
-// TestSnapshotFormatOneStaysReadable restores a snapshot in format 1, which had no queues, payments or order states. If
-// it became unreadable, members would lose their state in an upgrade. An old version wrote the file after the same
-// random commands that this test applies. All its orders must be restored as paid.
-func TestSnapshotFormatOneStaysReadable(t *testing.T) {
-	kept, err := os.ReadFile(filepath.Join("testdata", "format-1.snapshot"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	old := newShard(t)
-	old.oldRules = true
-	s, _ := randomSale(old, 1, 120)
-	m := restored(t, kept)
-	if !bytes.Equal(snapshot(t, m), snapshot(t, s.m)) {
-		t.Error("the stored snapshot is read as another state")
-	}
-	equalAll(t, "violations", m.Check())
-	paid := 0
-	for _, o := range m.state.orders.All() {
-		if o.State == holdfast.OrderPaid {
-			paid++
-		}
-	}
-	if paid == 0 {
-		t.Error("an order of the old format is not paid")
 	}
 }
 
@@ -440,7 +411,7 @@ func tryToRestore(t *testing.T, b []byte) {
 	if err != nil {
 		return
 	}
-	if again := snapshot(t, m); !bytes.Equal(again, b) && b[len(snapshotMagic)] == snapshotFormat {
+	if again := snapshot(t, m); !bytes.Equal(again, b) {
 		t.Fatalf("%s\nwas accepted, but is written back as\n%s", hex.EncodeToString(b), hex.EncodeToString(again))
 	}
 	onlyAssertions(t, func() { m.Check() })

@@ -30,10 +30,9 @@ type state struct {
 	clock  holdfast.Clock // hold clock: the sum of the elapsed times in all log entries
 	wallMs int64          // latest wall-clock time in any log entry, in Unix milliseconds
 
-	// rulesVersion is the highest version of the state machine's logic (command.RulesVersion) applied so far. Below
-	// version 3 it stays 0 and is left out of snapshots, so that they are identical to those of older builds, which
-	// lack this field.
-	rulesVersion uint8
+	// clusterVersion is the highest cluster version of any entry so far. A release that changes a decision guards the
+	// change with it, so that entries of the release before give the same results: see docs/upgrades.md.
+	clusterVersion uint8
 
 	pictures     pictures.Store
 	moves        moves.Table // events that have moved to or from this shard

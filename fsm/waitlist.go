@@ -49,7 +49,7 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 	selections := []command.SeatSelection{entry.selection(e)}
 	// Buyers cannot wait for an extra such as parking, because its tier has no seats to offer.
 	extra := int(c.Tier) < len(e.spec.Tiers) && e.spec.Tiers[c.Tier].Extra
-	if extra && m.rulesVersion >= 3 || !e.validSelections(holdfast.Public, selections) {
+	if extra || !e.validSelections(holdfast.Public, selections) {
 		return holdfast.SelectionInvalid
 	}
 	if c.Count > e.rules.SeatsPerHold {
@@ -282,12 +282,9 @@ func (m *Machine) claimOffer(c *command.ClaimOffer) holdfast.Outcome {
 }
 
 // nextOfferID generates the hold ID for a waitlist offer that is not emailed. Offers are numbered from 1 in each sale
-// phase, so the ID also includes the phase. Logic versions (rulesVersion) below 3 leave the phase out.
+// phase, so the ID also includes the phase.
 func (m *Machine) nextOfferID(e *event) holdfast.HoldID {
 	e.queue.offerCount++
-	if m.rulesVersion < 3 {
-		return offerID(e.id, e.queue.offerCount)
-	}
 	return offerID(e.id, uint64(e.phaseIndex)<<40|e.queue.offerCount)
 }
 

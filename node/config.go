@@ -55,8 +55,7 @@ type Config struct {
 	// SnapshotEntries is the maximum number of entries between two snapshots of a shard. A snapshot truncates the log
 	// to at most half this many entries. 0 means 200,000.
 	SnapshotEntries int
-	// LogStore selects the storage engine for the Raft logs in Dir. The default is disk.WAL. Until the cluster is
-	// upgraded to version 3, it is disk.Bolt, so that nodes can go back to an older build that reads only Bolt.
+	// LogStore selects the storage engine for the Raft logs in Dir. The default is disk.WAL.
 	LogStore disk.LogStore
 
 	Logger  *slog.Logger // if nil, nothing is logged

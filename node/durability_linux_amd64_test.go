@@ -84,7 +84,7 @@ func crashes(asItIs bool) []int {
 // node does, and prints each write once the storage has acknowledged it.
 func acknowledge(t *testing.T, dir, fault string) {
 	store := map[bool]disk.LogStore{true: disk.WAL, false: disk.Bolt}[fault == ""]
-	disk, err := disk.OpenFolderWith(dir, func() disk.LogStore { return store })
+	disk, err := disk.OpenFolderWith(dir, store)
 	must(t, err)
 	if fault == "nosync" {
 		disk = noSync{disk, dir}

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -55,7 +56,7 @@ func (n *Node) Open(ctx context.Context) (err error) {
 func (n *Node) openStorageAndTransport() (err error) {
 	dataDisk := n.cfg.Disk
 	if dataDisk == nil {
-		if dataDisk, err = disk.OpenFolderWith(n.cfg.Dir, n.logStore); err != nil {
+		if dataDisk, err = disk.OpenFolderWith(n.cfg.Dir, cmp.Or(n.cfg.LogStore, disk.WAL)); err != nil {
 			return err
 		}
 	}

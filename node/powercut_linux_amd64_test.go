@@ -297,7 +297,7 @@ type powerStores struct {
 var powerLogStore = disk.WAL
 
 func openPowerStores(dir string) (p *powerStores, err error) {
-	disk, err := disk.OpenFolderWith(dir, func() disk.LogStore { return powerLogStore })
+	disk, err := disk.OpenFolderWith(dir, powerLogStore)
 	if err != nil {
 		return nil, err
 	}

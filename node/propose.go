@@ -157,7 +157,7 @@ func (p *proposer) propose(e *entry) {
 	for i := range e.batches {
 		size += len(e.batches[i].Commands)
 	}
-	// The entry records the cluster version, which becomes the state machine's rulesVersion. So during a rolling
+	// The entry records the cluster version, at which the state machine applies it. So during a rolling
 	// upgrade, old and new builds apply the entry by the same rules (see package upgrade).
 	data := command.BeginEntryAtVersion(make([]byte, 0, size), p.clusterVersion.Get())
 	var authors []command.AuthorRange // which organizer or operator sent which commands, for the audit log

@@ -11,7 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
-	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -34,18 +34,30 @@ func storedFolder(version int) string {
 	return filepath.Join("testdata", fmt.Sprintf("member-v%v.tar.gz", version))
 }
 
-// TestMemberOfEarlierBuildStarts starts this build on a data folder that an earlier build wrote: identity, votes, log,
-// snapshots, archives and the keys of personal data. This happens when a cluster is upgraded during a sale.
-func TestMemberOfEarlierBuildStarts(t *testing.T) {
+// TestStoredMemberStarts starts this build on the data folder of each release: identity, votes, log, snapshots, archives
+// and the keys of personal data. This happens when a cluster is upgraded during a sale. The test also starts on a folder
+// that it has just written.
+func TestStoredMemberStarts(t *testing.T) {
+	files, _ := filepath.Glob(filepath.Join("testdata", "member-v*.tar.gz"))
+	own := filepath.Join(t.TempDir(), "own.tar.gz")
 	if *rewrite {
-		synctest.Test(t, writeMember)
+		own = storedFolder(upgrade.Latest)
 	}
-	files, _ := filepath.Glob(filepath.Join("testdata", "member*.tar.gz"))
-	if !slices.Contains(files, storedFolder(upgrade.Previous)) {
-		t.Errorf("%s is missing", storedFolder(upgrade.Previous))
-	}
-	for _, file := range files {
+	synctest.Test(t, func(t *testing.T) { writeMember(t, own) })
+	for _, file := range append(files, own) {
 		t.Run(filepath.Base(file), func(t *testing.T) { startStoredMember(t, file) })
+	}
+}
+
+// The builds before the first release wrote no format into the data folder.
+func TestFolderOfAnotherFormatIsRefused(t *testing.T) {
+	dir := t.TempDir()
+	identity := `{"id": "n1-0a0b0c0d", "cluster": "hf-0102030405060708", "shards": 1, "version": 3}`
+	must(t, os.WriteFile(filepath.Join(dir, "node.json"), []byte(identity), 0o600))
+	n, err := node.New(node.Config{Name: "n1", Dir: dir, RaftAddress: "127.0.0.1:0", HeadroomBytes: 1 << 20})
+	must(t, err)
+	if err := n.Open(t.Context()); !errors.Is(err, holdfast.Invalid) || !strings.Contains(err.Error(), "has format 0") {
+		t.Errorf("opening the folder: %v", err)
 	}
 }
 
@@ -136,7 +148,7 @@ func verifyArchives(t *testing.T, dir string) {
 }
 
 // writeMember runs a small sale on a one-node cluster, and saves the node's data folder as test data for later builds.
-func writeMember(t *testing.T) {
+func writeMember(t *testing.T, file string) {
 	dir := t.TempDir()
 	// A tiny ArchiveBytes makes the archive write checkpoints (copies of the whole state) even in this small sale.
 	c := newNodes(t, 1, node.Config{HeadroomBytes: 1 << 20, ArchiveBytes: 800})
@@ -163,7 +175,7 @@ func writeMember(t *testing.T) {
 	}
 	must(t, c.nodes[0].PersonKeys().Erase(t.Context(), []holdfast.HoldID{personKey(2).Hold}))
 	c.closeAll()
-	pack(t, dir, storedFolder(upgrade.Latest))
+	pack(t, dir, file)
 }
 
 // pack writes the data folder dir to a .tar.gz file. It first deletes two files that hold no data: the lock, and the

@@ -1,12 +1,10 @@
 package node
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/disk"
 	"github.com/holdfast-db/holdfast/internal/storage"
 	"github.com/holdfast-db/holdfast/internal/upgrade"
 )
@@ -17,7 +15,7 @@ import (
 // loadVersion reads which data format (the cluster version) the data folder has, and fails if this build cannot use it.
 func (n *Node) loadVersion() error {
 	id := n.storage.Identity()
-	v := cmp.Or(id.ClusterVersion, upgrade.Unrecorded)
+	v := id.ClusterVersion
 	if id.Cluster != "" && (v < upgrade.Previous || v > n.clusterVersionMax) {
 		return fmt.Errorf("the data folder has cluster version %d, but this build knows only %d to %d; nothing was changed: "+
 			"see docs/upgrades.md", v, upgrade.Previous, n.clusterVersionMax)
@@ -29,7 +27,7 @@ func (n *Node) loadVersion() error {
 // adoptVersion raises v to the cluster version recorded in m, a state machine that was restored from a snapshot.
 func adoptVersion(v *upgrade.Version, m machine) {
 	if sales, ok := m.(salesMachine); ok {
-		v.Raise(sales.RulesVersion())
+		v.Raise(sales.ClusterVersion())
 	}
 }
 
@@ -51,7 +49,7 @@ func (n *Node) followClusterVersion(ctx context.Context) {
 }
 
 func (n *Node) saveVersion(v uint8) error {
-	if v <= cmp.Or(n.storage.Identity().ClusterVersion, upgrade.Unrecorded) {
+	if v <= max(n.storage.Identity().ClusterVersion, upgrade.Previous) {
 		return nil
 	}
 	if err := n.storage.UpdateIdentity(func(id *storage.Identity) { id.ClusterVersion = max(id.ClusterVersion, v) }); err != nil {
@@ -90,13 +88,4 @@ func (n *Node) FinalizeUpgrade() error {
 		}
 	}
 	return n.saveVersion(n.clusterVersionMax)
-}
-
-// logStore chooses the storage engine for Raft logs. Below cluster version 3 the default is Bolt, so that a rollback to
-// an older build, which can read only Bolt, stays possible.
-func (n *Node) logStore() disk.LogStore {
-	if id := n.storage.Identity(); id.Cluster != "" && id.ClusterVersion < 3 {
-		return cmp.Or(n.cfg.LogStore, disk.Bolt)
-	}
-	return cmp.Or(n.cfg.LogStore, disk.WAL)
 }

@@ -23,7 +23,7 @@ func (c *Client) FinalizeUpgrade(ctx context.Context) error {
 	for _, m := range members {
 		if status, err := c.Status(ctx, m.GetClientAddress()); err != nil {
 			return err
-		} else if status.GetClusterVersionMax() < command.RulesVersion {
+		} else if status.GetClusterVersionMax() < command.ClusterVersion {
 			return conn.WithOp(op, conn.Invalid("members", "%s runs the earlier build %s; nothing was changed: upgrade it", m.GetName(), status.GetVersion()))
 		}
 	}

@@ -39,7 +39,7 @@ func init() {
 			folder, err := disk.OpenFolderWith(c.Dir,
 				// Store the Raft log in Bolt instead of the default store. The default store has extra methods, which
 				// the faultyLog wrapper would hide.
-				func() disk.LogStore { return disk.Bolt })
+				disk.Bolt)
 			machine := faultyMachine{folder, node.SystemClock(), c.Name}
 			c.Disk, c.Clock = machine, machine
 			return err

@@ -376,16 +376,7 @@ func (v *verifier) compareCheckpoint(index uint64) error {
 	if err != nil {
 		return err
 	}
-	same := sha256.Sum256(snapshot) == v.machine.digest()
-	// An older version may have encoded the same state differently, so decode the checkpoint and compare again.
-	if !same {
-		restored, err := v.restoreMachine(snapshot)
-		if err != nil {
-			return err
-		}
-		same = restored.digest() == v.machine.digest()
-	}
-	if !same {
+	if sha256.Sum256(snapshot) != v.machine.digest() {
 		return &VerifyError{Index: index, CommandIndex: -1, Violations: []string{"the replayed state differs from the checkpoint at this entry"}}
 	}
 	v.report.Checkpoints++
@@ -447,7 +438,7 @@ func truncateEntry(rec Record, entry command.Entry, n int) Record {
 		}
 		rest = after
 	}
-	b := append(command.BeginEntryAtVersion(nil, entry.Rules), entry.Commands[:len(entry.Commands)-len(rest)]...)
+	b := append(command.BeginEntryAtVersion(nil, entry.ClusterVersion), entry.Commands[:len(entry.Commands)-len(rest)]...)
 	authors := slices.DeleteFunc(slices.Clone(entry.Authors), func(a command.AuthorRange) bool { return int(a.FirstCommand) >= n })
 	rec.Entry = command.FinishEntry(command.AppendAuthors(b, authors), entry.ClockDeltaMicros, entry.WallMs, n)
 	return rec

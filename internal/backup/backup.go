@@ -49,7 +49,7 @@ type File struct {
 }
 
 const (
-	manifestFormat = 1
+	manifestFormat = 2
 	nameTimeLayout = "20060102T150405Z"
 	backupsDir     = "backups/"
 	personKeysDir  = "personal/"
@@ -98,7 +98,12 @@ func List(ctx context.Context, from Location) (all []Manifest, err error) {
 		m := Manifest{}
 		err = json.NewDecoder(io.LimitReader(content, manifestBytesMax)).Decode(&m)
 		content.Close()
-		if err != nil || m.Format != manifestFormat || m.Name != path.Base(path.Dir(name)) || !m.hasAllShards() {
+		if err == nil && m.Format != manifestFormat {
+			return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "backup", Field: "location", Message: fmt.Sprintf(
+				"%s has format %d, but this build reads only format %d: use the build that wrote it, or another location",
+				name, m.Format, manifestFormat)}
+		}
+		if err != nil || m.Name != path.Base(path.Dir(name)) || !m.hasAllShards() {
 			return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "backup", Field: "location", Err: err, Message: name + " cannot be read by this version"}
 		}
 		all = append(all, m)

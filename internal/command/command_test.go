@@ -132,7 +132,7 @@ func TestEveryKindIsTested(t *testing.T) {
 func TestSelectionAndSaleKindsKeepTheirNumbers(t *testing.T) {
 	got := fmt.Sprint(command.SelectSeats, command.SelectBest, command.SelectGeneral, command.SoldByPayment, command.SoldWithoutCharge, command.SoldByInvoice,
 		holdfast.AnySection, holdfast.AnyTier, command.EntryFormat)
-	if got != "1 2 3 1 2 3 65535 255 1" {
+	if got != "1 2 3 1 2 3 65535 255 2" {
 		t.Errorf("stored numbers changed: %s", got)
 	}
 }

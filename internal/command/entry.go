@@ -9,7 +9,7 @@ import (
 
 // An entry is one record of a shard's log: commands that are committed together.
 //
-//	format uint8 | has authors uint8 | rules uint8 | reserved uint8 | clock delta µs uint32 |
+//	format uint8 | has authors uint8 | cluster version uint8 | reserved uint8 | clock delta µs uint32 |
 //	wall ms int64 | count uint32 | commands … | authors … | crc32c uint32
 //
 // If the "has authors" byte is 1, the commands are followed by a list of who sent them, for the audit log. Each
@@ -20,21 +20,7 @@ import (
 // they read an entry.
 
 // EntryFormat is the version of the log entry encoding. A replica halts if it reads an entry with an unknown version.
-const EntryFormat = 1
-
-// RulesVersion is the version of the state machine's rules that is recorded in new entries. An entry is always replayed
-// under its own version, so changing a rule does not change the result of replaying old logs. A replica stops at an
-// unknown version. The versions:
-//
-//	0  the original rules
-//	1  BeginPayment never shortens a hold; totals below the provider's minimum are refused for every event; a refund
-//	   does not wait for an earlier refund that is still pending at the bank
-//	2  free seats have no fee, even if other seats of the order have a price
-//	3  a shard remembers the highest version that it has seen, and never goes back to an earlier one; also several
-//	   smaller changes, each guarded by a test of rulesVersion in package fsm
-//
-// During a rolling upgrade, this number is called the cluster version: see package internal/upgrade.
-const RulesVersion = 3
+const EntryFormat = 2
 
 const (
 	entryHeaderBytes = 1 + 3 + 4 + 8 + 4
@@ -52,13 +38,13 @@ const (
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // BeginEntry starts a log entry, reusing b's memory. Append encoded commands to the result, then call FinishEntry.
-func BeginEntry(b []byte) []byte { return BeginEntryAtVersion(b, RulesVersion) }
+func BeginEntry(b []byte) []byte { return BeginEntryAtVersion(b, ClusterVersion) }
 
-// BeginEntryAtVersion starts a log entry, reusing b's memory. The state machine will apply the entry with the given
-// version of its logic, instead of the current RulesVersion.
-func BeginEntryAtVersion(b []byte, rules uint8) []byte {
+// BeginEntryAtVersion starts a log entry, reusing b's memory. The state machine will apply the entry at the given
+// cluster version, instead of the newest.
+func BeginEntryAtVersion(b []byte, clusterVersion uint8) []byte {
 	b = append(b[:0], make([]byte, entryHeaderBytes)...)
-	b[2] = rules
+	b[2] = clusterVersion
 	return b
 }
 
@@ -122,7 +108,7 @@ func splitAuthors(b []byte) (commands []byte, authors []AuthorRange, err error) 
 
 // Entry is a log entry whose header is decoded, while its commands are still encoded.
 type Entry struct {
-	Rules            uint8  // version of the rules under which the entry is applied; see RulesVersion
+	ClusterVersion   uint8  // the cluster version at which the entry is applied
 	ClockDeltaMicros uint32 // how far the entry advances the hold clock
 	WallMs           int64  // the leader's wall clock, in Unix milliseconds
 	Count            int    // number of commands
@@ -137,20 +123,20 @@ func OpenEntry(b []byte) (Entry, error) {
 	}
 	body, sum := b[:len(b)-4], binary.LittleEndian.Uint32(b[len(b)-4:])
 	if body[0] != EntryFormat {
-		return Entry{}, malformed("entry", "format %d, this version knows %d: upgrade this node", body[0], EntryFormat)
+		return Entry{}, malformed("entry", "format %d, but this build reads only format %d: see docs/upgrades.md", body[0], EntryFormat)
 	}
 	if crc32.Checksum(body, castagnoli) != sum {
 		return Entry{}, malformed("entry", "checksum differs: the log is damaged")
 	}
 	e := Entry{
-		Rules:            body[2],
+		ClusterVersion:   body[2],
 		ClockDeltaMicros: binary.LittleEndian.Uint32(body[4:]),
 		WallMs:           int64(binary.LittleEndian.Uint64(body[8:])),
 		Count:            int(binary.LittleEndian.Uint32(body[16:])),
 		Commands:         body[entryHeaderBytes:],
 	}
-	if e.Rules > RulesVersion {
-		return Entry{}, malformed("entry", "rules version %d, this version knows %d: upgrade this node", e.Rules, RulesVersion)
+	if e.ClusterVersion > ClusterVersion {
+		return Entry{}, malformed("entry", "cluster version %d, this build knows %d: upgrade this node", e.ClusterVersion, ClusterVersion)
 	}
 	if body[1] > 1 || body[3] != 0 {
 		return Entry{}, malformed("entry", "reserved bytes %x are in use: upgrade this node", body[1:4])
@@ -167,9 +153,8 @@ func OpenEntry(b []byte) (Entry, error) {
 	return e, nil
 }
 
-// RulesOf returns the version of the state machine's logic (see RulesVersion) with which an encoded log entry must be
-// applied. The entry must be valid.
-func RulesOf(entry []byte) uint8 { return entry[2] }
+// ClusterVersionOf returns the cluster version at which a valid, encoded log entry must be applied.
+func ClusterVersionOf(entry []byte) uint8 { return entry[2] }
 
 // CommandsOf returns a valid log entry without its header. The result starts with the commands, and still ends with the
 // list of who sent them and the checksum.

@@ -79,7 +79,7 @@ func TestEntriesOfTheFutureAreRefused(t *testing.T) {
 	for name, b := range map[string][]byte{
 		"format":        reseal(func(b []byte) { b[0] = 2 }),
 		"format zero":   reseal(func(b []byte) { b[0] = 0 }),
-		"rules":         reseal(func(b []byte) { b[2] = command.RulesVersion + 1 }),
+		"version":       reseal(func(b []byte) { b[2] = command.ClusterVersion + 1 }),
 		"reserved byte": reseal(func(b []byte) { b[3] = 1 }),
 		"count":         reseal(func(b []byte) { b[18] = 2 }),
 	} {

@@ -143,7 +143,7 @@ func FuzzOpenEntry(f *testing.F) {
 				}
 				continue
 			}
-			again := command.AppendAuthors(append(command.BeginEntryAtVersion(nil, e.Rules), e.Commands...), e.Authors)
+			again := command.AppendAuthors(append(command.BeginEntryAtVersion(nil, e.ClusterVersion), e.Commands...), e.Authors)
 			again = command.FinishEntry(again, e.ClockDeltaMicros, e.WallMs, e.Count)
 			if !bytes.Equal(again, b) {
 				t.Fatalf("finished again:\n%x\n%x", again, b)

@@ -1,9 +1,6 @@
 package directory
 
 import (
-	"bytes"
-	"encoding/binary"
-	"hash/crc32"
 	"slices"
 	"testing"
 
@@ -79,24 +76,6 @@ func TestKeysAreInTheSnapshot(t *testing.T) {
 	}
 	if len(empty.keys) != 0 || empty.Digest() == d.m.StateView().Digest() {
 		t.Error("a state view changed while the machine continued, or the digest does not cover the keys")
-	}
-}
-
-// Restore must read the older snapshot formats. Format 2 lacks users and audit records, and format 1 also lacks keys.
-func TestOldSnapshotsAreRead(t *testing.T) {
-	d := driver{t: t, m: New(Config{Shards: 1})}
-	d.assign(spec("a", 1))
-	b := d.snapshot()
-	// This snapshot ends with three 4-byte counts: of keys, users and audit records. Format 1 lacks all three, and
-	// format 2 lacks two.
-	for format, missing := range map[uint32]int{1: 12, 2: 8} {
-		old := bytes.Clone(b[:len(b)-4-missing]) // cut off those counts and the 4-byte checksum
-		binary.LittleEndian.PutUint32(old[4:], format)
-		old = binary.LittleEndian.AppendUint32(old, crc32.Checksum(old, castagnoli))
-		m, err := Restore(Config{Shards: 1}, bytes.NewReader(old))
-		if err != nil || len(m.Keys()) != 0 || len(m.Assignments()) != 1 {
-			t.Errorf("format %d: %v, %+v", format, err, m)
-		}
 	}
 }
 

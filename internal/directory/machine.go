@@ -85,7 +85,7 @@ func (m *Machine) Apply(index uint64, entry []byte, out *command.Output) {
 		if audited {
 			before = m.undoCommand(cmd)
 		}
-		result := m.execute(cmd, e.Rules)
+		result := m.execute(cmd)
 		if audited {
 			m.audit.Add(&auditlog.Record{Index: index, WallMs: m.wallMs, Author: author, Outcome: result.Outcome, Command: bytes.Clone(cmd), Before: before})
 		}
@@ -96,13 +96,13 @@ func (m *Machine) Apply(index uint64, entry []byte, out *command.Output) {
 	invariant.Require(len(rest) == 0, "entry %d: %d bytes after its last command", index, len(rest))
 }
 
-func (m *Machine) execute(cmd []byte, rulesVersion uint8) command.Result {
+func (m *Machine) execute(cmd []byte) command.Result {
 	switch kind := command.KindOf(cmd); kind {
 	case command.KindAssignEvent:
 		c, err := m.decoder.AssignEvent(cmd)
 		invariant.Require(err == nil, "%v", err)
 		if c.Spec.Status == eventspec.StatusDeleted {
-			return m.freeName(c.Spec, c.Event, rulesVersion)
+			return m.freeName(c.Spec, c.Event)
 		}
 		return m.assign(c.Spec)
 	case command.KindPutKey:
@@ -153,11 +153,10 @@ func (m *Machine) assign(spec eventspec.Spec) command.Result {
 }
 
 // freeName makes the name of a deleted event available for a new event. The command may be a late retry, so it is
-// refused if a newer event has taken the name. That check needs the deleted event's id, which older clients leave at 0.
-func (m *Machine) freeName(deleted eventspec.Spec, id holdfast.EventID, rulesVersion uint8) command.Result {
+// refused if a newer event has taken the name.
+func (m *Machine) freeName(deleted eventspec.Spec, id holdfast.EventID) command.Result {
 	a, ok := m.Assignment(deleted.Name)
-	reused := rulesVersion >= 3 && id != 0 && id != a.Event
-	if !ok || reused || a.Spec.Organization != deleted.Organization {
+	if !ok || id != a.Event || a.Spec.Organization != deleted.Organization {
 		return command.Result{Outcome: holdfast.EventUnknown}
 	}
 	m.specBytes += len(deleted.Append(nil)) - len(a.Spec.Append(nil))

@@ -279,7 +279,7 @@ func TestRestoreRefusesDamagedSnapshots(t *testing.T) {
 	newer := slices.Clone(whole)
 	newer[4] = snapshotFormat + 1
 	var e *holdfast.Error
-	if err := restore(newer, 2); !errors.As(err, &e) || !strings.Contains(e.Message, "upgrade") {
+	if err := restore(newer, 2); !errors.As(err, &e) || !strings.Contains(e.Message, "reads only format") {
 		t.Errorf("a newer format: %v", err)
 	}
 }
@@ -311,17 +311,17 @@ func TestADeletedEventFreesItsName(t *testing.T) {
 	d := driver{t: t, m: New(Config{Shards: 1})}
 	first, gone := spec("a", 1), spec("a", 1)
 	gone = gone.Deleted()
-	if got := d.assign(gone); got.Outcome != holdfast.EventUnknown {
+	if got := d.apply(&command.AssignEvent{Header: command.Header{Event: 1}, Spec: gone})[0]; got.Outcome != holdfast.EventUnknown {
 		t.Errorf("deleting an unknown event: %s", got.Outcome)
 	}
 	d.assign(first)
 	stranger := gone
 	stranger.Organization = "other"
-	if got := d.assign(stranger); got.Outcome != holdfast.EventUnknown {
+	if got := d.apply(&command.AssignEvent{Header: command.Header{Event: 1}, Spec: stranger})[0]; got.Outcome != holdfast.EventUnknown {
 		t.Errorf("deleting an event of another organization: %s", got.Outcome)
 	}
 	before := d.m.Assignments()
-	if got := d.assign(gone); got.Outcome != holdfast.OK || got.Event != 1 {
+	if got := d.apply(&command.AssignEvent{Header: command.Header{Event: 1}, Spec: gone})[0]; got.Outcome != holdfast.OK || got.Event != 1 {
 		t.Errorf("deleting: %s, event %s", got.Outcome, got.Event)
 	}
 	if before[0].Spec.Status == eventspec.StatusDeleted {
@@ -347,12 +347,5 @@ func TestALateDeletionSparesTheNewEventOfThatName(t *testing.T) {
 	got := d.apply(deletion)[0]
 	if a, _ := d.m.Assignment("a"); got.Outcome != holdfast.EventUnknown || a.Event != 2 {
 		t.Errorf("deleting again: %s, and the name leads to event %d", got.Outcome, a.Event)
-	}
-
-	// Builds of cluster version 2 ignore the id. During an upgrade, this build must reach the same state.
-	entry := command.FinishEntry(deletion.Append(command.BeginEntryAtVersion(nil, 2)), 1000, 1_700_000_001_000, 1)
-	d.m.Apply(d.m.Index()+1, entry, &command.Output{})
-	if _, ok := d.m.Assignment("a"); ok {
-		t.Error("the id was checked under the rules of version 2")
 	}
 }

@@ -65,7 +65,7 @@ func (m *Machine) restoreShards(in *checksumReader) error {
 		return err
 	}
 	count := binary.LittleEndian.Uint32(b)
-	if count == 0 || int64(count) >= int64(m.shardCount) {
+	if int64(count) >= int64(m.shardCount) {
 		return damaged("%d of %d shards were added", count, m.shardCount)
 	}
 	for range count {

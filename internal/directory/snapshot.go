@@ -26,12 +26,10 @@ import (
 //	added uint32 | added × (bytes uint32 | encoded initial members of the shard)
 //	crc32c uint32, over everything before it
 //
-// Equal states produce equal bytes. Event ids are not stored, but follow from the order of the list. Older formats can
-// still be read: format 2 added the keys, format 3 the users, and format 4 the shards created by AddShard. A directory
-// that has no added shards still writes format 3.
+// Equal states produce equal bytes. Event ids are not stored, but follow from the order of the list.
 const (
 	snapshotMagic  = "HFDR"
-	snapshotFormat = 4
+	snapshotFormat = 5
 
 	snapshotHeaderBytes = len(snapshotMagic) + 4 + 4 + 8 + 8 + 8 + 4
 )
@@ -77,11 +75,7 @@ func (v *StateView) Digest() [32]byte {
 // WriteTo writes a snapshot.
 func (v *StateView) WriteTo(w io.Writer) (int64, error) {
 	b := append([]byte(nil), snapshotMagic...)
-	format := uint32(snapshotFormat)
-	if len(v.addedShards) == 0 {
-		format = 3
-	}
-	b = binary.LittleEndian.AppendUint32(b, format)
+	b = binary.LittleEndian.AppendUint32(b, snapshotFormat)
 	b = binary.LittleEndian.AppendUint32(b, uint32(v.shardCount))
 	b = binary.LittleEndian.AppendUint64(b, v.index)
 	b = binary.LittleEndian.AppendUint64(b, uint64(v.clock))
@@ -113,9 +107,7 @@ func (v *StateView) WriteTo(w io.Writer) (int64, error) {
 		binary.LittleEndian.PutUint32(b[at:], uint32(len(b)-at-4))
 	}
 	b = appendAudit(appendUsers(b, v.users), v.audit)
-	if len(v.addedShards) > 0 {
-		b = appendShards(b, v.addedShards)
-	}
+	b = appendShards(b, v.addedShards)
 	if err := flush(); err != nil {
 		return total, err
 	}
@@ -123,7 +115,7 @@ func (v *StateView) WriteTo(w io.Writer) (int64, error) {
 	return total + int64(n), err
 }
 
-// Restore reads a snapshot. It returns an error if the snapshot is damaged, of a newer format, or from a cluster that
+// Restore reads a snapshot. It returns an error if the snapshot is damaged, of another format, or from a cluster that
 // was created with a different number of shards than cfg.Shards.
 func Restore(cfg Config, r io.Reader) (*Machine, error) {
 	m, in := New(cfg), &checksumReader{r: bufio.NewReaderSize(r, 64<<10)}
@@ -135,9 +127,8 @@ func Restore(cfg Config, r io.Reader) (*Machine, error) {
 		return nil, damaged("it does not begin like one")
 	}
 	u32, u64 := binary.LittleEndian.Uint32, binary.LittleEndian.Uint64
-	format := u32(b[4:])
-	if format == 0 || format > snapshotFormat {
-		return nil, damaged("format %d, this version knows %d: upgrade this node", format, snapshotFormat)
+	if format := u32(b[4:]); format != snapshotFormat {
+		return nil, damaged("format %d, but this build reads only format %d: see docs/upgrades.md", format, snapshotFormat)
 	}
 	shards := u32(b[8:])
 	if int(shards) < cfg.Shards || shards > holdfast.ShardsMax {
@@ -150,20 +141,14 @@ func Restore(cfg Config, r io.Reader) (*Machine, error) {
 			return nil, fmt.Errorf("event %d: %w", i+1, err)
 		}
 	}
-	if format > 1 {
-		if err := m.restoreKeys(in); err != nil {
-			return nil, err
-		}
+	if err := m.restoreKeys(in); err != nil {
+		return nil, err
 	}
-	if format > 2 {
-		if err := errors.Join(m.restoreUsers(in), m.restoreAudit(in)); err != nil {
-			return nil, err
-		}
+	if err := errors.Join(m.restoreUsers(in), m.restoreAudit(in)); err != nil {
+		return nil, err
 	}
-	if format > 3 {
-		if err := m.restoreShards(in); err != nil {
-			return nil, err
-		}
+	if err := m.restoreShards(in); err != nil {
+		return nil, err
 	}
 	if created := m.shardCount - len(m.addedShards); created != cfg.Shards {
 		return nil, damaged("it is of a cluster that was created with %d shards, and this node is told of %d", created, cfg.Shards)

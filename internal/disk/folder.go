@@ -32,12 +32,12 @@ const lockTimeout = time.Second
 // OpenFolder opens a folder of the operating system as a Disk, and creates it if it does not exist. Only one process
 // can have it open.
 func OpenFolder(path string) (Disk, error) {
-	return OpenFolderWith(path, func() LogStore { return WAL })
+	return OpenFolderWith(path, WAL)
 }
 
-// OpenFolderWith opens a folder as a Disk, and creates it if needed. Whenever a Raft log is opened, it calls logStore
-// to choose the storage engine.
-func OpenFolderWith(path string, logStore func() LogStore) (Disk, error) {
+// OpenFolderWith opens a folder as a Disk, and creates it if needed. logStore is the storage engine of its Raft
+// logs.
+func OpenFolderWith(path string, logStore LogStore) (Disk, error) {
 	path, err := filepath.Abs(path)
 	if err != nil {
 		return nil, err
@@ -69,7 +69,7 @@ func flock(f *os.File) error {
 type folder struct {
 	path     string
 	lock     *os.File // held while the disk is open
-	logStore func() LogStore
+	logStore LogStore
 }
 
 func (d *folder) Dir(name string) (Dir, error) {

@@ -40,7 +40,7 @@ func (d *folder) Raft(name string, create bool) (RaftStore, error) {
 	if err != nil {
 		return nil, err
 	}
-	store, err := openLog(dir, bolt, current, d.logStore())
+	store, err := openLog(dir, bolt, current, d.logStore)
 	if err != nil {
 		return nil, errors.Join(err, bolt.Close())
 	}

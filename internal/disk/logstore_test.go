@@ -15,7 +15,7 @@ import (
 // withLog opens a log in the given store, calls use, and closes it.
 func withLog(t *testing.T, dir string, store disk.LogStore, use func(disk.RaftStore)) error {
 	t.Helper()
-	d, err := disk.OpenFolderWith(dir, func() disk.LogStore { return store })
+	d, err := disk.OpenFolderWith(dir, store)
 	disktest.Must(t, err)
 	defer d.Close()
 	log, err := d.Raft("shard-1", true)

@@ -135,7 +135,6 @@ type Reader struct {
 	frame       []byte // buffer for one frame
 	rest        []byte // unread payload of the current frame
 	part        uint8  // the part being read
-	Format      uint32 // the snapshot's format version; set and used only by callers
 	alternative uint8  // while BeginEither runs, the other acceptable part number; otherwise 0
 	partName    func(part uint8) string
 	read        int64  // total size of the frames read so far, in bytes

@@ -88,11 +88,6 @@ func (a *Activity) Samples() []Sample {
 	return slices.Concat(a.earlierSamples, []Sample{a.latestSample})
 }
 
-// IsZero reports whether nothing is recorded.
-func (a *Activity) IsZero() bool {
-	return a.DropOuts == DropOuts{} && a.latestSample == Sample{} && a.Message == ""
-}
-
 // Write writes the queue's statistics to a snapshot.
 func (a *Activity) Write(f *frame.Writer) {
 	f.Record()

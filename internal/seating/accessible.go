@@ -12,7 +12,7 @@ import (
 // same tier.
 
 // isOnGeneralSale reports whether the given wheelchair spaces and companion seats are currently on sale to everyone.
-func (inv *Inventory) isOnGeneralSale(req *Request, accessibleZone *zone) bool {
+func (inv *Inventory) isOnGeneralSale(accessibleZone *zone) bool {
 	scope := inv.geometry.accessible.Release
 	if scope == eventspec.ReleaseNever {
 		return false
@@ -31,10 +31,8 @@ func (inv *Inventory) isOnGeneralSale(req *Request, accessibleZone *zone) bool {
 			countSeats(z, int(z.unitCount), int(inv.zoneCounts[i][holdfast.Sold]))
 		}
 	}
-	if req.ignoreRemoved {
-		for z, units := range inv.geometry.removedUnits {
-			countSeats(&z, -units, 0) // subtract them: the loop above counted them as unsold
-		}
+	for z, units := range inv.geometry.removedUnits {
+		countSeats(&z, -units, 0) // subtract them: the loop above counted them as unsold
 	}
 	if totalInScope > 0 {
 		return unsoldInScope <= 0
@@ -54,7 +52,7 @@ func (inv *Inventory) mayCrossAllocation(req *Request, u holdfast.SeatIndex) boo
 	case req.Allocation == accessible:
 		return unitAllocation == holdfast.Public
 	}
-	return req.Allocation == holdfast.Public && unitAllocation == accessible && inv.isOnGeneralSale(req, &inv.geometry.zones[inv.geometry.zoneOf(u)])
+	return req.Allocation == holdfast.Public && unitAllocation == accessible && inv.isOnGeneralSale(&inv.geometry.zones[inv.geometry.zoneOf(u)])
 }
 
 // pickWheelchair finds sel.Count adjacent free seats that include a wheelchair space, and appends them to units. If

@@ -36,17 +36,11 @@ type Request struct {
 	CurrentUnits []holdfast.SeatIndex     // for a swap, the hold's current units; they may be picked again
 
 	onlyOnGeneralSale bool // search only accessible seats that are on general sale
-	ignoreRemoved     bool // copied from Picker.IgnoreRemoved
 }
 
 // Picker chooses the units for requests, and holds the result of the last one. It reuses its slices, so that picking
 // allocates nothing.
 type Picker struct {
-	// IgnoreRemoved keeps seats that the organizer removed from counting as unsold. This matters because accessible
-	// seats may go on general sale once the other seats are sold out (see accessible.go). It is false only for
-	// replaying log entries from before this rule existed.
-	IgnoreRemoved bool
-
 	Units         []holdfast.SeatIndex // the picked units; specific seats come first
 	Unavailable   []holdfast.SeatIndex // specific seats that were requested but are not available
 	Alternatives  []holdfast.SeatIndex // seats to suggest to the buyer instead
@@ -56,7 +50,6 @@ type Picker struct {
 // Pick chooses distinct seats for all selections of the request, stores them in p.Units, and returns OK. If a selection
 // cannot be satisfied, it stops, leaves p.Units empty, and returns the reason. It does not change the inventory.
 func (p *Picker) Pick(inv *Inventory, req *Request) holdfast.Outcome {
-	req.ignoreRemoved = p.IgnoreRemoved
 	p.Units, p.Alternatives = p.Units[:0], p.Alternatives[:0]
 	inv.treatAsFree(req.CurrentUnits)
 	outcome := p.pickSpecificSeats(inv, req)
@@ -83,7 +76,6 @@ func (p *Picker) Pick(inv *Inventory, req *Request) holdfast.Outcome {
 // Explain adds details to a refusal that Pick returned: it sets p.Unavailable to the requested seats that cannot be
 // held now, and p.Alternatives to seats that could be held instead.
 func (p *Picker) Explain(inv *Inventory, req *Request, outcome holdfast.Outcome) {
-	req.ignoreRemoved = p.IgnoreRemoved
 	p.Units, p.Unavailable, p.Alternatives = p.Units[:0], p.Unavailable[:0], p.Alternatives[:0]
 	switch outcome {
 	case holdfast.SeatRestricted, holdfast.SeatSold, holdfast.SeatInPayment, holdfast.SeatHeld:
@@ -178,7 +170,7 @@ func (p *Picker) pickByQuantity(inv *Inventory, req *Request, sel *command.SeatS
 		p.Units = inv.pickBest(p.Units, req, sel)
 		if accessible := inv.geometry.accessible.Allocation; len(p.Units) == before && req.Allocation == holdfast.Public && accessible != holdfast.Public {
 			// No public seats match the request, so try the accessible seats that have gone on general sale.
-			fallback := Request{Allocation: accessible, NoOrphans: req.NoOrphans, onlyOnGeneralSale: true, ignoreRemoved: p.IgnoreRemoved}
+			fallback := Request{Allocation: accessible, NoOrphans: req.NoOrphans, onlyOnGeneralSale: true}
 			p.Units = inv.pickBest(p.Units, &fallback, sel)
 		}
 	}
@@ -283,7 +275,7 @@ func (inv *Inventory) bestRow(req *Request, sel *command.SeatSelection, minLengt
 		bestOfEarlierSections := best
 		for section := zones[from].section; from < to && zones[from].section == section; from++ {
 			if uint32(inv.free.zoneBounds[from]) <= bestOfEarlierSections || !zones[from].matches(sel) ||
-				req.onlyOnGeneralSale && !inv.isOnGeneralSale(req, &zones[from]) {
+				req.onlyOnGeneralSale && !inv.isOnGeneralSale(&zones[from]) {
 				continue
 			}
 			n, seg := inv.longestRunInZone(from, bestOfEarlierSections, maxLength)

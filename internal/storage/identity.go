@@ -16,6 +16,8 @@ import (
 
 // Identity is the content of node.json, in the node's folder.
 type Identity struct {
+	// Format is the format of the data folder as a whole. A build refuses a folder of another format.
+	Format int `json:"format"`
 	// ID is the node's name plus a random suffix, generated when the data folder is created. A node that loses its
 	// folder thus gets a new ID. This is deliberate: the node no longer has the log entries that it acknowledged under
 	// its old ID, so it must not vote under that ID.
@@ -28,8 +30,8 @@ type Identity struct {
 	// RestoreEpoch is when the cluster was last restored or recovered, in Unix seconds; 0: never. A member with an
 	// earlier epoch has data from before that restore.
 	RestoreEpoch holdfast.RestoreEpoch `json:"restore_epoch,omitempty"`
-	// ClusterVersion determines which commands the log may contain (see package upgrade). If no version was stored, it
-	// is zero, and the node assumes upgrade.Unrecorded.
+	// ClusterVersion determines which commands the log may contain (see package upgrade). It is zero until the
+	// node has joined a cluster.
 	ClusterVersion uint8 `json:"version,omitempty"`
 	// LeftCluster is true if an operator has removed the node from the cluster.
 	LeftCluster bool `json:"left,omitempty"`
@@ -44,7 +46,10 @@ type Member struct {
 	Address string `json:"address"`
 }
 
-const identityFile = "node.json"
+const (
+	identityFile = "node.json"
+	folderFormat = 1
+)
 
 // loadIdentity reads node.json, or creates it if it does not exist.
 func loadIdentity(dir disk.Dir, name string, shards int) (Identity, error) {
@@ -77,6 +82,10 @@ func readIdentity(dir disk.Dir) (id Identity, err error) {
 	if err := json.Unmarshal(data, &id); err != nil || len(id.ID) < len(idSuffixPlaceholder)+2 {
 		return Identity{}, fmt.Errorf("%s is damaged: move the data folder away and start the node again, so that it joins as a new member: %w", identityFile, err)
 	}
+	if id.Format != folderFormat {
+		return Identity{}, configMismatchError("data-dir", "the data folder has format %d, but this build reads only format %d; "+
+			"nothing was changed: start the build that wrote it, or name an empty folder", id.Format, folderFormat)
+	}
 	return id, nil
 }
 
@@ -92,7 +101,7 @@ func createIdentity(dir disk.Dir, name string, shards int) (Identity, error) {
 	if faultinject.Active(faultinject.WipedVoter) {
 		clear(random)
 	}
-	id := Identity{ID: name + "-" + hex.EncodeToString(random), Shards: shards}
+	id := Identity{Format: folderFormat, ID: name + "-" + hex.EncodeToString(random), Shards: shards}
 	return id, saveIdentity(dir, id)
 }
 

@@ -21,7 +21,7 @@ func BenchmarkLog(b *testing.B) {
 func benchmarkLog(b *testing.B, store disk.LogStore) {
 	for _, commands := range []int{1, 1000} {
 		b.Run(map[int]string{1: "64B", 1000: "64kB"}[commands], func(b *testing.B) {
-			disk, err := disk.OpenFolderWith(b.TempDir(), func() disk.LogStore { return store })
+			disk, err := disk.OpenFolderWith(b.TempDir(), store)
 			must(b, err)
 			s, err := storage.Open(storage.Config{Disk: disk, Name: "n1", Shards: 1, HeadroomBytes: 1 << 20, Log: slog.New(slog.DiscardHandler)})
 			must(b, err)

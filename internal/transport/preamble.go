@@ -33,7 +33,7 @@ const (
 
 const (
 	preambleMagic   = "HFN1"
-	preambleVersion = 1
+	preambleVersion = 2
 )
 
 func (p preamble) append(b []byte) []byte {

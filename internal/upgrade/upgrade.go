@@ -16,12 +16,10 @@ import (
 
 const (
 	// Latest is the newest cluster version (set of commands and rules) that this build supports.
-	Latest = command.RulesVersion
+	Latest = command.ClusterVersion
 	// Previous is the cluster version from which this build can upgrade. The file previous.txt lists that version's
 	// commands.
-	Previous = 2
-	// Unrecorded is the cluster version assumed for a data folder or a member that does not state one.
-	Unrecorded = 2
+	Previous = command.PreviousClusterVersion
 )
 
 // Version holds the highest cluster version that this member has seen. For the zero value, Get returns Previous. It is
@@ -57,9 +55,7 @@ func Withhold(commands []byte) (allowed []byte, withheld []int, err error) {
 		if err != nil {
 			return nil, nil, err
 		}
-		// Also reject an idempotency key on a command that merely prepares another, such as PutPerson. The previous
-		// version does not support that, although its schema has the field.
-		if previousSchema.supports(cmd) && !(command.HasKey(encoded) && command.KindOf(encoded).IsPreparatory()) {
+		if previousSchema.supports(cmd) {
 			allowed = append(allowed, commands[:len(commands)-len(rest)]...)
 		} else {
 			allowed, withheld = append(allowed, placeholder...), append(withheld, i)

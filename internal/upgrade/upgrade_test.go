@@ -117,7 +117,6 @@ command.SelectionKind ` + fmt.Sprint(uint8(command.SelectSeats)))
 		{&command.Release{CoolDown: true}, false},
 		{&command.Extend{}, false},
 		{&command.CancelPayment{}, true},
-		{&command.CancelPayment{Header: command.Header{IdempotencyKey: holdfast.IdempotencyKey{1}}}, false},
 		{&command.Hold{Selections: []command.SeatSelection{seats, {Kind: command.SelectGeneral, Count: 1}}}, false},
 		{&command.Hold{Selections: []command.SeatSelection{seats}}, true},
 	} {

@@ -6,7 +6,6 @@ import (
 	"io"
 
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
-	"github.com/holdfast-db/holdfast/internal/upgrade"
 )
 
 // Upgrade reports the progress of an upgrade.
@@ -28,8 +27,8 @@ func NewUpgrade(members []memberStatus) (u Upgrade) {
 	for i, m := range members {
 		one := memberUpgrade{Name: cmp.Or(m.name, m.address), Build: m.Status.GetVersion()}
 		if m.Status != nil {
-			one.ClusterVersionMax = cmp.Or(m.Status.GetClusterVersionMax(), upgrade.Unrecorded)
-			u.ClusterVersion = max(u.ClusterVersion, m.Status.GetClusterVersion(), upgrade.Unrecorded)
+			one.ClusterVersionMax = m.Status.GetClusterVersionMax()
+			u.ClusterVersion = max(u.ClusterVersion, m.Status.GetClusterVersion())
 		}
 		if i == 0 || one.ClusterVersionMax < oldest.ClusterVersionMax {
 			oldest = one

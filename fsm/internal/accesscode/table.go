@@ -268,9 +268,6 @@ func (t *Table) CopyEvents(from *Table, events map[uint16]uint16) {
 // CanAddAll reports whether t has room for all access codes of the other table.
 func (t *Table) CanAddAll(other *Table) bool { return len(t.terms)+len(other.terms) <= termsMax }
 
-// IsEmpty reports whether the table has never had a code.
-func (t *Table) IsEmpty() bool { return t.codes.Slots() == 0 }
-
 // Write writes the table to a snapshot.
 func (t *Table) Write(f *frame.Writer) {
 	f.U32(uint32(len(t.terms)))
@@ -280,10 +277,8 @@ func (t *Table) Write(f *frame.Writer) {
 		f.U32(terms.UsesMax)
 		f.U8(terms.Phase)
 		f.U8(uint8(terms.Allocation))
-		f.U16(uint16(len(terms.Seats)))
-		// Older snapshots stored the seat count in 32 bits, whose upper half was always 0. PriceType now occupies that
-		// half, so those snapshots can still be read, with price type 0.
-		f.U16(uint16(terms.PriceType))
+		f.U8(uint8(len(terms.Seats)))
+		f.U8(uint8(terms.PriceType))
 		for _, u := range terms.Seats {
 			f.U32(uint32(u))
 		}
@@ -305,7 +300,7 @@ func (t *Table) Write(f *frame.Writer) {
 func (t *Table) Read(f *frame.Reader) {
 	for range f.Count("terms of codes", termsMax) {
 		terms := holdfast.CodeTerms{UsesMax: f.U32(), Phase: f.U8(), Allocation: holdfast.AllocationIndex(f.U8())}
-		seats, priceType := f.U16(), f.U16()
+		seats, priceType := f.U8(), f.U8()
 		if seats > holdfast.UnitsPerHoldMax || priceType >= eventspec.PriceTypesMax {
 			f.Fail("a code has %d seats and price type %d", seats, priceType)
 			return

@@ -31,7 +31,7 @@ func folder(t testing.TB, store disk.LogStore, boltFile string) Computer {
 	dir := t.TempDir()
 	return Computer{
 		Mount: func(t testing.TB) disk.Disk {
-			d, err := disk.OpenFolderWith(dir, func() disk.LogStore { return store })
+			d, err := disk.OpenFolderWith(dir, store)
 			Must(t, err)
 			return d
 		},

@@ -1,0 +1,6 @@
+//go:build !nextversion
+
+package command
+
+// pretendedVersion is used only by test builds: see next.go.
+const pretendedVersion = 0
