@@ -66,11 +66,12 @@ func (inj *faultInjector) build(ctx context.Context, level testLevel) error {
 	}
 	switch level.name {
 	case "tests":
+		// One command builds the packages in parallel. Vet would analyze every dependency again because of the tag.
+		args := []string{"test", "-c", "-vet=off", "-tags", "faultinject", "-o", inj.options.dir + "/"}
 		for pkg := range testsByPackage(inj.cases) {
-			if err := tool("test", "-c", "-tags", "faultinject", "-o", inj.testBinary(pkg), "./"+pkg); err != nil {
-				return err
-			}
+			args = append(args, "./"+pkg)
 		}
+		return tool(args...)
 	case "sim":
 		return tool("build", "-tags", "faultinject", "-o", inj.harnessBinary(), "./jepsen")
 	case "run", "crashfs":
@@ -83,7 +84,7 @@ func (inj *faultInjector) productBinary() string { return filepath.Join(inj.opti
 func (inj *faultInjector) harnessBinary() string { return filepath.Join(inj.options.dir, "jepsen") }
 
 func (inj *faultInjector) testBinary(pkg string) string {
-	return filepath.Join(inj.options.dir, strings.ReplaceAll(pkg, "/", "-")+".test")
+	return filepath.Join(inj.options.dir, filepath.Base(pkg)+".test")
 }
 
 // environmentWithFault returns this process's environment, modified to inject fault f.
@@ -207,12 +208,15 @@ const simLength = 20 * time.Second
 func runSim(ctx context.Context, inj *faultInjector, cases []faultCase, f faultinject.Fault) (res levelResult, err error) {
 	var found, plans []string
 	// Each fault case names one kind of simulation plan. The control run injects no fault and covers all cases, so it
-	// divides its time budget among several kinds.
+	// divides a third of the time budget among several kinds.
 	for _, fc := range cases {
 		plans = union(plans, []string{fc.simPlan})
 	}
 	for _, plan := range plans {
 		duration := inj.options.budget / time.Duration(len(plans))
+		if f == "" {
+			duration /= 3
+		}
 		args := []string{inj.harnessBinary(), "sim", "--fail-fast", "--duration", duration.String(), "--length", simLength.String(), "--plan", plan, "--dir", inj.outputDir(f, "sim"), "-o", "json"}
 		out, stderr, code, err := runProgram(ctx, inj.options.dir, f, inj.options.budget+startupMax, args...)
 		if err != nil || ctx.Err() != nil {

@@ -9,13 +9,15 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/internal/crashfs"
+	"github.com/holdfast-db/holdfast/internal/soak"
 )
 
 // TestMissingSyncsAreDetected runs real processes on disks that only pretend to sync the log, and cuts their power.
 // Acknowledged sales are lost, and the checks must report that. The test stores the log in bbolt, because with raft-wal
 // the nodes would notice the loss themselves and refuse to start.
 func TestMissingSyncsAreDetected(t *testing.T) {
-	if err := crashfs.CheckSupported(); err != nil || testing.Short() {
+	soak.Only(t)
+	if err := crashfs.CheckSupported(); err != nil {
 		t.Skipf("needs real processes and a crashfs file system: %v", err)
 	}
 	o := runOptions{duration: 5 * time.Second, roundLength: 5 * time.Second, nemeses: "power-cut-all", workloads: "seats", seed: 3, members: 3,

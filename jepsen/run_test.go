@@ -10,15 +10,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-db/holdfast/internal/soak"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
 )
 
 // TestRunOnLoopback is a short run of the fault harness that needs no root privileges. It kills and pauses real
 // processes under load, and applies the same checks as a long run.
 func TestRunOnLoopback(t *testing.T) {
-	if testing.Short() {
-		t.Skip("real processes take real time")
-	}
+	soak.Only(t) // .ci/run has such a run too
 	dir := t.TempDir()
 	var out bytes.Buffer
 	code := run(context.Background(), []string{"run", "--duration", "9s", "--nemesis", "kill-leader,kill-all,pause-leader,isolate-leader,reset-clients",

@@ -8,8 +8,9 @@ import (
 )
 
 // Money compares the payment provider's records with the orders and with what visitors were told. Every confirmed sale
-// must have an order, and every order must have been paid exactly once. The provider must keep no other money, and no
-// seat may still be held. Any mismatch that holdfast's own reconciliation reported is also a violation.
+// must have an order, and every order must have been paid exactly once, or cancelled because its card could not be
+// charged. The provider must keep no other money, both sides must agree on disputes, and no seat may still be held.
+// Any mismatch that holdfast's own reconciliation reported is also a violation.
 //
 // The comparison with the provider's records is skipped if some payments were still pending at the end.
 func Money(h *history.History) (found []Violation) {
@@ -27,6 +28,10 @@ func Money(h *history.History) (found []Violation) {
 		switch {
 		case v.Sold && order == nil:
 			violation("visitor %d was told that %s is sold, but there is no such order", v.Number, v.Hold)
+		case order != nil && order.Cancelled:
+			if v.Mishap != history.CaptureDeclined {
+				violation("visitor %d paid with a good card, but %s was cancelled", v.Number, order.ID)
+			}
 		case v.Sold && (order.Amount != v.Amount || !history.SameSeats(order.Seats, v.Seats) && !refunded.explains(order, v.Seats)):
 			violation("visitor %d was told of seats %v for %d, but the order has %v for %d", v.Number, v.Seats, v.Amount, order.Seats, order.Amount)
 		case order != nil && !v.Paid:
@@ -45,15 +50,25 @@ func Money(h *history.History) (found []Violation) {
 	for _, c := range stillPayable(h.Charges) {
 		violation("all payments are settled, but %s for %s was not cancelled: it is in the state %s", c.Payment, c.Hold, c.Status)
 	}
-	netByOrder := map[holdfast.OrderID]int64{}
+	netByOrder, disputed := map[holdfast.OrderID]int64{}, map[holdfast.OrderID]int64{}
 	for _, c := range h.Charges {
 		id := c.Hold.Order()
 		if netByOrder[id] += c.Captured - c.Refunded; c.Captured > c.Refunded && orders[id] == nil {
 			violation("%s took %d for %s, which was not sold", c.Payment, c.Captured-c.Refunded, c.Hold)
+		} else if c.Captured > 0 && orders[id] == nil && !h.ImmediateCapture {
+			violation("%s was captured although %s was not sold", c.Payment, c.Hold)
 		}
+		disputed[id] += c.Disputed
 	}
 	for id, o := range orders {
-		if netByOrder[id] != o.Amount-o.Refunded {
+		switch {
+		case o.Disputed || disputed[id] != o.ChargedBack:
+			violation("disputes took %d for %s, but the order has %d (open: %v)", disputed[id], id, o.ChargedBack, o.Disputed)
+		case o.Cancelled:
+			if netByOrder[id] != 0 {
+				violation("%s was cancelled, but the provider keeps %d", id, netByOrder[id])
+			}
+		case netByOrder[id] != o.Amount-o.Refunded:
 			violation("%s costs %d, of which %d was refunded, but the provider keeps %d", id, o.Amount, o.Refunded, netByOrder[id])
 		}
 	}

@@ -77,6 +77,15 @@ func TestEveryMutationOfAShopIsCaught(t *testing.T) {
 			h.Charges = append(h.Charges, history.Charge{Payment: "pi_3", Hold: id(1), Captured: 100})
 		}},
 		{"money kept for seats that are gone", "money", func(h *history.History) { h.Charges[1].Captured = 50 }},
+		{"a capture before the sale, later refunded", "money", func(h *history.History) { h.Charges[1].Captured, h.Charges[1].Refunded = 50, 50 }},
+		{"a lost dispute that is not recorded", "money", func(h *history.History) { h.Charges[0].Disputed = 100 }},
+		{"a won dispute that stays open", "money", func(h *history.History) { h.Final.Orders[0].Disputed = true }},
+		{"a good card whose order is cancelled", "money", func(h *history.History) {
+			h.Final.Orders[0].Cancelled, h.Charges[0].Captured, h.Charges[0].Status = true, 0, "canceled"
+		}},
+		{"money kept for a cancelled order", "money", func(h *history.History) {
+			h.Final.Orders[0].Cancelled, h.Visits[0].Mishap = true, history.CaptureDeclined
+		}},
 		{"a payment that is never cancelled", "money", func(h *history.History) { h.Charges[1].Status = "requires_action" }},
 		{"an order without money", "money", func(h *history.History) { h.Charges[0].Captured = 0 }},
 		{"seats that never come back", "money", func(h *history.History) { h.Final.Seats[2] = holdfast.Paying }},

@@ -19,7 +19,7 @@ func fullHistory() *History {
 	states, seats := []holdfast.SeatState{holdfast.Sold, holdfast.Free}, []holdfast.SeatIndex{0, 9}
 	return &History{
 		Head: Head{Workload: "w", Seed: 7, Began: time.Unix(1_700_000_000, 0).UTC(), Length: time.Second, Layout: Layout{{First: 1, Count: 2, Section: 3, Tier: 4, General: true}},
-			HoldTTL: 1, PayWindow: 2, CoolDown: 3, SeatsPerBuyer: 4, ManyHolds: true, AwaitedSettlement: true, Extension: 5, Price: 6},
+			HoldTTL: 1, PayWindow: 2, CoolDown: 3, SeatsPerBuyer: 4, ManyHolds: true, AwaitedSettlement: true, ImmediateCapture: true, Extension: 5, Price: 6},
 		Operations: []Operation{
 			{Client: 1, Kind: Hold, Command: holdfast.CommandID{1}, Hold: holdfast.HoldID{1}, Buyer: holdfast.BuyerID{2}, Seats: seats, Call: 1, Return: 2,
 				Selection: &Selection{Count: 2, Section: holdfast.AnySection, Tier: 1, Adjacent: true}, Outcome: holdfast.OK, Repeated: true, Deadline: 8, LogPosition: logPosition, Committed: logPosition},
@@ -35,16 +35,16 @@ func fullHistory() *History {
 		},
 		Changes:      []Change{{Watcher: 1, At: 2, First: true, Revision: 3, Full: true, Seats: seats, States: states}},
 		FullReads:    []FullRead{{Client: 1, Call: 2, Return: 3, Stale: true, Revision: 4, LogPosition: logPosition, States: states}},
-		Visits:       []Visit{{Number: 1, QueueNumber: 2, Key: "ee", Hold: holdfast.HoldID{5}, Seats: seats, Sold: true, Amount: 9, Paid: true, LastAnswer: "sold", Began: 1, Ended: 2}},
+		Visits:       []Visit{{Number: 1, QueueNumber: 2, Key: "ee", Hold: holdfast.HoldID{5}, Seats: seats, Sold: true, Amount: 9, Paid: true, LastAnswer: "sold", Mishap: CaptureDeclined, Began: 1, Ended: 2}},
 		Polls:        []Poll{{Visit: 1, Call: 2, Return: 3, QueueNumber: 4, Position: 5, State: "waiting"}},
 		WebHolds:     []WebHold{{Call: 1, Return: 2, Error: "late"}},
-		Charges:      []Charge{{Payment: "pi", Event: 6, Hold: holdfast.HoldID{5}, Attempt: 1, Status: "succeeded", Captured: 9, Refunded: 1}},
+		Charges:      []Charge{{Payment: "pi", Event: 6, Hold: holdfast.HoldID{5}, Attempt: 1, Status: "succeeded", Captured: 9, Refunded: 1, Disputed: 2}},
 		Refunds:      []Refund{{Order: holdfast.OrderID{5}, Seats: seats, ReturnSeats: true, Call: 1, Return: 2, Answer: AnswerOK}},
 		PersonalData: []PersonalDataOp{{Client: 1, Kind: EraseKey, Hold: holdfast.HoldID{5}, Key: "ab", Value: "cd", Call: 1, Return: 2, Answer: AnswerOK, Member: "n1", Confirmed: []string{"n2"}, Members: 3}},
 		Draw:         &Draw{Event: 6, PublishedCommitment: "aa", Commitment: "aa", Secret: "bb", Chain: "cc", Seed: "dd", Cohort: 3},
 		Faults:       []Fault{{Names: []string{"kill", "pause"}, From: 1, Healed: 2, Until: 3, Single: true, Destroys: true}},
 		Final: Final{Clock: 1, Position: logPosition, Seats: states, Revision: 5, Settled: true, Logged: true,
-			Orders: []Order{{ID: holdfast.OrderID{5}, Buyer: holdfast.BuyerID{2}, Seats: seats, Amount: 9, Captured: 9, Refunded: 1}}},
+			Orders: []Order{{ID: holdfast.OrderID{5}, Buyer: holdfast.BuyerID{2}, Seats: seats, Amount: 9, Captured: 9, Refunded: 1, ChargedBack: 2, Disputed: true, Cancelled: true}}},
 		Differences: []string{"d"},
 	}
 }

@@ -183,6 +183,8 @@ type Head struct {
 	ManyHolds                    bool          // a buyer may have several open holds
 	// AwaitedSettlement is true if the workload gave payments time to settle before it read the final state.
 	AwaitedSettlement bool
+	// ImmediateCapture is true if the provider took the money when the buyer paid, before there was an order.
+	ImmediateCapture bool `json:",omitempty"`
 }
 
 // Layout lists an event's rows of adjacent seats and its general admission sections.
@@ -235,7 +237,11 @@ type Visit struct {
 	Began       time.Duration
 	Ended       time.Duration
 	Refused     []string // unexpected refusals
+	Mishap      string   `json:",omitempty"` // the rare way in which the payment went, if any
 }
+
+// CaptureDeclined is the Mishap of a visitor whose card is authorised, but cannot be charged.
+const CaptureDeclined = "capture declined"
 
 // Draw is the public record of the lottery that orders the waiting room. Hashes are in hex.
 type Draw struct {
@@ -276,6 +282,7 @@ type Charge struct {
 	Status   string
 	Captured int64
 	Refunded int64
+	Disputed int64 `json:",omitempty"` // taken back by an open or lost dispute
 }
 
 // Fault is an injected fault.
@@ -340,6 +347,9 @@ type Order struct {
 	Seats []holdfast.SeatIndex
 	// The order's total price, the amount collected from the buyer, and the amount refunded, in minor units.
 	Amount, Captured, Refunded int64
+	ChargedBack                int64 `json:",omitempty"` // lost in a dispute
+	Disputed                   bool  `json:",omitempty"` // a dispute is open
+	Cancelled                  bool  `json:",omitempty"` // the order was never paid, and its seats were released
 }
 
 // Count is the number of recorded operations.

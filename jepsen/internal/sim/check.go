@@ -260,6 +260,32 @@ func (sim *simulation) hashes(shard holdfast.ShardID, clock holdfast.Clock) (sum
 	return sums, at, nil
 }
 
+// invariantSamples is how often the invariants of each member are checked while the clients send requests.
+const invariantSamples = 20
+
+// sampleInvariants checks the shard's invariants until stop is called, to find violations that are gone at the end.
+func (sim *simulation) sampleInvariants(r *Report) (stop func()) {
+	found := "" // the first violation
+	end := repeat(sim.plan.Length/invariantSamples, func() {
+		for i := 0; i < Members && found == ""; i++ {
+			// A member that is down or does not answer is skipped.
+			found, _ = request(sim.cluster, i, func(ctx context.Context, n *node.Node) (violation string) {
+				_, _ = n.Read(ctx, Shard, true, func(m *fsm.Machine) {
+					if all := m.Check(); len(all) > 0 {
+						violation = fmt.Sprintf("%s, after %v: %v", nodeName(i), sim.now(), all[0])
+					}
+				})
+				return violation
+			})
+		}
+	})
+	return func() {
+		if end(); found != "" {
+			r.violation("invariants", "%s", found)
+		}
+	}
+}
+
 func (sim *simulation) checkInvariants(r *Report, i int) error {
 	proc := sim.cluster.process(i)
 	if proc == nil {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/soak"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
 )
 
@@ -92,6 +93,8 @@ func (s *scenario) hold(seat holdfast.SeatIndex) *pendingCommand {
 // awaitFree polls until the hold's seat is free. It returns two times that bracket the expiry: the start of the last
 // poll that found the seat held, and the end of the first poll that found it free.
 func (s *scenario) awaitFree(h *pendingCommand) (held, freed time.Duration) {
+	// Polling is costly. A hold that ends before the first poll is still found to be early.
+	time.Sleep(h.Call + s.plan.Rules.HoldTTL - 100*time.Millisecond - s.now())
 	for {
 		called := s.now()
 		states, _, err := s.cluster.seats(s.client.leader, s.event, false)
@@ -137,6 +140,7 @@ func TestHoldExpires(t *testing.T) {
 func TestHoldExpiresAcrossLeaders(t *testing.T) {
 	for _, kind := range []Kind{Crash, Restart, Isolate, Pause} {
 		t.Run(string(kind), func(t *testing.T) {
+			soakUnless(t, kind == Crash)
 			runScenario(t, 20*time.Second, [Members]bool{}, func(s *scenario) {
 				h := s.hold(1)
 				for range 6 {
@@ -205,6 +209,7 @@ func TestHoldExpiresDespiteWallClockJumps(t *testing.T) {
 	for _, by := range []time.Duration{2 * time.Hour, -2 * time.Hour, time.Second, -time.Second} {
 		for _, who := range []string{"leader", "follower", "all"} {
 			t.Run(fmt.Sprintf("%s/%v", who, by), func(t *testing.T) {
+				soakUnless(t, who == "leader" && by == 2*time.Hour)
 				runScenario(t, 25*time.Second, [Members]bool{}, func(s *scenario) {
 					h := s.hold(1)
 					time.Sleep(5 * time.Second)
@@ -219,15 +224,14 @@ func TestHoldExpiresDespiteWallClockJumps(t *testing.T) {
 	}
 }
 
-// A hold must expire on time even if the shard receives no other commands for half an hour.
+// A hold must expire on time even if the shard receives no other commands for a long time: half an hour in a long
+// run.
 func TestHoldExpiresAfterIdleTime(t *testing.T) {
-	if testing.Short() {
-		t.Skip("half an hour of virtual time takes seconds")
-	}
-	runScenario(t, 20*time.Minute, [Members]bool{}, func(s *scenario) {
-		time.Sleep(10 * time.Minute)
+	unit := soak.Pick(time.Second, time.Minute)
+	runScenario(t, 20*unit, [Members]bool{}, func(s *scenario) {
+		time.Sleep(10 * unit)
 		h := s.hold(1)
-		time.Sleep(19 * time.Minute)
+		time.Sleep(19 * unit)
 		s.checkEndsOnTime(h)
 	})
 }

@@ -3,13 +3,15 @@ package sim
 import (
 	"testing"
 	"time"
+
+	"github.com/holdfast-db/holdfast/internal/soak"
 )
 
 // Regression test: attackers who send requests very slowly must not delay other visitors. Such requests used to count
 // towards the frontend's concurrency limit before their bodies had arrived, so a few hundred of them blocked everyone
 // else.
 func TestHostileClientsDelayNobody(t *testing.T) {
-	plan := onlyWorkload(t, "lan", "direct-sale", *seedFlag, 30*time.Second)
+	plan := onlyWorkload(t, "lan", "direct-sale", *seedFlag, soak.Pick(10*time.Second, 30*time.Second))
 	plan.Faults, plan.FrontFaults = nil, nil
 	plan.drawAttacks()
 	r := play(t, plan)

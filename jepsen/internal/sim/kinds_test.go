@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/internal/memcluster"
+	"github.com/holdfast-db/holdfast/internal/soak"
 )
 
 func TestPlanIsDeterminedBySeed(t *testing.T) {
@@ -39,8 +40,9 @@ func TestTriggeredFaultsTrigger(t *testing.T) {
 	for _, kind := range []Kind{CrashSync, CrashSnapshot, FailDisk, Corrupt} {
 		t.Run(string(kind), func(t *testing.T) {
 			t.Parallel()
-			p := newLANPlan(3, 40*time.Second)
+			p := newLANPlan(3, soak.Pick(10*time.Second, 40*time.Second))
 			p.Load.Clients, p.Load.BatchMax, p.Snapshot, p.Faults, p.Timing.RebalanceInterval = 4, 3, 30, nil, 0
+			p.Workloads, p.FrontFaults = soak.Pick(nil, p.Workloads), soak.Pick(nil, p.FrontFaults)
 			// Avoid frequent snapshots. Once a snapshot includes the corrupted log entry, the node might never read
 			// that entry and notice the damage.
 			if kind == Corrupt {

@@ -28,6 +28,14 @@ type Plan struct {
 	Faults      []Fault      // ordered by At
 	Workloads   []WorkloadPlan
 	FrontFaults []Fault // faults of frontends and the payment provider; ordered by At
+	Provider    ProviderPlan
+}
+
+// ProviderPlan sets how the payment provider behaves throughout a run.
+type ProviderPlan struct {
+	ImmediateCapture bool          // the shop offers a payment method that takes the money before there is an order
+	WebhookSpread    time.Duration // webhooks are up to this late; 0 means 2 s
+	LosesAllWebhooks bool          // otherwise one in ten is lost
 }
 
 // Rules are the sales rules of the event that is used by the simulated clients that bypass the frontends.
@@ -121,6 +129,9 @@ func (p Plan) String() string {
 	}
 	for _, w := range p.Workloads {
 		fmt.Fprintf(&b, "workload %s, intensity %.3f\n", w.Name, w.Intensity)
+	}
+	if len(p.Workloads) > 0 {
+		fmt.Fprintf(&b, "provider %+v\n", p.Provider)
 	}
 	for _, f := range p.FrontFaults {
 		fmt.Fprintf(&b, "  %v\n", f)

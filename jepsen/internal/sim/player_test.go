@@ -35,7 +35,7 @@ func playerOf(t *testing.T, worker string) *Player {
 	t.Setenv("HOLDFAST_TEST_WORKER", worker)
 	program, err := os.Executable()
 	must(t, err)
-	p := &Player{Command: []string{program}, OutputDir: t.TempDir(), Timeout: time.Minute}
+	p := &Player{Command: []string{program}, OutputDir: t.TempDir(), Timeout: 5 * time.Minute}
 	t.Cleanup(func() {
 		if err := p.Close(); err != nil {
 			t.Error(err)

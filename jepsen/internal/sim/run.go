@@ -106,7 +106,9 @@ func Run(p Plan, sabotage Sabotage, logger *slog.Logger) *Report {
 		r.violation("liveness", "the workloads do not start: %v", err)
 		return r
 	}
+	stop := sim.sampleInvariants(r)
 	sim.runLoad(r)
+	stop()
 	sim.check(r)
 	sim.closeWorkloads()
 	sim.cluster.Close()

@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/soak"
 	"github.com/holdfast-db/holdfast/node"
 )
 
@@ -37,9 +38,10 @@ func TestSabotageIsDetected(t *testing.T) {
 		{"an entry that one replica reads differently", "replicas", Sabotage{AlterEntry: alterHold}, onlyFaults(Crash)},
 	} {
 		t.Run(c.name, func(t *testing.T) {
+			soakUnless(t, c.by == "log" || c.by == "replicas" || c.broken.LoseSyncs)
 			t.Parallel()
 			wantDetected(t, c.broken, c.by, seedsMax, func(seed uint64) Plan {
-				plan := newLANPlan(seed, 20*time.Second)
+				plan := newLANPlan(seed, soak.Pick(10*time.Second, 20*time.Second))
 				plan.Snapshot, plan.Load.Loss = 0, 0.02
 				c.faults(&plan)
 				return plan

@@ -9,10 +9,12 @@ import (
 
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/soak"
 )
 
 // Each case runs one workload with a deliberate bug, which the check named in the "by" field must detect.
 func TestSabotageIsDetectedByWorkloads(t *testing.T) {
+	soak.Only(t)
 	const seedsMax = 200
 	for _, c := range []struct {
 		name     string
@@ -25,6 +27,7 @@ func TestSabotageIsDetectedByWorkloads(t *testing.T) {
 		{"refunds made twice", "money", "box-office", Sabotage{Provider: refundTwice.provider}, nil},
 		{"payments not cancelled when their hold ends", "money", "checkout", Sabotage{Provider: skipVoid.provider}, providerOutages},
 		{"captures acknowledged before the provider answers", "money", "checkout", Sabotage{Provider: captureUnconfirmed.provider}, providerOutages},
+		{"disputes that are not recorded", "money", "checkout", Sabotage{Provider: hideDisputes.provider}, nil},
 		{"a manipulated draw", "draw", "queue", Sabotage{AlterEntry: replaceQueueSecret}, onlyFaults(CrashAll)},
 		{"receipts acknowledged and not sent", "effects", "checkout", Sabotage{SkipReceipts: true}, nil},
 	} {
@@ -58,6 +61,7 @@ const (
 	refundTwice providerFault = iota + 1
 	skipVoid
 	captureUnconfirmed
+	hideDisputes
 )
 
 func (o providerFault) provider(p payment.Provider) payment.Provider { return brokenProvider{p, o} }
@@ -70,6 +74,14 @@ func (p brokenProvider) Refund(ctx context.Context, act payment.Operation) (paym
 		_, _ = p.Provider.Refund(ctx, act)
 	}
 	return r, err
+}
+
+func (p brokenProvider) Fetch(ctx context.Context, ref payment.Ref) (payment.Payment, error) {
+	got, err := p.Provider.Fetch(ctx, ref)
+	if p.how == hideDisputes {
+		got.Dispute = payment.Dispute{}
+	}
+	return got, err
 }
 
 func (p brokenProvider) Void(ctx context.Context, act payment.Operation) (payment.Payment, error) {

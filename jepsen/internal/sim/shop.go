@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"context"
 	"crypto/ed25519"
 	"crypto/hmac"
@@ -12,6 +13,7 @@ import (
 	"net"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
@@ -42,6 +44,7 @@ type shop struct {
 	masterKeys *person.MasterKeys // for personal data
 	frontends  [frontendCount]*frontendHost
 	processes  sync.WaitGroup
+	toProvider duplicator // from frontends to the provider
 
 	mu       sync.Mutex
 	receipts map[holdfast.HoldID]bool // orders whose receipt was sent
@@ -61,8 +64,12 @@ func (sim *simulation) openShop() (err error) {
 		webhooks: sim.cluster.httpTransport(providerHost), visitors: sim.cluster.httpTransport(hostName(clientsHost))}
 	cfg := sandbox.Config{
 		Account: providerAccount, Seed: sim.plan.Seed, Transport: s.webhooks, LateAfter: 4 * time.Second, RefundAfter: 5 * time.Second, HangFor: 20 * time.Second,
-		Latency:  sandbox.Latency{Base: 20 * time.Millisecond, Mean: 30 * time.Millisecond, Max: time.Second},
-		Webhooks: sandbox.Webhooks{Spread: 2 * time.Second, DuplicatesPerMille: 200, LostPerMille: 100},
+		Latency: sandbox.Latency{Base: 20 * time.Millisecond, Mean: 30 * time.Millisecond, Max: time.Second},
+		Webhooks: sandbox.Webhooks{Spread: cmp.Or(sim.plan.Provider.WebhookSpread, 2*time.Second),
+			DuplicatesPerMille: 200, LostPerMille: 100},
+	}
+	if sim.plan.Provider.LosesAllWebhooks {
+		cfg.Webhooks.LostPerMille = 1000
 	}
 	for i := range frontendCount {
 		cfg.Endpoints = append(cfg.Endpoints, sandbox.Endpoint{URL: s.url(i) + "/webhooks/stripe", Secret: s.secret})
@@ -70,7 +77,7 @@ func (sim *simulation) openShop() (err error) {
 	if s.provider, err = sandbox.New(cfg); err != nil {
 		return err
 	}
-	sim.shop = s
+	sim.shop, s.toProvider.next = s, s.provider.Transport()
 	for i := range s.frontends {
 		s.frontends[i] = &frontendHost{shop: s, host: Members + i, stopCount: 1}
 		if err := s.frontends[i].start(); err != nil {
@@ -110,6 +117,27 @@ func (s *shop) RoundTrip(r *http.Request) (*http.Response, error) {
 	return s.visitors.RoundTrip(r)
 }
 
+// A duplicator sends each request twice while twice is set, and returns the second response.
+type duplicator struct {
+	next  http.RoundTripper
+	twice atomic.Bool
+}
+
+func (d *duplicator) RoundTrip(r *http.Request) (_ *http.Response, err error) {
+	if d.twice.Load() {
+		first := r.Clone(r.Context())
+		if r.GetBody != nil {
+			if first.Body, err = r.GetBody(); err != nil {
+				return nil, err
+			}
+		}
+		if response, err := d.next.RoundTrip(first); err == nil {
+			_ = response.Body.Close() // this response is lost
+		}
+	}
+	return d.next.RoundTrip(r)
+}
+
 // forWorkloads returns the addresses and callbacks through which workloads use the shop.
 func (s *shop) forWorkloads() *workload.Shop {
 	return &workload.Shop{
@@ -122,7 +150,7 @@ func (s *shop) forWorkloads() *workload.Shop {
 			return err
 		},
 		Payments:  func() ([]history.Charge, error) { return workload.Charges(s.provider.Payments()) },
-		Reconcile: s.reconcile,
+		Reconcile: s.reconcile, Repairs: true, ImmediateCapture: s.sim.plan.Provider.ImmediateCapture,
 	}
 }
 
@@ -278,7 +306,7 @@ func (f *frontendHost) serve(ctx context.Context, c *client.Client, network tran
 	sabotage, logger := s.sim.cluster.sabotage, s.sim.cluster.logger
 	secret, publishable := s.provider.Keys()
 	var provider payment.Provider
-	provider, err := stripe.New(stripe.Config{APIKey: secret, BaseURL: providerURL, Transport: s.provider.Transport(), WebhookSecrets: []payment.Secret{s.secret}})
+	provider, err := stripe.New(stripe.Config{APIKey: secret, BaseURL: providerURL, Transport: &s.toProvider, WebhookSecrets: []payment.Secret{s.secret}})
 	if err != nil {
 		return err
 	}
@@ -295,11 +323,15 @@ func (f *frontendHost) serve(ctx context.Context, c *client.Client, network tran
 	if err != nil {
 		return err
 	}
+	info := checkout.ProviderInfo{Name: "sandbox", PublishableKey: publishable.Reveal()}
+	if s.sim.plan.Provider.ImmediateCapture {
+		info.Methods = payment.Methods{"card", "ideal"}
+	}
 	// All simulated visitors share one IP address, so the per-address rate limits must be disabled.
 	const unlimited = 1 << 30
 	server, err := frontend.New(frontend.Config{
 		Name: name, Client: c, Listener: listener, Secret: frontend.NewSecrets(secretfile.Secret{1}), Persons: person.NewVault(s.masterKeys, plumbing.Of(c)), Logger: logger, FetchRound: fetchRound,
-		Payments: checkout.NewDirectPayments(c, provider, worker, checkout.ProviderInfo{Name: "sandbox", PublishableKey: publishable.Reveal()}),
+		Payments: checkout.NewDirectPayments(c, provider, worker, info),
 		Limits: frontend.Limits{InFlightMax: inFlightMax, Frontends: frontendCount, AddressPerSecond: unlimited, AddressBurst: unlimited, AddressJoinsPerMinute: unlimited, AddressFailedPaymentsPerHour: unlimited,
 			SessionPerSecond: 100, SessionBurst: 200},
 	})

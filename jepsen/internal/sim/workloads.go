@@ -55,12 +55,15 @@ const (
 	ProviderSlow  Kind = "provider-slow"  // answers are delayed by Fault.Size
 	ProviderLimit Kind = "provider-limit" // requests are refused as over the rate limit
 	ProviderBusy  Kind = "provider-busy"  // requests are refused because the payment is locked
+	ProviderFails Kind = "provider-fails" // requests are answered with an error and not carried out
+	ProviderTwice Kind = "provider-twice" // every request arrives twice
 )
 
 var frontendFaults = []Kind{FrontendCrash, FrontendCrash, FrontendCut, FrontendSlow, FrontendReset}
 
 var providerFaults = map[Kind]sandbox.FaultKind{ProviderDown: sandbox.Down, ProviderLost: sandbox.DropAfter, ProviderError: sandbox.ErrorAfter,
-	ProviderSlow: sandbox.Slow, ProviderLimit: sandbox.RateLimit, ProviderBusy: sandbox.Busy, HostileSilence: sandbox.Silent}
+	ProviderSlow: sandbox.Slow, ProviderLimit: sandbox.RateLimit, ProviderBusy: sandbox.Busy, HostileSilence: sandbox.Silent,
+	ProviderFails: sandbox.ErrorBefore}
 
 // drawWorkloads randomly picks the workloads of a plan.
 func (p *Plan) drawWorkloads() {
@@ -93,7 +96,8 @@ func (p *Plan) drawFrontendFaults() {
 	if len(p.Workloads) == 0 {
 		return
 	}
-	providerKinds := []Kind{ProviderDown, ProviderLost, ProviderError, ProviderSlow, ProviderLimit, ProviderBusy}
+	providerKinds := []Kind{ProviderDown, ProviderLost, ProviderError, ProviderSlow, ProviderLimit, ProviderBusy,
+		ProviderFails, ProviderTwice}
 	for _, kinds := range [][]Kind{frontendFaults, providerKinds} {
 		for at := randomDuration(r, time.Second, 10*time.Second); at < p.Length-time.Second; {
 			f := Fault{At: at, For: randomDuration(r, 100*time.Millisecond, 5*time.Second), Kind: kinds[r.IntN(len(kinds))], Node: Members + r.IntN(frontendCount+1)}
@@ -103,13 +107,15 @@ func (p *Plan) drawFrontendFaults() {
 			case ProviderSlow:
 				f.Size = randomDuration(r, 100*time.Millisecond, 15*time.Second)
 			}
-			if providerFaults[f.Kind] != "" {
+			if slices.Contains(providerKinds, f.Kind) {
 				f.Node = hostCount
 			}
 			p.FrontFaults = append(p.FrontFaults, f)
 			at += f.For + randomDuration(r, time.Second, 15*time.Second)
 		}
 	}
+	p.Provider = ProviderPlan{ImmediateCapture: r.IntN(3) == 0, LosesAllWebhooks: r.IntN(8) == 0,
+		WebhookSpread: []time.Duration{0, 0, 30 * time.Second}[r.IntN(3)]}
 	p.drawAttacks()
 	slices.SortStableFunc(p.FrontFaults, func(a, b Fault) int { return int(a.At - b.At) })
 }
@@ -215,6 +221,9 @@ func (sim *simulation) startFrontendFault(f *Fault) (end func()) {
 				sim.cluster.addError("%s does not start: %v", hostName(f.Node), err)
 			}
 		}
+	case f.Kind == ProviderTwice:
+		sim.shop.toProvider.twice.Store(true)
+		return func() { sim.shop.toProvider.twice.Store(false) }
 	case f.Kind == HostileBodies:
 		return sim.shop.attack(f.Node, func() string {
 			return "POST /api/v1/events/none/holds HTTP/1.1\r\nHost: shop\r\nContent-Length: 16000\r\n\r\n{"
@@ -254,7 +263,7 @@ func (sim *simulation) checkWorkloads(r *Report) {
 		}
 		for i := range h.Final.Orders {
 			id := h.Final.Orders[i].ID
-			if h.Final.Settled && sim.await("the receipt is sent", func() bool { return sim.shop.receiptSent(id) }) != nil {
+			if h.Final.Settled && !h.Final.Orders[i].Cancelled && sim.await("the receipt is sent", func() bool { return sim.shop.receiptSent(id) }) != nil {
 				r.violation("effects", "%s: no receipt was sent for %s", run.Name, id)
 			}
 		}

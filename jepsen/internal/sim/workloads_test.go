@@ -2,8 +2,14 @@ package sim
 
 import (
 	"flag"
+	"fmt"
+	"slices"
 	"testing"
 	"time"
+
+	"github.com/holdfast-db/holdfast/internal/soak"
+	"github.com/holdfast-db/holdfast/jepsen/internal/history"
+	"github.com/holdfast-db/holdfast/jepsen/internal/workload"
 )
 
 var (
@@ -13,6 +19,7 @@ var (
 
 // TestWorkloads runs each workload on its own at high intensity. TestSimulation covers combinations of workloads.
 func TestWorkloads(t *testing.T) {
+	soak.Only(t)
 	for _, o := range workloadWeights {
 		t.Run(o.name, func(t *testing.T) {
 			t.Parallel()
@@ -21,6 +28,56 @@ func TestWorkloads(t *testing.T) {
 			}
 		})
 	}
+}
+
+// TestAllWorkloadsTogether is the short form of TestWorkloads: the workloads share one cluster.
+func TestAllWorkloadsTogether(t *testing.T) {
+	p := onlyWorkload(t, "lan", "checkout", *seedFlag, 12*time.Second)
+	p.Workloads = nil
+	for _, o := range workloadWeights {
+		p.Workloads = append(p.Workloads, WorkloadPlan{Name: o.name, Intensity: o.intensity / 2})
+	}
+	r := play(t, p)
+	for _, o := range workloadWeights {
+		if r.Counters[o.name] == 0 {
+			t.Errorf("%s recorded nothing", o.name)
+		}
+	}
+}
+
+// Every rare way in which a payment can go must occur and pass the checks, with both ways to capture.
+func TestEveryMishapIsPlayed(t *testing.T) {
+	for _, immediate := range []bool{false, true} {
+		t.Run(fmt.Sprint("immediate capture ", immediate), func(t *testing.T) {
+			p := checkoutsOnly(t, 1)
+			p.Provider = ProviderPlan{ImmediateCapture: immediate}
+			p.FrontFaults = []Fault{{At: 2 * time.Second, For: 5 * time.Second, Kind: ProviderTwice, Node: hostCount}}
+			h := play(t, p).WorkloadHistories[0]
+			for _, name := range workload.Mishaps() {
+				if !slices.ContainsFunc(h.Visits, func(v history.Visit) bool { return v.Mishap == name && v.Paid }) {
+					t.Errorf("no visitor paid with the mishap %q", name)
+				}
+			}
+			happened := map[string]bool{}
+			for _, o := range h.Final.Orders {
+				happened["cancelled"] = happened["cancelled"] || o.Cancelled
+			}
+			for _, c := range h.Charges {
+				happened["second attempt"] = happened["second attempt"] || c.Attempt == 2 && c.Captured > 0
+			}
+			if !happened["second attempt"] || !immediate && !happened["cancelled"] {
+				t.Errorf("the mishaps had too little effect: %v", happened)
+			}
+		})
+	}
+}
+
+// checkoutsOnly returns a short plan with many buyers, no faults and hardly any other load.
+func checkoutsOnly(t *testing.T, seed uint64) Plan {
+	p := onlyWorkload(t, "lan", "checkout", seed, 12*time.Second)
+	p.Workloads[0].Intensity, p.Load.Clients, p.Load.Think, p.Faults, p.FrontFaults = 0.4, 1, time.Second, nil, nil
+	p.Sluggish = [Members]bool{}
+	return p
 }
 
 // onlyWorkload generates a simulation plan that runs only the named workload, with little other client traffic.

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/holdfast-db/holdfast/internal/soak"
 )
 
 // This test measures how long the cluster answers no commands after a fault hits the leader. Time is virtual, so the
@@ -33,12 +35,13 @@ func TestWriteGapAfterFault(t *testing.T) {
 		{Wipe, 2 * time.Second, 0},
 	} {
 		t.Run(string(c.kind), func(t *testing.T) {
+			soakUnless(t, c.kind == Crash || c.size == lasts)
 			p := Plan{
-				Seed: 1, Length: 4*every + lasts, Load: Load{Clients: 4, BatchMax: 2, Seats: 8000, Think: 50 * time.Millisecond, Pulse: 10 * time.Millisecond},
+				Seed: 1, Length: soak.Pick(every+gapWindow, 4*every) + lasts, Load: Load{Clients: 4, BatchMax: 2, Seats: 8000, Think: 50 * time.Millisecond, Pulse: 10 * time.Millisecond},
 				Rules: Rules{HoldTTL: 5 * time.Second, PayWindow: 5 * time.Second, CoolDown: time.Second},
 			}
 			size := cmp.Or(c.size, 100*time.Millisecond)
-			for at := every; at < p.Length-every; at += every {
+			for at := every; at < p.Length-lasts-time.Second; at += every {
 				p.Faults = append(p.Faults, Fault{At: at, For: lasts, Kind: c.kind, Node: Leader, Size: size})
 				if c.kind == Wipe {
 					break // wipe only one disk, since losing a second would destroy the majority

@@ -89,7 +89,8 @@ const (
 	goodCard         = "pm_card_visa"
 	declinedCard     = "pm_card_visa_chargeDeclined"
 	authenticateCard = "pm_card_authenticationRequired"
-	slowCard         = "pm_sandbox_late" // authorised after a while
+	slowCard         = "pm_sandbox_late"        // authorised after a while
+	uncapturableCard = "pm_sandbox_captureFail" // authorised, but every capture is declined
 )
 
 // pay begins the checkout, submits a card to the payment provider, and then asks the frontend for the result.
@@ -107,6 +108,9 @@ func (v *visit) pay(hold visitor.Hold) {
 		return
 	}
 	v.record.Amount = c.Quote.Total.AmountMinor
+	if v.head.Workload == "checkout" && v.playMishap(hold, c) {
+		return
+	}
 	cards, authenticates := []string{goodCard}, v.random.IntN(2) == 0
 	switch v.random.IntN(12) {
 	case 0:

@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
@@ -39,6 +40,10 @@ type Shop struct {
 	// Reconcile runs holdfast's reconciliation, and returns the mismatches between the provider's payments and an
 	// event's orders.
 	Reconcile func(ctx context.Context, event string) ([]string, error)
+	// Repairs is true if the frontends reconcile so often that they make up for lost webhooks within a run.
+	Repairs bool
+	// ImmediateCapture is true if the provider takes the money when the buyer pays, before there is an order.
+	ImmediateCapture bool
 }
 
 // Beacon is a source of public randomness for the waiting room's lottery. It publishes one signature per round.
@@ -73,6 +78,7 @@ type visitLoad struct {
 	http       *http.Client
 	commitment string // hash of the lottery's secret, read before the first visitor joined
 	beacon     *Beacon
+	checkouts  atomic.Int64 // checkouts that have begun
 
 	mu           sync.Mutex // guards the fields below
 	visits       []history.Visit
@@ -98,11 +104,13 @@ func startVisits(ctx context.Context, e *Env, name string, seatRows []eventspec.
 	}
 	var err error
 	load.eventLoad, err = openEvent(ctx, e, name, eventspec.Spec{
-		HoldRules:    eventspec.HoldRules{HoldTTLMs: ms(holdTTL), PayWindowMs: ms(payWindow), SkipCoolDown: true},
-		Queue:        rules,
-		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: e.Shop.Account},
-		Sections:     []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Rows: seatRows}},
-		Prices:       eventspec.Prices{Types: []eventspec.PriceType{{Name: "adult"}, {Name: "child", TierMinor: []int64{price / 2}}}},
+		HoldRules: eventspec.HoldRules{HoldTTLMs: ms(holdTTL), PayWindowMs: ms(payWindow), SkipCoolDown: true},
+		Queue:     rules,
+		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: e.Shop.Account,
+			PayAgainMs: ms(payWindow), AutoCaptureWindowMs: ms(payWindow),
+			Promos: []eventspec.Promo{{Code: eventspec.PromoOf(promoCode), Bps: 1000}}},
+		Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Rows: seatRows}},
+		Prices:   eventspec.Prices{Types: []eventspec.PriceType{{Name: "adult"}, {Name: "child", TierMinor: []int64{price / 2}}}},
 	})
 	if err != nil {
 		return nil, err
@@ -293,8 +301,12 @@ func (load *visitLoad) Finish(ctx context.Context) (*history.History, error) {
 		load.addError(err)
 	}
 	settled := load.awaitSettled(ctx)
+	if load.Shop.Repairs {
+		load.awaitReconciled(ctx)
+	}
 	h, err := load.eventLoad.Finish(ctx)
 	h.Visits, h.Polls, h.Refunds, h.Final.Settled, h.AwaitedSettlement = load.visits, load.polls, load.refunds, settled, true
+	h.ImmediateCapture = load.Shop.ImmediateCapture
 	if err != nil {
 		return h, err
 	}
@@ -371,16 +383,37 @@ func (load *visitLoad) drawRecord(ctx context.Context) (*history.Draw, error) {
 	return d, draw.Verify(r)
 }
 
-// awaitSettled waits until no seat is held and no payment work is pending. It reports false after settleTimeout.
+// awaitSettled waits until no seat is held, no order is unpaid and no payment work is pending. It reports false after
+// settleTimeout.
 func (load *visitLoad) awaitSettled(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()
 	for ctx.Err() == nil {
 		e, err := load.Client.Event(ctx, load.event)
-		if err == nil && e.Total.Held+e.Total.Paying == 0 && !load.hasPendingEffects(ctx) {
+		if err == nil && e.Total.Held+e.Total.Paying == 0 && !load.hasPendingEffects(ctx) && !load.hasUnpaidOrders(ctx) {
 			return true
 		}
 		time.Sleep(200 * time.Millisecond)
+	}
+	return false
+}
+
+// awaitReconciled gives the frontends up to settleTimeout to learn of disputes whose webhooks are late or lost.
+func (load *visitLoad) awaitReconciled(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
+	defer cancel()
+	for ; ctx.Err() == nil; time.Sleep(time.Second) {
+		if differences, err := load.Shop.Reconcile(ctx, load.event.Name); err == nil && len(differences) == 0 {
+			return
+		}
+	}
+}
+
+func (load *visitLoad) hasUnpaidOrders(ctx context.Context) bool {
+	for o, err := range load.Client.Orders(ctx, load.event) {
+		if err != nil || o.State == holdfast.OrderUnpaid || o.State == holdfast.OrderCapturing {
+			return true
+		}
 	}
 	return false
 }
@@ -403,7 +436,7 @@ func Charges(entries []sandbox.PaymentSummary) (all []history.Charge, err error)
 			return nil, err
 		}
 		all = append(all, history.Charge{Payment: e.Payment, Event: key.Event, Hold: key.Hold, Attempt: int(key.Attempt), Status: e.Status,
-			Captured: e.CapturedMinor, Refunded: e.RefundedMinor})
+			Captured: e.CapturedMinor, Refunded: e.RefundedMinor, Disputed: e.DisputedMinor})
 	}
 	return all, nil
 }
