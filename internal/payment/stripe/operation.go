@@ -66,7 +66,9 @@ func runOnce[T any](ctx context.Context, c *Client, checkFirst bool, op operatio
 		if result, done, err := op.checkDone(ctx); err != nil || done {
 			return result, err
 		}
-		if !failure.replayed {
+		// A stored decline may be out of date, so the next key asks the bank again. The last key's decline is final:
+		// otherwise the seats would stay sold and unpaid until the keys expire.
+		if !failure.replayed || failure.Kind == payment.Declined && keyIndex == idempotencyKeysMax-1 {
 			return none, failure.Error
 		}
 	}
