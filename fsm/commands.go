@@ -88,7 +88,8 @@ const undecided holdfast.Outcome = 0
 
 // newHandler builds the handler for one kind of command. The execute function applies or refuses the command. The
 // optional fill function adds details to the result. It must not change the state, because it runs only on a replica
-// where a client is waiting for the result.
+// where a client is waiting for the result. For a retry, the event may have changed since the outcome was decided, so
+// fill must not conclude anything about the command or the state from the outcome.
 func newHandler[C any](decode func(*command.Decoder, []byte) (*C, error), execute func(*Machine, *C) holdfast.Outcome,
 	fill func(*Machine, *C, holdfast.Outcome)) handler {
 	return func(m *Machine, cmd []byte, outcome holdfast.Outcome) holdfast.Outcome {
@@ -111,7 +112,7 @@ func withHoldInResult(next handler) handler {
 	return func(m *Machine, cmd []byte, firstOutcome holdfast.Outcome) holdfast.Outcome {
 		outcome := next(m, cmd, firstOutcome)
 		if m.output.wantResults {
-			m.addHoldToResultIfOwned(command.HoldOf(cmd), outcome)
+			m.addHoldToResultIfOwned(command.EventOf(cmd), command.HoldOf(cmd), outcome)
 		}
 		return outcome
 	}
@@ -311,7 +312,7 @@ func (m *Machine) answerRepeatedRequest(cmd []byte) bool {
 		return false
 	}
 	r := &m.output.result
-	if first.Fingerprint != command.FingerprintWithoutID(cmd) {
+	if first.Fingerprint != command.RequestFingerprint(cmd) {
 		r.Outcome = holdfast.CommandReused
 		return true
 	}
@@ -332,7 +333,7 @@ func (m *Machine) rememberRequest(cmd []byte, outcome holdfast.Outcome) bool {
 		return false
 	}
 	m.state.requestOutcomes.Add(dedup.Request{Key: command.KeyOf(cmd), Event: command.EventOf(cmd), CommandID: command.IDOf(cmd),
-		Fingerprint: command.FingerprintWithoutID(cmd), Outcome: outcome}, m.state.clock)
+		Fingerprint: command.RequestFingerprint(cmd), Outcome: outcome}, m.state.clock)
 	return true
 }
 

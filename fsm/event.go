@@ -314,12 +314,12 @@ func (m *Machine) block(c *command.Block) holdfast.Outcome {
 }
 
 func (m *Machine) fillBlockResult(c *command.Block, o holdfast.Outcome) {
-	if o != holdfast.SeatTaken {
+	e, r := m.event(c.Event), &m.output.result
+	if o != holdfast.SeatTaken || e == nil {
 		return
 	}
-	e, r := m.event(c.Event), &m.output.result
 	for _, unit := range c.Seats {
-		if belongsToHold(e.units.State(unit)) && len(r.Unavailable) < command.ResultSeatsMax {
+		if int(unit) < e.units.Len() && belongsToHold(e.units.State(unit)) && len(r.Unavailable) < command.ResultSeatsMax {
 			r.Unavailable = append(r.Unavailable, unit)
 		}
 	}

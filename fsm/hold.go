@@ -91,7 +91,7 @@ func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 // that were not available.
 func (m *Machine) fillHoldResult(c *command.Hold, outcome holdfast.Outcome) {
 	if outcome == holdfast.OK {
-		m.addHoldToResult(holdfast.HoldID(c.ID))
+		m.addHoldToResult(c.Event, holdfast.HoldID(c.ID))
 	}
 	if e := m.event(c.Event); e != nil {
 		m.addBuyerToResult(e, c.Buyer, outcome)
@@ -195,7 +195,7 @@ func (m *Machine) fillSwapResult(c *command.Swap, outcome holdfast.Outcome) {
 		h = m.state.holds.At(slot)
 	}
 	if h != nil || ended {
-		m.addHoldToResultIfOwned(c.Hold, outcome)
+		m.addHoldToResultIfOwned(c.Event, c.Hold, outcome)
 	}
 	m.addBuyerToResult(e, c.Buyer, outcome)
 	codeSlot := m.state.accessCodes.Find(e.index, c.Code)
@@ -294,6 +294,9 @@ func selectsSeat(selections []command.SeatSelection, unit holdfast.SeatIndex) bo
 
 // addSeatConflictsToResult adds the unavailable seats and alternatives to the result.
 func (m *Machine) addSeatConflictsToResult(e *event, request *seating.Request, outcome holdfast.Outcome) {
+	if outcome == holdfast.OK || !e.validSelections(request.Allocation, request.Selections) {
+		return
+	}
 	m.picker.Explain(&e.units, request, outcome)
 	r := &m.output.result
 	r.Unavailable = append(r.Unavailable, m.picker.Unavailable...)
@@ -434,8 +437,8 @@ func (m *Machine) reseatOrder(c *command.ReseatOrder) holdfast.Outcome {
 }
 
 func (m *Machine) fillReseatResult(c *command.ReseatOrder, outcome holdfast.Outcome) {
-	if r := &m.output.result; outcome == holdfast.SeatTaken {
-		r.Unavailable = append(r.Unavailable, m.event(c.Event).takenDestinations(c)...)
+	if r, e := &m.output.result, m.event(c.Event); outcome == holdfast.SeatTaken && e != nil && e.validSeats(c.To) {
+		r.Unavailable = append(r.Unavailable, e.takenDestinations(c)...)
 	}
 }
 

@@ -156,8 +156,8 @@ func (e *event) unitsOf(h *holdRecord, to []holdfast.SeatIndex) []holdfast.SeatI
 }
 
 // addHoldToResult copies the current data of a hold or order into the command's result. If the hold no longer exists,
-// only its ID is set.
-func (m *Machine) addHoldToResult(id holdfast.HoldID) {
+// or belongs to another event, only its ID is set.
+func (m *Machine) addHoldToResult(event holdfast.EventID, id holdfast.HoldID) {
 	r := &m.output.result
 	r.Hold = id
 	slot := m.findHold(id)
@@ -166,6 +166,9 @@ func (m *Machine) addHoldToResult(id holdfast.HoldID) {
 	}
 	h := m.state.holds.At(slot)
 	e := m.state.events[h.Event]
+	if e.id != event {
+		return
+	}
 	r.Deadline, r.Attempt = h.Deadline, h.Attempt
 	r.Amount = e.money(m.state.amountOf(h, m.currentPayment(h)))
 	if h.State == holdfast.HoldSold && e.paymentRules.Enabled() {
@@ -176,11 +179,11 @@ func (m *Machine) addHoldToResult(id holdfast.HoldID) {
 
 // addHoldToResultIfOwned copies a hold's data into the command's result, unless the outcome says that the hold is
 // unknown or belongs to another buyer.
-func (m *Machine) addHoldToResultIfOwned(id holdfast.HoldID, outcome holdfast.Outcome) {
+func (m *Machine) addHoldToResultIfOwned(event holdfast.EventID, id holdfast.HoldID, outcome holdfast.Outcome) {
 	switch outcome {
 	case holdfast.EventUnknown, holdfast.HoldUnknown, holdfast.HoldNotYours:
 	default:
-		m.addHoldToResult(id)
+		m.addHoldToResult(event, id)
 	}
 }
 
@@ -249,7 +252,7 @@ func (m *Machine) addBuyerToResult(e *event, buyer holdfast.BuyerID, outcome hol
 	switch outcome {
 	case holdfast.BuyerHasHold:
 		if b.NewestHold != 0 {
-			m.addHoldToResult(m.state.holds.At(b.NewestHold).ID)
+			m.addHoldToResult(e.id, m.state.holds.At(b.NewestHold).ID)
 		}
 	case holdfast.BuyerCoolingDown:
 		// Round up to whole milliseconds, so that a retry after this delay is not too early.

@@ -145,7 +145,7 @@ func (m *Machine) refund(c *command.Refund) holdfast.Outcome {
 
 func (m *Machine) fillRefundResult(c *command.Refund, o holdfast.Outcome) {
 	if o != holdfast.EventUnknown && o != holdfast.OrderUnknown {
-		m.addHoldToResult(c.Order.Hold())
+		m.addHoldToResult(c.Event, c.Order.Hold())
 	}
 }
 

@@ -254,7 +254,8 @@ func (m *Machine) drawQueue(c *command.Draw) holdfast.Outcome {
 // RetryAfterMs says how long it is until the draw may go ahead without it.
 func (m *Machine) fillDrawResult(c *command.Draw, o holdfast.Outcome) {
 	m.addEventToResult(c.Event)
-	if e := m.event(c.Event); o == holdfast.BeaconPending && e.queue.state == holdfast.QueueFrozen {
+	e := m.event(c.Event)
+	if o == holdfast.BeaconPending && e != nil && e.queue != nil && e.queue.state == holdfast.QueueFrozen {
 		rules := e.queueRules()
 		at := rules.Beacon.RoundTimeMs(draw.RoundFor(&rules.Beacon, e.queue.cutOffMs)) + int64(rules.FallbackMs)
 		m.output.result.RetryAfterMs = uint32(min(max(at-m.state.wallMs, 0), int64(eventspec.DurationMsMax)))
@@ -360,7 +361,9 @@ func (m *Machine) fillLeaveQueueResult(c *command.LeaveQueue, o holdfast.Outcome
 	case holdfast.EventUnknown, holdfast.QueueNotOpen, holdfast.QueueProofInvalid:
 		return
 	case holdfast.BuyerHasHold:
-		m.addBuyerToResult(m.event(c.Event), c.Key.Buyer(), o)
+		if e := m.event(c.Event); e != nil {
+			m.addBuyerToResult(e, c.Key.Buyer(), o)
+		}
 	}
 	m.addQueueEntryToResult(m.event(c.Event), &c.Proof)
 }

@@ -58,7 +58,7 @@ func (m *Machine) fillUnmatchedPaymentResult(c *command.ReportUnmatchedPayment, 
 		if p := m.state.payments.At(payment); p.Effect != 0 {
 			m.output.result.Effect = m.state.effects.At(p.Effect).ID
 		}
-		m.addHoldToResult(c.Hold)
+		m.addHoldToResult(c.Event, c.Hold)
 	}
 }
 
@@ -212,7 +212,7 @@ func (m *Machine) dispute(c *command.Dispute) holdfast.Outcome {
 
 func (m *Machine) fillDisputeResult(c *command.Dispute, o holdfast.Outcome) {
 	if slot := m.findPaymentByRef([]byte(c.Payment)); slot != 0 && o == holdfast.OK {
-		m.addHoldToResult(m.state.payments.At(slot).Hold)
+		m.addHoldToResult(c.Event, m.state.payments.At(slot).Hold)
 	}
 }
 

@@ -20,7 +20,6 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
-	"hash/crc32"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -345,17 +344,20 @@ func HasKey(cmd []byte) bool { return cmd[0]&keyFlag != 0 }
 // KeyOf returns the idempotency key of a command for which HasKey is true.
 func KeyOf(cmd []byte) holdfast.IdempotencyKey { return holdfast.IdempotencyKey(cmd[headerBytes:]) }
 
-// FingerprintWithoutID returns a checksum of an encoded command that leaves out the command's id and event. It is for
-// comparing commands that have the same idempotency key but different ids.
-func FingerprintWithoutID(cmd []byte) uint32 {
+// RequestFingerprint returns a hash of an encoded command that leaves out the command's id and event. It is for
+// comparing commands that have the same idempotency key but different ids. Visitors choose both the key and the
+// contents, so the hash is cryptographic: the first half of a SHA-256.
+func RequestFingerprint(cmd []byte) [16]byte {
 	// A retried JoinWaitlist command contains a new id for a future seat offer and a newly encrypted email address.
-	// Leave both out of the checksum, so that the retry compares as equal to the original.
+	// Leave both out of the hash, so that the retry compares as equal to the original.
 	if KindOf(cmd) == KindJoinWaitlist {
 		if c, err := new(Decoder).JoinWaitlist(cmd); err == nil && c.Person != nil {
 			cmd = cmd[:len(cmd)-len(c.Offer)-2-len(c.Person)]
 		}
 	}
-	return crc32.Update(crc32.Checksum(cmd[:1], castagnoli), castagnoli, cmd[headerBytes:])
+	contents := append(append(make([]byte, 0, 512), cmd[0]), cmd[headerBytes:]...) // on the stack, for a claim
+	sum := sha256.Sum256(contents)
+	return [16]byte(sum[:])
 }
 
 // HoldOf, SaleKindOf and BuyerAndFirstSeatOf read a field of an encoded command without decoding or validating it. If

@@ -17,7 +17,7 @@ import (
 // can cause any number of refusals, whereas the number of seats limits the successful requests.
 //
 // The requests form a linked list in the order of arrival, which is also the order in which they expire. A request
-// takes 56 bytes plus about 12 in the index.
+// takes 64 bytes plus about 12 in the index.
 type Requests struct {
 	Capacity    int // maximum number of requests; must be the same on all replicas
 	PerBuyerMax int // maximum number of requests stored for one buyer
@@ -37,14 +37,14 @@ type Request struct {
 	Key            holdfast.IdempotencyKey
 	Event          holdfast.EventID
 	CommandID      holdfast.CommandID // id of the command that first carried the request
-	Fingerprint    uint32             // checksum of the contents: see command.FingerprintWithoutID
+	Fingerprint    [16]byte           // hash of the contents: see command.RequestFingerprint
 	Outcome        holdfast.Outcome
 	arrivedSeconds uint32 // arrival time on the hold clock, in seconds, rounded up
 	nextSlot       uint32 // slot of the next request; 0 for the newest
 }
 
 const (
-	// RequestsMax is how many requests the table remembers by default: one day of a very large sale, about 270 MB.
+	// RequestsMax is how many requests the table remembers by default: one day of a very large sale, about 300 MB.
 	RequestsMax = 4_000_000
 	// RequestsPerBuyerMax is the default limit on remembered requests per buyer. A real buyer sends far fewer in a day.
 	RequestsPerBuyerMax = 1000
@@ -178,7 +178,7 @@ func (t *Requests) Write(f *frame.Writer) {
 		f.Bytes(r.Key[:])
 		f.U32(uint32(r.Event))
 		f.Bytes(r.CommandID[:])
-		f.U32(r.Fingerprint)
+		f.Bytes(r.Fingerprint[:])
 		f.U8(uint8(r.Outcome))
 		f.U32(r.arrivedSeconds)
 	}
@@ -188,7 +188,7 @@ func (t *Requests) Write(f *frame.Writer) {
 func (t *Requests) Read(f *frame.Reader) {
 	last := uint32(0)
 	for range f.Count("requests", t.Capacity) {
-		r := Request{Key: f.ID(), Event: holdfast.EventID(f.U32()), CommandID: f.ID(), Fingerprint: f.U32(), Outcome: holdfast.Outcome(f.U8()), arrivedSeconds: f.U32()}
+		r := Request{Key: f.ID(), Event: holdfast.EventID(f.U32()), CommandID: f.ID(), Fingerprint: f.ID(), Outcome: holdfast.Outcome(f.U8()), arrivedSeconds: f.U32()}
 		if !r.Outcome.Remembered() || r.Outcome == 0 || r.arrivedSeconds < last || t.find(r.Key, r.Event) != 0 {
 			f.Fail("a request with outcome %d of second %d after one of second %d, or with a key that another one has", r.Outcome, r.arrivedSeconds, last)
 		}

@@ -25,7 +25,7 @@ func TestRequestsAgainstAMap(t *testing.T) {
 		q.Capacity, q.PerBuyerMax = 20, 8
 		t.Repeat(map[string]func(*rapid.T){
 			"add": func(t *rapid.T) {
-				r := Request{Event: 7, CommandID: holdfast.CommandID{rapid.Byte().Draw(t, "command")}, Fingerprint: rapid.Uint32().Draw(t, "contents"),
+				r := Request{Event: 7, CommandID: holdfast.CommandID{rapid.Byte().Draw(t, "command")}, Fingerprint: [16]byte{15: rapid.Byte().Draw(t, "contents")},
 					Outcome: rapid.SampledFrom([]holdfast.Outcome{holdfast.OK, holdfast.SeatHeld}).Draw(t, "outcome")}
 				r.Key = holdfast.IdempotencyKey{rapid.Byte().Draw(t, "buyer") % 4, 15: rapid.Byte().Draw(t, "key")}
 				ofBuyer, refused := 0, 0

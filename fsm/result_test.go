@@ -1,0 +1,166 @@
+package fsm
+
+import (
+	"math/rand/v2"
+	"reflect"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+)
+
+// A refused request is repeated after the seats that it names were removed from a draft.
+func TestRetryAfterItsSectionWasRemoved(t *testing.T) {
+	s := newShard(t)
+	s.must(holdfast.OK, &command.PutEvent{Spec: hall()})
+	request := wantSeats(1, 45)
+	s.must(holdfast.EventNotOpen, request)
+	smaller := hall()
+	smaller.Sections, smaller.Allocations = smaller.Sections[:1], nil
+	s.must(holdfast.OK, &command.CorrectEvent{ExpectedVersion: 1, Spec: smaller})
+	for _, stored := range []holdfast.Outcome{holdfast.SeatHeld, holdfast.SeatRestricted, holdfast.SeatOrphaned} {
+		s.m.output.result.Reset()
+		s.m.execute(encodeWithoutLength(request), stored)
+		equalAll(t, "unavailable seats", s.m.output.result.Unavailable)
+	}
+}
+
+// The two requests have the same CRC-32C, which once made the shard take the second for a repeat of the first.
+func TestKeyWithOtherSeatsOfTheSameChecksumIsRefused(t *testing.T) {
+	s := newSale(t)
+	s.hold(1, 0, 1, 2)
+	first, second := wantSeats(2, 0, 1, 2), wantSeats(2, 0x05EC76F1, 0, 2)
+	first.IdempotencyKey = command.NewIdempotencyKey("k", command.KindHold, first.Buyer, holdfast.HoldID{})
+	second.IdempotencyKey = first.IdempotencyKey
+	equal(t, "checksum", command.Fingerprint(encodeWithoutLength(second)), command.Fingerprint(encodeWithoutLength(first)))
+	s.must(holdfast.SeatHeld, first)
+	s.must(holdfast.CommandReused, second)
+}
+
+func TestResultShowsNoHoldOfAnotherEvent(t *testing.T) {
+	s := newSale(t)
+	held, other := s.hold(1, 3), hall()
+	other.Name = "other"
+	s.must(holdfast.OK, &command.PutEvent{Header: command.Header{Event: theEvent + 1}, Spec: other})
+	s.m.output.result.Reset()
+	s.m.execute(encodeWithoutLength(&command.Extend{Header: command.Header{Event: theEvent + 1}, Hold: held.Hold}), holdfast.OK)
+	equalAll(t, "seats", s.m.output.result.Seats)
+}
+
+// A retry gets a stored outcome, and its result is filled in from the state as it is now. Command, outcome and state
+// need not fit together, so this test combines every kind with every outcome, for events in several states.
+func TestResultIsSafeForAnyCommandOutcomeAndState(t *testing.T) {
+	s := newSale(t, func(spec *eventspec.Spec) { spec.HoldRules.NoOrphans, spec.HoldRules.SeatsPerBuyer = true, 9 })
+	open, sold := s.hold(1, 0, 1).Hold, s.hold(2, 2, 3)
+	s.must(holdfast.OK, &command.Sell{Hold: sold.Hold, SaleKind: command.SoldByInvoice, Amount: sold.Amount})
+	key := holdfast.QueueKey{1}
+	for event := holdfast.EventID(1); event <= 4; event++ { // 1 is a draft; the queue of 2 is closed, 3 open, 4 drawn
+		spec, head := hall(), command.Header{Event: event}
+		spec.Queue.Enabled = event > 1
+		s.must(holdfast.OK, &command.PutEvent{Header: head, Spec: spec})
+		if event > 2 {
+			s.must(holdfast.OK, &command.OpenQueue{Header: head, Secret: holdfast.QueueSecret{1}})
+			s.must(holdfast.OK, &command.JoinBatch{Header: head, Count: 1, Root: draw.Leaf(event, key)})
+		}
+		if event > 3 {
+			s.must(holdfast.OK, &command.Draw{Header: head})
+		}
+	}
+
+	before, random, tested := digest(s.m), rand.New(rand.NewPCG(1, 2)), map[command.Kind]bool{}
+	for _, example := range examples(open, sold.Hold.Order(), command.Proof{Key: key}) {
+		valid := encodeWithoutLength(example)
+		for try := range 240 {
+			c, err := command.Decode(valid)
+			if err != nil {
+				t.Fatalf("%T: %v", example, err)
+			}
+			if try >= 8 {
+				scramble(reflect.ValueOf(c).Elem(), random)
+			}
+			c.Head().Event = holdfast.EventID(try % 8)
+			cmd, _, err := command.Split(c.Append(nil))
+			if err != nil || new(command.Decoder).Check(cmd) != nil {
+				continue
+			}
+			tested[command.KindOf(cmd)] = true
+			for _, stored := range holdfast.Outcomes() {
+				s.m.output.result.Reset()
+				s.m.execute(cmd, stored)
+			}
+		}
+	}
+	equal(t, "state", digest(s.m), before)
+	s.checkInvariants()
+	for kind, handler := range handlers {
+		if handler != nil && !tested[command.Kind(kind)] {
+			t.Errorf("no example of %s", command.Kind(kind))
+		}
+	}
+}
+
+// scramble sets some of the numbers in v to small or very large values.
+func scramble(v reflect.Value, random *rand.Rand) {
+	switch {
+	case v.Kind() == reflect.Struct:
+		for i := range v.NumField() {
+			scramble(v.Field(i), random)
+		}
+	case v.Kind() == reflect.Slice:
+		for i := range v.Len() {
+			scramble(v.Index(i), random)
+		}
+	case v.CanUint() && v.CanSet() && random.IntN(3) == 0:
+		v.SetUint(random.Uint64N([]uint64{4, 70, 1 << 20}[random.IntN(3)]))
+	}
+}
+
+func examples(hold holdfast.HoldID, order holdfast.OrderID, proof command.Proof) []command.Command {
+	buyer, seats := buyerNo(1), []holdfast.SeatIndex{2, 3}
+	selections := []command.SeatSelection{{Kind: command.SelectSeats, Seats: seats}, {Kind: command.SelectBest, Count: 2}}
+	return []command.Command{
+		&command.Hold{Buyer: buyer, Selections: selections},
+		&command.Swap{Buyer: buyer, Hold: hold, Selections: selections},
+		&command.Extend{Buyer: buyer, Hold: hold},
+		&command.Release{Buyer: buyer, Hold: hold},
+		&command.BeginPayment{Buyer: buyer, Hold: hold, Attempt: 1, Amount: eur(1)},
+		&command.CancelPayment{Buyer: buyer, Hold: hold},
+		&command.SetPriceTypes{Buyer: buyer, Hold: hold, Seats: []command.SeatPriceType{{Seat: 1}}},
+		&command.Sell{Hold: hold, SaleKind: command.SoldByInvoice, Amount: eur(1)},
+		&command.PutEvent{Spec: hall()},
+		&command.CorrectEvent{Spec: hall()},
+		&command.SetSale{State: holdfast.SaleOpen},
+		&command.PutPicture{Data: []byte{1}},
+		&command.MoveEvent{Step: command.MoveExport, MoveNumber: 1, To: 2},
+		&command.Block{Seats: seats},
+		&command.PutCodes{Codes: []holdfast.AccessCode{{1}}},
+		&command.OpenQueue{Secret: holdfast.QueueSecret{1}},
+		&command.JoinBatch{Count: 2, Root: [32]byte{1}},
+		&command.Draw{},
+		&command.StartSession{Proof: proof},
+		&command.AdvanceQueue{Count: 1},
+		&command.SetQueue{Change: command.QueuePause},
+		&command.LeaveQueue{Proof: proof},
+		&command.JoinWaitlist{Proof: proof, Count: 1},
+		&command.LeaveWaitlist{Buyer: buyer},
+		&command.ClaimOffer{Buyer: buyer, Hold: hold},
+		&command.AttachPayment{Hold: hold, Attempt: 1, Payment: "p"},
+		&command.FailPayment{Hold: hold, Attempt: 1},
+		&command.AckEffect{Effect: 1, Result: holdfast.EffectDone, Amount: eur(1)},
+		&command.Refund{Order: order, Reason: holdfast.RefundBuyer, Seats: seats},
+		&command.ReportUnmatchedPayment{Hold: hold, Attempt: 1, Amount: eur(1), Mode: holdfast.ModeTest, Account: "a", Payment: "p"},
+		&command.Dispute{State: holdfast.DisputeLost, Amount: eur(1), Payment: "p"},
+		&command.RetryEffect{Effect: 1},
+		&command.ReportRefunds{Payment: "p", Refunded: eur(1)},
+		&command.MarkRefunded{Effect: 1, Reference: "r"},
+		&command.SetRestoreEpoch{RestoreEpoch: 1},
+		&command.PutPerson{Hold: hold, Ciphertext: []byte{1}},
+		&command.ErasePerson{Hold: hold},
+		&command.MailOrder{Order: order},
+		&command.ReseatOrder{Order: order, From: seats, To: []holdfast.SeatIndex{0, 1}},
+		&command.ReturnOrder{Order: order},
+		&command.HashState{},
+	}
+}
