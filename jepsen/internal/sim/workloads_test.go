@@ -49,7 +49,7 @@ func TestAllWorkloadsTogether(t *testing.T) {
 func TestEveryMishapIsPlayed(t *testing.T) {
 	for _, immediate := range []bool{false, true} {
 		t.Run(fmt.Sprint("immediate capture ", immediate), func(t *testing.T) {
-			p := checkoutsOnly(t, 1)
+			p := checkoutsOnly(t)
 			p.Provider = ProviderPlan{ImmediateCapture: immediate}
 			p.FrontFaults = []Fault{{At: 2 * time.Second, For: 5 * time.Second, Kind: ProviderTwice, Node: hostCount}}
 			h := play(t, p).WorkloadHistories[0]
@@ -61,11 +61,12 @@ func TestEveryMishapIsPlayed(t *testing.T) {
 			happened := map[string]bool{}
 			for _, o := range h.Final.Orders {
 				happened["cancelled"] = happened["cancelled"] || o.Cancelled
+				happened["chargeback"] = happened["chargeback"] || o.ChargedBack > 0
 			}
 			for _, c := range h.Charges {
 				happened["second attempt"] = happened["second attempt"] || c.Attempt == 2 && c.Captured > 0
 			}
-			if !happened["second attempt"] || !immediate && !happened["cancelled"] {
+			if !happened["second attempt"] || !happened["chargeback"] || !immediate && !happened["cancelled"] {
 				t.Errorf("the mishaps had too little effect: %v", happened)
 			}
 		})
@@ -73,8 +74,8 @@ func TestEveryMishapIsPlayed(t *testing.T) {
 }
 
 // checkoutsOnly returns a short plan with many buyers, no faults and hardly any other load.
-func checkoutsOnly(t *testing.T, seed uint64) Plan {
-	p := onlyWorkload(t, "lan", "checkout", seed, 12*time.Second)
+func checkoutsOnly(t *testing.T) Plan {
+	p := onlyWorkload(t, "lan", "checkout", 1, 16*time.Second)
 	p.Workloads[0].Intensity, p.Load.Clients, p.Load.Think, p.Faults, p.FrontFaults = 0.4, 1, time.Second, nil, nil
 	p.Sluggish = [Members]bool{}
 	return p

@@ -23,9 +23,10 @@ var mishaps = []mishap{
 		v.confirm(hold)
 	}},
 	{"pays two attempts", (*visit).payTwoAttempts},
-	{"disputes at once", (*visit).disputeAtOnce},
+	{"disputes at once, and the shop loses", disputeAtOnce("lose_dispute")},
 	{"cancelled by the provider", (*visit).payAfterCancellation},
 	{"pays at the deadline", (*visit).payAtDeadline},
+	{"disputes at once, and the shop wins", disputeAtOnce("win_dispute")},
 }
 
 // Mishaps returns the values that history.Visit.Mishap can have.
@@ -94,17 +95,19 @@ func (v *visit) payAtDeadline(hold visitor.Hold, c visitor.Checkout) {
 
 // disputeAtOnce disputes the payment as soon as it is captured, which can be before the shard knows of the capture.
 // The bank decides at once, so that its webhooks overtake each other. The frontends must record the result.
-func (v *visit) disputeAtOnce(hold visitor.Hold, c visitor.Checkout) {
-	v.submitCard(c, goodCard)
-	if v.confirm(hold); !v.record.Sold || !v.Shop.Repairs {
-		return
-	}
-	for range 20 { // only the first try after the capture has an effect
-		_ = v.Shop.Act(paymentOf(c), "dispute")
-		time.Sleep(50 * time.Millisecond)
-	}
-	if err := v.Shop.Act(paymentOf(c), []string{"win_dispute", "lose_dispute"}[v.record.Number%2]); err != nil {
-		v.addError(err)
+func disputeAtOnce(decision string) func(*visit, visitor.Hold, visitor.Checkout) {
+	return func(v *visit, hold visitor.Hold, c visitor.Checkout) {
+		v.submitCard(c, goodCard)
+		if v.confirm(hold); !v.record.Sold || !v.Shop.Repairs {
+			return
+		}
+		for range 20 { // only the first try after the capture has an effect
+			_ = v.Shop.Act(paymentOf(c), "dispute")
+			time.Sleep(50 * time.Millisecond)
+		}
+		if err := v.Shop.Act(paymentOf(c), decision); err != nil {
+			v.addError(err)
+		}
 	}
 }
 

@@ -405,7 +405,8 @@ func (c *eventLoad) Finish(ctx context.Context) (*history.History, error) {
 		}
 		f.Orders = append(f.Orders, history.Order{ID: o.ID, Buyer: o.Buyer, Seats: o.Seats,
 			Amount: o.Amount.AmountMinor, Captured: o.CapturedMinor, Refunded: o.RefundedMinor,
-			ChargedBack: o.ChargedBackMinor, Disputed: o.Disputed, Cancelled: o.State == holdfast.OrderCancelled})
+			ChargedBack: o.ChargedBackMinor, Disputed: o.Disputed && o.ChargedBackMinor == 0,
+			Cancelled: o.State == holdfast.OrderCancelled})
 	}
 	return h, c.resolveSeats(ctx, h)
 }
