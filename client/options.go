@@ -20,7 +20,7 @@ type option conn.Option
 // leader.
 const TimeoutDefault = conn.TimeoutDefault
 
-// WithTimeout sets the time limit of calls whose context has no deadline, instead of TimeoutDefault.
+// WithTimeout sets the time limit of calls whose context has no deadline. Zero means TimeoutDefault.
 func WithTimeout(d time.Duration) Option { return Option(conn.WithTimeout(d)) }
 
 // WithLogger sets the logger for background activity, such as leader changes. By default nothing is logged.

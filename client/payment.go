@@ -131,7 +131,7 @@ type RefundRequest struct {
 	Reason      holdfast.RefundReason
 	// ManualReference is set if the organizer has refunded the money directly, by bank transfer or in cash; the payment
 	// provider then refunds nothing. The value identifies that transfer, in at most command.ReferenceBytesMax bytes. It
-	// must not name the buyer, because it is stored in the Raft log and cannot be erased.
+	// must not name the buyer, because it is stored for good and cannot be erased.
 	ManualReference string
 }
 

@@ -14,7 +14,7 @@ type Kind uint8
 const (
 	// Invalid: the request is malformed; correct the field that the error names. Nothing was changed.
 	Invalid Kind = 1
-	// NotFound: the requested object does not exist.
+	// NotFound: the requested object does not exist. A Refusal for that reason matches it too: see Outcome.Is.
 	NotFound Kind = 2
 	// Denied: the caller is not authorised.
 	Denied Kind = 3

@@ -1,11 +1,11 @@
 package holdfast
 
 import (
+	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
 	"fmt"
 	"strconv"
-	"strings"
 	"time"
 )
 
@@ -56,8 +56,8 @@ const (
 )
 
 // Clock is an instant on a shard's hold clock, in microseconds. The hold clock measures the deadlines of holds. It is a
-// counter in the shard's replicated state, to which each log entry adds the time since the previous entry. Without a
-// leader there are no entries, so an outage does not use up a buyer's time. Each shard has its own hold clock, so
+// counter in the shard's replicated state, to which the shard's leader adds the time that passes. Without a leader it
+// stands still, so an outage does not use up a buyer's time. Each shard has its own hold clock, so
 // instants of different shards cannot be compared.
 type Clock uint64
 
@@ -164,44 +164,11 @@ type BuyerID [16]byte
 
 func (id BuyerID) String() string { return "buyer_" + hex.EncodeToString(id[:]) }
 
-// ParseEventID is the inverse of EventID.String.
-func ParseEventID(s string) (EventID, error) {
-	digits, ok := strings.CutPrefix(s, "evt_")
-	n, err := strconv.ParseUint(digits, 10, 32)
-	if !ok || err != nil || EventID(n).String() != s {
-		return 0, &Error{Kind: Invalid, Op: "parse event id", Message: fmt.Sprintf("%q is not an event id like evt_7", s)}
-	}
-	return EventID(n), nil
-}
-
-// ParseHoldID is the inverse of HoldID.String.
-func ParseHoldID(s string) (HoldID, error) { return parseHexID[HoldID]("hold_", "hold", s) }
-
-// ParseOrderID is the inverse of OrderID.String.
-func ParseOrderID(s string) (OrderID, error) { return parseHexID[OrderID]("ord_", "order", s) }
-
-// ParseBuyerID is the inverse of BuyerID.String.
-func ParseBuyerID(s string) (BuyerID, error) { return parseHexID[BuyerID]("buyer_", "buyer", s) }
-
-// ParseCommandID is the inverse of CommandID.String.
-func ParseCommandID(s string) (CommandID, error) { return parseHexID[CommandID]("cmd_", "command", s) }
-
-// parseHexID parses a 16-byte id. It accepts only the exact output of T's String method, so each id has one spelling.
-func parseHexID[T interface {
-	~[16]byte
-	fmt.Stringer
-}](prefix, noun, s string) (T, error) {
-	var id T
-	digits := strings.TrimPrefix(s, prefix)
-	if len(digits) == hex.EncodedLen(len(id)) {
-		raw, _ := hex.DecodeString(digits)
-		copy(id[:], raw)
-	}
-	if id.String() != s {
-		return T{}, &Error{Kind: Invalid, Op: "parse " + noun + " id",
-			Message: fmt.Sprintf("%q is not a %s id like %s and %d hex digits", s, noun, prefix, hex.EncodedLen(len(id)))}
-	}
-	return id, nil
+// BuyerOf returns the id for a name that identifies a buyer in your own system, such as a customer number. It is the id
+// that the command line derives from --buyer.
+func BuyerOf(name string) BuyerID {
+	sum := sha256.Sum256([]byte(name))
+	return BuyerID(sum[:])
 }
 
 // SeatState is the state of one seat or general-admission place.
@@ -262,14 +229,14 @@ var saleStateNames = []string{"draft", "open", "paused", "closed"}
 
 func (s SaleState) String() string { return enumName(saleStateNames, "sale_state_", uint8(s)) }
 
-// LogPosition is the point in a shard's Raft log at which a command was executed or a read was answered. A log entry
-// can contain many commands, so it takes both Index and Slot to order the commands of a shard.
+// LogPosition is the point in a shard's history at which a command was executed or a read was answered. The shard
+// executes many commands in one step, so it takes both Index and Slot to order the commands of a shard.
 type LogPosition struct {
 	Shard ShardID
-	Term  uint64 // Raft term
-	Index uint64 // Raft index of the log entry
-	Slot  uint32 // position of the command within the log entry; 0 for reads
-	Clock Clock  // the hold clock at that entry
+	Term  uint64 // grows with each election of a leader
+	Index uint64 // number of the step
+	Slot  uint32 // position of the command within the step; 0 for reads
+	Clock Clock  // the hold clock at that step
 	// Stale says how out of date the answer to a read may be. It is the time since the answering node last heard from
 	// the leader. It is 0 for commands and linearizable reads, and negative if the node has never heard from a leader.
 	Stale time.Duration

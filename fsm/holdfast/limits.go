@@ -14,7 +14,7 @@ const (
 	// it.
 	IdempotencyKeyLife = 24 * time.Hour
 
-	// ClockDeltaMax is the most that one log entry advances the hold clock. If a leader is paused for a minute, for
+	// ClockDeltaMax is the most that the hold clock advances in one step. If a leader is paused for a minute, for
 	// example, holds lose only this much of their time.
 	ClockDeltaMax = 500 * time.Millisecond
 

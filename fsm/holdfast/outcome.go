@@ -2,7 +2,7 @@ package holdfast
 
 import "strconv"
 
-// Outcome is the shard's decision about a command: OK, or the reason for a refusal. It is returned in a command.Result,
+// Outcome is the shard's decision about a command: OK, or the reason for a refusal. It is returned in a Refusal,
 // whose other fields give details, such as when to retry. If the client gets no decision, for example after a timeout,
 // it reports an Error instead.
 //
@@ -88,7 +88,7 @@ const (
 	// BeaconInvalid: the command's random value for the draw is not the one that the public randomness service (the
 	// beacon) signed and published at the announced time.
 	BeaconInvalid Outcome = 77
-	// QueueProofInvalid: the proof that the visitor received on joining the queue is invalid (see command.Proof).
+	// QueueProofInvalid: the proof that the visitor received on joining the queue is invalid.
 	QueueProofInvalid Outcome = 78
 	// QueueEntryUsed: this visitor has already bought tickets or left the queue.
 	QueueEntryUsed Outcome = 79
@@ -356,6 +356,16 @@ func (o Outcome) Error() string {
 		return t.message
 	}
 	return "unknown outcome " + strconv.Itoa(int(o)) + ": the server is newer than this program"
+}
+
+// Is makes errors.Is(err, NotFound) true for the outcomes which say that an event, hold, order, payment or effect does
+// not exist, so that one test serves commands and reads.
+func (o Outcome) Is(target error) bool {
+	switch o {
+	case EventUnknown, HoldUnknown, OrderUnknown, PaymentUnknown, EffectNotFound:
+		return target == NotFound
+	}
+	return false
 }
 
 // Remembered reports whether the shard stores this outcome in its deduplication table, so that a retry of the command

@@ -3,7 +3,6 @@ package holdfast
 import (
 	"encoding/hex"
 	"strconv"
-	"strings"
 )
 
 // EffectID identifies an effect: a background task, such as capturing a payment, that the state machine records and a
@@ -11,15 +10,6 @@ import (
 type EffectID uint64
 
 func (id EffectID) String() string { return "eff_" + strconv.FormatUint(uint64(id), 10) }
-
-// ParseEffectID is the inverse of EffectID.String.
-func ParseEffectID(s string) (EffectID, error) {
-	n, err := strconv.ParseUint(strings.TrimPrefix(s, "eff_"), 10, 64)
-	if err != nil || EffectID(n).String() != s {
-		return 0, &Error{Kind: Invalid, Op: "parse effect id", Message: strconv.Quote(s) + " is not an effect id like eff_7"}
-	}
-	return EffectID(n), nil
-}
 
 // RestoreEpoch is 0 for a new cluster and increases with every restore from a backup. The epoch is part of the
 // idempotency keys sent to the payment provider, so that requests after a restore are not mistaken for repeats of

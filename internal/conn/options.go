@@ -1,6 +1,7 @@
 package conn
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"time"
@@ -15,10 +16,12 @@ type Option func(*Conn)
 const TimeoutDefault = 10 * time.Second
 
 // WithTimeout sets the time limit of calls whose context has no deadline.
-func WithTimeout(d time.Duration) Option { return func(c *Conn) { c.timeout = d } }
+func WithTimeout(d time.Duration) Option {
+	return func(c *Conn) { c.timeout = cmp.Or(d, TimeoutDefault) }
+}
 
 // WithLogger sets the logger for background activity.
-func WithLogger(log *slog.Logger) Option { return func(c *Conn) { c.log = log } }
+func WithLogger(log *slog.Logger) Option { return func(c *Conn) { c.log = cmp.Or(log, c.log) } }
 
 // WithDialOptions adds gRPC options.
 func WithDialOptions(opts ...grpc.DialOption) Option {

@@ -6,9 +6,9 @@ import (
 	"net/url"
 	"testing"
 
+	"github.com/holdfast-db/holdfast/client/ticket"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/frontend/ticket"
 )
 
 // dinnerSpec returns an event with two seats (20.00 plus a 1.00 fee each), three parking spaces (8.00 each) and three

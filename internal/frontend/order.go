@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/frontend/ticket"
 	"github.com/holdfast-db/holdfast/internal/sales"
+	"github.com/holdfast-db/holdfast/internal/ticketcode"
 )
 
 // orderResponse is an order as its buyer sees it.
@@ -244,8 +245,8 @@ var invalidReasons = map[holdfast.OrderState]string{
 
 // TicketSigner returns the signer of ticket codes. Its key is derived from the cluster secret, so every frontend makes
 // the same code for a ticket. Scanners verify a code offline, with the public key.
-func (s *Secrets) TicketSigner() (*ticket.Signer, error) {
-	return ticket.NewSigner(s.oldestKey(forTicketCodes, 0))
+func (s *Secrets) TicketSigner() (*ticketcode.Signer, error) {
+	return ticketcode.NewSigner(s.oldestKey(forTicketCodes, 0))
 }
 
 // ticketsOf returns one ticket for each seat of an order, including refunded seats.
@@ -265,7 +266,7 @@ func (s *Server) ticketsOf(event *client.Event, o client.Order) ([]ticketRespons
 			t.Reason = locale.Message("refunded")
 		}
 		if t.Valid = t.Reason == ""; t.Valid {
-			t.Code = s.ticketSigner.Code(ticket.Ticket{Event: event.ID, Extra: t.Seat.Extra, Order: o.ID, Seat: seat,
+			t.Code = s.ticketSigner.Code(ticketcode.Ticket{Event: event.ID, Extra: t.Seat.Extra, Order: o.ID, Seat: seat,
 				Version: o.TicketVersion})
 			var svg strings.Builder
 			if err := ticket.WriteSVG(&svg, t.Code, "Ticket for "+t.Seat.Label); err != nil {

@@ -54,7 +54,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/page"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
 	"github.com/holdfast-db/holdfast/internal/frontend/staff"
-	"github.com/holdfast-db/holdfast/internal/frontend/ticket"
+	"github.com/holdfast-db/holdfast/internal/ticketcode"
 )
 
 // Server is one frontend. Its methods are safe for concurrent use.
@@ -70,7 +70,7 @@ type Server struct {
 	signingKeys   *queue.SigningKeys  // keys for signing queue tokens; set by Open
 	checkout      checkout.Service
 
-	ticketSigner  *ticket.Signer
+	ticketSigner  *ticketcode.Signer
 	staff         *staff.Service   // nil if staff sign-in is disabled
 	mailQueue     chan email       // recovery links that wait to be sent
 	orderSearches chan orderSearch // "find my orders" requests that wait to be processed

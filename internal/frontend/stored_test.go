@@ -21,8 +21,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/mac"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
-	"github.com/holdfast-db/holdfast/internal/frontend/ticket"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/ticketcode"
 )
 
 // stored is a test fixture for backward compatibility. It holds requests with links, cookies and tokens issued by an
@@ -147,7 +147,7 @@ func storedBrowser(b byte) string {
 func ordersStored(s *testFrontend) []storedRequest {
 	link := s.cfg.Secret.OrderPath(1, storedOrder(0), 0)
 	_, token, _ := strings.Cut(link, "?")
-	code := s.ticketSigner.Code(ticket.Ticket{Event: 1, Order: storedOrder(0), Seat: 20})
+	code := s.ticketSigner.Code(ticketcode.Ticket{Event: 1, Order: storedOrder(0), Seat: 20})
 	first, second := "/api/v1/orders/"+storedOrder(0).String(), "/api/v1/orders/"+storedOrder(1).String()
 	browser, hold := storedBrowser(7), "hf_hold="+holdName(1, storedOrder(0).Hold())
 	return []storedRequest{

@@ -3,7 +3,6 @@ package cli
 import (
 	"bufio"
 	"crypto/rand"
-	"crypto/sha256"
 	"errors"
 	"io"
 	"strings"
@@ -56,9 +55,7 @@ func ParseBuyer(text string) (id holdfast.BuyerID) {
 	if id, err := holdfast.ParseBuyerID(text); err == nil {
 		return id
 	}
-	sum := sha256.Sum256([]byte(text))
-	copy(id[:], sum[:])
-	return id
+	return holdfast.BuyerOf(text)
 }
 
 // FindName returns the index of name in a list of n names; nameAt(i) returns the name at index i. If name is missing,

@@ -96,7 +96,7 @@ func (b *buyer) cards() []string {
 // leaveUnconfirmed records that the buyer left without knowing whether the payment succeeded. The audit after the sale
 // then accepts an order for this hold, even though the buyer saw no confirmation.
 func (b *buyer) leaveUnconfirmed(hold buyerHold, result outcome) outcome {
-	if id, err := parseHoldName(hold.ID); err == nil {
+	if id, err := holdfast.ParseHoldID(hold.ID); err == nil {
 		b.updateRecord(func(r *Record) { r.Unconfirmed[id] = true })
 	}
 	return result
@@ -133,7 +133,7 @@ func (b *buyer) awaitConfirmation(ctx context.Context, hold buyerHold, c visitor
 
 // recordSale records a purchase that a frontend confirmed to the buyer.
 func (b *buyer) recordSale(hold buyerHold, c visitor.Checkout, order string) outcome {
-	id, err := parseHoldName(hold.ID)
+	id, err := holdfast.ParseHoldID(hold.ID)
 	name, _, _ := strings.Cut(order, ".")
 	if err != nil || name != id.Order().String() {
 		b.recordHoldViolation("%s became %s", hold.ID, order)
@@ -148,12 +148,6 @@ func (b *buyer) recordSale(hold buyerHold, c visitor.Checkout, order string) out
 	b.Live.Orders.Add(1)
 	b.Live.PaidMinor.Add(t.Amount.AmountMinor)
 	return bought
-}
-
-// parseHoldName extracts the hold id from a hold's name in the HTTP API, which has the format HOLD.EVENT.
-func parseHoldName(name string) (holdfast.HoldID, error) {
-	id, _, _ := strings.Cut(name, ".")
-	return holdfast.ParseHoldID(id)
 }
 
 // checkRefusal is called after a request about the buyer's hold has failed, and returns the outcome of the visit. The

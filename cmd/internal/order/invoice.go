@@ -21,6 +21,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
 	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
+	"github.com/holdfast-db/holdfast/internal/frontend/ticket"
 	"github.com/holdfast-db/holdfast/internal/frontend/yamlfile"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
@@ -240,7 +241,7 @@ tickets.`,
 			if err != nil {
 				return err
 			}
-			codes, err := signer.Codes(order)
+			codes, err := ticket.Codes(signer, order)
 			if err != nil {
 				return &console.CheckFailed{Message: err.Error() + `: see "order show"`}
 			}

@@ -14,9 +14,9 @@ import (
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/orderdesk"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
-	"github.com/holdfast-db/holdfast/internal/frontend/ticket"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/testcluster"
+	"github.com/holdfast-db/holdfast/internal/ticketcode"
 	"github.com/holdfast-db/holdfast/internal/timezone"
 )
 
@@ -76,7 +76,7 @@ func finds(t *testing.T, d orderdesk.Desk, want []holdfast.OrderID, texts ...any
 func TestFind(t *testing.T) {
 	d, orders, other := newDesk(t)
 	o := must(d.Order(t.Context(), orders[0]))
-	code := must(ticket.NewSigner(make([]byte, 32))).Code(ticket.Ticket{Order: o.ID})
+	code := must(ticketcode.NewSigner(make([]byte, 32))).Code(ticketcode.Ticket{Order: o.ID})
 	finds(t, d, orders[:1], "grossmann, JURGEN", "Ju\u0308rg", "@exmaple", "Stalls/A/1", "Stalls, row A, seat 1",
 		code, strings.ToLower(code), "spring", "fanclub7", "pi_0_1", " pi_0_2 ", "eff_1",
 		o.ID, o.ID.Hold(), holdfast.CommandID(o.ID), o.Buyer, o.MailHash, o.Promo, eventspec.AccessCodeOf("FANCLUB7"),

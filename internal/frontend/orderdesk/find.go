@@ -17,8 +17,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/report"
 	"github.com/holdfast-db/holdfast/internal/frontend/sheet"
-	"github.com/holdfast-db/holdfast/internal/frontend/ticket"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/ticketcode"
 )
 
 // queryBytesMax limits the search text. It is large enough for a pasted order link.
@@ -99,8 +99,8 @@ func namedOrder(text string) (id holdfast.OrderID, ok bool) {
 		_, err := hex.Decode(id[:], []byte(match[1]))
 		return id, err == nil
 	}
-	id, err := ticket.OrderOf(text)
-	return id, err == nil
+	code, ok := ticketcode.Parse(text)
+	return code.Ticket.Order, ok
 }
 
 // A query holds each possible interpretation of a search text. Fields that do not apply are zero.

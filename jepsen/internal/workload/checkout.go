@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -35,8 +34,7 @@ func (v *visit) buy() bool {
 	if err != nil {
 		return false
 	}
-	name, _, _ := strings.Cut(hold.ID, ".")
-	v.record.Hold, _ = holdfast.ParseHoldID(name)
+	v.record.Hold, _ = holdfast.ParseHoldID(hold.ID)
 	for _, s := range hold.Seats {
 		v.record.Seats = append(v.record.Seats, holdfast.SeatIndex(s.Index))
 	}
