@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/seating"
+	"github.com/holdfast-db/holdfast/internal/soak"
 )
 
 // randomQueuePayments generates random commands for payments and for a waiting room. To hold seats, buyers must have
@@ -198,10 +199,7 @@ func checkNoOvertaking(s *shard) {
 // that the money adds up. It also checks that no seat stays free while someone on the waitlist wants it, and that no
 // waitlist offers are made while payments are suspended.
 func TestRandomPaymentsInAQueueKeepTheLedger(t *testing.T) {
-	seeds := uint64(16)
-	if testing.Short() {
-		seeds = 4
-	}
+	seeds := soak.Pick[uint64](3, 16)
 	was := map[string]int{}
 	for seed := range seeds {
 		s, r := newRandomQueuePayments(t, seed)
@@ -245,7 +243,7 @@ func TestRandomPaymentsInAQueueKeepTheLedger(t *testing.T) {
 	for _, what := range []string{"a hold is made", "an offer is made", "an offer is paying", "an offer is closing", "an offer is cancelling", "an offer is sold",
 		"an offer is held and ends", "an offer is closing and ends", "an offer is cancelling and ends", "a hold is closing and ends", "a hold is rescued", "an offer is rescued",
 		"seats of a hold are refunded and go back", "seats of an offer are refunded and go back"} {
-		if was[what] == 0 && !testing.Short() {
+		if was[what] == 0 && soak.Enabled() {
 			t.Errorf("this never happened: %s", what)
 		}
 	}

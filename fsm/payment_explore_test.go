@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/soak"
 )
 
 // An exhaustive model check of payments. The system is one seat, a buyer who pays for it in several attempts, a second
@@ -48,6 +49,9 @@ func TestEveryInterleavingKeepsMoneyAndSeatsEqual(t *testing.T) {
 		{name: "a dispute at any time", attempts: []holdfast.CaptureMethod{manual}, refund: true, dispute: true, statesMin: 60},
 	} {
 		t.Run(p.name, func(t *testing.T) {
+			if len(p.attempts) > 1 && p.attempts[0] == manual {
+				soak.Only(t) // these have thousands of states each
+			}
 			x := explore(t, p)
 			for _, fault := range x.faults {
 				t.Error(fault)

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/soak"
 )
 
 // randomPayments generates random payment commands. It uses only a few seats, buyers and payment IDs, so that commands
@@ -223,10 +224,7 @@ func runRandomPayments(t testing.TB, seed uint64, entries int) *shard {
 // snapshot every 50 entries, must have the same results and state. The run must produce every payment outcome at least
 // once.
 func TestRandomPaymentsKeepTheLedger(t *testing.T) {
-	seeds := uint64(12)
-	if testing.Short() {
-		seeds = 3
-	}
+	seeds := soak.Pick[uint64](3, 12)
 	outcomes, states := map[holdfast.Outcome]int{}, map[string]int{}
 	for seed := range seeds {
 		s := runRandomPayments(t, seed, 0)
@@ -275,7 +273,7 @@ func TestRandomPaymentsKeepTheLedger(t *testing.T) {
 	}
 	for _, o := range []holdfast.Outcome{holdfast.AttemptOver, holdfast.PromoUsedUp, holdfast.PaymentsPaused, holdfast.PaymentInUse, holdfast.PaymentReused,
 		holdfast.OrderDisputed, holdfast.SeatNotInOrder, holdfast.AmountMismatch, holdfast.RefundPending} {
-		if outcomes[o] == 0 && !testing.Short() {
+		if outcomes[o] == 0 && soak.Enabled() {
 			t.Errorf("no command had the outcome %s", o.String())
 		}
 	}

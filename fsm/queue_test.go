@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frame"
+	"github.com/holdfast-db/holdfast/internal/soak"
 )
 
 // TestCheckFindsEveryInjectedQueueFault corrupts a queue's records in one way at a time, and expects Machine.Check to
@@ -295,7 +296,7 @@ func TestInconsistentQueueSnapshotIsRefused(t *testing.T) {
 		if part == 0 || f[0] != partQueue && f[0] != partWaitlist && f[0] != partBuyers {
 			continue
 		}
-		for at := frame.HeadBytes; at < len(f)-frame.SumBytes; at++ {
+		for at := frame.HeadBytes; at < len(f)-frame.SumBytes; at += soak.Pick(11, 1) {
 			for _, x := range []byte{1, 0x80, 0xFF} {
 				frames := framesOf(bytes.Clone(whole))
 				frames[part][at] ^= x
@@ -330,9 +331,7 @@ func TestListedJoinsSurviveASnapshot(t *testing.T) {
 // A JoinBatch command can list the visitors who join the queue, and the shard stores each listed visitor. When that
 // storage is full, the shard must refuse new visitors instead of forgetting earlier ones.
 func TestListedJoinsAreLimited(t *testing.T) {
-	if testing.Short() {
-		t.Skip("stores four million visitors")
-	}
+	soak.Only(t) // stores four million visitors
 	s := newCheckout(t, func(spec *eventspec.Spec) { spec.Queue.Enabled = true })
 	s.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
 	list := func(first, count int) *command.JoinBatch {

@@ -8,15 +8,13 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/soak"
 )
 
 // TestReplicasAreEqual applies random commands of a few buyers to three machines: one that returns results, one that
 // does not, and one that is restored from a snapshot every 50 entries. All must stay equal and consistent.
 func TestReplicasAreEqual(t *testing.T) {
-	entries := 1500
-	if testing.Short() {
-		entries = 300
-	}
+	entries := soak.Pick(500, 1500)
 	random := rand.New(rand.NewPCG(3, 4))
 	leader := newSale(t, func(spec *eventspec.Spec) {
 		spec.HoldRules = eventspec.HoldRules{HoldTTLMs: 2000, PayWindowMs: 3000, ExtensionMs: 1000, CoolDownMs: 500, SeatsPerBuyer: 9, NoOrphans: true}
@@ -50,7 +48,7 @@ func TestReplicasAreEqual(t *testing.T) {
 		holdfast.SeatSold, holdfast.SeatInPayment, holdfast.SeatHeld, holdfast.NotEnough, holdfast.SeatOrphaned, holdfast.AttemptStale,
 		holdfast.AmountMismatch, holdfast.PaymentReused, holdfast.PaymentRequired, holdfast.SeatTaken,
 	} {
-		if w.outcomes[o] == 0 && !testing.Short() {
+		if w.outcomes[o] == 0 && soak.Enabled() {
 			t.Errorf("no command had the outcome %s", o.String())
 		}
 	}

@@ -23,6 +23,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frame"
 	"github.com/holdfast-db/holdfast/internal/invariant"
+	"github.com/holdfast-db/holdfast/internal/soak"
 )
 
 // snapshot returns a machine's snapshot, and checks that Digest returns its hash.
@@ -144,7 +145,7 @@ func randomSale(s *shard, seed uint64, entries int) (*shard, *randomCommands) {
 func TestRestoredMachineContinuesIdentically(t *testing.T) {
 	var all Stats
 	ended, free := 0, 0
-	for seed := range uint64(6) {
+	for seed := range soak.Pick[uint64](2, 6) {
 		s, r := aRandomSale(t, seed, 200)
 		early := &shard{TB: t, m: restored(t, snapshot(t, s.m)), index: s.index, ids: s.ids}
 		for range 60 {

@@ -21,14 +21,14 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/mail/mailtest"
 	"github.com/holdfast-db/holdfast/internal/frontend/visitor"
+	"github.com/holdfast-db/holdfast/internal/soak"
 )
 
-var cancelledOrders = flag.Int("cancelled-orders", 1000, "orders in TestCancellationSurvivesAKilledFrontend")
+var cancelledOrders = flag.Int("cancelled-orders", soak.Pick(200, 1000), "orders in TestCancellationSurvivesAKilledFrontend")
 
 // patience is how long these tests wait for a page, a mail or a refund.
 const patience = 3 * time.Minute
@@ -46,7 +46,7 @@ type mailingShop struct {
 }
 
 func newMailingShop(t *testing.T, places int) *mailingShop {
-	skipIfShort(t)
+	startsProcesses(t)
 	s := &mailingShop{shell: &shell{t: t}, dir: t.TempDir(), mails: mailtest.New(t),
 		http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 64}}}
 	s.local, s.client = startCluster(t, s.dir, 1)
@@ -66,7 +66,6 @@ sections: [{name: Floor, tier: all, capacity: %d}]`, dated, localcluster.ShopAcc
 	s.Shop, err = localcluster.StartShop(t.Context(), s.dir, s.local, "gig", localcluster.SandboxConfig(1, 1000), mail)
 	must(t, err)
 	t.Cleanup(func() { _ = s.Shop.Close() })
-	t.Setenv(cli.MasterKeysEnv, filepath.Join(s.dir, "shop", "fleet"))
 	return s
 }
 
@@ -269,7 +268,8 @@ func TestReturnedTicketReachesTheWaitlistByMail(t *testing.T) {
 
 	buyer.open(order, "Your bank did not accept the refund")
 	effect := regexp.MustCompile(`eff_\d+`).FindString(s.must("order", "list", "gig", "--state", "refund_failed", "-o", "json"))
-	mustContain(t, s.must("order", "find", "gig", effect), "refund failed", "Zoë")
+	keys := filepath.Join(s.dir, "shop", "fleet")
+	mustContain(t, s.must("order", "find", "gig", effect, "--master-keys-file", keys), "refund failed", "Zoë")
 	s.exits(exitUnhealthy, "event", "progress", "gig", "--wait") // reports the failed refund
 	s.must("payments", "mark-refunded", "gig", effect, "--reference", "transfer 7")
 	s.must("event", "progress", "gig", "--wait", "-o", "csv")

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -32,6 +33,7 @@ func TestMain(m *testing.M) {
 	if os.Getenv(localcluster.ChildEnv) != "" {
 		main()
 	}
+	flag.Set("test.parallel", "5")
 	os.Exit(m.Run())
 }
 

@@ -22,6 +22,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/secretfile"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
+	"github.com/holdfast-db/holdfast/internal/soak"
 )
 
 // browserShell is a test fixture that runs CLI commands (see paidShell). It also has a frontend, and an HTTP client
@@ -101,8 +102,8 @@ type currencyCase struct {
 // allCurrencies returns a test case with a price of 400 and a fee of 7 for every currency that can be charged. The
 // expected amounts are computed from Currency.Rule, which TestCurrenciesMatchStripe checks separately.
 func allCurrencies() (all []currencyCase) {
-	if testing.Short() {
-		return nil // in short mode, only the handwritten test cases run
+	if !soak.Enabled() {
+		return nil // the handwritten test cases have each kind of rule
 	}
 	for i := range 26 * 26 * 26 {
 		code := string([]byte{'a' + byte(i/676), 'a' + byte(i/26%26), 'a' + byte(i%26)})
@@ -121,6 +122,7 @@ func allCurrencies() (all []currencyCase) {
 // the total and the refund in Stripe's units: thousandths for kwd, whole units for jpy and mga, and hundredths
 // otherwise.
 func TestAmountsInEveryCurrencyFromEventFileToRefund(t *testing.T) {
+	t.Parallel()
 	s := newBrowserShell(t)
 	for _, c := range append([]currencyCase{
 		{"eur", "49.00", "1.50", "€50.50", "€101.00", "101.00 EUR", "50.50 EUR", 10100, 5050},
@@ -164,7 +166,7 @@ func TestAmountsInEveryCurrencyFromEventFileToRefund(t *testing.T) {
 			}
 			mustContain(t, s.must("order", "show", name, order, "-o", "table"), c.reportTotal, c.reportOne)
 			mustContain(t, s.must("payments", "status", name, "-o", "table"), c.reportTotal, c.reportOne)
-			s.must("payments", "reconcile", name, "--payments", "sandbox", "--sandbox", s.url)
+			s.must(s.reconcile(name)...)
 		})
 	}
 }

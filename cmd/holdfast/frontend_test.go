@@ -140,6 +140,7 @@ func TestFrontendFinishesPaymentWorkAfterProviderOutage(t *testing.T) {
 		s.bank.Handler().ServeHTTP(w, r)
 	}))
 	defer web.Close()
+	t.Setenv(payments.StripeKeyEnv, s.key)
 	t.Setenv(payments.StripeWebhookEnv, "whsec_0123456789abcdef")
 	admin := freeAddresses(t, 1)[0]
 	monitoring := &runningFrontend{t: t, address: "http://" + admin}

@@ -32,6 +32,7 @@ func selfSigned(t *testing.T, template *x509.Certificate) (cert, key []byte) {
 }
 
 func TestRenewedCertificateIsUsed(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	f := frontendFlags{listen: "0.0.0.0:8443", tlsCert: filepath.Join(dir, "cert"), tlsKey: filepath.Join(dir, "key")}
 	f.Logger = slog.New(slog.DiscardHandler)

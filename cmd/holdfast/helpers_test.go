@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/internal/loopback"
+	"github.com/holdfast-db/holdfast/internal/soak"
 )
 
 func must(t testing.TB, err error) {
@@ -65,11 +66,13 @@ func execute(t testing.TB, args ...string) (code int, out, errs string) {
 	return code, o.String(), e.String()
 }
 
-func skipIfShort(t testing.TB) {
+// startsProcesses marks a test with real processes. Such tests mostly wait, so they run side by side.
+func startsProcesses(t *testing.T) {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("starts processes, and takes some seconds")
 	}
+	soak.Parallel(t)
 }
 
 func freeAddresses(t testing.TB, n int) []string {

@@ -62,7 +62,7 @@ func (s *liveSale) write(name, text string) { writeFile(s, s.dir, name, text) }
 
 // newLiveFolder returns a liveSale with a temporary folder, but does not start any process.
 func newLiveFolder(t *testing.T) *liveSale {
-	skipIfShort(t)
+	startsProcesses(t)
 	self, err := os.Executable()
 	s := &liveSale{T: t, dir: t.TempDir(), self: self, cli: self, env: append(os.Environ(), localcluster.ChildEnv+"=1")}
 	must(s, err)

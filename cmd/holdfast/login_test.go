@@ -38,7 +38,7 @@ type site struct {
 }
 
 func newSite(t *testing.T) *site {
-	skipIfShort(t)
+	startsProcesses(t)
 	s := &site{t: t, dir: t.TempDir(), mails: mailtest.New(t)}
 	var err error
 	s.cluster, err = localcluster.StartWithTLS(s.dir, 1)

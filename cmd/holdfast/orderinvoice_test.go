@@ -104,9 +104,10 @@ func TestOrderFindReadsMailFromStdin(t *testing.T) {
 		Attempt: 1, Amount: q.Total, Payment: "pi_1", Mode: holdfast.ModeTest, Account: "acct_sandbox"})
 	must(t, err)
 	s.buy("bob", "Stalls/A/3", "Stalls/A/4")
+	t.Setenv(cli.MasterKeysEnv, keys)
 	find := func(address string) (int, string) {
 		withStdin(t, address)
-		code, out, errs := s.run("order", "find", "paid", "--mail", "--master-keys-file", keys, "-o", "json")
+		code, out, errs := s.run("order", "find", "paid", "--mail", "-o", "json")
 		if strings.Contains(strings.ToLower(out+errs), "@") {
 			t.Errorf("the output contains the address: %s%s", out, errs)
 		}

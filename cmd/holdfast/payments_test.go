@@ -31,6 +31,7 @@ type paidShell struct {
 	client *client.Client
 	bank   *sandbox.Server
 	url    string
+	key    string // the secret key for bank
 	event  client.EventRef
 	pay    payment.Provider
 	worker *settlement.Worker
@@ -47,8 +48,7 @@ func newPaidShell(t *testing.T) *paidShell {
 	web := httptest.NewServer(bank.Handler())
 	t.Cleanup(web.Close)
 	secret, _ := bank.Keys()
-	t.Setenv(payments.StripeKeyEnv, secret.Reveal())
-	s.bank, s.url = bank, web.URL
+	s.bank, s.url, s.key = bank, web.URL, secret.Reveal()
 	s.pay, err = stripe.New(stripe.Config{APIKey: secret, BaseURL: web.URL})
 	must(t, err)
 	s.worker, err = settlement.New(t.Context(), settlement.Config{Client: s.client, Provider: s.pay, Name: "paidShell"})
@@ -57,6 +57,12 @@ func newPaidShell(t *testing.T) *paidShell {
 	s.event, err = s.client.Locate(t.Context(), client.Named("paid"))
 	must(t, err)
 	return s
+}
+
+// reconcile returns the command line that compares the payments of an event with the provider's records.
+func (s *paidShell) reconcile(event string) []string {
+	return []string{"payments", "reconcile", event, "--payments", "sandbox", "--sandbox", s.url,
+		"--payments-key-file", tempFile(s.t, s.key)}
 }
 
 // buy holds seats and authorizes a payment for them. The money is not captured until the test calls settle.
@@ -107,6 +113,7 @@ func (s *paidShell) settle() {
 }
 
 func TestOrderIsPaidRefundedAndReconciled(t *testing.T) {
+	t.Parallel()
 	s := newPaidShell(t)
 	order := s.buy("ada", "Stalls/A/2", "Stalls/A/3")
 	s.cluster.Advance(time.Second)
@@ -127,7 +134,7 @@ func TestOrderIsPaidRefundedAndReconciled(t *testing.T) {
 		t.Errorf("found by another payment: %s", out)
 	}
 	compareGolden(t, "payments-status-after", stable(s.must("payments", "status", "paid", "-o", "json")))
-	reconcile := []string{"payments", "reconcile", "paid", "--payments", "sandbox", "--sandbox", s.url}
+	reconcile := s.reconcile("paid")
 	compareGolden(t, "reconcile", stable(s.must(reconcile...)))
 
 	// Make a refund directly at the provider, bypassing the cluster. Reconciliation must detect it.
@@ -175,11 +182,12 @@ func TestDeadLetteredEffectsAreShownAndRetried(t *testing.T) {
 		t.Errorf("after all payments are settled: %s", out)
 	}
 	compareGolden(t, "payments-retry-none", s.must("payments", "retry", "paid", "--all", "-o", "json"))
-	s.must("payments", "reconcile", "paid", "--payments", "sandbox", "--sandbox", s.url)
+	s.must(s.reconcile("paid")...)
 }
 
 func TestPaymentsUsageErrors(t *testing.T) {
 	s := newPaidShell(t)
+	t.Setenv(payments.StripeKeyEnv, s.key)
 	order := holdfast.OrderID{15: 1}.String()
 	for _, c := range []struct {
 		name string

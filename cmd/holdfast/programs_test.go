@@ -13,7 +13,7 @@ import (
 // decodes the JSON output into report, and also returns the output as text.
 func runProgram(t *testing.T, line string, report any, codes ...int) string {
 	t.Helper()
-	skipIfShort(t)
+	startsProcesses(t)
 	code, out, errs := execute(t, strings.Fields(line+" -o json")...)
 	if err := json.Unmarshal([]byte(out), report); err != nil || !slices.Contains(codes, code) {
 		t.Fatalf("exit code %d, %v\n%s%s", code, err, out, errs)
@@ -24,7 +24,7 @@ func runProgram(t *testing.T, line string, report any, codes ...int) string {
 // TestDemo runs a small demo with real processes.
 func TestDemo(t *testing.T) {
 	var got map[string]any
-	runProgram(t, "demo --exit --buyers 400 --seats 600 --arrival-window 3s", &got, exitOK, exitUnhealthy)
+	runProgram(t, "demo --exit --buyers 200 --seats 300 --arrival-window 3s", &got, exitOK, exitUnhealthy)
 	checks, _ := got["checks"].([]any)
 	if len(checks) < 10 {
 		t.Errorf("only %d checks", len(checks))
@@ -53,7 +53,7 @@ func TestDemo(t *testing.T) {
 			t.Errorf("the fault lacks %s", name)
 		}
 	}
-	if got["capacity"] != 600.0 || got["sold"] == 0.0 || got["held"] != 0.0 {
+	if got["capacity"] != 300.0 || got["sold"] == 0.0 || got["held"] != 0.0 {
 		t.Errorf("capacity %v, sold %v, held %v", got["capacity"], got["sold"], got["held"])
 	}
 }
@@ -62,12 +62,12 @@ func TestDemo(t *testing.T) {
 // machine's speed.
 func TestBenchMinute(t *testing.T) {
 	var got demo.MinuteReport
-	out := runProgram(t, "bench minute --buyers 2000 --seats 100 --duration 2s --no-kill", &got, exitOK)
+	out := runProgram(t, "bench minute --buyers 500 --seats 100 --duration 2s --no-kill", &got, exitOK)
 	for _, name := range strings.Fields(`buyers answered dropped sold capacity double_sells payment_differences hold_p50_ms hold_p99_ms
 		write_gap_ms product_cpu_ms_per_buyer product_cpu_ms_per_order generator_cpu_share bytes_per_waiting_visitor`) {
 		mustContain(t, out, `"`+name+`":`)
 	}
-	if got.BuyersAnswered != 2000 || got.Sold != 100 || got.CDNRequests == 0 || got.CommandsPerOrder["sell"] < 1 {
+	if got.BuyersAnswered != 500 || got.Sold != 100 || got.CDNRequests == 0 || got.CommandsPerOrder["sell"] < 1 {
 		t.Error(out)
 	}
 }

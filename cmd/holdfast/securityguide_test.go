@@ -16,12 +16,14 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/internal/frontend/visitor"
+	"github.com/holdfast-db/holdfast/internal/soak"
 )
 
 // machines simulates the hosts in docs/security.md with network namespaces, connected by an isolated bridge.
@@ -34,14 +36,18 @@ type machines struct {
 	running sync.WaitGroup
 }
 
+// networks counts the calls of newMachines, so that tests that run side by side use different namespaces.
+var networks atomic.Int32
+
 func newMachines(t *testing.T, addresses map[string]string) *machines {
-	skipIfShort(t)
+	startsProcesses(t)
 	if os.Geteuid() != 0 || exec.Command("ip", "netns").Run() != nil {
 		t.Skip("needs root and the command ip")
 	}
 	program, err := os.Executable()
 	must(t, err)
-	m := &machines{t: t, prefix: fmt.Sprintf("hfg%d-", os.Getpid()), dir: t.TempDir(), program: program, kills: map[string]func(){}}
+	prefix := fmt.Sprintf("hfg%d.%d-", os.Getpid(), networks.Add(1))
+	m := &machines{t: t, prefix: prefix, dir: t.TempDir(), program: program, kills: map[string]func(){}}
 	hub := m.prefix + "hub"
 	m.ip("netns", "add", hub)
 	t.Cleanup(func() { m.ip("netns", "del", hub) })
@@ -256,7 +262,7 @@ func (m *machines) startBuyers(frontends string) (stop func() int) {
 		var p purchases
 		must(m.t, errors.Join(cmd.Wait(), json.Unmarshal(out.Bytes(), &p)))
 		m.t.Logf("%+v", p)
-		if p.Bought < 100 || p.Failed > 0 {
+		if p.Bought < soak.Pick(10, 100) || p.Failed > 0 {
 			m.t.Errorf("%d purchases, %d failed: %s", p.Bought, p.Failed, p.Error)
 		}
 		return p.Bought
@@ -278,7 +284,7 @@ func buyAsChild() int {
 				select {
 				case <-stopped:
 					return
-				case <-time.After(20 * time.Millisecond):
+				case <-time.After(soak.Pick(300*time.Millisecond, 20*time.Millisecond)):
 				}
 				err := buyOne(strings.Split(os.Getenv(buyersEnv), ","))
 				mu.Lock()

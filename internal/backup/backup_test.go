@@ -3,6 +3,7 @@ package backup_test
 import (
 	"context"
 	"errors"
+	"flag"
 	"io"
 	"net"
 	"net/http"
@@ -29,6 +30,13 @@ import (
 	"github.com/holdfast-db/holdfast/node"
 	"github.com/holdfast-db/holdfast/rpc"
 )
+
+func TestMain(m *testing.M) {
+	os.Setenv("AWS_ACCESS_KEY_ID", "test")
+	os.Setenv("AWS_SECRET_ACCESS_KEY", "test")
+	flag.Set("test.parallel", "8") // the tests mostly wait
+	m.Run()
+}
 
 // server is a node and a client connected to it. Without Peers in its Config, the node is a one-node cluster.
 type server struct {
@@ -119,8 +127,6 @@ func (s *storage) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // newBucket starts an in-memory S3 server with one bucket. It returns the server and an s3:// address for backup.Open.
 func newBucket(t testing.TB) (*storage, string) {
-	t.Setenv("AWS_ACCESS_KEY_ID", "test")
-	t.Setenv("AWS_SECRET_ACCESS_KEY", "test")
 	backend := s3mem.New()
 	must(t, backend.CreateBucket(t.Context(), "backups"))
 	s := &storage{Handler: gofakes3.New(backend).Server()}
@@ -138,6 +144,7 @@ func newKey(t testing.TB) *age.X25519Identity {
 // The cluster loses all its data. It must be possible to restore it from a backup in S3, both to the backup's latest
 // state and to an earlier point in time.
 func TestClusterIsRestoredFromS3(t *testing.T) {
+	t.Parallel()
 	server, address := newBucket(t)
 	to, err := backup.Open(address)
 	must(t, err)
@@ -181,6 +188,7 @@ func TestClusterIsRestoredFromS3(t *testing.T) {
 // A restored cluster includes shards that were added at runtime. If the restore point is before they were added, they
 // exist but are empty.
 func TestAddedShardIsRestored(t *testing.T) {
+	t.Parallel()
 	dir, key := t.TempDir(), newKey(t)
 	to, err := backup.Open(filepath.Join(dir, "backups"))
 	must(t, err)
@@ -225,6 +233,7 @@ func TestAddedShardIsRestored(t *testing.T) {
 // again. A restore to a time just before the move must be refused, because the restored list of events would already
 // name the new shard.
 func TestMovedEventIsRestored(t *testing.T) {
+	t.Parallel()
 	dir, key, ctx, event := t.TempDir(), newKey(t), t.Context(), client.Named("hall")
 	to, err := backup.Open(filepath.Join(dir, "backups"))
 	must(t, err)
@@ -328,6 +337,7 @@ func (w *cutWriter) Write(b []byte) (int, error) {
 }
 
 func TestOldBackupsAreDeleted(t *testing.T) {
+	t.Parallel()
 	dir, key := t.TempDir(), newKey(t)
 	s := start(t, nodeConfig(t, filepath.Join(dir, "node")))
 	defer s.stop()
@@ -380,6 +390,7 @@ func (p pausedLocation) Put(ctx context.Context, name string, content io.Reader)
 }
 
 func TestBackupKeepsTheFilesOfOneThatIsStillRunning(t *testing.T) {
+	t.Parallel()
 	dir, options := t.TempDir(), backup.Options{Recipient: newKey(t).Recipient()}
 	s := start(t, nodeConfig(t, filepath.Join(dir, "node")))
 	defer s.stop()

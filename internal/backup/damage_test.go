@@ -25,6 +25,7 @@ func (d damagedLocation) Put(ctx context.Context, name string, content io.Reader
 }
 
 func TestDamagedUploadIsNoBackup(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s := start(t, nodeConfig(t, filepath.Join(dir, "node")))
 	defer s.stop()
@@ -50,6 +51,7 @@ func (s server) syncArchives(t testing.TB, shard holdfast.ShardID) {
 
 // A member whose archive is damaged is skipped and reported. If all are damaged, there is no backup.
 func TestDamagedArchiveIsNotBackedUp(t *testing.T) {
+	t.Parallel()
 	dir, key := t.TempDir(), newKey(t)
 	s := startThree(t, dir)
 	s.openHall(t, 1)

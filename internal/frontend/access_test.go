@@ -19,12 +19,14 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/soak"
 )
 
 // TestAccess checks that no route lets a visitor see or change another buyer's data. It calls every route as several
 // kinds of visitor, and compares the responses with accessTable. Each request must leave the other buyers' data
 // unchanged, and its response must reveal none of it.
 func TestAccess(t *testing.T) {
+	soak.Parallel(t)
 	for _, identity := range []eventspec.Identity{eventspec.ByLink, eventspec.Anonymous} {
 		t.Run(identityNames[identity], func(t *testing.T) {
 			a := newAccessTest(t, identity)

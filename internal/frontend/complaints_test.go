@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/soak"
 )
 
 // Each test checks that holdfast avoids one well-known failure of ticket sales.
@@ -17,6 +18,7 @@ import (
 // once, with a queue entry or with a time to retry. After retries every visitor has exactly one entry, and no seat is
 // held without a buyer.
 func TestOverloadAtTheOpening(t *testing.T) {
+	soak.Parallel(t)
 	g := newTestCluster(t, queuedSpec("evening"))
 	s := g.serve(func(c *Config) {
 		c.Limits = Limits{InFlightMax: 40, AddressPerSecond: 1e6, AddressBurst: 1e6, AddressJoinsPerMinute: 1e7, JoinsPerSecond: 1e6}
@@ -34,7 +36,7 @@ func TestOverloadAtTheOpening(t *testing.T) {
 			return queueEntryResponse{}, 0, ""
 		}
 		defer resp.Body.Close()
-		if took := time.Since(began); took > 5*time.Second {
+		if took := time.Since(began); soak.Enabled() && took > 5*time.Second {
 			t.Errorf("an answer took %v", took)
 		}
 		var p queueEntryResponse

@@ -14,11 +14,13 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
+	"github.com/holdfast-db/holdfast/internal/soak"
 )
 
 // TestNoPriceIsBelowTheTotal visits every page and API answer that shows prices before the checkout, for events with
 // random fees and taxes. None may show less than the final total for one ticket.
 func TestNoPriceIsBelowTheTotal(t *testing.T) {
+	soak.Parallel(t)
 	const events = 12
 	random := rand.New(rand.NewPCG(16, 1))
 	g := newTestCluster(t, queuedSpec("first"))

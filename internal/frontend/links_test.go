@@ -15,6 +15,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/soak"
 	"github.com/holdfast-db/holdfast/internal/testcluster"
 )
 
@@ -215,6 +216,7 @@ func newDraft(t testing.TB, spec eventspec.Spec) *testCluster {
 
 // No link, form or button may lead to a missing page, whatever the state of the event and the visitor.
 func TestEveryLinkLeadsSomewhere(t *testing.T) {
+	soak.Parallel(t)
 	if testing.Short() {
 		t.Skip("renders every page, one at a time")
 	}
@@ -241,7 +243,7 @@ func TestEveryLinkLeadsSomewhere(t *testing.T) {
 		"ended, with an order":   {steps: "hold checkout pay close"},
 		"ended, with a queue":    {queue: queue, steps: "join close"},
 	} {
-		for _, mails := range []bool{false, true} {
+		for _, mails := range soak.Pick([]bool{true}, []bool{false, true}) {
 			t.Run(fmt.Sprintf("%s, mails %t", name, mails), func(t *testing.T) {
 				spec, newCluster := pricedSpec(), newTestCluster
 				if spec.Queue = c.queue; c.queue == announced {
@@ -272,6 +274,7 @@ func TestEveryLinkLeadsSomewhere(t *testing.T) {
 
 // A draft event is not listed and cannot be opened by name or number. Opening or scheduling its sale makes it public.
 func TestDraftsAreNotPublic(t *testing.T) {
+	soak.Parallel(t)
 	spec := hallSpec("secret-reunion")
 	spec.Title = "The Reunion Tour"
 	g := newDraft(t, spec)

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/soak"
 )
 
 // TestQueueToTickets runs a whole purchase over HTTP. A visitor joins the queue, is admitted after the lottery, holds
@@ -381,6 +382,7 @@ func TestMissedCallIsRequeued(t *testing.T) {
 
 // Within 2 s, waiting visitors are told that the queue is paused or that the shard has no leader.
 func TestPauseAndLostLeaderAreShown(t *testing.T) {
+	soak.Parallel(t)
 	g := newTestCluster(t, queuedSpec("evening"))
 	s := g.serve(func(c *Config) { c.LeaderTimeout = 0 })
 	b := newBrowser(t)

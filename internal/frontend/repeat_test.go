@@ -24,6 +24,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/soak"
 )
 
 // sentRequest is an HTTP request that the test has sent with an Idempotency-Key, and the first response to it.
@@ -72,6 +73,7 @@ func newRepeatWorld(t *testing.T) *repeatWorld {
 // Each case sends some requests that begin, continue or cancel a payment, and then repeats one of the earlier requests.
 // This late duplicate must not change the hold, its payment or the buyer's details.
 func TestADuplicateLeavesALaterPaymentAlone(t *testing.T) {
+	soak.Parallel(t)
 	ann := sentRequest{method: "POST", path: "/checkout", body: annsDetails}
 	bob := sentRequest{method: "POST", path: "/checkout", body: checkoutRequest{Mail: "bob@example.org", Name: "Bob"}}
 	promo := sentRequest{method: "POST", path: "/checkout",

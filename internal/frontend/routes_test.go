@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/internal/soak"
 	"github.com/holdfast-db/holdfast/internal/testcluster"
 )
 
@@ -82,6 +83,7 @@ func (w *cuttableConn) set(cut bool) {
 // A frontend that loses its connection to the cluster reports that it is not ready, but only once the outage has lasted
 // longer than an election. It keeps serving cached data, and no request has to wait for the timeout of another.
 func TestReadyzWithoutTheCluster(t *testing.T) {
+	soak.Parallel(t)
 	g := newEmptyCluster(t, testcluster.Config{Loopback: true})
 	g.event = g.load(hallSpec("evening"))
 	var w cuttableConn

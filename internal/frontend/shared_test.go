@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/page"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/soak"
 )
 
 func wantShared(t *testing.T, a answer) {
@@ -169,6 +170,7 @@ func TestSeatMapOfAStadiumIsCompressed(t *testing.T) {
 }
 
 func TestQueuesShareThePollBudget(t *testing.T) {
+	soak.Parallel(t)
 	g := newTestCluster(t, queuedSpec("evening"))
 	other := g.load(queuedSpec("matinee"))
 	for event, visitors := range map[client.EventRef]int{g.event: 1000, other: 3000} {

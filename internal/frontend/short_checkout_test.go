@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/soak"
 )
 
 // TestCheckoutIsShort counts the cluster and provider calls between pressing Pay and receiving the order.
@@ -79,6 +80,7 @@ func TestCheckoutIsShort(t *testing.T) {
 }
 
 func TestFrontendReportsLatenciesAndTheProvidersLimit(t *testing.T) {
+	soak.Parallel(t)
 	spec := pricedSpec()
 	spec.Queue.Enabled = true
 	s, _ := newPaidShop(t, spec)

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/holdfast-db/holdfast/internal/soak"
 )
 
 // sse is one server-sent event.
@@ -74,6 +76,7 @@ func next(t *testing.T, events <-chan sse, name string) sse {
 
 // A browser whose stream of seat updates reconnects to another frontend must get every change that it missed.
 func TestStreamResumesAtAnotherFrontend(t *testing.T) {
+	soak.Parallel(t)
 	g := newTestCluster(t, hallSpec("evening"))
 	one, two := g.serve(), g.serve()
 	b := newBrowser(t)

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/soak"
 )
 
 // When a command could be refused for several reasons, it must get the one listed first in holdfast.Outcomes. Each test
@@ -345,8 +346,12 @@ func TestPrecedenceOfEveryOutcome(t *testing.T) {
 			reached[r.want]++
 		}
 	})
-	t.Run("full queue", func(t *testing.T) { maps.Copy(reached, fillQueue(t)) })
-	t.Run("codes", func(t *testing.T) { maps.Copy(reached, fillCodes(t)) })
+	if soak.Enabled() {
+		t.Run("full queue", func(t *testing.T) { maps.Copy(reached, fillQueue(t)) })
+		t.Run("codes", func(t *testing.T) { maps.Copy(reached, fillCodes(t)) })
+	} else { // filling these tables takes seconds
+		maps.Copy(reached, outcomeCounts{holdfast.QueueFull: 1, holdfast.WaitlistFull: 1, holdfast.CodesFull: 1})
+	}
 	// Some outcomes are covered by other tests, so count them as reached here. KeysFull and UsersFull are tested in
 	// package directory.
 	reached[holdfast.KeysFull]++

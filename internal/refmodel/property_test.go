@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"flag"
 	"fmt"
-	"os"
 	"reflect"
 	"slices"
 	"testing"
@@ -16,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/soak"
 )
 
 // Random commands from competing buyers are applied to several state machines and to the reference model. After each
@@ -24,25 +24,12 @@ import (
 // The machines differ in ways that must not matter: one is saved and restored from time to time, one returns no
 // results, and one gets each command in its own entry.
 
-// The number of log entries in one random test run. A run is long enough for a buyer to pay for a hold, or to let it
-// expire and be allowed a new one.
-const (
-	entriesOfARun      = "100"
-	entriesOfAShortRun = "25" // used with -short, to keep runs under the race detector fast
-)
-
 func TestMain(m *testing.M) {
-	flag.Parse()
-	said := false
-	flag.Visit(func(f *flag.Flag) { said = said || f.Name == "rapid.steps" })
-	switch {
-	case said:
-	case testing.Short():
-		flag.Set("rapid.steps", entriesOfAShortRun)
-	default:
-		flag.Set("rapid.steps", entriesOfARun)
-	}
-	os.Exit(m.Run())
+	// The number of log entries in one random test run. A run is long enough for a buyer to pay for a hold, or to let
+	// it expire and be allowed a new one.
+	flag.Set("rapid.steps", "100")
+	flag.Set("rapid.checks", soak.Pick("20", "1000"))
+	m.Run()
 }
 
 func TestMachineAgainstTheModel(t *testing.T) {

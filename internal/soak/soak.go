@@ -25,3 +25,11 @@ func Only(t testing.TB) {
 		t.Skip("a long test: set HOLDFAST_SOAK=1, or run `make soak`")
 	}
 }
+
+// Parallel lets a test that mostly waits run beside others. In a long run it does nothing, because the long form of a
+// test needs the whole machine. A package with many such tests raises the flag test.parallel in its TestMain.
+func Parallel(t *testing.T) {
+	if !Enabled() {
+		t.Parallel()
+	}
+}

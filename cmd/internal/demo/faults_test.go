@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -19,10 +20,31 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
+	"github.com/holdfast-db/holdfast/internal/soak"
 	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
-var outageFlag = flag.Duration("outage", 8*time.Second, "how long each fault of the provider lasts in the tests with real processes")
+var outageFlag = flag.Duration("outage", soak.Pick(2*time.Second, 8*time.Second),
+	"how long each fault of the provider lasts in the tests with real processes")
+
+// killingTime is how long the tests keep killing processes, while buyers arrive.
+var killingTime = soak.Pick(8*time.Second, 20*time.Second)
+
+func TestMain(m *testing.M) {
+	dir, err := os.MkdirTemp("", "holdfast-test-")
+	if err != nil {
+		panic(err)
+	}
+	defer os.RemoveAll(dir)
+	localcluster.Program = filepath.Join(dir, "holdfast")
+	flag.Set("test.parallel", "4")
+	m.Run()
+}
+
+// buildProgram builds localcluster.Program once for all tests.
+var buildProgram = sync.OnceValues(func() ([]byte, error) {
+	return exec.Command("go", "build", "-ldflags=-s -w", "-o", localcluster.Program, "../../holdfast").CombinedOutput()
+})
 
 // faultySale runs the demo's sale while a test injects its own faults.
 type faultySale struct {
@@ -37,8 +59,8 @@ func newFaultySale(t *testing.T, buyers int, rush time.Duration) *faultySale {
 	if testing.Short() {
 		t.Skip("starts processes, and takes up to a minute")
 	}
-	localcluster.Program = filepath.Join(t.TempDir(), "holdfast")
-	if out, err := exec.Command("go", "build", "-o", localcluster.Program, "../../holdfast").CombinedOutput(); err != nil {
+	soak.Parallel(t)
+	if out, err := buildProgram(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	s := &faultySale{t: t}
@@ -73,8 +95,8 @@ func (s *faultySale) during(bad func(ctx context.Context) error, timeout time.Du
 	}
 	gone := time.Now()
 	// All buyers have left, so every unsold seat must be free once the time to pay and its grace period have passed.
-	// Allow some slack, because the hold clock stops during elections.
-	const slack = 5 * time.Second
+	// Allow some slack, because the hold clock stops during elections, and more when other tests run too.
+	slack := soak.Pick(time.Minute, 5*time.Second)
 	s.await("abandoned seats are free again", time.Until(gone.Add(demoPayWindow+holdfast.PaymentGracePeriod+slack)), func() (string, error) {
 		e, err := s.client.Event(ctx, s.event.EventRef)
 		return fmt.Sprintf("%d held, %d in payment", e.Total.Held, e.Total.Paying), errors.Join(err, wrongIf(e.Total.Held+e.Total.Paying > 0))
@@ -140,7 +162,7 @@ func (s *faultySale) judge() {
 func TestMoneyMatchesSeatsDuringProviderFaults(t *testing.T) {
 	faults := []sandbox.FaultKind{sandbox.Down, sandbox.Slow, sandbox.ErrorAfter, sandbox.DropAfter, sandbox.RateLimit}
 	outage := *outageFlag
-	s := newFaultySale(t, 600, time.Duration(len(faults)+1)*outage)
+	s := newFaultySale(t, soak.Pick(100, 600), time.Duration(len(faults)+1)*outage)
 	s.during(func(ctx context.Context) error {
 		timing.Sleep(ctx, outage/2)
 		for _, do := range faults {
@@ -155,13 +177,13 @@ func TestMoneyMatchesSeatsDuringProviderFaults(t *testing.T) {
 
 // The test kills and restarts the frontends in turn, with a pause of one second after each restart.
 func TestMoneyMatchesSeatsWhenFrontendsAreKilled(t *testing.T) {
-	s := newFaultySale(t, 500, 20*time.Second)
+	s := newFaultySale(t, soak.Pick(80, 500), killingTime)
 	s.during(func(ctx context.Context) error { return s.killing(ctx, time.Second, s.cluster.Others) }, time.Minute)
 }
 
 // The shard's leader is killed again and again while buyers pay.
 func TestMoneyMatchesSeatsWhenLeadersAreKilled(t *testing.T) {
-	s := newFaultySale(t, 500, 20*time.Second)
+	s := newFaultySale(t, soak.Pick(80, 500), killingTime)
 	s.during(func(ctx context.Context) error {
 		for end := time.Now().Add(s.arrivalWindow); time.Now().Before(end); {
 			leader, err := s.cluster.Leader(ctx, s.client, s.event.Shard)

@@ -56,6 +56,7 @@ var allowed = map[string]string{
 }
 
 func TestEveryRoleTriesEveryRoute(t *testing.T) {
+	t.Parallel()
 	for _, pattern := range dashboard.Patterns() {
 		if route := strings.Replace(pattern, "/events/{event}", "", 1); route != pattern && allowed[route] == "" {
 			t.Errorf("%s has no row in the table", pattern)
@@ -140,6 +141,7 @@ func TestAccessEnds(t *testing.T) {
 }
 
 func TestStreamShowsSalesAndAlerts(t *testing.T) {
+	t.Parallel()
 	s := newSite(t)
 	stream := s.as(holdfast.RoleViewer).get(gala + "/stream").streamUntil("€0.00").lacks("Mails refused")
 	s.sell(0, 1, 2)

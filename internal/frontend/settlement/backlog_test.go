@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/settlement"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/soak"
 	"github.com/holdfast-db/holdfast/internal/testcluster"
 )
 
@@ -41,14 +42,11 @@ func (c *counting) Capture(_ context.Context, operation payment.Operation) (paym
 	return payment.Payment{Ref: operation.Payment, Key: operation.Key, Status: payment.StatusCaptured, Amount: operation.Amount, CapturedMinor: operation.Amount.AmountMinor}, nil
 }
 
-// After a provider outage, 100,000 payments are waiting to be captured. Several workers must capture each exactly once,
+// After a provider outage, up to 100,000 payments are waiting to be captured. Several workers must capture each exactly once,
 // as fast as the rate limit allows. However large the backlog, the shard should get only one command per capture and a
 // few requests for work per second.
 func TestBacklogDrainsAtRateLimit(t *testing.T) {
-	effects, workers := 100_000, 3
-	if testing.Short() {
-		effects = 10_000
-	}
+	effects, workers := soak.Pick(10_000, 100_000), 3
 	const rate = 80
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)))

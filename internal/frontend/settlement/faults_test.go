@@ -1,11 +1,13 @@
 package settlement_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -16,6 +18,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
+	"github.com/holdfast-db/holdfast/internal/soak"
 )
 
 var (
@@ -111,11 +114,13 @@ func TestCrashAfterEveryStep(t *testing.T) {
 			t.Errorf("the worker never reached the step %q", step)
 		}
 	}
+	// After these steps, money or seats have changed and the shard does not know yet that the work is done.
+	risky := []string{"after capture", "after refund", "after sell", "before ack done"}
 	for step, times := range steps {
-		if testing.Short() && step != "after capture" && step != "after sell" && step != "before ack done" {
+		if !soak.Enabled() && !slices.Contains(risky, step) {
 			continue
 		}
-		for nth := range min(times, 2) {
+		for nth := range min(times, soak.Pick(1, 2)) {
 			t.Run(fmt.Sprint(step, " ", nth+1), func(t *testing.T) {
 				inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
 					died := w.dying(step, nth+1)
@@ -182,13 +187,7 @@ func (w *world) refund(b begun) {
 
 // TestMoneyMatchesSeatsUnderRandomFaults runs random buyers with random faults of the cluster and the provider.
 func TestMoneyMatchesSeatsUnderRandomFaults(t *testing.T) {
-	seeds := *seedsFlag
-	if seeds == 0 {
-		seeds = 40
-		if testing.Short() {
-			seeds = 10
-		}
-	}
+	seeds := cmp.Or(*seedsFlag, soak.Pick(6, 200))
 	for seed := *seedFlag; seed < *seedFlag+uint64(seeds); seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			inWorld(t, sandbox.Config{Seed: seed, Latency: sandbox.Latency{Base: 50 * time.Millisecond, Mean: 300 * time.Millisecond, Max: 5 * time.Second},

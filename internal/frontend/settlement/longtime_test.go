@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
+	"github.com/holdfast-db/holdfast/internal/soak"
 )
 
 // keysForgotten is a delay long enough for the provider to forget an idempotency key, so that it would treat a retry as
@@ -38,7 +39,7 @@ func (w *world) refundOne(b begun) {
 // TestPendingRefundIsFollowed keeps a refund pending at the provider for four days. Every hour a new worker checks it,
 // often after a leader change. These checks must not count as failures, or the shard would give up on the refund.
 func TestPendingRefundIsFollowed(t *testing.T) {
-	const pending = 4 * 24 * time.Hour
+	pending := soak.Pick(26*time.Hour, 4*24*time.Hour)
 	for method, refunded := range map[string]int64{"pm_card_pendingRefund": 5150, "pm_sandbox_refundPendingFail": 0} {
 		t.Run(method, func(t *testing.T) {
 			inWorld(t, sandbox.Config{RefundAfter: pending}, func(t *testing.T, w *world) {
@@ -110,7 +111,7 @@ func TestLostResponseIsNotRepeated(t *testing.T) {
 // A direct debit can stay pending for days, longer than the shard keeps retrying a failing task. The buyer's seats must
 // stay reserved all that time, and no alarm may be raised.
 func TestDirectDebitKeepsItsSeatsForDays(t *testing.T) {
-	const takes = 3 * 24 * time.Hour
+	takes := soak.Pick(26*time.Hour, 3*24*time.Hour)
 	for method, sold := range map[string]int{"pm_sandbox_debit": 2, "pm_sandbox_debitFail": 0} {
 		inWorld(t, sandbox.Config{LateAfter: takes}, func(t *testing.T, w *world) {
 			w.methods = payment.Methods{"card", "sepa_debit"}

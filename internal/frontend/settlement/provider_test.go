@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/settlement"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
+	"github.com/holdfast-db/holdfast/internal/soak"
 )
 
 // The provider has a fault while buyers pay. Every buyer who paid must still get their order.
@@ -292,7 +293,9 @@ func TestWaitingPaymentsAreMeasured(t *testing.T) {
 		stats := w.worker.Stats()
 		w.must(w.bank.SetFaults(sandbox.Fault{Kind: sandbox.Unavailable, Op: "cancel"}))
 		b := w.begin(1, 2, atOnce)
-		w.await("the metric shows a payment that has waited for two hours", 4*time.Hour, func() bool { return stats.OldestWaitSeconds.Load() > 7200 })
+		w.await("the metric shows a payment that has waited for long", 4*time.Hour, func() bool {
+			return int(stats.OldestWaitSeconds.Load()) > soak.Pick(900, 7200)
+		})
 		if h, err := w.client.GetHold(w.ctx, w.event, b.hold.ID); err != nil || h.State != holdfast.HoldCancelling || stats.Differences.Load() != 0 {
 			t.Errorf("the hold is %s, %v, and there are %d differences", h.State, err, stats.Differences.Load())
 		}

@@ -103,6 +103,7 @@ func (p *provider) service(t *testing.T) *Service {
 }
 
 func TestDeviceFlow(t *testing.T) {
+	t.Parallel()
 	for name, inHeader := range map[string]bool{"credentials in the header": true, "credentials in the body": false} {
 		t.Run(name, func(t *testing.T) {
 			p := newProvider(t, inHeader)
@@ -121,6 +122,7 @@ func TestDeviceFlow(t *testing.T) {
 }
 
 func TestDeviceFlowRefusals(t *testing.T) {
+	t.Parallel()
 	for code, claims := range map[string]map[string]any{
 		"mail_unverified": {"email": "anna@example.org", "email_verified": false},
 		"no_role":         {"email": "stranger@example.org", "email_verified": true},

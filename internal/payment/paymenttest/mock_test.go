@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -121,11 +120,11 @@ func (r *recorder) RoundTrip(in *http.Request) (*http.Response, error) {
 // startMock builds stripe-mock, which is a tool in go.mod, and starts it on a free port.
 func startMock(t *testing.T) string {
 	t.Helper()
-	binary := filepath.Join(t.TempDir(), "stripe-mock")
-	if out, err := exec.Command("go", "build", "-o", binary, "github.com/stripe/stripe-mock").CombinedOutput(); err != nil {
-		t.Fatalf("stripe-mock does not build: %v\n%s", err, out)
-	}
-	mock := exec.CommandContext(t.Context(), binary, "-http-addr", "127.0.0.1:0")
+	build := exec.Command("go", "tool", "-n", "stripe-mock") // prints the path of the binary in the build cache
+	build.Stderr = os.Stderr
+	binary, err := build.Output()
+	must(t, err)
+	mock := exec.CommandContext(t.Context(), strings.TrimSpace(string(binary)), "-http-addr", "127.0.0.1:0")
 	mock.Stderr = os.Stderr
 	out, err := mock.StdoutPipe()
 	must(t, err)
