@@ -14,14 +14,10 @@ soak: ## the long runs: more seeds, larger sizes, more faults
 	.ci/soak
 
 race: ## the concurrent packages under the race detector
-	go test -race -short -timeout 15m ./fsm/... ./node/... ./client/... ./payment/...
+	.ci/race all
 
 fuzz: ## every fuzz target, with 100,000 inputs
-	@grep -rl --include='*_test.go' '^func Fuzz' . | while read -r file; do \
-		for target in $$(sed -n 's/^func \(Fuzz[A-Za-z]*\).*/\1/p' $$file); do \
-			go test -run '^$$' -fuzz "^$$target$$" -fuzztime 100000x -fuzzminimizetime 1x ./$$(dirname $$file) || exit 1; \
-		done; \
-	done
+	.ci/fuzz 100000
 
 browser: ## a real browser walks through the pages; pictures in dist/shots
 	.ci/browser -shots $(CURDIR)/dist/shots

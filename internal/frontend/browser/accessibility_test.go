@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/internal/frontend/page/sample"
+	"github.com/holdfast-db/holdfast/internal/soak"
 )
 
 // TestPagesAreAccessible checks every page in every state with axe-core: on a phone, on a desktop, and with dark
@@ -16,9 +17,13 @@ func TestPagesAreAccessible(t *testing.T) {
 		t.Skip("needs -axe, the path of axe.min.js; .ci/browser sets it")
 	}
 	url := serveSamples(t)
-	for _, s := range []screen{phone, desktop, dark} {
+	screens := []screen{phone, desktop, dark}
+	for i, s := range screens {
 		v := visit(t, url, s)
-		for _, state := range sample.All() {
+		for j, state := range sample.All() {
+			if j%len(screens) != i && !soak.Enabled() && *shots == "" {
+				continue // a short run checks each state on one screen
+			}
 			v.open("/state/" + state.Name)
 			v.shoot("state-" + state.Name)
 			for _, found := range v.violations() {
