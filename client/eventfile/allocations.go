@@ -12,26 +12,36 @@ import (
 
 // This file reads and writes allocations, which are groups of seats withheld from public sale.
 
-type allocationFile struct {
-	Name    string                `yaml:"name"`
-	Owner   string                `yaml:"owner,omitempty"`
-	Release string                `yaml:"release,omitempty"`
-	Seats   []allocationSeatsFile `yaml:"seats,omitempty"`
+// Allocation is a group of seats that is not on public sale.
+type Allocation struct {
+	// Name of the allocation.
+	Name string `yaml:"name,omitempty" spec:"Name" jsonschema:"required" example:"sponsor"`
+	// Who sells or uses the seats.
+	Owner string `yaml:"owner,omitempty" spec:"Owner" example:"ACME"`
+	// When the seats that are left go on general sale.
+	Release Time `yaml:"release,omitempty" spec:"Release" example:"2027-03-01 12:00"`
+	// List of its seats.
+	Seats []AllocationSeats `yaml:"seats,omitempty"`
 }
 
-// allocationSeatsFile selects seats by section, row and number. Omitting the seats or the rows selects all of them.
-type allocationSeatsFile struct {
-	Section  string    `yaml:"section,omitempty"`
-	Sections string    `yaml:"sections,omitempty"`
-	Rows     string    `yaml:"rows,omitempty"`
-	Seats    labelList `yaml:"seats,omitempty"`
-	// Units selects places in a general admission section, which has no rows or seats, for example "1-50".
-	Units string `yaml:"units,omitempty"`
+// AllocationSeats selects seats by section, row and label.
+type AllocationSeats struct {
+	// Name of a section.
+	Section string `yaml:"section,omitempty" or:"sections" example:"Stalls"`
+	// Several sections, instead of `section`.
+	Sections string `yaml:"sections,omitempty" example:"101-103"`
+	// Labels of rows. Without it, all rows.
+	Rows string `yaml:"rows,omitempty" example:"A-C"`
+	// Labels of seats in each of the rows. Without it, all seats.
+	Seats Labels `yaml:"seats,omitempty" example:"1-10, 15"`
+	// For general admission, instead of `rows` and `seats`: which tickets, counted from 1.
+	Units string `yaml:"units,omitempty" example:"1-200"`
 }
 
-func (f *reader) readAllocations(in []allocationFile) {
+func (f *reader) readAllocations(in []Allocation) {
 	for i := range in {
-		a := eventspec.Allocation{Name: in[i].Name, Owner: in[i].Owner, Release: f.time(in[i].Release, fmt.Sprintf("allocations[%d].release", i))}
+		var a eventspec.Allocation
+		f.readTagged(&in[i], &a, fmt.Sprintf("allocations[%d]", i))
 		for j := range in[i].Seats {
 			field := fmt.Sprintf("allocations[%d].seats[%d]", i, j)
 			for _, span := range f.readSpans(&in[i].Seats[j], field) {
@@ -44,9 +54,9 @@ func (f *reader) readAllocations(in []allocationFile) {
 }
 
 // readSpans converts one entry of an allocation's "seats" list to ranges of seats.
-func (f *reader) readSpans(in *allocationSeatsFile, field string) (spans []eventspec.Span) {
+func (f *reader) readSpans(in *AllocationSeats, field string) (spans []eventspec.Span) {
 	q := allocationSeats{rows: in.Rows, units: f.ranges(in.Units, field+".units")}
-	if !in.Seats.IsZero() {
+	if in.Seats != "" {
 		var err error
 		if q.seats, err = in.Seats.seats(); err != nil {
 			f.addError(field+".seats", "%v", err)
@@ -183,22 +193,24 @@ func (sel *allocationSeats) rowsIn(sec *eventspec.Section) (rows []int, err erro
 	return rows, err
 }
 
-func formatAllocations(s *eventspec.Spec) (out []allocationFile) {
+func formatAllocations(s *eventspec.Spec) (out []Allocation) {
 	for i, a := range s.Allocations {
 		if i+1 == int(s.Accessible.Allocation) {
 			// Skip the allocation of accessible seats: the event file lists those seats in their rows instead.
 			continue
 		}
-		out = append(out, allocationFile{Name: a.Name, Owner: a.Owner, Release: formatTime(a.Release), Seats: formatSpans(s, a.Spans)})
+		one := Allocation{Seats: formatSpans(s, a.Spans)}
+		formatTagged(&one, &a, s.Currency)
+		out = append(out, one)
 	}
 	return out
 }
 
-func formatSpans(s *eventspec.Spec, spans []eventspec.Span) (out []allocationSeatsFile) {
+func formatSpans(s *eventspec.Spec, spans []eventspec.Span) (out []AllocationSeats) {
 	for from := 0; from < len(spans); {
 		first, sec := spans[from], &s.Sections[spans[from].Section]
 		if sec.General() {
-			out = append(out, allocationSeatsFile{Section: sec.Name, Units: numberRange{first.First + 1, first.Last + 1}.String()})
+			out = append(out, AllocationSeats{Section: sec.Name, Units: numberRange{first.First + 1, first.Last + 1}.String()})
 			from++
 			continue
 		}
@@ -219,7 +231,7 @@ func formatSpans(s *eventspec.Spec, spans []eventspec.Span) (out []allocationSea
 		for i := range seats {
 			seats[i].Aisle = false
 		}
-		out = append(out, allocationSeatsFile{Section: sec.Name, Rows: text, Seats: formatSeats(seats)})
+		out = append(out, AllocationSeats{Section: sec.Name, Rows: text, Seats: formatSeats(seats)})
 		from += n
 	}
 	return out

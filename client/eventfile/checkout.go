@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -12,94 +13,112 @@ import (
 
 // This file reads and writes the checkout block: payment account, fees, tax and promotion codes.
 
-type checkoutFile struct {
-	Mode     string      `yaml:"mode"`
-	Account  string      `yaml:"account"`
-	Fees     feesFile    `yaml:"fees,omitempty"`
-	Tax      *taxFile    `yaml:"tax,omitempty"`
-	Least    string      `yaml:"least,omitempty"`
-	PayAgain duration    `yaml:"pay_again,omitempty"`
-	AtOnce   duration    `yaml:"at_once,omitempty"`
-	Invoices bool        `yaml:"invoices,omitempty"`
-	Notify   bool        `yaml:"notify,omitempty"`
-	Promos   []promoFile `yaml:"promos,omitempty"`
+// Checkout says how buyers pay.
+type Checkout struct {
+	// Whether payments are real. It cannot be changed after the sale has opened.
+	Mode string `yaml:"mode,omitempty" jsonschema:"required" enum:"test live" example:"live"`
+	// Account of the payment keys that the frontends have. `acct_sandbox` is the account of the test provider.
+	Account string `yaml:"account,omitempty" spec:"Account" jsonschema:"required" example:"acct_1PqrStUvWxYz"`
+	// Fees that buyers pay in addition to the prices.
+	Fees Fees `yaml:"fees,omitempty" spec:"."`
+	// Tax on prices and fees.
+	Tax Tax `yaml:"tax,omitempty" spec:"."`
+	// Smallest total that the provider charges.
+	Least Price `yaml:"least,omitempty" spec:"MinimumTotalMinor" example:"0.50"`
+	// How long the buyer of an unpaid order can pay again.
+	PayAgain time.Duration `yaml:"pay_again,omitempty" spec:"PayAgainMs" default:"PayAgainMsDefault"`
+	// How long a payment may take with payment methods that charge at once.
+	AtOnce time.Duration `yaml:"at_once,omitempty" spec:"AutoCaptureWindowMs" default:"AutoCaptureWindowMsDefault"`
+	// The organizer can sell by invoice.
+	Invoices bool `yaml:"invoices,omitempty" spec:"AllowInvoices"`
+	// Send orders to the organizer's webhook.
+	Notify bool `yaml:"notify,omitempty" spec:"Notify"`
+	// List of promotion codes.
+	Promos []Promo `yaml:"promos,omitempty" spec:"Promos"`
 }
 
-type feesFile struct {
-	Name     string  `yaml:"name,omitempty"`
-	PerSeat  string  `yaml:"per_seat,omitempty"`
-	PerOrder string  `yaml:"per_order,omitempty"`
-	Percent  percent `yaml:"percent,omitempty"`
-	Keep     bool    `yaml:"keep,omitempty"`
+// Fees are what buyers pay in addition to the prices.
+type Fees struct {
+	// What the fees are for, as buyers read it.
+	Name string `yaml:"name,omitempty" spec:"FeeName" default:"Fees" example:"Booking fee"`
+	// For each seat that is not free.
+	PerSeat Price `yaml:"per_seat,omitempty" spec:"FeePerUnitMinor" example:"1.50"`
+	// For each order.
+	PerOrder Price `yaml:"per_order,omitempty" spec:"FeePerOrderMinor" example:"2.00"`
+	// Of the price of the seats after the discount.
+	Percent Percent `yaml:"percent,omitempty" spec:"FeeBps" example:"2.5"`
+	// Refunds at the buyer's request do not include the fees.
+	Keep bool `yaml:"keep,omitempty" spec:"KeepFees"`
 }
 
-type taxFile struct {
-	Percent  percent `yaml:"percent"`
-	Included bool    `yaml:"included,omitempty"`
+// Tax is the tax on prices and fees.
+type Tax struct {
+	// Rate of the tax.
+	Percent Percent `yaml:"percent,omitempty" spec:"TaxBps" jsonschema:"required" example:"19"`
+	// Prices and fees include the tax.
+	Included bool `yaml:"included,omitempty" spec:"TaxIncluded"`
 }
 
-type promoFile struct {
-	Code    string  `yaml:"code,omitempty"`
-	Hash    string  `yaml:"hash,omitempty"` // replaces Code in exported files, as the cluster stores only hashes
-	Percent percent `yaml:"percent,omitempty"`
-	Amount  string  `yaml:"amount,omitempty"`
-	Uses    uint32  `yaml:"uses,omitempty"`
+// Promo is a promotion code.
+type Promo struct {
+	// What buyers type. Upper and lower case are equal.
+	Code string `yaml:"code,omitempty" or:"hash" example:"EARLY"`
+	// Hash of a code, instead of `code`. The cluster stores only the hash.
+	Hash string `yaml:"hash,omitempty" example:"promo_26405f6304ffa249e35dbd5069691c79"`
+	// Discount on the seats.
+	Percent Percent `yaml:"percent,omitempty" spec:"Bps" or:"amount" example:"10"`
+	// Discount on the order, instead of `percent`.
+	Amount Price `yaml:"amount,omitempty" spec:"AmountMinor" example:"5.00"`
+	// How many orders can use it.
+	Uses uint32 `yaml:"uses,omitempty" spec:"UsesMax" default:"no limit" example:"100"`
 }
 
-func (f *reader) readCheckout(in *checkoutFile) {
+func (f *reader) readCheckout(in *Checkout) {
 	if in == nil {
 		return
 	}
 	c := &f.spec.PaymentRules
-	*c = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: in.Account, FeeName: in.Fees.Name, FeeBps: uint16(in.Fees.Percent), KeepFees: in.Fees.Keep,
-		PayAgainMs: uint32(in.PayAgain), AutoCaptureWindowMs: uint32(in.AtOnce), AllowInvoices: in.Invoices, Notify: in.Notify}
-	if in.Mode == holdfast.ModeLive.String() {
+	if c.Mode = holdfast.ModeTest; in.Mode == holdfast.ModeLive.String() {
 		c.Mode = holdfast.ModeLive
 	}
-	c.FeePerUnitMinor = f.optionalPrice(in.Fees.PerSeat, "checkout.fees.per_seat")
-	c.FeePerOrderMinor = f.optionalPrice(in.Fees.PerOrder, "checkout.fees.per_order")
-	c.MinimumTotalMinor = f.optionalPrice(in.Least, "checkout.least")
-	if in.Tax != nil {
-		c.TaxBps, c.TaxIncluded = uint16(in.Tax.Percent), in.Tax.Included
-	}
+	seen := map[holdfast.PromoCode]bool{}
 	for i := range in.Promos {
-		f.readPromo(&in.Promos[i], fmt.Sprintf("checkout.promos[%d]", i))
+		field := fmt.Sprintf("checkout.promos[%d]", i)
+		code := f.promoCode(&in.Promos[i], field)
+		if seen[code] {
+			f.addError(field, "this promotion code is already in the list")
+		}
+		c.Promos[i].Code, seen[code] = code, true
 	}
-	// EventSpec requires promotions sorted by code. Sorting loses each promotion's position in the file, so validation
+	// The spec requires promotions sorted by code. Sorting loses each promotion's position in the file, so validation
 	// errors point to the list as a whole.
 	slices.SortFunc(c.Promos, func(a, b eventspec.Promo) int { return bytes.Compare(a.Code[:], b.Code[:]) })
 	f.fileFields["checkout.promos"] = "checkout.promos"
 }
 
-func (f *reader) readPromo(in *promoFile, field string) {
-	p := eventspec.Promo{Bps: uint16(in.Percent), AmountMinor: f.optionalPrice(in.Amount, field+".amount"), UsesMax: in.Uses}
-	if in.Hash != "" {
-		var err error
-		if p.Code, err = holdfast.ParsePromoCode(in.Hash); err != nil {
-			f.addError(field+".hash", "%q is not a hash: promo_ and 32 hex digits", in.Hash)
+func (f *reader) promoCode(in *Promo, field string) holdfast.PromoCode {
+	if in.Hash == "" {
+		if strings.TrimSpace(in.Code) == "" {
+			f.addError(field+".code", "a promotion code needs letters or digits")
 		}
-	} else if p.Code = eventspec.PromoOf(in.Code); strings.TrimSpace(in.Code) == "" {
-		f.addError(field+".code", "a promotion code needs letters or digits")
+		return eventspec.PromoOf(in.Code)
 	}
-	if f.spec.PaymentRules.Promo(p.Code) != nil {
-		f.addError(field, "this promotion code is already in the list")
+	code, err := holdfast.ParsePromoCode(in.Hash)
+	if err != nil {
+		f.addError(field+".hash", "%q is not a hash: promo_ and 32 hex digits", in.Hash)
 	}
-	f.spec.PaymentRules.Promos = append(f.spec.PaymentRules.Promos, p)
+	return code
 }
 
-func formatCheckout(s *eventspec.Spec) *checkoutFile {
-	c := &s.PaymentRules
+func formatCheckout(out *Checkout, c *eventspec.PaymentRules) {
 	if !c.Enabled() {
-		return nil
+		return
 	}
-	price := func(minor int64) string { return formatOptionalPrice(minor, s.Currency) }
-	out := &checkoutFile{Mode: c.Mode.String(), Account: c.Account, Least: price(c.MinimumTotalMinor), PayAgain: duration(c.PayAgainMs), AtOnce: duration(c.AutoCaptureWindowMs),
-		Invoices: c.AllowInvoices, Notify: c.Notify, Fees: feesFile{Name: c.FeeName, PerSeat: price(c.FeePerUnitMinor), PerOrder: price(c.FeePerOrderMinor), Percent: percent(c.FeeBps), Keep: c.KeepFees}}
-	if c.TaxBps != 0 || c.TaxIncluded {
-		out.Tax = &taxFile{Percent: percent(c.TaxBps), Included: c.TaxIncluded}
+	out.Mode = c.Mode.String()
+	if c.TaxIncluded {
+		out.Tax.Percent = formatPercent(uint64(c.TaxBps)) // required, even if it is 0
 	}
-	for _, p := range c.Promos {
-		out.Promos = append(out.Promos, promoFile{Hash: p.Code.String(), Percent: percent(p.Bps), Amount: price(p.AmountMinor), Uses: p.UsesMax})
+	for i, p := range c.Promos {
+		out.Promos[i].Hash = p.Code.String()
 	}
-	return out
 }

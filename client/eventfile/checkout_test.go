@@ -76,7 +76,7 @@ func TestPricesOutsideTheProvidersLimitsAreRefused(t *testing.T) {
 	} {
 		text := fmt.Sprintf("{name: x, currency: %s, rules: {seats_per_hold: 10},\n tiers: [{name: a, price: %q}], sections: [{name: s, tier: a, capacity: 5}],\n %s}",
 			c.currency, c.price, strings.TrimSpace(c.checkout))
-		_, err := Read("x.yaml", []byte(text))
+		_, err := Parse("x.yaml", []byte(text))
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s %s: %v, want %s", c.currency, c.price, err, c.want)
 		}
@@ -98,7 +98,7 @@ func TestPricesWithThreeDecimalsEndInZero(t *testing.T) {
 		{"12.340", `, fees: {percent: 5}`, "no multiple of 10"},
 		{"12.340", `, tax: {percent: 5}`, "no multiple of 10"},
 	} {
-		_, err := Read("x.yaml", []byte(file(c.price, c.checkout)))
+		_, err := Parse("x.yaml", []byte(file(c.price, c.checkout)))
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s%s: %v", c.price, c.checkout, err)
 		}

@@ -37,7 +37,7 @@ func grayPNG(t *testing.T, width, height int) []byte {
 func TestDetailsAreReadAndWritten(t *testing.T) {
 	picture := grayPNG(t, 160, 90)
 	folder := fstest.MapFS{"hamlet.png": {Data: picture}}
-	file, err := ReadIn(folder, "hamlet.yaml", []byte(hamlet))
+	file, err := ParseIn(folder, "hamlet.yaml", []byte(hamlet))
 	must(t, err)
 	want := eventspec.Details{
 		Show: "hamlet", Description: "The *Danish* play.\n\nIn four acts.\n",
@@ -73,12 +73,12 @@ func TestErrorsOfDetailsNameLineAndField(t *testing.T) {
 		{"performers: [A, '']", "x.yaml:7: performers[1]: "},
 		{"description: " + strings.Repeat("x", eventspec.DescriptionBytesMax+1), "x.yaml:7: description: 16385 bytes, at most 16384"},
 	} {
-		_, err := ReadIn(folder, "x.yaml", []byte(smallest+c.line+"\n"))
+		_, err := ParseIn(folder, "x.yaml", []byte(smallest+c.line+"\n"))
 		if err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%.60s\ngot  %v\nwant %s", c.line, err, c.want)
 		}
 	}
-	if _, err := Read("x.yaml", []byte(smallest+"picture: page.png\n")); err == nil {
+	if _, err := Parse("x.yaml", []byte(smallest+"picture: page.png\n")); err == nil {
 		t.Error("a picture was accepted without a folder")
 	}
 }

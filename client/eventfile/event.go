@@ -1,88 +1,159 @@
 package eventfile
 
 import (
-	"cmp"
 	"fmt"
+	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/suggest"
 )
 
-// eventFile is the top-level structure of an event file. Format writes the fields in this order.
-type eventFile struct {
-	Name         string           `yaml:"name"`
-	Title        string           `yaml:"title,omitempty"`
-	Organization string           `yaml:"organization,omitempty"`
-	Details      detailsFile      `yaml:",inline"`
-	Currency     string           `yaml:"currency"`
-	Rules        rulesFile        `yaml:"rules,omitempty"`
-	Queue        *queueFile       `yaml:"queue,omitempty"`
-	Waitlist     waitlistFile     `yaml:"waitlist,omitempty"`
-	PriceTypes   []priceTypeFile  `yaml:"price_types,omitempty"`
-	Tiers        []tierFile       `yaml:"tiers"`
-	Sections     []sectionFile    `yaml:"sections"`
-	Shapes       []shapeFile      `yaml:"shapes,omitempty"`
-	Accessible   *accessibleFile  `yaml:"accessible,omitempty"`
-	Allocations  []allocationFile `yaml:"allocations,omitempty"`
-	Phases       []phaseFile      `yaml:"phases,omitempty"`
-	Extras       []extraFile      `yaml:"extras,omitempty"`
-	Questions    []questionFile   `yaml:"questions,omitempty"`
-	Checkout     *checkoutFile    `yaml:"checkout,omitempty"`
+// Event describes an event with the fields of an event file. Parts refer to each other by name, and a field that is
+// left out has its default or is refused. Format writes the fields in this order.
+type Event struct {
+	// Identifies the event in addresses and commands: lower-case letters, digits and dashes. It cannot be changed.
+	Name string `yaml:"name,omitempty" spec:"Name" jsonschema:"required" example:"hamlet-2027-03-12"`
+	// What buyers read.
+	Title string `yaml:"title,omitempty" spec:"Title" example:"Hamlet"`
+	// The organization that owns the event: its users may see and change it. Without one, only operators may. It
+	// cannot be changed.
+	Organization string `yaml:"organization,omitempty" spec:"Organization" example:"stadttheater"`
+	// Events with the same show are its dates: the home page lists them together.
+	Show string `yaml:"show,omitempty" spec:"Details.Show" example:"hamlet"`
+	// What buyers read about the show. Markdown with paragraphs, headings, lists, emphasis and links; no pictures and
+	// no HTML.
+	Description string `yaml:"description,omitempty" spec:"Details.Description" example:"The *Danish* play."`
+	// Markdown file with the description, which the dates of a show can share. Its name is relative to this file.
+	DescriptionFile string `yaml:"description_file,omitempty" example:"hamlet.md"`
+	// JPEG, PNG or WebP file beside the event file, up to 512 KiB. 1600 × 900 pixels look good everywhere. `event show
+	// -o yaml` prints the hash and the size of a stored picture instead of a file.
+	Picture *Picture `yaml:"picture,omitempty" example:"hamlet.jpg"`
+	// The place of the event. An event cannot be published without its name and its time zone.
+	Venue Venue `yaml:"venue,omitempty" spec:"Details.Venue"`
+	// When the doors open.
+	Doors Time `yaml:"doors,omitempty" spec:"Details.Doors" example:"2027-03-12 18:45"`
+	// When the event starts. An event cannot be published without it.
+	Starts Time `yaml:"starts,omitempty" spec:"Details.Starts" example:"2027-03-12 19:30"`
+	// When it ends.
+	Ends Time `yaml:"ends,omitempty" spec:"Details.Ends" example:"2027-03-12 22:15"`
+	// Who performs.
+	Performers []string `yaml:"performers,omitempty" spec:"Details.Performers" example:"[Ensemble]"`
+	// Whom buyers can ask: the organizer's name and mail address.
+	Contact Contact `yaml:"contact,omitempty" spec:"Details.Contact"`
+	// Currency of all prices: an ISO 4217 code in lower case.
+	Currency string `yaml:"currency,omitempty" spec:"Currency" jsonschema:"required" example:"eur"`
+	// Holds and limits.
+	Rules HoldRules `yaml:"rules,omitempty" spec:"HoldRules"`
+	// The waiting room. Buyers who join before the draw get a random position, later ones queue behind them, and only
+	// buyers who have been called can hold seats. Without this block there is no waiting room. Without a time, the
+	// organizer does that step with `holdfast queue`.
+	Queue *Queue `yaml:"queue,omitempty" spec:"Queue"`
+	// Every event has a waitlist for returned tickets. This block changes its settings.
+	Waitlist Waitlist `yaml:"waitlist,omitempty" spec:"."`
+	// List of prices for different people, such as adult and child. Buyers choose one for each seat. The first type is
+	// the default. Without this list each tier has one price.
+	PriceTypes []PriceType `yaml:"price_types,omitempty" spec:"Prices.Types"`
+	// List of price categories.
+	Tiers []Tier `yaml:"tiers" jsonschema:"required"`
+	// List of the parts of the venue, unless `venue.plan` has them. Each has rows of numbered seats, or is general
+	// admission.
+	Sections []Section `yaml:"sections,omitempty"`
+	// List of areas in the drawing of the hall that are no seats, such as the stage.
+	Shapes []Shape `yaml:"shapes,omitempty"`
+	// How wheelchair spaces and companion seats are sold. Buyers who need them tick a box; a code or proof is not
+	// necessary.
+	Accessible *Accessible `yaml:"accessible,omitempty" spec:"Accessible"`
+	// List of seats that are not on public sale.
+	Allocations []Allocation `yaml:"allocations,omitempty"`
+	// List of the parts of the sale, in order: who may buy what, and when. They open and close by themselves, and
+	// nothing is on sale between them. Without phases there is one sale for everyone.
+	Phases []Phase `yaml:"phases,omitempty" spec:"Phases"`
+	// List of things without a seat that buyers can add to their tickets, such as parking. They are reserved, paid and
+	// refunded with the seats. Tax, percentage fees and discounts apply to them; fees and limits per seat do not.
+	Extras []Extra `yaml:"extras,omitempty"`
+	// List of fields that buyers fill in at the checkout. The answers are encrypted and erased with the buyer's name.
+	Questions []Question `yaml:"questions,omitempty" spec:"Questions"`
+	// How buyers pay. Without this block the event cannot be paid for on holdfast's pages.
+	Checkout *Checkout `yaml:"checkout,omitempty" spec:"PaymentRules"`
 }
 
-type rulesFile struct {
-	HoldTTL   duration `yaml:"hold_ttl,omitempty"`
-	PayWindow duration `yaml:"pay_window,omitempty"`
-	Extension duration `yaml:"extension,omitempty"`
-	// CoolDown is how long a buyer must wait to hold again after a hold expires. "none" (noDuration) turns it off.
-	CoolDown      duration `yaml:"cool_down,omitempty"`
-	SeatsPerHold  uint8    `yaml:"seats_per_hold,omitempty"`
-	SeatsPerBuyer uint16   `yaml:"seats_per_buyer,omitempty"`
-	NoOrphans     bool     `yaml:"no_orphans,omitempty"`
-	ManyOpenHolds bool     `yaml:"many_open_holds,omitempty"`
+// HoldRules are the time limits and seat limits for holds.
+type HoldRules struct {
+	// How long a hold lasts.
+	HoldTTL time.Duration `yaml:"hold_ttl,omitempty" spec:"HoldTTLMs" default:"HoldTTLMsDefault"`
+	// How long a payment may take.
+	PayWindow time.Duration `yaml:"pay_window,omitempty" spec:"PayWindowMs" default:"PayWindowMsDefault"`
+	// How much one extension adds to a hold.
+	Extension time.Duration `yaml:"extension,omitempty" spec:"ExtensionMs" default:"ExtensionMsDefault"`
+	// How long buyers must wait after they let a hold expire, or `none`.
+	CoolDown CoolDown `yaml:"cool_down,omitempty" default:"CoolDownMsDefault"`
+	// Largest hold, and so the largest order.
+	SeatsPerHold uint8 `yaml:"seats_per_hold,omitempty" spec:"SeatsPerHold" max:"UnitsPerHoldMax" default:"SeatsPerHoldDefault" example:"6"`
+	// How many seats one buyer may hold and buy in total.
+	SeatsPerBuyer uint16 `yaml:"seats_per_buyer,omitempty" spec:"SeatsPerBuyer" default:"no limit" example:"8"`
+	// Refuse a choice that leaves a single free seat, if another choice would not.
+	NoOrphans bool `yaml:"no_orphans,omitempty" spec:"NoOrphans"`
+	// Allow several open holds per buyer.
+	ManyOpenHolds bool `yaml:"many_open_holds,omitempty" spec:"ManyOpenHolds"`
 }
 
-type tierFile struct {
-	Name       string            `yaml:"name"`
-	Price      string            `yaml:"price,omitempty"`
-	PriceMinor int64             `yaml:"price_minor,omitempty"`
-	Prices     map[string]string `yaml:"prices,omitempty"`
-	Steps      []priceStepFile   `yaml:"steps,omitempty"`
+// Tier is a price category.
+type Tier struct {
+	// Name of the price category.
+	Name string `yaml:"name,omitempty" jsonschema:"required" example:"Stalls"`
+	// Price of a seat with all decimals of the currency, or none.
+	Price Price `yaml:"price,omitempty" or:"price_minor" example:"49.00"`
+	// The price in the smallest unit of the currency, instead of `price`.
+	PriceMinor int64 `yaml:"price_minor,omitempty" max:"PriceMinorMax" example:"4900"`
+	// Prices of the other price types by their names. The other types cost the same as the first one.
+	Prices map[string]Price `yaml:"prices,omitempty" example:"{child: '20.00'}"`
+	// List of earlier prices, such as an early bird price. The first step that has not ended applies, and after the
+	// last one the normal price. A reserved seat keeps its price.
+	Steps []PriceStep `yaml:"steps,omitempty"`
 }
 
-// readEvent converts the parsed file to f.spec. The order of the steps matters: prices need the currency, sections need
-// the tiers, and allocations need the sections.
-func (f *reader) readEvent(in *eventFile) {
+// readEvent converts the parsed file to f.spec. The order of the steps matters: prices need the currency, times need
+// the time zone, sections need the tiers, and allocations need the sections.
+func (f *reader) readEvent(in *Event) {
 	s := &f.spec
-	s.Name, s.Title, s.Organization, s.Currency = in.Name, in.Title, in.Organization, holdfast.Currency(in.Currency)
-	s.HoldRules = in.Rules.rules()
-	f.readDetails(&in.Details) // must come first: it sets the time zone for all other times
+	s.Currency = holdfast.Currency(in.Currency)
+	f.readTimeZone(in.Venue.TimeZone)
+	f.readTagged(in, s, "")
+	f.readDetails(in)
+	if s.HoldRules.SkipCoolDown = in.Rules.CoolDown == NoCoolDown; !s.HoldRules.SkipCoolDown {
+		s.HoldRules.CoolDownMs = uint32(time.Duration(in.Rules.CoolDown).Milliseconds())
+	}
 	for i, t := range in.Tiers {
 		f.readTier(t, fmt.Sprintf("tiers[%d]", i))
 	}
-	f.readPrices(in.PriceTypes, in.Tiers)
-	f.readVenuePlan(in.Details.Venue)
+	f.readPrices(in.Tiers)
+	f.readVenuePlan(in.Venue.Plan)
 	f.readSections(in.Sections)
 	f.readShapes(in.Shapes)
 	f.readAllocations(in.Allocations)
 	f.readAccessible(in.Accessible)
 	f.readQueue(in.Queue)
-	s.WaitlistOfferMs = uint32(in.Waitlist.Offer)
 	f.readPhases(in.Phases)
 	f.readExtras(in.Extras)
-	f.readQuestions(in.Questions)
 	f.readCheckout(in.Checkout)
 }
 
-func formatEvent(all *eventspec.Spec) *eventFile {
-	visible := all.WithoutRemoved()
+// Describe is the inverse of Event.Build: it describes a valid spec with names. Use it to change an event that the
+// cluster already has. What was removed during the sale is left out. The picture, promotion codes and mail addresses
+// appear as hashes, because the cluster stores only those.
+func Describe(spec *eventspec.Spec) Event {
+	visible := spec.WithoutRemoved()
 	s := &visible
-	out := &eventFile{Name: s.Name, Title: s.Title, Organization: s.Organization, Details: formatDetails(s), Currency: string(s.Currency), Rules: formatRules(s.HoldRules),
-		Queue: formatQueue(&s.Queue, &s.TimeZone), Sections: formatSections(s), Allocations: formatAllocations(s), Phases: formatPhases(s), Checkout: formatCheckout(s),
-		PriceTypes: formatPriceTypes(s), Extras: formatExtras(s), Questions: formatQuestions(s)}
-	out.Shapes, out.Accessible = formatShapes(s.Shapes), formatAccessible(s.Accessible)
-	out.Waitlist.Offer = duration(s.WaitlistOfferMs)
+	out := Event{Sections: formatSections(s), Shapes: formatShapes(s.Shapes), Allocations: formatAllocations(s), Extras: formatExtras(s)}
+	formatTagged(&out, s, s.Currency)
+	formatDetails(&out, s)
+	formatQueue(&out, s)
+	formatPhases(out.Phases, s)
+	formatCheckout(out.Checkout, &s.PaymentRules)
+	if out.Rules.CoolDown = CoolDown(milliseconds(s.HoldRules.CoolDownMs)); s.HoldRules.SkipCoolDown {
+		out.Rules.CoolDown = NoCoolDown
+	}
 	for i := range s.Tiers {
 		if !s.Tiers[i].Extra {
 			out.Tiers = append(out.Tiers, formatTier(s, i))
@@ -91,25 +162,7 @@ func formatEvent(all *eventspec.Spec) *eventFile {
 	return out
 }
 
-func (r *rulesFile) rules() eventspec.HoldRules {
-	out := eventspec.HoldRules{HoldTTLMs: uint32(r.HoldTTL), PayWindowMs: uint32(r.PayWindow), ExtensionMs: uint32(r.Extension), CoolDownMs: uint32(r.CoolDown),
-		SeatsPerHold: r.SeatsPerHold, SeatsPerBuyer: r.SeatsPerBuyer, NoOrphans: r.NoOrphans, ManyOpenHolds: r.ManyOpenHolds}
-	if r.CoolDown == noDuration {
-		out.CoolDownMs, out.SkipCoolDown = 0, true
-	}
-	return out
-}
-
-func formatRules(r eventspec.HoldRules) rulesFile {
-	out := rulesFile{HoldTTL: duration(r.HoldTTLMs), PayWindow: duration(r.PayWindowMs), Extension: duration(r.ExtensionMs), CoolDown: duration(r.CoolDownMs),
-		SeatsPerHold: r.SeatsPerHold, SeatsPerBuyer: r.SeatsPerBuyer, NoOrphans: r.NoOrphans, ManyOpenHolds: r.ManyOpenHolds}
-	if r.SkipCoolDown {
-		out.CoolDown = noDuration
-	}
-	return out
-}
-
-func (f *reader) readTier(in tierFile, field string) {
+func (f *reader) readTier(in Tier, field string) {
 	t := eventspec.Tier{Name: in.Name, PriceMinor: in.PriceMinor}
 	if in.Price != "" {
 		t.PriceMinor = f.price(in.Price, field+".price")
@@ -131,21 +184,10 @@ func (f *reader) tierNamed(name, field string) holdfast.TierIndex {
 }
 
 // price parses an amount such as "49.00" and returns it in minor units.
-func (f *reader) price(text, field string) int64 {
-	minor, err := parsePrice(text, f.spec.Currency)
+func (f *reader) price(text Price, field string) int64 {
+	minor, err := parsePrice(string(text), f.spec.Currency)
 	if err != nil {
 		f.addError(field, "%v", err)
 	}
 	return minor
-}
-
-// optionalPrice parses a price and returns it in minor units, or 0 if the field is missing.
-func (f *reader) optionalPrice(text, field string) int64 { return f.price(cmp.Or(text, "0"), field) }
-
-// formatOptionalPrice formats a price given in minor units. It returns "" for 0.
-func formatOptionalPrice(minor int64, currency holdfast.Currency) string {
-	if minor == 0 {
-		return ""
-	}
-	return formatMinor(minor, currency)
 }

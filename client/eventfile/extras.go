@@ -7,28 +7,41 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 )
 
-// This file reads and writes the event file's extras (add-ons such as parking) and checkout questions.
+// This file has the event file's extras (add-ons such as parking) and checkout questions.
 
-type extraFile struct {
-	Name     string `yaml:"name"`
-	Price    string `yaml:"price"`
-	Stock    uint32 `yaml:"stock"`
-	PerOrder uint8  `yaml:"per_order,omitempty"`
+// Extra is something without a seat that buyers can add to their tickets, such as parking.
+type Extra struct {
+	// What buyers read. No tier or section may have the same name.
+	Name string `yaml:"name,omitempty" jsonschema:"required" example:"Parking"`
+	// Price of one.
+	Price Price `yaml:"price,omitempty" jsonschema:"required" example:"8.00"`
+	// How many there are for all orders together.
+	Stock uint32 `yaml:"stock,omitempty" jsonschema:"required" max:"UnitsPerEventMax" example:"150"`
+	// How many an order may have.
+	PerOrder uint8 `yaml:"per_order,omitempty" max:"ExtrasPerOrderMax" default:"extrasPerOrderDefault" example:"1"`
 }
 
 const extrasPerOrderDefault = 4
 
-type questionFile struct {
-	Name     string   `yaml:"name"`
-	Label    string   `yaml:"label"`
-	Type     string   `yaml:"type,omitempty"`
-	Per      string   `yaml:"per,omitempty"`
-	Required bool     `yaml:"required,omitempty"`
-	Choices  []string `yaml:"choices,omitempty"`
-	URL      string   `yaml:"url,omitempty"`
+// Question is a field that buyers fill in at the checkout.
+type Question struct {
+	// Identifies the answers in the API and in reports: lower-case letters, digits and dashes.
+	Name string `yaml:"name,omitempty" spec:"Name" jsonschema:"required" example:"guest"`
+	// What buyers read.
+	Label string `yaml:"label,omitempty" spec:"Label" jsonschema:"required" example:"Name of the guest"`
+	// `text` is one line, `choice` is one of `choices`, and `consent` is a box to tick. Default: text.
+	Type string `yaml:"type,omitempty" spec:"Kind" enum:"text choice consent" example:"choice"`
+	// Whether it is asked once for the `order`, or for each `ticket`. Tickets show their answers. Default: order.
+	Per string `yaml:"per,omitempty" spec:"PerTicket" enum:"order ticket" example:"ticket"`
+	// Buyers cannot pay without an answer, or without their consent.
+	Required bool `yaml:"required,omitempty" spec:"Required"`
+	// The possible answers of a choice.
+	Choices []string `yaml:"choices,omitempty" spec:"Choices" example:"[Fish, Vegetarian]"`
+	// Page with more, such as the terms to which buyers consent.
+	URL string `yaml:"url,omitempty" spec:"URL" example:"https://example.org/terms"`
 }
 
-func (f *reader) readExtras(in []extraFile) {
+func (f *reader) readExtras(in []Extra) {
 	for i, x := range in {
 		field := fmt.Sprintf("extras[%d]", i)
 		f.fileFields[fmt.Sprintf("tiers[%d]", len(f.spec.Tiers))] = field
@@ -37,30 +50,11 @@ func (f *reader) readExtras(in []extraFile) {
 	}
 }
 
-func formatExtras(s *eventspec.Spec) (out []extraFile) {
+func formatExtras(s *eventspec.Spec) (out []Extra) {
 	for _, i := range s.Extras() {
 		t := s.Tiers[s.Sections[i].Tier.Index()]
-		out = append(out, extraFile{Name: t.Name, Price: formatMinor(t.PriceMinor, s.Currency),
+		out = append(out, Extra{Name: t.Name, Price: formatMinor(t.PriceMinor, s.Currency),
 			Stock: s.Sections[i].Capacity, PerOrder: t.PerOrderMax})
-	}
-	return out
-}
-
-func (f *reader) readQuestions(in []questionFile) {
-	kinds := map[string]eventspec.QuestionKind{"choice": eventspec.AskChoice, "consent": eventspec.AskConsent}
-	for _, q := range in {
-		f.spec.Questions = append(f.spec.Questions, eventspec.Question{Name: q.Name, Label: q.Label, Kind: kinds[q.Type],
-			PerTicket: q.Per == "ticket", Required: q.Required, Choices: q.Choices, URL: q.URL})
-	}
-}
-
-func formatQuestions(s *eventspec.Spec) (out []questionFile) {
-	for _, q := range s.Questions {
-		one := questionFile{Name: q.Name, Label: q.Label, Type: q.Kind.String(), Required: q.Required, Choices: q.Choices, URL: q.URL}
-		if q.PerTicket {
-			one.Per = "ticket"
-		}
-		out = append(out, one)
 	}
 	return out
 }

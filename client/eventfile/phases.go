@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/mail"
 	"slices"
+	"time"
 
 	"go.yaml.in/yaml/v3"
 
@@ -15,21 +16,32 @@ import (
 
 // This file reads and writes the phases of a sale, such as a presale.
 
-type phaseFile struct {
-	Name           string   `yaml:"name"`
-	Opens          string   `yaml:"opens"`
-	Closes         string   `yaml:"closes,omitempty"`
-	Audience       audience `yaml:"audience,omitempty"`
-	Allocations    []string `yaml:"allocations,omitempty"`
-	SeatsPerOrder  uint8    `yaml:"seats_per_order,omitempty"`
-	SeatsPerPerson uint16   `yaml:"seats_per_person,omitempty"`
-	WaitingRoom    bool     `yaml:"waiting_room,omitempty"`
-	JoinBefore     duration `yaml:"join_before,omitempty"`
+// Phase is a part of the sale, such as a presale.
+type Phase struct {
+	// What buyers read.
+	Name string `yaml:"name,omitempty" spec:"Name" jsonschema:"required" example:"Members' presale"`
+	// When the sale opens for this phase.
+	Opens Time `yaml:"opens,omitempty" spec:"Opens" jsonschema:"required" example:"2027-01-12 10:00"`
+	// When it closes. Without it, when the next phase or its waiting room opens.
+	Closes Time `yaml:"closes,omitempty" spec:"Closes" example:"2027-01-14 22:00"`
+	// Who may buy: `everyone`, `codes` for buyers with an access code (see `holdfast code`), or a list of mail
+	// addresses. For a list, set the queue's `identity: link`.
+	Audience Audience `yaml:"audience,omitempty" default:"everyone" example:"codes"`
+	// Names of the allocations that are on sale. `public` are the seats that are in no allocation.
+	Allocations []string `yaml:"allocations,omitempty" default:"public" example:"[public, members]"`
+	// Largest order, instead of `rules.seats_per_hold`.
+	SeatsPerOrder uint8 `yaml:"seats_per_order,omitempty" spec:"SeatsPerOrder" max:"UnitsPerHoldMax" example:"4"`
+	// How many seats of the event one buyer may have, earlier phases included, instead of `rules.seats_per_buyer`.
+	SeatsPerPerson uint16 `yaml:"seats_per_person,omitempty" spec:"SeatsPerPerson" example:"4"`
+	// Buyers wait in a queue of this phase, by the rules in `queue`. The order is drawn when the phase opens.
+	WaitingRoom bool `yaml:"waiting_room,omitempty" spec:"WaitingRoom"`
+	// How long before the phase opens buyers can join its waiting room.
+	JoinBefore time.Duration `yaml:"join_before,omitempty" spec:"JoinLeadMs" default:"JoinLeadMsDefault" example:"1h"`
 }
 
-// audience says who may buy during a sale phase: "everyone", "codes" (holders of an access code), or a list of email
+// Audience says who may buy during a sale phase: "everyone", "codes" (holders of an access code), or a list of email
 // addresses. An exported event file has hashes in place of the addresses, because the cluster stores only hashes.
-type audience []string
+type Audience []string
 
 const (
 	audienceEveryone = "everyone"
@@ -37,16 +49,16 @@ const (
 )
 
 // UnmarshalYAML implements yaml.Unmarshaler.
-func (a *audience) UnmarshalYAML(n *yaml.Node) error {
+func (a *Audience) UnmarshalYAML(n *yaml.Node) error {
 	if n.Kind == yaml.ScalarNode {
-		*a = audience{n.Value}
+		*a = Audience{n.Value}
 		return nil
 	}
 	return n.Decode((*[]string)(a))
 }
 
 // MarshalYAML implements yaml.Marshaler.
-func (a audience) MarshalYAML() (any, error) {
+func (a Audience) MarshalYAML() (any, error) {
 	if len(a) == 1 && a[0] == audienceCodes {
 		return a[0], nil
 	}
@@ -56,13 +68,11 @@ func (a audience) MarshalYAML() (any, error) {
 // publicAllocation is the name of the default allocation, which contains every seat not reserved for another one.
 const publicAllocation = "public"
 
-func (f *reader) readPhases(in []phaseFile) {
+func (f *reader) readPhases(in []Phase) {
 	for i := range in {
-		p, field := &in[i], fmt.Sprintf("phases[%d]", i)
-		out := eventspec.Phase{Name: p.Name, Opens: f.time(p.Opens, field+".opens"), Closes: f.time(p.Closes, field+".closes"),
-			SeatsPerOrder: p.SeatsPerOrder, SeatsPerPerson: p.SeatsPerPerson, WaitingRoom: p.WaitingRoom, JoinLeadMs: uint32(p.JoinBefore)}
+		p, out, field := &in[i], &f.spec.Phases[i], fmt.Sprintf("phases[%d]", i)
 		f.fileFields[field+".join"] = field + ".join_before"
-		f.readAudience(p.Audience, &out, field+".audience")
+		f.readAudience(p.Audience, out, field+".audience")
 		for _, name := range p.Allocations {
 			out.Allocations = append(out.Allocations, f.allocationNamed(name, field+".allocations"))
 		}
@@ -70,11 +80,10 @@ func (f *reader) readPhases(in []phaseFile) {
 		if p.WaitingRoom || out.Audience == eventspec.ForAddresses {
 			f.spec.Queue.Enabled = true // such a phase needs the queue, even if the file has no queue block
 		}
-		f.spec.Phases = append(f.spec.Phases, out)
 	}
 }
 
-func (f *reader) readAudience(in audience, out *eventspec.Phase, field string) {
+func (f *reader) readAudience(in Audience, out *eventspec.Phase, field string) {
 	switch {
 	case len(in) == 0 || len(in) == 1 && in[0] == audienceEveryone:
 		return
@@ -110,13 +119,11 @@ func (f *reader) allocationNamed(name, field string) holdfast.AllocationIndex {
 	return holdfast.AllocationIndex(index)
 }
 
-func formatPhases(s *eventspec.Spec) (out []phaseFile) {
+func formatPhases(out []Phase, s *eventspec.Spec) {
 	for i := range s.Phases {
-		p := &s.Phases[i]
-		file := phaseFile{Name: p.Name, Opens: formatTime(p.Opens), Closes: formatTime(p.Closes), SeatsPerOrder: p.SeatsPerOrder, SeatsPerPerson: p.SeatsPerPerson,
-			WaitingRoom: p.WaitingRoom, JoinBefore: duration(p.JoinLeadMs)}
+		p, file := &s.Phases[i], &out[i]
 		if p.Audience == eventspec.ForCodes {
-			file.Audience = audience{audienceCodes}
+			file.Audience = Audience{audienceCodes}
 		}
 		for _, a := range p.Addresses {
 			file.Audience = append(file.Audience, a.String())
@@ -124,7 +131,5 @@ func formatPhases(s *eventspec.Spec) (out []phaseFile) {
 		for _, a := range p.Allocations {
 			file.Allocations = append(file.Allocations, s.AllocationName(a))
 		}
-		out = append(out, file)
 	}
-	return out
 }

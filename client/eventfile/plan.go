@@ -11,24 +11,28 @@ import (
 
 // This file reads and writes the details of a seating plan: accessible seats, per-seat tiers, and positions on the map.
 
-// point is an x, y position on the seat map. For scale, neighbouring seats are about 25 apart.
-type point [2]float64
+// Point is an x, y position on the seat map. For scale, neighbouring seats are about 25 apart.
+type Point [2]float64
 
-type shapeFile struct {
-	Text   string  `yaml:"text,omitempty"`
-	Points []point `yaml:"points,flow"`
+// Shape is an area in the drawing of the hall that is no seat, such as the stage.
+type Shape struct {
+	// What is written in it. The name of a general-admission section shows where that section is.
+	Text string `yaml:"text,omitempty" example:"Stage"`
+	// Corners of its outline, or two opposite corners of a rectangle.
+	Points []Point `yaml:"points,flow" jsonschema:"required,minItems=1" max:"ShapePointsMax" example:"[[200, 0], [600, 60]]"`
 }
 
-type accessibleFile struct {
-	Release string `yaml:"release"`
+// Accessible says how wheelchair spaces and companion seats are sold.
+type Accessible struct {
+	// Others can buy these seats when all other seats are sold: in the house, in the section, or in the price
+	// category.
+	Release string `yaml:"release,omitempty" spec:"Release" jsonschema:"required" enum:"house section tier never" default:"house" example:"section"`
 }
-
-var releaseScopes = []string{eventspec.ReleaseVenue: "house", eventspec.ReleaseSection: "section", eventspec.ReleaseTier: "tier", eventspec.ReleaseNever: "never"}
 
 const accessibleName = "accessible"
 
 // planRow builds a row from the file's description of its seats. The caller sets the row's label.
-func (f *reader) planRow(in *rowFile, field string) eventspec.Row {
+func (f *reader) planRow(in *Row, field string) eventspec.Row {
 	row, ok := f.plainRow(in.Seats, field+".seats")
 	if !ok {
 		seats, err := in.Seats.seats()
@@ -38,10 +42,10 @@ func (f *reader) planRow(in *rowFile, field string) eventspec.Row {
 		}
 		row = eventspec.NewRow("", eventspec.TierRef{}, seats)
 	}
-	if !in.Wheelchair.IsZero() || !in.Companion.IsZero() || len(in.SeatTiers) > 0 {
+	if in.Wheelchair != "" || in.Companion != "" || len(in.SeatTiers) > 0 {
 		seats := row.SeatList()
-		change := func(labels labelList, name string, set func(*eventspec.Seat)) {
-			if labels.IsZero() {
+		change := func(labels Labels, name string, set func(*eventspec.Seat)) {
+			if labels == "" {
 				return
 			}
 			list, err := labels.seats()
@@ -70,7 +74,7 @@ func (f *reader) planRow(in *rowFile, field string) eventspec.Row {
 
 // positions returns the position of each seat. If the file gives only two points, the seats are spaced evenly between
 // them.
-func (f *reader) positions(in []point, seats int, field string) []eventspec.Point {
+func (f *reader) positions(in []Point, seats int, field string) []eventspec.Point {
 	if len(in) == 2 && seats > 2 {
 		return pointsOnLine(in[0].inTenths(), in[1].inTenths(), seats)
 	}
@@ -82,14 +86,14 @@ func (f *reader) positions(in []point, seats int, field string) []eventspec.Poin
 }
 
 // inTenths converts p to a eventspec.Point, whose unit is a tenth of the event file's.
-func (p point) inTenths() eventspec.Point {
+func (p Point) inTenths() eventspec.Point {
 	tenths := func(v float64) int32 {
 		return int32(math.Round(max(min(v*10, eventspec.CoordinateMax+1), -eventspec.CoordinateMax-1)))
 	}
 	return eventspec.Point{X: tenths(p[0]), Y: tenths(p[1])}
 }
 
-func pointsInTenths(in []point) (out []eventspec.Point) {
+func pointsInTenths(in []Point) (out []eventspec.Point) {
 	for _, p := range in {
 		out = append(out, p.inTenths())
 	}
@@ -108,12 +112,12 @@ func pointsOnLine(first, last eventspec.Point, n int) []eventspec.Point {
 	return points
 }
 
-func formatPoints(in []eventspec.Point) (out []point) {
+func formatPoints(in []eventspec.Point) (out []Point) {
 	if n := len(in); n > 2 && slices.Equal(in, pointsOnLine(in[0], in[n-1], n)) {
 		in = []eventspec.Point{in[0], in[n-1]}
 	}
 	for _, p := range in {
-		out = append(out, point{float64(p.X) / 10, float64(p.Y) / 10})
+		out = append(out, Point{float64(p.X) / 10, float64(p.Y) / 10})
 	}
 	return out
 }
@@ -126,7 +130,7 @@ const (
 )
 
 // arrange lays out the rows that have no explicit positions. Rows are centred one behind another, and aisles are one
-// seat wide. The first row is centred on the point `at`, and the section is rotated around it by `turn` degrees
+// seat wide. The first row is centred on the Point `at`, and the section is rotated around it by `turn` degrees
 // clockwise.
 func arrange(rows []eventspec.Row, at eventspec.Point, turn float64) {
 	sin, cos := math.Sincos(turn * math.Pi / 180)
@@ -151,7 +155,7 @@ func arrange(rows []eventspec.Row, at eventspec.Point, turn float64) {
 	}
 }
 
-func (f *reader) readShapes(in []shapeFile) {
+func (f *reader) readShapes(in []Shape) {
 	for _, s := range in {
 		points := pointsInTenths(s.Points)
 		if len(points) == 2 { // two points are shorthand for a rectangle with these opposite corners
@@ -162,11 +166,11 @@ func (f *reader) readShapes(in []shapeFile) {
 	}
 }
 
-func formatShapes(in []eventspec.Shape) (out []shapeFile) {
+func formatShapes(in []eventspec.Shape) (out []Shape) {
 	for _, s := range in {
-		shape := shapeFile{Text: s.Text}
+		shape := Shape{Text: s.Text}
 		for _, p := range s.Points {
-			shape.Points = append(shape.Points, point{float64(p.X) / 10, float64(p.Y) / 10})
+			shape.Points = append(shape.Points, Point{float64(p.X) / 10, float64(p.Y) / 10})
 		}
 		out = append(out, shape)
 	}
@@ -175,7 +179,7 @@ func formatShapes(in []eventspec.Shape) (out []shapeFile) {
 
 // readAccessible keeps wheelchair spaces and companion seats out of the public sale, by putting them into an allocation
 // (a reserved group of seats). It becomes the event's first allocation.
-func (f *reader) readAccessible(in *accessibleFile) {
+func (f *reader) readAccessible(in *Accessible) {
 	spans := accessibleSpans(&f.spec)
 	if len(spans) == 0 {
 		if in != nil {
@@ -184,9 +188,6 @@ func (f *reader) readAccessible(in *accessibleFile) {
 		return
 	}
 	f.spec.Accessible.Allocation = 1
-	if in != nil {
-		f.spec.Accessible.Release = eventspec.ReleaseScope(slices.Index(releaseScopes, in.Release))
-	}
 	f.spec.Allocations = append([]eventspec.Allocation{{Name: accessibleName, Spans: spans}}, f.spec.Allocations...)
 }
 
@@ -207,13 +208,4 @@ func accessibleSpans(s *eventspec.Spec) (spans []eventspec.Span) {
 		}
 	}
 	return spans
-}
-
-// formatAccessible returns the event file's "accessible" block, which says when unsold wheelchair spaces go on general
-// sale. It returns nil if the event uses the default.
-func formatAccessible(a eventspec.Accessible) *accessibleFile {
-	if a.Release == eventspec.ReleaseVenue {
-		return nil
-	}
-	return &accessibleFile{Release: releaseScopes[a.Release]}
 }

@@ -79,7 +79,7 @@ func TestPlansThatCanBeReadInTwoWays(t *testing.T) {
 	}
 }
 
-// Each way of describing a seating plan must survive a round trip through Format and Read.
+// Each way of describing a seating plan must survive a round trip through Format and Parse.
 func TestPlansAreWrittenAsTheyWereRead(t *testing.T) {
 	const hall = `  - name: Stalls
     tier: one
@@ -128,7 +128,7 @@ func TestSectionsAreDrawnBehindTheirFirstRow(t *testing.T) {
 func TestTheatreOfTheDocs(t *testing.T) {
 	text, err := os.ReadFile("testdata/stadttheater.yaml")
 	must(t, err)
-	plan, err := ReadPlan("stadttheater.yaml", text)
+	plan, err := ParsePlan("stadttheater.yaml", text)
 	must(t, err)
 	last := &plan.Spec.Sections[0].Rows[20]
 	if n := plan.Spec.Units(); n != 1200 || labels(last) != strings.Join([]string{"35 33 31 29 27 25 23 21 19 17 15 13 11 9 7 5 3 1", "2 4 6 8 10 12 14 16 18 20 22 24 26 28 30 32 34 36"}, " | ") {
@@ -145,13 +145,13 @@ func TestManyEventsShareAPlan(t *testing.T) {
 	event := func(plan, more string) []byte {
 		return []byte("name: hall\ncurrency: eur\nvenue: {plan: " + plan + "}\ntiers: [{name: one, price: 10}, {name: side, price: 8}]\n" + more)
 	}
-	got, err := ReadIn(folder, "x.yaml", event("hall.yaml", "sections: [{name: Floor, tier: one, capacity: 7}]\n"))
+	got, err := ParseIn(folder, "x.yaml", event("hall.yaml", "sections: [{name: Floor, tier: one, capacity: 7}]\n"))
 	must(t, err)
 	if s := got.Spec; s.Units() != 17 || s.Sections[0].Name != "Hall" || s.Sections[0].Tier.Index() != 1 || len(s.Shapes) != 1 || len(s.Shapes[0].Points) != 4 {
 		t.Errorf("%+v", s)
 	}
 	for plan, want := range map[string]string{"wrong.yaml": `wrong.yaml:2: sections[0].tier: there is no tier "sied"; did you mean "side"?`, "none.yaml": "venue.plan"} {
-		if _, err := ReadIn(folder, "x.yaml", event(plan, "")); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := ParseIn(folder, "x.yaml", event(plan, "")); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: want %s, got %v", plan, want, err)
 		}
 	}

@@ -40,17 +40,22 @@ func (d PretixFields) MarshalYAML() (any, error) {
 // planFile holds the top-level fields of a plan file. Empty fields are omitted, so that PlanWriter can write it in
 // parts.
 type planFile struct {
-	Name     string                  `yaml:"name,omitempty"`
-	Sections []sectionFile           `yaml:"sections,omitempty"`
-	Shapes   []shapeFile             `yaml:"shapes,omitempty"`
-	Tiers    []string                `yaml:"tiers,omitempty,flow"`
-	Pretix   map[string]PretixFields `yaml:"pretix,omitempty"`
+	// Name of the plan.
+	Name string `yaml:"name,omitempty" example:"Stadttheater"`
+	// List of the parts of the venue.
+	Sections []Section `yaml:"sections,omitempty" jsonschema:"required"`
+	// List of areas that are no seats.
+	Shapes []Shape `yaml:"shapes,omitempty"`
+	// Names of the price categories.
+	Tiers []string `yaml:"tiers,omitempty,flow" jsonschema:"required" example:"[Stalls, Balcony]"`
+	// What only pretix uses. `holdfast venue export` writes it back.
+	Pretix map[string]PretixFields `yaml:"pretix,omitempty"`
 }
 
-const planSchemaURL = schemaURL + "#/$defs/plan"
+const planSchemaURL = schemaURL + "#/$defs/planFile"
 
-// ReadPlan parses a seating plan. The name is used only in error messages.
-func ReadPlan(name string, text []byte) (*Plan, error) {
+// ParsePlan parses a seating plan. The name is used only in error messages.
+func ParsePlan(name string, text []byte) (*Plan, error) {
 	f, in := readPlanFile(name, text, nil)
 	if len(f.errs) > 0 {
 		return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "seating plan", Message: "the plan was not read", Err: f.errors()}
@@ -85,16 +90,16 @@ func readPlanFile(name string, text []byte, tiers []eventspec.Tier) (*reader, *p
 }
 
 // readVenuePlan loads the sections and shapes from the seating plan file named in venue.plan, if any.
-func (f *reader) readVenuePlan(in *venueFile) {
-	if in == nil || in.Plan == "" {
+func (f *reader) readVenuePlan(name string) {
+	if name == "" {
 		return
 	}
-	text, err := f.readReferencedFile(in.Plan, PlanBytesMax)
+	text, err := f.readReferencedFile(name, PlanBytesMax)
 	if err != nil {
 		f.addError("venue.plan", "%v", err)
 		return
 	}
-	plan, _ := readPlanFile(in.Plan, text, f.spec.Tiers)
+	plan, _ := readPlanFile(name, text, f.spec.Tiers)
 	f.errs = append(f.errs, plan.errs...)
 	f.spec.Sections, f.spec.Shapes = plan.spec.Sections, plan.spec.Shapes
 	for i := range f.spec.Sections {

@@ -10,6 +10,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
+// Price is an amount in major units of the event's currency, with all its decimals or none: "49.50" or "49".
+type Price string
+
 // parsePrice reads a price in major units: 49 or 49.00 for eur, 5000 for jpy. It refuses 49.5, which could be a typing
 // error for 49.05 or 49.50.
 func parsePrice(text string, currency holdfast.Currency) (minor int64, err error) {
@@ -40,6 +43,6 @@ func decimalsHint(c holdfast.Currency) string {
 }
 
 // formatMinor formats an amount given in minor units. It is the inverse of parsePrice.
-func formatMinor(minor int64, currency holdfast.Currency) string {
-	return holdfast.Money{AmountMinor: minor, Currency: currency}.Decimal()
+func formatMinor(minor int64, currency holdfast.Currency) Price {
+	return Price(holdfast.Money{AmountMinor: minor, Currency: currency}.Decimal())
 }

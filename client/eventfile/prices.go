@@ -12,28 +12,35 @@ import (
 // This file reads and writes price types (such as adult and child) and price steps (temporary prices, such as an
 // early-bird offer).
 
-type priceTypeFile struct {
-	Name      string `yaml:"name"`
-	PerOrder  uint8  `yaml:"per_order,omitempty"`
-	NeedsCode bool   `yaml:"needs_code,omitempty"`
+// PriceType is a kind of ticket with its own prices, such as adult or child.
+type PriceType struct {
+	// Name of the price type.
+	Name string `yaml:"name,omitempty" spec:"Name" jsonschema:"required" example:"child"`
+	// How many tickets of this type an order may have. The first type has no limit.
+	PerOrder uint8 `yaml:"per_order,omitempty" spec:"PerOrderMax" max:"UnitsPerHoldMax" default:"no limit" example:"4"`
+	// Only for buyers with an access code for this type: see `holdfast code create --price-type`.
+	NeedsCode bool `yaml:"needs_code,omitempty" spec:"NeedsCode"`
 }
 
-type priceStepFile struct {
-	Name   string            `yaml:"name"`
-	Price  string            `yaml:"price"`
-	Prices map[string]string `yaml:"prices,omitempty"`
-	Until  string            `yaml:"until,omitempty"`
-	Seats  uint32            `yaml:"seats,omitempty"`
+// PriceStep is an earlier price of a tier, such as an early bird price. It needs Until, Seats or both.
+type PriceStep struct {
+	// Name of the step.
+	Name string `yaml:"name,omitempty" spec:"Name" jsonschema:"required" example:"Early bird"`
+	// Price of a seat.
+	Price Price `yaml:"price,omitempty" jsonschema:"required" example:"39.00"`
+	// Prices of the other price types, as in the tier.
+	Prices map[string]Price `yaml:"prices,omitempty" example:"{child: '15.00'}"`
+	// When the step ends.
+	Until Time `yaml:"until,omitempty" spec:"Until" jsonschema:"anyof_required=until" example:"2027-01-31 23:59"`
+	// The step ends when this many seats of the tier are reserved or sold. The order that reaches the number has the
+	// low price for all its seats.
+	Seats uint32 `yaml:"seats,omitempty" spec:"Seats" jsonschema:"anyof_required=seats" max:"UnitsPerEventMax" example:"200"`
 }
 
-// readPrices reads the price types, such as adult and child. For each tier, it then reads the price of each type and
-// any temporary prices (steps). The tier's base price has already been read by readTier.
-func (f *reader) readPrices(types []priceTypeFile, tiers []tierFile) {
+// readPrices reads, for each tier, the price of each price type and any temporary prices (steps).
+// The tier's base price has already been read by readTier.
+func (f *reader) readPrices(tiers []Tier) {
 	p := &f.spec.Prices
-	for i, t := range types {
-		p.Types = append(p.Types, eventspec.PriceType{Name: t.Name, PerOrderMax: t.PerOrder, NeedsCode: t.NeedsCode})
-		f.fileFields[fmt.Sprintf("price_types[%d]", i)] = fmt.Sprintf("price_types[%d]", i)
-	}
 	for i, t := range tiers {
 		field := fmt.Sprintf("tiers[%d]", i)
 		for kind, minor := range f.typePrices(f.spec.Tiers[i].PriceMinor, t.Prices, field+".prices") {
@@ -44,14 +51,16 @@ func (f *reader) readPrices(types []priceTypeFile, tiers []tierFile) {
 		for j, step := range t.Steps {
 			at := fmt.Sprintf("%s.steps[%d]", field, j)
 			f.fileFields[fmt.Sprintf("price_steps[%d]", len(p.Steps))] = at
-			p.Steps = append(p.Steps, eventspec.PriceStep{Name: step.Name, Tier: eventspec.TierOf(holdfast.TierIndex(i)), Until: f.time(step.Until, at+".until"), Seats: step.Seats,
-				TypeMinor: f.typePrices(f.price(step.Price, at+".price"), step.Prices, at+".prices")})
+			out := eventspec.PriceStep{Tier: eventspec.TierOf(holdfast.TierIndex(i)),
+				TypeMinor: f.typePrices(f.price(step.Price, at+".price"), step.Prices, at+".prices")}
+			f.readTagged(&step, &out, at)
+			p.Steps = append(p.Steps, out)
 		}
 	}
 }
 
 // typePrices returns one price per price type. Types that are missing from byName get the normal price.
-func (f *reader) typePrices(normal int64, byName map[string]string, field string) []int64 {
+func (f *reader) typePrices(normal int64, byName map[string]Price, field string) []int64 {
 	var names []string
 	for _, t := range f.spec.Prices.Types {
 		names = append(names, t.Name)
@@ -68,17 +77,10 @@ func (f *reader) typePrices(normal int64, byName map[string]string, field string
 	return minor
 }
 
-func formatPriceTypes(s *eventspec.Spec) (types []priceTypeFile) {
-	for _, t := range s.Prices.Types {
-		types = append(types, priceTypeFile{Name: t.Name, PerOrder: t.PerOrderMax, NeedsCode: t.NeedsCode})
-	}
-	return types
-}
-
 // formatTier converts a tier and all its prices to their form in the event file.
-func formatTier(s *eventspec.Spec, tier int) tierFile {
+func formatTier(s *eventspec.Spec, tier int) Tier {
 	t := &s.Tiers[tier]
-	out := tierFile{Name: t.Name, Price: formatMinor(t.PriceMinor, s.Currency)}
+	out := Tier{Name: t.Name, Price: formatMinor(t.PriceMinor, s.Currency)}
 	normal := []int64{t.PriceMinor}
 	for _, kind := range s.Prices.Types[min(1, len(s.Prices.Types)):] {
 		normal = append(normal, kind.TierMinor[tier])
@@ -86,16 +88,17 @@ func formatTier(s *eventspec.Spec, tier int) tierFile {
 	out.Prices = formatTypePrices(s, normal)
 	for _, step := range s.Prices.Steps {
 		if int(step.Tier.Index()) == tier {
-			out.Steps = append(out.Steps, priceStepFile{Name: step.Name, Price: formatMinor(step.TypeMinor[0], s.Currency), Prices: formatTypePrices(s, step.TypeMinor),
-				Until: formatTime(step.Until), Seats: step.Seats})
+			one := PriceStep{Price: formatMinor(step.TypeMinor[0], s.Currency), Prices: formatTypePrices(s, step.TypeMinor)}
+			formatTagged(&one, &step, s.Currency)
+			out.Steps = append(out.Steps, one)
 		}
 	}
 	return out
 }
 
 // formatTypePrices returns the prices that differ from the base price minor[0], keyed by price type name.
-func formatTypePrices(s *eventspec.Spec, minor []int64) map[string]string {
-	byName := map[string]string{}
+func formatTypePrices(s *eventspec.Spec, minor []int64) map[string]Price {
+	byName := map[string]Price{}
 	for i, m := range minor {
 		if m != minor[0] {
 			byName[s.Prices.Types[i].Name] = formatMinor(m, s.Currency)

@@ -1,7 +1,8 @@
 package eventfile
 
 import (
-	"slices"
+	"cmp"
+	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -10,45 +11,58 @@ import (
 // This file reads and writes the queue block, which configures the waiting room. An empty block, `queue: {}`, enables a
 // waiting room without a schedule: the organizer opens it and makes its draw by hand.
 
-type queueFile struct {
-	Opens     string      `yaml:"opens,omitempty"`
-	Draw      string      `yaml:"draw,omitempty"`
-	Sale      string      `yaml:"sale,omitempty"`
-	Ceiling   uint32      `yaml:"ceiling,omitempty"`
-	Rate      uint32      `yaml:"rate,omitempty"`
-	Session   duration    `yaml:"session,omitempty"`
-	Idle      duration    `yaml:"idle,omitempty"`
-	Call      duration    `yaml:"call,omitempty"`
-	Offer     duration    `yaml:"offer,omitempty"`
-	Identity  string      `yaml:"identity,omitempty"`
-	Challenge string      `yaml:"challenge,omitempty"`
-	WorkBits  uint8       `yaml:"work_bits,omitempty"`
-	Beacon    *beaconFile `yaml:"beacon,omitempty"`
+// Queue configures the waiting room.
+type Queue struct {
+	// When buyers can join.
+	Opens Time `yaml:"opens,omitempty" example:"2026-11-27 09:00"`
+	// End of the time to join before the draw.
+	Draw Time `yaml:"draw,omitempty" example:"2026-11-27 09:55"`
+	// When the sale opens and the first buyers are called.
+	Sale Time `yaml:"sale,omitempty" example:"2026-11-27 10:00"`
+	// Sessions at a time.
+	Ceiling uint32 `yaml:"ceiling,omitempty" spec:"Ceiling" max:"CeilingMax" default:"CeilingDefault"`
+	// Buyers called per second, at most.
+	Rate uint32 `yaml:"rate,omitempty" spec:"RatePerSecond" max:"RateMax" default:"no limit" example:"100"`
+	// Length of a session.
+	Session time.Duration `yaml:"session,omitempty" spec:"SessionMs" default:"SessionMsDefault"`
+	// A session without any request ends after this time.
+	Idle time.Duration `yaml:"idle,omitempty" spec:"IdleMs" default:"IdleMsDefault"`
+	// How long a called buyer may take to come.
+	Call time.Duration `yaml:"call,omitempty" spec:"CallMs" default:"CallMsDefault"`
+	// How long returned tickets are held for a buyer of the waitlist who gave no mail address.
+	Offer time.Duration `yaml:"offer,omitempty" spec:"OfferMs" default:"OfferMsDefault"`
+	// How buyers prove who they are: not at all, with a link in a mail, with an account at a provider, or with an
+	// account of the shop that embeds the waiting room.
+	Identity string `yaml:"identity,omitempty" spec:"Identity" enum:"anonymous link oidc assertion" default:"anonymous" example:"link"`
+	// What slows down bots that join.
+	Challenge string `yaml:"challenge,omitempty" spec:"Challenge" enum:"none work captcha" default:"none" example:"work"`
+	// Difficulty of `challenge: work`. Each bit doubles the time.
+	WorkBits uint8 `yaml:"work_bits,omitempty" spec:"WorkBits" max:"WorkBitsMax" example:"18"`
+	// Public randomness that is unknown before the draw. Frontends fetch it from drand.
+	Beacon *Beacon `yaml:"beacon,omitempty"`
 }
 
-type waitlistFile struct {
-	Offer duration `yaml:"offer,omitempty"`
+// Waitlist configures the list for returned tickets.
+type Waitlist struct {
+	// How long returned tickets are held for a buyer who gets the offer by mail. Shortly before the show it is half of
+	// the time that is left.
+	Offer time.Duration `yaml:"offer,omitempty" spec:"WaitlistOfferMs" default:"WaitlistOfferMsDefault"`
 }
 
-type beaconFile struct {
-	Network  string   `yaml:"network"`
-	Fallback duration `yaml:"fallback,omitempty"`
+// Beacon is a public source of randomness for the draw.
+type Beacon struct {
+	// The network of drand that publishes the random values, every three seconds.
+	Network string `yaml:"network,omitempty" jsonschema:"required" enum:"quicknet" example:"quicknet"`
+	// After this time the draw proceeds without a missing round.
+	Fallback time.Duration `yaml:"fallback,omitempty" default:"FallbackMsDefault"`
 }
 
-// The values allowed for queue.identity and queue.challenge in an event file. The first in each list is the default.
-var (
-	identities = []string{eventspec.Anonymous: "anonymous", eventspec.ByLink: "link", eventspec.ByAccount: "oidc", eventspec.ByAssertion: "assertion"}
-	challenges = []string{eventspec.ChallengeNone: "none", eventspec.ChallengeWork: "work", eventspec.ChallengeCaptcha: "captcha"}
-)
-
-func (f *reader) readQueue(in *queueFile) {
+func (f *reader) readQueue(in *Queue) {
 	if in == nil {
 		return
 	}
 	q := &f.spec.Queue
-	*q = eventspec.QueueRules{Enabled: true, Ceiling: in.Ceiling, RatePerSecond: in.Rate,
-		SessionMs: uint32(in.Session), IdleMs: uint32(in.Idle), CallMs: uint32(in.Call), OfferMs: uint32(in.Offer), WorkBits: in.WorkBits,
-		Identity: eventspec.Identity(max(slices.Index(identities, in.Identity), 0)), Challenge: eventspec.Challenge(max(slices.Index(challenges, in.Challenge), 0))}
+	q.Enabled = true
 	opens, draw, sale := f.time(in.Opens, "queue.opens"), f.time(in.Draw, "queue.draw"), f.time(in.Sale, "queue.sale")
 	q.OpensMs, q.DrawMs, q.SaleMs = opens.UnixMs, draw.UnixMs, sale.UnixMs
 	z := &f.spec.TimeZone
@@ -56,27 +70,21 @@ func (f *reader) readQueue(in *queueFile) {
 	if b := in.Beacon; b != nil {
 		// A beacon is a public source of randomness for the waiting room's lottery. The event file's schema allows only
 		// one beacon, drand's Quicknet, so its name need not be checked here.
-		q.Beacon, q.FallbackMs = holdfast.Quicknet(), uint32(b.Fallback)
+		q.Beacon, q.FallbackMs = holdfast.Quicknet(), uint32(b.Fallback.Milliseconds())
 		f.fileFields["queue.fallback"] = "queue.beacon.fallback"
 	}
 }
 
-// formatQueue converts queue rules to the file's queue block. It returns nil for an event without a queue.
-func formatQueue(q *eventspec.QueueRules, z *eventspec.TimeZone) *queueFile {
+func formatQueue(out *Event, s *eventspec.Spec) {
+	q, z := &s.Queue, &s.TimeZone
 	if !q.Enabled {
-		return nil
+		return
 	}
-	out := &queueFile{Opens: formatTime(eventspec.LocalTime{UnixMs: q.OpensMs, Local: z.QueueOpens}),
-		Draw: formatTime(eventspec.LocalTime{UnixMs: q.DrawMs, Local: z.QueueDraw}), Sale: formatTime(eventspec.LocalTime{UnixMs: q.SaleMs, Local: z.QueueSale}), Ceiling: q.Ceiling, Rate: q.RatePerSecond,
-		Session: duration(q.SessionMs), Idle: duration(q.IdleMs), Call: duration(q.CallMs), Offer: duration(q.OfferMs), WorkBits: q.WorkBits}
-	if q.Identity != eventspec.Anonymous {
-		out.Identity = identities[q.Identity]
-	}
-	if q.Challenge != eventspec.ChallengeNone {
-		out.Challenge = challenges[q.Challenge]
-	}
+	out.Queue = cmp.Or(out.Queue, &Queue{})
+	out.Queue.Opens = formatTime(eventspec.LocalTime{UnixMs: q.OpensMs, Local: z.QueueOpens})
+	out.Queue.Draw = formatTime(eventspec.LocalTime{UnixMs: q.DrawMs, Local: z.QueueDraw})
+	out.Queue.Sale = formatTime(eventspec.LocalTime{UnixMs: q.SaleMs, Local: z.QueueSale})
 	if q.Beacon.Kind == holdfast.BeaconQuicknet {
-		out.Beacon = &beaconFile{Network: "quicknet", Fallback: duration(q.FallbackMs)}
+		out.Queue.Beacon = &Beacon{Network: "quicknet", Fallback: milliseconds(q.FallbackMs)}
 	}
-	return out
 }

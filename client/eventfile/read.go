@@ -1,14 +1,3 @@
-// Package eventfile reads and writes event files: YAML that describes an event, its seats, prices and rules.
-//
-// event.schema.json describes each field. It is used for validation, by text editors, and for the docs. To add a field:
-//
-//   - describe it in event.schema.json, with an example;
-//   - add it to eventFile or one of its nested structs, with a matching yaml tag;
-//   - convert it to EventSpec in that struct's read… method, and back in its format… function.
-//
-// Types whose names end in File, such as tierFile, mirror a block of the YAML file.
-//
-// Unknown and duplicate fields are errors. A file's errors are reported together, each with its line number.
 package eventfile
 
 import (
@@ -16,9 +5,9 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -50,6 +39,9 @@ type fieldError struct {
 }
 
 func (f *fieldError) Error() string {
+	if f.Line == 0 {
+		return f.Field + ": " + f.Message
+	}
 	return fmt.Sprintf("%s:%d: %s: %s", f.File, f.Line, f.Field, f.Message)
 }
 
@@ -63,41 +55,44 @@ type reader struct {
 	spec       eventspec.Spec
 	picture    []byte
 	errs       []*fieldError
-	// fileFields maps EventSpec field paths to paths in the file, so that errors point to the right line. The paths can
+	// fileFields maps the spec's field paths to paths in the file, so that errors point to the right line. The paths can
 	// differ: for example, one entry with "names: 101-116" becomes 16 sections.
 	fileFields map[string]string
 }
 
-// File is a parsed event file, together with the picture that it refers to.
+// File is a valid event, together with the picture that it refers to.
 type File struct {
 	Spec    eventspec.Spec
 	Picture []byte // nil if there is no picture, or the file refers to it only by hash
 }
 
-// Read parses an event file that does not refer to other files, such as a picture. name is used in error messages.
-func Read(name string, text []byte) (eventspec.Spec, error) {
-	file, err := ReadIn(nil, name, text)
-	return file.Spec, err
-}
-
-// Load reads an event file and the files that it refers to. If path is "-", it reads the event file from stdin.
-func Load(path string, stdin io.Reader) (File, error) {
-	if path == "-" {
-		text, err := io.ReadAll(io.LimitReader(stdin, BytesMax+1))
-		if err != nil {
-			return File{}, invalidFile(err)
-		}
-		return ReadIn(os.DirFS("."), "standard input", text)
-	}
+// Load reads an event file, and the files beside it that it refers to: a picture, a description or a seating plan.
+func Load(path string) (File, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return File{}, invalidFile(err)
 	}
-	return ReadIn(os.DirFS(filepath.Dir(path)), path, text)
+	return ParseIn(os.DirFS(filepath.Dir(path)), path, text)
 }
 
-// ReadIn parses text as an event file. Files that it refers to, such as a picture, are read from folder.
-func ReadIn(folder fs.FS, name string, text []byte) (File, error) {
+// LoadFS is like Load for a file in fsys, such as an embed.FS.
+func LoadFS(fsys fs.FS, name string) (File, error) {
+	text, err := fs.ReadFile(fsys, name)
+	if err != nil {
+		return File{}, invalidFile(err)
+	}
+	folder, err := fs.Sub(fsys, path.Dir(name))
+	if err != nil {
+		return File{}, invalidFile(err)
+	}
+	return ParseIn(folder, name, text)
+}
+
+// Parse parses an event file that does not refer to other files. name is used in error messages.
+func Parse(name string, text []byte) (File, error) { return ParseIn(nil, name, text) }
+
+// ParseIn is like Parse, but reads the files that text refers to from folder.
+func ParseIn(folder fs.FS, name string, text []byte) (File, error) {
 	if len(text) > BytesMax {
 		return File{}, invalidFile(fmt.Errorf("%s: %d bytes, at most %d", name, len(text), BytesMax))
 	}
@@ -108,11 +103,29 @@ func ReadIn(folder fs.FS, name string, text []byte) (File, error) {
 	if len(doc.Content) == 0 {
 		return File{}, invalidFile(fmt.Errorf("%s: the file is empty", name))
 	}
-	f := &reader{name: name, folder: folder, root: doc.Content[0], fileFields: map[string]string{}}
+	return readFile(folder, name, doc.Content[0])
+}
+
+// Build checks an event that does not refer to files, and returns it as Parse would. Errors name fields by their keys
+// in an event file, such as sections[0].tier.
+func (e Event) Build() (File, error) { return e.BuildIn(nil) }
+
+// BuildIn is like Build, but reads the files that e refers to from folder.
+func (e Event) BuildIn(folder fs.FS) (File, error) {
+	var root yaml.Node
+	if err := root.Encode(e); err != nil {
+		return File{}, invalidFile(err)
+	}
+	return readFile(folder, "", &root)
+}
+
+// readFile checks and converts a YAML document. name is empty if the document comes from no file.
+func readFile(folder fs.FS, name string, root *yaml.Node) (File, error) {
+	f := &reader{name: name, folder: folder, root: root, fileFields: map[string]string{}}
 	if f.checkSchema(schemaURL); len(f.errs) == 0 {
-		var in eventFile
-		if err := f.root.Decode(&in); err != nil {
-			return File{}, invalidFile(fmt.Errorf("%s: %w", name, err))
+		var in Event
+		if err := root.Decode(&in); err != nil {
+			return File{}, invalidFile(fmt.Errorf("%s: %w", cmp.Or(name, "event"), err))
 		}
 		f.readEvent(&in)
 	}
@@ -206,12 +219,12 @@ func join(field, name string) string {
 	return field + "." + name
 }
 
-// Format writes a valid EventSpec as an event file, abbreviating ranges where possible. It is the inverse of Read.
+// Format writes a valid spec as an event file, abbreviating ranges where possible. It is the inverse of Parse.
 func Format(s *eventspec.Spec) ([]byte, error) {
 	var b bytes.Buffer
 	enc := yaml.NewEncoder(&b)
 	enc.SetIndent(2)
-	if err := enc.Encode(formatEvent(s)); err != nil {
+	if err := enc.Encode(Describe(s)); err != nil {
 		return nil, fmt.Errorf("event file: %w", err)
 	}
 	return b.Bytes(), enc.Close()

@@ -1,14 +1,20 @@
 package eventfile
 
 import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
 	"reflect"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"pgregory.net/rapid"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/eventexample"
 )
 
 // smallest is the smallest valid event file.
@@ -23,17 +29,17 @@ sections:
 // read parses the text of an event file, and fails the test if it is invalid.
 func read(t *testing.T, file string) eventspec.Spec {
 	t.Helper()
-	spec, err := Read("x.yaml", []byte(file))
+	parsed, err := ParseIn(eventexample.Files, "x.yaml", []byte(file))
 	if err != nil {
 		t.Fatalf("%v in\n%s", err, file)
 	}
-	return spec
+	return parsed.Spec
 }
 
 // refused checks that a file is invalid, and that the error contains want.
 func refused(t *testing.T, file, want string) {
 	t.Helper()
-	_, err := Read("x.yaml", []byte(file))
+	_, err := Parse("x.yaml", []byte(file))
 	if holdfast.KindOf(err) != holdfast.Invalid || !strings.Contains(err.Error(), want) {
 		t.Errorf("want %s\ngot  %v\nof:\n%s", want, err, file)
 	}
@@ -47,11 +53,14 @@ func roundTrip(t *testing.T, spec eventspec.Spec) string {
 	if again := read(t, string(text)); !reflect.DeepEqual(again, spec) {
 		t.Errorf("formatting and reading changed the event:\n%s", text)
 	}
+	if built, err := Describe(&spec).Build(); err != nil || !reflect.DeepEqual(built.Spec, spec) {
+		t.Errorf("describing and building changed the event: %v\n%s", err, text)
+	}
 	return string(text)
 }
 
 func TestExampleHasTheDescribedSeats(t *testing.T) {
-	spec := read(t, string(Example))
+	spec := read(t, string(eventexample.Arena))
 	sizes, apart := map[string]int{}, map[string]int{}
 	for i := range spec.Sections {
 		sec := &spec.Sections[i]
@@ -248,12 +257,12 @@ func TestFormatAndReadAreInverse(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, err := Read("x.yaml", text)
+		got, err := Parse("x.yaml", text)
 		if err != nil {
 			t.Fatalf("%v\n%s", err, text)
 		}
-		if !reflect.DeepEqual(got, s) {
-			t.Fatalf("got  %+v\nwant %+v\n%s", got, s, text)
+		if !reflect.DeepEqual(got.Spec, s) {
+			t.Fatalf("got  %+v\nwant %+v\n%s", got.Spec, s, text)
 		}
 	})
 }
@@ -309,7 +318,7 @@ func TestParsePrice(t *testing.T) {
 		text     string
 		currency holdfast.Currency
 		minor    int64
-		again    string
+		again    Price
 	}{
 		{"49", "eur", 4900, "49.00"}, {"49.00", "eur", 4900, "49.00"}, {"0.05", "usd", 5, "0.05"}, {"0", "eur", 0, "0.00"},
 		{"5000", "jpy", 5000, "5000"}, {"1.250", "kwd", 1250, "1.250"}, {"1", "kwd", 1000, "1.000"},
@@ -330,5 +339,55 @@ func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
+	}
+}
+
+func TestExamplesAreWrittenAsTheyWereRead(t *testing.T) {
+	roundTrip(t, read(t, string(eventexample.Arena)))
+	roundTrip(t, read(t, string(eventexample.Theatre)))
+}
+
+func TestFilesAreLoadedWithThoseBesideThem(t *testing.T) {
+	files := fstest.MapFS{"events/a.yaml": {Data: []byte(smallest + "description_file: a.md\n")}, "events/a.md": {Data: []byte("Hello")}}
+	dir := t.TempDir()
+	must(t, os.CopyFS(dir, files))
+	for _, load := range []func(name string) (File, error){
+		func(name string) (File, error) { return LoadFS(files, name) },
+		func(name string) (File, error) { return Load(filepath.Join(dir, name)) },
+	} {
+		if got, err := load("events/a.yaml"); err != nil || got.Spec.Details.Description != "Hello" {
+			t.Errorf("the description is %q: %v", got.Spec.Details.Description, err)
+		}
+		if _, err := load("events/b.yaml"); holdfast.KindOf(err) != holdfast.Invalid || !errors.Is(err, fs.ErrNotExist) {
+			t.Errorf("a missing file: %v", err)
+		}
+	}
+}
+
+// In Go, a name or a price that is left out is refused. It never means the first tier or section, or a free seat.
+func TestBuildRefusesWhatIsLeftOutOrMisspelt(t *testing.T) {
+	for want, change := range map[string]func(e *Event){
+		"sections[0].tier: is missing":                                 func(e *Event) { e.Sections[0].Tier = "" },
+		`sections[0].tier: there is no tier "bx"; did you mean "box"?`: func(e *Event) { e.Sections[0].Tier = "bx" },
+		"sections[0].rows[0].seats: is missing":                        func(e *Event) { e.Sections[0].Rows[0].Seats = "" },
+		"tiers[1]: needs either price or price_minor":                  func(e *Event) { e.Tiers[1].Price = "" },
+		"tiers[1].steps[0].price: is missing":                          func(e *Event) { e.Tiers[1].Steps = []PriceStep{{Name: "early", Seats: 5}} },
+		"extras[0].price: is missing":                                  func(e *Event) { e.Extras = []Extra{{Name: "Parking", Stock: 5}} },
+		"checkout.mode: is missing":                                    func(e *Event) { e.Checkout = &Checkout{Account: "acct_1"} },
+		`rules.hold_ttl: "300ns" is not a time`:                        func(e *Event) { e.Rules.HoldTTL = 300 },
+		"allocations[0].seats[0]: needs either section or sections": func(e *Event) {
+			e.Allocations = []Allocation{{Name: "press", Seats: []AllocationSeats{{Rows: "A"}}}}
+		},
+		`phases[0].allocations: there is no allocation ""`: func(e *Event) {
+			e.Phases = []Phase{{Name: "presale", Opens: "2030-01-01T10:00:00Z", Allocations: []string{""}}}
+		},
+	} {
+		e := Event{Name: "gala", Currency: "eur", Tiers: []Tier{{Name: "gallery", Price: "20"}, {Name: "box", Price: "200"}},
+			Sections: []Section{{Name: "Boxes", Tier: "box", Rows: Rows{{Row: "A", Seats: "1-4"}}}}}
+		change(&e)
+		_, err := e.Build()
+		if holdfast.KindOf(err) != holdfast.Invalid || !strings.HasPrefix(errors.Unwrap(err).Error(), want) {
+			t.Errorf("want %s\ngot  %v", want, err)
+		}
 	}
 }

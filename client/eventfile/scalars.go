@@ -2,7 +2,6 @@ package eventfile
 
 import (
 	"fmt"
-	"math"
 	"strconv"
 	"strings"
 	"time"
@@ -12,57 +11,55 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 )
 
-// This file has the YAML types for durations and percentages. Their values are validated by the schema before decoding.
+// This file has durations and percentages. Their values are validated by the schema before decoding.
 
-// duration is a time span in milliseconds, written like 5m or 1h30m.
-type duration uint32
-
-// noDuration represents the keyword "none", which some duration fields accept to turn a feature off.
-const noDuration duration = math.MaxUint32
-
-func parseDuration(text string) (duration, error) {
+// checkDuration checks a time span, written like 5m or 1h30m.
+func checkDuration(text string) error {
 	d, err := time.ParseDuration(text)
 	if err != nil || d < time.Millisecond || d%time.Millisecond != 0 || d > eventspec.DurationMsMax*time.Millisecond {
-		return 0, fmt.Errorf("%q is not a time like 5m or 90s, between 1ms and 24h", text)
+		return fmt.Errorf("%q is not a time like 5m or 90s, between 1ms and 24h", text)
 	}
-	return duration(d / time.Millisecond), nil
+	return nil
 }
 
-func (d *duration) UnmarshalYAML(n *yaml.Node) (err error) {
+func milliseconds(ms uint32) time.Duration { return time.Duration(ms) * time.Millisecond }
+
+// CoolDown is a time.Duration, or NoCoolDown.
+type CoolDown time.Duration
+
+// NoCoolDown turns the cool-down off. A file writes it as "none".
+const NoCoolDown CoolDown = -1
+
+// UnmarshalYAML implements yaml.Unmarshaler.
+func (d *CoolDown) UnmarshalYAML(n *yaml.Node) error {
 	if n.Value == "none" {
-		*d = noDuration
+		*d = NoCoolDown
 		return nil
 	}
-	*d, err = parseDuration(n.Value)
-	return err
+	return n.Decode((*time.Duration)(d))
 }
 
 // MarshalYAML implements yaml.Marshaler.
-func (d duration) MarshalYAML() (any, error) {
-	if d == noDuration {
+func (d CoolDown) MarshalYAML() (any, error) {
+	if d == NoCoolDown {
 		return "none", nil
 	}
-	return (time.Duration(d) * time.Millisecond).String(), nil
+	return time.Duration(d), nil
 }
 
-// percent is a percentage, stored in hundredths of a percent. For example, 7.5 in the file is stored as 750.
-type percent uint16
+// Percent is a percentage from 0 to 100 with at most two decimals, such as "19" or "7.5".
+type Percent string
 
-func parsePercent(text string) (percent, error) {
-	whole, fraction, _ := strings.Cut(text, ".")
+// bps returns the percentage in hundredths of a percent.
+func (p Percent) bps() (uint64, error) {
+	whole, fraction, _ := strings.Cut(string(p), ".")
 	bps, err := strconv.ParseUint(whole+(fraction + "00")[:2], 10, 16)
 	if err != nil || len(fraction) > 2 || whole == "" || bps > eventspec.BpsMax {
-		return 0, fmt.Errorf("%q is not a percentage from 0 to 100 with at most two decimals", text)
+		return 0, fmt.Errorf("%q is not a percentage from 0 to 100 with at most two decimals", p)
 	}
-	return percent(bps), nil
+	return bps, nil
 }
 
-func (p *percent) UnmarshalYAML(n *yaml.Node) (err error) {
-	*p, err = parsePercent(n.Value)
-	return err
-}
-
-// MarshalYAML implements yaml.Marshaler.
-func (p percent) MarshalYAML() (any, error) {
-	return strings.TrimSuffix(strings.TrimRight(fmt.Sprintf("%d.%02d", p/100, p%100), "0"), "."), nil
+func formatPercent(bps uint64) Percent {
+	return Percent(strings.TrimSuffix(strings.TrimRight(fmt.Sprintf("%d.%02d", bps/100, bps%100), "0"), "."))
 }

@@ -20,15 +20,15 @@ import (
 	"github.com/holdfast-db/holdfast/internal/suggest"
 )
 
-// Schema is the JSON schema of event files.
+// Schema is the JSON schema of event files, generated from Event. Do not change its bytes.
 //
 //go:embed event.schema.json
 var Schema []byte
 
 // formats maps each string format named in the schema to its validation function.
 var formats = map[string]func(text string) error{
-	"time-span":  func(text string) error { _, err := parseDuration(text); return err },
-	"percentage": func(text string) error { _, err := parsePercent(text); return err },
+	"time-span":  checkDuration,
+	"percentage": func(text string) error { _, err := Percent(text).bps(); return err },
 	"time":       checkTime,
 }
 

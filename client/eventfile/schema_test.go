@@ -1,75 +1,207 @@
 package eventfile
 
 import (
+	"cmp"
 	"encoding/json"
+	"fmt"
+	"go/ast"
+	"go/constant"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"io/fs"
 	"maps"
+	"path/filepath"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
-	"github.com/santhosh-tekuri/jsonschema/v6"
+	"github.com/invopop/jsonschema"
+	"go.yaml.in/yaml/v3"
+
+	"github.com/holdfast-db/holdfast/internal/golden"
 )
 
-// TestSchemaAndStructsHaveTheSameFields checks that the JSON schema of event files and the Go structs that read them
-// have exactly the same fields.
-func TestSchemaAndStructsHaveTheSameFields(t *testing.T) {
-	compareFields(t, "", reflect.TypeFor[eventFile](), schemaAt(schemaURL))
-	compareFields(t, "", reflect.TypeFor[planFile](), schemaAt(planSchemaURL))
+// This file generates event.schema.json from the structs, their comments and their tags (see tags.go).
+
+func TestSchemaIsCurrent(t *testing.T) {
+	text, err := json.MarshalIndent(generateSchema(t), "", "  ")
+	must(t, err)
+	golden.Compare(t, "event.schema.json", string(text)+"\n")
 }
 
-func compareFields(t *testing.T, at string, typ reflect.Type, s *jsonschema.Schema) {
-	for s.Ref != nil {
-		s = s.Ref
-	}
-	for typ.Kind() == reflect.Pointer || typ.Kind() == reflect.Slice {
-		if items, ok := s.Items2020, typ.Kind() == reflect.Slice; ok {
-			if items == nil {
-				t.Errorf("%s is a list, but not in the schema", at)
-				return
+// valueSchemas has the schemas of the types that are no plain structs. YAML reads an unquoted 101 as a number, so text
+// may be one.
+var valueSchemas = map[reflect.Type]string{
+	reflect.TypeFor[string]():        `{"type": ["string", "number", "boolean"]}`,
+	reflect.TypeFor[Price]():         `{"type": ["string", "number"], "minLength": 1}`,
+	reflect.TypeFor[Percent]():       `{"type": ["string", "number"], "format": "percentage"}`,
+	reflect.TypeFor[Time]():          `{"type": ["string", "number"], "format": "time"}`,
+	reflect.TypeFor[time.Duration](): `{"type": ["string", "number"], "format": "time-span"}`,
+	reflect.TypeFor[CoolDown]():      `{"anyOf": [{"const": "none"}, {"$ref": "#/$defs/Duration"}]}`,
+	reflect.TypeFor[Labels]():        `{"type": ["string", "number", "array"], "items": {"$ref": "#/$defs/string"}}`,
+	reflect.TypeFor[Point]():         `{"type": "array", "minItems": 2, "maxItems": 2, "items": {"type": "number"}}`,
+	reflect.TypeFor[Audience]():      `{"type": ["string", "array"], "items": {"type": "string"}}`,
+	reflect.TypeFor[Rows]():          `{"type": ["array", "string"], "items": {"anyOf": [{"type": "string"}, {"$ref": "#/$defs/Row"}]}}`,
+	reflect.TypeFor[PretixFields]():  `{}`,
+}
+
+func generateSchema(t *testing.T) *jsonschema.Schema {
+	structs := map[string]reflect.Type{}
+	r := jsonschema.Reflector{FieldNameTag: "yaml", RequiredFromJSONSchemaTags: true, Anonymous: true,
+		Mapper: func(typ reflect.Type) *jsonschema.Schema {
+			if valueSchemas[typ] == "" {
+				return nil
 			}
-			if s = items; len(s.AnyOf) > 0 {
-				s = s.AnyOf[len(s.AnyOf)-1]
+			return &jsonschema.Schema{Ref: "#/$defs/" + typ.Name()}
+		},
+		Namer: func(typ reflect.Type) string {
+			if typ.Kind() == reflect.Struct && typ.Name() != "" {
+				structs[typ.Name()] = typ
+			}
+			return typ.Name()
+		},
+	}
+	defs := jsonschema.Definitions{}
+	for _, root := range []any{Event{}, planFile{}, Row{}} {
+		maps.Copy(defs, r.Reflect(root).Definitions)
+	}
+	src := readSource(t, ".", "../../fsm/eventspec", "../../fsm/holdfast")
+	for name, typ := range structs {
+		for field := range typ.Fields() {
+			key, _, _ := strings.Cut(field.Tag.Get("yaml"), ",")
+			property, ok := defs[name].Properties.Get(key)
+			if !ok {
+				continue
+			}
+			if property.Description = src.comments[name+"."+field.Name]; property.Description == "" {
+				t.Errorf("%s.%s needs a comment", name, field.Name)
+			}
+			src.addKeywords(t, property, field)
+			if other := field.Tag.Get("or"); other != "" {
+				either := []*jsonschema.Schema{{Required: []string{key}}, {Required: []string{other}}}
+				defs[name].AllOf = append(defs[name].AllOf, &jsonschema.Schema{OneOf: either})
 			}
 		}
-		typ = typ.Elem()
-		for s.Ref != nil {
-			s = s.Ref
+		slices.Reverse(defs[name].AnyOf) // errors report the last form, and the struct has the usual one first
+	}
+	for typ, text := range valueSchemas {
+		defs[typ.Name()] = &jsonschema.Schema{}
+		must(t, json.Unmarshal([]byte(text), &defs[typ.Name()].Extras))
+	}
+	defs["Picture"].Type, defs["Picture"].Extras = "", map[string]any{"type": []string{"object", "string"}}
+	root := defs["Event"]
+	delete(defs, "Event")
+	root.Version, root.Title, root.Definitions = jsonschema.Version, "Event", defs
+	return root
+}
+
+// addKeywords adds what the tags enum, max, default and example say.
+func (src source) addKeywords(t *testing.T, s *jsonschema.Schema, field reflect.StructField) {
+	for _, word := range enumWords(field.Tag) {
+		s.Ref, s.Enum = "", append(s.Enum, word)
+	}
+	largest, limited := src.constants[field.Tag.Get("max")]
+	if !limited && field.Tag.Get("max") != "" {
+		t.Errorf("%s: there is no constant %s", field.Name, field.Tag.Get("max"))
+	}
+	if s.Type == "integer" {
+		// In Go, 0 means that the field is left out. Only an amount, which is signed, can be 0 in a file.
+		s.Minimum, s.Maximum = "1", json.Number(fmt.Sprint(cmp.Or(largest, 1<<field.Type.Bits()-1)))
+		if field.Type.Kind() == reflect.Int64 {
+			s.Minimum = "0"
 		}
+	} else if limited {
+		s.MaxItems = &largest
 	}
-	if len(s.Properties) == 0 {
-		return
+	switch name := field.Tag.Get("default"); {
+	case strings.HasSuffix(name, "Default") && src.constants[name] == 0:
+		t.Errorf("%s: there is no constant %s", field.Name, name)
+	case strings.HasSuffix(name, "MsDefault"):
+		s.Default = zeroUnits.ReplaceAllString(milliseconds(uint32(src.constants[name])).String(), "$1")
+	case strings.HasSuffix(name, "Default"):
+		s.Default = src.constants[name]
+	case name != "":
+		s.Default = name
 	}
-	if typ.Kind() != reflect.Struct {
-		t.Errorf("%s has fields in the schema, but is a %s", at, typ)
-		return
+	example := s.Default
+	switch text := field.Tag.Get("example"); {
+	case field.Type.Kind() == reflect.Bool:
+		example = true
+	case text != "" && field.Type.Kind() == reflect.String:
+		example = text
+	case text != "":
+		example = nil
+		must(t, yaml.Unmarshal([]byte(text), &example))
 	}
-	fields := structFields(typ)
-	for name, sub := range s.Properties {
-		if field, ok := fields[name]; ok {
-			compareFields(t, at+"."+name, field, sub)
-			delete(fields, name)
-		} else {
-			t.Errorf("%s.%s is in event.schema.json, but not in %s", at, name, typ)
-		}
-	}
-	for name := range fields {
-		t.Errorf("%s.%s is in %s, but not in event.schema.json", at, name, typ)
+	if example != nil {
+		s.Examples = []any{example}
 	}
 }
 
-func structFields(typ reflect.Type) map[string]reflect.Type {
-	fields := map[string]reflect.Type{}
-	for _, f := range reflect.VisibleFields(typ) {
-		tag := strings.Split(f.Tag.Get("yaml"), ",")
-		if f.IsExported() && tag[0] != "" {
-			fields[tag[0]] = f.Type
+// zeroUnits matches the end of 5m0s and 2h0m0s.
+var zeroUnits = regexp.MustCompile(`([hm])(0m)?0s$`)
+
+// source has what reflection cannot see.
+type source struct {
+	comments  map[string]string // of the first package's fields, by names like Tier.Price
+	constants map[string]uint64
+}
+
+// readSource reads the packages in dirs, each of which may import those after it.
+func readSource(t *testing.T, dirs ...string) source {
+	src, fset := source{map[string]string{}, map[string]uint64{}}, token.NewFileSet()
+	imported := packages{}
+	for i, dir := range slices.Backward(dirs) {
+		var files []*ast.File
+		paths, _ := filepath.Glob(filepath.Join(dir, "*.go"))
+		for _, path := range slices.DeleteFunc(paths, func(p string) bool { return strings.HasSuffix(p, "_test.go") }) {
+			file, err := parser.ParseFile(fset, path, nil, parser.ParseComments)
+			must(t, err)
+			if files = append(files, file); i == 0 {
+				src.addComments(file)
+			}
 		}
-		if slices.Contains(tag, "inline") {
-			maps.Copy(fields, structFields(f.Type))
+		// Ignore type errors from the other imports: the constants do not depend on them.
+		config := types.Config{Importer: imported, IgnoreFuncBodies: true, Error: func(error) {}}
+		pkg, _ := config.Check(dir, fset, files, nil)
+		imported[pkg.Name()] = pkg
+		for _, name := range pkg.Scope().Names() {
+			if c, ok := pkg.Scope().Lookup(name).(*types.Const); ok && c.Val().Kind() == constant.Int {
+				src.constants[name], _ = constant.Uint64Val(c.Val())
+			}
 		}
 	}
-	return fields
+	return src
+}
+
+func (src source) addComments(file *ast.File) {
+	for node := range ast.Preorder(file) {
+		typ, ok := node.(*ast.TypeSpec)
+		if !ok {
+			continue
+		}
+		if s, ok := typ.Type.(*ast.StructType); ok {
+			for _, field := range s.Fields.List {
+				for _, name := range field.Names {
+					src.comments[typ.Name.Name+"."+name.Name] = strings.Join(strings.Fields(field.Doc.Text()), " ")
+				}
+			}
+		}
+	}
+}
+
+// packages implements types.Importer. Its keys are the names of packages.
+type packages map[string]*types.Package
+
+func (p packages) Import(path string) (*types.Package, error) {
+	if pkg := p[filepath.Base(path)]; pkg != nil {
+		return pkg, nil
+	}
+	return nil, fs.ErrNotExist
 }
 
 // TestExamplesOfTheSchemaAreValid checks that each example in the JSON schema is a valid value for its field.

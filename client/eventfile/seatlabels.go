@@ -11,48 +11,65 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 )
 
-// labelList holds the seat labels of a row, either as shorthand such as "1-11, 13-19 odd | 12A" or as a list of literal
-// labels. In both forms, | marks an aisle.
-type labelList struct {
-	text   string
-	labels []string
+// Labels are the labels of seats in a row, as shorthand such as "1-11, 13-19 odd | 12A", where | marks an aisle. For
+// labels that the shorthand cannot express, use LabelList.
+type Labels string
+
+// listMark is the first character of a LabelList, and follows each label in it. No valid label contains it.
+const listMark = "\x00"
+
+// LabelList returns labels that are taken as they are written, such as "1-a". The label "|" marks an aisle.
+func LabelList(labels ...string) Labels {
+	return Labels(strings.Join(slices.Concat([]string{""}, labels, []string{""}), listMark))
 }
 
-func (l *labelList) UnmarshalYAML(n *yaml.Node) error {
-	if n.Kind == yaml.ScalarNode {
-		l.text = n.Value
+func (l Labels) isList() bool { return strings.HasPrefix(string(l), listMark) }
+
+// list returns the labels of a LabelList, or nil for shorthand.
+func (l Labels) list() []string {
+	if !l.isList() {
 		return nil
 	}
-	return n.Decode(&l.labels)
+	parts := strings.Split(string(l), listMark)
+	return parts[1 : len(parts)-1]
+}
+
+// UnmarshalYAML implements yaml.Unmarshaler.
+func (l *Labels) UnmarshalYAML(n *yaml.Node) error {
+	if n.Kind == yaml.ScalarNode {
+		*l = Labels(n.Value)
+		return nil
+	}
+	var labels []string
+	err := n.Decode(&labels)
+	*l = LabelList(labels...)
+	return err
 }
 
 // MarshalYAML implements yaml.Marshaler.
-func (l labelList) MarshalYAML() (any, error) {
-	if l.labels == nil {
-		return l.text, nil
+func (l Labels) MarshalYAML() (any, error) {
+	if !l.isList() {
+		return string(l), nil
 	}
 	var n yaml.Node
-	err := n.Encode(l.labels)
+	err := n.Encode(l.list())
 	n.Style = yaml.FlowStyle
 	return &n, err
 }
 
-// IsZero implements yaml.IsZeroer.
-func (l labelList) IsZero() bool { return l.text == "" && l.labels == nil }
-
 // seats expands the list into individual seats.
-func (l labelList) seats() ([]eventspec.Seat, error) {
+func (l Labels) seats() ([]eventspec.Seat, error) {
 	sides := [][]string{nil}
-	for _, label := range l.labels {
+	for _, label := range l.list() {
 		if label == "|" {
 			sides = append(sides, nil)
 		} else {
 			sides[len(sides)-1] = append(sides[len(sides)-1], label)
 		}
 	}
-	if l.labels == nil {
+	if !l.isList() {
 		var err error
-		if sides, err = splitSides(l.text); err != nil {
+		if sides, err = splitSides(string(l)); err != nil {
 			return nil, err
 		}
 	}
@@ -142,7 +159,7 @@ func numberAtEnd(label string) (prefix, digits string) {
 }
 
 // formatSeats returns the seats' labels as shorthand with ranges if possible, and otherwise as an explicit list.
-func formatSeats(seats []eventspec.Seat) labelList {
+func formatSeats(seats []eventspec.Seat) Labels {
 	plain := make([]eventspec.Seat, len(seats)) // a copy of the seats that keeps only labels and aisles
 	for i, s := range seats {
 		plain[i] = eventspec.Seat{Label: s.Label, Aisle: s.Aisle && i > 0}
@@ -169,15 +186,15 @@ func formatSeats(seats []eventspec.Seat) labelList {
 			b.WriteString(map[bool]string{true: " odd", false: " even"}[run.First%2 == 1])
 		}
 	}
-	if again, err := (labelList{text: b.String()}).seats(); err == nil && isSeatList(b.String()) && slices.Equal(again, plain) {
-		return labelList{text: b.String()}
+	if again, err := Labels(b.String()).seats(); err == nil && isSeatList(b.String()) && slices.Equal(again, plain) {
+		return Labels(b.String())
 	}
-	out := labelList{labels: []string{}}
+	var labels []string
 	for _, s := range plain {
 		if s.Aisle {
-			out.labels = append(out.labels, "|")
+			labels = append(labels, "|")
 		}
-		out.labels = append(out.labels, s.Label)
+		labels = append(labels, s.Label)
 	}
-	return out
+	return LabelList(labels...)
 }

@@ -14,59 +14,81 @@ import (
 
 // This file reads and writes sections and their rows.
 
-type sectionFile struct {
-	Name     string    `yaml:"name,omitempty"`
-	Names    string    `yaml:"names,omitempty"` // a range such as 101-116, for several identical sections
-	Tier     string    `yaml:"tier"`
-	Rows     rowList   `yaml:"rows,omitempty"`
-	At       []float64 `yaml:"at,omitempty,flow"`
-	Turn     float64   `yaml:"turn,omitempty"`
-	Capacity uint32    `yaml:"capacity,omitempty"`
+// Section is a part of the venue, or several equal ones.
+type Section struct {
+	// Name of the section.
+	Name string `yaml:"name,omitempty" or:"names" example:"Stalls"`
+	// Several equal sections, instead of `name`.
+	Names string `yaml:"names,omitempty" example:"101-103, 115-117"`
+	// Price category of its seats.
+	Tier string `yaml:"tier,omitempty" jsonschema:"required" example:"Stalls"`
+	// Rows, the best first: a short form, or a list of short forms and of fields. `A-C x 18, D-F x 5-22` has 18 seats
+	// in each of the rows A to C, and the seats 5 to 22 in each of the rows D to F.
+	Rows Rows `yaml:"rows,omitempty" example:"A-Z x 24"`
+	// Where the section is in the drawing of the hall: x and y of the middle of its first row. The other rows follow
+	// behind it. The stage is at the top, and neighbouring seats are 25 apart.
+	At *Point `yaml:"at,omitempty,flow" example:"[400, 100]"`
+	// Turns the section around this point, in degrees clockwise.
+	Turn float64 `yaml:"turn,omitempty" example:"-15"`
+	// Number of tickets for general admission, instead of `rows`.
+	Capacity uint32 `yaml:"capacity,omitempty" max:"UnitsPerEventMax" example:"3600"`
 }
 
-// rowList is the list of a section's rows in an event file. In YAML, a single string may stand for a one-element list.
-type rowList []rowFile
+// Rows is the list of a section's rows in an event file. In YAML, a single string may stand for a one-element list.
+type Rows []Row
 
-// rowFile is an entry of a section's "rows" list. It describes one or more rows.
-type rowFile struct {
-	shorthand  string               // set if the entry is a shorthand string, such as "A-C x 18, D-F x 5-22"
-	Row        string               `yaml:"row,omitempty"`
-	Rows       string               `yaml:"rows,omitempty"`
-	Seats      labelList            `yaml:"seats"`
-	Tier       string               `yaml:"tier,omitempty"`
-	SeatTiers  map[string]labelList `yaml:"seat_tiers,omitempty"`
-	Wheelchair labelList            `yaml:"wheelchair,omitempty"`
-	Companion  labelList            `yaml:"companion,omitempty"`
-	Positions  []point              `yaml:"positions,omitempty"`
+// Row is a row of seats, or several equal ones.
+type Row struct {
+	shorthand string // set if the entry is a shorthand string, such as "A-C x 18, D-F x 5-22"
+	// Label of one row, as it is written. With the label and tier of the row before, it continues that row after an
+	// aisle.
+	Row string `yaml:"row,omitempty" or:"rows" example:"A"`
+	// Several equal rows, instead of `row`.
+	Rows string `yaml:"rows,omitempty" example:"A-C, AA"`
+	// Number of seats, or their labels in order: `5-22`, or `19-1 odd, 12A | 2-20 even`, where `|` is an aisle. A list
+	// has every label as it is written: `[P1, 1-a]`.
+	Seats Labels `yaml:"seats,omitempty" jsonschema:"required" example:"1-11, 13-19 odd"`
+	// Price category, if it is not that of the section.
+	Tier string `yaml:"tier,omitempty" example:"Back rows"`
+	// Price categories of single seats, each with the labels of its seats.
+	SeatTiers map[string]Labels `yaml:"seat_tiers,omitempty" example:"{Restricted view: '1, 24'}"`
+	// Labels of the wheelchair spaces.
+	Wheelchair Labels `yaml:"wheelchair,omitempty" example:"1, 5"`
+	// Labels of the seats beside them for the people who come along. Each space should have three.
+	Companion Labels `yaml:"companion,omitempty" example:"2-4, 6-8"`
+	// Position of each seat in the drawing of the hall, or of the first and the last seat of a straight row.
+	Positions []Point `yaml:"positions,omitempty" example:"[[0, 100], [575, 100]]"`
 }
 
-func (l *rowList) UnmarshalYAML(n *yaml.Node) error {
+// UnmarshalYAML implements yaml.Unmarshaler.
+func (l *Rows) UnmarshalYAML(n *yaml.Node) error {
 	if n.Kind == yaml.ScalarNode {
-		*l = rowList{{shorthand: n.Value}}
+		*l = Rows{{shorthand: n.Value}}
 		return nil
 	}
-	return n.Decode((*[]rowFile)(l))
+	return n.Decode((*[]Row)(l))
 }
 
-func (r *rowFile) UnmarshalYAML(n *yaml.Node) error {
+// UnmarshalYAML implements yaml.Unmarshaler.
+func (r *Row) UnmarshalYAML(n *yaml.Node) error {
 	if n.Kind == yaml.ScalarNode {
 		r.shorthand = n.Value
 		return nil
 	}
-	type fields rowFile // a type without methods, so that Decode does not call UnmarshalYAML again
+	type fields Row // a type without methods, so that Decode does not call UnmarshalYAML again
 	return n.Decode((*fields)(r))
 }
 
 // MarshalYAML implements yaml.Marshaler. It writes each row on one line.
-func (r rowFile) MarshalYAML() (any, error) {
-	type fields rowFile // a type without methods, so that Encode does not call MarshalYAML again
+func (r Row) MarshalYAML() (any, error) {
+	type fields Row // a type without methods, so that Encode does not call MarshalYAML again
 	var n yaml.Node
 	err := n.Encode(fields(r))
 	n.Style = yaml.FlowStyle
 	return &n, err
 }
 
-func (f *reader) readSections(in []sectionFile) {
+func (f *reader) readSections(in []Section) {
 	rows := 0
 	for i := range in {
 		field := fmt.Sprintf("sections[%d]", i)
@@ -90,8 +112,8 @@ func (f *reader) readSections(in []sectionFile) {
 		for _, name := range names {
 			f.fileFields[fmt.Sprintf("sections[%d]", len(f.spec.Sections))] = field
 			sec.Name, sec.Rows = name, slices.Clone(sec.Rows)
-			if len(in[i].At) == 2 {
-				arrange(sec.Rows, point(in[i].At).inTenths(), in[i].Turn)
+			if in[i].At != nil {
+				arrange(sec.Rows, in[i].At.inTenths(), in[i].Turn)
 			}
 			f.spec.Sections = append(f.spec.Sections, sec)
 		}
@@ -112,7 +134,7 @@ func mergeRows(row, next *eventspec.Row) bool {
 	return true
 }
 
-func (f *reader) readRows(in *rowFile, field string) []eventspec.Row {
+func (f *reader) readRows(in *Row, field string) []eventspec.Row {
 	if in.shorthand != "" {
 		return f.shorthandRows(in.shorthand, field)
 	}
@@ -141,12 +163,12 @@ func (f *reader) shorthandRows(text, field string) (rows []eventspec.Row) {
 }
 
 // plainRow parses a simple row, given as a seat count or as one ascending range. It returns false for any other form.
-func (f *reader) plainRow(in labelList, field string) (row eventspec.Row, ok bool) {
-	leadingZero := len(in.text) > 1 && in.text[0] == '0'
-	if _, err := parseRange(in.text); in.labels != nil || leadingZero || err != nil && isSeatList(in.text) {
+func (f *reader) plainRow(in Labels, field string) (row eventspec.Row, ok bool) {
+	leadingZero := len(in) > 1 && in[0] == '0'
+	if _, err := parseRange(string(in)); in.isList() || leadingZero || err != nil && isSeatList(string(in)) {
 		return row, false
 	}
-	return f.rowSeats(in.text, field), true
+	return f.rowSeats(string(in), field), true
 }
 
 // rowSeats parses a seat count such as "24", or a range of seat numbers such as "5-28".
@@ -182,18 +204,18 @@ func (f *reader) labels(text, field string) []string {
 	return labels
 }
 
-func formatSections(s *eventspec.Spec) (out []sectionFile) {
+func formatSections(s *eventspec.Spec) (out []Section) {
 	for i := range s.Sections {
 		sec := &s.Sections[i]
 		if s.Tiers[sec.Tier.Index()].Extra {
 			continue
 		}
-		out = append(out, sectionFile{Name: sec.Name, Tier: s.Tiers[sec.Tier.Index()].Name, Rows: formatRows(s, sec), Capacity: sec.Capacity})
+		out = append(out, Section{Name: sec.Name, Tier: s.Tiers[sec.Tier.Index()].Name, Rows: formatRows(s, sec), Capacity: sec.Capacity})
 	}
 	return out
 }
 
-func formatRows(s *eventspec.Spec, sec *eventspec.Section) (rows rowList) {
+func formatRows(s *eventspec.Spec, sec *eventspec.Section) (rows Rows) {
 	for from := 0; from < len(sec.Rows); {
 		first := &sec.Rows[from]
 		labels := []string{first.Label}
@@ -218,19 +240,19 @@ func sameExceptLabel(a, b *eventspec.Row) bool {
 }
 
 // formatRow converts a row to its form in the event file. The caller sets the row's label.
-func formatRow(s *eventspec.Spec, row *eventspec.Row) rowFile {
-	out := rowFile{Positions: formatPoints(row.Points)}
+func formatRow(s *eventspec.Spec, row *eventspec.Row) Row {
+	out := Row{Positions: formatPoints(row.Points)}
 	if row.Tier.IsSet() {
 		out.Tier = s.Tiers[row.Tier.Index()].Name
 	}
 	if len(row.Runs) == 0 {
 		// Always write a range, even for one seat: "5-5" means seat number 5, but "5" would mean five seats.
-		out.Seats.text = fmt.Sprintf("%d-%d", row.First, uint32(row.First)+uint32(row.Seats)-1)
+		out.Seats = Labels(fmt.Sprintf("%d-%d", row.First, uint32(row.First)+uint32(row.Seats)-1))
 		return out
 	}
 	seats := row.SeatList()
 	out.Seats = formatSeats(seats)
-	only := func(include func(*eventspec.Seat) bool) (list labelList) {
+	only := func(include func(*eventspec.Seat) bool) (list Labels) {
 		var some []eventspec.Seat
 		for i := range seats {
 			if include(&seats[i]) {
@@ -245,9 +267,9 @@ func formatRow(s *eventspec.Spec, row *eventspec.Row) rowFile {
 	out.Wheelchair = only(func(s *eventspec.Seat) bool { return s.Access == eventspec.WheelchairSpace })
 	out.Companion = only(func(s *eventspec.Seat) bool { return s.Access == eventspec.CompanionSeat })
 	for i := range s.Tiers {
-		if list := only(func(s *eventspec.Seat) bool { return int(s.Tier.Index()) == i }); !list.IsZero() {
+		if list := only(func(s *eventspec.Seat) bool { return int(s.Tier.Index()) == i }); list != "" {
 			if out.SeatTiers == nil {
-				out.SeatTiers = map[string]labelList{}
+				out.SeatTiers = map[string]Labels{}
 			}
 			out.SeatTiers[s.Tiers[i].Name] = list
 		}

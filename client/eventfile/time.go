@@ -7,7 +7,9 @@ import (
 	"github.com/holdfast-db/holdfast/internal/timezone"
 )
 
-// A time in an event file is either local to the venue, such as 2026-12-15 10:00, or has an explicit UTC offset.
+// Time is either a local time of the venue, such as "2026-12-15 10:00", or has an explicit UTC offset, as
+// t.Format(time.RFC3339) writes it.
+type Time string
 
 // checkTime checks only the syntax of a time. Whether the time exists in the venue's time zone is checked later.
 func checkTime(text string) error {
@@ -16,11 +18,11 @@ func checkTime(text string) error {
 }
 
 // time parses a scheduled time. Empty text means that the time is not set.
-func (f *reader) time(text, field string) eventspec.LocalTime {
+func (f *reader) time(text Time, field string) eventspec.LocalTime {
 	if text == "" {
 		return eventspec.LocalTime{}
 	}
-	t, err := timezone.Parse(text, f.spec.TimeZone.Name)
+	t, err := timezone.Parse(string(text), f.spec.TimeZone.Name)
 	if err != nil {
 		f.addError(field, "%v", err)
 	}
@@ -28,9 +30,9 @@ func (f *reader) time(text, field string) eventspec.LocalTime {
 }
 
 // formatTime formats a scheduled time as it is written in an event file.
-func formatTime(t eventspec.LocalTime) string {
+func formatTime(t eventspec.LocalTime) Time {
 	if t.Local != "" || !t.IsSet() {
-		return t.Local
+		return Time(t.Local)
 	}
-	return time.UnixMilli(t.UnixMs).UTC().Format(time.RFC3339Nano)
+	return Time(time.UnixMilli(t.UnixMs).UTC().Format(time.RFC3339Nano))
 }

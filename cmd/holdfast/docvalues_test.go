@@ -58,7 +58,7 @@ func TestDocumentedEnumsAreComplete(t *testing.T) {
 				break
 			}
 			text := fmt.Sprintf("name: a\ncurrency: eur\ntiers: [{name: t, price: 1}]\nsections: [{name: s, tier: t, capacity: 1}]\nqueue: {%s: %s}\n", e.field, value)
-			if _, err := eventfile.Read("a.yaml", []byte(text)); err != nil {
+			if _, err := eventfile.Parse("a.yaml", []byte(text)); err != nil {
 				t.Errorf("the API documents %s %q, which the event file refuses: %v", e.field, value, err)
 			}
 		}

@@ -22,7 +22,8 @@ func TestEventFileReferenceIsCurrent(t *testing.T) {
 Generated from the JSON schema of event files by ` + "`go test ./cmd/holdfast -run Reference -rewrite`" + `.
 
 An event file is YAML. It describes an event, its seats, prices and rules. ` + "`holdfast event example`" + ` prints a complete one,
-and ` + "`holdfast event schema`" + ` prints the schema, with which editors complete and check the fields.
+and ` + "`holdfast event schema`" + ` prints the schema, with which editors complete and check the fields. A Go program
+loads the file with ` + "`eventfile.Load`" + `, or writes the same fields as an ` + "`eventfile.Event`" + `.
 
 Durations are written like ` + "`5m` or `1h30m`" + `, and prices like ` + "`49.00` or `49`" + `. Instants are local times of the venue, like ` + "`2026-12-15 10:00`" + `, or
 have their offset from UTC, like ` + "`2026-12-15T10:00:00-07:00`" + `. Labels can be ranges: ` + "`A-Z`, `101-124`, `AA-AD`" + `.
@@ -30,7 +31,7 @@ have their offset from UTC, like ` + "`2026-12-15T10:00:00-07:00`" + `. Labels c
 ## Event
 `)
 	page.fields("", page.root)
-	fmt.Fprintf(&page, planText, readFile(t, "internal/eventfile/testdata/stadttheater.yaml"))
+	fmt.Fprintf(&page, planText, readFile(t, "../../client/eventfile/testdata/stadttheater.yaml"))
 	current(t, "../../docs/events.md", page.Bytes())
 }
 

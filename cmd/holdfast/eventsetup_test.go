@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/eventexample"
 )
 
 // The applies method runs "event apply" on a file, and checks the exit code and that stderr contains text. If text is
@@ -45,7 +45,7 @@ sections: [{name: Hall, tier: a, rows: "A-E x 44"}]
 func TestEventThatNobodyCanPayIsNotOpened(t *testing.T) {
 	s := newShell(t)
 	s.work()
-	s.applies(string(eventfile.Example), exitOK, "")
+	s.applies(string(eventexample.Arena), exitOK, "")
 	s.must("event", "open", "harbour-arena-last-night")
 
 	s.applies(paidEvent, exitOK,

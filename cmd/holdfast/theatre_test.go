@@ -24,6 +24,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/eventexample"
 	"github.com/holdfast-db/holdfast/internal/frontend"
 	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
@@ -125,8 +126,9 @@ func openTheatre(t *testing.T) *theatreWorld {
 	must(t, err)
 	t.Cleanup(func() { c.Close(); server.Close(); n.Close() })
 
-	spec, err := eventfile.Read("theatre.yaml", eventfile.Theatre)
+	parsed, err := eventfile.ParseIn(eventexample.Files, "theatre.yaml", eventexample.Theatre)
 	must(t, err)
+	spec := parsed.Spec
 	spec.Status = eventspec.StatusDraft
 	event, err := c.ApplyEvent(ctx, spec)
 	must(t, err)

@@ -15,6 +15,9 @@ import (
 // tier, in which Tier.Extra is set. Extras are held, paid for and refunded like seats. Unlike seats, they belong to no
 // allocation, do not count towards seat limits, have no per-seat fee, and can be selected only with SelectExtra.
 
+// ExtrasPerOrderMax limits Tier.PerOrderMax. An order also has at least one ticket.
+const ExtrasPerOrderMax = holdfast.UnitsPerHoldMax - 1
+
 // AddExtra adds an add-on, such as parking, to the event, as a new tier and section. priceMinor excludes fees and tax.
 // stock is the total quantity available, and perOrderMax is the limit per order. Call AddExtra after adding all other
 // tiers and price types.
@@ -76,9 +79,9 @@ func (l *Layout) Tickets(units []holdfast.SeatIndex) []holdfast.SeatIndex {
 // sections and allocations.
 func (s *Spec) validateExtras() error {
 	for i, t := range s.Tiers {
-		if t.Extra != (t.PerOrderMax > 0) || t.PerOrderMax >= holdfast.UnitsPerHoldMax {
+		if t.Extra != (t.PerOrderMax > 0) || t.PerOrderMax > ExtrasPerOrderMax {
 			return invalid(fmt.Sprintf("tiers[%d].per_order", i), "%d: an extra needs 1 to %d, other tiers have none",
-				t.PerOrderMax, holdfast.UnitsPerHoldMax-1)
+				t.PerOrderMax, ExtrasPerOrderMax)
 		}
 	}
 	extra := func(t TierRef) bool { return t.IsSet() && s.Tiers[t.Index()].Extra }

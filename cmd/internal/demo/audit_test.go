@@ -26,10 +26,11 @@ func saleEvidence(t *testing.T) evidence {
 	if err != nil {
 		t.Fatal(err)
 	}
-	spec, err := eventfile.Read("../../holdfast/testdata/club.yaml", club)
+	parsed, err := eventfile.Parse("../../holdfast/testdata/club.yaml", club)
 	if err != nil {
 		t.Fatal(err)
 	}
+	spec := parsed.Spec
 	spec.HoldRules.HoldTTLMs = 1000
 	e := evidence{queue: client.Queue{QueueSummary: client.QueueSummary{Joined: 13, DrawnEntries: 5}}, queueNumbers: 12}
 	ref := cluster.LoadEvent(spec)

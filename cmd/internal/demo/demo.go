@@ -16,7 +16,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/internal/crowd"
 	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
@@ -213,7 +212,7 @@ func (f demoFlags) spec() (eventspec.Spec, error) {
 		return file.Spec, err
 	}
 	spec := file.Spec
-	if spec, err = eventfile.FitCapacity(spec, f.seats); err != nil {
+	if spec, err = fitCapacity(spec, f.seats); err != nil {
 		return spec, &holdfast.Error{Kind: holdfast.Invalid, Op: "demo", Field: "seats", Err: err}
 	}
 	if !spec.PaymentRules.Enabled() {

@@ -140,7 +140,8 @@ sections:
 	for i := 0; rows > 0; i, rows = i+1, rows-sectionRows {
 		text += fmt.Sprintf("  - {name: S%d, tier: %s, rows: \"1-%d x %d\"}\n", i+1, []string{"front", "back"}[i%2], min(rows, sectionRows), rowSeats)
 	}
-	return eventfile.Read("minute.yaml", []byte(text))
+	file, err := eventfile.Parse("minute.yaml", []byte(text))
+	return file.Spec, err
 }
 
 // runMinute runs one sale.

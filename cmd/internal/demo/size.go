@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/cmd/internal/cli"
+	"github.com/holdfast-db/holdfast/internal/eventexample"
 )
 
 // By default, the demo's size is scaled to the machine's speed, so that the event sells out within half a minute. The
@@ -35,9 +37,9 @@ const (
 // readEvent reads the event file, or the built-in example if no file was given.
 func (f *demoFlags) readEvent() (eventfile.File, error) {
 	if f.eventFile == "" {
-		return eventfile.ReadIn(nil, "event.yaml", eventfile.Example)
+		return eventfile.ParseIn(eventexample.Files, "event.yaml", eventexample.Arena)
 	}
-	return eventfile.Load(f.eventFile, os.Stdin)
+	return cli.LoadEventFile(f.eventFile, os.Stdin)
 }
 
 // chooseSize sets the number of seats and buyers if the flags do not.

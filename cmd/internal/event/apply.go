@@ -64,7 +64,7 @@ func (a *app) planEvents(cmd *cobra.Command, paths []string) ([]eventfile.File, 
 	if len(paths) == 0 {
 		return nil, nil, console.Usage(cmd, "no file: give -f FILE")
 	}
-	files, err := eventfile.LoadAll(paths, cmd.InOrStdin())
+	files, err := loadAll(paths, cmd.InOrStdin())
 	if err != nil {
 		return nil, nil, err
 	}
@@ -93,22 +93,22 @@ type planOutput struct {
 }
 
 type plannedEvent struct {
-	Name        string                 `json:"name"`
-	Action      string                 `json:"action"` // "create", "change", "none" or "refuse"
-	Changes     []eventfile.Difference `json:"changes"`
-	Orders      int                    `json:"orders"` // number of existing orders that the change may affect
-	Holds       int                    `json:"holds"`
-	Waiting     int                    `json:"waiting"` // visitors in the waiting room
-	Field       string                 `json:"refused_field,omitempty"`
-	Refusal     string                 `json:"refusal,omitempty"`
-	Seats       []console.Seat         `json:"seats_in_the_way,omitempty"`
-	Reallocated []console.Seat         `json:"seats_of_buyers_that_change_allocation,omitempty"`
-	Warnings    []string               `json:"warnings,omitempty"`
-	Capacity    int                    `json:"capacity"`
+	Name        string         `json:"name"`
+	Action      string         `json:"action"` // "create", "change", "none" or "refuse"
+	Changes     []difference   `json:"changes"`
+	Orders      int            `json:"orders"` // number of existing orders that the change may affect
+	Holds       int            `json:"holds"`
+	Waiting     int            `json:"waiting"` // visitors in the waiting room
+	Field       string         `json:"refused_field,omitempty"`
+	Refusal     string         `json:"refusal,omitempty"`
+	Seats       []console.Seat `json:"seats_in_the_way,omitempty"`
+	Reallocated []console.Seat `json:"seats_of_buyers_that_change_allocation,omitempty"`
+	Warnings    []string       `json:"warnings,omitempty"`
+	Capacity    int            `json:"capacity"`
 }
 
 func newPlannedEvent(p *client.Plan) (plannedEvent, error) {
-	out := plannedEvent{Name: p.Next.Name, Action: "none", Changes: []eventfile.Difference{}, Capacity: p.Next.Capacity()}
+	out := plannedEvent{Name: p.Next.Name, Action: "none", Changes: []difference{}, Capacity: p.Next.Capacity()}
 	if p.IsNew() {
 		out.Action = "create"
 		return out, nil
@@ -127,7 +127,7 @@ func newPlannedEvent(p *client.Plan) (plannedEvent, error) {
 		out.Action, out.Field, out.Refusal = "refuse", problem.Field, "it "+problem.Message
 	}
 	out.Reallocated, out.Warnings = console.SeatsOf(p.Current.Layout, p.Reallocated), planWarnings(p)
-	changes, err := eventfile.Diff(&p.Current.Spec, &p.Next)
+	changes, err := diff(&p.Current.Spec, &p.Next)
 	out.Changes = append(out.Changes, changes...)
 	return out, err
 }

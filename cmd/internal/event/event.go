@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/eventexample"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcheck"
 	"github.com/holdfast-db/holdfast/internal/timezone"
 )
@@ -46,9 +47,9 @@ func (a *app) eventExample() *cobra.Command {
 		Args:      cobra.MatchAll(cobra.MaximumNArgs(1), cobra.OnlyValidArgs),
 		ValidArgs: []string{"arena", "theatre"},
 		RunE: func(_ *cobra.Command, args []string) error {
-			text := eventfile.Example
+			text := eventexample.Arena
 			if slices.Contains(args, "theatre") {
-				text = eventfile.Theatre
+				text = eventexample.Theatre
 			}
 			_, err := a.Out.Write(text)
 			return err

@@ -104,7 +104,7 @@ func exportCommand(a *console.Console) *cobra.Command {
 			if err != nil {
 				return invalidPlan(err)
 			}
-			plan, err := eventfile.ReadPlan(args[0], text)
+			plan, err := eventfile.ParsePlan(args[0], text)
 			if err != nil {
 				return err
 			}

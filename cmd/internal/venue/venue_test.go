@@ -25,7 +25,7 @@ func importPretix(t *testing.T, text string, access map[string]eventspec.SeatAcc
 	t.Helper()
 	var out bytes.Buffer
 	must(t, ImportPretix(strings.NewReader(text), access, eventfile.NewPlanWriter(&out)))
-	plan, err := eventfile.ReadPlan("plan.yaml", out.Bytes())
+	plan, err := eventfile.ParsePlan("plan.yaml", out.Bytes())
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out.Bytes())
 	}
@@ -102,7 +102,7 @@ func TestCSVGoesInAndOut(t *testing.T) {
 	for _, text := range []string{arena, "\uFEFF" + strings.ReplaceAll(arena, ",", ";")} {
 		var out, again bytes.Buffer
 		must(t, ImportCSV(strings.NewReader(text), eventfile.NewPlanWriter(&out)))
-		plan, err := eventfile.ReadPlan("plan.yaml", out.Bytes())
+		plan, err := eventfile.ParsePlan("plan.yaml", out.Bytes())
 		if err != nil {
 			t.Fatalf("%v\n%s", err, out.Bytes())
 		}

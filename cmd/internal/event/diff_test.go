@@ -1,22 +1,24 @@
-package eventfile
+package event
 
 import (
 	"reflect"
 	"strings"
 	"testing"
 
+	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 )
 
 func TestDiffNamesWhatChanges(t *testing.T) {
-	text := smallest + "title: Old\nvenue: {time_zone: America/Vancouver}\nqueue: {sale: 2026-12-15 10:00}\n"
+	text := "name: a\ncurrency: eur\ntiers:\n  - {name: one, price: 49}\nsections: [{name: Floor, tier: one, capacity: 10}]\n" +
+		"title: Old\nvenue: {time_zone: America/Vancouver}\nqueue: {sale: 2026-12-15 10:00}\n"
 	before := read(t, text)
-	if changes, err := Diff(&before, &before); err != nil || len(changes) > 0 {
+	if changes, err := diff(&before, &before); err != nil || len(changes) > 0 {
 		t.Errorf("no difference: %v, %v", changes, err)
 	}
 	after := read(t, strings.NewReplacer("price: 49}", "price: 52}\n  - {name: two, price: 10}", "title: Old\n", "rules: {hold_ttl: 90s}\n").Replace(text))
-	changes, err := Diff(&before, &after)
-	if want := []Difference{
+	changes, err := diff(&before, &after)
+	if want := []difference{
 		{"rules.hold_ttl", "", "1m30s"}, {"tiers[one].price", "49.00", "52.00"}, {"tiers[two].name", "", "two"}, {"tiers[two].price", "", "10.00"},
 		{"title", "Old", ""},
 	}; err != nil || !reflect.DeepEqual(changes, want) {
@@ -27,15 +29,24 @@ func TestDiffNamesWhatChanges(t *testing.T) {
 		return read(t, text+"shapes: [{points: [[0, 0], ["+x+", 9]]}]\n")
 	}
 	narrow, wide := stage("5"), stage("7")
-	if changes, err := Diff(&narrow, &wide); err != nil || len(changes) != 1 || changes[0].Field != "shapes[0].points" {
+	if changes, err := diff(&narrow, &wide); err != nil || len(changes) != 1 || changes[0].Field != "shapes[0].points" {
 		t.Errorf("other points: %v, %v", changes, err)
 	}
 
 	// Simulate an event that was saved with outdated time zone rules, which put the start of the sale an hour later.
 	stale := read(t, text)
 	stale.Queue.SaleMs += 3_600_000
-	changes, err = Diff(&stale, &before)
-	if want := []Difference{{"queue.sale", "2026-12-15 10:00 in America/Vancouver = 2026-12-15T18:00:00Z", "2026-12-15 10:00 in America/Vancouver = 2026-12-15T17:00:00Z"}}; err != nil || !reflect.DeepEqual(changes, want) {
+	changes, err = diff(&stale, &before)
+	if want := []difference{{"queue.sale", "2026-12-15 10:00 in America/Vancouver = 2026-12-15T18:00:00Z", "2026-12-15 10:00 in America/Vancouver = 2026-12-15T17:00:00Z"}}; err != nil || !reflect.DeepEqual(changes, want) {
 		t.Errorf("got  %v, %v\nwant %v", changes, err, want)
 	}
+}
+
+func read(t *testing.T, text string) eventspec.Spec {
+	t.Helper()
+	file, err := eventfile.Parse("x.yaml", []byte(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return file.Spec
 }

@@ -1,4 +1,4 @@
-package eventfile
+package demo
 
 import (
 	"fmt"
@@ -7,10 +7,10 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 )
 
-// FitCapacity resizes an event to the given number of seats. It removes the same share of rows from each section, and
+// fitCapacity resizes an event to the given number of seats. It removes the same share of rows from each section, and
 // then resizes the first general admission section to reach the exact total. Removed seats also leave the lists of
 // reserved seats (allocations).
-func FitCapacity(spec eventspec.Spec, units int) (eventspec.Spec, error) {
+func fitCapacity(spec eventspec.Spec, units int) (eventspec.Spec, error) {
 	had := spec.Units()
 	if units == 0 || units == had {
 		return spec, nil

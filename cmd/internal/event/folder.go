@@ -1,4 +1,4 @@
-package eventfile
+package event
 
 import (
 	"fmt"
@@ -9,24 +9,27 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 )
 
-// LoadAll reads the event files at paths, each of which is a file or a folder. In a folder, it skips other YAML files,
+// loadAll reads the event files at paths, each of which is a file or a folder. In a folder, it skips other YAML files,
 // such as seating plans. It fails if two files describe the same event.
-func LoadAll(paths []string, stdin io.Reader) (files []File, err error) {
+func loadAll(paths []string, stdin io.Reader) (files []eventfile.File, err error) {
 	names := map[string]string{}
 	for _, path := range paths {
 		inside, err := eventFilesIn(path)
 		if err != nil {
-			return nil, invalidFile(err)
+			return nil, cli.InvalidEventFile(err)
 		}
 		for _, name := range inside {
-			f, err := Load(name, stdin)
+			f, err := cli.LoadEventFile(name, stdin)
 			if err != nil {
 				return nil, err
 			}
 			if other, twice := names[f.Spec.Name]; twice {
-				return nil, invalidFile(fmt.Errorf("%s: name: %q is also the name in %s", name, f.Spec.Name, other))
+				return nil, cli.InvalidEventFile(fmt.Errorf("%s: name: %q is also the name in %s", name, f.Spec.Name, other))
 			}
 			names[f.Spec.Name] = name
 			files = append(files, f)

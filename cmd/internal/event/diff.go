@@ -1,4 +1,4 @@
-package eventfile
+package event
 
 import (
 	"fmt"
@@ -8,19 +8,20 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/timezone"
 )
 
-// Difference is a field whose value differs between two versions of an event.
-type Difference struct {
+// difference is a field whose value differs between two versions of an event.
+type difference struct {
 	Field  string `json:"field"` // path in the event file, such as tiers[Stalls].price
 	Before string `json:"before,omitempty"`
 	After  string `json:"after,omitempty"`
 }
 
-// Diff returns the fields that differ between two versions of an event, in the order in which an event file lists them.
-func Diff(before, after *eventspec.Spec) (changes []Difference, err error) {
+// diff returns the fields that differ between two versions of an event, in the order in which an event file lists them.
+func diff(before, after *eventspec.Spec) (changes []difference, err error) {
 	olds, err := fieldValues(before)
 	if err != nil {
 		return nil, err
@@ -35,7 +36,7 @@ func Diff(before, after *eventspec.Spec) (changes []Difference, err error) {
 	}
 	for _, f := range news {
 		if old := values[f.Field]; old != f.Before {
-			changes = append(changes, Difference{Field: f.Field, Before: old, After: f.Before})
+			changes = append(changes, difference{Field: f.Field, Before: old, After: f.Before})
 		}
 		delete(values, f.Field)
 	}
@@ -49,7 +50,7 @@ func Diff(before, after *eventspec.Spec) (changes []Difference, err error) {
 
 // movedTimes returns the fields whose local time is unchanged but now means a different instant, for example because
 // the time zone's rules changed.
-func movedTimes(before, after *eventspec.Spec) (changes []Difference) {
+func movedTimes(before, after *eventspec.Spec) (changes []difference) {
 	text := func(f eventspec.TimeField, zone string) string {
 		return fmt.Sprintf("%s in %s = %s", *f.Local, zone, timezone.In(*f.UnixMs, "").Format(time.RFC3339))
 	}
@@ -59,17 +60,17 @@ func movedTimes(before, after *eventspec.Spec) (changes []Difference) {
 	}
 	for _, f := range after.TimeFields() {
 		if old, ok := olds[f.Field]; ok && *f.Local != "" && *old.Local == *f.Local && *old.UnixMs != *f.UnixMs {
-			changes = append(changes, Difference{Field: f.Field, Before: text(old, before.TimeZone.Name), After: text(f, after.TimeZone.Name)})
+			changes = append(changes, difference{Field: f.Field, Before: text(old, before.TimeZone.Name), After: text(f, after.TimeZone.Name)})
 		}
 	}
 	return changes
 }
 
-// fieldValues lists the path and value of every field of s. It reuses the Difference type, and stores each value in
+// fieldValues lists the path and value of every field of s. It reuses the difference type, and stores each value in
 // Before.
-func fieldValues(s *eventspec.Spec) (all []Difference, err error) {
+func fieldValues(s *eventspec.Spec) (all []difference, err error) {
 	var doc yaml.Node
-	if err := doc.Encode(formatEvent(s)); err != nil {
+	if err := doc.Encode(eventfile.Describe(s)); err != nil {
 		return nil, fmt.Errorf("event file: %w", err)
 	}
 	var walk func(field string, n *yaml.Node)
@@ -77,7 +78,7 @@ func fieldValues(s *eventspec.Spec) (all []Difference, err error) {
 		switch {
 		case n.Kind == yaml.MappingNode:
 			for i := 0; i+1 < len(n.Content); i += 2 {
-				walk(join(field, n.Content[i].Value), n.Content[i+1])
+				walk(strings.TrimPrefix(field+"."+n.Content[i].Value, "."), n.Content[i+1])
 			}
 		case n.Kind == yaml.SequenceNode && len(n.Content) > 0 && n.Content[0].Kind == yaml.MappingNode:
 			for i, e := range n.Content {
@@ -91,15 +92,15 @@ func fieldValues(s *eventspec.Spec) (all []Difference, err error) {
 				}
 			}
 			text := fmt.Sprintf("%d points (checksum %08x)", len(n.Content), sum.Sum32())
-			all = append(all, Difference{Field: field, Before: text})
+			all = append(all, difference{Field: field, Before: text})
 		case n.Kind == yaml.SequenceNode:
 			var values []string
 			for _, e := range n.Content {
 				values = append(values, e.Value)
 			}
-			all = append(all, Difference{Field: field, Before: strings.Join(values, ", ")})
+			all = append(all, difference{Field: field, Before: strings.Join(values, ", ")})
 		default:
-			all = append(all, Difference{Field: field, Before: n.Value})
+			all = append(all, difference{Field: field, Before: n.Value})
 		}
 	}
 	walk("", &doc)
