@@ -101,7 +101,7 @@ func (c *Client) completePlan(ctx context.Context, p *Plan, refused bool) error 
 		return err
 	}
 	r := &Refusal{Op: "plan event", Outcome: holdfast.EventConflict, Version: e.Version}
-	restart := e.isUntouched() && !refused
+	restart := e.isUntouched() && !refused && p.Next.Organization == e.Spec.Organization
 	if !restart {
 		if r.Field, r.Reason, r.Unavailable = e.conflict(&p.Next, &seats, refused); r.Field != "" {
 			p.Refusal = r
@@ -183,8 +183,8 @@ func (c *Client) Allocate(ctx context.Context, event EventRef, to holdfast.Alloc
 // nothing, so it is safe to retry after a holdfast.Unknown error. A new event whose Status is eventspec.StatusDraft is
 // hidden from visitors until PublishEvent is called. ApplyEvent never changes the Stage of an existing event.
 //
-// While the event is a draft without holds or orders, everything but its name can change. Later, seats, tiers and price
-// types can still be added, but they can be removed only if no buyer has them. The payment account cannot change after
+// While the event is a draft without holds or orders, all but its name and organization can change. Later, seats,
+// tiers and price types can still be added, but they can be removed only if no buyer has them. The payment account cannot change after
 // the first payment, and after the first order only PostponeEvent changes the date. Disallowed changes fail with
 // holdfast.EventConflict, and concurrent changes with holdfast.EventChanged.
 func (c *Client) ApplyEvent(ctx context.Context, spec eventspec.Spec) (Applied, error) {

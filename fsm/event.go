@@ -16,6 +16,14 @@ import (
 // This file has the organizer's commands for an event: creating it, changing its spec (seats, prices and rules),
 // opening and closing its sale, and blocking seats.
 
+// Spec returns an event's description, which must not be modified, or nil if the shard does not have the event.
+func (m *Machine) Spec(id holdfast.EventID) *eventspec.Spec {
+	if e := m.event(id); e != nil {
+		return e.spec
+	}
+	return nil
+}
+
 // Listing returns the details shown in event lists: the event's current title and whether it is published.
 func (m *Machine) Listing(id holdfast.EventID) (title string, published bool) {
 	e := m.event(id)
@@ -135,7 +143,7 @@ func (m *Machine) canResetSeats(e *event, next *eventspec.Spec) bool {
 	deleted := next.Status == eventspec.StatusDeleted
 	switch {
 	case e.saleState != holdfast.SaleDraft || e.queue != nil || len(e.waitlist) > 0 || e.holdCount > 0 || e.orderCount > 0,
-		next.Name != e.spec.Name || len(next.RemovedUnits()) > 0:
+		next.Name != e.spec.Name || next.Organization != e.spec.Organization || len(next.RemovedUnits()) > 0:
 		return false
 	}
 	return !m.hasPayments(e) && (deleted || len(e.spec.RemovedUnits()) == 0)

@@ -61,6 +61,11 @@ func (c *claims) submitToNode(ctx context.Context, decoder *command.Decoder, bat
 		// MailOrder. Keep the author in that case if the command appears in the audit log, which must name the user.
 		omitAuthor = omitAuthor && !(summary.AnyAudited && caller.IsStaff())
 	}
+	if summary.AnyNames {
+		if err := c.checkNames(ctx, holdfast.ShardID(batch.GetShard()), batch.GetCommands()); err != nil {
+			return err
+		}
+	}
 	if omitAuthor {
 		author = ""
 	}

@@ -14,6 +14,7 @@ type BatchSummary struct {
 	Count         int  // number of commands
 	AllPriority   bool // all commands are high-priority: see command.Kind.HasPriority
 	AllFromBuyers bool // all commands are of kinds that buyers send, so no author is logged
+	AnyNames      bool // at least one command can create an event or free its name
 	AnyAudited    bool // at least one command is of a kind that the audit log records
 }
 
@@ -31,6 +32,7 @@ func CheckBatch(d *command.Decoder, b *api.Batch) (summary BatchSummary, err err
 		kind := command.KindOf(cmd)
 		summary.AllPriority = summary.AllPriority && kind.HasPriority()
 		summary.AllFromBuyers = summary.AllFromBuyers && permission.IsBuyerCommand(cmd)
+		summary.AnyNames = summary.AnyNames || kind == command.KindPutEvent || kind == command.KindAssignEvent
 		summary.AnyAudited = summary.AnyAudited || command.Audited(cmd)
 		if toDirectory := holdfast.ShardID(b.GetShard()) == holdfast.Directory; kind.ForDirectory() != toDirectory && kind != command.KindHashState {
 			return summary, &holdfast.Error{Kind: holdfast.Invalid, Op: "submit", Field: "shard", Shard: holdfast.ShardID(b.GetShard()),

@@ -1,0 +1,81 @@
+package rpc_test
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/conn"
+	"github.com/holdfast-db/holdfast/rpc/identity"
+)
+
+func TestNameAndOrganizationStayAsRegistered(t *testing.T) {
+	inCluster(t, 1, 2, func(t *testing.T, s *served) {
+		g := guard(t, s)
+		frontend := g.identity(g.authority, identity.Settlement)
+		ownerOf := func(organization string) *client.Client {
+			c, err := client.New([]string{"n1"}, client.WithDialOptions(g.options(frontend.ClientCredentials())...),
+				client.WithUserToken(func(context.Context) (string, error) {
+					user := holdfast.User{Organization: organization, Mail: "a@example.org", Role: holdfast.RoleOwner}
+					token, _, err := frontend.SignUser(user)
+					return token, err
+				}))
+			must(t, err)
+			t.Cleanup(func() { c.Close() })
+			return c
+		}
+		draft := func(name, organization string) eventspec.Spec {
+			return eventspec.Spec{Name: name, Organization: organization, Currency: "eur", Status: eventspec.StatusDraft,
+				Tiers:    []eventspec.Tier{{Name: "seat"}},
+				Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 9}}}
+		}
+		acme, other := ownerOf("acme"), ownerOf("other")
+		_, err := acme.ApplyEvent(t.Context(), draft("gala", "acme"))
+		must(t, err)
+		own, err := other.ApplyEvent(t.Context(), draft("own", "other"))
+		must(t, err)
+		send := func(shard holdfast.ShardID, event holdfast.EventID, cmd command.Command) error {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			defer cancel()
+			cmd.Head().Event = event
+			_, err := (*conn.Conn)(other).SubmitToShard(ctx, "send", shard, cmd)
+			return err
+		}
+
+		// The other shard does not have the event, just as its own shard does not until its leader has created it.
+		empty, spec := 3-own.Shard, draft("own", "other")
+		for field, spec := range map[string]eventspec.Spec{
+			"name": draft("gala", "other"), "organization": draft("own", "acme"), "shard": spec,
+		} {
+			err := send(empty, own.ID, &command.PutEvent{Spec: spec})
+			if failure, ok := errors.AsType[*holdfast.Error](err); !ok || failure.Field != field {
+				t.Errorf("creating the event with another %s: %v", field, err)
+			}
+		}
+		for _, spec := range []eventspec.Spec{draft("gala", "other"), draft("own", "acme"), draft("own", "")} {
+			for _, cmd := range []command.Command{
+				&command.PutEvent{ExpectedVersion: 1, Spec: spec}, &command.CorrectEvent{ExpectedVersion: 1, Spec: spec},
+			} {
+				if err := send(own.Shard, own.ID, cmd); !errors.Is(err, holdfast.EventConflict) {
+					t.Errorf("%T to %s of %q: %v", cmd, spec.Name, spec.Organization, err)
+				}
+			}
+		}
+		if err := send(holdfast.Directory, own.ID, &command.AssignEvent{Spec: spec.Deleted()}); err == nil {
+			t.Error("the name of an event that still exists was freed")
+		}
+		plan, err := other.PlanEvent(t.Context(), draft("own", "acme"))
+		if err != nil || plan.Refusal == nil || plan.Refusal.Field != "organization" {
+			t.Errorf("the plan for another organization has the refusal %v, %v", plan.Refusal, err)
+		}
+
+		must(t, other.DeleteEvent(t.Context(), own.EventRef))
+		_, err = acme.ApplyEvent(t.Context(), draft("own", "acme"))
+		must(t, err)
+	})
+}
