@@ -168,7 +168,7 @@ func (c *Client) Allocate(ctx context.Context, event EventRef, to holdfast.Alloc
 		of[u] = to
 	}
 	next := e.Layout.WithAllocations(of)
-	change := &command.CorrectEvent{ExpectedVersion: e.Version, Spec: next, RefuseIfTaken: true}
+	change := &command.PutEvent{MayChangeSeats: true, ExpectedVersion: e.Version, Spec: next, RefuseIfTaken: true}
 	_, err = c.conn().Submit(ctx, op, e.EventRef, change)
 	if refused, ok := errors.AsType[*Refusal](err); ok && refused.Outcome == holdfast.SeatTaken {
 		// Look up which seats are held or sold, so that the error can list them. If the lookup fails, it lists none.
@@ -232,7 +232,7 @@ func (c *Client) ApplyEvent(ctx context.Context, spec eventspec.Spec) (Applied, 
 
 // correctEvent replaces the event's settings with `next`. It fails if they have changed since `current` was read.
 func (c *Client) correctEvent(ctx context.Context, op string, current *Event, next eventspec.Spec) (conn.EventResult, error) {
-	result, err := c.conn().Submit(ctx, op, current.EventRef, &command.CorrectEvent{ExpectedVersion: current.Version, Spec: next})
+	result, err := c.conn().Submit(ctx, op, current.EventRef, &command.PutEvent{MayChangeSeats: true, ExpectedVersion: current.Version, Spec: next})
 	if refused := (*Refusal)(nil); errors.As(err, &refused) && refused.Outcome == holdfast.EventConflict {
 		p := Plan{Current: *current, Next: next}
 		// The shard does not say why it refused. Start with a default reason; completePlan replaces it if it finds

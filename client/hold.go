@@ -169,7 +169,7 @@ type PriceTypesRequest struct {
 // event's first price type.
 func (c *Client) SetPriceTypes(ctx context.Context, req PriceTypesRequest) (Hold, error) {
 	result, err := c.conn().Submit(ctx, "set price types", req.Event,
-		&command.SetPriceTypes{Header: conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindSetPriceTypes, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold, Seats: req.Seats})
+		&command.SetPriceTypes{Header: conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindFor[command.SetPriceTypes](), req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold, Seats: req.Seats})
 	return c.holdFromResult(ctx, &result, err, req.Buyer, holdfast.HoldHeld)
 }
 

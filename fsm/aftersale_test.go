@@ -65,7 +65,7 @@ func (s *shard) respecify(want holdfast.Outcome, change func(*eventspec.Spec)) {
 	e := s.m.event(theEvent)
 	spec := *e.spec
 	change(&spec)
-	s.must(want, &command.CorrectEvent{ExpectedVersion: e.version, Spec: spec})
+	s.must(want, &command.PutEvent{MayChangeSeats: true, ExpectedVersion: e.version, Spec: spec})
 }
 
 func cancelSpec(spec *eventspec.Spec) { spec.Status = eventspec.StatusCancelled }

@@ -19,7 +19,7 @@ func (s *shard) authored(authors []string, cmds ...command.Command) {
 	var all []command.AuthorRange
 	for i, c := range cmds {
 		c.Head().ID, c.Head().Event = s.newID(30_000), theEvent
-		b = c.Append(b)
+		b = command.Append(b, c)
 		all = append(all, command.AuthorRange{FirstCommand: uint32(i), Author: authors[i]})
 	}
 	s.apply(command.FinishEntry(command.AppendAuthors(b, all), 0, int64(s.index+1)*1000, len(cmds)))
@@ -67,14 +67,14 @@ func TestAuditLogHasAuthorAndStateBefore(t *testing.T) {
 		outcome    holdfast.Outcome
 		is, before command.Command
 	}{
-		{"operator/anna", holdfast.OK, &command.SetSale{Header: head(command.KindSetSale), State: holdfast.SalePaused},
-			&command.SetSale{Header: head(command.KindSetSale), State: holdfast.SaleOpen}},
-		{"operator/ben", holdfast.OK, &command.PutEvent{Header: head(command.KindPutEvent), ExpectedVersion: 1, Spec: renamed}, &command.PutEvent{Header: head(command.KindPutEvent), Spec: old}},
-		{"operator/ben", holdfast.EventChanged, &command.PutEvent{Header: head(command.KindPutEvent), ExpectedVersion: 9, Spec: other},
-			&command.PutEvent{Header: head(command.KindPutEvent), Spec: renamed}},
-		{"operator/anna", holdfast.OK, &command.OpenQueue{Header: head(command.KindOpenQueue), Secret: redactedSecret}, nil},
-		{"operator/anna", holdfast.OK, &command.SetQueue{Header: head(command.KindSetQueue), Change: command.QueueCeiling, Value: 7},
-			&command.SetQueue{Header: head(command.KindSetQueue), Change: command.QueueCeiling}},
+		{"operator/anna", holdfast.OK, &command.SetSale{Header: head(command.KindFor[command.SetSale]()), State: holdfast.SalePaused},
+			&command.SetSale{Header: head(command.KindFor[command.SetSale]()), State: holdfast.SaleOpen}},
+		{"operator/ben", holdfast.OK, &command.PutEvent{Header: head(command.KindFor[command.PutEvent]()), ExpectedVersion: 1, Spec: renamed}, &command.PutEvent{Header: head(command.KindFor[command.PutEvent]()), Spec: old}},
+		{"operator/ben", holdfast.EventChanged, &command.PutEvent{Header: head(command.KindFor[command.PutEvent]()), ExpectedVersion: 9, Spec: other},
+			&command.PutEvent{Header: head(command.KindFor[command.PutEvent]()), Spec: renamed}},
+		{"operator/anna", holdfast.OK, &command.OpenQueue{Header: head(command.KindFor[command.OpenQueue]()), Secret: [32]byte(bytes.Repeat([]byte{0xFF}, 32))}, nil},
+		{"operator/anna", holdfast.OK, &command.SetQueue{Header: head(command.KindFor[command.SetQueue]()), Change: command.QueueCeiling, Value: 7},
+			&command.SetQueue{Header: head(command.KindFor[command.SetQueue]()), Change: command.QueueCeiling}},
 	}
 	records := s.m.state.audit.Records()
 	if len(records) != len(wants) {
@@ -100,7 +100,7 @@ func samePacked(a, b command.Command) bool {
 	if a == nil || b == nil {
 		return a == nil && b == nil
 	}
-	return bytes.Equal(a.Append(nil), b.Append(nil))
+	return bytes.Equal(command.Append(nil, a), command.Append(nil, b))
 }
 
 func encodedRecords(records []*auditlog.Record) (all []byte) {

@@ -65,7 +65,7 @@ func (c *crowd) add(cmd command.Command) {
 	if c.packed == 0 {
 		c.packing = command.BeginEntry(nil)
 	}
-	c.packing = cmd.Append(c.packing)
+	c.packing = command.Append(c.packing, cmd)
 	if c.packed++; c.packed == benchEntry {
 		c.finish()
 	}
@@ -103,7 +103,7 @@ func open(b *testing.B) *Machine {
 	put.Event, sale.Event = theEvent, theEvent
 	sale.ID = holdfast.CommandID{15: 1}
 	out := command.Output{WantResults: true}
-	m.Apply(1, command.FinishEntry(sale.Append(put.Append(command.BeginEntry(nil))), 0, 0, 2), &out)
+	m.Apply(1, command.FinishEntry(command.Append(command.Append(command.BeginEntry(nil), put), sale), 0, 0, 2), &out)
 	for m.Clock() < newCrowd().clock {
 		m.Apply(m.Index()+1, command.FinishEntry(command.BeginEntry(nil), 500_000, 0, 0), &out)
 	}
@@ -311,7 +311,7 @@ func BenchmarkPutEvent(b *testing.B) {
 		c := &command.PutEvent{Header: command.Header{Event: theEvent}, ExpectedVersion: expect, Spec: arena()}
 		c.Spec.Title = title
 		c.ID = holdfast.NewCommandID(m.Clock()+1_000_000, [10]byte{1})
-		entry := command.FinishEntry(c.Append(command.BeginEntry(nil)), 0, 0, 1)
+		entry := command.FinishEntry(command.Append(command.BeginEntry(nil), c), 0, 0, 1)
 		b.StartTimer()
 		m.Apply(m.Index()+1, entry, &command.Output{WantResults: true})
 		b.StopTimer()

@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"bytes"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -24,58 +23,70 @@ import (
 //
 // Code behind faultinject.Active is a deliberate bug, with which we check our tests. Normal builds do not contain it.
 
-// handlers maps each kind of command to its handler. newHandler builds each handler from three functions: the first
-// decodes the command, the second executes it, and the optional third adds details to the result. To add a command,
-// write its method, and add a row here and in the kinds table in command/kind.go.
-var handlers = [256]handler{
-	command.KindHold:          newHandler((*command.Decoder).Hold, (*Machine).hold, (*Machine).fillHoldResult),
-	command.KindSwap:          newHandler((*command.Decoder).Swap, (*Machine).swap, (*Machine).fillSwapResult),
-	command.KindExtend:        withHoldInResult(newHandler((*command.Decoder).Extend, (*Machine).extend, nil)),
-	command.KindRelease:       withHoldInResult(newHandler((*command.Decoder).Release, (*Machine).release, nil)),
-	command.KindBeginPayment:  withHoldInResult(newHandler((*command.Decoder).BeginPayment, (*Machine).beginPayment, nil)),
-	command.KindCancelPayment: withHoldInResult(newHandler((*command.Decoder).CancelPayment, (*Machine).cancelPayment, nil)),
-	command.KindSetPriceTypes: withHoldInResult(newHandler((*command.Decoder).SetPriceTypes, (*Machine).setPriceTypes, nil)),
-	command.KindSell:          withHoldInResult(newHandler((*command.Decoder).Sell, (*Machine).sell, nil)),
+// handlers maps each kind of command to its handler. A row names the method that executes the command, and optionally
+// one that adds details to the result. See docs/checklists/new-command.md.
+var handlers = byKind(
+	newHandler((*Machine).hold, (*Machine).fillHoldResult),
+	newHandler((*Machine).swap, (*Machine).fillSwapResult),
+	withHoldInResult(newHandler((*Machine).extend, nil)),
+	withHoldInResult(newHandler((*Machine).release, nil)),
+	withHoldInResult(newHandler((*Machine).beginPayment, nil)),
+	withHoldInResult(newHandler((*Machine).cancelPayment, nil)),
+	withHoldInResult(newHandler((*Machine).setPriceTypes, nil)),
+	withHoldInResult(newHandler((*Machine).sell, nil)),
 
-	command.KindPutEvent:     withEventInResult(newHandler((*command.Decoder).PutEvent, (*Machine).putEvent, nil)),
-	command.KindCorrectEvent: withEventInResult(newHandler((*command.Decoder).CorrectEvent, (*Machine).correctEvent, nil)),
-	command.KindSetSale:      withEventInResult(newHandler((*command.Decoder).SetSale, (*Machine).setSale, nil)),
-	command.KindPutPicture:   newHandler((*command.Decoder).PutPicture, (*Machine).putPicture, nil),
-	command.KindMoveEvent:    newHandler((*command.Decoder).MoveEvent, (*Machine).moveEvent, nil),
-	command.KindBlock:        newHandler((*command.Decoder).Block, (*Machine).block, (*Machine).fillBlockResult),
-	command.KindPutCodes:     newHandler((*command.Decoder).PutCodes, (*Machine).putCodes, nil),
+	withEventInResult(newHandler((*Machine).putEvent, nil)),
+	withEventInResult(newHandler((*Machine).setSale, nil)),
+	newHandler((*Machine).putPicture, nil),
+	newHandler((*Machine).moveEvent, nil),
+	newHandler((*Machine).block, (*Machine).fillBlockResult),
+	newHandler((*Machine).putCodes, nil),
 
-	command.KindOpenQueue:     withEventInResult(newHandler((*command.Decoder).OpenQueue, (*Machine).openQueue, nil)),
-	command.KindJoinBatch:     newHandler((*command.Decoder).JoinBatch, (*Machine).joinQueue, (*Machine).fillJoinBatchResult),
-	command.KindDraw:          newHandler((*command.Decoder).Draw, (*Machine).drawQueue, (*Machine).fillDrawResult),
-	command.KindStartSession:  newHandler((*command.Decoder).StartSession, (*Machine).startSession, (*Machine).fillStartSessionResult),
-	command.KindAdvanceQueue:  newHandler((*command.Decoder).AdvanceQueue, (*Machine).advanceQueue, (*Machine).fillAdvanceQueueResult),
-	command.KindSetQueue:      withEventInResult(newHandler((*command.Decoder).SetQueue, (*Machine).setQueue, nil)),
-	command.KindLeaveQueue:    newHandler((*command.Decoder).LeaveQueue, (*Machine).leaveQueue, (*Machine).fillLeaveQueueResult),
-	command.KindJoinWaitlist:  newHandler((*command.Decoder).JoinWaitlist, (*Machine).joinWaitlist, (*Machine).fillJoinWaitlistResult),
-	command.KindLeaveWaitlist: newHandler((*command.Decoder).LeaveWaitlist, (*Machine).leaveWaitlist, nil),
-	command.KindClaimOffer:    newHandler((*command.Decoder).ClaimOffer, (*Machine).claimOffer, nil),
+	withEventInResult(newHandler((*Machine).openQueue, nil)),
+	newHandler((*Machine).joinQueue, (*Machine).fillJoinBatchResult),
+	newHandler((*Machine).drawQueue, (*Machine).fillDrawResult),
+	newHandler((*Machine).startSession, (*Machine).fillStartSessionResult),
+	newHandler((*Machine).advanceQueue, (*Machine).fillAdvanceQueueResult),
+	withEventInResult(newHandler((*Machine).setQueue, nil)),
+	newHandler((*Machine).leaveQueue, (*Machine).fillLeaveQueueResult),
+	newHandler((*Machine).joinWaitlist, (*Machine).fillJoinWaitlistResult),
+	newHandler((*Machine).leaveWaitlist, nil),
+	newHandler((*Machine).claimOffer, nil),
 
-	command.KindAttachPayment:          withHoldInResult(newHandler((*command.Decoder).AttachPayment, (*Machine).attachPayment, nil)),
-	command.KindFailPayment:            withHoldInResult(newHandler((*command.Decoder).FailPayment, (*Machine).failPayment, nil)),
-	command.KindAckEffect:              newHandler((*command.Decoder).AckEffect, (*Machine).ackEffect, (*Machine).fillAckEffectResult),
-	command.KindRefund:                 newHandler((*command.Decoder).Refund, (*Machine).refund, (*Machine).fillRefundResult),
-	command.KindReportUnmatchedPayment: newHandler((*command.Decoder).ReportUnmatchedPayment, (*Machine).reportUnmatchedPayment, (*Machine).fillUnmatchedPaymentResult),
-	command.KindDispute:                newHandler((*command.Decoder).Dispute, (*Machine).dispute, (*Machine).fillDisputeResult),
-	command.KindRetryEffect:            newHandler((*command.Decoder).RetryEffect, (*Machine).retryEffect, (*Machine).fillRetryEffectResult),
-	command.KindReportRefunds:          newHandler((*command.Decoder).ReportRefunds, (*Machine).reportRefunds, nil),
-	command.KindMarkRefunded:           newHandler((*command.Decoder).MarkRefunded, (*Machine).markRefunded, (*Machine).fillMarkRefundedResult),
-	command.KindSetRestoreEpoch:        newHandler((*command.Decoder).SetRestoreEpoch, (*Machine).setRestoreEpoch, nil),
-	command.KindPutPerson:              newHandler((*command.Decoder).PutPerson, (*Machine).putPerson, nil),
-	command.KindErasePerson:            newHandler((*command.Decoder).ErasePerson, (*Machine).erasePerson, nil),
-	command.KindMailOrder:              newHandler((*command.Decoder).MailOrder, (*Machine).mailOrder, nil),
-	command.KindReseatOrder:            newHandler((*command.Decoder).ReseatOrder, (*Machine).reseatOrder, (*Machine).fillReseatResult),
-	command.KindReturnOrder:            newHandler((*command.Decoder).ReturnOrder, (*Machine).returnOrder, nil),
+	withHoldInResult(newHandler((*Machine).attachPayment, nil)),
+	withHoldInResult(newHandler((*Machine).failPayment, nil)),
+	newHandler((*Machine).ackEffect, (*Machine).fillAckEffectResult),
+	newHandler((*Machine).refund, (*Machine).fillRefundResult),
+	newHandler((*Machine).reportUnmatchedPayment, (*Machine).fillUnmatchedPaymentResult),
+	newHandler((*Machine).dispute, (*Machine).fillDisputeResult),
+	newHandler((*Machine).retryEffect, (*Machine).fillRetryEffectResult),
+	newHandler((*Machine).reportRefunds, nil),
+	newHandler((*Machine).markRefunded, (*Machine).fillMarkRefundedResult),
+	newHandler((*Machine).setRestoreEpoch, nil),
+	newHandler((*Machine).putPerson, nil),
+	newHandler((*Machine).erasePerson, nil),
+	newHandler((*Machine).mailOrder, nil),
+	newHandler((*Machine).reseatOrder, (*Machine).fillReseatResult),
+	newHandler((*Machine).returnOrder, nil),
 
-	command.KindHashState: func(m *Machine, _ []byte, _ holdfast.Outcome) holdfast.Outcome {
-		m.output.hashRequested = true
-		return holdfast.OK
-	},
+	newHandler((*Machine).hashState, nil),
+)
+
+func byKind(rows ...handlerRow) (all [256]handler) {
+	for _, row := range rows {
+		all[row.kind] = row.run
+	}
+	return all
+}
+
+type handlerRow struct {
+	kind command.Kind
+	run  handler
+}
+
+func (m *Machine) hashState(*command.HashState) holdfast.Outcome {
+	m.output.hashRequested = true
+	return holdfast.OK
 }
 
 // A handler executes an encoded command and returns its outcome. For a new command, firstOutcome is the constant
@@ -90,10 +101,10 @@ const undecided holdfast.Outcome = 0
 // optional fill function adds details to the result. It must not change the state, because it runs only on a replica
 // where a client is waiting for the result. For a retry, the event may have changed since the outcome was decided, so
 // fill must not conclude anything about the command or the state from the outcome.
-func newHandler[C any](decode func(*command.Decoder, []byte) (*C, error), execute func(*Machine, *C) holdfast.Outcome,
-	fill func(*Machine, *C, holdfast.Outcome)) handler {
-	return func(m *Machine, cmd []byte, outcome holdfast.Outcome) holdfast.Outcome {
-		c, err := decode(&m.decoder, cmd)
+func newHandler[C any, P command.Pointer[C]](execute func(*Machine, *C) holdfast.Outcome,
+	fill func(*Machine, *C, holdfast.Outcome)) handlerRow {
+	return handlerRow{command.KindFor[C, P](), func(m *Machine, cmd []byte, outcome holdfast.Outcome) holdfast.Outcome {
+		c, err := command.DecodeAs[C](&m.decoder, cmd)
 		if err != nil {
 			invariant.Fail("the log has an invalid command, which the leader should have refused: %v", err)
 		}
@@ -104,29 +115,29 @@ func newHandler[C any](decode func(*command.Decoder, []byte) (*C, error), execut
 			fill(m, c, outcome)
 		}
 		return outcome
-	}
+	}}
 }
 
 // withHoldInResult wraps a handler so that the result also describes the hold that the command refers to.
-func withHoldInResult(next handler) handler {
-	return func(m *Machine, cmd []byte, firstOutcome holdfast.Outcome) holdfast.Outcome {
-		outcome := next(m, cmd, firstOutcome)
+func withHoldInResult(next handlerRow) handlerRow {
+	return handlerRow{next.kind, func(m *Machine, cmd []byte, firstOutcome holdfast.Outcome) holdfast.Outcome {
+		outcome := next.run(m, cmd, firstOutcome)
 		if m.output.wantResults {
 			m.addHoldToResultIfOwned(command.EventOf(cmd), command.HoldOf(cmd), outcome)
 		}
 		return outcome
-	}
+	}}
 }
 
 // withEventInResult wraps a handler so that the result also describes the event that the command refers to.
-func withEventInResult(next handler) handler {
-	return func(m *Machine, cmd []byte, firstOutcome holdfast.Outcome) holdfast.Outcome {
-		outcome := next(m, cmd, firstOutcome)
+func withEventInResult(next handlerRow) handlerRow {
+	return handlerRow{next.kind, func(m *Machine, cmd []byte, firstOutcome holdfast.Outcome) holdfast.Outcome {
+		outcome := next.run(m, cmd, firstOutcome)
 		if m.output.wantResults {
 			m.addEventToResult(command.EventOf(cmd))
 		}
 		return outcome
-	}
+	}}
 }
 
 // execute runs the handler of an encoded command. If the command is a retry, pass the outcome of its first execution as
@@ -387,11 +398,14 @@ func (m *Machine) prefetch(cmds [][]byte) {
 
 // planReads adds the memory locations that cmd will need to m.toPrefetch, for prefetch to load.
 func (m *Machine) planReads(cmd []byte) {
-	reads, id, hold := &m.toPrefetch, command.IDOf(cmd), command.HoldOf(cmd)
+	reads, id := &m.toPrefetch, command.IDOf(cmd)
 	if index := m.state.commandOutcomes.IndexFor(id); index != nil {
 		reads.indexReads = append(reads.indexReads, indexRead{index, container.HashID(m.hashSeed, id)})
 	}
-	hash := container.HashID(m.hashSeed, hold)
+	if !command.KindOf(cmd).IsClaim() {
+		return
+	}
+	hash := container.HashID(m.hashSeed, command.HoldOf(cmd))
 	reads.indexReads = append(reads.indexReads, indexRead{&m.holdByID, hash})
 	if command.KindOf(cmd) != command.KindHold {
 		reads.holdHashes = append(reads.holdHashes, hash)
@@ -411,13 +425,7 @@ func (m *Machine) planReads(cmd []byte) {
 func (m *Machine) executeAudited(cmd []byte) holdfast.Outcome {
 	before := m.undoCommand(cmd)
 	outcome := m.execute(cmd, undecided)
-	record := &auditlog.Record{Index: m.state.index, WallMs: m.state.wallMs, Author: m.author, Outcome: outcome, Command: bytes.Clone(cmd), Before: before}
-	// Keep the draw's secret out of the audit log: anyone who read it could predict the queue order.
-	if command.KindOf(cmd) == command.KindOpenQueue {
-		if c, err := m.decoder.OpenQueue(cmd); err == nil {
-			record.Command = encodeWithoutLength(&command.OpenQueue{Header: c.Header, Secret: redactedSecret})
-		}
-	}
-	m.state.audit.Add(record)
+	m.state.audit.Add(&auditlog.Record{Index: m.state.index, WallMs: m.state.wallMs, Author: m.author, Outcome: outcome,
+		Command: command.WithoutSecrets(cmd), Before: before})
 	return outcome
 }

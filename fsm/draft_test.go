@@ -27,7 +27,7 @@ func TestScheduleOfADraftStartsWhenItIsPublished(t *testing.T) {
 	}
 	published := draft()
 	published.Status = eventspec.StatusPublished
-	s.must(holdfast.OK, &command.CorrectEvent{ExpectedVersion: 1, Spec: published})
+	s.must(holdfast.OK, &command.PutEvent{MayChangeSeats: true, ExpectedVersion: 1, Spec: published})
 	if _, published := s.m.Listing(theEvent); !published || s.m.event(theEvent).saleState != holdfast.SaleOpen {
 		t.Error("the event is not visible, or its sale is not open although its time has come")
 	}
@@ -46,7 +46,7 @@ func TestPhasesOfADraftStartWhenItIsPublished(t *testing.T) {
 		t.Errorf("sale state %v in phase %d", e.saleState, e.phaseIndex)
 	}
 	spec.Status = eventspec.StatusPublished
-	s.must(holdfast.OK, &command.CorrectEvent{ExpectedVersion: 1, Spec: spec})
+	s.must(holdfast.OK, &command.PutEvent{MayChangeSeats: true, ExpectedVersion: 1, Spec: spec})
 	if e := s.m.event(theEvent); e.saleState != holdfast.SaleOpen {
 		t.Error("the sale is not open although its phase has come")
 	}
@@ -73,14 +73,14 @@ func TestOnlyUnusedDraftsCanBeDeleted(t *testing.T) {
 	s.must(holdfast.OK, &command.PutEvent{Spec: draft()})
 	s.must(holdfast.EventConflict, &command.PutEvent{ExpectedVersion: 1, Spec: gone})
 	s.must(holdfast.OK, &command.Block{Seats: []holdfast.SeatIndex{1}})
-	s.must(holdfast.OK, &command.CorrectEvent{ExpectedVersion: 1, Spec: gone})
+	s.must(holdfast.OK, &command.PutEvent{MayChangeSeats: true, ExpectedVersion: 1, Spec: gone})
 	s.must(holdfast.EventClosed, &command.SetSale{State: holdfast.SaleOpen})
-	s.must(holdfast.EventUnknown, &command.CorrectEvent{ExpectedVersion: 2, Spec: draft()})
+	s.must(holdfast.EventUnknown, &command.PutEvent{MayChangeSeats: true, ExpectedVersion: 2, Spec: draft()})
 	s.must(holdfast.EventUnknown, &command.PutEvent{ExpectedVersion: 2, Spec: draft()})
 	if _, published := s.m.Listing(theEvent); published {
 		t.Error("the deleted event is visible")
 	}
 
 	s = newSale(t)
-	s.must(holdfast.EventConflict, &command.CorrectEvent{ExpectedVersion: 1, Spec: gone})
+	s.must(holdfast.EventConflict, &command.PutEvent{MayChangeSeats: true, ExpectedVersion: 1, Spec: gone})
 }

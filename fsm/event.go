@@ -9,7 +9,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/auditlog"
 	"github.com/holdfast-db/holdfast/internal/command"
-	"github.com/holdfast-db/holdfast/internal/invariant"
 	"github.com/holdfast-db/holdfast/internal/seating"
 )
 
@@ -40,8 +39,9 @@ func (m *Machine) Listing(id holdfast.EventID) (title string, published bool) {
 // putEvent creates an event or replaces its spec (seats, prices and rules). Sending the current spec again succeeds
 // without increasing the event's version.
 func (m *Machine) putEvent(c *command.PutEvent) holdfast.Outcome {
-	// Copy the spec, because the decoder reuses c for the next command. A shallow copy is enough, because the decoder
-	// does not reuse the slices.
+	if c.MayChangeSeats {
+		return m.putEventWithSeats(c)
+	}
 	spec := c.Spec
 	e := m.event(c.Event)
 	switch {
@@ -93,10 +93,10 @@ func (m *Machine) updateEvent(e *event, expectedVersion uint32, spec *eventspec.
 	return m.setSpec(e, spec, 0)
 }
 
-// correctEvent replaces an event's spec. Unlike a normal update (putEvent), it may also change existing seats, for
+// putEventWithSeats replaces an event's spec. Unlike updateEvent, it may also change existing seats, for
 // example relabel them, as long as no hold or order depends on the changed parts.
-func (m *Machine) correctEvent(c *command.CorrectEvent) holdfast.Outcome {
-	spec := c.Spec // copied because the decoder reuses c
+func (m *Machine) putEventWithSeats(c *command.PutEvent) holdfast.Outcome {
+	spec := c.Spec
 	e := m.event(c.Event)
 	switch {
 	case e == nil:
@@ -338,16 +338,6 @@ func belongsToHold(s holdfast.SeatState) bool {
 	return s == holdfast.Held || s == holdfast.Paying || s == holdfast.Sold
 }
 
-// redactedSecret is the placeholder that the audit log shows instead of a draw's secret.
-var redactedSecret = holdfast.QueueSecret(bytes.Repeat([]byte{0xFF}, len(holdfast.QueueSecret{})))
-
-// encodeWithoutLength returns the binary encoding of c without its length prefix.
-func encodeWithoutLength(c command.Command) []byte {
-	cmd, _, err := command.Split(c.Append(nil))
-	invariant.Require(err == nil, "a command of the audit log cannot be packed: %v", err)
-	return cmd
-}
-
 // undoCommand returns an encoded command that would undo cmd. The audit log stores it in Record.Before, to show the
 // previous setting.
 func (m *Machine) undoCommand(cmd []byte) []byte {
@@ -357,16 +347,14 @@ func (m *Machine) undoCommand(cmd []byte) []byte {
 	}
 	var old command.Command
 	switch command.KindOf(cmd) {
-	case command.KindPutEvent:
+	case command.KindFor[command.PutEvent]():
 		old = &command.PutEvent{Spec: *e.spec}
-	case command.KindCorrectEvent:
-		old = &command.CorrectEvent{Spec: *e.spec}
-	case command.KindSetSale:
+	case command.KindFor[command.SetSale]():
 		if e.saleState != holdfast.SaleDraft {
 			old = &command.SetSale{State: e.saleState}
 		}
-	case command.KindSetQueue:
-		if c, err := m.decoder.SetQueue(cmd); err == nil && e.queue != nil {
+	case command.KindFor[command.SetQueue]():
+		if c, err := command.DecodeAs[command.SetQueue](&m.decoder, cmd); err == nil && e.queue != nil {
 			old = e.queueSetting(c.Change)
 		}
 	}
@@ -374,7 +362,7 @@ func (m *Machine) undoCommand(cmd []byte) []byte {
 		return nil
 	}
 	old.Head().Event = e.id
-	return encodeWithoutLength(old)
+	return command.Encode(old)
 }
 
 // queueSetting returns a command that would undo the given change, by restoring the value that the queue has now. It

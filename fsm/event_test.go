@@ -94,8 +94,8 @@ func TestEventsPerShardAreLimited(t *testing.T) {
 	s.must(holdfast.EventsFull, &command.PutEvent{Header: next, Spec: spec})
 }
 
-// Before its sale or queue has opened, CorrectEvent can change everything about an event except its name. PutEvent
-// refuses such changes.
+// Before its sale or queue has opened, PutEvent can change everything about an event except its name, but only
+// with MayChangeSeats.
 func TestDraftTakesAnyDescription(t *testing.T) {
 	s := newShard(t)
 	s.must(holdfast.OK, &command.PutEvent{Spec: hall()})
@@ -109,20 +109,20 @@ func TestDraftTakesAnyDescription(t *testing.T) {
 	s.must(holdfast.EventConflict, &command.PutEvent{ExpectedVersion: 1, Spec: other})
 	renamed := other
 	renamed.Name = "other"
-	s.must(holdfast.EventConflict, &command.CorrectEvent{ExpectedVersion: 1, Spec: renamed})
+	s.must(holdfast.EventConflict, &command.PutEvent{MayChangeSeats: true, ExpectedVersion: 1, Spec: renamed})
 
 	s.must(holdfast.OK, &command.Block{Seats: []holdfast.SeatIndex{1}})
 	s.must(holdfast.OK, &command.Block{Seats: []holdfast.SeatIndex{3}}) // the change below removes this seat
-	s.must(holdfast.EventChanged, &command.CorrectEvent{ExpectedVersion: 2, Spec: other})
+	s.must(holdfast.EventChanged, &command.PutEvent{MayChangeSeats: true, ExpectedVersion: 2, Spec: other})
 	before, _ := s.m.Event(theEvent)
-	equal(t, "version", s.must(holdfast.OK, &command.CorrectEvent{ExpectedVersion: 1, Spec: other}).Version, 2)
+	equal(t, "version", s.must(holdfast.OK, &command.PutEvent{MayChangeSeats: true, ExpectedVersion: 1, Spec: other}).Version, 2)
 	after, _ := s.m.Event(theEvent)
 	equal(t, "free seats", after.Total[holdfast.Free], 1)
 	equal(t, "revisions: a gap, so that watchers read all seats", after.Revision, before.Revision+3)
 	s.must(holdfast.OK, &command.Block{Unblock: true, Seats: []holdfast.SeatIndex{1}})
 
 	s.must(holdfast.OK, &command.SetSale{State: holdfast.SaleOpen})
-	s.must(holdfast.EventConflict, &command.CorrectEvent{ExpectedVersion: 2, Spec: hall()})
+	s.must(holdfast.EventConflict, &command.PutEvent{MayChangeSeats: true, ExpectedVersion: 2, Spec: hall()})
 	equal(t, "currency", s.hold(1, 1).Amount.Currency, "gbp")
 }
 
@@ -170,7 +170,7 @@ func TestRemovedUnitsStayBlocked(t *testing.T) {
 		t.Helper()
 		spec := hall()
 		spec.Removed = removed
-		s.must(want, &command.CorrectEvent{ExpectedVersion: version, Spec: spec})
+		s.must(want, &command.PutEvent{MayChangeSeats: true, ExpectedVersion: version, Spec: spec})
 	}
 	row := eventspec.Removal{Section: 1, Row: 1, Units: 10}
 	// Removing all 20 places of the floor must fail, because unit 59 is held.

@@ -83,7 +83,7 @@ func FuzzApply(f *testing.F) {
 	} {
 		var batch []byte
 		for _, c := range cmds {
-			batch = c.Append(batch)
+			batch = command.Append(batch, c)
 		}
 		f.Add(batch)
 	}
@@ -103,26 +103,26 @@ func FuzzApply(f *testing.F) {
 			if command.KindOf(cmd).ForDirectory() {
 				return // skip this input: directory commands never reach this state machine
 			}
-			if command.KindOf(cmd) == command.KindPutEvent {
-				if put, _ := d.PutEvent(cmd); put.Spec.Units() > 10_000 {
+			if command.KindOf(cmd) == command.KindFor[command.PutEvent]() {
+				if put, _ := command.DecodeAs[command.PutEvent](&d, cmd); put.Spec.Units() > 10_000 {
 					return // skip this input: such a large event would slow the fuzzer down
 				}
 			}
 		}
 		m := fsm.New(fsm.Config{})
-		opening := (&command.PutEvent{Header: head(100), Spec: spec}).Append(command.BeginEntry(nil))
-		opening = (&command.SetSale{Header: head(101), State: holdfast.SaleOpen}).Append(opening)
-		opening = (&command.PutEvent{Header: of(102), Spec: queued}).Append(opening)
-		opening = (&command.SetSale{Header: of(103), State: holdfast.SaleOpen}).Append(opening)
-		opening = (&command.OpenQueue{Header: of(104), Secret: holdfast.QueueSecret{1}}).Append(opening)
+		opening := command.Append(command.BeginEntry(nil), &command.PutEvent{Header: head(100), Spec: spec})
+		opening = command.Append(opening, &command.SetSale{Header: head(101), State: holdfast.SaleOpen})
+		opening = command.Append(opening, &command.PutEvent{Header: of(102), Spec: queued})
+		opening = command.Append(opening, &command.SetSale{Header: of(103), State: holdfast.SaleOpen})
+		opening = command.Append(opening, &command.OpenQueue{Header: of(104), Secret: holdfast.QueueSecret{1}})
 		// Three visitors join. The draw takes place right after the first join, so the queue stays in order of arrival.
 		for n := range 3 {
-			opening = (&command.JoinBatch{Header: of(byte(105 + n)), Count: 1, Root: draw.Leaf(2, keyOf(fmt.Sprint(n)))}).Append(opening)
-			opening = (&command.Draw{Header: of(byte(110 + n))}).Append(opening)
+			opening = command.Append(opening, &command.JoinBatch{Header: of(byte(105 + n)), Count: 1, Root: draw.Leaf(2, keyOf(fmt.Sprint(n)))})
+			opening = command.Append(opening, &command.Draw{Header: of(byte(110 + n))})
 		}
-		opening = (&command.AdvanceQueue{Header: of(120), Count: 1}).Append(opening)
-		opening = (&command.PutEvent{Header: through(130), Spec: withCheckout}).Append(opening)
-		opening = (&command.SetSale{Header: through(131), State: holdfast.SaleOpen}).Append(opening)
+		opening = command.Append(opening, &command.AdvanceQueue{Header: of(120), Count: 1})
+		opening = command.Append(opening, &command.PutEvent{Header: through(130), Spec: withCheckout})
+		opening = command.Append(opening, &command.SetSale{Header: through(131), State: holdfast.SaleOpen})
 		out := command.Output{WantResults: true}
 		m.Apply(1, command.FinishEntry(opening, 0, 0, 14), &out)
 		m.Apply(2, command.FinishEntry(append(command.BeginEntry(nil), batch...), step, 1, count), &out)

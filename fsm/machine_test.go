@@ -74,7 +74,7 @@ func (s *shard) entry(stepMs uint32, cmds ...command.Command) []command.Result {
 		if head.Event == 0 {
 			head.Event = theEvent
 		}
-		b = c.Append(b)
+		b = command.Append(b, c)
 	}
 	s.out.WantResults = true
 	packed := command.FinishEntry(b, stepMs*1000, int64(s.index+1)*1000, len(cmds))
@@ -346,7 +346,7 @@ func TestFullDedupTableRefusesCommands(t *testing.T) {
 }
 
 func TestApplyPanicsOnImpossibleEntries(t *testing.T) {
-	good := command.FinishEntry((&command.HashState{Header: command.Header{ID: holdfast.CommandID{5: 9}}}).Append(command.BeginEntry(nil)), 0, 0, 1)
+	good := command.FinishEntry(command.Append(command.BeginEntry(nil), &command.HashState{Header: command.Header{ID: holdfast.CommandID{5: 9}}}), 0, 0, 1)
 	for name, apply := range map[string]func(*Machine){
 		"a damaged entry": func(m *Machine) {
 			bad := slices.Clone(good)
@@ -358,16 +358,16 @@ func TestApplyPanicsOnImpossibleEntries(t *testing.T) {
 			m.Apply(1, good, &command.Output{})
 		},
 		"a command of the directory's": func(m *Machine) {
-			m.Apply(1, command.FinishEntry((&command.AssignEvent{Spec: hall()}).Append(command.BeginEntry(nil)), 0, 0, 1), &command.Output{})
+			m.Apply(1, command.FinishEntry(command.Append(command.BeginEntry(nil), &command.AssignEvent{Spec: hall()}), 0, 0, 1), &command.Output{})
 		},
 		"a command that does not decode": func(m *Machine) {
-			m.Apply(1, command.FinishEntry((&command.SetSale{State: 9}).Append(command.BeginEntry(nil)), 0, 0, 1), &command.Output{})
+			m.Apply(1, command.FinishEntry(command.Append(command.BeginEntry(nil), &command.SetSale{State: 9}), 0, 0, 1), &command.Output{})
 		},
 		"more commands than counted": func(m *Machine) {
-			m.Apply(1, command.FinishEntry((&command.HashState{}).Append(command.BeginEntry(nil)), 0, 0, 0), &command.Output{})
+			m.Apply(1, command.FinishEntry(command.Append(command.BeginEntry(nil), &command.HashState{}), 0, 0, 0), &command.Output{})
 		},
 		"fewer commands than counted": func(m *Machine) {
-			m.Apply(1, command.FinishEntry((&command.HashState{}).Append(command.BeginEntry(nil)), 0, 0, 2), &command.Output{})
+			m.Apply(1, command.FinishEntry(command.Append(command.BeginEntry(nil), &command.HashState{}), 0, 0, 2), &command.Output{})
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

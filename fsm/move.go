@@ -206,7 +206,7 @@ func (m *Machine) MovedTo(id holdfast.EventID) (shard holdfast.ShardID, moved bo
 // an earlier try was already redirected with EventMoved.
 func (m *Machine) refuseIfMoved(cmd []byte) (refused bool) {
 	event, id, fingerprint := command.EventOf(cmd), command.IDOf(cmd), command.Fingerprint(cmd)
-	if m.state.moves.Of(event).Number == 0 || command.KindOf(cmd) == command.KindMoveEvent {
+	if m.state.moves.Of(event).Number == 0 || command.KindOf(cmd) == command.KindFor[command.MoveEvent]() {
 		return false
 	}
 	r := &m.output.result

@@ -352,8 +352,8 @@ func TestApplyCostDoesNotDependOnTheBacklog(t *testing.T) {
 			b := command.BeginEntry(nil)
 			hold := &command.ReportUnmatchedPayment{Header: command.Header{ID: s.newID(1000), Event: theEvent}, Hold: holdfast.HoldID{9}, Attempt: 1, Amount: eur(5), Captured: true,
 				Mode: holdfast.ModeTest, Account: "acct", Payment: fmt.Sprint("pi_s", i)}
-			b = hold.Append(b)
-			b = (&command.AckEffect{Header: command.Header{ID: s.newID(1000), Event: theEvent}, Effect: x + 1, Result: holdfast.EffectDone, Amount: eur(5)}).Append(b)
+			b = command.Append(b, hold)
+			b = command.Append(b, &command.AckEffect{Header: command.Header{ID: s.newID(1000), Event: theEvent}, Effect: x + 1, Result: holdfast.EffectDone, Amount: eur(5)})
 			s.index++
 			s.m.Apply(s.index, command.FinishEntry(b, 100, 1000, 2), &out)
 		}
@@ -460,7 +460,7 @@ func TestPaymentAccountCannotChange(t *testing.T) {
 	s.must(holdfast.OK, &command.PutEvent{ExpectedVersion: 1, Spec: spec})
 }
 
-// A wrong payment account is often noticed only when the first buyer cannot pay. CorrectEvent can change the account
+// A wrong payment account is often noticed only when the first buyer cannot pay. MayChangeSeats allows a new account
 // until a payment for the event begins.
 func TestPaymentAccountCanBeCorrectedBeforeTheFirstPayment(t *testing.T) {
 	s := newSale(t, func(spec *eventspec.Spec) { spec.HoldRules.ManyOpenHolds = true })
@@ -469,7 +469,7 @@ func TestPaymentAccountCanBeCorrectedBeforeTheFirstPayment(t *testing.T) {
 	set := func(want holdfast.Outcome, c eventspec.PaymentRules) {
 		t.Helper()
 		spec.PaymentRules = c
-		s.must(want, &command.CorrectEvent{ExpectedVersion: version, Spec: spec})
+		s.must(want, &command.PutEvent{MayChangeSeats: true, ExpectedVersion: version, Spec: spec})
 		if want == holdfast.OK {
 			version++
 		}
@@ -493,9 +493,9 @@ func TestPaymentsWithoutPaymentRulesKeepThemOut(t *testing.T) {
 	spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct"}
 	r := s.hold(1, 4)
 	s.must(holdfast.OK, begin(r, 1))
-	s.must(holdfast.EventConflict, &command.CorrectEvent{ExpectedVersion: 1, Spec: spec})
+	s.must(holdfast.EventConflict, &command.PutEvent{MayChangeSeats: true, ExpectedVersion: 1, Spec: spec})
 	s.must(holdfast.OK, paid(r, 1, "pi_1"))
-	s.must(holdfast.EventConflict, &command.CorrectEvent{ExpectedVersion: 1, Spec: spec})
+	s.must(holdfast.EventConflict, &command.PutEvent{MayChangeSeats: true, ExpectedVersion: 1, Spec: spec})
 }
 
 // TestOrderIsMailedAgain checks that each MailOrder command sends one more receipt, with the order's current state. If

@@ -394,7 +394,7 @@ func (x *explorer) ask(c command.Command) holdfast.Outcome {
 func (x *explorer) entry(stepMicros uint32, cmds ...command.Command) holdfast.Outcome {
 	b := command.BeginEntry(nil)
 	for _, c := range cmds {
-		b = c.Append(b)
+		b = command.Append(b, c)
 	}
 	out := command.Output{WantResults: true}
 	x.m.Apply(x.m.Index()+1, command.FinishEntry(b, stepMicros, 1000, len(cmds)), &out)

@@ -272,7 +272,7 @@ func BenchmarkApplyStartSession(b *testing.B) {
 		entry = command.BeginEntry(entry)
 		for i := range people {
 			c := &command.StartSession{Header: command.Header{ID: s.newID(1000), Event: theEvent}, Proof: command.Proof{QueueNumber: holdfast.QueueNumber(i), Key: keys[i], Path: draw.Path(leaves, i)}}
-			entry = c.Append(entry)
+			entry = command.Append(entry, c)
 		}
 		entry = command.FinishEntry(entry, 0, 0, people)
 		b.StartTimer()

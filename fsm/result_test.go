@@ -3,12 +3,14 @@ package fsm
 import (
 	"math/rand/v2"
 	"reflect"
+	"slices"
 	"testing"
 
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/commandtest"
 )
 
 // A refused request is repeated after the seats that it names were removed from a draft.
@@ -19,10 +21,10 @@ func TestRetryAfterItsSectionWasRemoved(t *testing.T) {
 	s.must(holdfast.EventNotOpen, request)
 	smaller := hall()
 	smaller.Sections, smaller.Allocations = smaller.Sections[:1], nil
-	s.must(holdfast.OK, &command.CorrectEvent{ExpectedVersion: 1, Spec: smaller})
+	s.must(holdfast.OK, &command.PutEvent{MayChangeSeats: true, ExpectedVersion: 1, Spec: smaller})
 	for _, stored := range []holdfast.Outcome{holdfast.SeatHeld, holdfast.SeatRestricted, holdfast.SeatOrphaned} {
 		s.m.output.result.Reset()
-		s.m.execute(encodeWithoutLength(request), stored)
+		s.m.execute(command.Encode(request), stored)
 		equalAll(t, "unavailable seats", s.m.output.result.Unavailable)
 	}
 }
@@ -34,7 +36,7 @@ func TestKeyWithOtherSeatsOfTheSameChecksumIsRefused(t *testing.T) {
 	first, second := wantSeats(2, 0, 1, 2), wantSeats(2, 0x05EC76F1, 0, 2)
 	first.IdempotencyKey = command.NewIdempotencyKey("k", command.KindHold, first.Buyer, holdfast.HoldID{})
 	second.IdempotencyKey = first.IdempotencyKey
-	equal(t, "checksum", command.Fingerprint(encodeWithoutLength(second)), command.Fingerprint(encodeWithoutLength(first)))
+	equal(t, "checksum", command.Fingerprint(command.Encode(second)), command.Fingerprint(command.Encode(first)))
 	s.must(holdfast.SeatHeld, first)
 	s.must(holdfast.CommandReused, second)
 }
@@ -45,7 +47,7 @@ func TestResultShowsNoHoldOfAnotherEvent(t *testing.T) {
 	other.Name = "other"
 	s.must(holdfast.OK, &command.PutEvent{Header: command.Header{Event: theEvent + 1}, Spec: other})
 	s.m.output.result.Reset()
-	s.m.execute(encodeWithoutLength(&command.Extend{Header: command.Header{Event: theEvent + 1}, Hold: held.Hold}), holdfast.OK)
+	s.m.execute(command.Encode(&command.Extend{Header: command.Header{Event: theEvent + 1}, Hold: held.Hold}), holdfast.OK)
 	equalAll(t, "seats", s.m.output.result.Seats)
 }
 
@@ -70,8 +72,15 @@ func TestResultIsSafeForAnyCommandOutcomeAndState(t *testing.T) {
 	}
 
 	before, random, tested := digest(s.m), rand.New(rand.NewPCG(1, 2)), map[command.Kind]bool{}
-	for _, example := range examples(open, sold.Hold.Order(), command.Proof{Key: key}) {
-		valid := encodeWithoutLength(example)
+	all := examples(open, sold.Hold.Order(), command.Proof{Key: key})
+	for _, kind := range command.Kinds() { // a kind without an example gets a random one
+		sameType := func(c command.Command) bool { return reflect.TypeOf(c) == reflect.TypeOf(kind.New()) }
+		if !kind.ForDirectory() && !slices.ContainsFunc(all, sameType) {
+			all = append(all, commandtest.Of(kind, 0))
+		}
+	}
+	for _, example := range all {
+		valid := command.Encode(example)
 		for try := range 240 {
 			c, err := command.Decode(valid)
 			if err != nil {
@@ -81,8 +90,8 @@ func TestResultIsSafeForAnyCommandOutcomeAndState(t *testing.T) {
 				scramble(reflect.ValueOf(c).Elem(), random)
 			}
 			c.Head().Event = holdfast.EventID(try % 8)
-			cmd, _, err := command.Split(c.Append(nil))
-			if err != nil || new(command.Decoder).Check(cmd) != nil {
+			cmd := command.Encode(c)
+			if _, err := command.Decode(cmd); err != nil {
 				continue
 			}
 			tested[command.KindOf(cmd)] = true
@@ -94,9 +103,9 @@ func TestResultIsSafeForAnyCommandOutcomeAndState(t *testing.T) {
 	}
 	equal(t, "state", digest(s.m), before)
 	s.checkInvariants()
-	for kind, handler := range handlers {
-		if handler != nil && !tested[command.Kind(kind)] {
-			t.Errorf("no example of %s", command.Kind(kind))
+	for _, kind := range command.Kinds() {
+		if !kind.ForDirectory() && !tested[kind] {
+			t.Errorf("no example of %s", kind)
 		}
 	}
 }
@@ -130,7 +139,7 @@ func examples(hold holdfast.HoldID, order holdfast.OrderID, proof command.Proof)
 		&command.SetPriceTypes{Buyer: buyer, Hold: hold, Seats: []command.SeatPriceType{{Seat: 1}}},
 		&command.Sell{Hold: hold, SaleKind: command.SoldByInvoice, Amount: eur(1)},
 		&command.PutEvent{Spec: hall()},
-		&command.CorrectEvent{Spec: hall()},
+		&command.PutEvent{MayChangeSeats: true, Spec: hall()},
 		&command.SetSale{State: holdfast.SaleOpen},
 		&command.PutPicture{Data: []byte{1}},
 		&command.MoveEvent{Step: command.MoveExport, MoveNumber: 1, To: 2},

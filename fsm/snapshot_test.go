@@ -432,7 +432,7 @@ func tryToRestore(t *testing.T, b []byte) {
 			}
 			cmd.Head().ID, cmd.Head().Event = s.newID(1000), theEvent
 			s.index++
-			m.Apply(s.index, command.FinishEntry(cmd.Append(pack), 500_000, 0, 1), &s.out)
+			m.Apply(s.index, command.FinishEntry(command.Append(pack, cmd), 500_000, 0, 1), &s.out)
 		}
 	})
 }
@@ -470,7 +470,7 @@ func BenchmarkSnapshot(b *testing.B) {
 			c := command.Hold{Header: command.Header{ID: s.newID(30_000), Event: theEvent},
 				Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(n * 2)}}}}
 			binary.BigEndian.PutUint32(c.Buyer[:], uint32(n))
-			entry = c.Append(entry)
+			entry = command.Append(entry, &c)
 			n++
 		}
 		s.index++

@@ -79,7 +79,7 @@ func directoryMachineKind(shards int) machineKind {
 			m, err := directory.Restore(cfg, r)
 			return directoryMachine{m}, err
 		},
-		accepts: func(k command.Kind) bool { return k.ForDirectory() || k == command.KindHashState },
+		accepts: func(k command.Kind) bool { return k.ForDirectory() || k == command.KindFor[command.HashState]() },
 	}
 }
 

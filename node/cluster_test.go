@@ -173,7 +173,7 @@ func (c *cluster) read(i int, shard holdfast.ShardID, stale bool, look func(*fsm
 }
 
 // submit sends commands to a node in one batch and waits for the reply.
-func submit(n *node.Node, shard holdfast.ShardID, cmds ...packable) node.Reply {
+func submit(n *node.Node, shard holdfast.ShardID, cmds ...command.Command) node.Reply {
 	return submitBatch(n, batch(shard, cmds...))
 }
 
@@ -184,13 +184,10 @@ func submitBatch(n *node.Node, b node.Batch) node.Reply {
 	return <-reply
 }
 
-// packable is any command that can append its encoding to a byte slice.
-type packable interface{ Append([]byte) []byte }
-
-func batch(shard holdfast.ShardID, cmds ...packable) node.Batch {
+func batch(shard holdfast.ShardID, cmds ...command.Command) node.Batch {
 	b := node.Batch{Shard: shard, Count: len(cmds)}
 	for _, cmd := range cmds {
-		b.Commands = cmd.Append(b.Commands)
+		b.Commands = command.Append(b.Commands, cmd)
 	}
 	return b
 }
@@ -209,7 +206,7 @@ func results(t testing.TB, r node.Reply) (out []command.Result) {
 }
 
 // do submits commands to the current leader and, like a client, retries until it gets their results.
-func (c *cluster) do(shard holdfast.ShardID, cmds ...packable) ([]command.Result, holdfast.LogPosition) {
+func (c *cluster) do(shard holdfast.ShardID, cmds ...command.Command) ([]command.Result, holdfast.LogPosition) {
 	c.t.Helper()
 	for deadline := time.Now().Add(30 * time.Second); time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
 		i := c.leader(shard)
@@ -229,7 +226,7 @@ func (c *cluster) do(shard holdfast.ShardID, cmds ...packable) ([]command.Result
 }
 
 // expect submits one command to the leader, and fails the test unless the command has the given outcome.
-func (c *cluster) expect(want holdfast.Outcome, shard holdfast.ShardID, cmd packable) command.Result {
+func (c *cluster) expect(want holdfast.Outcome, shard holdfast.ShardID, cmd command.Command) command.Result {
 	c.t.Helper()
 	r, _ := c.do(shard, cmd)
 	if r[0].Outcome != want {

@@ -32,7 +32,7 @@ func TestFailedAssertionHaltsOnlyItsShard(t *testing.T) {
 			t.Fatal("both events are on one shard")
 		}
 		leader := c.awaitLeader(faulty)
-		poison := c.assignment(faulty).Append(command.BeginEntry(nil))
+		poison := command.Append(command.BeginEntry(nil), c.assignment(faulty))
 		c.nodes[leader].Propose(faulty, command.FinishEntry(poison, 0, 0, 1))
 		halted := func(n *node.Node) bool { return n.Status().Shards[faulty].Role == "halted" }
 		// Wait for two of the three members. The third may never learn that the entry was committed, and so never halt.

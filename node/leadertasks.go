@@ -119,7 +119,7 @@ func (g *group) createEvent(ctx context.Context, a directory.Assignment, clock h
 	c := command.PutEvent{Spec: *a.Spec}
 	c.ID, c.Event = newCommandID(clock).ForShard(g.shard), a.Event
 	reply := make(chan Reply, 1)
-	err := g.submit(Batch{Shard: g.shard, Commands: c.Append(nil), Count: 1, Done: func(r Reply) { reply <- r }})
+	err := g.submit(Batch{Shard: g.shard, Commands: command.Append(nil, &c), Count: 1, Done: func(r Reply) { reply <- r }})
 	if err != nil {
 		return err
 	}
@@ -163,7 +163,7 @@ func (g *group) applyTimeZoneChanges(now time.Duration) {
 			continue
 		}
 		c := command.PutEvent{Header: command.Header{ID: newCommandID(clock), Event: e.ID}, ExpectedVersion: e.Version, Spec: updatedSpec}
-		err := g.submit(Batch{Shard: g.shard, Commands: c.Append(nil), Count: 1, Done: func(Reply) {}})
+		err := g.submit(Batch{Shard: g.shard, Commands: command.Append(nil, &c), Count: 1, Done: func(Reply) {}})
 		g.log.Warn("moving times of an event, because the rules of its time zone have changed", "event", e.ID.String(),
 			"fields", changedFields, "release", updatedSpec.TimeZone.Release, "error", err)
 	}

@@ -156,7 +156,7 @@ func (l *commitLoad) pack(count int) *pendingBatch {
 		h.ID, h.Event = l.valid, l.event
 		binary.LittleEndian.PutUint64(h.ID[8:], l.next)
 		binary.LittleEndian.PutUint64(h.Buyer[:], l.next)
-		f.commands = h.Append(f.commands)
+		f.commands = command.Append(f.commands, &h)
 	}
 	return f
 }

@@ -67,7 +67,7 @@ func (g *group) manageWaitingRooms(now time.Duration) {
 	for i := range events {
 		if c := g.nextQueueCommand(&events[i], elapsed, utilization, admittingEvents); c != nil {
 			c.Head().ID, c.Head().Event = newCommandID(clock).ForShard(g.shard), events[i].ID
-			encoded, count = c.Append(encoded), count+1
+			encoded, count = command.Append(encoded, c), count+1
 		}
 		if count == holdfast.BatchCommandsMax {
 			break

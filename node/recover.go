@@ -230,7 +230,7 @@ func (n *Node) appendRestoreEpoch(shard holdfast.ShardID, stores *storage.Shard,
 	}
 	c := command.SetRestoreEpoch{RestoreEpoch: n.restoreEpoch}
 	c.ID = newCommandID(clock)
-	entry := command.AppendAuthors(c.Append(command.BeginEntryAtVersion(nil, n.clusterVersion.Get())), []command.AuthorRange{{Author: "restore"}})
+	entry := command.AppendAuthors(command.Append(command.BeginEntryAtVersion(nil, n.clusterVersion.Get()), &c), []command.AuthorRange{{Author: "restore"}})
 	return stores.Log.StoreLog(&raft.Log{
 		Type: raft.LogCommand, Index: snapshots[0].Index + 1, Term: snapshots[0].Term,
 		Data: command.FinishEntry(entry, 0, n.cfg.Clock.Now().UnixMilli(), 1),

@@ -155,7 +155,7 @@ func writeMember(t *testing.T, file string) {
 	c.openFolder(dir)
 	c.awaitReady()
 	event, shard := c.event("stored", 100, eventspec.HoldRules{ManyOpenHolds: true})
-	ok := func(cmd packable) { c.expect(holdfast.OK, shard, cmd) }
+	ok := func(cmd command.Command) { c.expect(holdfast.OK, shard, cmd) }
 	header := func() command.Header { return c.header(shard, event) }
 	paid, invoiced := c.hold(shard, event, 1, 0, 1), c.hold(shard, event, 2, 2)
 	price := holdfast.Money{AmountMinor: 10000, Currency: "eur"}

@@ -101,7 +101,7 @@ func (p *submitter) decide(cancelAt int, cmd command.Command) (result command.Re
 	head := cmd.Head()
 	head.Event = p.event.ID
 	head.ID = holdfast.NewCommandID(p.nodes[0].Routes().Shards[p.event.Shard].Clock.Add(30*time.Second), [10]byte{byte(p.seat), p.made, 1})
-	b := &api.Batch{Shard: uint32(p.event.Shard), Commands: cmd.Append(nil)}
+	b := &api.Batch{Shard: uint32(p.event.Shard), Commands: command.Append(nil, cmd)}
 	p.submitAndCancel(b, cancelAt)
 	for range 1000 {
 		if answer := p.submit(b); answer != nil {

@@ -271,7 +271,7 @@ func testQueues(t *testing.T, w *wire) {
 		return &command.StartSession{Header: head(q.CommandID, q.Event), Proof: proof(q)}
 	}, func(_ plumbing.QueueEntryRef, d decided) holdfast.EntryStatus { return entryStatusOf(d) })
 	claims(t, w, plain(via(plumbing.Of, plumbing.Client.LeaveQueue)), func(q plumbing.QueueEntryRef) command.Command {
-		return &command.LeaveQueue{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindLeaveQueue, q.Key.Buyer(), holdfast.HoldID{}), Proof: proof(q)}
+		return &command.LeaveQueue{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindFor[command.LeaveQueue](), q.Key.Buyer(), holdfast.HoldID{}), Proof: proof(q)}
 	}, nothing)
 	type change struct {
 		Event  client.EventRef
@@ -300,11 +300,11 @@ func testQueues(t *testing.T, w *wire) {
 		q.Count, q.Offer = count(q), offer(q)
 		return plumbing.Of(c).JoinWaitlist(ctx, q)
 	}, func(q plumbing.JoinWaitlistRequest) command.Command {
-		return &command.JoinWaitlist{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindJoinWaitlist, q.Key.Buyer(), holdfast.HoldID{}), Proof: proof(q.QueueEntryRef), Section: q.Section,
+		return &command.JoinWaitlist{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindFor[command.JoinWaitlist](), q.Key.Buyer(), holdfast.HoldID{}), Proof: proof(q.QueueEntryRef), Section: q.Section,
 			Tier: q.Tier, Count: uint8(count(q)), WithoutEntry: q.WithoutEntry, Offer: offer(q), Person: q.Person}
 	}, func(_ plumbing.JoinWaitlistRequest, d decided) holdfast.EntryStatus { return entryStatusOf(d) })
 	claims(t, w, plain(via(plumbing.Of, plumbing.Client.LeaveWaitlist)), func(q plumbing.BuyerRef) command.Command {
-		return &command.LeaveWaitlist{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindLeaveWaitlist, q.Buyer, holdfast.HoldID{}), Buyer: q.Buyer}
+		return &command.LeaveWaitlist{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindFor[command.LeaveWaitlist](), q.Buyer, holdfast.HoldID{}), Buyer: q.Buyer}
 	}, nothing)
 }
 

@@ -109,7 +109,7 @@ func testApply(t *testing.T, w *wire) {
 				Shard: in.Shard}, holdfast.LogPosition{}}},
 			{&command.PutEvent{Header: command.Header{Event: in.Event}, Spec: in.Spec},
 				decided{command.Result{Outcome: holdfast.EventChanged}, in.Changed}},
-			{&command.CorrectEvent{Header: command.Header{Event: in.Event}, ExpectedVersion: in.Was, Spec: in.Spec},
+			{&command.PutEvent{MayChangeSeats: true, Header: command.Header{Event: in.Event}, ExpectedVersion: in.Was, Spec: in.Spec},
 				decided{command.Result{Outcome: holdfast.OK, Version: in.Is}, in.Last}},
 		}
 		w.answers(func(q proto.Message) ([]proto.Message, error) {
@@ -121,7 +121,7 @@ func testApply(t *testing.T, w *wire) {
 			steps = steps[1:]
 			cmd, _, _ := command.Split(b.GetCommands())
 			step.wants.Head().ID = command.IDOf(cmd)
-			if !slices.Equal(step.wants.Append(nil), b.GetCommands()) {
+			if !slices.Equal(command.Append(nil, step.wants), b.GetCommands()) {
 				t.Errorf("the client sent %x, want %+v", b.GetCommands(), step.wants)
 			}
 			w.seen.note(reflect.ValueOf(step.wants))
@@ -149,7 +149,7 @@ func testBatches(t *testing.T, w *wire) {
 		cmds := []command.Command{&in.First, &in.Second}
 		w.answers(func(q proto.Message) ([]proto.Message, error) {
 			b := q.(*api.Batch)
-			if want := in.Second.Append(in.First.Append(nil)); !slices.Equal(want, b.GetCommands()) ||
+			if want := command.Append(command.Append(nil, &in.First), &in.Second); !slices.Equal(want, b.GetCommands()) ||
 				in.First.Event != in.Event.ID {
 				t.Errorf("the client sent %x, want %x", b.GetCommands(), want)
 			}

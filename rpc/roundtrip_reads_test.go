@@ -250,8 +250,8 @@ func testReads(t *testing.T, w *wire) {
 	paused, open := &command.SetSale{State: holdfast.SalePaused}, &command.SetSale{State: holdfast.SaleOpen}
 	reads(t, w, func(f change) (pages []proto.Message) {
 		paused.Event, open.Event = f.Event.ID, f.Event.ID
-		f.Record.Command, _, _ = command.Split(paused.Append(nil))
-		f.Record.Before, _, _ = command.Split(open.Append(nil))
+		f.Record.Command, _, _ = command.Split(command.Append(nil, paused))
+		f.Record.Before, _, _ = command.Split(command.Append(nil, open))
 		err := convert.Audit([]*auditlog.Record{&f.Record}, f.Event.ID, convert.LogPosition(f.At), func(page *api.AuditPage) error {
 			pages = append(pages, page)
 			return nil

@@ -55,8 +55,8 @@ func TestEveryFieldCrossesTheWire(t *testing.T) {
 var notSet = []exempt{
 	field(func(v *client.Refusal) any { return &v.Field }, "the client compares the descriptions itself"),
 	field(func(v *client.Refusal) any { return &v.Reason }, "as Field"),
-	field(func(v *command.PutEvent) any { return &v.ExpectedVersion }, "the client changes events with CorrectEvent"),
-	field(func(v *command.CorrectEvent) any { return &v.RefuseIfTaken }, "see TestSeatsMoveBetweenAllocations"),
+	field(func(v *command.PutEvent) any { return &v.ExpectedVersion }, "see TestSeatsMoveBetweenAllocations"),
+	field(func(v *command.PutEvent) any { return &v.RefuseIfTaken }, "see TestSeatsMoveBetweenAllocations"),
 	field(func(v *api.Batch) any { return &v.Traces }, "see TestMonitoredSale of the command line"),
 	field(func(v *api.PictureContent) any { return &v.Data }, "see TestLargestPictureThroughServer"),
 	field(func(v *api.FindPersonRequest) any { return &v.Consistency }, "the client always uses a linearizable read"),

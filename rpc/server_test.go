@@ -134,9 +134,9 @@ func TestServerRejectsInvalidBatches(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
 		c, conn := s.client(), s.conn("n1")
 		s.onSale(c, concert(10))
-		extend := (&command.Extend{Header: command.Header{Event: 1}}).Append(nil)
-		assign := (&command.AssignEvent{Spec: eventspec.Spec{Name: "x", Currency: "eur", Tiers: []eventspec.Tier{{Name: "t"}},
-			Sections: []eventspec.Section{{Name: "s", Tier: eventspec.TierOf(0), Capacity: 1}}}}).Append(nil)
+		extend := command.Append(nil, &command.Extend{Header: command.Header{Event: 1}})
+		assign := command.Append(nil, &command.AssignEvent{Spec: eventspec.Spec{Name: "x", Currency: "eur", Tiers: []eventspec.Tier{{Name: "t"}},
+			Sections: []eventspec.Section{{Name: "s", Tier: eventspec.TierOf(0), Capacity: 1}}}})
 		stream, err := api.NewClaimsClient(conn).Stream(t.Context())
 		must(t, err)
 		for name, b := range map[string]*api.Batch{
@@ -163,7 +163,7 @@ func TestServerRejectsInvalidBatches(t *testing.T) {
 			t.Errorf("the stream ended with %v", err)
 		}
 		// As a control, a batch with only a valid command is accepted.
-		mark := (&command.HashState{}).Append(nil)
+		mark := command.Append(nil, &command.HashState{})
 		if answer, err := api.NewClaimsClient(conn).Submit(t.Context(), &api.Batch{Shard: 1, Commands: mark}); err != nil || answer.GetIndex() == 0 {
 			t.Errorf("HashState returned %v, %v", answer, err)
 		}

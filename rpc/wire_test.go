@@ -224,7 +224,7 @@ func claims[Q, A any](t *testing.T, w *wire, ask func(*client.Client, context.Co
 		}
 		w.checked(t, f, got, want(in.Q, in.Decided))
 		w.traced.trace(f, reflect.ValueOf(&in).Elem(), func() any {
-			return []any{string(sent(in.Q).Append(nil)), want(in.Q, in.Decided)}
+			return []any{string(command.Append(nil, sent(in.Q))), want(in.Q, in.Decided)}
 		})
 	}
 }
@@ -256,7 +256,7 @@ func (w *wire) decide(t *testing.T, d decided, want command.Command) {
 			want.Head().ID = command.IDOf(cmd)
 		}
 		w.seen.note(reflect.ValueOf(want))
-		if packed := want.Append(nil); string(packed) != string(b.GetCommands()) {
+		if packed := command.Append(nil, want); string(packed) != string(b.GetCommands()) {
 			t.Errorf("%T: the client sent\n%x, want\n%x of %+v", want, b.GetCommands(), packed, want)
 		}
 		if shard := holdfast.ShardID(b.GetShard()); shard != d.LogPosition.Shard {

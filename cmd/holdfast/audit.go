@@ -173,69 +173,35 @@ func auditOutputOf(r plumbing.AuditRecord) (out auditOutput, err error) {
 	return out, err
 }
 
-// describeChange returns the values that a command sets, keyed by the names used in event files and flags.
+// describeChange returns the values that a command sets, in the form that people know from event files and flags.
 func describeChange(c command.Command) (map[string]any, error) {
-	switch c := c.(type) {
-	case *command.CorrectEvent:
-		return describeChange(&command.PutEvent{Spec: c.Spec})
-	case *command.PutEvent:
-		text, err := eventfile.Format(&c.Spec)
-		if err != nil {
-			return nil, err
+	shown := map[string]any{}
+	for name, value := range command.AuditValues(c) {
+		switch v := value.(type) {
+		case eventspec.Spec:
+			text, err := eventfile.Format(&v)
+			if err == nil {
+				err = yaml.Unmarshal(text, &shown)
+			}
+			if err != nil {
+				return nil, err
+			}
+			if v.Status != eventspec.StatusUnset {
+				shown["stage"] = v.Status.String()
+			}
+		case holdfast.Money:
+			shown[name] = console.Money(v)
+		case holdfast.HoldID: // staff see a hold only once it is an order
+			shown[name] = v.Order().String()
+		case []holdfast.SeatIndex, holdfast.ShardID:
+			shown[name] = v
+		case fmt.Stringer:
+			shown[name] = v.String()
+		default:
+			if shown[name] = v; reflect.TypeOf(v).Kind() == reflect.Slice { // such as the hashes of access codes
+				shown[name] = reflect.ValueOf(v).Len()
+			}
 		}
-		fields := map[string]any{}
-		if stage := c.Spec.Status; stage != eventspec.StatusUnset {
-			fields["stage"] = stage.String()
-		}
-		return fields, yaml.Unmarshal(text, &fields)
-	case *command.PutCodes:
-		if c.Revoked {
-			return map[string]any{"revoked_codes": len(c.Codes)}, nil
-		}
-		return map[string]any{"codes": len(c.Codes), "uses": c.UsesMax, "phase": c.Phase, "allocation": c.Allocation, "seats": c.Seats}, nil
-	case *command.SetSale:
-		return map[string]any{"sale": c.State.String()}, nil
-	case *command.SetQueue:
-		switch c.Change {
-		case command.QueuePause, command.QueueResume:
-			return map[string]any{"paused": c.Change == command.QueuePause}, nil
-		case command.QueueCeiling:
-			return map[string]any{"ceiling": c.Value}, nil
-		case command.QueueRate:
-			return map[string]any{"rate": c.Value}, nil
-		case command.QueueMessage:
-			return map[string]any{"message": c.Message}, nil
-		case command.QueueFreeze:
-			return map[string]any{"frozen": true}, nil
-		}
-		return map[string]any{"closed": true}, nil
-	case *command.OpenQueue:
-		return map[string]any{"open": true}, nil
-	case *command.Block:
-		return map[string]any{"seats": c.Seats, "blocked": !c.Unblock}, nil
-	case *command.Refund:
-		return map[string]any{"order": c.Order.String(), "reason": c.Reason.String(), "seats": c.Seats, "return_seats": c.ReturnSeats,
-			"by_hand": c.ManualReference}, nil
-	case *command.Sell:
-		return map[string]any{"order": c.Hold.Order().String(), "amount": console.Money(c.Amount), "reference": c.Payment}, nil
-	case *command.PutUser:
-		return map[string]any{"organization": c.User.Organization, "mail": c.User.Mail, "role": c.User.Role.String()}, nil
-	case *command.MoveEvent:
-		return map[string]any{"shard": c.To}, nil
-	case *command.AddShard:
-		return map[string]any{"shard": c.Shard}, nil
-	case *command.RetryEffect:
-		return map[string]any{"effect": c.Effect.String()}, nil
-	case *command.MarkRefunded:
-		return map[string]any{"effect": c.Effect.String(), "reference": c.Reference}, nil
-	case *command.ReseatOrder:
-		return map[string]any{"order": c.Order.String(), "from": c.From, "to": c.To, "block": c.Block}, nil
-	case *command.MailOrder:
-		return map[string]any{"order": c.Order.String()}, nil
-	case *command.SetRestoreEpoch:
-		return map[string]any{"restore_epoch": uint64(c.RestoreEpoch), "reconciled": c.Reconciled}, nil
-	case *command.ErasePerson:
-		return map[string]any{"order": holdfast.HoldID(c.Hold).Order().String()}, nil
 	}
-	return nil, nil
+	return shown, nil
 }

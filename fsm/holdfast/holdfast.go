@@ -84,8 +84,8 @@ type Currency string
 
 // Money is an amount in the minor unit of its currency (cents for eur, yen for jpy).
 type Money struct {
-	AmountMinor int64    `json:"amount_minor"`
-	Currency    Currency `json:"currency"`
+	AmountMinor int64    `cbor:"1,keyasint,omitzero" json:"amount_minor"`
+	Currency    Currency `cbor:"2,keyasint,omitzero" json:"currency"`
 }
 
 func (m Money) String() string {

@@ -15,10 +15,10 @@ func (id KeyID) String() string { return hex.EncodeToString(id[:]) }
 // and publishes this key in the cluster so that the other frontends can verify them. To rotate keys, a frontend
 // publishes the new key before it signs with it, and keeps the old one published until all its tokens have expired.
 type FrontendKey struct {
-	Frontend    string   `json:"frontend"`      // name of the frontend
-	Public      [32]byte `json:"-"`             // Ed25519 public key
-	NotBeforeMs int64    `json:"not_before_ms"` // Unix milliseconds: tokens signed earlier are invalid
-	NotAfterMs  int64    `json:"not_after_ms"`  // Unix milliseconds: tokens signed later are invalid
+	Frontend    string   `cbor:"1,keyasint,omitzero" json:"frontend"`      // name of the frontend
+	Public      [32]byte `cbor:"2,keyasint,omitzero" json:"-"`             // Ed25519 public key
+	NotBeforeMs int64    `cbor:"3,keyasint,omitzero" json:"not_before_ms"` // Unix milliseconds: tokens signed earlier are invalid
+	NotAfterMs  int64    `cbor:"4,keyasint,omitzero" json:"not_after_ms"`  // Unix milliseconds: tokens signed later are invalid
 }
 
 // ID returns the first eight bytes of the public key's SHA-256 hash, which identify the key.

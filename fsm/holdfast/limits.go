@@ -46,7 +46,7 @@ const (
 
 	// CommandBytesMax is the maximum size of an encoded command, including its header. A few kinds of command, such as
 	// PutEvent, may be larger.
-	CommandBytesMax = 20 << 10
+	CommandBytesMax = 24 << 10
 
 	// SpecBytesMax is the maximum size of an encoded event specification.
 	SpecBytesMax = 1 << 20
@@ -70,7 +70,7 @@ const (
 )
 
 // Compile-time check: the largest Block command fits CommandBytesMax.
-const _ = uint(CommandBytesMax - (UnitsPerBlockMax*4 + 64))
+const _ = uint(CommandBytesMax - (UnitsPerBlockMax*5 + 64))
 
 // TracesPerBatchMax limits how many OpenTelemetry traces one batch of commands can take part in. The leader records no
 // spans for traces beyond the limit.

@@ -141,9 +141,9 @@ func Quicknet() Beacon {
 
 // BeaconRound is one random value that a Beacon has published, in the form of a signature.
 type BeaconRound struct {
-	Round     uint64
-	Previous  [64]byte // signature of the previous round; zero for quicknet
-	Signature [64]byte // a quicknet signature is 48 bytes, padded with zeros
+	Round     uint64   `cbor:"1,keyasint,omitzero"`
+	Previous  [64]byte `cbor:"2,keyasint,omitzero"` // signature of the previous round; zero for quicknet
+	Signature [64]byte `cbor:"3,keyasint,omitzero"` // a quicknet signature is 48 bytes, padded with zeros
 }
 
 // IsZero reports whether r is empty, which means that there is no random value.

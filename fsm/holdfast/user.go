@@ -8,9 +8,9 @@ import (
 
 // User is a staff member of an organization, as opposed to a buyer.
 type User struct {
-	Organization string   `json:"organization"` // the organization's name, made of a-z, 0-9 and -
-	Mail         string   `json:"mail"`         // email address in lower case; identifies the user
-	Role         UserRole `json:"role"`
+	Organization string   `cbor:"1,keyasint,omitzero" json:"organization"` // the organization's name, made of a-z, 0-9 and -
+	Mail         string   `cbor:"2,keyasint,omitzero" json:"mail"`         // email address in lower case; identifies the user
+	Role         UserRole `cbor:"3,keyasint,omitzero" json:"role"`
 }
 
 // UserRole says what a user may do with the events of the organization. Package access has the details.

@@ -47,7 +47,7 @@ func newSale(seed uint64, entries int) *sale {
 			binary.BigEndian.PutUint64(r[:], ids)
 			head := c.Head()
 			head.ID, head.Event = holdfast.NewCommandID(clock+40_000_000, r), saleEvent
-			b = c.Append(b)
+			b = command.Append(b, c)
 		}
 		index += 1 + random.Uint64N(2)
 		clock += holdfast.Clock(stepMs) * 1000
@@ -386,8 +386,8 @@ func TestVerifyNamesTheFailedCommand(t *testing.T) {
 	head.ID[15]++
 	// AssignEvent is valid only on shard 0. On this shard, replaying it violates an assertion.
 	assign := command.AssignEvent{Header: head}
-	b := release.Append(release.Append(command.BeginEntry(nil)))
-	b = release.Append(assign.Append(b))
+	b := command.Append(command.Append(command.BeginEntry(nil), &release), &release)
+	b = command.Append(command.Append(b, &assign), &release)
 	bad := s.indexes[49] + 5
 	disktest.Must(t, a.Append(bad, 1, command.FinishEntry(b, 0, 0, 4)))
 	disktest.Must(t, a.Close())
@@ -426,7 +426,7 @@ func TestVerifyDirectoryArchive(t *testing.T) {
 		assign := command.AssignEvent{Spec: eventspec.Spec{
 			Name: "event-" + string(rune('a'+i)), Title: "T", Currency: "eur", Tiers: []eventspec.Tier{{Name: "t"}}, Sections: []eventspec.Section{{Name: "s", Tier: eventspec.TierOf(0), Capacity: 10}},
 		}}
-		e := command.FinishEntry(assign.Append(command.BeginEntry(nil)), 0, 0, 1)
+		e := command.FinishEntry(command.Append(command.BeginEntry(nil), &assign), 0, 0, 1)
 		m.Apply(i, e, &command.Output{})
 		disktest.Must(t, a.Append(i, 1, e))
 		if i%4 == 0 {

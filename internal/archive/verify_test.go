@@ -74,7 +74,7 @@ func TestVerifyFindsTheFirstBrokenSlot(t *testing.T) {
 			mark := command.HashState{}
 			b := command.BeginEntry(nil)
 			for range n {
-				b = mark.Append(b)
+				b = command.Append(b, &mark)
 			}
 			err = errors.Join(err, v.apply(Record{Index: uint64(i + 1), Entry: command.FinishEntry(b, 0, 0, n)}))
 			if i == checkAfter && err == nil {

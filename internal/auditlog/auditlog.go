@@ -9,14 +9,14 @@ import (
 
 // A Record is an audit log entry: one command and its author. It must not be changed after Log.Add.
 type Record struct {
-	Index   uint64 // index of the Raft log entry that contained the command
-	WallMs  int64  // wall-clock time of that entry, in Unix milliseconds
-	Author  string // who sent the command, such as "operator/anna"
-	Outcome holdfast.Outcome
-	Command []byte // the encoded command, without its length prefix
+	Index   uint64           `cbor:"1,keyasint,omitzero"` // index of the Raft log entry that contained the command
+	WallMs  int64            `cbor:"2,keyasint,omitzero"` // wall-clock time of that entry, in Unix milliseconds
+	Author  string           `cbor:"3,keyasint,omitzero"` // who sent the command, such as "operator/anna"
+	Outcome holdfast.Outcome `cbor:"4,keyasint,omitzero"`
+	Command []byte           `cbor:"5,keyasint,omitempty"` // the encoded command, without its length prefix
 	// Before records the previous value, as an encoded command that would undo the change. It is nil if there was no
 	// previous value, or if Command alone shows what changed.
-	Before []byte
+	Before []byte `cbor:"6,keyasint,omitempty"`
 }
 
 // Log is a shard's audit log. It holds only the latest records, oldest first. Older changes remain in each node's

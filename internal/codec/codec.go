@@ -17,12 +17,18 @@ const elementsMax = 1 << 24
 var (
 	encoder = must(cbor.CoreDetEncOptions().EncMode())
 	strict  = must(decodeOptions(cbor.ExtraDecErrorUnknownField).DecMode())
+	rawText = must(withRawText(decodeOptions(cbor.ExtraDecErrorUnknownField)).DecMode())
 	lenient = must(decodeOptions(cbor.ExtraDecErrorNone).DecMode())
 )
 
 func decodeOptions(extra cbor.ExtraDecErrorCond) cbor.DecOptions {
 	return cbor.DecOptions{MaxArrayElements: elementsMax, MaxMapPairs: elementsMax, DupMapKey: cbor.DupMapKeyEnforcedAPF,
 		IndefLength: cbor.IndefLengthForbidden, TagsMd: cbor.TagsForbidden, ExtraReturnErrors: extra}
+}
+
+func withRawText(o cbor.DecOptions) cbor.DecOptions {
+	o.UTF8 = cbor.UTF8DecodeInvalid
+	return o
 }
 
 func must[T any](v T, err error) T {
@@ -38,6 +44,10 @@ func Append(b []byte, v any) []byte { return append(b, must(encoder.Marshal(v)).
 // Decode decodes all of b into the value that v points to, which must be a zero value. An unknown field is an error.
 // Use it for what a node receives or stores.
 func Decode(b []byte, v any) error { return strict.Unmarshal(b, v) }
+
+// DecodeRawText is like Decode, but accepts strings that are not UTF-8, as Append does. The caller checks the strings
+// itself, and so can name the field in its error.
+func DecodeRawText(b []byte, v any) error { return rawText.Unmarshal(b, v) }
 
 // DecodeAnswer is like Decode, but skips unknown fields, so that a client can read the answers of a newer node.
 func DecodeAnswer(b []byte, v any) error { return lenient.Unmarshal(b, v) }

@@ -28,12 +28,14 @@ func testLookingAhead(t *testing.T, head Header) {
 		{&Release{Header: head, Buyer: buyer, Hold: hold}, hold},
 		{&BeginPayment{Header: head, Buyer: buyer, Hold: hold}, hold},
 		{&Sell{Header: head, Hold: hold}, hold},
+		{&CancelPayment{Header: head, Buyer: buyer, Hold: hold}, hold},
+		{&ReturnOrder{Header: keyless, Order: hold.Order()}, hold},
 		{&Block{Header: keyless}, holdfast.HoldID{}},
 		{&SetSale{Header: keyless}, holdfast.HoldID{}},
 		{&HashState{Header: keyless}, holdfast.HoldID{}},
 		{&StartSession{Header: keyless, Proof: Proof{Key: holdfast.QueueKey{1}}}, holdfast.HoldID{}},
 	} {
-		cmd, _, err := Split(c.c.Append(nil))
+		cmd, _, err := Split(Append(nil, c.c))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -53,7 +55,7 @@ func testLookingAhead(t *testing.T, head Header) {
 		want  SeatSelection
 		named bool
 	}{{selections[0], true}, {selections[1], false}} {
-		cmd, _, _ := Split((&Hold{Header: head, Buyer: buyer, Selections: []SeatSelection{c.want, c.want}}).Append(nil))
+		cmd, _, _ := Split(Append(nil, &Hold{Header: head, Buyer: buyer, Selections: []SeatSelection{c.want, c.want}}))
 		b, unit, named := BuyerAndFirstSeatOf(cmd)
 		if b != buyer || named != c.named || named && unit != 300 {
 			t.Errorf("BuyerAndFirstSeatOf is %s, %d, %t", b, unit, named)

@@ -19,8 +19,8 @@ func TestEntriesSurviveTheRoundTrip(t *testing.T) {
 		cmds := rapid.SliceOfN(rapid.Custom(anyCommand), 0, 4).Draw(t, "commands")
 		buffer = command.BeginEntry(buffer)
 		for _, c := range cmds {
-			buffer = c.Append(buffer)
-			want.Commands = c.Append(want.Commands)
+			buffer = command.Append(buffer, c)
+			want.Commands = command.Append(want.Commands, c)
 		}
 		want.Count = len(cmds)
 		for slot := range want.Count {
@@ -47,7 +47,7 @@ func TestEntriesSurviveTheRoundTrip(t *testing.T) {
 // OpenEntry must reject an entry in which any one bit is flipped, or which is truncated to any length.
 func TestAnyDamageToAnEntryIsSeen(t *testing.T) {
 	b := command.BeginEntry(nil)
-	b = (&command.SetSale{State: holdfast.SaleOpen}).Append(b)
+	b = command.Append(b, &command.SetSale{State: holdfast.SaleOpen})
 	b = command.FinishEntry(b, 1000, 2000, 1)
 	if _, err := command.OpenEntry(b); err != nil {
 		t.Fatal(err)
@@ -77,7 +77,7 @@ func TestEntriesOfTheFutureAreRefused(t *testing.T) {
 		return seal(b)
 	}
 	for name, b := range map[string][]byte{
-		"format":        reseal(func(b []byte) { b[0] = 2 }),
+		"format":        reseal(func(b []byte) { b[0] = command.EntryFormat + 1 }),
 		"format zero":   reseal(func(b []byte) { b[0] = 0 }),
 		"version":       reseal(func(b []byte) { b[2] = command.ClusterVersion + 1 }),
 		"reserved byte": reseal(func(b []byte) { b[3] = 1 }),
@@ -94,7 +94,7 @@ func TestEntriesOfTheFutureAreRefused(t *testing.T) {
 
 func TestTheEntryIsPinned(t *testing.T) {
 	b := command.FinishEntry(command.BeginEntry(nil), 0x01020304, 5, 6)
-	if got := hex.EncodeToString(b[:len(b)-4]); got != "01000300"+"04030201"+"0500000000000000"+"06000000" {
+	if got := hex.EncodeToString(b[:len(b)-4]); got != "02000100"+"04030201"+"0500000000000000"+"06000000" {
 		t.Errorf("the header changed: %s", got)
 	}
 	if got := hex.EncodeToString(b[len(b)-4:]); got != hex.EncodeToString(seal(b[:len(b)-4])[len(b)-4:]) {

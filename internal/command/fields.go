@@ -2,15 +2,13 @@ package command
 
 import (
 	"encoding/binary"
-	"strings"
-	"unicode/utf8"
 	"unsafe"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// This file writes and reads the kinds of fields that many commands have: numbers, strings, money and seats.
+// This file writes and reads the fields of claims and results: numbers, strings, money and seats.
 
 // reader reads the fields of an encoded command. After the first error, all reads return zero and the done method
 // reports the error.
@@ -34,12 +32,16 @@ func (r *reader) fail(field, format string, args ...any) {
 	}
 }
 
-// more reports whether optional fields follow. Such fields come last in a command, and are left out if they are zero.
-func (r *reader) more() bool { return r.err == nil && len(r.b) > 0 }
+// check records err, unless there was an error before.
+func (r *reader) check(err error) {
+	if r.err == nil {
+		r.err = err
+	}
+}
 
 // done returns the first error. Bytes that are left over are an error too.
 func (r *reader) done() error {
-	if r.more() {
+	if len(r.b) > 0 {
 		r.fail("body", "%d bytes too many", len(r.b))
 	}
 	return r.err
@@ -75,6 +77,23 @@ func (r *reader) u32() uint32    { return binary.LittleEndian.Uint32(r.take(4)) 
 func (r *reader) u64() uint64    { return binary.LittleEndian.Uint64(r.take(8)) }
 func (r *reader) id16() [16]byte { return [16]byte(r.take(16)) }
 
+// appendOptionalID appends an id or hash that is usually zero, and then takes one byte.
+func appendOptionalID(b []byte, id [16]byte) []byte {
+	if id == [16]byte{} {
+		return append(b, 0)
+	}
+	return append(append(b, 1), id[:]...)
+}
+
+func (r *reader) optionalID() (id [16]byte) {
+	if r.bool() {
+		if id = r.id16(); id == [16]byte{} {
+			r.fail("body", "an optional id has only zeros")
+		}
+	}
+	return id
+}
+
 func boolByte(v bool) byte {
 	if v {
 		return 1
@@ -95,24 +114,12 @@ func appendString(b []byte, s string) []byte {
 	return append(b, s...)
 }
 
-// text reads a string of at most max bytes (up to 255).
-func (r *reader) text(field string, max int) string { return strings.Clone(r.textNoCopy(field, max)) }
-
 // textNoCopy reads a string without copying it, which saves an allocation for each payment reference. The string shares
 // the memory of the command, and is valid until that memory is reused.
 func (r *reader) textNoCopy(field string, max int) string {
-	n := int(r.u8())
-	if n > max {
-		r.fail(field, "%d bytes, at most %d", n, max)
-		return ""
-	}
-	b := r.take(n)
-	if r.err != nil {
-		return ""
-	}
+	b := r.take(int(r.u8()))
 	s := unsafe.String(unsafe.SliceData(b), len(b))
-	if !printable(s) {
-		r.fail(field, "%q is not UTF-8 without control characters", s)
+	if r.check(validText(field, s, 0, max)); r.err != nil {
 		return ""
 	}
 	return s
@@ -128,20 +135,12 @@ func appendMoney(b []byte, m holdfast.Money) []byte {
 // money reads an amount and its currency. The argument is the currency decoded last time. If the new currency is the
 // same, that string is reused to avoid an allocation.
 func (r *reader) money(previous holdfast.Currency) holdfast.Money {
-	amount := int64(r.u64())
-	code := r.take(3)
-	if amount < 0 {
-		r.fail("amount", "%d is negative", amount)
+	m := holdfast.Money{AmountMinor: int64(r.u64()), Currency: previous}
+	if code := r.take(3); string(code) != string(previous) {
+		m.Currency = holdfast.Currency(code)
 	}
-	for _, c := range code {
-		if r.err == nil && (c < 'a' || c > 'z') {
-			r.fail("currency", "%q is not three lower-case letters", code)
-		}
-	}
-	if string(code) == string(previous) {
-		return holdfast.Money{AmountMinor: amount, Currency: previous}
-	}
-	return holdfast.Money{AmountMinor: amount, Currency: holdfast.Currency(code)}
+	r.check(validMoney(m))
+	return m
 }
 
 // appendSeats appends a list of at most 255 seats, which reader.seatList reads.
@@ -168,9 +167,7 @@ func (r *reader) seats(to []holdfast.SeatIndex, n int) []holdfast.SeatIndex {
 		if r.err != nil {
 			return to
 		}
-		if s >= holdfast.UnitsPerEventMax {
-			r.fail("seats", "unit %d exceeds every event's size", s)
-		}
+		r.check(validSeat(holdfast.SeatIndex(s)))
 		to = append(to, holdfast.SeatIndex(s))
 	}
 	return to
@@ -241,24 +238,21 @@ func (r *reader) spec() (s eventspec.Spec) {
 	return s
 }
 
-// printable reports whether s is UTF-8 without control characters.
-func printable(s string) bool {
-	for _, c := range []byte(s) {
-		if c < 0x20 || c == 0x7F {
-			return false
-		}
+func appendHashes(b []byte, hashes [][32]byte) []byte {
+	for i := range hashes {
+		b = append(b, hashes[i][:]...)
 	}
-	return utf8.ValidString(s)
+	return b
 }
 
-// count returns n, the decoded length of a list. If n exceeds max or the number of remaining bytes, count records an
-// error and returns 0, so that corrupt input cannot cause a large allocation.
-func (r *reader) count(field string, n, max int) int {
-	if r.err == nil && (n > max || n > len(r.b)) {
-		r.fail(field, "%d, at most %d", n, max)
+// path reads a Merkle path and appends it to hashes.
+func (r *reader) path(hashes [][32]byte) [][32]byte {
+	n := int(r.u8())
+	if r.err == nil && n > holdfast.MerklePathMax {
+		r.fail("path", "%d hashes, at most %d", n, holdfast.MerklePathMax)
 	}
-	if r.err != nil {
-		return 0
+	for i := 0; i < n && r.err == nil; i++ {
+		hashes = append(hashes, [32]byte(r.take(32)))
 	}
-	return n
+	return hashes
 }

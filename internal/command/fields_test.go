@@ -5,10 +5,12 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // The random test generators must set every field of all commands and results, so that the round-trip tests cover every
-// field. When you add a field, add it to both its generator and the encoding.
+// field. When you add a field to a result or a claim, add it to the encoding too.
 func TestTheGeneratorsSetEveryField(t *testing.T) {
 	set := map[reflect.Type][]bool{} // for each type: which fields a generator has set
 	missing := 0
@@ -49,7 +51,7 @@ func TestTheGeneratorsSetEveryField(t *testing.T) {
 			}
 		}
 	}
-	if len(set) < len(kinds()) {
-		t.Errorf("%d types were drawn, but there are %d kinds", len(set), len(kinds()))
+	if len(set) < len(command.Kinds()) {
+		t.Errorf("%d types were drawn, but there are %d kinds", len(set), len(command.Kinds()))
 	}
 }

@@ -8,42 +8,17 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
-	"github.com/holdfast-db/holdfast/internal/spectest"
+	"github.com/holdfast-db/holdfast/internal/commandtest"
 )
 
 // The fuzz targets decode arbitrary bytes. If a decoder accepts the input, encoding the result must give the same
 // bytes. If the decoder rejects the input, its error must name the invalid field.
 
 func seedCommands() (seeds [][]byte) {
-	eur := holdfast.Money{AmountMinor: 100, Currency: "eur"}
-	for _, c := range []command.Command{
-		&command.Hold{Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{1, 2}}, {Kind: command.SelectBest, Count: 2, Adjacent: true}}},
-		&command.Swap{Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 3}}},
-		&command.Extend{}, &command.Release{}, &command.HashState{},
-		&command.BeginPayment{Attempt: 1, Amount: eur},
-		&command.Sell{SaleKind: command.SoldByPayment, Attempt: 1, Amount: eur, Payment: "pi_1"},
-		&command.PutEvent{Spec: spectest.Wide(2, 2)}, &command.AssignEvent{Spec: spectest.Wide(0, 1)},
-		&command.PutUser{User: holdfast.User{Organization: "o", Mail: "a@b", Role: holdfast.RoleOwner}},
-		&command.AddShard{Shard: 2, Members: []command.ShardMember{{ID: "n1-a", Address: "n1:7000"}}},
-		&command.PutKey{Key: holdfast.FrontendKey{Frontend: "f", Public: [32]byte{1}, NotAfterMs: 1}},
-		&command.SetSale{State: holdfast.SaleOpen}, &command.Block{Seats: []holdfast.SeatIndex{1}},
-		&command.OpenQueue{Secret: holdfast.QueueSecret{1}}, &command.JoinBatch{Count: 2, Root: [32]byte{1}},
-		&command.Draw{}, &command.Draw{Beacon: holdfast.BeaconRound{Round: 1}},
-		&command.StartSession{Proof: command.Proof{QueueNumber: 1, Path: [][32]byte{{1}, {2}}}}, &command.AdvanceQueue{Count: 1, Target: 2, BusyPermille: 3, ProviderPerMinute: 4, LimitedBy: 5},
-		&command.SetQueue{Change: command.QueueCeiling, Value: 5}, &command.LeaveQueue{Proof: command.Proof{Path: [][32]byte{{3}}}},
-		&command.JoinWaitlist{Count: 1}, &command.LeaveWaitlist{Buyer: holdfast.BuyerID{1}},
-		&command.BeginPayment{Attempt: 1, Amount: eur, Capture: holdfast.CaptureAutomatic, Promo: holdfast.PromoCode{1}},
-		&command.Sell{SaleKind: command.SoldByPayment, Attempt: 1, Amount: eur, Payment: "pi_1", Mode: holdfast.ModeLive, Account: "acct"},
-		&command.AttachPayment{Attempt: 1, Payment: "pi_1"}, &command.FailPayment{Attempt: 1},
-		&command.AckEffect{Effect: 1, Result: holdfast.EffectFailed, Amount: eur, Payment: "pi_1", ErrorCode: "expired"},
-		&command.Refund{Reason: holdfast.RefundBuyer, Seats: []holdfast.SeatIndex{1}, ReturnSeats: true},
-		&command.ReportUnmatchedPayment{Attempt: 1, Amount: eur, Captured: true, Mode: holdfast.ModeTest, Account: "acct", Payment: "pi_1"},
-		&command.Dispute{State: holdfast.DisputeLost, Amount: eur, Payment: "pi_1"}, &command.RetryEffect{Effect: 1},
-		&command.ReportRefunds{Payment: "pi_1", Refunded: eur, RecordedMinor: 1}, &command.MarkRefunded{Effect: 1, Reference: "r"},
-		&command.SetRestoreEpoch{RestoreEpoch: 2, Reconciled: true}, &command.PutPerson{Ciphertext: []byte{1}}, &command.ErasePerson{},
-		&command.PutEvent{Spec: spectest.Priced()},
-	} {
-		seeds = append(seeds, c.Append(nil))
+	for _, kind := range command.Kinds() {
+		for seed := range uint64(3) {
+			seeds = append(seeds, command.Append(nil, commandtest.Of(kind, seed)))
+		}
 	}
 	return seeds
 }
@@ -94,7 +69,7 @@ func FuzzDecoder(f *testing.F) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			again = c.Append(again)
+			again = command.Append(again, c)
 		}
 		if count != 0 || !bytes.Equal(again, b) {
 			t.Fatalf("%d more commands than counted; encoded again:\n%x\n%x", -count, again, b)

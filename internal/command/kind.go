@@ -2,140 +2,179 @@ package command
 
 import (
 	"fmt"
+	"reflect"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/role"
 )
 
-// Kind is the type of a command. The numbers are stored in logs: never change them, only add new ones.
+// Kind is the number of a command's row in the table, from 1 to 127. The numbers are stored in logs: never change them,
+// only add new ones. KindFor returns the kind of a command struct.
 type Kind uint8
 
-// The kinds of commands.
+// The kinds of the claims, which are recognised without decoding them.
 const (
-	KindHold                   Kind = 1
-	KindSwap                   Kind = 2
-	KindExtend                 Kind = 3
-	KindRelease                Kind = 4
-	KindBeginPayment           Kind = 5
-	KindSell                   Kind = 6
-	KindPutEvent               Kind = 16
-	KindSetSale                Kind = 17
-	KindBlock                  Kind = 18
-	KindCorrectEvent           Kind = 19
-	KindPutPicture             Kind = 24
-	KindMoveEvent              Kind = 25
-	KindHashState              Kind = 32
-	KindOpenQueue              Kind = 40
-	KindJoinBatch              Kind = 41
-	KindDraw                   Kind = 42
-	KindStartSession           Kind = 43
-	KindAdvanceQueue           Kind = 44
-	KindSetQueue               Kind = 45
-	KindLeaveQueue             Kind = 46
-	KindJoinWaitlist           Kind = 47
-	KindLeaveWaitlist          Kind = 48
-	KindAssignEvent            Kind = 64
-	KindPutKey                 Kind = 65
-	KindPutUser                Kind = 66
-	KindAddShard               Kind = 67
-	KindReassignEvent          Kind = 68
-	KindAttachPayment          Kind = 70
-	KindFailPayment            Kind = 71
-	KindAckEffect              Kind = 72
-	KindRefund                 Kind = 73
-	KindReportUnmatchedPayment Kind = 74
-	KindDispute                Kind = 75
-	KindRetryEffect            Kind = 76
-	KindSetRestoreEpoch        Kind = 77
-	KindPutPerson              Kind = 78
-	KindErasePerson            Kind = 79
-	KindMailOrder              Kind = 80
-	KindCancelPayment          Kind = 81
-	KindReportRefunds          Kind = 82
-	KindMarkRefunded           Kind = 83
-	KindPutCodes               Kind = 90
-	KindSetPriceTypes          Kind = 96
-	KindReseatOrder            Kind = 110
-	KindReturnOrder            Kind = 111
-	KindClaimOffer             Kind = 112
+	KindHold Kind = iota + 1
+	KindSwap
+	KindExtend
+	KindRelease
+	KindBeginPayment
+	KindSell
 )
 
-// kinds has one row for each kind of command. The handlers that execute the commands are listed in fsm/commands.go.
-var kinds = [256]struct {
-	name        string
-	decode      func(d *Decoder, cmd []byte) (Command, error)
-	priority    bool // frees seats or completes a payment: see HasPriority
-	keyed       bool // can have an idempotency key: see CanHaveKey
-	preparatory bool // can carry the next command's key: see IsPreparatory
-	directory   bool // only the directory executes it, not a shard
-	long        bool // may exceed holdfast.CommandBytesMax
-	audited     bool // recorded in the audit log: see Audited
-}{
-	KindHold:                   {name: "hold", decode: decodeWith((*Decoder).Hold), keyed: true},
-	KindSwap:                   {name: "swap", decode: decodeWith((*Decoder).Swap), keyed: true},
-	KindExtend:                 {name: "extend", decode: decodeWith((*Decoder).Extend), keyed: true},
-	KindRelease:                {name: "release", decode: decodeWith((*Decoder).Release), priority: true, keyed: true},
-	KindBeginPayment:           {name: "begin_payment", decode: decodeWith((*Decoder).BeginPayment), priority: true, keyed: true},
-	KindCancelPayment:          {name: "cancel_payment", decode: decodeWith((*Decoder).CancelPayment), priority: true, preparatory: true},
-	KindSetPriceTypes:          {name: "set_price_types", decode: decodeWith((*Decoder).SetPriceTypes), keyed: true},
-	KindSell:                   {name: "sell", decode: decodeWith((*Decoder).Sell), priority: true, keyed: true},
-	KindPutEvent:               {name: "put_event", decode: decodeWith((*Decoder).PutEvent), long: true, audited: true},
-	KindCorrectEvent:           {name: "correct_event", decode: decodeWith((*Decoder).CorrectEvent), long: true, audited: true},
-	KindSetSale:                {name: "set_sale", decode: decodeWith((*Decoder).SetSale), audited: true},
-	KindBlock:                  {name: "block", decode: decodeWith((*Decoder).Block), audited: true},
-	KindPutPicture:             {name: "put_picture", decode: decodeWith((*Decoder).PutPicture), long: true},
-	KindMoveEvent:              {name: "move_event", decode: decodeWith((*Decoder).MoveEvent), long: true},
-	KindHashState:              {name: "hash_state", decode: decodeWith((*Decoder).HashState)},
-	KindOpenQueue:              {name: "open_queue", decode: decodeWith((*Decoder).OpenQueue), audited: true},
-	KindJoinBatch:              {name: "join_batch", decode: decodeWith((*Decoder).JoinBatch)},
-	KindDraw:                   {name: "draw", decode: decodeWith((*Decoder).Draw)},
-	KindStartSession:           {name: "start_session", decode: decodeWith((*Decoder).StartSession)},
-	KindAdvanceQueue:           {name: "advance_queue", decode: decodeWith((*Decoder).AdvanceQueue)},
-	KindSetQueue:               {name: "set_queue", decode: decodeWith((*Decoder).SetQueue), audited: true},
-	KindLeaveQueue:             {name: "leave_queue", decode: decodeWith((*Decoder).LeaveQueue), keyed: true},
-	KindJoinWaitlist:           {name: "join_waitlist", decode: decodeWith((*Decoder).JoinWaitlist), keyed: true},
-	KindLeaveWaitlist:          {name: "leave_waitlist", decode: decodeWith((*Decoder).LeaveWaitlist), keyed: true},
-	KindAssignEvent:            {name: "assign_event", decode: decodeWith((*Decoder).AssignEvent), directory: true, long: true},
-	KindPutKey:                 {name: "put_key", decode: decodeWith((*Decoder).PutKey), directory: true},
-	KindPutUser:                {name: "put_user", decode: decodeWith((*Decoder).PutUser), directory: true, audited: true},
-	KindAddShard:               {name: "add_shard", decode: decodeWith((*Decoder).AddShard), directory: true, audited: true},
-	KindReassignEvent:          {name: "reassign_event", decode: decodeWith((*Decoder).ReassignEvent), directory: true},
-	KindAttachPayment:          {name: "attach_payment", decode: decodeWith((*Decoder).AttachPayment), priority: true},
-	KindFailPayment:            {name: "fail_payment", decode: decodeWith((*Decoder).FailPayment), priority: true},
-	KindAckEffect:              {name: "ack_effect", decode: decodeWith((*Decoder).AckEffect), priority: true},
-	KindRefund:                 {name: "refund", decode: decodeWith((*Decoder).Refund), priority: true, audited: true},
-	KindReportUnmatchedPayment: {name: "report_unmatched_payment", decode: decodeWith((*Decoder).ReportUnmatchedPayment), priority: true},
-	KindDispute:                {name: "dispute", decode: decodeWith((*Decoder).Dispute), priority: true},
-	KindRetryEffect:            {name: "retry_effect", decode: decodeWith((*Decoder).RetryEffect), audited: true},
-	KindSetRestoreEpoch:        {name: "set_restore_epoch", decode: decodeWith((*Decoder).SetRestoreEpoch), audited: true},
-	KindPutPerson:              {name: "put_person", decode: decodeWith((*Decoder).PutPerson), preparatory: true},
-	KindErasePerson:            {name: "erase_person", decode: decodeWith((*Decoder).ErasePerson), audited: true},
-	KindReportRefunds:          {name: "report_refunds", decode: decodeWith((*Decoder).ReportRefunds), priority: true},
-	KindMarkRefunded:           {name: "mark_refunded", decode: decodeWith((*Decoder).MarkRefunded), audited: true},
-	KindMailOrder:              {name: "mail_order", decode: decodeWith((*Decoder).MailOrder), audited: true},
-	KindReseatOrder:            {name: "reseat_order", decode: decodeWith((*Decoder).ReseatOrder), audited: true},
-	KindReturnOrder:            {name: "return_order", decode: decodeWith((*Decoder).ReturnOrder), priority: true},
-	KindClaimOffer:             {name: "claim_offer", decode: decodeWith((*Decoder).ClaimOffer)},
-	KindPutCodes:               {name: "put_codes", decode: decodeWith((*Decoder).PutCodes), audited: true},
+// table has one row for each kind of command: its number, struct and name, the roles that may send it, and its flags.
+// The handlers that execute the commands are listed in fsm/commands.go.
+var table = [256]row{
+	KindHold:         claim("hold", (*Decoder).Hold, sellers, keyed),
+	KindSwap:         claim("swap", (*Decoder).Swap, sellers, keyed),
+	KindExtend:       claim("extend", (*Decoder).Extend, sellers, keyed),
+	KindRelease:      claim("release", (*Decoder).Release, sellers, priority|keyed),
+	KindBeginPayment: claim("begin_payment", (*Decoder).BeginPayment, frontends, priority|keyed),
+	KindSell:         claim("sell", (*Decoder).Sell, sellers, priority|keyed),
+
+	96: define[SetPriceTypes]("set_price_types", sellers, keyed),
+	81: define[CancelPayment]("cancel_payment", sellers, priority|preparatory),
+
+	16: define[PutEvent]("put_event", owners, long|audited),
+	17: define[SetSale]("set_sale", owners, audited),
+	18: define[Block]("block", owners|role.BoxOffice, audited),
+	24: define[PutPicture]("put_picture", owners, long),
+	90: define[PutCodes]("put_codes", owners, audited),
+
+	40: define[OpenQueue]("open_queue", owners, audited),
+	41: define[JoinBatch]("join_batch", frontends, 0),
+	42: define[Draw]("draw", frontends, 0),
+	43: define[StartSession]("start_session", frontends, 0),
+	44: define[AdvanceQueue]("advance_queue", role.Leader, 0),
+	45: define[SetQueue]("set_queue", owners, audited),
+	46: define[LeaveQueue]("leave_queue", frontends, keyed),
+
+	47:  define[JoinWaitlist]("join_waitlist", frontends, keyed),
+	48:  define[LeaveWaitlist]("leave_waitlist", frontends, keyed),
+	112: define[ClaimOffer]("claim_offer", frontends, 0),
+
+	70: define[AttachPayment]("attach_payment", settlement, priority),
+	71: define[FailPayment]("fail_payment", settlement, priority),
+	74: define[ReportUnmatchedPayment]("report_unmatched_payment", settlement, priority),
+	75: define[Dispute]("dispute", settlement, priority),
+	82: define[ReportRefunds]("report_refunds", settlement, priority),
+
+	72: define[AckEffect]("ack_effect", settlement, priority),
+	76: define[RetryEffect]("retry_effect", owners|role.Support, audited),
+	77: define[SetRestoreEpoch]("set_restore_epoch", role.Operator, audited),
+	83: define[MarkRefunded]("mark_refunded", owners|role.Support, audited),
+
+	73:  define[Refund]("refund", owners|role.BoxOffice|role.Support, priority|audited),
+	80:  define[MailOrder]("mail_order", sellers|role.Support, audited),
+	110: define[ReseatOrder]("reseat_order", owners|role.BoxOffice|role.Support, audited),
+	111: define[ReturnOrder]("return_order", frontends, priority),
+
+	78: define[PutPerson]("put_person", frontends, preparatory),
+	79: define[ErasePerson]("erase_person", settlement, audited),
+
+	64: define[AssignEvent]("assign_event", owners, directory|long),
+	65: define[PutKey]("put_key", frontends, directory),
+	66: define[PutUser]("put_user", owners, directory|audited),
+	67: define[AddShard]("add_shard", role.Operator, directory|audited),
+
+	25: define[MoveEvent]("move_event", role.Operator, long|audited),
+	68: define[ReassignEvent]("reassign_event", role.Operator, directory),
+	32: define[HashState]("hash_state", role.Operator, 0),
 }
 
-// decodeWith converts a method of Decoder to the function type that the kinds table needs.
-func decodeWith[C Command](decode func(*Decoder, []byte) (C, error)) func(*Decoder, []byte) (Command, error) {
-	return func(d *Decoder, cmd []byte) (Command, error) { return decode(d, cmd) }
+// Sets of roles that many rows share. Package permission restricts sales further.
+const (
+	frontends  = role.Frontend | role.Operator
+	sellers    = frontends | role.Owner | role.BoxOffice
+	settlement = role.Settlement | role.Operator
+	owners     = role.Owner | role.Operator
+)
+
+type flags uint8
+
+const (
+	priority    flags = 1 << iota // frees seats or completes a payment: see HasPriority
+	keyed                         // can have an idempotency key: see CanHaveKey
+	preparatory                   // can carry the next command's key: see IsPreparatory
+	directory                     // only the directory executes it, not a shard
+	long                          // may exceed holdfast.CommandBytesMax
+	audited                       // recorded in the audit log: see audit.go
+)
+
+type row struct {
+	name      string
+	roles     role.Set
+	flags     flags
+	zero      Command // a nil pointer to the command's struct
+	holdField []int   // index of the struct's field Hold or Order; nil if it has neither
+	decode    func(d *Decoder, cmd []byte) (Command, error)
 }
 
-// Decode decodes a command of any kind. cmd must not include the length prefix; see Split.
-func Decode(cmd []byte) (Command, error) { return new(Decoder).Decode(cmd) }
+// Pointer is the type *C, for a command struct C.
+type Pointer[C any] interface {
+	*C
+	Command
+}
 
-// Decode decodes a command of any kind. The result is valid until the decoder's next call.
-func (d *Decoder) Decode(cmd []byte) (Command, error) {
-	if len(cmd) < headerBytes || kinds[KindOf(cmd)].decode == nil {
-		return nil, malformed("kind", "unknown to this version")
+// define returns the row of a command whose body is the struct C in CBOR.
+func define[C any, P Pointer[C]](name string, roles role.Set, flags flags) row {
+	hold, _ := reflect.TypeFor[C]().FieldByNameFunc(func(name string) bool { return name == "Hold" || name == "Order" })
+	return row{name, roles, flags, P(nil), hold.Index, func(_ *Decoder, cmd []byte) (Command, error) {
+		c := P(new(C))
+		return c, decodeCBOR(cmd, c)
+	}}
+}
+
+// claim returns the row of a command that has its own decoder.
+func claim[P Command](name string, decode func(*Decoder, []byte) (P, error), roles role.Set, flags flags) row {
+	var zero P
+	return row{name, roles, flags, zero, nil, func(d *Decoder, cmd []byte) (Command, error) { return decode(d, cmd) }}
+}
+
+// Kinds returns all kinds of commands, in the order of their numbers.
+func Kinds() (all []Kind) {
+	for k := range table {
+		if table[k].zero != nil {
+			all = append(all, Kind(k))
+		}
 	}
-	return kinds[KindOf(cmd)].decode(d, cmd)
+	return all
 }
+
+var kindsByType = indexTypes()
+
+func indexTypes() map[reflect.Type]Kind {
+	kinds := map[reflect.Type]Kind{}
+	for _, k := range Kinds() {
+		kinds[reflect.TypeOf(table[k].zero)] = k
+	}
+	return kinds
+}
+
+// KindFor returns the kind of the command struct C.
+func KindFor[C any, P Pointer[C]]() Kind { return kindOfType(reflect.TypeFor[P]()) }
+
+func kindOfType(t reflect.Type) Kind {
+	k, ok := kindsByType[t]
+	if !ok {
+		panic(fmt.Sprintf("command: %s has no row in the table of kinds", t))
+	}
+	return k
+}
+
+// New returns an empty command of this kind, which must be one of Kinds.
+func (k Kind) New() Command {
+	return reflect.New(reflect.TypeOf(table[k].zero).Elem()).Interface().(Command)
+}
+
+// Roles returns the roles that may send commands of this kind.
+func (k Kind) Roles() role.Set { return table[k].roles }
+
+// IsClaim reports whether this is the kind of one of the six claims.
+func (k Kind) IsClaim() bool { return k >= KindHold && k <= KindSell }
 
 func (k Kind) String() string {
-	if name := kinds[k].name; name != "" {
+	if name := table[k].name; name != "" {
 		return name
 	}
 	return fmt.Sprintf("kind_%d", uint8(k))
@@ -143,36 +182,29 @@ func (k Kind) String() string {
 
 // ForDirectory reports whether commands of this kind are only for the directory, the special shard that records which
 // shard stores each event.
-func (k Kind) ForDirectory() bool { return kinds[k].directory }
+func (k Kind) ForDirectory() bool { return table[k].flags&directory != 0 }
 
 // MayBeLong reports whether commands of this kind may be longer than holdfast.CommandBytesMax.
-func (k Kind) MayBeLong() bool { return kinds[k].long }
-
-// Audited reports whether a command belongs in the audit log, which records the changes made by organizers and
-// operators.
-func Audited(cmd []byte) bool {
-	return kinds[KindOf(cmd)].audited || KindOf(cmd) == KindSell && SaleKindOf(cmd) == SoldByInvoice ||
-		KindOf(cmd) == KindMoveEvent && MoveStep(cmd[bodyOffset(cmd)]) == MoveImport
-}
+func (k Kind) MayBeLong() bool { return table[k].flags&long != 0 }
 
 // HasPriority reports whether commands of this kind free seats or complete a payment. The leader reserves part of its
 // command queue for them, so that a flood of new holds cannot keep buyers from paying.
-func (k Kind) HasPriority() bool { return kinds[k].priority }
+func (k Kind) HasPriority() bool { return table[k].flags&priority != 0 }
 
 // CanHaveKey reports whether commands of this kind can have an idempotency key. This is true only for commands that
 // buyers send and that change nothing when they are refused.
-func (k Kind) CanHaveKey() bool { return kinds[k].keyed }
+func (k Kind) CanHaveKey() bool { return table[k].flags&keyed != 0 }
 
 // IsPreparatory reports whether a command of this kind can be the first step of a request with two commands, such as
 // CancelPayment followed by BeginPayment. Both commands then carry the same idempotency key. If the shard already has
 // an outcome for that key, the whole request is a repeat, and the first command is refused with holdfast.CommandReused.
 // Otherwise the shard executes the first command, and stores nothing under the key.
-func (k Kind) IsPreparatory() bool { return kinds[k].preparatory }
+func (k Kind) IsPreparatory() bool { return table[k].flags&preparatory != 0 }
 
 // bytesMax returns the limit of a command's length field.
 func (k Kind) bytesMax() int {
 	if k.MayBeLong() {
-		return headerBytes + 4 + holdfast.SpecBytesMax
+		return headerBytes + 64 + holdfast.SpecBytesMax // 64 for the fields beside a spec
 	}
 	return holdfast.CommandBytesMax - 2
 }

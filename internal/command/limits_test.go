@@ -3,6 +3,7 @@ package command_test
 import (
 	"encoding/binary"
 	"hash/crc32"
+	"slices"
 	"strings"
 	"testing"
 
@@ -28,7 +29,7 @@ func TestSplitRefuses(t *testing.T) {
 		b := binary.LittleEndian.AppendUint32([]byte{0xFF, 0xFF}, uint32(n))
 		return append(append(b, byte(kind)), make([]byte, max(n-1, 0))...)
 	}
-	const shortMax, longMax = holdfast.CommandBytesMax - 2, 21 + 4 + holdfast.SpecBytesMax
+	const shortMax, longMax = holdfast.CommandBytesMax - 2, 21 + 64 + holdfast.SpecBytesMax
 	for _, c := range []struct {
 		name string
 		b    []byte
@@ -36,19 +37,19 @@ func TestSplitRefuses(t *testing.T) {
 	}{
 		{"nothing", nil, false},
 		{"one byte", []byte{21}, false},
-		{"header only", sized(command.KindHashState, 21), true},
-		{"shorter than a header", sized(command.KindHashState, 20), false},
-		{"cut off", sized(command.KindHashState, 21)[:22], false},
+		{"header only", sized(command.KindFor[command.HashState](), 21), true},
+		{"shorter than a header", sized(command.KindFor[command.HashState](), 20), false},
+		{"cut off", sized(command.KindFor[command.HashState](), 21)[:22], false},
 		{"largest", sized(command.KindHold, shortMax), true},
 		{"larger than the largest", sized(command.KindHold, shortMax+1), false},
 		{"unknown kind with a valid length", sized(99, 21), true},
 		{"truncated long length", []byte{0xFF, 0xFF, 30, 0, 0}, false},
-		{"long, only a header", longSized(command.KindPutEvent, 21), true},
-		{"long, largest", longSized(command.KindPutEvent, longMax), true},
-		{"long, larger than the largest", longSized(command.KindPutEvent, longMax+1), false},
-		{"long, length overflows", []byte{0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, byte(command.KindPutEvent)}, false},
+		{"long, only a header", longSized(command.KindFor[command.PutEvent](), 21), true},
+		{"long, largest", longSized(command.KindFor[command.PutEvent](), longMax), true},
+		{"long, larger than the largest", longSized(command.KindFor[command.PutEvent](), longMax+1), false},
+		{"long, length overflows", []byte{0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, byte(command.KindFor[command.PutEvent]())}, false},
 		{"a long length for a short kind", longSized(command.KindHold, 21), false},
-		{"a short length for a long kind", sized(command.KindAssignEvent, 21), false},
+		{"a short length for a long kind", sized(command.KindFor[command.AssignEvent](), 21), false},
 	} {
 		cmd, rest, err := command.Split(append(c.b, 1, 2, 3)[:len(c.b)])
 		if c.ok && (err != nil || len(rest) != 0 || command.KindOf(cmd) == 0) || !c.ok && fieldOf(err) != "length" {
@@ -62,7 +63,7 @@ func TestSplitRefuses(t *testing.T) {
 
 // patched encodes a command and overwrites bytes of its body. A negative offset counts from the end.
 func patched(c command.Command, at int, with ...byte) []byte {
-	b := c.Append(nil)
+	b := command.Append(nil, c)
 	if at < 0 {
 		at += len(b)
 	} else {
@@ -75,14 +76,14 @@ func patched(c command.Command, at int, with ...byte) []byte {
 // emptyKey encodes a command with an idempotency key of zeros, which is invalid.
 func emptyKey(c command.Command) []byte {
 	c.Head().IdempotencyKey = holdfast.IdempotencyKey{1}
-	b := c.Append(nil)
+	b := command.Append(nil, c)
 	b[2+21] = 0
 	return b
 }
 
 // resized encodes a command, changes its size by n bytes (n may be negative), and updates the length prefix to match.
 func resized(c command.Command, n int) []byte {
-	b := c.Append(nil)
+	b := command.Append(nil, c)
 	if n < 0 {
 		b = b[:len(b)+n]
 	} else {
@@ -114,28 +115,28 @@ func TestDecodersRefuse(t *testing.T) {
 		cmd   []byte
 		field string // the field that the error must name; empty if the command is valid
 	}{
-		{"an idempotency key for a kind without", append([]byte{1 + 20 + 100, 0, 0x80 | byte(command.KindBlock)}, make([]byte, 120)...), "idempotency key"},
+		{"an idempotency key for a kind without", append([]byte{1 + 20 + 100, 0, 0x80 | byte(command.KindFor[command.Block]())}, make([]byte, 120)...), "idempotency key"},
 		{"an idempotency key of zeros", emptyKey(&command.Release{}), "idempotency key"},
-		{"hold without selections", hold().Append(nil), "wants"},
-		{"the maximum number of selections", hold(best(1), best(1), best(1), best(1), best(1), best(1), best(1), best(1)).Append(nil), ""},
-		{"one selection too many", hold(best(1), best(1), best(1), best(1), best(1), best(1), best(1), best(1), best(1)).Append(nil), "wants"},
-		{"selection of zero best seats", hold(best(0)).Append(nil), "wants"},
-		{"selection of zero general admission units", hold(command.SeatSelection{Kind: command.SelectGeneral}).Append(nil), "wants"},
-		{"selection of zero named seats", hold(named(0)).Append(nil), "wants"},
-		{"selection without a kind", hold(command.SeatSelection{}).Append(nil), "wants"},
-		{"selection of an unknown kind", hold(command.SeatSelection{Kind: 99, Count: 1}).Append(nil), "wants"},
-		{"64 units", hold(best(64)).Append(nil), ""},
-		{"65 units", hold(best(65)).Append(nil), "wants"},
-		{"64 seats", hold(named(64)).Append(nil), ""},
-		{"65 seats", hold(named(65)).Append(nil), "wants"},
-		{"65 units in total", hold(named(32), best(33)).Append(nil), "wants"},
-		{"adjacent is neither 0 nor 1", patched(hold(best(1)), -1, 2), "flag"},
-		{"last seat", hold(command.SeatSelection{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{beyond - 1}}).Append(nil), ""},
-		{"seat index above the limit", hold(command.SeatSelection{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{beyond}}).Append(nil), "seats"},
+		{"hold without selections", command.Append(nil, hold()), "wants"},
+		{"the maximum number of selections", command.Append(nil, hold(best(1), best(1), best(1), best(1), best(1), best(1), best(1), best(1))), ""},
+		{"one selection too many", command.Append(nil, hold(best(1), best(1), best(1), best(1), best(1), best(1), best(1), best(1), best(1))), "wants"},
+		{"selection of zero best seats", command.Append(nil, hold(best(0))), "wants"},
+		{"selection of zero general admission units", command.Append(nil, hold(command.SeatSelection{Kind: command.SelectGeneral})), "wants"},
+		{"selection of zero named seats", command.Append(nil, hold(named(0))), "wants"},
+		{"selection without a kind", command.Append(nil, hold(command.SeatSelection{})), "wants"},
+		{"selection of an unknown kind", command.Append(nil, hold(command.SeatSelection{Kind: 99, Count: 1})), "wants"},
+		{"64 units", command.Append(nil, hold(best(64))), ""},
+		{"65 units", command.Append(nil, hold(best(65))), "wants"},
+		{"64 seats", command.Append(nil, hold(named(64))), ""},
+		{"65 seats", command.Append(nil, hold(named(65))), "wants"},
+		{"65 units in total", command.Append(nil, hold(named(32), best(33))), "wants"},
+		{"adjacent is neither 0 nor 1", patched(hold(best(1)), -2, 2), "flag"},
+		{"last seat", command.Append(nil, hold(command.SeatSelection{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{beyond - 1}})), ""},
+		{"seat index above the limit", command.Append(nil, hold(command.SeatSelection{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{beyond}})), "seats"},
 		{"truncated hold", resized(hold(best(1)), -1), "body"},
 		{"hold with extra bytes", resized(hold(best(1)), 1), "body"},
-		{"swap without selections", (&command.Swap{}).Append(nil), "wants"},
-		{"swap for too many units", (&command.Swap{Selections: []command.SeatSelection{best(65)}}).Append(nil), "wants"},
+		{"swap without selections", command.Append(nil, &command.Swap{}), "wants"},
+		{"swap for too many units", command.Append(nil, &command.Swap{Selections: []command.SeatSelection{best(65)}}), "wants"},
 
 		{"truncated extend", resized(&command.Extend{}, -1), "body"},
 		{"extend with extra bytes", resized(&command.Extend{}, 1), "body"},
@@ -143,41 +144,38 @@ func TestDecodersRefuse(t *testing.T) {
 		{"release with extra bytes", resized(&command.Release{}, 300), "body"},
 		{"mark with extra bytes", resized(&command.HashState{}, 1), "body"},
 
-		{"first attempt", (&command.BeginPayment{Attempt: 1, Amount: eur}).Append(nil), ""},
-		{"attempt zero", (&command.BeginPayment{Amount: eur}).Append(nil), "attempt"},
-		{"negative amount", (&command.BeginPayment{Attempt: 1, Amount: holdfast.Money{AmountMinor: -1, Currency: "eur"}}).Append(nil), "amount"},
-		{"currency in upper case", (&command.BeginPayment{Attempt: 1, Amount: holdfast.Money{Currency: "EUR"}}).Append(nil), "currency"},
-		{"currency of two letters", (&command.BeginPayment{Attempt: 1, Amount: holdfast.Money{Currency: "eu"}}).Append(nil), "currency"},
+		{"first attempt", command.Append(nil, &command.BeginPayment{Attempt: 1, Amount: eur}), ""},
+		{"attempt zero", command.Append(nil, &command.BeginPayment{Amount: eur}), "attempt"},
+		{"negative amount", command.Append(nil, &command.BeginPayment{Attempt: 1, Amount: holdfast.Money{AmountMinor: -1, Currency: "eur"}}), "amount"},
+		{"currency in upper case", command.Append(nil, &command.BeginPayment{Attempt: 1, Amount: holdfast.Money{Currency: "EUR"}}), "currency"},
+		{"currency of two letters", command.Append(nil, &command.BeginPayment{Attempt: 1, Amount: holdfast.Money{Currency: "eu"}}), "currency"},
 
-		{"sale kind zero", sell(0, 0, "").Append(nil), "as"},
-		{"unknown sale kind", sell(4, 0, "").Append(nil), "as"},
-		{"paid without an attempt", sell(command.SoldByPayment, 0, "pi").Append(nil), "attempt"},
-		{"paid without a payment", sell(command.SoldByPayment, 1, "").Append(nil), "payment"},
-		{"free", sell(command.SoldWithoutCharge, 0, "").Append(nil), ""},
-		{"free with an attempt", sell(command.SoldWithoutCharge, 1, "").Append(nil), "attempt"},
-		{"free with a payment", sell(command.SoldWithoutCharge, 0, "pi").Append(nil), "payment"},
-		{"invoiced with an attempt", sell(command.SoldByInvoice, 1, "").Append(nil), "attempt"},
-		{"invoiced without a reference", sell(command.SoldByInvoice, 0, "").Append(nil), ""},
-		{"longest reference", sell(command.SoldByInvoice, 0, strings.Repeat("x", 64)).Append(nil), ""},
-		{"reference too long", sell(command.SoldByInvoice, 0, strings.Repeat("x", 65)).Append(nil), "payment"},
-		{"reference with a control character", sell(command.SoldByInvoice, 0, "a\nb").Append(nil), "payment"},
-		{"reference that is not UTF-8", sell(command.SoldByInvoice, 0, "a\xFFb").Append(nil), "payment"},
-		{"reference longer than the command", patched(sell(command.SoldByInvoice, 0, "pi"), -3, 3), "body"},
+		{"sale kind zero", command.Append(nil, sell(0, 0, "")), "as"},
+		{"unknown sale kind", command.Append(nil, sell(4, 0, "")), "as"},
+		{"paid without an attempt", command.Append(nil, sell(command.SoldByPayment, 0, "pi")), "attempt"},
+		{"paid without a payment", command.Append(nil, sell(command.SoldByPayment, 1, "")), "payment"},
+		{"free", command.Append(nil, sell(command.SoldWithoutCharge, 0, "")), ""},
+		{"free with an attempt", command.Append(nil, sell(command.SoldWithoutCharge, 1, "")), "attempt"},
+		{"free with a payment", command.Append(nil, sell(command.SoldWithoutCharge, 0, "pi")), "payment"},
+		{"invoiced with an attempt", command.Append(nil, sell(command.SoldByInvoice, 1, "")), "attempt"},
+		{"invoiced without a reference", command.Append(nil, sell(command.SoldByInvoice, 0, "")), ""},
+		{"longest reference", command.Append(nil, sell(command.SoldByInvoice, 0, strings.Repeat("x", 64))), ""},
+		{"reference too long", command.Append(nil, sell(command.SoldByInvoice, 0, strings.Repeat("x", 65))), "payment"},
+		{"reference with a control character", command.Append(nil, sell(command.SoldByInvoice, 0, "a\nb")), "payment"},
+		{"reference that is not UTF-8", command.Append(nil, sell(command.SoldByInvoice, 0, "a\xFFb")), "payment"},
+		{"reference longer than the command", patched(sell(command.SoldByInvoice, 0, "pi"), 32, 60), "body"},
 
-		{"sale set to draft", (&command.SetSale{State: holdfast.SaleDraft}).Append(nil), "state"},
-		{"sale set to closed", (&command.SetSale{State: holdfast.SaleClosed}).Append(nil), ""},
-		{"sale set to an unknown state", (&command.SetSale{State: 4}).Append(nil), "state"},
+		{"sale set to draft", command.Append(nil, &command.SetSale{State: holdfast.SaleDraft}), "state"},
+		{"sale set to closed", command.Append(nil, &command.SetSale{State: holdfast.SaleClosed}), ""},
+		{"sale set to an unknown state", command.Append(nil, &command.SetSale{State: 4}), "state"},
 
-		{"block without seats", block(0).Append(nil), "seats"},
-		{"largest block", block(4096).Append(nil), ""},
-		{"block too large", block(4097).Append(nil), "seats"},
-		{"block of a seat index above the limit", (&command.Block{Seats: []holdfast.SeatIndex{beyond}}).Append(nil), "seats"},
-		{"unblock is neither 0 nor 1", patched(block(1), 0, 2), "flag"},
-		{"block with more seats than its count", patched(block(2), 1, 1), "body"},
-		{"block with fewer seats than its count", patched(block(2), 1, 3), "body"},
+		{"block without seats", command.Append(nil, block(0)), "seats"},
+		{"largest block", command.Append(nil, &command.Block{Seats: slices.Repeat([]holdfast.SeatIndex{beyond - 1}, 4096)}), ""},
+		{"block too large", command.Append(nil, block(4097)), "seats"},
+		{"block of a seat index above the limit", command.Append(nil, &command.Block{Seats: []holdfast.SeatIndex{beyond}}), "seats"},
 
-		{"unknown kind", patched(&command.HashState{}, -21, 99), "kind"},
-		{"kind zero", patched(&command.HashState{}, -21, 0), "kind"},
+		{"unknown kind", patched(&command.HashState{}, -22, 99), "kind"},
+		{"kind zero", patched(&command.HashState{}, -22, 0), "kind"},
 	} {
 		var d command.Decoder
 		n, err := d.CheckBatch(c.cmd)
@@ -188,7 +186,7 @@ func TestDecodersRefuse(t *testing.T) {
 }
 
 func TestBatchesAreBounded(t *testing.T) {
-	mark := (&command.HashState{}).Append(nil)
+	mark := command.Append(nil, &command.HashState{})
 	repeat := func(n int) []byte { return []byte(strings.Repeat(string(mark), n)) }
 	var d command.Decoder
 	for _, c := range []struct {
@@ -202,7 +200,7 @@ func TestBatchesAreBounded(t *testing.T) {
 		{"one more", repeat(holdfast.BatchCommandsMax + 1), 0, "batch"},
 		{"too many bytes", make([]byte, holdfast.BatchBytesMax+1), 0, "batch"},
 		{"the second command truncated", append(repeat(1), mark[:5]...), 0, "length"},
-		{"the second command invalid", append(repeat(1), (&command.SetSale{}).Append(nil)...), 0, "state"},
+		{"the second command invalid", append(repeat(1), command.Append(nil, &command.SetSale{})...), 0, "state"},
 	} {
 		if n, err := d.CheckBatch(c.b); n != c.count || c.field == "" && err != nil || c.field != "" && fieldOf(err) != c.field {
 			t.Errorf("%s: %d commands, %v; want %d and field %q", c.name, n, err, c.count, c.field)
@@ -228,12 +226,12 @@ func TestTheLargestDescriptionFitsABatch(t *testing.T) {
 		t.Fatalf("the largest description has %d bytes", n)
 	}
 	var d command.Decoder
-	for _, c := range []command.Command{&command.PutEvent{Spec: s}, &command.AssignEvent{Spec: s}} {
-		if _, err := d.CheckBatch(c.Append(nil)); err != nil {
+	for _, c := range []command.Command{&command.PutEvent{Spec: s, ExpectedVersion: 1 << 31, MayChangeSeats: true, RefuseIfTaken: true}, &command.AssignEvent{Spec: s}} {
+		if _, err := d.CheckBatch(command.Append(nil, c)); err != nil {
 			t.Errorf("%T: %v", c, err)
 		}
 	}
-	if _, err := d.CheckBatch((&command.AssignEvent{Spec: tooLong}).Append(nil)); fieldOf(err) != "sections" {
+	if _, err := d.CheckBatch(command.Append(nil, &command.AssignEvent{Spec: tooLong})); fieldOf(err) != "sections" {
 		t.Errorf("one byte more: %v", err)
 	}
 }

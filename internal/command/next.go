@@ -5,3 +5,14 @@ package command
 // The build tag nextversion makes a test build that pretends to be the next release: it is one cluster version ahead
 // of the last release, and has one more command. With it, upgrades can be tested whatever has changed since.
 const pretendedVersion = PreviousClusterVersion + 1
+
+// NextRelease is the command that only this build has. It increases the event's version by Steps.
+type NextRelease struct {
+	Header `cbor:"-"`
+	Steps  uint8 `cbor:"1,keyasint,omitzero"`
+}
+
+func init() {
+	table[127] = define[NextRelease]("next_release", owners, audited)
+	kindsByType = indexTypes()
+}

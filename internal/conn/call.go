@@ -96,7 +96,7 @@ func (call *call) pack(cmds ...command.Command) error {
 	call.id, call.packed, call.count, call.priority = cmds[0].Head().ID, call.packed[:0], len(cmds), true
 	for _, cmd := range cmds {
 		before := len(call.packed)
-		call.packed = cmd.Append(call.packed)
+		call.packed = command.Append(call.packed, cmd)
 		kind := cmd.Head().Kind
 		if size := len(call.packed) - before; !kind.MayBeLong() && size > holdfast.CommandBytesMax {
 			return Invalid("commands", "a %s command of %d bytes; the limit is %d", kind, size, holdfast.CommandBytesMax)

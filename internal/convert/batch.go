@@ -24,6 +24,7 @@ func CheckBatch(d *command.Decoder, b *api.Batch) (summary BatchSummary, err err
 		return summary, err
 	}
 	summary.AllPriority, summary.AllFromBuyers = true, true
+	putEvent, assignEvent := command.KindFor[command.PutEvent](), command.KindFor[command.AssignEvent]()
 	for rest := b.GetCommands(); len(rest) > 0; {
 		var cmd []byte
 		if cmd, rest, err = command.Split(rest); err != nil {
@@ -32,9 +33,9 @@ func CheckBatch(d *command.Decoder, b *api.Batch) (summary BatchSummary, err err
 		kind := command.KindOf(cmd)
 		summary.AllPriority = summary.AllPriority && kind.HasPriority()
 		summary.AllFromBuyers = summary.AllFromBuyers && permission.IsBuyerCommand(cmd)
-		summary.AnyNames = summary.AnyNames || kind == command.KindPutEvent || kind == command.KindAssignEvent
+		summary.AnyNames = summary.AnyNames || kind == putEvent || kind == assignEvent
 		summary.AnyAudited = summary.AnyAudited || command.Audited(cmd)
-		if toDirectory := holdfast.ShardID(b.GetShard()) == holdfast.Directory; kind.ForDirectory() != toDirectory && kind != command.KindHashState {
+		if toDirectory := holdfast.ShardID(b.GetShard()) == holdfast.Directory; kind.ForDirectory() != toDirectory && kind != command.KindFor[command.HashState]() {
 			return summary, &holdfast.Error{Kind: holdfast.Invalid, Op: "submit", Field: "shard", Shard: holdfast.ShardID(b.GetShard()),
 				Message: fmt.Sprintf("shard %d does not execute %s commands", b.GetShard(), kind)}
 		}

@@ -42,8 +42,8 @@ func TestStatusMessageIsErrorText(t *testing.T) {
 }
 
 func TestBatchPriorityNeedsAllCommands(t *testing.T) {
-	release := (&command.Release{}).Append(nil)
-	both := (&command.Extend{}).Append(append([]byte(nil), release...))
+	release := command.Append(nil, &command.Release{})
+	both := command.Append(append([]byte(nil), release...), &command.Extend{})
 	var d command.Decoder
 	for _, c := range []struct {
 		commands []byte

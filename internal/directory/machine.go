@@ -87,7 +87,7 @@ func (m *Machine) Apply(index uint64, entry []byte, out *command.Output) {
 		}
 		result := m.execute(cmd)
 		if audited {
-			m.audit.Add(&auditlog.Record{Index: index, WallMs: m.wallMs, Author: author, Outcome: result.Outcome, Command: bytes.Clone(cmd), Before: before})
+			m.audit.Add(&auditlog.Record{Index: index, WallMs: m.wallMs, Author: author, Outcome: result.Outcome, Command: command.WithoutSecrets(cmd), Before: before})
 		}
 		if out.WantResults {
 			out.Add(&result)
@@ -97,37 +97,27 @@ func (m *Machine) Apply(index uint64, entry []byte, out *command.Output) {
 }
 
 func (m *Machine) execute(cmd []byte) command.Result {
-	switch kind := command.KindOf(cmd); kind {
-	case command.KindAssignEvent:
-		c, err := m.decoder.AssignEvent(cmd)
-		invariant.Require(err == nil, "%v", err)
+	decoded, err := m.decoder.Decode(cmd)
+	invariant.Require(err == nil, "%v", err)
+	switch c := decoded.(type) {
+	case *command.AssignEvent:
 		if c.Spec.Status == eventspec.StatusDeleted {
 			return m.freeName(c.Spec, c.Event)
 		}
 		return m.assign(c.Spec)
-	case command.KindPutKey:
-		c, err := m.decoder.PutKey(cmd)
-		invariant.Require(err == nil, "%v", err)
+	case *command.PutKey:
 		return m.putKey(c.Key)
-	case command.KindPutUser:
-		c, err := m.decoder.PutUser(cmd)
-		invariant.Require(err == nil, "%v", err)
+	case *command.PutUser:
 		return m.putUser(c.User)
-	case command.KindAddShard:
-		c, err := m.decoder.AddShard(cmd)
-		invariant.Require(err == nil, "%v", err)
+	case *command.AddShard:
 		return m.addShard(c)
-	case command.KindReassignEvent:
-		c, err := m.decoder.ReassignEvent(cmd)
-		invariant.Require(err == nil, "%v", err)
+	case *command.ReassignEvent:
 		return command.Result{Outcome: m.reassign(c)}
-	case command.KindHashState:
-		_, err := m.decoder.HashState(cmd)
-		invariant.Require(err == nil, "%v", err)
+	case *command.HashState:
 		m.hashRequested = true
 		return command.Result{Outcome: holdfast.OK}
 	default:
-		invariant.Require(false, "the directory does not execute %s commands", kind)
+		invariant.Require(false, "the directory does not execute %s commands", command.KindOf(cmd))
 		return command.Result{}
 	}
 }

@@ -35,7 +35,7 @@ func (d *driver) apply(cmds ...command.Command) []command.Result {
 	d.t.Helper()
 	var packed []byte
 	for _, c := range cmds {
-		packed = c.Append(packed)
+		packed = command.Append(packed, c)
 	}
 	entry := command.FinishEntry(append(command.BeginEntry(nil), packed...), 1000, 1_700_000_000_000+int64(len(d.entries)), len(cmds))
 	d.entries = append(d.entries, entry)
@@ -187,9 +187,9 @@ func TestApplyHaltsOnImpossibleEntries(t *testing.T) {
 	}{
 		"a repeated entry":            {5, good},
 		"a damaged entry":             {6, append(slices.Clone(good[:len(good)-1]), good[len(good)-1]^1)},
-		"a command for a shard":       {6, command.FinishEntry(hold.Append(command.BeginEntry(nil)), 0, 0, 1)},
+		"a command for a shard":       {6, command.FinishEntry(command.Append(command.BeginEntry(nil), hold), 0, 0, 1)},
 		"fewer commands than counted": {6, command.FinishEntry(command.BeginEntry(nil), 0, 0, 1)},
-		"more commands than counted":  {6, command.FinishEntry((&command.HashState{}).Append(command.BeginEntry(nil)), 0, 0, 0)},
+		"more commands than counted":  {6, command.FinishEntry(command.Append(command.BeginEntry(nil), &command.HashState{}), 0, 0, 0)},
 		"a truncated assignment":      {6, command.FinishEntry(append(command.BeginEntry(nil), 0xFF, 0xFF, 1, 0, 0, 0, 64), 0, 0, 1)},
 	} {
 		m := New(Config{Shards: 1})

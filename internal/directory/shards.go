@@ -1,8 +1,6 @@
 package directory
 
 import (
-	"encoding/binary"
-
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -42,48 +40,8 @@ func (m *Machine) checkShards(broken func(rule, format string, args ...any)) {
 		broken(ruleLimits, "%d shards, of which %d were added", m.shardCount, len(m.addedShards))
 	}
 	for _, members := range m.addedShards {
-		if _, err := command.DecodeShardMembers(command.AppendShardMembers(nil, members)); err != nil {
+		if err := (&command.AddShard{Shard: holdfast.ShardID(m.shardCount), Members: members}).Validate(); err != nil {
 			broken(ruleShards, "first members: %v", err)
 		}
 	}
-}
-
-func appendShards(b []byte, added [][]command.ShardMember) []byte {
-	b = binary.LittleEndian.AppendUint32(b, uint32(len(added)))
-	for _, members := range added {
-		at := len(b)
-		b = command.AppendShardMembers(append(b, 0, 0, 0, 0), members)
-		binary.LittleEndian.PutUint32(b[at:], uint32(len(b)-at-4))
-	}
-	return b
-}
-
-// restoreShards reads the snapshot section that lists the shards created by AddShard.
-func (m *Machine) restoreShards(in *checksumReader) error {
-	b, err := in.take(4)
-	if err != nil {
-		return err
-	}
-	count := binary.LittleEndian.Uint32(b)
-	if int64(count) >= int64(m.shardCount) {
-		return damaged("%d of %d shards were added", count, m.shardCount)
-	}
-	for range count {
-		if b, err = in.take(4); err != nil {
-			return err
-		}
-		size := binary.LittleEndian.Uint32(b)
-		if size > holdfast.CommandBytesMax {
-			return damaged("the first members of a shard take %d bytes", size)
-		}
-		if b, err = in.take(int(size)); err != nil {
-			return err
-		}
-		members, err := command.DecodeShardMembers(b)
-		if err != nil {
-			return err
-		}
-		m.addedShards = append(m.addedShards, members)
-	}
-	return nil
 }

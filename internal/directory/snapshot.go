@@ -2,16 +2,18 @@ package directory
 
 import (
 	"bufio"
+	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"hash/crc32"
 	"io"
+	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/auditlog"
+	"github.com/holdfast-db/holdfast/internal/codec"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/invariant"
 )
@@ -20,10 +22,7 @@ import (
 //
 //	"HFDR" | format uint32 | shards uint32 | index uint64 | clock µs uint64 | wall ms int64 | count uint32
 //	count × (shard uint16 | moves uint16 | bytes uint32 | encoded spec)
-//	keys uint32 | keys × (bytes uint32 | encoded key)
-//	users uint32 | users × (bytes uint16 | encoded user)
-//	records uint32 | records × (audit record, see appendAudit)
-//	added uint32 | added × (bytes uint32 | encoded initial members of the shard)
+//	bytes uint32 | the struct snapshotTables, in CBOR
 //	crc32c uint32, over everything before it
 //
 // Equal states produce equal bytes. Event ids are not stored, but follow from the order of the list.
@@ -100,14 +99,8 @@ func (v *StateView) WriteTo(w io.Writer) (int64, error) {
 			}
 		}
 	}
-	b = binary.LittleEndian.AppendUint32(b, uint32(len(v.keys)))
-	for i := range v.keys {
-		at := len(b)
-		b = command.AppendKey(append(b, 0, 0, 0, 0), &v.keys[i])
-		binary.LittleEndian.PutUint32(b[at:], uint32(len(b)-at-4))
-	}
-	b = appendAudit(appendUsers(b, v.users), v.audit)
-	b = appendShards(b, v.addedShards)
+	tables := codec.Append(nil, &snapshotTables{Keys: v.keys, Users: v.users, Audit: v.audit, AddedShards: v.addedShards})
+	b = append(binary.LittleEndian.AppendUint32(b, uint32(len(tables))), tables...)
 	if err := flush(); err != nil {
 		return total, err
 	}
@@ -141,13 +134,7 @@ func Restore(cfg Config, r io.Reader) (*Machine, error) {
 			return nil, fmt.Errorf("event %d: %w", i+1, err)
 		}
 	}
-	if err := m.restoreKeys(in); err != nil {
-		return nil, err
-	}
-	if err := errors.Join(m.restoreUsers(in), m.restoreAudit(in)); err != nil {
-		return nil, err
-	}
-	if err := m.restoreShards(in); err != nil {
+	if err := m.restoreTables(in); err != nil {
 		return nil, err
 	}
 	if created := m.shardCount - len(m.addedShards); created != cfg.Shards {
@@ -189,36 +176,44 @@ func (m *Machine) restoreAssignment(in *checksumReader) error {
 	return nil
 }
 
-func (m *Machine) restoreKeys(in *checksumReader) error {
+// snapshotTables is the part of a snapshot that follows the events.
+type snapshotTables struct {
+	Keys        []holdfast.FrontendKey  `cbor:"1,keyasint,omitempty"`
+	Users       []holdfast.User         `cbor:"2,keyasint,omitempty"`
+	Audit       []*auditlog.Record      `cbor:"3,keyasint,omitempty"`
+	AddedShards [][]command.ShardMember `cbor:"4,keyasint,omitempty"`
+}
+
+// tablesBytesMax is more than the tables can take. A key, a user and a shard's member each take less than 1 KiB.
+const tablesBytesMax = auditlog.BytesMax +
+	(holdfast.FrontendKeysMax+holdfast.UsersMax+holdfast.ShardsMax*holdfast.MembersMax)<<10
+
+func (m *Machine) restoreTables(in *checksumReader) error {
 	b, err := in.take(4)
 	if err != nil {
 		return err
 	}
-	count := binary.LittleEndian.Uint32(b)
-	if count > holdfast.FrontendKeysMax {
-		return damaged("%d keys, at most %d", count, holdfast.FrontendKeysMax)
+	size := binary.LittleEndian.Uint32(b)
+	if size > tablesBytesMax {
+		return damaged("tables of %d bytes", size)
 	}
-	for range count {
-		if b, err = in.take(4); err != nil {
-			return err
-		}
-		size := binary.LittleEndian.Uint32(b)
-		if size > holdfast.CommandBytesMax {
-			return damaged("a key of %d bytes", size)
-		}
-		if b, err = in.take(int(size)); err != nil {
-			return err
-		}
-		key, err := command.DecodeKey(b)
-		if err != nil {
-			return err
-		}
-		if n := len(m.keys); n > 0 && compareKeys(m.keys[n-1], key) >= 0 {
-			return damaged("key %s stands in the wrong place", key.ID())
-		}
-		m.keys = append(m.keys, key)
+	if b, err = in.take(int(size)); err != nil {
+		return err
 	}
-	return nil
+	var tables snapshotTables
+	// An author's name may have been cut in the middle of a character.
+	if err := codec.DecodeRawText(b, &tables); err != nil || slices.Contains(tables.Audit, nil) {
+		return damaged("its tables cannot be decoded: %v", err)
+	}
+	m.keys, m.users, m.addedShards = tables.Keys, tables.Users, tables.AddedShards
+	for _, r := range tables.Audit {
+		m.audit.Add(r)
+	}
+	broken := func(_, format string, args ...any) { err = cmp.Or(err, damaged(format, args...)) }
+	m.checkKeys(broken)
+	m.checkUsers(broken)
+	m.checkShards(broken)
+	return err
 }
 
 // checksumReader reads bytes and computes their checksum.

@@ -47,7 +47,7 @@ func TestChangesOfUsersAreAudited(t *testing.T) {
 	d := driver{t: t, m: New(Config{Shards: 1})}
 	put := func(role holdfast.UserRole) {
 		c := &command.PutUser{User: holdfast.User{Organization: "acme", Mail: "a@example.org", Role: role}}
-		b := command.AppendAuthors(c.Append(command.BeginEntry(nil)), []command.AuthorRange{{Author: "operator/anna"}})
+		b := command.AppendAuthors(command.Append(command.BeginEntry(nil), c), []command.AuthorRange{{Author: "operator/anna"}})
 		d.m.Apply(d.m.Index()+1, command.FinishEntry(b, 0, 7, 1), &command.Output{})
 	}
 	put(holdfast.RoleOwner)

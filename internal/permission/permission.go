@@ -118,56 +118,6 @@ var methodRoles = map[string]role.Set{
 	"/grpc.health.v1.Health/Watch":     role.Member | role.Frontend | role.Operator,
 }
 
-// commandRoles lists the roles that may send each kind of command. checkSale restricts Sell commands further.
-var commandRoles = [256]role.Set{
-	command.KindHold:                   role.Frontend | role.Operator | role.Owner | role.BoxOffice,
-	command.KindSwap:                   role.Frontend | role.Operator | role.Owner | role.BoxOffice,
-	command.KindExtend:                 role.Frontend | role.Operator | role.Owner | role.BoxOffice,
-	command.KindRelease:                role.Frontend | role.Operator | role.Owner | role.BoxOffice,
-	command.KindBeginPayment:           role.Frontend | role.Operator,
-	command.KindCancelPayment:          role.Frontend | role.Operator | role.Owner | role.BoxOffice,
-	command.KindSetPriceTypes:          role.Frontend | role.Operator | role.Owner | role.BoxOffice,
-	command.KindSell:                   role.Frontend | role.Operator | role.Owner | role.BoxOffice,
-	command.KindJoinBatch:              role.Frontend | role.Operator,
-	command.KindDraw:                   role.Frontend | role.Operator,
-	command.KindStartSession:           role.Frontend | role.Operator,
-	command.KindLeaveQueue:             role.Frontend | role.Operator,
-	command.KindJoinWaitlist:           role.Frontend | role.Operator,
-	command.KindLeaveWaitlist:          role.Frontend | role.Operator,
-	command.KindPutKey:                 role.Frontend | role.Operator,
-	command.KindPutUser:                role.Operator | role.Owner,
-	command.KindPutPerson:              role.Frontend | role.Operator,
-	command.KindMailOrder:              role.Frontend | role.Operator | role.Owner | role.BoxOffice | role.Support,
-	command.KindReseatOrder:            role.Operator | role.Owner | role.BoxOffice | role.Support,
-	command.KindReturnOrder:            role.Frontend | role.Operator,
-	command.KindClaimOffer:             role.Frontend | role.Operator,
-	command.KindAttachPayment:          role.Settlement | role.Operator,
-	command.KindFailPayment:            role.Settlement | role.Operator,
-	command.KindAckEffect:              role.Settlement | role.Operator,
-	command.KindReportUnmatchedPayment: role.Settlement | role.Operator,
-	command.KindDispute:                role.Settlement | role.Operator,
-	command.KindReportRefunds:          role.Settlement | role.Operator,
-	command.KindErasePerson:            role.Settlement | role.Operator,
-	command.KindPutEvent:               role.Operator | role.Owner,
-	command.KindCorrectEvent:           role.Operator | role.Owner,
-	command.KindPutPicture:             role.Operator | role.Owner,
-	command.KindSetSale:                role.Operator | role.Owner,
-	command.KindBlock:                  role.Operator | role.Owner | role.BoxOffice,
-	command.KindPutCodes:               role.Operator | role.Owner,
-	command.KindOpenQueue:              role.Operator | role.Owner,
-	command.KindSetQueue:               role.Operator | role.Owner,
-	command.KindAssignEvent:            role.Operator | role.Owner,
-	command.KindRefund:                 role.Operator | role.Owner | role.BoxOffice | role.Support,
-	command.KindRetryEffect:            role.Operator | role.Owner | role.Support,
-	command.KindMarkRefunded:           role.Operator | role.Owner | role.Support,
-	command.KindSetRestoreEpoch:        role.Operator,
-	command.KindAddShard:               role.Operator,
-	command.KindMoveEvent:              role.Operator,
-	command.KindReassignEvent:          role.Operator,
-	command.KindHashState:              role.Operator,
-	command.KindAdvanceQueue:           role.Leader,
-}
-
 // CheckMethod returns an error if a caller may not use an RPC. method has the form /package.Service/Method.
 func CheckMethod(caller Caller, method string) error {
 	if methodRoles[method]&caller.role() != 0 {
@@ -196,7 +146,7 @@ func CheckBatch(caller Caller, d *command.Decoder, batch []byte, organizationOf 
 		}
 		batch = rest
 		kind := command.KindOf(cmd)
-		if commandRoles[kind]&has == 0 {
+		if kind.Roles()&has == 0 {
 			return denied(caller, "send "+kind.String()+" commands")
 		}
 		if kind == command.KindSell {
@@ -230,8 +180,8 @@ func checkSale(caller Caller, kind command.SaleKind) error {
 func checkOrganization(caller Caller, d *command.Decoder, cmd []byte, organizationOf func(holdfast.EventID) (string, error)) (err error) {
 	var organization string
 	switch command.KindOf(cmd) {
-	case command.KindPutUser:
-		c, err := d.PutUser(cmd)
+	case command.KindFor[command.PutUser]():
+		c, err := command.DecodeAs[command.PutUser](d, cmd)
 		if err != nil {
 			return err
 		}
@@ -239,8 +189,8 @@ func checkOrganization(caller Caller, d *command.Decoder, cmd []byte, organizati
 			return denied(caller, "change users of other organizations")
 		}
 		return nil
-	case command.KindAssignEvent:
-		c, err := d.AssignEvent(cmd)
+	case command.KindFor[command.AssignEvent]():
+		c, err := command.DecodeAs[command.AssignEvent](d, cmd)
 		if err != nil {
 			return err
 		}
@@ -272,7 +222,7 @@ func CheckAllCodes(caller Caller) error {
 // IsBuyerCommand reports whether cmd is one that frontends send on behalf of buyers, such as a hold. For all other
 // commands, the node records who sent them.
 func IsBuyerCommand(cmd []byte) bool {
-	return commandRoles[command.KindOf(cmd)]&role.Edge != 0 && command.SaleKindOf(cmd) != command.SoldByInvoice
+	return command.KindOf(cmd).Roles()&role.Edge != 0 && command.SaleKindOf(cmd) != command.SoldByInvoice
 }
 
 // IsStaff reports whether the caller is a user or an operator, and not a frontend that acts for buyers.
@@ -303,10 +253,8 @@ func Methods() (rows []Row) {
 
 // Commands returns the permissions of all command kinds, sorted by the kind's number.
 func Commands() (rows []Row) {
-	for kind, allowed := range commandRoles {
-		if allowed != 0 {
-			rows = append(rows, row(command.Kind(kind).String(), allowed))
-		}
+	for _, kind := range command.Kinds() {
+		rows = append(rows, row(kind.String(), kind.Roles()))
 	}
 	return rows
 }

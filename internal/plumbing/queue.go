@@ -120,7 +120,7 @@ func (c Client) StartSession(ctx context.Context, req QueueEntryRef) (holdfast.E
 
 // LeaveQueue removes a visitor from the queue, and ends their shopping session if they have one.
 func (c Client) LeaveQueue(ctx context.Context, req QueueEntryRef) error {
-	_, err := c.conn().Submit(ctx, "leave queue", req.Event, &command.LeaveQueue{Header: conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindLeaveQueue, req.Key.Buyer(), holdfast.HoldID{}), Proof: req.proof()})
+	_, err := c.conn().Submit(ctx, "leave queue", req.Event, &command.LeaveQueue{Header: conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindFor[command.LeaveQueue](), req.Key.Buyer(), holdfast.HoldID{}), Proof: req.proof()})
 	return err
 }
 

@@ -40,7 +40,7 @@ func (c Client) JoinWaitlist(ctx context.Context, req JoinWaitlistRequest) (hold
 	if req.Count < 1 || req.Count > holdfast.UnitsPerHoldMax {
 		return holdfast.EntryStatus{}, conn.WithOp(op, conn.Invalid("count", "%d units; a request has 1 to %d", req.Count, holdfast.UnitsPerHoldMax))
 	}
-	result, err := c.conn().Submit(ctx, op, req.Event, &command.JoinWaitlist{Header: conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindJoinWaitlist, req.Key.Buyer(), holdfast.HoldID{}), Proof: req.proof(), Section: req.Section, Tier: req.Tier, Count: uint8(req.Count),
+	result, err := c.conn().Submit(ctx, op, req.Event, &command.JoinWaitlist{Header: conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindFor[command.JoinWaitlist](), req.Key.Buyer(), holdfast.HoldID{}), Proof: req.proof(), Section: req.Section, Tier: req.Tier, Count: uint8(req.Count),
 		WithoutEntry: req.WithoutEntry, Offer: req.Offer, Person: req.Person})
 	return result.EntryStatus(), err
 }
@@ -56,6 +56,6 @@ func (c Client) ClaimOffer(ctx context.Context, event holdfast.EventRef, offer h
 // LeaveWaitlist removes a buyer from the waitlist.
 func (c Client) LeaveWaitlist(ctx context.Context, req BuyerRef) error {
 	_, err := c.conn().Submit(ctx, "leave waitlist", req.Event,
-		&command.LeaveWaitlist{Header: conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindLeaveWaitlist, req.Buyer, holdfast.HoldID{}), Buyer: req.Buyer})
+		&command.LeaveWaitlist{Header: conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindFor[command.LeaveWaitlist](), req.Buyer, holdfast.HoldID{}), Buyer: req.Buyer})
 	return err
 }

@@ -99,7 +99,7 @@ func ms(n uint32) time.Duration { return time.Duration(n) * time.Millisecond }
 
 // decide returns a command's result. It executes the command, unless it is a retry or its id is not valid.
 func (m *model) decide(c command.Command) (r command.Result) {
-	id, packed := c.Head().ID, string(c.Append(nil))
+	id, packed := c.Head().ID, string(command.Append(nil, c))
 	key, contents := modelKey{c.Head().IdempotencyKey, c.Head().Event}, encodeWithoutID(c)
 	request, repeated := m.requests[key]
 	before, found := m.dedupTable[id]
@@ -180,7 +180,7 @@ func withID(c command.Command, id holdfast.CommandID) command.Command {
 }
 
 func encodeWithoutID(c command.Command) string {
-	return string(withID(c, holdfast.CommandID{}).Append(nil))
+	return string(command.Append(nil, withID(c, holdfast.CommandID{})))
 }
 
 // finishEntry runs at the end of each log entry. It increments the revision of each event whose queue has changed.

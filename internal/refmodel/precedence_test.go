@@ -403,7 +403,7 @@ func newSmallEvent(t *testing.T) (m *fsm.Machine, outcomes outcomeCounts, do fun
 			serial++
 			c.Head().ID = holdfast.NewCommandID(m.Clock().Add(holdfast.CommandValidityMax), [10]byte(binary.BigEndian.AppendUint64([]byte{0, 0}, serial)))
 			c.Head().Event = 1
-			b = c.Append(b)
+			b = command.Append(b, c)
 		}
 		out := command.Output{WantResults: true}
 		m.Apply(m.Index()+1, command.FinishEntry(b, 500_000, 0, len(cmds)), &out)

@@ -254,7 +254,7 @@ func (d *driver) command(t *rapid.T) command.Command {
 		return withID(c, d.headerUntil(0, one(t, "valid until", 0, d.model.clock.Add(1_000_000_000))).ID)
 	}
 	c := d.newCommand(t)
-	c.Append(nil) // encoding sets c.Head().Kind, which the next line needs
+	command.Append(nil, c) // encoding sets c.Head().Kind, which the next line needs
 	if kind := c.Head().Kind; (kind.CanHaveKey() || kind.IsPreparatory()) && often(t, "keyed", 1, 4) {
 		c.Head().IdempotencyKey = holdfast.IdempotencyKey{1, 15: byte(uniform(30).Draw(t, "key"))}
 		d.lastKeyed = c

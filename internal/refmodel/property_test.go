@@ -219,7 +219,7 @@ func (d *driver) takeView(t *rapid.T) {
 func (d *driver) pack(step uint32, wall int64, cmds ...command.Command) []byte {
 	b := command.BeginEntry(nil)
 	for _, c := range cmds {
-		b = c.Append(b)
+		b = command.Append(b, c)
 	}
 	return command.FinishEntry(b, step, wall, len(cmds))
 }
@@ -264,7 +264,7 @@ func (d *driver) compare(t *rapid.T, cmds []command.Command, got, want []command
 func formatResult(r *command.Result) string { return fmt.Sprintf("%s %+v", r.Outcome.String(), *r) }
 
 func formatCommand(c command.Command) string {
-	return fmt.Sprintf("%s %+v", command.KindOf(c.Append(nil)[2:]), reflect.ValueOf(c).Elem().Interface())
+	return fmt.Sprintf("%s %+v", command.KindOf(command.Append(nil, c)[2:]), reflect.ValueOf(c).Elem().Interface())
 }
 
 // follow acts as a watcher: it rebuilds each event's state from the published changes alone, and compares it with the

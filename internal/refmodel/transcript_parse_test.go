@@ -93,7 +93,7 @@ func (s *transcript) parse(line string, below []string) (label string, c command
 		}
 	}
 	var d command.Decoder
-	if _, err := d.CheckBatch(c.Append(nil)); err != nil {
+	if _, err := d.CheckBatch(command.Append(nil, c)); err != nil {
 		s.t.Fatalf("%q: %v", line, err)
 	}
 	return label, c

@@ -182,7 +182,7 @@ func (s *transcript) apply(step time.Duration, lines []string) (answers []answer
 		}
 		label, c := s.parse(lines[0], lines[1:n])
 		answers, lines = append(answers, answer{label: label, command: c}), lines[n:]
-		b = c.Append(b)
+		b = command.Append(b, c)
 	}
 	out := command.Output{WantResults: true}
 	s.machine.Apply(s.machine.Index()+1, command.FinishEntry(b, uint32(step/time.Microsecond), s.wallMs, len(answers)), &out)

@@ -16,7 +16,7 @@ import (
 func entry(n int) ([]byte, *command.Output) {
 	b, out := command.BeginEntry(nil), &command.Output{}
 	for range n {
-		b = (&command.Release{}).Append((&command.Hold{}).Append((&command.Hold{}).Append(b)))
+		b = command.Append(command.Append(command.Append(b, &command.Hold{}), &command.Hold{}), &command.Release{})
 		out.Add(&command.Result{Outcome: holdfast.OK, Seats: []holdfast.SeatIndex{1}})
 		out.Add(&command.Result{Outcome: holdfast.SeatHeld})
 		out.Add(&command.Result{Outcome: holdfast.OK})

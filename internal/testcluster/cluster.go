@@ -340,7 +340,7 @@ func (c *Cluster) AdvanceQueue(event client.EventRef, count int) {
 		cmd.ID, cmd.Event = holdfast.NewCommandID(m.Clock().Add(10*time.Second), random), event.ID
 	})
 	replies := make(chan node.Reply, 1)
-	c.members[c.leader(event.Shard)].node.Submit(node.Batch{Shard: event.Shard, Commands: cmd.Append(nil), Count: 1,
+	c.members[c.leader(event.Shard)].node.Submit(node.Batch{Shard: event.Shard, Commands: command.Append(nil, &cmd), Count: 1,
 		Done: func(r node.Reply) { replies <- r }})
 	reply := <-replies
 	c.must(reply.Err)

@@ -10,8 +10,8 @@ import (
 )
 
 // previousText describes the commands that the previous cluster version supports. Each line has the name of a type,
-// followed by its fields if it is a struct, or by its values if it is an enumeration. Anything that is not listed
-// counts as new, so adding a command or a field needs no change here.
+// followed by its fields if it is a struct, or by its values if it is an enumeration. What follows a colon is only for
+// the test that keeps these stable: a field's CBOR key, or the name of a kind. Anything that is not listed counts as new.
 //
 //go:embed previous.txt
 var previousText string
@@ -32,6 +32,9 @@ func parseSchema(text string) *schema {
 	s := &schema{namesByType: map[string][]string{}}
 	for line := range strings.Lines(text) {
 		if words := strings.Fields(line); len(words) > 0 {
+			for i := range words {
+				words[i], _, _ = strings.Cut(words[i], ":")
+			}
 			s.namesByType[words[0]] = words[1:]
 		}
 	}

@@ -37,7 +37,7 @@ func (v *Version) Raise(to uint8) {
 
 // placeholder stands in for a command that is too new for the cluster. Every shard accepts it, but none executes it:
 // command ids contain an expiry time, and its id is zero and so has always expired.
-var placeholder = (&command.HashState{}).Append(nil)
+var placeholder = command.Append(nil, &command.HashState{})
 
 // Withhold filters out commands that are too new for a cluster that still runs the previous version. It returns a copy
 // of the encoded batch in which a placeholder replaces each such command, and the indexes of the replaced commands. The

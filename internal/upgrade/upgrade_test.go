@@ -9,7 +9,6 @@ import (
 	"go/token"
 	"go/types"
 	"maps"
-	"os"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -18,6 +17,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/golden"
 )
 
 var release = flag.Bool("release", false, "write today's commands to previous.txt: see docs/upgrades.md")
@@ -62,7 +62,8 @@ func today(t *testing.T) map[string][]string {
 		case reflect.Struct:
 			members[name] = nil
 			for f := range typ.Fields() {
-				members[name] = append(members[name], f.Name)
+				key, _, _ := strings.Cut(f.Tag.Get("cbor"), ",")
+				members[name] = append(members[name], strings.TrimRight(f.Name+":"+key, ":-"))
 				visit(f.Type)
 			}
 		case reflect.Uint8:
@@ -71,31 +72,33 @@ func today(t *testing.T) map[string][]string {
 			}
 		}
 	}
-	for method := range reflect.TypeFor[*command.Decoder]().Methods() {
-		if out := method.Type.Out(0); out.Implements(reflect.TypeFor[command.Command]()) {
-			visit(out)
-		}
+	var kinds []string
+	for _, kind := range command.Kinds() {
+		visit(reflect.TypeOf(kind.New()))
+		kinds = append(kinds, fmt.Sprint(uint8(kind), ":", kind, map[bool]string{true: ",long"}[kind.MayBeLong()]))
 	}
+	members["command.Kind"] = kinds
 	return members
 }
 
-// Every type and field listed in previous.txt, the previous version's command schema, must still exist. A renamed one
-// would count as new, and commands that use it would be refused during an upgrade.
+// Every kind, field and value in previous.txt must still exist, with its number. A renamed one would count as new, and
+// commands that use it would be refused during an upgrade. A renumbered one would be misread. Until the first release,
+// the file must describe this build: -rewrite writes it.
 func TestPreviousCommandsStillExist(t *testing.T) {
-	now := today(t)
-	if *release {
-		var text []byte
-		for _, name := range slices.Sorted(maps.Keys(now)) {
-			text = fmt.Appendln(text, name, strings.Join(now[name], " "))
-		}
-		if err := os.WriteFile("previous.txt", text, 0o644); err != nil {
-			t.Fatal(err)
-		}
+	now, text := today(t), ""
+	for _, name := range slices.Sorted(maps.Keys(now)) {
+		text += strings.Join(append([]string{name}, now[name]...), " ") + "\n"
 	}
-	for name, members := range previousSchema.namesByType {
-		for _, member := range members {
-			if !slices.Contains(now[name], member) {
-				t.Errorf("%s has no %s any more: if it was renamed, rename it in previous.txt", name, member)
+	if *release || Previous == Latest {
+		*golden.Rewrite = *golden.Rewrite || *release
+		golden.Compare(t, "previous.txt", text)
+		return
+	}
+	for line := range strings.Lines(previousText) {
+		words := strings.Fields(line)
+		for _, member := range words[1:] {
+			if !slices.Contains(now[words[0]], member) {
+				t.Errorf("%s has no %s any more: if it was only renamed, rename it in previous.txt", words[0], member)
 			}
 		}
 	}
@@ -106,6 +109,7 @@ func TestNewKindsFieldsAndValuesAreWithheld(t *testing.T) {
 	previousSchema = parseSchema(previousText + `
 command.Kind 1 4 81
 command.Release Header Buyer Hold
+command.CancelPayment Header Hold:2
 command.SelectionKind ` + fmt.Sprint(uint8(command.SelectSeats)))
 	seats := command.SeatSelection{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{7}}
 	var batch, want, results, wantResults []byte
@@ -116,16 +120,17 @@ command.SelectionKind ` + fmt.Sprint(uint8(command.SelectSeats)))
 		{&command.Release{}, true},
 		{&command.Release{CoolDown: true}, false},
 		{&command.Extend{}, false},
-		{&command.CancelPayment{}, true},
+		{&command.CancelPayment{Hold: holdfast.HoldID{1}}, true},
+		{&command.CancelPayment{Buyer: holdfast.BuyerID{1}}, false},
 		{&command.Hold{Selections: []command.SeatSelection{seats, {Kind: command.SelectGeneral, Count: 1}}}, false},
 		{&command.Hold{Selections: []command.SeatSelection{seats}}, true},
 	} {
 		r := &command.Result{Outcome: holdfast.OK, Version: uint32(len(batch))}
-		batch, results = c.cmd.Append(batch), r.Append(results)
+		batch, results = command.Append(batch, c.cmd), r.Append(results)
 		if !c.known {
 			c.cmd, r = &command.HashState{}, &command.Result{Outcome: holdfast.UpgradePending}
 		}
-		want, wantResults = c.cmd.Append(want), r.Append(wantResults)
+		want, wantResults = command.Append(want, c.cmd), r.Append(wantResults)
 	}
 	got, withheld, err := Withhold(batch)
 	if err != nil || !bytes.Equal(got, want) {

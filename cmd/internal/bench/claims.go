@@ -257,9 +257,9 @@ func shardStatus(s *api.StatusResponse, shard holdfast.ShardID) *api.ShardStatus
 
 // bytesPerCommand returns the mean size of the commands that were sent.
 func (b *claimsLoad) bytesPerCommand() float64 {
-	hold := len((&command.Hold{Selections: selectSeat(1)}).Append(nil))
-	begin := len((&command.BeginPayment{}).Append(nil))
-	sell := len((&command.Sell{}).Append(nil))
+	hold := len(command.Append(nil, &command.Hold{Selections: selectSeat(1)}))
+	begin := len(command.Append(nil, &command.BeginPayment{}))
+	sell := len(command.Append(nil, &command.Sell{}))
 	if b.pay {
 		sell += len("1abcde-bench-1")
 	}

@@ -37,7 +37,7 @@ func (s *Service) Swap(ctx context.Context, request client.SwapRequest) (h clien
 // because its amount cannot change.
 func (s *Service) SetPriceTypes(ctx context.Context, request client.PriceTypesRequest) (client.Hold, error) {
 	ref := client.HoldRef{IdempotencyKey: request.IdempotencyKey, Event: request.Event, Buyer: request.Buyer, Hold: request.Hold}
-	err := s.changeHold(ctx, command.KindSetPriceTypes, ref, func(key string) error {
+	err := s.changeHold(ctx, command.KindFor[command.SetPriceTypes](), ref, func(key string) error {
 		request.IdempotencyKey = key
 		_, err := s.Client.SetPriceTypes(ctx, request)
 		return err

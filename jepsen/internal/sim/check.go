@@ -83,7 +83,7 @@ func (sim *simulation) submit(shard holdfast.ShardID, cmd command.Command) (resu
 	var reply node.Reply
 	err = sim.await(fmt.Sprintf("shard %d decides", shard), func() bool {
 		for i := range Members {
-			if reply = sim.cluster.Submit(i, node.Batch{Shard: shard, Commands: cmd.Append(nil), Count: 1}); reply.Err == nil {
+			if reply = sim.cluster.Submit(i, node.Batch{Shard: shard, Commands: command.Append(nil, cmd), Count: 1}); reply.Err == nil {
 				return true
 			}
 		}

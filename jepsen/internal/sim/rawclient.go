@@ -78,7 +78,7 @@ func (cl *rawClient) newCommand(kind history.Kind, cmd command.Command, hold his
 	id := cmd.Head().ID
 	c := &pendingCommand{Operation: history.Operation{
 		Client: cl.number, Kind: kind, Command: id, Hold: hold.Hold, Buyer: hold.Buyer, Seats: hold.Seats, Attempt: hold.Attempt,
-	}, encoded: cmd.Append(nil), priority: priority, amount: price(len(hold.Seats))}
+	}, encoded: command.Append(nil, cmd), priority: priority, amount: price(len(hold.Seats))}
 	if kind == history.Hold {
 		c.Hold = holdfast.HoldID(id)
 	}

@@ -166,5 +166,5 @@ func replaceFirstCommand(l *raft.Log, kind command.Kind, another func(d *command
 	if err != nil {
 		panic(fmt.Sprint("a command in the log cannot be decoded: ", err))
 	}
-	l.Data = command.FinishEntry(append(forged.Append(command.BeginEntry(nil)), rest...), e.ClockDeltaMicros, e.WallMs, e.Count)
+	l.Data = command.FinishEntry(append(command.Append(command.BeginEntry(nil), forged), rest...), e.ClockDeltaMicros, e.WallMs, e.Count)
 }

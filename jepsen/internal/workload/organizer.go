@@ -164,7 +164,7 @@ func (c *organizerLoad) putEvent(lc *loadClient) {
 	}
 	var change command.Command = &command.PutEvent{ExpectedVersion: e.Version, Spec: spec}
 	if lc.random.IntN(2) == 0 {
-		change = &command.CorrectEvent{ExpectedVersion: e.Version, Spec: spec}
+		change = &command.PutEvent{MayChangeSeats: true, ExpectedVersion: e.Version, Spec: spec}
 	}
 	recorded := &history.EventChange{Version: e.Version, Price: spec.Tiers[0].PriceMinor,
 		HoldTTL: milliseconds(spec.HoldRules.HoldTTLMs), Added: grown}

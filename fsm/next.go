@@ -1,0 +1,25 @@
+//go:build nextversion
+
+package fsm
+
+import (
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+)
+
+// This file is part of the test build that pretends to be the next release: see internal/command/next.go.
+
+func init() {
+	h := withEventInResult(newHandler((*Machine).nextRelease, nil))
+	handlers[h.kind] = h.run
+}
+
+func (m *Machine) nextRelease(c *command.NextRelease) holdfast.Outcome {
+	e := m.event(c.Event)
+	if e == nil {
+		return holdfast.EventUnknown
+	}
+	e.version += uint32(c.Steps)
+	m.publishEventChange(e)
+	return holdfast.OK
+}

@@ -1,0 +1,130 @@
+package command
+
+import "github.com/holdfast-db/holdfast/fsm/holdfast"
+
+// This file has the claims: the six commands that take, change and buy seats. They are most of a sale's commands, so
+// claims_codec.go encodes them by hand, and decodes them without allocating memory.
+
+// SelectionKind says how a SeatSelection chooses its seats.
+type SelectionKind uint8
+
+// The ways to select seats.
+const (
+	SelectSeats   SelectionKind = 1 // exactly the seats listed in Seats
+	SelectBest    SelectionKind = 2 // the best Count free seats of a section or tier
+	SelectGeneral SelectionKind = 3 // any Count places of a general-admission section
+	// SelectWheelchair takes one wheelchair space and Count-1 companion seats beside it. The command must name the
+	// allocation of the accessible seats.
+	SelectWheelchair SelectionKind = 4
+	// SelectExtra sets the hold's quantity of an extra, such as parking, to Count, which may be 0. A hold cannot
+	// consist of extras alone.
+	SelectExtra SelectionKind = 5
+)
+
+// SeatSelection is one item of a request for seats, such as a list of specific seats or a number of best available
+// seats.
+type SeatSelection struct {
+	Kind SelectionKind
+	// Seats lists 1 to UnitsPerHoldMax seats. Only SelectSeats uses it.
+	Seats []holdfast.SeatIndex
+	// Section is the section to choose from. SelectBest and SelectWheelchair also accept AnySection.
+	Section holdfast.SectionIndex
+	// Tier restricts SelectBest and SelectWheelchair to one price tier, unless it is AnyTier.
+	Tier holdfast.TierIndex
+	// Count is the number of units to choose, at most UnitsPerHoldMax. SelectSeats does not need it.
+	Count uint8
+	// Adjacent makes SelectBest choose only seats that are side by side in one row.
+	Adjacent bool
+}
+
+// SelectionsMax is the maximum number of SeatSelections in one Hold command.
+const SelectionsMax = 8
+
+// Hold reserves all selected seats for the buyer, or none. The hold's id is the command's id.
+type Hold struct {
+	Header
+	Buyer      holdfast.BuyerID
+	Allocation holdfast.AllocationIndex // where to take seats from; Public means the seats on general sale
+	Selections []SeatSelection
+	Code       holdfast.AccessCode // for a presale: access code or invited address; zero means none
+}
+
+// Swap atomically replaces a hold's seats with the selected ones, which may overlap with the current seats. The
+// deadline does not change. Extras such as parking stay in the hold unless a selection changes them. If only extras are
+// selected, the seats stay as they are.
+type Swap struct {
+	Header
+	Buyer      holdfast.BuyerID
+	Hold       holdfast.HoldID
+	Allocation holdfast.AllocationIndex
+	Selections []SeatSelection
+	Code       holdfast.AccessCode // new access code for the hold; zero keeps the current one
+}
+
+// Extend postpones the deadline of an open hold by the event's extension time. A hold can be extended only once.
+type Extend struct {
+	Header
+	Buyer holdfast.BuyerID
+	Hold  holdfast.HoldID
+}
+
+// Release gives up an open hold and frees its seats.
+type Release struct {
+	Header
+	Buyer holdfast.BuyerID
+	Hold  holdfast.HoldID
+	// CoolDown makes the buyer wait before the next hold: the longer the hold has lasted, the longer the wait. This
+	// keeps a buyer from blocking seats by holding and releasing them over and over.
+	CoolDown bool
+}
+
+// BeginPayment starts a payment attempt. It locks in the amount before the payment is created at the provider. The
+// first attempt moves the hold's deadline to the end of the event's pay window. Attempts count from 1; a new one voids
+// the previous one.
+type BeginPayment struct {
+	Header
+	Buyer   holdfast.BuyerID
+	Hold    holdfast.HoldID
+	Attempt holdfast.Attempt
+	Amount  holdfast.Money // must equal the hold's price, including any fees, tax and discount
+
+	// The following fields apply only to events that have PaymentRules.
+	Capture  holdfast.CaptureMethod // 0 means CaptureManual
+	Promo    holdfast.PromoCode
+	MailHash holdfast.MailHash // identifies the mail address for the receipt
+}
+
+// SaleKind says how an order is paid.
+type SaleKind uint8
+
+// The ways in which an order can be paid.
+const (
+	SoldByPayment     SaleKind = 1 // paid through an attempt started by BeginPayment
+	SoldWithoutCharge SaleKind = 2 // the total is 0: no payment
+	SoldByInvoice     SaleKind = 3 // paid outside the system, at the box office or by invoice
+)
+
+// Sell turns a hold into an order. Repeating the same sale returns OK, even with another command id.
+//
+// For an online payment, a BeginPayment with the same Attempt and Amount must come first, and Payment must not belong
+// to another order. For free and invoiced sales, Attempt is 0 and the hold must be open.
+type Sell struct {
+	Header
+	Hold     holdfast.HoldID `audit:"order"`
+	SaleKind SaleKind        `audit:"-"`
+	Attempt  holdfast.Attempt
+	Amount   holdfast.Money
+	Payment  string `audit:"reference"` // the provider's payment id, or an optional invoice reference
+
+	// Mode (test or live) and Account identify the provider account that received the payment. They are required for a
+	// paid sale if the event has payment rules.
+	Mode    holdfast.PaymentMode
+	Account string
+	// CaptureBeforeMs is when the authorisation ends, on the provider's clock in Unix milliseconds; 0 means not known.
+	CaptureBeforeMs int64
+
+	// Promo and MailHash are used only for free and invoiced sales. For an online payment, the shard uses the values
+	// that the earlier BeginPayment command gave it.
+	Promo    holdfast.PromoCode `audit:"-"`
+	MailHash holdfast.MailHash  `audit:"-"` // identifies the mail address for the receipt
+}

@@ -1,0 +1,173 @@
+package command
+
+import (
+	"encoding/binary"
+	"reflect"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// This file encodes and decodes the claims. Each appendBody method is followed by the Decoder method that reverses it,
+// and that also checks the fields.
+
+func (c *Hold) appendBody(b []byte) []byte {
+	b = append(append(b, c.Buyer[:]...), byte(c.Allocation))
+	return appendOptionalID(appendSelections(b, c.Selections), c.Code)
+}
+
+// Hold decodes a Hold command from its binary form.
+func (d *Decoder) Hold(cmd []byte) (*Hold, error) {
+	r, c := newReader(cmd, KindHold), &d.hold
+	c.Header = r.header()
+	c.Buyer = r.id16()
+	c.Allocation = holdfast.AllocationIndex(r.u8())
+	c.Selections, d.holdSeats = r.selections(c.Selections[:0], d.holdSeats[:0])
+	c.Code = r.optionalID()
+	return c, r.done()
+}
+
+func (c *Swap) appendBody(b []byte) []byte {
+	b = append(append(append(b, c.Buyer[:]...), c.Hold[:]...), byte(c.Allocation))
+	return appendOptionalID(appendSelections(b, c.Selections), c.Code)
+}
+
+// Swap decodes a Swap command from its binary form.
+func (d *Decoder) Swap(cmd []byte) (*Swap, error) {
+	r, c := newReader(cmd, KindSwap), &d.swap
+	c.Header = r.header()
+	c.Buyer = r.id16()
+	c.Hold = r.id16()
+	c.Allocation = holdfast.AllocationIndex(r.u8())
+	c.Selections, d.swapSeats = r.selections(c.Selections[:0], d.swapSeats[:0])
+	c.Code = r.optionalID()
+	return c, r.done()
+}
+
+func (c *Extend) appendBody(b []byte) []byte { return append(append(b, c.Buyer[:]...), c.Hold[:]...) }
+
+// Extend decodes an Extend command from its binary form.
+func (d *Decoder) Extend(cmd []byte) (*Extend, error) {
+	r, c := newReader(cmd, KindExtend), &d.extend
+	c.Header, c.Buyer, c.Hold = r.header(), r.id16(), r.id16()
+	return c, r.done()
+}
+
+func (c *Release) appendBody(b []byte) []byte {
+	return append(append(append(b, c.Buyer[:]...), c.Hold[:]...), boolByte(c.CoolDown))
+}
+
+// Release decodes a Release command from its binary form.
+func (d *Decoder) Release(cmd []byte) (*Release, error) {
+	r, c := newReader(cmd, KindRelease), &d.release
+	c.Header, c.Buyer, c.Hold, c.CoolDown = r.header(), r.id16(), r.id16(), r.bool()
+	return c, r.done()
+}
+
+func (c *BeginPayment) appendBody(b []byte) []byte {
+	b = append(append(b, c.Buyer[:]...), c.Hold[:]...)
+	b = binary.LittleEndian.AppendUint32(b, uint32(c.Attempt))
+	b = append(appendMoney(b, c.Amount), byte(c.Capture))
+	return appendOptionalID(appendOptionalID(b, c.Promo), c.MailHash)
+}
+
+// BeginPayment decodes a BeginPayment command from its binary form.
+func (d *Decoder) BeginPayment(cmd []byte) (*BeginPayment, error) {
+	r, c := newReader(cmd, KindBeginPayment), &d.beginPayment
+	c.Header, c.Buyer, c.Hold = r.header(), r.id16(), r.id16()
+	c.Attempt, c.Amount = holdfast.Attempt(r.u32()), r.money(c.Amount.Currency)
+	c.Capture, c.Promo, c.MailHash = holdfast.CaptureMethod(r.u8()), r.optionalID(), r.optionalID()
+	r.check(validAttempt(c.Attempt))
+	r.check(inRange("capture", c.Capture, 0, holdfast.CaptureAutomatic))
+	return c, r.done()
+}
+
+func (c *Sell) appendBody(b []byte) []byte {
+	b = append(append(b, c.Hold[:]...), byte(c.SaleKind))
+	b = binary.LittleEndian.AppendUint32(b, uint32(c.Attempt))
+	b = appendString(appendMoney(b, c.Amount), c.Payment)
+	b = appendString(append(b, byte(c.Mode)), c.Account)
+	b = binary.LittleEndian.AppendUint64(b, uint64(c.CaptureBeforeMs))
+	return appendOptionalID(appendOptionalID(b, c.Promo), c.MailHash)
+}
+
+// Sell decodes a Sell command from its binary form. The result's Payment and Account strings share memory with cmd.
+func (d *Decoder) Sell(cmd []byte) (*Sell, error) {
+	r, c := newReader(cmd, KindSell), &d.sell
+	c.Header, c.Hold = r.header(), r.id16()
+	c.SaleKind = SaleKind(r.u8())
+	c.Attempt = holdfast.Attempt(r.u32())
+	c.Amount = r.money(c.Amount.Currency)
+	c.Payment = r.textNoCopy("payment", holdfast.PaymentRefBytesMax)
+	c.Mode, c.Account = holdfast.PaymentMode(r.u8()), r.textNoCopy("account", holdfast.NameBytesMax)
+	c.CaptureBeforeMs, c.Promo, c.MailHash = int64(r.u64()), r.optionalID(), r.optionalID()
+	switch {
+	case r.err != nil:
+	case c.Mode > holdfast.ModeLive:
+		r.fail("mode", "mode %d", c.Mode)
+	case c.CaptureBeforeMs < 0 || c.CaptureBeforeMs > 0 && c.SaleKind != SoldByPayment:
+		r.fail("capture_before", "%d ms with sale kind %d", c.CaptureBeforeMs, c.SaleKind)
+	case c.SaleKind < SoldByPayment || c.SaleKind > SoldByInvoice:
+		r.fail("as", "sale kind %d", c.SaleKind)
+	case (c.SaleKind == SoldByPayment) != (c.Attempt > 0):
+		r.fail("attempt", "%d with sale kind %d", c.Attempt, c.SaleKind)
+	case c.SaleKind == SoldByPayment && c.Payment == "":
+		r.fail("payment", "a paid sale needs the payment's reference")
+	case c.SaleKind == SoldWithoutCharge && c.Payment != "":
+		r.fail("payment", "a free sale has none")
+	case c.SaleKind == SoldByPayment && (c.Promo != (holdfast.PromoCode{}) || c.MailHash != (holdfast.MailHash{})):
+		r.fail("promo", "a paid sale has the code and the address of its payment attempt")
+	}
+	return c, r.done()
+}
+
+// HoldOf, SaleKindOf and BuyerAndFirstSeatOf read a field of an encoded claim without decoding or validating it. If the
+// command has no such field, the result is zero.
+
+// HoldOf returns the id of the hold or order that an encoded command refers to. A command that creates a hold gives the
+// hold its own id. Only commands other than claims are decoded for this.
+func HoldOf(cmd []byte) holdfast.HoldID {
+	at := bodyOffset(cmd)
+	switch KindOf(cmd) {
+	case KindHold:
+		at = 1 // the command's id follows the kind byte
+	case KindSwap, KindExtend, KindRelease, KindBeginPayment:
+		at += 16 // skip the buyer id
+	case KindSell:
+	default:
+		return holdInFields(cmd)
+	}
+	if len(cmd) < at+16 {
+		return holdfast.HoldID{}
+	}
+	return holdfast.HoldID(cmd[at:])
+}
+
+// holdInFields returns the value of a command's field Hold or Order.
+func holdInFields(cmd []byte) (id holdfast.HoldID) {
+	if i := table[KindOf(cmd)].holdField; i != nil {
+		if c, err := Decode(cmd); err == nil {
+			reflect.Copy(reflect.ValueOf(id[:]), reflect.ValueOf(c).Elem().FieldByIndex(i))
+		}
+	}
+	return id
+}
+
+// SaleKindOf returns how the order in an encoded Sell command is paid.
+func SaleKindOf(cmd []byte) SaleKind {
+	if KindOf(cmd) == KindSell && len(cmd) > bodyOffset(cmd)+16 { // the sale kind is the byte after the 16-byte hold id
+		return SaleKind(cmd[bodyOffset(cmd)+16])
+	}
+	return 0
+}
+
+// BuyerAndFirstSeatOf returns the buyer of an encoded Hold command, and the first seat of its first selection. named is
+// false if that selection does not list specific seats.
+func BuyerAndFirstSeatOf(cmd []byte) (buyer holdfast.BuyerID, unit holdfast.SeatIndex, named bool) {
+	body := bodyOffset(cmd)
+	// The first selection starts after the buyer id (16 bytes), the allocation (1) and the selection count (1).
+	selection := body + 16 + 2
+	if len(cmd) < selection+6 || KindOf(cmd) != KindHold {
+		return buyer, 0, false
+	}
+	return holdfast.BuyerID(cmd[body:]), holdfast.SeatIndex(binary.LittleEndian.Uint32(cmd[selection+2:])), SelectionKind(cmd[selection]) == SelectSeats
+}

@@ -1,0 +1,67 @@
+package command
+
+import (
+	"cmp"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// This file has the commands that change an order after the sale.
+
+// Refund refunds an order or some of its seats. A repetition is harmless: each seat is refunded once.
+type Refund struct {
+	Header `cbor:"-"`
+	Order  holdfast.OrderID      `cbor:"1,keyasint,omitzero"`
+	Reason holdfast.RefundReason `cbor:"2,keyasint,omitzero"`
+	// ReturnSeats: put the seats back on sale now, without waiting for the bank.
+	ReturnSeats bool `cbor:"3,keyasint,omitzero"`
+	// Seats: the seats to refund; empty means all that are not refunded yet.
+	Seats []holdfast.SeatIndex `cbor:"4,keyasint,omitempty"`
+	// ManualReference is set if the organizer has refunded the money directly. It is the reference of the bank transfer
+	// or cash payment, at most ReferenceBytesMax bytes. If it is empty, the refund goes through the payment provider.
+	ManualReference string `cbor:"5,keyasint,omitzero" audit:"by_hand"`
+}
+
+func (c *Refund) Validate() error {
+	return cmp.Or(
+		inRange("reason", c.Reason, holdfast.RefundBuyer, holdfast.RefundOrganizer),
+		validSeats(c.Seats, 0, holdfast.UnitsPerHoldMax),
+		validText("reference", c.ManualReference, 0, ReferenceBytesMax),
+	)
+}
+
+// ReferenceBytesMax is the maximum length of the reference for a refund that was paid manually, such as by bank
+// transfer.
+const ReferenceBytesMax = 64
+
+// MailOrder sends the buyer a message about the order's current state, with the link to the tickets. MailHash
+// identifies the recipient's mail address; if it is zero, the order's current address is used.
+type MailOrder struct {
+	Header   `cbor:"-"`
+	Order    holdfast.OrderID  `cbor:"1,keyasint,omitzero"`
+	MailHash holdfast.MailHash `cbor:"2,keyasint,omitzero" audit:"-"`
+}
+
+// ReseatOrder atomically moves tickets of an order to other free seats. Each ticket keeps its price and price type.
+type ReseatOrder struct {
+	Header `cbor:"-"`
+	Order  holdfast.OrderID     `cbor:"1,keyasint,omitzero"`
+	From   []holdfast.SeatIndex `cbor:"2,keyasint,omitempty"`
+	// To: the ticket for seat From[i] moves to seat To[i].
+	To    []holdfast.SeatIndex `cbor:"3,keyasint,omitempty"`
+	Block bool                 `cbor:"4,keyasint,omitzero"` // take the old seats off sale
+}
+
+func (c *ReseatOrder) Validate() error {
+	if len(c.From) == 0 || len(c.From) != len(c.To) {
+		return malformed("seats", "%d old and %d new seats; give one new seat for each old one", len(c.From), len(c.To))
+	}
+	return cmp.Or(validSeats(c.From, 1, holdfast.UnitsPerHoldMax), validSeats(c.To, 1, holdfast.UnitsPerHoldMax))
+}
+
+// ReturnOrder refunds an order, including its fees, at the request of a buyer whose event was postponed. See
+// Postponement.
+type ReturnOrder struct {
+	Header `cbor:"-"`
+	Order  holdfast.OrderID `cbor:"1,keyasint,omitzero"`
+}

@@ -1,0 +1,62 @@
+package command
+
+import (
+	"cmp"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// This file has the commands for the outbox. That is the shard's list of effects: tasks such as captures, refunds and
+// mails, which workers in the frontends carry out.
+
+// AckEffect reports the result of a background task (an effect), such as a capture or refund, to the shard. For a
+// completed capture or refund, Amount must equal the requested amount. If a payment could not be voided because it was
+// already captured, Amount is the captured amount, and the provider's payment id must be known.
+type AckEffect struct {
+	Header `cbor:"-"`
+	Effect holdfast.EffectID     `cbor:"1,keyasint,omitzero"`
+	Result holdfast.EffectResult `cbor:"2,keyasint,omitzero"`
+	// Payment: optional; the provider's payment id, in case the shard does not have it yet.
+	Payment string         `cbor:"3,keyasint,omitzero"`
+	Amount  holdfast.Money `cbor:"4,keyasint,omitzero"` // the amount captured or refunded
+	// ErrorCode: human-readable error code; at most ErrorCodeBytesMax.
+	ErrorCode string `cbor:"5,keyasint,omitzero"`
+}
+
+func (c *AckEffect) Validate() error {
+	return cmp.Or(
+		inRange("result", c.Result, holdfast.EffectDone, holdfast.EffectInProgress),
+		validText("payment", c.Payment, 0, holdfast.PaymentRefBytesMax),
+		validMoney(c.Amount),
+		validText("code", c.ErrorCode, 0, ErrorCodeBytesMax),
+	)
+}
+
+// RetryEffect schedules an immediate retry of an effect that has failed permanently (was dead-lettered).
+type RetryEffect struct {
+	Header `cbor:"-"`
+	Effect holdfast.EffectID `cbor:"1,keyasint,omitzero"`
+}
+
+// MarkRefunded records that the organizer paid a failed refund by other means, such as a bank transfer.
+type MarkRefunded struct {
+	Header `cbor:"-"`
+	// Effect: identifies the failed refund in the outbox.
+	Effect holdfast.EffectID `cbor:"1,keyasint,omitzero"`
+	// Reference: the transfer's reference, for display; 1 to ReferenceBytesMax.
+	Reference string `cbor:"2,keyasint,omitzero"`
+}
+
+func (c *MarkRefunded) Validate() error {
+	return validText("reference", c.Reference, 1, ReferenceBytesMax)
+}
+
+// SetRestoreEpoch tells a shard that it was restored from a backup, so its payment records may be out of date. The
+// shard sets all pending effects, such as captures, aside for an operator (dead-letters them), and suspends holds and
+// payments. Holds and payments resume when the command is sent again with the same RestoreEpoch and with Reconciled
+// set.
+type SetRestoreEpoch struct {
+	Header       `cbor:"-"`
+	RestoreEpoch holdfast.RestoreEpoch `cbor:"1,keyasint,omitzero"`
+	Reconciled   bool                  `cbor:"2,keyasint,omitzero"`
+}

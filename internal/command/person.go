@@ -1,0 +1,23 @@
+package command
+
+import "github.com/holdfast-db/holdfast/fsm/holdfast"
+
+// This file has the commands for buyers' personal data.
+
+// PutPerson stores the buyer's encrypted personal data for a hold or order. The data is deleted with the hold.
+type PutPerson struct {
+	Header `cbor:"-"`
+	Hold   holdfast.HoldID `cbor:"1,keyasint,omitzero"`
+	// Ciphertext: the encrypted data, 1 to PersonBytesMax bytes.
+	Ciphertext []byte `cbor:"2,keyasint,omitempty"`
+}
+
+func (c *PutPerson) Validate() error {
+	return inRange("ciphertext", len(c.Ciphertext), 1, holdfast.PersonBytesMax)
+}
+
+// ErasePerson deletes the personal data of a hold or order.
+type ErasePerson struct {
+	Header `cbor:"-"`
+	Hold   holdfast.HoldID `cbor:"1,keyasint,omitzero" audit:"order"`
+}

@@ -1,0 +1,58 @@
+package command
+
+import (
+	"cmp"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// This file has the commands of the waitlist, which offers returned seats to people who found the event sold out.
+
+// JoinWaitlist puts a visitor on the waitlist for Count adjacent seats, optionally in a given section or tier. Only
+// seats on public sale are offered. A visitor who is already on the list keeps their position, with the new request.
+type JoinWaitlist struct {
+	Header  `cbor:"-"`
+	Proof   `cbor:"1,keyasint"`
+	Section holdfast.SectionIndex `cbor:"2,keyasint,omitzero"` // the wanted section, or AnySection
+	Tier    holdfast.TierIndex    `cbor:"3,keyasint,omitzero"` // the wanted tier, or AnyTier
+	// Count: number of seats, 1 to UnitsPerHoldMax.
+	Count uint8 `cbor:"4,keyasint,omitzero"`
+
+	// WithoutEntry is set for a buyer who has not joined the queue. Such a buyer must set Offer; of the Proof, only Key
+	// is used.
+	WithoutEntry bool `cbor:"5,keyasint,omitzero"`
+	// If Offer is set, the buyer gets an email when seats become available. Offer is the id for the hold that will
+	// reserve those seats (see holdfast.NewOfferID). Person is the buyer's encrypted email address.
+	Offer  holdfast.HoldID `cbor:"6,keyasint,omitzero"`
+	Person []byte          `cbor:"7,keyasint,omitempty"`
+}
+
+func (c *JoinWaitlist) Validate() error {
+	err := cmp.Or(c.validPath(), inRange("count", c.Count, 1, holdfast.UnitsPerHoldMax))
+	switch {
+	case err != nil || !c.WithoutEntry && c.Offer.IsZero() && len(c.Person) == 0:
+		return err
+	case !c.Offer.IsMailedOffer():
+		return malformed("offer", "%s is not the id of an offer", c.Offer)
+	}
+	return inRange("person", len(c.Person), 1, holdfast.PersonBytesMax)
+}
+
+// A repeated request has a new id for the future offer, and a newly encrypted email address.
+func (c *JoinWaitlist) clearRandomFields() {
+	c.Offer, c.Person = holdfast.HoldID{}, make([]byte, min(len(c.Person), 1))
+}
+
+// ClaimOffer transfers seats that were offered by email to someone on the waitlist. They go to the buyer who opened the
+// email's link, because the same person has a different buyer id on each device. The deadline does not change.
+type ClaimOffer struct {
+	Header `cbor:"-"`
+	Hold   holdfast.HoldID  `cbor:"1,keyasint,omitzero"`
+	Buyer  holdfast.BuyerID `cbor:"2,keyasint,omitzero"`
+}
+
+// LeaveWaitlist removes a buyer from the waitlist.
+type LeaveWaitlist struct {
+	Header `cbor:"-"`
+	Buyer  holdfast.BuyerID `cbor:"1,keyasint,omitzero"`
+}
