@@ -52,30 +52,12 @@ func (f *codeFlags) add(c *cobra.Command) {
 }
 
 func (f *codeFlags) terms(cmd *cobra.Command, e *client.Event) (t holdfast.CodeTerms, err error) {
-	t.UsesMax = f.uses
-	if f.phase != "" {
-		i, err := cli.FindName(cmd, "phase", f.phase, len(e.Spec.Phases), func(i int) string { return e.Spec.Phases[i].Name })
-		if err != nil {
-			return t, err
-		}
-		t.Phase = uint8(i + 1)
+	t, err = e.Layout.CodeTerms(eventspec.CodeScope{UsesMax: f.uses, Phase: f.phase, Allocation: f.allocation,
+		PriceType: f.priceType, Seats: f.seats})
+	if err != nil {
+		return t, console.Usage(cmd, "%v", err)
 	}
-	if f.allocation != "" {
-		i, err := cli.FindName(cmd, "allocation", f.allocation, len(e.Spec.Allocations), func(i int) string { return e.Spec.Allocations[i].Name })
-		if err != nil {
-			return t, err
-		}
-		t.Allocation = holdfast.AllocationIndex(i + 1)
-	}
-	if types := e.Spec.Prices.Types; f.priceType != "" {
-		i, err := cli.FindName(cmd, "price type", f.priceType, len(types), func(i int) string { return types[i].Name })
-		if err != nil {
-			return t, err
-		}
-		t.PriceType = holdfast.PriceTypeIndex(i)
-	}
-	t.Seats, err = cli.ParseSeats(cmd, e, f.seats)
-	return t, err
+	return t, nil
 }
 
 func (a *app) codeCreate() *cobra.Command {

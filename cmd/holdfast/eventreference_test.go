@@ -101,16 +101,22 @@ func (p *schemaPage) fields(at string, object *yaml.Node) {
 
 // object returns the schema of an object, or of the objects in a list.
 func (p *schemaPage) object(s *yaml.Node) (object *yaml.Node, ok bool) {
-	if items := member(s, "items"); items != nil {
+	if items := member(p.resolve(s), "items"); items != nil {
 		if forms := member(items, "anyOf"); forms != nil {
 			items = forms.Content[len(forms.Content)-1]
 		}
 		s = items
 	}
-	if ref := memberText(s, "$ref"); ref != "" {
-		s = member(member(p.root, "$defs"), strings.TrimPrefix(ref, "#/$defs/"))
-	}
+	s = p.resolve(s)
 	return s, member(s, "properties") != nil
+}
+
+// resolve returns the schema that s refers to, or else s.
+func (p *schemaPage) resolve(s *yaml.Node) *yaml.Node {
+	if ref := memberText(s, "$ref"); ref != "" {
+		return member(member(p.root, "$defs"), strings.TrimPrefix(ref, "#/$defs/"))
+	}
+	return s
 }
 
 // flowText formats a value in YAML flow style, on one line.
