@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/conn"
 )
@@ -25,7 +26,7 @@ type Applied struct {
 
 // Plan says what ApplyEvent would do.
 type Plan struct {
-	Current Event          // the event as it is now; its ID is 0 if it does not exist yet
+	Current view.Event     // the event as it is now; its ID is 0 if it does not exist yet
 	Next    eventspec.Spec // the event's spec after the change
 	Refusal *Refusal       // why ApplyEvent would refuse the change, or nil
 	// Reallocated lists the held and sold seats that would move to another allocation (pool of seats). Their buyers
@@ -59,11 +60,11 @@ func (c *Client) PlanEvent(ctx context.Context, spec eventspec.Spec) (Plan, erro
 	if err != nil {
 		return Plan{}, err
 	}
-	p := Plan{Current: current, Next: current.successor(spec)}
+	p := Plan{Current: current, Next: successor(&current, spec)}
 	if err := p.Next.Validate(); err != nil {
 		return Plan{}, err
 	}
-	if p.Refusal = current.checkDetails("plan event", &p.Next); p.Refusal != nil {
+	if p.Refusal = checkDetails(&current, "plan event", &p.Next); p.Refusal != nil {
 		return p, nil
 	}
 	err = c.completePlan(ctx, &p, false)
@@ -72,7 +73,7 @@ func (c *Client) PlanEvent(ctx context.Context, spec eventspec.Spec) (Plan, erro
 
 // checkDetails refuses an update that removes the title, date or venue of a published event, or that changes the date
 // without telling the buyers. Otherwise it returns nil.
-func (e *Event) checkDetails(op string, next *eventspec.Spec) *Refusal {
+func checkDetails(e *view.Event, op string, next *eventspec.Spec) *Refusal {
 	refuse := func(field, reason string) *Refusal {
 		return &Refusal{Op: op, Outcome: holdfast.EventConflict, Version: e.Version, Field: field, Reason: reason}
 	}
@@ -101,13 +102,13 @@ func (c *Client) completePlan(ctx context.Context, p *Plan, refused bool) error 
 		return err
 	}
 	r := &Refusal{Op: "plan event", Outcome: holdfast.EventConflict, Version: e.Version}
-	restart := e.isUntouched() && !refused && p.Next.Organization == e.Spec.Organization
+	restart := isUntouched(e) && !refused && p.Next.Organization == e.Spec.Organization
 	if !restart {
-		if r.Field, r.Reason, r.Unavailable = e.conflict(&p.Next, &seats, refused); r.Field != "" {
+		if r.Field, r.Reason, r.Unavailable = conflict(e, &p.Next, &seats, refused); r.Field != "" {
 			p.Refusal = r
 			return nil
 		}
-		p.Reallocated = e.Layout.Reallocated(&p.Next, seats.taken)
+		p.Reallocated = e.Layout.Reallocated(&p.Next, seats.Taken)
 	}
 	numbers := e.Layout.Renumber(&p.Next, restart)
 	for unit := range holdfast.SeatIndex(len(seats.States)) {
@@ -134,11 +135,6 @@ func (c *Client) completePlan(ctx context.Context, p *Plan, refused bool) error 
 		}
 	}
 	return nil
-}
-
-// taken reports whether seat u is held by a buyer or sold.
-func (m *SeatMap) taken(u holdfast.SeatIndex) bool {
-	return int(u) < len(m.States) && m.States[u] != holdfast.Free && m.States[u] != holdfast.Blocked
 }
 
 // Allocate atomically moves seats into an allocation (a pool of seats set aside, for example for the press), or back to
@@ -173,7 +169,7 @@ func (c *Client) Allocate(ctx context.Context, event EventRef, to holdfast.Alloc
 	if refused, ok := errors.AsType[*Refusal](err); ok && refused.Outcome == holdfast.SeatTaken {
 		// Look up which seats are held or sold, so that the error can list them. If the lookup fails, it lists none.
 		states, _ := c.Seats(ctx, e.EventRef)
-		taken := e.Layout.Reallocated(&next, states.taken)
+		taken := e.Layout.Reallocated(&next, states.Taken)
 		refused.Unavailable = taken[:min(len(taken), command.ResultSeatsMax)]
 	}
 	return err
@@ -209,16 +205,16 @@ func (c *Client) ApplyEvent(ctx context.Context, spec eventspec.Spec) (Applied, 
 	result, err := c.conn().Submit(ctx, op, event, &command.PutEvent{Spec: spec})
 	if result.Outcome == holdfast.EventChanged {
 		// The event already exists, so update it.
-		var current Event
+		var current view.Event
 		if current, err = c.Event(ctx, event); err != nil {
 			return Applied{}, err
 		}
-		next := current.successor(spec)
-		if refusal := current.checkDetails(op, &next); refusal != nil {
+		next := successor(&current, spec)
+		if refusal := checkDetails(&current, op, &next); refusal != nil {
 			return Applied{}, refusal
 		}
 		result, err = c.correctEvent(ctx, op, &current, next)
-		if result.Outcome == holdfast.EventConflict && current.isUntouched() {
+		if result.Outcome == holdfast.EventConflict && isUntouched(&current) {
 			// The event appeared to have no buyers, so the update renumbered its seats. But the shard may still store
 			// failed payments that refer to the old seat indexes. Retry in a way that keeps those indexes.
 			result, err = c.correctEvent(ctx, op, &current, next.MergedInto(&current.Spec))
@@ -231,7 +227,7 @@ func (c *Client) ApplyEvent(ctx context.Context, spec eventspec.Spec) (Applied, 
 }
 
 // correctEvent replaces the event's settings with `next`. It fails if they have changed since `current` was read.
-func (c *Client) correctEvent(ctx context.Context, op string, current *Event, next eventspec.Spec) (conn.EventResult, error) {
+func (c *Client) correctEvent(ctx context.Context, op string, current *view.Event, next eventspec.Spec) (conn.EventResult, error) {
 	result, err := c.conn().Submit(ctx, op, current.EventRef, &command.PutEvent{MayChangeSeats: true, ExpectedVersion: current.Version, Spec: next})
 	if refused := (*Refusal)(nil); errors.As(err, &refused) && refused.Outcome == holdfast.EventConflict {
 		p := Plan{Current: *current, Next: next}
@@ -248,27 +244,27 @@ func (c *Client) correctEvent(ctx context.Context, op string, current *Event, ne
 
 // conflict checks whether the event's settings can be replaced with `next` without renumbering its seats. If not, it
 // returns the offending field, the reason, and any held or sold seats that prevent the change. Otherwise field is "".
-func (e *Event) conflict(next *eventspec.Spec, seats *SeatMap, refused bool) (
+func conflict(e *view.Event, next *eventspec.Spec, seats *holdfast.SeatMap, refused bool) (
 	field, reason string, blockingUnits []holdfast.SeatIndex) {
-	if field, reason, blockingUnits = e.Layout.Conflict(next, seats.taken); field != "" {
+	if field, reason, blockingUnits = e.Layout.Conflict(next, seats.Taken); field != "" {
 		return field, reason, blockingUnits
 	}
-	if blockingUnits = e.blockingUnits(next.RemovedUnits(), seats); len(blockingUnits) > 0 {
+	if blockingUnits = unremovableUnits(e, next.RemovedUnits(), seats); len(blockingUnits) > 0 {
 		reason = "buyers have seats that the description no longer has: move or refund them first, or keep these seats"
 		return "sections", reason, blockingUnits
 	}
-	field, reason = e.fixedRule(next, refused)
+	field, reason = fixedRule(e, next, refused)
 	return field, reason, nil
 }
 
-// blockingUnits returns the held and sold seats that stand in the way of removing seats from the event. The `removed`
+// unremovableUnits returns the held and sold seats that stand in the way of removing seats from the event. The `removed`
 // map says how many seats are to go at each location, such as a general-admission section. A location with enough
 // unused seats contributes none to the result. The function modifies the map.
-func (e *Event) blockingUnits(removed map[eventspec.SeatLocation]int, seats *SeatMap) (units []holdfast.SeatIndex) {
+func unremovableUnits(e *view.Event, removed map[eventspec.SeatLocation]int, seats *holdfast.SeatMap) (units []holdfast.SeatIndex) {
 	for unit := range holdfast.SeatIndex(len(seats.States)) {
 		switch at := e.Layout.RemovalKey(unit); {
 		case removed[at] == 0:
-		case seats.taken(unit):
+		case seats.Taken(unit):
 			units = append(units, unit)
 		default:
 			removed[at]--
@@ -387,9 +383,9 @@ func (c *Client) DeleteEvent(ctx context.Context, event EventRef) error {
 
 // successor adapts spec so that it can replace the event's current settings. The result keeps the current Stage and
 // Postponed fields. If the event is already in use, existing seats also keep their indexes.
-func (e *Event) successor(spec eventspec.Spec) eventspec.Spec {
+func successor(e *view.Event, spec eventspec.Spec) eventspec.Spec {
 	spec.Status, spec.Postponed = e.Spec.Status, e.Spec.Postponed
-	if !e.isUntouched() {
+	if !isUntouched(e) {
 		spec = spec.MergedInto(&e.Spec)
 	}
 	// If only the version of the time zone database differs, keep the old version, so that the event counts as
@@ -404,7 +400,7 @@ func (e *Event) successor(spec eventspec.Spec) eventspec.Spec {
 
 // isUntouched reports whether the event is still unused: it has not gone on sale, and has no holds, orders or waiting
 // visitors. The settings of such an event can be replaced completely.
-func (e *Event) isUntouched() bool {
+func isUntouched(e *view.Event) bool {
 	return e.Sale == holdfast.SaleDraft && (e.Queue == nil || e.Queue.Commitment == draw.Hash{}) &&
 		e.Holds == 0 && e.Orders == 0 && e.Waitlisted == 0 && len(e.Spec.RemovedUnits()) == 0
 }
@@ -414,7 +410,7 @@ func (e *Event) isUntouched() bool {
 //
 // Some fields are locked only once buyers have paid. With refused=true, which says that the shard has already refused
 // the change, fixedRule treats those as locked too.
-func (e *Event) fixedRule(next *eventspec.Spec, refused bool) (field, reason string) {
+func fixedRule(e *view.Event, next *eventspec.Spec, refused bool) (field, reason string) {
 	before := &e.Spec
 	if before.Status == eventspec.StatusCancelled && next.Status != before.Status {
 		return "stage", "the event is cancelled"

@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/query"
 	"github.com/holdfast-db/holdfast/internal/testcluster"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
@@ -127,8 +128,8 @@ func (q *cancellingCaller) sellSeats() {
 		return err
 	})
 
-	var held client.Hold
-	hold := func(name string, do func(context.Context, holdfast.CommandID) (client.Hold, error)) {
+	var held holdfast.Hold
+	hold := func(name string, do func(context.Context, holdfast.CommandID) (holdfast.Hold, error)) {
 		q.t.Helper()
 		q.call(name, event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
 			h, err := do(ctx, id)
@@ -141,17 +142,17 @@ func (q *cancellingCaller) sellSeats() {
 	ref := func(id holdfast.CommandID) client.HoldRef {
 		return client.HoldRef{CommandID: id, Event: event, Buyer: anna, Hold: held.ID}
 	}
-	want := func(ctx context.Context, id holdfast.CommandID) (client.Hold, error) {
+	want := func(ctx context.Context, id holdfast.CommandID) (holdfast.Hold, error) {
 		return q.Hold(ctx, client.HoldRequest{CommandID: id, Event: event, Buyer: anna, Selections: wantSeats(1, 2)})
 	}
 	hold("hold", want)
 	q.call("release", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) { return nil, q.Release(ctx, ref(id)) })
 	hold("hold again", want)
-	hold("swap", func(ctx context.Context, id holdfast.CommandID) (client.Hold, error) {
+	hold("swap", func(ctx context.Context, id holdfast.CommandID) (holdfast.Hold, error) {
 		return q.Swap(ctx, client.SwapRequest{CommandID: id, Event: event, Buyer: anna, Hold: held.ID, Selections: wantSeats(2, 3)})
 	})
-	hold("extend", func(ctx context.Context, id holdfast.CommandID) (client.Hold, error) { return q.Extend(ctx, ref(id)) })
-	hold("begin payment", func(ctx context.Context, id holdfast.CommandID) (client.Hold, error) {
+	hold("extend", func(ctx context.Context, id holdfast.CommandID) (holdfast.Hold, error) { return q.Extend(ctx, ref(id)) })
+	hold("begin payment", func(ctx context.Context, id holdfast.CommandID) (holdfast.Hold, error) {
 		return q.BeginPayment(ctx, client.PaymentRequest{CommandID: id, Event: event, Buyer: anna, Hold: held.ID, Attempt: 1, Amount: held.Amount})
 	})
 	attempt := client.AttemptRef{Event: event, Hold: held.ID, Attempt: 1, Payment: "pi_1"}
@@ -160,7 +161,7 @@ func (q *cancellingCaller) sellSeats() {
 		return nil, q.AttachPayment(ctx, attempt)
 	})
 	q.call("sell", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
-		o, err := q.Sell(ctx, client.SellRequest{CommandID: id, Event: event, Hold: held.ID, SaleKind: command.SoldByPayment, Attempt: 1, Amount: held.Amount, Payment: "pi_1",
+		o, err := q.Sell(ctx, client.SellRequest{CommandID: id, Event: event, Hold: held.ID, SaleKind: holdfast.SoldByPayment, Attempt: 1, Amount: held.Amount, Payment: "pi_1",
 			Mode: holdfast.ModeTest, Account: "acct_1"})
 		return o.ID, err
 	})
@@ -173,8 +174,8 @@ func (q *cancellingCaller) sellSeats() {
 }
 
 // settle tests cancellation of the calls that payment workers make for an order.
-func (q *cancellingCaller) settle(event client.EventRef, sold client.Hold) {
-	lease, err := q.LeaseEffects(q.t.Context(), client.LeaseRequest{Shard: event.Shard, Worker: "w", Sequence: 1, Account: "acct_1", Mode: holdfast.ModeTest,
+func (q *cancellingCaller) settle(event client.EventRef, sold holdfast.Hold) {
+	lease, err := plumbing.Of(q.Client).LeaseEffects(q.t.Context(), query.LeaseRequest{Shard: event.Shard, Worker: "w", Sequence: 1, Account: "acct_1", Mode: holdfast.ModeTest,
 		Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Max: 1})
 	if err != nil || len(lease.Effects) != 1 {
 		q.t.Fatalf("leased %+v, %v", lease, err)
@@ -251,7 +252,10 @@ func TestEffectWithLostLeaseAnswerIsLeasedAgain(t *testing.T) {
 	defer cancel()
 	loseLeases := func(ctx context.Context, method string, request, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
 		err := invoke(ctx, method, request, reply, conn, opts...)
-		if method == api.Settlement_Lease_FullMethodName && len(reply.(*api.LeaseResponse).GetEffects()) > 0 {
+		if read, _ := request.(*api.ReadRequest); read.GetRead() != query.LeaseEffects.Name {
+			return err
+		}
+		if lease, _ := query.LeaseEffects.DecodeAnswer(reply.(*api.ReadAnswer).GetAnswer(), query.Origin{}); len(lease.Effects) > 0 {
 			cancel()
 			return status.FromContextError(ctx.Err()).Err()
 		}
@@ -260,18 +264,18 @@ func TestEffectWithLostLeaseAnswerIsLeasedAgain(t *testing.T) {
 	spec := hall("paid", 10, 10)
 	spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_1"}
 	event, c := cluster.LoadEvent(spec), cluster.Client()
-	ask := client.LeaseRequest{Shard: event.Shard, Worker: "w", Sequence: 1, Account: "acct_1", Mode: holdfast.ModeTest,
+	ask := query.LeaseRequest{Shard: event.Shard, Worker: "w", Sequence: 1, Account: "acct_1", Mode: holdfast.ModeTest,
 		Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Max: 1, Wait: 8 * time.Second}
 	leased := make(chan error)
 	go func() {
-		_, err := cluster.Client(client.WithDialOptions(grpc.WithChainUnaryInterceptor(loseLeases))).LeaseEffects(ctx, ask)
+		_, err := plumbing.Of(cluster.Client(client.WithDialOptions(grpc.WithChainUnaryInterceptor(loseLeases)))).LeaseEffects(ctx, ask)
 		leased <- err
 	}()
 	h := hold(t, c, event, anna, 1)
 	if _, err := c.BeginPayment(t.Context(), client.PaymentRequest{Event: event, Buyer: anna, Hold: h.ID, Attempt: 1, Amount: h.Amount}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.Sell(t.Context(), client.SellRequest{Event: event, Hold: h.ID, SaleKind: command.SoldByPayment, Attempt: 1, Amount: h.Amount, Payment: "pi_1",
+	if _, err := c.Sell(t.Context(), client.SellRequest{Event: event, Hold: h.ID, SaleKind: holdfast.SoldByPayment, Attempt: 1, Amount: h.Amount, Payment: "pi_1",
 		Mode: holdfast.ModeTest, Account: "acct_1"}); err != nil {
 		t.Fatal(err)
 	}
@@ -280,11 +284,11 @@ func TestEffectWithLostLeaseAnswerIsLeasedAgain(t *testing.T) {
 	}
 	other := ask
 	other.Worker, other.Wait = "other", 0
-	if lease, err := c.LeaseEffects(t.Context(), other); err != nil || len(lease.Effects) != 0 {
+	if lease, err := plumbing.Of(c).LeaseEffects(t.Context(), other); err != nil || len(lease.Effects) != 0 {
 		t.Errorf("another worker got %+v, %v", lease.Effects, err)
 	}
 	ask.Sequence++
-	if lease, err := c.LeaseEffects(t.Context(), ask); err != nil || len(lease.Effects) != 1 {
+	if lease, err := plumbing.Of(c).LeaseEffects(t.Context(), ask); err != nil || len(lease.Effects) != 1 {
 		t.Errorf("the worker got %+v, %v", lease.Effects, err)
 	}
 }
@@ -294,7 +298,7 @@ func TestCancelledReadReturnsContextCanceled(t *testing.T) {
 	event := cluster.LoadEvent(hall("cancelled", 1, 1))
 	ctx, cancel := context.WithCancel(t.Context())
 	cancelled := grpc.WithUnaryInterceptor(func(ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
-		if method == api.Events_Get_FullMethodName || method == api.Cluster_Status_FullMethodName {
+		if read, _ := req.(*api.ReadRequest); read.GetRead() == query.Event.Name || method == api.Cluster_Status_FullMethodName {
 			cancel() // simulates a caller that cancels while the request is in flight
 		}
 		return invoke(ctx, method, req, reply, conn, opts...)

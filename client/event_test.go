@@ -198,7 +198,7 @@ func TestCapacityGoesDownAndUpDuringTheSale(t *testing.T) {
 	}
 	free := func(want int) {
 		t.Helper()
-		if e, err := c.Event(t.Context(), event); err != nil || e.Total != (client.Counts{Free: want, Held: 1}) {
+		if e, err := c.Event(t.Context(), event); err != nil || e.Total != (holdfast.Counts{Free: want, Held: 1}) {
 			t.Errorf("%+v, %v; want %d free seats", e.Total, err, want)
 		}
 	}

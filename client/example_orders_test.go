@@ -27,7 +27,7 @@ func ExampleClient_CancelEvent() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	order, err := c.Sell(ctx, client.SellRequest{Event: event, Hold: hold.ID, SaleKind: command.SoldByInvoice, Amount: hold.Amount})
+	order, err := c.Sell(ctx, client.SellRequest{Event: event, Hold: hold.ID, SaleKind: holdfast.SoldByInvoice, Amount: hold.Amount})
 	if err != nil {
 		log.Fatal(err)
 	}

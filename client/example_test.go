@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/query"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
@@ -64,7 +65,7 @@ func Example() {
 	}
 	// The provider has authorised the payment, so the hold becomes an order.
 	order, err := c.Sell(ctx, client.SellRequest{
-		Event: event.EventRef, Hold: hold.ID, SaleKind: command.SoldByPayment, Attempt: 1, Amount: hold.Amount, Payment: "pi_123",
+		Event: event.EventRef, Hold: hold.ID, SaleKind: holdfast.SoldByPayment, Attempt: 1, Amount: hold.Amount, Payment: "pi_123",
 	})
 	if err != nil {
 		log.Fatal(err)
@@ -321,7 +322,7 @@ func ExampleClient_Sales() {
 	floor := []command.SeatSelection{{Kind: command.SelectGeneral, Section: 1, Count: 3}}
 	hold, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{1}, Selections: floor})
 	if err == nil {
-		_, err = c.Sell(ctx, client.SellRequest{Event: event, Hold: hold.ID, SaleKind: command.SoldByInvoice,
+		_, err = c.Sell(ctx, client.SellRequest{Event: event, Hold: hold.ID, SaleKind: holdfast.SoldByInvoice,
 			Amount: hold.Amount, Payment: "invoice-1"})
 	}
 	if err != nil {
@@ -349,7 +350,7 @@ func Example_reportLatency() {
 	queued.Queue.Enabled = true
 	event := cluster.LoadEvent(queued)
 
-	err := plumbing.Of(cluster.Client(identity.Operator)).ReportLatency(context.Background(), plumbing.LatencyReport{Event: event, Frontend: "web-1",
+	err := plumbing.Of(cluster.Client(identity.Operator)).ReportLatency(context.Background(), query.LatencyReport{Event: event, Frontend: "web-1",
 		Holds: 40, Hold: 18 * time.Millisecond, OrdersPerMinute: 1200})
 	if err != nil {
 		log.Fatal(err)

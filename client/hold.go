@@ -5,12 +5,10 @@ import (
 	"errors"
 	"time"
 
-	"google.golang.org/grpc"
-
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/conn"
-	"github.com/holdfast-db/holdfast/rpc/api"
+	"github.com/holdfast-db/holdfast/internal/query"
 )
 
 // HoldRequest asks for seats or general-admission tickets. The shard holds all of them or none.
@@ -84,7 +82,7 @@ type SellRequest struct {
 	IdempotencyScope holdfast.BuyerID
 	Event            EventRef
 	Hold             holdfast.HoldID
-	SaleKind         command.SaleKind
+	SaleKind         holdfast.SaleKind
 	Attempt          holdfast.Attempt
 	Amount           holdfast.Money
 	Payment          string
@@ -101,55 +99,15 @@ type SellRequest struct {
 	MailHash holdfast.MailHash // identifies the email address that gets the receipt
 }
 
-// Hold is a set of seats or general-admission tickets that is reserved for one buyer until a deadline.
-type Hold struct {
-	ID    holdfast.HoldID
-	Event EventRef
-	Buyer holdfast.BuyerID
-	State holdfast.HoldState
-	Seats []holdfast.SeatIndex
-	// Prices[i] is the price of Seats[i] without fees and tax, and its type, such as "child". Only GetHold sets it.
-	Prices []holdfast.SeatPrice
-	// Amount is the price of the seats. While a payment is in progress, Amount also includes any discount, fees and
-	// tax.
-	Amount holdfast.Money
-	// Deadline is the time on the shard's hold clock at which the hold expires. A payment in progress must be
-	// authorised by then. Remaining is how much time was left when the shard answered.
-	Deadline  holdfast.Clock
-	Remaining time.Duration
-	Attempt   holdfast.Attempt // number of the latest payment attempt, or 0 if there has been none
-	// Quote is the hold's price without a promotion code. HasPerson is true if the buyer's personal data is stored.
-	// Only GetHold sets these two fields, and only for an open hold of an event with payment settings.
-	Quote     *Quote
-	HasPerson bool
-	// Extended is true if the deadline has been extended (set only by GetHold).
-	// RemainingLimit is how many more tickets the buyer may hold or buy (not set by GetHold).
-	// Repeated is true if the request was a retry of one that the shard had already executed.
-	Extended       bool
-	RemainingLimit int
-	Repeated       bool
-	LogPosition    holdfast.LogPosition
-}
-
-// TimeLeft returns the time to show in the buyer's countdown. The result equals h.Remaining until the time to pay is
-// over, and is 0 after that. The seats then still stay held for a grace period, so that a payment in progress can
-// finish.
-func (h *Hold) TimeLeft() time.Duration {
-	if h.State == holdfast.HoldClosing || h.State == holdfast.HoldCancelling {
-		return 0
-	}
-	return h.Remaining
-}
-
 // Hold reserves seats for a buyer until the hold's Deadline. If it cannot reserve all of them, it reserves none and
 // returns a *Refusal that suggests alternatives.
-func (c *Client) Hold(ctx context.Context, req HoldRequest) (Hold, error) {
+func (c *Client) Hold(ctx context.Context, req HoldRequest) (holdfast.Hold, error) {
 	result, err := c.conn().Submit(ctx, "hold", req.Event, &command.Hold{Header: conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindHold, req.Buyer, holdfast.HoldID{}), Buyer: req.Buyer, Allocation: req.Allocation, Selections: req.Selections, Code: req.Code})
 	return c.holdFromResult(ctx, &result, err, req.Buyer, holdfast.HoldHeld)
 }
 
 // Swap replaces the seats of an open hold. If it fails, the hold keeps its old seats.
-func (c *Client) Swap(ctx context.Context, req SwapRequest) (Hold, error) {
+func (c *Client) Swap(ctx context.Context, req SwapRequest) (holdfast.Hold, error) {
 	result, err := c.conn().Submit(ctx, "swap", req.Event,
 		&command.Swap{Header: conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindSwap, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold, Allocation: req.Allocation, Selections: req.Selections, Code: req.Code})
 	return c.holdFromResult(ctx, &result, err, req.Buyer, holdfast.HoldHeld)
@@ -167,14 +125,14 @@ type PriceTypesRequest struct {
 
 // SetPriceTypes chooses price types, such as "child", for seats of an open hold. By default, a held seat has the
 // event's first price type.
-func (c *Client) SetPriceTypes(ctx context.Context, req PriceTypesRequest) (Hold, error) {
+func (c *Client) SetPriceTypes(ctx context.Context, req PriceTypesRequest) (holdfast.Hold, error) {
 	result, err := c.conn().Submit(ctx, "set price types", req.Event,
 		&command.SetPriceTypes{Header: conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindFor[command.SetPriceTypes](), req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold, Seats: req.Seats})
 	return c.holdFromResult(ctx, &result, err, req.Buyer, holdfast.HoldHeld)
 }
 
 // Extend postpones the deadline of an open hold by the time set in the event's rules. A hold can be extended only once.
-func (c *Client) Extend(ctx context.Context, req HoldRef) (Hold, error) {
+func (c *Client) Extend(ctx context.Context, req HoldRef) (holdfast.Hold, error) {
 	result, err := c.conn().Submit(ctx, "extend", req.Event, &command.Extend{Header: conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindExtend, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold})
 	return c.holdFromResult(ctx, &result, err, req.Buyer, holdfast.HoldHeld)
 }
@@ -187,72 +145,50 @@ func (c *Client) Release(ctx context.Context, req HoldRef) error {
 
 // BeginPayment starts a payment attempt and locks in the amount to pay. The first attempt also resets the hold's
 // deadline, so that the buyer has as long to pay as the event's rules allow.
-func (c *Client) BeginPayment(ctx context.Context, req PaymentRequest) (Hold, error) {
+func (c *Client) BeginPayment(ctx context.Context, req PaymentRequest) (holdfast.Hold, error) {
 	result, err := c.conn().Submit(ctx, "begin payment", req.Event,
 		&command.BeginPayment{Header: conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindBeginPayment, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold, Attempt: req.Attempt, Amount: req.Amount,
 			Capture: req.CaptureMethod, Promo: req.Promo, MailHash: req.MailHash})
 	return c.holdFromResult(ctx, &result, err, req.Buyer, holdfast.HoldPaying)
 }
 
-// unixMilli returns Unix milliseconds; 0 for the zero time.
-func unixMilli(t time.Time) int64 {
-	if t.IsZero() {
-		return 0
-	}
-	return t.UnixMilli()
-}
-
 // CancelPayment cancels a hold's payment attempt, so that the hold's seats can be changed or released. If the payment
 // goes through anyway, it is refunded. If no payment is in progress, CancelPayment does nothing.
-func (c *Client) CancelPayment(ctx context.Context, req HoldRef) (Hold, error) {
+func (c *Client) CancelPayment(ctx context.Context, req HoldRef) (holdfast.Hold, error) {
 	result, err := c.conn().Submit(ctx, "cancel payment", req.Event, &command.CancelPayment{Header: command.Header{ID: req.CommandID}, Buyer: req.Buyer, Hold: req.Hold})
 	return resultHold(&result, req.Buyer, holdfast.HoldHeld), err
 }
 
 // Sell turns a hold into an order. Repeating the same request returns the same order.
-func (c *Client) Sell(ctx context.Context, req SellRequest) (Order, error) {
+func (c *Client) Sell(ctx context.Context, req SellRequest) (holdfast.Order, error) {
 	head := conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindSell, holdfast.BuyerID(req.Hold), req.Hold)
 	if req.IdempotencyScope != (holdfast.BuyerID{}) {
 		head = conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindBeginPayment, req.IdempotencyScope, req.Hold)
 	}
 	result, err := c.conn().Submit(ctx, "sell", req.Event,
 		&command.Sell{Header: head, Hold: req.Hold, SaleKind: req.SaleKind, Attempt: req.Attempt, Amount: req.Amount, Payment: req.Payment,
-			Mode: req.Mode, Account: req.Account, CaptureBeforeMs: unixMilli(req.CaptureBefore), Promo: req.Promo, MailHash: req.MailHash})
+			Mode: req.Mode, Account: req.Account, CaptureBeforeMs: holdfast.WallMs(req.CaptureBefore), Promo: req.Promo, MailHash: req.MailHash})
 	if err != nil {
-		return Order{}, err
+		return holdfast.Order{}, err
 	}
-	return Order{ID: req.Hold.Order(), Event: result.Ref, Seats: result.Seats, Amount: req.Amount, SaleKind: req.SaleKind, Payment: req.Payment, Attempt: req.Attempt,
+	return holdfast.Order{ID: req.Hold.Order(), Event: result.Ref, Seats: result.Seats, Amount: req.Amount, SaleKind: req.SaleKind, Payment: req.Payment, Attempt: req.Attempt,
 		State: result.OrderState, LogPosition: result.LogPosition}, nil
 }
 
 // GetHold reads a hold. If the hold has expired or was released, it returns a *Refusal with holdfast.HoldExpired or
 // holdfast.HoldReleased. If the shard no longer has a record of the hold, the error is of kind holdfast.NotFound.
-func (c *Client) GetHold(ctx context.Context, event EventRef, id holdfast.HoldID, opts ...ReadOption) (Hold, error) {
-	const op = "get hold"
-	answer, err := conn.ReadEvent(ctx, c.conn(), op, &event, conn.ReadOptions(opts), func(ctx context.Context, cc *grpc.ClientConn, consistency api.Consistency) (*api.Hold, error) {
-		return api.NewEventsClient(cc).GetHold(ctx, &api.GetHoldRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Hold: id[:], Consistency: consistency})
-	})
-	if err != nil {
-		return Hold{}, err
+func (c *Client) GetHold(ctx context.Context, event EventRef, id holdfast.HoldID, opts ...ReadOption) (holdfast.Hold, error) {
+	a, err := conn.Ask(ctx, c.conn(), event, query.Hold, query.HoldRequest{Hold: id}, opts)
+	if a.Ended != 0 {
+		return holdfast.Hold{}, &Refusal{Op: "get hold", Outcome: a.Ended, Hold: id, LogPosition: a.Hold.LogPosition}
 	}
-	if over := holdfast.Outcome(answer.GetEndReason()); over != 0 {
-		return Hold{}, &Refusal{Op: op, Outcome: over, Hold: id, LogPosition: conn.LogPositionOf(answer.GetLogPosition())}
-	}
-	var quote *Quote
-	if answer.GetQuote() != nil {
-		quote = new(quoteOf(answer.GetQuote(), answer.GetLogPosition()))
-	}
-	return Hold{ID: id, Event: event, Buyer: buyerOf(answer.GetBuyer()), State: holdfast.HoldState(answer.GetState()), Seats: seatsOf(answer.GetSeats()), Prices: pricesOf(answer.GetPrices()),
-		Amount:   holdfast.Money{AmountMinor: answer.GetAmountMinor(), Currency: holdfast.Currency(answer.GetCurrency())},
-		Deadline: holdfast.Clock(answer.GetDeadlineUs()), Remaining: time.Duration(answer.GetRemainingMs()) * time.Millisecond,
-		Attempt: holdfast.Attempt(answer.GetAttempt()), Extended: answer.GetExtended(), Quote: quote, HasPerson: answer.GetHasPerson(),
-		LogPosition: conn.LogPositionOf(answer.GetLogPosition())}, nil
+	return a.Hold, err
 }
 
 // holdFromResult converts a command's result to a Hold with the given state. If the command was a retry, the hold may
 // have changed since the first execution. In that case holdFromResult returns the hold as it is now, or an error if it
 // has ended.
-func (c *Client) holdFromResult(ctx context.Context, result *conn.EventResult, err error, buyer holdfast.BuyerID, state holdfast.HoldState) (Hold, error) {
+func (c *Client) holdFromResult(ctx context.Context, result *conn.EventResult, err error, buyer holdfast.BuyerID, state holdfast.HoldState) (holdfast.Hold, error) {
 	hold := resultHold(result, buyer, state)
 	if err != nil || !result.Repeated {
 		return hold, err
@@ -269,51 +205,18 @@ func (c *Client) holdFromResult(ctx context.Context, result *conn.EventResult, e
 		current.RemainingLimit, current.Repeated = hold.RemainingLimit, true
 		return current, nil
 	case errors.As(err, &refused):
-		return Hold{}, err
+		return holdfast.Hold{}, err
 	case errors.Is(err, holdfast.NotFound): // the hold ended so long ago that the shard no longer has a record of it
-		return Hold{}, &Refusal{Op: "get hold", Outcome: holdfast.HoldUnknown, Hold: result.Hold, LogPosition: result.LogPosition}
+		return holdfast.Hold{}, &Refusal{Op: "get hold", Outcome: holdfast.HoldUnknown, Hold: result.Hold, LogPosition: result.LogPosition}
 	}
-	return Hold{}, &holdfast.Error{Kind: holdfast.Unknown, Op: "get hold", Shard: result.Ref.Shard, Command: holdfast.CommandID(result.Hold),
+	return holdfast.Hold{}, &holdfast.Error{Kind: holdfast.Unknown, Op: "get hold", Shard: result.Ref.Shard, Command: holdfast.CommandID(result.Hold),
 		Message: "the command was executed, but what became of its hold could not be read; repeat the request", Err: err}
 }
 
-func resultHold(result *conn.EventResult, buyer holdfast.BuyerID, state holdfast.HoldState) Hold {
+func resultHold(result *conn.EventResult, buyer holdfast.BuyerID, state holdfast.HoldState) holdfast.Hold {
 	if result.Outcome != holdfast.OK {
-		return Hold{}
+		return holdfast.Hold{}
 	}
-	return Hold{ID: result.Hold, Event: result.Ref, Buyer: buyer, State: state, Seats: result.Seats, Amount: result.Amount, Deadline: result.Deadline,
+	return holdfast.Hold{ID: result.Hold, Event: result.Ref, Buyer: buyer, State: state, Seats: result.Seats, Amount: result.Amount, Deadline: result.Deadline,
 		Remaining: result.LogPosition.Clock.Until(result.Deadline), Attempt: result.Attempt, RemainingLimit: int(result.RemainingLimit), Repeated: result.Repeated, LogPosition: result.LogPosition}
-}
-
-func buyerOf(b []byte) (id holdfast.BuyerID) {
-	copy(id[:], b)
-	return id
-}
-
-func quoteOf(answer *api.QuoteResponse, logPosition *api.LogPosition) Quote {
-	quote := Quote{ClusterIdentity: ClusterIdentity{answer.GetCluster(), holdfast.RestoreEpoch(answer.GetRestoreEpoch())},
-		Total:   holdfast.Money{AmountMinor: answer.GetTotalMinor(), Currency: holdfast.Currency(answer.GetCurrency())},
-		Refused: holdfast.Outcome(answer.GetRefused()), Attempt: holdfast.Attempt(answer.GetAttempt()),
-		Mode: holdfast.PaymentMode(answer.GetMode()), Account: answer.GetAccount(), CaptureMethod: holdfast.CaptureMethod(answer.GetMethod()),
-		LogPosition: conn.LogPositionOf(logPosition)}
-	for _, item := range answer.GetLineItems() {
-		quote.LineItems = append(quote.LineItems, holdfast.LineItem{Kind: holdfast.LineItemKind(item.GetKind()), AmountMinor: item.GetAmountMinor()})
-	}
-	return quote
-}
-
-func pricesOf(prices []*api.SeatPrice) []holdfast.SeatPrice {
-	all := make([]holdfast.SeatPrice, len(prices))
-	for i, p := range prices {
-		all[i] = holdfast.SeatPrice{Type: holdfast.PriceTypeIndex(p.GetType()), AmountMinor: p.GetAmountMinor()}
-	}
-	return all
-}
-
-func seatsOf(seats []uint32) []holdfast.SeatIndex {
-	all := make([]holdfast.SeatIndex, len(seats))
-	for i, s := range seats {
-		all[i] = holdfast.SeatIndex(s)
-	}
-	return all
 }

@@ -54,7 +54,7 @@ func must(t testing.TB, err error) {
 
 var anna, bert = holdfast.BuyerID{1}, holdfast.BuyerID{2}
 
-func hold(t *testing.T, c *client.Client, event client.EventRef, buyer holdfast.BuyerID, seats ...holdfast.SeatIndex) client.Hold {
+func hold(t *testing.T, c *client.Client, event client.EventRef, buyer holdfast.BuyerID, seats ...holdfast.SeatIndex) holdfast.Hold {
 	t.Helper()
 	h, err := c.Hold(t.Context(), client.HoldRequest{Event: event, Buyer: buyer, Selections: wantSeats(seats...)})
 	must(t, err)
@@ -84,7 +84,7 @@ func TestHoldIsPaidAndSold(t *testing.T) {
 	if err != nil || read.State != holdfast.HoldPaying || !read.Extended || read.Buyer != anna {
 		t.Errorf("reading the hold returned %+v, %v", read, err)
 	}
-	sale := client.SellRequest{Event: event, Hold: h.ID, SaleKind: command.SoldByPayment, Attempt: 1, Amount: holdfast.Money{AmountMinor: 5000, Currency: "eur"}, Payment: "pi_1"}
+	sale := client.SellRequest{Event: event, Hold: h.ID, SaleKind: holdfast.SoldByPayment, Attempt: 1, Amount: holdfast.Money{AmountMinor: 5000, Currency: "eur"}, Payment: "pi_1"}
 	for range 2 { // repeating the sale must return the same order
 		o, err := c.Sell(ctx, sale)
 		if err != nil || o.ID != h.ID.Order() {

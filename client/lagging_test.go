@@ -12,22 +12,28 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/codec"
+	"github.com/holdfast-db/holdfast/internal/query"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
 // script is a fake member that answers each Watch call with the next prepared list of changes.
 type script struct {
 	api.UnimplementedClusterServer
-	api.UnimplementedEventsServer
+	api.UnimplementedReadsServer
 	mu    sync.Mutex
-	plays [][]*api.Changes
+	plays [][]*api.ReadAnswer
 	froms []uint64
 }
 
-func (s *script) Watch(q *api.WatchRequest, stream grpc.ServerStreamingServer[api.Changes]) error {
+func (s *script) Stream(req *api.ReadRequest, stream grpc.ServerStreamingServer[api.ReadAnswer]) error {
+	q, err := query.Watch.DecodeRequest(req.GetRequest())
+	if err != nil {
+		return err
+	}
 	s.mu.Lock()
-	s.froms = append(s.froms, q.GetFrom())
-	var play []*api.Changes
+	s.froms = append(s.froms, uint64(q.(*query.WatchRequest).From))
+	var play []*api.ReadAnswer
 	if len(s.plays) > 0 {
 		play, s.plays = s.plays[0], s.plays[1:]
 	}
@@ -46,13 +52,15 @@ func (s *script) Watch(q *api.WatchRequest, stream grpc.ServerStreamingServer[ap
 // The watcher reconnects several times, each time to a simulated member that lags behind, repeats changes, or has lost
 // its leader. The watcher must still deliver each change once and in order.
 func TestWatchRevisionsNeverDecrease(t *testing.T) {
-	changes := func(revision uint64, stale uint32, seats ...uint32) *api.Changes {
-		return &api.Changes{LogPosition: &api.LogPosition{StaleMs: stale}, Revision: revision, Seats: seats, SeatStates: make([]byte, len(seats))}
+	changes := func(revision holdfast.Revision, stale uint32, seats ...holdfast.SeatIndex) *api.ReadAnswer {
+		return &api.ReadAnswer{LogPosition: &api.LogPosition{StaleMs: stale}, Answer: codec.EncodeAnswer(
+			holdfast.Changes{Revision: revision, Seats: seats, SeatStates: make([]holdfast.SeatState, len(seats))})}
 	}
-	cut := func(revision uint64) *api.Changes {
-		return &api.Changes{LogPosition: &api.LogPosition{}, Revision: revision, Full: true, States: make([]byte, 4)}
+	cut := func(revision holdfast.Revision) *api.ReadAnswer {
+		return &api.ReadAnswer{LogPosition: &api.LogPosition{}, Answer: codec.EncodeAnswer(
+			holdfast.Changes{Revision: revision, Full: true, States: make([]holdfast.SeatState, 4)})}
 	}
-	s := &script{plays: [][]*api.Changes{
+	s := &script{plays: [][]*api.ReadAnswer{
 		{cut(5), changes(6, 0, 1)},
 		// A member that lags behind sends an outdated full state.
 		{cut(4)},
@@ -67,7 +75,7 @@ func TestWatchRevisionsNeverDecrease(t *testing.T) {
 		{cut(12)},
 	}}
 	pipe, server := bufconn.Listen(1<<16), grpc.NewServer()
-	api.RegisterEventsServer(server, s)
+	api.RegisterReadsServer(server, s)
 	api.RegisterClusterServer(server, s)
 	go func() { _ = server.Serve(pipe) }()
 	defer server.Stop()

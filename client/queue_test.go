@@ -115,7 +115,7 @@ func TestQueueEntryLeadsToOrder(t *testing.T) {
 	if v, err := plumbing.Of(c).Visitor(ctx, event, buyer); err != nil || len(v.Holds) != 1 || v.Holds[0] != held.ID {
 		t.Errorf("the visitor with a hold: %+v, %v", v, err)
 	}
-	if _, err := c.Sell(ctx, client.SellRequest{Event: event, Hold: held.ID, SaleKind: command.SoldByInvoice, Amount: held.Amount}); err != nil {
+	if _, err := c.Sell(ctx, client.SellRequest{Event: event, Hold: held.ID, SaleKind: holdfast.SoldByInvoice, Amount: held.Amount}); err != nil {
 		t.Fatal(err)
 	}
 	if p, err := plumbing.Of(c).QueueEntry(ctx, first); err != nil || p.State != holdfast.EntryFinished {
@@ -140,12 +140,12 @@ func TestQueueIsPausedLimitedLeftAndClosed(t *testing.T) {
 	for _, s := range []struct {
 		change command.QueueChange
 		value  uint32
-		look   func(client.Queue) bool
+		look   func(holdfast.Queue) bool
 	}{
-		{command.QueueCeiling, 7, func(l client.Queue) bool { return l.Ceiling == 7 }},
-		{command.QueueRate, 3, func(l client.Queue) bool { return l.Rate == 3 }},
-		{command.QueuePause, 0, func(l client.Queue) bool { return l.Paused }},
-		{command.QueueResume, 0, func(l client.Queue) bool { return !l.Paused }},
+		{command.QueueCeiling, 7, func(l holdfast.Queue) bool { return l.Ceiling == 7 }},
+		{command.QueueRate, 3, func(l holdfast.Queue) bool { return l.Rate == 3 }},
+		{command.QueuePause, 0, func(l holdfast.Queue) bool { return l.Paused }},
+		{command.QueueResume, 0, func(l holdfast.Queue) bool { return !l.Paused }},
 	} {
 		if err := c.SetQueue(ctx, event, s.change, s.value); err != nil {
 			t.Errorf("change %d returned %v", s.change, err)

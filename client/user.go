@@ -3,12 +3,10 @@ package client
 import (
 	"context"
 
-	"google.golang.org/grpc"
-
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/conn"
-	"github.com/holdfast-db/holdfast/rpc/api"
+	"github.com/holdfast-db/holdfast/internal/query"
 )
 
 // PutUser adds a user to an organization, or changes the user's role. To remove a user, set the role to
@@ -21,24 +19,10 @@ func (c *Client) PutUser(ctx context.Context, u holdfast.User) error {
 
 // Users returns the users of an organization, or of all organizations if the name is empty.
 func (c *Client) Users(ctx context.Context, organization string) ([]holdfast.User, error) {
-	return c.users(ctx, &api.UsersRequest{Organization: organization})
+	return conn.AskShard(ctx, c.conn(), holdfast.Directory, query.Users, query.UsersRequest{Organization: organization}, conn.Latest)
 }
 
 // UsersByMail returns one User for each organization in which this email address has a role.
 func (c *Client) UsersByMail(ctx context.Context, mail string) ([]holdfast.User, error) {
-	return c.users(ctx, &api.UsersRequest{Mail: mail})
-}
-
-func (c *Client) users(ctx context.Context, req *api.UsersRequest) ([]holdfast.User, error) {
-	answer, err := conn.Read(ctx, c.conn(), "list users", holdfast.Directory, nil, func(ctx context.Context, cc *grpc.ClientConn, _ api.Consistency) (*api.UsersResponse, error) {
-		return api.NewClusterClient(cc).Users(ctx, req)
-	})
-	if err != nil {
-		return nil, err
-	}
-	users := make([]holdfast.User, 0, len(answer.GetUsers()))
-	for _, u := range answer.GetUsers() {
-		users = append(users, holdfast.User{Organization: u.GetOrganization(), Mail: u.GetMail(), Role: holdfast.UserRole(u.GetRole())})
-	}
-	return users, nil
+	return conn.AskShard(ctx, c.conn(), holdfast.Directory, query.Users, query.UsersRequest{Mail: mail}, conn.Latest)
 }

@@ -14,7 +14,7 @@ import (
 // watcher keeps a local copy of the seat states up to date by applying the changes from Client.Watch.
 type watcher struct {
 	t        *testing.T
-	next     func() (client.Changes, error, bool)
+	next     func() (holdfast.Changes, error, bool)
 	revision holdfast.Revision
 	states   []holdfast.SeatState
 }

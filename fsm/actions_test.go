@@ -74,7 +74,7 @@ func (x *situation) act(name string) {
 		c = &command.MarkRefunded{Effect: p.Effect, Reference: "transfer 7"}
 	case "RetryEffect":
 		all := x.m.Effects(1, 100)
-		failed := all[slices.IndexFunc(all, func(e EffectView) bool { return e.State == holdfast.EffectDeadLettered })]
+		failed := all[slices.IndexFunc(all, func(e holdfast.Effect) bool { return e.State == holdfast.EffectDeadLettered })]
 		x.must(holdfast.OK, &command.RetryEffect{Effect: failed.ID})
 		again, _ := x.m.Effect(failed.ID)
 		equal(x, "state of the effect", again.State, holdfast.EffectPending)

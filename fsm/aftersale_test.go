@@ -38,8 +38,8 @@ func (s *shard) finishEffects() (refunds map[string]int64, mails map[holdfast.No
 	refunds, mails = map[string]int64{}, map[holdfast.NotificationReason]int{}
 	for {
 		var acks []command.Command
-		s.m.DueEffects(1000, func(x EffectView) bool {
-			acks = append(acks, &command.AckEffect{Header: command.Header{Event: x.Event},
+		s.m.DueEffects(1000, func(x holdfast.Effect) bool {
+			acks = append(acks, &command.AckEffect{Header: command.Header{Event: x.Event.ID},
 				Effect: x.ID, Result: holdfast.EffectDone, Amount: x.Amount, Payment: x.Payment})
 			switch x.Kind {
 			case holdfast.EffectVoid:
@@ -122,14 +122,14 @@ func TestRefundByHandDoesNotReachTheProvider(t *testing.T) {
 	s.must(holdfast.OK, &command.Refund{Order: order, Reason: holdfast.RefundBuyer})
 	refunds, _ := s.finishEffects()
 	equal(t, "refunded by the provider", refunds["pi_1"], 3000)
-	equal(t, "ledger", s.m.Ledger(theEvent), Ledger{Captured: 8000, Refunded: 8000, ManuallyRefunded: 5000})
+	equal(t, "ledger", s.m.Ledger(theEvent), holdfast.Ledger{Captured: 8000, Refunded: 8000, ManuallyRefunded: 5000})
 }
 
 func TestRefundByHandWithoutAPayment(t *testing.T) {
 	s := newCheckout(t, func(spec *eventspec.Spec) { spec.PaymentRules.AllowInvoices = true })
 	s.compareWithRestored()
 	r := s.hold(1, 0, 10)
-	order := s.must(holdfast.OK, &command.Sell{Hold: r.Hold, SaleKind: command.SoldByInvoice, Amount: r.Amount}).Hold.Order()
+	order := s.must(holdfast.OK, &command.Sell{Hold: r.Hold, SaleKind: holdfast.SoldByInvoice, Amount: r.Amount}).Hold.Order()
 	byHand := func(reference string, seats ...holdfast.SeatIndex) command.Command {
 		return &command.Refund{Order: order, Reason: holdfast.RefundBuyer, Seats: seats, ReturnSeats: true, ManualReference: reference}
 	}
@@ -144,9 +144,9 @@ func TestRefundByHandWithoutAPayment(t *testing.T) {
 	s.must(holdfast.OK, byHand("twice"))
 	equal(t, "after the transfer", s.progress(), holdfast.RefundProgress{Orders: 1, Refunded: 1, RefundedMinor: 8000})
 	o, _ := s.m.Order(order)
-	equal(t, "ledger of the order", o.Ledger, Ledger{Refunded: 8000, ManuallyRefunded: 8000})
+	equal(t, "ledger of the order", o.Ledger, holdfast.Ledger{Refunded: 8000, ManuallyRefunded: 8000})
 	equal(t, "records", len(o.ManualRefunds), 2)
-	equal(t, "ledger of the provider", s.m.Ledger(theEvent), Ledger{})
+	equal(t, "ledger of the provider", s.m.Ledger(theEvent), holdfast.Ledger{})
 }
 
 func TestCancellationRefundsOrdersInEveryState(t *testing.T) {
@@ -190,7 +190,7 @@ func TestCancellationWaitsForTheWorkers(t *testing.T) {
 		id := s.newID(30_000)
 		cmds = append(cmds, &command.Hold{Header: command.Header{ID: id}, Buyer: buyerNo(1),
 			Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Section: 2, Count: 1}}},
-			&command.Sell{Hold: holdfast.HoldID(id), SaleKind: command.SoldWithoutCharge, Amount: eur(0), MailHash: holdfast.MailHash{1}})
+			&command.Sell{Hold: holdfast.HoldID(id), SaleKind: holdfast.SoldWithoutCharge, Amount: eur(0), MailHash: holdfast.MailHash{1}})
 	}
 	s.entry(0, cmds...)
 	s.finishEffects()
@@ -257,7 +257,7 @@ func TestWaitlistWithoutAQueue(t *testing.T) {
 	equal(t, "move back", move(to, s), holdfast.OK)
 	s.must(holdfast.OK, &command.SetSale{State: holdfast.SaleOpen})
 	visitor, _ := s.m.Visitor(theEvent, buyerNo(2))
-	equal(t, "rank", visitor.Rank, 2)
+	equal(t, "rank", visitor.WaitlistRank, 2)
 
 	s.must(holdfast.OK, &command.Refund{Order: order, Reason: holdfast.RefundBuyer, ReturnSeats: true})
 	s.must(holdfast.SeatHeld, wantSeats(9, 0))
@@ -301,7 +301,7 @@ func TestRandomSaleEndsInCancellation(t *testing.T) {
 		s.respecify(holdfast.OK, cancelSpec)
 		s.finishEffects()
 		l := s.m.Ledger(theEvent)
-		equal(t, "ledger", l, Ledger{Captured: l.Captured, Refunded: l.Captured})
+		equal(t, "ledger", l, holdfast.Ledger{Captured: l.Captured, Refunded: l.Captured})
 		equal(t, "holds and waitlist", s.m.unsoldHoldCount()+s.m.state.waitlist.Len(), 0)
 	}
 }
@@ -354,7 +354,7 @@ func TestOnlyAnotherAddressRaisesTheTicketVersion(t *testing.T) {
 		s.must(holdfast.OK, &command.MailOrder{Order: order, MailHash: holdfast.MailHash{step.contact}})
 		o, _ := restored(t, snapshot(t, s.m)).Order(order)
 		equal(t, "ticketVersion", o.TicketVersion, step.ticketVersion)
-		equal(t, "kind of sale", o.SaleKind, command.SoldByPayment)
+		equal(t, "kind of sale", o.SaleKind, holdfast.SoldByPayment)
 	}
 }
 

@@ -206,7 +206,7 @@ func BenchmarkApplySell(b *testing.B) {
 	c.finish()
 	paying := len(c.entries)
 	for _, i := range c.random.Perm(n) {
-		c.add(&command.Sell{Hold: holds[i], SaleKind: command.SoldByPayment, Attempt: 1, Amount: amount(i), Payment: fmt.Sprintf("pi_%024d", i)})
+		c.add(&command.Sell{Hold: holds[i], SaleKind: holdfast.SoldByPayment, Attempt: 1, Amount: amount(i), Payment: fmt.Sprintf("pi_%024d", i)})
 	}
 	b.Run("begin", func(b *testing.B) {
 		begins := *c

@@ -57,7 +57,7 @@ func TestMoneyOfACancelledPaymentIsRefunded(t *testing.T) {
 	void, _ := s.m.Attempt(r.Hold, 1)
 	s.must(holdfast.OK, &command.AckEffect{Effect: void.Effect, Result: holdfast.EffectFailed, Amount: r.Amount, Payment: "pi_1"})
 	p, _ := s.m.Payment("pi_1")
-	equal(t, "ledger", p.Ledger, Ledger{Captured: 5000, Owed: 5000})
+	equal(t, "ledger", p.Ledger, holdfast.Ledger{Captured: 5000, Owed: 5000})
 	refund, _ := s.m.Effect(p.Effect)
 	equal(t, "effect", refund.Kind, holdfast.EffectRefund)
 	equalAll(t, "seats", s.states(1), holdfast.Free)
@@ -113,7 +113,7 @@ func TestTotalsBelowTheProvidersMinimumAreRefused(t *testing.T) {
 		})
 		r := s.hold(1, 1)
 		q, _ := s.m.Quote(theEvent, r.Hold, holdfast.PromoCode{1})
-		equal(t, "too small in the quote", q.TooSmall, c.want != holdfast.OK)
+		equal(t, "too small in the quote", q.Refused == holdfast.AmountTooSmall, c.want != holdfast.OK)
 		pay := begin(r, 1)
 		pay.Promo, pay.Amount = holdfast.PromoCode{1}, eur(5000-c.off)
 		s.must(c.want, pay)
@@ -134,7 +134,7 @@ func TestCodeForTheFullPriceSellsWithoutAPayment(t *testing.T) {
 			})
 			r, late := s.hold(1, 1), s.hold(2, 2)
 			free := func(r command.Result, code byte) *command.Sell {
-				return &command.Sell{Hold: r.Hold, SaleKind: command.SoldWithoutCharge, Amount: eur(0), Promo: holdfast.PromoCode{code}, MailHash: holdfast.MailHash{7}}
+				return &command.Sell{Hold: r.Hold, SaleKind: holdfast.SoldWithoutCharge, Amount: eur(0), Promo: holdfast.PromoCode{code}, MailHash: holdfast.MailHash{7}}
 			}
 			s.must(holdfast.PaymentRequired, free(r, 0))
 			s.must(holdfast.PromoUnknown, free(r, 2))
@@ -186,7 +186,7 @@ func TestRefundDoesNotWaitForAPendingOne(t *testing.T) {
 				}
 				x, _ := s.m.Effect(second)
 				equal(t, "amount", x.Amount, eur(5000))
-				equal(t, "other refunds at the provider", x.Refunded, 5000)
+				equal(t, "other refunds at the provider", x.RefundedMinor, 5000)
 				s.m = restored(t, snapshot(t, s.m))
 				s.checkInvariants()
 				ack(second, holdfast.EffectDone, 5000)
@@ -202,7 +202,7 @@ func TestRefundDoesNotWaitForAPendingOne(t *testing.T) {
 				}
 				ack(first, holdfast.EffectDone, 5000)
 				p, _ := s.m.Payment("pi_1")
-				equal(t, "ledger", p.Ledger, Ledger{Captured: 10000, Refunded: 10000})
+				equal(t, "ledger", p.Ledger, holdfast.Ledger{Captured: 10000, Refunded: 10000})
 			})
 		}
 	}

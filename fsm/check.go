@@ -6,7 +6,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/container"
 )
 
@@ -188,7 +187,7 @@ func (c *checker) checkOrderMoney() {
 		if o.Payment != 0 && c.state.payments.Has(o.Payment) && c.state.payments.At(o.Payment).Order == slot {
 			state = c.state.payments.At(o.Payment).State
 		}
-		paid, ok := hasPaymentRules && o.Kind == command.SoldByPayment, false
+		paid, ok := hasPaymentRules && o.Kind == holdfast.SoldByPayment, false
 		switch o.State {
 		case holdfast.OrderCapturing:
 			ok = paid && state == holdfast.PaymentCapturing

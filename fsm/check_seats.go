@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/seating"
 )
 
@@ -134,12 +133,12 @@ func (c *checker) checkUnits() {
 			}
 		}
 		c.require(owned == unitsInHolds[e.index], RuleOwner, "%s: %d units have an owner, but its holds have %d units", e.id, owned, unitsInHolds[e.index])
-		view := e.view()
-		c.require(view.Total == count.total, RuleConservation, "%s: counters %v, recount %v", e.id, view.Total, count.total)
+		total := e.units.Total()
+		c.require(total == count.total, RuleConservation, "%s: counters %v, recount %v", e.id, total, count.total)
 		for _, counter := range []struct {
 			what          string
 			have, recount []seating.Counts
-		}{{"sections", view.Sections, count.sections}, {"tiers", view.Tiers, count.tiers}, {"allocations", e.units.ByAllocation(), count.allocations}} {
+		}{{"sections", e.units.BySection(), count.sections}, {"tiers", e.units.ByTier(), count.tiers}, {"allocations", e.units.ByAllocation(), count.allocations}} {
 			c.require(slices.Equal(counter.have, counter.recount), RuleConservation, "%s: %s counters %v, recount %v", e.id, counter.what, counter.have, counter.recount)
 		}
 		for _, wrong := range e.units.Check() {
@@ -214,8 +213,8 @@ func (c *checker) checkOrders() {
 			detailsInUse[o.Details] = true
 		}
 		c.require(c.state.holds.Has(o.Hold) && c.state.holds.At(o.Hold).Order == slot, RuleHold, "order %d has the hold in slot %d, which has another order", slot, o.Hold)
-		c.require(o.Kind >= command.SoldByPayment && o.Kind <= command.SoldByInvoice, RuleHold, "order %d has the unknown kind %d", slot, o.Kind)
-		if o.Kind == command.SoldByPayment {
+		c.require(o.Kind >= holdfast.SoldByPayment && o.Kind <= holdfast.SoldByInvoice, RuleHold, "order %d has the unknown kind %d", slot, o.Kind)
+		if o.Kind == holdfast.SoldByPayment {
 			paid++
 			found := c.findOrderByPayment(o.ref())
 			c.require(found == slot, RulePayment, "payment %q belongs to order %d, but the index says %d", o.ref(), slot, found)

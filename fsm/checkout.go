@@ -225,7 +225,7 @@ func (m *Machine) sell(c *command.Sell) holdfast.Outcome {
 		m.setCaptureDeadline(payment, c.CaptureBeforeMs)
 	case !e.paymentRules.Enabled():
 		m.makeOrder(e, slot, orderRecord{Kind: c.SaleKind, State: holdfast.OrderPaid}, defaultDetails(h.Amount), c.Payment)
-	case c.SaleKind == command.SoldByPayment:
+	case c.SaleKind == holdfast.SoldByPayment:
 		m.sellPaid(e, slot, payment, c.Payment)
 		m.setCaptureDeadline(payment, c.CaptureBeforeMs)
 	default:
@@ -236,12 +236,12 @@ func (m *Machine) sell(c *command.Sell) holdfast.Outcome {
 
 // paysUnpaidOrder reports whether the command is a new payment for an order whose capture failed.
 func (m *Machine) paysUnpaidOrder(h *holdRecord, c *command.Sell) bool {
-	return m.state.orders.At(h.Order).State == holdfast.OrderUnpaid && c.SaleKind == command.SoldByPayment
+	return m.state.orders.At(h.Order).State == holdfast.OrderUnpaid && c.SaleKind == holdfast.SoldByPayment
 }
 
 // checkSale returns OK if the Sell command c is valid for the hold, and otherwise the reason for refusing it.
 func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment uint32) holdfast.Outcome {
-	paidSale, hasPaymentRules := c.SaleKind == command.SoldByPayment, e.paymentRules.Enabled()
+	paidSale, hasPaymentRules := c.SaleKind == holdfast.SoldByPayment, e.paymentRules.Enabled()
 	// Nothing should be paid for an attempt whose total is zero. If the command reports a payment anyway, it is refused
 	// below, which causes the money to be refunded.
 	costsNothing := payment != 0 && m.state.payments.At(payment).costsNothing() && m.state.payments.At(payment).Captured == 0
@@ -249,11 +249,11 @@ func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment ui
 	promoValid := promo != nil || c.Promo == (holdfast.PromoCode{})
 	total := m.saleTotal(e, h, payment, promo)
 	due := total
-	if c.SaleKind == command.SoldWithoutCharge {
+	if c.SaleKind == holdfast.SoldWithoutCharge {
 		due = 0
 	}
 	switch inPayment := h.State != holdfast.HoldHeld; {
-	case !paidSale && inPayment && !(costsNothing && c.SaleKind == command.SoldWithoutCharge):
+	case !paidSale && inPayment && !(costsNothing && c.SaleKind == holdfast.SoldWithoutCharge):
 		return holdfast.HoldInPayment
 	case paidSale && (!inPayment || c.Attempt != h.Attempt):
 		return holdfast.AttemptStale
@@ -262,7 +262,7 @@ func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment ui
 	case paidSale && !hasPaymentRules && m.findOrderByPayment([]byte(c.Payment)) != 0, paidSale && hasPaymentRules && !m.canAttachRef(payment, c.Payment):
 		return holdfast.PaymentReused
 	// Refuse to sell without a payment if the total is above zero, and to sell with a payment if the total is zero.
-	case promoValid && c.SaleKind == command.SoldWithoutCharge && total != 0, paidSale && costsNothing:
+	case promoValid && c.SaleKind == holdfast.SoldWithoutCharge && total != 0, paidSale && costsNothing:
 		return holdfast.PaymentRequired
 	case !promoValid:
 		return holdfast.PromoUnknown
@@ -276,7 +276,7 @@ func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment ui
 		return holdfast.AttemptOver
 	case paidSale && (c.Mode != e.paymentRules.Mode || c.Account != e.paymentRules.Account):
 		return holdfast.PaymentAccountMismatch
-	case c.SaleKind == command.SoldByInvoice && !e.paymentRules.AllowInvoices:
+	case c.SaleKind == holdfast.SoldByInvoice && !e.paymentRules.AllowInvoices:
 		return holdfast.InvoiceRefused
 	}
 	return holdfast.OK
@@ -298,7 +298,7 @@ func (m *Machine) saleTotal(e *event, h *holdRecord, payment uint32, promo *even
 func (m *Machine) sellPaid(e *event, slot, payment uint32, ref string) {
 	m.attachRef(payment, ref)
 	p := m.state.payments.At(payment)
-	order := m.makeOrder(e, slot, orderRecord{Kind: command.SoldByPayment}, detailsFromPayment(p), ref)
+	order := m.makeOrder(e, slot, orderRecord{Kind: holdfast.SoldByPayment}, detailsFromPayment(p), ref)
 	m.attachPaymentToOrder(order, payment)
 }
 
@@ -403,7 +403,7 @@ func (m *Machine) makeOrder(e *event, slot uint32, o orderRecord, details orderD
 func (m *Machine) checkRepeatedSale(e *event, h *holdRecord, c *command.Sell) holdfast.Outcome {
 	order := m.state.orders.At(h.Order)
 	attempt := h.Attempt
-	if c.SaleKind != command.SoldByPayment {
+	if c.SaleKind != holdfast.SoldByPayment {
 		attempt = 0
 	}
 	total := m.state.detailsOf(order).Quote.TotalMinor
@@ -430,7 +430,7 @@ func (m *Machine) findOrderByPayment(ref []byte) uint32 {
 // entries.
 func (m *Machine) addOrder(e *event, o orderRecord) uint32 {
 	slot := m.state.orders.Add(o)
-	if o.Kind == command.SoldByPayment {
+	if o.Kind == holdfast.SoldByPayment {
 		m.orderByProviderPaymentID.Add(container.Hash(m.hashSeed, o.ref()), slot)
 	}
 	e.orderCount++

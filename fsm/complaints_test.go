@@ -60,7 +60,7 @@ func (q *queue) redeem(want holdfast.Outcome, i int) command.Result {
 	return q.must(want, &command.StartSession{Proof: q.proof(i)})
 }
 
-func (q *queue) queueView() QueueView {
+func (q *queue) queueView() holdfast.Queue {
 	v, _ := q.m.Queue(theEvent)
 	return v
 }
@@ -78,7 +78,7 @@ func (q *queue) admitUntil(i int) (seconds int) {
 	return seconds
 }
 
-func (q *queue) entryView(i int) QueueEntryView {
+func (q *queue) entryView(i int) holdfast.QueueEntry {
 	p := q.proof(i)
 	v, _ := q.m.QueueEntry(theEvent, p.QueueNumber, p.Key, p.Path)
 	return v
@@ -114,7 +114,7 @@ func TestEveryEntryIsCountedOnce(t *testing.T) {
 	for _, n := range v.Counts {
 		sum += n
 	}
-	equal(t, "places", sum, v.Issued)
+	equal(t, "places", sum, v.Joined)
 	equalAll(t, "expired sessions, people who left, and people who came too late",
 		[]uint32{v.Counts[holdfast.EntrySessionExpired], v.Counts[holdfast.EntryLeft], v.Counts[holdfast.EntryRequeued]}, 2, 1, 1)
 }
@@ -207,7 +207,7 @@ func TestAnAbandonedHoldReturnsAndCannotBeRenewedForEver(t *testing.T) {
 	q.must(holdfast.HoldNotExtendable, &command.Extend{Buyer: queueKey(0).Buyer(), Hold: h.Hold})
 	q.wait(600_000)
 	view, _ := q.m.Event(theEvent)
-	equal(t, "held seats", view.Total[holdfast.Held], 0)
+	equal(t, "held seats", view.Total.Held, 0)
 	// When the hold expired, the visitor's session ended too, and the visitor moved to the end of the queue.
 	q.must(holdfast.SessionRequired, holdBy(queueKey(0), 1))
 	q.redeem(holdfast.TurnPending, 0)
@@ -239,8 +239,8 @@ func TestWaitlistFollowsQueueOrderAndShowsRank(t *testing.T) {
 	for _, i := range []int{4, 2, 5} {
 		q.must(holdfast.OK, &command.JoinWaitlist{Proof: q.proof(i), Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: 2})
 	}
-	equal(t, "waitlist rank of person 2", q.entryView(2).Rank, 0)
-	equal(t, "waitlist rank of person 4", q.entryView(4).Rank, 1)
+	equal(t, "waitlist rank of person 2", q.entryView(2).WaitlistRank, 0)
+	equal(t, "waitlist rank of person 4", q.entryView(4).WaitlistRank, 1)
 
 	q.must(holdfast.OK, &command.Release{Buyer: queueKey(0).Buyer(), Hold: h.Hold})
 	equal(t, "person 2 after the release", q.entryView(2).State, holdfast.EntryOffered)
@@ -250,9 +250,9 @@ func TestWaitlistFollowsQueueOrderAndShowsRank(t *testing.T) {
 	equal(t, "person 2 after the offer expired", q.entryView(2).State, holdfast.EntrySessionExpired)
 	equal(t, "person 4 after the offer to person 2 expired", q.entryView(4).State, holdfast.EntryOffered)
 	v, _ := q.m.Visitor(theEvent, queueKey(4).Buyer())
-	q.must(holdfast.OK, &command.Sell{Hold: v.Holds[0], SaleKind: command.SoldByInvoice, Amount: q.amountOf(v.Holds[0])})
+	q.must(holdfast.OK, &command.Sell{Hold: v.Holds[0], SaleKind: holdfast.SoldByInvoice, Amount: q.amountOf(v.Holds[0])})
 	equal(t, "person 4 after the purchase", q.entryView(4).State, holdfast.EntryFinished)
-	equal(t, "people on the waitlist", q.queueView().Waitlist, 1)
+	equal(t, "people on the waitlist", q.queueView().Waitlisted, 1)
 }
 
 func TestNothingIsOfferedWhenTheSaleIsNotOpen(t *testing.T) {

@@ -178,7 +178,7 @@ func (m *Machine) hasPayments(e *event) bool {
 		}
 	}
 	for _, o := range m.state.orders.All() {
-		if o.Kind == command.SoldByPayment && m.state.holds.At(o.Hold).Event == e.index {
+		if o.Kind == holdfast.SoldByPayment && m.state.holds.At(o.Hold).Event == e.index {
 			return true
 		}
 	}

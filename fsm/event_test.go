@@ -117,7 +117,7 @@ func TestDraftTakesAnyDescription(t *testing.T) {
 	before, _ := s.m.Event(theEvent)
 	equal(t, "version", s.must(holdfast.OK, &command.PutEvent{MayChangeSeats: true, ExpectedVersion: 1, Spec: other}).Version, 2)
 	after, _ := s.m.Event(theEvent)
-	equal(t, "free seats", after.Total[holdfast.Free], 1)
+	equal(t, "free seats", after.Total.Free, 1)
 	equal(t, "revisions: a gap, so that watchers read all seats", after.Revision, before.Revision+3)
 	s.must(holdfast.OK, &command.Block{Unblock: true, Seats: []holdfast.SeatIndex{1}})
 
@@ -151,7 +151,7 @@ func TestUnneededBuyerRecordsAreDeleted(t *testing.T) {
 		s.hold(n+1, holdfast.SeatIndex(n))
 	}
 	kept := s.hold(30, 39)
-	s.must(holdfast.OK, &command.Sell{Hold: kept.Hold, SaleKind: command.SoldByInvoice, Amount: kept.Amount})
+	s.must(holdfast.OK, &command.Sell{Hold: kept.Hold, SaleKind: holdfast.SoldByInvoice, Amount: kept.Amount})
 	equal(t, "buyers", s.m.state.buyers.Len(), 21)
 	s.wait(330_000)
 	s.entry(0)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
 
@@ -64,7 +65,7 @@ func describeState(m *Machine) string {
 	event, _ := m.Event(theEvent)
 	queue, _ := m.Queue(theEvent)
 	// Do not print the event's spec. The comparison of the snapshot bytes already covers it.
-	event.Spec = nil
+	event.Spec, event.Queue = eventspec.Spec{}, nil
 	fmt.Fprintf(&b, "index %d, clock %d, wall clock %d, life %d, %t\n%+v\n%+v\n%+v\n", m.Index(), m.Clock(), m.WallMs(), life, suspended, event, queue, m.Ledger(theEvent))
 	states, _, _ := c.Seats(theEvent)
 	fmt.Fprintf(&b, "%v\n", states)

@@ -51,11 +51,11 @@ func FuzzApply(f *testing.F) {
 	ann, ben, thousand := holdfast.BuyerID{0: 1, 15: 1}, holdfast.BuyerID{0: 2, 15: 2}, holdfast.Money{AmountMinor: 1000, Currency: "eur"}
 	for _, cmds := range [][]command.Command{
 		{&command.Hold{Header: head(1), Buyer: ann, Selections: seats(0)}, &command.BeginPayment{Header: head(2), Buyer: ann, Hold: holdfast.HoldID(id(1)), Attempt: 1, Amount: thousand},
-			&command.Sell{Header: head(3), Hold: holdfast.HoldID(id(1)), SaleKind: command.SoldByPayment, Attempt: 1, Amount: thousand, Payment: "pi_1"}},
+			&command.Sell{Header: head(3), Hold: holdfast.HoldID(id(1)), SaleKind: holdfast.SoldByPayment, Attempt: 1, Amount: thousand, Payment: "pi_1"}},
 		{&command.Hold{Header: head(1), Buyer: ann, Selections: best}, &command.Swap{Header: head(2), Buyer: ann, Hold: holdfast.HoldID(id(1)), Selections: seats(1, 2, 3)},
 			&command.Extend{Header: head(3), Buyer: ann, Hold: holdfast.HoldID(id(1))}, &command.Release{Header: head(4), Buyer: ann, Hold: holdfast.HoldID(id(1))}},
 		{&command.Hold{Header: head(1), Buyer: ann, Selections: seats(1)}, &command.Hold{Header: head(2), Buyer: ben, Selections: seats(1)}, &command.Hold{Header: head(2), Buyer: ben, Selections: seats(3, 5)}},
-		{&command.Hold{Header: head(1), Buyer: ann, Selections: seats(9)}, &command.Sell{Header: head(2), Hold: holdfast.HoldID(id(1)), SaleKind: command.SoldWithoutCharge, Amount: holdfast.Money{Currency: "eur"}},
+		{&command.Hold{Header: head(1), Buyer: ann, Selections: seats(9)}, &command.Sell{Header: head(2), Hold: holdfast.HoldID(id(1)), SaleKind: holdfast.SoldWithoutCharge, Amount: holdfast.Money{Currency: "eur"}},
 			&command.Block{Header: head(3), Seats: []holdfast.SeatIndex{9, 2}}, &command.Block{Header: head(4), Seats: []holdfast.SeatIndex{2}, Unblock: true}},
 		{&command.Hold{Header: head(1), Buyer: ann, Allocation: 1, Selections: seats(7, 8)}, &command.PutEvent{Header: head(2), ExpectedVersion: 1, Spec: larger},
 			&command.Swap{Header: head(3), Buyer: ann, Hold: holdfast.HoldID(id(1)), Selections: best}, &command.SetSale{Header: head(4), State: holdfast.SalePaused}, &command.HashState{Header: head(5)}},
@@ -68,7 +68,7 @@ func FuzzApply(f *testing.F) {
 			&command.OpenQueue{Header: of(4), Secret: holdfast.QueueSecret{1}}, &command.Draw{Header: of(5)}, &command.SetQueue{Header: of(6), Change: command.QueueClose}},
 		{&command.Hold{Header: through(1), Buyer: ann, Selections: seats(0)}, &command.BeginPayment{Header: through(2), Buyer: ann, Hold: holdfast.HoldID(id(1)), Attempt: 1,
 			Amount: holdfast.Money{AmountMinor: 1010, Currency: "eur"}, MailHash: holdfast.MailHash{1}},
-			&command.Sell{Header: through(3), Hold: holdfast.HoldID(id(1)), SaleKind: command.SoldByPayment, Attempt: 1, Amount: holdfast.Money{AmountMinor: 1010, Currency: "eur"}, Payment: "p", Mode: holdfast.ModeTest, Account: "a"},
+			&command.Sell{Header: through(3), Hold: holdfast.HoldID(id(1)), SaleKind: holdfast.SoldByPayment, Attempt: 1, Amount: holdfast.Money{AmountMinor: 1010, Currency: "eur"}, Payment: "p", Mode: holdfast.ModeTest, Account: "a"},
 			&command.Refund{Header: through(4), Order: holdfast.OrderID(id(1)), Reason: holdfast.RefundBuyer, ReturnSeats: true},
 			&command.AckEffect{Header: through(5), Effect: 1, Result: holdfast.EffectDone, Amount: holdfast.Money{AmountMinor: 1010, Currency: "eur"}},
 			&command.Dispute{Header: through(6), State: holdfast.DisputeLost, Amount: holdfast.Money{AmountMinor: 500, Currency: "eur"}, Payment: "p"},

@@ -97,7 +97,7 @@ var queueInstants = map[string]func(t *testing.T) *history{
 		q.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
 		q.join(2)
 		q.must(holdfast.OK, &command.SetQueue{Change: command.QueueFreeze})
-		frozen := q.queueView().FrozenMs
+		frozen := holdfast.WallMs(q.queueView().FrozenAt)
 		without := spec.Queue.Beacon.RoundTimeMs(draw.RoundFor(&spec.Queue.Beacon, frozen)) + 5_000
 		h.atWall("the draw is possible without the beacon", without, 1, h.outcome(func() command.Command { return &command.Draw{} }))
 		return h

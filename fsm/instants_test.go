@@ -39,7 +39,7 @@ func record(s *shard) *history {
 // due, and the time by which the leader must write the next entry.
 func seen(m *Machine, out *command.Output) string {
 	var due []holdfast.EffectID
-	m.DueEffects(1000, func(x EffectView) bool {
+	m.DueEffects(1000, func(x holdfast.Effect) bool {
 		due = append(due, x.ID)
 		return true
 	})
@@ -160,7 +160,7 @@ var instants = map[string]func(t *testing.T) *history{
 		capture, second := h.order(1, "pi_1"), h.order(2, "pi_2")
 		due := func() any {
 			n := 0
-			h.m.DueEffects(10, func(EffectView) bool { n++; return true })
+			h.m.DueEffects(10, func(holdfast.Effect) bool { n++; return true })
 			return n
 		}
 		again := func(id holdfast.EffectID, result holdfast.EffectResult) {
@@ -176,7 +176,7 @@ var instants = map[string]func(t *testing.T) *history{
 		refund := h.m.Effects(1, 10)[1]
 		again(refund.ID, holdfast.EffectInProgress)
 		refund, _ = h.m.Effect(refund.ID)
-		h.atWall("a pending refund is dead-lettered", refund.DeadlineMs, 1, func() any {
+		h.atWall("a pending refund is dead-lettered", refund.Deadline.UnixMilli(), 1, func() any {
 			h.entry(0, &command.AckEffect{Effect: refund.ID, Result: holdfast.EffectInProgress, Amount: eur(0)})
 			x, _ := h.m.Effect(refund.ID)
 			return x.State

@@ -217,7 +217,7 @@ func TestNamedGeneralAndBestInOneHold(t *testing.T) {
 func TestBuyerLimitCountsHeldAndSoldSeats(t *testing.T) {
 	s := newSale(t, func(spec *eventspec.Spec) { spec.HoldRules.SeatsPerBuyer, spec.HoldRules.ManyOpenHolds = 3, true })
 	first := s.hold(1, 1)
-	s.must(holdfast.OK, &command.Sell{Hold: first.Hold, SaleKind: command.SoldByInvoice, Amount: first.Amount})
+	s.must(holdfast.OK, &command.Sell{Hold: first.Hold, SaleKind: holdfast.SoldByInvoice, Amount: first.Amount})
 	equal(t, "allowance", s.hold(1, 2).RemainingLimit, 1)
 	equal(t, "allowance", s.must(holdfast.BuyerOverLimit, wantSeats(1, 3, 4)).RemainingLimit, 1)
 	equal(t, "allowance", s.hold(1, 3).RemainingLimit, 0)

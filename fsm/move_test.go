@@ -93,7 +93,7 @@ func factsOf(m *Machine, event holdfast.EventID) string {
 			person, _ := m.Person(h.ID)
 			visitor, _ := m.Visitor(event, v.Buyer)
 			left(&v.Deadline)
-			add(v, person, visitor.Holds, visitor.Position, visitor.Units, visitor.Waitlist)
+			add(v, person, visitor.Holds, visitor.Position, visitor.Units, visitor.Waitlisted)
 		}
 	}
 	for o := range view.Orders(event) {
@@ -106,7 +106,7 @@ func factsOf(m *Machine, event holdfast.EventID) string {
 		add(p)
 	}
 	if q, ok := m.Queue(event); ok {
-		add(q.Issued, q.CalledUpTo, q.Sessions, q.Waitlist, q.Seed)
+		add(q.Joined, q.CalledUpTo, q.Sessions, q.Waitlisted, q.Seed)
 	}
 	slices.Sort(lines)
 	return strings.Join(lines, "\n")

@@ -107,7 +107,7 @@ func TestLatePaymentNeedsNoSession(t *testing.T) {
 		q.must(holdfast.OK, &command.AckEffect{Effect: effects[0].ID, Result: holdfast.EffectDone, Amount: eur(0)})
 		q.must(holdfast.OK, &command.ReportUnmatchedPayment{Hold: r.Hold, Attempt: 1, Amount: r.Amount, Captured: true, Mode: holdfast.ModeTest, Account: "acct", Payment: "pi_1"})
 		p, _ := q.m.Payment("pi_1")
-		want := Ledger{Captured: r.Amount.AmountMinor, NetSales: r.Amount.AmountMinor}
+		want := holdfast.Ledger{Captured: r.Amount.AmountMinor, NetSales: r.Amount.AmountMinor}
 		if returns {
 			want.NetSales, want.Owed = 0, r.Amount.AmountMinor
 		}

@@ -51,13 +51,13 @@ func (r *randomPayments) command(s *shard) command.Command {
 		return &command.BeginPayment{Buyer: v.Buyer, Hold: hold, Attempt: max(1, v.Attempt+holdfast.Attempt(r.IntN(5)+3)/4), Amount: q.Total, Promo: code,
 			Capture: holdfast.CaptureMethod(r.IntN(3)), MailHash: holdfast.MailHash{byte(r.IntN(2))}}
 	case 3, 4, 5:
-		c := &command.Sell{Hold: hold, SaleKind: command.SoldByPayment, Attempt: attempt, Amount: amount, Payment: ref, Mode: holdfast.ModeTest, Account: "acct"}
+		c := &command.Sell{Hold: hold, SaleKind: holdfast.SoldByPayment, Attempt: attempt, Amount: amount, Payment: ref, Mode: holdfast.ModeTest, Account: "acct"}
 		if p, ok := s.m.Attempt(hold, attempt); ok {
 			c.Amount = p.Amount
 		}
 		return c
 	case 6:
-		return &command.Sell{Hold: hold, SaleKind: command.SaleKind(2 + r.IntN(2)), Amount: []holdfast.Money{amount, eur(0)}[r.IntN(2)],
+		return &command.Sell{Hold: hold, SaleKind: holdfast.SaleKind(2 + r.IntN(2)), Amount: []holdfast.Money{amount, eur(0)}[r.IntN(2)],
 			Promo: holdfast.PromoCode{byte(r.IntN(8) / 6)}, MailHash: holdfast.MailHash{byte(r.IntN(2))}}
 	case 7, 8, 9, 10:
 		return r.ack(s)
@@ -138,8 +138,8 @@ func (r *randomPayments) ack(s *shard) command.Command {
 // A bank is the test's own tally of captures, refunds and lost disputes, computed from the commands and their outcomes.
 // It shares no code with the state machine's ledger, so that the two can be checked against each other.
 type bank struct {
-	owed                           map[holdfast.EffectID]EffectView // the effects seen in the machine's outbox, by ID
-	counted                        map[string]bool                  // the keys that bank.once has seen
+	owed                           map[holdfast.EffectID]holdfast.Effect // the effects seen in the machine's outbox, by ID
+	counted                        map[string]bool                       // the keys that bank.once has seen
 	captured, refunded, chargeback int64
 }
 
@@ -171,7 +171,7 @@ func (b *bank) see(m *Machine, c command.Command) {
 		b.refunded += b.owed[c.Effect].Amount.AmountMinor
 	case *command.Sell:
 		p, ok := m.Attempt(c.Hold, c.Attempt)
-		if ok && p.Capture == holdfast.CaptureAutomatic && b.once("taken by "+c.Payment) {
+		if ok && p.CaptureMethod == holdfast.CaptureAutomatic && b.once("taken by "+c.Payment) {
 			b.captured += c.Amount.AmountMinor
 		}
 	case *command.ReportUnmatchedPayment:
@@ -228,7 +228,7 @@ func TestRandomPaymentsKeepTheLedger(t *testing.T) {
 	outcomes, states := map[holdfast.Outcome]int{}, map[string]int{}
 	for seed := range seeds {
 		s := runRandomPayments(t, seed, 0)
-		theBank := &bank{owed: map[holdfast.EffectID]EffectView{}, counted: map[string]bool{}}
+		theBank := &bank{owed: map[holdfast.EffectID]holdfast.Effect{}, counted: map[string]bool{}}
 		twin := &shard{TB: t, m: restored(t, snapshot(t, s.m)), index: s.index}
 		r := &randomPayments{Rand: rand.New(rand.NewPCG(seed, 4))}
 		for i := range 800 {

@@ -38,11 +38,11 @@ func TestCapturesFollowTheirAuthorisations(t *testing.T) {
 		s.must(holdfast.OK, sale)
 	}
 	var order []string
-	s.m.DueEffects(10, func(x EffectView) bool {
+	s.m.DueEffects(10, func(x holdfast.Effect) bool {
 		if x.Kind == holdfast.EffectCapture {
 			order = append(order, x.Payment)
 		}
-		if left := x.DeadlineMs - s.m.state.wallMs; x.Payment == "pi_5" && (left > 5*day || left < 4*day) {
+		if left := x.Deadline.UnixMilli() - s.m.state.wallMs; x.Payment == "pi_5" && (left > 5*day || left < 4*day) {
 			t.Errorf("an authorisation for five days is captured within %d ms", left)
 		}
 		return true
@@ -57,7 +57,7 @@ func begin(r command.Result, attempt holdfast.Attempt) *command.BeginPayment {
 }
 
 func paid(r command.Result, attempt holdfast.Attempt, ref string) *command.Sell {
-	return &command.Sell{Hold: r.Hold, SaleKind: command.SoldByPayment, Attempt: attempt, Amount: r.Amount, Payment: ref}
+	return &command.Sell{Hold: r.Hold, SaleKind: holdfast.SoldByPayment, Attempt: attempt, Amount: r.Amount, Payment: ref}
 }
 
 // paidBy returns a Sell command for a paid hold, with the test payment account filled in.
@@ -78,15 +78,15 @@ func TestFreeAndInvoicedSales(t *testing.T) {
 	s := newSale(t)
 	gift := s.must(holdfast.OK, &command.Hold{Buyer: buyerNo(1), Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Section: 2, Count: 2}}})
 	s.must(holdfast.AttemptStale, paid(gift, 1, "pi"))
-	s.must(holdfast.AmountMismatch, &command.Sell{Hold: gift.Hold, SaleKind: command.SoldWithoutCharge, Amount: eur(1)})
-	s.must(holdfast.OK, &command.Sell{Hold: gift.Hold, SaleKind: command.SoldWithoutCharge, Amount: eur(0)})
+	s.must(holdfast.AmountMismatch, &command.Sell{Hold: gift.Hold, SaleKind: holdfast.SoldWithoutCharge, Amount: eur(1)})
+	s.must(holdfast.OK, &command.Sell{Hold: gift.Hold, SaleKind: holdfast.SoldWithoutCharge, Amount: eur(0)})
 
 	dear := s.hold(2, 1)
-	s.must(holdfast.PaymentRequired, &command.Sell{Hold: dear.Hold, SaleKind: command.SoldWithoutCharge, Amount: eur(0)})
-	s.must(holdfast.AmountMismatch, &command.Sell{Hold: dear.Hold, SaleKind: command.SoldByInvoice, Amount: eur(0)})
-	s.must(holdfast.OK, &command.Sell{Hold: dear.Hold, SaleKind: command.SoldByInvoice, Amount: dear.Amount, Payment: "invoice 1"})
+	s.must(holdfast.PaymentRequired, &command.Sell{Hold: dear.Hold, SaleKind: holdfast.SoldWithoutCharge, Amount: eur(0)})
+	s.must(holdfast.AmountMismatch, &command.Sell{Hold: dear.Hold, SaleKind: holdfast.SoldByInvoice, Amount: eur(0)})
+	s.must(holdfast.OK, &command.Sell{Hold: dear.Hold, SaleKind: holdfast.SoldByInvoice, Amount: dear.Amount, Payment: "invoice 1"})
 	also := s.hold(3, 2)
-	s.must(holdfast.OK, &command.Sell{Hold: also.Hold, SaleKind: command.SoldByInvoice, Amount: also.Amount, Payment: "invoice 1"})
+	s.must(holdfast.OK, &command.Sell{Hold: also.Hold, SaleKind: holdfast.SoldByInvoice, Amount: also.Amount, Payment: "invoice 1"})
 }
 
 // isPaymentRefusal reports whether the payment tests must cover outcome o. It must agree with the function of the same
@@ -151,7 +151,7 @@ func TestPaymentRefusalsAreInOrder(t *testing.T) {
 	s.must(holdfast.OK, pay(b, 1, 5000, 0))
 	s.must(holdfast.OK, &command.AttachPayment{Hold: b.Hold, Attempt: 1, Payment: "pi_b"})
 	sell := func(attempt holdfast.Attempt, minor int64, ref, account string) *command.Sell {
-		return &command.Sell{Hold: b.Hold, SaleKind: command.SoldByPayment, Attempt: attempt, Amount: eur(minor), Payment: ref, Mode: holdfast.ModeTest, Account: account}
+		return &command.Sell{Hold: b.Hold, SaleKind: holdfast.SoldByPayment, Attempt: attempt, Amount: eur(minor), Payment: ref, Mode: holdfast.ModeTest, Account: account}
 	}
 	live := sell(1, 5000, "pi_b", "acct")
 	live.Mode = holdfast.ModeLive
@@ -160,7 +160,7 @@ func TestPaymentRefusalsAreInOrder(t *testing.T) {
 	c := s.hold(1, 5)
 	ladder("sell", s, refusal{holdfast.AttemptStale, sell(2, 1, "pi_x", "other")}, refusal{holdfast.AmountMismatch, sell(1, 1, "pi_x", "other")},
 		refusal{holdfast.PaymentReused, sell(1, 5000, "pi_x", "other")}, refusal{holdfast.AttemptOver, over}, refusal{holdfast.PaymentAccountMismatch, sell(1, 5000, "pi_b", "other")},
-		refusal{holdfast.PaymentAccountMismatch, live}, refusal{holdfast.InvoiceRefused, &command.Sell{Hold: c.Hold, SaleKind: command.SoldByInvoice, Amount: eur(5000)}},
+		refusal{holdfast.PaymentAccountMismatch, live}, refusal{holdfast.InvoiceRefused, &command.Sell{Hold: c.Hold, SaleKind: holdfast.SoldByInvoice, Amount: eur(5000)}},
 		refusal{holdfast.OK, sell(1, 5000, "pi_b", "acct")})
 
 	attach := func(hold holdfast.HoldID, attempt holdfast.Attempt, ref string) command.Command {
@@ -361,7 +361,7 @@ func TestApplyCostDoesNotDependOnTheBacklog(t *testing.T) {
 			t.Fatalf("%d effects, want %d", s.m.Stats().Effects, backlog+1)
 		}
 		visited, due := 0, s.m.dueEffects.Steps
-		s.m.DueEffects(10, func(EffectView) bool { visited++; return true })
+		s.m.DueEffects(10, func(holdfast.Effect) bool { visited++; return true })
 		if visited != min(10, backlog+1) || s.m.dueEffects.Steps != due {
 			t.Errorf("%d effects visited", visited)
 		}

@@ -290,7 +290,7 @@ func (x *explorer) reportProviderState(a holdfast.Attempt, status uint8) bool {
 			x.m.setPaymentState(slot, holdfast.PaymentBegun)
 			x.m.state.holds.Edit(x.m.findHold(x.hold)).Attempt = a
 		}
-		o := x.ask(&command.Sell{Hold: x.hold, SaleKind: command.SoldByPayment, Attempt: a, Amount: eur(seatPrice), Payment: ref(a), Mode: holdfast.ModeTest, Account: "acct"})
+		o := x.ask(&command.Sell{Hold: x.hold, SaleKind: holdfast.SoldByPayment, Attempt: a, Amount: eur(seatPrice), Payment: ref(a), Mode: holdfast.ModeTest, Account: "acct"})
 		x.s.intents[a].refused = x.s.intents[a].refused || o != holdfast.OK
 	default:
 		return false

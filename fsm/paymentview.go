@@ -6,117 +6,49 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/sales"
+	"github.com/holdfast-db/holdfast/fsm/sales"
 )
 
 // This file has the read-only queries about money: price quotes, payments, effects, and the ledger of an event.
 
-// EffectView describes an effect: a task in the outbox, such as a capture, a refund or an email.
-type EffectView struct {
-	ID           holdfast.EffectID
-	Event        holdfast.EventID
-	Kind         holdfast.EffectKind
-	State        holdfast.EffectState
-	Reason       holdfast.NotificationReason // for receipts and notifications only
-	Hold         holdfast.HoldID
-	Order        holdfast.OrderID // zero if the payment has no order
-	Attempt      holdfast.Attempt // number of the payment attempt; part of the provider's idempotency key
-	RestoreEpoch holdfast.RestoreEpoch
-	Payment      string // the payment's ID at the provider; empty until known
-	Capture      holdfast.CaptureMethod
-	StartedMs    int64          // wall clock at the start of the attempt
-	Refunded     int64          // total of the payment's other refunds, in minor units
-	Amount       holdfast.Money // amount to capture or refund; for a status check or void, the payment's total
-	MailHash     holdfast.MailHash
-	NotBefore    holdfast.Clock
-	DeadlineMs   int64 // for captures: the wall-clock deadline
-	Tries        int
-	BlocksSeats  bool // true if seats cannot be resold until this effect is done
-	Mode         holdfast.PaymentMode
-	Account      string
-	Code         string // error code of the last try
-}
-
-// PaymentView is the current state of a payment attempt, with its amounts (captured, refunded and so on).
-type PaymentView struct {
-	Hold         holdfast.HoldID
-	Event        holdfast.EventID
-	Attempt      holdfast.Attempt
-	RestoreEpoch holdfast.RestoreEpoch
-	Payment      string // the payment's ID at the provider; empty until known
-	State        holdfast.PaymentState
-	Capture      holdfast.CaptureMethod
-	Amount       holdfast.Money // the quoted total or, for an unmatched payment, the reported amount
-	Order        holdfast.OrderID
-	StartedMs    int64 // when the attempt began, in Unix milliseconds
-	Unmatched    bool  // the payment belongs to no known attempt
-	Dispute      holdfast.DisputeState
-	Effect       holdfast.EffectID // the payment's unfinished effect, or 0
-	DeadLettered bool              // that effect has failed and is no longer retried
-	Ledger       Ledger
-}
-
-// Ledger breaks payments down by status, in minor units. This equation holds for each payment and for an event's totals
-// (I8 in docs/invariants.md):
-//
-//	Captured + Capturing + ChargebackLoss = NetSales + RetainedFees + Owed + Refunded + ChargedBack
-type Ledger struct {
-	Captured       int64
-	Capturing      int64 // amount of sales whose capture the provider has not confirmed yet
-	NetSales       int64 // value of paid orders that is not refunded
-	RetainedFees   int64 // fees that the organizer kept when tickets were refunded
-	Owed           int64 // refunds that are granted but not yet completed
-	Refunded       int64
-	ChargedBack    int64
-	ChargebackLoss int64 // the organizer's loss when chargebacks exceed what is left of the payment
-	Unpaid         int64 // value of orders whose capture failed; not part of the equation
-	PaidElsewhere  int64 // value of orders not paid through the provider, such as invoiced ones
-
-	ManuallyRefunded int64 // part of Refunded: money that the organizer returned by other means
-}
-
-// QuoteView is the price of a hold.
-type QuoteView struct {
-	LineItems []holdfast.LineItem
-	Total     holdfast.Money
-	Mode      holdfast.PaymentMode // test or live; 0 if the event uses no payment provider
-	Account   string
-	TooSmall  bool                   // Total is below the smallest amount that the provider can charge
-	Capture   holdfast.CaptureMethod // capture method of the current attempt, or 0
-}
-
 // Quote returns the amount to pay for a hold, or for an order whose first payment failed. code is an optional promotion
 // code. An outcome other than OK says why there is no quote, such as an unknown code.
-func (m *Machine) Quote(event holdfast.EventID, hold holdfast.HoldID, code holdfast.PromoCode) (QuoteView, holdfast.Outcome) {
+func (m *Machine) Quote(event holdfast.EventID, hold holdfast.HoldID, code holdfast.PromoCode) (holdfast.Quote, holdfast.Outcome) {
 	e, slot, o := m.findCommandHold(event, hold)
 	if o != holdfast.OK {
-		return QuoteView{}, o
+		return holdfast.Quote{}, o
 	}
 	h := m.state.holds.At(slot)
 	if h.State == holdfast.HoldSold && m.state.orders.At(h.Order).State != holdfast.OrderUnpaid {
-		return QuoteView{}, holdfast.HoldAlreadySold
+		return holdfast.Quote{}, holdfast.HoldAlreadySold
 	}
 	var promo *eventspec.Promo
 	if code != (holdfast.PromoCode{}) {
 		if promo = e.paymentRules.Promo(code); promo == nil {
-			return QuoteView{}, holdfast.PromoUnknown
+			return holdfast.Quote{}, holdfast.PromoUnknown
 		}
 		if h.State != holdfast.HoldSold && !m.canUsePromo(e, promo, m.countsPromo(m.currentPayment(h), code)) {
-			return QuoteView{}, holdfast.PromoUsedUp
+			return holdfast.Quote{}, holdfast.PromoUsedUp
 		}
 	}
 	quote := m.quote(e, h, promo)
-	view := QuoteView{LineItems: quote.LineItems(), Total: e.money(quote.TotalMinor), Mode: e.paymentRules.Mode, Account: e.paymentRules.Account,
-		TooSmall: quote.TotalMinor > 0 && quote.TotalMinor < e.smallestCharge()}
+	view := holdfast.Quote{LineItems: quote.LineItems(), Total: e.money(quote.TotalMinor), Mode: e.paymentRules.Mode, Account: e.paymentRules.Account,
+		Attempt: h.Attempt}
+	switch {
+	case m.state.pausedAfterRestore && quote.TotalMinor > 0:
+		view.Refused = holdfast.PaymentsPaused
+	case quote.TotalMinor > 0 && quote.TotalMinor < e.smallestCharge():
+		view.Refused = holdfast.AmountTooSmall
+	}
 	if payment := m.currentPayment(h); payment != 0 {
-		view.Capture = m.state.payments.At(payment).Capture
+		view.CaptureMethod = m.state.payments.At(payment).Capture
 	}
 	return view, holdfast.OK
 }
 
 // DueEffects calls visit for up to max effects that are ready to run, most urgent first. It stops if visit returns
 // false. Tasks that a worker is already executing are included, so the caller must skip them.
-func (m *Machine) DueEffects(max int, visit func(EffectView) bool) {
+func (m *Machine) DueEffects(max int, visit func(holdfast.Effect) bool) {
 	m.dueEffects.All(func(slot uint32) bool {
 		max--
 		return max >= 0 && visit(m.state.effectView(slot))
@@ -124,32 +56,32 @@ func (m *Machine) DueEffects(max int, visit func(EffectView) bool) {
 }
 
 // Effects returns up to max outbox tasks with ID >= from, sorted by ID.
-func (m *Machine) Effects(from holdfast.EffectID, max int) (views []EffectView) {
+func (m *Machine) Effects(from holdfast.EffectID, max int) (views []holdfast.Effect) {
 	return m.state.effectsFrom(from, max)
 }
 
 // Effect returns the outbox effect with this ID, and whether it exists.
-func (m *Machine) Effect(id holdfast.EffectID) (EffectView, bool) {
+func (m *Machine) Effect(id holdfast.EffectID) (holdfast.Effect, bool) {
 	if slot := m.findEffect(id); slot != 0 {
 		return m.state.effectView(slot), true
 	}
-	return EffectView{}, false
+	return holdfast.Effect{}, false
 }
 
 // Payment looks up a payment by its ID at the payment provider.
-func (m *Machine) Payment(ref string) (PaymentView, bool) {
+func (m *Machine) Payment(ref string) (holdfast.Payment, bool) {
 	if slot := m.findPaymentByRef([]byte(ref)); slot != 0 {
 		return m.state.paymentView(slot), true
 	}
-	return PaymentView{}, false
+	return holdfast.Payment{}, false
 }
 
 // Attempt looks up one attempt to pay for a hold, by the attempt's number.
-func (m *Machine) Attempt(hold holdfast.HoldID, attempt holdfast.Attempt) (PaymentView, bool) {
+func (m *Machine) Attempt(hold holdfast.HoldID, attempt holdfast.Attempt) (holdfast.Payment, bool) {
 	if slot := m.findAttempt(hold, attempt); slot != 0 {
 		return m.state.paymentView(slot), true
 	}
-	return PaymentView{}, false
+	return holdfast.Payment{}, false
 }
 
 // RestoreEpoch returns the value that identifies the cluster's latest restore from a backup. The bool is true while
@@ -158,21 +90,18 @@ func (m *Machine) RestoreEpoch() (holdfast.RestoreEpoch, bool) {
 	return m.state.restoreEpoch, m.state.pausedAfterRestore
 }
 
-// Ledger returns the money totals of an event. It scans all payments and orders, and no command can run meanwhile. Use
-// StateView.Ledger to avoid blocking the shard.
-func (m *Machine) Ledger(event holdfast.EventID) Ledger { return m.state.eventLedger(event) }
-
-// Ledger returns the money totals of an event.
-func (sv *StateView) Ledger(event holdfast.EventID) Ledger { return sv.state.eventLedger(event) }
+// Ledger returns the money totals of an event. It scans all payments and orders, and no command can run meanwhile. The
+// read query.Payments uses a view instead.
+func (m *Machine) Ledger(event holdfast.EventID) holdfast.Ledger { return m.state.eventLedger(event) }
 
 // Effects returns up to max outbox tasks with ID >= from, sorted by ID.
-func (sv *StateView) Effects(from holdfast.EffectID, max int) []EffectView {
+func (sv *StateView) Effects(from holdfast.EffectID, max int) []holdfast.Effect {
 	return sv.state.effectsFrom(from, max)
 }
 
 // Payments returns the payments of an event, for reconciliation.
-func (sv *StateView) Payments(event holdfast.EventID) iter.Seq[PaymentView] {
-	return func(yield func(PaymentView) bool) {
+func (sv *StateView) Payments(event holdfast.EventID) iter.Seq[holdfast.Payment] {
+	return func(yield func(holdfast.Payment) bool) {
 		// A payment record points only to its current effect. Collect earlier refunds that have failed, keyed by
 		// the payment's slot, so that they can be reported too.
 		failed := map[uint32]holdfast.EffectID{}
@@ -196,7 +125,7 @@ func (sv *StateView) Payments(event holdfast.EventID) iter.Seq[PaymentView] {
 	}
 }
 
-func (s *state) effectsFrom(from holdfast.EffectID, max int) (views []EffectView) {
+func (s *state) effectsFrom(from holdfast.EffectID, max int) (views []holdfast.Effect) {
 	type numbered struct {
 		id   holdfast.EffectID
 		slot uint32
@@ -214,27 +143,27 @@ func (s *state) effectsFrom(from holdfast.EffectID, max int) (views []EffectView
 	return views
 }
 
-func (s *state) effectView(slot uint32) EffectView {
+func (s *state) effectView(slot uint32) holdfast.Effect {
 	x := s.effects.At(slot)
 	e := s.events[x.Event]
-	v := EffectView{ID: x.ID, Event: e.id, Kind: x.Kind, State: x.State, Reason: x.Reason, Amount: e.money(x.Amount), NotBefore: x.NotBefore,
-		DeadlineMs: x.DeadlineMs, Tries: int(x.Tries), BlocksSeats: x.BlocksSeats, Code: string(x.lastCode()), Mode: e.paymentRules.Mode, Account: e.paymentRules.Account}
+	v := holdfast.Effect{ID: x.ID, Event: holdfast.EventRef{ID: e.id}, Kind: x.Kind, State: x.State, Reason: x.Reason, Amount: e.money(x.Amount), NotBefore: x.NotBefore,
+		Deadline: holdfast.WallTime(x.DeadlineMs), Tries: int(x.Tries), BlocksSeats: x.BlocksSeats, Code: string(x.lastCode()), Mode: e.paymentRules.Mode, Account: e.paymentRules.Account}
 	if v.Hold = x.Offer; x.Order != 0 {
 		o := s.orders.At(x.Order)
 		v.Hold = s.holds.At(o.Hold).ID
-		v.Order, v.MailHash = v.Hold.Order(), s.detailsOf(o).MailHash
+		v.Order = v.Hold.Order()
 	}
 	if x.Payment != 0 {
 		p := s.payments.At(x.Payment)
-		v.Hold, v.Attempt, v.RestoreEpoch, v.Payment, v.Capture = p.Hold, p.Attempt, p.RestoreEpoch, string(p.ref()), p.Capture
-		v.StartedMs, v.Refunded = p.StartedMs, p.refundedByProvider()+p.EarlierRefunds
-		// v.Refunded must be the sum of all the payment's refunds except x. If x is not the payment's current outbox
+		v.Hold, v.Attempt, v.RestoreEpoch, v.Payment, v.CaptureMethod = p.Hold, p.Attempt, p.RestoreEpoch, string(p.ref()), p.Capture
+		v.StartedAt, v.RefundedMinor = holdfast.WallTime(p.StartedMs), p.refundedByProvider()+p.EarlierRefunds
+		// v.RefundedMinor must be the sum of all the payment's refunds except x. If x is not the payment's current outbox
 		// task (p.Effect), the sum so far includes x and lacks the current task. So subtract x, and add the current
 		// effect.
 		if p.Effect != slot {
-			v.Refunded -= x.Amount
+			v.RefundedMinor -= x.Amount
 			if p.Effect != 0 {
-				v.Refunded += s.effects.At(p.Effect).Amount
+				v.RefundedMinor += s.effects.At(p.Effect).Amount
 			}
 		}
 		if x.Amount == 0 {
@@ -244,11 +173,11 @@ func (s *state) effectView(slot uint32) EffectView {
 	return v
 }
 
-func (s *state) paymentView(slot uint32) PaymentView {
+func (s *state) paymentView(slot uint32) holdfast.Payment {
 	p := s.payments.At(slot)
 	e := s.events[p.Event]
-	v := PaymentView{Hold: p.Hold, Event: e.id, Attempt: p.Attempt, RestoreEpoch: p.RestoreEpoch, Payment: string(p.ref()), State: p.State, Capture: p.Capture,
-		Amount: e.money(p.Quote.TotalMinor), StartedMs: p.StartedMs, Unmatched: p.Unmatched, Dispute: p.Dispute, Ledger: s.ledgerOf(p)}
+	v := holdfast.Payment{Hold: p.Hold, Event: e.ref(), Attempt: p.Attempt, RestoreEpoch: p.RestoreEpoch, Ref: string(p.ref()), State: p.State, CaptureMethod: p.Capture,
+		Amount: e.money(p.Quote.TotalMinor), StartedAt: holdfast.WallTime(p.StartedMs), Unmatched: p.Unmatched, Dispute: p.Dispute, Ledger: s.ledgerOf(p)}
 	if p.Order != 0 {
 		v.Order = p.Hold.Order()
 	}
@@ -259,8 +188,8 @@ func (s *state) paymentView(slot uint32) PaymentView {
 	return v
 }
 
-func (s *state) ledgerOf(p *paymentRecord) Ledger {
-	l := Ledger{Captured: p.Captured, RetainedFees: p.RetainedFees, Owed: p.Owed, Refunded: p.Refunded, ChargedBack: p.ChargedBack, ChargebackLoss: p.ChargebackLoss, ManuallyRefunded: p.ManuallyRefunded}
+func (s *state) ledgerOf(p *paymentRecord) holdfast.Ledger {
+	l := holdfast.Ledger{Captured: p.Captured, RetainedFees: p.RetainedFees, Owed: p.Owed, Refunded: p.Refunded, ChargedBack: p.ChargedBack, ChargebackLoss: p.ChargebackLoss, ManuallyRefunded: p.ManuallyRefunded}
 	l.Capturing = p.capturedOrCapturing() - p.Captured
 	if p.Order != 0 {
 		l.NetSales = s.detailsOf(s.orders.At(p.Order)).RemainingMinor
@@ -268,7 +197,7 @@ func (s *state) ledgerOf(p *paymentRecord) Ledger {
 	return l
 }
 
-func (s *state) eventLedger(event holdfast.EventID) (sum Ledger) {
+func (s *state) eventLedger(event holdfast.EventID) (sum holdfast.Ledger) {
 	for _, p := range s.payments.All() {
 		if s.events[p.Event].id != event {
 			continue
@@ -348,16 +277,9 @@ func (sv *StateView) Persons(step func()) func(holdfast.HoldID) []byte {
 	}
 }
 
-// FailedRefundView describes a refund of an order that has failed for good (is dead-lettered) and needs an operator.
-type FailedRefundView struct {
-	Effect      holdfast.EffectID
-	AmountMinor int64
-	Code        string // error code of the last try
-}
-
 // failedRefundsOf returns the failed refunds of a payment. It returns none while a dispute is open, because refunds
 // then wait for the bank's decision.
-func (s *state) failedRefundsOf(payment uint32) (views []FailedRefundView) {
+func (s *state) failedRefundsOf(payment uint32) (views []holdfast.FailedRefund) {
 	p := s.payments.At(payment)
 	left := p.FailedRefunds
 	if left == 0 || p.Dispute == holdfast.DisputeOpened {
@@ -365,7 +287,7 @@ func (s *state) failedRefundsOf(payment uint32) (views []FailedRefundView) {
 	}
 	add := func(x *effectRecord) {
 		if x.Payment == payment && x.Kind == holdfast.EffectRefund && x.State == holdfast.EffectDeadLettered {
-			views, left = append(views, FailedRefundView{Effect: x.ID, AmountMinor: x.Amount, Code: string(x.lastCode())}), left-x.Amount
+			views, left = append(views, holdfast.FailedRefund{Effect: x.ID, AmountMinor: x.Amount, Code: string(x.lastCode())}), left-x.Amount
 		}
 	}
 	if p.Effect != 0 {
@@ -384,20 +306,12 @@ func (s *state) failedRefundsOf(payment uint32) (views []FailedRefundView) {
 	return views
 }
 
-// ManualRefundView is a refund that the organizer paid outside the payment provider.
-type ManualRefundView struct {
-	AtMs        int64 // when the refund was recorded, in Unix milliseconds
-	AmountMinor int64
-	Author      string // who recorded it; empty in a cluster without certificates
-	Reference   string
-}
-
 // manualRefundsOf returns the refunds that the organizer paid by hand for the order with this index, oldest first.
-func (s *state) manualRefundsOf(order uint32) (views []ManualRefundView) {
+func (s *state) manualRefundsOf(order uint32) (views []holdfast.ManualRefund) {
 	payment := s.orders.At(order).Payment
 	for _, r := range s.manualRefunds {
 		if r.Order == order || payment != 0 && r.Payment == payment {
-			views = append(views, ManualRefundView{AtMs: r.AtMs, AmountMinor: r.AmountMinor, Author: r.Author, Reference: r.Reference})
+			views = append(views, holdfast.ManualRefund{At: holdfast.WallTime(r.AtMs), AmountMinor: r.AmountMinor, Author: r.Author, Reference: r.Reference})
 		}
 	}
 	return views

@@ -351,46 +351,37 @@ func (m *Machine) useAccessCode(codeSlot, holdSlot uint32) {
 	m.state.accessCodes.Use(codeSlot, h.ID)
 }
 
-// CodeView describes an access code, including how often it has been used.
-type CodeView struct {
-	accesscode.Code
-	// Outcome says whether the code could be used now: OK, CodeInvalid or CodeUsedUp.
-	Outcome holdfast.Outcome
-}
-
 // Code returns one access code of an event.
-func (m *Machine) Code(event holdfast.EventID, code holdfast.AccessCode) (CodeView, bool) {
+func (m *Machine) Code(event holdfast.EventID, code holdfast.AccessCode) (holdfast.Code, bool) {
 	e := m.event(event)
 	if e == nil {
-		return CodeView{}, false
+		return holdfast.Code{}, false
 	}
 	slot := m.state.accessCodes.Find(e.index, code)
 	if slot == 0 {
-		return CodeView{}, false
+		return holdfast.Code{}, false
 	}
-	found := m.state.accessCodes.At(slot)
-	return CodeView{found, codeOutcome(&found, e.phaseIndex)}, true
+	return e.codeView(m.state.accessCodes.At(slot)), true
+}
+
+func (e *event) codeView(c accesscode.Code) holdfast.Code {
+	return holdfast.Code{Code: c.Hash, CodeTerms: c.CodeTerms, Uses: c.Uses, Outcome: codeOutcome(&c, e.phaseIndex)}
 }
 
 // Codes returns the access codes of an event in the order of creation.
-func (sv *StateView) Codes(event holdfast.EventID) iter.Seq[CodeView] {
-	return func(yield func(CodeView) bool) {
+func (sv *StateView) Codes(event holdfast.EventID) iter.Seq[holdfast.Code] {
+	return func(yield func(holdfast.Code) bool) {
 		for _, e := range sv.state.events {
 			if e.id != event {
 				continue
 			}
 			for found := range sv.state.accessCodes.OfEvent(e.index) {
-				if !yield(CodeView{found, codeOutcome(&found, e.phaseIndex)}) {
+				if !yield(e.codeView(found)) {
 					return
 				}
 			}
 		}
 	}
-}
-
-// HoldsWithCode returns the holds and orders that use an access code, in any event.
-func (sv *StateView) HoldsWithCode(code holdfast.AccessCode) map[holdfast.HoldID]bool {
-	return sv.state.accessCodes.HoldsWith(code)
 }
 
 // setSaleState changes the state of an event's sale.

@@ -102,7 +102,7 @@ func TestBuyerRecordFitsACacheLine(t *testing.T) {
 	buyers := q.m.state.buyers.Len()
 	q.must(holdfast.OK, &command.JoinBatch{Count: holdfast.JoinBatchEntriesMax, Root: [32]byte{1}})
 	equal(t, "records for 4096 waiting people", q.m.state.buyers.Len()-buyers, 0)
-	equal(t, "places", q.queueView().Issued, holdfast.JoinBatchEntriesMax)
+	equal(t, "places", q.queueView().Joined, holdfast.JoinBatchEntriesMax)
 }
 
 // TestQueueEntriesAreKeptForADayAfterTheSale: one day after the sale was closed, queue entries are deleted and counted
@@ -125,7 +125,7 @@ func TestQueueEntriesAreKeptForADayAfterTheSale(t *testing.T) {
 	for _, n := range v.Counts {
 		sum += n
 	}
-	equal(t, "places", sum, v.Issued)
+	equal(t, "places", sum, v.Joined)
 }
 
 // The secret that seeds the waiting room's lottery must stay hidden until the draw. This test searches all results,
@@ -210,7 +210,7 @@ func TestSchedulesFollowTheWallClock(t *testing.T) {
 		}
 		if at >= 30_000 {
 			want = holdfast.QueueFrozen
-			equal(t, "freeze time", queue.FrozenMs, 30_000)
+			equal(t, "freeze time", queue.FrozenAt.UnixMilli(), 30_000)
 		}
 		equal(t, fmt.Sprint("the queue at ", at), queue.State, want)
 		equal(t, fmt.Sprint("the sale at ", at), view.Sale == holdfast.SaleOpen, at >= 40_000)

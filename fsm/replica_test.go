@@ -128,12 +128,12 @@ func (w *randomWalk) command() command.Command {
 	case 9, 10, 11:
 		return &command.BeginPayment{Buyer: h.buyer, Hold: h.id, Attempt: attempt, Amount: amount}
 	case 12, 13:
-		sell := &command.Sell{Hold: h.id, SaleKind: command.SoldByPayment, Attempt: attempt, Amount: amount, Payment: fmt.Sprint("pi_", h.id)}
+		sell := &command.Sell{Hold: h.id, SaleKind: holdfast.SoldByPayment, Attempt: attempt, Amount: amount, Payment: fmt.Sprint("pi_", h.id)}
 		if w.random.IntN(3) == 0 {
 			sell.Payment = "pi_1"
 		}
 		if w.random.IntN(4) == 0 {
-			sell.SaleKind, sell.Attempt, sell.Payment = command.SoldWithoutCharge, 0, ""
+			sell.SaleKind, sell.Attempt, sell.Payment = holdfast.SoldWithoutCharge, 0, ""
 			sell.Amount.AmountMinor = 0
 		}
 		return sell

@@ -56,7 +56,7 @@ func TestResultShowsNoHoldOfAnotherEvent(t *testing.T) {
 func TestResultIsSafeForAnyCommandOutcomeAndState(t *testing.T) {
 	s := newSale(t, func(spec *eventspec.Spec) { spec.HoldRules.NoOrphans, spec.HoldRules.SeatsPerBuyer = true, 9 })
 	open, sold := s.hold(1, 0, 1).Hold, s.hold(2, 2, 3)
-	s.must(holdfast.OK, &command.Sell{Hold: sold.Hold, SaleKind: command.SoldByInvoice, Amount: sold.Amount})
+	s.must(holdfast.OK, &command.Sell{Hold: sold.Hold, SaleKind: holdfast.SoldByInvoice, Amount: sold.Amount})
 	key := holdfast.QueueKey{1}
 	for event := holdfast.EventID(1); event <= 4; event++ { // 1 is a draft; the queue of 2 is closed, 3 open, 4 drawn
 		spec, head := hall(), command.Header{Event: event}
@@ -137,7 +137,7 @@ func examples(hold holdfast.HoldID, order holdfast.OrderID, proof command.Proof)
 		&command.BeginPayment{Buyer: buyer, Hold: hold, Attempt: 1, Amount: eur(1)},
 		&command.CancelPayment{Buyer: buyer, Hold: hold},
 		&command.SetPriceTypes{Buyer: buyer, Hold: hold, Seats: []command.SeatPriceType{{Seat: 1}}},
-		&command.Sell{Hold: hold, SaleKind: command.SoldByInvoice, Amount: eur(1)},
+		&command.Sell{Hold: hold, SaleKind: holdfast.SoldByInvoice, Amount: eur(1)},
 		&command.PutEvent{Spec: hall()},
 		&command.PutEvent{MayChangeSeats: true, Spec: hall()},
 		&command.SetSale{State: holdfast.SaleOpen},

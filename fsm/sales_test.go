@@ -3,14 +3,14 @@ package fsm
 import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/sales"
+	"github.com/holdfast-db/holdfast/fsm/sales"
 )
 
 // salesAddUp checks that the sales statistics agree with the seat counters and with atProvider, the net amount that the
 // payment provider has received. The random payment tests call it after each log entry.
 func (s *shard) salesAddUp(atProvider int64) {
 	e, _ := s.m.Event(theEvent)
-	layout, err := eventspec.NewLayout(e.Spec, e.GrowthSteps)
+	layout, err := eventspec.NewLayout(&e.Spec, e.GrowthSteps)
 	if err != nil {
 		s.Fatalf("%v", err)
 	}
@@ -19,7 +19,7 @@ func (s *shard) salesAddUp(atProvider int64) {
 	t := view.Sales(theEvent, layout, func(int64) string { return "today" })
 	revenue := int64(0)
 	for i, n := range e.Tiers {
-		if g := t.Tiers[i]; g.Sold != int(n[holdfast.Sold]) || g.Held != int(n[holdfast.Held]+n[holdfast.Paying]) {
+		if g := t.Tiers[i]; g.Sold != n.Sold || g.Held != n.Held+n.Paying {
 			s.Fatalf("entry %d: tier %d has %v, but the figures say %+v", s.index, i, n, g)
 		}
 		revenue += t.Tiers[i].RevenueMinor

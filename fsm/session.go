@@ -364,40 +364,27 @@ func (m *Machine) hasOpenTurns(e *event) bool {
 	return latest.calledAt+clockFromMs(e.queueRules().CallMs) > m.state.clock
 }
 
-// QueueEntryView is the current state of one queue entry.
-type QueueEntryView struct {
-	Number      holdfast.QueueNumber // rank in order of arrival
-	State       holdfast.QueueEntryState
-	Drawn       bool                   // whether the draw has taken place; only then are Position and Ahead valid
-	Position    holdfast.QueuePosition // current position
-	CalledUpTo  holdfast.QueuePosition // every position below this one has been given a turn
-	Ahead       uint32                 // number of positions that get their turn before this one
-	Until       holdfast.Clock         // end of the turn, session or offer; 0: none
-	MissedTurns uint8
-	Waitlist    bool   // the entry is on the waitlist
-	Rank        uint32 // number of waitlist entries ahead
-}
-
 // QueueEntry returns the state of a queue entry. It returns false unless key and the Merkle path prove that the caller
 // owns the entry.
-func (m *Machine) QueueEntry(id holdfast.EventID, number holdfast.QueueNumber, key holdfast.QueueKey, path [][32]byte) (QueueEntryView, bool) {
+func (m *Machine) QueueEntry(id holdfast.EventID, number holdfast.QueueNumber, key holdfast.QueueKey, path [][32]byte) (holdfast.QueueEntry, bool) {
 	e := m.event(id)
 	if e == nil || !e.validProof(&command.Proof{QueueNumber: number, Key: key, Path: path}) {
-		return QueueEntryView{}, false
+		return holdfast.QueueEntry{}, false
 	}
 	q := e.queue
-	v := QueueEntryView{Number: number, CalledUpTo: q.calledUpTo, Drawn: q.drawn}
+	v := holdfast.QueueEntry{Event: e.ref(), Number: number, CalledUpTo: q.calledUpTo, Drawn: q.drawn}
 	slot := m.findBuyer(e, key.Buyer())
 	if state, ok := m.queueStateOf(slot); ok {
 		b := m.state.buyers.At(slot)
-		v.Number, v.Position, v.MissedTurns = b.QueueNumber, b.QueuePosition, b.MissedTurns
+		v.Number, v.Position, v.Requeues = b.QueueNumber, b.QueuePosition, int(b.MissedTurns)
 		v.State, v.Until = m.effectiveState(e, b, state)
-		v.Waitlist = b.WaitlistSlot != 0
-		v.Rank = e.waitlistRank(m, b.WaitlistSlot)
+		v.Waitlisted = b.WaitlistSlot != 0
+		v.WaitlistRank = e.waitlistRank(m, b.WaitlistSlot)
 	} else if v.Drawn {
 		v.Position = q.drawnPosition(number, key)
 		v.State, v.Until = q.turnState(v.Position, m.state.clock, e.queueRules().CallMs)
 	}
+	v.Remaining = m.state.clock.Until(v.Until)
 	if v.Drawn && v.Position > v.CalledUpTo {
 		v.Ahead = uint32(v.Position - v.CalledUpTo)
 	}

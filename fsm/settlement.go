@@ -159,7 +159,7 @@ func (m *Machine) sellFromLatePayment(payment uint32) bool {
 	m.assignUnits(e, slot, seats)
 	m.state.buyers.Edit(buyerSlot).Tickets += tickets
 	m.addPromoUse(payment)
-	order := m.makeOrder(e, slot, orderRecord{Kind: command.SoldByPayment}, detailsFromPayment(&p), string(p.ref()))
+	order := m.makeOrder(e, slot, orderRecord{Kind: holdfast.SoldByPayment}, detailsFromPayment(&p), string(p.ref()))
 	m.state.payments.Edit(payment).Order = order
 	m.state.orders.Edit(order).Payment = payment
 	m.requireBalance(payment)

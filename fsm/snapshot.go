@@ -267,7 +267,7 @@ func (s *state) validate() error {
 		}
 	}
 	for slot, o := range s.orders.All() {
-		if !s.holds.Has(o.Hold) || s.holds.At(o.Hold).Order != slot || o.Kind < command.SoldByPayment || o.Kind > command.SoldByInvoice {
+		if !s.holds.Has(o.Hold) || s.holds.At(o.Hold).Order != slot || o.Kind < holdfast.SoldByPayment || o.Kind > holdfast.SoldByInvoice {
 			return fmt.Errorf("the order in slot %d has an invalid hold (slot %d) or kind (%d)", slot, o.Hold, o.Kind)
 		}
 	}
@@ -350,7 +350,7 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 	m.rebuildQueueIndexes()
 	m.orderByProviderPaymentID = container.NewIndex(m.state.orders.Len(), nil)
 	for slot, o := range m.state.orders.All() {
-		if o.Kind == command.SoldByPayment {
+		if o.Kind == holdfast.SoldByPayment {
 			m.orderByProviderPaymentID.Add(container.Hash(m.hashSeed, o.ref()), slot)
 		}
 	}

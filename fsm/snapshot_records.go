@@ -7,7 +7,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/container"
 	"github.com/holdfast-db/holdfast/internal/frame"
 )
@@ -336,7 +335,7 @@ func (s *state) writeOrder(o *orderRecord, f *frame.Writer) {
 func (s *state) readOrder(o *orderRecord, f *frame.Reader) {
 	o.SoldAtMs = int64(f.U64())
 	o.Hold = f.U32()
-	o.Kind = command.SaleKind(f.U8())
+	o.Kind = holdfast.SaleKind(f.U8())
 	details := orderDetails{TicketVersion: f.U16(), ManuallyRefunded: int64(f.U64()), ManualRefundDue: int64(f.U64())}
 	o.RefBytes = readRef(f, &o.Ref)
 	o.State, o.CountsPromo, o.Payment = holdfast.OrderState(f.U8()), f.Bool(), f.U32()

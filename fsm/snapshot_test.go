@@ -84,9 +84,9 @@ func (r *randomCommands) command(s *shard) command.Command {
 	case 3, 4:
 		return &command.BeginPayment{Buyer: buyer, Hold: hold, Attempt: v.Attempt + 1, Amount: eur(v.Amount.AmountMinor)}
 	case 5, 6:
-		return &command.Sell{Hold: hold, SaleKind: command.SoldByPayment, Attempt: max(v.Attempt, 1), Amount: eur(v.Amount.AmountMinor), Payment: hold.String()}
+		return &command.Sell{Hold: hold, SaleKind: holdfast.SoldByPayment, Attempt: max(v.Attempt, 1), Amount: eur(v.Amount.AmountMinor), Payment: hold.String()}
 	case 7:
-		return &command.Sell{Hold: hold, SaleKind: command.SoldByInvoice, Amount: eur(v.Amount.AmountMinor)}
+		return &command.Sell{Hold: hold, SaleKind: holdfast.SoldByInvoice, Amount: eur(v.Amount.AmountMinor)}
 	case 8:
 		return &command.Block{Unblock: r.IntN(2) == 0, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(r.IntN(hallUnits))}}
 	case 9:

@@ -5,13 +5,12 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/internal/accesscode"
+	"github.com/holdfast-db/holdfast/fsm/internal/activity"
 	"github.com/holdfast-db/holdfast/fsm/internal/dedup"
 	"github.com/holdfast-db/holdfast/fsm/internal/moves"
 	"github.com/holdfast-db/holdfast/fsm/internal/pictures"
 	"github.com/holdfast-db/holdfast/internal/auditlog"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/container"
-	"github.com/holdfast-db/holdfast/internal/sales"
 	"github.com/holdfast-db/holdfast/internal/seating"
 )
 
@@ -131,12 +130,12 @@ type holdRecord struct {
 // of the memory in a long sale. To keep this record at 88 bytes, rarely used fields are in orderDetails. Orders are
 // stored in order of sale.
 type orderRecord struct {
-	SoldAtMs int64            // time of the sale, in Unix milliseconds
-	Hold     uint32           // slot in state.holds of the hold that was sold
-	Details  uint32           // slot in state.orderDetails; 0 if the details equal defaultDetails
-	Payment  uint32           // slot in state.payments; 0 if the order has no payment record
-	Kind     command.SaleKind // paid through the provider, free, or by invoice
-	RefBytes uint8            // length of Ref
+	SoldAtMs int64             // time of the sale, in Unix milliseconds
+	Hold     uint32            // slot in state.holds of the hold that was sold
+	Details  uint32            // slot in state.orderDetails; 0 if the details equal defaultDetails
+	Payment  uint32            // slot in state.payments; 0 if the order has no payment record
+	Kind     holdfast.SaleKind // paid through the provider, free, or by invoice
+	RefBytes uint8             // length of Ref
 	State    holdfast.OrderState
 	// CountsPromo is true if the order counts towards the usage limit of its promotion code. If the order has a payment
 	// record, paymentRecord.CountsPromo is set instead.
@@ -213,7 +212,7 @@ type event struct {
 
 	units seating.Inventory // each unit's state and the hold that owns it
 
-	activity sales.Activity // abandoned holds and the queue's length over time, for the dashboard
+	activity activity.Activity // abandoned holds and the queue's length over time, for the dashboard
 
 	holdCount, orderCount uint32 // number of unsold holds and of orders; derived from the records
 	dueEffectCount        int    // number of the event's effects that are ready to run; derived from state.effects

@@ -257,11 +257,11 @@ func (s *paymentTranscript) command(verb string, words []string) command.Command
 		}
 		return c
 	case "sell":
-		c := &command.Sell{Hold: hold, Amount: s.amount("0"), SaleKind: command.SoldWithoutCharge}
+		c := &command.Sell{Hold: hold, Amount: s.amount("0"), SaleKind: holdfast.SoldWithoutCharge}
 		if at(1) == "invoiced" {
-			c.SaleKind, c.Amount, c.Payment = command.SoldByInvoice, s.amount(at(2)), at(3)
+			c.SaleKind, c.Amount, c.Payment = holdfast.SoldByInvoice, s.amount(at(2)), at(3)
 		} else if at(1) != "free" {
-			c.SaleKind, c.Attempt, c.Amount, c.Payment, c.Mode, c.Account = command.SoldByPayment, attempt(1), s.amount(at(2)), at(3), s.mode, "acct"
+			c.SaleKind, c.Attempt, c.Amount, c.Payment, c.Mode, c.Account = holdfast.SoldByPayment, attempt(1), s.amount(at(2)), at(3), s.mode, "acct"
 		}
 		return c
 	case "attach":
@@ -330,7 +330,7 @@ func (s *paymentTranscript) showState() (lines []string) {
 		lines = append(lines, line+map[bool]string{true: ", valid"}[o.Valid()])
 	}
 	for p := range c.Payments(theEvent) {
-		line := fmt.Sprintf("  payment #%d %q is %s", p.Attempt, p.Payment, p.State)
+		line := fmt.Sprintf("  payment #%d %q is %s", p.Attempt, p.Ref, p.State)
 		if p.Unmatched {
 			line += ", unmatched"
 		}
@@ -346,7 +346,7 @@ func (s *paymentTranscript) showState() (lines []string) {
 		}
 		lines = append(lines, line)
 	}
-	s.m.DueEffects(100, func(e EffectView) bool {
+	s.m.DueEffects(100, func(e holdfast.Effect) bool {
 		lines = append(lines, fmt.Sprintf("  due %s: %s", e.ID, aboutEffect(e)))
 		return true
 	})
@@ -361,7 +361,7 @@ func (s *paymentTranscript) showState() (lines []string) {
 	return lines
 }
 
-func aboutEffect(e EffectView) string {
+func aboutEffect(e holdfast.Effect) string {
 	about := e.Kind.String()
 	if e.Reason != 0 {
 		about += " that it is " + e.Reason.String()

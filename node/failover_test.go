@@ -121,10 +121,10 @@ func TestStaleReadsReportTheirAge(t *testing.T) {
 		leader := c.awaitLeader(shard)
 		follower := (leader + 1) % 3
 
-		var held uint32
+		var held int
 		count := func(m *fsm.Machine) {
 			view, _ := m.Event(event)
-			held = view.Total[holdfast.Held]
+			held = view.Total.Held
 		}
 		strict, err := c.nodes[leader].Read(t.Context(), shard, false, count)
 		if err != nil || held != 1 || strict.Index <= at.Index || strict.Stale != 0 {
@@ -205,7 +205,7 @@ func TestWatchContinuesAfterFailover(t *testing.T) {
 		var cuts int
 		watch := func(i int, until func() bool) {
 			enough := errors.New("enough")
-			err := c.nodes[i].Watch(t.Context(), shard, event, revision+min(revision, 1), func(ch node.Changes) error {
+			err := c.nodes[i].Watch(t.Context(), shard, event, revision+min(revision, 1), func(ch holdfast.Changes) error {
 				if ch.Full {
 					cuts++
 					for seat, state := range ch.States {
@@ -259,15 +259,15 @@ func TestSlowWatcherGetsFullState(t *testing.T) {
 	inCluster(t, 1, node.Config{}, func(t *testing.T, c *cluster) {
 		event, shard := c.event("one", 40_000, eventspec.HoldRules{ManyOpenHolds: true, SeatsPerHold: 64, SeatsPerBuyer: 60_000})
 		enough, messages := errors.New("enough"), 0
-		states := make([]byte, 40_000)
-		err := c.nodes[0].Watch(t.Context(), shard, event, 0, func(ch node.Changes) error {
+		states := make([]holdfast.SeatState, 40_000)
+		err := c.nodes[0].Watch(t.Context(), shard, event, 0, func(ch holdfast.Changes) error {
 			messages++
 			switch {
 			case ch.Full:
 				copy(states, ch.States)
 			default:
 				for n, seat := range ch.Seats {
-					states[seat] = byte(ch.SeatStates[n])
+					states[seat] = ch.SeatStates[n]
 				}
 			}
 			// While the watcher is blocked on its first message, make more seat changes than the node can buffer for
@@ -292,7 +292,7 @@ func TestSlowWatcherGetsFullState(t *testing.T) {
 			t.Fatal(err)
 		}
 		for seat := range 64 * 10 * 62 {
-			if states[seat] != byte(holdfast.Held) {
+			if states[seat] != holdfast.Held {
 				t.Fatalf("seat %d is %v", seat, holdfast.SeatState(states[seat]))
 			}
 		}

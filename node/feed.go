@@ -5,24 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm"
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
-
-// Changes is one message to a caller of Watch. It contains either an event's changes since the previous message or the
-// state of all its seats.
-type Changes struct {
-	Position holdfast.LogPosition
-	Revision holdfast.Revision // the event's change counter, after these changes
-	// Full means that this message replaces everything that the watcher has received so far. States then holds the
-	// state of every seat, one byte per seat.
-	Full   bool
-	States []byte
-	// Seats lists each changed seat once. SeatStates[i] is the latest state of Seats[i].
-	Seats      []holdfast.SeatIndex
-	SeatStates []holdfast.SeatState
-	Sale       holdfast.SaleState
-	Queue      *fsm.QueueView // current state of the waiting room; nil if the event has none
-}
 
 const (
 	// feedCapacity is the number of recent changes that a shard keeps for its watchers, in 2 MiB of memory. A watcher

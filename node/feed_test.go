@@ -30,7 +30,7 @@ func TestWatcherNeverGetsAnOlderRevision(t *testing.T) {
 		seen := holdfast.Revision(0)
 		watched := make(chan error)
 		go func() {
-			watched <- follower.Watch(ctx, shard, event, 0, func(ch node.Changes) error {
+			watched <- follower.Watch(ctx, shard, event, 0, func(ch holdfast.Changes) error {
 				if ch.Revision < seen {
 					t.Errorf("a watcher at revision %d was sent %d", seen, ch.Revision)
 				}

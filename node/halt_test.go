@@ -50,7 +50,7 @@ func TestFailedAssertionHaltsOnlyItsShard(t *testing.T) {
 			if _, err := n.Read(t.Context(), faulty, true, func(*fsm.Machine) {}); !errors.Is(err, holdfast.Halted) {
 				t.Errorf("a read on the halted shard got %v", err)
 			}
-			if err := n.Watch(t.Context(), faulty, one, 0, func(node.Changes) error { return nil }); !errors.Is(err, holdfast.Halted) {
+			if err := n.Watch(t.Context(), faulty, one, 0, func(holdfast.Changes) error { return nil }); !errors.Is(err, holdfast.Halted) {
 				t.Errorf("a watcher of the halted shard got %v", err)
 			}
 			if n.Ready() {

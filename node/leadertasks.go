@@ -9,9 +9,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/directory"
 	"github.com/holdfast-db/holdfast/internal/timezone"
@@ -152,13 +152,13 @@ func (g *group) applyTimeZoneChanges(now time.Duration) {
 		return
 	}
 	g.tasks.nextTimeZoneCheck = now + time.Minute
-	var events []fsm.EventView
+	var events []view.Event
 	var clock holdfast.Clock
 	if _, err := g.applier.withMachine(func(m machine) { events, clock = m.(salesMachine).Specs(), m.Clock() }); err != nil {
 		return
 	}
 	for _, e := range events {
-		updatedSpec, changedFields := timezone.Recompute(e.Spec, g.clock.Now())
+		updatedSpec, changedFields := timezone.Recompute(&e.Spec, g.clock.Now())
 		if len(changedFields) == 0 {
 			continue
 		}

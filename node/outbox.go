@@ -4,10 +4,10 @@ import (
 	"context"
 	"time"
 
-	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/admission"
 	"github.com/holdfast-db/holdfast/internal/outbox"
+	"github.com/holdfast-db/holdfast/internal/query"
 )
 
 // This file serves the frontends' workers, which execute effects: tasks outside the cluster, such as captures and
@@ -33,15 +33,6 @@ func (g *group) lockLeaderState() (*leaderState, error) {
 	return state, nil
 }
 
-// LeasedEffects lists the effects that a worker has leased and should now execute.
-type LeasedEffects struct {
-	LogPosition  holdfast.LogPosition
-	Cluster      string                // the cluster's id
-	RestoreEpoch holdfast.RestoreEpoch // when the cluster was last restored from a backup or recovered; 0: never
-	ValidFor     time.Duration         // how long the leases last
-	Effects      []fsm.EffectView
-}
-
 // leaseRetryInterval is the minimum time between two searches of the outbox while LeaseEffects is waiting for work.
 // Without this limit, a busy shard would search after every applied log entry.
 const leaseRetryInterval = 20 * time.Millisecond
@@ -49,19 +40,19 @@ const leaseRetryInterval = 20 * time.Millisecond
 // LeaseEffects reserves effects (jobs such as captures and refunds) for the calling worker, the most urgent first. It
 // also ends the worker's leases on effects that it has finished. If no effect is due, it waits for one, or returns an
 // empty list when ctx ends. Leases are not stored in the log; see outbox.Leases.
-func (n *Node) LeaseEffects(ctx context.Context, shard holdfast.ShardID, request outbox.LeaseRequest) (LeasedEffects, error) {
+func (n *Node) LeaseEffects(ctx context.Context, shard holdfast.ShardID, request query.LeaseRequest) (query.Lease, error) {
 	g, err := n.group(shard)
 	if err != nil {
-		return LeasedEffects{}, err
+		return query.Lease{}, err
 	}
 	if shard == holdfast.Directory {
-		return LeasedEffects{}, invalid("shard", "the directory has no effects")
+		return query.Lease{}, invalid("shard", "the directory has no effects")
 	}
 	for {
 		applied := g.applier.progress.changed()
 		leased, err := g.leaseEffects(request)
 		leased.Cluster = n.storage.Identity().Cluster
-		if err != nil || len(leased.Effects) > 0 || request.NewLeasesMax <= 0 {
+		if err != nil || len(leased.Effects) > 0 || request.Max <= 0 {
 			return leased, err
 		}
 		select {
@@ -75,7 +66,7 @@ func (n *Node) LeaseEffects(ctx context.Context, shard holdfast.ShardID, request
 }
 
 // leaseEffects leases the effects that are due now to the requesting worker. It does not wait for more.
-func (g *group) leaseEffects(request outbox.LeaseRequest) (leased LeasedEffects, err error) {
+func (g *group) leaseEffects(request query.LeaseRequest) (leased query.Lease, err error) {
 	state, err := g.lockLeaderState()
 	if err != nil {
 		return leased, err

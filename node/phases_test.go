@@ -62,11 +62,11 @@ func TestPhasesOpenByThemselves(t *testing.T) {
 		if r := cr.one(&command.PutCodes{Codes: codes, CodeTerms: holdfast.CodeTerms{UsesMax: 1, Phase: 1}}); r.Outcome != holdfast.OK {
 			t.Fatal(r.Outcome)
 		}
-		state := func(when string, queue holdfast.QueueState, sale holdfast.SaleState, free int) fsm.QueueView {
+		state := func(when string, queue holdfast.QueueState, sale holdfast.SaleState, free int) holdfast.Queue {
 			t.Helper()
 			v, _ := cr.queueView()
-			if v.State != queue || cr.sale() != sale || int(v.Units[holdfast.Free]) != free {
-				t.Errorf("%s: the queue is %s, the sale %s, and %d seats are free; want %s, %s and %d", when, v.State, cr.sale(), v.Units[holdfast.Free], queue, sale, free)
+			if v.State != queue || cr.sale() != sale || v.Units.Free != free {
+				t.Errorf("%s: the queue is %s, the sale %s, and %d seats are free; want %s, %s and %d", when, v.State, cr.sale(), v.Units.Free, queue, sale, free)
 			}
 			return v
 		}
@@ -85,12 +85,12 @@ func TestPhasesOpenByThemselves(t *testing.T) {
 			cr.buy(codes)
 		}
 		v := state("after the members have bought", holdfast.QueueDrawn, holdfast.SaleOpen, 1140)
-		if v.Units[holdfast.Sold] != 40 || cr.people[20].step != 1 {
-			t.Errorf("%d seats are sold to 20 members; the visitor without a code is at step %d", v.Units[holdfast.Sold], cr.people[20].step)
+		if v.Units.Sold != 40 || cr.people[20].step != 1 {
+			t.Errorf("%d seats are sold to 20 members; the visitor without a code is at step %d", v.Units.Sold, cr.people[20].step)
 		}
 
 		until(2, 22, 0)
-		free := state("after the presale", holdfast.QueueUnopened, holdfast.SaleDraft, 1180-30-40+sold(c, cr, 1)).Units[holdfast.Free]
+		free := state("after the presale", holdfast.QueueUnopened, holdfast.SaleDraft, 1180-30-40+sold(c, cr, 1)).Units.Free
 		if r := cr.one(&command.Hold{Buyer: cr.people[0].buyer(), Code: codes[0], Selections: best(2)}); r.Outcome != holdfast.EventNotOpen {
 			t.Errorf("a member after the presale: %s", r.Outcome)
 		}
@@ -141,7 +141,7 @@ func TestNewerZoneDataMovesTheOpening(t *testing.T) {
 func sold(c *cluster, cr *crowd, allocation int) (n int) {
 	_, _ = c.nodes[c.awaitLeader(cr.shard)].Read(c.t.Context(), cr.shard, true, func(m *fsm.Machine) {
 		e, _ := m.Event(cr.event)
-		n = int(e.Allocations[allocation][holdfast.Sold])
+		n = e.Allocations[allocation].Sold
 	})
 	return n
 }
@@ -156,7 +156,7 @@ func (c *crowd) buy(codes []holdfast.AccessCode) {
 	v, _ := c.queueView()
 	for i := range c.people {
 		p := &c.people[i]
-		if p.at = draw.Position(v.Seed, v.DrawSize, p.number, p.key); p.step == 2 || p.at >= v.CalledUpTo {
+		if p.at = draw.Position(v.Seed, v.DrawnEntries, p.number, p.key); p.step == 2 || p.at >= v.CalledUpTo {
 			continue
 		}
 		if p.step == 0 {
@@ -178,7 +178,7 @@ func (c *crowd) buy(codes []holdfast.AccessCode) {
 			continue
 		}
 		if r.Outcome == holdfast.OK {
-			r = c.one(&command.Sell{Hold: r.Hold, SaleKind: command.SoldByInvoice, Amount: r.Amount})
+			r = c.one(&command.Sell{Hold: r.Hold, SaleKind: holdfast.SoldByInvoice, Amount: r.Amount})
 		}
 		if r.Outcome != holdfast.OK {
 			c.t.Fatalf("visitor %d: %s", i, r.Outcome)

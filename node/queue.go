@@ -101,9 +101,9 @@ func (g *group) nextQueueCommand(e *fsm.QueuedEvent, elapsed time.Duration, util
 		return c
 	case queue.State == holdfast.QueueFrozen: // the cut-off has passed, so the draw is due
 		// The waiting room's lottery (the draw) can include a value from a public randomness beacon, such as drand. In
-		// that case a frontend fetches the value and submits the draw. If that has not happened by FallbackAtMs, the
+		// that case a frontend fetches the value and submits the draw. If that has not happened by FallbackAt, the
 		// leader makes the draw without the value.
-		if e.Rules.Beacon.Kind != holdfast.BeaconNone && wallMs < queue.FallbackAtMs {
+		if e.Rules.Beacon.Kind != holdfast.BeaconNone && wallMs < holdfast.WallMs(queue.FallbackAt) {
 			return nil
 		}
 		return &command.Draw{}
@@ -134,7 +134,7 @@ func (g *group) advanceQueue(e *fsm.QueuedEvent, elapsed time.Duration, utilizat
 	controller := rooms.controllers[e.ID]
 	if controller == nil {
 		resumed := admission.Resume(inputs, admission.Handover{Target: float64(e.Queue.Target), Utilization: float64(e.Queue.BusyPermille) / 1000,
-			MeanSessionTime: time.Duration(e.Queue.SessionMeanMs) * time.Millisecond})
+			MeanSessionTime: e.Queue.SessionMean})
 		controller = &resumed
 		if rooms.controllers == nil {
 			rooms.controllers = map[holdfast.EventID]*admission.Controller{}
@@ -174,13 +174,10 @@ func controllerInputs(e *fsm.QueuedEvent) admission.Inputs {
 	queue := &e.Queue
 	inputs := admission.Inputs{
 		Waiting: int(queue.Tail - min(queue.Tail, queue.CalledUpTo)), Called: int(queue.Called), Sessions: int(queue.Sessions), Browsing: int(queue.Browsing),
-		FreeUnits: int(queue.Units[holdfast.Free]), CalledTotal: uint64(queue.CalledUpTo), ArrivedTotal: queue.Totals.Arrived, ArrivalMsTotal: queue.Totals.ArrivalMs,
-		HeldTotal: queue.Totals.Held, UnitsTotal: queue.Totals.Units, SoldTotal: queue.Totals.Sold,
+		FreeUnits: queue.Units.Free, CalledTotal: uint64(queue.CalledUpTo), ArrivedTotal: e.Totals.Arrived, ArrivalMsTotal: e.Totals.ArrivalMs,
+		HeldTotal: e.Totals.Held, UnitsTotal: e.Totals.Units, SoldTotal: e.Totals.Sold,
 		Ceiling: int(queue.Ceiling), CallsPerSecondMax: float64(queue.Rate), CallWindow: time.Duration(e.Rules.CallMs) * time.Millisecond,
-		Paused: queue.Paused, CalledRecently: int(queue.CalledRecently),
-	}
-	for _, n := range queue.Units {
-		inputs.Capacity += int(n)
+		Paused: queue.Paused, CalledRecently: int(e.CalledRecently), Capacity: queue.Units.Capacity(),
 	}
 	return inputs
 }

@@ -65,7 +65,7 @@ func (c *cluster) crowdAt(spec eventspec.Spec) *crowd {
 }
 
 // queueView returns the leader's view of the queue.
-func (c *crowd) queueView() (v fsm.QueueView, ok bool) {
+func (c *crowd) queueView() (v holdfast.Queue, ok bool) {
 	if i := c.leader(c.shard); i >= 0 {
 		_, _ = c.nodes[i].Read(c.t.Context(), c.shard, true, func(m *fsm.Machine) { v, ok = m.Queue(c.event) })
 	}
@@ -112,7 +112,7 @@ func (p *person) proof() command.Proof {
 func (p *person) buyer() holdfast.BuyerID { return p.key.Buyer() }
 
 // live simulates the buyers for the given number of seconds, or until all seats are sold.
-func (c *crowd) live(seconds int) (v fsm.QueueView) {
+func (c *crowd) live(seconds int) (v holdfast.Queue) {
 	c.t.Helper()
 	for range seconds {
 		time.Sleep(time.Second)
@@ -127,11 +127,11 @@ func (c *crowd) live(seconds int) (v fsm.QueueView) {
 		}
 		for i := range c.people {
 			p := &c.people[i]
-			if p.at = draw.Position(v.Seed, v.DrawSize, p.number, p.key); p.shows && p.at < v.CalledUpTo && !time.Now().Before(p.next) {
+			if p.at = draw.Position(v.Seed, v.DrawnEntries, p.number, p.key); p.shows && p.at < v.CalledUpTo && !time.Now().Before(p.next) {
 				c.act(p)
 			}
 		}
-		if v.Units[holdfast.Free]+v.Units[holdfast.Held]+v.Units[holdfast.Paying] == 0 {
+		if v.Units.Free+v.Units.Held+v.Units.Paying == 0 {
 			return v
 		}
 	}
@@ -155,7 +155,7 @@ func (c *crowd) act(p *person) {
 		case holdfast.OK:
 			// Sell by invoice, which skips the payment steps that this test does not cover.
 			p.step = 2
-			if r = c.one(&command.Sell{Hold: r.Hold, SaleKind: command.SoldByInvoice, Amount: r.Amount}); r.Outcome != holdfast.OK {
+			if r = c.one(&command.Sell{Hold: r.Hold, SaleKind: holdfast.SoldByInvoice, Amount: r.Amount}); r.Outcome != holdfast.OK {
 				c.t.Fatal(r.Outcome)
 			}
 		case holdfast.NotEnough, holdfast.SoldOut:
@@ -176,7 +176,7 @@ func (c *crowd) fastest(from, to int) (most, mean float64) {
 }
 
 // inOrder checks that no visitor got a shopping session before reaching the front of the queue.
-func (c *crowd) inOrder(v fsm.QueueView) {
+func (c *crowd) inOrder(v holdfast.Queue) {
 	c.t.Helper()
 	for i := range c.people {
 		if p := &c.people[i]; p.step > 0 && p.at >= v.CalledUpTo {
@@ -211,14 +211,14 @@ func TestQueueAndSaleFollowTheirSchedule(t *testing.T) {
 		cr.join(80)
 		until(3*time.Minute + 50*time.Millisecond)
 		v, _ := cr.queueView()
-		if v.State < holdfast.QueueFrozen || v.DrawSize != 80 {
-			t.Errorf("just after the cut-off the queue is %s with %d entries", v.State, v.DrawSize)
+		if v.State < holdfast.QueueFrozen || v.DrawnEntries != 80 {
+			t.Errorf("just after the cut-off the queue is %s with %d entries", v.State, v.DrawnEntries)
 		}
 		until(3*time.Minute + 2*time.Second)
 		state("soon after the cut-off", holdfast.QueueDrawn, true, holdfast.SaleDraft)
 		until(4*time.Minute + 50*time.Millisecond)
 		state("just after the sale opens", holdfast.QueueDrawn, true, holdfast.SaleOpen)
-		if v = cr.live(300); v.Units[holdfast.Sold] != 100 {
+		if v = cr.live(300); v.Units.Sold != 100 {
 			t.Errorf("units %v: the visitors want 160, so all 100 must be sold", v.Units)
 		}
 		cr.inOrder(v)
@@ -241,7 +241,7 @@ func TestFailoverKeepsAdmissionSteady(t *testing.T) {
 		if nextMost > most*1.5 || nextMean > mean*1.25 || nextMean < mean*0.6 {
 			t.Errorf("before the failover %.1f visitors were called per second, at most %.1f; after it %.1f, at most %.1f", mean, most, nextMean, nextMost)
 		}
-		if v = cr.live(400); v.Units[holdfast.Sold] != 3000 {
+		if v = cr.live(400); v.Units.Sold != 3000 {
 			t.Errorf("the sale did not end: %v", v.Units)
 		}
 		cr.inOrder(v)
@@ -300,7 +300,7 @@ func TestQueueSurvivesRestartOfAllNodes(t *testing.T) {
 		if inside == nil || waiting == nil {
 			t.Fatalf("no visitor has a session, or none waits: %+v", v)
 		}
-		place := func(p *person) (view fsm.QueueEntryView) {
+		place := func(p *person) (view holdfast.QueueEntry) {
 			i := c.awaitLeader(cr.shard)
 			_, _ = c.nodes[i].Read(t.Context(), cr.shard, false, func(m *fsm.Machine) { view, _ = m.QueueEntry(cr.event, p.number, p.key, p.path) })
 			return view
@@ -344,8 +344,8 @@ func TestLeaderDrawsWithoutALateBeacon(t *testing.T) {
 			t.Errorf("before the fallback is due the queue is %s, waiting for round %d", v.State, v.BeaconRound)
 		}
 		time.Sleep(20 * time.Second)
-		if v, _ := cr.queueView(); v.State != holdfast.QueueDrawn || !v.DrawnWithoutBeacon || v.DrawnMs < v.FallbackAtMs {
-			t.Errorf("after the fallback was due: %s at %d, and the fallback was due at %d", v.State, v.DrawnMs, v.FallbackAtMs)
+		if v, _ := cr.queueView(); v.State != holdfast.QueueDrawn || !v.DrawnWithoutBeacon || v.DrawnAt.Before(v.FallbackAt) {
+			t.Errorf("after the fallback was due: %s at %v, and the fallback was due at %v", v.State, v.DrawnAt, v.FallbackAt)
 		}
 	})
 }

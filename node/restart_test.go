@@ -59,8 +59,8 @@ func TestNodeRestartsFromSnapshot(t *testing.T) {
 		c.open(0)
 		c.awaitReady()
 		c.read(0, shard, false, func(m *fsm.Machine) {
-			if view, _ := m.Event(event); view.Total[holdfast.Held] != 200 {
-				t.Errorf("%d units are held", view.Total[holdfast.Held])
+			if view, _ := m.Event(event); view.Total.Held != 200 {
+				t.Errorf("%d units are held", view.Total.Held)
 			}
 		})
 		if s := c.nodes[0].Status().Shards[shard]; s.SnapshotIndex == 0 || s.Entries > 150 {
@@ -119,7 +119,7 @@ func TestNodeWithEmptyDiskJoinsAsLearner(t *testing.T) {
 			found := false
 			_, _ = c.nodes[wiped].Read(t.Context(), shard, true, func(m *fsm.Machine) {
 				view, _ := m.Event(event)
-				found = view.Total[holdfast.Held] == 1
+				found = view.Total.Held == 1
 			})
 			return found
 		})

@@ -94,9 +94,9 @@ func (c *cluster) openFolder(dir string) {
 }
 
 // storedOrders are the orders in the fixture: the first is in the snapshot, the second in the log after it.
-var storedOrders = []fsm.OrderView{
-	{Event: 1, Buyer: holdfast.BuyerID{1}, Seats: []holdfast.SeatIndex{0, 1}, SaleKind: command.SoldByPayment, Payment: "pi_stored"},
-	{Event: 1, Buyer: holdfast.BuyerID{2}, Seats: []holdfast.SeatIndex{2}, SaleKind: command.SoldByInvoice, Payment: "invoice 7"},
+var storedOrders = []holdfast.Order{
+	{Event: holdfast.EventRef{Name: "stored", ID: 1}, Buyer: holdfast.BuyerID{1}, Seats: []holdfast.SeatIndex{0, 1}, SaleKind: holdfast.SoldByPayment, Payment: "pi_stored"},
+	{Event: holdfast.EventRef{Name: "stored", ID: 1}, Buyer: holdfast.BuyerID{2}, Seats: []holdfast.SeatIndex{2}, SaleKind: holdfast.SoldByInvoice, Payment: "invoice 7"},
 }
 
 func checkStoredSale(t *testing.T, n *node.Node) {
@@ -104,17 +104,17 @@ func checkStoredSale(t *testing.T, n *node.Node) {
 	view, _, err := n.StateView(t.Context(), 1, false)
 	must(t, err)
 	defer view.Release()
-	var orders []fsm.OrderView
+	var orders []holdfast.Order
 	for o := range view.Orders(1) {
-		orders = append(orders, fsm.OrderView{Event: o.Event, Buyer: o.Buyer, Seats: o.Seats, SaleKind: o.SaleKind, Payment: o.Payment})
+		orders = append(orders, holdfast.Order{Event: o.Event, Buyer: o.Buyer, Seats: o.Seats, SaleKind: o.SaleKind, Payment: o.Payment})
 	}
 	if !reflect.DeepEqual(orders, storedOrders) {
 		t.Errorf("the orders are %+v", orders)
 	}
 	_, err = n.Read(t.Context(), 1, false, func(m *fsm.Machine) {
 		event, _ := m.Event(1)
-		held, sold := event.Total[holdfast.Held], event.Total[holdfast.Sold]
-		if event.Spec == nil || event.Spec.Name != "stored" || held != 3 || sold != 3 {
+		held, sold := event.Total.Held, event.Total.Sold
+		if event.Spec.Name != "stored" || held != 3 || sold != 3 {
 			t.Errorf("the event is %+v", event)
 		}
 	})
@@ -162,12 +162,12 @@ func writeMember(t *testing.T, file string) {
 	ok(paid)
 	id := holdfast.HoldID(paid.ID)
 	ok(&command.BeginPayment{Header: header(), Buyer: paid.Buyer, Hold: id, Attempt: 1, Amount: price})
-	ok(&command.Sell{Header: header(), Hold: id, SaleKind: command.SoldByPayment, Attempt: 1, Amount: price, Payment: "pi_stored"})
+	ok(&command.Sell{Header: header(), Hold: id, SaleKind: holdfast.SoldByPayment, Attempt: 1, Amount: price, Payment: "pi_stored"})
 	for _, s := range []holdfast.ShardID{holdfast.Directory, shard} {
 		must(t, c.nodes[0].TakeSnapshot(s))
 	}
 	ok(invoiced)
-	ok(&command.Sell{Header: header(), Hold: holdfast.HoldID(invoiced.ID), SaleKind: command.SoldByInvoice,
+	ok(&command.Sell{Header: header(), Hold: holdfast.HoldID(invoiced.ID), SaleKind: holdfast.SoldByInvoice,
 		Amount: holdfast.Money{AmountMinor: 5000, Currency: "eur"}, Payment: "invoice 7"})
 	ok(c.hold(shard, event, 3, 3, 4, 5))
 	for i := range 3 {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/faultinject"
 )
 
@@ -17,7 +18,7 @@ import (
 // all seats again.
 //
 // Watch also works on followers. The log position in each message shows how old its data is.
-func (n *Node) Watch(ctx context.Context, shard holdfast.ShardID, event holdfast.EventID, fromRevision holdfast.Revision, send func(Changes) error) error {
+func (n *Node) Watch(ctx context.Context, shard holdfast.ShardID, event holdfast.EventID, fromRevision holdfast.Revision, send func(holdfast.Changes) error) error {
 	g, err := n.group(shard)
 	if err != nil {
 		return err
@@ -41,13 +42,13 @@ func (n *Node) Watch(ctx context.Context, shard holdfast.ShardID, event holdfast
 type watcher struct {
 	group *group
 	event holdfast.EventID
-	send  func(Changes) error
+	send  func(holdfast.Changes) error
 
 	next           uint64            // sequence number of the next change to read from the shard's feed
 	revision       holdfast.Revision // last revision that was sent, or added to message
 	minRevision    holdfast.Revision // event's revision when the watch began; catchUp must get at least this far
 	sale           holdfast.SaleState
-	message        Changes                    // the next message, while its changes are being collected
+	message        holdfast.Changes           // the next message, while its changes are being collected
 	indexInMessage map[holdfast.SeatIndex]int // index of each seat in message.Seats
 	readBuffer     [512]fsm.Change
 }
@@ -66,10 +67,10 @@ func (w *watcher) start(ctx context.Context, fromRevision holdfast.Revision) err
 			if !ok {
 				return
 			}
-			var view fsm.EventView
-			if view, found = sales.Event(w.event); found {
-				w.next, behind, w.sale = w.group.feed.head(), view.Revision < w.revision, view.Sale
-				if w.minRevision = view.Revision; w.minRevision > w.revision {
+			var e view.Event
+			if e, found = sales.Event(w.event); found {
+				w.next, behind, w.sale = w.group.feed.head(), e.Revision < w.revision, e.Sale
+				if w.minRevision = e.Revision; w.minRevision > w.revision {
 					// The client has missed some changes. Start at the oldest stored change; catchUp skips those that
 					// the client already has.
 					w.next = w.group.feed.oldest()
@@ -124,16 +125,16 @@ func (w *watcher) unknownEventError() error {
 func (w *watcher) sendFullState(ctx context.Context) error {
 	for deadline := time.Now().Add(replicaCatchUpTimeout); ; {
 		var state *fsm.StateView
-		var queue *fsm.QueueView
+		var queue *holdfast.QueueSummary
 		found := false
 		at, err := w.group.applier.withMachineExclusive(func(m machine) {
 			sales, ok := m.(salesMachine)
 			if !ok {
 				return
 			}
-			var view fsm.EventView
-			if view, found = sales.Event(w.event); found && view.Revision >= w.revision {
-				state, w.sale, queue = sales.StateView(), view.Sale, w.queueView(sales)
+			var e view.Event
+			if e, found = sales.Event(w.event); found && e.Revision >= w.revision {
+				state, w.sale, queue = sales.StateView(), e.Sale, w.queueView(sales)
 			}
 			w.next = w.group.feed.head()
 		})
@@ -144,7 +145,7 @@ func (w *watcher) sendFullState(ctx context.Context) error {
 			states, revision, _ := state.Seats(w.event)
 			state.Release()
 			w.revision = revision
-			return w.send(Changes{Position: w.group.withStaleness(at), Revision: revision, Full: true, States: states, Sale: w.sale, Queue: queue})
+			return w.send(holdfast.Changes{LogPosition: w.group.withStaleness(at), Revision: revision, Full: true, States: states, Sale: w.sale, Queue: queue})
 		case w.revision == 0:
 			return cmp.Or(w.movedError(), w.unknownEventError())
 		}
@@ -213,7 +214,7 @@ func (w *watcher) setSeat(seat holdfast.SeatIndex, state holdfast.SeatState) {
 
 // sendChanges sends the collected changes with the replica's log position. A message without changes is a heartbeat.
 func (w *watcher) sendChanges() error {
-	var queue *fsm.QueueView
+	var queue *holdfast.QueueSummary
 	at, err := w.group.applier.withMachine(func(m machine) {
 		if sales, ok := m.(salesMachine); ok {
 			queue = w.queueView(sales)
@@ -223,14 +224,14 @@ func (w *watcher) sendChanges() error {
 		return err
 	}
 	c := &w.message
-	return w.send(Changes{Position: w.group.withStaleness(at), Revision: w.revision, Sale: w.sale, Queue: queue,
+	return w.send(holdfast.Changes{LogPosition: w.group.withStaleness(at), Revision: w.revision, Sale: w.sale, Queue: queue,
 		Seats: slices.Clone(c.Seats), SeatStates: slices.Clone(c.SeatStates)})
 }
 
 // queueView returns the state of the event's waiting room, or nil if it has none.
-func (w *watcher) queueView(m salesMachine) *fsm.QueueView {
+func (w *watcher) queueView(m salesMachine) *holdfast.QueueSummary {
 	if v, ok := m.Queue(w.event); ok {
-		return &v
+		return &v.QueueSummary
 	}
 	return nil
 }

@@ -119,7 +119,7 @@ type seatMap struct {
 
 // take applies a message from a watch to the seat map. It checks that every seat then has the expected state for the
 // message's revision of the event.
-func (m *seatMap) take(c client.Changes) {
+func (m *seatMap) take(c holdfast.Changes) {
 	if c.Revision < m.revision {
 		m.event.t.Errorf("the watcher was sent revision %d after %d", c.Revision, m.revision)
 	}
@@ -214,7 +214,7 @@ func TestAResumedWatchStartsOverAfterASnapshot(t *testing.T) {
 		before := e.last()
 		e.fallBehind(follower, 150)
 		installed := e.last()
-		first := func(from holdfast.Revision) client.Changes {
+		first := func(from holdfast.Revision) holdfast.Changes {
 			t.Helper()
 			next, stop := iter.Pull2(cl.Watch(t.Context(), client.EventRef{ID: e.event, Shard: e.shard}, from))
 			defer stop()

@@ -120,11 +120,6 @@ func TestEveryRoleCallsEveryRPC(t *testing.T) {
 				if !known {
 					t.Errorf("%s has no row in package access", method)
 				}
-				if role == identity.Edge && (method == "/holdfast.v1.Events/Orders" || method == "/holdfast.v1.Events/Codes") {
-					// Skip these two methods. The Edge role may call them only with a filter for one buyer or access
-					// code, and this test sends empty requests. TestEdgeFrontendCannotActAsOperator covers them.
-					continue
-				}
 				if got := call(t.Context(), conn, method); (got != codes.PermissionDenied) != slices.Contains(roles, string(role)) {
 					t.Errorf("%s calls %s: %s", role, method, got)
 				}

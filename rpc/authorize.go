@@ -10,6 +10,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/directory"
 	"github.com/holdfast-db/holdfast/internal/permission"
+	"github.com/holdfast-db/holdfast/internal/query"
+	"github.com/holdfast-db/holdfast/rpc/api"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
@@ -41,21 +43,6 @@ func (s *Server) authorize(ctx context.Context, method string) (context.Context,
 	return context.WithValue(ctx, callerKey{}, caller), permission.CheckMethod(caller, method)
 }
 
-// authorizeEvent returns an error if message, a request or a response, is about an event that the caller may not see.
-// Only staff users are restricted to their organization's events. Messages that name no event always pass.
-func (s *Server) authorizeEvent(ctx context.Context, message any) error {
-	withEvent, ok := message.(interface{ GetEvent() uint32 })
-	caller, authenticated := callerOf(ctx)
-	if !ok || !authenticated || caller.User.Role == holdfast.NoRole {
-		return nil
-	}
-	organization, err := s.organizationOf(ctx, holdfast.EventID(withEvent.GetEvent()))
-	if err != nil {
-		return err
-	}
-	return permission.CheckEvent(caller, organization)
-}
-
 // organizationOf looks up the organization that owns an event. The owner never changes, so a stale read is safe. Only
 // if that does not find the event does it make a linearizable read.
 func (s *Server) organizationOf(ctx context.Context, event holdfast.EventID) (string, error) {
@@ -72,24 +59,19 @@ func (s *Server) organizationOf(ctx context.Context, event holdfast.EventID) (st
 	return "", &holdfast.Error{Kind: holdfast.NotFound, Field: "event", Message: event.String() + " does not exist"}
 }
 
-// checkedStream wraps a gRPC stream. For each request received, it checks that the caller may access the event that the
-// request names.
-type checkedStream struct {
+// authorizedStream is a gRPC stream whose context carries the caller.
+type authorizedStream struct {
 	grpc.ServerStream
-	ctx    context.Context
-	server *Server
+	ctx  context.Context
+	name *string // of the call; RecvMsg changes it to that of the read, if the stream has one
 }
 
-func (s *checkedStream) Context() context.Context { return s.ctx }
+func (s *authorizedStream) Context() context.Context { return s.ctx }
 
-func (s *checkedStream) RecvMsg(m any) error {
-	if err := s.ServerStream.RecvMsg(m); err != nil {
-		return err
+func (s *authorizedStream) RecvMsg(m any) error {
+	err := s.ServerStream.RecvMsg(m)
+	if read, ok := m.(*api.ReadRequest); ok {
+		*s.name = query.CallName(*s.name, read)
 	}
-	// Write s.ctx only if it changes. Claims.Stream reads s.ctx in two goroutines, so a write would be a data race
-	// there. Its requests name no event, so they never change the context.
-	if ctx := withEventOf(s.ctx, m); ctx != s.ctx {
-		s.ctx = ctx
-	}
-	return s.server.authorizeEvent(s.ctx, m)
+	return err
 }

@@ -11,8 +11,6 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/convert"
-	"github.com/holdfast-db/holdfast/internal/directory"
 	"github.com/holdfast-db/holdfast/internal/disk"
 	"github.com/holdfast-db/holdfast/internal/timezone"
 	"github.com/holdfast-db/holdfast/node"
@@ -65,18 +63,6 @@ func (s *clusterService) Digest(ctx context.Context, req *api.DigestRequest) (*a
 		return nil, err
 	}
 	return &api.DigestResponse{Index: req.GetIndex(), Hash: hash[:]}, nil
-}
-
-// Users lists the staff users. A caller who is a staff user sees only the users of their own organization.
-func (s *clusterService) Users(ctx context.Context, req *api.UsersRequest) (*api.UsersResponse, error) {
-	var users []holdfast.User
-	if _, err := s.node.ReadDirectory(ctx, false, func(m *directory.Machine) { users = m.Users() }); err != nil {
-		return nil, err
-	}
-	if caller, ok := callerOf(ctx); ok && caller.User.Role != holdfast.NoRole {
-		req.Organization = caller.User.Organization
-	}
-	return convert.Users(users, req), nil
 }
 
 func (s *clusterService) ChangeMember(ctx context.Context, req *api.ChangeMemberRequest) (*api.ChangeMemberResponse, error) {

@@ -10,7 +10,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
-	"github.com/holdfast-db/holdfast/internal/convert"
 	"github.com/holdfast-db/holdfast/internal/permission"
 	"github.com/holdfast-db/holdfast/internal/tracing"
 	"github.com/holdfast-db/holdfast/node"
@@ -37,7 +36,7 @@ func (c *claims) Submit(ctx context.Context, b *api.Batch) (*api.BatchResult, er
 		if r.Err != nil {
 			return nil, r.Err
 		}
-		return convert.BatchResult(b, r.LogPosition, r.Results, nil), nil
+		return BatchResult(b, r.LogPosition, r.Results, nil), nil
 	case <-ctx.Done():
 		return nil, &holdfast.Error{Kind: holdfast.Unknown, Shard: holdfast.ShardID(b.GetShard()), Message: "the server did not answer in time", Err: ctx.Err()}
 	}
@@ -46,7 +45,7 @@ func (c *claims) Submit(ctx context.Context, b *api.Batch) (*api.BatchResult, er
 // submitToNode checks a batch and passes it to the node. If it returns nil, the node later calls done once, with the
 // reply. done must not block.
 func (c *claims) submitToNode(ctx context.Context, decoder *command.Decoder, batch *api.Batch, done func(node.Reply)) error {
-	summary, err := convert.CheckBatch(decoder, batch)
+	summary, err := checkBatch(decoder, batch)
 	if err != nil {
 		return err
 	}
@@ -140,10 +139,10 @@ func (s *batchStream) receive() error {
 		if s.closing.Err() != nil {
 			err = errClosing
 		} else {
-			err = s.submitToNode(s.stream.Context(), &d, b, func(r node.Reply) { s.results <- convert.BatchResult(b, r.LogPosition, r.Results, r.Err) })
+			err = s.submitToNode(s.stream.Context(), &d, b, func(r node.Reply) { s.results <- BatchResult(b, r.LogPosition, r.Results, r.Err) })
 		}
 		if err != nil {
-			s.results <- convert.BatchResult(b, holdfast.LogPosition{}, nil, err)
+			s.results <- BatchResult(b, holdfast.LogPosition{}, nil, err)
 		}
 	}
 }

@@ -2,8 +2,8 @@ package rpc
 
 // Unexported conversion functions, exposed for the external test package.
 var (
-	ChangesMessage = changesMessage
-	LeaseMessage   = leaseMessage
-	RoutesMessage  = routesMessage
-	StatusMessage  = statusMessage
+	CheckBatch         = checkBatch
+	LogPositionMessage = logPositionMessage
+	RoutesMessage      = routesMessage
+	StatusMessage      = statusMessage
 )

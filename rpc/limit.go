@@ -12,7 +12,7 @@ import (
 	"google.golang.org/grpc/keepalive"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/convert"
+	"github.com/holdfast-db/holdfast/internal/query"
 )
 
 // Limits of the server, with what happens when they are reached. gRPC's defaults are too high: unlimited streams,
@@ -36,6 +36,10 @@ const (
 	keepaliveTimeout     = 10 * time.Second               // time limit for the answer to a ping
 	keepaliveMinTime     = 10 * time.Second               // a client that pings more often is disconnected
 )
+
+// reportDurationMax is the time limit for streaming a report. It is long because the client reads slowly: it decrypts
+// buyers' names and forwards the data to a user's download as it goes.
+const reportDurationMax = 20 * time.Minute
 
 // limitOptions returns the gRPC options that enforce the limits above. MaxConnectionAge is deliberately unset: closing
 // a busy connection would leave the client without the outcomes of its commands. The flow-control windows have a fixed
@@ -62,19 +66,14 @@ func limitOptions() []grpc.ServerOption {
 func (s *Server) interceptUnary(ctx context.Context, req any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (answer any, err error) {
 	ctx, cancel := context.WithTimeout(ctx, callDurationMax)
 	defer cancel()
-	defer s.countCall(info.FullMethod, &err)
-	defer s.recoverPanic(info.FullMethod, &err)
+	name := query.CallName(info.FullMethod, req)
+	defer s.countCall(&name, &err)
+	defer s.recoverPanic(&name, &err)
 	if ctx, err = s.authorize(ctx, info.FullMethod); err == nil {
-		err = s.authorizeEvent(ctx, req)
-	}
-	if err == nil {
-		answer, err = handle(withEventOf(ctx, req), req)
-	}
-	if err == nil {
-		err = s.authorizeEvent(ctx, answer)
+		answer, err = handle(ctx, req)
 	}
 	if err != nil {
-		return nil, convert.Status(err)
+		return nil, Status(err)
 	}
 	return answer, nil
 }
@@ -82,21 +81,22 @@ func (s *Server) interceptUnary(ctx context.Context, req any, info *grpc.UnarySe
 // interceptStream wraps every streaming call: it authorizes the caller, counts the call, and turns a panic into an
 // error. Unlike interceptUnary, it sets no time limit.
 func (s *Server) interceptStream(srv any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handle grpc.StreamHandler) (err error) {
-	defer s.countCall(info.FullMethod, &err)
-	defer s.recoverPanic(info.FullMethod, &err)
+	name := info.FullMethod
+	defer s.countCall(&name, &err)
+	defer s.recoverPanic(&name, &err)
 	ctx, err := s.authorize(stream.Context(), info.FullMethod)
 	if err != nil {
-		return convert.Status(err)
+		return Status(err)
 	}
-	return convert.Status(handle(srv, &checkedStream{stream, ctx, s}))
+	return Status(handle(srv, &authorizedStream{stream, ctx, &name}))
 }
 
 // recoverPanic turns a panic in a handler into an error of its call. A panic in a state machine never reaches this
 // function, because the node catches it and stops the shard.
-func (s *Server) recoverPanic(method string, err *error) {
+func (s *Server) recoverPanic(name *string, err *error) {
 	if reason := recover(); reason != nil {
-		s.log.Error("panic in an RPC handler", "method", method, "reason", reason, "stack", string(debug.Stack()))
-		*err = convert.Status(&holdfast.Error{Kind: holdfast.Internal, Op: method, Message: fmt.Sprint("bug in the server: ", reason)})
+		s.log.Error("panic in an RPC handler", "method", *name, "reason", reason, "stack", string(debug.Stack()))
+		*err = Status(&holdfast.Error{Kind: holdfast.Internal, Op: *name, Message: fmt.Sprint("bug in the server: ", reason)})
 	}
 }
 

@@ -6,14 +6,12 @@ import (
 
 	"google.golang.org/grpc"
 
-	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/convert"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
 // persons implements the Persons service. A buyer's personal data is stored in the shard, encrypted with a key that
-// belongs to the hold. Find reads this encrypted data. All other methods use this member's local key store, so they
+// belongs to the hold. The read query.Person returns this encrypted data. The methods here use this member's local key store, so they
 // work without a leader.
 type persons struct {
 	api.UnimplementedPersonsServer
@@ -22,7 +20,7 @@ type persons struct {
 
 // personKey returns a PersonKey with only its identifying fields, Hold and Salt, decoded from a request.
 func personKey(hold, salt []byte) (k holdfast.PersonKey, err error) {
-	if k.Hold, err = convert.ID[holdfast.HoldID]("hold", hold); err != nil {
+	if k.Hold, err = holdID("hold", hold); err != nil {
 		return k, err
 	}
 	return k, copyFixedSize("salt", k.Salt[:], salt)
@@ -70,26 +68,11 @@ func (s *persons) Erase(ctx context.Context, req *api.ErasePersonsRequest) (*api
 	holds := make([]holdfast.HoldID, len(req.GetHolds()))
 	for i, b := range req.GetHolds() {
 		var err error
-		if holds[i], err = convert.ID[holdfast.HoldID]("holds", b); err != nil {
+		if holds[i], err = holdID("holds", b); err != nil {
 			return nil, err
 		}
 	}
 	return &api.ErasePersonsResponse{}, s.node.PersonKeys().Erase(ctx, holds)
-}
-
-func (s *persons) Find(ctx context.Context, req *api.FindPersonRequest) (*api.FoundPerson, error) {
-	hold, err := convert.ID[holdfast.HoldID]("hold", req.GetHold())
-	if err != nil {
-		return nil, err
-	}
-	blob, at, err := readMachine(ctx, s.Server, req, func(m *fsm.Machine) ([]byte, error) {
-		blob, _ := m.Person(hold)
-		return blob, nil
-	})
-	if err != nil {
-		return nil, err
-	}
-	return &api.FoundPerson{LogPosition: at, Blob: blob}, nil
 }
 
 func (s *persons) Holds(_ context.Context, req *api.PersonHoldsRequest) (*api.PersonHoldsResponse, error) {
@@ -119,4 +102,27 @@ func (s *persons) Export(req *api.ExportPersonsRequest, stream grpc.ServerStream
 func (s *persons) Summary(context.Context, *api.PersonsSummaryRequest) (*api.PersonsSummary, error) {
 	status := s.node.PersonKeys().Status()
 	return &api.PersonsSummary{Keys: uint64(status.Keys), Erased: uint64(status.Erased), Digest: status.Digest[:]}, nil
+}
+
+// Keys returns the encryption keys of the personal data in one page of a report.
+func (s *persons) Keys(ctx context.Context, req *api.PersonKeysRequest) (*api.PersonKeysResponse, error) {
+	const keysMax = 1000
+	if len(req.GetKeys()) > keysMax {
+		return nil, &holdfast.Error{Kind: holdfast.Invalid, Field: "keys", Message: "at most 1,000 keys at once"}
+	}
+	answer := &api.PersonKeysResponse{}
+	for _, wanted := range req.GetKeys() {
+		key, err := s.Get(ctx, wanted)
+		if err != nil {
+			return nil, err
+		}
+		answer.Keys = append(answer.Keys, key)
+	}
+	return answer, nil
+}
+
+// holdID decodes a hold's id from a field of a request.
+func holdID(field string, b []byte) (id holdfast.HoldID, err error) {
+	err = copyFixedSize(field, id[:], b)
+	return id, err
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
-	"github.com/holdfast-db/holdfast/rpc/api"
+	"github.com/holdfast-db/holdfast/internal/query"
 )
 
 // If the waiting room has a schedule, the leader opens it, runs the draw and admits visitors without an operator's
@@ -72,17 +72,18 @@ func TestQueueFromOpeningToSession(t *testing.T) {
 func TestQueueReadsRejectInvalidRequests(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
 		c, conn := s.client(), s.conn("n1")
-		event, ctx, lines := s.onSale(c, concert(10)), t.Context(), api.NewQueueClient(conn)
-		_, without := lines.Get(ctx, &api.GetQueueRequest{Shard: 1, Event: uint32(event.ID)})
-		_, noKey := lines.Entry(ctx, &api.QueueEntryRequest{Shard: 1, Event: uint32(event.ID), Key: []byte("short")})
-		_, noHash := lines.Entry(ctx, &api.QueueEntryRequest{Shard: 1, Event: uint32(event.ID), Key: make([]byte, 32), Path: [][]byte{{1}}})
-		_, long := lines.Entry(ctx, &api.QueueEntryRequest{Shard: 1, Event: uint32(event.ID), Key: make([]byte, 32), Path: make([][]byte, holdfast.MerklePathMax+1)})
-		_, unproven := lines.Entry(ctx, &api.QueueEntryRequest{Shard: 1, Event: uint32(event.ID), Key: make([]byte, 32)})
-		_, noBuyer := lines.Visitor(ctx, &api.VisitorRequest{Shard: 1, Event: uint32(event.ID), Buyer: []byte("short")})
-		parts, err := lines.DrawRecord(ctx, &api.DrawRecordRequest{Shard: 1, Event: uint32(event.ID)})
-		if err == nil {
-			_, err = parts.Recv()
+		event := s.onSale(c, concert(10))
+		try := func(read *query.Row, request fields) error {
+			_, err := rawRead(t.Context(), conn, read, 1, event.ID, request)
+			return err
 		}
+		without := try(query.Queue.Row, fields{})
+		noKey := try(query.QueueEntry.Row, fields{"Key": []byte("short")})
+		noHash := try(query.QueueEntry.Row, fields{"Path": [][]byte{{1}}})
+		long := try(query.QueueEntry.Row, fields{"Path": make([]draw.Hash, holdfast.MerklePathMax+1)})
+		unproven := try(query.QueueEntry.Row, fields{"Key": make([]byte, 32)})
+		noBuyer := try(query.Visitor.Row, fields{"Buyer": []byte("short")})
+		err := try(query.DrawRecord.Row, fields{})
 		for i, want := range []codes.Code{codes.NotFound, codes.InvalidArgument, codes.InvalidArgument, codes.InvalidArgument, codes.NotFound, codes.InvalidArgument, codes.NotFound} {
 			if err := []error{without, noKey, noHash, long, unproven, noBuyer, err}[i]; status.Code(err) != want {
 				t.Errorf("case %d: %v, want %v", i, err, want)
@@ -97,12 +98,12 @@ func TestAdmissionFollowsTheReportsOfFrontends(t *testing.T) {
 		applied, err := c.ApplyEvent(ctx, eventspec.Spec{Name: "night", Title: "Night", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all"}},
 			Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 10_000}}, Queue: eventspec.QueueRules{Enabled: true}})
 		must(t, err)
-		report := plumbing.LatencyReport{Event: applied.EventRef, Frontend: "f1", Holds: 10, Hold: 5 * time.Millisecond, OrdersPerMinute: 60}
+		report := query.LatencyReport{Event: applied.EventRef, Frontend: "f1", Holds: 10, Hold: 5 * time.Millisecond, OrdersPerMinute: 60}
 		err = errors.Join(c.OpenQueue(ctx, report.Event), c.Draw(ctx, report.Event, holdfast.BeaconRound{}), c.OpenSale(ctx, report.Event))
 		if _, _, failed := plumbing.Of(c).JoinBatch(ctx, plumbing.JoinBatchRequest{Event: report.Event, Count: 4000, Root: [32]byte{1}}); err != nil || failed != nil {
 			t.Fatal(err, failed)
 		}
-		after := func(seconds int) client.Queue {
+		after := func(seconds int) holdfast.Queue {
 			for range seconds {
 				err = errors.Join(err, plumbing.Of(c).ReportLatency(ctx, report))
 				time.Sleep(time.Second)

@@ -23,10 +23,10 @@ func keyed(id holdfast.CommandID, event client.EventRef, key string, kind comman
 	return command.Header{ID: id, Event: event.ID, IdempotencyKey: command.NewIdempotencyKey(key, kind, buyer, hold)}
 }
 
-// heldBy returns the client.Hold that the client should build from the shard's answer d.
-func heldBy(event client.EventRef, buyer holdfast.BuyerID, state holdfast.HoldState, d decided) client.Hold {
+// heldBy returns the holdfast.Hold that the client should build from the shard's answer d.
+func heldBy(event client.EventRef, buyer holdfast.BuyerID, state holdfast.HoldState, d decided) holdfast.Hold {
 	r := d.Result
-	return client.Hold{ID: r.Hold, Event: event, Buyer: buyer, State: state, Seats: r.Seats, Amount: r.Amount,
+	return holdfast.Hold{ID: r.Hold, Event: event, Buyer: buyer, State: state, Seats: r.Seats, Amount: r.Amount,
 		Deadline: r.Deadline, Remaining: d.LogPosition.Clock.Until(r.Deadline), Attempt: r.Attempt,
 		RemainingLimit: int(r.RemainingLimit), Repeated: r.Repeated, LogPosition: d.LogPosition}
 }
@@ -49,25 +49,25 @@ func nothing[Q any](Q, decided) struct{} { return struct{}{} }
 func testHolds(t *testing.T, w *wire) {
 	claims(t, w, (*client.Client).Hold, func(q client.HoldRequest) command.Command {
 		return &command.Hold{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindHold, q.Buyer, holdfast.HoldID{}), Buyer: q.Buyer, Allocation: q.Allocation, Selections: q.Selections, Code: q.Code}
-	}, func(q client.HoldRequest, d decided) client.Hold {
+	}, func(q client.HoldRequest, d decided) holdfast.Hold {
 		return heldBy(q.Event, q.Buyer, holdfast.HoldHeld, d)
 	})
 	claims(t, w, (*client.Client).Swap, func(q client.SwapRequest) command.Command {
 		return &command.Swap{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindSwap, q.Buyer, q.Hold), Buyer: q.Buyer, Hold: q.Hold, Allocation: q.Allocation,
 			Selections: q.Selections, Code: q.Code}
-	}, func(q client.SwapRequest, d decided) client.Hold {
+	}, func(q client.SwapRequest, d decided) holdfast.Hold {
 		return heldBy(q.Event, q.Buyer, holdfast.HoldHeld, d)
 	})
 	claims(t, w, (*client.Client).Extend, func(q client.HoldRef) command.Command {
 		return &command.Extend{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindExtend, q.Buyer, q.Hold), Buyer: q.Buyer, Hold: q.Hold}
-	}, func(q client.HoldRef, d decided) client.Hold { return heldBy(q.Event, q.Buyer, holdfast.HoldHeld, d) })
+	}, func(q client.HoldRef, d decided) holdfast.Hold { return heldBy(q.Event, q.Buyer, holdfast.HoldHeld, d) })
 	claims(t, w, plain((*client.Client).Release), func(q client.HoldRef) command.Command {
 		return &command.Release{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindRelease, q.Buyer, q.Hold), Buyer: q.Buyer, Hold: q.Hold, CoolDown: q.CoolDown}
 	}, nothing)
 	claims(t, w, (*client.Client).BeginPayment, func(q client.PaymentRequest) command.Command {
 		return &command.BeginPayment{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindBeginPayment, q.Buyer, q.Hold), Buyer: q.Buyer, Hold: q.Hold, Attempt: q.Attempt,
 			Amount: q.Amount, Capture: q.CaptureMethod, Promo: q.Promo, MailHash: q.MailHash}
-	}, func(q client.PaymentRequest, d decided) client.Hold {
+	}, func(q client.PaymentRequest, d decided) holdfast.Hold {
 		if d.Result.Repeated {
 			return heldBy(q.Event, q.Buyer, holdfast.HoldHeld, d)
 		}
@@ -76,17 +76,17 @@ func testHolds(t *testing.T, w *wire) {
 	// fit makes a generated request valid by clearing the fields that its SaleKind does not allow. For example,
 	// SoldByPayment allows Attempt, but not Promo or MailHash.
 	fit := func(q client.SellRequest) client.SellRequest {
-		if q.SaleKind == command.SoldByPayment {
+		if q.SaleKind == holdfast.SoldByPayment {
 			q.Promo, q.MailHash = holdfast.PromoCode{}, holdfast.MailHash{}
 		} else {
 			q.Attempt, q.CaptureBefore = 0, time.Time{}
 		}
-		if q.SaleKind == command.SoldWithoutCharge {
+		if q.SaleKind == holdfast.SoldWithoutCharge {
 			q.Payment = ""
 		}
 		return q
 	}
-	claims(t, w, func(c *client.Client, ctx context.Context, q client.SellRequest) (client.Order, error) {
+	claims(t, w, func(c *client.Client, ctx context.Context, q client.SellRequest) (holdfast.Order, error) {
 		return c.Sell(ctx, fit(q))
 	}, func(q client.SellRequest) command.Command {
 		q = fit(q)
@@ -95,14 +95,14 @@ func testHolds(t *testing.T, w *wire) {
 			kind, owner = command.KindBeginPayment, q.IdempotencyScope
 		}
 		captureBefore := int64(0)
-		if q.SaleKind == command.SoldByPayment {
+		if q.SaleKind == holdfast.SoldByPayment {
 			captureBefore = q.CaptureBefore.UnixMilli()
 		}
 		return &command.Sell{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, kind, owner, q.Hold), Hold: q.Hold, SaleKind: q.SaleKind, Attempt: q.Attempt, Amount: q.Amount,
 			Payment: q.Payment, Mode: q.Mode, Account: q.Account, CaptureBeforeMs: captureBefore, Promo: q.Promo, MailHash: q.MailHash}
-	}, func(q client.SellRequest, d decided) client.Order {
+	}, func(q client.SellRequest, d decided) holdfast.Order {
 		q = fit(q)
-		return client.Order{ID: q.Hold.Order(), Event: q.Event, Seats: d.Result.Seats, Amount: q.Amount, SaleKind: q.SaleKind,
+		return holdfast.Order{ID: q.Hold.Order(), Event: q.Event, Seats: d.Result.Seats, Amount: q.Amount, SaleKind: q.SaleKind,
 			Payment: q.Payment, Attempt: q.Attempt, State: d.Result.OrderState, LogPosition: d.LogPosition}
 	})
 }

@@ -13,10 +13,12 @@ import (
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/codec"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/conn"
-	"github.com/holdfast-db/holdfast/internal/convert"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/rpc"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
@@ -63,7 +65,7 @@ func testFailures(t *testing.T, w *wire) {
 		want := holdfast.Error{Kind: e.Kind, Message: e.Op + ": " + e.Message + ": " + e.Err.Error(), Field: e.Field,
 			Shard: e.Shard, Leader: e.Leader, RetryAfter: e.RetryAfter}
 
-		w.answers(func(proto.Message) ([]proto.Message, error) { return nil, convert.Status(&e) })
+		w.answers(func(proto.Message) ([]proto.Message, error) { return nil, rpc.Status(&e) })
 		_, err := admin.Of(w.client).Digest(t.Context(), "n1", 1, 1)
 		var got *holdfast.Error
 		if !errors.As(err, &got) {
@@ -73,7 +75,7 @@ func testFailures(t *testing.T, w *wire) {
 		w.checked(t, f, *got, want)
 
 		w.answers(func(q proto.Message) ([]proto.Message, error) {
-			return []proto.Message{convert.BatchResult(q.(*api.Batch), holdfast.LogPosition{}, nil, &e)}, nil
+			return []proto.Message{rpc.BatchResult(q.(*api.Batch), holdfast.LogPosition{}, nil, &e)}, nil
 		})
 		_, err = w.client.Hold(t.Context(), in.Q)
 		if !errors.As(err, &got) {
@@ -115,7 +117,10 @@ func testApply(t *testing.T, w *wire) {
 		w.answers(func(q proto.Message) ([]proto.Message, error) {
 			b, ok := q.(*api.Batch)
 			if !ok {
-				return single(&api.Event{Version: in.Was, Spec: in.Spec.Append(nil), GrowthSteps: []uint32{0, 10}}), nil
+				e := view.Event{EventRef: client.EventRef{Name: in.Spec.Name, ID: in.Event}, Version: in.Was, Spec: in.Spec,
+					GrowthSteps: []eventspec.Growth{{Count: 10}}}
+				return single(&api.ReadAnswer{LogPosition: &api.LogPosition{Shard: uint32(in.Shard)},
+					Answer: codec.EncodeAnswer(e)}), nil
 			}
 			step := steps[0]
 			steps = steps[1:]
@@ -125,7 +130,7 @@ func testApply(t *testing.T, w *wire) {
 				t.Errorf("the client sent %x, want %+v", b.GetCommands(), step.wants)
 			}
 			w.seen.note(reflect.ValueOf(step.wants))
-			return single(convert.BatchResult(b, step.gives.LogPosition, step.gives.Result.Append(nil), nil)), nil
+			return single(rpc.BatchResult(b, step.gives.LogPosition, step.gives.Result.Append(nil), nil)), nil
 		})
 		got, err := w.client.ApplyEvent(t.Context(), in.Spec)
 		must(t, err)
@@ -153,7 +158,7 @@ func testBatches(t *testing.T, w *wire) {
 				in.First.Event != in.Event.ID {
 				t.Errorf("the client sent %x, want %x", b.GetCommands(), want)
 			}
-			return single(convert.BatchResult(b, in.LogPosition, in.Results[1].Append(in.Results[0].Append(nil)), nil)), nil
+			return single(rpc.BatchResult(b, in.LogPosition, in.Results[1].Append(in.Results[0].Append(nil)), nil)), nil
 		})
 		got, err := plumbing.Of(w.client).Do(t.Context(), in.Event, cmds, nil)
 		must(t, err)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
+	"fmt"
 	"io"
 	"reflect"
 	"slices"
@@ -18,8 +19,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/command"
-	"github.com/holdfast-db/holdfast/internal/convert"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
@@ -120,7 +121,7 @@ func same[T any](p *shop, read func(...client.ReadOption) (T, error), logPositio
 		if at.Shard != p.event.Shard || at.Index == 0 || at.Term == 0 || at.Clock == 0 {
 			p.Errorf("%T has the log position %+v", got, at)
 		}
-		p.w.checked(p.T, &filler{}, got, want(at))
+		compare(p.T, fmt.Sprintf("%T", got), reflect.ValueOf(got), reflect.ValueOf(want(at)))
 	}
 }
 
@@ -134,13 +135,13 @@ func (p *shop) sale() {
 		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_1", FeePerUnitMinor: 50,
 			Promos: []eventspec.Promo{{Code: promo, AmountMinor: 300}}}})
 	must(p, c.OpenSale(ctx, p.event))
-	hold := func(count uint8) client.Hold {
+	hold := func(count uint8) holdfast.Hold {
 		h, err := c.Hold(ctx, client.HoldRequest{Event: p.event, Buyer: anna,
 			Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: count}}})
 		must(p, err)
 		return h
 	}
-	var sold []client.Hold
+	var sold []holdfast.Hold
 	for i, to := range []holdfast.MailHash{contact, {9}} {
 		h := hold(2)
 		quote, err := c.Quote(ctx, p.event, h.ID, promo)
@@ -148,7 +149,7 @@ func (p *shop) sale() {
 		_, err = c.BeginPayment(ctx, client.PaymentRequest{Event: p.event, Buyer: anna, Hold: h.ID, Attempt: 1,
 			Amount: quote.Total, Promo: promo, MailHash: to})
 		must(p, err)
-		_, err = c.Sell(ctx, client.SellRequest{Event: p.event, Hold: h.ID, SaleKind: command.SoldByPayment, Attempt: 1,
+		_, err = c.Sell(ctx, client.SellRequest{Event: p.event, Hold: h.ID, SaleKind: holdfast.SoldByPayment, Attempt: 1,
 			Amount: quote.Total, Payment: []string{"pi_1", "pi_2"}[i], Mode: holdfast.ModeTest, Account: "acct_1"})
 		must(p, err)
 		sold = append(sold, h)
@@ -163,18 +164,18 @@ func (p *shop) sale() {
 		p.Errorf("a released hold reads %v", err)
 	}
 
-	same(p, func(o ...client.ReadOption) (client.Event, error) { return c.Event(ctx, p.event, o...) },
-		func(e client.Event) holdfast.LogPosition { return e.LogPosition },
-		func(at holdfast.LogPosition) client.Event {
-			return eventOf(p.event.Shard, machine(p, func(m *fsm.Machine) convert.EventView {
-				v, _ := convert.FindEvent(m, p.event.ID)
-				return v
-			}), at)
+	same(p, func(o ...client.ReadOption) (view.Event, error) { return c.Event(ctx, p.event, o...) },
+		func(e view.Event) holdfast.LogPosition { return e.LogPosition },
+		func(at holdfast.LogPosition) view.Event {
+			e := machine(p, func(m *fsm.Machine) view.Event { v, _ := m.Event(p.event.ID); return v })
+			e.Layout, _ = eventspec.NewLayout(&e.Spec, e.GrowthSteps)
+			e.EventRef, e.LogPosition = p.event, at
+			return e
 		})
-	same(p, func(o ...client.ReadOption) (client.Hold, error) { return c.GetHold(ctx, p.event, open.ID, o...) },
-		func(h client.Hold) holdfast.LogPosition { return h.LogPosition },
-		func(at holdfast.LogPosition) client.Hold {
-			h := holdOf(p.event, machine(p, func(m *fsm.Machine) fsm.HoldView { v, _ := m.Hold(open.ID); return v }), at)
+	same(p, func(o ...client.ReadOption) (holdfast.Hold, error) { return c.GetHold(ctx, p.event, open.ID, o...) },
+		func(h holdfast.Hold) holdfast.LogPosition { return h.LogPosition },
+		func(at holdfast.LogPosition) holdfast.Hold {
+			h := readAt(p.event, machine(p, func(m *fsm.Machine) holdfast.Hold { v, _ := m.Hold(open.ID); return v }), at)
 			quote, err := c.Quote(ctx, p.event, open.ID, holdfast.PromoCode{})
 			if err != nil {
 				p.Errorf("the quote reads %v", err)
@@ -182,32 +183,29 @@ func (p *shop) sale() {
 			h.Quote, quote.LogPosition = &quote, at
 			return h
 		})
-	order := func(m *fsm.Machine) fsm.OrderView { v, _ := m.Order(sold[0].ID.Order()); return v }
-	same(p, func(o ...client.ReadOption) (client.Order, error) {
+	order := func(m *fsm.Machine) holdfast.Order { v, _ := m.Order(sold[0].ID.Order()); return v }
+	same(p, func(o ...client.ReadOption) (holdfast.Order, error) {
 		return c.GetOrder(ctx, p.event, sold[0].ID.Order(), o...)
-	}, func(o client.Order) holdfast.LogPosition { return o.LogPosition }, func(at holdfast.LogPosition) client.Order {
-		return orderOf(p.event, machine(p, order), at)
+	}, func(o holdfast.Order) holdfast.LogPosition { return o.LogPosition }, func(at holdfast.LogPosition) holdfast.Order {
+		return readAt(p.event, machine(p, order), at)
 	})
 	if found, err := collect(c.OrdersWithCode(ctx, p.event, holdfast.AccessCode{99}), 9); err != nil || len(found) > 0 {
 		p.Errorf("orders with an unused code: %v, %v", found, err)
 	}
-	same(p, func(o ...client.ReadOption) ([]client.Order, error) {
+	same(p, func(o ...client.ReadOption) ([]holdfast.Order, error) {
 		return collect(c.OrdersOf(ctx, p.event, contact, o...), 9)
-	}, func(o []client.Order) holdfast.LogPosition { return append(o, client.Order{})[0].LogPosition },
-		func(at holdfast.LogPosition) []client.Order {
-			return []client.Order{orderOf(p.event, machine(p, order), at)}
+	}, func(o []holdfast.Order) holdfast.LogPosition { return append(o, holdfast.Order{})[0].LogPosition },
+		func(at holdfast.LogPosition) []holdfast.Order {
+			return []holdfast.Order{readAt(p.event, machine(p, order), at)}
 		})
 	view, _, err := p.s.nodes[0].StateView(ctx, p.event.Shard, false)
 	must(p, err)
 	defer view.Release()
 	states, revision, _ := view.Seats(p.event.ID)
-	seats := client.SeatMap{Event: p.event, Revision: revision}
-	for _, state := range states {
-		seats.States = append(seats.States, holdfast.SeatState(state))
-	}
-	same(p, func(o ...client.ReadOption) (client.SeatMap, error) { return c.Seats(ctx, p.event, o...) },
-		func(m client.SeatMap) holdfast.LogPosition { return m.LogPosition },
-		func(at holdfast.LogPosition) client.SeatMap { seats.LogPosition = logPositionOf(at); return seats })
+	seats := holdfast.SeatMap{Event: p.event, Revision: revision, States: states}
+	same(p, func(o ...client.ReadOption) (holdfast.SeatMap, error) { return c.Seats(ctx, p.event, o...) },
+		func(m holdfast.SeatMap) holdfast.LogPosition { return m.LogPosition },
+		func(at holdfast.LogPosition) holdfast.SeatMap { seats.LogPosition = at; return seats })
 	changes, err := collect(c.Watch(ctx, p.event, revision), 1)
 	must(p, err)
 	if changes[0].Full || changes[0].Revision != revision || len(changes[0].Seats) != 1 {
@@ -228,29 +226,31 @@ func (p *shop) money(hold holdfast.HoldID, promo holdfast.PromoCode) {
 	view, _, err := p.s.nodes[0].StateView(ctx, p.event.Shard, false)
 	must(p, err)
 	defer view.Release()
-	restoreEpoch, suspended := view.RestoreEpoch()
-	who := client.ClusterIdentity{Cluster: p.s.nodes[0].Cluster(), RestoreEpoch: restoreEpoch}
-	same(p, func(o ...client.ReadOption) (client.EventPayments, error) { return c.Payments(ctx, p.event, o...) },
-		func(b client.EventPayments) holdfast.LogPosition { return b.LogPosition },
-		func(at holdfast.LogPosition) client.EventPayments {
-			b := client.EventPayments{ClusterIdentity: who, Event: p.event, Suspended: suspended,
-				Ledger: ledgerOf("eur", view.Ledger(p.event.ID)), LogPosition: logPositionOf(at)}
+	suspended := false
+	restoreEpoch := machine(p, func(m *fsm.Machine) (epoch holdfast.RestoreEpoch) {
+		epoch, suspended = m.RestoreEpoch()
+		return epoch
+	})
+	who := holdfast.ClusterIdentity{Cluster: p.s.nodes[0].Cluster(), RestoreEpoch: restoreEpoch}
+	same(p, func(o ...client.ReadOption) (holdfast.EventPayments, error) { return c.Payments(ctx, p.event, o...) },
+		func(b holdfast.EventPayments) holdfast.LogPosition { return b.LogPosition },
+		func(at holdfast.LogPosition) holdfast.EventPayments {
+			b := holdfast.EventPayments{ClusterIdentity: who, Event: p.event, Suspended: suspended,
+				Currency: "eur", Ledger: machine(p, func(m *fsm.Machine) holdfast.Ledger { return m.Ledger(p.event.ID) }),
+				LogPosition: at}
 			// Time has passed since the state was first read, so read it again for the expected wall clock.
-			again, _, err := p.s.nodes[0].StateView(ctx, p.event.Shard, false)
-			must(p, err)
-			defer again.Release()
-			b.WallClock = time.UnixMilli(again.WallMs())
+			b.WallClock = holdfast.WallTime(machine(p, (*fsm.Machine).WallMs))
 			for v := range view.Payments(p.event.ID) {
-				b.Payments = append(b.Payments, paymentOf(p.event, v))
+				b.Payments = append(b.Payments, readAt(p.event, v, at))
 			}
 			return b
 		})
-	same(p, func(o ...client.ReadOption) (client.Quote, error) { return c.Quote(ctx, p.event, hold, promo, o...) },
-		func(q client.Quote) holdfast.LogPosition { return q.LogPosition },
-		func(at holdfast.LogPosition) client.Quote {
-			v := machine(p, func(m *fsm.Machine) fsm.QuoteView { v, _ := m.Quote(p.event.ID, hold, promo); return v })
-			q := client.Quote{ClusterIdentity: who, LineItems: v.LineItems, Total: v.Total, Attempt: 1, Mode: v.Mode, CaptureMethod: v.Capture,
-				Account: v.Account, LogPosition: logPositionOf(at)}
+	same(p, func(o ...client.ReadOption) (holdfast.Quote, error) { return c.Quote(ctx, p.event, hold, promo, o...) },
+		func(q holdfast.Quote) holdfast.LogPosition { return q.LogPosition },
+		func(at holdfast.LogPosition) holdfast.Quote {
+			v := machine(p, func(m *fsm.Machine) holdfast.Quote { v, _ := m.Quote(p.event.ID, hold, promo); return v })
+			q := holdfast.Quote{ClusterIdentity: who, LineItems: v.LineItems, Total: v.Total, Attempt: 1, Mode: v.Mode, CaptureMethod: v.CaptureMethod,
+				Account: v.Account, LogPosition: at}
 			if suspended {
 				q.Refused = holdfast.PaymentsPaused
 			}
@@ -259,15 +259,11 @@ func (p *shop) money(hold holdfast.HoldID, promo holdfast.PromoCode) {
 	all := view.Effects(1, 100)
 	got, err := collect(c.Effects(ctx, p.event.Shard), 100)
 	must(p, err)
-	p.w.checked(p.T, &filler{}, got, effectsOf(p.event.Shard, all))
-	conn := p.s.conn("n1", p.w.observe()...)
-	page, err := api.NewSettlementClient(conn).Effects(ctx,
-		&api.EffectsRequest{Shard: uint32(p.event.Shard), From: uint64(all[0].ID), Max: 1,
-			Consistency: api.Consistency_STALE})
-	if err != nil || len(page.GetEffects()) != 1 || page.GetNext() != uint64(all[1].ID) ||
-		page.GetLogPosition().GetShard() != uint32(p.event.Shard) {
-		p.Errorf("a page of one effect is %v, %v", page, err)
+	for i := range all {
+		all[i].Event.Shard = p.event.Shard
 	}
+	compare(p.T, "effects", reflect.ValueOf(got), reflect.ValueOf(all))
+	conn := p.s.conn("n1", p.w.observe()...)
 	_, err = api.NewPersonsClient(conn).Holds(ctx, &api.PersonHoldsRequest{Event: 1, From: 1})
 	must(p, err)
 }
@@ -290,28 +286,29 @@ func (p *shop) queue() {
 	_, err = plumbing.Of(c).StartSession(ctx, entry)
 	must(p, err)
 
-	same(p, func(o ...client.ReadOption) (client.Queue, error) { return c.Queue(ctx, p.event, o...) },
-		func(l client.Queue) holdfast.LogPosition { return l.LogPosition },
-		func(at holdfast.LogPosition) client.Queue {
-			return queueOf(p.event, machine(p, func(m *fsm.Machine) *fsm.QueueView {
-				return convert.FindQueue(m, p.event.ID)
+	same(p, func(o ...client.ReadOption) (holdfast.Queue, error) { return c.Queue(ctx, p.event, o...) },
+		func(l holdfast.Queue) holdfast.LogPosition { return l.LogPosition },
+		func(at holdfast.LogPosition) holdfast.Queue {
+			return readAt(p.event, machine(p, func(m *fsm.Machine) holdfast.Queue {
+				v, _ := m.Queue(p.event.ID)
+				return v
 			}), at)
 		})
-	same(p, func(o ...client.ReadOption) (plumbing.QueueEntry, error) {
+	same(p, func(o ...client.ReadOption) (holdfast.QueueEntry, error) {
 		return plumbing.Of(c).QueueEntry(ctx, entry, o...)
 	},
-		func(l plumbing.QueueEntry) holdfast.LogPosition { return l.LogPosition },
-		func(at holdfast.LogPosition) plumbing.QueueEntry {
-			return queueEntryOf(p.event, machine(p, func(m *fsm.Machine) fsm.QueueEntryView {
+		func(l holdfast.QueueEntry) holdfast.LogPosition { return l.LogPosition },
+		func(at holdfast.LogPosition) holdfast.QueueEntry {
+			return readAt(p.event, machine(p, func(m *fsm.Machine) holdfast.QueueEntry {
 				v, _ := m.QueueEntry(p.event.ID, entry.Number, entry.Key, entry.Path)
 				return v
 			}), at)
 		})
-	same(p, func(o ...client.ReadOption) (plumbing.Visitor, error) {
+	same(p, func(o ...client.ReadOption) (holdfast.Visitor, error) {
 		return plumbing.Of(c).Visitor(ctx, p.event, entry.Key.Buyer(), o...)
-	}, func(v plumbing.Visitor) holdfast.LogPosition { return v.LogPosition },
-		func(at holdfast.LogPosition) plumbing.Visitor {
-			return visitorOf(p.event, machine(p, func(m *fsm.Machine) fsm.VisitorView {
+	}, func(v holdfast.Visitor) holdfast.LogPosition { return v.LogPosition },
+		func(at holdfast.LogPosition) holdfast.Visitor {
+			return readAt(p.event, machine(p, func(m *fsm.Machine) holdfast.Visitor {
 				v, _ := m.Visitor(p.event.ID, entry.Key.Buyer())
 				return v
 			}), at)
@@ -336,6 +333,9 @@ func (p *shop) persons() {
 	got, err := plumbing.Of(c).PersonKey(ctx, k.Hold, k.Salt)
 	must(p, err)
 	p.w.checked(p.T, &filler{}, got, k)
+	filledIn := []holdfast.PersonKey{{Hold: k.Hold, Salt: k.Salt}}
+	must(p, plumbing.Of(c).FillPersonKeys(ctx, filledIn))
+	p.w.checked(p.T, &filler{}, filledIn[0], k)
 	holds, all, err := plumbing.Of(c).PersonHolds(ctx, k.Event)
 	if err != nil || !all || !slices.Equal(holds, []holdfast.HoldID{k.Hold}) {
 		p.Errorf("the holds with keys are %v, %v, %v", holds, all, err)

@@ -84,13 +84,9 @@ func New(cfg Config) (*Server, error) {
 	}
 	s.grpc = grpc.NewServer(append(options, cfg.ServerOptions...)...)
 	api.RegisterClaimsServer(s.grpc, &claims{Server: s})
-	api.RegisterEventsServer(s.grpc, &events{Server: s})
-	api.RegisterQueueServer(s.grpc, &queues{Server: s})
+	api.RegisterReadsServer(s.grpc, &reads{Server: s})
 	api.RegisterClusterServer(s.grpc, &clusterService{Server: s})
-	api.RegisterMovesServer(s.grpc, &moves{Server: s})
 	api.RegisterPersonsServer(s.grpc, &persons{Server: s})
-	api.RegisterSettlementServer(s.grpc, &settlement{Server: s})
-	api.RegisterReportsServer(s.grpc, &reports{Server: s})
 	healthpb.RegisterHealthServer(s.grpc, &health{Server: s})
 	return s, nil
 }
@@ -98,8 +94,8 @@ func New(cfg Config) (*Server, error) {
 // Metrics returns the server's Prometheus collector.
 func (s *Server) Metrics() prometheus.Collector { return s.calls }
 
-func (s *Server) countCall(method string, err *error) {
-	s.calls.WithLabelValues(strings.TrimPrefix(method, "/holdfast.v1."), status.Code(*err).String()).Inc()
+func (s *Server) countCall(name *string, err *error) {
+	s.calls.WithLabelValues(strings.TrimPrefix(*name, "/holdfast.v1."), status.Code(*err).String()).Inc()
 }
 
 // Serve accepts clients until Close, and then returns nil.

@@ -22,6 +22,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/query"
 	"github.com/holdfast-db/holdfast/node"
 	"github.com/holdfast-db/holdfast/rpc"
 	"github.com/holdfast-db/holdfast/rpc/api"
@@ -49,7 +50,7 @@ func TestHoldThroughServerAndLog(t *testing.T) {
 		if h, err = c.BeginPayment(ctx, client.PaymentRequest{Event: event, Buyer: anna, Hold: h.ID, Attempt: 1, Amount: h.Amount}); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := c.Sell(ctx, client.SellRequest{Event: event, Hold: h.ID, SaleKind: command.SoldByPayment, Attempt: 1, Amount: h.Amount, Payment: "pi_1"}); err != nil {
+		if _, err := c.Sell(ctx, client.SellRequest{Event: event, Hold: h.ID, SaleKind: holdfast.SoldByPayment, Attempt: 1, Amount: h.Amount, Payment: "pi_1"}); err != nil {
 			t.Fatal(err)
 		}
 		for _, opts := range [][]client.ReadOption{nil, {client.AllowStale()}} {
@@ -116,11 +117,10 @@ func TestServerErrorsHaveKind(t *testing.T) {
 				t.Errorf("the orders of an unknown event returned %v", err)
 			}
 		}
-		reads := api.NewEventsClient(conn)
-		_, short := reads.GetHold(ctx, &api.GetHoldRequest{Shard: 1, Hold: []byte("short")})
-		_, noEvent := reads.Seats(ctx, &api.SeatsRequest{Shard: 1, Event: 77})
-		_, noShard := reads.Get(ctx, &api.GetEventRequest{Shard: 9, Event: 1})
-		_, noSeats := reads.Get(ctx, &api.GetEventRequest{Shard: 0, Event: 1})
+		_, short := rawRead(ctx, conn, query.Hold.Row, 1, event.ID, fields{"Hold": []byte("short")})
+		_, noEvent := rawRead(ctx, conn, query.Seats.Row, 1, 77, fields{})
+		_, noShard := rawRead(ctx, conn, query.Event.Row, 9, 1, fields{})
+		_, noSeats := rawRead(ctx, conn, query.Event.Row, 0, 1, fields{})
 		for i, want := range []codes.Code{codes.InvalidArgument, codes.NotFound, codes.NotFound, codes.NotFound} {
 			if err := []error{short, noEvent, noShard, noSeats}[i]; status.Code(err) != want {
 				t.Errorf("%v arrived as %v", want, err)

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/query"
 )
 
 // The sell method sells a seat with a payment that is only authorised, which leaves a pending capture in the outbox.
@@ -23,7 +24,7 @@ func (s *served) sell(c *client.Client, event client.EventRef, payment string) h
 	if _, err := c.BeginPayment(ctx, client.PaymentRequest{Event: event, Buyer: anna, Hold: h.ID, Attempt: 1, Amount: h.Amount}); err != nil {
 		s.t.Fatal(err)
 	}
-	if _, err := c.Sell(ctx, client.SellRequest{Event: event, Hold: h.ID, SaleKind: command.SoldByPayment, Attempt: 1, Amount: h.Amount, Payment: payment,
+	if _, err := c.Sell(ctx, client.SellRequest{Event: event, Hold: h.ID, SaleKind: holdfast.SoldByPayment, Attempt: 1, Amount: h.Amount, Payment: payment,
 		Mode: holdfast.ModeTest, Account: "acct_1"}); err != nil {
 		s.t.Fatal(err)
 	}
@@ -39,19 +40,19 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 			HoldRules:    eventspec.HoldRules{ManyOpenHolds: true},
 			PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_1"}})
 		number := uint64(0)
-		lease := func(worker string, wait time.Duration, have ...holdfast.EffectID) client.Lease {
+		lease := func(worker string, wait time.Duration, have ...holdfast.EffectID) query.Lease {
 			t.Helper()
 			number++
-			l, err := c.LeaseEffects(t.Context(), client.LeaseRequest{Shard: event.Shard, Worker: worker, Sequence: number, Account: "acct_1", Mode: holdfast.ModeTest,
+			l, err := plumbing.Of(c).LeaseEffects(t.Context(), query.LeaseRequest{Shard: event.Shard, Worker: worker, Sequence: number, Account: "acct_1", Mode: holdfast.ModeTest,
 				Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Max: 10, InProgress: have, Wait: wait})
 			must(t, err)
 			return l
 		}
 
 		// A worker that is already waiting in LeaseEffects gets the capture task as soon as a sale creates it.
-		waiting := make(chan client.Lease, 1)
+		waiting := make(chan query.Lease, 1)
 		go func() {
-			l, _ := c.LeaseEffects(t.Context(), client.LeaseRequest{Shard: event.Shard, Worker: "a", Sequence: 1, Account: "acct_1", Mode: holdfast.ModeTest,
+			l, _ := plumbing.Of(c).LeaseEffects(t.Context(), query.LeaseRequest{Shard: event.Shard, Worker: "a", Sequence: 1, Account: "acct_1", Mode: holdfast.ModeTest,
 				Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Max: 10, Wait: 5 * time.Second})
 			waiting <- l
 		}()
@@ -68,12 +69,12 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 		if l := lease("b", 0); len(l.Effects) != 0 {
 			t.Errorf("another worker got the same effects: %+v", l.Effects)
 		}
-		for _, other := range []client.LeaseRequest{{Account: "acct_2", Mode: holdfast.ModeTest, Kinds: []holdfast.EffectKind{holdfast.EffectCapture}},
+		for _, other := range []query.LeaseRequest{{Account: "acct_2", Mode: holdfast.ModeTest, Kinds: []holdfast.EffectKind{holdfast.EffectCapture}},
 			{Account: "acct_1", Mode: holdfast.ModeLive, Kinds: []holdfast.EffectKind{holdfast.EffectCapture}},
 			{Account: "acct_1", Mode: holdfast.ModeTest, Kinds: []holdfast.EffectKind{holdfast.EffectVoid}}} {
 			other.Shard, other.Worker, other.Max = event.Shard, "c", 10
 			s.sell(c, event, "pi_"+other.Account+other.Mode.String()+other.Kinds[0].String())
-			if l, err := c.LeaseEffects(t.Context(), other); err != nil || len(l.Effects) != 0 {
+			if l, err := plumbing.Of(c).LeaseEffects(t.Context(), other); err != nil || len(l.Effects) != 0 {
 				t.Errorf("a worker for other effects got %+v, %v", l.Effects, err)
 			}
 		}
@@ -86,7 +87,7 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 		number++
 		// A lease request lists the tasks that the worker is still running. This request lists none, so worker b gives
 		// up all its tasks.
-		if _, err := c.LeaseEffects(t.Context(), client.LeaseRequest{Shard: event.Shard, Worker: "b", Sequence: number}); err != nil {
+		if _, err := plumbing.Of(c).LeaseEffects(t.Context(), query.LeaseRequest{Shard: event.Shard, Worker: "b", Sequence: number}); err != nil {
 			t.Fatal(err)
 		}
 
@@ -96,7 +97,7 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 		if !errors.Is(err, holdfast.EffectNotFound) {
 			t.Errorf("acknowledged twice: %v", err)
 		}
-		if o, err := c.GetOrder(t.Context(), event, hold.Order()); err != nil || o.State != holdfast.OrderPaid || o.CapturedMinor != 1000 || len(o.LineItems) != 1 {
+		if o, err := c.GetOrder(t.Context(), event, hold.Order()); err != nil || o.State != holdfast.OrderPaid || o.Ledger.Captured != 1000 || len(o.LineItems) != 1 {
 			t.Errorf("the order is %+v, %v", o, err)
 		}
 
@@ -130,12 +131,12 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 func TestProviderBudgetIsShared(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		a, b := s.client(), s.client()
-		ask := func(c *client.Client, want uint32) plumbing.Grant {
+		ask := func(c *client.Client, want uint32) query.Grant {
 			t.Helper()
 			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 			defer cancel()
 			acts := payment.Permits{payment.PriorityCapture: want}
-			g, err := plumbing.Of(c).RequestPermits(ctx, plumbing.GrantRequest{Account: "acct_1", ReadsPerSecond: 50, WritesPerSecond: 50, Burst: time.Second, Want: acts[:]})
+			g, err := plumbing.Of(c).RequestPermits(ctx, query.GrantRequest{Account: "acct_1", ReadsPerSecond: 50, WritesPerSecond: 50, Burst: time.Second, Want: acts[:]})
 			must(t, err)
 			return g
 		}

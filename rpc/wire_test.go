@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
-	"github.com/holdfast-db/holdfast/internal/convert"
+	"github.com/holdfast-db/holdfast/rpc"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
@@ -25,9 +25,8 @@ type wire struct {
 	client       *client.Client
 	customRoutes bool // if true, the test case answers route requests instead of the built-in stub
 
-	mu          sync.Mutex // guards the fields below
-	answer      func(proto.Message) ([]proto.Message, error)
-	lastRequest proto.Message // the client's last request
+	mu     sync.Mutex // guards the fields below
+	answer func(proto.Message) ([]proto.Message, error)
 	// fabricatedAnswer is true while a test case makes up the response instead of letting the server's code build it.
 	// The fields of such a response do not count as tested.
 	fabricatedAnswer bool
@@ -60,7 +59,7 @@ func (w *wire) carry(q proto.Message) ([]proto.Message, error) {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.lastRequest, w.fabricatedAnswer = q, false
+	w.fabricatedAnswer = false
 	answers, err := w.answer(q)
 	w.seen.note(reflect.ValueOf(q))
 	for _, m := range answers {
@@ -248,9 +247,9 @@ func (w *wire) decide(t *testing.T, d decided, want command.Command) {
 	w.answers(func(q proto.Message) ([]proto.Message, error) {
 		b := q.(*api.Batch)
 		var decoder command.Decoder
-		if _, err := convert.CheckBatch(&decoder, b); err != nil {
+		if _, err := rpc.CheckBatch(&decoder, b); err != nil {
 			t.Errorf("%T: %v", want, err)
-			return []proto.Message{convert.BatchResult(b, d.LogPosition, nil, err)}, nil
+			return []proto.Message{rpc.BatchResult(b, d.LogPosition, nil, err)}, nil
 		}
 		if cmd, _, _ := command.Split(b.GetCommands()); want.Head().ID == (holdfast.CommandID{}) {
 			want.Head().ID = command.IDOf(cmd)
@@ -262,13 +261,6 @@ func (w *wire) decide(t *testing.T, d decided, want command.Command) {
 		if shard := holdfast.ShardID(b.GetShard()); shard != d.LogPosition.Shard {
 			t.Errorf("%T: the client asked shard %d, want %d", want, shard, d.LogPosition.Shard)
 		}
-		return []proto.Message{convert.BatchResult(b, d.LogPosition, d.Result.Append(nil), nil)}, nil
+		return []proto.Message{rpc.BatchResult(b, d.LogPosition, d.Result.Append(nil), nil)}, nil
 	})
-}
-
-// question returns the client's last request.
-func (w *wire) question() proto.Message {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.lastRequest
 }

@@ -3,13 +3,11 @@ package admin
 import (
 	"context"
 
-	"google.golang.org/grpc"
-
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/conn"
-	"github.com/holdfast-db/holdfast/rpc/api"
+	"github.com/holdfast-db/holdfast/internal/query"
 )
 
 // PutKey stores a frontend's public key in the cluster, so that other frontends can verify the queue tokens that it
@@ -22,17 +20,5 @@ func (c *Client) PutKey(ctx context.Context, key holdfast.FrontendKey) error {
 
 // Keys returns the frontends' public keys. Some may have expired already.
 func (c *Client) Keys(ctx context.Context, opts ...client.ReadOption) ([]holdfast.FrontendKey, error) {
-	a, err := conn.Read(ctx, c.conn(), "get keys", holdfast.Directory, conn.ReadOptions(opts), func(ctx context.Context, cc *grpc.ClientConn, consistency api.Consistency) (*api.KeysResponse, error) {
-		return api.NewQueueClient(cc).Keys(ctx, &api.KeysRequest{Consistency: consistency})
-	})
-	if err != nil {
-		return nil, err
-	}
-	keys := make([]holdfast.FrontendKey, 0, len(a.GetKeys()))
-	for _, k := range a.GetKeys() {
-		key := holdfast.FrontendKey{Frontend: k.GetFrontend(), NotBeforeMs: k.GetNotBeforeMs(), NotAfterMs: k.GetNotAfterMs()}
-		copy(key.Public[:], k.GetPublic())
-		keys = append(keys, key)
-	}
-	return keys, nil
+	return conn.AskShard(ctx, c.conn(), holdfast.Directory, query.Keys, query.None{}, opts)
 }

@@ -4,12 +4,10 @@ import (
 	"context"
 	"slices"
 
-	"google.golang.org/grpc"
-
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/conn"
-	"github.com/holdfast-db/holdfast/rpc/api"
+	"github.com/holdfast-db/holdfast/internal/query"
 )
 
 // MoveEvent moves an event to another shard, with its holds, orders, payments, queue and access codes, and returns its
@@ -47,7 +45,7 @@ func (c *Client) continueMove(ctx context.Context, event *holdfast.EventRef, to 
 	switch {
 	case err != nil:
 		return false, err
-	case source.GetNumber() != 0 && holdfast.ShardID(source.GetTo()) != event.Shard:
+	case source.Number != 0 && source.To != event.Shard:
 		return false, c.completeMove(ctx, *event, source)
 	case event.Shard == to:
 		c.conn().RecordMove(event.ID, to)
@@ -56,13 +54,13 @@ func (c *Client) continueMove(ctx context.Context, event *holdfast.EventRef, to 
 	if err := c.checkMoveTarget(ctx, source, to); err != nil {
 		return false, err
 	}
-	export := &command.MoveEvent{Step: command.MoveExport, MoveNumber: uint16(source.GetNumber() + 1), To: to}
+	export := &command.MoveEvent{Step: command.MoveExport, MoveNumber: source.Number + 1, To: to}
 	export.Event = event.ID
 	_, err = c.conn().SubmitToShard(ctx, opMove, event.Shard, export)
 	return false, err
 }
 
-func (c *Client) checkMoveTarget(ctx context.Context, source *api.MoveState, to holdfast.ShardID) error {
+func (c *Client) checkMoveTarget(ctx context.Context, source query.MoveState, to holdfast.ShardID) error {
 	routes, err := c.Routes(ctx)
 	if err != nil {
 		return err
@@ -73,9 +71,9 @@ func (c *Client) checkMoveTarget(ctx context.Context, source *api.MoveState, to 
 	switch target, err := c.readMove(ctx, to, 0, 0); {
 	case err != nil:
 		return err
-	case target.GetFull():
+	case target.Full:
 		return conn.Invalid("shard", "shard %s has the maximum number of events or pictures; nothing was changed", to)
-	case target.GetRestoreEpoch() != source.GetRestoreEpoch():
+	case target.RestoreEpoch != source.RestoreEpoch:
 		return conn.Invalid("shard", "shard %s has another restore epoch, so it would not accept the event's payments; "+
 			"nothing was changed: add a shard and move the event there", to)
 	}
@@ -84,18 +82,18 @@ func (c *Client) checkMoveTarget(ctx context.Context, source *api.MoveState, to 
 
 // completeMove copies an event to the target shard and finishes the move. The source shard must already have exported
 // the event. The last argument is the state of the move, as read from the source shard.
-func (c *Client) completeMove(ctx context.Context, source holdfast.EventRef, move *api.MoveState) (err error) {
-	head, number, to := command.Header{Event: source.ID}, uint16(move.GetNumber()), holdfast.ShardID(move.GetTo())
+func (c *Client) completeMove(ctx context.Context, source holdfast.EventRef, move query.MoveState) (err error) {
+	head, number, to := command.Header{Event: source.ID}, move.Number, move.To
 	send := func(shard holdfast.ShardID, step command.MoveEvent) error {
 		step.Header, step.MoveNumber, step.To = head, number, to
 		_, err := c.conn().SubmitToShard(ctx, opMove, shard, &step)
 		return err
 	}
-	for offset := uint32(0); len(move.GetData()) > 0 && uint16(move.GetNumber()) == number; {
-		if err := send(to, command.MoveEvent{Step: command.MoveReceive, Offset: offset, Data: move.GetData()}); err != nil {
+	for offset := uint32(0); len(move.Data) > 0 && move.Number == number; {
+		if err := send(to, command.MoveEvent{Step: command.MoveReceive, Offset: offset, Data: move.Data}); err != nil {
 			return err
 		}
-		offset += uint32(len(move.GetData()))
+		offset += uint32(len(move.Data))
 		if move, err = c.readMove(ctx, source.Shard, source.ID, offset); err != nil {
 			return err
 		}
@@ -110,16 +108,14 @@ func (c *Client) completeMove(ctx context.Context, source holdfast.EventRef, mov
 	return err
 }
 
-func (c *Client) readMove(ctx context.Context, shard holdfast.ShardID, event holdfast.EventID, offset uint32) (*api.MoveState, error) {
-	q := &api.MoveRequest{Shard: uint32(shard), MovedEvent: uint32(event), Offset: offset}
-	return conn.Read(ctx, c.conn(), "read moves", shard, nil, func(ctx context.Context, cc *grpc.ClientConn, _ api.Consistency) (*api.MoveState, error) {
-		return api.NewMovesClient(cc).Get(ctx, q)
-	})
+func (c *Client) readMove(ctx context.Context, shard holdfast.ShardID, event holdfast.EventID, offset uint32) (query.MoveState, error) {
+	q := query.MoveRequest{Event: event, Offset: offset}
+	return conn.AskShard(ctx, c.conn(), shard, query.Move, q, conn.Latest)
 }
 
 // MoveProgress returns a number that grows whenever the shard exports or imports an event, or finishes a move. Backups
 // of several shards are mutually consistent if these numbers did not change while the backups were taken.
 func (c *Client) MoveProgress(ctx context.Context, shard holdfast.ShardID) (uint64, error) {
 	state, err := c.readMove(ctx, shard, 0, 0)
-	return state.GetProgress(), err
+	return state.Progress, err
 }

@@ -23,7 +23,7 @@ func (c *Client) copyRestoreEpoch(ctx context.Context, to holdfast.ShardID) erro
 	if err != nil {
 		return conn.WithOp("add shard", err)
 	}
-	epoch := holdfast.RestoreEpoch(first.GetRestoreEpoch())
+	epoch := first.RestoreEpoch
 	if err := c.SetRestoreEpoch(ctx, to, epoch, false); err != nil {
 		return err
 	}

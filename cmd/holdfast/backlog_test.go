@@ -84,7 +84,7 @@ func createPendingCaptures(b *testing.B, c *client.Client, event client.EventRef
 	}
 	for i, h := range do(cmds) {
 		begins[i] = &command.BeginPayment{Buyer: backlogBuyer(from + i), Hold: h.Hold, Attempt: 1, Amount: total}
-		sells[i] = &command.Sell{Hold: h.Hold, SaleKind: command.SoldByPayment, Attempt: 1, Amount: total, Payment: fmt.Sprint("pi_", from+i), Mode: holdfast.ModeTest, Account: localcluster.ShopAccount}
+		sells[i] = &command.Sell{Hold: h.Hold, SaleKind: holdfast.SoldByPayment, Attempt: 1, Amount: total, Payment: fmt.Sprint("pi_", from+i), Mode: holdfast.ModeTest, Account: localcluster.ShopAccount}
 	}
 	do(begins)
 	do(sells)

@@ -16,11 +16,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/atomicfile"
 )
 
@@ -51,7 +51,7 @@ func (f *codeFlags) add(c *cobra.Command) {
 	c.Flags().StringArrayVar(&f.seats, "seat", nil, "the codes are good for this seat only, as SECTION/ROW/NUMBER; can be repeated")
 }
 
-func (f *codeFlags) terms(cmd *cobra.Command, e *client.Event) (t holdfast.CodeTerms, err error) {
+func (f *codeFlags) terms(cmd *cobra.Command, e *view.Event) (t holdfast.CodeTerms, err error) {
 	t, err = e.Layout.CodeTerms(eventspec.CodeScope{UsesMax: f.uses, Phase: f.phase, Allocation: f.allocation,
 		PriceType: f.priceType, Seats: f.seats})
 	if err != nil {
@@ -307,10 +307,10 @@ type codeOutput struct {
 	Seats      string `json:"seats,omitempty"`
 }
 
-// codeStates maps client.Code.Outcome, which says whether an access code is usable now, to the text shown to the user.
+// codeStates maps holdfast.Code.Outcome, which says whether an access code is usable now, to the text shown to the user.
 var codeStates = map[holdfast.Outcome]string{holdfast.OK: "valid", holdfast.CodeInvalid: "not valid now", holdfast.CodeUsedUp: "used up"}
 
-func describeCode(e *client.Event, code client.Code) codeOutput {
+func describeCode(e *view.Event, code holdfast.Code) codeOutput {
 	o := codeOutput{ID: code.Code.String(), State: codeStates[code.Outcome], Uses: code.Uses, UsesMax: code.UsesMax}
 	if code.Revoked {
 		o.State = "revoked"

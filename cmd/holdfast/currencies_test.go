@@ -87,7 +87,7 @@ func (s *browserShell) settled() {
 			s.t.Fatal("captures or refunds are still pending")
 		}
 		s.cluster.Machine(s.event.Shard, func(m *fsm.Machine) {
-			owed = slices.ContainsFunc(m.Effects(1, 1000), func(e fsm.EffectView) bool { return e.Kind <= holdfast.EffectRefund })
+			owed = slices.ContainsFunc(m.Effects(1, 1000), func(e holdfast.Effect) bool { return e.Kind <= holdfast.EffectRefund })
 		})
 	}
 }

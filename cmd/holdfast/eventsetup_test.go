@@ -6,9 +6,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/eventexample"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/query"
 )
 
 // The applies method runs "event apply" on a file, and checks the exit code and that stderr contains text. If text is
@@ -26,7 +27,7 @@ func (s *shell) applies(file string, want int, text string) {
 func (s *shell) work() {
 	s.t.Helper()
 	c := s.cluster.Client()
-	if _, err := c.LeaseEffects(s.t.Context(), client.LeaseRequest{Shard: 1, Worker: "w", Sequence: 1, Account: "acct_sandbox", Mode: holdfast.ModeTest}); err != nil {
+	if _, err := plumbing.Of(c).LeaseEffects(s.t.Context(), query.LeaseRequest{Shard: 1, Worker: "w", Sequence: 1, Account: "acct_sandbox", Mode: holdfast.ModeTest}); err != nil {
 		s.t.Fatal(err)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
 
@@ -49,7 +50,7 @@ func (f *selectionFlags) add(c *cobra.Command) {
 
 // selections returns the seats that the flags ask for, and the allocation (a pool of seats, such as "press") to take
 // them from. The flags give names of sections, tiers and allocations, which it looks up in e.
-func (f *selectionFlags) selections(cmd *cobra.Command, e *client.Event) (wants []command.SeatSelection, allocation holdfast.AllocationIndex, err error) {
+func (f *selectionFlags) selections(cmd *cobra.Command, e *view.Event) (wants []command.SeatSelection, allocation holdfast.AllocationIndex, err error) {
 	section, tier := holdfast.AnySection, holdfast.AnyTier
 	if f.section != "" {
 		i, err := cli.FindName(cmd, "section", f.section, len(e.Spec.Sections), func(i int) string { return e.Spec.Sections[i].Name })
@@ -305,7 +306,7 @@ type holdOutput struct {
 	Index          uint64           `json:"index"`
 }
 
-func newHoldOutput(h client.Hold, layout *eventspec.Layout) holdOutput {
+func newHoldOutput(h holdfast.Hold, layout *eventspec.Layout) holdOutput {
 	return holdOutput{Hold: h.ID.String(), Event: h.Event.ID.String(), Buyer: h.Buyer.String(), State: h.State.String(), Seats: console.PricedSeatsOf(layout, h.Seats, h.Prices),
 		Amount: h.Amount, RemainingMs: h.Remaining.Milliseconds(), Attempt: h.Attempt, Extended: h.Extended, RemainingLimit: h.RemainingLimit,
 		Repeated: h.Repeated, Shard: h.LogPosition.Shard, Index: h.LogPosition.Index}

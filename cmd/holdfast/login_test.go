@@ -195,7 +195,7 @@ func TestPeopleWorkThroughTheSite(t *testing.T) {
 	transport := s.transport()
 	transport.ForceAttemptHTTP2 = true
 	browser := http.Client{Transport: transport}
-	r, err := browser.Post(s.address+"/holdfast.v1.Events/List", "application/grpc", http.NoBody)
+	r, err := browser.Post(s.address+"/holdfast.v1.Reads/Get", "application/grpc", http.NoBody)
 	must(t, err)
 	defer r.Body.Close()
 	if r.StatusCode != http.StatusUnauthorized {

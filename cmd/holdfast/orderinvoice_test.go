@@ -9,7 +9,6 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
@@ -100,7 +99,7 @@ func TestOrderFindReadsMailFromStdin(t *testing.T) {
 	_, err = s.client.BeginPayment(t.Context(), client.PaymentRequest{Event: s.event, Buyer: cli.ParseBuyer("ann"), Hold: hold, Attempt: 1, Amount: q.Total,
 		MailHash: person.NewVault(masters, plumbing.Of(s.client)).MailHash(s.event.ID, "ann@example.org")})
 	must(t, err)
-	_, err = s.client.Sell(t.Context(), client.SellRequest{Event: s.event, Hold: hold, SaleKind: command.SoldByPayment,
+	_, err = s.client.Sell(t.Context(), client.SellRequest{Event: s.event, Hold: hold, SaleKind: holdfast.SoldByPayment,
 		Attempt: 1, Amount: q.Total, Payment: "pi_1", Mode: holdfast.ModeTest, Account: "acct_sandbox"})
 	must(t, err)
 	s.buy("bob", "Stalls/A/3", "Stalls/A/4")

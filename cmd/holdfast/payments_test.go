@@ -103,7 +103,7 @@ func (s *paidShell) settle() {
 		time.Sleep(5 * time.Millisecond)
 		s.cluster.Advance(250 * time.Millisecond)
 		s.cluster.Machine(s.event.Shard, func(m *fsm.Machine) {
-			owed = slices.ContainsFunc(m.Effects(1, 100), func(e fsm.EffectView) bool {
+			owed = slices.ContainsFunc(m.Effects(1, 100), func(e holdfast.Effect) bool {
 				return e.Kind <= holdfast.EffectRefund && e.State == holdfast.EffectPending
 			})
 		})

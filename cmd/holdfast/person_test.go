@@ -27,7 +27,7 @@ func createPerson(t *testing.T, s *shell, v *person.Vault, seat holdfast.SeatInd
 	must(t, err)
 	must(t, plumbing.Of(c).PutPerson(ctx, event, h.ID, blob))
 	if buys {
-		_, err = c.Sell(ctx, client.SellRequest{Event: event, Hold: h.ID, SaleKind: command.SoldByInvoice, Amount: h.Amount})
+		_, err = c.Sell(ctx, client.SellRequest{Event: event, Hold: h.ID, SaleKind: holdfast.SoldByInvoice, Amount: h.Amount})
 	} else {
 		err = c.Release(ctx, client.HoldRef{Event: event, Hold: h.ID, Buyer: h.Buyer})
 	}

@@ -327,12 +327,14 @@ type pacingOutput struct {
 	SessionMeanMs int64   `json:"session_mean_ms"`
 }
 
-func newQueueOutput(queue *client.Queue) queueOutput {
+func newQueueOutput(queue *holdfast.Queue) queueOutput {
 	o := queueOutput{Event: queue.Event.ID.String(), State: queue.State.String(), Paused: queue.Paused, Joined: queue.Joined, DrawnEntries: queue.DrawnEntries, CalledUpTo: uint32(queue.CalledUpTo),
 		Counts: map[string]uint32{}, Sessions: queue.Sessions, Browsing: queue.Browsing, Called: queue.Called, Ceiling: queue.Ceiling, Rate: queue.Rate, Waitlisted: queue.Waitlisted,
-		Units: console.CountsOf(queue.Units), OpenedMs: queue.OpenedMs, FrozenMs: queue.FrozenMs, DrawnMs: queue.DrawnMs,
+		Units: console.CountsOf(queue.Units), OpenedMs: holdfast.WallMs(queue.OpenedAt), FrozenMs: holdfast.WallMs(queue.FrozenAt), DrawnMs: holdfast.WallMs(queue.DrawnAt),
 		Commitment: hashText(queue.Commitment), Chain: hashText(queue.Chain), Seed: hashText(queue.Seed),
-		Pacing: pacingOutput{LimitedBy: queue.LimitedBy.String(), Target: queue.Target, Busy: queue.Busy, OrdersPerMin: queue.ProviderPerMinute, ShowUp: queue.ShowUp, UnitsPerHold: queue.UnitsPerHold, PaidShare: queue.PaidShare,
+		Pacing: pacingOutput{LimitedBy: queue.LimitedBy.String(), Target: queue.Target, Busy: float64(queue.BusyPermille) / 1000, OrdersPerMin: queue.ProviderPerMinute,
+			ShowUp: float64(queue.ShowUpPermille) / 1000, UnitsPerHold: float64(queue.UnitsPerHoldMilli) / 1000,
+			PaidShare:     float64(queue.ConversionPermille) / 1000,
 			SessionMeanMs: queue.SessionMean.Milliseconds()}}
 	for s := range holdfast.QueueEntryState(holdfast.QueueEntryStateCount) {
 		if n := queue.Counts[s]; n > 0 {

@@ -15,8 +15,8 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/convert"
 	"github.com/holdfast-db/holdfast/internal/golden"
+	"github.com/holdfast-db/holdfast/rpc"
 )
 
 // docs/reference/cli.md must match the page generated from the CLI's commands. Run the test with -rewrite to update it.
@@ -60,7 +60,7 @@ Errors without a decision by the shard. gRPC responses carry the kind as the rea
 `)
 	for _, k := range holdfast.Kinds() {
 		err := &holdfast.Error{Kind: k}
-		fmt.Fprintf(&page, "| %d | `%s` | %s | %d |\n", uint8(k), k, status.Code(convert.Status(err)), exitCode(err))
+		fmt.Fprintf(&page, "| %d | `%s` | %s | %d |\n", uint8(k), k, status.Code(rpc.Status(err)), exitCode(err))
 	}
 	current(t, "../../docs/reference/answers.md", page.Bytes())
 }

@@ -38,7 +38,7 @@ func newFestival(tb testing.TB, c *client.Client, keys string, capacity int) *fe
 	return &festival{client: c, vault: person.NewVault(masters, plumbing.Of(c)), event: e.EventRef}
 }
 
-func (f *festival) hold(ctx context.Context) (client.Hold, error) {
+func (f *festival) hold(ctx context.Context) (holdfast.Hold, error) {
 	n := f.buyers.Add(1)
 	return f.client.Hold(ctx, client.HoldRequest{Event: f.event, Buyer: holdfast.BuyerID{byte(n), byte(n >> 8), byte(n >> 16)},
 		Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}}})
@@ -53,7 +53,7 @@ func (f *festival) sell(ctx context.Context) error {
 		}
 	}
 	if err == nil {
-		_, err = f.client.Sell(ctx, client.SellRequest{Event: f.event, Hold: h.ID, SaleKind: command.SoldByInvoice,
+		_, err = f.client.Sell(ctx, client.SellRequest{Event: f.event, Hold: h.ID, SaleKind: holdfast.SoldByInvoice,
 			Amount: h.Amount, Payment: "0012"})
 	}
 	return err
@@ -119,7 +119,7 @@ func TestDashboardAndReportsWithCertificates(t *testing.T) {
 		must(t, err)
 		c, err := plumbing.Of(frontend).As(token)
 		must(t, err)
-		for _, err = range c.OrderPages(ctx, f.event, persons) {
+		for _, err = range plumbing.Of(c).OrderPages(ctx, f.event, persons) {
 			break
 		}
 		_, salesErr := c.Sales(ctx, f.event)

@@ -67,7 +67,7 @@ func newSale(seed uint64, entries int) *sale {
 			buyer := holdfast.BuyerID{byte(random.IntN(50))}
 			switch pick := random.IntN(4); {
 			case pick == 0 && len(holds) > 0:
-				cmds = append(cmds, &command.Sell{Hold: holds[random.IntN(len(holds))], SaleKind: command.SoldByInvoice, Amount: holdfast.Money{AmountMinor: 5000, Currency: "eur"}})
+				cmds = append(cmds, &command.Sell{Hold: holds[random.IntN(len(holds))], SaleKind: holdfast.SoldByInvoice, Amount: holdfast.Money{AmountMinor: 5000, Currency: "eur"}})
 			default:
 				cmds = append(cmds, &command.Hold{Buyer: buyer, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(random.IntN(500))}}}})
 			}
@@ -120,8 +120,8 @@ func (s *sale) check(t testing.TB, r archive.Report, n int) {
 		t.Errorf("the replay ends at %d with clock %d, want %d and %d, with the same digest", r.Index, r.Clock, m.Index(), m.Clock())
 	}
 	view, _ := m.Event(saleEvent)
-	if r.Sold != uint64(view.Total[holdfast.Sold]) || r.Sold == 0 {
-		t.Errorf("%d units are sold, want %d", r.Sold, view.Total[holdfast.Sold])
+	if r.Sold != uint64(view.Total.Sold) || r.Sold == 0 {
+		t.Errorf("%d units are sold, want %d", r.Sold, view.Total.Sold)
 	}
 }
 

@@ -53,7 +53,9 @@ func (r replayShard) digest() [32]byte {
 
 func (r replayShard) sold() (units uint64) {
 	for _, e := range r.Events() {
-		units += uint64(e.Total[holdfast.Sold])
+		for _, section := range e.Sections {
+			units += uint64(section.Sold)
+		}
 	}
 	return units
 }

@@ -91,7 +91,7 @@ func (s server) sell(t testing.TB, buyer byte, seat holdfast.SeatIndex) holdfast
 	event, ctx := client.Named("hall"), t.Context()
 	hold, err := s.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{buyer}, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{seat}}}})
 	must(t, err)
-	if _, err := s.Sell(ctx, client.SellRequest{Event: event, Hold: hold.ID, SaleKind: command.SoldByInvoice, Amount: hold.Amount, Payment: "invoice " + string('a'+rune(buyer))}); err != nil {
+	if _, err := s.Sell(ctx, client.SellRequest{Event: event, Hold: hold.ID, SaleKind: holdfast.SoldByInvoice, Amount: hold.Amount, Payment: "invoice " + string('a'+rune(buyer))}); err != nil {
 		t.Fatal(err)
 	}
 	must(t, plumbing.Of(s.Client).PutPersonKey(ctx, keyOf(hold.ID)))

@@ -16,6 +16,7 @@ const elementsMax = 1 << 24
 
 var (
 	encoder = must(cbor.CoreDetEncOptions().EncMode())
+	answers = must(cbor.EncOptions{Time: cbor.TimeRFC3339Nano}.EncMode())
 	strict  = must(decodeOptions(cbor.ExtraDecErrorUnknownField).DecMode())
 	rawText = must(withRawText(decodeOptions(cbor.ExtraDecErrorUnknownField)).DecMode())
 	lenient = must(decodeOptions(cbor.ExtraDecErrorNone).DecMode())
@@ -48,6 +49,10 @@ func Decode(b []byte, v any) error { return strict.Unmarshal(b, v) }
 // DecodeRawText is like Decode, but accepts strings that are not UTF-8, as Append does. The caller checks the strings
 // itself, and so can name the field in its error.
 func DecodeRawText(b []byte, v any) error { return rawText.Unmarshal(b, v) }
+
+// EncodeAnswer returns the encoding of a read's answer. Answers are never stored or hashed, so their bytes need not be
+// deterministic, and they may contain a time.Time of the years 1 to 9999. It panics if v's type cannot be encoded.
+func EncodeAnswer(v any) []byte { return must(answers.Marshal(v)) }
 
 // DecodeAnswer is like Decode, but skips unknown fields, so that a client can read the answers of a newer node.
 func DecodeAnswer(b []byte, v any) error { return lenient.Unmarshal(b, v) }

@@ -94,24 +94,14 @@ type BeginPayment struct {
 	MailHash holdfast.MailHash // identifies the mail address for the receipt
 }
 
-// SaleKind says how an order is paid.
-type SaleKind uint8
-
-// The ways in which an order can be paid.
-const (
-	SoldByPayment     SaleKind = 1 // paid through an attempt started by BeginPayment
-	SoldWithoutCharge SaleKind = 2 // the total is 0: no payment
-	SoldByInvoice     SaleKind = 3 // paid outside the system, at the box office or by invoice
-)
-
 // Sell turns a hold into an order. Repeating the same sale returns OK, even with another command id.
 //
 // For an online payment, a BeginPayment with the same Attempt and Amount must come first, and Payment must not belong
 // to another order. For free and invoiced sales, Attempt is 0 and the hold must be open.
 type Sell struct {
 	Header
-	Hold     holdfast.HoldID `audit:"order"`
-	SaleKind SaleKind        `audit:"-"`
+	Hold     holdfast.HoldID   `audit:"order"`
+	SaleKind holdfast.SaleKind `audit:"-"`
 	Attempt  holdfast.Attempt
 	Amount   holdfast.Money
 	Payment  string `audit:"reference"` // the provider's payment id, or an optional invoice reference

@@ -94,7 +94,7 @@ func (c *Sell) appendBody(b []byte) []byte {
 func (d *Decoder) Sell(cmd []byte) (*Sell, error) {
 	r, c := newReader(cmd, KindSell), &d.sell
 	c.Header, c.Hold = r.header(), r.id16()
-	c.SaleKind = SaleKind(r.u8())
+	c.SaleKind = holdfast.SaleKind(r.u8())
 	c.Attempt = holdfast.Attempt(r.u32())
 	c.Amount = r.money(c.Amount.Currency)
 	c.Payment = r.textNoCopy("payment", holdfast.PaymentRefBytesMax)
@@ -104,17 +104,17 @@ func (d *Decoder) Sell(cmd []byte) (*Sell, error) {
 	case r.err != nil:
 	case c.Mode > holdfast.ModeLive:
 		r.fail("mode", "mode %d", c.Mode)
-	case c.CaptureBeforeMs < 0 || c.CaptureBeforeMs > 0 && c.SaleKind != SoldByPayment:
+	case c.CaptureBeforeMs < 0 || c.CaptureBeforeMs > 0 && c.SaleKind != holdfast.SoldByPayment:
 		r.fail("capture_before", "%d ms with sale kind %d", c.CaptureBeforeMs, c.SaleKind)
-	case c.SaleKind < SoldByPayment || c.SaleKind > SoldByInvoice:
+	case c.SaleKind < holdfast.SoldByPayment || c.SaleKind > holdfast.SoldByInvoice:
 		r.fail("as", "sale kind %d", c.SaleKind)
-	case (c.SaleKind == SoldByPayment) != (c.Attempt > 0):
+	case (c.SaleKind == holdfast.SoldByPayment) != (c.Attempt > 0):
 		r.fail("attempt", "%d with sale kind %d", c.Attempt, c.SaleKind)
-	case c.SaleKind == SoldByPayment && c.Payment == "":
+	case c.SaleKind == holdfast.SoldByPayment && c.Payment == "":
 		r.fail("payment", "a paid sale needs the payment's reference")
-	case c.SaleKind == SoldWithoutCharge && c.Payment != "":
+	case c.SaleKind == holdfast.SoldWithoutCharge && c.Payment != "":
 		r.fail("payment", "a free sale has none")
-	case c.SaleKind == SoldByPayment && (c.Promo != (holdfast.PromoCode{}) || c.MailHash != (holdfast.MailHash{})):
+	case c.SaleKind == holdfast.SoldByPayment && (c.Promo != (holdfast.PromoCode{}) || c.MailHash != (holdfast.MailHash{})):
 		r.fail("promo", "a paid sale has the code and the address of its payment attempt")
 	}
 	return c, r.done()
@@ -153,9 +153,9 @@ func holdInFields(cmd []byte) (id holdfast.HoldID) {
 }
 
 // SaleKindOf returns how the order in an encoded Sell command is paid.
-func SaleKindOf(cmd []byte) SaleKind {
+func SaleKindOf(cmd []byte) holdfast.SaleKind {
 	if KindOf(cmd) == KindSell && len(cmd) > bodyOffset(cmd)+16 { // the sale kind is the byte after the 16-byte hold id
-		return SaleKind(cmd[bodyOffset(cmd)+16])
+		return holdfast.SaleKind(cmd[bodyOffset(cmd)+16])
 	}
 	return 0
 }

@@ -16,7 +16,7 @@ import (
 )
 
 func TestSelectionAndSaleKindsKeepTheirNumbers(t *testing.T) {
-	got := fmt.Sprint(command.SelectSeats, command.SelectBest, command.SelectGeneral, command.SoldByPayment, command.SoldWithoutCharge, command.SoldByInvoice,
+	got := fmt.Sprint(command.SelectSeats, command.SelectBest, command.SelectGeneral, holdfast.SoldByPayment, holdfast.SoldWithoutCharge, holdfast.SoldByInvoice,
 		holdfast.AnySection, holdfast.AnyTier, command.EntryFormat)
 	if got != "1 2 3 1 2 3 65535 255 2" {
 		t.Errorf("stored numbers changed: %s", got)
@@ -50,7 +50,7 @@ func TestThePackedFormIsPinned(t *testing.T) {
 		{"begin payment", &command.BeginPayment{Header: h, Buyer: buyer, Hold: hold, Attempt: 2, Amount: eur,
 			Capture: holdfast.CaptureAutomatic, Promo: holdfast.PromoCode(buyer), MailHash: holdfast.MailHash(hold)},
 			"6700" + "05" + head + b + d + "02000000" + "0201000000000000" + "657572" + "02" + "01" + b + "01" + d},
-		{"sell", &command.Sell{Header: h, Hold: hold, SaleKind: command.SoldByPayment, Attempt: 2, Amount: eur, Payment: "pi",
+		{"sell", &command.Sell{Header: h, Hold: hold, SaleKind: holdfast.SoldByPayment, Attempt: 2, Amount: eur, Payment: "pi",
 			Mode: holdfast.ModeLive, Account: "a", CaptureBeforeMs: 5},
 			"4500" + "06" + head + d + "01" + "02000000" + "0201000000000000" + "657572" + "027069" + "02" + "0161" + "0500000000000000" + "0000"},
 
@@ -212,7 +212,7 @@ func TestDecodingClaimsAllocatesNothingOnceGrown(t *testing.T) {
 	var batch []byte
 	batch = command.Append(batch, &command.Hold{Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: make([]holdfast.SeatIndex, 60)}, {Kind: command.SelectBest, Count: 2}}})
 	batch = command.Append(batch, &command.BeginPayment{Attempt: 1, Amount: holdfast.Money{Currency: "eur"}})
-	batch = command.Append(batch, &command.Sell{SaleKind: command.SoldByPayment, Attempt: 1, Amount: holdfast.Money{Currency: "eur"}, Payment: "pi_1"})
+	batch = command.Append(batch, &command.Sell{SaleKind: holdfast.SoldByPayment, Attempt: 1, Amount: holdfast.Money{Currency: "eur"}, Payment: "pi_1"})
 	if n := testing.AllocsPerRun(100, func() {
 		if _, err := d.CheckBatch(batch); err != nil {
 			t.Fatal(err)

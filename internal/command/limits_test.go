@@ -105,7 +105,7 @@ func TestDecodersRefuse(t *testing.T) {
 	named := func(n int) command.SeatSelection {
 		return command.SeatSelection{Kind: command.SelectSeats, Seats: make([]holdfast.SeatIndex, n)}
 	}
-	sell := func(as command.SaleKind, attempt holdfast.Attempt, payment string) command.Command {
+	sell := func(as holdfast.SaleKind, attempt holdfast.Attempt, payment string) command.Command {
 		return &command.Sell{SaleKind: as, Attempt: attempt, Amount: eur, Payment: payment}
 	}
 	block := func(n int) command.Command { return &command.Block{Seats: make([]holdfast.SeatIndex, n)} }
@@ -152,18 +152,18 @@ func TestDecodersRefuse(t *testing.T) {
 
 		{"sale kind zero", command.Append(nil, sell(0, 0, "")), "as"},
 		{"unknown sale kind", command.Append(nil, sell(4, 0, "")), "as"},
-		{"paid without an attempt", command.Append(nil, sell(command.SoldByPayment, 0, "pi")), "attempt"},
-		{"paid without a payment", command.Append(nil, sell(command.SoldByPayment, 1, "")), "payment"},
-		{"free", command.Append(nil, sell(command.SoldWithoutCharge, 0, "")), ""},
-		{"free with an attempt", command.Append(nil, sell(command.SoldWithoutCharge, 1, "")), "attempt"},
-		{"free with a payment", command.Append(nil, sell(command.SoldWithoutCharge, 0, "pi")), "payment"},
-		{"invoiced with an attempt", command.Append(nil, sell(command.SoldByInvoice, 1, "")), "attempt"},
-		{"invoiced without a reference", command.Append(nil, sell(command.SoldByInvoice, 0, "")), ""},
-		{"longest reference", command.Append(nil, sell(command.SoldByInvoice, 0, strings.Repeat("x", 64))), ""},
-		{"reference too long", command.Append(nil, sell(command.SoldByInvoice, 0, strings.Repeat("x", 65))), "payment"},
-		{"reference with a control character", command.Append(nil, sell(command.SoldByInvoice, 0, "a\nb")), "payment"},
-		{"reference that is not UTF-8", command.Append(nil, sell(command.SoldByInvoice, 0, "a\xFFb")), "payment"},
-		{"reference longer than the command", patched(sell(command.SoldByInvoice, 0, "pi"), 32, 60), "body"},
+		{"paid without an attempt", command.Append(nil, sell(holdfast.SoldByPayment, 0, "pi")), "attempt"},
+		{"paid without a payment", command.Append(nil, sell(holdfast.SoldByPayment, 1, "")), "payment"},
+		{"free", command.Append(nil, sell(holdfast.SoldWithoutCharge, 0, "")), ""},
+		{"free with an attempt", command.Append(nil, sell(holdfast.SoldWithoutCharge, 1, "")), "attempt"},
+		{"free with a payment", command.Append(nil, sell(holdfast.SoldWithoutCharge, 0, "pi")), "payment"},
+		{"invoiced with an attempt", command.Append(nil, sell(holdfast.SoldByInvoice, 1, "")), "attempt"},
+		{"invoiced without a reference", command.Append(nil, sell(holdfast.SoldByInvoice, 0, "")), ""},
+		{"longest reference", command.Append(nil, sell(holdfast.SoldByInvoice, 0, strings.Repeat("x", 64))), ""},
+		{"reference too long", command.Append(nil, sell(holdfast.SoldByInvoice, 0, strings.Repeat("x", 65))), "payment"},
+		{"reference with a control character", command.Append(nil, sell(holdfast.SoldByInvoice, 0, "a\nb")), "payment"},
+		{"reference that is not UTF-8", command.Append(nil, sell(holdfast.SoldByInvoice, 0, "a\xFFb")), "payment"},
+		{"reference longer than the command", patched(sell(holdfast.SoldByInvoice, 0, "pi"), 32, 60), "body"},
 
 		{"sale set to draft", command.Append(nil, &command.SetSale{State: holdfast.SaleDraft}), "state"},
 		{"sale set to closed", command.Append(nil, &command.SetSale{State: holdfast.SaleClosed}), ""},

@@ -9,7 +9,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/convert"
+	"github.com/holdfast-db/holdfast/rpc"
 )
 
 // Every field of a server's error must reach the caller, whether the error is sent as a gRPC status or inside the
@@ -17,7 +17,7 @@ import (
 func TestErrorsKeepAllFieldsOverTheWire(t *testing.T) {
 	for _, kind := range holdfast.Kinds() {
 		said := &holdfast.Error{Kind: kind, Message: "why", Field: "wants", Shard: 7, Leader: "127.0.0.1:7", RetryAfter: 250 * time.Millisecond}
-		for way, heard := range map[string]*holdfast.Error{"status": ToError(convert.Status(said)), "message": batchError(convert.Failure(said))} {
+		for way, heard := range map[string]*holdfast.Error{"status": ToError(rpc.Status(said)), "message": batchError(rpc.BatchResult(nil, holdfast.LogPosition{}, nil, said).GetFailure())} {
 			if *heard != *said {
 				t.Errorf("as a %s %+v became %+v", way, said, heard)
 			}
@@ -31,7 +31,7 @@ func TestErrorsKeepAllFieldsOverTheWire(t *testing.T) {
 	if e := ToError(status.Error(codes.DataLoss, "not ours")); e.Kind != holdfast.Internal {
 		t.Errorf("a code without a rule is %s", e.Kind)
 	}
-	if e := ToError(convert.Status(context.DeadlineExceeded)); e.Kind != holdfast.Unavailable {
+	if e := ToError(rpc.Status(context.DeadlineExceeded)); e.Kind != holdfast.Unavailable {
 		t.Errorf("a deadline on the server is %s", e.Kind)
 	}
 }

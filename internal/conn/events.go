@@ -4,10 +4,8 @@ import (
 	"context"
 	"maps"
 
-	"google.golang.org/grpc"
-
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/rpc/api"
+	"github.com/holdfast-db/holdfast/internal/query"
 )
 
 // eventCache maps event names and ids to fully resolved EventRefs. It is immutable: an update replaces it with a copy.
@@ -75,19 +73,11 @@ func (c *Conn) FindListed(ctx context.Context, event holdfast.EventRef) (holdfas
 
 // Events returns all events of the cluster, ordered by id. It caches their shards.
 func (c *Conn) Events(ctx context.Context, opts ...ReadOption) ([]holdfast.EventSummary, error) {
-	answer, err := Read(ctx, c, "list events", holdfast.Directory, opts, func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (*api.ListEventsResponse, error) {
-		return api.NewEventsClient(conn).List(ctx, &api.ListEventsRequest{Consistency: consistency})
-	})
-	if err != nil {
-		return nil, err
+	events, err := AskShard(ctx, c, holdfast.Directory, query.Events, query.None{}, opts)
+	if err == nil {
+		c.CacheEvents(events...)
 	}
-	events := make([]holdfast.EventSummary, 0, len(answer.GetEvents()))
-	for _, e := range answer.GetEvents() {
-		ref := holdfast.EventRef{Name: e.GetName(), ID: holdfast.EventID(e.GetId()), Shard: holdfast.ShardID(e.GetShard())}
-		events = append(events, holdfast.EventSummary{EventRef: ref, Title: e.GetTitle(), Published: e.GetPublished()})
-	}
-	c.CacheEvents(events...)
-	return events, nil
+	return events, err
 }
 
 // CacheEvents adds events to the cache. It keeps cached events that are not in the list, because the list may come from

@@ -39,12 +39,6 @@ func ReadOptions[O ~func(*readState)](opts []O) (all []ReadOption) {
 	return all
 }
 
-// LogPositionOf converts a log position from its gRPC form.
-func LogPositionOf(logPosition *api.LogPosition) holdfast.LogPosition {
-	return holdfast.LogPosition{Shard: holdfast.ShardID(logPosition.GetShard()), Term: logPosition.GetTerm(), Index: logPosition.GetIndex(), Clock: holdfast.Clock(logPosition.GetClockUs()),
-		Stale: time.Duration(logPosition.GetStaleMs()) * time.Millisecond}
-}
-
 // readTimeout is how long a read waits for one member before trying another. A read with AllowStale gives up sooner,
 // because any other member can answer it: its timeout starts at staleReadTimeout and doubles with each try, up to
 // readTimeout.
@@ -155,26 +149,16 @@ func (r *readState) awaitRetry(ctx context.Context, err error) error {
 // isFinal reports whether err is not retryable.
 func isFinal(err error) bool { return retry.PolicyFor(ToError(err).Kind) == retry.NoRetry }
 
-// A query sends one read to a member, with the given consistency. It may be called several times.
-type query[T any] func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (T, error)
+// A question sends one read to a member, with the given consistency. It may be called several times.
+type question[T any] func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (T, error)
 
 // Read sends a read request to a shard. It retries, possibly with other members, until it succeeds, fails with an error
 // that cannot be retried, or the deadline passes. op names the operation in errors.
-func Read[T any](ctx context.Context, c *Conn, op string, shard holdfast.ShardID, opts []ReadOption, ask query[T]) (T, error) {
+func Read[T any](ctx context.Context, c *Conn, op string, shard holdfast.ShardID, opts []ReadOption, ask question[T]) (T, error) {
 	return askWithRetries(ctx, c.newRead(ctx, shard, opts), op, ask)
 }
 
-// ReadEvent sends a read request, with retries, to the shard that stores the event. It fills in the ID and Shard of
-// *event, and updates Shard if the event has moved.
-func ReadEvent[T any](ctx context.Context, c *Conn, op string, event *holdfast.EventRef, opts []ReadOption, ask query[T]) (none T, err error) {
-	r, err := c.newEventRead(ctx, event, opts)
-	if err != nil {
-		return none, WithOp(op, err)
-	}
-	return askWithRetries(ctx, r, op, ask)
-}
-
-func askWithRetries[T any](ctx context.Context, r *readState, op string, ask query[T]) (none T, _ error) {
+func askWithRetries[T any](ctx context.Context, r *readState, op string, ask question[T]) (none T, _ error) {
 	for {
 		answer, err := askMember(ctx, r, ask)
 		if err == nil {
@@ -186,7 +170,7 @@ func askWithRetries[T any](ctx context.Context, r *readState, op string, ask que
 	}
 }
 
-func askMember[T any](ctx context.Context, r *readState, ask query[T]) (answer T, err error) {
+func askMember[T any](ctx context.Context, r *readState, ask question[T]) (answer T, err error) {
 	address, conn, err := r.nextMember(ctx)
 	if err != nil {
 		return answer, err
@@ -226,70 +210,4 @@ func Messages[T any](stream grpc.ServerStreamingClient[T], err error) iter.Seq2[
 			}
 		}
 	}
-}
-
-// readPagesOnce asks one member for a list, without retries. It calls use(page) for each page, until that returns
-// false.
-func readPagesOnce[T any](ctx context.Context, r *readState, open query[grpc.ServerStreamingClient[T]],
-	use func(*T) bool) error {
-	address, conn, err := r.nextMember(ctx)
-	if err != nil {
-		return err
-	}
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	waiting, stopWaiting := context.WithCancel(ctx) // a change of leader matters only until the first page
-	defer stopWaiting()
-	if !r.stale {
-		r.c.cancelOnLeaderChange(waiting, cancel, r.shard, address, retry.AnswerTimeout)
-	}
-	pages, err := open(ctx, conn, r.consistency())
-	if err != nil {
-		return err
-	}
-	for {
-		page, err := receive(r, address, readTimeout, cancel, pages.Recv)
-		stopWaiting()
-		if errors.Is(err, io.EOF) {
-			return nil
-		}
-		if err != nil || !use(page) {
-			return err
-		}
-	}
-}
-
-// ReadPages reads a list in pages from the shard that stores the event. It calls use(page) for each page, until that
-// returns false. Failures are retried only until the first page has arrived.
-func ReadPages[T any](ctx context.Context, c *Conn, op string, event *holdfast.EventRef, opts []ReadOption,
-	open query[grpc.ServerStreamingClient[T]], use func(*T) bool) error {
-	r, err := c.newEventRead(ctx, event, opts)
-	for err == nil {
-		begun := false
-		err = readPagesOnce(ctx, r, open, func(page *T) bool {
-			begun = true
-			return use(page)
-		})
-		if err == nil {
-			return nil
-		}
-		if !begun {
-			err = r.awaitRetry(ctx, err)
-		}
-	}
-	return WithOp(op, err)
-}
-
-// ReadAllPages is like ReadPages, but starts the list again if it fails halfway. It calls restart before each try.
-func ReadAllPages[T any](ctx context.Context, c *Conn, op string, event *holdfast.EventRef, opts []ReadOption, restart func(),
-	open query[grpc.ServerStreamingClient[T]], use func(*T) bool) error {
-	r, err := c.newEventRead(ctx, event, opts)
-	for err == nil {
-		restart()
-		if err = readPagesOnce(ctx, r, open, use); err == nil {
-			return nil
-		}
-		err = r.awaitRetry(ctx, err)
-	}
-	return WithOp(op, err)
 }

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/codec"
+	"github.com/holdfast-db/holdfast/internal/query"
 	"github.com/holdfast-db/holdfast/internal/retry"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
@@ -17,12 +19,12 @@ import (
 const watchStaleMax = 1500 * time.Millisecond
 
 // Watch streams the changes to an event from one member after another: see client.Client.Watch.
-func (c *Conn) Watch(ctx context.Context, event holdfast.EventRef, from holdfast.Revision) iter.Seq2[*api.Changes, error] {
+func (c *Conn) Watch(ctx context.Context, event holdfast.EventRef, from holdfast.Revision) iter.Seq2[holdfast.Changes, error] {
 	const op = "watch"
-	return func(yield func(*api.Changes, error) bool) {
+	return func(yield func(holdfast.Changes, error) bool) {
 		event, err := c.Resolve(ctx, event)
 		if err != nil {
-			yield(nil, WithOp(op, err))
+			yield(holdfast.Changes{}, WithOp(op, err))
 			return
 		}
 		w := &watchState{next: from, yield: yield}
@@ -33,7 +35,7 @@ func (c *Conn) Watch(ctx context.Context, event holdfast.EventRef, from holdfast
 				return
 			}
 			if ctx.Err() != nil {
-				yield(nil, &holdfast.Error{Kind: holdfast.Unavailable, Op: op, Message: "the watch was cancelled", Err: ctx.Err()})
+				yield(holdfast.Changes{}, &holdfast.Error{Kind: holdfast.Unavailable, Op: op, Message: "the watch was cancelled", Err: ctx.Err()})
 				return
 			}
 			if errors.Is(err, holdfast.NotFound) && w.stale {
@@ -42,7 +44,7 @@ func (c *Conn) Watch(ctx context.Context, event holdfast.EventRef, from holdfast
 			}
 			w.stale = true
 			if err = w.awaitRetry(ctx, err); err != nil {
-				yield(nil, WithOp(op, err))
+				yield(holdfast.Changes{}, WithOp(op, err))
 				return
 			}
 		}
@@ -53,7 +55,7 @@ func (c *Conn) Watch(ctx context.Context, event holdfast.EventRef, from holdfast
 type watchState struct {
 	readState
 	next  holdfast.Revision // the next revision to deliver, or 0 to start with the full state
-	yield func(*api.Changes, error) bool
+	yield func(holdfast.Changes, error) bool
 }
 
 // follow streams changes from one member to the consumer until an error occurs. It returns done=true if the consumer
@@ -65,26 +67,28 @@ func (w *watchState) follow(ctx context.Context) (done bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	request := &api.WatchRequest{Shard: uint32(w.shard), Event: uint32(w.event.ID), From: uint64(w.next)}
-	changes, err := api.NewEventsClient(conn).Watch(ctx, request)
+	request := w.envelope(query.Watch.Row, codec.Append(nil, query.WatchRequest{From: w.next}))
+	changes, err := api.NewReadsClient(conn).Stream(ctx, request)
 	for err == nil {
-		var m *api.Changes
+		var m *api.ReadAnswer
 		if m, err = receive(&w.readState, address, watchStaleMax, cancel, changes.Recv); err != nil {
 			break
 		}
-		logPosition := LogPositionOf(m.GetLogPosition())
-		revision := holdfast.Revision(m.GetRevision())
+		c, err := query.Watch.DecodeAnswer(m.GetAnswer(), w.origin(m))
+		revision := c.Revision
 		switch {
-		case logPosition.Stale > watchStaleMax:
+		case err != nil:
+			return false, err
+		case c.LogPosition.Stale > watchStaleMax:
 			return false, &holdfast.Error{Kind: holdfast.Unavailable, Shard: w.shard, Message: "the member that serves the watch has lost its leader"}
-		case m.GetFull() && revision+1 < w.next:
+		case c.Full && revision+1 < w.next:
 			return false, &holdfast.Error{Kind: holdfast.Unavailable, Shard: w.shard, Message: "the member is behind the revisions already delivered"}
-		case revision+1 < w.next || revision < w.next && len(m.GetSeats()) > 0:
+		case revision+1 < w.next || revision < w.next && len(c.Seats) > 0:
 			continue // the consumer has already seen this revision
 		}
 		w.backoff = retry.Backoff{}
 		w.next = max(w.next, revision+1)
-		if !w.yield(m, nil) {
+		if !w.yield(c, nil) {
 			return true, nil
 		}
 	}

@@ -13,7 +13,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
@@ -235,9 +234,9 @@ func (a *accessTest) text(got answer) string {
 
 // owned is the data that the cluster and the payment provider store about one seatOwner.
 type owned struct {
-	hold     client.Hold
-	order    client.Order
-	entry    plumbing.QueueEntry
+	hold     holdfast.Hold
+	order    holdfast.Order
+	entry    holdfast.QueueEntry
 	person   person.Person
 	payments int // total across all owners
 	errs     [4]error

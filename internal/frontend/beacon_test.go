@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -68,7 +67,7 @@ func TestFrontendFetchesRandomness(t *testing.T) {
 	}
 	right := lateSignature
 	r.signature.Store(&right)
-	s.sees("the queue is drawn", func(l *client.QueueSummary) bool { return l.DrawnMs > 0 })
+	s.sees("the queue is drawn", func(l *holdfast.QueueSummary) bool { return !l.DrawnAt.IsZero() })
 	record, err := g.client.DrawRecord(t.Context(), g.event)
 	if err != nil || record.Round == nil || record.Round.Round != lateRound || record.Fallback || record.Participants != 2 {
 		t.Fatalf("%+v, %v", record, err)

@@ -156,7 +156,7 @@ func declinedText(l *locale.Locale, code string) string {
 }
 
 // payAgain begins a new payment for an order whose earlier payment could not be captured.
-func (s *Server) payAgain(r *request, order client.Order) error {
+func (s *Server) payAgain(r *request, order holdfast.Order) error {
 	if err := s.limitPayments(r); err != nil {
 		return err
 	}
@@ -168,7 +168,7 @@ func (s *Server) payAgain(r *request, order client.Order) error {
 	return r.json(http.StatusOK, s.checkoutResponse(r.event, p, s.linkToken(r, order)))
 }
 
-func (s *Server) getRepaymentStatus(r *request, order client.Order) error {
+func (s *Server) getRepaymentStatus(r *request, order holdfast.Order) error {
 	status, expires, err := s.checkout.PayAgainStatus(r.Context(), r.event, order)
 	if err != nil {
 		return err

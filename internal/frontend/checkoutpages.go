@@ -45,7 +45,7 @@ func (s *Server) checkoutPage(p *pageRequest) error {
 
 // checkPayment checks the payment when the buyer returns to the checkout page, and reports whether the seats are sold.
 // If the payment has failed, it adds a notice to the page.
-func (p *pageRequest) checkPayment(h client.Hold) (sold bool) {
+func (p *pageRequest) checkPayment(h holdfast.Hold) (sold bool) {
 	status, expires, err := p.s.checkout.Status(p.Context(), p.event, h.Buyer, h.ID)
 	if err != nil {
 		return false
@@ -72,7 +72,7 @@ func (p *pageRequest) lastOrder() string {
 }
 
 // writeCheckout completes the view v with the details of hold h, and renders the checkout page.
-func (p *pageRequest) writeCheckout(v page.CheckoutView, h client.Hold) error {
+func (p *pageRequest) writeCheckout(v page.CheckoutView, h holdfast.Hold) error {
 	s, ctx := p.s, p.Context()
 	var quote checkout.Quote
 	err := s.useCode(p.request, v.Promo, checkout.IsPromoError, func() (err error) {
@@ -193,7 +193,7 @@ func (p *pageRequest) changedExtras(units []holdfast.SeatIndex) map[string]int {
 }
 
 // setExtras sets the quantities of extras, such as parking, in a hold. On error it returns h unchanged.
-func (p *pageRequest) setExtras(h client.Hold, extras map[string]int) (client.Hold, error) {
+func (p *pageRequest) setExtras(h holdfast.Hold, extras map[string]int) (holdfast.Hold, error) {
 	body := createHoldRequest{Extras: extras}
 	claim, err := body.claim(p.event, client.HoldRef{Event: p.event.Ref, Buyer: h.Buyer, Hold: h.ID})
 	if err == nil {
@@ -238,7 +238,7 @@ func (p *pageRequest) questions(v *page.CheckoutView, units []holdfast.SeatIndex
 
 // ticketAnswers returns the buyer's answers to the event's questions, by seat. If the answers cannot be read, it
 // returns none, so that the tickets can still be shown.
-func (p *pageRequest) ticketAnswers(order *client.Order) map[holdfast.SeatIndex][]page.Question {
+func (p *pageRequest) ticketAnswers(order *holdfast.Order) map[holdfast.SeatIndex][]page.Question {
 	questions, bySeat := p.view.Event.Spec.Questions, map[holdfast.SeatIndex][]page.Question{}
 	if len(questions) == 0 || p.s.cfg.Persons == nil {
 		return nil
@@ -253,7 +253,7 @@ func (p *pageRequest) ticketAnswers(order *client.Order) map[holdfast.SeatIndex]
 	return bySeat
 }
 
-func (s *Server) beginFormPayment(p *pageRequest, h client.Hold, body *checkoutRequest) (checkout.BeginResult, error) {
+func (s *Server) beginFormPayment(p *pageRequest, h holdfast.Hold, body *checkoutRequest) (checkout.BeginResult, error) {
 	if err := s.limitPayments(p.request); err != nil {
 		return checkout.BeginResult{}, err
 	}
@@ -265,7 +265,7 @@ func (s *Server) beginFormPayment(p *pageRequest, h client.Hold, body *checkoutR
 }
 
 // payAgainForm begins a new payment for an unpaid order, and redirects to payAgainPage, which asks for the card.
-func (s *Server) payAgainForm(r *request, order client.Order) error {
+func (s *Server) payAgainForm(r *request, order holdfast.Order) error {
 	if err := s.checkCSRF(r); err != nil {
 		return err
 	}
@@ -285,7 +285,7 @@ func (s *Server) payAgainForm(r *request, order client.Order) error {
 
 // payAgainPage shows the payment form for an unpaid order, or redirects to the order if there is nothing to pay. It
 // never starts a new payment attempt, because link scanners may fetch this page automatically.
-func (s *Server) payAgainPage(r *request, order client.Order) error {
+func (s *Server) payAgainPage(r *request, order holdfast.Order) error {
 	token := s.linkToken(r, order)
 	orderPath := orderPath(r.event.Ref.ID, order.ID, token)
 	h, err := s.checkout.HoldOfUnpaidOrder(r.Context(), r.event, order)
@@ -331,7 +331,7 @@ func priceTypeField(seat holdfast.SeatIndex) string {
 }
 
 // changePriceTypes applies the price types chosen in the checkout form to the hold, if they have changed.
-func (p *pageRequest) changePriceTypes(h client.Hold) (_ client.Hold, changed bool, err error) {
+func (p *pageRequest) changePriceTypes(h holdfast.Hold) (_ holdfast.Hold, changed bool, err error) {
 	q := client.PriceTypesRequest{Event: p.event.Ref, Buyer: h.Buyer, Hold: h.ID}
 	for i, seat := range h.Seats {
 		kind, err := strconv.ParseUint(p.PostFormValue(priceTypeField(seat)), 10, 8)

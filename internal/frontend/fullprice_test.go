@@ -12,7 +12,6 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
 	"github.com/holdfast-db/holdfast/internal/soak"
 )
@@ -57,7 +56,7 @@ func TestNoPriceIsBelowTheTotal(t *testing.T) {
 
 		hold, amount := totalOfHold(t, g, event, b, s)
 		total := amount.Decimal()
-		sale := client.SellRequest{Event: event, Hold: hold, SaleKind: command.SoldByInvoice, Amount: amount}
+		sale := client.SellRequest{Event: event, Hold: hold, SaleKind: holdfast.SoldByInvoice, Amount: amount}
 		if _, err := g.client.Sell(t.Context(), sale); err != nil {
 			t.Fatal(err)
 		}

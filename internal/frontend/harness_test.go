@@ -119,7 +119,7 @@ func (g *testCluster) load(spec eventspec.Spec) client.EventRef {
 }
 
 // queue reads the state of the waiting room from the shard.
-func (g *testCluster) queue(options ...client.ReadOption) client.Queue {
+func (g *testCluster) queue(options ...client.ReadOption) holdfast.Queue {
 	g.t.Helper()
 	q, err := g.client.Queue(g.t.Context(), g.event, options...)
 	must(g.t, err)
@@ -175,7 +175,7 @@ func (s *testFrontend) cachedEvent() *eventcache.Event {
 }
 
 // sees waits until the frontend's cached summary of the queue satisfies the condition ok.
-func (s *testFrontend) sees(what string, ok func(*client.QueueSummary) bool) {
+func (s *testFrontend) sees(what string, ok func(*holdfast.QueueSummary) bool) {
 	s.g.t.Helper()
 	until(s.g.t, what, func() bool {
 		q := s.cachedEvent().Queue()
@@ -187,7 +187,7 @@ func (s *testFrontend) sees(what string, ok func(*client.QueueSummary) bool) {
 func (s *testFrontend) draw() {
 	s.g.t.Helper()
 	s.g.draw()
-	s.sees("the queue is drawn", func(q *client.QueueSummary) bool { return q.DrawnMs > 0 })
+	s.sees("the queue is drawn", func(q *holdfast.QueueSummary) bool { return !q.DrawnAt.IsZero() })
 }
 
 // admit runs the lottery, gives the first count visitors their turn, and waits until the frontend has seen that.
@@ -195,7 +195,7 @@ func (s *testFrontend) admit(count int) {
 	s.g.t.Helper()
 	s.draw()
 	s.g.cluster.AdvanceQueue(s.g.event, count)
-	s.sees("the visitors are called", func(q *client.QueueSummary) bool { return int(q.CalledUpTo) == count })
+	s.sees("the visitors are called", func(q *holdfast.QueueSummary) bool { return int(q.CalledUpTo) == count })
 }
 
 type testLog struct{ t testing.TB }

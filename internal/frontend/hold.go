@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcache"
@@ -137,7 +138,7 @@ func (s *Server) createHold(r *request, ref client.HoldRef) error {
 
 // holdSeats reserves the seats that body asks for. If ref names an existing hold, it replaces that hold's seats;
 // otherwise it creates a new hold. The API and the pages both call it, so that the same limits apply.
-func (s *Server) holdSeats(r *request, ref client.HoldRef, body *createHoldRequest) (hold client.Hold, err error) {
+func (s *Server) holdSeats(r *request, ref client.HoldRef, body *createHoldRequest) (hold holdfast.Hold, err error) {
 	code := cmp.Or(body.Code, storedCode(r))
 	// If the event has a waiting room, only admitted visitors may try out access codes. For a new hold, the shard
 	// ensures this by checking admission before the code. When a hold's seats are changed, the shard checks the code
@@ -166,7 +167,7 @@ func (s *Server) holdSeats(r *request, ref client.HoldRef, body *createHoldReque
 
 // sendClaim asks the shard for a new hold or, if id is not zero, to change that hold's seats. It records the latency,
 // from which the waiting room decides how fast to admit visitors.
-func (s *Server) sendClaim(r *request, id holdfast.HoldID, claim client.HoldRequest) (hold client.Hold, err error) {
+func (s *Server) sendClaim(r *request, id holdfast.HoldID, claim client.HoldRequest) (hold holdfast.Hold, err error) {
 	began := time.Now()
 	if id.IsZero() {
 		hold, err = s.cfg.Client.Hold(r.Context(), claim)
@@ -294,7 +295,7 @@ func (body *createHoldRequest) allocation(event *eventcache.Event) (holdfast.All
 }
 
 // writeNewSeats sends the response to a request that created a hold or changed its seats.
-func (s *Server) writeNewSeats(r *request, status int, hold client.Hold) error {
+func (s *Server) writeNewSeats(r *request, status int, hold holdfast.Hold) error {
 	// Seats of one tier can differ in price if the event has price types (such as "child") or prices that change during
 	// the sale. In that case, read the hold's actual prices from the cluster.
 	spec := r.event.Spec()
@@ -310,7 +311,7 @@ func (s *Server) writeNewSeats(r *request, status int, hold client.Hold) error {
 	return r.json(status, out)
 }
 
-func (s *Server) holdResponse(event *client.Event, hold client.Hold) holdResponse {
+func (s *Server) holdResponse(event *view.Event, hold holdfast.Hold) holdResponse {
 	remaining := hold.TimeLeft()
 	return holdResponse{ID: holdName(event.ID, hold.ID), Event: event.Name, State: hold.State.String(),
 		Seats: seatResponses(event, hold.Seats, event.SeatPrices(&hold)), Amount: event.HoldTotal(&hold),
@@ -318,7 +319,7 @@ func (s *Server) holdResponse(event *client.Event, hold client.Hold) holdRespons
 		Attempt: uint32(hold.Attempt), LogIndex: hold.LogPosition.Index}
 }
 
-func seatResponses(event *client.Event, seats []holdfast.SeatIndex, prices []holdfast.SeatPrice) []seatResponse {
+func seatResponses(event *view.Event, seats []holdfast.SeatIndex, prices []holdfast.SeatPrice) []seatResponse {
 	out := make([]seatResponse, len(seats))
 	for i, seat := range seats {
 		out[i] = describeSeat(event, seat, prices[i])
@@ -326,7 +327,7 @@ func seatResponses(event *client.Event, seats []holdfast.SeatIndex, prices []hol
 	return out
 }
 
-func describeSeat(event *client.Event, seat holdfast.SeatIndex, price holdfast.SeatPrice) seatResponse {
+func describeSeat(event *view.Event, seat holdfast.SeatIndex, price holdfast.SeatPrice) seatResponse {
 	tier := event.Layout.Tier(seat)
 	out := seatResponse{Index: seat, Label: event.Layout.Label(seat), PriceType: event.Layout.PriceType(price.Type),
 		PriceMinor: event.Spec.FullPrice(tier, price.AmountMinor)}

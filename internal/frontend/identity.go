@@ -266,7 +266,7 @@ func (s *Server) queueEntry(r *request) (entry queueEntry, err error) {
 
 // readEntry reads a queue entry from any cluster member. If that member lags and does not have the entry yet, readEntry
 // asks the leader.
-func (s *Server) readEntry(r *request, entry *queueEntry) (plumbing.QueueEntry, error) {
+func (s *Server) readEntry(r *request, entry *queueEntry) (holdfast.QueueEntry, error) {
 	stored, err := plumbing.Of(s.cfg.Client).QueueEntry(r.Context(), entry.entryRef(r), client.AllowStale())
 	if errors.Is(err, holdfast.NotFound) {
 		return plumbing.Of(s.cfg.Client).QueueEntry(r.Context(), entry.entryRef(r))

@@ -117,14 +117,14 @@ func (s *Server) addEntry(r *request, entry *queueEntry) (queue.Entry, error) {
 
 // findEarlierEntry looks up the earlier queue entry of a signed-in visitor who has no queue token. The shard stores
 // only visitors whose turn has come. For anyone else, the result is the zero Visitor (state holdfast.EntryWaiting).
-func (s *Server) findEarlierEntry(r *request, entry *queueEntry) (plumbing.Visitor, error) {
+func (s *Server) findEarlierEntry(r *request, entry *queueEntry) (holdfast.Visitor, error) {
 	if r.event.Spec().Queue.Identity == eventspec.Anonymous {
-		return plumbing.Visitor{}, nil // an anonymous visitor cannot be recognised without the cookie
+		return holdfast.Visitor{}, nil // an anonymous visitor cannot be recognised without the cookie
 	}
 	// Read from the leader: an outdated answer from a follower could cost the visitor their place in the queue.
 	record, err := plumbing.Of(s.cfg.Client).Visitor(r.Context(), r.event.Ref, entry.token.Key.Buyer())
 	if errors.Is(err, holdfast.NotFound) {
-		return plumbing.Visitor{}, nil
+		return holdfast.Visitor{}, nil
 	}
 	return record, err
 }

@@ -15,7 +15,6 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
 	"github.com/holdfast-db/holdfast/internal/frontend/httpcache"
@@ -83,9 +82,9 @@ func (s *Server) challengeRules(r *request) eventspec.QueueRules {
 // free seats. Otherwise the caller must request the seats from the shard, and pass the result to done. id is the hold
 // whose seats are being replaced, or zero for a new hold. The limit applies only to events without a waiting room,
 // where one person could pose as many visitors.
-func (s *Server) limitSeats(r *request, id holdfast.HoldID, count int) (done func(client.Hold, error), err error) {
+func (s *Server) limitSeats(r *request, id holdfast.HoldID, count int) (done func(holdfast.Hold, error), err error) {
 	if count == 0 || r.event.Spec().Queue.Enabled {
-		return func(client.Hold, error) {}, nil
+		return func(holdfast.Hold, error) {}, nil
 	}
 	now, perHold := s.now(), int(r.event.Spec().HoldRules.WithDefaults().SeatsPerHold)
 	free := r.event.Summary(now).Stock.Free / s.cfg.Limits.Frontends
@@ -94,7 +93,7 @@ func (s *Server) limitSeats(r *request, id holdfast.HoldID, count int) (done fun
 	if !ok {
 		return nil, s.limitExceeded(holdsRetry, "people on your network are choosing many seats at the moment; no seats were held: try again in a few seconds")
 	}
-	return func(hold client.Hold, err error) {
+	return func(hold holdfast.Hold, err error) {
 		if err != nil {
 			s.holds.Release(r.event.Ref.ID, r.address, taken)
 			return
@@ -179,8 +178,8 @@ func (s *Server) paymentBegun(r *request, p *checkout.BeginResult, again bool) {
 // paymentEnded records whether a hold's payment succeeded, for the limit on failed payments. o is the hold's order, or
 // the zero value if there is none. Only a paid order proves success: the seats alone may have been sold to another
 // buyer.
-func (s *Server) paymentEnded(id holdfast.HoldID, o *client.Order) {
-	if o.SaleKind == command.SoldByPayment && o.State != holdfast.OrderUnpaid && o.State != holdfast.OrderCancelled {
+func (s *Server) paymentEnded(id holdfast.HoldID, o *holdfast.Order) {
+	if o.SaleKind == holdfast.SoldByPayment && o.State != holdfast.OrderUnpaid && o.State != holdfast.OrderCancelled {
 		s.holds.Paid(id)
 	} else {
 		s.holds.End(id)

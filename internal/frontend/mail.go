@@ -66,7 +66,7 @@ func (s *Server) canMailTickets(event *eventcache.Event) bool {
 
 // mailOrderForm handles the form that resends an order's tickets. The buyer may enter a new mail address, in case the
 // first one had a typo.
-func (s *Server) mailOrderForm(r *request, order client.Order) error {
+func (s *Server) mailOrderForm(r *request, order holdfast.Order) error {
 	if err := s.checkCSRF(r); err != nil {
 		return err
 	}
@@ -83,7 +83,7 @@ func (s *Server) mailOrderForm(r *request, order client.Order) error {
 
 // mailOrder resends an order's tickets, optionally to a new address. Changing the address revokes the old link to the
 // order. In that case mailOrder updates order.TicketVersion, from which the caller builds the new link.
-func (s *Server) mailOrder(r *request, order *client.Order) error {
+func (s *Server) mailOrder(r *request, order *holdfast.Order) error {
 	address := strings.TrimSpace(r.PostFormValue("mail"))
 	if address != "" && s.linkToken(r, *order) != s.cfg.Secret.orderToken(r.event.Ref.ID, order.ID, order.TicketVersion) {
 		return &holdfast.Error{Kind: holdfast.Denied, Message: "this link is temporary, so the tickets are sent only to the address of the order"}

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
 )
 
@@ -26,7 +26,7 @@ func TestQueuePositionsAndWaits(t *testing.T) {
 		}
 	}
 	g.cluster.AdvanceQueue(g.event, called)
-	s.sees("five are called", func(l *client.QueueSummary) bool { return l.DrawnMs > 0 && l.CalledUpTo == called })
+	s.sees("five are called", func(l *holdfast.QueueSummary) bool { return !l.DrawnAt.IsZero() && l.CalledUpTo == called })
 	event := s.cachedEvent()
 	// Give the wait estimator a known admission rate. The samples are dated in the future so that they take precedence
 	// over the real ones.

@@ -8,17 +8,16 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/fsm/sales"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
 	"github.com/holdfast-db/holdfast/internal/frontend/mac"
 	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/frontend/ticket"
-	"github.com/holdfast-db/holdfast/internal/sales"
 	"github.com/holdfast-db/holdfast/internal/ticketcode"
 )
 
@@ -128,7 +127,7 @@ func (s *Server) orderURL(event holdfast.EventID, id holdfast.OrderID, token str
 
 // linkToken returns the token to use in links on the order's pages. It reuses the request's token if that is valid, so
 // that a temporary link cannot be exchanged for a permanent one.
-func (s *Server) linkToken(r *request, o client.Order) string {
+func (s *Server) linkToken(r *request, o holdfast.Order) string {
 	// The token was accepted earlier in this request, but may have expired since. To accept it again, check its expiry
 	// against a time from before the request began.
 	t, earlier := r.FormValue("t"), s.now().Add(-2*writeTimeout)
@@ -152,7 +151,7 @@ var errOrderByToken = apierror.New(http.StatusUnauthorized, "identity_required",
 
 // withOrder wraps a handler that needs an order. It looks up the event and the order that the URL path names, and
 // passes the order to next.
-func (s *Server) withOrder(next func(*request, client.Order) error) handler {
+func (s *Server) withOrder(next func(*request, holdfast.Order) error) handler {
 	return func(r *request) error {
 		id, event, err := parseHoldOrOrderName(r, "ord_", r.PathValue("order"))
 		if err != nil {
@@ -171,32 +170,32 @@ func (s *Server) withOrder(next func(*request, client.Order) error) handler {
 
 // readOrder reads an order. The request must either carry the access token from the order's link, or come from the
 // buyer.
-func (s *Server) readOrder(r *request, id holdfast.OrderID) (client.Order, error) {
+func (s *Server) readOrder(r *request, id holdfast.OrderID) (holdfast.Order, error) {
 	if ticketVersion, ok := s.cfg.Secret.verifyOrderToken(r.FormValue("t"), r.event.Ref.ID, id, s.now()); ok {
 		if order, err := s.cfg.Client.GetOrder(r.Context(), r.event.Ref, id); err != nil || order.TicketVersion == ticketVersion {
 			return order, err
 		}
 	}
 	if r.visitor.token != "" {
-		return client.Order{}, errOrderByToken
+		return holdfast.Order{}, errOrderByToken
 	}
 	return s.ownOrder(r, id)
 }
 
 // ownOrder reads an order, provided that it belongs to the visitor who sent the request.
-func (s *Server) ownOrder(r *request, id holdfast.OrderID) (client.Order, error) {
+func (s *Server) ownOrder(r *request, id holdfast.OrderID) (holdfast.Order, error) {
 	key, err := s.queueKey(r)
 	if err != nil {
-		return client.Order{}, err
+		return holdfast.Order{}, err
 	}
 	order, err := s.cfg.Client.GetOrder(r.Context(), r.event.Ref, id)
 	if err == nil && order.Buyer != key.Buyer() {
-		return client.Order{}, apierror.NotFound("order") // do not reveal that the order exists
+		return holdfast.Order{}, apierror.NotFound("order") // do not reveal that the order exists
 	}
 	return order, err
 }
 
-func (s *Server) getOrder(r *request, order client.Order) error {
+func (s *Server) getOrder(r *request, order holdfast.Order) error {
 	event := r.event.Settings()
 	return r.json(http.StatusOK, orderResponse{ID: orderName(r.event.Ref.ID, order.ID), Event: r.event.Ref.Name, Title: event.Spec.Title, State: orderState(order),
 		Seats: seatResponses(event, order.Seats, order.Prices), Amount: order.Amount, RefundedMinor: promisedRefunds(order, &event.Spec), FailedRefundMinor: failedRefunds(order), SoldAtMs: order.SoldAt.UnixMilli(),
@@ -205,29 +204,29 @@ func (s *Server) getOrder(r *request, order client.Order) error {
 
 // promisedRefunds returns the amount that the buyer has received back or will receive automatically. It excludes money
 // that the organizer still has to return by hand.
-func promisedRefunds(o client.Order, spec *eventspec.Spec) int64 {
-	if o.SaleKind == command.SoldByInvoice || !spec.PaymentRules.Enabled() {
-		return o.RefundedMinor
+func promisedRefunds(o holdfast.Order, spec *eventspec.Spec) int64 {
+	if o.SaleKind == holdfast.SoldByInvoice || !spec.PaymentRules.Enabled() {
+		return o.Ledger.Refunded
 	}
-	return o.RefundedMinor + o.OwedMinor - failedRefunds(o)
+	return o.Ledger.Refunded + o.Ledger.Owed - failedRefunds(o)
 }
 
 // failedRefunds returns the amount that could not be refunded.
-func failedRefunds(o client.Order) (minor int64) {
+func failedRefunds(o holdfast.Order) (minor int64) {
 	for _, r := range o.FailedRefunds {
 		minor += r.AmountMinor
 	}
 	return minor
 }
 
-func orderState(o client.Order) string {
+func orderState(o holdfast.Order) string {
 	if o.Disputed {
 		return "disputed"
 	}
 	return o.State.String()
 }
 
-func (s *Server) getTickets(r *request, order client.Order) error {
+func (s *Server) getTickets(r *request, order holdfast.Order) error {
 	tickets, err := s.ticketsOf(r.event.Settings(), order)
 	if err != nil {
 		return err
@@ -250,10 +249,9 @@ func (s *Secrets) TicketSigner() (*ticketcode.Signer, error) {
 }
 
 // ticketsOf returns one ticket for each seat of an order, including refunded seats.
-func (s *Server) ticketsOf(event *client.Event, o client.Order) ([]ticketResponse, error) {
+func (s *Server) ticketsOf(event *view.Event, o holdfast.Order) ([]ticketResponse, error) {
 	tickets := make([]ticketResponse, 0, len(o.Seats))
-	sold := sales.Order{Seats: o.Seats, Prices: o.Prices, LineItems: o.LineItems}
-	paidPrices := sold.FullPrices(event.Spec, event.Layout)
+	paidPrices := sales.FullPrices(&o, event.Spec, event.Layout)
 	for i, seat := range o.Seats {
 		t := ticketResponse{Seat: describeSeat(event, seat, o.Prices[i]), Reason: invalidReasons[o.State]}
 		t.Seat.PriceMinor = paidPrices[i]
@@ -281,7 +279,7 @@ func (s *Server) ticketsOf(event *client.Event, o client.Order) ([]ticketRespons
 
 // returnForm returns the URL of the form for returning the tickets of a postponed event, and the deadline for doing so.
 // Both are empty if the order cannot be returned.
-func (p *pageRequest) returnForm(o client.Order) (action, deadline string) {
+func (p *pageRequest) returnForm(o holdfast.Order) (action, deadline string) {
 	spec := &p.view.Event.Spec
 	summary := ordersummary.New(o, *spec, p.view.Event.Layout)
 	if !summary.TicketsValid() || summary.PaidExternally || p.s.now().UnixMilli() >= spec.Postponed.RefundUntilMs {
@@ -291,7 +289,7 @@ func (p *pageRequest) returnForm(o client.Order) (action, deadline string) {
 	return action, eventinfo.Date(spec.Postponed.RefundUntilMs, spec, p.locale)
 }
 
-func (s *Server) returnOrderForm(r *request, order client.Order) error {
+func (s *Server) returnOrderForm(r *request, order holdfast.Order) error {
 	if err := s.checkCSRF(r); err != nil {
 		return err
 	}

@@ -167,18 +167,18 @@ func (p *pageRequest) lineItems(items []checkout.LineItem) []page.LineItem {
 	return out
 }
 
-func (p *pageRequest) holdView(h client.Hold) *page.Hold {
+func (p *pageRequest) holdView(h holdfast.Hold) *page.Hold {
 	return &page.Hold{ID: holdName(p.event.Ref.ID, h.ID), State: h.State, Seats: p.seats(h.Seats, p.view.Event.SeatPrices(&h)), Total: p.view.Event.HoldTotal(&h), RemainingMs: h.TimeLeft().Milliseconds()}
 }
 
 // openHold returns the visitor's current, unsold hold for this event. It first tries the hold id in the browser's
 // cookie. Then it asks the shard, which also knows holds that the browser has not seen, such as a waitlist offer.
-func (p *pageRequest) openHold() (client.Hold, bool) {
+func (p *pageRequest) openHold() (holdfast.Hold, bool) {
 	key, err := p.s.queueKey(p.request)
 	if err != nil || p.isFirstVisit {
-		return client.Hold{}, false
+		return holdfast.Hold{}, false
 	}
-	ifOpen := func(id holdfast.HoldID) (client.Hold, bool) {
+	ifOpen := func(id holdfast.HoldID) (holdfast.Hold, bool) {
 		h, err := p.s.checkout.HoldOfBuyer(p.Context(), p.event.Ref, key.Buyer(), id)
 		return h, err == nil && h.State != holdfast.HoldSold
 	}
@@ -189,7 +189,7 @@ func (p *pageRequest) openHold() (client.Hold, bool) {
 	}
 	record, err := plumbing.Of(p.s.cfg.Client).Visitor(p.Context(), p.event.Ref, key.Buyer(), client.AllowStale())
 	if err != nil || len(record.Holds) == 0 {
-		return client.Hold{}, false
+		return holdfast.Hold{}, false
 	}
 	h, ok := ifOpen(record.Holds[0])
 	if ok {
@@ -258,4 +258,4 @@ func (p *pageRequest) phases() (phases []page.Phase) {
 	return phases
 }
 
-func totalSeats(n client.Counts) int { return n.Free + n.Held + n.Paying + n.Sold + n.Blocked }
+func totalSeats(n holdfast.Counts) int { return n.Free + n.Held + n.Paying + n.Sold + n.Blocked }

@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -43,7 +42,7 @@ func TestQueueToTickets(t *testing.T) {
 	}
 	b.requestHold(s, theSeats(0)).want(403)
 	g.cluster.AdvanceQueue(g.event, 1)
-	s.sees("it is the visitor's turn", func(l *client.QueueSummary) bool { return l.CalledUpTo > 0 })
+	s.sees("it is the visitor's turn", func(l *holdfast.QueueSummary) bool { return l.CalledUpTo > 0 })
 	q := b.poll(s)
 	if q.Page != "admitted" || q.State != "admitted" || q.SessionRemainingMs <= 0 || q.Token == "" {
 		t.Fatalf("called: %+v", q)
@@ -111,7 +110,7 @@ func TestFrontendDiesDuringTheSale(t *testing.T) {
 	}
 	g.cluster.AdvanceQueue(g.event, int(*a.Position)+1)
 	for _, s := range []*testFrontend{one, two} {
-		s.sees("the first is called", func(l *client.QueueSummary) bool { return uint32(l.CalledUpTo) > *a.Position })
+		s.sees("the first is called", func(l *holdfast.QueueSummary) bool { return uint32(l.CalledUpTo) > *a.Position })
 	}
 	if p := first.poll(one); p.Page != "admitted" {
 		t.Fatalf("called: %+v", p)
@@ -133,7 +132,7 @@ func TestFrontendDiesDuringTheSale(t *testing.T) {
 		t.Errorf("the hold is %+v", got)
 	}
 	g.cluster.AdvanceQueue(g.event, int(*w.Position-*a.Position))
-	two.sees("the second is called", func(l *client.QueueSummary) bool { return uint32(l.CalledUpTo) > *w.Position })
+	two.sees("the second is called", func(l *holdfast.QueueSummary) bool { return uint32(l.CalledUpTo) > *w.Position })
 	// The second visitor's token was signed by the stopped frontend. The other frontend can still verify it with the
 	// published key.
 	if p := second.poll(two); p.Page != "admitted" {
@@ -298,7 +297,7 @@ func TestFinalStateOfEveryEntry(t *testing.T) {
 			g.cluster.AdvanceQueue(g.event, 1)
 		}
 		queue := g.queue()
-		one.sees("visitors are called", func(l *client.QueueSummary) bool { return l.DrawnMs > 0 && l.CalledUpTo >= queue.CalledUpTo })
+		one.sees("visitors are called", func(l *holdfast.QueueSummary) bool { return !l.DrawnAt.IsZero() && l.CalledUpTo >= queue.CalledUpTo })
 	}
 	// The first visitor is admitted to the shop and buys a ticket. Some others miss their turn, and the rest never get
 	// one.
@@ -370,7 +369,7 @@ func TestMissedCallIsRequeued(t *testing.T) {
 		called = uint32(g.queue().CalledUpTo) > position
 	}
 	g.cluster.AdvanceQueue(g.event, 1)
-	s.sees("the turn is over", func(l *client.QueueSummary) bool { return uint32(l.CalledUpTo) > position })
+	s.sees("the turn is over", func(l *holdfast.QueueSummary) bool { return uint32(l.CalledUpTo) > position })
 	p := b.poll(s)
 	if p.Page != "requeued" || p.State != "requeued" || *p.Position <= position || p.Token == "" {
 		t.Fatalf("after a missed call: %+v, was at %d", p, position)

@@ -39,7 +39,7 @@ func newQueueResponse(v *eventcache.View) queueResponse {
 	if q := v.Queue; q != nil {
 		response.State, response.Paused, response.Joined, response.CalledUpTo, response.Sessions, response.DrawnEntries = q.State.String(), q.Paused, q.Joined, uint32(q.CalledUpTo), q.Sessions, q.DrawnEntries
 		response.Commitment, response.JoinLogHash = hexHash(q.Commitment), hexHash(q.Chain)
-		if q.DrawnMs != 0 {
+		if !q.DrawnAt.IsZero() {
 			response.Seed = hexHash(q.Seed)
 		}
 	}

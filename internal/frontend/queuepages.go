@@ -196,7 +196,7 @@ func (p *pageRequest) drawFacts() *page.Draw {
 	if q == nil || hexHash(q.Commitment) == "" {
 		return nil
 	}
-	d := &page.Draw{Commit: hexHash(q.Commitment), AtMs: rules.DrawMs, Zone: p.eventHead().Zone, Entries: q.DrawnEntries, Root: hexHash(q.Chain), Drawn: q.DrawnMs != 0, Frozen: q.State >= holdfast.QueueFrozen}
+	d := &page.Draw{Commit: hexHash(q.Commitment), AtMs: rules.DrawMs, Zone: p.eventHead().Zone, Entries: q.DrawnEntries, Root: hexHash(q.Chain), Drawn: !q.DrawnAt.IsZero(), Frozen: q.State >= holdfast.QueueFrozen}
 	if d.AtMs > 0 {
 		d.AtInMs = max(0, d.AtMs-p.s.now().UnixMilli())
 	}

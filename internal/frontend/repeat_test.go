@@ -293,7 +293,7 @@ func TestARepeatedJoinAddsNoEntry(t *testing.T) {
 		}
 	}
 	g.cluster.AdvanceQueue(g.event, 2)
-	s.sees("both are called", func(q *client.QueueSummary) bool { return q.CalledUpTo == 2 })
+	s.sees("both are called", func(q *holdfast.QueueSummary) bool { return q.CalledUpTo == 2 })
 	b.header.Set("Authorization", "Queue "+token)
 	if p := b.poll(s); p.Page != "admitted" {
 		t.Errorf("the entry opens no session: %+v", p)

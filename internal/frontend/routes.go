@@ -70,7 +70,7 @@ func (s *Server) apiRoutes() []route {
 
 // clusterRoutes returns the routes that forward gRPC calls of signed-in staff to the cluster.
 func (s *Server) clusterRoutes() (routes []route) {
-	for _, service := range []string{"Claims", "Events", "Queue", "Cluster", "Settlement", "Reports"} {
+	for _, service := range []string{"Claims", "Reads", "Cluster"} {
 		routes = append(routes, route{"POST " + clusterPath + service + "/", overload.Internal, s.forwardToCluster})
 	}
 	return routes

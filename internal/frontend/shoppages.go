@@ -9,7 +9,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
@@ -297,7 +296,7 @@ func (s *Server) releaseForm(p *pageRequest) error {
 var pageOrderStates = map[holdfast.OrderState]page.OrderState{holdfast.OrderCapturing: page.OrderCapturing, holdfast.OrderPaid: page.OrderPaid,
 	holdfast.OrderUnpaid: page.OrderUnpaid, holdfast.OrderRefunded: page.OrderRefunded, holdfast.OrderCancelled: page.OrderCancelled}
 
-func (s *Server) orderPage(r *request, order client.Order) error {
+func (s *Server) orderPage(r *request, order holdfast.Order) error {
 	p := s.pageRequest(r)
 	v := page.OrderView{Frame: p.frame, Event: p.eventHead(), Order: order.ID, State: pageOrderStates[order.State], Total: order.Amount,
 		Refunded: p.money(promisedRefunds(order, &p.view.Event.Spec)), FailedRefund: p.money(failedRefunds(order)), BoughtMs: order.SoldAt.UnixMilli(),

@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/query"
 	"github.com/holdfast-db/holdfast/internal/soak"
 )
 
@@ -29,7 +30,7 @@ func TestCheckoutIsShort(t *testing.T) {
 	count := func(name string) { mu.Lock(); defer mu.Unlock(); counts[name]++ }
 	c := g.cluster.Client(client.WithDialOptions(grpc.WithChainUnaryInterceptor(
 		func(ctx context.Context, method string, q, a any, conn *grpc.ClientConn, call grpc.UnaryInvoker, opts ...grpc.CallOption) error {
-			count(strings.TrimPrefix(method, clusterPath))
+			count(strings.TrimPrefix(query.CallName(method, q), clusterPath))
 			return call(ctx, method, q, a, conn, opts...)
 		})))
 	money := newBank(g)
@@ -70,7 +71,7 @@ func TestCheckoutIsShort(t *testing.T) {
 			}
 		}
 	}
-	want(map[string]int{"Events/GetHold": 2, "Events/GetOrder": 1, "Settlement/Quote": 0, "Persons/Find": 0})
+	want(map[string]int{"Reads/hold": 2, "Reads/order": 1, "Reads/quote": 0, "Reads/person": 0})
 	close(sold)
 	until(t, "the webhooks are answered", func() bool { n := money.Counts(); return n.WebhooksSent >= 4 && n.WebhooksWaiting == 0 })
 	want(map[string]int{"before create": 1, "before fetch": 1, "before sell": 1})

@@ -104,7 +104,7 @@ func (f *stored) prepare(t *testing.T, g *testCluster) {
 			Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{20 + holdfast.SeatIndex(i)}}},
 		})
 		must(t, err)
-		sale := client.SellRequest{Event: g.event, Hold: h.ID, SaleKind: command.SoldWithoutCharge, Amount: h.Amount}
+		sale := client.SellRequest{Event: g.event, Hold: h.ID, SaleKind: holdfast.SoldWithoutCharge, Amount: h.Amount}
 		_, err = g.client.Sell(t.Context(), sale)
 		must(t, err)
 	}

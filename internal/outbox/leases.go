@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/query"
 )
 
 // Leases keeps two workers from executing the same effect (a job such as a capture or refund), by reserving it for one
@@ -32,22 +33,7 @@ type lastRequest struct {
 	account  holdfast.PaymentAccount
 }
 
-// LeaseRequest is a settlement worker's request to lease effects of a shard.
-type LeaseRequest struct {
-	Worker       string               // the worker's unique name
-	Sequence     uint64               // increases with each request of a worker, so that an outdated one can be ignored
-	Account      string               // the worker's account at the payment provider
-	Mode         holdfast.PaymentMode // test or live; effects for other accounts or modes are skipped
-	KindsMask    uint32               // bit 1<<k is set if the worker can execute holdfast.EffectKind k
-	NewLeasesMax int                  // 0 only ends the leases on finished effects
-	InProgress   []holdfast.EffectID  // effects that the worker is still executing; it has finished all others
-}
-
 const (
-	// LeasesMax is the maximum number of effects of one shard that are leased at the same time. It bounds the time
-	// needed to find due effects, because the search has to skip the leased ones. For comparison: workers that start
-	// 100 calls per second, of 10 seconds each, need 1,000 leases.
-	LeasesMax = 2048
 	// LeasesPerCallMax is the maximum number of background tasks (effects) that a worker can reserve in one request.
 	LeasesPerCallMax = 256
 	// LeaseTTL is how long a background task stays reserved for one worker. It must outlast the slowest call to a
@@ -62,7 +48,7 @@ const (
 // Available returns how many new leases can be granted now, up to the requested number.
 func (l *Leases) Available(now time.Duration, want int) int {
 	l.sweep(now)
-	return max(min(want, LeasesPerCallMax, LeasesMax-len(l.byEffect)), 0)
+	return max(min(want, LeasesPerCallMax, query.LeasesMax-len(l.byEffect)), 0)
 }
 
 // Acquire leases an effect to the worker. It returns false if the effect already has an unexpired lease.
@@ -86,7 +72,7 @@ func (l *Leases) ReleaseFinished(worker string, inProgress []holdfast.EffectID) 
 
 // recordRequest stores the request as its worker's latest. It returns false if a newer request from that worker has
 // already arrived, or if there are too many workers.
-func (l *Leases) recordRequest(now time.Duration, request LeaseRequest) bool {
+func (l *Leases) recordRequest(now time.Duration, request query.LeaseRequest) bool {
 	if last, ok := l.workers[request.Worker]; ok && request.Sequence < last.sequence || !ok && len(l.workers) >= workersMax {
 		return false
 	}
@@ -116,7 +102,7 @@ func (l *Leases) Clear() { *l = Leases{} }
 // Count returns the number of leased effects.
 func (l *Leases) Count() int { return len(l.byEffect) }
 
-// sweep removes expired leases, at most once a second, so that they no longer count toward LeasesMax.
+// sweep removes expired leases, at most once a second, so that they no longer count toward query.LeasesMax.
 func (l *Leases) sweep(now time.Duration) {
 	if now-l.sweptAt < time.Second {
 		return
@@ -129,25 +115,25 @@ func (l *Leases) sweep(now time.Duration) {
 // searchMax limits how many pending effects one call of LeaseDueEffects examines, because the search blocks the shard.
 // Effects that are skipped also count toward the limit. A payment account with no workers and more than searchMax
 // pending effects can therefore delay the effects of other accounts.
-const searchMax = 4 * LeasesMax
+const searchMax = 4 * query.LeasesMax
 
 // LeaseDueEffects picks the most urgent tasks (effects) that are due, reserves them for the requesting worker, and
 // returns them. First it frees the worker's earlier tasks, except those in request.InProgress. It ignores the request
 // if a newer one from the same worker has already arrived.
-func (l *Leases) LeaseDueEffects(m *fsm.Machine, now time.Duration, request LeaseRequest) (leased []fsm.EffectView) {
+func (l *Leases) LeaseDueEffects(m *fsm.Machine, now time.Duration, request query.LeaseRequest) (leased []holdfast.Effect) {
 	if !l.recordRequest(now, request) {
 		return nil
 	}
 	l.ReleaseFinished(request.Worker, request.InProgress)
-	room := l.Available(now, request.NewLeasesMax)
+	room := l.Available(now, request.Max)
 	if room == 0 {
 		return nil
 	}
-	m.DueEffects(searchMax, func(e fsm.EffectView) bool {
+	m.DueEffects(searchMax, func(e holdfast.Effect) bool {
 		// The only effects without a payment mode (test or live) are mails for events that take no payments. Any worker
 		// may send those, whatever its payment account.
 		accountMatches := e.Account == request.Account && e.Mode == request.Mode || e.Mode == 0
-		if request.KindsMask&(1<<e.Kind) != 0 && accountMatches && l.Acquire(now, e.ID, request.Worker) {
+		if slices.Contains(request.Kinds, e.Kind) && accountMatches && l.Acquire(now, e.ID, request.Worker) {
 			leased = append(leased, e)
 		}
 		return len(leased) < room

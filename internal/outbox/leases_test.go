@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/query"
 )
 
 func TestLeaseIsExclusiveUntilItExpires(t *testing.T) {
@@ -43,8 +44,8 @@ func TestLeasesAreBounded(t *testing.T) {
 			l.Acquire(now, next, "a")
 		}
 	}
-	if l.Count() != LeasesMax {
-		t.Errorf("%d effects are leased, want %d", l.Count(), LeasesMax)
+	if l.Count() != query.LeasesMax {
+		t.Errorf("%d effects are leased, want %d", l.Count(), query.LeasesMax)
 	}
 	if now += LeaseTTL; l.Available(now, 3) != 3 || l.Count() != 0 {
 		t.Errorf("after all leases expired there is room for %d, and %d are leased", l.Available(now, 3), l.Count())
@@ -56,14 +57,14 @@ func TestLeasesAreBounded(t *testing.T) {
 
 func TestOutdatedQueryChangesNothing(t *testing.T) {
 	var l Leases
-	if !l.recordRequest(0, LeaseRequest{Worker: "a", Sequence: 5}) || l.recordRequest(0, LeaseRequest{Worker: "a", Sequence: 4}) || !l.recordRequest(0, LeaseRequest{Worker: "b", Sequence: 1}) {
+	if !l.recordRequest(0, query.LeaseRequest{Worker: "a", Sequence: 5}) || l.recordRequest(0, query.LeaseRequest{Worker: "a", Sequence: 4}) || !l.recordRequest(0, query.LeaseRequest{Worker: "b", Sequence: 1}) {
 		t.Error("an older request was accepted after a newer one")
 	}
-	if l.sweep(3 * LeaseTTL); !l.recordRequest(3*LeaseTTL, LeaseRequest{Worker: "a", Sequence: 1}) {
+	if l.sweep(3 * LeaseTTL); !l.recordRequest(3*LeaseTTL, query.LeaseRequest{Worker: "a", Sequence: 1}) {
 		t.Error("a worker without requests for a long time is still remembered")
 	}
 	for i := range 2 * workersMax {
-		l.recordRequest(3*LeaseTTL, LeaseRequest{Worker: fmt.Sprint(i)})
+		l.recordRequest(3*LeaseTTL, query.LeaseRequest{Worker: fmt.Sprint(i)})
 	}
 	if len(l.workers) != workersMax {
 		t.Errorf("%d workers are remembered", len(l.workers))

@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/query"
 	"github.com/holdfast-db/holdfast/internal/role"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
@@ -65,57 +66,29 @@ func (c Caller) String() string {
 
 // methodRoles maps each RPC to the roles that may call it.
 var methodRoles = map[string]role.Set{
-	"/holdfast.v1.Claims/Submit":   role.Frontend | role.Operator | role.AnyUser, // CheckBatch also checks each command in the batch
-	"/holdfast.v1.Claims/Stream":   role.Frontend | role.Operator | role.AnyUser,
-	"/holdfast.v1.Events/List":     role.Frontend | role.Operator | role.AnyUser,
-	"/holdfast.v1.Events/Get":      role.Frontend | role.Operator | role.AnyUser,
-	"/holdfast.v1.Events/Picture":  role.Frontend | role.Operator | role.AnyUser,
-	"/holdfast.v1.Events/Seats":    role.Frontend | role.Operator | role.AnyUser,
-	"/holdfast.v1.Events/GetHold":  role.Frontend | role.Operator | role.AnyUser,
-	"/holdfast.v1.Events/GetOrder": role.Frontend | role.Operator | role.AnyUser,
-	// A public (edge) frontend may list one buyer's orders, but not everyone's: see CheckAllOrders.
-	"/holdfast.v1.Events/Orders": role.Frontend | role.Operator | role.AnyUser&^role.CheckIn,
-	// A public (edge) frontend may look up one access code, but may not list them all: see CheckAllCodes.
-	"/holdfast.v1.Events/Codes":            role.Frontend | role.Operator | role.Owner | role.Auditor,
-	"/holdfast.v1.Events/Watch":            role.Frontend | role.Operator | role.AnyUser,
-	"/holdfast.v1.Events/Audit":            role.Operator | role.Owner | role.Auditor,
-	"/holdfast.v1.Queue/Get":               role.Frontend | role.Operator | role.AnyUser,
-	"/holdfast.v1.Queue/Entry":             role.Frontend | role.Operator,
-	"/holdfast.v1.Queue/Visitor":           role.Frontend | role.Operator,
-	"/holdfast.v1.Queue/DrawRecord":        role.Frontend | role.Operator | role.AnyUser,
-	"/holdfast.v1.Queue/ReportLatency":     role.Frontend | role.Operator,
-	"/holdfast.v1.Queue/Keys":              role.Frontend | role.Operator | role.AnyUser,
+	"/holdfast.v1.Claims/Submit":           role.Frontend | role.Operator | role.AnyUser, // CheckBatch also checks each command in the batch
+	"/holdfast.v1.Claims/Stream":           role.Frontend | role.Operator | role.AnyUser,
+	"/holdfast.v1.Reads/Get":               role.Frontend | role.Operator | role.AnyUser, // CheckRead also checks the read
+	"/holdfast.v1.Reads/Stream":            role.Frontend | role.Operator | role.AnyUser,
 	"/holdfast.v1.Cluster/Routes":          role.Frontend | role.Operator | role.AnyUser,
 	"/holdfast.v1.Cluster/Status":          role.Settlement | role.Operator,
 	"/holdfast.v1.Cluster/Backup":          role.Operator,
 	"/holdfast.v1.Cluster/Digest":          role.Operator,
-	"/holdfast.v1.Cluster/Users":           role.Settlement | role.Operator | role.Owner,
 	"/holdfast.v1.Cluster/ChangeMember":    role.Operator,
 	"/holdfast.v1.Cluster/FinalizeUpgrade": role.Operator,
 	"/holdfast.v1.Cluster/Drain":           role.Operator,
 	"/holdfast.v1.Cluster/Leave":           role.Operator,
 	"/holdfast.v1.Cluster/Transfer":        role.Operator,
-	"/holdfast.v1.Moves/Get":               role.Operator,
 	"/holdfast.v1.Persons/Put":             role.Frontend | role.Operator,
 	"/holdfast.v1.Persons/Get":             role.Settlement | role.Operator,
 	"/holdfast.v1.Persons/Erase":           role.Settlement | role.Operator,
 	"/holdfast.v1.Persons/Export":          role.Operator,
 	"/holdfast.v1.Persons/Holds":           role.Settlement | role.Operator,
-	"/holdfast.v1.Persons/Find":            role.Settlement | role.Operator,
 	"/holdfast.v1.Persons/Summary":         role.Settlement | role.Operator,
-	"/holdfast.v1.Reports/Sales":           role.Settlement | role.Operator | role.AnyUser&^role.CheckIn,
-	// To see the buyers' personal data in this report, the caller also needs access to Persons/Find.
-	"/holdfast.v1.Reports/Orders":      role.Settlement | role.Operator | role.AnyUser&^role.CheckIn,
-	"/holdfast.v1.Reports/Keys":        role.Settlement | role.Operator,
-	"/holdfast.v1.Settlement/Lease":    role.Settlement | role.Operator,
-	"/holdfast.v1.Settlement/Grant":    role.Settlement | role.Operator,
-	"/holdfast.v1.Settlement/Effects":  role.Settlement | role.Operator,
-	"/holdfast.v1.Settlement/Payments": role.Settlement | role.Operator | role.Owner | role.Support | role.Auditor,
-	"/holdfast.v1.Settlement/Progress": role.Settlement | role.Operator | role.AnyUser&^role.CheckIn,
-	"/holdfast.v1.Settlement/Quote":    role.Frontend | role.Operator | role.BoxOffice | role.Owner,
-	"/grpc.health.v1.Health/Check":     role.Member | role.Frontend | role.Operator,
-	"/grpc.health.v1.Health/List":      role.Member | role.Frontend | role.Operator,
-	"/grpc.health.v1.Health/Watch":     role.Member | role.Frontend | role.Operator,
+	"/holdfast.v1.Persons/Keys":            role.Settlement | role.Operator,
+	"/grpc.health.v1.Health/Check":         role.Member | role.Frontend | role.Operator,
+	"/grpc.health.v1.Health/List":          role.Member | role.Frontend | role.Operator,
+	"/grpc.health.v1.Health/Watch":         role.Member | role.Frontend | role.Operator,
 }
 
 // CheckMethod returns an error if a caller may not use an RPC. method has the form /package.Service/Method.
@@ -124,6 +97,14 @@ func CheckMethod(caller Caller, method string) error {
 		return nil
 	}
 	return denied(caller, "call "+method)
+}
+
+// CheckRead returns an error if the caller's role may not make a read.
+func CheckRead(caller Caller, read *query.Row) error {
+	if read.Roles&caller.role() != 0 {
+		return nil
+	}
+	return denied(caller, "use the read "+read.Name)
 }
 
 // CheckEvent returns an error if the caller is a user and the event belongs to another organization. organization is
@@ -166,11 +147,11 @@ func CheckBatch(caller Caller, d *command.Decoder, batch []byte, organizationOf 
 // checkSale returns an error if the caller may not make this kind of sale. Edge frontends lack the payment provider's
 // secret key and cannot verify a payment, so they may not complete a paid sale. Only operators, owners and box office
 // staff may sell by invoice.
-func checkSale(caller Caller, kind command.SaleKind) error {
+func checkSale(caller Caller, kind holdfast.SaleKind) error {
 	switch has := caller.role(); {
-	case kind == command.SoldByPayment && has&(role.Settlement|role.Operator) == 0:
+	case kind == holdfast.SoldByPayment && has&(role.Settlement|role.Operator) == 0:
 		return denied(caller, "sell against a payment")
-	case kind == command.SoldByInvoice && has&(role.Operator|role.Owner|role.BoxOffice) == 0:
+	case kind == holdfast.SoldByInvoice && has&(role.Operator|role.Owner|role.BoxOffice) == 0:
 		return denied(caller, "sell by invoice")
 	}
 	return nil
@@ -203,26 +184,10 @@ func checkOrganization(caller Caller, d *command.Decoder, cmd []byte, organizati
 	return CheckEvent(caller, organization)
 }
 
-// CheckAllOrders returns an error if the caller may not list the orders of all buyers.
-func CheckAllOrders(caller Caller) error {
-	if caller.role() == role.Edge {
-		return denied(caller, "list the orders of all buyers")
-	}
-	return nil
-}
-
-// CheckAllCodes returns an error if the caller may not list all access codes.
-func CheckAllCodes(caller Caller) error {
-	if caller.role() == role.Edge {
-		return denied(caller, "list access codes")
-	}
-	return nil
-}
-
 // IsBuyerCommand reports whether cmd is one that frontends send on behalf of buyers, such as a hold. For all other
 // commands, the node records who sent them.
 func IsBuyerCommand(cmd []byte) bool {
-	return command.KindOf(cmd).Roles()&role.Edge != 0 && command.SaleKindOf(cmd) != command.SoldByInvoice
+	return command.KindOf(cmd).Roles()&role.Edge != 0 && command.SaleKindOf(cmd) != holdfast.SoldByInvoice
 }
 
 // IsStaff reports whether the caller is a user or an operator, and not a frontend that acts for buyers.
@@ -238,7 +203,7 @@ func denied(caller Caller, what string) error {
 
 // Row is one row of the permission table, exported for documentation and tests.
 type Row struct {
-	Name         string   // an RPC, or a kind of command
+	Name         string   // an RPC, a read, or a kind of command
 	ProgramRoles []string // names of the allowed program roles
 	UserRoles    []string
 }
@@ -247,6 +212,14 @@ type Row struct {
 func Methods() (rows []Row) {
 	for _, name := range slices.Sorted(maps.Keys(methodRoles)) {
 		rows = append(rows, row(name, methodRoles[name]))
+	}
+	return rows
+}
+
+// Reads returns the permissions of all reads, sorted by name.
+func Reads() (rows []Row) {
+	for _, read := range query.All() {
+		rows = append(rows, row(read.Name, read.Roles))
 	}
 	return rows
 }

@@ -121,30 +121,30 @@ func TestUsersStayInTheirOrganization(t *testing.T) {
 
 func TestOnlyVerifiedPaymentsBuy(t *testing.T) {
 	var d command.Decoder
-	sale := func(kind command.SaleKind, key holdfast.IdempotencyKey) []byte {
+	sale := func(kind holdfast.SaleKind, key holdfast.IdempotencyKey) []byte {
 		c := command.Sell{SaleKind: kind, Amount: holdfast.Money{Currency: "eur"}}
 		// An idempotency key changes the offset of SaleKind in the encoded command. The access check must find SaleKind
 		// both with and without a key.
 		c.IdempotencyKey = key
-		if kind == command.SoldByPayment {
+		if kind == holdfast.SoldByPayment {
 			c.Attempt, c.Payment = 1, "pi_1"
 		}
 		return command.Append(nil, &c)
 	}
 	for _, c := range []struct {
 		caller Caller
-		kind   command.SaleKind
+		kind   holdfast.SaleKind
 		ok     bool
 	}{
-		{program(identity.Edge), command.SoldWithoutCharge, true},
-		{program(identity.Edge), command.SoldByPayment, false},
-		{program(identity.Edge), command.SoldByInvoice, false},
-		{program(identity.Settlement), command.SoldByPayment, true},
-		{program(identity.Settlement), command.SoldByInvoice, false},
-		{program(identity.Operator), command.SoldByInvoice, true},
-		{user(holdfast.RoleBoxOffice), command.SoldByInvoice, true},
-		{user(holdfast.RoleBoxOffice), command.SoldByPayment, false},
-		{user(holdfast.RoleOwner), command.SoldByPayment, false},
+		{program(identity.Edge), holdfast.SoldWithoutCharge, true},
+		{program(identity.Edge), holdfast.SoldByPayment, false},
+		{program(identity.Edge), holdfast.SoldByInvoice, false},
+		{program(identity.Settlement), holdfast.SoldByPayment, true},
+		{program(identity.Settlement), holdfast.SoldByInvoice, false},
+		{program(identity.Operator), holdfast.SoldByInvoice, true},
+		{user(holdfast.RoleBoxOffice), holdfast.SoldByInvoice, true},
+		{user(holdfast.RoleBoxOffice), holdfast.SoldByPayment, false},
+		{user(holdfast.RoleOwner), holdfast.SoldByPayment, false},
 	} {
 		for _, key := range []holdfast.IdempotencyKey{{}, {2, 2, 2}} {
 			if err := CheckBatch(c.caller, &d, sale(c.kind, key), ownedBy("acme")); (err == nil) != c.ok {
@@ -168,6 +168,7 @@ func TestDocumentedTable(t *testing.T) {
 	}
 	var b strings.Builder
 	writeTable(&b, "RPC", Methods())
+	writeTable(&b, "read", Reads())
 	writeTable(&b, "command", Commands())
 	if b.String() == old {
 		return

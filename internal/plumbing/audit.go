@@ -5,12 +5,11 @@ import (
 	"iter"
 	"time"
 
-	"google.golang.org/grpc"
-
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/auditlog"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/conn"
-	"github.com/holdfast-db/holdfast/rpc/api"
+	"github.com/holdfast-db/holdfast/internal/query"
 )
 
 // AuditRecord describes one change made by an organizer or operator.
@@ -30,45 +29,31 @@ type AuditRecord struct {
 // its last 10,000 changes; older ones remain only in the nodes' log archives. Pass the zero EventRef to get the changes
 // to staff accounts instead. The iterator stops after yielding an error.
 func (c Client) Audit(ctx context.Context, event holdfast.EventRef) iter.Seq2[AuditRecord, error] {
-	const op = "audit"
 	return func(yield func(AuditRecord, error) bool) {
-		event := event
-		ask := func(ctx context.Context, cc *grpc.ClientConn, _ api.Consistency) ([]*api.AuditRecord, error) {
-			request := &api.AuditRequest{Shard: uint32(event.Shard), Event: uint32(event.ID)}
-			var all []*api.AuditRecord
-			for page, err := range conn.Messages(api.NewEventsClient(cc).Audit(ctx, request)) {
-				if err != nil {
-					return nil, err
-				}
-				all = append(all, page.GetRecords()...)
-			}
-			return all, nil
-		}
-		var pages []*api.AuditRecord
-		var err error
+		read := query.Audit
 		if event == (holdfast.EventRef{}) {
-			pages, err = conn.Read(ctx, c.conn(), op, holdfast.Directory, nil, ask)
-		} else {
-			pages, err = conn.ReadEvent(ctx, c.conn(), op, &event, nil, ask)
+			read = query.DirectoryAudit
 		}
+		pages, err := conn.AllPages(ctx, c.conn(), event, read, query.None{}, conn.Latest)
 		if err != nil {
 			yield(AuditRecord{}, err)
-			return
 		}
-		for _, a := range pages {
-			record, err := auditRecordOf(event.Shard, a)
-			if !yield(record, err) || err != nil {
-				return
+		for _, page := range pages {
+			for _, a := range page.Records {
+				record, err := auditRecordOf(page.LogPosition.Shard, a)
+				if !yield(record, err) || err != nil {
+					return
+				}
 			}
 		}
 	}
 }
 
-func auditRecordOf(shard holdfast.ShardID, a *api.AuditRecord) (r AuditRecord, err error) {
-	r = AuditRecord{Time: time.UnixMilli(a.GetWallMs()), Author: a.GetAuthor(), Outcome: holdfast.Outcome(a.GetOutcome()),
-		LogPosition: holdfast.LogPosition{Shard: shard, Index: a.GetIndex()}}
-	if r.Command, err = command.Decode(a.GetCommand()); err == nil && len(a.GetBefore()) > 0 {
-		r.Before, err = command.Decode(a.GetBefore())
+func auditRecordOf(shard holdfast.ShardID, a *auditlog.Record) (r AuditRecord, err error) {
+	r = AuditRecord{Time: time.UnixMilli(a.WallMs), Author: a.Author, Outcome: a.Outcome,
+		LogPosition: holdfast.LogPosition{Shard: shard, Index: a.Index}}
+	if r.Command, err = command.Decode(a.Command); err == nil && len(a.Before) > 0 {
+		r.Before, err = command.Decode(a.Before)
 	}
 	return r, err
 }

@@ -14,12 +14,12 @@ import (
 // CancelPaymentOnce cancels a hold's payment to prepare for another command, of kind next. The caller sends that
 // command afterwards, with req.IdempotencyKey. If the shard has already seen that command, this call is a late
 // duplicate: it fails with holdfast.CommandReused and changes nothing, so it cannot cancel a newer payment.
-func (c Client) CancelPaymentOnce(ctx context.Context, next command.Kind, req client.HoldRef) (client.Hold, error) {
+func (c Client) CancelPaymentOnce(ctx context.Context, next command.Kind, req client.HoldRef) (holdfast.Hold, error) {
 	result, err := c.submitOnce(ctx, "cancel payment", next, req, &command.CancelPayment{Buyer: req.Buyer, Hold: req.Hold})
 	if err != nil {
-		return client.Hold{}, err
+		return holdfast.Hold{}, err
 	}
-	return client.Hold{ID: result.Hold, Event: result.Ref, Buyer: req.Buyer, State: holdfast.HoldHeld, Seats: result.Seats,
+	return holdfast.Hold{ID: result.Hold, Event: result.Ref, Buyer: req.Buyer, State: holdfast.HoldHeld, Seats: result.Seats,
 		Amount: result.Amount, Deadline: result.Deadline, Remaining: result.LogPosition.Clock.Until(result.Deadline),
 		Attempt: result.Attempt, Repeated: result.Repeated, LogPosition: result.LogPosition}, nil
 }

@@ -3,12 +3,10 @@ package plumbing
 import (
 	"context"
 
-	"google.golang.org/grpc"
-
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/conn"
-	"github.com/holdfast-db/holdfast/rpc/api"
+	"github.com/holdfast-db/holdfast/internal/query"
 )
 
 // PutPerson stores the buyer's personal data for a hold or an order. The blob must already be encrypted, with a key
@@ -26,8 +24,5 @@ func (c Client) ErasePerson(ctx context.Context, event holdfast.EventRef, hold h
 
 // Person returns the encrypted personal data of a hold or an order, or nil if there is none.
 func (c Client) Person(ctx context.Context, event holdfast.EventRef, hold holdfast.HoldID) (blob []byte, err error) {
-	found, err := conn.ReadEvent(ctx, c.conn(), "find person", &event, nil, func(ctx context.Context, cc *grpc.ClientConn, consistency api.Consistency) (*api.FoundPerson, error) {
-		return api.NewPersonsClient(cc).Find(ctx, &api.FindPersonRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Hold: hold[:], Consistency: consistency})
-	})
-	return found.GetBlob(), err
+	return conn.Ask(ctx, c.conn(), event, query.Person, query.HoldRequest{Hold: hold}, conn.Latest)
 }

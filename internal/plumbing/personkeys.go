@@ -183,7 +183,7 @@ func (c Client) FillPersonKeys(ctx context.Context, keys []holdfast.PersonKey) e
 		q.Keys = append(q.Keys, &api.GetPersonKeyRequest{Hold: k.Hold[:], Salt: k.Salt[:]})
 	}
 	ask := func(ctx context.Context, cc *grpc.ClientConn) ([]*api.PersonKeyResponse, error) {
-		m, err := api.NewReportsClient(cc).Keys(ctx, q)
+		m, err := api.NewPersonsClient(cc).Keys(ctx, q)
 		if err == nil && len(m.GetKeys()) != len(q.Keys) {
 			err = &holdfast.Error{Kind: holdfast.Internal, Message: "a member returned the wrong number of keys"}
 		}

@@ -2,16 +2,13 @@ package plumbing
 
 import (
 	"context"
-	"time"
-
-	"google.golang.org/grpc"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/conn"
-	"github.com/holdfast-db/holdfast/rpc/api"
+	"github.com/holdfast-db/holdfast/internal/query"
 )
 
 // QueueEntryRef identifies a visitor's entry in an event's queue, and proves that the caller owns it. Key is the
@@ -37,43 +34,6 @@ type JoinBatchRequest struct {
 	Event     holdfast.EventRef
 	Count     int // 1 to holdfast.JoinBatchEntriesMax
 	Root      draw.Hash
-}
-
-// QueueEntry is the state of one queue entry.
-type QueueEntry struct {
-	Event        holdfast.EventRef
-	Number       holdfast.QueueNumber
-	State        holdfast.QueueEntryState
-	Drawn        bool // true once the lottery has run; until then Position and Ahead are not valid
-	Position     holdfast.QueuePosition
-	CalledUpTo   holdfast.QueuePosition
-	Ahead        uint32         // number of visitors ahead who are still waiting
-	Until        holdfast.Clock // when the visitor's turn, session or waitlist offer expires; 0 means never
-	Remaining    time.Duration
-	Requeues     int    // how often the visitor missed a turn and was requeued
-	Waitlisted   bool   // the entry is on the waitlist
-	WaitlistRank uint32 // number of waitlist entries ahead
-	LogPosition  holdfast.LogPosition
-}
-
-// Visitor is a buyer who has been admitted from the queue and has started a shopping session.
-type Visitor struct {
-	Event    holdfast.EventRef
-	Buyer    holdfast.BuyerID
-	Number   holdfast.QueueNumber
-	State    holdfast.QueueEntryState
-	Position holdfast.QueuePosition
-	// Session is the time at which the shopping session expires if the visitor stays idle. SessionLimit is the time at
-	// which it expires regardless of activity. Both are on the shard's hold clock. They are 0 if there is no session,
-	// or while the visitor has a hold. SessionRemaining and SessionLimitRemaining say how far away these deadlines were
-	// when the shard answered.
-	Session, SessionLimit                   holdfast.Clock
-	SessionRemaining, SessionLimitRemaining time.Duration
-	Holds                                   []holdfast.HoldID // the visitor's unsold holds, newest first
-	Units                                   int               // number of seats that the visitor holds or has bought
-	Waitlisted                              bool
-	WaitlistRank                            uint32 // number of waitlist entries ahead
-	LogPosition                             holdfast.LogPosition
 }
 
 // JoinBatch adds visitors to a queue. They get consecutive queue numbers, in the order of their keys in the Merkle
@@ -126,44 +86,12 @@ func (c Client) LeaveQueue(ctx context.Context, req QueueEntryRef) error {
 
 // QueueEntry reads the state of a queue entry. If req.Key and req.Path do not prove ownership of the entry, it returns
 // an error of kind holdfast.NotFound.
-func (c Client) QueueEntry(ctx context.Context, req QueueEntryRef, opts ...client.ReadOption) (QueueEntry, error) {
-	path := make([][]byte, len(req.Path))
-	for i := range req.Path {
-		path[i] = req.Path[i][:]
-	}
-	event := req.Event
-	answer, err := conn.ReadEvent(ctx, c.conn(), "get queue entry", &event, conn.ReadOptions(opts), func(ctx context.Context, cc *grpc.ClientConn, consistency api.Consistency) (*api.QueueEntry, error) {
-		return api.NewQueueClient(cc).Entry(ctx, &api.QueueEntryRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: consistency, Number: uint32(req.Number), Key: req.Key[:], Path: path})
-	})
-	if err != nil {
-		return QueueEntry{}, err
-	}
-	return QueueEntry{Event: event, Number: holdfast.QueueNumber(answer.GetNumber()), State: holdfast.QueueEntryState(answer.GetState()), Drawn: answer.GetDrawn(),
-		Position: holdfast.QueuePosition(answer.GetPosition()), CalledUpTo: holdfast.QueuePosition(answer.GetCalledUpTo()), Ahead: answer.GetAhead(), Until: holdfast.Clock(answer.GetUntilUs()),
-		Remaining: millis(answer.GetRemainingMs()), Requeues: int(answer.GetRequeues()), Waitlisted: answer.GetWaitlist(), WaitlistRank: answer.GetWaitlistRank(), LogPosition: conn.LogPositionOf(answer.GetLogPosition())}, nil
+func (c Client) QueueEntry(ctx context.Context, req QueueEntryRef, opts ...client.ReadOption) (holdfast.QueueEntry, error) {
+	q := query.QueueEntryRequest{Number: req.Number, Key: req.Key, Path: req.Path}
+	return conn.Ask(ctx, c.conn(), req.Event, query.QueueEntry, q, opts)
 }
 
 // Visitor reads the session and holds of a buyer. If the buyer has neither, the error is of kind holdfast.NotFound.
-func (c Client) Visitor(ctx context.Context, event holdfast.EventRef, buyer holdfast.BuyerID, opts ...client.ReadOption) (Visitor, error) {
-	answer, err := conn.ReadEvent(ctx, c.conn(), "get visitor", &event, conn.ReadOptions(opts), func(ctx context.Context, cc *grpc.ClientConn, consistency api.Consistency) (*api.QueueVisitor, error) {
-		return api.NewQueueClient(cc).Visitor(ctx, &api.VisitorRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: consistency, Buyer: buyer[:]})
-	})
-	if err != nil {
-		return Visitor{}, err
-	}
-	visitor := Visitor{Event: event, Buyer: buyer, Number: holdfast.QueueNumber(answer.GetNumber()), State: holdfast.QueueEntryState(answer.GetState()),
-		Position: holdfast.QueuePosition(answer.GetPosition()), Session: holdfast.Clock(answer.GetSessionUs()), SessionLimit: holdfast.Clock(answer.GetSessionLimitUs()),
-		SessionRemaining: millis(answer.GetSessionMs()), SessionLimitRemaining: millis(answer.GetSessionLimitMs()), Units: int(answer.GetUnits()), Waitlisted: answer.GetWaitlist(),
-		WaitlistRank: answer.GetWaitlistRank(), LogPosition: conn.LogPositionOf(answer.GetLogPosition())}
-	for _, id := range answer.GetHolds() {
-		visitor.Holds = append(visitor.Holds, holdOf(id))
-	}
-	return visitor, nil
+func (c Client) Visitor(ctx context.Context, event holdfast.EventRef, buyer holdfast.BuyerID, opts ...client.ReadOption) (holdfast.Visitor, error) {
+	return conn.Ask(ctx, c.conn(), event, query.Visitor, query.VisitorRequest{Buyer: buyer}, opts)
 }
-
-func holdOf(b []byte) (id holdfast.HoldID) {
-	copy(id[:], b)
-	return id
-}
-
-func millis(ms uint64) time.Duration { return time.Duration(ms) * time.Millisecond }

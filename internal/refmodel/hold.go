@@ -186,7 +186,7 @@ func (m *model) sell(e *modelEvent, c *command.Sell) holdfast.Outcome {
 	}
 	inPayment := h.state != holdfast.HoldHeld
 	switch c.SaleKind {
-	case command.SoldByPayment:
+	case holdfast.SoldByPayment:
 		if !inPayment || c.Attempt != h.attempt {
 			return holdfast.AttemptStale
 		}
@@ -197,7 +197,7 @@ func (m *model) sell(e *modelEvent, c *command.Sell) holdfast.Outcome {
 			return holdfast.PaymentReused
 		}
 		m.usedPayments[c.Payment] = true
-	case command.SoldWithoutCharge:
+	case holdfast.SoldWithoutCharge:
 		free := holdfast.Money{Currency: e.spec.Currency}
 		switch {
 		case inPayment:
@@ -207,7 +207,7 @@ func (m *model) sell(e *modelEvent, c *command.Sell) holdfast.Outcome {
 		case h.amount() != free:
 			return holdfast.PaymentRequired
 		}
-	case command.SoldByInvoice:
+	case holdfast.SoldByInvoice:
 		if inPayment {
 			return holdfast.HoldInPayment
 		}

@@ -448,14 +448,14 @@ func fillQueue(t *testing.T) outcomeCounts {
 	}
 	do(cmds...)
 	queue, _ := m.Queue(1)
-	if queue.Issued != holdfast.JoinBatchesMax+2 || queue.Waitlist != holdfast.WaitlistMax || refused[holdfast.QueueFull] != 1 || refused[holdfast.WaitlistFull] != 0 {
-		t.Errorf("%d queue entries, %d on the waitlist, %v", queue.Issued, queue.Waitlist, refused)
+	if queue.Joined != holdfast.JoinBatchesMax+2 || queue.Waitlisted != holdfast.WaitlistMax || refused[holdfast.QueueFull] != 1 || refused[holdfast.WaitlistFull] != 0 {
+		t.Errorf("%d queue entries, %d on the waitlist, %v", queue.Joined, queue.Waitlisted, refused)
 	}
 	last := command.Proof{QueueNumber: 2, Key: key(2), Path: draw.Path(three, 2)}
 	do(&command.JoinWaitlist{Proof: last, Count: 1})
 	do(&command.LeaveWaitlist{Buyer: key(5).Buyer()}, &command.JoinWaitlist{Proof: last, Count: 1})
-	if queue, _ = m.Queue(1); queue.Waitlist != holdfast.WaitlistMax || refused[holdfast.WaitlistFull] != 1 {
-		t.Errorf("%d on the waitlist, %v", queue.Waitlist, refused)
+	if queue, _ = m.Queue(1); queue.Waitlisted != holdfast.WaitlistMax || refused[holdfast.WaitlistFull] != 1 {
+		t.Errorf("%d on the waitlist, %v", queue.Waitlisted, refused)
 	}
 	for _, v := range m.Check() {
 		t.Error(v)

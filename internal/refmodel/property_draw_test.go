@@ -388,22 +388,22 @@ func (d *driver) amount(t *rapid.T, id holdfast.HoldID) holdfast.Money {
 }
 
 func (d *driver) sell(t *rapid.T, header command.Header, id holdfast.HoldID) *command.Sell {
-	c := &command.Sell{Header: header, Hold: id, Amount: d.amount(t, id), SaleKind: command.SoldByPayment, Attempt: max(d.attempt(t, id, 0), 1)}
+	c := &command.Sell{Header: header, Hold: id, Amount: d.amount(t, id), SaleKind: holdfast.SoldByPayment, Attempt: max(d.attempt(t, id, 0), 1)}
 	if h := d.model.holds[id]; h == nil || h.state == holdfast.HoldHeld || often(t, "other kind", 1, 6) {
-		c.SaleKind = one(t, "as", command.SoldByPayment, command.SoldWithoutCharge, command.SoldByInvoice)
+		c.SaleKind = one(t, "as", holdfast.SoldByPayment, holdfast.SoldWithoutCharge, holdfast.SoldByInvoice)
 	}
 	if h := d.model.holds[id]; h != nil && h.state == holdfast.HoldSold && often(t, "the same", 1, 2) {
 		again := h.sale
 		again.Header = header
 		return &again
 	}
-	if c.SaleKind != command.SoldByPayment {
+	if c.SaleKind != holdfast.SoldByPayment {
 		c.Attempt = 0
 	}
-	if c.SaleKind == command.SoldWithoutCharge && often(t, "nothing", 3, 4) {
+	if c.SaleKind == holdfast.SoldWithoutCharge && often(t, "nothing", 3, 4) {
 		c.Amount.AmountMinor = 0
 	}
-	if c.SaleKind != command.SoldWithoutCharge {
+	if c.SaleKind != holdfast.SoldWithoutCharge {
 		c.Payment = fmt.Sprintf("pi_%x", id[:])
 		if often(t, "a payment of others", 1, 4) {
 			c.Payment = "pi_1"

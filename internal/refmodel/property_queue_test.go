@@ -186,21 +186,27 @@ func (d *driver) observeQueue(t *rapid.T, m *fsm.Machine, e *modelEvent) {
 	if e.queue == nil {
 		return
 	}
+	for _, queued := range m.EventsWithQueue() {
+		if queued.ID == e.id && (queued.Totals != fsm.QueueTotals(e.queue.totals) ||
+			queued.CalledRecently != d.model.recentlyCalled(e)) {
+			t.Fatalf("the leader's view of the queue of %s is %+v; the model has %+v", e.id, queued, e.queue.totals)
+		}
+	}
 	sum := uint32(0)
 	for _, n := range got.Counts {
 		sum += n
 	}
-	if sum != got.Issued {
-		t.Fatalf("%s issued %d queue entries, but the counts by state add up to %d", e.id, got.Issued, sum)
+	if sum != got.Joined {
+		t.Fatalf("%s issued %d queue entries, but the counts by state add up to %d", e.id, got.Joined, sum)
 	}
 	for _, p := range proofsOf(d.model, e) {
 		entry, ok := m.QueueEntry(e.id, p.QueueNumber, p.Key, p.Path)
-		if want := fsm.QueueEntryView(d.model.entryView(e, &p)); !ok || entry != want {
+		if want := d.model.queueEntryView(e, &p); !ok || entry != want {
 			t.Fatalf("queue entry %d of %s: %t\n got %+v\nwant %+v", p.QueueNumber, e.id, ok, entry, want)
 		}
 		v := e.queue.visitors[p.Key.Buyer()]
 		visitor, ok := m.Visitor(e.id, p.Key.Buyer())
-		if ok != (v != nil) || ok && (visitor.State != entry.State || visitor.Units != uint32(d.model.ticketCount(e, p.Key.Buyer())) || visitor.Waitlist != (v.waitlistRequest != nil) ||
+		if ok != (v != nil) || ok && (visitor.State != entry.State || visitor.Units != int(d.model.ticketCount(e, p.Key.Buyer())) || visitor.Waitlisted != (v.waitlistRequest != nil) ||
 			len(visitor.Holds) != len(d.model.unsoldHolds(e, p.Key.Buyer()))) {
 			t.Fatalf("the visitor of queue entry %d of %s: %t, %+v", p.QueueNumber, e.id, ok, visitor)
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/soak"
 )
@@ -324,7 +325,7 @@ func (d *driver) observe(t *rapid.T, m *fsm.Machine) {
 	must("timed", m.HasTimers(), d.model.hasTimers())
 
 	stats := fsm.Stats{Events: len(d.model.events), DedupEntries: len(d.model.dedupTable), DedupEntriesMax: d.model.dedupTableMax}
-	var views []fsm.EventView
+	var views []view.Event
 	for _, id := range d.model.eventIDs() {
 		e := d.model.events[id]
 		view := d.viewOf(e)
@@ -342,14 +343,14 @@ func (d *driver) observe(t *rapid.T, m *fsm.Machine) {
 		}
 		must("event", got, view)
 		states, revision, ok2 := stateView.Seats(id)
-		want := []byte{}
+		want := []holdfast.SeatState{}
 		for _, u := range e.units {
-			want = append(want, byte(u.state))
+			want = append(want, u.state)
 		}
-		if !ok || !ok2 || revision != e.revision && !hasQueue || !bytes.Equal(states, want) {
+		if !ok || !ok2 || revision != e.revision && !hasQueue || !slices.Equal(states, want) {
 			t.Fatalf("seats of %s at revision %d:\n%v\nthe model at revision %d:\n%v", id, revision, states, e.revision, want)
 		}
-		var orders []fsm.OrderView
+		var orders []holdfast.Order
 		for _, h := range d.model.orders(e) {
 			orders = append(orders, orderOf(h))
 		}
@@ -362,7 +363,7 @@ func (d *driver) observe(t *rapid.T, m *fsm.Machine) {
 			all[i].Revision = d.model.events[all[i].ID].revision
 		}
 	}
-	must("events", all, append([]fsm.EventView{}, views...))
+	must("events", all, append([]view.Event{}, views...))
 	must("stats", m.Stats(), stats)
 	_, ok := m.Event(1000)
 	must("an unknown event", ok, false)
@@ -370,8 +371,8 @@ func (d *driver) observe(t *rapid.T, m *fsm.Machine) {
 	for id, h := range d.model.holds {
 		got, ok := m.Hold(id)
 		must("hold", ok, true)
-		must("hold", got, fsm.HoldView{ID: id, Event: h.event.id, Buyer: h.buyer, State: h.state, Seats: h.units, Prices: h.seatPrices(), Amount: h.amount(),
-			Deadline: h.deadline, Attempt: h.attempt, Extended: h.extended})
+		must("hold", got, holdfast.Hold{ID: id, Event: h.event.ref(), Buyer: h.buyer, State: h.state, Seats: h.units, Prices: h.seatPrices(), Amount: h.amount(),
+			Deadline: h.deadline, Remaining: d.model.clock.Until(h.deadline), Attempt: h.attempt, Extended: h.extended})
 		order, ok := m.Order(id.Order())
 		must("a sold hold has an order", ok, h.state == holdfast.HoldSold)
 		if ok {
@@ -389,8 +390,8 @@ func (d *driver) observe(t *rapid.T, m *fsm.Machine) {
 
 // checkNumbers checks that a client can compute the correct seat indexes from the event's description and the list of
 // seats that were added later.
-func (d *driver) checkNumbers(t *rapid.T, e *modelEvent, view fsm.EventView) {
-	layout, err := eventspec.NewLayout(view.Spec, view.GrowthSteps)
+func (d *driver) checkNumbers(t *rapid.T, e *modelEvent, view view.Event) {
+	layout, err := eventspec.NewLayout(&view.Spec, view.GrowthSteps)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -406,17 +407,20 @@ func (d *driver) checkNumbers(t *rapid.T, e *modelEvent, view fsm.EventView) {
 	}
 }
 
-func orderOf(h *modelHold) fsm.OrderView {
-	return fsm.OrderView{ID: h.id.Order(), Event: h.event.id, Buyer: h.buyer, Seats: h.units, Prices: h.seatPrices(), Amount: h.amount(),
-		SaleKind: h.sale.SaleKind, Payment: h.sale.Payment, Attempt: h.attempt, SoldAtMs: h.soldAtMs, EventVersion: h.event.version, Remaining: h.amount().AmountMinor,
+func orderOf(h *modelHold) holdfast.Order {
+	return holdfast.Order{ID: h.id.Order(), Event: h.event.ref(), Buyer: h.buyer, Seats: h.units, Prices: h.seatPrices(), Amount: h.amount(),
+		SaleKind: h.sale.SaleKind, Payment: h.sale.Payment, Attempt: h.attempt, SoldAt: holdfast.WallTime(h.soldAtMs), EventVersion: h.event.version, RemainingMinor: h.amount().AmountMinor,
 		State: holdfast.OrderPaid, LineItems: []holdfast.LineItem{{Kind: holdfast.LineItemSeats, AmountMinor: h.amount().AmountMinor}}}
 }
 
-func (d *driver) viewOf(e *modelEvent) fsm.EventView {
-	v := fsm.EventView{ID: e.id, Sale: e.sale, Version: e.version, Revision: e.revision, Spec: &e.spec,
-		Total: e.counts(func(holdfast.SeatIndex) bool { return true })}
+func (d *driver) viewOf(e *modelEvent) view.Event {
+	v := view.Event{EventRef: e.ref(), Sale: e.sale, Version: e.version, Revision: e.revision, Spec: e.spec,
+		Total: e.counts(func(u holdfast.SeatIndex) bool { return !e.isExtra(u) })}
+	if e.queueSpec().Enabled {
+		v.Queue = new(d.model.queueView(e).QueueSummary)
+	}
 	if e.queue != nil {
-		v.Waitlist = len(e.queue.waitlist())
+		v.Waitlisted = len(e.queue.waitlist())
 	}
 	prices := d.model.pricesNow(e)
 	for i := range e.spec.Tiers {

@@ -11,7 +11,7 @@ import (
 
 // This file computes the results that the reference model expects from queue commands.
 
-// modelEntry is the reference model's counterpart of fsm.QueueEntryView: the state of one visitor in the queue.
+// modelEntry is the reference model's counterpart of holdfast.QueueEntry: the state of one visitor in the queue.
 type modelEntry struct {
 	Number      holdfast.QueueNumber
 	State       holdfast.QueueEntryState

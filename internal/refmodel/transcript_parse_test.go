@@ -116,9 +116,9 @@ func (s *transcript) hold(label string) holdfast.HoldID {
 func (s *transcript) sell(h command.Header, args []string) *command.Sell {
 	c := &command.Sell{Header: h, Hold: s.hold(args[0])}
 	kinds := []string{"paid", "free", "invoiced"}
-	c.SaleKind = command.SaleKind(slices.Index(kinds, args[1]) + 1)
+	c.SaleKind = holdfast.SaleKind(slices.Index(kinds, args[1]) + 1)
 	args = args[2:]
-	if c.SaleKind == command.SoldByPayment {
+	if c.SaleKind == holdfast.SoldByPayment {
 		c.Attempt, args = s.attempt(args[0]), args[1:]
 	}
 	c.Amount = s.money(args[0])

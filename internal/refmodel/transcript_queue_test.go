@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -202,8 +201,8 @@ func (s *transcript) showQueue() string {
 	if v.Paused {
 		b.WriteString(", paused")
 	}
-	if v.FrozenMs != 0 {
-		fmt.Fprintf(&b, ", %d in the draw", v.DrawSize)
+	if !v.FrozenAt.IsZero() {
+		fmt.Fprintf(&b, ", %d in the draw", v.DrawnEntries)
 	}
 	if v.BeaconRound != 0 {
 		fmt.Fprintf(&b, ", round %d", v.BeaconRound)
@@ -212,14 +211,14 @@ func (s *transcript) showQueue() string {
 		b.WriteString(" was missing")
 	}
 	fmt.Fprintf(&b, "\n  called up to %d of %d; %d of %d sessions, %d without a hold; %d called visitors have not come\n", v.CalledUpTo, v.Tail, v.Sessions, v.Ceiling, v.Browsing, v.Called)
-	fmt.Fprintf(&b, "  %d entries:", v.Issued)
+	fmt.Fprintf(&b, "  %d entries:", v.Joined)
 	for state, n := range v.Counts {
 		if n > 0 {
 			fmt.Fprintf(&b, " %d %s", n, holdfast.QueueEntryState(state))
 		}
 	}
-	if v.Waitlist > 0 {
-		fmt.Fprintf(&b, "; %d on the waitlist", v.Waitlist)
+	if v.Waitlisted > 0 {
+		fmt.Fprintf(&b, "; %d on the waitlist", v.Waitlisted)
 	}
 	return b.String() + "\n"
 }
@@ -230,7 +229,7 @@ func (s *transcript) showQueueEntry(name string) string {
 	if !ok {
 		return "  no such place\n"
 	}
-	if want := fsm.QueueEntryView(s.model.entryView(s.model.events[1], &p)); v != want {
+	if want := s.model.queueEntryView(s.model.events[1], &p); v != want {
 		s.t.Errorf("the queue entry of %s:\n got %+v\nwant %+v", name, v, want)
 	}
 	var b strings.Builder
@@ -238,14 +237,14 @@ func (s *transcript) showQueueEntry(name string) string {
 	if v.Drawn {
 		fmt.Fprintf(&b, " at position %d, called up to %d", v.Position, v.CalledUpTo)
 	}
-	if v.MissedTurns > 0 {
-		fmt.Fprintf(&b, ", missed %d turns", v.MissedTurns)
+	if v.Requeues > 0 {
+		fmt.Fprintf(&b, ", missed %d turns", v.Requeues)
 	}
 	if v.Until != 0 {
 		fmt.Fprintf(&b, ", until %s", at(v.Until))
 	}
-	if v.Waitlist {
-		fmt.Fprintf(&b, ", %d before it on the waitlist", v.Rank)
+	if v.Waitlisted {
+		fmt.Fprintf(&b, ", %d before it on the waitlist", v.WaitlistRank)
 	}
 	return b.String() + "\n"
 }

@@ -16,7 +16,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
-	"github.com/holdfast-db/holdfast/internal/seating"
 )
 
 // This file runs the test scripts (transcripts) in fsm/testdata. Each block of a script has the commands of one log
@@ -304,9 +303,9 @@ func (s *transcript) changes(changes []fsm.Change) string {
 	return b.String()
 }
 
-func counts(c seating.Counts) string {
+func counts(c holdfast.Counts) string {
 	var parts []string
-	for state, n := range c {
+	for state, n := range []int{c.Free, c.Held, c.Paying, c.Sold, c.Blocked} {
 		if n > 0 {
 			parts = append(parts, fmt.Sprintf("%d %s", n, holdfast.SeatState(state)))
 		}

@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/seating"
+	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // This file uses the reference model to compute what the real state machine's queries must return.
@@ -53,13 +53,25 @@ func (m *model) orders(e *modelEvent) (orders []*modelHold) {
 }
 
 // counts returns the number of seats in each state, among the seats that pass the given filter.
-func (e *modelEvent) counts(of func(u holdfast.SeatIndex) bool) (counts seating.Counts) {
+func (e *modelEvent) counts(of func(u holdfast.SeatIndex) bool) holdfast.Counts {
+	var n [holdfast.SeatStateCount]int
 	for u := range holdfast.SeatIndex(len(e.units)) {
 		if of(u) {
-			counts[e.units[u].state]++
+			n[e.units[u].state]++
 		}
 	}
-	return counts
+	return holdfast.Counts{Free: n[holdfast.Free], Held: n[holdfast.Held], Paying: n[holdfast.Paying],
+		Sold: n[holdfast.Sold], Blocked: n[holdfast.Blocked]}
+}
+
+func (e *modelEvent) ref() holdfast.EventRef { return holdfast.EventRef{Name: e.spec.Name, ID: e.id} }
+
+// queueEntryView returns what the real state machine should report about a queue entry.
+func (m *model) queueEntryView(e *modelEvent, p *command.Proof) holdfast.QueueEntry {
+	v := m.entryView(e, p)
+	return holdfast.QueueEntry{Event: e.ref(), Number: v.Number, State: v.State, Drawn: v.Drawn, Position: v.Position,
+		CalledUpTo: v.CalledUpTo, Ahead: v.Ahead, Until: v.Until, Remaining: m.clock.Until(v.Until),
+		Requeues: int(v.MissedTurns), Waitlisted: v.Waitlist, WaitlistRank: v.Rank}
 }
 
 func (h *modelHold) seatPrices() (all []holdfast.SeatPrice) {
@@ -80,24 +92,26 @@ func (m *model) called(e *modelEvent) (n uint32) {
 }
 
 // queueView returns what the real state machine should report about the event's queue.
-func (m *model) queueView(e *modelEvent) fsm.QueueView {
+func (m *model) queueView(e *modelEvent) holdfast.Queue {
 	rules, q := e.queueRules(), e.queue
-	v := fsm.QueueView{Ceiling: rules.Ceiling, Rate: rules.RatePerSecond,
-		Units: e.counts(func(u holdfast.SeatIndex) bool { return e.units[u].allocation == holdfast.Public })}
+	v := holdfast.Queue{Event: e.ref(), Rate: rules.RatePerSecond}
+	v.Ceiling = rules.Ceiling
+	v.Units = e.counts(func(u holdfast.SeatIndex) bool { return e.units[u].allocation == holdfast.Public })
 	if q == nil {
 		return v
 	}
-	v.State, v.Paused, v.OpenedMs, v.FrozenMs, v.DrawnMs = q.state, q.paused, q.openedMs, q.frozenMs, q.drawnMs
+	v.State, v.Paused, v.OpenedAt = q.state, q.paused, holdfast.WallTime(q.openedMs)
+	v.FrozenAt, v.DrawnAt = holdfast.WallTime(q.frozenMs), holdfast.WallTime(q.drawnMs)
 	v.Commitment, v.DrawnWithoutBeacon, v.Seed = draw.Commitment(e.id, q.secret), q.drawnWithoutBeacon, q.seed
 	if q.frozen {
-		v.DrawSize, v.Chain = q.cohortSize, q.chain(e.id)
+		v.DrawnEntries, v.Chain = q.cohortSize, q.chain(e.id)
 		if rules.Beacon.Kind != holdfast.BeaconNone {
 			v.BeaconRound = max(rules.Beacon.Round, rules.Beacon.RoundAfter(q.frozenMs))
-			v.FallbackAtMs = rules.Beacon.RoundTimeMs(v.BeaconRound) + int64(rules.FallbackMs)
+			v.FallbackAt = holdfast.WallTime(rules.Beacon.RoundTimeMs(v.BeaconRound) + int64(rules.FallbackMs))
 		}
 	}
-	v.Issued, v.JoinBatches, v.CalledUpTo, v.Tail = q.issued, uint32(len(q.joinBatches)), q.calledUpTo, q.tail
-	v.Sessions, v.Browsing, v.Called, v.Waitlist = q.count(holdfast.EntryAdmitted), m.browsing(e), m.called(e), uint32(len(q.waitlist()))
+	v.Joined, v.JoinBatches, v.CalledUpTo, v.Tail = q.issued, uint32(len(q.joinBatches)), q.calledUpTo, q.tail
+	v.Sessions, v.Browsing, v.Called, v.Waitlisted = q.count(holdfast.EntryAdmitted), m.browsing(e), m.called(e), uint32(len(q.waitlist()))
 	v.Ceiling, v.Rate = e.ceiling(), e.rate()
 	for s := range holdfast.QueueEntryState(holdfast.QueueEntryStateCount) {
 		v.Counts[s] = q.count(s)
@@ -108,10 +122,10 @@ func (m *model) queueView(e *modelEvent) fsm.QueueView {
 	v.Counts[holdfast.EntryCalled] += called
 	v.Counts[holdfast.EntryNoShow] += uint32(missed)
 	v.Counts[holdfast.EntryWaiting] += left - called - uint32(missed)
-	v.Totals, v.CalledRecently = fsm.QueueTotals(q.totals), m.recentlyCalled(e)
+	v.Admitted = q.totals.Arrived
 	v.Target, v.BusyPermille, v.ProviderPerMinute = q.lastAdvance.Target, q.lastAdvance.BusyPermille, q.lastAdvance.ProviderPerMinute
 	v.LimitedBy = q.lastAdvance.LimitedBy
 	v.ShowUpPermille, v.UnitsPerHoldMilli = uint32(q.showRate*1000/65536), uint32(q.unitsPerOrder*1000/65536)
-	v.ConversionPermille, v.SessionMeanMs = uint32(q.payRate*1000/65536), uint32(q.sessionMeanMs)
+	v.ConversionPermille, v.SessionMean = uint32(q.payRate*1000/65536), ms(uint32(q.sessionMeanMs))
 	return v
 }

@@ -34,6 +34,8 @@ type geometry struct {
 	// removedUnits counts the seats that the organizer has removed (see removal.go), by section and tier. Only those
 	// two fields are set in the map's keys.
 	removedUnits map[zone]int
+	// allRemovedUnits is like removedUnits, without its exceptions.
+	allRemovedUnits map[zone]int
 
 	// soldAs redirects allocations (seats set aside for a group): the seats of allocation i are currently sold as part
 	// of allocation soldAs[i]. Each zone stores the redirected allocation. See Inventory.SetSpec.
@@ -166,8 +168,9 @@ func buildGeometry(spec *eventspec.Spec, growthSteps []eventspec.Growth, soldAs 
 	for i := range spec.Sections {
 		g.isGeneralAdmission = append(g.isGeneralAdmission, spec.Sections[i].General())
 	}
-	g.removedUnits = map[zone]int{}
+	g.removedUnits, g.allRemovedUnits = map[zone]int{}, map[zone]int{}
 	for at, units := range spec.RemovedUnits() {
+		g.allRemovedUnits[zone{section: at.Section, tier: spec.TierAt(at)}] += units
 		if !spec.IsExtra(at.Section) {
 			g.removedUnits[zone{section: at.Section, tier: spec.TierAt(at)}] += units
 		}

@@ -9,7 +9,8 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/convert"
+	"github.com/holdfast-db/holdfast/internal/query"
+	"github.com/holdfast-db/holdfast/rpc"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
@@ -129,7 +130,7 @@ func (f *faults) interceptors(member int) []grpc.ServerOption {
 	unary := func(ctx context.Context, req any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (any, error) {
 		down := false
 		f.locked(func() { down = f.keyStoreDown[member] })
-		if down && strings.Contains(info.FullMethod, ".Persons/") && !strings.HasSuffix(info.FullMethod, "/Find") {
+		if down && strings.Contains(info.FullMethod, ".Persons/") {
 			return nil, unavailable("the test has made this member's keys unavailable")
 		}
 		return handle(ctx, req)
@@ -138,13 +139,12 @@ func (f *faults) interceptors(member int) []grpc.ServerOption {
 		switch {
 		case info.FullMethod == api.Claims_Stream_FullMethodName:
 			return handle(srv, &batchStream{ServerStream: stream, faults: f, paused: map[uint64]*Suspended{}})
-		case strings.HasSuffix(info.FullMethod, "/Watch"):
+		case info.FullMethod == api.Reads_Stream_FullMethodName:
 			ctx, cancel := context.WithCancel(stream.Context())
 			defer cancel()
-			var watches context.Context
-			f.locked(func() { watches = f.watches })
-			defer context.AfterFunc(watches, cancel)()
-			if err := handle(srv, watchStream{stream, ctx}); watches.Err() == nil {
+			s := &watchStream{ServerStream: stream, ctx: ctx, cancel: cancel}
+			f.locked(func() { s.watches = f.watches })
+			if err := handle(srv, s); !s.isWatch || s.watches.Err() == nil {
 				return err
 			}
 			return unavailable("the test ended the watch")
@@ -154,12 +154,24 @@ func (f *faults) interceptors(member int) []grpc.ServerOption {
 	return []grpc.ServerOption{grpc.ChainUnaryInterceptor(unary), grpc.ChainStreamInterceptor(stream)}
 }
 
+// watchStream is the stream of a read. If the read is a watch, the stream ends when the context `watches` does.
 type watchStream struct {
 	grpc.ServerStream
-	ctx context.Context
+	ctx, watches context.Context
+	cancel       context.CancelFunc
+	isWatch      bool
 }
 
-func (s watchStream) Context() context.Context { return s.ctx }
+func (s *watchStream) Context() context.Context { return s.ctx }
+
+func (s *watchStream) RecvMsg(m any) error {
+	err := s.ServerStream.RecvMsg(m)
+	if s.isWatch = m.(*api.ReadRequest).GetRead() == query.Watch.Name; s.isWatch {
+		stop := context.AfterFunc(s.watches, s.cancel)
+		context.AfterFunc(s.ctx, func() { stop() })
+	}
+	return err
+}
 
 // batchStream is a stream of batches and their results. The server receives and sends in two goroutines.
 type batchStream struct {
@@ -200,7 +212,7 @@ func (s *batchStream) RecvMsg(m any) error {
 			}
 		})
 		if failure != nil {
-			if err := s.SendMsg(convert.BatchResult(b, holdfast.LogPosition{}, nil, failure)); err != nil {
+			if err := s.SendMsg(rpc.BatchResult(b, holdfast.LogPosition{}, nil, failure)); err != nil {
 				return err
 			}
 		} else if !ignore {

@@ -43,7 +43,7 @@ var importRules = []struct{ pkg, banned, reason string }{
 }
 
 // machines matches the packages whose code runs in a state machine.
-const machines = `fsm(/.*)?|internal/(codec|role|command|query|container|directory|auditlog|frame|invariant|sales|seating|suggest|faultinject|refmodel)`
+const machines = `fsm(/.*)?|internal/(codec|role|command|query|container|directory|auditlog|frame|invariant|seating|suggest|faultinject|refmodel)`
 
 // testSupport matches the packages that only tests import, and that may therefore start a whole cluster.
 const testSupport = `.*test|internal/testcluster`
@@ -100,6 +100,7 @@ var bannedExcept = map[string]string{
 	"internal/container/array.go": `"sync/atomic"`, // its copy-on-write views are released from other goroutines
 	"internal/faultinject/on.go":  `"os"`,          // excluded from production builds
 	"fsm/holdfast":                `"time"`,        // for time.Duration
+	"internal/query":              `"time"`,        // for time.Duration
 	"internal/refmodel":           `"time"`,        // for time.Duration; only tests and checks run the model
 }
 

@@ -23,6 +23,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/query"
 )
 
 // traceparentHeader is the HTTP and gRPC header that carries the W3C trace context.
@@ -124,7 +125,7 @@ func (t *Tracer) Invoke(ctx context.Context, method string, request, reply any, 
 	invoke grpc.UnaryInvoker, opts ...grpc.CallOption) (err error) {
 	if sampled(ctx) {
 		var span trace.Span
-		ctx, span = t.spans.Start(ctx, method[1:], trace.WithSpanKind(trace.SpanKindClient))
+		ctx, span = t.spans.Start(ctx, query.CallName(method, request)[1:], trace.WithSpanKind(trace.SpanKindClient))
 		defer func() { finish(span, err) }()
 		ctx = metadata.AppendToOutgoingContext(ctx, traceparentHeader, Parent(ctx))
 	}
@@ -136,7 +137,8 @@ func (t *Tracer) Serve(ctx context.Context, request any, info *grpc.UnaryServerI
 	handle grpc.UnaryHandler) (_ any, err error) {
 	if parents := metadata.ValueFromIncomingContext(ctx, traceparentHeader); len(parents) > 0 {
 		var span trace.Span
-		ctx, span = t.spans.Start(withParent(ctx, parents[0]), info.FullMethod[1:], trace.WithSpanKind(trace.SpanKindServer))
+		ctx, span = t.spans.Start(withParent(ctx, parents[0]), query.CallName(info.FullMethod, request)[1:],
+			trace.WithSpanKind(trace.SpanKindServer))
 		defer func() { finish(span, err) }()
 	}
 	return handle(ctx, request)

@@ -1,10 +1,11 @@
 // The gRPC API of a holdfast node. Go programs use package client instead.
 //
-// Changes of a shard are sent as packed commands (package fsm/command), many in one message. The server checks them and
-// writes them to the shard's log unchanged. Reads, and everything about the cluster, have their own messages.
+// Changes of a shard are sent as packed commands (package internal/command), many in one message. The server checks them and
+// writes them to the shard's log unchanged. Reads travel as CBOR in one envelope. Everything about the cluster has its
+// own messages.
 //
 // An error is a gRPC status with a google.rpc.ErrorInfo. Its domain is "holdfast" and its reason the name of a
-// holdfast.Kind, such as "not_leader": see package rpc/convert. A refusal by the shard is not an error, but an outcome
+// holdfast.Kind, such as "not_leader": see rpc/errors.go. A refusal by the shard is not an error, but an outcome
 // in the packed result.
 //
 // Units: names end in _ms, _us or _minor (minor units of a currency). "Hold clock" is the shard's clock that stops
@@ -79,155 +80,11 @@ func (Consistency) EnumDescriptor() ([]byte, []int) {
 	return file_holdfast_proto_rawDescGZIP(), []int{0}
 }
 
-type LatencyReport struct {
-	state           protoimpl.MessageState `protogen:"open.v1"`
-	Shard           uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
-	Event           uint32                 `protobuf:"varint,2,opt,name=event,proto3" json:"event,omitempty"`
-	Frontend        string                 `protobuf:"bytes,3,opt,name=frontend,proto3" json:"frontend,omitempty"`
-	Holds           uint32                 `protobuf:"varint,4,opt,name=holds,proto3" json:"holds,omitempty"`                 // requests in the last second
-	HoldMs          uint32                 `protobuf:"varint,5,opt,name=hold_ms,json=holdMs,proto3" json:"hold_ms,omitempty"` // their 90th percentile
-	Checkouts       uint32                 `protobuf:"varint,6,opt,name=checkouts,proto3" json:"checkouts,omitempty"`
-	CheckoutMs      uint32                 `protobuf:"varint,7,opt,name=checkout_ms,json=checkoutMs,proto3" json:"checkout_ms,omitempty"`
-	OrdersPerMinute uint32                 `protobuf:"varint,8,opt,name=orders_per_minute,json=ordersPerMinute,proto3" json:"orders_per_minute,omitempty"` // that the payment provider's rate limit allows for the event; 0: not known
-	FastestHoldMs   uint32                 `protobuf:"varint,9,opt,name=fastest_hold_ms,json=fastestHoldMs,proto3" json:"fastest_hold_ms,omitempty"`       // of all successful holds so far; 0: not known
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
-}
-
-func (x *LatencyReport) Reset() {
-	*x = LatencyReport{}
-	mi := &file_holdfast_proto_msgTypes[0]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *LatencyReport) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*LatencyReport) ProtoMessage() {}
-
-func (x *LatencyReport) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[0]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use LatencyReport.ProtoReflect.Descriptor instead.
-func (*LatencyReport) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{0}
-}
-
-func (x *LatencyReport) GetShard() uint32 {
-	if x != nil {
-		return x.Shard
-	}
-	return 0
-}
-
-func (x *LatencyReport) GetEvent() uint32 {
-	if x != nil {
-		return x.Event
-	}
-	return 0
-}
-
-func (x *LatencyReport) GetFrontend() string {
-	if x != nil {
-		return x.Frontend
-	}
-	return ""
-}
-
-func (x *LatencyReport) GetHolds() uint32 {
-	if x != nil {
-		return x.Holds
-	}
-	return 0
-}
-
-func (x *LatencyReport) GetHoldMs() uint32 {
-	if x != nil {
-		return x.HoldMs
-	}
-	return 0
-}
-
-func (x *LatencyReport) GetCheckouts() uint32 {
-	if x != nil {
-		return x.Checkouts
-	}
-	return 0
-}
-
-func (x *LatencyReport) GetCheckoutMs() uint32 {
-	if x != nil {
-		return x.CheckoutMs
-	}
-	return 0
-}
-
-func (x *LatencyReport) GetOrdersPerMinute() uint32 {
-	if x != nil {
-		return x.OrdersPerMinute
-	}
-	return 0
-}
-
-func (x *LatencyReport) GetFastestHoldMs() uint32 {
-	if x != nil {
-		return x.FastestHoldMs
-	}
-	return 0
-}
-
-type LatencyReported struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *LatencyReported) Reset() {
-	*x = LatencyReported{}
-	mi := &file_holdfast_proto_msgTypes[1]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *LatencyReported) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*LatencyReported) ProtoMessage() {}
-
-func (x *LatencyReported) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[1]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use LatencyReported.ProtoReflect.Descriptor instead.
-func (*LatencyReported) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{1}
-}
-
 type Batch struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Number    uint64                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"` // chosen by the client, repeated in the result
 	Shard     uint32                 `protobuf:"varint,2,opt,name=shard,proto3" json:"shard,omitempty"`
-	Commands  []byte                 `protobuf:"bytes,3,opt,name=commands,proto3" json:"commands,omitempty"`                     // packed commands, see package fsm/command
+	Commands  []byte                 `protobuf:"bytes,3,opt,name=commands,proto3" json:"commands,omitempty"`                     // packed commands, see package internal/command
 	TimeoutMs uint32                 `protobuf:"varint,4,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"` // how long the client waits; 0: the server's default
 	// W3C traceparent of each sampled request with commands in this batch; at most 64 are used.
 	Traces        []string `protobuf:"bytes,70,rep,name=traces,proto3" json:"traces,omitempty"`
@@ -237,7 +94,7 @@ type Batch struct {
 
 func (x *Batch) Reset() {
 	*x = Batch{}
-	mi := &file_holdfast_proto_msgTypes[2]
+	mi := &file_holdfast_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -249,7 +106,7 @@ func (x *Batch) String() string {
 func (*Batch) ProtoMessage() {}
 
 func (x *Batch) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[2]
+	mi := &file_holdfast_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -262,7 +119,7 @@ func (x *Batch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Batch.ProtoReflect.Descriptor instead.
 func (*Batch) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{2}
+	return file_holdfast_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *Batch) GetNumber() uint64 {
@@ -316,7 +173,7 @@ type BatchResult struct {
 
 func (x *BatchResult) Reset() {
 	*x = BatchResult{}
-	mi := &file_holdfast_proto_msgTypes[3]
+	mi := &file_holdfast_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -328,7 +185,7 @@ func (x *BatchResult) String() string {
 func (*BatchResult) ProtoMessage() {}
 
 func (x *BatchResult) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[3]
+	mi := &file_holdfast_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -341,7 +198,7 @@ func (x *BatchResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BatchResult.ProtoReflect.Descriptor instead.
 func (*BatchResult) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{3}
+	return file_holdfast_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *BatchResult) GetNumber() uint64 {
@@ -415,7 +272,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_holdfast_proto_msgTypes[4]
+	mi := &file_holdfast_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -427,7 +284,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[4]
+	mi := &file_holdfast_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -440,7 +297,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{4}
+	return file_holdfast_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *Failure) GetKind() uint32 {
@@ -500,7 +357,7 @@ type LogPosition struct {
 
 func (x *LogPosition) Reset() {
 	*x = LogPosition{}
-	mi := &file_holdfast_proto_msgTypes[5]
+	mi := &file_holdfast_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -512,7 +369,7 @@ func (x *LogPosition) String() string {
 func (*LogPosition) ProtoMessage() {}
 
 func (x *LogPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[5]
+	mi := &file_holdfast_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -525,7 +382,7 @@ func (x *LogPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPosition.ProtoReflect.Descriptor instead.
 func (*LogPosition) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{5}
+	return file_holdfast_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *LogPosition) GetShard() uint32 {
@@ -563,28 +420,32 @@ func (x *LogPosition) GetStaleMs() uint32 {
 	return 0
 }
 
-type ListEventsRequest struct {
+type ReadRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Consistency   Consistency            `protobuf:"varint,1,opt,name=consistency,proto3,enum=holdfast.v1.Consistency" json:"consistency,omitempty"`
+	Read          string                 `protobuf:"bytes,1,opt,name=read,proto3" json:"read,omitempty"` // its name, such as "order"
+	Shard         uint32                 `protobuf:"varint,2,opt,name=shard,proto3" json:"shard,omitempty"`
+	Event         uint32                 `protobuf:"varint,3,opt,name=event,proto3" json:"event,omitempty"` // 0 for reads that are not about one event
+	Consistency   Consistency            `protobuf:"varint,4,opt,name=consistency,proto3,enum=holdfast.v1.Consistency" json:"consistency,omitempty"`
+	Request       []byte                 `protobuf:"bytes,5,opt,name=request,proto3" json:"request,omitempty"` // CBOR
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ListEventsRequest) Reset() {
-	*x = ListEventsRequest{}
-	mi := &file_holdfast_proto_msgTypes[6]
+func (x *ReadRequest) Reset() {
+	*x = ReadRequest{}
+	mi := &file_holdfast_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ListEventsRequest) String() string {
+func (x *ReadRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ListEventsRequest) ProtoMessage() {}
+func (*ReadRequest) ProtoMessage() {}
 
-func (x *ListEventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[6]
+func (x *ReadRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -595,629 +456,69 @@ func (x *ListEventsRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ListEventsRequest.ProtoReflect.Descriptor instead.
-func (*ListEventsRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{6}
+// Deprecated: Use ReadRequest.ProtoReflect.Descriptor instead.
+func (*ReadRequest) Descriptor() ([]byte, []int) {
+	return file_holdfast_proto_rawDescGZIP(), []int{4}
 }
 
-func (x *ListEventsRequest) GetConsistency() Consistency {
+func (x *ReadRequest) GetRead() string {
 	if x != nil {
-		return x.Consistency
-	}
-	return Consistency_LINEARIZABLE
-}
-
-type ListEventsResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Events        []*EventSummary        `protobuf:"bytes,1,rep,name=events,proto3" json:"events,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ListEventsResponse) Reset() {
-	*x = ListEventsResponse{}
-	mi := &file_holdfast_proto_msgTypes[7]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ListEventsResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ListEventsResponse) ProtoMessage() {}
-
-func (x *ListEventsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[7]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ListEventsResponse.ProtoReflect.Descriptor instead.
-func (*ListEventsResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{7}
-}
-
-func (x *ListEventsResponse) GetEvents() []*EventSummary {
-	if x != nil {
-		return x.Events
-	}
-	return nil
-}
-
-type EventSummary struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            uint32                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Title         string                 `protobuf:"bytes,3,opt,name=title,proto3" json:"title,omitempty"`
-	Shard         uint32                 `protobuf:"varint,4,opt,name=shard,proto3" json:"shard,omitempty"`
-	Published     bool                   `protobuf:"varint,5,opt,name=published,proto3" json:"published,omitempty"` // visitors may see it
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *EventSummary) Reset() {
-	*x = EventSummary{}
-	mi := &file_holdfast_proto_msgTypes[8]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *EventSummary) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*EventSummary) ProtoMessage() {}
-
-func (x *EventSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[8]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use EventSummary.ProtoReflect.Descriptor instead.
-func (*EventSummary) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{8}
-}
-
-func (x *EventSummary) GetId() uint32 {
-	if x != nil {
-		return x.Id
-	}
-	return 0
-}
-
-func (x *EventSummary) GetName() string {
-	if x != nil {
-		return x.Name
+		return x.Read
 	}
 	return ""
 }
 
-func (x *EventSummary) GetTitle() string {
-	if x != nil {
-		return x.Title
-	}
-	return ""
-}
-
-func (x *EventSummary) GetShard() uint32 {
+func (x *ReadRequest) GetShard() uint32 {
 	if x != nil {
 		return x.Shard
 	}
 	return 0
 }
 
-func (x *EventSummary) GetPublished() bool {
-	if x != nil {
-		return x.Published
-	}
-	return false
-}
-
-type GetEventRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Shard         uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
-	Event         uint32                 `protobuf:"varint,2,opt,name=event,proto3" json:"event,omitempty"`
-	Consistency   Consistency            `protobuf:"varint,3,opt,name=consistency,proto3,enum=holdfast.v1.Consistency" json:"consistency,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *GetEventRequest) Reset() {
-	*x = GetEventRequest{}
-	mi := &file_holdfast_proto_msgTypes[9]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *GetEventRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*GetEventRequest) ProtoMessage() {}
-
-func (x *GetEventRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[9]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use GetEventRequest.ProtoReflect.Descriptor instead.
-func (*GetEventRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{9}
-}
-
-func (x *GetEventRequest) GetShard() uint32 {
-	if x != nil {
-		return x.Shard
-	}
-	return 0
-}
-
-func (x *GetEventRequest) GetEvent() uint32 {
+func (x *ReadRequest) GetEvent() uint32 {
 	if x != nil {
 		return x.Event
 	}
 	return 0
 }
 
-func (x *GetEventRequest) GetConsistency() Consistency {
+func (x *ReadRequest) GetConsistency() Consistency {
 	if x != nil {
 		return x.Consistency
 	}
 	return Consistency_LINEARIZABLE
 }
 
-type Event struct {
-	state       protoimpl.MessageState `protogen:"open.v1"`
-	LogPosition *LogPosition           `protobuf:"bytes,1,opt,name=log_position,json=logPosition,proto3" json:"log_position,omitempty"`
-	Id          uint32                 `protobuf:"varint,2,opt,name=id,proto3" json:"id,omitempty"`
-	Sale        uint32                 `protobuf:"varint,3,opt,name=sale,proto3" json:"sale,omitempty"`       // holdfast.SaleState
-	Version     uint32                 `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"` // of the description
-	Revision    uint64                 `protobuf:"varint,5,opt,name=revision,proto3" json:"revision,omitempty"`
-	Spec        []byte                 `protobuf:"bytes,6,opt,name=spec,proto3" json:"spec,omitempty"` // packed description, see eventspec.Decode
-	Total       *Counts                `protobuf:"bytes,7,opt,name=total,proto3" json:"total,omitempty"`
-	Sections    []*Counts              `protobuf:"bytes,8,rep,name=sections,proto3" json:"sections,omitempty"` // in the description's order
-	Tiers       []*Counts              `protobuf:"bytes,9,rep,name=tiers,proto3" json:"tiers,omitempty"`
-	Allocations []*Counts              `protobuf:"bytes,10,rep,name=allocations,proto3" json:"allocations,omitempty"` // public first
-	Holds       uint32                 `protobuf:"varint,11,opt,name=holds,proto3" json:"holds,omitempty"`
-	Orders      uint32                 `protobuf:"varint,12,opt,name=orders,proto3" json:"orders,omitempty"`
-	// Sections that were enlarged later, as pairs of section and count. eventspec.NewLayout needs them to number the units.
-	GrowthSteps []uint32      `protobuf:"varint,13,rep,packed,name=growth_steps,json=growthSteps,proto3" json:"growth_steps,omitempty"`
-	Queue       *QueueSummary `protobuf:"bytes,14,opt,name=queue,proto3" json:"queue,omitempty"` // absent: the event has no queue
-	// Accounts for which settlement workers have lately asked this member for work. Only the shard's leader knows them.
-	PaymentAccounts []*PaymentAccount `protobuf:"bytes,15,rep,name=payment_accounts,json=paymentAccounts,proto3" json:"payment_accounts,omitempty"`
-	Prices          []int64           `protobuf:"varint,24,rep,packed,name=prices,proto3" json:"prices,omitempty"` // for new holds, see eventspec.Spec.PriceList
-	Waitlist        uint32            `protobuf:"varint,50,opt,name=waitlist,proto3" json:"waitlist,omitempty"`    // number of entries
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
-}
-
-func (x *Event) Reset() {
-	*x = Event{}
-	mi := &file_holdfast_proto_msgTypes[10]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Event) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Event) ProtoMessage() {}
-
-func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[10]
+func (x *ReadRequest) GetRequest() []byte {
 	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Event.ProtoReflect.Descriptor instead.
-func (*Event) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{10}
-}
-
-func (x *Event) GetLogPosition() *LogPosition {
-	if x != nil {
-		return x.LogPosition
+		return x.Request
 	}
 	return nil
 }
 
-func (x *Event) GetId() uint32 {
-	if x != nil {
-		return x.Id
-	}
-	return 0
-}
-
-func (x *Event) GetSale() uint32 {
-	if x != nil {
-		return x.Sale
-	}
-	return 0
-}
-
-func (x *Event) GetVersion() uint32 {
-	if x != nil {
-		return x.Version
-	}
-	return 0
-}
-
-func (x *Event) GetRevision() uint64 {
-	if x != nil {
-		return x.Revision
-	}
-	return 0
-}
-
-func (x *Event) GetSpec() []byte {
-	if x != nil {
-		return x.Spec
-	}
-	return nil
-}
-
-func (x *Event) GetTotal() *Counts {
-	if x != nil {
-		return x.Total
-	}
-	return nil
-}
-
-func (x *Event) GetSections() []*Counts {
-	if x != nil {
-		return x.Sections
-	}
-	return nil
-}
-
-func (x *Event) GetTiers() []*Counts {
-	if x != nil {
-		return x.Tiers
-	}
-	return nil
-}
-
-func (x *Event) GetAllocations() []*Counts {
-	if x != nil {
-		return x.Allocations
-	}
-	return nil
-}
-
-func (x *Event) GetHolds() uint32 {
-	if x != nil {
-		return x.Holds
-	}
-	return 0
-}
-
-func (x *Event) GetOrders() uint32 {
-	if x != nil {
-		return x.Orders
-	}
-	return 0
-}
-
-func (x *Event) GetGrowthSteps() []uint32 {
-	if x != nil {
-		return x.GrowthSteps
-	}
-	return nil
-}
-
-func (x *Event) GetQueue() *QueueSummary {
-	if x != nil {
-		return x.Queue
-	}
-	return nil
-}
-
-func (x *Event) GetPaymentAccounts() []*PaymentAccount {
-	if x != nil {
-		return x.PaymentAccounts
-	}
-	return nil
-}
-
-func (x *Event) GetPrices() []int64 {
-	if x != nil {
-		return x.Prices
-	}
-	return nil
-}
-
-func (x *Event) GetWaitlist() uint32 {
-	if x != nil {
-		return x.Waitlist
-	}
-	return 0
-}
-
-type PictureContent struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Data          []byte                 `protobuf:"bytes,1,opt,name=data,proto3" json:"data,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *PictureContent) Reset() {
-	*x = PictureContent{}
-	mi := &file_holdfast_proto_msgTypes[11]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *PictureContent) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*PictureContent) ProtoMessage() {}
-
-func (x *PictureContent) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[11]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use PictureContent.ProtoReflect.Descriptor instead.
-func (*PictureContent) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{11}
-}
-
-func (x *PictureContent) GetData() []byte {
-	if x != nil {
-		return x.Data
-	}
-	return nil
-}
-
-type PaymentAccount struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Mode          uint32                 `protobuf:"varint,2,opt,name=mode,proto3" json:"mode,omitempty"` // holdfast.PaymentMode
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *PaymentAccount) Reset() {
-	*x = PaymentAccount{}
-	mi := &file_holdfast_proto_msgTypes[12]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *PaymentAccount) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*PaymentAccount) ProtoMessage() {}
-
-func (x *PaymentAccount) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[12]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use PaymentAccount.ProtoReflect.Descriptor instead.
-func (*PaymentAccount) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{12}
-}
-
-func (x *PaymentAccount) GetName() string {
-	if x != nil {
-		return x.Name
-	}
-	return ""
-}
-
-func (x *PaymentAccount) GetMode() uint32 {
-	if x != nil {
-		return x.Mode
-	}
-	return 0
-}
-
-// Counts is the number of units in each state. The sum is the capacity.
-type Counts struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Free          uint32                 `protobuf:"varint,1,opt,name=free,proto3" json:"free,omitempty"`
-	Held          uint32                 `protobuf:"varint,2,opt,name=held,proto3" json:"held,omitempty"`
-	Paying        uint32                 `protobuf:"varint,3,opt,name=paying,proto3" json:"paying,omitempty"`
-	Sold          uint32                 `protobuf:"varint,4,opt,name=sold,proto3" json:"sold,omitempty"`
-	Blocked       uint32                 `protobuf:"varint,5,opt,name=blocked,proto3" json:"blocked,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *Counts) Reset() {
-	*x = Counts{}
-	mi := &file_holdfast_proto_msgTypes[13]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Counts) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Counts) ProtoMessage() {}
-
-func (x *Counts) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[13]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Counts.ProtoReflect.Descriptor instead.
-func (*Counts) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{13}
-}
-
-func (x *Counts) GetFree() uint32 {
-	if x != nil {
-		return x.Free
-	}
-	return 0
-}
-
-func (x *Counts) GetHeld() uint32 {
-	if x != nil {
-		return x.Held
-	}
-	return 0
-}
-
-func (x *Counts) GetPaying() uint32 {
-	if x != nil {
-		return x.Paying
-	}
-	return 0
-}
-
-func (x *Counts) GetSold() uint32 {
-	if x != nil {
-		return x.Sold
-	}
-	return 0
-}
-
-func (x *Counts) GetBlocked() uint32 {
-	if x != nil {
-		return x.Blocked
-	}
-	return 0
-}
-
-type SeatsRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Shard         uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
-	Event         uint32                 `protobuf:"varint,2,opt,name=event,proto3" json:"event,omitempty"`
-	Consistency   Consistency            `protobuf:"varint,3,opt,name=consistency,proto3,enum=holdfast.v1.Consistency" json:"consistency,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *SeatsRequest) Reset() {
-	*x = SeatsRequest{}
-	mi := &file_holdfast_proto_msgTypes[14]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *SeatsRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*SeatsRequest) ProtoMessage() {}
-
-func (x *SeatsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[14]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use SeatsRequest.ProtoReflect.Descriptor instead.
-func (*SeatsRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{14}
-}
-
-func (x *SeatsRequest) GetShard() uint32 {
-	if x != nil {
-		return x.Shard
-	}
-	return 0
-}
-
-func (x *SeatsRequest) GetEvent() uint32 {
-	if x != nil {
-		return x.Event
-	}
-	return 0
-}
-
-func (x *SeatsRequest) GetConsistency() Consistency {
-	if x != nil {
-		return x.Consistency
-	}
-	return Consistency_LINEARIZABLE
-}
-
-type SeatMap struct {
+type ReadAnswer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	LogPosition   *LogPosition           `protobuf:"bytes,1,opt,name=log_position,json=logPosition,proto3" json:"log_position,omitempty"`
-	Revision      uint64                 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
-	States        []byte                 `protobuf:"bytes,3,opt,name=states,proto3" json:"states,omitempty"` // one holdfast.SeatState for each unit
+	Answer        []byte                 `protobuf:"bytes,2,opt,name=answer,proto3" json:"answer,omitempty"` // CBOR
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *SeatMap) Reset() {
-	*x = SeatMap{}
-	mi := &file_holdfast_proto_msgTypes[15]
+func (x *ReadAnswer) Reset() {
+	*x = ReadAnswer{}
+	mi := &file_holdfast_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *SeatMap) String() string {
+func (x *ReadAnswer) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*SeatMap) ProtoMessage() {}
+func (*ReadAnswer) ProtoMessage() {}
 
-func (x *SeatMap) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[15]
+func (x *ReadAnswer) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1228,2572 +529,23 @@ func (x *SeatMap) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use SeatMap.ProtoReflect.Descriptor instead.
-func (*SeatMap) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{15}
+// Deprecated: Use ReadAnswer.ProtoReflect.Descriptor instead.
+func (*ReadAnswer) Descriptor() ([]byte, []int) {
+	return file_holdfast_proto_rawDescGZIP(), []int{5}
 }
 
-func (x *SeatMap) GetLogPosition() *LogPosition {
+func (x *ReadAnswer) GetLogPosition() *LogPosition {
 	if x != nil {
 		return x.LogPosition
 	}
 	return nil
 }
 
-func (x *SeatMap) GetRevision() uint64 {
+func (x *ReadAnswer) GetAnswer() []byte {
 	if x != nil {
-		return x.Revision
-	}
-	return 0
-}
-
-func (x *SeatMap) GetStates() []byte {
-	if x != nil {
-		return x.States
+		return x.Answer
 	}
 	return nil
-}
-
-type GetHoldRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Shard         uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
-	Hold          []byte                 `protobuf:"bytes,2,opt,name=hold,proto3" json:"hold,omitempty"`
-	Consistency   Consistency            `protobuf:"varint,3,opt,name=consistency,proto3,enum=holdfast.v1.Consistency" json:"consistency,omitempty"`
-	Event         uint32                 `protobuf:"varint,4,opt,name=event,proto3" json:"event,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *GetHoldRequest) Reset() {
-	*x = GetHoldRequest{}
-	mi := &file_holdfast_proto_msgTypes[16]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *GetHoldRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*GetHoldRequest) ProtoMessage() {}
-
-func (x *GetHoldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[16]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use GetHoldRequest.ProtoReflect.Descriptor instead.
-func (*GetHoldRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{16}
-}
-
-func (x *GetHoldRequest) GetShard() uint32 {
-	if x != nil {
-		return x.Shard
-	}
-	return 0
-}
-
-func (x *GetHoldRequest) GetHold() []byte {
-	if x != nil {
-		return x.Hold
-	}
-	return nil
-}
-
-func (x *GetHoldRequest) GetConsistency() Consistency {
-	if x != nil {
-		return x.Consistency
-	}
-	return Consistency_LINEARIZABLE
-}
-
-func (x *GetHoldRequest) GetEvent() uint32 {
-	if x != nil {
-		return x.Event
-	}
-	return 0
-}
-
-type Hold struct {
-	state       protoimpl.MessageState `protogen:"open.v1"`
-	LogPosition *LogPosition           `protobuf:"bytes,1,opt,name=log_position,json=logPosition,proto3" json:"log_position,omitempty"`
-	Id          []byte                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
-	Event       uint32                 `protobuf:"varint,3,opt,name=event,proto3" json:"event,omitempty"`
-	Buyer       []byte                 `protobuf:"bytes,4,opt,name=buyer,proto3" json:"buyer,omitempty"`
-	State       uint32                 `protobuf:"varint,5,opt,name=state,proto3" json:"state,omitempty"` // holdfast.HoldState
-	Seats       []uint32               `protobuf:"varint,6,rep,packed,name=seats,proto3" json:"seats,omitempty"`
-	AmountMinor int64                  `protobuf:"varint,7,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
-	Currency    string                 `protobuf:"bytes,8,opt,name=currency,proto3" json:"currency,omitempty"`
-	DeadlineUs  uint64                 `protobuf:"varint,9,opt,name=deadline_us,json=deadlineUs,proto3" json:"deadline_us,omitempty"`
-	RemainingMs uint64                 `protobuf:"varint,10,opt,name=remaining_ms,json=remainingMs,proto3" json:"remaining_ms,omitempty"`
-	Attempt     uint32                 `protobuf:"varint,11,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	Extended    bool                   `protobuf:"varint,12,opt,name=extended,proto3" json:"extended,omitempty"`
-	// For a hold that has ended: the holdfast.Outcome hold_expired or hold_released. Only log_position and id are set
-	// then.
-	EndReason uint32 `protobuf:"varint,13,opt,name=end_reason,json=endReason,proto3" json:"end_reason,omitempty"`
-	// For an open hold of an event with payment rules: its price without a promotion code, and whether it has personal data.
-	Quote         *QuoteResponse `protobuf:"bytes,80,opt,name=quote,proto3" json:"quote,omitempty"`
-	HasPerson     bool           `protobuf:"varint,81,opt,name=has_person,json=hasPerson,proto3" json:"has_person,omitempty"`
-	Prices        []*SeatPrice   `protobuf:"bytes,24,rep,name=prices,proto3" json:"prices,omitempty"` // of the seats, in their order
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *Hold) Reset() {
-	*x = Hold{}
-	mi := &file_holdfast_proto_msgTypes[17]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Hold) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Hold) ProtoMessage() {}
-
-func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[17]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Hold.ProtoReflect.Descriptor instead.
-func (*Hold) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{17}
-}
-
-func (x *Hold) GetLogPosition() *LogPosition {
-	if x != nil {
-		return x.LogPosition
-	}
-	return nil
-}
-
-func (x *Hold) GetId() []byte {
-	if x != nil {
-		return x.Id
-	}
-	return nil
-}
-
-func (x *Hold) GetEvent() uint32 {
-	if x != nil {
-		return x.Event
-	}
-	return 0
-}
-
-func (x *Hold) GetBuyer() []byte {
-	if x != nil {
-		return x.Buyer
-	}
-	return nil
-}
-
-func (x *Hold) GetState() uint32 {
-	if x != nil {
-		return x.State
-	}
-	return 0
-}
-
-func (x *Hold) GetSeats() []uint32 {
-	if x != nil {
-		return x.Seats
-	}
-	return nil
-}
-
-func (x *Hold) GetAmountMinor() int64 {
-	if x != nil {
-		return x.AmountMinor
-	}
-	return 0
-}
-
-func (x *Hold) GetCurrency() string {
-	if x != nil {
-		return x.Currency
-	}
-	return ""
-}
-
-func (x *Hold) GetDeadlineUs() uint64 {
-	if x != nil {
-		return x.DeadlineUs
-	}
-	return 0
-}
-
-func (x *Hold) GetRemainingMs() uint64 {
-	if x != nil {
-		return x.RemainingMs
-	}
-	return 0
-}
-
-func (x *Hold) GetAttempt() uint32 {
-	if x != nil {
-		return x.Attempt
-	}
-	return 0
-}
-
-func (x *Hold) GetExtended() bool {
-	if x != nil {
-		return x.Extended
-	}
-	return false
-}
-
-func (x *Hold) GetEndReason() uint32 {
-	if x != nil {
-		return x.EndReason
-	}
-	return 0
-}
-
-func (x *Hold) GetQuote() *QuoteResponse {
-	if x != nil {
-		return x.Quote
-	}
-	return nil
-}
-
-func (x *Hold) GetHasPerson() bool {
-	if x != nil {
-		return x.HasPerson
-	}
-	return false
-}
-
-func (x *Hold) GetPrices() []*SeatPrice {
-	if x != nil {
-		return x.Prices
-	}
-	return nil
-}
-
-// SeatPrice is the price of one seat, without fees and tax.
-type SeatPrice struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Type          uint32                 `protobuf:"varint,1,opt,name=type,proto3" json:"type,omitempty"` // holdfast.PriceTypeIndex
-	AmountMinor   int64                  `protobuf:"varint,2,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *SeatPrice) Reset() {
-	*x = SeatPrice{}
-	mi := &file_holdfast_proto_msgTypes[18]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *SeatPrice) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*SeatPrice) ProtoMessage() {}
-
-func (x *SeatPrice) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[18]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use SeatPrice.ProtoReflect.Descriptor instead.
-func (*SeatPrice) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{18}
-}
-
-func (x *SeatPrice) GetType() uint32 {
-	if x != nil {
-		return x.Type
-	}
-	return 0
-}
-
-func (x *SeatPrice) GetAmountMinor() int64 {
-	if x != nil {
-		return x.AmountMinor
-	}
-	return 0
-}
-
-type GetOrderRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Shard         uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
-	Order         []byte                 `protobuf:"bytes,2,opt,name=order,proto3" json:"order,omitempty"`
-	Consistency   Consistency            `protobuf:"varint,3,opt,name=consistency,proto3,enum=holdfast.v1.Consistency" json:"consistency,omitempty"`
-	Event         uint32                 `protobuf:"varint,4,opt,name=event,proto3" json:"event,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *GetOrderRequest) Reset() {
-	*x = GetOrderRequest{}
-	mi := &file_holdfast_proto_msgTypes[19]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *GetOrderRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*GetOrderRequest) ProtoMessage() {}
-
-func (x *GetOrderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[19]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use GetOrderRequest.ProtoReflect.Descriptor instead.
-func (*GetOrderRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{19}
-}
-
-func (x *GetOrderRequest) GetShard() uint32 {
-	if x != nil {
-		return x.Shard
-	}
-	return 0
-}
-
-func (x *GetOrderRequest) GetOrder() []byte {
-	if x != nil {
-		return x.Order
-	}
-	return nil
-}
-
-func (x *GetOrderRequest) GetConsistency() Consistency {
-	if x != nil {
-		return x.Consistency
-	}
-	return Consistency_LINEARIZABLE
-}
-
-func (x *GetOrderRequest) GetEvent() uint32 {
-	if x != nil {
-		return x.Event
-	}
-	return 0
-}
-
-type Order struct {
-	state            protoimpl.MessageState `protogen:"open.v1"`
-	LogPosition      *LogPosition           `protobuf:"bytes,1,opt,name=log_position,json=logPosition,proto3" json:"log_position,omitempty"`
-	Id               []byte                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
-	Event            uint32                 `protobuf:"varint,3,opt,name=event,proto3" json:"event,omitempty"`
-	Buyer            []byte                 `protobuf:"bytes,4,opt,name=buyer,proto3" json:"buyer,omitempty"`
-	Seats            []uint32               `protobuf:"varint,5,rep,packed,name=seats,proto3" json:"seats,omitempty"`
-	AmountMinor      int64                  `protobuf:"varint,6,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
-	Currency         string                 `protobuf:"bytes,7,opt,name=currency,proto3" json:"currency,omitempty"`
-	SaleKind         uint32                 `protobuf:"varint,8,opt,name=sale_kind,json=saleKind,proto3" json:"sale_kind,omitempty"`
-	Payment          string                 `protobuf:"bytes,9,opt,name=payment,proto3" json:"payment,omitempty"`
-	Attempt          uint32                 `protobuf:"varint,10,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	SoldAtMs         int64                  `protobuf:"varint,11,opt,name=sold_at_ms,json=soldAtMs,proto3" json:"sold_at_ms,omitempty"` // wall clock
-	State            uint32                 `protobuf:"varint,12,opt,name=state,proto3" json:"state,omitempty"`                         // holdfast.OrderState
-	LineItems        []*LineItem            `protobuf:"bytes,13,rep,name=line_items,json=lineItems,proto3" json:"line_items,omitempty"`
-	Refunded         []uint32               `protobuf:"varint,14,rep,packed,name=refunded,proto3" json:"refunded,omitempty"` // the refunded part of seats
-	Contact          []byte                 `protobuf:"bytes,15,opt,name=contact,proto3" json:"contact,omitempty"`           // holdfast.MailHash; empty: none
-	Disputed         bool                   `protobuf:"varint,16,opt,name=disputed,proto3" json:"disputed,omitempty"`
-	CapturedMinor    int64                  `protobuf:"varint,17,opt,name=captured_minor,json=capturedMinor,proto3" json:"captured_minor,omitempty"`
-	OwedMinor        int64                  `protobuf:"varint,18,opt,name=owed_minor,json=owedMinor,proto3" json:"owed_minor,omitempty"`
-	RefundedMinor    int64                  `protobuf:"varint,19,opt,name=refunded_minor,json=refundedMinor,proto3" json:"refunded_minor,omitempty"`
-	ChargedBackMinor int64                  `protobuf:"varint,20,opt,name=charged_back_minor,json=chargedBackMinor,proto3" json:"charged_back_minor,omitempty"`
-	DeadlineUs       uint64                 `protobuf:"varint,21,opt,name=deadline_us,json=deadlineUs,proto3" json:"deadline_us,omitempty"` // hold clock; for an unpaid order: until when the buyer can pay again
-	Promo            []byte                 `protobuf:"bytes,22,opt,name=promo,proto3" json:"promo,omitempty"`                              // holdfast.PromoCode; empty: none
-	FailedRefunds    []*FailedRefund        `protobuf:"bytes,23,rep,name=failed_refunds,json=failedRefunds,proto3" json:"failed_refunds,omitempty"`
-	ManualRefunds    []*ManualRefund        `protobuf:"bytes,24,rep,name=manual_refunds,json=manualRefunds,proto3" json:"manual_refunds,omitempty"`
-	RemainingMinor   int64                  `protobuf:"varint,60,opt,name=remaining_minor,json=remainingMinor,proto3" json:"remaining_minor,omitempty"` // the part of amount_minor that is neither refunded nor charged back
-	Prices           []*SeatPrice           `protobuf:"bytes,25,rep,name=prices,proto3" json:"prices,omitempty"`                                        // of the seats, in their order
-	EventVersion     uint32                 `protobuf:"varint,50,opt,name=event_version,json=eventVersion,proto3" json:"event_version,omitempty"`       // of the event's description
-	TicketVersion    uint32                 `protobuf:"varint,61,opt,name=ticket_version,json=ticketVersion,proto3" json:"ticket_version,omitempty"`    // number of changes of the address; part of the link and of the ticket codes
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
-}
-
-func (x *Order) Reset() {
-	*x = Order{}
-	mi := &file_holdfast_proto_msgTypes[20]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Order) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Order) ProtoMessage() {}
-
-func (x *Order) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[20]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Order.ProtoReflect.Descriptor instead.
-func (*Order) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{20}
-}
-
-func (x *Order) GetLogPosition() *LogPosition {
-	if x != nil {
-		return x.LogPosition
-	}
-	return nil
-}
-
-func (x *Order) GetId() []byte {
-	if x != nil {
-		return x.Id
-	}
-	return nil
-}
-
-func (x *Order) GetEvent() uint32 {
-	if x != nil {
-		return x.Event
-	}
-	return 0
-}
-
-func (x *Order) GetBuyer() []byte {
-	if x != nil {
-		return x.Buyer
-	}
-	return nil
-}
-
-func (x *Order) GetSeats() []uint32 {
-	if x != nil {
-		return x.Seats
-	}
-	return nil
-}
-
-func (x *Order) GetAmountMinor() int64 {
-	if x != nil {
-		return x.AmountMinor
-	}
-	return 0
-}
-
-func (x *Order) GetCurrency() string {
-	if x != nil {
-		return x.Currency
-	}
-	return ""
-}
-
-func (x *Order) GetSaleKind() uint32 {
-	if x != nil {
-		return x.SaleKind
-	}
-	return 0
-}
-
-func (x *Order) GetPayment() string {
-	if x != nil {
-		return x.Payment
-	}
-	return ""
-}
-
-func (x *Order) GetAttempt() uint32 {
-	if x != nil {
-		return x.Attempt
-	}
-	return 0
-}
-
-func (x *Order) GetSoldAtMs() int64 {
-	if x != nil {
-		return x.SoldAtMs
-	}
-	return 0
-}
-
-func (x *Order) GetState() uint32 {
-	if x != nil {
-		return x.State
-	}
-	return 0
-}
-
-func (x *Order) GetLineItems() []*LineItem {
-	if x != nil {
-		return x.LineItems
-	}
-	return nil
-}
-
-func (x *Order) GetRefunded() []uint32 {
-	if x != nil {
-		return x.Refunded
-	}
-	return nil
-}
-
-func (x *Order) GetContact() []byte {
-	if x != nil {
-		return x.Contact
-	}
-	return nil
-}
-
-func (x *Order) GetDisputed() bool {
-	if x != nil {
-		return x.Disputed
-	}
-	return false
-}
-
-func (x *Order) GetCapturedMinor() int64 {
-	if x != nil {
-		return x.CapturedMinor
-	}
-	return 0
-}
-
-func (x *Order) GetOwedMinor() int64 {
-	if x != nil {
-		return x.OwedMinor
-	}
-	return 0
-}
-
-func (x *Order) GetRefundedMinor() int64 {
-	if x != nil {
-		return x.RefundedMinor
-	}
-	return 0
-}
-
-func (x *Order) GetChargedBackMinor() int64 {
-	if x != nil {
-		return x.ChargedBackMinor
-	}
-	return 0
-}
-
-func (x *Order) GetDeadlineUs() uint64 {
-	if x != nil {
-		return x.DeadlineUs
-	}
-	return 0
-}
-
-func (x *Order) GetPromo() []byte {
-	if x != nil {
-		return x.Promo
-	}
-	return nil
-}
-
-func (x *Order) GetFailedRefunds() []*FailedRefund {
-	if x != nil {
-		return x.FailedRefunds
-	}
-	return nil
-}
-
-func (x *Order) GetManualRefunds() []*ManualRefund {
-	if x != nil {
-		return x.ManualRefunds
-	}
-	return nil
-}
-
-func (x *Order) GetRemainingMinor() int64 {
-	if x != nil {
-		return x.RemainingMinor
-	}
-	return 0
-}
-
-func (x *Order) GetPrices() []*SeatPrice {
-	if x != nil {
-		return x.Prices
-	}
-	return nil
-}
-
-func (x *Order) GetEventVersion() uint32 {
-	if x != nil {
-		return x.EventVersion
-	}
-	return 0
-}
-
-func (x *Order) GetTicketVersion() uint32 {
-	if x != nil {
-		return x.TicketVersion
-	}
-	return 0
-}
-
-// FailedRefund is a refund that is not tried again until a person deals with it. It is part of owed_minor.
-type FailedRefund struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Effect        uint64                 `protobuf:"varint,1,opt,name=effect,proto3" json:"effect,omitempty"`
-	AmountMinor   int64                  `protobuf:"varint,2,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
-	Code          string                 `protobuf:"bytes,3,opt,name=code,proto3" json:"code,omitempty"` // the provider's reason
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *FailedRefund) Reset() {
-	*x = FailedRefund{}
-	mi := &file_holdfast_proto_msgTypes[21]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *FailedRefund) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*FailedRefund) ProtoMessage() {}
-
-func (x *FailedRefund) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[21]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use FailedRefund.ProtoReflect.Descriptor instead.
-func (*FailedRefund) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{21}
-}
-
-func (x *FailedRefund) GetEffect() uint64 {
-	if x != nil {
-		return x.Effect
-	}
-	return 0
-}
-
-func (x *FailedRefund) GetAmountMinor() int64 {
-	if x != nil {
-		return x.AmountMinor
-	}
-	return 0
-}
-
-func (x *FailedRefund) GetCode() string {
-	if x != nil {
-		return x.Code
-	}
-	return ""
-}
-
-// ManualRefund is money that the organizer returned by other means than the payment provider. It is part of refunded_minor.
-type ManualRefund struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	AtMs          int64                  `protobuf:"varint,1,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"` // wall clock
-	AmountMinor   int64                  `protobuf:"varint,2,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
-	Author        string                 `protobuf:"bytes,3,opt,name=author,proto3" json:"author,omitempty"` // who recorded it
-	Reference     string                 `protobuf:"bytes,4,opt,name=reference,proto3" json:"reference,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ManualRefund) Reset() {
-	*x = ManualRefund{}
-	mi := &file_holdfast_proto_msgTypes[22]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ManualRefund) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ManualRefund) ProtoMessage() {}
-
-func (x *ManualRefund) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[22]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ManualRefund.ProtoReflect.Descriptor instead.
-func (*ManualRefund) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{22}
-}
-
-func (x *ManualRefund) GetAtMs() int64 {
-	if x != nil {
-		return x.AtMs
-	}
-	return 0
-}
-
-func (x *ManualRefund) GetAmountMinor() int64 {
-	if x != nil {
-		return x.AmountMinor
-	}
-	return 0
-}
-
-func (x *ManualRefund) GetAuthor() string {
-	if x != nil {
-		return x.Author
-	}
-	return ""
-}
-
-func (x *ManualRefund) GetReference() string {
-	if x != nil {
-		return x.Reference
-	}
-	return ""
-}
-
-type OrdersRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Shard         uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
-	Event         uint32                 `protobuf:"varint,2,opt,name=event,proto3" json:"event,omitempty"`
-	Consistency   Consistency            `protobuf:"varint,3,opt,name=consistency,proto3,enum=holdfast.v1.Consistency" json:"consistency,omitempty"`
-	Contact       []byte                 `protobuf:"bytes,4,opt,name=contact,proto3" json:"contact,omitempty"` // return only orders with this holdfast.MailHash; empty: all
-	Code          []byte                 `protobuf:"bytes,50,opt,name=code,proto3" json:"code,omitempty"`      // return only orders that used this holdfast.AccessCode; empty: all
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *OrdersRequest) Reset() {
-	*x = OrdersRequest{}
-	mi := &file_holdfast_proto_msgTypes[23]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *OrdersRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*OrdersRequest) ProtoMessage() {}
-
-func (x *OrdersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[23]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use OrdersRequest.ProtoReflect.Descriptor instead.
-func (*OrdersRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{23}
-}
-
-func (x *OrdersRequest) GetShard() uint32 {
-	if x != nil {
-		return x.Shard
-	}
-	return 0
-}
-
-func (x *OrdersRequest) GetEvent() uint32 {
-	if x != nil {
-		return x.Event
-	}
-	return 0
-}
-
-func (x *OrdersRequest) GetConsistency() Consistency {
-	if x != nil {
-		return x.Consistency
-	}
-	return Consistency_LINEARIZABLE
-}
-
-func (x *OrdersRequest) GetContact() []byte {
-	if x != nil {
-		return x.Contact
-	}
-	return nil
-}
-
-func (x *OrdersRequest) GetCode() []byte {
-	if x != nil {
-		return x.Code
-	}
-	return nil
-}
-
-type OrderPage struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	LogPosition   *LogPosition           `protobuf:"bytes,1,opt,name=log_position,json=logPosition,proto3" json:"log_position,omitempty"` // the same on every page
-	Orders        []*Order               `protobuf:"bytes,2,rep,name=orders,proto3" json:"orders,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *OrderPage) Reset() {
-	*x = OrderPage{}
-	mi := &file_holdfast_proto_msgTypes[24]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *OrderPage) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*OrderPage) ProtoMessage() {}
-
-func (x *OrderPage) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[24]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use OrderPage.ProtoReflect.Descriptor instead.
-func (*OrderPage) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{24}
-}
-
-func (x *OrderPage) GetLogPosition() *LogPosition {
-	if x != nil {
-		return x.LogPosition
-	}
-	return nil
-}
-
-func (x *OrderPage) GetOrders() []*Order {
-	if x != nil {
-		return x.Orders
-	}
-	return nil
-}
-
-type CodesRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Shard         uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
-	Event         uint32                 `protobuf:"varint,2,opt,name=event,proto3" json:"event,omitempty"`
-	Consistency   Consistency            `protobuf:"varint,3,opt,name=consistency,proto3,enum=holdfast.v1.Consistency" json:"consistency,omitempty"`
-	Code          []byte                 `protobuf:"bytes,4,opt,name=code,proto3" json:"code,omitempty"` // return only this holdfast.AccessCode; empty: all
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *CodesRequest) Reset() {
-	*x = CodesRequest{}
-	mi := &file_holdfast_proto_msgTypes[25]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *CodesRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*CodesRequest) ProtoMessage() {}
-
-func (x *CodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[25]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use CodesRequest.ProtoReflect.Descriptor instead.
-func (*CodesRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{25}
-}
-
-func (x *CodesRequest) GetShard() uint32 {
-	if x != nil {
-		return x.Shard
-	}
-	return 0
-}
-
-func (x *CodesRequest) GetEvent() uint32 {
-	if x != nil {
-		return x.Event
-	}
-	return 0
-}
-
-func (x *CodesRequest) GetConsistency() Consistency {
-	if x != nil {
-		return x.Consistency
-	}
-	return Consistency_LINEARIZABLE
-}
-
-func (x *CodesRequest) GetCode() []byte {
-	if x != nil {
-		return x.Code
-	}
-	return nil
-}
-
-type CodePage struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	LogPosition   *LogPosition           `protobuf:"bytes,1,opt,name=log_position,json=logPosition,proto3" json:"log_position,omitempty"` // the same on every page
-	Codes         []*Code                `protobuf:"bytes,2,rep,name=codes,proto3" json:"codes,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *CodePage) Reset() {
-	*x = CodePage{}
-	mi := &file_holdfast_proto_msgTypes[26]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *CodePage) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*CodePage) ProtoMessage() {}
-
-func (x *CodePage) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[26]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use CodePage.ProtoReflect.Descriptor instead.
-func (*CodePage) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{26}
-}
-
-func (x *CodePage) GetLogPosition() *LogPosition {
-	if x != nil {
-		return x.LogPosition
-	}
-	return nil
-}
-
-func (x *CodePage) GetCodes() []*Code {
-	if x != nil {
-		return x.Codes
-	}
-	return nil
-}
-
-// Code is an access code: see holdfast.CodeTerms.
-type Code struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Code          []byte                 `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"` // holdfast.AccessCode
-	UsesMax       uint32                 `protobuf:"varint,2,opt,name=uses_max,json=usesMax,proto3" json:"uses_max,omitempty"`
-	Uses          uint32                 `protobuf:"varint,3,opt,name=uses,proto3" json:"uses,omitempty"` // by holds and orders
-	Phase         uint32                 `protobuf:"varint,4,opt,name=phase,proto3" json:"phase,omitempty"`
-	Allocation    uint32                 `protobuf:"varint,5,opt,name=allocation,proto3" json:"allocation,omitempty"`
-	Seats         []uint32               `protobuf:"varint,6,rep,packed,name=seats,proto3" json:"seats,omitempty"`
-	Revoked       bool                   `protobuf:"varint,7,opt,name=revoked,proto3" json:"revoked,omitempty"`
-	Outcome       uint32                 `protobuf:"varint,8,opt,name=outcome,proto3" json:"outcome,omitempty"` // holdfast.Outcome of using it now: ok, code_invalid or code_used_up
-	PriceType     uint32                 `protobuf:"varint,40,opt,name=price_type,json=priceType,proto3" json:"price_type,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *Code) Reset() {
-	*x = Code{}
-	mi := &file_holdfast_proto_msgTypes[27]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Code) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Code) ProtoMessage() {}
-
-func (x *Code) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[27]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Code.ProtoReflect.Descriptor instead.
-func (*Code) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{27}
-}
-
-func (x *Code) GetCode() []byte {
-	if x != nil {
-		return x.Code
-	}
-	return nil
-}
-
-func (x *Code) GetUsesMax() uint32 {
-	if x != nil {
-		return x.UsesMax
-	}
-	return 0
-}
-
-func (x *Code) GetUses() uint32 {
-	if x != nil {
-		return x.Uses
-	}
-	return 0
-}
-
-func (x *Code) GetPhase() uint32 {
-	if x != nil {
-		return x.Phase
-	}
-	return 0
-}
-
-func (x *Code) GetAllocation() uint32 {
-	if x != nil {
-		return x.Allocation
-	}
-	return 0
-}
-
-func (x *Code) GetSeats() []uint32 {
-	if x != nil {
-		return x.Seats
-	}
-	return nil
-}
-
-func (x *Code) GetRevoked() bool {
-	if x != nil {
-		return x.Revoked
-	}
-	return false
-}
-
-func (x *Code) GetOutcome() uint32 {
-	if x != nil {
-		return x.Outcome
-	}
-	return 0
-}
-
-func (x *Code) GetPriceType() uint32 {
-	if x != nil {
-		return x.PriceType
-	}
-	return 0
-}
-
-type AuditRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Shard         uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
-	Event         uint32                 `protobuf:"varint,2,opt,name=event,proto3" json:"event,omitempty"` // 0: all events of the shard
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *AuditRequest) Reset() {
-	*x = AuditRequest{}
-	mi := &file_holdfast_proto_msgTypes[28]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *AuditRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*AuditRequest) ProtoMessage() {}
-
-func (x *AuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[28]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use AuditRequest.ProtoReflect.Descriptor instead.
-func (*AuditRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{28}
-}
-
-func (x *AuditRequest) GetShard() uint32 {
-	if x != nil {
-		return x.Shard
-	}
-	return 0
-}
-
-func (x *AuditRequest) GetEvent() uint32 {
-	if x != nil {
-		return x.Event
-	}
-	return 0
-}
-
-type AuditPage struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	LogPosition   *LogPosition           `protobuf:"bytes,1,opt,name=log_position,json=logPosition,proto3" json:"log_position,omitempty"` // the same on every page
-	Records       []*AuditRecord         `protobuf:"bytes,2,rep,name=records,proto3" json:"records,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *AuditPage) Reset() {
-	*x = AuditPage{}
-	mi := &file_holdfast_proto_msgTypes[29]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *AuditPage) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*AuditPage) ProtoMessage() {}
-
-func (x *AuditPage) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[29]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use AuditPage.ProtoReflect.Descriptor instead.
-func (*AuditPage) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{29}
-}
-
-func (x *AuditPage) GetLogPosition() *LogPosition {
-	if x != nil {
-		return x.LogPosition
-	}
-	return nil
-}
-
-func (x *AuditPage) GetRecords() []*AuditRecord {
-	if x != nil {
-		return x.Records
-	}
-	return nil
-}
-
-// AuditRecord is one command with its author.
-type AuditRecord struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Index         uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"` // the log entry
-	WallMs        int64                  `protobuf:"varint,2,opt,name=wall_ms,json=wallMs,proto3" json:"wall_ms,omitempty"`
-	Author        string                 `protobuf:"bytes,3,opt,name=author,proto3" json:"author,omitempty"`    // such as operator/anna
-	Outcome       uint32                 `protobuf:"varint,4,opt,name=outcome,proto3" json:"outcome,omitempty"` // holdfast.Outcome
-	Command       []byte                 `protobuf:"bytes,5,opt,name=command,proto3" json:"command,omitempty"`  // packed, without its length
-	Before        []byte                 `protobuf:"bytes,6,opt,name=before,proto3" json:"before,omitempty"`    // packed command of the same kind that describes the state before; empty: none
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *AuditRecord) Reset() {
-	*x = AuditRecord{}
-	mi := &file_holdfast_proto_msgTypes[30]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *AuditRecord) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*AuditRecord) ProtoMessage() {}
-
-func (x *AuditRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[30]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use AuditRecord.ProtoReflect.Descriptor instead.
-func (*AuditRecord) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{30}
-}
-
-func (x *AuditRecord) GetIndex() uint64 {
-	if x != nil {
-		return x.Index
-	}
-	return 0
-}
-
-func (x *AuditRecord) GetWallMs() int64 {
-	if x != nil {
-		return x.WallMs
-	}
-	return 0
-}
-
-func (x *AuditRecord) GetAuthor() string {
-	if x != nil {
-		return x.Author
-	}
-	return ""
-}
-
-func (x *AuditRecord) GetOutcome() uint32 {
-	if x != nil {
-		return x.Outcome
-	}
-	return 0
-}
-
-func (x *AuditRecord) GetCommand() []byte {
-	if x != nil {
-		return x.Command
-	}
-	return nil
-}
-
-func (x *AuditRecord) GetBefore() []byte {
-	if x != nil {
-		return x.Before
-	}
-	return nil
-}
-
-type WatchRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Shard         uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
-	Event         uint32                 `protobuf:"varint,2,opt,name=event,proto3" json:"event,omitempty"`
-	From          uint64                 `protobuf:"varint,3,opt,name=from,proto3" json:"from,omitempty"` // first revision wanted; 0: start with the full state
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *WatchRequest) Reset() {
-	*x = WatchRequest{}
-	mi := &file_holdfast_proto_msgTypes[31]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *WatchRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*WatchRequest) ProtoMessage() {}
-
-func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[31]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
-func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{31}
-}
-
-func (x *WatchRequest) GetShard() uint32 {
-	if x != nil {
-		return x.Shard
-	}
-	return 0
-}
-
-func (x *WatchRequest) GetEvent() uint32 {
-	if x != nil {
-		return x.Event
-	}
-	return 0
-}
-
-func (x *WatchRequest) GetFrom() uint64 {
-	if x != nil {
-		return x.From
-	}
-	return 0
-}
-
-type Changes struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	LogPosition   *LogPosition           `protobuf:"bytes,1,opt,name=log_position,json=logPosition,proto3" json:"log_position,omitempty"`
-	Revision      uint64                 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"` // the event's revision after these changes
-	Full          bool                   `protobuf:"varint,3,opt,name=full,proto3" json:"full,omitempty"`         // states has every unit at this revision and replaces everything before
-	States        []byte                 `protobuf:"bytes,4,opt,name=states,proto3" json:"states,omitempty"`
-	Seats         []uint32               `protobuf:"varint,5,rep,packed,name=seats,proto3" json:"seats,omitempty"`                     // units that changed, in order of revision
-	SeatStates    []byte                 `protobuf:"bytes,6,opt,name=seat_states,json=seatStates,proto3" json:"seat_states,omitempty"` // their new holdfast.SeatState, one byte each
-	Sale          uint32                 `protobuf:"varint,7,opt,name=sale,proto3" json:"sale,omitempty"`                              // holdfast.SaleState
-	Queue         *QueueSummary          `protobuf:"bytes,8,opt,name=queue,proto3" json:"queue,omitempty"`                             // the current state; absent: the event has no queue
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *Changes) Reset() {
-	*x = Changes{}
-	mi := &file_holdfast_proto_msgTypes[32]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Changes) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Changes) ProtoMessage() {}
-
-func (x *Changes) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[32]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Changes.ProtoReflect.Descriptor instead.
-func (*Changes) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{32}
-}
-
-func (x *Changes) GetLogPosition() *LogPosition {
-	if x != nil {
-		return x.LogPosition
-	}
-	return nil
-}
-
-func (x *Changes) GetRevision() uint64 {
-	if x != nil {
-		return x.Revision
-	}
-	return 0
-}
-
-func (x *Changes) GetFull() bool {
-	if x != nil {
-		return x.Full
-	}
-	return false
-}
-
-func (x *Changes) GetStates() []byte {
-	if x != nil {
-		return x.States
-	}
-	return nil
-}
-
-func (x *Changes) GetSeats() []uint32 {
-	if x != nil {
-		return x.Seats
-	}
-	return nil
-}
-
-func (x *Changes) GetSeatStates() []byte {
-	if x != nil {
-		return x.SeatStates
-	}
-	return nil
-}
-
-func (x *Changes) GetSale() uint32 {
-	if x != nil {
-		return x.Sale
-	}
-	return 0
-}
-
-func (x *Changes) GetQueue() *QueueSummary {
-	if x != nil {
-		return x.Queue
-	}
-	return nil
-}
-
-// QueueSummary is the public state of a queue.
-type QueueSummary struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	State         uint32                 `protobuf:"varint,1,opt,name=state,proto3" json:"state,omitempty"` // holdfast.QueueState
-	Paused        bool                   `protobuf:"varint,2,opt,name=paused,proto3" json:"paused,omitempty"`
-	Joined        uint32                 `protobuf:"varint,3,opt,name=joined,proto3" json:"joined,omitempty"`                             // number of entries
-	CalledUpTo    uint32                 `protobuf:"varint,4,opt,name=called_up_to,json=calledUpTo,proto3" json:"called_up_to,omitempty"` // entries before this position have been called
-	Tail          uint32                 `protobuf:"varint,5,opt,name=tail,proto3" json:"tail,omitempty"`                                 // the position after the last entry
-	DrawSize      uint32                 `protobuf:"varint,6,opt,name=draw_size,json=drawSize,proto3" json:"draw_size,omitempty"`         // number of entries in the draw
-	Commitment    []byte                 `protobuf:"bytes,7,opt,name=commitment,proto3" json:"commitment,omitempty"`
-	Chain         []byte                 `protobuf:"bytes,8,opt,name=chain,proto3" json:"chain,omitempty"`                         // hash over all joins that take part in the draw, once the queue is frozen
-	Seed          []byte                 `protobuf:"bytes,9,opt,name=seed,proto3" json:"seed,omitempty"`                           // after the draw
-	FrozenMs      int64                  `protobuf:"varint,10,opt,name=frozen_ms,json=frozenMs,proto3" json:"frozen_ms,omitempty"` // wall clock
-	DrawnMs       int64                  `protobuf:"varint,11,opt,name=drawn_ms,json=drawnMs,proto3" json:"drawn_ms,omitempty"`
-	BeaconRound   uint64                 `protobuf:"varint,12,opt,name=beacon_round,json=beaconRound,proto3" json:"beacon_round,omitempty"` // the beacon round that the draw uses; 0: none
-	Sessions      uint32                 `protobuf:"varint,13,opt,name=sessions,proto3" json:"sessions,omitempty"`                          // visitors with a session
-	Browsing      uint32                 `protobuf:"varint,14,opt,name=browsing,proto3" json:"browsing,omitempty"`                          // sessions without a hold
-	Called        uint32                 `protobuf:"varint,15,opt,name=called,proto3" json:"called,omitempty"`                              // visitors who were called and have not come yet
-	Ceiling       uint32                 `protobuf:"varint,16,opt,name=ceiling,proto3" json:"ceiling,omitempty"`                            // maximum number of sessions
-	Waitlist      uint32                 `protobuf:"varint,17,opt,name=waitlist,proto3" json:"waitlist,omitempty"`                          // entries on the waitlist
-	Units         *Counts                `protobuf:"bytes,18,opt,name=units,proto3" json:"units,omitempty"`                                 // of the public allocation
-	Message       string                 `protobuf:"bytes,60,opt,name=message,proto3" json:"message,omitempty"`                             // of the organizer to the visitors who wait
-	LimitedBy     uint32                 `protobuf:"varint,19,opt,name=limited_by,json=limitedBy,proto3" json:"limited_by,omitempty"`       // holdfast.LimitedBy: the limit that decides how many visitors are called
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *QueueSummary) Reset() {
-	*x = QueueSummary{}
-	mi := &file_holdfast_proto_msgTypes[33]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *QueueSummary) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*QueueSummary) ProtoMessage() {}
-
-func (x *QueueSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[33]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use QueueSummary.ProtoReflect.Descriptor instead.
-func (*QueueSummary) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{33}
-}
-
-func (x *QueueSummary) GetState() uint32 {
-	if x != nil {
-		return x.State
-	}
-	return 0
-}
-
-func (x *QueueSummary) GetPaused() bool {
-	if x != nil {
-		return x.Paused
-	}
-	return false
-}
-
-func (x *QueueSummary) GetJoined() uint32 {
-	if x != nil {
-		return x.Joined
-	}
-	return 0
-}
-
-func (x *QueueSummary) GetCalledUpTo() uint32 {
-	if x != nil {
-		return x.CalledUpTo
-	}
-	return 0
-}
-
-func (x *QueueSummary) GetTail() uint32 {
-	if x != nil {
-		return x.Tail
-	}
-	return 0
-}
-
-func (x *QueueSummary) GetDrawSize() uint32 {
-	if x != nil {
-		return x.DrawSize
-	}
-	return 0
-}
-
-func (x *QueueSummary) GetCommitment() []byte {
-	if x != nil {
-		return x.Commitment
-	}
-	return nil
-}
-
-func (x *QueueSummary) GetChain() []byte {
-	if x != nil {
-		return x.Chain
-	}
-	return nil
-}
-
-func (x *QueueSummary) GetSeed() []byte {
-	if x != nil {
-		return x.Seed
-	}
-	return nil
-}
-
-func (x *QueueSummary) GetFrozenMs() int64 {
-	if x != nil {
-		return x.FrozenMs
-	}
-	return 0
-}
-
-func (x *QueueSummary) GetDrawnMs() int64 {
-	if x != nil {
-		return x.DrawnMs
-	}
-	return 0
-}
-
-func (x *QueueSummary) GetBeaconRound() uint64 {
-	if x != nil {
-		return x.BeaconRound
-	}
-	return 0
-}
-
-func (x *QueueSummary) GetSessions() uint32 {
-	if x != nil {
-		return x.Sessions
-	}
-	return 0
-}
-
-func (x *QueueSummary) GetBrowsing() uint32 {
-	if x != nil {
-		return x.Browsing
-	}
-	return 0
-}
-
-func (x *QueueSummary) GetCalled() uint32 {
-	if x != nil {
-		return x.Called
-	}
-	return 0
-}
-
-func (x *QueueSummary) GetCeiling() uint32 {
-	if x != nil {
-		return x.Ceiling
-	}
-	return 0
-}
-
-func (x *QueueSummary) GetWaitlist() uint32 {
-	if x != nil {
-		return x.Waitlist
-	}
-	return 0
-}
-
-func (x *QueueSummary) GetUnits() *Counts {
-	if x != nil {
-		return x.Units
-	}
-	return nil
-}
-
-func (x *QueueSummary) GetMessage() string {
-	if x != nil {
-		return x.Message
-	}
-	return ""
-}
-
-func (x *QueueSummary) GetLimitedBy() uint32 {
-	if x != nil {
-		return x.LimitedBy
-	}
-	return 0
-}
-
-type GetQueueRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Shard         uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
-	Event         uint32                 `protobuf:"varint,2,opt,name=event,proto3" json:"event,omitempty"`
-	Consistency   Consistency            `protobuf:"varint,3,opt,name=consistency,proto3,enum=holdfast.v1.Consistency" json:"consistency,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *GetQueueRequest) Reset() {
-	*x = GetQueueRequest{}
-	mi := &file_holdfast_proto_msgTypes[34]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *GetQueueRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*GetQueueRequest) ProtoMessage() {}
-
-func (x *GetQueueRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[34]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use GetQueueRequest.ProtoReflect.Descriptor instead.
-func (*GetQueueRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{34}
-}
-
-func (x *GetQueueRequest) GetShard() uint32 {
-	if x != nil {
-		return x.Shard
-	}
-	return 0
-}
-
-func (x *GetQueueRequest) GetEvent() uint32 {
-	if x != nil {
-		return x.Event
-	}
-	return 0
-}
-
-func (x *GetQueueRequest) GetConsistency() Consistency {
-	if x != nil {
-		return x.Consistency
-	}
-	return Consistency_LINEARIZABLE
-}
-
-type QueueState struct {
-	state              protoimpl.MessageState `protogen:"open.v1"`
-	LogPosition        *LogPosition           `protobuf:"bytes,1,opt,name=log_position,json=logPosition,proto3" json:"log_position,omitempty"`
-	Summary            *QueueSummary          `protobuf:"bytes,2,opt,name=summary,proto3" json:"summary,omitempty"`
-	Counts             []uint32               `protobuf:"varint,3,rep,packed,name=counts,proto3" json:"counts,omitempty"` // number of entries in each holdfast.QueueEntryState
-	JoinBatches        uint32                 `protobuf:"varint,4,opt,name=join_batches,json=joinBatches,proto3" json:"join_batches,omitempty"`
-	OpenedMs           int64                  `protobuf:"varint,5,opt,name=opened_ms,json=openedMs,proto3" json:"opened_ms,omitempty"`                                 // wall clock
-	FallbackAtMs       int64                  `protobuf:"varint,6,opt,name=fallback_at_ms,json=fallbackAtMs,proto3" json:"fallback_at_ms,omitempty"`                   // wall clock; if the beacon is late, the draw happens without it from then on
-	DrawnWithoutBeacon bool                   `protobuf:"varint,7,opt,name=drawn_without_beacon,json=drawnWithoutBeacon,proto3" json:"drawn_without_beacon,omitempty"` // the draw happened without the beacon
-	Rate               uint32                 `protobuf:"varint,8,opt,name=rate,proto3" json:"rate,omitempty"`                                                         // maximum number of calls per second; 0: no limit
-	// State of the leader's admission controller: see client.Queue.
-	Target             uint32 `protobuf:"varint,9,opt,name=target,proto3" json:"target,omitempty"`
-	BusyPermille       uint32 `protobuf:"varint,10,opt,name=busy_permille,json=busyPermille,proto3" json:"busy_permille,omitempty"`
-	ProviderPerMinute  uint32 `protobuf:"varint,11,opt,name=provider_per_minute,json=providerPerMinute,proto3" json:"provider_per_minute,omitempty"`
-	ShowUpPermille     uint32 `protobuf:"varint,12,opt,name=show_up_permille,json=showUpPermille,proto3" json:"show_up_permille,omitempty"`
-	UnitsPerHoldMilli  uint32 `protobuf:"varint,13,opt,name=units_per_hold_milli,json=unitsPerHoldMilli,proto3" json:"units_per_hold_milli,omitempty"`
-	ConversionPermille uint32 `protobuf:"varint,14,opt,name=conversion_permille,json=conversionPermille,proto3" json:"conversion_permille,omitempty"`
-	SessionMeanMs      uint32 `protobuf:"varint,15,opt,name=session_mean_ms,json=sessionMeanMs,proto3" json:"session_mean_ms,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
-}
-
-func (x *QueueState) Reset() {
-	*x = QueueState{}
-	mi := &file_holdfast_proto_msgTypes[35]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *QueueState) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*QueueState) ProtoMessage() {}
-
-func (x *QueueState) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[35]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use QueueState.ProtoReflect.Descriptor instead.
-func (*QueueState) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{35}
-}
-
-func (x *QueueState) GetLogPosition() *LogPosition {
-	if x != nil {
-		return x.LogPosition
-	}
-	return nil
-}
-
-func (x *QueueState) GetSummary() *QueueSummary {
-	if x != nil {
-		return x.Summary
-	}
-	return nil
-}
-
-func (x *QueueState) GetCounts() []uint32 {
-	if x != nil {
-		return x.Counts
-	}
-	return nil
-}
-
-func (x *QueueState) GetJoinBatches() uint32 {
-	if x != nil {
-		return x.JoinBatches
-	}
-	return 0
-}
-
-func (x *QueueState) GetOpenedMs() int64 {
-	if x != nil {
-		return x.OpenedMs
-	}
-	return 0
-}
-
-func (x *QueueState) GetFallbackAtMs() int64 {
-	if x != nil {
-		return x.FallbackAtMs
-	}
-	return 0
-}
-
-func (x *QueueState) GetDrawnWithoutBeacon() bool {
-	if x != nil {
-		return x.DrawnWithoutBeacon
-	}
-	return false
-}
-
-func (x *QueueState) GetRate() uint32 {
-	if x != nil {
-		return x.Rate
-	}
-	return 0
-}
-
-func (x *QueueState) GetTarget() uint32 {
-	if x != nil {
-		return x.Target
-	}
-	return 0
-}
-
-func (x *QueueState) GetBusyPermille() uint32 {
-	if x != nil {
-		return x.BusyPermille
-	}
-	return 0
-}
-
-func (x *QueueState) GetProviderPerMinute() uint32 {
-	if x != nil {
-		return x.ProviderPerMinute
-	}
-	return 0
-}
-
-func (x *QueueState) GetShowUpPermille() uint32 {
-	if x != nil {
-		return x.ShowUpPermille
-	}
-	return 0
-}
-
-func (x *QueueState) GetUnitsPerHoldMilli() uint32 {
-	if x != nil {
-		return x.UnitsPerHoldMilli
-	}
-	return 0
-}
-
-func (x *QueueState) GetConversionPermille() uint32 {
-	if x != nil {
-		return x.ConversionPermille
-	}
-	return 0
-}
-
-func (x *QueueState) GetSessionMeanMs() uint32 {
-	if x != nil {
-		return x.SessionMeanMs
-	}
-	return 0
-}
-
-type QueueEntryRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Shard         uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
-	Event         uint32                 `protobuf:"varint,2,opt,name=event,proto3" json:"event,omitempty"`
-	Consistency   Consistency            `protobuf:"varint,3,opt,name=consistency,proto3,enum=holdfast.v1.Consistency" json:"consistency,omitempty"`
-	Number        uint32                 `protobuf:"varint,4,opt,name=number,proto3" json:"number,omitempty"`
-	Key           []byte                 `protobuf:"bytes,5,opt,name=key,proto3" json:"key,omitempty"`
-	Path          [][]byte               `protobuf:"bytes,6,rep,name=path,proto3" json:"path,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *QueueEntryRequest) Reset() {
-	*x = QueueEntryRequest{}
-	mi := &file_holdfast_proto_msgTypes[36]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *QueueEntryRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*QueueEntryRequest) ProtoMessage() {}
-
-func (x *QueueEntryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[36]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use QueueEntryRequest.ProtoReflect.Descriptor instead.
-func (*QueueEntryRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{36}
-}
-
-func (x *QueueEntryRequest) GetShard() uint32 {
-	if x != nil {
-		return x.Shard
-	}
-	return 0
-}
-
-func (x *QueueEntryRequest) GetEvent() uint32 {
-	if x != nil {
-		return x.Event
-	}
-	return 0
-}
-
-func (x *QueueEntryRequest) GetConsistency() Consistency {
-	if x != nil {
-		return x.Consistency
-	}
-	return Consistency_LINEARIZABLE
-}
-
-func (x *QueueEntryRequest) GetNumber() uint32 {
-	if x != nil {
-		return x.Number
-	}
-	return 0
-}
-
-func (x *QueueEntryRequest) GetKey() []byte {
-	if x != nil {
-		return x.Key
-	}
-	return nil
-}
-
-func (x *QueueEntryRequest) GetPath() [][]byte {
-	if x != nil {
-		return x.Path
-	}
-	return nil
-}
-
-type QueueEntry struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	LogPosition   *LogPosition           `protobuf:"bytes,1,opt,name=log_position,json=logPosition,proto3" json:"log_position,omitempty"`
-	Number        uint32                 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
-	State         uint32                 `protobuf:"varint,3,opt,name=state,proto3" json:"state,omitempty"` // holdfast.QueueEntryState
-	Drawn         bool                   `protobuf:"varint,4,opt,name=drawn,proto3" json:"drawn,omitempty"` // position and ahead are known
-	Position      uint32                 `protobuf:"varint,5,opt,name=position,proto3" json:"position,omitempty"`
-	CalledUpTo    uint32                 `protobuf:"varint,6,opt,name=called_up_to,json=calledUpTo,proto3" json:"called_up_to,omitempty"`
-	Ahead         uint32                 `protobuf:"varint,7,opt,name=ahead,proto3" json:"ahead,omitempty"`
-	UntilUs       uint64                 `protobuf:"varint,8,opt,name=until_us,json=untilUs,proto3" json:"until_us,omitempty"` // hold clock; when the turn, session or offer ends; 0: never
-	RemainingMs   uint64                 `protobuf:"varint,9,opt,name=remaining_ms,json=remainingMs,proto3" json:"remaining_ms,omitempty"`
-	Requeues      uint32                 `protobuf:"varint,10,opt,name=requeues,proto3" json:"requeues,omitempty"`
-	Waitlist      bool                   `protobuf:"varint,11,opt,name=waitlist,proto3" json:"waitlist,omitempty"`                             // the entry is on the waitlist
-	WaitlistRank  uint32                 `protobuf:"varint,12,opt,name=waitlist_rank,json=waitlistRank,proto3" json:"waitlist_rank,omitempty"` // number of waitlist entries ahead
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *QueueEntry) Reset() {
-	*x = QueueEntry{}
-	mi := &file_holdfast_proto_msgTypes[37]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *QueueEntry) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*QueueEntry) ProtoMessage() {}
-
-func (x *QueueEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[37]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use QueueEntry.ProtoReflect.Descriptor instead.
-func (*QueueEntry) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{37}
-}
-
-func (x *QueueEntry) GetLogPosition() *LogPosition {
-	if x != nil {
-		return x.LogPosition
-	}
-	return nil
-}
-
-func (x *QueueEntry) GetNumber() uint32 {
-	if x != nil {
-		return x.Number
-	}
-	return 0
-}
-
-func (x *QueueEntry) GetState() uint32 {
-	if x != nil {
-		return x.State
-	}
-	return 0
-}
-
-func (x *QueueEntry) GetDrawn() bool {
-	if x != nil {
-		return x.Drawn
-	}
-	return false
-}
-
-func (x *QueueEntry) GetPosition() uint32 {
-	if x != nil {
-		return x.Position
-	}
-	return 0
-}
-
-func (x *QueueEntry) GetCalledUpTo() uint32 {
-	if x != nil {
-		return x.CalledUpTo
-	}
-	return 0
-}
-
-func (x *QueueEntry) GetAhead() uint32 {
-	if x != nil {
-		return x.Ahead
-	}
-	return 0
-}
-
-func (x *QueueEntry) GetUntilUs() uint64 {
-	if x != nil {
-		return x.UntilUs
-	}
-	return 0
-}
-
-func (x *QueueEntry) GetRemainingMs() uint64 {
-	if x != nil {
-		return x.RemainingMs
-	}
-	return 0
-}
-
-func (x *QueueEntry) GetRequeues() uint32 {
-	if x != nil {
-		return x.Requeues
-	}
-	return 0
-}
-
-func (x *QueueEntry) GetWaitlist() bool {
-	if x != nil {
-		return x.Waitlist
-	}
-	return false
-}
-
-func (x *QueueEntry) GetWaitlistRank() uint32 {
-	if x != nil {
-		return x.WaitlistRank
-	}
-	return 0
-}
-
-type VisitorRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Shard         uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
-	Event         uint32                 `protobuf:"varint,2,opt,name=event,proto3" json:"event,omitempty"`
-	Consistency   Consistency            `protobuf:"varint,3,opt,name=consistency,proto3,enum=holdfast.v1.Consistency" json:"consistency,omitempty"`
-	Buyer         []byte                 `protobuf:"bytes,4,opt,name=buyer,proto3" json:"buyer,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *VisitorRequest) Reset() {
-	*x = VisitorRequest{}
-	mi := &file_holdfast_proto_msgTypes[38]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *VisitorRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*VisitorRequest) ProtoMessage() {}
-
-func (x *VisitorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[38]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use VisitorRequest.ProtoReflect.Descriptor instead.
-func (*VisitorRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{38}
-}
-
-func (x *VisitorRequest) GetShard() uint32 {
-	if x != nil {
-		return x.Shard
-	}
-	return 0
-}
-
-func (x *VisitorRequest) GetEvent() uint32 {
-	if x != nil {
-		return x.Event
-	}
-	return 0
-}
-
-func (x *VisitorRequest) GetConsistency() Consistency {
-	if x != nil {
-		return x.Consistency
-	}
-	return Consistency_LINEARIZABLE
-}
-
-func (x *VisitorRequest) GetBuyer() []byte {
-	if x != nil {
-		return x.Buyer
-	}
-	return nil
-}
-
-type QueueVisitor struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	LogPosition    *LogPosition           `protobuf:"bytes,1,opt,name=log_position,json=logPosition,proto3" json:"log_position,omitempty"`
-	Number         uint32                 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
-	State          uint32                 `protobuf:"varint,3,opt,name=state,proto3" json:"state,omitempty"` // holdfast.QueueEntryState
-	Position       uint32                 `protobuf:"varint,4,opt,name=position,proto3" json:"position,omitempty"`
-	SessionUs      uint64                 `protobuf:"varint,5,opt,name=session_us,json=sessionUs,proto3" json:"session_us,omitempty"`                  // hold clock; when it ends if the visitor does nothing; 0: no session, or a hold keeps it open
-	SessionMs      uint64                 `protobuf:"varint,6,opt,name=session_ms,json=sessionMs,proto3" json:"session_ms,omitempty"`                  // time left until then
-	SessionLimitUs uint64                 `protobuf:"varint,7,opt,name=session_limit_us,json=sessionLimitUs,proto3" json:"session_limit_us,omitempty"` // hold clock; the session's final end
-	SessionLimitMs uint64                 `protobuf:"varint,8,opt,name=session_limit_ms,json=sessionLimitMs,proto3" json:"session_limit_ms,omitempty"`
-	Holds          [][]byte               `protobuf:"bytes,9,rep,name=holds,proto3" json:"holds,omitempty"`   // not yet sold, newest first
-	Units          uint32                 `protobuf:"varint,10,opt,name=units,proto3" json:"units,omitempty"` // number of units held, in payment and sold
-	Waitlist       bool                   `protobuf:"varint,11,opt,name=waitlist,proto3" json:"waitlist,omitempty"`
-	WaitlistRank   uint32                 `protobuf:"varint,50,opt,name=waitlist_rank,json=waitlistRank,proto3" json:"waitlist_rank,omitempty"` // entries before it
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
-}
-
-func (x *QueueVisitor) Reset() {
-	*x = QueueVisitor{}
-	mi := &file_holdfast_proto_msgTypes[39]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *QueueVisitor) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*QueueVisitor) ProtoMessage() {}
-
-func (x *QueueVisitor) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[39]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use QueueVisitor.ProtoReflect.Descriptor instead.
-func (*QueueVisitor) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{39}
-}
-
-func (x *QueueVisitor) GetLogPosition() *LogPosition {
-	if x != nil {
-		return x.LogPosition
-	}
-	return nil
-}
-
-func (x *QueueVisitor) GetNumber() uint32 {
-	if x != nil {
-		return x.Number
-	}
-	return 0
-}
-
-func (x *QueueVisitor) GetState() uint32 {
-	if x != nil {
-		return x.State
-	}
-	return 0
-}
-
-func (x *QueueVisitor) GetPosition() uint32 {
-	if x != nil {
-		return x.Position
-	}
-	return 0
-}
-
-func (x *QueueVisitor) GetSessionUs() uint64 {
-	if x != nil {
-		return x.SessionUs
-	}
-	return 0
-}
-
-func (x *QueueVisitor) GetSessionMs() uint64 {
-	if x != nil {
-		return x.SessionMs
-	}
-	return 0
-}
-
-func (x *QueueVisitor) GetSessionLimitUs() uint64 {
-	if x != nil {
-		return x.SessionLimitUs
-	}
-	return 0
-}
-
-func (x *QueueVisitor) GetSessionLimitMs() uint64 {
-	if x != nil {
-		return x.SessionLimitMs
-	}
-	return 0
-}
-
-func (x *QueueVisitor) GetHolds() [][]byte {
-	if x != nil {
-		return x.Holds
-	}
-	return nil
-}
-
-func (x *QueueVisitor) GetUnits() uint32 {
-	if x != nil {
-		return x.Units
-	}
-	return 0
-}
-
-func (x *QueueVisitor) GetWaitlist() bool {
-	if x != nil {
-		return x.Waitlist
-	}
-	return false
-}
-
-func (x *QueueVisitor) GetWaitlistRank() uint32 {
-	if x != nil {
-		return x.WaitlistRank
-	}
-	return 0
-}
-
-type DrawRecordRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Shard         uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
-	Event         uint32                 `protobuf:"varint,2,opt,name=event,proto3" json:"event,omitempty"`
-	Consistency   Consistency            `protobuf:"varint,3,opt,name=consistency,proto3,enum=holdfast.v1.Consistency" json:"consistency,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *DrawRecordRequest) Reset() {
-	*x = DrawRecordRequest{}
-	mi := &file_holdfast_proto_msgTypes[40]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *DrawRecordRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*DrawRecordRequest) ProtoMessage() {}
-
-func (x *DrawRecordRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[40]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use DrawRecordRequest.ProtoReflect.Descriptor instead.
-func (*DrawRecordRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{40}
-}
-
-func (x *DrawRecordRequest) GetShard() uint32 {
-	if x != nil {
-		return x.Shard
-	}
-	return 0
-}
-
-func (x *DrawRecordRequest) GetEvent() uint32 {
-	if x != nil {
-		return x.Event
-	}
-	return 0
-}
-
-func (x *DrawRecordRequest) GetConsistency() Consistency {
-	if x != nil {
-		return x.Consistency
-	}
-	return Consistency_LINEARIZABLE
-}
-
-type DrawRecordPart struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Json          []byte                 `protobuf:"bytes,1,opt,name=json,proto3" json:"json,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *DrawRecordPart) Reset() {
-	*x = DrawRecordPart{}
-	mi := &file_holdfast_proto_msgTypes[41]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *DrawRecordPart) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*DrawRecordPart) ProtoMessage() {}
-
-func (x *DrawRecordPart) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[41]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use DrawRecordPart.ProtoReflect.Descriptor instead.
-func (*DrawRecordPart) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{41}
-}
-
-func (x *DrawRecordPart) GetJson() []byte {
-	if x != nil {
-		return x.Json
-	}
-	return nil
-}
-
-type KeysRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Consistency   Consistency            `protobuf:"varint,1,opt,name=consistency,proto3,enum=holdfast.v1.Consistency" json:"consistency,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *KeysRequest) Reset() {
-	*x = KeysRequest{}
-	mi := &file_holdfast_proto_msgTypes[42]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *KeysRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*KeysRequest) ProtoMessage() {}
-
-func (x *KeysRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[42]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use KeysRequest.ProtoReflect.Descriptor instead.
-func (*KeysRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{42}
-}
-
-func (x *KeysRequest) GetConsistency() Consistency {
-	if x != nil {
-		return x.Consistency
-	}
-	return Consistency_LINEARIZABLE
-}
-
-type KeysResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Keys          []*Key                 `protobuf:"bytes,1,rep,name=keys,proto3" json:"keys,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *KeysResponse) Reset() {
-	*x = KeysResponse{}
-	mi := &file_holdfast_proto_msgTypes[43]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *KeysResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*KeysResponse) ProtoMessage() {}
-
-func (x *KeysResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[43]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use KeysResponse.ProtoReflect.Descriptor instead.
-func (*KeysResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{43}
-}
-
-func (x *KeysResponse) GetKeys() []*Key {
-	if x != nil {
-		return x.Keys
-	}
-	return nil
-}
-
-type Key struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Frontend      string                 `protobuf:"bytes,1,opt,name=frontend,proto3" json:"frontend,omitempty"`
-	Public        []byte                 `protobuf:"bytes,2,opt,name=public,proto3" json:"public,omitempty"`                                 // Ed25519
-	NotBeforeMs   int64                  `protobuf:"varint,3,opt,name=not_before_ms,json=notBeforeMs,proto3" json:"not_before_ms,omitempty"` // wall clock
-	NotAfterMs    int64                  `protobuf:"varint,4,opt,name=not_after_ms,json=notAfterMs,proto3" json:"not_after_ms,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *Key) Reset() {
-	*x = Key{}
-	mi := &file_holdfast_proto_msgTypes[44]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Key) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Key) ProtoMessage() {}
-
-func (x *Key) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[44]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Key.ProtoReflect.Descriptor instead.
-func (*Key) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{44}
-}
-
-func (x *Key) GetFrontend() string {
-	if x != nil {
-		return x.Frontend
-	}
-	return ""
-}
-
-func (x *Key) GetPublic() []byte {
-	if x != nil {
-		return x.Public
-	}
-	return nil
-}
-
-func (x *Key) GetNotBeforeMs() int64 {
-	if x != nil {
-		return x.NotBeforeMs
-	}
-	return 0
-}
-
-func (x *Key) GetNotAfterMs() int64 {
-	if x != nil {
-		return x.NotAfterMs
-	}
-	return 0
 }
 
 type RoutesRequest struct {
@@ -3804,7 +556,7 @@ type RoutesRequest struct {
 
 func (x *RoutesRequest) Reset() {
 	*x = RoutesRequest{}
-	mi := &file_holdfast_proto_msgTypes[45]
+	mi := &file_holdfast_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3816,7 +568,7 @@ func (x *RoutesRequest) String() string {
 func (*RoutesRequest) ProtoMessage() {}
 
 func (x *RoutesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[45]
+	mi := &file_holdfast_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3829,7 +581,7 @@ func (x *RoutesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoutesRequest.ProtoReflect.Descriptor instead.
 func (*RoutesRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{45}
+	return file_holdfast_proto_rawDescGZIP(), []int{6}
 }
 
 type RoutesResponse struct {
@@ -3844,7 +596,7 @@ type RoutesResponse struct {
 
 func (x *RoutesResponse) Reset() {
 	*x = RoutesResponse{}
-	mi := &file_holdfast_proto_msgTypes[46]
+	mi := &file_holdfast_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3856,7 +608,7 @@ func (x *RoutesResponse) String() string {
 func (*RoutesResponse) ProtoMessage() {}
 
 func (x *RoutesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[46]
+	mi := &file_holdfast_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3869,7 +621,7 @@ func (x *RoutesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoutesResponse.ProtoReflect.Descriptor instead.
 func (*RoutesResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{46}
+	return file_holdfast_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *RoutesResponse) GetCluster() string {
@@ -3916,7 +668,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_holdfast_proto_msgTypes[47]
+	mi := &file_holdfast_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3928,7 +680,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[47]
+	mi := &file_holdfast_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3941,7 +693,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{47}
+	return file_holdfast_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Member) GetId() string {
@@ -4013,7 +765,7 @@ type Route struct {
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_holdfast_proto_msgTypes[48]
+	mi := &file_holdfast_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4025,7 +777,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[48]
+	mi := &file_holdfast_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4038,7 +790,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{48}
+	return file_holdfast_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Route) GetShard() uint32 {
@@ -4084,7 +836,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_holdfast_proto_msgTypes[49]
+	mi := &file_holdfast_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4096,7 +848,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[49]
+	mi := &file_holdfast_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4109,7 +861,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{49}
+	return file_holdfast_proto_rawDescGZIP(), []int{10}
 }
 
 type StatusResponse struct {
@@ -4137,7 +889,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_holdfast_proto_msgTypes[50]
+	mi := &file_holdfast_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4149,7 +901,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[50]
+	mi := &file_holdfast_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4162,7 +914,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{50}
+	return file_holdfast_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *StatusResponse) GetCluster() string {
@@ -4318,7 +1070,7 @@ type ShardStatus struct {
 
 func (x *ShardStatus) Reset() {
 	*x = ShardStatus{}
-	mi := &file_holdfast_proto_msgTypes[51]
+	mi := &file_holdfast_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4330,7 +1082,7 @@ func (x *ShardStatus) String() string {
 func (*ShardStatus) ProtoMessage() {}
 
 func (x *ShardStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[51]
+	mi := &file_holdfast_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4343,7 +1095,7 @@ func (x *ShardStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShardStatus.ProtoReflect.Descriptor instead.
 func (*ShardStatus) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{51}
+	return file_holdfast_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ShardStatus) GetShard() uint32 {
@@ -4514,162 +1266,6 @@ func (x *ShardStatus) GetCommitTimeUs() int64 {
 	return 0
 }
 
-type UsersRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Organization  string                 `protobuf:"bytes,1,opt,name=organization,proto3" json:"organization,omitempty"` // empty: all
-	Mail          string                 `protobuf:"bytes,2,opt,name=mail,proto3" json:"mail,omitempty"`                 // empty: all
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *UsersRequest) Reset() {
-	*x = UsersRequest{}
-	mi := &file_holdfast_proto_msgTypes[52]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *UsersRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*UsersRequest) ProtoMessage() {}
-
-func (x *UsersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[52]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use UsersRequest.ProtoReflect.Descriptor instead.
-func (*UsersRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{52}
-}
-
-func (x *UsersRequest) GetOrganization() string {
-	if x != nil {
-		return x.Organization
-	}
-	return ""
-}
-
-func (x *UsersRequest) GetMail() string {
-	if x != nil {
-		return x.Mail
-	}
-	return ""
-}
-
-type UsersResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Users         []*User                `protobuf:"bytes,1,rep,name=users,proto3" json:"users,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *UsersResponse) Reset() {
-	*x = UsersResponse{}
-	mi := &file_holdfast_proto_msgTypes[53]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *UsersResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*UsersResponse) ProtoMessage() {}
-
-func (x *UsersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[53]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use UsersResponse.ProtoReflect.Descriptor instead.
-func (*UsersResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{53}
-}
-
-func (x *UsersResponse) GetUsers() []*User {
-	if x != nil {
-		return x.Users
-	}
-	return nil
-}
-
-type User struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Organization  string                 `protobuf:"bytes,1,opt,name=organization,proto3" json:"organization,omitempty"`
-	Mail          string                 `protobuf:"bytes,2,opt,name=mail,proto3" json:"mail,omitempty"`
-	Role          uint32                 `protobuf:"varint,3,opt,name=role,proto3" json:"role,omitempty"` // holdfast.UserRole
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *User) Reset() {
-	*x = User{}
-	mi := &file_holdfast_proto_msgTypes[54]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *User) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*User) ProtoMessage() {}
-
-func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[54]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use User.ProtoReflect.Descriptor instead.
-func (*User) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{54}
-}
-
-func (x *User) GetOrganization() string {
-	if x != nil {
-		return x.Organization
-	}
-	return ""
-}
-
-func (x *User) GetMail() string {
-	if x != nil {
-		return x.Mail
-	}
-	return ""
-}
-
-func (x *User) GetRole() uint32 {
-	if x != nil {
-		return x.Role
-	}
-	return 0
-}
-
 type DigestRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Shard         uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
@@ -4680,7 +1276,7 @@ type DigestRequest struct {
 
 func (x *DigestRequest) Reset() {
 	*x = DigestRequest{}
-	mi := &file_holdfast_proto_msgTypes[55]
+	mi := &file_holdfast_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4692,7 +1288,7 @@ func (x *DigestRequest) String() string {
 func (*DigestRequest) ProtoMessage() {}
 
 func (x *DigestRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[55]
+	mi := &file_holdfast_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4705,7 +1301,7 @@ func (x *DigestRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DigestRequest.ProtoReflect.Descriptor instead.
 func (*DigestRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{55}
+	return file_holdfast_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *DigestRequest) GetShard() uint32 {
@@ -4732,7 +1328,7 @@ type DigestResponse struct {
 
 func (x *DigestResponse) Reset() {
 	*x = DigestResponse{}
-	mi := &file_holdfast_proto_msgTypes[56]
+	mi := &file_holdfast_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4744,7 +1340,7 @@ func (x *DigestResponse) String() string {
 func (*DigestResponse) ProtoMessage() {}
 
 func (x *DigestResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[56]
+	mi := &file_holdfast_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4757,7 +1353,7 @@ func (x *DigestResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DigestResponse.ProtoReflect.Descriptor instead.
 func (*DigestResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{56}
+	return file_holdfast_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *DigestResponse) GetIndex() uint64 {
@@ -4785,7 +1381,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_holdfast_proto_msgTypes[57]
+	mi := &file_holdfast_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4797,7 +1393,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[57]
+	mi := &file_holdfast_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4810,7 +1406,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{57}
+	return file_holdfast_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *BackupRequest) GetShard() uint32 {
@@ -4843,7 +1439,7 @@ type BackupPart struct {
 
 func (x *BackupPart) Reset() {
 	*x = BackupPart{}
-	mi := &file_holdfast_proto_msgTypes[58]
+	mi := &file_holdfast_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4855,7 +1451,7 @@ func (x *BackupPart) String() string {
 func (*BackupPart) ProtoMessage() {}
 
 func (x *BackupPart) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[58]
+	mi := &file_holdfast_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4868,7 +1464,7 @@ func (x *BackupPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupPart.ProtoReflect.Descriptor instead.
 func (*BackupPart) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{58}
+	return file_holdfast_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *BackupPart) GetData() []byte {
@@ -4889,7 +1485,7 @@ type ChangeMemberRequest struct {
 
 func (x *ChangeMemberRequest) Reset() {
 	*x = ChangeMemberRequest{}
-	mi := &file_holdfast_proto_msgTypes[59]
+	mi := &file_holdfast_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4901,7 +1497,7 @@ func (x *ChangeMemberRequest) String() string {
 func (*ChangeMemberRequest) ProtoMessage() {}
 
 func (x *ChangeMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[59]
+	mi := &file_holdfast_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4914,7 +1510,7 @@ func (x *ChangeMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeMemberRequest.ProtoReflect.Descriptor instead.
 func (*ChangeMemberRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{59}
+	return file_holdfast_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ChangeMemberRequest) GetShard() uint32 {
@@ -4946,7 +1542,7 @@ type ChangeMemberResponse struct {
 
 func (x *ChangeMemberResponse) Reset() {
 	*x = ChangeMemberResponse{}
-	mi := &file_holdfast_proto_msgTypes[60]
+	mi := &file_holdfast_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4958,7 +1554,7 @@ func (x *ChangeMemberResponse) String() string {
 func (*ChangeMemberResponse) ProtoMessage() {}
 
 func (x *ChangeMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[60]
+	mi := &file_holdfast_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4971,7 +1567,7 @@ func (x *ChangeMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeMemberResponse.ProtoReflect.Descriptor instead.
 func (*ChangeMemberResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{60}
+	return file_holdfast_proto_rawDescGZIP(), []int{18}
 }
 
 type DrainRequest struct {
@@ -4983,7 +1579,7 @@ type DrainRequest struct {
 
 func (x *DrainRequest) Reset() {
 	*x = DrainRequest{}
-	mi := &file_holdfast_proto_msgTypes[61]
+	mi := &file_holdfast_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4995,7 +1591,7 @@ func (x *DrainRequest) String() string {
 func (*DrainRequest) ProtoMessage() {}
 
 func (x *DrainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[61]
+	mi := &file_holdfast_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5008,7 +1604,7 @@ func (x *DrainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainRequest.ProtoReflect.Descriptor instead.
 func (*DrainRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{61}
+	return file_holdfast_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *DrainRequest) GetEnd() bool {
@@ -5026,7 +1622,7 @@ type DrainResponse struct {
 
 func (x *DrainResponse) Reset() {
 	*x = DrainResponse{}
-	mi := &file_holdfast_proto_msgTypes[62]
+	mi := &file_holdfast_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5038,7 +1634,7 @@ func (x *DrainResponse) String() string {
 func (*DrainResponse) ProtoMessage() {}
 
 func (x *DrainResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[62]
+	mi := &file_holdfast_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5051,7 +1647,7 @@ func (x *DrainResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainResponse.ProtoReflect.Descriptor instead.
 func (*DrainResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{62}
+	return file_holdfast_proto_rawDescGZIP(), []int{20}
 }
 
 type FinalizeUpgradeRequest struct {
@@ -5062,7 +1658,7 @@ type FinalizeUpgradeRequest struct {
 
 func (x *FinalizeUpgradeRequest) Reset() {
 	*x = FinalizeUpgradeRequest{}
-	mi := &file_holdfast_proto_msgTypes[63]
+	mi := &file_holdfast_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5074,7 +1670,7 @@ func (x *FinalizeUpgradeRequest) String() string {
 func (*FinalizeUpgradeRequest) ProtoMessage() {}
 
 func (x *FinalizeUpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[63]
+	mi := &file_holdfast_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5087,7 +1683,7 @@ func (x *FinalizeUpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinalizeUpgradeRequest.ProtoReflect.Descriptor instead.
 func (*FinalizeUpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{63}
+	return file_holdfast_proto_rawDescGZIP(), []int{21}
 }
 
 type FinalizeUpgradeResponse struct {
@@ -5098,7 +1694,7 @@ type FinalizeUpgradeResponse struct {
 
 func (x *FinalizeUpgradeResponse) Reset() {
 	*x = FinalizeUpgradeResponse{}
-	mi := &file_holdfast_proto_msgTypes[64]
+	mi := &file_holdfast_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5110,7 +1706,7 @@ func (x *FinalizeUpgradeResponse) String() string {
 func (*FinalizeUpgradeResponse) ProtoMessage() {}
 
 func (x *FinalizeUpgradeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[64]
+	mi := &file_holdfast_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5123,7 +1719,7 @@ func (x *FinalizeUpgradeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinalizeUpgradeResponse.ProtoReflect.Descriptor instead.
 func (*FinalizeUpgradeResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{64}
+	return file_holdfast_proto_rawDescGZIP(), []int{22}
 }
 
 type LeaveRequest struct {
@@ -5134,7 +1730,7 @@ type LeaveRequest struct {
 
 func (x *LeaveRequest) Reset() {
 	*x = LeaveRequest{}
-	mi := &file_holdfast_proto_msgTypes[65]
+	mi := &file_holdfast_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5146,7 +1742,7 @@ func (x *LeaveRequest) String() string {
 func (*LeaveRequest) ProtoMessage() {}
 
 func (x *LeaveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[65]
+	mi := &file_holdfast_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5159,7 +1755,7 @@ func (x *LeaveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveRequest.ProtoReflect.Descriptor instead.
 func (*LeaveRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{65}
+	return file_holdfast_proto_rawDescGZIP(), []int{23}
 }
 
 type LeaveResponse struct {
@@ -5170,7 +1766,7 @@ type LeaveResponse struct {
 
 func (x *LeaveResponse) Reset() {
 	*x = LeaveResponse{}
-	mi := &file_holdfast_proto_msgTypes[66]
+	mi := &file_holdfast_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5182,7 +1778,7 @@ func (x *LeaveResponse) String() string {
 func (*LeaveResponse) ProtoMessage() {}
 
 func (x *LeaveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[66]
+	mi := &file_holdfast_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5195,7 +1791,7 @@ func (x *LeaveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveResponse.ProtoReflect.Descriptor instead.
 func (*LeaveResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{66}
+	return file_holdfast_proto_rawDescGZIP(), []int{24}
 }
 
 type TransferRequest struct {
@@ -5208,7 +1804,7 @@ type TransferRequest struct {
 
 func (x *TransferRequest) Reset() {
 	*x = TransferRequest{}
-	mi := &file_holdfast_proto_msgTypes[67]
+	mi := &file_holdfast_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5220,7 +1816,7 @@ func (x *TransferRequest) String() string {
 func (*TransferRequest) ProtoMessage() {}
 
 func (x *TransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[67]
+	mi := &file_holdfast_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5233,7 +1829,7 @@ func (x *TransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferRequest.ProtoReflect.Descriptor instead.
 func (*TransferRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{67}
+	return file_holdfast_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *TransferRequest) GetShard() uint32 {
@@ -5258,7 +1854,7 @@ type TransferResponse struct {
 
 func (x *TransferResponse) Reset() {
 	*x = TransferResponse{}
-	mi := &file_holdfast_proto_msgTypes[68]
+	mi := &file_holdfast_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5270,7 +1866,7 @@ func (x *TransferResponse) String() string {
 func (*TransferResponse) ProtoMessage() {}
 
 func (x *TransferResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[68]
+	mi := &file_holdfast_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5283,1538 +1879,14 @@ func (x *TransferResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferResponse.ProtoReflect.Descriptor instead.
 func (*TransferResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{68}
-}
-
-type LeaseRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Shard         uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
-	Worker        string                 `protobuf:"bytes,2,opt,name=worker,proto3" json:"worker,omitempty"`                                   // unique name of the worker
-	Kinds         uint32                 `protobuf:"varint,3,opt,name=kinds,proto3" json:"kinds,omitempty"`                                    // the kinds that the worker can carry out: the bit 1 << kind for each holdfast.EffectKind
-	Max           uint32                 `protobuf:"varint,4,opt,name=max,proto3" json:"max,omitempty"`                                        // maximum number of new effects; 0: only release
-	InProgress    []uint64               `protobuf:"varint,5,rep,packed,name=in_progress,json=inProgress,proto3" json:"in_progress,omitempty"` // the leased effects that the worker has not finished
-	WaitMs        uint32                 `protobuf:"varint,6,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"`                    // how long to wait if no effect is due
-	Account       string                 `protobuf:"bytes,7,opt,name=account,proto3" json:"account,omitempty"`                                 // the provider account that the worker can access
-	Mode          uint32                 `protobuf:"varint,8,opt,name=mode,proto3" json:"mode,omitempty"`                                      // holdfast.PaymentMode of that account
-	Number        uint64                 `protobuf:"varint,9,opt,name=number,proto3" json:"number,omitempty"`                                  // of the request; must increase, so that a late request cannot replace a newer one
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *LeaseRequest) Reset() {
-	*x = LeaseRequest{}
-	mi := &file_holdfast_proto_msgTypes[69]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *LeaseRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*LeaseRequest) ProtoMessage() {}
-
-func (x *LeaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[69]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use LeaseRequest.ProtoReflect.Descriptor instead.
-func (*LeaseRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{69}
-}
-
-func (x *LeaseRequest) GetShard() uint32 {
-	if x != nil {
-		return x.Shard
-	}
-	return 0
-}
-
-func (x *LeaseRequest) GetWorker() string {
-	if x != nil {
-		return x.Worker
-	}
-	return ""
-}
-
-func (x *LeaseRequest) GetKinds() uint32 {
-	if x != nil {
-		return x.Kinds
-	}
-	return 0
-}
-
-func (x *LeaseRequest) GetMax() uint32 {
-	if x != nil {
-		return x.Max
-	}
-	return 0
-}
-
-func (x *LeaseRequest) GetInProgress() []uint64 {
-	if x != nil {
-		return x.InProgress
-	}
-	return nil
-}
-
-func (x *LeaseRequest) GetWaitMs() uint32 {
-	if x != nil {
-		return x.WaitMs
-	}
-	return 0
-}
-
-func (x *LeaseRequest) GetAccount() string {
-	if x != nil {
-		return x.Account
-	}
-	return ""
-}
-
-func (x *LeaseRequest) GetMode() uint32 {
-	if x != nil {
-		return x.Mode
-	}
-	return 0
-}
-
-func (x *LeaseRequest) GetNumber() uint64 {
-	if x != nil {
-		return x.Number
-	}
-	return 0
-}
-
-type LeaseResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	LogPosition   *LogPosition           `protobuf:"bytes,1,opt,name=log_position,json=logPosition,proto3" json:"log_position,omitempty"`
-	Effects       []*Effect              `protobuf:"bytes,2,rep,name=effects,proto3" json:"effects,omitempty"`
-	LeaseMs       uint32                 `protobuf:"varint,3,opt,name=lease_ms,json=leaseMs,proto3" json:"lease_ms,omitempty"` // duration of the lease
-	Cluster       string                 `protobuf:"bytes,4,opt,name=cluster,proto3" json:"cluster,omitempty"`                 // cluster and restore epoch are part of every key at the provider
-	RestoreEpoch  uint64                 `protobuf:"varint,5,opt,name=restore_epoch,json=restoreEpoch,proto3" json:"restore_epoch,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *LeaseResponse) Reset() {
-	*x = LeaseResponse{}
-	mi := &file_holdfast_proto_msgTypes[70]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *LeaseResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*LeaseResponse) ProtoMessage() {}
-
-func (x *LeaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[70]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use LeaseResponse.ProtoReflect.Descriptor instead.
-func (*LeaseResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{70}
-}
-
-func (x *LeaseResponse) GetLogPosition() *LogPosition {
-	if x != nil {
-		return x.LogPosition
-	}
-	return nil
-}
-
-func (x *LeaseResponse) GetEffects() []*Effect {
-	if x != nil {
-		return x.Effects
-	}
-	return nil
-}
-
-func (x *LeaseResponse) GetLeaseMs() uint32 {
-	if x != nil {
-		return x.LeaseMs
-	}
-	return 0
-}
-
-func (x *LeaseResponse) GetCluster() string {
-	if x != nil {
-		return x.Cluster
-	}
-	return ""
-}
-
-func (x *LeaseResponse) GetRestoreEpoch() uint64 {
-	if x != nil {
-		return x.RestoreEpoch
-	}
-	return 0
-}
-
-type Effect struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	Event         uint32                 `protobuf:"varint,2,opt,name=event,proto3" json:"event,omitempty"`
-	Kind          uint32                 `protobuf:"varint,3,opt,name=kind,proto3" json:"kind,omitempty"` // holdfast.EffectKind
-	Hold          []byte                 `protobuf:"bytes,4,opt,name=hold,proto3" json:"hold,omitempty"`  // also the order's id, once it is sold
-	Attempt       uint32                 `protobuf:"varint,5,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	Payment       string                 `protobuf:"bytes,6,opt,name=payment,proto3" json:"payment,omitempty"`                             // the provider's payment id; empty if unknown
-	AmountMinor   int64                  `protobuf:"varint,7,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"` // the amount to capture or refund
-	Currency      string                 `protobuf:"bytes,8,opt,name=currency,proto3" json:"currency,omitempty"`
-	TotalMinor    int64                  `protobuf:"varint,9,opt,name=total_minor,json=totalMinor,proto3" json:"total_minor,omitempty"`        // the payment's amount
-	Method        uint32                 `protobuf:"varint,10,opt,name=method,proto3" json:"method,omitempty"`                                 // holdfast.CaptureMethod
-	StartedMs     int64                  `protobuf:"varint,11,opt,name=started_ms,json=startedMs,proto3" json:"started_ms,omitempty"`          // wall clock; when the payment attempt started
-	NotBeforeUs   uint64                 `protobuf:"varint,12,opt,name=not_before_us,json=notBeforeUs,proto3" json:"not_before_us,omitempty"`  // hold clock; earliest time of the next try
-	DeadlineMs    int64                  `protobuf:"varint,13,opt,name=deadline_ms,json=deadlineMs,proto3" json:"deadline_ms,omitempty"`       // wall clock; deadline; 0: none
-	BlocksSeats   bool                   `protobuf:"varint,14,opt,name=blocks_seats,json=blocksSeats,proto3" json:"blocks_seats,omitempty"`    // seats stay unavailable until it is done
-	DeadLettered  bool                   `protobuf:"varint,15,opt,name=dead_lettered,json=deadLettered,proto3" json:"dead_lettered,omitempty"` // no worker tries it until an operator requests it
-	Tries         uint32                 `protobuf:"varint,16,opt,name=tries,proto3" json:"tries,omitempty"`
-	Code          string                 `protobuf:"bytes,17,opt,name=code,proto3" json:"code,omitempty"`                                         // the error code of the last try
-	Reason        uint32                 `protobuf:"varint,18,opt,name=reason,proto3" json:"reason,omitempty"`                                    // holdfast.NotificationReason, for receipts and notifications
-	RestoreEpoch  uint64                 `protobuf:"varint,19,opt,name=restore_epoch,json=restoreEpoch,proto3" json:"restore_epoch,omitempty"`    // when the attempt started
-	RefundedMinor int64                  `protobuf:"varint,20,opt,name=refunded_minor,json=refundedMinor,proto3" json:"refunded_minor,omitempty"` // refunded before this effect
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *Effect) Reset() {
-	*x = Effect{}
-	mi := &file_holdfast_proto_msgTypes[71]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Effect) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Effect) ProtoMessage() {}
-
-func (x *Effect) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[71]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Effect.ProtoReflect.Descriptor instead.
-func (*Effect) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{71}
-}
-
-func (x *Effect) GetId() uint64 {
-	if x != nil {
-		return x.Id
-	}
-	return 0
-}
-
-func (x *Effect) GetEvent() uint32 {
-	if x != nil {
-		return x.Event
-	}
-	return 0
-}
-
-func (x *Effect) GetKind() uint32 {
-	if x != nil {
-		return x.Kind
-	}
-	return 0
-}
-
-func (x *Effect) GetHold() []byte {
-	if x != nil {
-		return x.Hold
-	}
-	return nil
-}
-
-func (x *Effect) GetAttempt() uint32 {
-	if x != nil {
-		return x.Attempt
-	}
-	return 0
-}
-
-func (x *Effect) GetPayment() string {
-	if x != nil {
-		return x.Payment
-	}
-	return ""
-}
-
-func (x *Effect) GetAmountMinor() int64 {
-	if x != nil {
-		return x.AmountMinor
-	}
-	return 0
-}
-
-func (x *Effect) GetCurrency() string {
-	if x != nil {
-		return x.Currency
-	}
-	return ""
-}
-
-func (x *Effect) GetTotalMinor() int64 {
-	if x != nil {
-		return x.TotalMinor
-	}
-	return 0
-}
-
-func (x *Effect) GetMethod() uint32 {
-	if x != nil {
-		return x.Method
-	}
-	return 0
-}
-
-func (x *Effect) GetStartedMs() int64 {
-	if x != nil {
-		return x.StartedMs
-	}
-	return 0
-}
-
-func (x *Effect) GetNotBeforeUs() uint64 {
-	if x != nil {
-		return x.NotBeforeUs
-	}
-	return 0
-}
-
-func (x *Effect) GetDeadlineMs() int64 {
-	if x != nil {
-		return x.DeadlineMs
-	}
-	return 0
-}
-
-func (x *Effect) GetBlocksSeats() bool {
-	if x != nil {
-		return x.BlocksSeats
-	}
-	return false
-}
-
-func (x *Effect) GetDeadLettered() bool {
-	if x != nil {
-		return x.DeadLettered
-	}
-	return false
-}
-
-func (x *Effect) GetTries() uint32 {
-	if x != nil {
-		return x.Tries
-	}
-	return 0
-}
-
-func (x *Effect) GetCode() string {
-	if x != nil {
-		return x.Code
-	}
-	return ""
-}
-
-func (x *Effect) GetReason() uint32 {
-	if x != nil {
-		return x.Reason
-	}
-	return 0
-}
-
-func (x *Effect) GetRestoreEpoch() uint64 {
-	if x != nil {
-		return x.RestoreEpoch
-	}
-	return 0
-}
-
-func (x *Effect) GetRefundedMinor() int64 {
-	if x != nil {
-		return x.RefundedMinor
-	}
-	return 0
-}
-
-type GrantRequest struct {
-	state           protoimpl.MessageState `protogen:"open.v1"`
-	Account         string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`                                        // the provider account
-	ReadsPerSecond  uint32                 `protobuf:"varint,2,opt,name=reads_per_second,json=readsPerSecond,proto3" json:"reads_per_second,omitempty"` // the account's rate limits at the provider
-	WritesPerSecond uint32                 `protobuf:"varint,3,opt,name=writes_per_second,json=writesPerSecond,proto3" json:"writes_per_second,omitempty"`
-	BurstMs         uint32                 `protobuf:"varint,4,opt,name=burst_ms,json=burstMs,proto3" json:"burst_ms,omitempty"`
-	Want            []uint32               `protobuf:"varint,5,rep,packed,name=want,proto3" json:"want,omitempty"`     // number of calls for each payment.PriorityClass
-	Unused          []uint32               `protobuf:"varint,6,rep,packed,name=unused,proto3" json:"unused,omitempty"` // permits that were granted earlier and not used
-	Limited         bool                   `protobuf:"varint,7,opt,name=limited,proto3" json:"limited,omitempty"`      // the provider has rejected a request because of its rate limit
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
-}
-
-func (x *GrantRequest) Reset() {
-	*x = GrantRequest{}
-	mi := &file_holdfast_proto_msgTypes[72]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *GrantRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*GrantRequest) ProtoMessage() {}
-
-func (x *GrantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[72]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use GrantRequest.ProtoReflect.Descriptor instead.
-func (*GrantRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{72}
-}
-
-func (x *GrantRequest) GetAccount() string {
-	if x != nil {
-		return x.Account
-	}
-	return ""
-}
-
-func (x *GrantRequest) GetReadsPerSecond() uint32 {
-	if x != nil {
-		return x.ReadsPerSecond
-	}
-	return 0
-}
-
-func (x *GrantRequest) GetWritesPerSecond() uint32 {
-	if x != nil {
-		return x.WritesPerSecond
-	}
-	return 0
-}
-
-func (x *GrantRequest) GetBurstMs() uint32 {
-	if x != nil {
-		return x.BurstMs
-	}
-	return 0
-}
-
-func (x *GrantRequest) GetWant() []uint32 {
-	if x != nil {
-		return x.Want
-	}
-	return nil
-}
-
-func (x *GrantRequest) GetUnused() []uint32 {
-	if x != nil {
-		return x.Unused
-	}
-	return nil
-}
-
-func (x *GrantRequest) GetLimited() bool {
-	if x != nil {
-		return x.Limited
-	}
-	return false
-}
-
-type GrantResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Granted       []uint32               `protobuf:"varint,1,rep,packed,name=granted,proto3" json:"granted,omitempty"`
-	ValidMs       uint32                 `protobuf:"varint,2,opt,name=valid_ms,json=validMs,proto3" json:"valid_ms,omitempty"`                  // how long the permits are valid
-	RetryAfterMs  uint32                 `protobuf:"varint,3,opt,name=retry_after_ms,json=retryAfterMs,proto3" json:"retry_after_ms,omitempty"` // if none was granted: how long to wait before asking again
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *GrantResponse) Reset() {
-	*x = GrantResponse{}
-	mi := &file_holdfast_proto_msgTypes[73]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *GrantResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*GrantResponse) ProtoMessage() {}
-
-func (x *GrantResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[73]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use GrantResponse.ProtoReflect.Descriptor instead.
-func (*GrantResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{73}
-}
-
-func (x *GrantResponse) GetGranted() []uint32 {
-	if x != nil {
-		return x.Granted
-	}
-	return nil
-}
-
-func (x *GrantResponse) GetValidMs() uint32 {
-	if x != nil {
-		return x.ValidMs
-	}
-	return 0
-}
-
-func (x *GrantResponse) GetRetryAfterMs() uint32 {
-	if x != nil {
-		return x.RetryAfterMs
-	}
-	return 0
-}
-
-type EffectsRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Shard         uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
-	From          uint64                 `protobuf:"varint,2,opt,name=from,proto3" json:"from,omitempty"` // first number wanted
-	Max           uint32                 `protobuf:"varint,3,opt,name=max,proto3" json:"max,omitempty"`
-	Consistency   Consistency            `protobuf:"varint,4,opt,name=consistency,proto3,enum=holdfast.v1.Consistency" json:"consistency,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *EffectsRequest) Reset() {
-	*x = EffectsRequest{}
-	mi := &file_holdfast_proto_msgTypes[74]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *EffectsRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*EffectsRequest) ProtoMessage() {}
-
-func (x *EffectsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[74]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use EffectsRequest.ProtoReflect.Descriptor instead.
-func (*EffectsRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{74}
-}
-
-func (x *EffectsRequest) GetShard() uint32 {
-	if x != nil {
-		return x.Shard
-	}
-	return 0
-}
-
-func (x *EffectsRequest) GetFrom() uint64 {
-	if x != nil {
-		return x.From
-	}
-	return 0
-}
-
-func (x *EffectsRequest) GetMax() uint32 {
-	if x != nil {
-		return x.Max
-	}
-	return 0
-}
-
-func (x *EffectsRequest) GetConsistency() Consistency {
-	if x != nil {
-		return x.Consistency
-	}
-	return Consistency_LINEARIZABLE
-}
-
-type EffectsResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	LogPosition   *LogPosition           `protobuf:"bytes,1,opt,name=log_position,json=logPosition,proto3" json:"log_position,omitempty"`
-	Effects       []*Effect              `protobuf:"bytes,2,rep,name=effects,proto3" json:"effects,omitempty"`
-	Next          uint64                 `protobuf:"varint,3,opt,name=next,proto3" json:"next,omitempty"` // from for the next page; 0: this was the last
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *EffectsResponse) Reset() {
-	*x = EffectsResponse{}
-	mi := &file_holdfast_proto_msgTypes[75]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *EffectsResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*EffectsResponse) ProtoMessage() {}
-
-func (x *EffectsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[75]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use EffectsResponse.ProtoReflect.Descriptor instead.
-func (*EffectsResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{75}
-}
-
-func (x *EffectsResponse) GetLogPosition() *LogPosition {
-	if x != nil {
-		return x.LogPosition
-	}
-	return nil
-}
-
-func (x *EffectsResponse) GetEffects() []*Effect {
-	if x != nil {
-		return x.Effects
-	}
-	return nil
-}
-
-func (x *EffectsResponse) GetNext() uint64 {
-	if x != nil {
-		return x.Next
-	}
-	return 0
-}
-
-// The fields are those of holdfast.Progress.
-type EventProgress struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	Orders         int64                  `protobuf:"varint,1,opt,name=orders,proto3" json:"orders,omitempty"`
-	Unprocessed    int64                  `protobuf:"varint,2,opt,name=unprocessed,proto3" json:"unprocessed,omitempty"`
-	Refunded       int64                  `protobuf:"varint,3,opt,name=refunded,proto3" json:"refunded,omitempty"`
-	RefundsPending int64                  `protobuf:"varint,4,opt,name=refunds_pending,json=refundsPending,proto3" json:"refunds_pending,omitempty"`
-	RefundsAtBank  int64                  `protobuf:"varint,5,opt,name=refunds_at_bank,json=refundsAtBank,proto3" json:"refunds_at_bank,omitempty"`
-	RefundsFailed  int64                  `protobuf:"varint,6,opt,name=refunds_failed,json=refundsFailed,proto3" json:"refunds_failed,omitempty"`
-	Disputed       int64                  `protobuf:"varint,7,opt,name=disputed,proto3" json:"disputed,omitempty"`
-	PaidElsewhere  int64                  `protobuf:"varint,8,opt,name=paid_elsewhere,json=paidElsewhere,proto3" json:"paid_elsewhere,omitempty"`
-	MailsPending   int64                  `protobuf:"varint,9,opt,name=mails_pending,json=mailsPending,proto3" json:"mails_pending,omitempty"`
-	MailsFailed    int64                  `protobuf:"varint,10,opt,name=mails_failed,json=mailsFailed,proto3" json:"mails_failed,omitempty"`
-	RefundedMinor  int64                  `protobuf:"varint,11,opt,name=refunded_minor,json=refundedMinor,proto3" json:"refunded_minor,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
-}
-
-func (x *EventProgress) Reset() {
-	*x = EventProgress{}
-	mi := &file_holdfast_proto_msgTypes[76]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *EventProgress) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*EventProgress) ProtoMessage() {}
-
-func (x *EventProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[76]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use EventProgress.ProtoReflect.Descriptor instead.
-func (*EventProgress) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{76}
-}
-
-func (x *EventProgress) GetOrders() int64 {
-	if x != nil {
-		return x.Orders
-	}
-	return 0
-}
-
-func (x *EventProgress) GetUnprocessed() int64 {
-	if x != nil {
-		return x.Unprocessed
-	}
-	return 0
-}
-
-func (x *EventProgress) GetRefunded() int64 {
-	if x != nil {
-		return x.Refunded
-	}
-	return 0
-}
-
-func (x *EventProgress) GetRefundsPending() int64 {
-	if x != nil {
-		return x.RefundsPending
-	}
-	return 0
-}
-
-func (x *EventProgress) GetRefundsAtBank() int64 {
-	if x != nil {
-		return x.RefundsAtBank
-	}
-	return 0
-}
-
-func (x *EventProgress) GetRefundsFailed() int64 {
-	if x != nil {
-		return x.RefundsFailed
-	}
-	return 0
-}
-
-func (x *EventProgress) GetDisputed() int64 {
-	if x != nil {
-		return x.Disputed
-	}
-	return 0
-}
-
-func (x *EventProgress) GetPaidElsewhere() int64 {
-	if x != nil {
-		return x.PaidElsewhere
-	}
-	return 0
-}
-
-func (x *EventProgress) GetMailsPending() int64 {
-	if x != nil {
-		return x.MailsPending
-	}
-	return 0
-}
-
-func (x *EventProgress) GetMailsFailed() int64 {
-	if x != nil {
-		return x.MailsFailed
-	}
-	return 0
-}
-
-func (x *EventProgress) GetRefundedMinor() int64 {
-	if x != nil {
-		return x.RefundedMinor
-	}
-	return 0
-}
-
-type PaymentsRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Shard         uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
-	Event         uint32                 `protobuf:"varint,2,opt,name=event,proto3" json:"event,omitempty"`
-	Consistency   Consistency            `protobuf:"varint,3,opt,name=consistency,proto3,enum=holdfast.v1.Consistency" json:"consistency,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *PaymentsRequest) Reset() {
-	*x = PaymentsRequest{}
-	mi := &file_holdfast_proto_msgTypes[77]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *PaymentsRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*PaymentsRequest) ProtoMessage() {}
-
-func (x *PaymentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[77]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use PaymentsRequest.ProtoReflect.Descriptor instead.
-func (*PaymentsRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{77}
-}
-
-func (x *PaymentsRequest) GetShard() uint32 {
-	if x != nil {
-		return x.Shard
-	}
-	return 0
-}
-
-func (x *PaymentsRequest) GetEvent() uint32 {
-	if x != nil {
-		return x.Event
-	}
-	return 0
-}
-
-func (x *PaymentsRequest) GetConsistency() Consistency {
-	if x != nil {
-		return x.Consistency
-	}
-	return Consistency_LINEARIZABLE
-}
-
-type PaymentPage struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	LogPosition   *LogPosition           `protobuf:"bytes,1,opt,name=log_position,json=logPosition,proto3" json:"log_position,omitempty"` // the same on every page
-	WallMs        int64                  `protobuf:"varint,2,opt,name=wall_ms,json=wallMs,proto3" json:"wall_ms,omitempty"`               // the shard's wall clock
-	Cluster       string                 `protobuf:"bytes,3,opt,name=cluster,proto3" json:"cluster,omitempty"`
-	RestoreEpoch  uint64                 `protobuf:"varint,4,opt,name=restore_epoch,json=restoreEpoch,proto3" json:"restore_epoch,omitempty"`
-	Suspended     bool                   `protobuf:"varint,5,opt,name=suspended,proto3" json:"suspended,omitempty"` // no payment can start until payments are reconciled after a restore
-	Ledger        *Ledger                `protobuf:"bytes,6,opt,name=ledger,proto3" json:"ledger,omitempty"`        // the same on every page
-	Payments      []*Payment             `protobuf:"bytes,7,rep,name=payments,proto3" json:"payments,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *PaymentPage) Reset() {
-	*x = PaymentPage{}
-	mi := &file_holdfast_proto_msgTypes[78]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *PaymentPage) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*PaymentPage) ProtoMessage() {}
-
-func (x *PaymentPage) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[78]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use PaymentPage.ProtoReflect.Descriptor instead.
-func (*PaymentPage) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{78}
-}
-
-func (x *PaymentPage) GetLogPosition() *LogPosition {
-	if x != nil {
-		return x.LogPosition
-	}
-	return nil
-}
-
-func (x *PaymentPage) GetWallMs() int64 {
-	if x != nil {
-		return x.WallMs
-	}
-	return 0
-}
-
-func (x *PaymentPage) GetCluster() string {
-	if x != nil {
-		return x.Cluster
-	}
-	return ""
-}
-
-func (x *PaymentPage) GetRestoreEpoch() uint64 {
-	if x != nil {
-		return x.RestoreEpoch
-	}
-	return 0
-}
-
-func (x *PaymentPage) GetSuspended() bool {
-	if x != nil {
-		return x.Suspended
-	}
-	return false
-}
-
-func (x *PaymentPage) GetLedger() *Ledger {
-	if x != nil {
-		return x.Ledger
-	}
-	return nil
-}
-
-func (x *PaymentPage) GetPayments() []*Payment {
-	if x != nil {
-		return x.Payments
-	}
-	return nil
-}
-
-// Payment is the shard's record of one payment attempt.
-type Payment struct {
-	state                 protoimpl.MessageState `protogen:"open.v1"`
-	Hold                  []byte                 `protobuf:"bytes,1,opt,name=hold,proto3" json:"hold,omitempty"` // also the order's id, once it is sold
-	Event                 uint32                 `protobuf:"varint,2,opt,name=event,proto3" json:"event,omitempty"`
-	Attempt               uint32                 `protobuf:"varint,3,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	Payment               string                 `protobuf:"bytes,4,opt,name=payment,proto3" json:"payment,omitempty"`                             // the provider's payment id; empty if unknown
-	State                 uint32                 `protobuf:"varint,5,opt,name=state,proto3" json:"state,omitempty"`                                // holdfast.PaymentState
-	Method                uint32                 `protobuf:"varint,6,opt,name=method,proto3" json:"method,omitempty"`                              // holdfast.CaptureMethod
-	AmountMinor           int64                  `protobuf:"varint,7,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"` // fixed when the attempt started
-	Currency              string                 `protobuf:"bytes,8,opt,name=currency,proto3" json:"currency,omitempty"`
-	CapturedMinor         int64                  `protobuf:"varint,9,opt,name=captured_minor,json=capturedMinor,proto3" json:"captured_minor,omitempty"`
-	OwedMinor             int64                  `protobuf:"varint,10,opt,name=owed_minor,json=owedMinor,proto3" json:"owed_minor,omitempty"` // refunds that are not completed yet
-	RefundedMinor         int64                  `protobuf:"varint,11,opt,name=refunded_minor,json=refundedMinor,proto3" json:"refunded_minor,omitempty"`
-	ChargedBackMinor      int64                  `protobuf:"varint,12,opt,name=charged_back_minor,json=chargedBackMinor,proto3" json:"charged_back_minor,omitempty"`
-	Dispute               uint32                 `protobuf:"varint,13,opt,name=dispute,proto3" json:"dispute,omitempty"`                                                            // holdfast.DisputeState; 0: none
-	StartedMs             int64                  `protobuf:"varint,14,opt,name=started_ms,json=startedMs,proto3" json:"started_ms,omitempty"`                                       // wall clock
-	Ordered               bool                   `protobuf:"varint,15,opt,name=ordered,proto3" json:"ordered,omitempty"`                                                            // it pays for an order
-	Effect                uint64                 `protobuf:"varint,16,opt,name=effect,proto3" json:"effect,omitempty"`                                                              // number of the pending effect for this payment; 0: none
-	DeadLettered          bool                   `protobuf:"varint,17,opt,name=dead_lettered,json=deadLettered,proto3" json:"dead_lettered,omitempty"`                              // that effect is dead-lettered
-	Unmatched             bool                   `protobuf:"varint,18,opt,name=unmatched,proto3" json:"unmatched,omitempty"`                                                        // it belongs to no attempt that the shard knows
-	RestoreEpoch          uint64                 `protobuf:"varint,19,opt,name=restore_epoch,json=restoreEpoch,proto3" json:"restore_epoch,omitempty"`                              // when the attempt started
-	ManuallyRefundedMinor int64                  `protobuf:"varint,20,opt,name=manually_refunded_minor,json=manuallyRefundedMinor,proto3" json:"manually_refunded_minor,omitempty"` // part of refunded_minor that the organizer returned by other means
-	unknownFields         protoimpl.UnknownFields
-	sizeCache             protoimpl.SizeCache
-}
-
-func (x *Payment) Reset() {
-	*x = Payment{}
-	mi := &file_holdfast_proto_msgTypes[79]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Payment) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Payment) ProtoMessage() {}
-
-func (x *Payment) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[79]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Payment.ProtoReflect.Descriptor instead.
-func (*Payment) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{79}
-}
-
-func (x *Payment) GetHold() []byte {
-	if x != nil {
-		return x.Hold
-	}
-	return nil
-}
-
-func (x *Payment) GetEvent() uint32 {
-	if x != nil {
-		return x.Event
-	}
-	return 0
-}
-
-func (x *Payment) GetAttempt() uint32 {
-	if x != nil {
-		return x.Attempt
-	}
-	return 0
-}
-
-func (x *Payment) GetPayment() string {
-	if x != nil {
-		return x.Payment
-	}
-	return ""
-}
-
-func (x *Payment) GetState() uint32 {
-	if x != nil {
-		return x.State
-	}
-	return 0
-}
-
-func (x *Payment) GetMethod() uint32 {
-	if x != nil {
-		return x.Method
-	}
-	return 0
-}
-
-func (x *Payment) GetAmountMinor() int64 {
-	if x != nil {
-		return x.AmountMinor
-	}
-	return 0
-}
-
-func (x *Payment) GetCurrency() string {
-	if x != nil {
-		return x.Currency
-	}
-	return ""
-}
-
-func (x *Payment) GetCapturedMinor() int64 {
-	if x != nil {
-		return x.CapturedMinor
-	}
-	return 0
-}
-
-func (x *Payment) GetOwedMinor() int64 {
-	if x != nil {
-		return x.OwedMinor
-	}
-	return 0
-}
-
-func (x *Payment) GetRefundedMinor() int64 {
-	if x != nil {
-		return x.RefundedMinor
-	}
-	return 0
-}
-
-func (x *Payment) GetChargedBackMinor() int64 {
-	if x != nil {
-		return x.ChargedBackMinor
-	}
-	return 0
-}
-
-func (x *Payment) GetDispute() uint32 {
-	if x != nil {
-		return x.Dispute
-	}
-	return 0
-}
-
-func (x *Payment) GetStartedMs() int64 {
-	if x != nil {
-		return x.StartedMs
-	}
-	return 0
-}
-
-func (x *Payment) GetOrdered() bool {
-	if x != nil {
-		return x.Ordered
-	}
-	return false
-}
-
-func (x *Payment) GetEffect() uint64 {
-	if x != nil {
-		return x.Effect
-	}
-	return 0
-}
-
-func (x *Payment) GetDeadLettered() bool {
-	if x != nil {
-		return x.DeadLettered
-	}
-	return false
-}
-
-func (x *Payment) GetUnmatched() bool {
-	if x != nil {
-		return x.Unmatched
-	}
-	return false
-}
-
-func (x *Payment) GetRestoreEpoch() uint64 {
-	if x != nil {
-		return x.RestoreEpoch
-	}
-	return 0
-}
-
-func (x *Payment) GetManuallyRefundedMinor() int64 {
-	if x != nil {
-		return x.ManuallyRefundedMinor
-	}
-	return 0
-}
-
-// Ledger is the sums of an event's payments: captured + capturing + chargeback_loss = net_sales + retained_fees + owed + refunded + charged
-// back.
-type Ledger struct {
-	state               protoimpl.MessageState `protogen:"open.v1"`
-	Currency            string                 `protobuf:"bytes,1,opt,name=currency,proto3" json:"currency,omitempty"`
-	CapturedMinor       int64                  `protobuf:"varint,2,opt,name=captured_minor,json=capturedMinor,proto3" json:"captured_minor,omitempty"`
-	CapturingMinor      int64                  `protobuf:"varint,3,opt,name=capturing_minor,json=capturingMinor,proto3" json:"capturing_minor,omitempty"`            // for sold orders, capture not confirmed yet
-	NetSalesMinor       int64                  `protobuf:"varint,4,opt,name=net_sales_minor,json=netSalesMinor,proto3" json:"net_sales_minor,omitempty"`             // line items of paid orders that were not refunded
-	RetainedFeesMinor   int64                  `protobuf:"varint,5,opt,name=retained_fees_minor,json=retainedFeesMinor,proto3" json:"retained_fees_minor,omitempty"` // fees that refunds did not include
-	OwedMinor           int64                  `protobuf:"varint,6,opt,name=owed_minor,json=owedMinor,proto3" json:"owed_minor,omitempty"`                           // refunds that are not completed yet
-	RefundedMinor       int64                  `protobuf:"varint,7,opt,name=refunded_minor,json=refundedMinor,proto3" json:"refunded_minor,omitempty"`
-	ChargedBackMinor    int64                  `protobuf:"varint,8,opt,name=charged_back_minor,json=chargedBackMinor,proto3" json:"charged_back_minor,omitempty"`
-	ChargebackLossMinor int64                  `protobuf:"varint,9,opt,name=chargeback_loss_minor,json=chargebackLossMinor,proto3" json:"chargeback_loss_minor,omitempty"` // chargebacks beyond what was left of the payment
-	UnpaidMinor         int64                  `protobuf:"varint,10,opt,name=unpaid_minor,json=unpaidMinor,proto3" json:"unpaid_minor,omitempty"`                          // orders whose capture failed; not part of the equation
-	PaidElsewhereMinor  int64                  `protobuf:"varint,11,opt,name=paid_elsewhere_minor,json=paidElsewhereMinor,proto3" json:"paid_elsewhere_minor,omitempty"`   // orders sold by invoice, or without payment rules
-	unknownFields       protoimpl.UnknownFields
-	sizeCache           protoimpl.SizeCache
-}
-
-func (x *Ledger) Reset() {
-	*x = Ledger{}
-	mi := &file_holdfast_proto_msgTypes[80]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Ledger) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Ledger) ProtoMessage() {}
-
-func (x *Ledger) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[80]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Ledger.ProtoReflect.Descriptor instead.
-func (*Ledger) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{80}
-}
-
-func (x *Ledger) GetCurrency() string {
-	if x != nil {
-		return x.Currency
-	}
-	return ""
-}
-
-func (x *Ledger) GetCapturedMinor() int64 {
-	if x != nil {
-		return x.CapturedMinor
-	}
-	return 0
-}
-
-func (x *Ledger) GetCapturingMinor() int64 {
-	if x != nil {
-		return x.CapturingMinor
-	}
-	return 0
-}
-
-func (x *Ledger) GetNetSalesMinor() int64 {
-	if x != nil {
-		return x.NetSalesMinor
-	}
-	return 0
-}
-
-func (x *Ledger) GetRetainedFeesMinor() int64 {
-	if x != nil {
-		return x.RetainedFeesMinor
-	}
-	return 0
-}
-
-func (x *Ledger) GetOwedMinor() int64 {
-	if x != nil {
-		return x.OwedMinor
-	}
-	return 0
-}
-
-func (x *Ledger) GetRefundedMinor() int64 {
-	if x != nil {
-		return x.RefundedMinor
-	}
-	return 0
-}
-
-func (x *Ledger) GetChargedBackMinor() int64 {
-	if x != nil {
-		return x.ChargedBackMinor
-	}
-	return 0
-}
-
-func (x *Ledger) GetChargebackLossMinor() int64 {
-	if x != nil {
-		return x.ChargebackLossMinor
-	}
-	return 0
-}
-
-func (x *Ledger) GetUnpaidMinor() int64 {
-	if x != nil {
-		return x.UnpaidMinor
-	}
-	return 0
-}
-
-func (x *Ledger) GetPaidElsewhereMinor() int64 {
-	if x != nil {
-		return x.PaidElsewhereMinor
-	}
-	return 0
-}
-
-type QuoteRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Shard         uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
-	Event         uint32                 `protobuf:"varint,2,opt,name=event,proto3" json:"event,omitempty"`
-	Hold          []byte                 `protobuf:"bytes,3,opt,name=hold,proto3" json:"hold,omitempty"`
-	Promo         []byte                 `protobuf:"bytes,4,opt,name=promo,proto3" json:"promo,omitempty"` // holdfast.PromoCode; empty: none
-	Consistency   Consistency            `protobuf:"varint,5,opt,name=consistency,proto3,enum=holdfast.v1.Consistency" json:"consistency,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *QuoteRequest) Reset() {
-	*x = QuoteRequest{}
-	mi := &file_holdfast_proto_msgTypes[81]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *QuoteRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*QuoteRequest) ProtoMessage() {}
-
-func (x *QuoteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[81]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use QuoteRequest.ProtoReflect.Descriptor instead.
-func (*QuoteRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{81}
-}
-
-func (x *QuoteRequest) GetShard() uint32 {
-	if x != nil {
-		return x.Shard
-	}
-	return 0
-}
-
-func (x *QuoteRequest) GetEvent() uint32 {
-	if x != nil {
-		return x.Event
-	}
-	return 0
-}
-
-func (x *QuoteRequest) GetHold() []byte {
-	if x != nil {
-		return x.Hold
-	}
-	return nil
-}
-
-func (x *QuoteRequest) GetPromo() []byte {
-	if x != nil {
-		return x.Promo
-	}
-	return nil
-}
-
-func (x *QuoteRequest) GetConsistency() Consistency {
-	if x != nil {
-		return x.Consistency
-	}
-	return Consistency_LINEARIZABLE
-}
-
-type QuoteResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	LogPosition   *LogPosition           `protobuf:"bytes,1,opt,name=log_position,json=logPosition,proto3" json:"log_position,omitempty"`
-	LineItems     []*LineItem            `protobuf:"bytes,2,rep,name=line_items,json=lineItems,proto3" json:"line_items,omitempty"`
-	TotalMinor    int64                  `protobuf:"varint,3,opt,name=total_minor,json=totalMinor,proto3" json:"total_minor,omitempty"`
-	Currency      string                 `protobuf:"bytes,4,opt,name=currency,proto3" json:"currency,omitempty"`
-	Refused       uint32                 `protobuf:"varint,5,opt,name=refused,proto3" json:"refused,omitempty"` // holdfast.Outcome with which BeginPayment would be refused; 0: it would not
-	Cluster       string                 `protobuf:"bytes,6,opt,name=cluster,proto3" json:"cluster,omitempty"`  // cluster and restore epoch are part of every key at the provider
-	RestoreEpoch  uint64                 `protobuf:"varint,7,opt,name=restore_epoch,json=restoreEpoch,proto3" json:"restore_epoch,omitempty"`
-	Attempt       uint32                 `protobuf:"varint,8,opt,name=attempt,proto3" json:"attempt,omitempty"` // the hold's current payment attempt; 0: none
-	Mode          uint32                 `protobuf:"varint,9,opt,name=mode,proto3" json:"mode,omitempty"`       // holdfast.PaymentMode of the event; 0: it has no payment rules
-	Account       string                 `protobuf:"bytes,10,opt,name=account,proto3" json:"account,omitempty"` // the provider account that must receive the payment
-	Method        uint32                 `protobuf:"varint,11,opt,name=method,proto3" json:"method,omitempty"`  // holdfast.CaptureMethod of the current payment attempt; 0: there is none
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *QuoteResponse) Reset() {
-	*x = QuoteResponse{}
-	mi := &file_holdfast_proto_msgTypes[82]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *QuoteResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*QuoteResponse) ProtoMessage() {}
-
-func (x *QuoteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[82]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use QuoteResponse.ProtoReflect.Descriptor instead.
-func (*QuoteResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{82}
-}
-
-func (x *QuoteResponse) GetLogPosition() *LogPosition {
-	if x != nil {
-		return x.LogPosition
-	}
-	return nil
-}
-
-func (x *QuoteResponse) GetLineItems() []*LineItem {
-	if x != nil {
-		return x.LineItems
-	}
-	return nil
-}
-
-func (x *QuoteResponse) GetTotalMinor() int64 {
-	if x != nil {
-		return x.TotalMinor
-	}
-	return 0
-}
-
-func (x *QuoteResponse) GetCurrency() string {
-	if x != nil {
-		return x.Currency
-	}
-	return ""
-}
-
-func (x *QuoteResponse) GetRefused() uint32 {
-	if x != nil {
-		return x.Refused
-	}
-	return 0
-}
-
-func (x *QuoteResponse) GetCluster() string {
-	if x != nil {
-		return x.Cluster
-	}
-	return ""
-}
-
-func (x *QuoteResponse) GetRestoreEpoch() uint64 {
-	if x != nil {
-		return x.RestoreEpoch
-	}
-	return 0
-}
-
-func (x *QuoteResponse) GetAttempt() uint32 {
-	if x != nil {
-		return x.Attempt
-	}
-	return 0
-}
-
-func (x *QuoteResponse) GetMode() uint32 {
-	if x != nil {
-		return x.Mode
-	}
-	return 0
-}
-
-func (x *QuoteResponse) GetAccount() string {
-	if x != nil {
-		return x.Account
-	}
-	return ""
-}
-
-func (x *QuoteResponse) GetMethod() uint32 {
-	if x != nil {
-		return x.Method
-	}
-	return 0
-}
-
-type LineItem struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Kind          uint32                 `protobuf:"varint,1,opt,name=kind,proto3" json:"kind,omitempty"`                                  // holdfast.LineItemKind
-	AmountMinor   int64                  `protobuf:"varint,2,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"` // negative for a discount
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *LineItem) Reset() {
-	*x = LineItem{}
-	mi := &file_holdfast_proto_msgTypes[83]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *LineItem) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*LineItem) ProtoMessage() {}
-
-func (x *LineItem) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[83]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use LineItem.ProtoReflect.Descriptor instead.
-func (*LineItem) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{83}
-}
-
-func (x *LineItem) GetKind() uint32 {
-	if x != nil {
-		return x.Kind
-	}
-	return 0
-}
-
-func (x *LineItem) GetAmountMinor() int64 {
-	if x != nil {
-		return x.AmountMinor
-	}
-	return 0
+	return file_holdfast_proto_rawDescGZIP(), []int{26}
 }
 
 var File_holdfast_proto protoreflect.FileDescriptor
 
 const file_holdfast_proto_rawDesc = "" +
 	"\n" +
-	"\x0eholdfast.proto\x12\vholdfast.v1\"\x99\x02\n" +
-	"\rLatencyReport\x12\x14\n" +
-	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
-	"\x05event\x18\x02 \x01(\rR\x05event\x12\x1a\n" +
-	"\bfrontend\x18\x03 \x01(\tR\bfrontend\x12\x14\n" +
-	"\x05holds\x18\x04 \x01(\rR\x05holds\x12\x17\n" +
-	"\ahold_ms\x18\x05 \x01(\rR\x06holdMs\x12\x1c\n" +
-	"\tcheckouts\x18\x06 \x01(\rR\tcheckouts\x12\x1f\n" +
-	"\vcheckout_ms\x18\a \x01(\rR\n" +
-	"checkoutMs\x12*\n" +
-	"\x11orders_per_minute\x18\b \x01(\rR\x0fordersPerMinute\x12&\n" +
-	"\x0ffastest_hold_ms\x18\t \x01(\rR\rfastestHoldMs\"\x11\n" +
-	"\x0fLatencyReported\"\x88\x01\n" +
+	"\x0eholdfast.proto\x12\vholdfast.v1\"\x88\x01\n" +
 	"\x05Batch\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x14\n" +
 	"\x05shard\x18\x02 \x01(\rR\x05shard\x12\x1a\n" +
@@ -6843,301 +1915,17 @@ const file_holdfast_proto_rawDesc = "" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x14\n" +
 	"\x05index\x18\x03 \x01(\x04R\x05index\x12\x19\n" +
 	"\bclock_us\x18\x04 \x01(\x04R\aclockUs\x12\x19\n" +
-	"\bstale_ms\x18\x05 \x01(\rR\astaleMs\"O\n" +
-	"\x11ListEventsRequest\x12:\n" +
-	"\vconsistency\x18\x01 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\"G\n" +
-	"\x12ListEventsResponse\x121\n" +
-	"\x06events\x18\x01 \x03(\v2\x19.holdfast.v1.EventSummaryR\x06events\"|\n" +
-	"\fEventSummary\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\rR\x02id\x12\x12\n" +
-	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
-	"\x05title\x18\x03 \x01(\tR\x05title\x12\x14\n" +
-	"\x05shard\x18\x04 \x01(\rR\x05shard\x12\x1c\n" +
-	"\tpublished\x18\x05 \x01(\bR\tpublished\"y\n" +
-	"\x0fGetEventRequest\x12\x14\n" +
-	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
-	"\x05event\x18\x02 \x01(\rR\x05event\x12:\n" +
-	"\vconsistency\x18\x03 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\"\xee\x04\n" +
-	"\x05Event\x12;\n" +
-	"\flog_position\x18\x01 \x01(\v2\x18.holdfast.v1.LogPositionR\vlogPosition\x12\x0e\n" +
-	"\x02id\x18\x02 \x01(\rR\x02id\x12\x12\n" +
-	"\x04sale\x18\x03 \x01(\rR\x04sale\x12\x18\n" +
-	"\aversion\x18\x04 \x01(\rR\aversion\x12\x1a\n" +
-	"\brevision\x18\x05 \x01(\x04R\brevision\x12\x12\n" +
-	"\x04spec\x18\x06 \x01(\fR\x04spec\x12)\n" +
-	"\x05total\x18\a \x01(\v2\x13.holdfast.v1.CountsR\x05total\x12/\n" +
-	"\bsections\x18\b \x03(\v2\x13.holdfast.v1.CountsR\bsections\x12)\n" +
-	"\x05tiers\x18\t \x03(\v2\x13.holdfast.v1.CountsR\x05tiers\x125\n" +
-	"\vallocations\x18\n" +
-	" \x03(\v2\x13.holdfast.v1.CountsR\vallocations\x12\x14\n" +
-	"\x05holds\x18\v \x01(\rR\x05holds\x12\x16\n" +
-	"\x06orders\x18\f \x01(\rR\x06orders\x12!\n" +
-	"\fgrowth_steps\x18\r \x03(\rR\vgrowthSteps\x12/\n" +
-	"\x05queue\x18\x0e \x01(\v2\x19.holdfast.v1.QueueSummaryR\x05queue\x12F\n" +
-	"\x10payment_accounts\x18\x0f \x03(\v2\x1b.holdfast.v1.PaymentAccountR\x0fpaymentAccounts\x12\x16\n" +
-	"\x06prices\x18\x18 \x03(\x03R\x06prices\x12\x1a\n" +
-	"\bwaitlist\x182 \x01(\rR\bwaitlist\"$\n" +
-	"\x0ePictureContent\x12\x12\n" +
-	"\x04data\x18\x01 \x01(\fR\x04data\"8\n" +
-	"\x0ePaymentAccount\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
-	"\x04mode\x18\x02 \x01(\rR\x04mode\"v\n" +
-	"\x06Counts\x12\x12\n" +
-	"\x04free\x18\x01 \x01(\rR\x04free\x12\x12\n" +
-	"\x04held\x18\x02 \x01(\rR\x04held\x12\x16\n" +
-	"\x06paying\x18\x03 \x01(\rR\x06paying\x12\x12\n" +
-	"\x04sold\x18\x04 \x01(\rR\x04sold\x12\x18\n" +
-	"\ablocked\x18\x05 \x01(\rR\ablocked\"v\n" +
-	"\fSeatsRequest\x12\x14\n" +
-	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
-	"\x05event\x18\x02 \x01(\rR\x05event\x12:\n" +
-	"\vconsistency\x18\x03 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\"z\n" +
-	"\aSeatMap\x12;\n" +
-	"\flog_position\x18\x01 \x01(\v2\x18.holdfast.v1.LogPositionR\vlogPosition\x12\x1a\n" +
-	"\brevision\x18\x02 \x01(\x04R\brevision\x12\x16\n" +
-	"\x06states\x18\x03 \x01(\fR\x06states\"\x8c\x01\n" +
-	"\x0eGetHoldRequest\x12\x14\n" +
-	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x12\n" +
-	"\x04hold\x18\x02 \x01(\fR\x04hold\x12:\n" +
-	"\vconsistency\x18\x03 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\x12\x14\n" +
-	"\x05event\x18\x04 \x01(\rR\x05event\"\x84\x04\n" +
-	"\x04Hold\x12;\n" +
-	"\flog_position\x18\x01 \x01(\v2\x18.holdfast.v1.LogPositionR\vlogPosition\x12\x0e\n" +
-	"\x02id\x18\x02 \x01(\fR\x02id\x12\x14\n" +
-	"\x05event\x18\x03 \x01(\rR\x05event\x12\x14\n" +
-	"\x05buyer\x18\x04 \x01(\fR\x05buyer\x12\x14\n" +
-	"\x05state\x18\x05 \x01(\rR\x05state\x12\x14\n" +
-	"\x05seats\x18\x06 \x03(\rR\x05seats\x12!\n" +
-	"\famount_minor\x18\a \x01(\x03R\vamountMinor\x12\x1a\n" +
-	"\bcurrency\x18\b \x01(\tR\bcurrency\x12\x1f\n" +
-	"\vdeadline_us\x18\t \x01(\x04R\n" +
-	"deadlineUs\x12!\n" +
-	"\fremaining_ms\x18\n" +
-	" \x01(\x04R\vremainingMs\x12\x18\n" +
-	"\aattempt\x18\v \x01(\rR\aattempt\x12\x1a\n" +
-	"\bextended\x18\f \x01(\bR\bextended\x12\x1d\n" +
+	"\bstale_ms\x18\x05 \x01(\rR\astaleMs\"\xa3\x01\n" +
+	"\vReadRequest\x12\x12\n" +
+	"\x04read\x18\x01 \x01(\tR\x04read\x12\x14\n" +
+	"\x05shard\x18\x02 \x01(\rR\x05shard\x12\x14\n" +
+	"\x05event\x18\x03 \x01(\rR\x05event\x12:\n" +
+	"\vconsistency\x18\x04 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\x12\x18\n" +
+	"\arequest\x18\x05 \x01(\fR\arequest\"a\n" +
 	"\n" +
-	"end_reason\x18\r \x01(\rR\tendReason\x120\n" +
-	"\x05quote\x18P \x01(\v2\x1a.holdfast.v1.QuoteResponseR\x05quote\x12\x1d\n" +
-	"\n" +
-	"has_person\x18Q \x01(\bR\thasPerson\x12.\n" +
-	"\x06prices\x18\x18 \x03(\v2\x16.holdfast.v1.SeatPriceR\x06prices\"B\n" +
-	"\tSeatPrice\x12\x12\n" +
-	"\x04type\x18\x01 \x01(\rR\x04type\x12!\n" +
-	"\famount_minor\x18\x02 \x01(\x03R\vamountMinor\"\x8f\x01\n" +
-	"\x0fGetOrderRequest\x12\x14\n" +
-	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
-	"\x05order\x18\x02 \x01(\fR\x05order\x12:\n" +
-	"\vconsistency\x18\x03 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\x12\x14\n" +
-	"\x05event\x18\x04 \x01(\rR\x05event\"\xdd\a\n" +
-	"\x05Order\x12;\n" +
-	"\flog_position\x18\x01 \x01(\v2\x18.holdfast.v1.LogPositionR\vlogPosition\x12\x0e\n" +
-	"\x02id\x18\x02 \x01(\fR\x02id\x12\x14\n" +
-	"\x05event\x18\x03 \x01(\rR\x05event\x12\x14\n" +
-	"\x05buyer\x18\x04 \x01(\fR\x05buyer\x12\x14\n" +
-	"\x05seats\x18\x05 \x03(\rR\x05seats\x12!\n" +
-	"\famount_minor\x18\x06 \x01(\x03R\vamountMinor\x12\x1a\n" +
-	"\bcurrency\x18\a \x01(\tR\bcurrency\x12\x1b\n" +
-	"\tsale_kind\x18\b \x01(\rR\bsaleKind\x12\x18\n" +
-	"\apayment\x18\t \x01(\tR\apayment\x12\x18\n" +
-	"\aattempt\x18\n" +
-	" \x01(\rR\aattempt\x12\x1c\n" +
-	"\n" +
-	"sold_at_ms\x18\v \x01(\x03R\bsoldAtMs\x12\x14\n" +
-	"\x05state\x18\f \x01(\rR\x05state\x124\n" +
-	"\n" +
-	"line_items\x18\r \x03(\v2\x15.holdfast.v1.LineItemR\tlineItems\x12\x1a\n" +
-	"\brefunded\x18\x0e \x03(\rR\brefunded\x12\x18\n" +
-	"\acontact\x18\x0f \x01(\fR\acontact\x12\x1a\n" +
-	"\bdisputed\x18\x10 \x01(\bR\bdisputed\x12%\n" +
-	"\x0ecaptured_minor\x18\x11 \x01(\x03R\rcapturedMinor\x12\x1d\n" +
-	"\n" +
-	"owed_minor\x18\x12 \x01(\x03R\towedMinor\x12%\n" +
-	"\x0erefunded_minor\x18\x13 \x01(\x03R\rrefundedMinor\x12,\n" +
-	"\x12charged_back_minor\x18\x14 \x01(\x03R\x10chargedBackMinor\x12\x1f\n" +
-	"\vdeadline_us\x18\x15 \x01(\x04R\n" +
-	"deadlineUs\x12\x14\n" +
-	"\x05promo\x18\x16 \x01(\fR\x05promo\x12@\n" +
-	"\x0efailed_refunds\x18\x17 \x03(\v2\x19.holdfast.v1.FailedRefundR\rfailedRefunds\x12@\n" +
-	"\x0emanual_refunds\x18\x18 \x03(\v2\x19.holdfast.v1.ManualRefundR\rmanualRefunds\x12'\n" +
-	"\x0fremaining_minor\x18< \x01(\x03R\x0eremainingMinor\x12.\n" +
-	"\x06prices\x18\x19 \x03(\v2\x16.holdfast.v1.SeatPriceR\x06prices\x12#\n" +
-	"\revent_version\x182 \x01(\rR\feventVersion\x12%\n" +
-	"\x0eticket_version\x18= \x01(\rR\rticketVersion\"]\n" +
-	"\fFailedRefund\x12\x16\n" +
-	"\x06effect\x18\x01 \x01(\x04R\x06effect\x12!\n" +
-	"\famount_minor\x18\x02 \x01(\x03R\vamountMinor\x12\x12\n" +
-	"\x04code\x18\x03 \x01(\tR\x04code\"|\n" +
-	"\fManualRefund\x12\x13\n" +
-	"\x05at_ms\x18\x01 \x01(\x03R\x04atMs\x12!\n" +
-	"\famount_minor\x18\x02 \x01(\x03R\vamountMinor\x12\x16\n" +
-	"\x06author\x18\x03 \x01(\tR\x06author\x12\x1c\n" +
-	"\treference\x18\x04 \x01(\tR\treference\"\xa5\x01\n" +
-	"\rOrdersRequest\x12\x14\n" +
-	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
-	"\x05event\x18\x02 \x01(\rR\x05event\x12:\n" +
-	"\vconsistency\x18\x03 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\x12\x18\n" +
-	"\acontact\x18\x04 \x01(\fR\acontact\x12\x12\n" +
-	"\x04code\x182 \x01(\fR\x04code\"t\n" +
-	"\tOrderPage\x12;\n" +
-	"\flog_position\x18\x01 \x01(\v2\x18.holdfast.v1.LogPositionR\vlogPosition\x12*\n" +
-	"\x06orders\x18\x02 \x03(\v2\x12.holdfast.v1.OrderR\x06orders\"\x8a\x01\n" +
-	"\fCodesRequest\x12\x14\n" +
-	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
-	"\x05event\x18\x02 \x01(\rR\x05event\x12:\n" +
-	"\vconsistency\x18\x03 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\x12\x12\n" +
-	"\x04code\x18\x04 \x01(\fR\x04code\"p\n" +
-	"\bCodePage\x12;\n" +
-	"\flog_position\x18\x01 \x01(\v2\x18.holdfast.v1.LogPositionR\vlogPosition\x12'\n" +
-	"\x05codes\x18\x02 \x03(\v2\x11.holdfast.v1.CodeR\x05codes\"\xe8\x01\n" +
-	"\x04Code\x12\x12\n" +
-	"\x04code\x18\x01 \x01(\fR\x04code\x12\x19\n" +
-	"\buses_max\x18\x02 \x01(\rR\ausesMax\x12\x12\n" +
-	"\x04uses\x18\x03 \x01(\rR\x04uses\x12\x14\n" +
-	"\x05phase\x18\x04 \x01(\rR\x05phase\x12\x1e\n" +
-	"\n" +
-	"allocation\x18\x05 \x01(\rR\n" +
-	"allocation\x12\x14\n" +
-	"\x05seats\x18\x06 \x03(\rR\x05seats\x12\x18\n" +
-	"\arevoked\x18\a \x01(\bR\arevoked\x12\x18\n" +
-	"\aoutcome\x18\b \x01(\rR\aoutcome\x12\x1d\n" +
-	"\n" +
-	"price_type\x18( \x01(\rR\tpriceType\":\n" +
-	"\fAuditRequest\x12\x14\n" +
-	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
-	"\x05event\x18\x02 \x01(\rR\x05event\"|\n" +
-	"\tAuditPage\x12;\n" +
-	"\flog_position\x18\x01 \x01(\v2\x18.holdfast.v1.LogPositionR\vlogPosition\x122\n" +
-	"\arecords\x18\x02 \x03(\v2\x18.holdfast.v1.AuditRecordR\arecords\"\xa0\x01\n" +
-	"\vAuditRecord\x12\x14\n" +
-	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x17\n" +
-	"\awall_ms\x18\x02 \x01(\x03R\x06wallMs\x12\x16\n" +
-	"\x06author\x18\x03 \x01(\tR\x06author\x12\x18\n" +
-	"\aoutcome\x18\x04 \x01(\rR\aoutcome\x12\x18\n" +
-	"\acommand\x18\x05 \x01(\fR\acommand\x12\x16\n" +
-	"\x06before\x18\x06 \x01(\fR\x06before\"N\n" +
-	"\fWatchRequest\x12\x14\n" +
-	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
-	"\x05event\x18\x02 \x01(\rR\x05event\x12\x12\n" +
-	"\x04from\x18\x03 \x01(\x04R\x04from\"\x8a\x02\n" +
-	"\aChanges\x12;\n" +
-	"\flog_position\x18\x01 \x01(\v2\x18.holdfast.v1.LogPositionR\vlogPosition\x12\x1a\n" +
-	"\brevision\x18\x02 \x01(\x04R\brevision\x12\x12\n" +
-	"\x04full\x18\x03 \x01(\bR\x04full\x12\x16\n" +
-	"\x06states\x18\x04 \x01(\fR\x06states\x12\x14\n" +
-	"\x05seats\x18\x05 \x03(\rR\x05seats\x12\x1f\n" +
-	"\vseat_states\x18\x06 \x01(\fR\n" +
-	"seatStates\x12\x12\n" +
-	"\x04sale\x18\a \x01(\rR\x04sale\x12/\n" +
-	"\x05queue\x18\b \x01(\v2\x19.holdfast.v1.QueueSummaryR\x05queue\"\xb6\x04\n" +
-	"\fQueueSummary\x12\x14\n" +
-	"\x05state\x18\x01 \x01(\rR\x05state\x12\x16\n" +
-	"\x06paused\x18\x02 \x01(\bR\x06paused\x12\x16\n" +
-	"\x06joined\x18\x03 \x01(\rR\x06joined\x12 \n" +
-	"\fcalled_up_to\x18\x04 \x01(\rR\n" +
-	"calledUpTo\x12\x12\n" +
-	"\x04tail\x18\x05 \x01(\rR\x04tail\x12\x1b\n" +
-	"\tdraw_size\x18\x06 \x01(\rR\bdrawSize\x12\x1e\n" +
-	"\n" +
-	"commitment\x18\a \x01(\fR\n" +
-	"commitment\x12\x14\n" +
-	"\x05chain\x18\b \x01(\fR\x05chain\x12\x12\n" +
-	"\x04seed\x18\t \x01(\fR\x04seed\x12\x1b\n" +
-	"\tfrozen_ms\x18\n" +
-	" \x01(\x03R\bfrozenMs\x12\x19\n" +
-	"\bdrawn_ms\x18\v \x01(\x03R\adrawnMs\x12!\n" +
-	"\fbeacon_round\x18\f \x01(\x04R\vbeaconRound\x12\x1a\n" +
-	"\bsessions\x18\r \x01(\rR\bsessions\x12\x1a\n" +
-	"\bbrowsing\x18\x0e \x01(\rR\bbrowsing\x12\x16\n" +
-	"\x06called\x18\x0f \x01(\rR\x06called\x12\x18\n" +
-	"\aceiling\x18\x10 \x01(\rR\aceiling\x12\x1a\n" +
-	"\bwaitlist\x18\x11 \x01(\rR\bwaitlist\x12)\n" +
-	"\x05units\x18\x12 \x01(\v2\x13.holdfast.v1.CountsR\x05units\x12\x18\n" +
-	"\amessage\x18< \x01(\tR\amessage\x12\x1d\n" +
-	"\n" +
-	"limited_by\x18\x13 \x01(\rR\tlimitedBy\"y\n" +
-	"\x0fGetQueueRequest\x12\x14\n" +
-	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
-	"\x05event\x18\x02 \x01(\rR\x05event\x12:\n" +
-	"\vconsistency\x18\x03 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\"\xe3\x04\n" +
-	"\n" +
-	"QueueState\x12;\n" +
-	"\flog_position\x18\x01 \x01(\v2\x18.holdfast.v1.LogPositionR\vlogPosition\x123\n" +
-	"\asummary\x18\x02 \x01(\v2\x19.holdfast.v1.QueueSummaryR\asummary\x12\x16\n" +
-	"\x06counts\x18\x03 \x03(\rR\x06counts\x12!\n" +
-	"\fjoin_batches\x18\x04 \x01(\rR\vjoinBatches\x12\x1b\n" +
-	"\topened_ms\x18\x05 \x01(\x03R\bopenedMs\x12$\n" +
-	"\x0efallback_at_ms\x18\x06 \x01(\x03R\ffallbackAtMs\x120\n" +
-	"\x14drawn_without_beacon\x18\a \x01(\bR\x12drawnWithoutBeacon\x12\x12\n" +
-	"\x04rate\x18\b \x01(\rR\x04rate\x12\x16\n" +
-	"\x06target\x18\t \x01(\rR\x06target\x12#\n" +
-	"\rbusy_permille\x18\n" +
-	" \x01(\rR\fbusyPermille\x12.\n" +
-	"\x13provider_per_minute\x18\v \x01(\rR\x11providerPerMinute\x12(\n" +
-	"\x10show_up_permille\x18\f \x01(\rR\x0eshowUpPermille\x12/\n" +
-	"\x14units_per_hold_milli\x18\r \x01(\rR\x11unitsPerHoldMilli\x12/\n" +
-	"\x13conversion_permille\x18\x0e \x01(\rR\x12conversionPermille\x12&\n" +
-	"\x0fsession_mean_ms\x18\x0f \x01(\rR\rsessionMeanMs\"\xb9\x01\n" +
-	"\x11QueueEntryRequest\x12\x14\n" +
-	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
-	"\x05event\x18\x02 \x01(\rR\x05event\x12:\n" +
-	"\vconsistency\x18\x03 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\x12\x16\n" +
-	"\x06number\x18\x04 \x01(\rR\x06number\x12\x10\n" +
-	"\x03key\x18\x05 \x01(\fR\x03key\x12\x12\n" +
-	"\x04path\x18\x06 \x03(\fR\x04path\"\xfc\x02\n" +
-	"\n" +
-	"QueueEntry\x12;\n" +
+	"ReadAnswer\x12;\n" +
 	"\flog_position\x18\x01 \x01(\v2\x18.holdfast.v1.LogPositionR\vlogPosition\x12\x16\n" +
-	"\x06number\x18\x02 \x01(\rR\x06number\x12\x14\n" +
-	"\x05state\x18\x03 \x01(\rR\x05state\x12\x14\n" +
-	"\x05drawn\x18\x04 \x01(\bR\x05drawn\x12\x1a\n" +
-	"\bposition\x18\x05 \x01(\rR\bposition\x12 \n" +
-	"\fcalled_up_to\x18\x06 \x01(\rR\n" +
-	"calledUpTo\x12\x14\n" +
-	"\x05ahead\x18\a \x01(\rR\x05ahead\x12\x19\n" +
-	"\buntil_us\x18\b \x01(\x04R\auntilUs\x12!\n" +
-	"\fremaining_ms\x18\t \x01(\x04R\vremainingMs\x12\x1a\n" +
-	"\brequeues\x18\n" +
-	" \x01(\rR\brequeues\x12\x1a\n" +
-	"\bwaitlist\x18\v \x01(\bR\bwaitlist\x12#\n" +
-	"\rwaitlist_rank\x18\f \x01(\rR\fwaitlistRank\"\x8e\x01\n" +
-	"\x0eVisitorRequest\x12\x14\n" +
-	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
-	"\x05event\x18\x02 \x01(\rR\x05event\x12:\n" +
-	"\vconsistency\x18\x03 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\x12\x14\n" +
-	"\x05buyer\x18\x04 \x01(\fR\x05buyer\"\x94\x03\n" +
-	"\fQueueVisitor\x12;\n" +
-	"\flog_position\x18\x01 \x01(\v2\x18.holdfast.v1.LogPositionR\vlogPosition\x12\x16\n" +
-	"\x06number\x18\x02 \x01(\rR\x06number\x12\x14\n" +
-	"\x05state\x18\x03 \x01(\rR\x05state\x12\x1a\n" +
-	"\bposition\x18\x04 \x01(\rR\bposition\x12\x1d\n" +
-	"\n" +
-	"session_us\x18\x05 \x01(\x04R\tsessionUs\x12\x1d\n" +
-	"\n" +
-	"session_ms\x18\x06 \x01(\x04R\tsessionMs\x12(\n" +
-	"\x10session_limit_us\x18\a \x01(\x04R\x0esessionLimitUs\x12(\n" +
-	"\x10session_limit_ms\x18\b \x01(\x04R\x0esessionLimitMs\x12\x14\n" +
-	"\x05holds\x18\t \x03(\fR\x05holds\x12\x14\n" +
-	"\x05units\x18\n" +
-	" \x01(\rR\x05units\x12\x1a\n" +
-	"\bwaitlist\x18\v \x01(\bR\bwaitlist\x12#\n" +
-	"\rwaitlist_rank\x182 \x01(\rR\fwaitlistRank\"{\n" +
-	"\x11DrawRecordRequest\x12\x14\n" +
-	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
-	"\x05event\x18\x02 \x01(\rR\x05event\x12:\n" +
-	"\vconsistency\x18\x03 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\"$\n" +
-	"\x0eDrawRecordPart\x12\x12\n" +
-	"\x04json\x18\x01 \x01(\fR\x04json\"I\n" +
-	"\vKeysRequest\x12:\n" +
-	"\vconsistency\x18\x01 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\"4\n" +
-	"\fKeysResponse\x12$\n" +
-	"\x04keys\x18\x01 \x03(\v2\x10.holdfast.v1.KeyR\x04keys\"\x7f\n" +
-	"\x03Key\x12\x1a\n" +
-	"\bfrontend\x18\x01 \x01(\tR\bfrontend\x12\x16\n" +
-	"\x06public\x18\x02 \x01(\fR\x06public\x12\"\n" +
-	"\rnot_before_ms\x18\x03 \x01(\x03R\vnotBeforeMs\x12 \n" +
-	"\fnot_after_ms\x18\x04 \x01(\x03R\n" +
-	"notAfterMs\"\x0f\n" +
+	"\x06answer\x18\x02 \x01(\fR\x06answer\"\x0f\n" +
 	"\rRoutesRequest\"\x99\x01\n" +
 	"\x0eRoutesResponse\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x12\n" +
@@ -7207,16 +1995,7 @@ const file_holdfast_proto_rawDesc = "" +
 	"\x0ehealthy_voters\x18\x15 \x03(\tR\rhealthyVoters\x12\x1a\n" +
 	"\banswered\x18F \x01(\x04R\banswered\x12\x18\n" +
 	"\arefused\x18G \x01(\x04R\arefused\x12$\n" +
-	"\x0ecommit_time_us\x18H \x01(\x03R\fcommitTimeUs\"F\n" +
-	"\fUsersRequest\x12\"\n" +
-	"\forganization\x18\x01 \x01(\tR\forganization\x12\x12\n" +
-	"\x04mail\x18\x02 \x01(\tR\x04mail\"8\n" +
-	"\rUsersResponse\x12'\n" +
-	"\x05users\x18\x01 \x03(\v2\x11.holdfast.v1.UserR\x05users\"R\n" +
-	"\x04User\x12\"\n" +
-	"\forganization\x18\x01 \x01(\tR\forganization\x12\x12\n" +
-	"\x04mail\x18\x02 \x01(\tR\x04mail\x12\x12\n" +
-	"\x04role\x18\x03 \x01(\rR\x04role\";\n" +
+	"\x0ecommit_time_us\x18H \x01(\x03R\fcommitTimeUs\";\n" +
 	"\rDigestRequest\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\":\n" +
@@ -7245,201 +2024,26 @@ const file_holdfast_proto_rawDesc = "" +
 	"\x0fTransferRequest\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\"\x12\n" +
-	"\x10TransferResponse\"\xe4\x01\n" +
-	"\fLeaseRequest\x12\x14\n" +
-	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x16\n" +
-	"\x06worker\x18\x02 \x01(\tR\x06worker\x12\x14\n" +
-	"\x05kinds\x18\x03 \x01(\rR\x05kinds\x12\x10\n" +
-	"\x03max\x18\x04 \x01(\rR\x03max\x12\x1f\n" +
-	"\vin_progress\x18\x05 \x03(\x04R\n" +
-	"inProgress\x12\x17\n" +
-	"\await_ms\x18\x06 \x01(\rR\x06waitMs\x12\x18\n" +
-	"\aaccount\x18\a \x01(\tR\aaccount\x12\x12\n" +
-	"\x04mode\x18\b \x01(\rR\x04mode\x12\x16\n" +
-	"\x06number\x18\t \x01(\x04R\x06number\"\xd5\x01\n" +
-	"\rLeaseResponse\x12;\n" +
-	"\flog_position\x18\x01 \x01(\v2\x18.holdfast.v1.LogPositionR\vlogPosition\x12-\n" +
-	"\aeffects\x18\x02 \x03(\v2\x13.holdfast.v1.EffectR\aeffects\x12\x19\n" +
-	"\blease_ms\x18\x03 \x01(\rR\aleaseMs\x12\x18\n" +
-	"\acluster\x18\x04 \x01(\tR\acluster\x12#\n" +
-	"\rrestore_epoch\x18\x05 \x01(\x04R\frestoreEpoch\"\xbc\x04\n" +
-	"\x06Effect\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
-	"\x05event\x18\x02 \x01(\rR\x05event\x12\x12\n" +
-	"\x04kind\x18\x03 \x01(\rR\x04kind\x12\x12\n" +
-	"\x04hold\x18\x04 \x01(\fR\x04hold\x12\x18\n" +
-	"\aattempt\x18\x05 \x01(\rR\aattempt\x12\x18\n" +
-	"\apayment\x18\x06 \x01(\tR\apayment\x12!\n" +
-	"\famount_minor\x18\a \x01(\x03R\vamountMinor\x12\x1a\n" +
-	"\bcurrency\x18\b \x01(\tR\bcurrency\x12\x1f\n" +
-	"\vtotal_minor\x18\t \x01(\x03R\n" +
-	"totalMinor\x12\x16\n" +
-	"\x06method\x18\n" +
-	" \x01(\rR\x06method\x12\x1d\n" +
-	"\n" +
-	"started_ms\x18\v \x01(\x03R\tstartedMs\x12\"\n" +
-	"\rnot_before_us\x18\f \x01(\x04R\vnotBeforeUs\x12\x1f\n" +
-	"\vdeadline_ms\x18\r \x01(\x03R\n" +
-	"deadlineMs\x12!\n" +
-	"\fblocks_seats\x18\x0e \x01(\bR\vblocksSeats\x12#\n" +
-	"\rdead_lettered\x18\x0f \x01(\bR\fdeadLettered\x12\x14\n" +
-	"\x05tries\x18\x10 \x01(\rR\x05tries\x12\x12\n" +
-	"\x04code\x18\x11 \x01(\tR\x04code\x12\x16\n" +
-	"\x06reason\x18\x12 \x01(\rR\x06reason\x12#\n" +
-	"\rrestore_epoch\x18\x13 \x01(\x04R\frestoreEpoch\x12%\n" +
-	"\x0erefunded_minor\x18\x14 \x01(\x03R\rrefundedMinor\"\xdf\x01\n" +
-	"\fGrantRequest\x12\x18\n" +
-	"\aaccount\x18\x01 \x01(\tR\aaccount\x12(\n" +
-	"\x10reads_per_second\x18\x02 \x01(\rR\x0ereadsPerSecond\x12*\n" +
-	"\x11writes_per_second\x18\x03 \x01(\rR\x0fwritesPerSecond\x12\x19\n" +
-	"\bburst_ms\x18\x04 \x01(\rR\aburstMs\x12\x12\n" +
-	"\x04want\x18\x05 \x03(\rR\x04want\x12\x16\n" +
-	"\x06unused\x18\x06 \x03(\rR\x06unused\x12\x18\n" +
-	"\alimited\x18\a \x01(\bR\alimited\"j\n" +
-	"\rGrantResponse\x12\x18\n" +
-	"\agranted\x18\x01 \x03(\rR\agranted\x12\x19\n" +
-	"\bvalid_ms\x18\x02 \x01(\rR\avalidMs\x12$\n" +
-	"\x0eretry_after_ms\x18\x03 \x01(\rR\fretryAfterMs\"\x88\x01\n" +
-	"\x0eEffectsRequest\x12\x14\n" +
-	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x12\n" +
-	"\x04from\x18\x02 \x01(\x04R\x04from\x12\x10\n" +
-	"\x03max\x18\x03 \x01(\rR\x03max\x12:\n" +
-	"\vconsistency\x18\x04 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\"\x91\x01\n" +
-	"\x0fEffectsResponse\x12;\n" +
-	"\flog_position\x18\x01 \x01(\v2\x18.holdfast.v1.LogPositionR\vlogPosition\x12-\n" +
-	"\aeffects\x18\x02 \x03(\v2\x13.holdfast.v1.EffectR\aeffects\x12\x12\n" +
-	"\x04next\x18\x03 \x01(\x04R\x04next\"\x8f\x03\n" +
-	"\rEventProgress\x12\x16\n" +
-	"\x06orders\x18\x01 \x01(\x03R\x06orders\x12 \n" +
-	"\vunprocessed\x18\x02 \x01(\x03R\vunprocessed\x12\x1a\n" +
-	"\brefunded\x18\x03 \x01(\x03R\brefunded\x12'\n" +
-	"\x0frefunds_pending\x18\x04 \x01(\x03R\x0erefundsPending\x12&\n" +
-	"\x0frefunds_at_bank\x18\x05 \x01(\x03R\rrefundsAtBank\x12%\n" +
-	"\x0erefunds_failed\x18\x06 \x01(\x03R\rrefundsFailed\x12\x1a\n" +
-	"\bdisputed\x18\a \x01(\x03R\bdisputed\x12%\n" +
-	"\x0epaid_elsewhere\x18\b \x01(\x03R\rpaidElsewhere\x12#\n" +
-	"\rmails_pending\x18\t \x01(\x03R\fmailsPending\x12!\n" +
-	"\fmails_failed\x18\n" +
-	" \x01(\x03R\vmailsFailed\x12%\n" +
-	"\x0erefunded_minor\x18\v \x01(\x03R\rrefundedMinor\"y\n" +
-	"\x0fPaymentsRequest\x12\x14\n" +
-	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
-	"\x05event\x18\x02 \x01(\rR\x05event\x12:\n" +
-	"\vconsistency\x18\x03 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\"\x9f\x02\n" +
-	"\vPaymentPage\x12;\n" +
-	"\flog_position\x18\x01 \x01(\v2\x18.holdfast.v1.LogPositionR\vlogPosition\x12\x17\n" +
-	"\awall_ms\x18\x02 \x01(\x03R\x06wallMs\x12\x18\n" +
-	"\acluster\x18\x03 \x01(\tR\acluster\x12#\n" +
-	"\rrestore_epoch\x18\x04 \x01(\x04R\frestoreEpoch\x12\x1c\n" +
-	"\tsuspended\x18\x05 \x01(\bR\tsuspended\x12+\n" +
-	"\x06ledger\x18\x06 \x01(\v2\x13.holdfast.v1.LedgerR\x06ledger\x120\n" +
-	"\bpayments\x18\a \x03(\v2\x14.holdfast.v1.PaymentR\bpayments\"\xfa\x04\n" +
-	"\aPayment\x12\x12\n" +
-	"\x04hold\x18\x01 \x01(\fR\x04hold\x12\x14\n" +
-	"\x05event\x18\x02 \x01(\rR\x05event\x12\x18\n" +
-	"\aattempt\x18\x03 \x01(\rR\aattempt\x12\x18\n" +
-	"\apayment\x18\x04 \x01(\tR\apayment\x12\x14\n" +
-	"\x05state\x18\x05 \x01(\rR\x05state\x12\x16\n" +
-	"\x06method\x18\x06 \x01(\rR\x06method\x12!\n" +
-	"\famount_minor\x18\a \x01(\x03R\vamountMinor\x12\x1a\n" +
-	"\bcurrency\x18\b \x01(\tR\bcurrency\x12%\n" +
-	"\x0ecaptured_minor\x18\t \x01(\x03R\rcapturedMinor\x12\x1d\n" +
-	"\n" +
-	"owed_minor\x18\n" +
-	" \x01(\x03R\towedMinor\x12%\n" +
-	"\x0erefunded_minor\x18\v \x01(\x03R\rrefundedMinor\x12,\n" +
-	"\x12charged_back_minor\x18\f \x01(\x03R\x10chargedBackMinor\x12\x18\n" +
-	"\adispute\x18\r \x01(\rR\adispute\x12\x1d\n" +
-	"\n" +
-	"started_ms\x18\x0e \x01(\x03R\tstartedMs\x12\x18\n" +
-	"\aordered\x18\x0f \x01(\bR\aordered\x12\x16\n" +
-	"\x06effect\x18\x10 \x01(\x04R\x06effect\x12#\n" +
-	"\rdead_lettered\x18\x11 \x01(\bR\fdeadLettered\x12\x1c\n" +
-	"\tunmatched\x18\x12 \x01(\bR\tunmatched\x12#\n" +
-	"\rrestore_epoch\x18\x13 \x01(\x04R\frestoreEpoch\x126\n" +
-	"\x17manually_refunded_minor\x18\x14 \x01(\x03R\x15manuallyRefundedMinor\"\xc9\x03\n" +
-	"\x06Ledger\x12\x1a\n" +
-	"\bcurrency\x18\x01 \x01(\tR\bcurrency\x12%\n" +
-	"\x0ecaptured_minor\x18\x02 \x01(\x03R\rcapturedMinor\x12'\n" +
-	"\x0fcapturing_minor\x18\x03 \x01(\x03R\x0ecapturingMinor\x12&\n" +
-	"\x0fnet_sales_minor\x18\x04 \x01(\x03R\rnetSalesMinor\x12.\n" +
-	"\x13retained_fees_minor\x18\x05 \x01(\x03R\x11retainedFeesMinor\x12\x1d\n" +
-	"\n" +
-	"owed_minor\x18\x06 \x01(\x03R\towedMinor\x12%\n" +
-	"\x0erefunded_minor\x18\a \x01(\x03R\rrefundedMinor\x12,\n" +
-	"\x12charged_back_minor\x18\b \x01(\x03R\x10chargedBackMinor\x122\n" +
-	"\x15chargeback_loss_minor\x18\t \x01(\x03R\x13chargebackLossMinor\x12!\n" +
-	"\funpaid_minor\x18\n" +
-	" \x01(\x03R\vunpaidMinor\x120\n" +
-	"\x14paid_elsewhere_minor\x18\v \x01(\x03R\x12paidElsewhereMinor\"\xa0\x01\n" +
-	"\fQuoteRequest\x12\x14\n" +
-	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
-	"\x05event\x18\x02 \x01(\rR\x05event\x12\x12\n" +
-	"\x04hold\x18\x03 \x01(\fR\x04hold\x12\x14\n" +
-	"\x05promo\x18\x04 \x01(\fR\x05promo\x12:\n" +
-	"\vconsistency\x18\x05 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\"\xf8\x02\n" +
-	"\rQuoteResponse\x12;\n" +
-	"\flog_position\x18\x01 \x01(\v2\x18.holdfast.v1.LogPositionR\vlogPosition\x124\n" +
-	"\n" +
-	"line_items\x18\x02 \x03(\v2\x15.holdfast.v1.LineItemR\tlineItems\x12\x1f\n" +
-	"\vtotal_minor\x18\x03 \x01(\x03R\n" +
-	"totalMinor\x12\x1a\n" +
-	"\bcurrency\x18\x04 \x01(\tR\bcurrency\x12\x18\n" +
-	"\arefused\x18\x05 \x01(\rR\arefused\x12\x18\n" +
-	"\acluster\x18\x06 \x01(\tR\acluster\x12#\n" +
-	"\rrestore_epoch\x18\a \x01(\x04R\frestoreEpoch\x12\x18\n" +
-	"\aattempt\x18\b \x01(\rR\aattempt\x12\x12\n" +
-	"\x04mode\x18\t \x01(\rR\x04mode\x12\x18\n" +
-	"\aaccount\x18\n" +
-	" \x01(\tR\aaccount\x12\x16\n" +
-	"\x06method\x18\v \x01(\rR\x06method\"A\n" +
-	"\bLineItem\x12\x12\n" +
-	"\x04kind\x18\x01 \x01(\rR\x04kind\x12!\n" +
-	"\famount_minor\x18\x02 \x01(\x03R\vamountMinor**\n" +
+	"\x10TransferResponse**\n" +
 	"\vConsistency\x12\x10\n" +
 	"\fLINEARIZABLE\x10\x00\x12\t\n" +
 	"\x05STALE\x10\x012|\n" +
 	"\x06Claims\x126\n" +
 	"\x06Submit\x12\x12.holdfast.v1.Batch\x1a\x18.holdfast.v1.BatchResult\x12:\n" +
-	"\x06Stream\x12\x12.holdfast.v1.Batch\x1a\x18.holdfast.v1.BatchResult(\x010\x012\xfa\x04\n" +
-	"\x06Events\x12G\n" +
-	"\x04List\x12\x1e.holdfast.v1.ListEventsRequest\x1a\x1f.holdfast.v1.ListEventsResponse\x127\n" +
-	"\x03Get\x12\x1c.holdfast.v1.GetEventRequest\x1a\x12.holdfast.v1.Event\x12D\n" +
-	"\aPicture\x12\x1c.holdfast.v1.GetEventRequest\x1a\x1b.holdfast.v1.PictureContent\x128\n" +
-	"\x05Seats\x12\x19.holdfast.v1.SeatsRequest\x1a\x14.holdfast.v1.SeatMap\x129\n" +
-	"\aGetHold\x12\x1b.holdfast.v1.GetHoldRequest\x1a\x11.holdfast.v1.Hold\x12<\n" +
-	"\bGetOrder\x12\x1c.holdfast.v1.GetOrderRequest\x1a\x12.holdfast.v1.Order\x12>\n" +
-	"\x06Orders\x12\x1a.holdfast.v1.OrdersRequest\x1a\x16.holdfast.v1.OrderPage0\x01\x12;\n" +
-	"\x05Codes\x12\x19.holdfast.v1.CodesRequest\x1a\x15.holdfast.v1.CodePage0\x01\x12<\n" +
-	"\x05Audit\x12\x19.holdfast.v1.AuditRequest\x1a\x16.holdfast.v1.AuditPage0\x01\x12:\n" +
-	"\x05Watch\x12\x19.holdfast.v1.WatchRequest\x1a\x14.holdfast.v1.Changes0\x012\x9f\x03\n" +
-	"\x05Queue\x12<\n" +
-	"\x03Get\x12\x1c.holdfast.v1.GetQueueRequest\x1a\x17.holdfast.v1.QueueState\x12@\n" +
-	"\x05Entry\x12\x1e.holdfast.v1.QueueEntryRequest\x1a\x17.holdfast.v1.QueueEntry\x12A\n" +
-	"\aVisitor\x12\x1b.holdfast.v1.VisitorRequest\x1a\x19.holdfast.v1.QueueVisitor\x12K\n" +
-	"\n" +
-	"DrawRecord\x12\x1e.holdfast.v1.DrawRecordRequest\x1a\x1b.holdfast.v1.DrawRecordPart0\x01\x12;\n" +
-	"\x04Keys\x12\x18.holdfast.v1.KeysRequest\x1a\x19.holdfast.v1.KeysResponse\x12I\n" +
-	"\rReportLatency\x12\x1a.holdfast.v1.LatencyReport\x1a\x1c.holdfast.v1.LatencyReported2\xcf\x05\n" +
+	"\x06Stream\x12\x12.holdfast.v1.Batch\x1a\x18.holdfast.v1.BatchResult(\x010\x012\x80\x01\n" +
+	"\x05Reads\x128\n" +
+	"\x03Get\x12\x18.holdfast.v1.ReadRequest\x1a\x17.holdfast.v1.ReadAnswer\x12=\n" +
+	"\x06Stream\x12\x18.holdfast.v1.ReadRequest\x1a\x17.holdfast.v1.ReadAnswer0\x012\x8f\x05\n" +
 	"\aCluster\x12A\n" +
 	"\x06Routes\x12\x1a.holdfast.v1.RoutesRequest\x1a\x1b.holdfast.v1.RoutesResponse\x12A\n" +
 	"\x06Status\x12\x1a.holdfast.v1.StatusRequest\x1a\x1b.holdfast.v1.StatusResponse\x12A\n" +
-	"\x06Digest\x12\x1a.holdfast.v1.DigestRequest\x1a\x1b.holdfast.v1.DigestResponse\x12>\n" +
-	"\x05Users\x12\x19.holdfast.v1.UsersRequest\x1a\x1a.holdfast.v1.UsersResponse\x12S\n" +
+	"\x06Digest\x12\x1a.holdfast.v1.DigestRequest\x1a\x1b.holdfast.v1.DigestResponse\x12S\n" +
 	"\fChangeMember\x12 .holdfast.v1.ChangeMemberRequest\x1a!.holdfast.v1.ChangeMemberResponse\x12>\n" +
 	"\x05Drain\x12\x19.holdfast.v1.DrainRequest\x1a\x1a.holdfast.v1.DrainResponse\x12\\\n" +
 	"\x0fFinalizeUpgrade\x12#.holdfast.v1.FinalizeUpgradeRequest\x1a$.holdfast.v1.FinalizeUpgradeResponse\x12>\n" +
 	"\x05Leave\x12\x19.holdfast.v1.LeaveRequest\x1a\x1a.holdfast.v1.LeaveResponse\x12?\n" +
 	"\x06Backup\x12\x1a.holdfast.v1.BackupRequest\x1a\x17.holdfast.v1.BackupPart0\x01\x12G\n" +
-	"\bTransfer\x12\x1c.holdfast.v1.TransferRequest\x1a\x1d.holdfast.v1.TransferResponse2\x9e\x03\n" +
-	"\n" +
-	"Settlement\x12>\n" +
-	"\x05Lease\x12\x19.holdfast.v1.LeaseRequest\x1a\x1a.holdfast.v1.LeaseResponse\x12>\n" +
-	"\x05Grant\x12\x19.holdfast.v1.GrantRequest\x1a\x1a.holdfast.v1.GrantResponse\x12D\n" +
-	"\aEffects\x12\x1b.holdfast.v1.EffectsRequest\x1a\x1c.holdfast.v1.EffectsResponse\x12D\n" +
-	"\bPayments\x12\x1c.holdfast.v1.PaymentsRequest\x1a\x18.holdfast.v1.PaymentPage0\x01\x12D\n" +
-	"\bProgress\x12\x1c.holdfast.v1.PaymentsRequest\x1a\x1a.holdfast.v1.EventProgress\x12>\n" +
-	"\x05Quote\x12\x19.holdfast.v1.QuoteRequest\x1a\x1a.holdfast.v1.QuoteResponseB)Z'github.com/holdfast-db/holdfast/rpc/apib\x06proto3"
+	"\bTransfer\x12\x1c.holdfast.v1.TransferRequest\x1a\x1d.holdfast.v1.TransferResponseB)Z'github.com/holdfast-db/holdfast/rpc/apib\x06proto3"
 
 var (
 	file_holdfast_proto_rawDescOnce sync.Once
@@ -7454,229 +2058,76 @@ func file_holdfast_proto_rawDescGZIP() []byte {
 }
 
 var file_holdfast_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_holdfast_proto_msgTypes = make([]protoimpl.MessageInfo, 84)
+var file_holdfast_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
 var file_holdfast_proto_goTypes = []any{
 	(Consistency)(0),                // 0: holdfast.v1.Consistency
-	(*LatencyReport)(nil),           // 1: holdfast.v1.LatencyReport
-	(*LatencyReported)(nil),         // 2: holdfast.v1.LatencyReported
-	(*Batch)(nil),                   // 3: holdfast.v1.Batch
-	(*BatchResult)(nil),             // 4: holdfast.v1.BatchResult
-	(*Failure)(nil),                 // 5: holdfast.v1.Failure
-	(*LogPosition)(nil),             // 6: holdfast.v1.LogPosition
-	(*ListEventsRequest)(nil),       // 7: holdfast.v1.ListEventsRequest
-	(*ListEventsResponse)(nil),      // 8: holdfast.v1.ListEventsResponse
-	(*EventSummary)(nil),            // 9: holdfast.v1.EventSummary
-	(*GetEventRequest)(nil),         // 10: holdfast.v1.GetEventRequest
-	(*Event)(nil),                   // 11: holdfast.v1.Event
-	(*PictureContent)(nil),          // 12: holdfast.v1.PictureContent
-	(*PaymentAccount)(nil),          // 13: holdfast.v1.PaymentAccount
-	(*Counts)(nil),                  // 14: holdfast.v1.Counts
-	(*SeatsRequest)(nil),            // 15: holdfast.v1.SeatsRequest
-	(*SeatMap)(nil),                 // 16: holdfast.v1.SeatMap
-	(*GetHoldRequest)(nil),          // 17: holdfast.v1.GetHoldRequest
-	(*Hold)(nil),                    // 18: holdfast.v1.Hold
-	(*SeatPrice)(nil),               // 19: holdfast.v1.SeatPrice
-	(*GetOrderRequest)(nil),         // 20: holdfast.v1.GetOrderRequest
-	(*Order)(nil),                   // 21: holdfast.v1.Order
-	(*FailedRefund)(nil),            // 22: holdfast.v1.FailedRefund
-	(*ManualRefund)(nil),            // 23: holdfast.v1.ManualRefund
-	(*OrdersRequest)(nil),           // 24: holdfast.v1.OrdersRequest
-	(*OrderPage)(nil),               // 25: holdfast.v1.OrderPage
-	(*CodesRequest)(nil),            // 26: holdfast.v1.CodesRequest
-	(*CodePage)(nil),                // 27: holdfast.v1.CodePage
-	(*Code)(nil),                    // 28: holdfast.v1.Code
-	(*AuditRequest)(nil),            // 29: holdfast.v1.AuditRequest
-	(*AuditPage)(nil),               // 30: holdfast.v1.AuditPage
-	(*AuditRecord)(nil),             // 31: holdfast.v1.AuditRecord
-	(*WatchRequest)(nil),            // 32: holdfast.v1.WatchRequest
-	(*Changes)(nil),                 // 33: holdfast.v1.Changes
-	(*QueueSummary)(nil),            // 34: holdfast.v1.QueueSummary
-	(*GetQueueRequest)(nil),         // 35: holdfast.v1.GetQueueRequest
-	(*QueueState)(nil),              // 36: holdfast.v1.QueueState
-	(*QueueEntryRequest)(nil),       // 37: holdfast.v1.QueueEntryRequest
-	(*QueueEntry)(nil),              // 38: holdfast.v1.QueueEntry
-	(*VisitorRequest)(nil),          // 39: holdfast.v1.VisitorRequest
-	(*QueueVisitor)(nil),            // 40: holdfast.v1.QueueVisitor
-	(*DrawRecordRequest)(nil),       // 41: holdfast.v1.DrawRecordRequest
-	(*DrawRecordPart)(nil),          // 42: holdfast.v1.DrawRecordPart
-	(*KeysRequest)(nil),             // 43: holdfast.v1.KeysRequest
-	(*KeysResponse)(nil),            // 44: holdfast.v1.KeysResponse
-	(*Key)(nil),                     // 45: holdfast.v1.Key
-	(*RoutesRequest)(nil),           // 46: holdfast.v1.RoutesRequest
-	(*RoutesResponse)(nil),          // 47: holdfast.v1.RoutesResponse
-	(*Member)(nil),                  // 48: holdfast.v1.Member
-	(*Route)(nil),                   // 49: holdfast.v1.Route
-	(*StatusRequest)(nil),           // 50: holdfast.v1.StatusRequest
-	(*StatusResponse)(nil),          // 51: holdfast.v1.StatusResponse
-	(*ShardStatus)(nil),             // 52: holdfast.v1.ShardStatus
-	(*UsersRequest)(nil),            // 53: holdfast.v1.UsersRequest
-	(*UsersResponse)(nil),           // 54: holdfast.v1.UsersResponse
-	(*User)(nil),                    // 55: holdfast.v1.User
-	(*DigestRequest)(nil),           // 56: holdfast.v1.DigestRequest
-	(*DigestResponse)(nil),          // 57: holdfast.v1.DigestResponse
-	(*BackupRequest)(nil),           // 58: holdfast.v1.BackupRequest
-	(*BackupPart)(nil),              // 59: holdfast.v1.BackupPart
-	(*ChangeMemberRequest)(nil),     // 60: holdfast.v1.ChangeMemberRequest
-	(*ChangeMemberResponse)(nil),    // 61: holdfast.v1.ChangeMemberResponse
-	(*DrainRequest)(nil),            // 62: holdfast.v1.DrainRequest
-	(*DrainResponse)(nil),           // 63: holdfast.v1.DrainResponse
-	(*FinalizeUpgradeRequest)(nil),  // 64: holdfast.v1.FinalizeUpgradeRequest
-	(*FinalizeUpgradeResponse)(nil), // 65: holdfast.v1.FinalizeUpgradeResponse
-	(*LeaveRequest)(nil),            // 66: holdfast.v1.LeaveRequest
-	(*LeaveResponse)(nil),           // 67: holdfast.v1.LeaveResponse
-	(*TransferRequest)(nil),         // 68: holdfast.v1.TransferRequest
-	(*TransferResponse)(nil),        // 69: holdfast.v1.TransferResponse
-	(*LeaseRequest)(nil),            // 70: holdfast.v1.LeaseRequest
-	(*LeaseResponse)(nil),           // 71: holdfast.v1.LeaseResponse
-	(*Effect)(nil),                  // 72: holdfast.v1.Effect
-	(*GrantRequest)(nil),            // 73: holdfast.v1.GrantRequest
-	(*GrantResponse)(nil),           // 74: holdfast.v1.GrantResponse
-	(*EffectsRequest)(nil),          // 75: holdfast.v1.EffectsRequest
-	(*EffectsResponse)(nil),         // 76: holdfast.v1.EffectsResponse
-	(*EventProgress)(nil),           // 77: holdfast.v1.EventProgress
-	(*PaymentsRequest)(nil),         // 78: holdfast.v1.PaymentsRequest
-	(*PaymentPage)(nil),             // 79: holdfast.v1.PaymentPage
-	(*Payment)(nil),                 // 80: holdfast.v1.Payment
-	(*Ledger)(nil),                  // 81: holdfast.v1.Ledger
-	(*QuoteRequest)(nil),            // 82: holdfast.v1.QuoteRequest
-	(*QuoteResponse)(nil),           // 83: holdfast.v1.QuoteResponse
-	(*LineItem)(nil),                // 84: holdfast.v1.LineItem
+	(*Batch)(nil),                   // 1: holdfast.v1.Batch
+	(*BatchResult)(nil),             // 2: holdfast.v1.BatchResult
+	(*Failure)(nil),                 // 3: holdfast.v1.Failure
+	(*LogPosition)(nil),             // 4: holdfast.v1.LogPosition
+	(*ReadRequest)(nil),             // 5: holdfast.v1.ReadRequest
+	(*ReadAnswer)(nil),              // 6: holdfast.v1.ReadAnswer
+	(*RoutesRequest)(nil),           // 7: holdfast.v1.RoutesRequest
+	(*RoutesResponse)(nil),          // 8: holdfast.v1.RoutesResponse
+	(*Member)(nil),                  // 9: holdfast.v1.Member
+	(*Route)(nil),                   // 10: holdfast.v1.Route
+	(*StatusRequest)(nil),           // 11: holdfast.v1.StatusRequest
+	(*StatusResponse)(nil),          // 12: holdfast.v1.StatusResponse
+	(*ShardStatus)(nil),             // 13: holdfast.v1.ShardStatus
+	(*DigestRequest)(nil),           // 14: holdfast.v1.DigestRequest
+	(*DigestResponse)(nil),          // 15: holdfast.v1.DigestResponse
+	(*BackupRequest)(nil),           // 16: holdfast.v1.BackupRequest
+	(*BackupPart)(nil),              // 17: holdfast.v1.BackupPart
+	(*ChangeMemberRequest)(nil),     // 18: holdfast.v1.ChangeMemberRequest
+	(*ChangeMemberResponse)(nil),    // 19: holdfast.v1.ChangeMemberResponse
+	(*DrainRequest)(nil),            // 20: holdfast.v1.DrainRequest
+	(*DrainResponse)(nil),           // 21: holdfast.v1.DrainResponse
+	(*FinalizeUpgradeRequest)(nil),  // 22: holdfast.v1.FinalizeUpgradeRequest
+	(*FinalizeUpgradeResponse)(nil), // 23: holdfast.v1.FinalizeUpgradeResponse
+	(*LeaveRequest)(nil),            // 24: holdfast.v1.LeaveRequest
+	(*LeaveResponse)(nil),           // 25: holdfast.v1.LeaveResponse
+	(*TransferRequest)(nil),         // 26: holdfast.v1.TransferRequest
+	(*TransferResponse)(nil),        // 27: holdfast.v1.TransferResponse
 }
 var file_holdfast_proto_depIdxs = []int32{
-	5,  // 0: holdfast.v1.BatchResult.failure:type_name -> holdfast.v1.Failure
-	0,  // 1: holdfast.v1.ListEventsRequest.consistency:type_name -> holdfast.v1.Consistency
-	9,  // 2: holdfast.v1.ListEventsResponse.events:type_name -> holdfast.v1.EventSummary
-	0,  // 3: holdfast.v1.GetEventRequest.consistency:type_name -> holdfast.v1.Consistency
-	6,  // 4: holdfast.v1.Event.log_position:type_name -> holdfast.v1.LogPosition
-	14, // 5: holdfast.v1.Event.total:type_name -> holdfast.v1.Counts
-	14, // 6: holdfast.v1.Event.sections:type_name -> holdfast.v1.Counts
-	14, // 7: holdfast.v1.Event.tiers:type_name -> holdfast.v1.Counts
-	14, // 8: holdfast.v1.Event.allocations:type_name -> holdfast.v1.Counts
-	34, // 9: holdfast.v1.Event.queue:type_name -> holdfast.v1.QueueSummary
-	13, // 10: holdfast.v1.Event.payment_accounts:type_name -> holdfast.v1.PaymentAccount
-	0,  // 11: holdfast.v1.SeatsRequest.consistency:type_name -> holdfast.v1.Consistency
-	6,  // 12: holdfast.v1.SeatMap.log_position:type_name -> holdfast.v1.LogPosition
-	0,  // 13: holdfast.v1.GetHoldRequest.consistency:type_name -> holdfast.v1.Consistency
-	6,  // 14: holdfast.v1.Hold.log_position:type_name -> holdfast.v1.LogPosition
-	83, // 15: holdfast.v1.Hold.quote:type_name -> holdfast.v1.QuoteResponse
-	19, // 16: holdfast.v1.Hold.prices:type_name -> holdfast.v1.SeatPrice
-	0,  // 17: holdfast.v1.GetOrderRequest.consistency:type_name -> holdfast.v1.Consistency
-	6,  // 18: holdfast.v1.Order.log_position:type_name -> holdfast.v1.LogPosition
-	84, // 19: holdfast.v1.Order.line_items:type_name -> holdfast.v1.LineItem
-	22, // 20: holdfast.v1.Order.failed_refunds:type_name -> holdfast.v1.FailedRefund
-	23, // 21: holdfast.v1.Order.manual_refunds:type_name -> holdfast.v1.ManualRefund
-	19, // 22: holdfast.v1.Order.prices:type_name -> holdfast.v1.SeatPrice
-	0,  // 23: holdfast.v1.OrdersRequest.consistency:type_name -> holdfast.v1.Consistency
-	6,  // 24: holdfast.v1.OrderPage.log_position:type_name -> holdfast.v1.LogPosition
-	21, // 25: holdfast.v1.OrderPage.orders:type_name -> holdfast.v1.Order
-	0,  // 26: holdfast.v1.CodesRequest.consistency:type_name -> holdfast.v1.Consistency
-	6,  // 27: holdfast.v1.CodePage.log_position:type_name -> holdfast.v1.LogPosition
-	28, // 28: holdfast.v1.CodePage.codes:type_name -> holdfast.v1.Code
-	6,  // 29: holdfast.v1.AuditPage.log_position:type_name -> holdfast.v1.LogPosition
-	31, // 30: holdfast.v1.AuditPage.records:type_name -> holdfast.v1.AuditRecord
-	6,  // 31: holdfast.v1.Changes.log_position:type_name -> holdfast.v1.LogPosition
-	34, // 32: holdfast.v1.Changes.queue:type_name -> holdfast.v1.QueueSummary
-	14, // 33: holdfast.v1.QueueSummary.units:type_name -> holdfast.v1.Counts
-	0,  // 34: holdfast.v1.GetQueueRequest.consistency:type_name -> holdfast.v1.Consistency
-	6,  // 35: holdfast.v1.QueueState.log_position:type_name -> holdfast.v1.LogPosition
-	34, // 36: holdfast.v1.QueueState.summary:type_name -> holdfast.v1.QueueSummary
-	0,  // 37: holdfast.v1.QueueEntryRequest.consistency:type_name -> holdfast.v1.Consistency
-	6,  // 38: holdfast.v1.QueueEntry.log_position:type_name -> holdfast.v1.LogPosition
-	0,  // 39: holdfast.v1.VisitorRequest.consistency:type_name -> holdfast.v1.Consistency
-	6,  // 40: holdfast.v1.QueueVisitor.log_position:type_name -> holdfast.v1.LogPosition
-	0,  // 41: holdfast.v1.DrawRecordRequest.consistency:type_name -> holdfast.v1.Consistency
-	0,  // 42: holdfast.v1.KeysRequest.consistency:type_name -> holdfast.v1.Consistency
-	45, // 43: holdfast.v1.KeysResponse.keys:type_name -> holdfast.v1.Key
-	48, // 44: holdfast.v1.RoutesResponse.members:type_name -> holdfast.v1.Member
-	49, // 45: holdfast.v1.RoutesResponse.shards:type_name -> holdfast.v1.Route
-	52, // 46: holdfast.v1.StatusResponse.shards:type_name -> holdfast.v1.ShardStatus
-	48, // 47: holdfast.v1.StatusResponse.members:type_name -> holdfast.v1.Member
-	55, // 48: holdfast.v1.UsersResponse.users:type_name -> holdfast.v1.User
-	6,  // 49: holdfast.v1.LeaseResponse.log_position:type_name -> holdfast.v1.LogPosition
-	72, // 50: holdfast.v1.LeaseResponse.effects:type_name -> holdfast.v1.Effect
-	0,  // 51: holdfast.v1.EffectsRequest.consistency:type_name -> holdfast.v1.Consistency
-	6,  // 52: holdfast.v1.EffectsResponse.log_position:type_name -> holdfast.v1.LogPosition
-	72, // 53: holdfast.v1.EffectsResponse.effects:type_name -> holdfast.v1.Effect
-	0,  // 54: holdfast.v1.PaymentsRequest.consistency:type_name -> holdfast.v1.Consistency
-	6,  // 55: holdfast.v1.PaymentPage.log_position:type_name -> holdfast.v1.LogPosition
-	81, // 56: holdfast.v1.PaymentPage.ledger:type_name -> holdfast.v1.Ledger
-	80, // 57: holdfast.v1.PaymentPage.payments:type_name -> holdfast.v1.Payment
-	0,  // 58: holdfast.v1.QuoteRequest.consistency:type_name -> holdfast.v1.Consistency
-	6,  // 59: holdfast.v1.QuoteResponse.log_position:type_name -> holdfast.v1.LogPosition
-	84, // 60: holdfast.v1.QuoteResponse.line_items:type_name -> holdfast.v1.LineItem
-	3,  // 61: holdfast.v1.Claims.Submit:input_type -> holdfast.v1.Batch
-	3,  // 62: holdfast.v1.Claims.Stream:input_type -> holdfast.v1.Batch
-	7,  // 63: holdfast.v1.Events.List:input_type -> holdfast.v1.ListEventsRequest
-	10, // 64: holdfast.v1.Events.Get:input_type -> holdfast.v1.GetEventRequest
-	10, // 65: holdfast.v1.Events.Picture:input_type -> holdfast.v1.GetEventRequest
-	15, // 66: holdfast.v1.Events.Seats:input_type -> holdfast.v1.SeatsRequest
-	17, // 67: holdfast.v1.Events.GetHold:input_type -> holdfast.v1.GetHoldRequest
-	20, // 68: holdfast.v1.Events.GetOrder:input_type -> holdfast.v1.GetOrderRequest
-	24, // 69: holdfast.v1.Events.Orders:input_type -> holdfast.v1.OrdersRequest
-	26, // 70: holdfast.v1.Events.Codes:input_type -> holdfast.v1.CodesRequest
-	29, // 71: holdfast.v1.Events.Audit:input_type -> holdfast.v1.AuditRequest
-	32, // 72: holdfast.v1.Events.Watch:input_type -> holdfast.v1.WatchRequest
-	35, // 73: holdfast.v1.Queue.Get:input_type -> holdfast.v1.GetQueueRequest
-	37, // 74: holdfast.v1.Queue.Entry:input_type -> holdfast.v1.QueueEntryRequest
-	39, // 75: holdfast.v1.Queue.Visitor:input_type -> holdfast.v1.VisitorRequest
-	41, // 76: holdfast.v1.Queue.DrawRecord:input_type -> holdfast.v1.DrawRecordRequest
-	43, // 77: holdfast.v1.Queue.Keys:input_type -> holdfast.v1.KeysRequest
-	1,  // 78: holdfast.v1.Queue.ReportLatency:input_type -> holdfast.v1.LatencyReport
-	46, // 79: holdfast.v1.Cluster.Routes:input_type -> holdfast.v1.RoutesRequest
-	50, // 80: holdfast.v1.Cluster.Status:input_type -> holdfast.v1.StatusRequest
-	56, // 81: holdfast.v1.Cluster.Digest:input_type -> holdfast.v1.DigestRequest
-	53, // 82: holdfast.v1.Cluster.Users:input_type -> holdfast.v1.UsersRequest
-	60, // 83: holdfast.v1.Cluster.ChangeMember:input_type -> holdfast.v1.ChangeMemberRequest
-	62, // 84: holdfast.v1.Cluster.Drain:input_type -> holdfast.v1.DrainRequest
-	64, // 85: holdfast.v1.Cluster.FinalizeUpgrade:input_type -> holdfast.v1.FinalizeUpgradeRequest
-	66, // 86: holdfast.v1.Cluster.Leave:input_type -> holdfast.v1.LeaveRequest
-	58, // 87: holdfast.v1.Cluster.Backup:input_type -> holdfast.v1.BackupRequest
-	68, // 88: holdfast.v1.Cluster.Transfer:input_type -> holdfast.v1.TransferRequest
-	70, // 89: holdfast.v1.Settlement.Lease:input_type -> holdfast.v1.LeaseRequest
-	73, // 90: holdfast.v1.Settlement.Grant:input_type -> holdfast.v1.GrantRequest
-	75, // 91: holdfast.v1.Settlement.Effects:input_type -> holdfast.v1.EffectsRequest
-	78, // 92: holdfast.v1.Settlement.Payments:input_type -> holdfast.v1.PaymentsRequest
-	78, // 93: holdfast.v1.Settlement.Progress:input_type -> holdfast.v1.PaymentsRequest
-	82, // 94: holdfast.v1.Settlement.Quote:input_type -> holdfast.v1.QuoteRequest
-	4,  // 95: holdfast.v1.Claims.Submit:output_type -> holdfast.v1.BatchResult
-	4,  // 96: holdfast.v1.Claims.Stream:output_type -> holdfast.v1.BatchResult
-	8,  // 97: holdfast.v1.Events.List:output_type -> holdfast.v1.ListEventsResponse
-	11, // 98: holdfast.v1.Events.Get:output_type -> holdfast.v1.Event
-	12, // 99: holdfast.v1.Events.Picture:output_type -> holdfast.v1.PictureContent
-	16, // 100: holdfast.v1.Events.Seats:output_type -> holdfast.v1.SeatMap
-	18, // 101: holdfast.v1.Events.GetHold:output_type -> holdfast.v1.Hold
-	21, // 102: holdfast.v1.Events.GetOrder:output_type -> holdfast.v1.Order
-	25, // 103: holdfast.v1.Events.Orders:output_type -> holdfast.v1.OrderPage
-	27, // 104: holdfast.v1.Events.Codes:output_type -> holdfast.v1.CodePage
-	30, // 105: holdfast.v1.Events.Audit:output_type -> holdfast.v1.AuditPage
-	33, // 106: holdfast.v1.Events.Watch:output_type -> holdfast.v1.Changes
-	36, // 107: holdfast.v1.Queue.Get:output_type -> holdfast.v1.QueueState
-	38, // 108: holdfast.v1.Queue.Entry:output_type -> holdfast.v1.QueueEntry
-	40, // 109: holdfast.v1.Queue.Visitor:output_type -> holdfast.v1.QueueVisitor
-	42, // 110: holdfast.v1.Queue.DrawRecord:output_type -> holdfast.v1.DrawRecordPart
-	44, // 111: holdfast.v1.Queue.Keys:output_type -> holdfast.v1.KeysResponse
-	2,  // 112: holdfast.v1.Queue.ReportLatency:output_type -> holdfast.v1.LatencyReported
-	47, // 113: holdfast.v1.Cluster.Routes:output_type -> holdfast.v1.RoutesResponse
-	51, // 114: holdfast.v1.Cluster.Status:output_type -> holdfast.v1.StatusResponse
-	57, // 115: holdfast.v1.Cluster.Digest:output_type -> holdfast.v1.DigestResponse
-	54, // 116: holdfast.v1.Cluster.Users:output_type -> holdfast.v1.UsersResponse
-	61, // 117: holdfast.v1.Cluster.ChangeMember:output_type -> holdfast.v1.ChangeMemberResponse
-	63, // 118: holdfast.v1.Cluster.Drain:output_type -> holdfast.v1.DrainResponse
-	65, // 119: holdfast.v1.Cluster.FinalizeUpgrade:output_type -> holdfast.v1.FinalizeUpgradeResponse
-	67, // 120: holdfast.v1.Cluster.Leave:output_type -> holdfast.v1.LeaveResponse
-	59, // 121: holdfast.v1.Cluster.Backup:output_type -> holdfast.v1.BackupPart
-	69, // 122: holdfast.v1.Cluster.Transfer:output_type -> holdfast.v1.TransferResponse
-	71, // 123: holdfast.v1.Settlement.Lease:output_type -> holdfast.v1.LeaseResponse
-	74, // 124: holdfast.v1.Settlement.Grant:output_type -> holdfast.v1.GrantResponse
-	76, // 125: holdfast.v1.Settlement.Effects:output_type -> holdfast.v1.EffectsResponse
-	79, // 126: holdfast.v1.Settlement.Payments:output_type -> holdfast.v1.PaymentPage
-	77, // 127: holdfast.v1.Settlement.Progress:output_type -> holdfast.v1.EventProgress
-	83, // 128: holdfast.v1.Settlement.Quote:output_type -> holdfast.v1.QuoteResponse
-	95, // [95:129] is the sub-list for method output_type
-	61, // [61:95] is the sub-list for method input_type
-	61, // [61:61] is the sub-list for extension type_name
-	61, // [61:61] is the sub-list for extension extendee
-	0,  // [0:61] is the sub-list for field type_name
+	3,  // 0: holdfast.v1.BatchResult.failure:type_name -> holdfast.v1.Failure
+	0,  // 1: holdfast.v1.ReadRequest.consistency:type_name -> holdfast.v1.Consistency
+	4,  // 2: holdfast.v1.ReadAnswer.log_position:type_name -> holdfast.v1.LogPosition
+	9,  // 3: holdfast.v1.RoutesResponse.members:type_name -> holdfast.v1.Member
+	10, // 4: holdfast.v1.RoutesResponse.shards:type_name -> holdfast.v1.Route
+	13, // 5: holdfast.v1.StatusResponse.shards:type_name -> holdfast.v1.ShardStatus
+	9,  // 6: holdfast.v1.StatusResponse.members:type_name -> holdfast.v1.Member
+	1,  // 7: holdfast.v1.Claims.Submit:input_type -> holdfast.v1.Batch
+	1,  // 8: holdfast.v1.Claims.Stream:input_type -> holdfast.v1.Batch
+	5,  // 9: holdfast.v1.Reads.Get:input_type -> holdfast.v1.ReadRequest
+	5,  // 10: holdfast.v1.Reads.Stream:input_type -> holdfast.v1.ReadRequest
+	7,  // 11: holdfast.v1.Cluster.Routes:input_type -> holdfast.v1.RoutesRequest
+	11, // 12: holdfast.v1.Cluster.Status:input_type -> holdfast.v1.StatusRequest
+	14, // 13: holdfast.v1.Cluster.Digest:input_type -> holdfast.v1.DigestRequest
+	18, // 14: holdfast.v1.Cluster.ChangeMember:input_type -> holdfast.v1.ChangeMemberRequest
+	20, // 15: holdfast.v1.Cluster.Drain:input_type -> holdfast.v1.DrainRequest
+	22, // 16: holdfast.v1.Cluster.FinalizeUpgrade:input_type -> holdfast.v1.FinalizeUpgradeRequest
+	24, // 17: holdfast.v1.Cluster.Leave:input_type -> holdfast.v1.LeaveRequest
+	16, // 18: holdfast.v1.Cluster.Backup:input_type -> holdfast.v1.BackupRequest
+	26, // 19: holdfast.v1.Cluster.Transfer:input_type -> holdfast.v1.TransferRequest
+	2,  // 20: holdfast.v1.Claims.Submit:output_type -> holdfast.v1.BatchResult
+	2,  // 21: holdfast.v1.Claims.Stream:output_type -> holdfast.v1.BatchResult
+	6,  // 22: holdfast.v1.Reads.Get:output_type -> holdfast.v1.ReadAnswer
+	6,  // 23: holdfast.v1.Reads.Stream:output_type -> holdfast.v1.ReadAnswer
+	8,  // 24: holdfast.v1.Cluster.Routes:output_type -> holdfast.v1.RoutesResponse
+	12, // 25: holdfast.v1.Cluster.Status:output_type -> holdfast.v1.StatusResponse
+	15, // 26: holdfast.v1.Cluster.Digest:output_type -> holdfast.v1.DigestResponse
+	19, // 27: holdfast.v1.Cluster.ChangeMember:output_type -> holdfast.v1.ChangeMemberResponse
+	21, // 28: holdfast.v1.Cluster.Drain:output_type -> holdfast.v1.DrainResponse
+	23, // 29: holdfast.v1.Cluster.FinalizeUpgrade:output_type -> holdfast.v1.FinalizeUpgradeResponse
+	25, // 30: holdfast.v1.Cluster.Leave:output_type -> holdfast.v1.LeaveResponse
+	17, // 31: holdfast.v1.Cluster.Backup:output_type -> holdfast.v1.BackupPart
+	27, // 32: holdfast.v1.Cluster.Transfer:output_type -> holdfast.v1.TransferResponse
+	20, // [20:33] is the sub-list for method output_type
+	7,  // [7:20] is the sub-list for method input_type
+	7,  // [7:7] is the sub-list for extension type_name
+	7,  // [7:7] is the sub-list for extension extendee
+	0,  // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_holdfast_proto_init() }
@@ -7690,9 +2141,9 @@ func file_holdfast_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_holdfast_proto_rawDesc), len(file_holdfast_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   84,
+			NumMessages:   27,
 			NumExtensions: 0,
-			NumServices:   5,
+			NumServices:   3,
 		},
 		GoTypes:           file_holdfast_proto_goTypes,
 		DependencyIndexes: file_holdfast_proto_depIdxs,

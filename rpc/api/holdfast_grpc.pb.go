@@ -1,10 +1,11 @@
 // The gRPC API of a holdfast node. Go programs use package client instead.
 //
-// Changes of a shard are sent as packed commands (package fsm/command), many in one message. The server checks them and
-// writes them to the shard's log unchanged. Reads, and everything about the cluster, have their own messages.
+// Changes of a shard are sent as packed commands (package internal/command), many in one message. The server checks them and
+// writes them to the shard's log unchanged. Reads travel as CBOR in one envelope. Everything about the cluster has its
+// own messages.
 //
 // An error is a gRPC status with a google.rpc.ErrorInfo. Its domain is "holdfast" and its reason the name of a
-// holdfast.Kind, such as "not_leader": see package rpc/convert. A refusal by the shard is not an error, but an outcome
+// holdfast.Kind, such as "not_leader": see rpc/errors.go. A refusal by the shard is not an error, but an outcome
 // in the packed result.
 //
 // Units: names end in _ms, _us or _minor (minor units of a currency). "Hold clock" is the shard's clock that stops
@@ -176,117 +177,47 @@ var Claims_ServiceDesc = grpc.ServiceDesc{
 }
 
 const (
-	Events_List_FullMethodName     = "/holdfast.v1.Events/List"
-	Events_Get_FullMethodName      = "/holdfast.v1.Events/Get"
-	Events_Picture_FullMethodName  = "/holdfast.v1.Events/Picture"
-	Events_Seats_FullMethodName    = "/holdfast.v1.Events/Seats"
-	Events_GetHold_FullMethodName  = "/holdfast.v1.Events/GetHold"
-	Events_GetOrder_FullMethodName = "/holdfast.v1.Events/GetOrder"
-	Events_Orders_FullMethodName   = "/holdfast.v1.Events/Orders"
-	Events_Codes_FullMethodName    = "/holdfast.v1.Events/Codes"
-	Events_Audit_FullMethodName    = "/holdfast.v1.Events/Audit"
-	Events_Watch_FullMethodName    = "/holdfast.v1.Events/Watch"
+	Reads_Get_FullMethodName    = "/holdfast.v1.Reads/Get"
+	Reads_Stream_FullMethodName = "/holdfast.v1.Reads/Stream"
 )
 
-// EventsClient is the client API for Events service.
+// ReadsClient is the client API for Reads service.
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Events reads events, holds and orders. See Consistency for which member answers.
-type EventsClient interface {
-	List(ctx context.Context, in *ListEventsRequest, opts ...grpc.CallOption) (*ListEventsResponse, error)
-	Get(ctx context.Context, in *GetEventRequest, opts ...grpc.CallOption) (*Event, error)
-	// The picture of an event; NOT_FOUND if it has none.
-	Picture(ctx context.Context, in *GetEventRequest, opts ...grpc.CallOption) (*PictureContent, error)
-	// Seats returns the state of every unit at one revision.
-	Seats(ctx context.Context, in *SeatsRequest, opts ...grpc.CallOption) (*SeatMap, error)
-	GetHold(ctx context.Context, in *GetHoldRequest, opts ...grpc.CallOption) (*Hold, error)
-	GetOrder(ctx context.Context, in *GetOrderRequest, opts ...grpc.CallOption) (*Order, error)
-	// Orders returns all orders of an event, from one consistent state.
-	Orders(ctx context.Context, in *OrdersRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[OrderPage], error)
-	// Codes returns the access codes of an event, from one consistent state.
-	Codes(ctx context.Context, in *CodesRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[CodePage], error)
-	// Audit returns the latest changes by organizers and operators, oldest first.
-	Audit(ctx context.Context, in *AuditRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[AuditPage], error)
-	// Watch sends the changes of an event, in order of revision, from the requested revision on.
-	Watch(ctx context.Context, in *WatchRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[Changes], error)
+// Reads carries every read. Package internal/query has their table, and their requests and answers.
+type ReadsClient interface {
+	// Get is for reads that have one answer.
+	Get(ctx context.Context, in *ReadRequest, opts ...grpc.CallOption) (*ReadAnswer, error)
+	// Stream is for reads that answer in pages, and for watches.
+	Stream(ctx context.Context, in *ReadRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[ReadAnswer], error)
 }
 
-type eventsClient struct {
+type readsClient struct {
 	cc grpc.ClientConnInterface
 }
 
-func NewEventsClient(cc grpc.ClientConnInterface) EventsClient {
-	return &eventsClient{cc}
+func NewReadsClient(cc grpc.ClientConnInterface) ReadsClient {
+	return &readsClient{cc}
 }
 
-func (c *eventsClient) List(ctx context.Context, in *ListEventsRequest, opts ...grpc.CallOption) (*ListEventsResponse, error) {
+func (c *readsClient) Get(ctx context.Context, in *ReadRequest, opts ...grpc.CallOption) (*ReadAnswer, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(ListEventsResponse)
-	err := c.cc.Invoke(ctx, Events_List_FullMethodName, in, out, cOpts...)
+	out := new(ReadAnswer)
+	err := c.cc.Invoke(ctx, Reads_Get_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
 	return out, nil
 }
 
-func (c *eventsClient) Get(ctx context.Context, in *GetEventRequest, opts ...grpc.CallOption) (*Event, error) {
+func (c *readsClient) Stream(ctx context.Context, in *ReadRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[ReadAnswer], error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(Event)
-	err := c.cc.Invoke(ctx, Events_Get_FullMethodName, in, out, cOpts...)
+	stream, err := c.cc.NewStream(ctx, &Reads_ServiceDesc.Streams[0], Reads_Stream_FullMethodName, cOpts...)
 	if err != nil {
 		return nil, err
 	}
-	return out, nil
-}
-
-func (c *eventsClient) Picture(ctx context.Context, in *GetEventRequest, opts ...grpc.CallOption) (*PictureContent, error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(PictureContent)
-	err := c.cc.Invoke(ctx, Events_Picture_FullMethodName, in, out, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
-}
-
-func (c *eventsClient) Seats(ctx context.Context, in *SeatsRequest, opts ...grpc.CallOption) (*SeatMap, error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(SeatMap)
-	err := c.cc.Invoke(ctx, Events_Seats_FullMethodName, in, out, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
-}
-
-func (c *eventsClient) GetHold(ctx context.Context, in *GetHoldRequest, opts ...grpc.CallOption) (*Hold, error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(Hold)
-	err := c.cc.Invoke(ctx, Events_GetHold_FullMethodName, in, out, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
-}
-
-func (c *eventsClient) GetOrder(ctx context.Context, in *GetOrderRequest, opts ...grpc.CallOption) (*Order, error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(Order)
-	err := c.cc.Invoke(ctx, Events_GetOrder_FullMethodName, in, out, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
-}
-
-func (c *eventsClient) Orders(ctx context.Context, in *OrdersRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[OrderPage], error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	stream, err := c.cc.NewStream(ctx, &Events_ServiceDesc.Streams[0], Events_Orders_FullMethodName, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	x := &grpc.GenericClientStream[OrdersRequest, OrderPage]{ClientStream: stream}
+	x := &grpc.GenericClientStream[ReadRequest, ReadAnswer]{ClientStream: stream}
 	if err := x.ClientStream.SendMsg(in); err != nil {
 		return nil, err
 	}
@@ -297,661 +228,100 @@ func (c *eventsClient) Orders(ctx context.Context, in *OrdersRequest, opts ...gr
 }
 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
-type Events_OrdersClient = grpc.ServerStreamingClient[OrderPage]
+type Reads_StreamClient = grpc.ServerStreamingClient[ReadAnswer]
 
-func (c *eventsClient) Codes(ctx context.Context, in *CodesRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[CodePage], error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	stream, err := c.cc.NewStream(ctx, &Events_ServiceDesc.Streams[1], Events_Codes_FullMethodName, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	x := &grpc.GenericClientStream[CodesRequest, CodePage]{ClientStream: stream}
-	if err := x.ClientStream.SendMsg(in); err != nil {
-		return nil, err
-	}
-	if err := x.ClientStream.CloseSend(); err != nil {
-		return nil, err
-	}
-	return x, nil
-}
-
-// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
-type Events_CodesClient = grpc.ServerStreamingClient[CodePage]
-
-func (c *eventsClient) Audit(ctx context.Context, in *AuditRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[AuditPage], error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	stream, err := c.cc.NewStream(ctx, &Events_ServiceDesc.Streams[2], Events_Audit_FullMethodName, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	x := &grpc.GenericClientStream[AuditRequest, AuditPage]{ClientStream: stream}
-	if err := x.ClientStream.SendMsg(in); err != nil {
-		return nil, err
-	}
-	if err := x.ClientStream.CloseSend(); err != nil {
-		return nil, err
-	}
-	return x, nil
-}
-
-// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
-type Events_AuditClient = grpc.ServerStreamingClient[AuditPage]
-
-func (c *eventsClient) Watch(ctx context.Context, in *WatchRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[Changes], error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	stream, err := c.cc.NewStream(ctx, &Events_ServiceDesc.Streams[3], Events_Watch_FullMethodName, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	x := &grpc.GenericClientStream[WatchRequest, Changes]{ClientStream: stream}
-	if err := x.ClientStream.SendMsg(in); err != nil {
-		return nil, err
-	}
-	if err := x.ClientStream.CloseSend(); err != nil {
-		return nil, err
-	}
-	return x, nil
-}
-
-// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
-type Events_WatchClient = grpc.ServerStreamingClient[Changes]
-
-// EventsServer is the server API for Events service.
-// All implementations must embed UnimplementedEventsServer
+// ReadsServer is the server API for Reads service.
+// All implementations must embed UnimplementedReadsServer
 // for forward compatibility.
 //
-// Events reads events, holds and orders. See Consistency for which member answers.
-type EventsServer interface {
-	List(context.Context, *ListEventsRequest) (*ListEventsResponse, error)
-	Get(context.Context, *GetEventRequest) (*Event, error)
-	// The picture of an event; NOT_FOUND if it has none.
-	Picture(context.Context, *GetEventRequest) (*PictureContent, error)
-	// Seats returns the state of every unit at one revision.
-	Seats(context.Context, *SeatsRequest) (*SeatMap, error)
-	GetHold(context.Context, *GetHoldRequest) (*Hold, error)
-	GetOrder(context.Context, *GetOrderRequest) (*Order, error)
-	// Orders returns all orders of an event, from one consistent state.
-	Orders(*OrdersRequest, grpc.ServerStreamingServer[OrderPage]) error
-	// Codes returns the access codes of an event, from one consistent state.
-	Codes(*CodesRequest, grpc.ServerStreamingServer[CodePage]) error
-	// Audit returns the latest changes by organizers and operators, oldest first.
-	Audit(*AuditRequest, grpc.ServerStreamingServer[AuditPage]) error
-	// Watch sends the changes of an event, in order of revision, from the requested revision on.
-	Watch(*WatchRequest, grpc.ServerStreamingServer[Changes]) error
-	mustEmbedUnimplementedEventsServer()
+// Reads carries every read. Package internal/query has their table, and their requests and answers.
+type ReadsServer interface {
+	// Get is for reads that have one answer.
+	Get(context.Context, *ReadRequest) (*ReadAnswer, error)
+	// Stream is for reads that answer in pages, and for watches.
+	Stream(*ReadRequest, grpc.ServerStreamingServer[ReadAnswer]) error
+	mustEmbedUnimplementedReadsServer()
 }
 
-// UnimplementedEventsServer must be embedded to have
+// UnimplementedReadsServer must be embedded to have
 // forward compatible implementations.
 //
 // NOTE: this should be embedded by value instead of pointer to avoid a nil
 // pointer dereference when methods are called.
-type UnimplementedEventsServer struct{}
+type UnimplementedReadsServer struct{}
 
-func (UnimplementedEventsServer) List(context.Context, *ListEventsRequest) (*ListEventsResponse, error) {
-	return nil, status.Error(codes.Unimplemented, "method List not implemented")
-}
-func (UnimplementedEventsServer) Get(context.Context, *GetEventRequest) (*Event, error) {
+func (UnimplementedReadsServer) Get(context.Context, *ReadRequest) (*ReadAnswer, error) {
 	return nil, status.Error(codes.Unimplemented, "method Get not implemented")
 }
-func (UnimplementedEventsServer) Picture(context.Context, *GetEventRequest) (*PictureContent, error) {
-	return nil, status.Error(codes.Unimplemented, "method Picture not implemented")
+func (UnimplementedReadsServer) Stream(*ReadRequest, grpc.ServerStreamingServer[ReadAnswer]) error {
+	return status.Error(codes.Unimplemented, "method Stream not implemented")
 }
-func (UnimplementedEventsServer) Seats(context.Context, *SeatsRequest) (*SeatMap, error) {
-	return nil, status.Error(codes.Unimplemented, "method Seats not implemented")
-}
-func (UnimplementedEventsServer) GetHold(context.Context, *GetHoldRequest) (*Hold, error) {
-	return nil, status.Error(codes.Unimplemented, "method GetHold not implemented")
-}
-func (UnimplementedEventsServer) GetOrder(context.Context, *GetOrderRequest) (*Order, error) {
-	return nil, status.Error(codes.Unimplemented, "method GetOrder not implemented")
-}
-func (UnimplementedEventsServer) Orders(*OrdersRequest, grpc.ServerStreamingServer[OrderPage]) error {
-	return status.Error(codes.Unimplemented, "method Orders not implemented")
-}
-func (UnimplementedEventsServer) Codes(*CodesRequest, grpc.ServerStreamingServer[CodePage]) error {
-	return status.Error(codes.Unimplemented, "method Codes not implemented")
-}
-func (UnimplementedEventsServer) Audit(*AuditRequest, grpc.ServerStreamingServer[AuditPage]) error {
-	return status.Error(codes.Unimplemented, "method Audit not implemented")
-}
-func (UnimplementedEventsServer) Watch(*WatchRequest, grpc.ServerStreamingServer[Changes]) error {
-	return status.Error(codes.Unimplemented, "method Watch not implemented")
-}
-func (UnimplementedEventsServer) mustEmbedUnimplementedEventsServer() {}
-func (UnimplementedEventsServer) testEmbeddedByValue()                {}
+func (UnimplementedReadsServer) mustEmbedUnimplementedReadsServer() {}
+func (UnimplementedReadsServer) testEmbeddedByValue()               {}
 
-// UnsafeEventsServer may be embedded to opt out of forward compatibility for this service.
-// Use of this interface is not recommended, as added methods to EventsServer will
+// UnsafeReadsServer may be embedded to opt out of forward compatibility for this service.
+// Use of this interface is not recommended, as added methods to ReadsServer will
 // result in compilation errors.
-type UnsafeEventsServer interface {
-	mustEmbedUnimplementedEventsServer()
+type UnsafeReadsServer interface {
+	mustEmbedUnimplementedReadsServer()
 }
 
-func RegisterEventsServer(s grpc.ServiceRegistrar, srv EventsServer) {
-	// If the following call panics, it indicates UnimplementedEventsServer was
+func RegisterReadsServer(s grpc.ServiceRegistrar, srv ReadsServer) {
+	// If the following call panics, it indicates UnimplementedReadsServer was
 	// embedded by pointer and is nil.  This will cause panics if an
 	// unimplemented method is ever invoked, so we test this at initialization
 	// time to prevent it from happening at runtime later due to I/O.
 	if t, ok := srv.(interface{ testEmbeddedByValue() }); ok {
 		t.testEmbeddedByValue()
 	}
-	s.RegisterService(&Events_ServiceDesc, srv)
+	s.RegisterService(&Reads_ServiceDesc, srv)
 }
 
-func _Events_List_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(ListEventsRequest)
+func _Reads_Get_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ReadRequest)
 	if err := dec(in); err != nil {
 		return nil, err
 	}
 	if interceptor == nil {
-		return srv.(EventsServer).List(ctx, in)
+		return srv.(ReadsServer).Get(ctx, in)
 	}
 	info := &grpc.UnaryServerInfo{
 		Server:     srv,
-		FullMethod: Events_List_FullMethodName,
+		FullMethod: Reads_Get_FullMethodName,
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(EventsServer).List(ctx, req.(*ListEventsRequest))
+		return srv.(ReadsServer).Get(ctx, req.(*ReadRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
 
-func _Events_Get_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(GetEventRequest)
-	if err := dec(in); err != nil {
-		return nil, err
-	}
-	if interceptor == nil {
-		return srv.(EventsServer).Get(ctx, in)
-	}
-	info := &grpc.UnaryServerInfo{
-		Server:     srv,
-		FullMethod: Events_Get_FullMethodName,
-	}
-	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(EventsServer).Get(ctx, req.(*GetEventRequest))
-	}
-	return interceptor(ctx, in, info, handler)
-}
-
-func _Events_Picture_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(GetEventRequest)
-	if err := dec(in); err != nil {
-		return nil, err
-	}
-	if interceptor == nil {
-		return srv.(EventsServer).Picture(ctx, in)
-	}
-	info := &grpc.UnaryServerInfo{
-		Server:     srv,
-		FullMethod: Events_Picture_FullMethodName,
-	}
-	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(EventsServer).Picture(ctx, req.(*GetEventRequest))
-	}
-	return interceptor(ctx, in, info, handler)
-}
-
-func _Events_Seats_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(SeatsRequest)
-	if err := dec(in); err != nil {
-		return nil, err
-	}
-	if interceptor == nil {
-		return srv.(EventsServer).Seats(ctx, in)
-	}
-	info := &grpc.UnaryServerInfo{
-		Server:     srv,
-		FullMethod: Events_Seats_FullMethodName,
-	}
-	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(EventsServer).Seats(ctx, req.(*SeatsRequest))
-	}
-	return interceptor(ctx, in, info, handler)
-}
-
-func _Events_GetHold_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(GetHoldRequest)
-	if err := dec(in); err != nil {
-		return nil, err
-	}
-	if interceptor == nil {
-		return srv.(EventsServer).GetHold(ctx, in)
-	}
-	info := &grpc.UnaryServerInfo{
-		Server:     srv,
-		FullMethod: Events_GetHold_FullMethodName,
-	}
-	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(EventsServer).GetHold(ctx, req.(*GetHoldRequest))
-	}
-	return interceptor(ctx, in, info, handler)
-}
-
-func _Events_GetOrder_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(GetOrderRequest)
-	if err := dec(in); err != nil {
-		return nil, err
-	}
-	if interceptor == nil {
-		return srv.(EventsServer).GetOrder(ctx, in)
-	}
-	info := &grpc.UnaryServerInfo{
-		Server:     srv,
-		FullMethod: Events_GetOrder_FullMethodName,
-	}
-	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(EventsServer).GetOrder(ctx, req.(*GetOrderRequest))
-	}
-	return interceptor(ctx, in, info, handler)
-}
-
-func _Events_Orders_Handler(srv interface{}, stream grpc.ServerStream) error {
-	m := new(OrdersRequest)
+func _Reads_Stream_Handler(srv interface{}, stream grpc.ServerStream) error {
+	m := new(ReadRequest)
 	if err := stream.RecvMsg(m); err != nil {
 		return err
 	}
-	return srv.(EventsServer).Orders(m, &grpc.GenericServerStream[OrdersRequest, OrderPage]{ServerStream: stream})
+	return srv.(ReadsServer).Stream(m, &grpc.GenericServerStream[ReadRequest, ReadAnswer]{ServerStream: stream})
 }
 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
-type Events_OrdersServer = grpc.ServerStreamingServer[OrderPage]
+type Reads_StreamServer = grpc.ServerStreamingServer[ReadAnswer]
 
-func _Events_Codes_Handler(srv interface{}, stream grpc.ServerStream) error {
-	m := new(CodesRequest)
-	if err := stream.RecvMsg(m); err != nil {
-		return err
-	}
-	return srv.(EventsServer).Codes(m, &grpc.GenericServerStream[CodesRequest, CodePage]{ServerStream: stream})
-}
-
-// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
-type Events_CodesServer = grpc.ServerStreamingServer[CodePage]
-
-func _Events_Audit_Handler(srv interface{}, stream grpc.ServerStream) error {
-	m := new(AuditRequest)
-	if err := stream.RecvMsg(m); err != nil {
-		return err
-	}
-	return srv.(EventsServer).Audit(m, &grpc.GenericServerStream[AuditRequest, AuditPage]{ServerStream: stream})
-}
-
-// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
-type Events_AuditServer = grpc.ServerStreamingServer[AuditPage]
-
-func _Events_Watch_Handler(srv interface{}, stream grpc.ServerStream) error {
-	m := new(WatchRequest)
-	if err := stream.RecvMsg(m); err != nil {
-		return err
-	}
-	return srv.(EventsServer).Watch(m, &grpc.GenericServerStream[WatchRequest, Changes]{ServerStream: stream})
-}
-
-// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
-type Events_WatchServer = grpc.ServerStreamingServer[Changes]
-
-// Events_ServiceDesc is the grpc.ServiceDesc for Events service.
+// Reads_ServiceDesc is the grpc.ServiceDesc for Reads service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
-var Events_ServiceDesc = grpc.ServiceDesc{
-	ServiceName: "holdfast.v1.Events",
-	HandlerType: (*EventsServer)(nil),
+var Reads_ServiceDesc = grpc.ServiceDesc{
+	ServiceName: "holdfast.v1.Reads",
+	HandlerType: (*ReadsServer)(nil),
 	Methods: []grpc.MethodDesc{
 		{
-			MethodName: "List",
-			Handler:    _Events_List_Handler,
-		},
-		{
 			MethodName: "Get",
-			Handler:    _Events_Get_Handler,
-		},
-		{
-			MethodName: "Picture",
-			Handler:    _Events_Picture_Handler,
-		},
-		{
-			MethodName: "Seats",
-			Handler:    _Events_Seats_Handler,
-		},
-		{
-			MethodName: "GetHold",
-			Handler:    _Events_GetHold_Handler,
-		},
-		{
-			MethodName: "GetOrder",
-			Handler:    _Events_GetOrder_Handler,
+			Handler:    _Reads_Get_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{
 		{
-			StreamName:    "Orders",
-			Handler:       _Events_Orders_Handler,
-			ServerStreams: true,
-		},
-		{
-			StreamName:    "Codes",
-			Handler:       _Events_Codes_Handler,
-			ServerStreams: true,
-		},
-		{
-			StreamName:    "Audit",
-			Handler:       _Events_Audit_Handler,
-			ServerStreams: true,
-		},
-		{
-			StreamName:    "Watch",
-			Handler:       _Events_Watch_Handler,
-			ServerStreams: true,
-		},
-	},
-	Metadata: "holdfast.proto",
-}
-
-const (
-	Queue_Get_FullMethodName           = "/holdfast.v1.Queue/Get"
-	Queue_Entry_FullMethodName         = "/holdfast.v1.Queue/Entry"
-	Queue_Visitor_FullMethodName       = "/holdfast.v1.Queue/Visitor"
-	Queue_DrawRecord_FullMethodName    = "/holdfast.v1.Queue/DrawRecord"
-	Queue_Keys_FullMethodName          = "/holdfast.v1.Queue/Keys"
-	Queue_ReportLatency_FullMethodName = "/holdfast.v1.Queue/ReportLatency"
-)
-
-// QueueClient is the client API for Queue service.
-//
-// For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
-//
-// Queue reads the queues of events and the public keys of frontends. See Consistency for which member answers.
-type QueueClient interface {
-	Get(ctx context.Context, in *GetQueueRequest, opts ...grpc.CallOption) (*QueueState, error)
-	// Entry returns the state of a queue entry. The request has to prove that the caller owns it.
-	Entry(ctx context.Context, in *QueueEntryRequest, opts ...grpc.CallOption) (*QueueEntry, error)
-	// Visitor returns the session and the holds of a buyer.
-	Visitor(ctx context.Context, in *VisitorRequest, opts ...grpc.CallOption) (*QueueVisitor, error)
-	// DrawRecord returns the public record of a draw, as JSON. Package fsm/draw verifies it.
-	DrawRecord(ctx context.Context, in *DrawRecordRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[DrawRecordPart], error)
-	// Keys returns the public keys of frontends.
-	Keys(ctx context.Context, in *KeysRequest, opts ...grpc.CallOption) (*KeysResponse, error)
-	// ReportLatency tells the shard's leader how long buyers waited at a frontend. It writes no log entry.
-	ReportLatency(ctx context.Context, in *LatencyReport, opts ...grpc.CallOption) (*LatencyReported, error)
-}
-
-type queueClient struct {
-	cc grpc.ClientConnInterface
-}
-
-func NewQueueClient(cc grpc.ClientConnInterface) QueueClient {
-	return &queueClient{cc}
-}
-
-func (c *queueClient) Get(ctx context.Context, in *GetQueueRequest, opts ...grpc.CallOption) (*QueueState, error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(QueueState)
-	err := c.cc.Invoke(ctx, Queue_Get_FullMethodName, in, out, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
-}
-
-func (c *queueClient) Entry(ctx context.Context, in *QueueEntryRequest, opts ...grpc.CallOption) (*QueueEntry, error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(QueueEntry)
-	err := c.cc.Invoke(ctx, Queue_Entry_FullMethodName, in, out, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
-}
-
-func (c *queueClient) Visitor(ctx context.Context, in *VisitorRequest, opts ...grpc.CallOption) (*QueueVisitor, error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(QueueVisitor)
-	err := c.cc.Invoke(ctx, Queue_Visitor_FullMethodName, in, out, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
-}
-
-func (c *queueClient) DrawRecord(ctx context.Context, in *DrawRecordRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[DrawRecordPart], error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	stream, err := c.cc.NewStream(ctx, &Queue_ServiceDesc.Streams[0], Queue_DrawRecord_FullMethodName, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	x := &grpc.GenericClientStream[DrawRecordRequest, DrawRecordPart]{ClientStream: stream}
-	if err := x.ClientStream.SendMsg(in); err != nil {
-		return nil, err
-	}
-	if err := x.ClientStream.CloseSend(); err != nil {
-		return nil, err
-	}
-	return x, nil
-}
-
-// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
-type Queue_DrawRecordClient = grpc.ServerStreamingClient[DrawRecordPart]
-
-func (c *queueClient) Keys(ctx context.Context, in *KeysRequest, opts ...grpc.CallOption) (*KeysResponse, error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(KeysResponse)
-	err := c.cc.Invoke(ctx, Queue_Keys_FullMethodName, in, out, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
-}
-
-func (c *queueClient) ReportLatency(ctx context.Context, in *LatencyReport, opts ...grpc.CallOption) (*LatencyReported, error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(LatencyReported)
-	err := c.cc.Invoke(ctx, Queue_ReportLatency_FullMethodName, in, out, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
-}
-
-// QueueServer is the server API for Queue service.
-// All implementations must embed UnimplementedQueueServer
-// for forward compatibility.
-//
-// Queue reads the queues of events and the public keys of frontends. See Consistency for which member answers.
-type QueueServer interface {
-	Get(context.Context, *GetQueueRequest) (*QueueState, error)
-	// Entry returns the state of a queue entry. The request has to prove that the caller owns it.
-	Entry(context.Context, *QueueEntryRequest) (*QueueEntry, error)
-	// Visitor returns the session and the holds of a buyer.
-	Visitor(context.Context, *VisitorRequest) (*QueueVisitor, error)
-	// DrawRecord returns the public record of a draw, as JSON. Package fsm/draw verifies it.
-	DrawRecord(*DrawRecordRequest, grpc.ServerStreamingServer[DrawRecordPart]) error
-	// Keys returns the public keys of frontends.
-	Keys(context.Context, *KeysRequest) (*KeysResponse, error)
-	// ReportLatency tells the shard's leader how long buyers waited at a frontend. It writes no log entry.
-	ReportLatency(context.Context, *LatencyReport) (*LatencyReported, error)
-	mustEmbedUnimplementedQueueServer()
-}
-
-// UnimplementedQueueServer must be embedded to have
-// forward compatible implementations.
-//
-// NOTE: this should be embedded by value instead of pointer to avoid a nil
-// pointer dereference when methods are called.
-type UnimplementedQueueServer struct{}
-
-func (UnimplementedQueueServer) Get(context.Context, *GetQueueRequest) (*QueueState, error) {
-	return nil, status.Error(codes.Unimplemented, "method Get not implemented")
-}
-func (UnimplementedQueueServer) Entry(context.Context, *QueueEntryRequest) (*QueueEntry, error) {
-	return nil, status.Error(codes.Unimplemented, "method Entry not implemented")
-}
-func (UnimplementedQueueServer) Visitor(context.Context, *VisitorRequest) (*QueueVisitor, error) {
-	return nil, status.Error(codes.Unimplemented, "method Visitor not implemented")
-}
-func (UnimplementedQueueServer) DrawRecord(*DrawRecordRequest, grpc.ServerStreamingServer[DrawRecordPart]) error {
-	return status.Error(codes.Unimplemented, "method DrawRecord not implemented")
-}
-func (UnimplementedQueueServer) Keys(context.Context, *KeysRequest) (*KeysResponse, error) {
-	return nil, status.Error(codes.Unimplemented, "method Keys not implemented")
-}
-func (UnimplementedQueueServer) ReportLatency(context.Context, *LatencyReport) (*LatencyReported, error) {
-	return nil, status.Error(codes.Unimplemented, "method ReportLatency not implemented")
-}
-func (UnimplementedQueueServer) mustEmbedUnimplementedQueueServer() {}
-func (UnimplementedQueueServer) testEmbeddedByValue()               {}
-
-// UnsafeQueueServer may be embedded to opt out of forward compatibility for this service.
-// Use of this interface is not recommended, as added methods to QueueServer will
-// result in compilation errors.
-type UnsafeQueueServer interface {
-	mustEmbedUnimplementedQueueServer()
-}
-
-func RegisterQueueServer(s grpc.ServiceRegistrar, srv QueueServer) {
-	// If the following call panics, it indicates UnimplementedQueueServer was
-	// embedded by pointer and is nil.  This will cause panics if an
-	// unimplemented method is ever invoked, so we test this at initialization
-	// time to prevent it from happening at runtime later due to I/O.
-	if t, ok := srv.(interface{ testEmbeddedByValue() }); ok {
-		t.testEmbeddedByValue()
-	}
-	s.RegisterService(&Queue_ServiceDesc, srv)
-}
-
-func _Queue_Get_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(GetQueueRequest)
-	if err := dec(in); err != nil {
-		return nil, err
-	}
-	if interceptor == nil {
-		return srv.(QueueServer).Get(ctx, in)
-	}
-	info := &grpc.UnaryServerInfo{
-		Server:     srv,
-		FullMethod: Queue_Get_FullMethodName,
-	}
-	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(QueueServer).Get(ctx, req.(*GetQueueRequest))
-	}
-	return interceptor(ctx, in, info, handler)
-}
-
-func _Queue_Entry_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(QueueEntryRequest)
-	if err := dec(in); err != nil {
-		return nil, err
-	}
-	if interceptor == nil {
-		return srv.(QueueServer).Entry(ctx, in)
-	}
-	info := &grpc.UnaryServerInfo{
-		Server:     srv,
-		FullMethod: Queue_Entry_FullMethodName,
-	}
-	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(QueueServer).Entry(ctx, req.(*QueueEntryRequest))
-	}
-	return interceptor(ctx, in, info, handler)
-}
-
-func _Queue_Visitor_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(VisitorRequest)
-	if err := dec(in); err != nil {
-		return nil, err
-	}
-	if interceptor == nil {
-		return srv.(QueueServer).Visitor(ctx, in)
-	}
-	info := &grpc.UnaryServerInfo{
-		Server:     srv,
-		FullMethod: Queue_Visitor_FullMethodName,
-	}
-	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(QueueServer).Visitor(ctx, req.(*VisitorRequest))
-	}
-	return interceptor(ctx, in, info, handler)
-}
-
-func _Queue_DrawRecord_Handler(srv interface{}, stream grpc.ServerStream) error {
-	m := new(DrawRecordRequest)
-	if err := stream.RecvMsg(m); err != nil {
-		return err
-	}
-	return srv.(QueueServer).DrawRecord(m, &grpc.GenericServerStream[DrawRecordRequest, DrawRecordPart]{ServerStream: stream})
-}
-
-// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
-type Queue_DrawRecordServer = grpc.ServerStreamingServer[DrawRecordPart]
-
-func _Queue_Keys_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(KeysRequest)
-	if err := dec(in); err != nil {
-		return nil, err
-	}
-	if interceptor == nil {
-		return srv.(QueueServer).Keys(ctx, in)
-	}
-	info := &grpc.UnaryServerInfo{
-		Server:     srv,
-		FullMethod: Queue_Keys_FullMethodName,
-	}
-	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(QueueServer).Keys(ctx, req.(*KeysRequest))
-	}
-	return interceptor(ctx, in, info, handler)
-}
-
-func _Queue_ReportLatency_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(LatencyReport)
-	if err := dec(in); err != nil {
-		return nil, err
-	}
-	if interceptor == nil {
-		return srv.(QueueServer).ReportLatency(ctx, in)
-	}
-	info := &grpc.UnaryServerInfo{
-		Server:     srv,
-		FullMethod: Queue_ReportLatency_FullMethodName,
-	}
-	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(QueueServer).ReportLatency(ctx, req.(*LatencyReport))
-	}
-	return interceptor(ctx, in, info, handler)
-}
-
-// Queue_ServiceDesc is the grpc.ServiceDesc for Queue service.
-// It's only intended for direct use with grpc.RegisterService,
-// and not to be introspected or modified (even as a copy)
-var Queue_ServiceDesc = grpc.ServiceDesc{
-	ServiceName: "holdfast.v1.Queue",
-	HandlerType: (*QueueServer)(nil),
-	Methods: []grpc.MethodDesc{
-		{
-			MethodName: "Get",
-			Handler:    _Queue_Get_Handler,
-		},
-		{
-			MethodName: "Entry",
-			Handler:    _Queue_Entry_Handler,
-		},
-		{
-			MethodName: "Visitor",
-			Handler:    _Queue_Visitor_Handler,
-		},
-		{
-			MethodName: "Keys",
-			Handler:    _Queue_Keys_Handler,
-		},
-		{
-			MethodName: "ReportLatency",
-			Handler:    _Queue_ReportLatency_Handler,
-		},
-	},
-	Streams: []grpc.StreamDesc{
-		{
-			StreamName:    "DrawRecord",
-			Handler:       _Queue_DrawRecord_Handler,
+			StreamName:    "Stream",
+			Handler:       _Reads_Stream_Handler,
 			ServerStreams: true,
 		},
 	},
@@ -962,7 +332,6 @@ const (
 	Cluster_Routes_FullMethodName          = "/holdfast.v1.Cluster/Routes"
 	Cluster_Status_FullMethodName          = "/holdfast.v1.Cluster/Status"
 	Cluster_Digest_FullMethodName          = "/holdfast.v1.Cluster/Digest"
-	Cluster_Users_FullMethodName           = "/holdfast.v1.Cluster/Users"
 	Cluster_ChangeMember_FullMethodName    = "/holdfast.v1.Cluster/ChangeMember"
 	Cluster_Drain_FullMethodName           = "/holdfast.v1.Cluster/Drain"
 	Cluster_FinalizeUpgrade_FullMethodName = "/holdfast.v1.Cluster/FinalizeUpgrade"
@@ -983,8 +352,6 @@ type ClusterClient interface {
 	Status(ctx context.Context, in *StatusRequest, opts ...grpc.CallOption) (*StatusResponse, error)
 	// Digest returns the hash of this member's state of a shard at a HashState entry.
 	Digest(ctx context.Context, in *DigestRequest, opts ...grpc.CallOption) (*DigestResponse, error)
-	// Users returns the users of organizations.
-	Users(ctx context.Context, in *UsersRequest, opts ...grpc.CallOption) (*UsersResponse, error)
 	// ChangeMember changes the part of a member in a shard. The shard's leader answers when the change is committed.
 	ChangeMember(ctx context.Context, in *ChangeMemberRequest, opts ...grpc.CallOption) (*ChangeMemberResponse, error)
 	// Drain makes this member transfer its leadership away, and keeps it away.
@@ -1031,16 +398,6 @@ func (c *clusterClient) Digest(ctx context.Context, in *DigestRequest, opts ...g
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(DigestResponse)
 	err := c.cc.Invoke(ctx, Cluster_Digest_FullMethodName, in, out, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
-}
-
-func (c *clusterClient) Users(ctx context.Context, in *UsersRequest, opts ...grpc.CallOption) (*UsersResponse, error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(UsersResponse)
-	err := c.cc.Invoke(ctx, Cluster_Users_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -1128,8 +485,6 @@ type ClusterServer interface {
 	Status(context.Context, *StatusRequest) (*StatusResponse, error)
 	// Digest returns the hash of this member's state of a shard at a HashState entry.
 	Digest(context.Context, *DigestRequest) (*DigestResponse, error)
-	// Users returns the users of organizations.
-	Users(context.Context, *UsersRequest) (*UsersResponse, error)
 	// ChangeMember changes the part of a member in a shard. The shard's leader answers when the change is committed.
 	ChangeMember(context.Context, *ChangeMemberRequest) (*ChangeMemberResponse, error)
 	// Drain makes this member transfer its leadership away, and keeps it away.
@@ -1160,9 +515,6 @@ func (UnimplementedClusterServer) Status(context.Context, *StatusRequest) (*Stat
 }
 func (UnimplementedClusterServer) Digest(context.Context, *DigestRequest) (*DigestResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Digest not implemented")
-}
-func (UnimplementedClusterServer) Users(context.Context, *UsersRequest) (*UsersResponse, error) {
-	return nil, status.Error(codes.Unimplemented, "method Users not implemented")
 }
 func (UnimplementedClusterServer) ChangeMember(context.Context, *ChangeMemberRequest) (*ChangeMemberResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ChangeMember not implemented")
@@ -1253,24 +605,6 @@ func _Cluster_Digest_Handler(srv interface{}, ctx context.Context, dec func(inte
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(ClusterServer).Digest(ctx, req.(*DigestRequest))
-	}
-	return interceptor(ctx, in, info, handler)
-}
-
-func _Cluster_Users_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(UsersRequest)
-	if err := dec(in); err != nil {
-		return nil, err
-	}
-	if interceptor == nil {
-		return srv.(ClusterServer).Users(ctx, in)
-	}
-	info := &grpc.UnaryServerInfo{
-		Server:     srv,
-		FullMethod: Cluster_Users_FullMethodName,
-	}
-	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(ClusterServer).Users(ctx, req.(*UsersRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -1396,10 +730,6 @@ var Cluster_ServiceDesc = grpc.ServiceDesc{
 			Handler:    _Cluster_Digest_Handler,
 		},
 		{
-			MethodName: "Users",
-			Handler:    _Cluster_Users_Handler,
-		},
-		{
 			MethodName: "ChangeMember",
 			Handler:    _Cluster_ChangeMember_Handler,
 		},
@@ -1424,324 +754,6 @@ var Cluster_ServiceDesc = grpc.ServiceDesc{
 		{
 			StreamName:    "Backup",
 			Handler:       _Cluster_Backup_Handler,
-			ServerStreams: true,
-		},
-	},
-	Metadata: "holdfast.proto",
-}
-
-const (
-	Settlement_Lease_FullMethodName    = "/holdfast.v1.Settlement/Lease"
-	Settlement_Grant_FullMethodName    = "/holdfast.v1.Settlement/Grant"
-	Settlement_Effects_FullMethodName  = "/holdfast.v1.Settlement/Effects"
-	Settlement_Payments_FullMethodName = "/holdfast.v1.Settlement/Payments"
-	Settlement_Progress_FullMethodName = "/holdfast.v1.Settlement/Progress"
-	Settlement_Quote_FullMethodName    = "/holdfast.v1.Settlement/Quote"
-)
-
-// SettlementClient is the client API for Settlement service.
-//
-// For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
-//
-// Settlement is for settlement workers, checkouts and operators. Changes (AckEffect, Sell, Refund and so on) are
-// commands and go through Claims.
-type SettlementClient interface {
-	// Lease leases effects that are due to a worker, the most urgent first, and releases those that are not in have. If
-	// none is due it waits. The shard's leader keeps the leases in memory, so a new leader leases the effects again.
-	Lease(ctx context.Context, in *LeaseRequest, opts ...grpc.CallOption) (*LeaseResponse, error)
-	// Grant returns permits to call a payment provider, from the rate budget of the whole cluster. The directory's leader
-	// answers.
-	Grant(ctx context.Context, in *GrantRequest, opts ...grpc.CallOption) (*GrantResponse, error)
-	// Effects returns a shard's effects, ordered by number.
-	Effects(ctx context.Context, in *EffectsRequest, opts ...grpc.CallOption) (*EffectsResponse, error)
-	// Payments returns all payments of an event, from one consistent state.
-	Payments(ctx context.Context, in *PaymentsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[PaymentPage], error)
-	// Progress counts the refunds and mails that are left for an event.
-	Progress(ctx context.Context, in *PaymentsRequest, opts ...grpc.CallOption) (*EventProgress, error)
-	// Quote returns the price of a hold with its line items.
-	Quote(ctx context.Context, in *QuoteRequest, opts ...grpc.CallOption) (*QuoteResponse, error)
-}
-
-type settlementClient struct {
-	cc grpc.ClientConnInterface
-}
-
-func NewSettlementClient(cc grpc.ClientConnInterface) SettlementClient {
-	return &settlementClient{cc}
-}
-
-func (c *settlementClient) Lease(ctx context.Context, in *LeaseRequest, opts ...grpc.CallOption) (*LeaseResponse, error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(LeaseResponse)
-	err := c.cc.Invoke(ctx, Settlement_Lease_FullMethodName, in, out, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
-}
-
-func (c *settlementClient) Grant(ctx context.Context, in *GrantRequest, opts ...grpc.CallOption) (*GrantResponse, error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(GrantResponse)
-	err := c.cc.Invoke(ctx, Settlement_Grant_FullMethodName, in, out, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
-}
-
-func (c *settlementClient) Effects(ctx context.Context, in *EffectsRequest, opts ...grpc.CallOption) (*EffectsResponse, error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(EffectsResponse)
-	err := c.cc.Invoke(ctx, Settlement_Effects_FullMethodName, in, out, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
-}
-
-func (c *settlementClient) Payments(ctx context.Context, in *PaymentsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[PaymentPage], error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	stream, err := c.cc.NewStream(ctx, &Settlement_ServiceDesc.Streams[0], Settlement_Payments_FullMethodName, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	x := &grpc.GenericClientStream[PaymentsRequest, PaymentPage]{ClientStream: stream}
-	if err := x.ClientStream.SendMsg(in); err != nil {
-		return nil, err
-	}
-	if err := x.ClientStream.CloseSend(); err != nil {
-		return nil, err
-	}
-	return x, nil
-}
-
-// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
-type Settlement_PaymentsClient = grpc.ServerStreamingClient[PaymentPage]
-
-func (c *settlementClient) Progress(ctx context.Context, in *PaymentsRequest, opts ...grpc.CallOption) (*EventProgress, error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(EventProgress)
-	err := c.cc.Invoke(ctx, Settlement_Progress_FullMethodName, in, out, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
-}
-
-func (c *settlementClient) Quote(ctx context.Context, in *QuoteRequest, opts ...grpc.CallOption) (*QuoteResponse, error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(QuoteResponse)
-	err := c.cc.Invoke(ctx, Settlement_Quote_FullMethodName, in, out, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
-}
-
-// SettlementServer is the server API for Settlement service.
-// All implementations must embed UnimplementedSettlementServer
-// for forward compatibility.
-//
-// Settlement is for settlement workers, checkouts and operators. Changes (AckEffect, Sell, Refund and so on) are
-// commands and go through Claims.
-type SettlementServer interface {
-	// Lease leases effects that are due to a worker, the most urgent first, and releases those that are not in have. If
-	// none is due it waits. The shard's leader keeps the leases in memory, so a new leader leases the effects again.
-	Lease(context.Context, *LeaseRequest) (*LeaseResponse, error)
-	// Grant returns permits to call a payment provider, from the rate budget of the whole cluster. The directory's leader
-	// answers.
-	Grant(context.Context, *GrantRequest) (*GrantResponse, error)
-	// Effects returns a shard's effects, ordered by number.
-	Effects(context.Context, *EffectsRequest) (*EffectsResponse, error)
-	// Payments returns all payments of an event, from one consistent state.
-	Payments(*PaymentsRequest, grpc.ServerStreamingServer[PaymentPage]) error
-	// Progress counts the refunds and mails that are left for an event.
-	Progress(context.Context, *PaymentsRequest) (*EventProgress, error)
-	// Quote returns the price of a hold with its line items.
-	Quote(context.Context, *QuoteRequest) (*QuoteResponse, error)
-	mustEmbedUnimplementedSettlementServer()
-}
-
-// UnimplementedSettlementServer must be embedded to have
-// forward compatible implementations.
-//
-// NOTE: this should be embedded by value instead of pointer to avoid a nil
-// pointer dereference when methods are called.
-type UnimplementedSettlementServer struct{}
-
-func (UnimplementedSettlementServer) Lease(context.Context, *LeaseRequest) (*LeaseResponse, error) {
-	return nil, status.Error(codes.Unimplemented, "method Lease not implemented")
-}
-func (UnimplementedSettlementServer) Grant(context.Context, *GrantRequest) (*GrantResponse, error) {
-	return nil, status.Error(codes.Unimplemented, "method Grant not implemented")
-}
-func (UnimplementedSettlementServer) Effects(context.Context, *EffectsRequest) (*EffectsResponse, error) {
-	return nil, status.Error(codes.Unimplemented, "method Effects not implemented")
-}
-func (UnimplementedSettlementServer) Payments(*PaymentsRequest, grpc.ServerStreamingServer[PaymentPage]) error {
-	return status.Error(codes.Unimplemented, "method Payments not implemented")
-}
-func (UnimplementedSettlementServer) Progress(context.Context, *PaymentsRequest) (*EventProgress, error) {
-	return nil, status.Error(codes.Unimplemented, "method Progress not implemented")
-}
-func (UnimplementedSettlementServer) Quote(context.Context, *QuoteRequest) (*QuoteResponse, error) {
-	return nil, status.Error(codes.Unimplemented, "method Quote not implemented")
-}
-func (UnimplementedSettlementServer) mustEmbedUnimplementedSettlementServer() {}
-func (UnimplementedSettlementServer) testEmbeddedByValue()                    {}
-
-// UnsafeSettlementServer may be embedded to opt out of forward compatibility for this service.
-// Use of this interface is not recommended, as added methods to SettlementServer will
-// result in compilation errors.
-type UnsafeSettlementServer interface {
-	mustEmbedUnimplementedSettlementServer()
-}
-
-func RegisterSettlementServer(s grpc.ServiceRegistrar, srv SettlementServer) {
-	// If the following call panics, it indicates UnimplementedSettlementServer was
-	// embedded by pointer and is nil.  This will cause panics if an
-	// unimplemented method is ever invoked, so we test this at initialization
-	// time to prevent it from happening at runtime later due to I/O.
-	if t, ok := srv.(interface{ testEmbeddedByValue() }); ok {
-		t.testEmbeddedByValue()
-	}
-	s.RegisterService(&Settlement_ServiceDesc, srv)
-}
-
-func _Settlement_Lease_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(LeaseRequest)
-	if err := dec(in); err != nil {
-		return nil, err
-	}
-	if interceptor == nil {
-		return srv.(SettlementServer).Lease(ctx, in)
-	}
-	info := &grpc.UnaryServerInfo{
-		Server:     srv,
-		FullMethod: Settlement_Lease_FullMethodName,
-	}
-	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(SettlementServer).Lease(ctx, req.(*LeaseRequest))
-	}
-	return interceptor(ctx, in, info, handler)
-}
-
-func _Settlement_Grant_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(GrantRequest)
-	if err := dec(in); err != nil {
-		return nil, err
-	}
-	if interceptor == nil {
-		return srv.(SettlementServer).Grant(ctx, in)
-	}
-	info := &grpc.UnaryServerInfo{
-		Server:     srv,
-		FullMethod: Settlement_Grant_FullMethodName,
-	}
-	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(SettlementServer).Grant(ctx, req.(*GrantRequest))
-	}
-	return interceptor(ctx, in, info, handler)
-}
-
-func _Settlement_Effects_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(EffectsRequest)
-	if err := dec(in); err != nil {
-		return nil, err
-	}
-	if interceptor == nil {
-		return srv.(SettlementServer).Effects(ctx, in)
-	}
-	info := &grpc.UnaryServerInfo{
-		Server:     srv,
-		FullMethod: Settlement_Effects_FullMethodName,
-	}
-	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(SettlementServer).Effects(ctx, req.(*EffectsRequest))
-	}
-	return interceptor(ctx, in, info, handler)
-}
-
-func _Settlement_Payments_Handler(srv interface{}, stream grpc.ServerStream) error {
-	m := new(PaymentsRequest)
-	if err := stream.RecvMsg(m); err != nil {
-		return err
-	}
-	return srv.(SettlementServer).Payments(m, &grpc.GenericServerStream[PaymentsRequest, PaymentPage]{ServerStream: stream})
-}
-
-// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
-type Settlement_PaymentsServer = grpc.ServerStreamingServer[PaymentPage]
-
-func _Settlement_Progress_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(PaymentsRequest)
-	if err := dec(in); err != nil {
-		return nil, err
-	}
-	if interceptor == nil {
-		return srv.(SettlementServer).Progress(ctx, in)
-	}
-	info := &grpc.UnaryServerInfo{
-		Server:     srv,
-		FullMethod: Settlement_Progress_FullMethodName,
-	}
-	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(SettlementServer).Progress(ctx, req.(*PaymentsRequest))
-	}
-	return interceptor(ctx, in, info, handler)
-}
-
-func _Settlement_Quote_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(QuoteRequest)
-	if err := dec(in); err != nil {
-		return nil, err
-	}
-	if interceptor == nil {
-		return srv.(SettlementServer).Quote(ctx, in)
-	}
-	info := &grpc.UnaryServerInfo{
-		Server:     srv,
-		FullMethod: Settlement_Quote_FullMethodName,
-	}
-	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(SettlementServer).Quote(ctx, req.(*QuoteRequest))
-	}
-	return interceptor(ctx, in, info, handler)
-}
-
-// Settlement_ServiceDesc is the grpc.ServiceDesc for Settlement service.
-// It's only intended for direct use with grpc.RegisterService,
-// and not to be introspected or modified (even as a copy)
-var Settlement_ServiceDesc = grpc.ServiceDesc{
-	ServiceName: "holdfast.v1.Settlement",
-	HandlerType: (*SettlementServer)(nil),
-	Methods: []grpc.MethodDesc{
-		{
-			MethodName: "Lease",
-			Handler:    _Settlement_Lease_Handler,
-		},
-		{
-			MethodName: "Grant",
-			Handler:    _Settlement_Grant_Handler,
-		},
-		{
-			MethodName: "Effects",
-			Handler:    _Settlement_Effects_Handler,
-		},
-		{
-			MethodName: "Progress",
-			Handler:    _Settlement_Progress_Handler,
-		},
-		{
-			MethodName: "Quote",
-			Handler:    _Settlement_Quote_Handler,
-		},
-	},
-	Streams: []grpc.StreamDesc{
-		{
-			StreamName:    "Payments",
-			Handler:       _Settlement_Payments_Handler,
 			ServerStreams: true,
 		},
 	},

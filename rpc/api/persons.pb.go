@@ -204,6 +204,94 @@ func (x *PersonKeyResponse) GetEvent() uint32 {
 	return 0
 }
 
+type PersonKeysRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Keys          []*GetPersonKeyRequest `protobuf:"bytes,1,rep,name=keys,proto3" json:"keys,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PersonKeysRequest) Reset() {
+	*x = PersonKeysRequest{}
+	mi := &file_persons_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PersonKeysRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PersonKeysRequest) ProtoMessage() {}
+
+func (x *PersonKeysRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_persons_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PersonKeysRequest.ProtoReflect.Descriptor instead.
+func (*PersonKeysRequest) Descriptor() ([]byte, []int) {
+	return file_persons_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *PersonKeysRequest) GetKeys() []*GetPersonKeyRequest {
+	if x != nil {
+		return x.Keys
+	}
+	return nil
+}
+
+type PersonKeysResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Keys          []*PersonKeyResponse   `protobuf:"bytes,1,rep,name=keys,proto3" json:"keys,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PersonKeysResponse) Reset() {
+	*x = PersonKeysResponse{}
+	mi := &file_persons_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PersonKeysResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PersonKeysResponse) ProtoMessage() {}
+
+func (x *PersonKeysResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_persons_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PersonKeysResponse.ProtoReflect.Descriptor instead.
+func (*PersonKeysResponse) Descriptor() ([]byte, []int) {
+	return file_persons_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *PersonKeysResponse) GetKeys() []*PersonKeyResponse {
+	if x != nil {
+		return x.Keys
+	}
+	return nil
+}
+
 type ErasePersonsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Holds         [][]byte               `protobuf:"bytes,1,rep,name=holds,proto3" json:"holds,omitempty"`
@@ -213,7 +301,7 @@ type ErasePersonsRequest struct {
 
 func (x *ErasePersonsRequest) Reset() {
 	*x = ErasePersonsRequest{}
-	mi := &file_persons_proto_msgTypes[3]
+	mi := &file_persons_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -225,7 +313,7 @@ func (x *ErasePersonsRequest) String() string {
 func (*ErasePersonsRequest) ProtoMessage() {}
 
 func (x *ErasePersonsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_persons_proto_msgTypes[3]
+	mi := &file_persons_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -238,7 +326,7 @@ func (x *ErasePersonsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErasePersonsRequest.ProtoReflect.Descriptor instead.
 func (*ErasePersonsRequest) Descriptor() ([]byte, []int) {
-	return file_persons_proto_rawDescGZIP(), []int{3}
+	return file_persons_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ErasePersonsRequest) GetHolds() [][]byte {
@@ -256,7 +344,7 @@ type ErasePersonsResponse struct {
 
 func (x *ErasePersonsResponse) Reset() {
 	*x = ErasePersonsResponse{}
-	mi := &file_persons_proto_msgTypes[4]
+	mi := &file_persons_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -268,7 +356,7 @@ func (x *ErasePersonsResponse) String() string {
 func (*ErasePersonsResponse) ProtoMessage() {}
 
 func (x *ErasePersonsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_persons_proto_msgTypes[4]
+	mi := &file_persons_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -281,127 +369,7 @@ func (x *ErasePersonsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErasePersonsResponse.ProtoReflect.Descriptor instead.
 func (*ErasePersonsResponse) Descriptor() ([]byte, []int) {
-	return file_persons_proto_rawDescGZIP(), []int{4}
-}
-
-type FindPersonRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Shard         uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
-	Hold          []byte                 `protobuf:"bytes,2,opt,name=hold,proto3" json:"hold,omitempty"`
-	Consistency   Consistency            `protobuf:"varint,3,opt,name=consistency,proto3,enum=holdfast.v1.Consistency" json:"consistency,omitempty"`
-	Event         uint32                 `protobuf:"varint,4,opt,name=event,proto3" json:"event,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *FindPersonRequest) Reset() {
-	*x = FindPersonRequest{}
-	mi := &file_persons_proto_msgTypes[5]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *FindPersonRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*FindPersonRequest) ProtoMessage() {}
-
-func (x *FindPersonRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_persons_proto_msgTypes[5]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use FindPersonRequest.ProtoReflect.Descriptor instead.
-func (*FindPersonRequest) Descriptor() ([]byte, []int) {
-	return file_persons_proto_rawDescGZIP(), []int{5}
-}
-
-func (x *FindPersonRequest) GetShard() uint32 {
-	if x != nil {
-		return x.Shard
-	}
-	return 0
-}
-
-func (x *FindPersonRequest) GetHold() []byte {
-	if x != nil {
-		return x.Hold
-	}
-	return nil
-}
-
-func (x *FindPersonRequest) GetConsistency() Consistency {
-	if x != nil {
-		return x.Consistency
-	}
-	return Consistency_LINEARIZABLE
-}
-
-func (x *FindPersonRequest) GetEvent() uint32 {
-	if x != nil {
-		return x.Event
-	}
-	return 0
-}
-
-type FoundPerson struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	LogPosition   *LogPosition           `protobuf:"bytes,1,opt,name=log_position,json=logPosition,proto3" json:"log_position,omitempty"`
-	Blob          []byte                 `protobuf:"bytes,2,opt,name=blob,proto3" json:"blob,omitempty"` // empty: there is none
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *FoundPerson) Reset() {
-	*x = FoundPerson{}
-	mi := &file_persons_proto_msgTypes[6]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *FoundPerson) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*FoundPerson) ProtoMessage() {}
-
-func (x *FoundPerson) ProtoReflect() protoreflect.Message {
-	mi := &file_persons_proto_msgTypes[6]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use FoundPerson.ProtoReflect.Descriptor instead.
-func (*FoundPerson) Descriptor() ([]byte, []int) {
 	return file_persons_proto_rawDescGZIP(), []int{6}
-}
-
-func (x *FoundPerson) GetLogPosition() *LogPosition {
-	if x != nil {
-		return x.LogPosition
-	}
-	return nil
-}
-
-func (x *FoundPerson) GetBlob() []byte {
-	if x != nil {
-		return x.Blob
-	}
-	return nil
 }
 
 type PersonHoldsRequest struct {
@@ -704,7 +672,7 @@ var File_persons_proto protoreflect.FileDescriptor
 
 const file_persons_proto_rawDesc = "" +
 	"\n" +
-	"\rpersons.proto\x12\vholdfast.v1\x1a\x0eholdfast.proto\"m\n" +
+	"\rpersons.proto\x12\vholdfast.v1\"m\n" +
 	"\x13PutPersonKeyRequest\x12\x12\n" +
 	"\x04hold\x18\x01 \x01(\fR\x04hold\x12\x12\n" +
 	"\x04salt\x18\x02 \x01(\fR\x04salt\x12\x18\n" +
@@ -716,18 +684,14 @@ const file_persons_proto_rawDesc = "" +
 	"\x11PersonKeyResponse\x12\x16\n" +
 	"\x06erased\x18\x01 \x01(\bR\x06erased\x12\x18\n" +
 	"\awrapped\x18\x02 \x01(\fR\awrapped\x12\x14\n" +
-	"\x05event\x18\x03 \x01(\rR\x05event\"+\n" +
+	"\x05event\x18\x03 \x01(\rR\x05event\"I\n" +
+	"\x11PersonKeysRequest\x124\n" +
+	"\x04keys\x18\x01 \x03(\v2 .holdfast.v1.GetPersonKeyRequestR\x04keys\"H\n" +
+	"\x12PersonKeysResponse\x122\n" +
+	"\x04keys\x18\x01 \x03(\v2\x1e.holdfast.v1.PersonKeyResponseR\x04keys\"+\n" +
 	"\x13ErasePersonsRequest\x12\x14\n" +
 	"\x05holds\x18\x01 \x03(\fR\x05holds\"\x16\n" +
-	"\x14ErasePersonsResponse\"\x8f\x01\n" +
-	"\x11FindPersonRequest\x12\x14\n" +
-	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x12\n" +
-	"\x04hold\x18\x02 \x01(\fR\x04hold\x12:\n" +
-	"\vconsistency\x18\x03 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\x12\x14\n" +
-	"\x05event\x18\x04 \x01(\rR\x05event\"^\n" +
-	"\vFoundPerson\x12;\n" +
-	"\flog_position\x18\x01 \x01(\v2\x18.holdfast.v1.LogPositionR\vlogPosition\x12\x12\n" +
-	"\x04blob\x18\x02 \x01(\fR\x04blob\">\n" +
+	"\x14ErasePersonsResponse\">\n" +
 	"\x12PersonHoldsRequest\x12\x14\n" +
 	"\x05event\x18\x01 \x01(\rR\x05event\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\rR\x04from\"?\n" +
@@ -743,13 +707,13 @@ const file_persons_proto_rawDesc = "" +
 	"\x0ePersonsSummary\x12\x12\n" +
 	"\x04keys\x18\x01 \x01(\x04R\x04keys\x12\x16\n" +
 	"\x06erased\x18\x02 \x01(\x04R\x06erased\x12\x16\n" +
-	"\x06digest\x18\x03 \x01(\fR\x06digest2\x90\x04\n" +
+	"\x06digest\x18\x03 \x01(\fR\x06digest2\x97\x04\n" +
 	"\aPersons\x12G\n" +
 	"\x03Put\x12 .holdfast.v1.PutPersonKeyRequest\x1a\x1e.holdfast.v1.PersonKeyResponse\x12G\n" +
-	"\x03Get\x12 .holdfast.v1.GetPersonKeyRequest\x1a\x1e.holdfast.v1.PersonKeyResponse\x12L\n" +
+	"\x03Get\x12 .holdfast.v1.GetPersonKeyRequest\x1a\x1e.holdfast.v1.PersonKeyResponse\x12G\n" +
+	"\x04Keys\x12\x1e.holdfast.v1.PersonKeysRequest\x1a\x1f.holdfast.v1.PersonKeysResponse\x12L\n" +
 	"\x05Erase\x12 .holdfast.v1.ErasePersonsRequest\x1a!.holdfast.v1.ErasePersonsResponse\x12J\n" +
-	"\x05Holds\x12\x1f.holdfast.v1.PersonHoldsRequest\x1a .holdfast.v1.PersonHoldsResponse\x12@\n" +
-	"\x04Find\x12\x1e.holdfast.v1.FindPersonRequest\x1a\x18.holdfast.v1.FoundPerson\x12K\n" +
+	"\x05Holds\x12\x1f.holdfast.v1.PersonHoldsRequest\x1a .holdfast.v1.PersonHoldsResponse\x12K\n" +
 	"\x06Export\x12!.holdfast.v1.ExportPersonsRequest\x1a\x1c.holdfast.v1.ExportedPersons0\x01\x12J\n" +
 	"\aSummary\x12\".holdfast.v1.PersonsSummaryRequest\x1a\x1b.holdfast.v1.PersonsSummaryB)Z'github.com/holdfast-db/holdfast/rpc/apib\x06proto3"
 
@@ -770,35 +734,33 @@ var file_persons_proto_goTypes = []any{
 	(*PutPersonKeyRequest)(nil),   // 0: holdfast.v1.PutPersonKeyRequest
 	(*GetPersonKeyRequest)(nil),   // 1: holdfast.v1.GetPersonKeyRequest
 	(*PersonKeyResponse)(nil),     // 2: holdfast.v1.PersonKeyResponse
-	(*ErasePersonsRequest)(nil),   // 3: holdfast.v1.ErasePersonsRequest
-	(*ErasePersonsResponse)(nil),  // 4: holdfast.v1.ErasePersonsResponse
-	(*FindPersonRequest)(nil),     // 5: holdfast.v1.FindPersonRequest
-	(*FoundPerson)(nil),           // 6: holdfast.v1.FoundPerson
+	(*PersonKeysRequest)(nil),     // 3: holdfast.v1.PersonKeysRequest
+	(*PersonKeysResponse)(nil),    // 4: holdfast.v1.PersonKeysResponse
+	(*ErasePersonsRequest)(nil),   // 5: holdfast.v1.ErasePersonsRequest
+	(*ErasePersonsResponse)(nil),  // 6: holdfast.v1.ErasePersonsResponse
 	(*PersonHoldsRequest)(nil),    // 7: holdfast.v1.PersonHoldsRequest
 	(*PersonHoldsResponse)(nil),   // 8: holdfast.v1.PersonHoldsResponse
 	(*ExportPersonsRequest)(nil),  // 9: holdfast.v1.ExportPersonsRequest
 	(*ExportedPersons)(nil),       // 10: holdfast.v1.ExportedPersons
 	(*PersonsSummaryRequest)(nil), // 11: holdfast.v1.PersonsSummaryRequest
 	(*PersonsSummary)(nil),        // 12: holdfast.v1.PersonsSummary
-	(Consistency)(0),              // 13: holdfast.v1.Consistency
-	(*LogPosition)(nil),           // 14: holdfast.v1.LogPosition
 }
 var file_persons_proto_depIdxs = []int32{
-	13, // 0: holdfast.v1.FindPersonRequest.consistency:type_name -> holdfast.v1.Consistency
-	14, // 1: holdfast.v1.FoundPerson.log_position:type_name -> holdfast.v1.LogPosition
+	1,  // 0: holdfast.v1.PersonKeysRequest.keys:type_name -> holdfast.v1.GetPersonKeyRequest
+	2,  // 1: holdfast.v1.PersonKeysResponse.keys:type_name -> holdfast.v1.PersonKeyResponse
 	0,  // 2: holdfast.v1.ExportedPersons.keys:type_name -> holdfast.v1.PutPersonKeyRequest
 	0,  // 3: holdfast.v1.Persons.Put:input_type -> holdfast.v1.PutPersonKeyRequest
 	1,  // 4: holdfast.v1.Persons.Get:input_type -> holdfast.v1.GetPersonKeyRequest
-	3,  // 5: holdfast.v1.Persons.Erase:input_type -> holdfast.v1.ErasePersonsRequest
-	7,  // 6: holdfast.v1.Persons.Holds:input_type -> holdfast.v1.PersonHoldsRequest
-	5,  // 7: holdfast.v1.Persons.Find:input_type -> holdfast.v1.FindPersonRequest
+	3,  // 5: holdfast.v1.Persons.Keys:input_type -> holdfast.v1.PersonKeysRequest
+	5,  // 6: holdfast.v1.Persons.Erase:input_type -> holdfast.v1.ErasePersonsRequest
+	7,  // 7: holdfast.v1.Persons.Holds:input_type -> holdfast.v1.PersonHoldsRequest
 	9,  // 8: holdfast.v1.Persons.Export:input_type -> holdfast.v1.ExportPersonsRequest
 	11, // 9: holdfast.v1.Persons.Summary:input_type -> holdfast.v1.PersonsSummaryRequest
 	2,  // 10: holdfast.v1.Persons.Put:output_type -> holdfast.v1.PersonKeyResponse
 	2,  // 11: holdfast.v1.Persons.Get:output_type -> holdfast.v1.PersonKeyResponse
-	4,  // 12: holdfast.v1.Persons.Erase:output_type -> holdfast.v1.ErasePersonsResponse
-	8,  // 13: holdfast.v1.Persons.Holds:output_type -> holdfast.v1.PersonHoldsResponse
-	6,  // 14: holdfast.v1.Persons.Find:output_type -> holdfast.v1.FoundPerson
+	4,  // 12: holdfast.v1.Persons.Keys:output_type -> holdfast.v1.PersonKeysResponse
+	6,  // 13: holdfast.v1.Persons.Erase:output_type -> holdfast.v1.ErasePersonsResponse
+	8,  // 14: holdfast.v1.Persons.Holds:output_type -> holdfast.v1.PersonHoldsResponse
 	10, // 15: holdfast.v1.Persons.Export:output_type -> holdfast.v1.ExportedPersons
 	12, // 16: holdfast.v1.Persons.Summary:output_type -> holdfast.v1.PersonsSummary
 	10, // [10:17] is the sub-list for method output_type
@@ -813,7 +775,6 @@ func file_persons_proto_init() {
 	if File_persons_proto != nil {
 		return
 	}
-	file_holdfast_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -23,9 +23,9 @@ const _ = grpc.SupportPackageIsVersion9
 const (
 	Persons_Put_FullMethodName     = "/holdfast.v1.Persons/Put"
 	Persons_Get_FullMethodName     = "/holdfast.v1.Persons/Get"
+	Persons_Keys_FullMethodName    = "/holdfast.v1.Persons/Keys"
 	Persons_Erase_FullMethodName   = "/holdfast.v1.Persons/Erase"
 	Persons_Holds_FullMethodName   = "/holdfast.v1.Persons/Holds"
-	Persons_Find_FullMethodName    = "/holdfast.v1.Persons/Find"
 	Persons_Export_FullMethodName  = "/holdfast.v1.Persons/Export"
 	Persons_Summary_FullMethodName = "/holdfast.v1.Persons/Summary"
 )
@@ -40,12 +40,12 @@ type PersonsClient interface {
 	// Put stores a key. It is on this member's disk when the answer arrives, unless erased is set.
 	Put(ctx context.Context, in *PutPersonKeyRequest, opts ...grpc.CallOption) (*PersonKeyResponse, error)
 	Get(ctx context.Context, in *GetPersonKeyRequest, opts ...grpc.CallOption) (*PersonKeyResponse, error)
+	// Keys is Get for the orders of one page of a report.
+	Keys(ctx context.Context, in *PersonKeysRequest, opts ...grpc.CallOption) (*PersonKeysResponse, error)
 	// Erase destroys all keys of holds on this member, and makes it refuse new ones for these holds.
 	Erase(ctx context.Context, in *ErasePersonsRequest, opts ...grpc.CallOption) (*ErasePersonsResponse, error)
 	// Holds returns the holds of an event that have keys on this member.
 	Holds(ctx context.Context, in *PersonHoldsRequest, opts ...grpc.CallOption) (*PersonHoldsResponse, error)
-	// Find returns the encrypted personal data of a hold or an order, from the shard's state.
-	Find(ctx context.Context, in *FindPersonRequest, opts ...grpc.CallOption) (*FoundPerson, error)
 	// Export returns all erased holds and, if asked for, all keys of this member.
 	Export(ctx context.Context, in *ExportPersonsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[ExportedPersons], error)
 	// Summary returns counts and a digest, to compare members.
@@ -80,6 +80,16 @@ func (c *personsClient) Get(ctx context.Context, in *GetPersonKeyRequest, opts .
 	return out, nil
 }
 
+func (c *personsClient) Keys(ctx context.Context, in *PersonKeysRequest, opts ...grpc.CallOption) (*PersonKeysResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(PersonKeysResponse)
+	err := c.cc.Invoke(ctx, Persons_Keys_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *personsClient) Erase(ctx context.Context, in *ErasePersonsRequest, opts ...grpc.CallOption) (*ErasePersonsResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(ErasePersonsResponse)
@@ -94,16 +104,6 @@ func (c *personsClient) Holds(ctx context.Context, in *PersonHoldsRequest, opts 
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(PersonHoldsResponse)
 	err := c.cc.Invoke(ctx, Persons_Holds_FullMethodName, in, out, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
-}
-
-func (c *personsClient) Find(ctx context.Context, in *FindPersonRequest, opts ...grpc.CallOption) (*FoundPerson, error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(FoundPerson)
-	err := c.cc.Invoke(ctx, Persons_Find_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -149,12 +149,12 @@ type PersonsServer interface {
 	// Put stores a key. It is on this member's disk when the answer arrives, unless erased is set.
 	Put(context.Context, *PutPersonKeyRequest) (*PersonKeyResponse, error)
 	Get(context.Context, *GetPersonKeyRequest) (*PersonKeyResponse, error)
+	// Keys is Get for the orders of one page of a report.
+	Keys(context.Context, *PersonKeysRequest) (*PersonKeysResponse, error)
 	// Erase destroys all keys of holds on this member, and makes it refuse new ones for these holds.
 	Erase(context.Context, *ErasePersonsRequest) (*ErasePersonsResponse, error)
 	// Holds returns the holds of an event that have keys on this member.
 	Holds(context.Context, *PersonHoldsRequest) (*PersonHoldsResponse, error)
-	// Find returns the encrypted personal data of a hold or an order, from the shard's state.
-	Find(context.Context, *FindPersonRequest) (*FoundPerson, error)
 	// Export returns all erased holds and, if asked for, all keys of this member.
 	Export(*ExportPersonsRequest, grpc.ServerStreamingServer[ExportedPersons]) error
 	// Summary returns counts and a digest, to compare members.
@@ -175,14 +175,14 @@ func (UnimplementedPersonsServer) Put(context.Context, *PutPersonKeyRequest) (*P
 func (UnimplementedPersonsServer) Get(context.Context, *GetPersonKeyRequest) (*PersonKeyResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Get not implemented")
 }
+func (UnimplementedPersonsServer) Keys(context.Context, *PersonKeysRequest) (*PersonKeysResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Keys not implemented")
+}
 func (UnimplementedPersonsServer) Erase(context.Context, *ErasePersonsRequest) (*ErasePersonsResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Erase not implemented")
 }
 func (UnimplementedPersonsServer) Holds(context.Context, *PersonHoldsRequest) (*PersonHoldsResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Holds not implemented")
-}
-func (UnimplementedPersonsServer) Find(context.Context, *FindPersonRequest) (*FoundPerson, error) {
-	return nil, status.Error(codes.Unimplemented, "method Find not implemented")
 }
 func (UnimplementedPersonsServer) Export(*ExportPersonsRequest, grpc.ServerStreamingServer[ExportedPersons]) error {
 	return status.Error(codes.Unimplemented, "method Export not implemented")
@@ -247,6 +247,24 @@ func _Persons_Get_Handler(srv interface{}, ctx context.Context, dec func(interfa
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Persons_Keys_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(PersonKeysRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(PersonsServer).Keys(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Persons_Keys_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(PersonsServer).Keys(ctx, req.(*PersonKeysRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Persons_Erase_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(ErasePersonsRequest)
 	if err := dec(in); err != nil {
@@ -279,24 +297,6 @@ func _Persons_Holds_Handler(srv interface{}, ctx context.Context, dec func(inter
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(PersonsServer).Holds(ctx, req.(*PersonHoldsRequest))
-	}
-	return interceptor(ctx, in, info, handler)
-}
-
-func _Persons_Find_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(FindPersonRequest)
-	if err := dec(in); err != nil {
-		return nil, err
-	}
-	if interceptor == nil {
-		return srv.(PersonsServer).Find(ctx, in)
-	}
-	info := &grpc.UnaryServerInfo{
-		Server:     srv,
-		FullMethod: Persons_Find_FullMethodName,
-	}
-	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(PersonsServer).Find(ctx, req.(*FindPersonRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -346,16 +346,16 @@ var Persons_ServiceDesc = grpc.ServiceDesc{
 			Handler:    _Persons_Get_Handler,
 		},
 		{
+			MethodName: "Keys",
+			Handler:    _Persons_Keys_Handler,
+		},
+		{
 			MethodName: "Erase",
 			Handler:    _Persons_Erase_Handler,
 		},
 		{
 			MethodName: "Holds",
 			Handler:    _Persons_Holds_Handler,
-		},
-		{
-			MethodName: "Find",
-			Handler:    _Persons_Find_Handler,
 		},
 		{
 			MethodName: "Summary",

@@ -212,7 +212,7 @@ func (c *caller) claim(ctx context.Context, event *benchEvent, buyer uint32) err
 		case holdfast.OK:
 			c.callerResult.holdsWon++
 			c.begins[len(c.won)] = command.BeginPayment{Buyer: c.holds[i].Buyer, Hold: r.Hold, Attempt: 1, Amount: r.Amount}
-			c.sells[len(c.won)] = command.Sell{Hold: r.Hold, SaleKind: command.SoldByInvoice, Amount: r.Amount}
+			c.sells[len(c.won)] = command.Sell{Hold: r.Hold, SaleKind: holdfast.SoldByInvoice, Amount: r.Amount}
 			c.won = append(c.won, i)
 		case holdfast.SeatHeld, holdfast.SeatSold, holdfast.SeatInPayment:
 		default:
@@ -248,7 +248,7 @@ func (c *caller) payAll(ctx context.Context, event *benchEvent) error {
 	c.commands = c.commands[:0]
 	for i, at := range c.won {
 		c.commands = append(c.commands, &c.begins[i])
-		c.sells[i].SaleKind, c.sells[i].Attempt = command.SoldByPayment, 1
+		c.sells[i].SaleKind, c.sells[i].Attempt = holdfast.SoldByPayment, 1
 		c.sells[i].Payment = strconv.FormatUint(uint64(binary.BigEndian.Uint32(c.holds[at].Buyer[12:])), 36) + "-" + event.ref.Name
 	}
 	if err := c.doAll(ctx, event, "begin payment"); err != nil {

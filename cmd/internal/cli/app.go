@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/tracing"
 	"github.com/holdfast-db/holdfast/rpc/identity"
@@ -76,10 +77,10 @@ func (a *App) WithClient(run func(cmd *cobra.Command, c *client.Client, args []s
 
 // ConnectEvent connects to the cluster and reads the event that name refers to. ParseEventRef describes the accepted
 // names.
-func (a *App) ConnectEvent(ctx context.Context, name string) (*client.Client, client.Event, error) {
+func (a *App) ConnectEvent(ctx context.Context, name string) (*client.Client, view.Event, error) {
 	c, err := a.Connect()
 	if err != nil {
-		return nil, client.Event{}, err
+		return nil, view.Event{}, err
 	}
 	event, err := c.Event(ctx, ParseEventRef(name))
 	return c, event, err

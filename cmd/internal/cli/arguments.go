@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/suggest"
 )
 
@@ -38,7 +39,7 @@ func ParseEventRef(text string) client.EventRef {
 
 // ParseSeats converts command-line arguments to seat indexes. Each argument is either SECTION/ROW/SEAT for one seat, or
 // SECTION/ROW for a whole row.
-func ParseSeats(cmd *cobra.Command, e *client.Event, texts []string) (seats []holdfast.SeatIndex, err error) {
+func ParseSeats(cmd *cobra.Command, e *view.Event, texts []string) (seats []holdfast.SeatIndex, err error) {
 	if seats, err = e.Layout.FindSeats(texts...); err != nil {
 		return nil, console.Usage(cmd, "seat %v", err)
 	}

@@ -11,7 +11,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
@@ -120,7 +119,7 @@ type Counts struct {
 	Blocked  int `json:"blocked"`
 }
 
-func CountsOf(c client.Counts) Counts {
+func CountsOf(c holdfast.Counts) Counts {
 	return Counts{Capacity: c.Free + c.Held + c.Paying + c.Sold + c.Blocked, Free: c.Free, Held: c.Held, Paying: c.Paying, Sold: c.Sold, Blocked: c.Blocked}
 }
 

@@ -18,8 +18,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
@@ -27,7 +27,7 @@ import (
 type Config struct {
 	Frontends []string // base URLs
 	Provider  string   // base URL of the payment sandbox
-	Event     client.Event
+	Event     view.Event
 	Seed      uint64
 	// CDN puts a shared HTTP cache, which obeys Cache-Control headers, between the buyers and the frontends.
 	CDN bool

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/crowd"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/frontend/settlement"
 )
 
@@ -19,21 +20,21 @@ import (
 // evidence is the input of the audit: what the cluster and the payment provider have recorded, and what buyers were
 // told.
 type evidence struct {
-	event          client.Event // includes the cluster's own seat counts
+	event          view.Event // includes the cluster's own seat counts
 	seats          []holdfast.SeatState
-	orders         []client.Order
+	orders         []holdfast.Order
 	blocked        int // seats that the demo took off sale
 	confirmed      []crowd.Sale
 	unconfirmed    map[holdfast.HoldID]bool // holds whose buyers left without learning whether they had paid
 	holdViolations []string                 // holds that ended earlier than their buyers were told
 
-	queue            client.Queue
+	queue            holdfast.Queue
 	drawError        error             // error from verifying the queue's draw, or nil
 	queueNumbers     int               // number of distinct queue numbers that buyers received
 	duplicateNumbers int               // queue numbers that two buyers received
 	lostEntries      int               // buyers who were told that their queue entry does not exist
 	reconciliation   settlement.Report // the provider's records compared with the cluster's
-	payments         []client.Payment
+	payments         []holdfast.Payment
 }
 
 // collectEvidence reads the cluster and the provider after the sale.
@@ -162,16 +163,16 @@ func (r *auditReport) checkQueue(e evidence) {
 // checkMoney compares what the provider charged with the total of the orders.
 func (r *auditReport) checkMoney(e evidence) {
 	for _, o := range e.orders {
-		r.SoldMinor += o.Amount.AmountMinor - o.RefundedMinor - o.OwedMinor
+		r.SoldMinor += o.Amount.AmountMinor - o.Ledger.Refunded - o.Ledger.Owed
 	}
 	for _, p := range e.payments {
 		switch {
 		case p.State == holdfast.PaymentVoided || p.State == holdfast.PaymentFailed:
 			r.Voided++
-		case p.UnmatchedPayment && p.HasOrder:
+		case p.Unmatched && p.HasOrder():
 			r.OrdersPaidLate++
 		}
-		if p.RefundedMinor > 0 {
+		if p.Ledger.Refunded > 0 {
 			r.Refunded++
 		}
 	}
@@ -218,7 +219,7 @@ func (r *auditReport) checkOwners(e evidence) {
 // checkConfirmedSales checks that the cluster has an order for every sale that was confirmed to a buyer, and that every
 // order belongs to a known buyer.
 func (r *auditReport) checkConfirmedSales(e evidence) {
-	orders := make(map[holdfast.OrderID]client.Order, len(e.orders))
+	orders := make(map[holdfast.OrderID]holdfast.Order, len(e.orders))
 	for _, o := range e.orders {
 		orders[o.ID] = o
 	}

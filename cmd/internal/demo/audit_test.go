@@ -32,7 +32,7 @@ func saleEvidence(t *testing.T) evidence {
 	}
 	spec := parsed.Spec
 	spec.HoldRules.HoldTTLMs = 1000
-	e := evidence{queue: client.Queue{QueueSummary: client.QueueSummary{Joined: 13, DrawnEntries: 5}}, queueNumbers: 12}
+	e := evidence{queue: holdfast.Queue{QueueSummary: holdfast.QueueSummary{Joined: 13, DrawnEntries: 5}}, queueNumbers: 12}
 	ref := cluster.LoadEvent(spec)
 	for n := range byte(12) {
 		buyer := holdfast.BuyerID{n + 1}
@@ -44,12 +44,12 @@ func saleEvidence(t *testing.T) evidence {
 		if n%3 == 2 {
 			continue // every third buyer abandons the hold
 		}
-		o, err := c.Sell(t.Context(), client.SellRequest{Event: ref, Hold: h.ID, SaleKind: command.SoldByInvoice, Amount: h.Amount})
+		o, err := c.Sell(t.Context(), client.SellRequest{Event: ref, Hold: h.ID, SaleKind: holdfast.SoldByInvoice, Amount: h.Amount})
 		if err != nil {
 			t.Fatal(err)
 		}
 		e.confirmed = append(e.confirmed, crowd.Sale{Order: o.ID, Buyer: buyer, Seats: h.Seats, Amount: h.Amount})
-		e.payments = append(e.payments, client.Payment{Hold: h.ID, State: holdfast.PaymentCaptured, HasOrder: true, CapturedMinor: h.Amount.AmountMinor})
+		e.payments = append(e.payments, holdfast.Payment{Hold: h.ID, State: holdfast.PaymentCaptured, Order: h.ID.Order(), Ledger: holdfast.Ledger{Captured: h.Amount.AmountMinor}})
 		e.reconciliation.CapturedMinor, e.reconciliation.PaymentsInShard = e.reconciliation.CapturedMinor+h.Amount.AmountMinor, e.reconciliation.PaymentsInShard+1
 	}
 	cluster.Advance(2 * time.Second) // let the abandoned holds expire

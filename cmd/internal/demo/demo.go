@@ -21,6 +21,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 )
 
 // These settings override the event file's rules, so that the demo's sale finishes in seconds.
@@ -155,7 +156,7 @@ type demonstration struct {
 	shop         *localcluster.Shop
 	client       *client.Client
 	spec         eventspec.Spec
-	event        client.Event
+	event        view.Event
 	crowd        *crowd.Crowd
 	blockedSeats int
 	screen       *screen

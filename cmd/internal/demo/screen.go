@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/clusterstatus"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
@@ -138,7 +139,7 @@ func (s *screen) watch(ctx context.Context, d *demonstration) {
 }
 
 // render prints one frame.
-func (s *screen) render(ctx context.Context, d *demonstration, e client.Event, rate float64) {
+func (s *screen) render(ctx context.Context, d *demonstration, e view.Event, rate float64) {
 	var b strings.Builder
 	fmt.Fprintf(&b, "holdfast demo   %s   %.1f s\n\n", d.spec.Title, time.Since(s.began).Seconds())
 	live := &d.crowd.Live
@@ -182,7 +183,7 @@ func (d *demonstration) paid() string {
 }
 
 // soldValue is the value of all sold seats at the prices of their tiers.
-func soldValue(e client.Event) string {
+func soldValue(e view.Event) string {
 	total := int64(0)
 	for i, n := range e.Tiers {
 		total += int64(n.Sold) * e.Spec.Tiers[i].PriceMinor
@@ -191,7 +192,7 @@ func soldValue(e client.Event) string {
 }
 
 // bar draws the shares of sold, held and free seats.
-func bar(n client.Counts) string {
+func bar(n holdfast.Counts) string {
 	c := console.CountsOf(n)
 	if c.Capacity == 0 {
 		return strings.Repeat(" ", barCells)

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/frontend/orderdesk"
 	"github.com/holdfast-db/holdfast/internal/frontend/sheet"
 	"github.com/holdfast-db/holdfast/internal/timing"
@@ -26,7 +27,7 @@ undone, and it is safe to repeat.`,
 		Example: "  holdfast event cancel harbour-arena-last-night --yes --wait",
 	}
 	yes := cmd.Flags().Bool("yes", false, "confirm that all orders are refunded")
-	return a.withProgress(cmd, func(c *client.Client, e *client.Event) error {
+	return a.withProgress(cmd, func(c *client.Client, e *view.Event) error {
 		if !*yes && e.Spec.Status != eventspec.StatusCancelled {
 			return console.Usage(cmd, "this refunds all %d orders of %s and cannot be undone: add --yes", e.Orders, e.Name)
 		}
@@ -48,7 +49,7 @@ for a full refund on its page. Times are those of the venue. The times of the sa
 	cmd.Flags().StringVar(&date.Ends, "ends", "", "the end; by default it moves with the start")
 	cmd.Flags().StringVar(&date.RefundUntil, "refund-until", "",
 		"how long buyers can return tickets, or "+orderdesk.NoReturns+"; by default until a day before the start")
-	return a.withProgress(cmd, func(c *client.Client, e *client.Event) error {
+	return a.withProgress(cmd, func(c *client.Client, e *view.Event) error {
 		to, err := date.Parse(&e.Spec, time.Now())
 		if err == nil {
 			err = c.PostponeEvent(cmd.Context(), e.EventRef, to)
@@ -65,12 +66,12 @@ func (a *app) eventProgress() *cobra.Command {
 		Use:     "progress EVENT",
 		Short:   "Show how far the refunds and mails of a cancelled or postponed event are",
 		Example: "  holdfast event progress harbour-arena-last-night --wait",
-	}, func(*client.Client, *client.Event) error { return nil })
+	}, func(*client.Client, *view.Event) error { return nil })
 }
 
 // withProgress sets up cmd to start a background job on an event's orders, such as refunding them. The command then
 // reports the job's progress.
-func (a *app) withProgress(cmd *cobra.Command, start func(*client.Client, *client.Event) error) *cobra.Command {
+func (a *app) withProgress(cmd *cobra.Command, start func(*client.Client, *view.Event) error) *cobra.Command {
 	wait := cmd.Flags().Bool("wait", false, "wait until all refunds and mails are sent; fail if some were refused")
 	cmd.Args, cmd.Annotations = cobra.ExactArgs(1), map[string]string{console.SupportsSheets: "yes"}
 	cmd.RunE = func(_ *cobra.Command, args []string) error {
@@ -89,7 +90,7 @@ func (a *app) withProgress(cmd *cobra.Command, start func(*client.Client, *clien
 	return cmd
 }
 
-func (a *app) printProgress(cmd *cobra.Command, c *client.Client, e *client.Event, wait bool) error {
+func (a *app) printProgress(cmd *cobra.Command, c *client.Client, e *view.Event, wait bool) error {
 	p, err := c.Progress(cmd.Context(), e.EventRef)
 	for last := (holdfast.RefundProgress{}); wait && err == nil && !p.Done(); p, err = c.Progress(cmd.Context(), e.EventRef) {
 		if p != last {

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/eventexample"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcheck"
 	"github.com/holdfast-db/holdfast/internal/timezone"
@@ -186,7 +187,7 @@ func utc(t eventspec.LocalTime) *time.Time {
 	return new(time.UnixMilli(t.UnixMs).UTC())
 }
 
-func newEventOutput(e client.Event) eventOutput {
+func newEventOutput(e view.Event) eventOutput {
 	d := &e.Spec.Details
 	o := eventOutput{DoorsAt: utc(d.Doors), StartsAt: utc(d.Starts), EndsAt: utc(d.Ends), TimeZone: e.Spec.TimeZone.Name, Venue: d.Venue.Name,
 		Event: e.ID.String(), Name: e.Name, Title: e.Spec.Title, Shard: e.Shard, Sale: e.Sale.String(), Version: e.Version,
@@ -195,7 +196,7 @@ func newEventOutput(e client.Event) eventOutput {
 	for i, n := range e.Sections {
 		sec := &e.Spec.Sections[i]
 		// Skip sections that only represent an add-on, such as parking, and sections whose seats have all been removed.
-		if e.Spec.Tiers[sec.Tier.Index()].Extra || n == (client.Counts{}) {
+		if e.Spec.Tiers[sec.Tier.Index()].Extra || n == (holdfast.Counts{}) {
 			continue
 		}
 		o.Sections = append(o.Sections, sectionCounts{Name: sec.Name, Tier: e.Spec.Tiers[sec.Tier.Index()].Name, General: sec.General(), Counts: console.CountsOf(n)})
@@ -335,7 +336,7 @@ func (a *app) eventSale(verb, short string, set func(*client.Client, context.Con
 }
 
 // PublishDraft publishes the event if it is still a draft. This fails if the draft lacks a date or venue.
-func PublishDraft(ctx context.Context, c *client.Client, e *client.Event) error {
+func PublishDraft(ctx context.Context, c *client.Client, e *view.Event) error {
 	if e.Spec.Status != eventspec.StatusDraft {
 		return nil
 	}

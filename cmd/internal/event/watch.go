@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/frontend/report"
 	"github.com/holdfast-db/holdfast/internal/timing"
@@ -81,7 +82,7 @@ type seatChange struct {
 	State string             `json:"state"`
 }
 
-func (w *watchPrinter) print(c client.Changes) error {
+func (w *watchPrinter) print(c holdfast.Changes) error {
 	if c.Full {
 		w.states, w.counts = c.States, [holdfast.SeatStateCount]int{}
 		for _, s := range c.States {
@@ -99,7 +100,7 @@ func (w *watchPrinter) print(c client.Changes) error {
 	}
 	w.changed += len(c.Seats)
 	if len(w.states) > 0 {
-		out.Counts = new(console.CountsOf(client.Counts{Free: w.counts[holdfast.Free], Held: w.counts[holdfast.Held], Paying: w.counts[holdfast.Paying],
+		out.Counts = new(console.CountsOf(holdfast.Counts{Free: w.counts[holdfast.Free], Held: w.counts[holdfast.Held], Paying: w.counts[holdfast.Paying],
 			Sold: w.counts[holdfast.Sold], Blocked: w.counts[holdfast.Blocked]}))
 	}
 	if w.app.Format == console.FormatJSON {
@@ -152,7 +153,7 @@ func (a *app) watchFigures(ctx context.Context, c *client.Client, event client.E
 
 type figuresOutput struct {
 	*report.Overview
-	event *client.Event
+	event *view.Event
 }
 
 func (o figuresOutput) Table(w io.Writer) {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/tally"
 	"github.com/holdfast-db/holdfast/node"
 )
@@ -167,8 +168,8 @@ func (out scrape) addReplica(shard string, s node.ShardStatus, t *tally.Shard) {
 }
 
 type event struct {
-	fsm.EventView
-	queue fsm.QueueView
+	view.Event
+	queue holdfast.Queue
 }
 
 // addStateMachine exports the statistics of a shard's state machine. On the leader it also returns the events that are
@@ -207,7 +208,9 @@ func (out scrape) addStateMachine(shard string, s node.ShardStatus, n *node.Node
 
 func (out scrape) addEvent(e event) {
 	name := e.Spec.Name
-	for state, n := range e.Total {
+	t := e.Total
+	for state, n := range []int{holdfast.Free: t.Free, holdfast.Held: t.Held, holdfast.Paying: t.Paying,
+		holdfast.Sold: t.Sold, holdfast.Blocked: t.Blocked} {
 		out.add(seats, float64(n), name, holdfast.SeatState(state).String())
 	}
 	if e.queue.State == holdfast.QueueUnopened {
@@ -218,6 +221,6 @@ func (out scrape) addEvent(e event) {
 	}
 	out.add(sessions, float64(e.queue.Sessions), name)
 	out.add(target, float64(e.queue.Target), name)
-	out.add(admitted, float64(e.queue.Totals.Arrived), name)
+	out.add(admitted, float64(e.queue.Admitted), name)
 	out.add(limited, 1, name, e.queue.LimitedBy.String())
 }

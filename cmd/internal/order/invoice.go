@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/frontend"
 	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
 	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
@@ -85,7 +85,7 @@ type customerFlags struct {
 
 // store saves the customer's email address, name and answers with the hold, as the checkout does. It does not sell the
 // hold.
-func (f *customerFlags) store(cmd *cobra.Command, c *client.Client, e *client.Event, hold holdfast.HoldID) (
+func (f *customerFlags) store(cmd *cobra.Command, c *client.Client, e *view.Event, hold holdfast.HoldID) (
 	contact holdfast.MailHash, err error) {
 	var buyer person.Person
 	if f.answers != "" || !f.skipQuestions {
@@ -135,7 +135,7 @@ func (l *answerList) UnmarshalYAML(decode func(any) error) error {
 
 // readAnswers reads the answers to the checkout questions from a YAML file, and validates them for the given seats. An
 // empty path means that no answers were given.
-func readAnswers(cmd *cobra.Command, path string, e *client.Event, units []holdfast.SeatIndex) (person.Answers, error) {
+func readAnswers(cmd *cobra.Command, path string, e *view.Event, units []holdfast.SeatIndex) (person.Answers, error) {
 	file := map[string]answerList{}
 	if path != "" {
 		if err := yamlfile.Read(path, 64<<10, &file); err != nil {
@@ -186,7 +186,7 @@ func (a *app) invoice(cmd *cobra.Command, c *client.Client, hold holdfast.HoldID
 	}
 	// If this command is a retry and the hold is already sold, h.Amount is the order's total. Sending that amount again
 	// makes the cluster return the existing order.
-	sale.Hold, sale.SaleKind, sale.Amount = hold, command.SoldByInvoice, h.Amount
+	sale.Hold, sale.SaleKind, sale.Amount = hold, holdfast.SoldByInvoice, h.Amount
 	if h.State != holdfast.HoldSold {
 		q, err := c.Quote(cmd.Context(), sale.Event, hold, holdfast.PromoCode{})
 		if err != nil {

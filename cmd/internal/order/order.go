@@ -12,13 +12,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/login"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/orderdesk"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/sheet"
@@ -191,12 +189,12 @@ type manualRefundOutput struct {
 	Reference   string `json:"reference"`
 }
 
-var saleKindNames = map[command.SaleKind]string{command.SoldByPayment: "paid", command.SoldWithoutCharge: "free", command.SoldByInvoice: "invoiced"}
+var saleKindNames = map[holdfast.SaleKind]string{holdfast.SoldByPayment: "paid", holdfast.SoldWithoutCharge: "free", holdfast.SoldByInvoice: "invoiced"}
 
-func newOrderOutput(o client.Order, layout *eventspec.Layout) orderOutput {
+func newOrderOutput(o holdfast.Order, layout *eventspec.Layout) orderOutput {
 	out := orderOutput{Order: o.ID.String(), Event: o.Event.ID.String(), Buyer: o.Buyer.String(), Seats: console.PricedSeatsOf(layout, o.Seats, o.Prices), Amount: o.Amount,
 		Kind: saleKindNames[o.SaleKind], Payment: o.Payment, Attempt: o.Attempt, SoldAt: o.SoldAt.UTC().Format(console.TimeLayout), Shard: o.LogPosition.Shard, Index: o.LogPosition.Index,
-		State: o.State.String(), CapturedMinor: o.CapturedMinor, OwedMinor: o.OwedMinor, RefundedMinor: o.RefundedMinor, ChargedBackMinor: o.ChargedBackMinor,
+		State: o.State.String(), CapturedMinor: o.Ledger.Captured, OwedMinor: o.Ledger.Owed, RefundedMinor: o.Ledger.Refunded, ChargedBackMinor: o.Ledger.ChargedBack,
 		Disputed: o.Disputed}
 	for _, l := range o.LineItems {
 		out.LineItems = append(out.LineItems, lineItemOutput{l.Kind.String(), l.AmountMinor})

@@ -123,7 +123,7 @@ func countEffects(cmd *cobra.Command, c *client.Client, events []client.EventRef
 			return out, err
 		}
 		if len(book.Payments) > 0 {
-			out.Events = append(out.Events, newLedgerOutput(event, book.Ledger, len(book.Payments)))
+			out.Events = append(out.Events, newLedgerOutput(event, book.Currency, book.Ledger, len(book.Payments)))
 		}
 	}
 	return out, nil
@@ -142,10 +142,10 @@ type effectCounts struct {
 	TriesMax     int    `json:"tries_max"`
 }
 
-func (n *effectCounts) add(e client.Effect) {
+func (n *effectCounts) add(e holdfast.Effect) {
 	n.TriesMax = max(n.TriesMax, e.Tries)
 	switch {
-	case e.DeadLettered:
+	case e.DeadLettered():
 		n.DeadLettered++
 	case e.Tries > 0:
 		n.Retrying++
@@ -169,8 +169,8 @@ type ledgerOutput struct {
 	ChargedBackMinor int64             `json:"charged_back_minor"`
 }
 
-func newLedgerOutput(event client.EventRef, l client.Ledger, payments int) ledgerOutput {
-	return ledgerOutput{Event: event.ID.String(), Name: event.Name, Payments: payments, Currency: l.Currency, CapturedMinor: l.Captured, CapturingMinor: l.Capturing, NetSalesMinor: l.NetSales,
+func newLedgerOutput(event client.EventRef, currency holdfast.Currency, l holdfast.Ledger, payments int) ledgerOutput {
+	return ledgerOutput{Event: event.ID.String(), Name: event.Name, Payments: payments, Currency: currency, CapturedMinor: l.Captured, CapturingMinor: l.Capturing, NetSalesMinor: l.NetSales,
 		KeptMinor: l.RetainedFees, OwedMinor: l.Owed, RefundedMinor: l.Refunded, ChargedBackMinor: l.ChargedBack}
 }
 
@@ -216,7 +216,7 @@ func (a *app) paymentsEffects() *cobra.Command {
 						return err
 					}
 					named := slices.ContainsFunc(events, func(ref client.EventRef) bool { return ref.ID == e.Event.ID })
-					if named && (!deadLettered || e.DeadLettered) && (kind == "" || e.Kind.String() == kind) {
+					if named && (!deadLettered || e.DeadLettered()) && (kind == "" || e.Kind.String() == kind) {
 						out.Items = append(out.Items, newEffectOutput(e))
 					}
 				}
@@ -260,13 +260,13 @@ type effectOutput struct {
 	Latest  string           `json:"latest,omitempty"`
 }
 
-func newEffectOutput(e client.Effect) effectOutput {
+func newEffectOutput(e holdfast.Effect) effectOutput {
 	out := effectOutput{Effect: e.ID.String(), Event: e.Event.ID.String(), Shard: e.Event.Shard, Kind: e.Kind.String(), State: holdfast.EffectPending.String(),
 		Hold: e.Hold.String(), Attempt: e.Attempt, Payment: e.Payment, Tries: e.Tries, Code: e.Code}
-	if e.DeadLettered {
+	if e.DeadLettered() {
 		out.State = holdfast.EffectDeadLettered.String()
 	}
-	if e.Amount.AmountMinor != 0 {
+	if e.Kind == holdfast.EffectCapture || e.Kind == holdfast.EffectRefund {
 		out.Amount = &e.Amount
 	}
 	if e.Reason != 0 {
@@ -384,7 +384,7 @@ func parseEffects(cmd *cobra.Command, c *client.Client, event client.EventRef, a
 		if err != nil {
 			return nil, err
 		}
-		if e.DeadLettered && e.Event.ID == event.ID {
+		if e.DeadLettered() && e.Event.ID == event.ID {
 			ids = append(ids, e.ID)
 		}
 	}

@@ -93,7 +93,7 @@ type differenceOutput struct {
 
 func newReconcileOutput(r settlement.Report) reconcileOutput {
 	out := reconcileOutput{Event: r.Event.ID.String(), Name: r.Event.Name, From: r.From.UTC().Format(console.TimeLayout), Index: r.LogIndex, RestoreEpoch: uint32(r.RestoreEpoch),
-		InShard: r.PaymentsInShard, AtProvider: r.PaymentsAtProvider, InProgress: r.PaymentsInProgress, Ledger: newLedgerOutput(r.Event, r.Ledger, r.PaymentsInShard),
+		InShard: r.PaymentsInShard, AtProvider: r.PaymentsAtProvider, InProgress: r.PaymentsInProgress, Ledger: newLedgerOutput(r.Event, r.Currency, r.Ledger, r.PaymentsInShard),
 		CapturedMinor: r.CapturedMinor, RefundedMinor: r.RefundedMinor, ManuallyRefundedMinor: r.ManuallyRefundedMinor, Differences: []differenceOutput{}}
 	for _, d := range r.Differences {
 		o := differenceOutput{Kind: string(d.Kind), Payment: string(d.Payment), Order: d.Hold.Order().String(), Attempt: d.Attempt, ShardMinor: d.ShardMinor,

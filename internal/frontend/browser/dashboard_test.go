@@ -16,7 +16,6 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"github.com/holdfast-db/holdfast/fsm"
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/archive"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -36,14 +35,14 @@ func figuresOf(m *fsm.Machine) []int64 {
 	e := m.Events()[0]
 	queue, _ := m.Queue(e.ID)
 	n := e.Total
-	all := []int64{int64(e.Revision), int64(n[holdfast.Sold]), m.Ledger(e.ID).NetSales, int64(e.Orders),
-		int64(n[holdfast.Held] + n[holdfast.Paying]), int64(n[holdfast.Free]), int64(queue.Tail - queue.CalledUpTo)}
+	all := []int64{int64(e.Revision), int64(n.Sold), m.Ledger(e.ID).NetSales, int64(e.Orders),
+		int64(n.Held + n.Paying), int64(n.Free), int64(queue.Tail - queue.CalledUpTo)}
 	for i, n := range e.Tiers {
-		if slices.Max(n[:]) == 0 {
+		if n.Capacity() == 0 {
 			continue // the dashboard omits tiers without seats, which a small demo can have
 		}
-		sold := int64(n[holdfast.Sold])
-		all = append(all, sold, int64(n[holdfast.Held]+n[holdfast.Paying]), int64(n[holdfast.Free]), sold*e.Spec.Tiers[i].PriceMinor)
+		sold := int64(n.Sold)
+		all = append(all, sold, int64(n.Held+n.Paying), int64(n.Free), sold*e.Spec.Tiers[i].PriceMinor)
 	}
 	return all
 }

@@ -23,7 +23,7 @@ func (s *Service) Release(ctx context.Context, request client.HoldRef) error {
 }
 
 // Swap exchanges the seats of a hold. A payment in progress is cancelled first, because its amount cannot change.
-func (s *Service) Swap(ctx context.Context, request client.SwapRequest) (h client.Hold, err error) {
+func (s *Service) Swap(ctx context.Context, request client.SwapRequest) (h holdfast.Hold, err error) {
 	ref := client.HoldRef{IdempotencyKey: request.IdempotencyKey, Event: request.Event, Buyer: request.Buyer, Hold: request.Hold}
 	err = s.changeHold(ctx, command.KindSwap, ref, func(key string) (err error) {
 		request.IdempotencyKey = key
@@ -35,7 +35,7 @@ func (s *Service) Swap(ctx context.Context, request client.SwapRequest) (h clien
 
 // SetPriceTypes sets the price type, such as adult or child, of held seats. A payment in progress is cancelled first,
 // because its amount cannot change.
-func (s *Service) SetPriceTypes(ctx context.Context, request client.PriceTypesRequest) (client.Hold, error) {
+func (s *Service) SetPriceTypes(ctx context.Context, request client.PriceTypesRequest) (holdfast.Hold, error) {
 	ref := client.HoldRef{IdempotencyKey: request.IdempotencyKey, Event: request.Event, Buyer: request.Buyer, Hold: request.Hold}
 	err := s.changeHold(ctx, command.KindFor[command.SetPriceTypes](), ref, func(key string) error {
 		request.IdempotencyKey = key
@@ -43,7 +43,7 @@ func (s *Service) SetPriceTypes(ctx context.Context, request client.PriceTypesRe
 		return err
 	})
 	if err != nil {
-		return client.Hold{}, err
+		return holdfast.Hold{}, err
 	}
 	return s.Client.GetHold(ctx, request.Event, request.Hold)
 }

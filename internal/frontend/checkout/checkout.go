@@ -8,7 +8,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
@@ -35,18 +34,18 @@ type BuyerDetails struct {
 // BeginResult is the result of starting a checkout. It has either the ClientSecret that the browser needs in order to
 // pay, or the completed Order if there is nothing to pay.
 type BeginResult struct {
-	Hold         client.Hold
+	Hold         holdfast.Hold
 	Expires      time.Time // when the hold expires
 	Quote        Quote
 	ClientSecret string
-	Order        *client.Order // set only if nothing is left to pay
+	Order        *holdfast.Order // set only if nothing is left to pay
 }
 
 // HoldOfBuyer reads a hold. If it belongs to another buyer, the error is holdfast.HoldNotYours.
-func (s *Service) HoldOfBuyer(ctx context.Context, event client.EventRef, buyer holdfast.BuyerID, id holdfast.HoldID) (client.Hold, error) {
+func (s *Service) HoldOfBuyer(ctx context.Context, event client.EventRef, buyer holdfast.BuyerID, id holdfast.HoldID) (holdfast.Hold, error) {
 	h, err := s.Client.GetHold(ctx, event, id)
 	if err == nil && h.Buyer != buyer {
-		return client.Hold{}, &client.Refusal{Op: "get hold", Outcome: holdfast.HoldNotYours}
+		return holdfast.Hold{}, &client.Refusal{Op: "get hold", Outcome: holdfast.HoldNotYours}
 	}
 	return h, err
 }
@@ -78,7 +77,7 @@ func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer hold
 }
 
 // soldResult returns the BeginResult for a hold that is already sold.
-func (s *Service) soldResult(ctx context.Context, event *eventcache.Event, hold client.Hold) (BeginResult, error) {
+func (s *Service) soldResult(ctx context.Context, event *eventcache.Event, hold holdfast.Hold) (BeginResult, error) {
 	order, err := s.Client.GetOrder(ctx, event.Ref, hold.ID.Order())
 	items := LineItems(event.Settings(), order.LineItems, order.Seats, order.Prices, order.Amount)
 	return BeginResult{Hold: hold, Quote: Quote{LineItems: items, Total: order.Amount}, Order: &order}, err
@@ -153,7 +152,7 @@ func (p *purchase) sellWithoutCharge(ctx context.Context) error {
 	// The sale shares its idempotency key with BeginPayment, so that a duplicate of this request cannot start a
 	// payment.
 	order, err := p.Client.Sell(ctx, client.SellRequest{IdempotencyKey: r.IdempotencyKey, IdempotencyScope: r.Buyer,
-		Event: r.Event, Hold: r.Hold, SaleKind: command.SoldWithoutCharge, Amount: p.result.Quote.Total,
+		Event: r.Event, Hold: r.Hold, SaleKind: holdfast.SoldWithoutCharge, Amount: p.result.Quote.Total,
 		Promo: r.Promo, MailHash: r.MailHash})
 	p.result.Order = &order
 	return err

@@ -73,10 +73,10 @@ func (s *DirectPayments) GetOrCreate(ctx context.Context, a Attempt) (clientSecr
 
 // createAtProvider creates the provider's payment for an attempt. The idempotency key is derived from the attempt, so a
 // repeated call returns the same payment.
-func (s *DirectPayments) createAtProvider(ctx context.Context, a Attempt) (payment.Payment, client.ClusterIdentity, error) {
+func (s *DirectPayments) createAtProvider(ctx context.Context, a Attempt) (payment.Payment, holdfast.ClusterIdentity, error) {
 	quote, err := s.quoteOf(ctx, a)
 	if err != nil {
-		return payment.Payment{}, client.ClusterIdentity{}, err
+		return payment.Payment{}, holdfast.ClusterIdentity{}, err
 	}
 	if account, mode := s.worker.Account(); account != "" && quote.Mode != 0 && (quote.Mode != mode || quote.Account != account) {
 		// The event uses a different provider account or mode (live or test) than this frontend. The shard would reject
@@ -101,7 +101,7 @@ func (s *DirectPayments) createAtProvider(ctx context.Context, a Attempt) (payme
 }
 
 // quoteOf returns the price that was fixed when the payment attempt began. It reads it from the shard if necessary.
-func (s *DirectPayments) quoteOf(ctx context.Context, a Attempt) (client.Quote, error) {
+func (s *DirectPayments) quoteOf(ctx context.Context, a Attempt) (holdfast.Quote, error) {
 	if a.quote != nil {
 		return *a.quote, nil
 	}
@@ -110,12 +110,12 @@ func (s *DirectPayments) quoteOf(ctx context.Context, a Attempt) (client.Quote, 
 
 // findRef returns the provider's id for an attempt's payment, and the identity of this cluster. If the id is not
 // cached, it asks the provider to create the payment again, which returns the existing one.
-func (s *DirectPayments) findRef(ctx context.Context, a Attempt) (payment.Ref, client.ClusterIdentity, error) {
+func (s *DirectPayments) findRef(ctx context.Context, a Attempt) (payment.Ref, holdfast.ClusterIdentity, error) {
 	key := refCacheKey{a.Hold, a.Number}
 	if ref, ok := s.refs.get(key); ok {
 		event, err := s.client.Locate(ctx, a.Event)
 		if err != nil {
-			return "", client.ClusterIdentity{}, err
+			return "", holdfast.ClusterIdentity{}, err
 		}
 		cluster, err := s.worker.ClusterIdentity(ctx, event.Shard)
 		return ref, cluster, err

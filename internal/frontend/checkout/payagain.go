@@ -15,18 +15,18 @@ import (
 
 // HoldOfUnpaidOrder returns the hold from which an unpaid order was created. Paying again needs it, because payment
 // attempts belong to holds.
-func (s *Service) HoldOfUnpaidOrder(ctx context.Context, event *eventcache.Event, o client.Order) (client.Hold, error) {
+func (s *Service) HoldOfUnpaidOrder(ctx context.Context, event *eventcache.Event, o holdfast.Order) (holdfast.Hold, error) {
 	if o.State != holdfast.OrderUnpaid {
-		return client.Hold{}, &client.Refusal{Op: "pay again", Outcome: holdfast.HoldAlreadySold}
+		return holdfast.Hold{}, &client.Refusal{Op: "pay again", Outcome: holdfast.HoldAlreadySold}
 	}
 	if s.Payments == nil {
-		return client.Hold{}, ErrUnavailable
+		return holdfast.Hold{}, ErrUnavailable
 	}
 	return s.Client.GetHold(ctx, event.Ref, o.ID.Hold())
 }
 
 // PayAgain begins a new attempt to pay an unpaid order, or returns the one in progress.
-func (s *Service) PayAgain(ctx context.Context, event *eventcache.Event, o client.Order, idempotencyKey string) (result BeginResult, err error) {
+func (s *Service) PayAgain(ctx context.Context, event *eventcache.Event, o holdfast.Order, idempotencyKey string) (result BeginResult, err error) {
 	requestedAt := s.Now()
 	if result.Hold, err = s.HoldOfUnpaidOrder(ctx, event, o); err != nil {
 		return result, err
@@ -37,7 +37,7 @@ func (s *Service) PayAgain(ctx context.Context, event *eventcache.Event, o clien
 	if err == nil {
 		err = s.recordIdempotencyKey(ctx, request, result.Hold.Attempt)
 	} else if errors.Is(err, ErrAttemptFailed) {
-		var q client.Quote
+		var q holdfast.Quote
 		if q, err = s.Client.Quote(ctx, event.Ref, result.Hold.ID, holdfast.PromoCode{}); err != nil {
 			return result, err
 		}
@@ -53,7 +53,7 @@ func (s *Service) PayAgain(ctx context.Context, event *eventcache.Event, o clien
 }
 
 // PayAgainStatus returns the status of the new payment for an unpaid order, and when the order expires.
-func (s *Service) PayAgainStatus(ctx context.Context, event *eventcache.Event, o client.Order) (PaymentStatus, time.Time, error) {
+func (s *Service) PayAgainStatus(ctx context.Context, event *eventcache.Event, o holdfast.Order) (PaymentStatus, time.Time, error) {
 	if o.State == holdfast.OrderCapturing || o.State == holdfast.OrderPaid {
 		return PaymentStatus{State: PaymentSold}, time.Time{}, nil
 	}
@@ -67,6 +67,6 @@ func (s *Service) PayAgainStatus(ctx context.Context, event *eventcache.Event, o
 }
 
 // PayAgainAttempt returns the current attempt to pay for an unpaid order.
-func (s *Service) PayAgainAttempt(event *eventcache.Event, h client.Hold) Attempt {
+func (s *Service) PayAgainAttempt(event *eventcache.Event, h holdfast.Hold) Attempt {
 	return s.attemptOf(event, h, event.Spec().PaymentRules.WithDefaults().PayAgainMs)
 }

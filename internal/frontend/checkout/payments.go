@@ -80,7 +80,7 @@ type Attempt struct {
 
 	// quote has the settings needed to create the payment, such as the provider account. It is set only if this process
 	// has just read them from the shard. It is always nil in an attempt forwarded by another frontend.
-	quote *client.Quote
+	quote *holdfast.Quote
 }
 
 // PaymentStatus is the result of checking an attempt.

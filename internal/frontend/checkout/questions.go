@@ -5,9 +5,9 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
@@ -31,7 +31,7 @@ func AnswerKey(question string, seat holdfast.SeatIndex) string {
 
 // Questions yields the checkout questions that a buyer of the given seats must be asked. Per-ticket questions come
 // first, each with the ticket's seat. Per-order questions follow, with person.WholeOrder in place of a seat.
-func Questions(event *client.Event, seats []holdfast.SeatIndex) iter.Seq2[eventspec.Question, holdfast.SeatIndex] {
+func Questions(event *view.Event, seats []holdfast.SeatIndex) iter.Seq2[eventspec.Question, holdfast.SeatIndex] {
 	return func(yield func(eventspec.Question, holdfast.SeatIndex) bool) {
 		for _, seat := range append(event.Layout.Tickets(seats), person.WholeOrder) {
 			for _, q := range event.Spec.Questions {
@@ -45,7 +45,7 @@ func Questions(event *client.Event, seats []holdfast.SeatIndex) iter.Seq2[events
 
 // CheckAnswers validates a buyer's answers to the checkout questions for the given seats. values is keyed by AnswerKey.
 // A bad answer yields an error of kind holdfast.Invalid, which names the field but does not quote the answer.
-func CheckAnswers(event *client.Event, seats []holdfast.SeatIndex, values map[string]string) (person.Answers, error) {
+func CheckAnswers(event *view.Event, seats []holdfast.SeatIndex, values map[string]string) (person.Answers, error) {
 	var list []person.Answer
 	recognized := 0
 	for q, seat := range Questions(event, seats) {

@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
@@ -29,7 +30,7 @@ type LineItem struct {
 
 // LineItems turns the shard's line items into the lines that a buyer sees, with one line for each kind of ticket. If
 // items is empty, the whole amount is shown as the price of the seats.
-func LineItems(event *client.Event, items []holdfast.LineItem, seats []holdfast.SeatIndex, prices []holdfast.SeatPrice, amount holdfast.Money) (out []LineItem) {
+func LineItems(event *view.Event, items []holdfast.LineItem, seats []holdfast.SeatIndex, prices []holdfast.SeatPrice, amount holdfast.Money) (out []LineItem) {
 	if len(items) == 0 {
 		items = []holdfast.LineItem{{Kind: holdfast.LineItemSeats, AmountMinor: amount.AmountMinor}}
 	}
@@ -48,7 +49,7 @@ func LineItems(event *client.Event, items []holdfast.LineItem, seats []holdfast.
 
 // Quote returns the price of a hold, including any fees, tax and promotion configured for the event. If the total is
 // below the provider's minimum charge, it returns both the quote and the error holdfast.AmountTooSmall.
-func (s *Service) Quote(ctx context.Context, event *eventcache.Event, h client.Hold, promo string) (Quote, error) {
+func (s *Service) Quote(ctx context.Context, event *eventcache.Event, h holdfast.Hold, promo string) (Quote, error) {
 	if !event.Spec().PaymentRules.Enabled() {
 		if promo != "" {
 			return Quote{}, &client.Refusal{Op: "quote", Outcome: holdfast.PromoUnknown}
@@ -72,7 +73,7 @@ func (s *Service) Quote(ctx context.Context, event *eventcache.Event, h client.H
 
 // QuoteOfAmountDue returns the hold's amount as a quote with one line. It is used where the amount is already fixed:
 // for a payment in progress, and for an unpaid order.
-func QuoteOfAmountDue(h client.Hold) Quote {
+func QuoteOfAmountDue(h holdfast.Hold) Quote {
 	return Quote{LineItems: []LineItem{{Text: "Your order", Count: len(h.Seats), AmountMinor: h.Amount.AmountMinor}}, Total: h.Amount}
 }
 
@@ -100,7 +101,7 @@ func (s *Service) MailHash(event holdfast.EventID, address string) holdfast.Mail
 // encryptDetails validates and encrypts the buyer's details. It returns nil if there is nothing to store: storing
 // personal data is not configured (s.Vault is nil), or the hold already has the same details. Skipping unchanged
 // details matters, because each encryption creates a new encryption key, and a hold can have only a few.
-func (s *Service) encryptDetails(ctx context.Context, e *client.Event, h *client.Hold, details BuyerDetails) ([]byte, error) {
+func (s *Service) encryptDetails(ctx context.Context, e *view.Event, h *holdfast.Hold, details BuyerDetails) ([]byte, error) {
 	answers, err := CheckAnswers(e, h.Seats, details.Answers)
 	switch {
 	case err != nil:

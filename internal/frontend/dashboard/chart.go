@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/sales"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
-	"github.com/holdfast-db/holdfast/internal/sales"
 	"github.com/holdfast-db/holdfast/internal/timezone"
 )
 
@@ -53,7 +53,7 @@ func (c *chart) y(n int) float64      { return 100 - 100*float64(n)/float64(c.To
 
 // salesCharts returns a bar chart of the tickets sold over the whole sale. If its bars cover more than a minute each
 // and there are recent sales, a more detailed chart of the last hour precedes it.
-func salesCharts(s *client.Sales) (all []chart) {
+func salesCharts(s *view.Sales) (all []chart) {
 	zone := s.Event.Spec.TimeZone.Name
 	if s.Timeline.StepMs > s.LastHour.StepMs && slices.Max(s.LastHour.Sold) > 0 {
 		all = append(all, barChart(s.LastHour, zone))
@@ -79,7 +79,7 @@ func barChart(s sales.Series, zone string) chart {
 
 // queueChart draws the queue's length as an area and the admissions as a line. It returns nil if there are fewer than
 // two samples.
-func queueChart(s *client.Sales) *chart {
+func queueChart(s *view.Sales) *chart {
 	samples, maxValue := s.QueueHistory, 0
 	if len(samples) < 2 {
 		return nil

@@ -15,7 +15,7 @@ import (
 func (d *Dashboard) controlsPage(req *request) (err error) {
 	page := struct {
 		Owner bool
-		Queue *client.Queue // nil if the event has no open queue
+		Queue *holdfast.Queue // nil if the event has no open queue
 		Links []link
 	}{Owner: req.hasRole(owners)}
 	queue := req.Event.Queue

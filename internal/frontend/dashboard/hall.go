@@ -5,10 +5,10 @@ import (
 	"image"
 	"math"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/sales"
+	"github.com/holdfast-db/holdfast/fsm/sales"
+	"github.com/holdfast-db/holdfast/fsm/view"
 )
 
 // hall is a heat map of the venue. Each seat is a dot whose colour shows how early the seat was sold (sales.Heat).
@@ -72,7 +72,7 @@ func seatBox(p image.Point) image.Rectangle {
 }
 func pointOf(p eventspec.Point) image.Point { return image.Pt(int(p.X/10), int(p.Y/10)) }
 
-func renderHall(s *client.Sales) (h hall) {
+func renderHall(s *view.Sales) (h hall) {
 	e, plan := &s.Event, &drawing{Name: "The hall"}
 	units := make([][]holdfast.SeatIndex, len(e.Spec.Sections))
 	for unit := range holdfast.SeatIndex(len(s.Seats)) {
@@ -124,7 +124,7 @@ func isStrip(s *eventspec.Section) bool {
 
 // renderSeats draws the seats of one section. Seats with coordinates go on the plan of the whole hall. Seats without
 // them go in centred rows on tile, a separate drawing of this section.
-func renderSeats(s *client.Sales, units []holdfast.SeatIndex, plan, tile *drawing) {
+func renderSeats(s *view.Sales, units []holdfast.SeatIndex, plan, tile *drawing) {
 	var box image.Rectangle
 	first, _ := s.Event.Layout.SeatLocation(units[0])
 	rows, indexes := s.Event.Spec.WrittenRows(first.Section)

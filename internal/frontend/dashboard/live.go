@@ -13,8 +13,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/frontend/report"
 	"github.com/holdfast-db/holdfast/internal/timezone"
 )
@@ -24,7 +24,7 @@ import (
 // figures holds a copy of an event's sales numbers, and their charts. It is never modified.
 type figures struct {
 	*report.Overview
-	Event       *client.Event
+	Event       *view.Event
 	Time        string
 	SalesCharts []chart
 	QueueChart  *chart
@@ -75,7 +75,7 @@ func (d *Dashboard) figuresOf(req *request) (*figures, error) {
 	return c.figures, c.err
 }
 
-func newFigures(s *client.Sales) *figures {
+func newFigures(s *view.Sales) *figures {
 	return &figures{Overview: report.NewOverview(s), Event: &s.Event, SalesCharts: salesCharts(s),
 		QueueChart: queueChart(s), Hall: renderHall(s),
 		Time: timezone.In(s.AtMs, s.Event.Spec.TimeZone.Name).Format("15:04:05 MST")}

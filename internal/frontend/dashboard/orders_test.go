@@ -25,7 +25,7 @@ func TestSupportHelpsABuyer(t *testing.T) {
 	b.post(order+"/refund", "seat", "0").want(200, "refunded, not on sale")
 	b.post(order+"/refund", "seat", "0").want(200, "refunded before")
 	b.post(order+"/refund", "seat", "10", "resell", "on").want(200, "is recorded")
-	if got := s.current().Total; got != (client.Counts{Free: 17, Sold: 2, Blocked: 1}) {
+	if got := s.current().Total; got != (holdfast.Counts{Free: 17, Sold: 2, Blocked: 1}) {
 		t.Errorf("%+v", got)
 	}
 	audited := s.as(holdfast.RoleAuditor).get(order).want(200, "Ida Quux").lacks("?t=", "/refund")
@@ -40,7 +40,7 @@ func TestNameIsCorrectedWithoutAnAddress(t *testing.T) {
 	h, err := s.client.Hold(ctx, client.HoldRequest{Event: s.event, Buyer: holdfast.BuyerID{1},
 		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{0}}}})
 	s.must(err)
-	_, err = s.client.Sell(ctx, client.SellRequest{Event: s.event, Hold: h.ID, SaleKind: command.SoldByInvoice,
+	_, err = s.client.Sell(ctx, client.SellRequest{Event: s.event, Hold: h.ID, SaleKind: holdfast.SoldByInvoice,
 		Amount: h.Amount})
 	s.must(err)
 	order, b := gala+"/orders/"+h.ID.Order().String(), s.as(holdfast.RoleSupport)
@@ -81,7 +81,7 @@ func TestFailedRefundIsReturnedByHand(t *testing.T) {
 	s.must(err)
 	_, err = s.client.BeginPayment(ctx, client.PaymentRequest{Event: s.event, Buyer: h.Buyer, Hold: h.ID, Attempt: 1, Amount: h.Amount})
 	s.must(err)
-	_, err = s.client.Sell(ctx, client.SellRequest{Event: s.event, Hold: h.ID, SaleKind: command.SoldByPayment, Attempt: 1,
+	_, err = s.client.Sell(ctx, client.SellRequest{Event: s.event, Hold: h.ID, SaleKind: holdfast.SoldByPayment, Attempt: 1,
 		Amount: h.Amount, Payment: "pi_1", Mode: holdfast.ModeTest, Account: "acct_test"})
 	s.must(err)
 	answer := func(effect holdfast.EffectID, result holdfast.EffectResult) {

@@ -12,8 +12,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
 	"github.com/holdfast-db/holdfast/internal/frontend/report"
@@ -27,11 +27,11 @@ var functions = template.FuncMap{
 	"count":   count,
 	"money":   locale.English.Money,
 	// The template function "minor" formats an amount given in minor units, such as cents, of the event's currency.
-	"minor": func(e *client.Event, minor int64) string {
+	"minor": func(e *view.Event, minor int64) string {
 		return locale.English.Money(holdfast.Money{AmountMinor: minor, Currency: e.Spec.Currency})
 	},
-	"title": func(e *client.Event) string { return eventinfo.Title(&e.Spec) },
-	"when":  func(e *client.Event) string { return eventinfo.When(&e.Spec, locale.English) },
+	"title": func(e *view.Event) string { return eventinfo.Title(&e.Spec) },
+	"when":  func(e *view.Event) string { return eventinfo.When(&e.Spec, locale.English) },
 
 	"status":  report.Status,
 	"tone":    func(status string) string { return tones[status] },

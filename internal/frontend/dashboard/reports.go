@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/report"
 	"github.com/holdfast-db/holdfast/internal/frontend/sheet"
@@ -25,7 +25,7 @@ var reportReaders = map[string]roles{
 func (d *Dashboard) reportsPage(req *request) error {
 	var page struct {
 		Kinds       []report.Kind
-		Sales       *client.Sales
+		Sales       *view.Sales
 		Adjustments []report.Adjustment
 	}
 	page.Kinds = slices.DeleteFunc(slices.Clone(report.Kinds),

@@ -14,6 +14,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
@@ -22,7 +23,7 @@ import (
 type request struct {
 	*http.Request
 	User   holdfast.User  // the user and their role in the event's organization
-	Event  *client.Event  // nil if the URL names no event
+	Event  *view.Event    // nil if the URL names no event
 	Client *client.Client // sends commands on behalf of User; nil if Event is nil
 	Data   any            // what the handler passed to render
 	Notice notice
@@ -139,7 +140,7 @@ func (req *request) bearer() (session string, ok bool) {
 }
 
 // userFor returns the signed-in person's user record for the organization that owns event e.
-func (req *request) userFor(e *client.Event) (holdfast.User, bool) {
+func (req *request) userFor(e *view.Event) (holdfast.User, bool) {
 	for _, u := range req.users {
 		if u.Organization == e.Spec.Organization {
 			return u, true

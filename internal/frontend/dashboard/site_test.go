@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
@@ -109,13 +110,13 @@ func (s *site) sell(seats ...holdfast.SeatIndex) holdfast.OrderID {
 	blob, err := s.vault.Encrypt(ctx, s.event.ID, h.ID, buyer)
 	s.must(err)
 	s.must(plumbing.Of(s.client).PutPerson(ctx, s.event, h.ID, blob))
-	_, err = s.client.Sell(ctx, client.SellRequest{Event: s.event, Hold: h.ID, SaleKind: command.SoldByInvoice,
+	_, err = s.client.Sell(ctx, client.SellRequest{Event: s.event, Hold: h.ID, SaleKind: holdfast.SoldByInvoice,
 		Amount: h.Amount, Payment: "invoice-7", MailHash: s.vault.MailHash(s.event.ID, buyer.Mail)})
 	s.must(err)
 	return h.ID.Order()
 }
 
-func (s *site) current() client.Event {
+func (s *site) current() view.Event {
 	s.Helper()
 	e, err := s.client.Event(s.Context(), s.event)
 	s.must(err)

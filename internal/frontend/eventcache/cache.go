@@ -19,6 +19,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/timing"
 )
@@ -170,7 +171,7 @@ func (c *Cache) runLoad(l *pendingLoad, ref client.EventRef) {
 }
 
 // watch creates the cache entry for an event and keeps it up to date in the background.
-func (c *Cache) watch(event client.Event) *Event {
+func (c *Cache) watch(event view.Event) *Event {
 	ctx, cancel := context.WithCancel(c.ctx)
 	e := newEvent(event, c.cfg.LeaderTimeout, c.cfg.Now())
 	e.cancel = cancel

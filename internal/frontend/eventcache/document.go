@@ -20,7 +20,7 @@ func (e *Event) QueueDocument(v *View, now time.Time, pollBudget int) queue.Stat
 		d.Paused, d.Joined, d.CalledUpTo, d.DrawnEntries = q.Paused, q.Joined, uint32(q.CalledUpTo), q.DrawnEntries
 		d.Commitment, d.JoinLogHash = hex.EncodeToString(q.Commitment[:]), hex.EncodeToString(q.Chain[:])
 		d.Message = q.Message
-		if q.DrawnMs != 0 {
+		if !q.DrawnAt.IsZero() {
 			d.Screen, d.Seed = "waiting", hex.EncodeToString(q.Seed[:])
 			d.TurnsPerSecondMin, d.TurnsPerSecondMax, d.WaitReason = e.WaitEstimator.Rates(now)
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/frontend/httpcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
 	"github.com/holdfast-db/holdfast/internal/timing"
@@ -38,17 +39,17 @@ type Event struct {
 	ArrivalSpike httpcache.SpikeDetector
 
 	settings     atomic.Pointer[settings]
-	queueSummary atomic.Pointer[client.QueueSummary] // nil if not received yet
+	queueSummary atomic.Pointer[holdfast.QueueSummary] // nil if not received yet
 
 	mu              sync.RWMutex         // guards the fields from here to seatsDocument
 	seatStates      []holdfast.SeatState // by seat index; nil if not received yet
 	revision        holdfast.Revision    // version number of seatStates
 	sale            holdfast.SaleState
-	countsBySection []client.Counts
-	countsByTier    []client.Counts
+	countsBySection []holdfast.Counts
+	countsByTier    []holdfast.Counts
 	// These two fields count the unsold wheelchair and companion seats by state (free, held, ...). The general counts,
 	// countsBySection and countsByTier, list all such seats as blocked.
-	accessibleBySection, accessibleByTier []client.Counts
+	accessibleBySection, accessibleByTier []holdfast.Counts
 
 	clock         holdfast.Clock   // the shard's hold clock in its last message
 	clockShard    holdfast.ShardID // the shard that sent that message; it changes if the event moves
@@ -67,14 +68,14 @@ type Event struct {
 // settings is an immutable snapshot of what the organizer has configured for an event. A sale phase, such as a presale,
 // can override the event's limits and queue settings. In the embedded Event, these overrides are already applied.
 type settings struct {
-	client.Event
+	view.Event
 	geometry     *Geometry
-	original     client.Event // the event as the cluster returned it, without the phase's overrides
-	phase        int          // index in Spec.Phases of the current or next phase
-	nextChangeAt time.Time    // time of the next phase or other scheduled change; zero if there is none
+	original     view.Event // the event as the cluster returned it, without the phase's overrides
+	phase        int        // index in Spec.Phases of the current or next phase
+	nextChangeAt time.Time  // time of the next phase or other scheduled change; zero if there is none
 }
 
-func newSettings(event client.Event, now time.Time) *settings {
+func newSettings(event view.Event, now time.Time) *settings {
 	s, nowMs := &settings{Event: event, geometry: newGeometry(event, now.UnixMilli()), original: event}, now.UnixMilli()
 	spec := &s.Event.Spec
 	s.phase = spec.PhaseAt(nowMs)
@@ -99,7 +100,7 @@ const (
 	staleMax = 1200 * time.Millisecond
 )
 
-func newEvent(event client.Event, leaderTimeout time.Duration, now time.Time) *Event {
+func newEvent(event view.Event, leaderTimeout time.Duration, now time.Time) *Event {
 	e := &Event{Ref: event.EventRef, leaderTimeout: leaderTimeout, sale: event.Sale, changed: make(chan struct{})}
 	e.settings.Store(newSettings(event, now))
 	e.queueSummary.Store(event.Queue)
@@ -109,7 +110,7 @@ func newEvent(event client.Event, leaderTimeout time.Duration, now time.Time) *E
 }
 
 // Settings returns the cached event: its Spec, seat layout and current prices. Callers must not modify the result.
-func (e *Event) Settings() *client.Event { return &e.settings.Load().Event }
+func (e *Event) Settings() *view.Event { return &e.settings.Load().Event }
 
 // Spec returns the event's cached settings, including any limits and queue settings that the current sale phase
 // overrides.
@@ -141,7 +142,7 @@ func (e *Event) published() bool {
 }
 
 // Queue returns the state of the event's queue, or nil if it has not been received yet.
-func (e *Event) Queue() *client.QueueSummary { return e.queueSummary.Load() }
+func (e *Event) Queue() *holdfast.QueueSummary { return e.queueSummary.Load() }
 
 // followChanges streams the event's changes from the cluster and applies them, until ctx is cancelled. The client
 // switches to another node if one fails, so the outer loop repeats only after all nodes have failed.
@@ -222,7 +223,7 @@ func (e *Event) refresh(ctx context.Context, c *client.Client, now func() time.T
 
 // updateSettings replaces the event's cached settings and prices if the given ones are newer, or if a scheduled change,
 // such as a new sale phase, has taken effect.
-func (e *Event) updateSettings(event client.Event, now time.Time) {
+func (e *Event) updateSettings(event view.Event, now time.Time) {
 	old := e.settings.Load()
 	changeDue := !old.nextChangeAt.IsZero() && !now.Before(old.nextChangeAt)
 	outdated := event.LogPosition.Shard == old.LogPosition.Shard && event.LogPosition.Index < old.LogPosition.Index
@@ -246,7 +247,7 @@ func (e *Event) updateSettings(event client.Event, now time.Time) {
 }
 
 // apply updates the cached event with one message from the watch stream.
-func (e *Event) apply(update client.Changes, now time.Time) {
+func (e *Event) apply(update holdfast.Changes, now time.Time) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if at := now.Add(-update.LogPosition.Stale).UnixNano(); update.LogPosition.Stale >= 0 && at > e.leaderSeenAt.Load() {
@@ -286,11 +287,11 @@ func (e *Event) apply(update client.Changes, now time.Time) {
 }
 
 // applyQueue stores the state of the queue, and reports whether it has changed. The caller must hold e.mu.
-func (e *Event) applyQueue(update client.Changes, now time.Time) bool {
+func (e *Event) applyQueue(update holdfast.Changes, now time.Time) bool {
 	if update.Queue == nil {
 		return false
 	}
-	if update.Queue.DrawnMs != 0 {
+	if !update.Queue.DrawnAt.IsZero() {
 		e.WaitEstimator.Observe(now, uint64(update.Queue.CalledUpTo), e.waitReason(update))
 	}
 	old := e.queueSummary.Swap(update.Queue)
@@ -298,7 +299,7 @@ func (e *Event) applyQueue(update client.Changes, now time.Time) bool {
 }
 
 // waitReason returns why the queue is not moving, if there is a known reason. The caller must hold e.mu.
-func (e *Event) waitReason(update client.Changes) queue.WaitReason {
+func (e *Event) waitReason(update holdfast.Changes) queue.WaitReason {
 	switch {
 	case update.LogPosition.Stale > staleMax:
 		return queue.WaitNoLeader
@@ -319,10 +320,10 @@ func (e *Event) wake() {
 // recount recomputes the seat counts by section and tier. The caller must hold e.mu, unless e is still being created.
 func (e *Event) recount() {
 	s := e.settings.Load()
-	e.countsBySection = make([]client.Counts, len(s.Spec.Sections))
-	e.countsByTier = make([]client.Counts, len(s.Spec.Tiers))
-	e.accessibleBySection = make([]client.Counts, len(s.Spec.Sections))
-	e.accessibleByTier = make([]client.Counts, len(s.Spec.Tiers))
+	e.countsBySection = make([]holdfast.Counts, len(s.Spec.Sections))
+	e.countsByTier = make([]holdfast.Counts, len(s.Spec.Tiers))
+	e.accessibleBySection = make([]holdfast.Counts, len(s.Spec.Sections))
+	e.accessibleByTier = make([]holdfast.Counts, len(s.Spec.Tiers))
 	for seat, state := range e.seatStates {
 		e.addToCounts(s.geometry, holdfast.SeatIndex(seat), state, 1)
 	}
@@ -346,7 +347,7 @@ func (e *Event) addToCounts(g *Geometry, seat holdfast.SeatIndex, state holdfast
 	addTo(&e.countsByTier[tier], state, delta)
 }
 
-func addTo(counts *client.Counts, state holdfast.SeatState, delta int) {
+func addTo(counts *holdfast.Counts, state holdfast.SeatState, delta int) {
 	switch state {
 	case holdfast.Free:
 		counts.Free += delta
@@ -369,7 +370,7 @@ func (e *Event) accessibleOnGeneralSale() bool {
 
 // addAccessible corrects the counts for wheelchair and companion seats. On input, counts lists all of them as blocked
 // unless they are sold; accessible has their real states. It modifies and returns counts.
-func addAccessible(counts, accessible []client.Counts) []client.Counts {
+func addAccessible(counts, accessible []holdfast.Counts) []holdfast.Counts {
 	for i, n := range accessible {
 		counts[i].Free += n.Free
 		counts[i].Held += n.Held

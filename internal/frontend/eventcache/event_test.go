@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/testcluster"
@@ -35,12 +34,12 @@ func testEvent(t *testing.T) *Event {
 // instead of returning an incomplete list.
 func TestChangesSinceIsBounded(t *testing.T) {
 	b := testEvent(t)
-	b.apply(client.Changes{Revision: 10, Full: true, States: make([]holdfast.SeatState, 46)}, noon)
+	b.apply(holdfast.Changes{Revision: 10, Full: true, States: make([]holdfast.SeatState, 46)}, noon)
 	if _, _, _, ok := b.ChangesSince(9); ok {
 		t.Error("changes before the full state were returned")
 	}
 	for r := holdfast.Revision(11); r < 11+recentChangesMax+500; r++ {
-		b.apply(client.Changes{Revision: r, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(r % 46)}, SeatStates: []holdfast.SeatState{holdfast.Held}}, noon)
+		b.apply(holdfast.Changes{Revision: r, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(r % 46)}, SeatStates: []holdfast.SeatState{holdfast.Held}}, noon)
 	}
 	if len(b.recent.list) > recentChangesMax {
 		t.Errorf("%d changes are kept", len(b.recent.list))
@@ -57,7 +56,7 @@ func TestChangesSinceIsBounded(t *testing.T) {
 	}
 	many := make([]holdfast.SeatIndex, recentSeatsMax/2+1)
 	for range 3 {
-		b.apply(client.Changes{Revision: b.revision + 1, Seats: many, SeatStates: make([]holdfast.SeatState, len(many))}, noon)
+		b.apply(holdfast.Changes{Revision: b.revision + 1, Seats: many, SeatStates: make([]holdfast.SeatState, len(many))}, noon)
 	}
 	if b.recent.seats > recentSeatsMax {
 		t.Errorf("%d seats are kept", b.recent.seats)
@@ -69,8 +68,8 @@ func TestViewCountsPublicSeats(t *testing.T) {
 	b := testEvent(t)
 	states := make([]holdfast.SeatState, 46)
 	states[0], states[21] = holdfast.Sold, holdfast.Paying
-	b.apply(client.Changes{Revision: 10, Full: true, States: states}, noon)
-	b.apply(client.Changes{Revision: 12, Seats: []holdfast.SeatIndex{1, 21}, SeatStates: []holdfast.SeatState{holdfast.Held, holdfast.Free}}, noon)
+	b.apply(holdfast.Changes{Revision: 10, Full: true, States: states}, noon)
+	b.apply(holdfast.Changes{Revision: 12, Seats: []holdfast.SeatIndex{1, 21}, SeatStates: []holdfast.SeatState{holdfast.Held, holdfast.Free}}, noon)
 	v := b.View(noon)
 	if v.Stock != (Stock{Free: 42, Held: 1, Sold: 1}) || v.Sections[0].Free != 16 || v.Sections[0].Blocked != 2 || v.Tiers[1].Free != 26 || v.Tiers[0].Sold != 1 {
 		t.Errorf("%+v, %+v, %+v", v.Stock, v.Sections, v.Tiers)

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/frontend/httpcache"
 )
 
@@ -67,7 +67,7 @@ type PriceType struct {
 }
 
 // Tiers returns the event's price categories. It does not fill in their counts of free seats.
-func Tiers(event *client.Event) (tiers []Tier) {
+func Tiers(event *view.Event) (tiers []Tier) {
 	for i, t := range event.Spec.Tiers {
 		tier := Tier{Index: i, Name: t.Name, PriceMinor: event.FullPrice(holdfast.TierIndex(i), 0).AmountMinor}
 		tier.Extra, tier.PerOrder, tier.Removed = t.Extra, t.PerOrderMax, t.Removed
@@ -165,7 +165,7 @@ type SeatRun struct {
 	Count int                `json:"count"`
 }
 
-func newGeometry(event client.Event, nowMs int64) *Geometry {
+func newGeometry(event view.Event, nowMs int64) *Geometry {
 	spec := &event.Spec
 	units := spec.Units()
 	g := &Geometry{section: make([]uint16, units), tier: make([]uint8, units), ETag: fmt.Sprintf(`"v%d.%x"`, event.Version, priceHash(event.Prices))}
@@ -255,7 +255,7 @@ func priceHash(prices []int64) uint32 {
 // setRestricted marks the seats that the public cannot buy at the time nowMs. These belong to an allocation (seats set
 // aside for a group, such as sponsors) that is not on public sale. Wheelchair and companion seats are an exception:
 // they are marked in g.accessible, not in g.restricted.
-func (g *Geometry) setRestricted(event client.Event, nowMs int64) {
+func (g *Geometry) setRestricted(event view.Event, nowMs int64) {
 	// Allocations (groups of seats) are numbered from 1; 0 stands for the ordinary public seats. soldAs[i] is Public if
 	// allocation i is on public sale now. If soldAs is nil, only the ordinary seats are on public sale.
 	soldAs := event.Spec.AllocationsAt(nowMs)

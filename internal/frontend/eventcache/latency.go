@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/query"
 	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
@@ -78,11 +79,11 @@ func (c *Cache) ReportLatencies(frontendName string, ordersPerSecond float64, ob
 
 // takeLatencies collects and resets the request latencies of all cached events, and updates c.waitingVisitors.
 // movingQueues counts the queues that have waiting visitors and are neither paused nor sold out.
-func (c *Cache) takeLatencies() (reports []plumbing.LatencyReport, movingQueues int, slowestHold time.Duration) {
+func (c *Cache) takeLatencies() (reports []query.LatencyReport, movingQueues int, slowestHold time.Duration) {
 	var visitors int64
 	defer func() { c.waitingVisitors.Store(visitors) }()
 	for _, e := range c.Cached() {
-		r, v := plumbing.LatencyReport{Event: e.Ref}, e.Summary(c.cfg.Now())
+		r, v := query.LatencyReport{Event: e.Ref}, e.Summary(c.cfg.Now())
 		visitors += v.waitingVisitors()
 		r.Holds, r.Hold, r.FastestHold = e.HoldLatencies.take()
 		r.Checkouts, r.Checkout, _ = e.CheckoutLatencies.take()

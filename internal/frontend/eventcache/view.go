@@ -5,23 +5,23 @@ import (
 	"slices"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/frontend/httpcache"
 )
 
 // View is a snapshot of an event, used to render a page or JSON document.
 type View struct {
-	Event      *client.Event // the event's settings and prices; must not be modified
+	Event      *view.Event // the event's settings and prices; must not be modified
 	Sale       holdfast.SaleState
 	Revision   holdfast.Revision // version number of the seat states
 	Geometry   *Geometry
-	Sections   []client.Counts // counts by section; Summary leaves it nil
-	Tiers      []client.Counts // counts by tier
+	Sections   []holdfast.Counts // counts by section; Summary leaves it nil
+	Tiers      []holdfast.Counts // counts by tier
 	Stock      Stock
-	Queue      *client.QueueSummary // nil means not known yet
-	Leaderless bool                 // the event's shard has no leader: nothing can be held or sold right now
-	SeatsKnown bool                 // false until the seat states have been received from the cluster
+	Queue      *holdfast.QueueSummary // nil means not known yet
+	Leaderless bool                   // the event's shard has no leader: nothing can be held or sold right now
+	SeatsKnown bool                   // false until the seat states have been received from the cluster
 }
 
 // Stock counts the seats that are on public sale, by state.
@@ -72,7 +72,7 @@ func (e *Event) viewSummary(now time.Time) View {
 }
 
 // ticketStock sums the per-tier counts, leaving out extras such as parking. The caller must hold e.mu.
-func (e *Event) ticketStock(byTier []client.Counts) (s Stock) {
+func (e *Event) ticketStock(byTier []holdfast.Counts) (s Stock) {
 	for i, tier := range e.Spec().Tiers {
 		if !tier.Extra {
 			s = s.plus(byTier[i])
@@ -81,7 +81,7 @@ func (e *Event) ticketStock(byTier []client.Counts) (s Stock) {
 	return s
 }
 
-func (s Stock) plus(n client.Counts) Stock {
+func (s Stock) plus(n holdfast.Counts) Stock {
 	return Stock{s.Free + n.Free, s.Held + n.Held, s.Paying + n.Paying, s.Sold + n.Sold}
 }
 

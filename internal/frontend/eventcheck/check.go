@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/frontend/mail"
 	"github.com/holdfast-db/holdfast/internal/timezone"
 )
@@ -28,7 +29,7 @@ type Result struct {
 
 // Run checks whether an event is ready for sale. It reads the cluster's status from the members at the given endpoints.
 // If a mail sender is given, it also signs in to the mail server. If a check has to be skipped, its Advice says so.
-func Run(ctx context.Context, c *client.Client, e *client.Event, endpoints []string, sender mail.Sender, now time.Time) []Result {
+func Run(ctx context.Context, c *client.Client, e *view.Event, endpoints []string, sender mail.Sender, now time.Time) []Result {
 	return []Result{
 		{Check: "description", Problem: checkDescription(&e.Spec)},
 		{Check: "prices", Problem: errorText(e.Spec.ValidateNew())},
@@ -90,7 +91,7 @@ func Payable(s *eventspec.Spec, accounts []holdfast.PaymentAccount, requireFront
 
 // checkAccessCodes reports a problem if an upcoming sale phase requires an access code, but no valid code exists for
 // it.
-func checkAccessCodes(ctx context.Context, c *client.Client, e *client.Event, now time.Time) string {
+func checkAccessCodes(ctx context.Context, c *client.Client, e *view.Event, now time.Time) string {
 phases:
 	for i, p := range e.Spec.Phases {
 		if p.Audience != eventspec.ForCodes || p.Opens.UnixMs <= now.UnixMilli() {
@@ -145,7 +146,7 @@ func checkMailServer(ctx context.Context, sender mail.Sender) Result {
 
 // checkFailedMails reports a problem if receipts could not be sent. It looks at the receipts of all events in the
 // shard, because they use the same mail server.
-func checkFailedMails(ctx context.Context, c *client.Client, e *client.Event) Result {
+func checkFailedMails(ctx context.Context, c *client.Client, e *view.Event) Result {
 	r, failed, code := Result{Check: "mail"}, 0, ""
 	for effect, err := range c.Effects(ctx, e.Shard) {
 		switch {
@@ -155,7 +156,7 @@ func checkFailedMails(ctx context.Context, c *client.Client, e *client.Event) Re
 		case err != nil:
 			r.Problem = fmt.Sprintf("it is not known whether mails are sent: %v", err)
 			return r
-		case effect.Kind == holdfast.EffectReceipt && (effect.DeadLettered || effect.Tries > 1):
+		case effect.Kind == holdfast.EffectReceipt && (effect.DeadLettered() || effect.Tries > 1):
 			failed, code = failed+1, effect.Code
 		}
 	}

@@ -14,6 +14,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcheck"
 	"github.com/holdfast-db/holdfast/internal/frontend/mail"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/query"
 	"github.com/holdfast-db/holdfast/internal/testcluster"
 	"github.com/holdfast-db/holdfast/internal/timezone"
 )
@@ -66,7 +68,7 @@ func TestEachProblemIsFound(t *testing.T) {
 	if got := problems(); got != "payment account" {
 		t.Errorf("problems without a frontend: %s", got)
 	}
-	if _, err := c.LeaseEffects(t.Context(), client.LeaseRequest{Shard: 1, Worker: "w", Sequence: 1, Account: "main", Mode: holdfast.ModeTest}); err != nil {
+	if _, err := plumbing.Of(c).LeaseEffects(t.Context(), query.LeaseRequest{Shard: 1, Worker: "w", Sequence: 1, Account: "main", Mode: holdfast.ModeTest}); err != nil {
 		t.Fatal(err)
 	}
 	if got := problems(); got != "" {

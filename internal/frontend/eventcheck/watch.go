@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/frontend/mail"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/payment"
@@ -89,7 +90,7 @@ type opening struct {
 }
 
 // openings returns when the waiting room and the sale open.
-func openings(e *client.Event) (all []opening) {
+func openings(e *view.Event) (all []opening) {
 	for _, f := range e.Spec.TimeFields() {
 		if *f.UnixMs != 0 && (f.Field == "queue.opens" || f.Field == "queue.sale" || strings.HasPrefix(f.Field, "phases[") && strings.HasSuffix(f.Field, ".opens")) {
 			all = append(all, opening{f.Field, time.UnixMilli(*f.UnixMs)})
@@ -100,7 +101,7 @@ func openings(e *client.Event) (all []opening) {
 
 // dueCheck returns a key that identifies the readiness check that is now due. Checks are due one day and one hour
 // before the opening time o. It returns "" if neither is due.
-func dueCheck(e *client.Event, o opening, now time.Time) (key string) {
+func dueCheck(e *view.Event, o opening, now time.Time) (key string) {
 	for _, d := range leadTimes {
 		if left := o.at.Sub(now); left > 0 && left <= d {
 			key = fmt.Sprintf("check.%d.%d.%d", e.ID, o.at.Unix(), int(d.Hours()))
@@ -111,7 +112,7 @@ func dueCheck(e *client.Event, o opening, now time.Time) (key string) {
 
 // alert logs the problems found with an event and mails them to the organizer. It returns false if sending failed and
 // should be retried.
-func (w *Watcher) alert(ctx context.Context, e *client.Event, o opening, key string, problems []Result) (done bool) {
+func (w *Watcher) alert(ctx context.Context, e *view.Event, o opening, key string, problems []Result) (done bool) {
 	var text strings.Builder
 	at := timezone.In(o.at.UnixMilli(), e.Spec.TimeZone.Name).Format("2006-01-02 15:04 MST")
 	fmt.Fprintf(&text, "%s opens at %s (%s), and buyers would have problems:\n\n", e.Spec.Title, at, o.field)

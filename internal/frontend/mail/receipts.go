@@ -48,7 +48,7 @@ func NewReceipts(cfg ReceiptsConfig) (*Receipts, error) {
 }
 
 // Handle sends the mail requested by e, a task from the shard's outbox. It is a settlement.EffectHandler.
-func (r *Receipts) Handle(ctx context.Context, e client.Effect) error {
+func (r *Receipts) Handle(ctx context.Context, e holdfast.Effect) error {
 	return r.Send(ctx, ordersummary.NotificationFor(e))
 }
 

@@ -47,7 +47,7 @@ func newShop(t *testing.T, buyer person.Person) *shop {
 		must(t, err)
 		must(t, plumbing.Of(s.client).PutPerson(ctx, event, h.ID, blob))
 	}
-	if _, err := s.client.Sell(ctx, client.SellRequest{Event: event, Hold: h.ID, SaleKind: command.SoldByInvoice, Amount: h.Amount}); err != nil {
+	if _, err := s.client.Sell(ctx, client.SellRequest{Event: event, Hold: h.ID, SaleKind: holdfast.SoldByInvoice, Amount: h.Amount}); err != nil {
 		t.Fatal(err)
 	}
 	s.receipts, err = mail.NewReceipts(mail.ReceiptsConfig{Orders: ordersummary.NewOrderReader(s.client), PersonalData: plumbing.Of(s.client), Vault: s.vault, Sender: outbox(t, s.server, nil),

@@ -23,7 +23,6 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
@@ -95,7 +94,7 @@ func (w *Webhooks) Close() {
 }
 
 // Handle sends the webhook requested by e, a task from the shard's outbox. It is a settlement.EffectHandler.
-func (w *Webhooks) Handle(ctx context.Context, e client.Effect) error {
+func (w *Webhooks) Handle(ctx context.Context, e holdfast.Effect) error {
 	return w.Send(ctx, ordersummary.NotificationFor(e))
 }
 

@@ -101,7 +101,7 @@ func newShop(t *testing.T) *shop {
 	buyer := holdfast.BuyerID{1}
 	hold, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: buyer, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{2, 3}}}})
 	must(t, err)
-	if _, err := c.Sell(ctx, client.SellRequest{Event: event, Hold: hold.ID, SaleKind: command.SoldWithoutCharge, Amount: hold.Amount}); err != nil {
+	if _, err := c.Sell(ctx, client.SellRequest{Event: event, Hold: hold.ID, SaleKind: holdfast.SoldWithoutCharge, Amount: hold.Amount}); err != nil {
 		t.Fatal(err)
 	}
 	s := &shop{book: ordersummary.NewOrderReader(c), vault: person.NewVault(person.RandomMasterKeys(), plumbing.Of(c)), people: people{}}

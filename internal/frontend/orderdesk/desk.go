@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/report"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
@@ -19,7 +20,7 @@ import (
 // Desk finds and changes the orders of one event. It is safe for concurrent use. Its errors never contain a buyer's
 // name or mail address.
 type Desk struct {
-	Event *client.Event
+	Event *view.Event
 	// StaffClient sends the commands that change an order. It acts as the staff member, whose permissions the cluster
 	// checks and whose name goes into the audit log.
 	StaffClient *client.Client
@@ -146,7 +147,7 @@ func (d Desk) storeBuyer(ctx context.Context, id holdfast.OrderID, buyer person.
 // Seats converts seat names to the indexes of unrefunded seats in order o. A numbered seat is named SECTION/ROW/NUMBER.
 // Standing places and add-ons such as parking have no numbers. For those, the name of the section or add-on selects any
 // such unit in the order.
-func (d Desk) Seats(o *client.Order, names []string) ([]holdfast.SeatIndex, error) {
+func (d Desk) Seats(o *holdfast.Order, names []string) ([]holdfast.SeatIndex, error) {
 	return d.findSeats(names, func(unit holdfast.SeatIndex) bool {
 		return slices.Contains(o.Seats, unit) && !slices.Contains(o.Refunded, unit)
 	})

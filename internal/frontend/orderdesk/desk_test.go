@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/orderdesk"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
@@ -29,7 +30,7 @@ func must[T any](v T, err error) T {
 
 // newDesk returns a desk with two orders, and a second, unrelated event. The first order used a promotion code, an
 // access code and two payment attempts.
-func newDesk(t *testing.T) (d orderdesk.Desk, orders []holdfast.OrderID, other client.Event) {
+func newDesk(t *testing.T) (d orderdesk.Desk, orders []holdfast.OrderID, other view.Event) {
 	promo, code := eventspec.PromoOf("SPRING"), eventspec.AccessCodeOf("FANCLUB7")
 	spec := eventspec.Spec{Name: "gala", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all", PriceMinor: 25_00}},
 		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", Promos: []eventspec.Promo{{Code: promo, AmountMinor: 100}}},
@@ -45,7 +46,7 @@ func newDesk(t *testing.T) (d orderdesk.Desk, orders []holdfast.OrderID, other c
 		h := must(c.Hold(ctx, client.HoldRequest{Event: event, Buyer: buyer, Code: code,
 			Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(i)}}}}))
 		must(0, plumbing.Of(c).PutPerson(ctx, event, h.ID, must(d.Vault.Encrypt(ctx, event.ID, h.ID, p))))
-		sale := client.SellRequest{Event: event, Hold: h.ID, SaleKind: command.SoldByPayment, Mode: holdfast.ModeTest, Account: "acct",
+		sale := client.SellRequest{Event: event, Hold: h.ID, SaleKind: holdfast.SoldByPayment, Mode: holdfast.ModeTest, Account: "acct",
 			Amount: must(c.Quote(ctx, event, h.ID, promo)).Total}
 		for range 2 - i {
 			sale.Attempt++
@@ -130,14 +131,14 @@ func TestOnlyANewAddressRevokesTickets(t *testing.T) {
 	must(0, c.OpenSale(ctx, counter))
 	closed := must(client.New([]string{"127.0.0.1:1"}, client.WithTimeout(time.Millisecond)))
 	defer closed.Close()
-	for _, e := range []client.Event{withCheckout, must(c.Event(ctx, counter))} {
+	for _, e := range []view.Event{withCheckout, must(c.Event(ctx, counter))} {
 		d.Event = &e
 		h := must(c.Hold(ctx, client.HoldRequest{Event: e.EventRef, Buyer: holdfast.BuyerID{1},
 			Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{0}}}}))
 		buyer := person.Person{Mail: "a@example.org", Language: "de"}
 		must(0, plumbing.Of(c).PutPerson(ctx, e.EventRef, h.ID, must(d.Vault.Encrypt(ctx, e.ID, h.ID, buyer))))
 		// Simulate an order whose email hash was computed with a master key that has since been removed.
-		id := must(c.Sell(ctx, client.SellRequest{Event: e.EventRef, Hold: h.ID, SaleKind: command.SoldByInvoice,
+		id := must(c.Sell(ctx, client.SellRequest{Event: e.EventRef, Hold: h.ID, SaleKind: holdfast.SoldByInvoice,
 			Amount: h.Amount, MailHash: holdfast.MailHash{1}})).ID
 		send := func(name, mail string, ticketVersion uint16) {
 			t.Helper()

@@ -12,7 +12,6 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/report"
@@ -177,7 +176,7 @@ func (q *query) matches(o *report.Order) bool {
 	case q.orders[o.ID], o.Payment == q.text, equalNonZero(q.buyer, o.Buyer), equalNonZero(q.mailHash, o.MailHash), equalNonZero(q.promo, o.Promo),
 		q.partialOrderID != "" && strings.Contains(o.ID.String(), q.partialOrderID),
 		slices.ContainsFunc(o.Seats, func(s holdfast.SeatIndex) bool { return slices.Contains(q.seats, s) }),
-		slices.ContainsFunc(o.ManualRefunds, func(r client.ManualRefund) bool { return r.Reference == q.text }):
+		slices.ContainsFunc(o.ManualRefunds, func(r holdfast.ManualRefund) bool { return r.Reference == q.text }):
 		return true
 	}
 	buyer := foldForSearch(o.Person.Name + " " + o.Person.Mail)

@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
 )
 
@@ -96,7 +96,7 @@ type OrderReader struct {
 }
 
 type cachedEvent struct {
-	event  client.Event
+	event  view.Event
 	readAt time.Time
 }
 
@@ -146,11 +146,11 @@ func (reader *OrderReader) Offer(ctx context.Context, ref client.EventRef, id ho
 	if err != nil {
 		return s, ends, err
 	}
-	order := client.Order{ID: id.Order(), Event: ref, Seats: hold.Seats, Prices: hold.Prices, Amount: quote.Total, LineItems: quote.LineItems}
+	order := holdfast.Order{ID: id.Order(), Event: ref, Seats: hold.Seats, Prices: hold.Prices, Amount: quote.Total, LineItems: quote.LineItems}
 	return New(order, event.Spec, event.Layout), time.Now().Add(hold.Remaining), nil
 }
 
-func (reader *OrderReader) event(ctx context.Context, ref client.EventRef, bypassCache bool) (client.Event, error) {
+func (reader *OrderReader) event(ctx context.Context, ref client.EventRef, bypassCache bool) (view.Event, error) {
 	now := time.Now()
 	reader.mu.Lock()
 	cached, ok := reader.events[ref]
@@ -160,7 +160,7 @@ func (reader *OrderReader) event(ctx context.Context, ref client.EventRef, bypas
 	}
 	event, err := reader.client.Event(ctx, ref)
 	if err != nil {
-		return client.Event{}, err
+		return view.Event{}, err
 	}
 	reader.mu.Lock()
 	defer reader.mu.Unlock()
@@ -173,14 +173,14 @@ func (reader *OrderReader) event(ctx context.Context, ref client.EventRef, bypas
 }
 
 // New builds the summary of an order.
-func New(o client.Order, spec eventspec.Spec, layout *eventspec.Layout) Summary {
+func New(o holdfast.Order, spec eventspec.Spec, layout *eventspec.Layout) Summary {
 	money := func(minor int64) holdfast.Money {
 		return holdfast.Money{AmountMinor: minor, Currency: o.Amount.Currency}
 	}
 	s := Summary{Event: o.Event.ID, EventName: spec.Name, Title: cmp.Or(spec.Title, spec.Name), Spec: &spec,
 		Order: o.ID, TicketVersion: o.TicketVersion, State: o.State, Disputed: o.Disputed, SoldAt: o.SoldAt,
-		Total: o.Amount, Captured: money(o.CapturedMinor), RefundPending: money(o.OwedMinor), Refunded: money(o.RefundedMinor), LogIndex: o.LogPosition.Index}
-	s.PaidExternally = o.Amount.AmountMinor > 0 && (o.SaleKind == command.SoldByInvoice || !spec.PaymentRules.Enabled())
+		Total: o.Amount, Captured: money(o.Ledger.Captured), RefundPending: money(o.Ledger.Owed), Refunded: money(o.Ledger.Refunded), LogIndex: o.LogPosition.Index}
+	s.PaidExternally = o.Amount.AmountMinor > 0 && (o.SaleKind == holdfast.SoldByInvoice || !spec.PaymentRules.Enabled())
 	for i, unit := range o.Seats {
 		seat := Seat{Unit: unit, Extra: layout.IsExtra(unit), Live: !slices.Contains(o.Refunded, unit)}
 		if i < len(o.Prices) && !seat.Extra && layout.PriceType(o.Prices[i].Type) != "" {
@@ -208,7 +208,7 @@ type Notification struct {
 
 // NotificationFor returns the notification that an effect (a task in the shard's outbox) asks for. The effect must be
 // of kind EffectReceipt or EffectNotify.
-func NotificationFor(e client.Effect) Notification {
+func NotificationFor(e holdfast.Effect) Notification {
 	return Notification{Effect: e.ID, Event: e.Event, Order: e.Hold.Order(), Reason: e.Reason}
 }
 

@@ -40,7 +40,7 @@ func TestSummary(t *testing.T) {
 		}
 		quote, err := c.Quote(ctx, event, h.ID, holdfast.PromoCode{})
 		if err == nil {
-			_, err = c.Sell(ctx, client.SellRequest{Event: event, Hold: h.ID, SaleKind: command.SoldByInvoice, Amount: quote.Total})
+			_, err = c.Sell(ctx, client.SellRequest{Event: event, Hold: h.ID, SaleKind: holdfast.SoldByInvoice, Amount: quote.Total})
 		}
 		if err != nil {
 			t.Fatal(err)

@@ -30,6 +30,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/settlement"
 	"github.com/holdfast-db/holdfast/internal/memcluster"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/query"
 	"github.com/holdfast-db/holdfast/node"
 	"github.com/holdfast-db/holdfast/rpc"
 )
@@ -136,7 +137,7 @@ func TestNoPersonalDataInLogsAndErrors(t *testing.T) {
 	}
 	tellAll(t, w, vault, log, pending[0], pending[1])
 	for _, e := range pending {
-		w.ack(t, e, holdfast.Money{Currency: e.Total.Currency})
+		w.ack(t, e, holdfast.Money{Currency: e.Amount.Currency})
 	}
 
 	written := w.disks(t)
@@ -176,9 +177,9 @@ func TestNoPersonalDataInLogsAndErrors(t *testing.T) {
 }
 
 // lease takes pending effects of the given kinds from the outbox, as a settlement worker would.
-func (w *world) lease(t *testing.T, event client.EventRef, kinds ...holdfast.EffectKind) []client.Effect {
+func (w *world) lease(t *testing.T, event client.EventRef, kinds ...holdfast.EffectKind) []holdfast.Effect {
 	t.Helper()
-	lease, err := w.client.LeaseEffects(t.Context(), client.LeaseRequest{Shard: event.Shard, Worker: fmt.Sprint(kinds), Kinds: kinds, Account: "sandbox", Mode: holdfast.ModeTest, Max: 10, Wait: 5 * time.Second})
+	lease, err := plumbing.Of(w.client).LeaseEffects(t.Context(), query.LeaseRequest{Shard: event.Shard, Worker: fmt.Sprint(kinds), Kinds: kinds, Account: "sandbox", Mode: holdfast.ModeTest, Max: 10, Wait: 5 * time.Second})
 	if err != nil || len(lease.Effects) == 0 {
 		t.Fatalf("%v are leased as %+v, %v", kinds, lease, err)
 	}
@@ -186,7 +187,7 @@ func (w *world) lease(t *testing.T, event client.EventRef, kinds ...holdfast.Eff
 	return lease.Effects
 }
 
-func (w *world) ack(t *testing.T, e client.Effect, moved holdfast.Money) {
+func (w *world) ack(t *testing.T, e holdfast.Effect, moved holdfast.Money) {
 	t.Helper()
 	must(t, w.client.ReportEffect(t.Context(), client.EffectReport{Effect: e.ID, Event: e.Event, Result: holdfast.EffectDone, Amount: moved}))
 }
@@ -216,7 +217,7 @@ func buy(t *testing.T, w *world, vault *person.Vault, buyer person.Person) (even
 	must(t, plumbing.Of(w.client).PutPerson(ctx, event, h.ID, blob))
 	_, err = w.client.BeginPayment(ctx, client.PaymentRequest{Event: event, Buyer: h.Buyer, Hold: h.ID, Attempt: 1, Amount: h.Amount, MailHash: vault.MailHash(event.ID, buyer.Mail)})
 	must(t, err)
-	_, err = w.client.Sell(ctx, client.SellRequest{Event: event, Hold: h.ID, SaleKind: command.SoldByPayment, Attempt: 1, Amount: h.Amount, Payment: "pi_1", Mode: holdfast.ModeTest, Account: "sandbox"})
+	_, err = w.client.Sell(ctx, client.SellRequest{Event: event, Hold: h.ID, SaleKind: holdfast.SoldByPayment, Attempt: 1, Amount: h.Amount, Payment: "pi_1", Mode: holdfast.ModeTest, Account: "sandbox"})
 	must(t, err)
 	// Append enough log entries to trigger a snapshot, so that snapshot files are searched for leaks too.
 	for range 30 {
@@ -234,7 +235,7 @@ func buy(t *testing.T, w *world, vault *person.Vault, buyer person.Person) (even
 
 // tellAll sends the receipt mail and the webhook twice each; one delivery succeeds and one is refused. The mail
 // server's refusal quotes the buyer's address, which must not reach the logs.
-func tellAll(t *testing.T, w *world, vault *person.Vault, log *slog.Logger, receipt, note client.Effect) {
+func tellAll(t *testing.T, w *world, vault *person.Vault, log *slog.Logger, receipt, note holdfast.Effect) {
 	t.Helper()
 	server, book := mailtest.New(t), ordersummary.NewOrderReader(w.client)
 	outbox, err := mail.NewSMTP(mail.Config{Host: server.Host, Port: server.Port, CAFile: server.CAFile, From: "tickets@shop.example"})

@@ -25,7 +25,7 @@ func TestSweepErasesAbandonedHoldsOnly(t *testing.T) {
 		HoldRules:    eventspec.HoldRules{SkipCoolDown: true, HoldTTLMs: 120_000, PayWindowMs: 120_000},
 		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "sandbox", AllowInvoices: true}})
 	buyer := byte(0)
-	hold := func() client.Hold {
+	hold := func() holdfast.Hold {
 		t.Helper()
 		buyer++
 		h, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{buyer}, Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Section: 0, Count: 1}}})
@@ -35,14 +35,14 @@ func TestSweepErasesAbandonedHoldsOnly(t *testing.T) {
 		must(t, plumbing.Of(c).PutPerson(ctx, event, h.ID, blob))
 		return h
 	}
-	pay := func(h client.Hold) {
+	pay := func(h holdfast.Hold) {
 		t.Helper()
 		if _, err := c.BeginPayment(ctx, client.PaymentRequest{Event: event, Buyer: h.Buyer, Hold: h.ID, Attempt: 1, Amount: h.Amount}); err != nil {
 			t.Fatal(err)
 		}
 	}
 	expired, released, voiding, failed, sold := hold(), hold(), hold(), hold(), hold()
-	if _, err := c.Sell(ctx, client.SellRequest{Event: event, Hold: sold.ID, SaleKind: command.SoldByInvoice, Amount: sold.Amount}); err != nil {
+	if _, err := c.Sell(ctx, client.SellRequest{Event: event, Hold: sold.ID, SaleKind: holdfast.SoldByInvoice, Amount: sold.Amount}); err != nil {
 		t.Fatal(err)
 	}
 	must(t, c.Release(ctx, client.HoldRef{Event: event, Hold: released.ID, Buyer: released.Buyer}))
@@ -68,12 +68,12 @@ func TestSweepErasesAbandonedHoldsOnly(t *testing.T) {
 		}
 	}
 	left := known()
-	for name, h := range map[string]client.Hold{"sold": sold, "open": open, "cancelling": voiding} {
+	for name, h := range map[string]holdfast.Hold{"sold": sold, "open": open, "cancelling": voiding} {
 		if !slices.Contains(left, h.ID) {
 			t.Errorf("the data of the %s hold was erased", name)
 		}
 	}
-	for name, h := range map[string]client.Hold{"expired": expired, "released": released, "failed": failed} {
+	for name, h := range map[string]holdfast.Hold{"expired": expired, "released": released, "failed": failed} {
 		if slices.Contains(left, h.ID) {
 			t.Errorf("the data of the %s hold is still stored", name)
 		}

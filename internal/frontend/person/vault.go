@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/query"
 )
 
 // A KeyStore stores, in encrypted form, the keys that encrypt buyers' personal data. *client.Client implements it.
@@ -94,7 +95,7 @@ func (v *Vault) Decrypt(ctx context.Context, event holdfast.EventID, hold holdfa
 
 // DecryptPage returns the buyer of each order in the page, fetching all keys in one request. An entry is the zero
 // Person if the order has no personal data, or its key was erased or lost in a restore.
-func (v *Vault) DecryptPage(ctx context.Context, c *client.Client, page client.OrderPage) ([]Person, error) {
+func (v *Vault) DecryptPage(ctx context.Context, c *client.Client, page query.OrderPage) ([]Person, error) {
 	var keys []holdfast.PersonKey
 	var orders []int // for each key, the index of its order
 	for i, blob := range page.Persons {

@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
@@ -115,7 +116,7 @@ func (b *BeaconFetcher) refresh(ctx context.Context) {
 	b.upcoming = upcoming
 }
 
-func (b *BeaconFetcher) newUpcomingDraw(event *client.Event, now time.Time) *upcomingDraw {
+func (b *BeaconFetcher) newUpcomingDraw(event *view.Event, now time.Time) *upcomingDraw {
 	d := &upcomingDraw{event: event.EventRef, beacon: event.Spec.Queue.Beacon, loadedAt: now}
 	// The draw gets its random value from a public source (a beacon). Only drand's "quicknet" beacon can be fetched by
 	// default; the older BeaconChain kind needs a custom b.Fetch.

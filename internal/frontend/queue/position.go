@@ -3,7 +3,6 @@ package queue
 import (
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
@@ -21,9 +20,9 @@ type Status struct {
 // Status computes the visitor's status from their token and the frontend's cached summary of the queue. It sends no
 // request to the cluster, which makes polls cheap. It sets only State, Drawn and Position. summary is nil if the
 // frontend has not received one yet.
-func (t *Token) Status(summary *client.QueueSummary) Status {
+func (t *Token) Status(summary *holdfast.QueueSummary) Status {
 	s := Status{State: holdfast.EntryWaiting}
-	if summary == nil || summary.DrawnMs == 0 {
+	if summary == nil || summary.DrawnAt.IsZero() {
 		return s
 	}
 	s.Drawn, s.Position = true, t.Position

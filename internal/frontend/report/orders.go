@@ -17,17 +17,18 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/fsm/sales"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/sheet"
 	"github.com/holdfast-db/holdfast/internal/pace"
-	"github.com/holdfast-db/holdfast/internal/sales"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/timezone"
 )
 
 // Order is an order with its buyer.
 type Order struct {
-	client.Order
+	holdfast.Order
 	Person person.Person // zero if not requested, never provided, or erased
 }
 
@@ -37,7 +38,7 @@ type Order struct {
 func Orders(ctx context.Context, c *client.Client, vault *person.Vault, event client.EventRef) iter.Seq2[Order, error] {
 	return func(yield func(Order, error) bool) {
 		var pacer pace.Pacer
-		for page, err := range c.OrderPages(ctx, event, vault != nil) {
+		for page, err := range plumbing.Of(c).OrderPages(ctx, event, vault != nil) {
 			persons := make([]person.Person, len(page.Orders))
 			if err == nil && vault != nil {
 				persons, err = vault.DecryptPage(ctx, c, page)
@@ -56,11 +57,6 @@ func Orders(ctx context.Context, c *client.Client, vault *person.Vault, event cl
 	}
 }
 
-func (o *Order) salesOrder() *sales.Order {
-	return &sales.Order{State: o.State, Seats: o.Seats, Prices: o.Prices, Refunded: o.Refunded, LineItems: o.LineItems,
-		RemainingMinor: o.RemainingMinor}
-}
-
 // DisplayState returns the order's state as pages and reports show it. If several states apply, it prefers one that
 // indicates a problem, such as a failed refund.
 func (o *Order) DisplayState() string {
@@ -69,7 +65,7 @@ func (o *Order) DisplayState() string {
 		return "refund_failed"
 	case o.Disputed:
 		return "disputed"
-	case o.OwedMinor > 0:
+	case o.Ledger.Owed > 0:
 		return "refund_pending"
 	}
 	return o.State.String()
@@ -94,13 +90,13 @@ var (
 	amountColumns = []string{"phase", "sold_by", "payment", "currency", "price", "discount", "fees", "tax",
 		"tax_included", "total", "revenue"}
 
-	soldBy = map[command.SaleKind]string{
-		command.SoldByPayment: "payment", command.SoldWithoutCharge: "free", command.SoldByInvoice: "invoice"}
+	soldBy = map[holdfast.SaleKind]string{
+		holdfast.SoldByPayment: "payment", holdfast.SoldWithoutCharge: "free", holdfast.SoldByInvoice: "invoice"}
 )
 
 // row builds the order's row in a report. The cells in middle are placed right after the buyer's name and email
 // address.
-func (o *Order) row(e *client.Event, a sales.Amounts, middle ...any) []any {
+func (o *Order) row(e *view.Event, a sales.Amounts, middle ...any) []any {
 	ms, phase := o.SoldAt.UnixMilli(), ""
 	if len(e.Spec.Phases) > 0 {
 		phase = e.Spec.Phases[sales.PhaseOf(&e.Spec, ms)].Name
@@ -110,7 +106,7 @@ func (o *Order) row(e *client.Event, a sales.Amounts, middle ...any) []any {
 	return appendMoney(row, e, a.Price, a.Discount, a.Fees, a.Tax, a.TaxIncluded, a.Total, a.Revenue)
 }
 
-func appendMoney(row []any, e *client.Event, amounts ...int64) []any {
+func appendMoney(row []any, e *view.Event, amounts ...int64) []any {
 	for _, minor := range amounts {
 		row = append(row, holdfast.Money{AmountMinor: minor, Currency: e.Spec.Currency})
 	}
@@ -121,7 +117,7 @@ var errEventGrew = &holdfast.Error{Kind: holdfast.Unavailable, Op: "report",
 	Message: "seats were added to the event while the report began: try again"}
 
 // rowsOf turns a sequence of orders into a sequence of table rows, using the callback to build each order's rows.
-func rowsOf(e *client.Event, orders iter.Seq2[Order, error], rows func(*Order) [][]any) iter.Seq2[[]any, error] {
+func rowsOf(e *view.Event, orders iter.Seq2[Order, error], rows func(*Order) [][]any) iter.Seq2[[]any, error] {
 	units := e.Spec.Units()
 	return func(yield func([]any, error) bool) {
 		for o, err := range orders {
@@ -142,10 +138,10 @@ func rowsOf(e *client.Event, orders iter.Seq2[Order, error], rows func(*Order) [
 }
 
 // TicketTable has one row for each ticket and each add-on, such as parking. docs/organizer.md explains the columns.
-func TicketTable(e *client.Event, orders iter.Seq2[Order, error]) sheet.Table {
+func TicketTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 	ticketColumns := []string{"kind", "state", "section", "row", "seat", "tier", "price_type"}
 	rows := rowsOf(e, orders, func(o *Order) (rows [][]any) {
-		for i, amounts := range o.salesOrder().Split(nil) {
+		for i, amounts := range sales.Split(&o.Order, nil) {
 			unit := o.Seats[i]
 			name, _ := e.Layout.SeatName(unit)
 			kind, priceType := "ticket", e.Layout.PriceType(o.Prices[i].Type)
@@ -162,7 +158,7 @@ func TicketTable(e *client.Event, orders iter.Seq2[Order, error]) sheet.Table {
 	return sheet.Table{Name: "Tickets", Columns: columns, Rows: rows}
 }
 
-func answerColumns(e *client.Event) (columns []string) {
+func answerColumns(e *view.Event) (columns []string) {
 	for _, q := range e.Spec.Questions {
 		columns = append(columns, "answer_"+strings.ReplaceAll(q.Name, "-", "_"))
 	}
@@ -171,7 +167,7 @@ func answerColumns(e *client.Event) (columns []string) {
 
 // appendAnswers appends one cell per checkout question to row. It includes the buyer's answers for the order as a whole
 // and for the given seats.
-func (o *Order) appendAnswers(row []any, e *client.Event, seats []holdfast.SeatIndex) []any {
+func (o *Order) appendAnswers(row []any, e *view.Event, seats []holdfast.SeatIndex) []any {
 	answers := o.Person.Answers.List(seats)
 	for _, q := range e.Spec.Questions {
 		var values []string
@@ -186,7 +182,7 @@ func (o *Order) appendAnswers(row []any, e *client.Event, seats []holdfast.SeatI
 }
 
 // OrderTable has one row for each order. docs/organizer.md explains the columns.
-func OrderTable(e *client.Event, orders iter.Seq2[Order, error]) sheet.Table {
+func OrderTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 	columns := slices.Concat(buyerColumns, []string{"state", "tickets", "seats", "tiers"}, amountColumns,
 		[]string{"captured", "refunded", "refunded_by_hand", "refund_pending", "refund_failed", "charged_back"},
 		answerColumns(e))
@@ -205,10 +201,10 @@ func OrderTable(e *client.Event, orders iter.Seq2[Order, error]) sheet.Table {
 		for _, r := range o.FailedRefunds {
 			failed += r.AmountMinor
 		}
-		row := o.row(e, o.salesOrder().Amounts(), o.DisplayState(), len(e.Layout.Tickets(seats)), seatNames(e, seats),
+		row := o.row(e, sales.AmountsOf(&o.Order), o.DisplayState(), len(e.Layout.Tickets(seats)), seatNames(e, seats),
 			strings.Join(tiers, "; "))
-		row = appendMoney(row, e, o.CapturedMinor, o.RefundedMinor-byHand, byHand, o.OwedMinor-failed, failed,
-			o.ChargedBackMinor)
+		row = appendMoney(row, e, o.Ledger.Captured, o.Ledger.Refunded-byHand, byHand, o.Ledger.Owed-failed, failed,
+			o.Ledger.ChargedBack)
 		return [][]any{o.appendAnswers(row, e, seats)}
 	})}
 }
@@ -220,7 +216,7 @@ func (o *Order) keptSeats() []holdfast.SeatIndex {
 }
 
 // seatNames lists seats grouped by row: "Stalls, row C, seat 11, 12; 2 × Parking".
-func seatNames(e *client.Event, seats []holdfast.SeatIndex) string {
+func seatNames(e *view.Event, seats []holdfast.SeatIndex) string {
 	var names []string
 	last, count := eventspec.SeatLocation{}, 0
 	for i, seat := range slices.Sorted(slices.Values(seats)) {
@@ -246,13 +242,13 @@ var errGuests = &holdfast.Error{Kind: holdfast.Invalid, Op: "report",
 
 // GuestTable is the guest list for the entrance: the orders with valid tickets, sorted by name, without addresses and
 // amounts. Orders without a name come last, except that invoiced orders are listed under their reference.
-func GuestTable(e *client.Event, orders iter.Seq2[Order, error]) sheet.Table {
+func GuestTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 	unsorted := rowsOf(e, orders, func(o *Order) [][]any {
 		seats, name := o.keptSeats(), o.Person.Name
 		if len(seats) == 0 || o.ticketState(seats[0]) != "valid" {
 			return nil
 		}
-		if o.SaleKind == command.SoldByInvoice {
+		if o.SaleKind == holdfast.SoldByInvoice {
 			name = cmp.Or(name, o.Payment)
 		}
 		return [][]any{{name, len(e.Layout.Tickets(seats)), seatNames(e, seats), o.ID.String()}}

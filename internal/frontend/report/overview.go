@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/sales"
+	"github.com/holdfast-db/holdfast/fsm/sales"
+	"github.com/holdfast-db/holdfast/fsm/view"
 )
 
 // Overview is the summary of a sale that the dashboard and the "event watch" command show. All its numbers come from
@@ -57,7 +57,7 @@ type Alert struct {
 }
 
 // NewOverview builds the overview from an event's sales figures.
-func NewOverview(s *client.Sales) *Overview {
+func NewOverview(s *view.Sales) *Overview {
 	e := &s.Event
 	o := &Overview{Revision: e.Revision, Index: e.LogPosition.Index, Status: Status(e), Currency: e.Spec.Currency,
 		Orders: e.Orders, Free: e.Total.Free, Blocked: e.Total.Blocked, Figures: s.Figures, Alerts: alerts(s)}
@@ -80,7 +80,7 @@ const (
 )
 
 // Status returns a short label for the state of an event's sale.
-func Status(e *client.Event) string {
+func Status(e *view.Event) string {
 	switch {
 	case e.Spec.Status == eventspec.StatusCancelled:
 		return "cancelled"
@@ -104,11 +104,11 @@ func RefreshInterval(orders int) time.Duration {
 	return time.Second + time.Duration(orders)*10*time.Microsecond
 }
 
-func (o *Overview) addBreakdowns(s *client.Sales) {
+func (o *Overview) addBreakdowns(s *view.Sales) {
 	var tiers, extras, types, phases []Row
 	for i, g := range s.Tiers {
 		switch row := (Row{g, s.Event.Tiers[i].Free}); {
-		case s.Event.Tiers[i] == client.Counts{}: // skip tiers without seats
+		case s.Event.Tiers[i] == holdfast.Counts{}: // skip tiers without seats
 		case s.Event.Spec.Tiers[i].Extra:
 			extras = append(extras, row)
 		default:
@@ -127,7 +127,7 @@ func (o *Overview) addBreakdowns(s *client.Sales) {
 }
 
 // freeInPhase returns how many of the free seats are on offer in a sale phase, or 0 if the phase has ended.
-func freeInPhase(s *client.Sales, phase int) (free int) {
+func freeInPhase(s *view.Sales, phase int) (free int) {
 	spec := &s.Event.Spec
 	if phase < spec.PhaseAt(s.AtMs) {
 		return 0
@@ -142,7 +142,7 @@ func freeInPhase(s *client.Sales, phase int) (free int) {
 	return free
 }
 
-func (o *Overview) addFunnel(s *client.Sales) {
+func (o *Overview) addFunnel(s *view.Sales) {
 	d := s.DropOuts
 	checkouts := o.Orders + int(d.Cancelled+d.NotPaid)
 	holds := checkouts + int(d.Released+d.Expired) + s.Event.Holds
@@ -165,7 +165,7 @@ func (o *Overview) addFunnel(s *client.Sales) {
 	slices.SortStableFunc(o.Reasons, func(a, b Count) int { return b.Count - a.Count })
 }
 
-func alerts(s *client.Sales) []Alert {
+func alerts(s *view.Sales) []Alert {
 	const unpaidAtLeast = 5 // minimum number of recently failed payments for an alert; fewer could be coincidence
 	all, p, rules := []Alert{}, s.Problems, s.Event.Spec.PaymentRules
 	account := holdfast.PaymentAccount{Name: rules.Account, Mode: rules.Mode}

@@ -3,9 +3,9 @@ package report
 import (
 	"fmt"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/sales"
+	"github.com/holdfast-db/holdfast/fsm/sales"
+	"github.com/holdfast-db/holdfast/fsm/view"
 )
 
 // Queue describes the waiting room. The shard does not record how long each visitor waited, so rates and times are
@@ -37,7 +37,7 @@ var limitedByTexts = [holdfast.LimitedByCount]string{
 	holdfast.LimitedByOverload:   "limited by the load on the cluster",
 }
 
-func newQueue(s *client.Sales) *Queue {
+func newQueue(s *view.Sales) *Queue {
 	state, h := s.Queue, history(s.QueueHistory)
 	q := &Queue{Waiting: int(state.Tail - min(state.CalledUpTo, state.Tail)), Shopping: int(state.Sessions)}
 	if state.Paused || s.Event.Sale == holdfast.SalePaused {
@@ -45,19 +45,19 @@ func newQueue(s *client.Sales) *Queue {
 	} else if int(state.LimitedBy) < len(limitedByTexts) {
 		q.Pace = limitedByTexts[state.LimitedBy]
 	}
-	if len(h) == 0 || state.DrawnMs == 0 {
+	if len(h) == 0 || state.DrawnAt.IsZero() {
 		return q
 	}
-	now, before := h[len(h)-1], h.at(max(s.AtMs-60_000, state.DrawnMs-1))
+	now, before := h[len(h)-1], h.at(max(s.AtMs-60_000, state.DrawnAt.UnixMilli()-1))
 	q.Admitted, q.AdmittedLastMinute = int(now.Admitted), int(now.Admitted-before.Admitted)
 	if calls := int64(now.Called - before.Called); calls > 0 && Status(&s.Event) == OnSale && !state.Paused {
-		q.WaitExpectedMs = int64(q.Waiting) * min(60_000, s.AtMs-state.DrawnMs) / calls
+		q.WaitExpectedMs = int64(q.Waiting) * min(60_000, s.AtMs-state.DrawnAt.UnixMilli()) / calls
 	}
 	// Estimate the waiting times from up to 100 evenly spaced queue positions.
 	probes := min(int64(now.Called), 100)
 	for i := range probes {
 		position := uint32((i + 1) * int64(now.Called) / probes)
-		joined := max(h.timeReached(position, func(s sales.Sample) uint32 { return s.Tail }), state.DrawnMs)
+		joined := max(h.timeReached(position, func(s sales.Sample) uint32 { return s.Tail }), state.DrawnAt.UnixMilli())
 		wait := max(h.timeReached(position, func(s sales.Sample) uint32 { return s.Called })-joined, 1)
 		q.WaitMeanMs, q.WaitLongestMs = q.WaitMeanMs+wait, max(q.WaitLongestMs, wait)
 	}

@@ -10,11 +10,12 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/sales"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/sheet"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
-	"github.com/holdfast-db/holdfast/internal/sales"
 	"github.com/holdfast-db/holdfast/internal/testcluster"
 	"github.com/holdfast-db/holdfast/internal/timezone"
 )
@@ -72,7 +73,7 @@ func (s *theatre) total(h client.HoldRef) holdfast.Money {
 	return must(s.client.Quote(s.Context(), s.event, h.Hold, holdfast.PromoCode{})).Total
 }
 
-func (s *theatre) beginPayment(h client.HoldRef, how holdfast.CaptureMethod) client.Hold {
+func (s *theatre) beginPayment(h client.HoldRef, how holdfast.CaptureMethod) holdfast.Hold {
 	return must(s.client.BeginPayment(s.Context(), client.PaymentRequest{Event: s.event, Buyer: h.Buyer, Hold: h.Hold,
 		Attempt: 1, Amount: s.total(h), CaptureMethod: how}))
 }
@@ -81,13 +82,13 @@ func (s *theatre) buy(h client.HoldRef, name string, answers ...person.Answer) h
 	p := person.Person{Name: name, Mail: fmt.Sprint("b", s.buyers, "@example.org")}
 	p.Answers, _ = person.NewAnswers(answers)
 	must(0, plumbing.Of(s.client).PutPerson(s.Context(), s.event, h.Hold, must(s.vault.Encrypt(s.Context(), s.event.ID, h.Hold, p))))
-	return must(s.client.Sell(s.Context(), client.SellRequest{Event: s.event, Hold: h.Hold, SaleKind: command.SoldByPayment,
+	return must(s.client.Sell(s.Context(), client.SellRequest{Event: s.event, Hold: h.Hold, SaleKind: holdfast.SoldByPayment,
 		Attempt: 1, Amount: s.beginPayment(h, holdfast.CaptureAutomatic).Amount, Payment: fmt.Sprint("pi_", s.buyers),
 		Mode: holdfast.ModeTest, Account: "acct"})).ID
 }
 
 func (s *theatre) invoice(h client.HoldRef) {
-	must(s.client.Sell(s.Context(), client.SellRequest{Event: s.event, Hold: h.Hold, SaleKind: command.SoldByInvoice,
+	must(s.client.Sell(s.Context(), client.SellRequest{Event: s.event, Hold: h.Hold, SaleKind: holdfast.SoldByInvoice,
 		Amount: s.total(h), Payment: "press"}))
 }
 
@@ -242,7 +243,7 @@ func TestDropOutsAndAlerts(t *testing.T) {
 // each second, and nine of them enter the shop.
 func TestWaitingTimes(t *testing.T) {
 	const drawMs = 600_000
-	s := client.Sales{Queue: &client.Queue{QueueSummary: client.QueueSummary{DrawnMs: drawMs, Tail: 3000, CalledUpTo: 1000}}}
+	s := view.Sales{Queue: &holdfast.Queue{QueueSummary: holdfast.QueueSummary{DrawnAt: holdfast.WallTime(drawMs), Tail: 3000, CalledUpTo: 1000}}}
 	s.Event.Sale, s.AtMs, s.QueueHistory = holdfast.SaleOpen, drawMs+100_000, []sales.Sample{{AtMs: 1, Tail: 3000}}
 	for second := uint32(0); second <= 100; second += 20 {
 		s.QueueHistory = append(s.QueueHistory, sales.Sample{AtMs: drawMs + 1000*int64(second), Tail: 3000, Called: 10 * second, Admitted: 9 * second})

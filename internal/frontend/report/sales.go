@@ -5,9 +5,10 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/sales"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/sheet"
-	"github.com/holdfast-db/holdfast/internal/sales"
 )
 
 // Kind describes a type of report.
@@ -27,7 +28,7 @@ var Kinds = []Kind{
 // Open returns the report of the given kind, or an error of kind holdfast.NotFound if Kinds has no such report. Buyers'
 // personal data is included only if vault is not nil. Rows are fetched from the cluster as the caller iterates over
 // them.
-func Open(ctx context.Context, c *client.Client, vault *person.Vault, e *client.Event,
+func Open(ctx context.Context, c *client.Client, vault *person.Vault, e *view.Event,
 	kind string) (sheet.Table, error) {
 	switch orders := Orders(ctx, c, vault, e.EventRef); kind {
 	case "tickets":
@@ -45,7 +46,7 @@ func Open(ctx context.Context, c *client.Client, vault *person.Vault, e *client.
 
 // salesTable builds the sales report. Totals are values rather than formulas, because most XLSX readers do not evaluate
 // formulas.
-func salesTable(s *client.Sales) sheet.Table {
+func salesTable(s *view.Sales) sheet.Table {
 	var rows [][]any
 	currency := string(s.Event.Spec.Currency)
 	add := func(by string, groups ...sales.Group) {

@@ -152,7 +152,7 @@ func sellUncaptured(t *testing.T, c *client.Client, event client.EventRef, count
 		begins, sells := make([]command.Command, size), make([]command.Command, size)
 		for i, h := range holds {
 			begins[i] = &command.BeginPayment{Buyer: cmds[i].(*command.Hold).Buyer, Hold: h.Hold, Attempt: 1, Amount: total}
-			sells[i] = &command.Sell{Hold: h.Hold, SaleKind: command.SoldByPayment, Attempt: 1, Amount: total, Payment: fmt.Sprint("pi_", from+i), Mode: holdfast.ModeTest, Account: "acct_sandbox"}
+			sells[i] = &command.Sell{Hold: h.Hold, SaleKind: holdfast.SoldByPayment, Attempt: 1, Amount: total, Payment: fmt.Sprint("pi_", from+i), Mode: holdfast.ModeTest, Account: "acct_sandbox"}
 		}
 		do(begins)
 		do(sells)

@@ -1,7 +1,6 @@
 package settlement
 
 import (
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
 )
@@ -68,11 +67,11 @@ type Difference struct {
 	shardCapturedMinor int64 // captured amount according to the shard
 }
 
-func newDifference(kind DifferenceKind, recorded *client.Payment, p *payment.Payment) Difference {
+func newDifference(kind DifferenceKind, recorded *holdfast.Payment, p *payment.Payment) Difference {
 	d := Difference{Kind: kind, RepairAdvice: repairAdvice[kind]}
 	if recorded != nil {
 		d.Payment, d.Hold, d.Attempt, d.ShardState = payment.Ref(recorded.Ref), recorded.Hold, recorded.Attempt, recorded.State
-		d.shardCapturedMinor, d.ShardMinor, d.Currency, d.Effect = recorded.CapturedMinor, recorded.CapturedMinor-refundedByProvider(recorded), recorded.Amount.Currency, recorded.Effect
+		d.shardCapturedMinor, d.ShardMinor, d.Currency, d.Effect = recorded.Ledger.Captured, recorded.Ledger.Captured-refundedByProvider(recorded), recorded.Amount.Currency, recorded.Effect
 	}
 	if p != nil {
 		d.Payment, d.Hold, d.Attempt, d.ProviderStatus = p.Ref, p.Key.Hold, p.Key.Attempt, p.Status
@@ -83,11 +82,11 @@ func newDifference(kind DifferenceKind, recorded *client.Payment, p *payment.Pay
 
 // compareStates compares the shard's and the provider's records of a payment. It returns the kind of difference, or ""
 // if they agree or the payment is still being processed. An argument is nil if that side does not know the payment.
-func compareStates(recorded *client.Payment, p *payment.Payment) DifferenceKind {
+func compareStates(recorded *holdfast.Payment, p *payment.Payment) DifferenceKind {
 	switch {
 	case recorded == nil:
 		return unexpectedMoney(p, ChargedWithoutRecord, AuthorisedWithoutRecord)
-	case recorded.EffectDeadLettered:
+	case recorded.DeadLettered:
 		return EffectDeadLettered
 	case isFullyRefunded(recorded, p):
 		return ""
@@ -96,7 +95,7 @@ func compareStates(recorded *client.Payment, p *payment.Payment) DifferenceKind 
 			return MissingAtProvider
 		}
 		return ""
-	case p.Amount != recorded.Amount && !recorded.UnmatchedPayment && recorded.State != holdfast.PaymentFailed && recorded.State != holdfast.PaymentVoided:
+	case p.Amount != recorded.Amount && !recorded.Unmatched && recorded.State != holdfast.PaymentFailed && recorded.State != holdfast.PaymentVoided:
 		return AmountDiffers
 	}
 	switch recorded.State {
@@ -125,30 +124,30 @@ func unexpectedMoney(p *payment.Payment, ifCharged, ifAuthorised DifferenceKind)
 
 // refundedByProvider returns the amount that the shard has recorded as refunded through the provider. It excludes
 // manual refunds, which the organizer paid by other means.
-func refundedByProvider(recorded *client.Payment) int64 {
-	return recorded.RefundedMinor - recorded.ManuallyRefundedMinor
+func refundedByProvider(recorded *holdfast.Payment) int64 {
+	return recorded.Ledger.Refunded - recorded.Ledger.ManuallyRefunded
 }
 
 // isFullyRefunded reports whether the buyer has been fully refunded, through the provider or manually. Once that is so,
 // a mismatch in the payment's records no longer needs repair.
-func isFullyRefunded(recorded *client.Payment, p *payment.Payment) bool {
+func isFullyRefunded(recorded *holdfast.Payment, p *payment.Payment) bool {
 	left := int64(0)
 	if p != nil {
 		left = p.CapturedMinor - p.RefundedMinor
 	}
-	return recorded.State == holdfast.PaymentCaptured && recorded.Dispute == 0 && recorded.OwedMinor == 0 && recorded.CapturedMinor == recorded.RefundedMinor && left <= recorded.ManuallyRefundedMinor
+	return recorded.State == holdfast.PaymentCaptured && recorded.Dispute == 0 && recorded.Ledger.Owed == 0 && recorded.Ledger.Captured == recorded.Ledger.Refunded && left <= recorded.Ledger.ManuallyRefunded
 }
 
 // compareCaptured returns how the provider's record of a payment differs from the shard's, or "" if there is nothing to
 // report. Call it only if the shard has recorded the payment as captured.
-func compareCaptured(recorded *client.Payment, p *payment.Payment) DifferenceKind {
-	refunded := refundedSinceRecorded(*p, recorded.CapturedMinor)
+func compareCaptured(recorded *holdfast.Payment, p *payment.Payment) DifferenceKind {
+	refunded := refundedSinceRecorded(*p, recorded.Ledger.Captured)
 	switch {
 	case p.Status != payment.StatusCaptured:
 		return SoldButNotCaptured
-	case p.CapturedMinor < recorded.CapturedMinor || refunded < 0:
+	case p.CapturedMinor < recorded.Ledger.Captured || refunded < 0:
 		return CapturedDiffers
-	case refunded > refundedByProvider(recorded)+recorded.OwedMinor:
+	case refunded > refundedByProvider(recorded)+recorded.Ledger.Owed:
 		return RefundNotRecorded
 	case refunded < refundedByProvider(recorded):
 		return RefundMissingAtProvider

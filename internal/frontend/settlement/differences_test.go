@@ -3,7 +3,6 @@ package settlement
 import (
 	"testing"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
 )
@@ -24,15 +23,15 @@ func TestRefundsEndDifferences(t *testing.T) {
 		{AmountDiffers, at(payment.StatusCaptured, 90, 90, 0)},
 		{CapturedDiffers, at(payment.StatusCaptured, 100, 60, 0)},
 	} {
-		known := client.Payment{Ref: "pi_1", State: holdfast.PaymentCaptured, Amount: eur(100), CapturedMinor: 100, HasOrder: true}
+		known := holdfast.Payment{Ref: "pi_1", State: holdfast.PaymentCaptured, Amount: eur(100), Ledger: holdfast.Ledger{Captured: 100}, Order: holdfast.OrderID{1}}
 		if got := compareStates(&known, c.p); got != c.kind {
 			t.Errorf("the difference is %q, want %q", got, c.kind)
 		}
-		known.OwedMinor, known.EffectDeadLettered = 100, true
+		known.Ledger.Owed, known.DeadLettered = 100, true
 		if got := compareStates(&known, c.p); got != EffectDeadLettered {
 			t.Errorf("%s: after the failed refund the difference is %q", c.kind, got)
 		}
-		known.OwedMinor, known.EffectDeadLettered, known.RefundedMinor, known.ManuallyRefundedMinor = 0, false, 100, 100
+		known.Ledger.Owed, known.DeadLettered, known.Ledger.Refunded, known.Ledger.ManuallyRefunded = 0, false, 100, 100
 		if got := compareStates(&known, c.p); got != "" {
 			t.Errorf("%s: after the refund by other means there is still the difference %q", c.kind, got)
 		}
@@ -40,7 +39,7 @@ func TestRefundsEndDifferences(t *testing.T) {
 
 	// The buyer paid 100, and 40 were refunded before the shard learned of the payment. The shard records only the
 	// remaining 60, which must not be reported as a difference.
-	unmatched := client.Payment{Ref: "pi_1", State: holdfast.PaymentReturned, Amount: eur(60), CapturedMinor: 60, RefundedMinor: 60, UnmatchedPayment: true}
+	unmatched := holdfast.Payment{Ref: "pi_1", State: holdfast.PaymentReturned, Amount: eur(60), Ledger: holdfast.Ledger{Captured: 60, Refunded: 60}, Unmatched: true}
 	if got := compareStates(&unmatched, at(payment.StatusCaptured, 100, 100, 100)); got != "" {
 		t.Errorf("an unmatched payment has the difference %q", got)
 	}

@@ -16,12 +16,12 @@ import (
 
 // Execute executes one effect, such as a capture or a refund. It returns nil once the shard has committed the result,
 // or if the shard no longer has the effect.
-func (x *Executor) Execute(ctx context.Context, effect client.Effect, cluster client.ClusterIdentity) error {
+func (x *Executor) Execute(ctx context.Context, effect holdfast.Effect, cluster holdfast.ClusterIdentity) error {
 	// Rebuild the payment's original idempotency key. Part of it is the restore epoch, which changes whenever the
 	// cluster is restored from a backup. So use the epoch saved in the effect, if any, rather than the current one.
 	key := payment.Key{Cluster: cluster.Cluster, RestoreEpoch: cmp.Or(effect.RestoreEpoch, cluster.RestoreEpoch), Event: effect.Event.ID,
 		Hold: effect.Hold, Attempt: effect.Attempt}
-	attempt := paymentAttempt{Event: effect.Event, Key: key, Ref: payment.Ref(effect.Payment), Total: effect.Total,
+	attempt := paymentAttempt{Event: effect.Event, Key: key, Ref: payment.Ref(effect.Payment), Total: effect.Amount,
 		CaptureMethod: effect.CaptureMethod, StartedAt: effect.StartedAt}
 	switch effect.Kind {
 	case holdfast.EffectCheckStatus:
@@ -50,7 +50,7 @@ func (x *Executor) Execute(ctx context.Context, effect client.Effect, cluster cl
 // checkAtDeadline executes EffectCheckStatus: it checks a payment's status when the buyer's time to pay has run out. If
 // the buyer has not tried to pay, the attempt fails. If the payment is still being processed, the check is repeated
 // later.
-func (x *Executor) checkAtDeadline(ctx context.Context, effect client.Effect, attempt paymentAttempt) error {
+func (x *Executor) checkAtDeadline(ctx context.Context, effect holdfast.Effect, attempt paymentAttempt) error {
 	result, err := x.checkAttempt(ctx, attempt)
 	switch {
 	case isProviderError(err):
@@ -75,7 +75,7 @@ func (x *Executor) checkAtDeadline(ctx context.Context, effect client.Effect, at
 }
 
 // capture executes EffectCapture: it charges the authorised payment of an order.
-func (x *Executor) capture(ctx context.Context, effect client.Effect, attempt paymentAttempt) error {
+func (x *Executor) capture(ctx context.Context, effect holdfast.Effect, attempt paymentAttempt) error {
 	var p payment.Payment
 	err := x.CallProvider(ctx, payment.PriorityCapture, "capture", func(ctx context.Context) (err error) {
 		p, err = x.Provider.Capture(ctx, attempt.operation(effect))
@@ -94,7 +94,7 @@ func (x *Executor) capture(ctx context.Context, effect client.Effect, attempt pa
 
 // voidAfterDecline cancels a payment whose capture was declined, which releases the buyer's money. It then reports the
 // failed capture to the shard. If the worker crashes in between, the retry will find the payment already cancelled.
-func (x *Executor) voidAfterDecline(ctx context.Context, effect client.Effect, attempt paymentAttempt, code string) error {
+func (x *Executor) voidAfterDecline(ctx context.Context, effect holdfast.Effect, attempt paymentAttempt, code string) error {
 	err := x.CallProvider(ctx, payment.PriorityVoid, "void", func(ctx context.Context) error {
 		_, err := x.Provider.Void(ctx, attempt.operation(effect))
 		return err
@@ -114,7 +114,7 @@ func isCancelled(err error) bool {
 
 // void executes EffectVoid: it cancels the attempt's payment at the provider. If the provider has already captured the
 // money, void reports a failure with the captured amount, so that the shard can sell the seats or refund the money.
-func (x *Executor) void(ctx context.Context, effect client.Effect, attempt paymentAttempt) error {
+func (x *Executor) void(ctx context.Context, effect holdfast.Effect, attempt paymentAttempt) error {
 	// If effect.BlocksSeats is set, the seats stay reserved until this cancellation is done. With automatic capture, a
 	// buyer who confirmed at the last moment has already paid and should still get the seats. So read the payment's
 	// state before cancelling it.
@@ -165,7 +165,7 @@ func (x *Executor) void(ctx context.Context, effect client.Effect, attempt payme
 
 // refund executes EffectRefund, after checking that the refund has not been made already. An idempotency key alone
 // would not prevent a double refund: the provider forgets keys after a day, and a refund may be pending for weeks.
-func (x *Executor) refund(ctx context.Context, effect client.Effect, attempt paymentAttempt) error {
+func (x *Executor) refund(ctx context.Context, effect holdfast.Effect, attempt paymentAttempt) error {
 	refund, refundedByOrganizer, err := x.findRefund(ctx, effect, attempt)
 	switch {
 	case isProviderError(err):
@@ -204,7 +204,7 @@ func isInvalidRequest(kind payment.ErrorKind) bool {
 // findRefund checks whether an earlier try of this effect already made its refund at the provider. If so, ownRefund is
 // that refund; otherwise it is zero. refundedByOrganizer is true if the organizer has already refunded the amount
 // directly at the provider, so that no further refund is needed.
-func (x *Executor) findRefund(ctx context.Context, effect client.Effect, attempt paymentAttempt) (ownRefund payment.Refund, refundedByOrganizer bool, err error) {
+func (x *Executor) findRefund(ctx context.Context, effect holdfast.Effect, attempt paymentAttempt) (ownRefund payment.Refund, refundedByOrganizer bool, err error) {
 	var all []payment.Refund
 	err = x.CallProvider(ctx, payment.PriorityFetch, "refunds", func(ctx context.Context) (err error) {
 		all, err = x.Provider.Refunds(ctx, attempt.Ref)
@@ -234,13 +234,13 @@ type ackDetails struct {
 }
 
 // ackDone tells the shard that a background task (effect) succeeded.
-func (x *Executor) ackDone(ctx context.Context, effect client.Effect, d ackDetails) error {
+func (x *Executor) ackDone(ctx context.Context, effect holdfast.Effect, d ackDetails) error {
 	return x.ack(ctx, effect, client.EffectReport{Result: holdfast.EffectDone, Payment: string(d.ref),
 		Amount: holdfast.Money{AmountMinor: d.amountMinor}})
 }
 
 // ackFailed tells the shard that a background task (effect) failed, and that retrying would not help.
-func (x *Executor) ackFailed(ctx context.Context, effect client.Effect, d ackDetails, code string) error {
+func (x *Executor) ackFailed(ctx context.Context, effect holdfast.Effect, d ackDetails, code string) error {
 	x.Log.Warn("an effect did not succeed; the shard decides what follows", "event", effect.Event.ID.String(), "shard", uint32(effect.Event.Shard),
 		"effect", effect.ID.String(), "kind", effect.Kind.String(), "hold", effect.Hold.String(), "payment", effect.Payment, "code", code)
 	return x.ack(ctx, effect, client.EffectReport{Result: holdfast.EffectFailed, Payment: string(d.ref),
@@ -248,15 +248,15 @@ func (x *Executor) ackFailed(ctx context.Context, effect client.Effect, d ackDet
 }
 
 // ackRetry asks the shard to schedule a retry.
-func (x *Executor) ackRetry(ctx context.Context, effect client.Effect, err error) error {
+func (x *Executor) ackRetry(ctx context.Context, effect holdfast.Effect, err error) error {
 	return x.ack(ctx, effect, client.EffectReport{Result: holdfast.EffectRetry, Code: errorCode(err)})
 }
 
 // ack reports the result of a background task (effect) to the shard. If the shard no longer has the task, it was
 // already completed or replaced, which is not an error.
-func (x *Executor) ack(ctx context.Context, effect client.Effect, report client.EffectReport) error {
+func (x *Executor) ack(ctx context.Context, effect holdfast.Effect, report client.EffectReport) error {
 	report.Effect, report.Event = effect.ID, effect.Event
-	report.Amount.Currency = effect.Total.Currency
+	report.Amount.Currency = effect.Amount.Currency
 	err := x.SendCommand(ctx, "ack "+report.Result.String(), func(ctx context.Context) error { return x.Cluster.ReportEffect(ctx, report) })
 	switch {
 	case errors.Is(err, holdfast.EffectNotFound):

@@ -28,11 +28,11 @@ type Executor struct {
 	ProviderAccountID func(context.Context) (string, error)
 	// ClusterIdentity returns the cluster's name and its restore epoch, a number that increases with every restore from
 	// a backup. Both are part of each payment key, which lets the executor recognize this cluster's payments.
-	ClusterIdentity func(context.Context, holdfast.ShardID) (client.ClusterIdentity, error)
+	ClusterIdentity func(context.Context, holdfast.ShardID) (holdfast.ClusterIdentity, error)
 
 	// FindPaidOrder returns the order that the given payment has already paid for, or nil if it finds none. This
 	// optional lookup avoids sending a second Sell command for one payment, which would be harmless but wasteful.
-	FindPaidOrder func(context.Context, client.EventRef, payment.Key, payment.Ref) *client.Order
+	FindPaidOrder func(context.Context, client.EventRef, payment.Key, payment.Ref) *holdfast.Order
 
 	Now   func() time.Time // wall clock
 	Stats *Stats
@@ -43,8 +43,8 @@ type Executor struct {
 type Cluster interface {
 	// Locate looks up which shard stores the event, and returns the reference with its Shard set.
 	Locate(ctx context.Context, event client.EventRef) (client.EventRef, error)
-	GetOrder(ctx context.Context, event client.EventRef, id holdfast.OrderID, opts ...client.ReadOption) (client.Order, error)
-	Sell(ctx context.Context, request client.SellRequest) (client.Order, error)
+	GetOrder(ctx context.Context, event client.EventRef, id holdfast.OrderID, opts ...client.ReadOption) (holdfast.Order, error)
+	Sell(ctx context.Context, request client.SellRequest) (holdfast.Order, error)
 	ReportPaymentFailure(ctx context.Context, request client.AttemptRef) error
 	ReportUnmatchedPayment(ctx context.Context, request client.UnmatchedPayment) error
 	ReportRefunds(ctx context.Context, request client.RefundReport) error

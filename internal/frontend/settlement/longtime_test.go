@@ -20,7 +20,7 @@ func (w *world) deadLettered() (n int) {
 	w.t.Helper()
 	for e, err := range w.client.Effects(w.ctx, w.event.Shard) {
 		w.must(err)
-		if e.DeadLettered {
+		if e.DeadLettered() {
 			n++
 		}
 	}
@@ -48,7 +48,7 @@ func TestPendingRefundIsFollowed(t *testing.T) {
 				began := time.Now()
 				w.await("the bank has the refund", time.Minute, func() bool { return w.bank.Payments()[0].Refunds == 1 })
 				for hour := 0; time.Since(began) < pending+time.Hour; hour++ {
-					if o := w.order(b); time.Since(began) < pending && (o.OwedMinor != 5150 || o.RefundedMinor != 0 || w.deadLettered() != 0) {
+					if o := w.order(b); time.Since(began) < pending && (o.Ledger.Owed != 5150 || o.Ledger.Refunded != 0 || w.deadLettered() != 0) {
 						t.Fatalf("after %v the order is %+v, and %d effects are dead-lettered", time.Since(began), o, w.deadLettered())
 					}
 					w.halt()
@@ -60,7 +60,7 @@ func TestPendingRefundIsFollowed(t *testing.T) {
 					time.Sleep(5 * time.Second)
 				}
 				o, payments := w.order(b), w.bank.Payments()[0]
-				if o.RefundedMinor != refunded || o.OwedMinor != 5150-refunded || payments.RefundedMinor != refunded || payments.Refunds != 1 {
+				if o.Ledger.Refunded != refunded || o.Ledger.Owed != 5150-refunded || payments.RefundedMinor != refunded || payments.Refunds != 1 {
 					t.Errorf("the order is %+v, and the sandbox has %+v", o, payments)
 				}
 				if failed := refunded == 0; (w.deadLettered() == 1) != failed {

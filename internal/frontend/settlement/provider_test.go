@@ -197,7 +197,7 @@ func TestReconcileFindsEveryDifference(t *testing.T) {
 		"refund_missing": func(w *world) {
 			b := paid(w)
 			w.refund(b)
-			w.await("the refund is booked", time.Minute, func() bool { return w.order(b).RefundedMinor > 0 })
+			w.await("the refund is booked", time.Minute, func() bool { return w.order(b).Ledger.Refunded > 0 })
 			act(w, b, sandbox.ActFailRefunds, sandbox.ActArguments{})
 		},
 	} {
@@ -238,10 +238,10 @@ func TestRefundThatFailsLater(t *testing.T) {
 	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
 		b := w.buy(2, "pm_card_refundFail")
 		w.refundOne(b)
-		w.await("the refund is recorded", 20*time.Second, func() bool { return w.order(b).RefundedMinor == 5150 })
+		w.await("the refund is recorded", 20*time.Second, func() bool { return w.order(b).Ledger.Refunded == 5150 })
 		w.await("the order says that the refund failed", time.Minute, func() bool { return len(w.order(b).FailedRefunds) > 0 })
 		failed := w.order(b).FailedRefunds[0]
-		if o := w.order(b); o.RefundedMinor != 0 || o.OwedMinor != 5150 || failed.AmountMinor != 5150 || failed.Code != "lost_or_stolen_card" {
+		if o := w.order(b); o.Ledger.Refunded != 0 || o.Ledger.Owed != 5150 || failed.AmountMinor != 5150 || failed.Code != "lost_or_stolen_card" {
 			t.Errorf("the order is %+v", o)
 		}
 		// A later refund of the other ticket is still attempted, and the bank rejects it too.
@@ -251,7 +251,7 @@ func TestRefundThatFailsLater(t *testing.T) {
 			w.must(w.client.MarkRefunded(t.Context(), w.event, r.Effect, "SEPA 7"))
 		}
 		r, err := w.worker.Reconcile(t.Context(), w.event, reconcileOptions)
-		if o := w.order(b); err != nil || len(r.Differences) != 0 || r.ManuallyRefundedMinor != 2*5150 || o.OwedMinor != 0 || o.RefundedMinor != 2*5150 ||
+		if o := w.order(b); err != nil || len(r.Differences) != 0 || r.ManuallyRefundedMinor != 2*5150 || o.Ledger.Owed != 0 || o.Ledger.Refunded != 2*5150 ||
 			len(o.ManualRefunds) != 2 || o.ManualRefunds[0].Reference != "SEPA 7" || o.ManualRefunds[0].At.IsZero() {
 			t.Errorf("the reconciliation returned %+v, %v; the order is %+v", r, err, o)
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/query"
 	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
@@ -130,7 +131,7 @@ func (limiter *RateLimiter) run() {
 		for class, n := range waiting {
 			wanted[class] += min(n, 1) * limiter.prefetchMax()
 		}
-		grant, err := limiter.requestPermits(plumbing.GrantRequest{Want: wanted[:], RateLimited: throttled})
+		grant, err := limiter.requestPermits(query.GrantRequest{Want: wanted[:], RateLimited: throttled})
 		var permits payment.Permits
 		copy(permits[:], grant.Permits)
 		if err != nil {
@@ -205,14 +206,14 @@ func (limiter *RateLimiter) distribute(permits payment.Permits, validFor time.Du
 // returnPermits gives unused permits for payment provider calls back to the cluster. If that fails, the permits are
 // lost, which only lowers the call rate slightly.
 func (limiter *RateLimiter) returnPermits(unused payment.Permits) {
-	_, _ = limiter.requestPermits(plumbing.GrantRequest{Unused: unused[:]})
+	_, _ = limiter.requestPermits(query.GrantRequest{Unused: unused[:]})
 }
 
 // requestPermits asks the cluster for permits to call the payment provider. It fails with errNoAccount while the
 // provider account is unknown.
-func (limiter *RateLimiter) requestPermits(request plumbing.GrantRequest) (plumbing.Grant, error) {
+func (limiter *RateLimiter) requestPermits(request query.GrantRequest) (query.Grant, error) {
 	if request.Account = limiter.accountID(); request.Account == "" {
-		return plumbing.Grant{}, errNoAccount
+		return query.Grant{}, errNoAccount
 	}
 	ctx, cancel := context.WithTimeout(limiter.ctx, grantTimeout)
 	defer cancel()

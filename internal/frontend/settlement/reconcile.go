@@ -10,7 +10,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/timing"
 )
@@ -27,11 +26,12 @@ type Report struct {
 	RestoreEpoch       holdfast.RestoreEpoch // increases with every restore of the cluster from a backup
 	PaymentsInShard    int
 	PaymentsAtProvider int
-	PaymentsInProgress int           // payments that are not paid yet or have a pending effect
-	OldestWaitingSince time.Time     // start of the oldest attempt that is waiting for the provider; zero if none
-	Ledger             client.Ledger // the money totals according to the shard
-	CapturedMinor      int64         // total according to the provider, in minor units such as cents
-	RefundedMinor      int64         // total according to the provider
+	PaymentsInProgress int       // payments that are not paid yet or have a pending effect
+	OldestWaitingSince time.Time // start of the oldest attempt that is waiting for the provider; zero if none
+	Currency           holdfast.Currency
+	Ledger             holdfast.Ledger // the money totals according to the shard
+	CapturedMinor      int64           // total according to the provider, in minor units such as cents
+	RefundedMinor      int64           // total according to the provider
 	// ManuallyRefundedMinor is the part of the shard's refund total that the organizer paid back without the provider,
 	// for example by bank transfer.
 	ManuallyRefundedMinor int64
@@ -86,7 +86,7 @@ func (w *Worker) reconcile(ctx context.Context, event client.EventRef, options R
 			return Report{}, err
 		}
 	}
-	r := Report{Event: event, From: listed.period.From, To: listed.period.To, LogIndex: records.LogPosition.Index, RestoreEpoch: records.RestoreEpoch, PaymentsInShard: len(records.Payments), Ledger: records.Ledger}
+	r := Report{Event: event, From: listed.period.From, To: listed.period.To, LogIndex: records.LogPosition.Index, RestoreEpoch: records.RestoreEpoch, PaymentsInShard: len(records.Payments), Currency: records.Currency, Ledger: records.Ledger}
 	suspected := records.compare(listed.byEvent[event.ID], &r)
 	if len(suspected) == 0 {
 		return r, nil
@@ -103,10 +103,10 @@ func (w *Worker) reconcile(ctx context.Context, event client.EventRef, options R
 
 // shardRecords holds an event's payments and paid orders as the shard has recorded them.
 type shardRecords struct {
-	client.EventPayments
-	byRef                map[payment.Ref]*client.Payment
-	byHold               map[holdfast.HoldID][]*client.Payment
-	ordersWithoutPayment []client.Order // paid orders whose payment the shard does not list
+	holdfast.EventPayments
+	byRef                map[payment.Ref]*holdfast.Payment
+	byHold               map[holdfast.HoldID][]*holdfast.Payment
+	ordersWithoutPayment []holdfast.Order // paid orders whose payment the shard does not list
 }
 
 func (w *Worker) readShardRecords(ctx context.Context, event client.EventRef) (*shardRecords, error) {
@@ -114,7 +114,7 @@ func (w *Worker) readShardRecords(ctx context.Context, event client.EventRef) (*
 	if err != nil {
 		return nil, err
 	}
-	records := &shardRecords{EventPayments: payments, byRef: make(map[payment.Ref]*client.Payment, len(payments.Payments)), byHold: make(map[holdfast.HoldID][]*client.Payment, len(payments.Payments))}
+	records := &shardRecords{EventPayments: payments, byRef: make(map[payment.Ref]*holdfast.Payment, len(payments.Payments)), byHold: make(map[holdfast.HoldID][]*holdfast.Payment, len(payments.Payments))}
 	hasOrder := make(map[holdfast.HoldID]bool, len(payments.Payments))
 	for i := range payments.Payments {
 		p := &payments.Payments[i]
@@ -122,13 +122,13 @@ func (w *Worker) readShardRecords(ctx context.Context, event client.EventRef) (*
 			records.byRef[payment.Ref(p.Ref)] = p
 		}
 		records.byHold[p.Hold] = append(records.byHold[p.Hold], p)
-		hasOrder[p.Hold] = hasOrder[p.Hold] || p.HasOrder
+		hasOrder[p.Hold] = hasOrder[p.Hold] || p.HasOrder()
 	}
 	for o, err := range w.cfg.Client.Orders(ctx, event) {
 		if err != nil {
 			return nil, err
 		}
-		if o.SaleKind == command.SoldByPayment && !hasOrder[o.ID.Hold()] && (o.State == holdfast.OrderPaid || o.State == holdfast.OrderCapturing) {
+		if o.SaleKind == holdfast.SoldByPayment && !hasOrder[o.ID.Hold()] && (o.State == holdfast.OrderPaid || o.State == holdfast.OrderCapturing) {
 			records.ordersWithoutPayment = append(records.ordersWithoutPayment, o)
 		}
 	}
@@ -179,7 +179,7 @@ func (w *Worker) listProviderPayments(ctx context.Context, cluster string, from 
 }
 
 // find returns the shard's record of a provider's payment, or nil.
-func (records *shardRecords) find(p *payment.Payment) *client.Payment {
+func (records *shardRecords) find(p *payment.Payment) *holdfast.Payment {
 	if recorded := records.byRef[p.Ref]; recorded != nil {
 		return recorded
 	}
@@ -195,7 +195,7 @@ func (records *shardRecords) find(p *payment.Payment) *client.Payment {
 // counts and totals of r.
 func (records *shardRecords) compare(listed []payment.Payment, r *Report) (found []Difference) {
 	r.PaymentsAtProvider = len(listed)
-	seen := make(map[*client.Payment]bool, len(listed))
+	seen := make(map[*holdfast.Payment]bool, len(listed))
 	for i := range listed {
 		p := &listed[i]
 		r.CapturedMinor += p.CapturedMinor
@@ -214,7 +214,7 @@ func (records *shardRecords) compare(listed []payment.Payment, r *Report) (found
 	}
 	for i := range records.Payments {
 		recorded := &records.Payments[i]
-		r.ManuallyRefundedMinor += recorded.ManuallyRefundedMinor
+		r.ManuallyRefundedMinor += recorded.Ledger.ManuallyRefunded
 		if inProgress(recorded) {
 			r.PaymentsInProgress++
 		}
@@ -233,21 +233,21 @@ func (records *shardRecords) compare(listed []payment.Payment, r *Report) (found
 }
 
 // inProgress reports whether there is unfinished work on a payment.
-func inProgress(p *client.Payment) bool {
+func inProgress(p *holdfast.Payment) bool {
 	return p.State == holdfast.PaymentBegun || p.Effect != 0
 }
 
 // awaitsProvider reports whether p is waiting for a status check, a capture or a void. Refunds do not count, since they
 // may take days.
-func awaitsProvider(p *client.Payment) bool {
+func awaitsProvider(p *holdfast.Payment) bool {
 	switch p.State {
 	case holdfast.PaymentBegun, holdfast.PaymentVoidPending, holdfast.PaymentCapturing:
-		return !p.StartedAt.IsZero() && !p.EffectDeadLettered
+		return !p.StartedAt.IsZero() && !p.DeadLettered
 	}
 	return false
 }
 
-func appendDifference(found []Difference, recorded *client.Payment, p *payment.Payment) []Difference {
+func appendDifference(found []Difference, recorded *holdfast.Payment, p *payment.Payment) []Difference {
 	kind := compareStates(recorded, p)
 	if kind == "" {
 		return found
@@ -267,7 +267,7 @@ func (w *Worker) recheck(ctx context.Context, event client.EventRef, suspected [
 			return append(found, suspected[i:]...), nil
 		}
 		if d.Kind == OrderWithoutPayment {
-			if slices.ContainsFunc(records.ordersWithoutPayment, func(o client.Order) bool { return o.ID.Hold() == d.Hold }) {
+			if slices.ContainsFunc(records.ordersWithoutPayment, func(o holdfast.Order) bool { return o.ID.Hold() == d.Hold }) {
 				found = append(found, d)
 			}
 			continue

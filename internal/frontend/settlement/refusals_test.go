@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/settlement"
@@ -93,7 +92,7 @@ func TestSilentServiceDoesNotDelayCaptures(t *testing.T) {
 	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
 		w.halt()
 		var silent atomic.Int32
-		w.handlers = map[holdfast.EffectKind]settlement.EffectHandler{holdfast.EffectNotify: func(ctx context.Context, _ client.Effect) error {
+		w.handlers = map[holdfast.EffectKind]settlement.EffectHandler{holdfast.EffectNotify: func(ctx context.Context, _ holdfast.Effect) error {
 			silent.Add(1)
 			defer silent.Add(-1)
 			<-ctx.Done()
@@ -125,7 +124,7 @@ func TestFinalRefusalIsDeadLetteredAtOnce(t *testing.T) {
 		w.await("both effects are dead-lettered", 10*time.Minute, func() bool {
 			dead := map[holdfast.EffectKind]bool{}
 			for e, err := range w.client.Effects(w.ctx, w.event.Shard) {
-				dead[e.Kind] = dead[e.Kind] || err == nil && e.DeadLettered
+				dead[e.Kind] = dead[e.Kind] || err == nil && e.DeadLettered()
 			}
 			return dead[holdfast.EffectRefund] && dead[holdfast.EffectVoid]
 		})

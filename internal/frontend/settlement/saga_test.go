@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 )
@@ -19,7 +18,7 @@ func TestPaymentBecomesPaidOrder(t *testing.T) {
 		w.pay(b, "pm_card_visa")
 		w.awaitPaid(b, 5*time.Second)
 		o := w.order(b)
-		if o.Amount != b.quote.Total || o.CapturedMinor != 2*5150 || o.Payment != string(b.paying.Ref) {
+		if o.Amount != b.quote.Total || o.Ledger.Captured != 2*5150 || o.Payment != string(b.paying.Ref) {
 			t.Errorf("the order is %+v", o)
 		}
 		r := w.settled(time.Minute)
@@ -172,7 +171,7 @@ func TestRefunds(t *testing.T) {
 				b := w.buy(2, method)
 				w.refundOne(b)
 				w.settled(10 * time.Minute)
-				if o := w.order(b); o.State != holdfast.OrderPaid || o.RefundedMinor != 5150 || o.CapturedMinor != 2*5150 {
+				if o := w.order(b); o.State != holdfast.OrderPaid || o.Ledger.Refunded != 5150 || o.Ledger.Captured != 2*5150 {
 					t.Errorf("after the first refund the order is %+v", o)
 				}
 			})
@@ -184,16 +183,16 @@ func TestFailedRefundIsDeadLettered(t *testing.T) {
 	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
 		b := w.buy(1, "pm_sandbox_refundPendingFail")
 		w.must(w.refundAll(b, holdfast.RefundBuyer))
-		var deadLettered client.Effect
+		var deadLettered holdfast.Effect
 		w.await("the refund is dead-lettered", 10*time.Minute, func() bool {
 			for e, err := range w.client.Effects(w.ctx, w.event.Shard) {
-				if err == nil && e.DeadLettered && e.Kind == holdfast.EffectRefund {
+				if err == nil && e.DeadLettered() && e.Kind == holdfast.EffectRefund {
 					deadLettered = e
 				}
 			}
-			return deadLettered.DeadLettered
+			return deadLettered.DeadLettered()
 		})
-		if o := w.order(b); o.OwedMinor != 5150 {
+		if o := w.order(b); o.Ledger.Owed != 5150 {
 			t.Errorf("the order is %+v", o)
 		}
 		r, err := w.worker.Reconcile(t.Context(), w.event, reconcileOptions)
@@ -205,7 +204,7 @@ func TestFailedRefundIsDeadLettered(t *testing.T) {
 		// must now record the refund.
 		w.must(w.bank.Act(b.paying.Ref, sandbox.ActRefund, sandbox.ActArguments{AmountMinor: 5150}))
 		w.must(w.client.RetryEffect(t.Context(), w.event, deadLettered.ID))
-		w.await("the shard has booked the refund", time.Minute, func() bool { return w.order(b).RefundedMinor == 5150 })
+		w.await("the shard has booked the refund", time.Minute, func() bool { return w.order(b).Ledger.Refunded == 5150 })
 		if payments := w.bank.Payments()[0]; payments.CapturedMinor != 5150 || payments.Refunds > 2 {
 			t.Errorf("the sandbox has %+v", payments)
 		}
@@ -218,7 +217,7 @@ func TestDisputeReachesOrder(t *testing.T) {
 		w.pay(b, "pm_card_createDispute")
 		w.await("the order is disputed", 5*time.Minute, func() bool { return w.order(b).Disputed })
 		w.must(w.bank.Act(b.paying.Ref, sandbox.ActLoseDispute, sandbox.ActArguments{}))
-		w.await("the disputed amount is charged back", 5*time.Minute, func() bool { return w.order(b).ChargedBackMinor == 5150 })
+		w.await("the disputed amount is charged back", 5*time.Minute, func() bool { return w.order(b).Ledger.ChargedBack == 5150 })
 		r, err := w.worker.Reconcile(t.Context(), w.event, reconcileOptions)
 		if err != nil || len(r.Differences) != 0 {
 			t.Errorf("the reconciliation returned %+v, %v", r.Differences, err)
@@ -244,7 +243,7 @@ func TestDisputeBeforeCaptureIsAcknowledged(t *testing.T) {
 		w.start()
 		time.Sleep(3 * time.Second) // wait until the sandbox has opened the dispute
 		w.must(w.bank.Act(b.paying.Ref, sandbox.ActLoseDispute, sandbox.ActArguments{}))
-		w.await("the disputed amount is charged back", 30*time.Minute, func() bool { return w.order(b).ChargedBackMinor == 5150 })
+		w.await("the disputed amount is charged back", 30*time.Minute, func() bool { return w.order(b).Ledger.ChargedBack == 5150 })
 	})
 }
 

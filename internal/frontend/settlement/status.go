@@ -8,7 +8,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/faultinject"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/timing"
@@ -29,7 +28,7 @@ type paymentAttempt struct {
 }
 
 // operation builds the request to the provider for a capture, void or refund.
-func (attempt paymentAttempt) operation(effect client.Effect) payment.Operation {
+func (attempt paymentAttempt) operation(effect holdfast.Effect) payment.Operation {
 	// A deliberate bug, which the tests must detect: every retry gets a new id. Normal builds do not contain it.
 	if faultinject.Active(faultinject.EffectTwice) {
 		effect.ID += holdfast.EffectID(effect.Tries) << 32
@@ -47,9 +46,9 @@ func (attempt paymentAttempt) attemptRef() client.AttemptRef {
 // CheckResult describes a payment after CheckStatus has read it from the provider and reported it to the shard.
 type CheckResult struct {
 	Payment payment.Payment
-	Order   *client.Order // the order that the payment has paid for; nil if none
-	Pending bool          // the buyer has not paid yet, or the bank has not decided yet
-	Failed  bool          // the attempt failed and nothing was charged
+	Order   *holdfast.Order // the order that the payment has paid for; nil if none
+	Pending bool            // the buyer has not paid yet, or the bank has not decided yet
+	Failed  bool            // the attempt failed and nothing was charged
 	// Unmatched means that the buyer paid, but the shard refused the sale, for example because the hold had expired.
 	// The shard has recorded the payment, and returns the money unless it can still sell the seats.
 	Unmatched     bool
@@ -58,7 +57,7 @@ type CheckResult struct {
 
 // CheckStatus reads a payment from the provider and reports its state to the shard. It returns ErrForeignPayment if the
 // payment belongs to another cluster.
-func (x *Executor) CheckStatus(ctx context.Context, ref payment.Ref, cluster client.ClusterIdentity) (CheckResult, error) {
+func (x *Executor) CheckStatus(ctx context.Context, ref payment.Ref, cluster holdfast.ClusterIdentity) (CheckResult, error) {
 	p, err := x.fetchOrCreatePayment(ctx, paymentAttempt{Ref: ref})
 	if err != nil {
 		return CheckResult{}, err
@@ -166,7 +165,7 @@ func (x *Executor) sell(ctx context.Context, attempt paymentAttempt, paid holdfa
 		return result, err
 	}
 	err = x.SendCommand(ctx, "sell", func(ctx context.Context) error {
-		order, err := x.Cluster.Sell(ctx, client.SellRequest{Event: attempt.Event, Hold: attempt.Key.Hold, SaleKind: command.SoldByPayment, Attempt: attempt.Key.Attempt,
+		order, err := x.Cluster.Sell(ctx, client.SellRequest{Event: attempt.Event, Hold: attempt.Key.Hold, SaleKind: holdfast.SoldByPayment, Attempt: attempt.Key.Attempt,
 			Amount: paid, Payment: string(attempt.Ref), Mode: p.Mode, Account: account, CaptureBefore: p.CaptureBefore})
 		if err == nil {
 			result.Order = &order
@@ -202,7 +201,7 @@ func (x *Executor) sell(ctx context.Context, attempt paymentAttempt, paid holdfa
 }
 
 // paidOrder returns the order that the attempt has already paid for, or nil if none is found.
-func (x *Executor) paidOrder(ctx context.Context, attempt paymentAttempt) *client.Order {
+func (x *Executor) paidOrder(ctx context.Context, attempt paymentAttempt) *holdfast.Order {
 	if x.FindPaidOrder == nil {
 		return nil
 	}
@@ -303,19 +302,19 @@ func (x *Executor) checkRefunds(ctx context.Context, attempt paymentAttempt, p p
 	} else if err != nil {
 		return err
 	}
-	shardRefundedMinor := order.RefundedMinor
+	shardRefundedMinor := order.Ledger.Refunded
 	for _, r := range order.ManualRefunds {
 		shardRefundedMinor -= r.AmountMinor
 	}
-	if order.Payment != string(attempt.Ref) || refundedSinceRecorded(p, order.CapturedMinor) >= shardRefundedMinor {
+	if order.Payment != string(attempt.Ref) || refundedSinceRecorded(p, order.Ledger.Captured) >= shardRefundedMinor {
 		return nil
 	}
 	// Fetch the payment again before concluding that a refund has failed. p was read before the order was, so p may
 	// simply be too old to show the order's latest refund.
-	if p, err = x.fetchOrCreatePayment(ctx, attempt); err != nil || refundedSinceRecorded(p, order.CapturedMinor) >= shardRefundedMinor {
+	if p, err = x.fetchOrCreatePayment(ctx, attempt); err != nil || refundedSinceRecorded(p, order.Ledger.Captured) >= shardRefundedMinor {
 		return err
 	}
-	return x.reportRefunds(ctx, attempt.Event, p, order.CapturedMinor, shardRefundedMinor)
+	return x.reportRefunds(ctx, attempt.Event, p, order.Ledger.Captured, shardRefundedMinor)
 }
 
 // refundedSinceRecorded returns how much of p the provider has refunded since the shard recorded the payment. Money

@@ -8,6 +8,8 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/query"
 )
 
 // Webhooks may arrive late, twice or out of order, so a webhook only triggers a status check, which reads the payment
@@ -54,7 +56,7 @@ const findPaidOrderTimeout = 500 * time.Millisecond
 
 // findPaidOrder returns the order that the payment has already paid for, or nil if it finds none. A stale read is
 // enough: if the read misses the order, the caller sends the Sell command again, which is harmless.
-func (w *Worker) findPaidOrder(ctx context.Context, event client.EventRef, key payment.Key, ref payment.Ref) *client.Order {
+func (w *Worker) findPaidOrder(ctx context.Context, event client.EventRef, key payment.Key, ref payment.Ref) *holdfast.Order {
 	ctx, cancel := context.WithTimeout(ctx, findPaidOrderTimeout)
 	defer cancel()
 	o, err := w.cfg.Client.GetOrder(ctx, event, key.Hold.Order(), client.AllowStale())
@@ -67,15 +69,15 @@ func (w *Worker) findPaidOrder(ctx context.Context, event client.EventRef, key p
 // ClusterIdentity returns the cluster's name and its restore epoch, which increases with each restore from a backup.
 // The values are cached from the shard's last answer to LeaseEffects, so the epoch may be out of date for a few seconds
 // after a restore.
-func (w *Worker) ClusterIdentity(ctx context.Context, shard holdfast.ShardID) (client.ClusterIdentity, error) {
+func (w *Worker) ClusterIdentity(ctx context.Context, shard holdfast.ShardID) (holdfast.ClusterIdentity, error) {
 	if id, ok := w.identityByShard.Load(shard); ok {
-		return id.(client.ClusterIdentity), nil
+		return id.(holdfast.ClusterIdentity), nil
 	}
 	// Use a lease request to learn the cluster's identity, which is part of every response. With Max left at 0, the
 	// request takes no tasks from the outbox.
-	lease, err := w.cfg.Client.LeaseEffects(ctx, client.LeaseRequest{Shard: shard, Worker: w.name + "/identity"})
+	lease, err := plumbing.Of(w.cfg.Client).LeaseEffects(ctx, query.LeaseRequest{Shard: shard, Worker: w.name + "/identity"})
 	if err != nil {
-		return client.ClusterIdentity{}, err
+		return holdfast.ClusterIdentity{}, err
 	}
 	w.identityByShard.Store(shard, lease.ClusterIdentity)
 	return lease.ClusterIdentity, nil

@@ -16,6 +16,8 @@ import (
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/query"
 	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
@@ -45,7 +47,7 @@ type Config struct {
 
 // EffectHandler executes an effect that does not need the payment provider, such as sending a receipt. It may be called
 // more than once for the same effect. After an error, the effect is retried if payment.KindOf(err).Retryable() is true.
-type EffectHandler func(ctx context.Context, e client.Effect) error
+type EffectHandler func(ctx context.Context, e holdfast.Effect) error
 
 // Defaults and limits.
 const (
@@ -86,7 +88,7 @@ type Worker struct {
 	accountLock chan struct{}          // lets one goroutine at a time look up the account
 	accountID   atomic.Pointer[string] // id of the provider account; nil until it has been looked up
 
-	// identityByShard caches the client.ClusterIdentity that each shard has reported. The identity is the prefix of our
+	// identityByShard caches the holdfast.ClusterIdentity that each shard has reported. The identity is the prefix of our
 	// idempotency keys at the provider. It distinguishes our payments from those of other clusters that use the same
 	// account.
 	identityByShard sync.Map
@@ -187,7 +189,7 @@ func (w *Worker) awaitAccount(ctx context.Context) {
 }
 
 // CheckStatus fetches a payment's state from the provider and reports it to the shard: see Executor.CheckStatus.
-func (w *Worker) CheckStatus(ctx context.Context, ref payment.Ref, id client.ClusterIdentity) (CheckResult, error) {
+func (w *Worker) CheckStatus(ctx context.Context, ref payment.Ref, id holdfast.ClusterIdentity) (CheckResult, error) {
 	return w.executor.CheckStatus(ctx, ref, id)
 }
 
@@ -360,7 +362,7 @@ func (w *Worker) leasesPerShardMax() int {
 //
 // If one of those effects finishes during the poll, lease cancels the request and returns an empty lease. Otherwise the
 // outdated list would delay a retry of that effect.
-func (w *Worker) lease(ctx context.Context, shard holdfast.ShardID, service externalService, inFlight *inFlightEffects, free int) (client.Lease, error) {
+func (w *Worker) lease(ctx context.Context, shard holdfast.ShardID, service externalService, inFlight *inFlightEffects, free int) (query.Lease, error) {
 	ctx, cancel := context.WithTimeout(ctx, leaseRequestTimeout)
 	defer cancel()
 	select {
@@ -378,10 +380,10 @@ func (w *Worker) lease(ctx context.Context, shard holdfast.ShardID, service exte
 		}
 	}()
 	w.stats.LeaseRequests.Add(1)
-	lease, err := w.cfg.Client.LeaseEffects(pollCtx, client.LeaseRequest{Shard: shard, Worker: service.workerName, Sequence: inFlight.nextSequence(), Kinds: service.kinds, Account: w.cachedAccountID(), Mode: w.mode,
+	lease, err := plumbing.Of(w.cfg.Client).LeaseEffects(pollCtx, query.LeaseRequest{Shard: shard, Worker: service.workerName, Sequence: inFlight.nextSequence(), Kinds: service.kinds, Account: w.cachedAccountID(), Mode: w.mode,
 		Max: free, InProgress: inFlight.ids(), Wait: longPollWait})
 	if err != nil && errors.Is(context.Cause(pollCtx), errEffectFinished) {
-		return client.Lease{}, nil
+		return query.Lease{}, nil
 	}
 	stop(nil)
 	return lease, err
@@ -395,12 +397,12 @@ var errEffectFinished = errors.New("an effect has finished")
 func (w *Worker) releaseLeases(shard holdfast.ShardID, service externalService, inFlight *inFlightEffects) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
-	_, _ = w.cfg.Client.LeaseEffects(ctx, client.LeaseRequest{Shard: shard, Worker: service.workerName, Sequence: inFlight.nextSequence(), Account: w.cachedAccountID(), Mode: w.mode, InProgress: inFlight.ids()})
+	_, _ = plumbing.Of(w.cfg.Client).LeaseEffects(ctx, query.LeaseRequest{Shard: shard, Worker: service.workerName, Sequence: inFlight.nextSequence(), Account: w.cachedAccountID(), Mode: w.mode, InProgress: inFlight.ids()})
 }
 
 // runEffect executes one effect. If no result could be reported to the shard, it pauses before removing the effect from
 // inFlight. Without the pause, the shard would hand the effect out again at once, causing a tight retry loop.
-func (w *Worker) runEffect(ctx context.Context, service externalService, inFlight *inFlightEffects, e client.Effect, lease client.Lease) {
+func (w *Worker) runEffect(ctx context.Context, service externalService, inFlight *inFlightEffects, e holdfast.Effect, lease query.Lease) {
 	defer inFlight.remove(e.ID)
 	if err := w.executeWithinLease(ctx, service, e, lease); err != nil {
 		w.log.Warn("an effect was not acknowledged; it is repeated", "event", e.Event.ID.String(), "shard", uint32(e.Event.Shard),
@@ -411,7 +413,7 @@ func (w *Worker) runEffect(ctx context.Context, service externalService, inFligh
 
 // executeWithinLease executes one effect, with the lease's duration as its timeout. It ignores the cancellation of ctx,
 // so that running effects can finish during a shutdown.
-func (w *Worker) executeWithinLease(ctx context.Context, service externalService, e client.Effect, lease client.Lease) error {
+func (w *Worker) executeWithinLease(ctx context.Context, service externalService, e holdfast.Effect, lease query.Lease) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lease.ValidFor)
 	defer cancel()
 	select {

@@ -213,8 +213,8 @@ func (w *world) onStep(hook func(ctx context.Context, step string) error) {
 
 // begun describes a payment attempt for which a payment has been created at the provider.
 type begun struct {
-	hold   client.Hold
-	quote  client.Quote
+	hold   holdfast.Hold
+	quote  holdfast.Quote
 	paying payment.Payment
 }
 
@@ -325,7 +325,7 @@ func (w *world) pay(b begun, method string) {
 	}
 }
 
-func (w *world) order(b begun) client.Order {
+func (w *world) order(b begun) holdfast.Order {
 	w.t.Helper()
 	o, err := w.client.GetOrder(w.ctx, w.event, b.hold.ID.Order())
 	if err != nil && !errors.Is(err, holdfast.NotFound) {
@@ -385,7 +385,7 @@ func (w *world) moneyEqualsSeats() {
 	for o, err := range w.client.Orders(w.ctx, w.event) {
 		w.must(err)
 		if o.State == holdfast.OrderPaid {
-			paid[o.ID.Hold()] = o.Amount.AmountMinor - o.RefundedMinor
+			paid[o.ID.Hold()] = o.Amount.AmountMinor - o.Ledger.Refunded
 		}
 		if o.State != holdfast.OrderCancelled && o.State != holdfast.OrderRefunded {
 			sold += len(o.Seats) - len(o.Refunded)

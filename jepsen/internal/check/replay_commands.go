@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/refmodel"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
@@ -73,9 +74,9 @@ func commandOf(event *refmodel.Replayer, o *history.Operation) command.Command {
 		amount := event.Amount(o.Hold)
 		return &command.BeginPayment{Header: h, Buyer: o.Buyer, Hold: o.Hold, Attempt: o.Attempt, Amount: amount}
 	case history.Sell:
-		c := &command.Sell{Header: h, Hold: o.Hold, SaleKind: command.SoldByInvoice, Amount: event.Amount(o.Hold)}
+		c := &command.Sell{Header: h, Hold: o.Hold, SaleKind: holdfast.SoldByInvoice, Amount: event.Amount(o.Hold)}
 		if o.Attempt != 0 {
-			c.SaleKind, c.Attempt, c.Payment = command.SoldByPayment, o.Attempt, o.Hold.String()
+			c.SaleKind, c.Attempt, c.Payment = holdfast.SoldByPayment, o.Attempt, o.Hold.String()
 		}
 		return c
 	case history.Block, history.Unblock:

@@ -108,9 +108,9 @@ func (c *Cluster) submitFromClient(i int, b node.Batch) node.Reply {
 }
 
 // seats reads the states of all seats from a node.
-func (c *Cluster) seats(i int, event holdfast.EventID, stale bool) (states []byte, at holdfast.LogPosition, err error) {
+func (c *Cluster) seats(i int, event holdfast.EventID, stale bool) (states []holdfast.SeatState, at holdfast.LogPosition, err error) {
 	type answer struct {
-		states []byte
+		states []holdfast.SeatState
 		at     holdfast.LogPosition
 		err    error
 	}

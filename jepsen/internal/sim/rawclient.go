@@ -108,9 +108,9 @@ func (cl *rawClient) pay(h *pendingCommand, attempt holdfast.Attempt) *pendingCo
 func (cl *rawClient) sell(h *pendingCommand, attempt holdfast.Attempt) *pendingCommand {
 	on := h.Operation
 	on.Attempt = attempt
-	cmd := &command.Sell{Header: cl.header(), Hold: h.Hold, SaleKind: command.SoldByInvoice, Attempt: attempt, Amount: h.amount}
+	cmd := &command.Sell{Header: cl.header(), Hold: h.Hold, SaleKind: holdfast.SoldByInvoice, Attempt: attempt, Amount: h.amount}
 	if attempt != 0 {
-		cmd.SaleKind, cmd.Payment = command.SoldByPayment, "pay_"+strconv.Itoa(int(attempt))+strings.TrimPrefix(h.Hold.String(), "hold")
+		cmd.SaleKind, cmd.Payment = holdfast.SoldByPayment, "pay_"+strconv.Itoa(int(attempt))+strings.TrimPrefix(h.Hold.String(), "hold")
 	}
 	return cl.newCommand(history.Sell, cmd, on, true)
 }

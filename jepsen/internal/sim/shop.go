@@ -174,7 +174,7 @@ func (s *shop) reconcile(ctx context.Context, event string) (differences []strin
 }
 
 // sendReceipt stands in for mailing a receipt: it only records that the order's receipt was sent.
-func (s *shop) sendReceipt(_ context.Context, e client.Effect) error {
+func (s *shop) sendReceipt(_ context.Context, e holdfast.Effect) error {
 	if s.sim.cluster.sabotage.SkipReceipts {
 		return nil
 	}

@@ -196,7 +196,7 @@ func (load *visitLoad) retryEffects() {
 		if err != nil {
 			return // listing failed; a later call will try again
 		}
-		if e.Event.ID == load.event.ID && e.DeadLettered {
+		if e.Event.ID == load.event.ID && e.DeadLettered() {
 			_ = load.Client.RetryEffect(ctx, load.event, e.ID) // if this fails, a later call tries again
 		}
 	}

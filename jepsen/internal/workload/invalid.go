@@ -29,7 +29,7 @@ func (lc *loadClient) sendInvalid(h *history.Operation) {
 	invalid := []invalidCommand{
 		{description: "a release by another buyer", cmd: &command.Release{Buyer: stranger, Hold: h.Hold}},
 		{description: "a payment by another buyer", cmd: &command.BeginPayment{Buyer: stranger, Hold: h.Hold, Attempt: 1, Amount: amount(h)}},
-		{description: "a sale for a wrong amount", cmd: &command.Sell{Hold: h.Hold, SaleKind: command.SoldByInvoice, Amount: wrong}},
+		{description: "a sale for a wrong amount", cmd: &command.Sell{Hold: h.Hold, SaleKind: holdfast.SoldByInvoice, Amount: wrong}},
 		{description: "another command with the same id", cmd: &command.Release{Header: command.Header{ID: h.Command}, Buyer: h.Buyer, Hold: h.Hold},
 			allowed: []holdfast.Outcome{holdfast.CommandReused, holdfast.CommandExpired}},
 	}[lc.random.IntN(4)]

@@ -36,7 +36,7 @@ func release(h history.Operation) request {
 }
 
 func sellByInvoice(h history.Operation) request {
-	return onHold(h, history.Sell, 0, &command.Sell{Hold: h.Hold, SaleKind: command.SoldByInvoice, Amount: amount(&h)})
+	return onHold(h, history.Sell, 0, &command.Sell{Hold: h.Hold, SaleKind: holdfast.SoldByInvoice, Amount: amount(&h)})
 }
 
 // endHolds randomly picks what the buyer of each hold does: buy by invoice, pay online, release it, or nothing.
@@ -51,7 +51,7 @@ func (lc *loadClient) endHolds(held []history.Operation) (next []request) {
 			// Two in three buyers complete the payment that they began. The others abandon it.
 			if n < 6 {
 				next = append(next, onHold(h, history.Sell, 1, &command.Sell{Hold: h.Hold, Attempt: 1,
-					SaleKind: command.SoldByPayment, Amount: amount(&h), Payment: fmt.Sprintf("pay_%x", h.Hold[:])}))
+					SaleKind: holdfast.SoldByPayment, Amount: amount(&h), Payment: fmt.Sprintf("pay_%x", h.Hold[:])}))
 			}
 		case n < 9:
 			next = append(next, release(h))

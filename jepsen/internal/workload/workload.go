@@ -404,8 +404,8 @@ func (c *eventLoad) Finish(ctx context.Context) (*history.History, error) {
 			return h, err
 		}
 		f.Orders = append(f.Orders, history.Order{ID: o.ID, Buyer: o.Buyer, Seats: o.Seats,
-			Amount: o.Amount.AmountMinor, Captured: o.CapturedMinor, Refunded: o.RefundedMinor,
-			ChargedBack: o.ChargedBackMinor, Disputed: o.Disputed && o.ChargedBackMinor == 0,
+			Amount: o.Amount.AmountMinor, Captured: o.Ledger.Captured, Refunded: o.Ledger.Refunded,
+			ChargedBack: o.Ledger.ChargedBack, Disputed: o.Disputed && o.Ledger.ChargedBack == 0,
 			Cancelled: o.State == holdfast.OrderCancelled})
 	}
 	return h, c.resolveSeats(ctx, h)

@@ -1,0 +1,245 @@
+package fsm
+
+import (
+	"iter"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/auditlog"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/query"
+)
+
+// This file has the functions that answer the reads of package query from a shard's state. The node has authorized the
+// caller for one event, so a function that looks something up by its id must check that it belongs to that event.
+
+// Answer answers a read. The answer shares no memory that the machine changes later.
+func (m *Machine) Answer(c *query.Call, send func(any) error) error {
+	if c.OfEvent() && m.event(c.Event) == nil {
+		return query.NotFound("event", c.Event)
+	}
+	return machineAnswers.Run(m, c, send)
+}
+
+// Answer answers a read that has the flag query.FromView. It calls send for each page.
+func (sv *StateView) Answer(c *query.Call, send func(any) error) error {
+	if c.OfEvent() && sv.event(c.Event) == nil {
+		return query.NotFound("event", c.Event)
+	}
+	return viewAnswers.Run(sv, c, send)
+}
+
+// machineAnswers run under the shard's lock, so they must be quick.
+var machineAnswers = query.Table(
+	query.Answer(query.Picture, func(m *Machine, c *query.Call, _ query.None) ([]byte, error) {
+		if data := m.Picture(c.Event); data != nil {
+			return data, nil
+		}
+		return nil, &holdfast.Error{Kind: holdfast.NotFound, Message: "the event has no picture"}
+	}),
+
+	query.Answer(query.Hold, func(m *Machine, c *query.Call, q query.HoldRequest) (a query.HoldAnswer, _ error) {
+		h, ok := m.Hold(q.Hold)
+		// The shard does not remember the event of a hold that has ended, so it cannot show that hold to a user.
+		if !ok && c.User.Role == holdfast.NoRole {
+			if a.Ended, ok = m.HoldEndReason(q.Hold); ok {
+				return a, nil
+			}
+		}
+		if h.Event.ID != c.Event {
+			return query.HoldAnswer{}, query.NotFound("hold", q.Hold)
+		}
+		if h.State == holdfast.HoldHeld {
+			if quote := m.quoteFor(c, q.Hold, holdfast.PromoCode{}); quote.Mode != 0 {
+				h.Quote, h.HasPerson = &quote, m.findPerson(q.Hold) != 0
+			}
+		}
+		return query.HoldAnswer{Hold: h}, nil
+	}),
+
+	query.Answer(query.Quote, func(m *Machine, c *query.Call, q query.QuoteRequest) (holdfast.Quote, error) {
+		return m.quoteFor(c, q.Hold, q.Promo), nil
+	}),
+
+	query.Answer(query.Order, func(m *Machine, c *query.Call, q query.OrderRequest) (holdfast.Order, error) {
+		o, ok := m.Order(q.Order)
+		return o, found(ok && o.Event.ID == c.Event, "order", q.Order)
+	}),
+
+	query.Answer(query.Person, func(m *Machine, c *query.Call, q query.HoldRequest) ([]byte, error) {
+		if slot := m.findHold(q.Hold); slot != 0 && m.state.events[m.state.holds.At(slot).Event].id != c.Event {
+			return nil, nil
+		}
+		blob, _ := m.Person(q.Hold)
+		return blob, nil
+	}),
+
+	query.Answer(query.Code, func(m *Machine, c *query.Call, q query.CodeRequest) (holdfast.Code, error) {
+		code, ok := m.Code(c.Event, q.Code)
+		if !ok {
+			return code, &holdfast.Error{Kind: holdfast.NotFound, Field: "code", Message: holdfast.CodeInvalid.Error()}
+		}
+		return code, nil
+	}),
+
+	query.Answer(query.Queue, func(m *Machine, c *query.Call, _ query.None) (holdfast.Queue, error) {
+		queue, ok := m.Queue(c.Event)
+		return queue, found(ok, "queue of", c.Event)
+	}),
+
+	query.Answer(query.QueueEntry,
+		func(m *Machine, c *query.Call, q query.QueueEntryRequest) (holdfast.QueueEntry, error) {
+			entry, ok := m.QueueEntry(c.Event, q.Number, q.Key, q.Path)
+			if !ok {
+				return entry, &holdfast.Error{Kind: holdfast.NotFound, Message: holdfast.QueueProofInvalid.Error()}
+			}
+			return entry, nil
+		}),
+
+	query.Answer(query.Visitor, func(m *Machine, c *query.Call, q query.VisitorRequest) (holdfast.Visitor, error) {
+		v, ok := m.Visitor(c.Event, q.Buyer)
+		return v, found(ok, "visitor", q.Buyer)
+	}),
+
+	query.Answer(query.Move, func(m *Machine, _ *query.Call, q query.MoveRequest) (query.MoveState, error) {
+		move := m.state.moves.Of(q.Event)
+		rest := move.Data[min(int(q.Offset), len(move.Data)):]
+		return query.MoveState{Number: move.Number, To: move.To, Data: rest[:min(len(rest), command.MovePartBytesMax)],
+			Full: !m.CanImportEvent(), RestoreEpoch: m.state.restoreEpoch, Progress: m.state.moves.Progress()}, nil
+	}),
+)
+
+// Sizes of pages. They keep a page well below gRPC's flow-control window.
+const (
+	// ordersPerPage is kept small, so that encoding or decoding a page does not occupy a CPU long enough to delay holds
+	// and sales.
+	ordersPerPage = 128
+	// personBytesPerPage splits a page of orders further, because one buyer's personal data can take up to 16 KiB.
+	personBytesPerPage = 1 << 20
+	codesPerPage       = 2000
+	paymentsPerPage    = 1000
+	effectsPerPage     = 1000
+	joinBatchesPerPage = 1000
+)
+
+// viewAnswers run on a copy-on-write view, while the shard goes on.
+var viewAnswers = query.Table(
+	query.Answer(query.Seats, func(sv *StateView, c *query.Call, _ query.None) (holdfast.SeatMap, error) {
+		states, revision, _ := sv.Seats(c.Event)
+		return holdfast.SeatMap{Revision: revision, States: states}, nil
+	}),
+
+	query.Pages(query.OrdersOf,
+		func(sv *StateView, c *query.Call, q query.OrdersOfRequest, send func([]holdfast.Order) error) error {
+			matches := func(o *orderRecord) bool { return sv.state.detailsOf(o).MailHash == q.MailHash }
+			return query.InPages(sv.ordersWhere(c.Event, matches), ordersPerPage, nil, send)
+		}),
+
+	query.Pages(query.Orders,
+		func(sv *StateView, c *query.Call, q query.OrdersRequest, send func([]holdfast.Order) error) error {
+			orders := sv.Orders(c.Event)
+			if q.Code != nil {
+				withCode := sv.state.accessCodes.HoldsWith(*q.Code)
+				orders = sv.ordersWhere(c.Event, func(o *orderRecord) bool { return withCode[sv.state.holds.At(o.Hold).ID] })
+			}
+			return query.InPages(orders, ordersPerPage, nil, send)
+		}),
+
+	query.Pages(query.Report, func(sv *StateView, c *query.Call, _ query.None, send func(query.OrderPage) error) error {
+		return query.InPages(sv.Orders(c.Event), ordersPerPage, nil, func(orders []holdfast.Order) error {
+			return send(query.OrderPage{Orders: orders})
+		})
+	}),
+
+	query.Pages(query.ReportWithPersons,
+		func(sv *StateView, c *query.Call, _ query.None, send func(query.OrderPage) error) error {
+			personOf := sv.Persons(c.Pause)
+			return query.InPages(sv.Orders(c.Event), ordersPerPage, nil, func(orders []holdfast.Order) error {
+				persons := make([][]byte, len(orders))
+				for i := range orders {
+					persons[i] = personOf(orders[i].ID.Hold())
+				}
+				size := func(person []byte) int { return len(person) }
+				return query.InPages(slices.Values(persons), personBytesPerPage, size, func(part [][]byte) error {
+					page := query.OrderPage{Orders: orders[:len(part)], Persons: part}
+					orders = orders[len(part):]
+					return send(page)
+				})
+			})
+		}),
+
+	query.Pages(query.Codes, func(sv *StateView, c *query.Call, _ query.None, send func([]holdfast.Code) error) error {
+		return query.InPages(sv.Codes(c.Event), codesPerPage, nil, send)
+	}),
+
+	query.Pages(query.DrawRecord, func(sv *StateView, c *query.Call, _ query.None, send func(draw.Record) error) error {
+		record, ok := sv.DrawRecord(c.Event)
+		if !ok {
+			return query.NotFound("draw of", c.Event)
+		}
+		return query.InPages(slices.Values(record.Batches), joinBatchesPerPage, nil, func(part []draw.JoinBatch) error {
+			record.Batches = part
+			return send(*record)
+		})
+	}),
+
+	query.Pages(query.Payments,
+		func(sv *StateView, c *query.Call, _ query.None, send func(holdfast.EventPayments) error) error {
+			s := &sv.state
+			page := holdfast.EventPayments{WallClock: holdfast.WallTime(s.wallMs), Suspended: s.pausedAfterRestore,
+				Currency: sv.event(c.Event).spec.Currency, Ledger: s.eventLedger(c.Event)}
+			page.Cluster, page.RestoreEpoch = c.Cluster, s.restoreEpoch
+			return query.InPages(sv.Payments(c.Event), paymentsPerPage, nil, func(part []holdfast.Payment) error {
+				page.Payments = part
+				return send(page)
+			})
+		}),
+
+	query.Answer(query.Progress, func(sv *StateView, c *query.Call, _ query.None) (holdfast.RefundProgress, error) {
+		return sv.Progress(c.Event), nil
+	}),
+
+	query.Answer(query.Effects, func(sv *StateView, _ *query.Call, q query.EffectsRequest) (query.EffectPage, error) {
+		effects := sv.Effects(q.From, effectsPerPage+1)
+		if len(effects) > effectsPerPage {
+			return query.EffectPage{Effects: effects[:effectsPerPage], Next: effects[effectsPerPage].ID}, nil
+		}
+		return query.EffectPage{Effects: effects}, nil
+	}),
+
+	query.Pages(query.Audit, func(sv *StateView, c *query.Call, _ query.None, send func(query.AuditPage) error) error {
+		ofOthers := func(r *auditlog.Record) bool { return command.EventOf(r.Command) != c.Event }
+		return query.AuditPages(slices.DeleteFunc(slices.Clone(sv.Audit()), ofOthers), send)
+	}),
+)
+
+// found returns nil if ok is true, and otherwise the error for something that does not exist.
+func found[ID interface{ String() string }](ok bool, noun string, id ID) error {
+	if ok {
+		return nil
+	}
+	return query.NotFound(noun, id)
+}
+
+// quoteFor returns the price of a hold of the call's event, with the identity that its payment needs.
+func (m *Machine) quoteFor(c *query.Call, hold holdfast.HoldID, promo holdfast.PromoCode) holdfast.Quote {
+	quote, outcome := m.Quote(c.Event, hold, promo)
+	if outcome != holdfast.OK {
+		quote.Refused = outcome
+	}
+	quote.Cluster, quote.RestoreEpoch = c.Cluster, m.state.restoreEpoch
+	return quote
+}
+
+// ordersWhere returns the orders of an event that match, in the order of sale.
+func (sv *StateView) ordersWhere(id holdfast.EventID, matches func(*orderRecord) bool) iter.Seq[holdfast.Order] {
+	return func(yield func(holdfast.Order) bool) {
+		s := &sv.state
+		for slot, o := range s.orders.All() {
+			if s.events[s.holds.At(o.Hold).Event].id == id && matches(o) && !yield(s.orderView(slot)) {
+				return
+			}
+		}
+	}
+}

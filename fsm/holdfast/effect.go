@@ -1,0 +1,35 @@
+package holdfast
+
+import "time"
+
+// Effect is a background task, such as a capture, a refund or an email, that a shard has recorded in its outbox for a
+// frontend to carry out.
+type Effect struct {
+	ID     EffectID
+	Event  EventRef // only ID and Shard are set
+	Kind   EffectKind
+	State  EffectState        // EffectDeadLettered if workers have given up; RetryEffect resumes it
+	Reason NotificationReason // why the message is sent; set only for receipts and notifications
+	Hold   HoldID
+	Order  OrderID // zero if the payment has no order
+	Amount Money   // amount to capture or refund; for a status check or void, the payment's total
+
+	// The next fields describe the payment attempt. They help to find the payment at the provider if its id was lost.
+	Attempt       Attempt
+	Payment       string // the provider's payment id; empty if it is not known yet
+	Mode          PaymentMode
+	Account       string
+	CaptureMethod CaptureMethod
+	StartedAt     time.Time    // when the attempt started, by the shard's wall clock
+	RestoreEpoch  RestoreEpoch // the shard's restore epoch when the attempt started
+	RefundedMinor int64        // total of the payment's other refunds
+
+	NotBefore   Clock     // earliest time of the next try, on the hold clock
+	Deadline    time.Time // by the shard's wall clock; zero if none
+	BlocksSeats bool      // true if seats stay unavailable until the effect is done
+	Tries       int
+	Code        string // the error code of the last try
+}
+
+// DeadLettered reports whether workers have given up on the effect.
+func (e Effect) DeadLettered() bool { return e.State == EffectDeadLettered }

@@ -1,0 +1,65 @@
+package holdfast
+
+import "time"
+
+// Hold is a set of seats or general-admission tickets that is reserved for one buyer until a deadline.
+type Hold struct {
+	ID    HoldID
+	Event EventRef `cbor:"-"`
+	Buyer BuyerID
+	State HoldState
+	Seats []SeatIndex
+	// Prices[i] is the price of Seats[i] without fees and tax, and its type, such as "child". Only GetHold sets it.
+	Prices []SeatPrice
+	// Amount is the price of the seats. While a payment is in progress, Amount also includes any discount, fees and
+	// tax.
+	Amount Money
+	// Deadline is the time on the shard's hold clock at which the hold expires, or 0 if it is sold. A payment in
+	// progress must be authorised by then. Remaining is how much time was left when the shard answered.
+	Deadline  Clock
+	Remaining time.Duration
+	Attempt   Attempt // number of the latest payment attempt, or 0 if there has been none
+	// Quote is the hold's price without a promotion code. HasPerson is true if the buyer's personal data is stored.
+	// Only GetHold sets these two fields, and only for an open hold of an event with payment settings.
+	Quote     *Quote
+	HasPerson bool
+	// Extended is true if the deadline has been extended (set only by GetHold).
+	// RemainingLimit is how many more tickets the buyer may hold or buy (not set by GetHold).
+	// Repeated is true if the request was a retry of one that the shard had already executed.
+	Extended       bool
+	RemainingLimit int         `cbor:"-"`
+	Repeated       bool        `cbor:"-"`
+	LogPosition    LogPosition `cbor:"-"`
+}
+
+// TimeLeft returns the time to show in the buyer's countdown. The result equals h.Remaining until the time to pay is
+// over, and is 0 after that. The seats then still stay held for a grace period, so that a payment in progress can
+// finish.
+func (h *Hold) TimeLeft() time.Duration {
+	if h.State == HoldClosing || h.State == HoldCancelling {
+		return 0
+	}
+	return h.Remaining
+}
+
+// Quote is the price of a hold, as the shard will require it when a payment begins.
+type Quote struct {
+	ClusterIdentity
+	LineItems     []LineItem
+	Total         Money
+	Refused       Outcome       // why BeginPayment would be refused, or 0
+	Attempt       Attempt       // the hold's current payment attempt; 0 if none
+	Mode          PaymentMode   // test or live; 0 if the event uses no payment provider
+	Account       string        // the provider account that must receive the payment
+	CaptureMethod CaptureMethod // capture method of the current attempt, or 0
+	LogPosition   LogPosition   `cbor:"-"`
+}
+
+// Code is an access code, with its terms and usage count. The cluster stores only the hash of the code.
+type Code struct {
+	Code      AccessCode // hash of the code
+	CodeTerms `cbor:"Terms"`
+	Uses      uint32 // number of holds and orders that use the code
+	// Outcome says whether the code could be used now: OK, CodeInvalid or CodeUsedUp.
+	Outcome Outcome
+}

@@ -1,0 +1,72 @@
+package holdfast
+
+import "time"
+
+// Order is a purchase, which is created when a hold is sold. Amounts are in minor units (such as cents) of
+// Amount.Currency.
+type Order struct {
+	ID       OrderID
+	Event    EventRef `cbor:"-"`
+	Seats    []SeatIndex
+	Amount   Money
+	SaleKind SaleKind
+	Payment  string // the provider's id of the payment, or an invoice's reference
+	Attempt  Attempt
+	State    OrderState
+
+	// The fields below are not set in the Order that Client.Sell returns; use GetOrder to read them.
+	Buyer     BuyerID
+	SoldAt    time.Time   // by the shard's wall clock
+	Prices    []SeatPrice // the price of each seat, without fees and tax
+	LineItems []LineItem  // price breakdown at the time of the sale; adds up to Amount
+	Refunded  []SeatIndex `cbor:",omitzero"` // refunded seats among Seats
+	Ledger    Ledger      // ledger of the order's payment
+	// RemainingMinor is Amount minus refunds and chargebacks.
+	RemainingMinor int64
+	// Disputed is true while the buyer's bank disputes the payment, and after a lost dispute. The tickets are
+	// suspended.
+	Disputed bool `cbor:",omitzero"`
+	// Deadline is the time until which the buyer can retry the payment of an unpaid order.
+	Deadline      Clock          `cbor:",omitzero"`
+	Promo         PromoCode      `cbor:",omitzero"`
+	MailHash      MailHash       `cbor:",omitzero"`
+	FailedRefunds []FailedRefund `cbor:",omitzero"` // money still owed to the buyer; included in Ledger.Owed
+	// ManualRefunds lists the refunds made outside the payment provider, oldest first. They are included in
+	// Ledger.Refunded.
+	ManualRefunds []ManualRefund `cbor:",omitzero"`
+	EventVersion  uint32         // version of the event's spec
+	// TicketVersion is incremented when the buyer's email address changes. Links and ticket codes with a lower ticket
+	// version are no longer valid.
+	TicketVersion uint16 `cbor:",omitzero"`
+
+	LogPosition LogPosition `cbor:"-"`
+}
+
+// Valid reports whether the order's tickets are valid for admission.
+func (o *Order) Valid() bool { return o.State == OrderPaid && !o.Disputed }
+
+// FailedRefund is a refund that failed permanently. The organizer still owes the money, and can send it again with
+// RetryEffect, or pay it in another way and call MarkRefunded.
+type FailedRefund struct {
+	Effect      EffectID
+	AmountMinor int64
+	Code        string // the provider's error code
+}
+
+// ManualRefund is money that the organizer returned by other means than the payment provider.
+type ManualRefund struct {
+	At          time.Time // when the refund was recorded, by the shard's wall clock
+	AmountMinor int64
+	Author      string // who recorded it; empty in a cluster without certificates
+	Reference   string
+}
+
+// SaleKind says how an order is paid.
+type SaleKind uint8
+
+// The ways in which an order can be paid.
+const (
+	SoldByPayment     SaleKind = 1 // paid through an attempt started by BeginPayment
+	SoldWithoutCharge SaleKind = 2 // the total is 0: no payment
+	SoldByInvoice     SaleKind = 3 // paid outside the system, at the box office or by invoice
+)

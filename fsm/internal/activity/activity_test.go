@@ -1,0 +1,52 @@
+package activity
+
+import (
+	"bytes"
+	"errors"
+	"reflect"
+	"slices"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/fsm/sales"
+	"github.com/holdfast-db/holdfast/internal/frame"
+)
+
+func TestHistoryIsBoundedAndEven(t *testing.T) {
+	const minuteMs, hourMs = 60_000, 3_600_000
+	var a, copied Activity
+	var before []sales.Sample
+	for ms := int64(250); ms <= hourMs; ms += 250 {
+		if a.Record(sales.Sample{AtMs: ms, Tail: uint32(ms)}); ms == hourMs/2 {
+			copied, before = a, a.Samples()
+		}
+	}
+	all := a.Samples()
+	if len(all) != samplesMax || all[0].AtMs != 750 || all[len(all)-1].Tail != hourMs {
+		t.Fatal(all)
+	}
+	for i, s := range all[1:] {
+		if gap := s.AtMs - all[i].AtMs; gap > minuteMs || s.AtMs > hourMs-minuteMs && gap > 1000 {
+			t.Errorf("a gap of %d ms before %+v", gap, s)
+		}
+	}
+	if !slices.Equal(copied.Samples(), before) {
+		t.Error("a copy has changed with the original")
+	}
+}
+
+func TestActivitySurvivesASnapshot(t *testing.T) {
+	a, read := Activity{DropOuts: sales.DropOuts{Released: 1, Expired: 2, Cancelled: 3, NotPaid: 4}, Message: "Türen auf"}, Activity{}
+	a.Record(sales.Sample{AtMs: 1000, Tail: 9, Called: 5, Admitted: 3})
+	a.Record(sales.Sample{AtMs: 2000, Tail: 19, Called: 15, Admitted: 13})
+	var snapshot bytes.Buffer
+	w := frame.NewWriter(&snapshot)
+	w.Begin(1)
+	a.Write(w)
+	_, err := w.Finish()
+	r := frame.NewReader(&snapshot, func(uint8) string { return "activity" })
+	r.Begin(1)
+	read.Read(r)
+	if err := errors.Join(err, r.Finish()); err != nil || !reflect.DeepEqual(a, read) {
+		t.Errorf("%+v, %v", read, err)
+	}
+}

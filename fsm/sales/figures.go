@@ -1,0 +1,281 @@
+package sales
+
+import (
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// Figures holds an event's sales statistics at one moment. It contains no personal data.
+type Figures struct {
+	AtMs int64 `json:"at_ms"` // time of the figures, in Unix milliseconds on the shard's wall clock
+
+	// Tiers, PriceTypes, Phases and Days each split Total into groups, except that Days omits held seats. Extras such
+	// as parking are not tickets: their revenue is included in all these fields, but their quantities only in Tiers. In
+	// PriceTypes, their revenue is in a last element named "extras".
+	Total      Group   `json:"total"`
+	Tiers      []Group `json:"tiers"`
+	PriceTypes []Group `json:"price_types,omitempty"`
+	Phases     []Group `json:"phases,omitempty"`
+	Days       []Group `json:"days,omitempty"` // one per day with sales (venue's time zone), named like 2027-03-12
+
+	Timeline       Series `json:"timeline"`  // seats sold over time, from the first order to the last
+	LastHour       Series `json:"last_hour"` // seats sold per minute
+	SoldLastMinute int    `json:"sold_last_minute"`
+
+	Balance      Balance  `json:"balance"`
+	Problems     Problems `json:"problems"`
+	DropOuts     DropOuts `json:"drop_outs"`
+	HoldsPaying  int      `json:"holds_paying"` // current holds for which a payment has begun
+	QueueHistory []Sample `json:"queue_history,omitempty"`
+}
+
+// Group holds the totals for a set of seats, such as a section or tier.
+type Group struct {
+	Name         string `json:"name,omitempty"`
+	Sold         int    `json:"sold"`
+	Refunded     int    `json:"refunded"` // how many of the Sold seats were refunded but not put back on sale
+	Held         int    `json:"held"`     // includes seats in payment
+	RevenueMinor int64  `json:"revenue_minor"`
+	FeesMinor    int64  `json:"fees_minor"` // fees included in RevenueMinor
+	TaxMinor     int64  `json:"tax_minor"`  // tax in RevenueMinor, whether added to prices or included in them
+}
+
+// NetSold returns the number of sold units that are not refunded.
+func (g Group) NetSold() int { return g.Sold - g.Refunded }
+
+func (g *Group) add(other Group) {
+	g.Sold += other.Sold
+	g.Refunded += other.Refunded
+	g.Held += other.Held
+	g.RevenueMinor += other.RevenueMinor
+	g.FeesMinor += other.FeesMinor
+	g.TaxMinor += other.TaxMinor
+}
+
+// Balance explains the difference between an event's revenue and the money at the payment provider, before the
+// provider's own fees. Its fields satisfy this equation, in which their suffix "Minor" is omitted:
+//
+//	revenue + Kept + Pending + ByHand − Outside − Capturing − Overdrawn = Provider
+type Balance struct {
+	KeptMinor      int64 `json:"kept_minor"`      // fees retained on refunds
+	PendingMinor   int64 `json:"pending_minor"`   // refunds that are not completed
+	ByHandMinor    int64 `json:"by_hand_minor"`   // refunds that the organizer made outside the provider
+	OutsideMinor   int64 `json:"outside_minor"`   // sales not paid through the provider, such as invoices
+	CapturingMinor int64 `json:"capturing_minor"` // sold, and not captured yet
+	OverdrawnMinor int64 `json:"overdrawn_minor"` // chargebacks of money that was already refunded
+	ProviderMinor  int64 `json:"provider_minor"`  // captures less the provider's refunds and chargebacks
+}
+
+// Problems counts issues that may need the organizer's attention. A payment, refund, mail or webhook counts as stuck if
+// it has failed several times or is no longer retried.
+type Problems struct {
+	RecentPaid    int     `json:"recent_paid"`   // payments begun in the last 30 minutes that succeeded
+	RecentUnpaid  int     `json:"recent_unpaid"` // those that ended unpaid, or are unfinished after two minutes
+	StuckPayments Problem `json:"stuck_payments"`
+	StuckRefunds  Problem `json:"stuck_refunds"`
+	StuckMails    Problem `json:"stuck_mails"`
+	StuckWebhooks Problem `json:"stuck_webhooks"`
+	UnpaidOrders  Problem `json:"unpaid_orders"`
+	Disputes      Problem `json:"disputes"` // open disputes
+}
+
+// Problem records how often one kind of problem has occurred.
+type Problem struct {
+	Count  int      `json:"count"`
+	Orders []string `json:"orders,omitempty"` // ids of up to five affected orders
+}
+
+// Add counts one occurrence of the problem. The argument is the affected order, or zero if there is none.
+func (p *Problem) Add(order holdfast.OrderID) {
+	const ordersMax = 5
+	if p.Count++; len(p.Orders) < ordersMax && !order.Hold().IsZero() && !slices.Contains(p.Orders, order.String()) {
+		p.Orders = append(p.Orders, order.String())
+	}
+}
+
+// Series is the number of seats sold in consecutive intervals. Sold[i] covers the interval that begins at Unix
+// millisecond FromMs + i*StepMs.
+type Series struct {
+	FromMs int64 `json:"from_ms"`
+	StepMs int64 `json:"step_ms"`
+	Sold   []int `json:"sold,omitempty"`
+}
+
+const (
+	minuteMs     = 60_000
+	intervalsMax = 72
+)
+
+// A time series with too many points is merged into longer intervals. stepFactors maps the current interval in ms to
+// its growth factor (default 2). This yields round intervals: 1, 5, 15, 30 s; 1, 5, 15, 30 min; 1, 3 h.
+var stepFactors = map[int64]int{1000: 5, 5000: 3, minuteMs: 5, 5 * minuteMs: 3, 60 * minuteMs: 3}
+
+// add records that seats were sold at time ms. If the series would get too long, it first merges its intervals into
+// wider ones.
+func (s *Series) add(ms int64, seats int) {
+	if s.StepMs == 0 {
+		s.FromMs, s.StepMs = ms/1000*1000, 1000
+	}
+	for (ms-s.FromMs)/s.StepMs >= intervalsMax {
+		factor := max(stepFactors[s.StepMs], 2)
+		merged := make([]int, (len(s.Sold)+factor-1)/factor)
+		for i, n := range s.Sold {
+			merged[i/factor] += n
+		}
+		s.Sold, s.StepMs = merged, s.StepMs*int64(factor)
+	}
+	at := int(max(ms-s.FromMs, 0) / s.StepMs)
+	for len(s.Sold) <= at {
+		s.Sold = append(s.Sold, 0)
+	}
+	s.Sold[at] += seats
+}
+
+// Heat is a seat's value in the heat map that shows which seats sold first. For an unsold seat, the value is its
+// holdfast.SeatState. Sold seats are divided into five equal groups by time of sale, and have values from FirstSold
+// (the earliest) to FirstSold+4 (the latest).
+type Heat = byte
+
+// FirstSold is the Heat of the units that sold first. HeatLevels is the number of Heat values.
+const (
+	FirstSold  Heat = holdfast.SeatStateCount
+	HeatLevels      = FirstSold + 5
+)
+
+// PhaseOf returns the index of the sale phase under which an order made at time ms is reported. That is the latest
+// phase that had opened by then, or 0 if none had.
+func PhaseOf(spec *eventspec.Spec, ms int64) (phase int) {
+	for i := range spec.Phases {
+		if spec.Phases[i].Opens.UnixMs <= ms {
+			phase = i
+		}
+	}
+	return phase
+}
+
+// Tally adds up the holds and orders of an event. It is not safe for concurrent use.
+type Tally struct {
+	Figures
+	Seats []Heat // heat map value of each unit
+
+	spec         *eventspec.Spec
+	layout       *eventspec.Layout
+	ticketsTotal int       // tickets in all orders, including those not yet added; scales the heat map
+	tickets      []Amounts // buffer for Split
+}
+
+// NewTally returns an empty tally of sales figures for the time nowMs. The states slice has one holdfast.SeatState per
+// unit; the tally keeps that slice as its Seats field and modifies it.
+func NewTally(spec *eventspec.Spec, layout *eventspec.Layout, states []byte, nowMs int64) *Tally {
+	t := &Tally{spec: spec, layout: layout, Seats: states}
+	t.AtMs, t.LastHour = nowMs, Series{FromMs: (nowMs/minuteMs - 59) * minuteMs, StepMs: minuteMs, Sold: make([]int, 60)}
+	for unit, state := range states {
+		if holdfast.SeatState(state) == holdfast.Sold && !layout.IsExtra(holdfast.SeatIndex(unit)) {
+			t.ticketsTotal++
+		}
+	}
+	for _, tier := range spec.Tiers {
+		t.Tiers = append(t.Tiers, Group{Name: tier.Name})
+	}
+	for _, priceType := range spec.Prices.Types {
+		t.PriceTypes = append(t.PriceTypes, Group{Name: priceType.Name})
+	}
+	if len(t.PriceTypes) > 0 && len(spec.Extras()) > 0 {
+		t.PriceTypes = append(t.PriceTypes, Group{Name: "extras"})
+	}
+	for _, phase := range spec.Phases {
+		t.Phases = append(t.Phases, Group{Name: phase.Name})
+	}
+	return t
+}
+
+// AddHold counts the seats of a hold that is not sold.
+func (t *Tally) AddHold(seats []holdfast.SeatIndex, prices []holdfast.SeatPrice) {
+	for i, seat := range seats {
+		t.addSeat(seat, prices[i].Type, t.AtMs, Group{Held: 1})
+	}
+}
+
+// AddOrder counts an order that was sold on the given day. Orders must be added oldest first.
+func (t *Tally) AddOrder(o *holdfast.Order, day string) {
+	if len(t.Days) == 0 || t.Days[len(t.Days)-1].Name != day {
+		t.Days = append(t.Days, Group{Name: day})
+	}
+	before, soldAtMs := t.Total.Sold, holdfast.WallMs(o.SoldAt)
+	t.tickets = Split(o, t.tickets)
+	for i, a := range t.tickets {
+		g := Group{Sold: 1, RevenueMinor: a.Revenue}
+		if a.Revenue > 0 {
+			g.FeesMinor, g.TaxMinor = share(a.Fees, a.Revenue, a.Total), share(a.Tax+a.TaxIncluded, a.Revenue, a.Total)
+		}
+		if slices.Contains(o.Refunded, o.Seats[i]) {
+			g.Refunded = 1
+		}
+		t.Seats[o.Seats[i]] = FirstSold + Heat(t.Total.Sold*int(HeatLevels-FirstSold)/max(t.ticketsTotal, t.Total.Sold+1))
+		t.Days[len(t.Days)-1].add(t.addSeat(o.Seats[i], o.Prices[i].Type, soldAtMs, g))
+	}
+	sold := t.Total.Sold - before
+	t.Timeline.add(soldAtMs, sold)
+	if soldAtMs >= t.LastHour.FromMs {
+		t.LastHour.add(soldAtMs, sold)
+	}
+	if soldAtMs > t.AtMs-minuteMs {
+		t.SoldLastMinute += sold
+	}
+	if o.State == holdfast.OrderUnpaid {
+		t.Problems.UnpaidOrders.Add(o.ID)
+	}
+}
+
+// addSeat adds one seat's counts and money, given in g, to the tally, and returns what it added to Total. For an extra
+// such as parking, Total gets only the money.
+func (t *Tally) addSeat(seat holdfast.SeatIndex, priceType holdfast.PriceTypeIndex, ms int64, g Group) Group {
+	tier := t.layout.Tier(seat)
+	t.Tiers[tier].add(g)
+	if t.spec.Tiers[tier].Extra {
+		g.Sold, g.Refunded, g.Held, priceType = 0, 0, 0, holdfast.PriceTypeIndex(len(t.spec.Prices.Types))
+	}
+	t.Total.add(g)
+	if len(t.PriceTypes) > 0 {
+		t.PriceTypes[priceType].add(g)
+	}
+	if len(t.Phases) > 0 {
+		t.Phases[PhaseOf(t.spec, ms)].add(g)
+	}
+	return g
+}
+
+// DropOuts counts the holds that ended without an order.
+type DropOuts struct {
+	Released  uint64 `json:"released"`  // released by the buyer before any payment
+	Expired   uint64 `json:"expired"`   // expired before any payment
+	Cancelled uint64 `json:"cancelled"` // released after a payment had begun
+	NotPaid   uint64 `json:"not_paid"`  // expired after a payment had begun
+}
+
+// Add counts one abandoned hold in the matching category.
+func (d *DropOuts) Add(expired, paymentBegun bool) {
+	switch {
+	case expired && paymentBegun:
+		d.NotPaid++
+	case paymentBegun:
+		d.Cancelled++
+	case expired:
+		d.Expired++
+	default:
+		d.Released++
+	}
+}
+
+// Sample holds the counters of an event's queue at one moment. The counters are totals since the queue opened.
+type Sample struct {
+	AtMs     int64  `json:"at_ms"`    // when the sample was taken, in Unix milliseconds
+	Tail     uint32 `json:"tail"`     // number of queue positions assigned
+	Called   uint32 `json:"called"`   // number of positions whose turn has come
+	Admitted uint32 `json:"admitted"` // sessions started
+}
+
+// Waiting returns the length of the queue.
+func (s Sample) Waiting() int { return int(s.Tail - min(s.Called, s.Tail)) }

@@ -1,0 +1,109 @@
+// Package view has the views that need an event's description: an event as a shard has it now, and its sales figures.
+// All other views, such as orders and holds, are in package holdfast.
+package view
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+)
+
+// Event is an event's configuration (Spec) and current state.
+type Event struct {
+	holdfast.EventRef
+	Sale     holdfast.SaleState
+	Version  uint32 // version of Spec; ApplyEvent increments it on each change
+	Revision holdfast.Revision
+	Spec     eventspec.Spec
+	// Layout converts between SeatIndex and the names of sections, rows and seats. The client builds it from Spec and
+	// GrowthSteps, the order in which units were added.
+	Layout      *eventspec.Layout `cbor:"-"`
+	GrowthSteps []eventspec.Growth
+	Total       holdfast.Counts // tickets only; extras such as parking appear in Sections and Tiers
+	// Seat counts for each section, tier and allocation (pool of reserved seats), in the same order as in Spec.
+	// Allocations has an additional first element for the seats on public sale. No count includes removed seats.
+	Sections, Tiers, Allocations []holdfast.Counts
+	Prices                       []int64                // current prices for new holds; use the Price method to look one up
+	Holds, Orders                int                    // Holds counts those that are not sold
+	Waitlisted                   int                    // number of people on the waitlist
+	Queue                        *holdfast.QueueSummary // nil if the event has no queue
+	LogPosition                  holdfast.LogPosition   `cbor:"-"`
+	// PaymentAccounts lists the payment provider accounts for which a frontend is processing payments. Only the leader
+	// knows them, so the list may be empty with AllowStale.
+	PaymentAccounts []holdfast.PaymentAccount
+}
+
+// Price returns the current price for a tier and a price type (such as "child"), in minor currency units and without
+// fees or tax.
+func (e *Event) Price(tier holdfast.TierIndex, kind holdfast.PriceTypeIndex) int64 {
+	return e.Prices[int(tier)*e.Spec.PriceTypes()+int(kind)]
+}
+
+// PriceStep returns the special pricing, such as an early-bird price, that currently applies to a tier. It returns nil
+// if the tier has its normal prices.
+func (e *Event) PriceStep(tier holdfast.TierIndex) *eventspec.PriceStep {
+	types := e.Spec.PriceTypes()
+	now, normal := e.Prices[int(tier)*types:][:types], e.Spec.NormalPrices()[int(tier)*types:][:types]
+	for i := range e.Spec.Prices.Steps {
+		if step := &e.Spec.Prices.Steps[i]; step.Tier.Index() == tier && slices.Equal(step.TypeMinor, now) && !slices.Equal(now, normal) {
+			return step
+		}
+	}
+	return nil
+}
+
+// SeatPrices returns the prices of a hold's seats. If h carries no prices, it returns the event's current prices.
+func (e *Event) SeatPrices(h *holdfast.Hold) []holdfast.SeatPrice {
+	if len(h.Prices) == len(h.Seats) {
+		return h.Prices
+	}
+	prices := make([]holdfast.SeatPrice, len(h.Seats))
+	for i, seat := range h.Seats {
+		prices[i].AmountMinor = e.Price(e.Layout.Tier(seat), 0)
+	}
+	return prices
+}
+
+// HoldTotal returns what a hold costs with fees and tax, and without a promotion code. Once a payment has begun, it
+// returns that payment's amount.
+func (e *Event) HoldTotal(hold *holdfast.Hold) holdfast.Money {
+	total, paidTickets := hold.Amount, 0
+	if hold.State != holdfast.HoldHeld {
+		return total
+	}
+	for i, price := range e.SeatPrices(hold) {
+		if price.AmountMinor > 0 && !e.Layout.IsExtra(hold.Seats[i]) {
+			paidTickets++
+		}
+	}
+	total.AmountMinor = e.Spec.PaymentRules.Quote(total.AmountMinor, paidTickets, nil).TotalMinor
+	return total
+}
+
+// FullPrice returns the total for an order of one ticket, including all fees and tax. This is the price to show to
+// visitors before checkout, as the law of several countries requires. If the tier is an add-on such as parking,
+// FullPrice returns the cost of adding one to an order.
+func (e *Event) FullPrice(tier holdfast.TierIndex, kind holdfast.PriceTypeIndex) holdfast.Money {
+	return holdfast.Money{AmountMinor: e.Spec.FullPrice(tier, e.Price(tier, kind)), Currency: e.Spec.Currency}
+}
+
+// SelectExtra returns a selection for Hold or Swap that sets the quantity of an extra (an add-on, such as parking). It
+// returns an error of kind holdfast.Invalid if the event has no such extra, or if count exceeds the limit per order.
+func (e *Event) SelectExtra(name string, count int) (command.SeatSelection, error) {
+	for _, section := range e.Spec.Extras() {
+		if t := e.Spec.Tiers[e.Spec.Sections[section].Tier.Index()]; t.Name == name {
+			if count < 0 || count > int(t.PerOrderMax) {
+				return command.SeatSelection{}, invalid("extras", "%d of %q, 0 to %d", count, name, t.PerOrderMax)
+			}
+			return command.SeatSelection{Kind: command.SelectExtra, Section: section, Count: uint8(count)}, nil
+		}
+	}
+	return command.SeatSelection{}, invalid("extras", "the event has no extra %q", name)
+}
+
+func invalid(field, format string, args ...any) error {
+	return &holdfast.Error{Kind: holdfast.Invalid, Field: field, Message: fmt.Sprintf(format, args...)}
+}

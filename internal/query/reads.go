@@ -1,0 +1,74 @@
+package query
+
+import (
+	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/role"
+)
+
+// Sets of roles that several reads share.
+const (
+	programs = role.Frontend | role.Operator
+	anyone   = programs | role.AnyUser
+	trusted  = role.Settlement | role.Operator // programs that do not face the public
+	office   = role.AnyUser &^ role.CheckIn    // users who may see the orders of all buyers
+)
+
+// Events and their seats.
+var (
+	Events  = define[None, []holdfast.EventSummary]("events", anyone, OfDirectory)
+	Event   = define[None, view.Event]("event", anyone, 0)
+	Picture = define[None, []byte]("picture", anyone, 0)
+	Seats   = define[None, holdfast.SeatMap]("seats", anyone, FromView)
+	Watch   = define[WatchRequest, holdfast.Changes]("watch", anyone, Paged|Endless)
+	Sales   = define[None, view.Sales]("sales", trusted|office, FromView)
+)
+
+// Holds, orders and access codes. A public frontend may read one buyer's orders and one code, but may not list them
+// all.
+var (
+	Hold     = define[HoldRequest, HoldAnswer]("hold", anyone, 0)
+	Quote    = define[QuoteRequest, holdfast.Quote]("quote", programs|role.Owner|role.BoxOffice, 0)
+	Order    = define[OrderRequest, holdfast.Order]("order", anyone, 0)
+	OrdersOf = define[OrdersOfRequest, []holdfast.Order]("orders_of", programs|office, FromView|Paged)
+	Orders   = define[OrdersRequest, []holdfast.Order]("orders", trusted|office, FromView|Paged)
+	Report   = define[None, OrderPage]("report", trusted|office, FromView|Paged|Paced)
+	Code     = define[CodeRequest, holdfast.Code]("code", programs|role.Owner|role.Auditor, 0)
+	Codes    = define[None, []holdfast.Code]("codes", trusted|role.Owner|role.Auditor, FromView|Paged)
+)
+
+// Buyers' personal data, encrypted.
+var (
+	Person            = define[HoldRequest, []byte]("person", trusted, 0)
+	ReportWithPersons = define[None, OrderPage]("report_with_persons", trusted, FromView|Paged|Paced)
+)
+
+// The waiting room. Each page of a DrawRecord is the whole record with a part of its batches.
+var (
+	Queue         = define[None, holdfast.Queue]("queue", anyone, 0)
+	QueueEntry    = define[QueueEntryRequest, holdfast.QueueEntry]("queue_entry", programs, 0)
+	Visitor       = define[VisitorRequest, holdfast.Visitor]("visitor", programs, 0)
+	DrawRecord    = define[None, draw.Record]("draw_record", anyone, FromView|Paged)
+	Keys          = define[None, []holdfast.FrontendKey]("keys", anyone, OfDirectory)
+	ReportLatency = define[LatencyReport, None]("report_latency", programs, 0)
+)
+
+// Payments and the outbox. Each page of Payments has the event's totals and a part of its payments.
+var (
+	Payments = define[None, holdfast.EventPayments]("payments", trusted|role.Owner|role.Support|role.Auditor,
+		FromView|Paged)
+	Progress     = define[None, holdfast.RefundProgress]("progress", trusted|office, FromView)
+	Effects      = define[EffectsRequest, EffectPage]("effects", trusted, OfShard|FromView)
+	LeaseEffects = define[LeaseRequest, Lease]("lease_effects", trusted, OfShard|NeverStale)
+	GrantPermits = define[GrantRequest, Grant]("grant_permits", trusted, OfDirectory|NeverStale)
+)
+
+// Administration.
+var (
+	Audit = define[None, AuditPage]("audit", role.Operator|role.Owner|role.Auditor,
+		FromView|Paged|NeverStale)
+	DirectoryAudit = define[None, AuditPage]("directory_audit", role.Operator, OfDirectory|Paged|NeverStale)
+	Users          = define[UsersRequest, []holdfast.User]("users", trusted|role.Owner, OfDirectory|NeverStale)
+	Move           = define[MoveRequest, MoveState]("move", role.Operator, OfShard|NeverStale)
+)

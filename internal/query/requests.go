@@ -1,0 +1,98 @@
+package query
+
+import (
+	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/auditlog"
+)
+
+// This file has the requests of reads, and the answers that are not public views. If a request has a Validate method,
+// the server calls it. Those of workers are in workers.go.
+
+// WatchRequest asks for an event's changes from a revision on. From 0 starts with the state of every seat.
+type WatchRequest struct{ From holdfast.Revision }
+
+// HoldRequest names a hold, or the order that it has become.
+type HoldRequest struct{ Hold holdfast.HoldID }
+
+// HoldAnswer is a hold, or how it ended.
+type HoldAnswer struct {
+	Hold  holdfast.Hold
+	Ended holdfast.Outcome // HoldExpired or HoldReleased, and then Hold is empty; 0 if the hold exists
+}
+
+// QuoteRequest asks for the price of a hold, with a promotion code unless Promo is zero.
+type QuoteRequest struct {
+	Hold  holdfast.HoldID
+	Promo holdfast.PromoCode
+}
+
+// OrderRequest names an order.
+type OrderRequest struct{ Order holdfast.OrderID }
+
+// OrdersOfRequest asks for the orders that were placed with one email address.
+type OrdersOfRequest struct{ MailHash holdfast.MailHash }
+
+// Validate refuses the zero hash, which would match the orders of all buyers who gave no address.
+func (q *OrdersOfRequest) Validate() error {
+	if q.MailHash == (holdfast.MailHash{}) {
+		return invalid("MailHash", "the hash of an email address is required")
+	}
+	return nil
+}
+
+// OrdersRequest asks for all orders or, if Code is not nil, for those that used this access code.
+type OrdersRequest struct{ Code *holdfast.AccessCode }
+
+// OrderPage is one page of a report of an event's orders.
+type OrderPage struct {
+	Orders  []holdfast.Order
+	Persons [][]byte // encrypted personal data of each order, if requested; empty for orders without any
+}
+
+// CodeRequest names an access code.
+type CodeRequest struct{ Code holdfast.AccessCode }
+
+// QueueEntryRequest names a queue entry. Key and the Merkle path prove that the caller owns it.
+type QueueEntryRequest struct {
+	Number holdfast.QueueNumber
+	Key    holdfast.QueueKey
+	Path   []draw.Hash
+}
+
+// Validate limits the length of the path.
+func (q *QueueEntryRequest) Validate() error {
+	if len(q.Path) > holdfast.MerklePathMax {
+		return invalid("Path", "is longer than the longest possible path")
+	}
+	return nil
+}
+
+// VisitorRequest names a buyer.
+type VisitorRequest struct{ Buyer holdfast.BuyerID }
+
+// UsersRequest asks for the users that match both fields. An empty field matches all.
+type UsersRequest struct{ Organization, Mail string }
+
+// MoveRequest asks what a shard knows of an event's latest move.
+type MoveRequest struct {
+	Event  holdfast.EventID // 0: only the fields about the shard are wanted
+	Offset uint32           // of the first byte of data that is wanted
+}
+
+// MoveState describes an event's latest move to or from a shard.
+type MoveState struct {
+	Number uint16           // of the move; 0: the event has never moved to or from this shard
+	To     holdfast.ShardID // the target shard
+	Data   []byte           // a part of the exported event; empty at its end, and when the move is finished
+
+	Full         bool // the shard cannot import an event
+	RestoreEpoch holdfast.RestoreEpoch
+	Progress     uint64 // grows with each export, import and finished move of the shard
+}
+
+// AuditPage is one page of an audit log.
+type AuditPage struct {
+	Records     []*auditlog.Record
+	LogPosition holdfast.LogPosition `cbor:"-"`
+}

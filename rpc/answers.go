@@ -1,0 +1,169 @@
+package rpc
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/admission"
+	"github.com/holdfast-db/holdfast/internal/auditlog"
+	"github.com/holdfast-db/holdfast/internal/directory"
+	"github.com/holdfast-db/holdfast/internal/outbox"
+	"github.com/holdfast-db/holdfast/internal/pace"
+	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/query"
+	"github.com/holdfast-db/holdfast/internal/timezone"
+)
+
+// nodeAnswers has the reads that need more than one state machine: the leader's memory, several shards, or a clock.
+// The state machines answer all others.
+var nodeAnswers = query.Table(
+	query.Answer(query.Events, (*reading).events),
+	query.Answer(query.Event, (*reading).event),
+	query.Answer(query.Sales, (*reading).sales),
+	query.Pages(query.Watch, (*reading).watch),
+	query.Pages(query.DirectoryAudit, (*reading).directoryAudit),
+	query.Answer(query.ReportLatency, (*reading).reportLatency),
+	query.Answer(query.LeaseEffects, (*reading).leaseEffects),
+	query.Answer(query.GrantPermits, (*reading).grantPermits),
+)
+
+// events lists the events that the caller may see. The directory does not reflect later edits to an event, so each
+// event's shard supplies its current title and whether it is published.
+func (r *reading) events(c *query.Call, _ query.None) (events []holdfast.EventSummary, err error) {
+	var all []directory.Assignment
+	r.at, err = r.node.ReadDirectory(r.ctx, c.Stale, func(m *directory.Machine) { all = m.Assignments() })
+	byShard := map[holdfast.ShardID][]int{}
+	for _, a := range all {
+		if a.Spec.Status != eventspec.StatusDeleted && c.MaySee(a.Spec.Organization) {
+			byShard[a.Shard] = append(byShard[a.Shard], len(events))
+			ref := holdfast.EventRef{Name: a.Spec.Name, ID: a.Event, Shard: a.Shard}
+			events = append(events, holdfast.EventSummary{EventRef: ref, Title: a.Spec.Title})
+		}
+	}
+	for shard, indexes := range byShard {
+		// Ignore the error: if a shard cannot be read now, its events are listed as unpublished.
+		_, _ = r.node.Read(r.ctx, shard, true, func(m *fsm.Machine) {
+			for _, i := range indexes {
+				title, published := m.Listing(events[i].ID)
+				events[i].Title, events[i].Published = cmp.Or(title, events[i].Title), published
+			}
+		})
+	}
+	return events, err
+}
+
+func (r *reading) event(c *query.Call, _ query.None) (e view.Event, err error) {
+	found := false
+	r.at, err = r.node.Read(r.ctx, c.Shard, c.Stale, func(m *fsm.Machine) { e, found = m.Event(c.Event) })
+	if err != nil || !found {
+		return e, cmp.Or(err, query.NotFound("event", c.Event))
+	}
+	e.PaymentAccounts = r.node.PaymentAccounts(c.Shard)
+	return e, nil
+}
+
+// sales computes an event's sales figures, at the same log index at which it reads the event and its queue.
+func (r *reading) sales(c *query.Call, _ query.None) (s view.Sales, err error) {
+	var state *fsm.StateView
+	found := false
+	state, r.at, err = r.node.ReadWithView(r.ctx, c.Shard, c.Stale, func(m *fsm.Machine) {
+		s.Event, found = m.Event(c.Event)
+		if queue, ok := m.Queue(c.Event); ok {
+			s.Queue = &queue
+		}
+	})
+	if err != nil {
+		return s, err
+	}
+	defer state.Release()
+	if !found {
+		return s, query.NotFound("event", c.Event)
+	}
+	s.Event.PaymentAccounts = r.node.PaymentAccounts(c.Shard)
+	layout, err := eventspec.NewLayout(&s.Event.Spec, s.Event.GrowthSteps)
+	if err != nil {
+		return s, err
+	}
+	minute, day := int64(-1), ""
+	// pacer.Step sleeps now and then, so that this long computation leaves CPU time for ticket sales. It stops sleeping
+	// after 5 s, because the client times out after 10 s.
+	pacer := pace.Pacer{Limit: 5 * time.Second}
+	// The callback returns the local date of a sale. It caches the result for the latest minute.
+	tally := state.Sales(c.Event, layout, func(ms int64) string {
+		pacer.Step()
+		if ms/60_000 != minute {
+			minute, day = ms/60_000, timezone.In(ms, s.Event.Spec.TimeZone.Name).Format(time.DateOnly)
+		}
+		return day
+	})
+	s.Figures, s.Seats = tally.Figures, tally.Seats
+	return s, nil
+}
+
+// watch sends an event's changes until the client disconnects or the server closes. The node never waits for a slow
+// client: it combines the changes that the client has not received yet.
+func (r *reading) watch(c *query.Call, q query.WatchRequest, send func(holdfast.Changes) error) error {
+	ctx, cancel := context.WithCancel(r.ctx)
+	defer cancel()
+	defer context.AfterFunc(r.closing, cancel)()
+	err := r.node.Watch(ctx, c.Shard, c.Event, q.From, func(changes holdfast.Changes) error {
+		r.at = changes.LogPosition
+		return send(changes)
+	})
+	if r.closing.Err() != nil {
+		return errClosing
+	}
+	return err
+}
+
+func (r *reading) directoryAudit(c *query.Call, _ query.None, send func(query.AuditPage) error) (err error) {
+	var records []*auditlog.Record
+	if r.at, err = r.node.ReadDirectory(r.ctx, c.Stale, func(m *directory.Machine) { records = m.Audit() }); err != nil {
+		return err
+	}
+	return query.AuditPages(records, send)
+}
+
+// reportLatency passes a frontend's response times to the controller that decides how many visitors to admit.
+func (r *reading) reportLatency(c *query.Call, q query.LatencyReport) (none query.None, err error) {
+	// This read only rejects reports for an event that has no queue or has moved to another shard.
+	found := false
+	r.at, err = r.node.Read(r.ctx, c.Shard, true, func(m *fsm.Machine) { _, found = m.Queue(c.Event) })
+	if err != nil || !found {
+		return none, cmp.Or(err, query.NotFound("queue of", c.Event))
+	}
+	// Differences below a millisecond are noise to the controller.
+	roundUp := func(d time.Duration) time.Duration { return time.Duration(millis(d)) * time.Millisecond }
+	return none, r.node.ReportLatency(c.Shard, c.Event, q.Frontend, admission.Report{HoldCount: int(q.Holds),
+		HoldLatency: roundUp(q.Hold), CheckoutCount: int(q.Checkouts), CheckoutLatency: roundUp(q.Checkout),
+		OrdersPerSecondMax: float64(q.OrdersPerMinute) / 60, FastestHold: roundUp(q.FastestHold)})
+}
+
+// leaseWaitMax limits how long a worker waits for work to appear in the outbox, even if it allows more.
+const leaseWaitMax = 10 * time.Second
+
+// leaseEffects assigns pending effects (background tasks such as refunds) to a worker for a limited time. If there are
+// none, it waits for some.
+func (r *reading) leaseEffects(c *query.Call, q query.LeaseRequest) (query.Lease, error) {
+	ctx, cancel := context.WithTimeout(r.ctx, min(q.Wait, leaseWaitMax))
+	defer cancel()
+	defer context.AfterFunc(r.closing, cancel)()
+	lease, err := r.node.LeaseEffects(ctx, c.Shard, q)
+	r.at = lease.LogPosition
+	return lease, err
+}
+
+// grantPermits gives a frontend a share of the payment provider's rate limit.
+func (r *reading) grantPermits(_ *query.Call, q query.GrantRequest) (query.Grant, error) {
+	request := outbox.PermitRequest{Account: q.Account, RateLimited: q.RateLimited,
+		Limits: payment.RateLimits{ReadsPerSecond: q.ReadsPerSecond, WritesPerSecond: q.WritesPerSecond, Burst: q.Burst}}
+	copy(request.Want[:], q.Want)
+	copy(request.Unused[:], q.Unused)
+	g, err := r.node.GrantPermits(request)
+	return query.Grant{Permits: g.Permits[:], ValidFor: g.ValidFor, RetryAfter: g.RetryAfter}, err
+}

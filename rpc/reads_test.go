@@ -1,0 +1,223 @@
+package rpc_test
+
+import (
+	"bytes"
+	"context"
+	"reflect"
+	"slices"
+	"testing"
+
+	"google.golang.org/genproto/googleapis/rpc/errdetails"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/codec"
+	engine "github.com/holdfast-db/holdfast/internal/conn"
+	"github.com/holdfast-db/holdfast/internal/permission"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/query"
+	"github.com/holdfast-db/holdfast/rpc/api"
+	"github.com/holdfast-db/holdfast/rpc/identity"
+)
+
+// The tests in this file cover every read in the table of package query.
+
+// fields is a request that no Go struct constrains.
+type fields = map[string]any
+
+// rawRead makes a linearizable read without the client, and returns its answer or first page.
+func rawRead(ctx context.Context, conn *grpc.ClientConn, read *query.Row, shard holdfast.ShardID,
+	event holdfast.EventID, request any) (*api.ReadAnswer, error) {
+	return send(ctx, conn, read.Is(query.Paged), &api.ReadRequest{Read: read.Name, Shard: uint32(shard),
+		Event: uint32(event), Request: codec.Append(nil, request)})
+}
+
+func send(ctx context.Context, conn *grpc.ClientConn, streamed bool, req *api.ReadRequest) (*api.ReadAnswer, error) {
+	if !streamed {
+		return api.NewReadsClient(conn).Get(ctx, req)
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	pages, err := api.NewReadsClient(conn).Stream(ctx, req)
+	if err != nil {
+		return nil, err
+	}
+	return pages.Recv()
+}
+
+// validRequest returns a request for a read, about the event if the read is about one.
+func validRequest(read *query.Row, event holdfast.EventRef) *api.ReadRequest {
+	request := reflect.New(read.Request)
+	(&filler{}).fill(request.Elem())
+	req := &api.ReadRequest{Read: read.Name, Request: codec.Append(nil, request.Interface())}
+	if !read.Is(query.OfDirectory) {
+		req.Shard = uint32(event.Shard)
+	}
+	if read.OfEvent() {
+		req.Event = uint32(event.ID)
+	}
+	return req
+}
+
+// reasonOf returns the kind of an error, from its gRPC status.
+func reasonOf(err error) string {
+	for _, detail := range status.Convert(err).Details() {
+		if info, ok := detail.(*errdetails.ErrorInfo); ok {
+			return info.GetReason()
+		}
+	}
+	return ""
+}
+
+// answered reports whether a read got as far as its answer function, and that function did not fail.
+func answered(err error) bool { return err == nil || reasonOf(err) == holdfast.NotFound.String() }
+
+func hallOf(organization string) eventspec.Spec {
+	spec := concert(10)
+	spec.Name, spec.Organization = "hall-"+organization, organization
+	return spec
+}
+
+// asUser returns a context whose calls act for a user.
+func asUser(t *testing.T, signer *identity.Identity, organization string, r holdfast.UserRole) context.Context {
+	token, _, err := signer.SignUser(holdfast.User{Organization: organization, Mail: "anna@example.org", Role: r})
+	must(t, err)
+	return metadata.AppendToOutgoingContext(t.Context(), "authorization", "Bearer "+token)
+}
+
+func TestEveryRoleTriesEveryRead(t *testing.T) {
+	inCluster(t, 1, 1, func(t *testing.T, s *served) {
+		g, event := guard(t, s), s.onSale(s.client(), hallOf("acme"))
+		try := func(ctx context.Context, conn *grpc.ClientConn, who string, allowed func(permission.Row) bool) {
+			for _, row := range permission.Reads() {
+				read := query.Named(row.Name)
+				_, err := send(ctx, conn, read.Is(query.Paged), validRequest(read, event))
+				if want := allowed(row); want && !answered(err) || !want && reasonOf(err) != holdfast.Denied.String() {
+					t.Errorf("%s reads %s: %v; allowed: %t", who, read.Name, err, want)
+				}
+			}
+		}
+		for _, r := range identity.Roles() {
+			try(t.Context(), g.conn(g.options(g.identity(g.authority, r).ClientCredentials())...), string(r),
+				func(row permission.Row) bool { return slices.Contains(row.ProgramRoles, string(r)) })
+		}
+		frontend := g.identity(g.authority, identity.Settlement)
+		conn := g.conn(g.options(frontend.ClientCredentials())...)
+		for r := holdfast.RoleOwner; r <= holdfast.RoleAuditor; r++ {
+			hasRole := func(row permission.Row) bool { return slices.Contains(row.UserRoles, r.String()) }
+			try(asUser(t, frontend, "acme", r), conn, r.String(), hasRole)
+			try(asUser(t, frontend, "other", r), conn, "another organization's "+r.String(),
+				func(row permission.Row) bool { return hasRole(row) && query.Named(row.Name).Is(query.OfDirectory) })
+		}
+	})
+}
+
+// A user names an event of their own organization, and ids of another organization's event on the same shard.
+func TestAnswersAreAboutTheAuthorizedEvent(t *testing.T) {
+	inCluster(t, 1, 1, func(t *testing.T, s *served) {
+		g, c, ctx := guard(t, s), s.client(), t.Context()
+		theirs, own := s.onSale(c, hallOf("acme")), s.onSale(c, hallOf("other"))
+		h, err := c.Hold(ctx, client.HoldRequest{Event: theirs, Buyer: anna, Selections: wantSeats(3)})
+		must(t, err)
+		_, err = c.Sell(ctx, client.SellRequest{Event: theirs, Hold: h.ID, SaleKind: holdfast.SoldByInvoice, Amount: h.Amount})
+		must(t, err)
+		sold := h.ID
+		must(t, plumbing.Of(c).PutPerson(ctx, theirs, sold, []byte("sealed")))
+		must(t, c.PutUser(ctx, holdfast.User{Organization: "acme", Mail: "ben@example.org", Role: holdfast.RoleOwner}))
+		frontend := g.identity(g.authority, identity.Settlement)
+		conn, user := g.conn(g.options(frontend.ClientCredentials())...), asUser(t, frontend, "other", holdfast.RoleOwner)
+		for read, request := range map[*query.Row]any{query.Hold.Row: query.HoldRequest{Hold: sold},
+			query.Order.Row: query.OrderRequest{Order: sold.Order()}} {
+			if _, err := rawRead(ctx, conn, read, 1, theirs.ID, request); err != nil {
+				t.Errorf("%s of its own event: %v", read.Name, err)
+			}
+			if _, err := rawRead(user, conn, read, 1, own.ID, request); reasonOf(err) != holdfast.NotFound.String() {
+				t.Errorf("%s of another event: %v", read.Name, err)
+			}
+		}
+		if blob, err := plumbing.Of(c).Person(ctx, own, sold); err != nil || blob != nil {
+			t.Errorf("the person of another event reads %q, %v", blob, err)
+		}
+		if q, err := c.Quote(ctx, own, sold, holdfast.PromoCode{}); err != nil || q.Refused != holdfast.HoldUnknown {
+			t.Errorf("the quote of another event reads %+v, %v", q, err)
+		}
+		for _, read := range query.All() {
+			a, _ := rawRead(user, conn, read, holdfast.ShardID(validRequest(read, own).GetShard()),
+				holdfast.EventID(validRequest(read, own).GetEvent()), fields{})
+			if b := a.GetAnswer(); bytes.Contains(b, sold[:]) || bytes.Contains(b, []byte("acme")) {
+				t.Errorf("%s shows another organization's data: %q", read.Name, b)
+			}
+		}
+	})
+}
+
+// On a follower, a linearizable read must be redirected to the leader, while a stale read must be served.
+func TestReadsUseRequestedConsistency(t *testing.T) {
+	inCluster(t, 3, 1, func(t *testing.T, s *served) {
+		event, follower := s.onSale(s.client(), concert(10)), 0
+		for s.nodes[follower].IsLeader(0) || s.nodes[follower].IsLeader(1) {
+			follower++
+		}
+		conn := s.conn(s.nodes[follower].Status().Name)
+		for _, read := range query.All() {
+			if read == query.ReportLatency.Row { // the event has no queue, which any member can tell
+				continue
+			}
+			for _, c := range []api.Consistency{api.Consistency_LINEARIZABLE, api.Consistency_STALE} {
+				req := validRequest(read, event)
+				req.Consistency = c
+				_, err := send(t.Context(), conn, read.Is(query.Paged), req)
+				want := read != query.Watch.Row && (c == api.Consistency_LINEARIZABLE || read.Is(query.NeverStale))
+				if redirected := reasonOf(err) == holdfast.NotLeader.String(); redirected != want {
+					t.Errorf("%s, %s, returned %v", read.Name, c, err)
+				}
+			}
+		}
+	})
+}
+
+func TestEveryReadFollowsAMovedEvent(t *testing.T) {
+	inCluster(t, 1, 2, func(t *testing.T, s *served) {
+		c, conn := s.client(), s.conn("n1")
+		event := s.onSale(c, concert(10))
+		must(t, c.PauseSale(t.Context(), event))
+		_, err := admin.Of(c).MoveEvent(t.Context(), event, 3-event.Shard)
+		must(t, err)
+		for _, read := range query.All() {
+			_, err := send(t.Context(), conn, read.Is(query.Paged), validRequest(read, event))
+			if moved := err != nil && engine.ToError(err).Moved(); moved != read.OfEvent() {
+				t.Errorf("%s returned %v", read.Name, err)
+			}
+		}
+	})
+}
+
+func TestBadReadsAreInvalid(t *testing.T) {
+	inCluster(t, 1, 1, func(t *testing.T, s *served) {
+		event, conn := s.onSale(s.client(), concert(10)), s.conn("n1")
+		for _, read := range query.All() {
+			for what, spoil := range map[string]func(*api.ReadRequest){
+				"no bytes":         func(r *api.ReadRequest) { r.Request = nil },
+				"a byte missing":   func(r *api.ReadRequest) { r.Request = r.Request[:len(r.Request)-1] },
+				"a byte too many":  func(r *api.ReadRequest) { r.Request = append(r.Request, 0) },
+				"a list":           func(r *api.ReadRequest) { r.Request = codec.Append(nil, []int{1}) },
+				"an unknown field": func(r *api.ReadRequest) { r.Request = codec.Append(nil, fields{"Other": 1}) },
+				"too many bytes":   func(r *api.ReadRequest) { r.Request = make([]byte, query.RequestBytesMax+1) },
+				"an unknown name":  func(r *api.ReadRequest) { r.Read += "x" },
+				"the wrong method": func(*api.ReadRequest) {},
+			} {
+				req := validRequest(read, event)
+				spoil(req)
+				_, err := send(t.Context(), conn, read.Is(query.Paged) != (what == "the wrong method"), req)
+				if reasonOf(err) != holdfast.Invalid.String() {
+					t.Errorf("%s with %s returned %v", read.Name, what, err)
+				}
+			}
+		}
+	})
+}
