@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"html/template"
 	"io"
+	"sync"
 
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
 )
@@ -39,10 +40,28 @@ func New(c Config) (*Pages, error) {
 	if err := theme.check(); err != nil {
 		return nil, err
 	}
-	p := &Pages{theme: theme, locale: cmp.Or(c.Locale, locale.English), assets: map[*locale.Locale]*assets{}, pages: map[*locale.Locale]map[string]*template.Template{}}
+	parse := parseStandard
+	if css := theme.css(); css != standardCSS() {
+		parse = func() (*Pages, error) { return parseAll(css) }
+	}
+	parsed, err := parse()
+	if err != nil {
+		return nil, err
+	}
+	return &Pages{theme: theme, locale: cmp.Or(c.Locale, locale.English), assets: parsed.assets, pages: parsed.pages}, nil
+}
+
+func standardCSS() string { return Theme{}.withDefaults().css() }
+
+// parseStandard parses once for all shops with the default colours and fonts. Tests start hundreds of them.
+var parseStandard = sync.OnceValues(func() (*Pages, error) { return parseAll(standardCSS()) })
+
+// parseAll fills in the assets and templates of every language. They never change afterwards.
+func parseAll(themeCSS string) (*Pages, error) {
+	p := &Pages{assets: map[*locale.Locale]*assets{}, pages: map[*locale.Locale]map[string]*template.Template{}}
 	served := map[string]asset{}
 	for _, l := range locale.All {
-		a, err := newAssets(theme.css(), l, served)
+		a, err := newAssets(themeCSS, l, served)
 		if err != nil {
 			return nil, err
 		}

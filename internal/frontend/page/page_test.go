@@ -71,7 +71,7 @@ func TestUserInputIsEscaped(t *testing.T) {
 }
 
 func TestTemplateErrorWritesNothing(t *testing.T) {
-	p := newPages(t, Config{})
+	p := newPages(t, Config{Theme: Theme{Fonts: "serif"}}) // with its own theme, it shares no templates with other tests
 	// Force a template error by swapping in a template that does not fit the data.
 	p.pages[locale.English]["find"] = p.pages[locale.English]["draw"]
 	var b bytes.Buffer
