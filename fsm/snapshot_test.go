@@ -248,7 +248,7 @@ func TestRestoreDetectsEveryDamage(t *testing.T) {
 			t.Fatalf("%s: machine %v, error %v", what, m != nil, err)
 		}
 	}
-	for i := range whole {
+	for i := 0; i < len(whole); i += soak.Pick(7, 1) {
 		bad := bytes.Clone(whole)
 		bad[i] ^= 1 << (i % 8)
 		refused("a flipped bit", bad)

@@ -27,6 +27,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/crashfs"
 	"github.com/holdfast-db/holdfast/internal/disk"
 	"github.com/holdfast-db/holdfast/internal/personkeys"
+	"github.com/holdfast-db/holdfast/internal/soak"
 	"github.com/holdfast-db/holdfast/internal/storage"
 )
 
@@ -36,7 +37,7 @@ import (
 
 // For a long run, use: go test ./node -run PowerCut -power-cuts 1000 -timeout 1h
 var (
-	powerCuts  = flag.Int("power-cuts", 6, "number of power failures under a node's stores")
+	powerCuts  = flag.Int("power-cuts", soak.Pick(6, 100), "number of power failures under a node's stores")
 	powerFirst = flag.Uint64("power-seed", 1, "seed for the moments of the power failures and for the data that survives")
 )
 
@@ -79,6 +80,9 @@ func TestPowerCutsDetectMissingSync(t *testing.T) {
 		{"names", `/$`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
+			if c.name != "archive" {
+				soak.Only(t)
+			}
 			// The disk ignores some syncs. Allow up to 100 power cuts to reveal that; one is usually enough.
 			err := underPowerCuts(t, c.forget, 100, 2)
 			if err == nil {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/internal/soak"
 )
 
 // This test measures, in virtual time, how long client calls take when a shard's leader stops responding. The leader's
@@ -31,7 +32,7 @@ func TestCallsAreQuickWhileTheLeaderIsSilent(t *testing.T) {
 				return err
 			},
 		}
-		for range 8 {
+		for range soak.Pick(2, 8) {
 			s.await("all members serve", func() bool { return s.nodes[0].Ready() && s.nodes[1].Ready() && s.nodes[2].Ready() })
 			old, stop := s.leader(1), make(chan struct{})
 			var running sync.WaitGroup

@@ -14,6 +14,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/holdfast-db/holdfast/internal/soak"
 )
 
 // TestEveryFaultHasASite checks that each listed fault is implemented, that is, some non-test code calls Active with
@@ -77,10 +79,10 @@ func constants(t *testing.T) map[Fault]string {
 }
 
 // TestAProductionBuildHasNoTrace checks that a production binary contains no strings or function names that belong to
-// fault injection. As a control, the same search must find them in a binary built with the tag faultinject.
+// fault injection. As a control, a long run must find them in a binary built with the tag faultinject.
 func TestAProductionBuildHasNoTrace(t *testing.T) {
 	if testing.Short() {
-		t.Skip("builds the program twice, which takes some time")
+		t.Skip("builds the program, which takes some time")
 	}
 	// The list includes the package's name, which would appear in the binary's function and file names.
 	traces := []string{EnvVar, "faultinject"}
@@ -88,7 +90,7 @@ func TestAProductionBuildHasNoTrace(t *testing.T) {
 	for _, d := range All() {
 		traces = append(traces, d.What)
 	}
-	for _, with := range []bool{false, true} {
+	for _, with := range soak.Pick([]bool{false}, []bool{false, true}) {
 		binary := filepath.Join(t.TempDir(), "holdfast")
 		args := []string{"build", "-ldflags=-s -w", "-o", binary}
 		if with {
