@@ -11,7 +11,7 @@ import (
 )
 
 // AccessCodeOf returns the hash of an access code. Case, spaces and dashes do not matter. The hash keeps codes out of
-// the log, snapshots and backups. Never change this computation: it would invalidate all codes.
+// the cluster and its backups. Never change this computation: it would invalidate all codes.
 func AccessCodeOf(code string) holdfast.AccessCode {
 	return accessHash("access code", strings.ToUpper(strings.NewReplacer(" ", "", "-", "").Replace(code)))
 }

@@ -7,7 +7,7 @@ import (
 
 // Details describe the show to buyers. The state machine only stores them.
 type Details struct {
-	// Show: groups events that are different dates of the same show.
+	// Groups events that are different dates of the same show.
 	Show        string  `cbor:"1,keyasint,omitzero"`
 	Description string  `cbor:"2,keyasint,omitzero"` // Markdown
 	Picture     Picture `cbor:"3,keyasint,omitzero"`
@@ -22,7 +22,7 @@ type Details struct {
 
 // Picture identifies the event's picture. The image data is stored separately, to keep the spec small.
 type Picture struct {
-	// Hash: SHA-256 of the file; zero means no picture.
+	// SHA-256 of the file; zero means no picture.
 	Hash   [32]byte `cbor:"1,keyasint,omitzero"`
 	Width  uint16   `cbor:"2,keyasint,omitzero"`
 	Height uint16   `cbor:"3,keyasint,omitzero"`

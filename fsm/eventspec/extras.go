@@ -106,16 +106,16 @@ func (s *Spec) validateExtras() error {
 // Question is a field that buyers fill in at the checkout. Answers are personal data: frontends check and encrypt them,
 // and the shard cannot read them.
 type Question struct {
-	// Name: identifies the answers in the API and in reports: lower-case letters, digits and dashes.
+	// Identifies the answers in the API and in reports: lower-case letters, digits and dashes.
 	Name  string       `cbor:"1,keyasint,omitzero"`
 	Label string       `cbor:"2,keyasint,omitzero"` // the text shown to buyers
 	Kind  QuestionKind `cbor:"3,keyasint,omitzero"`
-	// PerTicket: asked for each ticket; otherwise once for the order.
+	// Asked for each ticket; otherwise once for the order.
 	PerTicket bool `cbor:"4,keyasint,omitzero"`
-	// Required: an answer is mandatory; for AskConsent, the box must be ticked.
+	// An answer is mandatory; for AskConsent, the box must be ticked.
 	Required bool     `cbor:"5,keyasint,omitzero"`
 	Choices  []string `cbor:"6,keyasint,omitempty"` // the options for AskChoice
-	// URL: optional link to more information, such as the terms.
+	// Optional link to more information, such as the terms.
 	URL string `cbor:"7,keyasint,omitzero"`
 }
 

@@ -50,7 +50,7 @@ func isLocalTime(s string) bool {
 // TimeZone is the time zone of an event's venue. It also keeps what is needed to recompute the event's Unix times if
 // the zone's rules change.
 type TimeZone struct {
-	// Name: IANA name, like America/Vancouver; empty means the event has no local times.
+	// IANA name, like America/Vancouver; empty means the event has no local times.
 	Name string `cbor:"1,keyasint,omitzero"`
 	// Release is the version of the time zone database, such as 2026f, that was used to convert the event's local times
 	// to UTC. A program with a newer database converts them again.

@@ -14,29 +14,29 @@ import (
 // Once the sale has opened, the rules cannot be enabled or disabled, and Mode and Account are fixed. Other changes
 // apply to payments that begin later.
 type PaymentRules struct {
-	// Mode: test or live; 0 disables all these rules.
+	// Test or live; 0 disables all these rules.
 	Mode holdfast.PaymentMode `cbor:"1,keyasint,omitzero"`
-	// Account: label of the provider's account; payments of other accounts are refused.
+	// Label of the provider's account; payments of other accounts are refused.
 	Account string `cbor:"2,keyasint,omitzero"`
 
 	FeeName          string `cbor:"3,keyasint,omitzero"` // optional label for the fees
 	FeePerUnitMinor  int64  `cbor:"4,keyasint,omitzero"`
 	FeePerOrderMinor int64  `cbor:"5,keyasint,omitzero"`
-	// FeeBps: percentage fee on the discounted seat total, in basis points.
+	// Percentage fee on the discounted seat total, in basis points.
 	FeeBps uint16 `cbor:"6,keyasint,omitzero"`
-	// KeepFees: refunds at the buyer's request do not include fees.
+	// Refunds at the buyer's request do not include fees.
 	KeepFees    bool   `cbor:"7,keyasint,omitzero"`
 	TaxBps      uint16 `cbor:"8,keyasint,omitzero"` // tax rate in basis points
 	TaxIncluded bool   `cbor:"9,keyasint,omitzero"` // prices and fees include the tax
 
 	MinimumTotalMinor int64 `cbor:"10,keyasint,omitzero"` // smallest total that may be charged
-	// PayAgainMs: time to pay again after a failed capture; 0 means PayAgainMsDefault.
+	// Time to pay again after a failed capture; 0 means PayAgainMsDefault.
 	PayAgainMs uint32 `cbor:"11,keyasint,omitzero"`
-	// AutoCaptureWindowMs: time to pay with methods that charge immediately; 0 means AutoCaptureWindowMsDefault.
+	// Time to pay with methods that charge immediately; 0 means AutoCaptureWindowMsDefault.
 	AutoCaptureWindowMs uint32 `cbor:"12,keyasint,omitzero"`
 
 	AllowInvoices bool `cbor:"13,keyasint,omitzero"` // the organizer may sell by invoice
-	// Notify: send order notifications to the organizer's webhook.
+	// Send order notifications to the organizer's webhook.
 	Notify bool    `cbor:"14,keyasint,omitzero"`
 	Promos []Promo `cbor:"15,keyasint,omitempty"`
 }
@@ -44,11 +44,11 @@ type PaymentRules struct {
 // Promo is a promotion code: a discount on the seats by percentage or amount.
 type Promo struct {
 	Code holdfast.PromoCode `cbor:"1,keyasint,omitzero"`
-	// Bps: discount in basis points; if 0, AmountMinor is used instead.
+	// Discount in basis points; if 0, AmountMinor is used instead.
 	Bps uint16 `cbor:"2,keyasint,omitzero"`
-	// AmountMinor: fixed discount in minor units, capped at the price of the seats.
+	// Fixed discount in minor units, capped at the price of the seats.
 	AmountMinor int64 `cbor:"3,keyasint,omitzero"`
-	// UsesMax: number of holds and orders that may use it; 0 means no limit.
+	// Number of holds and orders that may use it; 0 means no limit.
 	UsesMax uint32 `cbor:"4,keyasint,omitzero"`
 }
 

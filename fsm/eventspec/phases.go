@@ -30,7 +30,7 @@ type Phase struct {
 	// WaitingRoom makes visitors queue for this phase, under the rules in Spec.Queue. When the phase opens, a
 	// lottery puts the waiting visitors in random order.
 	WaitingRoom bool `cbor:"9,keyasint,omitzero"`
-	// JoinLeadMs: how long before Opens visitors may join the queue; 0 means 30 minutes.
+	// How long before Opens visitors may join the queue; 0 means 30 minutes.
 	JoinLeadMs uint32 `cbor:"10,keyasint,omitzero"`
 }
 

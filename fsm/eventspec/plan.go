@@ -18,9 +18,9 @@ type SeatRun struct {
 	Seats  uint16 `cbor:"1,keyasint,omitzero"`
 	Prefix string `cbor:"2,keyasint,omitzero"` // text before the number in each label
 	First  uint16 `cbor:"3,keyasint,omitzero"` // number of the first seat
-	// Step: increment between seat numbers; 0 for a single seat whose label is just Prefix.
+	// Increment between seat numbers; 0 for a single seat whose label is just Prefix.
 	Step int8 `cbor:"4,keyasint,omitzero"`
-	// Aisle: an aisle separates the first seat from the one before it.
+	// An aisle separates the first seat from the one before it.
 	Aisle  bool       `cbor:"5,keyasint,omitzero"`
 	Access SeatAccess `cbor:"6,keyasint,omitzero"`
 	Tier   TierRef    `cbor:"7,keyasint,omitzero"` // if not set, the row's tier
@@ -51,7 +51,7 @@ type Shape struct {
 // seats), from which any buyer who needs them can buy without an access code or proof of disability. They go on general
 // sale only when all other seats have sold out in the venue, section or tier, as chosen by Release.
 type Accessible struct {
-	// Allocation: the allocation of all accessible seats; 0 means the event has none.
+	// The allocation of all accessible seats; 0 means the event has none.
 	Allocation holdfast.AllocationIndex `cbor:"1,keyasint,omitzero"`
 	Release    ReleaseScope             `cbor:"2,keyasint,omitzero"`
 }

@@ -21,11 +21,11 @@ type Prices struct {
 // PriceType is a kind of ticket with its own prices, such as adult or child.
 type PriceType struct {
 	Name string `cbor:"1,keyasint,omitzero"`
-	// PerOrderMax: most tickets of this type per order; 0 means no limit, and is required for the default type.
+	// Most tickets of this type per order; 0 means no limit, and is required for the default type.
 	PerOrderMax uint8 `cbor:"2,keyasint,omitzero"`
-	// TierMinor: the price in each tier; nil for the default type.
+	// The price in each tier; nil for the default type.
 	TierMinor []int64 `cbor:"3,keyasint,omitempty"`
-	// NeedsCode: the buyer needs an access code that unlocks this type: see CodeTerms.PriceType.
+	// The buyer needs an access code that unlocks this type: see CodeTerms.PriceType.
 	NeedsCode bool `cbor:"4,keyasint,omitzero"`
 	// Removed marks a price type that was removed during the sale. Existing tickets keep the type, but buyers can no
 	// longer choose it: the type is set to require an access code, and no code may unlock it.
@@ -38,9 +38,9 @@ type PriceStep struct {
 	Name  string    `cbor:"1,keyasint,omitzero"`
 	Tier  TierRef   `cbor:"2,keyasint,omitzero"`
 	Until LocalTime `cbor:"3,keyasint,omitzero"`
-	// Seats: the step ends once this many seats of the tier are taken; 0 means no limit.
+	// The step ends once this many seats of the tier are taken; 0 means no limit.
 	Seats uint32 `cbor:"4,keyasint,omitzero"`
-	// TypeMinor: price of each type; one price if there are no types.
+	// Price of each type; one price if there are no types.
 	TypeMinor []int64 `cbor:"5,keyasint,omitempty"`
 }
 

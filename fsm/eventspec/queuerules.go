@@ -16,27 +16,27 @@ type QueueRules struct {
 	DrawMs  int64 `cbor:"3,keyasint,omitzero"`
 	SaleMs  int64 `cbor:"4,keyasint,omitzero"`
 
-	// Ceiling: maximum concurrent sessions; default 2,000.
+	// Maximum concurrent sessions; default 2,000.
 	Ceiling uint32 `cbor:"5,keyasint,omitzero"`
-	// RatePerSecond: maximum visitors called per second; 0 means no limit.
+	// Maximum visitors called per second; 0 means no limit.
 	RatePerSecond uint32 `cbor:"6,keyasint,omitzero"`
-	// SessionMs: maximum length of a session; default 15 minutes.
+	// Maximum length of a session; default 15 minutes.
 	SessionMs uint32 `cbor:"7,keyasint,omitzero"`
-	// IdleMs: idle time after which a session ends; default 4 minutes.
+	// Idle time after which a session ends; default 4 minutes.
 	IdleMs uint32 `cbor:"8,keyasint,omitzero"`
-	// CallMs: time that a called visitor has to respond; default 2 minutes.
+	// Time that a called visitor has to respond; default 2 minutes.
 	CallMs uint32 `cbor:"9,keyasint,omitzero"`
-	// OfferMs: how long seats offered to the waitlist stay reserved; default 10 minutes.
+	// How long seats offered to the waitlist stay reserved; default 10 minutes.
 	OfferMs uint32 `cbor:"10,keyasint,omitzero"`
 
 	Identity  Identity  `cbor:"11,keyasint,omitzero"`
 	Challenge Challenge `cbor:"12,keyasint,omitzero"`
-	// WorkBits: difficulty of ChallengeWork, as the number of leading zero bits.
+	// Difficulty of ChallengeWork, as the number of leading zero bits.
 	WorkBits uint8 `cbor:"13,keyasint,omitzero"`
 
-	// Beacon: public source of randomness for the draw.
+	// Public source of randomness for the draw.
 	Beacon holdfast.Beacon `cbor:"14,keyasint,omitzero"`
-	// FallbackMs: how long the draw waits for the beacon; default 10 minutes.
+	// How long the draw waits for the beacon; default 10 minutes.
 	FallbackMs uint32 `cbor:"15,keyasint,omitzero"`
 }
 

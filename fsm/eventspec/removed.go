@@ -10,9 +10,9 @@ import (
 // spec, so that seat indexes do not shift. They are blocked from sale, and the organizer cannot unblock them.
 type Removal struct {
 	Section holdfast.SectionIndex `cbor:"1,keyasint,omitzero"`
-	// Row: index of the removed row; 0 for general admission.
+	// Index of the removed row; 0 for general admission.
 	Row uint16 `cbor:"2,keyasint,omitzero"`
-	// Units: number of seats in the row, or of standing places removed.
+	// Number of seats in the row, or of standing places removed.
 	Units uint32 `cbor:"3,keyasint,omitzero"`
 }
 
@@ -20,11 +20,11 @@ type Removal struct {
 // stored row. A stored row never changes its size, because that would shift seat indexes. Seats that are added during
 // the sale go into a second stored row with the same label. See merge.go, and decision 58 in docs/decisions.
 type Placement struct {
-	// Position: zero-based position in the organizer's row.
+	// Zero-based position in the organizer's row.
 	Position uint16 `cbor:"1,keyasint,omitzero"`
-	// Aisle: an aisle separates the seat from the position before.
+	// An aisle separates the seat from the position before.
 	Aisle bool `cbor:"2,keyasint,omitzero"`
-	// Removed: the organizer deleted this seat, so it stays blocked.
+	// The organizer deleted this seat, so it stays blocked.
 	Removed bool `cbor:"3,keyasint,omitzero"`
 }
 

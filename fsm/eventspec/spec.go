@@ -15,7 +15,7 @@ import (
 // order of their section, row and position. Units added by an update are numbered after all existing ones, so that
 // numbers never change.
 type Spec struct {
-	// Name: unique in the cluster: lower-case letters, digits and dashes.
+	// Unique in the cluster: lower-case letters, digits and dashes.
 	Name      string            `cbor:"1,keyasint,omitzero"`
 	Title     string            `cbor:"2,keyasint,omitzero"`
 	Currency  holdfast.Currency `cbor:"3,keyasint,omitzero"`
@@ -24,13 +24,13 @@ type Spec struct {
 	Sections  []Section         `cbor:"6,keyasint,omitempty"` // 1 to SectionsMax sections
 	// Allocations are sets of seats kept off public sale. AllocationIndex counts them from 1, since 0 means public.
 	Allocations []Allocation `cbor:"7,keyasint,omitempty"`
-	// Queue: waiting room rules; zero means no waiting room.
+	// Waiting room rules; zero means no waiting room.
 	Queue QueueRules `cbor:"8,keyasint,omitzero"`
-	// Phases: periods of the sale, in order; if empty, there is one sale for everyone.
+	// Periods of the sale, in order; if empty, there is one sale for everyone.
 	Phases []Phase `cbor:"9,keyasint,omitempty"`
-	// PaymentRules: fees, tax and payment account; if zero, the shard does not manage payments.
+	// Fees, tax and payment account; if zero, the shard does not manage payments.
 	PaymentRules PaymentRules `cbor:"10,keyasint"`
-	// Prices: price types and early-bird steps; if zero, each tier has one price.
+	// Price types and early-bird steps; if zero, each tier has one price.
 	Prices    Prices     `cbor:"11,keyasint"`
 	Questions []Question `cbor:"12,keyasint,omitempty"` // asked at the checkout
 	// Accessible has the rules for selling accessible seats. Shapes are areas of the seat map, such as the stage.
@@ -42,7 +42,7 @@ type Spec struct {
 	TimeZone     TimeZone `cbor:"16,keyasint,omitzero"` // the venue's time zone
 	Details      Details  `cbor:"17,keyasint"`          // what buyers read about the show
 	Status       Status   `cbor:"18,keyasint,omitzero"`
-	// Removed: rows and places deleted during the sale, sorted by section and row.
+	// Rows and places deleted during the sale, sorted by section and row.
 	Removed []Removal `cbor:"19,keyasint,omitempty"`
 	// WaitlistOfferMs is how long an emailed waitlist offer lasts; 0 means WaitlistOfferMsDefault.
 	WaitlistOfferMs uint32       `cbor:"20,keyasint,omitzero"`
@@ -52,19 +52,19 @@ type Spec struct {
 // HoldRules are an event's time limits and seat limits for holds. A field that is 0 takes its default, if it has one.
 type HoldRules struct {
 	HoldTTLMs uint32 `cbor:"1,keyasint,omitzero"` // length of a hold; default 300,000
-	// PayWindowMs: time to pay after BeginPayment; default 600,000.
+	// Time to pay after BeginPayment; default 600,000.
 	PayWindowMs uint32 `cbor:"2,keyasint,omitzero"`
-	// ExtensionMs: what Extend adds to the deadline; default 120,000.
+	// What Extend adds to the deadline; default 120,000.
 	ExtensionMs uint32 `cbor:"3,keyasint,omitzero"`
-	// CoolDownMs: delay before a buyer can hold again after a hold expires; default 30,000.
+	// Delay before a buyer can hold again after a hold expires; default 30,000.
 	CoolDownMs   uint32 `cbor:"4,keyasint,omitzero"`
 	SeatsPerHold uint8  `cbor:"5,keyasint,omitzero"` // maximum seats in one hold; default 8
-	// SeatsPerBuyer: maximum seats, held plus sold, per buyer; 0 means no limit.
+	// Maximum seats, held plus sold, per buyer; 0 means no limit.
 	SeatsPerBuyer uint16 `cbor:"6,keyasint,omitzero"`
-	// NoOrphans: refuse a selection that needlessly leaves a single seat between taken ones.
+	// Refuse a selection that needlessly leaves a single seat between taken ones.
 	NoOrphans     bool `cbor:"7,keyasint,omitzero"`
 	ManyOpenHolds bool `cbor:"8,keyasint,omitzero"` // allow several open holds per buyer
-	// SkipCoolDown: disable the cool-down; needed because a CoolDownMs of 0 means the default.
+	// Disable the cool-down; needed because a CoolDownMs of 0 means the default.
 	SkipCoolDown bool `cbor:"9,keyasint,omitzero"`
 }
 
@@ -88,7 +88,7 @@ type Tier struct {
 	// order. See Spec.AddExtra.
 	Extra       bool  `cbor:"3,keyasint,omitzero"`
 	PerOrderMax uint8 `cbor:"4,keyasint,omitzero"`
-	// Removed: removed during the sale, but kept so that tier indexes stay valid.
+	// Removed during the sale, but kept so that tier indexes stay valid.
 	Removed bool `cbor:"5,keyasint,omitzero"`
 }
 
@@ -108,16 +108,16 @@ func (s *Section) General() bool { return len(s.Rows) == 0 }
 // A Row is a row of seats. In the simplest case, its seats are adjacent and their numbers count up from First.
 type Row struct {
 	Label string `cbor:"1,keyasint,omitzero"`
-	// First: number of the first seat; 0 if there are Runs.
+	// Number of the first seat; 0 if there are Runs.
 	First uint16 `cbor:"2,keyasint,omitzero"`
 	Seats uint16 `cbor:"3,keyasint,omitzero"` // number of seats
-	// Tier: if not set, the section's tier.
+	// If not set, the section's tier.
 	Tier TierRef `cbor:"4,keyasint,omitzero"`
-	// Runs: custom labels and aisles; empty for a plain row.
+	// Custom labels and aisles; empty for a plain row.
 	Runs []SeatRun `cbor:"5,keyasint,omitempty"`
-	// Points: position of each seat in the drawing of the hall; empty: not known.
+	// Position of each seat in the drawing of the hall; empty: not known.
 	Points Points `cbor:"6,keyasint,omitzero"`
-	// Placements: one per seat; set only if the row lost or gained seats during the sale.
+	// One per seat; set only if the row lost or gained seats during the sale.
 	Placements []Placement `cbor:"7,keyasint,omitempty"`
 }
 

@@ -34,9 +34,9 @@ func (s *Spec) Deleted() Spec {
 // Postponement records that an event has a new date. When an update changes this value, the shard notifies all buyers.
 // Times are Unix milliseconds.
 type Postponement struct {
-	// FromMs: the previous start; 0 means the event was not postponed.
+	// The previous start; 0 means the event was not postponed.
 	FromMs int64 `cbor:"1,keyasint,omitzero"`
-	// RefundUntilMs: deadline for buyers to return their orders; 0 means no returns.
+	// Deadline for buyers to return their orders; 0 means no returns.
 	RefundUntilMs int64 `cbor:"2,keyasint,omitzero"`
 }
 
