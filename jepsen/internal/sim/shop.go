@@ -305,8 +305,13 @@ func (f *frontendHost) serve(ctx context.Context, c *client.Client, network tran
 	s, name := f.shop, hostName(f.host)
 	sabotage, logger := s.sim.cluster.sabotage, s.sim.cluster.logger
 	secret, publishable := s.provider.Keys()
+	info := checkout.ProviderInfo{Name: "sandbox", PublishableKey: publishable.Reveal()}
+	if s.sim.plan.Provider.ImmediateCapture {
+		info.Methods = payment.Methods{"card", "ideal"}
+	}
 	var provider payment.Provider
-	provider, err := stripe.New(stripe.Config{APIKey: secret, BaseURL: providerURL, Transport: &s.toProvider, WebhookSecrets: []payment.Secret{s.secret}})
+	provider, err := stripe.New(stripe.Config{APIKey: secret, BaseURL: providerURL, Transport: &s.toProvider, Methods: info.Methods,
+		WebhookSecrets: []payment.Secret{s.secret}})
 	if err != nil {
 		return err
 	}
@@ -322,10 +327,6 @@ func (f *frontendHost) serve(ctx context.Context, c *client.Client, network tran
 	listener, err := network.Listen(name + frontendPort)
 	if err != nil {
 		return err
-	}
-	info := checkout.ProviderInfo{Name: "sandbox", PublishableKey: publishable.Reveal()}
-	if s.sim.plan.Provider.ImmediateCapture {
-		info.Methods = payment.Methods{"card", "ideal"}
 	}
 	// All simulated visitors share one IP address, so the per-address rate limits must be disabled.
 	const unlimited = 1 << 30

@@ -73,6 +73,15 @@ func TestEveryMishapIsPlayed(t *testing.T) {
 	}
 }
 
+// With immediate capture, a hold keeps its seats until its payment is cancelled. It must also end if the provider
+// answered with errors when the payment was to be created.
+func TestHoldsEndAfterProviderErrors(t *testing.T) {
+	p := checkoutsOnly(t)
+	p.Length, p.Provider = 10*time.Second, ProviderPlan{ImmediateCapture: true}
+	p.FrontFaults = []Fault{{At: time.Second, For: 8 * time.Second, Kind: ProviderFails, Node: hostCount}}
+	play(t, p)
+}
+
 // checkoutsOnly returns a short plan with many buyers, no faults and hardly any other load.
 func checkoutsOnly(t *testing.T) Plan {
 	p := onlyWorkload(t, "lan", "checkout", 1, 16*time.Second)
