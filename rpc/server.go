@@ -72,7 +72,7 @@ func New(cfg Config) (*Server, error) {
 	conns := cmp.Or(cfg.ConnsMax, ConnsMaxDefault)
 	s := &Server{node: cfg.Node, identity: cfg.Identity, listener: limitConns(cfg.Listener, conns, conns/connsPerPeerDivisor),
 		tracer: cfg.Tracer, calls: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "holdfast_rpc_calls_total",
-			Help: "gRPC calls that have ended. A stream counts once."}, []string{"method", "code"})}
+			Help: "gRPC calls that have ended, reads by name (Reads/order). A stream counts once."}, []string{"method", "code"})}
 	s.log = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
 	s.closing, s.cancel = context.WithCancel(context.Background())
 	options := append(limitOptions(), grpc.ChainUnaryInterceptor(s.interceptUnary), grpc.ChainStreamInterceptor(s.interceptStream))

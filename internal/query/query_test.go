@@ -125,3 +125,32 @@ func FuzzDecodeRequest(f *testing.F) {
 		}
 	})
 }
+
+// BenchmarkAnswers encodes and decodes the answers on a sale's path.
+func BenchmarkAnswers(b *testing.B) {
+	eur, seats := holdfast.Money{AmountMinor: 10_300, Currency: "eur"}, []holdfast.SeatIndex{40_000, 40_001}
+	prices := []holdfast.SeatPrice{{AmountMinor: 5000}, {AmountMinor: 5000}}
+	items := []holdfast.LineItem{{Kind: holdfast.LineItemSeats, AmountMinor: 10_000},
+		{Kind: holdfast.LineItemFee, AmountMinor: 300}}
+	quote := holdfast.Quote{LineItems: items, Total: eur, Mode: holdfast.ModeLive, Account: "acct_1"}
+	order := holdfast.Order{Seats: seats, Prices: prices, Amount: eur, LineItems: items, MailHash: holdfast.MailHash{1},
+		Payment: "pi_3OaBcDeFgHiJkLmN0pQrStUv", SoldAt: holdfast.WallTime(1_798_000_000_123),
+		Ledger: holdfast.Ledger{Captured: 10_300, NetSales: 10_300}, RemainingMinor: 10_300}
+	for read, answer := range map[*Row]any{
+		Hold.Row:    HoldAnswer{Hold: holdfast.Hold{Seats: seats, Prices: prices, Amount: eur, Quote: &quote}},
+		Quote.Row:   quote,
+		Visitor.Row: holdfast.Visitor{Holds: make([]holdfast.HoldID, 1)},
+		Order.Row:   order,
+		Orders.Row:  slices.Repeat([]holdfast.Order{order}, 128),
+		Seats.Row:   holdfast.SeatMap{States: make([]holdfast.SeatState, 90_000)},
+	} {
+		b.Run(read.Name, func(b *testing.B) {
+			for b.Loop() {
+				encoded := codec.EncodeAnswer(answer)
+				if err := read.DecodeAnswerInto(reflect.New(read.Answer).Interface(), encoded, Origin{}); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
+	}
+}
