@@ -103,12 +103,15 @@ type finalLine struct {
 }
 
 type orderLine struct {
-	ID       id                   `json:"id"`
-	Buyer    id                   `json:"buyer"`
-	Seats    []holdfast.SeatIndex `json:"seats"`
-	Amount   int64                `json:"amount,omitempty"`
-	Captured int64                `json:"captured,omitempty"`
-	Refunded int64                `json:"refunded,omitempty"`
+	ID          id                   `json:"id"`
+	Buyer       id                   `json:"buyer"`
+	Seats       []holdfast.SeatIndex `json:"seats"`
+	Amount      int64                `json:"amount,omitempty"`
+	Captured    int64                `json:"captured,omitempty"`
+	Refunded    int64                `json:"refunded,omitempty"`
+	ChargedBack int64                `json:"charged_back,omitempty"`
+	Disputed    bool                 `json:"disputed,omitempty"`
+	Cancelled   bool                 `json:"cancelled,omitempty"`
 }
 
 // An id is 16 bytes, written to the file in hex. The zero id is written as the empty string.
@@ -222,7 +225,8 @@ func (h *History) Write(to io.Writer) error {
 	}
 	put(line{Final: &finalLine{h.Final.Clock, h.Final.Seats, h.Final.Revision, h.Final.Position, h.Final.Settled, h.Final.Logged}})
 	for _, o := range h.Final.Orders {
-		put(line{Order: &orderLine{id(o.ID), id(o.Buyer), o.Seats, o.Amount, o.Captured, o.Refunded}})
+		put(line{Order: &orderLine{id(o.ID), id(o.Buyer), o.Seats, o.Amount, o.Captured, o.Refunded,
+			o.ChargedBack, o.Disputed, o.Cancelled}})
 	}
 	put(line{End: &lines})
 	return errors.Join(err, buffer.Flush(), zip.Close())
@@ -341,7 +345,8 @@ func (h *History) addLine(n int, l *line) error {
 	case l.Order != nil:
 		o := l.Order
 		h.Final.Orders = append(h.Final.Orders, Order{ID: holdfast.OrderID(o.ID), Buyer: holdfast.BuyerID(o.Buyer),
-			Seats: o.Seats, Amount: o.Amount, Captured: o.Captured, Refunded: o.Refunded})
+			Seats: o.Seats, Amount: o.Amount, Captured: o.Captured, Refunded: o.Refunded,
+			ChargedBack: o.ChargedBack, Disputed: o.Disputed, Cancelled: o.Cancelled})
 	default:
 		return errors.New("unknown kind of line")
 	}
