@@ -94,7 +94,7 @@ func faultCases() []faultCase {
 		{fault: faultinject.AmountUnchecked, checks: []string{"answers", "money"}, tests: []testSuite{fsmTests("TestFreeAndInvoicedSales"), paymentSuite}, processes: &processTarget{workloads: []string{"seats"}}},
 		{fault: faultinject.VoidForgotten, checks: []string{"money", "invariants", "archive"}, simPlan: "checkout", tests: []testSuite{paymentSuite}, processes: &processTarget{workloads: []string{"checkout"}}},
 		{fault: faultinject.RefundLost, checks: []string{"money", "invariants", "archive", "liveness"}, simPlan: "box-office", tests: []testSuite{fsmTests("TestPaymentScenarios"), paymentSuite}},
-		{fault: faultinject.EffectTwice, checks: []string{"money"}, simPlan: "box-office", tests: []testSuite{settleTests("TestMoneyMatchesSeatsUnderRandomFaults", "TestRefunds", "TestBankDecisions")}},
+		{fault: faultinject.EffectTwice, checks: []string{"money"}, simPlan: "refund-retries", tests: []testSuite{settleTests("TestMoneyMatchesSeatsUnderRandomFaults", "TestRefunds", "TestBankDecisions")}},
 		{fault: faultinject.DrawSteered, checks: []string{"draw", "queue"}, simPlan: "queue", tests: []testSuite{modelSuite}, processes: &processTarget{workloads: []string{"queue"}}},
 		{fault: faultinject.QueueEntryLost, checks: append([]string{"fairness", "answers"}, stateChecks...), simPlan: "queue", tests: []testSuite{replicaSuite, modelSuite}, processes: &processTarget{workloads: []string{"queue"}, nemeses: []string{kill}}},
 		{fault: faultinject.Overtaking, checks: []string{"fairness", "draw", "queue"}, simPlan: "queue", tests: []testSuite{drawTests("TestArrivalDoesNotHelp", "TestHashesAreWhatTheDocumentationSays"), modelSuite},

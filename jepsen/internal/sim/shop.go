@@ -197,7 +197,11 @@ func (s *shop) failProvider(f Fault) (end func()) {
 			panic(err) // happens only if providerFaults has a kind that the sandbox does not support
 		}
 	}
-	set(sandbox.Fault{Kind: providerFaults[f.Kind], AfterMs: f.Size.Milliseconds()})
+	fault := sandbox.Fault{Kind: providerFaults[f.Kind], AfterMs: f.Size.Milliseconds()}
+	if f.Kind == RefundAnswersLost {
+		fault.Op = "refund"
+	}
+	set(fault)
 	return func() { set() }
 }
 

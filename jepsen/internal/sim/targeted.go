@@ -9,6 +9,11 @@ func targetedKinds() []planKind {
 		{name: "crashes", lengthFactor: 1, build: repeatFaults(CrashAll, Crash)},
 		{name: "partitions", lengthFactor: 1, build: repeatFaults(Isolate)},
 		{name: "clock-jumps", lengthFactor: 1, build: repeatFaults(AllWallClocksJump)},
+		{name: "refund-retries", lengthFactor: 1, build: func(pb *planBuilder) {
+			lan(pb)
+			pb.runOnly("box-office")
+			pb.Faults, pb.FrontFaults = nil, cycleFaults(2*time.Second, pb.Length, hostCount, RefundAnswersLost)
+		}},
 	}
 	for _, o := range workloadWeights {
 		kinds = append(kinds, planKind{name: o.name, lengthFactor: 1, build: func(pb *planBuilder) {

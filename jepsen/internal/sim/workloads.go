@@ -57,13 +57,15 @@ const (
 	ProviderBusy  Kind = "provider-busy"  // requests are refused because the payment is locked
 	ProviderFails Kind = "provider-fails" // requests are answered with an error and not carried out
 	ProviderTwice Kind = "provider-twice" // every request arrives twice
+
+	RefundAnswersLost Kind = "refund-answers-lost" // like ProviderLost, but only for refunds
 )
 
 var frontendFaults = []Kind{FrontendCrash, FrontendCrash, FrontendCut, FrontendSlow, FrontendReset}
 
 var providerFaults = map[Kind]sandbox.FaultKind{ProviderDown: sandbox.Down, ProviderLost: sandbox.DropAfter, ProviderError: sandbox.ErrorAfter,
 	ProviderSlow: sandbox.Slow, ProviderLimit: sandbox.RateLimit, ProviderBusy: sandbox.Busy, HostileSilence: sandbox.Silent,
-	ProviderFails: sandbox.ErrorBefore}
+	ProviderFails: sandbox.ErrorBefore, RefundAnswersLost: sandbox.DropAfter}
 
 // drawWorkloads randomly picks the workloads of a plan.
 func (p *Plan) drawWorkloads() {
