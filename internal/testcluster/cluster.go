@@ -176,14 +176,21 @@ func (c *Cluster) Close() error {
 	for _, m := range c.members {
 		errs = append(errs, m.check(c.shards())...)
 	}
+	// A leader that closes would wait for a closed member to take over. So the followers close first, and the last member
+	// starts elections that it cannot win.
+	last := c.members[c.leader(holdfast.Directory)]
 	for _, m := range c.members {
-		c.network.Crash(m.name) // so that no member waits to hand over its shards
-	}
-	for _, m := range c.members {
-		if err := m.node.Close(); !errors.Is(err, net.ErrClosed) { // the crash has closed its listener
-			errs = append(errs, err)
+		if m != last {
+			errs = append(errs, m.node.Close())
 		}
 	}
+	if len(c.members) > 1 {
+		for _, shard := range c.shards() {
+			errs = append(errs, last.node.Campaign(shard))
+			c.await("the last member has stepped down", func() bool { return !last.node.IsLeader(shard) })
+		}
+	}
+	errs = append(errs, last.node.Close())
 	return errors.Join(errs...)
 }
 

@@ -1,0 +1,37 @@
+package testcluster
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// Virtual time passes only while everything waits, so this test notices a step that sits out one of Raft's timeouts.
+func TestNoStepWaitsForATimeout(t *testing.T) {
+	for _, members := range []int{1, 3} {
+		synctest.Test(t, func(t *testing.T) {
+			timed := func(step string, do func()) {
+				began := time.Now()
+				do()
+				if took := time.Since(began); took > 100*time.Millisecond {
+					t.Errorf("%d members: %s took %v", members, step, took)
+				}
+			}
+			var c *Cluster
+			timed("Start", func() { c = Start(Config{Members: members, Shards: 2}, func(err error) { t.Fatal(err) }) })
+			for range 4 {
+				before := c.Leader()
+				timed("Advance", func() { c.Advance(time.Minute) })
+				timed("StepDown", c.StepDown)
+				if moved := c.Leader() != before; moved != (members > 1) {
+					t.Errorf("%d members: the leader was %s and is %s", members, before, c.Leader())
+				}
+			}
+			timed("Close", func() {
+				if err := c.Close(); err != nil {
+					t.Error(err)
+				}
+			})
+		})
+	}
+}
