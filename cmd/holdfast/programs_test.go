@@ -38,7 +38,7 @@ func TestDemo(t *testing.T) {
 	}
 	for _, name := range strings.Fields(`capacity sold held free blocked double_sells oversold lost_acknowledged orders buyers answered dropped
 		hold_p50_ms hold_p99_ms faults state_hash_equal duration_ms joined admitted refused_with_reason places_lost draw_verified
-		captured_minor sold_value_minor payment_differences rescued voided refunded`) {
+		captured_minor sold_value_minor payment_differences orders_paid_late voided refunded`) {
 		if _, ok := got[name]; !ok {
 			t.Errorf("the document lacks %s", name)
 		}

@@ -106,7 +106,7 @@ type claimsReport struct {
 	HoldsRefused     int     `json:"holds_lost"`
 	Errors           int     `json:"errors"`
 	Nodes            int     `json:"nodes"`
-	LogSyncs         uint64  `json:"durable"` // number of log syncs on all nodes
+	LogSyncs         uint64  `json:"log_syncs"` // number of log syncs on all nodes
 	Batch            int     `json:"batch"`
 	Callers          int     `json:"callers"`
 	Contend          int     `json:"contend"`

@@ -31,8 +31,9 @@ const (
 	outcomeCount
 )
 
-var outcomeNames = [outcomeCount]string{"still_here", "bought", "sold_out", "gave_up", "gave_back", "vanished", "abandoned", "paid_unseen", "late_to_pay", "shown_out",
-	"turned_off", "discouraged", "lost_place", "dropped"}
+var outcomeNames = [outcomeCount]string{"ongoing", "bought", "sold_out", "gave_up", "released_hold", "abandoned_hold",
+	"abandoned_payment", "paid_unconfirmed", "paid_too_late", "session_expired", "join_refused", "left_queue", "entry_lost",
+	"dropped"}
 
 func (e outcome) String() string { return outcomeNames[e] }
 

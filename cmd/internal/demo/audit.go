@@ -102,8 +102,8 @@ type auditReport struct {
 	CapturedMinor      int64        `json:"captured_minor"`   // charged by the provider, minus refunds
 	SoldMinor          int64        `json:"sold_value_minor"` // total of all orders, minus refunds
 	PaymentDifferences int          `json:"payment_differences"`
-	OrdersPaidLate     int          `json:"rescued"` // orders paid by money that arrived after the hold had expired
-	Voided             int          `json:"voided"`  // payments that were cancelled or failed without taking money
+	OrdersPaidLate     int          `json:"orders_paid_late"` // orders paid by money that arrived after the hold had expired
+	Voided             int          `json:"voided"`           // payments that were cancelled or failed without taking money
 	Refunded           int          `json:"refunded"`
 	Checks             []auditCheck `json:"checks"`
 }

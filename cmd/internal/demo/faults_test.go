@@ -145,7 +145,7 @@ func (s *faultySale) judge() {
 			s.t.Errorf("%s: %s", c.Name, c.Detail)
 		}
 	}
-	s.t.Logf("sold %d of %d for %d, captured %d; voided %d, refunded %d, rescued %d; endings %v; refused %v; again %v", s.report.Sold, s.report.Capacity, s.report.SoldMinor,
+	s.t.Logf("sold %d of %d for %d, captured %d; voided %d, refunded %d, paid late %d; endings %v; refused %v; again %v", s.report.Sold, s.report.Capacity, s.report.SoldMinor,
 		s.report.CapturedMinor, s.report.Voided, s.report.Refunded, s.report.OrdersPaidLate, s.report.VisitOutcomes, s.report.Refused, s.report.Retried)
 	if s.report.Orders == 0 {
 		s.t.Error("no buyer bought anything, so the test proves nothing")
