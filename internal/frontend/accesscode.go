@@ -113,13 +113,14 @@ func (p *pageRequest) needsCode() bool {
 	return audience(p.event) == eventspec.ForCodes && storedCode(p.request) == ""
 }
 
-// phaseResponse is a phase of the sale.
+// phaseResponse is a phase of the sale, which opens and closes by itself.
 type phaseResponse struct {
-	Name        string `json:"name"`
-	OpensMs     int64  `json:"opens_ms"`
-	ClosesMs    int64  `json:"closes_ms,omitempty"`
-	Open        bool   `json:"open"`
-	Audience    string `json:"audience"`
+	Name     string `json:"name"`
+	OpensMs  int64  `json:"opens_ms"`
+	ClosesMs int64  `json:"closes_ms,omitempty"` // absent if the phase has no end
+	Open     bool   `json:"open"`
+	// Who may buy: codes are access codes, invited are mail addresses.
+	Audience    string `json:"audience" jsonschema_extras:"enumOf=Audience"`
 	WaitingRoom bool   `json:"waiting_room"`
 }
 

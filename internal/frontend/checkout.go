@@ -18,9 +18,9 @@ import (
 type checkoutRequest struct {
 	Mail   string `json:"mail"`
 	Name   string `json:"name"`
-	Method string `json:"method"` // "card" or empty; there is no other method yet
-	Promo  string `json:"promo"`  // promotion code
-	// Answers holds the buyer's answers to the event's questions, keyed by checkout.AnswerKey.
+	Method string `json:"method,omitempty" jsonschema:"enum=card"` // optional: there is no other method yet
+	Promo  string `json:"promo,omitempty"`                         // promotion code
+	// By the name of the question, for a ticket with the index of its seat: guest.17. A consent is yes.
 	Answers map[string]string `json:"answers,omitempty"`
 }
 
@@ -32,14 +32,15 @@ type checkoutResponse struct {
 	PublishableKey string         `json:"publishable_key,omitempty"`
 	ClientSecret   string         `json:"client_secret,omitempty"`
 	TestMode       bool           `json:"test_mode,omitempty"`
-	PaymentMethods []string       `json:"payment_methods,omitempty"`
-	RemainingMs    int64          `json:"remaining_ms,omitempty"`
-	Order          string         `json:"order,omitempty"`
-	URL            string         `json:"url,omitempty"`
+	// The payment form must offer exactly these, by the names of the provider.
+	PaymentMethods []string `json:"payment_methods,omitempty"`
+	RemainingMs    int64    `json:"remaining_ms,omitempty"`
+	Order          string   `json:"order,omitempty"`
+	URL            string   `json:"url,omitempty"`
 }
 
 type paymentStatusResponse struct {
-	State       string `json:"state"` // pending, sold, failed, declined
+	State       string `json:"state" jsonschema:"enum=pending,enum=sold,enum=failed,enum=declined"`
 	Message     string `json:"message,omitempty"`
 	Order       string `json:"order,omitempty"`
 	URL         string `json:"url,omitempty"`

@@ -24,25 +24,26 @@ import (
 
 // eventResponse is the public information about an event: its prices, its sale and its queue.
 type eventResponse struct {
-	ID               string               `json:"id"`
-	Name             string               `json:"name"`
-	Title            string               `json:"title"`
-	Details          *detailsResponse     `json:"details,omitempty"`
-	Currency         string               `json:"currency"`
-	Sale             string               `json:"sale"`
-	OpensMs          int64                `json:"opens_ms,omitempty"`
-	Version          uint32               `json:"version"`
-	Revision         uint64               `json:"revision"`
-	Free             int                  `json:"free"`
-	Held             int                  `json:"held"`
-	Paying           int                  `json:"paying"`
-	Sold             int                  `json:"sold"`
-	Total            int                  `json:"total"`
-	SeatsPerHold     int                  `json:"seats_per_hold"`
-	SeatsPerBuyer    int                  `json:"seats_per_buyer,omitempty"`
-	Identity         string               `json:"identity"`
+	ID            string           `json:"id"`
+	Name          string           `json:"name"`
+	Title         string           `json:"title"`
+	Details       *detailsResponse `json:"details,omitempty"`
+	Currency      string           `json:"currency"`
+	Sale          string           `json:"sale" jsonschema_extras:"enumOf=SaleState"`
+	OpensMs       int64            `json:"opens_ms,omitempty"`
+	Version       uint32           `json:"version"`
+	Revision      uint64           `json:"revision"`
+	Free          int              `json:"free"`
+	Held          int              `json:"held"`
+	Paying        int              `json:"paying"`
+	Sold          int              `json:"sold"`
+	Total         int              `json:"total"`
+	SeatsPerHold  int              `json:"seats_per_hold"`
+	SeatsPerBuyer int              `json:"seats_per_buyer,omitempty"`
+	Identity      string           `json:"identity" jsonschema_extras:"enumOf=Identity"`
+	// What a limit per buyer is worth.
 	IdentityStrength string               `json:"identity_strength"`
-	Challenge        string               `json:"challenge"`
+	Challenge        string               `json:"challenge" jsonschema_extras:"enumOf=Challenge"`
 	Tiers            []eventcache.Tier    `json:"tiers"`
 	Sections         []eventcache.Section `json:"sections"`
 	Allocations      []string             `json:"allocations,omitempty"`
@@ -56,25 +57,29 @@ type eventResponse struct {
 type questionResponse struct {
 	Name      string   `json:"name"`
 	Label     string   `json:"label"`
-	Type      string   `json:"type"`
+	Type      string   `json:"type" jsonschema_extras:"enumOf=QuestionKind"`
 	PerTicket bool     `json:"per_ticket"`
 	Required  bool     `json:"required"`
 	Choices   []string `json:"choices,omitempty"`
-	URL       string   `json:"url,omitempty"`
+	URL       string   `json:"url,omitempty"` // a page with more, such as the terms
 }
 
 // detailsResponse describes an event, its date and its venue. Times are given in the venue's time zone.
 type detailsResponse struct {
-	Show        string   `json:"show,omitempty"`
-	Description string   `json:"description,omitempty"`
-	Picture     string   `json:"picture,omitempty"`
-	Venue       string   `json:"venue,omitempty"`
-	Address     string   `json:"address,omitempty"`
-	TimeZone    string   `json:"time_zone,omitempty"`
-	DoorsAt     string   `json:"doors_at,omitempty"`
-	StartsAt    string   `json:"starts_at,omitempty"`
-	EndsAt      string   `json:"ends_at,omitempty"`
-	Performers  []string `json:"performers,omitempty"`
+	// Events with the same show are its dates.
+	Show        string `json:"show,omitempty"`
+	Description string `json:"description,omitempty"` // Markdown
+	// Path of the picture on this server.
+	Picture string `json:"picture,omitempty"`
+	Venue   string `json:"venue,omitempty"`
+	Address string `json:"address,omitempty"`
+	// IANA name of the venue's time zone.
+	TimeZone string `json:"time_zone,omitempty"`
+	// With the offset of the venue's time zone.
+	DoorsAt    string   `json:"doors_at,omitempty" jsonschema:"format=date-time"`
+	StartsAt   string   `json:"starts_at,omitempty" jsonschema:"format=date-time"`
+	EndsAt     string   `json:"ends_at,omitempty" jsonschema:"format=date-time"`
+	Performers []string `json:"performers,omitempty"`
 }
 
 func newDetailsResponse(spec *eventspec.Spec) *detailsResponse {

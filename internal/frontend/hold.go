@@ -28,19 +28,23 @@ import (
 // Extras gives the quantity of each add-on, such as parking, by name. A request that changes an existing hold may
 // consist of Extras alone; a new hold needs seats.
 type createHoldRequest struct {
-	Best       *bestRequest         `json:"best"`
-	Seats      []holdfast.SeatIndex `json:"seats"`
-	General    *generalRequest      `json:"general"`
-	Extras     map[string]int       `json:"extras,omitempty"`
-	Accessible bool                 `json:"accessible"` // makes Best pick a wheelchair space and adjacent seats
-	Code       string               `json:"code"`       // access code
+	Best    *bestRequest         `json:"best,omitempty"`
+	Seats   []holdfast.SeatIndex `json:"seats,omitempty"`
+	General *generalRequest      `json:"general,omitempty"`
+	// How many of each extra, by name. A change keeps the extras that it does not name, and the seats if it names only
+	// extras.
+	Extras map[string]int `json:"extras,omitempty"`
+	// The buyers need wheelchair spaces: best then takes one, and seats beside it for companions.
+	Accessible bool `json:"accessible,omitempty"`
+	// Access code: some phases of a sale need one, and it can unlock seats.
+	Code string `json:"code,omitempty"`
 }
 
 type bestRequest struct {
 	Count      int  `json:"count"`
-	Tier       *int `json:"tier"`
-	Section    *int `json:"section"`
-	AllowSplit bool `json:"allow_split"` // accept seats that are not adjacent
+	Tier       *int `json:"tier,omitempty"`
+	Section    *int `json:"section,omitempty"`
+	AllowSplit bool `json:"allow_split,omitempty"` // accept seats that are not adjacent
 }
 
 type generalRequest struct {
@@ -52,7 +56,7 @@ type generalRequest struct {
 type holdResponse struct {
 	ID             string         `json:"id"`
 	Event          string         `json:"event"`
-	State          string         `json:"state"`
+	State          string         `json:"state" jsonschema_extras:"enumOf=HoldState"`
 	Seats          []seatResponse `json:"seats"`
 	Amount         holdfast.Money `json:"amount"` // with fees and tax
 	DeadlineMs     int64          `json:"deadline_ms"`
@@ -64,15 +68,16 @@ type holdResponse struct {
 }
 
 type seatResponse struct {
-	Index      holdfast.SeatIndex `json:"index"`
-	Label      string             `json:"label"`
-	Section    string             `json:"section"`
-	Row        string             `json:"row,omitempty"`
-	Number     string             `json:"number,omitempty"`
-	Tier       string             `json:"tier"`
-	PriceType  string             `json:"price_type,omitempty"`
-	Extra      bool               `json:"extra,omitempty"`
-	PriceMinor int64              `json:"price_minor"` // includes fees and tax
+	Index     holdfast.SeatIndex `json:"index"`
+	Label     string             `json:"label"`
+	Section   string             `json:"section"`
+	Row       string             `json:"row,omitempty"`
+	Number    string             `json:"number,omitempty"`
+	Tier      string             `json:"tier"`
+	PriceType string             `json:"price_type,omitempty"` // such as child, if the event has price types
+	Extra     bool               `json:"extra,omitempty"`      // an extra, such as parking, and no ticket
+	// What an order of this ticket alone costs, with all fees and tax; in an order: its part of the total.
+	PriceMinor int64 `json:"price_minor"`
 }
 
 // cookieHold names the cookie that stores the id of the browser's last hold. Pages use it to find the hold, and the API
@@ -408,7 +413,7 @@ type priceTypesRequest struct {
 
 type seatPriceTypeRequest struct {
 	Index     holdfast.SeatIndex `json:"index"`
-	PriceType string             `json:"price_type"`
+	PriceType string             `json:"price_type"` // the name of a price type
 }
 
 func (s *Server) setPriceTypes(r *request, ref client.HoldRef) error {

@@ -18,10 +18,9 @@ import (
 type joinQueueRequest struct {
 	// Secret identifies the browser: 32 bytes in base64url or hex. If it is empty, the server creates a secret and
 	// keeps it in a cookie.
-	Secret string `json:"secret"`
-	// Assertion is a signed token in which an external shop vouches for the identity of its customer.
-	Assertion string `json:"assertion"`
-	Code      string `json:"code"` // access code, if the current phase of the sale needs one
+	Secret    string `json:"secret,omitempty"`
+	Assertion string `json:"assertion,omitempty"` // a JWT by which the embedding shop identifies its customer
+	Code      string `json:"code,omitempty"`      // access code, if the current phase of the sale needs one
 	queue.ChallengeAnswer
 }
 

@@ -1,5 +1,5 @@
 # The HTTP API of holdfast's frontends. Tests compare it with the handlers: routes, methods, statuses and response bodies.
-# docs/reference/http.md is generated from it.
+# Its schemas are generated from the handlers' structs (see openapi_test.go), and docs/reference/http.md from all of it.
 openapi: 3.1.0
 info:
   title: holdfast frontend
@@ -15,6 +15,7 @@ info:
     key. After any other refusal, use a new key to try again. After 24 hours a key counts as new.
 servers:
   - url: /
+security: [{}, {visitor: []}]
 paths:
   /api/v1/openapi.json:
     get:
@@ -323,6 +324,12 @@ paths:
         "200": {description: The answer, content: {application/json: {schema: {$ref: "#/components/schemas/UserToken"}}}}
         default: {$ref: "#/components/responses/Failure"}
 components:
+  securitySchemes:
+    visitor:
+      type: apiKey
+      in: header
+      name: Authorization
+      description: '"Visitor SECRET" or "Queue TOKEN". Browsers send cookies instead.'
   parameters:
     event: {name: event, in: path, required: true, description: an event's name or number, schema: {type: string}}
     hold: {name: hold, in: path, required: true, description: "a hold's id, as hold_….7; without the event's number, give event too", schema: {type: string}}
@@ -337,147 +344,158 @@ components:
         429 too many requests, 503 not available right now. Retry-After and retry_after_ms say when to retry, if that helps.
       content: {application/json: {schema: {$ref: "#/components/schemas/Failure"}}}
   schemas:
+    # Generated from here on: go test ./internal/frontend -run Reference -rewrite
     Failure:
-      type: object
-      additionalProperties: false
-      required: [error]
       properties:
         error:
-          type: object
-          additionalProperties: false
-          required: [code, message]
           properties:
-            code: {type: string, description: the name of the outcome or the failure}
-            message: {type: string, description: what happened to the seats and the money and what to do next}
+            code: {type: string, description: The name of the outcome or the failure.}
+            message: {type: string, description: What happened to the seats and the money and what to do next.}
             field: {type: string}
             retry_after_ms: {type: integer, minimum: 1}
-            hold: {type: string, description: the buyer's hold that prevents another one}
-            unavailable_seats: {type: array, items: {type: integer}, description: requested seats that are not free}
-            alternatives: {type: array, items: {type: integer}, description: the nearest free seats}
+            hold: {type: string, description: The buyer's hold that prevents another one.}
+            unavailable_seats: {items: {type: integer}, type: array, description: requested seats that are not free}
+            alternatives: {items: {type: integer}, type: array, description: the nearest free seats}
             remaining_limit: {type: integer, description: how many more seats the buyer may take}
-    Money:
-      type: object
+          additionalProperties: false
+          type: object
+          required: [code, message]
       additionalProperties: false
-      required: [amount_minor, currency]
+      type: object
+      required: [error]
+      description: Failure is the JSON body of every error response.
+    Money:
       properties:
         amount_minor: {type: integer}
-        currency: {type: string, pattern: "^[a-z]{3}$"}
-    Keys:
-      type: object
+        currency: {type: string, pattern: '^[a-z]{3}$'}
       additionalProperties: false
-      required: [keys]
+      type: object
+      required: [amount_minor, currency]
+      description: Money is an amount in the minor unit of its currency (cents for eur, yen for jpy).
+    Keys:
       properties:
         keys:
-          type: array
           items:
-            type: object
-            additionalProperties: false
-            required: [id, frontend, public, not_before_ms, not_after_ms]
             properties:
               id: {type: string}
               frontend: {type: string}
-              public: {type: string, description: "Ed25519, base64url"}
+              public: {type: string, description: 'Ed25519, base64url'}
               not_before_ms: {type: integer}
               not_after_ms: {type: integer}
-    Events:
-      type: object
-      additionalProperties: false
-      required: [events, server_time_ms]
-      properties:
-        server_time_ms: {type: integer}
-        events:
-          type: array
-          items:
-            type: object
             additionalProperties: false
-            required: [id, name, title]
-            properties: {id: {type: string}, name: {type: string}, title: {type: string}}
-    Tier:
-      type: object
+            type: object
+            required: [id, frontend, public, not_before_ms, not_after_ms]
+          type: array
       additionalProperties: false
-      required: [index, name, price_minor]
+      type: object
+      required: [keys]
+    Events:
+      properties:
+        events:
+          items:
+            properties:
+              id: {type: string}
+              name: {type: string}
+              title: {type: string}
+            additionalProperties: false
+            type: object
+            required: [id, name, title]
+          type: array
+        server_time_ms: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [events, server_time_ms]
+    Tier:
       properties:
         index: {type: integer}
         name: {type: string}
-        price_minor: {type: integer, description: "the full price: what an order of one ticket costs, with all fees and tax"}
-        free: {type: integer, description: about how many seats are free}
-        removed: {type: boolean, description: "the organizer removed it during the sale: do not show it"}
-        extra: {type: boolean, description: "no seats but an extra, such as parking: ask for it by name in extras; the same goes for its section"}
+        price_minor: {type: integer, description: 'The full price: what an order of one ticket costs, with all fees and tax.'}
+        free: {type: integer, description: About how many seats are free; omitted from the static seat map.}
+        extra: {type: boolean, description: 'No seats but an extra, such as parking: ask for it by name in extras; the same goes for its section.'}
         per_order: {type: integer, description: how many of the extra an order may have}
+        removed: {type: boolean, description: 'the organizer removed it during the sale: do not show it'}
         price_types:
-          type: array
-          description: "the full price of each price type, the default first; without price types there is none"
           items:
-            type: object
+            properties:
+              name: {type: string}
+              price_minor: {type: integer}
             additionalProperties: false
+            type: object
             required: [name, price_minor]
-            properties: {name: {type: string}, price_minor: {type: integer}}
-    Section:
-      type: object
+          type: array
+          description: The full price of each price type, the default first; without price types there is none.
       additionalProperties: false
-      required: [index, name, tier, general, total]
+      type: object
+      required: [index, name, price_minor]
+      description: Tier is a price category in the API.
+    Section:
       properties:
         index: {type: integer}
         name: {type: string}
         tier: {type: integer}
-        general: {type: boolean, description: without numbered seats}
+        general: {type: boolean, description: 'general admission: the section has no numbered seats'}
         free: {type: integer}
         total: {type: integer}
         rows:
-          type: array
           items:
-            type: object
-            additionalProperties: false
-            required: [label, first, seats, number, tier]
             properties:
               label: {type: string}
               first: {type: integer, description: the index of the first seat; the others follow}
               seats: {type: integer}
-              number: {type: integer, description: the number on the first seat; the others count up from it, unless there are labels}
+              number: {type: integer, description: 'The number on the first seat; the others count up from it, unless there are labels.'}
               tier: {type: integer}
-              indexes: {type: array, description: "of all seats, if they do not count up from first", items: {type: integer}}
-              labels: {type: array, description: of all seats, items: {type: string}}
-              tiers: {type: array, description: of all seats if they differ, items: {type: integer}}
-              aisles: {type: array, description: "positions of the seats after an aisle, from 0", items: {type: integer}}
-              wheelchairs: {type: array, description: positions of the wheelchair spaces, items: {type: integer}}
-              companions: {type: array, description: positions of the seats for companions, items: {type: integer}}
-              x: {type: array, description: "of all seats in the drawing of the hall, where neighbours are 25 apart", items: {type: integer}}
-              y: {type: array, items: {type: integer}}
-        runs:
-          type: array
-          items:
-            type: object
+              indexes: {items: {type: integer}, type: array, description: 'one index per seat, if they are not consecutive'}
+              labels: {items: {type: string}, type: array, description: one label per seat}
+              tiers: {items: {type: integer}, type: array, description: 'one tier per seat, if the row mixes tiers'}
+              aisles: {items: {type: integer}, type: array, description: 'Positions of the seats that follow an aisle, from 0.'}
+              wheelchairs: {items: {type: integer}, type: array, description: positions of the wheelchair spaces}
+              companions: {items: {type: integer}, type: array, description: positions of the seats for companions}
+              x: {items: {type: integer}, type: array, description: each seat's coordinates in the plan; neighbours are 25 apart}
+              y: {items: {type: integer}, type: array}
             additionalProperties: false
+            type: object
+            required: [label, first, seats, number, tier]
+          type: array
+        runs:
+          items:
+            properties:
+              first: {type: integer}
+              count: {type: integer}
+            additionalProperties: false
+            type: object
             required: [first, count]
-            properties: {first: {type: integer}, count: {type: integer}}
-    Queue:
-      type: object
+          type: array
+          description: general-admission sections only
       additionalProperties: false
-      required: [state, paused, leaderless, joined, called_up_to, sessions]
+      type: object
+      required: [index, name, tier, general, total]
+      description: Section is a part of the venue in the API.
+    Queue:
       properties:
-        state: {enum: [closed, open, frozen, drawn, over]}
+        state: {type: string, enum: [closed, open, frozen, drawn, over]}
         paused: {type: boolean}
-        leaderless: {type: boolean, description: "the event's shard has no leader: nothing can be held or sold right now"}
+        leaderless: {type: boolean, description: 'The event''s shard has no leader: nothing can be held or sold right now.'}
         joined: {type: integer, description: queue entries so far}
         called_up_to: {type: integer, description: positions below it have been called}
-        sessions: {type: integer, description: admitted visitors}
+        sessions: {type: integer, description: number of visitors in the shop}
         drawn_entries: {type: integer, description: queue entries that take part in the draw}
-        opens_ms: {type: integer}
-        draw_ms: {type: integer}
+        opens_ms: {type: integer, description: 'when the queue opens, in Unix milliseconds'}
+        draw_ms: {type: integer, description: when the draw takes place}
         commitment: {type: string}
-        join_log_hash: {type: string}
+        join_log_hash: {type: string, description: hash of all joins; fixed once the queue is frozen}
         seed: {type: string}
-    Event:
-      type: object
       additionalProperties: false
-      required: [id, name, title, currency, sale, version, revision, free, held, paying, sold, total, seats_per_hold, identity, identity_strength, challenge, tiers, sections, server_time_ms]
+      type: object
+      required: [state, paused, leaderless, joined, called_up_to, sessions]
+      description: Queue is the public state of a queue.
+    Event:
       properties:
         id: {type: string}
         name: {type: string}
         title: {type: string}
-        details: {$ref: "#/components/schemas/Details"}
+        details: {$ref: '#/components/schemas/Details'}
         currency: {type: string}
-        sale: {enum: [draft, open, paused, closed]}
+        sale: {type: string, enum: [draft, open, paused, closed]}
         opens_ms: {type: integer}
         version: {type: integer}
         revision: {type: integer}
@@ -488,222 +506,241 @@ components:
         total: {type: integer}
         seats_per_hold: {type: integer}
         seats_per_buyer: {type: integer}
-        identity: {enum: [anonymous, link, oidc, assertion]}
-        identity_strength: {type: string, description: what a limit per buyer is worth}
-        challenge: {enum: [none, work, captcha]}
-        tiers: {type: array, items: {$ref: "#/components/schemas/Tier"}}
-        sections: {type: array, items: {$ref: "#/components/schemas/Section"}}
-        allocations: {type: array, items: {type: string}}
-        phases: {type: array, items: {$ref: "#/components/schemas/Phase"}}
-        questions: {type: array, items: {$ref: "#/components/schemas/Question"}}
-        queue: {$ref: "#/components/schemas/Queue"}
+        identity: {type: string, enum: [anonymous, link, oidc, assertion]}
+        identity_strength: {type: string, description: What a limit per buyer is worth.}
+        challenge: {type: string, enum: [none, work, captcha]}
+        tiers: {items: {$ref: '#/components/schemas/Tier'}, type: array}
+        sections: {items: {$ref: '#/components/schemas/Section'}, type: array}
+        allocations: {items: {type: string}, type: array}
+        phases: {items: {$ref: '#/components/schemas/Phase'}, type: array}
+        questions: {items: {$ref: '#/components/schemas/Question'}, type: array}
+        queue: {$ref: '#/components/schemas/Queue'}
         server_time_ms: {type: integer}
-    Details:
-      type: object
       additionalProperties: false
-      description: what the event is, when and where
+      type: object
+      required: [id, name, title, currency, sale, version, revision, free, held, paying, sold, total, seats_per_hold, identity, identity_strength, challenge, tiers, sections, server_time_ms]
+      description: 'Event is the public information about an event: its prices, its sale and its queue.'
+    Details:
       properties:
-        show: {type: string, description: events with the same show are its dates}
+        show: {type: string, description: Events with the same show are its dates.}
         description: {type: string, description: Markdown}
-        picture: {type: string, description: path of the picture on this server}
+        picture: {type: string, description: Path of the picture on this server.}
         venue: {type: string}
         address: {type: string}
-        time_zone: {type: string, description: IANA name of the venue's time zone}
-        doors_at: {type: string, format: date-time, description: with the offset of the venue's time zone}
+        time_zone: {type: string, description: IANA name of the venue's time zone.}
+        doors_at: {type: string, format: date-time, description: With the offset of the venue's time zone.}
         starts_at: {type: string, format: date-time}
         ends_at: {type: string, format: date-time}
-        performers: {type: array, items: {type: string}}
-    Question:
-      type: object
-      description: asked at the checkout
+        performers: {items: {type: string}, type: array}
       additionalProperties: false
-      required: [name, label, type, per_ticket, required]
+      type: object
+      description: Details describes an event, its date and its venue.
+    Question:
       properties:
         name: {type: string}
         label: {type: string}
-        type: {enum: [text, choice, consent]}
+        type: {type: string, enum: [text, choice, consent]}
         per_ticket: {type: boolean}
         required: {type: boolean}
-        choices: {type: array, items: {type: string}}
-        url: {type: string, description: "a page with more, such as the terms"}
-    Phase:
-      type: object
-      description: a part of the sale; they open and close by themselves
+        choices: {items: {type: string}, type: array}
+        url: {type: string, description: 'a page with more, such as the terms'}
       additionalProperties: false
-      required: [name, opens_ms, open, audience, waiting_room]
+      type: object
+      required: [name, label, type, per_ticket, required]
+      description: Question is a question that buyers answer at the checkout.
+    Phase:
       properties:
         name: {type: string}
         opens_ms: {type: integer}
         closes_ms: {type: integer, description: absent if the phase has no end}
         open: {type: boolean}
-        audience: {enum: [everyone, codes, invited], description: "who may buy: codes are access codes, invited are mail addresses"}
+        audience: {type: string, description: 'Who may buy: codes are access codes, invited are mail addresses.', enum: [everyone, codes, invited]}
         waiting_room: {type: boolean}
-    Map:
-      type: object
       additionalProperties: false
-      required: [event, version, units, currency, tiers, sections]
+      type: object
+      required: [name, opens_ms, open, audience, waiting_room]
+      description: Phase is a phase of the sale, which opens and closes by itself.
+    Map:
       properties:
         event: {type: string}
         version: {type: integer}
-        units: {type: integer}
+        units: {type: integer, description: 'number of seats, standing places and extras'}
         currency: {type: string}
-        tiers: {type: array, items: {$ref: "#/components/schemas/Tier"}}
-        sections: {type: array, items: {$ref: "#/components/schemas/Section"}}
+        tiers: {items: {$ref: '#/components/schemas/Tier'}, type: array}
+        sections: {items: {$ref: '#/components/schemas/Section'}, type: array}
         shapes:
+          items:
+            properties:
+              text: {type: string}
+              points: {items: {items: {type: integer}, type: array, maxItems: 2, minItems: 2}, type: array}
+            additionalProperties: false
+            type: object
+            required: [text, points]
           type: array
           description: areas in the drawing of the hall that are no seats
-          items:
-            type: object
-            additionalProperties: false
-            required: [text, points]
-            properties: {text: {type: string}, points: {type: array, items: {type: array, items: {type: integer}}}}
-    Seats:
-      type: object
       additionalProperties: false
-      required: [revision, sale, states]
+      type: object
+      required: [event, version, units, currency, tiers, sections]
+      description: Map is the JSON form of an event's seat map.
+    Seats:
       properties:
         revision: {type: integer}
-        sale: {enum: [draft, open, paused, closed]}
-        states: {type: string, pattern: "^[0-4]*$", description: "one character for each seat: 0 free, 1 held, 2 in payment, 3 sold, 4 blocked"}
+        sale: {type: string, enum: [draft, open, paused, closed]}
+        states: {type: string, pattern: '^[0-4]*$', description: 'One character for each seat: 0 free, 1 held, 2 in payment, 3 sold, 4 blocked.'}
+      additionalProperties: false
+      type: object
+      required: [revision, sale, states]
+      description: Seats has the state of every seat as visitors see it.
     Challenge:
-      type: object
-      additionalProperties: false
-      required: [kind]
       properties:
-        kind: {enum: [none, work, captcha]}
-        value: {type: string, description: "find a number such that SHA-256(value ':' number), in decimal, begins with bits zero bits"}
+        kind: {type: string, description: work is a proof of work, enum: [none, work, captcha]}
+        value: {type: string, description: 'value and bits define the proof of work. The visitor must find a nonce, a decimal number, such that SHA-256(value + ":" + nonce) begins with bits zero bits.'}
         bits: {type: integer}
-        expires_ms: {type: integer}
-        delay: {type: string, description: a token that is accepted instead of the work after delay_ms}
+        expires_ms: {type: integer, description: 'when value expires, in Unix milliseconds'}
+        delay: {type: string, description: 'A browser that cannot solve the proof of work may wait delay_ms instead, and then join with delay.'}
         delay_ms: {type: integer}
-        site_key: {type: string}
+        site_key: {type: string, description: site_key and script let the browser show the captcha.}
         script: {type: string}
+      additionalProperties: false
+      type: object
+      required: [kind]
+      description: Challenge is what a visitor has to do before joining.
     JoinQueue:
-      type: object
-      additionalProperties: false
       properties:
-        secret: {type: string, description: "of the browser, 32 bytes in base64url or hex; without it the server keeps one in a cookie"}
+        secret: {type: string, description: 'secret identifies the browser: 32 bytes in base64url or hex. If it is empty, the server creates a secret and keeps it in a cookie.'}
         assertion: {type: string, description: a JWT by which the embedding shop identifies its customer}
-        code: {type: string, description: "access code, if the current phase of the sale needs one"}
-        challenge: {type: string}
+        code: {type: string, description: 'access code, if the current phase of the sale needs one'}
+        challenge: {type: string, description: the challenge's value}
         work: {type: string}
-        captcha: {type: string}
+        captcha: {type: string, description: the response token from the captcha's widget}
         delay: {type: string}
+      additionalProperties: false
+      type: object
+      description: JoinQueue is the body of a request to join the waiting room.
     QueueDocument:
-      type: object
-      additionalProperties: false
-      required: [page, sale, paused, leaderless, drawn_entries, joined, called_up_to, calls_min_per_s, calls_max_per_s, free, reserved, tiers, poll_min_ms, poll_max_ms, poll_step]
       properties:
-        page: {type: string, description: "as in a queue entry that is not called: before_draw, waiting, sale_over or sold_out"}
-        sale: {enum: [draft, open, paused, closed]}
-        paused: {type: boolean}
-        leaderless: {type: boolean}
-        message: {type: string, description: of the organizer to all who wait}
-        commitment: {type: string, description: differs between the queues of a sale's phases}
-        join_log_hash: {type: string}
-        seed: {type: string, description: missing before the draw}
-        drawn_entries: {type: integer}
-        joined: {type: integer}
-        called_up_to: {type: integer}
-        calls_min_per_s: {type: number, description: "how fast the queue moves; both 0: unknown"}
+        page: {type: string, description: 'As in a queue entry that is not called: before_draw, waiting, sale_over or sold_out.'}
+        sale: {type: string, enum: [draft, open, paused, closed]}
+        paused: {type: boolean, description: the organizer has paused the queue}
+        leaderless: {type: boolean, description: 'the event''s shard has no leader, so the sale is interrupted'}
+        message: {type: string, description: the organizer's announcement to waiting visitors}
+        commitment: {type: string, description: 'Hash of the draw''s secret, published before the draw; differs between the queues of a sale''s phases.'}
+        join_log_hash: {type: string, description: hash of all joins that take part in the draw}
+        seed: {type: string, description: determines all positions; in hex; empty before the draw}
+        drawn_entries: {type: integer, description: number of entries in the draw}
+        joined: {type: integer, description: 'number of entries, including those that joined after the draw'}
+        called_up_to: {type: integer, description: all positions below this one have been given their turn}
+        calls_min_per_s: {type: number, description: 'How many visitors are admitted per second, as an estimated range. Both values are 0 if the rate is unknown.'}
         calls_max_per_s: {type: number}
-        wait_reason: {enum: [paused, no_leader, slower, few_free_seats]}
+        wait_reason: {type: string, enum: [paused, no_leader, slower, few_free_seats]}
         free: {type: integer}
-        reserved: {type: integer, description: seats that are held or in payment}
-        tiers: {type: array, items: {$ref: "#/components/schemas/TierStock"}}
-        poll_min_ms: {type: integer}
-        poll_max_ms: {type: integer, description: also the interval before the draw}
-        poll_step: {type: integer, description: "poll after one second for every poll_step people ahead, within the two limits"}
+        reserved: {type: integer, description: seats that are held or being paid for}
+        tiers: {items: {$ref: '#/components/schemas/TierStock'}, type: array}
+        poll_min_ms: {type: integer, description: 'A visitor polls every (people ahead / poll_step) seconds, but within the limits poll_min_ms and poll_max_ms. For example, with a poll_step of 200 and 1,000 people ahead, they poll every 5 seconds. Before the draw, everyone polls every poll_max_ms.'}
+        poll_max_ms: {type: integer}
+        poll_step: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [page, sale, paused, leaderless, drawn_entries, joined, called_up_to, calls_min_per_s, calls_max_per_s, free, reserved, tiers, poll_min_ms, poll_max_ms, poll_step]
+      description: QueueDocument is the public state of a queue, as the JSON document that waiting browsers poll.
     TierStock:
-      type: object
-      additionalProperties: false
-      required: [price_minor, free]
-      properties: {price_minor: {type: integer, description: the full price}, free: {type: integer, description: about how many seats are free}}
-    QueueEntry:
-      type: object
-      additionalProperties: false
-      required: [number, state, page, position, ahead, called_up_to, joined, next_poll_ms, availability, wait_min_ms, wait_max_ms, paused, leaderless, sale, tiers]
       properties:
-        number: {type: integer, description: "in order of arrival, from 0"}
-        state: {enum: [waiting, called, no_show, admitted, requeued, session_expired, offered, finished, left, purged]}
-        page: {enum: [outside, before_draw, waiting, called, admitted, requeued, session_expired, finished, left, sale_over, sold_out]}
-        position: {type: [integer, "null"], description: in the order of calls; null before the draw}
-        ahead: {type: integer, minimum: -1, description: "-1: not known before the draw"}
+        price_minor: {type: integer, description: 'in the currency''s minor unit, such as cents'}
+        free: {type: integer, description: about how many seats are free}
+      additionalProperties: false
+      type: object
+      required: [price_minor, free]
+      description: 'TierStock describes one price tier: the price of a seat, including fees and tax, and the number of free seats.'
+    QueueEntry:
+      properties:
+        number: {type: integer, description: 'In order of arrival, from 0.'}
+        state: {type: string, enum: [waiting, called, no_show, admitted, requeued, session_expired, offered, finished, left, purged]}
+        page: {type: string, description: the screen to show, enum: [outside, before_draw, waiting, called, admitted, requeued, session_expired, finished, left, sale_over, sold_out]}
+        position: {oneOf: [{type: integer}, {type: "null"}], description: In the order of calls; null before the draw.}
+        ahead: {type: integer, minimum: -1, description: '-1: not known before the draw.'}
         called_up_to: {type: integer}
         joined: {type: integer}
-        token: {type: string}
-        key: {type: string}
-        batch_index: {type: integer}
-        proof: {type: array, items: {type: string}}
+        token: {type: string, description: set only when the token was issued or renewed}
+        key: {type: string, description: the visitor's queue key; sent only on joining}
+        batch_index: {type: integer, description: index within the join batch}
+        proof: {items: {type: string}, type: array}
         next_poll_ms: {type: integer, minimum: 1}
-        availability: {enum: [unknown, likely, possible, unlikely, none]}
-        wait_min_ms: {type: integer, description: "the expected wait; both 0: unknown"}
+        availability: {type: string, enum: [unknown, likely, possible, unlikely, none]}
+        wait_min_ms: {type: integer, description: 'The expected wait; both 0: unknown.'}
         wait_max_ms: {type: integer}
         wait_reason: {type: string, description: why the wait grew}
-        message: {type: string, description: of the organizer to all who wait}
+        message: {type: string, description: the organizer's announcement to waiting visitors}
         paused: {type: boolean}
         leaderless: {type: boolean}
-        sale: {enum: [draft, open, paused, closed]}
-        tiers:
-          type: array
-          description: the event's price categories, in their order
-          items: {$ref: "#/components/schemas/TierStock"}
-        join_log_hash: {type: string, description: "the hash of all joins before the draw; two different values for one event prove a manipulated draw"}
-        call_remaining_ms: {type: integer}
+        sale: {type: string, enum: [draft, open, paused, closed]}
+        join_log_hash: {type: string, description: The hash of all joins before the draw; two different values for one event prove a manipulated draw.}
+        tiers: {items: {$ref: '#/components/schemas/TierStock'}, type: array, description: 'The event''s price categories, in their order.'}
+        call_remaining_ms: {type: integer, description: time left in the visitor's turn}
         session_remaining_ms: {type: integer}
-        hold: {type: string, description: "the visitor's open hold, or an offer from the waitlist"}
-    JoinWaitlist:
-      type: object
+        hold: {type: string, description: 'the visitor''s open hold, or an offer from the waitlist'}
       additionalProperties: false
-      required: [count]
+      type: object
+      required: [number, state, page, position, ahead, called_up_to, joined, next_poll_ms, availability, wait_min_ms, wait_max_ms, paused, leaderless, sale, tiers]
+      description: QueueEntry is the API's description of a visitor's place in the queue.
+    JoinWaitlist:
       properties:
         count: {type: integer}
         tier: {type: integer}
         section: {type: integer, description: needed to choose between seats and general admission}
-        mail: {type: string, description: the offer is mailed to this address; required without a queue token}
+        mail: {type: string, description: mail is the address to which offers are sent. It is required for visitors without a queue entry.}
+      additionalProperties: false
+      type: object
+      required: [count]
+      description: JoinWaitlist describes the seats that a visitor wants to be offered when other buyers return theirs.
     WaitlistEntry:
-      type: object
+      properties:
+        joined: {type: boolean}
+        rank: {type: integer, description: people ahead on the list}
+        token: {type: string, description: new queue token; the visitor polls with it to learn of an offer}
       additionalProperties: false
+      type: object
       required: [joined, rank]
-      properties: {joined: {type: boolean}, rank: {type: integer, description: people ahead on the list}, token: {type: string, description: polls with it report an offer}}
     PriceTypes:
-      type: object
-      additionalProperties: false
-      required: [seats]
       properties:
         seats:
-          type: array
           items:
-            type: object
+            properties:
+              index: {type: integer}
+              price_type: {type: string, description: the name of a price type}
             additionalProperties: false
+            type: object
             required: [index, price_type]
-            properties: {index: {type: integer}, price_type: {type: string, description: the name of a price type}}
-    SeatSelection:
-      type: object
+          type: array
       additionalProperties: false
+      type: object
+      required: [seats]
+      description: PriceTypes assigns a price type, such as "child", to seats of a hold.
+    SeatSelection:
       properties:
         best:
-          type: object
-          additionalProperties: false
-          required: [count]
           properties:
             count: {type: integer}
             tier: {type: integer}
             section: {type: integer}
-            allow_split: {type: boolean, description: also seats that are not side by side}
-        seats: {type: array, items: {type: integer}}
-        general:
-          type: object
+            allow_split: {type: boolean, description: accept seats that are not adjacent}
           additionalProperties: false
+          type: object
+          required: [count]
+        seats: {items: {type: integer}, type: array}
+        general:
+          properties:
+            section: {type: integer}
+            count: {type: integer}
+          additionalProperties: false
+          type: object
           required: [section, count]
-          properties: {section: {type: integer}, count: {type: integer}}
-        code: {type: string, description: "access code: some phases of a sale need one, and it can unlock seats"}
-        extras: {type: object, additionalProperties: {type: integer}, description: "how many of each extra, by name. A change keeps the extras that it does not name, and the seats if it names only extras"}
-        accessible: {type: boolean, description: "the buyers need wheelchair spaces: best then takes one, and seats beside it for companions"}
-    Seat:
-      type: object
+        extras: {additionalProperties: {type: integer}, type: object, description: 'How many of each extra, by name. A change keeps the extras that it does not name, and the seats if it names only extras.'}
+        accessible: {type: boolean, description: 'The buyers need wheelchair spaces: best then takes one, and seats beside it for companions.'}
+        code: {type: string, description: 'Access code: some phases of a sale need one, and it can unlock seats.'}
       additionalProperties: false
-      required: [index, label, section, tier, price_minor]
+      type: object
+      description: SeatSelection is the request body for holding seats.
+    Seat:
       properties:
         index: {type: integer}
         label: {type: string}
@@ -711,163 +748,188 @@ components:
         row: {type: string}
         number: {type: string}
         tier: {type: string}
-        extra: {type: boolean, description: "an extra, such as parking, and no ticket"}
-        price_type: {type: string, description: "such as child, if the event has price types"}
-        price_minor: {type: integer, description: "what an order of this ticket alone costs, with all fees and tax; in an order: its part of the total"}
-    Hold:
-      type: object
+        price_type: {type: string, description: 'such as child, if the event has price types'}
+        extra: {type: boolean, description: 'an extra, such as parking, and no ticket'}
+        price_minor: {type: integer, description: 'What an order of this ticket alone costs, with all fees and tax; in an order: its part of the total.'}
       additionalProperties: false
-      required: [id, event, state, seats, amount, deadline_ms, remaining_ms, log_index]
+      type: object
+      required: [index, label, section, tier, price_minor]
+    Hold:
       properties:
         id: {type: string}
         event: {type: string}
-        state: {enum: [held, paying, closing, sold, cancelling]}
-        seats: {type: array, items: {$ref: "#/components/schemas/Seat"}}
-        amount: {$ref: "#/components/schemas/Money"}
+        state: {type: string, enum: [held, paying, closing, sold, cancelling]}
+        seats: {items: {$ref: '#/components/schemas/Seat'}, type: array}
+        amount: {$ref: '#/components/schemas/Money', description: with fees and tax}
         deadline_ms: {type: integer}
         remaining_ms: {type: integer}
         attempt: {type: integer}
         remaining_limit: {type: integer, description: how many more seats the buyer may take}
-        log_index: {type: integer, description: the position in the shard's log at which this was true}
-    Buyer:
-      type: object
+        log_index: {type: integer, description: log_index is the position in the shard's Raft log at which the hold had this state.}
       additionalProperties: false
-      required: [mail, name]
+      type: object
+      required: [id, event, state, seats, amount, deadline_ms, remaining_ms, log_index]
+      description: Hold is a hold as its buyer sees it.
+    Buyer:
       properties:
         mail: {type: string}
         name: {type: string}
-        method: {enum: [card]}
-        promo: {type: string}
-        answers: {type: object, additionalProperties: {type: string}, description: "by the name of the question, for a ticket with the index of its seat: guest.17. A consent is yes"}
-    Checkout:
-      type: object
+        method: {type: string, enum: [card], description: 'optional: there is no other method yet'}
+        promo: {type: string, description: promotion code}
+        answers: {additionalProperties: {type: string}, type: object, description: 'By the name of the question, for a ticket with the index of its seat: guest.17. A consent is yes.'}
       additionalProperties: false
-      required: [quote]
+      type: object
+      required: [mail, name]
+    Checkout:
       properties:
         quote:
-          type: object
-          additionalProperties: false
-          required: [line_items, total]
           properties:
-            total: {$ref: "#/components/schemas/Money"}
             line_items:
-              type: array
               items:
-                type: object
+                properties:
+                  text: {type: string}
+                  count: {type: integer, description: the number of seats; 0 for other items}
+                  amount_minor: {type: integer}
                 additionalProperties: false
+                type: object
                 required: [text, amount_minor]
-                properties: {text: {type: string}, count: {type: integer}, amount_minor: {type: integer}}
+              type: array
+            total: {$ref: '#/components/schemas/Money'}
+          additionalProperties: false
+          type: object
+          required: [line_items, total]
         attempt: {type: integer}
         provider: {type: string}
         publishable_key: {type: string}
         client_secret: {type: string}
         test_mode: {type: boolean}
-        payment_methods: {type: array, items: {type: string}, description: "The payment form must offer exactly these, by the names of the provider."}
+        payment_methods: {items: {type: string}, type: array, description: 'The payment form must offer exactly these, by the names of the provider.'}
         remaining_ms: {type: integer}
         order: {type: string}
         url: {type: string}
-    Confirmation:
-      type: object
       additionalProperties: false
-      required: [state]
+      type: object
+      required: [quote]
+      description: Checkout describes the started payment or, if the total is zero, the completed order.
+    Confirmation:
       properties:
-        state: {enum: [pending, sold, failed, declined]}
+        state: {type: string, enum: [pending, sold, failed, declined]}
         message: {type: string}
         order: {type: string}
         url: {type: string}
         remaining_ms: {type: integer}
         next_poll_ms: {type: integer}
-    Order:
-      type: object
       additionalProperties: false
-      required: [id, event, title, state, seats, amount, sold_at_ms, url]
+      type: object
+      required: [state]
+    Order:
       properties:
         id: {type: string}
         event: {type: string}
         title: {type: string}
-        state: {enum: [capturing, paid, unpaid, refunded, cancelled, disputed]}
-        seats: {type: array, items: {$ref: "#/components/schemas/Seat"}}
-        amount: {$ref: "#/components/schemas/Money"}
+        state: {type: string, enum: [capturing, paid, unpaid, refunded, cancelled, disputed]}
+        seats: {items: {$ref: '#/components/schemas/Seat'}, type: array}
+        amount: {$ref: '#/components/schemas/Money'}
         refunded_minor: {type: integer}
-        failed_refund_minor: {type: integer, description: The bank did not accept this refund. The organizer returns the money in another way.}
+        failed_refund_minor: {type: integer, description: failed_refund_minor is the amount whose refund failed. The organizer must repay it some other way.}
         sold_at_ms: {type: integer}
         url: {type: string}
-    Tickets:
-      type: object
       additionalProperties: false
-      required: [order, state, tickets]
+      type: object
+      required: [id, event, title, state, seats, amount, sold_at_ms, url]
+      description: Order is an order as its buyer sees it.
+    Tickets:
       properties:
         order: {type: string}
         state: {type: string}
         tickets:
-          type: array
           items:
-            type: object
-            additionalProperties: false
-            required: [seat, valid]
             properties:
-              seat: {$ref: "#/components/schemas/Seat"}
+              seat: {$ref: '#/components/schemas/Seat'}
               valid: {type: boolean}
               reason: {type: string, description: why it is not valid}
               code: {type: string}
               qr: {type: string, description: an SVG document}
+            additionalProperties: false
+            type: object
+            required: [seat, valid]
+          type: array
+      additionalProperties: false
+      type: object
+      required: [order, state, tickets]
     DeviceLogin:
-      type: object
-      additionalProperties: false
-      required: [device, code, url, direct_url, expires_ms]
       properties:
-        device: {type: string, description: for the request that waits}
-        code: {type: string}
-        url: {type: string}
-        direct_url: {type: string, description: "the same with the code; may be empty"}
+        device: {type: string, description: opaque state that the client sends back while it waits}
+        code: {type: string, description: short code that the user confirms on the provider's page}
+        url: {type: string, description: page on which the user enters code}
+        direct_url: {type: string, description: url with code filled in; may be empty}
         expires_ms: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [device, code, url, direct_url, expires_ms]
+      description: DeviceLogin tells the user where to confirm an OAuth device-flow sign-in.
     DeviceLoginRequest:
-      type: object
-      additionalProperties: false
-      required: [device]
-      properties: {device: {type: string}}
-    MailLoginRequest:
-      type: object
-      additionalProperties: false
-      required: [mail]
-      properties: {mail: {type: string}}
-    MailLogin:
-      type: object
-      additionalProperties: false
-      required: [state]
-      properties: {state: {type: string, description: to send back with the code}}
-    MailCode:
-      type: object
-      additionalProperties: false
-      required: [state, code]
-      properties: {state: {type: string}, code: {type: string}}
-    StaffSession:
-      type: object
-      additionalProperties: false
-      required: [session, expires_ms, mail, roles]
       properties:
-        session: {type: string, description: "secret; valid for 12 hours"}
+        device: {type: string}
+      additionalProperties: false
+      type: object
+      required: [device]
+      description: DeviceLoginRequest polls for the user's confirmation of a device-flow sign-in.
+    MailLoginRequest:
+      properties:
+        mail: {type: string}
+      additionalProperties: false
+      type: object
+      required: [mail]
+      description: MailLoginRequest asks for a sign-in code by mail.
+    MailLogin:
+      properties:
+        state: {type: string, description: to send back with the code}
+      additionalProperties: false
+      type: object
+      required: [state]
+      description: MailLogin holds an opaque sign-in state, which the client must send back with the mailed code.
+    MailCode:
+      properties:
+        state: {type: string}
+        code: {type: string}
+      additionalProperties: false
+      type: object
+      required: [state, code]
+      description: MailCode completes a sign-in with the mailed code.
+    StaffSession:
+      properties:
+        session: {type: string, description: secret; valid for 12 hours}
         expires_ms: {type: integer}
         mail: {type: string}
         roles:
-          type: array
           items:
-            type: object
-            additionalProperties: false
-            required: [organization, mail, role]
             properties:
-              organization: {type: string}
-              mail: {type: string}
-              role: {enum: [owner, box-office, check-in, viewer, support, auditor]}
-    UserTokenRequest:
-      type: object
+              organization: {type: string, description: 'the organization''s name, made of a-z, 0-9 and -'}
+              mail: {type: string, description: email address in lower case; identifies the user}
+              role: {type: string, enum: [owner, box-office, check-in, viewer, support, auditor]}
+            additionalProperties: false
+            type: object
+            required: [organization, mail, role]
+          type: array
+          description: one for each organization
       additionalProperties: false
-      required: [session]
+      type: object
+      required: [session, expires_ms, mail, roles]
+      description: StaffSession is the result of a successful staff sign-in.
+    UserTokenRequest:
       properties:
         session: {type: string}
         organization: {type: string, description: needed by people who work for several}
-    UserToken:
-      type: object
       additionalProperties: false
+      type: object
+      required: [session]
+      description: UserTokenRequest asks for a user token.
+    UserToken:
+      properties:
+        token: {type: string}
+        expires_ms: {type: integer}
+      additionalProperties: false
+      type: object
       required: [token, expires_ms]
-      properties: {token: {type: string}, expires_ms: {type: integer}}
+      description: UserToken has a token for the Authorization header of calls to the cluster.

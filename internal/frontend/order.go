@@ -26,7 +26,7 @@ type orderResponse struct {
 	ID            string         `json:"id"`
 	Event         string         `json:"event"`
 	Title         string         `json:"title"`
-	State         string         `json:"state"`
+	State         string         `json:"state" jsonschema_extras:"enumOf=OrderState"`
 	Seats         []seatResponse `json:"seats"`
 	Amount        holdfast.Money `json:"amount"`
 	RefundedMinor int64          `json:"refunded_minor,omitempty"`
@@ -46,7 +46,7 @@ type ticketsResponse struct {
 type ticketResponse struct {
 	Seat   seatResponse `json:"seat"`
 	Valid  bool         `json:"valid"`
-	Reason string       `json:"reason,omitempty"` // why the ticket is invalid
+	Reason string       `json:"reason,omitempty"` // why it is not valid
 	Code   string       `json:"code,omitempty"`
 	QR     string       `json:"qr,omitempty"` // an SVG document
 }
@@ -219,9 +219,12 @@ func failedRefunds(o holdfast.Order) (minor int64) {
 	return minor
 }
 
+// orderDisputed is the state that the API shows, instead of the holdfast.OrderState, while an order is disputed.
+const orderDisputed = "disputed"
+
 func orderState(o holdfast.Order) string {
 	if o.Disputed {
-		return "disputed"
+		return orderDisputed
 	}
 	return o.State.String()
 }

@@ -19,15 +19,16 @@ import (
 
 // queueResponse is the public state of a queue. Fields that also exist in queue.StatusDocument are documented there.
 type queueResponse struct {
-	State        string `json:"state"`
-	Paused       bool   `json:"paused"`
+	State  string `json:"state" jsonschema_extras:"enumOf=QueueState"`
+	Paused bool   `json:"paused"`
+	// The event's shard has no leader: nothing can be held or sold right now.
 	Leaderless   bool   `json:"leaderless"`
-	Joined       uint32 `json:"joined"`
-	CalledUpTo   uint32 `json:"called_up_to"`
-	Sessions     uint32 `json:"sessions"` // number of visitors in the shop
-	DrawnEntries uint32 `json:"drawn_entries,omitempty"`
-	OpensMs      int64  `json:"opens_ms,omitempty"` // when the queue opens, in Unix milliseconds
-	DrawMs       int64  `json:"draw_ms,omitempty"`  // when the draw takes place
+	Joined       uint32 `json:"joined"`                  // queue entries so far
+	CalledUpTo   uint32 `json:"called_up_to"`            // positions below it have been called
+	Sessions     uint32 `json:"sessions"`                // number of visitors in the shop
+	DrawnEntries uint32 `json:"drawn_entries,omitempty"` // queue entries that take part in the draw
+	OpensMs      int64  `json:"opens_ms,omitempty"`      // when the queue opens, in Unix milliseconds
+	DrawMs       int64  `json:"draw_ms,omitempty"`       // when the draw takes place
 	Commitment   string `json:"commitment,omitempty"`
 	JoinLogHash  string `json:"join_log_hash,omitempty"` // hash of all joins; fixed once the queue is frozen
 	Seed         string `json:"seed,omitempty"`
@@ -56,29 +57,35 @@ func hexHash(hash [32]byte) string {
 // queueEntryResponse is the API's description of a visitor's place in the queue. The browser reloads its page when one
 // of the fields Page, Paused, Leaderless or Sale changes.
 type queueEntryResponse struct {
-	Number       uint32   `json:"number"` // order of arrival
-	State        string   `json:"state"`
-	Page         string   `json:"page"`     // the screen to show: see chooseScreen
-	Position     *uint32  `json:"position"` // null before the draw
-	Ahead        int64    `json:"ahead"`    // -1 before the draw
+	// In order of arrival, from 0.
+	Number uint32 `json:"number"`
+	State  string `json:"state" jsonschema_extras:"enumOf=QueueEntryState"`
+	Page   string `json:"page" jsonschema_extras:"enumOf=Screen"` // the screen to show
+	// In the order of calls; null before the draw.
+	Position *uint32 `json:"position" jsonschema:"oneof_type=integer;null"`
+	// -1: not known before the draw.
+	Ahead        int64    `json:"ahead" jsonschema:"minimum=-1"`
 	CalledUpTo   uint32   `json:"called_up_to"`
 	Joined       uint32   `json:"joined"`
 	Token        string   `json:"token,omitempty"`       // set only when the token was issued or renewed
 	Key          string   `json:"key,omitempty"`         // the visitor's queue key; sent only on joining
 	BatchIndex   *uint16  `json:"batch_index,omitempty"` // index within the join batch
 	Proof        []string `json:"proof,omitempty"`
-	NextPollMs   int64    `json:"next_poll_ms"`
-	Availability string   `json:"availability"`
-	WaitMinMs    int64    `json:"wait_min_ms"` // estimated wait range; both 0 if unknown
-	WaitMaxMs    int64    `json:"wait_max_ms"`
-	WaitReason   string   `json:"wait_reason,omitempty"` // why the wait grew
-	Message      string   `json:"message,omitempty"`     // the organizer's announcement to waiting visitors
-	Paused       bool     `json:"paused"`
-	Leaderless   bool     `json:"leaderless"`
-	Sale         string   `json:"sale"`
-	JoinLogHash  string   `json:"join_log_hash,omitempty"`
+	NextPollMs   int64    `json:"next_poll_ms" jsonschema:"minimum=1"`
+	Availability string   `json:"availability" jsonschema_extras:"enumOf=Availability"`
+	// The expected wait; both 0: unknown.
+	WaitMinMs  int64  `json:"wait_min_ms"`
+	WaitMaxMs  int64  `json:"wait_max_ms"`
+	WaitReason string `json:"wait_reason,omitempty"` // why the wait grew
+	Message    string `json:"message,omitempty"`     // the organizer's announcement to waiting visitors
+	Paused     bool   `json:"paused"`
+	Leaderless bool   `json:"leaderless"`
+	Sale       string `json:"sale" jsonschema_extras:"enumOf=SaleState"`
+	// The hash of all joins before the draw; two different values for one event prove a manipulated draw.
+	JoinLogHash string `json:"join_log_hash,omitempty"`
 
-	Tiers []queue.TierStock `json:"tiers"` // in the order of the event's price categories
+	// The event's price categories, in their order.
+	Tiers []queue.TierStock `json:"tiers"`
 
 	CallRemainingMs    int64  `json:"call_remaining_ms,omitempty"` // time left in the visitor's turn
 	SessionRemainingMs int64  `json:"session_remaining_ms,omitempty"`

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"sort"
 	"strings"
 	"testing"
 
@@ -15,7 +14,7 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "write the reference again")
 
-// docs/reference/http.md is generated from openapi.yaml.
+// docs/reference/http.md is generated from openapi.yaml, with the schemas as the structs have them now.
 func TestReferenceIsUpToDate(t *testing.T) {
 	const path = "../../docs/reference/http.md"
 	want := reference(t)
@@ -25,7 +24,7 @@ func TestReferenceIsUpToDate(t *testing.T) {
 	got, err := os.ReadFile(path)
 	must(t, err)
 	if !bytes.Equal(got, want) {
-		t.Errorf("%s differs from openapi.yaml; update it with go test ./frontend -run Reference -rewrite", path)
+		t.Errorf("%s differs from openapi.yaml; update it with go test ./internal/frontend -run Reference -rewrite", path)
 	}
 }
 
@@ -66,10 +65,10 @@ func (n node) each(f func(key string, v node)) {
 
 func reference(t *testing.T) []byte {
 	var doc yaml.Node
-	must(t, yaml.Unmarshal(openAPIYAML, &doc))
+	must(t, yaml.Unmarshal(generatedOpenAPI(t), &doc))
 	root := node{doc.Content[0]}
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "# The HTTP API\n\nWritten from `frontend/openapi.yaml` by `go test ./frontend -run Reference -rewrite`; every frontend serves the same as\n`GET /api/v1/openapi.json`. How it behaves under load, who is who, and how to embed it is in [frontend](../frontend.md).\n\n%s\n\n## Methods\n", root.get("info", "description").text())
+	fmt.Fprintf(&b, "# The HTTP API\n\nWritten from `internal/frontend/openapi.yaml` by `go test ./internal/frontend -run Reference -rewrite`; every frontend serves the same as\n`GET /api/v1/openapi.json`. How it behaves under load, who is who, and how to embed it is in [frontend](../frontend.md).\n\n%s\n\n## Methods\n", root.get("info", "description").text())
 	root.get("paths").each(func(path string, item node) {
 		item.each(func(method string, op node) {
 			if method == "parameters" {
@@ -98,7 +97,11 @@ func reference(t *testing.T) []byte {
 	})
 	fmt.Fprintf(&b, "\nAny other status is a [Failure](#failure): %s\n\n## Bodies\n", root.get("components", "responses", "Failure", "description").text())
 	root.get("components", "schemas").each(func(name string, schema node) {
-		fmt.Fprintf(&b, "\n### %s\n\n| field | type | always | what it is |\n|---|---|---|---|\n", name)
+		fmt.Fprintf(&b, "\n### %s\n\n", name)
+		if d := schema.get("description").text(); d != "" {
+			fmt.Fprintf(&b, "%s\n\n", d)
+		}
+		b.WriteString("| field | type | always | what it is |\n|---|---|---|---|\n")
 		fields(&b, "", schema)
 	})
 	return b.Bytes()
@@ -128,7 +131,7 @@ func fields(b *bytes.Buffer, prefix string, schema node) {
 			for i, v := range e.Content {
 				values[i] = "`" + v.Value + "`"
 			}
-			what = strings.TrimPrefix(what+": "+strings.Join(values, ", "), ": ")
+			what = strings.TrimPrefix(strings.TrimSuffix(what, ".")+": "+strings.Join(values, ", "), ": ")
 		}
 		fmt.Fprintf(b, "| `%s%s` | %s | %s | %s |\n", prefix, name, kind(s), always, strings.ReplaceAll(what, "|", "\\|"))
 		if items := s.get("items"); items.get("properties").Node != nil {
@@ -145,13 +148,10 @@ func kind(s node) string {
 	}
 	switch t := s.get("type"); {
 	case t.Node == nil:
-		return "text"
-	case t.Kind == yaml.SequenceNode:
-		all := make([]string, len(t.Content))
-		for i, v := range t.Content {
-			all[i] = v.Value
+		var all []string
+		for _, option := range s.get("oneOf").Content {
+			all = append(all, kind(node{option}))
 		}
-		sort.Strings(all)
 		return strings.Join(all, " or ")
 	case t.Value == "array":
 		return "list of " + kind(s.get("items"))

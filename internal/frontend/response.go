@@ -74,11 +74,14 @@ type errorResponse struct {
 }
 
 type errorBody struct {
-	Code             string               `json:"code"`
-	Message          string               `json:"message"`
-	Field            string               `json:"field,omitempty"`
-	RetryAfterMs     int64                `json:"retry_after_ms,omitempty"`
-	Hold             string               `json:"hold,omitempty"`              // the buyer's existing, conflicting hold
+	// The name of the outcome or the failure.
+	Code string `json:"code"`
+	// What happened to the seats and the money and what to do next.
+	Message      string `json:"message"`
+	Field        string `json:"field,omitempty"`
+	RetryAfterMs int64  `json:"retry_after_ms,omitempty" jsonschema:"minimum=1"`
+	// The buyer's hold that prevents another one.
+	Hold             string               `json:"hold,omitempty"`
 	UnavailableSeats []holdfast.SeatIndex `json:"unavailable_seats,omitempty"` // requested seats that are not free
 	Alternatives     []holdfast.SeatIndex `json:"alternatives,omitempty"`      // the nearest free seats
 	RemainingLimit   *int                 `json:"remaining_limit,omitempty"`   // how many more seats the buyer may take

@@ -20,10 +20,10 @@ import (
 // joinWaitlistRequest describes the seats that a visitor wants to be offered when other buyers return theirs.
 type joinWaitlistRequest struct {
 	Count   int  `json:"count"`
-	Tier    *int `json:"tier"`
-	Section *int `json:"section"`
+	Tier    *int `json:"tier,omitempty"`
+	Section *int `json:"section,omitempty"` // needed to choose between seats and general admission
 	// Mail is the address to which offers are sent. It is required for visitors without a queue entry.
-	Mail string `json:"mail"`
+	Mail string `json:"mail,omitempty"`
 }
 
 type waitlistResponse struct {

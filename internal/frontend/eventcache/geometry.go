@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"hash/fnv"
 	"slices"
-	"strconv"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -28,16 +27,16 @@ type Geometry struct {
 	accessible []bool   // true for each wheelchair space or companion seat; nil if there are none
 }
 
-// mapDocument is the JSON form of an event's seat map. To keep it small, a row with consecutive seat indexes is stored
+// MapDocument is the JSON form of an event's seat map. To keep it small, a row with consecutive seat indexes is stored
 // as its first index and a count.
-type mapDocument struct {
+type MapDocument struct {
 	Event    string    `json:"event"`
 	Version  uint32    `json:"version"`
 	Units    int       `json:"units"` // number of seats, standing places and extras
 	Currency string    `json:"currency"`
 	Tiers    []Tier    `json:"tiers"`
 	Sections []Section `json:"sections"`
-	Shapes   []Shape   `json:"shapes,omitempty"`
+	Shapes   []Shape   `json:"shapes,omitempty"` // areas in the drawing of the hall that are no seats
 }
 
 // Shape is a non-seating area of the seating plan, such as the stage.
@@ -48,15 +47,17 @@ type Shape struct {
 
 // Tier is a price category in the API.
 type Tier struct {
-	Index      int    `json:"index"`
-	Name       string `json:"name"`
-	PriceMinor int64  `json:"price_minor"`         // includes fees and tax
-	Free       *int   `json:"free,omitempty"`      // number of free seats; omitted from the static seat map
-	Extra      bool   `json:"extra,omitempty"`     // the tier of an extra, such as parking
-	PerOrder   uint8  `json:"per_order,omitempty"` // per-order limit; extras only
-	// Removed marks a tier that the organizer deleted. It stays listed so that other tiers keep their indexes.
-	Removed bool `json:"removed,omitempty"`
-	// PriceTypes lists the tier's named prices, such as the child price. All include fees and tax.
+	Index int    `json:"index"`
+	Name  string `json:"name"`
+	// The full price: what an order of one ticket costs, with all fees and tax.
+	PriceMinor int64 `json:"price_minor"`
+	// About how many seats are free; omitted from the static seat map.
+	Free *int `json:"free,omitempty"`
+	// No seats but an extra, such as parking: ask for it by name in extras; the same goes for its section.
+	Extra    bool  `json:"extra,omitempty"`
+	PerOrder uint8 `json:"per_order,omitempty"` // how many of the extra an order may have
+	Removed  bool  `json:"removed,omitempty"`   // the organizer removed it during the sale: do not show it
+	// The full price of each price type, the default first; without price types there is none.
 	PriceTypes []PriceType `json:"price_types,omitempty"`
 }
 
@@ -97,21 +98,23 @@ type Section struct {
 // Row is a row of seats in the API. Its seats have the indexes First to First+Seats-1, unless Indexes is set. The
 // "positions" in the fields below are offsets within the row, starting at 0.
 type Row struct {
-	Label       string             `json:"label"`
-	First       holdfast.SeatIndex `json:"first"`
-	Seats       int                `json:"seats"`
-	FirstNumber int                `json:"number"` // the number printed on the first seat; ignored if Labels is set
-	Tier        int                `json:"tier"`
+	Label string             `json:"label"`
+	First holdfast.SeatIndex `json:"first"` // the index of the first seat; the others follow
+	Seats int                `json:"seats"`
+	// The number on the first seat; the others count up from it, unless there are labels.
+	FirstNumber int `json:"number"`
+	Tier        int `json:"tier"`
 
 	Indexes []holdfast.SeatIndex `json:"indexes,omitempty"` // one index per seat, if they are not consecutive
 
-	Labels      []string `json:"labels,omitempty"`      // one label per seat
-	Tiers       []int    `json:"tiers,omitempty"`       // one tier per seat, if the row mixes tiers
-	Aisles      []int    `json:"aisles,omitempty"`      // positions of the seats that follow an aisle
-	Wheelchairs []int    `json:"wheelchairs,omitempty"` // positions of the wheelchair spaces
-	Companions  []int    `json:"companions,omitempty"`  // positions of the seats for companions
-	X           []int32  `json:"x,omitempty"`           // each seat's coordinates in the plan; neighbours are 25 apart
-	Y           []int32  `json:"y,omitempty"`
+	Labels []string `json:"labels,omitempty"` // one label per seat
+	Tiers  []int    `json:"tiers,omitempty"`  // one tier per seat, if the row mixes tiers
+	// Positions of the seats that follow an aisle, from 0.
+	Aisles      []int   `json:"aisles,omitempty"`
+	Wheelchairs []int   `json:"wheelchairs,omitempty"` // positions of the wheelchair spaces
+	Companions  []int   `json:"companions,omitempty"`  // positions of the seats for companions
+	X           []int32 `json:"x,omitempty"`           // each seat's coordinates in the plan; neighbours are 25 apart
+	Y           []int32 `json:"y,omitempty"`
 }
 
 func newRow(row *eventspec.Row, sectionTier holdfast.TierIndex) Row {
@@ -169,7 +172,7 @@ func newGeometry(event view.Event, nowMs int64) *Geometry {
 	spec := &event.Spec
 	units := spec.Units()
 	g := &Geometry{section: make([]uint16, units), tier: make([]uint8, units), ETag: fmt.Sprintf(`"v%d.%x"`, event.Version, priceHash(event.Prices))}
-	out := mapDocument{Event: spec.Name, Version: event.Version, Units: units, Currency: string(spec.Currency)}
+	out := MapDocument{Event: spec.Name, Version: event.Version, Units: units, Currency: string(spec.Currency)}
 	out.Tiers = Tiers(&event)
 	// The stored rows of a section can differ from those shown to buyers, for example after seats were removed.
 	// rowIndexes[section][storedRow] is the index of the row that is shown.
@@ -312,15 +315,20 @@ func (g *Geometry) SectionAndTier(unit holdfast.SeatIndex) (section holdfast.Sec
 // stateChars maps each seat state to the digit that represents it in the HTTP API.
 const stateChars = "01234"
 
-// appendSeats appends to b a JSON document with the state of every seat as visitors see it, one digit per seat.
-func (g *Geometry) appendSeats(b []byte, revision holdfast.Revision, sale holdfast.SaleState, states []holdfast.SeatState) []byte {
-	b = append(b, `{"revision":`...)
-	b = strconv.AppendUint(b, uint64(revision), 10)
-	b = append(b, `,"sale":"`...)
-	b = append(b, sale.String()...)
-	b = append(b, `","states":"`...)
+// SeatsDocument has the state of every seat as visitors see it.
+type SeatsDocument struct {
+	Revision holdfast.Revision `json:"revision"`
+	Sale     string            `json:"sale" jsonschema_extras:"enumOf=SaleState"`
+	// One character for each seat: 0 free, 1 held, 2 in payment, 3 sold, 4 blocked.
+	States string `json:"states" jsonschema:"pattern=^[0-4]*$"`
+}
+
+// seatsJSON returns the SeatsDocument for the given states.
+func (g *Geometry) seatsJSON(revision holdfast.Revision, sale holdfast.SaleState, states []holdfast.SeatState) []byte {
+	digits := make([]byte, len(states))
 	for unit, state := range states {
-		b = append(b, stateChars[min(int(g.publicState(holdfast.SeatIndex(unit), state)), len(stateChars)-1)])
+		digits[unit] = stateChars[min(int(g.publicState(holdfast.SeatIndex(unit), state)), len(stateChars)-1)]
 	}
-	return append(b, "\"}\n"...)
+	b, _ := json.Marshal(SeatsDocument{revision, sale.String(), string(digits)}) // numbers and strings cannot fail
+	return append(b, '\n')
 }

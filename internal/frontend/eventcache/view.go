@@ -182,7 +182,7 @@ func (e *Event) SeatsDocument(now time.Time) (*httpcache.Body, holdfast.Revision
 		return nil, 0
 	}
 	if !isUsable() {
-		body := e.settings.Load().geometry.appendSeats(nil, e.revision, e.sale, e.seatStates)
+		body := e.settings.Load().geometry.seatsJSON(e.revision, e.sale, e.seatStates)
 		e.seatsDocument = seatsDocument{revision: e.revision, at: now, body: httpcache.NewBody(body)}
 	}
 	return e.seatsDocument.body, e.seatsDocument.revision

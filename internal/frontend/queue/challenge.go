@@ -34,7 +34,7 @@ type Challenger struct {
 
 // Challenge is what a visitor has to do before joining.
 type Challenge struct {
-	Kind string `json:"kind"` // "none", "work" (proof of work) or "captcha"
+	Kind string `json:"kind" jsonschema_extras:"enumOf=Challenge"` // work is a proof of work
 	// Value and ZeroBits define the proof of work. The visitor must find a nonce, a decimal number, such that
 	// SHA-256(Value + ":" + nonce) begins with ZeroBits zero bits.
 	Value     string `json:"value,omitempty"`
@@ -51,10 +51,10 @@ type Challenge struct {
 // ChallengeAnswer is what the visitor sends to join: either Challenge and Nonce (a proof of work), or Captcha, or
 // WaitToken.
 type ChallengeAnswer struct {
-	Challenge string `json:"challenge"` // a copy of Challenge.Value
-	Nonce     string `json:"work"`
-	Captcha   string `json:"captcha"` // the response token from the captcha's widget
-	WaitToken string `json:"delay"`
+	Challenge string `json:"challenge,omitempty"` // the challenge's value
+	Nonce     string `json:"work,omitempty"`
+	Captcha   string `json:"captcha,omitempty"` // the response token from the captcha's widget
+	WaitToken string `json:"delay,omitempty"`
 }
 
 // Errors returned by Challenger.Check. Each means that the visitor has not joined the queue.

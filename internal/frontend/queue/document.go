@@ -14,14 +14,17 @@ import (
 // Outlook), and contacts a frontend only when its turn has come. internal/frontend/page/static/outlook.js has the same formulas
 // in JavaScript.
 type StatusDocument struct {
-	Screen     string `json:"page"`              // before_draw, waiting, sold_out or sale_over
-	SaleState  string `json:"sale"`              // the name of a holdfast.SaleState
+	// As in a queue entry that is not called: before_draw, waiting, sale_over or sold_out.
+	Screen     string `json:"page"`
+	SaleState  string `json:"sale" jsonschema_extras:"enumOf=SaleState"`
 	Paused     bool   `json:"paused"`            // the organizer has paused the queue
 	Leaderless bool   `json:"leaderless"`        // the event's shard has no leader, so the sale is interrupted
 	Message    string `json:"message,omitempty"` // the organizer's announcement to waiting visitors
 
-	// The next four fields describe the draw. docs/draw.md explains how anyone can verify it.
-	Commitment   string `json:"commitment,omitempty"`    // hash of the draw's secret, published before the draw
+	// docs/draw.md explains the next four fields, and how anyone can verify the draw.
+
+	// Hash of the draw's secret, published before the draw; differs between the queues of a sale's phases.
+	Commitment   string `json:"commitment,omitempty"`
 	JoinLogHash  string `json:"join_log_hash,omitempty"` // hash of all joins that take part in the draw
 	Seed         string `json:"seed,omitempty"`          // determines all positions; in hex; empty before the draw
 	DrawnEntries uint32 `json:"drawn_entries"`           // number of entries in the draw
@@ -49,7 +52,7 @@ type StatusDocument struct {
 // TierStock describes one price tier: the price of a seat, including fees and tax, and the number of free seats.
 type TierStock struct {
 	PriceMinor int64 `json:"price_minor"` // in the currency's minor unit, such as cents
-	Free       int   `json:"free"`
+	Free       int   `json:"free"`        // about how many seats are free
 }
 
 const (

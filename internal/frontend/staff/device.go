@@ -15,7 +15,7 @@ import (
 
 // DeviceResponse tells the user where to confirm an OAuth device-flow sign-in.
 type DeviceResponse struct {
-	Device    string `json:"device"`     // opaque state that the client sends back in a DeviceRequest
+	Device    string `json:"device"`     // opaque state that the client sends back while it waits
 	Code      string `json:"code"`       // short code that the user confirms on the provider's page
 	URL       string `json:"url"`        // page on which the user enters Code
 	DirectURL string `json:"direct_url"` // URL with Code filled in; may be empty

@@ -17,7 +17,7 @@ type MailRequest struct {
 
 // MailResponse holds an opaque sign-in state, which the client must send back with the mailed code.
 type MailResponse struct {
-	State string `json:"state"`
+	State string `json:"state"` // to send back with the code
 }
 
 // BeginMail mails a code if the address belongs to staff of an organization. Other addresses get no mail, but the

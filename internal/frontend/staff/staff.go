@@ -118,7 +118,7 @@ func (s *Service) verify(purpose, text string) (state signedState, ok bool) {
 
 // Session is the result of a successful staff sign-in.
 type Session struct {
-	Session   string          `json:"session"`
+	Session   string          `json:"session"` // secret; valid for 12 hours
 	ExpiresMs int64           `json:"expires_ms"`
 	Mail      string          `json:"mail"`
 	Roles     []holdfast.User `json:"roles"` // one for each organization
@@ -143,7 +143,7 @@ func (s *Service) NewSession(ctx context.Context, mail string) (Session, error) 
 // TokenRequest asks for a user token. Organization may be empty if the person works for only one.
 type TokenRequest struct {
 	Session      string `json:"session"`
-	Organization string `json:"organization"`
+	Organization string `json:"organization,omitempty"` // needed by people who work for several
 }
 
 // TokenResponse has a token for the Authorization header of calls to the cluster.
