@@ -36,6 +36,7 @@ type group struct {
 	clusterVersion    *upgrade.Version
 	log               *slog.Logger
 	clock             Clock
+	createdAt         time.Time // see leaseTime
 	timing            Timing
 	storage           *storage.Store
 	peers             *transport.Peers

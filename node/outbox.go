@@ -33,6 +33,10 @@ func (g *group) lockLeaderState() (*leaderState, error) {
 	return state, nil
 }
 
+// leaseTime returns the time by which leases, permits and latency reports expire. They are timeouts of other programs,
+// so like all timeouts they do not use the node's Clock.
+func (g *group) leaseTime() time.Duration { return time.Since(g.createdAt) }
+
 // leaseRetryInterval is the minimum time between two searches of the outbox while LeaseEffects is waiting for work.
 // Without this limit, a busy shard would search after every applied log entry.
 const leaseRetryInterval = 20 * time.Millisecond
@@ -76,7 +80,7 @@ func (g *group) leaseEffects(request query.LeaseRequest) (leased query.Lease, er
 	leased.LogPosition, err = g.applier.withMachine(func(m machine) {
 		sales := m.(salesMachine).Machine
 		leased.RestoreEpoch, _ = sales.RestoreEpoch()
-		leased.Effects = state.leases.LeaseDueEffects(sales, g.clock.Monotonic(), request)
+		leased.Effects = state.leases.LeaseDueEffects(sales, g.leaseTime(), request)
 	})
 	return leased, err
 }
@@ -93,7 +97,7 @@ func (n *Node) withLeaderState(shard holdfast.ShardID, use func(state *leaderSta
 		return err
 	}
 	defer state.mu.Unlock()
-	use(state, g.clock.Monotonic())
+	use(state, g.leaseTime())
 	return nil
 }
 

@@ -126,7 +126,7 @@ func (g *group) advanceQueue(e *fsm.QueuedEvent, elapsed time.Duration, utilizat
 	// Divide the payment provider's capacity evenly among the events that are on sale.
 	inputs.Utilization, inputs.OrdersPerSecondMax = utilization, g.ordersPerSecond/float64(admittingEvents)
 	if state, err := g.lockLeaderState(); err == nil {
-		report := state.latencyReports.Merged(g.clock.Monotonic(), e.ID)
+		report := state.latencyReports.Merged(g.leaseTime(), e.ID)
 		state.mu.Unlock()
 		inputs.FastestHold = report.FastestHold
 		inputs.HoldLatency, inputs.CheckoutLatency, inputs.OrdersPerSecondMax = report.HoldLatency, report.CheckoutLatency, admission.LowerLimit(inputs.OrdersPerSecondMax, report.OrdersPerSecondMax)

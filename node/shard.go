@@ -62,7 +62,7 @@ func (n *Node) newGroup(s *shard) *group {
 	return &group{
 		shard: s.id, nodeID: n.storage.Identity().ID, buildVersion: n.cfg.Version, log: n.log, clock: n.cfg.Clock, timing: n.cfg.Timing,
 		storage: n.storage, peers: n.peers, snapshotSemaphore: n.snapshotSemaphore, ordersPerSecond: n.cfg.OrdersPerSecond, autoReplace: n.cfg.AutoReplace,
-		clusterVersion: &n.clusterVersion, tally: &s.tally,
+		clusterVersion: &n.clusterVersion, tally: &s.tally, createdAt: time.Now(),
 		directoryGroup: func() *group { return n.shards()[holdfast.Directory].currentGroup() },
 		requestRestart: func(reason string) { trySend(s.restartRequests, reason) },
 		onApplied:      func() { n.entriesApplied(s.id) },

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/soak"
 )
@@ -162,7 +163,7 @@ func TestBotsGainNothing(t *testing.T) {
 
 // logIndex returns the shard's current log index. Tests use it to check that polls write nothing to the log.
 func (g *testCluster) logIndex() uint64 {
-	e, err := g.client.Event(g.t.Context(), g.event)
+	e, err := g.client.Event(g.t.Context(), g.event, client.AllowStale())
 	must(g.t, err)
 	return e.LogPosition.Index
 }

@@ -18,7 +18,7 @@ var wallStart = time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)
 // clock is the node.Clock of all members.
 type clock struct {
 	elapsed   atomic.Int64 // a time.Duration
-	wallAhead atomic.Int64 // the time.Duration that SetWall has added
+	wallAhead atomic.Int64 // the time.Duration that SetWall and Leap have added
 }
 
 func (c *clock) Monotonic() time.Duration { return time.Duration(c.elapsed.Load()) }
@@ -53,7 +53,7 @@ func (c *Cluster) Advance(d time.Duration) {
 	}
 }
 
-// Leap is Advance for hours and days, on a cluster of one member. It bypasses the log, so watchers miss the changes.
+// Leap is Advance for tests that last for days, on a cluster of one member. It bypasses the log, so watchers miss the changes.
 // The hold clocks advance by d even if nothing waits for them.
 func (c *Cluster) Leap(d time.Duration) {
 	if len(c.members) > 1 {
@@ -61,13 +61,15 @@ func (c *Cluster) Leap(d time.Duration) {
 	}
 	c.turn <- struct{}{}
 	defer func() { <-c.turn }()
-	shards := c.shards()[1:]
-	for _, shard := range shards {
-		c.Machine(shard, func(m *fsm.Machine) { m.FastForward(d-holdfast.ClockDeltaMax, c.clock.Now().UnixMilli()) })
+	wallMs, changed := c.clock.Now().UnixMilli(), false
+	// The monotonic clock stays, or the next entry would count the same time again.
+	c.clock.wallAhead.Add(int64(d))
+	for shard := range holdfast.ShardID(c.cfg.Shards) {
+		c.Machine(shard+1, func(m *fsm.Machine) { changed = m.FastForward(d, wallMs) || changed })
 	}
-	// The next entry counts the last ClockDeltaMax, as after a pause of the leader.
-	c.clock.elapsed.Add(int64(d))
-	c.tick(shards)
+	if changed {
+		c.tick(c.shards()[1:]) // wakes the workers that wait for effects
+	}
 }
 
 // tick makes each shard apply an entry with the current time. It reports whether anything waits for a hold clock.

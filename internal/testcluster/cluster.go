@@ -369,3 +369,9 @@ func (c *Cluster) Latency(event client.EventRef) admission.Report {
 func (c *Cluster) Machine(shard holdfast.ShardID, f func(*fsm.Machine)) {
 	c.must(c.members[c.leader(shard)].withMachine(shard, f))
 }
+
+// Commands returns how many commands a shard has executed. Its log index is no measure of that, because a linearizable
+// read also takes an entry.
+func (c *Cluster) Commands(shard holdfast.ShardID) uint64 {
+	return c.members[c.leader(shard)].node.Status().Shards[shard].Commands
+}

@@ -73,7 +73,7 @@ func TestEveryRoleTriesEveryRoute(t *testing.T) {
 	}
 	rival := s.signIn(holdfast.User{Organization: "rival", Mail: "eve@example.org", Role: holdfast.RoleOwner})
 	rival.get("/dashboard/").want(200).lacks("Winter Gala")
-	forger, before := s.as(holdfast.RoleOwner), s.current().LogPosition.Index
+	forger, before := s.as(holdfast.RoleOwner), s.cluster.Commands(1)
 	forger.csrf = rival.csrf
 	for route := range allowed {
 		try(s.stranger(), route).want(401, "Sign in").lacks("Winter Gala")
@@ -82,7 +82,7 @@ func TestEveryRoleTriesEveryRoute(t *testing.T) {
 			try(forger, route).want(403, "nothing was changed")
 		}
 	}
-	if s.current().LogPosition.Index != before {
+	if s.cluster.Commands(1) != before {
 		t.Error("a refused request has sent a command")
 	}
 	for role := holdfast.RoleOwner; role <= holdfast.RoleAuditor; role++ {

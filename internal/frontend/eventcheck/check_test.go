@@ -123,7 +123,7 @@ func (b *mailbox) Deliver(_ context.Context, m mail.Message) error {
 }
 
 func TestOrganizerIsToldADayAndAnHourBefore(t *testing.T) {
-	cluster := testcluster.New(t, testcluster.Config{Members: 3})
+	cluster := testcluster.New(t, testcluster.Config{})
 	c, spec := cluster.Client(), gala(t)
 	if _, err := c.ApplyEvent(t.Context(), spec); err != nil {
 		t.Fatal(err)

@@ -110,7 +110,7 @@ func (w *world) tick(ctx context.Context) {
 			<-leaping
 			continue
 		}
-		w.cluster.Advance(250 * time.Millisecond)
+		w.cluster.Leap(250 * time.Millisecond)
 	}
 }
 
