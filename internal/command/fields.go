@@ -197,7 +197,7 @@ func appendSelections(b []byte, selections []SeatSelection) []byte {
 func (r *reader) selections(selections []SeatSelection, seats []holdfast.SeatIndex) ([]SeatSelection, []holdfast.SeatIndex) {
 	n := int(r.u8())
 	if r.err == nil && (n == 0 || n > SelectionsMax) {
-		r.fail("wants", "%d selections, 1 to %d", n, SelectionsMax)
+		r.fail("selections", "%d selections, 1 to %d", n, SelectionsMax)
 	}
 	units := 0
 	for range n {
@@ -216,13 +216,13 @@ func (r *reader) selections(selections []SeatSelection, seats []holdfast.SeatInd
 		case SelectGeneral, SelectExtra:
 			selection.Section, selection.Count = holdfast.SectionIndex(r.u16()), r.u8()
 		default:
-			r.fail("wants", "selection kind %d", selection.Kind)
+			r.fail("selections", "selection kind %d", selection.Kind)
 		}
 		if selection.Count == 0 && selection.Kind != SelectExtra {
-			r.fail("wants", "a selection of no units")
+			r.fail("selections", "a selection of no units")
 		}
 		if units += int(selection.Count); units > holdfast.UnitsPerHoldMax {
-			r.fail("wants", "more than %d units", holdfast.UnitsPerHoldMax)
+			r.fail("selections", "more than %d units", holdfast.UnitsPerHoldMax)
 		}
 		selections = append(selections, selection)
 	}
