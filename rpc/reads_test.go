@@ -5,8 +5,11 @@ import (
 	"context"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
+	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"google.golang.org/genproto/googleapis/rpc/errdetails"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
@@ -217,6 +220,29 @@ func TestBadReadsAreInvalid(t *testing.T) {
 				if reasonOf(err) != holdfast.Invalid.String() {
 					t.Errorf("%s with %s returned %v", read.Name, what, err)
 				}
+			}
+		}
+	})
+}
+
+// Unknown names share one label, so that callers cannot add series to the metric.
+func TestReadsAreCountedByName(t *testing.T) {
+	inCluster(t, 1, 1, func(t *testing.T, s *served) {
+		event, conn := s.onSale(s.client(), concert(10)), s.conn("n1")
+		for _, read := range []*query.Row{query.Seats.Row, query.Codes.Row, {Name: "x", Request: query.Seats.Request}} {
+			_, _ = send(t.Context(), conn, read.Is(query.Paged), validRequest(read, event))
+		}
+		time.Sleep(time.Second)
+		registry, counted := prometheus.NewRegistry(), ""
+		registry.MustRegister(s.servers[0].Metrics())
+		families, err := registry.Gather()
+		must(t, err)
+		for _, m := range families[0].GetMetric() {
+			counted += " " + m.GetLabel()[1].GetValue() + " "
+		}
+		for _, name := range []string{"Reads/seats", "Reads/codes", "Reads/Get"} {
+			if !strings.Contains(counted, " "+name+" ") {
+				t.Errorf("%s is not among%s", name, counted)
 			}
 		}
 	})

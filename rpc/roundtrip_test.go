@@ -10,7 +10,6 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/rpc/api"
@@ -43,7 +42,7 @@ func TestEveryFieldCrossesTheWire(t *testing.T) {
 	}
 	for typ := range w.traced {
 		if !strings.HasSuffix(typ.PkgPath(), "_test") {
-			w.traced.check(t, typ, notCarried)
+			w.traced.check(t, typ, nil)
 		}
 	}
 }
@@ -52,16 +51,10 @@ func TestEveryFieldCrossesTheWire(t *testing.T) {
 var notSet = []exempt{
 	field(func(v *client.Refusal) any { return &v.Field }, "the client compares the descriptions itself"),
 	field(func(v *client.Refusal) any { return &v.Reason }, "as Field"),
-	field(func(v *command.PutEvent) any { return &v.ExpectedVersion }, "see TestSeatsMoveBetweenAllocations"),
 	field(func(v *command.PutEvent) any { return &v.RefuseIfTaken }, "see TestSeatsMoveBetweenAllocations"),
 	field(func(v *eventspec.Growth) any { return &v.Section }, "the description has one section"),
 	field(func(v *api.Batch) any { return &v.Traces }, "see TestMonitoredSale of the command line"),
 	field(func(v *api.PersonHoldsResponse) any { return &v.Next }, "only after thousands of keys"),
 	field(func(v *plumbing.MemberErasure) any { return &v.Err }, "no member is away"),
 	field(func(v *admin.PersonsSummary) any { return &v.Err }, "no member is away"),
-}
-
-// notCarried lists the fields that may be lost in the conversion to a protobuf message, each with the reason.
-var notCarried = []exempt{
-	field(func(v *holdfast.LogPosition) any { return &v.Slot }, "only commands have one"),
 }

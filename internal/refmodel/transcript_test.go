@@ -297,15 +297,22 @@ func (s *transcript) changes(changes []fsm.Change) string {
 		}
 		if changes = changes[n:]; len(changes) == 0 || changes[0].Event != first.Event {
 			view, _ := s.machine.Event(first.Event)
-			fmt.Fprintf(&b, "  %s has %s\n", first.Event, counts(view.Total))
+			fmt.Fprintf(&b, "  %s has %s\n", first.Event, counts(view.Sections))
 		}
 	}
 	return b.String()
 }
 
-func counts(c holdfast.Counts) string {
+// counts formats the sum of all sections, which includes extras.
+func counts(sections []holdfast.Counts) string {
+	var sum [holdfast.SeatStateCount]int
+	for _, c := range sections {
+		for state, n := range []int{c.Free, c.Held, c.Paying, c.Sold, c.Blocked} {
+			sum[state] += n
+		}
+	}
 	var parts []string
-	for state, n := range []int{c.Free, c.Held, c.Paying, c.Sold, c.Blocked} {
+	for state, n := range sum {
 		if n > 0 {
 			parts = append(parts, fmt.Sprintf("%d %s", n, holdfast.SeatState(state)))
 		}
