@@ -212,7 +212,7 @@ func (q *cancellingCaller) runWaitingRoom() {
 		entry.Number = number
 		return number, err
 	})
-	q.plain("change waiting room", event, func(ctx context.Context) error { return q.SetQueue(ctx, event, command.QueueCeiling, 7) })
+	q.plain("change waiting room", event, func(ctx context.Context) error { return q.SetQueue(ctx, event, holdfast.QueueCeiling, 7) })
 	q.plain("draw", event, func(ctx context.Context) error { return q.Draw(ctx, event, holdfast.BeaconRound{}) })
 	q.cluster.AdvanceQueue(event, 2)
 	q.call("start session", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {

@@ -37,9 +37,9 @@ func (c *Client) Draw(ctx context.Context, event EventRef, round holdfast.Beacon
 	return err
 }
 
-// SetQueue applies a change, such as a pause, to a running queue. For the changes command.QueueCeiling and
-// command.QueueRate, the value argument is the new limit.
-func (c *Client) SetQueue(ctx context.Context, event EventRef, change command.QueueChange, value uint32) error {
+// SetQueue applies a change, such as a pause, to a running queue. For the changes holdfast.QueueCeiling and
+// holdfast.QueueRate, the value argument is the new limit.
+func (c *Client) SetQueue(ctx context.Context, event EventRef, change holdfast.QueueChange, value uint32) error {
 	_, err := c.conn().Submit(ctx, "set queue", event, &command.SetQueue{Change: change, Value: value})
 	return err
 }
@@ -52,7 +52,7 @@ func (c *Client) SetQueueMessage(ctx context.Context, event EventRef, text strin
 	if len(text) > command.MessageBytesMax {
 		return conn.WithOp(op, conn.Invalid("message", "%d bytes, at most %d", len(text), command.MessageBytesMax))
 	}
-	_, err := c.conn().Submit(ctx, op, event, &command.SetQueue{Change: command.QueueMessage, Message: text})
+	_, err := c.conn().Submit(ctx, op, event, &command.SetQueue{Change: holdfast.QueueMessage, Message: text})
 	return err
 }
 

@@ -11,7 +11,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/testcluster"
 )
@@ -138,14 +137,14 @@ func TestQueueIsPausedLimitedLeftAndClosed(t *testing.T) {
 	// Draw also freezes the queue (closes the lottery to new visitors), so the test needs no separate step for that.
 	must(t, c.Draw(ctx, event, holdfast.BeaconRound{}))
 	for _, s := range []struct {
-		change command.QueueChange
+		change holdfast.QueueChange
 		value  uint32
 		look   func(holdfast.Queue) bool
 	}{
-		{command.QueueCeiling, 7, func(l holdfast.Queue) bool { return l.Ceiling == 7 }},
-		{command.QueueRate, 3, func(l holdfast.Queue) bool { return l.Rate == 3 }},
-		{command.QueuePause, 0, func(l holdfast.Queue) bool { return l.Paused }},
-		{command.QueueResume, 0, func(l holdfast.Queue) bool { return !l.Paused }},
+		{holdfast.QueueCeiling, 7, func(l holdfast.Queue) bool { return l.Ceiling == 7 }},
+		{holdfast.QueueRate, 3, func(l holdfast.Queue) bool { return l.Rate == 3 }},
+		{holdfast.QueuePause, 0, func(l holdfast.Queue) bool { return l.Paused }},
+		{holdfast.QueueResume, 0, func(l holdfast.Queue) bool { return !l.Paused }},
 	} {
 		if err := c.SetQueue(ctx, event, s.change, s.value); err != nil {
 			t.Errorf("change %d returned %v", s.change, err)
@@ -171,7 +170,7 @@ func TestQueueIsPausedLimitedLeftAndClosed(t *testing.T) {
 	if err := plumbing.Of(c).LeaveWaitlist(ctx, plumbing.BuyerRef{Event: event, Buyer: entries[1].Key.Buyer()}); err != nil {
 		t.Errorf("leaving the waitlist without an entry returned %v", err)
 	}
-	if err := c.SetQueue(ctx, event, command.QueueClose, 0); err != nil {
+	if err := c.SetQueue(ctx, event, holdfast.QueueClose, 0); err != nil {
 		t.Errorf("closing the queue returned %v", err)
 	}
 	if _, _, err := plumbing.Of(c).JoinBatch(ctx, plumbing.JoinBatchRequest{Event: event, Count: 1, Root: draw.Hash{1}}); !errors.Is(err, holdfast.QueueEnded) {

@@ -57,7 +57,7 @@ func TestAuditLogHasAuthorAndStateBefore(t *testing.T) {
 		&command.PutEvent{ExpectedVersion: 1, Spec: renamed},
 		&command.PutEvent{ExpectedVersion: 9, Spec: other}, // refused, because the event's version is not 9
 		&command.OpenQueue{Secret: secret},
-		&command.SetQueue{Change: command.QueueCeiling, Value: 7})
+		&command.SetQueue{Change: holdfast.QueueCeiling, Value: 7})
 
 	head := func(kind command.Kind) command.Header { return command.Header{Kind: kind, Event: theEvent} }
 	old := hall()
@@ -73,8 +73,8 @@ func TestAuditLogHasAuthorAndStateBefore(t *testing.T) {
 		{"operator/ben", holdfast.EventChanged, &command.PutEvent{Header: head(command.KindFor[command.PutEvent]()), ExpectedVersion: 9, Spec: other},
 			&command.PutEvent{Header: head(command.KindFor[command.PutEvent]()), Spec: renamed}},
 		{"operator/anna", holdfast.OK, &command.OpenQueue{Header: head(command.KindFor[command.OpenQueue]()), Secret: [32]byte(bytes.Repeat([]byte{0xFF}, 32))}, nil},
-		{"operator/anna", holdfast.OK, &command.SetQueue{Header: head(command.KindFor[command.SetQueue]()), Change: command.QueueCeiling, Value: 7},
-			&command.SetQueue{Header: head(command.KindFor[command.SetQueue]()), Change: command.QueueCeiling}},
+		{"operator/anna", holdfast.OK, &command.SetQueue{Header: head(command.KindFor[command.SetQueue]()), Change: holdfast.QueueCeiling, Value: 7},
+			&command.SetQueue{Header: head(command.KindFor[command.SetQueue]()), Change: holdfast.QueueCeiling}},
 	}
 	records := s.m.state.audit.Records()
 	if len(records) != len(wants) {

@@ -291,6 +291,8 @@ func (m *Machine) applyCommand(cmd []byte) {
 	case found:
 		r.Repeated = true
 		r.Outcome = m.execute(cmd, firstOutcome)
+	case m.usesOtherSpec(cmd):
+		r.Outcome = holdfast.EventChanged
 	case m.state.commandOutcomes.Full() || usesKey && m.state.requestOutcomes.Full(command.KeyOf(cmd).Buyer()):
 		r.Outcome = holdfast.DedupTableFull
 	default:
@@ -309,6 +311,17 @@ func (m *Machine) applyCommand(cmd []byte) {
 		}
 		m.state.commandOutcomes.Add(id, fingerprint, r.Outcome)
 	}
+}
+
+// usesOtherSpec reports whether the command's indexes come from another version of the event's spec: see
+// command.SpecVersionOf.
+func (m *Machine) usesOtherSpec(cmd []byte) bool {
+	version := command.SpecVersionOf(cmd)
+	if version == 0 {
+		return false
+	}
+	e := m.event(command.EventOf(cmd))
+	return e != nil && e.version != version
 }
 
 // The next functions deduplicate requests by idempotency key. A command id expires within a minute, but a buyer may

@@ -367,18 +367,18 @@ func (m *Machine) undoCommand(cmd []byte) []byte {
 
 // queueSetting returns a command that would undo the given change, by restoring the value that the queue has now. It
 // returns nil if the change cannot be undone.
-func (e *event) queueSetting(change command.QueueChange) command.Command {
+func (e *event) queueSetting(change holdfast.QueueChange) command.Command {
 	switch q := e.queue; change {
-	case command.QueueMessage:
+	case holdfast.QueueMessage:
 		return &command.SetQueue{Change: change, Message: e.activity.Message}
-	case command.QueuePause, command.QueueResume:
+	case holdfast.QueuePause, holdfast.QueueResume:
 		if q.paused {
-			return &command.SetQueue{Change: command.QueuePause}
+			return &command.SetQueue{Change: holdfast.QueuePause}
 		}
-		return &command.SetQueue{Change: command.QueueResume}
-	case command.QueueCeiling:
+		return &command.SetQueue{Change: holdfast.QueueResume}
+	case holdfast.QueueCeiling:
 		return &command.SetQueue{Change: change, Value: q.ceilingOverride}
-	case command.QueueRate:
+	case holdfast.QueueRate:
 		return &command.SetQueue{Change: change, Value: q.rateOverride}
 	}
 	return nil

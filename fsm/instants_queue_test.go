@@ -46,9 +46,9 @@ var queueInstants = map[string]func(t *testing.T) *history{
 		h, q := queueHistory(t)
 		q.redeem(holdfast.OK, 0)
 		q.wait(500)
-		q.must(holdfast.OK, &command.SetQueue{Change: command.QueuePause})
+		q.must(holdfast.OK, &command.SetQueue{Change: holdfast.QueuePause})
 		q.wait(3_000)
-		q.must(holdfast.OK, &command.SetQueue{Change: command.QueueResume})
+		q.must(holdfast.OK, &command.SetQueue{Change: holdfast.QueueResume})
 		h.at("the session ends", q.entryView(0).Until, q.stateOf(0))
 		h.at("the turn ends", q.entryView(1).Until, q.stateOf(1))
 		return h
@@ -96,7 +96,7 @@ var queueInstants = map[string]func(t *testing.T) *history{
 		q.must(holdfast.OK, &command.PutEvent{ExpectedVersion: 1, Spec: spec})
 		q.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
 		q.join(2)
-		q.must(holdfast.OK, &command.SetQueue{Change: command.QueueFreeze})
+		q.must(holdfast.OK, &command.SetQueue{Change: holdfast.QueueFreeze})
 		frozen := holdfast.WallMs(q.queueView().FrozenAt)
 		without := spec.Queue.Beacon.RoundTimeMs(draw.RoundFor(&spec.Queue.Beacon, frozen)) + 5_000
 		h.atWall("the draw is possible without the beacon", without, 1, h.outcome(func() command.Command { return &command.Draw{} }))

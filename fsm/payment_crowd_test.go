@@ -84,7 +84,7 @@ func (r *randomQueuePayments) command(s *shard) command.Command {
 	case 16:
 		switch r.IntN(12) {
 		case 0:
-			return &command.SetQueue{Change: command.QueuePause}
+			return &command.SetQueue{Change: holdfast.QueuePause}
 		case 1:
 			return &command.SetSale{State: holdfast.SalePaused}
 		}
@@ -92,7 +92,7 @@ func (r *randomQueuePayments) command(s *shard) command.Command {
 		if e := s.m.event(theEvent); e.saleState != holdfast.SaleOpen {
 			return &command.SetSale{State: holdfast.SaleOpen}
 		} else if e.queue.paused {
-			return &command.SetQueue{Change: command.QueueResume}
+			return &command.SetQueue{Change: holdfast.QueueResume}
 		}
 	case 12: // refund a random order, so that the event does not stay sold out
 		for _, o := range s.m.state.orders.All() {

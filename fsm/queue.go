@@ -270,7 +270,7 @@ func (q *queueRecord) beaconRound() *holdfast.BeaconRound {
 	return &q.beacon
 }
 
-// setQueue changes one setting of a queue: see command.QueueChange.
+// setQueue changes one setting of a queue: see holdfast.QueueChange.
 func (m *Machine) setQueue(c *command.SetQueue) holdfast.Outcome {
 	e := m.event(c.Event)
 	switch {
@@ -278,13 +278,13 @@ func (m *Machine) setQueue(c *command.SetQueue) holdfast.Outcome {
 		return holdfast.EventUnknown
 	case e.queue == nil:
 		return holdfast.QueueNotOpen
-	case e.queue.state == holdfast.QueueOver && c.Change == command.QueueClose:
+	case e.queue.state == holdfast.QueueOver && c.Change == holdfast.QueueClose:
 		return holdfast.OK
 	case e.queue.state == holdfast.QueueOver:
 		return holdfast.QueueEnded
-	case c.Change == command.QueueFreeze && e.queue.state == holdfast.QueueUnopened:
+	case c.Change == holdfast.QueueFreeze && e.queue.state == holdfast.QueueUnopened:
 		return holdfast.QueueNotOpen
-	case c.Change == command.QueueFreeze && (e.queueSpec.DrawMs != 0 || e.queue.state == holdfast.QueueDrawn):
+	case c.Change == holdfast.QueueFreeze && (e.queueSpec.DrawMs != 0 || e.queue.state == holdfast.QueueDrawn):
 		// QueueFreeze stops new visitors from entering the draw. It is refused if the draw is scheduled for a fixed
 		// time, or has already been made.
 		return holdfast.QueueConflict
@@ -292,20 +292,20 @@ func (m *Machine) setQueue(c *command.SetQueue) holdfast.Outcome {
 
 	q := e.queue
 	switch c.Change {
-	case command.QueuePause, command.QueueResume:
-		q.paused = c.Change == command.QueuePause
+	case holdfast.QueuePause, holdfast.QueueResume:
+		q.paused = c.Change == holdfast.QueuePause
 		m.updateTurnClock(e)
-	case command.QueueCeiling:
+	case holdfast.QueueCeiling:
 		q.ceilingOverride = c.Value
-	case command.QueueRate:
+	case holdfast.QueueRate:
 		q.rateOverride = c.Value
-	case command.QueueMessage:
+	case holdfast.QueueMessage:
 		e.activity.Message = strings.Clone(c.Message)
-	case command.QueueFreeze:
+	case holdfast.QueueFreeze:
 		if q.state == holdfast.QueueOpen {
 			m.cutOffDraw(e)
 		}
-	case command.QueueClose:
+	case holdfast.QueueClose:
 		q.state = holdfast.QueueOver
 	}
 	m.markQueueChanged(e)

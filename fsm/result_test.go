@@ -150,7 +150,7 @@ func examples(hold holdfast.HoldID, order holdfast.OrderID, proof command.Proof)
 		&command.Draw{},
 		&command.StartSession{Proof: proof},
 		&command.AdvanceQueue{Count: 1},
-		&command.SetQueue{Change: command.QueuePause},
+		&command.SetQueue{Change: holdfast.QueuePause},
 		&command.LeaveQueue{Proof: proof},
 		&command.JoinWaitlist{Proof: proof, Count: 1},
 		&command.LeaveWaitlist{Buyer: buyer},

@@ -275,7 +275,7 @@ func testQueues(t *testing.T, w *wire) {
 	}, nothing)
 	type change struct {
 		Event  client.EventRef
-		Change command.QueueChange
+		Change holdfast.QueueChange
 		Value  uint32
 	}
 	claims(t, w, plain(func(c *client.Client, ctx context.Context, q change) error {
@@ -290,7 +290,7 @@ func testQueues(t *testing.T, w *wire) {
 	claims(t, w, plain(func(c *client.Client, ctx context.Context, q message) error {
 		return c.SetQueueMessage(ctx, q.Event, q.Message)
 	}), func(q message) command.Command {
-		return &command.SetQueue{Header: head(holdfast.CommandID{}, q.Event), Change: command.QueueMessage, Message: q.Message}
+		return &command.SetQueue{Header: head(holdfast.CommandID{}, q.Event), Change: holdfast.QueueMessage, Message: q.Message}
 	}, nothing)
 	count := func(q plumbing.JoinWaitlistRequest) int { return 1 + q.Count%holdfast.UnitsPerHoldMax }
 	offer := func(q plumbing.JoinWaitlistRequest) holdfast.HoldID {

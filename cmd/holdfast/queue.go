@@ -20,18 +20,17 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 func (a *app) queueCommand() *cobra.Command {
 	c := &cobra.Command{Use: "queue", Short: "Manage the queue of an event"}
 	c.AddCommand(a.queueShow(), a.queueOpen(), a.queueDraw(), a.queueMessage(),
-		a.queueLimitCommand("rate", "Set how many buyers are called per second at most; 0: as in the event file", command.QueueRate),
-		a.queueLimitCommand("ceiling", "Set how many sessions can be open at a time; 0: as in the event file", command.QueueCeiling),
-		a.queueChangeCommand("pause", "Pause a queue: no buyer is called, entries keep their position, and no session expires", command.QueuePause),
-		a.queueChangeCommand("resume", "Resume a paused queue", command.QueueResume),
-		a.queueChangeCommand("freeze", "End the time to join before the draw, for a queue without a draw time in its event file", command.QueueFreeze),
-		a.queueChangeCommand("close", "Close a queue for good: no buyer can join or is called any more", command.QueueClose),
+		a.queueLimitCommand("rate", "Set how many buyers are called per second at most; 0: as in the event file", holdfast.QueueRate),
+		a.queueLimitCommand("ceiling", "Set how many sessions can be open at a time; 0: as in the event file", holdfast.QueueCeiling),
+		a.queueChangeCommand("pause", "Pause a queue: no buyer is called, entries keep their position, and no session expires", holdfast.QueuePause),
+		a.queueChangeCommand("resume", "Resume a paused queue", holdfast.QueueResume),
+		a.queueChangeCommand("freeze", "End the time to join before the draw, for a queue without a draw time in its event file", holdfast.QueueFreeze),
+		a.queueChangeCommand("close", "Close a queue for good: no buyer can join or is called any more", holdfast.QueueClose),
 		a.queueRecord(), a.queueVerifyDraw())
 	return c
 }
@@ -116,7 +115,7 @@ this command works only after the fallback time.`,
 	}
 }
 
-func (a *app) queueChangeCommand(verb, short string, change command.QueueChange) *cobra.Command {
+func (a *app) queueChangeCommand(verb, short string, change holdfast.QueueChange) *cobra.Command {
 	return &cobra.Command{
 		Use:     verb + " EVENT",
 		Short:   short,
@@ -128,7 +127,7 @@ func (a *app) queueChangeCommand(verb, short string, change command.QueueChange)
 	}
 }
 
-func (a *app) queueLimitCommand(verb, short string, change command.QueueChange) *cobra.Command {
+func (a *app) queueLimitCommand(verb, short string, change holdfast.QueueChange) *cobra.Command {
 	return &cobra.Command{
 		Use:     verb + " EVENT NUMBER",
 		Short:   short,

@@ -41,8 +41,8 @@ const (
 	EventPaused Outcome = 12
 	// EventClosed: the event's sale has ended.
 	EventClosed Outcome = 13
-	// EventChanged: the command edits an outdated version of the event; someone else has changed the event in the
-	// meantime.
+	// EventChanged: the command edits an outdated version of the event, or took its seats' indexes from one; someone
+	// else has changed the event in the meantime.
 	EventChanged Outcome = 14
 	// EventConflict: the edit to the event would remove existing seats, or change a setting that cannot be changed,
 	// such as the currency.
@@ -369,7 +369,8 @@ func (o Outcome) Is(target error) bool {
 }
 
 // Remembered reports whether the shard stores this outcome in its deduplication table, so that a retry of the command
-// gets the same answer. It stores every outcome, except when the command's id is unusable or the table is full.
+// gets the same answer. It stores every outcome, except when the command's id is unusable or the table is full, and
+// except EventChanged for a command with outdated indexes.
 func (o Outcome) Remembered() bool {
 	switch o {
 	case CommandExpired, CommandIDInFuture, CommandReused, DedupTableFull:

@@ -227,3 +227,17 @@ type EntryStatus struct {
 	Remaining   time.Duration // how far away Until was when the shard answered
 	LogPosition LogPosition
 }
+
+// QueueChange says what Client.SetQueue changes.
+type QueueChange uint8
+
+// The changes that SetQueue can make.
+const (
+	QueuePause   QueueChange = 1 // stops calling visitors and starting sessions
+	QueueResume  QueueChange = 2
+	QueueCeiling QueueChange = 3 // limits concurrent sessions to the value; 0 restores the event's own limit
+	QueueRate    QueueChange = 4 // limits visitors called per second to the value; 0 restores the event's own limit
+	QueueFreeze  QueueChange = 5 // excludes later arrivals from the draw; only if the draw has no scheduled time
+	QueueClose   QueueChange = 6 // ends the queue for good
+	QueueMessage QueueChange = 7 // shows a message to waiting visitors: see Client.SetQueueMessage
+)

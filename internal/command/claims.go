@@ -43,10 +43,11 @@ const SelectionsMax = 8
 // Hold reserves all selected seats for the buyer, or none. The hold's id is the command's id.
 type Hold struct {
 	Header
-	Buyer      holdfast.BuyerID
-	Allocation holdfast.AllocationIndex // where to take seats from; Public means the seats on general sale
-	Selections []SeatSelection
-	Code       holdfast.AccessCode // for a presale: access code or invited address; zero means none
+	Buyer       holdfast.BuyerID
+	Allocation  holdfast.AllocationIndex // where to take seats from; Public means the seats on general sale
+	Selections  []SeatSelection
+	Code        holdfast.AccessCode // for a presale: access code or invited address; zero means none
+	SpecVersion uint32              // optional: see SpecVersionOf
 }
 
 // Swap atomically replaces a hold's seats with the selected ones, which may overlap with the current seats. The
@@ -54,11 +55,12 @@ type Hold struct {
 // selected, the seats stay as they are.
 type Swap struct {
 	Header
-	Buyer      holdfast.BuyerID
-	Hold       holdfast.HoldID
-	Allocation holdfast.AllocationIndex
-	Selections []SeatSelection
-	Code       holdfast.AccessCode // new access code for the hold; zero keeps the current one
+	Buyer       holdfast.BuyerID
+	Hold        holdfast.HoldID
+	Allocation  holdfast.AllocationIndex
+	Selections  []SeatSelection
+	Code        holdfast.AccessCode // new access code for the hold; zero keeps the current one
+	SpecVersion uint32              // optional: see SpecVersionOf
 }
 
 // Extend postpones the deadline of an open hold by the event's extension time. A hold can be extended only once.

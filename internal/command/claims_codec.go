@@ -12,7 +12,7 @@ import (
 
 func (c *Hold) appendBody(b []byte) []byte {
 	b = append(append(b, c.Buyer[:]...), byte(c.Allocation))
-	return appendOptionalID(appendSelections(b, c.Selections), c.Code)
+	return appendSpecVersion(appendOptionalID(appendSelections(b, c.Selections), c.Code), len(b), c.SpecVersion)
 }
 
 // Hold decodes a Hold command from its binary form.
@@ -21,14 +21,16 @@ func (d *Decoder) Hold(cmd []byte) (*Hold, error) {
 	c.Header = r.header()
 	c.Buyer = r.id16()
 	c.Allocation = holdfast.AllocationIndex(r.u8())
+	versioned := r.flagsSpecVersion()
 	c.Selections, d.holdSeats = r.selections(c.Selections[:0], d.holdSeats[:0])
 	c.Code = r.optionalID()
+	c.SpecVersion = r.specVersion(versioned)
 	return c, r.done()
 }
 
 func (c *Swap) appendBody(b []byte) []byte {
 	b = append(append(append(b, c.Buyer[:]...), c.Hold[:]...), byte(c.Allocation))
-	return appendOptionalID(appendSelections(b, c.Selections), c.Code)
+	return appendSpecVersion(appendOptionalID(appendSelections(b, c.Selections), c.Code), len(b), c.SpecVersion)
 }
 
 // Swap decodes a Swap command from its binary form.
@@ -38,8 +40,10 @@ func (d *Decoder) Swap(cmd []byte) (*Swap, error) {
 	c.Buyer = r.id16()
 	c.Hold = r.id16()
 	c.Allocation = holdfast.AllocationIndex(r.u8())
+	versioned := r.flagsSpecVersion()
 	c.Selections, d.swapSeats = r.selections(c.Selections[:0], d.swapSeats[:0])
 	c.Code = r.optionalID()
+	c.SpecVersion = r.specVersion(versioned)
 	return c, r.done()
 }
 

@@ -175,6 +175,7 @@ func RequestFingerprint(cmd []byte) [16]byte {
 			cmd = Encode(c)
 		}
 	}
+	_, cmd = cutSpecVersion(cmd)
 	contents := append(append(make([]byte, 0, 512), cmd[0]), cmd[headerBytes:]...) // on the stack, for a claim
 	sum := sha256.Sum256(contents)
 	return [16]byte(sum[:])

@@ -166,7 +166,10 @@ func CountOf(entry []byte) int { return int(binary.LittleEndian.Uint32(entry[16:
 // Fingerprint returns a checksum of a command. Comparing checksums shows whether a retry has the same contents as the
 // original command. It only detects mistakes of programs, which choose command ids; for requests from outside, see
 // RequestFingerprint.
-func Fingerprint(cmd []byte) uint32 { return crc32.Checksum(cmd, castagnoli) }
+func Fingerprint(cmd []byte) uint32 {
+	_, cmd = cutSpecVersion(cmd)
+	return crc32.Checksum(cmd, castagnoli)
+}
 
 // ClockDeltaMax is the most that one log entry may advance the shard's clock, in microseconds.
 const ClockDeltaMax = uint32(holdfast.ClockDeltaMax / 1000)

@@ -195,7 +195,7 @@ func appendSelections(b []byte, selections []SeatSelection) []byte {
 // selections decodes a list of seat selections, appending to the two given buffers. The Seats field of each selection
 // points into the second buffer.
 func (r *reader) selections(selections []SeatSelection, seats []holdfast.SeatIndex) ([]SeatSelection, []holdfast.SeatIndex) {
-	n := int(r.u8())
+	n := int(r.u8() &^ specVersionFlag)
 	if r.err == nil && (n == 0 || n > SelectionsMax) {
 		r.fail("selections", "%d selections, 1 to %d", n, SelectionsMax)
 	}

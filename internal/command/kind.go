@@ -154,6 +154,9 @@ func indexTypes() map[reflect.Type]Kind {
 // KindFor returns the kind of the command struct C.
 func KindFor[C any, P Pointer[C]]() Kind { return kindOfType(reflect.TypeFor[P]()) }
 
+// KindOfCommand returns the kind of a command, even before it has been encoded.
+func KindOfCommand(c Command) Kind { return kindOfType(reflect.TypeOf(c)) }
+
 func kindOfType(t reflect.Type) Kind {
 	k, ok := kindsByType[t]
 	if !ok {

@@ -9,10 +9,11 @@ import (
 // SetPriceTypes sets the price type, such as adult or child, of the listed seats in an open hold, and updates the
 // hold's total. Seats that are not listed keep their type.
 type SetPriceTypes struct {
-	Header `cbor:"-"`
-	Buyer  holdfast.BuyerID `cbor:"1,keyasint,omitzero"`
-	Hold   holdfast.HoldID  `cbor:"2,keyasint,omitzero"`
-	Seats  []SeatPriceType  `cbor:"3,keyasint,omitempty"` // 1 to UnitsPerHoldMax seats
+	Header      `cbor:"-"`
+	Buyer       holdfast.BuyerID `cbor:"1,keyasint,omitzero"`
+	Hold        holdfast.HoldID  `cbor:"2,keyasint,omitzero"`
+	Seats       []SeatPriceType  `cbor:"3,keyasint,omitempty"` // 1 to UnitsPerHoldMax seats
+	SpecVersion uint32           `cbor:"4,keyasint,omitzero"`  // optional: see SpecVersionOf
 }
 
 func (c *SetPriceTypes) Validate() error {

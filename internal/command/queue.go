@@ -108,40 +108,26 @@ func (c *AdvanceQueue) Validate() error {
 	return inRange("limited_by", c.LimitedBy, 0, holdfast.LimitedByCount-1)
 }
 
-// QueueChange says what a SetQueue command changes.
-type QueueChange uint8
-
-// The changes that SetQueue can make.
-const (
-	QueuePause   QueueChange = 1 // stops calling visitors and starting sessions
-	QueueResume  QueueChange = 2
-	QueueCeiling QueueChange = 3 // limits concurrent sessions to Value; 0 restores the event's own limit
-	QueueRate    QueueChange = 4 // limits visitors called per second to Value; 0 restores the event's own limit
-	QueueFreeze  QueueChange = 5 // excludes later arrivals from the draw; only if QueueRules.DrawMs is not set
-	QueueClose   QueueChange = 6 // ends the queue for good
-	QueueMessage QueueChange = 7 // shows Message to waiting visitors
-)
-
 // MessageBytesMax is the maximum length of the message shown to waiting visitors.
 const MessageBytesMax = 255
 
 // SetQueue changes how the queue runs.
 type SetQueue struct {
 	Header `cbor:"-"`
-	Change QueueChange `cbor:"1,keyasint,omitzero"`
-	// Value: the new limit, for QueueCeiling and QueueRate.
+	Change holdfast.QueueChange `cbor:"1,keyasint,omitzero"`
+	// Value: the new limit, for holdfast.QueueCeiling and holdfast.QueueRate.
 	Value uint32 `cbor:"2,keyasint,omitzero"`
-	// Message: one line of text, for QueueMessage; empty clears the message.
+	// Message: one line of text, for holdfast.QueueMessage; empty clears the message.
 	Message string `cbor:"3,keyasint,omitzero"`
 }
 
 func (c *SetQueue) Validate() error {
 	switch {
-	case c.Change < QueuePause || c.Change > QueueMessage:
+	case c.Change < holdfast.QueuePause || c.Change > holdfast.QueueMessage:
 		return malformed("change", "unknown change %d", c.Change)
-	case c.Value != 0 && c.Change != QueueCeiling && c.Change != QueueRate:
+	case c.Value != 0 && c.Change != holdfast.QueueCeiling && c.Change != holdfast.QueueRate:
 		return malformed("value", "value %d, but this change has none", c.Value)
-	case c.Message != "" && c.Change != QueueMessage:
+	case c.Message != "" && c.Change != holdfast.QueueMessage:
 		return malformed("message", "this change has none")
 	}
 	return validText("message", c.Message, 0, MessageBytesMax)
@@ -150,15 +136,15 @@ func (c *SetQueue) Validate() error {
 // AuditValues names the setting that the command changes, because its fields mean different things for each change.
 func (c *SetQueue) AuditValues() map[string]any {
 	switch c.Change {
-	case QueuePause, QueueResume:
-		return map[string]any{"paused": c.Change == QueuePause}
-	case QueueCeiling:
+	case holdfast.QueuePause, holdfast.QueueResume:
+		return map[string]any{"paused": c.Change == holdfast.QueuePause}
+	case holdfast.QueueCeiling:
 		return map[string]any{"ceiling": c.Value}
-	case QueueRate:
+	case holdfast.QueueRate:
 		return map[string]any{"rate": c.Value}
-	case QueueMessage:
+	case holdfast.QueueMessage:
 		return map[string]any{"message": c.Message}
-	case QueueFreeze:
+	case holdfast.QueueFreeze:
 		return map[string]any{"frozen": true}
 	}
 	return map[string]any{"closed": true}

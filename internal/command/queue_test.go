@@ -27,14 +27,14 @@ func TestInvalidQueueCommandsAreRefused(t *testing.T) {
 		{"count", &command.JoinWaitlist{}},
 		{"count", &command.JoinWaitlist{Count: holdfast.UnitsPerHoldMax + 1}},
 		{"change", &command.SetQueue{}},
-		{"change", &command.SetQueue{Change: command.QueueMessage + 1}},
-		{"message", &command.SetQueue{Change: command.QueueMessage, Message: "two\nlines"}},
-		{"message", &command.SetQueue{Change: command.QueuePause, Message: "a"}},
+		{"change", &command.SetQueue{Change: holdfast.QueueMessage + 1}},
+		{"message", &command.SetQueue{Change: holdfast.QueueMessage, Message: "two\nlines"}},
+		{"message", &command.SetQueue{Change: holdfast.QueuePause, Message: "a"}},
 		{"leaves", &command.JoinBatch{Count: 1, Leaves: make([][32]byte, 1)}},
 		{"leaves", &command.JoinBatch{Leaves: make([][32]byte, holdfast.JoinLeavesMax+1)}},
 		{"offer", &command.JoinWaitlist{Count: 1, WithoutEntry: true}},
-		{"value", &command.SetQueue{Change: command.QueuePause, Value: 1}},
-		{"", &command.SetQueue{Change: command.QueueCeiling, Value: 1}},
+		{"value", &command.SetQueue{Change: holdfast.QueuePause, Value: 1}},
+		{"", &command.SetQueue{Change: holdfast.QueueCeiling, Value: 1}},
 	} {
 		_, err := d.CheckBatch(command.Append(nil, c.c))
 		if c.field == "" && err != nil || c.field != "" && fieldOf(err) != c.field {

@@ -10,7 +10,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/soak"
@@ -386,7 +385,7 @@ func TestPauseAndLostLeaderAreShown(t *testing.T) {
 	s := g.serve(func(c *Config) { c.LeaderTimeout = 0 })
 	b := newBrowser(t)
 	b.join(s)
-	must(t, g.client.SetQueue(t.Context(), g.event, command.QueuePause, 0))
+	must(t, g.client.SetQueue(t.Context(), g.event, holdfast.QueuePause, 0))
 	until(t, "the pause is shown", func() bool { return b.poll(s).Paused })
 	// Advance the frontend's clock by 2 s, so that the cluster seems to have been silent for that long. Repeat if
 	// necessary, because a heartbeat may arrive before the poll.

@@ -130,11 +130,11 @@ func (d *driver) queueCommand(t *rapid.T, id holdfast.EventID, kind string) comm
 	case "admit":
 		return &command.AdvanceQueue{Header: h, Count: one[uint32](t, "count", 0, 1, 2, 9), Target: uint32(between(t, "target", 0, 9)), BusyPermille: 300, ProviderPerMinute: 5}
 	case "set-line":
-		c := &command.SetQueue{Header: h, Change: one(t, "change", command.QueuePause, command.QueueResume, command.QueueResume, command.QueueResume, command.QueueCeiling, command.QueueRate, command.QueueFreeze)}
+		c := &command.SetQueue{Header: h, Change: one(t, "change", holdfast.QueuePause, holdfast.QueueResume, holdfast.QueueResume, holdfast.QueueResume, holdfast.QueueCeiling, holdfast.QueueRate, holdfast.QueueFreeze)}
 		if often(t, "over", 1, 40) {
-			c.Change = command.QueueClose
+			c.Change = holdfast.QueueClose
 		}
-		if c.Change == command.QueueCeiling || c.Change == command.QueueRate {
+		if c.Change == holdfast.QueueCeiling || c.Change == holdfast.QueueRate {
 			c.Value = one[uint32](t, "value", 0, 1, 2, 50)
 		}
 		return c

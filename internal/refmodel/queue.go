@@ -304,11 +304,11 @@ func (m *model) draw(e *modelEvent, c *command.Draw) holdfast.Outcome {
 
 func (m *model) setQueue(e *modelEvent, c *command.SetQueue) holdfast.Outcome {
 	q := e.queue
-	freeze := c.Change == command.QueueFreeze
+	freeze := c.Change == holdfast.QueueFreeze
 	switch {
 	case q == nil:
 		return holdfast.QueueNotOpen
-	case q.state == holdfast.QueueOver && c.Change == command.QueueClose:
+	case q.state == holdfast.QueueOver && c.Change == holdfast.QueueClose:
 		return holdfast.OK
 	case q.state == holdfast.QueueOver:
 		return holdfast.QueueEnded
@@ -319,19 +319,19 @@ func (m *model) setQueue(e *modelEvent, c *command.SetQueue) holdfast.Outcome {
 	}
 	q.changed = true
 	switch c.Change {
-	case command.QueuePause:
+	case holdfast.QueuePause:
 		q.paused = true
-	case command.QueueResume:
+	case holdfast.QueueResume:
 		q.paused = false
-	case command.QueueCeiling:
+	case holdfast.QueueCeiling:
 		q.ceiling = c.Value
-	case command.QueueRate:
+	case holdfast.QueueRate:
 		q.rate = c.Value
-	case command.QueueFreeze:
+	case holdfast.QueueFreeze:
 		if q.state == holdfast.QueueOpen {
 			m.freeze(e)
 		}
-	case command.QueueClose:
+	case holdfast.QueueClose:
 		q.state = holdfast.QueueOver
 	}
 	m.updateTurnClock(e)

@@ -60,8 +60,8 @@ func (s *transcript) proof(name string) command.Proof {
 	return p
 }
 
-var queueChanges = map[string]command.QueueChange{"pause-queue": command.QueuePause, "resume-queue": command.QueueResume, "ceiling": command.QueueCeiling, "rate": command.QueueRate,
-	"freeze": command.QueueFreeze, "end-queue": command.QueueClose}
+var queueChanges = map[string]holdfast.QueueChange{"pause-queue": holdfast.QueuePause, "resume-queue": holdfast.QueueResume, "ceiling": holdfast.QueueCeiling, "rate": holdfast.QueueRate,
+	"freeze": holdfast.QueueFreeze, "end-queue": holdfast.QueueClose}
 
 // parseQueue parses a queue command. It returns nil if verb is not a queue command.
 func (s *transcript) parseQueue(h command.Header, verb string, args []string) command.Command {

@@ -19,7 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/cmd/internal/resources"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
@@ -216,7 +216,7 @@ func (d *demonstration) measureSale(ctx context.Context, m *measurements, f *min
 			if d.measureWhenMostlySold(watching, m); f.short && m.mostlySoldSeats > 0 {
 				// With --short, the run ends once 90% of the seats are sold, so close the queue. If that fails, the
 				// sale simply runs to its end.
-				_ = d.client.SetQueue(watching, d.event.EventRef, command.QueueClose, 0)
+				_ = d.client.SetQueue(watching, d.event.EventRef, holdfast.QueueClose, 0)
 				// Wait for frontends and the CDN to see the closed queue.
 				timing.Sleep(watching, 2*time.Second)
 				d.crowd.Reload()

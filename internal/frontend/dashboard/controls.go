@@ -8,7 +8,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 )
 
@@ -61,11 +60,11 @@ func resumeSale(req *request) (string, error) {
 
 func pauseQueue(req *request) (string, error) {
 	return "Admission is paused. Visitors keep their positions.",
-		req.Client.SetQueue(req.Context(), req.Event.EventRef, command.QueuePause, 0)
+		req.Client.SetQueue(req.Context(), req.Event.EventRef, holdfast.QueuePause, 0)
 }
 
 func resumeQueue(req *request) (string, error) {
-	return "Admission continues.", req.Client.SetQueue(req.Context(), req.Event.EventRef, command.QueueResume, 0)
+	return "Admission continues.", req.Client.SetQueue(req.Context(), req.Event.EventRef, holdfast.QueueResume, 0)
 }
 
 func setRate(req *request) (string, error) {
@@ -74,7 +73,7 @@ func setRate(req *request) (string, error) {
 		return "", apierror.Invalid("rate", "give a whole number of visitors per second; nothing was changed")
 	}
 	return "The admission rate is set.",
-		req.Client.SetQueue(req.Context(), req.Event.EventRef, command.QueueRate, uint32(rate))
+		req.Client.SetQueue(req.Context(), req.Event.EventRef, holdfast.QueueRate, uint32(rate))
 }
 
 func setMessage(req *request) (string, error) {

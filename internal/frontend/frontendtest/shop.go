@@ -14,7 +14,6 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend"
 	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
@@ -116,12 +115,12 @@ func (s *Shop) run(ctx context.Context) {
 }
 
 // PauseQueue stops admitting visitors from the waiting room until ResumeQueue is called.
-func (s *Shop) PauseQueue() { s.setPaused(true, command.QueuePause) }
+func (s *Shop) PauseQueue() { s.setPaused(true, holdfast.QueuePause) }
 
 // ResumeQueue resumes admitting visitors from the waiting room.
-func (s *Shop) ResumeQueue() { s.setPaused(false, command.QueueResume) }
+func (s *Shop) ResumeQueue() { s.setPaused(false, holdfast.QueueResume) }
 
-func (s *Shop) setPaused(paused bool, change command.QueueChange) {
+func (s *Shop) setPaused(paused bool, change holdfast.QueueChange) {
 	s.tb.Helper()
 	s.mu.Lock()
 	defer s.mu.Unlock()

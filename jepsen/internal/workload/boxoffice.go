@@ -10,7 +10,6 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
 )
 
@@ -31,7 +30,7 @@ var boxOffice = Workload{
 				load.boxOfficeStep(random)
 				time.Sleep(100 * time.Millisecond)
 			}
-			load.setQueue(command.QueueResume, 0) // the last step may have left the queue paused
+			load.setQueue(holdfast.QueueResume, 0) // the last step may have left the queue paused
 		})
 		return load, nil
 	},
@@ -60,13 +59,13 @@ func (load *visitLoad) boxOfficeStep(random *rand.Rand) {
 	case n < 12:
 		load.dispute(random)
 	case n < 13:
-		load.setQueue(command.QueuePause, 0)
+		load.setQueue(holdfast.QueuePause, 0)
 		time.Sleep(200 * time.Millisecond)
-		load.setQueue(command.QueueResume, 0)
+		load.setQueue(holdfast.QueueResume, 0)
 	case n < 15:
-		load.setQueue(command.QueueCeiling, uint32(20+random.IntN(40)))
+		load.setQueue(holdfast.QueueCeiling, uint32(20+random.IntN(40)))
 	case n < 17:
-		load.setQueue(command.QueueRate, uint32(random.IntN(3))*20)
+		load.setQueue(holdfast.QueueRate, uint32(random.IntN(3))*20)
 	default:
 		load.retryEffects()
 	}
@@ -75,7 +74,7 @@ func (load *visitLoad) boxOfficeStep(random *rand.Rand) {
 // boxOfficeTimeout is the timeout for each of the operator's requests.
 const boxOfficeTimeout = 3 * time.Second
 
-func (load *visitLoad) setQueue(change command.QueueChange, value uint32) {
+func (load *visitLoad) setQueue(change holdfast.QueueChange, value uint32) {
 	ctx, cancel := context.WithTimeout(context.Background(), boxOfficeTimeout)
 	defer cancel()
 	// Faults can make this call fail. If that leaves the queue paused, checkLateAdmission resumes it at the end.

@@ -342,7 +342,7 @@ func (load *visitLoad) checkLateAdmission(ctx context.Context) error {
 	defer cancel()
 	// The queue may still be paused, if a fault kept the simulated organizer from resuming it.
 	var refusal *client.Refusal
-	if err := load.Client.SetQueue(ctx, load.event, command.QueueResume, 0); err != nil && !errors.As(err, &refusal) {
+	if err := load.Client.SetQueue(ctx, load.event, holdfast.QueueResume, 0); err != nil && !errors.As(err, &refusal) {
 		return fmt.Errorf("resume the queue after all faults were healed: %w", err)
 	}
 	key := draw.Leaf(load.event.ID, holdfast.QueueKey{1})
