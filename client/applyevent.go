@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/draw"
@@ -137,44 +136,6 @@ func (c *Client) completePlan(ctx context.Context, p *Plan, refused bool) error 
 	return nil
 }
 
-// Allocate atomically moves seats into an allocation (a pool of seats set aside, for example for the press), or back to
-// holdfast.Public. Allocations are part of the event's spec, so ApplyEvent with the old spec undoes the change.
-//
-// It fails with:
-//   - holdfast.SeatTaken if any seat is held or sold (use ApplyEvent to move those);
-//   - holdfast.Invalid for wheelchair spaces, companion seats and extras such as parking;
-//   - holdfast.EventChanged if someone else changes the spec at the same time.
-func (c *Client) Allocate(ctx context.Context, event EventRef, to holdfast.AllocationIndex, seats ...holdfast.SeatIndex) error {
-	const op = "allocate"
-	e, err := c.Event(ctx, event)
-	if err != nil {
-		return conn.WithOp(op, err)
-	}
-	accessible := func(a holdfast.AllocationIndex) bool {
-		return a != holdfast.Public && a == e.Spec.Accessible.Allocation
-	}
-	if int(to) > len(e.Spec.Allocations) || accessible(to) {
-		return conn.WithOp(op, conn.Invalid("allocation", "it does not exist, or is that of the wheelchair spaces"))
-	}
-	of := e.Layout.Allocations(&e.Spec)
-	for _, u := range seats {
-		if int(u) >= len(of) || accessible(of[u]) || e.Layout.IsExtra(u) {
-			return conn.WithOp(op, conn.Invalid("seats", "%s is no ordinary seat; nothing was changed", e.Layout.Label(u)))
-		}
-		of[u] = to
-	}
-	next := e.Layout.WithAllocations(of)
-	change := &command.PutEvent{MayChangeSeats: true, ExpectedVersion: e.Version, Spec: next, RefuseIfTaken: true}
-	_, err = c.conn().Submit(ctx, op, e.EventRef, change)
-	if refused, ok := errors.AsType[*Refusal](err); ok && refused.Outcome == holdfast.SeatTaken {
-		// Look up which seats are held or sold, so that the error can list them. If the lookup fails, it lists none.
-		states, _ := c.Seats(ctx, e.EventRef)
-		taken := e.Layout.Reallocated(&next, states.Taken)
-		refused.Unavailable = taken[:min(len(taken), command.ResultSeatsMax)]
-	}
-	return err
-}
-
 // ApplyEvent creates the event named in spec, or updates it to match spec. Applying the same spec twice changes
 // nothing, so it is safe to retry after a holdfast.Unknown error. A new event whose Status is eventspec.StatusDraft is
 // hidden from visitors until PublishEvent is called. ApplyEvent never changes the Stage of an existing event.
@@ -272,113 +233,6 @@ func unremovableUnits(e *view.Event, removed map[eventspec.SeatLocation]int, sea
 	}
 	units = slices.DeleteFunc(units, func(u holdfast.SeatIndex) bool { return removed[e.Layout.RemovalKey(u)] == 0 })
 	return units[:min(len(units), command.ResultSeatsMax)]
-}
-
-// PublishEvent makes a draft event visible to visitors and activates its sale schedule. It fails if the event's spec
-// lacks details that buyers need: see eventspec.Spec.MissingFields. Publishing an event again does nothing.
-func (c *Client) PublishEvent(ctx context.Context, event EventRef) error {
-	const op = "publish event"
-	current, err := c.Event(ctx, event)
-	if err != nil {
-		return conn.WithOp(op, err)
-	}
-	if missing := current.Spec.MissingFields(); len(missing) > 0 {
-		return &holdfast.Error{Kind: holdfast.Invalid, Op: op, Field: missing[0],
-			Message: "buyers need to know " + strings.Join(missing, ", ") + ": add this to the event's file and apply it; the event is not published"}
-	}
-	next := current.Spec
-	next.Status = eventspec.StatusPublished
-	_, err = c.correctEvent(ctx, op, &current, next)
-	return err
-}
-
-// CancelEvent permanently cancels a published event. Its sale closes and all holds end immediately. In the background,
-// the shard then refunds every order including fees, and emails its buyer; use Progress to follow this. It is safe to
-// retry.
-func (c *Client) CancelEvent(ctx context.Context, event EventRef) error {
-	const op = "cancel event"
-	current, err := c.Event(ctx, event)
-	if err != nil {
-		return conn.WithOp(op, err)
-	}
-	if current.Spec.Status == eventspec.StatusDraft {
-		return conn.WithOp(op, conn.Invalid("event", "it is a draft that buyers have not seen: delete it instead"))
-	}
-	next := current.Spec
-	next.Status = eventspec.StatusCancelled
-	_, err = c.correctEvent(ctx, op, &current, next)
-	return err
-}
-
-// NewDate is when a postponed event takes place. Use package timezone to construct the times.
-type NewDate struct {
-	Doors, Starts, Ends eventspec.LocalTime // only Starts is required
-	// RefundUntil is the deadline for buyers to return their orders themselves. If zero, only the organizer can refund.
-	RefundUntil eventspec.LocalTime
-}
-
-// PostponeEvent gives an event a new date. Tickets stay valid, and every buyer is emailed; use Progress to follow this.
-// Calling it again with the same times changes nothing and sends no email.
-func (c *Client) PostponeEvent(ctx context.Context, event EventRef, to NewDate) error {
-	const op = "postpone event"
-	current, err := c.Event(ctx, event)
-	if err != nil {
-		return conn.WithOp(op, err)
-	}
-	next := current.Spec
-	d := &next.Details
-	if to.Starts.UnixMs != d.Starts.UnixMs {
-		next.Postponed.FromMs = d.Starts.UnixMs
-	}
-	switch {
-	case next.Status == eventspec.StatusCancelled:
-		return conn.WithOp(op, conn.Invalid("event", "it is cancelled"))
-	case !to.Starts.IsSet() || next.Postponed.FromMs == 0:
-		return conn.WithOp(op, conn.Invalid("starts", "the event needs a date, and the new date must be another one"))
-	}
-	d.Doors, d.Starts, d.Ends, next.Postponed.RefundUntilMs = to.Doors, to.Starts, to.Ends, to.RefundUntil.UnixMs
-	if err := next.Validate(); err != nil {
-		return conn.WithOp(op, err)
-	}
-	_, err = c.correctEvent(ctx, op, &current, next)
-	return err
-}
-
-// DeleteEvent deletes a draft event and all its data, and frees its name for reuse. An event that has been published or
-// on sale cannot be deleted, because buyers may have seen it: close its sale instead. It is safe to retry. If the event
-// is already gone, the error is of kind holdfast.NotFound. Pass the event's ID if its name may be reused before a retry.
-func (c *Client) DeleteEvent(ctx context.Context, event EventRef) error {
-	const op = "delete event"
-	event, err := c.conn().Resolve(ctx, event)
-	if err != nil {
-		return conn.WithOp(op, err)
-	}
-	current, err := c.event(ctx, event, nil)
-	if err != nil {
-		return conn.WithOp(op, err)
-	}
-	defer c.conn().EvictEvent(current.EventRef)
-	next := current.Spec.Deleted()
-	switch {
-	case current.Spec.Status == eventspec.StatusDeleted:
-		// An earlier call may have been interrupted before it freed the name. Check that first, because at cluster
-		// version 2 the directory would also take the name from a newer event.
-		if _, err := c.conn().FindListed(ctx, current.EventRef); err != nil {
-			return conn.WithOp(op, err)
-		}
-	case current.Spec.Published(current.Sale, holdfast.QueueUnopened) || current.Sale != holdfast.SaleDraft || current.Orders > 0:
-		return &Refusal{Op: op, Outcome: holdfast.EventConflict, Version: current.Version, Reason: "only drafts can be deleted, and buyers may have seen this event; close its sale instead"}
-	default:
-		if _, err := c.correctEvent(ctx, op, &current, next); err != nil {
-			return err
-		}
-	}
-	freeName := &command.AssignEvent{Header: command.Header{Event: current.ID}, Spec: next}
-	_, err = c.conn().SubmitToShard(ctx, op, holdfast.Directory, freeName)
-	if errors.Is(err, holdfast.EventUnknown) { // the name is free already, or belongs to a newer event
-		return deletedError(op, current.Name)
-	}
-	return err
 }
 
 // successor adapts spec so that it can replace the event's current settings. The result keeps the current Stage and

@@ -54,7 +54,7 @@ func BenchmarkSingleCallers(b *testing.B) {
 		b.Run(fmt.Sprintf("callers=%d", callers), func(b *testing.B) {
 			cluster, event := floor(b)
 			c := cluster.Client()
-			selections := []command.SeatSelection{{Kind: command.SelectGeneral, Section: 1, Count: 1}}
+			selections := []client.Selection{client.General{Count: 1, Section: "floor"}}
 			var next atomic.Uint64
 			var all sync.WaitGroup
 			b.ReportAllocs()

@@ -185,7 +185,7 @@ func (q *cancellingCaller) settle(event client.EventRef, sold holdfast.Hold) {
 		return nil, q.ReportEffect(ctx, client.EffectReport{CommandID: id, Event: event, Effect: capture.ID, Result: holdfast.EffectDone, Payment: "pi_1", Amount: capture.Amount})
 	})
 	q.call("refund", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
-		r, err := q.Refund(ctx, client.RefundRequest{CommandID: id, Event: event, Order: sold.ID.Order(), Reason: holdfast.RefundBuyer})
+		r, err := q.Refund(ctx, client.RefundRequest{CommandID: id, Event: event, Order: sold.ID.Order(), Reason: holdfast.RefundBuyer, All: true})
 		return r.Effect, err
 	})
 	q.call("dispute", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
@@ -208,9 +208,9 @@ func (q *cancellingCaller) runWaitingRoom() {
 	leaves := []draw.Hash{draw.Leaf(event.ID, entry.Key), draw.Leaf(event.ID, sha256.Sum256([]byte("bob")))}
 	entry.Path = draw.Path(leaves, 0)
 	q.call("join batch", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
-		number, _, err := plumbing.Of(q.Client).JoinBatch(ctx, plumbing.JoinBatchRequest{CommandID: id, Event: event, Count: 2, Root: draw.Root(leaves)})
-		entry.Number = number
-		return number, err
+		result, err := plumbing.Of(q.Client).Submit(ctx, event, &command.JoinBatch{Header: command.Header{ID: id}, Count: 2, Root: draw.Root(leaves)})
+		entry.Number = result.QueueNumber
+		return result.QueueNumber, err
 	})
 	q.plain("change waiting room", event, func(ctx context.Context) error { return q.SetQueue(ctx, event, holdfast.QueueCeiling, 7) })
 	q.plain("draw", event, func(ctx context.Context) error { return q.Draw(ctx, event, holdfast.BeaconRound{}) })
@@ -221,7 +221,7 @@ func (q *cancellingCaller) runWaitingRoom() {
 		turn, err := plumbing.Of(q.Client).StartSession(ctx, p)
 		return turn.Until, err
 	})
-	wants := []command.Command{&command.Hold{Buyer: entry.Key.Buyer(), Selections: wantSeats(1)}}
+	wants := []command.Command{&command.Hold{Buyer: entry.Key.Buyer(), Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{1}}}}}
 	q.call("do", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
 		wants[0].Head().ID = id
 		results, err := plumbing.Of(q.Client).Do(ctx, event, wants, nil)
@@ -234,7 +234,8 @@ func (q *cancellingCaller) runWaitingRoom() {
 		q.t.Error(err)
 	}
 	q.plain("leave waitlist", event, func(ctx context.Context) error {
-		return plumbing.Of(q.Client).LeaveWaitlist(ctx, plumbing.BuyerRef{Event: event, Buyer: entry.Key.Buyer()})
+		_, err := plumbing.Of(q.Client).Submit(ctx, event, &command.LeaveWaitlist{Buyer: entry.Key.Buyer()})
+		return err
 	})
 	q.call("leave waiting room", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
 		p := entry

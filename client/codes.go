@@ -5,18 +5,37 @@ import (
 	"iter"
 	"slices"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/conn"
 	"github.com/holdfast-db/holdfast/internal/query"
 )
 
-// PutCodes creates access codes, or updates the terms of existing ones. It sends them in batches, so after an error
-// only some may have been stored; repeat the call to store the rest. Storing a revoked code again makes it valid. An
-// event can have at most holdfast.CodesPerEventMax codes.
-func (c *Client) PutCodes(ctx context.Context, event EventRef, terms holdfast.CodeTerms, codes ...holdfast.AccessCode) error {
+// PutCodes creates access codes that unlock what scope names, or changes the scope of existing ones. It sends them in
+// batches, so after an error only some may have been stored; repeat the call to store the rest. Storing a revoked code
+// again makes it valid. An event can have at most holdfast.CodesPerEventMax codes.
+func (c *Client) PutCodes(ctx context.Context, event EventRef, scope eventspec.CodeScope, codes ...holdfast.AccessCode) error {
+	const op = "put codes"
+	e, err := c.Event(ctx, event)
+	if err != nil {
+		return conn.WithOp(op, err)
+	}
+	terms, err := e.Layout.CodeTerms(scope)
+	if err != nil {
+		return conn.WithOp(op, err)
+	}
+	return c.putCodes(ctx, op, e.EventRef, terms, codes)
+}
+
+// RevokeCodes makes access codes invalid. Holds and orders that use them stay. It is safe to repeat the call.
+func (c *Client) RevokeCodes(ctx context.Context, event EventRef, codes ...holdfast.AccessCode) error {
+	return c.putCodes(ctx, "revoke codes", event, holdfast.CodeTerms{Revoked: true}, codes)
+}
+
+func (c *Client) putCodes(ctx context.Context, op string, event EventRef, terms holdfast.CodeTerms, codes []holdfast.AccessCode) error {
 	for batch := range slices.Chunk(codes, command.CodesPerCommandMax) {
-		if _, err := c.conn().Submit(ctx, "put codes", event, &command.PutCodes{CodeTerms: terms, Codes: batch}); err != nil {
+		if _, err := c.conn().Submit(ctx, op, event, &command.PutCodes{CodeTerms: terms, Codes: batch}); err != nil {
 			return err
 		}
 	}

@@ -1,21 +1,31 @@
-// Package client is the Go client of a holdfast cluster: it holds and sells seats, runs an event's waiting room (the
-// queue), and reads events, orders and payments. Each event is stored by one shard, a Raft group within the cluster;
-// the client finds the shard and its leader by itself.
+// Package client is the Go client of a holdfast cluster, for shops and organizers: it sets up events, holds and sells
+// seats, and reads and refunds orders. The client finds each event's shard and that shard's leader by itself.
 //
 //	c, err := client.New([]string{"10.0.0.1:7001", "10.0.0.2:7001"})
-//	hold, err := c.Hold(ctx, client.HoldRequest{Event: client.Named("concert"), Buyer: buyer, Selections: seats})
+//	hold, err := c.Hold(ctx, client.HoldRequest{
+//		Event:      client.Named("concert"),
+//		Buyer:      holdfast.BuyerOf("customer 17"),
+//		Selections: []client.Selection{client.Best{Count: 2, Tier: "stalls"}},
+//	})
 //
-// The examples cover every step from creating an event to placing an order. Package testcluster runs a cluster in memory
-// for tests of programs that use this package.
+// A sale is Hold, Quote, BeginPayment and Sell. The package example sells a ticket, and the example PaymentProvider
+// goes on to the captured order. An organizer starts with ApplyEvent and OpenSale.
+//
+// Package holdfast has the types that calls take and return, and package view has an event's state. Describe an event
+// with package eventspec, or load its file with eventfile. Package admin operates the cluster, ticket verifies the
+// codes on tickets, and clienttest runs a cluster in memory for your tests. Visitors pass the waiting room through the
+// HTTP API.
 //
 // # Errors
 //
 // A call returns one of these errors:
 //
-//   - *Refusal: the shard refused the request. Test for the reason with errors.Is(err, holdfast.SeatSold) and the other
-//     values of holdfast.Outcome. A Refusal contains details such as alternative seats.
-//   - *holdfast.Error: the cluster could not decide. Test for the kind with errors.Is(err, holdfast.Unavailable) and the
-//     other values of holdfast.Kind. Except for holdfast.Unknown, nothing was changed.
+//   - *holdfast.Refusal: the shard refused the request. Test for the reason with errors.Is(err, holdfast.SeatSold) and
+//     the other values of holdfast.Outcome. A Refusal contains details such as alternative seats.
+//   - *holdfast.Error: the request is invalid, or the cluster could not decide. Test for the kind with errors.Is(err,
+//     holdfast.Unavailable) and the other values of holdfast.Kind. Except for holdfast.Unknown, nothing was changed.
+//
+// If an event, hold or order does not exist, errors.Is(err, holdfast.NotFound) is true for either.
 //
 // holdfast.Unknown means that the command was sent and the answer did not arrive in time, so it may have been executed.
 // The error's Command field has the command's id. Repeat the request with that id: it is executed at most once, and the
@@ -41,7 +51,6 @@
 //
 // # Concurrency
 //
-// A Client is safe for concurrent use. For each shard it has one connection with a bounded queue: a goroutine packs the
-// queued commands of all callers into batches for the shard's leader, so concurrent calls share round trips. Another
-// goroutine receives the results. Close stops all goroutines and waits for them.
+// A Client is safe for concurrent use. Concurrent calls share round trips, so use one Client for the whole process.
+// Close stops its goroutines and waits for them.
 package client

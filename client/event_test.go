@@ -5,12 +5,14 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/testcluster"
+	"github.com/holdfast-db/holdfast/internal/timezone"
 )
 
 func TestApplyEventCreatesAndChanges(t *testing.T) {
@@ -225,4 +227,23 @@ func TestCapacityGoesDownAndUpDuringTheSale(t *testing.T) {
 		t.Error(err)
 	}
 	free(31)
+}
+
+func TestPostponedTimesKeepTheirClockTime(t *testing.T) {
+	cluster, spec := testcluster.New(t, testcluster.Config{}), hall("evening", 10, 10)
+	spec.TimeZone.Name, spec.Details.Starts.UnixMs = "Europe/Berlin", time.Date(2040, 1, 1, 0, 0, 0, 0, time.UTC).UnixMilli()
+	event, c := cluster.LoadEvent(spec), cluster.Client()
+	at := func(hour, minute int) time.Time { return time.Date(2040, 10, 28, hour, minute, 0, 0, time.UTC) }
+	inBerlin := func(t time.Time) time.Time { return timezone.In(t.UnixMilli(), "Europe/Berlin") }
+	// The clocks go back in that night, so 02:30 occurs twice.
+	must(t, c.PostponeEvent(t.Context(), event,
+		client.NewDate{Doors: inBerlin(at(0, 30)), Starts: inBerlin(at(19, 0)), Ends: at(21, 0)}))
+	e, err := c.Event(t.Context(), event)
+	must(t, err)
+	d := e.Spec.Details
+	if d.Doors != (eventspec.LocalTime{UnixMs: at(0, 30).UnixMilli()}) ||
+		d.Starts != (eventspec.LocalTime{UnixMs: at(19, 0).UnixMilli(), Local: "2040-10-28 20:00"}) ||
+		d.Ends != (eventspec.LocalTime{UnixMs: at(21, 0).UnixMilli()}) {
+		t.Errorf("doors %v, start %v, end %v", d.Doors, d.Starts, d.Ends)
+	}
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
@@ -22,8 +21,8 @@ func ExampleClient_CancelEvent() {
 	cluster := clienttest.New(clienttest.Config{})
 	defer cluster.Close()
 	event, c := cluster.LoadEvent(spec), cluster.Client(identity.Operator)
-	hold, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{1},
-		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{0}}}})
+	hold, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerOf("ada"),
+		Selections: []client.Selection{client.SeatIndexes{0}}})
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -32,7 +31,7 @@ func ExampleClient_CancelEvent() {
 		log.Fatal(err)
 	}
 
-	autumn := eventspec.LocalTime{UnixMs: time.Date(2040, 9, 18, 19, 0, 0, 0, time.UTC).UnixMilli()}
+	autumn := time.Date(2040, 9, 18, 19, 0, 0, 0, time.UTC)
 	err = errors.Join(
 		c.ReseatOrder(ctx, client.ReseatRequest{Event: event, Order: order.ID, From: order.Seats, To: []holdfast.SeatIndex{3}}),
 		c.PostponeEvent(ctx, event, client.NewDate{Starts: autumn}),
@@ -50,14 +49,14 @@ func ExampleClient_CancelEvent() {
 }
 
 // This example shows a buyer what two seats at 25.00 cost with a fee of 2.00 each, and how long they stay reserved.
-func ExampleEvent_HoldTotal() {
+func ExampleClient_Event() {
 	ctx, spec := context.Background(), concert
 	spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_1", FeePerUnitMinor: 2_00}
 	cluster := clienttest.New(clienttest.Config{})
 	defer cluster.Close()
 	ref, c := cluster.LoadEvent(spec), cluster.Client(identity.Operator)
-	hold, err := c.Hold(ctx, client.HoldRequest{Event: ref, Buyer: holdfast.BuyerID{1},
-		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{0, 1}}}})
+	hold, err := c.Hold(ctx, client.HoldRequest{Event: ref, Buyer: holdfast.BuyerOf("ada"),
+		Selections: []client.Selection{client.SeatIndexes{0, 1}}})
 	if err != nil {
 		log.Fatal(err)
 	}

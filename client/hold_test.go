@@ -3,6 +3,7 @@ package client_test
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -41,8 +42,8 @@ func eveningOn(t *testing.T, members int) (*testcluster.Cluster, client.EventRef
 	return cluster, cluster.LoadEvent(hall("evening", 10, 10)), cluster.Client()
 }
 
-func wantSeats(seats ...holdfast.SeatIndex) []command.SeatSelection {
-	return []command.SeatSelection{{Kind: command.SelectSeats, Seats: seats}}
+func wantSeats(seats ...holdfast.SeatIndex) []client.Selection {
+	return []client.Selection{client.SeatIndexes(seats)}
 }
 
 func must(t testing.TB, err error) {
@@ -200,7 +201,7 @@ func TestExpiredIDIsReplacedOnce(t *testing.T) {
 		t.Errorf("the hold %+v has Repeated set", h)
 	}
 	cluster.Advance(2 * time.Minute)
-	results, err := plumbing.Of(c).Do(t.Context(), event, []command.Command{&command.Hold{Buyer: holdfast.BuyerID{3}, Selections: wantSeats(5)}}, nil)
+	results, err := plumbing.Of(c).Do(t.Context(), event, []command.Command{&command.Hold{Buyer: holdfast.BuyerID{3}, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{5}}}}}, nil)
 	if err != nil || results[0].Outcome != holdfast.OK {
 		t.Errorf("a batch returned %+v, %v", results, err)
 	}
@@ -271,10 +272,11 @@ func TestTemporaryErrorsAreRetried(t *testing.T) {
 
 func TestMalformedCommandIsNotSent(t *testing.T) {
 	_, event, c := evening(t)
-	for name, selections := range map[string][]command.SeatSelection{
+	for name, selections := range map[string][]client.Selection{
 		"no wants":                  nil,
-		"a selection of zero units": {{Kind: command.SelectGeneral, Section: 1}},
-		"too many selections":       make([]command.SeatSelection, 300),
+		"a selection of zero units": {client.General{}},
+		"too many selections":       slices.Repeat(wantSeats(1), 300),
+		"too many seats in all":     slices.Repeat(wantSeats(make([]holdfast.SeatIndex, 60)...), 2),
 		"too many seats":            wantSeats(make([]holdfast.SeatIndex, 300)...),
 	} {
 		if _, err := c.Hold(t.Context(), client.HoldRequest{Event: event, Buyer: anna, Selections: selections}); !errors.Is(err, holdfast.Invalid) {
@@ -304,7 +306,7 @@ func TestConcurrentCallersGetTheirOwnOutcomes(t *testing.T) {
 			if side == 1 {
 				ref = other
 			}
-			h, err := c.Hold(t.Context(), client.HoldRequest{Event: ref, Buyer: holdfast.BuyerID{byte(i), byte(i >> 8)}, Selections: wantSeats(seat)})
+			h, err := c.Hold(t.Context(), client.HoldRequest{Event: ref, Buyer: holdfast.BuyerID{byte(i), byte(i >> 8), 1}, Selections: wantSeats(seat)})
 			if err == nil && h.Seats[0] != seat || err != nil && !errors.Is(err, holdfast.SeatHeld) {
 				t.Errorf("caller %d got %+v, %v", i, h, err)
 			}
@@ -330,7 +332,7 @@ func TestConcurrentCallersGetTheirOwnOutcomes(t *testing.T) {
 
 func TestDoReturnsOneOutcomePerCommand(t *testing.T) {
 	_, event, c := evening(t)
-	first, second := &command.Hold{Buyer: anna, Selections: wantSeats(1)}, &command.Hold{Buyer: bert, Selections: wantSeats(1)}
+	first, second := &command.Hold{Buyer: anna, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{1}}}}, &command.Hold{Buyer: bert, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{1}}}}
 	cmds := []command.Command{first, second}
 	results, err := plumbing.Of(c).Do(t.Context(), event, cmds, nil)
 	if err != nil || results[0].Outcome != holdfast.OK || results[1].Outcome != holdfast.SeatHeld {

@@ -5,6 +5,7 @@ import (
 	"iter"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/conn"
 	"github.com/holdfast-db/holdfast/internal/query"
 )
@@ -28,4 +29,36 @@ func (c *Client) OrdersOf(ctx context.Context, event EventRef, mailHash holdfast
 // OrdersWithCode is like Orders, but returns only the orders placed with the given access code.
 func (c *Client) OrdersWithCode(ctx context.Context, event EventRef, code holdfast.AccessCode) iter.Seq2[holdfast.Order, error] {
 	return conn.Items(ctx, c.conn(), event, query.Orders, query.OrdersRequest{Code: &code}, conn.Latest)
+}
+
+// MailOrder emails the buyer the current state of the order and a link to the tickets. It is refused with
+// holdfast.OrderWithoutMail if the order has no email address.
+//
+// Pass a zero mailHash to use the order's current address. To change the address, store the new one with PutPerson and
+// pass its MailHash. Changing the address invalidates the links in earlier emails: see Order.TicketVersion.
+func (c *Client) MailOrder(ctx context.Context, event EventRef, id holdfast.OrderID, mailHash holdfast.MailHash) error {
+	_, err := c.conn().Submit(ctx, "mail order", event, &command.MailOrder{Order: id, MailHash: mailHash})
+	return err
+}
+
+// ReseatRequest asks to move tickets of an order to different seats.
+type ReseatRequest struct {
+	CommandID holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
+	Event     EventRef
+	Order     holdfast.OrderID
+	From, To  []holdfast.SeatIndex // the ticket for seat From[i] moves to seat To[i]
+	Block     bool                 // take the old seats off sale
+}
+
+// ReseatOrder atomically moves tickets of an order to other seats, and emails the buyer. Tickets keep their prices,
+// even in a different tier. If one of the new seats is not free, it returns a *Refusal with holdfast.SeatTaken that
+// lists the seat.
+func (c *Client) ReseatOrder(ctx context.Context, req ReseatRequest) error {
+	const op = "move order"
+	if len(req.From) == 0 || len(req.From) != len(req.To) || len(req.From) > holdfast.UnitsPerHoldMax {
+		return conn.WithOp(op, conn.Invalid("seats", "%d old and %d new seats; give one new seat for each old one", len(req.From), len(req.To)))
+	}
+	_, err := c.conn().Submit(ctx, op, req.Event,
+		&command.ReseatOrder{Header: command.Header{ID: req.CommandID}, Order: req.Order, From: req.From, To: req.To, Block: req.Block})
+	return err
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/testcluster"
 )
@@ -23,12 +24,12 @@ func joined(t *testing.T, c *client.Client, event client.EventRef, names ...stri
 		entries[i] = plumbing.QueueEntryRef{Event: event, Key: sha256.Sum256([]byte(name))}
 		leaves[i] = draw.Leaf(event.ID, entries[i].Key)
 	}
-	base, logPosition, err := plumbing.Of(c).JoinBatch(t.Context(), plumbing.JoinBatchRequest{Event: event, Count: len(names), Root: draw.Root(leaves)})
-	if err != nil || logPosition.Index == 0 {
-		t.Fatalf("JoinBatch returned %+v, %v", logPosition, err)
+	first, err := plumbing.Of(c).Submit(t.Context(), event, &command.JoinBatch{Count: uint16(len(names)), Root: draw.Root(leaves)})
+	if err != nil || first.LogPosition.Index == 0 {
+		t.Fatalf("JoinBatch returned %+v, %v", first.LogPosition, err)
 	}
 	for i := range entries {
-		entries[i].Number, entries[i].Path = base+holdfast.QueueNumber(i), draw.Path(leaves, i)
+		entries[i].Number, entries[i].Path = first.QueueNumber+holdfast.QueueNumber(i), draw.Path(leaves, i)
 	}
 	return entries
 }
@@ -59,9 +60,9 @@ func TestQueueEntryLeadsToOrder(t *testing.T) {
 		t.Errorf("before the queue opens: %+v, %v", l, err)
 	}
 	must(t, c.OpenQueue(ctx, event))
-	early := plumbing.JoinBatchRequest{Event: event, Count: 1, Root: draw.Hash{1}}
+	early := &command.JoinBatch{Count: 1, Root: draw.Hash{1}}
 	var refused *client.Refusal
-	if _, _, err := plumbing.Of(c).JoinBatch(ctx, early); !errors.Is(err, holdfast.QueueNotOpen) || !errors.As(err, &refused) || refused.RetryAfter != time.Hour {
+	if _, err := plumbing.Of(c).Submit(ctx, event, early); !errors.Is(err, holdfast.QueueNotOpen) || !errors.As(err, &refused) || refused.RetryAfter != time.Hour {
 		t.Errorf("joining an hour too early returned %v", err)
 	}
 	cluster.SetWall(start.Add(time.Hour))
@@ -159,24 +160,24 @@ func TestQueueIsPausedLimitedLeftAndClosed(t *testing.T) {
 	if _, err := plumbing.Of(c).StartSession(ctx, entries[0]); !errors.Is(err, holdfast.QueueEntryUsed) {
 		t.Errorf("starting a session after leaving returned %v", err)
 	}
-	request := plumbing.JoinWaitlistRequest{QueueEntryRef: entries[1], Count: 2, Section: holdfast.AnySection, Tier: holdfast.AnyTier}
-	if _, err := plumbing.Of(c).JoinWaitlist(ctx, request); !errors.Is(err, holdfast.WaitlistNotNeeded) {
+	request := command.JoinWaitlist{Proof: entries[1].Proof(), Count: 2, Section: holdfast.AnySection, Tier: holdfast.AnyTier}
+	if _, err := plumbing.Of(c).SubmitFor(ctx, client.HoldRef{Event: event}, &request); !errors.Is(err, holdfast.WaitlistNotNeeded) {
 		t.Errorf("joining the waitlist while seats are free returned %v", err)
 	}
 	request.Count = 0
-	if _, err := plumbing.Of(c).JoinWaitlist(ctx, request); !errors.Is(err, holdfast.Invalid) {
+	if _, err := plumbing.Of(c).SubmitFor(ctx, client.HoldRef{Event: event}, &request); !errors.Is(err, holdfast.Invalid) {
 		t.Errorf("joining the waitlist for zero seats returned %v", err)
 	}
-	if err := plumbing.Of(c).LeaveWaitlist(ctx, plumbing.BuyerRef{Event: event, Buyer: entries[1].Key.Buyer()}); err != nil {
+	if _, err := plumbing.Of(c).Submit(ctx, event, &command.LeaveWaitlist{Buyer: entries[1].Key.Buyer()}); err != nil {
 		t.Errorf("leaving the waitlist without an entry returned %v", err)
 	}
 	if err := c.SetQueue(ctx, event, holdfast.QueueClose, 0); err != nil {
 		t.Errorf("closing the queue returned %v", err)
 	}
-	if _, _, err := plumbing.Of(c).JoinBatch(ctx, plumbing.JoinBatchRequest{Event: event, Count: 1, Root: draw.Hash{1}}); !errors.Is(err, holdfast.QueueEnded) {
+	if _, err := plumbing.Of(c).Submit(ctx, event, &command.JoinBatch{Count: 1, Root: draw.Hash{1}}); !errors.Is(err, holdfast.QueueEnded) {
 		t.Errorf("joining a closed queue returned %v", err)
 	}
-	if _, _, err := plumbing.Of(c).JoinBatch(ctx, plumbing.JoinBatchRequest{Event: event}); !errors.Is(err, holdfast.Invalid) {
+	if _, err := plumbing.Of(c).Submit(ctx, event, &command.JoinBatch{}); !errors.Is(err, holdfast.Invalid) {
 		t.Errorf("joining with 0 entries returned %v", err)
 	}
 }

@@ -9,20 +9,26 @@ import (
 	"github.com/holdfast-db/holdfast/internal/query"
 )
 
-// PutUser adds a user to an organization, or changes the user's role. To remove a user, set the role to
-// holdfast.NoRole; tokens already issued to that user stay valid for up to 15 minutes. The last call wins, so a
-// retry overwrites a change that someone else made to this user in between.
+// PutUser adds a user to an organization, or changes the user's role. The last call wins, so a retry overwrites a change
+// that someone else made to this user in between.
 func (c *Client) PutUser(ctx context.Context, u holdfast.User) error {
-	_, err := c.conn().SubmitToShard(ctx, "put user", holdfast.Directory, &command.PutUser{User: u})
+	const op = "put user"
+	if u.Role == holdfast.NoRole {
+		return conn.WithOp(op, conn.Invalid("role", "it is missing; to remove a user, call RemoveUser"))
+	}
+	_, err := c.conn().SubmitToShard(ctx, op, holdfast.Directory, &command.PutUser{User: u})
+	return err
+}
+
+// RemoveUser removes the user with this email address from an organization. Tokens already issued to that user stay
+// valid for up to 15 minutes.
+func (c *Client) RemoveUser(ctx context.Context, organization, mail string) error {
+	removed := holdfast.User{Organization: organization, Mail: mail, Role: holdfast.NoRole}
+	_, err := c.conn().SubmitToShard(ctx, "remove user", holdfast.Directory, &command.PutUser{User: removed})
 	return err
 }
 
 // Users returns the users of an organization, or of all organizations if the name is empty.
 func (c *Client) Users(ctx context.Context, organization string) ([]holdfast.User, error) {
 	return conn.AskShard(ctx, c.conn(), holdfast.Directory, query.Users, query.UsersRequest{Organization: organization}, conn.Latest)
-}
-
-// UsersByMail returns one User for each organization in which this email address has a role.
-func (c *Client) UsersByMail(ctx context.Context, mail string) ([]holdfast.User, error) {
-	return conn.AskShard(ctx, c.conn(), holdfast.Directory, query.Users, query.UsersRequest{Mail: mail}, conn.Latest)
 }

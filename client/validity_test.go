@@ -62,7 +62,7 @@ func TestClientAdoptsEarlierClockAfterRestore(t *testing.T) {
 	c.SawClock(event.Shard, ahead)
 	hold(t, c, event, bert, 2)
 	c.SawClock(event.Shard, ahead)
-	results, err := plumbing.Of(c).Do(t.Context(), event, []command.Command{&command.Hold{Buyer: holdfast.BuyerID{3}, Selections: wantSeats(5)}}, nil)
+	results, err := plumbing.Of(c).Do(t.Context(), event, []command.Command{&command.Hold{Buyer: holdfast.BuyerID{3}, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{5}}}}}, nil)
 	if err != nil || results[0].Outcome != holdfast.OK {
 		t.Errorf("a batch returned %+v, %v", results, err)
 	}

@@ -50,7 +50,7 @@ func TestWatchMatchesSeatMap(t *testing.T) {
 	cluster, event, c := eveningOn(t, 3)
 	w := watch(t, c, event, 0)
 	for seat := range holdfast.SeatIndex(6) {
-		hold(t, c, event, holdfast.BuyerID{byte(seat)}, seat)
+		hold(t, c, event, holdfast.BuyerID{byte(seat), 1}, seat)
 		if seat%2 == 1 {
 			cluster.EndWatches()
 			cluster.StepDown()

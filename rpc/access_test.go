@@ -164,7 +164,7 @@ func TestEdgeFrontendCannotActAsOperator(t *testing.T) {
 		for what, try := range map[string]func() error{
 			"pause the sale": func() error { return edge.PauseSale(ctx, event) },
 			"refund": func() error {
-				_, err := edge.Refund(ctx, client.RefundRequest{Event: event, Order: h.ID.Order(), Reason: holdfast.RefundOrganizer})
+				_, err := edge.Refund(ctx, client.RefundRequest{Event: event, Order: h.ID.Order(), Reason: holdfast.RefundOrganizer, All: true})
 				return err
 			},
 			"all access codes": func() error { return firstError(edge.Codes(ctx, event)) },

@@ -17,7 +17,6 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/memcluster"
 	"github.com/holdfast-db/holdfast/node"
 	"github.com/holdfast-db/holdfast/rpc"
@@ -175,6 +174,6 @@ func concert(seats uint16) eventspec.Spec {
 		HoldRules: eventspec.HoldRules{SkipCoolDown: true}}
 }
 
-func wantSeats(seats ...holdfast.SeatIndex) []command.SeatSelection {
-	return []command.SeatSelection{{Kind: command.SelectSeats, Seats: seats}}
+func wantSeats(seats ...holdfast.SeatIndex) []client.Selection {
+	return []client.Selection{client.SeatIndexes(seats)}
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // filler generates test values in which every exported field, including nested ones, has a distinct value. This exposes
@@ -55,19 +54,16 @@ func init() {
 		reflect.TypeFor[error]():               func(f *filler) any { return fmt.Errorf("cause %d", f.next()) },
 		// Fields are filled in the order of their declaration, and each Clock is earlier than the one before. So a test
 		// case must declare its deadlines before the current time, which puts them in the future.
-		reflect.TypeFor[holdfast.Clock]():      func(f *filler) any { return holdfast.Clock(1e12 - 1_234_567*f.next()) },
-		reflect.TypeFor[holdfast.ShardID]():    func(f *filler) any { return holdfast.ShardID(1 + f.next()%shardsMax) },
-		reflect.TypeFor[holdfast.SaleKind]():   oneOf(holdfast.SoldByPayment, holdfast.SoldWithoutCharge, holdfast.SoldByInvoice),
+		reflect.TypeFor[holdfast.Clock]():       func(f *filler) any { return holdfast.Clock(1e12 - 1_234_567*f.next()) },
+		reflect.TypeFor[holdfast.ShardID]():     func(f *filler) any { return holdfast.ShardID(1 + f.next()%shardsMax) },
+		reflect.TypeFor[holdfast.SaleKind]():    oneOf(holdfast.SoldByPayment, holdfast.SoldWithoutCharge, holdfast.SoldByInvoice),
 		reflect.TypeFor[holdfast.QueueChange](): oneOf(holdfast.QueueCeiling, holdfast.QueueRate),
 		reflect.TypeFor[time.Duration](): func(f *filler) any {
 			return time.Duration(f.next()) * time.Millisecond
 		},
 		reflect.TypeFor[time.Time](): func(f *filler) any { return time.UnixMilli(1e12 + int64(f.next())) },
-		reflect.TypeFor[[]command.SeatSelection](): func(f *filler) any {
-			return []command.SeatSelection{{Kind: command.SelectSeats, Seats: filled[[]holdfast.SeatIndex](f)},
-				{Kind: command.SelectBest, Section: filled[holdfast.SectionIndex](f), Tier: filled[holdfast.TierIndex](f),
-					Count: 3, Adjacent: f.flag()},
-				{Kind: command.SelectGeneral, Section: filled[holdfast.SectionIndex](f), Count: 4}}
+		reflect.TypeFor[[]client.Selection](): func(f *filler) any {
+			return []client.Selection{filled[client.SeatIndexes](f), filled[client.SeatIndexes](f)}
 		},
 		// A minimal eventspec.Spec is enough here, because package command tests the encoding of all its fields.
 		reflect.TypeFor[*eventspec.Spec](): func(f *filler) any { s := filled[eventspec.Spec](f); return &s },

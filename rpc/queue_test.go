@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/query"
 )
@@ -33,9 +34,11 @@ func TestQueueFromOpeningToSession(t *testing.T) {
 		entry := plumbing.QueueEntryRef{Event: event, Key: sha256.Sum256([]byte("ann"))}
 		other := draw.Leaf(event.ID, sha256.Sum256([]byte("bob")))
 		leaves := []draw.Hash{draw.Leaf(event.ID, entry.Key), other}
-		if entry.Number, _, err = plumbing.Of(c).JoinBatch(ctx, plumbing.JoinBatchRequest{Event: event, Count: 2, Root: draw.Root(leaves)}); err != nil {
+		joined, err := plumbing.Of(c).Submit(ctx, event, &command.JoinBatch{Count: 2, Root: draw.Root(leaves)})
+		if err != nil {
 			t.Fatal(err)
 		}
+		entry.Number = joined.QueueNumber
 		entry.Path = draw.Path(leaves, 0)
 		time.Sleep(20 * time.Second)
 		for _, opts := range [][]client.ReadOption{nil, {client.AllowStale()}} {
@@ -100,7 +103,7 @@ func TestAdmissionFollowsTheReportsOfFrontends(t *testing.T) {
 		must(t, err)
 		report := query.LatencyReport{Event: applied.EventRef, Frontend: "f1", Holds: 10, Hold: 5 * time.Millisecond, OrdersPerMinute: 60}
 		err = errors.Join(c.OpenQueue(ctx, report.Event), c.Draw(ctx, report.Event, holdfast.BeaconRound{}), c.OpenSale(ctx, report.Event))
-		if _, _, failed := plumbing.Of(c).JoinBatch(ctx, plumbing.JoinBatchRequest{Event: report.Event, Count: 4000, Root: [32]byte{1}}); err != nil || failed != nil {
+		if _, failed := plumbing.Of(c).Submit(ctx, report.Event, &command.JoinBatch{Count: 4000, Root: [32]byte{1}}); err != nil || failed != nil {
 			t.Fatal(err, failed)
 		}
 		after := func(seconds int) holdfast.Queue {

@@ -83,7 +83,7 @@ type submitter struct {
 func (p *submitter) holdAndRelease(rounds int) {
 	buyer := holdfast.BuyerID{byte(p.seat) + 1}
 	for round := range rounds {
-		held := p.decide(round, &command.Hold{Buyer: buyer, Selections: wantSeats(p.seat)})
+		held := p.decide(round, &command.Hold{Buyer: buyer, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{p.seat}}}})
 		if held.Outcome != holdfast.OK {
 			p.t.Errorf("seat %d, round %d: the hold gave %v", p.seat, round, held.Outcome)
 			return

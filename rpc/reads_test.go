@@ -3,6 +3,7 @@ package rpc_test
 import (
 	"bytes"
 	"context"
+	"errors"
 	"reflect"
 	"slices"
 	"strings"
@@ -146,7 +147,7 @@ func TestAnswersAreAboutTheAuthorizedEvent(t *testing.T) {
 		if blob, err := plumbing.Of(c).Person(ctx, own, sold); err != nil || blob != nil {
 			t.Errorf("the person of another event reads %q, %v", blob, err)
 		}
-		if q, err := c.Quote(ctx, own, sold, holdfast.PromoCode{}); err != nil || q.Refused != holdfast.HoldUnknown {
+		if q, err := c.Quote(ctx, own, sold, holdfast.PromoCode{}); !errors.Is(err, holdfast.HoldUnknown) || q.Total.AmountMinor != 0 {
 			t.Errorf("the quote of another event reads %+v, %v", q, err)
 		}
 		for _, read := range query.All() {

@@ -45,16 +45,30 @@ func plain[Q any](ask func(*client.Client, context.Context, Q) error) func(*clie
 
 func nothing[Q any](Q, decided) struct{} { return struct{}{} }
 
+// byIndex returns the command's form of selections that are all client.SeatIndexes. Package client tests names.
+func byIndex(selections []client.Selection) (all []command.SeatSelection) {
+	for _, s := range selections {
+		all = append(all, command.SeatSelection{Kind: command.SelectSeats, Seats: s.(client.SeatIndexes)})
+	}
+	return all
+}
+
 // testHolds covers the commands of buyers.
 func testHolds(t *testing.T, w *wire) {
-	claims(t, w, (*client.Client).Hold, func(q client.HoldRequest) command.Command {
-		return &command.Hold{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindHold, q.Buyer, holdfast.HoldID{}), Buyer: q.Buyer, Allocation: q.Allocation, Selections: q.Selections, Code: q.Code}
+	claims(t, w, func(c *client.Client, ctx context.Context, q client.HoldRequest) (holdfast.Hold, error) {
+		q.Allocation = ""
+		return c.Hold(ctx, q)
+	}, func(q client.HoldRequest) command.Command {
+		return &command.Hold{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindHold, q.Buyer, holdfast.HoldID{}), Buyer: q.Buyer, Selections: byIndex(q.Selections), Code: q.Code}
 	}, func(q client.HoldRequest, d decided) holdfast.Hold {
 		return heldBy(q.Event, q.Buyer, holdfast.HoldHeld, d)
 	})
-	claims(t, w, (*client.Client).Swap, func(q client.SwapRequest) command.Command {
-		return &command.Swap{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindSwap, q.Buyer, q.Hold), Buyer: q.Buyer, Hold: q.Hold, Allocation: q.Allocation,
-			Selections: q.Selections, Code: q.Code}
+	claims(t, w, func(c *client.Client, ctx context.Context, q client.SwapRequest) (holdfast.Hold, error) {
+		q.Allocation = ""
+		return c.Swap(ctx, q)
+	}, func(q client.SwapRequest) command.Command {
+		return &command.Swap{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindSwap, q.Buyer, q.Hold), Buyer: q.Buyer, Hold: q.Hold,
+			Selections: byIndex(q.Selections), Code: q.Code}
 	}, func(q client.SwapRequest, d decided) holdfast.Hold {
 		return heldBy(q.Event, q.Buyer, holdfast.HoldHeld, d)
 	})
@@ -131,7 +145,16 @@ func testPayments(t *testing.T, w *wire) {
 	if err := w.client.ReportEffect(t.Context(), long); err != nil {
 		t.Errorf("a code cut within a character was sent as %v", err)
 	}
-	claims(t, w, (*client.Client).Refund, func(q client.RefundRequest) command.Command {
+	seatsOrAll := func(q client.RefundRequest) client.RefundRequest {
+		if q.All {
+			q.Seats = nil
+		}
+		return q
+	}
+	claims(t, w, func(c *client.Client, ctx context.Context, q client.RefundRequest) (client.Refunded, error) {
+		return c.Refund(ctx, seatsOrAll(q))
+	}, func(q client.RefundRequest) command.Command {
+		q = seatsOrAll(q)
 		return &command.Refund{Header: head(q.CommandID, q.Event), Order: q.Order, Reason: q.Reason,
 			ReturnSeats: q.ReturnSeats, Seats: q.Seats, ManualReference: q.ManualReference}
 	}, func(_ client.RefundRequest, d decided) client.Refunded {
@@ -240,9 +263,9 @@ func testQueues(t *testing.T, w *wire) {
 		Root  draw.Hash
 	}
 	claims(t, w, func(c *client.Client, ctx context.Context, q enter) (a entered, err error) {
-		a.First, a.LogPosition, err = plumbing.Of(c).JoinBatch(ctx, plumbing.JoinBatchRequest{CommandID: q.ID, Event: q.Event, Count: int(q.Count),
-			Root: q.Root})
-		return a, err
+		join := &command.JoinBatch{Header: command.Header{ID: q.ID}, Count: uint16(q.Count), Root: q.Root}
+		result, err := plumbing.Of(c).Submit(ctx, q.Event, join)
+		return entered{result.QueueNumber, result.LogPosition}, err
 	}, func(q enter) command.Command {
 		return &command.JoinBatch{Header: head(q.ID, q.Event), Count: uint16(q.Count), Root: q.Root}
 	}, func(_ enter, d decided) entered {
@@ -291,20 +314,6 @@ func testQueues(t *testing.T, w *wire) {
 		return c.SetQueueMessage(ctx, q.Event, q.Message)
 	}), func(q message) command.Command {
 		return &command.SetQueue{Header: head(holdfast.CommandID{}, q.Event), Change: holdfast.QueueMessage, Message: q.Message}
-	}, nothing)
-	count := func(q plumbing.JoinWaitlistRequest) int { return 1 + q.Count%holdfast.UnitsPerHoldMax }
-	offer := func(q plumbing.JoinWaitlistRequest) holdfast.HoldID {
-		return holdfast.NewOfferID(time.Unix(1, 0), [6]byte(q.Offer[:]))
-	}
-	claims(t, w, func(c *client.Client, ctx context.Context, q plumbing.JoinWaitlistRequest) (holdfast.EntryStatus, error) {
-		q.Count, q.Offer = count(q), offer(q)
-		return plumbing.Of(c).JoinWaitlist(ctx, q)
-	}, func(q plumbing.JoinWaitlistRequest) command.Command {
-		return &command.JoinWaitlist{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindFor[command.JoinWaitlist](), q.Key.Buyer(), holdfast.HoldID{}), Proof: proof(q.QueueEntryRef), Section: q.Section,
-			Tier: q.Tier, Count: uint8(count(q)), WithoutEntry: q.WithoutEntry, Offer: offer(q), Person: q.Person}
-	}, func(_ plumbing.JoinWaitlistRequest, d decided) holdfast.EntryStatus { return entryStatusOf(d) })
-	claims(t, w, plain(via(plumbing.Of, plumbing.Client.LeaveWaitlist)), func(q plumbing.BuyerRef) command.Command {
-		return &command.LeaveWaitlist{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindFor[command.LeaveWaitlist](), q.Buyer, holdfast.HoldID{}), Buyer: q.Buyer}
 	}, nothing)
 }
 

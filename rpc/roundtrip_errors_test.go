@@ -35,10 +35,11 @@ func testRefusals(t *testing.T, w *wire) {
 		f := &filler{}
 		in := filled[refused](f)
 		r, q := &in.Decided.Result, in.Q
+		q.Allocation = ""
 		r.Outcome, in.Decided.LogPosition.Shard, in.Decided.LogPosition.Stale = outcome, q.Event.Shard, 0
 		r.Shard = q.Event.Shard // keeps the client on the same shard if the outcome is EventMoved
-		w.decide(t, in.Decided, &command.Hold{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindHold, q.Buyer, holdfast.HoldID{}), Buyer: q.Buyer, Allocation: q.Allocation,
-			Selections: q.Selections, Code: q.Code})
+		w.decide(t, in.Decided, &command.Hold{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindHold, q.Buyer, holdfast.HoldID{}), Buyer: q.Buyer,
+			Selections: byIndex(q.Selections), Code: q.Code})
 		_, err := w.client.Hold(t.Context(), q)
 		var got *client.Refusal
 		if !errors.As(err, &got) || !errors.Is(err, outcome) {
@@ -77,6 +78,7 @@ func testFailures(t *testing.T, w *wire) {
 		w.answers(func(q proto.Message) ([]proto.Message, error) {
 			return []proto.Message{rpc.BatchResult(q.(*api.Batch), holdfast.LogPosition{}, nil, &e)}, nil
 		})
+		in.Q.Allocation = ""
 		_, err = w.client.Hold(t.Context(), in.Q)
 		if !errors.As(err, &got) {
 			t.Fatal(err)

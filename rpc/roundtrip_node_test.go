@@ -137,7 +137,7 @@ func (p *shop) sale() {
 	must(p, c.OpenSale(ctx, p.event))
 	hold := func(count uint8) holdfast.Hold {
 		h, err := c.Hold(ctx, client.HoldRequest{Event: p.event, Buyer: anna,
-			Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: count}}})
+			Selections: []client.Selection{client.General{Count: int(count)}}})
 		must(p, err)
 		return h
 	}
@@ -257,7 +257,7 @@ func (p *shop) money(hold holdfast.HoldID, promo holdfast.PromoCode) {
 			return q
 		})
 	all := view.Effects(1, 100)
-	got, err := collect(c.Effects(ctx, p.event.Shard), 100)
+	got, err := collect(plumbing.Of(c).ShardEffects(ctx, p.event.Shard), 100)
 	must(p, err)
 	for i := range all {
 		all[i].Event.Shard = p.event.Shard
@@ -279,9 +279,9 @@ func (p *shop) queue() {
 	time.Sleep(6 * time.Second)
 	entry := plumbing.QueueEntryRef{Event: p.event, Key: sha256.Sum256([]byte("ann"))}
 	leaves := []draw.Hash{draw.Leaf(p.event.ID, sha256.Sum256([]byte("bob"))), draw.Leaf(p.event.ID, entry.Key)}
-	first, _, err := plumbing.Of(c).JoinBatch(ctx, plumbing.JoinBatchRequest{Event: p.event, Count: 2, Root: draw.Root(leaves)})
+	first, err := plumbing.Of(c).Submit(ctx, p.event, &command.JoinBatch{Count: 2, Root: draw.Root(leaves)})
 	must(p, err)
-	entry.Number, entry.Path = first+1, draw.Path(leaves, 1)
+	entry.Number, entry.Path = first.QueueNumber+1, draw.Path(leaves, 1)
 	time.Sleep(20 * time.Second)
 	_, err = plumbing.Of(c).StartSession(ctx, entry)
 	must(p, err)

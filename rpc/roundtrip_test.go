@@ -52,6 +52,8 @@ var notSet = []exempt{
 	field(func(v *client.Refusal) any { return &v.Field }, "the client compares the descriptions itself"),
 	field(func(v *client.Refusal) any { return &v.Reason }, "as Field"),
 	field(func(v *command.PutEvent) any { return &v.RefuseIfTaken }, "see TestSeatsMoveBetweenAllocations"),
+	field(func(v *client.HoldRequest) any { return &v.Allocation }, "a name: see TestNamesFollowEdits of the client"),
+	field(func(v *client.SwapRequest) any { return &v.Allocation }, "as in HoldRequest"),
 	field(func(v *eventspec.Growth) any { return &v.Section }, "the description has one section"),
 	field(func(v *api.Batch) any { return &v.Traces }, "see TestMonitoredSale of the command line"),
 	field(func(v *api.PersonHoldsResponse) any { return &v.Next }, "only after thousands of keys"),

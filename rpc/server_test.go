@@ -270,7 +270,7 @@ func TestClientSurvivesMemberFailure(t *testing.T) {
 			if seat == 4 {
 				go s.stop(s.leader(event.Shard))
 			}
-			if _, err := c.Hold(t.Context(), client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{byte(seat)}, Selections: wantSeats(seat)}); err != nil {
+			if _, err := c.Hold(t.Context(), client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{byte(seat), 1}, Selections: wantSeats(seat)}); err != nil {
 				t.Fatalf("seat %d: %v", seat, err)
 			}
 			time.Sleep(50 * time.Millisecond)

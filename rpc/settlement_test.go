@@ -9,7 +9,6 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/query"
@@ -19,7 +18,7 @@ import (
 func (s *served) sell(c *client.Client, event client.EventRef, payment string) holdfast.HoldID {
 	s.t.Helper()
 	ctx := s.t.Context()
-	h, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: anna, Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}}})
+	h, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: anna, Selections: []client.Selection{client.General{Count: 1}}})
 	must(s.t, err)
 	if _, err := c.BeginPayment(ctx, client.PaymentRequest{Event: event, Buyer: anna, Hold: h.ID, Attempt: 1, Amount: h.Amount}); err != nil {
 		s.t.Fatal(err)
@@ -113,7 +112,7 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 
 		// The captures that are pending in the outbox must agree with the event's list of payments.
 		owed := 0
-		for e, err := range c.Effects(t.Context(), event.Shard) {
+		for e, err := range plumbing.Of(c).ShardEffects(t.Context(), event.Shard) {
 			if owed++; err != nil || e.Kind != holdfast.EffectCapture {
 				t.Errorf("%+v, %v", e, err)
 			}

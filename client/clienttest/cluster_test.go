@@ -14,7 +14,6 @@ import (
 	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
@@ -59,7 +58,7 @@ func TestOnlyAdvanceExpiresHolds(t *testing.T) {
 		}()
 		event, c, start := cluster.LoadEvent(concert), cluster.Client(identity.Edge), cluster.Now()
 		_, err := c.Hold(t.Context(), client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{1},
-			Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 2}}})
+			Selections: []client.Selection{client.General{Count: 2}}})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -112,7 +112,7 @@ func measureHolds(b *testing.B, c *client.Client, event client.EventRef, what st
 				for tick := time.Now(); tick.Before(end); tick = tick.Add(every) {
 					timing.Sleep(b.Context(), time.Until(tick))
 					began := time.Now()
-					h, err := c.Hold(b.Context(), client.HoldRequest{Event: event, Buyer: backlogBuyer(1<<30 + n), Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}}})
+					h, err := c.Hold(b.Context(), client.HoldRequest{Event: event, Buyer: backlogBuyer(1<<30 + n), Selections: []client.Selection{client.General{Count: 1}}})
 					mu.Lock()
 					took = append(took, time.Since(began))
 					mu.Unlock()

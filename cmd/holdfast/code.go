@@ -51,15 +51,6 @@ func (f *codeFlags) add(c *cobra.Command) {
 	c.Flags().StringArrayVar(&f.seats, "seat", nil, "the codes are good for this seat only, as SECTION/ROW/NUMBER; can be repeated")
 }
 
-func (f *codeFlags) terms(cmd *cobra.Command, e *view.Event) (t holdfast.CodeTerms, err error) {
-	t, err = e.Layout.CodeTerms(eventspec.CodeScope{UsesMax: f.uses, Phase: f.phase, Allocation: f.allocation,
-		PriceType: f.priceType, Seats: f.seats})
-	if err != nil {
-		return t, console.Usage(cmd, "%v", err)
-	}
-	return t, nil
-}
-
 func (a *app) codeCreate() *cobra.Command {
 	var f codeFlags
 	var count int
@@ -138,10 +129,6 @@ func (a *app) putCodes(cmd *cobra.Command, event string, f *codeFlags, codes []s
 	if err != nil {
 		return 0, err
 	}
-	terms, err := f.terms(cmd, &e)
-	if err != nil {
-		return 0, err
-	}
 	revoked := map[holdfast.AccessCode]bool{}
 	for code, err := range c.Codes(cmd.Context(), e.EventRef) {
 		if err != nil {
@@ -158,7 +145,9 @@ func (a *app) putCodes(cmd *cobra.Command, event string, f *codeFlags, codes []s
 	if skipped := len(codes) - len(hashes); skipped > 0 {
 		fmt.Fprintln(a.Err, "! codes that stay revoked:", skipped)
 	}
-	return len(hashes), c.PutCodes(cmd.Context(), e.EventRef, terms, hashes...)
+	scope := eventspec.CodeScope{UsesMax: f.uses, Phase: f.phase, Allocation: f.allocation, PriceType: f.priceType,
+		Seats: f.seats}
+	return len(hashes), c.PutCodes(cmd.Context(), e.EventRef, scope, hashes...)
 }
 
 func (a *app) codeImport() *cobra.Command {
@@ -281,7 +270,7 @@ func (a *app) codeRevoke() *cobra.Command {
 					hashes[i] = eventspec.AccessCodeOf(code)
 				}
 			}
-			err = c.PutCodes(cmd.Context(), cli.ParseEventRef(args[0]), holdfast.CodeTerms{Revoked: true}, hashes...)
+			err = c.RevokeCodes(cmd.Context(), cli.ParseEventRef(args[0]), hashes...)
 			if errors.Is(err, holdfast.CodeInvalid) {
 				return console.Usage(cmd, "the event does not have one of these codes: correct it and repeat the command")
 			}

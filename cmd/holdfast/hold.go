@@ -13,8 +13,6 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/view"
-	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 func (a *app) holdCommand() *cobra.Command {
@@ -48,68 +46,30 @@ func (f *selectionFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&f.allocation, "allocation", "", "take the seats from this allocation instead of the public ones")
 }
 
-// selections returns the seats that the flags ask for, and the allocation (a pool of seats, such as "press") to take
-// them from. The flags give names of sections, tiers and allocations, which it looks up in e.
-func (f *selectionFlags) selections(cmd *cobra.Command, e *view.Event) (wants []command.SeatSelection, allocation holdfast.AllocationIndex, err error) {
-	section, tier := holdfast.AnySection, holdfast.AnyTier
-	if f.section != "" {
-		i, err := cli.FindName(cmd, "section", f.section, len(e.Spec.Sections), func(i int) string { return e.Spec.Sections[i].Name })
-		if err != nil {
-			return nil, 0, err
-		}
-		section = holdfast.SectionIndex(i)
-	}
-	if f.tier != "" {
-		i, err := cli.FindName(cmd, "tier", f.tier, len(e.Spec.Tiers), func(i int) string { return e.Spec.Tiers[i].Name })
-		if err != nil {
-			return nil, 0, err
-		}
-		tier = holdfast.TierIndex(i)
-	}
-	if f.allocation != "" {
-		i, err := cli.FindName(cmd, "allocation", f.allocation, len(e.Spec.Allocations), func(i int) string { return e.Spec.Allocations[i].Name })
-		if err != nil {
-			return nil, 0, err
-		}
-		allocation = holdfast.AllocationIndex(i + 1)
-	}
+// selections returns the seats that the flags ask for.
+func (f *selectionFlags) selections(cmd *cobra.Command) (wants []client.Selection, err error) {
 	if len(f.seats) > 0 {
-		want := command.SeatSelection{Kind: command.SelectSeats}
-		for _, text := range f.seats {
-			seat, err := e.Layout.FindSeat(text)
-			if err != nil {
-				return nil, 0, console.Usage(cmd, "--seat: %v", err)
-			}
-			want.Seats = append(want.Seats, seat)
-		}
-		wants = append(wants, want)
+		wants = append(wants, client.Seats(f.seats))
 	}
 	if f.best > 0 {
-		wants = append(wants, command.SeatSelection{Kind: command.SelectBest, Section: section, Tier: tier, Count: f.best, Adjacent: !f.allowApart})
+		wants = append(wants, client.Best{Count: int(f.best), Section: f.section, Tier: f.tier, AllowSplit: f.allowApart})
 	}
 	if f.wheelchair > 0 {
-		if allocation = e.Spec.Accessible.Allocation; allocation == holdfast.Public {
-			return nil, 0, console.Usage(cmd, "--wheelchair: the event has no wheelchair spaces")
-		}
-		wants = append(wants, command.SeatSelection{Kind: command.SelectWheelchair, Section: section, Tier: tier, Count: f.wheelchair})
+		wants = append(wants, client.Wheelchair{Companions: int(f.wheelchair) - 1, Section: f.section, Tier: f.tier})
 	}
 	if f.general > 0 {
-		if section == holdfast.AnySection {
-			return nil, 0, console.Usage(cmd, "--general needs --section")
+		if f.section == "" {
+			return nil, console.Usage(cmd, "--general needs --section")
 		}
-		wants = append(wants, command.SeatSelection{Kind: command.SelectGeneral, Section: section, Count: f.general})
+		wants = append(wants, client.General{Count: int(f.general), Section: f.section})
 	}
 	if len(wants) == 0 {
-		return nil, 0, console.Usage(cmd, "no seats selected: give --seat, --best, --wheelchair or --general")
+		return nil, console.Usage(cmd, "no seats selected: give --seat, --best, --wheelchair or --general")
 	}
 	for _, name := range slices.Sorted(maps.Keys(f.extras)) {
-		extra, err := e.SelectExtra(name, f.extras[name])
-		if err != nil {
-			return nil, 0, err
-		}
-		wants = append(wants, extra)
+		wants = append(wants, client.Extra{Name: name, Count: f.extras[name]})
 	}
-	return wants, allocation, nil
+	return wants, nil
 }
 
 func (a *app) holdCreate() *cobra.Command {
@@ -132,11 +92,11 @@ func (a *app) holdCreate() *cobra.Command {
 				return err
 			}
 			a.Layout = e.Layout
-			selections, allocation, err := want.selections(cmd, &e)
+			selections, err := want.selections(cmd)
 			if err != nil {
 				return err
 			}
-			h, err := c.Hold(cmd.Context(), client.HoldRequest{CommandID: commandID, Event: e.EventRef, Buyer: cli.ParseBuyer(buyer), Allocation: allocation, Selections: selections})
+			h, err := c.Hold(cmd.Context(), client.HoldRequest{CommandID: commandID, Event: e.EventRef, Buyer: cli.ParseBuyer(buyer), Allocation: want.allocation, Selections: selections})
 			if err != nil {
 				return err
 			}
@@ -199,18 +159,14 @@ the hold change.`,
 			if err != nil {
 				return err
 			}
-			types := e.Spec.Prices.Types
-			priceType, err := cli.FindName(cmd, "price type", args[2], len(types), func(i int) string { return types[i].Name })
-			if err != nil {
-				return err
-			}
-			req := client.PriceTypesRequest{CommandID: commandID, Event: e.EventRef, Buyer: cli.ParseBuyer(buyer), Hold: hold}
+			req := client.PriceTypesRequest{CommandID: commandID, Event: e.EventRef, Buyer: cli.ParseBuyer(buyer), Hold: hold,
+				Types: map[holdfast.SeatIndex]string{}}
 			for _, text := range seats {
 				seat, err := e.Layout.FindSeat(text)
 				if err != nil {
 					return console.Usage(cmd, "--seat: %v", err)
 				}
-				req.Seats = append(req.Seats, command.SeatPriceType{Seat: seat, Type: holdfast.PriceTypeIndex(priceType)})
+				req.Types[seat] = args[2]
 			}
 			if len(seats) == 0 {
 				h, err := c.GetHold(cmd.Context(), e.EventRef, hold)
@@ -218,7 +174,7 @@ the hold change.`,
 					return err
 				}
 				for _, seat := range h.Seats {
-					req.Seats = append(req.Seats, command.SeatPriceType{Seat: seat, Type: holdfast.PriceTypeIndex(priceType)})
+					req.Types[seat] = args[2]
 				}
 			}
 			if _, err := c.SetPriceTypes(cmd.Context(), req); err != nil {

@@ -48,7 +48,7 @@ func TestCounterCustomerGetsTickets(t *testing.T) {
 		t.Errorf("%s", out)
 	}
 	receipts := 0
-	for e, err := range s.client.Effects(t.Context(), s.event.Shard) {
+	for e, err := range plumbing.Of(s.client).ShardEffects(t.Context(), s.event.Shard) {
 		must(t, err)
 		if e.Kind == holdfast.EffectReceipt && e.Reason == holdfast.NotificationPaid && e.Hold.Order().String() == order {
 			receipts++

@@ -9,7 +9,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
@@ -21,7 +20,7 @@ func createPerson(t *testing.T, s *shell, v *person.Vault, seat holdfast.SeatInd
 	c, ctx := s.cluster.Client(), t.Context()
 	event, err := c.Locate(ctx, client.Named("club"))
 	must(t, err)
-	h, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{byte(seat) + 1}, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{seat}}}})
+	h, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{byte(seat) + 1}, Selections: []client.Selection{client.SeatIndexes{seat}}})
 	must(t, err)
 	blob, err := v.Encrypt(ctx, event.ID, h.ID, person.Person{Mail: mail})
 	must(t, err)

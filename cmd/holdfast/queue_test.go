@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
@@ -26,7 +27,7 @@ func (s *shell) join(names ...string) {
 	for _, name := range names {
 		leaves = append(leaves, draw.Leaf(1, sha256.Sum256([]byte(name))))
 	}
-	if _, _, err := plumbing.Of(s.cluster.Client()).JoinBatch(s.t.Context(), plumbing.JoinBatchRequest{Event: client.Named("club"), Count: len(names), Root: draw.Root(leaves)}); err != nil {
+	if _, err := plumbing.Of(s.cluster.Client()).Submit(s.t.Context(), client.Named("club"), &command.JoinBatch{Count: uint16(len(names)), Root: draw.Root(leaves)}); err != nil {
 		s.t.Fatal(err)
 	}
 }

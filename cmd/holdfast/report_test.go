@@ -15,7 +15,6 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/rpc/identity"
@@ -40,8 +39,8 @@ func newFestival(tb testing.TB, c *client.Client, keys string, capacity int) *fe
 
 func (f *festival) hold(ctx context.Context) (holdfast.Hold, error) {
 	n := f.buyers.Add(1)
-	return f.client.Hold(ctx, client.HoldRequest{Event: f.event, Buyer: holdfast.BuyerID{byte(n), byte(n >> 8), byte(n >> 16)},
-		Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}}})
+	return f.client.Hold(ctx, client.HoldRequest{Event: f.event, Buyer: holdfast.BuyerID{byte(n), byte(n >> 8), byte(n >> 16), 1},
+		Selections: []client.Selection{client.General{Count: 1}}})
 }
 
 func (f *festival) sell(ctx context.Context) error {

@@ -133,7 +133,7 @@ func openTheatre(t *testing.T) *theatreWorld {
 	event, err := c.ApplyEvent(ctx, spec)
 	must(t, err)
 	codes := []holdfast.AccessCode{eventspec.AccessCodeOf("MEMBER-1"), eventspec.AccessCodeOf("MEMBER-2")}
-	must(t, c.PutCodes(ctx, event.EventRef, holdfast.CodeTerms{UsesMax: 1, Phase: 1}, codes...))
+	must(t, c.PutCodes(ctx, event.EventRef, eventspec.CodeScope{UsesMax: 1, Phase: spec.Phases[0].Name}, codes...))
 	must(t, c.PublishEvent(ctx, event.EventRef))
 
 	w.bank, err = sandbox.New(sandbox.Config{})

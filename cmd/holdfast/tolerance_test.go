@@ -22,7 +22,6 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/memcluster"
 	"github.com/holdfast-db/holdfast/node"
 	"github.com/holdfast-db/holdfast/rpc"
@@ -136,7 +135,7 @@ func (c *virtualCluster) sell(timeout time.Duration) error {
 	c.buyers++
 	ctx, cancel := context.WithTimeout(c.t.Context(), timeout)
 	defer cancel()
-	request := client.HoldRequest{Event: c.event, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(c.buyers)}}}}
+	request := client.HoldRequest{Event: c.event, Selections: []client.Selection{client.SeatIndexes{holdfast.SeatIndex(c.buyers)}}}
 	binary.BigEndian.PutUint32(request.Buyer[:], c.buyers)
 	_, err := c.client.Hold(ctx, request)
 	return err

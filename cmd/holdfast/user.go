@@ -124,7 +124,12 @@ func (a *app) putUser(cmd *cobra.Command, u holdfast.User) error {
 	if err != nil {
 		return err
 	}
-	if err := c.PutUser(cmd.Context(), u); err != nil {
+	if u.Role == holdfast.NoRole {
+		err = c.RemoveUser(cmd.Context(), u.Organization, u.Mail)
+	} else {
+		err = c.PutUser(cmd.Context(), u)
+	}
+	if err != nil {
 		return err
 	}
 	return a.listUsers(cmd, c, u.Organization)

@@ -1,13 +1,10 @@
 package eventspec
 
 import (
-	"cmp"
 	"crypto/sha256"
-	"fmt"
 	"strings"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/suggest"
 )
 
 // AccessCodeOf returns the hash of an access code. Case, spaces and dashes do not matter. The hash keeps codes out of
@@ -45,31 +42,23 @@ type CodeScope struct {
 	Seats      []string // the only seats that the code can buy, as FindSeats takes them
 }
 
-// CodeTerms turns names into the terms of access codes. It fails if the event has no such name. The terms are good for
-// this version of the event's spec.
-func (l *Layout) CodeTerms(scope CodeScope) (holdfast.CodeTerms, error) {
-	phase, errPhase := findOptional("phase", l.spec.Phases, scope.Phase)
-	allocation, errAllocation := findOptional("allocation", l.spec.Allocations, scope.Allocation)
-	priceType, errType := findOptional("price type", l.spec.Prices.Types, scope.PriceType)
-	seats, errSeats := l.FindSeats(scope.Seats...)
-	if errSeats != nil {
-		errSeats = fmt.Errorf("seat %w", errSeats)
+// CodeTerms turns names into the terms of access codes. An unknown name is an error of kind holdfast.Invalid. The terms
+// are good for this version of the event's spec.
+func (l *Layout) CodeTerms(scope CodeScope) (terms holdfast.CodeTerms, err error) {
+	terms.UsesMax = scope.UsesMax
+	if terms.Seats, err = l.FindSeats(scope.Seats...); err != nil {
+		return terms, badName("seats", "seat %v", err)
 	}
-	if err := cmp.Or(errPhase, errAllocation, errType, errSeats); err != nil {
-		return holdfast.CodeTerms{}, err
+	if scope.Phase != "" {
+		var phase int
+		phase, err = l.spec.FindPhase(scope.Phase)
+		terms.Phase = uint8(phase + 1)
 	}
-	return holdfast.CodeTerms{UsesMax: scope.UsesMax, Phase: uint8(phase + 1), Seats: seats,
-		Allocation: holdfast.AllocationIndex(allocation + 1), PriceType: holdfast.PriceTypeIndex(max(priceType, 0))}, nil
-}
-
-// findOptional returns the index of the element with this name, or -1 if the name is empty.
-func findOptional[T named](noun string, list []T, name string) (int, error) {
-	if at := indexOf(list, name); at >= 0 || name == "" {
-		return at, nil
+	if err == nil && scope.Allocation != "" {
+		terms.Allocation, err = l.spec.FindAllocation(scope.Allocation)
 	}
-	var names []string
-	for _, element := range list {
-		names = append(names, element.name())
+	if err == nil && scope.PriceType != "" {
+		terms.PriceType, err = l.spec.FindPriceType(scope.PriceType)
 	}
-	return 0, fmt.Errorf("the event has no %s %q%s", noun, name, suggest.DidYouMean(name, names))
+	return terms, err
 }

@@ -25,10 +25,10 @@ func TestCodeTermsAreFoundByName(t *testing.T) {
 		t.Errorf("got %+v, %v; want %+v", got, err, want)
 	}
 	for want, scope := range map[string]CodeScope{
-		`no phase "presal"; did you mean "presale"?`: {Phase: "presal"},
-		`no allocation "sponsor"`:                    {Allocation: "sponsor"},
-		`no price type "child"`:                      {PriceType: "child"},
-		`seat "Stalls/A/5": there is no such seat`:   {Seats: []string{"Stalls/A/5"}},
+		`no phase "presal" (it has "presale"); did you mean "presale"?`: {Phase: "presal"},
+		`no allocation "sponsor"`:                  {Allocation: "sponsor"},
+		`no price type "child"`:                    {PriceType: "child"},
+		`seat "Stalls/A/5": there is no such seat`: {Seats: []string{"Stalls/A/5"}},
 	} {
 		if _, err := layout.CodeTerms(scope); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %s", err, want)

@@ -3,12 +3,10 @@
 package view
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // Event is an event's configuration (Spec) and current state.
@@ -88,22 +86,4 @@ func (e *Event) HoldTotal(hold *holdfast.Hold) holdfast.Money {
 // FullPrice returns the cost of adding one to an order.
 func (e *Event) FullPrice(tier holdfast.TierIndex, kind holdfast.PriceTypeIndex) holdfast.Money {
 	return holdfast.Money{AmountMinor: e.Spec.FullPrice(tier, e.Price(tier, kind)), Currency: e.Spec.Currency}
-}
-
-// SelectExtra returns a selection for Hold or Swap that sets the quantity of an extra (an add-on, such as parking). It
-// returns an error of kind holdfast.Invalid if the event has no such extra, or if count exceeds the limit per order.
-func (e *Event) SelectExtra(name string, count int) (command.SeatSelection, error) {
-	for _, section := range e.Spec.Extras() {
-		if t := e.Spec.Tiers[e.Spec.Sections[section].Tier.Index()]; t.Name == name {
-			if count < 0 || count > int(t.PerOrderMax) {
-				return command.SeatSelection{}, invalid("extras", "%d of %q, 0 to %d", count, name, t.PerOrderMax)
-			}
-			return command.SeatSelection{Kind: command.SelectExtra, Section: section, Count: uint8(count)}, nil
-		}
-	}
-	return command.SeatSelection{}, invalid("extras", "the event has no extra %q", name)
-}
-
-func invalid(field, format string, args ...any) error {
-	return &holdfast.Error{Kind: holdfast.Invalid, Field: field, Message: fmt.Sprintf(format, args...)}
 }

@@ -24,7 +24,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/backup"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/loopback"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/node"
@@ -89,7 +88,7 @@ var hall = eventspec.Spec{Name: "hall", Title: "Hall", Currency: "eur", Tiers: [
 func (s server) sell(t testing.TB, buyer byte, seat holdfast.SeatIndex) holdfast.HoldID {
 	t.Helper()
 	event, ctx := client.Named("hall"), t.Context()
-	hold, err := s.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{buyer}, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{seat}}}})
+	hold, err := s.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{buyer}, Selections: []client.Selection{client.SeatIndexes{seat}}})
 	must(t, err)
 	if _, err := s.Sell(ctx, client.SellRequest{Event: event, Hold: hold.ID, SaleKind: holdfast.SoldByInvoice, Amount: hold.Amount, Payment: "invoice " + string('a'+rune(buyer))}); err != nil {
 		t.Fatal(err)
@@ -295,7 +294,7 @@ func checkRestored(t *testing.T, s server, want []holdfast.SeatIndex, kept, eras
 	if got := s.sold(t); !slices.Equal(got, want) {
 		t.Errorf("sold: %v, want %v", got, want)
 	}
-	hold := client.HoldRequest{Event: client.Named("hall"), Buyer: holdfast.BuyerID{9}, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{9}}}}
+	hold := client.HoldRequest{Event: client.Named("hall"), Buyer: holdfast.BuyerID{9}, Selections: []client.Selection{client.SeatIndexes{9}}}
 	if _, err := s.Hold(t.Context(), hold); !errors.Is(err, holdfast.EventPaused) {
 		t.Errorf("before the payments are reconciled: %v", err)
 	}

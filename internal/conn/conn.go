@@ -35,8 +35,9 @@ type Conn struct {
 	cancel context.CancelFunc
 	wg     sync.WaitGroup // tracks the client's goroutines, so that Close can wait for them
 
-	routes routes
-	calls  sync.Pool // pool of *call
+	routes       routes
+	descriptions descriptions
+	calls        sync.Pool // pool of *call
 
 	// These caches are copy-on-write: writers hold mu, and readers need no lock.
 	shardConns  atomic.Pointer[map[holdfast.ShardID]*shardConn]

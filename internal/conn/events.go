@@ -109,3 +109,8 @@ func (c *Conn) EvictEvent(ref holdfast.EventRef) {
 	delete(known.byID, ref.ID)
 	c.events.Store(known)
 }
+
+// DeletedError is the error for a request about a draft that was deleted.
+func DeletedError(op, name string) error {
+	return &holdfast.Error{Kind: holdfast.NotFound, Op: op, Field: "event", Message: "the event was deleted: " + name}
+}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
@@ -119,7 +120,7 @@ func newAccessTest(t *testing.T, identity eventspec.Identity) *accessTest {
 
 func (a *accessTest) enter(count int) {
 	a.Helper()
-	_, _, err := plumbing.Of(a.s.g.client).JoinBatch(a.Context(), plumbing.JoinBatchRequest{Event: a.s.g.event, Count: count, Root: [32]byte{1}})
+	_, err := plumbing.Of(a.s.g.client).Submit(a.Context(), a.s.g.event, &command.JoinBatch{Count: uint16(count), Root: [32]byte{1}})
 	must(a, err)
 }
 

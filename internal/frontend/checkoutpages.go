@@ -195,9 +195,10 @@ func (p *pageRequest) changedExtras(units []holdfast.SeatIndex) map[string]int {
 // setExtras sets the quantities of extras, such as parking, in a hold. On error it returns h unchanged.
 func (p *pageRequest) setExtras(h holdfast.Hold, extras map[string]int) (holdfast.Hold, error) {
 	body := createHoldRequest{Extras: extras}
-	claim, err := body.claim(p.event, client.HoldRef{Event: p.event.Ref, Buyer: h.Buyer, Hold: h.ID})
+	ref := client.HoldRef{Event: p.event.Ref, Buyer: h.Buyer, Hold: h.ID}
+	claim, err := body.claim(p.event, ref)
 	if err == nil {
-		_, err = p.s.checkout.Swap(p.Context(), swapRequest(h.ID, claim))
+		_, err = p.s.checkout.Swap(p.Context(), ref, swapOf(h.ID, claim))
 	}
 	if err != nil {
 		return h, err
@@ -332,17 +333,17 @@ func priceTypeField(seat holdfast.SeatIndex) string {
 
 // changePriceTypes applies the price types chosen in the checkout form to the hold, if they have changed.
 func (p *pageRequest) changePriceTypes(h holdfast.Hold) (_ holdfast.Hold, changed bool, err error) {
-	q := client.PriceTypesRequest{Event: p.event.Ref, Buyer: h.Buyer, Hold: h.ID}
+	var seats []command.SeatPriceType
 	for i, seat := range h.Seats {
 		kind, err := strconv.ParseUint(p.PostFormValue(priceTypeField(seat)), 10, 8)
 		if err == nil && holdfast.PriceTypeIndex(kind) != h.Prices[i].Type {
-			q.Seats = append(q.Seats, command.SeatPriceType{Seat: seat, Type: holdfast.PriceTypeIndex(kind)})
+			seats = append(seats, command.SeatPriceType{Seat: seat, Type: holdfast.PriceTypeIndex(kind)})
 		}
 	}
-	if len(q.Seats) == 0 {
+	if len(seats) == 0 {
 		return h, false, nil
 	}
-	next, err := p.s.checkout.SetPriceTypes(p.Context(), q)
+	next, err := p.s.checkout.SetPriceTypes(p.Context(), client.HoldRef{Event: p.event.Ref, Buyer: h.Buyer, Hold: h.ID}, seats)
 	if err != nil {
 		return h, false, err
 	}

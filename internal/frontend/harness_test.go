@@ -20,9 +20,11 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
 	"github.com/holdfast-db/holdfast/internal/frontend/secretfile"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/soak"
 	"github.com/holdfast-db/holdfast/internal/testcluster"
 )
@@ -129,7 +131,9 @@ func (g *testCluster) queue(options ...client.ReadOption) holdfast.Queue {
 // putCode creates an access code.
 func (g *testCluster) putCode(code string, terms holdfast.CodeTerms) {
 	g.t.Helper()
-	must(g.t, g.client.PutCodes(g.t.Context(), g.event, terms, eventspec.AccessCodeOf(code)))
+	put := &command.PutCodes{CodeTerms: terms, Codes: []holdfast.AccessCode{eventspec.AccessCodeOf(code)}}
+	_, err := plumbing.Of(g.client).Submit(g.t.Context(), g.event, put)
+	must(g.t, err)
 }
 
 // draw runs the lottery that puts the waiting visitors in random order.

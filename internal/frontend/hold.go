@@ -163,21 +163,21 @@ func (s *Server) holdSeats(r *request, ref client.HoldRef, body *createHoldReque
 		return hold, err
 	}
 	err = s.useCode(r, code, wrongCode, func() error {
-		hold, err = s.sendClaim(r, ref.Hold, claim)
+		hold, err = s.sendClaim(r, ref, claim)
 		return err
 	})
 	done(hold, err)
 	return hold, err
 }
 
-// sendClaim asks the shard for a new hold or, if id is not zero, to change that hold's seats. It records the latency,
+// sendClaim asks the shard for a new hold or, if ref names one, to change that hold's seats. It records the latency,
 // from which the waiting room decides how fast to admit visitors.
-func (s *Server) sendClaim(r *request, id holdfast.HoldID, claim client.HoldRequest) (hold holdfast.Hold, err error) {
+func (s *Server) sendClaim(r *request, ref client.HoldRef, claim command.Hold) (hold holdfast.Hold, err error) {
 	began := time.Now()
-	if id.IsZero() {
-		hold, err = s.cfg.Client.Hold(r.Context(), claim)
+	if ref.Hold.IsZero() {
+		hold, err = plumbing.Of(s.cfg.Client).Claim(r.Context(), ref, &claim)
 	} else {
-		hold, err = s.checkout.Swap(r.Context(), swapRequest(id, claim))
+		hold, err = s.checkout.Swap(r.Context(), ref, swapOf(ref.Hold, claim))
 	}
 	if !errors.Is(err, holdfast.Invalid) {
 		r.event.HoldLatencies.Record(began)
@@ -188,9 +188,9 @@ func (s *Server) sendClaim(r *request, id holdfast.HoldID, claim client.HoldRequ
 	return hold, err
 }
 
-func swapRequest(id holdfast.HoldID, claim client.HoldRequest) client.SwapRequest {
-	return client.SwapRequest{IdempotencyKey: claim.IdempotencyKey, Event: claim.Event, Buyer: claim.Buyer, Hold: id,
-		Allocation: claim.Allocation, Selections: claim.Selections, Code: claim.Code}
+func swapOf(id holdfast.HoldID, claim command.Hold) *command.Swap {
+	return &command.Swap{Buyer: claim.Buyer, Hold: id, Allocation: claim.Allocation, Selections: claim.Selections,
+		Code: claim.Code}
 }
 
 // requireSession returns an error unless the buyer has been admitted from the waiting room or has a waitlist offer.
@@ -214,20 +214,21 @@ func (body *createHoldRequest) seatCount() int {
 	return n
 }
 
-// claim validates the HTTP request and converts it to a hold request for the cluster. The caller must add the access
+// claim validates the HTTP request and converts it to a command for the cluster. The caller must add the access
 // code.
-func (body *createHoldRequest) claim(event *eventcache.Event, ref client.HoldRef) (claim client.HoldRequest, err error) {
-	claim = client.HoldRequest{IdempotencyKey: ref.IdempotencyKey, Event: ref.Event, Buyer: ref.Buyer}
+func (body *createHoldRequest) claim(event *eventcache.Event, ref client.HoldRef) (claim command.Hold, err error) {
+	claim.Buyer = ref.Buyer
 	if claim.Selections, err = body.selections(); err != nil {
 		return claim, err
 	}
 	// Sort the add-ons by name, so that a retried request produces an identical command.
 	for _, name := range slices.Sorted(maps.Keys(body.Extras)) {
-		extra, err := event.Settings().SelectExtra(name, body.Extras[name])
+		section, err := event.Spec().FindExtra(name, body.Extras[name])
 		if err != nil {
 			return claim, err
 		}
-		claim.Selections = append(claim.Selections, extra)
+		claim.Selections = append(claim.Selections,
+			command.SeatSelection{Kind: command.SelectExtra, Section: section, Count: uint8(body.Extras[name])})
 	}
 	if len(claim.Selections) == 0 || ref.Hold.IsZero() && len(claim.Selections) == len(body.Extras) {
 		return claim, apierror.Invalid("seats", "give seats, or a count of best seats, or a count in a section")
@@ -425,8 +426,7 @@ func (s *Server) setPriceTypes(r *request, ref client.HoldRef) error {
 	if err != nil {
 		return err
 	}
-	q := client.PriceTypesRequest{IdempotencyKey: ref.IdempotencyKey, Event: ref.Event, Buyer: ref.Buyer, Hold: ref.Hold, Seats: seats}
-	hold, err := s.checkout.SetPriceTypes(r.Context(), q)
+	hold, err := s.checkout.SetPriceTypes(r.Context(), ref, seats)
 	if err != nil {
 		return err
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/httpcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/page"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
@@ -174,7 +175,7 @@ func TestQueuesShareThePollBudget(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	other := g.load(queuedSpec("matinee"))
 	for event, visitors := range map[client.EventRef]int{g.event: 1000, other: 3000} {
-		if _, _, err := plumbing.Of(g.client).JoinBatch(t.Context(), plumbing.JoinBatchRequest{Event: event, Count: visitors}); err != nil {
+		if _, err := plumbing.Of(g.client).Submit(t.Context(), event, &command.JoinBatch{Count: uint16(visitors)}); err != nil {
 			t.Fatal(err)
 		}
 	}

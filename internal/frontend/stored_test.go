@@ -101,7 +101,7 @@ func (f *stored) prepare(t *testing.T, g *testCluster) {
 		must(t, err)
 		h, err := g.client.Hold(t.Context(), client.HoldRequest{
 			CommandID: holdfast.CommandID(storedOrder(i)), Event: g.event, Buyer: buyer,
-			Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{20 + holdfast.SeatIndex(i)}}},
+			Selections: []client.Selection{client.SeatIndexes{20 + holdfast.SeatIndex(i)}},
 		})
 		must(t, err)
 		sale := client.SellRequest{Event: g.event, Hold: h.ID, SaleKind: holdfast.SoldWithoutCharge, Amount: h.Amount}
@@ -109,7 +109,7 @@ func (f *stored) prepare(t *testing.T, g *testCluster) {
 		must(t, err)
 	}
 	root := draw.Leaf(3, holdfast.QueueKey(f.PlaceKey))
-	_, _, err := plumbing.Of(g.client).JoinBatch(t.Context(), plumbing.JoinBatchRequest{Event: client.EventRef{ID: 3}, Count: 1, Root: root})
+	_, err := plumbing.Of(g.client).Submit(t.Context(), client.EventRef{ID: 3}, &command.JoinBatch{Count: 1, Root: root})
 	must(t, err)
 	must(t, admin.Of(g.client).PutKey(t.Context(), holdfast.FrontendKey{Frontend: "earlier", Public: [32]byte(f.Signer),
 		NotBeforeMs: f.At.Add(-time.Hour).UnixMilli(), NotAfterMs: f.At.Add(time.Hour).UnixMilli()}))

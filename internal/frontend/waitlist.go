@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/page"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
@@ -81,19 +82,19 @@ func (s *Server) addToWaitlist(r *request, entry *queueEntry,
 	if tiers := r.event.Spec().Tiers; int(want.Tier) < len(tiers) && tiers[want.Tier].Extra {
 		return response, apierror.Invalid("tier", "the waitlist is for tickets, not for extras")
 	}
-	join := plumbing.JoinWaitlistRequest{QueueEntryRef: entry.entryRef(r), WithoutEntry: !hasToken, Count: int(want.Count),
+	join := command.JoinWaitlist{Proof: entry.entryRef(r).Proof(), WithoutEntry: !hasToken, Count: want.Count,
 		Tier: want.Tier, Section: want.Section}
 	if !hasToken || body.Mail != "" {
 		if err := s.addMailAddress(r, &join, body.Mail); err != nil {
 			return response, err
 		}
 	}
-	_, err = plumbing.Of(s.cfg.Client).JoinWaitlist(ctx, join)
+	_, err = plumbing.Of(s.cfg.Client).SubmitFor(ctx, entry.buyerRef(r), &join)
 	// During an upgrade, the cluster may not yet support sending waitlist offers by mail. Join without the mail address
 	// then: this visitor has a queue entry, and will see the offer on the waiting room page.
 	if hasToken && errors.Is(err, holdfast.UpgradePending) {
 		join.Offer, join.Person = holdfast.HoldID{}, nil
-		_, err = plumbing.Of(s.cfg.Client).JoinWaitlist(ctx, join)
+		_, err = plumbing.Of(s.cfg.Client).SubmitFor(ctx, entry.buyerRef(r), &join)
 	}
 	if err != nil {
 		return response, err
@@ -135,7 +136,7 @@ func standingSection(spec *eventspec.Spec, tier *int) (section *int) {
 }
 
 // addMailAddress validates the mail address for waitlist offers, and stores it in join, encrypted.
-func (s *Server) addMailAddress(r *request, join *plumbing.JoinWaitlistRequest, address string) error {
+func (s *Server) addMailAddress(r *request, join *command.JoinWaitlist, address string) error {
 	if s.cfg.Persons == nil {
 		return errTokenMissing
 	}
@@ -153,7 +154,7 @@ func (s *Server) addMailAddress(r *request, join *plumbing.JoinWaitlistRequest, 
 	var random [6]byte
 	_, _ = rand.Read(random[:]) // crypto/rand does not fail
 	join.Offer = holdfast.NewOfferID(s.now(), random)
-	join.Person, err = s.cfg.Persons.Encrypt(r.Context(), join.Event.ID, join.Offer, to)
+	join.Person, err = s.cfg.Persons.Encrypt(r.Context(), r.event.Ref.ID, join.Offer, to)
 	return err
 }
 
@@ -175,8 +176,8 @@ func (s *Server) removeFromWaitlist(r *request, entry *queueEntry) error {
 			return err
 		}
 	}
-	err := plumbing.Of(s.cfg.Client).LeaveWaitlist(r.Context(), plumbing.BuyerRef{IdempotencyKey: r.idempotencyKey, Event: r.event.Ref,
-		Buyer: entry.token.Key.Buyer()})
+	ref := entry.buyerRef(r)
+	_, err := plumbing.Of(s.cfg.Client).SubmitFor(r.Context(), ref, &command.LeaveWaitlist{Buyer: ref.Buyer})
 	// QueueNotOpen means that the event has neither a queue nor waitlist entries, so there is nothing to leave.
 	if errors.Is(err, holdfast.QueueNotOpen) {
 		return nil
@@ -267,9 +268,14 @@ func (s *Server) offerForm(p *pageRequest) error {
 	if err != nil {
 		return p.redirectError(err, "/queue")
 	}
-	if err := plumbing.Of(s.cfg.Client).ClaimOffer(p.Context(), ref.Event, ref.Hold, ref.Buyer); err != nil {
+	if _, err := plumbing.Of(s.cfg.Client).Submit(p.Context(), ref.Event, &command.ClaimOffer{Hold: ref.Hold, Buyer: ref.Buyer}); err != nil {
 		return p.redirectError(err, "/waitlist")
 	}
 	s.setCookie(p.w, cookieHold, holdName(ref.Event.ID, ref.Hold), visitorLife)
 	return p.redirect("/waitlist")
+}
+
+// buyerRef returns the reference for a request that the entry's visitor makes about no hold in particular.
+func (entry *queueEntry) buyerRef(r *request) client.HoldRef {
+	return client.HoldRef{IdempotencyKey: r.idempotencyKey, Event: r.event.Ref, Buyer: entry.token.Key.Buyer()}
 }

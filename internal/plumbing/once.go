@@ -16,12 +16,7 @@ import (
 // duplicate: it fails with holdfast.CommandReused and changes nothing, so it cannot cancel a newer payment.
 func (c Client) CancelPaymentOnce(ctx context.Context, next command.Kind, req client.HoldRef) (holdfast.Hold, error) {
 	result, err := c.submitOnce(ctx, "cancel payment", next, req, &command.CancelPayment{Buyer: req.Buyer, Hold: req.Hold})
-	if err != nil {
-		return holdfast.Hold{}, err
-	}
-	return holdfast.Hold{ID: result.Hold, Event: result.Ref, Buyer: req.Buyer, State: holdfast.HoldHeld, Seats: result.Seats,
-		Amount: result.Amount, Deadline: result.Deadline, Remaining: result.LogPosition.Clock.Until(result.Deadline),
-		Attempt: result.Attempt, Repeated: result.Repeated, LogPosition: result.LogPosition}, nil
+	return result.AsHold(req.Buyer, holdfast.HoldHeld), err
 }
 
 // submitOnce sends cmd, which prepares for a later command of kind next. If the shard has already seen that later

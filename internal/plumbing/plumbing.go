@@ -15,13 +15,5 @@ func Of(c *client.Client) Client { return Client{c} }
 
 func (c Client) conn() *conn.Conn { return (*conn.Conn)(c.Client) }
 
-// As returns a new client that acts on behalf of the user identified by token. Its calls have that user's permissions,
-// and appear under that user's name in the audit log. The original client must authenticate with a certificate, not
-// with a user token. The caller must close the new client.
-func (c Client) As(token string) (*client.Client, error) {
-	user, err := c.conn().As(token)
-	return (*client.Client)(user), err
-}
-
 // WithTracer makes each call add spans to the trace in its context. Package clienttrace is the public form.
 func WithTracer(t conn.Tracer) client.Option { return client.Option(conn.WithTracer(t)) }

@@ -16,7 +16,7 @@ import (
 // package draw).
 type QueueEntryRef struct {
 	CommandID holdfast.CommandID // optional, for retries: see HoldRequest.CommandID; ignored by reads
-	// IdempotencyKey optionally makes retries safe (see HoldRequest). Only LeaveQueue and JoinWaitlist use it.
+	// IdempotencyKey optionally makes retries safe (see HoldRequest). Only LeaveQueue uses it.
 	IdempotencyKey string
 	Event          holdfast.EventRef
 	Number         holdfast.QueueNumber
@@ -24,32 +24,14 @@ type QueueEntryRef struct {
 	Path           []draw.Hash
 }
 
-func (p *QueueEntryRef) proof() command.Proof {
+// Proof returns the proof as commands have it.
+func (p QueueEntryRef) Proof() command.Proof {
 	return command.Proof{QueueNumber: p.Number, Key: p.Key, Path: p.Path}
-}
-
-// A JoinBatchRequest adds Count visitors to a queue. Root is the root of a Merkle tree of the visitors' keys.
-type JoinBatchRequest struct {
-	CommandID holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
-	Event     holdfast.EventRef
-	Count     int // 1 to holdfast.JoinBatchEntriesMax
-	Root      draw.Hash
-}
-
-// JoinBatch adds visitors to a queue. They get consecutive queue numbers, in the order of their keys in the Merkle
-// tree. JoinBatch returns the first of these numbers.
-func (c Client) JoinBatch(ctx context.Context, req JoinBatchRequest) (holdfast.QueueNumber, holdfast.LogPosition, error) {
-	const op = "join batch"
-	if req.Count < 1 || req.Count > holdfast.JoinBatchEntriesMax {
-		return 0, holdfast.LogPosition{}, conn.WithOp(op, conn.Invalid("count", "%d entries; a batch has 1 to %d", req.Count, holdfast.JoinBatchEntriesMax))
-	}
-	result, err := c.conn().Submit(ctx, op, req.Event, &command.JoinBatch{Header: command.Header{ID: req.CommandID}, Count: uint16(req.Count), Root: req.Root})
-	return result.QueueNumber, result.LogPosition, err
 }
 
 // JoinOnce adds between 1 and holdfast.JoinLeavesMax visitors to a queue, and returns the queue entry for each
 // visitor's key. Passing the same key again returns the same entry, so the call is always safe to repeat. Unlike
-// JoinBatch, it uses memory on the shard for each visitor: see holdfast.ListedJoinsMax.
+// a command.JoinBatch with a root, it uses memory on the shard for each visitor: see holdfast.ListedJoinsMax.
 func (c Client) JoinOnce(ctx context.Context, event holdfast.EventRef, keys ...holdfast.QueueKey) ([]command.JoinedEntry, error) {
 	const op = "join once"
 	if len(keys) < 1 || len(keys) > holdfast.JoinLeavesMax {
@@ -74,13 +56,13 @@ func (c Client) JoinOnce(ctx context.Context, event holdfast.EventRef, keys ...h
 // returns the same EntryStatus. If it is not yet the visitor's turn, the call is refused with holdfast.TurnPending and
 // returns the current position.
 func (c Client) StartSession(ctx context.Context, req QueueEntryRef) (holdfast.EntryStatus, error) {
-	result, err := c.conn().Submit(ctx, "start session", req.Event, &command.StartSession{Header: command.Header{ID: req.CommandID}, Proof: req.proof()})
+	result, err := c.conn().Submit(ctx, "start session", req.Event, &command.StartSession{Header: command.Header{ID: req.CommandID}, Proof: req.Proof()})
 	return result.EntryStatus(), err
 }
 
 // LeaveQueue removes a visitor from the queue, and ends their shopping session if they have one.
 func (c Client) LeaveQueue(ctx context.Context, req QueueEntryRef) error {
-	_, err := c.conn().Submit(ctx, "leave queue", req.Event, &command.LeaveQueue{Header: conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindFor[command.LeaveQueue](), req.Key.Buyer(), holdfast.HoldID{}), Proof: req.proof()})
+	_, err := c.conn().Submit(ctx, "leave queue", req.Event, &command.LeaveQueue{Header: conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindFor[command.LeaveQueue](), req.Key.Buyer(), holdfast.HoldID{}), Proof: req.Proof()})
 	return err
 }
 

@@ -254,7 +254,7 @@ func (r *restartBenchmark) claim(ctx context.Context) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, c.Close()) }()
-	_, err = c.Hold(ctx, client.HoldRequest{Event: r.event, Buyer: benchBuyer(r.seat + 1), Selections: selectSeat(r.seat)})
+	_, err = c.Hold(ctx, client.HoldRequest{Event: r.event, Buyer: benchBuyer(r.seat + 1), Selections: []client.Selection{client.SeatIndexes{holdfast.SeatIndex(r.seat)}}})
 	return err
 }
 

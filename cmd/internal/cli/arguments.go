@@ -13,7 +13,6 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
-	"github.com/holdfast-db/holdfast/internal/suggest"
 )
 
 // MasterKeysEnv names the environment variable that supplies the default for --master-keys-file.
@@ -57,18 +56,6 @@ func ParseBuyer(text string) (id holdfast.BuyerID) {
 		return id
 	}
 	return holdfast.BuyerOf(text)
-}
-
-// FindName returns the index of name in a list of n names; nameAt(i) returns the name at index i. If name is missing,
-// the error suggests a similar one. noun says what kind of name it is, such as "tier".
-func FindName(cmd *cobra.Command, noun, name string, n int, nameAt func(int) string) (int, error) {
-	names := make([]string, n)
-	for i := range names {
-		if names[i] = nameAt(i); names[i] == name {
-			return i, nil
-		}
-	}
-	return 0, console.Usage(cmd, "the event has no %s %q%s", noun, name, suggest.DidYouMean(name, names))
 }
 
 // AddCommandIDFlag adds the --command-id flag to c. With it, a user can safely retry a command that got no answer: the

@@ -11,7 +11,6 @@ import (
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/cmd/internal/crowd"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/settlement"
 	"github.com/holdfast-db/holdfast/internal/testcluster"
 )
@@ -37,7 +36,7 @@ func saleEvidence(t *testing.T) evidence {
 	for n := range byte(12) {
 		buyer := holdfast.BuyerID{n + 1}
 		h, err := c.Hold(t.Context(), client.HoldRequest{Event: ref, Buyer: buyer,
-			Selections: []command.SeatSelection{{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: 2}}})
+			Selections: []client.Selection{client.Best{Count: 2, AllowSplit: true}}})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/crowd"
 	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
@@ -140,7 +141,7 @@ func (d *demonstration) awaitSettlement(ctx context.Context) error {
 
 // pendingPayments counts the pending effects, except for emails and webhooks, which do not affect the audit.
 func (d *demonstration) pendingPayments(ctx context.Context) (pending int, err error) {
-	for effect, err := range d.client.Effects(ctx, d.event.Shard) {
+	for effect, err := range plumbing.Of(d.client).ShardEffects(ctx, d.event.Shard) {
 		if err != nil {
 			return 0, err
 		}

@@ -41,19 +41,9 @@ func (a *app) eventBlock(verb, short string, change func(*client.Client, context
 
 func (a *app) eventAllocate() *cobra.Command {
 	var to string
-	var cmd *cobra.Command
-	cmd = a.eventBlock("allocate", "Move seats that no buyer has into another allocation: all of them or none",
+	cmd := a.eventBlock("allocate", "Move seats that no buyer has into another allocation: all of them or none",
 		func(c *client.Client, ctx context.Context, event client.EventRef, seats ...holdfast.SeatIndex) error {
-			e, err := c.Event(ctx, event)
-			if err != nil {
-				return err
-			}
-			name := func(i int) string { return e.Spec.AllocationName(holdfast.AllocationIndex(i)) }
-			at, err := cli.FindName(cmd, "allocation", to, 1+len(e.Spec.Allocations), name)
-			if err != nil {
-				return err
-			}
-			return c.Allocate(ctx, event, holdfast.AllocationIndex(at), seats...)
+			return c.Allocate(ctx, event, to, seats...)
 		})
 	cmd.Long = cmd.Short + `.
 This changes the event's description. Copy the allocations from "event show -o yaml" into the event's file, because the

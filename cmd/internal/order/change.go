@@ -158,7 +158,7 @@ With --by-hand you have returned the money yourself, and the provider is not ask
 	c.Flags().StringVar(&byHand, "by-hand", "", "reference of your transfer or cash payment, without the buyer's name")
 	cli.AddCommandIDFlag(c, &repeat)
 	return a.orderDesk(c, func(r *orderRun, _ []string) (err error) {
-		q := client.RefundRequest{Event: r.Event.EventRef, Order: r.id, ReturnSeats: !keep, ManualReference: byHand}
+		q := client.RefundRequest{Event: r.Event.EventRef, Order: r.id, All: len(seats) == 0, ReturnSeats: !keep, ManualReference: byHand}
 		switch reason {
 		case holdfast.RefundBuyer.String():
 			q.Reason = holdfast.RefundBuyer

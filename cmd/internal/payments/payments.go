@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/suggest"
 )
 
@@ -95,7 +96,7 @@ func distinctShards(events []client.EventRef) (shards []holdfast.ShardID) {
 func countEffects(cmd *cobra.Command, c *client.Client, events []client.EventRef) (out paymentsStatusOutput, err error) {
 	byKind := map[holdfast.EffectKind]*effectCounts{}
 	for _, shard := range distinctShards(events) {
-		for e, err := range c.Effects(cmd.Context(), shard) {
+		for e, err := range plumbing.Of(c).ShardEffects(cmd.Context(), shard) {
 			if err != nil {
 				return out, err
 			}
@@ -211,7 +212,7 @@ func (a *app) paymentsEffects() *cobra.Command {
 			}
 			out := effectListOutput{Items: []effectOutput{}}
 			for _, shard := range distinctShards(events) {
-				for e, err := range c.Effects(cmd.Context(), shard) {
+				for e, err := range plumbing.Of(c).ShardEffects(cmd.Context(), shard) {
 					if err != nil {
 						return err
 					}
@@ -380,7 +381,7 @@ func parseEffects(cmd *cobra.Command, c *client.Client, event client.EventRef, a
 	if len(args) > 0 {
 		return ids, nil
 	}
-	for e, err := range c.Effects(cmd.Context(), event.Shard) {
+	for e, err := range plumbing.Of(c).ShardEffects(cmd.Context(), event.Shard) {
 		if err != nil {
 			return nil, err
 		}

@@ -14,20 +14,17 @@ import (
 
 // Release gives back the seats of a hold. A payment in progress is cancelled first.
 //
-// Release, Swap and SetPriceTypes may send several commands, each with its own id, so request.CommandID must be zero.
+// Release, Swap and SetPriceTypes may send several commands, each with its own id, so the CommandID must be zero.
 func (s *Service) Release(ctx context.Context, request client.HoldRef) error {
-	return s.changeHold(ctx, command.KindRelease, request, func(key string) error {
-		request.IdempotencyKey = key
-		return s.Client.Release(ctx, request)
+	return s.changeHold(ctx, command.KindRelease, request, func(ref client.HoldRef) error {
+		return s.Client.Release(ctx, ref)
 	})
 }
 
 // Swap exchanges the seats of a hold. A payment in progress is cancelled first, because its amount cannot change.
-func (s *Service) Swap(ctx context.Context, request client.SwapRequest) (h holdfast.Hold, err error) {
-	ref := client.HoldRef{IdempotencyKey: request.IdempotencyKey, Event: request.Event, Buyer: request.Buyer, Hold: request.Hold}
-	err = s.changeHold(ctx, command.KindSwap, ref, func(key string) (err error) {
-		request.IdempotencyKey = key
-		h, err = s.Client.Swap(ctx, request)
+func (s *Service) Swap(ctx context.Context, ref client.HoldRef, swap *command.Swap) (h holdfast.Hold, err error) {
+	err = s.changeHold(ctx, command.KindSwap, ref, func(ref client.HoldRef) (err error) {
+		h, err = plumbing.Of(s.Client).Claim(ctx, ref, swap)
 		return err
 	})
 	return h, err
@@ -35,27 +32,26 @@ func (s *Service) Swap(ctx context.Context, request client.SwapRequest) (h holdf
 
 // SetPriceTypes sets the price type, such as adult or child, of held seats. A payment in progress is cancelled first,
 // because its amount cannot change.
-func (s *Service) SetPriceTypes(ctx context.Context, request client.PriceTypesRequest) (holdfast.Hold, error) {
-	ref := client.HoldRef{IdempotencyKey: request.IdempotencyKey, Event: request.Event, Buyer: request.Buyer, Hold: request.Hold}
-	err := s.changeHold(ctx, command.KindFor[command.SetPriceTypes](), ref, func(key string) error {
-		request.IdempotencyKey = key
-		_, err := s.Client.SetPriceTypes(ctx, request)
+func (s *Service) SetPriceTypes(ctx context.Context, ref client.HoldRef, seats []command.SeatPriceType) (holdfast.Hold, error) {
+	cmd := &command.SetPriceTypes{Buyer: ref.Buyer, Hold: ref.Hold, Seats: seats}
+	err := s.changeHold(ctx, command.KindOfCommand(cmd), ref, func(ref client.HoldRef) error {
+		_, err := plumbing.Of(s.Client).Claim(ctx, ref, cmd)
 		return err
 	})
 	if err != nil {
 		return holdfast.Hold{}, err
 	}
-	return s.Client.GetHold(ctx, request.Event, request.Hold)
+	return s.Client.GetHold(ctx, ref.Event, ref.Hold)
 }
 
 // secondTrySuffix is appended to an idempotency key for the second try in changeHold. Do not change it: frontends of
 // different versions must derive the same key.
 const secondTrySuffix = " after the payment"
 
-// changeHold calls send, which must send a command of the given kind with the given idempotency key. The shard refuses
+// changeHold calls send, which must send a command of the given kind with the idempotency key of its argument. The shard refuses
 // to change a hold while a payment is in progress. In that case changeHold cancels the payment and calls send again.
-func (s *Service) changeHold(ctx context.Context, kind command.Kind, ref client.HoldRef, send func(idempotencyKey string) error) error {
-	if err := send(ref.IdempotencyKey); !errors.Is(err, holdfast.HoldInPayment) {
+func (s *Service) changeHold(ctx context.Context, kind command.Kind, ref client.HoldRef, send func(client.HoldRef) error) error {
+	if err := send(ref); !errors.Is(err, holdfast.HoldInPayment) {
 		return err
 	}
 	// The shard has stored the refusal under the idempotency key, so the second try needs a different key.
@@ -67,5 +63,5 @@ func (s *Service) changeHold(ctx context.Context, kind command.Kind, ref client.
 	if _, err := plumbing.Of(s.Client).CancelPaymentOnce(ctx, kind, ref); err != nil && !errors.Is(err, holdfast.CommandReused) {
 		return err
 	}
-	return send(ref.IdempotencyKey)
+	return send(ref)
 }

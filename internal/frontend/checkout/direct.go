@@ -105,7 +105,11 @@ func (s *DirectPayments) quoteOf(ctx context.Context, a Attempt) (holdfast.Quote
 	if a.quote != nil {
 		return *a.quote, nil
 	}
-	return s.client.Quote(ctx, a.Event, a.Hold, holdfast.PromoCode{})
+	q, err := s.client.Quote(ctx, a.Event, a.Hold, holdfast.PromoCode{})
+	if errors.Is(err, holdfast.HoldUnknown) { // the quote still identifies the cluster
+		err = nil
+	}
+	return q, err
 }
 
 // findRef returns the provider's id for an attempt's payment, and the identity of this cluster. If the id is not

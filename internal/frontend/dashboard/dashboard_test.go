@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/dashboard"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 const (
@@ -129,7 +130,7 @@ func TestAccessEnds(t *testing.T) {
 	s := newSite(t)
 	owner, viewer := s.as(holdfast.RoleOwner), s.as(holdfast.RoleViewer)
 	link, stream := s.link("owner@example.org", time.Hour), viewer.get(gala+"/stream")
-	s.must(s.client.PutUser(t.Context(), holdfast.User{Organization: "acme", Mail: "viewer@example.org"}))
+	s.must(s.client.RemoveUser(t.Context(), "acme", "viewer@example.org"))
 	viewer.get(gala).want(401)
 	s.ahead.Add(int64(2 * time.Hour))
 	stream.streamUntil("event: denied")
@@ -146,7 +147,7 @@ func TestStreamShowsSalesAndAlerts(t *testing.T) {
 	stream := s.as(holdfast.RoleViewer).get(gala + "/stream").streamUntil("€0.00").lacks("Mails refused")
 	s.sell(0, 1, 2)
 	stream.streamUntil("€75.00")
-	for mail, err := range s.client.Effects(t.Context(), s.event.Shard) {
+	for mail, err := range plumbing.Of(s.client).ShardEffects(t.Context(), s.event.Shard) {
 		s.must(err)
 		s.must(s.client.ReportEffect(t.Context(), client.EffectReport{Event: s.event, Effect: mail.ID,
 			Amount: mail.Amount, Result: holdfast.EffectFailed}))

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // A read-only link shows the overview of one event without a sign-in.
@@ -81,8 +82,7 @@ func (d *Dashboard) revokeLink(req *request) (string, error) {
 	if l.event != req.Event.ID {
 		return "", errLink
 	}
-	removed := holdfast.User{Organization: req.User.Organization, Mail: l.Address}
-	return "The link is revoked.", req.Client.PutUser(req.Context(), removed)
+	return "The link is revoked.", req.Client.RemoveUser(req.Context(), req.User.Organization, l.Address)
 }
 
 // openLink verifies the read-only link in the request's URL, and sets req.Event to the event that it opens.
@@ -92,7 +92,7 @@ func (d *Dashboard) openLink(req *request) (page overview, err error) {
 		return page, errLink
 	}
 	l := d.linkOf(string(address))
-	users, err := d.Client.UsersByMail(req.Context(), l.Address)
+	users, err := plumbing.Of(d.Client).UsersByMail(req.Context(), l.Address)
 	if err != nil {
 		return page, err
 	}

@@ -197,7 +197,7 @@ func refundSeats(req *request, id holdfast.OrderID) (message string, err error) 
 	}
 	// The field "owed" is set only by the form in which the organizer records a refund that they paid by hand after a
 	// cancellation. That form lists no seats.
-	if req.PostFormValue("owed") == "" {
+	if refund.All = req.PostFormValue("owed") != ""; !refund.All {
 		refund.Seats, err = req.formSeats()
 	} else if refund.ManualReference == "" {
 		err = apierror.Invalid("reference", "give the reference of your transfer; nothing was recorded")

@@ -6,7 +6,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/dashboard"
 )
 
@@ -38,7 +37,7 @@ func TestSupportHelpsABuyer(t *testing.T) {
 func TestNameIsCorrectedWithoutAnAddress(t *testing.T) {
 	s, ctx := newSite(t), t.Context()
 	h, err := s.client.Hold(ctx, client.HoldRequest{Event: s.event, Buyer: holdfast.BuyerID{1},
-		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{0}}}})
+		Selections: []client.Selection{client.SeatIndexes{0}}})
 	s.must(err)
 	_, err = s.client.Sell(ctx, client.SellRequest{Event: s.event, Hold: h.ID, SaleKind: holdfast.SoldByInvoice,
 		Amount: h.Amount})
@@ -77,7 +76,7 @@ func TestInvoiceIsReturnedByHand(t *testing.T) {
 func TestFailedRefundIsReturnedByHand(t *testing.T) {
 	s, ctx := newSite(t), t.Context()
 	h, err := s.client.Hold(ctx, client.HoldRequest{Event: s.event, Buyer: holdfast.BuyerID{1},
-		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{0}}}})
+		Selections: []client.Selection{client.SeatIndexes{0}}})
 	s.must(err)
 	_, err = s.client.BeginPayment(ctx, client.PaymentRequest{Event: s.event, Buyer: h.Buyer, Hold: h.ID, Attempt: 1, Amount: h.Amount})
 	s.must(err)

@@ -20,7 +20,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/secretfile"
@@ -105,7 +104,7 @@ func (s *site) sell(seats ...holdfast.SeatIndex) holdfast.OrderID {
 	s.Helper()
 	ctx, buyer := s.Context(), person.Person{Name: "Jürgen Großmann", Mail: "juergen@example.org"}
 	h, err := s.client.Hold(ctx, client.HoldRequest{Event: s.event, Buyer: holdfast.BuyerID{1, byte(seats[0])},
-		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Count: uint8(len(seats)), Seats: seats}}})
+		Selections: []client.Selection{client.SeatIndexes(seats)}})
 	s.must(err)
 	blob, err := s.vault.Encrypt(ctx, s.event.ID, h.ID, buyer)
 	s.must(err)

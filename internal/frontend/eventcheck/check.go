@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/frontend/mail"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/timezone"
 )
 
@@ -148,7 +149,7 @@ func checkMailServer(ctx context.Context, sender mail.Sender) Result {
 // shard, because they use the same mail server.
 func checkFailedMails(ctx context.Context, c *client.Client, e *view.Event) Result {
 	r, failed, code := Result{Check: "mail"}, 0, ""
-	for effect, err := range c.Effects(ctx, e.Shard) {
+	for effect, err := range plumbing.Of(c).ShardEffects(ctx, e.Shard) {
 		switch {
 		case errors.Is(err, holdfast.Denied):
 			r.Advice = needsOperator

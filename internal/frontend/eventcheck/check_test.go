@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcheck"
 	"github.com/holdfast-db/holdfast/internal/frontend/mail"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
@@ -102,7 +103,9 @@ func TestPresaleWithoutCodesIsAProblem(t *testing.T) {
 	}
 	for i, terms := range []holdfast.CodeTerms{{Phase: 2}, {Phase: 1}, {Revoked: true}} {
 		e, err := c.Event(t.Context(), client.Named("gala"))
-		if err := cmp.Or(err, c.PutCodes(t.Context(), e.EventRef, terms, holdfast.AccessCode{1})); err != nil {
+		put := &command.PutCodes{CodeTerms: terms, Codes: []holdfast.AccessCode{{1}}}
+		_, failed := plumbing.Of(c).Submit(t.Context(), e.EventRef, put)
+		if err := cmp.Or(err, failed); err != nil {
 			t.Fatal(err)
 		}
 		got := fmt.Sprint(eventcheck.Run(t.Context(), c, &e, nil, nil, time.UnixMilli(opens-1)))

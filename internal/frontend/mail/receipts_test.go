@@ -13,7 +13,6 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/mail"
 	"github.com/holdfast-db/holdfast/internal/frontend/mail/mailtest"
 	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
@@ -40,7 +39,7 @@ func newShop(t *testing.T, buyer person.Person) *shop {
 	ctx := t.Context()
 	event := cluster.LoadEvent(eventspec.Spec{Name: "concert", Title: "Spring <Concert>", Currency: "eur", Tiers: []eventspec.Tier{{Name: "seat", PriceMinor: 4950}},
 		Sections: []eventspec.Section{{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 10}}}}})
-	h, err := s.client.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{1}, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{2, 3}}}})
+	h, err := s.client.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{1}, Selections: []client.Selection{client.SeatIndexes{2, 3}}})
 	must(t, err)
 	if buyer != (person.Person{}) {
 		blob, err := s.vault.Encrypt(ctx, event.ID, h.ID, buyer)

@@ -22,7 +22,6 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/payment"
@@ -99,7 +98,7 @@ func newShop(t *testing.T) *shop {
 	event := cluster.LoadEvent(eventspec.Spec{Name: "concert", Title: "Spring Concert", Currency: "eur", Tiers: []eventspec.Tier{{Name: "seat", PriceMinor: 0}},
 		Sections: []eventspec.Section{{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 10}}}}})
 	buyer := holdfast.BuyerID{1}
-	hold, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: buyer, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{2, 3}}}})
+	hold, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: buyer, Selections: []client.Selection{client.SeatIndexes{2, 3}}})
 	must(t, err)
 	if _, err := c.Sell(ctx, client.SellRequest{Event: event, Hold: hold.ID, SaleKind: holdfast.SoldWithoutCharge, Amount: hold.Amount}); err != nil {
 		t.Fatal(err)

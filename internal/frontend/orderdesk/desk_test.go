@@ -12,7 +12,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/orderdesk"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
@@ -39,12 +38,12 @@ func newDesk(t *testing.T) (d orderdesk.Desk, orders []holdfast.OrderID, other v
 	event, c := cluster.LoadEvent(spec), cluster.Client()
 	e := must(c.Event(ctx, event))
 	d = orderdesk.Desk{Event: &e, StaffClient: c, DataClient: c, Vault: person.NewVault(person.RandomMasterKeys(), plumbing.Of(c))}
-	must(0, c.PutCodes(ctx, event, holdfast.CodeTerms{}, code))
+	must(0, c.PutCodes(ctx, event, eventspec.CodeScope{}, code))
 	meal, _ := person.NewAnswers([]person.Answer{{Question: "meal", Seat: 0, Value: "fish"}})
 	for i, p := range []person.Person{{Name: "Jürgen Großmann", Mail: "jg@exmaple.org", Answers: meal}, {Name: "Zoë O’Neill", Mail: "zoe@example.org"}} {
 		buyer := holdfast.BuyerID{byte(1 + i)}
 		h := must(c.Hold(ctx, client.HoldRequest{Event: event, Buyer: buyer, Code: code,
-			Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(i)}}}}))
+			Selections: []client.Selection{client.SeatIndexes{holdfast.SeatIndex(i)}}}))
 		must(0, plumbing.Of(c).PutPerson(ctx, event, h.ID, must(d.Vault.Encrypt(ctx, event.ID, h.ID, p))))
 		sale := client.SellRequest{Event: event, Hold: h.ID, SaleKind: holdfast.SoldByPayment, Mode: holdfast.ModeTest, Account: "acct",
 			Amount: must(c.Quote(ctx, event, h.ID, promo)).Total}
@@ -134,7 +133,7 @@ func TestOnlyANewAddressRevokesTickets(t *testing.T) {
 	for _, e := range []view.Event{withCheckout, must(c.Event(ctx, counter))} {
 		d.Event = &e
 		h := must(c.Hold(ctx, client.HoldRequest{Event: e.EventRef, Buyer: holdfast.BuyerID{1},
-			Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{0}}}}))
+			Selections: []client.Selection{client.SeatIndexes{0}}}))
 		buyer := person.Person{Mail: "a@example.org", Language: "de"}
 		must(0, plumbing.Of(c).PutPerson(ctx, e.EventRef, h.ID, must(d.Vault.Encrypt(ctx, e.ID, h.ID, buyer))))
 		// Simulate an order whose email hash was computed with a master key that has since been removed.
@@ -165,7 +164,7 @@ func TestNewDate(t *testing.T) {
 	spec.Details.Starts = must(timezone.Parse("2027-01-08 20:00", "Europe/Berlin"))
 	now, summer := time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC), "2027-07-02T19:00"
 	to := must(orderdesk.NewDate{Starts: summer, RefundUntil: orderdesk.NoReturns}.Parse(&spec, now))
-	if to.Doors.Local != "2027-07-02 17:30" || to.Ends.IsSet() || to.RefundUntil.IsSet() {
+	if to.Doors.Format("2006-01-02 15:04 MST") != "2027-07-02 17:30 CEST" || !to.Ends.IsZero() || !to.RefundUntil.IsZero() {
 		t.Errorf("%+v", to)
 	}
 	for field, date := range map[string]orderdesk.NewDate{"starts": {Starts: "2026-07-02 19:00"},

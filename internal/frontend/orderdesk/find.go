@@ -152,7 +152,7 @@ func (d Desk) parseQuery(ctx context.Context, text string) (q query, err error) 
 // pi_3Mt1abc), or of one of its effects (background tasks), for example a pending refund (such as eff_1).
 func (d Desk) findByPaymentOrEffect(ctx context.Context, q *query) error {
 	if id, err := holdfast.ParseEffectID(q.text); err == nil {
-		for e, err := range d.DataClient.Effects(ctx, d.Event.Shard) {
+		for e, err := range plumbing.Of(d.DataClient).ShardEffects(ctx, d.Event.Shard) {
 			if err != nil || e.ID == id {
 				q.orders[e.Hold.Order()] = err == nil
 				return err

@@ -22,44 +22,50 @@ const NoReturns = "none"
 // Parse interprets n's times in the venue's time zone. If one is invalid, the error says which.
 func (n NewDate) Parse(spec *eventspec.Spec, now time.Time) (to client.NewDate, err error) {
 	zone, old := spec.TimeZone.Name, &spec.Details
-	if to.Starts, err = timezone.Parse(n.Starts, zone); err != nil {
+	if to.Starts, err = parseTime(n.Starts, zone); err != nil {
 		return to, invalid("starts", "%v", err)
 	}
-	if to.Starts.UnixMs <= now.UnixMilli() {
+	if !to.Starts.After(now) {
 		return to, invalid("starts", "%q is in the past", n.Starts)
 	}
-	shift := to.Starts.UnixMs - old.Starts.UnixMs
+	shift := to.Starts.UnixMilli() - old.Starts.UnixMs
 	to.Doors, to.Ends = shifted(old.Doors, shift, zone), shifted(old.Ends, shift, zone)
 	if n.RefundUntil == NoReturns {
 		n.RefundUntil = ""
-	} else if ms := to.Starts.UnixMs - (24 * time.Hour).Milliseconds(); ms > now.UnixMilli() {
-		to.RefundUntil.UnixMs = ms
+	} else if dayBefore := to.Starts.Add(-24 * time.Hour); dayBefore.After(now) {
+		to.RefundUntil = dayBefore
 	}
 	for _, f := range []struct {
 		field, text string
-		time        *eventspec.LocalTime
+		time        *time.Time
 	}{{"doors", n.Doors, &to.Doors}, {"ends", n.Ends, &to.Ends}, {"refund-until", n.RefundUntil, &to.RefundUntil}} {
 		if f.text == "" {
 			continue
 		}
-		if *f.time, err = timezone.Parse(f.text, zone); err != nil {
+		if *f.time, err = parseTime(f.text, zone); err != nil {
 			return to, invalid(f.field, "%v", err)
 		}
 	}
-	if ms := to.RefundUntil.UnixMs; ms != 0 && (ms <= now.UnixMilli() || ms > to.Starts.UnixMs) {
+	if t := to.RefundUntil; !t.IsZero() && (!t.After(now) || t.After(to.Starts)) {
 		return to, invalid("refund-until", "it must be between now and the new start")
 	}
 	return to, nil
 }
 
-// shifted returns t moved by ms milliseconds, or t itself if it is unset. The result is a local time in the given time
-// zone. If a daylight saving change makes that ambiguous, the result has only the Unix time.
-func shifted(t eventspec.LocalTime, ms int64, zone string) eventspec.LocalTime {
+// parseTime reads a time of the venue. If the text has an offset, the result is in no named zone, and so stays that
+// instant if the zone's rules change.
+func parseTime(text, zone string) (time.Time, error) {
+	t, err := timezone.Parse(text, zone)
+	if t.Local == "" {
+		return time.UnixMilli(t.UnixMs).In(time.FixedZone("", 0)), err
+	}
+	return timezone.In(t.UnixMs, zone), err
+}
+
+// shifted returns t moved by ms milliseconds, in the given time zone, or the zero time if t is unset.
+func shifted(t eventspec.LocalTime, ms int64, zone string) time.Time {
 	if !t.IsSet() {
-		return t
+		return time.Time{}
 	}
-	if local, err := timezone.Parse(timezone.In(t.UnixMs+ms, zone).Format(time.DateTime), zone); err == nil {
-		return local
-	}
-	return eventspec.LocalTime{UnixMs: t.UnixMs + ms}
+	return timezone.In(t.UnixMs+ms, zone)
 }

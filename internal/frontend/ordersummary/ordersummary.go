@@ -139,7 +139,10 @@ func (reader *OrderReader) Offer(ctx context.Context, ref client.EventRef, id ho
 		return s, ends, err
 	}
 	quote, err := reader.client.Quote(ctx, ref, id, holdfast.PromoCode{})
-	if err != nil || quote.Refused > holdfast.OK && quote.Refused != holdfast.AmountTooSmall {
+	if quote.Refused > holdfast.OK && quote.Refused != holdfast.AmountTooSmall {
+		return s, ends, nil
+	}
+	if err != nil {
 		return s, ends, err
 	}
 	event, err := reader.event(ctx, ref, true)

@@ -7,7 +7,6 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/testcluster"
 )
@@ -34,7 +33,7 @@ func TestSummary(t *testing.T) {
 	event, book := cluster.LoadEvent(spec), ordersummary.NewOrderReader(c)
 	buy := func(seats ...holdfast.SeatIndex) holdfast.OrderID {
 		t.Helper()
-		h, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{1}, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: seats}}})
+		h, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{1}, Selections: []client.Selection{client.SeatIndexes(seats)}})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -21,7 +21,6 @@ import (
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/mail"
 	"github.com/holdfast-db/holdfast/internal/frontend/mail/mailtest"
 	"github.com/holdfast-db/holdfast/internal/frontend/notify"
@@ -210,7 +209,7 @@ func buy(t *testing.T, w *world, vault *person.Vault, buyer person.Person) (even
 			fmt.Fprintf(&w.said, "watched %+v %v\n", changes, err)
 		}
 	})
-	h, err := w.client.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{1}, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{4}}}})
+	h, err := w.client.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{1}, Selections: []client.Selection{client.SeatIndexes{4}}})
 	must(t, err)
 	blob, err = vault.Encrypt(ctx, event.ID, h.ID, buyer)
 	must(t, err)

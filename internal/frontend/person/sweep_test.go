@@ -28,7 +28,7 @@ func TestSweepErasesAbandonedHoldsOnly(t *testing.T) {
 	hold := func() holdfast.Hold {
 		t.Helper()
 		buyer++
-		h, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{buyer}, Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Section: 0, Count: 1}}})
+		h, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{buyer}, Selections: []client.Selection{client.General{Count: 1}}})
 		must(t, err)
 		blob, err := vault.Encrypt(ctx, event.ID, h.ID, person.Person{Mail: "anna@example.org"})
 		must(t, err)
@@ -87,7 +87,7 @@ func TestSweepKeepsAddressesOfTheWaitlist(t *testing.T) {
 		Sections: []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Capacity: 1}}})
 	vault, yesterday := person.NewVault(person.RandomMasterKeys(), plumbing.Of(c)), time.Now().Add(-24*time.Hour)
 	joining, refused := holdfast.NewOfferID(time.Now(), [6]byte{1}), holdfast.NewOfferID(yesterday, [6]byte{2})
-	join := plumbing.JoinWaitlistRequest{QueueEntryRef: plumbing.QueueEntryRef{Event: event}, WithoutEntry: true, Count: 2,
+	join := command.JoinWaitlist{WithoutEntry: true, Count: 2,
 		Offer: holdfast.NewOfferID(yesterday, [6]byte{3})}
 	var err error
 	for _, id := range []holdfast.HoldID{joining, refused, join.Offer} {
@@ -95,7 +95,7 @@ func TestSweepKeepsAddressesOfTheWaitlist(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if _, err := plumbing.Of(c).JoinWaitlist(ctx, join); err != nil {
+	if _, err := plumbing.Of(c).Submit(ctx, event, &join); err != nil {
 		t.Fatal(err)
 	}
 	if got, err := person.AbandonedHolds(ctx, c, event, 9); err != nil || len(got) != 1 || got[0] != refused {

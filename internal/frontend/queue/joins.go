@@ -91,8 +91,9 @@ const (
 func NewJoinBatcher(ctx context.Context, wg *sync.WaitGroup, c *client.Client, event client.EventRef) *JoinBatcher {
 	return &JoinBatcher{event: event.ID, ctx: ctx, wg: wg, pendingByKey: map[holdfast.QueueKey]*pendingJoin{},
 		sendRoot: func(ctx context.Context, id holdfast.CommandID, count int, root [32]byte) (holdfast.QueueNumber, error) {
-			firstNumber, _, err := plumbing.Of(c).JoinBatch(ctx, plumbing.JoinBatchRequest{CommandID: id, Event: event, Count: count, Root: root})
-			return firstNumber, err
+			join := &command.JoinBatch{Header: command.Header{ID: id}, Count: uint16(count), Root: root}
+			result, err := plumbing.Of(c).Submit(ctx, event, join)
+			return result.QueueNumber, err
 		},
 		sendKeys: func(ctx context.Context, keys ...holdfast.QueueKey) ([]Entry, error) {
 			return plumbing.Of(c).JoinOnce(ctx, event, keys...)

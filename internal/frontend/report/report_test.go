@@ -12,7 +12,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/sales"
 	"github.com/holdfast-db/holdfast/fsm/view"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/sheet"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
@@ -56,13 +55,9 @@ func newTheatre(t *testing.T) *theatre {
 	return &theatre{T: t, cluster: cluster, client: c, vault: person.NewVault(person.RandomMasterKeys(), plumbing.Of(c)), event: cluster.LoadEvent(spec)}
 }
 
-func seats(units ...holdfast.SeatIndex) command.SeatSelection {
-	return command.SeatSelection{Kind: command.SelectSeats, Count: uint8(len(units)), Seats: units}
-}
+var pit = client.General{Count: 1}
 
-var pit = command.SeatSelection{Kind: command.SelectGeneral, Section: 1, Count: 1}
-
-func (s *theatre) hold(selections ...command.SeatSelection) client.HoldRef {
+func (s *theatre) hold(selections ...client.Selection) client.HoldRef {
 	s.buyers++
 	buyer := holdfast.BuyerID{byte(s.buyers), byte(s.buyers >> 8)}
 	h := must(s.client.Hold(s.Context(), client.HoldRequest{Event: s.event, Buyer: buyer, Selections: selections}))
@@ -116,13 +111,13 @@ func (s *theatre) shows(kind, want string) {
 
 func TestReportsOfASale(t *testing.T) {
 	s, ctx := newTheatre(t), t.Context()
-	family := s.hold(seats(0, 1), command.SeatSelection{Kind: command.SelectExtra, Section: 2, Count: 2})
+	family := s.hold(client.SeatIndexes{0, 1}, client.Extra{Name: "Parking", Count: 2})
 	must(s.client.SetPriceTypes(ctx, client.PriceTypesRequest{Event: s.event, Buyer: family.Buyer, Hold: family.Hold,
-		Seats: []command.SeatPriceType{{Seat: 1, Type: 1}}}))
+		Types: map[holdfast.SeatIndex]string{1: "child"}}))
 	s.buy(family, "Zander", person.Answer{Question: "diet", Seat: 1, Value: "no nuts"})
 	// 23:30 UTC is already 2 January in Berlin, so the following sales belong to a second day.
 	s.cluster.SetWall(time.Date(2026, 1, 1, 23, 30, 0, 0, time.UTC))
-	friends := s.buy(s.hold(seats(2, 3, 4)), "Ärzte")
+	friends := s.buy(s.hold(client.SeatIndexes{2, 3, 4}), "Ärzte")
 	for seat, back := range map[holdfast.SeatIndex]bool{3: false, 4: true} {
 		must(s.client.Refund(ctx, client.RefundRequest{Event: s.event, Order: friends, Seats: []holdfast.SeatIndex{seat},
 			ReturnSeats: back, Reason: holdfast.RefundBuyer}))
@@ -184,7 +179,7 @@ func TestOrdersAreFromOneState(t *testing.T) {
 	for o, err := range Orders(t.Context(), s.client, s.vault, s.event) {
 		if count++; count == 1 {
 			s.invoice(s.hold(pit))
-			must(s.client.Refund(t.Context(), client.RefundRequest{Event: s.event, Order: last, Reason: holdfast.RefundBuyer}))
+			must(s.client.Refund(t.Context(), client.RefundRequest{Event: s.event, Order: last, Reason: holdfast.RefundBuyer, All: true}))
 		}
 		if err != nil || o.State != holdfast.OrderPaid || o.Person.Name != strings.TrimPrefix(o.Payment, "press") {
 			t.Fatal(count, o.State, o.Person.Name, err)
@@ -206,7 +201,7 @@ func TestDropOutsAndAlerts(t *testing.T) {
 	if o := NewOverview(new(must(s.client.Sales(ctx, s.event)))); len(o.Alerts) > 0 || o.SoldLastMinute != 1 {
 		t.Errorf("%+v", o)
 	}
-	refund := must(s.client.Refund(ctx, client.RefundRequest{Event: s.event, Order: order, Reason: holdfast.RefundOrganizer}))
+	refund := must(s.client.Refund(ctx, client.RefundRequest{Event: s.event, Order: order, Reason: holdfast.RefundOrganizer, All: true}))
 	must(0, s.client.ReportEffect(ctx, client.EffectReport{Event: s.event, Effect: refund.Effect, Result: holdfast.EffectFailed,
 		Amount: holdfast.Money{AmountMinor: 26_40, Currency: "eur"}}))
 	// Abandon ten holds. Five of them have a payment in progress; four of those expire and one is released. Of the
@@ -224,7 +219,7 @@ func TestDropOutsAndAlerts(t *testing.T) {
 		}
 	}
 	s.cluster.Advance(20 * time.Minute)
-	s.hold(seats(0, 1))
+	s.hold(client.SeatIndexes{0, 1})
 	o := NewOverview(new(must(s.client.Sales(ctx, s.event))))
 	var titles []string
 	for _, a := range o.Alerts {

@@ -139,7 +139,7 @@ func sellUncaptured(t *testing.T, c *client.Client, event client.EventRef, count
 		cmds := make([]command.Command, size)
 		for i := range cmds {
 			n := from + i + 1
-			cmds[i] = &command.Hold{Buyer: holdfast.BuyerID{byte(n >> 16), byte(n >> 8), byte(n), 1}, Selections: places(1)}
+			cmds[i] = &command.Hold{Buyer: holdfast.BuyerID{byte(n >> 16), byte(n >> 8), byte(n), 1}, Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}}}
 		}
 		holds := do(cmds)
 		if total.Currency == "" {

@@ -17,7 +17,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/settlement"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
@@ -304,7 +303,7 @@ func (w *world) awaitPaid(b begun, within time.Duration) {
 
 func (w *world) refundAll(b begun, reason holdfast.RefundReason) error {
 	_, err := w.client.Refund(w.ctx, client.RefundRequest{Event: w.event, Order: b.hold.ID.Order(), ReturnSeats: true,
-		Reason: reason})
+		Reason: reason, All: true})
 	return err
 }
 
@@ -428,6 +427,6 @@ func (w *world) moneyEqualsSeats() {
 
 var reconcileOptions settlement.ReconcileOptions
 
-func places(n uint8) []command.SeatSelection {
-	return []command.SeatSelection{{Kind: command.SelectGeneral, Count: n}}
+func places(n uint8) []client.Selection {
+	return []client.Selection{client.General{Count: int(n)}}
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // MailRequest asks for a sign-in code by mail.
@@ -27,7 +28,7 @@ func (s *Service) BeginMail(ctx context.Context, req *MailRequest) (MailResponse
 		return MailResponse{}, errNotConfigured
 	}
 	mail := strings.ToLower(strings.TrimSpace(req.Mail))
-	roles, err := s.Client.UsersByMail(ctx, mail)
+	roles, err := plumbing.Of(s.Client).UsersByMail(ctx, mail)
 	if err != nil {
 		return MailResponse{}, err
 	}

@@ -23,6 +23,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
@@ -129,7 +130,7 @@ var errNoRole = apierror.New(http.StatusForbidden, "no_role", "this address work
 // NewSession returns a session for a person whose mail address is verified.
 func (s *Service) NewSession(ctx context.Context, mail string) (Session, error) {
 	mail = strings.ToLower(mail)
-	roles, err := s.Client.UsersByMail(ctx, mail)
+	roles, err := plumbing.Of(s.Client).UsersByMail(ctx, mail)
 	if err != nil {
 		return Session{}, err
 	}
@@ -160,7 +161,7 @@ func (s *Service) Roles(ctx context.Context, session string) ([]holdfast.User, e
 	if !ok {
 		return nil, errSession
 	}
-	return s.Client.UsersByMail(ctx, state.Mail)
+	return plumbing.Of(s.Client).UsersByMail(ctx, state.Mail)
 }
 
 // Link returns a sign-in token for a mail address, to be passed to FinishLink. lifetime is how long the token is valid.

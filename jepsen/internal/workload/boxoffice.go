@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
 )
 
@@ -171,7 +172,7 @@ func (load *visitLoad) refund(random *rand.Rand) {
 	defer cancel()
 	// Exercise MailOrder as well. Its result does not matter: orders without an email address are refused.
 	_ = load.Client.MailOrder(ctx, load.event, one.Order, holdfast.MailHash{})
-	_, err := load.Client.Refund(ctx, client.RefundRequest{Event: load.event, Order: one.Order, Seats: one.Seats, ReturnSeats: one.ReturnSeats, Reason: holdfast.RefundOrganizer})
+	_, err := load.Client.Refund(ctx, client.RefundRequest{Event: load.event, Order: one.Order, Seats: one.Seats, All: len(one.Seats) == 0, ReturnSeats: one.ReturnSeats, Reason: holdfast.RefundOrganizer})
 	var refusal *client.Refusal
 	switch {
 	case err == nil:
@@ -191,7 +192,7 @@ func (load *visitLoad) refund(random *rand.Rand) {
 func (load *visitLoad) retryEffects() {
 	ctx, cancel := context.WithTimeout(context.Background(), boxOfficeTimeout)
 	defer cancel()
-	for e, err := range load.Client.Effects(ctx, load.event.Shard) {
+	for e, err := range plumbing.Of(load.Client).ShardEffects(ctx, load.event.Shard) {
 		if err != nil {
 			return // listing failed; a later call will try again
 		}

@@ -277,8 +277,7 @@ func (v *visit) holdTooEarly() {
 	ref := entryRef(v.event, visitor.QueueEntry{}, v.record.Key)
 	ctx, cancel := context.WithTimeout(v.ctx, time.Second)
 	defer cancel()
-	if _, err := v.Client.Hold(ctx, client.HoldRequest{Event: v.event, Buyer: ref.Key.Buyer(), Selections: []command.SeatSelection{
-		{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: 1}}}); err == nil {
+	if _, err := v.Client.Hold(ctx, client.HoldRequest{Event: v.event, Buyer: ref.Key.Buyer(), Selections: []client.Selection{client.Best{Count: 1, AllowSplit: true}}}); err == nil {
 		v.addError(fmt.Errorf("visitor %d holds seats without having been admitted", v.record.Number))
 	}
 }
@@ -346,13 +345,13 @@ func (load *visitLoad) checkLateAdmission(ctx context.Context) error {
 		return fmt.Errorf("resume the queue after all faults were healed: %w", err)
 	}
 	key := draw.Leaf(load.event.ID, holdfast.QueueKey{1})
-	base, _, err := plumbing.Of(load.Client).JoinBatch(ctx, plumbing.JoinBatchRequest{Event: load.event, Count: 1, Root: draw.Leaf(load.event.ID, key)})
+	joined, err := plumbing.Of(load.Client).Submit(ctx, load.event, &command.JoinBatch{Count: 1, Root: draw.Leaf(load.event.ID, key)})
 	if errors.Is(err, holdfast.QueueEnded) {
 		return nil
 	} else if err != nil {
 		return fmt.Errorf("join after all faults were healed: %w", err)
 	}
-	ref := plumbing.QueueEntryRef{Event: load.event, Number: base, Key: key}
+	ref := plumbing.QueueEntryRef{Event: load.event, Number: joined.QueueNumber, Key: key}
 	for {
 		turn, err := plumbing.Of(load.Client).StartSession(ctx, ref)
 		if err == nil {
@@ -419,7 +418,7 @@ func (load *visitLoad) hasUnpaidOrders(ctx context.Context) bool {
 }
 
 func (load *visitLoad) hasPendingEffects(ctx context.Context) bool {
-	for e, err := range load.Client.Effects(ctx, load.event.Shard) {
+	for e, err := range plumbing.Of(load.Client).ShardEffects(ctx, load.event.Shard) {
 		isMail := e.Kind == holdfast.EffectReceipt || e.Kind == holdfast.EffectNotify
 		if err != nil || e.Event.ID == load.event.ID && !isMail {
 			return true

@@ -3,11 +3,31 @@ package plumbing
 import (
 	"context"
 	"slices"
+	"strings"
 
+	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/conn"
 )
+
+// Submit sends one command about an event. A refusal is returned as a *holdfast.Refusal, together with the result.
+func (c Client) Submit(ctx context.Context, event holdfast.EventRef, cmd command.Command) (conn.EventResult, error) {
+	return c.conn().Submit(ctx, strings.ReplaceAll(command.KindOfCommand(cmd).String(), "_", " "), event, cmd)
+}
+
+// SubmitFor is like Submit, for a buyer's request: it gives the command the id and the idempotency key from ref.
+func (c Client) SubmitFor(ctx context.Context, ref client.HoldRef, cmd command.Command) (conn.EventResult, error) {
+	*cmd.Head() = conn.BuyerHeader(ref.CommandID, ref.IdempotencyKey, command.KindOfCommand(cmd), ref.Buyer, ref.Hold)
+	return c.Submit(ctx, ref.Event, cmd)
+}
+
+// Claim is like SubmitFor, for a command that makes or changes an open hold. It returns the hold as client.Client.Hold
+// does.
+func (c Client) Claim(ctx context.Context, ref client.HoldRef, cmd command.Command) (holdfast.Hold, error) {
+	result, err := c.SubmitFor(ctx, ref, cmd)
+	return c.conn().HoldFromResult(ctx, &result, err, ref.Buyer, holdfast.HoldHeld)
+}
 
 // Do sends several commands about one event in one batch. The shard executes them in order and in one log entry. Do
 // returns one Result for each command; a refusal is reported in the Result, not as an error.

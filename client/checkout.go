@@ -1,0 +1,97 @@
+package client
+
+import (
+	"context"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/conn"
+	"github.com/holdfast-db/holdfast/internal/query"
+)
+
+// Quote returns the price of a hold after applying a promotion code. Pass a zero promo for no code. If
+// the hold does not exist, the error matches holdfast.NotFound. Other obstacles to a payment are in the quote's Refused.
+func (c *Client) Quote(ctx context.Context, event EventRef, hold holdfast.HoldID, promo holdfast.PromoCode, opts ...ReadOption) (holdfast.Quote, error) {
+	q, err := conn.Ask(ctx, c.conn(), event, query.Quote, query.QuoteRequest{Hold: hold, Promo: promo}, opts)
+	if q.Refused == holdfast.HoldUnknown {
+		err = &Refusal{Op: "quote", Outcome: q.Refused, Hold: hold, LogPosition: q.LogPosition}
+	}
+	return q, err
+}
+
+// PaymentRequest starts a payment attempt for a hold. Send it before the payment is created at the provider.
+type PaymentRequest struct {
+	CommandID      holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
+	IdempotencyKey string             // optional, for retries: see HoldRequest.IdempotencyKey
+	Event          EventRef
+	Buyer          holdfast.BuyerID
+	Hold           holdfast.HoldID
+	Attempt        holdfast.Attempt // counts from 1; starting a higher attempt cancels the previous one
+	// Amount is the price to pay. It must equal the hold's Quote.Total, or the hold's Amount if the event has no
+	// payment rules.
+	Amount holdfast.Money
+	// The remaining fields apply only if the event has payment settings (eventspec.PaymentRules).
+	CaptureMethod holdfast.CaptureMethod // defaults to CaptureManual
+	Promo         holdfast.PromoCode
+	MailHash      holdfast.MailHash // identifies the email address that gets the receipt
+}
+
+// BeginPayment starts a payment attempt and locks in the amount to pay. The first attempt also resets the hold's
+// deadline, so that the buyer has as long to pay as the event's rules allow.
+func (c *Client) BeginPayment(ctx context.Context, req PaymentRequest) (holdfast.Hold, error) {
+	result, err := c.conn().Submit(ctx, "begin payment", req.Event,
+		&command.BeginPayment{Header: conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindBeginPayment, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold, Attempt: req.Attempt, Amount: req.Amount,
+			Capture: req.CaptureMethod, Promo: req.Promo, MailHash: req.MailHash})
+	return c.conn().HoldFromResult(ctx, &result, err, req.Buyer, holdfast.HoldPaying)
+}
+
+// CancelPayment cancels a hold's payment attempt, so that the hold's seats can be changed or released. If the payment
+// goes through anyway, it is refunded. If no payment is in progress, CancelPayment does nothing.
+func (c *Client) CancelPayment(ctx context.Context, req HoldRef) (holdfast.Hold, error) {
+	result, err := c.conn().Submit(ctx, "cancel payment", req.Event, &command.CancelPayment{Header: command.Header{ID: req.CommandID}, Buyer: req.Buyer, Hold: req.Hold})
+	return result.AsHold(req.Buyer, holdfast.HoldHeld), err
+}
+
+// SellRequest turns a hold into an order. Attempt, Amount and Payment must match the hold's current payment attempt.
+// For a free or invoiced sale, Attempt is 0 and the hold must be open.
+type SellRequest struct {
+	CommandID      holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
+	IdempotencyKey string             // optional, for retries: see HoldRequest.IdempotencyKey
+	// IdempotencyScope lets this request share its IdempotencyKey with the given buyer's PaymentRequest, so that only
+	// one of the two is executed. It is optional.
+	IdempotencyScope holdfast.BuyerID
+	Event            EventRef
+	Hold             holdfast.HoldID
+	SaleKind         holdfast.SaleKind
+	Attempt          holdfast.Attempt
+	Amount           holdfast.Money
+	Payment          string
+	// Mode (test or live) and Account identify the account at the payment provider that received the money. A paid sale
+	// needs them if the event has payment settings (eventspec.PaymentRules).
+	Mode    holdfast.PaymentMode
+	Account string
+	// CaptureBefore is when the payment's authorisation expires, or zero if unknown. Payments that expire first are
+	// captured first.
+	CaptureBefore time.Time
+	// Promo and MailHash are used only if the sale is free or invoiced, and the event has payment rules. For a sale
+	// that is paid online, set them in the PaymentRequest instead.
+	Promo    holdfast.PromoCode
+	MailHash holdfast.MailHash // identifies the email address that gets the receipt
+}
+
+// Sell turns a hold into an order. Repeating the same request returns the same order.
+func (c *Client) Sell(ctx context.Context, req SellRequest) (holdfast.Order, error) {
+	head := conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindSell, holdfast.BuyerID(req.Hold), req.Hold)
+	if req.IdempotencyScope != (holdfast.BuyerID{}) {
+		head = conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindBeginPayment, req.IdempotencyScope, req.Hold)
+	}
+	result, err := c.conn().Submit(ctx, "sell", req.Event,
+		&command.Sell{Header: head, Hold: req.Hold, SaleKind: req.SaleKind, Attempt: req.Attempt, Amount: req.Amount, Payment: req.Payment,
+			Mode: req.Mode, Account: req.Account, CaptureBeforeMs: holdfast.WallMs(req.CaptureBefore), Promo: req.Promo, MailHash: req.MailHash})
+	if err != nil {
+		return holdfast.Order{}, err
+	}
+	return holdfast.Order{ID: req.Hold.Order(), Event: result.Ref, Seats: result.Seats, Amount: req.Amount, SaleKind: req.SaleKind, Payment: req.Payment, Attempt: req.Attempt,
+		State: result.OrderState, LogPosition: result.LogPosition}, nil
+}

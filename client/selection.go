@@ -1,0 +1,178 @@
+package client
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/conn"
+)
+
+// Selection is one item of a request for tickets: a Best, Seats, SeatIndexes, General, Wheelchair or Extra.
+//
+// Names are those of the event's description. An unknown name is an error of kind holdfast.Invalid, which lists the
+// valid ones. The client caches each event's names and notices when the event is edited, so names cost no round trip.
+type Selection interface {
+	// indexes returns the selection as commands have it. e is nil for a request that has only SeatIndexes.
+	indexes(e *view.Event) (command.SeatSelection, error)
+}
+
+// Best selects the best free seats, side by side in one row.
+type Best struct {
+	Count      int
+	Section    string // empty means any section
+	Tier       string // empty means any price
+	AllowSplit bool   // accept seats that are not side by side
+}
+
+func (b Best) indexes(e *view.Event) (s command.SeatSelection, err error) {
+	s = command.SeatSelection{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier,
+		Adjacent: !b.AllowSplit}
+	s.Count, err = count(b.Count)
+	if err == nil && b.Section != "" {
+		s.Section, err = e.Spec.FindSection(b.Section)
+	}
+	if err == nil && b.Tier != "" {
+		s.Tier, err = e.Spec.FindTier(b.Tier)
+	}
+	return s, err
+}
+
+// Seats selects seats by their names, of the form SECTION/ROW/SEAT, such as "104/A/10". An event's Layout converts
+// between names and indexes: see FindSeat and SeatName.
+type Seats []string
+
+func (names Seats) indexes(e *view.Event) (command.SeatSelection, error) {
+	if _, err := count(len(names)); err != nil {
+		return command.SeatSelection{}, err
+	}
+	seats := make(SeatIndexes, len(names))
+	for i, name := range names {
+		var err error
+		if seats[i], err = e.Layout.FindSeat(name); err != nil {
+			return command.SeatSelection{}, conn.Invalid("seats", "%v", err)
+		}
+	}
+	return seats.indexes(e)
+}
+
+// SeatIndexes selects seats by index, as a seat map, a hold or a refusal's alternatives give them.
+type SeatIndexes []holdfast.SeatIndex
+
+func (seats SeatIndexes) indexes(*view.Event) (command.SeatSelection, error) {
+	_, err := count(len(seats))
+	return command.SeatSelection{Kind: command.SelectSeats, Seats: seats}, err
+}
+
+// General selects general-admission tickets.
+type General struct {
+	Count   int
+	Section string // may be empty if the event has only one general-admission section
+}
+
+func (g General) indexes(e *view.Event) (s command.SeatSelection, err error) {
+	s.Kind = command.SelectGeneral
+	if s.Count, err = count(g.Count); err == nil {
+		s.Section, err = e.Spec.FindGeneral(g.Section)
+	}
+	return s, err
+}
+
+// Wheelchair selects the best free wheelchair space, and seats for companions beside it. Unless the request names an
+// allocation, all its seats come from that of the wheelchair spaces.
+type Wheelchair struct {
+	Companions int
+	Section    string // empty means any section
+	Tier       string // empty means any price
+}
+
+func (w Wheelchair) indexes(e *view.Event) (command.SeatSelection, error) {
+	if e.Spec.Accessible.Allocation == holdfast.Public {
+		return command.SeatSelection{}, conn.Invalid("wheelchair", "the event has no wheelchair spaces")
+	}
+	s, err := Best{Count: 1 + w.Companions, Section: w.Section, Tier: w.Tier, AllowSplit: true}.indexes(e)
+	s.Kind = command.SelectWheelchair
+	return s, err
+}
+
+// Extra sets how many of an add-on, such as parking, the hold has. In a Swap, a Count of 0 removes the extra. A new
+// hold needs tickets too.
+type Extra struct {
+	Name  string
+	Count int
+}
+
+func (x Extra) indexes(e *view.Event) (command.SeatSelection, error) {
+	section, err := e.Spec.FindExtra(x.Name, x.Count)
+	return command.SeatSelection{Kind: command.SelectExtra, Section: section, Count: uint8(x.Count)}, err
+}
+
+func count(n int) (uint8, error) {
+	if n < 1 || n > holdfast.UnitsPerHoldMax {
+		return 0, conn.Invalid("count", "%d tickets; a selection has 1 to %d", n, holdfast.UnitsPerHoldMax)
+	}
+	return uint8(n), nil
+}
+
+// selected is the part of a Hold or Swap command that says which seats to take.
+type selected struct {
+	allocation  holdfast.AllocationIndex
+	selections  []command.SeatSelection
+	specVersion uint32
+}
+
+// usesNames reports whether resolve needs the event.
+func usesNames(allocation string, selections []Selection) bool {
+	for _, s := range selections {
+		if _, byIndex := s.(SeatIndexes); !byIndex {
+			return true
+		}
+	}
+	return allocation != ""
+}
+
+// resolve replaces names by indexes. e may be nil unless usesNames is true.
+func resolve(e *view.Event, allocation string, selections []Selection) (out selected, err error) {
+	if len(selections) == 0 || len(selections) > command.SelectionsMax {
+		return out, conn.Invalid("selections", "%d; a request has 1 to %d", len(selections), command.SelectionsMax)
+	}
+	if e != nil {
+		out.specVersion = e.Version
+	}
+	if allocation != "" {
+		if out.allocation, err = e.Spec.FindAllocation(allocation); err != nil {
+			return out, err
+		}
+	}
+	out.selections = make([]command.SeatSelection, len(selections))
+	for i, s := range selections {
+		if s == nil {
+			return out, conn.Invalid("selections", "selection %d is nil", i)
+		}
+		if out.selections[i], err = s.indexes(e); err != nil {
+			return out, err
+		}
+		if out.selections[i].Kind == command.SelectWheelchair {
+			out.allocation = cmp.Or(out.allocation, e.Spec.Accessible.Allocation)
+		}
+	}
+	return out, nil
+}
+
+// submitSelections resolves the names in a request for seats, and submits the command that build makes of the result.
+func (c *Client) submitSelections(ctx context.Context, op string, event EventRef, allocation string,
+	selections []Selection, build func(selected) command.Command) (conn.EventResult, error) {
+	if usesNames(allocation, selections) {
+		return c.conn().SubmitNamed(ctx, op, event, func(e *view.Event) (command.Command, error) {
+			s, err := resolve(e, allocation, selections)
+			return build(s), err
+		})
+	}
+	s, err := resolve(nil, allocation, selections)
+	if err != nil {
+		return conn.EventResult{}, conn.WithOp(op, err)
+	}
+	return c.conn().Submit(ctx, op, event, build(s))
+}
