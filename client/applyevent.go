@@ -18,16 +18,16 @@ import (
 
 // Applied is the result of ApplyEvent.
 type Applied struct {
-	EventRef
+	holdfast.EventRef
 	Version     uint32 // version of the event's spec, starting at 1 for a new event
 	LogPosition holdfast.LogPosition
 }
 
 // Plan says what ApplyEvent would do.
 type Plan struct {
-	Current view.Event     // the event as it is now; its ID is 0 if it does not exist yet
-	Next    eventspec.Spec // the event's spec after the change
-	Refusal *Refusal       // why ApplyEvent would refuse the change, or nil
+	Current view.Event        // the event as it is now; its ID is 0 if it does not exist yet
+	Next    eventspec.Spec    // the event's spec after the change
+	Refusal *holdfast.Refusal // why ApplyEvent would refuse the change, or nil
 	// Reallocated lists the held and sold seats that would move to another allocation (pool of seats). Their buyers
 	// would keep these seats.
 	Reallocated []holdfast.SeatIndex
@@ -72,9 +72,9 @@ func (c *Client) PlanEvent(ctx context.Context, spec eventspec.Spec) (Plan, erro
 
 // checkDetails refuses an update that removes the title, date or venue of a published event, or that changes the date
 // without telling the buyers. Otherwise it returns nil.
-func checkDetails(e *view.Event, op string, next *eventspec.Spec) *Refusal {
-	refuse := func(field, reason string) *Refusal {
-		return &Refusal{Op: op, Outcome: holdfast.EventConflict, Version: e.Version, Field: field, Reason: reason}
+func checkDetails(e *view.Event, op string, next *eventspec.Spec) *holdfast.Refusal {
+	refuse := func(field, reason string) *holdfast.Refusal {
+		return &holdfast.Refusal{Op: op, Outcome: holdfast.EventConflict, Version: e.Version, Field: field, Reason: reason}
 	}
 	published := e.Spec.Status == eventspec.StatusPublished || e.Sale != holdfast.SaleDraft
 	for _, field := range next.MissingFields() {
@@ -100,7 +100,7 @@ func (c *Client) completePlan(ctx context.Context, p *Plan, refused bool) error 
 	if err != nil {
 		return err
 	}
-	r := &Refusal{Op: "plan event", Outcome: holdfast.EventConflict, Version: e.Version}
+	r := &holdfast.Refusal{Op: "plan event", Outcome: holdfast.EventConflict, Version: e.Version}
 	restart := isUntouched(e) && !refused && p.Next.Organization == e.Spec.Organization
 	if !restart {
 		if r.Field, r.Reason, r.Unavailable = conflict(e, &p.Next, &seats, refused); r.Field != "" {
@@ -158,8 +158,8 @@ func (c *Client) ApplyEvent(ctx context.Context, spec eventspec.Spec) (Applied, 
 	if err != nil && (assigned.Outcome != holdfast.EventConflict || assigned.Event == 0) {
 		return Applied{}, err
 	}
-	event := EventRef{Name: spec.Name, ID: assigned.Event, Shard: assigned.Shard}
-	c.conn().CacheEvents(EventSummary{EventRef: event})
+	event := holdfast.EventRef{Name: spec.Name, ID: assigned.Event, Shard: assigned.Shard}
+	c.conn().CacheEvents(holdfast.EventSummary{EventRef: event})
 
 	// Create the event on its shard. This changes nothing if the shard's leader has already learned of the new event
 	// from shard 0 and created it.
@@ -190,11 +190,11 @@ func (c *Client) ApplyEvent(ctx context.Context, spec eventspec.Spec) (Applied, 
 // correctEvent replaces the event's settings with `next`. It fails if they have changed since `current` was read.
 func (c *Client) correctEvent(ctx context.Context, op string, current *view.Event, next eventspec.Spec) (conn.EventResult, error) {
 	result, err := c.conn().Submit(ctx, op, current.EventRef, &command.PutEvent{MayChangeSeats: true, ExpectedVersion: current.Version, Spec: next})
-	if refused := (*Refusal)(nil); errors.As(err, &refused) && refused.Outcome == holdfast.EventConflict {
+	if refused := (*holdfast.Refusal)(nil); errors.As(err, &refused) && refused.Outcome == holdfast.EventConflict {
 		p := Plan{Current: *current, Next: next}
 		// The shard does not say why it refused. Start with a default reason; completePlan replaces it if it finds
 		// another.
-		p.Refusal = &Refusal{Field: "tiers", Reason: "the prices have changed too often"}
+		p.Refusal = &holdfast.Refusal{Field: "tiers", Reason: "the prices have changed too often"}
 		// If completePlan fails, return the refusal without an explanation.
 		if c.completePlan(ctx, &p, true) == nil {
 			refused.Field, refused.Reason, refused.Unavailable = p.Refusal.Field, p.Refusal.Reason, p.Refusal.Unavailable

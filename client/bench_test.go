@@ -22,7 +22,7 @@ import (
 //
 //	go test ./client -run '^$' -bench . -benchtime 3s
 
-func floor(b *testing.B) (*testcluster.Cluster, client.EventRef) {
+func floor(b *testing.B) (*testcluster.Cluster, holdfast.EventRef) {
 	cluster := testcluster.New(b, testcluster.Config{Loopback: true})
 	spec := hall("evening", 10, 200_000)
 	spec.HoldRules.ManyOpenHolds = true

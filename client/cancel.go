@@ -14,7 +14,7 @@ import (
 // CancelEvent permanently cancels a published event. Its sale closes and all holds end immediately. In the background,
 // the shard then refunds every order including fees, and emails its buyer; use Progress to follow this. It is safe to
 // retry.
-func (c *Client) CancelEvent(ctx context.Context, event EventRef) error {
+func (c *Client) CancelEvent(ctx context.Context, event holdfast.EventRef) error {
 	const op = "cancel event"
 	current, err := c.Event(ctx, event)
 	if err != nil {
@@ -39,7 +39,7 @@ type NewDate struct {
 
 // PostponeEvent gives an event a new date. Tickets stay valid, and every buyer is emailed; use Progress to follow this.
 // Calling it again with the same times changes nothing and sends no email.
-func (c *Client) PostponeEvent(ctx context.Context, event EventRef, to NewDate) error {
+func (c *Client) PostponeEvent(ctx context.Context, event holdfast.EventRef, to NewDate) error {
 	const op = "postpone event"
 	current, err := c.Event(ctx, event)
 	if err != nil {
@@ -81,6 +81,6 @@ func localTime(t time.Time, zone string) eventspec.LocalTime {
 }
 
 // Progress returns how many refunds and emails are still pending for an event, for example after its cancellation.
-func (c *Client) Progress(ctx context.Context, event EventRef, opts ...ReadOption) (holdfast.RefundProgress, error) {
+func (c *Client) Progress(ctx context.Context, event holdfast.EventRef, opts ...ReadOption) (holdfast.RefundProgress, error) {
 	return conn.Ask(ctx, c.conn(), event, query.Progress, query.None{}, opts)
 }

@@ -90,7 +90,7 @@ func (q *cancellingCaller) call(name string, shard holdfast.ShardID, do func(con
 }
 
 // plain cancels and then retries a client method that takes no command id and returns only an error. It wraps q.call.
-func (q *cancellingCaller) plain(name string, event client.EventRef, do func(context.Context) error) {
+func (q *cancellingCaller) plain(name string, event holdfast.EventRef, do func(context.Context) error) {
 	q.t.Helper()
 	q.call(name, event.Shard, func(ctx context.Context, _ holdfast.CommandID) (any, error) { return nil, do(ctx) })
 }
@@ -112,7 +112,7 @@ func TestCancelledCallsCanBeRepeated(t *testing.T) {
 func (q *cancellingCaller) sellSeats() {
 	spec := hall("paid", 10, 10)
 	spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_1"}
-	var event client.EventRef
+	var event holdfast.EventRef
 	q.call("create event", holdfast.Directory, func(ctx context.Context, _ holdfast.CommandID) (any, error) {
 		applied, err := q.ApplyEvent(ctx, spec)
 		event = applied.EventRef
@@ -174,7 +174,7 @@ func (q *cancellingCaller) sellSeats() {
 }
 
 // settle tests cancellation of the calls that payment workers make for an order.
-func (q *cancellingCaller) settle(event client.EventRef, sold holdfast.Hold) {
+func (q *cancellingCaller) settle(event holdfast.EventRef, sold holdfast.Hold) {
 	lease, err := plumbing.Of(q.Client).LeaseEffects(q.t.Context(), query.LeaseRequest{Shard: event.Shard, Worker: "w", Sequence: 1, Account: "acct_1", Mode: holdfast.ModeTest,
 		Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Max: 1})
 	if err != nil || len(lease.Effects) != 1 {

@@ -12,10 +12,10 @@ import (
 
 // Quote returns the price of a hold after applying a promotion code. Pass a zero promo for no code. If
 // the hold does not exist, the error matches holdfast.NotFound. Other obstacles to a payment are in the quote's Refused.
-func (c *Client) Quote(ctx context.Context, event EventRef, hold holdfast.HoldID, promo holdfast.PromoCode, opts ...ReadOption) (holdfast.Quote, error) {
+func (c *Client) Quote(ctx context.Context, event holdfast.EventRef, hold holdfast.HoldID, promo holdfast.PromoCode, opts ...ReadOption) (holdfast.Quote, error) {
 	q, err := conn.Ask(ctx, c.conn(), event, query.Quote, query.QuoteRequest{Hold: hold, Promo: promo}, opts)
 	if q.Refused == holdfast.HoldUnknown {
-		err = &Refusal{Op: "quote", Outcome: q.Refused, Hold: hold, LogPosition: q.LogPosition}
+		err = &holdfast.Refusal{Op: "quote", Outcome: q.Refused, Hold: hold, LogPosition: q.LogPosition}
 	}
 	return q, err
 }
@@ -24,7 +24,7 @@ func (c *Client) Quote(ctx context.Context, event EventRef, hold holdfast.HoldID
 type PaymentRequest struct {
 	CommandID      holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
 	IdempotencyKey string             // optional, for retries: see HoldRequest.IdempotencyKey
-	Event          EventRef
+	Event          holdfast.EventRef
 	Buyer          holdfast.BuyerID
 	Hold           holdfast.HoldID
 	Attempt        holdfast.Attempt // counts from 1; starting a higher attempt cancels the previous one
@@ -61,7 +61,7 @@ type SellRequest struct {
 	// IdempotencyScope lets this request share its IdempotencyKey with the given buyer's PaymentRequest, so that only
 	// one of the two is executed. It is optional.
 	IdempotencyScope holdfast.BuyerID
-	Event            EventRef
+	Event            holdfast.EventRef
 	Hold             holdfast.HoldID
 	SaleKind         holdfast.SaleKind
 	Attempt          holdfast.Attempt

@@ -1,9 +1,6 @@
 package client
 
-import (
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/conn"
-)
+import "github.com/holdfast-db/holdfast/internal/conn"
 
 // Client is a connection to one cluster. It is safe for concurrent use. Share one Client across the whole process, so
 // that it can combine concurrent calls into batches.
@@ -30,12 +27,3 @@ func New(endpoints []string, opts ...Option) (*Client, error) {
 // an error of kind holdfast.Unknown if its command was already sent, and of kind holdfast.Unavailable otherwise. Close
 // may be called more than once.
 func (c *Client) Close() error { return c.conn().Close() }
-
-// EventRef identifies an event. Use Named to make one.
-type EventRef = holdfast.EventRef
-
-// EventSummary is one entry of the list of events.
-type EventSummary = holdfast.EventSummary
-
-// Refusal is the error returned when the shard refuses a command.
-type Refusal = holdfast.Refusal

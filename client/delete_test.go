@@ -72,7 +72,7 @@ func TestLateDeleteSparesTheNewEventOfThatName(t *testing.T) {
 func TestScheduledEventIsDeletedOnlyWithoutItsSchedule(t *testing.T) {
 	cluster := testcluster.New(t, testcluster.Config{})
 	c, other, gala := cluster.Client(), cluster.Client(), client.Named("gala")
-	apply := func(opensMs int64) client.EventRef {
+	apply := func(opensMs int64) holdfast.EventRef {
 		spec := hall("gala", 10, 10)
 		spec.Queue.Enabled, spec.Queue.OpensMs = opensMs != 0, opensMs
 		applied, err := c.ApplyEvent(t.Context(), spec)

@@ -16,7 +16,7 @@ import (
 //
 // Holdfast's frontends carry out the effects of their payment account. A shop with its own provider does so itself, and
 // calls ReportEffect for each. An effect is listed until then, so make the provider's calls idempotent.
-func (c *Client) Effects(ctx context.Context, event EventRef, opts ...ReadOption) iter.Seq2[holdfast.Effect, error] {
+func (c *Client) Effects(ctx context.Context, event holdfast.EventRef, opts ...ReadOption) iter.Seq2[holdfast.Effect, error] {
 	return func(yield func(holdfast.Effect, error) bool) {
 		current, err := c.conn().FindListed(ctx, event) // not from the cache, because the event may have moved
 		if err != nil {
@@ -35,7 +35,7 @@ func (c *Client) Effects(ctx context.Context, event EventRef, opts ...ReadOption
 type EffectReport struct {
 	CommandID holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
 	Effect    holdfast.EffectID
-	Event     EventRef
+	Event     holdfast.EventRef
 	Result    holdfast.EffectResult
 	Payment   string         // the provider's payment id; needed if the shard has not recorded it yet
 	Amount    holdfast.Money // the amount that was captured or refunded
@@ -57,7 +57,7 @@ func shortCode(code string) string {
 
 // RetryEffect restarts a capture, refund or other Effect that the settlement workers have given up on. The event
 // argument only selects the shard.
-func (c *Client) RetryEffect(ctx context.Context, event EventRef, id holdfast.EffectID) error {
+func (c *Client) RetryEffect(ctx context.Context, event holdfast.EventRef, id holdfast.EffectID) error {
 	_, err := c.conn().Submit(ctx, "retry effect", event, &command.RetryEffect{Effect: id})
 	return err
 }

@@ -4,17 +4,18 @@ import (
 	"context"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/conn"
 	"github.com/holdfast-db/holdfast/internal/query"
 )
 
 // Named returns a reference to the event with this name.
-func Named(name string) EventRef { return EventRef{Name: name} }
+func Named(name string) holdfast.EventRef { return holdfast.EventRef{Name: name} }
 
 // Locate looks up an event by name or id, and returns a reference with its ID and Shard set. If the event does not
 // exist, the error is of kind holdfast.NotFound.
-func (c *Client) Locate(ctx context.Context, event EventRef) (EventRef, error) {
+func (c *Client) Locate(ctx context.Context, event holdfast.EventRef) (holdfast.EventRef, error) {
 	event, err := c.conn().Resolve(ctx, event)
 	if err != nil {
 		return event, conn.WithOp("find event", err)
@@ -23,7 +24,7 @@ func (c *Client) Locate(ctx context.Context, event EventRef) (EventRef, error) {
 }
 
 // Event reads an event.
-func (c *Client) Event(ctx context.Context, event EventRef, opts ...ReadOption) (view.Event, error) {
+func (c *Client) Event(ctx context.Context, event holdfast.EventRef, opts ...ReadOption) (view.Event, error) {
 	e, err := c.event(ctx, event, opts)
 	if err == nil && e.Spec.Status == eventspec.StatusDeleted {
 		c.conn().EvictEvent(e.EventRef) // drop it from the cache, because a new event may reuse the name
@@ -33,11 +34,11 @@ func (c *Client) Event(ctx context.Context, event EventRef, opts ...ReadOption) 
 }
 
 // The event method reads an event's current state, even if the event was deleted.
-func (c *Client) event(ctx context.Context, event EventRef, opts []ReadOption) (view.Event, error) {
+func (c *Client) event(ctx context.Context, event holdfast.EventRef, opts []ReadOption) (view.Event, error) {
 	return conn.Ask(ctx, c.conn(), event, query.Event, query.None{}, opts)
 }
 
 // Events returns all events of the cluster, ordered by id. The client remembers their shards.
-func (c *Client) Events(ctx context.Context, opts ...ReadOption) ([]EventSummary, error) {
+func (c *Client) Events(ctx context.Context, opts ...ReadOption) ([]holdfast.EventSummary, error) {
 	return c.conn().Events(ctx, conn.ReadOptions(opts)...)
 }

@@ -43,7 +43,7 @@ func TestApplyEventCreatesAndChanges(t *testing.T) {
 	}
 	must(t, c.OpenSale(t.Context(), created.EventRef))
 	hold(t, c, created.EventRef, anna, 9)
-	var refused *client.Refusal
+	var refused *holdfast.Refusal
 	_, err = c.ApplyEvent(t.Context(), hall("evening", 9, 10))
 	if !errors.As(err, &refused) || !errors.Is(err, holdfast.EventConflict) || refused.Field != "sections" ||
 		refused.Reason == "" || len(refused.Unavailable) != 1 {
@@ -94,17 +94,17 @@ func TestBlockAllSeatsOrNone(t *testing.T) {
 
 func TestEventsAreFoundByNameAndNumber(t *testing.T) {
 	_, event, c := evening(t)
-	for _, ref := range []client.EventRef{client.Named("evening"), {ID: event.ID}, event} {
+	for _, ref := range []holdfast.EventRef{client.Named("evening"), {ID: event.ID}, event} {
 		if e, err := c.Event(t.Context(), ref); err != nil || e.EventRef != event {
 			t.Errorf("%+v is %+v, %v", ref, e.EventRef, err)
 		}
 	}
-	for _, ref := range []client.EventRef{client.Named("morning"), {ID: 77}} {
+	for _, ref := range []holdfast.EventRef{client.Named("morning"), {ID: 77}} {
 		if _, err := c.Event(t.Context(), ref); !errors.Is(err, holdfast.NotFound) {
 			t.Errorf("%+v returned %v", ref, err)
 		}
 	}
-	if _, err := c.Event(t.Context(), client.EventRef{}); !errors.Is(err, holdfast.Invalid) {
+	if _, err := c.Event(t.Context(), holdfast.EventRef{}); !errors.Is(err, holdfast.Invalid) {
 		t.Errorf("an empty reference returned %v", err)
 	}
 	all, err := c.Events(t.Context())
@@ -209,7 +209,7 @@ func TestCapacityGoesDownAndUpDuringTheSale(t *testing.T) {
 		t.Error(err)
 	}
 	free(23)
-	var refused *client.Refusal
+	var refused *holdfast.Refusal
 	if err := apply(1, 4); !errors.As(err, &refused) || refused.Field != "sections" || !slices.Equal(refused.Unavailable, []holdfast.SeatIndex{3}) {
 		t.Errorf("removing a row with a held seat: %v", err)
 	}

@@ -138,7 +138,7 @@ func ExampleClient_Hold_refused() {
 		log.Fatal(err)
 	}
 	_, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerOf("bob"), Selections: selections})
-	var no *client.Refusal
+	var no *holdfast.Refusal
 	switch {
 	case errors.As(err, &no) && no.Outcome == holdfast.SeatHeld:
 		fmt.Println("taken:", no.Unavailable, "near:", no.Alternatives)

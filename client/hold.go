@@ -23,7 +23,7 @@ type HoldRequest struct {
 	// with holdfast.CommandReused.
 	IdempotencyKey string
 
-	Event      EventRef
+	Event      holdfast.EventRef
 	Buyer      holdfast.BuyerID // required; the event's limits apply to each buyer
 	Selections []Selection      // 1 to 8
 	// Allocation names the pool of seats to take from, such as "press". Empty means the seats that are on sale now.
@@ -35,7 +35,7 @@ type HoldRequest struct {
 type SwapRequest struct {
 	CommandID      holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
 	IdempotencyKey string             // optional, for retries: see HoldRequest.IdempotencyKey
-	Event          EventRef
+	Event          holdfast.EventRef
 	Buyer          holdfast.BuyerID
 	Hold           holdfast.HoldID
 	Selections     []Selection         // extras that are not selected stay; if only extras are selected, the seats stay
@@ -47,7 +47,7 @@ type SwapRequest struct {
 type HoldRef struct {
 	CommandID      holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
 	IdempotencyKey string             // optional, for retries: see HoldRequest.IdempotencyKey
-	Event          EventRef
+	Event          holdfast.EventRef
 	Buyer          holdfast.BuyerID
 	Hold           holdfast.HoldID
 	// CoolDown is used only by Release. If it is true, the buyer must wait before holding seats again. The longer the
@@ -56,7 +56,7 @@ type HoldRef struct {
 }
 
 // Hold reserves seats for a buyer until the hold's Deadline. If it cannot reserve all of them, it reserves none and
-// returns a *Refusal that suggests alternatives.
+// returns a refusal that suggests alternatives.
 func (c *Client) Hold(ctx context.Context, req HoldRequest) (holdfast.Hold, error) {
 	const op = "hold"
 	if req.Buyer == (holdfast.BuyerID{}) {
@@ -84,7 +84,7 @@ func (c *Client) Swap(ctx context.Context, req SwapRequest) (holdfast.Hold, erro
 type PriceTypesRequest struct {
 	CommandID      holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
 	IdempotencyKey string             // optional, for retries: see HoldRequest.IdempotencyKey
-	Event          EventRef
+	Event          holdfast.EventRef
 	Buyer          holdfast.BuyerID
 	Hold           holdfast.HoldID
 	Types          map[holdfast.SeatIndex]string // the name of the price type for each seat that changes
@@ -120,8 +120,8 @@ func (c *Client) Release(ctx context.Context, req HoldRef) error {
 	return err
 }
 
-// GetHold reads a hold. If the hold has expired or was released, it returns a *Refusal with holdfast.HoldExpired or
+// GetHold reads a hold. If the hold has expired or was released, it returns a refusal with holdfast.HoldExpired or
 // holdfast.HoldReleased. If the shard no longer has a record of the hold, the error is of kind holdfast.NotFound.
-func (c *Client) GetHold(ctx context.Context, event EventRef, id holdfast.HoldID, opts ...ReadOption) (holdfast.Hold, error) {
+func (c *Client) GetHold(ctx context.Context, event holdfast.EventRef, id holdfast.HoldID, opts ...ReadOption) (holdfast.Hold, error) {
 	return c.conn().GetHold(ctx, event, id, conn.ReadOptions(opts))
 }

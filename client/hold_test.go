@@ -32,12 +32,12 @@ func hall(name string, seats, places int) eventspec.Spec {
 }
 
 // evening starts a cluster in which the event "evening" is on sale, with ten seats and ten places on the floor.
-func evening(t *testing.T) (*testcluster.Cluster, client.EventRef, *client.Client) {
+func evening(t *testing.T) (*testcluster.Cluster, holdfast.EventRef, *client.Client) {
 	return eveningOn(t, 1)
 }
 
 // eveningOn is evening on a cluster with the given number of members.
-func eveningOn(t *testing.T, members int) (*testcluster.Cluster, client.EventRef, *client.Client) {
+func eveningOn(t *testing.T, members int) (*testcluster.Cluster, holdfast.EventRef, *client.Client) {
 	cluster := testcluster.New(t, testcluster.Config{Members: members})
 	return cluster, cluster.LoadEvent(hall("evening", 10, 10)), cluster.Client()
 }
@@ -55,7 +55,7 @@ func must(t testing.TB, err error) {
 
 var anna, bert = holdfast.BuyerID{1}, holdfast.BuyerID{2}
 
-func hold(t *testing.T, c *client.Client, event client.EventRef, buyer holdfast.BuyerID, seats ...holdfast.SeatIndex) holdfast.Hold {
+func hold(t *testing.T, c *client.Client, event holdfast.EventRef, buyer holdfast.BuyerID, seats ...holdfast.SeatIndex) holdfast.Hold {
 	t.Helper()
 	h, err := c.Hold(t.Context(), client.HoldRequest{Event: event, Buyer: buyer, Selections: wantSeats(seats...)})
 	must(t, err)
@@ -112,7 +112,7 @@ func TestRefusalHasReasonAndDetails(t *testing.T) {
 	first := hold(t, c, event, anna, 3)
 
 	_, err := c.Hold(t.Context(), client.HoldRequest{Event: event, Buyer: bert, Selections: wantSeats(3)})
-	var no *client.Refusal
+	var no *holdfast.Refusal
 	if !errors.Is(err, holdfast.SeatHeld) || !errors.As(err, &no) || len(no.Unavailable) != 1 || no.Unavailable[0] != 3 || len(no.Alternatives) != 1 {
 		t.Errorf("holding a taken seat returned %+v", err)
 	}
@@ -246,7 +246,7 @@ func TestNoLeaderIsUnavailable(t *testing.T) {
 	c, err := client.New([]string{"127.0.0.1:1"}, client.WithTimeout(50*time.Millisecond))
 	must(t, err)
 	defer c.Close()
-	event := client.EventRef{ID: 1, Shard: 1}
+	event := holdfast.EventRef{ID: 1, Shard: 1}
 	if _, err := c.Hold(t.Context(), client.HoldRequest{Event: event, Buyer: anna, Selections: wantSeats(1)}); !errors.Is(err, holdfast.Unavailable) {
 		t.Errorf("without a cluster Hold returned %v", err)
 	}

@@ -84,7 +84,7 @@ func TestWatchRevisionsNeverDecrease(t *testing.T) {
 	must(t, err)
 	defer c.Close()
 
-	next, stop := iter.Pull2(c.Watch(t.Context(), client.EventRef{ID: 1, Shard: 1}, 0))
+	next, stop := iter.Pull2(c.Watch(t.Context(), holdfast.EventRef{ID: 1, Shard: 1}, 0))
 	defer stop()
 	for _, want := range []holdfast.Revision{5, 6, 8, 9, 9, 9, 12} {
 		got, err, _ := next()

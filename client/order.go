@@ -11,23 +11,23 @@ import (
 )
 
 // GetOrder reads an order. It returns an error of kind holdfast.NotFound if the order does not exist.
-func (c *Client) GetOrder(ctx context.Context, event EventRef, id holdfast.OrderID, opts ...ReadOption) (holdfast.Order, error) {
+func (c *Client) GetOrder(ctx context.Context, event holdfast.EventRef, id holdfast.OrderID, opts ...ReadOption) (holdfast.Order, error) {
 	return conn.Ask(ctx, c.conn(), event, query.Order, query.OrderRequest{Order: id}, opts)
 }
 
 // Orders returns a consistent listing of all orders of an event. If the iterator yields an error, it stops, and the
 // listing is incomplete.
-func (c *Client) Orders(ctx context.Context, event EventRef, opts ...ReadOption) iter.Seq2[holdfast.Order, error] {
+func (c *Client) Orders(ctx context.Context, event holdfast.EventRef, opts ...ReadOption) iter.Seq2[holdfast.Order, error] {
 	return conn.Items(ctx, c.conn(), event, query.Orders, query.OrdersRequest{}, opts)
 }
 
 // OrdersOf is like Orders, but returns only the orders placed with the email address that mailHash identifies.
-func (c *Client) OrdersOf(ctx context.Context, event EventRef, mailHash holdfast.MailHash, opts ...ReadOption) iter.Seq2[holdfast.Order, error] {
+func (c *Client) OrdersOf(ctx context.Context, event holdfast.EventRef, mailHash holdfast.MailHash, opts ...ReadOption) iter.Seq2[holdfast.Order, error] {
 	return conn.Items(ctx, c.conn(), event, query.OrdersOf, query.OrdersOfRequest{MailHash: mailHash}, opts)
 }
 
 // OrdersWithCode is like Orders, but returns only the orders placed with the given access code.
-func (c *Client) OrdersWithCode(ctx context.Context, event EventRef, code holdfast.AccessCode) iter.Seq2[holdfast.Order, error] {
+func (c *Client) OrdersWithCode(ctx context.Context, event holdfast.EventRef, code holdfast.AccessCode) iter.Seq2[holdfast.Order, error] {
 	return conn.Items(ctx, c.conn(), event, query.Orders, query.OrdersRequest{Code: &code}, conn.Latest)
 }
 
@@ -36,7 +36,7 @@ func (c *Client) OrdersWithCode(ctx context.Context, event EventRef, code holdfa
 //
 // Pass a zero mailHash to use the order's current address. To change the address, store the new one with PutPerson and
 // pass its MailHash. Changing the address invalidates the links in earlier emails: see Order.TicketVersion.
-func (c *Client) MailOrder(ctx context.Context, event EventRef, id holdfast.OrderID, mailHash holdfast.MailHash) error {
+func (c *Client) MailOrder(ctx context.Context, event holdfast.EventRef, id holdfast.OrderID, mailHash holdfast.MailHash) error {
 	_, err := c.conn().Submit(ctx, "mail order", event, &command.MailOrder{Order: id, MailHash: mailHash})
 	return err
 }
@@ -44,14 +44,14 @@ func (c *Client) MailOrder(ctx context.Context, event EventRef, id holdfast.Orde
 // ReseatRequest asks to move tickets of an order to different seats.
 type ReseatRequest struct {
 	CommandID holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
-	Event     EventRef
+	Event     holdfast.EventRef
 	Order     holdfast.OrderID
 	From, To  []holdfast.SeatIndex // the ticket for seat From[i] moves to seat To[i]
 	Block     bool                 // take the old seats off sale
 }
 
 // ReseatOrder atomically moves tickets of an order to other seats, and emails the buyer. Tickets keep their prices,
-// even in a different tier. If one of the new seats is not free, it returns a *Refusal with holdfast.SeatTaken that
+// even in a different tier. If one of the new seats is not free, it returns a refusal with holdfast.SeatTaken that
 // lists the seat.
 func (c *Client) ReseatOrder(ctx context.Context, req ReseatRequest) error {
 	const op = "move order"

@@ -15,7 +15,7 @@ import (
 // AttemptRef identifies a payment attempt for a hold.
 type AttemptRef struct {
 	CommandID holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
-	Event     EventRef
+	Event     holdfast.EventRef
 	Hold      holdfast.HoldID
 	Attempt   holdfast.Attempt
 	Payment   string // the provider's payment id
@@ -57,7 +57,7 @@ func (c *Client) ReportUnmatchedPayment(ctx context.Context, req UnmatchedPaymen
 // RefundReport says how much of a captured payment the provider has refunded: see command.ReportRefunds.
 type RefundReport struct {
 	CommandID     holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
-	Event         EventRef
+	Event         holdfast.EventRef
 	Payment       string
 	Refunded      holdfast.Money
 	RecordedMinor int64  // the shard's refund total at the time the provider was queried
@@ -76,7 +76,7 @@ func (c *Client) ReportRefunds(ctx context.Context, req RefundReport) error {
 // DisputeRequest reports the state of a chargeback.
 type DisputeRequest struct {
 	CommandID holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
-	Event     EventRef
+	Event     holdfast.EventRef
 	Payment   string
 	State     holdfast.DisputeState
 	Amount    holdfast.Money
@@ -89,7 +89,7 @@ func (c *Client) ReportDispute(ctx context.Context, req DisputeRequest) error {
 }
 
 // Payments reads all payments of an event, from one consistent state.
-func (c *Client) Payments(ctx context.Context, event EventRef, opts ...ReadOption) (holdfast.EventPayments, error) {
+func (c *Client) Payments(ctx context.Context, event holdfast.EventRef, opts ...ReadOption) (holdfast.EventPayments, error) {
 	pages, err := conn.AllPages(ctx, c.conn(), event, query.Payments, query.None{}, opts)
 	if err != nil {
 		return holdfast.EventPayments{}, err

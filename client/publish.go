@@ -13,7 +13,7 @@ import (
 
 // PublishEvent makes a draft event visible to visitors and activates its sale schedule. It fails if the event's spec
 // lacks details that buyers need: see eventspec.Spec.MissingFields. Publishing an event again does nothing.
-func (c *Client) PublishEvent(ctx context.Context, event EventRef) error {
+func (c *Client) PublishEvent(ctx context.Context, event holdfast.EventRef) error {
 	const op = "publish event"
 	current, err := c.Event(ctx, event)
 	if err != nil {
@@ -32,7 +32,7 @@ func (c *Client) PublishEvent(ctx context.Context, event EventRef) error {
 // DeleteEvent deletes a draft event and all its data, and frees its name for reuse. An event that has been published or
 // on sale cannot be deleted, because buyers may have seen it: close its sale instead. It is safe to retry. If the event
 // is already gone, the error is of kind holdfast.NotFound. Pass the event's ID if its name may be reused before a retry.
-func (c *Client) DeleteEvent(ctx context.Context, event EventRef) error {
+func (c *Client) DeleteEvent(ctx context.Context, event holdfast.EventRef) error {
 	const op = "delete event"
 	event, err := c.conn().Resolve(ctx, event)
 	if err != nil {
@@ -52,7 +52,7 @@ func (c *Client) DeleteEvent(ctx context.Context, event EventRef) error {
 			return conn.WithOp(op, err)
 		}
 	case current.Spec.Published(current.Sale, holdfast.QueueUnopened) || current.Sale != holdfast.SaleDraft || current.Orders > 0:
-		return &Refusal{Op: op, Outcome: holdfast.EventConflict, Version: current.Version, Reason: "only drafts can be deleted, and buyers may have seen this event; close its sale instead"}
+		return &holdfast.Refusal{Op: op, Outcome: holdfast.EventConflict, Version: current.Version, Reason: "only drafts can be deleted, and buyers may have seen this event; close its sale instead"}
 	default:
 		if _, err := c.correctEvent(ctx, op, &current, next); err != nil {
 			return err

@@ -17,7 +17,7 @@ import (
 )
 
 // joined adds one visitor per name to the queue, all in one batch, and returns their queue entries.
-func joined(t *testing.T, c *client.Client, event client.EventRef, names ...string) []plumbing.QueueEntryRef {
+func joined(t *testing.T, c *client.Client, event holdfast.EventRef, names ...string) []plumbing.QueueEntryRef {
 	t.Helper()
 	entries, leaves := make([]plumbing.QueueEntryRef, len(names)), make([]draw.Hash, len(names))
 	for i, name := range names {
@@ -35,7 +35,7 @@ func joined(t *testing.T, c *client.Client, event client.EventRef, names ...stri
 }
 
 // openQueue starts a test cluster with one event, whose queue has no schedule and is already open.
-func openQueue(t *testing.T) (*testcluster.Cluster, client.EventRef, *client.Client) {
+func openQueue(t *testing.T) (*testcluster.Cluster, holdfast.EventRef, *client.Client) {
 	cluster, spec := testcluster.New(t, testcluster.Config{}), hall("evening", 10, 10)
 	spec.Queue = eventspec.QueueRules{Enabled: true}
 	event, c := cluster.LoadEvent(spec), cluster.Client()
@@ -61,7 +61,7 @@ func TestQueueEntryLeadsToOrder(t *testing.T) {
 	}
 	must(t, c.OpenQueue(ctx, event))
 	early := &command.JoinBatch{Count: 1, Root: draw.Hash{1}}
-	var refused *client.Refusal
+	var refused *holdfast.Refusal
 	if _, err := plumbing.Of(c).Submit(ctx, event, early); !errors.Is(err, holdfast.QueueNotOpen) || !errors.As(err, &refused) || refused.RetryAfter != time.Hour {
 		t.Errorf("joining an hour too early returned %v", err)
 	}

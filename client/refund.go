@@ -11,7 +11,7 @@ import (
 // RefundRequest asks for the refund of an order or of some of its seats.
 type RefundRequest struct {
 	CommandID   holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
-	Event       EventRef
+	Event       holdfast.EventRef
 	Order       holdfast.OrderID
 	Seats       []holdfast.SeatIndex // the seats to refund, unless All is set
 	All         bool                 // refund all remaining seats
@@ -46,14 +46,14 @@ func (c *Client) Refund(ctx context.Context, req RefundRequest) (Refunded, error
 // ReturnOrder lets a buyer return an order after the event was postponed. It refunds the order including fees, and puts
 // the seats back on sale. It is refused with holdfast.ReturnNotAllowed unless the organizer has offered such refunds:
 // see NewDate.RefundUntil.
-func (c *Client) ReturnOrder(ctx context.Context, event EventRef, id holdfast.OrderID) error {
+func (c *Client) ReturnOrder(ctx context.Context, event holdfast.EventRef, id holdfast.OrderID) error {
 	_, err := c.conn().Submit(ctx, "return order", event, &command.ReturnOrder{Order: id})
 	return err
 }
 
 // MarkRefunded records that the organizer has paid a failed refund by other means, such as a bank transfer. The
 // reference identifies that transfer and is shown with the order. It must be 1 to command.ReferenceBytesMax bytes long.
-func (c *Client) MarkRefunded(ctx context.Context, event EventRef, refund holdfast.EffectID, reference string) error {
+func (c *Client) MarkRefunded(ctx context.Context, event holdfast.EventRef, refund holdfast.EffectID, reference string) error {
 	_, err := c.conn().Submit(ctx, "mark refunded", event, &command.MarkRefunded{Effect: refund, Reference: reference})
 	return err
 }

@@ -11,21 +11,21 @@ import (
 )
 
 // OpenSale opens an event's sale, or continues it after PauseSale.
-func (c *Client) OpenSale(ctx context.Context, event EventRef) error {
+func (c *Client) OpenSale(ctx context.Context, event holdfast.EventRef) error {
 	return c.setSale(ctx, "open sale", event, holdfast.SaleOpen)
 }
 
 // PauseSale stops new holds. Existing holds can still be paid.
-func (c *Client) PauseSale(ctx context.Context, event EventRef) error {
+func (c *Client) PauseSale(ctx context.Context, event holdfast.EventRef) error {
 	return c.setSale(ctx, "pause sale", event, holdfast.SalePaused)
 }
 
 // CloseSale permanently ends an event's sale.
-func (c *Client) CloseSale(ctx context.Context, event EventRef) error {
+func (c *Client) CloseSale(ctx context.Context, event holdfast.EventRef) error {
 	return c.setSale(ctx, "close sale", event, holdfast.SaleClosed)
 }
 
-func (c *Client) setSale(ctx context.Context, op string, event EventRef, state holdfast.SaleState) error {
+func (c *Client) setSale(ctx context.Context, op string, event holdfast.EventRef, state holdfast.SaleState) error {
 	_, err := c.conn().Submit(ctx, op, event, &command.SetSale{State: state})
 	return err
 }
@@ -33,7 +33,7 @@ func (c *Client) setSale(ctx context.Context, op string, event EventRef, state h
 // Sales reads an event's sales statistics. It is expensive: the member adds up all orders while it is also serving
 // buyers, so pause between calls (see report.RefreshInterval). If the event does not exist, the error is of kind
 // holdfast.NotFound.
-func (c *Client) Sales(ctx context.Context, event EventRef, opts ...ReadOption) (s view.Sales, err error) {
+func (c *Client) Sales(ctx context.Context, event holdfast.EventRef, opts ...ReadOption) (s view.Sales, err error) {
 	slow := append(conn.ReadOptions(opts), conn.MemberTimeout(TimeoutDefault))
 	return conn.Ask(ctx, c.conn(), event, query.Sales, query.None{}, slow)
 }

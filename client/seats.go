@@ -11,18 +11,18 @@ import (
 )
 
 // Seats returns a consistent snapshot of the states of all seats of an event.
-func (c *Client) Seats(ctx context.Context, event EventRef, opts ...ReadOption) (holdfast.SeatMap, error) {
+func (c *Client) Seats(ctx context.Context, event holdfast.EventRef, opts ...ReadOption) (holdfast.SeatMap, error) {
 	return conn.Ask(ctx, c.conn(), event, query.Seats, query.None{}, opts)
 }
 
 // Block takes free seats off sale. If any of the given seats is held or sold, it blocks none.
-func (c *Client) Block(ctx context.Context, event EventRef, seats ...holdfast.SeatIndex) error {
+func (c *Client) Block(ctx context.Context, event holdfast.EventRef, seats ...holdfast.SeatIndex) error {
 	_, err := c.conn().Submit(ctx, "block", event, &command.Block{Seats: seats})
 	return err
 }
 
 // Unblock atomically puts blocked seats back on sale.
-func (c *Client) Unblock(ctx context.Context, event EventRef, seats ...holdfast.SeatIndex) error {
+func (c *Client) Unblock(ctx context.Context, event holdfast.EventRef, seats ...holdfast.SeatIndex) error {
 	_, err := c.conn().Submit(ctx, "unblock", event, &command.Block{Unblock: true, Seats: seats})
 	return err
 }
@@ -34,7 +34,7 @@ func (c *Client) Unblock(ctx context.Context, event EventRef, seats ...holdfast.
 //   - holdfast.SeatTaken if any seat is held or sold (use ApplyEvent to move those);
 //   - holdfast.Invalid for wheelchair spaces, companion seats and extras such as parking;
 //   - holdfast.EventChanged if someone else changes the spec at the same time.
-func (c *Client) Allocate(ctx context.Context, event EventRef, allocation string, seats ...holdfast.SeatIndex) error {
+func (c *Client) Allocate(ctx context.Context, event holdfast.EventRef, allocation string, seats ...holdfast.SeatIndex) error {
 	const op = "allocate"
 	e, err := c.Event(ctx, event)
 	if err != nil {
@@ -60,7 +60,7 @@ func (c *Client) Allocate(ctx context.Context, event EventRef, allocation string
 	next := e.Layout.WithAllocations(of)
 	change := &command.PutEvent{MayChangeSeats: true, ExpectedVersion: e.Version, Spec: next, RefuseIfTaken: true}
 	_, err = c.conn().Submit(ctx, op, e.EventRef, change)
-	if refused, ok := errors.AsType[*Refusal](err); ok && refused.Outcome == holdfast.SeatTaken {
+	if refused, ok := errors.AsType[*holdfast.Refusal](err); ok && refused.Outcome == holdfast.SeatTaken {
 		// Look up which seats are held or sold, so that the error can list them. If the lookup fails, it lists none.
 		states, _ := c.Seats(ctx, e.EventRef)
 		taken := e.Layout.Reallocated(&next, states.Taken)

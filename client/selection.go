@@ -162,7 +162,7 @@ func resolve(e *view.Event, allocation string, selections []Selection) (out sele
 }
 
 // submitSelections resolves the names in a request for seats, and submits the command that build makes of the result.
-func (c *Client) submitSelections(ctx context.Context, op string, event EventRef, allocation string,
+func (c *Client) submitSelections(ctx context.Context, op string, event holdfast.EventRef, allocation string,
 	selections []Selection, build func(selected) command.Command) (conn.EventResult, error) {
 	if usesNames(allocation, selections) {
 		return c.conn().SubmitNamed(ctx, op, event, func(e *view.Event) (command.Command, error) {

@@ -19,7 +19,7 @@ type watcher struct {
 	states   []holdfast.SeatState
 }
 
-func watch(t *testing.T, c *client.Client, event client.EventRef, from holdfast.Revision) *watcher {
+func watch(t *testing.T, c *client.Client, event holdfast.EventRef, from holdfast.Revision) *watcher {
 	next, stop := iter.Pull2(c.Watch(t.Context(), event, from))
 	t.Cleanup(stop)
 	return &watcher{t: t, next: next}
@@ -88,7 +88,7 @@ func TestWatchEndsWithContext(t *testing.T) {
 	if !errors.Is(last, context.Canceled) {
 		t.Errorf("a cancelled watch returned %v", last)
 	}
-	for _, err := range c.Watch(t.Context(), client.EventRef{ID: 77, Shard: event.Shard}, 0) {
+	for _, err := range c.Watch(t.Context(), holdfast.EventRef{ID: 77, Shard: event.Shard}, 0) {
 		last = err
 	}
 	if !errors.Is(last, holdfast.NotFound) {

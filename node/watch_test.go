@@ -163,7 +163,7 @@ func TestAWatcherSeesEverySeatAfterASnapshot(t *testing.T) {
 		go func() {
 			m := &seatMap{event: e}
 			defer func() { watched <- m }()
-			for changes, err := range cl.Watch(ctx, client.EventRef{ID: e.event, Shard: e.shard}, 0) {
+			for changes, err := range cl.Watch(ctx, holdfast.EventRef{ID: e.event, Shard: e.shard}, 0) {
 				if err != nil {
 					if ctx.Err() == nil {
 						t.Errorf("the watch ended: %v", err)
@@ -216,7 +216,7 @@ func TestAResumedWatchStartsOverAfterASnapshot(t *testing.T) {
 		installed := e.last()
 		first := func(from holdfast.Revision) holdfast.Changes {
 			t.Helper()
-			next, stop := iter.Pull2(cl.Watch(t.Context(), client.EventRef{ID: e.event, Shard: e.shard}, from))
+			next, stop := iter.Pull2(cl.Watch(t.Context(), holdfast.EventRef{ID: e.event, Shard: e.shard}, from))
 			defer stop()
 			for {
 				changes, err, _ := next()

@@ -158,7 +158,7 @@ func (s *served) conn(address string, options ...grpc.DialOption) *grpc.ClientCo
 }
 
 // onSale creates an event and opens its sale.
-func (s *served) onSale(c *client.Client, spec eventspec.Spec) client.EventRef {
+func (s *served) onSale(c *client.Client, spec eventspec.Spec) holdfast.EventRef {
 	s.t.Helper()
 	applied, err := c.ApplyEvent(s.t.Context(), spec)
 	must(s.t, err)

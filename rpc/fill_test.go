@@ -206,7 +206,7 @@ func (c coverage) trace(f *filler, v reflect.Value, runConversion func() any) {
 		_, message := field.Addr().Interface().(proto.Message)
 		switch {
 		// Skip protobuf messages and event references, because they are not inputs of the conversion under test.
-		case message || field.Type() == reflect.TypeFor[client.EventRef]():
+		case message || field.Type() == reflect.TypeFor[holdfast.EventRef]():
 		case open(field.Type()) && limited[field.Type()] == nil:
 			c.trace(f, field, runConversion)
 		default:

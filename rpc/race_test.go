@@ -55,7 +55,7 @@ func TestStreamsAreCancelledAndReconnected(t *testing.T) {
 }
 
 // watchBriefly starts watching the event the given number of times, and stops each time after the first message.
-func (s *served) watchBriefly(c *client.Client, event client.EventRef, times int) {
+func (s *served) watchBriefly(c *client.Client, event holdfast.EventRef, times int) {
 	next := holdfast.Revision(0)
 	for range times {
 		for changes, err := range c.Watch(s.t.Context(), event, next) {
@@ -72,7 +72,7 @@ func (s *served) watchBriefly(c *client.Client, event client.EventRef, times int
 // submitter is a test client that repeatedly holds and releases one seat, while opening and cancelling gRPC streams.
 type submitter struct {
 	*served
-	event client.EventRef
+	event holdfast.EventRef
 	conns map[string]*grpc.ClientConn // keyed by client address
 	seat  holdfast.SeatIndex
 	made  byte // number of commands so far

@@ -14,17 +14,17 @@ import (
 	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
-func head(id holdfast.CommandID, event client.EventRef) command.Header {
+func head(id holdfast.CommandID, event holdfast.EventRef) command.Header {
 	return command.Header{ID: id, Event: event.ID}
 }
 
 // keyed returns the command header that the client should send for a buyer's request with the given idempotency key.
-func keyed(id holdfast.CommandID, event client.EventRef, key string, kind command.Kind, buyer holdfast.BuyerID, hold holdfast.HoldID) command.Header {
+func keyed(id holdfast.CommandID, event holdfast.EventRef, key string, kind command.Kind, buyer holdfast.BuyerID, hold holdfast.HoldID) command.Header {
 	return command.Header{ID: id, Event: event.ID, IdempotencyKey: command.NewIdempotencyKey(key, kind, buyer, hold)}
 }
 
 // heldBy returns the holdfast.Hold that the client should build from the shard's answer d.
-func heldBy(event client.EventRef, buyer holdfast.BuyerID, state holdfast.HoldState, d decided) holdfast.Hold {
+func heldBy(event holdfast.EventRef, buyer holdfast.BuyerID, state holdfast.HoldState, d decided) holdfast.Hold {
 	r := d.Result
 	return holdfast.Hold{ID: r.Hold, Event: event, Buyer: buyer, State: state, Seats: r.Seats, Amount: r.Amount,
 		Deadline: r.Deadline, Remaining: d.LogPosition.Clock.Until(r.Deadline), Attempt: r.Attempt,
@@ -170,7 +170,7 @@ func testPayments(t *testing.T, w *wire) {
 		return &command.ReseatOrder{Header: head(q.CommandID, q.Event), Order: q.Order, From: q.From, To: q.To, Block: q.Block}
 	}, nothing)
 	type manual struct {
-		Event     client.EventRef
+		Event     holdfast.EventRef
 		Refund    holdfast.EffectID
 		Reference string
 	}
@@ -180,7 +180,7 @@ func testPayments(t *testing.T, w *wire) {
 		return &command.MarkRefunded{Header: head(holdfast.CommandID{}, q.Event), Effect: q.Refund, Reference: q.Reference}
 	}, nothing)
 	type effect struct {
-		Event client.EventRef
+		Event holdfast.EventRef
 		ID    holdfast.EffectID
 	}
 	claims(t, w, plain(func(c *client.Client, ctx context.Context, q effect) error {
@@ -199,7 +199,7 @@ func testPayments(t *testing.T, w *wire) {
 		return &command.SetRestoreEpoch{RestoreEpoch: q.RestoreEpoch, Reconciled: q.Reconciled}
 	}, nothing)
 	type person struct {
-		Event client.EventRef
+		Event holdfast.EventRef
 		Hold  holdfast.HoldID
 		Blob  []byte
 	}
@@ -217,18 +217,18 @@ func testPayments(t *testing.T, w *wire) {
 
 // testOrganizers covers the commands that change an event.
 func testOrganizers(t *testing.T, w *wire) {
-	for state, ask := range map[holdfast.SaleState]func(*client.Client, context.Context, client.EventRef) error{
+	for state, ask := range map[holdfast.SaleState]func(*client.Client, context.Context, holdfast.EventRef) error{
 		holdfast.SaleOpen: (*client.Client).OpenSale, holdfast.SalePaused: (*client.Client).PauseSale,
 		holdfast.SaleClosed: (*client.Client).CloseSale,
 	} {
-		type sale struct{ Event client.EventRef }
+		type sale struct{ Event holdfast.EventRef }
 		claims(t, w, plain(func(c *client.Client, ctx context.Context, q sale) error { return ask(c, ctx, q.Event) }),
 			func(q sale) command.Command {
 				return &command.SetSale{Header: head(holdfast.CommandID{}, q.Event), State: state}
 			}, nothing)
 	}
 	type block struct {
-		Event   client.EventRef
+		Event   holdfast.EventRef
 		Unblock bool
 		Seats   []holdfast.SeatIndex
 	}
@@ -258,7 +258,7 @@ func testQueues(t *testing.T, w *wire) {
 	}
 	type enter struct {
 		ID    holdfast.CommandID
-		Event client.EventRef
+		Event holdfast.EventRef
 		Count uint8
 		Root  draw.Hash
 	}
@@ -272,7 +272,7 @@ func testQueues(t *testing.T, w *wire) {
 		return entered{d.Result.QueueNumber, d.LogPosition}
 	})
 	type once struct {
-		Event client.EventRef
+		Event holdfast.EventRef
 		Keys  [2]holdfast.QueueKey
 	}
 	claims(t, w, func(c *client.Client, ctx context.Context, q once) ([]command.JoinedEntry, error) {
@@ -282,7 +282,7 @@ func testQueues(t *testing.T, w *wire) {
 			Leaves: []draw.Hash{draw.Leaf(q.Event.ID, q.Keys[0]), draw.Leaf(q.Event.ID, q.Keys[1])}}
 	}, func(_ once, d decided) []command.JoinedEntry { return d.Result.Entries })
 	type round struct {
-		Event client.EventRef
+		Event holdfast.EventRef
 		Round holdfast.BeaconRound
 	}
 	claims(t, w, plain(func(c *client.Client, ctx context.Context, q round) error {
@@ -297,7 +297,7 @@ func testQueues(t *testing.T, w *wire) {
 		return &command.LeaveQueue{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindFor[command.LeaveQueue](), q.Key.Buyer(), holdfast.HoldID{}), Proof: proof(q)}
 	}, nothing)
 	type change struct {
-		Event  client.EventRef
+		Event  holdfast.EventRef
 		Change holdfast.QueueChange
 		Value  uint32
 	}
@@ -307,7 +307,7 @@ func testQueues(t *testing.T, w *wire) {
 		return &command.SetQueue{Header: head(holdfast.CommandID{}, q.Event), Change: q.Change, Value: q.Value}
 	}, nothing)
 	type message struct {
-		Event   client.EventRef
+		Event   holdfast.EventRef
 		Message string
 	}
 	claims(t, w, plain(func(c *client.Client, ctx context.Context, q message) error {

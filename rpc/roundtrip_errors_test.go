@@ -41,12 +41,12 @@ func testRefusals(t *testing.T, w *wire) {
 		w.decide(t, in.Decided, &command.Hold{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindHold, q.Buyer, holdfast.HoldID{}), Buyer: q.Buyer,
 			Selections: byIndex(q.Selections), Code: q.Code})
 		_, err := w.client.Hold(t.Context(), q)
-		var got *client.Refusal
+		var got *holdfast.Refusal
 		if !errors.As(err, &got) || !errors.Is(err, outcome) {
 			t.Errorf("%s reached the caller as %v", outcome.String(), err)
 			continue
 		}
-		w.checked(t, f, *got, client.Refusal{Op: "hold", Outcome: outcome, Command: q.CommandID, LogPosition: in.Decided.LogPosition,
+		w.checked(t, f, *got, holdfast.Refusal{Op: "hold", Outcome: outcome, Command: q.CommandID, LogPosition: in.Decided.LogPosition,
 			Hold: r.Hold, Unavailable: r.Unavailable, Alternatives: r.Alternatives, RemainingLimit: int(r.RemainingLimit),
 			RetryAfter: time.Duration(r.RetryAfterMs) * time.Millisecond, Version: r.Version, Entry: entryStatusOf(in.Decided)})
 	}
@@ -119,7 +119,7 @@ func testApply(t *testing.T, w *wire) {
 		w.answers(func(q proto.Message) ([]proto.Message, error) {
 			b, ok := q.(*api.Batch)
 			if !ok {
-				e := view.Event{EventRef: client.EventRef{Name: in.Spec.Name, ID: in.Event}, Version: in.Was, Spec: in.Spec,
+				e := view.Event{EventRef: holdfast.EventRef{Name: in.Spec.Name, ID: in.Event}, Version: in.Was, Spec: in.Spec,
 					GrowthSteps: []eventspec.Growth{{Count: 10}}}
 				return single(&api.ReadAnswer{LogPosition: &api.LogPosition{Shard: uint32(in.Shard)},
 					Answer: codec.EncodeAnswer(e)}), nil
@@ -136,7 +136,7 @@ func testApply(t *testing.T, w *wire) {
 		})
 		got, err := w.client.ApplyEvent(t.Context(), in.Spec)
 		must(t, err)
-		w.checked(t, f, got, client.Applied{EventRef: client.EventRef{Name: in.Spec.Name, ID: in.Event,
+		w.checked(t, f, got, client.Applied{EventRef: holdfast.EventRef{Name: in.Spec.Name, ID: in.Event,
 			Shard: in.Shard}, Version: in.Is, LogPosition: in.Last})
 	}
 }
@@ -144,7 +144,7 @@ func testApply(t *testing.T, w *wire) {
 // testBatches covers Client.Do.
 func testBatches(t *testing.T, w *wire) {
 	type batch struct {
-		Event       client.EventRef
+		Event       holdfast.EventRef
 		First       command.Release
 		Second      command.Extend
 		Results     [2]command.Result

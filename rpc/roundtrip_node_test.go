@@ -72,7 +72,7 @@ type shop struct {
 	w     *wire
 	s     *served
 	c     *client.Client
-	event client.EventRef
+	event holdfast.EventRef
 }
 
 // testNode sells tickets on a real node and compares what the client reads with the state machine's data. It shows that

@@ -24,7 +24,7 @@ func testReads(t *testing.T, w *wire) {
 	reads(t, w, func(at holdfast.LogPosition) []proto.Message {
 		return single(&api.ReadAnswer{LogPosition: rpc.LogPositionMessage(at), Answer: codec.EncodeAnswer(fields{})})
 	}, func(ctx context.Context, c *client.Client, _ holdfast.LogPosition) (holdfast.LogPosition, error) {
-		seats, err := c.Seats(ctx, client.EventRef{ID: 1, Shard: 1})
+		seats, err := c.Seats(ctx, holdfast.EventRef{ID: 1, Shard: 1})
 		return seats.LogPosition, err
 	}, func(at holdfast.LogPosition) holdfast.LogPosition { at.Slot = 0; return at })
 	for _, read := range query.All() {

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/rpc/api"
@@ -49,8 +50,8 @@ func TestEveryFieldCrossesTheWire(t *testing.T) {
 
 // The round-trip tests must set every field at least once. notSet lists the exceptions, each with its reason.
 var notSet = []exempt{
-	field(func(v *client.Refusal) any { return &v.Field }, "the client compares the descriptions itself"),
-	field(func(v *client.Refusal) any { return &v.Reason }, "as Field"),
+	field(func(v *holdfast.Refusal) any { return &v.Field }, "the client compares the descriptions itself"),
+	field(func(v *holdfast.Refusal) any { return &v.Reason }, "as Field"),
 	field(func(v *command.PutEvent) any { return &v.RefuseIfTaken }, "see TestSeatsMoveBetweenAllocations"),
 	field(func(v *client.HoldRequest) any { return &v.Allocation }, "a name: see TestNamesFollowEdits of the client"),
 	field(func(v *client.SwapRequest) any { return &v.Allocation }, "as in HoldRequest"),

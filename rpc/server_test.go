@@ -112,7 +112,7 @@ func TestServerErrorsHaveKind(t *testing.T) {
 		if _, err := c.GetOrder(ctx, event, holdfast.OrderID{1}); !errors.Is(err, holdfast.NotFound) {
 			t.Errorf("an unknown order returned %v", err)
 		}
-		for _, err := range c.Orders(ctx, client.EventRef{ID: 77, Shard: 1}) {
+		for _, err := range c.Orders(ctx, holdfast.EventRef{ID: 77, Shard: 1}) {
 			if !errors.Is(err, holdfast.NotFound) {
 				t.Errorf("the orders of an unknown event returned %v", err)
 			}

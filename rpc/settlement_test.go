@@ -15,7 +15,7 @@ import (
 )
 
 // The sell method sells a seat with a payment that is only authorised, which leaves a pending capture in the outbox.
-func (s *served) sell(c *client.Client, event client.EventRef, payment string) holdfast.HoldID {
+func (s *served) sell(c *client.Client, event holdfast.EventRef, payment string) holdfast.HoldID {
 	s.t.Helper()
 	ctx := s.t.Context()
 	h, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: anna, Selections: []client.Selection{client.General{Count: 1}}})
@@ -121,7 +121,7 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 		if err != nil || owed != 3 || len(book.Payments) != 4 || book.Ledger.Captured != 1000 || book.Ledger.Capturing != 3000 || book.Cluster != given.Cluster {
 			t.Errorf("%d captures are pending; the payments are %+v, %v", owed, book, err)
 		}
-		if _, err := c.Payments(t.Context(), client.EventRef{ID: 77, Shard: 1}); !errors.Is(err, holdfast.NotFound) {
+		if _, err := c.Payments(t.Context(), holdfast.EventRef{ID: 77, Shard: 1}); !errors.Is(err, holdfast.NotFound) {
 			t.Errorf("the payments of an unknown event: %v", err)
 		}
 	})

@@ -102,7 +102,7 @@ func (c *Cluster) Staff(user holdfast.User, opts ...client.Option) *client.Clien
 }
 
 // LoadEvent creates an event and opens its sale, as an operator. It panics if the cluster refuses the event.
-func (c *Cluster) LoadEvent(spec eventspec.Spec) client.EventRef {
+func (c *Cluster) LoadEvent(spec eventspec.Spec) holdfast.EventRef {
 	return c.cluster.LoadEvent(spec, c.credentials(identity.Operator))
 }
 
@@ -115,7 +115,7 @@ func (c *Cluster) Advance(d time.Duration) { c.cluster.Advance(d) }
 
 // AdvanceQueue admits up to count visitors from an event's waiting room. It panics unless the queue has been drawn and
 // the sale is open. The event must be one that the cluster returned, not only a name.
-func (c *Cluster) AdvanceQueue(event client.EventRef, count int) {
+func (c *Cluster) AdvanceQueue(event holdfast.EventRef, count int) {
 	c.cluster.AdvanceQueue(event, count)
 }
 

@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/cobra"
 	"go.yaml.in/yaml/v3"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
@@ -146,7 +145,7 @@ func (a *app) eachAuditRecord(cmd *cobra.Command, args []string, each func(audit
 	if err != nil {
 		return err
 	}
-	var event client.EventRef
+	var event holdfast.EventRef
 	if len(args) > 0 {
 		event = cli.ParseEventRef(args[0])
 	}

@@ -65,7 +65,7 @@ func BenchmarkHoldsBesideABacklog(b *testing.B) {
 }
 
 // createPendingCaptures sells seats with authorised payments, so that captures are pending.
-func createPendingCaptures(b *testing.B, c *client.Client, event client.EventRef, from, count int) {
+func createPendingCaptures(b *testing.B, c *client.Client, event holdfast.EventRef, from, count int) {
 	b.Helper()
 	do := func(cmds []command.Command) []conn.Result {
 		results, err := plumbing.Of(c).Do(b.Context(), event, cmds, nil)
@@ -96,7 +96,7 @@ func backlogBuyer(n int) holdfast.BuyerID {
 
 // measureHolds measures hold latency while eight goroutines repeatedly hold and release a seat, at a total of 400 holds
 // per second.
-func measureHolds(b *testing.B, c *client.Client, event client.EventRef, what string, rate uint32) {
+func measureHolds(b *testing.B, c *client.Client, event holdfast.EventRef, what string, rate uint32) {
 	name := what
 	if rate > 0 {
 		name = fmt.Sprintf("%s-at-%d", what, rate)

@@ -268,7 +268,7 @@ func TestEveryKindAndOutcomeHasAnExitCode(t *testing.T) {
 		}
 	}
 	for _, o := range holdfast.Outcomes() {
-		code := exitCode(&client.Refusal{Outcome: o})
+		code := exitCode(&holdfast.Refusal{Outcome: o})
 		if want, special := exitCodeByOutcome[o]; special && code != want || !special && code != exitConflict {
 			t.Errorf("%s: exit code %d", o.String(), code)
 		}

@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
@@ -82,7 +81,7 @@ func exitCode(err error) int {
 	var (
 		usageErr *console.UsageError
 		checkErr *console.CheckFailed
-		refusal  *client.Refusal
+		refusal  *holdfast.Refusal
 		failure  *holdfast.Error
 	)
 	switch {
@@ -130,7 +129,7 @@ func (a *app) describeError(err error) errorOutput {
 	var (
 		usageErr *console.UsageError
 		checkErr *console.CheckFailed
-		refusal  *client.Refusal
+		refusal  *holdfast.Refusal
 		failure  *holdfast.Error
 	)
 	e := errorOutput{Code: "failure", Message: err.Error()}

@@ -358,7 +358,7 @@ func (f *frontendFlags) effectHandlers(c *client.Client, sender mail.Sender) (_ 
 		OrderLink: func(event holdfast.EventID, order holdfast.OrderID, ticketVersion uint16) string {
 			return f.PublicURL + f.Secret.OrderPath(event, order, ticketVersion)
 		},
-		OfferLink: func(event client.EventRef, offer holdfast.HoldID) string {
+		OfferLink: func(event holdfast.EventRef, offer holdfast.HoldID) string {
 			return f.PublicURL + f.Secret.OfferPath(event, offer)
 		}})
 	if err != nil {

@@ -32,7 +32,7 @@ type paidShell struct {
 	bank   *sandbox.Server
 	url    string
 	key    string // the secret key for bank
-	event  client.EventRef
+	event  holdfast.EventRef
 	pay    payment.Provider
 	worker *settlement.Worker
 }

@@ -67,7 +67,7 @@ they are back. Run the same command again to check.`,
 }
 
 // find returns the holds whose personal data is to be erased.
-func (f eraseFlags) find(cmd *cobra.Command, c *client.Client, event client.EventRef, orders []string) (holds []holdfast.HoldID, err error) {
+func (f eraseFlags) find(cmd *cobra.Command, c *client.Client, event holdfast.EventRef, orders []string) (holds []holdfast.HoldID, err error) {
 	selectors := 0
 	for _, given := range []bool{f.mail, f.abandoned, f.all, len(orders) > 0} {
 		if given {
@@ -111,7 +111,7 @@ func (f eraseFlags) find(cmd *cobra.Command, c *client.Client, event client.Even
 
 // erase erases the buyers' personal data for the given holds. It first destroys the encryption keys on all nodes, which
 // makes the data unreadable, and then deletes the encrypted data to save space.
-func (a *app) erase(ctx context.Context, c *client.Client, event client.EventRef, holds []holdfast.HoldID) error {
+func (a *app) erase(ctx context.Context, c *client.Client, event holdfast.EventRef, holds []holdfast.HoldID) error {
 	out := erasedOutput{Event: event.ID.String(), Holds: len(holds), Orders: []string{}, Complete: true, Members: []erasedMember{}}
 	for batch := range slices.Chunk(holds, eraseBatchSize) {
 		erasure, err := plumbing.Of(c).ErasePersons(ctx, batch)
@@ -138,7 +138,7 @@ func (a *app) erase(ctx context.Context, c *client.Client, event client.EventRef
 }
 
 // deleteCiphertexts deletes the encrypted data of holds, 64 at a time, and returns the first error.
-func deleteCiphertexts(ctx context.Context, c *client.Client, event client.EventRef, holds []holdfast.HoldID) (failure error) {
+func deleteCiphertexts(ctx context.Context, c *client.Client, event holdfast.EventRef, holds []holdfast.HoldID) (failure error) {
 	const concurrency = 64
 	var (
 		deleting sync.WaitGroup

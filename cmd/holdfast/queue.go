@@ -57,7 +57,7 @@ func (a *app) showQueue(cmd *cobra.Command, c *client.Client, args []string) err
 
 // changeQueue returns a cobra RunE function that applies change to the queue of the event named by args[0], and prints
 // the queue's new state.
-func (a *app) changeQueue(change func(*cobra.Command, *client.Client, client.EventRef, []string) error) cli.RunFunc {
+func (a *app) changeQueue(change func(*cobra.Command, *client.Client, holdfast.EventRef, []string) error) cli.RunFunc {
 	return a.WithClient(func(cmd *cobra.Command, c *client.Client, args []string) error {
 		if err := change(cmd, c, cli.ParseEventRef(args[0]), args); err != nil {
 			return err
@@ -75,7 +75,7 @@ the times and the random beacon of the queue cannot change. When the event file 
 by itself a minute before.`,
 		Example: "  holdfast queue open harbour-arena-last-night",
 		Args:    cobra.ExactArgs(1),
-		RunE: a.changeQueue(func(cmd *cobra.Command, c *client.Client, ref client.EventRef, _ []string) error {
+		RunE: a.changeQueue(func(cmd *cobra.Command, c *client.Client, ref holdfast.EventRef, _ []string) error {
 			e, err := c.Event(cmd.Context(), ref)
 			if err == nil {
 				err = event.PublishDraft(cmd.Context(), c, &e)
@@ -94,7 +94,7 @@ func (a *app) queueMessage() *cobra.Command {
 		Short:   "Show a message to the visitors who wait; an empty text removes it",
 		Example: `  holdfast queue message harbour-arena-last-night "The floor is sold out. Seats are still available."`,
 		Args:    cobra.ExactArgs(2),
-		RunE: a.changeQueue(func(cmd *cobra.Command, c *client.Client, e client.EventRef, args []string) error {
+		RunE: a.changeQueue(func(cmd *cobra.Command, c *client.Client, e holdfast.EventRef, args []string) error {
 			return c.SetQueueMessage(cmd.Context(), e, args[1])
 		}),
 	}
@@ -109,7 +109,7 @@ file has a draw time, the draw happens by itself. When it has a random beacon, a
 this command works only after the fallback time.`,
 		Example: "  holdfast queue draw harbour-arena-last-night",
 		Args:    cobra.ExactArgs(1),
-		RunE: a.changeQueue(func(cmd *cobra.Command, c *client.Client, e client.EventRef, _ []string) error {
+		RunE: a.changeQueue(func(cmd *cobra.Command, c *client.Client, e holdfast.EventRef, _ []string) error {
 			return c.Draw(cmd.Context(), e, holdfast.BeaconRound{})
 		}),
 	}
@@ -121,7 +121,7 @@ func (a *app) queueChangeCommand(verb, short string, change holdfast.QueueChange
 		Short:   short,
 		Example: "  holdfast queue " + verb + " harbour-arena-last-night",
 		Args:    cobra.ExactArgs(1),
-		RunE: a.changeQueue(func(cmd *cobra.Command, c *client.Client, e client.EventRef, _ []string) error {
+		RunE: a.changeQueue(func(cmd *cobra.Command, c *client.Client, e holdfast.EventRef, _ []string) error {
 			return c.SetQueue(cmd.Context(), e, change, 0)
 		}),
 	}
@@ -133,7 +133,7 @@ func (a *app) queueLimitCommand(verb, short string, change holdfast.QueueChange)
 		Short:   short,
 		Example: "  holdfast queue " + verb + " harbour-arena-last-night 500",
 		Args:    cobra.ExactArgs(2),
-		RunE: a.changeQueue(func(cmd *cobra.Command, c *client.Client, e client.EventRef, args []string) error {
+		RunE: a.changeQueue(func(cmd *cobra.Command, c *client.Client, e holdfast.EventRef, args []string) error {
 			n, err := strconv.ParseUint(args[1], 10, 32)
 			if err != nil || n > eventspec.CeilingMax {
 				return console.Usage(cmd, "%q is not a number up to %d", args[1], eventspec.CeilingMax)

@@ -67,7 +67,7 @@ func TestQueueCommands(t *testing.T) {
 		t.Errorf("resumed: %+v", o)
 	}
 	s.cluster.Advance(time.Second) // let time pass, so that the admission rate limit allows two visitors
-	s.cluster.AdvanceQueue(client.EventRef{ID: 1, Shard: 1}, 2)
+	s.cluster.AdvanceQueue(holdfast.EventRef{ID: 1, Shard: 1}, 2)
 	table := s.must("queue", "show", "club")
 	mustContain(t, table, "queue drawn", "3 entries", "2 called", "SESSIONS", "waiting", "commitment")
 	if o := s.queueNow("queue", "close", "club"); o.State != "over" {

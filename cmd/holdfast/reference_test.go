@@ -11,7 +11,6 @@ import (
 	"github.com/spf13/cobra"
 	"google.golang.org/grpc/status"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -46,7 +45,7 @@ The result of a command, as decided by the event's shard. If several refusals ap
 	for _, o := range holdfast.Outcomes() {
 		exit := exitOK
 		if o != holdfast.OK {
-			exit = exitCode(&client.Refusal{Outcome: o})
+			exit = exitCode(&holdfast.Refusal{Outcome: o})
 		}
 		fmt.Fprintf(&page, "| %d | `%s` | %d | %s |\n", uint8(o), o.String(), exit, o.Error())
 	}

@@ -24,7 +24,7 @@ import (
 type festival struct {
 	client *client.Client
 	vault  *person.Vault
-	event  client.EventRef
+	event  holdfast.EventRef
 	buyers atomic.Uint32
 }
 

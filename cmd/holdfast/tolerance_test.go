@@ -34,7 +34,7 @@ type virtualCluster struct {
 	network *memcluster.Network
 	members map[string]*virtualMember
 	client  *client.Client
-	event   client.EventRef
+	event   holdfast.EventRef
 	buyers  uint32
 }
 
@@ -120,7 +120,7 @@ func (c *virtualCluster) loseDisk(name string) {
 	c.start(name, c.members[name].host)
 }
 
-func (c *virtualCluster) openSale(name string) client.EventRef {
+func (c *virtualCluster) openSale(name string) holdfast.EventRef {
 	c.t.Helper()
 	spec := eventspec.Spec{Name: name, Title: name, Currency: "eur", Tiers: []eventspec.Tier{{Name: "all", PriceMinor: 1000}},
 		Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 500}}}}}

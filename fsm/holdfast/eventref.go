@@ -1,6 +1,6 @@
 package holdfast
 
-// EventRef identifies an event. Set at least Name or ID; the client asks the cluster for the missing fields and caches
+// EventRef identifies an event; client.Named makes one. Set at least Name or ID; the client asks the cluster for the missing fields and caches
 // them. An EventRef that the client has returned needs no lookup. The name of a draft is looked up on every call,
 // because it can pass to another event.
 type EventRef struct {

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
@@ -66,7 +65,7 @@ func wrongCode(err error) bool { return errors.Is(err, holdfast.CodeInvalid) }
 // checkAudience refuses visitors who may not buy in the current phase of the sale. code is the access code that the
 // visitor has entered; if it is empty, the code in their cookie is used.
 func (s *Server) checkAudience(r *request, code string) error {
-	refused := func(o holdfast.Outcome) error { return &client.Refusal{Op: "check code", Outcome: o} }
+	refused := func(o holdfast.Outcome) error { return &holdfast.Refusal{Op: "check code", Outcome: o} }
 	phase := r.event.Phase()
 	if phase == nil || phase.Audience == eventspec.ForEveryone {
 		return nil

@@ -200,10 +200,10 @@ func (s *Server) webhook(r *request) error {
 // serveSettlement handles payment requests forwarded by edge frontends, which face the internet and therefore do not
 // have the provider's secret key.
 func (s *Server) serveSettlement(r *request) error {
-	out, err := checkout.HandleForwardedRequest(r.Request, s.cfg.Payments, s.cfg.Secret.SettlementKeys(), s.now(), func(id holdfast.EventID) (client.EventRef, error) {
+	out, err := checkout.HandleForwardedRequest(r.Request, s.cfg.Payments, s.cfg.Secret.SettlementKeys(), s.now(), func(id holdfast.EventID) (holdfast.EventRef, error) {
 		event, err := s.events.Get(r.Context(), id.String())
 		if err != nil {
-			return client.EventRef{}, err
+			return holdfast.EventRef{}, err
 		}
 		return event.Ref, nil
 	})

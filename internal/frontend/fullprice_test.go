@@ -78,7 +78,7 @@ func TestNoPriceIsBelowTheTotal(t *testing.T) {
 }
 
 // totalOfHold returns the id of the browser's hold, and the total that the shard would charge for it.
-func totalOfHold(t *testing.T, g *testCluster, event client.EventRef, b *browser, s *testFrontend) (
+func totalOfHold(t *testing.T, g *testCluster, event holdfast.EventRef, b *browser, s *testFrontend) (
 	holdfast.HoldID, holdfast.Money) {
 	t.Helper()
 	checkout := b.get(s, "/e/"+event.Name+"/checkout").want(200)

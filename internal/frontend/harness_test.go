@@ -49,7 +49,7 @@ var testSecrets = NewSecrets(secretfile.Secret{1, 2, 3})
 type testCluster struct {
 	t       testing.TB
 	cluster *testcluster.Cluster
-	event   client.EventRef
+	event   holdfast.EventRef
 	client  *client.Client
 	clock   *testClock
 }
@@ -111,7 +111,7 @@ func newTestCluster(t testing.TB, spec eventspec.Spec) *testCluster {
 }
 
 // load creates an event, and opens its sale and its waiting room.
-func (g *testCluster) load(spec eventspec.Spec) client.EventRef {
+func (g *testCluster) load(spec eventspec.Spec) holdfast.EventRef {
 	g.t.Helper()
 	event := g.cluster.LoadEvent(spec)
 	if spec.Queue.Enabled {

@@ -197,7 +197,7 @@ func swapOf(id holdfast.HoldID, claim command.Hold) *command.Swap {
 func (s *Server) requireSession(ctx context.Context, ref client.HoldRef) error {
 	v, err := plumbing.Of(s.cfg.Client).Visitor(ctx, ref.Event, ref.Buyer)
 	if errors.Is(err, holdfast.NotFound) || err == nil && v.State != holdfast.EntryAdmitted && v.State != holdfast.EntryOffered {
-		return &client.Refusal{Op: "hold", Outcome: holdfast.SessionRequired}
+		return &holdfast.Refusal{Op: "hold", Outcome: holdfast.SessionRequired}
 	}
 	return err
 }

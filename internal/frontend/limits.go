@@ -196,7 +196,7 @@ func (s *Server) watchOverduePayments() {
 // the limit on failed payments. A lookup that fails is repeated by the next call.
 func (s *Server) countOverduePayments() {
 	for id, event := range s.holds.Overdue(s.now()) {
-		o, err := s.cfg.Client.GetOrder(s.ctx, client.EventRef{ID: event}, id.Order(), client.AllowStale())
+		o, err := s.cfg.Client.GetOrder(s.ctx, holdfast.EventRef{ID: event}, id.Order(), client.AllowStale())
 		if err == nil || errors.Is(err, holdfast.NotFound) {
 			s.paymentEnded(id, &o)
 		}

@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
@@ -111,7 +110,7 @@ func TestFindOrdersByMailAddress(t *testing.T) {
 	// If a temporary order link expires while its request is being served, the response must not contain the order's
 	// permanent link.
 	late := httptest.NewRequest("GET", link, nil)
-	if s.linkToken(&request{Request: late}, holdfast.Order{Event: client.EventRef{ID: g.event.ID}, ID: mustOrder(t, k.Order), TicketVersion: 1}) !=
+	if s.linkToken(&request{Request: late}, holdfast.Order{Event: holdfast.EventRef{ID: g.event.ID}, ID: mustOrder(t, k.Order), TicketVersion: 1}) !=
 		late.FormValue("t") {
 		t.Error("a link that has just expired was exchanged for another one")
 	}

@@ -210,7 +210,7 @@ func (s *Server) finalStatus(r *request, entry *queueEntry, status queue.Status)
 // startSession asks the shard to admit a visitor whose turn has come.
 func (s *Server) startSession(r *request, entry *queueEntry, status queue.Status) (queue.Status, error) {
 	turn, err := plumbing.Of(s.cfg.Client).StartSession(r.Context(), entry.entryRef(r))
-	var refused *client.Refusal
+	var refused *holdfast.Refusal
 	switch {
 	case err == nil:
 		status.State, status.Remaining = holdfast.EntryAdmitted, turn.Remaining

@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/testcluster"
@@ -114,7 +113,7 @@ func (g *testCluster) organize(spec eventspec.Spec, sites []*testFrontend, visit
 }
 
 // waitUntilClosed waits until the frontend knows that the sale is closed.
-func (g *testCluster) waitUntilClosed(event client.EventRef, s *testFrontend) {
+func (g *testCluster) waitUntilClosed(event holdfast.EventRef, s *testFrontend) {
 	until(g.t, event.Name+" is seen as closed", func() bool {
 		c, err := s.events.Get(context.Background(), event.Name)
 		return err == nil && c.View(g.clock.now()).Sale == holdfast.SaleClosed

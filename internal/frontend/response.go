@@ -17,7 +17,6 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
@@ -94,7 +93,7 @@ var internalMessage = locale.Message("an internal error occurred and was logged;
 func httpError(err error, event holdfast.EventID) (status int, body errorBody) {
 	var (
 		apiErr  *apierror.Error
-		refused *client.Refusal
+		refused *holdfast.Refusal
 		failed  *holdfast.Error
 	)
 	switch {

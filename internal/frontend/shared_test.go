@@ -174,7 +174,7 @@ func TestQueuesShareThePollBudget(t *testing.T) {
 	soak.Parallel(t)
 	g := newTestCluster(t, queuedSpec("evening"))
 	other := g.load(queuedSpec("matinee"))
-	for event, visitors := range map[client.EventRef]int{g.event: 1000, other: 3000} {
+	for event, visitors := range map[holdfast.EventRef]int{g.event: 1000, other: 3000} {
 		if _, err := plumbing.Of(g.client).Submit(t.Context(), event, &command.JoinBatch{Count: uint16(visitors)}); err != nil {
 			t.Fatal(err)
 		}

@@ -109,7 +109,7 @@ func (f *stored) prepare(t *testing.T, g *testCluster) {
 		must(t, err)
 	}
 	root := draw.Leaf(3, holdfast.QueueKey(f.PlaceKey))
-	_, err := plumbing.Of(g.client).Submit(t.Context(), client.EventRef{ID: 3}, &command.JoinBatch{Count: 1, Root: root})
+	_, err := plumbing.Of(g.client).Submit(t.Context(), holdfast.EventRef{ID: 3}, &command.JoinBatch{Count: 1, Root: root})
 	must(t, err)
 	must(t, admin.Of(g.client).PutKey(t.Context(), holdfast.FrontendKey{Frontend: "earlier", Public: [32]byte(f.Signer),
 		NotBeforeMs: f.At.Add(-time.Hour).UnixMilli(), NotAfterMs: f.At.Add(time.Hour).UnixMilli()}))

@@ -323,7 +323,7 @@ func (c *Cluster) Client(opts ...client.Option) *client.Client {
 }
 
 // LoadEvent creates an event and opens its sale, through a client with the given options.
-func (c *Cluster) LoadEvent(spec eventspec.Spec, opts ...client.Option) client.EventRef {
+func (c *Cluster) LoadEvent(spec eventspec.Spec, opts ...client.Option) holdfast.EventRef {
 	cl := c.Client(opts...)
 	defer cl.Close()
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
@@ -339,7 +339,7 @@ func (c *Cluster) LoadEvent(spec eventspec.Spec, opts ...client.Option) client.E
 }
 
 // AdvanceQueue admits up to count visitors from an event's queue. In production the leader does this once a second.
-func (c *Cluster) AdvanceQueue(event client.EventRef, count int) {
+func (c *Cluster) AdvanceQueue(event holdfast.EventRef, count int) {
 	cmd := command.AdvanceQueue{Count: uint32(count)}
 	var random [10]byte
 	rand.Read(random[:])
@@ -358,7 +358,7 @@ func (c *Cluster) AdvanceQueue(event client.EventRef, count int) {
 }
 
 // Latency returns the merged latency reports that the leader has for an event.
-func (c *Cluster) Latency(event client.EventRef) admission.Report {
+func (c *Cluster) Latency(event holdfast.EventRef) admission.Report {
 	report, err := c.members[c.leader(event.Shard)].node.Latency(event.Shard, event.ID)
 	c.must(err)
 	return report

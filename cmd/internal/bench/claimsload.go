@@ -51,7 +51,7 @@ func benchSpec(number, seats int) eventspec.Spec {
 
 // benchEvent is an event of the benchmark, with a record of the sales that the cluster confirmed.
 type benchEvent struct {
-	ref    client.EventRef
+	ref    holdfast.EventRef
 	owners []atomic.Uint32 // the buyer's number for each seat, or 0 if it is unsold
 }
 

@@ -10,7 +10,6 @@ import (
 
 	"go.opentelemetry.io/otel/trace"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
@@ -19,7 +18,7 @@ import (
 
 // watch follows an event's changes until ctx ends. Like a frontend, it restarts the stream if it has fallen too far
 // behind.
-func (b *claimsLoad) watch(ctx context.Context, event client.EventRef) {
+func (b *claimsLoad) watch(ctx context.Context, event holdfast.EventRef) {
 	for ctx.Err() == nil {
 		for _, err := range b.client.Watch(ctx, event, 0) {
 			if err != nil && !errors.Is(err, holdfast.Compacted) && ctx.Err() == nil {

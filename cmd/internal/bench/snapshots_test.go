@@ -142,7 +142,7 @@ func benchSnapshots(ctx context.Context, dir string, f snapshotFlags, out *snaps
 
 // measureHolds fills an event with f.holds long-lived holds, and then measures the latency of further holds. It returns
 // the event and its seats in random order. The first f.holds of these seats are still held.
-func measureHolds(ctx context.Context, f snapshotFlags, cluster *localcluster.Cluster, out *snapshotsReport) (event client.EventRef, seats []uint32, err error) {
+func measureHolds(ctx context.Context, f snapshotFlags, cluster *localcluster.Cluster, out *snapshotsReport) (event holdfast.EventRef, seats []uint32, err error) {
 	c, err := cluster.Connect(ctx)
 	if err != nil {
 		return event, nil, err
@@ -166,7 +166,7 @@ func measureHolds(ctx context.Context, f snapshotFlags, cluster *localcluster.Cl
 // restartBenchmark measures how long nodes take to restart.
 type restartBenchmark struct {
 	cluster *localcluster.Cluster
-	event   client.EventRef
+	event   holdfast.EventRef
 	seat    uint32 // a free seat; holding it shows that the cluster works again after a restart
 }
 

@@ -37,7 +37,7 @@ const (
 type steadyLoad struct {
 	snapshotFlags
 	client *client.Client
-	event  client.EventRef
+	event  holdfast.EventRef
 	seats  []uint32 // in random order; the first `holds` seats stay held throughout
 
 	mu         sync.Mutex

@@ -88,10 +88,10 @@ func (a *App) ConnectEvent(ctx context.Context, name string) (*client.Client, vi
 
 // ConnectEventRef connects to the cluster and looks up only the id and shard of the named event. ConnectEvent reads the
 // whole event.
-func (a *App) ConnectEventRef(ctx context.Context, name string) (*client.Client, client.EventRef, error) {
+func (a *App) ConnectEventRef(ctx context.Context, name string) (*client.Client, holdfast.EventRef, error) {
 	c, err := a.Connect()
 	if err != nil {
-		return nil, client.EventRef{}, err
+		return nil, holdfast.EventRef{}, err
 	}
 	event, err := c.Locate(ctx, ParseEventRef(name))
 	return c, event, err
@@ -112,7 +112,7 @@ func (a *App) OpenIdentity(log *slog.Logger) (*identity.Identity, error) {
 
 // FetchLayout returns an event's layout, which is used to print seat names. It returns nil if the event cannot be read;
 // seats are then printed as numbers.
-func FetchLayout(ctx context.Context, c *client.Client, event client.EventRef) *eventspec.Layout {
+func FetchLayout(ctx context.Context, c *client.Client, event holdfast.EventRef) *eventspec.Layout {
 	e, err := c.Event(ctx, event, client.AllowStale())
 	if err != nil {
 		return nil

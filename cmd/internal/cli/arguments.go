@@ -29,9 +29,9 @@ func ReadLine(in io.Reader) (string, error) {
 }
 
 // ParseEventRef parses an event's name, or its id in the form evt_7.
-func ParseEventRef(text string) client.EventRef {
+func ParseEventRef(text string) holdfast.EventRef {
 	if id, err := holdfast.ParseEventID(text); err == nil {
-		return client.EventRef{ID: id}
+		return holdfast.EventRef{ID: id}
 	}
 	return client.Named(text)
 }

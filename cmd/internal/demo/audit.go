@@ -64,7 +64,7 @@ func (d *demonstration) collectEvidence(ctx context.Context, observed *crowd.Rec
 }
 
 // read reads the event's counters, seats and orders.
-func (e *evidence) read(ctx context.Context, c *client.Client, event client.EventRef) (err error) {
+func (e *evidence) read(ctx context.Context, c *client.Client, event holdfast.EventRef) (err error) {
 	if e.event, err = c.Event(ctx, event); err != nil {
 		return err
 	}

@@ -268,7 +268,7 @@ func (a *app) applyFile(ctx context.Context, f eventfile.File) (appliedEvent, er
 }
 
 // storePicture uploads the event's picture, unless the cluster already has it.
-func storePicture(ctx context.Context, c *client.Client, event client.EventRef, picture []byte) error {
+func storePicture(ctx context.Context, c *client.Client, event holdfast.EventRef, picture []byte) error {
 	if picture == nil {
 		return nil
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-func (a *app) eventBlock(verb, short string, change func(*client.Client, context.Context, client.EventRef, ...holdfast.SeatIndex) error) *cobra.Command {
+func (a *app) eventBlock(verb, short string, change func(*client.Client, context.Context, holdfast.EventRef, ...holdfast.SeatIndex) error) *cobra.Command {
 	return &cobra.Command{
 		Use:     verb + " EVENT SEAT...",
 		Short:   short,
@@ -42,7 +42,7 @@ func (a *app) eventBlock(verb, short string, change func(*client.Client, context
 func (a *app) eventAllocate() *cobra.Command {
 	var to string
 	cmd := a.eventBlock("allocate", "Move seats that no buyer has into another allocation: all of them or none",
-		func(c *client.Client, ctx context.Context, event client.EventRef, seats ...holdfast.SeatIndex) error {
+		func(c *client.Client, ctx context.Context, event holdfast.EventRef, seats ...holdfast.SeatIndex) error {
 			return c.Allocate(ctx, event, to, seats...)
 		})
 	cmd.Long = cmd.Short + `.

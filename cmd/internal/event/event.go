@@ -303,7 +303,7 @@ func printPhases(w io.Writer, phases []phaseOutput, zone string) {
 	}
 }
 
-func (a *app) eventSale(verb, short string, set func(*client.Client, context.Context, client.EventRef) error) *cobra.Command {
+func (a *app) eventSale(verb, short string, set func(*client.Client, context.Context, holdfast.EventRef) error) *cobra.Command {
 	return &cobra.Command{
 		Use:     verb + " EVENT",
 		Short:   short,

@@ -127,7 +127,7 @@ func (w *watchPrinter) printLine(o changesOutput) error {
 
 // watchFigures keeps printing the sales figures until ctx ends. On a terminal it redraws the screen; otherwise it
 // prints only when the event has changed.
-func (a *app) watchFigures(ctx context.Context, c *client.Client, event client.EventRef, once bool) error {
+func (a *app) watchFigures(ctx context.Context, c *client.Client, event holdfast.EventRef, once bool) error {
 	var printed holdfast.Revision
 	for {
 		s, err := c.Sales(ctx, event)

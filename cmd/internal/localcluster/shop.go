@@ -222,7 +222,7 @@ func Download(ctx context.Context, url string) ([]byte, error) {
 }
 
 // Reconcile compares an event's payments in the payment sandbox with the cluster's records.
-func (s *Shop) Reconcile(ctx context.Context, c *client.Client, event client.EventRef) (settlement.Report, error) {
+func (s *Shop) Reconcile(ctx context.Context, c *client.Client, event holdfast.EventRef) (settlement.Report, error) {
 	w, err := settlement.New(ctx, settlement.Config{Client: c, Provider: s.client, Name: "audit",
 		RateLimits: s.limits})
 	if err != nil {

@@ -64,7 +64,7 @@ other means, and then be completed with "payments mark-refunded".`,
 }
 
 // resolveEvents finds events by name. Without names it returns all events.
-func resolveEvents(cmd *cobra.Command, c *client.Client, names []string) (events []client.EventRef, err error) {
+func resolveEvents(cmd *cobra.Command, c *client.Client, names []string) (events []holdfast.EventRef, err error) {
 	if len(names) == 0 {
 		all, err := c.Events(cmd.Context())
 		for _, e := range all {
@@ -83,7 +83,7 @@ func resolveEvents(cmd *cobra.Command, c *client.Client, names []string) (events
 }
 
 // distinctShards returns the shards of the events, each once.
-func distinctShards(events []client.EventRef) (shards []holdfast.ShardID) {
+func distinctShards(events []holdfast.EventRef) (shards []holdfast.ShardID) {
 	for _, e := range events {
 		if !slices.Contains(shards, e.Shard) {
 			shards = append(shards, e.Shard)
@@ -93,14 +93,14 @@ func distinctShards(events []client.EventRef) (shards []holdfast.ShardID) {
 	return shards
 }
 
-func countEffects(cmd *cobra.Command, c *client.Client, events []client.EventRef) (out paymentsStatusOutput, err error) {
+func countEffects(cmd *cobra.Command, c *client.Client, events []holdfast.EventRef) (out paymentsStatusOutput, err error) {
 	byKind := map[holdfast.EffectKind]*effectCounts{}
 	for _, shard := range distinctShards(events) {
 		for e, err := range plumbing.Of(c).ShardEffects(cmd.Context(), shard) {
 			if err != nil {
 				return out, err
 			}
-			if !slices.ContainsFunc(events, func(ref client.EventRef) bool { return ref.ID == e.Event.ID }) {
+			if !slices.ContainsFunc(events, func(ref holdfast.EventRef) bool { return ref.ID == e.Event.ID }) {
 				continue
 			}
 			n := byKind[e.Kind]
@@ -170,7 +170,7 @@ type ledgerOutput struct {
 	ChargedBackMinor int64             `json:"charged_back_minor"`
 }
 
-func newLedgerOutput(event client.EventRef, currency holdfast.Currency, l holdfast.Ledger, payments int) ledgerOutput {
+func newLedgerOutput(event holdfast.EventRef, currency holdfast.Currency, l holdfast.Ledger, payments int) ledgerOutput {
 	return ledgerOutput{Event: event.ID.String(), Name: event.Name, Payments: payments, Currency: currency, CapturedMinor: l.Captured, CapturingMinor: l.Capturing, NetSalesMinor: l.NetSales,
 		KeptMinor: l.RetainedFees, OwedMinor: l.Owed, RefundedMinor: l.Refunded, ChargedBackMinor: l.ChargedBack}
 }
@@ -216,7 +216,7 @@ func (a *app) paymentsEffects() *cobra.Command {
 					if err != nil {
 						return err
 					}
-					named := slices.ContainsFunc(events, func(ref client.EventRef) bool { return ref.ID == e.Event.ID })
+					named := slices.ContainsFunc(events, func(ref holdfast.EventRef) bool { return ref.ID == e.Event.ID })
 					if named && (!deadLettered || e.DeadLettered()) && (kind == "" || e.Kind.String() == kind) {
 						out.Items = append(out.Items, newEffectOutput(e))
 					}
@@ -370,7 +370,7 @@ func (o markedRefundedOutput) Table(w io.Writer) {
 
 // parseEffects parses args as ids of effects. If args is empty, it returns the ids of the event's effects that have
 // failed permanently (dead-lettered).
-func parseEffects(cmd *cobra.Command, c *client.Client, event client.EventRef, args []string) (ids []holdfast.EffectID, err error) {
+func parseEffects(cmd *cobra.Command, c *client.Client, event holdfast.EventRef, args []string) (ids []holdfast.EffectID, err error) {
 	for _, arg := range args {
 		id, err := holdfast.ParseEffectID(arg)
 		if err != nil {

@@ -42,10 +42,10 @@ type BeginResult struct {
 }
 
 // HoldOfBuyer reads a hold. If it belongs to another buyer, the error is holdfast.HoldNotYours.
-func (s *Service) HoldOfBuyer(ctx context.Context, event client.EventRef, buyer holdfast.BuyerID, id holdfast.HoldID) (holdfast.Hold, error) {
+func (s *Service) HoldOfBuyer(ctx context.Context, event holdfast.EventRef, buyer holdfast.BuyerID, id holdfast.HoldID) (holdfast.Hold, error) {
 	h, err := s.Client.GetHold(ctx, event, id)
 	if err == nil && h.Buyer != buyer {
-		return holdfast.Hold{}, &client.Refusal{Op: "get hold", Outcome: holdfast.HoldNotYours}
+		return holdfast.Hold{}, &holdfast.Refusal{Op: "get hold", Outcome: holdfast.HoldNotYours}
 	}
 	return h, err
 }

@@ -13,7 +13,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/mac"
@@ -205,7 +204,7 @@ func hasValidSignature(r *http.Request, keys mac.Keys, body []byte, now time.Tim
 
 // HandleForwardedRequest is the server side of ForwardedPayments: it verifies a forwarded payment request and executes
 // it. This frontend must have the provider's secret key. The locate callback looks up an event by id.
-func HandleForwardedRequest(r *http.Request, payments Payments, keys mac.Keys, now time.Time, locate func(holdfast.EventID) (client.EventRef, error)) (response ForwardedResponse, err error) {
+func HandleForwardedRequest(r *http.Request, payments Payments, keys mac.Keys, now time.Time, locate func(holdfast.EventID) (holdfast.EventRef, error)) (response ForwardedResponse, err error) {
 	body, err := io.ReadAll(http.MaxBytesReader(nil, r.Body, MessageBytesMax))
 	if err != nil {
 		return response, apierror.Invalid("body", "it cannot be read")

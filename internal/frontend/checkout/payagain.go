@@ -17,7 +17,7 @@ import (
 // attempts belong to holds.
 func (s *Service) HoldOfUnpaidOrder(ctx context.Context, event *eventcache.Event, o holdfast.Order) (holdfast.Hold, error) {
 	if o.State != holdfast.OrderUnpaid {
-		return holdfast.Hold{}, &client.Refusal{Op: "pay again", Outcome: holdfast.HoldAlreadySold}
+		return holdfast.Hold{}, &holdfast.Refusal{Op: "pay again", Outcome: holdfast.HoldAlreadySold}
 	}
 	if s.Payments == nil {
 		return holdfast.Hold{}, ErrUnavailable

@@ -20,7 +20,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/payment"
@@ -67,7 +66,7 @@ type TestCard struct{ ID, Text string }
 
 // Attempt is one attempt to pay for a hold, already recorded in the shard.
 type Attempt struct {
-	Event  client.EventRef
+	Event  holdfast.EventRef
 	Hold   holdfast.HoldID
 	Number holdfast.Attempt // 1 for the hold's first attempt, 2 for the second, and so on
 	Amount holdfast.Money

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
@@ -52,7 +51,7 @@ func LineItems(event *view.Event, items []holdfast.LineItem, seats []holdfast.Se
 func (s *Service) Quote(ctx context.Context, event *eventcache.Event, h holdfast.Hold, promo string) (Quote, error) {
 	if !event.Spec().PaymentRules.Enabled() {
 		if promo != "" {
-			return Quote{}, &client.Refusal{Op: "quote", Outcome: holdfast.PromoUnknown}
+			return Quote{}, &holdfast.Refusal{Op: "quote", Outcome: holdfast.PromoUnknown}
 		}
 		return Quote{LineItems: LineItems(event.Settings(), nil, h.Seats, h.Prices, h.Amount), Total: h.Amount}, nil
 	}
@@ -66,7 +65,7 @@ func (s *Service) Quote(ctx context.Context, event *eventcache.Event, h holdfast
 	}
 	quote := Quote{LineItems: LineItems(event.Settings(), q.LineItems, h.Seats, h.Prices, q.Total), Total: q.Total}
 	if q.Refused != 0 && q.Refused != holdfast.HoldInPayment {
-		return quote, &client.Refusal{Op: "quote", Outcome: q.Refused}
+		return quote, &holdfast.Refusal{Op: "quote", Outcome: q.Refused}
 	}
 	return quote, nil
 }

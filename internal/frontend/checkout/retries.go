@@ -26,7 +26,7 @@ func (s *Service) recordIdempotencyKey(ctx context.Context, request client.Payme
 		return nil
 	}
 	request.Attempt = attempt
-	if _, err := s.Client.BeginPayment(ctx, request); !errors.As(err, new(*client.Refusal)) {
+	if _, err := s.Client.BeginPayment(ctx, request); !errors.As(err, new(*holdfast.Refusal)) {
 		return err
 	}
 	return nil
@@ -39,7 +39,7 @@ const invalidAttempt = holdfast.AttemptsMax + 2
 // failAndBlockDuplicates returns err, the reason why the hold could not be priced. If err is a refusal by the shard,
 // the request's idempotency key is recorded first, so that a late copy of the request cannot start a payment.
 func (p *purchase) failAndBlockDuplicates(ctx context.Context, err error) error {
-	if !errors.As(err, new(*client.Refusal)) {
+	if !errors.As(err, new(*holdfast.Refusal)) {
 		return err
 	}
 	p.request.Amount = p.result.Hold.Amount // a refused quote may have no total, but BeginPayment needs some amount

@@ -6,7 +6,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 )
@@ -104,7 +103,7 @@ func blockSeats(req *request) (string, error) {
 			req.Client.Unblock(req.Context(), req.Event.EventRef, seats...)
 	}
 	err := req.Client.Block(req.Context(), req.Event.EventRef, seats...)
-	if refusal, ok := errors.AsType[*client.Refusal](err); ok && len(refusal.Unavailable) > 0 {
+	if refusal, ok := errors.AsType[*holdfast.Refusal](err); ok && len(refusal.Unavailable) > 0 {
 		err = apierror.Invalid("seats", "%s is held or sold; nothing was changed",
 			req.Event.Layout.Label(refusal.Unavailable[0]))
 	}

@@ -25,7 +25,7 @@ func (d *Dashboard) eventsPage(req *request) error {
 		Events []*request
 		Before int // cursor for the next page; 0 on the last page
 	}
-	slices.SortFunc(all, func(a, b client.EventSummary) int { return int(b.ID) - int(a.ID) })
+	slices.SortFunc(all, func(a, b holdfast.EventSummary) int { return int(b.ID) - int(a.ID) })
 	for _, listed := range slices.Compact(all) {
 		if before > 0 && int(listed.ID) >= before {
 			continue
@@ -51,7 +51,7 @@ func (d *Dashboard) eventsPage(req *request) error {
 
 // eventsOf asks the cluster for the events of each organization that the signed-in user belongs to. A cluster that runs
 // without TLS certificates cannot identify users and returns all events, so the caller must filter the result.
-func (d *Dashboard) eventsOf(req *request) (all []client.EventSummary, err error) {
+func (d *Dashboard) eventsOf(req *request) (all []holdfast.EventSummary, err error) {
 	for _, user := range req.users {
 		if err := d.withClientOf(user, func(c *client.Client) error {
 			listed, err := c.Events(req.Context())

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
@@ -96,7 +95,7 @@ func (d *Dashboard) openLink(req *request) (page overview, err error) {
 	if err != nil {
 		return page, err
 	}
-	e, err := d.Client.Event(req.Context(), client.EventRef{ID: l.event})
+	e, err := d.Client.Event(req.Context(), holdfast.EventRef{ID: l.event})
 	if err != nil {
 		return page, err
 	}

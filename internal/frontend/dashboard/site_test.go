@@ -36,7 +36,7 @@ type site struct {
 	server  *frontend.Server
 	vault   *person.Vault
 	secrets *frontend.Secrets
-	event   client.EventRef
+	event   holdfast.EventRef
 	ahead   atomic.Int64 // offset of the frontend's clock, in nanoseconds
 	log     record
 	mails   record

@@ -127,7 +127,7 @@ func (c *Cache) OpenStream(ctx context.Context, name string) (e *Event, done fun
 }
 
 // load fetches an event from the cluster and caches it. Concurrent calls for the same event share one fetch.
-func (c *Cache) load(ctx context.Context, ref client.EventRef) (*Event, error) {
+func (c *Cache) load(ctx context.Context, ref holdfast.EventRef) (*Event, error) {
 	c.mu.Lock()
 	if event := c.byName[ref.Name]; event != nil {
 		c.mu.Unlock()
@@ -148,7 +148,7 @@ func (c *Cache) load(ctx context.Context, ref client.EventRef) (*Event, error) {
 	}
 }
 
-func (c *Cache) runLoad(l *pendingLoad, ref client.EventRef) {
+func (c *Cache) runLoad(l *pendingLoad, ref holdfast.EventRef) {
 	defer close(l.done)
 	ctx, cancel := context.WithTimeout(c.ctx, readTimeout)
 	defer cancel()

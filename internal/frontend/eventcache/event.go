@@ -19,7 +19,7 @@ import (
 
 // Event is the cached state of one event. Polls, pages and streams read it instead of asking the cluster.
 type Event struct {
-	Ref client.EventRef
+	Ref holdfast.EventRef
 
 	// Joins and Challenger handle requests to join the event's queue. Config.Prepare sets both fields.
 	Joins      *queue.JoinBatcher

@@ -16,7 +16,7 @@ import (
 // unknown name reloads the list, because the event may be new. Concurrent lookups share that reload. If the name is
 // still unknown, this result is cached briefly.
 type EventList struct {
-	readCluster func(context.Context, ...client.ReadOption) ([]client.EventSummary, error) // Client.Events
+	readCluster func(context.Context, ...client.ReadOption) ([]holdfast.EventSummary, error) // Client.Events
 
 	ctx context.Context // cancelled when the server closes
 	now func() time.Time
@@ -24,16 +24,16 @@ type EventList struct {
 	readLock    chan struct{} // held during a read from the cluster; take it before mu
 	readEndedAt time.Time     // when the last read finished; guarded by readLock
 
-	mu             sync.RWMutex          // guards the fields below
-	list           []client.EventSummary // ordered by id
-	loadedAt       time.Time             // when list was read
-	failedAt       time.Time             // when a read last failed at all nodes
-	failure        error                 // the error at failedAt; nil after a later successful read
-	readsStarted   uint64                // counts the reads from the cluster, which gives each a sequence number
-	lastLeaderRead uint64                // sequence number of the last read answered by the leader
-	leaderFailedAt time.Time             // when the leader last failed to answer
-	leaderFailure  error                 // the error at leaderFailedAt; nil if the leader answered the last read
-	notFoundUntil  map[string]time.Time  // names that do not exist, each with the time at which that result expires
+	mu             sync.RWMutex            // guards the fields below
+	list           []holdfast.EventSummary // ordered by id
+	loadedAt       time.Time               // when list was read
+	failedAt       time.Time               // when a read last failed at all nodes
+	failure        error                   // the error at failedAt; nil after a later successful read
+	readsStarted   uint64                  // counts the reads from the cluster, which gives each a sequence number
+	lastLeaderRead uint64                  // sequence number of the last read answered by the leader
+	leaderFailedAt time.Time               // when the leader last failed to answer
+	leaderFailure  error                   // the error at leaderFailedAt; nil if the leader answered the last read
+	notFoundUntil  map[string]time.Time    // names that do not exist, each with the time at which that result expires
 }
 
 const (
@@ -56,7 +56,7 @@ func newEventList(ctx context.Context, c *client.Client, now func() time.Time) *
 }
 
 // List returns all events, ordered by id. The list is cached for listMaxAge, or longer if the cluster is unreachable.
-func (l *EventList) List(ctx context.Context) ([]client.EventSummary, error) {
+func (l *EventList) List(ctx context.Context) ([]holdfast.EventSummary, error) {
 	if list, err, ok := l.cached(); ok {
 		return list, err
 	}
@@ -83,7 +83,7 @@ func (l *EventList) unlockReading() { <-l.readLock }
 
 // read loads the event list from the cluster. It ignores the caller's cancellation, so that an aborted request does not
 // count as a cluster failure. The caller must have called lockReading.
-func (l *EventList) read() ([]client.EventSummary, error) {
+func (l *EventList) read() ([]holdfast.EventSummary, error) {
 	l.mu.Lock()
 	l.readsStarted++
 	sequence := l.readsStarted
@@ -122,20 +122,20 @@ func (l *EventList) read() ([]client.EventSummary, error) {
 
 // mergeEvents returns the freshly read list plus any previously known events that it lacks, because a lagging node may
 // not know the newest events. The result is never nil.
-func mergeEvents(fresh, known []client.EventSummary) []client.EventSummary {
-	all := append([]client.EventSummary{}, fresh...)
+func mergeEvents(fresh, known []holdfast.EventSummary) []holdfast.EventSummary {
+	all := append([]holdfast.EventSummary{}, fresh...)
 	for _, e := range known {
-		if !slices.ContainsFunc(fresh, func(f client.EventSummary) bool { return f.ID == e.ID }) {
+		if !slices.ContainsFunc(fresh, func(f holdfast.EventSummary) bool { return f.ID == e.ID }) {
 			all = append(all, e)
 		}
 	}
-	slices.SortFunc(all, func(a, b client.EventSummary) int { return cmp.Compare(a.ID, b.ID) })
+	slices.SortFunc(all, func(a, b holdfast.EventSummary) int { return cmp.Compare(a.ID, b.ID) })
 	return all
 }
 
 // cached returns the cached event list, or ok == false if it must be reloaded. After a failed reload, it keeps
 // returning the old list (or the error) for listMaxAge, so that requests do not each wait for another timeout.
-func (l *EventList) cached() (list []client.EventSummary, err error, ok bool) {
+func (l *EventList) cached() (list []holdfast.EventSummary, err error, ok bool) {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	now := l.now()
@@ -160,7 +160,7 @@ func (l *EventList) LoadedAt() time.Time {
 // Find returns the event with the given name or id. Only the leader of shard 0, which lists all events, can confirm
 // that an event does not exist. While that leader is unreachable, an unknown name therefore yields an error of kind
 // holdfast.Unavailable instead of holdfast.NotFound.
-func (l *EventList) Find(ctx context.Context, name string) (event client.EventSummary, err error) {
+func (l *EventList) Find(ctx context.Context, name string) (event holdfast.EventSummary, err error) {
 	if len(name) > holdfast.NameBytesMax {
 		return event, apierror.NotFound("event")
 	}
@@ -199,7 +199,7 @@ func (l *EventList) Find(ctx context.Context, name string) (event client.EventSu
 // began. A missing event is reported as holdfast.NotFound only if the list came from the leader after the request
 // began, because an older list may predate the event. If found is false and err is nil, the caller must reload the
 // list.
-func (l *EventList) findSince(readsBefore uint64, name string) (event client.EventSummary, found bool, err error) {
+func (l *EventList) findSince(readsBefore uint64, name string) (event holdfast.EventSummary, found bool, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	event, found = findEvent(l.list, name)
@@ -219,8 +219,8 @@ func (l *EventList) findSince(readsBefore uint64, name string) (event client.Eve
 	return event, false, nil
 }
 
-func findEvent(list []client.EventSummary, name string) (event client.EventSummary, found bool) {
-	at := slices.IndexFunc(list, func(e client.EventSummary) bool { return e.Name == name || e.ID.String() == name })
+func findEvent(list []holdfast.EventSummary, name string) (event holdfast.EventSummary, found bool) {
+	at := slices.IndexFunc(list, func(e holdfast.EventSummary) bool { return e.Name == name || e.ID.String() == name })
 	if at < 0 {
 		return event, false
 	}

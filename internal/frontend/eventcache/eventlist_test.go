@@ -25,7 +25,7 @@ type fakeDirectory struct {
 
 var errNoDirectory = &holdfast.Error{Kind: holdfast.Unavailable, Message: "no leader"}
 
-func (c *fakeDirectory) events(ctx context.Context, opts ...client.ReadOption) (list []client.EventSummary, err error) {
+func (c *fakeDirectory) events(ctx context.Context, opts ...client.ReadOption) (list []holdfast.EventSummary, err error) {
 	select {
 	case <-time.After(c.delay):
 	case <-ctx.Done():
@@ -40,7 +40,7 @@ func (c *fakeDirectory) events(ctx context.Context, opts ...client.ReadOption) (
 		c.leaderReads++
 	}
 	for i, name := range c.names {
-		list = append(list, client.EventSummary{EventRef: client.EventRef{ID: holdfast.EventID(i + 1), Name: name}})
+		list = append(list, holdfast.EventSummary{EventRef: holdfast.EventRef{ID: holdfast.EventID(i + 1), Name: name}})
 	}
 	return list, nil
 }
@@ -174,15 +174,15 @@ func TestCancelledRequestIsNoFailureOfTheCluster(t *testing.T) {
 
 // A node that has just restarted may return an outdated event list. Events that are already known must not disappear.
 func TestOutdatedListHidesNoEvent(t *testing.T) {
-	event := func(id holdfast.EventID, title string) client.EventSummary {
-		return client.EventSummary{EventRef: client.EventRef{ID: id}, Title: title}
+	event := func(id holdfast.EventID, title string) holdfast.EventSummary {
+		return holdfast.EventSummary{EventRef: holdfast.EventRef{ID: id}, Title: title}
 	}
-	known := []client.EventSummary{event(1, "old"), event(2, "two")}
-	for what, c := range map[string]struct{ fresh, want []client.EventSummary }{
+	known := []holdfast.EventSummary{event(1, "old"), event(2, "two")}
+	for what, c := range map[string]struct{ fresh, want []holdfast.EventSummary }{
 		"an empty list": {nil, known},
 		"an old list":   {known[:1], known},
-		"a new event":   {[]client.EventSummary{event(3, "three"), known[1], known[0]}, []client.EventSummary{known[0], known[1], event(3, "three")}},
-		"a new title":   {[]client.EventSummary{event(1, "new")}, []client.EventSummary{event(1, "new"), known[1]}},
+		"a new event":   {[]holdfast.EventSummary{event(3, "three"), known[1], known[0]}, []holdfast.EventSummary{known[0], known[1], event(3, "three")}},
+		"a new title":   {[]holdfast.EventSummary{event(1, "new")}, []holdfast.EventSummary{event(1, "new"), known[1]}},
 	} {
 		if got := mergeEvents(c.fresh, known); !slices.Equal(got, c.want) {
 			t.Errorf("%s: %v", what, got)

@@ -32,7 +32,7 @@ const tick = 50 * time.Millisecond
 // Shop is a frontend on loopback that sells tickets for one event, with the sandbox as payment provider.
 type Shop struct {
 	URL      string
-	Event    client.EventRef
+	Event    holdfast.EventRef
 	Provider *sandbox.Server
 
 	tb      testing.TB

@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
 	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
@@ -24,7 +23,7 @@ type ReceiptsConfig struct {
 	OrderLink func(event holdfast.EventID, order holdfast.OrderID, ticketVersion uint16) string
 	// OfferLink returns the link with which a buyer on the waitlist accepts offered seats. If nil, offers are not
 	// mailed.
-	OfferLink func(event client.EventRef, offer holdfast.HoldID) string
+	OfferLink func(event holdfast.EventRef, offer holdfast.HoldID) string
 	Locale    *locale.Locale // language of buyers who chose none; nil means English
 	Logger    *slog.Logger   // nil means no logs
 }

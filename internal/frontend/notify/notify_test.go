@@ -87,7 +87,7 @@ type shop struct {
 // people is a fake of the shard's store of encrypted personal data.
 type people map[holdfast.HoldID][]byte
 
-func (p people) Person(_ context.Context, _ client.EventRef, hold holdfast.HoldID) ([]byte, error) {
+func (p people) Person(_ context.Context, _ holdfast.EventRef, hold holdfast.HoldID) ([]byte, error) {
 	return p[hold], nil
 }
 

@@ -92,7 +92,7 @@ type OrderReader struct {
 	client *client.Client
 
 	mu     sync.Mutex
-	events map[client.EventRef]cachedEvent
+	events map[holdfast.EventRef]cachedEvent
 }
 
 type cachedEvent struct {
@@ -107,11 +107,11 @@ const (
 
 // NewOrderReader returns a reader with an empty cache.
 func NewOrderReader(c *client.Client) *OrderReader {
-	return &OrderReader{client: c, events: map[client.EventRef]cachedEvent{}}
+	return &OrderReader{client: c, events: map[holdfast.EventRef]cachedEvent{}}
 }
 
 // Summary reads an order and its event, and returns the order's summary.
-func (reader *OrderReader) Summary(ctx context.Context, ref client.EventRef, id holdfast.OrderID) (Summary, error) {
+func (reader *OrderReader) Summary(ctx context.Context, ref holdfast.EventRef, id holdfast.OrderID) (Summary, error) {
 	order, err := reader.client.GetOrder(ctx, ref, id)
 	if err != nil {
 		return Summary{}, err
@@ -130,7 +130,7 @@ func (reader *OrderReader) Summary(ctx context.Context, ref client.EventRef, id 
 
 // Offer returns the summary of a hold that is offered to a buyer on the waitlist, and the time at which the offer
 // expires. That time is zero if the offer has ended or its buyer has begun to pay.
-func (reader *OrderReader) Offer(ctx context.Context, ref client.EventRef, id holdfast.HoldID) (s Summary, ends time.Time, err error) {
+func (reader *OrderReader) Offer(ctx context.Context, ref holdfast.EventRef, id holdfast.HoldID) (s Summary, ends time.Time, err error) {
 	hold, err := reader.client.GetHold(ctx, ref, id)
 	if errors.Is(err, holdfast.NotFound) || errors.Is(err, holdfast.HoldExpired) || errors.Is(err, holdfast.HoldReleased) {
 		return s, ends, nil
@@ -153,7 +153,7 @@ func (reader *OrderReader) Offer(ctx context.Context, ref client.EventRef, id ho
 	return New(order, event.Spec, event.Layout), time.Now().Add(hold.Remaining), nil
 }
 
-func (reader *OrderReader) event(ctx context.Context, ref client.EventRef, bypassCache bool) (view.Event, error) {
+func (reader *OrderReader) event(ctx context.Context, ref holdfast.EventRef, bypassCache bool) (view.Event, error) {
 	now := time.Now()
 	reader.mu.Lock()
 	cached, ok := reader.events[ref]
@@ -168,7 +168,7 @@ func (reader *OrderReader) event(ctx context.Context, ref client.EventRef, bypas
 	reader.mu.Lock()
 	defer reader.mu.Unlock()
 	if _, ok := reader.events[ref]; !ok && len(reader.events) >= eventsMax {
-		byAge := func(x, y client.EventRef) int { return reader.events[x].readAt.Compare(reader.events[y].readAt) }
+		byAge := func(x, y holdfast.EventRef) int { return reader.events[x].readAt.Compare(reader.events[y].readAt) }
 		delete(reader.events, slices.MinFunc(slices.Collect(maps.Keys(reader.events)), byAge))
 	}
 	reader.events[ref] = cachedEvent{event, now}
@@ -204,7 +204,7 @@ func New(o holdfast.Order, spec eventspec.Spec, layout *eventspec.Layout) Summar
 // Notification identifies an order and the reason why its buyer or organizer is notified.
 type Notification struct {
 	Effect holdfast.EffectID
-	Event  client.EventRef // Event.ID and Event.Shard must be set
+	Event  holdfast.EventRef // Event.ID and Event.Shard must be set
 	Order  holdfast.OrderID
 	Reason holdfast.NotificationReason
 }

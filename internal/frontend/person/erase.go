@@ -16,7 +16,7 @@ import (
 // FindByMail returns the holds and orders of an event whose buyer gave this email address. Most orders are found by
 // their MailHash, a hash of the address. Open holds and free orders lack that hash, so their addresses are decrypted
 // and compared.
-func (v *Vault) FindByMail(ctx context.Context, c *client.Client, event client.EventRef, mail string) (found []holdfast.HoldID, err error) {
+func (v *Vault) FindByMail(ctx context.Context, c *client.Client, event holdfast.EventRef, mail string) (found []holdfast.HoldID, err error) {
 	want := v.MailHash(event.ID, mail)
 	if want == (holdfast.MailHash{}) {
 		return nil, invalidField("mail", "not an email address")
@@ -57,7 +57,7 @@ func (v *Vault) FindByMail(ctx context.Context, c *client.Client, event client.E
 
 // AbandonedHolds returns the holds whose buyer entered personal data but never bought: the hold has ended without an
 // order, and no pending payment could still create one. It examines at most max holds.
-func AbandonedHolds(ctx context.Context, c *client.Client, event client.EventRef, max int) (abandoned []holdfast.HoldID, err error) {
+func AbandonedHolds(ctx context.Context, c *client.Client, event holdfast.EventRef, max int) (abandoned []holdfast.HoldID, err error) {
 	sold := map[holdfast.HoldID]bool{}
 	holds, _, err := plumbing.Of(c).PersonHolds(ctx, event.ID)
 	if err != nil || len(holds) == 0 {
@@ -98,7 +98,7 @@ func AbandonedHolds(ctx context.Context, c *client.Client, event client.EventRef
 
 // onWaitlist reports whether the personal data stored under a hold id belongs to a visitor who is still on the
 // waitlist. A visitor who has only just joined always counts, because their waitlist entry may not be stored yet.
-func onWaitlist(ctx context.Context, c *client.Client, event client.EventRef, hold holdfast.HoldID) (bool, error) {
+func onWaitlist(ctx context.Context, c *client.Client, event holdfast.EventRef, hold holdfast.HoldID) (bool, error) {
 	if !hold.IsMailedOffer() {
 		return false, nil
 	}
@@ -107,7 +107,7 @@ func onWaitlist(ctx context.Context, c *client.Client, event client.EventRef, ho
 }
 
 // withoutPayments returns the given holds, except those with a pending payment that may still create an order.
-func withoutPayments(ctx context.Context, c *client.Client, event client.EventRef, holds []holdfast.HoldID) ([]holdfast.HoldID, error) {
+func withoutPayments(ctx context.Context, c *client.Client, event holdfast.EventRef, holds []holdfast.HoldID) ([]holdfast.HoldID, error) {
 	if len(holds) == 0 {
 		return nil, nil
 	}

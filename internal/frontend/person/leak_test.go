@@ -176,7 +176,7 @@ func TestNoPersonalDataInLogsAndErrors(t *testing.T) {
 }
 
 // lease takes pending effects of the given kinds from the outbox, as a settlement worker would.
-func (w *world) lease(t *testing.T, event client.EventRef, kinds ...holdfast.EffectKind) []holdfast.Effect {
+func (w *world) lease(t *testing.T, event holdfast.EventRef, kinds ...holdfast.EffectKind) []holdfast.Effect {
 	t.Helper()
 	lease, err := plumbing.Of(w.client).LeaseEffects(t.Context(), query.LeaseRequest{Shard: event.Shard, Worker: fmt.Sprint(kinds), Kinds: kinds, Account: "sandbox", Mode: holdfast.ModeTest, Max: 10, Wait: 5 * time.Second})
 	if err != nil || len(lease.Effects) == 0 {
@@ -193,7 +193,7 @@ func (w *world) ack(t *testing.T, e holdfast.Effect, moved holdfast.Money) {
 
 // buy goes through a whole purchase, including storing the buyer's name and address. It also watches the event's stream
 // of changes during the purchase.
-func buy(t *testing.T, w *world, vault *person.Vault, buyer person.Person) (event client.EventRef, blob []byte, order holdfast.OrderID) {
+func buy(t *testing.T, w *world, vault *person.Vault, buyer person.Person) (event holdfast.EventRef, blob []byte, order holdfast.OrderID) {
 	t.Helper()
 	ctx := t.Context()
 	applied, err := w.client.ApplyEvent(ctx, eventspec.Spec{Name: "concert", Currency: "eur", Tiers: []eventspec.Tier{{Name: "seat", PriceMinor: 2500}},

@@ -158,12 +158,12 @@ func (v *Vault) open(event holdfast.EventID, stored holdfast.PersonKey, blob []b
 // CiphertextReader reads a hold's encrypted personal data from its shard. The blob is empty if the hold has no personal
 // data. *client.Client implements this interface.
 type CiphertextReader interface {
-	Person(ctx context.Context, event client.EventRef, hold holdfast.HoldID) (blob []byte, err error)
+	Person(ctx context.Context, event holdfast.EventRef, hold holdfast.HoldID) (blob []byte, err error)
 }
 
 // Lookup reads and decrypts the buyer of a hold or an order. found is false if the hold has no personal data, or it
 // was erased.
-func (v *Vault) Lookup(ctx context.Context, from CiphertextReader, event client.EventRef, hold holdfast.HoldID) (p Person, found bool, err error) {
+func (v *Vault) Lookup(ctx context.Context, from CiphertextReader, event holdfast.EventRef, hold holdfast.HoldID) (p Person, found bool, err error) {
 	blob, err := from.Person(ctx, event, hold)
 	if err != nil || len(blob) == 0 {
 		return Person{}, false, err
@@ -177,7 +177,7 @@ func (v *Vault) Lookup(ctx context.Context, from CiphertextReader, event client.
 
 // ChangeMail replaces the email address of an order's buyer. It returns the hash of the new address, to be passed to
 // Client.MailOrder. The buyer's other data, such as the name, is preserved only if c has permission to read it.
-func (v *Vault) ChangeMail(ctx context.Context, c *client.Client, event client.EventRef, order holdfast.OrderID, mail string) (contact holdfast.MailHash, err error) {
+func (v *Vault) ChangeMail(ctx context.Context, c *client.Client, event holdfast.EventRef, order holdfast.OrderID, mail string) (contact holdfast.MailHash, err error) {
 	p, err := Clean(Person{Mail: mail})
 	if err != nil {
 		return contact, err

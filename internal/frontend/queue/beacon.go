@@ -36,7 +36,7 @@ type BeaconFetcher struct {
 	Relays       []string  // URLs of drand's HTTP servers (relays); if empty, Run does nothing
 	Fetch        FetchFunc // if nil, rounds are fetched from Relays
 	Client       *client.Client
-	ListEvents   func(context.Context) ([]client.EventSummary, error)
+	ListEvents   func(context.Context) ([]holdfast.EventSummary, error)
 	Log          *slog.Logger
 	PollInterval time.Duration // 0 means beaconPollInterval
 
@@ -51,7 +51,7 @@ type FetchFunc func(ctx context.Context, beacon *holdfast.Beacon, round uint64) 
 
 // upcomingDraw is the state of one event's draw.
 type upcomingDraw struct {
-	event    client.EventRef
+	event    holdfast.EventRef
 	loadedAt time.Time // when the event's settings were last loaded
 	beacon   holdfast.Beacon
 	done     bool      // the draw is over, or needs no round from this frontend

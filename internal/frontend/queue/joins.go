@@ -88,7 +88,7 @@ const (
 )
 
 // NewJoinBatcher returns the join batcher of an event. Its goroutines are tracked by wg and stop when ctx ends.
-func NewJoinBatcher(ctx context.Context, wg *sync.WaitGroup, c *client.Client, event client.EventRef) *JoinBatcher {
+func NewJoinBatcher(ctx context.Context, wg *sync.WaitGroup, c *client.Client, event holdfast.EventRef) *JoinBatcher {
 	return &JoinBatcher{event: event.ID, ctx: ctx, wg: wg, pendingByKey: map[holdfast.QueueKey]*pendingJoin{},
 		sendRoot: func(ctx context.Context, id holdfast.CommandID, count int, root [32]byte) (holdfast.QueueNumber, error) {
 			join := &command.JoinBatch{Header: command.Header{ID: id}, Count: uint16(count), Root: root}

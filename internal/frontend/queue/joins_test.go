@@ -8,7 +8,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
@@ -210,7 +209,7 @@ func TestFullQueueStillAnswersRepeatedJoins(t *testing.T) {
 			for _, k := range keys {
 				number, known := joined[k]
 				if !known {
-					return nil, &client.Refusal{Op: "join once", Outcome: holdfast.QueueFull}
+					return nil, &holdfast.Refusal{Op: "join once", Outcome: holdfast.QueueFull}
 				}
 				entries = append(entries, Entry{QueueNumber: number})
 			}

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/mac"
@@ -187,7 +186,7 @@ func (t *Token) Expired(now time.Time) bool { return !now.Before(t.ExpiresAt) }
 func (t *Token) NeedsRenewal(now time.Time) bool { return now.After(t.IssuedAt.Add(TokenLifetime / 2)) }
 
 // EntryRef returns the fields that the shard needs to find and verify the queue entry.
-func (t *Token) EntryRef(event client.EventRef) plumbing.QueueEntryRef {
+func (t *Token) EntryRef(event holdfast.EventRef) plumbing.QueueEntryRef {
 	return plumbing.QueueEntryRef{Event: event, Number: t.Number, Key: t.Key, Path: t.Proof}
 }
 

@@ -35,7 +35,7 @@ type Order struct {
 // Orders returns all orders of an event, oldest first. If vault is set, the buyers' personal data is included,
 // and c must have the settlement or operator role. An error ends the sequence early. The iterator sleeps at intervals,
 // so that a large report does not slow down buyers' requests (see package pace).
-func Orders(ctx context.Context, c *client.Client, vault *person.Vault, event client.EventRef) iter.Seq2[Order, error] {
+func Orders(ctx context.Context, c *client.Client, vault *person.Vault, event holdfast.EventRef) iter.Seq2[Order, error] {
 	return func(yield func(Order, error) bool) {
 		var pacer pace.Pacer
 		for page, err := range plumbing.Of(c).OrderPages(ctx, event, vault != nil) {

@@ -26,7 +26,7 @@ type theatre struct {
 	cluster *testcluster.Cluster
 	client  *client.Client
 	vault   *person.Vault
-	event   client.EventRef
+	event   holdfast.EventRef
 	buyers  int
 }
 

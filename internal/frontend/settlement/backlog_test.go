@@ -113,13 +113,13 @@ func TestBacklogDrainsAtRateLimit(t *testing.T) {
 	})
 }
 
-func indexOf(c *testcluster.Cluster, event client.EventRef) (index uint64) {
+func indexOf(c *testcluster.Cluster, event holdfast.EventRef) (index uint64) {
 	c.Machine(event.Shard, func(m *fsm.Machine) { index = m.Index() })
 	return index
 }
 
 // sellUncaptured sells seats for payments that are authorised but not captured.
-func sellUncaptured(t *testing.T, c *client.Client, event client.EventRef, count int) {
+func sellUncaptured(t *testing.T, c *client.Client, event holdfast.EventRef, count int) {
 	t.Helper()
 	const size = 1000
 	do := func(cmds []command.Command) []conn.Result {

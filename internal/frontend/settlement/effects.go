@@ -264,7 +264,7 @@ func (x *Executor) ack(ctx context.Context, effect holdfast.Effect, report clien
 	case report.Result != holdfast.EffectRetry && (errors.Is(err, holdfast.AmountMismatch) || errors.Is(err, holdfast.PaymentReused)):
 		// The shard rejected the result: the amount is not the requested one, or the payment belongs to another order.
 		// Ask for a retry instead. If the problem persists, the shard eventually dead-letters the effect.
-		var refused *client.Refusal
+		var refused *holdfast.Refusal
 		errors.As(err, &refused)
 		x.Log.Error("the provider did something else than requested", "event", effect.Event.ID.String(), "shard", uint32(effect.Event.Shard),
 			"effect", effect.ID.String(), "kind", effect.Kind.String(), "payment", effect.Payment, "refused", refused.Outcome.String())

@@ -32,7 +32,7 @@ type Executor struct {
 
 	// FindPaidOrder returns the order that the given payment has already paid for, or nil if it finds none. This
 	// optional lookup avoids sending a second Sell command for one payment, which would be harmless but wasteful.
-	FindPaidOrder func(context.Context, client.EventRef, payment.Key, payment.Ref) *holdfast.Order
+	FindPaidOrder func(context.Context, holdfast.EventRef, payment.Key, payment.Ref) *holdfast.Order
 
 	Now   func() time.Time // wall clock
 	Stats *Stats
@@ -42,8 +42,8 @@ type Executor struct {
 // Cluster is the subset of *client.Client's methods that an Executor uses.
 type Cluster interface {
 	// Locate looks up which shard stores the event, and returns the reference with its Shard set.
-	Locate(ctx context.Context, event client.EventRef) (client.EventRef, error)
-	GetOrder(ctx context.Context, event client.EventRef, id holdfast.OrderID, opts ...client.ReadOption) (holdfast.Order, error)
+	Locate(ctx context.Context, event holdfast.EventRef) (holdfast.EventRef, error)
+	GetOrder(ctx context.Context, event holdfast.EventRef, id holdfast.OrderID, opts ...client.ReadOption) (holdfast.Order, error)
 	Sell(ctx context.Context, request client.SellRequest) (holdfast.Order, error)
 	ReportPaymentFailure(ctx context.Context, request client.AttemptRef) error
 	ReportUnmatchedPayment(ctx context.Context, request client.UnmatchedPayment) error

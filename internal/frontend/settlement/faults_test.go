@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/settlement"
 	"github.com/holdfast-db/holdfast/internal/payment"
@@ -180,7 +179,7 @@ func (w *world) everyEnding() {
 
 func (w *world) refund(b begun) {
 	w.t.Helper()
-	if err := w.refundAll(b, holdfast.RefundOrganizer); !errors.As(err, new(*client.Refusal)) {
+	if err := w.refundAll(b, holdfast.RefundOrganizer); !errors.As(err, new(*holdfast.Refusal)) {
 		w.must(err)
 	}
 }

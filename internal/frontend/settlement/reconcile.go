@@ -20,7 +20,7 @@ import (
 
 // Report is the result of a reconciliation of one event.
 type Report struct {
-	Event              client.EventRef
+	Event              holdfast.EventRef
 	From, To           time.Time             // time range of the payments listed at the provider
 	LogIndex           uint64                // shard log index at which the payments were read
 	RestoreEpoch       holdfast.RestoreEpoch // increases with every restore of the cluster from a backup
@@ -59,7 +59,7 @@ const (
 )
 
 // Reconcile compares the provider's and the shard's records of one event's payments, and reports the differences.
-func (w *Worker) Reconcile(ctx context.Context, event client.EventRef, options ReconcileOptions) (Report, error) {
+func (w *Worker) Reconcile(ctx context.Context, event holdfast.EventRef, options ReconcileOptions) (Report, error) {
 	event, err := w.cfg.Client.Locate(ctx, event)
 	if err != nil {
 		return Report{}, err
@@ -75,7 +75,7 @@ type providerPayments struct {
 
 // reconcile compares the provider's and the shard's records of one event's payments. To avoid fetching the provider's
 // payments again for each event, the caller may pass them as the last argument.
-func (w *Worker) reconcile(ctx context.Context, event client.EventRef, options ReconcileOptions, listed *providerPayments) (Report, error) {
+func (w *Worker) reconcile(ctx context.Context, event holdfast.EventRef, options ReconcileOptions, listed *providerPayments) (Report, error) {
 	records, err := w.readShardRecords(ctx, event)
 	if err != nil {
 		return Report{}, err
@@ -109,7 +109,7 @@ type shardRecords struct {
 	ordersWithoutPayment []holdfast.Order // paid orders whose payment the shard does not list
 }
 
-func (w *Worker) readShardRecords(ctx context.Context, event client.EventRef) (*shardRecords, error) {
+func (w *Worker) readShardRecords(ctx context.Context, event holdfast.EventRef) (*shardRecords, error) {
 	payments, err := w.cfg.Client.Payments(ctx, event)
 	if err != nil {
 		return nil, err
@@ -257,7 +257,7 @@ func appendDifference(found []Difference, recorded *holdfast.Payment, p *payment
 
 // recheck reads the payments with suspected differences again, from both the shard and the provider, and returns the
 // differences that persist.
-func (w *Worker) recheck(ctx context.Context, event client.EventRef, suspected []Difference) (found []Difference, err error) {
+func (w *Worker) recheck(ctx context.Context, event holdfast.EventRef, suspected []Difference) (found []Difference, err error) {
 	records, err := w.readShardRecords(ctx, event)
 	if err != nil {
 		return suspected, err
@@ -301,7 +301,7 @@ func (w *Worker) recheck(ctx context.Context, event client.EventRef, suspected [
 
 // repair resolves differences between the shard's and the provider's records, by telling the shard each payment's state
 // at the provider. The options select which kinds of difference it repairs.
-func (w *Worker) repair(ctx context.Context, event client.EventRef, found []Difference, options ReconcileOptions) {
+func (w *Worker) repair(ctx context.Context, event holdfast.EventRef, found []Difference, options ReconcileOptions) {
 	for i := range found {
 		d := &found[i]
 		chosen := options.Repair && slices.Contains(repairable, d.Kind) || options.AcceptRefunds && d.Kind == RefundNotRecorded

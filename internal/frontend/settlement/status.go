@@ -19,7 +19,7 @@ import (
 
 // paymentAttempt is a buyer's attempt to pay for a hold, with what is needed to find its payment at the provider.
 type paymentAttempt struct {
-	Event         client.EventRef
+	Event         holdfast.EventRef
 	Key           payment.Key    // our id of the attempt, which is also the idempotency key of its payment
 	Ref           payment.Ref    // the provider's id of the payment; empty if unknown
 	Total         holdfast.Money // amount to pay, fixed when the attempt began
@@ -65,7 +65,7 @@ func (x *Executor) CheckStatus(ctx context.Context, ref payment.Ref, cluster hol
 	if p.Key.Cluster != cluster.Cluster || p.Key.RestoreEpoch != cluster.RestoreEpoch {
 		return CheckResult{Payment: p}, ErrForeignPayment
 	}
-	return x.reportPayment(ctx, paymentAttempt{Event: client.EventRef{ID: p.Key.Event}, Key: p.Key, Ref: ref, Total: p.Amount, CaptureMethod: p.CaptureMethod, StartedAt: p.Created}, p)
+	return x.reportPayment(ctx, paymentAttempt{Event: holdfast.EventRef{ID: p.Key.Event}, Key: p.Key, Ref: ref, Total: p.Amount, CaptureMethod: p.CaptureMethod, StartedAt: p.Created}, p)
 }
 
 // ErrForeignPayment means that a payment was created by another cluster, or by this cluster before it was restored from
@@ -172,7 +172,7 @@ func (x *Executor) sell(ctx context.Context, attempt paymentAttempt, paid holdfa
 		}
 		return err
 	})
-	var refused *client.Refusal
+	var refused *holdfast.Refusal
 	if !errors.As(err, &refused) || temporaryRefusals[refused.Outcome] {
 		return result, err
 	}
@@ -233,7 +233,7 @@ func (x *Executor) failAttempt(ctx context.Context, attempt paymentAttempt, resu
 	err := x.SendCommand(ctx, "fail", func(ctx context.Context) error {
 		return x.Cluster.ReportPaymentFailure(ctx, attempt.attemptRef())
 	})
-	if refused, ok := errors.AsType[*client.Refusal](err); ok && !temporaryRefusals[refused.Outcome] {
+	if refused, ok := errors.AsType[*holdfast.Refusal](err); ok && !temporaryRefusals[refused.Outcome] {
 		result.RefusalReason, err = refused.Outcome, nil // the attempt has ended already, or is unknown
 	}
 	result.Failed = err == nil && result.RefusalReason == 0
@@ -251,7 +251,7 @@ func (x *Executor) reportDispute(ctx context.Context, attempt paymentAttempt, p 
 			return x.Cluster.ReportDispute(ctx, client.DisputeRequest{Event: attempt.Event, Payment: string(attempt.Ref), State: p.Dispute.State,
 				Amount: holdfast.Money{AmountMinor: p.Dispute.AmountMinor, Currency: p.Amount.Currency}})
 		})
-		var refused *client.Refusal
+		var refused *holdfast.Refusal
 		switch {
 		case errors.As(err, &refused) && !temporaryRefusals[refused.Outcome] && refused.Outcome != holdfast.OrderNotPaid:
 			x.Log.Warn("the shard refused the state of a dispute", "payment", string(attempt.Ref), "refused", refused.Outcome.String())
@@ -328,7 +328,7 @@ func refundedSinceRecorded(p payment.Payment, shardCapturedMinor int64) int64 {
 // reportRefunds tells the shard how much of p the provider has refunded. The caller must read shardCapturedMinor and
 // shardRefundedMinor from the shard before it fetches p. Otherwise the shard's figures could include a refund that p
 // does not show yet, and that refund would appear to have failed.
-func (x *Executor) reportRefunds(ctx context.Context, event client.EventRef, p payment.Payment, shardCapturedMinor, shardRefundedMinor int64) error {
+func (x *Executor) reportRefunds(ctx context.Context, event holdfast.EventRef, p payment.Payment, shardCapturedMinor, shardRefundedMinor int64) error {
 	report := client.RefundReport{Event: event, Payment: string(p.Ref), Refunded: holdfast.Money{AmountMinor: refundedSinceRecorded(p, shardCapturedMinor), Currency: p.Amount.Currency}, RecordedMinor: shardRefundedMinor}
 	if report.Refunded.AmountMinor < shardRefundedMinor {
 		var refunds []payment.Refund // the provider lists the newest refund first
@@ -352,11 +352,11 @@ func (x *Executor) reportRefunds(ctx context.Context, event client.EventRef, p p
 
 // resolveEvent returns the event that a payment key refers to. It returns ErrForeignPayment if the key was made by
 // another cluster, or by this cluster before it was last restored from a backup.
-func (x *Executor) resolveEvent(ctx context.Context, key payment.Key) (client.EventRef, error) {
+func (x *Executor) resolveEvent(ctx context.Context, key payment.Key) (holdfast.EventRef, error) {
 	if key.IsZero() {
-		return client.EventRef{}, ErrForeignPayment
+		return holdfast.EventRef{}, ErrForeignPayment
 	}
-	event, err := x.Cluster.Locate(ctx, client.EventRef{ID: key.Event})
+	event, err := x.Cluster.Locate(ctx, holdfast.EventRef{ID: key.Event})
 	if errors.Is(err, holdfast.NotFound) {
 		return event, ErrForeignPayment
 	} else if err != nil {

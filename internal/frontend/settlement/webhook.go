@@ -56,7 +56,7 @@ const findPaidOrderTimeout = 500 * time.Millisecond
 
 // findPaidOrder returns the order that the payment has already paid for, or nil if it finds none. A stale read is
 // enough: if the read misses the order, the caller sends the Sell command again, which is harmless.
-func (w *Worker) findPaidOrder(ctx context.Context, event client.EventRef, key payment.Key, ref payment.Ref) *holdfast.Order {
+func (w *Worker) findPaidOrder(ctx context.Context, event holdfast.EventRef, key payment.Key, ref payment.Ref) *holdfast.Order {
 	ctx, cancel := context.WithTimeout(ctx, findPaidOrderTimeout)
 	defer cancel()
 	o, err := w.cfg.Client.GetOrder(ctx, event, key.Hold.Order(), client.AllowStale())

@@ -33,7 +33,7 @@ type world struct {
 	client   *client.Client
 	bank     *sandbox.Server
 	provider payment.Provider
-	event    client.EventRef
+	event    holdfast.EventRef
 	capacity int
 
 	mu     sync.Mutex

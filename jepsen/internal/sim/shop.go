@@ -163,7 +163,7 @@ func (s *shop) reconcile(ctx context.Context, event string) (differences []strin
 			if worker == nil {
 				continue
 			}
-			report, err := worker.Reconcile(ctx, client.EventRef{Name: event}, settlement.ReconcileOptions{})
+			report, err := worker.Reconcile(ctx, holdfast.EventRef{Name: event}, settlement.ReconcileOptions{})
 			for _, d := range report.Differences {
 				differences = append(differences, fmt.Sprintf("%+v", d))
 			}

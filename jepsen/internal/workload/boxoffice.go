@@ -150,7 +150,7 @@ func (load *visitLoad) runDispute(ctx context.Context, script *disputeScript) er
 			script.doneAtProvider = true
 		}
 		err := load.Client.ReportDispute(ctx, client.DisputeRequest{Event: load.event, Payment: script.payment, State: step.state, Amount: script.amount})
-		var refusal *client.Refusal
+		var refusal *holdfast.Refusal
 		if err != nil && !errors.As(err, &refusal) { // a refusal is fine: a webhook may have reported the step first
 			return err
 		}
@@ -173,7 +173,7 @@ func (load *visitLoad) refund(random *rand.Rand) {
 	// Exercise MailOrder as well. Its result does not matter: orders without an email address are refused.
 	_ = load.Client.MailOrder(ctx, load.event, one.Order, holdfast.MailHash{})
 	_, err := load.Client.Refund(ctx, client.RefundRequest{Event: load.event, Order: one.Order, Seats: one.Seats, All: len(one.Seats) == 0, ReturnSeats: one.ReturnSeats, Reason: holdfast.RefundOrganizer})
-	var refusal *client.Refusal
+	var refusal *holdfast.Refusal
 	switch {
 	case err == nil:
 		one.Answer = history.AnswerOK

@@ -261,7 +261,7 @@ func (v *visit) recordPoll(call time.Duration, p visitor.QueueEntry) {
 
 // entryRef builds the reference needed to read a visitor's queue entry from the cluster: its number, its key and its
 // Merkle path.
-func entryRef(event client.EventRef, p visitor.QueueEntry, key string) plumbing.QueueEntryRef {
+func entryRef(event holdfast.EventRef, p visitor.QueueEntry, key string) plumbing.QueueEntryRef {
 	ref := plumbing.QueueEntryRef{Event: event, Number: holdfast.QueueNumber(p.Number)}
 	_, _ = hex.Decode(ref.Key[:], []byte(key)) // a malformed key causes an error later, when the entry is read
 	for _, text := range p.Proof {
@@ -340,7 +340,7 @@ func (load *visitLoad) checkLateAdmission(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, admitTimeout)
 	defer cancel()
 	// The queue may still be paused, if a fault kept the simulated organizer from resuming it.
-	var refusal *client.Refusal
+	var refusal *holdfast.Refusal
 	if err := load.Client.SetQueue(ctx, load.event, holdfast.QueueResume, 0); err != nil && !errors.As(err, &refusal) {
 		return fmt.Errorf("resume the queue after all faults were healed: %w", err)
 	}

@@ -102,7 +102,7 @@ func (l *AnswerTimes) Answers() history.AnswerTimes {
 type eventLoad struct {
 	*Env
 	head     history.Head
-	event    client.EventRef
+	event    holdfast.EventRef
 	recorder history.Recorder
 	clients  sync.WaitGroup
 
@@ -423,7 +423,7 @@ func (c *eventLoad) resolveSeats(ctx context.Context, h *history.History) error 
 			continue
 		}
 		hold, err := c.Client.GetHold(ctx, c.event, o.Hold)
-		var refusal *client.Refusal
+		var refusal *holdfast.Refusal
 		switch {
 		case err == nil && (o.Kind == history.Hold || !history.SameSeats(hold.Seats, o.PreviousSeats)):
 			o.Seats = hold.Seats
