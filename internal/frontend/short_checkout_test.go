@@ -57,6 +57,7 @@ func TestCheckoutIsShort(t *testing.T) {
 	}
 	b := newBrowser(t)
 	h := b.hold(s, bestSeats(2))
+	commandsAtHold := g.cluster.Commands(g.event.Shard)
 	begun := b.checkout(s, h, annsDetails)
 	money.pay(begun.ClientSecret, "pm_card_visa_chargeDeclined")
 	money.pay(begun.ClientSecret, "pm_card_visa")
@@ -75,8 +76,8 @@ func TestCheckoutIsShort(t *testing.T) {
 	close(sold)
 	until(t, "the webhooks are answered", func() bool { n := money.Counts(); return n.WebhooksSent >= 4 && n.WebhooksWaiting == 0 })
 	want(map[string]int{"before create": 1, "before fetch": 1, "before sell": 1})
-	if e, err := g.client.Event(t.Context(), g.event, client.AllowStale()); err != nil || e.LogPosition.Index != h.LogIndex+3 {
-		t.Errorf("%d log entries after the hold, want PutPerson, BeginPayment and Sell; %v", e.LogPosition.Index-h.LogIndex, err)
+	if n := g.cluster.Commands(g.event.Shard) - commandsAtHold; n != 3 {
+		t.Errorf("%d commands after the hold, want PutPerson, BeginPayment and Sell", n)
 	}
 }
 
