@@ -18,7 +18,10 @@ type option conn.Option
 
 // TimeoutDefault is the time limit of a call whose context has no deadline. It is long enough for the election of a new
 // leader.
-const TimeoutDefault = conn.TimeoutDefault
+const TimeoutDefault = 10 * time.Second
+
+// Compile-time check: the value above is the one that applies.
+const _ = uint(TimeoutDefault-conn.TimeoutDefault) + uint(conn.TimeoutDefault-TimeoutDefault)
 
 // WithTimeout sets the time limit of calls whose context has no deadline. Zero means TimeoutDefault.
 func WithTimeout(d time.Duration) Option { return Option(conn.WithTimeout(d)) }

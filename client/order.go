@@ -34,8 +34,8 @@ func (c *Client) OrdersWithCode(ctx context.Context, event holdfast.EventRef, co
 // MailOrder emails the buyer the current state of the order and a link to the tickets. It is refused with
 // holdfast.OrderWithoutMail if the order has no email address.
 //
-// Pass a zero mailHash to use the order's current address. To change the address, store the new one with PutPerson and
-// pass its MailHash. Changing the address invalidates the links in earlier emails: see Order.TicketVersion.
+// Pass a zero mailHash to use the order's current address. Another value is for holdfast's own programs, which store the
+// new address first. It invalidates the links in earlier emails: see holdfast.Order.TicketVersion.
 func (c *Client) MailOrder(ctx context.Context, event holdfast.EventRef, id holdfast.OrderID, mailHash holdfast.MailHash) error {
 	_, err := c.conn().Submit(ctx, "mail order", event, &command.MailOrder{Order: id, MailHash: mailHash})
 	return err

@@ -54,7 +54,7 @@ func (c *Client) ReportUnmatchedPayment(ctx context.Context, req UnmatchedPaymen
 	return err
 }
 
-// RefundReport says how much of a captured payment the provider has refunded: see command.ReportRefunds.
+// RefundReport says how much of a captured payment the provider has refunded.
 type RefundReport struct {
 	CommandID     holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
 	Event         holdfast.EventRef

@@ -45,7 +45,7 @@ func (c *Client) SetQueue(ctx context.Context, event holdfast.EventRef, change h
 }
 
 // SetQueueMessage shows one line of text to all waiting visitors, until the current sale phase ends. An empty text
-// removes the message. It fails with holdfast.Invalid if text exceeds command.MessageBytesMax, and with
+// removes the message. It fails with holdfast.Invalid if text exceeds 255 bytes, and with
 // holdfast.QueueNotOpen if no queue is open.
 func (c *Client) SetQueueMessage(ctx context.Context, event holdfast.EventRef, text string) error {
 	const op = "set queue message"

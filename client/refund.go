@@ -18,7 +18,7 @@ type RefundRequest struct {
 	ReturnSeats bool                 // put the seats back on sale
 	Reason      holdfast.RefundReason
 	// ManualReference is set if the organizer has refunded the money directly, by bank transfer or in cash; the payment
-	// provider then refunds nothing. The value identifies that transfer, in at most command.ReferenceBytesMax bytes. It
+	// provider then refunds nothing. The value identifies that transfer, in at most 64 bytes. It
 	// must not name the buyer, because it is stored for good and cannot be erased.
 	ManualReference string
 }
@@ -52,7 +52,7 @@ func (c *Client) ReturnOrder(ctx context.Context, event holdfast.EventRef, id ho
 }
 
 // MarkRefunded records that the organizer has paid a failed refund by other means, such as a bank transfer. The
-// reference identifies that transfer and is shown with the order. It must be 1 to command.ReferenceBytesMax bytes long.
+// reference identifies that transfer and is shown with the order. It must be 1 to 64 bytes long.
 func (c *Client) MarkRefunded(ctx context.Context, event holdfast.EventRef, refund holdfast.EffectID, reference string) error {
 	_, err := c.conn().Submit(ctx, "mark refunded", event, &command.MarkRefunded{Effect: refund, Reference: reference})
 	return err

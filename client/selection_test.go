@@ -39,6 +39,27 @@ func TestBestWithoutSectionOrTierLooksEverywhere(t *testing.T) {
 	}
 }
 
+func TestBestKeepsToItsSectionTierAndRow(t *testing.T) {
+	cluster, spec := testcluster.New(t, testcluster.Config{}), hall("evening", 4, 10)
+	spec.Sections[1] = eventspec.Section{Name: "balcony", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{
+		{Label: "A", First: 1, Seats: 1}, {Label: "B", First: 1, Seats: 1},
+		{Label: "C", First: 1, Seats: 1, Tier: eventspec.TierOf(1)}}}
+	event, c := cluster.LoadEvent(spec), cluster.Client()
+	for i, want := range []struct {
+		best  client.Best
+		seats []holdfast.SeatIndex // none if the request is refused
+	}{
+		{client.Best{Count: 1, Tier: "floor"}, []holdfast.SeatIndex{6}},
+		{client.Best{Count: 2, Section: "balcony"}, nil},
+		{client.Best{Count: 2, Section: "balcony", AllowSplit: true}, []holdfast.SeatIndex{4, 5}},
+	} {
+		h, err := c.Hold(t.Context(), holdOf(event, byte(1+i), want.best))
+		if _, refused := errors.AsType[*holdfast.Refusal](err); !slices.Equal(h.Seats, want.seats) || refused != (want.seats == nil) {
+			t.Errorf("%+v got %v, %v", want.best, h.Seats, err)
+		}
+	}
+}
+
 func TestZeroValuesAreRefused(t *testing.T) {
 	_, event, c := evening(t)
 	ctx := t.Context()

@@ -43,7 +43,7 @@ func TestEveryFieldCrossesTheWire(t *testing.T) {
 	}
 	for typ := range w.traced {
 		if !strings.HasSuffix(typ.PkgPath(), "_test") {
-			w.traced.check(t, typ, nil)
+			w.traced.check(t, typ, notTraced)
 		}
 	}
 }
@@ -53,11 +53,25 @@ var notSet = []exempt{
 	field(func(v *holdfast.Refusal) any { return &v.Field }, "the client compares the descriptions itself"),
 	field(func(v *holdfast.Refusal) any { return &v.Reason }, "as Field"),
 	field(func(v *command.PutEvent) any { return &v.RefuseIfTaken }, "see TestSeatsMoveBetweenAllocations"),
-	field(func(v *client.HoldRequest) any { return &v.Allocation }, "a name: see TestNamesFollowEdits of the client"),
-	field(func(v *client.SwapRequest) any { return &v.Allocation }, "as in HoldRequest"),
+	field(func(v *command.Hold) any { return &v.Allocation }, byName),
+	field(func(v *command.Hold) any { return &v.SpecVersion }, byName),
+	field(func(v *command.Swap) any { return &v.Allocation }, byName),
+	field(func(v *command.Swap) any { return &v.SpecVersion }, byName),
+	field(func(v *command.SeatSelection) any { return &v.Section }, byName),
+	field(func(v *command.SeatSelection) any { return &v.Tier }, byName),
+	field(func(v *command.SeatSelection) any { return &v.Count }, byName),
+	field(func(v *command.SeatSelection) any { return &v.Adjacent }, byName),
 	field(func(v *eventspec.Growth) any { return &v.Section }, "the description has one section"),
 	field(func(v *api.Batch) any { return &v.Traces }, "see TestMonitoredSale of the command line"),
 	field(func(v *api.PersonHoldsResponse) any { return &v.Next }, "only after thousands of keys"),
 	field(func(v *plumbing.MemberErasure) any { return &v.Err }, "no member is away"),
 	field(func(v *admin.PersonsSummary) any { return &v.Err }, "no member is away"),
+}
+
+const byName = "set only from names, which need a real event: see selection_test.go of the client"
+
+// notTraced lists the fields of requests that these tests clear.
+var notTraced = []exempt{
+	field(func(v *client.HoldRequest) any { return &v.Allocation }, byName),
+	field(func(v *client.SwapRequest) any { return &v.Allocation }, byName),
 }

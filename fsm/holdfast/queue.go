@@ -165,8 +165,8 @@ func (b *Beacon) RoundAfter(ms int64) uint64 {
 
 // Limits of a queue.
 const (
-	// JoinBatchesMax limits the number of batches in one queue. Frontends add visitors to the queue in batches (see
-	// command.JoinBatch), and each batch permanently uses 40 bytes of the shard's memory. As the limit approaches,
+	// JoinBatchesMax limits the number of batches in one queue. Frontends add visitors to the queue in batches,
+	// and each batch permanently uses 40 bytes of the shard's memory. As the limit approaches,
 	// frontends make the batches larger.
 	JoinBatchesMax = 1 << 16
 	// JoinLeavesMax is the maximum number of visitors that one JoinBatch command can list individually. It is chosen so

@@ -45,7 +45,7 @@ type Queue struct {
 	// The following fields show the state of the leader's admission controller, which decides how fast visitors are
 	// admitted to the shop, and recent averages.
 	Target             uint32
-	BusyPermille       uint16        // share of time that the leader spends committing log entries
+	BusyPermille       uint16        // share of time that the leader spends committing commands
 	ProviderPerMinute  uint32        // payments per minute that the provider accepts; 0 means no limit
 	ShowUpPermille     uint32        // share of visitors who entered the shop on their turn
 	UnitsPerHoldMilli  uint32        // average number of tickets per order, times 1,000

@@ -228,7 +228,7 @@ func (w *world) begin(buyer byte, count uint8, capture holdfast.CaptureMethod) b
 func (w *world) tryBegin(buyer byte, count uint8, capture holdfast.CaptureMethod) (b begun, err error) {
 	ctx, cancel := context.WithTimeout(w.ctx, time.Minute)
 	defer cancel()
-	id := holdfast.BuyerID{buyer}
+	id := holdfast.BuyerID{buyer, 1}
 	b.hold, err = w.client.Hold(ctx, client.HoldRequest{Event: w.event, Buyer: id, Selections: places(count)})
 	if err != nil {
 		return b, err
