@@ -177,6 +177,10 @@ func TestRemovedUnitsStayBlocked(t *testing.T) {
 	change(1, holdfast.EventConflict, row, eventspec.Removal{Section: 2, Units: 20})
 	change(1, holdfast.OK, row, eventspec.Removal{Section: 2, Units: 2})
 	equalAll(t, "states", s.states(30, 39, 55, 56, 57, 58, 59), holdfast.Blocked, holdfast.Blocked, holdfast.Free, holdfast.Blocked, holdfast.Blocked, holdfast.Blocked, holdfast.Held)
+	e, _ := s.m.Event(theEvent)
+	equalAll(t, "blocked seats that are not removed", []int{e.Total.Blocked, e.Sections[1].Blocked,
+		e.Sections[2].Blocked, e.Tiers[1].Blocked, e.Tiers[2].Blocked, e.Allocations[holdfast.Public].Blocked,
+		e.Allocations[1].Blocked}, 1, 0, 1, 0, 1, 1, 0)
 	s.must(holdfast.SelectionInvalid, &command.Block{Unblock: true, Seats: []holdfast.SeatIndex{30}})
 	s.must(holdfast.OK, &command.Block{Unblock: true, Seats: []holdfast.SeatIndex{58}})
 	s.must(holdfast.SelectionInvalid, &command.Block{Unblock: true, Seats: []holdfast.SeatIndex{57}})

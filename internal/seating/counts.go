@@ -22,7 +22,7 @@ func (inv *Inventory) VisibleCounts(spec *eventspec.Spec) (total holdfast.Counts
 		uncount(&bySection[z.section])
 		uncount(&byTier[z.tier])
 		if !spec.IsExtra(z.section) {
-			uncount(&byAllocation[holdfast.Public])
+			uncount(&byAllocation[z.allocation])
 		}
 	}
 	var tickets Counts

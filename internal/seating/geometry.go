@@ -34,7 +34,8 @@ type geometry struct {
 	// removedUnits counts the seats that the organizer has removed (see removal.go), by section and tier. Only those
 	// two fields are set in the map's keys.
 	removedUnits map[zone]int
-	// allRemovedUnits is like removedUnits, without its exceptions.
+	// allRemovedUnits is like removedUnits, but includes extras, and tells the spec's allocations apart. Removed
+	// general-admission places count as public.
 	allRemovedUnits map[zone]int
 
 	// soldAs redirects allocations (seats set aside for a group): the seats of allocation i are currently sold as part
@@ -168,15 +169,20 @@ func buildGeometry(spec *eventspec.Spec, growthSteps []eventspec.Growth, soldAs 
 	for i := range spec.Sections {
 		g.isGeneralAdmission = append(g.isGeneralAdmission, spec.Sections[i].General())
 	}
+	bySection := g.numberRows(spec)
+	allocation := g.assignAllocations(spec, bySection)
 	g.removedUnits, g.allRemovedUnits = map[zone]int{}, map[zone]int{}
 	for at, units := range spec.RemovedUnits() {
-		g.allRemovedUnits[zone{section: at.Section, tier: spec.TierAt(at)}] += units
+		z := zone{section: at.Section, tier: spec.TierAt(at)}
+		if rows := bySection[at.Section]; !g.isGeneralAdmission[at.Section] && at.Row < len(rows) &&
+			at.Seat < uint32(g.rows[rows[at.Row]].count) {
+			z.allocation = allocation[g.rows[rows[at.Row]].first+at.Seat]
+		}
+		g.allRemovedUnits[z] += units
 		if !spec.IsExtra(at.Section) {
 			g.removedUnits[zone{section: at.Section, tier: spec.TierAt(at)}] += units
 		}
 	}
-	bySection := g.numberRows(spec)
-	allocation := g.assignAllocations(spec, bySection)
 	if soldAs != nil {
 		g.specAllocations, allocation = allocation, slices.Clone(allocation)
 		for u, inSpec := range allocation {
