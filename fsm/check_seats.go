@@ -1,59 +1,13 @@
 package fsm
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/seating"
 )
 
-// This file defines the invariant checker and its rules for holds, seats, buyers, orders and events. The entry point is
-// in check.go.
-
-// Violation describes a broken invariant. Rule is one of the Rule constants.
-type Violation struct {
-	Rule   string
-	Detail string
-}
-
-func (v Violation) String() string { return v.Rule + ": " + v.Detail }
-
-// The rules that Check verifies. Numbered rules are the invariants of docs/invariants.md, to the extent that they can
-// be checked within one shard.
-const (
-	RuleOwner        = "I1 one owner"               // each held or sold seat belongs to one hold and matches its state
-	RuleConservation = "I2 conservation"            // the seat counters match a fresh count of the seats
-	RuleOverdue      = "I4 time-boxed"              // no deadline is in the past
-	RuleDedup        = "I7 memory within validity"  // the deduplication table has no expired command ids
-	RulePayment      = "I8 one order a payment"     // a payment reference belongs to one order
-	RuleMoney        = "I8 money equals seats"      // amounts add up, and each order's state matches its payment's
-	RuleOutbox       = "outbox"                     // the outbox has exactly the tasks that the payments need
-	RulePromo        = "promotion uses"             // the uses of promotion codes are counted correctly
-	RuleCodes        = "access code uses"           // each use of an access code is counted and has a hold or order
-	RulePerson       = "known while needed"         // personal data is deleted with its hold
-	RuleHold         = "hold record"                // each hold agrees with its seats, its event and its order
-	RuleBuyer        = "buyer record"               // each buyer's ticket count and hold list match the hold records
-	RuleEvent        = "event record"               // each event's rules, prices and counters match its spec and holds
-	RuleIndex        = "index equals records"       // every record is found by its key; the indexes have nothing else
-	RuleWheel        = "wheel equals records"       // exactly the holds and orders with a deadline have a timer
-	RuleInventory    = "inventory equals its units" // the index of free seats matches the seats' states
-)
-
-// violationsMax limits how many violations Check returns, because one bug can cause many.
-const violationsMax = 100
-
-type checker struct {
-	*Machine
-	found []Violation
-}
-
-// require reports a violation unless ok.
-func (c *checker) require(ok bool, rule, format string, args ...any) {
-	if !ok && len(c.found) < violationsMax {
-		c.found = append(c.found, Violation{rule, fmt.Sprintf(format, args...)})
-	}
-}
+// This file has the invariants of holds, seats, buyers, orders and events.
 
 // checkHolds checks the id, seats and deadline of each hold and order.
 func (c *checker) checkHolds() {

@@ -1,11 +1,7 @@
 package fsm
 
 import (
-	"slices"
-
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/internal/dedup"
-	"github.com/holdfast-db/holdfast/internal/auditlog"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/container"
 	"github.com/holdfast-db/holdfast/internal/faultinject"
@@ -196,43 +192,6 @@ func (m *Machine) Apply(index uint64, data []byte, out *command.Output) {
 	m.sweepEffects(entry.Count)
 }
 
-// expireHolds processes all deadlines up to now, ordered by time and then by id, so that all replicas publish the same
-// changes:
-//
-//   - An open hold expires.
-//   - A hold whose payment is still in progress gets a grace period, in which a payment that was authorised in time can
-//     still buy the seats.
-//   - At the end of the grace period the hold ends.
-//   - An order whose capture failed, and whose buyer has not paid again, is cancelled.
-func (m *Machine) expireHolds() {
-	if faultinject.Active(faultinject.IgnoredExpiry) {
-		return
-	}
-	now := m.state.clock
-	if faultinject.Active(faultinject.EarlyExpiry) {
-		now += faultEarlyExpiry
-	}
-	m.expiredSlots = m.holdTimers.Due(now, m.expiredSlots[:0], func(slot uint32) holdfast.HoldID { return m.state.holds.At(slot).ID })
-	if faultinject.Active(faultinject.MapOrder) {
-		m.expiredSlots = faultShuffle(m.expiredSlots)
-	}
-	for _, slot := range m.expiredSlots {
-		h := m.state.holds.At(slot)
-		switch h.State {
-		case holdfast.HoldHeld:
-			m.expireHold(slot)
-		case holdfast.HoldPaying:
-			m.beginGrace(slot)
-		case holdfast.HoldClosing:
-			m.endGrace(slot)
-		case holdfast.HoldSold:
-			m.cancelUnpaidOrder(slot)
-		default:
-			invariant.Fail("hold %s has a deadline, but it is %s", h.ID, h.State)
-		}
-	}
-}
-
 // applyCommands applies the commands of an entry in order. It works in batches, so that it can prefetch the data of
 // several commands at a time.
 func (m *Machine) applyCommands(entry command.Entry, out *command.Output) {
@@ -322,123 +281,4 @@ func (m *Machine) usesOtherSpec(cmd []byte) bool {
 	}
 	e := m.event(command.EventOf(cmd))
 	return e != nil && e.version != version
-}
-
-// The next functions deduplicate requests by idempotency key. A command id expires within a minute, but a buyer may
-// repeat a request hours later, as a new command with a new id. So the shard also stores each request's first outcome
-// under its key.
-
-// answerRepeatedRequest checks whether an outcome is already stored for the command's idempotency key. If so, it
-// answers with that outcome and returns true, even if the command's id has expired.
-func (m *Machine) answerRepeatedRequest(cmd []byte) bool {
-	first := m.state.requestOutcomes.Find(command.KeyOf(cmd), command.EventOf(cmd))
-	if first == nil || faultinject.Active(faultinject.ForgottenKey) && !faultSameInterval(command.IDOf(cmd), first.CommandID) {
-		return false
-	}
-	r := &m.output.result
-	if first.Fingerprint != command.RequestFingerprint(cmd) {
-		r.Outcome = holdfast.CommandReused
-		return true
-	}
-	// Build the result from a copy of the command that has the original command's id. The id matters because a hold
-	// takes its id from the command that created it.
-	cmd = slices.Clone(cmd)
-	command.SetID(cmd, first.CommandID)
-	r.Repeated = true
-	r.Outcome = m.execute(cmd, first.Outcome)
-	return true
-}
-
-// rememberRequest stores the outcome of a new request under its idempotency key. It returns false if the outcome is a
-// refusal and the deduplication table has no room for more refusals. The caller then answers DedupTableFull instead.
-// That is safe, because the refused command has changed nothing.
-func (m *Machine) rememberRequest(cmd []byte, outcome holdfast.Outcome) bool {
-	if outcome != holdfast.OK && m.state.requestOutcomes.FullForRefusals() {
-		return false
-	}
-	m.state.requestOutcomes.Add(dedup.Request{Key: command.KeyOf(cmd), Event: command.EventOf(cmd), CommandID: command.IDOf(cmd),
-		Fingerprint: command.RequestFingerprint(cmd), Outcome: outcome}, m.state.clock)
-	return true
-}
-
-// Prefetching hides memory latency. A command reads about six tables, one after another. With a million holds, almost
-// every read misses the CPU cache and takes about 100 ns. The reads of different commands are independent, though, so
-// the CPU can overlap them if they are issued in a tight loop. prefetch does this for many commands before they run.
-//
-// This makes holds and sales 25% faster on large tables, and costs almost nothing on small ones (BenchmarkApply). It
-// never affects results: prefetching the wrong data only wastes a read.
-
-// prefetchBatchSize is the number of commands whose data is prefetched at a time. That data, about 20 cache lines per
-// command, fits into the L2 cache.
-const prefetchBatchSize = 32
-
-// prefetch loads the data that the commands will need into the CPU cache.
-func (m *Machine) prefetch(cmds [][]byte) {
-	reads := &m.toPrefetch
-	reads.indexReads, reads.holdHashes, reads.holdSlots, reads.units = reads.indexReads[:0], reads.holdHashes[:0], reads.holdSlots[:0], reads.units[:0]
-	for _, cmd := range cmds {
-		m.planReads(cmd)
-	}
-
-	for _, read := range reads.indexReads {
-		reads.sink += read.index.Prefetch(read.hash)
-	}
-	for _, hash := range reads.holdHashes {
-		// Take the first match without comparing hold IDs. A comparison would read the hold's record, and cause the
-		// very cache miss that prefetching is meant to avoid.
-		if slot := m.holdByID.Find(hash, func(uint32) bool { return true }); slot != 0 {
-			reads.holdSlots = append(reads.holdSlots, slot)
-		}
-	}
-	for _, slot := range reads.holdSlots {
-		reads.sink += uint64(m.state.holds.At(slot).FirstUnit)
-	}
-	for _, slot := range reads.holdSlots {
-		h := m.state.holds.At(slot)
-		if h.FirstUnit == NoSeat { // nothing to prefetch: all seats of this order were returned
-			continue
-		}
-		reads.sink += m.state.events[h.Event].units.Prefetch(h.FirstUnit)
-		reads.sink += uint64(m.state.buyers.At(h.Buyer).Tickets)
-		if h.State == holdfast.HoldPaying {
-			reads.sink += uint64(m.orderCounts.get(h.Buyer))
-		}
-	}
-	for _, u := range reads.units {
-		reads.sink += u.event.units.Prefetch(u.unit)
-	}
-}
-
-// planReads adds the memory locations that cmd will need to m.toPrefetch, for prefetch to load.
-func (m *Machine) planReads(cmd []byte) {
-	reads, id := &m.toPrefetch, command.IDOf(cmd)
-	if index := m.state.commandOutcomes.IndexFor(id); index != nil {
-		reads.indexReads = append(reads.indexReads, indexRead{index, container.HashID(m.hashSeed, id)})
-	}
-	if !command.KindOf(cmd).IsClaim() {
-		return
-	}
-	hash := container.HashID(m.hashSeed, command.HoldOf(cmd))
-	reads.indexReads = append(reads.indexReads, indexRead{&m.holdByID, hash})
-	if command.KindOf(cmd) != command.KindHold {
-		reads.holdHashes = append(reads.holdHashes, hash)
-		return
-	}
-	if e := m.event(command.EventOf(cmd)); e != nil {
-		buyer, unit, namesSeat := command.BuyerAndFirstSeatOf(cmd)
-		reads.indexReads = append(reads.indexReads, indexRead{&m.buyerByID, m.hashBuyer(e.index, buyer)})
-		if namesSeat && int(unit) < e.units.Len() {
-			reads.units = append(reads.units, unitRead{e, unit})
-		}
-	}
-}
-
-// executeAudited executes a command of an organizer or operator, and adds it to the audit log together with the
-// settings that it replaced.
-func (m *Machine) executeAudited(cmd []byte) holdfast.Outcome {
-	before := m.undoCommand(cmd)
-	outcome := m.execute(cmd, undecided)
-	m.state.audit.Add(&auditlog.Record{Index: m.state.index, WallMs: m.state.wallMs, Author: m.author, Outcome: outcome,
-		Command: command.WithoutSecrets(cmd), Before: before})
-	return outcome
 }

@@ -2,18 +2,15 @@ package fsm
 
 import (
 	"bytes"
-	"crypto/sha256"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/auditlog"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/seating"
 )
 
-// This file has the organizer's commands for an event: creating it, changing its spec (seats, prices and rules),
-// opening and closing its sale, and blocking seats.
+// This file creates an event, and changes its spec (seats, prices and rules).
 
 // Spec returns an event's description, which must not be modified, or nil if the shard does not have the event.
 func (m *Machine) Spec(id holdfast.EventID) *eventspec.Spec {
@@ -234,155 +231,7 @@ func (m *Machine) setSpec(e *event, spec *eventspec.Spec, skipRevisions holdfast
 	return holdfast.OK
 }
 
-// putPicture stores an event's picture. The picture's hash must match the hash in the event's spec.
-func (m *Machine) putPicture(c *command.PutPicture) holdfast.Outcome {
-	e := m.event(c.Event)
-	switch {
-	case e == nil:
-		return holdfast.EventUnknown
-	case e.spec.Details.Picture.Hash != sha256.Sum256(c.Data):
-		return holdfast.EventChanged
-	case !m.state.pictures.Put(c.Data):
-		return holdfast.PicturesFull
-	}
-	return holdfast.OK
-}
-
-// removeUnusedPicture deletes a picture unless an event still uses it.
-func (m *Machine) removeUnusedPicture(hash [32]byte) {
-	if m.state.pictures.Get(hash) != nil && !slices.ContainsFunc(m.state.events, func(e *event) bool { return e.spec.Details.Picture.Hash == hash }) {
-		m.state.pictures.Remove(hash)
-	}
-}
-
 // samePaymentAccount reports whether two specs have the same provider account and mode (test or live).
 func samePaymentAccount(next, before *eventspec.Spec) bool {
 	return next.PaymentRules.Mode == before.PaymentRules.Mode && next.PaymentRules.Account == before.PaymentRules.Account
 }
-
-// setSale opens, pauses or closes the event's sale.
-func (m *Machine) setSale(c *command.SetSale) holdfast.Outcome {
-	e := m.event(c.Event)
-	switch {
-	case e == nil:
-		return holdfast.EventUnknown
-	case e.saleState == c.State:
-		return holdfast.OK
-	case e.saleState == holdfast.SaleDraft && c.State == holdfast.SalePaused:
-		return holdfast.EventNotOpen
-	case e.saleState == holdfast.SaleClosed:
-		return holdfast.EventClosed
-	}
-	to := c.State
-	if to == holdfast.SaleOpen && !e.phaseOpen(m.state.wallMs) {
-		if e.saleState == holdfast.SaleDraft {
-			return e.saleRefusal()
-		}
-		// No phase is open now, so set the sale to SaleDraft (not open yet). It opens with the next phase.
-		to = holdfast.SaleDraft
-	}
-
-	m.setSaleState(e, to)
-	m.updateNextScheduled()
-	return holdfast.OK
-}
-
-// block takes free units off sale, or puts blocked ones back on sale. It changes all of them or none. Units that are
-// already in the target state are skipped without an error.
-func (m *Machine) block(c *command.Block) holdfast.Outcome {
-	from, to := holdfast.Free, holdfast.Blocked
-	if c.Unblock {
-		from, to = to, from
-	}
-
-	e := m.event(c.Event)
-	if e == nil {
-		return holdfast.EventUnknown
-	}
-	for _, unit := range c.Seats {
-		if int(unit) >= e.units.Len() {
-			return holdfast.SelectionInvalid
-		}
-	}
-	if c.Unblock && !e.units.CanUnblock(e.spec, c.Seats) {
-		return holdfast.SelectionInvalid
-	}
-	for _, unit := range c.Seats {
-		if belongsToHold(e.units.State(unit)) {
-			return holdfast.SeatTaken
-		}
-	}
-
-	for _, unit := range c.Seats {
-		if e.units.State(unit) == from {
-			m.transitionUnit(e, unit, from, to, 0)
-		}
-	}
-	return holdfast.OK
-}
-
-func (m *Machine) fillBlockResult(c *command.Block, o holdfast.Outcome) {
-	e, r := m.event(c.Event), &m.output.result
-	if o != holdfast.SeatTaken || e == nil {
-		return
-	}
-	for _, unit := range c.Seats {
-		if int(unit) < e.units.Len() && belongsToHold(e.units.State(unit)) && len(r.Unavailable) < command.ResultSeatsMax {
-			r.Unavailable = append(r.Unavailable, unit)
-		}
-	}
-}
-
-// belongsToHold reports whether units in this state belong to a hold or order.
-func belongsToHold(s holdfast.SeatState) bool {
-	return s == holdfast.Held || s == holdfast.Paying || s == holdfast.Sold
-}
-
-// undoCommand returns an encoded command that would undo cmd. The audit log stores it in Record.Before, to show the
-// previous setting.
-func (m *Machine) undoCommand(cmd []byte) []byte {
-	e := m.event(command.EventOf(cmd))
-	if e == nil {
-		return nil
-	}
-	var old command.Command
-	switch command.KindOf(cmd) {
-	case command.KindFor[command.PutEvent]():
-		old = &command.PutEvent{Spec: *e.spec}
-	case command.KindFor[command.SetSale]():
-		if e.saleState != holdfast.SaleDraft {
-			old = &command.SetSale{State: e.saleState}
-		}
-	case command.KindFor[command.SetQueue]():
-		if c, err := command.DecodeAs[command.SetQueue](&m.decoder, cmd); err == nil && e.queue != nil {
-			old = e.queueSetting(c.Change)
-		}
-	}
-	if old == nil {
-		return nil
-	}
-	old.Head().Event = e.id
-	return command.Encode(old)
-}
-
-// queueSetting returns a command that would undo the given change, by restoring the value that the queue has now. It
-// returns nil if the change cannot be undone.
-func (e *event) queueSetting(change holdfast.QueueChange) command.Command {
-	switch q := e.queue; change {
-	case holdfast.QueueMessage:
-		return &command.SetQueue{Change: change, Message: e.activity.Message}
-	case holdfast.QueuePause, holdfast.QueueResume:
-		if q.paused {
-			return &command.SetQueue{Change: holdfast.QueuePause}
-		}
-		return &command.SetQueue{Change: holdfast.QueueResume}
-	case holdfast.QueueCeiling:
-		return &command.SetQueue{Change: change, Value: q.ceilingOverride}
-	case holdfast.QueueRate:
-		return &command.SetQueue{Change: change, Value: q.rateOverride}
-	}
-	return nil
-}
-
-// Audit returns the latest records of the audit log, oldest first. The caller must not modify them.
-func (sv *StateView) Audit() []*auditlog.Record { return sv.state.audit.Records() }

@@ -1,9 +1,6 @@
 package fsm
 
 import (
-	"slices"
-
-	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/container"
 	"github.com/holdfast-db/holdfast/internal/invariant"
@@ -155,110 +152,9 @@ func (e *event) unitsOf(h *holdRecord, to []holdfast.SeatIndex) []holdfast.SeatI
 	return to
 }
 
-// addHoldToResult copies the current data of a hold or order into the command's result. If the hold no longer exists,
-// or belongs to another event, only its ID is set.
-func (m *Machine) addHoldToResult(event holdfast.EventID, id holdfast.HoldID) {
-	r := &m.output.result
-	r.Hold = id
-	slot := m.findHold(id)
-	if slot == 0 {
-		return
-	}
-	h := m.state.holds.At(slot)
-	e := m.state.events[h.Event]
-	if e.id != event {
-		return
-	}
-	r.Deadline, r.Attempt = h.Deadline, h.Attempt
-	r.Amount = e.money(m.state.amountOf(h, m.currentPayment(h)))
-	if h.State == holdfast.HoldSold && e.paymentRules.Enabled() {
-		r.OrderState = m.state.orders.At(h.Order).State
-	}
-	r.Seats = e.unitsOf(h, r.Seats)
-}
-
-// addHoldToResultIfOwned copies a hold's data into the command's result, unless the outcome says that the hold is
-// unknown or belongs to another buyer.
-func (m *Machine) addHoldToResultIfOwned(event holdfast.EventID, id holdfast.HoldID, outcome holdfast.Outcome) {
-	switch outcome {
-	case holdfast.EventUnknown, holdfast.HoldUnknown, holdfast.HoldNotYours:
-	default:
-		m.addHoldToResult(event, id)
-	}
-}
-
 // This line compiles only if the payment grace period is longer than the largest clock step of one log entry. Otherwise
 // a single entry could skip a hold's whole grace period.
 const _ = uint(holdfast.PaymentGracePeriod - holdfast.ClockDeltaMax - 1)
-
-// beginGrace starts a grace period for a hold that has reached its payment deadline. The buyer may have paid at the
-// last moment, so the seats stay reserved while the provider is asked for the payment's state. If the payment attempt
-// has already ended, the hold expires at once.
-func (m *Machine) beginGrace(slot uint32) {
-	h := *m.state.holds.At(slot)
-	payment := m.currentPayment(&h)
-	if payment != 0 && !m.state.payments.At(payment).isOpen() {
-		m.expireHold(slot)
-		return
-	}
-	m.setDeadline(slot, h.Deadline.Add(holdfast.PaymentGracePeriod))
-	m.state.holds.Edit(slot).State = holdfast.HoldClosing
-	if payment != 0 && !m.state.payments.At(payment).costsNothing() {
-		m.enqueueEffect(payment, holdfast.EffectCheckStatus, true)
-	}
-}
-
-// endGrace runs when a hold's grace period for late payments is over. Normally it voids the payment attempt and frees
-// the seats. But if the payment method captures immediately, the buyer may already have been charged. In that case the
-// seats stay reserved until the provider has answered the request to void the payment.
-func (m *Machine) endGrace(slot uint32) {
-	payment := m.currentPayment(m.state.holds.At(slot))
-	if payment == 0 || m.state.payments.At(payment).Capture != holdfast.CaptureAutomatic || m.state.payments.At(payment).costsNothing() {
-		m.expireHold(slot)
-		return
-	}
-	m.holdTimers.Remove(slot)
-	h := m.state.holds.Edit(slot)
-	h.State, h.Deadline = holdfast.HoldCancelling, 0
-	m.dropEffect(m.state.payments.At(payment).Effect)
-	m.enqueueEffect(payment, holdfast.EffectVoid, true)
-}
-
-// expireHold ends a hold whose time has run out. It also starts the buyer's cool-down, a waiting time before the next
-// hold, so that a buyer cannot keep seats forever by holding them again and again.
-func (m *Machine) expireHold(slot uint32) {
-	h := *m.state.holds.At(slot)
-	m.endHold(slot, holdfast.HoldExpired)
-	m.expiredHoldCount++
-	// The buyer's cool-down (the wait before the next hold) normally starts at the hold's deadline. If an answer from
-	// the payment provider ended the hold instead, the cool-down starts now.
-	if h.Deadline == 0 || h.Deadline > m.state.clock {
-		h.Deadline = m.state.clock
-	}
-	m.coolDownAfterExpiry(m.state.events[h.Event], h.Buyer, h.Deadline)
-}
-
-// addBuyerToResult adds to a command's result how many more tickets the buyer may hold. If the command was refused
-// because the buyer already has a hold, it adds that hold. If the buyer must wait first, it adds the time left.
-func (m *Machine) addBuyerToResult(e *event, buyer holdfast.BuyerID, outcome holdfast.Outcome) {
-	var b buyerRecord
-	if slot := m.findBuyer(e, buyer); slot != 0 {
-		b = *m.state.buyers.At(slot)
-	}
-	r := &m.output.result
-	if e.rules.SeatsPerBuyer > 0 {
-		r.RemainingLimit = uint16(e.remainingLimit(b.Tickets))
-	}
-	switch outcome {
-	case holdfast.BuyerHasHold:
-		if b.NewestHold != 0 {
-			m.addHoldToResult(e.id, m.state.holds.At(b.NewestHold).ID)
-		}
-	case holdfast.BuyerCoolingDown:
-		// Round up to whole milliseconds, so that a retry after this delay is not too early.
-		r.RetryAfterMs = uint32((max(b.CoolDownUntil, m.state.clock) - m.state.clock + 999) / 1000)
-	}
-}
 
 // unitStateFor returns the state that the units of a hold in state h must have. ok is false if h is invalid.
 func unitStateFor(h holdfast.HoldState) (s holdfast.SeatState, ok bool) {
@@ -271,84 +167,4 @@ func unitStateFor(h holdfast.HoldState) (s holdfast.SeatState, ok bool) {
 		return holdfast.Sold, true
 	}
 	return 0, false
-}
-
-// The functions below compute seat prices. A hold keeps the price list that was in force when it was created, even if
-// the event's prices change later. Each of its seats also keeps its price type, such as "child".
-
-// seatPrices returns the price of each unit of a hold or order.
-func (e *event) seatPrices(h *holdRecord) (all []holdfast.SeatPrice) {
-	unit := h.FirstUnit
-	for range h.UnitCount {
-		all = append(all, holdfast.SeatPrice{Type: e.units.PriceType(unit), AmountMinor: e.unitPrice(h.PriceList, unit)})
-		unit = e.units.Next(unit)
-	}
-	return all
-}
-
-// unitPrice returns the price of one seat or extra (such as parking) in the price list e.priceLists[listIndex].
-func (e *event) unitPrice(listIndex uint16, unit holdfast.SeatIndex) int64 {
-	at := int(e.units.Tier(unit))
-	if e.priceTypeCount > 1 {
-		at = at*e.priceTypeCount + int(e.units.PriceType(unit))
-	}
-	return e.priceLists[listIndex][at]
-}
-
-// totalPrice returns the total price of the given seats and extras in the price list e.priceLists[listIndex]. The
-// amount is in minor currency units, such as cents.
-func (e *event) totalPrice(listIndex uint16, units []holdfast.SeatIndex) (amount int64) {
-	for _, unit := range units {
-		amount += e.unitPrice(listIndex, unit)
-	}
-	return amount
-}
-
-// pricedTicketCount returns the number of tickets in the hold that incur the per-seat fee: those with a non-zero price.
-func (e *event) pricedTicketCount(h *holdRecord) (count int) {
-	unit := h.FirstUnit
-	for range h.UnitCount {
-		if e.unitPrice(h.PriceList, unit) > 0 && !e.units.IsExtra(unit) {
-			count++
-		}
-		unit = e.units.Next(unit)
-	}
-	return count
-}
-
-// priceListForNewHold returns the index in e.priceLists of the prices that apply now, such as early-bird prices. If
-// those prices would need a new list and the event has no room for one, it returns the list of regular prices.
-func (m *Machine) priceListForNewHold(e *event) uint16 {
-	if len(e.spec.Prices.Steps) == 0 {
-		return e.regularPriceList
-	}
-	lists, current, ok := addPriceList(e.priceLists, e.spec.PriceList(m.state.wallMs, e.units.TakenInTier))
-	if !ok {
-		return e.regularPriceList
-	}
-	e.priceLists = lists
-	return current
-}
-
-// extendPriceLists returns copies of the event's price lists, extended with the tiers and price types that spec adds.
-// Old prices are unchanged. This lets existing holds switch to a new tier or price type.
-func extendPriceLists(e *event, spec *eventspec.Spec) (lists [][]int64) {
-	newTypeCount, newPrices := spec.PriceTypes(), spec.NormalPrices()
-	for _, list := range e.priceLists {
-		extended := slices.Clone(newPrices)
-		for at, price := range list {
-			extended[at/e.priceTypeCount*newTypeCount+at%e.priceTypeCount] = price
-		}
-		lists = append(lists, extended)
-	}
-	return lists
-}
-
-// addPriceList adds a price list to lists unless it is already there, and returns its index. ok is false if there is no
-// room for another.
-func addPriceList(lists [][]int64, list []int64) (all [][]int64, at uint16, ok bool) {
-	if at := slices.IndexFunc(lists, func(l []int64) bool { return slices.Equal(l, list) }); at >= 0 {
-		return lists, uint16(at), true
-	}
-	return append(slices.Clip(lists), list), uint16(len(lists)), len(lists) < priceListsMax
 }

@@ -31,27 +31,20 @@
 //
 // # Files
 //
-//	state.go         the data that a shard stores
-//	commands.go      Apply, and the table that maps each command to its handler
-//	hold.go          creating, changing and releasing holds; package seating picks the seats
-//	checkout.go      beginning a payment, and selling
-//	order.go         what happens after the sale, such as refunds
-//	outbox.go        storing effects; settlement.go handles their results
-//	queue.go         the waiting room and its lottery
-//	session.go       a visitor's time in the shop after the waiting room
-//	waitlist.go      offering returned seats to people who found the event sold out
-//	event.go         an event's settings; phases.go has presales and other scheduled changes
-//	view.go          reading the state
-//	snapshot.go      writing and loading snapshots
-//	check.go         checking all invariants
+// Each topic has a file of its name, such as refund.go, cancel.go or waitlist.go. Start with these:
+//
+//	state.go      the data that a shard stores
+//	commands.go   Apply, and the table that maps each command to its handler
+//	hold.go       creating, changing and releasing holds; package seating picks the seats
+//	checkout.go   beginning a payment; sell.go makes the order
+//	answers.go    the answer to each read
+//	snapshot.go   writing and loading snapshots
+//	check.go      checking all invariants
 //
 // The scripts in testdata show each rule as a list of commands with their expected results.
 package fsm
 
 import (
-	"slices"
-
-	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/container"
@@ -179,26 +172,6 @@ type unmetSelection struct {
 	count   uint8
 }
 
-// prefetchList lists the records that the next commands will need, so that they can be loaded into the CPU cache in
-// advance.
-type prefetchList struct {
-	indexReads []indexRead
-	holdHashes []uint64 // hashed IDs of the holds that the commands refer to
-	holdSlots  []uint32 // slots of those holds in state.holds
-	units      []unitRead
-	sink       uint64 // sum of the prefetched values; stops the compiler from optimizing the reads away
-}
-
-type indexRead struct {
-	index *container.Index
-	hash  uint64
-}
-
-type unitRead struct {
-	event *event
-	unit  holdfast.SeatIndex
-}
-
 // StateView is a read-only view of a machine's state at one log index. It is created in microseconds, because it shares
 // the machine's memory: the machine copies a page of memory before it first writes to it. One goroutine at a time may
 // read the view, without a lock, until Release.
@@ -266,14 +239,6 @@ func (m *Machine) findEventHold(e *event, id holdfast.HoldID) (slot uint32, outc
 	return 0, holdfast.HoldUnknown
 }
 
-// addEventToResult adds the event's id, shard and version to the result.
-func (m *Machine) addEventToResult(id holdfast.EventID) {
-	if e := m.event(id); e != nil {
-		r := &m.output.result
-		r.Event, r.Shard, r.Version = e.id, m.shard, e.version
-	}
-}
-
 // money returns an amount in the event's currency.
 func (e *event) money(amountMinor int64) holdfast.Money {
 	return holdfast.Money{AmountMinor: amountMinor, Currency: e.spec.Currency}
@@ -288,32 +253,6 @@ func (e *event) ticketCount(h *holdRecord) uint32 {
 // isAccessible reports whether an allocation (a pool of seats) holds the wheelchair spaces and companion seats.
 func (e *event) isAccessible(allocation holdfast.AllocationIndex) bool {
 	return allocation != holdfast.Public && allocation == e.spec.Accessible.Allocation
-}
-
-// phaseOpen reports whether the event's current phase has begun by wallMs. It is always true for an event without
-// phases.
-func (e *event) phaseOpen(wallMs int64) bool {
-	return len(e.spec.Phases) == 0 || e.phaseIndex < len(e.spec.Phases) && e.spec.Phases[e.phaseIndex].Opens.UnixMs <= wallMs
-}
-
-// currentPhase returns the phase that is open or opens next; nil if the event has no phases, or the last one has ended.
-func (e *event) currentPhase() *eventspec.Phase {
-	if e.phaseIndex >= len(e.spec.Phases) {
-		return nil
-	}
-	return &e.spec.Phases[e.phaseIndex]
-}
-
-// saleRefusal returns the reason for refusing a command that needs an open sale. Call it only if the sale is not open.
-func (e *event) saleRefusal() holdfast.Outcome {
-	switch {
-	case e.saleState == holdfast.SalePaused:
-		return holdfast.EventPaused
-	// A sale in the draft state can still open, unless its last phase is over.
-	case e.saleState == holdfast.SaleDraft && (len(e.spec.Phases) == 0 || e.currentPhase() != nil):
-		return holdfast.EventNotOpen
-	}
-	return holdfast.EventClosed
 }
 
 // publishEventChange tells watchers, such as frontends, about a change to the event as a whole, not to one seat.
@@ -337,48 +276,4 @@ func (m *Machine) markOffersDue(e *event) {
 	}
 	e.offersDue = true
 	m.eventsWithOffersDue = append(m.eventsWithOffersDue, e)
-}
-
-// The functions and constants named fault… implement deliberate bugs that the tests must detect. They are used only in
-// builds with the tag faultinject: see package internal/faultinject.
-
-// faultEarlyExpiry is the time, in microseconds, by which the deliberate bug faultinject.EarlyExpiry shortens a hold.
-const faultEarlyExpiry holdfast.Clock = 250_000
-
-// faultKeepFreeSeats implements the deliberate bug faultinject.PartialHold. It drops the unavailable seats from each
-// selection, unless that would leave the selection empty.
-func faultKeepFreeSeats(e *event, selections []command.SeatSelection) []command.SeatSelection {
-	selections = slices.Clone(selections)
-	for i := range selections {
-		var free []holdfast.SeatIndex
-		for _, u := range selections[i].Seats {
-			if int(u) < e.units.Len() && e.units.State(u) == holdfast.Free {
-				free = append(free, u)
-			}
-		}
-		if len(free) > 0 {
-			selections[i].Seats, selections[i].Count = free, uint8(len(free))
-		}
-	}
-	return selections
-}
-
-// faultShuffle implements the deliberate bug faultinject.MapOrder. It returns the slots in an order that differs
-// between replicas.
-func faultShuffle(slots []uint32) (mixed []uint32) {
-	all := map[uint32]bool{}
-	for _, slot := range slots {
-		all[slot] = true
-	}
-	for slot := range all {
-		mixed = append(mixed, slot)
-	}
-	return mixed
-}
-
-// faultSameInterval reports whether two command ids expire in the same 20 s interval of the hold clock. It is used only
-// by the deliberate bug faultinject.ForgottenKey.
-func faultSameInterval(one, other holdfast.CommandID) bool {
-	const intervalMicros = 20_000_000
-	return one.ValidUntil()/intervalMicros == other.ValidUntil()/intervalMicros
 }

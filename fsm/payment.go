@@ -6,7 +6,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/container"
 	"github.com/holdfast-db/holdfast/internal/faultinject"
 	"github.com/holdfast-db/holdfast/internal/invariant"
@@ -208,38 +207,6 @@ func (m *Machine) isCurrentAttempt(p *paymentRecord) bool {
 	return h.Attempt == p.Attempt && !p.Unmatched && (h.State != holdfast.HoldSold || m.state.orders.At(h.Order).State == holdfast.OrderUnpaid)
 }
 
-// putChunks stores b as a linked list of fixed-size chunks. It returns the index of the first chunk, or 0 if b is
-// empty.
-func (s *state) putChunks(b []byte) (first uint32) {
-	if len(b) == 0 {
-		return 0
-	}
-	for at := (len(b) - 1) / chunkBytes * chunkBytes; at >= 0; at -= chunkBytes {
-		c := chunkRecord{Next: first}
-		copy(c.Bytes[:], b[at:])
-		first = s.chunks.Add(c)
-	}
-	return first
-}
-
-// readChunks reads n bytes from the linked list of chunks that starts at the given index, and appends them to a slice.
-func (s *state) readChunks(first uint32, n int, to []byte) []byte {
-	for at := first; n > 0; at = s.chunks.At(at).Next {
-		take := min(n, chunkBytes)
-		to = append(to, s.chunks.At(at).Bytes[:take]...)
-		n -= take
-	}
-	return to
-}
-
-func (s *state) dropChunks(first uint32) {
-	for at := first; at != 0; {
-		next := s.chunks.At(at).Next
-		s.chunks.Remove(at)
-		at = next
-	}
-}
-
 // attemptSeats returns the seats that a payment attempt was for, and their price types.
 func (s *state) attemptSeats(p *paymentRecord) (units []holdfast.SeatIndex, types []holdfast.PriceTypeIndex) {
 	if p.Seats == 0 {
@@ -258,44 +225,6 @@ func (e *event) encodeSeats(units []holdfast.SeatIndex) (b []byte) {
 		b = binary.LittleEndian.AppendUint32(b, uint32(u)|uint32(e.units.PriceType(u))<<24)
 	}
 	return b
-}
-
-// setRestoreEpoch records that the cluster was restored from a backup, and suspends holds and payments. A second
-// command with Reconciled set resumes them, once the records have been compared with the payment provider's.
-func (m *Machine) setRestoreEpoch(c *command.SetRestoreEpoch) holdfast.Outcome {
-	switch {
-	case c.RestoreEpoch < m.state.restoreEpoch, c.RestoreEpoch > m.state.restoreEpoch && c.Reconciled:
-		return holdfast.RestoreEpochStale
-	case c.RestoreEpoch == m.state.restoreEpoch:
-		if m.state.pausedAfterRestore && c.Reconciled {
-			m.state.pausedAfterRestore = false
-			for _, e := range m.state.events {
-				m.markOffersDue(e)
-			}
-		}
-		return holdfast.OK
-	}
-
-	m.state.restoreEpoch, m.state.pausedAfterRestore = c.RestoreEpoch, true
-	for slot := range m.state.effects.All() {
-		m.deadLetter(slot)
-	}
-	return holdfast.OK
-}
-
-// abandonAttempt ends the hold's current payment attempt. It is called when the hold ends unsold or a new attempt
-// begins. If the payment is still in progress, it adds an effect to cancel it at the provider.
-func (m *Machine) abandonAttempt(h *holdRecord) {
-	slot := m.currentPayment(h)
-	if slot == 0 {
-		return
-	}
-	switch p := m.state.payments.At(slot); {
-	case p.isOpen():
-		m.voidAttempt(slot)
-	case p.Order == 0:
-		m.removePromoUse(slot)
-	}
 }
 
 // sweepEffects deletes undeliverable receipts and notifications from the outbox (the list of effects) after
@@ -359,73 +288,4 @@ func (s *state) amountOf(h *holdRecord, payment uint32) int64 {
 		return s.payments.At(payment).Quote.TotalMinor
 	}
 	return h.Amount
-}
-
-// The functions below enforce the usage limits of promotion codes. A single command both checks the limit and counts
-// the use, so two buyers cannot both get the last remaining use. Each payment attempt counts as one use. The count is
-// decremented if the attempt ends without an order, but not if the order is refunded.
-
-func (m *Machine) findPromo(event uint16, code holdfast.PromoCode) uint32 {
-	return m.promoByCode.Find(m.hashPromo(event, code), func(slot uint32) bool {
-		p := m.state.promos.At(slot)
-		return p.Code == code && p.Event == event
-	})
-}
-
-func (m *Machine) hashPromo(event uint16, code holdfast.PromoCode) uint64 {
-	return container.HashID(m.hashSeed+uint64(event), code)
-}
-
-func (m *Machine) promoUses(event uint16, code holdfast.PromoCode) uint32 {
-	if slot := m.findPromo(event, code); slot != 0 {
-		return m.state.promos.At(slot).Uses
-	}
-	return 0
-}
-
-// canUsePromo reports whether a promotion code is below its usage limit. Set replacesUse if the new payment attempt
-// replaces one with the same code, so that the replaced attempt is not counted.
-func (m *Machine) canUsePromo(e *event, promo *eventspec.Promo, replacesUse bool) bool {
-	uses := m.promoUses(e.index, promo.Code)
-	if replacesUse {
-		uses--
-	}
-	return promo.UsesMax == 0 || uses < promo.UsesMax
-}
-
-// addPromoUse increments the usage count of the payment's promotion code, if it has one.
-func (m *Machine) addPromoUse(payment uint32) {
-	p := m.state.payments.At(payment)
-	if p.CountsPromo || p.Promo == (holdfast.PromoCode{}) {
-		return
-	}
-	m.incrementPromo(p.Event, p.Promo)
-	m.state.payments.Edit(payment).CountsPromo = true
-}
-
-func (m *Machine) incrementPromo(event uint16, code holdfast.PromoCode) {
-	slot := m.findPromo(event, code)
-	if slot == 0 {
-		slot = m.state.promos.Add(promoRecord{Code: code, Event: event})
-		m.promoByCode.Add(m.hashPromo(event, code), slot)
-	}
-	m.state.promos.Edit(slot).Uses++
-}
-
-// removePromoUse decrements the usage count of the payment's promotion code, if the payment was counted.
-func (m *Machine) removePromoUse(payment uint32) {
-	p := *m.state.payments.At(payment)
-	if !p.CountsPromo {
-		return
-	}
-	m.state.payments.Edit(payment).CountsPromo = false
-	m.decrementPromo(p.Event, p.Promo)
-}
-
-func (m *Machine) decrementPromo(event uint16, code holdfast.PromoCode) {
-	slot := m.findPromo(event, code)
-	if m.state.promos.Edit(slot).Uses--; m.state.promos.At(slot).Uses == 0 {
-		m.promoByCode.Remove(m.hashPromo(event, code), slot)
-		m.state.promos.Remove(slot)
-	}
 }

@@ -2,103 +2,22 @@ package node
 
 import (
 	"fmt"
-	"io"
 	"log/slog"
 	"runtime/debug"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
 
-	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/archive"
 	"github.com/holdfast-db/holdfast/internal/command"
-	"github.com/holdfast-db/holdfast/internal/directory"
 	"github.com/holdfast-db/holdfast/internal/faultinject"
 	"github.com/holdfast-db/holdfast/internal/tally"
 )
 
-// This file applies committed log entries to a shard's state machine. It also computes state hashes, and halts the
-// shard if the state machine panics.
-
-// machine is the interface of both kinds of state machine: the one that sells tickets (package fsm), and the one that
-// records which shard stores each event (package internal/directory).
-type machine interface {
-	Apply(index uint64, entry []byte, out *command.Output)
-	Index() uint64          // log index of the last applied entry
-	Clock() holdfast.Clock  // the hold clock
-	HasTimers() bool        // something, such as a hold, is waiting to expire
-	NextScheduledMs() int64 // Unix time of the next scheduled change, such as the opening of a sale; 0: none
-	HashRequested() bool    // the last entry asked for a hash of the state; see stateHashes
-
-	changes() []fsm.Change // what the last Apply changed, for watchers
-	stateView() stateView
-	dedupUsage() tableUsage // how full the deduplication table is
-}
-
-// stateView is a read-only, copy-on-write view of a machine at one log index. It stays unchanged while later entries
-// are applied, and must be released after use.
-type stateView interface {
-	Index() uint64
-	Digest() [32]byte                   // hash of the whole state
-	WriteTo(w io.Writer) (int64, error) // writes the state as a snapshot
-	Release()
-}
-
-// machineKind holds the functions that differ between a shard's state machine and that of the event directory.
-type machineKind struct {
-	newMachine func() machine
-	restore    func(io.Reader) (machine, error)
-	// accepts reports whether the machine can apply a kind of command. A command of any other kind must not get into
-	// the log, because it would halt every replica.
-	accepts func(command.Kind) bool
-}
-
-// salesMachineKind returns the functions that create and restore the state machine of a shard that sells tickets.
-func salesMachineKind(shard holdfast.ShardID) machineKind {
-	cfg := fsm.Config{Shard: shard}
-	return machineKind{
-		newMachine: func() machine { return salesMachine{fsm.New(cfg)} },
-		restore: func(r io.Reader) (machine, error) {
-			m, err := fsm.Restore(cfg, r)
-			return salesMachine{m}, err
-		},
-		accepts: func(k command.Kind) bool { return !k.ForDirectory() },
-	}
-}
-
-// directoryMachineKind describes the state machine of shard 0, which records which shard stores each event.
-func directoryMachineKind(shards int) machineKind {
-	cfg := directory.Config{Shards: shards}
-	return machineKind{
-		newMachine: func() machine { return directoryMachine{directory.New(cfg)} },
-		restore: func(r io.Reader) (machine, error) {
-			m, err := directory.Restore(cfg, r)
-			return directoryMachine{m}, err
-		},
-		accepts: func(k command.Kind) bool { return k.ForDirectory() || k == command.KindFor[command.HashState]() },
-	}
-}
-
-// salesMachine and directoryMachine adapt the two state machines to the machine interface.
-type salesMachine struct{ *fsm.Machine }
-
-func (m salesMachine) changes() []fsm.Change { return m.Changes() }
-func (m salesMachine) stateView() stateView  { return m.StateView() }
-func (m salesMachine) dedupUsage() tableUsage {
-	s := m.Stats()
-	return tableUsage{s.DedupEntries, s.DedupEntriesMax}
-}
-
-type directoryMachine struct{ *directory.Machine }
-
-func (m directoryMachine) changes() []fsm.Change  { return nil }
-func (m directoryMachine) stateView() stateView   { return m.StateView() }
-func (m directoryMachine) NextScheduledMs() int64 { return 0 }
-func (m directoryMachine) dedupUsage() tableUsage { return tableUsage{} }
+// This file applies committed log entries to a shard's state machine.
 
 // applier implements raft.FSM: it applies committed log entries to this node's replica of a shard. Raft calls its
 // methods from a single goroutine, the apply goroutine.
@@ -273,102 +192,4 @@ func (p *applyProgress) notify() {
 		close(p.signal)
 		p.signal = nil
 	}
-}
-
-// stateHashesMax is the number of recent state hashes that are kept for "holdfast cluster verify".
-const stateHashesMax = 16
-
-// stateHashes stores the results of the most recent HashState commands. Each such command makes all replicas hash their
-// state, so that the replicas can be compared.
-type stateHashes struct {
-	mu        sync.Mutex
-	hashes    []*stateHash    // ordered by index
-	computing *sync.WaitGroup // counts the goroutines that compute hashes
-}
-
-type stateHash struct {
-	index uint64
-	done  chan struct{} // closed when sum is set
-	sum   [32]byte
-}
-
-// compute hashes the given state in a new goroutine. If too many hashes are still being computed, it does nothing, and
-// the client has to request the hash again.
-func (s *stateHashes) compute(index uint64, view stateView) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if len(s.hashes) == stateHashesMax {
-		if !isClosed(s.hashes[0].done) {
-			view.Release()
-			return
-		}
-		s.hashes = slices.Delete(s.hashes, 0, 1)
-	}
-	hash := &stateHash{index: index, done: make(chan struct{})}
-	s.hashes = append(s.hashes, hash)
-	s.computing.Go(func() {
-		defer close(hash.done)
-		defer view.Release()
-		hash.sum = view.Digest()
-	})
-}
-
-// at returns the hash for a log index, or nil if there is none. The hash may not be finished yet.
-func (s *stateHashes) at(index uint64) *stateHash {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, hash := range s.hashes {
-		if hash.index == index {
-			return hash
-		}
-	}
-	return nil
-}
-
-// The code below handles halted shards. A state machine panics if an invariant is violated, which halts its shard on
-// this node only. The node saves the log entry and a diagnostic report, disconnects the shard from its peers, and
-// refuses its requests. It applies no more entries and takes no snapshot, so a restart with a fixed binary retries the
-// same entry. See docs/operations.md.
-//
-// Raft takes a moment to stop, and keeps delivering entries meanwhile. Blocking in ApplyBatch would leave Raft calls
-// hanging, so ApplyBatch discards those entries instead.
-
-// haltCause describes the failure that halted a shard.
-type haltCause struct {
-	index, term uint64
-	entry       []byte // the entry that caused the halt; nil if the cause was a failed snapshot restore
-	reason      any    // the panic value, or the error of the restore
-	stack       []byte
-}
-
-func (c *haltCause) toError(shard holdfast.ShardID) *holdfast.Error {
-	return &holdfast.Error{Kind: holdfast.Halted, Shard: shard,
-		Message: fmt.Sprintf("shard %d stopped on this node at entry %d: %v; other nodes may serve it", shard, c.index, c.reason)}
-}
-
-// haltReportDir is the folder for diagnostic reports about shards that halted on a violated invariant.
-const haltReportDir = "halted"
-
-// The code below implements the deliberate bug faultinject.SnapshotShort, in which a snapshot misses the last entry.
-
-// previousViews maps each applier to its state from before the last log entry. It is a global rather than a field of
-// applier, because only fault-injection builds use it.
-var previousViews sync.Map
-
-// savePreviousView stores the current state in previousViews before an entry is applied. The caller must hold a.mu.
-func savePreviousView(a *applier) {
-	if old, ok := previousViews.Swap(a, a.machine.stateView()); ok {
-		old.(stateView).Release()
-	}
-}
-
-// swapForPreviousView releases current and returns the state from before the last log entry instead, to inject a bug.
-// If savePreviousView has not stored that state, it returns current.
-func swapForPreviousView(a *applier, current stateView) stateView {
-	previous, ok := previousViews.LoadAndDelete(a)
-	if !ok {
-		return current
-	}
-	current.Release()
-	return previous.(stateView)
 }

@@ -4,7 +4,7 @@
 // seats.
 //
 // For the shards that it leads, a node packs commands into log entries, replicates them with hashicorp/raft, applies
-// them, and answers the callers. Start with Node.Submit in node.go.
+// them, and answers the callers. Start with Node.Submit in submit.go.
 //
 // # The path of a command
 //

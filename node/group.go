@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"log/slog"
 	"math"
 	"slices"
@@ -18,7 +16,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/admission"
-	"github.com/holdfast-db/holdfast/internal/disk"
 	"github.com/holdfast-db/holdfast/internal/outbox"
 	"github.com/holdfast-db/holdfast/internal/storage"
 	"github.com/holdfast-db/holdfast/internal/tally"
@@ -276,53 +273,4 @@ func (g *group) close() error {
 	g.proposer.failAllInFlight()
 	g.applierGoroutines.Wait()
 	return errors.Join(err, g.stores.Close())
-}
-
-// halt stops the Raft group after a failed assertion in its state machine. It stops Raft in the background, because
-// halt runs on the goroutine that applies entries, and Raft's shutdown waits for that goroutine.
-func (g *group) halt(cause *haltCause) {
-	err := g.applier.haltErr.Load()
-	g.log.Error("SHARD HALTED: an assertion failed", "shard", uint32(g.shard), "index", cause.index, "term", cause.term, "cause", fmt.Sprint(cause.reason))
-	if err := g.saveHaltReport(cause); err != nil {
-		g.log.Error("could not save the halt report", "error", err, "stack", string(cause.stack))
-	}
-	g.proposer.refuseAll(err)
-	g.feed.close(err)
-	g.applierGoroutines.Go(func() {
-		g.transport.Close()
-		// Wait until g.raft is set: an entry can halt the shard before raft.NewRaft has returned.
-		<-g.startReturned
-		if g.raft != nil {
-			g.stop(g.timing.ElectionTimeout)
-		}
-	})
-}
-
-// A haltReport describes the failed assertion that stopped a shard. It is saved as JSON next to the offending log
-// entry.
-type haltReport struct {
-	Shard   holdfast.ShardID `json:"shard"`
-	Index   uint64           `json:"index"`
-	Term    uint64           `json:"term"`
-	WallMs  int64            `json:"wall_ms"`
-	Node    string           `json:"node"`
-	Version string           `json:"version"`
-	Cause   string           `json:"cause"`
-	Stack   string           `json:"stack"`
-}
-
-func (g *group) saveHaltReport(cause *haltCause) error {
-	dir, err := g.storage.Disk().Dir(haltReportDir)
-	if err != nil {
-		return err
-	}
-	report, err := json.MarshalIndent(haltReport{
-		Shard: g.shard, Index: cause.index, Term: cause.term, WallMs: g.clock.Now().UnixMilli(), Node: g.nodeID, Version: g.buildVersion,
-		Cause: fmt.Sprint(cause.reason), Stack: string(cause.stack),
-	}, "", "  ")
-	if err != nil {
-		return err
-	}
-	name := fmt.Sprintf("shard-%d-%020d", g.shard, cause.index)
-	return errors.Join(disk.ReplaceFile(dir, name+".json", append(report, '\n')), disk.ReplaceFile(dir, name+".entry", cause.entry))
 }

@@ -5,17 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
 
-	"github.com/hashicorp/raft"
-
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/personkeys"
 	"github.com/holdfast-db/holdfast/internal/storage"
 	"github.com/holdfast-db/holdfast/internal/tally"
@@ -132,76 +128,6 @@ func (n *Node) snapshotDelayPercent() int {
 	return slices.Index(n.cfg.Peers, n.cfg.RaftAddress) * 100 / len(n.cfg.Peers)
 }
 
-// peerInfo returns the description of this node that it sends to its peers.
-func (n *Node) peerInfo() transport.PeerInfo {
-	id := n.storage.Identity()
-	return transport.PeerInfo{
-		ID: id.ID, Name: n.cfg.Name, Cluster: id.Cluster, RestoreEpoch: id.RestoreEpoch,
-		Address: n.cfg.RaftAddress, ClientAddress: n.cfg.ClientAddress, Zone: n.cfg.Zone,
-		Shards: n.cfg.Shards, BootstrapExpect: n.cfg.BootstrapExpect, ConfiguredPeers: n.cfg.Peers,
-		BuildVersion: n.cfg.Version, ClusterVersion: n.clusterVersion.Get(), ClusterVersionMax: n.clusterVersionMax,
-
-		WallMicros:        n.cfg.Clock.Now().UnixMicro(),
-		DiskLow:           n.storage.DiskLow(),
-		Draining:          n.draining.Load(),
-		LeftCluster:       id.LeftCluster,
-		PersonKeysMissing: !n.personKeys.Synced(),
-	}
-}
-
-// peerInfoWithAddresses returns peerInfo plus the addresses of all reachable peers, so that the receiver can discover
-// members that it does not know yet.
-func (n *Node) peerInfoWithAddresses() transport.PeerInfo {
-	info := n.peerInfo()
-	if p := n.peerTable(); p != nil {
-		info.ReachablePeers = p.ReachableAddresses()
-	}
-	return info
-}
-
-// peerTable returns n.peers, or nil while the node is starting. The transport's callbacks must call this method instead
-// of reading the field, because they can run before the field is set.
-func (n *Node) peerTable() *transport.Peers {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return n.peers
-}
-
-// checkMayCampaign returns an error if this node must not stand for election: either its data is from before a disaster
-// recovery, or its wall clock differs too much from those of its peers.
-func (n *Node) checkMayCampaign() error {
-	p := n.peerTable()
-	if p == nil {
-		return nil
-	}
-	own := n.storage.Identity()
-	for _, peer := range p.Others() {
-		if peer.Cluster == own.Cluster && peer.RestoreEpoch > own.RestoreEpoch {
-			return fmt.Errorf("the cluster was recovered on %s without this node: delete the data folder of this node and start it again", peer.Name)
-		}
-	}
-	return p.ClockSkewError()
-}
-
-func (n *Node) peerAddress(id raft.ServerID) string {
-	if p := n.peerTable(); p != nil {
-		return p.AddressOf(id)
-	}
-	return ""
-}
-
-func (n *Node) learnPeer(info transport.PeerInfo) {
-	if p := n.peerTable(); p != nil {
-		p.Learn(info)
-	}
-}
-
-// configuredPeers returns this node and the peers that its configuration names. Only these take part in the creation
-// of a cluster.
-func (n *Node) configuredPeers() []transport.Peer {
-	return slices.DeleteFunc(n.peers.All(), func(p transport.Peer) bool { return !slices.Contains(n.cfg.Peers, p.Address) })
-}
-
 // group returns the Raft group of a shard.
 func (n *Node) group(id holdfast.ShardID) (*group, error) {
 	if int(id) >= len(n.shards()) {
@@ -211,98 +137,6 @@ func (n *Node) group(id holdfast.ShardID) (*group, error) {
 		return g, nil
 	}
 	return nil, &holdfast.Error{Kind: holdfast.Unavailable, Shard: id, RetryAfter: retryAfterElection, Message: "the shard is starting on this node; nothing was attempted"}
-}
-
-// Submit queues a batch of commands for the shard's next log entry, and never blocks. The result, or the reason for a
-// refusal, is passed to b.Done.
-func (n *Node) Submit(b Batch) {
-	g, err := n.group(b.Shard)
-	if err == nil {
-		err = g.submit(b)
-		if e, ok := errors.AsType[*holdfast.Error](err); ok {
-			g.tally.RecordRejected(e.Kind, b.Count)
-		}
-	}
-	if err != nil {
-		go b.Done(Reply{Err: err})
-	}
-}
-
-// submit validates a batch of commands and queues it for the log. Package rpc has validated the commands already, but a
-// malformed one in the log would halt every replica, so they are checked again.
-func (g *group) submit(b Batch) error {
-	if err := g.checkBatch(&b); err != nil {
-		return err
-	}
-	if err := g.applier.haltErr.Load(); err != nil {
-		return err
-	}
-	if g.clusterVersion.Get() < upgrade.Latest {
-		if err := g.withholdNewCommands(&b); err != nil {
-			return err
-		}
-	}
-	return g.proposer.submit(b)
-}
-
-// checkBatch refuses a batch of commands that is malformed or too large. While the disk is nearly full, it accepts only
-// priority batches: those that release seats or complete payments.
-func (g *group) checkBatch(b *Batch) error {
-	count := 0
-	for rest := b.Commands; len(rest) > 0; count++ {
-		cmd, more, err := command.Split(rest)
-		if err != nil {
-			return err
-		}
-		if k := command.KindOf(cmd); !g.applier.machineKind.accepts(k) {
-			return invalid("commands", "shard %[2]d does not accept the command %[1]s", k, g.shard)
-		}
-		rest = more
-	}
-	switch {
-	case count == 0 || count != b.Count:
-		return invalid("commands", "the batch has %d commands, but its count is %d", count, b.Count)
-	case count > holdfast.BatchCommandsMax || len(b.Commands) > holdfast.BatchBytesMax:
-		return invalid("commands", "a batch has at most %d commands and %d bytes", holdfast.BatchCommandsMax, holdfast.BatchBytesMax)
-	case !b.Priority && g.storage.DiskLow():
-		refused := &holdfast.Error{Kind: holdfast.Overloaded, Shard: g.shard, RetryAfter: retryAfterLowDisk,
-			Message: "the leader is short of disk space: only payments and releases are taken; nothing was attempted"}
-		// If another member can lead, trigger a leadership transfer and tell the caller to retry soon.
-		if len(g.healthyVoters()) > 0 {
-			g.notifyLeaderTasks()
-			refused.Kind, refused.RetryAfter = holdfast.Unavailable, retryAfterElection
-			refused.Message = "the leader is short of disk space, and leadership is moving; nothing was attempted"
-		}
-		return refused
-	}
-	return nil
-}
-
-// retryAfterLowDisk is the retry delay when the disk is nearly full. It is long because an operator has to free space.
-const retryAfterLowDisk = 10 * time.Second
-
-// withholdNewCommands is used during a rolling upgrade. It replaces each command in b that older builds cannot execute
-// with a no-op. It also wraps b.Done, so that the caller gets the outcome holdfast.UpgradePending for those commands.
-func (g *group) withholdNewCommands(b *Batch) error {
-	allowed, withheld, err := upgrade.Withhold(b.Commands)
-	if len(withheld) == 0 {
-		return err
-	}
-	done := b.Done
-	b.Commands, b.Done = allowed, func(r Reply) {
-		if r.Err == nil {
-			var err error
-			// The answer UpgradePending promises that a command was not executed. That is no longer certain if the
-			// upgrade has been finalized in the meantime: the command could be a retry of one that a previous leader
-			// has executed. In that case, report an unknown outcome.
-			if r.Results, err = upgrade.MarkUpgradePending(r.Results, withheld); err != nil || g.clusterVersion.Get() == upgrade.Latest {
-				r = Reply{Err: &holdfast.Error{Kind: holdfast.Unknown, Shard: g.shard, Err: err,
-					Message: "the cluster version changed during the request; repeat the request with the same ids"}}
-			}
-		}
-		done(r)
-	}
-	return nil
 }
 
 // entriesApplied is called after a shard has applied log entries. It acts only for shard 0, whose entries can add a
@@ -341,35 +175,3 @@ func (n *Node) diskFailed(err error) {
 // Failed returns a channel that delivers the error that stopped the node. The process should then exit with an error,
 // so that its supervisor restarts it.
 func (n *Node) Failed() <-chan error { return n.failed }
-
-// pollsPerKeySync sets how often members exchange the encryption keys of personal data, which Raft does not replicate:
-// once per this many Timing.PeerPoll intervals.
-const pollsPerKeySync = 5
-
-// PersonKeys returns this member's store of encryption keys for buyers' personal data.
-func (n *Node) PersonKeys() *personkeys.Store { return n.personKeys }
-
-// keySyncMembers returns the reachable members with which this node can exchange the encryption keys of personal data.
-func (n *Node) keySyncMembers() (members []personkeys.Member) {
-	self := n.storage.Identity()
-	for _, peer := range n.peers.All() {
-		if peer.Reachable(n.cfg.Timing.PeerPoll) && peer.ID != self.ID && peer.Cluster != "" && peer.Cluster == self.Cluster {
-			members = append(members, personkeys.Member{ID: peer.ID, Dial: func() (net.Conn, error) { return n.mux.DialKeySync(peer.ID, peer.Address) }})
-		}
-	}
-	return members
-}
-
-// serveKeySync answers another member's request to exchange the encryption keys of personal data, and closes the
-// connection.
-func (n *Node) serveKeySync(conn net.Conn, peerID string) error {
-	defer conn.Close()
-	peers, cluster := n.peerTable(), n.storage.Identity().Cluster
-	if peers == nil || cluster == "" {
-		return errors.New("the node is starting")
-	}
-	if peer, ok := peers.ByID(raft.ServerID(peerID)); !ok || peer.Cluster != cluster {
-		return fmt.Errorf("%q is not a known member of this cluster", peerID)
-	}
-	return n.personKeys.ServeSync(conn)
-}

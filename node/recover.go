@@ -1,13 +1,10 @@
 package node
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"math"
-	"slices"
-	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -15,13 +12,11 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/archive"
 	"github.com/holdfast-db/holdfast/internal/command"
-	"github.com/holdfast-db/holdfast/internal/directory"
-	"github.com/holdfast-db/holdfast/internal/personkeys"
 	"github.com/holdfast-db/holdfast/internal/storage"
 )
 
-// This file implements disaster recovery. Recover works from a node's own data, Restore from a backup. Both turn a
-// stopped node into a one-member cluster, which other nodes then join with empty data folders.
+// This file recovers a cluster from one node's own data. It turns the stopped node into a one-member cluster, which
+// other nodes then join with empty data folders. restore.go does the same from a backup.
 //
 // Both also record when the recovery happened (the restore epoch). A member with an older epoch has outdated data, and
 // does not stand for election. Holds and payments stay suspended until the shards have been reconciled with the payment
@@ -57,52 +52,6 @@ func Recover(ctx context.Context, cfg Config, acceptLoss bool) (shards []Recover
 		return shards, nil
 	}
 	return shards, n.storage.UpdateIdentity(func(id *storage.Identity) { id.RestoreEpoch, id.Founders = n.restoreEpoch, nil })
-}
-
-// BackupContent is the data that Restore reads from a backup.
-type BackupContent struct {
-	Cluster string // id of the cluster that was backed up
-	// Shards is indexed by shard id. A shard that has no snapshot in the backup is restored empty.
-	Shards      []archive.State
-	PersonKeys  []holdfast.PersonKey // encryption keys of buyers' personal data
-	ErasedHolds []holdfast.HoldID    // holds whose personal data was erased; their keys are not restored
-}
-
-// restoreTermIncrement is added to the Raft term of a backup when it is restored. A client ignores data whose term is
-// lower than the highest term it has seen, so the restored cluster must start well above the old cluster's last term.
-const restoreTermIncrement = 1_000_000
-
-// Restore creates the data of a node from a backup. The node's data folder must be empty.
-func Restore(ctx context.Context, cfg Config, backup BackupContent) (err error) {
-	cfg.Shards = backup.Shards[holdfast.Directory].Shards
-	n, err := openOffline(ctx, cfg, backup.Cluster)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, n.Close()) }()
-	if id := n.storage.Identity(); id.Cluster != "" || len(id.ShardsWithLog) > 0 {
-		return invalid("data-dir", "the folder has data of a node; nothing was changed: name an empty one")
-	}
-	if err := n.restoreKeys(ctx, backup); err != nil {
-		return err
-	}
-	m, err := directory.Restore(directory.Config{Shards: cfg.Shards}, bytes.NewReader(backup.Shards[holdfast.Directory].Snapshot))
-	if err != nil {
-		return err
-	}
-	n.addShards(m.Shards())
-	for i, s := range n.shards() {
-		state := archive.State{}
-		if i < len(backup.Shards) {
-			state = backup.Shards[i]
-		}
-		if err := n.restoreShard(s, state); err != nil {
-			return fmt.Errorf("shard %d: %w", s.id, err)
-		}
-	}
-	return n.storage.UpdateIdentity(func(id *storage.Identity) {
-		id.Cluster, id.RestoreEpoch, id.ClusterVersion = backup.Cluster, n.restoreEpoch, n.clusterVersion.Get()
-	})
 }
 
 // openOffline opens a node's storage and transport without starting Raft. It fails if another member of the cluster is
@@ -168,93 +117,6 @@ func (n *Node) recoverShard(s *shard, write bool) (recovered RecoveredShard, err
 		return recovered, err
 	}
 	return recovered, n.appendRestoreEpoch(s.id, stores, clock)
-}
-
-// restoreShard writes the state of a backup as the shard's first snapshot.
-func (n *Node) restoreShard(s *shard, state archive.State) (err error) {
-	stores, err := n.storage.OpenShard(s.id)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, stores.Close()) }()
-	return n.writeState(s, stores, state)
-}
-
-// writeState saves the given state as the first snapshot of a shard whose storage is still empty. If state.Snapshot is
-// nil, the shard starts with no data.
-func (n *Node) writeState(s *shard, stores *storage.Shard, state archive.State) error {
-	kind := n.machineKind(s.id)
-	m := kind.newMachine()
-	if state.Snapshot == nil {
-		var empty bytes.Buffer
-		view := m.stateView()
-		defer view.Release()
-		if _, err := view.WriteTo(&empty); err != nil {
-			return err
-		}
-		state = archive.State{Index: 1, Snapshot: empty.Bytes()}
-	}
-	m, err := kind.restore(bytes.NewReader(state.Snapshot))
-	if err != nil {
-		return err
-	}
-	adoptVersion(&n.clusterVersion, m)
-	term := state.Term + restoreTermIncrement
-	if err := stores.Stable.SetUint64([]byte("CurrentTerm"), term); err != nil {
-		return err
-	}
-	sink, err := stores.Snapshots.Create(raft.SnapshotVersionMax, state.Index, term, n.singleMemberConfiguration(), 1, nil)
-	if err != nil {
-		return err
-	}
-	if _, err := sink.Write(state.Snapshot); err != nil {
-		return errors.Join(err, sink.Cancel())
-	}
-	if err := sink.Close(); err != nil {
-		return err
-	}
-	return n.appendRestoreEpoch(s.id, stores, m.Clock())
-}
-
-// appendRestoreEpoch appends a SetRestoreEpoch command to the log of a sales shard, right after its newest snapshot.
-// The command suspends holds and payments, because the provider may know of payments that the restored data lacks. It
-// also sets a new restore epoch. The epoch is part of every idempotency key, so new payments cannot reuse the keys of
-// payments that were lost in the restore.
-func (n *Node) appendRestoreEpoch(shard holdfast.ShardID, stores *storage.Shard, clock holdfast.Clock) error {
-	if shard == holdfast.Directory {
-		return nil
-	}
-	snapshots, err := stores.Snapshots.List()
-	if err != nil || len(snapshots) == 0 {
-		return errors.Join(err, errors.New("the snapshot cannot be read"))
-	}
-	c := command.SetRestoreEpoch{RestoreEpoch: n.restoreEpoch}
-	c.ID = newCommandID(clock)
-	entry := command.AppendAuthors(command.Append(command.BeginEntryAtVersion(nil, n.clusterVersion.Get()), &c), []command.AuthorRange{{Author: "restore"}})
-	return stores.Log.StoreLog(&raft.Log{
-		Type: raft.LogCommand, Index: snapshots[0].Index + 1, Term: snapshots[0].Term,
-		Data: command.FinishEntry(entry, 0, n.cfg.Clock.Now().UnixMilli(), 1),
-	})
-}
-
-// restoreKeys stores the backup's encryption keys for personal data, except those of buyers whose data was erased.
-func (n *Node) restoreKeys(ctx context.Context, backup BackupContent) (err error) {
-	ctx, cancel := context.WithCancel(ctx)
-	var running sync.WaitGroup
-	running.Go(func() { n.personKeys.Run(ctx) })
-	defer running.Wait()
-	defer cancel()
-	if len(backup.ErasedHolds) > 0 {
-		if err := n.personKeys.Merge(ctx, nil, backup.ErasedHolds); err != nil {
-			return err
-		}
-	}
-	for keys := range slices.Chunk(backup.PersonKeys, personkeys.EraseMax) {
-		if err := n.personKeys.Merge(ctx, keys, nil); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // lastEntry returns the last index of a shard's log and the time of its last command entry.

@@ -8,13 +8,11 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/archive"
 	"github.com/holdfast-db/holdfast/internal/disk"
 	"github.com/holdfast-db/holdfast/internal/faultinject"
 )
 
-// This file writes and restores snapshots, and serves backups and state hashes. snapshotschedule.go decides when a
+// This file writes and restores snapshots. snapshotschedule.go decides when a
 // snapshot is due.
 
 // Snapshot implements raft.FSM. Raft applies no entries during this call, so it must be quick: it only takes a
@@ -181,41 +179,4 @@ func (g *group) snapshotInstalled(index uint64) {
 		g.requestRestart(fmt.Sprintf("the snapshot at entry %d was installed twice", index))
 	}
 	g.lastInstalled.index, g.lastInstalled.at = index, now
-}
-
-// Backup waits until this node has applied the entry at index, and returns an export of the shard's archive. since is
-// the index of the oldest entry to export; 0 starts at the archive's newest checkpoint.
-func (n *Node) Backup(ctx context.Context, shard holdfast.ShardID, since, index uint64) (*archive.Export, error) {
-	g, err := n.group(shard)
-	if err != nil {
-		return nil, err
-	}
-	if err := g.awaitApplied(ctx, index); err != nil {
-		return nil, err
-	}
-	return g.applier.archive.Export(since)
-}
-
-// Digest returns the state hash that this node computed for the HashState command at the given log index, waiting until
-// it is ready. Only recent hashes are kept. If this one is missing, Digest returns an error of kind NotFound, and the
-// caller should submit HashState again.
-func (n *Node) Digest(ctx context.Context, shard holdfast.ShardID, index uint64) ([32]byte, error) {
-	g, err := n.group(shard)
-	if err != nil {
-		return [32]byte{}, err
-	}
-	if err := g.awaitApplied(ctx, index); err != nil {
-		return [32]byte{}, err
-	}
-	hash := g.applier.stateHashes.at(index)
-	if hash == nil {
-		return [32]byte{}, &holdfast.Error{Kind: holdfast.NotFound, Op: "digest", Shard: shard,
-			Message: fmt.Sprintf("this node has no state hash at entry %d: repeat the verification", index)}
-	}
-	select {
-	case <-hash.done:
-		return hash.sum, nil
-	case <-ctx.Done():
-		return [32]byte{}, &holdfast.Error{Kind: holdfast.Unavailable, Op: "digest", Shard: shard, Message: "the state is still being hashed", Err: ctx.Err()}
-	}
 }

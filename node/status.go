@@ -78,23 +78,6 @@ type MemberStatus struct {
 	Zone          string        // the member's availability zone; see Config.Zone
 }
 
-// Routes says which members lead the shards.
-type Routes struct {
-	Cluster string
-	Node    string // id of the node that reports these routes
-	Members []MemberStatus
-	Shards  []Route // indexed by shard id; shard 0 is the directory
-}
-
-// Route is the leader of one shard, as far as this node knows.
-type Route struct {
-	Shard         holdfast.ShardID
-	Leader        string // the leader's member id; empty if unknown
-	LeaderAddress string // address at which clients reach the leader
-	Term          uint64
-	Clock         holdfast.Clock // hold clock on this node
-}
-
 // Ready reports whether the node can serve requests. It must belong to a cluster and, for every shard, either be the
 // active leader or be in contact with the leader.
 func (n *Node) Ready() bool {

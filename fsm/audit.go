@@ -1,0 +1,68 @@
+package fsm
+
+import (
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/auditlog"
+	"github.com/holdfast-db/holdfast/internal/command"
+)
+
+// This file writes the audit log, which records the changes that organizers and operators make.
+
+// executeAudited executes a command of an organizer or operator, and adds it to the audit log together with the
+// settings that it replaced.
+func (m *Machine) executeAudited(cmd []byte) holdfast.Outcome {
+	before := m.undoCommand(cmd)
+	outcome := m.execute(cmd, undecided)
+	m.state.audit.Add(&auditlog.Record{Index: m.state.index, WallMs: m.state.wallMs, Author: m.author, Outcome: outcome,
+		Command: command.WithoutSecrets(cmd), Before: before})
+	return outcome
+}
+
+// undoCommand returns an encoded command that would undo cmd. The audit log stores it in Record.Before, to show the
+// previous setting.
+func (m *Machine) undoCommand(cmd []byte) []byte {
+	e := m.event(command.EventOf(cmd))
+	if e == nil {
+		return nil
+	}
+	var old command.Command
+	switch command.KindOf(cmd) {
+	case command.KindFor[command.PutEvent]():
+		old = &command.PutEvent{Spec: *e.spec}
+	case command.KindFor[command.SetSale]():
+		if e.saleState != holdfast.SaleDraft {
+			old = &command.SetSale{State: e.saleState}
+		}
+	case command.KindFor[command.SetQueue]():
+		if c, err := command.DecodeAs[command.SetQueue](&m.decoder, cmd); err == nil && e.queue != nil {
+			old = e.queueSetting(c.Change)
+		}
+	}
+	if old == nil {
+		return nil
+	}
+	old.Head().Event = e.id
+	return command.Encode(old)
+}
+
+// queueSetting returns a command that would undo the given change, by restoring the value that the queue has now. It
+// returns nil if the change cannot be undone.
+func (e *event) queueSetting(change holdfast.QueueChange) command.Command {
+	switch q := e.queue; change {
+	case holdfast.QueueMessage:
+		return &command.SetQueue{Change: change, Message: e.activity.Message}
+	case holdfast.QueuePause, holdfast.QueueResume:
+		if q.paused {
+			return &command.SetQueue{Change: holdfast.QueuePause}
+		}
+		return &command.SetQueue{Change: holdfast.QueueResume}
+	case holdfast.QueueCeiling:
+		return &command.SetQueue{Change: change, Value: q.ceilingOverride}
+	case holdfast.QueueRate:
+		return &command.SetQueue{Change: change, Value: q.rateOverride}
+	}
+	return nil
+}
+
+// Audit returns the latest records of the audit log, oldest first. The caller must not modify them.
+func (sv *StateView) Audit() []*auditlog.Record { return sv.state.audit.Records() }

@@ -1,0 +1,225 @@
+package fsm
+
+import (
+	"math/bits"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/container"
+)
+
+// This file has the invariants of payments, the outbox and promotion codes.
+
+// checkPayments checks that each payment's amounts add up, and that the outbox has exactly the captures, voids and
+// refunds that the payments need.
+func (c *checker) checkPayments() {
+	unmatched, refs := 0, 0
+	for slot, p := range c.state.payments.All() {
+		if int(p.Event) >= len(c.state.events) || p.Order != 0 && !c.state.orders.Has(p.Order) || p.Effect != 0 && !c.state.effects.Has(p.Effect) {
+			c.require(false, RuleMoney, "payment %q has the invalid event %d, order %d or effect %d", p.ref(), p.Event, p.Order, p.Effect)
+			continue
+		}
+		c.require(c.state.ledgerBalanced(slot, p), RuleMoney, "the ledger of payment %q of %s does not add up: %+v", p.ref(), p.Hold, c.state.ledgerOf(p))
+		c.require(p.Order != 0 || p.State != holdfast.PaymentCapturing, RuleMoney, "payment %q is capturing, but has no order", p.ref())
+		c.checkOutbox(p)
+		if p.Unmatched {
+			unmatched++
+		} else {
+			found := c.findAttempt(p.Hold, p.Attempt)
+			c.require(found == slot, RuleIndex, "attempt %d of %s is in slot %d, but the index says %d", p.Attempt, p.Hold, slot, found)
+		}
+		if p.RefBytes > 0 {
+			refs++
+			found := c.findPaymentByRef(p.ref())
+			c.require(found == slot, RulePayment, "payment %q is in slot %d, but the index says %d", p.ref(), slot, found)
+		}
+	}
+	c.require(c.paymentByAttempt.Len() == c.state.payments.Len()-unmatched, RuleIndex, "%d attempts, but %d in the index", c.state.payments.Len()-unmatched, c.paymentByAttempt.Len())
+	c.require(c.paymentByProviderPaymentID.Len() == refs, RuleIndex, "%d references, but %d in the index", refs, c.paymentByProviderPaymentID.Len())
+	c.checkEffects()
+	c.checkOrderMoney()
+	c.checkPromos()
+}
+
+// checkOutbox checks that the payment's pending effect, such as a capture or void, matches the payment's state.
+func (c *checker) checkOutbox(p *paymentRecord) {
+	kind := holdfast.EffectKind(0)
+	if p.Effect != 0 {
+		kind = c.state.effects.At(p.Effect).Kind
+	}
+	hold := holdfast.HoldState(0)
+	if slot := c.findHold(p.Hold); slot != 0 && !p.Unmatched && c.state.holds.At(slot).Attempt == p.Attempt {
+		hold = c.state.holds.At(slot).State
+	}
+	ok := false
+	switch p.State {
+	case holdfast.PaymentBegun:
+		current := hold != 0
+		switch hold {
+		case holdfast.HoldClosing:
+			ok = kind == holdfast.EffectCheckStatus || kind == 0
+		case holdfast.HoldCancelling:
+			ok = kind == holdfast.EffectVoid && p.Capture == holdfast.CaptureAutomatic
+		case holdfast.HoldHeld: // ok stays false: an open hold must not have a payment in progress
+		default:
+			ok = kind == 0 && current
+		}
+	case holdfast.PaymentVoidPending:
+		ok = kind == holdfast.EffectVoid
+	case holdfast.PaymentCapturing:
+		ok = kind == holdfast.EffectCapture
+	case holdfast.PaymentCaptured:
+		ok = kind == holdfast.EffectRefund && p.Owed > 0 || kind == 0 && (p.Owed == p.EarlierRefunds || p.Dispute == holdfast.DisputeOpened)
+		ok = ok && (p.Order != 0 || p.Owed > 0)
+	case holdfast.PaymentVoided, holdfast.PaymentFailed, holdfast.PaymentReturned:
+		ok = kind == 0 && p.EndedMs > 0 && p.Order == 0
+	}
+	c.require(ok, RuleOutbox, "payment %q of %s, attempt %d, is %s; its hold is %s and its effect %s", p.ref(), p.Hold, p.Attempt, p.State, hold, kind)
+}
+
+// checkEffects checks each effect in the outbox, and that the due effects are sorted correctly.
+func (c *checker) checkEffects() {
+	deadLettered, earlierRefunds, failedRefunds, manualByPayment := 0, map[uint32]int64{}, map[uint32]int64{}, map[uint32]int64{}
+	for slot, x := range c.state.effects.All() {
+		found := c.findEffect(x.ID)
+		c.require(found == slot, RuleIndex, "%s is in slot %d, but the index says %d", x.ID, slot, found)
+		aboutMoney := x.Kind >= holdfast.EffectCheckStatus && x.Kind <= holdfast.EffectRefund
+		c.require(aboutMoney == (x.Payment != 0) && x.ID <= c.state.lastEffectID, RuleOutbox, "%s is a %s of payment %d", x.ID, x.Kind, x.Payment)
+		if x.Payment != 0 {
+			owns := c.state.payments.Has(x.Payment) && c.state.payments.At(x.Payment).Effect == slot
+			if !owns && x.Kind == holdfast.EffectRefund {
+				earlierRefunds[x.Payment] += x.Amount
+				owns = c.state.payments.Has(x.Payment)
+			}
+			c.require(owns, RuleOutbox, "%s belongs to a payment that has another effect", x.ID)
+			if owns && x.Kind == holdfast.EffectRefund {
+				p := c.state.payments.At(x.Payment)
+				c.require(x.Amount > 0 && x.Amount <= p.Owed && p.Order == x.Order, RuleMoney, "%s refunds %d, but %d are pending", x.ID, x.Amount, p.Owed)
+			}
+			if owns && x.Kind == holdfast.EffectCapture {
+				p := c.state.payments.At(x.Payment)
+				c.require(x.Amount == p.Quote.TotalMinor && p.Order == x.Order, RuleMoney, "%s captures %d, but the order's total is %d", x.ID, x.Amount, p.Quote.TotalMinor)
+			}
+		}
+		if x.State == holdfast.EffectDeadLettered {
+			deadLettered++
+			if x.Kind == holdfast.EffectRefund {
+				failedRefunds[x.Payment] += x.Amount
+			}
+		}
+		c.require(x.State == holdfast.EffectDeadLettered || x.NotBefore <= c.state.clock || c.delayedEffects.Has(slot) && c.delayedEffects.Deadline(slot) == x.NotBefore,
+			RuleOutbox, "%s is delayed until %d, but the wheel has another time or none", x.ID, x.NotBefore)
+	}
+	manualByOrder := map[uint32]int64{}
+	for _, r := range c.state.manualRefunds {
+		manualByPayment[r.Payment] += r.AmountMinor
+		manualByOrder[r.Order] += r.AmountMinor
+	}
+	for slot, o := range c.state.orders.All() {
+		if c.state.orderDetails.Has(o.Details) {
+			details := c.state.detailsOf(o)
+			c.require(details.ManuallyRefunded == manualByOrder[slot] && details.ManualRefundDue >= 0, RuleMoney,
+				"order %d has manual refunds of %d and owes %d, but the records have %d",
+				slot, details.ManuallyRefunded, details.ManualRefundDue, manualByOrder[slot])
+		}
+	}
+	for slot, p := range c.state.payments.All() {
+		c.require(p.FailedRefunds == failedRefunds[slot] && p.ManuallyRefunded == manualByPayment[slot] && manualByPayment[slot] <= p.Refunded, RuleMoney,
+			"payment %q has failed refunds of %d and manual ones of %d, but the records have %d and %d", p.ref(), p.FailedRefunds, p.ManuallyRefunded, failedRefunds[slot], manualByPayment[slot])
+		c.require(p.EarlierRefunds == earlierRefunds[slot] && p.EarlierRefunds <= p.Owed, RuleOutbox, "payment %q has earlier refunds of %d, but their effects have %d, and %d are pending",
+			p.ref(), p.EarlierRefunds, earlierRefunds[slot], p.Owed)
+	}
+	ready, last := 0, container.Priority{}
+	c.dueEffects.All(func(slot uint32) bool {
+		if !c.state.effects.Has(slot) {
+			c.require(false, RuleOutbox, "slot %d is due, but has no effect", slot)
+			return false
+		}
+		x := c.state.effects.At(slot)
+		r := effectPriority(x)
+		c.require(x.State == holdfast.EffectPending && x.NotBefore <= c.state.clock, RuleOutbox, "%s is due, but it is %s until %d", x.ID, x.State, x.NotBefore)
+		c.require(ready == 0 || last.Before(r), RuleOutbox, "%s is out of order among the due effects", x.ID)
+		last = r
+		ready++
+		return true
+	})
+	c.require(deadLettered == c.deadLetterCount && ready == c.dueEffects.Len() && deadLettered+ready+c.delayedEffects.Len() == c.state.effects.Len(), RuleOutbox,
+		"%d effects: %d due, %d delayed, %d dead-lettered, but the counter says %d", c.state.effects.Len(), ready, c.delayedEffects.Len(), deadLettered, c.deadLetterCount)
+}
+
+// checkOrderMoney checks that the amounts and state of each order match its seats and its payment.
+func (c *checker) checkOrderMoney() {
+	for slot, o := range c.state.orders.All() {
+		if !c.state.holds.Has(o.Hold) || int(c.state.holds.At(o.Hold).Event) >= len(c.state.events) {
+			continue // skip orders with a broken reference; checkOrders reports them
+		}
+		h := c.state.holds.At(o.Hold)
+		hasPaymentRules := c.state.events[h.Event].paymentRules.Enabled()
+		c.require(o.State >= holdfast.OrderCapturing && o.State <= holdfast.OrderCancelled, RuleMoney, "%s is in the unknown state %d", h.ID.Order(), o.State)
+		if o.Details != 0 && !c.state.orderDetails.Has(o.Details) {
+			continue // checkOrders reports the missing details record
+		}
+		details := c.state.detailsOf(o)
+		unrefunded := int(h.UnitCount) - bits.OnesCount64(details.RefundedUnits)
+		c.require(details.RemainingFeeMinor >= 0 && details.RemainingFeeMinor <= details.RemainingMinor && bits.Len64(details.RefundedUnits) <= int(h.UnitCount), RuleMoney, "%s has the value %d with fees %d, and refunded units %b of %d", h.ID.Order(), details.RemainingMinor, details.RemainingFeeMinor, details.RefundedUnits, h.UnitCount)
+		c.require(unrefunded > 0 || details.RemainingMinor == 0, RuleMoney, "%s has no units left, but the value %d", h.ID.Order(), details.RemainingMinor)
+		state := holdfast.PaymentState(0)
+		if o.Payment != 0 && c.state.payments.Has(o.Payment) && c.state.payments.At(o.Payment).Order == slot {
+			state = c.state.payments.At(o.Payment).State
+		}
+		paid, ok := hasPaymentRules && o.Kind == holdfast.SoldByPayment, false
+		switch o.State {
+		case holdfast.OrderCapturing:
+			ok = paid && state == holdfast.PaymentCapturing
+		case holdfast.OrderPaid:
+			ok = unrefunded > 0 && (paid && state == holdfast.PaymentCaptured || !paid && o.Payment == 0)
+		case holdfast.OrderUnpaid:
+			ok = paid && o.Payment == 0 && unrefunded > 0 && h.Deadline > 0
+		case holdfast.OrderRefunded:
+			ok = unrefunded == 0 && (state == holdfast.PaymentCaptured || o.Payment == 0)
+		case holdfast.OrderCancelled:
+			ok = o.Payment == 0 && h.UnitCount == 0 && details.RemainingMinor == 0
+		}
+		c.require(ok, RuleMoney, "%s is %s with %d units left, kind %d, and payment %d, which is %s", h.ID.Order(), o.State, unrefunded, o.Kind, o.Payment, state)
+		c.require((h.Deadline > 0) == (o.State == holdfast.OrderUnpaid), RuleHold, "%s is %s with deadline %d", h.ID.Order(), o.State, h.Deadline)
+	}
+}
+
+// checkPromos recounts the uses of promotion codes. It also checks that personal data is kept only while it is needed,
+// and that no storage chunks for personal data or seat lists have leaked.
+func (c *checker) checkPromos() {
+	uses := map[promoRecord]uint32{} // this map is never iterated, so the check stays deterministic
+	for _, p := range c.state.payments.All() {
+		if p.CountsPromo {
+			uses[promoRecord{Code: p.Promo, Event: p.Event}]++
+		}
+	}
+	for _, o := range c.state.orders.All() {
+		if o.CountsPromo && c.state.holds.Has(o.Hold) && (o.Details == 0 || c.state.orderDetails.Has(o.Details)) {
+			uses[promoRecord{Code: c.state.detailsOf(o).Promo, Event: c.state.holds.At(o.Hold).Event}]++
+		}
+	}
+	for slot, p := range c.state.promos.All() {
+		found := c.findPromo(p.Event, p.Code)
+		c.require(found == slot, RuleIndex, "%s is in slot %d, but the index says %d", p.Code, slot, found)
+		c.require(p.Uses > 0 && uses[promoRecord{Code: p.Code, Event: p.Event}] == p.Uses, RulePromo, "%s counts %d uses, but there are %d",
+			p.Code, p.Uses, uses[promoRecord{Code: p.Code, Event: p.Event}])
+	}
+	c.require(len(uses) == c.state.promos.Len() && c.promoByCode.Len() == c.state.promos.Len(), RulePromo, "%d codes are in use, but %d have a record", len(uses), c.state.promos.Len())
+	chunks, waiting := 0, map[holdfast.HoldID]bool{}
+	for _, r := range c.state.waitlist.All() {
+		waiting[r.Offer] = true
+	}
+	for slot, p := range c.state.persons.All() {
+		found := c.findPerson(p.Hold)
+		c.require(found == slot, RuleIndex, "the personal data of %s is in slot %d, but the index says %d", p.Hold, slot, found)
+		c.require(c.findHold(p.Hold) != 0 || c.findLateCapture(p.Hold) != 0 || waiting[p.Hold],
+			RulePerson, "there is personal data of %s, which has ended for good", p.Hold)
+		chunks += chunksFor(int(p.Bytes))
+	}
+	for _, p := range c.state.payments.All() {
+		if p.Seats != 0 {
+			chunks += chunksFor(4 * int(p.SeatCount))
+		}
+	}
+	c.require(chunks == c.state.chunks.Len() && c.personByHold.Len() == c.state.persons.Len(), RuleIndex, "%d chunks, but %d are used", c.state.chunks.Len(), chunks)
+}

@@ -1,0 +1,85 @@
+package fsm
+
+import (
+	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/faultinject"
+)
+
+// This file implements the draw, which puts the visitors who came early in random order.
+
+// drawQueue runs the lottery that puts the waiting visitors in random order. The event's rules may require a value from
+// a beacon, a public randomness service such as drand, so that nobody can predict the order.
+func (m *Machine) drawQueue(c *command.Draw) holdfast.Outcome {
+	e := m.event(c.Event)
+	switch {
+	case e == nil:
+		return holdfast.EventUnknown
+	case e.saleState == holdfast.SaleClosed:
+		return holdfast.EventClosed
+	case e.queue == nil || e.queue.state == holdfast.QueueUnopened:
+		return holdfast.QueueNotOpen
+	case e.queue.state == holdfast.QueueOver:
+		return holdfast.QueueEnded
+	}
+	q, rules := e.queue, e.queueRules()
+	if q.state == holdfast.QueueDrawn {
+		if q.beacon == c.Beacon {
+			return holdfast.OK
+		}
+		return holdfast.QueueConflict
+	}
+	// Visitors can normally join the draw until a scheduled time. If there is no such time, and the draw needs no
+	// public random value, then this command itself closes the draw to new visitors.
+	manualCutOff := q.state == holdfast.QueueOpen && rules.DrawMs == 0 && rules.Beacon.Kind == holdfast.BeaconNone
+	if q.state == holdfast.QueueOpen && !manualCutOff {
+		return holdfast.QueueConflict
+	}
+	withoutBeacon := false
+	switch round := draw.RoundFor(&rules.Beacon, q.cutOffMs); {
+	case rules.Beacon.Kind == holdfast.BeaconNone && !c.Beacon.IsZero():
+		return holdfast.BeaconInvalid
+	case rules.Beacon.Kind == holdfast.BeaconNone:
+	case c.Beacon.IsZero():
+		if m.state.wallMs < rules.Beacon.RoundTimeMs(round)+int64(rules.FallbackMs) {
+			return holdfast.BeaconPending
+		}
+		withoutBeacon = true
+	case c.Beacon.Round != round || !draw.ValidRound(&rules.Beacon, &c.Beacon):
+		return holdfast.BeaconInvalid
+	}
+
+	if manualCutOff {
+		m.cutOffDraw(e)
+	}
+	q.drawn = true
+	q.state, q.drawnMs, q.beacon, q.drawnWithoutBeacon = holdfast.QueueDrawn, m.state.wallMs, c.Beacon, withoutBeacon
+	q.seed = draw.Seed(q.secret, q.batchChain, q.drawSize, q.beaconRound())
+	if faultinject.Active(faultinject.DrawSteered) {
+		q.seed = draw.Seed(q.secret, draw.EmptyChain(e.id), q.drawSize, q.beaconRound())
+	}
+	m.markQueueChanged(e)
+	return holdfast.OK
+}
+
+// fillDrawResult fills in the result of a Draw command. If the draw is still waiting for its public random value,
+// RetryAfterMs says how long it is until the draw may go ahead without it.
+func (m *Machine) fillDrawResult(c *command.Draw, o holdfast.Outcome) {
+	m.addEventToResult(c.Event)
+	e := m.event(c.Event)
+	if o == holdfast.BeaconPending && e != nil && e.queue != nil && e.queue.state == holdfast.QueueFrozen {
+		rules := e.queueRules()
+		at := rules.Beacon.RoundTimeMs(draw.RoundFor(&rules.Beacon, e.queue.cutOffMs)) + int64(rules.FallbackMs)
+		m.output.result.RetryAfterMs = uint32(min(max(at-m.state.wallMs, 0), int64(eventspec.DurationMsMax)))
+	}
+}
+
+// beaconRound returns the public random value that was mixed into the draw, or nil if there was none.
+func (q *queueRecord) beaconRound() *holdfast.BeaconRound {
+	if q.beacon.IsZero() {
+		return nil
+	}
+	return &q.beacon
+}

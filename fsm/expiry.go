@@ -1,0 +1,93 @@
+package fsm
+
+import (
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/faultinject"
+	"github.com/holdfast-db/holdfast/internal/invariant"
+)
+
+// This file ends holds whose time has run out.
+
+// expireHolds processes all deadlines up to now, ordered by time and then by id, so that all replicas publish the same
+// changes:
+//
+//   - An open hold expires.
+//   - A hold whose payment is still in progress gets a grace period, in which a payment that was authorised in time can
+//     still buy the seats.
+//   - At the end of the grace period the hold ends.
+//   - An order whose capture failed, and whose buyer has not paid again, is cancelled.
+func (m *Machine) expireHolds() {
+	if faultinject.Active(faultinject.IgnoredExpiry) {
+		return
+	}
+	now := m.state.clock
+	if faultinject.Active(faultinject.EarlyExpiry) {
+		now += faultEarlyExpiry
+	}
+	m.expiredSlots = m.holdTimers.Due(now, m.expiredSlots[:0], func(slot uint32) holdfast.HoldID { return m.state.holds.At(slot).ID })
+	if faultinject.Active(faultinject.MapOrder) {
+		m.expiredSlots = faultShuffle(m.expiredSlots)
+	}
+	for _, slot := range m.expiredSlots {
+		h := m.state.holds.At(slot)
+		switch h.State {
+		case holdfast.HoldHeld:
+			m.expireHold(slot)
+		case holdfast.HoldPaying:
+			m.beginGrace(slot)
+		case holdfast.HoldClosing:
+			m.endGrace(slot)
+		case holdfast.HoldSold:
+			m.cancelUnpaidOrder(slot)
+		default:
+			invariant.Fail("hold %s has a deadline, but it is %s", h.ID, h.State)
+		}
+	}
+}
+
+// beginGrace starts a grace period for a hold that has reached its payment deadline. The buyer may have paid at the
+// last moment, so the seats stay reserved while the provider is asked for the payment's state. If the payment attempt
+// has already ended, the hold expires at once.
+func (m *Machine) beginGrace(slot uint32) {
+	h := *m.state.holds.At(slot)
+	payment := m.currentPayment(&h)
+	if payment != 0 && !m.state.payments.At(payment).isOpen() {
+		m.expireHold(slot)
+		return
+	}
+	m.setDeadline(slot, h.Deadline.Add(holdfast.PaymentGracePeriod))
+	m.state.holds.Edit(slot).State = holdfast.HoldClosing
+	if payment != 0 && !m.state.payments.At(payment).costsNothing() {
+		m.enqueueEffect(payment, holdfast.EffectCheckStatus, true)
+	}
+}
+
+// endGrace runs when a hold's grace period for late payments is over. Normally it voids the payment attempt and frees
+// the seats. But if the payment method captures immediately, the buyer may already have been charged. In that case the
+// seats stay reserved until the provider has answered the request to void the payment.
+func (m *Machine) endGrace(slot uint32) {
+	payment := m.currentPayment(m.state.holds.At(slot))
+	if payment == 0 || m.state.payments.At(payment).Capture != holdfast.CaptureAutomatic || m.state.payments.At(payment).costsNothing() {
+		m.expireHold(slot)
+		return
+	}
+	m.holdTimers.Remove(slot)
+	h := m.state.holds.Edit(slot)
+	h.State, h.Deadline = holdfast.HoldCancelling, 0
+	m.dropEffect(m.state.payments.At(payment).Effect)
+	m.enqueueEffect(payment, holdfast.EffectVoid, true)
+}
+
+// expireHold ends a hold whose time has run out. It also starts the buyer's cool-down, a waiting time before the next
+// hold, so that a buyer cannot keep seats forever by holding them again and again.
+func (m *Machine) expireHold(slot uint32) {
+	h := *m.state.holds.At(slot)
+	m.endHold(slot, holdfast.HoldExpired)
+	m.expiredHoldCount++
+	// The buyer's cool-down (the wait before the next hold) normally starts at the hold's deadline. If an answer from
+	// the payment provider ended the hold instead, the cool-down starts now.
+	if h.Deadline == 0 || h.Deadline > m.state.clock {
+		h.Deadline = m.state.clock
+	}
+	m.coolDownAfterExpiry(m.state.events[h.Event], h.Buyer, h.Deadline)
+}

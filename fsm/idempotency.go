@@ -1,0 +1,47 @@
+package fsm
+
+import (
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/internal/dedup"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/faultinject"
+)
+
+// This file deduplicates requests by idempotency key. A command id expires within a minute, but a buyer may
+// repeat a request hours later, as a new command with a new id. So the shard also stores each request's first outcome
+// under its key.
+
+// answerRepeatedRequest checks whether an outcome is already stored for the command's idempotency key. If so, it
+// answers with that outcome and returns true, even if the command's id has expired.
+func (m *Machine) answerRepeatedRequest(cmd []byte) bool {
+	first := m.state.requestOutcomes.Find(command.KeyOf(cmd), command.EventOf(cmd))
+	if first == nil || faultinject.Active(faultinject.ForgottenKey) && !faultSameInterval(command.IDOf(cmd), first.CommandID) {
+		return false
+	}
+	r := &m.output.result
+	if first.Fingerprint != command.RequestFingerprint(cmd) {
+		r.Outcome = holdfast.CommandReused
+		return true
+	}
+	// Build the result from a copy of the command that has the original command's id. The id matters because a hold
+	// takes its id from the command that created it.
+	cmd = slices.Clone(cmd)
+	command.SetID(cmd, first.CommandID)
+	r.Repeated = true
+	r.Outcome = m.execute(cmd, first.Outcome)
+	return true
+}
+
+// rememberRequest stores the outcome of a new request under its idempotency key. It returns false if the outcome is a
+// refusal and the deduplication table has no room for more refusals. The caller then answers DedupTableFull instead.
+// That is safe, because the refused command has changed nothing.
+func (m *Machine) rememberRequest(cmd []byte, outcome holdfast.Outcome) bool {
+	if outcome != holdfast.OK && m.state.requestOutcomes.FullForRefusals() {
+		return false
+	}
+	m.state.requestOutcomes.Add(dedup.Request{Key: command.KeyOf(cmd), Event: command.EventOf(cmd), CommandID: command.IDOf(cmd),
+		Fingerprint: command.RequestFingerprint(cmd), Outcome: outcome}, m.state.clock)
+	return true
+}

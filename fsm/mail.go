@@ -1,0 +1,74 @@
+package fsm
+
+import (
+	"math"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+)
+
+// This file adds mails and webhooks to the outbox.
+
+// notify adds the messages about an order to the outbox: a mail to the buyer, if their address is known, and a webhook
+// call to the organizer, if the event has PaymentRules.Notify set.
+func (m *Machine) notify(order uint32, reason holdfast.NotificationReason) {
+	o := m.state.orders.At(order)
+	e := m.state.events[m.state.holds.At(o.Hold).Event]
+	effect := effectRecord{Order: order, Event: e.index, Reason: reason, State: holdfast.EffectPending}
+	if m.hasAddress(e, o) {
+		effect.Kind = holdfast.EffectReceipt
+		m.addEffect(effect)
+	}
+	if e.paymentRules.Enabled() && e.paymentRules.Notify {
+		effect.Kind = holdfast.EffectNotify
+		m.addEffect(effect)
+	}
+}
+
+// hasAddress reports whether an order's buyer has an email address. If the event takes payments, it checks for the hash
+// of the address. Other events store no such hash, so it checks whether the order has personal data.
+func (m *Machine) hasAddress(e *event, o *orderRecord) bool {
+	if e.paymentRules.Enabled() {
+		return m.state.detailsOf(o).MailHash != holdfast.MailHash{}
+	}
+	return m.findPerson(m.state.holds.At(o.Hold).ID) != 0
+}
+
+// mailOrder adds an email about the order's current state to the outbox. If the command has a new email address, the
+// order's address is replaced with it.
+func (m *Machine) mailOrder(c *command.MailOrder) holdfast.Outcome {
+	e, slot, outcome := m.findOrder(c.Event, c.Order)
+	if outcome != holdfast.OK {
+		return outcome
+	}
+	order := m.state.holds.At(slot).Order
+	o := m.state.orders.At(order)
+	if !m.hasAddress(e, o) && (!e.paymentRules.Enabled() || c.MailHash == holdfast.MailHash{}) {
+		return holdfast.OrderWithoutMail
+	}
+
+	if c.MailHash != (holdfast.MailHash{}) {
+		corrected := m.hasAddress(e, o) && m.state.detailsOf(o).MailHash != c.MailHash
+		details := m.editDetails(order)
+		details.MailHash = c.MailHash
+		if corrected && details.TicketVersion < math.MaxUint16 {
+			details.TicketVersion++
+		}
+	}
+	reason := mailReasons[o.State]
+	switch {
+	case e.spec.Status == eventspec.StatusCancelled:
+		reason = holdfast.NotificationEventCancelled
+	case o.Payment != 0 && m.state.payments.At(o.Payment).Dispute == holdfast.DisputeOpened:
+		reason = holdfast.NotificationDisputed
+	}
+	m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Order: order, Event: e.index, Reason: reason, State: holdfast.EffectPending})
+	return holdfast.OK
+}
+
+// mailReasons maps each order state to the email that is sent for it.
+var mailReasons = map[holdfast.OrderState]holdfast.NotificationReason{
+	holdfast.OrderCapturing: holdfast.NotificationPaid, holdfast.OrderPaid: holdfast.NotificationPaid, holdfast.OrderUnpaid: holdfast.NotificationUnpaid,
+	holdfast.OrderRefunded: holdfast.NotificationRefunded, holdfast.OrderCancelled: holdfast.NotificationCancelled,
+}

@@ -1,0 +1,93 @@
+package fsm
+
+import (
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/container"
+)
+
+// This file stores buyers' personal data, which frontends encrypt, and erases it.
+
+// findPerson returns the slot of the personal data stored for a hold or order, or 0 if there is none.
+func (m *Machine) findPerson(hold holdfast.HoldID) uint32 {
+	return m.personByHold.Find(container.HashID(m.hashSeed, hold), func(slot uint32) bool { return m.state.persons.At(slot).Hold == hold })
+}
+
+// putPerson stores or replaces the buyer's encrypted personal data for a hold or order.
+func (m *Machine) putPerson(c *command.PutPerson) holdfast.Outcome {
+	if _, _, o := m.findCommandHold(c.Event, c.Hold); o != holdfast.OK {
+		return o
+	}
+
+	m.setPerson(c.Hold, c.Ciphertext)
+	return holdfast.OK
+}
+
+func (m *Machine) setPerson(hold holdfast.HoldID, blob []byte) {
+	m.deletePerson(hold)
+	slot := m.state.persons.Add(personRecord{Hold: hold, First: m.state.putChunks(blob), Bytes: uint16(len(blob))})
+	m.personByHold.Add(container.HashID(m.hashSeed, hold), slot)
+}
+
+// erasePerson deletes personal data. It succeeds even if there is none.
+func (m *Machine) erasePerson(c *command.ErasePerson) holdfast.Outcome {
+	e := m.event(c.Event)
+	if e == nil {
+		return holdfast.EventUnknown
+	}
+	slot, _ := m.findEventHold(e, c.Hold)
+	// If the erased data is the email address of a waitlist entry, remove that entry too. Otherwise seats would be
+	// reserved for a buyer who can no longer be notified.
+	if c.Hold.IsMailedOffer() {
+		if i := slices.IndexFunc(e.waitlist, func(r uint32) bool { return m.state.waitlist.At(r).Offer == c.Hold }); i >= 0 {
+			m.removeFromWaitlist(e, m.state.waitlist.At(e.waitlist[i]).Buyer)
+		}
+	}
+	latePayment := m.findLateCapture(c.Hold)
+	if slot != 0 || latePayment != 0 && m.state.payments.At(latePayment).Event == e.index {
+		m.deletePerson(c.Hold)
+	}
+	return holdfast.OK
+}
+
+func (m *Machine) deletePerson(hold holdfast.HoldID) {
+	slot := m.findPerson(hold)
+	if slot == 0 {
+		return
+	}
+	m.state.dropChunks(m.state.persons.At(slot).First)
+	m.personByHold.Remove(container.HashID(m.hashSeed, hold), slot)
+	m.state.persons.Remove(slot)
+}
+
+// deleteUnneededPerson deletes the personal data of a hold that has ended without an order. If a late payment could
+// still buy the seats, the data is kept for the receipt.
+func (m *Machine) deleteUnneededPerson(hold holdfast.HoldID) {
+	if m.personByHold.Len() > 0 && m.findPerson(hold) != 0 && m.findHold(hold) == 0 && m.findLateCapture(hold) == 0 {
+		m.deletePerson(hold)
+	}
+}
+
+// findLateCapture returns the table slot of a payment that could still buy the seats of an ended hold, or 0 if there is
+// none. This is a payment that charges immediately, and whose cancellation the provider has not confirmed yet.
+func (m *Machine) findLateCapture(hold holdfast.HoldID) uint32 {
+	for attempt := holdfast.Attempt(1); attempt <= holdfast.AttemptsMax; attempt++ {
+		slot := m.findAttempt(hold, attempt)
+		if slot != 0 && m.state.payments.At(slot).Seats != 0 && m.state.payments.At(slot).State == holdfast.PaymentVoidPending {
+			return slot
+		}
+	}
+	return 0
+}
+
+// Person returns the encrypted personal data of a hold or order.
+func (m *Machine) Person(hold holdfast.HoldID) ([]byte, bool) {
+	slot := m.findPerson(hold)
+	if slot == 0 {
+		return nil, false
+	}
+	p := m.state.persons.At(slot)
+	return m.state.readChunks(p.First, int(p.Bytes), nil), true
+}

@@ -1,0 +1,253 @@
+package fsm
+
+import (
+	"bytes"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/container"
+	"github.com/holdfast-db/holdfast/internal/faultinject"
+)
+
+// This file implements Sell, which turns a hold into an order.
+
+// sell turns a hold into an order. It works even if the sale is paused or closed, since a buyer with a hold may always
+// pay. If the event uses a payment provider, it also enqueues the capture of the payment.
+func (m *Machine) sell(c *command.Sell) holdfast.Outcome {
+	e, slot, o := m.findCommandHold(c.Event, c.Hold)
+	if o != holdfast.OK {
+		return o
+	}
+	h := m.state.holds.At(slot)
+	payment := m.currentPayment(h)
+	if h.State == holdfast.HoldSold && !m.paysUnpaidOrder(h, c) {
+		return m.checkRepeatedSale(e, h, c)
+	}
+	if o := m.checkSale(e, h, c, payment); o != holdfast.OK {
+		return o
+	}
+
+	switch {
+	case h.State == holdfast.HoldSold:
+		m.replacePayment(e, slot, payment, c.Payment)
+		m.setCaptureDeadline(payment, c.CaptureBeforeMs)
+	case !e.paymentRules.Enabled():
+		m.makeOrder(e, slot, orderRecord{Kind: c.SaleKind, State: holdfast.OrderPaid}, defaultDetails(h.Amount), c.Payment)
+	case c.SaleKind == holdfast.SoldByPayment:
+		m.sellPaid(e, slot, payment, c.Payment)
+		m.setCaptureDeadline(payment, c.CaptureBeforeMs)
+	default:
+		m.sellWithoutPayment(e, slot, payment, c)
+	}
+	return holdfast.OK
+}
+
+// paysUnpaidOrder reports whether the command is a new payment for an order whose capture failed.
+func (m *Machine) paysUnpaidOrder(h *holdRecord, c *command.Sell) bool {
+	return m.state.orders.At(h.Order).State == holdfast.OrderUnpaid && c.SaleKind == holdfast.SoldByPayment
+}
+
+// checkSale returns OK if the Sell command c is valid for the hold, and otherwise the reason for refusing it.
+func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment uint32) holdfast.Outcome {
+	paidSale, hasPaymentRules := c.SaleKind == holdfast.SoldByPayment, e.paymentRules.Enabled()
+	// Nothing should be paid for an attempt whose total is zero. If the command reports a payment anyway, it is refused
+	// below, which causes the money to be refunded.
+	costsNothing := payment != 0 && m.state.payments.At(payment).costsNothing() && m.state.payments.At(payment).Captured == 0
+	promo := e.paymentRules.Promo(c.Promo)
+	promoValid := promo != nil || c.Promo == (holdfast.PromoCode{})
+	total := m.saleTotal(e, h, payment, promo)
+	due := total
+	if c.SaleKind == holdfast.SoldWithoutCharge {
+		due = 0
+	}
+	switch inPayment := h.State != holdfast.HoldHeld; {
+	case !paidSale && inPayment && !(costsNothing && c.SaleKind == holdfast.SoldWithoutCharge):
+		return holdfast.HoldInPayment
+	case paidSale && (!inPayment || c.Attempt != h.Attempt):
+		return holdfast.AttemptStale
+	case promoValid && c.Amount != e.money(due) && !faultinject.Active(faultinject.AmountUnchecked):
+		return holdfast.AmountMismatch
+	case paidSale && !hasPaymentRules && m.findOrderByPayment([]byte(c.Payment)) != 0, paidSale && hasPaymentRules && !m.canAttachRef(payment, c.Payment):
+		return holdfast.PaymentReused
+	// Refuse to sell without a payment if the total is above zero, and to sell with a payment if the total is zero.
+	case promoValid && c.SaleKind == holdfast.SoldWithoutCharge && total != 0, paidSale && costsNothing:
+		return holdfast.PaymentRequired
+	case !promoValid:
+		return holdfast.PromoUnknown
+	case promo != nil && !m.canUsePromo(e, promo, m.countsPromo(payment, c.Promo)):
+		return holdfast.PromoUsedUp
+	case !hasPaymentRules:
+		return holdfast.OK
+	case paidSale && m.state.pausedAfterRestore:
+		return holdfast.PaymentsPaused
+	case paidSale && !m.state.payments.At(payment).isOpen():
+		return holdfast.AttemptOver
+	case paidSale && (c.Mode != e.paymentRules.Mode || c.Account != e.paymentRules.Account):
+		return holdfast.PaymentAccountMismatch
+	case c.SaleKind == holdfast.SoldByInvoice && !e.paymentRules.AllowInvoices:
+		return holdfast.InvoiceRefused
+	}
+	return holdfast.OK
+}
+
+// saleTotal returns the total price of a hold. If there is a payment attempt, that is the price fixed when the attempt
+// began. Otherwise it is computed with the event's current fees and tax.
+func (m *Machine) saleTotal(e *event, h *holdRecord, payment uint32, promo *eventspec.Promo) int64 {
+	switch {
+	case payment != 0:
+		return m.state.payments.At(payment).Quote.TotalMinor
+	case e.paymentRules.Enabled():
+		return m.quote(e, h, promo).TotalMinor
+	}
+	return h.Amount
+}
+
+// sellPaid turns a hold into an order once its payment is authorised or, for methods that charge immediately, captured.
+func (m *Machine) sellPaid(e *event, slot, payment uint32, ref string) {
+	m.attachRef(payment, ref)
+	p := m.state.payments.At(payment)
+	order := m.makeOrder(e, slot, orderRecord{Kind: holdfast.SoldByPayment}, detailsFromPayment(p), ref)
+	m.attachPaymentToOrder(order, payment)
+}
+
+// replacePayment attaches another payment to an order whose capture failed.
+func (m *Machine) replacePayment(e *event, slot, payment uint32, ref string) {
+	m.attachRef(payment, ref)
+	order := m.state.holds.At(slot).Order
+	m.orderByProviderPaymentID.Remove(container.Hash(m.hashSeed, m.state.orders.At(order).ref()), order)
+	o := m.state.orders.Edit(order)
+	o.Ref = [holdfast.PaymentRefBytesMax]byte{}
+	o.RefBytes = uint8(copy(o.Ref[:], ref))
+	m.orderByProviderPaymentID.Add(container.Hash(m.hashSeed, o.ref()), order)
+	// Copy the hash of the buyer's email address from the new payment, unless the address on the order has been
+	// corrected. A payment that began before the correction still has the wrong address.
+	if c := m.state.payments.At(payment).MailHash; c != (holdfast.MailHash{}) && m.state.detailsOf(o).TicketVersion == 0 {
+		m.editDetails(order).MailHash = c
+	}
+	m.holdTimers.Remove(slot)
+	m.state.holds.Edit(slot).Deadline = 0
+	m.attachPaymentToOrder(order, payment)
+}
+
+// attachPaymentToOrder links an order and its payment, and enqueues the capture if the money is not captured yet.
+func (m *Machine) attachPaymentToOrder(order, payment uint32) {
+	m.dropEffect(m.state.payments.At(payment).Effect)
+	p := m.state.payments.Edit(payment)
+	p.Order = order
+	m.state.orders.Edit(order).Payment = payment
+	if p.Capture == holdfast.CaptureAutomatic {
+		p.Captured = p.Quote.TotalMinor
+		m.setPaymentState(payment, holdfast.PaymentCaptured)
+		m.markPaid(order)
+	} else {
+		m.setPaymentState(payment, holdfast.PaymentCapturing)
+		m.state.orders.Edit(order).State = holdfast.OrderCapturing
+		m.enqueueEffect(payment, holdfast.EffectCapture, false)
+	}
+	m.requireBalance(payment)
+}
+
+// markPaid sets the order's state to paid, or to refunded if all its seats were refunded before the capture.
+func (m *Machine) markPaid(order uint32) {
+	o := m.state.orders.Edit(order)
+	o.State = holdfast.OrderPaid
+	if m.unrefundedUnits(o) == 0 {
+		o.State = holdfast.OrderRefunded
+		return
+	}
+	m.notify(order, holdfast.NotificationPaid)
+}
+
+// sellWithoutPayment turns a hold into an order that is free of charge or paid by invoice.
+func (m *Machine) sellWithoutPayment(e *event, slot, payment uint32, c *command.Sell) {
+	h := *m.state.holds.At(slot)
+	o := orderRecord{Kind: c.SaleKind, State: holdfast.OrderPaid}
+	details := orderDetails{Quote: m.quote(e, &h, e.paymentRules.Promo(c.Promo)), Promo: c.Promo, MailHash: c.MailHash}
+	switch {
+	case payment != 0:
+		p := *m.state.payments.At(payment)
+		details, o.CountsPromo = detailsFromPayment(&p), p.CountsPromo
+		// The promotion code's use now belongs to the order instead of the payment. Clear the payment's flag, so that
+		// deleting the payment does not lower the code's use count.
+		m.state.payments.Edit(payment).CountsPromo = false
+		m.dropEffect(p.Effect)
+		m.dropPayment(payment)
+	case c.Promo != (holdfast.PromoCode{}):
+		m.incrementPromo(e.index, c.Promo)
+		o.CountsPromo = true
+	}
+	order := m.makeOrder(e, slot, o, details, c.Payment)
+	m.notify(order, holdfast.NotificationPaid)
+}
+
+func detailsFromPayment(p *paymentRecord) orderDetails {
+	return orderDetails{Quote: p.Quote, Promo: p.Promo, MailHash: p.MailHash}
+}
+
+// makeOrder turns a hold into an order and marks its seats as sold.
+func (m *Machine) makeOrder(e *event, slot uint32, o orderRecord, details orderDetails, ref string) (order uint32) {
+	h := m.state.holds.At(slot)
+	from, _ := unitStateFor(h.State)
+	o.SoldAtMs, o.Hold, o.RefBytes = m.state.wallMs, slot, uint8(len(ref))
+	copy(o.Ref[:], ref)
+	details.RemainingMinor, details.RemainingFeeMinor = details.Quote.TotalMinor, details.Quote.FeeMinor
+	if taxed := details.Quote.SeatsMinor - details.Quote.DiscountMinor + details.Quote.FeeMinor; taxed > 0 {
+		// Add the part of the order's tax that is charged on the fees.
+		details.RemainingFeeMinor += proportionalShare(details.Quote.TaxMinor, details.Quote.FeeMinor, taxed)
+	}
+	m.state.setDetails(&o, &details, h.Amount)
+
+	m.unlinkHold(slot)
+	sold := m.state.holds.Edit(slot)
+	sold.State, sold.Deadline = holdfast.HoldSold, 0
+	order = m.addOrder(e, o)
+	m.state.holds.Edit(slot).Order = order
+	m.transitionUnits(e, slot, from, holdfast.Sold)
+	return order
+}
+
+// checkRepeatedSale handles a Sell for a hold that is already sold. It returns OK if the command matches the original
+// sale.
+func (m *Machine) checkRepeatedSale(e *event, h *holdRecord, c *command.Sell) holdfast.Outcome {
+	order := m.state.orders.At(h.Order)
+	attempt := h.Attempt
+	if c.SaleKind != holdfast.SoldByPayment {
+		attempt = 0
+	}
+	total := m.state.detailsOf(order).Quote.TotalMinor
+	if order.Payment != 0 {
+		total = m.state.payments.At(order.Payment).Quote.TotalMinor
+	}
+	switch {
+	case order.State == holdfast.OrderUnpaid || order.State == holdfast.OrderCancelled:
+	case c.SaleKind == order.Kind && c.Attempt == attempt && c.Amount == e.money(total) && c.Payment == string(order.ref()):
+		return holdfast.OK
+	}
+	return holdfast.HoldAlreadySold
+}
+
+// The functions below maintain the order table. Orders are never deleted. Paid orders are indexed by their payment
+// reference, so that one payment cannot buy two orders.
+
+// findOrderByPayment returns the slot of the order with this payment, or 0 if there is none.
+func (m *Machine) findOrderByPayment(ref []byte) uint32 {
+	return m.orderByProviderPaymentID.Find(container.Hash(m.hashSeed, ref), func(slot uint32) bool { return bytes.Equal(m.state.orders.At(slot).ref(), ref) })
+}
+
+// addOrder stores a new order and returns its index in state.orders. It also ends the buyer's queue and waitlist
+// entries.
+func (m *Machine) addOrder(e *event, o orderRecord) uint32 {
+	slot := m.state.orders.Add(o)
+	if o.Kind == holdfast.SoldByPayment {
+		m.orderByProviderPaymentID.Add(container.Hash(m.hashSeed, o.ref()), slot)
+	}
+	e.orderCount++
+	buyerSlot := m.state.holds.At(o.Hold).Buyer
+	m.orderCounts.increment(buyerSlot)
+	if m.state.buyers.At(buyerSlot).QueueEntryState != notInQueue {
+		m.finishQueueEntry(m.state.holds.At(o.Hold))
+	}
+	m.removeFromWaitlist(e, buyerSlot)
+	return slot
+}

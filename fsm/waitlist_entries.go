@@ -1,0 +1,85 @@
+package fsm
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// This file maintains the entries of an event's waitlist. The commands and the offers are in waitlist.go.
+
+// The functions below maintain waitlist entries. The waitlist's commands and offers are in waitlist.go.
+
+// removeFromWaitlist removes a buyer's waitlist entry, if there is one.
+func (m *Machine) removeFromWaitlist(e *event, buyerSlot uint32) {
+	slot := m.state.buyers.At(buyerSlot).WaitlistSlot
+	if slot == 0 {
+		return
+	}
+	at, _ := e.findWaitlistEntry(m, slot)
+	e.waitlist = slices.Delete(e.waitlist, at, at+1)
+	m.deleteWaitlistRecord(buyerSlot)
+	m.markQueueChanged(e)
+}
+
+// dropWaitlistEntries removes either all waitlist entries that have an email address (withEmail is true) or all that
+// have none.
+func (m *Machine) dropWaitlistEntries(e *event, withEmail bool) {
+	var buyers []uint32
+	e.waitlist = slices.DeleteFunc(e.waitlist, func(slot uint32) bool {
+		r := m.state.waitlist.At(slot)
+		if r.Offer.IsZero() == withEmail {
+			return false
+		}
+		buyers = append(buyers, r.Buyer)
+		return true
+	})
+	for _, buyerSlot := range buyers {
+		m.deleteWaitlistRecord(buyerSlot)
+	}
+}
+
+func (m *Machine) deleteWaitlistRecord(buyerSlot uint32) {
+	b := m.state.buyers.Edit(buyerSlot)
+	m.deleteUnneededPerson(m.state.waitlist.At(b.WaitlistSlot).Offer)
+	m.state.waitlist.Remove(b.WaitlistSlot)
+	b.WaitlistSlot = 0
+}
+
+// usesWaitlist reports whether a buyer is on the waitlist or holds seats that the waitlist offered them by mail.
+func (m *Machine) usesWaitlist(b *buyerRecord) bool {
+	return b.WaitlistSlot != 0 || b.NewestHold != 0 && m.state.holds.At(b.NewestHold).ID.IsMailedOffer()
+}
+
+// findWaitlistEntry binary-searches e.waitlist for the entry that is stored in the given table slot.
+func (e *event) findWaitlistEntry(m *Machine, slot uint32) (int, bool) {
+	return slices.BinarySearchFunc(e.waitlist, slot, m.compareWaitlist)
+}
+
+// compareWaitlist orders the waitlist entries in slots x and y by queue position, and then by arrival.
+func (m *Machine) compareWaitlist(x, y uint32) int {
+	a, b := m.state.waitlist.At(x), m.state.waitlist.At(y)
+	return cmp.Or(cmp.Compare(a.Position, b.Position), cmp.Compare(a.Arrival, b.Arrival))
+}
+
+// insertWaitlistEntry adds an entry's slot to e.waitlist, keeping the list sorted.
+func (e *event) insertWaitlistEntry(m *Machine, slot uint32) {
+	at, _ := e.findWaitlistEntry(m, slot)
+	e.waitlist = slices.Insert(e.waitlist, at, slot)
+}
+
+// waitlistRank returns how many waitlist entries are ahead of the entry in the given table slot, or 0 if slot is 0.
+func (e *event) waitlistRank(m *Machine, slot uint32) uint32 {
+	if slot == 0 {
+		return 0
+	}
+	at, _ := e.findWaitlistEntry(m, slot)
+	return uint32(at)
+}
+
+// isOffer reports whether a hold was created to offer seats to someone on the waitlist.
+func isOffer(id holdfast.HoldID) bool { return [6]byte(id[:6]) == offerPrefix || id.IsMailedOffer() }
+
+// offerPrefix begins the ID of each hold that offers seats to the waitlist, unless the offer is emailed: see offerID.
+var offerPrefix = [6]byte{0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF}

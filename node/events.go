@@ -1,0 +1,104 @@
+package node
+
+import (
+	"context"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/directory"
+	"github.com/holdfast-db/holdfast/internal/timezone"
+)
+
+// This file has the leader's tasks for events: it creates those that the directory has assigned to its shard, and
+// follows changes of time zone rules.
+
+// createAssignedEvents creates any event that the directory (shard 0) has assigned to this shard but that does not
+// exist here yet. The client that requested the event may be creating it too, which is harmless because the command is
+// idempotent.
+func (g *group) createAssignedEvents(ctx context.Context) {
+	dir, assigned := g.directoryGroup(), []directory.Assignment(nil)
+	if g.shard == holdfast.Directory || dir == nil {
+		return
+	}
+	if _, err := dir.applier.withMachine(func(m machine) { assigned = m.(directoryMachine).Assignments() }); err != nil {
+		return
+	}
+	for ; g.tasks.assignmentsDone < len(assigned); g.tasks.assignmentsDone++ {
+		a := assigned[g.tasks.assignmentsDone]
+		if a.Shard != g.shard || a.MoveCount > 0 || a.Spec.Status == eventspec.StatusDeleted {
+			continue
+		}
+		found, clock := false, holdfast.Clock(0)
+		if _, err := g.applier.withMachine(func(m machine) {
+			_, found = m.(salesMachine).Event(a.Event)
+			found = found || movedError(m, a.Event) != nil
+			clock = m.Clock()
+		}); err != nil {
+			return
+		}
+		if found {
+			continue
+		}
+		if err := g.createEvent(ctx, a, clock); err != nil {
+			g.log.Warn("could not create an assigned event yet", "shard", uint32(g.shard), "event", a.Event.String(), "error", err)
+			return
+		}
+	}
+}
+
+func (g *group) createEvent(ctx context.Context, a directory.Assignment, clock holdfast.Clock) error {
+	c := command.PutEvent{Spec: *a.Spec}
+	c.ID, c.Event = newCommandID(clock).ForShard(g.shard), a.Event
+	reply := make(chan Reply, 1)
+	err := g.submit(Batch{Shard: g.shard, Commands: command.Append(nil, &c), Count: 1, Done: func(r Reply) { reply <- r }})
+	if err != nil {
+		return err
+	}
+	select {
+	case r := <-reply:
+		if r.Err != nil {
+			return r.Err
+		}
+		var result command.Result
+		if _, err := command.DecodeResult(r.Results, &result); err != nil {
+			return err
+		}
+		// EventChanged and EventConflict are not errors here: another caller created the event first, and may have
+		// changed it since.
+		if o := result.Outcome; o != holdfast.OK && o != holdfast.EventChanged && o != holdfast.EventConflict {
+			return o
+		}
+		g.log.Info("created the event", "shard", uint32(g.shard), "event", a.Event.String(), "name", a.Spec.Name)
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// applyTimeZoneChanges handles changes to time zone rules, such as a new date for daylight saving time. Events are
+// scheduled in local time, but run on the Unix times computed from it. This method recomputes those, so that a sale
+// still opens at the announced local time. It runs once a minute, so a failed update is retried.
+func (g *group) applyTimeZoneChanges(now time.Duration) {
+	if g.shard == holdfast.Directory || now < g.tasks.nextTimeZoneCheck {
+		return
+	}
+	g.tasks.nextTimeZoneCheck = now + time.Minute
+	var events []view.Event
+	var clock holdfast.Clock
+	if _, err := g.applier.withMachine(func(m machine) { events, clock = m.(salesMachine).Specs(), m.Clock() }); err != nil {
+		return
+	}
+	for _, e := range events {
+		updatedSpec, changedFields := timezone.Recompute(&e.Spec, g.clock.Now())
+		if len(changedFields) == 0 {
+			continue
+		}
+		c := command.PutEvent{Header: command.Header{ID: newCommandID(clock), Event: e.ID}, ExpectedVersion: e.Version, Spec: updatedSpec}
+		err := g.submit(Batch{Shard: g.shard, Commands: command.Append(nil, &c), Count: 1, Done: func(Reply) {}})
+		g.log.Warn("moving times of an event, because the rules of its time zone have changed", "event", e.ID.String(),
+			"fields", changedFields, "release", updatedSpec.TimeZone.Release, "error", err)
+	}
+}

@@ -1,0 +1,43 @@
+package node
+
+import (
+	"errors"
+	"fmt"
+	"net"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/holdfast-db/holdfast/internal/personkeys"
+)
+
+// pollsPerKeySync sets how often members exchange the encryption keys of personal data, which Raft does not replicate:
+// once per this many Timing.PeerPoll intervals.
+const pollsPerKeySync = 5
+
+// PersonKeys returns this member's store of encryption keys for buyers' personal data.
+func (n *Node) PersonKeys() *personkeys.Store { return n.personKeys }
+
+// keySyncMembers returns the reachable members with which this node can exchange the encryption keys of personal data.
+func (n *Node) keySyncMembers() (members []personkeys.Member) {
+	self := n.storage.Identity()
+	for _, peer := range n.peers.All() {
+		if peer.Reachable(n.cfg.Timing.PeerPoll) && peer.ID != self.ID && peer.Cluster != "" && peer.Cluster == self.Cluster {
+			members = append(members, personkeys.Member{ID: peer.ID, Dial: func() (net.Conn, error) { return n.mux.DialKeySync(peer.ID, peer.Address) }})
+		}
+	}
+	return members
+}
+
+// serveKeySync answers another member's request to exchange the encryption keys of personal data, and closes the
+// connection.
+func (n *Node) serveKeySync(conn net.Conn, peerID string) error {
+	defer conn.Close()
+	peers, cluster := n.peerTable(), n.storage.Identity().Cluster
+	if peers == nil || cluster == "" {
+		return errors.New("the node is starting")
+	}
+	if peer, ok := peers.ByID(raft.ServerID(peerID)); !ok || peer.Cluster != cluster {
+		return fmt.Errorf("%q is not a known member of this cluster", peerID)
+	}
+	return n.personKeys.ServeSync(conn)
+}
