@@ -11,7 +11,6 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
 	"github.com/holdfast-db/holdfast/internal/frontend/page"
 	"github.com/holdfast-db/holdfast/internal/payment"
@@ -324,38 +323,4 @@ func (s *Server) payView(returnURL string, currency holdfast.Currency) page.Pay 
 		pay.Methods = append(pay.Methods, page.SandboxMethod{ID: card.ID, Text: card.Text})
 	}
 	return pay
-}
-
-// priceTypeField returns the name of the form field in which the buyer picks a seat's price type, such as "child".
-func priceTypeField(seat holdfast.SeatIndex) string {
-	return "type-" + strconv.FormatUint(uint64(seat), 10)
-}
-
-// changePriceTypes applies the price types chosen in the checkout form to the hold, if they have changed.
-func (p *pageRequest) changePriceTypes(h holdfast.Hold) (_ holdfast.Hold, changed bool, err error) {
-	var seats []command.SeatPriceType
-	for i, seat := range h.Seats {
-		kind, err := strconv.ParseUint(p.PostFormValue(priceTypeField(seat)), 10, 8)
-		if err == nil && holdfast.PriceTypeIndex(kind) != h.Prices[i].Type {
-			seats = append(seats, command.SeatPriceType{Seat: seat, Type: holdfast.PriceTypeIndex(kind)})
-		}
-	}
-	if len(seats) == 0 {
-		return h, false, nil
-	}
-	next, err := p.s.checkout.SetPriceTypes(p.Context(), client.HoldRef{Event: p.event.Ref, Buyer: h.Buyer, Hold: h.ID}, seats)
-	if err != nil {
-		return h, false, err
-	}
-	return next, true, nil
-}
-
-// withPriceTypeChoices fills in Choices for each seat that has more than one price type, and returns the seats.
-func (p *pageRequest) withPriceTypeChoices(seats []page.Seat) []page.Seat {
-	for i := range seats {
-		if types := p.priceTypes(p.view.Event.Layout.Tier(seats[i].Index), seats); len(types) > 1 {
-			seats[i].Choices = types
-		}
-	}
-	return seats
 }

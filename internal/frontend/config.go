@@ -5,15 +5,10 @@ import (
 	"context"
 	"crypto/ed25519"
 	"crypto/tls"
-	"crypto/x509"
-	"encoding/pem"
-	"errors"
-	"fmt"
 	"log/slog"
 	"net"
 	"net/netip"
 	"net/url"
-	"os"
 	"strings"
 	"time"
 
@@ -24,8 +19,6 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/page"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
-	"github.com/holdfast-db/holdfast/internal/frontend/yamlfile"
-	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/tracing"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
@@ -237,137 +230,3 @@ const (
 	writeTimeout      = 30 * time.Second // streams extend their own write deadline
 	idleTimeout       = 75 * time.Second
 )
-
-// settingsFile is the schema of the settings file, which configures outside services and limits. The file contains no
-// secrets, only the paths of the files in which they are stored.
-type settingsFile struct {
-	OIDC *struct {
-		Issuer     string `yaml:"issuer"`
-		ClientID   string `yaml:"client_id"`
-		SecretFile string `yaml:"client_secret_file"`
-	} `yaml:"oidc"`
-	Shops []struct {
-		Issuer      string `yaml:"issuer"`
-		Ed25519File string `yaml:"ed25519_file"` // path of a PEM-encoded public key
-		HMACFile    string `yaml:"hmac_file"`
-	} `yaml:"shops"`
-	Captcha *struct {
-		VerifyURL  string `yaml:"verify_url"`
-		SecretFile string `yaml:"secret_file"`
-		SiteKey    string `yaml:"site_key"`
-		Script     string `yaml:"script"`
-		Class      string `yaml:"class"`
-	} `yaml:"captcha"`
-	DrandRelays []string `yaml:"drand_relays"`
-	Theme       struct {
-		Name    string            `yaml:"name"`
-		LogoURL string            `yaml:"logo_url"`
-		Fonts   string            `yaml:"fonts"`
-		Footer  string            `yaml:"footer"`
-		Light   map[string]string `yaml:"light"`
-		Dark    map[string]string `yaml:"dark"`
-	} `yaml:"theme"`
-	Language string `yaml:"language"`
-	Limits   struct {
-		Limits      `yaml:",inline"`
-		AddressPays float64 `yaml:"address_pays_per_hour"` // the earlier name of address_failed_payments_per_hour
-	} `yaml:"limits"`
-}
-
-// settingsBytesMax bounds the size of the settings file.
-const settingsBytesMax = 1 << 20
-
-// ReadSettings reads a settings file into the configuration. Unknown fields are errors.
-func (c *Config) ReadSettings(path string) error {
-	fail := func(err error) error {
-		return &holdfast.Error{Kind: holdfast.Invalid, Op: "read settings", Field: "settings", Message: path, Err: err}
-	}
-	var s settingsFile
-	if err := yamlfile.Read(path, settingsBytesMax, &s); err != nil {
-		return fail(err)
-	}
-	if err := c.readSecrets(&s); err != nil {
-		return fail(err)
-	}
-	c.DrandRelays = s.DrandRelays
-	c.Theme = page.Theme{Name: s.Theme.Name, LogoURL: s.Theme.LogoURL, Fonts: s.Theme.Fonts, Footer: s.Theme.Footer}
-	if err := cmp.Or(setColours(&c.Theme.Light, s.Theme.Light), setColours(&c.Theme.Dark, s.Theme.Dark)); err != nil {
-		return fail(err)
-	}
-	if c.Locale = locale.Find(cmp.Or(s.Language, locale.English.Tag)); c.Locale == nil {
-		return fail(fmt.Errorf("language: %q is not a language of the pages", s.Language))
-	}
-	c.Limits = s.Limits.Limits
-	c.Limits.AddressFailedPaymentsPerHour = cmp.Or(c.Limits.AddressFailedPaymentsPerHour, s.Limits.AddressPays)
-	return nil
-}
-
-// readSecrets loads the secret and key files named in the settings, and configures the services that use them.
-func (c *Config) readSecrets(s *settingsFile) error {
-	if s.OIDC != nil {
-		secret, err := payment.ReadSecret(s.OIDC.SecretFile, "HOLDFAST_OIDC_SECRET")
-		if err != nil {
-			return fmt.Errorf("oidc: %w", err)
-		}
-		c.OIDC = &OIDCConfig{Issuer: s.OIDC.Issuer, ClientID: s.OIDC.ClientID, ClientSecret: secret.Reveal()}
-	}
-	if s.Captcha != nil {
-		secret, err := payment.ReadSecret(s.Captcha.SecretFile, "HOLDFAST_CAPTCHA_SECRET")
-		if err != nil {
-			return fmt.Errorf("captcha: %w", err)
-		}
-		c.Captcha = &queue.Captcha{VerifyURL: s.Captcha.VerifyURL, Secret: secret.Reveal(), SiteKey: s.Captcha.SiteKey, ScriptURL: s.Captcha.Script, CSSClass: s.Captcha.Class}
-	}
-	for i, shop := range s.Shops {
-		shopConfig := ShopConfig{Issuer: shop.Issuer}
-		var err error
-		switch {
-		case shop.Ed25519File != "" && shop.HMACFile == "":
-			shopConfig.Ed25519, err = readPublicKey(shop.Ed25519File)
-		case shop.HMACFile != "" && shop.Ed25519File == "":
-			var secret payment.Secret
-			secret, err = payment.ReadSecret(shop.HMACFile, "")
-			shopConfig.HMAC = []byte(secret.Reveal())
-		default:
-			err = errors.New("give either ed25519_file or hmac_file")
-		}
-		if err != nil {
-			return fmt.Errorf("shops[%d]: %w", i, err)
-		}
-		c.Shops = append(c.Shops, shopConfig)
-	}
-	return nil
-}
-
-func readPublicKey(path string) (ed25519.PublicKey, error) {
-	raw, err := os.ReadFile(path)
-	if err != nil {
-		return nil, err
-	}
-	block, _ := pem.Decode(raw)
-	if block == nil {
-		return nil, fmt.Errorf("%s: not a PEM file", path)
-	}
-	key, err := x509.ParsePKIXPublicKey(block.Bytes)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
-	}
-	public, ok := key.(ed25519.PublicKey)
-	if !ok {
-		return nil, fmt.Errorf("%s: not an Ed25519 key", path)
-	}
-	return public, nil
-}
-
-// setColours sets the colours of a palette by their names.
-func setColours(p *page.Palette, colours map[string]string) error {
-	fields := map[string]*string{"page": &p.Page, "surface": &p.Surface, "text": &p.Text, "muted": &p.Muted, "border": &p.Border, "accent": &p.Accent,
-		"on_accent": &p.OnAccent, "good": &p.Good, "warn": &p.Warn, "bad": &p.Bad}
-	for name, colour := range colours {
-		if fields[name] == nil {
-			return fmt.Errorf("theme: there is no colour %q", strings.TrimSpace(name))
-		}
-		*fields[name] = colour
-	}
-	return nil
-}

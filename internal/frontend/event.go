@@ -2,16 +2,12 @@ package frontend
 
 import (
 	"crypto/sha256"
-	_ "embed"
 	"encoding/hex"
 	"encoding/json"
-	"fmt"
 	"net/http"
 	"strconv"
 	"strings"
 	"time"
-
-	"go.yaml.in/yaml/v3"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -209,43 +205,4 @@ func (r *request) cacheable(etag string, body *httpcache.Body) error {
 		}
 	}
 	return r.bytes(http.StatusOK, "application/json", encoded)
-}
-
-type keysResponse struct {
-	Keys []keyResponse `json:"keys"`
-}
-
-// keyResponse is a public key with which a frontend signs queue tokens.
-type keyResponse struct {
-	ID          string `json:"id"`
-	Frontend    string `json:"frontend"`
-	Public      string `json:"public"` // Ed25519, base64url
-	NotBeforeMs int64  `json:"not_before_ms"`
-	NotAfterMs  int64  `json:"not_after_ms"`
-}
-
-func (s *Server) publicKeys(r *request) error {
-	out := keysResponse{Keys: []keyResponse{}}
-	for _, key := range s.signingKeys.PublicKeys() {
-		out.Keys = append(out.Keys, keyResponse{ID: key.ID().String(), Frontend: key.Frontend, Public: b64.EncodeToString(key.Public[:]), NotBeforeMs: key.NotBeforeMs, NotAfterMs: key.NotAfterMs})
-	}
-	r.w.Header().Set("Cache-Control", "public, max-age=60")
-	return r.json(http.StatusOK, out)
-}
-
-//go:embed openapi.yaml
-var openAPIYAML []byte
-
-// readOpenAPI returns openapi.yaml converted to JSON.
-func readOpenAPI() ([]byte, error) {
-	var doc map[string]any
-	if err := yaml.Unmarshal(openAPIYAML, &doc); err != nil {
-		return nil, fmt.Errorf("openapi.yaml: %w", err)
-	}
-	return json.Marshal(doc)
-}
-
-func (s *Server) openAPI(r *request) error {
-	r.w.Header().Set("Cache-Control", "public, max-age=300")
-	return r.bytes(http.StatusOK, "application/json", s.openAPIJSON)
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"maps"
 	"net/http"
 	"slices"
@@ -405,45 +404,4 @@ func (s *Server) release(ctx context.Context, ref client.HoldRef) error {
 		s.holds.End(ref.Hold)
 	}
 	return err
-}
-
-// priceTypesRequest assigns a price type, such as "child", to seats of a hold.
-type priceTypesRequest struct {
-	Seats []seatPriceTypeRequest `json:"seats"`
-}
-
-type seatPriceTypeRequest struct {
-	Index     holdfast.SeatIndex `json:"index"`
-	PriceType string             `json:"price_type"` // the name of a price type
-}
-
-func (s *Server) setPriceTypes(r *request, ref client.HoldRef) error {
-	var body priceTypesRequest
-	if err := r.readJSON(&body); err != nil {
-		return err
-	}
-	seats, err := body.seats(r.event.Spec().Prices.Types)
-	if err != nil {
-		return err
-	}
-	hold, err := s.checkout.SetPriceTypes(r.Context(), ref, seats)
-	if err != nil {
-		return err
-	}
-	return r.json(http.StatusOK, s.holdResponse(r.event.Settings(), hold))
-}
-
-// seats validates the request, and replaces the name of each seat's price type with that type's index in types.
-func (body *priceTypesRequest) seats(types []eventspec.PriceType) (seats []command.SeatPriceType, err error) {
-	if len(body.Seats) == 0 || len(body.Seats) > holdfast.UnitsPerHoldMax {
-		return nil, apierror.Invalid("seats", "%d, 1 to %d", len(body.Seats), holdfast.UnitsPerHoldMax)
-	}
-	for i, seat := range body.Seats {
-		at := slices.IndexFunc(types, func(t eventspec.PriceType) bool { return t.Name == seat.PriceType })
-		if at < 0 {
-			return nil, apierror.Invalid(fmt.Sprintf("seats[%d].price_type", i), "there is no price type %q", seat.PriceType)
-		}
-		seats = append(seats, command.SeatPriceType{Seat: seat.Index, Type: holdfast.PriceTypeIndex(at)})
-	}
-	return seats, nil
 }

@@ -1,8 +1,6 @@
 package frontend
 
 import (
-	"crypto/aes"
-	"crypto/cipher"
 	"crypto/hmac"
 	"crypto/rand"
 	"crypto/sha256"
@@ -10,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"net/mail"
 	"strconv"
 	"strings"
 	"time"
@@ -20,7 +17,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcache"
-	"github.com/holdfast-db/holdfast/internal/frontend/locale"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
@@ -221,20 +217,6 @@ func (s *Server) buyerKey(r *request) (holdfast.QueueKey, error) {
 	return entry.token.Key, s.verifyToken(r, &entry)
 }
 
-// csrf returns the CSRF token for a browser's forms. Other sites cannot read the token.
-func (s *Server) csrf(v *visitor) string {
-	return b64.EncodeToString(s.cookieKeys().Append(nil, []byte("csrf"), v.secret[:]))
-}
-
-// checkCSRF returns an error unless the submitted form's CSRF token was issued to this browser.
-func (s *Server) checkCSRF(r *request) error {
-	code, err := b64.DecodeString(r.PostFormValue("csrf"))
-	if err != nil || !r.visitor.hasSecret || !s.cookieKeys().Valid(code, []byte("csrf"), r.visitor.secret[:]) {
-		return errFormForged
-	}
-	return nil
-}
-
 // queueEntry is a visitor's entry in the waiting room of the request's event.
 type queueEntry struct {
 	token       queue.Token
@@ -309,47 +291,3 @@ const (
 	mailSenders  = 4 // number of goroutines that send these mails
 	mailTimeout  = 20 * time.Second
 )
-
-// encryptAddress encrypts a mail address for storage in a link or cookie. Only decryptAddress with the same account can
-// decrypt it.
-func (s *Server) encryptAddress(a account, address string) string {
-	aead := addressCipher(s.cfg.Secret.keys(forAddresses, 0)[0])
-	return b64.EncodeToString(aead.Seal(nil, nil, []byte(address), a.hash[:]))
-}
-
-func (s *Server) decryptAddress(a account, text string) (string, bool) {
-	raw, err := b64.DecodeString(text)
-	for _, key := range s.cfg.Secret.keys(forAddresses, 0) {
-		aead := addressCipher(key)
-		if err != nil || len(raw) > mailAddressMax+aead.Overhead() {
-			return "", false
-		}
-		if address, err := aead.Open(nil, nil, raw, a.hash[:]); err == nil {
-			return string(address), true
-		}
-	}
-	return "", false
-}
-
-func addressCipher(key []byte) cipher.AEAD {
-	block, err := aes.NewCipher(key)
-	if err != nil {
-		panic("frontend: AES refuses a key of 32 bytes: " + err.Error())
-	}
-	aead, err := cipher.NewGCMWithRandomNonce(block)
-	if err != nil {
-		panic("frontend: GCM refuses AES: " + err.Error())
-	}
-	return aead
-}
-
-// mailAddressMax is the longest mail address, in bytes.
-const mailAddressMax = 254
-
-func parseAddress(text string) (string, error) {
-	parsed, err := mail.ParseAddress(text)
-	if err != nil || len(parsed.Address) > mailAddressMax || strings.ContainsAny(parsed.Address, "\r\n") {
-		return "", apierror.Invalid("mail", "%s", locale.Message("this is not a mail address"))
-	}
-	return parsed.Address, nil
-}

@@ -2,17 +2,14 @@ package frontend
 
 import (
 	"context"
-	"fmt"
 	"net/url"
 	"strings"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcache"
-	"github.com/holdfast-db/holdfast/internal/frontend/locale"
 	"github.com/holdfast-db/holdfast/internal/frontend/page"
 )
 
@@ -122,67 +119,3 @@ const (
 	// the mail and it may stay in a mailbox for years. If you change it, also change the text on the request page.
 	foundLinkLife = time.Hour
 )
-
-// canFindOrders reports whether this shop can mail links to orders.
-func (s *Server) canFindOrders() bool { return s.cfg.Mail != nil && s.cfg.Persons != nil }
-
-// requestOrderLinks queues a search for the orders of a mail address. Links to the orders found are then mailed to that
-// address. The search reads the orders of all events, so it runs in the background, for one address at a time.
-func (s *Server) requestOrderLinks(address string, l *locale.Locale) error {
-	if !s.canFindOrders() {
-		return apierror.NotFound("way to find orders: this shop sends no mail")
-	}
-	if wait, ok := s.perMailbox.Take(s.cfg.Secret.contactHash(address)); !ok {
-		return &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: wait, Message: "a mail was just sent to this address; check your inbox"}
-	}
-	select {
-	case s.orderSearches <- orderSearch{address, l}:
-		return nil
-	default:
-		return &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: time.Minute, Message: "many people are looking for their orders right now; try again in a minute"}
-	}
-}
-
-// runOrderSearches processes the queued "find my orders" requests until the server closes.
-func (s *Server) runOrderSearches() {
-	for {
-		select {
-		case <-s.ctx.Done():
-			return
-		case search := <-s.orderSearches:
-			if err := s.mailOrderLinks(search); err != nil {
-				s.log.Warn("the orders of a mail address could not be found", "err", err)
-			}
-		}
-	}
-}
-
-func (s *Server) mailOrderLinks(search orderSearch) error {
-	ctx, cancel := context.WithTimeout(s.ctx, orderSearchTimeout)
-	defer cancel()
-	events, err := s.events.List(ctx)
-	if err != nil {
-		return err
-	}
-	var links []string
-	for _, e := range events {
-		contact := s.checkout.MailHash(e.ID, search.address)
-		if contact == (holdfast.MailHash{}) {
-			continue // a zero mail hash would match all orders without an address
-		}
-		for order, err := range s.cfg.Client.OrdersOf(ctx, e.EventRef, contact, client.AllowStale()) {
-			if err != nil {
-				return err
-			}
-			if len(links) < foundLinksMax {
-				token := s.cfg.Secret.orderTokenUntil(e.ID, order.ID, order.TicketVersion, s.now().Add(foundLinkLife))
-				links = append(links, fmt.Sprintf("%s\n%s", e.Title, s.cfg.PublicURL+orderPath(e.ID, order.ID, token)))
-			}
-		}
-	}
-	if len(links) == 0 {
-		return nil
-	}
-	return s.cfg.Mail.Send(ctx, search.address, search.locale.Text("Your orders"),
-		search.locale.Text("You asked for your orders. These links work for one hour:")+"\n\n"+strings.Join(links, "\n\n")+"\n")
-}

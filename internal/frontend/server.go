@@ -10,7 +10,7 @@
 //	enter  the first poll during the turn starts a session: time to choose seats   queueentry.go
 //	hold   the shard reserves the seats for the visitor                            hold.go
 //	pay    the shard records a payment attempt; the provider creates the payment   checkout.go, package checkout
-//	order  a link in the receipt opens the order and its tickets                   order.go
+//	order  a link in the receipt opens the order and its tickets                   order.go, tickets.go
 //
 // These files serve the JSON API. openapi.yaml describes it, and a test compares that description with the handlers.
 // The files named *pages.go serve the same steps as HTML.
@@ -20,7 +20,7 @@
 // routes.go lists all routes with their priorities. Under load, package overload refuses new visitors first, then
 // polls, and buyers last. limits.go has the rate limits per IP address. Before a handler runs, Server.serve reads the
 // visitor's credentials (request.go) and finds the event in the cache. The handler reads the body, calls the cluster,
-// and writes the response. If it returns an error, response.go translates that to an HTTP status and a message, which
+// and writes the response. If it returns an error, errors.go translates that to an HTTP status and a message, which
 // says what happened to the visitor's seats and when to retry.
 //
 // # Two roles

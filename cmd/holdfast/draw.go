@@ -1,0 +1,179 @@
+package main
+
+import (
+	"context"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/internal/cli"
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+func (a *app) queueDraw() *cobra.Command {
+	return &cobra.Command{
+		Use:   "draw EVENT",
+		Short: "Draw the order of a queue without a draw time in its event file",
+		Long: `Draw the order of a queue without a draw time in its event file. All buyers who have joined take part. When the event
+file has a draw time, the draw happens by itself. When it has a random beacon, a frontend submits the beacon's value, and
+this command works only after the fallback time.`,
+		Example: "  holdfast queue draw harbour-arena-last-night",
+		Args:    cobra.ExactArgs(1),
+		RunE: a.changeQueue(func(cmd *cobra.Command, c *client.Client, e holdfast.EventRef, _ []string) error {
+			return c.Draw(cmd.Context(), e, holdfast.BeaconRound{})
+		}),
+	}
+}
+
+func (a *app) queueRecord() *cobra.Command {
+	var file string
+	c := &cobra.Command{
+		Use:   "record EVENT",
+		Short: "Save the public record of a draw as JSON",
+		Long: `Save the public record of a draw as JSON: the commitment, the entries and the seed. With it anyone can recompute the order
+without access to the cluster, with "queue verify-draw" or on the event's page.`,
+		Example: `  holdfast queue record harbour-arena-last-night > draw.json
+  holdfast queue record evt_1 --file draw.json`,
+		Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			record, err := a.drawRecord(cmd.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			text, err := json.MarshalIndent(record, "", "  ")
+			if err != nil {
+				return err
+			}
+			text = append(text, '\n')
+			if file != "" {
+				return os.WriteFile(file, text, 0o644)
+			}
+			_, err = a.Out.Write(text)
+			return err
+		},
+	}
+	c.Flags().StringVar(&file, "file", "", "file to write; default: standard output")
+	return c
+}
+
+func (a *app) drawRecord(ctx context.Context, event string) (*draw.Record, error) {
+	c, err := a.Connect()
+	if err != nil {
+		return nil, err
+	}
+	return c.DrawRecord(ctx, cli.ParseEventRef(event))
+}
+
+// recordFileBytesMax limits the size of the file that "queue verify-draw" reads. The file lists the batches in which
+// visitors joined the queue, so the limit allows 256 bytes per batch, plus 1 MiB.
+const recordFileBytesMax = holdfast.JoinBatchesMax*256 + 1<<20
+
+func (a *app) queueVerifyDraw() *cobra.Command {
+	return &cobra.Command{
+		Use:   "verify-draw EVENT|FILE",
+		Short: "Recompute a draw from its public record",
+		Long: `Recompute a draw from its public record, which proves that the result was not chosen. It checks the secret against the
+commitment from before the first buyer joined, the list of entries, the signature of the random beacon, and the seed that
+follows from them. With a saved record as FILE no cluster is needed. Exit code 3: the draw is not valid.
+
+Without a random beacon, someone who knew the secret could have influenced the result by joining last. The record does not
+prove that each person had only one entry; that depends on the event's identity rule.`,
+		Example: `  holdfast queue verify-draw harbour-arena-last-night
+  holdfast queue verify-draw draw.json`,
+		Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			record, err := readRecord(args[0])
+			if errors.Is(err, os.ErrNotExist) {
+				record, err = a.drawRecord(cmd.Context(), args[0])
+			}
+			if err != nil {
+				return err
+			}
+			out := newDrawOutput(record)
+			return a.PrintCheck(out, out.Valid, "the draw is not valid: %s", out.Error)
+		},
+	}
+}
+
+// readRecord reads the public record of a draw from a file. The error matches os.ErrNotExist if the file does not
+// exist.
+func readRecord(name string) (*draw.Record, error) {
+	f, err := os.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	text, err := io.ReadAll(io.LimitReader(f, recordFileBytesMax+1))
+	if err == nil && len(text) > recordFileBytesMax {
+		err = fmt.Errorf("it has more than %d bytes", recordFileBytesMax)
+	}
+	record := &draw.Record{}
+	if err == nil {
+		err = json.Unmarshal(text, record)
+	}
+	if err != nil {
+		return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "draw record", Message: name + " is not the record of a draw", Err: err}
+	}
+	return record, nil
+}
+
+type drawOutput struct {
+	Event        string `json:"event"`
+	Valid        bool   `json:"valid"`
+	Error        string `json:"error,omitempty"`
+	DrawnEntries uint32 `json:"drawn_entries"`
+	Batches      int    `json:"headers"`
+	Commitment   string `json:"commitment"`
+	Chain        string `json:"chain"`
+	Seed         string `json:"seed,omitempty"`
+	Beacon       string `json:"beacon"`
+	Round        uint64 `json:"round,omitempty"`
+}
+
+func newDrawOutput(r *draw.Record) drawOutput {
+	out := drawOutput{Event: r.Event.String(), DrawnEntries: r.Participants, Batches: len(r.Batches), Commitment: hex.EncodeToString(r.Commitment[:]),
+		Chain: hex.EncodeToString(r.Chain[:]), Beacon: "none: the result depends on the operator not having joined last with a chosen key"}
+	if r.Drawn {
+		out.Seed = hex.EncodeToString(r.Seed[:])
+	}
+	switch r.Beacon.Kind {
+	case holdfast.BeaconQuicknet:
+		out.Beacon = "drand quicknet"
+	case holdfast.BeaconChain:
+		out.Beacon = "chain of Ed25519 signatures"
+	}
+	if r.Fallback {
+		out.Beacon += ", not used: its value did not arrive in time"
+	}
+	if r.Round != nil {
+		out.Round = r.Round.Round
+	}
+	if err := draw.Verify(r); err != nil {
+		out.Error = err.Error()
+	}
+	out.Valid = out.Error == ""
+	return out
+}
+
+func (o drawOutput) Table(w io.Writer) {
+	result := "the draw is valid"
+	if !o.Valid {
+		result = "INVALID: " + o.Error
+	}
+	console.Row(w, o.Event, result)
+	console.Row(w, "took part", fmt.Sprintf("%d entries in %d join batches", o.DrawnEntries, o.Batches))
+	console.Row(w, "commitment", o.Commitment)
+	console.Row(w, "headers", o.Chain)
+	if o.Seed != "" {
+		console.Row(w, "seed", o.Seed)
+	}
+	console.Row(w, "beacon", o.Beacon)
+}

@@ -1,0 +1,42 @@
+package frontend
+
+import (
+	"net/http"
+	"slices"
+)
+
+// allowOrigin sets the CORS headers if the request comes from one of Config.Origins, and reports whether it does. Pages
+// of those origins authenticate with the Authorization header, not with cookies.
+func (s *Server) allowOrigin(h http.Header, r *http.Request) (allowed bool) {
+	h.Add("Vary", "Origin")
+	origin := r.Header.Get("Origin")
+	if origin == "" || !slices.Contains(s.cfg.Origins, origin) {
+		return false
+	}
+	h.Set("Access-Control-Allow-Origin", origin)
+	h.Set("Access-Control-Expose-Headers", "ETag, Retry-After")
+	return true
+}
+
+func (s *Server) preflight(w http.ResponseWriter, r *http.Request) {
+	h := w.Header()
+	if s.allowOrigin(h, r) {
+		h.Set("Access-Control-Allow-Methods", "GET, POST, PATCH, DELETE")
+		h.Set("Access-Control-Allow-Headers", "Authorization, Content-Type, Idempotency-Key, If-None-Match, Last-Event-ID, Traceparent")
+		h.Set("Access-Control-Max-Age", "7200")
+	}
+	w.WriteHeader(http.StatusNoContent)
+}
+
+var crossOrigin = http.NewCrossOriginProtection()
+
+// checkOrigin refuses requests that another site triggers in the visitor's browser (CSRF). It relies on the origin
+// headers that browsers send; other clients omit them, but are not vulnerable to CSRF. Requests from Config.Origins are
+// accepted if they have no cookies.
+func (s *Server) checkOrigin(r *request) error {
+	configured := slices.Contains(s.cfg.Origins, r.Header.Get("Origin")) && len(r.Cookies()) == 0
+	if r.Pattern != "POST /webhooks/stripe" && !configured && crossOrigin.Check(r.Request) != nil {
+		return errOrigin
+	}
+	return nil
+}

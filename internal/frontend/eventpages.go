@@ -1,0 +1,171 @@
+package frontend
+
+import (
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
+	"github.com/holdfast-db/holdfast/internal/frontend/eventcache"
+	"github.com/holdfast-db/holdfast/internal/frontend/eventinfo"
+	"github.com/holdfast-db/holdfast/internal/frontend/page"
+)
+
+// This file serves the list of events, and an event's page.
+
+// listedEventsMax is the maximum number of events on the page that lists them. The limit exists because the frontend
+// must subscribe to the changes of every listed event.
+const listedEventsMax = 50
+
+func (s *Server) listPage(p *pageRequest) error {
+	shows, err := p.shows()
+	if err != nil {
+		return err
+	}
+	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.List(w, page.ListView{Frame: p.frame, Shows: shows}) })
+}
+
+// The shows method returns all published events that are not over. Events that are different dates of the same show are
+// grouped together.
+func (p *pageRequest) shows() ([]page.ListedShow, error) {
+	list, err := p.s.events.List(p.Context())
+	if err != nil {
+		return nil, err
+	}
+	var events []*eventcache.View
+	for _, e := range list {
+		if !e.Published || len(events) == listedEventsMax {
+			continue
+		}
+		event, err := p.s.events.Get(p.Context(), e.Name)
+		if err != nil {
+			continue // skip events that are being created or do not fit in the cache
+		}
+		if view := event.Summary(p.s.now()); !eventinfo.IsOver(&view.Event.Spec, p.s.now()) {
+			events = append(events, &view)
+		}
+	}
+	var shows []page.ListedShow
+	for _, dates := range eventinfo.GroupByShow(events, func(v *eventcache.View) *eventspec.Spec { return &v.Event.Spec }) {
+		listed := page.ListedShow{EventHead: p.eventHeadOf(&dates[0].Event.Spec)}
+		for _, v := range dates {
+			date := page.ListedEvent{EventHead: p.eventHeadOf(&v.Event.Spec), Sale: saleOf(v, p.s.now())}
+			for i, tier := range v.Event.Spec.Tiers {
+				price, first := v.Event.FullPrice(holdfast.TierIndex(i), 0), date.From.Currency == ""
+				if !tier.Extra && !tier.Removed && (first || price.AmountMinor < date.From.AmountMinor) {
+					date.From = price
+				}
+			}
+			if listed.Dates = append(listed.Dates, date); date.Where != listed.Where {
+				listed.Where = ""
+			}
+		}
+		shows = append(shows, listed)
+	}
+	return shows, nil
+}
+
+// otherDates returns the other events that are performances of the same show as this event.
+func (p *pageRequest) otherDates() (dates []page.ListedEvent) {
+	if p.view.Event.Spec.Details.Show == "" {
+		return nil
+	}
+	shows, _ := p.shows() // on error, render the page without the other dates
+	isThis := func(e page.ListedEvent) bool { return e.Name == p.event.Ref.Name }
+	for _, s := range shows {
+		if slices.ContainsFunc(s.Dates, isThis) {
+			return slices.DeleteFunc(s.Dates, isThis)
+		}
+	}
+	return nil
+}
+
+func (s *Server) eventPage(r *request) error {
+	if isNewcomer(r) && r.event.ArrivalSpike.Record(s.now()) {
+		r.w.Header().Set("Vary", "Cookie, Accept-Language")
+		return s.sharedPage(r, "", s.locale(r), (*pageRequest).writeEvent)
+	}
+	p := s.pageRequest(r)
+	return p.write(http.StatusOK, p.writeEvent)
+}
+
+// isNewcomer reports whether the request can be answered with the shared, cached copy of the event page. The visitor
+// must have none of this site's cookies, and the event must have a queue that can be joined without an email address or
+// an access code.
+func isNewcomer(r *request) bool {
+	rules, query := &r.event.Spec().Queue, r.URL.Query()
+	return rules.Enabled && rules.Identity != eventspec.ByLink && audience(r.event) != eventspec.ForCodes &&
+		!strings.Contains(r.Header.Get("Cookie"), "hf_") && !query.Has(languageField) && !query.Has("back")
+}
+
+func (p *pageRequest) writeEvent(w io.Writer) error {
+	spec := &p.view.Event.Spec
+	d := &spec.Details
+	v := page.EventView{Ends: eventinfo.TimeOfDay(d.Ends, spec), Performers: d.Performers, ContactName: d.Contact.Name, ContactMail: d.Contact.Mail,
+		Event: p.eventHead(), Sale: p.sale(), Tiers: p.tiers(), HasQueue: spec.Queue.Enabled, PerBuyer: int(spec.HoldRules.SeatsPerBuyer),
+		PerHold: p.seatsPerHold(), Draw: p.drawFacts()}
+	if d.Starts.IsSet() {
+		v.Calendar = calendarPath(spec)
+	}
+	v.Structured, v.OtherDates = p.structuredData(), p.otherDates()
+	if q, ok := p.ownEntry(); ok && v.HasQueue {
+		v.InQueue = true
+		v.Admitted = q.token.Status(p.view.Queue).State == holdfast.EntryAdmitted
+	} else if v.HasQueue {
+		v.Join = p.joinFormView()
+	}
+	v.Phases, v.NeedsCode, v.Extras = p.phases(), p.needsCode(), p.extras(nil)
+	if h, ok := p.openHold(); ok {
+		v.Hold = p.holdView(h)
+	}
+	v.Frame = p.frame
+	return p.s.pages.Event(w, v)
+}
+
+// structuredData returns the event's structured data for search engines.
+func (p *pageRequest) structuredData() map[string]any {
+	spec, site, picture := &p.view.Event.Spec, p.s.cfg.PublicURL, ""
+	if spec.Details.Picture.Width > 0 {
+		picture = site + eventinfo.PicturePath(spec)
+	}
+	var offers []eventinfo.Offer
+	for _, t := range p.tiers() {
+		offers = append(offers, eventinfo.Offer{Name: t.Name, Price: t.Price, Available: t.Free > 0})
+	}
+	return eventinfo.StructuredData(spec, site+"/e/"+url.PathEscape(spec.Name), picture, offers)
+}
+
+func calendarPath(spec *eventspec.Spec) string {
+	return "/e/" + url.PathEscape(spec.Name) + "/calendar.ics"
+}
+
+// calendarFile serves the event as an iCalendar file.
+func (s *Server) calendarFile(r *request) error {
+	view := r.event.Summary(s.now())
+	address := s.cfg.PublicURL + "/e/" + url.PathEscape(r.event.Ref.Name)
+	file := eventinfo.Calendar(&view.Event.Spec, address, view.Event.Version, s.now(), s.locale(r))
+	if file == nil {
+		return apierror.NotFound("calendar entry")
+	}
+	return r.bytes(http.StatusOK, eventinfo.CalendarType, file)
+}
+
+func (s *Server) pictureFile(r *request) error {
+	picture, err := r.event.Picture(r.Context(), s.cfg.Client)
+	if err != nil {
+		return err
+	}
+	kind := http.DetectContentType(picture)
+	// Never serve an upload that is not an image. This is a safeguard: uploads are validated too.
+	if !strings.HasPrefix(kind, "image/") {
+		return apierror.NotFound("picture")
+	}
+	if r.RequestURI == eventinfo.PicturePath(r.event.Spec()) {
+		r.w.Header().Set("Cache-Control", "public, max-age=31536000, immutable")
+	}
+	return r.bytes(http.StatusOK, kind, picture)
+}

@@ -1,0 +1,47 @@
+package frontend
+
+import (
+	"io"
+	"net/http"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
+	"github.com/holdfast-db/holdfast/internal/frontend/page"
+)
+
+var pageOrderStates = map[holdfast.OrderState]page.OrderState{holdfast.OrderCapturing: page.OrderCapturing, holdfast.OrderPaid: page.OrderPaid,
+	holdfast.OrderUnpaid: page.OrderUnpaid, holdfast.OrderRefunded: page.OrderRefunded, holdfast.OrderCancelled: page.OrderCancelled}
+
+func (s *Server) orderPage(r *request, order holdfast.Order) error {
+	p := s.pageRequest(r)
+	v := page.OrderView{Frame: p.frame, Event: p.eventHead(), Order: order.ID, State: pageOrderStates[order.State], Total: order.Amount,
+		Refunded: p.money(promisedRefunds(order, &p.view.Event.Spec)), FailedRefund: p.money(failedRefunds(order)), BoughtMs: order.SoldAt.UnixMilli(),
+		LineItems: p.lineItems(checkout.LineItems(p.view.Event, order.LineItems, order.Seats, order.Prices, order.Amount))}
+	if order.Disputed {
+		v.State = page.OrderDisputed
+	}
+	if v.State == page.OrderCapturing {
+		v.Refresh = 3
+	}
+	if h, err := s.checkout.HoldOfUnpaidOrder(r.Context(), r.event, order); err == nil {
+		v.PayAgain, v.PayAgainRemainingMs = &page.Link{Text: p.locale.Text("Pay again"), URL: payAgainPath(r.event.Ref.ID, order.ID, s.linkToken(r, order))}, h.Remaining.Milliseconds()
+	}
+	v.Return, v.ReturnUntil = p.returnForm(order)
+	if s.canMailTickets(r.event) {
+		v.MailAgain = mailOrderPath(r.event.Ref.ID, order.ID, s.linkToken(r, order))
+	}
+	tickets, err := s.ticketsOf(p.view.Event, order)
+	if err != nil {
+		return err
+	}
+	seats, answers := p.seats(order.Seats, order.Prices), p.ticketAnswers(&order)
+	for i, t := range tickets {
+		ticket := page.Ticket{Seat: seats[i], Code: t.Code, QR: []byte(t.QR), Answers: answers[t.Seat.Index]}
+		ticket.Price = p.money(t.Seat.PriceMinor)
+		if !t.Valid {
+			ticket.InvalidReason = capitalize(p.locale.Text(t.Reason))
+		}
+		v.Tickets = append(v.Tickets, ticket)
+	}
+	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Order(w, v) })
+}

@@ -1,0 +1,90 @@
+package frontend
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
+	"github.com/holdfast-db/holdfast/internal/frontend/page"
+)
+
+// priceTypesRequest assigns a price type, such as "child", to seats of a hold.
+type priceTypesRequest struct {
+	Seats []seatPriceTypeRequest `json:"seats"`
+}
+
+type seatPriceTypeRequest struct {
+	Index     holdfast.SeatIndex `json:"index"`
+	PriceType string             `json:"price_type"` // the name of a price type
+}
+
+func (s *Server) setPriceTypes(r *request, ref client.HoldRef) error {
+	var body priceTypesRequest
+	if err := r.readJSON(&body); err != nil {
+		return err
+	}
+	seats, err := body.seats(r.event.Spec().Prices.Types)
+	if err != nil {
+		return err
+	}
+	hold, err := s.checkout.SetPriceTypes(r.Context(), ref, seats)
+	if err != nil {
+		return err
+	}
+	return r.json(http.StatusOK, s.holdResponse(r.event.Settings(), hold))
+}
+
+// seats validates the request, and replaces the name of each seat's price type with that type's index in types.
+func (body *priceTypesRequest) seats(types []eventspec.PriceType) (seats []command.SeatPriceType, err error) {
+	if len(body.Seats) == 0 || len(body.Seats) > holdfast.UnitsPerHoldMax {
+		return nil, apierror.Invalid("seats", "%d, 1 to %d", len(body.Seats), holdfast.UnitsPerHoldMax)
+	}
+	for i, seat := range body.Seats {
+		at := slices.IndexFunc(types, func(t eventspec.PriceType) bool { return t.Name == seat.PriceType })
+		if at < 0 {
+			return nil, apierror.Invalid(fmt.Sprintf("seats[%d].price_type", i), "there is no price type %q", seat.PriceType)
+		}
+		seats = append(seats, command.SeatPriceType{Seat: seat.Index, Type: holdfast.PriceTypeIndex(at)})
+	}
+	return seats, nil
+}
+
+// priceTypeField returns the name of the form field in which the buyer picks a seat's price type, such as "child".
+func priceTypeField(seat holdfast.SeatIndex) string {
+	return "type-" + strconv.FormatUint(uint64(seat), 10)
+}
+
+// changePriceTypes applies the price types chosen in the checkout form to the hold, if they have changed.
+func (p *pageRequest) changePriceTypes(h holdfast.Hold) (_ holdfast.Hold, changed bool, err error) {
+	var seats []command.SeatPriceType
+	for i, seat := range h.Seats {
+		kind, err := strconv.ParseUint(p.PostFormValue(priceTypeField(seat)), 10, 8)
+		if err == nil && holdfast.PriceTypeIndex(kind) != h.Prices[i].Type {
+			seats = append(seats, command.SeatPriceType{Seat: seat, Type: holdfast.PriceTypeIndex(kind)})
+		}
+	}
+	if len(seats) == 0 {
+		return h, false, nil
+	}
+	next, err := p.s.checkout.SetPriceTypes(p.Context(), client.HoldRef{Event: p.event.Ref, Buyer: h.Buyer, Hold: h.ID}, seats)
+	if err != nil {
+		return h, false, err
+	}
+	return next, true, nil
+}
+
+// withPriceTypeChoices fills in Choices for each seat that has more than one price type, and returns the seats.
+func (p *pageRequest) withPriceTypeChoices(seats []page.Seat) []page.Seat {
+	for i := range seats {
+		if types := p.priceTypes(p.view.Event.Layout.Tier(seats[i].Index), seats); len(types) > 1 {
+			seats[i].Choices = types
+		}
+	}
+	return seats
+}

@@ -1,0 +1,29 @@
+package frontend
+
+import (
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/frontend/eventinfo"
+	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
+)
+
+// returnForm returns the URL of the form for returning the tickets of a postponed event, and the deadline for doing so.
+// Both are empty if the order cannot be returned.
+func (p *pageRequest) returnForm(o holdfast.Order) (action, deadline string) {
+	spec := &p.view.Event.Spec
+	summary := ordersummary.New(o, *spec, p.view.Event.Layout)
+	if !summary.TicketsValid() || summary.PaidExternally || p.s.now().UnixMilli() >= spec.Postponed.RefundUntilMs {
+		return "", ""
+	}
+	action = "/o/" + orderName(o.Event.ID, o.ID) + "/return?t=" + p.s.linkToken(p.request, o)
+	return action, eventinfo.Date(spec.Postponed.RefundUntilMs, spec, p.locale)
+}
+
+func (s *Server) returnOrderForm(r *request, order holdfast.Order) error {
+	if err := s.checkCSRF(r); err != nil {
+		return err
+	}
+	if err := s.cfg.Client.ReturnOrder(r.Context(), r.event.Ref, order.ID); err != nil {
+		s.setErrorNotice(r, err)
+	}
+	return r.seeOther(orderPath(r.event.Ref.ID, order.ID, s.linkToken(r, order)))
+}

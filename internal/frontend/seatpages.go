@@ -1,0 +1,135 @@
+package frontend
+
+import (
+	"errors"
+	"io"
+	"net/http"
+	"slices"
+	"strconv"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/frontend/page"
+)
+
+// This file serves the pages on which buyers choose seats.
+
+// codeForm checks the access code that a visitor entered on the event page.
+func (s *Server) codeForm(p *pageRequest) error {
+	code := p.PostFormValue("code")
+	if err := s.checkAudience(p.request, code); err != nil {
+		return p.redirectError(err, "")
+	}
+	s.setCodeCookie(p.request, code)
+	if p.event.Spec().Queue.Enabled {
+		return p.redirect("/queue")
+	}
+	return p.redirect("/seats")
+}
+
+func (s *Server) seatsPage(p *pageRequest) error {
+	spec := &p.view.Event.Spec
+	v := page.SeatsView{Frame: p.frame, Event: p.eventHead(), Sale: p.sale(), Tiers: p.tiers(), Sections: p.sections(), Shapes: p.shapes(), Revision: p.view.Revision,
+		PerHold: p.seatsPerHold(), RemainingLimit: -1, AcceptsCode: len(spec.Allocations) > min(int(spec.Accessible.Allocation), 1), Accessible: spec.Accessible.Allocation != holdfast.Public, Request: seatRequest(p.request)}
+	v.AcceptsCode = v.AcceptsCode || slices.ContainsFunc(spec.Prices.Types, func(t eventspec.PriceType) bool {
+		return t.NeedsCode && !t.Removed
+	})
+	if spec.Queue.Enabled {
+		v.ReadOnly = true
+		if q, ok := p.renewedEntry(); ok {
+			status, err := p.entryStatus(&q)
+			if err == nil && (status.State == holdfast.EntryAdmitted || status.State == holdfast.EntryOffered) {
+				v.ReadOnly, v.SessionRemainingMs = false, status.Remaining.Milliseconds()
+			}
+		}
+	}
+	if h, ok := p.openHold(); ok {
+		v.Hold = p.holdView(h)
+	}
+	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Seats(w, v) })
+}
+
+// seatRequest reads, from the query string, the initial values of the form that asks for the best available seats.
+func seatRequest(r *request) page.SeatRequest {
+	v := page.SeatRequest{Count: 2, Tier: holdfast.AnyTier, Section: holdfast.AnySection}
+	if n, err := strconv.ParseUint(r.FormValue("section"), 10, 16); err == nil {
+		v.Section = holdfast.SectionIndex(n)
+	}
+	if n, err := strconv.ParseUint(r.FormValue("tier"), 10, 8); err == nil {
+		v.Tier = holdfast.TierIndex(n)
+	}
+	return v
+}
+
+// readBestSeatsForm reads the submitted form for the best available seats.
+func readBestSeatsForm(r *request) bestRequest {
+	number := func(field string) *int {
+		if n, err := strconv.Atoi(r.PostFormValue(field)); err == nil {
+			return &n
+		}
+		return nil
+	}
+	best := bestRequest{Tier: number("tier"), Section: number("section")}
+	if n := number("count"); n != nil {
+		best.Count = *n
+	}
+	return best
+}
+
+// holdFormRequest converts the submitted form to a hold request. It asks for general admission if the chosen section,
+// or the whole event, has no numbered seats. Otherwise it asks for the best available seats.
+func (p *pageRequest) holdFormRequest() *createHoldRequest {
+	best, code := readBestSeatsForm(p.request), p.PostFormValue("code")
+	sections := p.view.Event.Spec.Sections
+	section, general := 0, !slices.ContainsFunc(sections, func(s eventspec.Section) bool { return !s.General() })
+	if best.Section != nil {
+		section = *best.Section
+		general = section >= 0 && section < len(sections) && sections[section].General()
+	}
+	if general {
+		return &createHoldRequest{General: &generalRequest{Section: section, Count: best.Count}, Code: code}
+	}
+	return &createHoldRequest{Best: &best, Code: code, Accessible: p.PostFormValue("accessible") != ""}
+}
+
+// holdForm handles the form that asks for the best available seats, and creates a hold for them. If the visitor already
+// has an open hold, its seats are exchanged for the new ones.
+func (s *Server) holdForm(p *pageRequest) error {
+	ref, err := s.holdRef(p.request, holdfast.HoldID{})
+	if err != nil {
+		return p.redirectError(err, "/seats")
+	}
+	if open, ok := p.openHold(); ok {
+		ref.Hold = open.ID
+	}
+	h, err := s.holdSeats(p.request, ref, p.holdFormRequest())
+	switch {
+	case errors.Is(err, holdfast.SessionRequired):
+		return p.redirectError(err, "/queue")
+	case errors.Is(err, holdfast.SoldOut):
+		return p.redirectError(err, "/waitlist")
+	case err != nil:
+		return p.redirectError(err, "/seats")
+	default:
+		s.setCookie(p.w, cookieHold, holdName(p.event.Ref.ID, h.ID), visitorLife)
+		return p.redirect("/checkout")
+	}
+}
+
+func (s *Server) releaseForm(p *pageRequest) error {
+	ref, err := s.holdRef(p.request, holdfast.HoldID{})
+	if err != nil {
+		return p.redirectError(err, "/checkout")
+	}
+	h, held := p.openHold()
+	if !held {
+		s.setNotice(p.w, page.NoticeInfo, p.locale.Text("You have no reserved seats. Your reservation may have run out."))
+		return p.redirect("/seats")
+	}
+	ref.Hold = h.ID
+	if err := s.release(p.Context(), ref); err != nil {
+		return p.redirectError(err, "/checkout")
+	}
+	s.setNotice(p.w, page.NoticeSuccess, p.locale.Text("Your seats were released. Nothing was charged."))
+	return p.redirect("/seats")
+}
