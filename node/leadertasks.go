@@ -50,12 +50,13 @@ func (g *group) runLeaderTasks(ctx context.Context) {
 		if g.tasks.servingSince == 0 {
 			g.tasks.servingSince = max(now, 1) // at least 1, because 0 means "not serving"
 		}
-		g.createAssignedEvents(ctx)
 		if checkQueues {
 			g.manageWaitingRooms(now)
 			g.applyTimeZoneChanges(now)
 		}
 		if checkMembers {
+			// Not at once: the client that asked for the event should create it, so that the audit log has its author.
+			g.createAssignedEvents(ctx)
 			g.addLearners(ctx)
 			if g.autoReplace {
 				g.replaceWipedVoters(ctx)

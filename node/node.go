@@ -140,16 +140,10 @@ func (n *Node) group(id holdfast.ShardID) (*group, error) {
 }
 
 // entriesApplied is called after a shard has applied log entries. It acts only for shard 0, whose entries can add a
-// shard or an event: it wakes the goroutines that open new shards and create new events.
+// shard: it wakes the goroutine that opens new shards.
 func (n *Node) entriesApplied(id holdfast.ShardID) {
-	if id != holdfast.Directory {
-		return
-	}
-	trySend(n.directoryChanged, struct{}{})
-	for _, s := range n.shards()[1:] {
-		if g := s.currentGroup(); g != nil {
-			g.notifyLeaderTasks()
-		}
+	if id == holdfast.Directory {
+		trySend(n.directoryChanged, struct{}{})
 	}
 }
 

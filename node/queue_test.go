@@ -187,8 +187,8 @@ func (c *crowd) inOrder(v holdfast.Queue) {
 
 func TestQueueAndSaleFollowTheirSchedule(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		cr := newCrowd(t, c, 100, eventspec.QueueRules{Ceiling: 100}, 2*time.Minute, 3*time.Minute, 4*time.Minute)
 		began := time.Now()
+		cr := newCrowd(t, c, 100, eventspec.QueueRules{Ceiling: 100}, 2*time.Minute, 3*time.Minute, 4*time.Minute)
 		until := func(d time.Duration) { time.Sleep(time.Until(began.Add(d))) }
 		state := func(what string, want holdfast.QueueState, committed bool, sale holdfast.SaleState) {
 			t.Helper()

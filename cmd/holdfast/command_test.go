@@ -176,7 +176,7 @@ func TestEventWatchPrintsChanges(t *testing.T) {
 }
 
 func TestClusterStatusAndHealthPrintTables(t *testing.T) {
-	s := newShell(t)
+	s := newShellOn(t, 3)
 	s.must("event", "apply", "-f", clubFile)
 	mustContain(t, s.must("cluster", "status"), "SHARD")
 	mustContain(t, s.must("cluster", "health"), "SHARD")
