@@ -1,12 +1,15 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/eventexample"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/query"
@@ -208,7 +211,15 @@ sections: [{name: Hall, tier: a, rows: [{row: A, seats: "2-4, 4A, 5-8"}]}]
 	s.prints(exitUsage, "no such seat", "hold", "create", "gala", "--seat", "Hall/A/1")
 	added := hold("Hall/A/4A")
 	s.prints(exitOK, "7.00 EUR", "hold", "price", "gala", added, "student", "--buyer", "Hall/A/4A")
-	s.prints(exitConflict, "stay as they were", "hold", "price", "gala", added, "child", "--buyer", "Hall/A/4A")
+	s.prints(exitUsage, `no price type "child"`, "hold", "price", "gala", added, "child", "--buyer", "Hall/A/4A")
+	// The shard refuses the removed type too, when a frontend sends its index.
+	id, _ := holdfast.ParseHoldID(added)
+	h, err := s.cluster.Client().GetHold(t.Context(), client.Named("gala"), id)
+	must(t, err)
+	removed := &command.SetPriceTypes{Buyer: h.Buyer, Hold: id, Seats: []command.SeatPriceType{{Seat: h.Seats[0], Type: 1}}}
+	if _, err := plumbing.Of(s.cluster.Client()).Submit(t.Context(), h.Event, removed); !errors.Is(err, holdfast.PriceTypeLimit) {
+		t.Errorf("the index of a removed price type: %v", err)
+	}
 
 	s.applies(first, exitConflict, "seat 4A")
 	s.must("hold", "release", "gala", added, "--buyer", "Hall/A/4A")

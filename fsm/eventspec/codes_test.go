@@ -25,7 +25,7 @@ func TestCodeTermsAreFoundByName(t *testing.T) {
 		t.Errorf("got %+v, %v; want %+v", got, err, want)
 	}
 	for want, scope := range map[string]CodeScope{
-		`no phase "presal" (it has "presale"); did you mean "presale"?`: {Phase: "presal"},
+		`no phase "presal" (it has "presale", "sale"); did you mean "presale"?`: {Phase: "presal"},
 		`no allocation "sponsor"`:                  {Allocation: "sponsor"},
 		`no price type "child"`:                    {PriceType: "child"},
 		`seat "Stalls/A/5": there is no such seat`: {Seats: []string{"Stalls/A/5"}},
