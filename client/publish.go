@@ -46,11 +46,7 @@ func (c *Client) DeleteEvent(ctx context.Context, event holdfast.EventRef) error
 	next := current.Spec.Deleted()
 	switch {
 	case current.Spec.Status == eventspec.StatusDeleted:
-		// An earlier call may have been interrupted before it freed the name. Check that first, because at cluster
-		// version 2 the directory would also take the name from a newer event.
-		if _, err := c.conn().FindListed(ctx, current.EventRef); err != nil {
-			return conn.WithOp(op, err)
-		}
+		// An earlier call may have been interrupted before it freed the name.
 	case current.Spec.Published(current.Sale, holdfast.QueueUnopened) || current.Sale != holdfast.SaleDraft || current.Orders > 0:
 		return &holdfast.Refusal{Op: op, Outcome: holdfast.EventConflict, Version: current.Version, Reason: "only drafts can be deleted, and buyers may have seen this event; close its sale instead"}
 	default:

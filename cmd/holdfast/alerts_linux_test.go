@@ -27,6 +27,8 @@ import (
 	"github.com/holdfast-db/holdfast/node"
 )
 
+var previousBuild = flag.String("previous", "", "the binary that .ci/build-commit previous prints")
+
 var prometheusProgram = flag.String("prometheus", "", "the binary of Prometheus")
 
 // faultsEnv is the environment variable that enables fault injection in a node process. The node's disk or clock then

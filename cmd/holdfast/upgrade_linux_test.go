@@ -1,18 +1,22 @@
+//go:build nextversion
+
 package main
 
 import (
-	"flag"
+	"errors"
 	"regexp"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/conn"
 )
 
-var previousBuild = flag.String("previous", "", "the binary that .ci/build-commit previous prints")
-
-// This test follows docs/upgrades.md during a sale: it upgrades, rolls back, upgrades again and finalizes.
+// This test follows docs/upgrades.md during a sale: it upgrades, rolls back, upgrades again and finalizes. The new
+// build is this test binary, which the tag nextversion makes one cluster version newer than the previous build.
 func TestRollingUpgradeAndRollback(t *testing.T) {
 	if *previousBuild == "" {
 		t.Skip("needs -previous: see .ci/deploy")
@@ -37,11 +41,10 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 			expect("cluster verify", exitOK, "") // old and new builds must have identical state
 		}
 	}
-	// This event uses "questions", a feature that the previous build does not support. When .ci/previous is changed to
-	// name a newer build, pick a feature that is missing from that build.
-	s.write("new.yaml", dated+"name: new\ntitle: New\ncurrency: eur\ntiers: [{name: seat, price: 0}]\n"+
-		"sections: [{name: floor, tier: seat, capacity: 10}]\nquestions: [{name: guest, label: Guest}]\n")
-	const newCommand = "event apply -f new.yaml"
+	sendNewCommand := func() error { // the previous build would halt at it
+		_, err := (*conn.Conn)(s.connect()).Submit(t.Context(), "next", client.Named("direct"), &command.NextRelease{Steps: 1})
+		return err
+	}
 
 	replace(s.self, s.nodes[0])
 	s.cli = *previousBuild
@@ -51,7 +54,9 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 	expect("cluster upgrade status", exitOK, "upgrade n3")
 	expect("cluster upgrade finalize", exitUsage, "n3 runs the earlier build")
 	replace(s.self, s.nodes[2], s.frontends[0], s.frontends[1])
-	expect(newCommand, exitConflict, "cluster upgrade finalize")
+	if err := sendNewCommand(); !errors.Is(err, holdfast.UpgradePending) {
+		t.Fatalf("a new command before the upgrade is finalized: %v", err)
+	}
 	s.awaitPurchases(20)
 
 	replace(*previousBuild, s.frontends...)
@@ -60,7 +65,7 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 	replace(s.self, s.nodes...)
 	replace(s.self, s.frontends...)
 	expect("cluster upgrade finalize", exitOK, "no upgrade is in progress")
-	expect(newCommand, exitOK, "")
+	must(t, sendNewCommand())
 	replace(s.self, s.nodes[0])
 
 	must(t, stop())

@@ -113,7 +113,7 @@ type BeaconKind uint8
 // The kinds of beacons, the public sources of randomness that a draw can use.
 const (
 	BeaconNone     BeaconKind = 0 // no beacon: visitors must trust the operator not to bias the draw
-	BeaconChain    BeaconKind = 1 // a chain of Ed25519 signatures, used by older holdfast versions
+	BeaconChain    BeaconKind = 1 // a chain of Ed25519 signatures; for tests, which cannot sign as drand
 	BeaconQuicknet BeaconKind = 2 // quicknet, a network of the public randomness service drand
 )
 

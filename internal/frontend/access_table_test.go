@@ -145,8 +145,6 @@ var accessTable = map[string]access{
 
 	"GET /e/{event}/queue/shared": everybody(own(200)),
 	"GET /e/{event}/queue":        everybody(own(200)),
-	// A legacy URL that redirects, because old mails still link to it.
-	"GET /e/{event}/line":         everybody(own(303)),
 	"POST /e/{event}/code":        {stranger: refused(403), other: own(303), signedIn: own(303), form: noFields},
 	"POST /e/{event}/queue":       {stranger: refused(403), other: own(303), signedIn: own(303), form: noFields},
 	"POST /e/{event}/queue/leave": {stranger: refused(403), other: own(303), signedIn: own(303), form: noFields},

@@ -104,14 +104,9 @@ func (s *Server) join(r *request, entry *queueEntry, hasToken bool, body *joinQu
 }
 
 // addEntry adds the visitor to the queue. If the request has an Idempotency-Key, the shard stores the visitor's entry,
-// so that a retry at any frontend gets the same one. During an upgrade the shard may not support this yet; addEntry
-// then ignores the Idempotency-Key.
+// so that a retry at any frontend gets the same one.
 func (s *Server) addEntry(r *request, entry *queueEntry) (queue.Entry, error) {
-	added, err := r.event.Joins.Join(r.Context(), entry.token.Key, r.idempotencyKey != "")
-	if errors.Is(err, holdfast.UpgradePending) {
-		return r.event.Joins.Join(r.Context(), entry.token.Key, false)
-	}
-	return added, err
+	return r.event.Joins.Join(r.Context(), entry.token.Key, r.idempotencyKey != "")
 }
 
 // findEarlierEntry looks up the earlier queue entry of a signed-in visitor who has no queue token. The shard stores

@@ -21,41 +21,30 @@ func orderName(event holdfast.EventID, id holdfast.OrderID) string {
 // counter in the order. Changing the order's mail address increments it, which revokes older links. Do not change the
 // MAC's input: that would invalidate all mailed links.
 func (s *Secrets) orderToken(event holdfast.EventID, id holdfast.OrderID, ticketVersion uint16) string {
-	return b64.EncodeToString(s.keys(forOrderLinks, event).Append(appendTicketVersion(nil, ticketVersion), []byte("order link"),
-		appendTicketVersion(id[:], ticketVersion)))
+	head := binary.LittleEndian.AppendUint16(nil, ticketVersion)
+	return b64.EncodeToString(s.keys(forOrderLinks, event).Append(head, []byte("order link"), head, id[:]))
 }
 
 // orderTokenUntil returns a signed token for the link to an order's page. The token expires at the given time.
 func (s *Secrets) orderTokenUntil(event holdfast.EventID, id holdfast.OrderID, ticketVersion uint16, until time.Time) string {
-	head := appendTicketVersion(binary.LittleEndian.AppendUint64(nil, uint64(until.Unix())), ticketVersion)
+	head := binary.LittleEndian.AppendUint16(binary.LittleEndian.AppendUint64(nil, uint64(until.Unix())), ticketVersion)
 	return b64.EncodeToString(s.keys(forOrderLinks, event).Append(head, []byte("order link until"), head, id[:]))
-}
-
-// appendTicketVersion appends to b the counter that revokes old order links (see orderToken). A value of 0 is omitted,
-// so that links issued before this counter was introduced stay valid.
-func appendTicketVersion(b []byte, ticketVersion uint16) []byte {
-	if ticketVersion == 0 {
-		return b
-	}
-	return binary.LittleEndian.AppendUint16(b, ticketVersion)
 }
 
 // verifyOrderToken checks the token of an order link. ok is false if the token is forged or has expired. The caller
 // compares ticketVersion with the order's TicketVersion to detect a revoked link.
 //
-// The token's layout is: expiry uint64 (optional) | ticket version uint16 (optional) | MAC.
+// The token's layout is: expiry uint64 (optional) | ticket version uint16 | MAC.
 func (s *Secrets) verifyOrderToken(token string, event holdfast.EventID, id holdfast.OrderID,
 	now time.Time) (ticketVersion uint16, ok bool) {
 	raw, err := b64.DecodeString(token)
-	if err != nil || len(raw) < mac.Size {
+	if err != nil || len(raw) != 2+mac.Size && len(raw) != 8+2+mac.Size {
 		return 0, false
 	}
 	keys, head, code := s.keys(forOrderLinks, event), raw[:len(raw)-mac.Size], raw[len(raw)-mac.Size:]
-	if len(head)%8 == 2 {
-		ticketVersion = binary.LittleEndian.Uint16(head[len(head)-2:])
-	}
+	ticketVersion = binary.LittleEndian.Uint16(head[len(head)-2:])
 	if len(head) < 8 {
-		return ticketVersion, keys.Valid(code, []byte("order link"), append(id[:], head...))
+		return ticketVersion, keys.Valid(code, []byte("order link"), head, id[:])
 	}
 	until := int64(binary.LittleEndian.Uint64(head))
 	return ticketVersion, keys.Valid(code, []byte("order link until"), head, id[:]) && now.Unix() < until

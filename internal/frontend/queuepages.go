@@ -141,15 +141,6 @@ func (s *Server) sharedPage(r *request, subpath string, l *locale.Locale, render
 	return r.html(http.StatusOK, response)
 }
 
-// legacyQueuePage serves the old URL of the waiting room's page. Earlier versions of holdfast emailed links to that
-// URL, for signing in and for recovering a queue entry.
-func (s *Server) legacyQueuePage(p *pageRequest) error {
-	if token := p.FormValue("place"); token != "" {
-		return p.recoverEntry(token, false)
-	}
-	return p.redirect("/queue")
-}
-
 var errEntryNotYours = apierror.New(http.StatusForbidden, "token_invalid",
 	"this link belongs to someone else's queue entry; open it where that person is signed in, or join the queue yourself")
 

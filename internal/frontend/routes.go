@@ -84,7 +84,6 @@ func (s *Server) pageRoutes() []route {
 		{"GET /e/{event}/picture", overload.Arrival, s.pictureFile},
 		{"GET /e/{event}/queue", overload.Waiter, s.page(s.queuePage)},
 		{"GET /e/{event}/queue/shared", overload.Waiter, s.sharedQueuePage},
-		{"GET /e/{event}/line", overload.Waiter, s.page(s.legacyQueuePage)},
 		{"POST /e/{event}/queue", overload.Waiter, s.joinForm},
 		{"POST /e/{event}/queue/leave", overload.Waiter, s.form(s.leaveForm)},
 		{"POST /e/{event}/code", overload.Arrival, s.form(s.codeForm)},

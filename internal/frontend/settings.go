@@ -50,10 +50,7 @@ type settingsFile struct {
 		Dark    map[string]string `yaml:"dark"`
 	} `yaml:"theme"`
 	Language string `yaml:"language"`
-	Limits   struct {
-		Limits      `yaml:",inline"`
-		AddressPays float64 `yaml:"address_pays_per_hour"` // the earlier name of address_failed_payments_per_hour
-	} `yaml:"limits"`
+	Limits   Limits `yaml:"limits"`
 }
 
 // settingsBytesMax bounds the size of the settings file.
@@ -79,8 +76,7 @@ func (c *Config) ReadSettings(path string) error {
 	if c.Locale = locale.Find(cmp.Or(s.Language, locale.English.Tag)); c.Locale == nil {
 		return fail(fmt.Errorf("language: %q is not a language of the pages", s.Language))
 	}
-	c.Limits = s.Limits.Limits
-	c.Limits.AddressFailedPaymentsPerHour = cmp.Or(c.Limits.AddressFailedPaymentsPerHour, s.Limits.AddressPays)
+	c.Limits = s.Limits
 	return nil
 }
 

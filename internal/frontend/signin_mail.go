@@ -47,10 +47,6 @@ func (s *Server) mailSignInLink(r *request) error {
 	if err := s.checkCSRF(r); err != nil {
 		return err
 	}
-	if r.PostFormValue("t") != "" {
-		// A form with a token is not a request for a link: it comes from the confirmation page that signInByLink shows.
-		return s.signInByLink(r)
-	}
 	address, err := parseAddress(r.PostFormValue("mail"))
 	if err != nil {
 		return err
@@ -85,29 +81,28 @@ func (s *Server) mailSignInLink(r *request) error {
 var errLink = apierror.New(http.StatusForbidden, "sign_in_failed",
 	"this link works once, within 30 minutes, in the browser in which you asked for it; open it there, or ask for a new one here")
 
-// readSignInLink reads the account from a mailed sign-in link. bound reports whether this browser requested the link.
-// ok is false if the link is not valid in this browser.
-func (s *Server) readSignInLink(r *request) (a account, bound, ok bool) {
+// readSignInLink reads the account from a mailed sign-in link. ok is false if the link is not valid, or if another
+// browser requested it.
+func (s *Server) readSignInLink(r *request) (a account, ok bool) {
 	raw, err := b64.DecodeString(r.FormValue("t"))
 	const body = 8 + 32
 	if err != nil || len(raw) != body+mac.Size {
-		return a, false, false
+		return a, false
 	}
 	a.kind = eventspec.ByLink
 	copy(a.hash[:], raw[8:])
 	secret, keys := linkSecret(r), s.cfg.Secret.keys(forMailLinks, 0)
-	bound = secret != nil && keys.Valid(raw[body:], raw[:body], secret)
-	return a, bound, (bound || keys.Valid(raw[body:], raw[:body])) && s.now().Unix() <= int64(binary.LittleEndian.Uint64(raw))
+	bound := secret != nil && keys.Valid(raw[body:], raw[:body], secret)
+	return a, bound && s.now().Unix() <= int64(binary.LittleEndian.Uint64(raw))
 }
 
-// signInByLink signs in a visitor who opened a mailed link. Links mailed by older releases are not bound to a browser,
-// so for those it first shows a confirmation page.
+// signInByLink signs in a visitor who opened a mailed link.
 func (s *Server) signInByLink(r *request) error {
 	to, err := s.redirectTarget(r.FormValue("to"))
 	if err != nil {
 		return err
 	}
-	a, bound, ok := s.readSignInLink(r)
+	a, ok := s.readSignInLink(r)
 	if !ok {
 		// The link is not valid. Show no error if the visitor is already signed in to the link's account, which happens
 		// when they click the link twice.
@@ -116,13 +111,7 @@ func (s *Server) signInByLink(r *request) error {
 		}
 		return r.seeOther(to) // the target page has a form to request a new link
 	}
-	address, hasAddress := s.decryptAddress(a, r.FormValue("m"))
-	if !bound && r.Method == http.MethodGet {
-		l := s.locale(r)
-		return s.confirmPage(r, page.ConfirmView{Title: l.Text("Is this your address?"), Button: l.Text("Yes, sign in"),
-			Message: l.Text("This link signs you in as {address}. If it is not your address, the tickets that you buy will not be yours.", "address", address)})
-	}
-	if hasAddress {
+	if _, hasAddress := s.decryptAddress(a, r.FormValue("m")); hasAddress {
 		s.setCookie(r.w, cookieMail, r.FormValue("m"), accountLife)
 	}
 	s.dropCookie(r.w, cookieLink)

@@ -55,7 +55,7 @@ var storedFile = filepath.Join("testdata", "stored.json")
 // If API paths change on purpose, edit the fixture by hand. The paths of mailed links must never change. This command
 // regenerates the fixture, but discards the values of earlier builds:
 //
-//	go test ./frontend -run TestStoredLinks -rewrite
+//	go test ./internal/frontend -run TestStoredLinks -rewrite
 func TestStoredLinksAndCookiesAreRead(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
 	who := eventspec.QueueRules{Enabled: true, Identity: eventspec.ByLink, Challenge: eventspec.ChallengeWork, WorkBits: 8}
@@ -166,7 +166,7 @@ func (f *stored) queueEntriesStored(s *testFrontend, by *queue.Signer) []storedR
 		tk := queue.Token{Event: event, Position: queue.NotRequeued, State: queue.TokenWaiting, Key: holdfast.QueueKey(f.PlaceKey)}
 		return tk.Issue(s.cfg.Secret.keys(forQueueTokens, event), by, issued)
 	}
-	link := "/e/crowd/line?place=" + place(3, f.At.Add(-24*time.Hour))
+	link := "/e/crowd/queue?token=" + place(3, f.At.Add(-24*time.Hour))
 	return []storedRequest{
 		{Name: "a place as a cookie", Method: "GET", Path: "/api/v1/events/crowd/queue/entry",
 			Cookie: "hf_place_3=" + place(3, f.At), Status: 200},

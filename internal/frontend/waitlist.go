@@ -90,12 +90,6 @@ func (s *Server) addToWaitlist(r *request, entry *queueEntry,
 		}
 	}
 	_, err = plumbing.Of(s.cfg.Client).SubmitFor(ctx, entry.buyerRef(r), &join)
-	// During an upgrade, the cluster may not yet support sending waitlist offers by mail. Join without the mail address
-	// then: this visitor has a queue entry, and will see the offer on the waiting room page.
-	if hasToken && errors.Is(err, holdfast.UpgradePending) {
-		join.Offer, join.Person = holdfast.HoldID{}, nil
-		_, err = plumbing.Of(s.cfg.Client).SubmitFor(ctx, entry.buyerRef(r), &join)
-	}
 	if err != nil {
 		return response, err
 	}

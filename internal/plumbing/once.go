@@ -1,9 +1,7 @@
 package plumbing
 
 import (
-	"cmp"
 	"context"
-	"errors"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -20,18 +18,9 @@ func (c Client) CancelPaymentOnce(ctx context.Context, next command.Kind, req cl
 }
 
 // submitOnce sends cmd, which prepares for a later command of kind next. If the shard has already seen that later
-// command's idempotency key, cmd is a late duplicate and is refused. Normally the shard checks the key and executes cmd
-// in one step. During a rolling upgrade it cannot, so submitOnce checks the key first.
+// command's idempotency key, cmd is a late duplicate and is refused.
 func (c Client) submitOnce(ctx context.Context, op string, next command.Kind, req client.HoldRef, cmd command.Command) (conn.EventResult, error) {
 	*cmd.Head() = conn.BuyerHeader(req.CommandID, req.IdempotencyKey, next, req.Buyer, req.Hold)
-	result, err := c.conn().Submit(ctx, op, req.Event, cmd)
-	if !errors.Is(err, holdfast.UpgradePending) {
-		return result, err
-	}
-	if used, err := c.IdempotencyKeyUsed(ctx, next, req); err != nil || used {
-		return conn.EventResult{}, cmp.Or(err, error(&holdfast.Refusal{Op: op, Outcome: holdfast.CommandReused}))
-	}
-	*cmd.Head() = command.Header{ID: req.CommandID}
 	return c.conn().Submit(ctx, op, req.Event, cmd)
 }
 

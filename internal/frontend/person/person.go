@@ -16,7 +16,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -128,23 +127,16 @@ func invalidField(field, format string, args ...any) error {
 	return &holdfast.Error{Kind: holdfast.Invalid, Op: "person", Field: field, Message: fmt.Sprintf(format, args...)}
 }
 
-// Before encryption, a Person is encoded as a version byte followed by mail, name, language and answers, each prefixed
-// by a uint16 length. Zero padding to a multiple of padBytes hides the length of the address. Language and answers were
-// added to the format later, so older builds cannot read a record that contains them.
+// Before encryption, a Person is encoded as a version byte and TicketVersionMin (uint16), followed by mail, name,
+// language and answers, each prefixed by a uint16 length. Zero padding to a multiple of padBytes hides the length of the
+// address.
 const (
-	plaintextVersion = 1
+	plaintextVersion = 2
 	padBytes         = 128
-	// Person.TicketVersionMin is encoded as a suffix of the language tag (a private-use subtag), as in "de-x-s2".
-	// Because the record gets no new field, older builds can still read it after a rollback.
-	ticketVersionSubtag = "-x-s"
-	serialSubtagBytes   = len(ticketVersionSubtag + "65535")
 )
 
 func (p Person) pack() []byte {
-	if p.TicketVersionMin != 0 {
-		p.Language += ticketVersionSubtag + strconv.Itoa(int(p.TicketVersionMin))
-	}
-	b := []byte{plaintextVersion}
+	b := binary.LittleEndian.AppendUint16([]byte{plaintextVersion}, p.TicketVersionMin)
 	for _, text := range []string{p.Mail, p.Name, p.Language, p.Answers.packed} {
 		b = append(binary.LittleEndian.AppendUint16(b, uint16(len(text))), text...)
 	}
@@ -153,14 +145,11 @@ func (p Person) pack() []byte {
 
 func unpack(b []byte) (p Person, err error) {
 	errMalformed := errors.New("the decrypted data is not a person")
-	if len(b) == 0 || b[0] != plaintextVersion {
+	if len(b) < 3 || b[0] != plaintextVersion {
 		return Person{}, errMalformed
 	}
-	b = b[1:]
+	p.TicketVersionMin, b = binary.LittleEndian.Uint16(b[1:]), b[3:]
 	for _, text := range []*string{&p.Mail, &p.Name, &p.Language, &p.Answers.packed} {
-		if (text == &p.Language || text == &p.Answers.packed) && len(b) < 2 {
-			break // older records have no language or answers
-		}
 		if len(b) < 2 {
 			return Person{}, errMalformed
 		}
@@ -172,10 +161,6 @@ func unpack(b []byte) (p Person, err error) {
 	}
 	if len(bytes.TrimLeft(b, "\x00")) > 0 { // only padding may follow
 		return Person{}, errMalformed
-	}
-	language, ticketVersion, _ := strings.Cut(p.Language, ticketVersionSubtag)
-	if n, err := strconv.ParseUint(ticketVersion, 10, 16); err == nil {
-		p.Language, p.TicketVersionMin = language, uint16(n)
 	}
 	return p, nil
 }

@@ -45,7 +45,7 @@ const (
 // Compile-time checks that the largest encrypted Person fits in PersonBytesMax, and an encrypted data key in
 // PersonWrappedBytes. Otherwise the difference is negative, and its conversion to uint does not compile.
 const (
-	_ = uint(holdfast.PersonBytesMax - (blobHeadBytes + (1+8+mailBytesMax+nameBytesMax+languageBytesMax+serialSubtagBytes+answersBytesMax+padBytes-1)/padBytes*padBytes + authTagBytes))
+	_ = uint(holdfast.PersonBytesMax - (blobHeadBytes + (1+2+8+mailBytesMax+nameBytesMax+languageBytesMax+answersBytesMax+padBytes-1)/padBytes*padBytes + authTagBytes))
 	_ = uint(holdfast.PersonWrappedBytes - (4 + nonceBytes + dataKeyBytes + authTagBytes))
 )
 

@@ -119,7 +119,7 @@ func (b *BeaconFetcher) refresh(ctx context.Context) {
 func (b *BeaconFetcher) newUpcomingDraw(event *view.Event, now time.Time) *upcomingDraw {
 	d := &upcomingDraw{event: event.EventRef, beacon: event.Spec.Queue.Beacon, loadedAt: now}
 	// The draw gets its random value from a public source (a beacon). Only drand's "quicknet" beacon can be fetched by
-	// default; the older BeaconChain kind needs a custom b.Fetch.
+	// default; the BeaconChain kind needs a custom b.Fetch.
 	fetchable := d.beacon.Kind == holdfast.BeaconQuicknet || d.beacon.Kind == holdfast.BeaconChain && b.Fetch != nil
 	drawIsOver := event.Queue != nil && event.Queue.State > holdfast.QueueFrozen
 	d.done = !fetchable || event.Sale == holdfast.SaleClosed || drawIsOver

@@ -59,7 +59,7 @@ function readEntry() {
 // fromDocument returns the visitor's entry as a frontend would, or nothing if a frontend must be asked.
 async function fromDocument() {
   const r = await api('GET', `/api/v1/events/${me.event}/queue`), d = r.body;
-  if (!r.ok) return r.status === 405 ? null : r; // 405: an older frontend
+  if (!r.ok) return r;
   if (d.commitment !== (me.commitment ??= d.commitment)) return me = null; // a new phase has a new queue
   if (d.seed && crypto.subtle) me.position ??= await computePosition({ seed: d.seed, cohort: d.drawn_entries }, me.number, me.key);
   if (d.seed && !(me.position >= d.called_up_to)) return null;
