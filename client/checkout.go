@@ -74,7 +74,7 @@ type SellRequest struct {
 	// CaptureBefore is when the payment's authorisation expires, or zero if unknown. Payments that expire first are
 	// captured first.
 	CaptureBefore time.Time
-	// Promo and MailHash are used only if the sale is free or invoiced, and the event has payment rules. For a sale
+	// Promo and MailHash are used only if the sale is free or invoiced. For a sale
 	// that is paid online, set them in the PaymentRequest instead.
 	Promo    holdfast.PromoCode
 	MailHash holdfast.MailHash // identifies the email address that gets the receipt

@@ -11,28 +11,24 @@ import (
 // This file adds mails and webhooks to the outbox.
 
 // notify adds the messages about an order to the outbox: a mail to the buyer, if their address is known, and a webhook
-// call to the organizer, if the event has PaymentRules.Notify set.
+// call to the organizer, if the event has Spec.Notify set.
 func (m *Machine) notify(order uint32, reason holdfast.NotificationReason) {
 	o := m.state.orders.At(order)
 	e := m.state.events[m.state.holds.At(o.Hold).Event]
 	effect := effectRecord{Order: order, Event: e.index, Reason: reason, State: holdfast.EffectPending}
-	if m.hasAddress(e, o) {
+	if m.hasAddress(o) {
 		effect.Kind = holdfast.EffectReceipt
 		m.addEffect(effect)
 	}
-	if e.paymentRules.Enabled() && e.paymentRules.Notify {
+	if e.spec.Notify {
 		effect.Kind = holdfast.EffectNotify
 		m.addEffect(effect)
 	}
 }
 
-// hasAddress reports whether an order's buyer has an email address. If the event takes payments, it checks for the hash
-// of the address. Other events store no such hash, so it checks whether the order has personal data.
-func (m *Machine) hasAddress(e *event, o *orderRecord) bool {
-	if e.paymentRules.Enabled() {
-		return m.state.detailsOf(o).MailHash != holdfast.MailHash{}
-	}
-	return m.findPerson(m.state.holds.At(o.Hold).ID) != 0
+// hasAddress reports whether an order's buyer has given an email address.
+func (m *Machine) hasAddress(o *orderRecord) bool {
+	return m.state.detailsOf(o).MailHash != holdfast.MailHash{}
 }
 
 // mailOrder adds an email about the order's current state to the outbox. If the command has a new email address, the
@@ -44,12 +40,12 @@ func (m *Machine) mailOrder(c *command.MailOrder) holdfast.Outcome {
 	}
 	order := m.state.holds.At(slot).Order
 	o := m.state.orders.At(order)
-	if !m.hasAddress(e, o) && (!e.paymentRules.Enabled() || c.MailHash == holdfast.MailHash{}) {
+	if !m.hasAddress(o) && c.MailHash == (holdfast.MailHash{}) {
 		return holdfast.OrderWithoutMail
 	}
 
 	if c.MailHash != (holdfast.MailHash{}) {
-		corrected := m.hasAddress(e, o) && m.state.detailsOf(o).MailHash != c.MailHash
+		corrected := m.hasAddress(o) && m.state.detailsOf(o).MailHash != c.MailHash
 		details := m.editDetails(order)
 		details.MailHash = c.MailHash
 		if corrected && details.TicketVersion < math.MaxUint16 {

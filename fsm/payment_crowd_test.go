@@ -35,7 +35,7 @@ func newRandomQueuePayments(t testing.TB, seed uint64) (*shard, *randomQueuePaym
 		spec.Sections = []eventspec.Section{{Name: "row", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", Seats: 6}}}}
 		spec.HoldRules = eventspec.HoldRules{HoldTTLMs: 8000, PayWindowMs: 5000, CoolDownMs: 1000, ManyOpenHolds: seed%3 == 0, SeatsPerBuyer: uint16(seed % 2 * 3)}
 		spec.PaymentRules.AutoCaptureWindowMs, spec.PaymentRules.PayAgainMs, spec.PaymentRules.FeePerOrderMinor, spec.PaymentRules.TaxBps = 5000, 9000, 150, 700
-		spec.PaymentRules.KeepFees, spec.PaymentRules.Notify, spec.PaymentRules.AllowInvoices = true, true, seed%2 == 0
+		spec.PaymentRules.KeepFees, spec.Notify, spec.PaymentRules.AllowInvoices = true, true, seed%2 == 0
 		spec.PaymentRules.Promos = []eventspec.Promo{{Code: holdfast.PromoCode{1}, Bps: 10_000, UsesMax: 3}, {Code: holdfast.PromoCode{2}, AmountMinor: 777, UsesMax: 5}}
 		spec.Queue = eventspec.QueueRules{Enabled: true, Ceiling: 6, SessionMs: 30_000, IdleMs: 6000, CallMs: 8000, OfferMs: 7000}
 	})

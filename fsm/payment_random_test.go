@@ -209,7 +209,7 @@ func runRandomPayments(t testing.TB, seed uint64, entries int) *shard {
 	s := newCheckout(t, func(spec *eventspec.Spec) {
 		spec.HoldRules = eventspec.HoldRules{HoldTTLMs: 8000, PayWindowMs: 5000, CoolDownMs: 1000}
 		spec.PaymentRules.AutoCaptureWindowMs, spec.PaymentRules.PayAgainMs, spec.PaymentRules.FeePerOrderMinor, spec.PaymentRules.TaxBps = 5000, 9000, 150, 700
-		spec.PaymentRules.KeepFees, spec.PaymentRules.Notify, spec.PaymentRules.AllowInvoices = true, true, seed%2 == 0
+		spec.PaymentRules.KeepFees, spec.Notify, spec.PaymentRules.AllowInvoices = true, true, seed%2 == 0
 		spec.PaymentRules.Promos = []eventspec.Promo{{Code: holdfast.PromoCode{1}, Bps: 10_000, UsesMax: 3}, {Code: holdfast.PromoCode{2}, AmountMinor: 777, UsesMax: 5}}
 	})
 	r := &randomPayments{Rand: rand.New(rand.NewPCG(seed, 5))}

@@ -78,7 +78,7 @@ func (x *situation) describe() (payment, stands, owed string) {
 func newSituation(t *testing.T, payment, stands string) *situation {
 	s := newCheckout(t, func(spec *eventspec.Spec) {
 		spec.HoldRules = eventspec.HoldRules{HoldTTLMs: 2000, PayWindowMs: 2000, CoolDownMs: 1}
-		spec.PaymentRules.AutoCaptureWindowMs, spec.PaymentRules.PayAgainMs, spec.PaymentRules.Notify = 2000, 2000, true
+		spec.PaymentRules.AutoCaptureWindowMs, spec.PaymentRules.PayAgainMs, spec.Notify = 2000, 2000, true
 	})
 	x := &situation{shard: s, hold: s.hold(1, 1), attempt: 1}
 	payment, atOnce := strings.CutSuffix(payment, " at once")

@@ -20,7 +20,7 @@ func (m *Machine) addHoldToResult(event holdfast.EventID, id holdfast.HoldID) {
 	}
 	r.Deadline, r.Attempt = h.Deadline, h.Attempt
 	r.Amount = e.money(m.state.amountOf(h, m.currentPayment(h)))
-	if h.State == holdfast.HoldSold && e.paymentRules.Enabled() {
+	if h.State == holdfast.HoldSold {
 		r.OrderState = m.state.orders.At(h.Order).State
 	}
 	r.Seats = e.unitsOf(h, r.Seats)

@@ -32,9 +32,7 @@ func (m *Machine) sell(c *command.Sell) holdfast.Outcome {
 	case h.State == holdfast.HoldSold:
 		m.replacePayment(e, slot, payment, c.Payment)
 		m.setCaptureDeadline(payment, c.CaptureBeforeMs)
-	case !e.paymentRules.Enabled():
-		m.makeOrder(e, slot, orderRecord{Kind: c.SaleKind, State: holdfast.OrderPaid}, defaultDetails(h.Amount), c.Payment)
-	case c.SaleKind == holdfast.SoldByPayment:
+	case c.SaleKind == holdfast.SoldByPayment && e.paymentRules.Enabled():
 		m.sellPaid(e, slot, payment, c.Payment)
 		m.setCaptureDeadline(payment, c.CaptureBeforeMs)
 	default:
@@ -159,7 +157,8 @@ func (m *Machine) markPaid(order uint32) {
 	m.notify(order, holdfast.NotificationPaid)
 }
 
-// sellWithoutPayment turns a hold into an order that is free of charge or paid by invoice.
+// sellWithoutPayment turns a hold into an order that has no payment in the shard: it is free of charge, paid by invoice,
+// or the event has no payment rules.
 func (m *Machine) sellWithoutPayment(e *event, slot, payment uint32, c *command.Sell) {
 	h := *m.state.holds.At(slot)
 	o := orderRecord{Kind: c.SaleKind, State: holdfast.OrderPaid}

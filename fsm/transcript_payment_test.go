@@ -167,7 +167,7 @@ func (s *paymentTranscript) rules(words []string) string {
 		case "invoices":
 			c.AllowInvoices = true
 		case "notify":
-			c.Notify = true
+			spec.Notify = true
 		case "live":
 			c.Mode = holdfast.ModeLive
 		case "currency":

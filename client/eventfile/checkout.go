@@ -31,8 +31,6 @@ type Checkout struct {
 	AtOnce time.Duration `yaml:"at_once,omitempty" spec:"AutoCaptureWindowMs" default:"AutoCaptureWindowMsDefault"`
 	// The organizer can sell by invoice.
 	Invoices bool `yaml:"invoices,omitempty" spec:"AllowInvoices"`
-	// Send orders to the organizer's webhook.
-	Notify bool `yaml:"notify,omitempty" spec:"Notify"`
 	// List of promotion codes.
 	Promos []Promo `yaml:"promos,omitempty" spec:"Promos"`
 }

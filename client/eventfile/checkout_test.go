@@ -40,7 +40,7 @@ func TestCheckoutIsReadAndWritten(t *testing.T) {
 	spec := read(t, string(text))
 	c := spec.PaymentRules
 	if c.Mode != holdfast.ModeTest || c.Account != "acct_sandbox" || c.FeePerUnitMinor != 150 || c.FeePerOrderMinor != 200 || c.FeeBps != 250 || !c.KeepFees ||
-		c.TaxBps != 1900 || !c.TaxIncluded || c.MinimumTotalMinor != 50 || c.PayAgainMs != 86_400_000 || c.AutoCaptureWindowMs != 1_800_000 || !c.AllowInvoices || !c.Notify || len(c.Promos) != 2 {
+		c.TaxBps != 1900 || !c.TaxIncluded || c.MinimumTotalMinor != 50 || c.PayAgainMs != 86_400_000 || c.AutoCaptureWindowMs != 1_800_000 || !c.AllowInvoices || len(c.Promos) != 2 {
 		t.Errorf("the payment rules are %+v", c)
 	}
 	if p := c.Promo(eventspec.PromoOf(" early ")); p == nil || p.Bps != 1050 || p.UsesMax != 100 {

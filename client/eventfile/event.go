@@ -74,8 +74,10 @@ type Event struct {
 	Extras []Extra `yaml:"extras,omitempty"`
 	// List of fields that buyers fill in at the checkout. The answers are encrypted and erased with the buyer's name.
 	Questions []Question `yaml:"questions,omitempty" spec:"Questions"`
-	// How buyers pay. Without this block the event cannot be paid for on holdfast's pages.
+	// How buyers pay. Without this block the event cannot be paid for on holdfast's pages. A free event needs none.
 	Checkout *Checkout `yaml:"checkout,omitempty" spec:"PaymentRules"`
+	// Send orders to the organizer's webhook.
+	Notify bool `yaml:"notify,omitempty" spec:"Notify"`
 }
 
 // HoldRules are the time limits and seat limits for holds.

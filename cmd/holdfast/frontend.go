@@ -254,9 +254,9 @@ func (f *frontendFlags) openPayments(cmd *cobra.Command, c *client.Client) (stop
 	if err != nil {
 		return nil, err
 	}
-	// Without payments, the worker is needed only to send mail.
+	// Without payments, the worker is needed only to send mail and webhooks.
 	if f.provider.Name == paymentsNone {
-		if f.Mail == nil {
+		if f.Mail == nil && f.notifyConfig == "" {
 			return func() {}, nil
 		}
 		return f.startWorker(cmd, c, nil, sender)
@@ -280,7 +280,7 @@ func (f *frontendFlags) openPayments(cmd *cobra.Command, c *client.Client) (stop
 }
 
 // startWorker starts the worker that settles payments and sends mail. The provider p is nil if this frontend handles no
-// payments; the worker then only sends mail for free events.
+// payments; the worker then only sends mail and webhooks.
 func (f *frontendFlags) startWorker(cmd *cobra.Command, c *client.Client, p payment.Provider, sender mail.Sender) (stop func(), err error) {
 	handlers, closeHandlers, err := f.effectHandlers(c, sender)
 	if err != nil {
@@ -344,7 +344,7 @@ func (f *frontendFlags) openMailSender(cmd *cobra.Command) (mail.Sender, error) 
 		return nil, err
 	case mode == mail.ModeSMTP:
 		f.Mail = mail.TextSender{Sender: sender}
-	case f.provider.Name != paymentsNone:
+	case f.provider.Name != paymentsNone || f.notifyConfig != "":
 		f.Logger.Warn("no mails are sent: receipts are marked as done without a mail, also for orders of the other frontends", "mail", mode)
 	}
 	return sender, nil

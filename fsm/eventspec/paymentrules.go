@@ -35,10 +35,8 @@ type PaymentRules struct {
 	// Time to pay with methods that charge immediately; 0 means AutoCaptureWindowMsDefault.
 	AutoCaptureWindowMs uint32 `cbor:"12,keyasint,omitzero"`
 
-	AllowInvoices bool `cbor:"13,keyasint,omitzero"` // the organizer may sell by invoice
-	// Send order notifications to the organizer's webhook.
-	Notify bool    `cbor:"14,keyasint,omitzero"`
-	Promos []Promo `cbor:"15,keyasint,omitempty"`
+	AllowInvoices bool    `cbor:"13,keyasint,omitzero"` // the organizer may sell by invoice
+	Promos        []Promo `cbor:"15,keyasint,omitempty"`
 }
 
 // Promo is a promotion code: a discount on the seats by percentage or amount.

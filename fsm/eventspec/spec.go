@@ -47,6 +47,8 @@ type Spec struct {
 	// WaitlistOfferMs is how long an emailed waitlist offer lasts; 0 means WaitlistOfferMsDefault.
 	WaitlistOfferMs uint32       `cbor:"20,keyasint,omitzero"`
 	Postponed       Postponement `cbor:"21,keyasint,omitzero"`
+	// Send order notifications to the organizer's webhook.
+	Notify bool `cbor:"23,keyasint,omitzero"`
 }
 
 // HoldRules are an event's time limits and seat limits for holds. A field that is 0 takes its default, if it has one.

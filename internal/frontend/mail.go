@@ -9,7 +9,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
-	"github.com/holdfast-db/holdfast/internal/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/page"
 )
 
@@ -56,10 +55,8 @@ func (s *Server) sendMails() {
 	}
 }
 
-// canMailTickets reports whether buyers of an event get their tickets by mail.
-func (s *Server) canMailTickets(event *eventcache.Event) bool {
-	return s.cfg.Mail != nil && s.cfg.Persons != nil && event.Spec().PaymentRules.Enabled()
-}
+// canMailTickets reports whether buyers get their tickets by mail.
+func (s *Server) canMailTickets() bool { return s.cfg.Mail != nil && s.cfg.Persons != nil }
 
 // mailOrderForm handles the form that resends an order's tickets. The buyer may enter a new mail address, in case the
 // first one had a typo.
@@ -67,8 +64,8 @@ func (s *Server) mailOrderForm(r *request, order holdfast.Order) error {
 	if err := s.checkCSRF(r); err != nil {
 		return err
 	}
-	if !s.canMailTickets(r.event) {
-		return apierror.NotFound("mail: this shop sends none for the event")
+	if !s.canMailTickets() {
+		return apierror.NotFound("mail: this shop sends none")
 	}
 	if err := s.mailOrder(r, &order); err != nil {
 		s.setErrorNotice(r, err)

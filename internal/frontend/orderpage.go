@@ -27,7 +27,7 @@ func (s *Server) orderPage(r *request, order holdfast.Order) error {
 		v.PayAgain, v.PayAgainRemainingMs = &page.Link{Text: p.locale.Text("Pay again"), URL: payAgainPath(r.event.Ref.ID, order.ID, s.linkToken(r, order))}, h.Remaining.Milliseconds()
 	}
 	v.Return, v.ReturnUntil = p.returnForm(order)
-	if s.canMailTickets(r.event) {
+	if s.canMailTickets() {
 		v.MailAgain = mailOrderPath(r.event.Ref.ID, order.ID, s.linkToken(r, order))
 	}
 	tickets, err := s.ticketsOf(p.view.Event, order)

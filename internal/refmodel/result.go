@@ -73,6 +73,9 @@ func (m *model) addHoldToResult(id holdfast.HoldID, r *command.Result) {
 	r.Hold = id
 	if h := m.holds[id]; h != nil {
 		r.Deadline, r.Amount, r.Seats, r.Attempt = h.deadline, h.amount(), h.units, h.attempt
+		if h.state == holdfast.HoldSold {
+			r.OrderState = holdfast.OrderPaid
+		}
 	}
 }
 

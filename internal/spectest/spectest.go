@@ -70,7 +70,7 @@ func Any(t *rapid.T) eventspec.Spec {
 	}
 	s.Queue = queueRules(t)
 	phases(t, &s)
-	s.PaymentRules = paymentRules(t)
+	s.PaymentRules, s.Notify = paymentRules(t), rapid.Bool().Draw(t, "notify")
 	s.Details = details(t)
 	s.Prices = prices(t, len(s.Tiers))
 	extras(t, &s)
@@ -98,7 +98,7 @@ func paymentRules(t *rapid.T) (c eventspec.PaymentRules) {
 	c.FeePerUnitMinor, c.FeePerOrderMinor, c.MinimumTotalMinor = price.Draw(t, "fee per unit"), price.Draw(t, "fee per order"), price.Draw(t, "least")
 	c.FeeBps, c.TaxBps = rapid.Uint16Max(eventspec.BpsMax).Draw(t, "fee"), rapid.Uint16Max(eventspec.BpsMax).Draw(t, "tax")
 	c.KeepFees, c.TaxIncluded = rapid.Bool().Draw(t, "keep"), rapid.Bool().Draw(t, "included")
-	c.AllowInvoices, c.Notify = rapid.Bool().Draw(t, "invoices"), rapid.Bool().Draw(t, "notify")
+	c.AllowInvoices = rapid.Bool().Draw(t, "invoices")
 	c.PayAgainMs, c.AutoCaptureWindowMs = rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "pay again"), rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "at once")
 	for i := range rapid.IntRange(0, 4).Draw(t, "promos") {
 		p := eventspec.Promo{Code: holdfast.PromoCode{byte(i + 1)}, UsesMax: rapid.Uint32().Draw(t, "uses")}

@@ -24,10 +24,10 @@ checkout:
   pay_again: 24h0m0s
   at_once: 30m0s
   invoices: true
-  notify: true
   promos:
     - hash: promo_26405f6304ffa249e35dbd5069691c79
       percent: "10.5"
       uses: 100
     - hash: promo_37df7a0a1006ff94b1fa36c1e259368c
       amount: "5.00"
+notify: true

@@ -16,7 +16,7 @@ checkout:
   pay_again: 24h
   at_once: 30m
   invoices: true
-  notify: true
   promos:
     - {code: EARLY, percent: 10.5, uses: 100}
     - {code: friends, amount: "5.00"}
+notify: true

@@ -69,7 +69,7 @@ func (d Desk) ChangeBuyer(ctx context.Context, id holdfast.OrderID, name, mail s
 	if hadAddress && mailHash != d.Vault.MailHash(d.Event.ID, o.Person.Mail) {
 		buyer.TicketVersionMin = o.TicketVersion + 1
 	}
-	firstAddress := d.Event.Spec.PaymentRules.Enabled() && o.MailHash == holdfast.MailHash{}
+	firstAddress := o.MailHash == holdfast.MailHash{}
 	if o.TicketVersion >= buyer.TicketVersionMin && !firstAddress {
 		mailHash = holdfast.MailHash{}
 	}

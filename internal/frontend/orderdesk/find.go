@@ -60,10 +60,9 @@ func (d Desk) Find(ctx context.Context, text string) iter.Seq2[report.Order, err
 }
 
 // findByAddress is the fast path of Find for a complete email address: the shard looks up the orders by the address's
-// hash. It passes them to yield, and reports whether it called yield at all. It does nothing for events without online
-// payment, because their orders may lack that hash.
+// hash. It passes them to yield, and reports whether it called yield at all.
 func (d Desk) findByAddress(ctx context.Context, text string, yield func(report.Order, error) bool) (found bool) {
-	if d.Vault == nil || !d.Event.Spec.PaymentRules.Enabled() {
+	if d.Vault == nil {
 		return false
 	}
 	contact := d.Vault.MailHash(d.Event.ID, text)

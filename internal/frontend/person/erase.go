@@ -14,8 +14,7 @@ import (
 )
 
 // FindByMail returns the holds and orders of an event whose buyer gave this email address. Most orders are found by
-// their MailHash, a hash of the address. Open holds and free orders lack that hash, so their addresses are decrypted
-// and compared.
+// their MailHash, a hash of the address. Open holds lack that hash, so their addresses are decrypted and compared.
 func (v *Vault) FindByMail(ctx context.Context, c *client.Client, event holdfast.EventRef, mail string) (found []holdfast.HoldID, err error) {
 	want := v.MailHash(event.ID, mail)
 	if want == (holdfast.MailHash{}) {

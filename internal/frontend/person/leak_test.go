@@ -198,7 +198,7 @@ func buy(t *testing.T, w *world, vault *person.Vault, buyer person.Person) (even
 	ctx := t.Context()
 	applied, err := w.client.ApplyEvent(ctx, eventspec.Spec{Name: "concert", Currency: "eur", Tiers: []eventspec.Tier{{Name: "seat", PriceMinor: 2500}},
 		Sections:     []eventspec.Section{{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 10}}}},
-		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "sandbox", Notify: true}})
+		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "sandbox"}, Notify: true})
 	must(t, err)
 	must(t, w.client.OpenSale(ctx, applied.EventRef))
 	event = applied.EventRef

@@ -1,0 +1,53 @@
+package fsm
+
+import (
+	"testing"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+)
+
+// An event without payment rules sends the same mails and webhooks as one with them.
+func TestMailsDoNotDependOnPaymentRules(t *testing.T) {
+	for name, rules := range map[string]eventspec.PaymentRules{
+		"with":    {Mode: holdfast.ModeTest, Account: "acct", AllowInvoices: true},
+		"without": {},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newSale(t, func(spec *eventspec.Spec) {
+				spec.PaymentRules, spec.Notify, spec.Tiers[0].PriceMinor = rules, true, 0
+			})
+			next := holdfast.EffectID(1)
+			added := func(want ...string) {
+				t.Helper()
+				var got []string
+				for _, x := range s.m.Effects(next, 10) {
+					got, next = append(got, x.Kind.String()+" "+x.Reason.String()), x.ID+1
+				}
+				equalAll(t, "new effects", got, want...)
+			}
+			sell := func(r command.Result, kind holdfast.SaleKind, address holdfast.MailHash) holdfast.OrderID {
+				t.Helper()
+				sold := s.must(holdfast.OK, &command.Sell{Hold: r.Hold, SaleKind: kind, Amount: r.Amount, MailHash: address})
+				equal(t, "state", sold.OrderState, holdfast.OrderPaid)
+				return r.Hold.Order()
+			}
+
+			free := sell(s.hold(1, 1), holdfast.SoldWithoutCharge, holdfast.MailHash{1})
+			added("receipt paid", "notify paid")
+			sell(s.hold(2, 45), holdfast.SoldByInvoice, holdfast.MailHash{2})
+			added("receipt paid", "notify paid")
+			anonymous := sell(s.hold(3, 3), holdfast.SoldWithoutCharge, holdfast.MailHash{})
+			added("notify paid")
+
+			s.must(holdfast.OrderWithoutMail, &command.MailOrder{Order: anonymous})
+			s.must(holdfast.OK, &command.MailOrder{Order: anonymous, MailHash: holdfast.MailHash{3}})
+			added("receipt paid")
+			s.must(holdfast.OK, &command.MailOrder{Order: free, MailHash: holdfast.MailHash{4}})
+			added("receipt paid")
+			s.must(holdfast.OK, &command.ReseatOrder{Order: free, From: []holdfast.SeatIndex{1}, To: []holdfast.SeatIndex{2}})
+			added("receipt moved", "notify moved")
+		})
+	}
+}
