@@ -118,7 +118,7 @@ func TestEveryRoleCallsEveryRPC(t *testing.T) {
 			for _, method := range rpcs() {
 				roles, known := rows[method]
 				if !known {
-					t.Errorf("%s has no row in package access", method)
+					t.Errorf("%s has no row in package permission", method)
 				}
 				if got := call(t.Context(), conn, method); (got != codes.PermissionDenied) != slices.Contains(roles, string(role)) {
 					t.Errorf("%s calls %s: %s", role, method, got)

@@ -12,6 +12,6 @@
 //
 // Each stream of commands uses two goroutines: one receives batches, one sends results.
 //
-// Clients authenticate with certificates (package identity), and package access says what each may do. Without
+// Clients authenticate with certificates (package identity), and package permission says what each may do. Without
 // certificates, the server accepts loopback addresses only.
 package rpc

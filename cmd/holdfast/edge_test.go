@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
-// An edge frontend serves buyers with restricted permissions (see package access). This test checks that those
+// An edge frontend serves buyers with restricted permissions (see package permission). This test checks that those
 // permissions are enough to complete a purchase.
 func TestBuyersPayThroughAnEdgeFrontend(t *testing.T) {
 	s := newSite(t)

@@ -23,7 +23,7 @@
 //
 // A signature from drand's quicknet is 48 bytes long and is padded with zeros to 64.
 //
-// The package has no state and no clock. It depends on the root package, the standard library, and circl for the
+// The package has no state and no clock. It depends on package holdfast, the standard library, and circl for the
 // signatures of quicknet.
 package draw
 

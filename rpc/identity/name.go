@@ -10,7 +10,7 @@ import (
 	"github.com/spiffe/go-spiffe/v2/svid/x509svid"
 )
 
-// Role is what a program does in the cluster. Package access says what each role may do.
+// Role is what a program does in the cluster. Package permission says what each role may do.
 type Role string
 
 const (

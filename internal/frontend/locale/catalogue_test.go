@@ -182,7 +182,7 @@ func TestCatalogues(t *testing.T) {
 					text = translation.Trs[i]
 				}
 				if text == "" {
-					t.Errorf("%s has no translation of %q (%s); go test ./frontend/locale -update adds it, and you write the text", file, m.text, found[m][0])
+					t.Errorf("%s has no translation of %q (%s); go test ./internal/frontend/locale -update adds it, and you write the text", file, m.text, found[m][0])
 				} else if m.plural == "" && !slices.Equal(placeholders(text), placeholders(m.text)) {
 					t.Errorf("%s: %q must have the same values as %q", file, text, m.text)
 				} else if strings.ContainsAny(text, `<>"`) || strings.Contains(text, "{{") {
@@ -193,7 +193,7 @@ func TestCatalogues(t *testing.T) {
 		}
 		delete(known, "")
 		for text := range known {
-			t.Errorf("%s translates %q, which no source has; go test ./frontend/locale -update removes it", file, text)
+			t.Errorf("%s translates %q, which no source has; go test ./internal/frontend/locale -update removes it", file, text)
 		}
 	}
 }

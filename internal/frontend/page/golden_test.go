@@ -59,7 +59,7 @@ func TestPagesInEveryState(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got != string(want) {
-			t.Errorf("%s differs (go test ./frontend/page -update rewrites it): %s", file, firstDifference(string(want), got))
+			t.Errorf("%s differs (go test ./internal/frontend/page -update rewrites it): %s", file, firstDifference(string(want), got))
 		}
 	}
 	files, err := filepath.Glob("testdata/*.html")
