@@ -13,6 +13,10 @@ type Effect struct {
 	Hold   HoldID
 	Order  OrderID // zero if the payment has no order
 	Amount Money   // amount to capture or refund; for a status check or void, the payment's total
+	// Tickets lists the tickets that a refund, or a message about a refund or a move, is for. Amount of a message about
+	// a refund is what the buyer got. A refund without tickets, such as goodwill, has none, and so has a message that
+	// was sent again: it is about the whole order.
+	Tickets []TicketNumber `cbor:",omitzero"`
 
 	// The next fields describe the payment attempt. They help to find the payment at the provider if its id was lost.
 	Attempt       Attempt

@@ -11,6 +11,10 @@ type Hold struct {
 	Seats []SeatIndex
 	// Prices[i] is the price of Seats[i] without fees and tax, and its type, such as "child". Only GetHold sets it.
 	Prices []SeatPrice
+	// Tickets and OrderFee are what a sale would charge for each seat and for the whole order: the bill of the payment
+	// in progress, or else the bill without a promotion code. Only GetHold sets them.
+	Tickets  []Ticket `cbor:",omitzero"`
+	OrderFee Amounts  `cbor:",omitzero"`
 	// Amount is the price of the seats. While a payment is in progress, Amount also includes any discount, fees and
 	// tax.
 	Amount Money
@@ -45,6 +49,10 @@ func (h *Hold) TimeLeft() time.Duration {
 // Quote is the price of a hold, as the shard will require it when a payment begins.
 type Quote struct {
 	ClusterIdentity
+	// Tickets and OrderFee add up to Total, and so do LineItems. For an unpaid order, Tickets has those that are not
+	// refunded, and Total is less than their sum if the order was given credit.
+	Tickets       []Ticket
+	OrderFee      Amounts `cbor:",omitzero"`
 	LineItems     []LineItem
 	Total         Money
 	Refused       Outcome       // why BeginPayment would be refused, or 0

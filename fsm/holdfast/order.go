@@ -6,8 +6,8 @@ import "time"
 // Amount.Currency.
 type Order struct {
 	ID       OrderID
-	Event    EventRef `cbor:"-"`
-	Seats    []SeatIndex
+	Event    EventRef    `cbor:"-"`
+	Seats    []SeatIndex // the seats that the order has now, including refunded ones that are not back on sale
 	Amount   Money
 	SaleKind SaleKind
 	Payment  string // the provider's id of the payment, or an invoice's reference
@@ -15,13 +15,23 @@ type Order struct {
 	State    OrderState
 
 	// The fields below are not set in the Order that Client.Sell returns; use GetOrder to read them.
+	Code OrderCode
+	// Tickets has every ticket that was sold: Tickets[i] has the number i+1. Together with OrderFee they add up to
+	// Amounts, whose total is Amount. Refunds change none of these amounts.
+	Tickets []Ticket
+	// OrderFee is the fee for the whole order, with its tax. It is refunded with the last ticket.
+	OrderFee Amounts `cbor:",omitzero"`
+	Amounts  Amounts
+	Entries  []LedgerEntry // the order's ledger, oldest first; the first entry is the sale
+
 	Buyer     BuyerID
 	SoldAt    time.Time   // by the shard's wall clock
 	Prices    []SeatPrice // the price of each seat, without fees and tax
 	LineItems []LineItem  // price breakdown at the time of the sale; adds up to Amount
 	Refunded  []SeatIndex `cbor:",omitzero"` // refunded seats among Seats
 	Ledger    Ledger      // ledger of the order's payment
-	// RemainingMinor is Amount minus refunds and chargebacks.
+	// RemainingMinor is Amount minus refunds, chargebacks and kept fees (Ledger.RetainedFees). For an unpaid order, it
+	// is the amount to pay.
 	RemainingMinor int64
 	// Disputed is true while the buyer's bank disputes the payment, and after a lost dispute. The tickets are
 	// suspended.
@@ -44,6 +54,9 @@ type Order struct {
 
 // Valid reports whether the order's tickets are valid for admission.
 func (o *Order) Valid() bool { return o.State == OrderPaid && !o.Disputed }
+
+// TicketID returns the id of one of the order's tickets.
+func (o *Order) TicketID(t Ticket) TicketID { return TicketID{o.ID, t.Number} }
 
 // FailedRefund is a refund that failed permanently. The organizer still owes the money, and can send it again with
 // RetryEffect, or pay it in another way and call MarkRefunded.

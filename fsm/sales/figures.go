@@ -11,14 +11,19 @@ import (
 type Figures struct {
 	AtMs int64 `json:"at_ms"` // time of the figures, in Unix milliseconds on the shard's wall clock
 
-	// Tiers, PriceTypes, Phases and Days each split Total into groups, except that Days omits held seats. Extras such
-	// as parking are not tickets: their revenue is included in all these fields, but their quantities only in Tiers. In
-	// PriceTypes, their revenue is in a last element named "extras".
+	// Total is the sum of all ledger entries. Phases and Days each split it into groups, except that Days omits held
+	// seats. Tiers and PriceTypes do so together with Other, which has the money that belongs to no ticket: groups
+	// named order_fee, kept_fees and credit, each only if it is not zero. Extras such as parking are not tickets:
+	// their revenue is included in all these fields, but their quantities only in Tiers. In PriceTypes, their revenue is
+	// in a last element named "extras".
 	Total      Group   `json:"total"`
 	Tiers      []Group `json:"tiers"`
 	PriceTypes []Group `json:"price_types,omitempty"`
-	Phases     []Group `json:"phases,omitempty"`
-	Days       []Group `json:"days,omitempty"` // one per day with sales (venue's time zone), named like 2027-03-12
+	Other      []Group `json:"other,omitempty"`
+	Phases     []Group `json:"phases,omitempty"` // by the time of the order's sale
+	// Days has one group for each day with ledger entries (venue's time zone), named like 2027-03-12. A refund belongs
+	// to its own day, so amounts can be negative.
+	Days []Group `json:"days,omitempty"`
 
 	Timeline       Series `json:"timeline"`  // seats sold over time, from the first order to the last
 	LastHour       Series `json:"last_hour"` // seats sold per minute
@@ -34,8 +39,8 @@ type Figures struct {
 // Group holds the totals for a set of seats, such as a section or tier.
 type Group struct {
 	Name         string `json:"name,omitempty"`
-	Sold         int    `json:"sold"`
-	Refunded     int    `json:"refunded"` // how many of the Sold seats were refunded but not put back on sale
+	Sold         int    `json:"sold"`     // tickets sold, less those whose capture failed
+	Refunded     int    `json:"refunded"` // tickets refunded, whether or not their seats are back on sale
 	Held         int    `json:"held"`     // includes seats in payment
 	RevenueMinor int64  `json:"revenue_minor"`
 	FeesMinor    int64  `json:"fees_minor"` // fees included in RevenueMinor
@@ -57,9 +62,9 @@ func (g *Group) add(other Group) {
 // Balance explains the difference between an event's revenue and the money at the payment provider, before the
 // provider's own fees. Its fields satisfy this equation, in which their suffix "Minor" is omitted:
 //
-//	revenue + Kept + Pending + ByHand − Outside − Capturing − Overdrawn = Provider
+//	revenue + Pending + ByHand − Outside − Capturing − Overdrawn = Provider
 type Balance struct {
-	KeptMinor      int64 `json:"kept_minor"`      // fees retained on refunds
+	KeptMinor      int64 `json:"kept_minor"`      // fees retained on refunds; part of the revenue
 	PendingMinor   int64 `json:"pending_minor"`   // refunds that are not completed
 	ByHandMinor    int64 `json:"by_hand_minor"`   // refunds that the organizer made outside the provider
 	OutsideMinor   int64 `json:"outside_minor"`   // sales not paid through the provider, such as invoices

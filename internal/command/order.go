@@ -8,7 +8,8 @@ import (
 
 // This file has the commands that change an order after the sale.
 
-// Refund refunds an order or some of its seats. A repetition is harmless: each seat is refunded once.
+// Refund refunds an order, some of its tickets, or an amount: see docs/money.md. Each ticket is refunded once, but an
+// amount is refunded by every command that has an id of its own.
 type Refund struct {
 	Header `cbor:"-"`
 	Order  holdfast.OrderID      `cbor:"1,keyasint,omitzero"`
@@ -20,9 +21,19 @@ type Refund struct {
 	// ManualReference is set if the organizer has refunded the money directly. It is the reference of the bank transfer
 	// or cash payment, at most ReferenceBytesMax bytes. If it is empty, the refund goes through the payment provider.
 	ManualReference string `cbor:"5,keyasint,omitzero" audit:"by_hand"`
+	// Amount, if set, is what the buyer gets instead of what the tickets cost. The organizer keeps the rest.
+	Amount holdfast.Money `cbor:"6,keyasint,omitzero"`
+	// NoTickets: refund only Amount, and leave all tickets as they are.
+	NoTickets bool `cbor:"7,keyasint,omitzero"`
 }
 
 func (c *Refund) Validate() error {
+	switch {
+	case c.Amount.AmountMinor <= 0 && (c.NoTickets || c.Amount != holdfast.Money{}):
+		return malformed("amount", "%d minor units; refund at least 1", c.Amount.AmountMinor)
+	case c.NoTickets && (len(c.Seats) > 0 || c.ReturnSeats):
+		return malformed("seats", "a refund without tickets can neither name seats nor return them")
+	}
 	return cmp.Or(
 		inRange("reason", c.Reason, holdfast.RefundBuyer, holdfast.RefundOrganizer),
 		validSeats(c.Seats, 0, holdfast.UnitsPerHoldMax),

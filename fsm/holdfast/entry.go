@@ -1,0 +1,89 @@
+package holdfast
+
+import "time"
+
+// LedgerEntry is one dated event in an order's ledger, such as its sale or a refund. An entry never changes. The sum of
+// the Amounts of an order's entries is what the organizer has earned with the order. docs/money.md has the rules.
+type LedgerEntry struct {
+	Kind LedgerEntryKind
+	At   time.Time // by the shard's wall clock
+	// AmountMinor is the sum that the entry is about, and is never negative: what the buyer pays or gets back, or what
+	// the bank disputes.
+	AmountMinor int64 `cbor:",omitzero"`
+	// Parts say how the entry changes the organizer's revenue. Money that goes back is negative. An entry that changes
+	// no revenue, such as the opening of a dispute, has none.
+	Parts  []LedgerPart `cbor:",omitzero"`
+	TaxBps uint16       `cbor:",omitzero"` // the rate of the tax in all parts, in basis points
+}
+
+// Amounts returns the sum of the entry's parts.
+func (e LedgerEntry) Amounts() (sum Amounts) {
+	for _, part := range e.Parts {
+		sum = sum.Plus(part.Amounts)
+	}
+	return sum
+}
+
+// LedgerPart is what a ledger entry books for one ticket, or for the order as a whole.
+type LedgerPart struct {
+	Kind    LedgerPartKind
+	Ticket  TicketNumber `cbor:",omitzero"` // set only for PartTicket
+	Amounts Amounts
+}
+
+// LedgerEntryKind says what a ledger entry records.
+type LedgerEntryKind uint8
+
+// The kinds of ledger entries. The numbers are stored in snapshots and sent on the wire.
+const (
+	LedgerSale           LedgerEntryKind = 1 // the order was sold, or paid again after a failed capture
+	LedgerRefund         LedgerEntryKind = 2 // a refund was granted; the money may still be on its way
+	LedgerProviderRefund LedgerEntryKind = 3 // someone made a refund directly at the payment provider
+	LedgerCaptureFailed  LedgerEntryKind = 4 // the money never came; reverses all earlier entries
+	LedgerRefundFailed   LedgerEntryKind = 5 // a refund did not reach the buyer, and is still owed
+	LedgerDisputeOpened  LedgerEntryKind = 6
+	LedgerDisputeWon     LedgerEntryKind = 7
+	LedgerChargeback     LedgerEntryKind = 8 // a dispute was lost, and the bank took the money back
+)
+
+var ledgerEntryKindNames = []string{"", "sale", "refund", "provider_refund", "capture_failed", "refund_failed",
+	"dispute_opened", "dispute_won", "chargeback"}
+
+func (k LedgerEntryKind) String() string {
+	return enumName(ledgerEntryKindNames, "ledger_entry_kind_", uint8(k))
+}
+
+// LedgerPartKind says what a part of a ledger entry is for.
+type LedgerPartKind uint8
+
+// The kinds of parts, in the order in which an entry lists them.
+const (
+	PartTicket   LedgerPartKind = 1 // all the amounts of one ticket
+	PartOrderFee LedgerPartKind = 2 // the fee for the whole order
+	PartKeptFees LedgerPartKind = 3 // what the organizer keeps of refunded tickets, or gives back of that later
+	// PartCredit is money that went back without a ticket, such as goodwill or a chargeback. It is booked as a discount.
+	// A positive one offsets earlier credit against a ticket that is refunded now.
+	PartCredit LedgerPartKind = 4
+)
+
+var ledgerPartKindNames = []string{"", "ticket", "order_fee", "kept_fees", "credit"}
+
+func (k LedgerPartKind) String() string {
+	return enumName(ledgerPartKindNames, "ledger_part_kind_", uint8(k))
+}
+
+// LedgerEntriesMax limits the ledger of an order. Once it has this many entries, refunds without a ticket are refused
+// with LedgerFull, and entries without parts are left out. The other entries are few by their nature.
+const LedgerEntriesMax = 256
+
+// RefundPreview says what a refund would do now.
+type RefundPreview struct {
+	Refused Outcome // why the refund would be refused, or OK
+	// Entry is what the refund would add to the ledger. Entry.AmountMinor is what the buyer would get. If the order is
+	// unpaid, that is 0 and there are no parts.
+	Entry       LedgerEntry
+	Tickets     []TicketNumber `cbor:",omitzero"` // the tickets that would be refunded
+	KeptMinor   int64          `cbor:",omitzero"` // what the organizer would keep of them
+	Currency    Currency
+	LogPosition LogPosition `cbor:"-"`
+}

@@ -1,0 +1,44 @@
+package holdfast
+
+import (
+	"fmt"
+	"strings"
+)
+
+// OrderCode is a short name of an order that a caller can read aloud, such as K7M3QXA. It is unique in its event. It
+// proves nothing: use it to find an order, never to grant access to one. The zero value means no code.
+type OrderCode uint32
+
+const (
+	// orderCodeAlphabet has no two characters that look alike: it lacks 0 1 2 5 8 B G I L O S U V Z.
+	orderCodeAlphabet = "34679ACDEFHJKMNPQRTWXY"
+	orderCodeLength   = 7
+
+	// OrderCodeMax is the largest OrderCode, and the number of codes: 22 to the power of 7.
+	OrderCodeMax = 2_494_357_888
+)
+
+// String returns the code's seven characters, or "" if c is not a code.
+func (c OrderCode) String() string {
+	if c == 0 || c > OrderCodeMax {
+		return ""
+	}
+	var text [orderCodeLength]byte
+	for i, rest := len(text)-1, uint32(c-1); i >= 0; i, rest = i-1, rest/uint32(len(orderCodeAlphabet)) {
+		text[i] = orderCodeAlphabet[rest%uint32(len(orderCodeAlphabet))]
+	}
+	return string(text[:])
+}
+
+// ParseOrderCode is the inverse of OrderCode.String. It ignores case, spaces and hyphens.
+func ParseOrderCode(s string) (OrderCode, error) {
+	text := strings.ToUpper(strings.NewReplacer(" ", "", "-", "").Replace(s))
+	if len(text) != orderCodeLength || strings.Trim(text, orderCodeAlphabet) != "" {
+		return 0, fmt.Errorf("%q is not an order code: %d of the characters %s", s, orderCodeLength, orderCodeAlphabet)
+	}
+	code := 0
+	for _, r := range text {
+		code = code*len(orderCodeAlphabet) + strings.IndexRune(orderCodeAlphabet, r)
+	}
+	return OrderCode(code + 1), nil
+}

@@ -1,0 +1,71 @@
+package holdfast
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+)
+
+// Ticket is one seat, general-admission place or extra of an order. Its price type, tier and amounts are fixed at the
+// sale. It stays in its order when it is refunded, and when its seat goes back on sale.
+//
+// A hold and a quote list the tickets that a sale would create. Their Status is 0.
+type Ticket struct {
+	Number TicketNumber
+	Seat   SeatIndex      // the current seat or, if SeatReturned, the last one
+	Extra  bool           `cbor:",omitzero"` // an add-on such as parking, which admits nobody
+	Tier   TierIndex      `cbor:",omitzero"` // the tier in which it was sold; a move does not change it
+	Type   PriceTypeIndex `cbor:",omitzero"`
+	// Amounts.Total() is what the ticket cost, and what a refund of it gives back.
+	Amounts Amounts
+	TaxBps  uint16       `cbor:",omitzero"` // tax rate in basis points
+	Status  TicketStatus `cbor:",omitzero"`
+	// Version starts at 0, and rises when the ticket moves to another seat and when the order's mail address is
+	// corrected. A ticket code of a lower version is no longer valid.
+	Version      uint32 `cbor:",omitzero"`
+	Refunded     bool   `cbor:",omitzero"` // also true if Status is TicketEventCancelled and the refund is recorded
+	SeatReturned bool   `cbor:",omitzero"` // Seat went back on sale, and may belong to another order now
+}
+
+// Valid reports whether the ticket can be used.
+func (t Ticket) Valid() bool { return t.Status == TicketValid }
+
+// TicketNumber is a ticket's position in its order, from 1 to UnitsPerHoldMax. It never changes.
+type TicketNumber uint8
+
+// TicketID identifies a ticket.
+type TicketID struct {
+	Order  OrderID
+	Number TicketNumber
+}
+
+// String returns the order's id, a hyphen and the ticket's number.
+func (id TicketID) String() string { return id.Order.String() + "-" + strconv.Itoa(int(id.Number)) }
+
+// ParseTicketID is the inverse of TicketID.String.
+func ParseTicketID(s string) (TicketID, error) {
+	orderText, numberText, _ := strings.Cut(s, "-")
+	order, err := ParseOrderID(orderText)
+	number, numberErr := strconv.ParseUint(numberText, 10, 8)
+	if err != nil || numberErr != nil || number < 1 || number > UnitsPerHoldMax {
+		return TicketID{}, fmt.Errorf("%q is not a ticket id: an order id, a hyphen, and a number from 1 to %d",
+			s, UnitsPerHoldMax)
+	}
+	return TicketID{order, TicketNumber(number)}, nil
+}
+
+// TicketStatus says whether a ticket can be used, and if not, why. Only the shard decides it: see docs/money.md.
+type TicketStatus uint8
+
+// The statuses of a ticket. The numbers are sent on the wire.
+const (
+	TicketValid          TicketStatus = 1
+	TicketUnpaid         TicketStatus = 2 // the capture is pending or has failed, or the order was never paid
+	TicketDisputed       TicketStatus = 3 // the buyer's bank disputes the payment, or has taken it back
+	TicketRefunded       TicketStatus = 4
+	TicketEventCancelled TicketStatus = 5
+)
+
+var ticketStatusNames = []string{"", "valid", "unpaid", "disputed", "refunded", "event_cancelled"}
+
+func (s TicketStatus) String() string { return enumName(ticketStatusNames, "ticket_status_", uint8(s)) }
