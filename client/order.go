@@ -15,6 +15,12 @@ func (c *Client) GetOrder(ctx context.Context, event holdfast.EventRef, id holdf
 	return conn.Ask(ctx, c.conn(), event, query.Order, query.OrderRequest{Order: id}, opts)
 }
 
+// OrderByCode reads the order that has this short code. It returns an error of kind holdfast.NotFound if the event has
+// none. A code proves nothing, so show the order only to someone who may see all of the event's orders.
+func (c *Client) OrderByCode(ctx context.Context, event holdfast.EventRef, code holdfast.OrderCode, opts ...ReadOption) (holdfast.Order, error) {
+	return conn.Ask(ctx, c.conn(), event, query.OrderByCode, query.OrderCodeRequest{Code: code}, opts)
+}
+
 // Orders returns a consistent listing of all orders of an event. If the iterator yields an error, it stops, and the
 // listing is incomplete.
 func (c *Client) Orders(ctx context.Context, event holdfast.EventRef, opts ...ReadOption) iter.Seq2[holdfast.Order, error] {

@@ -6,6 +6,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/conn"
+	"github.com/holdfast-db/holdfast/internal/query"
 )
 
 // RefundRequest asks for the refund of an order or of some of its seats.
@@ -21,6 +22,20 @@ type RefundRequest struct {
 	// provider then refunds nothing. The value identifies that transfer, in at most 64 bytes. It
 	// must not name the buyer, because it is stored for good and cannot be erased.
 	ManualReference string
+	// Amount, if set, is what the buyer gets instead of what the tickets cost; the organizer keeps the rest. Without
+	// Seats and All, no ticket is refunded: the amount gives back fees that were kept earlier, and beyond that is
+	// goodwill. Every call refunds it again, unless it repeats the CommandID.
+	Amount holdfast.Money
+}
+
+// request returns the refund in the shard's terms.
+func (r *RefundRequest) request() (query.RefundRequest, error) {
+	noTickets := !r.All && len(r.Seats) == 0
+	if r.All && len(r.Seats) > 0 || noTickets && r.Amount == (holdfast.Money{}) {
+		return query.RefundRequest{}, conn.Invalid("seats", "give either Seats or All, or an Amount; nothing was refunded")
+	}
+	return query.RefundRequest{Order: r.Order, Reason: r.Reason, ReturnSeats: r.ReturnSeats, Seats: r.Seats,
+		ManualReference: r.ManualReference, Amount: r.Amount, NoTickets: noTickets}, nil
 }
 
 // Refunded is the result of Refund.
@@ -32,15 +47,27 @@ type Refunded struct {
 
 // Refund records a refund in the shard. A background worker then sends it to the payment provider.
 func (c *Client) Refund(ctx context.Context, req RefundRequest) (Refunded, error) {
-	if req.All == (len(req.Seats) > 0) {
-		return Refunded{}, conn.WithOp("refund", conn.Invalid("seats", "give either Seats or All; nothing was refunded"))
+	request, err := req.request()
+	if err != nil {
+		return Refunded{}, conn.WithOp("refund", err)
 	}
-	result, err := c.conn().Submit(ctx, "refund", req.Event, &command.Refund{Header: command.Header{ID: req.CommandID}, Order: req.Order, Reason: req.Reason, ReturnSeats: req.ReturnSeats, Seats: req.Seats,
-		ManualReference: req.ManualReference})
+	refund := request.Command(req.Event.ID)
+	refund.ID = req.CommandID
+	result, err := c.conn().Submit(ctx, "refund", req.Event, refund)
 	if err != nil {
 		return Refunded{}, err
 	}
 	return Refunded{State: result.OrderState, Effect: result.Effect, LogPosition: result.LogPosition}, nil
+}
+
+// PreviewRefund returns what Refund would do now, and changes nothing. If the shard would refuse the refund, that
+// refusal is in the result's field Refused.
+func (c *Client) PreviewRefund(ctx context.Context, req RefundRequest, opts ...ReadOption) (holdfast.RefundPreview, error) {
+	request, err := req.request()
+	if err != nil {
+		return holdfast.RefundPreview{}, conn.WithOp("preview refund", err)
+	}
+	return conn.Ask(ctx, c.conn(), req.Event, query.RefundPreview, request, opts)
 }
 
 // ReturnOrder lets a buyer return an order after the event was postponed. It refunds the order including fees, and puts

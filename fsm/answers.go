@@ -67,6 +67,16 @@ var machineAnswers = query.Table(
 		return o, found(ok && o.Event.ID == c.Event, "order", q.Order)
 	}),
 
+	query.Answer(query.OrderByCode, func(m *Machine, c *query.Call, q query.OrderCodeRequest) (holdfast.Order, error) {
+		o, ok := m.OrderByCode(c.Event, q.Code)
+		return o, found(ok, "order", q.Code)
+	}),
+
+	query.Answer(query.RefundPreview,
+		func(m *Machine, c *query.Call, q query.RefundRequest) (holdfast.RefundPreview, error) {
+			return m.PreviewRefund(q.Command(c.Event)), nil
+		}),
+
 	query.Answer(query.Person, func(m *Machine, c *query.Call, q query.HoldRequest) ([]byte, error) {
 		if slot := m.findHold(q.Hold); slot != 0 && m.state.events[m.state.holds.At(slot).Event].id != c.Event {
 			return nil, nil

@@ -77,12 +77,7 @@ func (m *Machine) notifyOrRefund(e *event, order uint32) bool {
 	}
 	// Record the refund even if the payment is disputed. In that case the refund waits for the bank's decision, and is
 	// not paid out if a chargeback returns the money.
-	all, _ := m.selectRefundUnits(e, h, &o, &command.Refund{})
-	owed := m.refundUnits(e, o.Hold, all, holdfast.RefundOrganizer)
-	if o.Payment == 0 && o.State == holdfast.OrderPaid {
-		m.editDetails(order).ManualRefundDue = owed
-	}
-	m.updateRefundedOrder(o.Hold)
+	m.refundWholeOrder(order, false)
 	m.notify(order, holdfast.NotificationEventCancelled)
 	return true
 }
@@ -100,13 +95,9 @@ func (m *Machine) returnOrder(c *command.ReturnOrder) holdfast.Outcome {
 		return holdfast.OK
 	case m.state.wallMs >= e.spec.Postponed.RefundUntilMs, o.Payment == 0 && m.state.detailsOf(o).RemainingMinor > 0:
 		return holdfast.ReturnNotAllowed
+	case o.Payment != 0 && m.state.payments.At(o.Payment).Dispute == holdfast.DisputeOpened:
+		return holdfast.OrderDisputed
 	}
-	refund := command.Refund{Header: c.Header, Order: c.Order, Reason: holdfast.RefundOrganizer, ReturnSeats: true}
-	for index, unit := range e.unitsOf(m.state.holds.At(slot), nil) {
-		// Skip seats that were refunded earlier: including them in this refund would put them back on sale.
-		if m.state.detailsOf(o).RefundedUnits>>index&1 == 0 {
-			refund.Seats = append(refund.Seats, unit)
-		}
-	}
-	return m.refund(&refund)
+	m.refundWholeOrder(m.state.holds.At(slot).Order, true)
+	return holdfast.OK
 }

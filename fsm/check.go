@@ -15,6 +15,7 @@ func (m *Machine) Check() []Violation {
 	c.checkBuyers()
 	c.checkOrders()
 	c.checkPayments()
+	c.checkTickets()
 	c.checkEvents()
 	c.checkDedupTable()
 	c.checkQueues()
@@ -51,6 +52,7 @@ const (
 	RuleDedup        = "I7 memory within validity"  // the deduplication table has no expired command ids
 	RulePayment      = "I8 one order a payment"     // a payment reference belongs to one order
 	RuleMoney        = "I8 money equals seats"      // amounts add up, and each order's state matches its payment's
+	RulePrice        = "I13 one price"              // tickets add up to their order, and its ledger to its payment
 	RuleOutbox       = "outbox"                     // the outbox has exactly the tasks that the payments need
 	RulePromo        = "promotion uses"             // the uses of promotion codes are counted correctly
 	RuleCodes        = "access code uses"           // each use of an access code is counted and has a hold or order

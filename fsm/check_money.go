@@ -1,8 +1,6 @@
 package fsm
 
 import (
-	"math/bits"
-
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/container"
 )
@@ -158,9 +156,7 @@ func (c *checker) checkOrderMoney() {
 		if o.Details != 0 && !c.state.orderDetails.Has(o.Details) {
 			continue // checkOrders reports the missing details record
 		}
-		details := c.state.detailsOf(o)
-		unrefunded := int(h.UnitCount) - bits.OnesCount64(details.RefundedUnits)
-		c.require(details.RemainingFeeMinor >= 0 && details.RemainingFeeMinor <= details.RemainingMinor && bits.Len64(details.RefundedUnits) <= int(h.UnitCount), RuleMoney, "%s has the value %d with fees %d, and refunded units %b of %d", h.ID.Order(), details.RemainingMinor, details.RemainingFeeMinor, details.RefundedUnits, h.UnitCount)
+		details, unrefunded := c.state.detailsOf(o), c.unrefundedUnits(o)
 		c.require(unrefunded > 0 || details.RemainingMinor == 0, RuleMoney, "%s has no units left, but the value %d", h.ID.Order(), details.RemainingMinor)
 		state := holdfast.PaymentState(0)
 		if o.Payment != 0 && c.state.payments.Has(o.Payment) && c.state.payments.At(o.Payment).Order == slot {

@@ -37,7 +37,12 @@ func (m *Machine) dispute(c *command.Dispute) holdfast.Outcome {
 			m.requeueEffect(effect)
 		}
 	}
-	if c.State == holdfast.DisputeLost {
+	switch c.State {
+	case holdfast.DisputeOpened:
+		m.bookNote(p.Order, holdfast.LedgerDisputeOpened, c.Amount.AmountMinor)
+	case holdfast.DisputeWon:
+		m.bookNote(p.Order, holdfast.LedgerDisputeWon, c.Amount.AmountMinor)
+	case holdfast.DisputeLost:
 		m.recordChargeback(slot, c.Amount.AmountMinor)
 	}
 	if p := m.state.payments.At(slot); p.Order != 0 && c.State == holdfast.DisputeOpened {
@@ -57,5 +62,5 @@ func (m *Machine) fillDisputeResult(c *command.Dispute, o holdfast.Outcome) {
 // recordChargeback records the amount that a bank reversed.
 func (m *Machine) recordChargeback(payment uint32, amount int64) {
 	m.state.payments.Edit(payment).ChargedBack += amount
-	m.deductFromPayment(payment, amount)
+	m.deductFromPayment(payment, holdfast.LedgerChargeback, amount)
 }

@@ -45,6 +45,7 @@
 package fsm
 
 import (
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/container"
@@ -73,6 +74,7 @@ type Machine struct {
 	eventIndex                 map[holdfast.EventID]uint16 // position in state.events
 	holdByID                   container.Index
 	buyerByID                  container.Index // by event and buyer ID
+	orderByCode                container.Index // by event and order code
 	orderByProviderPaymentID   container.Index
 	paymentByProviderPaymentID container.Index
 	paymentByAttempt           container.Index // by hold and attempt number
@@ -110,6 +112,7 @@ type Machine struct {
 	decoder             command.Decoder
 	picker              seating.Picker       // chooses the seats for a hold
 	holdSeats           []holdfast.SeatIndex // seats of the hold that is being changed
+	ticketLines         []eventspec.Line     // the bill of the hold that is being sold
 	expiredSlots        []uint32             // slots returned by holdTimers or sessionTimers
 	changedQueues       []*event             // events whose queue has changed in this entry
 	eventsWithOffersDue []*event             // events with free units to offer to their waitlist

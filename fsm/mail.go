@@ -13,9 +13,15 @@ import (
 // notify adds the messages about an order to the outbox: a mail to the buyer, if their address is known, and a webhook
 // call to the organizer, if the event has Spec.Notify set.
 func (m *Machine) notify(order uint32, reason holdfast.NotificationReason) {
+	m.notifyAbout(order, reason, 0, 0)
+}
+
+// notifyAbout is like notify, for messages that are about some of the order's tickets or about an amount.
+func (m *Machine) notifyAbout(order uint32, reason holdfast.NotificationReason, tickets ticketSet, amount int64) {
 	o := m.state.orders.At(order)
 	e := m.state.events[m.state.holds.At(o.Hold).Event]
-	effect := effectRecord{Order: order, Event: e.index, Reason: reason, State: holdfast.EffectPending}
+	effect := effectRecord{Order: order, Event: e.index, Reason: reason, State: holdfast.EffectPending,
+		Tickets: tickets, Amount: amount}
 	if m.hasAddress(o) {
 		effect.Kind = holdfast.EffectReceipt
 		m.addEffect(effect)

@@ -309,14 +309,30 @@ func (c *eventCopy) linkHolds() {
 	}
 	for o := range c.to.orders.EditEach(c.orders) {
 		o.Hold, o.Payment = c.holds[o.Hold], c.payments[o.Payment]
-		if o.Details != 0 {
-			o.Details = c.to.orderDetails.Add(*c.from.orderDetails.At(o.Details))
-		}
+		c.copyOrderParts(o)
 	}
 	for b := range c.to.buyers.EditEach(c.buyers) {
 		b.NewestHold, b.WaitlistSlot = c.holds[b.NewestHold], c.waitlist[b.WaitlistSlot]
 		b.CoolDownUntil, b.SessionEnds, b.IdleEnds = c.convertTime(b.CoolDownUntil), c.convertTime(b.SessionEnds), c.convertTime(b.IdleEnds)
 	}
+}
+
+// copyOrderParts copies the tickets, details and ledger entries of an order whose record is already copied.
+func (c *eventCopy) copyOrderParts(o *orderRecord) {
+	var tickets ticketList
+	for _, t := range c.from.ticketsOf(o) {
+		c.to.appendTicket(&tickets, *t)
+	}
+	if o.Tickets = tickets.first; o.Details == 0 {
+		return
+	}
+	details := *c.from.orderDetails.At(o.Details)
+	entries := c.from.entriesOf(&details)
+	details.NewestEntry, details.EntryCount = 0, 0
+	for _, entry := range entries {
+		c.to.appendEntry(&details, *entry)
+	}
+	o.Details = c.to.orderDetails.Add(details)
 }
 
 // firstOrderFrom translates an index in the source shard's order table to one in the target's. It returns the new index

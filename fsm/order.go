@@ -30,8 +30,12 @@ func (m *Machine) findOrder(id holdfast.EventID, order holdfast.OrderID) (e *eve
 func (m *Machine) markUnpaid(payment uint32) {
 	p := m.state.payments.Edit(payment)
 	order := p.Order
-	p.Order, p.Owed, p.RetainedFees = 0, 0, 0
+	p.Order, p.Owed = 0, 0
 	m.requireBalance(payment)
+	value := m.state.valueOf(m.state.orders.At(order))
+	m.book(order, m.state.newEntry(holdfast.LedgerCaptureFailed, p.Quote.TotalMinor, &value, &orderValue{}))
+	details := m.editDetails(order)
+	details.Kept, details.RefundUnsent = taxedSum{}, 0
 
 	o := m.state.orders.Edit(order)
 	o.Payment = 0
@@ -59,9 +63,9 @@ func (m *Machine) cancelUnpaidOrder(slot uint32) {
 	m.abandonAttempt(&h)
 	m.holdTimers.Remove(slot)
 	m.state.holds.Edit(slot).Deadline = 0
-	m.releaseOrderUnits(slot, func(int) bool { return true })
+	m.returnSeats(slot, m.state.allTickets(m.state.orders.At(h.Order)))
 	o, details := m.state.orders.Edit(h.Order), m.editDetails(h.Order)
-	details.RemainingMinor, details.RemainingFeeMinor = 0, 0
+	details.RemainingMinor = 0
 	o.State = holdfast.OrderCancelled
 	if o.CountsPromo {
 		o.CountsPromo = false
@@ -70,29 +74,27 @@ func (m *Machine) cancelUnpaidOrder(slot uint32) {
 	m.notify(h.Order, holdfast.NotificationCancelled)
 }
 
-// releaseOrderUnits puts some of an order's seats back on sale. The callback `selected` gets each seat's index within
-// the order, and returns true to release that seat.
-func (m *Machine) releaseOrderUnits(slot uint32, selected func(index int) bool) {
+// returnSeats puts the seats of some of an order's tickets back on sale, unless that was done before. slot is that of
+// the order's hold.
+func (m *Machine) returnSeats(slot uint32, tickets ticketSet) {
 	h := *m.state.holds.At(slot)
 	e := m.state.events[h.Event]
 	details := m.editDetails(h.Order)
-	m.holdSeats = e.unitsOf(&h, m.holdSeats[:0])
-	kept, refundedMask, amount, released := m.holdSeats[:0:len(m.holdSeats)], uint64(0), int64(0), []holdfast.SeatIndex(nil)
-	for index, unit := range m.holdSeats {
-		if selected(index) {
-			released = append(released, unit)
-			continue
+	var kept, released []holdfast.SeatIndex
+	amount := int64(0)
+	for index, t := range m.state.ticketsOf(m.state.orders.At(h.Order)) {
+		switch {
+		case details.Returned.has(index):
+		case tickets.has(index):
+			released = append(released, t.Seat)
+		default:
+			kept, amount = append(kept, t.Seat), amount+t.PriceMinor
 		}
-		// RefundedUnits has one bit for each unit of the order. Removing units shifts the remaining ones, so move this
-		// unit's bit to its new index.
-		refundedMask |= details.RefundedUnits >> index & 1 << len(kept)
-		amount += e.unitPrice(h.PriceList, unit)
-		kept = append(kept, unit)
 	}
 	for _, unit := range released {
 		m.transitionUnit(e, unit, holdfast.Sold, holdfast.Free, slot)
 	}
-	details.RefundedUnits = refundedMask
+	details.Returned |= tickets
 	changed := m.state.holds.Edit(slot)
 	changed.UnitCount, changed.Amount, changed.FirstUnit = uint8(len(kept)), amount, NoSeat
 	if len(kept) > 0 {

@@ -27,6 +27,10 @@ func (m *Machine) enqueueEffect(payment uint32, kind holdfast.EffectKind, urgent
 		effect.Amount, effect.DeadlineMs = p.Quote.TotalMinor, m.state.wallMs+captureWithinMs
 	case holdfast.EffectRefund:
 		effect.Amount = p.Owed - p.EarlierRefunds
+		if p.Order != 0 {
+			details := m.editDetails(p.Order)
+			effect.Tickets, details.RefundUnsent = details.RefundUnsent, 0
+		}
 	}
 	if p.RestoreEpoch != m.state.restoreEpoch {
 		effect.State = holdfast.EffectDeadLettered

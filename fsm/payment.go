@@ -152,21 +152,22 @@ func (m *Machine) voidAttempt(slot uint32) {
 // ledgerBalanced reports whether the money charged for a payment is fully accounted for by sales, fees, refunds and
 // chargebacks. The type Ledger documents the equation.
 func (s *state) ledgerBalanced(slot uint32, p *paymentRecord) bool {
-	netSales := int64(0)
+	netSales, kept := int64(0), int64(0)
 	if p.Order != 0 {
 		o := s.orders.At(p.Order)
 		if o.Payment != slot {
 			return false
 		}
-		netSales = s.detailsOf(o).RemainingMinor
+		details := s.detailsOf(o)
+		netSales, kept = details.RemainingMinor, details.Kept.Minor
 	}
 	mayHaveAmounts := p.State == holdfast.PaymentCapturing || p.State == holdfast.PaymentCaptured || p.State == holdfast.PaymentReturned
-	for _, part := range [...]int64{netSales, p.Captured, p.RetainedFees, p.Owed, p.Refunded, p.ChargedBack, p.ChargebackLoss} {
+	for _, part := range [...]int64{netSales, p.Captured, kept, p.Owed, p.Refunded, p.ChargedBack, p.ChargebackLoss} {
 		if part < 0 || part > 0 && !mayHaveAmounts {
 			return false
 		}
 	}
-	return p.capturedOrCapturing()+p.ChargebackLoss == netSales+p.RetainedFees+p.Owed+p.Refunded+p.ChargedBack
+	return p.capturedOrCapturing()+p.ChargebackLoss == netSales+kept+p.Owed+p.Refunded+p.ChargedBack
 }
 
 // requireBalance panics if the payment's ledger does not add up. Call it after each change to the amounts.

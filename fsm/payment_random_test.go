@@ -72,6 +72,9 @@ func (r *randomPayments) command(s *shard) command.Command {
 		} else if r.IntN(8) == 0 {
 			c.Seats = []holdfast.SeatIndex{0} // seat 0 is probably not in this order, which tests the refusal
 		}
+		if r.IntN(3) == 0 {
+			c.Amount, c.NoTickets = eur(1+r.upTo(amount.AmountMinor/2)), len(c.Seats) == 0 && !c.ReturnSeats
+		}
 		return c
 	case 14, 15:
 		if r.IntN(3) == 0 {
@@ -210,6 +213,7 @@ func runRandomPayments(t testing.TB, seed uint64, entries int) *shard {
 		spec.HoldRules = eventspec.HoldRules{HoldTTLMs: 8000, PayWindowMs: 5000, CoolDownMs: 1000}
 		spec.PaymentRules.AutoCaptureWindowMs, spec.PaymentRules.PayAgainMs, spec.PaymentRules.FeePerOrderMinor, spec.PaymentRules.TaxBps = 5000, 9000, 150, 700
 		spec.PaymentRules.KeepFees, spec.Notify, spec.PaymentRules.AllowInvoices = true, true, seed%2 == 0
+		spec.PaymentRules.FeePerUnitMinor, spec.PaymentRules.FeeBps, spec.PaymentRules.TaxIncluded = 99, 333, seed%3 == 1
 		spec.PaymentRules.Promos = []eventspec.Promo{{Code: holdfast.PromoCode{1}, Bps: 10_000, UsesMax: 3}, {Code: holdfast.PromoCode{2}, AmountMinor: 777, UsesMax: 5}}
 	})
 	r := &randomPayments{Rand: rand.New(rand.NewPCG(seed, 5))}
@@ -231,6 +235,7 @@ func TestRandomPaymentsKeepTheLedger(t *testing.T) {
 		theBank := &bank{owed: map[holdfast.EffectID]holdfast.Effect{}, counted: map[string]bool{}}
 		twin := &shard{TB: t, m: restored(t, snapshot(t, s.m)), index: s.index}
 		r := &randomPayments{Rand: rand.New(rand.NewPCG(seed, 4))}
+		seen := seenOrders{}
 		for i := range 800 {
 			var cmds []command.Command
 			for range r.IntN(6) {
@@ -243,6 +248,7 @@ func TestRandomPaymentsKeepTheLedger(t *testing.T) {
 				}
 			}
 			theBank.agree(s)
+			seen.neverChanges(s)
 			twin.entry(step, cmds...)
 			if !bytes.Equal(s.out.Results, twin.out.Results) {
 				t.Fatalf("seed %d, entry %d: the restored machine returned different results", seed, s.index)

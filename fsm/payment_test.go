@@ -92,7 +92,7 @@ func TestFreeAndInvoicedSales(t *testing.T) {
 // isPaymentRefusal reports whether the payment tests must cover outcome o. It must agree with the function of the same
 // name in model/precedence_test.go, whose tests cover all other outcomes.
 func isPaymentRefusal(o holdfast.Outcome) bool {
-	return o >= holdfast.PaymentsPaused && o <= holdfast.RefundPending || o == holdfast.ReturnNotAllowed || o == holdfast.MoveMixesPrices
+	return o >= holdfast.PaymentsPaused && o <= holdfast.LedgerFull || o == holdfast.ReturnNotAllowed || o == holdfast.MoveMixesPrices
 }
 
 type refusal struct {
@@ -228,6 +228,11 @@ func TestPaymentRefusalsAreInOrder(t *testing.T) {
 		refusal{holdfast.OrderUnknown, moveSeat(holdfast.OrderID{1}, 5, 1)}, refusal{holdfast.SeatNotInOrder, moveSeat(two, 5, 1)},
 		refusal{holdfast.MoveMixesPrices, moveSeat(two, 10, 1)}, refusal{holdfast.SeatTaken, moveSeat(two, 0, 1)},
 		refusal{holdfast.OK, moveSeat(two, 0, 2)})
+	ladder("refund an amount", moving, refusal{holdfast.AmountMismatch, &command.Refund{Reason: holdfast.RefundBuyer,
+		Amount: holdfast.Money{AmountMinor: 1, Currency: "usd"}}}, refusal{holdfast.OrderUnknown, goodwill(holdfast.OrderID{1}, 1)})
+	moving.fillLedger(two)
+	ladder("refund an amount again", moving, refusal{holdfast.RefundTooLarge, goodwill(two, 8000)},
+		refusal{holdfast.LedgerFull, goodwill(two, 1)})
 	ladder("return order", moving, refusal{holdfast.EventUnknown, &command.ReturnOrder{Header: elsewhere}},
 		refusal{holdfast.OrderUnknown, &command.ReturnOrder{}}, refusal{holdfast.ReturnNotAllowed, &command.ReturnOrder{Order: two}})
 	ladder("mail order", s, refusal{holdfast.EventUnknown, &command.MailOrder{Header: elsewhere, Order: b.Hold.Order()}}, refusal{holdfast.OrderUnknown, &command.MailOrder{Order: holdfast.OrderID{9}}},
@@ -322,7 +327,7 @@ func TestCheckFindsEveryInjectedPaymentFault(t *testing.T) {
 func TestUnbalancedLedgerStopsTheMachine(t *testing.T) {
 	s := newCheckout(t)
 	r := s.order(1, "pi_1")
-	s.m.state.payments.Edit(s.m.findAttempt(r.Hold, 1)).RetainedFees++
+	s.m.state.payments.Edit(s.m.findAttempt(r.Hold, 1)).Refunded++
 	defer func() {
 		if e, ok := recover().(*invariant.Error); !ok || !strings.Contains(e.Message, "does not add up") {
 			t.Errorf("no assertion failed: %v", e)

@@ -470,12 +470,12 @@ func (x *explorer) key() string {
 		fmt.Fprintf(&b, "hold %x %d %d %d;", h.ID[12:], h.State, h.Attempt, h.UnitCount)
 	}
 	for _, o := range s.orders.All() {
-		fmt.Fprintf(&b, "order %d %d %d %d;", o.State, s.detailsOf(o).RemainingMinor, s.detailsOf(o).RefundedUnits, o.Payment)
+		fmt.Fprintf(&b, "order %d %d %d %d;", o.State, s.detailsOf(o).RemainingMinor, s.detailsOf(o).Refunded, o.Payment)
 	}
 	for a := range holdfast.Attempt(len(x.attempts)) {
 		if slot := x.m.findAttempt(x.hold, a+1); slot != 0 {
 			p := s.payments.At(slot)
-			fmt.Fprintf(&b, "payment %d %t %d %d %d %d %d %d %d %d;", a, p.Seats != 0, p.State, p.Captured, p.RetainedFees, p.Owed, p.Refunded, p.ChargedBack, p.ChargebackLoss, p.RefBytes)
+			fmt.Fprintf(&b, "payment %d %t %d %d %d %d %d %d %d %d;", a, p.Seats != 0, p.State, p.Captured, s.ledgerOf(p).RetainedFees, p.Owed, p.Refunded, p.ChargedBack, p.ChargebackLoss, p.RefBytes)
 		}
 	}
 	fmt.Fprintf(&b, "seat %d;%v %t %t %t %d;", s.events[0].units.State(0), x.s.intents, x.s.secondBuyerHeld, x.s.refund, x.s.refundBounced, x.s.dispute)

@@ -32,7 +32,8 @@ func (m *Machine) Quote(event holdfast.EventID, hold holdfast.HoldID, code holdf
 		}
 	}
 	quote := m.quote(e, h, promo)
-	view := holdfast.Quote{LineItems: quote.LineItems(), Total: e.money(quote.TotalMinor), Mode: e.paymentRules.Mode, Account: e.paymentRules.Account,
+	tickets, orderFee, sum := m.state.billView(h, quote)
+	view := holdfast.Quote{Tickets: tickets, OrderFee: orderFee, LineItems: sum.LineItems(), Total: e.money(quote.TotalMinor), Mode: e.paymentRules.Mode, Account: e.paymentRules.Account,
 		Attempt: h.Attempt}
 	switch {
 	case m.state.pausedAfterRestore && quote.TotalMinor > 0:
@@ -148,6 +149,7 @@ func (s *state) effectView(slot uint32) holdfast.Effect {
 	e := s.events[x.Event]
 	v := holdfast.Effect{ID: x.ID, Event: holdfast.EventRef{ID: e.id}, Kind: x.Kind, State: x.State, Reason: x.Reason, Amount: e.money(x.Amount), NotBefore: x.NotBefore,
 		Deadline: holdfast.WallTime(x.DeadlineMs), Tries: int(x.Tries), BlocksSeats: x.BlocksSeats, Code: string(x.lastCode()), Mode: e.paymentRules.Mode, Account: e.paymentRules.Account}
+	v.Tickets = x.Tickets.numbers()
 	if v.Hold = x.Offer; x.Order != 0 {
 		o := s.orders.At(x.Order)
 		v.Hold = s.holds.At(o.Hold).ID
@@ -189,10 +191,11 @@ func (s *state) paymentView(slot uint32) holdfast.Payment {
 }
 
 func (s *state) ledgerOf(p *paymentRecord) holdfast.Ledger {
-	l := holdfast.Ledger{Captured: p.Captured, RetainedFees: p.RetainedFees, Owed: p.Owed, Refunded: p.Refunded, ChargedBack: p.ChargedBack, ChargebackLoss: p.ChargebackLoss, ManuallyRefunded: p.ManuallyRefunded}
+	l := holdfast.Ledger{Captured: p.Captured, Owed: p.Owed, Refunded: p.Refunded, ChargedBack: p.ChargedBack, ChargebackLoss: p.ChargebackLoss, ManuallyRefunded: p.ManuallyRefunded}
 	l.Capturing = p.capturedOrCapturing() - p.Captured
 	if p.Order != 0 {
-		l.NetSales = s.detailsOf(s.orders.At(p.Order)).RemainingMinor
+		details := s.detailsOf(s.orders.At(p.Order))
+		l.NetSales, l.RetainedFees = details.RemainingMinor, details.Kept.Minor
 	}
 	return l
 }
@@ -213,7 +216,8 @@ func (s *state) eventLedger(event holdfast.EventID) (sum holdfast.Ledger) {
 		case o.State == holdfast.OrderUnpaid:
 			sum.Unpaid += s.detailsOf(o).RemainingMinor
 		default:
-			sum.PaidElsewhere += s.detailsOf(o).RemainingMinor
+			details := s.detailsOf(o)
+			sum.PaidElsewhere += details.RemainingMinor + details.Kept.Minor
 		}
 	}
 	return sum

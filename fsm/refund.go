@@ -2,139 +2,171 @@ package fsm
 
 import (
 	"math/bits"
-	"slices"
 	"strings"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // This file implements refunds.
 
-// refund records a refund for some or all seats of an order. If c.ReturnSeats is set, the seats go back on sale
-// immediately, without waiting for the money to reach the buyer.
+// refund records a refund of tickets or of an amount. If c.ReturnSeats is set, the seats go back on sale immediately,
+// without waiting for the money to reach the buyer.
 func (m *Machine) refund(c *command.Refund) holdfast.Outcome {
-	e, slot, outcome := m.findOrder(c.Event, c.Order)
+	plan, outcome := m.checkRefund(c)
 	if outcome != holdfast.OK {
 		return outcome
 	}
-	h := m.state.holds.At(slot)
-	o := m.state.orders.At(h.Order)
-	if o.State == holdfast.OrderCancelled ||
-		c.ManualReference != "" && (o.State == holdfast.OrderCapturing || o.State == holdfast.OrderUnpaid) {
-		return holdfast.OrderNotPaid
-	}
-	if o.Payment != 0 && m.state.payments.At(o.Payment).Dispute == holdfast.DisputeOpened {
-		return holdfast.OrderDisputed
-	}
-	chosen, ok := m.selectRefundUnits(e, h, o, c)
-	// Refuse a manual refund of individual seats if the event was cancelled: the amount that the organizer owes is then
-	// stored as one sum for the whole order.
-	if !ok || c.ManualReference != "" && len(c.Seats) > 0 && m.state.detailsOf(o).ManualRefundDue > 0 {
-		return holdfast.SeatNotInOrder
-	}
 
-	if owed := m.refundUnits(e, slot, chosen, c.Reason); c.ManualReference != "" {
-		m.recordManualRefund(h.Order, owed, c.ManualReference)
+	m.applyRefund(&plan, c.ManualReference)
+	if c.ManualReference != "" && !c.NoTickets {
+		m.settleManualRefundDue(&plan)
 	}
+	if c.ManualReference != "" && plan.owed > 0 {
+		m.recordManualRefund(&plan, c.ManualReference)
+	}
+	slot := m.state.orders.At(plan.order).Hold
 	if c.ReturnSeats {
-		m.releaseOrderUnits(slot, func(index int) bool { return chosen>>index&1 != 0 })
+		m.returnSeats(slot, plan.selected)
 	}
 	m.updateRefundedOrder(slot)
 	return holdfast.OK
+}
+
+// A refundPlan is a refund that is computed, but not yet recorded.
+type refundPlan struct {
+	order    uint32      // slot in state.orders
+	selected ticketSet   // the tickets that the command names; may include refunded ones whose seats are to be returned
+	tickets  ticketSet   // the tickets to refund
+	owed     int64       // what the buyer gets
+	kept     int64       // what the organizer keeps of the tickets
+	after    orderValue  // what the order is worth afterwards
+	entry    entryRecord // what the ledger gets; its Kind is 0 if nothing is to be booked
+}
+
+// checkRefund computes a refund, or returns why it is refused. It changes nothing.
+func (m *Machine) checkRefund(c *command.Refund) (plan refundPlan, _ holdfast.Outcome) {
+	e, slot, outcome := m.findOrder(c.Event, c.Order)
+	amount, manual := c.Amount.AmountMinor, c.ManualReference != ""
+	if e != nil && amount != 0 {
+		if rule, _ := e.spec.Currency.Rule(); c.Amount.Currency != e.spec.Currency || amount%rule.ChargeStep != 0 {
+			return plan, holdfast.AmountMismatch
+		}
+	}
+	if outcome != holdfast.OK {
+		return plan, outcome
+	}
+	order := m.state.holds.At(slot).Order
+	o := m.state.orders.At(order)
+	details, selected, inOrder := m.state.detailsOf(o), ticketSet(0), true
+	if !c.NoTickets {
+		selected, inOrder = m.state.selectTickets(o, c.Seats, c.ReturnSeats)
+	}
+	switch {
+	case o.State == holdfast.OrderCancelled, o.State == holdfast.OrderUnpaid && (manual || amount != 0),
+		o.State == holdfast.OrderCapturing && manual:
+		return plan, holdfast.OrderNotPaid
+	case o.Payment != 0 && m.state.payments.At(o.Payment).Dispute == holdfast.DisputeOpened:
+		return plan, holdfast.OrderDisputed
+	// Refuse a manual refund of individual seats if the event was cancelled: the amount that the organizer owes is then
+	// stored as one sum for the whole order.
+	case !inOrder, manual && len(c.Seats) > 0 && details.ManualRefundDue > 0:
+		return plan, holdfast.SeatNotInOrder
+	case amount > details.RemainingMinor+details.Kept.Minor:
+		return plan, holdfast.RefundTooLarge
+	case amount != 0 && selected&^details.Refunded == 0 && m.state.isLedgerFull(o):
+		return plan, holdfast.LedgerFull
+	}
+	return m.state.planRefund(order, selected, amount, c.Reason == holdfast.RefundBuyer && e.paymentRules.KeepFees),
+		holdfast.OK
+}
+
+// planRefund computes a refund of the selected tickets, of which it skips those that are refunded already. If amount is
+// not 0, the buyer gets that, and it must not exceed what the order is worth. docs/money.md has the rules in words.
+func (s *state) planRefund(order uint32, selected ticketSet, amount int64, keepFees bool) refundPlan {
+	o := s.orders.At(order)
+	before := s.valueOf(o)
+	plan := refundPlan{order: order, selected: selected, tickets: selected & before.open, after: before}
+	after := &plan.after
+	after.open &^= plan.tickets
+	lines, fees := s.sumLines(o, &before.quote, plan.tickets, plan.tickets != 0 && after.open == 0)
+	after.lines = before.lines.Plus(lines.Negated())
+	value := after.takeRemaining(lines.Total())
+	if o.State == holdfast.OrderUnpaid || plan.tickets == 0 && amount == 0 {
+		return plan
+	}
+
+	var kept taxedSum
+	switch plan.owed = amount; {
+	case amount >= value && amount != 0:
+		excess := amount - value
+		after.takeRemaining(excess - after.takeKept(excess))
+	case amount != 0:
+		kept = taxedSum{value - amount, before.quote.TaxIn(value - amount)}
+	case !keepFees:
+		plan.owed = value
+	case fees.Minor <= value:
+		kept, plan.owed = fees, value-fees.Minor
+	default:
+		kept = taxedSum{value, before.quote.TaxIn(value)}
+	}
+	plan.kept, after.kept = kept.Minor, after.kept.plus(kept)
+	plan.entry = s.newEntry(holdfast.LedgerRefund, plan.owed, &before, after)
+	return plan
+}
+
+// applyRefund marks the plan's tickets as refunded and books the refund. Unless the organizer has paid it directly, as
+// a manual reference says, the order's payment then owes the money.
+func (m *Machine) applyRefund(plan *refundPlan, manualReference string) {
+	m.setValue(plan.order, &plan.after)
+	if plan.entry.Kind != 0 {
+		m.book(plan.order, plan.entry)
+	}
+	o, details := m.state.orders.At(plan.order), m.editDetails(plan.order)
+	details.Refunded |= plan.tickets
+	if m.state.events[m.state.holds.At(o.Hold).Event].spec.Status == eventspec.StatusCancelled {
+		details.RefundedWithEvent |= plan.tickets
+	}
+	if o.Payment != 0 && plan.owed > 0 && manualReference == "" {
+		m.state.payments.Edit(o.Payment).Owed += plan.owed
+		details.RefundUnsent |= plan.tickets
+	}
+}
+
+// refundWholeOrder refunds all tickets of an order that are not refunded yet, with their fees, even if the payment is
+// disputed. If returnSeats is set, their seats go back on sale. For an order that was paid outside the provider, it
+// records that the organizer owes the money.
+func (m *Machine) refundWholeOrder(order uint32, returnSeats bool) {
+	plan := m.state.planRefund(order, m.state.allTickets(m.state.orders.At(order)), 0, false)
+	m.applyRefund(&plan, "")
+	o := *m.state.orders.At(order)
+	if details := m.editDetails(order); o.Payment == 0 && plan.owed > 0 {
+		details.ManualRefundDue += plan.owed
+		details.RefundUnsent |= plan.tickets
+	}
+	if returnSeats {
+		m.returnSeats(o.Hold, plan.tickets)
+	}
+	m.updateRefundedOrder(o.Hold)
+}
+
+// PreviewRefund returns what a refund would do now, or why it would be refused.
+func (m *Machine) PreviewRefund(c *command.Refund) holdfast.RefundPreview {
+	plan, outcome := m.checkRefund(c)
+	if outcome != holdfast.OK {
+		return holdfast.RefundPreview{Refused: outcome}
+	}
+	return holdfast.RefundPreview{
+		Entry:   m.state.entryView(m.state.orders.At(plan.order), &plan.after.quote, &plan.entry),
+		Tickets: plan.tickets.numbers(), KeptMinor: plan.kept, Currency: m.event(c.Event).spec.Currency,
+	}
 }
 
 func (m *Machine) fillRefundResult(c *command.Refund, o holdfast.Outcome) {
 	if o != holdfast.EventUnknown && o != holdfast.OrderUnknown {
 		m.addHoldToResult(c.Event, c.Order.Hold())
 	}
-}
-
-// selectRefundUnits returns the seats to refund as a bitmask, in which bit i stands for the order's i-th seat. The
-// command may list a seat that is already refunded, in order to put it back on sale.
-func (m *Machine) selectRefundUnits(e *event, h *holdRecord, o *orderRecord, c *command.Refund) (chosen uint64, ok bool) {
-	m.holdSeats = e.unitsOf(h, m.holdSeats[:0])
-	refunded := m.state.detailsOf(o).RefundedUnits
-	if len(c.Seats) == 0 {
-		if all := ^uint64(0) >> (64 - len(m.holdSeats)); len(m.holdSeats) > 0 {
-			chosen = all &^ refunded
-			if c.ReturnSeats {
-				chosen = all
-			}
-		}
-		return chosen, true
-	}
-	for _, unit := range c.Seats {
-		index := slices.Index(m.holdSeats, unit)
-		if index < 0 || chosen>>index&1 != 0 || refunded>>index&1 != 0 && !c.ReturnSeats {
-			return 0, false
-		}
-		chosen |= 1 << index
-	}
-	return chosen, true
-}
-
-// refundUnits marks the chosen seats as refunded, and returns the amount that the buyer gets back. Each seat's refund
-// is a share of the order's remaining value, proportional to the seat's price. Shares are rounded half up to an amount
-// that card networks accept (11.840 KWD, not 11.837 KWD), and the last seat gets exactly what is left. Call
-// selectRefundUnits first, to set m.holdSeats.
-func (m *Machine) refundUnits(e *event, slot uint32, chosen uint64, reason holdfast.RefundReason) int64 {
-	h := m.state.holds.At(slot)
-	details := m.editDetails(h.Order)
-	o := m.state.orders.At(h.Order)
-	unrefundedPrice := int64(0) // total price of the units that are not refunded
-	for index, unit := range m.holdSeats {
-		if details.RefundedUnits>>index&1 == 0 {
-			unrefundedPrice += e.unitPrice(h.PriceList, unit)
-		}
-	}
-	unitsLeft, owed, keptFees := m.unrefundedUnits(o), int64(0), int64(0)
-	currency, _ := e.spec.Currency.Rule()
-	for index, unit := range m.holdSeats {
-		if chosen>>index&1 == 0 || details.RefundedUnits>>index&1 != 0 {
-			continue
-		}
-		price := e.unitPrice(h.PriceList, unit)
-		amount, fee := details.RemainingMinor, details.RemainingFeeMinor
-		if unitsLeft > 1 {
-			amount = roundedShare(details.RemainingMinor-details.RemainingFeeMinor, price, unrefundedPrice, currency.ChargeStep)
-			fee = roundedShare(details.RemainingFeeMinor, price, unrefundedPrice, currency.ChargeStep)
-			amount += fee
-		}
-		details.RemainingMinor, details.RemainingFeeMinor = details.RemainingMinor-amount, details.RemainingFeeMinor-fee
-		if reason == holdfast.RefundBuyer && e.paymentRules.KeepFees {
-			keptFees, amount = keptFees+fee, amount-fee
-		}
-		owed += amount
-		details.RefundedUnits |= 1 << index
-		unrefundedPrice -= price
-		unitsLeft--
-	}
-	if o.Payment != 0 {
-		p := m.state.payments.Edit(o.Payment)
-		p.Owed, p.RetainedFees = p.Owed+owed, p.RetainedFees+keptFees
-	}
-	return owed
-}
-
-// roundedShare returns amount × part / whole, rounded to the nearest multiple of step. If amount itself is not a
-// multiple of step, the result is rounded to the nearest integer instead.
-func roundedShare(amount, part, whole, step int64) int64 {
-	if amount%step != 0 {
-		step = 1
-	}
-	return proportionalShare(amount/step, part, whole) * step
-}
-
-// proportionalShare returns amount × part / whole, rounded half up; 0 if whole is 0. The product may need 128 bits.
-func proportionalShare(amount, part, whole int64) int64 {
-	if whole == 0 {
-		return 0
-	}
-	hi, lo := bits.Mul64(uint64(amount), uint64(part))
-	lo, carry := bits.Add64(lo, uint64(whole)/2, 0)
-	q, _ := bits.Div64(hi+carry, lo, uint64(whole))
-	return int64(q)
 }
 
 // updateRefundedOrder updates the order's state after a refund, and adds an effect that asks the payment provider
@@ -222,13 +254,15 @@ func (m *Machine) reportRefunds(c *command.ReportRefunds) holdfast.Outcome {
 		// The provider reports a larger refunded amount than the shard has recorded. The difference may be a refund
 		// that the shard requested and that is still pending, so wait for that refund's result.
 		return holdfast.RefundPending
+	case difference > 0 && p.Order != 0 && m.state.isLedgerFull(m.state.orders.At(p.Order)):
+		return holdfast.LedgerFull
 	}
 
 	if difference < 0 {
 		m.reopenRefund(slot, -difference, c.ErrorCode)
 	} else if difference > 0 {
 		m.state.payments.Edit(slot).Refunded += difference
-		m.deductFromPayment(slot, difference)
+		m.deductFromPayment(slot, holdfast.LedgerProviderRefund, difference)
 	}
 	m.requireBalance(slot)
 	return holdfast.OK
@@ -237,24 +271,25 @@ func (m *Machine) reportRefunds(c *command.ReportRefunds) holdfast.Outcome {
 // deductFromPayment records money that went back to the buyer without a request from holdfast, such as a chargeback. It
 // deducts the amount first from the order's value, then from fees retained on earlier refunds, and then from refunds
 // not yet sent to the provider. Any remainder is recorded as ChargebackLoss.
-func (m *Machine) deductFromPayment(payment uint32, amount int64) {
-	p := m.state.payments.Edit(payment)
-	take := func(from *int64, limit int64) {
-		n := min(amount, limit)
-		*from, amount = *from-n, amount-n
-	}
+func (m *Machine) deductFromPayment(payment uint32, kind holdfast.LedgerEntryKind, amount int64) {
+	p, rest := m.state.payments.Edit(payment), amount
 	if p.Order != 0 {
-		details := m.editDetails(p.Order)
-		take(&details.RemainingMinor, details.RemainingMinor)
-		details.RemainingFeeMinor = min(details.RemainingFeeMinor, details.RemainingMinor)
+		before := m.state.valueOf(m.state.orders.At(p.Order))
+		after := before
+		rest -= after.takeRemaining(rest)
+		rest -= after.takeKept(rest)
+		m.setValue(p.Order, &after)
+		m.book(p.Order, m.state.newEntry(kind, amount, &before, &after))
 	}
-	take(&p.RetainedFees, p.RetainedFees)
-	sentToProvider := p.EarlierRefunds
+	unsent := p.Owed - p.EarlierRefunds
 	if p.Effect != 0 {
-		sentToProvider += m.state.effects.At(p.Effect).Amount
+		unsent -= m.state.effects.At(p.Effect).Amount
 	}
-	take(&p.Owed, p.Owed-sentToProvider)
-	p.ChargebackLoss += amount
+	dropped := min(rest, unsent)
+	p.Owed, p.ChargebackLoss = p.Owed-dropped, p.ChargebackLoss+rest-dropped
+	if p.Order != 0 && dropped == unsent {
+		m.editDetails(p.Order).RefundUnsent = 0
+	}
 }
 
 // reopenRefund handles a refund that was reported as completed and later failed.
@@ -269,6 +304,7 @@ func (m *Machine) reopenRefund(payment uint32, amount int64, code string) {
 	// The buyer is owed money again, so undo the state PaymentReturned that the refund may have caused.
 	m.setPaymentState(payment, holdfast.PaymentCaptured)
 	m.addFailedRefund(payment, stillOwed, code)
+	m.bookNote(p.Order, holdfast.LedgerRefundFailed, stillOwed)
 }
 
 // addFailedRefund adds a refund to the outbox as dead-lettered, that is, failed and waiting for an operator. This
@@ -291,31 +327,33 @@ func (m *Machine) addManualRefund(payment uint32, amount int64, reference string
 	m.state.payments.Edit(payment).ManuallyRefunded += amount
 }
 
-// recordManualRefund records a refund that the organizer paid outside the provider. If the event was cancelled, any
-// amount still due to the buyer for the cancellation is recorded as paid too.
-func (m *Machine) recordManualRefund(order uint32, amount int64, reference string) {
-	o := m.state.orders.At(order)
-	if amount += m.state.detailsOf(o).ManualRefundDue; amount == 0 {
-		return
+// settleManualRefundDue adds to a manual refund what the organizer still owes because the event was cancelled.
+func (m *Machine) settleManualRefundDue(plan *refundPlan) {
+	if details := m.editDetails(plan.order); details.ManualRefundDue > 0 {
+		plan.owed, plan.tickets = plan.owed+details.ManualRefundDue, plan.tickets|details.RefundUnsent
+		details.ManualRefundDue, details.RefundUnsent = 0, 0
 	}
-	if payment := o.Payment; payment != 0 {
-		m.addManualRefund(payment, amount, reference)
-		p := m.state.payments.Edit(payment)
-		p.Owed, p.Refunded = p.Owed-amount, p.Refunded+amount
+}
+
+// recordManualRefund records that the organizer paid a refund outside the provider.
+func (m *Machine) recordManualRefund(plan *refundPlan, reference string) {
+	if payment := m.state.orders.At(plan.order).Payment; payment != 0 {
+		m.addManualRefund(payment, plan.owed, reference)
+		m.state.payments.Edit(payment).Refunded += plan.owed
 	} else {
-		m.state.manualRefunds = append(m.state.manualRefunds, manualRefund{Order: order, AtMs: m.state.wallMs,
-			AmountMinor: amount, Author: m.author, Reference: strings.Clone(reference)})
-		details := m.editDetails(order)
-		details.ManuallyRefunded, details.ManualRefundDue = details.ManuallyRefunded+amount, 0
+		m.state.manualRefunds = append(m.state.manualRefunds, manualRefund{Order: plan.order, AtMs: m.state.wallMs,
+			AmountMinor: plan.owed, Author: m.author, Reference: strings.Clone(reference)})
+		m.editDetails(plan.order).ManuallyRefunded += plan.owed
 	}
-	m.notify(order, holdfast.NotificationRefunded)
+	m.notifyAbout(plan.order, holdfast.NotificationRefunded, plan.tickets, plan.owed)
 }
 
 // unrefundedUnits returns the number of units that are not refunded.
 func (m *Machine) unrefundedUnits(o *orderRecord) int {
 	n := int(m.state.holds.At(o.Hold).UnitCount)
 	if o.Details != 0 {
-		n -= bits.OnesCount64(m.state.orderDetails.At(o.Details).RefundedUnits)
+		details := m.state.orderDetails.At(o.Details)
+		n -= bits.OnesCount64(uint64(details.Refunded &^ details.Returned))
 	}
 	return n
 }

@@ -25,9 +25,8 @@ func (m *Machine) reseatOrder(c *command.ReseatOrder) holdfast.Outcome {
 		return outcome
 	}
 	h := *m.state.holds.At(slot)
-	// The seats to move must belong to the order and must not have been refunded. Refunds require the same, so reuse
-	// their check.
-	if _, ok := m.selectRefundUnits(e, &h, m.state.orders.At(h.Order), &command.Refund{Seats: c.From}); !ok {
+	tickets, inOrder := m.state.selectTickets(m.state.orders.At(h.Order), c.From, false)
+	if !inOrder {
 		return holdfast.SeatNotInOrder
 	}
 	units, paidPrices := e.unitsOf(&h, nil), e.seatPrices(&h)
@@ -56,7 +55,7 @@ func (m *Machine) reseatOrder(c *command.ReseatOrder) holdfast.Outcome {
 		m.transitionUnit(e, unit, holdfast.Held, holdfast.Sold, slot)
 	}
 	e.priceLists, m.state.holds.Edit(slot).PriceList = lists, listIndex
-	m.notify(h.Order, holdfast.NotificationMoved)
+	m.notifyAbout(h.Order, holdfast.NotificationMoved, m.moveTickets(h.Order, tickets, c.From, c.To), 0)
 	return holdfast.OK
 }
 

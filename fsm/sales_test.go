@@ -19,13 +19,19 @@ func (s *shard) salesAddUp(atProvider int64) {
 	t := view.Sales(theEvent, layout, func(int64) string { return "today" })
 	revenue := int64(0)
 	for i, n := range e.Tiers {
-		if g := t.Tiers[i]; g.Sold != n.Sold || g.Held != n.Held+n.Paying {
+		if g := t.Tiers[i]; g.Taken() != n.Sold || g.Held != n.Held+n.Paying {
 			s.Fatalf("entry %d: tier %d has %v, but the figures say %+v", s.index, i, n, g)
 		}
 		revenue += t.Tiers[i].RevenueMinor
 	}
+	for _, g := range t.Other {
+		revenue += g.RevenueMinor
+	}
+	if len(t.Days) > 1 || len(t.Days) == 1 && t.Days[0].RevenueMinor != revenue || t.Total.RevenueMinor != revenue {
+		s.Fatalf("entry %d: the rows add up to %d, the total is %+v, the days %+v", s.index, revenue, t.Total, t.Days)
+	}
 	b := t.Balance
-	payout := revenue + b.KeptMinor + b.PendingMinor + b.ByHandMinor - b.OutsideMinor - b.CapturingMinor - b.OverdrawnMinor
+	payout := revenue + b.PendingMinor + b.ByHandMinor - b.OutsideMinor - b.CapturingMinor - b.OverdrawnMinor
 	if payout != b.ProviderMinor || payout-b.ByHandMinor != atProvider {
 		s.Fatalf("entry %d: revenue %d and %+v do not lead to %d", s.index, revenue, b, atProvider)
 	}

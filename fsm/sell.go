@@ -125,6 +125,8 @@ func (m *Machine) replacePayment(e *event, slot, payment uint32, ref string) {
 	}
 	m.holdTimers.Remove(slot)
 	m.state.holds.Edit(slot).Deadline = 0
+	value := m.state.valueOf(o)
+	m.book(order, m.state.newEntry(holdfast.LedgerSale, value.remaining, &orderValue{}, &value))
 	m.attachPaymentToOrder(order, payment)
 }
 
@@ -184,17 +186,14 @@ func detailsFromPayment(p *paymentRecord) orderDetails {
 	return orderDetails{Quote: p.Quote, Promo: p.Promo, MailHash: p.MailHash}
 }
 
-// makeOrder turns a hold into an order and marks its seats as sold.
+// makeOrder turns a hold into an order with tickets, and marks its seats as sold.
 func (m *Machine) makeOrder(e *event, slot uint32, o orderRecord, details orderDetails, ref string) (order uint32) {
 	h := m.state.holds.At(slot)
 	from, _ := unitStateFor(h.State)
 	o.SoldAtMs, o.Hold, o.RefBytes = m.state.wallMs, slot, uint8(len(ref))
 	copy(o.Ref[:], ref)
-	details.RemainingMinor, details.RemainingFeeMinor = details.Quote.TotalMinor, details.Quote.FeeMinor
-	if taxed := details.Quote.SeatsMinor - details.Quote.DiscountMinor + details.Quote.FeeMinor; taxed > 0 {
-		// Add the part of the order's tax that is charged on the fees.
-		details.RemainingFeeMinor += proportionalShare(details.Quote.TaxMinor, details.Quote.FeeMinor, taxed)
-	}
+	details.RemainingMinor = details.Quote.TotalMinor
+	o.Tickets, o.Code = m.issueTickets(e, h, &details.Quote), m.newOrderCode(e, h.ID)
 	m.state.setDetails(&o, &details, h.Amount)
 
 	m.unlinkHold(slot)
@@ -238,6 +237,7 @@ func (m *Machine) findOrderByPayment(ref []byte) uint32 {
 // entries.
 func (m *Machine) addOrder(e *event, o orderRecord) uint32 {
 	slot := m.state.orders.Add(o)
+	m.indexOrderCode(slot)
 	if o.Kind == holdfast.SoldByPayment {
 		m.orderByProviderPaymentID.Add(container.Hash(m.hashSeed, o.ref()), slot)
 	}

@@ -140,7 +140,7 @@ func (m *Machine) completeEffect(slot uint32) {
 	case holdfast.EffectRefund:
 		p.Owed, p.Refunded = p.Owed-effect.Amount, p.Refunded+effect.Amount
 		if p.Order != 0 {
-			m.notify(p.Order, holdfast.NotificationRefunded)
+			m.notifyAbout(p.Order, holdfast.NotificationRefunded, effect.Tickets, effect.Amount)
 		}
 		m.enqueueRefund(effect.Payment)
 		m.closeReturnedPayment(effect.Payment)
@@ -171,6 +171,9 @@ func (m *Machine) failEffect(slot uint32, c *command.AckEffect) {
 	case effect.Kind == holdfast.EffectRefund && m.state.payments.At(effect.Payment).ChargebackLoss > 0:
 		m.settleByChargeback(slot)
 	default:
+		if effect.Kind == holdfast.EffectRefund && effect.State != holdfast.EffectDeadLettered {
+			m.bookNote(effect.Order, holdfast.LedgerRefundFailed, effect.Amount)
+		}
 		m.recordTry(slot, c.ErrorCode)
 		m.deadLetter(slot)
 	}
@@ -196,6 +199,9 @@ func (m *Machine) settleByChargeback(slot uint32) {
 	p := m.state.payments.Edit(payment)
 	covered := min(m.state.effects.At(slot).Amount, p.ChargebackLoss)
 	p.Owed, p.ChargebackLoss = p.Owed-covered, p.ChargebackLoss-covered
+	if effect := m.state.effects.At(slot); p.Order != 0 && covered < effect.Amount {
+		m.editDetails(p.Order).RefundUnsent |= effect.Tickets
+	}
 	m.dropEffect(slot)
 	m.enqueueRefund(payment)
 	m.closeReturnedPayment(payment)

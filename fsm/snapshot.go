@@ -270,6 +270,9 @@ func (s *state) validate() error {
 		if !s.holds.Has(o.Hold) || s.holds.At(o.Hold).Order != slot || o.Kind < holdfast.SoldByPayment || o.Kind > holdfast.SoldByInvoice {
 			return fmt.Errorf("the order in slot %d has an invalid hold (slot %d) or kind (%d)", slot, o.Hold, o.Kind)
 		}
+		if err := s.validateTickets(o); err != nil {
+			return err
+		}
 	}
 	for slot, b := range s.buyers.All() {
 		if int(b.Event) >= len(s.events) || b.NewestHold != 0 && !s.holds.Has(b.NewestHold) {
@@ -349,7 +352,9 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 	m.orderCounts = nil
 	m.rebuildQueueIndexes()
 	m.orderByProviderPaymentID = container.NewIndex(m.state.orders.Len(), nil)
+	m.orderByCode = container.NewIndex(m.state.orders.Len(), nil)
 	for slot, o := range m.state.orders.All() {
+		m.indexOrderCode(slot)
 		if o.Kind == holdfast.SoldByPayment {
 			m.orderByProviderPaymentID.Add(container.Hash(m.hashSeed, o.ref()), slot)
 		}

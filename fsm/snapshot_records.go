@@ -5,13 +5,12 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/container"
 	"github.com/holdfast-db/holdfast/internal/frame"
 )
 
-// This file lists the parts of a snapshot, and encodes holds, buyers, orders, payments, effects and personal data.
+// This file lists the parts of a snapshot, and encodes holds, buyers, payments, effects and personal data.
 
 const (
 	snapshotMagic  = "holdfast snapshot\n"
@@ -189,26 +188,13 @@ func (s *state) readPayments(f *frame.Reader) {
 	readSlab(f, partChunks, &s.chunks, (*chunkRecord).read)
 }
 
-func writeQuote(f *frame.Writer, q *eventspec.Quote) {
-	for _, v := range [...]int64{q.SeatsMinor, q.DiscountMinor, q.FeeMinor, q.TaxMinor, q.TaxIncludedMinor, q.TotalMinor} {
-		f.U64(uint64(v))
-	}
-}
-
-func readQuote(f *frame.Reader) (q eventspec.Quote) {
-	for _, v := range [...]*int64{&q.SeatsMinor, &q.DiscountMinor, &q.FeeMinor, &q.TaxMinor, &q.TaxIncludedMinor, &q.TotalMinor} {
-		*v = int64(f.U64())
-	}
-	return q
-}
-
 func (p *paymentRecord) write(f *frame.Writer) {
 	f.Bytes(p.Hold[:])
 	f.Bytes(p.Buyer[:])
 	f.Bytes(p.Promo[:])
 	f.Bytes(p.MailHash[:])
 	writeQuote(f, &p.Quote)
-	for _, v := range [...]int64{p.Captured, p.RetainedFees, p.Owed, p.Refunded, p.ChargedBack, p.ChargebackLoss, p.StartedMs, p.EndedMs} {
+	for _, v := range [...]int64{p.Captured, p.Owed, p.Refunded, p.ChargedBack, p.ChargebackLoss, p.StartedMs, p.EndedMs} {
 		f.U64(uint64(v))
 	}
 	f.U32(p.Order)
@@ -231,7 +217,7 @@ func (p *paymentRecord) write(f *frame.Writer) {
 func (p *paymentRecord) read(f *frame.Reader) {
 	p.Hold, p.Buyer, p.Promo, p.MailHash = f.ID(), f.ID(), f.ID(), f.ID()
 	p.Quote = readQuote(f)
-	for _, v := range [...]*int64{&p.Captured, &p.RetainedFees, &p.Owed, &p.Refunded, &p.ChargedBack, &p.ChargebackLoss, &p.StartedMs, &p.EndedMs} {
+	for _, v := range [...]*int64{&p.Captured, &p.Owed, &p.Refunded, &p.ChargedBack, &p.ChargebackLoss, &p.StartedMs, &p.EndedMs} {
 		*v = int64(f.U64())
 	}
 	p.Order, p.Effect, p.Seats, p.Attempt, p.RestoreEpoch = f.U32(), f.U32(), f.U32(), holdfast.Attempt(f.U32()), holdfast.RestoreEpoch(f.U32())
@@ -256,6 +242,7 @@ func (x *effectRecord) write(f *frame.Writer) {
 	f.U64(uint64(x.NotBefore))
 	f.U64(uint64(x.DeadlineMs))
 	f.U64(uint64(x.Amount))
+	f.U64(uint64(x.Tickets))
 	f.U32(x.Payment)
 	f.U32(x.Order)
 	f.U16(x.Tries)
@@ -273,6 +260,7 @@ func (x *effectRecord) write(f *frame.Writer) {
 
 func (x *effectRecord) read(f *frame.Reader) {
 	x.ID, x.NotBefore, x.DeadlineMs, x.Amount = holdfast.EffectID(f.U64()), holdfast.Clock(f.U64()), int64(f.U64()), int64(f.U64())
+	x.Tickets = ticketSet(f.U64())
 	x.Payment, x.Order, x.Tries, x.Event = f.U32(), f.U32(), f.U16(), f.U16()
 	x.Kind, x.State, x.Reason, x.BlocksSeats = holdfast.EffectKind(f.U8()), holdfast.EffectState(f.U8()), holdfast.NotificationReason(f.U8()), f.Bool()
 	if x.CodeBytes = f.U8(); x.CodeBytes > errorCodeBytesMax {
@@ -309,43 +297,6 @@ func (c *chunkRecord) write(f *frame.Writer) {
 func (c *chunkRecord) read(f *frame.Reader) {
 	c.Next = f.U32()
 	f.Bytes(c.Bytes[:])
-}
-
-func (s *state) writeOrder(o *orderRecord, f *frame.Writer) {
-	details := s.detailsOf(o)
-	f.U64(uint64(o.SoldAtMs))
-	f.U32(o.Hold)
-	f.U8(uint8(o.Kind))
-	f.U16(details.TicketVersion)
-	f.U64(uint64(details.ManuallyRefunded))
-	f.U64(uint64(details.ManualRefundDue))
-	f.U8(o.RefBytes)
-	f.Bytes(o.ref())
-	f.U8(uint8(o.State))
-	f.Bool(o.CountsPromo)
-	f.U32(o.Payment)
-	writeQuote(f, &details.Quote)
-	f.U64(uint64(details.RemainingMinor))
-	f.U64(uint64(details.RemainingFeeMinor))
-	f.U64(details.RefundedUnits)
-	f.Bytes(details.Promo[:])
-	f.Bytes(details.MailHash[:])
-}
-
-func (s *state) readOrder(o *orderRecord, f *frame.Reader) {
-	o.SoldAtMs = int64(f.U64())
-	o.Hold = f.U32()
-	o.Kind = holdfast.SaleKind(f.U8())
-	details := orderDetails{TicketVersion: f.U16(), ManuallyRefunded: int64(f.U64()), ManualRefundDue: int64(f.U64())}
-	o.RefBytes = readRef(f, &o.Ref)
-	o.State, o.CountsPromo, o.Payment = holdfast.OrderState(f.U8()), f.Bool(), f.U32()
-	details.Quote = readQuote(f)
-	details.RemainingMinor, details.RemainingFeeMinor, details.RefundedUnits = int64(f.U64()), int64(f.U64()), f.U64()
-	details.Promo, details.MailHash = f.ID(), f.ID()
-	// A damaged snapshot may lack the order's hold. Skip the details then; validate reports the error later.
-	if !f.Failed() && s.holds.Has(o.Hold) {
-		s.setDetails(o, &details, s.holds.At(o.Hold).Amount)
-	}
 }
 
 // validatePayments checks that payments, effects (background tasks) and related records refer only to records that

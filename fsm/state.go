@@ -39,6 +39,8 @@ type state struct {
 	holds        container.Slab[holdRecord]
 	orders       container.Slab[orderRecord]
 	orderDetails container.Slab[orderDetails] // only for orders that need them
+	tickets      container.Slab[ticketRecord]
+	entries      container.Slab[entryRecord] // the ledgers of orders
 	buyers       container.Slab[buyerRecord]
 	waitlist     container.Slab[waitlistEntry]
 
@@ -85,6 +87,7 @@ func (s *state) freeze(pin *container.Pin) state {
 		view.events[i] = &frozen
 	}
 	view.holds, view.orders, view.orderDetails, view.buyers = s.holds.Freeze(pin), s.orders.Freeze(pin), s.orderDetails.Freeze(pin), s.buyers.Freeze(pin)
+	view.tickets, view.entries = s.tickets.Freeze(pin), s.entries.Freeze(pin)
 	view.waitlist = s.waitlist.Freeze(pin)
 	view.payments, view.effects, view.promos = s.payments.Freeze(pin), s.effects.Freeze(pin), s.promos.Freeze(pin)
 	view.persons, view.chunks = s.persons.Freeze(pin), s.chunks.Freeze(pin)
@@ -127,13 +130,15 @@ type holdRecord struct {
 }
 
 // orderRecord holds the fields of an order that are not in its holdRecord. Orders are never deleted, so they take most
-// of the memory in a long sale. To keep this record at 88 bytes, rarely used fields are in orderDetails. Orders are
+// of the memory in a long sale. To keep this record at 96 bytes, rarely used fields are in orderDetails. Orders are
 // stored in order of sale.
 type orderRecord struct {
-	SoldAtMs int64             // time of the sale, in Unix milliseconds
-	Hold     uint32            // slot in state.holds of the hold that was sold
-	Details  uint32            // slot in state.orderDetails; 0 if the details equal defaultDetails
-	Payment  uint32            // slot in state.payments; 0 if the order has no payment record
+	SoldAtMs int64  // time of the sale, in Unix milliseconds
+	Hold     uint32 // slot in state.holds of the hold that was sold
+	Details  uint32 // slot in state.orderDetails; 0 if the details equal defaultDetails
+	Payment  uint32 // slot in state.payments; 0 if the order has no payment record
+	Tickets  uint32 // slot in state.tickets of the first ticket
+	Code     holdfast.OrderCode
 	Kind     holdfast.SaleKind // paid through the provider, free, or by invoice
 	RefBytes uint8             // length of Ref
 	State    holdfast.OrderState
@@ -147,12 +152,20 @@ type orderRecord struct {
 // orderDetails stores the fields that many orders do not need: fees, discounts, refunds and the buyer's mail hash. An
 // order without any of them has no such record. These records are never deleted.
 type orderDetails struct {
-	Quote             eventspec.Quote    // price breakdown at the time of the sale
-	RemainingMinor    int64              // the total minus refunds; for an unpaid order, the amount to pay
-	RemainingFeeMinor int64              // the part of RemainingMinor that is fees and the tax on them
-	RefundedUnits     uint64             // bit i: the order's i-th unit was refunded, but not put back on sale
-	Promo             holdfast.PromoCode // hash of the promotion code, or zero
-	MailHash          holdfast.MailHash  // keyed hash of the buyer's email address, or zero
+	Quote          eventspec.Quote // price breakdown at the time of the sale
+	RemainingMinor int64           // the total minus refunds and Kept; for an unpaid order, the amount to pay
+	Kept           taxedSum        // what the organizer kept of refunded tickets
+
+	Refunded          ticketSet
+	RefundedWithEvent ticketSet // part of Refunded: refunded after the event was cancelled
+	RefundUnsent      ticketSet // part of Refunded: money is owed for them, and is not yet in a refund effect
+	Returned          ticketSet // tickets whose seats went back on sale
+
+	NewestEntry uint32 // slot in state.entries of the latest ledger entry; 0 if there is only the sale
+	EntryCount  uint16 // length of that list
+
+	Promo    holdfast.PromoCode // hash of the promotion code, or zero
+	MailHash holdfast.MailHash  // keyed hash of the buyer's email address, or zero
 	// TicketVersion starts at 0, and increases when the buyer's email address is corrected. Order links and ticket
 	// codes depend on the version, so the links and codes that were mailed to the old address stop working.
 	TicketVersion uint16
@@ -362,9 +375,9 @@ type paymentRecord struct {
 
 	Quote eventspec.Quote // price breakdown when the attempt began; an unmatched payment has only a total
 
-	// The next fields say what became of the payment's money. They must satisfy the equation on the type Ledger.
+	// The next fields say what became of the payment's money. Together with the value of its order, they must satisfy
+	// the equation on the type Ledger.
 	Captured       int64
-	RetainedFees   int64 // fees that the organizer kept when tickets were refunded
 	Owed           int64 // refunds that are granted but not yet completed
 	Refunded       int64
 	ChargedBack    int64
@@ -410,9 +423,10 @@ type effectRecord struct {
 	// void that is pending at the provider, it is when polling stops. For an email or webhook, it is when delivery was
 	// given up.
 	DeadlineMs  int64
-	Amount      int64  // amount to capture or refund
-	Payment     uint32 // slot in state.payments; 0 for an email or webhook
-	Order       uint32 // slot in state.orders; 0: there is no order
+	Amount      int64     // amount to capture or refund; for a message about a refund, what the buyer got
+	Tickets     ticketSet // the tickets that a refund or a message is for
+	Payment     uint32    // slot in state.payments; 0 for an email or webhook
+	Order       uint32    // slot in state.orders; 0: there is no order
 	Tries       uint16
 	Event       uint16 // index in state.events
 	Kind        holdfast.EffectKind

@@ -123,7 +123,15 @@ func (m *Machine) Hold(id holdfast.HoldID) (holdfast.Hold, bool) {
 	}
 	h := m.state.holds.At(slot)
 	e := m.state.events[h.Event]
+	var quote eventspec.Quote
+	if payment := m.currentPayment(h); payment != 0 {
+		quote = m.state.payments.At(payment).Quote
+	} else {
+		quote = m.quote(e, h, nil)
+	}
+	tickets, orderFee, _ := m.state.billView(h, quote)
 	return holdfast.Hold{
+		Tickets: tickets, OrderFee: orderFee,
 		ID: h.ID, Event: e.ref(), Buyer: m.state.buyers.At(h.Buyer).ID, State: h.State, Seats: e.unitsOf(h, nil), Prices: e.seatPrices(h),
 		Amount: e.money(m.state.amountOf(h, m.currentPayment(h))), Deadline: h.Deadline, Attempt: h.Attempt, Extended: h.Extended,
 		Remaining: m.state.clock.Until(h.Deadline),
@@ -152,20 +160,22 @@ func (s *state) orderView(slot uint32) holdfast.Order {
 	v := holdfast.Order{
 		ID: h.ID.Order(), Event: e.ref(), Buyer: s.buyers.At(h.Buyer).ID, Seats: e.unitsOf(h, nil), Prices: e.seatPrices(h),
 		Amount: e.money(details.Quote.TotalMinor), SaleKind: o.Kind, Payment: string(o.ref()), Attempt: h.Attempt, SoldAt: holdfast.WallTime(o.SoldAtMs),
-		State: o.State, LineItems: details.Quote.LineItems(), Promo: details.Promo, MailHash: details.MailHash, Deadline: h.Deadline, RemainingMinor: details.RemainingMinor,
+		State: o.State, LineItems: details.Quote.Amounts().LineItems(), Promo: details.Promo, MailHash: details.MailHash, Deadline: h.Deadline, RemainingMinor: details.RemainingMinor,
 		EventVersion: e.version, TicketVersion: details.TicketVersion,
+		Code: o.Code, Tickets: s.ticketViews(o, &details), Entries: s.entryViews(o, &details), Disputed: s.isDisputed(o),
+		Amounts: details.Quote.Amounts(), OrderFee: details.Quote.AmountsOf(details.Quote.OrderFee()),
 	}
-	for index, unit := range v.Seats {
-		if details.RefundedUnits>>index&1 != 0 {
-			v.Refunded = append(v.Refunded, unit)
+	for _, t := range v.Tickets {
+		if t.Refunded && !t.SeatReturned {
+			v.Refunded = append(v.Refunded, t.Seat)
 		}
 	}
 	if o.Payment != 0 {
 		p := s.payments.At(o.Payment)
-		v.Disputed = p.Dispute == holdfast.DisputeOpened || p.Dispute == holdfast.DisputeLost
 		v.Ledger, v.FailedRefunds = s.ledgerOf(p), s.failedRefundsOf(o.Payment)
 	} else {
-		v.Ledger = holdfast.Ledger{Owed: details.ManualRefundDue, Refunded: details.ManuallyRefunded, ManuallyRefunded: details.ManuallyRefunded}
+		v.Ledger = holdfast.Ledger{Owed: details.ManualRefundDue, Refunded: details.ManuallyRefunded, ManuallyRefunded: details.ManuallyRefunded,
+			RetainedFees: details.Kept.Minor}
 	}
 	if v.Ledger.ManuallyRefunded != 0 {
 		v.ManualRefunds = s.manualRefundsOf(slot)
@@ -330,10 +340,10 @@ func (sv *StateView) Sales(id holdfast.EventID, layout *eventspec.Layout, dayOf 
 		}
 	}
 	for o := range sv.Orders(id) {
-		tally.AddOrder(&o, dayOf(holdfast.WallMs(o.SoldAt)))
+		tally.AddOrder(&o, dayOf)
 	}
 	ledger := s.eventLedger(id)
-	tally.Balance = sales.Balance{KeptMinor: ledger.RetainedFees, PendingMinor: ledger.Owed, ByHandMinor: ledger.ManuallyRefunded,
+	tally.Balance = sales.Balance{KeptMinor: tally.KeptMinor(), PendingMinor: ledger.Owed, ByHandMinor: ledger.ManuallyRefunded,
 		OutsideMinor: ledger.PaidElsewhere, CapturingMinor: ledger.Capturing, OverdrawnMinor: ledger.ChargebackLoss,
 		ProviderMinor: ledger.Captured - (ledger.Refunded - ledger.ManuallyRefunded) - ledger.ChargedBack}
 	s.countProblems(e, &tally.Problems)

@@ -78,63 +78,6 @@ func (c *PaymentRules) Promo(code holdfast.PromoCode) *Promo {
 	return nil
 }
 
-// Quote is the breakdown of an order's price, in minor units. Each computed amount is rounded once, half up. If the
-// seats cost nothing after the discount, there is no fee.
-type Quote struct {
-	SeatsMinor       int64 // sum of the tier prices
-	DiscountMinor    int64 // subtracted from SeatsMinor
-	FeeMinor         int64
-	TaxMinor         int64 // tax that is added on top of the discounted seats and the fees
-	TaxIncludedMinor int64 // tax that is already contained in the prices
-	TotalMinor       int64
-}
-
-// LineItems returns the line item for the seats, followed by all others that are not zero. They add up to the total,
-// except for LineItemTaxIncluded, which is only informational.
-func (q Quote) LineItems() (lines []holdfast.LineItem) {
-	for _, l := range []holdfast.LineItem{{Kind: holdfast.LineItemSeats, AmountMinor: q.SeatsMinor}, {Kind: holdfast.LineItemDiscount, AmountMinor: -q.DiscountMinor}, {Kind: holdfast.LineItemFee, AmountMinor: q.FeeMinor},
-		{Kind: holdfast.LineItemTax, AmountMinor: q.TaxMinor}, {Kind: holdfast.LineItemTaxIncluded, AmountMinor: q.TaxIncludedMinor}} {
-		if l.AmountMinor != 0 || l.Kind == holdfast.LineItemSeats {
-			lines = append(lines, l)
-		}
-	}
-	return lines
-}
-
-// Quote computes an order's discount, fees, tax and total. seatsMinor is the sum of the seat prices in minor units
-// (such as cents), and units is the number of seats that incur the per-seat fee. promo may be nil.
-func (c *PaymentRules) Quote(seatsMinor int64, units int, promo *Promo) Quote {
-	q := Quote{SeatsMinor: seatsMinor}
-	if promo != nil {
-		q.DiscountMinor = min(promo.AmountMinor, seatsMinor)
-		if promo.Bps > 0 {
-			q.DiscountMinor = fractionOf(seatsMinor, int64(promo.Bps), BpsMax)
-		}
-	}
-	discounted := q.SeatsMinor - q.DiscountMinor
-	if discounted > 0 {
-		q.FeeMinor = c.FeePerUnitMinor*int64(units) + c.FeePerOrderMinor + fractionOf(discounted, int64(c.FeeBps), BpsMax)
-	}
-	switch taxed := discounted + q.FeeMinor; {
-	case c.TaxIncluded:
-		q.TaxIncludedMinor = fractionOf(taxed, int64(c.TaxBps), BpsMax+int64(c.TaxBps))
-		q.TotalMinor = taxed
-	default:
-		q.TaxMinor = fractionOf(taxed, int64(c.TaxBps), BpsMax)
-		q.TotalMinor = taxed + q.TaxMinor
-	}
-	return q
-}
-
-// fractionOf returns a fraction of an amount, amount*numerator/denominator, rounded half up.
-func fractionOf(amount, numerator, denominator int64) int64 {
-	return (2*amount*numerator + denominator) / (2 * denominator)
-}
-
-// Compile-time check that the multiplication in fractionOf cannot overflow: an order's total with fees is below 2^45,
-// and 2*BpsMax is below 2^15.
-const _ = uint((1<<45)/((3*holdfast.UnitsPerHoldMax+1)*PriceMinorMax) - 1)
-
 func (c *PaymentRules) validate() error {
 	if !c.Enabled() {
 		if !Equal(*c, PaymentRules{}) {

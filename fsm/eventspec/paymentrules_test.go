@@ -75,17 +75,17 @@ func TestQuotesRoundEachLineItemHalfUp(t *testing.T) {
 			eventspec.PriceMinorMax * 64, 64, nil, eventspec.Quote{SeatsMinor: 64e11, FeeMinor: 64e11 + 1e11 + 64e11, TaxMinor: 193e11, TotalMinor: 386e11}},
 	} {
 		got := c.rules.Quote(c.seats, c.units, c.promo)
-		if got != c.want {
+		if got.Amounts() != c.want.Amounts() || got.TotalMinor != c.want.TotalMinor {
 			t.Errorf("%s: %+v, want %+v", c.name, got, c.want)
 		}
 		sum := int64(0)
-		for _, l := range got.LineItems() {
+		for _, l := range got.Amounts().LineItems() {
 			if l.Kind != holdfast.LineItemTaxIncluded {
 				sum += l.AmountMinor
 			}
 		}
 		if sum != got.TotalMinor {
-			t.Errorf("%s: the line items %v add up to %d, the total is %d", c.name, got.LineItems(), sum, got.TotalMinor)
+			t.Errorf("%s: the line items %v add up to %d, the total is %d", c.name, got.Amounts().LineItems(), sum, got.TotalMinor)
 		}
 	}
 	if d := fmt.Sprint(holdfast.CurrencyDecimals("jpy"), holdfast.CurrencyDecimals("eur"), holdfast.CurrencyDecimals("kwd")); d != "0 2 3" {

@@ -12,7 +12,8 @@ type Hold struct {
 	// Prices[i] is the price of Seats[i] without fees and tax, and its type, such as "child". Only GetHold sets it.
 	Prices []SeatPrice
 	// Tickets and OrderFee are what a sale would charge for each seat and for the whole order: the bill of the payment
-	// in progress, or else the bill without a promotion code. Only GetHold sets them.
+	// in progress, or else the bill without a promotion code. Once the hold is sold, they are the lines of its order
+	// that are not refunded. Only GetHold sets them.
 	Tickets  []Ticket `cbor:",omitzero"`
 	OrderFee Amounts  `cbor:",omitzero"`
 	// Amount is the price of the seats. While a payment is in progress, Amount also includes any discount, fees and

@@ -220,6 +220,10 @@ const (
 	// RefundPending: the command must wait for the result of a refund that is still being retried, or that the bank has
 	// not completed yet.
 	RefundPending Outcome = 107
+	// RefundTooLarge: the amount to refund is more than what is left of the order's payment.
+	RefundTooLarge Outcome = 108
+	// LedgerFull: the order's ledger has LedgerEntriesMax entries, and takes no more refunds without a ticket.
+	LedgerFull Outcome = 109
 	// ReturnNotAllowed: the buyer asked to return tickets for a refund after a postponement, but may not. Either the
 	// event was not postponed, the return period is over, or the order was not paid through the payment provider.
 	ReturnNotAllowed Outcome = 150
@@ -247,6 +251,7 @@ func Outcomes() []Outcome {
 		AttemptStale, AmountMismatch, PaymentReused, PaymentRequired,
 		PaymentsPaused, AttemptOver, AttemptsExhausted, AmountTooSmall, PromoUnknown, PromoUsedUp, PaymentAccountMismatch, PaymentUnknown,
 		PaymentInUse, InvoiceRefused, OrderUnknown, OrderNotPaid, OrderDisputed, SeatNotInOrder, EffectNotFound, RestoreEpochStale, OrderWithoutMail, RefundPending,
+		RefundTooLarge, LedgerFull,
 		ReturnNotAllowed, MoveMixesPrices,
 		SeatTaken,
 	}
@@ -338,6 +343,8 @@ var outcomeTexts = map[Outcome]outcomeText{
 	OrderWithoutMail:       {"order_without_mail", "the order has no mail address; nothing was sent: give an address"},
 	ReturnNotAllowed:       {"return_not_allowed", "these tickets cannot be returned here; they stay valid: ask the organizer"},
 	MoveMixesPrices:        {"move_mixes_prices", "the tickets cannot keep their prices in these tiers; nothing was moved: choose seats of the same tiers"},
+	RefundTooLarge:         {"refund_too_large", "the amount is more than what is left of the order; nothing was refunded: look at the order's earlier refunds"},
+	LedgerFull:             {"ledger_full", "the order has too many refunds; nothing was refunded: refund its tickets instead of an amount"},
 	RefundPending:          {"refund_pending", "the refund has not failed; nothing was changed: wait for its result, so that the buyer does not get the money twice"},
 	SeatTaken:              {"seat_taken", "a seat is held, in payment or sold; nothing was changed"},
 }

@@ -96,6 +96,8 @@ const pinnedOutcomes = `
 105 restore_epoch_stale
 106 order_without_mail
 107 refund_pending
+108 refund_too_large
+109 ledger_full
 150 return_not_allowed
 151 move_mixes_prices
 60 seat_taken

@@ -1,6 +1,7 @@
 package sales
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -13,7 +14,7 @@ type Figures struct {
 
 	// Total is the sum of all ledger entries. Phases and Days each split it into groups, except that Days omits held
 	// seats. Tiers and PriceTypes do so together with Other, which has the money that belongs to no ticket: groups
-	// named order_fee, kept_fees and credit, each only if it is not zero. Extras such as parking are not tickets:
+	// named credit, kept_fees and order_fee, each only if it was booked. Extras such as parking are not tickets:
 	// their revenue is included in all these fields, but their quantities only in Tiers. In PriceTypes, their revenue is
 	// in a last element named "extras".
 	Total      Group   `json:"total"`
@@ -41,6 +42,8 @@ type Group struct {
 	Name         string `json:"name,omitempty"`
 	Sold         int    `json:"sold"`     // tickets sold, less those whose capture failed
 	Refunded     int    `json:"refunded"` // tickets refunded, whether or not their seats are back on sale
+	OffSale      int    `json:"off_sale"` // refunded tickets whose seats are not back on sale; not in Days
+	Unpaid       int    `json:"unpaid"`   // tickets of orders that wait to be paid again; not in Sold, and not in Days
 	Held         int    `json:"held"`     // includes seats in payment
 	RevenueMinor int64  `json:"revenue_minor"`
 	FeesMinor    int64  `json:"fees_minor"` // fees included in RevenueMinor
@@ -50,9 +53,14 @@ type Group struct {
 // NetSold returns the number of sold units that are not refunded.
 func (g Group) NetSold() int { return g.Sold - g.Refunded }
 
+// Taken returns the number of units that belong to orders, whether their tickets are refunded, unpaid or neither.
+func (g Group) Taken() int { return g.NetSold() + g.OffSale + g.Unpaid }
+
 func (g *Group) add(other Group) {
 	g.Sold += other.Sold
 	g.Refunded += other.Refunded
+	g.OffSale += other.OffSale
+	g.Unpaid += other.Unpaid
 	g.Held += other.Held
 	g.RevenueMinor += other.RevenueMinor
 	g.FeesMinor += other.FeesMinor
@@ -167,8 +175,8 @@ type Tally struct {
 
 	spec         *eventspec.Spec
 	layout       *eventspec.Layout
-	ticketsTotal int       // tickets in all orders, including those not yet added; scales the heat map
-	tickets      []Amounts // buffer for Split
+	ticketsTotal int // tickets in all orders, including those not yet added; scales the heat map
+	ticketsSeen  int // tickets in the orders added so far
 }
 
 // NewTally returns an empty tally of sales figures for the time nowMs. The states slice has one holdfast.SeatState per
@@ -199,29 +207,37 @@ func NewTally(spec *eventspec.Spec, layout *eventspec.Layout, states []byte, now
 // AddHold counts the seats of a hold that is not sold.
 func (t *Tally) AddHold(seats []holdfast.SeatIndex, prices []holdfast.SeatPrice) {
 	for i, seat := range seats {
-		t.addSeat(seat, prices[i].Type, t.AtMs, Group{Held: 1})
+		t.addToTier(t.layout.Tier(seat), prices[i].Type, t.AtMs, Group{Held: 1})
 	}
 }
 
-// AddOrder counts an order that was sold on the given day. Orders must be added oldest first.
-func (t *Tally) AddOrder(o *holdfast.Order, day string) {
-	if len(t.Days) == 0 || t.Days[len(t.Days)-1].Name != day {
-		t.Days = append(t.Days, Group{Name: day})
-	}
-	before, soldAtMs := t.Total.Sold, holdfast.WallMs(o.SoldAt)
-	t.tickets = Split(o, t.tickets)
-	for i, a := range t.tickets {
-		g := Group{Sold: 1, RevenueMinor: a.Revenue}
-		if a.Revenue > 0 {
-			g.FeesMinor, g.TaxMinor = share(a.Fees, a.Revenue, a.Total), share(a.Tax+a.TaxIncluded, a.Revenue, a.Total)
+// AddOrder counts an order's tickets and ledger. dayOf returns the date of a time in Unix milliseconds. Orders must be
+// added oldest first.
+func (t *Tally) AddOrder(o *holdfast.Order, dayOf func(ms int64) string) {
+	soldAtMs, sold := holdfast.WallMs(o.SoldAt), 0
+	for _, entry := range o.Entries {
+		if len(entry.Parts) == 0 {
+			continue
 		}
-		if slices.Contains(o.Refunded, o.Seats[i]) {
-			g.Refunded = 1
+		day := groupNamed(&t.Days, dayOf(holdfast.WallMs(entry.At)))
+		for _, part := range entry.Parts {
+			day.add(t.addPart(o, entry.Kind, part))
 		}
-		t.Seats[o.Seats[i]] = FirstSold + Heat(t.Total.Sold*int(HeatLevels-FirstSold)/max(t.ticketsTotal, t.Total.Sold+1))
-		t.Days[len(t.Days)-1].add(t.addSeat(o.Seats[i], o.Prices[i].Type, soldAtMs, g))
 	}
-	sold := t.Total.Sold - before
+	for _, ticket := range o.Tickets {
+		if ticket.SeatReturned {
+			continue
+		}
+		if ticket.Refunded {
+			t.addToTier(t.tierNow(ticket), ticket.Type, soldAtMs, Group{OffSale: 1})
+		} else if o.State == holdfast.OrderUnpaid {
+			t.addToTier(t.tierNow(ticket), ticket.Type, soldAtMs, Group{Unpaid: 1})
+		}
+		t.Seats[ticket.Seat] = FirstSold + Heat(t.ticketsSeen*int(HeatLevels-FirstSold)/max(t.ticketsTotal, t.ticketsSeen+1))
+		if !ticket.Extra {
+			t.ticketsSeen, sold = t.ticketsSeen+1, sold+1
+		}
+	}
 	t.Timeline.add(soldAtMs, sold)
 	if soldAtMs >= t.LastHour.FromMs {
 		t.LastHour.add(soldAtMs, sold)
@@ -234,22 +250,79 @@ func (t *Tally) AddOrder(o *holdfast.Order, day string) {
 	}
 }
 
-// addSeat adds one seat's counts and money, given in g, to the tally, and returns what it added to Total. For an extra
-// such as parking, Total gets only the money.
-func (t *Tally) addSeat(seat holdfast.SeatIndex, priceType holdfast.PriceTypeIndex, ms int64, g Group) Group {
-	tier := t.layout.Tier(seat)
+// addPart adds one part of a ledger entry of the given kind to the tally, and returns what it added to Total.
+func (t *Tally) addPart(o *holdfast.Order, kind holdfast.LedgerEntryKind, part holdfast.LedgerPart) Group {
+	soldAtMs := holdfast.WallMs(o.SoldAt)
+	money := Group{RevenueMinor: part.Amounts.Total(), FeesMinor: part.Amounts.FeesMinor, TaxMinor: part.Amounts.Tax()}
+	if part.Kind != holdfast.PartTicket {
+		groupNamed(&t.Other, part.Kind.String()).add(money)
+		t.addToTotal(soldAtMs, money)
+		return money
+	}
+	var count Group
+	switch kind {
+	case holdfast.LedgerSale:
+		count.Sold = 1
+	case holdfast.LedgerCaptureFailed:
+		count.Sold = -1
+	default:
+		count.Refunded = 1
+	}
+	// The money stays in the tier in which the ticket was sold. The count follows the seat, like the free seats that
+	// are shown next to it.
+	ticket := o.Tickets[part.Ticket-1]
+	added := t.addToTier(ticket.Tier, ticket.Type, soldAtMs, money)
+	added.add(t.addToTier(t.tierNow(ticket), ticket.Type, soldAtMs, count))
+	return added
+}
+
+// tierNow returns the tier of a ticket's seat or, if the seat is back on sale, the tier in which the ticket was sold.
+func (t *Tally) tierNow(ticket holdfast.Ticket) holdfast.TierIndex {
+	if ticket.SeatReturned {
+		return ticket.Tier
+	}
+	return t.layout.Tier(ticket.Seat)
+}
+
+// groupNamed returns the group with this name in a list that is sorted by name. It inserts the group if necessary.
+func groupNamed(groups *[]Group, name string) *Group {
+	at, found := slices.BinarySearchFunc(*groups, name, func(g Group, name string) int { return cmp.Compare(g.Name, name) })
+	if !found {
+		*groups = slices.Insert(*groups, at, Group{Name: name})
+	}
+	return &(*groups)[at]
+}
+
+// KeptMinor returns the fees that the organizer kept of refunded tickets.
+func (f *Figures) KeptMinor() int64 {
+	for _, g := range f.Other {
+		if g.Name == holdfast.PartKeptFees.String() {
+			return g.RevenueMinor
+		}
+	}
+	return 0
+}
+
+// addToTier adds the counts and money of one unit, given in g, to the tally, and returns what it added to Total. For an
+// extra such as parking, Total gets only the money. ms is the time that decides the phase.
+func (t *Tally) addToTier(tier holdfast.TierIndex, priceType holdfast.PriceTypeIndex, ms int64, g Group) Group {
 	t.Tiers[tier].add(g)
 	if t.spec.Tiers[tier].Extra {
-		g.Sold, g.Refunded, g.Held, priceType = 0, 0, 0, holdfast.PriceTypeIndex(len(t.spec.Prices.Types))
+		g = Group{RevenueMinor: g.RevenueMinor, FeesMinor: g.FeesMinor, TaxMinor: g.TaxMinor}
+		priceType = holdfast.PriceTypeIndex(len(t.spec.Prices.Types))
 	}
-	t.Total.add(g)
 	if len(t.PriceTypes) > 0 {
 		t.PriceTypes[priceType].add(g)
 	}
+	t.addToTotal(ms, g)
+	return g
+}
+
+func (t *Tally) addToTotal(ms int64, g Group) {
+	t.Total.add(g)
 	if len(t.Phases) > 0 {
 		t.Phases[PhaseOf(t.spec, ms)].add(g)
 	}
-	return g
 }
 
 // DropOuts counts the holds that ended without an order.

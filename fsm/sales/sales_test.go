@@ -23,7 +23,7 @@ func TestTicketsAddUpToTheirOrder(t *testing.T) {
 		rules := eventspec.PaymentRules{FeePerOrderMinor: amount.Draw(t, "fee"), TaxBps: bps.Draw(t, "tax"),
 			TaxIncluded: rapid.Bool().Draw(t, "included")}
 		q := rules.Quote(seats, len(o.Seats), &eventspec.Promo{Bps: bps.Draw(t, "discount")})
-		if o.LineItems, o.RemainingMinor = q.LineItems(), q.TotalMinor; o.Refunded != nil {
+		if o.LineItems, o.RemainingMinor = q.Amounts().LineItems(), q.TotalMinor; o.Refunded != nil {
 			o.RemainingMinor = rapid.Int64Range(0, q.TotalMinor).Draw(t, "remaining")
 		}
 		rest := []int64{q.SeatsMinor, -q.DiscountMinor, q.FeeMinor, q.TaxMinor, q.TaxIncludedMinor, q.TotalMinor, o.RemainingMinor}

@@ -33,6 +33,10 @@ func (c *Refund) Validate() error {
 		return malformed("amount", "%d minor units; refund at least 1", c.Amount.AmountMinor)
 	case c.NoTickets && (len(c.Seats) > 0 || c.ReturnSeats):
 		return malformed("seats", "a refund without tickets can neither name seats nor return them")
+	case c.Amount != holdfast.Money{}:
+		if err := validMoney(c.Amount); err != nil {
+			return err
+		}
 	}
 	return cmp.Or(
 		inRange("reason", c.Reason, holdfast.RefundBuyer, holdfast.RefundOrganizer),

@@ -38,6 +38,13 @@ var (
 	Codes    = define[None, []holdfast.Code]("codes", trusted|role.Owner|role.Auditor, FromView|Paged)
 )
 
+// What staff need at the order desk. An order code is short enough to be guessed, so a public frontend cannot look one
+// up.
+var (
+	OrderByCode   = define[OrderCodeRequest, holdfast.Order]("order_by_code", trusted|office, 0)
+	RefundPreview = define[RefundRequest, holdfast.RefundPreview]("refund_preview", trusted|office, 0)
+)
+
 // Buyers' personal data, encrypted.
 var (
 	Person            = define[HoldRequest, []byte]("person", trusted, 0)

@@ -4,6 +4,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/auditlog"
+	"github.com/holdfast-db/holdfast/internal/command"
 )
 
 // This file has the requests of reads, and the answers that are not public views. If a request has a Validate method,
@@ -29,6 +30,30 @@ type QuoteRequest struct {
 
 // OrderRequest names an order.
 type OrderRequest struct{ Order holdfast.OrderID }
+
+// OrderCodeRequest names an order by its short code.
+type OrderCodeRequest struct{ Code holdfast.OrderCode }
+
+// RefundRequest describes a refund to preview. Its fields are those of command.Refund.
+type RefundRequest struct {
+	Order           holdfast.OrderID
+	Reason          holdfast.RefundReason
+	ReturnSeats     bool
+	Seats           []holdfast.SeatIndex
+	ManualReference string
+	Amount          holdfast.Money
+	NoTickets       bool
+}
+
+// Command returns the command that would make the refund.
+func (q *RefundRequest) Command(event holdfast.EventID) *command.Refund {
+	return &command.Refund{Header: command.Header{Event: event}, Order: q.Order, Reason: q.Reason,
+		ReturnSeats: q.ReturnSeats, Seats: q.Seats, ManualReference: q.ManualReference, Amount: q.Amount,
+		NoTickets: q.NoTickets}
+}
+
+// Validate refuses what the command would refuse as malformed.
+func (q *RefundRequest) Validate() error { return q.Command(0).Validate() }
 
 // OrdersOfRequest asks for the orders that were placed with one email address.
 type OrdersOfRequest struct{ MailHash holdfast.MailHash }

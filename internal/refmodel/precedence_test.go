@@ -370,7 +370,7 @@ func TestPrecedenceOfEveryOutcome(t *testing.T) {
 
 // isPaymentRefusal reports whether TestPaymentRefusalsAreInOrder in package fsm covers the outcome.
 func isPaymentRefusal(o holdfast.Outcome) bool {
-	return o >= holdfast.PaymentsPaused && o <= holdfast.RefundPending ||
+	return o >= holdfast.PaymentsPaused && o <= holdfast.LedgerFull ||
 		o == holdfast.ReturnNotAllowed || o == holdfast.MoveMixesPrices
 }
 

@@ -162,8 +162,8 @@ func (o figuresOutput) Table(w io.Writer) {
 		fmt.Fprintf(w, "! %s. %s %s\n", alert.Title, alert.Text, strings.Join(alert.Orders, " "))
 	}
 	fmt.Fprintf(w, "%d of %d tickets sold, ", o.Total.NetSold(), o.Capacity())
-	if o.Total.Refunded > 0 {
-		fmt.Fprintf(w, "%d refunded and off sale, ", o.Total.Refunded)
+	if o.Total.OffSale > 0 {
+		fmt.Fprintf(w, "%d refunded and off sale, ", o.Total.OffSale)
 	}
 	fmt.Fprintf(w, "%d held, %d free; revenue %s\n\n", o.Total.Held, o.Free,
 		console.Minor(o.Total.RevenueMinor, o.Currency))

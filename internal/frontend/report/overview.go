@@ -70,7 +70,7 @@ func NewOverview(s *view.Sales) *Overview {
 }
 
 // Capacity returns the number of seats that are not blocked.
-func (o *Overview) Capacity() int { return o.Total.Sold + o.Total.Held + o.Free }
+func (o *Overview) Capacity() int { return o.Total.Taken() + o.Total.Held + o.Free }
 
 // Status texts that the pages highlight.
 const (

@@ -151,13 +151,13 @@ extra|Parking|2|1.00|2.20|13.20
 price type|adult|4|14.00|30.80|184.80
 price type|child|1|2.50|5.50|33.00
 price type|extras|0|1.00|2.20|13.20
+other|kept_fees|0|10.00|2.00|12.00
 phase|early|2|8.50|18.70|112.20
-phase|general|3|9.00|19.80|118.80
+phase|general|3|19.00|21.80|130.80
 day|2026-01-01|2|8.50|18.70|112.20
-day|2026-01-02|3|9.00|19.80|118.80
-total||5|17.50|38.50|231.00
+day|2026-01-02|3|19.00|21.80|130.80
+total||5|27.50|40.50|243.00
 adjustment|sold by invoice or outside the shop||||-26.40
-adjustment|fees kept from refunds||||12.00
 adjustment|refunds not completed||||120.00
 payout|before the provider's fees||||336.60`)
 }

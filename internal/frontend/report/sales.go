@@ -60,6 +60,7 @@ func salesTable(s *view.Sales) sheet.Table {
 	}
 	add("tier", s.Tiers...)
 	add("price type", s.PriceTypes...)
+	add("other", s.Other...)
 	add("phase", s.Phases...)
 	add("day", s.Days...)
 	add("total", s.Total)
@@ -83,7 +84,7 @@ type Adjustment struct {
 func Adjustments(b sales.Balance) (all []Adjustment) {
 	for _, a := range []Adjustment{
 		{"sold by invoice or outside the shop", -b.OutsideMinor}, {"not captured yet", -b.CapturingMinor},
-		{"fees kept from refunds", b.KeptMinor}, {"refunds not completed", b.PendingMinor},
+		{"refunds not completed", b.PendingMinor},
 		{"refunded by hand", b.ByHandMinor}, {"chargebacks after a refund", -b.OverdrawnMinor},
 	} {
 		if a.Minor != 0 {

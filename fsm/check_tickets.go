@@ -1,0 +1,103 @@
+package fsm
+
+import (
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// This file checks tickets, ledgers and order codes (I13).
+
+// checkTickets checks the tickets, the ledger and the code of each order.
+func (c *checker) checkTickets() {
+	s, tickets, entries := &c.state, 0, 0
+	for slot, o := range s.orders.All() {
+		if !s.holds.Has(o.Hold) || int(s.holds.At(o.Hold).Event) >= len(s.events) ||
+			o.Details != 0 && !s.orderDetails.Has(o.Details) || o.Payment != 0 && !s.payments.Has(o.Payment) {
+			return // other checks report the broken reference
+		}
+		h, details := s.holds.At(o.Hold), s.detailsOf(o)
+		if o.Code == 0 || o.Code > holdfast.OrderCodeMax || c.findOrderByCode(h.Event, o.Code) != slot {
+			c.require(false, RuleIndex, "the code %q does not lead to %s", o.Code, h.ID.Order())
+		}
+		tickets += c.checkTicketsOf(o, h, &details)
+		entries += int(details.EntryCount)
+		c.checkLedgerOf(o, h, &details)
+	}
+	c.require(c.orderByCode.Len() == s.orders.Len(), RuleIndex, "%d orders, but %d codes in the index",
+		s.orders.Len(), c.orderByCode.Len())
+	c.require(tickets == s.tickets.Len() && entries == s.entries.Len(), RulePrice,
+		"the orders have %d tickets and %d ledger entries, but %d and %d are stored",
+		tickets, entries, s.tickets.Len(), s.entries.Len())
+}
+
+// checkTicketsOf checks that an order's tickets add up to the order, and have the seats that it owns. It returns their
+// number.
+func (c *checker) checkTicketsOf(o *orderRecord, h *holdRecord, details *orderDetails) (count int) {
+	e, q, id := c.state.events[h.Event], &details.Quote, h.ID.Order()
+	sum, unit, seatsMatch := q.AmountsOf(q.OrderFee()), h.FirstUnit, true
+	for index, t := range c.state.ticketsOf(o) {
+		count, sum = count+1, sum.Plus(q.AmountsOf(t.Line))
+		if min(t.DiscountMinor, t.PriceMinor-t.DiscountMinor, t.FeeMinor, t.FeeTaxMinor, t.TaxMinor-t.FeeTaxMinor) < 0 {
+			c.require(false, RulePrice, "ticket %d of %s has a negative part: %+v", index+1, id, t.Line)
+		}
+		if !details.Returned.has(index) {
+			if seatsMatch = seatsMatch && unit == t.Seat && int(unit) < e.units.Len(); seatsMatch {
+				unit = e.units.Next(unit)
+			}
+		}
+	}
+	if sum != q.Amounts() || sum.Total() != q.TotalMinor {
+		c.require(false, RulePrice, "the lines of %s add up to %+v, but it was sold for %+v", id, sum, *q)
+	}
+	if !seatsMatch || unit != NoSeat {
+		c.require(false, RulePrice, "the tickets of %s have other seats than it owns", id)
+	}
+	if details.Refunded>>count != 0 || details.Returned>>count != 0 ||
+		(details.RefundedWithEvent|details.RefundUnsent)&^details.Refunded != 0 ||
+		details.Returned&^details.Refunded != 0 && o.State != holdfast.OrderCancelled {
+		c.require(false, RulePrice, "%s has %d tickets, of which %b are refunded and %b returned",
+			id, count, details.Refunded, details.Returned)
+	}
+	return count
+}
+
+// checkLedgerOf checks that an order's ledger adds up to what the order is worth, and to the books of its payment.
+func (c *checker) checkLedgerOf(o *orderRecord, h *holdRecord, details *orderDetails) {
+	s, id, v := &c.state, h.ID.Order(), c.state.valueOf(o)
+	if v.remaining < 0 || v.remaining > v.lines.Total() || v.kept.TaxMinor < 0 || v.kept.Minor < 0 {
+		c.require(false, RulePrice, "%s has %d remaining of %d, and kept fees of %+v", id, v.remaining, v.lines.Total(), v.kept)
+	}
+	sum, booked, chargedBack := details.Quote.Amounts(), s.allTickets(o), int64(0)
+	records := s.entriesOf(details)
+	for _, record := range records {
+		entry := s.entryView(o, &details.Quote, record).Amounts()
+		sum, booked = sum.Plus(entry), booked^record.Tickets
+		switch record.Kind {
+		case holdfast.LedgerSale, holdfast.LedgerRefund:
+			c.require(max(entry.Total(), -entry.Total()) == record.AmountMinor, RulePrice,
+				"%s has a %s of %d whose parts add up to %d", id, record.Kind, record.AmountMinor, entry.Total())
+		case holdfast.LedgerChargeback:
+			chargedBack += record.AmountMinor
+		}
+	}
+	if !slices.IsSortedFunc(records, func(a, b *entryRecord) int { return int(a.AtMs - b.AtMs) }) ||
+		len(records) > 0 && (records[0].AtMs < o.SoldAtMs || records[len(records)-1].AtMs > s.wallMs) {
+		c.require(false, RulePrice, "the ledger of %s is not in the order of time", id)
+	}
+	if o.State == holdfast.OrderUnpaid {
+		v = orderValue{}
+	}
+	if worth := v.remainingAmounts().Plus(v.kept.asFees(&v.quote)); sum != worth || booked != v.open {
+		c.require(false, RulePrice, "the ledger of %s adds up to %+v for the tickets %b, but it is worth %+v for %b",
+			id, sum, booked, worth, v.open)
+	}
+	if o.Payment != 0 {
+		p := s.payments.At(o.Payment)
+		earned := p.capturedOrCapturing() + p.ChargebackLoss - p.Owed - p.Refunded - p.ChargedBack
+		if sum.Total() != earned || chargedBack != p.ChargedBack && !s.isLedgerFull(o) {
+			c.require(false, RulePrice, "the ledger of %s adds up to %d after chargebacks of %d, but its payment has %+v",
+				id, sum.Total(), chargedBack, s.ledgerOf(p))
+		}
+	}
+}

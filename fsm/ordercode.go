@@ -1,0 +1,51 @@
+package fsm
+
+import (
+	"encoding/binary"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/container"
+)
+
+// This file gives each order a short code, and finds orders by it.
+
+// newOrderCode returns a code that no order of the event has. It is a hash of the order's id, so one code does not lead
+// to the next. Every replica must compute the same one, so the hash does not use the machine's seed.
+func (m *Machine) newOrderCode(e *event, id holdfast.HoldID) holdfast.OrderCode {
+	// There are several times as many codes as a shard can have orders, so this ends after a few tries.
+	for try := uint64(0); ; try++ {
+		code := holdfast.OrderCode(container.HashID(try, id)%holdfast.OrderCodeMax + 1)
+		if m.findOrderByCode(e.index, code) == 0 {
+			return code
+		}
+	}
+}
+
+// findOrderByCode returns the slot in state.orders of the event's order with this code, or 0 if there is none.
+func (m *Machine) findOrderByCode(event uint16, code holdfast.OrderCode) uint32 {
+	return m.orderByCode.Find(m.hashOrderCode(event, code), func(slot uint32) bool {
+		o := m.state.orders.At(slot)
+		return o.Code == code && m.state.holds.At(o.Hold).Event == event
+	})
+}
+
+func (m *Machine) indexOrderCode(slot uint32) {
+	o := m.state.orders.At(slot)
+	m.orderByCode.Add(m.hashOrderCode(m.state.holds.At(o.Hold).Event, o.Code), slot)
+}
+
+func (m *Machine) hashOrderCode(event uint16, code holdfast.OrderCode) uint64 {
+	var key [16]byte
+	binary.LittleEndian.PutUint64(key[:], uint64(event)<<32|uint64(code))
+	return container.HashID(m.hashSeed, key)
+}
+
+// OrderByCode returns the order of an event that has this code, or false if there is none.
+func (m *Machine) OrderByCode(event holdfast.EventID, code holdfast.OrderCode) (holdfast.Order, bool) {
+	if e := m.event(event); e != nil {
+		if slot := m.findOrderByCode(e.index, code); slot != 0 {
+			return m.state.orderView(slot), true
+		}
+	}
+	return holdfast.Order{}, false
+}

@@ -1,0 +1,169 @@
+package fsm
+
+import (
+	"fmt"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/frame"
+)
+
+// This file encodes orders for snapshots. An order is written with its details, tickets and ledger entries, so a
+// snapshot does not show in which slots those are stored.
+
+func (s *state) writeOrder(o *orderRecord, f *frame.Writer) {
+	details := s.detailsOf(o)
+	f.U64(uint64(o.SoldAtMs))
+	f.U32(o.Hold)
+	f.U32(o.Payment)
+	f.U32(uint32(o.Code))
+	f.U8(uint8(o.Kind))
+	f.U8(uint8(o.State))
+	f.Bool(o.CountsPromo)
+	f.U8(o.RefBytes)
+	f.Bytes(o.ref())
+	hasDetails := o.Details != 0 && details != defaultDetails(s.holds.At(o.Hold).Amount)
+	if f.Bool(hasDetails); hasDetails {
+		s.writeDetails(&details, f)
+	}
+	for _, t := range s.ticketsOf(o) {
+		t.write(f)
+	}
+}
+
+func (s *state) readOrder(o *orderRecord, f *frame.Reader) {
+	o.SoldAtMs, o.Hold, o.Payment, o.Code = int64(f.U64()), f.U32(), f.U32(), holdfast.OrderCode(f.U32())
+	o.Kind, o.State, o.CountsPromo = holdfast.SaleKind(f.U8()), holdfast.OrderState(f.U8()), f.Bool()
+	o.RefBytes = readRef(f, &o.Ref)
+	if f.Bool() {
+		details := s.readDetails(f)
+		// A damaged snapshot may lack the order's hold. Skip the details then; validate reports the error later.
+		if !f.Failed() && s.holds.Has(o.Hold) {
+			if s.setDetails(o, &details, s.holds.At(o.Hold).Amount); o.Details == 0 {
+				f.Fail("an order has details that equal the defaults")
+			}
+		}
+	}
+	var list ticketList
+	for count, more := 1, true; more && !f.Failed(); count++ {
+		var t ticketRecord
+		if more = t.read(f); count > holdfast.UnitsPerHoldMax {
+			f.Fail("an order has more than %d tickets", holdfast.UnitsPerHoldMax)
+		}
+		s.appendTicket(&list, t)
+	}
+	o.Tickets = list.first
+}
+
+func writeAmounts(f *frame.Writer, amounts ...int64) {
+	for _, amount := range amounts {
+		f.U64(uint64(amount))
+	}
+}
+
+func readAmounts(f *frame.Reader, amounts ...*int64) {
+	for _, amount := range amounts {
+		*amount = int64(f.U64())
+	}
+}
+
+func writeQuote(f *frame.Writer, q *eventspec.Quote) {
+	writeAmounts(f, q.SeatsMinor, q.DiscountMinor, q.FeeMinor, q.SeatFeesMinor, q.OrderFeeMinor, q.TaxMinor,
+		q.TaxIncludedMinor, q.TotalMinor)
+	f.U16(q.TaxBps)
+}
+
+func readQuote(f *frame.Reader) (q eventspec.Quote) {
+	readAmounts(f, &q.SeatsMinor, &q.DiscountMinor, &q.FeeMinor, &q.SeatFeesMinor, &q.OrderFeeMinor, &q.TaxMinor,
+		&q.TaxIncludedMinor, &q.TotalMinor)
+	q.TaxBps = f.U16()
+	return q
+}
+
+func (s *state) writeDetails(d *orderDetails, f *frame.Writer) {
+	writeQuote(f, &d.Quote)
+	writeAmounts(f, d.RemainingMinor, d.Kept.Minor, d.Kept.TaxMinor, d.ManuallyRefunded, d.ManualRefundDue)
+	for _, set := range [...]ticketSet{d.Refunded, d.RefundedWithEvent, d.Returned, d.RefundUnsent} {
+		f.U64(uint64(set))
+	}
+	f.Bytes(d.Promo[:])
+	f.Bytes(d.MailHash[:])
+	f.U16(d.TicketVersion)
+	f.U32(uint32(d.EntryCount))
+	for _, entry := range s.entriesOf(d) {
+		entry.write(f)
+	}
+}
+
+func (s *state) readDetails(f *frame.Reader) (d orderDetails) {
+	d.Quote = readQuote(f)
+	readAmounts(f, &d.RemainingMinor, &d.Kept.Minor, &d.Kept.TaxMinor, &d.ManuallyRefunded, &d.ManualRefundDue)
+	for _, set := range [...]*ticketSet{&d.Refunded, &d.RefundedWithEvent, &d.Returned, &d.RefundUnsent} {
+		*set = ticketSet(f.U64())
+	}
+	d.Promo, d.MailHash, d.TicketVersion = f.ID(), f.ID(), f.U16()
+	for range f.Count("ledger entries", entriesMax) {
+		var entry entryRecord
+		if entry.read(f); f.Failed() {
+			break
+		}
+		s.appendEntry(&d, entry)
+	}
+	return d
+}
+
+func (t *ticketRecord) write(f *frame.Writer) {
+	f.Record()
+	f.U32(uint32(t.Seat))
+	f.U32(t.Moves)
+	f.U8(uint8(t.Tier))
+	f.U8(uint8(t.Type))
+	f.Bool(t.Extra)
+	f.U64(uint64(t.PriceMinor))
+	onlyPrice := t.Line == eventspec.Line{PriceMinor: t.PriceMinor}
+	if f.Bool(onlyPrice); !onlyPrice {
+		writeAmounts(f, t.DiscountMinor, t.FeeMinor, t.TaxMinor, t.FeeTaxMinor)
+	}
+	f.Bool(t.Next != 0)
+}
+
+// read reads a ticket, and reports whether another one of the same order follows.
+func (t *ticketRecord) read(f *frame.Reader) (more bool) {
+	t.Seat, t.Moves, t.Tier = holdfast.SeatIndex(f.U32()), f.U32(), holdfast.TierIndex(f.U8())
+	t.Type, t.Extra, t.PriceMinor = holdfast.PriceTypeIndex(f.U8()), f.Bool(), int64(f.U64())
+	if onlyPrice := f.Bool(); !onlyPrice {
+		readAmounts(f, &t.DiscountMinor, &t.FeeMinor, &t.TaxMinor, &t.FeeTaxMinor)
+		if t.Line == (eventspec.Line{PriceMinor: t.PriceMinor}) {
+			f.Fail("a ticket lists a discount, fees and tax that are all zero")
+		}
+	}
+	return f.Bool()
+}
+
+func (x *entryRecord) write(f *frame.Writer) {
+	f.Record()
+	writeAmounts(f, x.AtMs, x.AmountMinor, x.Kept.Minor, x.Kept.TaxMinor, x.Credit.Minor, x.Credit.TaxMinor)
+	f.U64(uint64(x.Tickets))
+	f.U8(uint8(x.Kind))
+	f.Bool(x.OrderFee)
+}
+
+func (x *entryRecord) read(f *frame.Reader) {
+	readAmounts(f, &x.AtMs, &x.AmountMinor, &x.Kept.Minor, &x.Kept.TaxMinor, &x.Credit.Minor, &x.Credit.TaxMinor)
+	x.Tickets, x.Kind, x.OrderFee = ticketSet(f.U64()), holdfast.LedgerEntryKind(f.U8()), f.Bool()
+	if x.Kind < holdfast.LedgerSale || x.Kind > holdfast.LedgerChargeback {
+		f.Fail("a ledger entry of the unknown kind %d", x.Kind)
+	}
+}
+
+// validateTickets checks that the seats, tiers and price types of an order's tickets exist. Its hold must be valid.
+func (s *state) validateTickets(o *orderRecord) error {
+	h := s.holds.At(o.Hold)
+	e := s.events[h.Event]
+	for index, t := range s.ticketsOf(o) {
+		if int(t.Seat) >= e.units.Len() || int(t.Tier) >= len(e.spec.Tiers) || int(t.Type) >= e.spec.PriceTypes() {
+			return fmt.Errorf("invalid ticket %d of %s: %+v", index+1, h.ID.Order(), *t)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,198 @@
+package fsm
+
+import (
+	"iter"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// This file creates the tickets of an order and decides their status. docs/money.md has the rules in words.
+
+// ticketRecord is one seat or extra of an order. Only Seat and Moves change after the sale; whether it is refunded is
+// in orderDetails. Tickets are never deleted. Its size is 56 bytes.
+type ticketRecord struct {
+	eventspec.Line
+	Seat  holdfast.SeatIndex // the current seat or, if that is back on sale, the last one
+	Next  uint32             // slot in state.tickets of the order's next ticket; 0: none
+	Moves uint32             // how often the ticket has moved to another seat
+	Tier  holdfast.TierIndex // the tier in which it was sold
+	Type  holdfast.PriceTypeIndex
+	Extra bool
+}
+
+// ticketSet is a set of tickets of one order. Bit i stands for the ticket with the number i+1.
+type ticketSet uint64
+
+// Compile-time check: a ticketSet has a bit for each ticket.
+const _ = uint(64 - holdfast.UnitsPerHoldMax)
+
+func (set ticketSet) has(index int) bool { return set>>index&1 != 0 }
+
+// numbers returns the numbers of the tickets in rising order.
+func (set ticketSet) numbers() (all []holdfast.TicketNumber) {
+	for index := 0; set>>index != 0; index++ {
+		if set.has(index) {
+			all = append(all, holdfast.TicketNumber(index+1))
+		}
+	}
+	return all
+}
+
+// ticketsOf returns the tickets of an order with their indexes, which start at 0.
+func (s *state) ticketsOf(o *orderRecord) iter.Seq2[int, *ticketRecord] {
+	return func(yield func(int, *ticketRecord) bool) {
+		for index, slot := 0, o.Tickets; slot != 0; index++ {
+			t := s.tickets.At(slot)
+			if slot = t.Next; !yield(index, t) {
+				return
+			}
+		}
+	}
+}
+
+// allTickets returns the set of all tickets of an order.
+func (s *state) allTickets(o *orderRecord) (all ticketSet) {
+	for index := range s.ticketsOf(o) {
+		all |= 1 << index
+	}
+	return all
+}
+
+// billLines returns what each unit of a hold costs if the hold is sold for q. Quotes and sales both use it. The result
+// reuses buffer.
+func (e *event) billLines(h *holdRecord, q *eventspec.Quote, buffer []eventspec.Line) []eventspec.Line {
+	lines, extras, unit := buffer[:0], uint64(0), h.FirstUnit
+	for index := range h.UnitCount {
+		lines = append(lines, eventspec.Line{PriceMinor: e.unitPrice(h.PriceList, unit)})
+		if e.units.IsExtra(unit) {
+			extras |= 1 << index
+		}
+		unit = e.units.Next(unit)
+	}
+	q.Split(lines, extras, e.spec.Currency)
+	return lines
+}
+
+// newTicket returns the ticket for a held unit.
+func (e *event) newTicket(unit holdfast.SeatIndex, line eventspec.Line) ticketRecord {
+	return ticketRecord{Line: line, Seat: unit, Tier: e.units.Tier(unit), Type: e.units.PriceType(unit),
+		Extra: e.units.IsExtra(unit)}
+}
+
+// issueTickets creates the tickets of a hold that is being sold for q, and returns the slot of the first.
+func (m *Machine) issueTickets(e *event, h *holdRecord, q *eventspec.Quote) uint32 {
+	m.ticketLines = e.billLines(h, q, m.ticketLines)
+	list, unit := ticketList{}, h.FirstUnit
+	for _, line := range m.ticketLines {
+		m.state.appendTicket(&list, e.newTicket(unit, line))
+		unit = e.units.Next(unit)
+	}
+	return list.first
+}
+
+// ticketList has the slots of the first and the last ticket of a list that is being built.
+type ticketList struct{ first, last uint32 }
+
+func (s *state) appendTicket(list *ticketList, t ticketRecord) {
+	t.Next = 0
+	slot := s.tickets.Add(t)
+	if list.last == 0 {
+		list.first = slot
+	} else {
+		s.tickets.Edit(list.last).Next = slot
+	}
+	list.last = slot
+}
+
+// selectTickets returns the tickets of an order that have the given seats, or all its tickets if there are no seats.
+// Refunded tickets count only if withRefunded is set, and never once their seats are back on sale. ok is false if a seat
+// has no such ticket, or is listed twice.
+func (s *state) selectTickets(o *orderRecord, seats []holdfast.SeatIndex, withRefunded bool) (set ticketSet, ok bool) {
+	details, found := s.detailsOf(o), 0
+	for index, t := range s.ticketsOf(o) {
+		usable := !details.Returned.has(index) && (withRefunded || !details.Refunded.has(index))
+		if usable && (len(seats) == 0 || slices.Contains(seats, t.Seat)) {
+			set, found = set|1<<index, found+1
+		}
+	}
+	return set, len(seats) == 0 || found == len(seats)
+}
+
+// moveTickets gives the tickets the seats to which the order is moving: from[i] becomes to[i]. It returns the tickets
+// whose seat changed.
+func (m *Machine) moveTickets(order uint32, tickets ticketSet, from, to []holdfast.SeatIndex) (moved ticketSet) {
+	for index, slot := 0, m.state.orders.At(order).Tickets; slot != 0; index++ {
+		t := m.state.tickets.Edit(slot)
+		if i := slices.Index(from, t.Seat); tickets.has(index) && to[i] != t.Seat {
+			t.Seat, t.Moves, moved = to[i], t.Moves+1, moved|1<<index
+		}
+		slot = t.Next
+	}
+	return moved
+}
+
+// ticketStatus decides whether the order's ticket with this index can be used. Nothing else may decide that.
+func (s *state) ticketStatus(o *orderRecord, details *orderDetails, index int) holdfast.TicketStatus {
+	switch {
+	case (details.Refunded &^ details.RefundedWithEvent).has(index):
+		return holdfast.TicketRefunded
+	case s.events[s.holds.At(o.Hold).Event].spec.Status == eventspec.StatusCancelled:
+		return holdfast.TicketEventCancelled
+	case s.isDisputed(o):
+		return holdfast.TicketDisputed
+	case o.State != holdfast.OrderPaid:
+		return holdfast.TicketUnpaid
+	}
+	return holdfast.TicketValid
+}
+
+// isDisputed reports whether a dispute of the order's payment is open, or was lost.
+func (s *state) isDisputed(o *orderRecord) bool {
+	if o.Payment == 0 {
+		return false
+	}
+	dispute := s.payments.At(o.Payment).Dispute
+	return dispute == holdfast.DisputeOpened || dispute == holdfast.DisputeLost
+}
+
+// view returns the part of a ticket's view that a quote shows too. q has the totals of its order.
+func (t *ticketRecord) view(index int, q *eventspec.Quote) holdfast.Ticket {
+	return holdfast.Ticket{Number: holdfast.TicketNumber(index + 1), Seat: t.Seat, Extra: t.Extra, Tier: t.Tier,
+		Type: t.Type, Amounts: q.AmountsOf(t.Line), TaxBps: q.TaxBps}
+}
+
+// ticketViews returns all tickets of an order.
+func (s *state) ticketViews(o *orderRecord, details *orderDetails) []holdfast.Ticket {
+	views := make([]holdfast.Ticket, 0, s.holds.At(o.Hold).UnitCount)
+	for index, t := range s.ticketsOf(o) {
+		v := t.view(index, &details.Quote)
+		v.Status, v.Version = s.ticketStatus(o, details, index), t.Moves+uint32(details.TicketVersion)
+		v.Refunded, v.SeatReturned = details.Refunded.has(index), details.Returned.has(index)
+		views = append(views, v)
+	}
+	return views
+}
+
+// billView returns what a hold costs if it is sold for q: the tickets, the fee per order, and the sum. For a hold that
+// is already an order, it returns the tickets that are not refunded, and what remains of the order's value.
+func (s *state) billView(h *holdRecord, q eventspec.Quote) (tickets []holdfast.Ticket, fee, sum holdfast.Amounts) {
+	if h.State == holdfast.HoldSold {
+		o := s.orders.At(h.Order)
+		details, value := s.detailsOf(o), s.valueOf(o)
+		tickets = slices.DeleteFunc(s.ticketViews(o, &details), func(t holdfast.Ticket) bool {
+			return !value.open.has(int(t.Number) - 1)
+		})
+		if value.open != 0 {
+			fee = value.quote.AmountsOf(value.quote.OrderFee())
+		}
+		return tickets, fee, value.remainingAmounts()
+	}
+	e, unit := s.events[h.Event], h.FirstUnit
+	for index, line := range e.billLines(h, &q, nil) {
+		t := e.newTicket(unit, line)
+		tickets, unit = append(tickets, t.view(index, &q)), e.units.Next(unit)
+	}
+	return tickets, q.AmountsOf(q.OrderFee()), q.Amounts()
+}
