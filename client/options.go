@@ -37,6 +37,8 @@ func WithCredentials(c credentials.TransportCredentials) Option {
 
 // WithUserToken makes the client act as a signed-in user, with that user's permissions. The source function is called
 // before each request and must return a valid token for the user; see package client/login. This option requires TLS.
+// The request is retried if source runs out of time, or fails with holdfast.Unavailable or holdfast.Overloaded. Any
+// other error ends it with holdfast.Denied.
 func WithUserToken(source func(context.Context) (string, error)) Option {
 	return Option(conn.WithUserToken(source))
 }

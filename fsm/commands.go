@@ -65,7 +65,7 @@ var handlers = byKind(
 	newHandler((*Machine).reseatOrder, (*Machine).fillReseatResult),
 	newHandler((*Machine).returnOrder, nil),
 
-	newHandler((*Machine).hashState, nil),
+	handlerRow{command.KindFor[command.HashState](), (*Machine).hashState},
 )
 
 func byKind(rows ...handlerRow) (all [256]handler) {
@@ -80,7 +80,8 @@ type handlerRow struct {
 	run  handler
 }
 
-func (m *Machine) hashState(*command.HashState) holdfast.Outcome {
+// hashState runs for a retry too. The retry's result names its own log entry, so the sender asks for that entry's hash.
+func (m *Machine) hashState([]byte, holdfast.Outcome) holdfast.Outcome {
 	m.output.hashRequested = true
 	return holdfast.OK
 }

@@ -7,6 +7,7 @@ import (
 	"iter"
 	"net"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -181,6 +182,38 @@ func TestEdgeFrontendCannotActAsOperator(t *testing.T) {
 		}
 		if e, err := operator.Event(ctx, event); err != nil || e.Sale != holdfast.SaleOpen || e.Holds != 1 {
 			t.Errorf("after the attempts the event is %+v, %v", e, err)
+		}
+	})
+}
+
+// A site that is slow to issue a token has not denied anything, so the client asks again.
+func TestLateUserTokenIsAskedForAgain(t *testing.T) {
+	inCluster(t, 1, 1, func(t *testing.T, s *served) {
+		g := guard(t, s)
+		frontend := g.identity(g.authority, identity.Settlement)
+		anna := holdfast.User{Organization: "acme", Mail: "anna@example.org", Role: holdfast.RoleOwner}
+		for _, c := range []struct {
+			first func(context.Context) error
+			want  error
+		}{
+			{func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }, holdfast.NotFound},
+			{func(context.Context) error { return &holdfast.Error{Kind: holdfast.Unavailable} }, holdfast.NotFound},
+			{func(context.Context) error { return errors.New("the session has expired") }, holdfast.Denied},
+		} {
+			var asked atomic.Bool
+			user, err := client.New([]string{"n1"}, client.WithDialOptions(g.options(frontend.ClientCredentials())...),
+				client.WithUserToken(func(ctx context.Context) (string, error) {
+					if !asked.Swap(true) {
+						return "", c.first(ctx)
+					}
+					token, _, err := frontend.SignUser(anna)
+					return token, err
+				}))
+			must(t, err)
+			if _, err := user.Event(t.Context(), holdfast.EventRef{Name: "nothing"}); !errors.Is(err, c.want) {
+				t.Errorf("got %v, want %v", err, c.want)
+			}
+			user.Close()
 		}
 	})
 }

@@ -3,10 +3,15 @@ package conn
 import (
 	"cmp"
 	"context"
+	"errors"
 	"log/slog"
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
 // Option configures a Conn. Package client documents the options.
@@ -37,6 +42,10 @@ type userToken func(context.Context) (string, error)
 
 func (t userToken) GetRequestMetadata(ctx context.Context, _ ...string) (map[string]string, error) {
 	token, err := t(ctx)
+	// gRPC reports any error without a status as Unauthenticated, which is final. A token that is only late is not.
+	if err != nil && (ctx.Err() != nil || errors.Is(err, holdfast.Unavailable) || errors.Is(err, holdfast.Overloaded)) {
+		return nil, status.Error(codes.Unavailable, err.Error())
+	}
 	return map[string]string{"authorization": "Bearer " + token}, err
 }
 

@@ -65,7 +65,7 @@ func (c *Cluster) Leap(d time.Duration) {
 	// The monotonic clock stays, or the next entry would count the same time again.
 	c.clock.wallAhead.Add(int64(d))
 	for shard := range holdfast.ShardID(c.cfg.Shards) {
-		c.Machine(shard+1, func(m *fsm.Machine) { changed = m.FastForward(d, wallMs) || changed })
+		c.Machine(shard+1, func(m *fsm.Machine) { changed = m.FastForward(d.Microseconds(), wallMs) || changed })
 	}
 	if changed {
 		c.tick(c.shards()[1:]) // wakes the workers that wait for effects
