@@ -23,8 +23,8 @@ func TestRepeatReturnsFirstOutcomeWhileIDIsValid(t *testing.T) {
 	}
 	taken := hold(t, c, event, bert, 5)
 	until := clock().Add(30*time.Second) / 1000 * 1000 // round down to milliseconds, the resolution of command ids
-	made := client.HoldRequest{CommandID: holdfast.NewCommandID(until, [10]byte{1}), Event: event, Buyer: anna, Selections: wantSeats(3)}
-	refused := client.HoldRequest{CommandID: holdfast.NewCommandID(until, [10]byte{2}), Event: event, Buyer: holdfast.BuyerID{3}, Selections: wantSeats(5)}
+	made := client.HoldRequest{CommandID: holdfast.NewCommandID(until, [10]byte{1}).ForEvent(event.ID), Event: event, Buyer: anna, Selections: wantSeats(3)}
+	refused := client.HoldRequest{CommandID: holdfast.NewCommandID(until, [10]byte{2}).ForEvent(event.ID), Event: event, Buyer: holdfast.BuyerID{3}, Selections: wantSeats(5)}
 	both := func(when string, repeated bool) {
 		t.Helper()
 		if h, err := c.Hold(t.Context(), made); err != nil || h.Repeated != repeated {
@@ -33,6 +33,11 @@ func TestRepeatReturnsFirstOutcomeWhileIDIsValid(t *testing.T) {
 		if _, err := c.Hold(t.Context(), refused); !errors.Is(err, holdfast.SeatHeld) {
 			t.Errorf("%s: the repeated refused hold returned %v", when, err)
 		}
+	}
+	foreign := made
+	foreign.CommandID = made.CommandID.ForEvent(event.ID + 1)
+	if _, err := c.Hold(t.Context(), foreign); !errors.Is(err, holdfast.Invalid) || taken.ID.Event() != event.ID {
+		t.Errorf("a hold's id must name its event: %s, %v", taken.ID, err)
 	}
 	both("at first", false)
 	must(t, c.Release(t.Context(), client.HoldRef{Event: event, Buyer: bert, Hold: taken.ID}))

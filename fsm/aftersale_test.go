@@ -231,7 +231,7 @@ func TestPostponementInformsAndLetsBuyersReturn(t *testing.T) {
 func (s *shard) joinByMail(buyer, count byte) *command.JoinWaitlist {
 	s.ids++
 	return &command.JoinWaitlist{Proof: command.Proof{Key: holdfast.QueueKey{0: buyer, 15: buyer}}, WithoutEntry: true, Count: count,
-		Section: holdfast.AnySection, Tier: holdfast.AnyTier, Offer: holdfast.NewOfferID(time.Unix(int64(s.ids), 0), [6]byte{}), Person: []byte{buyer}}
+		Section: holdfast.AnySection, Tier: holdfast.AnyTier, Offer: holdfast.NewOfferID(theEvent, time.Unix(int64(s.ids), 0), [6]byte{}), Person: []byte{buyer}}
 }
 
 func twoSeatHall(spec *eventspec.Spec) {

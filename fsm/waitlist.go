@@ -293,6 +293,5 @@ func (m *Machine) nextOfferID(e *event) holdfast.HoldID {
 func offerID(event holdfast.EventID, number uint64) (id holdfast.HoldID) {
 	copy(id[:6], offerPrefix[:])
 	binary.BigEndian.PutUint64(id[8:], number)
-	id[6], id[7], id[8], id[9] = byte(event>>24), byte(event>>16), byte(event>>8), byte(event)
-	return id
+	return holdfast.HoldID(holdfast.CommandID(id).ForEvent(event))
 }

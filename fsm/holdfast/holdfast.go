@@ -93,8 +93,8 @@ func (m Money) String() string {
 }
 
 // CommandID identifies a command, so that a retry is not executed twice. The client creates it. The first six bytes are
-// an expiry time, in milliseconds on the shard's hold clock, and the other ten are random. A shard refuses expired ids,
-// so it can forget a command's outcome once the id has expired.
+// an expiry time, in milliseconds on the shard's hold clock, and the other ten are random, except for what ForShard
+// and ForEvent put there. A shard refuses expired ids, so it can forget a command's outcome once the id has expired.
 type CommandID [16]byte
 
 // NewCommandID returns an id that expires at validUntil, rounded down to milliseconds. The caller must pass fresh
@@ -126,6 +126,16 @@ func (id CommandID) ForShard(shard ShardID) CommandID {
 // Shard returns the number of the shard for which the id was made (see ForShard).
 func (id CommandID) Shard() ShardID { return ShardID(id[6]) }
 
+// ForEvent returns a copy of id whose three bytes after the shard's are replaced by the event's number. The id of a
+// command that creates a hold needs this, so that the ids of the hold and its order say where to find them.
+func (id CommandID) ForEvent(event EventID) CommandID {
+	id[7], id[8], id[9] = byte(event>>16), byte(event>>8), byte(event)
+	return id
+}
+
+// This fails to compile if a cluster can have more events than three bytes can number.
+const _ = uint(1<<24 - 1 - ShardsMax*EventsPerShardMax)
+
 func (id CommandID) String() string { return "cmd_" + hex.EncodeToString(id[:]) }
 
 // IdempotencyKey identifies a buyer's request within an event. If the buyer repeats a request, for example by reloading
@@ -145,6 +155,9 @@ func (id HoldID) String() string { return "hold_" + hex.EncodeToString(id[:]) }
 // IsZero reports whether id is the zero value, which means "no hold".
 func (id HoldID) IsZero() bool { return id == HoldID{} }
 
+// Event returns the event of the hold.
+func (id HoldID) Event() EventID { return EventID(id[7])<<16 | EventID(id[8])<<8 | EventID(id[9]) }
+
 // Order returns the id of the order that this hold becomes when it is sold.
 func (id HoldID) Order() OrderID { return OrderID(id) }
 
@@ -153,6 +166,9 @@ func (id HoldID) Order() OrderID { return OrderID(id) }
 type OrderID [16]byte
 
 func (id OrderID) String() string { return "ord_" + hex.EncodeToString(id[:]) }
+
+// Event returns the event of the order.
+func (id OrderID) Event() EventID { return id.Hold().Event() }
 
 // Hold returns the id of the hold that became this order.
 func (id OrderID) Hold() HoldID { return HoldID(id) }

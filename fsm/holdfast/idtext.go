@@ -19,25 +19,14 @@ func ParseEventID(s string) (EventID, error) {
 	return EventID(n), nil
 }
 
-// ParseHoldID is the inverse of HoldID.String. It also accepts the id as the HTTP API gives it, followed by a dot and
-// the event's number.
+// ParseHoldID is the inverse of HoldID.String.
 func ParseHoldID(s string) (HoldID, error) {
-	return parseHexID[HoldID]("hold_", "hold", withoutEvent(s))
+	return parseHexID[HoldID]("hold_", "hold", s)
 }
 
-// ParseOrderID is the inverse of OrderID.String. It also accepts the id as the HTTP API gives it, followed by a dot and
-// the event's number.
+// ParseOrderID is the inverse of OrderID.String.
 func ParseOrderID(s string) (OrderID, error) {
-	return parseHexID[OrderID]("ord_", "order", withoutEvent(s))
-}
-
-func withoutEvent(s string) string {
-	if id, number, ok := strings.Cut(s, "."); ok {
-		if _, err := ParseEventID("evt_" + number); err == nil {
-			return id
-		}
-	}
-	return s
+	return parseHexID[OrderID]("ord_", "order", s)
 }
 
 // ParseBuyerID is the inverse of BuyerID.String.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/codec"
@@ -50,16 +51,18 @@ func TestIDsAreBinaryInCBOR(t *testing.T) {
 	}
 }
 
-func TestIDsFromTheHTTPAPIAreAccepted(t *testing.T) {
-	if id, err := holdfast.ParseHoldID(someIDs.Hold.String() + ".7"); err != nil || id != someIDs.Hold {
-		t.Errorf("the hold was read as %v, %v", id, err)
-	}
-	if id, err := holdfast.ParseOrderID(someIDs.Order.String() + ".7"); err != nil || id != someIDs.Order {
-		t.Errorf("the order was read as %v, %v", id, err)
-	}
-	for _, suffix := range []string{".", ".x", ".7.7", ".07"} {
-		if _, err := holdfast.ParseHoldID(someIDs.Hold.String() + suffix); err == nil {
-			t.Errorf("the suffix %q was accepted", suffix)
+func TestHoldAndOrderIDsNameTheirEvent(t *testing.T) {
+	joined, random := time.Unix(1_800_000_000, 0), [6]byte{1, 2, 3, 4, 5, 6}
+	for _, event := range []holdfast.EventID{1, 0x010203, holdfast.ShardsMax * holdfast.EventsPerShardMax} {
+		id := holdfast.NewCommandID(9000, [10]byte{9, 9, 9, 9, 9}).ForShard(3).ForEvent(event)
+		if hold := holdfast.HoldID(id); hold.Event() != event || hold.Order().Event() != event || id.Shard() != 3 ||
+			id.ValidUntil() != 9000 || hold.IsMailedOffer() {
+			t.Errorf("%s of %s", id, event)
+		}
+		offer := holdfast.NewOfferID(event, joined, random)
+		if offer.Event() != event || !offer.IsMailedOffer() || !offer.WaitlistJoinTime().Equal(joined) ||
+			[6]byte(offer[10:]) != random {
+			t.Errorf("the offer %s of %s", offer, event)
 		}
 	}
 }

@@ -195,25 +195,25 @@ const (
 // NewOfferID creates a hold id for a buyer who joins the waitlist. If seats become free later, they are offered to the
 // buyer as a hold with this id. The id is needed in advance because the buyer's email address is encrypted for a
 // specific hold id. Calls within the same second must pass different random bytes.
-func NewOfferID(now time.Time, random [6]byte) (id HoldID) {
+func NewOfferID(event EventID, now time.Time, random [6]byte) (id HoldID) {
 	copy(id[:], mailedOfferPrefix[:])
-	binary.BigEndian.PutUint32(id[6:], uint32(now.Unix()))
+	binary.BigEndian.PutUint32(id[2:], uint32(now.Unix()))
 	copy(id[10:], random[:])
-	return id
+	return HoldID(CommandID(id).ForEvent(event))
 }
 
 // mailedOfferPrefix starts the id of every hold that is offered to a waitlisted buyer by email. All other hold ids
 // start with an expiry time (see CommandID). As a time, this prefix is thousands of years away, so the ids cannot
 // collide.
-var mailedOfferPrefix = [6]byte{0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFE}
+var mailedOfferPrefix = [2]byte{0xFF, 0xFE}
 
 // IsMailedOffer reports whether id belongs to a hold that is offered by email to a buyer on the waitlist.
-func (id HoldID) IsMailedOffer() bool { return [6]byte(id[:]) == mailedOfferPrefix }
+func (id HoldID) IsMailedOffer() bool { return [2]byte(id[:]) == mailedOfferPrefix }
 
 // WaitlistJoinTime returns when the buyer joined the waitlist. id must come from NewOfferID, which stores that time in
 // it.
 func (id HoldID) WaitlistJoinTime() time.Time {
-	return time.Unix(int64(binary.BigEndian.Uint32(id[6:])), 0)
+	return time.Unix(int64(binary.BigEndian.Uint32(id[2:])), 0)
 }
 
 // EntryStatus is a visitor's position in the queue, and the time that they have left to start or finish shopping.

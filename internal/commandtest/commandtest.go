@@ -51,7 +51,7 @@ func fill(v reflect.Value, random *rand.Rand, empty float64) {
 		return
 	case *holdfast.HoldID:
 		if random.IntN(3) == 0 {
-			*p = holdfast.NewOfferID(time.Unix(7, 0), [6]byte{byte(random.Uint32())})
+			*p = holdfast.NewOfferID(7, time.Unix(7, 0), [6]byte{byte(random.Uint32())})
 			return
 		}
 	}

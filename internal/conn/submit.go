@@ -54,7 +54,12 @@ func (c *Conn) SendToEvent(ctx context.Context, event *holdfast.EventRef, cmds [
 		return err
 	}
 	for _, cmd := range cmds {
-		cmd.Head().Event = event.ID
+		head := cmd.Head()
+		head.Event = event.ID
+		if _, creates := cmd.(*command.Hold); creates && head.ID != (holdfast.CommandID{}) &&
+			holdfast.HoldID(head.ID).Event() != event.ID {
+			return Invalid("command_id", "%s is not the id of a request for a hold in %s", head.ID, event.ID)
+		}
 	}
 	callerSetIDs, deadline := cmds[0].Head().ID != holdfast.CommandID{}, c.Deadline(ctx)
 	for backoff := (retry.Backoff{}); ; {
@@ -91,7 +96,11 @@ func (c *Conn) sendToShard(ctx context.Context, shard holdfast.ShardID, deadline
 			return err
 		}
 		for _, cmd := range cmds {
-			cmd.Head().ID = newID(validUntil).ForShard(shard)
+			head := cmd.Head()
+			head.ID = newID(validUntil).ForShard(shard)
+			if _, creates := cmd.(*command.Hold); creates {
+				head.ID = head.ID.ForEvent(head.Event)
+			}
 		}
 		if err := conn.execute(ctx, deadline, cmds, results); err != nil || !retry.OutsideValidity(results[0].Outcome) {
 			return err

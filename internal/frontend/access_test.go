@@ -154,7 +154,7 @@ func (a *accessTest) buy(o *seatOwner, seats []holdfast.SeatIndex, card string) 
 	a.Helper()
 	o.browser.poll(a.s)
 	h := a.call(o.browser, holdSeats, o, createHoldRequest{Seats: seats}).want(http.StatusCreated).hold()
-	id, err := holdfast.ParseHoldID(strings.Split(h.ID, ".")[0])
+	id, err := holdfast.ParseHoldID(h.ID)
 	must(a, err)
 	event := a.s.g.event.ID
 	o.hold, o.paths["{hold}"] = id, h.ID
@@ -170,7 +170,7 @@ func (a *accessTest) buy(o *seatOwner, seats []holdfast.SeatIndex, card string) 
 	}
 	a.money.pay(c.ClientSecret, card)
 	a.call(o.browser, confirmPayment, o, nil).want(http.StatusOK)
-	o.paths["{order}"], o.secrets["order link"] = orderName(event, id.Order()), a.s.cfg.Secret.orderToken(event, id.Order(), 0)
+	o.paths["{order}"], o.secrets["order link"] = id.Order().String(), a.s.cfg.Secret.orderToken(event, id.Order(), 0)
 	until(a, "the order is paid or unpaid", func() bool {
 		order, err := a.s.g.client.GetOrder(a.Context(), a.s.g.event, id.Order())
 		return err == nil && order.State != holdfast.OrderCapturing

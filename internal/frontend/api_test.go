@@ -45,10 +45,10 @@ func TestAPIResponsesMatchTheSchema(t *testing.T) {
 		b.api(s, "GET", path, nil).want(200)
 	}
 	for path, status := range map[string]int{"/api/v1/events/nothing": 404, "/api/v1/events/nothing/map": 404, "/api/v1/events/nothing/stream": 404,
-		"/api/v1/holds/hold_00.1": 404, "/api/v1/holds/hold_00000000000000000000000000000000": 400, "/api/v1/orders/x": 404} {
+		"/api/v1/holds/hold_00": 404, "/api/v1/holds/hold_00000000000000000000000000000000": 404, "/api/v1/orders/x": 404} {
 		b.api(s, "GET", path, nil).want(status)
 	}
-	b.api(s, "PATCH", "/api/v1/holds/"+holdName(g.event.ID, holdfast.HoldID{}), bestSeats(1)).want(404)
+	b.api(s, "PATCH", "/api/v1/holds/"+holdfast.HoldID{}.String(), bestSeats(1)).want(404)
 	var e eventResponse
 	b.api(s, "GET", "/api/v1/events/evening", nil).into(&e)
 	if e.Free != 44 || e.Total != 46 || e.Queue == nil || e.Queue.State != "open" || e.Queue.Commitment == "" || *e.Tiers[0].Free != 18 || *e.Sections[2].Free != 20 || e.IdentityStrength == "" {

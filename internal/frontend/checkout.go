@@ -105,7 +105,7 @@ func (s *Server) beginPayment(r *request, ref client.HoldRef, body *checkoutRequ
 // checkoutResponse builds the API response for a payment. linkToken is the access token for the order's URL.
 func (s *Server) checkoutResponse(event *eventcache.Event, p checkout.BeginResult, linkToken string) checkoutResponse {
 	if p.Order != nil {
-		return checkoutResponse{Quote: p.Quote, Order: orderName(event.Ref.ID, p.Order.ID), URL: s.orderURL(event.Ref.ID, p.Order.ID, linkToken)}
+		return checkoutResponse{Quote: p.Quote, Order: p.Order.ID.String(), URL: s.orderURL(p.Order.ID, linkToken)}
 	}
 	provider, currency := s.cfg.Payments.ProviderInfo(), p.Quote.Total.Currency
 	return checkoutResponse{PaymentMethods: provider.Methods.Usable(currency, provider.Methods.CaptureMethod(currency)),
@@ -131,7 +131,7 @@ func (s *Server) paymentStatusResponse(r *request, order holdfast.OrderID, linkT
 	response := paymentStatusResponse{State: "pending", RemainingMs: s.timeUntil(expires).Milliseconds(), NextPollMs: paymentPollInterval.Milliseconds()}
 	switch {
 	case status.State == checkout.PaymentSold:
-		response = paymentStatusResponse{State: "sold", Order: orderName(r.event.Ref.ID, order), URL: s.orderURL(r.event.Ref.ID, order, linkToken)}
+		response = paymentStatusResponse{State: "sold", Order: order.String(), URL: s.orderURL(order, linkToken)}
 	case status.State == checkout.PaymentFailed:
 		response.State, response.Message, response.NextPollMs = "failed", s.locale(r).Text("The payment did not go through. Nothing was charged."), 0
 	case status.DeclineCode != "":

@@ -273,10 +273,10 @@ func (s *Server) payAgainForm(r *request, order holdfast.Order) error {
 		return err
 	}
 	token := s.linkToken(r, order)
-	next := payAgainPath(r.event.Ref.ID, order.ID, token)
+	next := payAgainPath(order.ID, token)
 	if p, err := s.checkout.PayAgain(r.Context(), r.event, order, ""); err != nil {
 		s.setErrorNotice(r, err)
-		next = orderPath(r.event.Ref.ID, order.ID, token)
+		next = orderPath(order.ID, token)
 	} else {
 		s.paymentBegun(r, &p, true)
 	}
@@ -287,7 +287,7 @@ func (s *Server) payAgainForm(r *request, order holdfast.Order) error {
 // never starts a new payment attempt, because link scanners may fetch this page automatically.
 func (s *Server) payAgainPage(r *request, order holdfast.Order) error {
 	token := s.linkToken(r, order)
-	orderPath := orderPath(r.event.Ref.ID, order.ID, token)
+	orderPath := orderPath(order.ID, token)
 	h, err := s.checkout.HoldOfUnpaidOrder(r.Context(), r.event, order)
 	if err != nil {
 		return r.seeOther(orderPath)
@@ -297,7 +297,7 @@ func (s *Server) payAgainPage(r *request, order holdfast.Order) error {
 	if statusErr == nil && status.State != checkout.PaymentPending {
 		return r.seeOther(orderPath)
 	}
-	pay := s.payView(s.cfg.PublicURL+payAgainPath(r.event.Ref.ID, order.ID, token), h.Amount.Currency)
+	pay := s.payView(s.cfg.PublicURL+payAgainPath(order.ID, token), h.Amount.Currency)
 	if pay.ClientSecret, err = s.cfg.Payments.GetOrCreate(r.Context(), s.checkout.PayAgainAttempt(r.event, h)); err != nil {
 		s.setErrorNotice(r, err)
 		return r.seeOther(orderPath)
@@ -308,7 +308,7 @@ func (s *Server) payAgainPage(r *request, order holdfast.Order) error {
 	}
 	p.policy.Pay = pay
 	v := page.CheckoutView{Frame: p.frame, Event: p.eventHead(), State: page.CheckoutPaying, Hold: *p.holdView(h), Total: h.Amount, Pay: pay,
-		LineItems: p.lineItems(checkout.QuoteOfAmountDue(h).LineItems), Confirm: "/api/v1/orders/" + orderName(r.event.Ref.ID, order.ID) + "/confirm?t=" + token}
+		LineItems: p.lineItems(checkout.QuoteOfAmountDue(h).LineItems), Confirm: "/api/v1/orders/" + order.ID.String() + "/confirm?t=" + token}
 	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Checkout(w, v) })
 }
 

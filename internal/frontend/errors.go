@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"net/http"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -79,8 +78,8 @@ type errorBody struct {
 var internalMessage = locale.Message("an internal error occurred and was logged; it is not known whether anything was changed")
 
 // httpError translates an error to an HTTP status and a body. It omits the underlying cause, which may contain internal
-// addresses. Pass 0 as the event if the request is not about one.
-func httpError(err error, event holdfast.EventID) (status int, body errorBody) {
+// addresses.
+func httpError(err error) (status int, body errorBody) {
 	var (
 		apiErr  *apierror.Error
 		refused *holdfast.Refusal
@@ -93,8 +92,8 @@ func httpError(err error, event holdfast.EventID) (status int, body errorBody) {
 		status = cmp.Or(outcomeStatus[refused.Outcome], http.StatusConflict)
 		body = errorBody{Code: refused.Outcome.String(), Message: refused.Outcome.Error(), RetryAfterMs: ceilMs(refused.RetryAfter),
 			UnavailableSeats: refused.Unavailable, Alternatives: refused.Alternatives}
-		if !refused.Hold.IsZero() && event != 0 {
-			body.Hold = holdName(event, refused.Hold)
+		if !refused.Hold.IsZero() {
+			body.Hold = refused.Hold.String()
 		}
 		switch refused.Outcome {
 		case holdfast.BuyerOverLimit:
@@ -137,7 +136,7 @@ func (s *Server) fail(r *request, err error) {
 	if r.event != nil {
 		event = r.event.Ref.ID
 	}
-	status, body := httpError(err, event)
+	status, body := httpError(err)
 	if status >= http.StatusInternalServerError {
 		level := slog.LevelDebug
 		if status == http.StatusInternalServerError {
@@ -162,7 +161,7 @@ func (s *Server) fail(r *request, err error) {
 
 // loggedHold returns the hold id in a request's path, for logging. It returns "" if the path has no valid hold id.
 func loggedHold(r *request) string {
-	id, _, _ := strings.Cut(r.PathValue("hold"), ".")
+	id := r.PathValue("hold")
 	if _, err := holdfast.ParseHoldID(id); err != nil {
 		return ""
 	}

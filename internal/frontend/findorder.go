@@ -70,7 +70,7 @@ func (s *Server) mailOrderLinks(search orderSearch) error {
 			}
 			if len(links) < foundLinksMax {
 				token := s.cfg.Secret.orderTokenUntil(e.ID, order.ID, order.TicketVersion, s.now().Add(foundLinkLife))
-				links = append(links, fmt.Sprintf("%s\n%s", e.Title, s.cfg.PublicURL+orderPath(e.ID, order.ID, token)))
+				links = append(links, fmt.Sprintf("%s\n%s", e.Title, s.cfg.PublicURL+orderPath(order.ID, token)))
 			}
 		}
 	}

@@ -3,12 +3,10 @@ package frontend
 import (
 	"cmp"
 	"context"
-	"encoding/hex"
 	"errors"
 	"maps"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
@@ -79,38 +77,9 @@ type seatResponse struct {
 	PriceMinor int64 `json:"price_minor"`
 }
 
-// cookieHold names the cookie that stores the id of the browser's last hold. Pages use it to find the hold, and the API
-// uses it to find the hold's event. Do not rename it: browsers would lose their holds.
+// cookieHold names the cookie that stores the id of the browser's last hold. Pages use it to find the hold. Do not
+// rename it: browsers would lose their holds.
 const cookieHold = "hf_hold"
-
-// parseHoldOrOrderName parses a hold or order name, such as "hold_<hex id>.<event number>". If the event number is
-// missing, the event is taken from the request, or else from the browser's last hold.
-func parseHoldOrOrderName(r *request, prefix, text string) (id [16]byte, event string, err error) {
-	name, number, numbered := strings.Cut(text, ".")
-	digits, ok := strings.CutPrefix(name, prefix)
-	raw, parseErr := hex.DecodeString(digits)
-	if !ok || parseErr != nil || len(raw) != len(id) {
-		return id, "", apierror.NotFound(strings.TrimSuffix(prefix, "_"))
-	}
-	copy(id[:], raw)
-	switch {
-	case numbered:
-		event = "evt_" + number
-	case r.FormValue("event") != "":
-		event = r.FormValue("event")
-	default:
-		if _, number, ok := strings.Cut(r.cookie(cookieHold), "."); ok {
-			event = "evt_" + number
-		}
-	}
-	if event == "" {
-		return id, "", apierror.Invalid("event", "name the event as ?event=NAME")
-	}
-	if id == [16]byte{} { // handlers take the zero id to mean "no hold yet"
-		return id, "", apierror.NotFound(strings.TrimSuffix(prefix, "_"))
-	}
-	return id, event, nil
-}
 
 // withBuyer wraps a handler that creates a hold, and identifies the buyer for it. If the visitor cookie is missing, it
 // sets one first: without a waiting room, a request for seats can be a browser's very first request.
@@ -136,7 +105,7 @@ func (s *Server) createHold(r *request, ref client.HoldRef) error {
 	if err != nil {
 		return err
 	}
-	s.setCookie(r.w, cookieHold, holdName(ref.Event.ID, hold.ID), visitorLife)
+	s.setCookie(r.w, cookieHold, hold.ID.String(), visitorLife)
 	return s.writeNewSeats(r, http.StatusCreated, hold)
 }
 
@@ -318,7 +287,7 @@ func (s *Server) writeNewSeats(r *request, status int, hold holdfast.Hold) error
 
 func (s *Server) holdResponse(event *view.Event, hold holdfast.Hold) holdResponse {
 	remaining := hold.TimeLeft()
-	return holdResponse{ID: holdName(event.ID, hold.ID), Event: event.Name, State: hold.State.String(),
+	return holdResponse{ID: hold.ID.String(), Event: event.Name, State: hold.State.String(),
 		Seats: seatResponses(event, hold.Seats, event.SeatPrices(&hold)), Amount: event.HoldTotal(&hold),
 		RemainingMs: remaining.Milliseconds(), DeadlineMs: s.now().Add(remaining).UnixMilli(),
 		Attempt: uint32(hold.Attempt), LogIndex: hold.LogPosition.Index}
@@ -350,11 +319,11 @@ func describeSeat(event *view.Event, seat holdfast.SeatIndex, price holdfast.Sea
 // withHold wraps a handler whose URL path names a hold. It looks up the hold's event and identifies the buyer.
 func (s *Server) withHold(next func(*request, client.HoldRef) error) handler {
 	return func(r *request) error {
-		id, event, err := parseHoldOrOrderName(r, "hold_", r.PathValue("hold"))
-		if err != nil {
-			return err
+		id, err := holdfast.ParseHoldID(r.PathValue("hold"))
+		if err != nil || id.Event() == 0 { // handlers take the zero id to mean "no hold yet"
+			return apierror.NotFound("hold")
 		}
-		if r.event, err = s.events.Get(r.Context(), event); err != nil {
+		if r.event, err = s.events.Get(r.Context(), id.Event().String()); err != nil {
 			return err
 		}
 		ref, err := s.holdRef(r, id)

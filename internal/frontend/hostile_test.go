@@ -133,7 +133,7 @@ func TestAccessCodesCannotBeGuessed(t *testing.T) {
 	b.join(queued)
 	for _, code := range []string{"SESAME", "GUESS"} {
 		b.requestHold(queued, with(code)).wantError(403, "session_required")
-		b.api(queued, "PATCH", "/api/v1/holds/"+holdName(1, holdfast.HoldID{1}), with(code)).wantError(403, "session_required")
+		b.api(queued, "PATCH", "/api/v1/holds/"+holdfast.HoldID{9: 1}.String(), with(code)).wantError(403, "session_required")
 	}
 	g := newTestCluster(t, hallSpec("evening"))
 	g.putCode("SESAME", holdfast.CodeTerms{Allocation: 1})

@@ -211,7 +211,7 @@ func (s *Server) newDashboard() *dashboard.Dashboard {
 		PublicURL: s.cfg.PublicURL, Secure: s.cfg.usesHTTPS(), Draining: s.draining.Load, OrderPath: s.cfg.Secret.OrderPath,
 		LimitMails: func(r *http.Request, address string) error { return s.limitMails(s.address(r), address) },
 		Explain: func(err error) *apierror.Error {
-			status, body := httpError(err, 0)
+			status, body := httpError(err)
 			return &apierror.Error{Status: status, Code: body.Code, Message: body.Message, Field: body.Field}
 		}})
 }

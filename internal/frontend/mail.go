@@ -72,7 +72,7 @@ func (s *Server) mailOrderForm(r *request, order holdfast.Order) error {
 	} else {
 		s.setNotice(r.w, page.NoticeSuccess, s.locale(r).Text("Your tickets are on their way. The mail should arrive within a few minutes."))
 	}
-	return r.seeOther(orderPath(r.event.Ref.ID, order.ID, s.linkToken(r, order)))
+	return r.seeOther(orderPath(order.ID, s.linkToken(r, order)))
 }
 
 // mailOrder resends an order's tickets, optionally to a new address. Changing the address revokes the old link to the

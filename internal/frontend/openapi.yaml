@@ -170,7 +170,6 @@ paths:
   /api/v1/holds/{hold}:
     parameters:
       - {$ref: "#/components/parameters/hold"}
-      - {$ref: "#/components/parameters/eventOf"}
     get:
       operationId: getHold
       summary: A hold of the visitor
@@ -197,7 +196,6 @@ paths:
   /api/v1/holds/{hold}/price-types:
     parameters:
       - {$ref: "#/components/parameters/hold"}
-      - {$ref: "#/components/parameters/eventOf"}
       - {$ref: "#/components/parameters/idempotency"}
     post:
       operationId: postPriceTypes
@@ -209,7 +207,6 @@ paths:
   /api/v1/holds/{hold}/checkout:
     parameters:
       - {$ref: "#/components/parameters/hold"}
-      - {$ref: "#/components/parameters/eventOf"}
       - {$ref: "#/components/parameters/idempotency"}
     post:
       operationId: postCheckout
@@ -225,7 +222,6 @@ paths:
   /api/v1/holds/{hold}/confirm:
     parameters:
       - {$ref: "#/components/parameters/hold"}
-      - {$ref: "#/components/parameters/eventOf"}
     post:
       operationId: postConfirm
       summary: How the payment stands; ask after the buyer has paid
@@ -235,7 +231,6 @@ paths:
   /api/v1/orders/{order}:
     parameters:
       - {$ref: "#/components/parameters/order"}
-      - {$ref: "#/components/parameters/eventOf"}
       - {$ref: "#/components/parameters/link"}
     get:
       operationId: getOrder
@@ -246,7 +241,6 @@ paths:
   /api/v1/orders/{order}/tickets:
     parameters:
       - {$ref: "#/components/parameters/order"}
-      - {$ref: "#/components/parameters/eventOf"}
       - {$ref: "#/components/parameters/link"}
     get:
       operationId: getTickets
@@ -257,7 +251,6 @@ paths:
   /api/v1/orders/{order}/pay:
     parameters:
       - {$ref: "#/components/parameters/order"}
-      - {$ref: "#/components/parameters/eventOf"}
       - {$ref: "#/components/parameters/link"}
     post:
       operationId: postPayAgain
@@ -270,7 +263,6 @@ paths:
   /api/v1/orders/{order}/confirm:
     parameters:
       - {$ref: "#/components/parameters/order"}
-      - {$ref: "#/components/parameters/eventOf"}
       - {$ref: "#/components/parameters/link"}
     post:
       operationId: postConfirmAgain
@@ -332,9 +324,8 @@ components:
       description: '"Visitor SECRET" or "Queue TOKEN". Browsers send cookies instead.'
   parameters:
     event: {name: event, in: path, required: true, description: an event's name or number, schema: {type: string}}
-    hold: {name: hold, in: path, required: true, description: "a hold's id, as hold_….7; without the event's number, give event too", schema: {type: string}}
-    order: {name: order, in: path, required: true, description: "an order's id, as ord_….7", schema: {type: string}}
-    eventOf: {name: event, in: query, description: the event of an id without the event's number, schema: {type: string}}
+    hold: {name: hold, in: path, required: true, description: "a hold's id, as hold_ and 32 hex digits", schema: {type: string}}
+    order: {name: order, in: path, required: true, description: "an order's id, as ord_ and 32 hex digits", schema: {type: string}}
     link: {name: t, in: query, description: the token of the order's link, schema: {type: string}}
     idempotency: {name: Idempotency-Key, in: header, description: names the request for 24 hours; a random text of at most 128 bytes, schema: {type: string, maxLength: 128}}
   responses:

@@ -30,11 +30,11 @@ var errOrderByToken = apierror.New(http.StatusUnauthorized, "identity_required",
 // passes the order to next.
 func (s *Server) withOrder(next func(*request, holdfast.Order) error) handler {
 	return func(r *request) error {
-		id, event, err := parseHoldOrOrderName(r, "ord_", r.PathValue("order"))
-		if err != nil {
-			return err
+		id, err := holdfast.ParseOrderID(r.PathValue("order"))
+		if err != nil || id.Event() == 0 {
+			return apierror.NotFound("order")
 		}
-		if r.event, err = s.events.Get(r.Context(), event); err != nil {
+		if r.event, err = s.events.Get(r.Context(), id.Event().String()); err != nil {
 			return err
 		}
 		order, err := s.readOrder(r, id)
@@ -74,9 +74,9 @@ func (s *Server) ownOrder(r *request, id holdfast.OrderID) (holdfast.Order, erro
 
 func (s *Server) getOrder(r *request, order holdfast.Order) error {
 	event := r.event.Settings()
-	return r.json(http.StatusOK, orderResponse{ID: orderName(r.event.Ref.ID, order.ID), Event: r.event.Ref.Name, Title: event.Spec.Title, State: orderState(order),
+	return r.json(http.StatusOK, orderResponse{ID: order.ID.String(), Event: r.event.Ref.Name, Title: event.Spec.Title, State: orderState(order),
 		Seats: seatResponses(event, order.Seats, order.Prices), Amount: order.Amount, RefundedMinor: promisedRefunds(order, &event.Spec), FailedRefundMinor: failedRefunds(order), SoldAtMs: order.SoldAt.UnixMilli(),
-		URL: s.orderURL(r.event.Ref.ID, order.ID, s.linkToken(r, order))})
+		URL: s.orderURL(order.ID, s.linkToken(r, order))})
 }
 
 // promisedRefunds returns the amount that the buyer has received back or will receive automatically. It excludes money

@@ -2,7 +2,6 @@ package frontend
 
 import (
 	"encoding/binary"
-	"strconv"
 	"strings"
 	"time"
 
@@ -11,11 +10,6 @@ import (
 )
 
 // This file makes and checks the signed links with which buyers open their orders.
-
-// orderName returns an order's id as the API shows it: "ord_<hex id>.<event number>".
-func orderName(event holdfast.EventID, id holdfast.OrderID) string {
-	return id.String() + "." + strconv.FormatUint(uint64(event), 10)
-}
 
 // orderToken returns the access token for an order's link. Anyone with the link can open the order. ticketVersion is a
 // counter in the order. Changing the order's mail address increments it, which revokes older links. Do not change the
@@ -53,26 +47,26 @@ func (s *Secrets) verifyOrderToken(token string, event holdfast.EventID, id hold
 // OrderPath returns the path of an order's page, including its access token. The link is mailed in receipts, and works
 // on every frontend of the cluster. ticketVersion is the order's TicketVersion, which is 0 for a new order.
 func (s *Secrets) OrderPath(event holdfast.EventID, id holdfast.OrderID, ticketVersion uint16) string {
-	return orderPath(event, id, s.orderToken(event, id, ticketVersion))
+	return orderPath(id, s.orderToken(event, id, ticketVersion))
 }
 
-func orderPath(event holdfast.EventID, id holdfast.OrderID, token string) string {
-	return "/o/" + orderName(event, id) + "?t=" + token
+func orderPath(id holdfast.OrderID, token string) string {
+	return "/o/" + id.String() + "?t=" + token
 }
 
 // payAgainPath returns the path of the page on which the buyer can pay for an unpaid order.
-func payAgainPath(event holdfast.EventID, id holdfast.OrderID, token string) string {
-	return "/o/" + orderName(event, id) + "/pay?t=" + token
+func payAgainPath(id holdfast.OrderID, token string) string {
+	return "/o/" + id.String() + "/pay?t=" + token
 }
 
 // mailOrderPath returns the path to which a form is posted to resend an order's tickets by mail.
-func mailOrderPath(event holdfast.EventID, id holdfast.OrderID, token string) string {
-	return "/o/" + orderName(event, id) + "/mail?t=" + token
+func mailOrderPath(id holdfast.OrderID, token string) string {
+	return "/o/" + id.String() + "/mail?t=" + token
 }
 
 // orderURL is the address of an order's page. If token is empty, only the buyer can open the page.
-func (s *Server) orderURL(event holdfast.EventID, id holdfast.OrderID, token string) string {
-	return s.cfg.PublicURL + strings.TrimSuffix(orderPath(event, id, token), "?t=")
+func (s *Server) orderURL(id holdfast.OrderID, token string) string {
+	return s.cfg.PublicURL + strings.TrimSuffix(orderPath(id, token), "?t=")
 }
 
 // linkToken returns the token to use in links on the order's pages. It reuses the request's token if that is valid, so

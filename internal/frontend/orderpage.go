@@ -24,11 +24,11 @@ func (s *Server) orderPage(r *request, order holdfast.Order) error {
 		v.Refresh = 3
 	}
 	if h, err := s.checkout.HoldOfUnpaidOrder(r.Context(), r.event, order); err == nil {
-		v.PayAgain, v.PayAgainRemainingMs = &page.Link{Text: p.locale.Text("Pay again"), URL: payAgainPath(r.event.Ref.ID, order.ID, s.linkToken(r, order))}, h.Remaining.Milliseconds()
+		v.PayAgain, v.PayAgainRemainingMs = &page.Link{Text: p.locale.Text("Pay again"), URL: payAgainPath(order.ID, s.linkToken(r, order))}, h.Remaining.Milliseconds()
 	}
 	v.Return, v.ReturnUntil = p.returnForm(order)
 	if s.canMailTickets() {
-		v.MailAgain = mailOrderPath(r.event.Ref.ID, order.ID, s.linkToken(r, order))
+		v.MailAgain = mailOrderPath(order.ID, s.linkToken(r, order))
 	}
 	tickets, err := s.ticketsOf(p.view.Event, order)
 	if err != nil {

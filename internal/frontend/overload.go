@@ -55,7 +55,7 @@ func (s *Server) shed(r *request, c overload.Class, refusal error) error {
 	if !isPage(r.Request) || r.Method != http.MethodGet {
 		return refusal
 	}
-	status, body := httpError(refusal, 0)
+	status, body := httpError(refusal)
 	l := s.locale(r)
 	out, err := s.overloadPages.Get(l.Tag+c.String(), func() (httpcache.Response, error) {
 		var b bytes.Buffer

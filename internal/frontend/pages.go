@@ -168,7 +168,7 @@ func (p *pageRequest) lineItems(items []checkout.LineItem) []page.LineItem {
 }
 
 func (p *pageRequest) holdView(h holdfast.Hold) *page.Hold {
-	return &page.Hold{ID: holdName(p.event.Ref.ID, h.ID), State: h.State, Seats: p.seats(h.Seats, p.view.Event.SeatPrices(&h)), Total: p.view.Event.HoldTotal(&h), RemainingMs: h.TimeLeft().Milliseconds()}
+	return &page.Hold{ID: h.ID.String(), State: h.State, Seats: p.seats(h.Seats, p.view.Event.SeatPrices(&h)), Total: p.view.Event.HoldTotal(&h), RemainingMs: h.TimeLeft().Milliseconds()}
 }
 
 // openHold returns the visitor's current, unsold hold for this event. It first tries the hold id in the browser's
@@ -193,15 +193,15 @@ func (p *pageRequest) openHold() (holdfast.Hold, bool) {
 	}
 	h, ok := ifOpen(record.Holds[0])
 	if ok {
-		p.s.setCookie(p.w, cookieHold, holdName(p.event.Ref.ID, h.ID), visitorLife)
+		p.s.setCookie(p.w, cookieHold, h.ID.String(), visitorLife)
 	}
 	return h, ok
 }
 
 // lastHold returns the hold id from the browser's cookie, if that hold belongs to this event.
 func (p *pageRequest) lastHold() (holdfast.HoldID, bool) {
-	id, event, err := parseHoldOrOrderName(p.request, "hold_", p.cookie(cookieHold))
-	return id, err == nil && event == p.event.Ref.ID.String()
+	id, err := holdfast.ParseHoldID(p.cookie(cookieHold))
+	return id, err == nil && id.Event() == p.event.Ref.ID
 }
 
 // joinFormView returns the form with which the visitor joins the queue.

@@ -146,7 +146,7 @@ func TestErrorsAreShownAsPages(t *testing.T) {
 		t.Errorf("%v %s", a.header, a.body)
 	}
 	b.get(s, "/nothing").want(404)
-	b.get(s, "/o/ord_00000000000000000000000000000000.1?t=AAAA").want(404)
+	b.get(s, "/o/ord_00000000000000000001000000000000?t=AAAA").want(404)
 	b.get(s, "/readyz").want(200)
 	b.get(s, "/metrics").want(404) // metrics are served only on the admin port
 	metrics := httptest.NewRecorder()

@@ -83,7 +83,7 @@ func TestQueueToTickets(t *testing.T) {
 
 func mustOrder(t *testing.T, name string) holdfast.OrderID {
 	t.Helper()
-	id, err := holdfast.ParseOrderID(name[:len("ord_")+32])
+	id, err := holdfast.ParseOrderID(name)
 	must(t, err)
 	return id
 }

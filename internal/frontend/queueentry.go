@@ -305,7 +305,7 @@ func (s *Server) queueEntryResponse(r *request, entry *queueEntry, status queue.
 		response.SessionRemainingMs = status.Remaining.Milliseconds()
 	}
 	if !status.Hold.IsZero() {
-		response.Hold = holdName(r.event.Ref.ID, status.Hold)
+		response.Hold = status.Hold.String()
 	}
 	response.NextPollMs = nextPoll(&view, entry, status, screen, outlook.NextPoll).Milliseconds()
 	return response

@@ -255,13 +255,13 @@ func (w *repeatWorld) state() (all []any) {
 		states, revision, _ := view.Seats(w.event.ID)
 		all = append(all, states, revision)
 		for _, name := range w.holds {
-			id, _ := holdfast.ParseHoldID(name[:len(name)-len(".1")])
+			id, _ := holdfast.ParseHoldID(name)
 			hold, found := m.Hold(id)
 			all = append(all, hold, found)
 		}
 	})
 	for _, name := range w.holds {
-		id, _ := holdfast.ParseHoldID(name[:len(name)-len(".1")])
+		id, _ := holdfast.ParseHoldID(name)
 		buyer, _, _ := w.frontends[0].cfg.Persons.Lookup(w.t.Context(), plumbing.Of(w.client), w.event, id)
 		all = append(all, buyer)
 	}
@@ -345,7 +345,7 @@ func TestAStalledCopyLeavesALaterPaymentAlone(t *testing.T) {
 	path := "/api/v1/holds/" + w.holds[0] + "/checkout"
 	b.api(s, "POST", path, annsDetails, "Idempotency-Key", "first").want(200)
 	b.api(s, "POST", path, checkoutRequest{Mail: "bob@example.org", Name: "Bob", Promo: "FRIENDS"}).want(200)
-	id, _ := holdfast.ParseHoldID(strings.TrimSuffix(w.holds[0], ".1"))
+	id, _ := holdfast.ParseHoldID(w.holds[0])
 	h, err := w.client.GetHold(t.Context(), w.event, id)
 	must(t, err)
 	before, ref := w.state(), client.HoldRef{IdempotencyKey: "first", Event: w.event, Buyer: h.Buyer, Hold: id}

@@ -16,7 +16,6 @@ import (
 	"unicode/utf8"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/httpcache"
@@ -61,12 +60,6 @@ func (r *request) noContent() error {
 func (r *request) seeOther(to string) error {
 	http.Redirect(r.w, r.Request, to, http.StatusSeeOther)
 	return nil
-}
-
-// holdName returns the id under which the HTTP API exposes a hold. It includes the event id, so that any frontend can
-// find the hold's shard.
-func holdName(event holdfast.EventID, hold holdfast.HoldID) string {
-	return hold.String() + "." + strconv.FormatUint(uint64(event), 10)
 }
 
 // The rest of this file handles HTML responses: the common page layout, flash messages and error pages.
@@ -138,7 +131,7 @@ func (p *pageRequest) redirectError(err error, path string) error {
 }
 
 func (s *Server) setErrorNotice(r *request, err error) {
-	status, body := httpError(err, 0)
+	status, body := httpError(err)
 	s.metrics.refusals.WithLabelValues(body.Code).Inc()
 	kind := page.NoticeRefusal
 	if status >= http.StatusInternalServerError || status == http.StatusTooManyRequests {
@@ -149,7 +142,7 @@ func (s *Server) setErrorNotice(r *request, err error) {
 
 // errorText returns err's message in the visitor's language.
 func errorText(l *locale.Locale, err error) string {
-	status, body := httpError(err, 0)
+	status, body := httpError(err)
 	return errorSentence(l, status, body.Message)
 }
 

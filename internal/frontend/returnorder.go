@@ -14,7 +14,7 @@ func (p *pageRequest) returnForm(o holdfast.Order) (action, deadline string) {
 	if !summary.TicketsValid() || summary.PaidExternally || p.s.now().UnixMilli() >= spec.Postponed.RefundUntilMs {
 		return "", ""
 	}
-	action = "/o/" + orderName(o.Event.ID, o.ID) + "/return?t=" + p.s.linkToken(p.request, o)
+	action = "/o/" + o.ID.String() + "/return?t=" + p.s.linkToken(p.request, o)
 	return action, eventinfo.Date(spec.Postponed.RefundUntilMs, spec, p.locale)
 }
 
@@ -25,5 +25,5 @@ func (s *Server) returnOrderForm(r *request, order holdfast.Order) error {
 	if err := s.cfg.Client.ReturnOrder(r.Context(), r.event.Ref, order.ID); err != nil {
 		s.setErrorNotice(r, err)
 	}
-	return r.seeOther(orderPath(r.event.Ref.ID, order.ID, s.linkToken(r, order)))
+	return r.seeOther(orderPath(order.ID, s.linkToken(r, order)))
 }

@@ -29,7 +29,7 @@ func TestWrongMethodIsAnsweredWithAllow(t *testing.T) {
 		{"PUT", "/api/v1/events/evening/queue", "GET, HEAD, POST"},
 		{"GET", "/api/v1/events/evening/holds", "POST"},
 		{"POST", "/api/v1/events/evening/queue/entry", "GET, HEAD, DELETE"},
-		{"PUT", "/api/v1/holds/hold_00.1", "GET, HEAD, PATCH, DELETE"},
+		{"PUT", "/api/v1/holds/hold_00", "GET, HEAD, PATCH, DELETE"},
 		{"GET", "/webhooks/stripe", "POST"},
 		{"DELETE", "/livez", "GET, HEAD"},
 		{"PUT", "/e/evening/queue", "GET, HEAD, POST"},

@@ -111,7 +111,7 @@ func (s *Server) holdForm(p *pageRequest) error {
 	case err != nil:
 		return p.redirectError(err, "/seats")
 	default:
-		s.setCookie(p.w, cookieHold, holdName(p.event.Ref.ID, h.ID), visitorLife)
+		s.setCookie(p.w, cookieHold, h.ID.String(), visitorLife)
 		return p.redirect("/checkout")
 	}
 }

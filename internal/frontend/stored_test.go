@@ -90,7 +90,7 @@ func TestStoredLinksAndCookiesAreRead(t *testing.T) {
 
 // storedOrder is the id of one of the fixture's orders.
 func storedOrder(n int) holdfast.OrderID {
-	return holdfast.OrderID(holdfast.NewCommandID(holdfast.Clock(50*time.Second/time.Microsecond), [10]byte{9, byte(n)}))
+	return holdfast.OrderID(holdfast.NewCommandID(holdfast.Clock(50*time.Second/time.Microsecond), [10]byte{9, 4: byte(n)}).ForEvent(1))
 }
 
 // prepare creates the orders, the queue entry and the signing key that the fixture's requests refer to.
@@ -149,13 +149,12 @@ func ordersStored(s *testFrontend) []storedRequest {
 	_, token, _ := strings.Cut(link, "?")
 	code := s.ticketSigner.Code(ticketcode.Ticket{Event: 1, Order: storedOrder(0), Seat: 20})
 	first, second := "/api/v1/orders/"+storedOrder(0).String(), "/api/v1/orders/"+storedOrder(1).String()
-	browser, hold := storedBrowser(7), "hf_hold="+holdName(1, storedOrder(0).Hold())
+	browser := storedBrowser(7)
 	return []storedRequest{
 		{Name: "the mailed link to an order", Method: "GET", Path: link, Status: 200, Answer: "Balcony"},
-		{Name: "tickets", Method: "GET", Path: first + ".1/tickets?" + token, Status: 200, Answer: code},
-		{Name: "the buyer's browser", Method: "GET", Path: first + ".1", Cookie: browser, Status: 200},
-		{Name: "an order without its event", Method: "GET", Path: first, Cookie: browser + "; " + hold, Status: 200},
-		{Name: "a browser back again", Method: "GET", Path: second + ".1", Cookie: browser + "; hf_again_1=2", Status: 200},
+		{Name: "tickets", Method: "GET", Path: first + "/tickets?" + token, Status: 200, Answer: code},
+		{Name: "the buyer's browser", Method: "GET", Path: first, Cookie: browser, Status: 200},
+		{Name: "a browser back again", Method: "GET", Path: second, Cookie: browser + "; hf_again_1=2", Status: 200},
 	}
 }
 

@@ -34,7 +34,7 @@ func (s *Server) getTickets(r *request, order holdfast.Order) error {
 	if err != nil {
 		return err
 	}
-	return r.json(http.StatusOK, ticketsResponse{orderName(r.event.Ref.ID, order.ID), orderState(order), tickets})
+	return r.json(http.StatusOK, ticketsResponse{order.ID.String(), orderState(order), tickets})
 }
 
 // invalidReasons say why an order's tickets are not valid.

@@ -147,7 +147,7 @@ func (s *Server) addMailAddress(r *request, join *command.JoinWaitlist, address 
 	}
 	var random [6]byte
 	_, _ = rand.Read(random[:]) // crypto/rand does not fail
-	join.Offer = holdfast.NewOfferID(s.now(), random)
+	join.Offer = holdfast.NewOfferID(r.event.Ref.ID, s.now(), random)
 	join.Person, err = s.cfg.Persons.Encrypt(r.Context(), r.event.Ref.ID, join.Offer, to)
 	return err
 }
@@ -265,7 +265,7 @@ func (s *Server) offerForm(p *pageRequest) error {
 	if _, err := plumbing.Of(s.cfg.Client).Submit(p.Context(), ref.Event, &command.ClaimOffer{Hold: ref.Hold, Buyer: ref.Buyer}); err != nil {
 		return p.redirectError(err, "/waitlist")
 	}
-	s.setCookie(p.w, cookieHold, holdName(ref.Event.ID, ref.Hold), visitorLife)
+	s.setCookie(p.w, cookieHold, ref.Hold.String(), visitorLife)
 	return p.redirect("/waitlist")
 }
 

@@ -39,7 +39,7 @@ func TestReturnedSeatsAreOfferedToTheWaitlist(t *testing.T) {
 	until(t, "the seats are offered", func() bool {
 		v, err := plumbing.Of(g.client).Visitor(t.Context(), g.event, anonymousKeyOf(t, s, second).Buyer())
 		if err == nil && v.State == holdfast.EntryOffered && len(v.Holds) == 1 {
-			offer = holdName(g.event.ID, v.Holds[0])
+			offer = v.Holds[0].String()
 		}
 		return offer != ""
 	})

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -134,8 +133,7 @@ func (b *buyer) awaitConfirmation(ctx context.Context, hold buyerHold, c visitor
 // recordSale records a purchase that a frontend confirmed to the buyer.
 func (b *buyer) recordSale(hold buyerHold, c visitor.Checkout, order string) outcome {
 	id, err := holdfast.ParseHoldID(hold.ID)
-	name, _, _ := strings.Cut(order, ".")
-	if err != nil || name != id.Order().String() {
+	if err != nil || order != id.Order().String() {
 		b.recordHoldViolation("%s became %s", hold.ID, order)
 		return unanswered
 	}

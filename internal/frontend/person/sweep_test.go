@@ -86,9 +86,9 @@ func TestSweepKeepsAddressesOfTheWaitlist(t *testing.T) {
 	event := cluster.LoadEvent(eventspec.Spec{Name: "full", Currency: "eur", Tiers: []eventspec.Tier{{Name: "seat"}},
 		Sections: []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Capacity: 1}}})
 	vault, yesterday := person.NewVault(person.RandomMasterKeys(), plumbing.Of(c)), time.Now().Add(-24*time.Hour)
-	joining, refused := holdfast.NewOfferID(time.Now(), [6]byte{1}), holdfast.NewOfferID(yesterday, [6]byte{2})
+	joining, refused := holdfast.NewOfferID(1, time.Now(), [6]byte{1}), holdfast.NewOfferID(1, yesterday, [6]byte{2})
 	join := command.JoinWaitlist{WithoutEntry: true, Count: 2,
-		Offer: holdfast.NewOfferID(yesterday, [6]byte{3})}
+		Offer: holdfast.NewOfferID(1, yesterday, [6]byte{3})}
 	var err error
 	for _, id := range []holdfast.HoldID{joining, refused, join.Offer} {
 		if join.Person, err = vault.Encrypt(ctx, event.ID, id, person.Person{Mail: "anna@example.org"}); err != nil {

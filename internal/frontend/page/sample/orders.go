@@ -54,7 +54,7 @@ func orders() []State {
 			}
 		}),
 		order("unpaid", func(v *page.OrderView) {
-			v.State, v.PayAgain, v.PayAgainRemainingMs = page.OrderUnpaid, &page.Link{Text: "Pay again", URL: "/o/ord_12340000000000000000000000000000ff.1/pay?t=1"}, 3_500_000
+			v.State, v.PayAgain, v.PayAgainRemainingMs = page.OrderUnpaid, &page.Link{Text: "Pay again", URL: "/o/ord_12340000000000000000000000000000ff/pay?t=1"}, 3_500_000
 			invalidate(v, "Not paid")
 		}),
 		order("refunded", func(v *page.OrderView) {
