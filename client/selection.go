@@ -12,8 +12,9 @@ import (
 
 // Selection is one item of a request for tickets: a Best, Seats, SeatIndexes, General, Wheelchair or Extra.
 //
-// Names are those of the event's description. An unknown name is an error of kind holdfast.Invalid, which lists the
-// valid ones. The client caches each event's names and notices when the event is edited, so names cost no round trip.
+// Names are those of the event's description, in any letter case. An unknown name is an error of kind holdfast.Invalid,
+// which lists the valid ones. So is a name that fits several things. The client caches each event's names and notices
+// when the event is edited, so names cost no round trip.
 type Selection interface {
 	// indexes returns the selection as commands have it. e is nil for a request that has only SeatIndexes.
 	indexes(e *view.Event) (command.SeatSelection, error)
@@ -40,22 +41,19 @@ func (b Best) indexes(e *view.Event) (s command.SeatSelection, err error) {
 	return s, err
 }
 
-// Seats selects seats by their names, of the form SECTION/ROW/SEAT, such as "104/A/10". An event's Layout converts
-// between names and indexes: see FindSeat and SeatName.
+// Seats selects numbered seats by their names, in any form that holdfast prints, such as "104/A/10" or "104, row A,
+// seat 10". An event's Layout converts between names and indexes: see FindSeat and SeatName.
 type Seats []string
 
 func (names Seats) indexes(e *view.Event) (command.SeatSelection, error) {
 	if _, err := count(len(names)); err != nil {
 		return command.SeatSelection{}, err
 	}
-	seats := make(SeatIndexes, len(names))
-	for i, name := range names {
-		var err error
-		if seats[i], err = e.Layout.FindSeat(name); err != nil {
-			return command.SeatSelection{}, conn.Invalid("seats", "%v", err)
-		}
+	seats, err := e.Layout.PickSeats(names, nil)
+	if err != nil {
+		return command.SeatSelection{}, conn.Invalid("seats", "%v", err)
 	}
-	return seats.indexes(e)
+	return SeatIndexes(seats).indexes(e)
 }
 
 // SeatIndexes selects seats by index, as a seat map, a hold or a refusal's alternatives give them.

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -59,7 +58,7 @@ type Tax struct {
 
 // Promo is a promotion code.
 type Promo struct {
-	// What buyers type. Upper and lower case are equal.
+	// What buyers type. Upper and lower case, spaces and dashes do not matter.
 	Code string `yaml:"code,omitempty" or:"hash" example:"EARLY"`
 	// Hash of a code, instead of `code`. The cluster stores only the hash.
 	Hash string `yaml:"hash,omitempty" example:"promo_26405f6304ffa249e35dbd5069691c79"`
@@ -96,7 +95,7 @@ func (f *reader) readCheckout(in *Checkout) {
 
 func (f *reader) promoCode(in *Promo, field string) holdfast.PromoCode {
 	if in.Hash == "" {
-		if strings.TrimSpace(in.Code) == "" {
+		if eventspec.PlainCode(in.Code) == "" {
 			f.addError(field+".code", "a promotion code needs letters or digits")
 		}
 		return eventspec.PromoOf(in.Code)

@@ -110,9 +110,10 @@ func (f *reader) readVenuePlan(name string) {
 
 // PlanWriter writes the file of a seating plan section by section, so that the whole plan never has to be in memory.
 type PlanWriter struct {
-	out     io.Writer
-	spec    eventspec.Spec // collects the tiers seen so far
-	started bool
+	out       io.Writer
+	spec      eventspec.Spec // collects the tiers seen so far
+	started   bool
+	surprises surprises
 }
 
 // NewPlanWriter returns a PlanWriter that writes to out.
@@ -132,6 +133,7 @@ func (p *PlanWriter) Tier(name string) (holdfast.TierIndex, error) {
 
 // WriteSection writes the next section.
 func (p *PlanWriter) WriteSection(s eventspec.Section) error {
+	p.surprises.checkSection(&s)
 	p.spec.Sections = []eventspec.Section{s}
 	out := planFile{Sections: formatSections(&p.spec)}
 	if p.started {
@@ -146,12 +148,19 @@ func (p *PlanWriter) Close(plan *Plan) error {
 	if !p.started {
 		return errors.New("the plan has no seats")
 	}
+	p.surprises.checkTiers(p.spec.Tiers)
 	out := planFile{Name: plan.Name, Shapes: formatShapes(plan.Spec.Shapes), Pretix: plan.Pretix}
 	for _, t := range p.spec.Tiers {
 		out.Tiers = append(out.Tiers, t.Name)
 	}
 	return p.encode(out)
 }
+
+// Warn adds a sentence to the plan's surprises.
+func (p *PlanWriter) Warn(format string, args ...any) { p.surprises.add(format, args...) }
+
+// Surprises returns the warnings about the plan, which include those of the function Surprises. Call it after Close.
+func (p *PlanWriter) Surprises() []string { return p.surprises.list() }
 
 // encode appends v to the output as YAML. Lists are not indented, so that successive calls can extend the same list.
 func (p *PlanWriter) encode(v any) error {

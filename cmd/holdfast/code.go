@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bufio"
 	"context"
 	"crypto/rand"
 	"encoding/csv"
@@ -13,11 +12,13 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/cmd/internal/spreadsheet"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
@@ -158,7 +159,8 @@ func (a *app) codeImport() *cobra.Command {
 		Short: "Import access codes: one in each line, or in the first column of a CSV file",
 		Long: `Import access codes: one in each line, or in the first column of a CSV file. A heading such as "Access code" is
 skipped; remove any other heading first. Importing a code again gives it the new terms. Its uses stay, and a revoked code
-stays revoked. Upper and lower case, spaces and dashes do not matter. Codes must have at least 6 characters.`,
+stays revoked. Upper and lower case, spaces and dashes do not matter. Codes must have at least 6 other characters.
+The file is in UTF-8 or UTF-16: in a spreadsheet, save it as "CSV UTF-8" or "Unicode text".`,
 		Example: `  holdfast code import hamlet-2027-03-12 -f members.csv --phase "Members' presale"`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -179,14 +181,16 @@ stays revoked. Upper and lower case, spaces and dashes do not matter. Codes must
 }
 
 const (
-	codeCharsMin     = 6
-	codeBytesMax     = 128
-	codeFileBytesMax = holdfast.CodesPerEventMax * codeBytesMax
+	codeCharsMin = 6
+	codeBytesMax = 128
 )
 
 // codeHeading matches the column heading in a file of access codes, such as "Code", "Voucher code" or "Zugangscode".
 // Text with a digit never matches, so that a real code is not taken for a heading.
 var codeHeading = regexp.MustCompile(`^[\pL _]*[Cc]odes?$|^CODES?$`)
+
+// roundedNumber matches what a spreadsheet leaves of a long code that consists of digits, such as 1.23457E+11.
+var roundedNumber = regexp.MustCompile(`^\d[.,]\d+E\+\d+$`)
 
 // readCodes reads access codes from the first column of a file. Errors include the line number.
 func readCodes(cmd *cobra.Command, file string) (codes []string, err error) {
@@ -203,37 +207,36 @@ func readCodes(cmd *cobra.Command, file string) (codes []string, err error) {
 		defer opened.Close()
 		in = opened
 	}
-	lines := bufio.NewScanner(io.LimitReader(in, codeFileBytesMax))
+	lines, err := spreadsheet.NewReader(in)
 	seen := map[holdfast.AccessCode]int{}
-	for n := 1; lines.Scan(); n++ {
-		// Spreadsheets may start the file with a byte order mark, and separate the columns with semicolons or tabs.
-		line := strings.TrimPrefix(lines.Text(), "\uFEFF")
-		if strings.TrimSpace(line) == "" {
+	for first := true; err == nil; first = false {
+		var row []string
+		if row, err = lines.Read(); err != nil {
+			break
+		}
+		code, n := row[0], lines.Line()
+		hash := eventspec.AccessCodeOf(code)
+		switch {
+		case first && codeHeading.MatchString(code):
+			fmt.Fprintf(cmd.ErrOrStderr(), "! line %d is a heading, and is skipped\n", n)
 			continue
-		}
-		columns := csv.NewReader(strings.NewReader(line))
-		if i := strings.IndexAny(line, ",;\t"); i >= 0 {
-			columns.Comma = rune(line[i])
-		}
-		row, err := columns.Read()
-		if n == 1 && err == nil && codeHeading.MatchString(row[0]) {
-			fmt.Fprintln(cmd.ErrOrStderr(), "! line 1 is a heading, and is skipped")
-			continue
-		}
-		if err != nil || len(strings.TrimSpace(row[0])) < codeCharsMin || len(row[0]) > codeBytesMax {
-			return nil, badCode(file, n, fmt.Sprintf("a code has %d to %d characters", codeCharsMin, codeBytesMax))
-		}
-		hash := eventspec.AccessCodeOf(row[0])
-		if first := seen[hash]; first != 0 {
-			return nil, badCode(file, n, fmt.Sprintf("the same code is in line %d", first))
-		}
-		seen[hash], codes = n, append(codes, row[0])
-		if len(codes) > holdfast.CodesPerEventMax {
+		case utf8.RuneCountInString(eventspec.PlainCode(code)) < codeCharsMin || len(code) > codeBytesMax:
+			return nil, badCode(file, n,
+				fmt.Sprintf("a code has %d to %d characters, not counting spaces and dashes", codeCharsMin, codeBytesMax))
+		case roundedNumber.MatchString(code):
+			return nil, badCode(file, n, "the spreadsheet has rounded this code like a number: format its column as text")
+		case seen[hash] != 0:
+			return nil, badCode(file, n, fmt.Sprintf("the same code is in line %d", seen[hash]))
+		case len(codes) == holdfast.CodesPerEventMax:
 			return nil, badCode(file, n, fmt.Sprintf("more than %d codes", holdfast.CodesPerEventMax))
 		}
+		seen[hash], codes = n, append(codes, strings.Clone(code))
 	}
-	if err := lines.Err(); err != nil || len(codes) == 0 {
-		return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "read codes", Field: "file", Message: file + " has no codes; nothing was changed", Err: err}
+	switch {
+	case !errors.Is(err, io.EOF):
+		return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "read codes", Field: file, Message: "nothing was changed", Err: err}
+	case len(codes) == 0:
+		return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "read codes", Field: "file", Message: file + " has no codes; nothing was changed"}
 	}
 	return codes, nil
 }

@@ -357,6 +357,16 @@ func TestCodesFromASpreadsheet(t *testing.T) {
 	} {
 		s.prints(exitOK, `"codes": 2`, "code", "import", "gala", "-f", tempFile(t, text), "-o", "json")
 	}
+	for text, want := range map[string]string{
+		"ABC123\nGR\xDCN-2031\n": "line 2 is not in UTF-8",
+		"ABC123\nA-B-C-1\n":      "not counting spaces and dashes",
+		"1.23457E+11\n":          "format its column as text",
+		"XYZ123\nxyz\u2013123\n": "the same code is in line 1",
+	} {
+		if code, _, said := s.run("code", "import", "gala", "-f", tempFile(t, text)); code == exitOK || !strings.Contains(said, want) {
+			t.Errorf("%q: exit code %d, %s", text, code, said)
+		}
+	}
 	s.prints(exitOK, `"codes": 2`, "code", "list", "gala", "-o", "json") // all files have the same two codes
 
 	list := tempFile(t, "ABC123\nDEF456\nGHI789\n")

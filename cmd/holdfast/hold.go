@@ -161,27 +161,23 @@ the hold change.`,
 			}
 			req := client.PriceTypesRequest{CommandID: commandID, Event: e.EventRef, Buyer: cli.ParseBuyer(buyer), Hold: hold,
 				Types: map[holdfast.SeatIndex]string{}}
-			for _, text := range seats {
-				seat, err := e.Layout.FindSeat(text)
-				if err != nil {
+			h, err := c.GetHold(cmd.Context(), e.EventRef, hold)
+			if err != nil {
+				return err
+			}
+			chosen := h.Seats
+			if len(seats) > 0 {
+				if chosen, err = e.Layout.PickSeats(seats, heldAs(e.Layout, &h)); err != nil {
 					return console.Usage(cmd, "--seat: %v", err)
 				}
-				req.Types[seat] = args[2]
 			}
-			if len(seats) == 0 {
-				h, err := c.GetHold(cmd.Context(), e.EventRef, hold)
-				if err != nil {
-					return err
-				}
-				for _, seat := range h.Seats {
-					req.Types[seat] = args[2]
-				}
+			for _, seat := range chosen {
+				req.Types[seat] = args[2]
 			}
 			if _, err := c.SetPriceTypes(cmd.Context(), req); err != nil {
 				return err
 			}
-			h, err := c.GetHold(cmd.Context(), e.EventRef, hold)
-			if err != nil {
+			if h, err = c.GetHold(cmd.Context(), e.EventRef, hold); err != nil {
 				return err
 			}
 			return a.Print(newHoldOutput(h, e.Layout))
@@ -280,5 +276,13 @@ func (o holdOutput) Table(w io.Writer) {
 	}
 	for _, s := range o.Seats {
 		console.Row(w, "seat", s)
+	}
+}
+
+// heldAs returns a test for Layout.PickSeats that accepts the places of a hold.
+func heldAs(layout *eventspec.Layout, h *holdfast.Hold) func(holdfast.SeatIndex, string) bool {
+	return func(place holdfast.SeatIndex, priceType string) bool {
+		i := slices.Index(h.Seats, place)
+		return i >= 0 && (priceType == "" || priceType == layout.PriceType(h.Prices[i].Type))
 	}
 }

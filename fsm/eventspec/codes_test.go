@@ -35,3 +35,15 @@ func TestCodeTermsAreFoundByName(t *testing.T) {
 		}
 	}
 }
+
+func TestCodesIgnoreCaseSpacesAndDashes(t *testing.T) {
+	for _, typed := range []string{"grün 2m4x", "GRÜN\u20132M4X", "GRÜN\u20112M4X", "GRÜN\u22122M4X", "GRÜN-2M4X\u00a0",
+		"\tGRÜN\u202f2M4X\n", "GR\u00adÜN\u200b2M4X", "GRU\u0308N-2M4X", "GRÜN\u3000２Ｍ４Ｘ"} {
+		if AccessCodeOf(typed) != AccessCodeOf("GRÜN-2M4X") || PromoOf(typed) != PromoOf("GRÜN-2M4X") {
+			t.Errorf("%+q is another code: %+q", typed, PlainCode(typed))
+		}
+	}
+	if AccessCodeOf("GRUN-2M4X") == AccessCodeOf("GRÜN-2M4X") {
+		t.Error("accents are ignored")
+	}
+}

@@ -1,10 +1,7 @@
 package eventspec
 
 import (
-	"fmt"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
@@ -134,71 +131,4 @@ func (l *Layout) PriceType(t holdfast.PriceTypeIndex) string {
 		return ""
 	}
 	return l.spec.Prices.Types[t].Name
-}
-
-// SeatName holds the labels that a ticket shows for a seat. Row and Number are empty for general admission.
-type SeatName struct{ Section, Row, Number string }
-
-// SeatName returns the name of a seat, or false if there is no such seat.
-func (l *Layout) SeatName(seat holdfast.SeatIndex) (SeatName, bool) {
-	location, ok := l.SeatLocation(seat)
-	if !ok {
-		return SeatName{}, false
-	}
-	section := &l.spec.Sections[location.Section]
-	if section.General() {
-		return SeatName{Section: section.Name}, true
-	}
-	row := &section.Rows[location.Row]
-	return SeatName{section.Name, row.Label, row.SeatLabel(location.Seat)}, true
-}
-
-// Label returns the name of a seat as one text, like "Lower 101, row C, seat 12", or "Floor" for general admission.
-func (l *Layout) Label(seat holdfast.SeatIndex) string {
-	switch name, ok := l.SeatName(seat); {
-	case !ok:
-		return "unit " + strconv.FormatUint(uint64(seat), 10)
-	case name.Number == "":
-		return name.Section
-	default:
-		return fmt.Sprintf("%s, row %s, seat %s", name.Section, name.Row, name.Number)
-	}
-}
-
-// FindSeat returns the seat with a name of the form SECTION/ROW/SEAT.
-func (l *Layout) FindSeat(name string) (holdfast.SeatIndex, error) {
-	if strings.Count(name, "/") < 2 {
-		return 0, fmt.Errorf("%q is not a seat like 101/A/12", name)
-	}
-	seats, err := l.FindSeats(name)
-	if err != nil {
-		return 0, err
-	}
-	return seats[0], nil
-}
-
-// FindSeats returns the seats with names of the form SECTION/ROW/SEAT. SECTION/ROW stands for all seats of the row.
-func (l *Layout) FindSeats(names ...string) (seats []holdfast.SeatIndex, err error) {
-	for _, name := range names {
-		parts, before := strings.SplitN(name, "/", 3), len(seats)
-		if len(parts) == 1 {
-			return nil, fmt.Errorf("%q is not a seat like 101/A/12", name)
-		}
-		for _, r := range l.ranges {
-			sec := &l.spec.Sections[r.section]
-			if sec.General() || sec.Name != parts[0] || sec.Rows[r.row].Label != parts[1] {
-				continue
-			}
-			for at := range r.count {
-				row := &sec.Rows[r.row]
-				if _, kept := row.Position(at); kept && (len(parts) == 2 || row.SeatLabel(at) == parts[2]) {
-					seats = append(seats, r.first+holdfast.SeatIndex(at))
-				}
-			}
-		}
-		if len(seats) == before {
-			return nil, fmt.Errorf("%q: there is no such seat", name)
-		}
-	}
-	return seats, nil
 }

@@ -1,17 +1,23 @@
 package eventspec
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
+
+	"golang.org/x/text/unicode/norm"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/suggest"
 )
 
-// This file finds the parts of an event by name. For an unknown name each function returns an error of kind
-// holdfast.Invalid, which names the field and lists the valid names.
+// This file finds the parts of an event by name. A name that is spelled exactly as in the event wins; otherwise names
+// are compared as FoldName returns them. For an unknown name, and for one that fits several parts, each function returns
+// an error of kind holdfast.Invalid, which names the field and lists the names to choose from.
 
 // FindTier returns the index of the price tier with this name. Extras are not tiers: see FindExtra.
 func (s *Spec) FindTier(name string) (holdfast.TierIndex, error) {
@@ -84,11 +90,21 @@ func find[T named](noun, name string, list []T, eligible func(int) bool) (int, e
 	if i := indexOf(list, name); i >= 0 && (eligible == nil || eligible(i)) {
 		return i, nil
 	}
-	var names, listed []string
+	field := cmp.Or(fieldsByNoun[noun], noun)
+	var names, listed, fitting []string
+	folded, found := FoldName(name), 0
 	for i := range list {
-		if eligible == nil || eligible(i) {
-			names = append(names, list[i].name())
+		if eligible != nil && !eligible(i) {
+			continue
 		}
+		if names = append(names, list[i].name()); FoldName(list[i].name()) == folded {
+			found, fitting = i, append(fitting, list[i].name())
+		}
+	}
+	if len(fitting) == 1 {
+		return found, nil
+	} else if len(fitting) > 1 {
+		return 0, badName(field, "%v", ambiguous(name, fitting[0], fitting[1]))
 	}
 	for _, valid := range names[:min(len(names), namesListedMax)] {
 		listed = append(listed, strconv.Quote(valid))
@@ -100,10 +116,6 @@ func find[T named](noun, name string, list []T, eligible func(int) bool) (int, e
 	if len(listed) > 0 {
 		has = "it has " + strings.Join(listed, ", ")
 	}
-	field := noun
-	if other, ok := fieldsByNoun[noun]; ok {
-		field = other
-	}
 	name = name[:min(len(name), holdfast.NameBytesMax+1)] // no valid name is longer
 	return 0, badName(field, "the event has no %s %q (%s)%s", noun, name, has, suggest.DidYouMean(name, names))
 }
@@ -112,11 +124,29 @@ func badName(field, format string, args ...any) error {
 	return &holdfast.Error{Kind: holdfast.Invalid, Field: field, Message: fmt.Sprintf(format, args...)}
 }
 
-// String returns the name in the form that Layout.FindSeat reads, such as "104/A/10". For general admission it is the
-// section's name.
-func (n SeatName) String() string {
-	if n.Number == "" {
-		return n.Section
-	}
-	return n.Section + "/" + n.Row + "/" + n.Number
+// ErrAmbiguous is in the chain of the error for a seat's name that fits several seats.
+var ErrAmbiguous = errors.New("give one of these names")
+
+func ambiguous(name, first, second string) error {
+	return fmt.Errorf("%q fits both %q and %q; %w", name, first, second, ErrAmbiguous)
 }
+
+// FoldName returns a text that is equal for all ways to type or paste a name. It ignores letter case, how accents are
+// encoded, invisible characters, the kind of a dash, and the kind and number of spaces between and around words.
+//
+// The result depends on the version of Unicode in the build, so a state machine must not decide anything by it.
+func FoldName(name string) string {
+	folded := strings.Map(func(r rune) rune {
+		switch {
+		case unicode.Is(unicode.Cf, r):
+			return -1
+		case unicode.Is(unicode.Pd, r) || r == '−':
+			return '-'
+		}
+		return unicode.ToLower(unicode.ToUpper(r))
+	}, norm.NFKC.String(name))
+	return norm.NFKC.String(longCapitals.Replace(strings.Join(strings.Fields(folded), " ")))
+}
+
+// longCapitals unifies the letters whose length changes with their case: ß and SS, İ and i with a combining dot.
+var longCapitals = strings.NewReplacer("ß", "ss", "i\u0307", "i")

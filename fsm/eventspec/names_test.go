@@ -24,7 +24,7 @@ func TestFindByName(t *testing.T) {
 			{Name: "stalls", Tier: eventspec.TierOf(1), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 4}}},
 			{Name: "floor", Tier: eventspec.TierOf(1), Capacity: 9},
 		},
-		Allocations: []eventspec.Allocation{{Name: "press"}},
+		Allocations: []eventspec.Allocation{{Name: "press"}, {Name: "Press"}},
 	}
 	s.AddExtra("parking", 800, 40, 1)
 	for i, c := range []struct {
@@ -33,6 +33,9 @@ func TestFindByName(t *testing.T) {
 		err   string
 	}{
 		{looked(s.FindTier("gold")), 1, ""},
+		{looked(s.FindTier(" GOLD")), 1, ""},
+		{looked(s.FindAllocation("Press")), 2, ""},
+		{looked(s.FindAllocation("PRESS")), 0, `allocation: "PRESS" fits both "press" and "Press"`},
 		{looked(s.FindTier("glod")), 0, `tier: the event has no tier "glod" (it has "gold"); did you mean "gold"?`},
 		{looked(s.FindTier("old")), 0, `no tier "old"`},
 		{looked(s.FindTier("parking")), 0, `no tier "parking"`},
@@ -44,7 +47,7 @@ func TestFindByName(t *testing.T) {
 		{looked(s.FindExtra("parking", 2)), 0, `extras: 2 of "parking", 0 to 1`},
 		{looked(s.FindAllocation("public")), 0, ""},
 		{looked(s.FindAllocation("press")), 1, ""},
-		{looked(s.FindAllocation("")), 0, `(it has "public", "press")`},
+		{looked(s.FindAllocation("")), 0, `(it has "public", "press", "Press")`},
 		{looked(s.FindPriceType("child")), 0, `price_type: the event has no price type "child" (it has none)`},
 		{looked(s.FindPhase("presale")), 0, `phase: the event has no phase`},
 	} {

@@ -48,7 +48,7 @@ func TestParsersRejectInvalidIDs(t *testing.T) {
 			[]string{"", "7", "evt_", "evt_-1", "evt_+7", "evt_07", "evt_7 ", "evt_1_0", "evt_4294967296", "EVT_7", "hold_" + hex}},
 		{func(s string) error { _, err := holdfast.ParseHoldID(s); return err },
 			[]string{"", "hold_", hex, "hold_" + hex[1:], "hold_" + hex[2:], "hold_" + hex + "0", "hold_" + hex + "00", "hold_" + hex[2:] + "0g",
-				"hold_" + strings.ToUpper(hex), "ord_" + hex, " hold_" + hex}},
+				"ord_" + hex, " hold_" + hex}},
 		{func(s string) error { _, err := holdfast.ParseOrderID(s); return err }, []string{"", "hold_" + hex, "ord_" + hex[2:]}},
 		{func(s string) error { _, err := holdfast.ParseBuyerID(s); return err }, []string{"", "ord_" + hex, "buyer_" + hex[2:]}},
 		{func(s string) error { _, err := holdfast.ParseCommandID(s); return err }, []string{"", "ord_" + hex, "cmd_" + hex[2:]}},
@@ -69,6 +69,9 @@ func TestHoldAndOrderShareID(t *testing.T) {
 	}
 	if strings.TrimPrefix(hold.String(), "hold_") != strings.TrimPrefix(hold.Order().String(), "ord_") {
 		t.Errorf("%s and %s differ in more than the prefix", hold, hold.Order())
+	}
+	if typed, err := holdfast.ParseOrderID(strings.ToUpper(hold.Order().String())); typed != hold.Order() {
+		t.Errorf("an id in upper case is read as %s, %v", typed, err)
 	}
 	if hold.IsZero() || !(holdfast.HoldID{}).IsZero() {
 		t.Error("IsZero is wrong")

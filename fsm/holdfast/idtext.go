@@ -44,18 +44,18 @@ func ParseEffectID(s string) (EffectID, error) {
 	return EffectID(n), nil
 }
 
-// parseHexID parses a 16-byte id. It accepts only the exact output of T's String method, so each id has one spelling.
+// parseHexID parses a 16-byte id. It accepts only the output of T's String method, in any letter case.
 func parseHexID[T interface {
 	~[16]byte
 	fmt.Stringer
 }](prefix, noun, s string) (T, error) {
 	var id T
-	digits := strings.TrimPrefix(s, prefix)
+	digits := strings.TrimPrefix(strings.ToLower(s), prefix)
 	if len(digits) == hex.EncodedLen(len(id)) {
 		raw, _ := hex.DecodeString(digits)
 		copy(id[:], raw)
 	}
-	if id.String() != s {
+	if id.String() != strings.ToLower(s) {
 		return T{}, &Error{Kind: Invalid, Op: "parse " + noun + " id",
 			Message: fmt.Sprintf("%q is not a %s id like %s and %d hex digits", s, noun, prefix, hex.EncodedLen(len(id)))}
 	}

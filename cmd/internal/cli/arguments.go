@@ -28,16 +28,15 @@ func ReadLine(in io.Reader) (string, error) {
 	return strings.TrimSpace(line), nil
 }
 
-// ParseEventRef parses an event's name, or its id in the form evt_7.
+// ParseEventRef parses an event's name, or its id in the form evt_7, in any letter case.
 func ParseEventRef(text string) holdfast.EventRef {
-	if id, err := holdfast.ParseEventID(text); err == nil {
+	if id, err := holdfast.ParseEventID(strings.ToLower(text)); err == nil {
 		return holdfast.EventRef{ID: id}
 	}
-	return client.Named(text)
+	return client.Named(strings.ToLower(text))
 }
 
-// ParseSeats converts command-line arguments to seat indexes. Each argument is either SECTION/ROW/SEAT for one seat, or
-// SECTION/ROW for a whole row.
+// ParseSeats converts command-line arguments to seat indexes. See Layout.FindSeats for the forms.
 func ParseSeats(cmd *cobra.Command, e *view.Event, texts []string) (seats []holdfast.SeatIndex, err error) {
 	if seats, err = e.Layout.FindSeats(texts...); err != nil {
 		return nil, console.Usage(cmd, "seat %v", err)

@@ -64,7 +64,7 @@ func (a *app) planEvents(cmd *cobra.Command, paths []string) ([]eventfile.File, 
 	if len(paths) == 0 {
 		return nil, nil, console.Usage(cmd, "no file: give -f FILE")
 	}
-	files, err := loadAll(paths, cmd.InOrStdin())
+	files, err := loadAll(paths, cmd.InOrStdin(), cmd.ErrOrStderr())
 	if err != nil {
 		return nil, nil, err
 	}

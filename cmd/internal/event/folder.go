@@ -15,8 +15,9 @@ import (
 )
 
 // loadAll reads the event files at paths, each of which is a file or a folder. In a folder, it skips other YAML files,
-// such as seating plans. It fails if two files describe the same event.
-func loadAll(paths []string, stdin io.Reader) (files []eventfile.File, err error) {
+// such as seating plans. It fails if two files describe the same event. It writes a line to warnings for each
+// surprise in a file.
+func loadAll(paths []string, stdin io.Reader, warnings io.Writer) (files []eventfile.File, err error) {
 	names := map[string]string{}
 	for _, path := range paths {
 		inside, err := eventFilesIn(path)
@@ -30,6 +31,9 @@ func loadAll(paths []string, stdin io.Reader) (files []eventfile.File, err error
 			}
 			if other, twice := names[f.Spec.Name]; twice {
 				return nil, cli.InvalidEventFile(fmt.Errorf("%s: name: %q is also the name in %s", name, f.Spec.Name, other))
+			}
+			for _, surprise := range eventfile.Surprises(&f.Spec) {
+				fmt.Fprintf(warnings, "! %s: %s\n", f.Spec.Name, surprise)
 			}
 			names[f.Spec.Name] = name
 			files = append(files, f)

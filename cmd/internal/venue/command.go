@@ -32,8 +32,11 @@ func importCommand(a *console.Console) *cobra.Command {
 input.
 
 The columns of a CSV file are section, row and seat, and optionally tier, x and y (neighbouring seats are 25 apart),
-aisle (yes: before this seat) and access (wheelchair or companion), in any order. The lines are sorted by section and
-row. Places without numbers have neither row nor seat.`,
+aisle (yes: before this seat) and access (wheelchair or companion), in any order. Other columns are ignored. The lines
+are sorted by section and row, and list each row from one end to the other. Places without numbers have neither row nor
+seat. The file is in UTF-8 or UTF-16.
+
+Without a column aisle, seats are not sold as neighbours if their positions are far apart or their numbers jump.`,
 		Example: `  holdfast venue import --format pretix theatre.json > theatre.yaml
   holdfast venue import --format csv arena.csv > arena.yaml`,
 		Args: cobra.ExactArgs(1),
@@ -68,6 +71,9 @@ row. Places without numbers have neither row nor seat.`,
 			}
 			if err != nil {
 				return invalidPlan(err)
+			}
+			for _, surprise := range out.Surprises() {
+				a.Progress("! %s", surprise)
 			}
 			if _, err = scratch.Seek(0, io.SeekStart); err == nil {
 				_, err = io.Copy(a.Out, scratch)

@@ -1,8 +1,6 @@
 package venue
 
 import (
-	"bufio"
-	"bytes"
 	"cmp"
 	"encoding/csv"
 	"errors"
@@ -12,9 +10,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/cmd/internal/spreadsheet"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
@@ -27,45 +25,29 @@ var accessNames = []string{eventspec.OrdinarySeat: "", eventspec.WheelchairSpace
 
 // ImportCSV converts a CSV seating plan and writes it to out. It keeps only one section in memory at a time.
 func ImportCSV(in io.Reader, out *eventfile.PlanWriter) error {
-	buffered := bufio.NewReaderSize(in, 1<<16)
-	if mark, _ := buffered.Peek(3); string(mark) == "\uFEFF" {
-		_, _ = buffered.Discard(3) // skip the byte order mark that Excel writes
-	}
-	lines := csv.NewReader(buffered)
-	lines.ReuseRecord, lines.FieldsPerRecord = true, 0
-	if head, _ := buffered.Peek(4096); bytes.Count(bytes.SplitN(head, []byte("\n"), 2)[0], []byte(";")) > 0 {
-		lines.Comma = ';' // Excel's separator in many countries
+	lines, err := spreadsheet.NewReader(in)
+	if err != nil {
+		return err
 	}
 	head, err := lines.Read()
-	if err != nil {
-		return fmt.Errorf("there is no line with the names of the columns: %w", err)
+	if errors.Is(err, io.EOF) {
+		return errors.New("there is no line with the names of the columns")
+	} else if err != nil {
+		return err
 	}
 	c := csvImport{out: out, columnIndex: map[string]int{}, sections: map[string]bool{}}
-	for i, name := range head {
-		name = strings.ToLower(strings.TrimSpace(name))
-		if !slices.Contains(columns, name) {
-			return fmt.Errorf("line 1: there is no column %q; the columns are %s", name, strings.Join(columns, ", "))
-		}
-		c.columnIndex[name] = i
-	}
-	for _, name := range columns[:3] {
-		if _, ok := c.columnIndex[name]; !ok {
-			return fmt.Errorf("line 1: the column %q is missing", name)
-		}
+	if err := c.readColumns(head); err != nil {
+		return fmt.Errorf("line %d: %w", lines.Line(), err)
 	}
 	for len(c.errs) < errorsMax {
 		record, err := lines.Read()
 		if errors.Is(err, io.EOF) {
 			break
+		} else if err != nil {
+			return joinErrors(append(c.errs, err))
 		}
-		if err == nil {
-			if err = c.seat(record); err != nil {
-				line, _ := lines.FieldPos(0)
-				err = fmt.Errorf("line %d: %w", line, err)
-			}
-		}
-		if err != nil {
-			c.errs = append(c.errs, err)
+		if err := c.seat(record); err != nil {
+			c.errs = append(c.errs, fmt.Errorf("line %d: %w", lines.Line(), err))
 		}
 	}
 	if err := c.endSection(); err != nil {
@@ -80,10 +62,12 @@ func ImportCSV(in io.Reader, out *eventfile.PlanWriter) error {
 type csvImport struct {
 	out         *eventfile.PlanWriter
 	columnIndex map[string]int // maps column names to their indexes
+	columnCount int
 	errs        []error
 
 	sections map[string]bool   // section names seen so far
 	section  eventspec.Section // the section being read; its name is empty at the start
+	complete []csvRow          // the section's rows so far
 	rows     map[string]bool   // row labels seen in the current section
 	row      string
 	labels   map[string]bool // seat labels seen in the current row
@@ -93,18 +77,52 @@ type csvImport struct {
 	rowCount int
 }
 
+type csvRow struct {
+	label  string
+	seats  []eventspec.Seat
+	points []eventspec.Point
+}
+
+// readColumns reads the line with the names of the columns.
+func (c *csvImport) readColumns(head []string) error {
+	var ignored []string
+	for i, written := range head {
+		name := strings.ToLower(written)
+		if _, twice := c.columnIndex[name]; twice {
+			return fmt.Errorf("the column %q stands twice", name)
+		} else if slices.Contains(columns, name) {
+			c.columnIndex[name] = i
+		} else if name != "" {
+			ignored = append(ignored, strconv.Quote(written))
+		}
+	}
+	known := strings.Join(columns, ", ")
+	for _, name := range columns[:3] {
+		if _, ok := c.columnIndex[name]; !ok {
+			return fmt.Errorf("the column %q is missing; the columns are %s", name, known)
+		}
+	}
+	if c.columnCount = len(head); len(ignored) > 0 {
+		c.out.Warn("ignored columns: %s; those that are read are %s", strings.Join(ignored, ", "), known)
+	}
+	return nil
+}
+
 func (c *csvImport) text(record []string, column string) string {
 	if i, ok := c.columnIndex[column]; ok {
-		return strings.TrimSpace(record[i])
+		return record[i]
 	}
 	return ""
 }
 
 func (c *csvImport) seat(record []string) error {
+	if len(record) != c.columnCount {
+		return fmt.Errorf("%d columns, but the first line has %d", len(record), c.columnCount)
+	}
 	section, row, label := c.text(record, "section"), c.text(record, "row"), c.text(record, "seat")
-	for _, text := range record {
-		if !utf8.ValidString(text) || len(text) > holdfast.NameBytesMax {
-			return fmt.Errorf("%q is longer than %d bytes, or not in UTF-8", text, holdfast.NameBytesMax)
+	for _, text := range []string{section, row, label, c.text(record, "tier")} {
+		if len(text) > holdfast.NameBytesMax {
+			return fmt.Errorf("%q is longer than %d bytes", text, holdfast.NameBytesMax)
 		}
 	}
 	if section == "" || (row == "") != (label == "") {
@@ -199,18 +217,26 @@ func pointOf(x, y float64) eventspec.Point {
 
 func (c *csvImport) endRow() {
 	if len(c.seats) > 0 {
-		if _, ok := c.columnIndex["aisle"]; !ok {
-			findAisles(c.seats, c.points)
-		}
-		c.section.Rows = append(c.section.Rows, newRow(c.row, c.section.Tier.Index(), c.seats, c.points))
+		c.complete = append(c.complete, csvRow{c.row, c.seats, c.points})
 	}
-	c.row, c.seats, c.points, c.labels = "", c.seats[:0], c.points[:0], map[string]bool{}
+	c.row, c.seats, c.points, c.labels = "", nil, nil, map[string]bool{}
 }
 
 func (c *csvImport) endSection() error {
 	c.endRow()
-	s := c.section
-	c.section = eventspec.Section{}
+	s, rows := c.section, c.complete
+	c.section, c.complete = eventspec.Section{}, nil
+	var usual numbering
+	for _, row := range rows {
+		usual.count(row.seats)
+	}
+	_, hasAisles := c.columnIndex["aisle"]
+	for _, row := range rows {
+		if !hasAisles && len(c.errs) == 0 {
+			findAisles(c.out, s.Name, row.label, row.seats, row.points, usual)
+		}
+		s.Rows = append(s.Rows, newRow(row.label, s.Tier.Index(), row.seats, row.points))
+	}
 	if s.Name == "" || len(c.errs) > 0 {
 		return nil
 	}

@@ -165,6 +165,10 @@ func (p *pretixImport) section(name string, origin position, rows []pretixRow) e
 			points[label] = append(points[label], pointOf(origin.X+r.Position.X+s.Position.X, origin.Y+r.Position.Y+s.Position.Y))
 		}
 	}
+	var usual numbering
+	for _, label := range labels {
+		usual.count(seats[label])
+	}
 	for i, label := range labels {
 		if i == 0 {
 			sec.Tier = seats[label][0].Tier
@@ -173,7 +177,7 @@ func (p *pretixImport) section(name string, origin position, rows []pretixRow) e
 			p.fail("zone %q, row %q has more than %d seats", name, label, eventspec.RowSeatsMax)
 			continue
 		}
-		findAisles(seats[label], points[label])
+		findAisles(p.out, name, label, seats[label], points[label], usual)
 		sec.Rows = append(sec.Rows, newRow(label, sec.Tier.Index(), seats[label], points[label]))
 	}
 	return sec

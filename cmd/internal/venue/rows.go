@@ -6,7 +6,9 @@ import (
 	"errors"
 	"math"
 	"slices"
+	"strings"
 
+	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
@@ -40,21 +42,63 @@ func newRow(label string, section holdfast.TierIndex, seats []eventspec.Seat, po
 	return row
 }
 
-// findAisles marks an aisle wherever the gap between two adjacent seats is much wider than is usual in their row.
-func findAisles(seats []eventspec.Seat, points []eventspec.Point) {
-	if len(points) < 3 {
-		return
+// numbering counts the pairs of consecutive seats whose numbers differ by one, and by two.
+type numbering struct{ ones, twos int }
+
+func (n *numbering) count(seats []eventspec.Seat) {
+	for i := 1; i < len(seats); i++ {
+		switch low, high, ok := eventfile.SeatNumbers(seats[i-1].Label, seats[i].Label); {
+		case ok && high-low == 1:
+			n.ones++
+		case ok && high-low == 2:
+			n.twos++
+		}
 	}
-	distance := func(i int) float64 {
-		return math.Hypot(float64(points[i].X-points[i-1].X), float64(points[i].Y-points[i-1].Y))
+}
+
+// stepOf returns whether a row counts in ones or in twos. A short row does not show that: 17 and 19 may be neighbours,
+// or lack 18. It counts in twos only if its section does too.
+func stepOf(seats []eventspec.Seat, section numbering) int {
+	var row numbering
+	if row.count(seats); row.twos > row.ones && (row.twos >= 3 || section.twos > section.ones) {
+		return 2
 	}
-	all := make([]float64, 0, len(points)-1)
+	return 1
+}
+
+const (
+	// seatDistance is the usual distance between neighbours, in the unit of eventspec.Point.
+	seatDistance = 250
+	// Seats that are more than aisleFactor times the usual distance apart are no neighbours.
+	aisleFactor = 1.8
+)
+
+// findAisles marks an aisle wherever two consecutive seats are no neighbours: they are much further apart than is usual
+// in their row, or their numbers jump and their positions, if any, are not close. It warns of jumps, which are guesses.
+func findAisles(out *eventfile.PlanWriter, section, row string, seats []eventspec.Seat, points []eventspec.Point,
+	usual numbering) {
+	var distances []float64 // between seat i and the next
 	for i := 1; i < len(points); i++ {
-		all = append(all, distance(i))
+		distances = append(distances, math.Hypot(float64(points[i].X-points[i-1].X), float64(points[i].Y-points[i-1].Y)))
 	}
-	slices.Sort(all)
-	usual := all[(len(all)-1)/2]
-	for i := 1; i < len(points); i++ {
-		seats[i].Aisle = distance(i) > 1.8*usual
+	median := 0.0
+	if len(distances) > 0 {
+		median = slices.Sorted(slices.Values(distances))[(len(distances)-1)/2]
+	}
+	var jumps []string
+	step := stepOf(seats, usual)
+	for i := 1; i < len(seats); i++ {
+		a, b := seats[i-1].Label, seats[i].Label
+		switch {
+		case len(distances) > 0 && distances[i-1] > aisleFactor*median:
+			seats[i].Aisle = true
+		case len(distances) > 0 && distances[i-1] <= aisleFactor*seatDistance:
+		case eventfile.SeatsBetween(a, b, step):
+			seats[i].Aisle, jumps = true, append(jumps, a+" and "+b)
+		}
+	}
+	if len(jumps) > 0 {
+		out.Warn("row %s of section %q: the numbers jump, so these seats are not sold as neighbours: %s", row, section,
+			strings.Join(jumps[:min(len(jumps), 5)], ", "))
 	}
 }

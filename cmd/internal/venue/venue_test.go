@@ -112,9 +112,55 @@ func TestCSVGoesInAndOut(t *testing.T) {
 	}
 }
 
+func TestOnlyNeighboursAreSoldAsNeighbours(t *testing.T) {
+	// Each case is a section, with "/" between its rows and "|" where the import must find a gap. "@" gives a position.
+	for _, want := range []string{
+		"11 12 | 23 24", "17 18 | 21 22", "5 6 | 8 9", "11 12 14 15", "11 12 12A 13", "P1 P2 | P7", "A B | E F", "9 8 | 3",
+		"1 3 5 7 | 19", "9 11 15 17 19", "7 5 3 1 2 4 6", "1 3 5 | 2 4 6", "1 | 10 11 12 | 2 3",
+		"1 2 3 / 17 | 19", "1 3 5 7 / 17 19", "1 2 3 4 5 6 / 2 4 6 8",
+		"1@0 20@25", "1@0 | 20@475", "1@0 2@25 | 3@100 4@125", "1@0 2@60 3@120",
+	} {
+		list := "Section,row,seat,x,y,offer\n"
+		for i, row := range strings.Split(want, "/") {
+			for seat := range strings.FieldsSeq(strings.ReplaceAll(row, "|", "")) {
+				label, x, _ := strings.Cut(seat, "@")
+				list += fmt.Sprintf("102,R%d,%s,%s,%s,%s\n", i, label, x, "0"[:min(len(x), 1)], strings.Repeat("long", 20))
+			}
+		}
+		var out bytes.Buffer
+		writer := eventfile.NewPlanWriter(&out)
+		must(t, ImportCSV(strings.NewReader(list), writer))
+		plan, err := eventfile.ParsePlan("plan.yaml", out.Bytes())
+		must(t, err)
+		var got []string
+		for _, row := range plan.Spec.Sections[0].Rows {
+			for i, seat := range row.SeatList() {
+				if seat.Aisle {
+					got = append(got, "|")
+				}
+				if len(row.Points) > 0 {
+					seat.Label += fmt.Sprint("@", row.Points[i].X/10)
+				}
+				got = append(got, seat.Label)
+			}
+			got = append(got, "/")
+		}
+		if strings.Join(got, " ") != want+" /" {
+			t.Errorf("got %s, want %s", got, want)
+		}
+		warnings := strings.Join(writer.Surprises(), "\n")
+		if !strings.Contains(warnings, `ignored columns: "offer"`) ||
+			want == "11 12 | 23 24" && !strings.Contains(warnings, `row R0 of section "102": the numbers jump`) {
+			t.Errorf("%s: warnings: %s", want, warnings)
+		}
+	}
+}
+
 func TestCSVErrorsNameTheLine(t *testing.T) {
 	for lines, want := range map[string]string{
-		"section,row,number\n":                       `line 1: there is no column "number"`,
+		"section,row,number\n":                       `line 1: the column "seat" is missing`,
+		"section,row,seat,Row\n":                     `line 1: the column "row" stands twice`,
+		"section,row,seat\nS\xFCd,A,1\n":             "line 2 is not in UTF-8",
 		"section,row\n":                              `line 1: the column "seat" is missing`,
 		"section,row,seat\nS,A,1\nS,A,1\n":           `line 3: seat "1" stands twice in row "A"`,
 		"section,row,seat\nS,A,1\nS,B,1\nS,A,2\n":    `line 4: row "A" of section "S" has other lines before`,

@@ -104,7 +104,7 @@ func (d Desk) Reseat(ctx context.Context, id holdfast.OrderID, from []holdfast.S
 	}
 	request := client.ReseatRequest{Event: d.Event.EventRef, Order: id, From: from, Block: block}
 	if request.To, err = d.findSeats(to,
-		func(unit holdfast.SeatIndex) bool { return states.States[unit] == holdfast.Free }); err != nil {
+		func(unit holdfast.SeatIndex, _ string) bool { return states.States[unit] == holdfast.Free }); err != nil {
 		return err
 	}
 	for _, unit := range request.To {
@@ -144,37 +144,25 @@ func (d Desk) storeBuyer(ctx context.Context, id holdfast.OrderID, buyer person.
 	return plumbing.Of(d.DataClient).PutPerson(ctx, d.Event.EventRef, id.Hold(), blob)
 }
 
-// Seats converts seat names to the indexes of unrefunded seats in order o. A numbered seat is named SECTION/ROW/NUMBER.
-// Standing places and add-ons such as parking have no numbers. For those, the name of the section or add-on selects any
-// such unit in the order.
+// Seats converts seat names to the indexes of unrefunded seats in order o. A seat is named in any form that holdfast
+// prints. Standing places and add-ons such as parking have no numbers. For those, the name of the section or add-on
+// selects any such unit in the order.
 func (d Desk) Seats(o *holdfast.Order, names []string) ([]holdfast.SeatIndex, error) {
-	return d.findSeats(names, func(unit holdfast.SeatIndex) bool {
-		return slices.Contains(o.Seats, unit) && !slices.Contains(o.Refunded, unit)
+	return d.findSeats(names, func(unit holdfast.SeatIndex, priceType string) bool {
+		i := slices.Index(o.Seats, unit)
+		return i >= 0 && !slices.Contains(o.Refunded, unit) &&
+			(priceType == "" || priceType == d.Event.Layout.PriceType(o.Prices[i].Type))
 	})
 }
 
-// findSeats returns one seat index for each name. If a name refers to a general-admission section, it picks the first
-// place in that section for which the fits callback returns true.
-func (d Desk) findSeats(names []string, fits func(holdfast.SeatIndex) bool) (units []holdfast.SeatIndex, err error) {
+// findSeats is Layout.PickSeats for the seats of one order.
+func (d Desk) findSeats(names []string, fits func(holdfast.SeatIndex, string) bool) ([]holdfast.SeatIndex, error) {
 	if len(names) > holdfast.UnitsPerHoldMax {
 		return nil, invalid("seat", "%d seats, at most %d", len(names), holdfast.UnitsPerHoldMax)
 	}
-	for _, name := range names {
-		found, err := d.Event.Layout.FindSeat(name)
-		for unit := range holdfast.SeatIndex(d.Event.Spec.Units()) {
-			if err == nil {
-				break
-			}
-			if fits(unit) && !slices.Contains(units, unit) && d.Event.Layout.Label(unit) == name {
-				found, err = unit, nil
-			}
-		}
-		if err != nil && !strings.Contains(name, "/") {
-			return nil, invalid("seat", "%q is neither a seat like 101/A/12, nor a standing section with such a place", name)
-		} else if err != nil {
-			return nil, invalid("seat", "%v", err)
-		}
-		units = append(units, found)
+	units, err := d.Event.Layout.PickSeats(names, fits)
+	if err != nil {
+		return nil, invalid("seat", "%v", err)
 	}
 	return units, nil
 }

@@ -88,7 +88,6 @@ var (
 	// An order, its hold and the command that created the hold share the same hex id; only the prefix differs.
 	orderIDPattern        = regexp.MustCompile(`(?i)\b(?:ord|hold|cmd)_([0-9a-f]{32})\b`)
 	partialOrderIDPattern = regexp.MustCompile(`^(ord_)?[0-9a-f]{6,32}$`)
-	seatLabelToPath       = strings.NewReplacer(", row ", "/", ", seat ", "/")
 )
 
 // namedOrder returns the order that text identifies directly, by a full id or a ticket code.
@@ -124,7 +123,9 @@ func (d Desk) parseQuery(ctx context.Context, text string) (q query, err error) 
 	if lower := strings.ToLower(text); partialOrderIDPattern.MatchString(lower) {
 		q.partialOrderID = lower
 	}
-	q.seats, _ = d.Event.Layout.FindSeats(seatLabelToPath.Replace(text))
+	if q.seats, err = d.Event.Layout.FindSeats(text); errors.Is(err, eventspec.ErrAmbiguous) {
+		return q, invalid("query", "%v", err)
+	}
 	q.buyer, _ = holdfast.ParseBuyerID(text)
 	q.mailHash, _ = holdfast.ParseMailHash(text)
 	if q.promo, err = holdfast.ParsePromoCode(text); err != nil {

@@ -6,7 +6,6 @@ package report
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"iter"
 	"slices"
 	"strings"
@@ -15,7 +14,6 @@ import (
 	"golang.org/x/text/language"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/sales"
 	"github.com/holdfast-db/holdfast/fsm/view"
@@ -201,7 +199,7 @@ func OrderTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 		for _, r := range o.FailedRefunds {
 			failed += r.AmountMinor
 		}
-		row := o.row(e, sales.AmountsOf(&o.Order), o.DisplayState(), len(e.Layout.Tickets(seats)), seatNames(e, seats),
+		row := o.row(e, sales.AmountsOf(&o.Order), o.DisplayState(), len(e.Layout.Tickets(seats)), e.Layout.Labels(seats),
 			strings.Join(tiers, "; "))
 		row = appendMoney(row, e, o.Ledger.Captured, o.Ledger.Refunded-byHand, byHand, o.Ledger.Owed-failed, failed,
 			o.Ledger.ChargedBack)
@@ -213,25 +211,6 @@ func OrderTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 func (o *Order) keptSeats() []holdfast.SeatIndex {
 	refunded := func(s holdfast.SeatIndex) bool { return slices.Contains(o.Refunded, s) }
 	return slices.DeleteFunc(slices.Clone(o.Seats), refunded)
-}
-
-// seatNames lists seats grouped by row: "Stalls, row C, seat 11, 12; 2 × Parking".
-func seatNames(e *view.Event, seats []holdfast.SeatIndex) string {
-	var names []string
-	last, count := eventspec.SeatLocation{}, 0
-	for i, seat := range slices.Sorted(slices.Values(seats)) {
-		at, _ := e.Layout.SeatLocation(seat)
-		switch section := &e.Spec.Sections[at.Section]; {
-		case i == 0 || at.Section != last.Section || at.Row != last.Row:
-			names, count = append(names, e.Layout.Label(seat)), 0
-		case section.General():
-			names[len(names)-1] = fmt.Sprint(count+1, " × ", section.Name)
-		default:
-			names[len(names)-1] += ", " + section.Rows[at.Row].SeatLabel(at.Seat)
-		}
-		last, count = at, count+1
-	}
-	return strings.Join(names, "; ")
 }
 
 // guestsMax limits a guest list, because it is sorted in memory.
@@ -251,7 +230,7 @@ func GuestTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 		if o.SaleKind == holdfast.SoldByInvoice {
 			name = cmp.Or(name, o.Payment)
 		}
-		return [][]any{{name, len(e.Layout.Tickets(seats)), seatNames(e, seats), o.ID.String()}}
+		return [][]any{{name, len(e.Layout.Tickets(seats)), e.Layout.Labels(seats), o.ID.String()}}
 	})
 	sorted := func(yield func([]any, error) bool) {
 		var rows [][]any
