@@ -146,7 +146,7 @@ func testPayments(t *testing.T, w *wire) {
 		t.Errorf("a code cut within a character was sent as %v", err)
 	}
 	seatsOrAll := func(q client.RefundRequest) client.RefundRequest {
-		if q.All {
+		if q.All || !q.ReturnSeats { // without All, this refunds an amount and no ticket
 			q.Seats = nil
 		}
 		return q
@@ -156,7 +156,8 @@ func testPayments(t *testing.T, w *wire) {
 	}, func(q client.RefundRequest) command.Command {
 		q = seatsOrAll(q)
 		return &command.Refund{Header: head(q.CommandID, q.Event), Order: q.Order, Reason: q.Reason,
-			ReturnSeats: q.ReturnSeats, Seats: q.Seats, ManualReference: q.ManualReference}
+			ReturnSeats: q.ReturnSeats, Seats: q.Seats, ManualReference: q.ManualReference, Amount: q.Amount,
+			NoTickets: !q.All && len(q.Seats) == 0}
 	}, func(_ client.RefundRequest, d decided) client.Refunded {
 		return client.Refunded{State: d.Result.OrderState, Effect: d.Result.Effect, LogPosition: d.LogPosition}
 	})

@@ -189,6 +189,23 @@ func (p *shop) sale() {
 	}, func(o holdfast.Order) holdfast.LogPosition { return o.LogPosition }, func(at holdfast.LogPosition) holdfast.Order {
 		return readAt(p.event, machine(p, order), at)
 	})
+	same(p, func(o ...client.ReadOption) (holdfast.Order, error) {
+		return c.OrderByCode(ctx, p.event, machine(p, order).Code, o...)
+	}, func(o holdfast.Order) holdfast.LogPosition { return o.LogPosition }, func(at holdfast.LogPosition) holdfast.Order {
+		return readAt(p.event, machine(p, order), at)
+	})
+	if _, err := c.OrderByCode(ctx, p.event, 1); !errors.Is(err, holdfast.NotFound) {
+		p.Errorf("an unused order code reads %v", err)
+	}
+	goodwill := client.RefundRequest{Event: p.event, Order: sold[0].ID.Order(), Reason: holdfast.RefundOrganizer,
+		Amount: holdfast.Money{AmountMinor: 7, Currency: sold[0].Amount.Currency}}
+	if v, err := c.PreviewRefund(ctx, goodwill); err != nil || v.Entry.Amounts().Total() != -7 || len(v.Tickets) > 0 {
+		p.Errorf("the preview of goodwill is %+v, %v", v, err)
+	}
+	goodwill.Amount.AmountMinor = 1 << 40
+	if v, err := c.PreviewRefund(ctx, goodwill); err != nil || v.Refused != holdfast.RefundTooLarge {
+		p.Errorf("the preview of too large a refund is %+v, %v", v, err)
+	}
 	if found, err := collect(c.OrdersWithCode(ctx, p.event, holdfast.AccessCode{99}), 9); err != nil || len(found) > 0 {
 		p.Errorf("orders with an unused code: %v, %v", found, err)
 	}
@@ -250,7 +267,7 @@ func (p *shop) money(hold holdfast.HoldID, promo holdfast.PromoCode) {
 		func(at holdfast.LogPosition) holdfast.Quote {
 			v := machine(p, func(m *fsm.Machine) holdfast.Quote { v, _ := m.Quote(p.event.ID, hold, promo); return v })
 			q := holdfast.Quote{ClusterIdentity: who, LineItems: v.LineItems, Total: v.Total, Attempt: 1, Mode: v.Mode, CaptureMethod: v.CaptureMethod,
-				Account: v.Account, LogPosition: at}
+				Tickets: v.Tickets, OrderFee: v.OrderFee, Account: v.Account, LogPosition: at}
 			if suspended {
 				q.Refused = holdfast.PaymentsPaused
 			}

@@ -34,6 +34,9 @@ func testReads(t *testing.T, w *wire) {
 			request, answer := reflect.New(read.Request), reflect.New(read.Answer)
 			f.fill(request.Elem())
 			f.fill(answer.Elem())
+			if q, ok := request.Interface().(*query.RefundRequest); ok && q.NoTickets {
+				q.Seats, q.ReturnSeats = nil, false // they exclude each other
+			}
 			most = max(most, f.bools)
 			w.seen.note(answer)
 
