@@ -90,7 +90,7 @@ func (s *shard) figures() sales.Figures {
 	}
 	view := s.m.StateView()
 	defer view.Release()
-	// In these figures a day lasts a second.
+	// In these figures a day lasts a second, so each log entry of a test has a day of its own.
 	return view.Sales(theEvent, layout, func(ms int64) string { return fmt.Sprintf("%012d", ms/1000) }).Figures
 }
 
@@ -121,10 +121,12 @@ func TestRefundOfOneTicketIsWhatItCost(t *testing.T) {
 	equal(t, "parking is an extra", o.Tickets[2].Extra, true)
 	equal(t, "remaining", o.RemainingMinor, 6300)
 
-	// The child's seat is sold again, and the adult moves there. The old ticket for that seat is not affected.
+	// The adult moves to the child's former seat. The old ticket for that seat is not affected.
 	s.must(holdfast.SeatNotInOrder, ofSeats(order, 10))
+	s.must(holdfast.SeatNotInOrder, &command.Refund{Order: order, Reason: child.Reason, Seats: child.Seats, ReturnSeats: true})
 	s.must(holdfast.OK, moveSeat(order, 0, 10))
-	s.mustRefund(6300, ofSeats(order, 10))
+	s.mustRefund(6300, &command.Refund{Order: order, Seats: child.Seats, ReturnSeats: true})
+	equal(t, "the tier of the adult's ticket", s.figures().Tiers[0], sales.Group{Name: "gold", Sold: 1, Refunded: 1})
 	equal(t, "the child's ticket", s.orderOf(order).Tickets[1], o.Tickets[1])
 }
 
@@ -132,7 +134,6 @@ func TestKeptFeesKeepTheirTaxAndCanBeRefundedLater(t *testing.T) {
 	s := newTaxedSale(t)
 	s.compareWithRestored()
 	order := s.paidOrder("pi", 0, 10)
-	s.wait(1000)
 	s.mustRefund(3600, ofSeats(order, 10))
 	f := s.figures()
 	equal(t, "total", f.Total,
@@ -155,6 +156,46 @@ func TestKeptFeesKeepTheirTaxAndCanBeRefundedLater(t *testing.T) {
 		"refund 6000, #1 -7200/-1200, order_fee -600/-100, kept_fees 1800/300",
 		"refund 1000, kept_fees -1000/-167",
 		"refund 800, kept_fees -800/-133")
+}
+
+// Each small refund rounds its tax, and the last one makes up for that.
+func TestKeptFeesGiveBackExactlyTheirTax(t *testing.T) {
+	for _, c := range []struct{ refunds, taxes []int64 }{
+		{[]int64{2, 2, 2, 1194}, []int64{0, 0, 0, 200}},
+		{[]int64{3, 3, 3, 1190, 1}, []int64{1, 1, 1, 197, 0}},
+	} {
+		s := newTaxedSale(t)
+		order := s.paidOrder("pi", 0, 10)
+		s.mustRefund(3600, ofSeats(order, 10))
+		for i, minor := range c.refunds {
+			s.mustRefund(minor, goodwill(order, minor))
+			equal(t, fmt.Sprint("tax in refund ", i, " of ", c.refunds), s.orderOf(order).Entries[i+2].Amounts().Tax(), -c.taxes[i])
+		}
+	}
+}
+
+func TestFreeTicketsAndPriceTypesAreInTheLedger(t *testing.T) {
+	s := newTaxedSale(t, func(spec *eventspec.Spec) {
+		spec.PaymentRules.TaxIncluded = true
+		spec.Prices.Types = []eventspec.PriceType{{Name: "adult"}, {Name: "baby", TierMinor: []int64{0, 0, 0}}}
+	})
+	r := s.hold(1, 0, 1, 2)
+	s.must(holdfast.OK, &command.SetPriceTypes{Buyer: buyerNo(1), Hold: r.Hold, Seats: []command.SeatPriceType{{Seat: 1, Type: 1}}})
+	r.Amount = eur(12500)
+	s.must(holdfast.OK, begin(r, 1))
+	order := s.must(holdfast.OK, paidBy(r, 1, "pi")).Hold.Order()
+	s.finishEffects()
+	equal(t, "price type", s.orderOf(order).Tickets[1].Type, 1)
+	s.mustRefund(0, ofSeats(order, 1))
+	s.mustRefund(5000, ofSeats(order, 0))
+	equalAll(t, "tickets of the refund effect", s.m.Effects(1, 1)[0].Tickets, 1)
+	s.mustRefund(5000, ofSeats(order))
+	s.must(holdfast.OK, ofSeats(order))
+	s.mustHaveLedger(order, "sale 12500, #1 6000/1000, #2 0/0, #3 6000/1000, order_fee 500/83", "refund 0, #2 0/0",
+		"refund 5000, #1 -6000/-1000, kept_fees 1000/167",
+		"refund 5000, #3 -6000/-1000, order_fee -500/-83, kept_fees 1500/250")
+	hold, _ := s.m.Hold(r.Hold)
+	equal(t, "fee of a hold whose order is refunded", hold.OrderFee, holdfast.Amounts{})
 }
 
 func TestCreditCapsOnlyWhatTheOrderCannotPay(t *testing.T) {
@@ -206,7 +247,10 @@ func TestDisputesAndFailuresAreInTheLedger(t *testing.T) {
 	order := s.paidOrder("pi", 0, 10)
 	s.mustRefund(3600, ofSeats(order, 10))
 	refund := s.m.Effects(1, 1)[0].ID
-	s.must(holdfast.OK, &command.AckEffect{Effect: refund, Result: holdfast.EffectFailed, Amount: eur(0)})
+	for range 2 { // the second report adds nothing
+		s.must(holdfast.OK, &command.AckEffect{Effect: refund, Result: holdfast.EffectFailed, Amount: eur(0)})
+	}
+	equal(t, "days on which the revenue changed", len(s.figures().Days), 2)
 	s.must(holdfast.OK, &command.RetryEffect{Effect: refund})
 	s.finishEffects()
 	s.must(holdfast.OK, &command.ReportRefunds{Payment: "pi", RecordedMinor: 3600, Refunded: eur(3000)})
@@ -226,7 +270,9 @@ func TestFailedCaptureIsReversedAndPaidAgain(t *testing.T) {
 	s.mustRefund(3600, ofSeats(order, 10))
 	s.must(holdfast.OK, &command.FailPayment{Hold: order.Hold(), Attempt: 1, Payment: "pi"})
 	equal(t, "total while unpaid", s.figures().Total, sales.Group{Sold: 1, Refunded: 1, OffSale: 1, Unpaid: 2})
+	equal(t, "status", s.orderOf(order).Tickets[0].Status, holdfast.TicketUnpaid)
 	s.must(holdfast.OrderNotPaid, goodwill(order, 1))
+	s.must(holdfast.OrderNotPaid, &command.Refund{Order: order, Reason: holdfast.RefundBuyer, ManualReference: "cash"})
 	s.must(holdfast.OK, ofSeats(order, 11))
 
 	quote, _ := s.m.Quote(theEvent, order.Hold(), holdfast.PromoCode{})
@@ -319,6 +365,18 @@ func TestMessagesSayWhichTicketsWereRefunded(t *testing.T) {
 	want("receipt [3] 5400, notify [3] 5400")
 }
 
+func TestRefundThatAChargebackPaysOnlyInPartKeepsItsTickets(t *testing.T) {
+	s := newCheckout(t)
+	order := s.paidOrder("pi", 0, 10)
+	s.must(holdfast.OK, ofSeats(order, 0))
+	s.must(holdfast.OK, ofSeats(order, 10))
+	// The chargeback pays for the second refund, which was not sent yet, and for 10.00 of the first.
+	s.must(holdfast.OK, &command.Dispute{Payment: "pi", State: holdfast.DisputeLost, Amount: eur(4000)})
+	s.must(holdfast.OK, &command.AckEffect{Effect: s.m.Effects(1, 1)[0].ID, Result: holdfast.EffectFailed, Amount: eur(0)})
+	rest := s.m.Effects(1, 1)[0]
+	equal(t, "the new refund", fmt.Sprint(rest.Tickets, rest.Amount.AmountMinor), "[1] 4000")
+}
+
 func TestInvoicedOrdersHaveALedgerToo(t *testing.T) {
 	s := newTaxedSale(t)
 	r := s.hold(1, 0, 10)
@@ -336,6 +394,11 @@ func TestInvoicedOrdersHaveALedgerToo(t *testing.T) {
 	byHand.ManualReference = "cash"
 	s.mustRefund(1200, byHand)
 	equal(t, "owed", s.orderOf(order).Ledger.Owed, 7800)
+	s.must(holdfast.OK, &command.MailOrder{Order: order, MailHash: holdfast.MailHash{1}})
+	s.finishEffects()
+	s.must(holdfast.OK, &command.Refund{Order: order, Reason: holdfast.RefundOrganizer, ManualReference: "cash"})
+	mail := s.m.Effects(1, 1)[0]
+	equal(t, "the mail is about", fmt.Sprint(mail.Tickets, mail.Amount.AmountMinor), "[1] 7800")
 }
 
 // fillLedger refunds single minor units until the order's ledger is full.
@@ -356,12 +419,20 @@ func TestAFullLedgerStillTakesTicketsAndChargebacks(t *testing.T) {
 	s.finishEffects()
 	s.must(holdfast.LedgerFull, goodwill(order, 1))
 	s.must(holdfast.LedgerFull, &command.ReportRefunds{Payment: "pi", RecordedMinor: 255, Refunded: eur(256)})
-	s.mustRefund(3600, ofSeats(order, 10))
+	s.must(holdfast.OK, &command.ReportRefunds{Payment: "pi", RecordedMinor: 255, Refunded: eur(254)})
+	rest := ofSeats(order) // only kept fees are left afterwards
+	rest.Amount = eur(3600)
+	s.mustRefund(3600, rest)
 	for _, state := range []holdfast.DisputeState{holdfast.DisputeOpened, holdfast.DisputeLost} {
 		s.must(holdfast.OK, &command.Dispute{Payment: "pi", State: state, Amount: eur(100)})
 	}
 	o, _ := s.restoredCopy().Order(order)
 	equal(t, "entries", len(o.Entries), holdfast.LedgerEntriesMax+2)
+
+	order = s.paidOrder("pi_2", 1)
+	s.fillLedger(order)
+	s.must(holdfast.OK, &command.Dispute{Payment: "pi_2", State: holdfast.DisputeLost, Amount: eur(100)})
+	equal(t, "entries after a chargeback as credit", len(s.orderOf(order).Entries), holdfast.LedgerEntriesMax+1)
 }
 
 func TestOrderCodesAreUniqueInTheirEvent(t *testing.T) {
