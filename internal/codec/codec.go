@@ -11,18 +11,22 @@ import (
 	"github.com/fxamacker/cbor/v2"
 )
 
-// elementsMax bounds a list or a map. Callers limit the size of the input, and every element takes at least one byte.
-const elementsMax = 1 << 24
+const (
+	// listMax bounds a list or a map that a node receives or stores. The longest are an event's rows and spans.
+	listMax = 1 << 16
+	// answerListMax bounds a list or a map in an answer, which comes from a node that the client trusts.
+	answerListMax = 1 << 24
+)
 
 var (
 	encoder = must(cbor.CoreDetEncOptions().EncMode())
 	answers = must(cbor.EncOptions{Time: cbor.TimeRFC3339Nano}.EncMode())
-	strict  = must(decodeOptions(cbor.ExtraDecErrorUnknownField).DecMode())
-	rawText = must(withRawText(decodeOptions(cbor.ExtraDecErrorUnknownField)).DecMode())
-	lenient = must(decodeOptions(cbor.ExtraDecErrorNone).DecMode())
+	strict  = must(decodeOptions(listMax, cbor.ExtraDecErrorUnknownField).DecMode())
+	rawText = must(withRawText(decodeOptions(listMax, cbor.ExtraDecErrorUnknownField)).DecMode())
+	lenient = must(decodeOptions(answerListMax, cbor.ExtraDecErrorNone).DecMode())
 )
 
-func decodeOptions(extra cbor.ExtraDecErrorCond) cbor.DecOptions {
+func decodeOptions(elementsMax int, extra cbor.ExtraDecErrorCond) cbor.DecOptions {
 	return cbor.DecOptions{MaxArrayElements: elementsMax, MaxMapPairs: elementsMax, DupMapKey: cbor.DupMapKeyEnforcedAPF,
 		IndefLength: cbor.IndefLengthForbidden, TagsMd: cbor.TagsForbidden, ExtraReturnErrors: extra}
 }
@@ -43,12 +47,19 @@ func must[T any](v T, err error) T {
 func Append(b []byte, v any) []byte { return append(b, must(encoder.Marshal(v))...) }
 
 // Decode decodes all of b into the value that v points to, which must be a zero value. An unknown field is an error.
-// Use it for what a node receives or stores.
-func Decode(b []byte, v any) error { return strict.Unmarshal(b, v) }
+// Use it for what a node receives or stores. It also refuses input with too many list elements: see checkElements.
+func Decode(b []byte, v any) error { return decode(strict, b, v) }
 
 // DecodeRawText is like Decode, but accepts strings that are not UTF-8, as Append does. The caller checks the strings
 // itself, and so can name the field in its error.
-func DecodeRawText(b []byte, v any) error { return rawText.Unmarshal(b, v) }
+func DecodeRawText(b []byte, v any) error { return decode(rawText, b, v) }
+
+func decode(mode cbor.DecMode, b []byte, v any) error {
+	if err := checkElements(b); err != nil {
+		return err
+	}
+	return mode.Unmarshal(b, v)
+}
 
 // EncodeAnswer returns the encoding of a read's answer. Answers are never stored or hashed, so their bytes need not be
 // deterministic, and they may contain a time.Time of the years 1 to 9999. It panics if v's type cannot be encoded.
