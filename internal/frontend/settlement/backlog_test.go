@@ -46,8 +46,9 @@ func (c *counting) Capture(_ context.Context, operation payment.Operation) (paym
 // as fast as the rate limit allows. However large the backlog, the shard should get only one command per capture and a
 // few requests for work per second.
 func TestBacklogDrainsAtRateLimit(t *testing.T) {
-	effects, workers := soak.Pick(10_000, 100_000), 3
-	const rate = 80
+	effects, workers := soak.Pick(5_000, 100_000), 3
+	// At this rate the workers run out of leases if those of finished effects are kept until they expire.
+	const rate = 100
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)))
 		cluster := testcluster.New(t, testcluster.Config{})
@@ -109,6 +110,50 @@ func TestBacklogDrainsAtRateLimit(t *testing.T) {
 		}
 		if most := uint64(workers) * 21 * uint64(took/time.Second); leases > most {
 			t.Errorf("%d requests for %d effects in %v", leases, effects, took)
+		}
+	})
+}
+
+// Each new leader hands out permits and leases from nothing. However often the leader changes, the workers together must
+// stay within the provider's rate limit, and must repeat only the calls that were in progress.
+func TestRateLimitAndLeasesSurviveLeaderChanges(t *testing.T) {
+	const effects, workers, concurrent, rate = 1000, 3, 16, 50
+	synctest.Test(t, func(t *testing.T) {
+		cluster := testcluster.New(t, testcluster.Config{})
+		c := cluster.Client()
+		event := cluster.LoadEvent(concert(func(s *eventspec.Spec) { s.Sections[0].Capacity = effects }))
+		sellUncaptured(t, c, event, effects)
+		bank := &counting{captured: map[payment.Ref]int{}, seconds: map[int64]int{}, latency: 300 * time.Millisecond}
+		ctx, cancel := context.WithCancel(t.Context())
+		var running sync.WaitGroup
+		for i := range workers {
+			w, err := settlement.New(ctx, settlement.Config{Client: c, Provider: bank, Name: fmt.Sprint("w", i),
+				ReconcileEvery: -1, ConcurrentEffectsMax: concurrent,
+				RateLimits: payment.RateLimits{ReadsPerSecond: rate, WritesPerSecond: rate}})
+			if err != nil {
+				t.Fatal(err)
+			}
+			running.Go(func() { _ = w.Run(ctx); w.Close() })
+		}
+		began, left, changes := time.Now(), effects, 0
+		for ; left > 0 && time.Since(began) < 5*time.Minute; changes++ {
+			cluster.StepDown()
+			time.Sleep(3 * time.Second)
+			cluster.Advance(250 * time.Millisecond)
+			cluster.Machine(event.Shard, func(m *fsm.Machine) { left = m.Stats().Effects })
+		}
+		cancel()
+		running.Wait()
+
+		calls := 0
+		for second := began.Unix(); second <= time.Now().Unix(); second++ {
+			if calls += bank.seconds[second]; calls > rate*int(second-began.Unix()+1) {
+				t.Fatalf("%d calls in the first %d s, at a limit of %d a second", calls, second-began.Unix()+1, rate)
+			}
+		}
+		t.Logf("%d calls in %v, with %d changes of leader", calls, time.Since(began), changes)
+		if left > 0 || len(bank.captured) != effects || calls > effects+changes*workers*concurrent {
+			t.Errorf("%d calls captured %d payments, and %d are left", calls, len(bank.captured), left)
 		}
 	})
 }

@@ -106,6 +106,9 @@ func TestCrashAfterEveryStep(t *testing.T) {
 		w.await("everything is settled", 45*time.Minute, w.quiet)
 		w.onStep(nil)
 		w.settled(time.Minute)
+		if first := w.bank.Payments()[0]; first.RefundedMinor != 2*5000 || first.CapturedMinor != 2*(5000+feeMinor) {
+			t.Errorf("the fees of a buyer's refund were not kept: %+v", first)
+		}
 	})
 	for _, step := range []string{"begin check_status", "begin capture", "begin void", "begin refund", "after capture", "after void", "after refund", "after fetch",
 		"after sell", "after fail", "after unmatched", "before ack done", "after ack done", "after ack failed", "after ack retry"} {
@@ -173,13 +176,13 @@ func (w *world) everyEnding() {
 	w.pay(twice, "pm_card_visa")
 	time.Sleep(20 * time.Second)
 	if w.order(paid).State == holdfast.OrderPaid {
-		w.refund(paid)
+		w.refund(paid, holdfast.RefundBuyer)
 	}
 }
 
-func (w *world) refund(b begun) {
+func (w *world) refund(b begun, reason holdfast.RefundReason) {
 	w.t.Helper()
-	if err := w.refundAll(b, holdfast.RefundOrganizer); !errors.As(err, new(*holdfast.Refusal)) {
+	if err := w.refundAll(b, reason); !errors.As(err, new(*holdfast.Refusal)) {
 		w.must(err)
 	}
 }
@@ -284,7 +287,7 @@ func (w *world) buyer(p plan) {
 	}
 	if p.refunds {
 		time.Sleep(30 * time.Second)
-		w.refund(b)
+		w.refund(b, []holdfast.RefundReason{holdfast.RefundOrganizer, holdfast.RefundBuyer}[p.buyer%2])
 	}
 }
 

@@ -115,11 +115,11 @@ func TestFindPaymentWithoutReference(t *testing.T) {
 				p, err := w.provider.Create(t.Context(), payment.CreateRequest{Key: key, Amount: b.quote.Total, CaptureMethod: manual, FirstSentAt: time.Now()})
 				w.must(err)
 				if late > 0 {
-					w.halt() // stop the worker, so that the payment stays unprocessed during the sleep below
+					w.halt() // stop the worker, so that the payment stays unprocessed during the leap below
 				}
 				w.pay(begun{paying: p}, "pm_card_visa")
-				time.Sleep(late)
 				if late > 0 {
+					w.leap(late)
 					w.start()
 				}
 				w.settled(20 * time.Minute)
@@ -196,7 +196,7 @@ func TestReconcileFindsEveryDifference(t *testing.T) {
 		"dispute_differs":      func(w *world) { act(w, paid(w), sandbox.ActDispute, sandbox.ActArguments{}) },
 		"refund_missing": func(w *world) {
 			b := paid(w)
-			w.refund(b)
+			w.refund(b, holdfast.RefundOrganizer)
 			w.await("the refund is booked", time.Minute, func() bool { return w.order(b).Ledger.Refunded > 0 })
 			act(w, b, sandbox.ActFailRefunds, sandbox.ActArguments{})
 		},

@@ -183,7 +183,7 @@ func TestRefunds(t *testing.T) {
 func TestFailedRefundIsDeadLettered(t *testing.T) {
 	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
 		b := w.buy(1, "pm_sandbox_refundPendingFail")
-		w.must(w.refundAll(b, holdfast.RefundBuyer))
+		w.must(w.refundAll(b, holdfast.RefundOrganizer))
 		var deadLettered holdfast.Effect
 		w.await("the refund is dead-lettered", 10*time.Minute, func() bool {
 			for e, err := range plumbing.Of(w.client).ShardEffects(w.ctx, w.event.Shard) {

@@ -61,7 +61,7 @@ func inWorld(t *testing.T, cfg sandbox.Config, test func(t *testing.T, w *world)
 		w.client = w.cluster.Client()
 		w.openBank(cfg)
 		defer w.bank.Close()
-		w.event, w.capacity = w.cluster.LoadEvent(concert(func(*eventspec.Spec) {})), 40
+		w.event, w.capacity = w.cluster.LoadEvent(concert(func(s *eventspec.Spec) { s.PaymentRules.KeepFees = true })), 40
 		ticking, done := context.WithCancel(context.Background())
 		var ticker sync.WaitGroup
 		ticker.Go(func() { w.tick(ticking) })
@@ -73,11 +73,14 @@ func inWorld(t *testing.T, cfg sandbox.Config, test func(t *testing.T, w *world)
 	})
 }
 
+// feeMinor is the fee of each ticket. The organizer keeps it if the buyer asks for a refund.
+const feeMinor = 150
+
 func concert(change func(*eventspec.Spec)) eventspec.Spec {
 	spec := eventspec.Spec{Name: "concert", Currency: "eur", Tiers: []eventspec.Tier{{Name: "one", PriceMinor: 5000}},
 		Sections:  []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Capacity: 40}},
 		HoldRules: eventspec.HoldRules{HoldTTLMs: 120_000, PayWindowMs: 180_000, SkipCoolDown: true, ManyOpenHolds: true},
-		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_sandbox", FeePerUnitMinor: 150, TaxBps: 1900, TaxIncluded: true, MinimumTotalMinor: 50,
+		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_sandbox", FeePerUnitMinor: feeMinor, TaxBps: 1900, TaxIncluded: true, MinimumTotalMinor: 50,
 			PayAgainMs: 600_000, AutoCaptureWindowMs: 180_000}}
 	change(&spec)
 	return spec
@@ -348,7 +351,9 @@ func (w *world) quiet() bool {
 	quiet := false
 	w.cluster.Machine(w.event.Shard, func(m *fsm.Machine) {
 		s := m.Stats()
-		quiet = s.Holds == 0 && s.Effects == 0
+		if quiet = s.Holds == 0 && s.Effects == 0; !quiet {
+			return
+		}
 		view := m.StateView()
 		defer view.Release()
 		for o := range view.Orders(w.event.ID) {
@@ -385,6 +390,11 @@ func (w *world) moneyEqualsSeats() {
 		w.must(err)
 		if o.State == holdfast.OrderPaid {
 			paid[o.ID.Hold()] = o.Amount.AmountMinor - o.Ledger.Refunded
+		}
+		if kept := o.Ledger.RetainedFees; o.State == holdfast.OrderRefunded && kept != 0 {
+			if paid[o.ID.Hold()] = kept; kept != feeMinor*int64(len(o.Tickets)) {
+				w.t.Errorf("fees of %d were kept of the %d tickets of %s", kept, len(o.Tickets), o.ID)
+			}
 		}
 		if o.State != holdfast.OrderCancelled && o.State != holdfast.OrderRefunded {
 			sold += len(o.Seats) - len(o.Refunded)
