@@ -39,6 +39,17 @@ func TestDamagedUploadIsNoBackup(t *testing.T) {
 	}
 }
 
+func TestBackupOfAnotherFormatIsRefused(t *testing.T) {
+	from, err := backup.Open(t.TempDir())
+	must(t, err)
+	must(t, from.Put(t.Context(), "backups/old/manifest.json", strings.NewReader(`{"format": 1, "name": "old"}`)))
+	_, err = backup.Find(t.Context(), from, "old", time.Time{})
+	const want = "backups/old/manifest.json has format 1, but this build reads only format"
+	if !errors.Is(err, holdfast.Invalid) || !strings.Contains(err.Error(), want) {
+		t.Errorf("got %v, want %q", err, want)
+	}
+}
+
 // syncArchives downloads the shard's archive from every member, which makes each of them write it to disk.
 func (s server) syncArchives(t testing.TB, shard holdfast.ShardID) {
 	at, err := admin.Of(s.Client).HashState(t.Context(), shard)
