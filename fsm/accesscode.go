@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"cmp"
 	"iter"
 	"slices"
 
@@ -21,19 +20,24 @@ import (
 // putCodes creates, changes or revokes a batch of access codes atomically.
 func (m *Machine) putCodes(c *command.PutCodes) holdfast.Outcome {
 	e := m.event(c.Event)
-	switch {
-	case e == nil:
+	if e == nil {
 		return holdfast.EventUnknown
+	}
+	exists := func(code holdfast.AccessCode) bool { return m.state.accessCodes.Find(e.index, code) != 0 }
+	changesTerms := slices.ContainsFunc(c.Codes, exists)
+	switch {
 	case c.Revoked && !m.state.accessCodes.Revoke(e.index, c.Codes):
 		return holdfast.CodeInvalid
 	case c.Revoked:
-		return holdfast.OK
 	case int(c.Phase) > len(e.spec.Phases) || int(c.Allocation) > len(e.spec.Allocations) || int(c.PriceType) >= e.priceTypeCount,
 		c.PriceType > 0 && e.spec.Prices.Types[c.PriceType].Removed,
 		slices.ContainsFunc(c.Seats, func(u holdfast.SeatIndex) bool { return int(u) >= e.units.Len() }):
 		return holdfast.SelectionInvalid
 	case !m.state.accessCodes.Put(e.index, c.CodeTerms, c.Codes):
 		return holdfast.CodesFull
+	}
+	if changesTerms {
+		e.changeTerms()
 	}
 	return holdfast.OK
 }
@@ -95,13 +99,13 @@ func (m *Machine) allocationFor(e *event, allocation holdfast.AllocationIndex, c
 
 func compareCodes(a, b holdfast.AccessCode) int { return slices.Compare(a[:], b[:]) }
 
-// limitToAccessCodeSeats applies an access code that is valid only for certain seats. Seats that the buyer chose must
-// be among them; a request for any n seats gets the first free ones. It returns false if the request cannot be met.
-func (m *Machine) limitToAccessCodeSeats(e *event, codeSlot uint32, request *seating.Request) bool {
-	if codeSlot == 0 || len(m.state.accessCodes.At(codeSlot).Seats) == 0 || seating.SelectedTickets(request.Selections) == 0 {
+// chooseCodeSeats applies an access code that is valid only for certain seats: a request for any n seats gets the first
+// free ones among them. It returns false if there are too few.
+func (m *Machine) chooseCodeSeats(e *event, codeSlot uint32, request *seating.Request) bool {
+	allowed, toPick := m.state.accessCodes.At(codeSlot).Seats, 0
+	if len(allowed) == 0 || seating.SelectedTickets(request.Selections) == 0 {
 		return true
 	}
-	allowed, toPick := m.state.accessCodes.At(codeSlot).Seats, 0
 	var seats []holdfast.SeatIndex
 	var extras []command.SeatSelection
 	for i := range request.Selections {
@@ -114,11 +118,6 @@ func (m *Machine) limitToAccessCodeSeats(e *event, codeSlot uint32, request *sea
 			toPick += int(selection.Count)
 		}
 	}
-	for _, u := range seats {
-		if !slices.Contains(allowed, u) {
-			return false
-		}
-	}
 	for _, u := range allowed {
 		if free := e.units.State(u) == holdfast.Free || slices.Contains(request.CurrentUnits, u); toPick > 0 && free && !slices.Contains(seats, u) {
 			seats, toPick = append(seats, u), toPick-1
@@ -128,44 +127,43 @@ func (m *Machine) limitToAccessCodeSeats(e *event, codeSlot uint32, request *sea
 	return toPick == 0
 }
 
+// codeAllowsSeat reports whether a buyer with the access code may hold a seat. requested is the allocation that the
+// command names.
+func (m *Machine) codeAllowsSeat(e *event, codeSlot uint32, requested holdfast.AllocationIndex,
+	seat holdfast.SeatIndex) bool {
+	if only := m.state.accessCodes.At(codeSlot).Seats; len(only) > 0 && !slices.Contains(only, seat) {
+		return false
+	}
+	// Asking for accessible seats adds those, but no ordinary seats beyond the code's own.
+	if e.isAccessible(requested) && e.units.Access(seat) == eventspec.OrdinarySeat {
+		requested = holdfast.Public
+	}
+	return e.units.MayTake(m.allocationFor(e, requested, codeSlot), seat)
+}
+
 // needsCode reports whether a price type is only for holders of an access code.
 func (e *event) needsCode(t holdfast.PriceTypeIndex) bool {
 	return t != 0 && e.spec.Prices.Types[t].NeedsCode
 }
 
-// codePriceType returns the price type that an access code unlocks, such as a members' price. It returns 0 if the code
-// unlocks none, or if there is no code (codeSlot is 0).
-func (m *Machine) codePriceType(codeSlot uint32) holdfast.PriceTypeIndex {
-	if codeSlot == 0 {
+// codePriceType returns the price type that an access code gives to a seat, such as a members' price. It returns 0 if
+// there is no code (codeSlot is 0), if the code is not valid now, or if it is for other seats or another allocation.
+func (m *Machine) codePriceType(e *event, codeSlot uint32, seat holdfast.SeatIndex) holdfast.PriceTypeIndex {
+	if codeSlot == 0 || !m.codeIsValid(e, codeSlot) {
 		return 0
 	}
-	return m.state.accessCodes.At(codeSlot).PriceType
+	code := m.state.accessCodes.At(codeSlot)
+	if len(code.Seats) > 0 && !slices.Contains(code.Seats, seat) ||
+		code.Allocation != holdfast.Public && code.Allocation != e.units.SpecAllocation(seat) {
+		return 0
+	}
+	return code.PriceType
 }
 
-// applyCodePriceType gives the picked seats the price type that the hold's access code unlocks, such as a members'
-// price. It changes only seats with the default type, up to the type's per-order limit.
-//
-// codeSlot and oldCodeSlot identify the hold's new and previous code. If they are equal, only newly added seats change.
-// Otherwise the price type unlocked by the previous code is removed first.
-func (m *Machine) applyCodePriceType(e *event, codeSlot, oldCodeSlot uint32) {
-	if codeSlot == 0 || e.priceTypeCount == 1 {
-		return
-	}
-	priceType := m.codePriceType(codeSlot)
-	left := cmp.Or(int(e.spec.Prices.Types[priceType].PerOrderMax), holdfast.UnitsPerHoldMax)
-	for _, unit := range m.picker.Units {
-		if current := e.units.PriceType(unit); current == priceType {
-			left--
-		} else if codeSlot != oldCodeSlot && e.needsCode(current) {
-			e.units.SetPriceType(unit, 0)
-		}
-	}
-	for _, unit := range m.picker.Units {
-		if left > 0 && e.units.PriceType(unit) == 0 && !e.units.IsExtra(unit) && (codeSlot != oldCodeSlot || e.units.Owner(unit) == 0) {
-			e.units.SetPriceType(unit, priceType)
-			left--
-		}
-	}
+// codeIsValid reports whether an access code is not revoked and belongs to the current phase. It may be used up.
+func (m *Machine) codeIsValid(e *event, codeSlot uint32) bool {
+	code := m.state.accessCodes.At(codeSlot)
+	return codeOutcome(&code, e.phaseIndex) != holdfast.CodeInvalid
 }
 
 // accessCodeOf returns the slot in state.accessCodes of the hold's access code, or 0 if it has none.
@@ -176,12 +174,15 @@ func (m *Machine) accessCodeOf(holdSlot uint32) uint32 {
 	return m.state.accessCodes.UsedBy(m.state.holds.At(holdSlot).ID)
 }
 
-// useAccessCode records that a hold uses an access code. If the hold used another code before, it no longer counts
-// towards that code's usage limit.
+// useAccessCode records that a hold uses an access code, or none if codeSlot is 0. If the hold used another code
+// before, it no longer counts towards that code's usage limit.
 func (m *Machine) useAccessCode(codeSlot, holdSlot uint32) {
 	h := m.state.holds.Edit(holdSlot)
-	h.UsesCode = true
-	m.state.accessCodes.Use(codeSlot, h.ID)
+	if h.UsesCode = codeSlot != 0; h.UsesCode {
+		m.state.accessCodes.Use(codeSlot, h.ID)
+	} else {
+		m.state.accessCodes.Release(h.ID)
+	}
 }
 
 // Code returns one access code of an event.

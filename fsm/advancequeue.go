@@ -192,6 +192,7 @@ func (m *Machine) advanceQueue(c *command.AdvanceQueue) holdfast.Outcome {
 		q.calledUpTo += holdfast.QueuePosition(n)
 		q.admission.recordCall(q.calledUpTo, m.state.clock, rules.CallMs)
 		m.markQueueChanged(e)
+		m.markOffersDue(e)
 	}
 	return holdfast.OK
 }
@@ -216,7 +217,7 @@ func (m *Machine) refillRateCredit(q *queueRecord, rules *eventspec.QueueRules) 
 func (m *Machine) countCallable(e *event, rules *eventspec.QueueRules, requested uint32) uint32 {
 	q := e.queue
 	ceiling, rate := q.activeLimits(rules)
-	public := e.units.ByAllocation()[holdfast.Public]
+	public := e.units.OnSale()
 	free, sessions := public[holdfast.Free], q.entriesByState[holdfast.EntryAdmitted]
 	showUpRate := max(q.admission.showUpRate, averageUnit/16) // call at most 16 visitors for each free place
 	expected := showUpRate.scale(q.recentlyCalled(m.state.clock, rules.CallMs))

@@ -324,6 +324,7 @@ func TestWaitlistBesideAQueue(t *testing.T) {
 	s.must(holdfast.OK, &command.Block{Seats: both, Unblock: true})
 	s.must(holdfast.OK, &command.ClaimOffer{Hold: queued.Offer, Buyer: buyerNo(3)})
 	s.must(holdfast.OK, &command.Release{Hold: queued.Offer, Buyer: buyerNo(3)})
+	s.must(holdfast.OK, &command.AdvanceQueue{Count: 1}) // the late buyer is behind the whole queue
 	visitor, _ := s.m.Visitor(theEvent, buyerNo(2))
 	equalAll(t, "holds of the late buyer", visitor.Holds, late.Offer)
 	s.must(holdfast.OK, &command.BeginPayment{Hold: late.Offer, Buyer: buyerNo(2), Attempt: 1, Amount: eur(10_000)})

@@ -17,6 +17,7 @@ func (m *Machine) Check() []Violation {
 	c.checkPayments()
 	c.checkTickets()
 	c.checkEvents()
+	c.checkEntitlements()
 	c.checkDedupTable()
 	c.checkQueues()
 	for _, wrong := range c.state.accessCodes.Check(func(id holdfast.HoldID) bool {
@@ -53,6 +54,7 @@ const (
 	RulePayment      = "I8 one order a payment"     // a payment reference belongs to one order
 	RuleMoney        = "I8 money equals seats"      // amounts add up, and each order's state matches its payment's
 	RulePrice        = "I13 one price"              // tickets add up to their order, and its ledger to its payment
+	RuleEntitled     = "I14 entitled"               // code, turn, phase and limits allow each ticket and its price
 	RuleOutbox       = "outbox"                     // the outbox has exactly the tasks that the payments need
 	RulePromo        = "promotion uses"             // the uses of promotion codes are counted correctly
 	RuleCodes        = "access code uses"           // each use of an access code is counted and has a hold or order

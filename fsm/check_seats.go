@@ -45,10 +45,6 @@ func (c *checker) checkHolds() {
 func (c *checker) checkHoldUnits(e *event, slot uint32, h *holdRecord) {
 	state, ok := unitStateFor(h.State)
 	c.require(ok && (h.UnitCount > 0 || h.State == holdfast.HoldSold) && h.UnitCount <= holdfast.UnitsPerHoldMax, RuleHold, "%s is in state %d with %d units", h.ID, h.State, h.UnitCount)
-	if int(h.PriceList) >= len(e.priceLists) {
-		c.require(false, RuleHold, "%s has price list %d of %d", h.ID, h.PriceList, len(e.priceLists))
-		return
-	}
 	amount, seen, unit := int64(0), []holdfast.SeatIndex(nil), h.FirstUnit
 	for range h.UnitCount {
 		if int(unit) >= e.units.Len() || slices.Contains(seen, unit) {
@@ -58,7 +54,7 @@ func (c *checker) checkHoldUnits(e *event, slot uint32, h *holdRecord) {
 		seen = append(seen, unit)
 		unitState, holder := e.units.State(unit), e.units.Owner(unit)
 		c.require(unitState == state && holder == slot, RuleOwner, "%s in slot %d is %s, but its unit %d is %s with owner %d", h.ID, slot, h.State, unit, unitState, holder)
-		amount += e.unitPrice(h.PriceList, unit)
+		amount += e.units.Price(unit)
 		unit = e.units.Next(unit)
 	}
 	c.require(unit == NoSeat, RuleOwner, "%s has the extra unit %d after %v", h.ID, unit, seen)
@@ -178,7 +174,7 @@ func (c *checker) checkOrders() {
 	c.require(c.orderByProviderPaymentID.Len() == paid, RuleIndex, "%d paid orders, but %d payments in the index", paid, c.orderByProviderPaymentID.Len())
 }
 
-// checkEvents checks that each event's rules, prices and counters agree with its spec and its holds.
+// checkEvents checks that each event's rules and counters agree with its spec and its holds.
 func (c *checker) checkEvents() {
 	holds, orders := make([]uint32, len(c.state.events)), make([]uint32, len(c.state.events))
 	for _, h := range c.state.holds.All() {
@@ -196,7 +192,6 @@ func (c *checker) checkEvents() {
 		c.require(e.units.Len() == e.spec.Units(), RuleEvent, "%s has %d units, but its description has %d", e.id, e.units.Len(), e.spec.Units())
 		rules, _ := e.spec.RulesIn(e.phaseIndex)
 		c.require(e.rules == rules.WithDefaults() && e.paymentRules.Mode == e.spec.PaymentRules.Mode, RuleEvent, "%s has the wrong rules %v", e.id, e.rules)
-		c.require(int(e.regularPriceList) < len(e.priceLists) && slices.Equal(e.priceLists[e.regularPriceList], e.spec.NormalPrices()), RuleEvent, "%s uses price list %d of %v", e.id, e.regularPriceList, e.priceLists)
 		c.require(e.holdCount == holds[i] && e.orderCount == orders[i], RuleEvent, "%s counts %d holds and %d orders, but there are %d and %d", e.id, e.holdCount, e.orderCount, holds[i], orders[i])
 		c.require(e.saleState <= holdfast.SaleClosed && e.version > 0, RuleEvent, "%s is %s with version %d", e.id, e.saleState, e.version)
 	}

@@ -69,7 +69,6 @@ func TestCheckFindsEveryInjectedFault(t *testing.T) {
 			m.state.orders.Edit(m.state.holds.At(slots[sold]).Order).Kind = 9
 		}},
 		"a hold's total differs from its seat prices": {RuleHold, func(m *Machine, e *event, slots []uint32) { m.state.holds.Edit(slots[open]).Amount++ }},
-		"a hold has an unknown price list":            {RuleHold, func(m *Machine, e *event, slots []uint32) { m.state.holds.Edit(slots[open]).PriceList = 9 }},
 		"a hold has an unknown state":                 {RuleHold, func(m *Machine, e *event, slots []uint32) { m.state.holds.Edit(slots[open]).State = 9 }},
 		"a hold in payment has no attempt":            {RuleHold, func(m *Machine, e *event, slots []uint32) { m.state.holds.Edit(slots[paying]).Attempt = 0 }},
 		"a hold and its buyer belong to different events": {RuleHold, func(m *Machine, e *event, slots []uint32) {
@@ -93,7 +92,6 @@ func TestCheckFindsEveryInjectedFault(t *testing.T) {
 		"a hold's timer has another deadline":                   {RuleWheel, func(m *Machine, e *event, slots []uint32) { m.state.holds.Edit(slots[open]).Deadline++ }},
 		"an order has a timer":                                  {RuleWheel, func(m *Machine, e *event, slots []uint32) { m.holdTimers.Add(slots[sold], m.Clock()+1) }},
 		"an event counts too many holds":                        {RuleEvent, func(m *Machine, e *event, slots []uint32) { e.holdCount++ }},
-		"an event's price list is outdated":                     {RuleEvent, func(m *Machine, e *event, slots []uint32) { e.priceLists[0] = []int64{1, 2, 3} }},
 		"an event applies other rules than its description has": {RuleEvent, func(m *Machine, e *event, slots []uint32) { e.rules.SeatsPerHold++ }},
 		"an event has no version":                               {RuleEvent, func(m *Machine, e *event, slots []uint32) { e.version = 0 }},
 	} {

@@ -168,7 +168,7 @@ func (m *Machine) beginAttempt(e *event, slot uint32, c *command.BeginPayment, q
 	h := *m.state.holds.At(slot)
 	m.abandonAttempt(&h)
 	p := paymentRecord{
-		Hold: h.ID, Buyer: c.Buyer, MailHash: c.MailHash, Quote: quote, Attempt: c.Attempt, Event: e.index, PriceList: h.PriceList, SeatCount: h.UnitCount,
+		Hold: h.ID, Buyer: c.Buyer, MailHash: c.MailHash, Quote: quote, Attempt: c.Attempt, Event: e.index, SeatCount: h.UnitCount,
 		State: holdfast.PaymentBegun, Capture: max(c.Capture, holdfast.CaptureManual),
 	}
 	if h.State != holdfast.HoldSold {

@@ -230,7 +230,7 @@ func TestYourOwnHoldDoesNotBlockYou(t *testing.T) {
 
 func TestWaitlistFollowsQueueOrderAndShowsRank(t *testing.T) {
 	q := newQueue(t, eventspec.QueueRules{OfferMs: 10_000, IdleMs: 3_600_000, SessionMs: 3_600_000}, 6)
-	q.must(holdfast.OK, &command.AdvanceQueue{Count: 1})
+	q.must(holdfast.OK, &command.AdvanceQueue{Count: 4})
 	q.redeem(holdfast.OK, 0)
 	q.must(holdfast.WaitlistNotNeeded, &command.JoinWaitlist{Proof: q.proof(4), Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: 2})
 	q.blockAllBut(1, 2)
@@ -261,12 +261,12 @@ func TestNothingIsOfferedWhenTheSaleIsNotOpen(t *testing.T) {
 	q.redeem(holdfast.OK, 0)
 	q.blockAllBut(1)
 	h := q.must(holdfast.OK, holdBy(queueKey(0), 1))
-	q.must(holdfast.OK, &command.JoinWaitlist{Proof: q.proof(2), Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: 1})
+	q.must(holdfast.OK, &command.JoinWaitlist{Proof: q.proof(1), Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: 1})
 	q.must(holdfast.OK, &command.SetSale{State: holdfast.SalePaused})
 	q.must(holdfast.OK, &command.Release{Buyer: queueKey(0).Buyer(), Hold: h.Hold})
-	equal(t, "while the sale is paused", q.entryView(2).State, holdfast.EntryWaiting)
+	equal(t, "while the sale is paused", q.entryView(1).State, holdfast.EntryWaiting)
 	q.must(holdfast.OK, &command.SetSale{State: holdfast.SaleOpen})
-	equal(t, "when it goes on", q.entryView(2).State, holdfast.EntryOffered)
+	equal(t, "when it goes on", q.entryView(1).State, holdfast.EntryOffered)
 }
 
 func TestFreezingStockCostsTheTurn(t *testing.T) {

@@ -61,7 +61,7 @@ func (m *Machine) createEvent(id holdfast.EventID, expectedVersion uint32, spec 
 	}
 
 	e := &event{
-		id: id, index: uint16(len(m.state.events)), version: 1, spec: spec, priceLists: [][]int64{spec.NormalPrices()},
+		id: id, index: uint16(len(m.state.events)), version: 1, spec: spec, termsVersion: 1,
 	}
 	e.phaseIndex = spec.PhaseAt(m.state.wallMs)
 	e.setRules()
@@ -146,7 +146,7 @@ func (m *Machine) canResetSeats(e *event, next *eventspec.Spec) bool {
 	return !m.hasPayments(e) && (deleted || len(e.spec.RemovedUnits()) == 0)
 }
 
-// resetSeats discards the event's seats and prices, so that they can be rebuilt from a new spec. It returns the new
+// resetSeats discards the event's seats, so that they can be rebuilt from a new spec. It returns the new
 // indexes of the seats that were blocked, so that the caller can block them again.
 func (e *event) resetSeats(next *eventspec.Spec, renumbering *eventspec.Renumbering) (blocked []holdfast.SeatIndex) {
 	for unit := range holdfast.SeatIndex(e.units.Len()) {
@@ -156,7 +156,7 @@ func (e *event) resetSeats(next *eventspec.Spec, renumbering *eventspec.Renumber
 			}
 		}
 	}
-	e.units, e.priceLists = seating.Inventory{}, nil
+	e.units = seating.Inventory{}
 	if next.Status == eventspec.StatusDeleted {
 		e.saleState, blocked = holdfast.SaleClosed, nil
 	}
@@ -203,9 +203,8 @@ func (m *Machine) isCompatibleSpec(e *event, spec *eventspec.Spec, relabel bool)
 // gap in the event's revision numbers, which makes watchers such as frontends reload all seat states.
 func (m *Machine) setSpec(e *event, spec *eventspec.Spec, skipRevisions holdfast.Revision,
 	blocked ...holdfast.SeatIndex) holdfast.Outcome {
-	prices, listIndex, ok := addPriceList(extendPriceLists(e, spec), spec.NormalPrices())
 	block, free, removable := e.units.PlanRemoval(e.spec, spec)
-	if !ok || !removable || e.spec.Status == eventspec.StatusCancelled && spec.Status != eventspec.StatusCancelled {
+	if !removable || e.spec.Status == eventspec.StatusCancelled && spec.Status != eventspec.StatusCancelled {
 		return holdfast.EventConflict
 	}
 
@@ -214,7 +213,7 @@ func (m *Machine) setSpec(e *event, spec *eventspec.Spec, skipRevisions holdfast
 	e.spec = spec
 	m.removeUnusedPicture(old.Details.Picture.Hash)
 	e.setRules()
-	e.priceLists, e.regularPriceList = prices, listIndex
+	e.changeTerms()
 	e.units.SetSpec(spec, spec.AllocationsAt(m.state.wallMs))
 	for _, unit := range append(block, blocked...) {
 		m.transitionUnit(e, unit, holdfast.Free, holdfast.Blocked, 0)

@@ -51,7 +51,7 @@ func TestPutEventCreatesAndUpdates(t *testing.T) {
 	}
 }
 
-func TestPriceListsAreKeptAndLimited(t *testing.T) {
+func TestHeldSeatKeepsItsPriceWhenTheEventChanges(t *testing.T) {
 	s := newShard(t)
 	spec := hall()
 	s.must(holdfast.OK, &command.PutEvent{Spec: spec})
@@ -61,18 +61,12 @@ func TestPriceListsAreKeptAndLimited(t *testing.T) {
 		spec.Tiers[0].PriceMinor = int64(1 + i%2)
 		s.must(holdfast.OK, &command.PutEvent{ExpectedVersion: uint32(1 + i), Spec: spec})
 	}
-	e := s.m.event(theEvent)
-	equal(t, "lists", len(e.priceLists), 3)
-	equal(t, "current list", e.regularPriceList, 1)
 	equal(t, "amount of a new hold", s.hold(2, 2).Amount, eur(1))
 	view, _ := s.m.Hold(old.Hold)
 	equal(t, "amount of the old hold", view.Amount, eur(5000))
-
-	for len(e.priceLists) < priceListsMax {
-		e.priceLists = append(e.priceLists, []int64{int64(len(e.priceLists)), 0, 0})
-	}
-	spec.Tiers[0].PriceMinor = 7777777
-	s.must(holdfast.EventConflict, &command.PutEvent{ExpectedVersion: 4, Spec: spec})
+	swap := &command.Swap{Buyer: buyerNo(1), Hold: old.Hold,
+		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Count: 2, Seats: []holdfast.SeatIndex{0, 1}}}}
+	equal(t, "amount with one more seat", s.must(holdfast.OK, swap).Amount, eur(5001))
 }
 
 func TestEventsPerShardAreLimited(t *testing.T) {

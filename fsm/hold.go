@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -15,8 +16,8 @@ import (
 // general-admission place, or an extra such as parking. Tickets are all units except extras. A slot is the number of a
 // record (hold, buyer, access code) in its table; slot 0 means none.
 //
-// Each command first checks every reason for a refusal, and only then changes the state. m.picker.Pick chooses seats
-// without changing anything, and leaves them in m.picker.Units.
+// Each command first checks every reason for a refusal, and only then changes the state. entitlement.go decides which
+// tickets a hold may have, and at which prices.
 
 // hold reserves all selected seats for the buyer, or none of them. The command's id becomes the id of the new hold.
 func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
@@ -59,31 +60,15 @@ func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 	if outcome := m.checkMayHold(e, buyerSlot, tickets); outcome != holdfast.OK {
 		return outcome
 	}
-	request := seating.Request{Allocation: m.allocationFor(e, c.Allocation, codeSlot), Selections: c.Selections, NoOrphans: e.rules.NoOrphans}
-	if !m.limitToAccessCodeSeats(e, codeSlot, &request) {
-		return holdfast.SeatRestricted
-	}
-	if outcome := m.picker.Pick(&e.units, &request); outcome != holdfast.OK {
+	m.beginPlan(e, buyerSlot, 0, codeSlot, c.Allocation)
+	if outcome := m.planSelections(e, c.Selections); outcome != holdfast.OK {
 		return outcome
 	}
-
-	m.applyCodePriceType(e, codeSlot, 0)
-	priceListIndex := m.priceListForNewHold(e)
-	amount := e.totalPrice(priceListIndex, m.picker.Units)
-	deadline := m.state.clock + clockFromMs(e.rules.HoldTTLMs)
 
 	if buyerSlot == 0 {
 		buyerSlot = m.addBuyer(e, c.Buyer)
 	}
-	slot := m.addHold(holdRecord{
-		ID: id, Deadline: deadline, Amount: amount, Buyer: buyerSlot, Event: e.index, PriceList: priceListIndex,
-		UnitCount: uint8(tickets), State: holdfast.HoldHeld,
-	})
-	m.assignUnits(e, slot, m.picker.Units) // sets Count to the number of units, which includes extras
-	m.state.buyers.Edit(buyerSlot).Tickets += tickets
-	if codeSlot != 0 {
-		m.useAccessCode(codeSlot, slot)
-	}
+	m.addPlannedHold(e, id, buyerSlot, m.state.clock+clockFromMs(e.rules.HoldTTLMs))
 	return holdfast.OK
 }
 
@@ -101,7 +86,7 @@ func (m *Machine) fillHoldResult(c *command.Hold, outcome holdfast.Outcome) {
 }
 
 // swap atomically replaces the seats of an open hold with a new selection, which may include seats that the hold
-// already has. The hold keeps its deadline, its price list and its price types (such as "child").
+// already has. The hold keeps its deadline, and the seats that stay keep their prices.
 func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 	e := m.event(c.Event)
 	if e == nil {
@@ -113,61 +98,55 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 	if m.state.pausedAfterRestore {
 		return holdfast.EventPaused
 	}
-	codeSlot := uint32(0)
-	if c.Code != (holdfast.AccessCode{}) {
-		var outcome holdfast.Outcome
-		if codeSlot, outcome = m.checkAccess(e, c.Allocation, c.Code, m.accessCodeOf(m.findHold(c.Hold))); outcome != holdfast.OK {
-			return outcome
-		}
-	}
-	if !e.validSelections(c.Allocation, c.Selections) {
-		return holdfast.SelectionInvalid
-	}
 	tickets := seating.SelectedTickets(c.Selections)
-	if tickets > uint32(e.rules.SeatsPerHold) {
+	slot, lookup := m.findEventHold(e, c.Hold)
+	if lookup == holdfast.OK {
+		lookup = m.checkMayChange(m.state.holds.At(slot), c.Buyer)
+	}
+	codeSlot, outcome := m.checkSwapAccess(e, c, lookup == holdfast.OK, tickets > 0)
+	switch {
+	case outcome != holdfast.OK:
+		return outcome
+	case !e.validSelections(c.Allocation, c.Selections):
+		return holdfast.SelectionInvalid
+	case tickets > uint32(e.rules.SeatsPerHold):
 		return holdfast.HoldTooLarge
+	case lookup != holdfast.OK:
+		return lookup
 	}
-	slot, outcome := m.findEventHold(e, c.Hold)
-	if outcome != holdfast.OK {
+	m.beginPlan(e, m.state.holds.At(slot).Buyer, slot, codeSlot, c.Allocation)
+	if outcome := m.checkTicketCount(e, tickets); outcome != holdfast.OK {
 		return outcome
 	}
-	h := m.state.holds.At(slot)
-	if outcome := m.checkMayChange(h, c.Buyer); outcome != holdfast.OK {
-		return outcome
-	}
-	if e.remainingLimit(m.state.buyers.At(h.Buyer).Tickets-e.ticketCount(h)) < tickets {
-		return holdfast.BuyerOverLimit
-	}
-	if codeSlot == 0 {
-		codeSlot = m.accessCodeOf(slot)
-	}
-	request := m.swapRequest(e, h, c, codeSlot)
-	if !m.limitToAccessCodeSeats(e, codeSlot, &request) {
-		return holdfast.SeatRestricted
-	}
-	if outcome := m.picker.Pick(&e.units, &request); outcome != holdfast.OK {
+	if outcome := m.planSelections(e, c.Selections); outcome != holdfast.OK {
 		return outcome
 	}
 
-	m.transferPriceTypes(e)
-	m.applyCodePriceType(e, codeSlot, m.accessCodeOf(slot))
-	amount := e.totalPrice(h.PriceList, m.picker.Units)
-	oldTickets, newTickets := e.ticketCount(h), e.units.TicketsAmong(m.picker.Units)
+	m.applyPlan(e, slot)
+	return holdfast.OK
+}
 
-	for _, unit := range m.holdSeats {
-		if !slices.Contains(m.picker.Units, unit) {
-			m.transitionUnit(e, unit, holdfast.Held, holdfast.Free, slot)
+// checkSwapAccess decides whether the buyer has the turn and the code that a Swap needs, and returns the slot of the
+// code that the hold will use, or 0. isOpen says whether the hold is the buyer's and can be changed. To choose seats,
+// the buyer needs all that a new hold needs.
+func (m *Machine) checkSwapAccess(e *event, c *command.Swap, isOpen, choosesSeats bool) (uint32, holdfast.Outcome) {
+	hasCode, choosesSeats := c.Code != holdfast.AccessCode{}, isOpen && choosesSeats
+	// A visitor with neither a session nor a hold must not learn whether a code exists.
+	if e.needsSession && (choosesSeats || hasCode && !isOpen) {
+		if state, queued := m.queueStateOf(m.findBuyer(e, c.Buyer)); !queued || state != holdfast.EntryAdmitted {
+			return 0, holdfast.SessionRequired
 		}
 	}
-	m.assignUnits(e, slot, m.picker.Units)
-	changed := m.state.holds.Edit(slot)
-	changed.Amount = amount
-	buyer := m.state.buyers.Edit(changed.Buyer)
-	buyer.Tickets = buyer.Tickets - oldTickets + newTickets
-	if codeSlot != m.accessCodeOf(slot) {
-		m.useAccessCode(codeSlot, slot)
+	current := m.accessCodeOf(m.findHold(c.Hold))
+	kept := current
+	if choosesSeats && current != 0 && !m.codeIsValid(e, current) {
+		kept = 0
 	}
-	return holdfast.OK
+	if hasCode || choosesSeats && (kept == 0 || e.audience == eventspec.ForAddresses) {
+		given, outcome := m.checkAccess(e, c.Allocation, c.Code, current)
+		return cmp.Or(given, kept), outcome
+	}
+	return kept, holdfast.OK
 }
 
 // swapRequest converts a Swap command, which replaces the seats of hold h, into a request for the seat picker. If h is
@@ -199,7 +178,7 @@ func (m *Machine) fillSwapResult(c *command.Swap, outcome holdfast.Outcome) {
 	}
 	m.addBuyerToResult(e, c.Buyer, outcome)
 	codeSlot := m.state.accessCodes.Find(e.index, c.Code)
-	if codeSlot == 0 && h != nil {
+	if codeSlot == 0 && h != nil && h.UsesCode && m.codeIsValid(e, m.accessCodeOf(slot)) {
 		codeSlot = m.accessCodeOf(slot)
 	}
 	request := m.swapRequest(e, h, c, codeSlot)

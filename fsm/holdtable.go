@@ -136,7 +136,8 @@ func (m *Machine) transitionUnits(e *event, slot uint32, from, to holdfast.SeatS
 func (m *Machine) transitionUnit(e *event, unit holdfast.SeatIndex, from, to holdfast.SeatState, slot uint32) {
 	e.units.Transition(unit, from, to, slot)
 	e.revision++
-	if to == holdfast.Free {
+	// A sale or a block can release the accessible seats.
+	if to == holdfast.Free || to != holdfast.Held && e.spec.Accessible.Allocation != holdfast.Public {
 		m.markOffersDue(e)
 	}
 	m.output.changes = append(m.output.changes, Change{Event: e.id, Revision: e.revision, Seat: unit, State: to, Sale: e.saleState})

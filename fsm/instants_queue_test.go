@@ -58,11 +58,11 @@ var queueInstants = map[string]func(t *testing.T) *history{
 		q.redeem(holdfast.OK, 1)
 		q.blockAllBut(1, 2)
 		r := q.must(holdfast.OK, holdBy(queueKey(1), 1, 2))
-		for _, i := range []int{3, 5} {
+		for _, i := range []int{2, 3} {
 			q.must(holdfast.OK, &command.JoinWaitlist{Proof: q.proof(i), Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: 2})
 		}
 		q.must(holdfast.OK, &command.Release{Buyer: queueKey(1).Buyer(), Hold: r.Hold})
-		for offer, person := range []int{3, 5} {
+		for offer, person := range []int{2, 3} {
 			v, _ := q.m.Hold(offerID(theEvent, uint64(offer+1)))
 			h.at("an offer ends and the next is made", v.Deadline, q.stateOf(person))
 		}

@@ -111,6 +111,7 @@ type Machine struct {
 	toPrefetch          prefetchList // records to load into the CPU cache for the next commands
 	decoder             command.Decoder
 	picker              seating.Picker       // chooses the seats for a hold
+	plan                ticketPlan           // the tickets that the current command gives to a hold
 	holdSeats           []holdfast.SeatIndex // seats of the hold that is being changed
 	ticketLines         []eventspec.Line     // the bill of the hold that is being sold
 	expiredSlots        []uint32             // slots returned by holdTimers or sessionTimers

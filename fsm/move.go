@@ -153,6 +153,7 @@ func (m *Machine) importEvent(move moves.Move) holdfast.Outcome {
 
 	e := from.event(move.Event)
 	m.state.takeEvents(&from.state, e)
+	e.changeTerms() // a phase may have begun during the move
 	for _, r := range from.state.audit.Records() {
 		m.state.audit.Add(r)
 	}

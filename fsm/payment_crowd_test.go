@@ -186,7 +186,8 @@ func checkNoOvertaking(s *shard) {
 	for _, slot := range e.waitlist {
 		r := s.m.state.waitlist.At(slot)
 		b := s.m.state.buyers.At(r.Buyer)
-		if b.NewestHold != 0 && !e.rules.ManyOpenHolds || uint32(r.Count) > e.remainingLimit(b.Tickets) {
+		if b.NewestHold != 0 && !e.rules.ManyOpenHolds || uint32(r.Count) > e.remainingLimit(b.Tickets) ||
+			r.Position > e.queue.calledUpTo {
 			continue
 		}
 		if s.m.picker.Pick(&e.units, &seating.Request{Selections: []command.SeatSelection{r.selection(e)}}) == holdfast.OK {

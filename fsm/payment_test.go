@@ -92,7 +92,7 @@ func TestFreeAndInvoicedSales(t *testing.T) {
 // isPaymentRefusal reports whether the payment tests must cover outcome o. It must agree with the function of the same
 // name in model/precedence_test.go, whose tests cover all other outcomes.
 func isPaymentRefusal(o holdfast.Outcome) bool {
-	return o >= holdfast.PaymentsPaused && o <= holdfast.LedgerFull || o == holdfast.ReturnNotAllowed || o == holdfast.MoveMixesPrices
+	return o >= holdfast.PaymentsPaused && o <= holdfast.LedgerFull || o == holdfast.ReturnNotAllowed
 }
 
 type refusal struct {
@@ -226,7 +226,7 @@ func TestPaymentRefusalsAreInOrder(t *testing.T) {
 	moving.hold(2, 1)
 	ladder("move order", moving, refusal{holdfast.SelectionInvalid, moveSeat(holdfast.OrderID{1}, 5, 999)},
 		refusal{holdfast.OrderUnknown, moveSeat(holdfast.OrderID{1}, 5, 1)}, refusal{holdfast.SeatNotInOrder, moveSeat(two, 5, 1)},
-		refusal{holdfast.MoveMixesPrices, moveSeat(two, 10, 1)}, refusal{holdfast.SeatTaken, moveSeat(two, 0, 1)},
+		refusal{holdfast.SeatTaken, moveSeat(two, 0, 1)},
 		refusal{holdfast.OK, moveSeat(two, 0, 2)})
 	ladder("refund an amount", moving, refusal{holdfast.AmountMismatch, &command.Refund{Reason: holdfast.RefundBuyer,
 		Amount: holdfast.Money{AmountMinor: 1, Currency: "usd"}}}, refusal{holdfast.OrderUnknown, goodwill(holdfast.OrderID{1}, 1)})

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/holdfast-db/holdfast/fsm/draw"
@@ -70,8 +71,9 @@ func (m *Machine) joinQueue(c *command.JoinBatch) holdfast.Outcome {
 	q := e.queue
 	batch := draw.JoinBatch{Base: holdfast.QueueNumber(q.entryCount), Count: uint32(c.Count), Root: c.Root}
 	var newVisitors []draw.Hash
+	var codes []holdfast.AccessCode
 	if len(c.Leaves) > 0 {
-		if newVisitors = q.listedJoins.Missing(c.Leaves); len(newVisitors) == 0 {
+		if newVisitors, codes = m.acceptVisitors(e, c); len(newVisitors) == 0 {
 			return holdfast.OK
 		}
 		batch.Count, batch.Root = uint32(len(newVisitors)), draw.Root(newVisitors)
@@ -79,11 +81,17 @@ func (m *Machine) joinQueue(c *command.JoinBatch) holdfast.Outcome {
 	if q.batches.Len() == holdfast.JoinBatchesMax || q.listedJoins.Len()+len(newVisitors) > holdfast.ListedJoinsMax {
 		return holdfast.QueueFull
 	}
+	if e.audience == eventspec.ForCodes && len(c.Codes) == 0 {
+		return holdfast.CodeRequired
+	}
 	if faultinject.Active(faultinject.QueueEntryLost) && !m.output.wantResults {
 		return holdfast.OK
 	}
 
 	q.listedJoins.Add(batch.Base, newVisitors)
+	for i, code := range codes {
+		q.listedJoins.SetCode(newVisitors[i], code)
+	}
 	q.batches.Grow(q.batches.Len() + 1)
 	*q.batches.Edit(uint32(q.batches.Len() - 1)) = batch
 	if q.state == holdfast.QueueOpen {
@@ -92,6 +100,37 @@ func (m *Machine) joinQueue(c *command.JoinBatch) holdfast.Outcome {
 	q.entryCount += batch.Count
 	q.tail = max(q.tail, holdfast.QueuePosition(q.entryCount))
 	m.markQueueChanged(e)
+	return holdfast.OK
+}
+
+// acceptVisitors returns the listed visitors who get a new entry and, in a phase for buyers with codes, their codes.
+func (m *Machine) acceptVisitors(e *event, c *command.JoinBatch) (leaves []draw.Hash, codes []holdfast.AccessCode) {
+	if e.audience != eventspec.ForCodes || len(c.Codes) == 0 {
+		return e.queue.listedJoins.Missing(c.Leaves), nil
+	}
+	inBatch := map[holdfast.AccessCode]uint32{}
+	for i, leaf := range c.Leaves {
+		code := c.Codes[i]
+		isNew := !e.queue.listedJoins.Has(leaf) && !slices.Contains(leaves, leaf)
+		if isNew && m.checkJoinCode(e, code, inBatch[code]) == holdfast.OK {
+			leaves, codes = append(leaves, leaf), append(codes, code)
+			inBatch[code]++
+		}
+	}
+	return leaves, codes
+}
+
+// checkJoinCode returns OK if an access code gives one more queue entry, besides the pending ones that the current
+// command adds. A code gives as many entries as it has uses.
+func (m *Machine) checkJoinCode(e *event, code holdfast.AccessCode, pending uint32) holdfast.Outcome {
+	slot, outcome := m.checkAccess(e, holdfast.Public, code, 0)
+	if outcome != holdfast.OK {
+		return outcome
+	}
+	limit := m.state.accessCodes.At(slot).UsesMax
+	if limit != 0 && e.queue.listedJoins.CountWithCode(code)+pending >= limit {
+		return holdfast.CodeUsedUp
+	}
 	return holdfast.OK
 }
 
@@ -111,7 +150,12 @@ func (m *Machine) fillJoinBatchResult(c *command.JoinBatch, o holdfast.Outcome) 
 	}
 	r.CalledUpTo = e.queue.calledUpTo
 	if len(c.Leaves) > 0 {
-		r.Entries = e.queue.listedJoins.Entries(c.Leaves)
+		r.Entries = e.queue.listedJoins.Entries(c.Leaves, func(i int) holdfast.Outcome {
+			if e.audience != eventspec.ForCodes || len(c.Codes) == 0 {
+				return holdfast.OK
+			}
+			return m.checkJoinCode(e, c.Codes[i], 0)
+		})
 		return
 	}
 	for i := e.queue.batches.Len() - 1; i >= 0; i-- {
@@ -159,6 +203,7 @@ func (m *Machine) setQueue(c *command.SetQueue) holdfast.Outcome {
 		}
 	case holdfast.QueueClose:
 		q.state = holdfast.QueueOver
+		m.markOffersDue(e)
 	}
 	m.markQueueChanged(e)
 	m.updateNextScheduled()
@@ -205,6 +250,7 @@ func (m *Machine) leaveQueue(c *command.LeaveQueue) holdfast.Outcome {
 	}
 	m.removeFromWaitlist(e, slot)
 	m.setQueueState(e, slot, holdfast.EntryLeft)
+	e.queue.listedJoins.SetCode(draw.Leaf(e.id, c.Key), holdfast.AccessCode{})
 	return holdfast.OK
 }
 

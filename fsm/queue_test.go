@@ -184,6 +184,7 @@ func TestOfferIDsDifferFromCommandIDs(t *testing.T) {
 	guess.ID = holdfast.CommandID(next)
 	q.must(holdfast.CommandIDInFuture, guess)
 	q.wait(301_000)
+	q.must(holdfast.OK, &command.AdvanceQueue{Count: 1})
 	if h, ok := q.m.Hold(next); !ok || h.Buyer != queueKey(3).Buyer() {
 		t.Errorf("the offer is %+v (found: %t)", h, ok)
 	}
@@ -324,7 +325,7 @@ func TestListedJoinsSurviveASnapshot(t *testing.T) {
 	entries, image := s.must(holdfast.OK, &command.JoinBatch{Leaves: firsts}).Entries, snapshot(t, s.m)
 	twin := restored(t, image)
 	equal(t, "same snapshot", bytes.Equal(snapshot(t, twin), image), true)
-	equal(t, "same entries", reflect.DeepEqual(twin.event(theEvent).queue.listedJoins.Entries(firsts), entries), true)
+	equal(t, "same entries", reflect.DeepEqual(twin.event(theEvent).queue.listedJoins.Entries(firsts, nil), entries), true)
 	equal(t, "last number", entries[127].QueueNumber, 127*128/2+2*127)
 }
 

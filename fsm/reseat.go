@@ -35,10 +35,6 @@ func (m *Machine) reseatOrder(c *command.ReseatOrder) holdfast.Outcome {
 			units[index] = c.To[i]
 		}
 	}
-	lists, listIndex, ok := e.priceListForReseat(h.PriceList, units, paidPrices)
-	if !ok {
-		return holdfast.MoveMixesPrices
-	}
 	if len(e.takenDestinations(c)) > 0 {
 		return holdfast.SeatTaken
 	}
@@ -51,10 +47,11 @@ func (m *Machine) reseatOrder(c *command.ReseatOrder) holdfast.Outcome {
 	}
 	m.assignUnits(e, slot, units)
 	for _, unit := range c.To {
-		e.units.SetPriceType(unit, paidPrices[slices.Index(units, unit)].Type)
+		paid := paidPrices[slices.Index(units, unit)]
+		e.units.SetPrice(unit, paid.Type, paid.AmountMinor)
 		m.transitionUnit(e, unit, holdfast.Held, holdfast.Sold, slot)
 	}
-	e.priceLists, m.state.holds.Edit(slot).PriceList = lists, listIndex
+	m.state.holds.Edit(slot).TermsVersion = 0
 	m.notifyAbout(h.Order, holdfast.NotificationMoved, m.moveTickets(h.Order, tickets, c.From, c.To), 0)
 	return holdfast.OK
 }
@@ -77,25 +74,4 @@ func (e *event) takenDestinations(c *command.ReseatOrder) []holdfast.SeatIndex {
 	return slices.DeleteFunc(slices.Clone(c.To), func(unit holdfast.SeatIndex) bool {
 		return e.units.State(unit) == holdfast.Free || slices.Contains(c.From, unit)
 	})
-}
-
-// priceListForReseat is used when an order moves to other seats. It finds or adds a price list in which the new seats
-// cost what the buyer paid for the old ones. This keeps refunds and reports correct if the tier changes. It returns all
-// the event's price lists, and the index of that list among them.
-//
-// It returns false if two seats of the same tier and price type would need different prices. It also returns false
-// instead of growing the lists beyond half of priceListsMax, to leave room for the organizer's price changes.
-func (e *event) priceListForReseat(oldListIndex uint16, units []holdfast.SeatIndex, paid []holdfast.SeatPrice) ([][]int64, uint16, bool) {
-	list := slices.Clone(e.priceLists[oldListIndex])
-	price := func(i int) *int64 { return &list[int(e.units.Tier(units[i]))*e.priceTypeCount+int(paid[i].Type)] }
-	for i := range units {
-		*price(i) = paid[i].AmountMinor
-	}
-	for i := range units {
-		if *price(i) != paid[i].AmountMinor {
-			return nil, 0, false
-		}
-	}
-	lists, listIndex, _ := addPriceList(e.priceLists, list)
-	return lists, listIndex, len(lists) <= max(len(e.priceLists), priceListsMax/2)
 }

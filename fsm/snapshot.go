@@ -99,14 +99,7 @@ func (e *event) write(f *frame.Writer) {
 	f.U32(uint32(len(spec)))
 	f.Long(spec)
 	f.Record()
-	f.U16(e.regularPriceList)
-	f.U32(uint32(len(e.priceLists)))
-	for _, list := range e.priceLists {
-		for _, price := range list {
-			f.Record()
-			f.U64(uint64(price))
-		}
-	}
+	f.U16(e.termsVersion)
 	e.units.Write(f)
 	if e.isCancelledOrPostponed() {
 		f.Record()
@@ -213,8 +206,7 @@ func readEvent(f *frame.Reader) *event {
 	e.activity.Read(f)
 	e.id, e.saleState, e.version, e.revision = holdfast.EventID(f.U32()), holdfast.SaleState(f.U8()), f.U32(), holdfast.Revision(f.U64())
 	packed := f.Long(f.Count("bytes of description", holdfast.SpecBytesMax))
-	e.regularPriceList = f.U16()
-	lists := f.Count("price lists", priceListsMax)
+	e.termsVersion = f.U16()
 	if f.Failed() {
 		return nil
 	}
@@ -224,15 +216,8 @@ func readEvent(f *frame.Reader) *event {
 		return nil
 	}
 	e.spec = &spec
-	for range lists {
-		list := make([]int64, len(spec.Tiers)*spec.PriceTypes())
-		for tier := range list {
-			list[tier] = int64(f.U64())
-		}
-		e.priceLists = append(e.priceLists, list)
-	}
-	if e.id == 0 || e.saleState > holdfast.SaleClosed || int(e.regularPriceList) >= len(e.priceLists) {
-		f.Fail("event %d is %s with price list %d of %d", e.id, e.saleState, e.regularPriceList, len(e.priceLists))
+	if e.id == 0 || e.saleState > holdfast.SaleClosed {
+		f.Fail("event %d is %s", e.id, e.saleState)
 	}
 	e.units.Read(f, &spec)
 	if e.isCancelledOrPostponed() {
@@ -306,7 +291,7 @@ func (s *state) validHold(slot uint32, h *holdRecord) bool {
 		unit = e.units.Next(unit)
 	}
 	sold := h.State == holdfast.HoldSold
-	return (h.UnitCount > 0 || sold) && h.UnitCount <= holdfast.UnitsPerHoldMax && unit == NoSeat && int(h.PriceList) < len(e.priceLists) &&
+	return (h.UnitCount > 0 || sold) && h.UnitCount <= holdfast.UnitsPerHoldMax && unit == NoSeat &&
 		(h.Newer == 0 || s.holds.Has(h.Newer)) && (h.Older == 0 || s.holds.Has(h.Older)) &&
 		sold == s.orders.Has(h.Order) && (sold || h.Order == 0) && s.validDeadline(h)
 }

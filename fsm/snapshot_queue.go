@@ -75,6 +75,7 @@ func (q *queueRecord) write(f *frame.Writer) {
 	f.Record()
 	q.admission.write(f)
 	f.U32(uint32(q.batches.Len()))
+	listed := uint32(0)
 	for i := range uint32(q.batches.Len()) {
 		f.Record()
 		h := q.batches.At(i)
@@ -88,6 +89,11 @@ func (q *queueRecord) write(f *frame.Writer) {
 		for i := range leaves {
 			f.Record()
 			f.Bytes(leaves[i][:])
+			code := q.listedJoins.CodeAt(listed)
+			listed++
+			if f.Bool(code != holdfast.AccessCode{}); code != (holdfast.AccessCode{}) {
+				f.Bytes(code[:])
+			}
 		}
 	}
 }
@@ -95,14 +101,20 @@ func (q *queueRecord) write(f *frame.Writer) {
 // readListed reads and stores the hashes of the visitors in one batch of queue joins, and returns their Merkle root.
 func (q *queueRecord) readListed(f *frame.Reader, count uint32) (root draw.Hash) {
 	leaves := make([]draw.Hash, min(count, holdfast.JoinLeavesMax))
+	codes := make([]holdfast.AccessCode, len(leaves))
 	for i := range leaves {
-		f.Bytes(leaves[i][:])
+		if f.Bytes(leaves[i][:]); f.Bool() {
+			codes[i] = f.ID()
+		}
 	}
 	if count == 0 || uint32(len(q.listedJoins.Missing(leaves))) != count {
 		f.Fail("a batch lists %d visitors, or lists one again", count)
 		return root
 	}
 	q.listedJoins.Add(holdfast.QueueNumber(q.entryCount), leaves)
+	for i, leaf := range leaves {
+		q.listedJoins.SetCode(leaf, codes[i])
+	}
 	return draw.Root(leaves)
 }
 

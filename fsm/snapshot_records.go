@@ -92,7 +92,7 @@ func (h *holdRecord) write(f *frame.Writer) {
 	f.U32(h.Older)
 	f.U32(uint32(h.Attempt))
 	f.U16(h.Event)
-	f.U16(h.PriceList)
+	f.U16(h.TermsVersion)
 	f.U8(h.UnitCount)
 	f.U8(uint8(h.State))
 	f.Bool(h.Extended)
@@ -109,7 +109,7 @@ func (h *holdRecord) read(f *frame.Reader) {
 	h.Older = f.U32()
 	h.Attempt = holdfast.Attempt(f.U32())
 	h.Event = f.U16()
-	h.PriceList = f.U16()
+	h.TermsVersion = f.U16()
 	h.UnitCount = f.U8()
 	h.State = holdfast.HoldState(f.U8())
 	h.Extended = f.Bool()
@@ -203,7 +203,6 @@ func (p *paymentRecord) write(f *frame.Writer) {
 	f.U32(uint32(p.Attempt))
 	f.U32(uint32(p.RestoreEpoch))
 	f.U16(p.Event)
-	f.U16(p.PriceList)
 	f.U8(p.SeatCount)
 	f.U8(uint8(p.State))
 	f.U8(uint8(p.Capture))
@@ -221,7 +220,7 @@ func (p *paymentRecord) read(f *frame.Reader) {
 		*v = int64(f.U64())
 	}
 	p.Order, p.Effect, p.Seats, p.Attempt, p.RestoreEpoch = f.U32(), f.U32(), f.U32(), holdfast.Attempt(f.U32()), holdfast.RestoreEpoch(f.U32())
-	p.Event, p.PriceList, p.SeatCount = f.U16(), f.U16(), f.U8()
+	p.Event, p.SeatCount = f.U16(), f.U8()
 	p.State, p.Capture, p.Dispute = holdfast.PaymentState(f.U8()), holdfast.CaptureMethod(f.U8()), holdfast.DisputeState(f.U8())
 	p.Unmatched, p.CountsPromo = f.Bool(), f.Bool()
 	p.RefBytes = readRef(f, &p.Ref)
@@ -308,7 +307,7 @@ func (s *state) validatePayments() error {
 	chunks := 0
 	for slot, p := range s.payments.All() {
 		if int(p.Event) >= len(s.events) || p.Order != 0 && !s.orders.Has(p.Order) || p.Effect != 0 && !s.effects.Has(p.Effect) ||
-			int(p.PriceList) >= len(s.events[p.Event].priceLists) || p.SeatCount > holdfast.UnitsPerHoldMax ||
+			p.SeatCount > holdfast.UnitsPerHoldMax ||
 			p.Capture < holdfast.CaptureManual || p.Capture > holdfast.CaptureAutomatic {
 			return fmt.Errorf("invalid payment in slot %d: %+v", slot, *p)
 		}

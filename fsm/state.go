@@ -121,12 +121,14 @@ type holdRecord struct {
 	Older     uint32             // slot of the next older hold in that list
 	Attempt   holdfast.Attempt   // number of the latest payment attempt; 0 if there was none
 
-	Event     uint16 // index in state.events
-	PriceList uint16 // index in event.priceLists of the prices that applied when the hold was made
-	UnitCount uint8  // number of units, at most UnitsPerHoldMax; 0 for an order that has returned all its seats
-	State     holdfast.HoldState
-	Extended  bool // the buyer has used the one extension that a hold allows
-	UsesCode  bool // whether the hold uses an access code; derived from state.accessCodes
+	Event uint16 // index in state.events
+	// TermsVersion is the event.termsVersion under which the hold got its units, or 0 if the rules for buyers did not
+	// decide all of them: see check_entitled.go.
+	TermsVersion uint16
+	UnitCount    uint8 // number of units, at most UnitsPerHoldMax; 0 for an order that has returned all its seats
+	State        holdfast.HoldState
+	Extended     bool // the buyer has used the one extension that a hold allows
+	UsesCode     bool // whether the hold uses an access code; derived from state.accessCodes
 }
 
 // orderRecord holds the fields of an order that are not in its holdRecord. Orders are never deleted, so they take most
@@ -199,8 +201,8 @@ type buyerRecord struct {
 	MissedTurns     uint8  // turns in which the visitor did not enter the shop: see requeuesNearFrontMax
 }
 
-// An event is a concert, match or similar, with its seats and its queue. Never modify spec or priceLists in place;
-// assign new values instead, because another goroutine may still be reading the old ones through a StateView.
+// An event is a concert, match or similar, with its seats and its queue. Never modify spec in place;
+// assign a new value instead, because another goroutine may still be reading the old one through a StateView.
 type event struct {
 	id             holdfast.EventID
 	index          uint16 // index in state.events
@@ -217,11 +219,9 @@ type event struct {
 	needsSession   bool                   // whether buyers must pass the waiting room before they can hold seats
 	queue          *queueRecord           // nil until OpenQueue
 
-	// priceLists has every price list that the event has ever had, because holds and orders keep the prices at which
-	// they were created. A list has one price for each tier and price type. regularPriceList is the index of the list
-	// with the current regular prices; temporary prices, such as early-bird prices, get a list of their own.
-	priceLists       [][]int64
-	regularPriceList uint16
+	// termsVersion starts at 1, and rises whenever what buyers may hold can have changed: with the spec, the phase, and
+	// the terms of an access code. It stops at the largest uint16.
+	termsVersion uint16
 
 	units seating.Inventory // each unit's state and the hold that owns it
 
@@ -237,10 +237,6 @@ type event struct {
 	waitlist  []uint32
 	offersDue bool // whether the event is listed in Machine.eventsWithOffersDue
 }
-
-// priceListsMax limits how many versions of its prices an event can have; old versions are never deleted. Further price
-// changes are refused with EventConflict. The limit allows one change an hour for five months, which uses 2 MiB.
-const priceListsMax = 4096
 
 // An orderSweep tracks a pass over all orders of a cancelled or postponed event, which refunds or informs their buyers.
 // The pass takes many log entries. The orders still to be handled are those in the slot range [next, end).
@@ -402,7 +398,6 @@ type paymentRecord struct {
 	RestoreEpoch holdfast.RestoreEpoch // the shard's restoreEpoch when the payment began
 
 	Event       uint16 // index in state.events
-	PriceList   uint16 // index in event.priceLists
 	SeatCount   uint8  // number of units
 	State       holdfast.PaymentState
 	Capture     holdfast.CaptureMethod
@@ -410,7 +405,7 @@ type paymentRecord struct {
 	Unmatched   bool                  // reported by the provider, but not begun by this shard
 	CountsPromo bool                  // the payment counts as one use of Promo
 	RefBytes    uint8                 // length of Ref
-	_           [5]uint8
+	_           [7]uint8
 	Ref         [holdfast.PaymentRefBytesMax]byte // the provider's id of the payment
 }
 

@@ -65,7 +65,7 @@ func (s *state) allTickets(o *orderRecord) (all ticketSet) {
 func (e *event) billLines(h *holdRecord, q *eventspec.Quote, buffer []eventspec.Line) []eventspec.Line {
 	lines, extras, unit := buffer[:0], uint64(0), h.FirstUnit
 	for index := range h.UnitCount {
-		lines = append(lines, eventspec.Line{PriceMinor: e.unitPrice(h.PriceList, unit)})
+		lines = append(lines, eventspec.Line{PriceMinor: e.units.Price(unit)})
 		if e.units.IsExtra(unit) {
 			extras |= 1 << index
 		}

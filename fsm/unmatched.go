@@ -1,12 +1,9 @@
 package fsm
 
 import (
-	"slices"
-
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
-	"github.com/holdfast-db/holdfast/internal/seating"
 )
 
 // This file handles unmatched payments: money at the provider that no Sell has turned into an order.
@@ -100,62 +97,33 @@ func (m *Machine) captureUnmatched(payment uint32, amount int64) {
 }
 
 // sellFromLatePayment handles a payment that arrived after its hold had ended. It sells the hold's seats if the buyer
-// could hold them again now: the sale is open, the seats are free, the event's rules allow this choice of seats, the
-// buyer's ticket limit is not exceeded, and the amount is correct. The buyer's cool-down (a forced wait between holds)
-// is ignored, because it is meant for buyers who do not pay.
+// could hold them again now, without an access code and for the price that was paid. The buyer's cool-down (a forced
+// wait between holds) is ignored, because it is meant for buyers who do not pay.
 func (m *Machine) sellFromLatePayment(payment uint32) bool {
 	p := *m.state.payments.At(payment)
 	e := m.state.events[p.Event]
 	if p.Seats == 0 || p.Captured != p.Quote.TotalMinor || m.findHold(p.Hold) != 0 || e.saleState != holdfast.SaleOpen || e.audience != eventspec.ForEveryone {
 		return false
 	}
-	seats, types := m.state.attemptSeats(&p)
-	// Refuse the sale if a ticket's price type needs an access code, because the hold gave up its code when it ended.
-	if slices.ContainsFunc(types, e.needsCode) {
-		return false
-	}
-	price := int64(0)
-	for i, unit := range seats {
-		price += e.priceLists[p.PriceList][int(e.units.Tier(unit))*e.priceTypeCount+int(types[i])]
-	}
-	// Do not sell if the seats' price differs from the price that the buyer was quoted. This happens when seats have
-	// moved to another tier.
-	if price != p.Quote.SeatsMinor {
-		return false
-	}
-	selections, tickets := e.units.Reselect(seats), e.units.TicketsAmong(seats)
-	allocation := e.units.Allocation(seats[0])
 	buyerSlot := m.findBuyer(e, p.Buyer)
-	if o := m.checkMayHold(e, buyerSlot, tickets); o != holdfast.OK && o != holdfast.BuyerCoolingDown {
-		return false
-	}
-	if buyerSlot != 0 && tickets > e.remainingLimit(m.state.buyers.At(buyerSlot).Tickets) {
+	if o := m.checkMayHold(e, buyerSlot, 0); o != holdfast.OK && o != holdfast.BuyerCoolingDown {
 		return false
 	}
 	if promo := e.paymentRules.Promo(p.Promo); p.Promo != (holdfast.PromoCode{}) && (promo == nil || !m.canUsePromo(e, promo, false)) {
 		return false
 	}
-	if m.picker.Pick(&e.units, &seating.Request{Allocation: allocation, Selections: selections, NoOrphans: e.rules.NoOrphans}) != holdfast.OK {
+	seats, types := m.state.attemptSeats(&p)
+	if m.planAgain(e, buyerSlot, seats, types) != holdfast.OK || m.plan.amount != p.Quote.SeatsMinor {
 		return false
 	}
 
-	// Sell the units that m.picker has just selected. Numbered seats are the same as in the original hold, but for an
-	// extra such as parking, the picker may have chosen another free parking space.
-	copy(seats, m.picker.Units)
-	for i, unit := range seats {
-		e.units.SetPriceType(unit, types[i])
-	}
 	if buyerSlot == 0 {
 		buyerSlot = m.addBuyer(e, p.Buyer)
 	}
 	// Only a hold can become an order, so recreate the hold that has ended. It is sold at once, so any future deadline
 	// will do.
-	slot := m.addHold(holdRecord{
-		ID: p.Hold, Deadline: m.state.clock + 1, Amount: e.totalPrice(p.PriceList, seats), Buyer: buyerSlot, Event: e.index, PriceList: p.PriceList,
-		Attempt: p.Attempt, UnitCount: p.SeatCount, State: holdfast.HoldHeld,
-	})
-	m.assignUnits(e, slot, seats)
-	m.state.buyers.Edit(buyerSlot).Tickets += tickets
+	slot := m.addPlannedHold(e, p.Hold, buyerSlot, m.state.clock+1)
+	m.state.holds.Edit(slot).Attempt = p.Attempt
 	m.addPromoUse(payment)
 	order := m.makeOrder(e, slot, orderRecord{Kind: holdfast.SoldByPayment}, detailsFromPayment(&p), string(p.ref()))
 	m.state.payments.Edit(payment).Order = order

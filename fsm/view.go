@@ -246,7 +246,7 @@ func (m *Machine) Queue(id holdfast.EventID) (holdfast.Queue, bool) {
 func (e *event) queueView(clock holdfast.Clock) holdfast.Queue {
 	rules, q := e.queueRules(), e.queue
 	v := holdfast.Queue{Event: e.ref(), Rate: rules.RatePerSecond}
-	v.Units, v.Ceiling = e.units.ByAllocation()[holdfast.Public].Public(), rules.Ceiling
+	v.Units, v.Ceiling = e.units.OnSale().Public(), rules.Ceiling
 	if q == nil {
 		return v
 	}

@@ -17,7 +17,8 @@ import (
 // next buyer.
 //
 // The waitlist is ordered by each buyer's position in the waiting room, so joining the waitlist early gives no
-// advantage. Buyers who were not in the waiting room go to the end, and get their offers by email.
+// advantage, and a buyer gets no offer before everyone ahead in the queue has been called. Buyers who were not in the
+// waiting room go to the end, and get their offers by email.
 
 // selection returns the units that the entry waits for: adjacent seats, or places of a general-admission section.
 func (r *waitlistEntry) selection(e *event) command.SeatSelection {
@@ -97,7 +98,7 @@ func (e *event) waitlistRefusal(c *command.JoinWaitlist) holdfast.Outcome {
 	if o := queueRefusal(e); o != holdfast.OK {
 		return o
 	}
-	units := e.units.ByAllocation()[holdfast.Public]
+	units := e.units.OnSale()
 	unsold := units[holdfast.Free] + units[holdfast.Held] + units[holdfast.Paying]
 	switch {
 	case !c.WithoutEntry && !e.validProof(&c.Proof):
@@ -188,31 +189,41 @@ func (m *Machine) offerUnits(e *event) {
 		return
 	}
 	m.unmetSelections = m.unmetSelections[:0]
-	for i := 0; i < len(e.waitlist) && len(m.unmetSelections) < unmetSelectionsMax && e.units.ByAllocation()[holdfast.Public][holdfast.Free] > 0; {
+	free := e.units.OnSale()[holdfast.Free]
+	for i := 0; i < len(e.waitlist) && len(m.unmetSelections) < unmetSelectionsMax && free > 0; {
 		slot := e.waitlist[i]
 		entry := *m.state.waitlist.At(slot)
+		if e.othersWaitBefore(entry.Position) {
+			return
+		}
 		b := m.state.buyers.At(entry.Buyer)
 		skip := slices.ContainsFunc(m.unmetSelections, func(unmet unmetSelection) bool {
 			return unmet.section == entry.Section && unmet.tier == entry.Tier && unmet.count <= entry.Count
 		})
-		if skip || b.NewestHold != 0 && !e.rules.ManyOpenHolds || uint32(entry.Count) > e.remainingLimit(b.Tickets) {
+		m.beginPlan(e, entry.Buyer, 0, 0, holdfast.Public)
+		if skip || b.NewestHold != 0 && !e.rules.ManyOpenHolds || m.checkTicketCount(e, uint32(entry.Count)) != holdfast.OK {
 			i++
 			continue
 		}
-		if m.picker.Pick(&e.units, &seating.Request{Selections: []command.SeatSelection{entry.selection(e)}, NoOrphans: e.rules.NoOrphans}) != holdfast.OK {
+		if m.planSelections(e, []command.SeatSelection{entry.selection(e)}) != holdfast.OK {
 			m.unmetSelections = append(m.unmetSelections, unmetSelection{entry.Section, entry.Tier, entry.Count})
 			i++
 			continue
 		}
 		m.makeOffer(e, entry.Buyer, entry.Offer)
 		m.removeFromWaitlist(e, entry.Buyer)
+		free -= uint32(entry.Count)
 	}
 }
 
-// makeOffer holds the seats that m.picker has just chosen for a buyer on the waitlist. If id is not zero, it becomes
-// the hold's ID and the buyer is told by email. Otherwise makeOffer generates an ID.
+// othersWaitBefore reports whether the queue has a position before the given one that is still to be called.
+func (e *event) othersWaitBefore(position holdfast.QueuePosition) bool {
+	return e.needsSession && e.queue != nil && e.queue.state != holdfast.QueueOver && e.queue.calledUpTo < position
+}
+
+// makeOffer holds the seats of m.plan for a buyer on the waitlist. If id is not zero, it becomes the hold's ID and the
+// buyer is told by email. Otherwise makeOffer generates an ID.
 func (m *Machine) makeOffer(e *event, buyerSlot uint32, id holdfast.HoldID) {
-	count, listIndex := uint32(len(m.picker.Units)), m.priceListForNewHold(e)
 	durationMs := e.queueRules().OfferMs
 	if id.IsZero() {
 		id = m.nextOfferID(e)
@@ -221,12 +232,7 @@ func (m *Machine) makeOffer(e *event, buyerSlot uint32, id holdfast.HoldID) {
 		m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Reason: holdfast.NotificationOffered, Offer: id, Event: e.index,
 			BlocksSeats: true, State: holdfast.EffectPending})
 	}
-	slot := m.addHold(holdRecord{
-		ID: id, Deadline: m.state.clock + clockFromMs(durationMs), Amount: e.totalPrice(listIndex, m.picker.Units),
-		Buyer: buyerSlot, Event: e.index, PriceList: listIndex, UnitCount: uint8(count), State: holdfast.HoldHeld,
-	})
-	m.assignUnits(e, slot, m.picker.Units)
-	m.state.buyers.Edit(buyerSlot).Tickets += count
+	m.addPlannedHold(e, id, buyerSlot, m.state.clock+clockFromMs(durationMs))
 	if state, queued := m.queueStateOf(buyerSlot); queued && state != holdfast.EntryAdmitted {
 		m.setQueueState(e, buyerSlot, holdfast.EntryOffered)
 	}

@@ -277,7 +277,7 @@ func testQueues(t *testing.T, w *wire) {
 		Keys  [2]holdfast.QueueKey
 	}
 	claims(t, w, func(c *client.Client, ctx context.Context, q once) ([]command.JoinedEntry, error) {
-		return plumbing.Of(c).JoinOnce(ctx, q.Event, q.Keys[:]...)
+		return plumbing.Of(c).JoinOnce(ctx, q.Event, nil, q.Keys[:]...)
 	}, func(q once) command.Command {
 		return &command.JoinBatch{Header: head(holdfast.CommandID{}, q.Event),
 			Leaves: []draw.Hash{draw.Leaf(q.Event.ID, q.Keys[0]), draw.Leaf(q.Event.ID, q.Keys[1])}}

@@ -111,7 +111,7 @@ type Tier struct {
 	// Prices of the other price types by their names. The other types cost the same as the first one.
 	Prices map[string]Price `yaml:"prices,omitempty" example:"{child: '20.00'}"`
 	// List of earlier prices, such as an early bird price. The first step that has not ended applies, and after the
-	// last one the normal price. A reserved seat keeps its price.
+	// last one the normal price. A reserved seat keeps its price; what a buyer adds or changes later has the price of that moment.
 	Steps []PriceStep `yaml:"steps,omitempty"`
 }
 

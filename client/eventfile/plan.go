@@ -25,8 +25,10 @@ type Shape struct {
 // Accessible says how wheelchair spaces and companion seats are sold.
 type Accessible struct {
 	// Others can buy these seats when all other seats are sold: in the house, in the section, or in the price
-	// category.
-	Release string `yaml:"release,omitempty" spec:"Release" jsonschema:"required" enum:"house section tier never" default:"house" example:"section"`
+	// category. Seats that are blocked or kept back in an allocation do not count.
+	Release string `yaml:"release,omitempty" spec:"Release" enum:"house section tier never" default:"house" example:"section"`
+	// How many wheelchair spaces an order may have. It may have three companion seats for each, and none without one.
+	PerOrder uint8 `yaml:"per_order,omitempty" spec:"SpacesPerOrder" max:"UnitsPerHoldMax" default:"SpacesPerOrderDefault" example:"1"`
 }
 
 const accessibleName = "accessible"

@@ -32,8 +32,8 @@ type PriceStep struct {
 	Prices map[string]Price `yaml:"prices,omitempty" example:"{child: '15.00'}"`
 	// When the step ends.
 	Until Time `yaml:"until,omitempty" spec:"Until" jsonschema:"anyof_required=until" example:"2027-01-31 23:59"`
-	// The step ends when this many seats of the tier are reserved or sold. The order that reaches the number has the
-	// low price for all its seats.
+	// The step ends when this many seats of the tier are reserved or sold. In the order that reaches the number,
+	// further seats have the next price.
 	Seats uint32 `yaml:"seats,omitempty" spec:"Seats" jsonschema:"anyof_required=seats" max:"UnitsPerEventMax" example:"200"`
 }
 

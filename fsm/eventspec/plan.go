@@ -54,6 +54,33 @@ type Accessible struct {
 	// The allocation of all accessible seats; 0 means the event has none.
 	Allocation holdfast.AllocationIndex `cbor:"1,keyasint,omitzero"`
 	Release    ReleaseScope             `cbor:"2,keyasint,omitzero"`
+	// SpacesPerOrder limits the wheelchair spaces of one order; 0 means SpacesPerOrderDefault.
+	SpacesPerOrder uint8 `cbor:"3,keyasint,omitzero"`
+}
+
+// Limits of an order's accessible seats. They do not apply to seats that are on general sale.
+const (
+	SpacesPerOrderDefault = 2
+	CompanionsPerSpaceMax = 3 // as in 28 CFR 36.302(f)(4)
+)
+
+// Released reports whether accessible seats are on general sale. The arguments count the ordinary seats of the house,
+// and those of the accessible seats' section and tier, without the seats that an allocation keeps back. Blocked seats
+// do not matter. A section or tier without such seats follows the house.
+func (a Accessible) Released(house, section, tier holdfast.Counts) bool {
+	scope := house
+	switch a.Release {
+	case ReleaseNever:
+		return false
+	case ReleaseSection:
+		scope = section
+	case ReleaseTier:
+		scope = tier
+	}
+	if scope.Free+scope.Held+scope.Paying+scope.Sold == 0 {
+		scope = house
+	}
+	return scope.Sold > 0 && scope.Free+scope.Held+scope.Paying == 0
 }
 
 // ReleaseScope is the part of the venue that must sell out before its accessible seats go on general sale.
@@ -278,6 +305,9 @@ func (s *Spec) validatePlan() error {
 	a := s.Accessible
 	if a.Release > ReleaseNever || a.Allocation == 0 && a.Release != 0 || int(a.Allocation) > len(s.Allocations) {
 		return invalid("accessible", "allocation %d of %d, release %d", a.Allocation, len(s.Allocations), a.Release)
+	}
+	if a.SpacesPerOrder > holdfast.UnitsPerHoldMax {
+		return invalid("accessible.per_order", "%d, at most %d", a.SpacesPerOrder, holdfast.UnitsPerHoldMax)
 	}
 	return s.validateAccessible()
 }

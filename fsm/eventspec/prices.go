@@ -53,14 +53,38 @@ const (
 // PriceTypes returns the number of prices that each tier has, at least 1.
 func (s *Spec) PriceTypes() int { return max(1, len(s.Prices.Types)) }
 
+// Price returns what one more seat of a tier and price type costs at wallMs, in minor units, if taken seats of the tier
+// are held, being paid for, or sold.
+func (s *Spec) Price(tier holdfast.TierIndex, t holdfast.PriceTypeIndex, wallMs int64, taken uint32) int64 {
+	for i := range s.Prices.Steps {
+		step := &s.Prices.Steps[i]
+		ended := step.Until.IsSet() && wallMs >= step.Until.UnixMs || step.Seats != 0 && taken >= step.Seats
+		if step.Tier.Index() == tier && !ended {
+			return step.TypeMinor[t]
+		}
+	}
+	return s.NormalPrice(tier, t)
+}
+
+// NormalPrice returns the price of a tier and price type without early-bird discounts, in minor units.
+func (s *Spec) NormalPrice(tier holdfast.TierIndex, t holdfast.PriceTypeIndex) int64 {
+	if t == 0 {
+		return s.Tiers[tier].PriceMinor
+	}
+	return s.Prices.Types[t].TierMinor[tier]
+}
+
 // PriceList returns all prices in effect at wallMs, indexed by tier*PriceTypes() + type. The taken callback returns how
 // many seats of a tier are held, being paid for, or sold.
 func (s *Spec) PriceList(wallMs int64, taken func(holdfast.TierIndex) uint32) []int64 {
-	list := s.NormalPrices()
-	// Steps are temporary prices. If a tier has several active ones, the first must win, so apply them in reverse.
-	for i := len(s.Prices.Steps) - 1; i >= 0; i-- {
-		if step := &s.Prices.Steps[i]; (!step.Until.IsSet() || wallMs < step.Until.UnixMs) && (step.Seats == 0 || taken(step.Tier.Index()) < step.Seats) {
-			copy(list[int(step.Tier.Index())*s.PriceTypes():], step.TypeMinor)
+	list := make([]int64, 0, len(s.Tiers)*s.PriceTypes())
+	for i := range s.Tiers {
+		tier, count := holdfast.TierIndex(i), uint32(0)
+		if len(s.Prices.Steps) > 0 {
+			count = taken(tier)
+		}
+		for t := range holdfast.PriceTypeIndex(s.PriceTypes()) {
+			list = append(list, s.Price(tier, t, wallMs, count))
 		}
 	}
 	return list

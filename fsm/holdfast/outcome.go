@@ -166,6 +166,10 @@ const (
 	// PriceTypeLimit: the order would have more tickets of one price type, such as child tickets, than the event
 	// allows.
 	PriceTypeLimit Outcome = 47
+	// WheelchairLimit: the order would have more wheelchair spaces than the event allows.
+	WheelchairLimit Outcome = 48
+	// CompanionAlone: the order would have a companion seat without a wheelchair space, or more than three for each.
+	CompanionAlone Outcome = 49
 	// ExtraUnavailable: an extra (an add-on such as parking) is not available in the requested quantity.
 	ExtraUnavailable Outcome = 140
 
@@ -227,9 +231,6 @@ const (
 	// ReturnNotAllowed: the buyer asked to return tickets for a refund after a postponement, but may not. Either the
 	// event was not postponed, the return period is over, or the order was not paid through the payment provider.
 	ReturnNotAllowed Outcome = 150
-	// MoveMixesPrices: moving the order to the new seats would leave it with two different prices for tickets of the
-	// same tier and price type.
-	MoveMixesPrices Outcome = 151
 
 	// SeatTaken: the command cannot block or unblock a seat, or move an order to it, because the seat is held or sold.
 	// The result names the seat.
@@ -247,12 +248,13 @@ func Outcomes() []Outcome {
 		CodeRequired, CodeInvalid, CodeUsedUp,
 		SelectionInvalid, HoldTooLarge, HoldUnknown, HoldExpired, HoldReleased, HoldNotYours, HoldInPayment, HoldAlreadySold, HoldNotExtendable,
 		BuyerHasHold, BuyerCoolingDown, BuyerOverLimit, WaitlistNotNeeded, WaitlistFull,
-		SeatRestricted, SeatSold, SeatInPayment, SeatHeld, NotEnough, SoldOut, SeatOrphaned, ExtraUnavailable, PriceTypeLimit,
+		SeatRestricted, SeatSold, SeatInPayment, SeatHeld, NotEnough, SoldOut, SeatOrphaned, ExtraUnavailable,
+		WheelchairLimit, CompanionAlone, PriceTypeLimit,
 		AttemptStale, AmountMismatch, PaymentReused, PaymentRequired,
 		PaymentsPaused, AttemptOver, AttemptsExhausted, AmountTooSmall, PromoUnknown, PromoUsedUp, PaymentAccountMismatch, PaymentUnknown,
 		PaymentInUse, InvoiceRefused, OrderUnknown, OrderNotPaid, OrderDisputed, SeatNotInOrder, EffectNotFound, RestoreEpochStale, OrderWithoutMail, RefundPending,
 		RefundTooLarge, LedgerFull,
-		ReturnNotAllowed, MoveMixesPrices,
+		ReturnNotAllowed,
 		SeatTaken,
 	}
 }
@@ -301,6 +303,8 @@ var outcomeTexts = map[Outcome]outcomeText{
 	SeatOrphaned:           {"seat_orphaned", "the choice would leave a single seat between taken ones; no seats were taken: take the alternative or choose other seats"},
 	ExtraUnavailable:       {"extra_unavailable", "not enough of this extra is left; nothing was changed: choose fewer, or continue without it"},
 	PriceTypeLimit:         {"price_type_limit", "more tickets at this price than an order may have; the prices of your seats stay as they were"},
+	WheelchairLimit:        {"wheelchair_limit", "more wheelchair spaces than one order may have; no seats were taken: choose fewer, or ask the organizer"},
+	CompanionAlone:         {"companion_alone", "companion seats are sold only with a wheelchair space, at most three for each; no seats were taken"},
 	AttemptStale:           {"attempt_stale", "this payment attempt is not the current one; it bought nothing"},
 	AmountMismatch:         {"amount_mismatch", "amount or currency differ from the hold's total; nothing was sold"},
 	PaymentReused:          {"payment_reused", "the payment belongs to another order; nothing was sold"},
@@ -342,7 +346,6 @@ var outcomeTexts = map[Outcome]outcomeText{
 	RestoreEpochStale:      {"restore_epoch_stale", "the shard has a later restore epoch; nothing was changed"},
 	OrderWithoutMail:       {"order_without_mail", "the order has no mail address; nothing was sent: give an address"},
 	ReturnNotAllowed:       {"return_not_allowed", "these tickets cannot be returned here; they stay valid: ask the organizer"},
-	MoveMixesPrices:        {"move_mixes_prices", "the tickets cannot keep their prices in these tiers; nothing was moved: choose seats of the same tiers"},
 	RefundTooLarge:         {"refund_too_large", "the amount is more than what is left of the order; nothing was refunded: look at the order's earlier refunds"},
 	LedgerFull:             {"ledger_full", "the order has too many refunds; nothing was refunded: refund its tickets instead of an amount"},
 	RefundPending:          {"refund_pending", "the refund has not failed; nothing was changed: wait for its result, so that the buyer does not get the money twice"},

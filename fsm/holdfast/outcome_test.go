@@ -73,6 +73,8 @@ const pinnedOutcomes = `
 45 sold_out
 46 seat_orphaned
 140 extra_unavailable
+48 wheelchair_limit
+49 companion_alone
 47 price_type_limit
 50 attempt_stale
 51 amount_mismatch
@@ -99,7 +101,6 @@ const pinnedOutcomes = `
 108 refund_too_large
 109 ledger_full
 150 return_not_allowed
-151 move_mixes_prices
 60 seat_taken
 `
 

@@ -52,7 +52,8 @@ func result(t *rapid.T) command.Result {
 		OrderState:      holdfast.OrderState(rapid.Uint8().Draw(t, "order state")), Effect: holdfast.EffectID(rapid.Uint64().Draw(t, "effect")),
 	}
 	for range rapid.IntRange(0, 3).Draw(t, "entries") {
-		e := command.JoinedEntry{QueueNumber: holdfast.QueueNumber(rapid.Uint32().Draw(t, "number")), Index: rapid.Uint16().Draw(t, "index")}
+		e := command.JoinedEntry{QueueNumber: holdfast.QueueNumber(rapid.Uint32().Draw(t, "number")), Index: rapid.Uint16().Draw(t, "index"),
+			Refusal: holdfast.Outcome(rapid.Uint8().Draw(t, "refusal"))}
 		for range rapid.IntRange(0, holdfast.MerklePathMax).Draw(t, "hashes") {
 			e.Path = append(e.Path, id32(t, "hash"))
 		}

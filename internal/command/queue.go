@@ -32,10 +32,15 @@ type JoinBatch struct {
 	// items, and if it is set, Count and Root must be zero. The shard remembers these hashes, so a visitor who joins
 	// twice keeps their first queue entry. The visitors' entries are returned in Result.Entries.
 	Leaves [][32]byte `cbor:"3,keyasint,omitempty"`
+	// Codes has the access code of each visitor in Leaves, or is empty. A phase for buyers with codes needs it; other
+	// phases ignore it.
+	Codes []holdfast.AccessCode `cbor:"4,keyasint,omitempty"`
 }
 
 func (c *JoinBatch) Validate() error {
 	switch {
+	case len(c.Codes) > 0 && len(c.Codes) != len(c.Leaves):
+		return malformed("codes", "a batch has no codes, or one for each visitor that it lists")
 	case len(c.Leaves) == 0:
 		return inRange("count", c.Count, 1, holdfast.JoinBatchEntriesMax)
 	case c.Count != 0 || c.Root != [32]byte{}:
@@ -49,6 +54,9 @@ type JoinedEntry struct {
 	QueueNumber holdfast.QueueNumber
 	Index       uint16     // index within the batch
 	Path        [][32]byte // Merkle path from the entry to the batch's root
+	// Refusal is 0 if the visitor is in the queue. Otherwise it says why the access code gives no entry, and the other
+	// fields are zero.
+	Refusal holdfast.Outcome
 }
 
 // Draw runs the lottery that puts the waiting visitors in random order. Only those who joined before a cut-off time

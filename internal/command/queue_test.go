@@ -30,6 +30,7 @@ func TestInvalidQueueCommandsAreRefused(t *testing.T) {
 		{"change", &command.SetQueue{Change: holdfast.QueueMessage + 1}},
 		{"message", &command.SetQueue{Change: holdfast.QueueMessage, Message: "two\nlines"}},
 		{"message", &command.SetQueue{Change: holdfast.QueuePause, Message: "a"}},
+		{"codes", &command.JoinBatch{Leaves: make([][32]byte, 2), Codes: make([]holdfast.AccessCode, 1)}},
 		{"leaves", &command.JoinBatch{Count: 1, Leaves: make([][32]byte, 1)}},
 		{"leaves", &command.JoinBatch{Leaves: make([][32]byte, holdfast.JoinLeavesMax+1)}},
 		{"offer", &command.JoinWaitlist{Count: 1, WithoutEntry: true}},

@@ -171,7 +171,7 @@ func (r *Result) appendQueueAndOrder(b []byte, fields uint32) []byte {
 		b = append(b, byte(len(r.Entries)))
 		for _, e := range r.Entries {
 			b = binary.LittleEndian.AppendUint16(binary.LittleEndian.AppendUint32(b, uint32(e.QueueNumber)), e.Index)
-			b = appendHashes(append(b, byte(len(e.Path))), e.Path)
+			b = append(appendHashes(append(b, byte(len(e.Path))), e.Path), byte(e.Refusal))
 		}
 	}
 	return b
@@ -261,7 +261,8 @@ func (r *reader) queueAndOrder(result *Result, fields uint32) {
 	if fields&hasEntries != 0 {
 		result.Entries = make([]JoinedEntry, r.u8())
 		for i := range result.Entries {
-			result.Entries[i] = JoinedEntry{QueueNumber: holdfast.QueueNumber(r.u32()), Index: r.u16(), Path: r.path(nil)}
+			result.Entries[i] = JoinedEntry{QueueNumber: holdfast.QueueNumber(r.u32()), Index: r.u16(), Path: r.path(nil),
+				Refusal: holdfast.Outcome(r.u8())}
 		}
 	}
 }

@@ -40,3 +40,25 @@ func TestPresaleNeedsACode(t *testing.T) {
 	s = g.serve()
 	ben.get(s, "/e/evening").want(200).wantNoText("Members first", `name="code"`)
 }
+
+func TestCodeForOneUseGivesOneEntryInTheDraw(t *testing.T) {
+	begin := time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)
+	spec := presaleSpec(begin)
+	spec.Queue.Enabled, spec.Phases[0].WaitingRoom = true, true
+	g := newTestCluster(t, spec)
+	g.clock.advance(time.Until(begin))
+	g.putCode("GOLD-2027", holdfast.CodeTerms{UsesMax: 1})
+	one, two := g.serve(), g.serve()
+	join := func(s *testFrontend) answer {
+		return newBrowser(t).api(s, "POST", "/api/v1/events/evening/queue", joinQueueRequest{Code: "GOLD-2027"})
+	}
+	join(one).want(201)
+	for _, s := range []*testFrontend{one, two} {
+		if got := join(s); got.code() != "code_used_up" {
+			t.Errorf("another browser with the same code: %s", got.body)
+		}
+	}
+	if joined := g.queue().Joined; joined != 1 {
+		t.Errorf("the queue has %d entries, want 1", joined)
+	}
+}

@@ -113,14 +113,6 @@ func (s *Server) createHold(r *request, ref client.HoldRef) error {
 // otherwise it creates a new hold. The API and the pages both call it, so that the same limits apply.
 func (s *Server) holdSeats(r *request, ref client.HoldRef, body *createHoldRequest) (hold holdfast.Hold, err error) {
 	code := cmp.Or(body.Code, storedCode(r))
-	// If the event has a waiting room, only admitted visitors may try out access codes. For a new hold, the shard
-	// ensures this by checking admission before the code. When a hold's seats are changed, the shard checks the code
-	// first, so admission must be checked here.
-	if code != "" && !ref.Hold.IsZero() && r.event.Spec().Queue.Enabled {
-		if err := s.requireSession(r.Context(), ref); err != nil {
-			return hold, err
-		}
-	}
 	claim, err := body.claim(r.event, ref)
 	if err != nil {
 		return hold, err
@@ -159,15 +151,6 @@ func (s *Server) sendClaim(r *request, ref client.HoldRef, claim command.Hold) (
 func swapOf(id holdfast.HoldID, claim command.Hold) *command.Swap {
 	return &command.Swap{Buyer: claim.Buyer, Hold: id, Allocation: claim.Allocation, Selections: claim.Selections,
 		Code: claim.Code}
-}
-
-// requireSession returns an error unless the buyer has been admitted from the waiting room or has a waitlist offer.
-func (s *Server) requireSession(ctx context.Context, ref client.HoldRef) error {
-	v, err := plumbing.Of(s.cfg.Client).Visitor(ctx, ref.Event, ref.Buyer)
-	if errors.Is(err, holdfast.NotFound) || err == nil && v.State != holdfast.EntryAdmitted && v.State != holdfast.EntryOffered {
-		return &holdfast.Refusal{Op: "hold", Outcome: holdfast.SessionRequired}
-	}
-	return err
 }
 
 // seatCount returns how many seats a valid request asks for, not counting add-ons such as parking.

@@ -1,6 +1,7 @@
 package frontend
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -89,7 +90,7 @@ func (s *Server) join(r *request, entry *queueEntry, hasToken bool, body *joinQu
 	if err := s.mayJoin(r, entry, body); err != nil {
 		return err
 	}
-	added, err := s.addEntry(r, entry)
+	added, err := s.addEntry(r, entry, cmp.Or(body.Code, storedCode(r)))
 	if err != nil {
 		return err
 	}
@@ -104,8 +105,11 @@ func (s *Server) join(r *request, entry *queueEntry, hasToken bool, body *joinQu
 }
 
 // addEntry adds the visitor to the queue. If the request has an Idempotency-Key, the shard stores the visitor's entry,
-// so that a retry at any frontend gets the same one.
-func (s *Server) addEntry(r *request, entry *queueEntry) (queue.Entry, error) {
+// so that a retry at any frontend gets the same one. code is the visitor's access code.
+func (s *Server) addEntry(r *request, entry *queueEntry, code string) (queue.Entry, error) {
+	if audience(r.event) == eventspec.ForCodes {
+		return r.event.Joins.JoinWithCode(r.Context(), entry.token.Key, s.accessCode(r, code))
+	}
 	return r.event.Joins.Join(r.Context(), entry.token.Key, r.idempotencyKey != "")
 }
 

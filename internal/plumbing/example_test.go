@@ -119,10 +119,10 @@ func ExampleClient_JoinOnce() {
 	}
 
 	ada, bob := sha256.Sum256([]byte("ada's secret")), sha256.Sum256([]byte("bob's secret"))
-	if _, err := plumbing.Of(cluster.Client(identity.Operator)).JoinOnce(ctx, event, ada); err != nil {
+	if _, err := plumbing.Of(cluster.Client(identity.Operator)).JoinOnce(ctx, event, nil, ada); err != nil {
 		log.Fatal(err)
 	}
-	entries, err := plumbing.Of(cluster.Client(identity.Operator)).JoinOnce(ctx, event, bob, ada)
+	entries, err := plumbing.Of(cluster.Client(identity.Operator)).JoinOnce(ctx, event, nil, bob, ada)
 	if err != nil {
 		log.Fatal(err)
 	}

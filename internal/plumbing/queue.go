@@ -32,7 +32,10 @@ func (p QueueEntryRef) Proof() command.Proof {
 // JoinOnce adds between 1 and holdfast.JoinLeavesMax visitors to a queue, and returns the queue entry for each
 // visitor's key. Passing the same key again returns the same entry, so the call is always safe to repeat. Unlike
 // a command.JoinBatch with a root, it uses memory on the shard for each visitor: see holdfast.ListedJoinsMax.
-func (c Client) JoinOnce(ctx context.Context, event holdfast.EventRef, keys ...holdfast.QueueKey) ([]command.JoinedEntry, error) {
+//
+// codes is nil, or has each visitor's access code. If a code gives no entry, that visitor's Refusal says why.
+func (c Client) JoinOnce(ctx context.Context, event holdfast.EventRef, codes []holdfast.AccessCode,
+	keys ...holdfast.QueueKey) ([]command.JoinedEntry, error) {
 	const op = "join once"
 	if len(keys) < 1 || len(keys) > holdfast.JoinLeavesMax {
 		return nil, conn.WithOp(op, conn.Invalid("keys", "%d keys; a call takes 1 to %d", len(keys), holdfast.JoinLeavesMax))
@@ -45,7 +48,7 @@ func (c Client) JoinOnce(ctx context.Context, event holdfast.EventRef, keys ...h
 	for i, key := range keys {
 		leaves[i] = draw.Leaf(event.ID, key)
 	}
-	result, err := c.conn().Submit(ctx, op, event, &command.JoinBatch{Leaves: leaves})
+	result, err := c.conn().Submit(ctx, op, event, &command.JoinBatch{Leaves: leaves, Codes: codes})
 	if err == nil && len(result.Entries) != len(keys) {
 		err = &holdfast.Error{Kind: holdfast.Unknown, Op: op, Shard: event.Shard, Message: "a new queue has opened meanwhile; repeat the request"}
 	}

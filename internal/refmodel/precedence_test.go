@@ -289,6 +289,14 @@ var precedenceCases = map[string][]precedenceStep{
 		{holdfast.ExtraUnavailable, "hold ann C1 and extra 2 parking", ""},
 		{holdfast.OK, "hold ann C1 and extra 1 parking", ""},
 	},
+	"accessible seats": {
+		{holdfast.ExtraUnavailable, "hold ann accessible: A1 A2 A3 A4 A5 A6 A7 A8 A9 and extra 2 parking",
+			"put 0\n  tier std 1000\n  section stalls std\n  row A 9\n  accessible wwccccccc per-order=1\n" +
+				"  extra parking 800 1 2\n  rules per-hold=9\nopen"},
+		{holdfast.WheelchairLimit, "hold ann accessible: A1 A2 A3 A4 A5 A6 A7 A8 A9", ""},
+		{holdfast.CompanionAlone, "hold ann accessible: A2 A3 A4 A5 A6", ""},
+		{holdfast.OK, "hold ann accessible: A2 A3 A4 A5", ""},
+	},
 	"price types": {
 		{holdfast.EventUnknown, "evt_2 types ann nothing A9=child", ""},
 		{holdfast.SelectionInvalid, "types ann nothing A9=child", "put 0\n  types adult child=1\n  tier std 1000 500\n  section stalls std\n  row A 8\nopen\npair = hold ann A1 A2"},
@@ -371,7 +379,7 @@ func TestPrecedenceOfEveryOutcome(t *testing.T) {
 // isPaymentRefusal reports whether TestPaymentRefusalsAreInOrder in package fsm covers the outcome.
 func isPaymentRefusal(o holdfast.Outcome) bool {
 	return o >= holdfast.PaymentsPaused && o <= holdfast.LedgerFull ||
-		o == holdfast.ReturnNotAllowed || o == holdfast.MoveMixesPrices
+		o == holdfast.ReturnNotAllowed
 }
 
 // mustApply applies each command in its own entry, and fails the test if one is refused.

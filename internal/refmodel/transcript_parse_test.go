@@ -169,6 +169,9 @@ func (s *transcript) wants(event holdfast.EventID, words []string) (allocation h
 				}
 			}
 			selections = append(selections, selection)
+		case "wheelchair":
+			selections = append(selections, command.SeatSelection{Kind: command.SelectWheelchair, Section: holdfast.AnySection,
+				Tier: holdfast.AnyTier, Count: uint8(number(s.t, words[1]))})
 		case "extra":
 			selections = append(selections, command.SeatSelection{Kind: command.SelectExtra, Count: uint8(number(s.t, words[1])), Section: sectionNamed(&spec, words[2])})
 		case "general":
@@ -222,6 +225,7 @@ func sectionNamed(spec *eventspec.Spec, name string) holdfast.SectionIndex {
 //	row B 11-20 std            seats 11 to 20, of another tier
 //	places 100                 instead of rows
 //	allocation sponsor A1-4 floor.1-10 owner=ACME release=50s
+//	accessible ..wcc release=section per-order=1    wheelchair spaces and companion seats of the last row
 //	phase members opens=10s closes=20s codes on=public,members per-order=2 per-person=4 waiting-room=5s
 //	rules ttl=5s pay=10s extension=2s cool-down=3s per-hold=4 per-buyer=6 no-orphans many-holds skip-cool-down
 func (s *transcript) spec(lines []string) eventspec.Spec {
@@ -300,6 +304,8 @@ func (s *transcript) spec(lines []string) eventspec.Spec {
 				a.Spans = append(a.Spans, s.span(&spec, text))
 			}
 			spec.Allocations = append(spec.Allocations, a)
+		case "accessible":
+			s.accessible(&spec, args)
 		case "rules":
 			spec.HoldRules = s.rules(args)
 		case "queue":
@@ -309,6 +315,36 @@ func (s *transcript) spec(lines []string) eventspec.Spec {
 		}
 	}
 	return spec
+}
+
+// accessible marks seats of the last row by a pattern, in which w is a wheelchair space and c a companion seat. It puts
+// them into the allocation "accessible".
+func (s *transcript) accessible(spec *eventspec.Spec, args []string) {
+	if spec.Accessible.Allocation == holdfast.Public {
+		spec.Allocations = append(spec.Allocations, eventspec.Allocation{Name: "accessible"})
+		spec.Accessible.Allocation = holdfast.AllocationIndex(len(spec.Allocations))
+	}
+	allocation, section := &spec.Allocations[spec.Accessible.Allocation-1], len(spec.Sections)-1
+	rows := spec.Sections[section].Rows
+	row := &rows[len(rows)-1]
+	seats := row.SeatList()
+	for i, letter := range args[0] {
+		if seats[i].Access = eventspec.SeatAccess(strings.IndexRune(".wc", letter)); letter != '.' {
+			allocation.Spans = append(allocation.Spans, eventspec.Span{Section: holdfast.SectionIndex(section),
+				Row: uint16(len(rows) - 1), First: uint32(i), Last: uint32(i)})
+		}
+	}
+	*row = eventspec.NewRow(row.Label, row.Tier, seats)
+	for _, arg := range args[1:] {
+		switch name, value, _ := strings.Cut(arg, "="); name {
+		case "release":
+			spec.Accessible.Release = eventspec.ReleaseScope(slices.Index([]string{"house", "section", "tier", "never"}, value))
+		case "per-order":
+			spec.Accessible.SpacesPerOrder = uint8(number(s.t, value))
+		default:
+			s.t.Fatalf("unknown option %q of accessible seats", arg)
+		}
+	}
 }
 
 // span parses a range of seats, such as "A1-4" (seats 1 to 4 of row A) or "floor.1-10" (places 1 to 10 of the
@@ -321,7 +357,7 @@ func (s *transcript) span(spec *eventspec.Spec, text string) eventspec.Span {
 		}
 		for j, row := range section.Rows {
 			if digits, ok := strings.CutPrefix(from, row.Label); ok {
-				first := uint32(row.First)
+				first := uint32(number(s.t, row.SeatLabel(0)))
 				return eventspec.Span{Section: holdfast.SectionIndex(i), Row: uint16(j), First: uint32(number(s.t, digits)) - first, Last: uint32(number(s.t, to)) - first}
 			}
 		}

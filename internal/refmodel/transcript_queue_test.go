@@ -25,6 +25,7 @@ import (
 //
 //	open-queue s                          opens the queue, with s as the secret of its draw
 //	join ann ben cid                      adds three entries with one command
+//	join ann=gold ben=silver              the same with access codes, which must all be accepted
 //	draw, draw round 7                    with the beacon's round; "forged 7" has an invalid signature
 //	freeze, pause-queue, resume-queue, end-queue, ceiling 5, rate 2
 //	start-session ann, leave-queue ann    "start-session ann as ben" uses her key for his entry
@@ -111,7 +112,12 @@ func (s *transcript) parseQueue(h command.Header, verb string, args []string) co
 
 func (s *transcript) parseJoinBatch(h command.Header, names []string) *command.JoinBatch {
 	var tree []holdfast.QueueKey
-	for _, name := range names {
+	var codes []holdfast.AccessCode
+	for i, name := range names {
+		if name, code, hasCode := strings.Cut(name, "="); hasCode {
+			names[i], codes = name, append(codes, eventspec.AccessCodeOf(code))
+		}
+		name = names[i]
 		tree = append(tree, keyOf(name))
 	}
 	root := draw.Root(leavesOf(h.Event, tree))
@@ -127,6 +133,13 @@ func (s *transcript) parseJoinBatch(h command.Header, names []string) *command.J
 		if _, has := s.tickets[name]; !has || s.model.events[h.Event].queue != nil && len(s.model.events[h.Event].queue.joinBatches) == 0 {
 			s.tickets[name] = entryProof{key: keyOf(name), tree: tree, at: i, base: base}
 		}
+	}
+	if codes != nil {
+		leaves := leavesOf(h.Event, tree)
+		for i, leaf := range leaves {
+			s.model.keysByLeaf[leaf] = tree[i]
+		}
+		return &command.JoinBatch{Header: h, Leaves: leaves, Codes: codes}
 	}
 	s.model.keysByRoot[root] = tree
 	return &command.JoinBatch{Header: h, Count: uint16(len(names)), Root: root}

@@ -340,7 +340,7 @@ func (s *transcript) seat(event holdfast.EventID, u holdfast.SeatIndex) string {
 		return fmt.Sprintf("%s.%d", section.Name, e.units[u].position+1)
 	}
 	row := section.Rows[e.units[u].row]
-	return fmt.Sprintf("%s%d", row.Label, int(row.First)+e.units[u].position)
+	return row.Label + row.SeatLabel(uint32(e.units[u].position))
 }
 
 // unit returns the index of the named seat, or an out-of-range index if the name is unknown.

@@ -7,52 +7,77 @@ import (
 )
 
 // Accessible seats are wheelchair spaces and the companion seats beside them. They have their own allocation, and are
-// reserved for buyers who ask for them. They go on general sale only while all ordinary seats are sold (not merely
-// held). The event's spec says which ordinary seats count: those of the whole venue, of the same section, or of the
-// same tier.
+// reserved for buyers who ask for them. They go on general sale only while the ordinary seats are sold: see
+// eventspec.Accessible.Released.
 
 // isOnGeneralSale reports whether the given wheelchair spaces and companion seats are currently on sale to everyone.
 func (inv *Inventory) isOnGeneralSale(accessibleZone *zone) bool {
-	scope := inv.geometry.accessible.Release
-	if scope == eventspec.ReleaseNever {
-		return false
+	g := inv.geometry
+	later := holdfast.Public // the pool of the seats in no allocation, if the current phase does not sell them
+	if g.soldAs != nil {
+		later = g.soldAs[holdfast.Public]
 	}
-	// Count the ordinary (not accessible) seats. "In scope" means in the same section or tier as accessibleZone,
-	// depending on the event's setting.
-	unsoldInVenue, unsoldInScope, totalInScope := 0, 0, 0
-	countSeats := func(z *zone, units, sold int) {
-		unsoldInVenue += units - sold
-		if scope == eventspec.ReleaseSection && z.section == accessibleZone.section || scope == eventspec.ReleaseTier && z.tier == accessibleZone.tier {
-			unsoldInScope, totalInScope = unsoldInScope+units-sold, totalInScope+units
+	var house, section, tier Counts
+	for i := range g.zones {
+		z := &g.zones[i]
+		if z.allocation != holdfast.Public && z.allocation != later {
+			continue
+		}
+		house.add(&inv.zoneCounts[i])
+		if z.section == accessibleZone.section {
+			section.add(&inv.zoneCounts[i])
+		}
+		if z.tier == accessibleZone.tier {
+			tier.add(&inv.zoneCounts[i])
 		}
 	}
-	for i := range inv.geometry.zones {
-		if z := &inv.geometry.zones[i]; z.allocation != accessibleZone.allocation && z.allocation != Extras {
-			countSeats(z, int(z.unitCount), int(inv.zoneCounts[i][holdfast.Sold]))
-		}
-	}
-	for z, units := range inv.geometry.removedUnits {
-		countSeats(&z, -units, 0) // subtract them: the loop above counted them as unsold
-	}
-	if totalInScope > 0 {
-		return unsoldInScope <= 0
-	}
-	// Release the accessible seats once all ordinary seats in the venue are sold. This applies if the event is set up
-	// that way, or if this section or tier has no ordinary seats.
-	return unsoldInVenue <= 0
+	return g.accessible.Released(house.Public(), section.Public(), tier.Public())
+}
+
+// MayTake reports whether a request for seats of the allocation may take the seat, if it is free.
+func (inv *Inventory) MayTake(allocation holdfast.AllocationIndex, u holdfast.SeatIndex) bool {
+	return inv.geometry.allocation(u) == allocation || inv.mayCrossAllocation(allocation, u)
 }
 
 // mayCrossAllocation reports whether a request may take a unit outside its own allocation. A request for accessible
 // seats may take public ones. A public request may take accessible seats while those are on general sale.
-func (inv *Inventory) mayCrossAllocation(req *Request, u holdfast.SeatIndex) bool {
-	accessible, unitAllocation := inv.geometry.accessible.Allocation, inv.geometry.allocation(u)
-	switch {
+func (inv *Inventory) mayCrossAllocation(allocation holdfast.AllocationIndex, u holdfast.SeatIndex) bool {
+	switch accessible := inv.geometry.accessible.Allocation; {
 	case accessible == holdfast.Public: // the event has no accessible seats
 		return false
-	case req.Allocation == accessible:
-		return unitAllocation == holdfast.Public
+	case allocation == accessible:
+		return inv.geometry.allocation(u) == holdfast.Public
 	}
-	return req.Allocation == holdfast.Public && unitAllocation == accessible && inv.isOnGeneralSale(&inv.geometry.zones[inv.geometry.zoneOf(u)])
+	return allocation == holdfast.Public && inv.IsReleased(u)
+}
+
+// Access returns whether a unit is a wheelchair space, a companion seat, or neither.
+func (inv *Inventory) Access(u holdfast.SeatIndex) eventspec.SeatAccess {
+	switch g := inv.geometry; {
+	case g.accessible.Allocation == holdfast.Public || g.allocation(u) != g.accessible.Allocation:
+		return eventspec.OrdinarySeat
+	case g.wheelchairs.has(uint32(u)):
+		return eventspec.WheelchairSpace
+	}
+	return eventspec.CompanionSeat
+}
+
+// IsReleased reports whether a unit is a wheelchair space or companion seat that anyone may buy now.
+func (inv *Inventory) IsReleased(u holdfast.SeatIndex) bool {
+	return inv.Access(u) != eventspec.OrdinarySeat && inv.isOnGeneralSale(&inv.geometry.zones[inv.geometry.zoneOf(u)])
+}
+
+// OnSale returns the number of seats in each state that a buyer without a code can get: the public ones, and the
+// accessible ones that are on general sale.
+func (inv *Inventory) OnSale() (sum Counts) {
+	g := inv.geometry
+	for i := range g.zones {
+		z := &g.zones[i]
+		if z.allocation == holdfast.Public || z.allocation == g.accessible.Allocation && inv.isOnGeneralSale(z) {
+			sum.add(&inv.zoneCounts[i])
+		}
+	}
+	return sum
 }
 
 // pickWheelchair finds sel.Count adjacent free seats that include a wheelchair space, and appends them to units. If

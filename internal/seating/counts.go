@@ -17,7 +17,7 @@ func (c Counts) Public() holdfast.Counts {
 func (inv *Inventory) VisibleCounts(spec *eventspec.Spec) (total holdfast.Counts,
 	sections, tiers, allocations []holdfast.Counts) {
 	bySection, byTier, byAllocation := inv.BySection(), inv.ByTier(), inv.BySpecAllocation()
-	for z, units := range inv.geometry.allRemovedUnits {
+	for z, units := range inv.geometry.removedUnits {
 		uncount := func(c *Counts) { c[holdfast.Blocked] -= min(c[holdfast.Blocked], uint32(units)) }
 		uncount(&bySection[z.section])
 		uncount(&byTier[z.tier])

@@ -31,12 +31,9 @@ type geometry struct {
 	afterAisle         unitSet              // seats with an aisle between them and the seat before
 	wheelchairs        unitSet              // wheelchair spaces
 
-	// removedUnits counts the seats that the organizer has removed (see removal.go), by section and tier. Only those
-	// two fields are set in the map's keys.
+	// removedUnits counts the units that the organizer has removed (see removal.go), by section, tier and the spec's
+	// allocation. Only those fields are set in the map's keys. Removed general-admission places count as public.
 	removedUnits map[zone]int
-	// allRemovedUnits is like removedUnits, but includes extras, and tells the spec's allocations apart. Removed
-	// general-admission places count as public.
-	allRemovedUnits map[zone]int
 
 	// soldAs redirects allocations (seats set aside for a group): the seats of allocation i are currently sold as part
 	// of allocation soldAs[i]. Each zone stores the redirected allocation. See Inventory.SetSpec.
@@ -84,7 +81,6 @@ type zone struct {
 	isGeneralAdmission bool
 	from, to           uint32 // the zone's segments are geometry.searchOrder[from:to]
 	firstGroup         uint32 // index of the zone's first segment group in freeIndex.groupBounds
-	unitCount          uint32
 }
 
 const (
@@ -171,17 +167,14 @@ func buildGeometry(spec *eventspec.Spec, growthSteps []eventspec.Growth, soldAs 
 	}
 	bySection := g.numberRows(spec)
 	allocation := g.assignAllocations(spec, bySection)
-	g.removedUnits, g.allRemovedUnits = map[zone]int{}, map[zone]int{}
+	g.removedUnits = map[zone]int{}
 	for at, units := range spec.RemovedUnits() {
 		z := zone{section: at.Section, tier: spec.TierAt(at)}
 		if rows := bySection[at.Section]; !g.isGeneralAdmission[at.Section] && at.Row < len(rows) &&
 			at.Seat < uint32(g.rows[rows[at.Row]].count) {
 			z.allocation = allocation[g.rows[rows[at.Row]].first+at.Seat]
 		}
-		g.allRemovedUnits[z] += units
-		if !spec.IsExtra(at.Section) {
-			g.removedUnits[zone{section: at.Section, tier: spec.TierAt(at)}] += units
-		}
+		g.removedUnits[z] += units
 	}
 	if soldAs != nil {
 		g.specAllocations, allocation = allocation, slices.Clone(allocation)
@@ -331,7 +324,6 @@ func (g *geometry) groupByZone() {
 		segments[i].searchPosition = z.to
 		g.searchOrder[z.to] = uint32(i)
 		z.to++
-		z.unitCount += g.segments[i+1].first - segments[i].first
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 // Counts has the number of units in each state, indexed by holdfast.SeatState.
 type Counts [holdfast.SeatStateCount]uint32
 
-// Inventory holds the state of every unit of one event, in a copy-on-write array with 8 bytes per unit. The counters
+// Inventory holds the state of every unit of one event, in a copy-on-write array with 16 bytes per unit. The counters
 // and the index of free units are derived from that array. All state changes go through Transition, which keeps them in
 // sync. The zero value is ready for SetSpec or Read.
 type Inventory struct {
@@ -26,7 +26,7 @@ type Inventory struct {
 	free       freeIndex
 }
 
-// A unit is the stored state of one seat or other sellable item. Its two fields are always read together, and are
+// A unit is the stored state of one seat or other sellable item. Its fields are read together, and are
 // stored side by side to avoid CPU cache misses.
 type unit struct {
 	// stateAndOwner holds the seat's state in its lowest stateBits bits. The higher bits hold the owner: the index of
@@ -35,6 +35,8 @@ type unit struct {
 	// next chains the seats of one hold into a list. Its lowest linkBits bits hold the next seat's index plus one, or 0
 	// at the end of the list. The higher bits hold the seat's price type. The field is 0 if the seat is not in a hold.
 	next uint32
+	// priceMinor is what the unit costs in its hold, in minor currency units; 0 if it is not in a hold.
+	priceMinor int64
 }
 
 const (
@@ -169,7 +171,7 @@ func (inv *Inventory) Transition(u holdfast.SeatIndex, from, to holdfast.SeatSta
 	stored := inv.units.Edit(uint32(u))
 	stored.stateAndOwner = pack(to, owner)
 	if to == holdfast.Free {
-		stored.next = 0
+		stored.next, stored.priceMinor = 0, 0
 	}
 
 	s := inv.geometry.segmentOf(u)
@@ -222,6 +224,14 @@ func (inv *Inventory) Allocation(u holdfast.SeatIndex) holdfast.AllocationIndex 
 	return inv.geometry.allocation(u)
 }
 
+// SpecAllocation returns the allocation in which the spec lists the seat, even if it is sold as part of another one now.
+func (inv *Inventory) SpecAllocation(u holdfast.SeatIndex) holdfast.AllocationIndex {
+	if inv.geometry.soldAs == nil {
+		return inv.geometry.allocation(u)
+	}
+	return inv.geometry.specAllocations[u]
+}
+
 // GrowthSteps lists the event's rows and general-admission places in the order they were added. That order determines
 // the unit numbers: see eventspec.NewLayout.
 func (inv *Inventory) GrowthSteps() []eventspec.Growth { return inv.geometry.growthSteps }
@@ -238,13 +248,13 @@ func (inv *Inventory) PriceType(u holdfast.SeatIndex) holdfast.PriceTypeIndex {
 	return holdfast.PriceTypeIndex(inv.units.At(uint32(u)).next >> linkBits)
 }
 
-// SetPriceType sets the seat's price type, such as "child". Call it only for a seat that is in a hold or is being added
-// to one.
-func (inv *Inventory) SetPriceType(u holdfast.SeatIndex, t holdfast.PriceTypeIndex) {
-	if inv.PriceType(u) != t {
-		stored := inv.units.Edit(uint32(u))
-		stored.next = stored.next&linkMask | uint32(t)<<linkBits
-	}
+// Price returns what the unit costs in its hold or order, in minor currency units; 0 for a unit without a hold.
+func (inv *Inventory) Price(u holdfast.SeatIndex) int64 { return inv.units.At(uint32(u)).priceMinor }
+
+// SetPrice sets the price type, such as "child", and the price of a unit that is in a hold.
+func (inv *Inventory) SetPrice(u holdfast.SeatIndex, t holdfast.PriceTypeIndex, minor int64) {
+	stored := inv.units.Edit(uint32(u))
+	stored.next, stored.priceMinor = stored.next&linkMask|uint32(t)<<linkBits, minor
 }
 
 // noSeat marks the end of a hold's list of units. It must equal fsm.NoSeat.
@@ -375,6 +385,9 @@ func (inv *Inventory) Write(f *frame.Writer) {
 		f.Record()
 		f.U32(inv.units.At(u).stateAndOwner)
 		f.U32(inv.units.At(u).next)
+		if inv.IsTaken(holdfast.SeatIndex(u)) {
+			f.U64(uint64(inv.units.At(u).priceMinor))
+		}
 	}
 }
 
@@ -404,6 +417,9 @@ func (inv *Inventory) Read(f *frame.Reader, spec *eventspec.Spec) {
 			return
 		}
 		*inv.units.Edit(u) = unit{stateAndOwner: f.U32(), next: f.U32()}
+		if inv.IsTaken(holdfast.SeatIndex(u)) {
+			inv.units.Edit(u).priceMinor = int64(f.U64())
+		}
 	}
 }
 

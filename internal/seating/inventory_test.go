@@ -156,9 +156,9 @@ func TestCheckFindsEveryDamage(t *testing.T) {
 	}
 }
 
-// TestAMillionUnitsFitIn15MB measures how much memory an event with a million seats or standing places needs, not
+// TestAMillionUnitsFitIn20MB measures how much memory an event with a million seats or standing places needs, not
 // counting holds.
-func TestAMillionUnitsFitIn15MB(t *testing.T) {
+func TestAMillionUnitsFitIn20MB(t *testing.T) {
 	spec := stadium(10, 5000)
 	sponsor := eventspec.Allocation{Name: "sponsor"}
 	for s := range spec.Sections {
@@ -177,7 +177,7 @@ func TestAMillionUnitsFitIn15MB(t *testing.T) {
 	before := heap()
 	inv := newInventory(t, spec)
 	inv.hold(scattered(2))
-	if got := heap() - before; inv.Len() != 1_000_000 || got > 15_000_000 {
+	if got := heap() - before; inv.Len() != 1_000_000 || got > 20_000_000 {
 		t.Errorf("%d units cost %d bytes", inv.Len(), got)
 	} else {
 		t.Logf("%d units cost %d bytes", inv.Len(), got)

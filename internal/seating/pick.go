@@ -117,7 +117,7 @@ func (inv *Inventory) resyncFreeBits(units []holdfast.SeatIndex) {
 
 // availability returns OK if the unit is available to the request, and otherwise the reason why not.
 func (inv *Inventory) availability(u holdfast.SeatIndex, req *Request) holdfast.Outcome {
-	if inv.geometry.allocation(u) != req.Allocation && !inv.mayCrossAllocation(req, u) {
+	if inv.geometry.allocation(u) != req.Allocation && !inv.mayCrossAllocation(req.Allocation, u) {
 		return holdfast.SeatRestricted
 	}
 	if inv.free.has(uint32(u)) {

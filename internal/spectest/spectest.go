@@ -197,7 +197,8 @@ func accessible(t *rapid.T, s *eventspec.Spec) {
 	if len(s.Allocations) == 0 || rapid.Bool().Draw(t, "no accessible seats") {
 		return
 	}
-	s.Accessible = eventspec.Accessible{Allocation: 1, Release: eventspec.ReleaseScope(rapid.Uint8Max(3).Draw(t, "release"))}
+	s.Accessible = eventspec.Accessible{Allocation: 1, Release: eventspec.ReleaseScope(rapid.Uint8Max(3).Draw(t, "release")),
+		SpacesPerOrder: rapid.Uint8Max(holdfast.UnitsPerHoldMax).Draw(t, "spaces per order")}
 	for _, span := range s.Allocations[0].Spans {
 		if sec := &s.Sections[span.Section]; !sec.General() {
 			row := &sec.Rows[span.Row]

@@ -15,10 +15,13 @@ import (
 type Joins struct {
 	visitors   container.Array[join] // in the order of their queue numbers
 	slotByLeaf map[draw.Hash]uint32  // a slot is an index into visitors; not stored in snapshots
+	// countByCode has the number of visitors for each access code; not stored in snapshots.
+	countByCode map[holdfast.AccessCode]uint32
 }
 
 type join struct {
 	leaf                    draw.Hash
+	code                    holdfast.AccessCode // the access code that the entry counts against; zero: none
 	queueNumber             holdfast.QueueNumber
 	indexInBatch, batchSize uint16
 }
@@ -47,10 +50,41 @@ func (j *Joins) Add(first holdfast.QueueNumber, leaves []draw.Hash) {
 	for i, leaf := range leaves {
 		slot := uint32(j.Len())
 		j.visitors.Grow(j.Len() + 1)
-		*j.visitors.Edit(slot) = join{leaf, first + holdfast.QueueNumber(i), uint16(i), uint16(len(leaves))}
+		*j.visitors.Edit(slot) = join{leaf, holdfast.AccessCode{}, first + holdfast.QueueNumber(i), uint16(i), uint16(len(leaves))}
 		j.slotByLeaf[leaf] = slot
 	}
 }
+
+// Has reports whether a visitor is in the table.
+func (j *Joins) Has(leaf draw.Hash) bool {
+	_, known := j.slotByLeaf[leaf]
+	return known
+}
+
+// SetCode counts a visitor's entry against an access code, or against none if the code is zero. It does nothing if the
+// visitor is not in the table.
+func (j *Joins) SetCode(leaf draw.Hash, code holdfast.AccessCode) {
+	slot, known := j.slotByLeaf[leaf]
+	if !known || j.visitors.At(slot).code == code {
+		return
+	}
+	if j.countByCode == nil {
+		j.countByCode = map[holdfast.AccessCode]uint32{}
+	}
+	v := j.visitors.Edit(slot)
+	if v.code != (holdfast.AccessCode{}) {
+		j.countByCode[v.code]--
+	}
+	if v.code = code; code != (holdfast.AccessCode{}) {
+		j.countByCode[code]++
+	}
+}
+
+// CountWithCode returns how many entries count against an access code.
+func (j *Joins) CountWithCode(code holdfast.AccessCode) uint32 { return j.countByCode[code] }
+
+// CodeAt returns the access code of the i-th visitor of the table, or zero.
+func (j *Joins) CodeAt(i uint32) holdfast.AccessCode { return j.visitors.At(i).code }
 
 // Batch returns the hashes (leaves) of the visitors who joined together in one batch. The argument is the queue number
 // of the batch's first visitor. The result is nil if that batch is not stored.
@@ -71,14 +105,17 @@ func (j *Joins) batchAt(slot uint32) []draw.Hash {
 	return leaves
 }
 
-// Entries returns the queue entry of each visitor, given the hashes (leaves) that identify them. It returns nil if any
-// of them is not in the table.
-func (j *Joins) Entries(leaves []draw.Hash) []command.JoinedEntry {
+// Entries returns the queue entry of each visitor, given the hashes (leaves) that identify them. For the i-th
+// visitor, if not in the table, it calls refusal; if that gives OK, Entries returns nil.
+func (j *Joins) Entries(leaves []draw.Hash, refusal func(i int) holdfast.Outcome) []command.JoinedEntry {
 	entries, trees := make([]command.JoinedEntry, len(leaves)), map[uint32]*draw.Tree{}
 	for i, leaf := range leaves {
 		slot, known := j.slotByLeaf[leaf]
 		if !known {
-			return nil
+			if entries[i].Refusal = refusal(i); entries[i].Refusal == holdfast.OK {
+				return nil
+			}
+			continue
 		}
 		v := j.visitors.At(slot)
 		first := slot - uint32(v.indexInBatch)
@@ -90,5 +127,5 @@ func (j *Joins) Entries(leaves []draw.Hash) []command.JoinedEntry {
 	return entries
 }
 
-// Freeze returns a read-only copy for a snapshot. Only Len and Batch may be called on it.
+// Freeze returns a read-only copy for a snapshot. Only Len, Batch and CodeAt may be called on it.
 func (j *Joins) Freeze(pin *container.Pin) Joins { return Joins{visitors: j.visitors.Freeze(pin)} }

@@ -47,9 +47,7 @@ type Event struct {
 	sale            holdfast.SaleState
 	countsBySection []holdfast.Counts
 	countsByTier    []holdfast.Counts
-	// These two fields count the unsold wheelchair and companion seats by state (free, held, ...). The general counts,
-	// countsBySection and countsByTier, list all such seats as blocked.
-	accessibleBySection, accessibleByTier []holdfast.Counts
+	accessible      accessibleCounts
 
 	clock         holdfast.Clock   // the shard's hold clock in its last message
 	clockShard    holdfast.ShardID // the shard that sent that message; it changes if the event moves
@@ -322,8 +320,7 @@ func (e *Event) recount() {
 	s := e.settings.Load()
 	e.countsBySection = make([]holdfast.Counts, len(s.Spec.Sections))
 	e.countsByTier = make([]holdfast.Counts, len(s.Spec.Tiers))
-	e.accessibleBySection = make([]holdfast.Counts, len(s.Spec.Sections))
-	e.accessibleByTier = make([]holdfast.Counts, len(s.Spec.Tiers))
+	e.accessible = newAccessibleCounts(&s.Spec)
 	for seat, state := range e.seatStates {
 		e.addToCounts(s.geometry, holdfast.SeatIndex(seat), state, 1)
 	}
@@ -335,13 +332,9 @@ func (e *Event) addToCounts(g *Geometry, seat holdfast.SeatIndex, state holdfast
 	if !ok {
 		return // the seat was just added to the event, and the cached layout does not include it yet
 	}
-	state = g.publicState(seat, state)
-	if g.isAccessible(seat) && state != holdfast.Sold {
-		// Wheelchair and companion seats are counted separately. Once they go on general sale, addAccessible merges
-		// these counts into the main ones.
-		addTo(&e.accessibleBySection[section], state, delta)
-		addTo(&e.accessibleByTier[tier], state, delta)
-		state = holdfast.Blocked
+	e.accessible.add(g, seat, state, delta)
+	if state = g.publicState(seat, state); g.isAccessible(seat) && state != holdfast.Sold {
+		state = holdfast.Blocked // accessibleCounts.addReleased corrects this for the seats on general sale
 	}
 	addTo(&e.countsBySection[section], state, delta)
 	addTo(&e.countsByTier[tier], state, delta)
@@ -360,22 +353,4 @@ func addTo(counts *holdfast.Counts, state holdfast.SeatState, delta int) {
 	default:
 		counts.Blocked += delta
 	}
-}
-
-// accessibleOnGeneralSale reports whether anyone may now buy the wheelchair and companion seats. This happens once all
-// other seats are sold, unless the organizer has disabled it. The caller must hold e.mu.
-func (e *Event) accessibleOnGeneralSale() bool {
-	return e.ticketStock(e.countsByTier).SoldOut() && e.settings.Load().Spec.Accessible.Release != eventspec.ReleaseNever
-}
-
-// addAccessible corrects the counts for wheelchair and companion seats. On input, counts lists all of them as blocked
-// unless they are sold; accessible has their real states. It modifies and returns counts.
-func addAccessible(counts, accessible []holdfast.Counts) []holdfast.Counts {
-	for i, n := range accessible {
-		counts[i].Free += n.Free
-		counts[i].Held += n.Held
-		counts[i].Paying += n.Paying
-		counts[i].Blocked -= n.Free + n.Held + n.Paying
-	}
-	return counts
 }

@@ -24,6 +24,7 @@ type Geometry struct {
 	section    []uint16 // the section of each seat
 	tier       []uint8  // the tier of each seat
 	restricted []bool   // true for each seat that is not on public sale; nil if there are none
+	keptBack   []bool   // true for each seat of an allocation that is not on public sale; nil if there is no allocation
 	accessible []bool   // true for each wheelchair space or companion seat; nil if there are none
 }
 
@@ -264,7 +265,7 @@ func (g *Geometry) setRestricted(event view.Event, nowMs int64) {
 	soldAs := event.Spec.AllocationsAt(nowMs)
 	restricted := func(i int) bool { return soldAs == nil && i > 0 || soldAs != nil && soldAs[i] != holdfast.Public }
 	if len(event.Spec.Allocations) > 0 {
-		g.restricted = make([]bool, len(g.section))
+		g.restricted, g.keptBack = make([]bool, len(g.section)), make([]bool, len(g.section))
 	}
 	if restricted(0) {
 		g.restricted = make([]bool, len(g.tier))
@@ -281,6 +282,7 @@ func (g *Geometry) setRestricted(event view.Event, nowMs int64) {
 			for seat := span.First; seat <= span.Last; seat++ {
 				if unit, ok := event.Layout.Unit(eventspec.SeatLocation{Section: span.Section, Row: int(span.Row), Seat: seat}); ok {
 					g.restricted[unit] = !accessible && restricted(i+1)
+					g.keptBack[unit] = restricted(i+1) && (soldAs == nil || soldAs[i+1] != soldAs[holdfast.Public])
 					if accessible {
 						g.accessible[unit] = true
 					}

@@ -36,9 +36,7 @@ func (e *Event) View(now time.Time) View {
 	defer e.mu.RUnlock()
 	v := e.viewSummary(now)
 	v.Sections = slices.Clone(e.countsBySection)
-	if v.SeatsKnown && e.accessibleOnGeneralSale() {
-		addAccessible(v.Sections, e.accessibleBySection)
-	}
+	e.accessible.addReleased(v.Sections, nil)
 	if !v.SeatsKnown {
 		v.Revision = v.Event.Revision
 		copy(v.Sections, v.Event.Sections)
@@ -58,9 +56,8 @@ func (e *Event) viewSummary(now time.Time) View {
 	v := View{Event: &d.Event, Geometry: d.geometry, Sale: e.sale, Revision: e.revision, Queue: e.Queue(), SeatsKnown: e.seatStates != nil, Leaderless: e.leaderless(now),
 		Tiers: slices.Clone(e.countsByTier)}
 	if v.SeatsKnown {
-		if v.Stock = e.ticketStock(e.countsByTier); e.accessibleOnGeneralSale() {
-			v.Stock = e.ticketStock(addAccessible(v.Tiers, e.accessibleByTier))
-		}
+		e.accessible.addReleased(nil, v.Tiers)
+		v.Stock = e.ticketStock(v.Tiers)
 	} else {
 		v.Sale, v.Stock = d.Sale, Stock{}.plus(d.Allocations[holdfast.Public])
 		copy(v.Tiers, d.Tiers)

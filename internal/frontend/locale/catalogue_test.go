@@ -76,8 +76,7 @@ var staffOutcomes = []holdfast.Outcome{holdfast.OK, holdfast.CommandExpired, hol
 	holdfast.UpgradePending, holdfast.EventMoved, holdfast.EventNotMovable,
 	holdfast.EventConflict, holdfast.EventsFull, holdfast.PicturesFull, holdfast.UsersFull, holdfast.KeysFull, holdfast.CodesFull, holdfast.AmountMismatch, holdfast.PaymentReused, holdfast.QueueConflict,
 	holdfast.BeaconPending, holdfast.BeaconInvalid, holdfast.PaymentAccountMismatch, holdfast.PaymentUnknown, holdfast.PaymentInUse, holdfast.InvoiceRefused,
-	holdfast.RefundPending, holdfast.RefundTooLarge, holdfast.LedgerFull, holdfast.OrderNotPaid, holdfast.OrderDisputed, holdfast.SeatNotInOrder, holdfast.EffectNotFound, holdfast.RestoreEpochStale, holdfast.SeatTaken,
-	holdfast.MoveMixesPrices}
+	holdfast.RefundPending, holdfast.RefundTooLarge, holdfast.LedgerFull, holdfast.OrderNotPaid, holdfast.OrderDisputed, holdfast.SeatNotInOrder, holdfast.EffectNotFound, holdfast.RestoreEpochStale, holdfast.SeatTaken}
 
 // goMessages extracts the translatable strings from a Go file: the arguments of Text, Message and Plural, and error
 // messages.

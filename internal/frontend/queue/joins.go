@@ -32,7 +32,7 @@ type JoinBatcher struct {
 	sendRoot func(ctx context.Context, id holdfast.CommandID, count int, root [32]byte) (holdfast.QueueNumber, error)
 	// sendKeys sends the shard a batch of joins whose requests had an idempotency key (see Join). It returns each
 	// visitor's queue entry.
-	sendKeys func(ctx context.Context, keys ...holdfast.QueueKey) ([]Entry, error)
+	sendKeys func(ctx context.Context, codes []holdfast.AccessCode, keys ...holdfast.QueueKey) ([]Entry, error)
 
 	ctx context.Context // cancelled when the server closes
 	wg  *sync.WaitGroup // tracks the run goroutine, so that the server can wait for it
@@ -62,8 +62,9 @@ type Entry = command.JoinedEntry
 // pendingJoin is a join that is not committed yet. Several requests with the same key can wait for one pendingJoin.
 type pendingJoin struct {
 	key        holdfast.QueueKey
-	idempotent bool          // see Join
-	done       chan struct{} // closed once entry or err is set
+	code       holdfast.AccessCode // see JoinWithCode
+	idempotent bool                // see Join
+	done       chan struct{}       // closed once entry or err is set
 	entry      Entry
 	err        error
 }
@@ -95,8 +96,8 @@ func NewJoinBatcher(ctx context.Context, wg *sync.WaitGroup, c *client.Client, e
 			result, err := plumbing.Of(c).Submit(ctx, event, join)
 			return result.QueueNumber, err
 		},
-		sendKeys: func(ctx context.Context, keys ...holdfast.QueueKey) ([]Entry, error) {
-			return plumbing.Of(c).JoinOnce(ctx, event, keys...)
+		sendKeys: func(ctx context.Context, codes []holdfast.AccessCode, keys ...holdfast.QueueKey) ([]Entry, error) {
+			return plumbing.Of(c).JoinOnce(ctx, event, codes, keys...)
 		}}
 }
 
@@ -108,6 +109,17 @@ func NewJoinBatcher(ctx context.Context, wg *sync.WaitGroup, c *client.Client, e
 // Set idempotent if the HTTP request has an idempotency key. The shard then remembers the visitor, at a cost of about
 // 100 bytes. All of that visitor's idempotent joins get the same entry, at any frontend.
 func (j *JoinBatcher) Join(ctx context.Context, key holdfast.QueueKey, idempotent bool) (Entry, error) {
+	return j.join(ctx, key, holdfast.AccessCode{}, idempotent)
+}
+
+// JoinWithCode is an idempotent Join for a phase that needs an access code. The shard counts the entry against the
+// code; if the code gives no entry, the error is a *holdfast.Refusal.
+func (j *JoinBatcher) JoinWithCode(ctx context.Context, key holdfast.QueueKey, code holdfast.AccessCode) (Entry, error) {
+	return j.join(ctx, key, code, true)
+}
+
+func (j *JoinBatcher) join(ctx context.Context, key holdfast.QueueKey, code holdfast.AccessCode,
+	idempotent bool) (Entry, error) {
 	j.mu.Lock()
 	if entry, ok := j.recent.find(key); ok && !idempotent {
 		j.mu.Unlock()
@@ -119,7 +131,7 @@ func (j *JoinBatcher) Join(ctx context.Context, key holdfast.QueueKey, idempoten
 			j.mu.Unlock()
 			return Entry{}, &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: JoinRetryAfter, Message: TooManyJoinsMessage}
 		}
-		pending = &pendingJoin{key: key, idempotent: idempotent, done: make(chan struct{})}
+		pending = &pendingJoin{key: key, code: code, idempotent: idempotent, done: make(chan struct{})}
 		if !idempotent {
 			j.pendingByKey[key] = pending
 		}
@@ -247,13 +259,16 @@ func (j *JoinBatcher) commit(joins []*pendingJoin) {
 // commitKeys commits a batch of joins whose requests had an idempotency key. The shard stores each visitor's key, so
 // that it can recognize a repeated join.
 func (j *JoinBatcher) commitKeys(batch []*pendingJoin) {
-	keys := make([]holdfast.QueueKey, len(batch))
+	keys, codes := make([]holdfast.QueueKey, len(batch)), make([]holdfast.AccessCode, len(batch))
 	for i, pending := range batch {
-		keys[i] = pending.key
+		keys[i], codes[i] = pending.key, pending.code
+	}
+	if !slices.ContainsFunc(codes, func(code holdfast.AccessCode) bool { return code != holdfast.AccessCode{} }) {
+		codes = nil
 	}
 	ctx, cancel := context.WithTimeout(j.ctx, commitTimeout)
 	defer cancel()
-	entries, err := j.sendKeys(ctx, keys...)
+	entries, err := j.sendKeys(ctx, codes, keys...)
 	// A full queue refuses the whole batch if any visitor in it is new. Split the batch, so that the visitors who have
 	// joined before still get their entries.
 	if errors.Is(err, holdfast.QueueFull) && len(batch) > 1 {
@@ -261,16 +276,23 @@ func (j *JoinBatcher) commitKeys(batch []*pendingJoin) {
 		j.commitKeys(batch[len(batch)/2:])
 		return
 	}
+	joined := 0
 	for i, pending := range batch {
-		if pending.err = err; err == nil {
+		switch {
+		case err != nil:
+			pending.err = err
+		case entries[i].Refusal != 0:
+			pending.err = &holdfast.Refusal{Op: "join", Outcome: entries[i].Refusal}
+		default:
 			pending.entry = entries[i]
+			joined++
 		}
 	}
-	if err == nil {
+	if joined > 0 {
 		j.mu.Lock()
 		defer j.mu.Unlock()
 		j.stats.Batches++
-		j.stats.Entries += uint64(len(batch))
+		j.stats.Entries += uint64(joined)
 	}
 }
 

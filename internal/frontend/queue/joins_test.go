@@ -203,7 +203,7 @@ func TestFullQueueStillAnswersRepeatedJoins(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		joined := map[holdfast.QueueKey]holdfast.QueueNumber{key(1): 11, key(2): 12, key(4): 14, key(7): 17}
 		d, gate, longest := newTestJoins(t, &fakeShard{}), make(chan struct{}), 0
-		d.sendKeys = func(_ context.Context, keys ...holdfast.QueueKey) (entries []Entry, err error) {
+		d.sendKeys = func(_ context.Context, _ []holdfast.AccessCode, keys ...holdfast.QueueKey) (entries []Entry, err error) {
 			<-gate
 			longest = max(longest, len(keys))
 			for _, k := range keys {

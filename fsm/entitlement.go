@@ -1,0 +1,337 @@
+package fsm
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/faultinject"
+	"github.com/holdfast-db/holdfast/internal/seating"
+)
+
+// This file decides which tickets a hold may have, and what they cost. docs/phases.md gives the rules in words.
+//
+// A command that gives units or price types to a hold first writes the hold's final units into a ticketPlan, without
+// changing the state. checkPlan judges the plan and prices it, and only applyPlan carries it out.
+
+// A ticketPlan says what a hold will contain if the current command succeeds. Machine.plan is the only one, and its
+// slices are reused, so that planning allocates nothing.
+type ticketPlan struct {
+	buyer, hold     uint32                   // slots; 0 if the record does not exist yet
+	code, oldCode   uint32                   // slots of the hold's access code after and before the command; 0: none
+	requested       holdfast.AllocationIndex // the allocation that the command names
+	before          []holdfast.SeatIndex     // the hold's units before the command
+	ticketsBefore   uint32
+	units           []holdfast.SeatIndex // the hold's units after the command
+	types           [holdfast.UnitsPerHoldMax]holdfast.PriceTypeIndex
+	prices          [holdfast.UnitsPerHoldMax]int64 // set by checkPlan, like the fields below
+	amount          int64
+	tickets         uint32
+	hasReleasedSeat bool // some unit is an accessible seat that is on general sale
+}
+
+// beginPlan starts m.plan for a buyer's hold, or for a new hold if holdSlot is 0.
+func (m *Machine) beginPlan(e *event, buyerSlot, holdSlot, codeSlot uint32,
+	requested holdfast.AllocationIndex) *ticketPlan {
+	p := &m.plan
+	p.buyer, p.hold, p.code, p.requested = buyerSlot, holdSlot, codeSlot, requested
+	p.oldCode, p.before, p.ticketsBefore = 0, p.before[:0], 0
+	if holdSlot != 0 {
+		h := m.state.holds.At(holdSlot)
+		p.oldCode, p.before, p.ticketsBefore = m.accessCodeOf(holdSlot), e.unitsOf(h, p.before), e.ticketCount(h)
+	}
+	return p
+}
+
+// setUnits sets the plan's units. Those that the hold has keep their price types, and the others get the default.
+func (p *ticketPlan) setUnits(e *event, units []holdfast.SeatIndex) {
+	p.units = units
+	for i, unit := range units {
+		p.types[i] = e.units.PriceType(unit)
+	}
+}
+
+// adds reports whether the plan's i-th unit is not in the hold yet.
+func (p *ticketPlan) adds(e *event, i int) bool {
+	return p.hold == 0 || e.units.Owner(p.units[i]) != p.hold
+}
+
+// changes reports whether the plan's i-th unit is added or gets another price type.
+func (p *ticketPlan) changes(e *event, i int) bool {
+	return p.adds(e, i) || p.types[i] != e.units.PriceType(p.units[i])
+}
+
+// countType returns how many of the plan's units have the price type.
+func (p *ticketPlan) countType(t holdfast.PriceTypeIndex) (count int) {
+	for _, other := range p.types[:len(p.units)] {
+		if other == t {
+			count++
+		}
+	}
+	return count
+}
+
+// planSelections picks the units of m.plan, gives them their price types, and checks the plan.
+func (m *Machine) planSelections(e *event, selections []command.SeatSelection) holdfast.Outcome {
+	p := &m.plan
+	request := seating.Request{Allocation: m.allocationFor(e, p.requested, p.code), Selections: selections,
+		NoOrphans: e.rules.NoOrphans, CurrentUnits: p.before}
+	if p.code != 0 && !(m.chooseCodeSeats(e, p.code, &request) && m.codeAllowsSeats(e, request.Selections)) {
+		return holdfast.SeatRestricted
+	}
+	if outcome := m.picker.Pick(&e.units, &request); outcome != holdfast.OK {
+		return outcome
+	}
+	p.setUnits(e, m.picker.Units)
+	if e.priceTypeCount > 1 {
+		m.planPriceTypes(e)
+	}
+	return m.checkPlan(e)
+}
+
+// codeAllowsSeats reports whether the plan's code allows the seats that the selections name or, if a new code comes
+// with extras only, the seats that the hold has. The picker keeps all other seats within the code's allocation.
+func (m *Machine) codeAllowsSeats(e *event, selections []command.SeatSelection) bool {
+	p := &m.plan
+	forbidden := func(u holdfast.SeatIndex) bool {
+		return !e.units.IsExtra(u) && !m.codeAllowsSeat(e, p.code, p.requested, u)
+	}
+	if seating.SelectedTickets(selections) == 0 {
+		return p.code == p.oldCode || !slices.ContainsFunc(p.before, forbidden)
+	}
+	return !slices.ContainsFunc(selections, func(s command.SeatSelection) bool {
+		return slices.ContainsFunc(s.Seats, forbidden)
+	})
+}
+
+// planAgain plans a new hold, without a code, for the units and price types of a hold that has ended. Extras may be
+// replaced by others of their kind.
+func (m *Machine) planAgain(e *event, buyerSlot uint32, units []holdfast.SeatIndex,
+	types []holdfast.PriceTypeIndex) holdfast.Outcome {
+	requested := holdfast.Public
+	if slices.ContainsFunc(units, func(u holdfast.SeatIndex) bool { return e.units.Access(u) != eventspec.OrdinarySeat }) {
+		requested = e.spec.Accessible.Allocation
+	}
+	p := m.beginPlan(e, buyerSlot, 0, 0, requested)
+	request := seating.Request{Allocation: requested, Selections: e.units.Reselect(units), NoOrphans: e.rules.NoOrphans}
+	if outcome := m.picker.Pick(&e.units, &request); outcome != holdfast.OK {
+		return outcome
+	}
+	p.setUnits(e, m.picker.Units)
+	copy(p.types[:], types) // in both lists the seats come first, in the same order
+	return m.checkPlan(e)
+}
+
+// planPriceTypes chooses the price types that the buyer did not choose. It gives a ticket only a type that checkPlan
+// accepts.
+func (m *Machine) planPriceTypes(e *event) {
+	p := &m.plan
+	newCode := p.code != p.oldCode
+	give := func(i int, t holdfast.PriceTypeIndex) {
+		if m.mayHaveType(e, p.code, p.units[i], t) && p.countType(t) < e.typeLimit(t) {
+			p.types[i] = t
+		}
+	}
+	// A type that needs a code is lost with the code.
+	for i, unit := range p.units {
+		if newCode && !m.mayHaveType(e, p.code, unit, p.types[i]) {
+			p.types[i] = 0
+		}
+	}
+	// Added tickets take over the types of those that the hold gives up, in order.
+	rest := p.before
+	for i, unit := range p.units {
+		for len(rest) > 0 && slices.Contains(p.units, rest[0]) {
+			rest = rest[1:]
+		}
+		if len(rest) > 0 && p.adds(e, i) && !e.units.IsExtra(unit) {
+			give(i, e.units.PriceType(rest[0]))
+			rest = rest[1:]
+		}
+	}
+	for i, unit := range p.units {
+		if p.types[i] == 0 && (newCode || p.adds(e, i)) && !e.units.IsExtra(unit) {
+			give(i, m.codePriceType(e, p.code, unit))
+		}
+	}
+}
+
+// mayHaveType reports whether a seat may get a price type in a hold with the access code, or none if codeSlot is 0.
+func (m *Machine) mayHaveType(e *event, codeSlot uint32, seat holdfast.SeatIndex, t holdfast.PriceTypeIndex) bool {
+	return !e.needsCode(t) || t == m.codePriceType(e, codeSlot, seat)
+}
+
+// typeLimit returns how many tickets of a price type an order may have.
+func (e *event) typeLimit(t holdfast.PriceTypeIndex) int {
+	if t == 0 {
+		return holdfast.UnitsPerHoldMax
+	}
+	return cmp.Or(int(e.spec.Prices.Types[t].PerOrderMax), holdfast.UnitsPerHoldMax)
+}
+
+// checkPlan returns OK if the hold may have the units and price types of m.plan, and then prices them. What the hold
+// has already stays allowed, even if the event's rules have changed since.
+func (m *Machine) checkPlan(e *event) holdfast.Outcome {
+	p := &m.plan
+	p.tickets, p.hasReleasedSeat = e.units.TicketsAmong(p.units), false
+	addsTicket := false
+	for i, unit := range p.units {
+		switch {
+		case !p.adds(e, i):
+		case !e.units.IsExtra(unit):
+			addsTicket = true
+		case e.countTier(p.units, e.units.Tier(unit)) > uint32(e.spec.Tiers[e.units.Tier(unit)].PerOrderMax):
+			return holdfast.SelectionInvalid
+		}
+	}
+	if addsTicket {
+		if outcome := m.checkTicketCount(e, p.tickets); outcome != holdfast.OK {
+			return outcome
+		}
+	}
+	if e.spec.Accessible.Allocation != holdfast.Public && (addsTicket || p.tickets < p.ticketsBefore) {
+		if outcome := p.checkAccessibleSeats(e); outcome != holdfast.OK {
+			return outcome
+		}
+	}
+	for i, unit := range p.units {
+		t := p.types[i]
+		if t != 0 && p.changes(e, i) && (!m.mayHaveType(e, p.code, unit, t) || p.countType(t) > e.typeLimit(t)) {
+			return holdfast.PriceTypeLimit
+		}
+	}
+	m.pricePlan(e)
+	return holdfast.OK
+}
+
+// checkTicketCount returns OK if the limits of an order and of its buyer allow the hold of m.plan this many tickets.
+func (m *Machine) checkTicketCount(e *event, tickets uint32) holdfast.Outcome {
+	others := uint32(0)
+	if m.plan.buyer != 0 {
+		others = m.state.buyers.At(m.plan.buyer).Tickets - m.plan.ticketsBefore
+	}
+	switch {
+	case tickets > uint32(e.rules.SeatsPerHold):
+		return holdfast.HoldTooLarge
+	case tickets > e.remainingLimit(others) && !faultinject.Active(faultinject.LimitLate):
+		return holdfast.BuyerOverLimit
+	}
+	return holdfast.OK
+}
+
+// checkAccessibleSeats applies the limits on wheelchair spaces and companion seats to those that are not on general
+// sale.
+func (p *ticketPlan) checkAccessibleSeats(e *event) holdfast.Outcome {
+	var spaces, limitedSpaces, companions int
+	for _, unit := range p.units {
+		access, released := e.units.Access(unit), e.units.IsReleased(unit)
+		p.hasReleasedSeat = p.hasReleasedSeat || released
+		if access == eventspec.WheelchairSpace {
+			spaces++
+		}
+		switch {
+		case released:
+		case access == eventspec.WheelchairSpace:
+			limitedSpaces++
+		case access == eventspec.CompanionSeat:
+			companions++
+		}
+	}
+	switch {
+	case limitedSpaces > e.spacesPerOrder():
+		return holdfast.WheelchairLimit
+	case companions > spaces*eventspec.CompanionsPerSpaceMax:
+		return holdfast.CompanionAlone
+	}
+	return holdfast.OK
+}
+
+// spacesPerOrder returns how many wheelchair spaces an order may have.
+func (e *event) spacesPerOrder() int {
+	return int(cmp.Or(e.spec.Accessible.SpacesPerOrder, eventspec.SpacesPerOrderDefault))
+}
+
+// countTier returns how many of the units are in the tier.
+func (e *event) countTier(units []holdfast.SeatIndex, tier holdfast.TierIndex) (count uint32) {
+	for _, unit := range units {
+		if e.units.Tier(unit) == tier {
+			count++
+		}
+	}
+	return count
+}
+
+// pricePlan sets the prices of m.plan. A unit that does not change keeps its price. The others get the price of this
+// moment, one after the other, so that a price step can end in the middle of a hold.
+func (m *Machine) pricePlan(e *event) {
+	p := &m.plan
+	p.amount = 0
+	for i, unit := range p.units {
+		if p.changes(e, i) {
+			tier, taken := e.units.Tier(unit), uint32(0)
+			if len(e.spec.Prices.Steps) > 0 {
+				taken = e.units.TakenInTier(tier) - e.countTier(p.before, tier) + p.countPricedBefore(e, i, tier)
+			}
+			p.prices[i] = e.spec.Price(tier, p.types[i], m.state.wallMs, taken)
+		} else {
+			p.prices[i] = e.units.Price(unit)
+		}
+		p.amount += p.prices[i]
+	}
+}
+
+// countPricedBefore counts the plan's units of a tier that have their price before the i-th unit gets its own: those
+// that come first, and those that do not change.
+func (p *ticketPlan) countPricedBefore(e *event, i int, tier holdfast.TierIndex) (count uint32) {
+	for j, unit := range p.units {
+		if e.units.Tier(unit) == tier && (j < i || !p.changes(e, j)) {
+			count++
+		}
+	}
+	return count
+}
+
+// addPlannedHold creates a hold with the units of m.plan, which checkPlan has accepted, and returns its slot.
+func (m *Machine) addPlannedHold(e *event, id holdfast.HoldID, buyerSlot uint32, deadline holdfast.Clock) uint32 {
+	slot := m.addHold(holdRecord{ID: id, Deadline: deadline, Buyer: buyerSlot, Event: e.index,
+		UnitCount: uint8(m.plan.tickets), State: holdfast.HoldHeld}) // applyPlan adds the extras to UnitCount
+	m.applyPlan(e, slot)
+	return slot
+}
+
+// applyPlan gives a hold the units, prices and code of m.plan, which checkPlan has accepted.
+func (m *Machine) applyPlan(e *event, slot uint32) {
+	p := &m.plan
+	for _, unit := range p.before {
+		if !slices.Contains(p.units, unit) {
+			m.transitionUnit(e, unit, holdfast.Held, holdfast.Free, slot)
+		}
+	}
+	m.assignUnits(e, slot, p.units)
+	for i, unit := range p.units {
+		e.units.SetPrice(unit, p.types[i], p.prices[i])
+	}
+	h := m.state.holds.Edit(slot)
+	h.Amount = p.amount
+	switch {
+	case p.hasReleasedSeat || p.requested != holdfast.Public && !e.isAccessible(p.requested):
+		h.TermsVersion = 0
+	case p.hold == 0:
+		h.TermsVersion = e.termsVersion
+	}
+	buyer := m.state.buyers.Edit(h.Buyer)
+	buyer.Tickets = buyer.Tickets - p.ticketsBefore + p.tickets
+	if p.code != p.oldCode {
+		m.useAccessCode(p.code, slot)
+	}
+}
+
+// changeTerms records that what buyers may hold, or its price, can have changed.
+func (e *event) changeTerms() {
+	if e.termsVersion < math.MaxUint16 {
+		e.termsVersion++
+	}
+}
