@@ -100,7 +100,8 @@ func runRandomQueuePayments(t testing.TB, seed uint64, entries int) *shard {
 		cmds := []command.Command{r.command(s), r.command(s)}
 		r.after(s, cmds, s.entry([]uint32{0, 3, 500, 500}[r.IntN(4)], cmds...))
 	}
-	for s.m.state.persons.Len() == 0 || s.m.state.waitlist.Len() == 0 || s.m.state.effects.Len() == 0 || len(s.m.event(theEvent).queue.admission.calledGroups) == 0 {
+	for s.m.state.persons.Len() == 0 || s.m.state.waitlist.Len() == 0 || s.m.state.effects.Len() == 0 || len(s.m.event(theEvent).queue.admission.calledGroups) == 0 ||
+		s.m.state.promos.Len() == 0 {
 		cmds := []command.Command{r.command(s)}
 		r.after(s, cmds, s.entry(3, cmds...))
 	}
