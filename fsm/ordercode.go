@@ -14,11 +14,14 @@ import (
 func (m *Machine) newOrderCode(e *event, id holdfast.HoldID) holdfast.OrderCode {
 	// There are several times as many codes as a shard can have orders, so this ends after a few tries.
 	for try := uint64(0); ; try++ {
-		code := holdfast.OrderCode(container.HashID(try, id)%holdfast.OrderCodeMax + 1)
-		if m.findOrderByCode(e.index, code) == 0 {
+		if code := candidateCode(id, try); m.findOrderByCode(e.index, code) == 0 {
 			return code
 		}
 	}
+}
+
+func candidateCode(id holdfast.HoldID, try uint64) holdfast.OrderCode {
+	return holdfast.OrderCode(container.HashID(try, id)%holdfast.OrderCodeMax + 1)
 }
 
 // findOrderByCode returns the slot in state.orders of the event's order with this code, or 0 if there is none.
