@@ -73,7 +73,12 @@ func (crowd *Crowd) newBuyer(state waiter, cookies string) *buyer {
 
 // end records the outcome of the visit.
 func (b *buyer) end(result outcome) {
-	b.updateRecord(func(r *Record) { r.outcomes[result]++ })
+	b.updateRecord(func(r *Record) {
+		if r.outcomes[result]++; b.joined {
+			r.Visits = append(r.Visits, Visit{Buyer: b.key.Buyer(), Number: b.queueNumber, Admitted: b.admitted,
+				Bought: result == bought, Left: b.left})
+		}
+	})
 	b.visits.Done()
 }
 

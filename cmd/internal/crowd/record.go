@@ -45,9 +45,19 @@ type Sale struct {
 	Amount holdfast.Money
 }
 
+// Visit says how the visit of a buyer with a queue entry ended.
+type Visit struct {
+	Buyer    holdfast.BuyerID
+	Number   holdfast.QueueNumber
+	Admitted bool // was told that the wait was over
+	Bought   bool // was told that the seats were sold
+	Left     bool // was told that the entry had left the queue
+}
+
 // Record collects the responses that the buyers received. After the sale, it is checked against the cluster's state.
 type Record struct {
 	Confirmed        []Sale
+	Visits           []Visit                  // one for each buyer who had a queue entry and has gone
 	Unconfirmed      map[holdfast.HoldID]bool // holds that may have been paid without the buyer learning of it
 	HoldViolations   []string                 // holds that ended before the time that the buyer was told
 	QueueNumbers     int                      // count of distinct queue numbers that buyers received

@@ -20,15 +20,16 @@ import (
 // A waiter holds a simulated buyer's state, except for the cookies, between two polls of the queue. It must contain no
 // pointers. Otherwise the garbage collector would scan every waiting buyer, and inflate the measured request latencies.
 type waiter struct {
-	buyerNumber   int
-	random        rand.PCG
-	key           holdfast.QueueKey
-	queueNumber   holdfast.QueueNumber
-	position      holdfast.QueuePosition
-	hasPosition   bool
-	screen        screen
-	queueMovedAt  time.Duration // when the buyer last saw the queue move, as an offset from epoch
-	visitorsAhead int64
+	buyerNumber            int
+	random                 rand.PCG
+	key                    holdfast.QueueKey
+	queueNumber            holdfast.QueueNumber
+	position               holdfast.QueuePosition
+	hasPosition            bool
+	joined, admitted, left bool // what the frontends have confirmed
+	screen                 screen
+	queueMovedAt           time.Duration // when the buyer last saw the queue move, as an offset from epoch
+	visitorsAhead          int64
 	// leaveAt is the time, as an offset from epoch, after which the buyer leaves the queue if the chance of a ticket is
 	// low. 0 means that the buyer keeps waiting.
 	leaveAt time.Duration
@@ -80,7 +81,7 @@ func (b *buyer) recordEntry(entry visitor.QueueEntry, due time.Time) {
 	// The error is ignored, because the checks after the sale would detect an invalid key.
 	key, _ := hex.DecodeString(entry.Key)
 	copy(b.key[:], key)
-	b.queueNumber = holdfast.QueueNumber(entry.Number)
+	b.queueNumber, b.joined = holdfast.QueueNumber(entry.Number), true
 	b.updateRecord(func(r *Record) {
 		if _, taken := b.queueNumbers[entry.Number]; taken {
 			r.DuplicateNumbers++
@@ -216,6 +217,7 @@ func (b *buyer) askFrontend(ctx context.Context) (queue.Outlook, error) {
 	if err != nil {
 		return queue.Outlook{}, err
 	}
+	b.admitted = b.admitted || !visitor.IsWaiting(entry.State)
 	if now := newScreen(entry.Page, entry.Sale, false, false); now != b.screen {
 		b.screen = now
 		_, err = b.fetch(ctx, b.pagePath("/queue"))
@@ -227,7 +229,7 @@ func (b *buyer) askFrontend(ctx context.Context) (queue.Outlook, error) {
 // leaveQueue leaves the queue and then loads the event's page, as a browser would.
 func (b *buyer) leaveQueue(ctx context.Context, result outcome) outcome {
 	err := b.request(ctx, b.Leave)
-	if err == nil {
+	if b.left = err == nil; b.left {
 		_, err = b.fetch(ctx, b.pagePath(""))
 	}
 	if err != nil {

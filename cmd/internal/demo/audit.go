@@ -29,6 +29,7 @@ type evidence struct {
 	holdViolations []string                 // holds that ended earlier than their buyers were told
 
 	queue            holdfast.Queue
+	visits           []crowd.Visit
 	drawError        error             // error from verifying the queue's draw, or nil
 	queueNumbers     int               // number of distinct queue numbers that buyers received
 	duplicateNumbers int               // queue numbers that two buyers received
@@ -41,7 +42,7 @@ type evidence struct {
 func (d *demonstration) collectEvidence(ctx context.Context, observed *crowd.Record) (evidence, error) {
 	c := d.client
 	e := evidence{blocked: d.blockedSeats, confirmed: observed.Confirmed, unconfirmed: observed.Unconfirmed, holdViolations: observed.HoldViolations,
-		queueNumbers: observed.QueueNumbers, duplicateNumbers: observed.DuplicateNumbers, lostEntries: observed.EntriesLost()}
+		visits: observed.Visits, queueNumbers: observed.QueueNumbers, duplicateNumbers: observed.DuplicateNumbers, lostEntries: observed.EntriesLost()}
 	err := e.read(ctx, c, d.event.EventRef)
 	if err != nil {
 		return e, err
@@ -132,25 +133,71 @@ func auditSale(e evidence) auditReport {
 	r.checkConfirmedSales(e)
 	r.checkSections(e)
 	r.checkSeatMap(e)
+	r.checkQueueOutcomes(e)
 	r.checkQueue(e)
 	r.checkMoney(e)
 	return r
 }
 
-// checkQueue checks that every queue entry is counted in exactly one state, and that no queue number was issued twice
-// or lost.
-func (r *auditReport) checkQueue(e evidence) {
-	sum := 0
-	for _, n := range e.queue.Counts {
-		sum += int(n)
+// checkQueueOutcomes follows each queue entry that a buyer received to its end, and compares what the buyer was told
+// with the orders and with the shard's counts. The sum of these counts proves nothing, because the shard calls every
+// entry "waiting" that it has no record of.
+func (r *auditReport) checkQueueOutcomes(e evidence) {
+	orders := map[holdfast.BuyerID]int{}
+	for _, o := range e.orders {
+		orders[o.Buyer]++
 	}
+	var wrong []string
+	ended, left, recorded := map[holdfast.QueueNumber]bool{}, 0, 0
+	for _, v := range e.visits {
+		problem := ""
+		switch n := orders[v.Buyer]; {
+		case ended[v.Number]:
+			problem = "ended twice"
+		case n > 1:
+			problem = "has several orders"
+		case n == 0 && v.Bought:
+			problem = "has bought, but has no order"
+		case n == 1 && v.Left:
+			problem = "has left, but has an order"
+		case n == 1 && !v.Admitted:
+			problem = "has an order, but had no turn"
+		}
+		if ended[v.Number] = true; problem != "" {
+			wrong = append(wrong, fmt.Sprint("entry ", v.Number, " ", problem))
+		}
+		if v.Left {
+			left++
+		}
+		if v.Left || v.Admitted {
+			recorded++
+		}
+	}
+	expect := func(ok bool, format string, args ...any) {
+		if !ok {
+			wrong = append(wrong, fmt.Sprintf(format, args...))
+		}
+	}
+	count := func(s holdfast.QueueEntryState) int { return int(e.queue.Counts[s]) }
+	expect(len(ended) == e.queueNumbers, "%d of %d entries have ended", len(ended), e.queueNumbers)
+	expect(count(holdfast.EntryFinished) == len(orders), "%d entries are finished, but %d buyers have orders",
+		count(holdfast.EntryFinished), len(orders))
+	// The shard may know of more than the buyers do, because an answer can be lost.
+	expect(count(holdfast.EntryLeft) >= left, "%d entries have left, but %d buyers were told so", count(holdfast.EntryLeft), left)
+	expect(count(holdfast.EntryWaiting)+recorded <= int(e.queue.Joined), "%d of %d entries wait, but %d had a turn or have left",
+		count(holdfast.EntryWaiting), e.queue.Joined, recorded)
+	r.check("every queue entry has exactly one outcome", len(wrong) == 0, "%d entries: %d bought, %d left, %d contradictions%s",
+		len(ended), len(orders), left, len(wrong), firstExample(wrong))
+}
+
+// checkQueue checks that no queue number was issued twice or lost, and verifies the draw.
+func (r *auditReport) checkQueue(e evidence) {
 	r.Joined, r.QueueEntriesLost, r.DrawVerified = int(e.queue.Joined), e.lostEntries, e.drawError == nil
 	// Count the visitors who were ever admitted. The count may be too high, because EntryLeft also includes visitors
 	// who left before their turn.
 	for _, s := range []holdfast.QueueEntryState{holdfast.EntryAdmitted, holdfast.EntryFinished, holdfast.EntrySessionExpired, holdfast.EntryOffered, holdfast.EntryLeft} {
 		r.Admitted += int(e.queue.Counts[s])
 	}
-	r.check("every queue entry has exactly one outcome", sum == r.Joined, "%d entries, %d outcomes", r.Joined, sum)
 	r.check("no queue number was issued twice", e.duplicateNumbers == 0 && e.queueNumbers <= r.Joined, "buyers received %d of %d numbers, %d of them twice", e.queueNumbers, r.Joined, e.duplicateNumbers)
 	r.check("no queue entry was lost", e.lostEntries == 0, "%d buyers were told that their queue entry does not exist", e.lostEntries)
 	why := "recomputed from its public record; visitors in the draw: " + fmt.Sprint(e.queue.DrawnEntries)

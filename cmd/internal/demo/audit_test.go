@@ -3,7 +3,10 @@ package demo
 import (
 	"errors"
 	"os"
+	"path/filepath"
+	"regexp"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -40,6 +43,8 @@ func saleEvidence(t *testing.T) evidence {
 		if err != nil {
 			t.Fatal(err)
 		}
+		e.visits = append(e.visits, crowd.Visit{Buyer: buyer, Number: holdfast.QueueNumber(n), Admitted: true,
+			Bought: n%3 != 2, Left: n == 2})
 		if n%3 == 2 {
 			continue // every third buyer abandons the hold
 		}
@@ -52,7 +57,8 @@ func saleEvidence(t *testing.T) evidence {
 		e.reconciliation.CapturedMinor, e.reconciliation.PaymentsInShard = e.reconciliation.CapturedMinor+h.Amount.AmountMinor, e.reconciliation.PaymentsInShard+1
 	}
 	cluster.Advance(2 * time.Second) // let the abandoned holds expire
-	e.queue.Counts[holdfast.EntryFinished], e.queue.Counts[holdfast.EntrySessionExpired], e.queue.Counts[holdfast.EntryWaiting] = 8, 4, 1
+	e.queue.Counts[holdfast.EntryFinished], e.queue.Counts[holdfast.EntrySessionExpired], e.queue.Counts[holdfast.EntryWaiting] = 8, 3, 1
+	e.queue.Counts[holdfast.EntryLeft] = 1
 	if err := e.read(t.Context(), c, ref); err != nil {
 		t.Fatal(err)
 	}
@@ -72,10 +78,15 @@ func TestAuditPassesForCorrectSale(t *testing.T) {
 }
 
 // TestAuditDetectsEachError plants one error at a time in the records of a correct sale, and verifies that the matching
-// audit check fails.
+// audit check fails. Every check needs such an error.
 func TestAuditDetectsEachError(t *testing.T) {
 	whole := saleEvidence(t)
 	stranger := holdfast.BuyerID{0xFF}
+	const oneOutcome = "every queue entry has exactly one outcome"
+	recount := func(from, to holdfast.QueueEntryState) func(*evidence) {
+		return func(e *evidence) { e.queue.Counts[from]--; e.queue.Counts[to]++ }
+	}
+	seenToFail := map[string]bool{}
 	for _, c := range []struct {
 		fault string
 		plant func(e *evidence)
@@ -99,7 +110,15 @@ func TestAuditDetectsEachError(t *testing.T) {
 		{"the map lacks a sale", func(e *evidence) { e.seats[e.orders[0].Seats[0]] = holdfast.Free }, "the seat map matches the orders"},
 		{"a unit is missing", func(e *evidence) { e.seats = e.seats[:len(e.seats)-1] }, "seats by state add up to the capacity"},
 		{"a hold did not expire", func(e *evidence) { e.seats[slices.Index(e.seats, holdfast.Free)] = holdfast.Held }, "abandoned seats are back on sale"},
-		{"a queue entry has no outcome", func(e *evidence) { e.queue.Counts[holdfast.EntryWaiting]-- }, "every queue entry has exactly one outcome"},
+		{"a visit never ended", func(e *evidence) { e.visits = e.visits[:11] }, oneOutcome},
+		{"a visit ended twice", func(e *evidence) { e.visits = append(e.visits, crowd.Visit{Number: 5}) }, oneOutcome},
+		{"an entry has two orders", func(e *evidence) { e.orders = append(e.orders, e.orders[0]) }, oneOutcome},
+		{"an entry bought without an order", func(e *evidence) { e.visits[5].Bought = true }, oneOutcome},
+		{"an entry left and bought", func(e *evidence) { e.visits[0].Left, e.visits[2].Left = true, false }, oneOutcome},
+		{"an entry bought without a turn", func(e *evidence) { e.visits[0].Admitted = false }, oneOutcome},
+		{"the shard has lost a purchase", recount(holdfast.EntryFinished, holdfast.EntrySessionExpired), oneOutcome},
+		{"the shard has lost a departure", recount(holdfast.EntryLeft, holdfast.EntrySessionExpired), oneOutcome},
+		{"the shard calls a lost entry waiting", recount(holdfast.EntrySessionExpired, holdfast.EntryWaiting), oneOutcome},
 		{"a queue number was issued twice", func(e *evidence) { e.duplicateNumbers++ }, "no queue number was issued twice"},
 		{"a buyer has an unknown queue number", func(e *evidence) { e.queueNumbers = 14 }, "no queue number was issued twice"},
 		{"a queue entry was lost", func(e *evidence) { e.lostEntries++ }, "no queue entry was lost"},
@@ -112,7 +131,7 @@ func TestAuditDetectsEachError(t *testing.T) {
 	} {
 		e := whole
 		e.confirmed, e.orders, e.seats = slices.Clone(whole.confirmed), slices.Clone(whole.orders), slices.Clone(whole.seats)
-		e.event.Sections = slices.Clone(whole.event.Sections)
+		e.event.Sections, e.visits = slices.Clone(whole.event.Sections), slices.Clone(whole.visits)
 		for i := range e.confirmed {
 			e.confirmed[i].Seats = slices.Clone(e.confirmed[i].Seats)
 		}
@@ -125,5 +144,47 @@ func TestAuditDetectsEachError(t *testing.T) {
 		if at < 0 || v.Checks[at].OK {
 			t.Errorf("%s: the check %q did not fail", c.fault, c.check)
 		}
+		seenToFail[c.check] = true
+	}
+
+	for check, plant := range map[string]func(*MinuteReport){
+		"":                                 func(*MinuteReport) {},
+		"every buyer got an answer":        func(r *MinuteReport) { r.BuyersAnswered-- },
+		"all replicas have the same state": func(r *MinuteReport) { r.StateHashEqual = false },
+		WriteGapCheckName:                  func(r *MinuteReport) { r.Faults[0].WriteGapMs = writeGapMax.Milliseconds() + 1 },
+		"the event sold out":               func(r *MinuteReport) { r.Sold-- },
+		"no hold expired under the provider's rate limit": func(r *MinuteReport) { r.HoldsExpiredPaying++ },
+		"product_cpu_ms_per_order has not grown":          func(r *MinuteReport) { r.CPUPerOrderMs *= 2 },
+	} {
+		r := MinuteReport{ProviderLimit: 100, CPUPerBuyerMs: 1, CPUPerOrderMs: 1}
+		r.Buyers, r.BuyersAnswered, r.Capacity, r.Sold = 20, 20, 10, 10
+		r.StateHashEqual, r.Faults = true, []faultReport{{WriteGapMs: 500}}
+		before := r
+		plant(&r)
+		r.checkRun()
+		r.checkSale(false)
+		r.compare(&before, 1.3)
+		for _, c := range r.Checks {
+			if c.OK == (c.Name == check) {
+				t.Errorf("with an error planted for %q: %+v", check, c)
+			} else if !c.OK {
+				seenToFail[check] = true
+			}
+		}
+	}
+
+	// Some checks run only under conditions, so they are counted in the source, not in a report.
+	var calls []string
+	files, _ := filepath.Glob("*.go")
+	for _, name := range files {
+		if source, err := os.ReadFile(name); err != nil {
+			t.Fatal(err)
+		} else if !strings.HasSuffix(name, "_test.go") {
+			calls = append(calls, regexp.MustCompile(`\.check\([^,]+`).FindAllString(string(source), -1)...)
+		}
+	}
+	if len(calls) != len(seenToFail) {
+		t.Errorf("%d of %d checks were seen to fail; plant an error for each of:\n%s", len(seenToFail), len(calls),
+			strings.Join(calls, "\n"))
 	}
 }

@@ -176,20 +176,28 @@ func (d *demonstration) audit(ctx context.Context) error {
 	o.HoldP50Ms, o.HoldP99Ms = d.outsideFaults(record.Holds).Percentiles()
 	_, o.HoldP99AllMs = record.Holds.Percentiles()
 	o.StateHashEqual = hashes.Equal
-	o.check("every buyer got an answer", o.BuyersUnanswered == 0 && o.BuyersAnswered == o.Buyers, "%d of %d buyers were answered", o.BuyersAnswered, o.Buyers)
-	o.check("all replicas have the same state", hashes.Equal, "state hashes of %d nodes compared", len(status.Members))
 	if o.Faults == nil {
 		o.Faults = []faultReport{}
 	}
 	for i := range o.Faults {
-		f := &o.Faults[i]
-		gap := record.WriteGap(f.at)
-		f.WriteGapMs = gap.Milliseconds()
-		o.check(WriteGapCheckName, gap <= writeGapMax && gap > 0, "%d ms without an acknowledged claim after %s was killed; the limit is %d ms", f.WriteGapMs, f.Member, writeGapMax.Milliseconds())
+		o.Faults[i].WriteGapMs = record.WriteGap(o.Faults[i].at).Milliseconds()
 	}
-	o.OK = o.failedChecks() == ""
+	o.checkRun()
 	o.DurationMs = time.Since(d.started).Milliseconds()
 	return nil
+}
+
+// checkRun adds the checks of what buyers and replicas experienced, and gives the verdict.
+func (o *demoReport) checkRun() {
+	o.check("every buyer got an answer", o.BuyersUnanswered == 0 && o.BuyersAnswered == o.Buyers,
+		"%d of %d buyers were answered", o.BuyersAnswered, o.Buyers)
+	o.check("all replicas have the same state", o.StateHashEqual, "state hashes of %d nodes compared", o.Nodes)
+	for _, f := range o.Faults {
+		o.check(WriteGapCheckName, f.WriteGapMs > 0 && f.WriteGapMs <= writeGapMax.Milliseconds(),
+			"%d ms without an acknowledged claim after %s was killed; the limit is %d ms",
+			f.WriteGapMs, f.Member, writeGapMax.Milliseconds())
+	}
+	o.OK = o.failedChecks() == ""
 }
 
 // outsideFaults filters the latencies in l. It drops the requests that may have been delayed because the demo killed
