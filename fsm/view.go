@@ -101,6 +101,9 @@ func (m *Machine) eventView(e *event) view.Event {
 		Holds: int(e.holdCount), Orders: int(e.orderCount), Waitlisted: len(e.waitlist),
 	}
 	v.Total, v.Sections, v.Tiers, v.Allocations = e.units.VisibleCounts(e.spec)
+	if e.saleState != holdfast.SaleClosed {
+		v.MoreTicketsAt = holdfast.WallTime(e.spec.MoreTicketsMs(m.state.wallMs, v.Allocations))
+	}
 	if e.queueSpec.Enabled {
 		v.Queue = new(e.queueView(m.state.clock).QueueSummary)
 	}

@@ -97,6 +97,14 @@ func (f eraseFlags) find(cmd *cobra.Command, c *client.Client, event holdfast.Ev
 		return holds, err
 	}
 	for _, text := range orders {
+		if code, err := holdfast.ParseOrderCode(text); err == nil {
+			o, err := c.OrderByCode(cmd.Context(), event, code)
+			if err != nil {
+				return nil, err
+			}
+			holds = append(holds, o.ID.Hold())
+			continue
+		}
 		id, err := holdfast.ParseOrderID(text)
 		if err != nil {
 			return nil, err

@@ -166,6 +166,27 @@ func (s *Spec) NextChangeMs(ms int64) (next int64) {
 	return next
 }
 
+// MoreTicketsMs returns the next time after ms at which unsold seats go on public sale that AllocationsAt does not offer
+// at ms; 0 means never. counts has the seats of the public sale and of each allocation, by holdfast.AllocationIndex.
+func (s *Spec) MoreTicketsMs(ms int64, counts []holdfast.Counts) int64 {
+	offered := func(soldAs []holdfast.AllocationIndex, i int) bool {
+		return soldAs == nil && i == int(holdfast.Public) || soldAs != nil && soldAs[i] == holdfast.Public
+	}
+	now := s.AllocationsAt(ms)
+	for at := s.NextChangeMs(ms); at != 0 && (!s.Details.Ends.IsSet() || at < s.Details.Ends.UnixMs); at = s.NextChangeMs(at) {
+		if phase := s.PhaseAt(at); len(s.Phases) > 0 && (phase == len(s.Phases) || at < s.Phases[phase].Opens.UnixMs) {
+			continue // nothing is on sale outside of the phases
+		}
+		then := s.AllocationsAt(at)
+		for i, n := range counts {
+			if n.Free+n.Held+n.Paying > 0 && offered(then, i) && !offered(now, i) {
+				return at
+			}
+		}
+	}
+	return 0
+}
+
 func (s *Spec) validatePhases() error {
 	if len(s.Phases) > PhasesMax {
 		return invalid("phases", "%d, at most %d", len(s.Phases), PhasesMax)

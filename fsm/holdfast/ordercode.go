@@ -3,6 +3,7 @@ package holdfast
 import (
 	"fmt"
 	"strings"
+	"unicode"
 )
 
 // OrderCode is a short name of an order that a caller can read aloud, such as K7M3QXA. It is unique in its event. It
@@ -30,9 +31,14 @@ func (c OrderCode) String() string {
 	return string(text[:])
 }
 
-// ParseOrderCode is the inverse of OrderCode.String. It ignores case, spaces and hyphens.
+// ParseOrderCode is the inverse of OrderCode.String. It ignores case, and spaces and dashes of any kind.
 func ParseOrderCode(s string) (OrderCode, error) {
-	text := strings.ToUpper(strings.NewReplacer(" ", "", "-", "").Replace(s))
+	text := strings.Map(func(r rune) rune {
+		if unicode.In(r, unicode.White_Space, unicode.Pd, unicode.Cf) {
+			return -1
+		}
+		return unicode.ToUpper(r)
+	}, s)
 	if len(text) != orderCodeLength || strings.Trim(text, orderCodeAlphabet) != "" {
 		return 0, fmt.Errorf("%q is not an order code: %d of the characters %s", s, orderCodeLength, orderCodeAlphabet)
 	}

@@ -4,6 +4,7 @@ package view
 
 import (
 	"slices"
+	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -24,11 +25,14 @@ type Event struct {
 	// Seat counts for each section, tier and allocation (pool of reserved seats), in the same order as in Spec.
 	// Allocations has an additional first element for the seats on public sale. No count includes removed seats.
 	Sections, Tiers, Allocations []holdfast.Counts
-	Prices                       []int64                // current prices for new holds; use the Price method to look one up
-	Holds, Orders                int                    // Holds counts those that are not sold
-	Waitlisted                   int                    // number of people on the waitlist
-	Queue                        *holdfast.QueueSummary // nil if the event has no queue
-	LogPosition                  holdfast.LogPosition   `cbor:"-"`
+	Prices                       []int64 // current prices for new holds; use the Price method to look one up
+	// MoreTicketsAt is when a later phase, or the release of an allocation, next puts unsold tickets on public sale that
+	// are not on it now. It is zero if that never happens. An event is not sold out while it is set.
+	MoreTicketsAt time.Time              `cbor:",omitzero"`
+	Holds, Orders int                    // Holds counts those that are not sold
+	Waitlisted    int                    // number of people on the waitlist
+	Queue         *holdfast.QueueSummary // nil if the event has no queue
+	LogPosition   holdfast.LogPosition   `cbor:"-"`
 	// PaymentAccounts lists the payment provider accounts for which a frontend is processing payments. Only the leader
 	// knows them, so the list may be empty with AllowStale.
 	PaymentAccounts []holdfast.PaymentAccount

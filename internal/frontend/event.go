@@ -20,23 +20,25 @@ import (
 
 // eventResponse is the public information about an event: its prices, its sale and its queue.
 type eventResponse struct {
-	ID            string           `json:"id"`
-	Name          string           `json:"name"`
-	Title         string           `json:"title"`
-	Details       *detailsResponse `json:"details,omitempty"`
-	Currency      string           `json:"currency"`
-	Sale          string           `json:"sale" jsonschema_extras:"enumOf=SaleState"`
-	OpensMs       int64            `json:"opens_ms,omitempty"`
-	Version       uint32           `json:"version"`
-	Revision      uint64           `json:"revision"`
-	Free          int              `json:"free"`
-	Held          int              `json:"held"`
-	Paying        int              `json:"paying"`
-	Sold          int              `json:"sold"`
-	Total         int              `json:"total"`
-	SeatsPerHold  int              `json:"seats_per_hold"`
-	SeatsPerBuyer int              `json:"seats_per_buyer,omitempty"`
-	Identity      string           `json:"identity" jsonschema_extras:"enumOf=Identity"`
+	ID       string           `json:"id"`
+	Name     string           `json:"name"`
+	Title    string           `json:"title"`
+	Details  *detailsResponse `json:"details,omitempty"`
+	Currency string           `json:"currency"`
+	Sale     string           `json:"sale" jsonschema_extras:"enumOf=SaleState"`
+	OpensMs  int64            `json:"opens_ms,omitempty"`
+	// When more tickets go on sale, in a later phase or by a release. While it is set, the event is not sold out.
+	MoreTicketsMs int64  `json:"more_tickets_ms,omitempty"`
+	Version       uint32 `json:"version"`
+	Revision      uint64 `json:"revision"`
+	Free          int    `json:"free"`
+	Held          int    `json:"held"`
+	Paying        int    `json:"paying"`
+	Sold          int    `json:"sold"`
+	Total         int    `json:"total"`
+	SeatsPerHold  int    `json:"seats_per_hold"`
+	SeatsPerBuyer int    `json:"seats_per_buyer,omitempty"`
+	Identity      string `json:"identity" jsonschema_extras:"enumOf=Identity"`
 	// What a limit per buyer is worth.
 	IdentityStrength string               `json:"identity_strength"`
 	Challenge        string               `json:"challenge" jsonschema_extras:"enumOf=Challenge"`
@@ -134,6 +136,7 @@ func newEventResponse(v *eventcache.View, now time.Time) eventResponse {
 		Version: v.Event.Version, Revision: uint64(v.Revision), Free: v.Stock.Free, Held: v.Stock.Held, Paying: v.Stock.Paying, Sold: v.Stock.Sold,
 		Total: totalSeats(v.Event.Total), SeatsPerHold: int(rules.SeatsPerHold), SeatsPerBuyer: int(rules.SeatsPerBuyer),
 		Identity: identityNames[spec.Queue.Identity], IdentityStrength: identityStrength[spec.Queue.Identity], Challenge: queue.ChallengeNames[spec.Queue.Challenge], ServerTimeMs: now.UnixMilli()}
+	response.MoreTicketsMs = holdfast.WallMs(v.Event.MoreTicketsAt)
 	response.Tiers = eventcache.Tiers(v.Event)
 	for i := range response.Tiers {
 		response.Tiers[i].Free = &v.Tiers[i].Free

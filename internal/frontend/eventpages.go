@@ -105,7 +105,7 @@ func isNewcomer(r *request) bool {
 func (p *pageRequest) writeEvent(w io.Writer) error {
 	spec := &p.view.Event.Spec
 	d := &spec.Details
-	v := page.EventView{Ends: eventinfo.TimeOfDay(d.Ends, spec), Performers: d.Performers, ContactName: d.Contact.Name, ContactMail: d.Contact.Mail,
+	v := page.EventView{Ends: eventinfo.TimeOfDay(d.Ends, spec, p.locale), Performers: d.Performers, ContactName: d.Contact.Name, ContactMail: d.Contact.Mail,
 		Event: p.eventHead(), Sale: p.sale(), Tiers: p.tiers(), HasQueue: spec.Queue.Enabled, PerBuyer: int(spec.HoldRules.SeatsPerBuyer),
 		PerHold: p.seatsPerHold(), Draw: p.drawFacts()}
 	if d.Starts.IsSet() {
@@ -134,7 +134,8 @@ func (p *pageRequest) structuredData() map[string]any {
 	}
 	var offers []eventinfo.Offer
 	for _, t := range p.tiers() {
-		offers = append(offers, eventinfo.Offer{Name: t.Name, Price: t.Price, Available: t.Free > 0})
+		offers = append(offers, eventinfo.Offer{Name: t.Name, Price: t.Price, Available: t.Free > 0,
+			MoreLater: !p.view.Event.MoreTicketsAt.IsZero()})
 	}
 	return eventinfo.StructuredData(spec, site+"/e/"+url.PathEscape(spec.Name), picture, offers)
 }

@@ -126,6 +126,9 @@ func (s *Server) holdSeats(r *request, ref client.HoldRef, body *createHoldReque
 		hold, err = s.sendClaim(r, ref, claim)
 		return err
 	})
+	if errors.Is(err, holdfast.SoldOut) && !r.event.Settings().MoreTicketsAt.IsZero() {
+		err = errMoreTicketsLater
+	}
 	done(hold, err)
 	return hold, err
 }
@@ -357,3 +360,7 @@ func (s *Server) release(ctx context.Context, ref client.HoldRef) error {
 	}
 	return err
 }
+
+// errMoreTicketsLater replaces holdfast.SoldOut while the event has tickets that go on sale later.
+var errMoreTicketsLater = apierror.New(http.StatusConflict, "more_tickets_later",
+	"no matching seats are on sale now, and no seats were taken; more tickets go on sale later")

@@ -488,6 +488,7 @@ components:
         currency: {type: string}
         sale: {type: string, enum: [draft, open, paused, closed]}
         opens_ms: {type: integer}
+        more_tickets_ms: {type: integer, description: 'When more tickets go on sale, in a later phase or by a release. While it is set, the event is not sold out.'}
         version: {type: integer}
         revision: {type: integer}
         free: {type: integer}

@@ -47,6 +47,9 @@ const (
 	// refreshInterval is how often an event's settings are reloaded. Prices and rules may change during the sale.
 	refreshInterval = 5 * time.Second
 	readTimeout     = 5 * time.Second // for one read from the cluster
+	// draftReloadPause is the minimum time between two reads that requests for drafts cause.
+	draftReloadPause = 50 * time.Millisecond
+	draftReadTimeout = time.Second
 )
 
 // Cache holds the events that visitors requested recently. It is safe for concurrent use.
@@ -60,6 +63,9 @@ type Cache struct {
 	byName  map[string]*Event
 	byID    map[holdfast.EventID]*Event
 	loading map[string]*pendingLoad
+
+	draftLock        chan struct{} // held by reloadDraft
+	draftReadEndedAt time.Time     // guarded by draftLock
 
 	waitingVisitors atomic.Int64 // total of all cached queues, updated once a second; see PollShare
 }
@@ -76,16 +82,44 @@ type pendingLoad struct {
 func New(ctx context.Context, wg *sync.WaitGroup, cfg Config) *Cache {
 	cfg.LeaderTimeout, cfg.EventsMax = cmp.Or(cfg.LeaderTimeout, leaderTimeoutDefault), cmp.Or(cfg.EventsMax, eventsMaxDefault)
 	return &Cache{EventList: newEventList(ctx, cfg.Client, cfg.Now), cfg: cfg, ctx: ctx, wg: wg,
-		byName: map[string]*Event{}, byID: map[holdfast.EventID]*Event{}, loading: map[string]*pendingLoad{}}
+		draftLock: make(chan struct{}, 1),
+		byName:    map[string]*Event{}, byID: map[holdfast.EventID]*Event{}, loading: map[string]*pendingLoad{}}
 }
 
 // Get returns an event by its name or its id. Drafts are hidden from visitors, so they are reported as not found.
 func (c *Cache) Get(ctx context.Context, name string) (*Event, error) {
 	event, err := c.get(ctx, name)
-	if err == nil && !event.published() {
+	if err != nil || event.published() {
+		return event, err
+	}
+	if c.reloadDraft(ctx, event); !event.published() {
 		return nil, apierror.NotFound("event")
 	}
-	return event, err
+	return event, nil
+}
+
+// reloadDraft asks the leader for an event that the cache has as a draft, because it may just have been published.
+// Requests share a read that starts after they have arrived. The reads of all drafts are sent one by one with pauses, so
+// that visitors who know the names of drafts cannot overload the cluster. If the read fails, the event stays a draft.
+func (c *Cache) reloadDraft(ctx context.Context, e *Event) {
+	reloadsBefore := e.draftReloads.Load()
+	select {
+	case c.draftLock <- struct{}{}:
+		defer func() { <-c.draftLock }()
+	case <-ctx.Done():
+		return
+	}
+	if e.draftReloads.Load() > reloadsBefore || e.leaderless(c.cfg.Now()) {
+		return
+	}
+	time.Sleep(time.Until(c.draftReadEndedAt.Add(draftReloadPause)))
+	e.draftReloads.Add(1)
+	readCtx, cancel := context.WithTimeout(c.ctx, draftReadTimeout)
+	defer cancel()
+	if event, err := c.cfg.Client.Event(readCtx, e.Ref); err == nil {
+		e.updateSettings(event, c.cfg.Now())
+	}
+	c.draftReadEndedAt = time.Now()
 }
 
 func (c *Cache) get(ctx context.Context, name string) (*Event, error) {

@@ -35,8 +35,13 @@ func (e *Event) QueueDocument(v *View, now time.Time, pollBudget int) queue.Stat
 	return d
 }
 
-// SoldOut reports whether the event is known to have no seat that is free, held or being paid for.
-func (v *View) SoldOut() bool { return v.SeatsKnown && v.Stock.SoldOut() && v.Event.Spec.Units() > 0 }
+// NoneLeft reports whether the event is known to have no seat on sale now that is free, held or being paid for.
+func (v *View) NoneLeft() bool {
+	return v.SeatsKnown && v.Stock.Free+v.Stock.Held+v.Stock.Paying == 0 && v.Event.Spec.Units() > 0
+}
+
+// SoldOut reports whether no seat is left, and no more will go on sale.
+func (v *View) SoldOut() bool { return v.NoneLeft() && v.Event.MoreTicketsAt.IsZero() }
 
 // waitingVisitors returns how many visitors are still waiting for their turn.
 func (v *View) waitingVisitors() int64 {

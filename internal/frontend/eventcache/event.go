@@ -39,6 +39,8 @@ type Event struct {
 	ArrivalSpike httpcache.SpikeDetector
 
 	settings     atomic.Pointer[settings]
+	settingsMu   sync.Mutex                            // held while settings is replaced; take it before mu
+	draftReloads atomic.Uint64                         // counts the reads of Cache.reloadDraft
 	queueSummary atomic.Pointer[holdfast.QueueSummary] // nil if not received yet
 
 	mu              sync.RWMutex         // guards the fields from here to seatsDocument
@@ -222,10 +224,13 @@ func (e *Event) refresh(ctx context.Context, c *client.Client, now func() time.T
 // updateSettings replaces the event's cached settings and prices if the given ones are newer, or if a scheduled change,
 // such as a new sale phase, has taken effect.
 func (e *Event) updateSettings(event view.Event, now time.Time) {
+	e.settingsMu.Lock()
+	defer e.settingsMu.Unlock()
 	old := e.settings.Load()
 	changeDue := !old.nextChangeAt.IsZero() && !now.Before(old.nextChangeAt)
 	outdated := event.LogPosition.Shard == old.LogPosition.Shard && event.LogPosition.Index < old.LogPosition.Index
-	unchanged := event.Version == old.Version && event.Sale == old.Sale && slices.Equal(event.Prices, old.Prices)
+	unchanged := event.Version == old.Version && event.Sale == old.Sale && slices.Equal(event.Prices, old.Prices) &&
+		event.MoreTicketsAt.Equal(old.MoreTicketsAt)
 	if outdated || unchanged && !changeDue {
 		return // unchanged, or an older version from a lagging node
 	}

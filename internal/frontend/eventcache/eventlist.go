@@ -13,8 +13,7 @@ import (
 )
 
 // EventList caches the list of the cluster's events, which it reads from the directory (shard 0). A lookup of an
-// unknown name reloads the list, because the event may be new. Concurrent lookups share that reload. If the name is
-// still unknown, this result is cached briefly.
+// unknown name reloads the list, because the event may be new. Concurrent lookups share that reload.
 type EventList struct {
 	readCluster func(context.Context, ...client.ReadOption) ([]holdfast.EventSummary, error) // Client.Events
 
@@ -33,7 +32,6 @@ type EventList struct {
 	lastLeaderRead uint64                  // sequence number of the last read answered by the leader
 	leaderFailedAt time.Time               // when the leader last failed to answer
 	leaderFailure  error                   // the error at leaderFailedAt; nil if the leader answered the last read
-	notFoundUntil  map[string]time.Time    // names that do not exist, each with the time at which that result expires
 }
 
 const (
@@ -45,10 +43,6 @@ const (
 	// reloadIntervalMin is the minimum time between list reloads caused by unknown event names. It keeps requests with
 	// wrong names from overloading the cluster.
 	reloadIntervalMin = 200 * time.Millisecond
-	// notFoundLifetime is how long a not-found result is cached.
-	notFoundLifetime = time.Second
-	// notFoundMax limits the size of EventList.notFoundUntil. The map is cleared when it is full.
-	notFoundMax = 4096
 )
 
 func newEventList(ctx context.Context, c *client.Client, now func() time.Time) *EventList {
@@ -174,12 +168,6 @@ func (l *EventList) Find(ctx context.Context, name string) (event holdfast.Event
 	if event, found := findEvent(list, name); found {
 		return event, nil
 	}
-	l.mu.RLock()
-	until := l.notFoundUntil[name]
-	l.mu.RUnlock()
-	if l.now().Before(until) {
-		return event, apierror.NotFound("event")
-	}
 	if err := l.lockReading(ctx); err != nil {
 		return event, err
 	}
@@ -200,17 +188,13 @@ func (l *EventList) Find(ctx context.Context, name string) (event holdfast.Event
 // began, because an older list may predate the event. If found is false and err is nil, the caller must reload the
 // list.
 func (l *EventList) findSince(readsBefore uint64, name string) (event holdfast.EventSummary, found bool, err error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+	l.mu.RLock()
+	defer l.mu.RUnlock()
 	event, found = findEvent(l.list, name)
 	switch {
 	case found:
 		return event, true, nil
 	case l.lastLeaderRead > readsBefore:
-		if l.notFoundUntil == nil || len(l.notFoundUntil) >= notFoundMax {
-			l.notFoundUntil = map[string]time.Time{}
-		}
-		l.notFoundUntil[name] = l.now().Add(notFoundLifetime)
 		return event, false, apierror.NotFound("event")
 	case l.leaderFailure != nil && l.now().Sub(l.leaderFailedAt) < listMaxAge:
 		return event, false, &holdfast.Error{Kind: holdfast.Unavailable, RetryAfter: listMaxAge,

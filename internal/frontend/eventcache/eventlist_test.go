@@ -93,7 +93,7 @@ func TestWrongNamesCostTheDirectoryLittle(t *testing.T) {
 					at := time.Now()
 					name := "wrong"
 					if i%2 == 1 {
-						name = fmt.Sprint("wrong-", i, "-", n) // a new name each time bypasses the not-found cache
+						name = fmt.Sprint("wrong-", i, "-", n)
 					}
 					if _, err := k.Find(t.Context(), name); !errors.Is(err, holdfast.NotFound) {
 						t.Errorf("%s: %v", name, err)
@@ -109,23 +109,10 @@ func TestWrongNamesCostTheDirectoryLittle(t *testing.T) {
 		if asked, most := c.leaderReadCount()-before, int(time.Since(began)/reloadIntervalMin)+1; asked > most {
 			t.Errorf("the directory was asked %d times in %v, want %d at most", asked, time.Since(began), most)
 		}
-		if len(k.notFoundUntil) > notFoundMax {
-			t.Errorf("%d absent names are remembered", len(k.notFoundUntil))
-		}
 
-		// Repeated requests for one unknown name cause only one cluster read per second. Once that event is created, it
-		// must be found soon.
-		time.Sleep(time.Minute)
-		before = c.leaderReadCount()
-		for range 100 {
-			_, _ = k.Find(t.Context(), "wrong")
-			time.Sleep(10 * time.Millisecond)
-		}
-		if asked := c.leaderReadCount() - before; asked > 2 {
-			t.Errorf("the directory was asked %d times in a second for one name", asked)
-		}
+		// An event is found as soon as it exists, even if its name was unknown a moment before.
+		_, _ = k.Find(t.Context(), "wrong")
 		c.add("wrong")
-		time.Sleep(notFoundLifetime)
 		if _, err := k.Find(t.Context(), "wrong"); err != nil {
 			t.Error(err)
 		}

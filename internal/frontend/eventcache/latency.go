@@ -91,7 +91,7 @@ func (c *Cache) takeLatencies() (reports []query.LatencyReport, movingQueues int
 		if v.Queue == nil || v.Queue.State != holdfast.QueueDrawn || v.Sale != holdfast.SaleOpen {
 			continue
 		}
-		moving := v.Queue.Joined > uint32(v.Queue.CalledUpTo) && !v.Queue.Paused && !v.SoldOut()
+		moving := v.Queue.Joined > uint32(v.Queue.CalledUpTo) && !v.Queue.Paused && !v.NoneLeft()
 		if moving {
 			movingQueues++
 		}

@@ -27,9 +27,6 @@ type View struct {
 // Stock counts the seats that are on public sale, by state.
 type Stock struct{ Free, Held, Paying, Sold int }
 
-// SoldOut reports whether no seat is free, held or being paid for.
-func (s Stock) SoldOut() bool { return s.Free+s.Held+s.Paying == 0 }
-
 // View returns a snapshot of the event's current state.
 func (e *Event) View(now time.Time) View {
 	e.mu.RLock()

@@ -56,7 +56,7 @@ func Calendar(spec *eventspec.Spec, address string, version uint32, changedAt ti
 	text("SUMMARY", Title(spec))
 	text("LOCATION", Where(spec))
 	if d.Doors.IsSet() {
-		text("DESCRIPTION", l.Text("Doors open at {value}", "value", TimeOfDay(d.Doors, spec)))
+		text("DESCRIPTION", l.Text("Doors open at {value}", "value", TimeOfDay(d.Doors, spec, l)))
 	}
 	if site.Host != "" { // omit the URL if no public address is configured, as in tests and demos
 		line("URL", address)

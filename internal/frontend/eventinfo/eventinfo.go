@@ -30,20 +30,43 @@ func VenueTime(t eventspec.LocalTime, zone string) time.Time {
 	return at
 }
 
-// When formats the event's start, such as "Friday, 12 March 2027, 19:30". It returns "" if no start is set.
+// When formats the event's start, such as "Friday, 12 March 2027, 19:30", and its end too if that is on a later day. It
+// returns "" if no start is set.
 func When(spec *eventspec.Spec, l *locale.Locale) string {
-	if !spec.Details.Starts.IsSet() {
+	d := &spec.Details
+	if !d.Starts.IsSet() {
 		return ""
 	}
-	return l.Date(VenueTime(spec.Details.Starts, spec.TimeZone.Name))
+	text := l.Date(VenueTime(d.Starts, spec.TimeZone.Name))
+	if d.Ends.IsSet() && isOtherDay(d.Ends, spec) {
+		text += " – " + l.Date(VenueTime(d.Ends, spec.TimeZone.Name))
+	}
+	return text
 }
 
-// TimeOfDay formats t as the time of day at the venue, such as "19:30". It returns "" if t is not set.
-func TimeOfDay(t eventspec.LocalTime, spec *eventspec.Spec) string {
+// nightEndsHour is the hour until which a time after midnight still belongs to the evening before.
+const nightEndsHour = 6
+
+// isOtherDay reports whether t needs a date beside the event's start. The night after the start needs none.
+func isOtherDay(t eventspec.LocalTime, spec *eventspec.Spec) bool {
+	starts, at := VenueTime(spec.Details.Starts, spec.TimeZone.Name), VenueTime(t, spec.TimeZone.Name)
+	year, month, day := starts.Date()
+	return at.Before(time.Date(year, month, day, 0, 0, 0, 0, starts.Location())) ||
+		at.After(time.Date(year, month, day+1, nightEndsHour, 0, 0, 0, starts.Location())) ||
+		!at.Before(starts.AddDate(0, 0, 1))
+}
+
+// TimeOfDay formats t as the time of day at the venue, such as "19:30", or "19:30 on Thursday, 11 March" if the event
+// starts on another day. It returns "" if t is not set.
+func TimeOfDay(t eventspec.LocalTime, spec *eventspec.Spec, l *locale.Locale) string {
 	if !t.IsSet() {
 		return ""
 	}
-	return VenueTime(t, spec.TimeZone.Name).Format("15:04")
+	at := VenueTime(t, spec.TimeZone.Name)
+	if isOtherDay(t, spec) {
+		return l.TimeOnDay(at)
+	}
+	return at.Format("15:04")
 }
 
 // Where returns the venue with its address; empty if none is set.

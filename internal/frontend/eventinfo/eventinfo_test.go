@@ -28,8 +28,36 @@ func TestDatesAreLocalTimesOfTheVenue(t *testing.T) {
 	if got := When(spec, locale.English); got != "Friday, 12 March 2027, 19:30" {
 		t.Errorf("an instant is shown as %q", got)
 	}
-	if got := TimeOfDay(spec.Details.Doors, spec); got != "18:45" {
+	if got := TimeOfDay(spec.Details.Doors, spec, locale.English); got != "18:45" {
 		t.Errorf("doors: %q", got)
+	}
+}
+
+func TestOtherDaysAreNamed(t *testing.T) {
+	const friday = "Friday, 12 March 2027, "
+	for _, c := range []struct{ doors, starts, ends, want string }{
+		{"12 18:45", "12 19:30", "12 22:00", friday + "19:30 | 18:45 | 22:00"},
+		{"12 00:00", "12 23:00", "13 06:00", friday + "23:00 | 00:00 | 06:00"},
+		{"12 22:00", "12 23:00", "13 06:01", friday + "23:00 – Saturday, 13 March 2027, 06:01 | 22:00 | 06:01 on Saturday, 13 March"},
+		{"11 23:30", "12 00:15", "12 02:00", friday + "00:15 | 23:30 on Thursday, 11 March | 02:00"},
+		{"12 02:00", "12 03:00", "13 03:00", friday + "03:00 – Saturday, 13 March 2027, 03:00 | 02:00 | 03:00 on Saturday, 13 March"},
+		{"12 12:00", "12 14:00", "14 23:00", friday + "14:00 – Sunday, 14 March 2027, 23:00 | 12:00 | 23:00 on Sunday, 14 March"},
+	} {
+		spec, l := hamlet(), locale.English
+		at := func(local string) eventspec.LocalTime {
+			return eventspec.LocalTime{UnixMs: 1, Local: "2027-03-" + local}
+		}
+		d := &spec.Details
+		d.Doors, d.Starts, d.Ends = at(c.doors), at(c.starts), at(c.ends)
+		if got := When(spec, l) + " | " + TimeOfDay(d.Doors, spec, l) + " | " + TimeOfDay(d.Ends, spec, l); got != c.want {
+			t.Errorf("got  %s\nwant %s", got, c.want)
+		}
+	}
+	spec := hamlet()
+	spec.Details.Doors.Local = "2027-03-11 18:00"
+	entry := string(Calendar(spec, "", 1, time.Now(), locale.Find("de")))
+	if !strings.Contains(entry, `Einlass ab Donnerstag\, 11. März\, 18:00 Uhr`) {
+		t.Errorf("the doors of the day before:\n%s", entry)
 	}
 }
 
@@ -76,7 +104,7 @@ func TestDescriptionIsASafeSubset(t *testing.T) {
 }
 
 func TestStructuredDataNamesDatePlaceAndOffers(t *testing.T) {
-	got := StructuredData(hamlet(), "https://t.example/e/hamlet", "", []Offer{{"Stalls", holdfast.Money{AmountMinor: 4950, Currency: "eur"}, true}})
+	got := StructuredData(hamlet(), "https://t.example/e/hamlet", "", []Offer{{"Stalls", holdfast.Money{AmountMinor: 4950, Currency: "eur"}, true, false}})
 	offer := got["offers"].([]any)[0].(map[string]any)
 	if got["startDate"] != "2027-03-12T19:30:00+01:00" || got["doorTime"] != "2027-03-12T18:45:00+01:00" || got["location"].(map[string]any)["name"] != "Stadttheater" ||
 		offer["price"] != "49.50" || offer["priceCurrency"] != "EUR" || offer["availability"] != "https://schema.org/InStock" {

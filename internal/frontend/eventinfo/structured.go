@@ -13,6 +13,7 @@ type Offer struct {
 	Name      string
 	Price     holdfast.Money
 	Available bool
+	MoreLater bool // more tickets of the event go on sale later
 }
 
 // StructuredData returns the event in schema.org format, for search engines. It returns nil if the event lacks a date
@@ -59,6 +60,8 @@ func StructuredData(spec *eventspec.Spec, url, picture string, offers []Offer) m
 		availability := "https://schema.org/SoldOut"
 		if o.Available {
 			availability = "https://schema.org/InStock"
+		} else if o.MoreLater {
+			availability = "https://schema.org/OutOfStock"
 		}
 		all = append(all, map[string]any{"@type": "Offer", "name": o.Name, "price": o.Price.Decimal(), "priceCurrency": strings.ToUpper(string(o.Price.Currency)), "availability": availability, "url": url})
 	}

@@ -70,6 +70,13 @@ func (l *Locale) Date(t time.Time) string {
 		"year", strconv.Itoa(t.Year()), "time", t.Format("15:04"))
 }
 
+// TimeOnDay formats a time of day with its day, for sentences that otherwise have only the time: 19:30 on Friday, 12
+// March.
+func (l *Locale) TimeOnDay(t time.Time) string {
+	return l.Text("{time} on {weekday}, {day} {month}", "time", t.Format("15:04"), "weekday", l.Text(t.Weekday().String()),
+		"day", strconv.Itoa(t.Day()), "month", l.Text(t.Month().String()))
+}
+
 // Locale.Date translates weekday names at run time. They are listed here so that they are extracted into the
 // translation catalogues.
 var _ = []string{Message("Monday"), Message("Tuesday"), Message("Wednesday"), Message("Thursday"), Message("Friday"), Message("Saturday"), Message("Sunday")}

@@ -115,7 +115,7 @@ func (t templates) compose(data *messageData, reason holdfast.NotificationReason
 	if data.Refunded.AmountMinor > 0 {
 		v.Refunded = tr.Money(data.Refunded)
 	}
-	v.When, v.Doors, v.Where = eventinfo.When(data.Spec, tr), eventinfo.TimeOfDay(data.Spec.Details.Doors, data.Spec), eventinfo.Where(data.Spec)
+	v.When, v.Doors, v.Where = eventinfo.When(data.Spec, tr), eventinfo.TimeOfDay(data.Spec.Details.Doors, data.Spec, tr), eventinfo.Where(data.Spec)
 	d := &data.Spec.Details
 	v.Performers, v.Contact = strings.Join(d.Performers, ", "), strings.Trim(d.Contact.Name+", "+d.Contact.Mail, ", ")
 	if reason == holdfast.NotificationPaid {
@@ -147,7 +147,7 @@ func (v *messageView) addDetails(data *messageData, reason holdfast.Notification
 	date := func(ms int64) string { return eventinfo.Date(ms, data.Spec, tr) }
 	switch reason {
 	case holdfast.NotificationOffered:
-		add(tr.Text("Tickets were returned. We keep them for you until {time}.", "time", date(data.offerEnds.UnixMilli())))
+		add(tr.Text("Tickets have become available. We keep them for you until {time}.", "time", date(data.offerEnds.UnixMilli())))
 		v.Order, v.Footnote = "", tr.Text("You receive this email because this address was on the waitlist. If you do not buy, we delete it.")
 	case holdfast.NotificationPostponed:
 		p := data.Spec.Postponed

@@ -60,8 +60,9 @@ type EventHead struct {
 	// Name is the event's name in URLs: /e/NAME.
 	Name  string
 	Title string
-	// When is the formatted start time at the venue, such as "Friday, 12 March 2027, 19:30". Doors is the time at which
-	// the doors open. Where is the venue's name and address. Each may be empty.
+	// When is the formatted start time at the venue, such as "Friday, 12 March 2027, 19:30", with the end of an event of
+	// several days. Doors is the time at which the doors open.
+	// Where is the venue's name and address. Each may be empty.
 	When, Doors, Where string
 	Picture            *Picture       // may be nil
 	Zone               *time.Location // the venue's time zone; nil means UTC
@@ -88,6 +89,11 @@ type Sale struct {
 	State holdfast.SaleState
 	// Cancelled is true if the sale is closed because the event was called off.
 	Cancelled bool
+	// Over is true if the sale is closed because the event has ended.
+	Over bool
+	// MoreMs is when more tickets go on sale, in Unix milliseconds, or 0. Zone is the time zone to show it in.
+	MoreMs int64
+	Zone   *time.Location
 	// Presale is true if the current phase is only for people with an access code or an invitation.
 	Presale bool
 	// OpensInMs is the time until the sale opens; 0 means it is open, or no time is set.
@@ -103,7 +109,12 @@ type Sale struct {
 func (s Sale) Reserved() int { return s.Held + s.Paying }
 
 // SoldOut reports that no seat is available and none can become available without a refund.
-func (s Sale) SoldOut() bool { return s.Total > 0 && s.Free+s.Held+s.Paying == 0 }
+func (s Sale) SoldOut() bool { return s.noneLeft() && s.MoreMs == 0 }
+
+// MoreComing reports that the tickets that have been on sale are sold, and that more go on sale at MoreMs.
+func (s Sale) MoreComing() bool { return s.noneLeft() && s.MoreMs != 0 }
+
+func (s Sale) noneLeft() bool { return s.Total > 0 && s.Free+s.Held+s.Paying == 0 }
 
 // Tier is a price category. Price is the total for buying a single ticket, including fees and tax.
 type Tier struct {

@@ -80,6 +80,7 @@ func otherPages() []State {
 	busy.Back, busy.Refresh = &page.Link{Text: "Back to the shop", URL: "https://shop.example/"}, 5
 	return []State{
 		waitlist("sold-out", func(*page.WaitlistView) {}),
+		waitlist("more-coming", func(v *page.WaitlistView) { v.Sale.MoreMs, v.Sale.Zone = instant, Head().Zone }),
 		waitlist("all-reserved", func(v *page.WaitlistView) { v.Sale.Held, v.Sale.Paying, v.ReservedUntilMs = 12, 3, instant }),
 		waitlist("joined", func(v *page.WaitlistView) { v.Joined, v.AheadKnown, v.Ahead = true, true, 7 }),
 		waitlist("next", func(v *page.WaitlistView) { v.Joined, v.AheadKnown = true, true }),

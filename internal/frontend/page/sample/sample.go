@@ -152,6 +152,10 @@ func shop() []State {
 		event("leaderless", func(v *page.EventView) { v.Sale.Leaderless = true }),
 		event("all-reserved", func(v *page.EventView) { v.Sale.Free = 0 }),
 		event("sold-out", func(v *page.EventView) { v.Sale = page.Sale{State: holdfast.SaleOpen, Total: 2840} }),
+		event("more-coming", func(v *page.EventView) {
+			v.Sale = page.Sale{State: holdfast.SaleOpen, Total: 2840, MoreMs: instant, Zone: Head().Zone}
+		}),
+		event("over", func(v *page.EventView) { v.Sale.State, v.Sale.Over = holdfast.SaleClosed, true }),
 		event("phases", func(v *page.EventView) {
 			v.NeedsCode, v.Phases = true, []page.Phase{{Name: "Members' presale", OpensMs: instant, ClosesMs: instant + 172_800_000, Zone: Head().Zone, Open: true, ForCodes: true}, {Name: "General sale", OpensMs: instant + 259_200_000, Zone: Head().Zone}}
 		}),
