@@ -11,20 +11,22 @@ import (
 
 // RefundRequest asks for the refund of an order or of some of its seats.
 type RefundRequest struct {
-	CommandID   holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
-	Event       holdfast.EventRef
-	Order       holdfast.OrderID
-	Seats       []holdfast.SeatIndex // the seats to refund, unless All is set
-	All         bool                 // refund all remaining seats
-	ReturnSeats bool                 // put the seats back on sale
-	Reason      holdfast.RefundReason
+	CommandID holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
+	// IdempotencyKey makes retries safe where the caller cannot keep a CommandID, as in a web form. It is optional.
+	IdempotencyKey string
+	Event          holdfast.EventRef
+	Order          holdfast.OrderID
+	Seats          []holdfast.SeatIndex // the seats to refund, unless All is set
+	All            bool                 // refund all remaining seats
+	ReturnSeats    bool                 // put the seats back on sale
+	Reason         holdfast.RefundReason
 	// ManualReference is set if the organizer has refunded the money directly, by bank transfer or in cash; the payment
 	// provider then refunds nothing. The value identifies that transfer, in at most 64 bytes. It
 	// must not name the buyer, because it is stored for good and cannot be erased.
 	ManualReference string
 	// Amount, if set, is what the buyer gets instead of what the tickets cost; the organizer keeps the rest. Without
 	// Seats and All, no ticket is refunded: the amount gives back fees that were kept earlier, and beyond that is
-	// goodwill. Every call refunds it again, unless it repeats the CommandID.
+	// goodwill. Every call refunds it again, unless it repeats the CommandID or IdempotencyKey.
 	Amount holdfast.Money
 }
 
@@ -53,6 +55,8 @@ func (c *Client) Refund(ctx context.Context, req RefundRequest) (Refunded, error
 	}
 	refund := request.Command(req.Event.ID)
 	refund.ID = req.CommandID
+	refund.IdempotencyKey = command.NewIdempotencyKey(req.IdempotencyKey, command.KindOfCommand(refund),
+		holdfast.BuyerID(req.Order), req.Order.Hold())
 	result, err := c.conn().Submit(ctx, "refund", req.Event, refund)
 	if err != nil {
 		return Refunded{}, err

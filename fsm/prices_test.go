@@ -48,7 +48,8 @@ func TestRefundsFollowThePriceTypes(t *testing.T) {
 	s.must(holdfast.OK, &command.Refund{Order: h.Hold.Order(), Reason: holdfast.RefundBuyer, Seats: []holdfast.SeatIndex{0}, ReturnSeats: true})
 	order, _ := s.m.Order(h.Hold.Order())
 	equal(t, "refund of the child", order.Ledger.Owed, 2000)
-	equalAll(t, "prices that are left", order.Prices, holdfast.SeatPrice{Type: 0, AmountMinor: 5000})
+	equalAll(t, "prices", soldAt(order), holdfast.SeatPrice{Type: 1, AmountMinor: 2000},
+		holdfast.SeatPrice{AmountMinor: 5000})
 	equal(t, "price of the returned seat", s.hold(2, 0).Amount, eur(5000))
 }
 
@@ -69,7 +70,7 @@ func TestLatePaymentsKeepThePriceTypes(t *testing.T) {
 	s.must(holdfast.OK, &command.ReportUnmatchedPayment{Hold: h.Hold, Attempt: 1, Amount: h.Amount, Captured: true, Mode: holdfast.ModeTest, Account: "acct", Payment: "pi_1"})
 	order, ok := s.m.Order(h.Hold.Order())
 	equal(t, "there is an order", ok, true)
-	equalAll(t, "prices", order.Prices, holdfast.SeatPrice{AmountMinor: 5000}, holdfast.SeatPrice{Type: 1, AmountMinor: 2000})
+	equalAll(t, "prices", soldAt(order), holdfast.SeatPrice{AmountMinor: 5000}, holdfast.SeatPrice{Type: 1, AmountMinor: 2000})
 }
 
 // TestMoneyOfExtras checks payments for extras, here a parking space. Parking incurs no per-seat fee. A payment that
@@ -102,4 +103,12 @@ func TestMoneyOfExtras(t *testing.T) {
 	order, _ = s.m.Order(order.ID)
 	equal(t, "refund", order.Ledger.Owed, 800)
 	s.must(holdfast.OK, &command.Hold{Buyer: buyerNo(3), Selections: withParking(2)})
+}
+
+// soldAt returns the price type and the price of each ticket of an order.
+func soldAt(o holdfast.Order) (prices []holdfast.SeatPrice) {
+	for _, t := range o.Tickets {
+		prices = append(prices, holdfast.SeatPrice{Type: t.Type, AmountMinor: t.Amounts.PriceMinor})
+	}
+	return prices
 }

@@ -315,8 +315,14 @@ func (s *paymentTranscript) showState() (lines []string) {
 	lines = append(lines, "  "+house)
 	for o := range c.Orders(theEvent) {
 		line := fmt.Sprintf("  order of %v is %s for %d", o.Seats, o.State, o.Amount.AmountMinor)
-		if len(o.Refunded) > 0 {
-			line += fmt.Sprintf(", %v refunded", o.Refunded)
+		var refunded []holdfast.SeatIndex
+		for _, t := range o.Tickets {
+			if t.Refunded && !t.SeatReturned {
+				refunded = append(refunded, t.Seat)
+			}
+		}
+		if len(refunded) > 0 {
+			line += fmt.Sprintf(", %v refunded", refunded)
 		}
 		if o.Disputed {
 			line += ", disputed"
@@ -327,7 +333,7 @@ func (s *paymentTranscript) showState() (lines []string) {
 		for _, r := range o.ManualRefunds {
 			line += fmt.Sprintf(", %d returned by %s", r.AmountMinor, r.Reference)
 		}
-		lines = append(lines, line+map[bool]string{true: ", valid"}[o.Valid()])
+		lines = append(lines, line+map[bool]string{true: ", valid"}[slices.ContainsFunc(o.Tickets, holdfast.Ticket.Valid)])
 	}
 	for p := range c.Payments(theEvent) {
 		line := fmt.Sprintf("  payment #%d %q is %s", p.Attempt, p.Ref, p.State)

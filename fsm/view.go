@@ -100,6 +100,9 @@ func (m *Machine) eventView(e *event) view.Event {
 		GrowthSteps: e.units.GrowthSteps(), Prices: e.spec.PriceList(m.state.wallMs, e.units.TakenInTier),
 		Holds: int(e.holdCount), Orders: int(e.orderCount), Waitlisted: len(e.waitlist),
 	}
+	for i, price := range v.Prices {
+		v.FullPrices = append(v.FullPrices, e.spec.FullPrice(holdfast.TierIndex(i/e.spec.PriceTypes()), price))
+	}
 	v.Total, v.Sections, v.Tiers, v.Allocations = e.units.VisibleCounts(e.spec)
 	if e.saleState != holdfast.SaleClosed {
 		v.MoreTicketsAt = holdfast.WallTime(e.spec.MoreTicketsMs(m.state.wallMs, v.Allocations))
@@ -161,17 +164,12 @@ func (s *state) orderView(slot uint32) holdfast.Order {
 	h := s.holds.At(o.Hold)
 	e, details := s.events[h.Event], s.detailsOf(o)
 	v := holdfast.Order{
-		ID: h.ID.Order(), Event: e.ref(), Buyer: s.buyers.At(h.Buyer).ID, Seats: e.unitsOf(h, nil), Prices: e.seatPrices(h),
+		ID: h.ID.Order(), Event: e.ref(), Buyer: s.buyers.At(h.Buyer).ID, Seats: e.unitsOf(h, nil),
 		Amount: e.money(details.Quote.TotalMinor), SaleKind: o.Kind, Payment: string(o.ref()), Attempt: h.Attempt, SoldAt: holdfast.WallTime(o.SoldAtMs),
-		State: o.State, LineItems: details.Quote.Amounts().LineItems(), Promo: details.Promo, MailHash: details.MailHash, Deadline: h.Deadline, RemainingMinor: details.RemainingMinor,
+		State: o.State, Promo: details.Promo, MailHash: details.MailHash, Deadline: h.Deadline, RemainingMinor: details.RemainingMinor,
 		EventVersion: e.version, TicketVersion: details.TicketVersion,
 		Code: o.Code, Tickets: s.ticketViews(o, &details), Entries: s.entryViews(o, &details), Disputed: s.isDisputed(o),
 		Amounts: details.Quote.Amounts(), OrderFee: details.Quote.AmountsOf(details.Quote.OrderFee()),
-	}
-	for _, t := range v.Tickets {
-		if t.Refunded && !t.SeatReturned {
-			v.Refunded = append(v.Refunded, t.Seat)
-		}
 	}
 	if o.Payment != 0 {
 		p := s.payments.At(o.Payment)

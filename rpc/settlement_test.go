@@ -96,7 +96,7 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 		if !errors.Is(err, holdfast.EffectNotFound) {
 			t.Errorf("acknowledged twice: %v", err)
 		}
-		if o, err := c.GetOrder(t.Context(), event, hold.Order()); err != nil || o.State != holdfast.OrderPaid || o.Ledger.Captured != 1000 || len(o.LineItems) != 1 {
+		if o, err := c.GetOrder(t.Context(), event, hold.Order()); err != nil || o.State != holdfast.OrderPaid || o.Ledger.Captured != 1000 || o.Amounts != (holdfast.Amounts{PriceMinor: 1000}) {
 			t.Errorf("the order is %+v, %v", o, err)
 		}
 

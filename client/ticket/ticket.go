@@ -1,9 +1,9 @@
 // Package ticket verifies the codes on tickets, for scanners at the door.
 //
-// A code identifies one seat of one order. It is signed, so a scanner with the public key can detect forgeries offline.
-// The code cannot show whether the order has since been refunded; for that, a scanner has to read the order. When a
-// ticket is reissued, for example to a corrected email address, its version increases. A scanner that has seen the new
-// version should refuse the old one.
+// A code identifies one version of one ticket. It is signed, so a scanner with the public key can detect forgeries
+// offline. The code cannot show whether the ticket has since been refunded; for that, a scanner has to read the order.
+// When a ticket moves to another seat or is reissued to a corrected email address, its version increases. A scanner that
+// has seen the new version should refuse the old one.
 //
 // Codes contain no personal data.
 package ticket
@@ -19,10 +19,10 @@ import (
 // Ticket is the data encoded in a ticket's QR code.
 type Ticket struct {
 	Event   holdfast.EventID
-	Order   holdfast.OrderID
-	Seat    holdfast.SeatIndex
-	Version uint16 // 0 at first; increases when the ticket is reissued
-	Extra   bool   // a voucher for an extra, such as parking: see ErrVoucher
+	ID      holdfast.TicketID
+	Seat    holdfast.SeatIndex // the seat that the ticket had in this version
+	Version uint32             // see holdfast.Ticket.Version
+	Extra   bool               // a voucher for an extra, such as parking: see ErrVoucher
 }
 
 // Verifier verifies codes without a network. It is safe for concurrent use.

@@ -305,7 +305,9 @@ func TestArchiveVerifyReportsEveryArchive(t *testing.T) {
 // volatile matches ids and ports, which differ between test runs.
 var volatile = regexp.MustCompile(`(hold|ord|cmd)_[0-9a-f]{32}|127\.0\.0\.1:\d+`)
 
-// compareGolden masks ids and ports in got, and compares the result with testdata/NAME.golden.
+var orderCode = regexp.MustCompile(`\b[34679ACDEFHJKMNPQRTWXY]{7}\b`)
+
+// compareGolden masks ids, order codes and ports in got, and compares the result with testdata/NAME.golden.
 func compareGolden(t *testing.T, name, got string) {
 	t.Helper()
 	got = volatile.ReplaceAllStringFunc(got, func(s string) string {
@@ -314,7 +316,7 @@ func compareGolden(t *testing.T, name, got string) {
 		}
 		return "127.0.0.1:…"
 	})
-	golden.Compare(t, filepath.Join("testdata", name+".golden"), got)
+	golden.Compare(t, filepath.Join("testdata", name+".golden"), orderCode.ReplaceAllString(got, "XXXXXXX"))
 }
 
 func TestSeatsAreBlockedAndUnblocked(t *testing.T) {

@@ -259,7 +259,11 @@ type holdOutput struct {
 }
 
 func newHoldOutput(h holdfast.Hold, layout *eventspec.Layout) holdOutput {
-	return holdOutput{Hold: h.ID.String(), Event: h.Event.ID.String(), Buyer: h.Buyer.String(), State: h.State.String(), Seats: console.PricedSeatsOf(layout, h.Seats, h.Prices),
+	seats := console.SeatsOf(layout, h.Seats)
+	if len(h.Tickets) > 0 { // only GetHold knows the price types
+		seats = console.TicketSeatsOf(layout, h.Tickets)
+	}
+	return holdOutput{Hold: h.ID.String(), Event: h.Event.ID.String(), Buyer: h.Buyer.String(), State: h.State.String(), Seats: seats,
 		Amount: h.Amount, RemainingMs: h.Remaining.Milliseconds(), Attempt: h.Attempt, Extended: h.Extended, RemainingLimit: h.RemainingLimit,
 		Repeated: h.Repeated, Shard: h.LogPosition.Shard, Index: h.LogPosition.Index}
 }

@@ -44,7 +44,7 @@ func TestCounterCustomerGetsTickets(t *testing.T) {
 	order := field(t, s.must("order", "invoice", "paid", hold, "--mail", "--master-keys-file", keys, "-o", "json"), "order")
 
 	out := s.must("order", "tickets", "paid", order, "--secret-file", keys, "--public-url", "https://shop.example")
-	if !strings.Contains(out, "https://shop.example/o/"+order+".") || strings.Count(out, "HF") < 2 || !strings.Contains(out, "Stalls") {
+	if !strings.Contains(out, "https://shop.example/o/"+order+"?") || strings.Count(out, "HF") < 2 || !strings.Contains(out, "Stalls") {
 		t.Errorf("%s", out)
 	}
 	receipts := 0
@@ -112,7 +112,7 @@ func TestOrderFindReadsMailFromStdin(t *testing.T) {
 		}
 		return code, out
 	}
-	if code, out := find("Ann@Example.org\n"); code != exitOK || strings.Count(out, hold.Order().String()) != 1 || strings.Count(out, "\n") != 1 {
+	if code, out := find("Ann@Example.org\n"); code != exitOK || strings.Count(out, `"order":"`+hold.Order().String()) != 1 || strings.Count(out, "\n") != 1 {
 		t.Errorf("exit %d: %s", code, out)
 	}
 	if code, out := find("carl@example.org"); code != exitOK || out != "" {
@@ -148,4 +148,31 @@ func TestBoxOfficeAsksTheQuestions(t *testing.T) {
 
 	hold = field(t, s.must("hold", "create", "gala", "--best", "2", "-o", "json"), "hold")
 	s.must("order", "invoice", "gala", hold, "--skip-questions")
+}
+
+// The order costs 105.45: two tickets of 51.73 and 51.72 with their fees, and 2.00 for the order. Fees are kept.
+func TestTicketsAndAmountsAreRefundedByOrderCode(t *testing.T) {
+	s := newShell(t)
+	s.must("event", "apply", "-f", filepath.Join("testdata", "paid.yaml"))
+	s.must("event", "open", "paid")
+	hold := field(t, s.must("hold", "create", "paid", "--buyer", "acme", "--best", "2", "-o", "json"), "hold")
+	code := field(t, s.must("order", "invoice", "paid", hold, "-o", "json"), "code")
+	refund := func(flags ...string) []string {
+		return append([]string{"order", "refund", "paid", strings.ToLower(code)}, flags...)
+	}
+	mustContain(t, s.must(refund("--ticket", "2", "--preview")...), "49.00 EUR", "2.72 EUR", code+"-2")
+	s.prints(exitUsage, "no ticket", refund("--ticket", "3")...)
+	s.prints(exitUsage, "more than 0", refund("--amount", "0")...)
+	s.prints(exitUsage, "more than 0", refund("--amount", "0.00", "--all")...)
+	s.prints(exitUsage, "is not a price", refund("--amount", "")...)
+	s.prints(exitUsage, "2 decimals", refund("--amount", "1.5")...)
+	s.prints(exitUsage, "only one of", refund("--all", "--ticket", "1")...)
+	if exit, _, _ := s.run(refund("--amount", "105.46")...); exit == exitOK {
+		t.Error("more than was paid was refunded")
+	}
+	mustContain(t, s.must(refund("--ticket", code+"-2")...), "51.73 EUR, valid", "51.72 EUR, refunded", "refund -49.00 EUR "+code+"-2")
+	s.prints(exitUsage, "already refunded", refund("--ticket", "2")...)
+	mustContain(t, s.must(refund("--amount", "6.45")...), "51.73 EUR, valid", "refund -6.45 EUR")
+	mustContain(t, s.must(refund("--all", "--amount", "50")...), "51.73 EUR, refunded", "refund -50.00 EUR "+code+"-1")
+	mustContain(t, s.must("order", "find", "paid", code+"-1"), code)
 }

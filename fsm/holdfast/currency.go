@@ -2,6 +2,7 @@ package holdfast
 
 import (
 	"cmp"
+	"fmt"
 	"strconv"
 	"strings"
 )
@@ -122,4 +123,28 @@ func (m Money) Decimal() string {
 	}
 	digits = strings.Repeat("0", max(0, n+1-len(digits))) + digits
 	return sign + digits[:len(digits)-n] + "." + digits[len(digits)-n:]
+}
+
+// ParseMoney is the inverse of Money.Decimal for amounts that are not negative. It reads major units: 49 or 49.00 for
+// eur, 5000 for jpy. It refuses 49.5, which could be a typing error for 49.05 or 49.50.
+func ParseMoney(text string, c Currency) (Money, error) {
+	decimals := CurrencyDecimals(c)
+	whole, fraction, dotted := strings.Cut(text, ".")
+	switch {
+	case !dotted:
+		fraction = strings.Repeat("0", decimals)
+	case decimals == 0:
+		return Money{}, fmt.Errorf("%q: %s has no decimals", text, cmp.Or(c, "the currency"))
+	case len(fraction) != decimals:
+		return Money{}, fmt.Errorf("%q: %s has %d decimals: write all of them, or none", text,
+			cmp.Or(c, "the currency"), decimals)
+	}
+	if whole == "" || strings.Trim(whole+fraction, "0123456789") != "" {
+		return Money{}, fmt.Errorf("%q is not a price like %s", text, Money{AmountMinor: 4900, Currency: c}.Decimal())
+	}
+	minor, err := strconv.ParseInt(whole+fraction, 10, 64)
+	if err != nil {
+		return Money{}, fmt.Errorf("%q is too large", text)
+	}
+	return Money{AmountMinor: minor, Currency: c}, nil
 }

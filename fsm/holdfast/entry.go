@@ -78,7 +78,7 @@ const LedgerEntriesMax = 256
 
 // RefundPreview says what a refund would do now.
 type RefundPreview struct {
-	Refused Outcome // why the refund would be refused, or OK
+	Refused Outcome // why the refund would be refused, or 0
 	// Entry is what the refund would add to the ledger. Entry.AmountMinor is what the buyer would get. If the order is
 	// unpaid, that is 0 and there are no parts.
 	Entry       LedgerEntry

@@ -37,6 +37,19 @@ type Hold struct {
 	LogPosition    LogPosition `cbor:"-"`
 }
 
+// Total returns what the hold costs with fees and tax, and without a promotion code. Once a payment has begun, it
+// returns that payment's amount. It needs Tickets, which only GetHold sets.
+func (h *Hold) Total() Money {
+	if h.State != HoldHeld || len(h.Tickets) == 0 {
+		return h.Amount
+	}
+	total := h.OrderFee.Total()
+	for _, t := range h.Tickets {
+		total += t.Amounts.Total()
+	}
+	return Money{AmountMinor: total, Currency: h.Amount.Currency}
+}
+
 // TimeLeft returns the time to show in the buyer's countdown. The result equals h.Remaining until the time to pay is
 // over, and is 0 after that. The seats then still stay held for a grace period, so that a payment in progress can
 // finish.

@@ -24,12 +24,9 @@ type Order struct {
 	Amounts  Amounts
 	Entries  []LedgerEntry // the order's ledger, oldest first; the first entry is the sale
 
-	Buyer     BuyerID
-	SoldAt    time.Time   // by the shard's wall clock
-	Prices    []SeatPrice // the price of each seat, without fees and tax
-	LineItems []LineItem  // price breakdown at the time of the sale; adds up to Amount
-	Refunded  []SeatIndex `cbor:",omitzero"` // refunded seats among Seats
-	Ledger    Ledger      // ledger of the order's payment
+	Buyer  BuyerID
+	SoldAt time.Time // by the shard's wall clock
+	Ledger Ledger    // ledger of the order's payment
 	// RemainingMinor is Amount minus refunds, chargebacks and kept fees (Ledger.RetainedFees). For an unpaid order, it
 	// is the amount to pay.
 	RemainingMinor int64
@@ -51,9 +48,6 @@ type Order struct {
 
 	LogPosition LogPosition `cbor:"-"`
 }
-
-// Valid reports whether the order's tickets are valid for admission.
-func (o *Order) Valid() bool { return o.State == OrderPaid && !o.Disputed }
 
 // TicketID returns the id of one of the order's tickets.
 func (o *Order) TicketID(t Ticket) TicketID { return TicketID{o.ID, t.Number} }

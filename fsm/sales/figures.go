@@ -1,3 +1,8 @@
+// Package sales computes sales statistics for dashboards and reports. Like the state machine, it is deterministic and
+// does no I/O.
+//
+// A Tally adds up holds and the ledgers of orders into Figures, on request. All amounts are in the currency's minor
+// unit, such as cents.
 package sales
 
 import (

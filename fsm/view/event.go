@@ -26,6 +26,7 @@ type Event struct {
 	// Allocations has an additional first element for the seats on public sale. No count includes removed seats.
 	Sections, Tiers, Allocations []holdfast.Counts
 	Prices                       []int64 // current prices for new holds; use the Price method to look one up
+	FullPrices                   []int64 // the same with fees and tax; use the FullPrice method
 	// MoreTicketsAt is when a later phase, or the release of an allocation, next puts unsold tickets on public sale that
 	// are not on it now. It is zero if that never happens. An event is not sold out while it is set.
 	MoreTicketsAt time.Time              `cbor:",omitzero"`
@@ -57,37 +58,9 @@ func (e *Event) PriceStep(tier holdfast.TierIndex) *eventspec.PriceStep {
 	return nil
 }
 
-// SeatPrices returns the prices of a hold's seats. If h carries no prices, it returns the event's current prices.
-func (e *Event) SeatPrices(h *holdfast.Hold) []holdfast.SeatPrice {
-	if len(h.Prices) == len(h.Seats) {
-		return h.Prices
-	}
-	prices := make([]holdfast.SeatPrice, len(h.Seats))
-	for i, seat := range h.Seats {
-		prices[i].AmountMinor = e.Price(e.Layout.Tier(seat), 0)
-	}
-	return prices
-}
-
-// HoldTotal returns what a hold costs with fees and tax, and without a promotion code. Once a payment has begun, it
-// returns that payment's amount.
-func (e *Event) HoldTotal(hold *holdfast.Hold) holdfast.Money {
-	total, paidTickets := hold.Amount, 0
-	if hold.State != holdfast.HoldHeld {
-		return total
-	}
-	for i, price := range e.SeatPrices(hold) {
-		if price.AmountMinor > 0 && !e.Layout.IsExtra(hold.Seats[i]) {
-			paidTickets++
-		}
-	}
-	total.AmountMinor = e.Spec.PaymentRules.Quote(total.AmountMinor, paidTickets, nil).TotalMinor
-	return total
-}
-
 // FullPrice returns the total for an order of one ticket, including all fees and tax. This is the price to show to
 // visitors before checkout, as the law of several countries requires. If the tier is an add-on such as parking,
 // FullPrice returns the cost of adding one to an order.
 func (e *Event) FullPrice(tier holdfast.TierIndex, kind holdfast.PriceTypeIndex) holdfast.Money {
-	return holdfast.Money{AmountMinor: e.Spec.FullPrice(tier, e.Price(tier, kind)), Currency: e.Spec.Currency}
+	return holdfast.Money{AmountMinor: e.FullPrices[int(tier)*e.Spec.PriceTypes()+int(kind)], Currency: e.Spec.Currency}
 }

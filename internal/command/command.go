@@ -30,7 +30,7 @@ type Header struct {
 	ID    holdfast.CommandID
 	Event holdfast.EventID // 0 for commands without an event
 	// IdempotencyKey, if not zero, identifies a request across retries: a retry gets the original outcome even if its
-	// ID differs. Only buyers' commands can have one; see Kind.CanHaveKey and Kind.IsPreparatory.
+	// ID differs. Only some commands can have one; see Kind.CanHaveKey and Kind.IsPreparatory.
 	IdempotencyKey holdfast.IdempotencyKey
 }
 

@@ -64,7 +64,7 @@ var table = [256]row{
 	77: define[SetRestoreEpoch]("set_restore_epoch", role.Operator, audited),
 	83: define[MarkRefunded]("mark_refunded", owners|role.Support, audited),
 
-	73:  define[Refund]("refund", owners|role.BoxOffice|role.Support, priority|audited),
+	73:  define[Refund]("refund", owners|role.BoxOffice|role.Support, priority|audited|keyed),
 	80:  define[MailOrder]("mail_order", sellers|role.Support, audited),
 	110: define[ReseatOrder]("reseat_order", owners|role.BoxOffice|role.Support, audited),
 	111: define[ReturnOrder]("return_order", frontends, priority),
@@ -195,7 +195,7 @@ func (k Kind) MayBeLong() bool { return table[k].flags&long != 0 }
 func (k Kind) HasPriority() bool { return table[k].flags&priority != 0 }
 
 // CanHaveKey reports whether commands of this kind can have an idempotency key. This is true only for commands that
-// buyers send and that change nothing when they are refused.
+// come from web forms or the HTTP API, and that change nothing when they are refused.
 func (k Kind) CanHaveKey() bool { return table[k].flags&keyed != 0 }
 
 // IsPreparatory reports whether a command of this kind can be the first step of a request with two commands, such as

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
+	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
 )
 
 type checkoutRequest struct {
@@ -26,12 +27,12 @@ type checkoutRequest struct {
 
 // checkoutResponse describes the started payment or, if the total is zero, the completed order.
 type checkoutResponse struct {
-	Quote          checkout.Quote `json:"quote"`
-	Attempt        uint32         `json:"attempt,omitempty"`
-	Provider       string         `json:"provider,omitempty"`
-	PublishableKey string         `json:"publishable_key,omitempty"`
-	ClientSecret   string         `json:"client_secret,omitempty"`
-	TestMode       bool           `json:"test_mode,omitempty"`
+	Quote          ordersummary.Bill `json:"quote"`
+	Attempt        uint32            `json:"attempt,omitempty"`
+	Provider       string            `json:"provider,omitempty"`
+	PublishableKey string            `json:"publishable_key,omitempty"`
+	ClientSecret   string            `json:"client_secret,omitempty"`
+	TestMode       bool              `json:"test_mode,omitempty"`
 	// The payment form must offer exactly these, by the names of the provider.
 	PaymentMethods []string `json:"payment_methods,omitempty"`
 	RemainingMs    int64    `json:"remaining_ms,omitempty"`

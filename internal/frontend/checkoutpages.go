@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
+	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/frontend/page"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
@@ -73,7 +74,7 @@ func (p *pageRequest) lastOrder() string {
 // writeCheckout completes the view v with the details of hold h, and renders the checkout page.
 func (p *pageRequest) writeCheckout(v page.CheckoutView, h holdfast.Hold) error {
 	s, ctx := p.s, p.Context()
-	var quote checkout.Quote
+	var quote ordersummary.Bill
 	err := s.useCode(p.request, v.Promo, checkout.IsPromoError, func() (err error) {
 		quote, err = s.checkout.Quote(ctx, p.event, h, v.Promo)
 		return err
@@ -91,7 +92,7 @@ func (p *pageRequest) writeCheckout(v page.CheckoutView, h holdfast.Hold) error 
 	if err != nil {
 		return err
 	}
-	v.Event, v.Hold, v.Total, v.LineItems = p.eventHead(), *p.holdView(h), quote.Total, p.lineItems(quote.LineItems)
+	v.Event, v.Hold, v.Bill = p.eventHead(), *p.holdView(h), p.bill(quote)
 	if v.State == page.CheckoutDetails {
 		v.Extras, v.Questions = p.extras(h.Seats), p.questions(&v, h.Seats)
 		v.Hold.Seats = p.withPriceTypeChoices(slices.DeleteFunc(v.Hold.Seats, func(s page.Seat) bool { return s.Extra }))
@@ -99,7 +100,7 @@ func (p *pageRequest) writeCheckout(v page.CheckoutView, h holdfast.Hold) error 
 	if v.State != page.CheckoutDetails && quote.Total != h.Amount {
 		// The amount of the payment in progress differs from the new quote, for example because of a promotion code.
 		// Show the payment's amount.
-		v.Total, v.LineItems = h.Amount, p.lineItems(checkout.QuoteOfAmountDue(h).LineItems)
+		v.Bill = p.bill(checkout.AmountDue(p.event, h))
 	}
 	if v.Total.AmountMinor > 0 && s.cfg.Payments != nil {
 		v.Pay = s.payView(s.cfg.PublicURL+"/e/"+p.event.Ref.Name+"/checkout", v.Total.Currency)
@@ -108,7 +109,7 @@ func (p *pageRequest) writeCheckout(v page.CheckoutView, h holdfast.Hold) error 
 			v.Pay.ClientSecret, err = s.cfg.Payments.GetOrCreate(ctx, s.checkout.CurrentAttempt(p.event, h))
 			if errors.Is(err, checkout.ErrAttemptFailed) {
 				// The payment has failed. Show the checkout form again, so that the buyer can start a new payment.
-				v.State, v.Total, v.LineItems = page.CheckoutDetails, quote.Total, p.lineItems(quote.LineItems)
+				v.State, v.Bill = page.CheckoutDetails, p.bill(quote)
 			} else if err != nil {
 				s.log.Warn("the checkout page cannot show the payment under way", "err", err)
 			}
@@ -307,8 +308,8 @@ func (s *Server) payAgainPage(r *request, order holdfast.Order) error {
 		p.frame.Notice = &page.Notice{Kind: page.NoticeRefusal, Text: out.Message}
 	}
 	p.policy.Pay = pay
-	v := page.CheckoutView{Frame: p.frame, Event: p.eventHead(), State: page.CheckoutPaying, Hold: *p.holdView(h), Total: h.Amount, Pay: pay,
-		LineItems: p.lineItems(checkout.QuoteOfAmountDue(h).LineItems), Confirm: "/api/v1/orders/" + order.ID.String() + "/confirm?t=" + token}
+	v := page.CheckoutView{Frame: p.frame, Event: p.eventHead(), State: page.CheckoutPaying, Hold: *p.holdView(h), Pay: pay,
+		Bill: p.bill(checkout.AmountDue(r.event, h)), Confirm: "/api/v1/orders/" + order.ID.String() + "/confirm?t=" + token}
 	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Checkout(w, v) })
 }
 

@@ -61,7 +61,7 @@ func TestNoPriceIsBelowTheTotal(t *testing.T) {
 			t.Fatal(err)
 		}
 		order := b.get(s, s.cfg.Secret.OrderPath(event.ID, hold.Order(), 0)).want(200)
-		order.wantText("<dt>Price</dt><dd>€" + total + "<")
+		order.wantText(`Total</th><td class="num">€` + total + "<")
 		if len(shown) < 12 {
 			t.Errorf("%s: only %d prices were found: %v", spec.Name, len(shown), shown)
 		}

@@ -51,10 +51,12 @@ type generalRequest struct {
 
 // holdResponse is a hold as its buyer sees it.
 type holdResponse struct {
-	ID             string         `json:"id"`
-	Event          string         `json:"event"`
-	State          string         `json:"state" jsonschema_extras:"enumOf=HoldState"`
-	Seats          []seatResponse `json:"seats"`
+	ID    string         `json:"id"`
+	Event string         `json:"event"`
+	State string         `json:"state" jsonschema_extras:"enumOf=HoldState"`
+	Seats []seatResponse `json:"seats"`
+	// The fee for the whole order, with its tax. It and the prices of the seats add up to the amount.
+	OrderFeeMinor  int64          `json:"order_fee_minor,omitempty"`
 	Amount         holdfast.Money `json:"amount"` // with fees and tax
 	DeadlineMs     int64          `json:"deadline_ms"`
 	RemainingMs    int64          `json:"remaining_ms"`
@@ -73,8 +75,10 @@ type seatResponse struct {
 	Tier      string             `json:"tier"`
 	PriceType string             `json:"price_type,omitempty"` // such as child, if the event has price types
 	Extra     bool               `json:"extra,omitempty"`      // an extra, such as parking, and no ticket
-	// What an order of this ticket alone costs, with all fees and tax; in an order: its part of the total.
+	// What this ticket costs, with its discount, fees and tax. In an order it never changes.
 	PriceMinor int64 `json:"price_minor"`
+	// Only in an order. A refunded ticket stays in its order, even if its seat was sold again.
+	Status string `json:"status,omitempty" jsonschema_extras:"enumOf=TicketStatus"`
 }
 
 // cookieHold names the cookie that stores the id of the browser's last hold. Pages use it to find the hold. Do not
@@ -256,15 +260,26 @@ func (body *createHoldRequest) allocation(event *eventcache.Event) (holdfast.All
 
 // writeNewSeats sends the response to a request that created a hold or changed its seats.
 func (s *Server) writeNewSeats(r *request, status int, hold holdfast.Hold) error {
-	// Seats of one tier can differ in price if the event has price types (such as "child") or prices that change during
-	// the sale. In that case, read the hold's actual prices from the cluster.
-	spec := r.event.Spec()
-	if len(spec.Prices.Types)+len(spec.Prices.Steps) > 0 {
-		if current, err := s.cfg.Client.GetHold(r.Context(), r.event.Ref, hold.ID); err == nil {
-			hold.Prices = current.Prices
+	event, spec := r.event.Settings(), r.event.Spec()
+	// The answer to a claim has only the sum of the seats' prices. Unless every seat simply costs the price of its tier,
+	// read the bill from the shard.
+	if len(spec.Prices.Types)+len(spec.Prices.Steps) > 0 || !slices.Equal(event.Prices, event.FullPrices) {
+		current, err := s.cfg.Client.GetHold(r.Context(), r.event.Ref, hold.ID)
+		if err != nil && !hold.Repeated {
+			return err
+		}
+		if slices.Equal(slices.Sorted(slices.Values(current.Seats)), slices.Sorted(slices.Values(hold.Seats))) {
+			hold.Tickets, hold.OrderFee, hold.Amount = current.Tickets, current.OrderFee, current.Total()
 		}
 	}
-	out := s.holdResponse(r.event.Settings(), hold)
+	out := s.holdResponse(event, hold)
+	if hold.Tickets == nil { // also for a repeated request whose hold has ended or changed
+		for _, seat := range hold.Seats {
+			tier := event.Layout.Tier(seat)
+			out.Seats = append(out.Seats, describeSeat(event, holdfast.Ticket{Seat: seat, Tier: tier,
+				Extra: event.Layout.IsExtra(seat), Amounts: holdfast.Amounts{PriceMinor: event.Price(tier, 0)}}))
+		}
+	}
 	if spec.HoldRules.SeatsPerBuyer > 0 {
 		out.RemainingLimit = &hold.RemainingLimit
 	}
@@ -274,30 +289,30 @@ func (s *Server) writeNewSeats(r *request, status int, hold holdfast.Hold) error
 func (s *Server) holdResponse(event *view.Event, hold holdfast.Hold) holdResponse {
 	remaining := hold.TimeLeft()
 	return holdResponse{ID: hold.ID.String(), Event: event.Name, State: hold.State.String(),
-		Seats: seatResponses(event, hold.Seats, event.SeatPrices(&hold)), Amount: event.HoldTotal(&hold),
+		Seats: seatResponses(event, hold.Tickets), OrderFeeMinor: hold.OrderFee.Total(), Amount: hold.Total(),
 		RemainingMs: remaining.Milliseconds(), DeadlineMs: s.now().Add(remaining).UnixMilli(),
 		Attempt: uint32(hold.Attempt), LogIndex: hold.LogPosition.Index}
 }
 
-func seatResponses(event *view.Event, seats []holdfast.SeatIndex, prices []holdfast.SeatPrice) []seatResponse {
-	out := make([]seatResponse, len(seats))
-	for i, seat := range seats {
-		out[i] = describeSeat(event, seat, prices[i])
+func seatResponses(event *view.Event, tickets []holdfast.Ticket) []seatResponse {
+	out := make([]seatResponse, len(tickets))
+	for i, t := range tickets {
+		out[i] = describeSeat(event, t)
 	}
 	return out
 }
 
-func describeSeat(event *view.Event, seat holdfast.SeatIndex, price holdfast.SeatPrice) seatResponse {
-	tier := event.Layout.Tier(seat)
-	out := seatResponse{Index: seat, Label: event.Layout.Label(seat), PriceType: event.Layout.PriceType(price.Type),
-		PriceMinor: event.Spec.FullPrice(tier, price.AmountMinor)}
-	name, ok := event.Layout.SeatName(seat)
-	if !ok { // the seat was added so recently that this frontend has not heard of it
-		return out
+func describeSeat(event *view.Event, t holdfast.Ticket) seatResponse {
+	out := seatResponse{Index: t.Seat, Label: event.Layout.Label(t.Seat), Extra: t.Extra, PriceMinor: t.Amounts.Total()}
+	if t.Status != 0 {
+		out.Status = t.Status.String()
 	}
-	out.Section, out.Row, out.Number, out.Tier = name.Section, name.Row, name.Number, event.Spec.Tiers[tier].Name
-	if out.Extra = event.Spec.Tiers[tier].Extra; out.Extra {
-		out.PriceType = ""
+	if !t.Extra {
+		out.PriceType = event.Layout.PriceType(t.Type)
+	}
+	// The seat or the tier may have been added so recently that this frontend has not heard of it.
+	if name, ok := event.Layout.SeatName(t.Seat); ok && int(t.Tier) < len(event.Spec.Tiers) {
+		out.Section, out.Row, out.Number, out.Tier = name.Section, name.Row, name.Number, event.Spec.Tiers[t.Tier].Name
 	}
 	return out
 }

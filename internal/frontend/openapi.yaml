@@ -742,7 +742,8 @@ components:
         tier: {type: string}
         price_type: {type: string, description: 'such as child, if the event has price types'}
         extra: {type: boolean, description: 'an extra, such as parking, and no ticket'}
-        price_minor: {type: integer, description: 'What an order of this ticket alone costs, with all fees and tax; in an order: its part of the total.'}
+        price_minor: {type: integer, description: 'What this ticket costs, with its discount, fees and tax. In an order it never changes.'}
+        status: {type: string, description: 'Only in an order. A refunded ticket stays in its order, even if its seat was sold again.', enum: [valid, unpaid, disputed, refunded, event_cancelled]}
       additionalProperties: false
       type: object
       required: [index, label, section, tier, price_minor]
@@ -752,6 +753,7 @@ components:
         event: {type: string}
         state: {type: string, enum: [held, paying, closing, sold, cancelling]}
         seats: {items: {$ref: '#/components/schemas/Seat'}, type: array}
+        order_fee_minor: {type: integer, description: 'The fee for the whole order, with its tax. It and the prices of the seats add up to the amount.'}
         amount: {$ref: '#/components/schemas/Money', description: with fees and tax}
         deadline_ms: {type: integer}
         remaining_ms: {type: integer}
@@ -780,13 +782,15 @@ components:
               items:
                 properties:
                   text: {type: string}
-                  count: {type: integer, description: the number of seats; 0 for other items}
+                  count: {type: integer, description: 'the number of tickets, which all have one price; 0 for other items'}
                   amount_minor: {type: integer}
                 additionalProperties: false
                 type: object
                 required: [text, amount_minor]
               type: array
+              description: they add up to the total
             total: {$ref: '#/components/schemas/Money'}
+            tax_included_minor: {type: integer, description: The tax that prices and fees already contain. Tax on top of them is a line item.}
           additionalProperties: false
           type: object
           required: [line_items, total]
@@ -817,18 +821,20 @@ components:
     Order:
       properties:
         id: {type: string}
+        code: {type: string, description: 'a short name to read aloud, such as K7M3QXA; it opens no order'}
         event: {type: string}
         title: {type: string}
         state: {type: string, enum: [capturing, paid, unpaid, refunded, cancelled, disputed]}
         seats: {items: {$ref: '#/components/schemas/Seat'}, type: array}
-        amount: {$ref: '#/components/schemas/Money'}
+        order_fee_minor: {type: integer, description: 'The fee for the whole order, with its tax. It and the prices of the seats add up to the amount.'}
+        amount: {$ref: '#/components/schemas/Money', description: as sold; refunds do not change it}
         refunded_minor: {type: integer}
         failed_refund_minor: {type: integer, description: failed_refund_minor is the amount whose refund failed. The organizer must repay it some other way.}
         sold_at_ms: {type: integer}
         url: {type: string}
       additionalProperties: false
       type: object
-      required: [id, event, title, state, seats, amount, sold_at_ms, url]
+      required: [id, code, event, title, state, seats, amount, sold_at_ms, url]
       description: Order is an order as its buyer sees it.
     Tickets:
       properties:
@@ -837,6 +843,9 @@ components:
         tickets:
           items:
             properties:
+              id: {type: string}
+              name: {type: string, description: 'the order''s code and the ticket''s number, such as K7M3QXA-2'}
+              version: {type: integer, description: rises when the ticket moves or is reissued; the code of a lower one is not valid}
               seat: {$ref: '#/components/schemas/Seat'}
               valid: {type: boolean}
               reason: {type: string, description: why it is not valid}
@@ -844,7 +853,7 @@ components:
               qr: {type: string, description: an SVG document}
             additionalProperties: false
             type: object
-            required: [seat, valid]
+            required: [id, name, version, seat, valid]
           type: array
       additionalProperties: false
       type: object

@@ -69,6 +69,7 @@ func enums(t *testing.T) map[string][]string {
 		"QueueEntryState": namesOf[holdfast.QueueEntryState](),
 		"HoldState":       namesOf[holdfast.HoldState](),
 		"OrderState":      append(namesOf[holdfast.OrderState](), orderDisputed),
+		"TicketStatus":    namesOf[holdfast.TicketStatus](),
 		"UserRole":        namesOf[holdfast.UserRole](),
 		"QuestionKind":    namesOf[eventspec.QuestionKind](),
 		"Screen":          namesOf[page.Screen](),

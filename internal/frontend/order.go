@@ -10,12 +10,15 @@ import (
 
 // orderResponse is an order as its buyer sees it.
 type orderResponse struct {
-	ID            string         `json:"id"`
-	Event         string         `json:"event"`
-	Title         string         `json:"title"`
-	State         string         `json:"state" jsonschema_extras:"enumOf=OrderState"`
-	Seats         []seatResponse `json:"seats"`
-	Amount        holdfast.Money `json:"amount"`
+	ID    string         `json:"id"`
+	Code  string         `json:"code"` // a short name to read aloud, such as K7M3QXA; it opens no order
+	Event string         `json:"event"`
+	Title string         `json:"title"`
+	State string         `json:"state" jsonschema_extras:"enumOf=OrderState"`
+	Seats []seatResponse `json:"seats"`
+	// The fee for the whole order, with its tax. It and the prices of the seats add up to the amount.
+	OrderFeeMinor int64          `json:"order_fee_minor,omitempty"`
+	Amount        holdfast.Money `json:"amount"` // as sold; refunds do not change it
 	RefundedMinor int64          `json:"refunded_minor,omitempty"`
 	// FailedRefundMinor is the amount whose refund failed. The organizer must repay it some other way.
 	FailedRefundMinor int64  `json:"failed_refund_minor,omitempty"`
@@ -75,7 +78,8 @@ func (s *Server) ownOrder(r *request, id holdfast.OrderID) (holdfast.Order, erro
 func (s *Server) getOrder(r *request, order holdfast.Order) error {
 	event := r.event.Settings()
 	return r.json(http.StatusOK, orderResponse{ID: order.ID.String(), Event: r.event.Ref.Name, Title: event.Spec.Title, State: orderState(order),
-		Seats: seatResponses(event, order.Seats, order.Prices), Amount: order.Amount, RefundedMinor: promisedRefunds(order, &event.Spec), FailedRefundMinor: failedRefunds(order), SoldAtMs: order.SoldAt.UnixMilli(),
+		Code: order.Code.String(), Seats: seatResponses(event, order.Tickets), OrderFeeMinor: order.OrderFee.Total(),
+		Amount: order.Amount, RefundedMinor: promisedRefunds(order, &event.Spec), FailedRefundMinor: failedRefunds(order), SoldAtMs: order.SoldAt.UnixMilli(),
 		URL: s.orderURL(order.ID, s.linkToken(r, order))})
 }
 

@@ -5,7 +5,7 @@ import (
 	"net/http"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
+	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/frontend/page"
 )
 
@@ -14,9 +14,17 @@ var pageOrderStates = map[holdfast.OrderState]page.OrderState{holdfast.OrderCapt
 
 func (s *Server) orderPage(r *request, order holdfast.Order) error {
 	p := s.pageRequest(r)
-	v := page.OrderView{Frame: p.frame, Event: p.eventHead(), Order: order.ID, State: pageOrderStates[order.State], Total: order.Amount,
+	summary := ordersummary.New(order, p.view.Event.Spec, p.view.Event.Layout)
+	v := page.OrderView{Frame: p.frame, Event: p.eventHead(), Order: order.ID, Code: order.Code, State: pageOrderStates[order.State],
 		Refunded: p.money(promisedRefunds(order, &p.view.Event.Spec)), FailedRefund: p.money(failedRefunds(order)), BoughtMs: order.SoldAt.UnixMilli(),
-		LineItems: p.lineItems(checkout.LineItems(p.view.Event, order.LineItems, order.Seats, order.Prices, order.Amount))}
+		Bill: p.bill(summary.Bill)}
+	if order.State != holdfast.OrderUnpaid { // a new total of 0 would suggest that nothing is due
+		changes, newTotal := summary.Changes(p.locale)
+		v.NewTotal = newTotal
+		for _, c := range changes {
+			v.Changes = append(v.Changes, page.Change{AtMs: c.At.UnixMilli(), Text: c.Text, Amount: c.Amount})
+		}
+	}
 	if order.Disputed {
 		v.State = page.OrderDisputed
 	}
@@ -34,10 +42,12 @@ func (s *Server) orderPage(r *request, order holdfast.Order) error {
 	if err != nil {
 		return err
 	}
-	seats, answers := p.seats(order.Seats, order.Prices), p.ticketAnswers(&order)
+	answers := p.ticketAnswers(&order)
 	for i, t := range tickets {
-		ticket := page.Ticket{Seat: seats[i], Code: t.Code, QR: []byte(t.QR), Answers: answers[t.Seat.Index]}
-		ticket.Price = p.money(t.Seat.PriceMinor)
+		ticket := page.Ticket{Seat: p.seat(order.Tickets[i]), Name: t.Name, Code: t.Code, QR: []byte(t.QR)}
+		if !order.Tickets[i].SeatReturned {
+			ticket.Answers = answers[t.Seat.Index]
+		}
 		if !t.Valid {
 			ticket.InvalidReason = capitalize(p.locale.Text(t.Reason))
 		}

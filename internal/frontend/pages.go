@@ -9,9 +9,9 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventinfo"
+	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/frontend/page"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/timezone"
@@ -152,26 +152,28 @@ func (p *pageRequest) shapes() (out []page.Shape) {
 	return out
 }
 
-func (p *pageRequest) seats(indexes []holdfast.SeatIndex, prices []holdfast.SeatPrice) []page.Seat {
-	seats := make([]page.Seat, len(indexes))
-	for i, index := range indexes {
-		seat := describeSeat(p.view.Event, index, prices[i])
-		seats[i] = page.Seat{Index: index, Section: seat.Section, Row: seat.Row, Number: seat.Number, Tier: seat.Tier,
-			Extra: seat.Extra, PriceType: seat.PriceType, Price: p.money(seat.PriceMinor)}
-	}
-	return seats
+func (p *pageRequest) seat(t holdfast.Ticket) page.Seat {
+	seat := describeSeat(p.view.Event, t)
+	return page.Seat{Index: t.Seat, Section: seat.Section, Row: seat.Row, Number: seat.Number, Tier: seat.Tier,
+		Extra: seat.Extra, PriceType: seat.PriceType, Price: p.money(seat.PriceMinor)}
 }
 
-func (p *pageRequest) lineItems(items []checkout.LineItem) []page.LineItem {
-	out := make([]page.LineItem, len(items))
-	for i, item := range items {
-		out[i] = page.LineItem{Text: p.locale.Text(item.Text), Count: item.Count, Amount: p.money(item.AmountMinor)}
+func (p *pageRequest) bill(b ordersummary.Bill) page.Bill {
+	out := page.Bill{Total: b.Total, TaxIncluded: p.money(b.TaxIncludedMinor)}
+	for _, item := range b.LineItems {
+		out.LineItems = append(out.LineItems,
+			page.LineItem{Text: p.locale.Text(item.Text), Count: item.Count, Amount: p.money(item.AmountMinor)})
 	}
 	return out
 }
 
 func (p *pageRequest) holdView(h holdfast.Hold) *page.Hold {
-	return &page.Hold{ID: h.ID.String(), State: h.State, Seats: p.seats(h.Seats, p.view.Event.SeatPrices(&h)), Total: p.view.Event.HoldTotal(&h), RemainingMs: h.TimeLeft().Milliseconds()}
+	v := &page.Hold{ID: h.ID.String(), State: h.State, Total: h.Total(),
+		RemainingMs: h.TimeLeft().Milliseconds()}
+	for _, t := range h.Tickets {
+		v.Seats = append(v.Seats, p.seat(t))
+	}
+	return v
 }
 
 // openHold returns the visitor's current, unsold hold for this event. It first tries the hold id in the browser's

@@ -27,9 +27,10 @@ type bank struct {
 	*sandbox.Server
 	provider payment.Provider
 	g        *testCluster
-	methods  payment.Methods                       // the payment methods that buyers are offered
-	pay      func(clientSecret, method string) int // pays like the buyer's browser
-	shared   *checkout.DirectPayments              // see settlement
+	methods  payment.Methods                                  // the payment methods that buyers are offered
+	pay      func(clientSecret, method string) int            // pays like the buyer's browser
+	handlers map[holdfast.EffectKind]settlement.EffectHandler // for mails and webhooks
+	shared   *checkout.DirectPayments                         // see settlement
 }
 
 func newBank(g *testCluster) *bank {
@@ -65,7 +66,8 @@ func (b *bank) settlement() *checkout.DirectPayments {
 	}
 	c := b.g.cluster.Client()
 	ctx, cancel := context.WithCancel(context.Background())
-	w, err := settlement.New(ctx, settlement.Config{Client: c, Provider: b.provider, Name: "w" + b.g.t.Name(), ConcurrentEffectsMax: 4})
+	w, err := settlement.New(ctx, settlement.Config{Client: c, Provider: b.provider, Name: "w" + b.g.t.Name(), ConcurrentEffectsMax: 4,
+		Handlers: b.handlers})
 	must(b.g.t, err)
 	var running sync.WaitGroup
 	running.Go(func() { _ = w.Run(ctx) })

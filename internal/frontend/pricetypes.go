@@ -63,10 +63,10 @@ func priceTypeField(seat holdfast.SeatIndex) string {
 // changePriceTypes applies the price types chosen in the checkout form to the hold, if they have changed.
 func (p *pageRequest) changePriceTypes(h holdfast.Hold) (_ holdfast.Hold, changed bool, err error) {
 	var seats []command.SeatPriceType
-	for i, seat := range h.Seats {
-		kind, err := strconv.ParseUint(p.PostFormValue(priceTypeField(seat)), 10, 8)
-		if err == nil && holdfast.PriceTypeIndex(kind) != h.Prices[i].Type {
-			seats = append(seats, command.SeatPriceType{Seat: seat, Type: holdfast.PriceTypeIndex(kind)})
+	for _, t := range h.Tickets {
+		kind, err := strconv.ParseUint(p.PostFormValue(priceTypeField(t.Seat)), 10, 8)
+		if err == nil && holdfast.PriceTypeIndex(kind) != t.Type {
+			seats = append(seats, command.SeatPriceType{Seat: t.Seat, Type: holdfast.PriceTypeIndex(kind)})
 		}
 	}
 	if len(seats) == 0 {

@@ -72,7 +72,8 @@ func TestCheckoutIsShort(t *testing.T) {
 			}
 		}
 	}
-	want(map[string]int{"Reads/hold": 2, "Reads/order": 1, "Reads/quote": 0, "Reads/person": 0})
+	// The first read of the hold gets the bill of the new hold, before Pay is pressed.
+	want(map[string]int{"Reads/hold": 3, "Reads/order": 1, "Reads/quote": 0, "Reads/person": 0})
 	close(sold)
 	until(t, "the webhooks are answered", func() bool { n := money.Counts(); return n.WebhooksSent >= 4 && n.WebhooksWaiting == 0 })
 	want(map[string]int{"before create": 1, "before fetch": 1, "before sell": 1})

@@ -2,14 +2,12 @@ package frontend
 
 import (
 	"net/http"
-	"slices"
 	"strings"
 
-	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/sales"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
+	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/frontend/ticket"
 	"github.com/holdfast-db/holdfast/internal/ticketcode"
 )
@@ -22,11 +20,14 @@ type ticketsResponse struct {
 
 // ticketResponse is one ticket. Code and QR are set while it is valid.
 type ticketResponse struct {
-	Seat   seatResponse `json:"seat"`
-	Valid  bool         `json:"valid"`
-	Reason string       `json:"reason,omitempty"` // why it is not valid
-	Code   string       `json:"code,omitempty"`
-	QR     string       `json:"qr,omitempty"` // an SVG document
+	ID      string       `json:"id"`
+	Name    string       `json:"name"`    // the order's code and the ticket's number, such as K7M3QXA-2
+	Version uint32       `json:"version"` // rises when the ticket moves or is reissued; the code of a lower one is not valid
+	Seat    seatResponse `json:"seat"`
+	Valid   bool         `json:"valid"`
+	Reason  string       `json:"reason,omitempty"` // why it is not valid
+	Code    string       `json:"code,omitempty"`
+	QR      string       `json:"qr,omitempty"` // an SVG document
 }
 
 func (s *Server) getTickets(r *request, order holdfast.Order) error {
@@ -37,12 +38,12 @@ func (s *Server) getTickets(r *request, order holdfast.Order) error {
 	return r.json(http.StatusOK, ticketsResponse{order.ID.String(), orderState(order), tickets})
 }
 
-// invalidReasons say why an order's tickets are not valid.
-var invalidReasons = map[holdfast.OrderState]string{
-	holdfast.OrderCapturing: locale.Message("the payment is being completed; valid in a moment"),
-	holdfast.OrderUnpaid:    locale.Message("not paid"),
-	holdfast.OrderRefunded:  locale.Message("refunded"),
-	holdfast.OrderCancelled: locale.Message("cancelled"),
+// invalidReasons say why a ticket is not valid.
+var invalidReasons = map[holdfast.TicketStatus]string{
+	holdfast.TicketUnpaid:         locale.Message("not paid"),
+	holdfast.TicketDisputed:       locale.Message("the payment is disputed"),
+	holdfast.TicketRefunded:       locale.Message("refunded"),
+	holdfast.TicketEventCancelled: locale.Message("cancelled"),
 }
 
 // TicketSigner returns the signer of ticket codes. Its key is derived from the cluster secret, so every frontend makes
@@ -51,24 +52,17 @@ func (s *Secrets) TicketSigner() (*ticketcode.Signer, error) {
 	return ticketcode.NewSigner(s.oldestKey(forTicketCodes, 0))
 }
 
-// ticketsOf returns one ticket for each seat of an order, including refunded seats.
+// ticketsOf returns all tickets of an order, including refunded ones.
 func (s *Server) ticketsOf(event *view.Event, o holdfast.Order) ([]ticketResponse, error) {
-	tickets := make([]ticketResponse, 0, len(o.Seats))
-	paidPrices := sales.FullPrices(&o, event.Spec, event.Layout)
-	for i, seat := range o.Seats {
-		t := ticketResponse{Seat: describeSeat(event, seat, o.Prices[i]), Reason: invalidReasons[o.State]}
-		t.Seat.PriceMinor = paidPrices[i]
-		switch {
-		case event.Spec.Status == eventspec.StatusCancelled:
-			t.Reason = locale.Message("cancelled")
-		case o.Disputed:
-			t.Reason = locale.Message("the payment is disputed")
-		case t.Reason == "" && slices.Contains(o.Refunded, seat):
-			t.Reason = locale.Message("refunded")
+	tickets := make([]ticketResponse, 0, len(o.Tickets))
+	for _, sold := range o.Tickets {
+		t := ticketResponse{ID: o.TicketID(sold).String(), Name: ordersummary.TicketName(o.Code, sold.Number),
+			Version: sold.Version, Seat: describeSeat(event, sold), Valid: sold.Valid(),
+			Reason: invalidReasons[sold.Status], Code: ticket.Code(s.ticketSigner, event.ID, o.ID, sold)}
+		if sold.Status == holdfast.TicketUnpaid && o.State == holdfast.OrderCapturing {
+			t.Reason = locale.Message("the payment is being completed; valid in a moment")
 		}
-		if t.Valid = t.Reason == ""; t.Valid {
-			t.Code = s.ticketSigner.Code(ticketcode.Ticket{Event: event.ID, Extra: t.Seat.Extra, Order: o.ID, Seat: seat,
-				Version: o.TicketVersion})
+		if t.Valid {
 			var svg strings.Builder
 			if err := ticket.WriteSVG(&svg, t.Code, "Ticket for "+t.Seat.Label); err != nil {
 				return nil, err

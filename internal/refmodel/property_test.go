@@ -408,9 +408,9 @@ func (d *driver) checkNumbers(t *rapid.T, e *modelEvent, view view.Event) {
 }
 
 func orderOf(h *modelHold) holdfast.Order {
-	return holdfast.Order{ID: h.id.Order(), Event: h.event.ref(), Buyer: h.buyer, Seats: h.units, Prices: h.seatPrices(), Amount: h.amount(),
+	return holdfast.Order{ID: h.id.Order(), Event: h.event.ref(), Buyer: h.buyer, Seats: h.units, Amount: h.amount(),
 		SaleKind: h.sale.SaleKind, Payment: h.sale.Payment, Attempt: h.attempt, SoldAt: holdfast.WallTime(h.soldAtMs), EventVersion: h.event.version, RemainingMinor: h.amount().AmountMinor,
-		State: holdfast.OrderPaid, LineItems: []holdfast.LineItem{{Kind: holdfast.LineItemSeats, AmountMinor: h.amount().AmountMinor}}}
+		State: holdfast.OrderPaid}
 }
 
 func (d *driver) viewOf(e *modelEvent) view.Event {
@@ -426,6 +426,7 @@ func (d *driver) viewOf(e *modelEvent) view.Event {
 	for i := range e.spec.Tiers {
 		for k := range e.priceTypeCount() {
 			v.Prices = append(v.Prices, prices[priceKey{holdfast.TierIndex(i), holdfast.PriceTypeIndex(k)}])
+			v.FullPrices = append(v.FullPrices, e.spec.FullPrice(holdfast.TierIndex(i), v.Prices[len(v.Prices)-1]))
 		}
 	}
 	for i := range e.spec.Sections {

@@ -15,15 +15,15 @@ import (
 // Ticket is the data encoded in a ticket's QR code.
 type Ticket struct {
 	Event   holdfast.EventID
-	Order   holdfast.OrderID
-	Seat    holdfast.SeatIndex
-	Version uint16 // 0 at first; increases when the ticket is reissued
-	Extra   bool   // a voucher for an extra, such as parking
+	ID      holdfast.TicketID
+	Seat    holdfast.SeatIndex // the seat that the ticket had in this version
+	Version uint32             // see holdfast.Ticket.Version
+	Extra   bool               // a voucher for an extra, such as parking
 }
 
 // A ticket code is "HFT" followed by the base32 encoding of a body and its Ed25519 signature. The body is:
 //
-//	format uint8 | key id [4] | event uint32 | order [16] | seat uint32 | ticket version uint16
+//	format uint8 | key id [4] | event uint32 | order [16] | ticket number uint8 | seat uint32 | version uint32
 //
 // Integers are little-endian. The format byte determines the signature algorithm, so that a forger cannot choose
 // another. Base32 has only capital letters and digits, which QR codes encode compactly and which are easy to read out.
@@ -38,7 +38,7 @@ const (
 	formatVoucher = 2
 
 	KeyIDBytes = 4
-	bodyBytes  = 1 + KeyIDBytes + 4 + 16 + 4 + 2
+	bodyBytes  = 1 + KeyIDBytes + 4 + 16 + 1 + 4 + 4
 	codeBytes  = bodyBytes + ed25519.SignatureSize
 )
 
@@ -81,9 +81,9 @@ func (s *Signer) Code(t Ticket) string {
 	}
 	b = append(b, s.id[:]...)
 	b = binary.LittleEndian.AppendUint32(b, uint32(t.Event))
-	b = append(b, t.Order[:]...)
+	b = append(append(b, t.ID.Order[:]...), byte(t.ID.Number))
 	b = binary.LittleEndian.AppendUint32(b, uint32(t.Seat))
-	b = binary.LittleEndian.AppendUint16(b, t.Version)
+	b = binary.LittleEndian.AppendUint32(b, t.Version)
 	b = append(b, ed25519.Sign(s.key, append([]byte(signingDomain), b...))...)
 	return codePrefix + encoding.EncodeToString(b)
 }
@@ -110,9 +110,9 @@ func Parse(code string) (Parsed, bool) {
 	fields := b[1+KeyIDBytes:]
 	return Parsed{Key: [KeyIDBytes]byte(b[1:]), raw: b, Ticket: Ticket{
 		Event:   holdfast.EventID(binary.LittleEndian.Uint32(fields)),
-		Order:   holdfast.OrderID(fields[4:]),
-		Seat:    holdfast.SeatIndex(binary.LittleEndian.Uint32(fields[20:])),
-		Version: binary.LittleEndian.Uint16(fields[24:]),
+		ID:      holdfast.TicketID{Order: holdfast.OrderID(fields[4:]), Number: holdfast.TicketNumber(fields[20])},
+		Seat:    holdfast.SeatIndex(binary.LittleEndian.Uint32(fields[21:])),
+		Version: binary.LittleEndian.Uint32(fields[25:]),
 		Extra:   b[0] == formatVoucher,
 	}}, true
 }

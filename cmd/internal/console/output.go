@@ -142,13 +142,19 @@ func SeatsOf(layout *eventspec.Layout, seats []holdfast.SeatIndex) []Seat {
 	return out
 }
 
-// PricedSeatsOf returns each seat with its label and, if known, its price type, such as adult or child.
-func PricedSeatsOf(layout *eventspec.Layout, seats []holdfast.SeatIndex, prices []holdfast.SeatPrice) []Seat {
-	out := SeatsOf(layout, seats)
-	for i := range min(len(out), len(prices)) {
-		if layout != nil {
-			out[i].PriceType = layout.PriceType(prices[i].Type)
+// TicketSeatsOf returns the seat of each ticket with its label and its price type, such as adult or child. It leaves
+// out seats that went back on sale.
+func TicketSeatsOf(layout *eventspec.Layout, tickets []holdfast.Ticket) []Seat {
+	out := []Seat{}
+	for _, t := range tickets {
+		if t.SeatReturned {
+			continue
 		}
+		seat := SeatsOf(layout, []holdfast.SeatIndex{t.Seat})[0]
+		if layout != nil && !t.Extra {
+			seat.PriceType = layout.PriceType(t.Type)
+		}
+		out = append(out, seat)
 	}
 	return out
 }

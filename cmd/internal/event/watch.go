@@ -170,6 +170,10 @@ func (o figuresOutput) Table(w io.Writer) {
 	for _, b := range o.Breakdowns {
 		console.Row(w, strings.ToUpper(b.By), "SOLD", "HELD", "FREE", "REVENUE")
 		for _, r := range b.Rows {
+			if r.MoneyOnly {
+				console.Row(w, r.Name, "", "", "", console.Minor(r.RevenueMinor, o.Currency))
+				continue
+			}
 			console.Row(w, r.Name, r.NetSold(), r.Held, r.Free, console.Minor(r.RevenueMinor, o.Currency))
 		}
 		console.Row(w)

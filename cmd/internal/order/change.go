@@ -5,13 +5,10 @@ import (
 	"fmt"
 	"io"
 	"net/url"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
@@ -131,52 +128,4 @@ func (r *orderRun) reseat(from, to []string, block bool) error {
 		form.Set("block", "on")
 	}
 	return r.postToDashboard(io.Discard, "/"+r.id.String()+"/move", form)
-}
-
-func (a *app) orderRefund() *cobra.Command {
-	var seats []string
-	var keep bool
-	var reason, repeat, byHand string
-	c := &cobra.Command{
-		Use:   "refund EVENT ORDER",
-		Short: "Refund an order, or some of its seats",
-		Long: `Refund an order, or some of its seats. When this command has succeeded the refund is recorded, and a frontend makes it at
-the payment provider. The seats are on sale again at once, unless --keep-seats is given.
-
-With --reason buyer the event's rules decide whether fees are kept; with --reason organizer fees are refunded too.
-
-With --by-hand you have returned the money yourself, and the provider is not asked. For a refund that has failed, use
-"payments mark-refunded".`,
-		Example: `  holdfast order refund harbour-arena-last-night ord_0000018b0a5e4f1c9d2a6b3c8e7f0011
-  holdfast order refund harbour-arena-last-night ord_0000018b0a5e4f1c9d2a6b3c8e7f0011 --seat 105/A/2 --reason organizer --keep-seats`,
-		Args: cobra.ExactArgs(2),
-	}
-	c.Flags().StringArrayVar(&seats, "seat", nil,
-		"refund only this seat, as SECTION/ROW/NUMBER, or one unit of this standing section or extra; can be repeated")
-	c.Flags().BoolVar(&keep, "keep-seats", false, "do not put the seats on sale again")
-	c.Flags().StringVar(&reason, "reason", holdfast.RefundBuyer.String(), "who asked for the refund: buyer or organizer")
-	c.Flags().StringVar(&byHand, "by-hand", "", "reference of your transfer or cash payment, without the buyer's name")
-	cli.AddCommandIDFlag(c, &repeat)
-	return a.orderDesk(c, func(r *orderRun, _ []string) (err error) {
-		q := client.RefundRequest{Event: r.Event.EventRef, Order: r.id, All: len(seats) == 0, ReturnSeats: !keep, ManualReference: byHand}
-		switch reason {
-		case holdfast.RefundBuyer.String():
-			q.Reason = holdfast.RefundBuyer
-		case holdfast.RefundOrganizer.String():
-			q.Reason = holdfast.RefundOrganizer
-		default:
-			return console.Usage(c, "--reason is buyer or organizer, not %q", reason)
-		}
-		if c.Flags().Changed("by-hand") && byHand == "" {
-			return console.Usage(c, "--by-hand needs a reference")
-		}
-		if q.CommandID, err = cli.ParseCommandID(c, repeat); err != nil {
-			return err
-		}
-		if q.Seats, err = r.findSeatsInOrder(seats); err == nil {
-			slices.Sort(q.Seats)
-			_, err = r.StaffClient.Refund(c.Context(), q)
-		}
-		return r.printChanged(err)
-	})
 }

@@ -47,8 +47,9 @@ func (a *app) orderFind() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "find EVENT TEXT | --name | --mail",
 		Short: "Find orders by name, address, seat, code, payment reference or id",
-		Long: `Find orders. TEXT is a seat or a row, the code of a ticket, an access or promotion code, a payment reference, the link
-to an order, six or more digits of its id, or any id that belongs to it: hold_, cmd_, buyer_, contact_, eff_.
+		Long: `Find orders. TEXT is a seat or a row, the short code of an order, the name or code of a ticket, an access or promotion
+code, a payment reference, the link to an order, six or more digits of its id, or any id that belongs to it: hold_, cmd_,
+buyer_, contact_, eff_.
 
 Names and addresses are read from standard input, so that the list of processes does not show them.
 ` + orderFormats,
@@ -118,7 +119,7 @@ func (r *orderRun) printOrders(text, state string) (err error) {
 		if err != nil {
 			return err
 		}
-		item := newOrderOutput(o.Order, r.Event.Layout)
+		item := newOrderOutput(o.Order, r.Event)
 		if item.Name = cmp.Or(o.Person.Name, names[item.Order]); r.a.Format != console.FormatJSON {
 			out.items = append(out.items, item)
 		} else if err := console.PrintLine(r.a.Out, item); err != nil {
@@ -185,7 +186,7 @@ func (r *orderRun) parseOrderJSON(line []byte) (o report.Order, err error) {
 type orderListOutput struct{ items []orderOutput }
 
 func (o orderListOutput) Table(w io.Writer) {
-	console.Row(w, "ORDER", "STATE", "AMOUNT", "SEATS", "SOLD AT", "PAYMENT", "NAME")
+	console.Row(w, "ORDER", "STATE", "AMOUNT", "SEATS", "SOLD AT", "CODE", "PAYMENT", "NAME")
 	for _, item := range o.items {
 		state := item.State
 		if item.Disputed {
@@ -194,7 +195,6 @@ func (o orderListOutput) Table(w io.Writer) {
 		if len(item.FailedRefunds) > 0 {
 			state += ", refund failed"
 		}
-		console.Row(w, item.Order, state, console.Money(item.Amount), len(item.Seats)-len(item.Refunded),
-			item.SoldAt, item.Payment, item.Name)
+		console.Row(w, item.Order, state, console.Money(item.Amount), item.unrefunded, item.SoldAt, item.Code, item.Payment, item.Name)
 	}
 }

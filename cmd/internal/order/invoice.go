@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/frontend"
 	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
+	"github.com/holdfast-db/holdfast/internal/frontend/orderdesk"
 	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/ticket"
@@ -64,7 +65,7 @@ the questions and sells nothing.`,
 			if err != nil {
 				return err
 			}
-			return a.invoice(cmd, c, hold, client.SellRequest{CommandID: id, Event: event.EventRef, MailHash: contact})
+			return a.invoice(cmd, c, &event, hold, client.SellRequest{CommandID: id, Event: event.EventRef, MailHash: contact})
 		},
 	}
 	c.Flags().BoolVar(&customer.mail, "mail", false, "send the tickets to the address on standard input")
@@ -179,23 +180,14 @@ func describeQuestion(q eventspec.Question) string {
 	return fmt.Sprintf("%s: %s (%s)", q.Name, q.Label, form)
 }
 
-func (a *app) invoice(cmd *cobra.Command, c *client.Client, hold holdfast.HoldID, sale client.SellRequest) error {
+func (a *app) invoice(cmd *cobra.Command, c *client.Client, e *view.Event, hold holdfast.HoldID, sale client.SellRequest) error {
 	h, err := c.GetHold(cmd.Context(), sale.Event, hold)
 	if err != nil {
 		return err
 	}
 	// If this command is a retry and the hold is already sold, h.Amount is the order's total. Sending that amount again
 	// makes the cluster return the existing order.
-	sale.Hold, sale.SaleKind, sale.Amount = hold, holdfast.SoldByInvoice, h.Amount
-	if h.State != holdfast.HoldSold {
-		q, err := c.Quote(cmd.Context(), sale.Event, hold, holdfast.PromoCode{})
-		if err != nil {
-			return err
-		}
-		if q.Mode != 0 {
-			sale.Amount = q.Total
-		}
-	}
+	sale.Hold, sale.SaleKind, sale.Amount = hold, holdfast.SoldByInvoice, h.Total()
 	if _, err := c.Sell(cmd.Context(), sale); err != nil {
 		return err
 	}
@@ -203,7 +195,7 @@ func (a *app) invoice(cmd *cobra.Command, c *client.Client, hold holdfast.HoldID
 	if err != nil {
 		return err
 	}
-	return a.Print(newOrderOutput(o, a.Layout))
+	return a.Print(newOrderOutput(o, e))
 }
 
 func (a *app) orderTickets() *cobra.Command {
@@ -221,8 +213,7 @@ tickets.`,
 			if !link.given() {
 				return console.Usage(cmd, "--secret-file or %s is required: the secret of the frontends", frontend.SecretEnv)
 			}
-			id, err := holdfast.ParseOrderID(args[1])
-			if err != nil {
+			if err := checkOrderName(args[1]); err != nil {
 				return err
 			}
 			secrets, err := link.secrets()
@@ -233,22 +224,26 @@ tickets.`,
 			if err != nil {
 				return err
 			}
-			c, event, err := a.ConnectEventRef(cmd.Context(), args[0])
+			c, event, err := a.ConnectEvent(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
-			order, err := ordersummary.NewOrderReader(c).Summary(cmd.Context(), event, id)
+			id, err := orderdesk.Desk{Event: &event, DataClient: c}.OrderID(cmd.Context(), args[1])
 			if err != nil {
 				return err
 			}
-			codes, err := ticket.Codes(signer, order)
+			order, err := c.GetOrder(cmd.Context(), event.EventRef, id)
 			if err != nil {
-				return &console.CheckFailed{Message: err.Error() + `: see "order show"`}
+				return err
 			}
-			out := ticketsOutput{Order: id.String(), Page: link.page(secrets, event.ID, id, order.TicketVersion),
-				Tickets: []ticketOutput{}}
-			for _, t := range codes {
-				out.Tickets = append(out.Tickets, ticketOutput{Seat: t.Label, Code: t.Code})
+			out := ticketsOutput{Order: id.String(), Page: link.page(secrets, event.ID, id, order.TicketVersion)}
+			for _, t := range ordersummary.New(order, event.Spec, event.Layout).Tickets {
+				if code := ticket.Code(signer, event.ID, id, t.Ticket); code != "" {
+					out.Tickets = append(out.Tickets, ticketOutput{Name: t.Name, Seat: t.Label, Code: code})
+				}
+			}
+			if len(out.Tickets) == 0 {
+				return &console.CheckFailed{Message: `no ticket of the order is valid: see "order show"`}
 			}
 			return a.Print(out)
 		},
@@ -284,6 +279,7 @@ type ticketsOutput struct {
 }
 
 type ticketOutput struct {
+	Name string `json:"name"`
 	Seat string `json:"seat"`
 	Code string `json:"code"`
 }
@@ -291,6 +287,6 @@ type ticketOutput struct {
 func (o ticketsOutput) Table(w io.Writer) {
 	console.Row(w, "page", o.Page)
 	for _, t := range o.Tickets {
-		console.Row(w, t.Seat, t.Code)
+		console.Row(w, t.Name+" "+t.Seat, t.Code)
 	}
 }

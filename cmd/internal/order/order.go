@@ -7,17 +7,18 @@ import (
 	"io"
 	"net/url"
 	"os"
-	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-db/holdfast/client/login"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
-	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/frontend/orderdesk"
+	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/sheet"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
@@ -28,7 +29,8 @@ type app struct{ *cli.App }
 // Command returns the "holdfast order" command with its subcommands.
 func Command(shared *cli.App) *cobra.Command {
 	a := &app{shared}
-	c := &cobra.Command{Use: "order", Short: "Find, change and refund orders, and sell by invoice"}
+	c := &cobra.Command{Use: "order", Short: "Find, change and refund orders, and sell by invoice",
+		Long: "Find, change and refund orders, and sell by invoice. ORDER is an order's id, or its short code such as K7M3QXA."}
 	c.AddCommand(a.orderShow(), a.orderList(), a.orderFind(), a.orderRefund(), a.orderInvoice(), a.orderResend(), a.orderChange(),
 		a.orderTickets())
 	return c
@@ -56,8 +58,9 @@ func (a *app) orderDesk(c *cobra.Command, run func(r *orderRun, args []string) e
 		if err := a.CheckBinaryOutput(cmd); err != nil {
 			return err
 		}
-		if strings.Contains(cmd.Use, " ORDER") {
-			if r.id, err = holdfast.ParseOrderID(args[1]); err != nil {
+		takesOrder := strings.Contains(cmd.Use, " ORDER")
+		if takesOrder {
+			if err := checkOrderName(args[1]); err != nil {
 				return err
 			}
 		}
@@ -66,6 +69,11 @@ func (a *app) orderDesk(c *cobra.Command, run func(r *orderRun, args []string) e
 			return err
 		}
 		r.StaffClient, r.DataClient, r.Event, a.Layout = cluster, cluster, &e, e.Layout
+		if takesOrder {
+			if r.id, err = r.OrderID(cmd.Context(), args[1]); err != nil {
+				return err
+			}
+		}
 		if r.session, err = a.Session(); err != nil {
 			return err
 		}
@@ -79,6 +87,15 @@ func (a *app) orderDesk(c *cobra.Command, run func(r *orderRun, args []string) e
 		return run(r, args)
 	}
 	return c
+}
+
+// checkOrderName finds a mistyped ORDER argument before the command connects.
+func checkOrderName(text string) error {
+	if _, err := holdfast.ParseOrderCode(text); err == nil {
+		return nil
+	}
+	_, err := holdfast.ParseOrderID(text)
+	return err
 }
 
 // postToDashboard posts a form to the frontend's dashboard and copies the response to out.
@@ -109,17 +126,18 @@ func (r *orderRun) printOrder(page string) error {
 			o.Person = found.Person
 		}
 	}
-	out := newOrderOutput(o.Order, r.Event.Layout)
+	out := newOrderOutput(o.Order, r.Event)
 	out.Name, out.Mail, out.Page = o.Person.Name, o.Person.Mail, page
 	return r.a.Print(out)
 }
 
 func (a *app) orderShow() *cobra.Command {
 	c := &cobra.Command{
-		Use:     "show EVENT ORDER",
-		Short:   "Show an order with its buyer, and with --secret-file the link to its page",
-		Example: `  holdfast order show evt_1 ord_0000018b0a5e4f1c9d2a6b3c8e7f0011`,
-		Args:    cobra.ExactArgs(2),
+		Use:   "show EVENT ORDER",
+		Short: "Show an order with its buyer, and with --secret-file the link to its page",
+		Example: `  holdfast order show evt_1 ord_0000018b0a5e4f1c9d2a6b3c8e7f0011
+  holdfast order show concert K7M3QXA`,
+		Args: cobra.ExactArgs(2),
 	}
 	link := newLinkFlags(c)
 	return a.orderDesk(c, func(r *orderRun, _ []string) error {
@@ -140,6 +158,7 @@ func (a *app) orderShow() *cobra.Command {
 
 type orderOutput struct {
 	Order   string           `json:"order"`
+	Code    string           `json:"code"`
 	Event   string           `json:"event"`
 	Buyer   string           `json:"buyer"`
 	Name    string           `json:"name,omitempty"`
@@ -156,7 +175,6 @@ type orderOutput struct {
 
 	State            string           `json:"state"`
 	LineItems        []lineItemOutput `json:"lines,omitempty"`
-	Refunded         []console.Seat   `json:"refunded,omitempty"` // refunded seats
 	CapturedMinor    int64            `json:"captured_minor"`
 	OwedMinor        int64            `json:"owed_minor"`
 	RefundedMinor    int64            `json:"refunded_minor"`
@@ -168,6 +186,9 @@ type orderOutput struct {
 	ManualRefunds []manualRefundOutput `json:"manual_refunds,omitempty"` // their amounts count towards RefundedMinor
 
 	Promo string `json:"promo,omitempty"`
+
+	ordersummary.RecordsJSON
+	unrefunded int // the number of tickets that are not refunded
 }
 
 type lineItemOutput struct {
@@ -191,12 +212,12 @@ type manualRefundOutput struct {
 
 var saleKindNames = map[holdfast.SaleKind]string{holdfast.SoldByPayment: "paid", holdfast.SoldWithoutCharge: "free", holdfast.SoldByInvoice: "invoiced"}
 
-func newOrderOutput(o holdfast.Order, layout *eventspec.Layout) orderOutput {
-	out := orderOutput{Order: o.ID.String(), Event: o.Event.ID.String(), Buyer: o.Buyer.String(), Seats: console.PricedSeatsOf(layout, o.Seats, o.Prices), Amount: o.Amount,
+func newOrderOutput(o holdfast.Order, e *view.Event) orderOutput {
+	out := orderOutput{Order: o.ID.String(), Event: o.Event.ID.String(), Buyer: o.Buyer.String(), Seats: console.TicketSeatsOf(e.Layout, o.Tickets), Amount: o.Amount,
 		Kind: saleKindNames[o.SaleKind], Payment: o.Payment, Attempt: o.Attempt, SoldAt: o.SoldAt.UTC().Format(console.TimeLayout), Shard: o.LogPosition.Shard, Index: o.LogPosition.Index,
 		State: o.State.String(), CapturedMinor: o.Ledger.Captured, OwedMinor: o.Ledger.Owed, RefundedMinor: o.Ledger.Refunded, ChargedBackMinor: o.Ledger.ChargedBack,
-		Disputed: o.Disputed}
-	for _, l := range o.LineItems {
+		Disputed: o.Disputed, Code: o.Code.String(), RecordsJSON: ordersummary.New(o, e.Spec, e.Layout).Records()}
+	for _, l := range o.Amounts.LineItems() {
 		out.LineItems = append(out.LineItems, lineItemOutput{l.Kind.String(), l.AmountMinor})
 	}
 	for _, r := range o.FailedRefunds {
@@ -205,8 +226,10 @@ func newOrderOutput(o holdfast.Order, layout *eventspec.Layout) orderOutput {
 	for _, r := range o.ManualRefunds {
 		out.ManualRefunds = append(out.ManualRefunds, manualRefundOutput{r.At.UTC().Format(console.TimeLayout), r.AmountMinor, r.Author, r.Reference})
 	}
-	if len(o.Refunded) > 0 {
-		out.Refunded = console.SeatsOf(layout, o.Refunded)
+	for _, t := range o.Tickets {
+		if !t.Refunded {
+			out.unrefunded++
+		}
 	}
 	if o.MailHash != (holdfast.MailHash{}) {
 		out.Contact = o.MailHash.String()
@@ -224,6 +247,7 @@ func (o orderOutput) Table(w io.Writer) {
 		}
 	}
 	console.Row(w, "order", o.Order)
+	console.Row(w, "code", o.Code)
 	console.Row(w, "event", o.Event)
 	console.Row(w, "buyer", o.Buyer)
 	for _, row := range [][2]string{{"name", o.Name}, {"mail", o.Mail}, {"page", o.Page}} {
@@ -241,7 +265,11 @@ func (o orderOutput) Table(w io.Writer) {
 	console.Row(w, "state", state)
 	console.Row(w, "amount", console.Money(o.Amount))
 	for _, l := range o.LineItems {
-		console.Row(w, "  "+strings.ReplaceAll(l.Kind, "_", " "), console.Minor(l.AmountMinor, o.Amount.Currency))
+		name := "  " + l.Kind
+		if l.Kind == holdfast.LineItemTaxIncluded.String() {
+			name = "tax included" // not indented, because it is no further part of the amount
+		}
+		console.Row(w, name, console.Minor(l.AmountMinor, o.Amount.Currency))
 	}
 	console.Row(w, "sold by", o.Kind)
 	if o.Payment != "" {
@@ -262,11 +290,19 @@ func (o orderOutput) Table(w io.Writer) {
 	}
 	money("charged back", o.ChargedBackMinor)
 	console.Row(w, "sold at", o.SoldAt)
-	for _, s := range o.Seats {
-		if slices.ContainsFunc(o.Refunded, func(r console.Seat) bool { return r.Seat == s.Seat }) {
-			console.Row(w, "seat", s.String()+", refunded")
-			continue
-		}
-		console.Row(w, "seat", s)
+	for _, t := range o.Tickets {
+		console.Row(w, "ticket "+t.Name, fmt.Sprintf("%s, %s, %s", t.Label, console.Minor(t.TotalMinor, o.Amount.Currency),
+			strings.ReplaceAll(t.Status, "_", " ")))
+	}
+	if o.OrderFee != nil {
+		money("order fee", o.OrderFee.TotalMinor)
+	}
+	if len(o.Ledger) < 2 {
+		return
+	}
+	for _, e := range o.Ledger {
+		console.Row(w, "ledger", strings.TrimSpace(fmt.Sprintf("%s %s %s %s",
+			time.UnixMilli(e.AtMs).UTC().Format(console.TimeLayout), strings.ReplaceAll(e.Kind, "_", " "),
+			console.Minor(cmp.Or(e.TotalMinor, e.AmountMinor), o.Amount.Currency), strings.Join(e.Tickets, " "))))
 	}
 }

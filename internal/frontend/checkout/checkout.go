@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcache"
+	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 )
 
@@ -36,7 +37,7 @@ type BuyerDetails struct {
 type BeginResult struct {
 	Hold         holdfast.Hold
 	Expires      time.Time // when the hold expires
-	Quote        Quote
+	Quote        ordersummary.Bill
 	ClientSecret string
 	Order        *holdfast.Order // set only if nothing is left to pay
 }
@@ -79,8 +80,7 @@ func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer hold
 // soldResult returns the BeginResult for a hold that is already sold.
 func (s *Service) soldResult(ctx context.Context, event *eventcache.Event, hold holdfast.Hold) (BeginResult, error) {
 	order, err := s.Client.GetOrder(ctx, event.Ref, hold.ID.Order())
-	items := LineItems(event.Settings(), order.LineItems, order.Seats, order.Prices, order.Amount)
-	return BeginResult{Hold: hold, Quote: Quote{LineItems: items, Total: order.Amount}, Order: &order}, err
+	return BeginResult{Hold: hold, Quote: billOf(event, order.Tickets, order.OrderFee, order.Amount), Order: &order}, err
 }
 
 // purchase holds the working state while Service.Begin starts one checkout.
@@ -88,7 +88,7 @@ type purchase struct {
 	*Service
 	event    *eventcache.Event
 	details  BuyerDetails
-	newQuote Quote                 // what a new attempt would cost
+	newQuote ordersummary.Bill     // what a new attempt would cost
 	request  client.PaymentRequest // the command that starts a new attempt
 	result   BeginResult           // updated by each step
 }
@@ -109,7 +109,7 @@ func (p *purchase) begin(ctx context.Context) (err error) {
 			return err
 		}
 	} else if hold := p.result.Hold; hold.State == holdfast.HoldPaying && hold.Amount != p.newQuote.Total {
-		p.result.Quote = QuoteOfAmountDue(hold) // no promotion code was entered, so the attempt keeps its amount
+		p.result.Quote = AmountDue(p.event, hold) // no promotion code was entered, so the attempt keeps its amount
 	}
 	if p.result.Quote.Total.AmountMinor == 0 {
 		return p.sellWithoutCharge(ctx)

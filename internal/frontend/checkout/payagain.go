@@ -31,6 +31,7 @@ func (s *Service) PayAgain(ctx context.Context, event *eventcache.Event, o holdf
 	if result.Hold, err = s.HoldOfUnpaidOrder(ctx, event, o); err != nil {
 		return result, err
 	}
+	result.Quote = AmountDue(event, result.Hold)
 	request := client.PaymentRequest{IdempotencyKey: idempotencyKey, Event: event.Ref, Buyer: o.Buyer, Hold: result.Hold.ID,
 		Amount: result.Hold.Amount, MailHash: o.MailHash, CaptureMethod: s.Payments.ProviderInfo().Methods.CaptureMethod(o.Amount.Currency)}
 	result.ClientSecret, err = s.Payments.GetOrCreate(ctx, s.PayAgainAttempt(event, result.Hold))
@@ -41,14 +42,14 @@ func (s *Service) PayAgain(ctx context.Context, event *eventcache.Event, o holdf
 		if q, err = s.Client.Quote(ctx, event.Ref, result.Hold.ID, holdfast.PromoCode{}); err != nil {
 			return result, err
 		}
-		requestedAt = s.Now()
+		requestedAt, result.Quote = s.Now(), billOf(event, q.Tickets, q.OrderFee, q.Total)
 		request.Attempt, request.Amount = result.Hold.Attempt+1, q.Total
 		if result.Hold, err = s.Client.BeginPayment(ctx, request); err != nil {
 			return result, explainReusedKey(err)
 		}
 		result.ClientSecret, err = s.Payments.GetOrCreate(ctx, s.PayAgainAttempt(event, result.Hold))
 	}
-	result.Expires, result.Quote = requestedAt.Add(result.Hold.Remaining), QuoteOfAmountDue(result.Hold)
+	result.Expires = requestedAt.Add(result.Hold.Remaining)
 	return result, err
 }
 

@@ -14,66 +14,41 @@ import (
 	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
-// Quote is the amount due for a hold, with its line items.
-type Quote struct {
-	LineItems []LineItem     `json:"line_items"`
-	Total     holdfast.Money `json:"total"`
-}
-
-// LineItem is one line of a quote or an order.
-type LineItem struct {
-	Text        string `json:"text"`
-	Count       int    `json:"count,omitempty"` // the number of seats; 0 for other items
-	AmountMinor int64  `json:"amount_minor"`
-}
-
-// LineItems turns the shard's line items into the lines that a buyer sees, with one line for each kind of ticket. If
-// items is empty, the whole amount is shown as the price of the seats.
-func LineItems(event *view.Event, items []holdfast.LineItem, seats []holdfast.SeatIndex, prices []holdfast.SeatPrice, amount holdfast.Money) (out []LineItem) {
-	if len(items) == 0 {
-		items = []holdfast.LineItem{{Kind: holdfast.LineItemSeats, AmountMinor: amount.AmountMinor}}
-	}
-	for _, item := range items {
-		if item.Kind == holdfast.LineItemSeats {
-			for _, t := range ordersummary.TicketItems(&event.Spec, event.Layout, seats, prices, item.AmountMinor) {
-				out = append(out, LineItem(t))
-			}
-			continue
-		}
-		text := ordersummary.LineItemText(&event.Spec, item.Kind)
-		out = append(out, LineItem{Text: text, AmountMinor: item.AmountMinor})
-	}
-	return out
+// billOf groups the amounts of a hold, a quote or an order into line items.
+func billOf(event *eventcache.Event, tickets []holdfast.Ticket, orderFee holdfast.Amounts,
+	total holdfast.Money) ordersummary.Bill {
+	e := event.Settings()
+	return ordersummary.NewBill(&e.Spec, e.Layout, tickets, orderFee, total)
 }
 
 // Quote returns the price of a hold, including any fees, tax and promotion configured for the event. If the total is
 // below the provider's minimum charge, it returns both the quote and the error holdfast.AmountTooSmall.
-func (s *Service) Quote(ctx context.Context, event *eventcache.Event, h holdfast.Hold, promo string) (Quote, error) {
+func (s *Service) Quote(ctx context.Context, event *eventcache.Event, h holdfast.Hold, promo string) (ordersummary.Bill, error) {
 	if !event.Spec().PaymentRules.Enabled() {
 		if promo != "" {
-			return Quote{}, &holdfast.Refusal{Op: "quote", Outcome: holdfast.PromoUnknown}
+			return ordersummary.Bill{}, &holdfast.Refusal{Op: "quote", Outcome: holdfast.PromoUnknown}
 		}
-		return Quote{LineItems: LineItems(event.Settings(), nil, h.Seats, h.Prices, h.Amount), Total: h.Amount}, nil
+		return AmountDue(event, h), nil
 	}
 	q := h.Quote
 	if q == nil || promo != "" {
 		read, err := s.Client.Quote(ctx, event.Ref, h.ID, hashPromoCode(promo))
 		if err != nil {
-			return Quote{}, err
+			return ordersummary.Bill{}, err
 		}
 		q = &read
 	}
-	quote := Quote{LineItems: LineItems(event.Settings(), q.LineItems, h.Seats, h.Prices, q.Total), Total: q.Total}
+	quote := billOf(event, q.Tickets, q.OrderFee, q.Total)
 	if q.Refused != 0 && q.Refused != holdfast.HoldInPayment {
 		return quote, &holdfast.Refusal{Op: "quote", Outcome: q.Refused}
 	}
 	return quote, nil
 }
 
-// QuoteOfAmountDue returns the hold's amount as a quote with one line. It is used where the amount is already fixed:
-// for a payment in progress, and for an unpaid order.
-func QuoteOfAmountDue(h holdfast.Hold) Quote {
-	return Quote{LineItems: []LineItem{{Text: "Your order", Count: len(h.Seats), AmountMinor: h.Amount.AmountMinor}}, Total: h.Amount}
+// AmountDue returns the bill of a hold whose amount is already fixed: during a payment, and for an unpaid order. The hold
+// must come from GetHold.
+func AmountDue(event *eventcache.Event, h holdfast.Hold) ordersummary.Bill {
+	return billOf(event, h.Tickets, h.OrderFee, h.Amount)
 }
 
 // IsPromoError reports whether an error is about the promotion code.

@@ -44,16 +44,17 @@ var allowed = map[string]string{
 	"GET /reports/guests.csv":  readGuests,
 	"GET /guests":              readGuests,
 
-	"GET /orders":                        readOrders,
-	"POST /orders":                       readOrders,
-	"GET /orders/{order}":                readOrders,
-	"POST /orders/{order}/buyer":         "owner box-office support",
-	"POST /orders/{order}/move":          "owner box-office support",
-	"POST /orders/{order}/refund":        "owner box-office support",
-	"POST /orders/{order}/failed-refund": "owner support",
-	"GET /date":                          readOrders,
-	"POST /date/postpone":                "owner",
-	"POST /date/cancel":                  "owner",
+	"GET /orders":                         readOrders,
+	"POST /orders":                        readOrders,
+	"GET /orders/{order}":                 readOrders,
+	"POST /orders/{order}/buyer":          "owner box-office support",
+	"POST /orders/{order}/move":           "owner box-office support",
+	"POST /orders/{order}/refund":         "owner box-office support",
+	"POST /orders/{order}/refund/preview": "owner box-office support",
+	"POST /orders/{order}/failed-refund":  "owner support",
+	"GET /date":                           readOrders,
+	"POST /date/postpone":                 "owner",
+	"POST /date/cancel":                   "owner",
 }
 
 func TestEveryRoleTriesEveryRoute(t *testing.T) {
@@ -218,7 +219,7 @@ func TestNamesAreOnlyInReports(t *testing.T) {
 	s := newSite(t)
 	s.sell(0, 1)
 	b := s.as(holdfast.RoleOwner)
-	file := b.get(gala+"/reports/tickets.csv").want(200, "Jürgen Großmann,juergen@example.org,ticket,valid,Stalls,A,2,")
+	file := b.get(gala+"/reports/tickets.csv").want(200, "Jürgen Großmann,juergen@example.org,", "-2,ticket,valid,Stalls,A,2,")
 	if got := file.Header.Get("Content-Disposition"); got != "attachment; filename=gala-tickets.csv" {
 		t.Error(got)
 	}

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
@@ -81,7 +80,7 @@ func (d *Dashboard) ordersPage(req *request) error {
 	_ = http.NewResponseController(req.w).SetWriteDeadline(time.Now().Add(reportTimeMax))
 	if format := req.PostFormValue("format"); sheet.ContentTypes[format] != "" {
 		table := req.desk().Table(req.Context(), page.Query, page.State)
-		if req.PostFormValue("rows") == "orders" { // sent by "holdfast order list", which also shows orders without tickets
+		if req.PostFormValue("rows") == "orders" { // sent by "holdfast order list"
 			table = report.OrderTable(req.Event, orderdesk.InState(req.desk().Find(req.Context(), page.Query), page.State))
 		}
 		return d.sendTable(req, strings.ToLower(table.Name), format, table)
@@ -121,9 +120,11 @@ func (d *Dashboard) orderPage(req *request) error {
 		orderView
 		Action, Link              string
 		CanEdit, CanResolveRefund bool
-		LineTexts                 map[holdfast.LineItemKind]string
+		Changes                   []ordersummary.Change
+		NewTotal                  holdfast.Money
 	}{orderView: req.orderView(o), Action: req.Base() + "/orders/" + o.ID.String(), CanEdit: req.hasRole(orderEditors),
-		CanResolveRefund: req.hasRole(refundManagers), LineTexts: ordersummary.LineItemTexts}
+		CanResolveRefund: req.hasRole(refundManagers)}
+	page.Changes, page.NewTotal = page.Summary.Changes(locale.English)
 	if page.CanEdit {
 		page.Link = d.PublicURL + d.OrderPath(req.Event.ID, o.ID, o.TicketVersion)
 	}
@@ -187,25 +188,6 @@ func reseat(req *request, id holdfast.OrderID) (string, error) {
 		}
 	}
 	return "The tickets were moved.", req.desk().Reseat(req.Context(), id, from, to, req.PostFormValue("block") != "")
-}
-
-func refundSeats(req *request, id holdfast.OrderID) (message string, err error) {
-	refund := client.RefundRequest{Event: req.Event.EventRef, Order: id, Reason: holdfast.RefundBuyer,
-		ReturnSeats: req.PostFormValue("resell") != "", ManualReference: strings.TrimSpace(req.PostFormValue("reference"))}
-	if req.PostFormValue("fees") != "" {
-		refund.Reason = holdfast.RefundOrganizer
-	}
-	// The field "owed" is set only by the form in which the organizer records a refund that they paid by hand after a
-	// cancellation. That form lists no seats.
-	if refund.All = req.PostFormValue("owed") != ""; !refund.All {
-		refund.Seats, err = req.formSeats()
-	} else if refund.ManualReference == "" {
-		err = apierror.Invalid("reference", "give the reference of your transfer; nothing was recorded")
-	}
-	if err == nil {
-		_, err = req.Client.Refund(req.Context(), refund)
-	}
-	return "The refund is recorded.", err
 }
 
 func resolveFailedRefund(req *request, _ holdfast.OrderID) (string, error) {

@@ -100,3 +100,20 @@ func TestFailedRefundIsReturnedByHand(t *testing.T) {
 	b.post(order+"/failed-refund", "effect", "eff_2", "reference", "transfer 7").want(200, "€25.00 returned by hand: transfer 7")
 	b.get(gala+"/date").want(200, ">Done<", "Orders refunded<td>1")
 }
+
+func TestRefundIsReviewedFirst(t *testing.T) {
+	s := newSite(t)
+	order, b := gala+"/orders/"+s.sell(0, 1).String(), s.as(holdfast.RoleSupport)
+	for amount, why := range map[string]string{"4.5": "2 decimals", "0": "more than 0", "50.01": "more than"} {
+		b.post(order+"/refund/preview", "amount", amount).want(200, why).lacks("confirm-refund", "New total")
+	}
+	b.post(order+"/refund/preview", "seat", "1", "amount", "20.00", "resell", "on").
+		want(200, "seat 2<td>€25.00", "Kept fees<td>−€5.00", "The buyer gets<td>€20.00", `name="seat" value="1"`)
+	review := b.post(order+"/refund/preview", "amount", "5", "resell", "on").want(200, "Refund €5.00", "does not change")
+	b.get(order).want(200).lacks("New total")
+	for range 2 { // a double click
+		b.post(order+"/refund", "amount", "5", "resell", "on", "key", review.find(`name="key" value="([^"]+)"`)).
+			want(200, "is recorded", "New total</strong><td><strong>€45.00")
+	}
+	s.as(holdfast.RoleOwner).get(gala).want(200, "Credit<td>−€5.00", "€45.00")
+}

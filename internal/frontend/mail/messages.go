@@ -2,16 +2,17 @@ package mail
 
 import (
 	"bytes"
+	"cmp"
 	_ "embed"
 	html "html/template"
 	"net/url"
+	"slices"
 	"strings"
 	text "text/template"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
-	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
 )
 
 //go:embed message.txt
@@ -38,26 +39,28 @@ func parseTemplates() map[*locale.Locale]templates {
 
 // messageView is the data passed to the mail templates.
 type messageView struct {
-	Locale     *locale.Locale
-	Greeting   string
-	Paragraphs []string
-	Title      string // the event's title
-	When       string // When, Doors and Where may be empty
-	Doors      string
-	Where      string
-	Picture    string // URL of the event's picture; may be empty
-	Performers string
-	About      string // the event's description in Markdown; only receipts have it
-	AboutHTML  html.HTML
-	Contact    string // the organizer's name and mail address
-	Order      string
-	Seats      []string
-	LineItems  []lineItemView
-	Total      string
-	Refunded   string // empty means nothing was refunded
-	Link       string
-	LinkText   string
-	Footnote   string
+	Locale      *locale.Locale
+	Greeting    string
+	Paragraphs  []string
+	Title       string // the event's title
+	When        string // When, Doors and Where may be empty
+	Doors       string
+	Where       string
+	Picture     string // URL of the event's picture; may be empty
+	Performers  string
+	About       string // the event's description in Markdown; only receipts have it
+	AboutHTML   html.HTML
+	Contact     string // the organizer's name and mail address
+	Order       string // the order's code; empty for an offer
+	Seats       []string
+	LineItems   []lineItemView
+	Total       string
+	TaxIncluded string         // empty means none
+	Changes     []lineItemView // refunds and the like; with Total they add up to NewTotal
+	NewTotal    string
+	Link        string
+	LinkText    string
+	Footnote    string
 }
 
 type lineItemView struct{ What, Amount string }
@@ -69,8 +72,7 @@ var messageTexts = map[holdfast.NotificationReason]struct {
 }{
 	holdfast.NotificationPaid: {subject: locale.Message("Your tickets for {title}"), linkText: locale.Message("View my tickets"),
 		paragraphs: []string{locale.Message("Thank you for your order. Your tickets are ready.")}},
-	holdfast.NotificationRefunded: {subject: locale.Message("Your refund for {title}"), linkText: locale.Message("View my order"),
-		paragraphs: []string{locale.Message("We have refunded your payment. It can take a few days until your bank shows the refund. The refunded tickets are no longer valid.")}},
+	holdfast.NotificationRefunded: {subject: locale.Message("Your refund for {title}"), linkText: locale.Message("View my order")},
 	holdfast.NotificationUnpaid: {subject: locale.Message("Your payment for {title} failed"), linkText: locale.Message("Pay again"),
 		paragraphs: []string{locale.Message("Your bank did not complete the payment. We keep your seats for a short time. Your tickets are not valid until you have paid."), locale.Message("If you do not pay in time, your order is cancelled and you are not charged.")}},
 	holdfast.NotificationCancelled: {subject: locale.Message("Your order for {title} was cancelled"), linkText: locale.Message("View my order"),
@@ -93,7 +95,7 @@ func (t templates) compose(data *messageData, reason holdfast.NotificationReason
 		return Message{}, false, nil
 	}
 	tr, link := t.locale, data.link
-	v := messageView{Locale: tr, Greeting: tr.Text("Hello,"), Title: data.Title, Order: data.Order.String(), Total: tr.Money(data.Total), Link: link, LinkText: tr.Text(texts.linkText),
+	v := messageView{Locale: tr, Greeting: tr.Text("Hello,"), Title: data.Title, Order: data.Code.String(), Total: tr.Money(data.Total), Link: link, LinkText: tr.Text(texts.linkText),
 		Footnote: tr.Text("You receive this email because tickets were ordered with this address. Anyone with the link above can use the tickets, so please do not share it.")}
 	if name != "" {
 		v.Greeting = tr.Text("Hello {name},", "name", name)
@@ -102,19 +104,7 @@ func (t templates) compose(data *messageData, reason holdfast.NotificationReason
 		v.Paragraphs = append(v.Paragraphs, tr.Text(paragraph))
 	}
 	v.addDetails(data, reason)
-	for _, seat := range data.Seats {
-		label := seat.LabelIn(tr)
-		if !seat.Live && reason == holdfast.NotificationRefunded {
-			label += " (" + tr.Text("refunded") + ")"
-		}
-		v.Seats = append(v.Seats, label)
-	}
-	for _, item := range data.LineItems {
-		v.LineItems = append(v.LineItems, lineItemView{tr.Text(ordersummary.LineItemText(data.Spec, item.Kind)), tr.Money(item.Amount)})
-	}
-	if data.Refunded.AmountMinor > 0 {
-		v.Refunded = tr.Money(data.Refunded)
-	}
+	v.addTicketsAndAmounts(data)
 	v.When, v.Doors, v.Where = eventinfo.When(data.Spec, tr), eventinfo.TimeOfDay(data.Spec.Details.Doors, data.Spec, tr), eventinfo.Where(data.Spec)
 	d := &data.Spec.Details
 	v.Performers, v.Contact = strings.Join(d.Performers, ", "), strings.Trim(d.Contact.Name+", "+d.Contact.Mail, ", ")
@@ -140,12 +130,61 @@ func (t templates) compose(data *messageData, reason holdfast.NotificationReason
 	return message, true, nil
 }
 
+func (v *messageView) addTicketsAndAmounts(data *messageData) {
+	tr := v.Locale
+	money := func(minor int64) string {
+		return tr.Money(holdfast.Money{AmountMinor: minor, Currency: data.Total.Currency})
+	}
+	for _, t := range data.Tickets {
+		label := t.LabelIn(tr) + ": " + money(t.Amounts.Total())
+		if t.Refunded {
+			label += " (" + tr.Text("refunded") + ")"
+		}
+		v.Seats = append(v.Seats, label)
+	}
+	for _, item := range data.Bill.LineItems {
+		what := tr.Text(item.Text)
+		if item.Count > 0 {
+			what += " × " + tr.Count(int64(item.Count))
+		}
+		v.LineItems = append(v.LineItems, lineItemView{what, money(item.AmountMinor)})
+	}
+	if data.Bill.TaxIncludedMinor != 0 {
+		v.TaxIncluded = money(data.Bill.TaxIncludedMinor)
+	}
+	if data.State == holdfast.OrderUnpaid { // a new total of 0 would suggest that nothing is due
+		return
+	}
+	changes, newTotal := data.Changes(tr)
+	for _, c := range changes {
+		v.Changes = append(v.Changes, lineItemView{c.Text, tr.Money(c.Amount)})
+	}
+	v.NewTotal = tr.Money(newTotal)
+}
+
 // addDetails adds to a mail the paragraphs that depend on the particular order or event, such as deadlines.
 func (v *messageView) addDetails(data *messageData, reason holdfast.NotificationReason) {
 	tr := v.Locale
 	add := func(text string) { v.Paragraphs = append(v.Paragraphs, text) }
 	date := func(ms int64) string { return eventinfo.Date(ms, data.Spec, tr) }
 	switch reason {
+	case holdfast.NotificationRefunded:
+		// A mail that is sent again is about the whole order.
+		if amount := cmp.Or(data.refunded, data.Refunded); amount.AmountMinor > 0 {
+			add(tr.Text("We have refunded {amount}. It can take a few days until your bank shows the refund.",
+				"amount", tr.Money(amount)))
+		}
+		var labels []string
+		for _, t := range data.Tickets {
+			if slices.Contains(data.about, t.Number) {
+				labels = append(labels, t.LabelIn(tr))
+			}
+		}
+		if len(labels) > 0 {
+			add(tr.Text("These tickets are no longer valid: {tickets}.", "tickets", strings.Join(labels, "; ")))
+		} else if data.TicketsValid() {
+			add(tr.Text("This refund does not change your tickets."))
+		}
 	case holdfast.NotificationOffered:
 		add(tr.Text("Tickets have become available. We keep them for you until {time}.", "time", date(data.offerEnds.UnixMilli())))
 		v.Order, v.Footnote = "", tr.Text("You receive this email because this address was on the waitlist. If you do not buy, we delete it.")

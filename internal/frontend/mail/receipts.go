@@ -86,6 +86,8 @@ type messageData struct {
 	ordersummary.Summary
 	link      string
 	offerEnds time.Time
+	about     []holdfast.TicketNumber // see ordersummary.Notification
+	refunded  holdfast.Money
 }
 
 // readMessageData reads the order or waitlist offer that a notification refers to. It returns nil if no mail should be
@@ -97,13 +99,14 @@ func (r *Receipts) readMessageData(ctx context.Context, notification ordersummar
 			return nil, err
 		}
 		notification.Event.Name = data.EventName
-		return &messageData{data, r.cfg.OfferLink(notification.Event, notification.Order.Hold()), ends}, nil
+		return &messageData{Summary: data, link: r.cfg.OfferLink(notification.Event, notification.Order.Hold()), offerEnds: ends}, nil
 	}
 	data, err := r.cfg.Orders.Summary(ctx, notification.Event, notification.Order)
 	if err != nil || data.EventCancelled() && notification.Reason != holdfast.NotificationEventCancelled && notification.Reason != holdfast.NotificationRefunded {
 		return nil, err
 	}
-	return &messageData{Summary: data, link: r.cfg.OrderLink(data.Event, notification.Order, data.TicketVersion)}, nil
+	return &messageData{Summary: data, link: r.cfg.OrderLink(data.Event, notification.Order, data.TicketVersion),
+		about: notification.Tickets, refunded: notification.Amount}, nil
 }
 
 // messageID returns an id that is stable across retries of a receipt, even after an upgrade.

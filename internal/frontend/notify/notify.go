@@ -119,7 +119,7 @@ func (w *Webhooks) Send(ctx context.Context, notification ordersummary.Notificat
 			return err
 		}
 		if found {
-			p.Data.Buyer = newBuyerPayload(buyer, summary.Seats)
+			p.Data.Buyer = newBuyerPayload(buyer, summary.Tickets)
 		}
 	}
 	body, err := json.Marshal(p)

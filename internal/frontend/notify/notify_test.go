@@ -147,9 +147,9 @@ func TestNotificationIsSigned(t *testing.T) {
 	}
 	var p payload
 	must(t, json.Unmarshal(n.body, &p))
-	if p.Version != 1 || p.Type != "order.paid" || p.Data.Event.Name != "concert" || p.Data.Event.Title != "Spring Concert" ||
+	if p.Version != 2 || p.Type != "order.paid" || p.Data.Event.Name != "concert" || p.Data.Event.Title != "Spring Concert" ||
 		p.Data.Order.ID != s.cause.Order.String() || p.Data.Order.Currency != "eur" || p.Data.Index == 0 ||
-		len(p.Data.Order.Seats) != 2 || p.Data.Order.Seats[0].Label != "Stalls, row A, seat 3" {
+		len(p.Data.Order.Tickets) != 2 || p.Data.Order.Tickets[0].Label != "Stalls, row A, seat 3" {
 		t.Errorf("the notification is %s", n.body)
 	}
 	if bytes.Contains(n.body, []byte("anna")) || bytes.Contains(n.body, []byte("Anna")) || p.Data.Buyer != nil {

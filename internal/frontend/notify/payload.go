@@ -7,7 +7,7 @@ import (
 )
 
 // payloadVersion must be increased when a payload field is removed or changes its meaning, but not when one is added.
-const payloadVersion = 1
+const payloadVersion = 2
 
 // payload is the body of a webhook that is sent to an organizer. Amounts are in minor units of the order's currency.
 type payload struct {
@@ -18,9 +18,12 @@ type payload struct {
 }
 
 type dataPayload struct {
-	Event eventPayload  `json:"event"`
-	Order orderPayload  `json:"order"`
-	Buyer *buyerPayload `json:"buyer,omitempty"` // set only if Endpoint.IncludePersonalData is true
+	Event eventPayload `json:"event"`
+	Order orderPayload `json:"order"`
+	// Tickets names the tickets that were refunded or moved, and RefundMinor is what the buyer got back this time.
+	Tickets     []string      `json:"tickets,omitempty"`
+	RefundMinor int64         `json:"refund_minor,omitempty"`
+	Buyer       *buyerPayload `json:"buyer,omitempty"` // set only if Endpoint.IncludePersonalData is true
 	// Index is the position in the shard's log at which the order was read. Of two notifications about an order, the
 	// one with the larger index is newer.
 	Index uint64 `json:"index"`
@@ -34,9 +37,10 @@ type eventPayload struct {
 
 type orderPayload struct {
 	ID            string            `json:"id"`
+	Code          string            `json:"code"`
 	State         string            `json:"state"`
 	Disputed      bool              `json:"disputed"`
-	TicketsValid  bool              `json:"tickets_valid"`
+	TicketsValid  bool              `json:"tickets_valid"` // at least one ticket has the status valid
 	SoldAtMs      int64             `json:"sold_at_ms"`
 	Currency      string            `json:"currency"`
 	AmountMinor   int64             `json:"amount_minor"`
@@ -44,18 +48,12 @@ type orderPayload struct {
 	OwedMinor     int64             `json:"owed_minor"`
 	RefundedMinor int64             `json:"refunded_minor"`
 	LineItems     []lineItemPayload `json:"line_items"`
-	Seats         []seatPayload     `json:"seats"`
+	ordersummary.RecordsJSON
 }
 
 type lineItemPayload struct {
 	Kind        string `json:"kind"`
 	AmountMinor int64  `json:"amount_minor"`
-}
-
-type seatPayload struct {
-	Seat  uint32 `json:"seat"`
-	Label string `json:"label"`
-	Live  bool   `json:"live"` // false once the seat has been refunded
 }
 
 type buyerPayload struct {
@@ -70,11 +68,13 @@ type answerPayload struct {
 	Value    string `json:"value"`
 }
 
-func newBuyerPayload(buyer person.Person, seats []ordersummary.Seat) *buyerPayload {
+func newBuyerPayload(buyer person.Person, tickets []ordersummary.Ticket) *buyerPayload {
 	out, labels := &buyerPayload{Mail: buyer.Mail, Name: buyer.Name}, map[holdfast.SeatIndex]string{}
 	var units []holdfast.SeatIndex
-	for _, s := range seats {
-		units, labels[s.Unit] = append(units, s.Unit), s.Label
+	for _, t := range tickets {
+		if !t.SeatReturned {
+			units, labels[t.Seat] = append(units, t.Seat), t.Label
+		}
 	}
 	for _, a := range buyer.Answers.List(units) {
 		out.Answers = append(out.Answers, answerPayload{a.Question, labels[a.Seat], a.Value})
@@ -85,13 +85,15 @@ func newBuyerPayload(buyer person.Person, seats []ordersummary.Seat) *buyerPaylo
 func newPayload(notification ordersummary.Notification, s ordersummary.Summary) payload {
 	order := orderPayload{ID: s.Order.String(), State: s.State.String(), Disputed: s.Disputed, TicketsValid: s.TicketsValid(), SoldAtMs: s.SoldAt.UnixMilli(),
 		Currency: string(s.Total.Currency), AmountMinor: s.Total.AmountMinor, CapturedMinor: s.Captured.AmountMinor, OwedMinor: s.RefundPending.AmountMinor,
-		RefundedMinor: s.Refunded.AmountMinor, LineItems: []lineItemPayload{}, Seats: []seatPayload{}}
-	for _, l := range s.LineItems {
-		order.LineItems = append(order.LineItems, lineItemPayload{l.Kind.String(), l.Amount.AmountMinor})
+		RefundedMinor: s.Refunded.AmountMinor, Code: s.Code.String(), RecordsJSON: s.Records()}
+	for _, l := range s.Amounts.LineItems() {
+		order.LineItems = append(order.LineItems, lineItemPayload{l.Kind.String(), l.AmountMinor})
 	}
-	for _, seat := range s.Seats {
-		order.Seats = append(order.Seats, seatPayload{uint32(seat.Unit), seat.Label, seat.Live})
+	data := dataPayload{Event: eventPayload{s.Event.String(), s.EventName, s.Title}, Order: order, Index: s.LogIndex,
+		RefundMinor: notification.Amount.AmountMinor}
+	for _, number := range notification.Tickets {
+		data.Tickets = append(data.Tickets, ordersummary.TicketName(s.Code, number))
 	}
 	return payload{Version: payloadVersion, ID: messageID(notification), Type: "order." + notification.Reason.String(),
-		Data: dataPayload{Event: eventPayload{s.Event.String(), s.EventName, s.Title}, Order: order, Index: s.LogIndex}}
+		Data: data}
 }

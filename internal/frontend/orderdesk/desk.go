@@ -7,11 +7,13 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/report"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
@@ -149,10 +151,29 @@ func (d Desk) storeBuyer(ctx context.Context, id holdfast.OrderID, buyer person.
 // selects any such unit in the order.
 func (d Desk) Seats(o *holdfast.Order, names []string) ([]holdfast.SeatIndex, error) {
 	return d.findSeats(names, func(unit holdfast.SeatIndex, priceType string) bool {
-		i := slices.Index(o.Seats, unit)
-		return i >= 0 && !slices.Contains(o.Refunded, unit) &&
-			(priceType == "" || priceType == d.Event.Layout.PriceType(o.Prices[i].Type))
+		return slices.ContainsFunc(o.Tickets, func(t holdfast.Ticket) bool {
+			return t.Seat == unit && !t.Refunded && (priceType == "" || priceType == d.Event.Layout.PriceType(t.Type))
+		})
 	})
+}
+
+// TicketSeats returns the seats of the named tickets of order o. A name is a ticket's number in the order, its name
+// such as K7M3QXA-2, or its id, in any case.
+func TicketSeats(o *holdfast.Order, names []string) (seats []holdfast.SeatIndex, err error) {
+	for _, name := range names {
+		at := slices.IndexFunc(o.Tickets, func(t holdfast.Ticket) bool {
+			return name == strconv.Itoa(int(t.Number)) || strings.EqualFold(name, o.TicketID(t).String()) ||
+				strings.EqualFold(name, ordersummary.TicketName(o.Code, t.Number))
+		})
+		switch {
+		case at < 0:
+			return nil, invalid("ticket", "order %s has the tickets 1 to %d, and no ticket %q", o.Code, len(o.Tickets), name)
+		case o.Tickets[at].SeatReturned:
+			return nil, invalid("ticket", "ticket %s is already refunded; nothing was changed", name)
+		}
+		seats = append(seats, o.Tickets[at].Seat)
+	}
+	return seats, nil
 }
 
 // findSeats is Layout.PickSeats for the seats of one order.

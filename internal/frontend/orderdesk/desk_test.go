@@ -76,9 +76,10 @@ func finds(t *testing.T, d orderdesk.Desk, want []holdfast.OrderID, texts ...any
 func TestFind(t *testing.T) {
 	d, orders, other := newDesk(t)
 	o := must(d.Order(t.Context(), orders[0]))
-	code := must(ticketcode.NewSigner(make([]byte, 32))).Code(ticketcode.Ticket{Order: o.ID})
+	code := must(ticketcode.NewSigner(make([]byte, 32))).Code(ticketcode.Ticket{ID: o.TicketID(o.Tickets[0])})
 	finds(t, d, orders[:1], "grossmann, JURGEN", "Ju\u0308rg", "@exmaple", "Stalls/A/1", "Stalls, row A, seat 1",
 		code, strings.ToLower(code), "spring", "fanclub7", "pi_0_1", " pi_0_2 ", "eff_1",
+		o.Code, strings.ToLower(o.Code.String()), o.Code.String()+"-1", o.TicketID(o.Tickets[0]),
 		o.ID, o.ID.Hold(), holdfast.CommandID(o.ID), o.Buyer, o.MailHash, o.Promo, eventspec.AccessCodeOf("FANCLUB7"),
 		"https://shop.example/o/"+o.ID.String()+".1?t=x", o.ID.String()[20:])
 	finds(t, d, orders[1:], "zoe o'neill", "Zoe@Example.org", "oe@example.or")
@@ -89,7 +90,7 @@ func TestFind(t *testing.T) {
 	finds(t, d, nil, "jurgen", "jg@exmaple.org")
 	// Searching in a different event must not find these orders, because that event may belong to another organization.
 	d.Event = &other
-	finds(t, d, nil, orders[1], "zoe", "eff_1")
+	finds(t, d, nil, orders[1], o.Code, "zoe", "eff_1")
 }
 
 func TestChangesKeepTheRest(t *testing.T) {

@@ -27,6 +27,7 @@ const queryBytesMax = 512
 //
 //   - parts of the buyer's name and address, in any order, with or without accents; this needs a Vault;
 //   - a seat, as Stalls/C/12 or as tickets print it, or a row, as Stalls/C;
+//   - the short code of an order, such as K7M3QXA, or the name or id of a ticket;
 //   - a ticket code, an access code or a promotion code;
 //   - the reference of a payment attempt, an invoice or a manual refund;
 //   - an id with the prefix ord, hold, cmd, buyer, contact, promo, code or eff, the link to an order, or at least
@@ -88,6 +89,7 @@ var (
 	// An order, its hold and the command that created the hold share the same hex id; only the prefix differs.
 	orderIDPattern        = regexp.MustCompile(`(?i)\b(?:ord|hold|cmd)_([0-9a-f]{32})\b`)
 	partialOrderIDPattern = regexp.MustCompile(`^(ord_)?[0-9a-f]{6,32}$`)
+	ticketNumberSuffix    = regexp.MustCompile(`^(.{7,})-\d\d?$`)
 )
 
 // namedOrder returns the order that text identifies directly, by a full id or a ticket code.
@@ -97,7 +99,17 @@ func namedOrder(text string) (id holdfast.OrderID, ok bool) {
 		return id, err == nil
 	}
 	code, ok := ticketcode.Parse(text)
-	return code.Ticket.Order, ok
+	return code.Ticket.ID.Order, ok
+}
+
+// OrderID returns the id of the order that text names by its id or its short code.
+func (d Desk) OrderID(ctx context.Context, text string) (holdfast.OrderID, error) {
+	code, err := holdfast.ParseOrderCode(text)
+	if err != nil {
+		return holdfast.ParseOrderID(text)
+	}
+	o, err := d.DataClient.OrderByCode(ctx, d.Event.EventRef, code)
+	return o.ID, err
 }
 
 // A query holds each possible interpretation of a search text. Fields that do not apply are zero.
@@ -105,6 +117,7 @@ type query struct {
 	text           string
 	words          []string // without case and accents; see foldForSearch
 	partialOrderID string
+	orderCode      holdfast.OrderCode // only a candidate: a name or a promotion code can look the same
 	seats          []holdfast.SeatIndex
 	buyer          holdfast.BuyerID
 	mailHash       holdfast.MailHash
@@ -126,6 +139,7 @@ func (d Desk) parseQuery(ctx context.Context, text string) (q query, err error) 
 	if q.seats, err = d.Event.Layout.FindSeats(text); errors.Is(err, eventspec.ErrAmbiguous) {
 		return q, invalid("query", "%v", err)
 	}
+	q.orderCode, _ = holdfast.ParseOrderCode(ticketNumberSuffix.ReplaceAllString(text, "$1"))
 	q.buyer, _ = holdfast.ParseBuyerID(text)
 	q.mailHash, _ = holdfast.ParseMailHash(text)
 	if q.promo, err = holdfast.ParsePromoCode(text); err != nil {
@@ -174,6 +188,7 @@ func (d Desk) findByPaymentOrEffect(ctx context.Context, q *query) error {
 func (q *query) matches(o *report.Order) bool {
 	switch {
 	case q.orders[o.ID], o.Payment == q.text, equalNonZero(q.buyer, o.Buyer), equalNonZero(q.mailHash, o.MailHash), equalNonZero(q.promo, o.Promo),
+		q.orderCode != 0 && q.orderCode == o.Code,
 		q.partialOrderID != "" && strings.Contains(o.ID.String(), q.partialOrderID),
 		slices.ContainsFunc(o.Seats, func(s holdfast.SeatIndex) bool { return slices.Contains(q.seats, s) }),
 		slices.ContainsFunc(o.ManualRefunds, func(r holdfast.ManualRefund) bool { return r.Reference == q.text }):
@@ -217,8 +232,7 @@ func InState(orders iter.Seq2[report.Order, error], state string) iter.Seq2[repo
 }
 
 // Table returns the orders that match a search text and a state, as a spreadsheet. If text and state are both empty,
-// the table has one row for each ticket. Otherwise it has one row for each order, so that it can show refunded orders
-// that have no tickets left.
+// the table has one row for each ticket. Otherwise it has one row for each order.
 func (d Desk) Table(ctx context.Context, text, state string) sheet.Table {
 	if text == "" && state == "" {
 		return report.TicketTable(d.Event, d.Find(ctx, ""))

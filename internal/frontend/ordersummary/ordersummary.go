@@ -1,5 +1,6 @@
-// Package ordersummary builds a human-readable summary of an order: the names of its seats, its line items and amounts.
-// Emails, webhooks and tickets use it. A summary contains no personal data.
+// Package ordersummary builds a human-readable summary of an order: the names of its tickets, its line items and its
+// ledger. Pages, emails and webhooks use it. Amounts and statuses are the shard's: this package only names and groups
+// them. A summary contains no personal data.
 package ordersummary
 
 import (
@@ -18,7 +19,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
-	"github.com/holdfast-db/holdfast/internal/frontend/locale"
 )
 
 // Summary is the current state of an order.
@@ -30,56 +30,26 @@ type Summary struct {
 	Spec           *eventspec.Spec
 	EventVersion   uint32
 	Order          holdfast.OrderID
+	Code           holdfast.OrderCode
 	TicketVersion  uint16 // incremented each time the tickets are reissued
 	State          holdfast.OrderState
 	Disputed       bool
 	PaidExternally bool // paid outside the payment provider, for example by invoice
 	SoldAt         time.Time
-	Seats          []Seat
-	LineItems      []LineItem
-	Total          holdfast.Money
+	// Tickets lists all tickets that were sold. With OrderFee they add up to Amounts, whose total is Total.
+	Tickets  []Ticket
+	OrderFee holdfast.Amounts
+	Amounts  holdfast.Amounts
+	Total    holdfast.Money
+	Entries  []holdfast.LedgerEntry // the order's ledger, oldest first
+	Bill     Bill
 	// The amounts charged, being refunded, and already refunded.
 	Captured, RefundPending, Refunded holdfast.Money
 	LogIndex                          uint64 // shard log index at which the order was read
 }
 
-// Seat is one seat of an order.
-type Seat struct {
-	Unit  holdfast.SeatIndex
-	Label string // such as "Stalls, row C, seat 12", with the price type in parentheses if the event has any
-	Live  bool   // false once the seat has been refunded
-	Extra bool   // an add-on, such as parking, rather than a ticket
-
-	// Section, Row, Number and Suffix are the parts of a numbered seat's Label. They are kept separately so that
-	// LabelIn can translate the label. Suffix contains the price type, such as "child".
-	Section, Row, Number, Suffix string
-}
-
-// LabelIn returns the seat's label in the language l.
-func (s Seat) LabelIn(l *locale.Locale) string {
-	if s.Row == "" {
-		return s.Label
-	}
-	return l.Text("{section}, row {row}, seat {seat}", "section", s.Section, "row", s.Row, "seat", s.Number) + s.Suffix
-}
-
-// LineItem is one part of an order's total, such as the tickets, a discount, a fee or tax.
-type LineItem struct {
-	Kind   holdfast.LineItemKind
-	Amount holdfast.Money
-}
-
-// LineItemTexts names the kinds of line items on pages and in emails.
-var LineItemTexts = map[holdfast.LineItemKind]string{
-	holdfast.LineItemSeats: locale.Message("Tickets"), holdfast.LineItemDiscount: locale.Message("Discount"), holdfast.LineItemFee: locale.Message("Fees"), holdfast.LineItemTax: locale.Message("Tax"),
-	holdfast.LineItemTaxIncluded: locale.Message("Tax, included"),
-}
-
-// TicketsValid reports whether the order's tickets are valid: it is paid and the payment is not disputed. Free and
-// invoiced orders count as paid. The ticket of a refunded seat is never valid.
-func (s Summary) TicketsValid() bool {
-	return s.State == holdfast.OrderPaid && !s.Disputed && !s.EventCancelled()
-}
+// TicketsValid reports whether at least one ticket of the order is valid.
+func (s Summary) TicketsValid() bool { return slices.ContainsFunc(s.Tickets, Ticket.Valid) }
 
 // EventCancelled reports whether the event was called off. The order may still be waiting for its refund.
 func (s Summary) EventCancelled() bool {
@@ -149,7 +119,7 @@ func (reader *OrderReader) Offer(ctx context.Context, ref holdfast.EventRef, id 
 	if err != nil {
 		return s, ends, err
 	}
-	order := holdfast.Order{ID: id.Order(), Event: ref, Seats: hold.Seats, Prices: hold.Prices, Amount: quote.Total, LineItems: quote.LineItems}
+	order := holdfast.Order{ID: id.Order(), Event: ref, Tickets: quote.Tickets, OrderFee: quote.OrderFee, Amount: quote.Total}
 	return New(order, event.Spec, event.Layout), time.Now().Add(hold.Remaining), nil
 }
 
@@ -181,22 +151,13 @@ func New(o holdfast.Order, spec eventspec.Spec, layout *eventspec.Layout) Summar
 		return holdfast.Money{AmountMinor: minor, Currency: o.Amount.Currency}
 	}
 	s := Summary{Event: o.Event.ID, EventName: spec.Name, Title: cmp.Or(spec.Title, spec.Name), Spec: &spec,
+		Code: o.Code, OrderFee: o.OrderFee, Amounts: o.Amounts, Entries: o.Entries,
+		Bill:  NewBill(&spec, layout, o.Tickets, o.OrderFee, o.Amount),
 		Order: o.ID, TicketVersion: o.TicketVersion, State: o.State, Disputed: o.Disputed, SoldAt: o.SoldAt,
 		Total: o.Amount, Captured: money(o.Ledger.Captured), RefundPending: money(o.Ledger.Owed), Refunded: money(o.Ledger.Refunded), LogIndex: o.LogPosition.Index}
 	s.PaidExternally = o.Amount.AmountMinor > 0 && (o.SaleKind == holdfast.SoldByInvoice || !spec.PaymentRules.Enabled())
-	for i, unit := range o.Seats {
-		seat := Seat{Unit: unit, Extra: layout.IsExtra(unit), Live: !slices.Contains(o.Refunded, unit)}
-		if i < len(o.Prices) && !seat.Extra && layout.PriceType(o.Prices[i].Type) != "" {
-			seat.Suffix = " (" + layout.PriceType(o.Prices[i].Type) + ")"
-		}
-		if name, _ := layout.SeatName(unit); name.Number != "" {
-			seat.Section, seat.Row, seat.Number = name.Section, name.Row, name.Number
-		}
-		seat.Label = layout.Label(unit) + seat.Suffix
-		s.Seats = append(s.Seats, seat)
-	}
-	for _, item := range o.LineItems {
-		s.LineItems = append(s.LineItems, LineItem{Kind: item.Kind, Amount: money(item.AmountMinor)})
+	for _, t := range o.Tickets {
+		s.Tickets = append(s.Tickets, NewTicket(layout, o.Code, t))
 	}
 	return s
 }
@@ -207,12 +168,20 @@ type Notification struct {
 	Event  holdfast.EventRef // Event.ID and Event.Shard must be set
 	Order  holdfast.OrderID
 	Reason holdfast.NotificationReason
+	// Tickets are the tickets that were refunded or moved, and Amount is what the buyer got back. A refund may have no
+	// tickets. Both are zero if the notification is about the whole order.
+	Tickets []holdfast.TicketNumber
+	Amount  holdfast.Money
 }
 
 // NotificationFor returns the notification that an effect (a task in the shard's outbox) asks for. The effect must be
 // of kind EffectReceipt or EffectNotify.
 func NotificationFor(e holdfast.Effect) Notification {
-	return Notification{Effect: e.ID, Event: e.Event, Order: e.Hold.Order(), Reason: e.Reason}
+	n := Notification{Effect: e.ID, Event: e.Event, Order: e.Hold.Order(), Reason: e.Reason, Tickets: e.Tickets}
+	if e.Reason == holdfast.NotificationRefunded {
+		n.Amount = e.Amount
+	}
+	return n
 }
 
 // Hash returns an id for the notification: a hash truncated to size bytes, in hex. It is the same for every delivery

@@ -2,6 +2,7 @@ package ordersummary_test
 
 import (
 	"errors"
+	"fmt"
 	"testing"
 
 	"github.com/holdfast-db/holdfast/client"
@@ -11,15 +12,25 @@ import (
 	"github.com/holdfast-db/holdfast/internal/testcluster"
 )
 
-func TestTicketsValid(t *testing.T) {
-	for state := holdfast.OrderState(0); state <= holdfast.OrderCancelled; state++ {
-		s := ordersummary.Summary{State: state}
-		if got, want := s.TicketsValid(), state == holdfast.OrderPaid; got != want {
-			t.Errorf("%s: %v", state, got)
-		}
-		if s.Disputed = true; s.TicketsValid() {
-			t.Errorf("%s and disputed: valid", state)
-		}
+// A count and an amount belong together, and the rows add up, also if credit has lowered the amount to pay.
+func TestBillAddsUp(t *testing.T) {
+	spec := eventspec.Spec{Name: "concert", Currency: "eur", Tiers: []eventspec.Tier{{Name: "A"}, {Name: "B"}},
+		Sections:     []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Capacity: 9}},
+		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "sandbox", FeeName: "Service"}}
+	ticket := func(tier holdfast.TierIndex, price int64) holdfast.Ticket {
+		return holdfast.Ticket{Tier: tier, Amounts: holdfast.Amounts{PriceMinor: price, FeesMinor: 10, TaxMinor: 1}}
+	}
+	tickets := []holdfast.Ticket{ticket(0, 500), ticket(1, 500), ticket(0, 300), ticket(0, 500)}
+	cluster := testcluster.New(t, testcluster.Config{})
+	event, err := cluster.Client().Event(t.Context(), cluster.LoadEvent(spec))
+	if err != nil {
+		t.Fatal(err)
+	}
+	bill := ordersummary.NewBill(&spec, event.Layout, tickets, holdfast.Amounts{FeesMinor: 70, TaxMinor: 7},
+		holdfast.Money{AmountMinor: 1900})
+	const want = "[{A 2 1000} {B 1 500} {A 1 300} {Service 0 40} {Order fee 0 70} {Tax 0 11} {Credit 0 -21}]"
+	if got := fmt.Sprint(bill.LineItems); got != want {
+		t.Errorf("the rows are %s, want %s", got, want)
 	}
 }
 
@@ -52,19 +63,19 @@ func TestSummary(t *testing.T) {
 		t.Fatal(err)
 	}
 	if s.Title != "Spring Concert" || s.EventName != "concert" || s.State != holdfast.OrderPaid || !s.TicketsValid() || s.Order != order || s.LogIndex == 0 || s.SoldAt.IsZero() ||
-		s.Total.AmountMinor != 10_000 || len(s.LineItems) != 2 || s.LineItems[1].Kind != holdfast.LineItemFee || s.LineItems[1].Amount.AmountMinor != 100 {
+		s.Total.AmountMinor != 10_000 || fmt.Sprint(s.Bill.LineItems) != "[{Tickets 2 9900} {Order fee 0 100}]" {
 		t.Errorf("the summary is %+v", s)
 	}
-	if len(s.Seats) != 2 || s.Seats[1] != (ordersummary.Seat{Unit: 2, Label: "Stalls, row A, seat 3", Live: true, Section: "Stalls", Row: "A", Number: "3"}) {
-		t.Errorf("its seats are %+v", s.Seats)
+	if len(s.Tickets) != 2 || s.Tickets[1].Label != "Stalls, row A, seat 3" || s.Tickets[1].Name != s.Code.String()+"-2" {
+		t.Errorf("its seats are %+v", s.Tickets)
 	}
 	spec.Sections[0].Rows = append(spec.Sections[0].Rows, eventspec.Row{Label: "B", First: 1, Seats: 3})
 	if _, err := c.ApplyEvent(ctx, spec); err != nil {
 		t.Fatal(err)
 	}
 	s, err = book.Summary(ctx, event, buy(4))
-	if err != nil || s.Seats[0].Label != "Stalls, row B, seat 2" {
-		t.Errorf("a new seat has the label %+v, %v", s.Seats, err)
+	if err != nil || s.Tickets[0].Label != "Stalls, row B, seat 2" {
+		t.Errorf("a new seat has the label %+v, %v", s.Tickets, err)
 	}
 	if _, err := book.Summary(ctx, event, holdfast.OrderID{9}); !errors.Is(err, holdfast.NotFound) {
 		t.Errorf("an unknown order returned %v", err)

@@ -1,62 +1,51 @@
 package ordersummary
 
 import (
+	"strconv"
+
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/frontend/locale"
 )
 
-// TicketItem groups an order's tickets that have the same tier (price category) and price type (such as child).
-type TicketItem struct {
-	Text        string
-	Count       int
-	AmountMinor int64
+// Ticket is a ticket with the names that people know it by.
+type Ticket struct {
+	holdfast.Ticket
+	Name      string // see TicketName
+	Label     string // such as "Stalls, row C, seat 12", with the price type in parentheses if the event has any
+	PriceType string // empty for an extra, and if the event has no price types
+	seat      eventspec.SeatName
 }
 
-// TicketItems splits the total price of the seats into one item per tier and price type. If some seats were returned,
-// the prices may not add up to the total; it then returns a single combined item.
-func TicketItems(spec *eventspec.Spec, layout *eventspec.Layout, seats []holdfast.SeatIndex, prices []holdfast.SeatPrice, totalMinor int64) (items []TicketItem) {
-	type group struct {
-		tier holdfast.TierIndex
-		kind holdfast.PriceTypeIndex
+// NewTicket names a ticket of the order with the given code.
+func NewTicket(layout *eventspec.Layout, code holdfast.OrderCode, t holdfast.Ticket) Ticket {
+	out := Ticket{Ticket: t, Name: TicketName(code, t.Number)}
+	if !t.Extra {
+		out.PriceType = layout.PriceType(t.Type)
 	}
-	sum, found := int64(0), map[group]int{}
-	for i := range min(len(seats), len(prices)) {
-		g := group{layout.Tier(seats[i]), prices[i].Type}
-		at, known := found[g]
-		if !known {
-			at, found[g] = len(items), len(items)
-			items = append(items, TicketItem{Text: ticketText(spec, g.tier, layout.PriceType(g.kind))})
-		}
-		items[at].Count++
-		items[at].AmountMinor += prices[i].AmountMinor
-		sum += prices[i].AmountMinor
-	}
-	if sum != totalMinor || len(seats) != len(prices) {
-		return []TicketItem{{Text: LineItemTexts[holdfast.LineItemSeats], Count: len(seats), AmountMinor: totalMinor}}
-	}
-	return items
+	out.seat, _ = layout.SeatName(t.Seat)
+	out.Label = layout.Label(t.Seat) + out.suffix()
+	return out
 }
 
-// ticketText returns a label for tickets. It includes the tier and the price type where these are needed to distinguish
-// the tickets from the event's other tickets.
-func ticketText(spec *eventspec.Spec, tier holdfast.TierIndex, priceType string) string {
-	switch {
-	case spec.Tiers[tier].Extra:
-		return spec.Tiers[tier].Name
-	case len(spec.Tiers) == 1 && priceType == "":
-		return LineItemTexts[holdfast.LineItemSeats]
-	case len(spec.Tiers) == 1:
-		return priceType
-	case priceType == "":
-		return spec.Tiers[tier].Name
-	}
-	return spec.Tiers[tier].Name + ", " + priceType
+// TicketName returns the name of a ticket that a caller can read aloud: its order's code, a hyphen and its number, such
+// as K7M3QXA-2.
+func TicketName(code holdfast.OrderCode, number holdfast.TicketNumber) string {
+	return code.String() + "-" + strconv.Itoa(int(number))
 }
 
-// LineItemText names a kind of line item. Fees have the name that the organizer gave them.
-func LineItemText(spec *eventspec.Spec, kind holdfast.LineItemKind) string {
-	if kind == holdfast.LineItemFee && spec.PaymentRules.FeeName != "" {
-		return spec.PaymentRules.FeeName
+// LabelIn returns the ticket's label in the language l.
+func (t Ticket) LabelIn(l *locale.Locale) string {
+	if t.seat.Number == "" {
+		return t.Label
 	}
-	return LineItemTexts[kind]
+	return l.Text("{section}, row {row}, seat {seat}", "section", t.seat.Section, "row", t.seat.Row,
+		"seat", t.seat.Number) + t.suffix()
+}
+
+func (t Ticket) suffix() string {
+	if t.PriceType == "" {
+		return ""
+	}
+	return " (" + t.PriceType + ")"
 }

@@ -145,7 +145,7 @@ type Seat struct {
 	Tier                 string
 	Extra                bool           // true for an extra such as parking; Section then holds its name
 	PriceType            string         // empty means the event has no price types
-	Price                holdfast.Money // without fees and tax
+	Price                holdfast.Money // with discount, fees and tax
 	// Choices lists the price types, such as adult or child, that the buyer can pick for this seat at checkout.
 	Choices []PriceType
 }
@@ -158,6 +158,13 @@ type Hold struct {
 	Total holdfast.Money
 	// RemainingMs is the time until the hold expires, by the shard's clock.
 	RemainingMs int64
+}
+
+// Bill is the price of a hold or an order. The line items add up to Total.
+type Bill struct {
+	LineItems   []LineItem
+	Total       holdfast.Money
+	TaxIncluded holdfast.Money // the tax that prices and fees contain
 }
 
 // LineItem is one line of an order or a quote.

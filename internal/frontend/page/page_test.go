@@ -51,7 +51,7 @@ func TestUserInputIsEscaped(t *testing.T) {
 		"event": rendered(t, p.Event, EventView{Frame: frame, Event: head, ContactName: evil, ContactMail: evil, Performers: []string{evil}, Structured: map[string]any{"name": evil}, Tiers: tiers, HasQueue: true, Join: join, Draw: &draw, Sale: Sale{State: 2}}),
 		"room":  rendered(t, p.WaitingRoom, WaitingRoomView{Frame: frame, Event: head, Screen: ScreenWaiting, Paused: true, Message: evil, Entry: QueueEntry{DelayReason: evil}, Draw: &draw}),
 		"seats": rendered(t, p.Seats, SeatsView{Frame: frame, Event: head, Tiers: tiers, Sections: sections, Hold: &hold, AcceptsCode: true, Request: SeatRequest{Code: evil}}),
-		"checkout": rendered(t, p.Checkout, CheckoutView{Frame: frame, Event: head, Hold: hold, Mail: evil, Name: evil, Promo: evil, LineItems: []LineItem{{Text: evil}},
+		"checkout": rendered(t, p.Checkout, CheckoutView{Frame: frame, Event: head, Hold: hold, Mail: evil, Name: evil, Promo: evil, Bill: Bill{LineItems: []LineItem{{Text: evil}}},
 			Errors: map[string]string{"mail": evil, "name": evil, "promo": evil}, Pay: Pay{Provider: "sandbox", PublishableKey: evil, SandboxURL: evil, Methods: []SandboxMethod{{evil, evil}}}}),
 		"order":   rendered(t, p.Order, OrderView{Frame: frame, Event: head, Mail: evil, Tickets: []Ticket{{Seat: hold.Seats[0], Code: evil, QR: []byte(`<svg onload="alert(1)">`)}, {InvalidReason: evil}}}),
 		"returns": rendered(t, p.Waitlist, WaitlistView{Frame: frame, Event: head, Offer: &hold, Tiers: tiers, Sections: sections}),

@@ -288,11 +288,10 @@ const (
 // CheckoutView is the checkout: /e/EVENT/checkout.
 type CheckoutView struct {
 	Frame
-	Event     EventHead
-	State     CheckoutState
-	Hold      Hold
-	LineItems []LineItem
-	Total     holdfast.Money
+	Event EventHead
+	State CheckoutState
+	Hold  Hold
+	Bill
 	Extras    []Extra
 	Questions []QuestionGroup
 	// Mail, Name and Promo are the buyer's input. Errors maps field names to messages.
@@ -349,12 +348,15 @@ const (
 // OrderView is an order with its tickets: /o/ORDER.
 type OrderView struct {
 	Frame
-	Event     EventHead
-	Order     holdfast.OrderID
-	State     OrderState
-	LineItems []LineItem
-	Total     holdfast.Money
-	Refunded  holdfast.Money
+	Event EventHead
+	Order holdfast.OrderID
+	Code  holdfast.OrderCode
+	State OrderState
+	Bill  // as sold
+	// Changes lists refunds and the like. With Total they add up to NewTotal.
+	Changes  []Change
+	NewTotal holdfast.Money
+	Refunded holdfast.Money
 	// FailedRefund is the amount whose refund failed. The organizer must repay it some other way.
 	FailedRefund holdfast.Money
 	Mail         string // masked, such as a…@example.org; may be empty
@@ -370,9 +372,17 @@ type OrderView struct {
 	BoughtMs            int64 // time of the sale, Unix milliseconds
 }
 
+// Change is a change of an order's amount after the sale, such as a refund.
+type Change struct {
+	AtMs   int64 // Unix milliseconds
+	Text   string
+	Amount holdfast.Money // negative if money went back
+}
+
 // Ticket is one seat of an order.
 type Ticket struct {
 	Seat
+	Name    string     // the order's code and the ticket's number
 	Answers []Question // only Label and Value are set
 	Code    string     // the text of the QR code
 	// QR is an SVG document. The page shows it in an img element, in which scripts do not run.

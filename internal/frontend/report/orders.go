@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/sales"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/sheet"
 	"github.com/holdfast-db/holdfast/internal/pace"
@@ -69,39 +70,39 @@ func (o *Order) DisplayState() string {
 	return o.State.String()
 }
 
-// ticketState returns "valid" if the seat's ticket admits its holder to the event, and otherwise the reason why it does
-// not.
-func (o *Order) ticketState(seat holdfast.SeatIndex) string {
-	switch {
-	case slices.Contains(o.Refunded, seat):
-		return "refunded"
-	case o.Disputed:
-		return "disputed"
-	case o.State == holdfast.OrderPaid:
-		return "valid"
-	}
-	return o.State.String()
-}
-
 var (
-	buyerColumns  = []string{"order", "sold_at", "name", "mail"}
+	buyerColumns  = []string{"order", "code", "sold_at", "name", "mail"}
 	amountColumns = []string{"phase", "sold_by", "payment", "currency", "price", "discount", "fees", "tax",
-		"tax_included", "total", "revenue"}
+		"tax_included", "total", "revenue", "revenue_fees", "revenue_tax"}
 
 	soldBy = map[holdfast.SaleKind]string{
 		holdfast.SoldByPayment: "payment", holdfast.SoldWithoutCharge: "free", holdfast.SoldByInvoice: "invoice"}
 )
 
 // row builds the order's row in a report. The cells in middle are placed right after the buyer's name and email
-// address.
-func (o *Order) row(e *view.Event, a sales.Amounts, middle ...any) []any {
+// address. The amounts are those of the sale, and what the ledger says is left of them.
+func (o *Order) row(e *view.Event, sold, left holdfast.Amounts, middle ...any) []any {
 	ms, phase := o.SoldAt.UnixMilli(), ""
 	if len(e.Spec.Phases) > 0 {
 		phase = e.Spec.Phases[sales.PhaseOf(&e.Spec, ms)].Name
 	}
-	row := append(make([]any, 0, 32), o.ID.String(), timezone.In(ms, e.Spec.TimeZone.Name), o.Person.Name, o.Person.Mail)
+	row := append(make([]any, 0, 32), o.ID.String(), o.Code.String(), timezone.In(ms, e.Spec.TimeZone.Name),
+		o.Person.Name, o.Person.Mail)
 	row = append(append(row, middle...), phase, soldBy[o.SaleKind], o.Payment, string(e.Spec.Currency))
-	return appendMoney(row, e, a.Price, a.Discount, a.Fees, a.Tax, a.TaxIncluded, a.Total, a.Revenue)
+	return appendMoney(row, e, sold.PriceMinor, sold.DiscountMinor, sold.FeesMinor, sold.TaxMinor,
+		sold.TaxIncludedMinor, sold.Total(), left.Total(), left.FeesMinor, left.Tax())
+}
+
+// booked returns the sum of what the order's ledger has booked for one ticket, or for another kind of part.
+func (o *Order) booked(kind holdfast.LedgerPartKind, ticket holdfast.TicketNumber) (sum holdfast.Amounts) {
+	for _, entry := range o.Entries {
+		for _, part := range entry.Parts {
+			if part.Kind == kind && part.Ticket == ticket {
+				sum = sum.Plus(part.Amounts)
+			}
+		}
+	}
+	return sum
 }
 
 func appendMoney(row []any, e *view.Event, amounts ...int64) []any {
@@ -119,8 +120,10 @@ func rowsOf(e *view.Event, orders iter.Seq2[Order, error], rows func(*Order) [][
 	units := e.Spec.Units()
 	return func(yield func([]any, error) bool) {
 		for o, err := range orders {
-			if len(o.Seats) > 0 && int(slices.Max(o.Seats)) >= units {
-				err = errEventGrew
+			for _, t := range o.Tickets {
+				if int(t.Seat) >= units || int(t.Tier) >= len(e.Spec.Tiers) {
+					err = errEventGrew
+				}
 			}
 			if err != nil {
 				yield(nil, err)
@@ -135,20 +138,33 @@ func rowsOf(e *view.Event, orders iter.Seq2[Order, error], rows func(*Order) [][
 	}
 }
 
-// TicketTable has one row for each ticket and each add-on, such as parking. docs/organizer.md explains the columns.
+// TicketTable has one row for each ticket and each add-on, such as parking. Money that belongs to no ticket has rows of
+// its own, so that each column of amounts has the same sum as in OrderTable. docs/organizer.md explains the columns.
 func TicketTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
-	ticketColumns := []string{"kind", "state", "section", "row", "seat", "tier", "price_type"}
+	ticketColumns := []string{"ticket", "kind", "state", "section", "row", "seat", "tier", "price_type"}
 	rows := rowsOf(e, orders, func(o *Order) (rows [][]any) {
-		for i, amounts := range sales.Split(&o.Order, nil) {
-			unit := o.Seats[i]
-			name, _ := e.Layout.SeatName(unit)
-			kind, priceType := "ticket", e.Layout.PriceType(o.Prices[i].Type)
-			if e.Layout.IsExtra(unit) {
+		for _, t := range o.Tickets {
+			name, _ := e.Layout.SeatName(t.Seat)
+			kind, priceType, seats := "ticket", e.Layout.PriceType(t.Type), []holdfast.SeatIndex{t.Seat}
+			if t.Extra {
 				kind, priceType = "extra", ""
 			}
-			cells := o.row(e, amounts, kind, o.ticketState(unit), name.Section, name.Row, name.Number,
-				e.Spec.Tiers[e.Layout.Tier(unit)].Name, priceType)
-			rows = append(rows, o.appendAnswers(cells, e, o.Seats[i:i+1]))
+			if t.SeatReturned {
+				seats = nil
+			}
+			cells := o.row(e, t.Amounts, o.booked(holdfast.PartTicket, t.Number), ordersummary.TicketName(o.Code, t.Number),
+				kind, t.Status.String(), name.Section, name.Row, name.Number, e.Spec.Tiers[t.Tier].Name, priceType)
+			rows = append(rows, o.appendAnswers(cells, e, seats))
+		}
+		for _, kind := range []holdfast.LedgerPartKind{holdfast.PartOrderFee, holdfast.PartKeptFees, holdfast.PartCredit} {
+			var sold holdfast.Amounts
+			if kind == holdfast.PartOrderFee {
+				sold = o.OrderFee
+			}
+			if left := o.booked(kind, 0); cmp.Or(sold, left) != (holdfast.Amounts{}) {
+				cells := o.row(e, sold, left, "", kind.String(), "", "", "", "", "", "")
+				rows = append(rows, o.appendAnswers(cells, e, nil))
+			}
 		}
 		return rows
 	})
@@ -186,11 +202,19 @@ func OrderTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 		answerColumns(e))
 	return sheet.Table{Name: "Orders", Columns: columns, Rows: rowsOf(e, orders, func(o *Order) [][]any {
 		var tiers []string
-		seats := o.keptSeats()
-		for _, seat := range seats {
-			if tier := e.Spec.Tiers[e.Layout.Tier(seat)].Name; !slices.Contains(tiers, tier) {
+		var seats []holdfast.SeatIndex
+		for _, t := range o.Tickets {
+			if t.Refunded {
+				continue
+			}
+			seats = append(seats, t.Seat)
+			if tier := e.Spec.Tiers[t.Tier].Name; !slices.Contains(tiers, tier) {
 				tiers = append(tiers, tier)
 			}
+		}
+		var left holdfast.Amounts
+		for _, entry := range o.Entries {
+			left = left.Plus(entry.Amounts())
 		}
 		var byHand, failed int64
 		for _, r := range o.ManualRefunds {
@@ -199,18 +223,12 @@ func OrderTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 		for _, r := range o.FailedRefunds {
 			failed += r.AmountMinor
 		}
-		row := o.row(e, sales.AmountsOf(&o.Order), o.DisplayState(), len(e.Layout.Tickets(seats)), e.Layout.Labels(seats),
+		row := o.row(e, o.Amounts, left, o.DisplayState(), len(e.Layout.Tickets(seats)), e.Layout.Labels(seats),
 			strings.Join(tiers, "; "))
 		row = appendMoney(row, e, o.Ledger.Captured, o.Ledger.Refunded-byHand, byHand, o.Ledger.Owed-failed, failed,
 			o.Ledger.ChargedBack)
 		return [][]any{o.appendAnswers(row, e, seats)}
 	})}
-}
-
-// keptSeats returns the seats that are not refunded.
-func (o *Order) keptSeats() []holdfast.SeatIndex {
-	refunded := func(s holdfast.SeatIndex) bool { return slices.Contains(o.Refunded, s) }
-	return slices.DeleteFunc(slices.Clone(o.Seats), refunded)
 }
 
 // guestsMax limits a guest list, because it is sorted in memory.
@@ -223,14 +241,20 @@ var errGuests = &holdfast.Error{Kind: holdfast.Invalid, Op: "report",
 // amounts. Orders without a name come last, except that invoiced orders are listed under their reference.
 func GuestTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 	unsorted := rowsOf(e, orders, func(o *Order) [][]any {
-		seats, name := o.keptSeats(), o.Person.Name
-		if len(seats) == 0 || o.ticketState(seats[0]) != "valid" {
+		var seats []holdfast.SeatIndex
+		for _, t := range o.Tickets {
+			if t.Valid() {
+				seats = append(seats, t.Seat)
+			}
+		}
+		name := o.Person.Name
+		if len(seats) == 0 {
 			return nil
 		}
 		if o.SaleKind == holdfast.SoldByInvoice {
 			name = cmp.Or(name, o.Payment)
 		}
-		return [][]any{{name, len(e.Layout.Tickets(seats)), e.Layout.Labels(seats), o.ID.String()}}
+		return [][]any{{name, len(e.Layout.Tickets(seats)), e.Layout.Labels(seats), o.ID.String(), o.Code.String()}}
 	})
 	sorted := func(yield func([]any, error) bool) {
 		var rows [][]any
@@ -254,7 +278,7 @@ func GuestTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 		})
 		rowSeq(rows)(yield)
 	}
-	return sheet.Table{Name: "Guests", Columns: []string{"name", "tickets", "seats", "order"}, Rows: sorted}
+	return sheet.Table{Name: "Guests", Columns: []string{"name", "tickets", "seats", "order", "code"}, Rows: sorted}
 }
 
 func rowSeq(rows [][]any) iter.Seq2[[]any, error] {

@@ -41,6 +41,8 @@ type Breakdown struct {
 type Row struct {
 	sales.Group
 	Free int
+	// MoneyOnly marks revenue without seats of its own, such as kept fees. With these rows, the revenue adds up.
+	MoneyOnly bool
 }
 
 // Count is a labelled number.
@@ -107,19 +109,25 @@ func RefreshInterval(orders int) time.Duration {
 func (o *Overview) addBreakdowns(s *view.Sales) {
 	var tiers, extras, types, phases []Row
 	for i, g := range s.Tiers {
-		switch row := (Row{g, s.Event.Tiers[i].Free}); {
-		case s.Event.Tiers[i] == holdfast.Counts{}: // skip tiers without seats
+		switch row := (Row{Group: g, Free: s.Event.Tiers[i].Free}); {
+		case s.Event.Tiers[i] == holdfast.Counts{} && g.RevenueMinor == 0 && g.NetSold() == 0: // skip tiers without seats
 		case s.Event.Spec.Tiers[i].Extra:
 			extras = append(extras, row)
 		default:
 			tiers = append(tiers, row)
 		}
 	}
-	for i := range s.Event.Spec.Prices.Types {
-		types = append(types, Row{s.PriceTypes[i], o.Free})
+	for i, g := range s.PriceTypes {
+		types = append(types, Row{Group: g, Free: o.Free, MoneyOnly: i == len(s.Event.Spec.Prices.Types)})
+	}
+	for _, g := range otherGroups(s) {
+		tiers = append(tiers, Row{Group: g, MoneyOnly: true})
+		if len(types) > 0 {
+			types = append(types, Row{Group: g, MoneyOnly: true})
+		}
 	}
 	for i, g := range s.Phases {
-		phases = append(phases, Row{g, freeInPhase(s, i)})
+		phases = append(phases, Row{Group: g, Free: freeInPhase(s, i)})
 	}
 	all := []Breakdown{{"tier", false, tiers}, {"extra", false, extras},
 		{"price type", true, types}, {"phase", true, phases}}

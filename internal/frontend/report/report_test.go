@@ -132,11 +132,13 @@ Zander|extra|valid|Parking|||Parking||early|pi_1|5.00|0.50|1.10|6.60|6.60|
 Zander|extra|valid|Parking|||Parking||early|pi_1|5.00|0.50|1.10|6.60|6.60|
 Ärzte|ticket|valid|Stalls|A|3|seat|adult|general|pi_2|50.00|5.00|11.00|66.00|66.00|
 Ärzte|ticket|refunded|Stalls|A|4|seat|adult|general|pi_2|50.00|5.00|11.00|66.00|0.00|
+Ärzte|ticket|refunded|Stalls|A|5|seat|adult|general|pi_2|50.00|5.00|11.00|66.00|0.00|
+Ärzte|kept_fees|||||||general|pi_2|0.00|0.00|0.00|0.00|12.00|
 |ticket|valid|Pit|||standing|adult|general|pi_3|20.00|2.00|4.40|26.40|26.40|
 |ticket|valid|Pit|||standing|adult|general|press|20.00|2.00|4.40|26.40|26.40|`)
 	s.shows("orders", `mail|sold_at|tickets|tiers|sold_by|fees|tax|total|revenue|captured|refund_pending|answer_diet
 b1@example.org|2026-01-01 01:00:00|2|seat; Parking|payment|8.50|18.70|112.20|112.20|112.20|0.00|no nuts
-b2@example.org|2026-01-02 00:30:00|1|seat|payment|15.00|33.00|198.00|66.00|198.00|120.00|
+b2@example.org|2026-01-02 00:30:00|1|seat|payment|15.00|33.00|198.00|78.00|198.00|120.00|
 |2026-01-02 00:30:00|1|standing|payment|2.00|4.40|26.40|26.40|26.40|0.00|
 |2026-01-02 00:30:00|1|standing|invoice|2.00|4.40|26.40|26.40|0.00|0.00|`)
 	s.shows("guests", `name|tickets|seats
@@ -148,10 +150,11 @@ Zander|2|Stalls, row A, seat 1, 2; 2 × Parking
 tier|seat|3|12.50|27.50|165.00
 tier|standing|2|4.00|8.80|52.80
 extra|Parking|2|1.00|2.20|13.20
+other|kept fees|0|10.00|2.00|12.00
 price type|adult|4|14.00|30.80|184.80
 price type|child|1|2.50|5.50|33.00
 price type|extras|0|1.00|2.20|13.20
-other|kept_fees|0|10.00|2.00|12.00
+price type|kept fees|0|10.00|2.00|12.00
 phase|early|2|8.50|18.70|112.20
 phase|general|3|19.00|21.80|130.80
 day|2026-01-01|2|8.50|18.70|112.20

@@ -2,6 +2,8 @@ package report
 
 import (
 	"context"
+	"slices"
+	"strings"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -59,8 +61,10 @@ func salesTable(s *view.Sales) sheet.Table {
 		}
 	}
 	add("tier", s.Tiers...)
-	add("price type", s.PriceTypes...)
-	add("other", s.Other...)
+	add("other", otherGroups(s)...)
+	if len(s.PriceTypes) > 0 {
+		add("price type", slices.Concat(s.PriceTypes, otherGroups(s))...)
+	}
 	add("phase", s.Phases...)
 	add("day", s.Days...)
 	add("total", s.Total)
@@ -70,6 +74,15 @@ func salesTable(s *view.Sales) sheet.Table {
 	payout := []any{"payout", "before the provider's fees", nil, currency, nil, nil}
 	return sheet.Table{Name: "Sales", Columns: []string{"by", "name", "count", "currency", "fees", "tax", "revenue"},
 		Rows: rowSeq(append(rows, appendMoney(payout, &s.Event, s.Balance.ProviderMinor)))}
+}
+
+// otherGroups returns the revenue that belongs to no ticket, with names for people.
+func otherGroups(s *view.Sales) []sales.Group {
+	groups := slices.Clone(s.Other)
+	for i := range groups {
+		groups[i].Name = strings.ReplaceAll(groups[i].Name, "_", " ")
+	}
+	return groups
 }
 
 // An Adjustment is an amount that explains part of the difference between the revenue and the balance at the payment

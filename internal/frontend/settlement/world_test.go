@@ -397,7 +397,11 @@ func (w *world) moneyEqualsSeats() {
 			}
 		}
 		if o.State != holdfast.OrderCancelled && o.State != holdfast.OrderRefunded {
-			sold += len(o.Seats) - len(o.Refunded)
+			for _, t := range o.Tickets {
+				if !t.Refunded {
+					sold++
+				}
+			}
 		}
 		if o.State == holdfast.OrderCapturing || o.State == holdfast.OrderUnpaid {
 			w.t.Errorf("order %s is %s after all work is finished", o.ID, o.State)

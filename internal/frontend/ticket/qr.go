@@ -13,7 +13,7 @@ import (
 // quietZone is the empty border around a QR code, in modules (the code's small squares). ISO/IEC 18004 requires 4.
 const quietZone = 4
 
-// svgCodeMax limits the length of the encoded text. Ticket codes have 155 characters.
+// svgCodeMax limits the length of the encoded text. Ticket codes have 160 characters.
 const svgCodeMax = 512
 
 // WriteSVG writes code as a QR code in SVG. It is always black on white, as scanners require, and stays readable if up

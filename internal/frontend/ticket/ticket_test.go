@@ -14,7 +14,6 @@ import (
 	"rsc.io/qr"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/frontend/ticket"
 	"github.com/holdfast-db/holdfast/internal/ticketcode"
 )
@@ -28,26 +27,17 @@ func signer(t testing.TB, b byte) *ticketcode.Signer {
 	return s
 }
 
-func TestCodesNeedPaidOrder(t *testing.T) {
-	s := signer(t, 1)
-	order := ordersummary.Summary{Event: 7, Order: holdfast.OrderID{9}, State: holdfast.OrderPaid,
-		Seats: []ordersummary.Seat{{Unit: 3, Label: "Stalls, row A, seat 4", Live: true}, {Unit: 4, Label: "refunded"}}}
-	codes, err := ticket.Codes(s, order)
-	if err != nil || len(codes) != 1 || codes[0].Seat != 3 || codes[0].Label != "Stalls, row A, seat 4" {
-		t.Errorf("a paid order has %+v, %v", codes, err)
-	}
-	if got, ok := ticketcode.Parse(codes[0].Code); !ok || !got.SignedBy(s.Public()) || got.Ticket != codes[0].Ticket {
-		t.Errorf("the code is that of %v", got.Ticket)
-	}
-	for _, state := range []holdfast.OrderState{0, holdfast.OrderCapturing, holdfast.OrderUnpaid, holdfast.OrderRefunded, holdfast.OrderCancelled} {
-		order.State = state
-		if codes, err := ticket.Codes(s, order); !errors.Is(err, ticket.ErrOrderNotValid) || len(codes) != 0 {
-			t.Errorf("%s gave %v, %v", state, codes, err)
+func TestOnlyValidTicketsHaveACode(t *testing.T) {
+	s, order := signer(t, 1), holdfast.OrderID{9}
+	want := ticketcode.Ticket{Event: 7, ID: holdfast.TicketID{Order: order, Number: 2}, Seat: 3, Version: 4, Extra: true}
+	for status := range holdfast.TicketEventCancelled + 1 {
+		code := ticket.Code(s, 7, order, holdfast.Ticket{Number: 2, Seat: 3, Version: 4, Extra: true, Status: status})
+		if (code != "") != (status == holdfast.TicketValid) {
+			t.Errorf("a ticket that is %s has the code %q", status, code)
 		}
-	}
-	order.State, order.Disputed = holdfast.OrderPaid, true
-	if codes, err := ticket.Codes(s, order); !errors.Is(err, ticket.ErrOrderNotValid) || len(codes) != 0 {
-		t.Errorf("a disputed order gave %v, %v", codes, err)
+		if got, ok := ticketcode.Parse(code); code != "" && (!ok || !got.SignedBy(s.Public()) || got.Ticket != want) {
+			t.Errorf("the code is that of %v", got.Ticket)
+		}
 	}
 }
 

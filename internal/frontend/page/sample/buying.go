@@ -11,10 +11,14 @@ func Seats() page.SeatsView {
 		SessionRemainingMs: 840_000, Request: page.SeatRequest{Count: 2, Tier: holdfast.AnyTier, Section: holdfast.AnySection}}
 }
 
+func bill() page.Bill {
+	return page.Bill{Total: euros(18_200), TaxIncluded: euros(1191), LineItems: []page.LineItem{
+		{Text: "Stalls", Count: 2, Amount: euros(17_800)}, {Text: "Service fee", Amount: euros(400)}}}
+}
+
 // Checkout returns a sample checkout page with a fee and a tax.
 func Checkout() page.CheckoutView {
-	return page.CheckoutView{Frame: frame(), Event: Head(), Hold: hold(), Total: euros(18_200),
-		LineItems: []page.LineItem{{Text: "Stalls", Count: 2, Amount: euros(17_800)}, {Text: "Service fee", Amount: euros(400)}, {Text: "VAT 7 %", Amount: euros(1191)}},
+	return page.CheckoutView{Frame: frame(), Event: Head(), Hold: hold(), Bill: bill(),
 		Pay: page.Pay{Provider: "sandbox", PublishableKey: "pk_test_sample", TestMode: true, SandboxURL: "http://127.0.0.1:12111",
 			FormMethods: []string{"card", "link"},
 			Methods:     []page.SandboxMethod{{ID: "pm_card_visa", Text: "A card that pays"}, {ID: "pm_card_declined", Text: "A card that is declined"}}}}
@@ -40,7 +44,7 @@ func buying() []State {
 				v.Hold.Seats[i].PriceType, v.Hold.Seats[i].Choices = PriceTypes()[i].Name, PriceTypes()
 			}
 			v.LineItems = append([]page.LineItem{{Text: "Stalls, Adult", Count: 1, Amount: euros(8900)}, {Text: "Stalls, Child", Count: 1, Amount: euros(4500)}}, v.LineItems[1:]...)
-			v.Total = euros(13_800)
+			v.Total, v.TaxIncluded = euros(13_800), euros(903)
 		}),
 		checkout("questions", func(v *page.CheckoutView) {
 			v.Extras = []page.Extra{{Field: "extra-7", Name: "Parking", Price: euros(800), Max: 2}, {Name: "Programme"}}
@@ -56,10 +60,11 @@ func buying() []State {
 		}),
 		checkout("promo", func(v *page.CheckoutView) {
 			v.Mail, v.Name, v.Promo, v.PromoOK, v.Total = "ada@example.org", "Ada", "SPRING", true, euros(16_420)
+			v.TaxIncluded = euros(1074)
 			v.LineItems = append(v.LineItems[:1:1], page.LineItem{Text: "Promotion SPRING", Amount: euros(-1780)}, v.LineItems[1])
 		}),
 		checkout("stripe", func(v *page.CheckoutView) { v.Pay = page.Pay{Provider: "stripe", PublishableKey: "pk_live_sample"} }),
-		checkout("free", func(v *page.CheckoutView) { v.Pay, v.Total, v.LineItems = page.Pay{}, euros(0), nil }),
+		checkout("free", func(v *page.CheckoutView) { v.Pay, v.Bill = page.Pay{}, page.Bill{Total: euros(0)} }),
 		checkout("paying-sandbox", func(v *page.CheckoutView) {
 			v.State, v.Pay.ClientSecret, v.Pay.ReturnURL = page.CheckoutPaying, "pi_1_secret_2", "/e/moonlight/checkout"
 		}),

@@ -31,9 +31,10 @@ func inCornerMarker(x, y, size int) bool {
 // Order returns a sample page of a paid order with its tickets.
 func Order() page.OrderView {
 	v := page.OrderView{Frame: frame(), Event: Head(), Order: holdfast.OrderID{0x12, 0x34, 15: 0xff}, Mail: "a…@example.org", MailAgain: "/o/evt_7-12/mail?t=x", BoughtMs: instant,
-		LineItems: []page.LineItem{{Text: "Stalls", Count: 2, Amount: euros(17_800)}, {Text: "Service fee", Amount: euros(400)}}, Total: euros(18_200), Refunded: euros(0), FailedRefund: euros(0)}
+		Code: 1_234_567_890, Bill: bill(), Refunded: euros(0), FailedRefund: euros(0)}
 	for i, s := range seats() {
-		v.Tickets = append(v.Tickets, page.Ticket{Seat: s, Code: fmt.Sprintf("MS27-%d4F2-9KQ", i+7), QR: QR()})
+		s.Price = euros(9100) // with its fee
+		v.Tickets = append(v.Tickets, page.Ticket{Seat: s, Name: fmt.Sprint(v.Code, "-", i+1), Code: fmt.Sprintf("MS27-%d4F2-9KQ", i+7), QR: QR()})
 	}
 	return v
 }
@@ -65,7 +66,10 @@ func orders() []State {
 			v.State, v.FailedRefund = page.OrderRefunded, euros(18_200)
 			invalidate(v, "Refunded")
 		}),
-		order("partly-refunded", func(v *page.OrderView) { v.Refunded = euros(8900); v.Tickets[1].InvalidReason = "Refunded" }),
+		order("partly-refunded", func(v *page.OrderView) {
+			v.Refunded, v.NewTotal, v.Tickets[1].InvalidReason = euros(9100), euros(9100), "Refunded"
+			v.Changes = []page.Change{{AtMs: instant, Text: "Refund: Stalls centre, row F, seat 13", Amount: euros(-9100)}}
+		}),
 		order("cancelled", func(v *page.OrderView) { v.State = page.OrderCancelled; invalidate(v, "Cancelled") }),
 		order("disputed", func(v *page.OrderView) { v.State = page.OrderDisputed; invalidate(v, "Payment disputed") }),
 	}
