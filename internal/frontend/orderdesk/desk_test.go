@@ -81,7 +81,7 @@ func TestFind(t *testing.T) {
 		code, strings.ToLower(code), "spring", "fanclub7", "pi_0_1", " pi_0_2 ", "eff_1",
 		o.Code, strings.ToLower(o.Code.String()), o.Code.String()+"-1", o.TicketID(o.Tickets[0]),
 		o.ID, o.ID.Hold(), holdfast.CommandID(o.ID), o.Buyer, o.MailHash, o.Promo, eventspec.AccessCodeOf("FANCLUB7"),
-		"https://shop.example/o/"+o.ID.String()+".1?t=x", o.ID.String()[20:])
+		"https://shop.example/o/"+o.ID.String()+"?t=x", o.ID.String()[20:])
 	finds(t, d, orders[1:], "zoe o'neill", "Zoe@Example.org", "oe@example.or")
 	finds(t, d, orders, "", "Stalls/A")
 	finds(t, d, nil, "zoe grossmann", "Stalls/A/3", "pi_0", ",", "eff_99", holdfast.OrderID{1}, holdfast.PromoCode{})
