@@ -148,13 +148,30 @@ func (d Desk) storeBuyer(ctx context.Context, id holdfast.OrderID, buyer person.
 
 // Seats converts seat names to the indexes of unrefunded seats in order o. A seat is named in any form that holdfast
 // prints. Standing places and add-ons such as parking have no numbers. For those, the name of the section or add-on
-// selects any such unit in the order.
+// selects any such unit in the order, but is refused if that would choose between price types.
 func (d Desk) Seats(o *holdfast.Order, names []string) ([]holdfast.SeatIndex, error) {
-	return d.findSeats(names, func(unit holdfast.SeatIndex, priceType string) bool {
-		return slices.ContainsFunc(o.Tickets, func(t holdfast.Ticket) bool {
-			return t.Seat == unit && !t.Refunded && (priceType == "" || priceType == d.Event.Layout.PriceType(t.Type))
-		})
+	layout := d.Event.Layout
+	var untyped []holdfast.Ticket // chosen by a name without a price type
+	seats, err := d.findSeats(names, func(unit holdfast.SeatIndex, priceType string) bool {
+		i := slices.IndexFunc(o.Tickets, func(t holdfast.Ticket) bool { return t.Seat == unit && !t.Refunded })
+		if i >= 0 && priceType == "" {
+			untyped = append(untyped, o.Tickets[i])
+		}
+		return i >= 0 && (priceType == "" || priceType == layout.PriceType(o.Tickets[i].Type))
 	})
+	if err != nil {
+		return nil, err
+	}
+	for _, chosen := range untyped {
+		place := layout.Label(chosen.Seat)
+		for _, t := range o.Tickets {
+			if !t.Refunded && t.Type != chosen.Type && !slices.Contains(seats, t.Seat) && layout.Label(t.Seat) == place {
+				return nil, invalid("seat", "%q fits both %q and %q; give one of these names", place,
+					place+" ("+layout.PriceType(chosen.Type)+")", place+" ("+layout.PriceType(t.Type)+")")
+			}
+		}
+	}
+	return seats, nil
 }
 
 // TicketSeats returns the seats of the named tickets of order o. A name is a ticket's number in the order, its name
