@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
@@ -53,12 +54,25 @@ func withPersons(c *Config) {
 // The "find my orders" form mails a link to each order, and its response does not reveal whether any exist. The cluster
 // must not store the buyer's address or name in plain text.
 func TestFindOrdersByMailAddress(t *testing.T) {
+	t.Run("paid", func(t *testing.T) { findOrdersByMailAddress(t, pricedSpec()) })
+	t.Run("without a checkout block", func(t *testing.T) {
+		free := pricedSpec()
+		free.PaymentRules = eventspec.PaymentRules{}
+		for i := range free.Tiers {
+			free.Tiers[i].PriceMinor = 0
+		}
+		findOrdersByMailAddress(t, free)
+	})
+}
+
+func findOrdersByMailAddress(t *testing.T, spec eventspec.Spec) {
 	box := &mailbox{}
-	s, money := newPaidShop(t, pricedSpec(), withMail(box), withPersons)
+	s, money := newPaidShop(t, spec, withMail(box), withPersons)
 	g, b := s.g, newBrowser(t)
 	h := b.hold(s, bestSeats(1))
-	c := b.checkout(s, h, checkoutRequest{Mail: "Ann@Example.org", Name: "Ann Vogel"})
-	money.pay(c.ClientSecret, "pm_card_visa")
+	if c := b.checkout(s, h, checkoutRequest{Mail: "Ann@Example.org", Name: "Ann Vogel"}); c.Order == "" {
+		money.pay(c.ClientSecret, "pm_card_visa")
+	}
 	k := b.confirm(s, h).wantPayment("sold")
 	ask := func(address string) string {
 		return string(newBrowser(t).form(s, "/find", "/find", url.Values{"mail": {address}}).want(200).body)
