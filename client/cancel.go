@@ -7,62 +7,45 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/conn"
 	"github.com/holdfast-db/holdfast/internal/query"
 )
 
 // CancelEvent permanently cancels a published event. Its sale closes and all holds end immediately. In the background,
-// the shard then refunds every order including fees, and emails its buyer; use Progress to follow this. It is safe to
-// retry.
-func (c *Client) CancelEvent(ctx context.Context, event holdfast.EventRef) error {
-	const op = "cancel event"
-	current, err := c.Event(ctx, event)
-	if err != nil {
-		return conn.WithOp(op, err)
-	}
-	if current.Spec.Status == eventspec.StatusDraft {
-		return conn.WithOp(op, conn.Invalid("event", "it is a draft that buyers have not seen: delete it instead"))
-	}
-	next := current.Spec
-	next.Status = eventspec.StatusCancelled
-	_, err = c.correctEvent(ctx, op, &current, next)
-	return err
+// the shard then refunds every order including fees, and emails its buyer; use Progress to follow this. An event with
+// orders needs Confirm. It is safe to retry.
+func (c *Client) CancelEvent(ctx context.Context, event holdfast.EventRef, opts ...ChangeOption) error {
+	return c.change(ctx, "cancel event", event, &command.CancelEvent{Confirm: changeOptionsOf(opts).confirm})
+}
+
+// ChangeVenue moves an event to another venue in the same time zone. Tickets stay valid, and every buyer is emailed;
+// use Progress to follow this. An event with orders needs Confirm. It is safe to retry.
+func (c *Client) ChangeVenue(ctx context.Context, event holdfast.EventRef, to eventspec.Venue, opts ...ChangeOption) error {
+	return c.change(ctx, "change venue", event, &command.ChangeVenue{Venue: to, Confirm: changeOptionsOf(opts).confirm})
 }
 
 // NewDate is when a postponed event takes place. Give the times in the venue's time zone: they then stay the same on the
 // clock if that zone's rules change.
 type NewDate struct {
-	Doors, Starts, Ends time.Time // only Starts is required
+	Doors, Starts, Ends time.Time // Doors and Ends are required if the event has them
 	// RefundUntil is the deadline for buyers to return their orders themselves. If zero, only the organizer can refund.
 	RefundUntil time.Time
 }
 
-// PostponeEvent gives an event a new date. Tickets stay valid, and every buyer is emailed; use Progress to follow this.
-// Calling it again with the same times changes nothing and sends no email.
-func (c *Client) PostponeEvent(ctx context.Context, event holdfast.EventRef, to NewDate) error {
+// PostponeEvent gives an event a new date, and reopens its sale if that closed only because the event was over. Tickets
+// stay valid, and every buyer is emailed; use Progress to follow this. An event with orders needs Confirm. Calling it
+// again with the same times changes nothing and sends no email.
+func (c *Client) PostponeEvent(ctx context.Context, event holdfast.EventRef, to NewDate, opts ...ChangeOption) error {
 	const op = "postpone event"
 	current, err := c.Event(ctx, event)
 	if err != nil {
 		return conn.WithOp(op, err)
 	}
-	next := current.Spec
-	d, zone := &next.Details, next.TimeZone.Name
-	if to.Starts.UnixMilli() != d.Starts.UnixMs {
-		next.Postponed.FromMs = d.Starts.UnixMs
-	}
-	switch {
-	case next.Status == eventspec.StatusCancelled:
-		return conn.WithOp(op, conn.Invalid("event", "it is cancelled"))
-	case to.Starts.IsZero() || next.Postponed.FromMs == 0:
-		return conn.WithOp(op, conn.Invalid("starts", "the event needs a date, and the new date must be another one"))
-	}
-	d.Doors, d.Starts, d.Ends = localTime(to.Doors, zone), localTime(to.Starts, zone), localTime(to.Ends, zone)
-	next.Postponed.RefundUntilMs = holdfast.WallMs(to.RefundUntil)
-	if err := next.Validate(); err != nil {
-		return conn.WithOp(op, err)
-	}
-	_, err = c.correctEvent(ctx, op, &current, next)
-	return err
+	o, zone := changeOptionsOf(opts), current.Spec.TimeZone.Name
+	return c.change(ctx, op, current.EventRef, &command.PostponeEvent{ExpectedVersion: o.version, Confirm: o.confirm,
+		Doors: localTime(to.Doors, zone), Starts: localTime(to.Starts, zone), Ends: localTime(to.Ends, zone),
+		RefundUntilMs: holdfast.WallMs(to.RefundUntil)})
 }
 
 // localTime converts t. It keeps the time on the clock too if t is in the given zone, unless that time occurs twice.

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/testcluster"
 	"github.com/holdfast-db/holdfast/internal/timezone"
 )
@@ -138,7 +139,7 @@ func TestRoutesStatusAndDigest(t *testing.T) {
 func TestPlanEventChangesNothing(t *testing.T) {
 	cluster := testcluster.New(t, testcluster.Config{})
 	c := cluster.Client()
-	plan := func(spec eventspec.Spec) client.Plan {
+	plan := func(spec eventspec.Spec) view.Plan {
 		t.Helper()
 		p, err := c.PlanEvent(t.Context(), spec)
 		must(t, err)

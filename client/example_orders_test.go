@@ -34,8 +34,8 @@ func ExampleClient_CancelEvent() {
 	autumn := time.Date(2040, 9, 18, 19, 0, 0, 0, time.UTC)
 	err = errors.Join(
 		c.ReseatOrder(ctx, client.ReseatRequest{Event: event, Order: order.ID, From: order.Seats, To: []holdfast.SeatIndex{3}}),
-		c.PostponeEvent(ctx, event, client.NewDate{Starts: autumn}),
-		c.CancelEvent(ctx, event))
+		c.PostponeEvent(ctx, event, client.NewDate{Starts: autumn}, client.Confirm()),
+		c.CancelEvent(ctx, event, client.Confirm()))
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -101,7 +101,7 @@ func ExampleClient_PlanEvent() {
 
 	gala.TimeZone.Name, gala.Details.Venue.Name = "Europe/Berlin", "City Hall"
 	// Package eventfile computes UnixMs from the local time.
-	gala.Details.Starts = eventspec.LocalTime{UnixMs: 1_804_876_200_000, Local: "2027-03-12 19:30"}
+	gala.Details.Starts = eventspec.LocalTime{UnixMs: 2_215_189_800_000, Local: "2040-03-12 19:30"}
 	plan, err := c.PlanEvent(ctx, gala)
 	if err != nil {
 		log.Fatal(err)
@@ -120,10 +120,10 @@ func ExampleClient_PlanEvent() {
 	fmt.Println("published:", events[0].Published)
 	fmt.Println(c.DeleteEvent(ctx, client.Named("gala")))
 	// Output:
-	// publish event: invalid: venue.name: buyers need to know venue.name, venue.time_zone, starts: add this to the event's file and apply it; the event is not published
+	// publish event: invalid: venue.name: buyers need to know venue.name, venue.time_zone, starts: add this to the event's file and apply it; nothing was changed
 	// changes: true refused: false
 	// published: true
-	// delete event: only drafts can be deleted, and buyers may have seen this event; close its sale instead; nothing was changed
+	// delete event: status cannot change: only drafts can be deleted, and buyers may have seen this event; close its sale instead; nothing was changed
 }
 
 // This example shows the details in a Refusal: which of the requested seats are taken, and which nearby seats are free.

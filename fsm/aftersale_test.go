@@ -60,15 +60,19 @@ func (s *shard) finishEffects() (refunds map[string]int64, mails map[holdfast.No
 	}
 }
 
-func (s *shard) respecify(want holdfast.Outcome, change func(*eventspec.Spec)) {
+// respecify applies a changed description of theEvent, with a confirmation.
+func (s *shard) respecify(want holdfast.Outcome, change func(*eventspec.Spec)) command.Result {
 	s.Helper()
-	e := s.m.event(theEvent)
-	spec := *e.spec
-	change(&spec)
-	s.must(want, &command.PutEvent{MayChangeSeats: true, ExpectedVersion: e.version, Spec: spec})
+	return s.must(want, s.changed(true, change))
 }
 
-func cancelSpec(spec *eventspec.Spec) { spec.Status = eventspec.StatusCancelled }
+func (s *shard) changed(confirm bool, change func(*eventspec.Spec)) *command.PutEvent {
+	e := s.m.event(theEvent)
+	written := e.spec.WithoutRemoved()
+	spec := written.Clone()
+	change(&spec)
+	return &command.PutEvent{ExpectedVersion: e.version, Spec: spec, Confirm: confirm}
+}
 
 func (s *shard) progress() holdfast.RefundProgress {
 	view := s.m.StateView()
@@ -134,7 +138,7 @@ func TestRefundByHandWithoutAPayment(t *testing.T) {
 		return &command.Refund{Order: order, Reason: holdfast.RefundBuyer, Seats: seats, ReturnSeats: true, ManualReference: reference}
 	}
 	s.must(holdfast.OK, byHand("till 2", 0))
-	s.respecify(holdfast.OK, cancelSpec)
+	s.must(holdfast.OK, &command.CancelEvent{Confirm: true})
 	to := shardWithNeighbour(t, 4)
 	equal(t, "move to another shard", move(s, to), holdfast.OK)
 	s = to
@@ -167,12 +171,12 @@ func TestCancellationRefundsOrdersInEveryState(t *testing.T) {
 	paying := s.hold(1, 7)
 	s.must(holdfast.OK, begin(paying, 1))
 
-	s.respecify(holdfast.OK, cancelSpec)
+	s.must(holdfast.OK, &command.CancelEvent{Confirm: true})
 	s.must(holdfast.HoldReleased, paidBy(paying, 1, "late"))
 	s.must(holdfast.OK, &command.ReportUnmatchedPayment{Hold: paying.Hold, Attempt: 1, Amount: eur(5000), Captured: true,
 		Mode: holdfast.ModeTest, Account: "acct", Payment: "late"})
 	s.must(holdfast.EventClosed, wantSeats(2, 8))
-	s.respecify(holdfast.EventConflict, func(spec *eventspec.Spec) { spec.Status = eventspec.StatusPublished })
+	s.must(holdfast.EventConflict, &command.PublishEvent{})
 	equal(t, "disputed", s.progress().Disputed, 2)
 	dispute("won", holdfast.DisputeWon)
 	dispute("lost", holdfast.DisputeLost)
@@ -195,7 +199,7 @@ func TestCancellationWaitsForTheWorkers(t *testing.T) {
 	s.entry(0, cmds...)
 	s.finishEffects()
 	s.compareWithRestored()
-	s.respecify(holdfast.OK, cancelSpec)
+	s.must(holdfast.OK, &command.CancelEvent{Confirm: true})
 	equal(t, "after one entry", s.progress().Unprocessed, orders-orderSweepChangesMax)
 	s.wait(3000)
 	equal(t, "without workers", s.progress().Unprocessed, 100)
@@ -208,12 +212,10 @@ func TestCancellationWaitsForTheWorkers(t *testing.T) {
 }
 
 func TestPostponementInformsAndLetsBuyersReturn(t *testing.T) {
-	s := newCheckout(t)
+	s := newCheckout(t, dated)
 	s.compareWithRestored()
 	early, late := s.paidOrder("early", 0), s.paidOrder("late", 1)
-	s.respecify(holdfast.OK, func(spec *eventspec.Spec) {
-		spec.Postponed = eventspec.Postponement{FromMs: 1, RefundUntilMs: s.m.WallMs() + 10_000}
-	})
+	s.must(holdfast.OK, postponeTo(2*day, s.m.WallMs()+10_000))
 	s.respecify(holdfast.OK, func(spec *eventspec.Spec) { spec.Title = "No reason for a mail" })
 	s.must(holdfast.OK, &command.ReturnOrder{Order: early})
 	s.must(holdfast.OK, &command.ReturnOrder{Order: early})
@@ -298,7 +300,7 @@ func TestRandomSaleEndsInCancellation(t *testing.T) {
 				holds = append(holds, join.Offer)
 			}
 		}
-		s.respecify(holdfast.OK, cancelSpec)
+		s.must(holdfast.OK, &command.CancelEvent{Confirm: true})
 		s.finishEffects()
 		l := s.m.Ledger(theEvent)
 		equal(t, "ledger", l, holdfast.Ledger{Captured: l.Captured, Refunded: l.Captured})

@@ -29,6 +29,14 @@ func (m *Machine) undoCommand(cmd []byte) []byte {
 	switch command.KindOf(cmd) {
 	case command.KindFor[command.PutEvent]():
 		old = &command.PutEvent{Spec: *e.spec}
+	case command.KindFor[command.PostponeEvent]():
+		if d := &e.spec.Details; d.Starts.IsSet() {
+			old = &command.PostponeEvent{Doors: d.Doors, Starts: d.Starts, Ends: d.Ends}
+		}
+	case command.KindFor[command.ChangeVenue]():
+		if e.spec.Details.Venue.Name != "" {
+			old = &command.ChangeVenue{Venue: e.spec.Details.Venue}
+		}
 	case command.KindFor[command.SetSale]():
 		if e.saleState != holdfast.SaleDraft {
 			old = &command.SetSale{State: e.saleState}

@@ -193,6 +193,10 @@ func (c *checker) checkEvents() {
 		rules, _ := e.spec.RulesIn(e.phaseIndex)
 		c.require(e.rules == rules.WithDefaults() && e.paymentRules.Mode == e.spec.PaymentRules.Mode, RuleEvent, "%s has the wrong rules %v", e.id, e.rules)
 		c.require(e.holdCount == holds[i] && e.orderCount == orders[i], RuleEvent, "%s counts %d holds and %d orders, but there are %d and %d", e.id, e.holdCount, e.orderCount, holds[i], orders[i])
+		c.require(e.life.Over == isDue(e.endMs(), c.state.wallMs) && e.life.withinLimits(), RuleEvent,
+			"%s ends at %d, and is over: %t", e.id, e.endMs(), e.life.Over)
+		c.require(!e.life.Over || e.saleState == holdfast.SaleClosed && holds[i] == 0, RuleEvent,
+			"%s is over, but its sale is %s with %d holds", e.id, e.saleState, holds[i])
 		c.require(e.saleState <= holdfast.SaleClosed && e.version > 0, RuleEvent, "%s is %s with version %d", e.id, e.saleState, e.version)
 	}
 	c.require(len(c.eventIndex) == len(c.state.events), RuleIndex, "%d events, but %d in the map", len(c.state.events), len(c.eventIndex))

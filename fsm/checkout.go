@@ -31,6 +31,8 @@ func (m *Machine) beginPayment(c *command.BeginPayment) holdfast.Outcome {
 		return holdfast.HoldInPayment
 	case h.State == holdfast.HoldSold && m.state.orders.At(h.Order).State != holdfast.OrderUnpaid:
 		return holdfast.HoldAlreadySold
+	case e.life.Over: // only an unpaid order gets this far, because all holds have ended
+		return holdfast.EventClosed
 	case !repeated && c.Attempt != h.Attempt+1:
 		return holdfast.AttemptStale
 	case !e.paymentRules.Enabled() && (h.Amount == 0 || c.Amount != e.money(h.Amount)):

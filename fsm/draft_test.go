@@ -11,6 +11,7 @@ import (
 // draft returns an unpublished event. Its queue is scheduled to open at 10 s, and its sale at 20 s.
 func draft() eventspec.Spec {
 	spec := hall()
+	dated(&spec)
 	spec.Status = eventspec.StatusDraft
 	spec.Queue = eventspec.QueueRules{Enabled: true, OpensMs: 10_000, SaleMs: 20_000}
 	return spec
@@ -25,9 +26,7 @@ func TestScheduleOfADraftStartsWhenItIsPublished(t *testing.T) {
 	if _, published := s.m.Listing(theEvent); published || s.m.event(theEvent).saleState != holdfast.SaleDraft || len(s.m.EventsWithQueue()) > 0 {
 		t.Error("the draft is visible, on sale, or has a queue")
 	}
-	published := draft()
-	published.Status = eventspec.StatusPublished
-	s.must(holdfast.OK, &command.PutEvent{MayChangeSeats: true, ExpectedVersion: 1, Spec: published})
+	s.must(holdfast.OK, &command.PublishEvent{})
 	if _, published := s.m.Listing(theEvent); !published || s.m.event(theEvent).saleState != holdfast.SaleOpen {
 		t.Error("the event is not visible, or its sale is not open although its time has come")
 	}
@@ -36,6 +35,7 @@ func TestScheduleOfADraftStartsWhenItIsPublished(t *testing.T) {
 func TestPhasesOfADraftStartWhenItIsPublished(t *testing.T) {
 	s := newShard(t)
 	spec := hall()
+	dated(&spec)
 	spec.Status = eventspec.StatusDraft
 	spec.Phases = []eventspec.Phase{{Name: "presale", Opens: eventspec.LocalTime{UnixMs: 10_000}, Audience: eventspec.ForCodes}, {Name: "sale", Opens: eventspec.LocalTime{UnixMs: 20_000}}}
 	s.must(holdfast.OK, &command.PutEvent{Spec: spec})
@@ -45,8 +45,7 @@ func TestPhasesOfADraftStartWhenItIsPublished(t *testing.T) {
 	if e := s.m.event(theEvent); e.saleState != holdfast.SaleDraft || e.phaseIndex != 1 {
 		t.Errorf("sale state %v in phase %d", e.saleState, e.phaseIndex)
 	}
-	spec.Status = eventspec.StatusPublished
-	s.must(holdfast.OK, &command.PutEvent{MayChangeSeats: true, ExpectedVersion: 1, Spec: spec})
+	s.must(holdfast.OK, &command.PublishEvent{})
 	if e := s.m.event(theEvent); e.saleState != holdfast.SaleOpen {
 		t.Error("the sale is not open although its phase has come")
 	}
@@ -66,21 +65,27 @@ func TestOpeningADraftPublishesIt(t *testing.T) {
 }
 
 func TestOnlyUnusedDraftsCanBeDeleted(t *testing.T) {
-	gone := hall()
-	gone = gone.Deleted()
-
 	s := newShard(t)
+	s.must(holdfast.EventUnknown, &command.DeleteEvent{})
 	s.must(holdfast.OK, &command.PutEvent{Spec: draft()})
-	s.must(holdfast.EventConflict, &command.PutEvent{ExpectedVersion: 1, Spec: gone})
 	s.must(holdfast.OK, &command.Block{Seats: []holdfast.SeatIndex{1}})
-	s.must(holdfast.OK, &command.PutEvent{MayChangeSeats: true, ExpectedVersion: 1, Spec: gone})
+	s.must(holdfast.OK, &command.PutCodes{Codes: []holdfast.AccessCode{{1}}, CodeTerms: holdfast.CodeTerms{Allocation: 1}})
+	for range 2 {
+		equal(t, "version", s.must(holdfast.OK, &command.DeleteEvent{}).Version, 2)
+	}
 	s.must(holdfast.EventClosed, &command.SetSale{State: holdfast.SaleOpen})
-	s.must(holdfast.EventUnknown, &command.PutEvent{MayChangeSeats: true, ExpectedVersion: 2, Spec: draft()})
-	s.must(holdfast.EventUnknown, &command.PutEvent{ExpectedVersion: 2, Spec: draft()})
+	for _, c := range []command.Command{&command.PutEvent{ExpectedVersion: 2, Spec: draft()}, &command.PublishEvent{},
+		&command.CancelEvent{}, postponeTo(2*day, 0), &command.ChangeVenue{Venue: eventspec.Venue{Name: "Barn"}},
+		&command.Allocate{Allocation: "public", Seats: []holdfast.SeatIndex{0}}} {
+		s.must(holdfast.EventUnknown, c)
+	}
 	if _, published := s.m.Listing(theEvent); published {
 		t.Error("the deleted event is visible")
 	}
 
-	s = newSale(t)
-	s.must(holdfast.EventConflict, &command.PutEvent{MayChangeSeats: true, ExpectedVersion: 1, Spec: gone})
+	s = newShard(t)
+	s.must(holdfast.OK, &command.PutEvent{Spec: draft()})
+	s.must(holdfast.OK, &command.PublishEvent{})
+	s.refused(holdfast.EventConflict, "status", &command.DeleteEvent{})
+	newSale(t).refused(holdfast.EventConflict, "status", &command.DeleteEvent{})
 }

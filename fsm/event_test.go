@@ -27,11 +27,15 @@ func TestPutEventCreatesAndUpdates(t *testing.T) {
 	equal(t, "version", put(0, holdfast.OK, same).Version, 1)
 	equal(t, "version", put(0, holdfast.EventChanged, title).Version, 1)
 	equal(t, "version", put(1, holdfast.OK, title).Version, 2)
-	equalAll(t, "changes", s.m.Changes(), Change{Event: theEvent, Revision: 2, Seat: NoSeat})
+	equalAll(t, "changes", s.m.Changes(), Change{Event: theEvent, Revision: 3, Seat: NoSeat})
 	equal(t, "version", put(1, holdfast.OK, title).Version, 2)
 
+	s.must(holdfast.OK, &command.SetSale{State: holdfast.SaleOpen})
+	s.hold(1, 0, 9, 19, 39) // the ends of row A and the last seat of row B in the first section; the last of the second
+	s.hold(2, 40, 41)
 	for name, change := range map[string]func(*eventspec.Spec){
 		"another name":                    func(spec *eventspec.Spec) { spec.Name = "other" },
+		"another organization":            func(spec *eventspec.Spec) { spec.Organization = "other" },
 		"another currency":                func(spec *eventspec.Spec) { spec.Currency = "gbp" },
 		"a tier removed":                  func(spec *eventspec.Spec) { spec.Tiers = spec.Tiers[:2]; spec.Sections[2].Tier = eventspec.TierOf(0) },
 		"a tier renamed":                  func(spec *eventspec.Spec) { spec.Tiers[0].Name = "lead" },
@@ -40,14 +44,17 @@ func TestPutEventCreatesAndUpdates(t *testing.T) {
 		"a section moved to another tier": func(spec *eventspec.Spec) { spec.Sections[0].Tier = eventspec.TierOf(1) },
 		"a row removed":                   func(spec *eventspec.Spec) { spec.Sections[0].Rows = spec.Sections[0].Rows[:1] },
 		"a shorter row":                   func(spec *eventspec.Spec) { spec.Sections[0].Rows[0].Seats-- },
-		"a longer row":                    func(spec *eventspec.Spec) { spec.Sections[0].Rows[0].Seats++ },
-		"a row inserted in front":         func(spec *eventspec.Spec) { spec.Sections[0].Rows[0].Label = "0" },
-		"fewer places":                    func(spec *eventspec.Spec) { spec.Sections[2].Capacity-- },
+		"a row renamed":                   func(spec *eventspec.Spec) { spec.Sections[0].Rows[0].Label = "0" },
+		"other seat numbers":              func(spec *eventspec.Spec) { spec.Sections[0].Rows[0].First++ },
+		"too few places":                  func(spec *eventspec.Spec) { spec.Sections[2].Capacity = 1 },
+		"seats marked as removed":         func(spec *eventspec.Spec) { spec.Removed = []eventspec.Removal{{Section: 2, Units: 1}} },
 		"general admission changed to rows": func(spec *eventspec.Spec) {
 			spec.Sections[2].Rows, spec.Sections[2].Capacity = hall().Sections[0].Rows, 0
 		},
 	} {
-		t.Run(name, func(t *testing.T) { put(2, holdfast.EventConflict, change) })
+		if r := put(2, holdfast.EventConflict, change); r.Field == "" || r.Reason == "" {
+			t.Errorf("%s: the refusal has the field %q and the reason %q", name, r.Field, r.Reason)
+		}
 	}
 }
 
@@ -88,8 +95,7 @@ func TestEventsPerShardAreLimited(t *testing.T) {
 	s.must(holdfast.EventsFull, &command.PutEvent{Header: next, Spec: spec})
 }
 
-// Before its sale or queue has opened, PutEvent can change everything about an event except its name, but only
-// with MayChangeSeats.
+// Before its sale or queue has opened, PutEvent can change everything about an event except its name.
 func TestDraftTakesAnyDescription(t *testing.T) {
 	s := newShard(t)
 	s.must(holdfast.OK, &command.PutEvent{Spec: hall()})
@@ -100,23 +106,22 @@ func TestDraftTakesAnyDescription(t *testing.T) {
 	for i := range other.Allocations {
 		other.Allocations[i].Spans = nil
 	}
-	s.must(holdfast.EventConflict, &command.PutEvent{ExpectedVersion: 1, Spec: other})
 	renamed := other
 	renamed.Name = "other"
-	s.must(holdfast.EventConflict, &command.PutEvent{MayChangeSeats: true, ExpectedVersion: 1, Spec: renamed})
+	s.must(holdfast.EventConflict, &command.PutEvent{ExpectedVersion: 1, Spec: renamed})
 
 	s.must(holdfast.OK, &command.Block{Seats: []holdfast.SeatIndex{1}})
 	s.must(holdfast.OK, &command.Block{Seats: []holdfast.SeatIndex{3}}) // the change below removes this seat
-	s.must(holdfast.EventChanged, &command.PutEvent{MayChangeSeats: true, ExpectedVersion: 2, Spec: other})
+	s.must(holdfast.EventChanged, &command.PutEvent{ExpectedVersion: 2, Spec: other})
 	before, _ := s.m.Event(theEvent)
-	equal(t, "version", s.must(holdfast.OK, &command.PutEvent{MayChangeSeats: true, ExpectedVersion: 1, Spec: other}).Version, 2)
+	equal(t, "version", s.must(holdfast.OK, &command.PutEvent{ExpectedVersion: 1, Spec: other}).Version, 2)
 	after, _ := s.m.Event(theEvent)
 	equal(t, "free seats", after.Total.Free, 1)
 	equal(t, "revisions: a gap, so that watchers read all seats", after.Revision, before.Revision+3)
 	s.must(holdfast.OK, &command.Block{Unblock: true, Seats: []holdfast.SeatIndex{1}})
 
 	s.must(holdfast.OK, &command.SetSale{State: holdfast.SaleOpen})
-	s.must(holdfast.EventConflict, &command.PutEvent{MayChangeSeats: true, ExpectedVersion: 2, Spec: hall()})
+	s.must(holdfast.EventConflict, &command.PutEvent{ExpectedVersion: 2, Spec: hall()})
 	equal(t, "currency", s.hold(1, 1).Amount.Currency, "gbp")
 }
 
@@ -160,24 +165,23 @@ func TestRemovedUnitsStayBlocked(t *testing.T) {
 	s := newSale(t)
 	s.hold(1, 59)
 	s.must(holdfast.OK, &command.Block{Seats: []holdfast.SeatIndex{30, 58}})
-	change := func(version uint32, want holdfast.Outcome, removed ...eventspec.Removal) {
+	change := func(want holdfast.Outcome, rows int, places uint32) {
 		t.Helper()
-		spec := hall()
-		spec.Removed = removed
-		s.must(want, &command.PutEvent{MayChangeSeats: true, ExpectedVersion: version, Spec: spec})
+		s.respecify(want, func(spec *eventspec.Spec) {
+			spec.Sections, spec.Allocations = hall().Sections, nil
+			spec.Sections[1].Rows, spec.Sections[2].Capacity = spec.Sections[1].Rows[:rows], places
+			if places == 0 {
+				spec.Sections = spec.Sections[:2]
+			}
+		})
 	}
-	row := eventspec.Removal{Section: 1, Row: 1, Units: 10}
 	// Removing all 20 places of the floor must fail, because unit 59 is held.
-	change(1, holdfast.EventConflict, row, eventspec.Removal{Section: 2, Units: 20})
-	change(1, holdfast.OK, row, eventspec.Removal{Section: 2, Units: 2})
+	change(holdfast.EventConflict, 1, 0)
+	change(holdfast.OK, 1, 18)
 	equalAll(t, "states", s.states(30, 39, 55, 56, 57, 58, 59), holdfast.Blocked, holdfast.Blocked, holdfast.Free, holdfast.Blocked, holdfast.Blocked, holdfast.Blocked, holdfast.Held)
-	e, _ := s.m.Event(theEvent)
-	equalAll(t, "blocked seats that are not removed", []int{e.Total.Blocked, e.Sections[1].Blocked,
-		e.Sections[2].Blocked, e.Tiers[1].Blocked, e.Tiers[2].Blocked, e.Allocations[holdfast.Public].Blocked,
-		e.Allocations[1].Blocked}, 1, 0, 1, 0, 1, 1, 0)
 	s.must(holdfast.SelectionInvalid, &command.Block{Unblock: true, Seats: []holdfast.SeatIndex{30}})
 	s.must(holdfast.OK, &command.Block{Unblock: true, Seats: []holdfast.SeatIndex{58}})
 	s.must(holdfast.SelectionInvalid, &command.Block{Unblock: true, Seats: []holdfast.SeatIndex{57}})
-	change(2, holdfast.OK, eventspec.Removal{Section: 2, Units: 1})
-	equalAll(t, "states", s.states(30, 39, 56, 57, 58), holdfast.Free, holdfast.Free, holdfast.Blocked, holdfast.Free, holdfast.Free)
+	change(holdfast.OK, 2, 19)
+	equalAll(t, "states", s.states(30, 39, 56, 57, 58), holdfast.Blocked, holdfast.Free, holdfast.Blocked, holdfast.Free, holdfast.Free)
 }

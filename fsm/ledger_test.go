@@ -333,7 +333,7 @@ func TestTicketStatusAndVersion(t *testing.T) {
 	s.finishEffects()
 	s.must(holdfast.OK, &command.Dispute{Payment: "pi", State: holdfast.DisputeOpened, Amount: eur(100)})
 	want("in a dispute", "disputed v2, refunded v1")
-	s.respecify(holdfast.OK, cancelSpec)
+	s.must(holdfast.OK, &command.CancelEvent{Confirm: true})
 	s.entry(1)
 	equal(t, "refunded by the cancellation", s.orderOf(order).Tickets[0].Refunded, true)
 	want("after the cancellation", "event_cancelled v2, refunded v1")
@@ -388,7 +388,7 @@ func TestInvoicedOrdersHaveALedgerToo(t *testing.T) {
 	equal(t, "paid elsewhere", s.m.Ledger(theEvent).PaidElsewhere, 9000)
 
 	// Giving back the kept fees does not settle what the cancellation owes.
-	s.respecify(holdfast.OK, cancelSpec)
+	s.must(holdfast.OK, &command.CancelEvent{Confirm: true})
 	s.entry(1)
 	byHand = goodwill(order, 1200)
 	byHand.ManualReference = "cash"

@@ -269,8 +269,14 @@ func (s *state) takeEvents(from *state, events ...*event) {
 	for _, e := range events {
 		e.units.RenumberOwners(c.holds)
 		c.convertQueueTimes(e.queue)
-		if a := &e.orderSweep; a.running() {
-			a.next, a.end = c.firstOrderFrom(a.next), c.firstOrderFrom(a.end)
+		for i, a := range e.orderSweeps {
+			if a.running() {
+				e.orderSweeps[i] = orderSweep{c.firstOrderFrom(a.next), c.firstOrderFrom(a.end)}
+			}
+		}
+		e.life.Postponements = slices.Clone(e.life.Postponements)
+		for i, p := range e.life.Postponements {
+			e.life.Postponements[i].OrdersEnd = c.firstOrderFrom(p.OrdersEnd)
 		}
 		if picture := from.pictures.Get(e.spec.Details.Picture.Hash); picture != nil {
 			s.pictures.Put(picture)

@@ -452,9 +452,10 @@ func TestPersonalDataIsDeletedWithTheHold(t *testing.T) {
 	}
 }
 
-// PutEvent cannot change the payment account once the sale has opened.
+// PutEvent cannot change the payment account once a buyer has paid.
 func TestPaymentAccountCannotChange(t *testing.T) {
 	s := newCheckout(t)
+	s.paidOrder("pi_1", 0)
 	spec := hall()
 	spec.HoldRules.ManyOpenHolds = true
 	for _, c := range []eventspec.PaymentRules{{}, {Mode: holdfast.ModeLive, Account: "acct"}, {Mode: holdfast.ModeTest, Account: "other"}} {
@@ -465,7 +466,7 @@ func TestPaymentAccountCannotChange(t *testing.T) {
 	s.must(holdfast.OK, &command.PutEvent{ExpectedVersion: 1, Spec: spec})
 }
 
-// A wrong payment account is often noticed only when the first buyer cannot pay. MayChangeSeats allows a new account
+// A wrong payment account is often noticed only when the first buyer cannot pay. PutEvent allows a new account
 // until a payment for the event begins.
 func TestPaymentAccountCanBeCorrectedBeforeTheFirstPayment(t *testing.T) {
 	s := newSale(t, func(spec *eventspec.Spec) { spec.HoldRules.ManyOpenHolds = true })
@@ -474,7 +475,7 @@ func TestPaymentAccountCanBeCorrectedBeforeTheFirstPayment(t *testing.T) {
 	set := func(want holdfast.Outcome, c eventspec.PaymentRules) {
 		t.Helper()
 		spec.PaymentRules = c
-		s.must(want, &command.PutEvent{MayChangeSeats: true, ExpectedVersion: version, Spec: spec})
+		s.must(want, &command.PutEvent{ExpectedVersion: version, Spec: spec})
 		if want == holdfast.OK {
 			version++
 		}
@@ -498,9 +499,9 @@ func TestPaymentsWithoutPaymentRulesKeepThemOut(t *testing.T) {
 	spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct"}
 	r := s.hold(1, 4)
 	s.must(holdfast.OK, begin(r, 1))
-	s.must(holdfast.EventConflict, &command.PutEvent{MayChangeSeats: true, ExpectedVersion: 1, Spec: spec})
+	s.must(holdfast.EventConflict, &command.PutEvent{ExpectedVersion: 1, Spec: spec})
 	s.must(holdfast.OK, paid(r, 1, "pi_1"))
-	s.must(holdfast.EventConflict, &command.PutEvent{MayChangeSeats: true, ExpectedVersion: 1, Spec: spec})
+	s.must(holdfast.EventConflict, &command.PutEvent{ExpectedVersion: 1, Spec: spec})
 }
 
 // TestOrderIsMailedAgain checks that each MailOrder command sends one more receipt, with the order's current state. If

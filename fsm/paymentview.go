@@ -331,7 +331,7 @@ func (sv *StateView) Progress(id holdfast.EventID) (p holdfast.RefundProgress) {
 			continue
 		}
 		p.Orders++
-		if slot >= e.orderSweep.next && slot < e.orderSweep.end {
+		if e.orderSweeps.await(slot) {
 			p.Unprocessed++
 		}
 		if o.Payment == 0 {

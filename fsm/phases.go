@@ -63,17 +63,6 @@ func (m *Machine) endPhaseQueue(e *event) {
 	e.activity.EndQueue()
 }
 
-// An organizer cancels or postpones an event by changing its spec. The shard then runs an order sweep: it notifies or
-// refunds all orders, a few per log entry. This continues even if the organizer's client exits (see decision 43).
-
-const (
-	orderSweepChangesMax = 256    // orders changed per log entry
-	orderSweepScansMax   = 16_384 // orders scanned per log entry, including those of other events
-	// An order sweep, which notifies or refunds all buyers of an event, pauses while the event has orderSweepBacklogMax
-	// effects due in the outbox. Without this limit, the refunds and emails of other events could be delayed for hours.
-	orderSweepBacklogMax = 1024
-)
-
 // setRules recomputes the event's cached rules from its spec and its current sale phase.
 func (e *event) setRules() {
 	var rules eventspec.HoldRules

@@ -33,7 +33,7 @@ func (m *Machine) openQueue(c *command.OpenQueue) holdfast.Outcome {
 	switch {
 	case e == nil:
 		return holdfast.EventUnknown
-	case e.saleState == holdfast.SaleClosed:
+	case e.saleState == holdfast.SaleClosed || e.spec.IsOver(m.state.wallMs):
 		return holdfast.EventClosed
 	case !e.queueSpec.Enabled:
 		return holdfast.QueueNotOpen

@@ -17,7 +17,7 @@ func (m *Machine) reseatOrder(c *command.ReseatOrder) holdfast.Outcome {
 	switch {
 	case e == nil:
 		return outcome
-	case e.spec.Status == eventspec.StatusCancelled:
+	case e.spec.Status == eventspec.StatusCancelled || e.life.Over:
 		return holdfast.EventClosed
 	case !e.validSeats(c.From) || !e.validSeats(c.To):
 		return holdfast.SelectionInvalid

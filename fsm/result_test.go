@@ -21,7 +21,7 @@ func TestRetryAfterItsSectionWasRemoved(t *testing.T) {
 	s.must(holdfast.EventNotOpen, request)
 	smaller := hall()
 	smaller.Sections, smaller.Allocations = smaller.Sections[:1], nil
-	s.must(holdfast.OK, &command.PutEvent{MayChangeSeats: true, ExpectedVersion: 1, Spec: smaller})
+	s.must(holdfast.OK, &command.PutEvent{ExpectedVersion: 1, Spec: smaller})
 	for _, stored := range []holdfast.Outcome{holdfast.SeatHeld, holdfast.SeatRestricted, holdfast.SeatOrphaned} {
 		s.m.output.result.Reset()
 		s.m.execute(command.Encode(request), stored)
@@ -139,7 +139,6 @@ func examples(hold holdfast.HoldID, order holdfast.OrderID, proof command.Proof)
 		&command.SetPriceTypes{Buyer: buyer, Hold: hold, Seats: []command.SeatPriceType{{Seat: 1}}},
 		&command.Sell{Hold: hold, SaleKind: holdfast.SoldByInvoice, Amount: eur(1)},
 		&command.PutEvent{Spec: hall()},
-		&command.PutEvent{MayChangeSeats: true, Spec: hall()},
 		&command.SetSale{State: holdfast.SaleOpen},
 		&command.PutPicture{Data: []byte{1}},
 		&command.MoveEvent{Step: command.MoveExport, MoveNumber: 1, To: 2},

@@ -14,6 +14,11 @@ func (m *Machine) setSale(c *command.SetSale) holdfast.Outcome {
 	switch {
 	case e == nil:
 		return holdfast.EventUnknown
+	case e.life.Over && c.State == holdfast.SaleClosed:
+		e.life.SaleAtEnd = holdfast.SaleClosed // so that a postponement does not reopen it
+		return holdfast.OK
+	case e.spec.IsOver(m.state.wallMs) && c.State != holdfast.SaleClosed:
+		return holdfast.EventClosed
 	case e.saleState == c.State:
 		return holdfast.OK
 	case e.saleState == holdfast.SaleDraft && c.State == holdfast.SalePaused:
@@ -31,6 +36,7 @@ func (m *Machine) setSale(c *command.SetSale) holdfast.Outcome {
 	}
 
 	m.setSaleState(e, to)
+	m.applyEnd(e) // closing the sale can make an event visible that is over already
 	m.updateNextScheduled()
 	return holdfast.OK
 }

@@ -8,8 +8,9 @@ import (
 // This file makes the changes that are scheduled on the wall clock, such as the opening of a queue or a sale.
 
 // applySchedule makes the event's scheduled changes that are due by the wall clock: opening the queue, closing entry to
-// the draw, and opening the sale.
+// the draw, opening the sale, and ending it with the event.
 func (m *Machine) applySchedule(e *event) {
+	m.applyEnd(e)
 	m.applyPhase(e)
 	if e.spec.Status == eventspec.StatusDraft {
 		return
@@ -55,6 +56,9 @@ func (e *event) nextScheduledMs(nowMs int64) (earliestMs int64) {
 	}
 	if e.saleState == holdfast.SaleDraft {
 		consider(rules.SaleMs)
+	}
+	if !e.life.Over {
+		consider(e.endMs())
 	}
 	consider(e.spec.NextChangeMs(nowMs))
 	return earliestMs

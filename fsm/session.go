@@ -422,7 +422,7 @@ func (m *Machine) purgeQueueEntry(b *buyerRecord) bool {
 		return true
 	}
 	e := m.state.events[b.Event]
-	if state == holdfast.EntryAdmitted || b.WaitlistSlot != 0 || e.saleState != holdfast.SaleClosed || m.state.wallMs-e.queue.saleClosedMs < entryRetentionMs {
+	if state == holdfast.EntryAdmitted || b.WaitlistSlot != 0 || !e.closedForGood() || m.state.wallMs-e.queue.saleClosedMs < entryRetentionMs {
 		return false
 	}
 	e.queue.entriesByState[state]--

@@ -101,10 +101,11 @@ func (e *event) write(f *frame.Writer) {
 	f.Record()
 	f.U16(e.termsVersion)
 	e.units.Write(f)
-	if e.isCancelledOrPostponed() {
-		f.Record()
-		f.U32(e.orderSweep.next)
-		f.U32(e.orderSweep.end)
+	e.life.write(f)
+	f.Record()
+	for _, a := range e.orderSweeps {
+		f.U32(a.next)
+		f.U32(a.end)
 	}
 }
 
@@ -220,8 +221,9 @@ func readEvent(f *frame.Reader) *event {
 		f.Fail("event %d is %s", e.id, e.saleState)
 	}
 	e.units.Read(f, &spec)
-	if e.isCancelledOrPostponed() {
-		e.orderSweep = orderSweep{f.U32(), f.U32()}
+	e.life.read(f)
+	for i := range e.orderSweeps {
+		e.orderSweeps[i] = orderSweep{f.U32(), f.U32()}
 	}
 	return e
 }
@@ -319,7 +321,7 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 	m.eventIndex = make(map[holdfast.EventID]uint16, len(m.state.events))
 	for index, e := range m.state.events {
 		e.index, e.holdCount, e.orderCount = uint16(index), 0, 0
-		e.dueEffectCount, m.orderSweepRunning = 0, m.orderSweepRunning || e.orderSweep.running()
+		e.dueEffectCount, m.orderSweepRunning = 0, m.orderSweepRunning || e.orderSweeps.running()
 		e.phaseIndex = e.spec.PhaseAt(m.state.wallMs)
 		e.setRules()
 		if soldAs := e.spec.AllocationsAt(m.state.wallMs); soldAs != nil {

@@ -230,19 +230,14 @@ type event struct {
 	holdCount, orderCount uint32 // number of unsold holds and of orders; derived from the records
 	dueEffectCount        int    // number of the event's effects that are ready to run; derived from state.effects
 
-	orderSweep orderSweep // progress in processing the orders after a cancellation or postponement
+	life        eventLife   // its end, its postponements, and the seats that are kept off sale
+	orderSweeps orderSweeps // progress in processing the orders after a change, such as a cancellation
 
 	// waitlist lists this event's waitlist entries, as indexes into state.waitlist, in the order in which they get
 	// offers. The slice is changed in place, so other goroutines may read only its length through a StateView.
 	waitlist  []uint32
 	offersDue bool // whether the event is listed in Machine.eventsWithOffersDue
 }
-
-// An orderSweep tracks a pass over all orders of a cancelled or postponed event, which refunds or informs their buyers.
-// The pass takes many log entries. The orders still to be handled are those in the slot range [next, end).
-type orderSweep struct{ next, end uint32 }
-
-func (a orderSweep) running() bool { return a.next < a.end }
 
 // queueRecord is the state of an event's waiting room. The OpenQueue command creates it. The draw is the lottery that
 // orders the visitors who joined before a cut-off time.

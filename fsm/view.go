@@ -98,7 +98,7 @@ func (m *Machine) eventView(e *event) view.Event {
 	v := view.Event{
 		EventRef: e.ref(), Sale: e.saleState, Version: e.version, Revision: e.revision, Spec: *e.spec,
 		GrowthSteps: e.units.GrowthSteps(), Prices: e.spec.PriceList(m.state.wallMs, e.units.TakenInTier),
-		Holds: int(e.holdCount), Orders: int(e.orderCount), Waitlisted: len(e.waitlist),
+		Holds: int(e.holdCount), Orders: int(e.orderCount), Waitlisted: len(e.waitlist), Over: e.life.Over,
 	}
 	for i, price := range v.Prices {
 		v.FullPrices = append(v.FullPrices, e.spec.FullPrice(holdfast.TierIndex(i/e.spec.PriceTypes()), price))
@@ -171,6 +171,7 @@ func (s *state) orderView(slot uint32) holdfast.Order {
 		Code: o.Code, Tickets: s.ticketViews(o, &details), Entries: s.entryViews(o, &details), Disputed: s.isDisputed(o),
 		Amounts: details.Quote.Amounts(), OrderFee: details.Quote.AmountsOf(details.Quote.OrderFee()),
 	}
+	v.ReturnUntil = holdfast.WallTime(s.returnUntilMs(e, slot))
 	if o.Payment != 0 {
 		p := s.payments.At(o.Payment)
 		v.Ledger, v.FailedRefunds = s.ledgerOf(p), s.failedRefundsOf(o.Payment)

@@ -96,7 +96,7 @@ func (g *group) applyTimeZoneChanges(now time.Duration) {
 		if len(changedFields) == 0 {
 			continue
 		}
-		c := command.PutEvent{Header: command.Header{ID: newCommandID(clock), Event: e.ID}, ExpectedVersion: e.Version, Spec: updatedSpec}
+		c := command.PutEvent{Header: command.Header{ID: newCommandID(clock), Event: e.ID}, ExpectedVersion: e.Version, Spec: updatedSpec.WithoutRemoved()}
 		err := g.submit(Batch{Shard: g.shard, Commands: command.Append(nil, &c), Count: 1, Done: func(Reply) {}})
 		g.log.Warn("moving times of an event, because the rules of its time zone have changed", "event", e.ID.String(),
 			"fields", changedFields, "release", updatedSpec.TimeZone.Release, "error", err)

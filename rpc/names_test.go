@@ -59,7 +59,7 @@ func TestNameAndOrganizationStayAsRegistered(t *testing.T) {
 		}
 		for _, spec := range []eventspec.Spec{draft("gala", "other"), draft("own", "acme"), draft("own", "")} {
 			for _, cmd := range []command.Command{
-				&command.PutEvent{ExpectedVersion: 1, Spec: spec}, &command.PutEvent{MayChangeSeats: true, ExpectedVersion: 1, Spec: spec},
+				&command.PutEvent{ExpectedVersion: 1, Spec: spec}, &command.PutEvent{Confirm: true, ExpectedVersion: 1, Spec: spec},
 			} {
 				if err := send(own.Shard, own.ID, cmd); !errors.Is(err, holdfast.EventConflict) {
 					t.Errorf("%T to %s of %q: %v", cmd, spec.Name, spec.Organization, err)

@@ -13,8 +13,6 @@ import (
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/view"
-	"github.com/holdfast-db/holdfast/internal/codec"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/conn"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
@@ -111,19 +109,13 @@ func testApply(t *testing.T, w *wire) {
 		}{
 			{&command.AssignEvent{Spec: in.Spec}, decided{command.Result{Outcome: holdfast.OK, Event: in.Event,
 				Shard: in.Shard}, holdfast.LogPosition{}}},
-			{&command.PutEvent{Header: command.Header{Event: in.Event}, Spec: in.Spec},
-				decided{command.Result{Outcome: holdfast.EventChanged}, in.Changed}},
-			{&command.PutEvent{MayChangeSeats: true, Header: command.Header{Event: in.Event}, ExpectedVersion: in.Was, Spec: in.Spec},
+			{&command.PutEvent{Header: command.Header{Event: in.Event}, Spec: in.Spec, Confirm: true},
+				decided{command.Result{Outcome: holdfast.EventChanged, Version: in.Was}, in.Changed}},
+			{&command.PutEvent{Confirm: true, Header: command.Header{Event: in.Event}, ExpectedVersion: in.Was, Spec: in.Spec},
 				decided{command.Result{Outcome: holdfast.OK, Version: in.Is}, in.Last}},
 		}
 		w.answers(func(q proto.Message) ([]proto.Message, error) {
-			b, ok := q.(*api.Batch)
-			if !ok {
-				e := view.Event{EventRef: holdfast.EventRef{Name: in.Spec.Name, ID: in.Event}, Version: in.Was, Spec: in.Spec,
-					GrowthSteps: []eventspec.Growth{{Count: 10}}}
-				return single(&api.ReadAnswer{LogPosition: &api.LogPosition{Shard: uint32(in.Shard)},
-					Answer: codec.EncodeAnswer(e)}), nil
-			}
+			b := q.(*api.Batch)
 			step := steps[0]
 			steps = steps[1:]
 			cmd, _, _ := command.Split(b.GetCommands())
@@ -134,7 +126,7 @@ func testApply(t *testing.T, w *wire) {
 			w.seen.note(reflect.ValueOf(step.wants))
 			return single(rpc.BatchResult(b, step.gives.LogPosition, step.gives.Result.Append(nil), nil)), nil
 		})
-		got, err := w.client.ApplyEvent(t.Context(), in.Spec)
+		got, err := w.client.ApplyEvent(t.Context(), in.Spec, client.Confirm())
 		must(t, err)
 		w.checked(t, f, got, client.Applied{EventRef: holdfast.EventRef{Name: in.Spec.Name, ID: in.Event,
 			Shard: in.Shard}, Version: in.Is, LogPosition: in.Last})

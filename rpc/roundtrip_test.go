@@ -10,7 +10,6 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/rpc/api"
@@ -50,9 +49,6 @@ func TestEveryFieldCrossesTheWire(t *testing.T) {
 
 // The round-trip tests must set every field at least once. notSet lists the exceptions, each with its reason.
 var notSet = []exempt{
-	field(func(v *holdfast.Refusal) any { return &v.Field }, "the client compares the descriptions itself"),
-	field(func(v *holdfast.Refusal) any { return &v.Reason }, "as Field"),
-	field(func(v *command.PutEvent) any { return &v.RefuseIfTaken }, "see TestSeatsMoveBetweenAllocations"),
 	field(func(v *command.Hold) any { return &v.Allocation }, byName),
 	field(func(v *command.Hold) any { return &v.SpecVersion }, byName),
 	field(func(v *command.Swap) any { return &v.Allocation }, byName),

@@ -249,7 +249,7 @@ func TestReturnedTicketReachesTheWaitlistByMail(t *testing.T) {
 	laptop.submit("/waitlist", url.Values{"count": {"1"}, "mail": {"zorblax1@example.org"}}, "You're next")
 	s.must("person", "erase", "gig", "--abandoned")
 
-	s.must("event", "postpone", "gig", "--starts", "2098-09-18 20:00", "--wait")
+	s.must("event", "postpone", "gig", "--starts", "2098-09-18 20:00", "--yes", "--wait")
 	text, order := awaitMail(t, s.mails, "zorblax0@example.org", "New date")
 	mustContain(t, text, "18 September 2098, 20:00 instead of", "17 September 2098") // the new date and the deadline
 	if code, _, errs := s.run("event", "apply", "-f", filepath.Join(s.dir, "gig.yaml")); code == exitOK || !strings.Contains(errs, "postponed") {

@@ -143,6 +143,9 @@ func (a *app) describeError(err error) errorOutput {
 		e.Unavailable, e.Alternatives, e.RemainingLimit = console.SeatsOf(a.Layout, refusal.Unavailable), console.SeatsOf(a.Layout, refusal.Alternatives), refusal.RemainingLimit
 		e.Field, e.RetryAfter = refusal.Field, refusal.RetryAfter.Milliseconds()
 		e.Retryable = refusal.RetryAfter > 0 || retryableOutcomes[refusal.Outcome]
+		if refusal.Outcome == holdfast.ConfirmationRequired {
+			e.Hint = "repeat the command with --yes"
+		}
 		if !refusal.Hold.IsZero() {
 			e.Hold = refusal.Hold.String()
 		}

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Details describe the show to buyers. The state machine only stores them.
+// Details describe the show to buyers.
 type Details struct {
 	// Groups events that are different dates of the same show.
 	Show        string  `cbor:"1,keyasint,omitzero"`
@@ -63,6 +63,18 @@ func (s *Spec) MissingFields() (fields []string) {
 	}
 	return fields
 }
+
+// EndMs returns the Unix time in milliseconds from which the event is over: its end or, without one, 24 hours after its
+// start. It returns 0 if the event has neither, and so is never over.
+func (s *Spec) EndMs() int64 {
+	if d := &s.Details; !d.Ends.IsSet() && d.Starts.IsSet() {
+		return d.Starts.UnixMs + 24*3_600_000
+	}
+	return s.Details.Ends.UnixMs
+}
+
+// IsOver reports whether the event has ended by a Unix time in milliseconds: see EndMs.
+func (s *Spec) IsOver(nowMs int64) bool { return s.EndMs() != 0 && s.EndMs() <= nowMs }
 
 // A detail pairs a pointer to a field of Details with that field's name in the event file.
 type detail[T any] struct {

@@ -136,17 +136,28 @@ func (k QuestionKind) String() string {
 
 // Limits of questions.
 const (
-	QuestionsMax     = 16
-	ChoicesMax       = 32
-	questionBytesMax = 255 // maximum length of a label or URL
+	QuestionsMax        = 16
+	RemovedQuestionsMax = 64
+	ChoicesMax          = 32
+	questionBytesMax    = 255 // maximum length of a label or URL
 )
 
+// AllQuestions returns a new list of the questions that an order may have answers to: those that are asked, and then
+// those that were removed.
+func (s *Spec) AllQuestions() []Question { return slices.Concat(s.Questions, s.RemovedQuestions) }
+
 func (s *Spec) validateQuestions() error {
+	if len(s.RemovedQuestions) > RemovedQuestionsMax {
+		return invalid("questions", "at most %d can be removed during the sale", RemovedQuestionsMax)
+	}
 	if len(s.Questions) > QuestionsMax {
 		return invalid("questions", "%d, at most %d", len(s.Questions), QuestionsMax)
 	}
 	names := map[string]bool{}
-	for i, q := range s.Questions {
+	for i, q := range s.AllQuestions() {
+		if i == len(s.Questions) {
+			clear(names) // a spec that was read and edited may ask a removed question again
+		}
 		field := fmt.Sprintf("questions[%d]", i)
 		if err := cmp.Or(validName(field+".name", q.Name, true), validUnique(field+".name", q.Name, names)); err != nil {
 			return err

@@ -21,8 +21,8 @@ const (
 // IsSet reports whether t is not the zero value.
 func (t LocalTime) IsSet() bool { return t != (LocalTime{}) }
 
-// validate checks the time. field is the name to use for it in errors.
-func (t LocalTime) validate(field string) error {
+// Validate checks the time. field is the name to use for it in errors.
+func (t LocalTime) Validate(field string) error {
 	if !t.IsSet() {
 		return nil
 	}
@@ -105,7 +105,7 @@ func (s *Spec) validateTimes() error {
 		return invalid("venue.time_zone", "%q is not a release of zone data", z.Release)
 	}
 	for _, t := range s.TimeFields() {
-		if err := (LocalTime{*t.UnixMs, *t.Local}).validate(t.Field); err != nil {
+		if err := (LocalTime{*t.UnixMs, *t.Local}).Validate(t.Field); err != nil {
 			return err
 		}
 		if *t.Local != "" && z.Name == "" {

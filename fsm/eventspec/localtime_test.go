@@ -9,7 +9,7 @@ func TestLocalTimeAcceptsItsForms(t *testing.T) {
 		{UnixMs: 1_797_354_030_000, Local: "2026-12-15 10:00:30"},
 		{UnixMs: 1},
 	} {
-		if err := want.validate("starts"); err != nil {
+		if err := want.Validate("starts"); err != nil {
 			t.Errorf("%+v: %v", want, err)
 		}
 	}
@@ -26,7 +26,7 @@ func TestLocalTimeRefusesOtherForms(t *testing.T) {
 		{UnixMs: 1, Local: "2026-12-15 100000"},
 		{UnixMs: 1, Local: "2026-12-15"},
 	} {
-		if bad.validate("starts") == nil {
+		if bad.Validate("starts") == nil {
 			t.Errorf("%+v is accepted", bad)
 		}
 	}

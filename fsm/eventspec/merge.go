@@ -14,7 +14,7 @@ import (
 // MergedInto merges the organizer's new spec s with the stored spec (old), so that existing seats, tiers and price
 // types keep their indexes. Any that s omits are kept but marked as removed, and new ones are appended.
 func (s Spec) MergedInto(old *Spec) Spec {
-	if field, _ := old.ForbiddenChange(&s); field == "" && old.isAsWritten() {
+	if field, _ := old.ForbiddenChange(&s); field == "" && old.IsAsWritten() {
 		return s
 	}
 	s.mergeTiers(old)
@@ -241,9 +241,9 @@ func (s *Spec) setPriceTypes(types []PriceType, indexes []int) {
 	})
 }
 
-// isAsWritten reports whether the stored spec is identical to the organizer's input. It is not if it still records
+// IsAsWritten reports whether the stored spec is identical to the organizer's input. It is not if it still records
 // removed parts, such as old rows, or keeps its parts in a different order.
-func (s *Spec) isAsWritten() bool {
+func (s *Spec) IsAsWritten() bool {
 	return len(s.Removed) == 0 && !slices.ContainsFunc(s.Tiers, func(t Tier) bool { return t.Removed }) &&
 		!slices.ContainsFunc(s.Prices.Types, func(t PriceType) bool { return t.Removed }) &&
 		!slices.ContainsFunc(s.Sections, Section.hasParts)
@@ -252,7 +252,7 @@ func (s *Spec) isAsWritten() bool {
 // WithoutRemoved returns the spec as the organizer wrote it, without the seats, tiers and price types that are marked
 // as removed. Indexes in the result may differ from those in s.
 func (s *Spec) WithoutRemoved() Spec {
-	if s.isAsWritten() {
+	if s.IsAsWritten() {
 		return *s
 	}
 	out, removed := *s, s.RemovedUnits()

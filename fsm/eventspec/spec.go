@@ -47,6 +47,8 @@ type Spec struct {
 	// WaitlistOfferMs is how long an emailed waitlist offer lasts; 0 means WaitlistOfferMsDefault.
 	WaitlistOfferMs uint32       `cbor:"20,keyasint,omitzero"`
 	Postponed       Postponement `cbor:"21,keyasint,omitzero"`
+	// Questions that were removed during the sale. They are no longer asked, but orders still have their answers.
+	RemovedQuestions []Question `cbor:"22,keyasint,omitempty"`
 	// Send order notifications to the organizer's webhook.
 	Notify bool `cbor:"23,keyasint,omitzero"`
 }

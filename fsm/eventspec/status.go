@@ -31,8 +31,17 @@ func (s *Spec) Deleted() Spec {
 		Tiers: []Tier{{Name: "deleted"}}, Sections: []Section{{Name: "deleted", Tier: TierOf(0), Capacity: 1}}}
 }
 
-// Postponement records that an event has a new date. When an update changes this value, the shard notifies all buyers.
-// Times are Unix milliseconds.
+// AsNew returns the spec that a new event gets from s. Only the shard's commands publish, postpone or cancel an event,
+// so it is a draft unless its status is unset.
+func (s *Spec) AsNew() Spec {
+	next := *s
+	if next.Postponed, next.RemovedQuestions = (Postponement{}), nil; next.Status != StatusUnset {
+		next.Status = StatusDraft
+	}
+	return next
+}
+
+// Postponement records an event's latest postponement. Times are Unix milliseconds.
 type Postponement struct {
 	// The previous start; 0 means the event was not postponed.
 	FromMs int64 `cbor:"1,keyasint,omitzero"`
@@ -50,8 +59,6 @@ func (s *Spec) validateWaitlistAndPostponement() error {
 	case p == Postponement{}:
 	case p.FromMs <= 0 || p.RefundUntilMs < 0 || max(p.FromMs, p.RefundUntilMs) > InstantMsMax:
 		return invalid("postponed", "%d and %d are not instants in Unix milliseconds", p.FromMs, p.RefundUntilMs)
-	case p.FromMs == s.Details.Starts.UnixMs:
-		return invalid("starts", "the event was postponed from this date: write the new date into the event's file")
 	}
 	return nil
 }

@@ -46,23 +46,6 @@ func (s *Spec) ForbiddenChange(next *Spec) (field, reason string) {
 	return "", ""
 }
 
-// ChangeThatBreaksCodes checks whether the updated spec `next` would break existing access codes, which refer to phases
-// and allocations by index. It returns the field name and an error message for the first phase or allocation that is
-// moved, renamed or removed.
-func (s *Spec) ChangeThatBreaksCodes(next *Spec) (field, reason string) {
-	for i := range s.Phases {
-		if i >= len(next.Phases) || next.Phases[i].Name != s.Phases[i].Name {
-			return fmt.Sprintf("phases[%d]", i), fmt.Sprintf("phase %q must keep its place and its name, because there are access codes", s.Phases[i].Name)
-		}
-	}
-	for i := range s.Allocations {
-		if i >= len(next.Allocations) || next.Allocations[i].Name != s.Allocations[i].Name {
-			return fmt.Sprintf("allocations[%d]", i), fmt.Sprintf("allocation %q must keep its place and its name, because there are access codes", s.Allocations[i].Name)
-		}
-	}
-	return "", ""
-}
-
 func (s *Section) forbiddenChange(next *Section) (field, reason string) {
 	switch {
 	case next.Name != s.Name:
@@ -210,12 +193,19 @@ func (l *Layout) Renumber(next *Spec, fromScratch bool) *Renumbering {
 		maps.DeleteFunc(r.removed, func(at SeatLocation, _ int) bool { return before[at] > 0 })
 		return r
 	}
+	r.to = next.FreshLayout()
+	return r
+}
+
+// FreshLayout returns the seat numbering that a new event with this valid spec would have. The spec must not change
+// while the layout is in use.
+func (s *Spec) FreshLayout() *Layout {
 	var grown []Growth
-	for i, sec := range next.Sections {
+	for i, sec := range s.Sections {
 		grown = append(grown, Growth{holdfast.SectionIndex(i), sec.Capacity + uint32(len(sec.Rows))})
 	}
-	r.to, _ = NewLayout(next, grown) // cannot fail: grown was built from next
-	return r
+	l, _ := NewLayout(s, grown) // cannot fail: grown was built from s
+	return l
 }
 
 // Unit returns a seat's index in the updated spec, or false if the update removes the seat.
@@ -264,15 +254,6 @@ func (r *Renumbering) findRow(at SeatLocation) map[string]holdfast.SeatIndex {
 		first += holdfast.SeatIndex(rows[j].Seats)
 	}
 	return units
-}
-
-// MayBreakAccessCodes reports whether the update might remove a seat, phase, allocation or price type that an access
-// code refers to. If not, the caller need not check the codes.
-func (r *Renumbering) MayBreakAccessCodes() bool {
-	fixed, _ := r.from.spec.ForbiddenChange(r.next)
-	moved, _ := r.from.spec.ChangeThatBreaksCodes(r.next)
-	return fixed != "" || moved != "" || len(r.removed) > 0 ||
-		slices.ContainsFunc(r.next.Prices.Types, func(t PriceType) bool { return t.Removed })
 }
 
 // Terms translates the indexes in an access code's terms (its phase, price type and so on) to match the event's updated

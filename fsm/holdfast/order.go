@@ -27,6 +27,9 @@ type Order struct {
 	Buyer  BuyerID
 	SoldAt time.Time // by the shard's wall clock
 	Ledger Ledger    // ledger of the order's payment
+	// ReturnUntil is the deadline for returning the order because of a postponement. It may have passed. It is zero if
+	// the order was bought after the latest postponement, or if that allows no returns.
+	ReturnUntil time.Time
 	// RemainingMinor is Amount minus refunds, chargebacks and kept fees (Ledger.RetainedFees). For an unpaid order, it
 	// is the amount to pay.
 	RemainingMinor int64

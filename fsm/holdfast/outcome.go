@@ -47,6 +47,12 @@ const (
 	// EventConflict: the edit to the event would remove existing seats, or change a setting that cannot be changed,
 	// such as the currency.
 	EventConflict Outcome = 15
+	// EventInvalid: a value of the command does not fit the event, such as a new date in the past. The result names the
+	// field and the reason.
+	EventInvalid Outcome = 17
+	// ConfirmationRequired: the change of the event affects people who have tickets, and the command does not confirm
+	// it. The result names the field and the reason.
+	ConfirmationRequired Outcome = 18
 	// EventsFull: the shard, or the cluster's list of events, has reached its maximum number of events.
 	EventsFull Outcome = 16
 	// EventMoved: the event has moved to another shard, or is moving. Send a new command to the shard that the result
@@ -241,7 +247,8 @@ const (
 func Outcomes() []Outcome {
 	return []Outcome{OK,
 		CommandExpired, CommandIDInFuture, CommandReused, DedupTableFull, UpgradePending,
-		EventUnknown, EventNotOpen, EventPaused, EventClosed, EventChanged, EventConflict, EventsFull, KeysFull, UsersFull, PicturesFull, CodesFull,
+		EventUnknown, EventNotOpen, EventPaused, EventClosed, EventChanged, EventConflict, EventInvalid, ConfirmationRequired,
+		EventsFull, KeysFull, UsersFull, PicturesFull, CodesFull,
 		EventMoved, EventNotMovable,
 		QueueNotOpen, QueueEnded, QueueConflict, QueueNotDrawn, QueueFull, BeaconPending, BeaconInvalid,
 		QueueProofInvalid, QueueEntryUsed, TurnPending, TurnMissed, QueuePaused, SessionsFull, SessionRequired,
@@ -274,7 +281,9 @@ var outcomeTexts = map[Outcome]outcomeText{
 	EventPaused:            {"event_paused", "the sale is paused; no seats were taken: try again when it continues"},
 	EventClosed:            {"event_closed", "the sale has ended"},
 	EventChanged:           {"event_changed", "the event was changed in the meantime; nothing was changed: read it again and repeat your change"},
-	EventConflict:          {"event_conflict", "the new description changes something that seats or payments depend on; nothing was changed"},
+	EventConflict:          {"event_conflict", "the change is not possible now, or seats or payments depend on what it changes; nothing was changed"},
+	EventInvalid:           {"event_invalid", "a value does not fit the event; nothing was changed"},
+	ConfirmationRequired:   {"confirmation_required", "the change affects people who have tickets; nothing was changed: repeat it with a confirmation"},
 	EventsFull:             {"events_full", "the maximum number of events is reached; nothing was changed"},
 	EventMoved:             {"event_moved", "the event has moved to another shard, or is moving; nothing was changed: send a new command to the shard in this answer"},
 	EventNotMovable:        {"event_not_movable", "the sale is open, refunds are outstanding, or the event has more than 250,000 orders; nothing was changed: pause the sale, and see holdfast payments status"},

@@ -27,6 +27,8 @@ const pinnedOutcomes = `
 13 event_closed
 14 event_changed
 15 event_conflict
+17 event_invalid
+18 confirmation_required
 16 events_full
 130 keys_full
 131 users_full

@@ -219,10 +219,13 @@ const (
 	NotificationEventCancelled NotificationReason = 7 // the event does not take place; the order is being refunded
 	NotificationPostponed      NotificationReason = 8 // the event has a new date
 	NotificationOffered        NotificationReason = 9 // seats are held for a waitlisted buyer; no order yet
+
+	NotificationVenueChanged NotificationReason = 10 // the event takes place somewhere else
+	NotificationEventChanged NotificationReason = 11 // its doors, its end or its performers have changed
 )
 
 var notificationReasonNames = []string{"", "paid", "refunded", "unpaid", "cancelled", "disputed",
-	"moved", "event_cancelled", "postponed", "offered"}
+	"moved", "event_cancelled", "postponed", "offered", "venue_changed", "event_changed"}
 
 func (t NotificationReason) String() string {
 	return enumName(notificationReasonNames, "notification_reason_", uint8(t))

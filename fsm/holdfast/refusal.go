@@ -16,12 +16,14 @@ type Refusal struct {
 	RemainingLimit int           // how many more tickets the buyer may hold or buy
 	RetryAfter     time.Duration // how long to wait before trying again
 	Version        uint32        // for a refused change to an event: the current version of its spec
-	Field, Reason  string        // for EventConflict: the first conflicting field, if any, and why
+	Field, Reason  string        // for a refused change to an event: the field, and why
 	Entry          EntryStatus   // for a refused waiting room command: the visitor's status
 }
 
 func (r *Refusal) Error() string {
 	switch {
+	case r.Field != "" && r.Outcome != EventConflict:
+		return r.Op + ": " + r.Field + ": " + r.Reason + "; nothing was changed"
 	case r.Field != "":
 		return r.Op + ": " + r.Field + " cannot change: " + r.Reason + "; nothing was changed"
 	case r.Reason != "":

@@ -14,6 +14,7 @@ import (
 type Event struct {
 	holdfast.EventRef
 	Sale     holdfast.SaleState
+	Over     bool   // the event has ended (see eventspec.Spec.EndMs), and so its sale is closed
 	Version  uint32 // version of Spec; ApplyEvent increments it on each change
 	Revision holdfast.Revision
 	Spec     eventspec.Spec

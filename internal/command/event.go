@@ -1,33 +1,102 @@
 package command
 
 import (
+	"cmp"
+
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
 // This file has the commands with which an organizer describes an event and controls its sale.
 
-// PutEvent creates an event or replaces its spec. To detect concurrent changes, ExpectedVersion must be the version of
-// the current spec, or 0 for a new event.
+// PutEvent creates an event, or applies a description to it. docs/event-life.md has the rules of this command and of
+// those that follow. To detect concurrent changes, ExpectedVersion must be the version of the current spec, or 0 for a
+// new event.
 type PutEvent struct {
 	Header          `cbor:"-"`
 	ExpectedVersion uint32         `cbor:"1,keyasint,omitzero" audit:"-"`
-	Spec            eventspec.Spec `cbor:"2,keyasint"`
-	// MayChangeSeats allows changes to an existing event that are otherwise refused. Seats that are neither held nor
-	// sold may get new labels and tiers, and the payment account may change until the first payment. In a draft with no
-	// holds, orders or queue, everything but the name may change. Access codes and blocked seats are carried over, even
-	// if the seats are renumbered. Watchers must then read all seats again.
-	MayChangeSeats bool `cbor:"3,keyasint,omitzero" audit:"-"`
-	// RefuseIfTaken makes the command fail with SeatTaken if it would move a held or sold seat to another allocation
-	// (the public seats, or a reserved group). It needs MayChangeSeats.
-	RefuseIfTaken bool `cbor:"4,keyasint,omitzero" audit:"-"`
+	Spec            eventspec.Spec `cbor:"2,keyasint"` // as the organizer wrote it
+	// Confirm allows changes that affect people who have tickets.
+	Confirm bool `cbor:"3,keyasint,omitzero" audit:"-"`
 }
 
 func (c *PutEvent) Validate() error {
-	if c.RefuseIfTaken && !c.MayChangeSeats {
-		return malformed("refuse_if_taken", "it needs may_change_seats")
-	}
 	return c.Spec.Validate()
+}
+
+// PublishEvent shows a draft to visitors, and starts its schedule.
+type PublishEvent struct {
+	Header `cbor:"-"`
+}
+
+// PostponeEvent gives an event a new date, and tells its buyers.
+type PostponeEvent struct {
+	Header `cbor:"-"`
+	// ExpectedVersion, unless it is 0, is the version of the spec from which the times were worked out.
+	ExpectedVersion uint32              `cbor:"1,keyasint,omitzero"`
+	Doors           eventspec.LocalTime `cbor:"2,keyasint,omitzero"`
+	Starts          eventspec.LocalTime `cbor:"3,keyasint,omitzero"`
+	Ends            eventspec.LocalTime `cbor:"4,keyasint,omitzero"`
+	// RefundUntilMs is the deadline for returns in Unix milliseconds; 0: buyers cannot return their orders.
+	RefundUntilMs int64 `cbor:"5,keyasint,omitzero"`
+	Confirm       bool  `cbor:"6,keyasint,omitzero"` // needed if the event has orders
+}
+
+func (c *PostponeEvent) Validate() error {
+	if !c.Starts.IsSet() {
+		return malformed("starts", "the new start is required")
+	}
+	return cmp.Or(c.Doors.Validate("doors"), c.Starts.Validate("starts"), c.Ends.Validate("ends"),
+		inRange("refund-until", c.RefundUntilMs, 0, eventspec.InstantMsMax))
+}
+
+// AuditValues shows each time as it was written, or else in UTC.
+func (c *PostponeEvent) AuditValues() map[string]any {
+	values := map[string]any{}
+	for name, t := range map[string]eventspec.LocalTime{"doors": c.Doors, "starts": c.Starts, "ends": c.Ends,
+		"refund_until": {UnixMs: c.RefundUntilMs}} {
+		if t.IsSet() {
+			values[name] = cmp.Or(t.Local, holdfast.WallTime(t.UnixMs).UTC().Format("2006-01-02T15:04:05Z"))
+		}
+	}
+	return values
+}
+
+// ChangeVenue moves an event to another venue in the same time zone, and tells its buyers.
+type ChangeVenue struct {
+	Header  `cbor:"-"`
+	Venue   eventspec.Venue `cbor:"1,keyasint,omitzero"`
+	Confirm bool            `cbor:"2,keyasint,omitzero" audit:"-"` // needed if the event has orders
+}
+
+func (c *ChangeVenue) Validate() error {
+	return cmp.Or(validText("venue.name", c.Venue.Name, 1, eventspec.DetailBytesMax),
+		validText("venue.address", c.Venue.Address, 0, eventspec.DetailBytesMax))
+}
+
+// CancelEvent cancels an event for good, and refunds its orders.
+type CancelEvent struct {
+	Header  `cbor:"-"`
+	Confirm bool `cbor:"1,keyasint,omitzero" audit:"-"` // needed if the event has orders
+}
+
+// DeleteEvent deletes an unused draft. AssignEvent then frees its name.
+type DeleteEvent struct {
+	Header `cbor:"-"`
+}
+
+// Allocate moves seats into an allocation, or back on public sale. It changes all of them or none.
+type Allocate struct {
+	Header     `cbor:"-"`
+	Allocation string               `cbor:"1,keyasint,omitzero"`  // its name, or "public"
+	Seats      []holdfast.SeatIndex `cbor:"2,keyasint,omitempty"` // 1 to AllocateSeatsMax seats
+}
+
+// AllocateSeatsMax limits the seats of an Allocate command.
+const AllocateSeatsMax = 50_000
+
+func (c *Allocate) Validate() error {
+	return cmp.Or(validText("allocation", c.Allocation, 1, holdfast.NameBytesMax), validSeats(c.Seats, 1, AllocateSeatsMax))
 }
 
 // PutPicture stores the image whose hash is in the event's Details.Picture. Events with the same image share one copy.

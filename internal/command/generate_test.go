@@ -59,6 +59,9 @@ func result(t *rapid.T) command.Result {
 		}
 		r.Entries = append(r.Entries, e)
 	}
+	if maybe("has explanation") {
+		r.Field, r.Reason = rapid.StringN(0, 9, -1).Draw(t, "field"), rapid.StringN(0, 300, -1).Draw(t, "reason")
+	}
 	if maybe("has hold") {
 		r.Hold = id16(t, "hold")
 	}

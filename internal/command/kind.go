@@ -41,6 +41,13 @@ var table = [256]row{
 	24: define[PutPicture]("put_picture", owners, long),
 	90: define[PutCodes]("put_codes", owners, audited),
 
+	119: define[PublishEvent]("publish_event", owners, audited),
+	120: define[PostponeEvent]("postpone_event", owners, audited),
+	121: define[ChangeVenue]("change_venue", owners, audited),
+	122: define[CancelEvent]("cancel_event", owners, audited),
+	123: define[DeleteEvent]("delete_event", owners, audited),
+	124: define[Allocate]("allocate", owners, long|audited),
+
 	40: define[OpenQueue]("open_queue", owners, audited),
 	41: define[JoinBatch]("join_batch", frontends, 0),
 	42: define[Draw]("draw", frontends, 0),

@@ -77,6 +77,9 @@ func TestEveryTextAndListIsChecked(t *testing.T) {
 					bad = append(bad, reflect.ValueOf("a\xFF"), reflect.ValueOf(strings.Repeat("a", 5000)))
 				case reflect.Slice:
 					n := map[bool]int{false: 5000, true: holdfast.SpecBytesMax}[v.Type().Elem().Size() == 1]
+					if kind == command.KindFor[command.Allocate]() {
+						n = command.AllocateSeatsMax + 1
+					}
 					bad = append(bad, reflect.MakeSlice(v.Type(), n, n))
 				}
 				for _, value := range bad {

@@ -226,7 +226,7 @@ func TestTheLargestDescriptionFitsABatch(t *testing.T) {
 		t.Fatalf("the largest description has %d bytes", n)
 	}
 	var d command.Decoder
-	for _, c := range []command.Command{&command.PutEvent{Spec: s, ExpectedVersion: 1 << 31, MayChangeSeats: true, RefuseIfTaken: true}, &command.AssignEvent{Spec: s}} {
+	for _, c := range []command.Command{&command.PutEvent{Spec: s, ExpectedVersion: 1 << 31, Confirm: true}, &command.AssignEvent{Spec: s}} {
 		if _, err := d.CheckBatch(command.Append(nil, c)); err != nil {
 			t.Errorf("%T: %v", c, err)
 		}

@@ -46,7 +46,15 @@ type Result struct {
 	// Entries answers a JoinBatch command: it has one queue entry for each visitor that the command lists, in the same
 	// order.
 	Entries []JoinedEntry
+	// Field and Reason explain a refused change of an event. They have at most FieldBytesMax and ReasonBytesMax bytes.
+	Field, Reason string
 }
+
+// Limits of the texts in a Result.
+const (
+	FieldBytesMax  = 255
+	ReasonBytesMax = 2048
+)
 
 // Reset empties the result and keeps the memory of its slices.
 func (r *Result) Reset() {
@@ -75,6 +83,8 @@ const (
 	hasOrderState
 	hasEffect
 	hasEntries
+	hasField
+	hasReason
 	hasAll = 1<<iota - 1
 )
 
@@ -92,7 +102,7 @@ func (r *Result) fields() (bits uint32) {
 		{hasRemainingLimit, r.RemainingLimit != 0}, {hasRetryAfter, r.RetryAfterMs != 0}, {hasEvent, r.Event != 0}, {hasShard, r.Shard != 0},
 		{hasVersion, r.Version != 0}, {hasQueueNumber, r.QueueNumber != 0}, {hasPosition, r.Position != 0}, {hasCalledUpTo, r.CalledUpTo != 0},
 		{hasSessionDeadline, r.SessionDeadline != 0}, {hasOrderState, r.OrderState != 0}, {hasEffect, r.Effect != 0},
-		{hasEntries, len(r.Entries) > 0},
+		{hasEntries, len(r.Entries) > 0}, {hasField, r.Field != ""}, {hasReason, r.Reason != ""},
 	} {
 		if f.set {
 			bits |= f.bit
@@ -173,6 +183,12 @@ func (r *Result) appendQueueAndOrder(b []byte, fields uint32) []byte {
 			b = binary.LittleEndian.AppendUint16(binary.LittleEndian.AppendUint32(b, uint32(e.QueueNumber)), e.Index)
 			b = append(appendHashes(append(b, byte(len(e.Path))), e.Path), byte(e.Refusal))
 		}
+	}
+	if fields&hasField != 0 {
+		b = appendString(b, r.Field)
+	}
+	if fields&hasReason != 0 {
+		b = append(binary.LittleEndian.AppendUint16(b, uint16(len(r.Reason))), r.Reason...)
 	}
 	return b
 }
@@ -263,6 +279,16 @@ func (r *reader) queueAndOrder(result *Result, fields uint32) {
 		for i := range result.Entries {
 			result.Entries[i] = JoinedEntry{QueueNumber: holdfast.QueueNumber(r.u32()), Index: r.u16(), Path: r.path(nil),
 				Refusal: holdfast.Outcome(r.u8())}
+		}
+	}
+	if fields&hasField != 0 {
+		result.Field = string(r.take(int(r.u8())))
+	}
+	if fields&hasReason != 0 {
+		if n := int(r.u16()); r.err != nil || n > min(len(r.b), ReasonBytesMax) {
+			r.fail("result", "a reason of %d bytes", n)
+		} else {
+			result.Reason = string(r.take(n))
 		}
 	}
 }

@@ -45,7 +45,7 @@ func (p *pageRequest) shows() ([]page.ListedShow, error) {
 		if err != nil {
 			continue // skip events that are being created or do not fit in the cache
 		}
-		if view := event.Summary(p.s.now()); !eventinfo.IsOver(&view.Event.Spec, p.s.now()) {
+		if view := event.Summary(p.s.now()); !view.Event.Spec.IsOver(p.s.now().UnixMilli()) {
 			events = append(events, &view)
 		}
 	}

@@ -11,11 +11,11 @@ import (
 func (p *pageRequest) returnForm(o holdfast.Order) (action, deadline string) {
 	spec := &p.view.Event.Spec
 	summary := ordersummary.New(o, *spec, p.view.Event.Layout)
-	if !summary.TicketsValid() || summary.PaidExternally || p.s.now().UnixMilli() >= spec.Postponed.RefundUntilMs {
+	if !summary.TicketsValid() || summary.PaidExternally || !p.s.now().Before(o.ReturnUntil) {
 		return "", ""
 	}
 	action = "/o/" + o.ID.String() + "/return?t=" + p.s.linkToken(p.request, o)
-	return action, eventinfo.Date(spec.Postponed.RefundUntilMs, spec, p.locale)
+	return action, eventinfo.Date(o.ReturnUntil.UnixMilli(), spec, p.locale)
 }
 
 func (s *Server) returnOrderForm(r *request, order holdfast.Order) error {

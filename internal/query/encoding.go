@@ -12,14 +12,19 @@ import (
 	"github.com/holdfast-db/holdfast/internal/codec"
 )
 
-// RequestBytesMax limits an encoded request. The largest one is a lease request with 2,048 effects in progress.
+// RequestBytesMax limits an encoded request, unless its read is Long. The largest one is a lease request with 2,048
+// effects in progress.
 const RequestBytesMax = 32 << 10
 
 // DecodeRequest returns a pointer to the request in b. If b is not a valid request for this read, the error is of kind
 // holdfast.Invalid.
 func (r *Row) DecodeRequest(b []byte) (any, error) {
-	if len(b) > RequestBytesMax {
-		return nil, invalid("request", "%d bytes; the limit is %d", len(b), RequestBytesMax)
+	limit := RequestBytesMax
+	if r.Is(Long) {
+		limit = holdfast.SpecBytesMax + 64
+	}
+	if len(b) > limit {
+		return nil, invalid("request", "%d bytes; the limit is %d", len(b), limit)
 	}
 	request := reflect.New(r.Request).Interface()
 	if err := codec.Decode(b, request); err != nil {

@@ -36,6 +36,8 @@ const (
 	Endless
 	// NeverStale: only the leader answers, whatever consistency the request asks for.
 	NeverStale
+	// Long: the request may contain an event's description, and so exceed RequestBytesMax.
+	Long
 )
 
 // Row is what the table says about one read.

@@ -19,6 +19,7 @@ const (
 var (
 	Events  = define[None, []holdfast.EventSummary]("events", anyone, OfDirectory)
 	Event   = define[None, view.Event]("event", anyone, 0)
+	Plan    = define[PlanRequest, view.Plan]("plan", role.Operator|role.Owner, Long)
 	Picture = define[None, []byte]("picture", anyone, 0)
 	Seats   = define[None, holdfast.SeatMap]("seats", anyone, FromView)
 	Watch   = define[WatchRequest, holdfast.Changes]("watch", anyone, Paged|Endless)

@@ -2,6 +2,7 @@ package query
 
 import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/auditlog"
 	"github.com/holdfast-db/holdfast/internal/command"
@@ -12,6 +13,12 @@ import (
 
 // WatchRequest asks for an event's changes from a revision on. From 0 starts with the state of every seat.
 type WatchRequest struct{ From holdfast.Revision }
+
+// PlanRequest asks what applying a description, as the organizer wrote it, would do to the event.
+type PlanRequest struct{ Spec eventspec.Spec }
+
+// Validate checks the description.
+func (q *PlanRequest) Validate() error { return q.Spec.Validate() }
 
 // HoldRequest names a hold, or the order that it has become.
 type HoldRequest struct{ Hold holdfast.HoldID }

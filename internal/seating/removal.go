@@ -1,6 +1,8 @@
 package seating
 
 import (
+	"slices"
+
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/invariant"
@@ -20,46 +22,73 @@ func (inv *Inventory) Layout(spec *eventspec.Spec) *eventspec.Layout {
 // IsTaken reports whether a unit belongs to a hold or order.
 func (inv *Inventory) IsTaken(u holdfast.SeatIndex) bool { return inv.Owner(u) != 0 }
 
-// PlanRemoval works out which units to block and which to unblock when an event's spec is replaced by next. ok is false
-// if held or sold units prevent a removal.
-func (inv *Inventory) PlanRemoval(spec, next *eventspec.Spec) (block, unblock []holdfast.SeatIndex, ok bool) {
+// Removal says what a new description of an event does to its units.
+type Removal struct {
+	Block, Unblock []holdfast.SeatIndex // numbered as after the change
+	LostBlocks     []holdfast.SeatIndex // units that the organizer has blocked, and that are removed
+	Taken          []holdfast.SeatIndex // held or sold units that prevent the change
+}
+
+// PlanRemoval works out which units to block and which to unblock when an event's spec is replaced by next, which keeps
+// their numbers.
+func (inv *Inventory) PlanRemoval(spec, next *eventspec.Spec) (r Removal) {
 	// toRemove will hold the number of units still to be removed, per numbered seat or general-admission section. It
 	// starts as all units that next removes, and the loop below subtracts those already removed. A negative number
 	// means that next brings units back.
 	alreadyRemoved, toRemove := spec.RemovedUnits(), next.RemovedUnits()
-	if inv.Len() == 0 || len(alreadyRemoved) == 0 && len(toRemove) == 0 {
-		return nil, nil, true
+	if len(alreadyRemoved) == 0 && len(toRemove) == 0 {
+		return r
 	}
-	// blockedByHand counts the units that are blocked but not removed. If there are not enough free units to remove,
-	// these are removed instead.
-	blockedByHand := map[eventspec.SeatLocation]int{}
 	for key, units := range alreadyRemoved {
 		toRemove[key] -= units
-		blockedByHand[key] -= units
 	}
 	keyOf := inv.Layout(spec).RemovalKey
 	// Go backwards, so that the highest-numbered free units are removed first.
 	for unit := holdfast.SeatIndex(inv.Len()); unit > 0; {
 		unit--
-		switch key := keyOf(unit); inv.State(unit) {
-		case holdfast.Free:
-			if toRemove[key] > 0 {
-				block = append(block, unit)
-				toRemove[key]--
-			}
-		case holdfast.Blocked:
-			if blockedByHand[key]++; toRemove[key] < 0 {
-				unblock = append(unblock, unit)
-				toRemove[key]++
-			}
+		switch key, state := keyOf(unit), inv.State(unit); {
+		case state == holdfast.Free && toRemove[key] > 0:
+			r.Block = append(r.Block, unit)
+			toRemove[key]--
+		case state == holdfast.Blocked && toRemove[key] < 0:
+			r.Unblock = append(r.Unblock, unit)
+			toRemove[key]++
 		}
 	}
-	for key := range toRemove {
-		if toRemove[key] > max(blockedByHand[key], 0) {
-			return nil, nil, false
+	// If there are not enough free units to remove, those that are blocked but not removed go instead.
+	for unit := range holdfast.SeatIndex(inv.Len()) {
+		switch key := keyOf(unit); {
+		case inv.State(unit) != holdfast.Blocked || toRemove[key] <= 0:
+		case alreadyRemoved[key] > 0:
+			alreadyRemoved[key]--
+		default:
+			r.LostBlocks = append(r.LostBlocks, unit)
+			toRemove[key]--
 		}
 	}
-	return block, unblock, true
+	for unit := range holdfast.SeatIndex(inv.Len()) {
+		if inv.IsTaken(unit) && toRemove[keyOf(unit)] > 0 {
+			r.Taken = append(r.Taken, unit)
+		}
+	}
+	return r
+}
+
+// PlanRenumbering works out which units to block when an unused event gets a new inventory.
+func (inv *Inventory) PlanRenumbering(renumbering *eventspec.Renumbering) (r Removal) {
+	for unit := range holdfast.SeatIndex(inv.Len()) {
+		if inv.State(unit) != holdfast.Blocked {
+			continue
+		}
+		if to, kept := renumbering.Unit(unit); kept {
+			r.Block = append(r.Block, to)
+		} else {
+			r.LostBlocks = append(r.LostBlocks, unit)
+		}
+	}
+	slices.Sort(r.Block)
+	r.Block = slices.Compact(r.Block)
+	return r
 }
 
 // CanUnblock reports whether the units may be unblocked. Units that the organizer has removed from the event's spec

@@ -129,7 +129,11 @@ func extras(t *rapid.T, s *eventspec.Spec) {
 		if q.Kind == eventspec.AskChoice {
 			q.Choices = []string{name, "Other"}
 		}
-		s.Questions = append(s.Questions, q)
+		if rapid.Bool().Draw(t, "question removed") {
+			s.RemovedQuestions = append(s.RemovedQuestions, q)
+		} else {
+			s.Questions = append(s.Questions, q)
+		}
 	}
 }
 

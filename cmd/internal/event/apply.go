@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcheck"
 	"github.com/holdfast-db/holdfast/internal/frontend/mail"
 	"github.com/holdfast-db/holdfast/internal/timezone"
@@ -60,7 +61,7 @@ describe the events as they are, and 3 if there are changes, or if a change woul
 }
 
 // planEvents reads the files, and asks the cluster what applying them would change.
-func (a *app) planEvents(cmd *cobra.Command, paths []string) ([]eventfile.File, []client.Plan, error) {
+func (a *app) planEvents(cmd *cobra.Command, paths []string) ([]eventfile.File, []view.Plan, error) {
 	if len(paths) == 0 {
 		return nil, nil, console.Usage(cmd, "no file: give -f FILE")
 	}
@@ -72,7 +73,7 @@ func (a *app) planEvents(cmd *cobra.Command, paths []string) ([]eventfile.File, 
 	if err != nil {
 		return nil, nil, err
 	}
-	var plans []client.Plan
+	var plans []view.Plan
 	for i := range files {
 		files[i].Spec.Status = eventspec.StatusDraft // new events start as drafts; existing ones keep their status
 		plan, err := c.PlanEvent(cmd.Context(), files[i].Spec)
@@ -103,11 +104,37 @@ type plannedEvent struct {
 	Refusal     string         `json:"refusal,omitempty"`
 	Seats       []console.Seat `json:"seats_in_the_way,omitempty"`
 	Reallocated []console.Seat `json:"seats_of_buyers_that_change_allocation,omitempty"`
+	Impacts     []impactOutput `json:"needs_confirmation,omitempty"`
 	Warnings    []string       `json:"warnings,omitempty"`
 	Capacity    int            `json:"capacity"`
 }
 
-func newPlannedEvent(p *client.Plan) (plannedEvent, error) {
+// impactOutput is something that changes for people who have tickets.
+type impactOutput struct {
+	Field  string `json:"field"`
+	Change string `json:"change"`
+	Notice string `json:"notice,omitempty"` // the mail and webhook that each order gets
+}
+
+func impactsOf(p *view.Plan) (all []impactOutput) {
+	for _, impact := range p.Impacts {
+		out := impactOutput{Field: impact.Field, Change: impact.Text}
+		if impact.Notice != 0 {
+			out.Notice = impact.Notice.String()
+		}
+		all = append(all, out)
+	}
+	return all
+}
+
+func (o impactOutput) String() string {
+	if o.Notice != "" {
+		return o.Field + ": " + o.Change + "; every buyer gets a mail"
+	}
+	return o.Field + ": " + o.Change
+}
+
+func newPlannedEvent(p *view.Plan) (plannedEvent, error) {
 	out := plannedEvent{Name: p.Next.Name, Action: "none", Changes: []difference{}, Capacity: p.Next.Capacity()}
 	if p.IsNew() {
 		out.Action = "create"
@@ -127,13 +154,14 @@ func newPlannedEvent(p *client.Plan) (plannedEvent, error) {
 		out.Action, out.Field, out.Refusal = "refuse", problem.Field, "it "+problem.Message
 	}
 	out.Reallocated, out.Warnings = console.SeatsOf(p.Current.Layout, p.Reallocated), planWarnings(p)
+	out.Impacts = impactsOf(p)
 	changes, err := diff(&p.Current.Spec, &p.Next)
 	out.Changes = append(out.Changes, changes...)
 	return out, err
 }
 
 // checkPayable returns an error if the sale is open and buyers could not pay after the planned change.
-func checkPayable(p *client.Plan) error {
+func checkPayable(p *view.Plan) error {
 	if p.Current.Sale != holdfast.SaleOpen || !p.Changes() {
 		return nil
 	}
@@ -156,6 +184,13 @@ func (o planOutput) Table(w io.Writer) {
 		}
 	}
 	for _, e := range o.Events {
+		if len(e.Impacts) > 0 {
+			console.Row(w)
+			console.Row(w, e.Name+`: people have tickets, so "event apply" needs a confirmation or --yes:`)
+		}
+		for _, impact := range e.Impacts {
+			console.Row(w, "  "+impact.String())
+		}
 		for _, warning := range e.Warnings {
 			console.Row(w)
 			console.Row(w, e.Name+": "+warning)
@@ -171,7 +206,7 @@ func (o planOutput) Table(w io.Writer) {
 }
 
 // planWarnings returns warnings about the side effects of the planned change to an event.
-func planWarnings(p *client.Plan) (warnings []string) {
+func planWarnings(p *view.Plan) (warnings []string) {
 	add := func(text string, seats []holdfast.SeatIndex) {
 		const shown = 20
 		text += console.SeatList(console.SeatsOf(p.Current.Layout, seats[:min(len(seats), shown)]))
@@ -183,7 +218,15 @@ func planWarnings(p *client.Plan) (warnings []string) {
 		}
 	}
 	add("held or sold seats change their allocation; their buyers keep them: ", p.Reallocated)
-	add("blocked seats are no longer in the plan: ", p.LostBlocks)
+	add("blocked seats are no longer in the plan, and are blocked again if they return: ", p.LostBlocks)
+	if p.StayAllocated > 0 {
+		warnings = append(warnings, fmt.Sprintf(
+			`seats stay where "event allocate" has put them, until "event allocate --to public": %d`, p.StayAllocated))
+	}
+	if p.Unallocated > 0 {
+		warnings = append(warnings, fmt.Sprintf(
+			`seats from "event allocate" lose their allocation, and are blocked if they are free: %d`, p.Unallocated))
+	}
 	if p.RevokedCodes > 0 {
 		warnings = append(warnings, fmt.Sprintf(
 			"access codes are revoked, because their phase, allocation, price type or seat is gone: %d", p.RevokedCodes))
@@ -205,12 +248,15 @@ follow by name.
 During the sale an update can change texts, rules, phases, allocations and the prices of new holds. It can add and
 remove tiers, price types, sections, rows and seats. Seats that buyers have keep their labels and tiers. The currency is
 fixed, and so is the payment account after the first payment. After the first order, only "event postpone" changes the
-date. "event plan" shows the changes first.`,
+date. "event plan" shows the changes first.
+
+A change for people who have tickets, such as another venue or a removed question, needs a confirmation: answer the
+question at a terminal, or give --yes. If it concerns their visit, every buyer gets a mail.`,
 		Example: `  holdfast event example > event.yaml
   holdfast event apply -f event.yaml`,
 		Args: cobra.NoArgs,
 	}
-	paths := filesFlag(c)
+	paths, yes := filesFlag(c), yesFlag(c)
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		files, plans, err := a.planEvents(cmd, *paths)
 		if err != nil {
@@ -226,9 +272,13 @@ date. "event plan" shows the changes first.`,
 				return err
 			}
 		}
+		confirmations, err := a.confirmPlans(cmd, plans, *yes)
+		if err != nil {
+			return err
+		}
 		var out appliedOutput
 		for i, f := range files {
-			one, err := a.applyFile(cmd.Context(), f)
+			one, err := a.applyFile(cmd.Context(), f, confirmations[i])
 			if err != nil {
 				return err
 			}
@@ -245,12 +295,34 @@ date. "event plan" shows the changes first.`,
 	return c
 }
 
-func (a *app) applyFile(ctx context.Context, f eventfile.File) (appliedEvent, error) {
+// confirmPlans gets the confirmation of every plan that needs one, before any is applied. It returns the options for
+// each plan. A confirmation holds only for the version of the event that was planned.
+func (a *app) confirmPlans(cmd *cobra.Command, plans []view.Plan, yes bool) ([][]client.ChangeOption, error) {
+	options := make([][]client.ChangeOption, len(plans))
+	for i, p := range plans {
+		if len(p.Impacts) == 0 {
+			continue
+		}
+		for _, impact := range impactsOf(&p) {
+			if a.Format != console.FormatJSON || canAsk(cmd) {
+				fmt.Fprintln(a.Err, "!", p.Next.Name+":", impact)
+			}
+		}
+		if !yes && !a.ask(cmd, "Apply this to %s, which has %d orders?", p.Next.Name, p.Current.Orders) {
+			return nil, &holdfast.Refusal{Op: "apply " + p.Next.Name, Outcome: holdfast.ConfirmationRequired,
+				Field: p.Impacts[0].Field, Reason: "people have tickets, so this needs a confirmation: " + p.Impacts[0].Text}
+		}
+		options[i] = []client.ChangeOption{client.Confirm(), client.IfVersion(p.Current.Version)}
+	}
+	return options, nil
+}
+
+func (a *app) applyFile(ctx context.Context, f eventfile.File, opts []client.ChangeOption) (appliedEvent, error) {
 	c, err := a.Connect()
 	if err != nil {
 		return appliedEvent{}, err
 	}
-	applied, err := c.ApplyEvent(ctx, f.Spec)
+	applied, err := c.ApplyEvent(ctx, f.Spec, opts...)
 	if err != nil {
 		return appliedEvent{}, err
 	}

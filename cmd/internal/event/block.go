@@ -46,8 +46,8 @@ func (a *app) eventAllocate() *cobra.Command {
 			return c.Allocate(ctx, event, to, seats...)
 		})
 	cmd.Long = cmd.Short + `.
-This changes the event's description. Copy the allocations from "event show -o yaml" into the event's file, because the
-next "event apply" would move the seats back.`
+The seats stay there even if the event's file has them on public sale, until they are moved to public. Seats that the
+file has in an allocation return to it with the next "event apply".`
 	cmd.Example = "  holdfast event allocate harbour-arena-last-night 104/B 104/A/10 --to sponsor"
 	cmd.Flags().StringVar(&to, "to", "", "name of the allocation, or public")
 	_ = cmd.MarkFlagRequired("to") // cannot fail: the flag exists

@@ -28,10 +28,11 @@ undone, and it is safe to repeat.`,
 	}
 	yes := cmd.Flags().Bool("yes", false, "confirm that all orders are refunded")
 	return a.withProgress(cmd, func(c *client.Client, e *view.Event) error {
-		if !*yes && e.Spec.Status != eventspec.StatusCancelled {
+		if !*yes && e.Spec.Status != eventspec.StatusCancelled &&
+			!a.ask(cmd, "Cancel %s for good, and refund all %d orders?", e.Name, e.Orders) {
 			return console.Usage(cmd, "this refunds all %d orders of %s and cannot be undone: add --yes", e.Orders, e.Name)
 		}
-		return c.CancelEvent(cmd.Context(), e.EventRef)
+		return c.CancelEvent(cmd.Context(), e.EventRef, client.Confirm())
 	})
 }
 
@@ -40,8 +41,10 @@ func (a *app) eventPostpone() *cobra.Command {
 		Use:   "postpone EVENT --starts TIME",
 		Short: "Give an event a new date and mail every buyer",
 		Long: `Give an event a new date. Tickets stay valid. Every buyer gets a mail with a calendar entry, and can return the order
-for a full refund on its page. Times are those of the venue. The times of the sale and its phases do not move.`,
-		Example: `  holdfast event postpone harbour-arena-last-night --starts "2027-09-18 20:00" --wait`,
+for a full refund on its page. Times are those of the venue. The times of the sale and its phases do not move.
+A sale that closed only because the event was over opens again. An event with orders needs a confirmation: answer the
+question at a terminal, or give --yes.`,
+		Example: `  holdfast event postpone harbour-arena-last-night --starts "2027-09-18 20:00" --yes --wait`,
 	}
 	var date orderdesk.NewDate
 	cmd.Flags().StringVar(&date.Starts, "starts", "", "the new start")
@@ -49,13 +52,45 @@ for a full refund on its page. Times are those of the venue. The times of the sa
 	cmd.Flags().StringVar(&date.Ends, "ends", "", "the end; by default it moves with the start")
 	cmd.Flags().StringVar(&date.RefundUntil, "refund-until", "",
 		"how long buyers can return tickets, or "+orderdesk.NoReturns+"; by default until a day before the start")
+	yes := yesFlag(cmd)
 	return a.withProgress(cmd, func(c *client.Client, e *view.Event) error {
 		to, err := date.Parse(&e.Spec, time.Now())
-		if err == nil {
-			err = c.PostponeEvent(cmd.Context(), e.EventRef, to)
+		if err != nil {
+			return err
 		}
+		times := orderdesk.DescribeDate(to, e.Spec.TimeZone.Name)
+		question := fmt.Sprintf("%s\nPostpone %s, and mail the buyers of %d orders?", times, e.Name, e.Orders)
+		if err := a.confirming(cmd, *yes, question, func(opts ...client.ChangeOption) error {
+			return c.PostponeEvent(cmd.Context(), e.EventRef, to, append(opts, client.IfVersion(e.Version))...)
+		}); err != nil {
+			return err
+		}
+		fmt.Fprintln(a.Err, times)
+		a.Progress(`Write the new date into the event's file too: see "event show %s -o yaml".`, e.Name)
+		return nil
+	})
+}
+
+func (a *app) eventVenue() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "venue EVENT --name NAME",
+		Short: "Move an event to another venue and mail every buyer",
+		Long: `Move an event to another venue in the same time zone. Tickets and seats stay as they are, and every buyer gets a mail
+with a calendar entry. An event with orders needs a confirmation: answer the question at a terminal, or give --yes.`,
+		Example: `  holdfast event venue harbour-arena-last-night --name "City Hall" --address "Market 1, Hamburg" --yes`,
+	}
+	var venue eventspec.Venue
+	cmd.Flags().StringVar(&venue.Name, "name", "", "name of the new venue")
+	cmd.Flags().StringVar(&venue.Address, "address", "", "its address in one line")
+	_ = cmd.MarkFlagRequired("name") // cannot fail: the flag exists
+	yes := yesFlag(cmd)
+	return a.withProgress(cmd, func(c *client.Client, e *view.Event) error {
+		question := fmt.Sprintf("Move %s to %s, and mail the buyers of %d orders?", e.Name, venue.Name, e.Orders)
+		err := a.confirming(cmd, *yes, question, func(opts ...client.ChangeOption) error {
+			return c.ChangeVenue(cmd.Context(), e.EventRef, venue, opts...)
+		})
 		if err == nil {
-			a.Progress(`Write the new date into the event's file too: see "event show %s -o yaml".`, e.Name)
+			a.Progress("Write the new venue into the event's file too.")
 		}
 		return err
 	})
@@ -64,7 +99,7 @@ for a full refund on its page. Times are those of the venue. The times of the sa
 func (a *app) eventProgress() *cobra.Command {
 	return a.withProgress(&cobra.Command{
 		Use:     "progress EVENT",
-		Short:   "Show how far the refunds and mails of a cancelled or postponed event are",
+		Short:   "Show how far the refunds and mails of a cancelled or changed event are",
 		Example: "  holdfast event progress harbour-arena-last-night --wait",
 	}, func(*client.Client, *view.Event) error { return nil })
 }

@@ -34,7 +34,7 @@ func Command(shared *cli.App) *cobra.Command {
 		a.eventAllocate(),
 		a.eventBlock("block", "Take free seats off sale: all of them or none", (*client.Client).Block),
 		a.eventBlock("unblock", "Put blocked seats back on sale", (*client.Client).Unblock),
-		a.eventCancel(), a.eventPostpone(), a.eventProgress(),
+		a.eventCancel(), a.eventPostpone(), a.eventVenue(), a.eventProgress(),
 		a.eventSale("open", "Open the sale of an event, or continue a paused sale", (*client.Client).OpenSale),
 		a.eventSale("pause", "Pause a sale: no new holds; existing holds can still be paid", (*client.Client).PauseSale),
 		a.eventSale("close", "Close the sale of an event for good", (*client.Client).CloseSale))
@@ -153,6 +153,7 @@ type eventOutput struct {
 	Orders      int                `json:"orders"`
 	Waitlisted  int                `json:"waitlisted,omitempty"`
 	Cancelled   bool               `json:"cancelled,omitempty"`
+	Over        bool               `json:"over,omitempty"`
 	Total       console.Counts     `json:"total"`
 	Sections    []sectionCounts    `json:"sections"`
 	Tiers       []tierCounts       `json:"tiers"`
@@ -192,7 +193,7 @@ func newEventOutput(e view.Event) eventOutput {
 	o := eventOutput{DoorsAt: utc(d.Doors), StartsAt: utc(d.Starts), EndsAt: utc(d.Ends), TimeZone: e.Spec.TimeZone.Name, Venue: d.Venue.Name,
 		Event: e.ID.String(), Name: e.Name, Title: e.Spec.Title, Shard: e.Shard, Sale: e.Sale.String(), Version: e.Version,
 		Revision: e.Revision, Index: e.LogPosition.Index, Currency: e.Spec.Currency, Holds: e.Holds, Orders: e.Orders, Total: console.CountsOf(e.Total)}
-	o.Waitlisted, o.Cancelled = e.Waitlisted, e.Spec.Status == eventspec.StatusCancelled
+	o.Waitlisted, o.Cancelled, o.Over = e.Waitlisted, e.Spec.Status == eventspec.StatusCancelled, e.Over
 	for i, n := range e.Sections {
 		sec := &e.Spec.Sections[i]
 		// Skip sections that only represent an add-on, such as parking, and sections whose seats have all been removed.
@@ -224,6 +225,8 @@ func (o eventOutput) Table(w io.Writer) {
 	console.Row(w, fmt.Sprintf("%d holds", o.Holds), fmt.Sprintf("%d orders", o.Orders), "", "", o.Title)
 	if o.Cancelled {
 		console.Row(w, "cancelled", `see "event progress"`, "", "", "")
+	} else if o.Over {
+		console.Row(w, "over", "the sale has ended with the event", "", "", "")
 	} else if o.Waitlisted > 0 {
 		console.Row(w, "waitlist", o.Waitlisted, "", "", "")
 	}
@@ -275,7 +278,7 @@ func phaseOutputs(spec *eventspec.Spec, now time.Time) []phaseOutput {
 	phases, current := []phaseOutput{}, spec.PhaseAt(now.UnixMilli())
 	for i := range spec.Phases {
 		p := &spec.Phases[i]
-		out := phaseOutput{Name: p.Name, OpensAt: time.UnixMilli(p.Opens.UnixMs).UTC(), Audience: audienceNames[p.Audience], Open: i == current && p.Opens.UnixMs <= now.UnixMilli()}
+		out := phaseOutput{Name: p.Name, OpensAt: time.UnixMilli(p.Opens.UnixMs).UTC(), Audience: audienceNames[p.Audience], Open: i == current && p.Opens.UnixMs <= now.UnixMilli() && !spec.IsOver(now.UnixMilli())}
 		if end := spec.PhaseEndMs(i); end != 0 {
 			out.ClosesAt = new(time.UnixMilli(end).UTC())
 		}

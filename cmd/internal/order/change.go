@@ -117,7 +117,7 @@ func (r *orderRun) reseat(from, to []string, block bool) error {
 	}
 	// Normally, send the seat change straight to the cluster. If the event has checkout questions and the user is
 	// signed in, go through the frontend instead, because it also has to update the buyer's answers.
-	if r.session == nil || len(r.Event.Spec.Questions) == 0 {
+	if r.session == nil || len(r.Event.Spec.AllQuestions()) == 0 {
 		return r.Reseat(r.cmd.Context(), r.id, seats, to, block)
 	}
 	form := url.Values{"to": to}

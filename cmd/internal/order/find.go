@@ -179,7 +179,23 @@ func (r *orderRun) parseOrderJSON(line []byte) (o report.Order, err error) {
 	if err == nil {
 		o, err = r.Order(r.cmd.Context(), id)
 	}
+	var cells map[string]any
+	_ = json.Unmarshal(line, &cells) // cannot fail: the line is a JSON object
 	o.Person = person.Person{Name: row.Name, Mail: row.Mail}
+	var answers []person.Answer
+	for _, q := range r.Event.Spec.AllQuestions() {
+		cell, _ := cells[report.AnswerColumn(q.Name)].(string)
+		values := []string{cell}
+		if q.PerTicket { // the row has the answers of all tickets in one cell
+			values = strings.Split(cell, "; ")
+		}
+		for _, value := range values {
+			if value != "" {
+				answers = append(answers, person.Answer{Question: q.Name, Seat: person.WholeOrder, Value: value})
+			}
+		}
+	}
+	o.Person.Answers, _ = person.NewAnswers(answers)
 	return o, err
 }
 

@@ -128,6 +128,13 @@ func (r *orderRun) printOrder(page string) error {
 	}
 	out := newOrderOutput(o.Order, r.Event)
 	out.Name, out.Mail, out.Page = o.Person.Name, o.Person.Mail, page
+	for _, a := range o.Person.Answers.List(o.Seats) {
+		answer := answerOutput{Question: a.Question, Answer: a.Value}
+		if a.Seat != person.WholeOrder {
+			answer.Seat = r.Event.Layout.Label(a.Seat)
+		}
+		out.Answers = append(out.Answers, answer)
+	}
 	return r.a.Print(out)
 }
 
@@ -164,6 +171,7 @@ type orderOutput struct {
 	Name    string           `json:"name,omitempty"`
 	Mail    string           `json:"mail,omitempty"`
 	Page    string           `json:"page,omitempty"`
+	Answers []answerOutput   `json:"answers,omitempty"`
 	Seats   []console.Seat   `json:"seats"`
 	Amount  holdfast.Money   `json:"amount"`
 	Kind    string           `json:"kind"`
@@ -194,6 +202,13 @@ type orderOutput struct {
 type lineItemOutput struct {
 	Kind        string `json:"kind"`
 	AmountMinor int64  `json:"amount_minor"`
+}
+
+// answerOutput is the buyer's answer to a question of the checkout, which may have been removed since.
+type answerOutput struct {
+	Question string `json:"question"`
+	Seat     string `json:"seat,omitempty"` // if it was asked for each ticket
+	Answer   string `json:"answer"`
 }
 
 type failedRefundOutput struct {
@@ -254,6 +269,9 @@ func (o orderOutput) Table(w io.Writer) {
 		if row[1] != "" {
 			console.Row(w, row[0], row[1])
 		}
+	}
+	for _, a := range o.Answers {
+		console.Row(w, "answer "+a.Question, strings.TrimSuffix(a.Answer+", "+a.Seat, ", "))
 	}
 	state := o.State
 	if o.Disputed {

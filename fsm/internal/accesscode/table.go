@@ -140,12 +140,12 @@ func (t *Table) Revoke(event uint16, codes []holdfast.AccessCode) bool {
 // index. It is needed when an edit of the event changes those indexes. Nothing changes until the caller calls commit.
 // If the edit removed something that a code refers to, the code is revoked and its terms are cleared.
 //
-// ok is false if a valid code would be revoked although mayRevoke is false, or if the table has no room for the new
-// terms.
-func (t *Table) Renumber(event uint16, renumbering *eventspec.Renumbering, mayRevoke bool) (commit func(), ok bool) {
+// fits is false if the table has no room for the new terms.
+func (t *Table) Renumber(event uint16, renumbering *eventspec.Renumbering) (commit func(), lost Lost, fits bool) {
 	type change struct {
-		terms  uint32
-		revoke bool
+		terms       uint32
+		revoke      bool
+		field, name string
 	}
 	var added []holdfast.CodeTerms
 	changes := map[uint32]change{} // keyed by the index of the old terms
@@ -155,14 +155,14 @@ func (t *Table) Renumber(event uint16, renumbering *eventspec.Renumbering, mayRe
 		}
 		c, known := changes[r.Terms]
 		if !known {
-			next, missing, _ := renumbering.Terms(t.terms[r.Terms])
-			if c = (change{r.Terms, missing != ""}); !sameTerms(&next, &t.terms[r.Terms]) {
+			next, missing, name := renumbering.Terms(t.terms[r.Terms])
+			if c = (change{r.Terms, missing != "", missing, name}); !sameTerms(&next, &t.terms[r.Terms]) {
 				c.terms, added = uint32(len(t.terms)+len(added)), append(added, next)
 			}
 			changes[r.Terms] = c
 		}
-		if c.revoke && !r.Revoked && !mayRevoke {
-			return nil, false
+		if c.revoke && !r.Revoked {
+			lost = Lost{lost.Codes + 1, c.field, c.name}
 		}
 	}
 	return func() {
@@ -173,7 +173,13 @@ func (t *Table) Renumber(event uint16, renumbering *eventspec.Renumbering, mayRe
 				changed.Terms, changed.Revoked = c.terms, changed.Revoked || c.revoke
 			}
 		}
-	}, len(t.terms)+len(added) <= termsMax
+	}, lost, len(t.terms)+len(added) <= termsMax
+}
+
+// Lost counts the valid codes that an update would revoke. Field and Name say what one of them refers to.
+type Lost struct {
+	Codes       int
+	Field, Name string
 }
 
 func sameTerms(a, b *holdfast.CodeTerms) bool {

@@ -3,13 +3,15 @@ package dashboard
 import (
 	"strings"
 
+	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/orderdesk"
 )
 
-// datePage shows the forms for postponing or cancelling an event, and the progress of the resulting emails and refunds.
+// datePage shows the forms for postponing, moving or cancelling an event, and the progress of the resulting emails and
+// refunds.
 func (d *Dashboard) datePage(req *request) error {
 	p, err := req.Client.Progress(req.Context(), req.Event.EventRef)
 	if err != nil {
@@ -37,19 +39,29 @@ func (d *Dashboard) postpone(req *request) error {
 	}
 	to, err := form.Parse(&req.Event.Spec, d.Staff.Now())
 	if err == nil {
-		err = req.Client.PostponeEvent(req.Context(), req.Event.EventRef, to)
+		err = req.Client.PostponeEvent(req.Context(), req.Event.EventRef, to, client.Confirm(),
+			client.IfVersion(req.Event.Version))
 	}
 	if err != nil {
 		return req.redirectWithError("/date", err)
 	}
-	return req.redirectWithSuccess("/date?watch", "The event has its new date.")
+	return req.redirectWithSuccess("/date?watch", orderdesk.DescribeDate(to, req.Event.Spec.TimeZone.Name))
+}
+
+func (d *Dashboard) changeVenue(req *request) error {
+	venue := eventspec.Venue{Name: strings.TrimSpace(req.PostFormValue("name")),
+		Address: strings.TrimSpace(req.PostFormValue("address"))}
+	if err := req.Client.ChangeVenue(req.Context(), req.Event.EventRef, venue, client.Confirm()); err != nil {
+		return req.redirectWithError("/date", err)
+	}
+	return req.redirectWithSuccess("/date", "The event has its new venue. Write it into the event's file too.")
 }
 
 func (d *Dashboard) cancel(req *request) error {
 	if strings.TrimSpace(req.PostFormValue("confirm")) != req.Event.Name {
 		return req.redirectWithError("/date", apierror.Invalid("confirm", "type %s; nothing was cancelled", req.Event.Name))
 	}
-	if err := req.Client.CancelEvent(req.Context(), req.Event.EventRef); err != nil {
+	if err := req.Client.CancelEvent(req.Context(), req.Event.EventRef, client.Confirm()); err != nil {
 		return req.redirectWithError("/date", err)
 	}
 	return req.redirectWithSuccess("/date", "The event is cancelled.")

@@ -110,6 +110,7 @@ func (d *Dashboard) routes() []route {
 		{"POST /events/{event}/orders/{order}/failed-refund", refundManagers, orderForm(resolveFailedRefund)},
 		{"GET /events/{event}/date", orderReaders, d.datePage},
 		{"POST /events/{event}/date/postpone", owners, d.postpone},
+		{"POST /events/{event}/date/venue", owners, d.changeVenue},
 		{"POST /events/{event}/date/cancel", owners, d.cancel},
 
 		{"GET /events/{event}/reports", allStaff, d.reportsPage},

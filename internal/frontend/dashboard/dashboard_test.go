@@ -54,6 +54,7 @@ var allowed = map[string]string{
 	"POST /orders/{order}/failed-refund":  "owner support",
 	"GET /date":                           readOrders,
 	"POST /date/postpone":                 "owner",
+	"POST /date/venue":                    "owner",
 	"POST /date/cancel":                   "owner",
 }
 

@@ -4,6 +4,7 @@
 package eventcheck
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -38,7 +39,7 @@ func Run(ctx context.Context, c *client.Client, e *view.Event, endpoints []strin
 		{Check: "access codes", Problem: checkAccessCodes(ctx, c, e, now)},
 		checkMailServer(ctx, sender),
 		checkFailedMails(ctx, c, e),
-		{Check: "times", Problem: checkLocalTimes(&e.Spec)},
+		{Check: "times", Problem: cmp.Or(checkEnd(&e.Spec, now), checkLocalTimes(&e.Spec))},
 		checkCluster(ctx, c, endpoints),
 		{Check: "wheelchair spaces", Advice: checkWheelchairSpaces(&e.Spec)},
 	}
@@ -165,6 +166,23 @@ func checkFailedMails(ctx context.Context, c *client.Client, e *view.Event) Resu
 		r.Problem = fmt.Sprintf("%d mails with tickets could not be sent, the last one because of %q: check the frontends' mail server, then see \"holdfast payments effects\"", failed, code)
 	}
 	return r
+}
+
+// checkEnd reports a problem if the event is over, or would be before a part of its sale opens.
+func checkEnd(s *eventspec.Spec, now time.Time) string {
+	end := timezone.In(s.EndMs(), s.TimeZone.Name).Format("2006-01-02 15:04")
+	if s.IsOver(now.UnixMilli()) {
+		return fmt.Sprintf("the event has been over since %s, so nothing is on sale: correct its date, or postpone it", end)
+	}
+	if s.IsOver(max(s.Queue.OpensMs, s.Queue.DrawMs, s.Queue.SaleMs)) {
+		return fmt.Sprintf("the sale ends with the event at %s, before its queue lets buyers in", end)
+	}
+	for _, p := range s.Phases {
+		if s.IsOver(p.Opens.UnixMs) {
+			return fmt.Sprintf("the sale ends with the event at %s, before phase %q opens", end, p.Name)
+		}
+	}
+	return ""
 }
 
 // checkLocalTimes reports a problem if a scheduled local time no longer matches its stored timestamp, which happens

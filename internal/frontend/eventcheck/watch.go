@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/frontend/mail"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
@@ -70,6 +71,9 @@ func (w *Watcher) Tick(ctx context.Context) error {
 		e, err := w.Client.Event(ctx, summary.EventRef)
 		if err != nil {
 			return err
+		}
+		if e.Sale == holdfast.SaleClosed { // nothing opens any more
+			continue
 		}
 		for _, opening := range openings(&e) {
 			if key := dueCheck(&e, opening, now); key != "" && w.checked[key].IsZero() {

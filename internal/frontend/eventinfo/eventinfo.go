@@ -75,17 +75,6 @@ func Where(spec *eventspec.Spec) string {
 	return strings.Trim(v.Name+", "+v.Address, ", ")
 }
 
-// IsOver reports whether the event has ended. Without an end time, it is over a day after its start. Without a start
-// time, it is never over.
-func IsOver(spec *eventspec.Spec, now time.Time) bool {
-	d := &spec.Details
-	ends := d.Ends.UnixMs
-	if ends == 0 && d.Starts.IsSet() {
-		ends = d.Starts.UnixMs + (24 * time.Hour).Milliseconds()
-	}
-	return ends != 0 && now.UnixMilli() > ends
-}
-
 // GroupByShow groups the events that belong to the same show, such as the performances of a play. Each group is sorted
 // by date, and the groups by their first date. Events without a date come last.
 func GroupByShow[E any](events []E, specOf func(E) *eventspec.Spec) (shows [][]E) {

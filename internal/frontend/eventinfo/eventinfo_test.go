@@ -137,11 +137,11 @@ func TestGroupPutsTheDatesOfAShowTogether(t *testing.T) {
 func TestEventsThatAreOver(t *testing.T) {
 	spec := hamlet()
 	starts := time.UnixMilli(spec.Details.Starts.UnixMs)
-	if IsOver(spec, starts.Add(23*time.Hour)) || !IsOver(spec, starts.Add(25*time.Hour)) {
+	if spec.IsOver(starts.Add(23*time.Hour).UnixMilli()) || !spec.IsOver(starts.Add(25*time.Hour).UnixMilli()) {
 		t.Error("an event without an end is over a day after its start")
 	}
 	spec.Details.Ends.UnixMs = starts.Add(2 * time.Hour).UnixMilli()
-	if IsOver(spec, starts.Add(time.Hour)) || !IsOver(spec, starts.Add(3*time.Hour)) || IsOver(&eventspec.Spec{}, starts) {
+	if spec.IsOver(starts.Add(time.Hour).UnixMilli()) || !spec.IsOver(starts.Add(3*time.Hour).UnixMilli()) || new(eventspec.Spec).IsOver(starts.UnixMilli()) {
 		t.Error("an event is over at its end")
 	}
 }

@@ -85,6 +85,12 @@ var messageTexts = map[holdfast.NotificationReason]struct {
 		paragraphs: []string{locale.Message("We are sorry: the event does not take place. Your tickets are no longer valid.")}},
 	holdfast.NotificationPostponed: {subject: locale.Message("New date for {title}"), linkText: locale.Message("View my tickets"),
 		paragraphs: []string{locale.Message("The event has a new date. Your tickets stay valid.")}},
+	holdfast.NotificationVenueChanged: {subject: locale.Message("New venue for {title}"),
+		linkText:   locale.Message("View my tickets"),
+		paragraphs: []string{locale.Message("The event takes place at another venue. Your tickets stay valid.")}},
+	holdfast.NotificationEventChanged: {subject: locale.Message("Changes to {title}"),
+		linkText:   locale.Message("View my tickets"),
+		paragraphs: []string{locale.Message("The times or the performers of the event have changed. Your tickets stay valid.")}},
 	holdfast.NotificationOffered: {subject: locale.Message("Tickets for {title} are available for you"), linkText: locale.Message("Buy these seats")},
 }
 
@@ -121,7 +127,8 @@ func (t templates) compose(data *messageData, reason holdfast.NotificationReason
 	if message, err = t.render(v); err != nil {
 		return message, true, err
 	}
-	if reason == holdfast.NotificationPaid || reason == holdfast.NotificationPostponed {
+	if reason == holdfast.NotificationPaid || reason == holdfast.NotificationPostponed ||
+		reason == holdfast.NotificationVenueChanged || reason == holdfast.NotificationEventChanged {
 		// People share calendar entries, so the entry links to the event page. A link to the order would give others
 		// access to the tickets.
 		message.Calendar = eventinfo.Calendar(data.Spec, site+"/e/"+data.EventName, data.EventVersion, data.SoldAt, tr)
@@ -189,10 +196,9 @@ func (v *messageView) addDetails(data *messageData, reason holdfast.Notification
 		add(tr.Text("Tickets have become available. We keep them for you until {time}.", "time", date(data.offerEnds.UnixMilli())))
 		v.Order, v.Footnote = "", tr.Text("You receive this email because this address was on the waitlist. If you do not buy, we delete it.")
 	case holdfast.NotificationPostponed:
-		p := data.Spec.Postponed
-		add(tr.Text("It takes place on {new} instead of {old}.", "new", eventinfo.When(data.Spec, tr), "old", date(p.FromMs)))
-		if p.RefundUntilMs > 0 && !data.PaidExternally {
-			add(tr.Text("If you cannot come, you can return your tickets for a full refund until {time}.", "time", date(p.RefundUntilMs)))
+		add(tr.Text("It takes place on {new} instead of {old}.", "new", eventinfo.When(data.Spec, tr), "old", date(data.Spec.Postponed.FromMs)))
+		if !data.ReturnUntil.IsZero() && !data.PaidExternally {
+			add(tr.Text("If you cannot come, you can return your tickets for a full refund until {time}.", "time", date(data.ReturnUntil.UnixMilli())))
 		} else {
 			add(tr.Text("If you cannot come, please contact the organizer."))
 		}

@@ -61,7 +61,8 @@ type endpoint struct {
 }
 
 var topics = []holdfast.NotificationReason{holdfast.NotificationPaid, holdfast.NotificationRefunded, holdfast.NotificationUnpaid, holdfast.NotificationCancelled, holdfast.NotificationDisputed,
-	holdfast.NotificationMoved, holdfast.NotificationEventCancelled, holdfast.NotificationPostponed}
+	holdfast.NotificationMoved, holdfast.NotificationEventCancelled, holdfast.NotificationPostponed,
+	holdfast.NotificationVenueChanged, holdfast.NotificationEventChanged}
 
 // loadEndpoints validates the configured webhook endpoints and reads their secrets.
 func (c Config) loadEndpoints() (all []endpoint, err error) {

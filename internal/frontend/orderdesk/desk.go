@@ -93,7 +93,7 @@ func (d Desk) ChangeBuyer(ctx context.Context, id holdfast.OrderID, name, mail s
 // Reseat moves an order's tickets to other seats. The buyer's answers to per-ticket checkout questions move with them.
 // The new seats are named in the format that Desk.Seats accepts. See client.ReseatOrder for the other arguments.
 func (d Desk) Reseat(ctx context.Context, id holdfast.OrderID, from []holdfast.SeatIndex, to []string, block bool) error {
-	if d.Vault == nil && len(d.Event.Spec.Questions) > 0 {
+	if d.Vault == nil && len(d.Event.Spec.AllQuestions()) > 0 {
 		return errNoVault
 	}
 	o, err := d.Order(ctx, id)

@@ -1,6 +1,7 @@
 package orderdesk
 
 import (
+	"strings"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
@@ -12,27 +13,25 @@ import (
 // required.
 type NewDate struct {
 	Starts      string
-	Doors, Ends string // if empty, they keep their current offset from the start
+	Doors, Ends string // if empty, they keep their distance from the start by the clock on the wall
 	RefundUntil string // defaults to one day before the start; see also NoReturns
 }
 
 // NoReturns is a special value for NewDate.RefundUntil: buyers cannot return their tickets themselves.
 const NoReturns = "none"
 
-// Parse interprets n's times in the venue's time zone. If one is invalid, the error says which.
+// Parse interprets n's times in the venue's time zone. If one cannot be read, the error says which. The shard decides
+// whether they fit the event.
 func (n NewDate) Parse(spec *eventspec.Spec, now time.Time) (to client.NewDate, err error) {
 	zone, old := spec.TimeZone.Name, &spec.Details
 	if to.Starts, err = parseTime(n.Starts, zone); err != nil {
 		return to, invalid("starts", "%v", err)
 	}
-	if !to.Starts.After(now) {
-		return to, invalid("starts", "%q is in the past", n.Starts)
-	}
-	shift := to.Starts.UnixMilli() - old.Starts.UnixMs
-	to.Doors, to.Ends = shifted(old.Doors, shift, zone), shifted(old.Ends, shift, zone)
+	starts := timezone.In(to.Starts.UnixMilli(), zone)
+	to.Doors, to.Ends = shifted(old.Doors, old.Starts, starts, zone), shifted(old.Ends, old.Starts, starts, zone)
 	if n.RefundUntil == NoReturns {
 		n.RefundUntil = ""
-	} else if dayBefore := to.Starts.Add(-24 * time.Hour); dayBefore.After(now) {
+	} else if dayBefore := starts.AddDate(0, 0, -1); dayBefore.After(now) {
 		to.RefundUntil = dayBefore
 	}
 	for _, f := range []struct {
@@ -45,9 +44,6 @@ func (n NewDate) Parse(spec *eventspec.Spec, now time.Time) (to client.NewDate, 
 		if *f.time, err = parseTime(f.text, zone); err != nil {
 			return to, invalid(f.field, "%v", err)
 		}
-	}
-	if t := to.RefundUntil; !t.IsZero() && (!t.After(now) || t.After(to.Starts)) {
-		return to, invalid("refund-until", "it must be between now and the new start")
 	}
 	return to, nil
 }
@@ -62,10 +58,42 @@ func parseTime(text, zone string) (time.Time, error) {
 	return timezone.In(t.UnixMs, zone), err
 }
 
-// shifted returns t moved by ms milliseconds, in the given time zone, or the zero time if t is unset.
-func shifted(t eventspec.LocalTime, ms int64, zone string) time.Time {
+// shifted returns the time that is as far from newStart as t is from oldStart, by the clock on the wall. So a festival
+// keeps its days and hours if the clocks change during it. It returns the zero time if t is unset.
+func shifted(t, oldStart eventspec.LocalTime, newStart time.Time, zone string) time.Time {
 	if !t.IsSet() {
 		return time.Time{}
 	}
-	return timezone.In(t.UnixMs+ms, zone)
+	from, to := timezone.In(oldStart.UnixMs, zone), timezone.In(t.UnixMs, zone)
+	if newStart.Equal(from) {
+		return to
+	}
+	distance := onTheWall(to).Sub(onTheWall(from))
+	wall := onTheWall(newStart).Add(distance)
+	moved := time.Date(wall.Year(), wall.Month(), wall.Day(), wall.Hour(), wall.Minute(), wall.Second(), wall.Nanosecond(),
+		newStart.Location())
+	if moved.Compare(newStart) != to.Compare(from) { // both are within the hour that a clock change skips or repeats
+		return newStart.Add(to.Sub(from))
+	}
+	return moved
+}
+
+// onTheWall returns the time in UTC that a clock shows at t in t's zone.
+func onTheWall(t time.Time) time.Time {
+	_, offset := t.Zone()
+	return t.UTC().Add(time.Duration(offset) * time.Second)
+}
+
+// DescribeDate returns a sentence with all times of a new date, in the venue's time zone.
+func DescribeDate(to client.NewDate, zone string) string {
+	var parts []string
+	for _, f := range []struct {
+		text string
+		time time.Time
+	}{{"doors", to.Doors}, {"start", to.Starts}, {"end", to.Ends}, {"returns until", to.RefundUntil}} {
+		if !f.time.IsZero() {
+			parts = append(parts, f.text+" "+timezone.In(f.time.UnixMilli(), zone).Format("Mon 2006-01-02 15:04"))
+		}
+	}
+	return "New date: " + strings.Join(parts, ", ") + "."
 }

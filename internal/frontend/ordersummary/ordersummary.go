@@ -36,6 +36,7 @@ type Summary struct {
 	Disputed       bool
 	PaidExternally bool // paid outside the payment provider, for example by invoice
 	SoldAt         time.Time
+	ReturnUntil    time.Time // see holdfast.Order
 	// Tickets lists all tickets that were sold. With OrderFee they add up to Amounts, whose total is Total.
 	Tickets  []Ticket
 	OrderFee holdfast.Amounts
@@ -151,7 +152,7 @@ func New(o holdfast.Order, spec eventspec.Spec, layout *eventspec.Layout) Summar
 		return holdfast.Money{AmountMinor: minor, Currency: o.Amount.Currency}
 	}
 	s := Summary{Event: o.Event.ID, EventName: spec.Name, Title: cmp.Or(spec.Title, spec.Name), Spec: &spec,
-		Code: o.Code, OrderFee: o.OrderFee, Amounts: o.Amounts, Entries: o.Entries,
+		Code: o.Code, OrderFee: o.OrderFee, Amounts: o.Amounts, Entries: o.Entries, ReturnUntil: o.ReturnUntil,
 		Bill:  NewBill(&spec, layout, o.Tickets, o.OrderFee, o.Amount),
 		Order: o.ID, TicketVersion: o.TicketVersion, State: o.State, Disputed: o.Disputed, SoldAt: o.SoldAt,
 		Total: o.Amount, Captured: money(o.Ledger.Captured), RefundPending: money(o.Ledger.Owed), Refunded: money(o.Ledger.Refunded), LogIndex: o.LogPosition.Index}

@@ -172,9 +172,12 @@ func TicketTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 	return sheet.Table{Name: "Tickets", Columns: columns, Rows: rows}
 }
 
+// AnswerColumn returns the name of the column with the answers to a question of the checkout.
+func AnswerColumn(question string) string { return "answer_" + strings.ReplaceAll(question, "-", "_") }
+
 func answerColumns(e *view.Event) (columns []string) {
-	for _, q := range e.Spec.Questions {
-		columns = append(columns, "answer_"+strings.ReplaceAll(q.Name, "-", "_"))
+	for _, q := range e.Spec.AllQuestions() {
+		columns = append(columns, AnswerColumn(q.Name))
 	}
 	return columns
 }
@@ -183,7 +186,7 @@ func answerColumns(e *view.Event) (columns []string) {
 // and for the given seats.
 func (o *Order) appendAnswers(row []any, e *view.Event, seats []holdfast.SeatIndex) []any {
 	answers := o.Person.Answers.List(seats)
-	for _, q := range e.Spec.Questions {
+	for _, q := range e.Spec.AllQuestions() {
 		var values []string
 		for _, a := range answers {
 			if a.Question == q.Name {

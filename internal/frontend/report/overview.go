@@ -86,6 +86,8 @@ func Status(e *view.Event) string {
 	switch {
 	case e.Spec.Status == eventspec.StatusCancelled:
 		return "cancelled"
+	case e.Over:
+		return "over"
 	case e.Sale == holdfast.SaleClosed:
 		return "sale closed"
 	case e.Sale == holdfast.SalePaused:

@@ -87,7 +87,7 @@ func commandOf(event *refmodel.Replayer, o *history.Operation) command.Command {
 		spec := withUnits(event.Spec(), o.EventChange.Added, o.EventChange.Price)
 		spec.HoldRules.HoldTTLMs = milliseconds(o.EventChange.HoldTTL)
 		spec.Title = o.Command.String() // as in the workload, every change has a new title
-		return &command.PutEvent{Header: h, ExpectedVersion: o.EventChange.Version, Spec: spec}
+		return &command.PutEvent{Header: h, ExpectedVersion: o.EventChange.Version, Spec: spec, Confirm: true}
 	}
 	panic(fmt.Sprintf("a %s is not a command", o.Kind))
 }

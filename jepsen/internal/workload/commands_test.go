@@ -22,12 +22,14 @@ var sentBy = map[string]string{
 
 // notSent lists the commands that no workload sends, with the reason and the packages that test them instead.
 var notSent = map[string]string{
-	"hash_state":                            "the harness itself sends it after every round",
-	"set_restore_epoch":                     "no workload restores a backup; internal/backup",
-	"report_refunds mark_refunded":          "the bank returns no refunds; internal/frontend/settlement",
-	"add_shard move_event reassign_event":   "the workloads use one shard; fsm, client, internal/backup",
-	"put_codes put_picture":                 "the events have no access codes and no picture; fsm, node",
-	"reseat_order return_order claim_offer": "the checkers expect that holds keep buyers and orders keep seats; fsm",
+	"hash_state":                               "the harness itself sends it after every round",
+	"set_restore_epoch":                        "no workload restores a backup; internal/backup",
+	"report_refunds mark_refunded":             "the bank returns no refunds; internal/frontend/settlement",
+	"add_shard move_event reassign_event":      "the workloads use one shard; fsm, client, internal/backup",
+	"publish_event delete_event allocate":      "the events are open from the start, and keep their allocations; fsm, client",
+	"postpone_event change_venue cancel_event": "the events have no date or venue, and the checkers expect a sale; fsm, client",
+	"put_codes put_picture":                    "the events have no access codes and no picture; fsm, node",
+	"reseat_order return_order claim_offer":    "the checkers expect that holds keep buyers and orders keep seats; fsm",
 }
 
 func TestEveryCommandIsSentOrHasAReason(t *testing.T) {

@@ -162,10 +162,7 @@ func (c *organizerLoad) putEvent(lc *loadClient) {
 		spec.Sections[hill].Capacity += 5
 		add(5, hill)
 	}
-	var change command.Command = &command.PutEvent{ExpectedVersion: e.Version, Spec: spec}
-	if lc.random.IntN(2) == 0 {
-		change = &command.PutEvent{MayChangeSeats: true, ExpectedVersion: e.Version, Spec: spec}
-	}
+	change := &command.PutEvent{ExpectedVersion: e.Version, Spec: spec, Confirm: true}
 	recorded := &history.EventChange{Version: e.Version, Price: spec.Tiers[0].PriceMinor,
 		HoldTTL: milliseconds(spec.HoldRules.HoldTTLMs), Added: grown}
 	lc.do(request{history.Operation{Kind: history.PutEvent, EventChange: recorded}, change})

@@ -1,0 +1,113 @@
+package fsm
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+)
+
+// This file decides what a change of an event means for people who have tickets. Each impact needs the organizer's
+// confirmation, and those that concern the visit are told to the buyers.
+
+// impactsOf lists the impacts of replacing the event's description with next, which must keep the numbers of all sold
+// seats and their price types.
+func (e *event) impactsOf(next *eventspec.Spec) (impacts []view.Impact) {
+	if e.orderCount == 0 || e.spec.Status == eventspec.StatusCancelled {
+		return nil
+	}
+	add := func(applies bool, field string, notice holdfast.NotificationReason, format string, args ...any) {
+		if applies {
+			impacts = append(impacts, view.Impact{Field: field, Text: fmt.Sprintf(format, args...), Notice: notice})
+		}
+	}
+	text := func(field, old, now string, notice holdfast.NotificationReason) {
+		add(old != "" && old != now, field, notice, "%q becomes %q", old, now)
+	}
+	old, was, now := e.spec, &e.spec.Details, &next.Details
+	text("venue.name", was.Venue.Name, now.Venue.Name, holdfast.NotificationVenueChanged)
+	text("venue.address", was.Venue.Address, now.Venue.Address, holdfast.NotificationVenueChanged)
+	text("venue.time_zone", old.TimeZone.Name, next.TimeZone.Name, holdfast.NotificationVenueChanged)
+	add(timeChanges(was.Doors, now.Doors), "doors", holdfast.NotificationEventChanged, "the doors open at another time")
+	add(timeChanges(was.Ends, now.Ends), "ends", holdfast.NotificationEventChanged, "the event ends at another time")
+	for _, name := range was.Performers {
+		add(!slices.Contains(now.Performers, name), "performers", holdfast.NotificationEventChanged,
+			"%q no longer performs", name)
+	}
+	text("title", old.Title, next.Title, 0)
+
+	layout, otherAccess := e.units.Layout(old), 0
+	var soldTypes [eventspec.PriceTypesMax]bool
+	for unit := range holdfast.SeatIndex(e.units.Len()) {
+		if e.units.State(unit) == holdfast.Sold {
+			soldTypes[e.units.PriceType(unit)] = true
+			if at, _ := layout.SeatLocation(unit); accessAt(old, at) != accessAt(next, at) {
+				otherAccess++
+			}
+		}
+	}
+	add(otherAccess > 0, "sections", 0, "sold seats become, or stop being, wheelchair or companion seats: %d", otherAccess)
+	for i, t := range old.Prices.Types {
+		if after := &next.Prices.Types[i]; soldTypes[i] && !t.Removed {
+			add(after.Removed, "price_types", 0, "%q is no longer sold; its tickets keep their type and price", t.Name)
+			text("price_types", t.Name, after.Name, 0)
+		}
+	}
+	for _, q := range old.Questions {
+		after := findQuestion(next.Questions, q.Name)
+		add(after == nil, "questions", 0, "%q is no longer asked; reports keep its answers", q.Name)
+		add(after != nil && !keepsMeaning(&q, after), "questions", 0,
+			"buyers have answered %q in its old form; their answers stay", q.Name)
+	}
+	add(next.PaymentRules.KeepFees && !old.PaymentRules.KeepFees, "checkout.fees.keep", 0,
+		"refunds at a buyer's request no longer include the fees")
+	text("checkout.fees.name", old.PaymentRules.FeeName, next.PaymentRules.FeeName, 0)
+	return impacts
+}
+
+// zoneShiftMsMax is the most that the instant of a local time can move when its time zone or the zone's rules change.
+const zoneShiftMsMax = 26 * 3_600_000
+
+// timeChanges reports whether a time that buyers know changes. The time on their tickets is still right if only its
+// instant moves, as happens when the rules of a time zone change.
+func timeChanges(was, now eventspec.LocalTime) bool {
+	shift := max(was.UnixMs-now.UnixMs, now.UnixMs-was.UnixMs)
+	return was.IsSet() && shift != 0 && (was.Local == "" || was.Local != now.Local || shift > zoneShiftMsMax)
+}
+
+func accessAt(spec *eventspec.Spec, at eventspec.SeatLocation) eventspec.SeatAccess {
+	if section := &spec.Sections[at.Section]; !section.General() {
+		for _, run := range section.Rows[at.Row].Runs {
+			if at.Seat < uint32(run.Seats) {
+				return run.Access
+			}
+			at.Seat -= uint32(run.Seats)
+		}
+	}
+	return eventspec.OrdinarySeat
+}
+
+func findQuestion(questions []eventspec.Question, name string) *eventspec.Question {
+	if i := slices.IndexFunc(questions, func(q eventspec.Question) bool { return q.Name == name }); i >= 0 {
+		return &questions[i]
+	}
+	return nil
+}
+
+// keepsMeaning reports whether an answer to the old question, such as consent to the terms, also answers the next one.
+func keepsMeaning(old, next *eventspec.Question) bool {
+	gone := func(choice string) bool { return !slices.Contains(next.Choices, choice) }
+	return old.Label == next.Label && old.Kind == next.Kind && old.PerTicket == next.PerTicket && old.URL == next.URL &&
+		!slices.ContainsFunc(old.Choices, gone)
+}
+
+// notifyOf starts to notify the event's buyers of the impacts that concern their visit.
+func (m *Machine) notifyOf(e *event, impacts []view.Impact) {
+	for _, impact := range impacts {
+		if impact.Notice != 0 {
+			m.startOrderSweep(e, impact.Notice, m.nextOrderSlot())
+		}
+	}
+}

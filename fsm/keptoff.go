@@ -1,0 +1,276 @@
+package fsm
+
+import (
+	"cmp"
+	"iter"
+	"maps"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+)
+
+// This file moves seats between allocations, and keeps off sale what a command has taken off sale. An event's file
+// knows nothing of such commands, so the event remembers their seats. It does so by name, because a seat has no number
+// while a draft lacks its section.
+
+// keptOffMax limits the sum of eventLife.Allocated and eventLife.RemovedBlocks.
+const keptOffMax = command.AllocateSeatsMax
+
+// seatKey identifies a seat or place across descriptions.
+type seatKey struct {
+	_                    struct{} `cbor:",toarray"`
+	Section, Row, Number string   // Row and Number are empty for general admission
+	Place                uint32   // for general admission, from 0
+}
+
+// allocatedSeat is a seat that the command Allocate has put into an allocation.
+type allocatedSeat struct {
+	_          struct{} `cbor:",toarray"`
+	Seat       seatKey
+	Allocation string
+}
+
+func keyAt(spec *eventspec.Spec, at eventspec.SeatLocation) seatKey {
+	section := &spec.Sections[at.Section]
+	if section.General() {
+		return seatKey{Section: section.Name, Place: at.Seat}
+	}
+	row := &section.Rows[at.Row]
+	return seatKey{Section: section.Name, Row: row.Label, Number: row.SeatLabel(at.Seat)}
+}
+
+func compareKeys(a, b seatKey) int {
+	return cmp.Or(cmp.Compare(a.Section, b.Section), cmp.Compare(a.Row, b.Row), cmp.Compare(a.Number, b.Number),
+		cmp.Compare(a.Place, b.Place))
+}
+
+// isDescribed reports whether the organizer's description still has a seat. removed is spec.RemovedUnits().
+func isDescribed(spec *eventspec.Spec, removed map[eventspec.SeatLocation]int, at eventspec.SeatLocation) bool {
+	if section := &spec.Sections[at.Section]; section.General() {
+		return int(at.Seat) < int(section.Capacity)-removed[eventspec.SeatLocation{Section: at.Section}]
+	}
+	return removed[at] == 0
+}
+
+// describedSeats yields the seats that the organizer's description still has, numbered by a layout of spec.
+func describedSeats(spec *eventspec.Spec, layout *eventspec.Layout) iter.Seq2[holdfast.SeatIndex, seatKey] {
+	return func(yield func(holdfast.SeatIndex, seatKey) bool) {
+		removed := spec.RemovedUnits()
+		for unit := range holdfast.SeatIndex(spec.Units()) {
+			if at, _ := layout.SeatLocation(unit); isDescribed(spec, removed, at) && !yield(unit, keyAt(spec, at)) {
+				return
+			}
+		}
+	}
+}
+
+func (l *eventLife) allocationsBySeat() map[seatKey]string {
+	names := make(map[seatKey]string, len(l.Allocated))
+	for _, a := range l.Allocated {
+		names[a.Seat] = a.Allocation
+	}
+	return names
+}
+
+func sortedAllocations(names map[seatKey]string) (list []allocatedSeat) {
+	for _, key := range slices.SortedFunc(maps.Keys(names), compareKeys) {
+		list = append(list, allocatedSeat{Seat: key, Allocation: names[key]})
+	}
+	return list
+}
+
+// allocate moves seats into an allocation, or back on public sale.
+func (m *Machine) allocate(e *event, c *command.Allocate) holdfast.Outcome {
+	named := func(a eventspec.Allocation) bool { return a.Name == c.Allocation }
+	to := holdfast.AllocationIndex(slices.IndexFunc(e.spec.Allocations, named) + 1)
+	switch {
+	case e.spec.AllocationName(to) != c.Allocation:
+		return e.refuse(c, invalid("allocation", "the event has none of this name"))
+	case e.isAccessible(to):
+		return e.refuse(c, invalid("allocation", "it is that of the wheelchair spaces"))
+	case to != holdfast.Public && isDue(e.spec.Allocations[to-1].Release.UnixMs, m.state.wallMs):
+		return e.refuse(c, invalid("allocation", "its release time has come, so its seats are on sale: block them instead"))
+	}
+	layout, removed := e.units.Layout(e.spec), e.spec.RemovedUnits()
+	current, names, moved := layout.Allocations(e.spec), e.life.allocationsBySeat(), map[seatKey]bool{}
+	var taken []holdfast.SeatIndex
+	for _, unit := range c.Seats {
+		at, ok := layout.SeatLocation(unit)
+		if !ok || !isDescribed(e.spec, removed, at) || e.isAccessible(current[unit]) || e.units.IsExtra(unit) {
+			return e.refuse(c, invalid("seats", "%s is no ordinary seat", layout.Label(unit)))
+		}
+		key := keyAt(e.spec, at)
+		if names[key] = e.spec.AllocationName(to); to == holdfast.Public {
+			delete(names, key)
+		}
+		if current[unit] != to && !moved[key] {
+			if moved[key] = true; e.units.IsTaken(unit) {
+				taken = append(taken, unit)
+			}
+		}
+	}
+	if len(names)+len(e.life.RemovedBlocks) > keptOffMax {
+		return e.refuse(c, invalid("seats", "at most %d seats can be allocated so: write them into the file", keptOffMax))
+	}
+	// keepAllocated numbers the seats in the same way, and so writes the same spans when the old file is applied.
+	fresh := e.spec.FreshLayout()
+	allocationOf := fresh.Allocations(e.spec)
+	for unit, key := range describedSeats(e.spec, fresh) {
+		if moved[key] {
+			allocationOf[unit] = to
+		}
+	}
+	next := fresh.WithAllocations(allocationOf)
+	if r := refusalOf(holdfast.EventInvalid, next.Validate()); r != nil {
+		return e.refuse(c, r)
+	}
+	if len(taken) > 0 {
+		return e.refuse(c, (&explanation{outcome: holdfast.SeatTaken}).naming(taken))
+	}
+
+	if e.life.Allocated = sortedAllocations(names); len(moved) > 0 {
+		m.setSpec(e, &next)
+		e.revision++ // the gap makes watchers read all seats again
+		m.announce(e)
+	}
+	return holdfast.OK
+}
+
+func isDue(atMs, nowMs int64) bool { return atMs != 0 && atMs <= nowMs }
+
+// keptOffPlan says what an update does with the seats in eventLife.Allocated.
+type keptOffPlan struct {
+	allocated     []allocatedSeat  // the list after the update
+	stayAllocated int              // seats that stay in an allocation although the description has them on public sale
+	toBlock       map[seatKey]bool // seats whose allocation is gone
+}
+
+// keepAllocated changes the valid description next, so that the seats which Allocate has moved stay where they are.
+func (e *event) keepAllocated(next *eventspec.Spec, fromScratch bool) (plan keptOffPlan) {
+	if len(e.life.Allocated) == 0 {
+		return plan
+	}
+	fresh := next.FreshLayout()
+	names, indexes := e.allocatedAfter(next, fresh, fromScratch), map[string]holdfast.AllocationIndex{}
+	for i, a := range next.Allocations {
+		if index := holdfast.AllocationIndex(i + 1); index != next.Accessible.Allocation {
+			indexes[a.Name] = index
+		}
+	}
+	allocationOf := fresh.Allocations(next)
+	plan.toBlock = map[seatKey]bool{}
+	for unit, key := range describedSeats(next, fresh) {
+		name, remembered := names[key]
+		switch index := indexes[name]; {
+		case !remembered, index != holdfast.Public && allocationOf[unit] == index:
+		case allocationOf[unit] != holdfast.Public || fresh.IsExtra(unit):
+			delete(names, key)
+		case index == holdfast.Public:
+			delete(names, key)
+			plan.toBlock[key] = true
+		default:
+			allocationOf[unit] = index
+			plan.stayAllocated++
+		}
+	}
+	*next, plan.allocated = fresh.WithAllocations(allocationOf), sortedAllocations(names)
+	return plan
+}
+
+// allocatedAfter returns eventLife.Allocated with the names that its seats and allocations have in the description
+// next, whose fresh layout is given.
+func (e *event) allocatedAfter(next *eventspec.Spec, fresh *eventspec.Layout, fromScratch bool) map[seatKey]string {
+	has := func(spec *eventspec.Spec, name string) bool {
+		return slices.ContainsFunc(spec.Allocations, func(a eventspec.Allocation) bool { return a.Name == name })
+	}
+	renamed := map[string]string{}
+	for i := range min(len(e.spec.Allocations), len(next.Allocations)) {
+		if old, now := e.spec.Allocations[i].Name, next.Allocations[i].Name; !has(next, old) && !has(e.spec, now) {
+			renamed[old] = now
+		}
+	}
+	layout, names, followed := e.units.Layout(e.spec), e.life.allocationsBySeat(), map[seatKey]string{}
+	renumbering := layout.Renumber(next, fromScratch)
+	for unit, key := range describedSeats(e.spec, layout) {
+		if name, remembered := names[key]; remembered {
+			at, _ := layout.SeatLocation(unit)
+			to, kept := renumbering.Unit(unit)
+			if fromScratch {
+				at, _ = fresh.SeatLocation(to)
+			}
+			if kept && hasLocation(next, at) {
+				delete(names, key)
+				followed[keyAt(next, at)] = name
+			}
+		}
+	}
+	maps.Copy(names, followed)
+	for key, name := range names {
+		names[key] = cmp.Or(renamed[name], name)
+	}
+	return names
+}
+
+// hasLocation reports whether keyAt can look up a location. It cannot if a section changes from general admission to
+// rows, which a later check refuses.
+func hasLocation(spec *eventspec.Spec, at eventspec.SeatLocation) bool {
+	rows := spec.Sections[at.Section].Rows
+	return len(rows) == 0 || at.Row < len(rows) && at.Seat < uint32(rows[at.Row].Seats)
+}
+
+// rememberBlocks notes blocked seats that an update is about to remove. Places of general admission are only counted,
+// so all of a section have the same key.
+func (e *event) rememberBlocks(units []holdfast.SeatIndex) {
+	if len(units) == 0 {
+		return
+	}
+	layout, blocks := e.units.Layout(e.spec), slices.Clone(e.life.RemovedBlocks)
+	for _, unit := range units {
+		at, _ := layout.SeatLocation(unit)
+		key := keyAt(e.spec, at)
+		key.Place = 0
+		blocks = append(blocks, key)
+	}
+	e.life.RemovedBlocks = blocks
+}
+
+// blockKeptOff runs after an update from the description old. It blocks the free seats that have returned and were
+// blocked before, and those in toBlock.
+func (m *Machine) blockKeptOff(e *event, old *eventspec.Spec, toBlock map[seatKey]bool) {
+	if len(e.life.RemovedBlocks)+len(toBlock) == 0 {
+		return
+	}
+	waiting, grown := map[seatKey]int{}, map[string]int{}
+	for _, key := range e.life.RemovedBlocks {
+		waiting[key]++
+	}
+	for _, section := range e.spec.WithoutRemoved().Sections {
+		grown[section.Name] = int(section.Capacity)
+	}
+	for _, section := range old.WithoutRemoved().Sections {
+		grown[section.Name] -= int(section.Capacity)
+	}
+	layout := e.units.Layout(e.spec)
+	for unit := holdfast.SeatIndex(e.units.Len()); unit > 0; {
+		if unit--; e.units.State(unit) != holdfast.Free {
+			continue
+		}
+		at, _ := layout.SeatLocation(unit)
+		key := keyAt(e.spec, at)
+		block := toBlock[key]
+		if key.Place = 0; !block && waiting[key] > 0 && (key.Number != "" || grown[key.Section] > 0) {
+			waiting[key]--
+			grown[key.Section]--
+			block = true
+		}
+		if block {
+			m.transitionUnit(e, unit, holdfast.Free, holdfast.Blocked, 0)
+		}
+	}
+	e.life.RemovedBlocks = slices.DeleteFunc(slices.Clone(e.life.RemovedBlocks), func(key seatKey) bool {
+		waiting[key]--
+		return waiting[key] < 0
+	})
+}

@@ -1,0 +1,195 @@
+package fsm
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/codec"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/frame"
+)
+
+// This file publishes an event, changes its venue, ends it when it is over, and deletes it. postpone.go and cancel.go
+// have the other steps of its life. docs/event-life.md has the rules.
+
+// eventLife is what an event remembers of its life, beside its description. Replace its slices instead of changing
+// them, because a StateView may still be reading them.
+type eventLife struct {
+	// Over is true from the event's end on. Its sale is then closed, and SaleAtEnd is the state to which the sale
+	// returns if the end moves into the future.
+	Over      bool               `cbor:"1,keyasint,omitzero"`
+	SaleAtEnd holdfast.SaleState `cbor:"2,keyasint,omitzero"`
+	// Postponements has the latest postponement last, and before it those whose buyers may return orders for longer.
+	Postponements []postponement  `cbor:"3,keyasint,omitempty"`
+	Allocated     []allocatedSeat `cbor:"4,keyasint,omitempty"` // sorted by seat
+	RemovedBlocks []seatKey       `cbor:"5,keyasint,omitempty"` // seats that were blocked when they were removed
+	Refusals      []explanation   `cbor:"6,keyasint,omitempty"` // oldest first
+}
+
+// lifeBytesMax limits an encoded eventLife. A remembered seat has up to four names.
+const lifeBytesMax = keptOffMax*(4*holdfast.NameBytesMax+32) + 1<<20
+
+func (l *eventLife) write(f *frame.Writer) {
+	packed := codec.Append(nil, l)
+	f.Record()
+	f.U32(uint32(len(packed)))
+	f.Long(packed)
+}
+
+func (l *eventLife) read(f *frame.Reader) {
+	packed := f.Long(f.Count("bytes of an event's life", lifeBytesMax))
+	if f.Failed() {
+		return
+	}
+	tooLong := func(r explanation) bool {
+		return len(r.Field) > command.FieldBytesMax || len(r.Reason) > command.ReasonBytesMax ||
+			len(r.Seats) > command.ResultSeatsMax
+	}
+	if err := codec.Decode(packed, l); err != nil {
+		f.Fail("invalid life of an event: %v", err)
+	} else if l.SaleAtEnd > holdfast.SaleClosed || !l.withinLimits() || slices.ContainsFunc(l.Refusals, tooLong) {
+		f.Fail("the life of an event exceeds a limit")
+	}
+}
+
+func (l *eventLife) withinLimits() bool {
+	return len(l.Postponements) <= postponementsMax+1 && len(l.Allocated)+len(l.RemovedBlocks) <= keptOffMax &&
+		len(l.Refusals) <= refusalsMax
+}
+
+// liveEvent returns the event with this id; nil if the shard does not have it, or if it is deleted.
+func (m *Machine) liveEvent(id holdfast.EventID) *event {
+	if e := m.event(id); e != nil && e.spec.Status != eventspec.StatusDeleted {
+		return e
+	}
+	return nil
+}
+
+// publishEvent shows the event to visitors, and starts its schedule.
+func (m *Machine) publishEvent(e *event, c *command.PublishEvent) holdfast.Outcome {
+	switch missing := e.spec.MissingFields(); {
+	case e.spec.Status == eventspec.StatusPublished:
+		return holdfast.OK
+	case e.spec.Status == eventspec.StatusCancelled:
+		return e.refuse(c, conflict("status", "the event is cancelled"))
+	case len(missing) > 0:
+		return e.refuse(c, invalid(missing[0], "buyers need to know %s: add this to the event's file and apply it",
+			strings.Join(missing, ", ")))
+	case e.spec.IsOver(m.state.wallMs):
+		return e.refuse(c, invalid("starts", "the event is over: correct the date in its file and apply it"))
+	}
+
+	next := *e.spec
+	next.Status = eventspec.StatusPublished
+	m.setSpec(e, &next)
+	m.announce(e)
+	return holdfast.OK
+}
+
+// changeVenue gives the event another venue, and tells its buyers.
+func (m *Machine) changeVenue(e *event, c *command.ChangeVenue) holdfast.Outcome {
+	next := *e.spec
+	next.Details.Venue = c.Venue
+	switch {
+	case e.spec.Status == eventspec.StatusCancelled:
+		return e.refuse(c, conflict("venue", "the event is cancelled"))
+	case c.Venue == e.spec.Details.Venue:
+		return holdfast.OK
+	}
+	if r := refusalOf(holdfast.EventInvalid, next.Validate()); r != nil {
+		return e.refuse(c, r)
+	}
+	impacts := e.impactsOf(&next)
+	if len(impacts) > 0 && !c.Confirm {
+		return e.refuse(c, needsConfirmation(impacts))
+	}
+
+	m.setSpec(e, &next)
+	m.notifyOf(e, impacts)
+	m.announce(e)
+	return holdfast.OK
+}
+
+// deleteEvent replaces an unused draft with a placeholder.
+func (m *Machine) deleteEvent(c *command.DeleteEvent) holdfast.Outcome {
+	e := m.event(c.Event)
+	switch {
+	case e == nil:
+		return holdfast.EventUnknown
+	case e.spec.Status == eventspec.StatusDeleted:
+		return holdfast.OK
+	case !m.isUnused(e) || e.spec.Published(e.saleState, holdfast.QueueUnopened):
+		return e.refuse(c, conflict("status",
+			"only drafts can be deleted, and buyers may have seen this event; close its sale instead"))
+	}
+	u := &update{next: e.spec.Deleted(), fromScratch: true}
+	u.renumbering = e.units.Layout(e.spec).Renumber(&u.next, true)
+	if r := m.planCodes(e, u); r != nil {
+		return e.refuse(c, r)
+	}
+
+	e.saleState, e.life = holdfast.SaleClosed, eventLife{Refusals: e.life.Refusals}
+	m.applyUpdate(e, u)
+	return holdfast.OK
+}
+
+func (m *Machine) fillDeleteEventResult(c *command.DeleteEvent, outcome holdfast.Outcome) {
+	m.fillChangeResult(&c.Header, outcome)
+}
+
+// endMs returns when the shard ends the event, or 0 for never. An event that visitors cannot see does not end, so that
+// a wrong date can still be corrected with everything else.
+func (e *event) endMs() int64 {
+	sale, queue := e.saleState, holdfast.QueueUnopened
+	if e.life.Over {
+		sale = e.life.SaleAtEnd
+	}
+	if e.queue != nil {
+		queue = e.queue.state
+	}
+	if !e.spec.Published(sale, queue) {
+		return 0
+	}
+	return e.spec.EndMs()
+}
+
+// applyEnd closes the sale when the event is over, and restores it when the end has moved into the future.
+func (m *Machine) applyEnd(e *event) {
+	switch over := isDue(e.endMs(), m.state.wallMs); {
+	case over && !e.life.Over:
+		e.life.Over, e.life.SaleAtEnd = true, e.saleState
+		m.closeAndEndHolds(e, holdfast.HoldExpired)
+	case !over && e.life.Over:
+		sale := e.life.SaleAtEnd
+		e.life.Over, e.life.SaleAtEnd = false, 0
+		if sale != holdfast.SaleClosed {
+			if e.queue != nil {
+				e.queue.saleClosedMs = 0
+			}
+			m.setSaleState(e, sale)
+		}
+	}
+}
+
+// closedForGood reports whether the sale is closed, and no postponement can reopen it.
+func (e *event) closedForGood() bool {
+	return e.saleState == holdfast.SaleClosed && (!e.life.Over || e.life.SaleAtEnd == holdfast.SaleClosed)
+}
+
+// closeAndEndHolds closes the sale and ends every hold, even if its buyer is paying. A payment that completes later is
+// refunded.
+func (m *Machine) closeAndEndHolds(e *event, endReason holdfast.Outcome) {
+	m.setSaleState(e, holdfast.SaleClosed)
+	for unit := range holdfast.SeatIndex(e.units.Len()) {
+		switch slot := e.units.Owner(unit); {
+		case slot == 0:
+		case e.units.State(unit) != holdfast.Sold:
+			m.endHold(slot, endReason)
+		case endReason == holdfast.HoldExpired && m.state.holds.At(slot).Deadline != 0:
+			// The order is unpaid. A cancellation leaves this to the refund of the order.
+			m.voidOutdatedAttempt(m.state.holds.At(slot))
+		}
+	}
+}

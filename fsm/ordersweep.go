@@ -1,0 +1,76 @@
+package fsm
+
+import (
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// This file works through all orders of an event after a change: it notifies their buyers, and refunds them if the
+// event is cancelled. It handles a few orders in each log entry, and continues even if the organizer's client exits
+// (see decision 43).
+
+const (
+	orderSweepChangesMax = 256    // orders changed per log entry
+	orderSweepScansMax   = 16_384 // orders scanned per log entry, including those of other events
+	// An order sweep, which notifies or refunds all buyers of an event, pauses while the event has orderSweepBacklogMax
+	// effects due in the outbox. Without this limit, the refunds and emails of other events could be delayed for hours.
+	orderSweepBacklogMax = 1024
+)
+
+// An orderSweep tracks a pass over the orders of an event. The pass takes many log entries. The orders still to be
+// handled are those in the slot range [next, end).
+type orderSweep struct{ next, end uint32 }
+
+func (a orderSweep) running() bool { return a.next < a.end }
+
+// sweepReasons lists what an event's sweeps tell the buyers, in the order in which they run.
+var sweepReasons = [...]holdfast.NotificationReason{holdfast.NotificationEventCancelled, holdfast.NotificationPostponed,
+	holdfast.NotificationVenueChanged, holdfast.NotificationEventChanged}
+
+// orderSweeps has a sweep for each of sweepReasons.
+type orderSweeps [len(sweepReasons)]orderSweep
+
+func (all *orderSweeps) running() bool { return slices.ContainsFunc(all[:], orderSweep.running) }
+
+// await reports whether a sweep has yet to reach an order.
+func (all *orderSweeps) await(order uint32) bool {
+	return slices.ContainsFunc(all[:], func(a orderSweep) bool { return a.next <= order && order < a.end })
+}
+
+// nextOrderSlot returns the slot in state.orders that the next order will get.
+func (m *Machine) nextOrderSlot() uint32 { return uint32(m.state.orders.Slots()) + 1 }
+
+// startOrderSweep begins a pass over the event's orders before the slot end. It replaces a pass with the same reason.
+func (m *Machine) startOrderSweep(e *event, reason holdfast.NotificationReason, end uint32) {
+	if e.orderCount > 0 {
+		e.orderSweeps[slices.Index(sweepReasons[:], reason)], m.orderSweepRunning = orderSweep{1, end}, true
+	}
+}
+
+// orderSweepMayContinue reports whether more buyers can be notified of a change of the event now.
+// This work pauses while the event has too many due effects in the outbox. It never pauses for an event without a
+// payment provider, because there may be no worker that executes such an event's effects.
+func (e *event) orderSweepMayContinue() bool {
+	return e.orderSweeps.running() && (e.dueEffectCount < orderSweepBacklogMax || !e.paymentRules.Enabled())
+}
+
+// continueOrderSweeps processes the next batch of orders of all running sweeps.
+func (m *Machine) continueOrderSweeps() {
+	if !m.orderSweepRunning {
+		return
+	}
+	m.orderSweepRunning = false
+	changed, scanned := 0, 0
+	for _, e := range m.state.events {
+		for i, reason := range sweepReasons {
+			a := &e.orderSweeps[i]
+			for ; a.running() && e.orderSweepMayContinue() && changed < orderSweepChangesMax && scanned < orderSweepScansMax; a.next++ {
+				if scanned++; m.state.orders.Has(a.next) && m.notifyOrRefund(e, a.next, reason) {
+					changed++
+				}
+			}
+		}
+		m.orderSweepRunning = m.orderSweepRunning || e.orderSweeps.running()
+	}
+}

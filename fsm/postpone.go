@@ -1,0 +1,101 @@
+package fsm
+
+import (
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/command"
+)
+
+// This file gives an event a new date, and decides which orders can be returned because of that.
+
+// postponementsMax limits the earlier postponements whose deadlines for returns are still running.
+const postponementsMax = 32
+
+// A postponement says which orders were bought for an earlier date, and until when they can be returned.
+type postponement struct {
+	_         struct{} `cbor:",toarray"`
+	OrdersEnd uint32   // the orders before this slot of state.orders were sold earlier
+	AtMs      int64    // wall clock of the command
+	UntilMs   int64    // deadline for returns; 0: there are none
+}
+
+// postponeEvent gives the event a new date, or corrects the latest postponement if the start stays.
+func (m *Machine) postponeEvent(e *event, c *command.PostponeEvent) holdfast.Outcome {
+	old, next, now := e.spec, *e.spec, m.state.wallMs
+	next.Details.Doors, next.Details.Starts, next.Details.Ends = c.Doors, c.Starts, c.Ends
+	next.Postponed.RefundUntilMs = c.RefundUntilMs
+	latest := postponement{OrdersEnd: m.nextOrderSlot(), AtMs: now, UntilMs: c.RefundUntilMs}
+	corrects := c.Starts.UnixMs == old.Details.Starts.UnixMs
+	if n := len(e.life.Postponements); corrects && n > 0 {
+		latest.OrdersEnd, latest.AtMs = e.life.Postponements[n-1].OrdersEnd, e.life.Postponements[n-1].AtMs
+	} else {
+		next.Postponed.FromMs = old.Details.Starts.UnixMs
+	}
+	// The new postponement covers the orders of all earlier ones, so only those with a later deadline still matter.
+	earlier := slices.DeleteFunc(slices.Clone(e.life.Postponements), func(p postponement) bool {
+		return p.UntilMs <= max(now, latest.UntilMs)
+	})
+	switch {
+	case old.Status == eventspec.StatusDraft:
+		return e.refuse(c, conflict("starts", "the event is a draft: change the date in its file instead"))
+	case old.Status == eventspec.StatusCancelled:
+		return e.refuse(c, conflict("starts", "the event is cancelled"))
+	case old.Postponed.FromMs != 0 && next.Postponed == old.Postponed && eventspec.Equal(next.Details, old.Details):
+		return holdfast.OK
+	case c.ExpectedVersion != 0 && c.ExpectedVersion != e.version:
+		return holdfast.EventChanged
+	}
+	switch r := checkNewDate(old, &next, now); {
+	case r != nil:
+		return e.refuse(c, r)
+	case len(earlier) > postponementsMax:
+		return e.refuse(c, invalid("refund-until", "%d earlier deadlines are still running: choose a later one", len(earlier)))
+	case e.orderCount > 0 && !c.Confirm:
+		return e.refuse(c, needsConfirmation([]view.Impact{{Field: "starts", Text: "they are for another date"}}))
+	}
+
+	if corrects {
+		m.notifyOf(e, e.impactsOf(&next))
+	}
+	if !corrects || next.Postponed != old.Postponed {
+		m.startOrderSweep(e, holdfast.NotificationPostponed, latest.OrdersEnd)
+	}
+	e.life.Postponements = append(earlier, latest)
+	m.setSpec(e, &next)
+	m.announce(e)
+	return holdfast.OK
+}
+
+func checkNewDate(old, next *eventspec.Spec, nowMs int64) *explanation {
+	was, is, until := &old.Details, &next.Details, next.Postponed.RefundUntilMs
+	switch {
+	case !was.Starts.IsSet():
+		return invalid("starts", "the event has no date yet: write it into the event's file")
+	case is.Starts.UnixMs <= nowMs:
+		return invalid("starts", "the new start is in the past")
+	case is.Starts.UnixMs == next.Postponed.FromMs:
+		return invalid("starts", "the event has this date already")
+	case was.Doors.IsSet() && !is.Doors.IsSet():
+		return invalid("doors", "the event has a time for its doors, so it needs a new one")
+	case was.Ends.IsSet() && !is.Ends.IsSet():
+		return invalid("ends", "the event has an end, so it needs a new one")
+	case until != 0 && (until <= nowMs || until > is.Starts.UnixMs):
+		return invalid("refund-until", "it must be between now and the new start")
+	}
+	return refusalOf(holdfast.EventInvalid, next.Validate())
+}
+
+// returnUntilMs returns until when the buyer may return the order because of a postponement, or 0 if no postponement
+// allows it. The time may have passed.
+func (s *state) returnUntilMs(e *event, order uint32) (untilMs int64) {
+	payment := s.orders.At(order).Payment
+	for _, p := range e.life.Postponements {
+		if order < p.OrdersEnd || payment != 0 && s.payments.At(payment).StartedMs < p.AtMs {
+			untilMs = max(untilMs, p.UntilMs)
+		}
+	}
+	return min(untilMs, e.spec.Details.Starts.UnixMs)
+}

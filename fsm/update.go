@@ -1,0 +1,241 @@
+package fsm
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/seating"
+)
+
+// This file applies a new description to an existing event. planUpdate decides everything and changes nothing, so the
+// command PutEvent and the read query.Plan cannot disagree. docs/event-life.md has the rules.
+
+// An update is what applying a description would do. Only next is valid if it is refused.
+type update struct {
+	next    eventspec.Spec
+	same    bool // next is the current description
+	refusal *explanation
+	impacts []view.Impact
+
+	fromScratch   bool // the event is unused, so its seats are numbered anew
+	renumbering   *eventspec.Renumbering
+	removal       seating.Removal
+	keptOff       keptOffPlan
+	renumberCodes func() // nil if the event has no access codes
+	revokedCodes  int
+}
+
+// updateEvent executes PutEvent for an event that exists.
+func (m *Machine) updateEvent(e *event, c *command.PutEvent) holdfast.Outcome {
+	switch u := m.planUpdate(e, &c.Spec); {
+	case u.same:
+		return holdfast.OK
+	case c.ExpectedVersion != e.version:
+		return holdfast.EventChanged
+	case u.refusal != nil:
+		return e.refuse(c, u.refusal)
+	case len(u.impacts) > 0 && !c.Confirm:
+		return e.refuse(c, needsConfirmation(u.impacts))
+	default:
+		m.applyUpdate(e, u)
+		return holdfast.OK
+	}
+}
+
+// planEvent answers the read query.Plan.
+func (m *Machine) planEvent(e *event, written *eventspec.Spec) view.Plan {
+	u := m.planUpdate(e, written)
+	p := view.Plan{Current: m.eventView(e), Next: u.next}
+	if r := u.refusal; r != nil {
+		p.Refusal = &holdfast.Refusal{Op: "plan event", Outcome: r.outcome, Version: e.version, Field: r.Field,
+			Reason: r.Reason, Unavailable: r.Seats}
+		return p
+	}
+	p.Impacts, p.RevokedCodes, p.LostBlocks = u.impacts, u.revokedCodes, u.removal.LostBlocks
+	p.StayAllocated, p.Unallocated = u.keptOff.stayAllocated, len(u.keptOff.toBlock)
+	if !u.fromScratch && !u.same {
+		p.Reallocated = e.units.Layout(e.spec).Reallocated(&u.next, e.units.IsTaken)
+	}
+	return p
+}
+
+// planUpdate works out what applying the organizer's valid description would do.
+func (m *Machine) planUpdate(e *event, written *eventspec.Spec) *update {
+	u := &update{next: *written}
+	if u.refusal = m.mergeDescription(e, u); u.refusal != nil {
+		return u
+	}
+	same := u.next
+	same.TimeZone.Release = e.spec.TimeZone.Release
+	if u.same = eventspec.Equal(same, *e.spec); u.same {
+		u.next = same
+		return u
+	}
+	for _, check := range []func(*event, *update) *explanation{m.checkDetails, m.planSeats, m.checkLocked, m.planCodes} {
+		if u.refusal = check(e, u); u.refusal != nil {
+			return u
+		}
+	}
+	u.impacts = e.impactsOf(&u.next)
+	return u
+}
+
+// mergeDescription turns u.next from the description as it was written into the one that the event would store.
+func (m *Machine) mergeDescription(e *event, u *update) *explanation {
+	old, next := e.spec, &u.next
+	next.Status, next.Postponed, next.RemovedQuestions = old.Status, old.Postponed, nil
+	switch {
+	case next.Name != old.Name:
+		return conflict("name", "the name is fixed")
+	case next.Organization != old.Organization:
+		return conflict("organization", "the event stays with the organization that created it")
+	case !next.IsAsWritten():
+		return notAsWritten()
+	}
+	if u.fromScratch = m.isUnused(e) && len(old.RemovedUnits()) == 0; !u.fromScratch {
+		*next = next.MergedInto(old)
+		next.RemovedQuestions = slices.DeleteFunc(old.AllQuestions(), func(q eventspec.Question) bool {
+			return findQuestion(next.Questions, q.Name) != nil
+		})
+	}
+	if r := refusalOf(holdfast.EventConflict, next.Validate()); r != nil {
+		return r
+	}
+	if u.keptOff = e.keepAllocated(next, u.fromScratch); u.keptOff.stayAllocated > 0 {
+		return refusalOf(holdfast.EventConflict, next.Validate())
+	}
+	return nil
+}
+
+func notAsWritten() *explanation {
+	return conflict("removed", "only the shard marks parts as removed: leave them out of the description")
+}
+
+// refusalOf converts an error of package eventspec. It returns nil if err is nil.
+func refusalOf(outcome holdfast.Outcome, err error) *explanation {
+	if invalid, ok := errors.AsType[*holdfast.Error](err); ok {
+		return newRefusal(outcome, invalid.Field, "%s", invalid.Message)
+	} else if err != nil {
+		return newRefusal(outcome, "event", "%v", err)
+	}
+	return nil
+}
+
+// isUnused reports whether nothing refers to the event's seats, apart from blocks and access codes.
+func (m *Machine) isUnused(e *event) bool {
+	return e.saleState == holdfast.SaleDraft && e.queue == nil && len(e.waitlist) == 0 && e.holdCount == 0 &&
+		e.orderCount == 0 && !m.hasPayments(e)
+}
+
+// checkDetails refuses to remove what buyers need to know, and to change the date without a postponement.
+func (m *Machine) checkDetails(e *event, u *update) *explanation {
+	if e.spec.Status == eventspec.StatusPublished || e.saleState != holdfast.SaleDraft {
+		for _, field := range u.next.MissingFields() {
+			if !slices.Contains(e.spec.MissingFields(), field) {
+				return conflict(field, "the event is published, and buyers need to know this: keep it")
+			}
+		}
+	}
+	switch {
+	case !timeChanges(e.spec.Details.Starts, u.next.Details.Starts):
+		return nil
+	case e.orderCount > 0:
+		return conflict("starts", `buyers have tickets for another date: "event postpone" changes it and tells them; `+
+			"the file must then have the new date too")
+	case e.spec.Postponed.FromMs != 0:
+		return conflict("starts", `the event was postponed: write its new date into the file, or use "event postpone"`)
+	}
+	return nil
+}
+
+// planSeats finds the seats that the update removes or brings back, and refuses if buyers have any that would change.
+func (m *Machine) planSeats(e *event, u *update) *explanation {
+	layout := e.units.Layout(e.spec)
+	if !u.fromScratch {
+		if field, reason, seats := layout.Conflict(&u.next, e.units.IsTaken); field != "" {
+			return conflict(field, "%s", reason).naming(seats)
+		}
+	}
+	if u.renumbering = layout.Renumber(&u.next, u.fromScratch); u.fromScratch {
+		u.removal = e.units.PlanRenumbering(u.renumbering)
+	} else if u.removal = e.units.PlanRemoval(e.spec, &u.next); len(u.removal.Taken) > 0 {
+		return conflict("sections", "buyers have seats that the description no longer has: "+
+			"move or refund them first, or keep these seats").naming(u.removal.Taken)
+	}
+	if len(u.keptOff.allocated)+len(e.life.RemovedBlocks)+len(u.removal.LostBlocks) > keptOffMax {
+		return conflict("sections", "the event can remember only %d seats that are kept off sale: "+
+			"unblock the seats before you remove them", keptOffMax)
+	}
+	return nil
+}
+
+// checkLocked refuses to change settings on which a draw or a payment depends.
+func (m *Machine) checkLocked(e *event, u *update) *explanation {
+	_, queue := u.next.RulesIn(e.phaseIndex)
+	old, next := &e.spec.PaymentRules, &u.next.PaymentRules
+	switch {
+	case e.queue != nil && !queue.SameDrawSettings(&e.queueSpec):
+		return conflict("queue", "the draw depends on it, and the queue has published its commitment: "+
+			"keep its times and rules")
+	case next.Mode != old.Mode && (m.hasPayments(e) || next.Enabled() != old.Enabled() && e.orderCount > 0):
+		return conflict("checkout.mode", "buyers have paid or are paying")
+	case next.Account != old.Account && m.hasPayments(e):
+		return conflict("checkout.account", "buyers have paid to %q or are paying", old.Account)
+	}
+	return nil
+}
+
+// planCodes prepares the event's access codes for the update. Only a draft may lose codes.
+func (m *Machine) planCodes(e *event, u *update) *explanation {
+	if m.state.accessCodes.Len(e.index) == 0 {
+		return nil
+	}
+	commit, lost, fits := m.state.accessCodes.Renumber(e.index, u.renumbering)
+	switch {
+	case lost.Codes > 0 && e.spec.Status != eventspec.StatusDraft && u.next.Status != eventspec.StatusDeleted:
+		return conflict(lost.Field, "there are access codes for %q: revoke them first, or keep it", lost.Name)
+	case !fits:
+		return conflict("codes", "the shard has no room for the changed terms of the event's access codes")
+	}
+	u.renumberCodes, u.revokedCodes = commit, lost.Codes
+	return nil
+}
+
+// applyUpdate carries out an update that was not refused.
+func (m *Machine) applyUpdate(e *event, u *update) {
+	old := e.spec
+	e.life.Allocated = u.keptOff.allocated
+	e.rememberBlocks(u.removal.LostBlocks)
+	if u.fromScratch {
+		e.units = seating.Inventory{}
+	}
+	if u.renumberCodes != nil {
+		u.renumberCodes()
+	}
+	m.setSpec(e, new(u.next)) // a copy, so that the event does not keep u and the old spec in memory
+	for _, unit := range u.removal.Block {
+		m.transitionUnit(e, unit, holdfast.Free, holdfast.Blocked, 0)
+	}
+	for _, unit := range u.removal.Unblock {
+		m.transitionUnit(e, unit, holdfast.Blocked, holdfast.Free, 0)
+	}
+	m.blockKeptOff(e, old, u.keptOff.toBlock)
+	m.notifyOf(e, u.impacts)
+	e.revision++ // the gap makes watchers read all seats again
+	m.announce(e)
+}
+
+// needsConfirmation returns the refusal of a command that has these impacts, at least one, and no confirmation.
+func needsConfirmation(impacts []view.Impact) *explanation {
+	more := ""
+	if len(impacts) > 1 {
+		more = fmt.Sprintf(" (and %d more)", len(impacts)-1)
+	}
+	return newRefusal(holdfast.ConfirmationRequired, impacts[0].Field,
+		"this change needs a confirmation, because people have tickets: %s%s", impacts[0].Text, more)
+}
