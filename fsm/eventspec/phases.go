@@ -173,7 +173,7 @@ func (s *Spec) MoreTicketsMs(ms int64, counts []holdfast.Counts) int64 {
 		return soldAs == nil && i == int(holdfast.Public) || soldAs != nil && soldAs[i] == holdfast.Public
 	}
 	now := s.AllocationsAt(ms)
-	for at := s.NextChangeMs(ms); at != 0 && (!s.Details.Ends.IsSet() || at < s.Details.Ends.UnixMs); at = s.NextChangeMs(at) {
+	for at := s.NextChangeMs(ms); at != 0 && !s.IsOver(at); at = s.NextChangeMs(at) {
 		if phase := s.PhaseAt(at); len(s.Phases) > 0 && (phase == len(s.Phases) || at < s.Phases[phase].Opens.UnixMs) {
 			continue // nothing is on sale outside of the phases
 		}

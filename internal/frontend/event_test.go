@@ -60,3 +60,15 @@ func TestNotSoldOutWhileMoreTicketsCome(t *testing.T) {
 		b.get(s, "/e/evening", "Accept-Language", "de").wantText(german)
 	}
 }
+
+func TestPagesSayThatAnEventIsOver(t *testing.T) {
+	spec := twoWaves()
+	spec.Details.Starts.UnixMs = time.Now().Add(time.Hour).UnixMilli()
+	g := newTestCluster(t, spec)
+	newBrowser(t).get(g.serve(), "/e/evening").want(200).wantNoText("This event is over")
+	g.cluster.SetWall(time.Now().Add(26 * time.Hour))
+	s, b := g.serve(), newBrowser(t)
+	for _, path := range []string{"/e/evening", "/e/evening/seats", "/e/evening/waitlist"} {
+		b.get(s, path).want(200).wantText("This event is over").wantNoText("More go on sale", "Join the waitlist")
+	}
+}

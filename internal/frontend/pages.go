@@ -51,7 +51,7 @@ func (p *pageRequest) eventHeadOf(spec *eventspec.Spec) page.EventHead {
 
 func saleOf(v *eventcache.View, now time.Time) page.Sale {
 	sale := page.Sale{State: v.Sale, Leaderless: v.Leaderless, OpensMs: v.Event.Spec.Queue.SaleMs, Free: v.Stock.Free, Held: v.Stock.Held, Paying: v.Stock.Paying,
-		Total: totalSeats(v.Event.Total), Cancelled: v.Event.Spec.Status == eventspec.StatusCancelled}
+		Total: totalSeats(v.Event.Total), Cancelled: v.Event.Spec.Status == eventspec.StatusCancelled, Over: v.Event.Over}
 	if sale.MoreMs = holdfast.WallMs(v.Event.MoreTicketsAt); sale.MoreMs != 0 {
 		sale.Zone = timezone.In(0, v.Event.Spec.TimeZone.Name).Location()
 	}

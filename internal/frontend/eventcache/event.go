@@ -230,7 +230,7 @@ func (e *Event) updateSettings(event view.Event, now time.Time) {
 	changeDue := !old.nextChangeAt.IsZero() && !now.Before(old.nextChangeAt)
 	outdated := event.LogPosition.Shard == old.LogPosition.Shard && event.LogPosition.Index < old.LogPosition.Index
 	unchanged := event.Version == old.Version && event.Sale == old.Sale && slices.Equal(event.Prices, old.Prices) &&
-		event.MoreTicketsAt.Equal(old.MoreTicketsAt)
+		event.Over == old.Over && event.MoreTicketsAt.Equal(old.MoreTicketsAt)
 	if outdated || unchanged && !changeDue {
 		return // unchanged, or an older version from a lagging node
 	}
