@@ -52,7 +52,7 @@ func TestCodeForOneUseGivesOneEntryInTheDraw(t *testing.T) {
 	join := func(s *testFrontend) answer {
 		return newBrowser(t).api(s, "POST", "/api/v1/events/evening/queue", joinQueueRequest{Code: "GOLD-2027"})
 	}
-	join(one).want(201)
+	join(one).want(200)
 	for _, s := range []*testFrontend{one, two} {
 		if got := join(s); got.code() != "code_used_up" {
 			t.Errorf("another browser with the same code: %s", got.body)
