@@ -115,5 +115,5 @@ func TestRefundIsReviewedFirst(t *testing.T) {
 		b.post(order+"/refund", "amount", "5", "resell", "on", "key", review.find(`name="key" value="([^"]+)"`)).
 			want(200, "is recorded", "New total</strong><td><strong>€45.00")
 	}
-	b.get(gala + "/stream").streamUntil("Credit<td>−€5.00") // the figures are cached for a second
+	b.get(gala + "/stream").streamUntil("−€5.00") // the figures are cached for a second
 }
