@@ -360,7 +360,7 @@ func (w *priceWorld) refundEach(e *pricedEvent) {
 }
 
 func (w *priceWorld) cancel(e *pricedEvent) {
-	must(w.t, w.g.client.CancelEvent(w.t.Context(), e.ref))
+	must(w.t, w.g.client.CancelEvent(w.t.Context(), e.ref, client.Confirm()))
 	for _, o := range e.orders {
 		tickets := o.validTickets()
 		o.refund(tickets, "event_cancelled", false, 0)
