@@ -144,11 +144,11 @@ func (m *Machine) checkDetails(e *event, u *update) *explanation {
 	switch {
 	case !timeChanges(e.spec.Details.Starts, u.next.Details.Starts):
 		return nil
+	case e.spec.Postponed.FromMs != 0:
+		return conflict("starts", `the event was postponed: write its new date into the file, or use "event postpone"`)
 	case e.orderCount > 0:
 		return conflict("starts", `buyers have tickets for another date: "event postpone" changes it and tells them; `+
 			"the file must then have the new date too")
-	case e.spec.Postponed.FromMs != 0:
-		return conflict("starts", `the event was postponed: write its new date into the file, or use "event postpone"`)
 	}
 	return nil
 }

@@ -46,7 +46,8 @@ func testRefusals(t *testing.T, w *wire) {
 		}
 		w.checked(t, f, *got, holdfast.Refusal{Op: "hold", Outcome: outcome, Command: q.CommandID, LogPosition: in.Decided.LogPosition,
 			Hold: r.Hold, Unavailable: r.Unavailable, Alternatives: r.Alternatives, RemainingLimit: int(r.RemainingLimit),
-			RetryAfter: time.Duration(r.RetryAfterMs) * time.Millisecond, Version: r.Version, Entry: entryStatusOf(in.Decided)})
+			RetryAfter: time.Duration(r.RetryAfterMs) * time.Millisecond, Version: r.Version, Entry: entryStatusOf(in.Decided),
+			Field: r.Field, Reason: r.Reason})
 	}
 }
 

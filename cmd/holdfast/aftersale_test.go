@@ -276,6 +276,31 @@ func TestReturnedTicketReachesTheWaitlistByMail(t *testing.T) {
 	s.checkBooksAndPrivacy()
 }
 
+func TestChangesForBuyersAreConfirmedAndMailed(t *testing.T) {
+	s := newMailingShop(t, 1)
+	must(t, s.buy(0, "pm_card_visa"))
+	awaitMail(t, s.mails, "zorblax0@example.org", "Your tickets")
+	refused := func(field string, args ...string) {
+		t.Helper()
+		code, _, errs := s.run(args...)
+		if code != exitConflict || !strings.Contains(errs, field) || !strings.Contains(errs, "--yes") {
+			t.Errorf("%v: exit %d, %s", args, code, errs)
+		}
+	}
+	refused("starts", "event", "postpone", "gig", "--starts", "2098-09-18 20:00")
+	refused("venue.name", "event", "venue", "gig", "--name", "Old Barn")
+	s.must("event", "venue", "gig", "--name", "Old Barn", "--yes")
+	text, _ := awaitMail(t, s.mails, "zorblax0@example.org", "New venue")
+	mustContain(t, text, "Old Barn")
+
+	file := filepath.Join(s.dir, "gig.yaml") // it still has the first venue
+	_, plan, _ := s.run("event", "plan", "-f", file)
+	mustContain(t, plan, "needs a confirmation", `venue.name: "Old Barn" becomes`, "every buyer gets a mail")
+	refused("venue.name", "event", "apply", "-f", file)
+	s.must("event", "apply", "-f", file, "--yes")
+	s.must("event", "plan", "-f", file)
+}
+
 func TestCorrectedAddressRevokesTheMailedLink(t *testing.T) {
 	s := newMailingShop(t, 1)
 	must(t, s.buy(0, "pm_card_visa"))

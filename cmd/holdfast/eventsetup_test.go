@@ -235,7 +235,7 @@ func TestBlockedSeatsAndCodesFollowTheChangesOfADraft(t *testing.T) {
 	s.must("code", "create", "gala", "--seat", "Hall/E/40")
 	s.must("event", "block", "gala", "Hall/C/2", "Hall/C/44")
 	file = strings.NewReplacer("eur", "gbp", "x 44", "x 40", "Hall", "Stalls").Replace(file)
-	s.applies(file, exitOK, "blocked seats are no longer in the plan: Hall, row C, seat 44\n")
+	s.applies(file, exitOK, "blocked seats are no longer in the plan, and are blocked again if they return: Hall, row C, seat 44\n")
 	file = strings.Replace(file, "{name: band}, ", "", 1)
 	s.applies(file, exitOK, "price type or seat is gone: 3")
 	s.prints(exitOK, "Stalls, row E, seat 40", "code", "export", "gala")
