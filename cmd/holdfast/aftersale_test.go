@@ -354,7 +354,7 @@ sections: [{name: Floor, tier: all, capacity: 2}, {name: Gallery, tier: all, cap
 	run("sam", "muller", "order find hall --name", order+".*Ann Müller")
 	run("sam", "", "order change hall --seat Floor --to Gallery -o csv "+order, "ann@example.org,paid,2,Floor; Gallery")
 	awaitMail(t, s.mails, "ann@example.org", "Your new seats")
-	run("sam", "", "order refund hall --seat Floor --keep-seats "+order, "Floor, refunded")
+	run("sam", "", "order refund hall --seat Floor --keep-seats "+order, "Floor, 0.00 EUR, refunded")
 	run("operator", "", "event watch hall --once", "1 of 4 tickets sold, 1 refunded and off sale, 0 held, 2 free")
 	run("sam", "", "order resend hall -o json "+order, `"name": "Ann Müller"`)
 	run("sam", "", "order list hall -o xlsx", "^PK")
