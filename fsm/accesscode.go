@@ -33,7 +33,8 @@ func (m *Machine) putCodes(c *command.PutCodes) holdfast.Outcome {
 		c.PriceType > 0 && e.spec.Prices.Types[c.PriceType].Removed,
 		slices.ContainsFunc(c.Seats, func(u holdfast.SeatIndex) bool { return int(u) >= e.units.Len() }):
 		return holdfast.SelectionInvalid
-	case !m.state.accessCodes.Put(e.index, c.CodeTerms, c.Codes):
+	case m.state.accessCodes.Len(e.index)+len(slices.DeleteFunc(slices.Clone(c.Codes), exists)) > m.limit(holdfast.CodesPerEventMax),
+		!m.state.accessCodes.Put(e.index, c.CodeTerms, c.Codes):
 		return holdfast.CodesFull
 	}
 	if changesTerms {
@@ -132,6 +133,9 @@ func (m *Machine) chooseCodeSeats(e *event, codeSlot uint32, request *seating.Re
 func (m *Machine) codeAllowsSeat(e *event, codeSlot uint32, requested holdfast.AllocationIndex,
 	seat holdfast.SeatIndex) bool {
 	if only := m.state.accessCodes.At(codeSlot).Seats; len(only) > 0 && !slices.Contains(only, seat) {
+		return false
+	}
+	if e.isAccessible(m.state.accessCodes.At(codeSlot).Allocation) && e.units.Access(seat) == eventspec.OrdinarySeat {
 		return false
 	}
 	// Asking for accessible seats adds those, but no ordinary seats beyond the code's own.

@@ -267,7 +267,8 @@ func (m *Machine) applyCommand(cmd []byte) {
 		} else {
 			r.Outcome = m.execute(cmd, undecided)
 		}
-		if faultinject.Active(faultinject.ForgottenOutcome) && r.Outcome != holdfast.OK {
+		// JoinWaitlist can answer CommandReused. A snapshot that stored this outcome could not be read.
+		if !r.Outcome.Remembered() || faultinject.Active(faultinject.ForgottenOutcome) && r.Outcome != holdfast.OK {
 			return
 		}
 		if usesKey && !m.rememberRequest(cmd, r.Outcome) {

@@ -55,7 +55,7 @@ func (m *Machine) createEvent(id holdfast.EventID, expectedVersion uint32, spec 
 		return holdfast.EventUnknown
 	case !spec.IsAsWritten():
 		return holdfast.EventConflict
-	case len(m.state.events) == holdfast.EventsPerShardMax:
+	case len(m.state.events) >= m.limit(holdfast.EventsPerShardMax):
 		return holdfast.EventsFull
 	}
 

@@ -45,8 +45,10 @@
 package fsm
 
 import (
+	"cmp"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/internal/pictures"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/container"
 	"github.com/holdfast-db/holdfast/internal/seating"
@@ -56,7 +58,15 @@ import (
 type Config struct {
 	Shard       holdfast.ShardID // the shard's number, which is reported in command results
 	OutcomesMax int              // how many command outcomes the deduplication table keeps; 0: OutcomesMaxDefault
+	// TablesMax, if not 0, lowers limits so that tests can reach them. It is the most events of the shard, and the most
+	// access codes, join batches and waitlist entries of an event. The shard stores one picture fewer. Use 2 or more.
+	TablesMax int
 }
+
+// limit returns the size of a table that normally has room for n records.
+func (m *Machine) limit(n int) int { return cmp.Or(m.tablesMax, n) }
+
+func (m *Machine) picturesMax() int { return m.limit(pictures.Max+1) - 1 }
 
 // OutcomesMaxDefault is the default size of the deduplication table. The Go client's command ids expire after 30 s, so
 // this size allows a sustained 260,000 commands a second, and short peaks above that. While the table is full, the
@@ -66,7 +76,8 @@ const OutcomesMaxDefault = 8_000_000
 // Machine is the state machine of one shard. It is not safe for concurrent use; a StateView of it can be read by
 // another goroutine.
 type Machine struct {
-	shard holdfast.ShardID
+	tablesMax int // see Config
+	shard     holdfast.ShardID
 
 	state state // everything that a snapshot stores
 

@@ -2,12 +2,12 @@ package fsm
 
 import (
 	"bytes"
+	"math"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/internal/dedup"
 	"github.com/holdfast-db/holdfast/fsm/internal/moves"
-	"github.com/holdfast-db/holdfast/fsm/internal/pictures"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/container"
 	"github.com/holdfast-db/holdfast/internal/invariant"
@@ -130,7 +130,8 @@ func (m *Machine) importEvent(move moves.Move) holdfast.Outcome {
 	}
 
 	m.state.lastEffectID = max(m.state.lastEffectID, from.state.lastEffectID)
-	for slot, x := range from.state.effects.All() {
+	for _, x := range from.Effects(0, math.MaxInt) {
+		slot := from.findEffect(x.ID)
 		// If the cluster was restored from a backup since the event was exported, this effect may have run
 		// already. Dead-letter the effect, so that it does not run again until an operator has checked it.
 		if from.state.restoreEpoch != m.state.restoreEpoch {
@@ -141,17 +142,21 @@ func (m *Machine) importEvent(move moves.Move) holdfast.Outcome {
 			from.state.effects.Edit(slot).ID = m.state.lastEffectID
 		}
 	}
+	from.rebuildIndexes(from.hashSeed)
 	// Set the wall clocks of both shards to the later of the two, so that the event neither returns to an earlier phase
 	// nor misses a change that became due during the move.
 	m.state.wallMs = max(m.state.wallMs, from.state.wallMs)
-	from.state.wallMs = m.state.wallMs
-	for _, machine := range []*Machine{from, m} {
-		machine.applyDueSchedules()
-		machine.makeWaitlistOffers()
-		machine.publishQueueChanges()
-	}
+	// Such a change can add effects, for example if the event has ended. They need this shard's ids and restore epoch.
+	from.state.wallMs, from.state.restoreEpoch = m.state.wallMs, m.state.restoreEpoch
+	from.state.lastEffectID = m.state.lastEffectID
+	from.applyDueSchedules()
+	from.publishQueueChanges()
+	m.state.lastEffectID = from.state.lastEffectID
+	m.applyDueSchedules()
+	m.publishQueueChanges()
 
 	e := from.event(move.Event)
+	e.offersDue = false // this shard makes the offers, unless it is paused after a restore
 	m.state.takeEvents(&from.state, e)
 	e.changeTerms() // a phase may have begun during the move
 	for _, r := range from.state.audit.Records() {
@@ -160,6 +165,7 @@ func (m *Machine) importEvent(move moves.Move) holdfast.Outcome {
 	move.Data = nil
 	m.state.moves = m.state.moves.With(move)
 	m.rebuildIndexes(m.hashSeed)
+	m.markOffersDue(e)
 	m.publishEventChange(e)
 	return holdfast.OK
 }
@@ -181,7 +187,7 @@ func (m *Machine) sharesIDs(other *Machine) bool {
 
 // CanImportEvent reports whether the shard has room for one more event and one more picture.
 func (m *Machine) CanImportEvent() bool {
-	return len(m.state.events) < holdfast.EventsPerShardMax && m.state.pictures.Len() < pictures.Max
+	return len(m.state.events) < m.limit(holdfast.EventsPerShardMax) && m.state.pictures.Len() < m.picturesMax()
 }
 
 // Moves returns the latest move of each event that has moved to or from this shard.

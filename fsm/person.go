@@ -62,6 +62,14 @@ func (m *Machine) deletePerson(hold holdfast.HoldID) {
 	m.state.persons.Remove(slot)
 }
 
+// deletePersonAfter deletes the personal data that was kept only for a payment. An unmatched payment can name any id,
+// also that of a waitlist entry or of another event's hold, so it deletes nothing.
+func (m *Machine) deletePersonAfter(p *paymentRecord) {
+	if !p.Unmatched {
+		m.deleteUnneededPerson(p.Hold)
+	}
+}
+
 // deleteUnneededPerson deletes the personal data of a hold that has ended without an order. If a late payment could
 // still buy the seats, the data is kept for the receipt.
 func (m *Machine) deleteUnneededPerson(hold holdfast.HoldID) {

@@ -16,7 +16,7 @@ func (m *Machine) putPicture(c *command.PutPicture) holdfast.Outcome {
 		return holdfast.EventUnknown
 	case e.spec.Details.Picture.Hash != sha256.Sum256(c.Data):
 		return holdfast.EventChanged
-	case !m.state.pictures.Put(c.Data):
+	case m.Picture(e.id) == nil && m.state.pictures.Len() >= m.picturesMax(), !m.state.pictures.Put(c.Data):
 		return holdfast.PicturesFull
 	}
 	return holdfast.OK

@@ -78,7 +78,7 @@ func (m *Machine) joinQueue(c *command.JoinBatch) holdfast.Outcome {
 		}
 		batch.Count, batch.Root = uint32(len(newVisitors)), draw.Root(newVisitors)
 	}
-	if q.batches.Len() == holdfast.JoinBatchesMax || q.listedJoins.Len()+len(newVisitors) > holdfast.ListedJoinsMax {
+	if q.batches.Len() >= m.limit(holdfast.JoinBatchesMax) || q.listedJoins.Len()+len(newVisitors) > holdfast.ListedJoinsMax {
 		return holdfast.QueueFull
 	}
 	if e.audience == eventspec.ForCodes && len(c.Codes) == 0 {

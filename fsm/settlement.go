@@ -136,7 +136,7 @@ func (m *Machine) completeEffect(slot uint32) {
 		if !wasAbandoned {
 			m.expireWaitingHold(p.Hold, p.Attempt)
 		}
-		m.deleteUnneededPerson(p.Hold)
+		m.deletePersonAfter(p)
 	case holdfast.EffectRefund:
 		p.Owed, p.Refunded = p.Owed-effect.Amount, p.Refunded+effect.Amount
 		if p.Order != 0 {

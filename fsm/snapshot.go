@@ -308,6 +308,7 @@ func (s *state) validDeadline(h *holdRecord) bool {
 func New(cfg Config) *Machine {
 	outcomesMax := cmp.Or(cfg.OutcomesMax, OutcomesMaxDefault)
 	return &Machine{
+		tablesMax:  cfg.TablesMax,
 		shard:      cfg.Shard,
 		state:      state{commandOutcomes: dedup.NewTable(outcomesMax), requestOutcomes: dedup.NewRequests(), endedHolds: dedup.NewEndedHolds()},
 		eventIndex: map[holdfast.EventID]uint16{},

@@ -90,7 +90,7 @@ func (m *Machine) captureUnmatched(payment uint32, amount int64) {
 	if m.sellFromLatePayment(payment) {
 		return
 	}
-	m.deleteUnneededPerson(p.Hold)
+	m.deletePersonAfter(&p)
 	m.state.payments.Edit(payment).Owed = amount
 	m.requireBalance(payment)
 	m.enqueueRefund(payment)

@@ -67,7 +67,7 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 		return holdfast.BuyerOverLimit
 	case m.picker.Pick(&e.units, &seating.Request{Selections: selections, NoOrphans: e.rules.NoOrphans}) == holdfast.OK:
 		return holdfast.WaitlistNotNeeded
-	case b.WaitlistSlot == 0 && len(e.waitlist) == holdfast.WaitlistMax:
+	case b.WaitlistSlot == 0 && len(e.waitlist) >= m.limit(holdfast.WaitlistMax):
 		return holdfast.WaitlistFull
 	}
 

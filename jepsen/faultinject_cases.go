@@ -32,8 +32,7 @@ type processTarget struct {
 // testFlags are extra flags for a package's tests. To save time, they stop the rapid property-testing library from
 // shrinking and saving failures.
 var testFlags = map[string][]string{
-	"internal/refmodel": {"-rapid.checks=30", "-rapid.shrinktime=0s", "-rapid.nofailfile"},
-	"node":              {"-rapid.shrinktime=0s", "-rapid.nofailfile"},
+	"node": {"-rapid.shrinktime=0s", "-rapid.nofailfile"},
 }
 
 // Test suites that are each expected to detect many of the deliberately injected bugs.

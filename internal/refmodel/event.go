@@ -1,8 +1,7 @@
 package refmodel
 
 import (
-	"bytes"
-	"reflect"
+	"crypto/sha256"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -13,20 +12,37 @@ import (
 // This file implements the reference model's events and seats, and the commands with which an organizer changes them.
 
 type modelEvent struct {
-	id               holdfast.EventID
-	spec             eventspec.Spec
-	version          uint32            // counts the changes of spec
-	revision         holdfast.Revision // counts the changes that watchers are told about
-	sale             holdfast.SaleState
-	units            []modelUnit
-	rows             [][]*modelRow                     // by section and row
-	holdsOf          map[holdfast.BuyerID][]*modelHold // each buyer's open holds and orders, oldest first
-	coolDownUntil    map[holdfast.BuyerID]holdfast.Clock
-	queue            *modelQueue                // nil until the queue is opened
-	waitlistCheckDue bool                       // seats may have become available since offerWaitlist last ran
-	phase            int                        // index of the phase that is open, or else of the next one
-	soldAs           []holdfast.AllocationIndex // cached result of model.computeSoldAs
-	codes            map[holdfast.AccessCode]holdfast.CodeTerms
+	id             holdfast.EventID
+	shard          *model  // where it is or, during a move, where it last was
+	parcel         *parcel // of its latest move
+	spec           eventspec.Spec
+	version        uint32            // counts the changes of spec
+	revision       holdfast.Revision // counts the changes that watchers are told about
+	watchersReload bool              // they must read all seats again; the model does not predict the revision then
+	sale           holdfast.SaleState
+	units          []modelUnit
+	rows           [][]*modelRow // by section and row
+
+	holdsOf       map[holdfast.BuyerID][]*modelHold // each buyer's open holds and orders, oldest first
+	coolDownUntil map[holdfast.BuyerID]holdfast.Clock
+	orders        []*modelHold    // in the order of sale
+	paidWith      map[string]bool // the ids of the orders' payments
+	payments      []*modelPayment
+	effects       []*modelEffect
+	persons       map[holdfast.HoldID][]byte
+
+	queue    *modelQueue // nil until the queue is opened
+	waitlist []*modelWaiter
+	phase    int                        // index of the phase that is open, or else of the next one
+	soldAs   []holdfast.AllocationIndex // cached result of model.computeSoldAs
+	codes    map[holdfast.AccessCode]holdfast.CodeTerms
+
+	over          bool
+	saleAtEnd     holdfast.SaleState
+	postponements []modelPostponement
+	toTell        map[holdfast.NotificationReason]int // how many of the first orders are still to be notified
+	allocated     map[seatName]string                 // the seats that Allocate has put into an allocation
+	removedBlocks map[seatName]int                    // seats that were blocked when a description removed them
 }
 
 // modelRow is a row of seats, or all places of a general-admission section.
@@ -41,50 +57,74 @@ type modelUnit struct {
 	tier                   holdfast.TierIndex
 	specAllocation         holdfast.AllocationIndex // the allocation that the event's spec assigns to the unit
 	allocation             holdfast.AllocationIndex // the allocation that it is sold in now; see computeSoldAs
+	access                 eventspec.SeatAccess
 	state                  holdfast.SeatState
 	hold                   *modelHold // the hold or order that has the unit, or nil
 }
 
-func (m *model) putEvent(e *modelEvent, c *command.PutEvent) holdfast.Outcome {
-	spec := c.Spec
+func (m *model) createEvent(c *command.PutEvent) holdfast.Outcome {
 	switch {
-	case e == nil && (c.Event == 0 || c.ExpectedVersion != 0):
+	case c.Event == 0 || c.ExpectedVersion != 0:
 		return holdfast.EventUnknown
-	case e == nil && len(m.events) == holdfast.EventsPerShardMax:
-		return holdfast.EventsFull
-	case e == nil:
-		e = &modelEvent{id: c.Event, coolDownUntil: map[holdfast.BuyerID]holdfast.Clock{}, codes: map[holdfast.AccessCode]holdfast.CodeTerms{}}
-		e.holdsOf = map[holdfast.BuyerID][]*modelHold{}
-		e.phase = phaseAt(&spec, m.wallMs)
-		m.events[c.Event] = e
-	case bytes.Equal(spec.Append(nil), e.spec.Append(nil)):
-		return holdfast.OK
-	case c.ExpectedVersion != e.version:
-		return holdfast.EventChanged
-	case !compatible(&e.spec, &spec) || e.queue != nil && !m.keepsDrawRules(e, &spec) || len(e.codes) > 0 && !keepsIndexes(&e.spec, &spec):
+	case len(c.Spec.Removed) > 0:
 		return holdfast.EventConflict
+	case len(m.events) >= m.limits.events:
+		return holdfast.EventsFull
 	}
-	e.waitlistCheckDue = true
+	e := &modelEvent{id: c.Event, phase: phaseAt(&c.Spec, m.wallMs), holdsOf: map[holdfast.BuyerID][]*modelHold{},
+		coolDownUntil: map[holdfast.BuyerID]holdfast.Clock{}, paidWith: map[string]bool{},
+		persons: map[holdfast.HoldID][]byte{}, codes: map[holdfast.AccessCode]holdfast.CodeTerms{},
+		toTell: map[holdfast.NotificationReason]int{}, allocated: map[seatName]string{}, removedBlocks: map[seatName]int{}}
+	m.addEvent(e)
+	e.setSpec(c.Spec)
+	if e.spec.Postponed = (eventspec.Postponement{}); e.spec.Status != eventspec.StatusUnset {
+		e.spec.Status = eventspec.StatusDraft
+	}
+	m.specChanged(e)
+	return holdfast.OK
+}
+
+func (m *model) addEvent(e *modelEvent) {
+	m.events[e.id], m.arrived, e.shard = e, append(m.arrived, e), m
+}
+
+// specChanged gives the event a new version, and follows its new description.
+func (m *model) specChanged(e *modelEvent) {
 	e.version++
 	e.revision++
-	e.setSpec(spec)
+	m.dropUnusedPictures()
 	m.updateAllocations(e)
-	prices := e.normalPrices()
-	for _, h := range m.holds { // add the prices of new tiers and price types to existing holds
-		if h.event == e {
-			for at, price := range prices {
-				if _, had := h.prices[at]; !had {
-					h.prices[at] = price
-				}
-			}
+	e.mayHaveOffers()
+	m.applySchedule(e)
+}
+
+func (m *model) putPicture(e *modelEvent, c *command.PutPicture) holdfast.Outcome {
+	hash := sha256.Sum256(c.Data)
+	switch {
+	case hash != e.spec.Details.Picture.Hash:
+		return holdfast.EventChanged
+	case m.pictures[hash] == nil && len(m.pictures) >= m.limits.pictures:
+		return holdfast.PicturesFull
+	}
+	m.pictures[hash] = c.Data
+	return holdfast.OK
+}
+
+func (m *model) dropUnusedPictures() {
+	for hash := range m.pictures {
+		if !slices.ContainsFunc(m.arrived, func(e *modelEvent) bool { return e.spec.Details.Picture.Hash == hash }) {
+			delete(m.pictures, hash)
 		}
 	}
-	m.applySchedule(e)
-	return holdfast.OK
 }
 
 func (m *model) setSale(e *modelEvent, c *command.SetSale) holdfast.Outcome {
 	switch {
+	case e.over && c.State == holdfast.SaleClosed:
+		e.saleAtEnd = holdfast.SaleClosed
+		return holdfast.OK
+	case m.isOver(e) && c.State != holdfast.SaleClosed:
+		return holdfast.EventClosed
 	case c.State == e.sale:
 		return holdfast.OK
 	case e.sale == holdfast.SaleClosed:
@@ -98,12 +138,19 @@ func (m *model) setSale(e *modelEvent, c *command.SetSale) holdfast.Outcome {
 		return holdfast.OK
 	}
 	m.changeSale(e, c.State)
+	m.followEnd(e)
 	return holdfast.OK
 }
 
 func (m *model) block(e *modelEvent, c *command.Block) holdfast.Outcome {
-	for _, u := range c.Seats {
-		if int(u) >= len(e.units) {
+	if !e.hasUnits(c.Seats) {
+		return holdfast.SelectionInvalid
+	}
+	for _, r := range e.spec.Removed { // as many seats as are removed must stay blocked
+		staysBlocked := func(u holdfast.SeatIndex) bool {
+			return e.units[u].state == holdfast.Blocked && !slices.Contains(c.Seats, u)
+		}
+		if c.Unblock && len(filter(e.row(int(r.Section), int(r.Row)), staysBlocked)) < int(r.Units) {
 			return holdfast.SelectionInvalid
 		}
 	}
@@ -141,37 +188,38 @@ func (e *modelEvent) setSpec(spec eventspec.Spec) {
 	}
 	for u := range e.units {
 		e.units[u].tier, e.units[u].specAllocation = tierIn(&spec, e.units[u]), allocationIn(&spec, e.units[u])
+		e.units[u].access = accessIn(&spec, e.units[u])
 	}
 }
 
-// compatible reports whether the event spec old may be replaced by new. Title, prices, rules and allocations may
-// change. Tiers, sections, rows and general-admission places may be added. Nothing else may change.
-func compatible(old, new *eventspec.Spec) bool {
-	if new.Name != old.Name || new.Currency != old.Currency || len(new.Tiers) < len(old.Tiers) || len(new.Sections) < len(old.Sections) {
-		return false
+func accessIn(spec *eventspec.Spec, at modelUnit) eventspec.SeatAccess {
+	if rows := spec.Sections[at.section].Rows; len(rows) > 0 && len(rows[at.row].Runs) > 0 {
+		return rows[at.row].SeatList()[at.position].Access
 	}
-	for i, t := range old.Tiers {
-		if new.Tiers[i].Name != t.Name {
-			return false
+	return eventspec.OrdinarySeat
+}
+
+func (e *modelEvent) hasUnits(units []holdfast.SeatIndex) bool {
+	return !slices.ContainsFunc(units, func(u holdfast.SeatIndex) bool { return int(u) >= len(e.units) })
+}
+
+// unitsWhere returns the units for which matches is true.
+func (e *modelEvent) unitsWhere(matches func(holdfast.SeatIndex) bool) (units []holdfast.SeatIndex) {
+	for u := range holdfast.SeatIndex(len(e.units)) {
+		if matches(u) {
+			units = append(units, u)
 		}
 	}
-	for i, t := range old.Prices.Types {
-		if i >= len(new.Prices.Types) || new.Prices.Types[i].Name != t.Name {
-			return false
-		}
+	return units
+}
+
+// states returns the state of each unit.
+func (e *modelEvent) states() []holdfast.SeatState {
+	states := make([]holdfast.SeatState, len(e.units))
+	for u := range states {
+		states[u] = e.units[u].state
 	}
-	for i, o := range old.Sections {
-		n := new.Sections[i]
-		if n.Name != o.Name || n.Tier != o.Tier || (o.Capacity == 0) != (n.Capacity == 0) || n.Capacity < o.Capacity || len(n.Rows) < len(o.Rows) {
-			return false
-		}
-		for j, row := range o.Rows {
-			if !reflect.DeepEqual(n.Rows[j], row) {
-				return false
-			}
-		}
-	}
-	return true
+	return states
 }
 
 // tierIn looks up the price tier of a seat in the event's spec.
@@ -204,13 +252,15 @@ func (e *modelEvent) setUnits(units []holdfast.SeatIndex, h *modelHold, state ho
 	for _, u := range units {
 		at := &e.units[u]
 		if at.state != state {
-			e.revision++
+			if e.revision++; e.spec.Accessible.Allocation != holdfast.Public && state != holdfast.Held {
+				e.mayHaveOffers() // accessible seats may be released now
+			}
 			switch row := e.rows[at.section][at.row]; {
 			case at.state == holdfast.Free:
 				row.taken++
 			case state == holdfast.Free:
 				row.taken--
-				e.waitlistCheckDue = true
+				e.mayHaveOffers()
 			}
 		}
 		at.state, at.hold = state, h

@@ -3,10 +3,12 @@ package refmodel
 import (
 	"bytes"
 	"cmp"
+	"maps"
 	"math"
 	"slices"
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -15,107 +17,148 @@ import (
 
 // modelHold is a hold, or the order that it became.
 type modelHold struct {
-	id         holdfast.HoldID
-	event      *modelEvent
-	buyer      holdfast.BuyerID
-	state      holdfast.HoldState
-	units      []holdfast.SeatIndex
-	prices     map[priceKey]int64 // all prices when the hold was made
-	priceTypes map[holdfast.SeatIndex]holdfast.PriceTypeIndex
-	deadline   holdfast.Clock
-	attempt    holdfast.Attempt
-	extended   bool
-	isOffer    bool                // the hold was created as an offer to a buyer on the waitlist
-	code       holdfast.AccessCode // the access code that the hold uses
-
-	saleNumber int // serial number of the sale, from 1
-	sale       command.Sell
-	soldAtMs   int64 // wall clock time of the sale
+	id        holdfast.HoldID
+	event     *modelEvent
+	buyer     holdfast.BuyerID
+	state     holdfast.HoldState
+	units     []holdfast.SeatIndex
+	prices    map[holdfast.SeatIndex]holdfast.SeatPrice // of its units, until it is sold
+	deadline  holdfast.Clock                            // 0 if it has none
+	attempt   holdfast.Attempt
+	extended  bool
+	code      holdfast.AccessCode // the access code that it uses
+	usesPromo holdfast.PromoCode  // the promotion that it uses
+	order     *modelOrder         // nil until it is sold
 }
 
-func (m *model) hold(e *modelEvent, c *command.Hold) holdfast.Outcome {
-	count, rules := ticketsRequested(c.Selections), e.rules()
+// newHold returns a hold without units, which the shard does not have yet.
+func (e *modelEvent) newHold(id holdfast.HoldID, buyer holdfast.BuyerID) *modelHold {
+	return &modelHold{id: id, event: e, buyer: buyer, state: holdfast.HoldHeld, prices: map[holdfast.SeatIndex]holdfast.SeatPrice{}}
+}
+
+func (h *modelHold) clone() *modelHold {
+	c := *h
+	c.units, c.prices = slices.Clone(h.units), maps.Clone(h.prices)
+	return &c
+}
+
+// holdsIn returns the event's holds and orders, in the order of their ids.
+func (m *model) holdsIn(e *modelEvent) (all []*modelHold) {
+	for _, h := range m.holds {
+		if h.event == e {
+			all = append(all, h)
+		}
+	}
+	slices.SortFunc(all, func(a, b *modelHold) int { return bytes.Compare(a.id[:], b.id[:]) })
+	return all
+}
+
+// checkOnSale returns OK if buyers can take seats now.
+func (m *model) checkOnSale(e *modelEvent) holdfast.Outcome {
 	switch {
 	case e.sale != holdfast.SaleOpen:
 		return e.saleRefusal()
-	case !m.requireSession(e, c.Buyer):
-		return holdfast.SessionRequired
+	case m.suspended:
+		return holdfast.EventPaused
 	}
-	if o := m.checkAccess(e, c.Allocation, c.Code, holdfast.AccessCode{}); o != holdfast.OK {
-		return o
-	}
-	switch unsold := m.unsoldHolds(e, c.Buyer); {
-	case !e.validSelections(c.Allocation, c.Selections) || count == 0:
-		return holdfast.SelectionInvalid
-	case count > int(rules.SeatsPerHold):
-		return holdfast.HoldTooLarge
-	case len(unsold) > 0 && !rules.ManyOpenHolds:
-		return holdfast.BuyerHasHold
-	case e.coolDownUntil[c.Buyer] > m.clock:
-		return holdfast.BuyerCoolingDown
-	case rules.SeatsPerBuyer > 0 && m.ticketCount(e, c.Buyer)+count > int(rules.SeatsPerBuyer):
-		return holdfast.BuyerOverLimit
-	}
-	pick := e.pickAll(c.Code, e.newSeatRequest(e.allocationFor(c.Allocation, c.Code), c.Selections, nil))
-	if pick.outcome != holdfast.OK {
-		return pick.outcome
-	}
-	h := m.makeHold(e, holdfast.HoldID(c.ID), c.Buyer, pick.units, m.clock.Add(ms(rules.HoldTTLMs)))
-	h.code = e.countedCode(c.Code)
-	h.giveCodePrice(modelHold{})
 	return holdfast.OK
 }
 
-func (m *model) makeHold(e *modelEvent, id holdfast.HoldID, buyer holdfast.BuyerID, units []holdfast.SeatIndex, deadline holdfast.Clock) *modelHold {
-	h := &modelHold{
-		id: id, event: e, buyer: buyer, state: holdfast.HoldHeld, units: units,
-		deadline: deadline, prices: m.pricesNow(e), priceTypes: map[holdfast.SeatIndex]holdfast.PriceTypeIndex{},
+func (m *model) hold(e *modelEvent, c *command.Hold) holdfast.Outcome {
+	if o := m.checkOnSale(e); o != holdfast.OK {
+		return o
 	}
+	if !m.requireSession(e, c.Buyer) {
+		return holdfast.SessionRequired
+	}
+	code, o := m.checkAccess(e, c.Allocation, c.Code, holdfast.AccessCode{})
+	count := ticketsRequested(c.Selections)
+	switch {
+	case o != holdfast.OK:
+		return o
+	case !e.validSelections(c.Allocation, c.Selections) || count == 0:
+		return holdfast.SelectionInvalid
+	case count > int(e.rules().SeatsPerHold):
+		return holdfast.HoldTooLarge
+	}
+	if o := m.checkBuyer(e, c.Buyer, count); o != holdfast.OK {
+		return o
+	}
+	h, o := m.choose(e.newHold(holdfast.HoldID(c.ID), c.Buyer), c.Allocation, code, c.Selections)
+	if o == holdfast.OK {
+		m.addHold(h, m.clock.Add(ms(e.rules().HoldTTLMs)))
+	}
+	return o
+}
+
+// checkBuyer returns OK if the buyer may have another hold with this many tickets.
+func (m *model) checkBuyer(e *modelEvent, buyer holdfast.BuyerID, tickets int) holdfast.Outcome {
+	switch limit := int(e.rules().SeatsPerBuyer); {
+	case m.hasOtherHold(e, buyer):
+		return holdfast.BuyerHasHold
+	case e.coolDownUntil[buyer] > m.clock:
+		return holdfast.BuyerCoolingDown
+	case limit > 0 && m.ticketCount(e, buyer)+tickets > limit:
+		return holdfast.BuyerOverLimit
+	}
+	return holdfast.OK
+}
+
+// hasOtherHold reports whether the buyer has a hold, and may have only one.
+func (m *model) hasOtherHold(e *modelEvent, buyer holdfast.BuyerID) bool {
+	return !e.rules().ManyOpenHolds && len(m.unsoldHolds(e, buyer)) > 0
+}
+
+func (m *model) addHold(h *modelHold, deadline holdfast.Clock) {
 	m.holdCreated(h)
-	m.holds[h.id], e.holdsOf[buyer] = h, append(e.holdsOf[buyer], h)
-	m.earliestDeadline = min(m.earliestDeadline, deadline) // from here on, the deadline only moves later
-	e.setUnits(h.units, h, holdfast.Held)
-	return h
+	m.holds[h.id], h.event.holdsOf[h.buyer] = h, append(h.event.holdsOf[h.buyer], h)
+	m.setDeadline(h, deadline)
+	h.event.setUnits(h.units, h, holdfast.Held)
+}
+
+func (m *model) setDeadline(h *modelHold, deadline holdfast.Clock) {
+	h.deadline, m.earliestDeadline = deadline, min(m.earliestDeadline, deadline)
 }
 
 func (m *model) swap(e *modelEvent, c *command.Swap) holdfast.Outcome {
-	count, rules := ticketsRequested(c.Selections), e.rules()
-	if e.sale != holdfast.SaleOpen {
-		return e.saleRefusal()
+	if o := m.checkOnSale(e); o != holdfast.OK {
+		return o
 	}
-	if c.Code != (holdfast.AccessCode{}) {
-		if o := m.checkAccess(e, c.Allocation, c.Code, m.codeOf(c.Hold)); o != holdfast.OK {
+	h, found := m.openHold(e, c.Hold, c.Buyer)
+	count, given := ticketsRequested(c.Selections), c.Code != holdfast.AccessCode{}
+	choosesSeats := h != nil && count > 0
+	if (choosesSeats || given && h == nil) && !e.hasTurn(c.Buyer) {
+		return holdfast.SessionRequired
+	}
+	own := m.codeOf(e, c.Hold)
+	code := own
+	if choosesSeats && !e.codeIsValid(own) {
+		code = holdfast.AccessCode{}
+	}
+	if given || choosesSeats && (code == holdfast.AccessCode{} || e.audience() == eventspec.ForAddresses) {
+		other, o := m.checkAccess(e, c.Allocation, c.Code, own)
+		if o != holdfast.OK {
 			return o
 		}
+		code = cmp.Or(other, code)
 	}
 	switch {
 	case !e.validSelections(c.Allocation, c.Selections):
 		return holdfast.SelectionInvalid
-	case count > int(rules.SeatsPerHold):
+	case count > int(e.rules().SeatsPerHold):
 		return holdfast.HoldTooLarge
-	}
-	h, o := m.openHold(e, c.Hold, c.Buyer)
-	if o != holdfast.OK {
-		return o
-	}
-	if rules.SeatsPerBuyer > 0 && count > 0 && m.ticketCount(e, c.Buyer)-len(e.withoutExtras(h.units))+count > int(rules.SeatsPerBuyer) {
+	case h == nil:
+		return found
+	case m.checkNumber(h, count) != holdfast.OK:
 		return holdfast.BuyerOverLimit
 	}
-	code := cmp.Or(e.countedCode(c.Code), h.code)
-	pick := e.pickAll(code, e.newSeatRequest(e.allocationFor(c.Allocation, code), c.Selections, h.units))
-	if pick.outcome != holdfast.OK {
-		return pick.outcome
+	next, o := m.choose(h, c.Allocation, code, c.Selections)
+	if o == holdfast.OK {
+		e.setUnits(filter(h.units, func(u holdfast.SeatIndex) bool { return !next.has(u) }), nil, holdfast.Free)
+		*h = *next
+		e.setUnits(h.units, h, holdfast.Held)
 	}
-	for _, u := range h.units {
-		if !slices.Contains(pick.units, u) {
-			e.setUnits([]holdfast.SeatIndex{u}, nil, holdfast.Free)
-		}
-	}
-	before := *h
-	h.priceTypes, h.units, h.code = h.priceTypesAfterSwap(e.withoutExtras(pick.units)), pick.units, code
-	h.giveCodePrice(before)
-	e.setUnits(h.units, h, holdfast.Held)
-	return holdfast.OK
+	return o
 }
 
 func (m *model) extend(e *modelEvent, c *command.Extend) holdfast.Outcome {
@@ -149,88 +192,14 @@ func (m *model) release(e *modelEvent, c *command.Release) holdfast.Outcome {
 	return o
 }
 
-func (m *model) beginPayment(e *modelEvent, c *command.BeginPayment) holdfast.Outcome {
-	h, o := m.findHold(e, c.Hold)
-	switch {
-	case o != holdfast.OK:
-		return o
-	case h.buyer != c.Buyer:
-		return holdfast.HoldNotYours
-	case h.state == holdfast.HoldClosing:
-		return holdfast.HoldInPayment
-	case h.state == holdfast.HoldSold:
-		return holdfast.HoldAlreadySold
-	case h.state == holdfast.HoldHeld && c.Attempt != 1, h.state == holdfast.HoldPaying && c.Attempt != h.attempt && c.Attempt != h.attempt+1:
-		return holdfast.AttemptStale
-	case h.amount().AmountMinor == 0 || c.Amount != h.amount():
-		return holdfast.AmountMismatch
-	}
-	if h.state == holdfast.HoldHeld {
-		h.state, h.deadline = holdfast.HoldPaying, max(h.deadline, m.clock.Add(ms(e.rules().PayWindowMs)))
-		e.setUnits(h.units, h, holdfast.Paying)
-	}
-	h.attempt = c.Attempt
-	return holdfast.OK
-}
-
-func (m *model) sell(e *modelEvent, c *command.Sell) holdfast.Outcome {
-	h, o := m.findHold(e, c.Hold)
-	if o != holdfast.OK {
-		return o
-	}
-	if h.state == holdfast.HoldSold {
-		if c.SaleKind == h.sale.SaleKind && c.Attempt == h.sale.Attempt && c.Amount == h.sale.Amount && c.Payment == h.sale.Payment {
-			return holdfast.OK
-		}
-		return holdfast.HoldAlreadySold
-	}
-	inPayment := h.state != holdfast.HoldHeld
-	switch c.SaleKind {
-	case holdfast.SoldByPayment:
-		if !inPayment || c.Attempt != h.attempt {
-			return holdfast.AttemptStale
-		}
-		if c.Amount != h.amount() {
-			return holdfast.AmountMismatch
-		}
-		if m.usedPayments[c.Payment] {
-			return holdfast.PaymentReused
-		}
-		m.usedPayments[c.Payment] = true
-	case holdfast.SoldWithoutCharge:
-		free := holdfast.Money{Currency: e.spec.Currency}
-		switch {
-		case inPayment:
-			return holdfast.HoldInPayment
-		case c.Amount != free:
-			return holdfast.AmountMismatch
-		case h.amount() != free:
-			return holdfast.PaymentRequired
-		}
-	case holdfast.SoldByInvoice:
-		if inPayment {
-			return holdfast.HoldInPayment
-		}
-		if c.Amount != h.amount() {
-			return holdfast.AmountMismatch
-		}
-	}
-	m.salesCount++
-	h.state, h.deadline, h.saleNumber, h.sale, h.soldAtMs = holdfast.HoldSold, 0, m.salesCount, *c, m.wallMs
-	e.setUnits(h.units, h, holdfast.Sold)
-	m.holdSold(h)
-	return holdfast.OK
-}
-
-// expireHolds ends the holds whose deadline has passed, in the order of deadline and ID. A hold that is being paid for
-// first gets a grace period.
+// expireHolds handles the deadlines that have passed, in the order of deadline and id.
 func (m *model) expireHolds() {
 	for m.earliestDeadline <= m.clock {
 		var due []*modelHold
 		m.earliestDeadline = math.MaxUint64
 		for _, h := range m.holds {
 			switch {
-			case h.state == holdfast.HoldSold:
+			case h.deadline == 0:
 			case h.deadline <= m.clock:
 				due = append(due, h)
 			default:
@@ -241,25 +210,35 @@ func (m *model) expireHolds() {
 			return cmp.Or(cmp.Compare(a.deadline, b.deadline), bytes.Compare(a.id[:], b.id[:]))
 		})
 		for _, h := range due {
-			if h.state == holdfast.HoldPaying {
-				h.state, h.deadline = holdfast.HoldClosing, h.deadline.Add(holdfast.PaymentGracePeriod)
-				m.earliestDeadline = min(m.earliestDeadline, h.deadline)
-				continue
+			switch h.state {
+			case holdfast.HoldHeld:
+				m.expire(h)
+			case holdfast.HoldPaying:
+				m.payDeadlinePassed(h)
+			case holdfast.HoldClosing:
+				m.endGracePeriod(h)
+			case holdfast.HoldSold:
+				m.cancelUnpaid(h)
 			}
-			m.endHold(h, holdfast.HoldExpired)
-			cool := h.event.rules().CoolDownMs
-			h.event.coolDownUntil[h.buyer] = max(h.event.coolDownUntil[h.buyer], h.deadline.Add(ms(cool)))
 		}
 	}
+}
+
+// expire ends a hold whose time is over. The buyer's cool-down starts at its deadline, or now if that has not come.
+func (m *model) expire(h *modelHold) {
+	m.endHold(h, holdfast.HoldExpired)
+	e, from := h.event, min(cmp.Or(h.deadline, m.clock), m.clock)
+	e.coolDownUntil[h.buyer] = max(e.coolDownUntil[h.buyer], from.Add(ms(e.rules().CoolDownMs)))
 }
 
 // findHold looks up a hold or order of the event. If the hold has ended, it returns nil and the reason, such as
 // HoldExpired.
 func (m *model) findHold(e *modelEvent, id holdfast.HoldID) (*modelHold, holdfast.Outcome) {
-	if h := m.holds[id]; h != nil && h.event == e {
+	h := m.holds[id]
+	if h != nil && h.event == e {
 		return h, holdfast.OK
 	}
-	if endReason, ok := m.endReasons[id]; ok {
+	if endReason, ok := m.endReasons[id]; ok && h == nil {
 		return nil, endReason
 	}
 	return nil, holdfast.HoldUnknown
@@ -274,17 +253,19 @@ func (m *model) openHold(e *modelEvent, id holdfast.HoldID, buyer holdfast.Buyer
 		return nil, o
 	case h.buyer != buyer:
 		return nil, holdfast.HoldNotYours
-	case h.state == holdfast.HoldPaying || h.state == holdfast.HoldClosing:
-		return nil, holdfast.HoldInPayment
 	case h.state == holdfast.HoldSold:
 		return nil, holdfast.HoldAlreadySold
+	case h.state != holdfast.HoldHeld:
+		return nil, holdfast.HoldInPayment
 	}
 	return h, holdfast.OK
 }
 
 func (m *model) endHold(h *modelHold, endReason holdfast.Outcome) {
+	m.abandonAttempt(h)
 	h.event.setUnits(h.units, nil, holdfast.Free)
 	delete(m.holds, h.id)
+	m.dropUnneededPerson(h.event, h.id)
 	h.event.holdsOf[h.buyer] = slices.DeleteFunc(h.event.holdsOf[h.buyer], func(x *modelHold) bool { return x == h })
 	m.endReasons[h.id] = endReason
 	m.holdEnded(h, endReason)
@@ -306,14 +287,6 @@ func (m *model) ticketCount(e *modelEvent, buyer holdfast.BuyerID) (n int) {
 		n += len(e.withoutExtras(h.units))
 	}
 	return n
-}
-
-func (h *modelHold) amount() holdfast.Money {
-	total := holdfast.Money{Currency: h.event.spec.Currency}
-	for _, u := range h.units {
-		total.AmountMinor += h.priceOf(u)
-	}
-	return total
 }
 
 func ticketsRequested(selections []command.SeatSelection) (n int) {

@@ -1,10 +1,11 @@
 // Package refmodel is the reference model of a shard's state machine. It predicts the exact result of each command, but
 // uses plain maps, slices and loops where the real state machine (package fsm, "the machine") uses counters, bitmaps
-// and timers. It was written from the documentation (docs/invariants.md, outcome.go, the comments on the commands) and
-// shares no code with package fsm.
+// and timers. It follows the rules in docs/ and in the comments on the commands, and shares no code with package fsm.
+// It leaves out the audit log and the dashboard's figures.
 //
 // The tests of this package apply transcripts and random commands to both the machine and the model, and compare them.
-// The fault harness checks recorded histories with a Replayer. Start with model.decide, which handles one command.
+// The fault harness checks recorded histories with a Replayer. Start with rules.go, which has the rule for each kind of
+// command.
 package refmodel
 
 import (
@@ -22,7 +23,7 @@ import (
 // finishEntry.
 type model struct {
 	shard          holdfast.ShardID
-	dedupTableMax  int  // capacity of dedupTable
+	limits         modelLimits
 	noAlternatives bool // refusals suggest no other seats, which saves time
 
 	index         uint64         // index of the current log entry
@@ -30,17 +31,32 @@ type model struct {
 	wallMs        int64          // the latest wall clock time in the log, in Unix milliseconds
 	hashRequested bool           // the current entry has a HashState command
 
-	events           map[holdfast.EventID]*modelEvent
+	epoch     holdfast.RestoreEpoch
+	suspended bool // after a restore, until it is reconciled
+
+	events    map[holdfast.EventID]*modelEvent
+	arrived   []*modelEvent // the same events, in the order in which they were created or moved here
+	offersDue []*modelEvent // events that may have seats for their waitlists
+	moves     map[holdfast.EventID]modelMove
+	pictures  map[[32]byte][]byte
+
 	holds            map[holdfast.HoldID]*modelHold       // open holds and orders
-	salesCount       int                                  // number of holds sold so far
-	earliestDeadline holdfast.Clock                       // no unsold hold has an earlier deadline
-	usedPayments     map[string]bool                      // the payments that have bought an order
+	earliestDeadline holdfast.Clock                       // no hold has an earlier deadline
 	endReasons       map[holdfast.HoldID]holdfast.Outcome // why each expired or released hold ended
-	dedupTable       map[holdfast.CommandID]modelOutcome  // outcomes of recent commands, to answer retries
-	requests         map[modelKey]modelRequest            // outcomes by idempotency key
-	keysByRoot       map[[32]byte][]holdfast.QueueKey     // the visitors' keys of each join batch, by Merkle root
-	keysByLeaf       map[draw.Hash]holdfast.QueueKey      // the key of each leaf that a JoinBatch has listed
+	lastEffect       holdfast.EffectID
+	newEffect        holdfast.EffectID // the last effect that the current command has added
+
+	dedupTable map[holdfast.CommandID]modelOutcome // outcomes of recent commands, to answer retries
+	requests   map[modelKey]modelRequest           // outcomes by idempotency key
+
+	// The model cannot see through hashes and exported bytes, so the test tells it what they stand for.
+	keysByRoot map[[32]byte][]holdfast.QueueKey // the visitors' keys of each join batch, by Merkle root
+	keysByLeaf map[draw.Hash]holdfast.QueueKey  // the key of each leaf that a JoinBatch has listed
+	exports    map[string]*parcel               // exported events, by their bytes
 }
+
+// modelLimits has the sizes of the shard's tables.
+type modelLimits struct{ outcomes, events, pictures, codes, joinBatches, waitlist int }
 
 // modelOutcome is one record of the deduplication table.
 type modelOutcome struct {
@@ -62,13 +78,14 @@ type modelRequest struct {
 	outcome holdfast.Outcome
 }
 
-func newModel(shard holdfast.ShardID, outcomesMax int) *model {
+func newModel(shard holdfast.ShardID, limits modelLimits) *model {
 	return &model{
-		shard: shard, dedupTableMax: outcomesMax,
-		events: map[holdfast.EventID]*modelEvent{}, holds: map[holdfast.HoldID]*modelHold{},
-		usedPayments: map[string]bool{},
-		endReasons:   map[holdfast.HoldID]holdfast.Outcome{}, dedupTable: map[holdfast.CommandID]modelOutcome{},
-		requests: map[modelKey]modelRequest{}, keysByRoot: map[[32]byte][]holdfast.QueueKey{}, keysByLeaf: map[draw.Hash]holdfast.QueueKey{},
+		shard: shard, limits: limits,
+		events: map[holdfast.EventID]*modelEvent{}, moves: map[holdfast.EventID]modelMove{},
+		pictures: map[[32]byte][]byte{}, holds: map[holdfast.HoldID]*modelHold{},
+		endReasons: map[holdfast.HoldID]holdfast.Outcome{}, dedupTable: map[holdfast.CommandID]modelOutcome{},
+		requests: map[modelKey]modelRequest{}, keysByRoot: map[[32]byte][]holdfast.QueueKey{},
+		keysByLeaf: map[draw.Hash]holdfast.QueueKey{}, exports: map[string]*parcel{},
 	}
 }
 
@@ -80,14 +97,24 @@ func (m *model) beginEntry(index uint64, stepMicros uint32, wallMs int64) {
 	m.wallMs = max(m.wallMs, wallMs)
 	m.expireHolds()
 	m.expireSessions()
-	for _, id := range m.eventIDs() {
-		m.applySchedule(m.events[id])
+	for _, e := range m.arrived {
+		m.applySchedule(e)
 	}
-	m.offerWaitlist()
+	m.offerWaitlists()
 	for id := range m.dedupTable {
 		if dedupPeriod(id.ValidUntil()) < dedupPeriod(m.clock) {
 			delete(m.dedupTable, id)
 		}
+	}
+}
+
+// finishEntry runs at the end of each log entry. The real machine spreads some of this work over several entries if
+// there is much of it; the model does it at once.
+func (m *model) finishEntry() {
+	for _, e := range m.arrived {
+		m.sweepOrders(e)
+		m.deleteOldRecords(e)
+		e.announceQueue()
 	}
 }
 
@@ -99,12 +126,18 @@ func ms(n uint32) time.Duration { return time.Duration(n) * time.Millisecond }
 
 // decide returns a command's result. It executes the command, unless it is a retry or its id is not valid.
 func (m *model) decide(c command.Command) (r command.Result) {
-	id, packed := c.Head().ID, string(command.Append(nil, c))
-	key, contents := modelKey{c.Head().IdempotencyKey, c.Head().Event}, encodeWithoutID(c)
+	kind, id, e := command.KindOfCommand(c), c.Head().ID, m.events[c.Head().Event]
+	key := modelKey{c.Head().IdempotencyKey, c.Head().Event}
+	contents, specVersion := contentsOf(c)
 	request, repeated := m.requests[key]
+	if !repeated {
+		if r, refused := m.refuseMoved(c, contents); refused {
+			return r
+		}
+	}
 	before, found := m.dedupTable[id]
 	switch {
-	case repeated && request.encoded != contents:
+	case repeated && request.encoded != requestOf(c):
 		return command.Result{Outcome: holdfast.CommandReused}
 	case repeated:
 		c = withID(c, request.firstID)
@@ -113,59 +146,35 @@ func (m *model) decide(c command.Command) (r command.Result) {
 		return command.Result{Outcome: holdfast.CommandExpired}
 	case id.ValidUntil() > m.clock.Add(holdfast.CommandValidityMax):
 		return command.Result{Outcome: holdfast.CommandIDInFuture}
-	case found && before.encoded != packed:
+	case found && before.encoded != contents:
 		return command.Result{Outcome: holdfast.CommandReused}
 	case found:
 		r = command.Result{Outcome: before.outcome, Repeated: true}
-	case len(m.dedupTable) >= m.dedupTableMax:
+	case specVersion != 0 && e != nil && specVersion != e.version:
+		return command.Result{Outcome: holdfast.EventChanged}
+	case len(m.dedupTable) >= m.limits.outcomes:
 		return command.Result{Outcome: holdfast.DedupTableFull}
 	default:
 		r.Outcome = m.execute(c)
+		r.Effect = m.newEffect
 		// Defer the offers to the waitlist, because the command's result must show the state before those offers.
-		defer m.offerWaitlist()
-		m.dedupTable[id] = modelOutcome{packed, r.Outcome}
-		if key.key != (holdfast.IdempotencyKey{}) && c.Head().Kind.CanHaveKey() {
-			m.requests[key] = modelRequest{id, contents, r.Outcome}
+		defer m.offerWaitlists()
+		if r.Outcome == holdfast.CommandReused { // the id of an offer is in use
+			break
+		}
+		m.dedupTable[id] = modelOutcome{contents, r.Outcome}
+		if key.key != (holdfast.IdempotencyKey{}) && kind.CanHaveKey() {
+			m.requests[key] = modelRequest{id, requestOf(c), r.Outcome}
 		}
 	}
 	m.fillResult(c, &r)
 	return r
 }
 
+// execute applies the rule of a new command.
 func (m *model) execute(c command.Command) holdfast.Outcome {
-	e := m.events[c.Head().Event]
-	if put, ok := c.(*command.PutEvent); ok {
-		return m.putEvent(e, put)
-	}
-	if _, ok := c.(*command.HashState); ok {
-		return holdfast.OK
-	}
-	if e == nil {
-		return holdfast.EventUnknown
-	}
-	switch c := c.(type) {
-	case *command.Hold:
-		return m.hold(e, c)
-	case *command.Swap:
-		return m.swap(e, c)
-	case *command.Extend:
-		return m.extend(e, c)
-	case *command.Release:
-		return m.release(e, c)
-	case *command.BeginPayment:
-		return m.beginPayment(e, c)
-	case *command.SetPriceTypes:
-		return m.setPriceTypes(e, c)
-	case *command.Sell:
-		return m.sell(e, c)
-	case *command.SetSale:
-		return m.setSale(e, c)
-	case *command.Block:
-		return m.block(e, c)
-	case *command.PutCodes:
-		return m.putCodes(e, c)
-	}
-	return m.executeQueue(e, c)
+	m.newEffect = 0
+	return ruleOf[command.KindOfCommand(c)](m, m.events[c.Head().Event], c)
 }
 
 func (m *model) eventIDs() []holdfast.EventID { return slices.Sorted(maps.Keys(m.events)) }
@@ -179,16 +188,50 @@ func withID(c command.Command, id holdfast.CommandID) command.Command {
 	return other
 }
 
-func encodeWithoutID(c command.Command) string {
-	return string(command.Append(nil, withID(c, holdfast.CommandID{})))
+// contentsOf returns what a retry of the command must repeat, and the version of the spec, which it need not.
+func contentsOf(c command.Command) (encoded string, specVersion uint32) {
+	c = withID(c, holdfast.CommandID{})
+	switch c := c.(type) {
+	case *command.Hold:
+		specVersion, c.SpecVersion = c.SpecVersion, min(c.SpecVersion, 1)
+	case *command.Swap:
+		specVersion, c.SpecVersion = c.SpecVersion, min(c.SpecVersion, 1)
+	case *command.SetPriceTypes:
+		specVersion, c.SpecVersion = c.SpecVersion, 0
+	}
+	return string(command.Encode(c)), specVersion
 }
 
-// finishEntry runs at the end of each log entry. It increments the revision of each event whose queue has changed.
-func (m *model) finishEntry() {
-	for _, e := range m.events {
-		if e.queue != nil && e.queue.changed {
-			e.queue.changed = false
-			e.revision++
+// requestOf returns what a request with the same idempotency key must repeat.
+func requestOf(c command.Command) string {
+	if join, ok := c.(*command.JoinWaitlist); ok {
+		again := *join // a repeated request has a new id for the offer, and its address is encrypted anew
+		again.Offer, again.Person = holdfast.HoldID{}, make([]byte, min(len(join.Person), 1))
+		c = &again
+	}
+	encoded, _ := contentsOf(c)
+	return encoded
+}
+
+// filter returns the items for which keep is true.
+func filter[T any](items []T, keep func(T) bool) (kept []T) {
+	for _, item := range items {
+		if keep(item) {
+			kept = append(kept, item)
 		}
 	}
+	return kept
+}
+
+// first returns the first item for which matches is true, or nil.
+func first[T any](items []*T, matches func(*T) bool) *T {
+	if i := slices.IndexFunc(items, matches); i >= 0 {
+		return items[i]
+	}
+	return nil
+}
+
+// without returns a copy of the list that lacks the item.
+func without[T comparable](items []T, item T) []T {
+	return filter(items, func(other T) bool { return other != item })
 }

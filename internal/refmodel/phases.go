@@ -5,11 +5,9 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 )
 
-// This file adds sale phases, allocations (reserved groups of seats) and access codes to the reference model, the
-// simple implementation that tests compare the real one with. It counts the uses of a code by scanning all holds.
+// This file has the rules for sale phases and allocations (reserved groups of seats).
 
 // phaseAt returns the index of the sale phase that is open at time ms. If none is open, it returns the index of the
 // next phase.
@@ -149,147 +147,23 @@ func (m *model) changePhase(e *modelEvent) {
 	next := phaseAt(&e.spec, m.wallMs)
 	changed := next != e.phase || !slices.Equal(m.computeSoldAs(e), e.soldAs)
 	if changed {
-		if next != e.phase {
-			e.phase, e.queue = next, nil
+		if next != e.phase && e.queue != nil { // those on the waitlist who can be told by mail stay, at its front
+			m.dropWaiters(e, func(w *modelWaiter) bool { return !w.byMail() })
+			for _, w := range e.waitlist {
+				w.position = 0
+			}
+			e.queue = nil
 		}
+		e.phase = next
 		m.updateAllocations(e)
-		e.waitlistCheckDue = true
+		e.mayHaveOffers()
 	}
 	switch open := m.inPhase(e); {
-	case open && e.sale == holdfast.SaleDraft && len(e.spec.Phases) > 0:
+	case open && e.sale == holdfast.SaleDraft && len(e.spec.Phases) > 0 && e.spec.Status != eventspec.StatusDraft:
 		m.changeSale(e, holdfast.SaleOpen)
 	case !open && e.sale == holdfast.SaleOpen:
 		m.changeSale(e, holdfast.SaleDraft)
 	case changed:
 		e.revision++
 	}
-}
-
-// keepsIndexes reports whether every sale phase and allocation (reserved group of seats) has the same index in both
-// specs. This is required because access codes refer to them by index.
-func keepsIndexes(old, next *eventspec.Spec) bool {
-	if len(next.Phases) < len(old.Phases) || len(next.Allocations) < len(old.Allocations) {
-		return false
-	}
-	for i := range old.Phases {
-		if next.Phases[i].Name != old.Phases[i].Name {
-			return false
-		}
-	}
-	for i := range old.Allocations {
-		if next.Allocations[i].Name != old.Allocations[i].Name {
-			return false
-		}
-	}
-	return true
-}
-
-func (m *model) putCodes(e *modelEvent, c *command.PutCodes) holdfast.Outcome {
-	for _, code := range c.Codes {
-		if _, known := e.codes[code]; !known && c.Revoked {
-			return holdfast.CodeInvalid
-		}
-	}
-	if int(c.Phase) > len(e.spec.Phases) || int(c.Allocation) > len(e.spec.Allocations) || int(c.PriceType) >= e.priceTypeCount() {
-		return holdfast.SelectionInvalid
-	}
-	for _, u := range c.Seats {
-		if int(u) >= len(e.units) {
-			return holdfast.SelectionInvalid
-		}
-	}
-	for _, code := range c.Codes {
-		terms := c.CodeTerms
-		if c.Revoked {
-			terms = e.codes[code]
-			terms.Revoked = true
-		}
-		terms.Seats = slices.Clone(terms.Seats)
-		e.codes[code] = terms
-	}
-	return holdfast.OK
-}
-
-// checkAccess returns OK if the access code allows a buyer to hold seats, and otherwise the reason for the refusal. The
-// argument own is the code that the buyer's hold already uses, if any.
-func (m *model) checkAccess(e *modelEvent, allocation holdfast.AllocationIndex, code, own holdfast.AccessCode) holdfast.Outcome {
-	none := code == holdfast.AccessCode{}
-	if allocation == holdfast.Public && e.audience() != eventspec.ForEveryone && none {
-		return holdfast.CodeRequired
-	}
-	if none {
-		return holdfast.OK
-	}
-	if allocation == holdfast.Public && e.audience() == eventspec.ForAddresses {
-		if slices.Contains(e.currentPhase().Addresses, code) {
-			return holdfast.OK
-		}
-		return holdfast.CodeInvalid
-	}
-	terms, known := e.codes[code]
-	if !known || terms.Revoked || terms.Phase != 0 && int(terms.Phase) != e.phase+1 {
-		return holdfast.CodeInvalid
-	}
-	uses := 0
-	for _, h := range m.holds {
-		if h.event == e && h.code == code {
-			uses++
-		}
-	}
-	if terms.UsesMax != 0 && uses >= int(terms.UsesMax) && code != own {
-		return holdfast.CodeUsedUp
-	}
-	return holdfast.OK
-}
-
-func (m *model) codeOf(id holdfast.HoldID) (code holdfast.AccessCode) {
-	if h := m.holds[id]; h != nil {
-		return h.code
-	}
-	return code
-}
-
-// countedCode returns code if it is one of the event's access codes, whose uses are counted. For anything else, such as
-// the hash of an email address, it returns the zero code.
-func (e *modelEvent) countedCode(code holdfast.AccessCode) holdfast.AccessCode {
-	if _, known := e.codes[code]; known {
-		return code
-	}
-	return holdfast.AccessCode{}
-}
-
-// allocationFor returns the group of seats (public or reserved) from which a buyer with this access code gets seats.
-func (e *modelEvent) allocationFor(allocation holdfast.AllocationIndex, code holdfast.AccessCode) holdfast.AllocationIndex {
-	if terms := e.codes[code]; terms.Allocation != holdfast.Public {
-		allocation = terms.Allocation
-	}
-	if allocation != holdfast.Public && int(allocation) < len(e.soldAs) {
-		return e.soldAs[allocation]
-	}
-	return allocation
-}
-
-// pickWithCode picks seats for a buyer with an access code. If the code lists specific seats, only those can be picked.
-func (e *modelEvent) pickWithCode(code holdfast.AccessCode, req seatRequest) modelPick {
-	only := e.codes[code].Seats
-	if len(only) == 0 {
-		return e.pick(req)
-	}
-	named, more := req.namedSeats(), ticketsRequested(req.selections)-len(req.namedSeats())
-	for _, u := range named {
-		if !slices.Contains(only, u) {
-			return modelPick{outcome: holdfast.SeatRestricted}
-		}
-	}
-	free := e.freeFor(req, named)
-	for _, u := range only {
-		if more > 0 && free(u) {
-			named, more = append(named, u), more-1
-		}
-	}
-	if more > 0 {
-		return modelPick{outcome: holdfast.SeatRestricted}
-	}
-	req.selections = []command.SeatSelection{{Kind: command.SelectSeats, Count: uint8(len(named)), Seats: named}}
-	return e.pick(req)
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -23,7 +24,10 @@ func (e *modelEvent) validSelections(allocation holdfast.AllocationIndex, select
 				}
 				named[u] = true
 			}
-		case command.SelectBest:
+		case command.SelectBest, command.SelectWheelchair:
+			if selection.Kind == command.SelectWheelchair && !e.isAccessible(allocation) {
+				return false
+			}
 			if selection.Section != holdfast.AnySection && (!known || e.spec.Sections[selection.Section].Capacity > 0) || selection.Tier != holdfast.AnyTier && int(selection.Tier) >= len(e.spec.Tiers) {
 				return false
 			}
@@ -46,11 +50,12 @@ type seatRequest struct {
 	allocation holdfast.AllocationIndex
 	selections []command.SeatSelection
 	ownSeats   []holdfast.SeatIndex // for a Swap, the seats that the hold has now
+	released   bool                 // take only accessible seats that are on general sale
 	noOrphans  bool                 // avoid leaving single free seats (the event's NoOrphans rule)
 }
 
 func (e *modelEvent) newSeatRequest(allocation holdfast.AllocationIndex, selections []command.SeatSelection, own []holdfast.SeatIndex) seatRequest {
-	return seatRequest{allocation, selections, own, e.rules().NoOrphans}
+	return seatRequest{allocation, selections, own, false, e.rules().NoOrphans}
 }
 
 func (req seatRequest) namedSeats() (units []holdfast.SeatIndex) {
@@ -106,7 +111,7 @@ func (e *modelEvent) pickNamed(req seatRequest) modelPick {
 // unavailableReason returns the reason why a unit is unavailable, or OK.
 func (e *modelEvent) unavailableReason(req seatRequest, u holdfast.SeatIndex) holdfast.Outcome {
 	switch {
-	case e.units[u].allocation != req.allocation:
+	case !e.offers(req.allocation, u):
 		return holdfast.SeatRestricted
 	case slices.Contains(req.ownSeats, u):
 		return holdfast.OK
@@ -140,7 +145,7 @@ func (e *modelEvent) freeFor(req seatRequest, chosen []holdfast.SeatIndex) func(
 // fits reports whether seat u matches the allocation (group of reserved seats), section and tier of a request that does
 // not name specific seats. It does not check whether the seat is free.
 func (e *modelEvent) fits(req seatRequest, selection command.SeatSelection, u holdfast.SeatIndex) bool {
-	return e.units[u].allocation == req.allocation && e.isGeneralAdmission(u) == (selection.Kind == command.SelectGeneral) &&
+	return e.units[u].allocation == req.allocation && (!req.released || e.isReleased(u)) && e.isGeneralAdmission(u) == (selection.Kind == command.SelectGeneral) &&
 		(selection.Section == holdfast.AnySection || int(selection.Section) == e.units[u].section) &&
 		(selection.Kind == command.SelectGeneral || selection.Tier == holdfast.AnyTier || selection.Tier == e.units[u].tier)
 }
@@ -167,14 +172,21 @@ func (e *modelEvent) shortageOutcome(req seatRequest, selection command.SeatSele
 // pickAny chooses seats for a best-available or general-admission request. It returns nil if too few are free.
 func (e *modelEvent) pickAny(req seatRequest, selection command.SeatSelection, chosen []holdfast.SeatIndex) (units []holdfast.SeatIndex) {
 	free := e.freeFor(req, chosen)
-	if selection.Kind == command.SelectGeneral {
+	switch selection.Kind {
+	case command.SelectGeneral:
 		for u := range holdfast.SeatIndex(len(e.units)) {
 			if len(units) < int(selection.Count) && e.fits(req, selection, u) && free(u) {
 				units = append(units, u)
 			}
 		}
-	} else {
+	case command.SelectWheelchair:
+		units = e.pickWheelchair(req, selection, chosen)
+	default:
 		units = e.pickBest(req, selection, chosen)
+		if accessible := e.spec.Accessible.Allocation; units == nil && req.allocation == holdfast.Public && accessible != holdfast.Public {
+			req.allocation, req.released = accessible, true
+			units = e.pickBest(req, selection, chosen)
+		}
 	}
 	if len(units) < int(selection.Count) {
 		return nil
@@ -200,12 +212,32 @@ func (e *modelEvent) pickBest(req seatRequest, selection command.SeatSelection, 
 			}
 		}
 		if run == nil {
-			return nil
+			return units
 		}
 		units = append(units, run...)
 		left -= len(run)
 	}
 	return units
+}
+
+// pickWheelchair chooses adjacent seats with at least one wheelchair space: in the first section that has such, the
+// first of those with the fewest spaces.
+func (e *modelEvent) pickWheelchair(req seatRequest, selection command.SeatSelection, chosen []holdfast.SeatIndex) []holdfast.SeatIndex {
+	spaces := func(run []holdfast.SeatIndex) int {
+		return len(filter(run, func(u holdfast.SeatIndex) bool { return e.units[u].access == eventspec.WheelchairSpace }))
+	}
+	for _, section := range e.rows {
+		var runs [][]holdfast.SeatIndex
+		for _, row := range section {
+			runs = append(runs, filter(e.freeRuns(req, row.units, int(selection.Count), chosen), func(run []holdfast.SeatIndex) bool {
+				return spaces(run) > 0 && e.fits(req, selection, run[0])
+			})...)
+		}
+		if len(runs) > 0 {
+			return slices.MinFunc(runs, func(a, b []holdfast.SeatIndex) int { return cmp.Compare(spaces(a), spaces(b)) })
+		}
+	}
+	return nil
 }
 
 func (e *modelEvent) fitsRow(req seatRequest, selection command.SeatSelection, row []holdfast.SeatIndex) bool {

@@ -1,6 +1,7 @@
 package refmodel
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/draw"
@@ -16,30 +17,34 @@ import (
 // the freeze. Later visitors queue behind them. Each visitor who reaches the front gets a turn: a limited time in which
 // to start a shopping session.
 type modelQueue struct {
-	state                        holdfast.QueueState
-	paused, frozen, drawn        bool
-	secret                       holdfast.QueueSecret
-	openedMs, frozenMs, drawnMs  int64
-	cohortSize                   uint32                // number of visitors in the draw
-	round                        *holdfast.BeaconRound // the public random value used in the draw, if any
-	drawnWithoutBeacon           bool                  // the beacon's value did not arrive in time
-	seed                         [32]byte
-	joinBatches                  []modelJoinBatch
-	issued                       uint32                 // queue numbers issued so far
-	calledUpTo, tail             holdfast.QueuePosition // the first position not called yet; the first unused one
-	calls                        []modelCall
-	rateCredit                   uint64 // token bucket of the rate limit, in millionths of a visitor
-	rateCreditAt                 holdfast.Clock
-	ceiling, rate                uint32 // an operator's limits on sessions and calls per second; 0: use the rules
-	turnClockStopped             bool   // turns do not expire, because the queue or the sale is not running
-	stoppedAt                    holdfast.Clock
-	requeuedTurns, waitlistJoins uint32 // counts of missed turns and of waitlist joins
-	offers                       uint64 // waitlist offers made so far
-	visitors                     map[holdfast.BuyerID]*modelVisitor
+	state                       holdfast.QueueState
+	paused, frozen, drawn       bool
+	secret                      holdfast.QueueSecret
+	openedMs, frozenMs, drawnMs int64
+	cohortSize                  uint32                // number of visitors in the draw
+	round                       *holdfast.BeaconRound // the public random value used in the draw, if any
+	drawnWithoutBeacon          bool                  // the beacon's value did not arrive in time
+	seed                        [32]byte
+	joinBatches                 []modelJoinBatch
+	issued                      uint32                 // queue numbers issued so far
+	calledUpTo, tail            holdfast.QueuePosition // the first position not called yet; the first unused one
+	calls                       []modelCall
+	rateCredit                  uint64 // token bucket of the rate limit, in millionths of a visitor
+	rateCreditAt                holdfast.Clock
+	ceiling, rate               uint32 // an operator's limits on sessions and calls per second; 0: use the rules
+	turnClockStopped            bool   // turns do not expire, because the queue or the sale is not running
+	stoppedAt                   holdfast.Clock
+	requeuedTurns               uint32 // number of missed turns
+	deleted                     uint32 // entries that were deleted a day after the sale closed
+	closedMs                    int64  // when the sale closed
+	offers                      uint64 // waitlist offers made so far
+	visitors                    map[holdfast.BuyerID]*modelVisitor
 	// Moving averages, scaled by 65,536: the fraction of visitors who use their turn, the number of seats per order,
 	// and the fraction of holds that end in a sale.
 	showRate, unitsPerOrder, payRate int64
 	sessionMeanMs                    int64
+	message                          string
+	joinedWith                       map[holdfast.QueueKey]holdfast.AccessCode // in a phase for codes, the code of each entry
 	lastAdvance                      command.AdvanceQueue
 	totals                           modelTotals
 	changed                          bool // the current log entry has changed the queue
@@ -82,9 +87,6 @@ type modelVisitor struct {
 	position                 holdfast.QueuePosition
 	missedTurns              int
 	sessionEnd, idleDeadline holdfast.Clock
-	waitlistRequest          *command.JoinWaitlist // the visitor's waitlist request; nil if not on the waitlist
-	waitlistPosition         holdfast.QueuePosition
-	waitlistArrival          uint32
 }
 
 func (e *modelEvent) queueRules() eventspec.QueueRules { return e.queueSpec().WithDefaults() }
@@ -114,37 +116,9 @@ func pathIn(event holdfast.EventID, keys []holdfast.QueueKey, index int) [][32]b
 	return draw.Path(leavesOf(event, keys), index)
 }
 
-func (m *model) executeQueue(e *modelEvent, c command.Command) holdfast.Outcome {
-	switch c := c.(type) {
-	case *command.OpenQueue:
-		return m.openQueue(e, c)
-	case *command.JoinBatch:
-		return m.joinBatch(e, c)
-	case *command.Draw:
-		return m.draw(e, c)
-	case *command.StartSession:
-		return m.startSession(e, c)
-	case *command.AdvanceQueue:
-		return m.advanceQueue(e, c)
-	case *command.SetQueue:
-		return m.setQueue(e, c)
-	case *command.LeaveQueue:
-		return m.leaveQueue(e, c)
-	case *command.JoinWaitlist:
-		return m.joinWaitlist(e, c)
-	case *command.LeaveWaitlist:
-		if e.queue == nil {
-			return holdfast.QueueNotOpen
-		}
-		m.removeFromWaitlist(e, e.queue.visitors[c.Buyer])
-		return holdfast.OK
-	}
-	panic("the model does not implement this command")
-}
-
 func (m *model) openQueue(e *modelEvent, c *command.OpenQueue) holdfast.Outcome {
 	switch {
-	case e.sale == holdfast.SaleClosed:
+	case e.sale == holdfast.SaleClosed, m.isOver(e):
 		return holdfast.EventClosed
 	case !e.queueSpec().Enabled:
 		return holdfast.QueueNotOpen
@@ -153,8 +127,10 @@ func (m *model) openQueue(e *modelEvent, c *command.OpenQueue) holdfast.Outcome 
 	case e.queue != nil:
 		return holdfast.QueueConflict
 	}
+	e.publishDraft()
 	e.queue = &modelQueue{secret: c.Secret, openedMs: m.wallMs, visitors: map[holdfast.BuyerID]*modelVisitor{}, rateCreditAt: m.clock,
-		showRate: 65536, unitsPerOrder: 2 * 65536, payRate: 65536 * 7 / 10, changed: true}
+		joinedWith: map[holdfast.QueueKey]holdfast.AccessCode{},
+		showRate:   65536, unitsPerOrder: 2 * 65536, payRate: 65536 * 7 / 10, changed: true}
 	m.updateTurnClock(e)
 	m.applySchedule(e)
 	return holdfast.OK
@@ -180,19 +156,27 @@ func (m *model) joinBatch(e *modelEvent, c *command.JoinBatch) holdfast.Outcome 
 		return o
 	}
 	b := modelJoinBatch{base: q.issued, count: uint32(c.Count), root: c.Root}
-	for _, leaf := range c.Leaves {
-		if _, joined := e.listedEntry(m.keysByLeaf[leaf]); !joined && !slices.Contains(b.listed, m.keysByLeaf[leaf]) {
-			b.listed = append(b.listed, m.keysByLeaf[leaf])
-			b.count, b.root = b.count+1, draw.Root(leavesOf(e.id, b.listed))
-			m.keysByRoot[b.root] = b.listed
+	joinedWith := maps.Clone(q.joinedWith)
+	for i, leaf := range c.Leaves {
+		key := m.keysByLeaf[leaf]
+		if _, joined := e.listedEntry(key); joined || slices.Contains(b.listed, key) || m.checkJoinCode(e, c, i, joinedWith) != holdfast.OK {
+			continue
 		}
+		if b.listed = append(b.listed, key); e.audience() == eventspec.ForCodes && len(c.Codes) > 0 {
+			joinedWith[key] = c.Codes[i]
+		}
+		b.count, b.root = b.count+1, draw.Root(leavesOf(e.id, b.listed))
+		m.keysByRoot[b.root] = b.listed
 	}
 	switch {
 	case b.count == 0:
 		return holdfast.OK
-	case len(q.joinBatches) == holdfast.JoinBatchesMax:
+	case len(q.joinBatches) >= m.limits.joinBatches:
 		return holdfast.QueueFull
+	case e.audience() == eventspec.ForCodes && len(c.Codes) == 0:
+		return holdfast.CodeRequired
 	}
+	q.joinedWith = joinedWith
 	q.joinBatches = append(q.joinBatches, b)
 	q.issued += b.count
 	q.tail = max(q.tail, holdfast.QueuePosition(q.issued))
@@ -200,9 +184,26 @@ func (m *model) joinBatch(e *modelEvent, c *command.JoinBatch) holdfast.Outcome 
 	return holdfast.OK
 }
 
+// checkJoinCode returns OK unless the access code of a batch's i-th visitor keeps that visitor out of the queue.
+func (m *model) checkJoinCode(e *modelEvent, c *command.JoinBatch, i int, joinedWith map[holdfast.QueueKey]holdfast.AccessCode) holdfast.Outcome {
+	if e.audience() != eventspec.ForCodes || len(c.Codes) == 0 {
+		return holdfast.OK
+	}
+	code, outcome := m.checkAccess(e, holdfast.Public, c.Codes[i], holdfast.AccessCode{})
+	entries := filter(slices.Collect(maps.Values(joinedWith)), func(other holdfast.AccessCode) bool { return other == code })
+	if most := int(e.codes[code].UsesMax); outcome == holdfast.OK && most > 0 && len(entries) >= most {
+		return holdfast.CodeUsedUp
+	}
+	return outcome
+}
+
 // applySchedule carries out the event's scheduled steps that are due, such as opening the queue or starting the sale.
 func (m *model) applySchedule(e *modelEvent) {
+	m.followEnd(e)
 	m.changePhase(e)
+	if e.spec.Status == eventspec.StatusDraft {
+		return
+	}
 	rules, q := e.queueSpec(), e.queue
 	if q != nil && q.state == holdfast.QueueUnopened && rules.OpensMs <= m.wallMs {
 		q.state, q.changed = holdfast.QueueOpen, true
@@ -221,9 +222,17 @@ func (m *model) freeze(e *modelEvent) {
 }
 
 func (m *model) changeSale(e *modelEvent, to holdfast.SaleState) {
-	e.sale = to
+	switch e.sale = to; to {
+	case holdfast.SaleOpen:
+		e.publishDraft()
+	case holdfast.SaleClosed:
+		m.dropWaiters(e, (*modelWaiter).byMail)
+		if e.queue != nil {
+			e.queue.closedMs = m.wallMs
+		}
+	}
 	m.updateTurnClock(e)
-	e.waitlistCheckDue = true
+	e.mayHaveOffers()
 	e.revision++
 }
 
@@ -327,12 +336,15 @@ func (m *model) setQueue(e *modelEvent, c *command.SetQueue) holdfast.Outcome {
 		q.ceiling = c.Value
 	case holdfast.QueueRate:
 		q.rate = c.Value
+	case holdfast.QueueMessage:
+		q.message = c.Message
 	case holdfast.QueueFreeze:
 		if q.state == holdfast.QueueOpen {
 			m.freeze(e)
 		}
 	case holdfast.QueueClose:
 		q.state = holdfast.QueueOver
+		e.mayHaveOffers()
 	}
 	m.updateTurnClock(e)
 	return holdfast.OK
@@ -352,4 +364,12 @@ func (e *modelEvent) checkQueueDrawn() holdfast.Outcome {
 		return holdfast.QueueNotDrawn
 	}
 	return holdfast.OK
+}
+
+// announceQueue tells watchers if the queue has changed. They are told once for a log entry.
+func (e *modelEvent) announceQueue() {
+	if e.queue != nil && e.queue.changed {
+		e.queue.changed = false
+		e.revision++
+	}
 }

@@ -1,8 +1,6 @@
 package refmodel
 
 import (
-	"slices"
-
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -44,7 +42,7 @@ func (m *model) fillQueue(e *modelEvent, c command.Command, r *command.Result) {
 		addEvent()
 	case *command.Draw:
 		addEvent()
-		if r.Outcome == holdfast.BeaconPending && e.queue.state == holdfast.QueueFrozen {
+		if r.Outcome == holdfast.BeaconPending && e != nil && e.queue != nil && e.queue.state == holdfast.QueueFrozen {
 			rules := e.queueRules()
 			at := rules.Beacon.RoundTimeMs(max(rules.Beacon.Round, rules.Beacon.RoundAfter(e.queue.frozenMs))) + int64(rules.FallbackMs)
 			r.RetryAfterMs = uint32(min(max(at-m.wallMs, 0), eventspec.DurationMsMax))
@@ -66,13 +64,13 @@ func (m *model) fillQueue(e *modelEvent, c command.Command, r *command.Result) {
 		}
 	case *command.LeaveQueue:
 		if !noEntry {
-			if r.Outcome == holdfast.BuyerHasHold {
+			if r.Outcome == holdfast.BuyerHasHold && e != nil {
 				m.addBuyerToResult(e, c.Key.Buyer(), r)
 			}
 			addEntry(&c.Proof)
 		}
 	case *command.JoinWaitlist:
-		if !noEntry && m.validProof(e, &c.Proof) {
+		if !noEntry && e != nil && m.validProof(e, &c.Proof) {
 			m.addBuyerToResult(e, c.Key.Buyer(), r)
 			addEntry(&c.Proof)
 		}
@@ -87,9 +85,12 @@ func (m *model) fillJoined(e *modelEvent, c *command.JoinBatch, r *command.Resul
 			r.QueueNumber = holdfast.QueueNumber(batch.base)
 		}
 	}
-	for _, leaf := range c.Leaves {
+	for i, leaf := range c.Leaves {
 		entry, joined := e.listedEntry(m.keysByLeaf[leaf])
-		if r.Entries = append(r.Entries, entry); !joined { // the command was repeated after a new queue had opened
+		if !joined {
+			entry.Refusal = m.checkJoinCode(e, c, i, e.queue.joinedWith)
+		}
+		if r.Entries = append(r.Entries, entry); entry.Refusal == holdfast.OK { // a retry, and the queue has changed since
 			r.Entries = nil
 			return
 		}
@@ -103,11 +104,9 @@ func (m *model) entryView(e *modelEvent, p *command.Proof) modelEntry {
 	v := q.visitors[p.Key.Buyer()]
 	switch {
 	case v != nil:
-		out.Number, out.State, out.Position, out.MissedTurns, out.Waitlist = v.number, v.state, v.position, uint8(v.missedTurns), v.waitlistRequest != nil
+		out.Number, out.State, out.Position, out.MissedTurns, out.Waitlist = v.number, v.state, v.position, uint8(v.missedTurns), e.waitlistRank(p.Key.Buyer()) >= 0
 		unsold := m.unsoldHolds(e, p.Key.Buyer())
-		if v.waitlistRequest != nil {
-			out.Rank = uint32(slices.Index(q.waitlist(), p.Key.Buyer()))
-		}
+		out.Rank = uint32(max(e.waitlistRank(p.Key.Buyer()), 0))
 		switch {
 		case (v.state == holdfast.EntryAdmitted || v.state == holdfast.EntryOffered) && len(unsold) > 0:
 			out.Until = unsold[len(unsold)-1].deadline

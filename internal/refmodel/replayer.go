@@ -18,7 +18,7 @@ type Replayer struct {
 // NewReplayer returns a Replayer for a new event: its version is 1, its seats are free and its sale is open.
 func NewReplayer(spec eventspec.Spec) *Replayer {
 	const id = 1
-	m := newModel(0, 0)
+	m := newModel(0, modelLimits{events: 1})
 	m.noAlternatives = true
 	m.putEvent(nil, &command.PutEvent{Header: command.Header{Event: id}, Spec: spec})
 	m.changeSale(m.events[id], holdfast.SaleOpen)
@@ -68,9 +68,5 @@ func (r *Replayer) State(seat holdfast.SeatIndex) holdfast.SeatState {
 
 // States returns the states of all seats, by seat index.
 func (r *Replayer) States() []holdfast.SeatState {
-	states := make([]holdfast.SeatState, len(r.event.units))
-	for u := range states {
-		states[u] = r.event.units[u].state
-	}
-	return states
+	return r.event.states()
 }

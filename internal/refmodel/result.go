@@ -1,7 +1,6 @@
 package refmodel
 
 import (
-	"cmp"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -17,19 +16,49 @@ func (m *model) fillResult(c command.Command, r *command.Result) {
 	switch c := c.(type) {
 	case *command.HashState:
 		m.hashRequested = true
-	case *command.PutCodes:
-	case *command.PutEvent, *command.SetSale:
+	case *command.PutEvent, *command.SetSale, *command.PublishEvent, *command.PostponeEvent, *command.ChangeVenue,
+		*command.CancelEvent, *command.DeleteEvent, *command.Allocate:
 		if e != nil {
 			r.Event, r.Shard, r.Version = e.id, m.shard, e.version
 		}
+	case *command.AckEffect:
+		r.Effect = c.Effect
+	case *command.RetryEffect:
+		r.Effect = c.Effect
+	case *command.MarkRefunded:
+		r.Effect = c.Effect
+	case *command.Refund:
+		if r.Outcome != holdfast.EventUnknown && r.Outcome != holdfast.OrderUnknown {
+			m.addHoldToResult(e, c.Order.Hold(), r)
+		}
+	case *command.Dispute:
+		if p := m.paymentByRef(c.Payment); p != nil && r.Outcome == holdfast.OK {
+			m.addHoldToResult(e, p.hold, r)
+		}
+	case *command.ReportUnmatchedPayment:
+		if p := m.reportedPayment(c); p != nil && r.Outcome == holdfast.OK {
+			if m.addHoldToResult(e, c.Hold, r); p.current != nil {
+				r.Effect = p.current.id
+			}
+		}
+	case *command.ReseatOrder:
+		if r.Outcome == holdfast.SeatTaken && e != nil && e.areSeats(c.To) {
+			r.Unavailable = e.takenDestinations(c)
+		}
+	case *command.CancelPayment:
+		m.fillHoldUnlessUnknown(e, c.Hold, r)
+	case *command.AttachPayment:
+		m.fillHoldUnlessUnknown(e, c.Hold, r)
+	case *command.FailPayment:
+		m.fillHoldUnlessUnknown(e, c.Hold, r)
 	case *command.Block:
-		if r.Outcome == holdfast.SeatTaken {
-			taken := e.takenOf(c.Seats)
+		if r.Outcome == holdfast.SeatTaken && e != nil {
+			taken := e.takenOf(filter(c.Seats, func(u holdfast.SeatIndex) bool { return int(u) < len(e.units) }))
 			r.Unavailable = taken[:min(len(taken), command.ResultSeatsMax)]
 		}
 	case *command.Hold:
 		if r.Outcome == holdfast.OK {
-			m.addHoldToResult(holdfast.HoldID(c.ID), r)
+			m.addHoldToResult(e, holdfast.HoldID(c.ID), r)
 		}
 		if e != nil {
 			m.fillSelections(e, c.Buyer, e.newSeatRequest(e.allocationFor(c.Allocation, c.Code), c.Selections, nil), r)
@@ -43,45 +72,45 @@ func (m *model) fillResult(c command.Command, r *command.Result) {
 		// Reveal an existing hold only to its owner. The swap may have been refused before ownership was checked, so
 		// check it again here.
 		if outcome != holdfast.HoldUnknown && (h == nil || h.buyer == c.Buyer) {
-			m.fillHoldUnlessUnknown(c.Hold, r)
+			m.fillHoldUnlessUnknown(e, c.Hold, r)
 		}
-		code := e.countedCode(c.Code)
-		if h != nil && h.buyer == c.Buyer {
-			code = cmp.Or(code, h.code)
+		code := c.Code
+		if _, known := e.codes[code]; !known && h != nil && h.buyer == c.Buyer && e.codeIsValid(h.code) {
+			code = h.code
 		}
 		if h != nil && h.buyer == c.Buyer && h.state == holdfast.HoldHeld {
 			own = h.units
 		}
 		m.fillSelections(e, c.Buyer, e.newSeatRequest(e.allocationFor(c.Allocation, code), c.Selections, own), r)
 	case *command.Extend:
-		m.fillHoldUnlessUnknown(c.Hold, r)
+		m.fillHoldUnlessUnknown(e, c.Hold, r)
 	case *command.Release:
-		m.fillHoldUnlessUnknown(c.Hold, r)
+		m.fillHoldUnlessUnknown(e, c.Hold, r)
 	case *command.BeginPayment:
-		m.fillHoldUnlessUnknown(c.Hold, r)
+		m.fillHoldUnlessUnknown(e, c.Hold, r)
 	case *command.SetPriceTypes:
-		m.fillHoldUnlessUnknown(c.Hold, r)
+		m.fillHoldUnlessUnknown(e, c.Hold, r)
 	case *command.Sell:
-		m.fillHoldUnlessUnknown(c.Hold, r)
+		m.fillHoldUnlessUnknown(e, c.Hold, r)
 	default:
 		m.fillQueue(e, c, r)
 	}
 }
 
 // addHoldToResult adds a hold's details to the result, or only its ID if the hold has ended.
-func (m *model) addHoldToResult(id holdfast.HoldID, r *command.Result) {
+func (m *model) addHoldToResult(e *modelEvent, id holdfast.HoldID, r *command.Result) {
 	r.Hold = id
-	if h := m.holds[id]; h != nil {
+	if h := m.holds[id]; h != nil && h.event == e {
 		r.Deadline, r.Amount, r.Seats, r.Attempt = h.deadline, h.amount(), h.units, h.attempt
-		if h.state == holdfast.HoldSold {
-			r.OrderState = holdfast.OrderPaid
+		if h.order != nil {
+			r.OrderState = h.order.state
 		}
 	}
 }
 
-func (m *model) fillHoldUnlessUnknown(id holdfast.HoldID, r *command.Result) {
+func (m *model) fillHoldUnlessUnknown(e *modelEvent, id holdfast.HoldID, r *command.Result) {
 	if r.Outcome != holdfast.EventUnknown && r.Outcome != holdfast.HoldUnknown && r.Outcome != holdfast.HoldNotYours {
-		m.addHoldToResult(id, r)
+		m.addHoldToResult(e, id, r)
 	}
 }
 
@@ -89,6 +118,9 @@ func (m *model) fillHoldUnlessUnknown(id holdfast.HoldID, r *command.Result) {
 // which seats are suggested instead.
 func (m *model) fillSelections(e *modelEvent, buyer holdfast.BuyerID, ask seatRequest, r *command.Result) {
 	m.addBuyerToResult(e, buyer, r)
+	if !e.validSelections(ask.allocation, ask.selections) { // the event has changed since the first try
+		return
+	}
 	switch r.Outcome {
 	case holdfast.SeatRestricted, holdfast.SeatSold, holdfast.SeatInPayment, holdfast.SeatHeld:
 		r.Unavailable = e.unavailableSeats(ask)
@@ -111,7 +143,7 @@ func (m *model) addBuyerToResult(e *modelEvent, buyer holdfast.BuyerID, r *comma
 	switch r.Outcome {
 	case holdfast.BuyerHasHold:
 		if unsold := m.unsoldHolds(e, buyer); len(unsold) > 0 {
-			m.addHoldToResult(unsold[len(unsold)-1].id, r)
+			m.addHoldToResult(e, unsold[len(unsold)-1].id, r)
 		}
 	case holdfast.BuyerCoolingDown:
 		left := m.clock.Until(e.coolDownUntil[buyer])

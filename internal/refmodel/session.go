@@ -63,17 +63,19 @@ func (m *model) startSession(e *modelEvent, c *command.StartSession) holdfast.Ou
 	return holdfast.OK
 }
 
-// requireSession reports whether the queue allows a buyer to hold seats. It also resets the session's idle timeout.
+// hasTurn reports whether the queue allows a buyer to choose seats.
+func (e *modelEvent) hasTurn(buyer holdfast.BuyerID) bool {
+	q := e.queue
+	return !e.queueSpec().Enabled || q != nil && q.visitors[buyer] != nil && q.visitors[buyer].state == holdfast.EntryAdmitted
+}
+
+// requireSession is like hasTurn, but also resets the session's idle timeout.
 func (m *model) requireSession(e *modelEvent, buyer holdfast.BuyerID) bool {
-	if !e.queueSpec().Enabled {
-		return true
+	if e.hasTurn(buyer) && e.queue != nil {
+		v := e.queue.visitors[buyer]
+		v.idleDeadline = max(v.idleDeadline, m.clock.Add(ms(e.queueRules().IdleMs)))
 	}
-	if e.queue == nil || e.queue.visitors[buyer] == nil || e.queue.visitors[buyer].state != holdfast.EntryAdmitted {
-		return false
-	}
-	v := e.queue.visitors[buyer]
-	v.idleDeadline = max(v.idleDeadline, m.clock.Add(ms(e.queueRules().IdleMs)))
-	return true
+	return e.hasTurn(buyer)
 }
 
 func (e *modelEvent) ceiling() uint32 { return cmp.Or(e.queue.ceiling, e.queueRules().Ceiling) }
@@ -184,7 +186,7 @@ func (m *model) holdEnded(h *modelHold, endReason holdfast.Outcome) {
 	updateAverage(&e.queue.payRate, 0, 1)
 	noOtherHold := len(m.unsoldHolds(e, h.buyer)) == 0
 	switch {
-	case v.state == holdfast.EntryOffered && h.isOffer:
+	case v.state == holdfast.EntryOffered && h.isOffer():
 		e.queue.moveToBack(v)
 		v.state, e.queue.changed = holdfast.EntrySessionExpired, true
 	case v.state != holdfast.EntryAdmitted:
@@ -208,6 +210,7 @@ func (m *model) holdCreated(h *modelHold) {
 // holdSold updates the queue entry of a buyer who has completed a purchase.
 func (m *model) holdSold(h *modelHold) {
 	e := h.event
+	m.removeFromWaitlist(e, h.buyer)
 	if e.queue == nil || e.queue.visitors[h.buyer] == nil {
 		return
 	}
@@ -218,7 +221,6 @@ func (m *model) holdSold(h *modelHold) {
 	if v.state == holdfast.EntryAdmitted {
 		m.closeSession(e, v)
 	}
-	m.removeFromWaitlist(e, v)
 	v.state, e.queue.changed = holdfast.EntryFinished, true
 }
 
@@ -295,6 +297,7 @@ func (m *model) advanceQueue(e *modelEvent, c *command.AdvanceQueue) holdfast.Ou
 		q.calls = append(q.calls, modelCall{from: q.calledUpTo, end: q.calledUpTo + holdfast.QueuePosition(n), calledAt: at})
 	}
 	q.calledUpTo += holdfast.QueuePosition(n)
+	e.mayHaveOffers()
 	q.changed = true
 	return holdfast.OK
 }
@@ -321,11 +324,9 @@ func (m *model) countCallable(e *modelEvent, asked uint32) uint32 {
 	q := e.queue
 	var public [holdfast.SeatStateCount]uint32
 	all := int64(0)
-	for _, u := range e.units {
-		if u.allocation == holdfast.Public {
-			public[u.state]++
-			all++
-		}
+	for _, u := range e.unitsWhere(e.onSale) {
+		public[e.units[u].state]++
+		all++
 	}
 	free, sessions := int64(public[holdfast.Free]), int64(q.count(holdfast.EntryAdmitted))
 	show, units := max(q.showRate, 65536/16), max(q.unitsPerOrder, 65536)
@@ -368,7 +369,8 @@ func (m *model) leaveQueue(e *modelEvent, c *command.LeaveQueue) holdfast.Outcom
 	if v.state == holdfast.EntryAdmitted {
 		m.closeSession(e, v)
 	}
-	m.removeFromWaitlist(e, v)
+	m.removeFromWaitlist(e, c.Key.Buyer())
 	v.state, q.changed = holdfast.EntryLeft, true
+	delete(q.joinedWith, c.Key)
 	return holdfast.OK
 }

@@ -12,109 +12,214 @@ import (
 
 // This file implements the waitlist for returned tickets.
 
+// modelWaiter is a buyer on the waitlist. An event lists them by position, and then in the order in which they joined.
+type modelWaiter struct {
+	buyer    holdfast.BuyerID
+	position holdfast.QueuePosition
+	section  holdfast.SectionIndex
+	tier     holdfast.TierIndex
+	count    uint8
+	offer    holdfast.HoldID // the id of the future offer, if it is to be mailed
+}
+
+func (w *modelWaiter) byMail() bool { return !w.offer.IsZero() }
+
+// selection returns the seats that the buyer waits for.
+func (w *modelWaiter) selection(e *modelEvent) []command.SeatSelection {
+	if int(w.section) < len(e.spec.Sections) && len(e.spec.Sections[w.section].Rows) == 0 {
+		return []command.SeatSelection{{Kind: command.SelectGeneral, Section: w.section, Count: w.count}}
+	}
+	return []command.SeatSelection{{Kind: command.SelectBest, Section: w.section, Tier: w.tier, Count: w.count, Adjacent: true}}
+}
+
+// waitlistRank returns how many are ahead of the buyer on the waitlist, or -1 if the buyer is not on it.
+func (e *modelEvent) waitlistRank(buyer holdfast.BuyerID) int {
+	return slices.IndexFunc(e.waitlist, func(w *modelWaiter) bool { return w.buyer == buyer })
+}
+
 func (m *model) joinWaitlist(e *modelEvent, c *command.JoinWaitlist) holdfast.Outcome {
-	if e.sale != holdfast.SaleOpen {
-		return e.saleRefusal()
+	paidFor := func(p *modelPayment) bool { return p.hold == c.Offer && p.attempt == 1 && !p.unmatched }
+	switch {
+	case !c.Offer.IsZero() && (m.person(c.Offer) != nil || m.holds[c.Offer] != nil || slices.ContainsFunc(m.allPayments(), paidFor)):
+		return holdfast.CommandReused
+	case e == nil:
+		return holdfast.EventUnknown
 	}
-	if o := e.checkQueueDrawn(); o != holdfast.OK {
-		return o
+	w := &modelWaiter{buyer: c.Key.Buyer(), section: c.Section, tier: c.Tier, count: c.Count, offer: c.Offer}
+	if outcome := cmp.Or(m.checkTurnForWaitlist(e, c), m.checkWaiter(e, w)); outcome != 0 {
+		return outcome
 	}
-	q, buyer, rules := e.queue, c.Key.Buyer(), e.rules()
-	v := q.visitors[buyer]
-	waiting := 0
-	for _, other := range q.visitors {
-		if other.waitlistRequest != nil {
-			waiting++
+	if !c.WithoutEntry {
+		m.ensureVisitor(e, &c.Proof)
+	}
+	if w.byMail() {
+		e.persons[w.offer] = c.Person
+	}
+	if rank := e.waitlistRank(w.buyer); rank >= 0 {
+		old := e.waitlist[rank]
+		if w.byMail() {
+			delete(e.persons, old.offer)
+		}
+		w.position, w.offer, e.waitlist[rank] = old.position, cmp.Or(w.offer, old.offer), w
+		return holdfast.OK
+	}
+	if q := e.queue; q != nil {
+		if w.position, q.changed = q.tail, true; q.visitors[w.buyer] != nil {
+			w.position = q.visitors[w.buyer].position
 		}
 	}
-	switch {
-	case !m.validProof(e, &c.Proof):
-		return holdfast.QueueProofInvalid
-	case v != nil && (v.state == holdfast.EntryFinished || v.state == holdfast.EntryLeft):
-		return holdfast.QueueEntryUsed
-	case e.audience() != eventspec.ForEveryone:
-		return holdfast.CodeRequired
-	case !e.validSelections(holdfast.Public, e.waitlistSelection(c)), int(c.Tier) < len(e.spec.Tiers) && e.spec.Tiers[c.Tier].Extra:
-		return holdfast.SelectionInvalid
-	case c.Count > rules.SeatsPerHold:
-		return holdfast.HoldTooLarge
-	case len(m.unsoldHolds(e, buyer)) > 0 && !rules.ManyOpenHolds:
-		return holdfast.BuyerHasHold
-	case rules.SeatsPerBuyer > 0 && m.ticketCount(e, buyer)+int(c.Count) > int(rules.SeatsPerBuyer):
-		return holdfast.BuyerOverLimit
-	case e.pick(e.newSeatRequest(holdfast.Public, e.waitlistSelection(c), nil)).outcome == holdfast.OK:
-		return holdfast.WaitlistNotNeeded
-	case (v == nil || v.waitlistRequest == nil) && waiting >= holdfast.WaitlistMax:
-		return holdfast.WaitlistFull
-	}
-	v = m.ensureVisitor(e, &c.Proof)
-	if v.waitlistRequest == nil {
-		v.waitlistPosition, v.waitlistArrival, q.changed = v.position, q.waitlistJoins, true
-		q.waitlistJoins++
-	}
-	v.waitlistRequest = new(*c)
+	e.waitlist = append(e.waitlist, w)
+	slices.SortStableFunc(e.waitlist, func(a, b *modelWaiter) int { return cmp.Compare(a.position, b.position) })
 	return holdfast.OK
 }
 
-func (m *model) removeFromWaitlist(e *modelEvent, v *modelVisitor) {
-	if v != nil && v.waitlistRequest != nil {
-		v.waitlistRequest, e.queue.changed = nil, true
+// checkTurnForWaitlist returns why the sale or the queue keeps a buyer from joining the waitlist, or 0.
+func (m *model) checkTurnForWaitlist(e *modelEvent, c *command.JoinWaitlist) holdfast.Outcome {
+	unsold := func(u holdfast.SeatIndex) bool {
+		return e.onSale(u) && e.units[u].state != holdfast.Sold && e.units[u].state != holdfast.Blocked
 	}
-}
-
-// waitlistSelection converts a waitlist request into the seat selection that is used to pick seats for it.
-func (e *modelEvent) waitlistSelection(c *command.JoinWaitlist) []command.SeatSelection {
-	if int(c.Section) < len(e.spec.Sections) && len(e.spec.Sections[c.Section].Rows) == 0 {
-		return []command.SeatSelection{{Kind: command.SelectGeneral, Section: c.Section, Count: c.Count}}
+	q := e.queue
+	switch {
+	case e.sale != holdfast.SaleOpen:
+		return e.saleRefusal()
+	case c.WithoutEntry && !e.queueSpec().Enabled:
+	case e.checkQueueDrawn() != holdfast.OK:
+		return e.checkQueueDrawn()
+	case !c.WithoutEntry && !m.validProof(e, &c.Proof):
+		return holdfast.QueueProofInvalid
+	case c.WithoutEntry && q.state != holdfast.QueueOver && q.calledUpTo < q.tail && len(e.unitsWhere(unsold)) > 0:
+		return holdfast.SessionRequired
 	}
-	return []command.SeatSelection{{Kind: command.SelectBest, Section: c.Section, Tier: c.Tier, Count: c.Count, Adjacent: true}}
-}
-
-// waitlist lists the buyers on the waitlist in the order of their queue positions.
-func (q *modelQueue) waitlist() (buyers []holdfast.BuyerID) {
-	for buyer, v := range q.visitors {
-		if v.waitlistRequest != nil {
-			buyers = append(buyers, buyer)
+	if q != nil {
+		if v := q.visitors[c.Key.Buyer()]; v != nil && (v.state == holdfast.EntryFinished || v.state == holdfast.EntryLeft) {
+			return holdfast.QueueEntryUsed
 		}
 	}
-	slices.SortFunc(buyers, func(a, b holdfast.BuyerID) int {
-		x, y := q.visitors[a], q.visitors[b]
-		return cmp.Or(cmp.Compare(x.waitlistPosition, y.waitlistPosition), cmp.Compare(x.waitlistArrival, y.waitlistArrival))
-	})
-	return buyers
+	return 0
 }
 
-// offerWaitlist offers seats that have become free to buyers on the waitlist, by creating holds for them.
-func (m *model) offerWaitlist() {
-	for _, id := range m.eventIDs() {
-		e := m.events[id]
-		due := e.waitlistCheckDue
-		e.waitlistCheckDue = false
-		if !due || e.queue == nil || e.sale != holdfast.SaleOpen || e.audience() != eventspec.ForEveryone {
+// checkWaiter returns why a buyer cannot wait for these seats, or 0.
+func (m *model) checkWaiter(e *modelEvent, w *modelWaiter) holdfast.Outcome {
+	switch number := m.checkNumber(e.newHold(w.offer, w.buyer), int(w.count)); {
+	case e.audience() != eventspec.ForEveryone:
+		return holdfast.CodeRequired
+	case !e.validSelections(holdfast.Public, w.selection(e)), int(w.tier) < len(e.spec.Tiers) && e.spec.Tiers[w.tier].Extra:
+		return holdfast.SelectionInvalid
+	case number == holdfast.HoldTooLarge:
+		return number
+	case m.hasOtherHold(e, w.buyer):
+		return holdfast.BuyerHasHold
+	case number != holdfast.OK:
+		return number
+	case e.pick(e.newSeatRequest(holdfast.Public, w.selection(e), nil)).outcome == holdfast.OK:
+		return holdfast.WaitlistNotNeeded
+	case e.waitlistRank(w.buyer) < 0 && len(e.waitlist) >= m.limits.waitlist:
+		return holdfast.WaitlistFull
+	}
+	return 0
+}
+
+func (m *model) leaveWaitlist(e *modelEvent, c *command.LeaveWaitlist) holdfast.Outcome {
+	if e.queue == nil && len(e.waitlist) == 0 {
+		return holdfast.QueueNotOpen
+	}
+	m.removeFromWaitlist(e, c.Buyer)
+	return holdfast.OK
+}
+
+func (m *model) removeFromWaitlist(e *modelEvent, buyer holdfast.BuyerID) {
+	if e.waitlistRank(buyer) < 0 {
+		return
+	}
+	if m.dropWaiters(e, func(w *modelWaiter) bool { return w.buyer == buyer }); e.queue != nil {
+		e.queue.changed = true
+	}
+}
+
+// dropWaiters removes buyers from the waitlist, with their mail addresses.
+func (m *model) dropWaiters(e *modelEvent, goes func(*modelWaiter) bool) {
+	for _, w := range filter(e.waitlist, goes) {
+		e.waitlist = without(e.waitlist, w)
+		m.dropUnneededPerson(e, w.offer)
+	}
+}
+
+// mayHaveOffers notes that the event's waitlist must be served when the current command is done.
+func (e *modelEvent) mayHaveOffers() {
+	if m := e.shard; len(e.waitlist) > 0 && !slices.Contains(m.offersDue, e) {
+		m.offersDue = append(m.offersDue, e)
+	}
+}
+
+// offerWaitlists offers seats that have become free to buyers on the waitlists, by creating holds for them.
+func (m *model) offerWaitlists() {
+	for _, e := range m.offersDue {
+		if e.sale != holdfast.SaleOpen || m.suspended || e.audience() != eventspec.ForEveryone {
 			continue
 		}
-		rules := e.rules()
-		for _, buyer := range e.queue.waitlist() {
-			v := e.queue.visitors[buyer]
-			count := int(v.waitlistRequest.Count)
-			if len(m.unsoldHolds(e, buyer)) > 0 && !rules.ManyOpenHolds || rules.SeatsPerBuyer > 0 && m.ticketCount(e, buyer)+count > int(rules.SeatsPerBuyer) {
+		for _, w := range slices.Clone(e.waitlist) {
+			if q := e.queue; q != nil && q.state != holdfast.QueueOver && q.calledUpTo < w.position {
+				break
+			}
+			empty := e.newHold(w.offer, w.buyer)
+			if m.hasOtherHold(e, w.buyer) || m.checkNumber(empty, int(w.count)) != holdfast.OK {
 				continue
 			}
-			pick := e.pick(e.newSeatRequest(holdfast.Public, e.waitlistSelection(v.waitlistRequest), nil))
-			if pick.outcome != holdfast.OK {
-				continue
-			}
-			v.waitlistRequest, e.queue.changed = nil, true
-			e.queue.offers++
-			// A hold normally takes its id from the command that creates it. A waitlist offer has no such command, so
-			// build the id from the event, the phase and the number of the offer.
-			hold := holdfast.HoldID{0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF}
-			binary.BigEndian.PutUint64(hold[8:], uint64(e.phase)<<40|e.queue.offers)
-			binary.BigEndian.PutUint32(hold[6:], uint32(e.id))
-			m.makeHold(e, hold, buyer, pick.units, m.clock.Add(ms(e.queueRules().OfferMs))).isOffer = true
-			if v.state != holdfast.EntryAdmitted {
-				v.state = holdfast.EntryOffered
+			if h, outcome := m.choose(empty, holdfast.Public, holdfast.AccessCode{}, w.selection(e)); outcome == holdfast.OK {
+				m.makeOffer(w, h)
 			}
 		}
 	}
+	m.offersDue = nil
+}
+
+func (m *model) makeOffer(w *modelWaiter, h *modelHold) {
+	e := h.event
+	lastsMs := int64(e.queueRules().OfferMs)
+	if w.byMail() {
+		// Shortly before the event, the buyer gets half of the time that is left.
+		if lastsMs = int64(cmp.Or(e.spec.WaitlistOfferMs, eventspec.WaitlistOfferMsDefault)); e.spec.Details.Starts.IsSet() {
+			lastsMs = min(lastsMs, max((e.spec.Details.Starts.UnixMs-m.wallMs)/2, eventspec.OfferMsDefault))
+		}
+		m.addEffect(e, modelEffect{kind: holdfast.EffectReceipt, reason: holdfast.NotificationOffered, offer: h.id, urgent: true})
+	} else {
+		// A hold normally takes its id from the command that creates it. An offer has no such command, so its id is
+		// made of the event, the phase and the number of the offer.
+		e.queue.offers++
+		h.id = holdfast.HoldID{0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF}
+		binary.BigEndian.PutUint64(h.id[8:], uint64(e.phase)<<40|e.queue.offers)
+		h.id = holdfast.HoldID(holdfast.CommandID(h.id).ForEvent(e.id))
+	}
+	m.addHold(h, m.clock.Add(ms(uint32(lastsMs))))
+	m.removeFromWaitlist(e, w.buyer)
+	if q := e.queue; q != nil && q.visitors[w.buyer] != nil && q.visitors[w.buyer].state != holdfast.EntryAdmitted {
+		q.visitors[w.buyer].state = holdfast.EntryOffered
+	}
+}
+
+func (h *modelHold) isOffer() bool { return h.id[0] == 0xFF }
+
+func (m *model) claimOffer(e *modelEvent, c *command.ClaimOffer) holdfast.Outcome {
+	h, outcome := m.findHold(e, c.Hold)
+	switch {
+	case outcome != holdfast.OK:
+		return outcome
+	case !h.id.IsMailedOffer():
+		return holdfast.HoldNotYours
+	case h.order != nil:
+		return holdfast.HoldAlreadySold
+	case h.buyer == c.Buyer:
+		return holdfast.OK
+	case h.attempt > 0:
+		return holdfast.HoldInPayment
+	}
+	if outcome := m.checkBuyer(e, c.Buyer, len(e.withoutExtras(h.units))); outcome != holdfast.OK {
+		return outcome
+	}
+	e.holdsOf[h.buyer] = without(e.holdsOf[h.buyer], h)
+	m.holdEnded(h, holdfast.HoldReleased)
+	h.buyer = c.Buyer
+	m.holdCreated(h)
+	e.holdsOf[h.buyer] = append(e.holdsOf[h.buyer], h)
+	return holdfast.OK
 }

@@ -1,0 +1,138 @@
+package refmodel
+
+import (
+	"math/big"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// This file computes what a hold costs, and divides that among its tickets: see "The bill" in docs/money.md.
+
+// modelBill has the totals of an order, in minor units.
+type modelBill struct {
+	price, discount                  int64
+	feePerSeat, percentFee, orderFee int64
+	fees, tax                        int64
+	taxBps                           uint16
+	taxIncluded                      bool
+}
+
+// rounded returns a × b ÷ c, rounded half up, or 0 if c is 0.
+func rounded(a, b, c int64) int64 {
+	if c == 0 {
+		return 0
+	}
+	exact := new(big.Rat).Mul(big.NewRat(a, c), big.NewRat(b, 1))
+	exact.Add(exact, big.NewRat(1, 2))
+	return new(big.Int).Div(exact.Num(), exact.Denom()).Int64()
+}
+
+// spread divides an amount in proportion to the weights.
+func spread(amount int64, weights []int64) (parts []int64) {
+	var whole, upTo, given int64
+	for _, w := range weights {
+		whole += w
+	}
+	for _, w := range weights {
+		upTo += w
+		part := rounded(amount, upTo, whole) - given
+		parts, given = append(parts, part), given+part
+	}
+	return parts
+}
+
+func (h *modelHold) seatsPrice() (sum int64) {
+	for _, u := range h.units {
+		sum += h.prices[u].AmountMinor
+	}
+	return sum
+}
+
+func (h *modelHold) incursSeatFee(u holdfast.SeatIndex) bool {
+	return !h.event.isExtra(u) && h.prices[u].AmountMinor > 0
+}
+
+// bill returns the totals of an unsold hold by the event's current rules. An unknown promotion code gives no discount.
+func (h *modelHold) bill(code holdfast.PromoCode) modelBill {
+	rules := h.event.spec.PaymentRules
+	b := modelBill{price: h.seatsPrice(), taxBps: rules.TaxBps, taxIncluded: rules.TaxIncluded}
+	if promo, _ := h.event.promo(code); promo != nil {
+		b.discount = min(promo.AmountMinor, b.price) + rounded(b.price, int64(promo.Bps), 10_000) // one of them is 0
+	}
+	if b.price > b.discount {
+		b.feePerSeat, b.orderFee = rules.FeePerUnitMinor, rules.FeePerOrderMinor
+		b.percentFee = rounded(b.price-b.discount, int64(rules.FeeBps), 10_000)
+	}
+	b.fees = b.feePerSeat*int64(len(filter(h.units, h.incursSeatFee))) + b.percentFee + b.orderFee
+	if taxed := b.price - b.discount + b.fees; b.taxIncluded {
+		b.tax = b.taxIn(taxed)
+	} else {
+		b.tax = rounded(taxed, int64(b.taxBps), 10_000)
+	}
+	return b
+}
+
+// taxIn returns the tax that a sum contains.
+func (b modelBill) taxIn(sum int64) int64 {
+	return rounded(sum, int64(b.taxBps), 10_000+int64(b.taxBps))
+}
+
+// withTax puts a tax into the column for added or for included tax.
+func (b modelBill) withTax(a holdfast.Amounts, tax int64) holdfast.Amounts {
+	if b.taxIncluded {
+		a.TaxIncludedMinor = tax
+	} else {
+		a.TaxMinor = tax
+	}
+	return a
+}
+
+func (b modelBill) totals() holdfast.Amounts {
+	return b.withTax(holdfast.Amounts{PriceMinor: b.price, DiscountMinor: -b.discount, FeesMinor: b.fees}, b.tax)
+}
+
+// split returns the hold's tickets with their parts of the bill, and the fee for the whole order.
+func (b modelBill) split(h *modelHold) (tickets []*modelTicket, orderFee holdfast.Amounts) {
+	var prices, discounted, taxed []int64
+	for _, u := range h.units {
+		prices = append(prices, h.prices[u].AmountMinor)
+	}
+	currency, _ := h.event.spec.Currency.Rule()
+	for i, steps := range spread(b.discount/currency.ChargeStep, prices) {
+		discounted = append(discounted, prices[i]-steps*currency.ChargeStep)
+	}
+	fees := spread(b.percentFee, discounted)
+	for i, u := range h.units {
+		if h.incursSeatFee(u) {
+			fees[i] += b.feePerSeat
+		}
+		taxed = append(taxed, discounted[i], fees[i])
+	}
+	taxes := spread(b.tax, append(taxed, b.orderFee))
+	for i, u := range h.units {
+		amounts := holdfast.Amounts{PriceMinor: prices[i], DiscountMinor: discounted[i] - prices[i], FeesMinor: fees[i]}
+		tickets = append(tickets, &modelTicket{feeTax: taxes[2*i+1], Ticket: holdfast.Ticket{
+			Number: holdfast.TicketNumber(i + 1), Seat: u, Extra: h.event.isExtra(u), Tier: h.event.units[u].tier,
+			Type: h.prices[u].Type, Amounts: b.withTax(amounts, taxes[2*i]+taxes[2*i+1]), TaxBps: b.taxBps}})
+	}
+	return tickets, b.withTax(holdfast.Amounts{FeesMinor: b.orderFee}, taxes[len(taxes)-1])
+}
+
+// due returns what a new attempt to pay would cost.
+func (h *modelHold) due(code holdfast.PromoCode) int64 {
+	if h.order != nil {
+		return h.order.remaining
+	}
+	return h.bill(code).totals().Total()
+}
+
+// amount returns what results show for a hold: the total of its order or of its attempt to pay, or else its seats.
+func (h *modelHold) amount() holdfast.Money {
+	if h.order != nil {
+		return h.event.money(h.order.bill.totals().Total())
+	}
+	if p := h.attemptInProgress(); p != nil {
+		return h.event.money(p.total)
+	}
+	return h.event.money(h.seatsPrice())
+}

@@ -1,0 +1,78 @@
+package refmodel
+
+import (
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+)
+
+// directedRun plays one sale that meets refusals which random runs reach too seldom, and the bugs that they have found.
+func directedRun(t *dice, reached reachedPairs) {
+	d := newDriver(t, fsm.Config{}, reached)
+	send := func(event holdfast.EventID, want holdfast.Outcome, c command.Command) holdfast.HoldID {
+		t.Helper()
+		h := d.header(event)
+		c.Head().ID, c.Head().Event = h.ID, event
+		if got := d.send(t, c); got != want {
+			t.Fatalf("%s: %s, want %s", formatCommand(c), got.String(), want.String())
+		}
+		return holdfast.HoldID(h.ID)
+	}
+	const ok = holdfast.OK
+	in := func(ms int64) eventspec.LocalTime { return eventspec.LocalTime{UnixMs: transcriptStart + ms} }
+	spec := eventspec.Spec{Name: "gala", Currency: "eur", Tiers: []eventspec.Tier{{Name: "std", PriceMinor: 1000}},
+		Sections:     []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 3}},
+		HoldRules:    eventspec.HoldRules{HoldTTLMs: 2000},
+		Queue:        eventspec.QueueRules{Enabled: true},
+		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "north"},
+		Details:      eventspec.Details{Starts: in(dayMs)},
+		Phases: []eventspec.Phase{{Name: "early", Opens: in(-1000)},
+			{Name: "late", Opens: in(5000), WaitingRoom: true, JoinLeadMs: 2000}}}
+	send(1, ok, &command.PutEvent{Spec: spec})
+	spec.Name = "other"
+	send(2, ok, &command.PutEvent{Spec: spec})
+	place, price := []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}}, d.events[0].money(1000)
+
+	// An order that is disputed cannot be returned after a postponement.
+	order := send(1, ok, &command.Hold{Buyer: people[0], Selections: place})
+	send(1, ok, &command.BeginPayment{Buyer: people[0], Hold: order, Attempt: 1, Amount: price, Capture: holdfast.CaptureAutomatic})
+	send(1, ok, &command.Sell{Hold: order, SaleKind: holdfast.SoldByPayment, Attempt: 1, Amount: price, Payment: "pi_1",
+		Mode: holdfast.ModeTest, Account: "north"})
+	send(1, ok, &command.Dispute{State: holdfast.DisputeOpened, Amount: price, Payment: "pi_1"})
+	send(1, ok, &command.PostponeEvent{Starts: in(2 * dayMs), RefundUntilMs: in(dayMs).UnixMs, Confirm: true})
+	send(1, holdfast.OrderDisputed, &command.ReturnOrder{Order: order.Order()})
+
+	// The id of an offer serves once. A snapshot can still be read after that refusal, and an unmatched payment of
+	// another event does not erase the mail address that is stored under the id.
+	send(1, ok, &command.Hold{Buyer: people[1], Selections: place})
+	send(1, ok, &command.Hold{Buyer: people[2], Selections: place})
+	offer := holdfast.NewOfferID(1, time.UnixMilli(transcriptStart), [6]byte{1})
+	d.holdIDs = append(d.holdIDs, offer)
+	join := command.JoinWaitlist{Proof: command.Proof{Key: keyOf(peopleNames[3])}, Count: 1, WithoutEntry: true,
+		Offer: offer, Person: []byte{1}}
+	send(1, ok, new(join))
+	join.IdempotencyKey = holdfast.IdempotencyKey{1}
+	send(1, holdfast.CommandReused, &join)
+	d.restore(t)
+	send(2, ok, &command.ReportUnmatchedPayment{Hold: offer, Attempt: 1, Amount: price, Captured: true, Payment: "pi_2",
+		Mode: holdfast.ModeTest, Account: "north"})
+
+	// A buyer whose hold has expired cannot claim the offer that was made of it.
+	d.idle(t, 5)
+	send(1, holdfast.BuyerCoolingDown, &command.ClaimOffer{Hold: offer, Buyer: people[1]})
+
+	// A buyer who has a hold from the last phase gets no session in the next.
+	t.wallMs += 3500
+	send(1, ok, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
+	leaf := draw.Leaf(1, join.Key)
+	d.model.keysByLeaf[leaf] = join.Key
+	send(1, ok, &command.JoinBatch{Leaves: [][32]byte{leaf}})
+	t.wallMs += 2000
+	send(1, ok, &command.Draw{})
+	send(1, ok, &command.AdvanceQueue{Count: 1})
+	send(1, holdfast.BuyerHasHold, &command.StartSession{Proof: command.Proof{Key: join.Key}})
+}
