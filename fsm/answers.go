@@ -6,7 +6,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/auditlog"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/query"
@@ -38,13 +37,6 @@ var machineAnswers = query.Table(
 			return data, nil
 		}
 		return nil, &holdfast.Error{Kind: holdfast.NotFound, Message: "the event has no picture"}
-	}),
-
-	query.Answer(query.Plan, func(m *Machine, c *query.Call, q query.PlanRequest) (view.Plan, error) {
-		if e := m.liveEvent(c.Event); e != nil {
-			return m.planEvent(e, &q.Spec), nil
-		}
-		return view.Plan{}, query.NotFound("event", c.Event)
 	}),
 
 	query.Answer(query.Hold, func(m *Machine, c *query.Call, q query.HoldRequest) (a query.HoldAnswer, _ error) {

@@ -47,7 +47,15 @@ func (m *Machine) updateEvent(e *event, c *command.PutEvent) holdfast.Outcome {
 	}
 }
 
-// planEvent answers the read query.Plan.
+// Plan says what applying a valid description to an event would do. It returns false if the shard does not have the
+// event, or if it is deleted.
+func (m *Machine) Plan(id holdfast.EventID, written *eventspec.Spec) (view.Plan, bool) {
+	if e := m.liveEvent(id); e != nil {
+		return m.planEvent(e, written), true
+	}
+	return view.Plan{}, false
+}
+
 func (m *Machine) planEvent(e *event, written *eventspec.Spec) view.Plan {
 	u := m.planUpdate(e, written)
 	p := view.Plan{Current: m.eventView(e), Next: u.next}

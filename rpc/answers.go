@@ -24,6 +24,7 @@ import (
 var nodeAnswers = query.Table(
 	query.Answer(query.Events, (*reading).events),
 	query.Answer(query.Event, (*reading).event),
+	query.Answer(query.Plan, (*reading).plan),
 	query.Answer(query.Sales, (*reading).sales),
 	query.Pages(query.Watch, (*reading).watch),
 	query.Pages(query.DirectoryAudit, (*reading).directoryAudit),
@@ -65,6 +66,16 @@ func (r *reading) event(c *query.Call, _ query.None) (e view.Event, err error) {
 	}
 	e.PaymentAccounts = r.node.PaymentAccounts(c.Shard)
 	return e, nil
+}
+
+func (r *reading) plan(c *query.Call, q query.PlanRequest) (p view.Plan, err error) {
+	found := false
+	r.at, err = r.node.Read(r.ctx, c.Shard, c.Stale, func(m *fsm.Machine) { p, found = m.Plan(c.Event, &q.Spec) })
+	if err != nil || !found {
+		return p, cmp.Or(err, query.NotFound("event", c.Event))
+	}
+	p.Current.PaymentAccounts = r.node.PaymentAccounts(c.Shard)
+	return p, nil
 }
 
 // sales computes an event's sales figures, at the same log index at which it reads the event and its queue.

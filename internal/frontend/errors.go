@@ -92,6 +92,9 @@ func httpError(err error) (status int, body errorBody) {
 		status = cmp.Or(outcomeStatus[refused.Outcome], http.StatusConflict)
 		body = errorBody{Code: refused.Outcome.String(), Message: refused.Outcome.Error(), RetryAfterMs: ceilMs(refused.RetryAfter),
 			UnavailableSeats: refused.Unavailable, Alternatives: refused.Alternatives}
+		if refused.Reason != "" {
+			body.Field, body.Message = refused.Field, refused.Reason+"; nothing was changed"
+		}
 		if !refused.Hold.IsZero() {
 			body.Hold = refused.Hold.String()
 		}

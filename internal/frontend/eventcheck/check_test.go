@@ -131,6 +131,9 @@ func TestOrganizerIsToldADayAndAnHourBefore(t *testing.T) {
 	if _, err := c.ApplyEvent(t.Context(), spec); err != nil {
 		t.Fatal(err)
 	}
+	if err := c.PublishEvent(t.Context(), client.Named(spec.Name)); err != nil {
+		t.Fatal(err)
+	}
 	now, sent := time.UnixMilli(spec.Queue.SaleMs).Add(-25*time.Hour), mailbox{}
 	w := eventcheck.Watcher{Client: c, Endpoints: cluster.Endpoints(), Sender: &sent, Logger: slog.New(slog.DiscardHandler), Now: func() time.Time { return now }}
 	// want is the total number of warning emails that the organizer should have received as the clock advances. One is
