@@ -46,6 +46,17 @@ func directedRun(t *dice, reached reachedPairs) {
 	send(1, ok, &command.PostponeEvent{Starts: in(2 * dayMs), RefundUntilMs: in(dayMs).UnixMs, Confirm: true})
 	send(1, holdfast.OrderDisputed, &command.ReturnOrder{Order: order.Order()})
 
+	// A full ledger takes no more refunds without tickets.
+	send(1, ok, &command.Dispute{State: holdfast.DisputeWon, Amount: price, Payment: "pi_1"})
+	paid, cent := d.model.paymentByRef("pi_1"), d.events[0].money(1)
+	oneMore := func() command.Command {
+		return &command.ReportRefunds{Header: d.header(1), Payment: "pi_1", RecordedMinor: paid.refundedByProvider(),
+			Refunded: paid.event.money(paid.refundedByProvider() + 1)}
+	}
+	d.do(t, 0, holdfast.LedgerEntriesMax, oneMore)
+	send(1, holdfast.LedgerFull, oneMore())
+	send(1, holdfast.LedgerFull, &command.Refund{Order: order.Order(), Reason: holdfast.RefundBuyer, NoTickets: true, Amount: cent})
+
 	// The id of an offer serves once. A snapshot can still be read after that refusal, and an unmatched payment of
 	// another event does not erase the mail address that is stored under the id.
 	send(1, ok, &command.Hold{Buyer: people[1], Selections: place})
@@ -75,4 +86,26 @@ func directedRun(t *dice, reached reachedPairs) {
 	send(1, ok, &command.Draw{})
 	send(1, ok, &command.AdvanceQueue{Count: 1})
 	send(1, holdfast.BuyerHasHold, &command.StartSession{Proof: command.Proof{Key: join.Key}})
+	send(1, holdfast.BuyerHasHold, &command.LeaveQueue{Proof: command.Proof{Key: join.Key}})
+
+	// An order has one wheelchair space here, and a code for these places gives no other seats.
+	spec = eventspec.Spec{Name: "third", Currency: "eur", Tiers: spec.Tiers, Sections: spec.Sections,
+		HoldRules: eventspec.HoldRules{HoldTTLMs: 1000, PayWindowMs: 1000}}
+	addWheelchairPlaces(t, &spec)
+	spec.Accessible.SpacesPerOrder = 1
+	send(3, ok, &command.PutEvent{Spec: spec})
+	send(3, ok, &command.SetSale{State: holdfast.SaleOpen})
+	space := command.SeatSelection{Kind: command.SelectWheelchair, Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: 1}
+	send(3, holdfast.WheelchairLimit, &command.Hold{Buyer: people[0], Allocation: 1, Selections: []command.SeatSelection{space, space}})
+	firstPlace := []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{0}}}
+	send(3, ok, &command.PutCodes{Codes: []holdfast.AccessCode{{1}}, CodeTerms: holdfast.CodeTerms{Allocation: 1}})
+	send(3, holdfast.SeatRestricted, &command.Hold{Buyer: people[0], Code: holdfast.AccessCode{1}, Selections: firstPlace})
+
+	// A hold in payment keeps its seats from others, and gets no new attempt after its deadline.
+	paying := send(3, ok, &command.Hold{Buyer: people[0], Selections: firstPlace})
+	send(3, ok, &command.BeginPayment{Buyer: people[0], Hold: paying, Attempt: 1, Amount: price})
+	other := send(3, ok, &command.Hold{Buyer: people[1], Selections: place})
+	send(3, holdfast.SeatInPayment, &command.Swap{Buyer: people[1], Hold: other, Selections: firstPlace})
+	d.idle(t, 3)
+	send(3, holdfast.HoldInPayment, &command.BeginPayment{Buyer: people[0], Hold: paying, Attempt: 2, Amount: price})
 }

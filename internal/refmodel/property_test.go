@@ -22,6 +22,9 @@ func TestMachineAgainstTheModel(t *testing.T) {
 	t.Run("directed", func(t *testing.T) { directedRun(newDice(t, 0), reached) })
 	// A change to a generator changes all runs. If they then miss a rare outcome, some more runs may reach it.
 	for seed := 0; seed < runs || seed < 3*runs && len(reached.missing()) > 0; seed++ {
+		if seed == runs && !filtered {
+			t.Logf("%d runs have not reached: %q", runs, reached.missing())
+		}
 		ran := false
 		ok := t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			ran = true

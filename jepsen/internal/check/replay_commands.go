@@ -15,11 +15,11 @@ import (
 // This file rebuilds the event and the commands from a history, so that Replay can run them through the reference
 // model.
 
-// specOf rebuilds the event's spec, as it was at the start of the run, from the recorded history. It leaves out names
+// specOf rebuilds the event's spec, as it was at the start of the run, from the recorded history. It numbers the names
 // and labels, which affect no answer. If a workload sets further rules, such as NoOrphans, record them in history.Head
 // and add them here.
 func specOf(h *history.History) eventspec.Spec {
-	spec := eventspec.Spec{Currency: "eur", HoldRules: eventspec.HoldRules{
+	spec := eventspec.Spec{Name: "replay", Currency: "eur", HoldRules: eventspec.HoldRules{
 		HoldTTLMs: milliseconds(h.HoldTTL), PayWindowMs: milliseconds(h.PayWindow),
 		ExtensionMs: milliseconds(h.Extension), CoolDownMs: milliseconds(h.CoolDown), SkipCoolDown: h.CoolDown == 0,
 		SeatsPerBuyer: uint16(h.SeatsPerBuyer), ManyOpenHolds: h.ManyHolds,
@@ -41,16 +41,19 @@ func withUnits(spec eventspec.Spec, added history.Layout, price int64) eventspec
 	tiers := len(spec.Tiers)
 	for _, b := range added {
 		for len(spec.Sections) <= int(b.Section) {
-			spec.Sections = append(spec.Sections, eventspec.Section{Tier: eventspec.TierOf(b.Tier)})
+			spec.Sections = append(spec.Sections, eventspec.Section{Name: fmt.Sprint(len(spec.Sections)), Tier: eventspec.TierOf(b.Tier)})
 		}
 		if s := &spec.Sections[b.Section]; b.General {
 			s.Capacity += uint32(b.Count)
 		} else {
-			s.Rows = append(s.Rows, eventspec.Row{Seats: uint16(b.Count), Tier: eventspec.TierOf(b.Tier)})
+			s.Rows = append(s.Rows, eventspec.Row{Label: fmt.Sprint(len(s.Rows)), First: 1, Seats: uint16(b.Count), Tier: eventspec.TierOf(b.Tier)})
 		}
 		tiers = max(tiers, int(b.Tier)+1)
 	}
-	spec.Tiers = slices.Repeat([]eventspec.Tier{{PriceMinor: price}}, tiers)
+	spec.Tiers = nil
+	for i := range tiers {
+		spec.Tiers = append(spec.Tiers, eventspec.Tier{Name: fmt.Sprint(i), PriceMinor: price})
+	}
 	return spec
 }
 
