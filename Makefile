@@ -1,11 +1,14 @@
 # The few commands of this project. `make` prints them.
-.PHONY: help check test soak race fuzz browser demo bench proto clean
+.PHONY: help check format test soak race fuzz browser demo bench proto clean
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z]+:.*## /{printf "  make %-8s %s\n", $$1, $$2}' Makefile
 
 check: ## everything that CI runs
 	.ci/run
+
+format: ## gofmt, and lines wrapped at 120 columns
+	.ci/format
 
 test: ## all tests, each in its short form
 	go test ./...
