@@ -61,7 +61,14 @@ func (c *Client) PlanEvent(ctx context.Context, spec eventspec.Spec) (view.Plan,
 	event, err := c.conn().Resolve(ctx, Named(spec.Name))
 	var plan view.Plan
 	if err == nil {
-		plan, err = conn.Ask(ctx, c.conn(), event, query.Plan, query.PlanRequest{Spec: spec.WithoutRemoved()}, conn.Latest)
+		plan, err = conn.Ask(
+			ctx,
+			c.conn(),
+			event,
+			query.Plan,
+			query.PlanRequest{Spec: spec.WithoutRemoved()},
+			conn.Latest,
+		)
 	}
 	if errors.Is(err, holdfast.NotFound) {
 		c.conn().EvictEvent(event)
@@ -104,7 +111,8 @@ func (c *Client) ApplyEvent(ctx context.Context, spec eventspec.Spec, opts ...Ch
 	// new event from shard 0 and created it.
 	o := changeOptionsOf(opts)
 	put := func(version uint32) (conn.EventResult, error) {
-		return c.conn().Submit(ctx, op, event, &command.PutEvent{ExpectedVersion: version, Spec: spec, Confirm: o.confirm})
+		return c.conn().
+			Submit(ctx, op, event, &command.PutEvent{ExpectedVersion: version, Spec: spec, Confirm: o.confirm})
 	}
 	result, err := put(o.version)
 	if result.Outcome == holdfast.EventChanged && o.version == 0 { // the event exists already

@@ -21,7 +21,12 @@ func (c *Client) CancelEvent(ctx context.Context, event holdfast.EventRef, opts 
 
 // ChangeVenue moves an event to another venue in the same time zone. Tickets stay valid, and every buyer is emailed;
 // use Progress to follow this. An event with orders needs Confirm. It is safe to retry.
-func (c *Client) ChangeVenue(ctx context.Context, event holdfast.EventRef, to eventspec.Venue, opts ...ChangeOption) error {
+func (c *Client) ChangeVenue(
+	ctx context.Context,
+	event holdfast.EventRef,
+	to eventspec.Venue,
+	opts ...ChangeOption,
+) error {
 	return c.change(ctx, "change venue", event, &command.ChangeVenue{Venue: to, Confirm: changeOptionsOf(opts).confirm})
 }
 
@@ -64,6 +69,10 @@ func localTime(t time.Time, zone string) eventspec.LocalTime {
 }
 
 // Progress returns how many refunds and emails are still pending for an event, for example after its cancellation.
-func (c *Client) Progress(ctx context.Context, event holdfast.EventRef, opts ...ReadOption) (holdfast.RefundProgress, error) {
+func (c *Client) Progress(
+	ctx context.Context,
+	event holdfast.EventRef,
+	opts ...ReadOption,
+) (holdfast.RefundProgress, error) {
 	return conn.Ask(ctx, c.conn(), event, query.Progress, query.None{}, opts)
 }

@@ -43,7 +43,11 @@ type cancellingCaller struct {
 
 // call cancels a call to one client method, and then retries it. The callback do must invoke the method, with the given
 // command id if the method takes one, and return the answer in a comparable form.
-func (q *cancellingCaller) call(name string, shard holdfast.ShardID, do func(context.Context, holdfast.CommandID) (any, error)) {
+func (q *cancellingCaller) call(
+	name string,
+	shard holdfast.ShardID,
+	do func(context.Context, holdfast.CommandID) (any, error),
+) {
 	q.t.Helper()
 	ctx, cancel := context.WithCancel(q.t.Context())
 	defer cancel()
@@ -70,7 +74,8 @@ func (q *cancellingCaller) call(name string, shard holdfast.ShardID, do func(con
 		err := <-failed // the cancelled call must return even though the cluster has not answered
 		batch.Resume()
 		var failure *holdfast.Error
-		if !errors.As(err, &failure) || failure.Kind != holdfast.Unknown || !errors.Is(err, context.Canceled) || failure.Command == id {
+		if !errors.As(err, &failure) || failure.Kind != holdfast.Unknown || !errors.Is(err, context.Canceled) ||
+			failure.Command == id {
 			q.t.Errorf("%s: cancelled %s, the caller got %v", name, q.when, err)
 			return
 		}
@@ -101,7 +106,12 @@ func TestCancelledCallsCanBeRepeated(t *testing.T) {
 	for _, when := range []moment{beforeSending, inFlight, afterCommit} {
 		t.Run(string(when), func(t *testing.T) {
 			cluster := testcluster.New(t, testcluster.Config{})
-			q := &cancellingCaller{t: t, cluster: cluster, Client: cluster.Client(client.WithTimeout(5 * time.Second)), when: when}
+			q := &cancellingCaller{
+				t:       t,
+				cluster: cluster,
+				Client:  cluster.Client(client.WithTimeout(5 * time.Second)),
+				when:    when,
+			}
 			q.sellSeats()
 			q.runWaitingRoom()
 		})
@@ -146,14 +156,34 @@ func (q *cancellingCaller) sellSeats() {
 		return q.Hold(ctx, client.HoldRequest{CommandID: id, Event: event, Buyer: anna, Selections: wantSeats(1, 2)})
 	}
 	hold("hold", want)
-	q.call("release", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) { return nil, q.Release(ctx, ref(id)) })
+	q.call(
+		"release",
+		event.Shard,
+		func(ctx context.Context, id holdfast.CommandID) (any, error) { return nil, q.Release(ctx, ref(id)) },
+	)
 	hold("hold again", want)
 	hold("swap", func(ctx context.Context, id holdfast.CommandID) (holdfast.Hold, error) {
-		return q.Swap(ctx, client.SwapRequest{CommandID: id, Event: event, Buyer: anna, Hold: held.ID, Selections: wantSeats(2, 3)})
+		return q.Swap(
+			ctx,
+			client.SwapRequest{CommandID: id, Event: event, Buyer: anna, Hold: held.ID, Selections: wantSeats(2, 3)},
+		)
 	})
-	hold("extend", func(ctx context.Context, id holdfast.CommandID) (holdfast.Hold, error) { return q.Extend(ctx, ref(id)) })
+	hold(
+		"extend",
+		func(ctx context.Context, id holdfast.CommandID) (holdfast.Hold, error) { return q.Extend(ctx, ref(id)) },
+	)
 	hold("begin payment", func(ctx context.Context, id holdfast.CommandID) (holdfast.Hold, error) {
-		return q.BeginPayment(ctx, client.PaymentRequest{CommandID: id, Event: event, Buyer: anna, Hold: held.ID, Attempt: 1, Amount: held.Amount})
+		return q.BeginPayment(
+			ctx,
+			client.PaymentRequest{
+				CommandID: id,
+				Event:     event,
+				Buyer:     anna,
+				Hold:      held.ID,
+				Attempt:   1,
+				Amount:    held.Amount,
+			},
+		)
 	})
 	attempt := client.AttemptRef{Event: event, Hold: held.ID, Attempt: 1, Payment: "pi_1"}
 	q.call("attach payment", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
@@ -161,37 +191,87 @@ func (q *cancellingCaller) sellSeats() {
 		return nil, q.AttachPayment(ctx, attempt)
 	})
 	q.call("sell", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
-		o, err := q.Sell(ctx, client.SellRequest{CommandID: id, Event: event, Hold: held.ID, SaleKind: holdfast.SoldByPayment, Attempt: 1, Amount: held.Amount, Payment: "pi_1",
-			Mode: holdfast.ModeTest, Account: "acct_1"})
+		o, err := q.Sell(
+			ctx,
+			client.SellRequest{
+				CommandID: id,
+				Event:     event,
+				Hold:      held.ID,
+				SaleKind:  holdfast.SoldByPayment,
+				Attempt:   1,
+				Amount:    held.Amount,
+				Payment:   "pi_1",
+				Mode:      holdfast.ModeTest,
+				Account:   "acct_1",
+			},
+		)
 		return o.ID, err
 	})
 	q.plain("put person", event, func(ctx context.Context) error {
 		return plumbing.Of(q.Client).PutPerson(ctx, event, held.ID, []byte("encrypted"))
 	})
-	q.plain("erase person", event, func(ctx context.Context) error { return plumbing.Of(q.Client).ErasePerson(ctx, event, held.ID) })
+	q.plain(
+		"erase person",
+		event,
+		func(ctx context.Context) error { return plumbing.Of(q.Client).ErasePerson(ctx, event, held.ID) },
+	)
 	q.settle(event, held)
 	q.plain("close sale", event, func(ctx context.Context) error { return q.CloseSale(ctx, event) })
 }
 
 // settle tests cancellation of the calls that payment workers make for an order.
 func (q *cancellingCaller) settle(event holdfast.EventRef, sold holdfast.Hold) {
-	lease, err := plumbing.Of(q.Client).LeaseEffects(q.t.Context(), query.LeaseRequest{Shard: event.Shard, Worker: "w", Sequence: 1, Account: "acct_1", Mode: holdfast.ModeTest,
-		Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Max: 1})
+	lease, err := plumbing.Of(q.Client).
+		LeaseEffects(q.t.Context(), query.LeaseRequest{Shard: event.Shard, Worker: "w", Sequence: 1, Account: "acct_1", Mode: holdfast.ModeTest,
+			Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Max: 1})
 	if err != nil || len(lease.Effects) != 1 {
 		q.t.Fatalf("leased %+v, %v", lease, err)
 	}
 	capture := lease.Effects[0]
 	q.call("acknowledge effect", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
-		return nil, q.ReportEffect(ctx, client.EffectReport{CommandID: id, Event: event, Effect: capture.ID, Result: holdfast.EffectDone, Payment: "pi_1", Amount: capture.Amount})
+		return nil, q.ReportEffect(
+			ctx,
+			client.EffectReport{
+				CommandID: id,
+				Event:     event,
+				Effect:    capture.ID,
+				Result:    holdfast.EffectDone,
+				Payment:   "pi_1",
+				Amount:    capture.Amount,
+			},
+		)
 	})
 	q.call("refund", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
-		r, err := q.Refund(ctx, client.RefundRequest{CommandID: id, Event: event, Order: sold.ID.Order(), Reason: holdfast.RefundBuyer, All: true})
+		r, err := q.Refund(
+			ctx,
+			client.RefundRequest{
+				CommandID: id,
+				Event:     event,
+				Order:     sold.ID.Order(),
+				Reason:    holdfast.RefundBuyer,
+				All:       true,
+			},
+		)
 		return r.Effect, err
 	})
 	q.call("dispute", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
-		return nil, q.ReportDispute(ctx, client.DisputeRequest{CommandID: id, Event: event, Payment: "pi_1", State: holdfast.DisputeOpened, Amount: sold.Amount})
+		return nil, q.ReportDispute(
+			ctx,
+			client.DisputeRequest{
+				CommandID: id,
+				Event:     event,
+				Payment:   "pi_1",
+				State:     holdfast.DisputeOpened,
+				Amount:    sold.Amount,
+			},
+		)
 	})
-	unmatched := client.UnmatchedPayment{AttemptRef: client.AttemptRef{Event: event, Hold: sold.ID, Attempt: 2, Payment: "pi_2"}, Amount: sold.Amount, Mode: holdfast.ModeTest, Account: "acct_1"}
+	unmatched := client.UnmatchedPayment{
+		AttemptRef: client.AttemptRef{Event: event, Hold: sold.ID, Attempt: 2, Payment: "pi_2"},
+		Amount:     sold.Amount,
+		Mode:       holdfast.ModeTest,
+		Account:    "acct_1",
+	}
 	q.call("unmatched payment", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
 		unmatched.CommandID = id
 		return nil, q.ReportUnmatchedPayment(ctx, unmatched)
@@ -208,11 +288,16 @@ func (q *cancellingCaller) runWaitingRoom() {
 	leaves := []draw.Hash{draw.Leaf(event.ID, entry.Key), draw.Leaf(event.ID, sha256.Sum256([]byte("bob")))}
 	entry.Path = draw.Path(leaves, 0)
 	q.call("join batch", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
-		result, err := plumbing.Of(q.Client).Submit(ctx, event, &command.JoinBatch{Header: command.Header{ID: id}, Count: 2, Root: draw.Root(leaves)})
+		result, err := plumbing.Of(q.Client).
+			Submit(ctx, event, &command.JoinBatch{Header: command.Header{ID: id}, Count: 2, Root: draw.Root(leaves)})
 		entry.Number = result.QueueNumber
 		return result.QueueNumber, err
 	})
-	q.plain("change waiting room", event, func(ctx context.Context) error { return q.SetQueue(ctx, event, holdfast.QueueCeiling, 7) })
+	q.plain(
+		"change waiting room",
+		event,
+		func(ctx context.Context) error { return q.SetQueue(ctx, event, holdfast.QueueCeiling, 7) },
+	)
 	q.plain("draw", event, func(ctx context.Context) error { return q.Draw(ctx, event, holdfast.BeaconRound{}) })
 	q.cluster.AdvanceQueue(event, 2)
 	q.call("start session", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
@@ -221,7 +306,12 @@ func (q *cancellingCaller) runWaitingRoom() {
 		turn, err := plumbing.Of(q.Client).StartSession(ctx, p)
 		return turn.Until, err
 	})
-	wants := []command.Command{&command.Hold{Buyer: entry.Key.Buyer(), Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{1}}}}}
+	wants := []command.Command{
+		&command.Hold{
+			Buyer:      entry.Key.Buyer(),
+			Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{1}}},
+		},
+	}
 	q.call("do", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
 		wants[0].Head().ID = id
 		results, err := plumbing.Of(q.Client).Do(ctx, event, wants, nil)
@@ -230,7 +320,10 @@ func (q *cancellingCaller) runWaitingRoom() {
 		}
 		return results[0].Hold, nil
 	})
-	if err := q.Release(q.t.Context(), client.HoldRef{Event: event, Buyer: entry.Key.Buyer(), Hold: holdfast.HoldID(wants[0].Head().ID)}); err != nil {
+	if err := q.Release(
+		q.t.Context(),
+		client.HoldRef{Event: event, Buyer: entry.Key.Buyer(), Hold: holdfast.HoldID(wants[0].Head().ID)},
+	); err != nil {
 		q.t.Error(err)
 	}
 	q.plain("leave waitlist", event, func(ctx context.Context) error {
@@ -256,7 +349,12 @@ func TestEffectWithLostLeaseAnswerIsLeasedAgain(t *testing.T) {
 		if read, _ := request.(*api.ReadRequest); read.GetRead() != query.LeaseEffects.Name {
 			return err
 		}
-		if lease, _ := query.LeaseEffects.DecodeAnswer(reply.(*api.ReadAnswer).GetAnswer(), query.Origin{}); len(lease.Effects) > 0 {
+		if lease, _ := query.LeaseEffects.DecodeAnswer(
+			reply.(*api.ReadAnswer).GetAnswer(),
+			query.Origin{},
+		); len(
+			lease.Effects,
+		) > 0 {
 			cancel()
 			return status.FromContextError(ctx.Err()).Err()
 		}
@@ -269,15 +367,30 @@ func TestEffectWithLostLeaseAnswerIsLeasedAgain(t *testing.T) {
 		Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Max: 1, Wait: 8 * time.Second}
 	leased := make(chan error)
 	go func() {
-		_, err := plumbing.Of(cluster.Client(client.WithDialOptions(grpc.WithChainUnaryInterceptor(loseLeases)))).LeaseEffects(ctx, ask)
+		_, err := plumbing.Of(cluster.Client(client.WithDialOptions(grpc.WithChainUnaryInterceptor(loseLeases)))).
+			LeaseEffects(ctx, ask)
 		leased <- err
 	}()
 	h := hold(t, c, event, anna, 1)
-	if _, err := c.BeginPayment(t.Context(), client.PaymentRequest{Event: event, Buyer: anna, Hold: h.ID, Attempt: 1, Amount: h.Amount}); err != nil {
+	if _, err := c.BeginPayment(
+		t.Context(),
+		client.PaymentRequest{Event: event, Buyer: anna, Hold: h.ID, Attempt: 1, Amount: h.Amount},
+	); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.Sell(t.Context(), client.SellRequest{Event: event, Hold: h.ID, SaleKind: holdfast.SoldByPayment, Attempt: 1, Amount: h.Amount, Payment: "pi_1",
-		Mode: holdfast.ModeTest, Account: "acct_1"}); err != nil {
+	if _, err := c.Sell(
+		t.Context(),
+		client.SellRequest{
+			Event:    event,
+			Hold:     h.ID,
+			SaleKind: holdfast.SoldByPayment,
+			Attempt:  1,
+			Amount:   h.Amount,
+			Payment:  "pi_1",
+			Mode:     holdfast.ModeTest,
+			Account:  "acct_1",
+		},
+	); err != nil {
 		t.Fatal(err)
 	}
 	if err := <-leased; !errors.Is(err, holdfast.Unavailable) {
@@ -298,12 +411,15 @@ func TestCancelledReadReturnsContextCanceled(t *testing.T) {
 	cluster := testcluster.New(t, testcluster.Config{})
 	event := cluster.LoadEvent(hall("cancelled", 1, 1))
 	ctx, cancel := context.WithCancel(t.Context())
-	cancelled := grpc.WithUnaryInterceptor(func(ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
-		if read, _ := req.(*api.ReadRequest); read.GetRead() == query.Event.Name || method == api.Cluster_Status_FullMethodName {
-			cancel() // simulates a caller that cancels while the request is in flight
-		}
-		return invoke(ctx, method, req, reply, conn, opts...)
-	})
+	cancelled := grpc.WithUnaryInterceptor(
+		func(ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
+			if read, _ := req.(*api.ReadRequest); read.GetRead() == query.Event.Name ||
+				method == api.Cluster_Status_FullMethodName {
+				cancel() // simulates a caller that cancels while the request is in flight
+			}
+			return invoke(ctx, method, req, reply, conn, opts...)
+		},
+	)
 	c := cluster.Client(client.WithDialOptions(cancelled))
 	if _, err := c.Event(ctx, event); !errors.Is(err, context.Canceled) || !errors.Is(err, holdfast.Unavailable) {
 		t.Errorf("a cancelled read returned %v", err)

@@ -12,7 +12,13 @@ import (
 
 // Quote returns the price of a hold after applying a promotion code. Pass a zero promo for no code. If
 // the hold does not exist, the error matches holdfast.NotFound. Other obstacles to a payment are in the quote's Refused.
-func (c *Client) Quote(ctx context.Context, event holdfast.EventRef, hold holdfast.HoldID, promo holdfast.PromoCode, opts ...ReadOption) (holdfast.Quote, error) {
+func (c *Client) Quote(
+	ctx context.Context,
+	event holdfast.EventRef,
+	hold holdfast.HoldID,
+	promo holdfast.PromoCode,
+	opts ...ReadOption,
+) (holdfast.Quote, error) {
 	q, err := conn.Ask(ctx, c.conn(), event, query.Quote, query.QuoteRequest{Hold: hold, Promo: promo}, opts)
 	if q.Refused == holdfast.HoldUnknown {
 		err = &holdfast.Refusal{Op: "quote", Outcome: q.Refused, Hold: hold, LogPosition: q.LogPosition}
@@ -41,15 +47,30 @@ type PaymentRequest struct {
 // deadline, so that the buyer has as long to pay as the event's rules allow.
 func (c *Client) BeginPayment(ctx context.Context, req PaymentRequest) (holdfast.Hold, error) {
 	result, err := c.conn().Submit(ctx, "begin payment", req.Event,
-		&command.BeginPayment{Header: conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindBeginPayment, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold, Attempt: req.Attempt, Amount: req.Amount,
-			Capture: req.CaptureMethod, Promo: req.Promo, MailHash: req.MailHash})
+		&command.BeginPayment{
+			Header: conn.BuyerHeader(
+				req.CommandID,
+				req.IdempotencyKey,
+				command.KindBeginPayment,
+				req.Buyer,
+				req.Hold,
+			),
+			Buyer:    req.Buyer,
+			Hold:     req.Hold,
+			Attempt:  req.Attempt,
+			Amount:   req.Amount,
+			Capture:  req.CaptureMethod,
+			Promo:    req.Promo,
+			MailHash: req.MailHash,
+		})
 	return c.conn().HoldFromResult(ctx, &result, err, req.Buyer, holdfast.HoldPaying)
 }
 
 // CancelPayment cancels a hold's payment attempt, so that the hold's seats can be changed or released. If the payment
 // goes through anyway, it is refunded. If no payment is in progress, CancelPayment does nothing.
 func (c *Client) CancelPayment(ctx context.Context, req HoldRef) (holdfast.Hold, error) {
-	result, err := c.conn().Submit(ctx, "cancel payment", req.Event, &command.CancelPayment{Header: command.Header{ID: req.CommandID}, Buyer: req.Buyer, Hold: req.Hold})
+	result, err := c.conn().
+		Submit(ctx, "cancel payment", req.Event, &command.CancelPayment{Header: command.Header{ID: req.CommandID}, Buyer: req.Buyer, Hold: req.Hold})
 	return result.AsHold(req.Buyer, holdfast.HoldHeld), err
 }
 
@@ -84,14 +105,40 @@ type SellRequest struct {
 func (c *Client) Sell(ctx context.Context, req SellRequest) (holdfast.Order, error) {
 	head := conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindSell, holdfast.BuyerID(req.Hold), req.Hold)
 	if req.IdempotencyScope != (holdfast.BuyerID{}) {
-		head = conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindBeginPayment, req.IdempotencyScope, req.Hold)
+		head = conn.BuyerHeader(
+			req.CommandID,
+			req.IdempotencyKey,
+			command.KindBeginPayment,
+			req.IdempotencyScope,
+			req.Hold,
+		)
 	}
 	result, err := c.conn().Submit(ctx, "sell", req.Event,
-		&command.Sell{Header: head, Hold: req.Hold, SaleKind: req.SaleKind, Attempt: req.Attempt, Amount: req.Amount, Payment: req.Payment,
-			Mode: req.Mode, Account: req.Account, CaptureBeforeMs: holdfast.WallMs(req.CaptureBefore), Promo: req.Promo, MailHash: req.MailHash})
+		&command.Sell{
+			Header:          head,
+			Hold:            req.Hold,
+			SaleKind:        req.SaleKind,
+			Attempt:         req.Attempt,
+			Amount:          req.Amount,
+			Payment:         req.Payment,
+			Mode:            req.Mode,
+			Account:         req.Account,
+			CaptureBeforeMs: holdfast.WallMs(req.CaptureBefore),
+			Promo:           req.Promo,
+			MailHash:        req.MailHash,
+		})
 	if err != nil {
 		return holdfast.Order{}, err
 	}
-	return holdfast.Order{ID: req.Hold.Order(), Event: result.Ref, Seats: result.Seats, Amount: req.Amount, SaleKind: req.SaleKind, Payment: req.Payment, Attempt: req.Attempt,
-		State: result.OrderState, LogPosition: result.LogPosition}, nil
+	return holdfast.Order{
+		ID:          req.Hold.Order(),
+		Event:       result.Ref,
+		Seats:       result.Seats,
+		Amount:      req.Amount,
+		SaleKind:    req.SaleKind,
+		Payment:     req.Payment,
+		Attempt:     req.Attempt,
+		State:       result.OrderState,
+		LogPosition: result.LogPosition,
+	}, nil
 }

@@ -16,7 +16,11 @@ import (
 //
 // Holdfast's frontends carry out the effects of their payment account. A shop with its own provider does so itself, and
 // calls ReportEffect for each. An effect is listed until then, so make the provider's calls idempotent.
-func (c *Client) Effects(ctx context.Context, event holdfast.EventRef, opts ...ReadOption) iter.Seq2[holdfast.Effect, error] {
+func (c *Client) Effects(
+	ctx context.Context,
+	event holdfast.EventRef,
+	opts ...ReadOption,
+) iter.Seq2[holdfast.Effect, error] {
 	return func(yield func(holdfast.Effect, error) bool) {
 		current, err := c.conn().FindListed(ctx, event) // not from the cache, because the event may have moved
 		if err != nil {
@@ -44,8 +48,9 @@ type EffectReport struct {
 
 // ReportEffect tells the shard the result of a capture, refund or other Effect that a settlement worker has tried.
 func (c *Client) ReportEffect(ctx context.Context, req EffectReport) error {
-	_, err := c.conn().Submit(ctx, "acknowledge effect", req.Event, &command.AckEffect{Header: command.Header{ID: req.CommandID}, Effect: req.Effect, Result: req.Result,
-		Payment: req.Payment, Amount: req.Amount, ErrorCode: shortCode(req.Code)})
+	_, err := c.conn().
+		Submit(ctx, "acknowledge effect", req.Event, &command.AckEffect{Header: command.Header{ID: req.CommandID}, Effect: req.Effect, Result: req.Result,
+			Payment: req.Payment, Amount: req.Amount, ErrorCode: shortCode(req.Code)})
 	return err
 }
 

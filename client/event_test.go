@@ -131,7 +131,11 @@ func TestRoutesStatusAndDigest(t *testing.T) {
 	if err != nil || first == [32]byte{} {
 		t.Errorf("the state hash is %x, %v", first, err)
 	}
-	if _, err := admin.Of(c).Digest(t.Context(), cluster.Endpoints()[0], event.Shard, mark.Index-1); !errors.Is(err, holdfast.NotFound) {
+	if _, err := admin.Of(c).
+		Digest(t.Context(), cluster.Endpoints()[0], event.Shard, mark.Index-1); !errors.Is(
+		err,
+		holdfast.NotFound,
+	) {
 		t.Errorf("the hash of an entry without HashState returned %v", err)
 	}
 }
@@ -211,7 +215,11 @@ func TestCapacityGoesDownAndUpDuringTheSale(t *testing.T) {
 	}
 	free(23)
 	var refused *holdfast.Refusal
-	if err := apply(1, 4); !errors.As(err, &refused) || refused.Field != "sections" || !slices.Equal(refused.Unavailable, []holdfast.SeatIndex{3}) {
+	if err := apply(
+		1,
+		4,
+	); !errors.As(err, &refused) || refused.Field != "sections" ||
+		!slices.Equal(refused.Unavailable, []holdfast.SeatIndex{3}) {
 		t.Errorf("removing a row with a held seat: %v", err)
 	}
 	free(23)
@@ -232,7 +240,8 @@ func TestCapacityGoesDownAndUpDuringTheSale(t *testing.T) {
 
 func TestPostponedTimesKeepTheirClockTime(t *testing.T) {
 	cluster, spec := testcluster.New(t, testcluster.Config{}), hall("evening", 10, 10)
-	spec.TimeZone.Name, spec.Details.Starts.UnixMs = "Europe/Berlin", time.Date(2040, 1, 1, 0, 0, 0, 0, time.UTC).UnixMilli()
+	spec.TimeZone.Name, spec.Details.Starts.UnixMs = "Europe/Berlin", time.Date(2040, 1, 1, 0, 0, 0, 0, time.UTC).
+		UnixMilli()
 	event, c := cluster.LoadEvent(spec), cluster.Client()
 	at := func(hour, minute int) time.Time { return time.Date(2040, 10, 28, hour, minute, 0, 0, time.UTC) }
 	inBerlin := func(t time.Time) time.Time { return timezone.In(t.UnixMilli(), "Europe/Berlin") }

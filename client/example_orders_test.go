@@ -26,16 +26,23 @@ func ExampleClient_CancelEvent() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	order, err := c.Sell(ctx, client.SellRequest{Event: event, Hold: hold.ID, SaleKind: holdfast.SoldByInvoice, Amount: hold.Amount})
+	order, err := c.Sell(
+		ctx,
+		client.SellRequest{Event: event, Hold: hold.ID, SaleKind: holdfast.SoldByInvoice, Amount: hold.Amount},
+	)
 	if err != nil {
 		log.Fatal(err)
 	}
 
 	autumn := time.Date(2040, 9, 18, 19, 0, 0, 0, time.UTC)
 	err = errors.Join(
-		c.ReseatOrder(ctx, client.ReseatRequest{Event: event, Order: order.ID, From: order.Seats, To: []holdfast.SeatIndex{3}}),
+		c.ReseatOrder(
+			ctx,
+			client.ReseatRequest{Event: event, Order: order.ID, From: order.Seats, To: []holdfast.SeatIndex{3}},
+		),
 		c.PostponeEvent(ctx, event, client.NewDate{Starts: autumn}, client.Confirm()),
-		c.CancelEvent(ctx, event, client.Confirm()))
+		c.CancelEvent(ctx, event, client.Confirm()),
+	)
 	if err != nil {
 		log.Fatal(err)
 	}

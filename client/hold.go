@@ -63,20 +63,34 @@ func (c *Client) Hold(ctx context.Context, req HoldRequest) (holdfast.Hold, erro
 		return holdfast.Hold{}, conn.WithOp(op, conn.Invalid("buyer", "it is missing: see holdfast.BuyerOf"))
 	}
 	head := conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindHold, req.Buyer, holdfast.HoldID{})
-	result, err := c.submitSelections(ctx, op, req.Event, req.Allocation, req.Selections, func(s selected) command.Command {
-		return &command.Hold{Header: head, Buyer: req.Buyer, Allocation: s.allocation, Selections: s.selections,
-			Code: req.Code, SpecVersion: s.specVersion}
-	})
+	result, err := c.submitSelections(
+		ctx,
+		op,
+		req.Event,
+		req.Allocation,
+		req.Selections,
+		func(s selected) command.Command {
+			return &command.Hold{Header: head, Buyer: req.Buyer, Allocation: s.allocation, Selections: s.selections,
+				Code: req.Code, SpecVersion: s.specVersion}
+		},
+	)
 	return c.conn().HoldFromResult(ctx, &result, err, req.Buyer, holdfast.HoldHeld)
 }
 
 // Swap replaces the seats of an open hold. If it fails, the hold keeps its old seats.
 func (c *Client) Swap(ctx context.Context, req SwapRequest) (holdfast.Hold, error) {
 	head := conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindSwap, req.Buyer, req.Hold)
-	result, err := c.submitSelections(ctx, "swap", req.Event, req.Allocation, req.Selections, func(s selected) command.Command {
-		return &command.Swap{Header: head, Buyer: req.Buyer, Hold: req.Hold, Allocation: s.allocation,
-			Selections: s.selections, Code: req.Code, SpecVersion: s.specVersion}
-	})
+	result, err := c.submitSelections(
+		ctx,
+		"swap",
+		req.Event,
+		req.Allocation,
+		req.Selections,
+		func(s selected) command.Command {
+			return &command.Swap{Header: head, Buyer: req.Buyer, Hold: req.Hold, Allocation: s.allocation,
+				Selections: s.selections, Code: req.Code, SpecVersion: s.specVersion}
+		},
+	)
 	return c.conn().HoldFromResult(ctx, &result, err, req.Buyer, holdfast.HoldHeld)
 }
 
@@ -93,35 +107,49 @@ type PriceTypesRequest struct {
 // SetPriceTypes chooses price types, such as "child", for seats of an open hold. By default, a held seat has the
 // event's first price type.
 func (c *Client) SetPriceTypes(ctx context.Context, req PriceTypesRequest) (holdfast.Hold, error) {
-	head := conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindFor[command.SetPriceTypes](), req.Buyer, req.Hold)
-	result, err := c.conn().SubmitNamed(ctx, "set price types", req.Event, func(e *view.Event) (command.Command, error) {
-		cmd := &command.SetPriceTypes{Header: head, Buyer: req.Buyer, Hold: req.Hold, SpecVersion: e.Version}
-		for _, seat := range slices.Sorted(maps.Keys(req.Types)) { // sorted, so that a repeat is the same command
-			priceType, err := e.Spec.FindPriceType(req.Types[seat])
-			if err != nil {
-				return nil, err
+	head := conn.BuyerHeader(
+		req.CommandID,
+		req.IdempotencyKey,
+		command.KindFor[command.SetPriceTypes](),
+		req.Buyer,
+		req.Hold,
+	)
+	result, err := c.conn().
+		SubmitNamed(ctx, "set price types", req.Event, func(e *view.Event) (command.Command, error) {
+			cmd := &command.SetPriceTypes{Header: head, Buyer: req.Buyer, Hold: req.Hold, SpecVersion: e.Version}
+			for _, seat := range slices.Sorted(maps.Keys(req.Types)) { // sorted, so that a repeat is the same command
+				priceType, err := e.Spec.FindPriceType(req.Types[seat])
+				if err != nil {
+					return nil, err
+				}
+				cmd.Seats = append(cmd.Seats, command.SeatPriceType{Seat: seat, Type: priceType})
 			}
-			cmd.Seats = append(cmd.Seats, command.SeatPriceType{Seat: seat, Type: priceType})
-		}
-		return cmd, nil
-	})
+			return cmd, nil
+		})
 	return c.conn().HoldFromResult(ctx, &result, err, req.Buyer, holdfast.HoldHeld)
 }
 
 // Extend postpones the deadline of an open hold by the time set in the event's rules. A hold can be extended only once.
 func (c *Client) Extend(ctx context.Context, req HoldRef) (holdfast.Hold, error) {
-	result, err := c.conn().Submit(ctx, "extend", req.Event, &command.Extend{Header: conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindExtend, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold})
+	result, err := c.conn().
+		Submit(ctx, "extend", req.Event, &command.Extend{Header: conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindExtend, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold})
 	return c.conn().HoldFromResult(ctx, &result, err, req.Buyer, holdfast.HoldHeld)
 }
 
 // Release ends an open hold and makes its units available again.
 func (c *Client) Release(ctx context.Context, req HoldRef) error {
-	_, err := c.conn().Submit(ctx, "release", req.Event, &command.Release{Header: conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindRelease, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold, CoolDown: req.CoolDown})
+	_, err := c.conn().
+		Submit(ctx, "release", req.Event, &command.Release{Header: conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindRelease, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold, CoolDown: req.CoolDown})
 	return err
 }
 
 // GetHold reads a hold. If the hold has expired or was released, it returns a refusal with holdfast.HoldExpired or
 // holdfast.HoldReleased. If the shard no longer has a record of the hold, the error is of kind holdfast.NotFound.
-func (c *Client) GetHold(ctx context.Context, event holdfast.EventRef, id holdfast.HoldID, opts ...ReadOption) (holdfast.Hold, error) {
+func (c *Client) GetHold(
+	ctx context.Context,
+	event holdfast.EventRef,
+	id holdfast.HoldID,
+	opts ...ReadOption,
+) (holdfast.Hold, error) {
 	return c.conn().GetHold(ctx, event, id, conn.ReadOptions(opts))
 }

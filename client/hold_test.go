@@ -24,7 +24,11 @@ func hall(name string, seats, places int) eventspec.Spec {
 	return eventspec.Spec{Name: name, Title: "An evening", Currency: "eur",
 		Tiers: []eventspec.Tier{{Name: "seat", PriceMinor: 2500}, {Name: "floor", PriceMinor: 1000}},
 		Sections: []eventspec.Section{
-			{Name: "stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: uint16(seats)}}},
+			{
+				Name: "stalls",
+				Tier: eventspec.TierOf(0),
+				Rows: []eventspec.Row{{Label: "A", First: 1, Seats: uint16(seats)}},
+			},
 			{Name: "floor", Tier: eventspec.TierOf(1), Capacity: uint32(places)},
 		},
 		HoldRules: eventspec.HoldRules{SkipCoolDown: true},
@@ -55,7 +59,13 @@ func must(t testing.TB, err error) {
 
 var anna, bert = holdfast.BuyerID{1}, holdfast.BuyerID{2}
 
-func hold(t *testing.T, c *client.Client, event holdfast.EventRef, buyer holdfast.BuyerID, seats ...holdfast.SeatIndex) holdfast.Hold {
+func hold(
+	t *testing.T,
+	c *client.Client,
+	event holdfast.EventRef,
+	buyer holdfast.BuyerID,
+	seats ...holdfast.SeatIndex,
+) holdfast.Hold {
 	t.Helper()
 	h, err := c.Hold(t.Context(), client.HoldRequest{Event: event, Buyer: buyer, Selections: wantSeats(seats...)})
 	must(t, err)
@@ -67,7 +77,9 @@ func TestHoldIsPaidAndSold(t *testing.T) {
 	ctx := t.Context()
 
 	h := hold(t, c, client.Named("evening"), anna, 3, 4)
-	if h.Amount != (holdfast.Money{AmountMinor: 5000, Currency: "eur"}) || len(h.Seats) != 2 || h.Remaining != 5*time.Minute || h.State != holdfast.HoldHeld {
+	if h.Amount != (holdfast.Money{AmountMinor: 5000, Currency: "eur"}) || len(h.Seats) != 2 ||
+		h.Remaining != 5*time.Minute ||
+		h.State != holdfast.HoldHeld {
 		t.Errorf("the hold is %+v", h)
 	}
 	h, err := c.Swap(ctx, client.SwapRequest{Event: event, Buyer: anna, Hold: h.ID, Selections: wantSeats(4, 5)})
@@ -78,14 +90,25 @@ func TestHoldIsPaidAndSold(t *testing.T) {
 	if h, err = c.Extend(ctx, ref); err != nil || h.Remaining != 7*time.Minute {
 		t.Fatalf("Extend returned %+v, %v", h, err)
 	}
-	if h, err = c.BeginPayment(ctx, client.PaymentRequest{Event: event, Buyer: anna, Hold: h.ID, Attempt: 1, Amount: h.Amount}); err != nil || h.Attempt != 1 {
+	if h, err = c.BeginPayment(
+		ctx,
+		client.PaymentRequest{Event: event, Buyer: anna, Hold: h.ID, Attempt: 1, Amount: h.Amount},
+	); err != nil ||
+		h.Attempt != 1 {
 		t.Fatalf("BeginPayment returned %+v, %v", h, err)
 	}
 	read, err := c.GetHold(ctx, event, h.ID)
 	if err != nil || read.State != holdfast.HoldPaying || !read.Extended || read.Buyer != anna {
 		t.Errorf("reading the hold returned %+v, %v", read, err)
 	}
-	sale := client.SellRequest{Event: event, Hold: h.ID, SaleKind: holdfast.SoldByPayment, Attempt: 1, Amount: holdfast.Money{AmountMinor: 5000, Currency: "eur"}, Payment: "pi_1"}
+	sale := client.SellRequest{
+		Event:    event,
+		Hold:     h.ID,
+		SaleKind: holdfast.SoldByPayment,
+		Attempt:  1,
+		Amount:   holdfast.Money{AmountMinor: 5000, Currency: "eur"},
+		Payment:  "pi_1",
+	}
 	for range 2 { // repeating the sale must return the same order
 		o, err := c.Sell(ctx, sale)
 		if err != nil || o.ID != h.ID.Order() {
@@ -113,7 +136,9 @@ func TestRefusalHasReasonAndDetails(t *testing.T) {
 
 	_, err := c.Hold(t.Context(), client.HoldRequest{Event: event, Buyer: bert, Selections: wantSeats(3)})
 	var no *holdfast.Refusal
-	if !errors.Is(err, holdfast.SeatHeld) || !errors.As(err, &no) || len(no.Unavailable) != 1 || no.Unavailable[0] != 3 || len(no.Alternatives) != 1 {
+	if !errors.Is(err, holdfast.SeatHeld) || !errors.As(err, &no) || len(no.Unavailable) != 1 ||
+		no.Unavailable[0] != 3 ||
+		len(no.Alternatives) != 1 {
 		t.Errorf("holding a taken seat returned %+v", err)
 	}
 	_, err = c.Hold(t.Context(), client.HoldRequest{Event: event, Buyer: anna, Selections: wantSeats(5)})
@@ -152,7 +177,15 @@ func TestUnknownOutcomeIsFoundWithSameID(t *testing.T) {
 	if !errors.Is(err, holdfast.Unknown) || !errors.As(err, &unknown) || unknown.Command == (holdfast.CommandID{}) {
 		t.Fatalf("without an answer the error is %v", err)
 	}
-	h, err = c.Hold(t.Context(), client.HoldRequest{CommandID: unknown.Command, Event: event, Buyer: holdfast.BuyerID{3}, Selections: wantSeats(5)})
+	h, err = c.Hold(
+		t.Context(),
+		client.HoldRequest{
+			CommandID:  unknown.Command,
+			Event:      event,
+			Buyer:      holdfast.BuyerID{3},
+			Selections: wantSeats(5),
+		},
+	)
 	if err != nil || h.ID != holdfast.HoldID(unknown.Command) {
 		t.Errorf("the repeat returned %+v, %v", h, err)
 	}
@@ -187,8 +220,12 @@ func TestLateRepeatDoesNotClaimThatNothingHappened(t *testing.T) {
 	cluster, event, c := evening(t)
 	h := hold(t, c, event, bert, 9)
 	cluster.Advance(2 * time.Minute)
-	_, err := c.Hold(t.Context(), client.HoldRequest{CommandID: holdfast.CommandID(h.ID), Event: event, Buyer: bert, Selections: wantSeats(9)})
-	if !errors.Is(err, holdfast.CommandExpired) || !strings.Contains(err.Error(), "an earlier attempt may have been executed") {
+	_, err := c.Hold(
+		t.Context(),
+		client.HoldRequest{CommandID: holdfast.CommandID(h.ID), Event: event, Buyer: bert, Selections: wantSeats(9)},
+	)
+	if !errors.Is(err, holdfast.CommandExpired) ||
+		!strings.Contains(err.Error(), "an earlier attempt may have been executed") {
 		t.Errorf("after the id's validity the repeat returned %v", err)
 	}
 }
@@ -201,7 +238,8 @@ func TestExpiredIDIsReplacedOnce(t *testing.T) {
 		t.Errorf("the hold %+v has Repeated set", h)
 	}
 	cluster.Advance(2 * time.Minute)
-	results, err := plumbing.Of(c).Do(t.Context(), event, []command.Command{&command.Hold{Buyer: holdfast.BuyerID{3}, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{5}}}}}, nil)
+	results, err := plumbing.Of(c).
+		Do(t.Context(), event, []command.Command{&command.Hold{Buyer: holdfast.BuyerID{3}, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{5}}}}}, nil)
 	if err != nil || results[0].Outcome != holdfast.OK {
 		t.Errorf("a batch returned %+v, %v", results, err)
 	}
@@ -247,7 +285,13 @@ func TestNoLeaderIsUnavailable(t *testing.T) {
 	must(t, err)
 	defer c.Close()
 	event := holdfast.EventRef{ID: 1, Shard: 1}
-	if _, err := c.Hold(t.Context(), client.HoldRequest{Event: event, Buyer: anna, Selections: wantSeats(1)}); !errors.Is(err, holdfast.Unavailable) {
+	if _, err := c.Hold(
+		t.Context(),
+		client.HoldRequest{Event: event, Buyer: anna, Selections: wantSeats(1)},
+	); !errors.Is(
+		err,
+		holdfast.Unavailable,
+	) {
 		t.Errorf("without a cluster Hold returned %v", err)
 	}
 	if _, err := c.Event(t.Context(), event); !errors.Is(err, holdfast.Unavailable) {
@@ -279,7 +323,13 @@ func TestMalformedCommandIsNotSent(t *testing.T) {
 		"too many seats in all":     slices.Repeat(wantSeats(make([]holdfast.SeatIndex, 60)...), 2),
 		"too many seats":            wantSeats(make([]holdfast.SeatIndex, 300)...),
 	} {
-		if _, err := c.Hold(t.Context(), client.HoldRequest{Event: event, Buyer: anna, Selections: selections}); !errors.Is(err, holdfast.Invalid) {
+		if _, err := c.Hold(
+			t.Context(),
+			client.HoldRequest{Event: event, Buyer: anna, Selections: selections},
+		); !errors.Is(
+			err,
+			holdfast.Invalid,
+		) {
 			t.Errorf("%s returned %v", name, err)
 		}
 	}
@@ -306,7 +356,14 @@ func TestConcurrentCallersGetTheirOwnOutcomes(t *testing.T) {
 			if side == 1 {
 				ref = other
 			}
-			h, err := c.Hold(t.Context(), client.HoldRequest{Event: ref, Buyer: holdfast.BuyerID{byte(i), byte(i >> 8), 1}, Selections: wantSeats(seat)})
+			h, err := c.Hold(
+				t.Context(),
+				client.HoldRequest{
+					Event:      ref,
+					Buyer:      holdfast.BuyerID{byte(i), byte(i >> 8), 1},
+					Selections: wantSeats(seat),
+				},
+			)
 			if err == nil && h.Seats[0] != seat || err != nil && !errors.Is(err, holdfast.SeatHeld) {
 				t.Errorf("caller %d got %+v, %v", i, h, err)
 			}
@@ -332,17 +389,27 @@ func TestConcurrentCallersGetTheirOwnOutcomes(t *testing.T) {
 
 func TestDoReturnsOneOutcomePerCommand(t *testing.T) {
 	_, event, c := evening(t)
-	first, second := &command.Hold{Buyer: anna, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{1}}}}, &command.Hold{Buyer: bert, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{1}}}}
+	first, second := &command.Hold{
+		Buyer:      anna,
+		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{1}}},
+	}, &command.Hold{
+		Buyer:      bert,
+		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{1}}},
+	}
 	cmds := []command.Command{first, second}
 	results, err := plumbing.Of(c).Do(t.Context(), event, cmds, nil)
 	if err != nil || results[0].Outcome != holdfast.OK || results[1].Outcome != holdfast.SeatHeld {
 		t.Fatalf("the batch returned %+v, %v", results, err)
 	}
-	if results[0].LogPosition.Index != results[1].LogPosition.Index || results[1].LogPosition.Slot != results[0].LogPosition.Slot+1 {
+	if results[0].LogPosition.Index != results[1].LogPosition.Index ||
+		results[1].LogPosition.Slot != results[0].LogPosition.Slot+1 {
 		t.Errorf("the log positions are %+v and %+v", results[0].LogPosition, results[1].LogPosition)
 	}
-	again, err := plumbing.Of(c).Do(t.Context(), event, cmds, results) // a retry: cmds still carry the ids that the first Do set
-	if err != nil || !again[0].Repeated || again[0].Hold != holdfast.HoldID(first.ID) || again[1].Outcome != holdfast.SeatHeld {
+	again, err := plumbing.Of(c).
+		Do(t.Context(), event, cmds, results)
+		// a retry: cmds still carry the ids that the first Do set
+	if err != nil || !again[0].Repeated || again[0].Hold != holdfast.HoldID(first.ID) ||
+		again[1].Outcome != holdfast.SeatHeld {
 		t.Errorf("the repeated batch returned %+v, %v", again, err)
 	}
 	if _, err := plumbing.Of(c).Do(t.Context(), event, nil, nil); !errors.Is(err, holdfast.Invalid) {
@@ -364,7 +431,13 @@ func TestCloseEndsRunningCalls(t *testing.T) {
 	if err := <-ended; !errors.Is(err, holdfast.Unknown) {
 		t.Errorf("a call during Close returned %v", err)
 	}
-	if _, err := c.Hold(t.Context(), client.HoldRequest{Event: event, Buyer: anna, Selections: wantSeats(3)}); !errors.Is(err, holdfast.Unavailable) {
+	if _, err := c.Hold(
+		t.Context(),
+		client.HoldRequest{Event: event, Buyer: anna, Selections: wantSeats(3)},
+	); !errors.Is(
+		err,
+		holdfast.Unavailable,
+	) {
 		t.Errorf("a call after Close returned %v", err)
 	}
 	if err := c.Close(); err != nil {
@@ -381,7 +454,13 @@ func TestReleaseDeletesHold(t *testing.T) {
 			t.Errorf("%d holds are left", n)
 		}
 	})
-	if err := c.Release(t.Context(), client.HoldRef{Event: event, Buyer: anna, Hold: h.ID}); !errors.Is(err, holdfast.HoldReleased) {
+	if err := c.Release(
+		t.Context(),
+		client.HoldRef{Event: event, Buyer: anna, Hold: h.ID},
+	); !errors.Is(
+		err,
+		holdfast.HoldReleased,
+	) {
 		t.Errorf("releasing again returned %v", err)
 	}
 }

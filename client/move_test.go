@@ -23,8 +23,14 @@ func ExampleClient_MoveEvent() {
 	c := orExit(client.New([]string{address}))
 	defer c.Close()
 	ctx := context.Background()
-	created := orExit(c.ApplyEvent(ctx, eventspec.Spec{Name: "final", Currency: "eur",
-		Tiers: []eventspec.Tier{{Name: "all"}}, Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 100}}}))
+	created := orExit(c.ApplyEvent(ctx, eventspec.Spec{
+		Name:     "final",
+		Currency: "eur",
+		Tiers: []eventspec.Tier{
+			{Name: "all"},
+		},
+		Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 100}},
+	}))
 
 	shard := orExit(admin.Of(c).AddShard(ctx))
 	orExit(admin.Of(c).MoveEvent(ctx, created.EventRef, shard))

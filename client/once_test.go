@@ -17,8 +17,11 @@ func TestPaymentIsCancelledOnce(t *testing.T) {
 	h, ctx := hold(t, c, event, holdfast.BuyerID{1}, 0), t.Context()
 	ref := client.HoldRef{IdempotencyKey: "again", Event: event, Buyer: h.Buyer, Hold: h.ID}
 	pay := func(attempt holdfast.Attempt, key string) {
-		_, err := c.BeginPayment(ctx, client.PaymentRequest{IdempotencyKey: key, Event: event, Buyer: h.Buyer, Hold: h.ID,
-			Attempt: attempt, Amount: h.Amount})
+		_, err := c.BeginPayment(
+			ctx,
+			client.PaymentRequest{IdempotencyKey: key, Event: event, Buyer: h.Buyer, Hold: h.ID,
+				Attempt: attempt, Amount: h.Amount},
+		)
 		must(t, err)
 	}
 	state := func() holdfast.HoldState {
@@ -28,7 +31,9 @@ func TestPaymentIsCancelledOnce(t *testing.T) {
 	}
 
 	pay(1, "")
-	if _, err := plumbing.Of(c).CancelPaymentOnce(ctx, command.KindBeginPayment, ref); err != nil || state() != holdfast.HoldHeld {
+	if _, err := plumbing.Of(c).
+		CancelPaymentOnce(ctx, command.KindBeginPayment, ref); err != nil ||
+		state() != holdfast.HoldHeld {
 		t.Fatalf("the first request: %v; the hold is %s", err, state())
 	}
 	pay(2, ref.IdempotencyKey)

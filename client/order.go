@@ -11,29 +11,52 @@ import (
 )
 
 // GetOrder reads an order. It returns an error of kind holdfast.NotFound if the order does not exist.
-func (c *Client) GetOrder(ctx context.Context, event holdfast.EventRef, id holdfast.OrderID, opts ...ReadOption) (holdfast.Order, error) {
+func (c *Client) GetOrder(
+	ctx context.Context,
+	event holdfast.EventRef,
+	id holdfast.OrderID,
+	opts ...ReadOption,
+) (holdfast.Order, error) {
 	return conn.Ask(ctx, c.conn(), event, query.Order, query.OrderRequest{Order: id}, opts)
 }
 
 // OrderByCode reads the order that has this short code. It returns an error of kind holdfast.NotFound if the event has
 // none. A code proves nothing, so show the order only to someone who may see all of the event's orders.
-func (c *Client) OrderByCode(ctx context.Context, event holdfast.EventRef, code holdfast.OrderCode, opts ...ReadOption) (holdfast.Order, error) {
+func (c *Client) OrderByCode(
+	ctx context.Context,
+	event holdfast.EventRef,
+	code holdfast.OrderCode,
+	opts ...ReadOption,
+) (holdfast.Order, error) {
 	return conn.Ask(ctx, c.conn(), event, query.OrderByCode, query.OrderCodeRequest{Code: code}, opts)
 }
 
 // Orders returns a consistent listing of all orders of an event. If the iterator yields an error, it stops, and the
 // listing is incomplete.
-func (c *Client) Orders(ctx context.Context, event holdfast.EventRef, opts ...ReadOption) iter.Seq2[holdfast.Order, error] {
+func (c *Client) Orders(
+	ctx context.Context,
+	event holdfast.EventRef,
+	opts ...ReadOption,
+) iter.Seq2[holdfast.Order, error] {
 	return conn.Items(ctx, c.conn(), event, query.Orders, query.OrdersRequest{}, opts)
 }
 
 // OrdersOf is like Orders, but returns only the orders placed with the email address that mailHash identifies.
-func (c *Client) OrdersOf(ctx context.Context, event holdfast.EventRef, mailHash holdfast.MailHash, opts ...ReadOption) iter.Seq2[holdfast.Order, error] {
+func (c *Client) OrdersOf(
+	ctx context.Context,
+	event holdfast.EventRef,
+	mailHash holdfast.MailHash,
+	opts ...ReadOption,
+) iter.Seq2[holdfast.Order, error] {
 	return conn.Items(ctx, c.conn(), event, query.OrdersOf, query.OrdersOfRequest{MailHash: mailHash}, opts)
 }
 
 // OrdersWithCode is like Orders, but returns only the orders placed with the given access code.
-func (c *Client) OrdersWithCode(ctx context.Context, event holdfast.EventRef, code holdfast.AccessCode) iter.Seq2[holdfast.Order, error] {
+func (c *Client) OrdersWithCode(
+	ctx context.Context,
+	event holdfast.EventRef,
+	code holdfast.AccessCode,
+) iter.Seq2[holdfast.Order, error] {
 	return conn.Items(ctx, c.conn(), event, query.Orders, query.OrdersRequest{Code: &code}, conn.Latest)
 }
 
@@ -42,7 +65,12 @@ func (c *Client) OrdersWithCode(ctx context.Context, event holdfast.EventRef, co
 //
 // Pass a zero mailHash to use the order's current address. Another value is for holdfast's own programs, which store the
 // new address first. It invalidates the links in earlier emails: see holdfast.Order.TicketVersion.
-func (c *Client) MailOrder(ctx context.Context, event holdfast.EventRef, id holdfast.OrderID, mailHash holdfast.MailHash) error {
+func (c *Client) MailOrder(
+	ctx context.Context,
+	event holdfast.EventRef,
+	id holdfast.OrderID,
+	mailHash holdfast.MailHash,
+) error {
 	_, err := c.conn().Submit(ctx, "mail order", event, &command.MailOrder{Order: id, MailHash: mailHash})
 	return err
 }
@@ -62,9 +90,23 @@ type ReseatRequest struct {
 func (c *Client) ReseatOrder(ctx context.Context, req ReseatRequest) error {
 	const op = "move order"
 	if len(req.From) == 0 || len(req.From) != len(req.To) || len(req.From) > holdfast.UnitsPerHoldMax {
-		return conn.WithOp(op, conn.Invalid("seats", "%d old and %d new seats; give one new seat for each old one", len(req.From), len(req.To)))
+		return conn.WithOp(
+			op,
+			conn.Invalid(
+				"seats",
+				"%d old and %d new seats; give one new seat for each old one",
+				len(req.From),
+				len(req.To),
+			),
+		)
 	}
 	_, err := c.conn().Submit(ctx, op, req.Event,
-		&command.ReseatOrder{Header: command.Header{ID: req.CommandID}, Order: req.Order, From: req.From, To: req.To, Block: req.Block})
+		&command.ReseatOrder{
+			Header: command.Header{ID: req.CommandID},
+			Order:  req.Order,
+			From:   req.From,
+			To:     req.To,
+			Block:  req.Block,
+		})
 	return err
 }

@@ -24,7 +24,12 @@ type AttemptRef struct {
 // AttachPayment records the provider's payment id for an attempt.
 func (c *Client) AttachPayment(ctx context.Context, req AttemptRef) error {
 	_, err := c.conn().Submit(ctx, "attach payment", req.Event,
-		&command.AttachPayment{Header: command.Header{ID: req.CommandID}, Hold: req.Hold, Attempt: req.Attempt, Payment: req.Payment})
+		&command.AttachPayment{
+			Header:  command.Header{ID: req.CommandID},
+			Hold:    req.Hold,
+			Attempt: req.Attempt,
+			Payment: req.Payment,
+		})
 	return err
 }
 
@@ -32,7 +37,12 @@ func (c *Client) AttachPayment(ctx context.Context, req AttemptRef) error {
 // never created a payment at the provider.
 func (c *Client) ReportPaymentFailure(ctx context.Context, req AttemptRef) error {
 	_, err := c.conn().Submit(ctx, "fail payment", req.Event,
-		&command.FailPayment{Header: command.Header{ID: req.CommandID}, Hold: req.Hold, Attempt: req.Attempt, Payment: req.Payment})
+		&command.FailPayment{
+			Header:  command.Header{ID: req.CommandID},
+			Hold:    req.Hold,
+			Attempt: req.Attempt,
+			Payment: req.Payment,
+		})
 	return err
 }
 
@@ -49,8 +59,9 @@ type UnmatchedPayment struct {
 // hold had expired. The shard sells the hold's seats to the buyer if they are still free, and otherwise cancels or
 // refunds the payment.
 func (c *Client) ReportUnmatchedPayment(ctx context.Context, req UnmatchedPayment) error {
-	_, err := c.conn().Submit(ctx, "report unmatched payment", req.Event, &command.ReportUnmatchedPayment{Header: command.Header{ID: req.CommandID}, Hold: req.Hold, Attempt: req.Attempt,
-		Payment: req.Payment, Amount: req.Amount, Captured: req.Captured, Mode: req.Mode, Account: req.Account})
+	_, err := c.conn().
+		Submit(ctx, "report unmatched payment", req.Event, &command.ReportUnmatchedPayment{Header: command.Header{ID: req.CommandID}, Hold: req.Hold, Attempt: req.Attempt,
+			Payment: req.Payment, Amount: req.Amount, Captured: req.Captured, Mode: req.Mode, Account: req.Account})
 	return err
 }
 
@@ -68,8 +79,9 @@ type RefundReport struct {
 // failed, the buyer is still owed that money. Then either repeat the refund with RetryEffect, or pay it by other means
 // and call MarkRefunded.
 func (c *Client) ReportRefunds(ctx context.Context, req RefundReport) error {
-	_, err := c.conn().Submit(ctx, "report refunds", req.Event, &command.ReportRefunds{Header: command.Header{ID: req.CommandID}, Payment: req.Payment, Refunded: req.Refunded,
-		RecordedMinor: req.RecordedMinor, ErrorCode: shortCode(req.Code)})
+	_, err := c.conn().
+		Submit(ctx, "report refunds", req.Event, &command.ReportRefunds{Header: command.Header{ID: req.CommandID}, Payment: req.Payment, Refunded: req.Refunded,
+			RecordedMinor: req.RecordedMinor, ErrorCode: shortCode(req.Code)})
 	return err
 }
 
@@ -84,12 +96,17 @@ type DisputeRequest struct {
 
 // ReportDispute records the state of a chargeback. While it is open, the order's tickets are suspended.
 func (c *Client) ReportDispute(ctx context.Context, req DisputeRequest) error {
-	_, err := c.conn().Submit(ctx, "dispute", req.Event, &command.Dispute{Header: command.Header{ID: req.CommandID}, Payment: req.Payment, State: req.State, Amount: req.Amount})
+	_, err := c.conn().
+		Submit(ctx, "dispute", req.Event, &command.Dispute{Header: command.Header{ID: req.CommandID}, Payment: req.Payment, State: req.State, Amount: req.Amount})
 	return err
 }
 
 // Payments reads all payments of an event, from one consistent state.
-func (c *Client) Payments(ctx context.Context, event holdfast.EventRef, opts ...ReadOption) (holdfast.EventPayments, error) {
+func (c *Client) Payments(
+	ctx context.Context,
+	event holdfast.EventRef,
+	opts ...ReadOption,
+) (holdfast.EventPayments, error) {
 	pages, err := conn.AllPages(ctx, c.conn(), event, query.Payments, query.None{}, opts)
 	if err != nil {
 		return holdfast.EventPayments{}, err

@@ -39,7 +39,12 @@ func (c *Client) Draw(ctx context.Context, event holdfast.EventRef, round holdfa
 
 // SetQueue applies a change, such as a pause, to a running queue. For the changes holdfast.QueueCeiling and
 // holdfast.QueueRate, the value argument is the new limit.
-func (c *Client) SetQueue(ctx context.Context, event holdfast.EventRef, change holdfast.QueueChange, value uint32) error {
+func (c *Client) SetQueue(
+	ctx context.Context,
+	event holdfast.EventRef,
+	change holdfast.QueueChange,
+	value uint32,
+) error {
 	_, err := c.conn().Submit(ctx, "set queue", event, &command.SetQueue{Change: change, Value: value})
 	return err
 }

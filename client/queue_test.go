@@ -24,7 +24,8 @@ func joined(t *testing.T, c *client.Client, event holdfast.EventRef, names ...st
 		entries[i] = plumbing.QueueEntryRef{Event: event, Key: sha256.Sum256([]byte(name))}
 		leaves[i] = draw.Leaf(event.ID, entries[i].Key)
 	}
-	first, err := plumbing.Of(c).Submit(t.Context(), event, &command.JoinBatch{Count: uint16(len(names)), Root: draw.Root(leaves)})
+	first, err := plumbing.Of(c).
+		Submit(t.Context(), event, &command.JoinBatch{Count: uint16(len(names)), Root: draw.Root(leaves)})
 	if err != nil || first.LogPosition.Index == 0 {
 		t.Fatalf("JoinBatch returned %+v, %v", first.LogPosition, err)
 	}
@@ -45,7 +46,11 @@ func openQueue(t *testing.T) (*testcluster.Cluster, holdfast.EventRef, *client.C
 
 // queuedSpec returns an event whose queue opens in one hour, whose lottery runs in two, and whose sale opens in three.
 func queuedSpec(cluster *testcluster.Cluster) eventspec.Spec {
-	spec, at := hall("evening", 10, 10), func(hours int) int64 { return cluster.Wall().Add(time.Duration(hours) * time.Hour).UnixMilli() }
+	spec, at := hall(
+		"evening",
+		10,
+		10,
+	), func(hours int) int64 { return cluster.Wall().Add(time.Duration(hours) * time.Hour).UnixMilli() }
 	spec.Queue = eventspec.QueueRules{Enabled: true, OpensMs: at(1), DrawMs: at(2), SaleMs: at(3), Ceiling: 10}
 	return spec
 }
@@ -62,12 +67,16 @@ func TestQueueEntryLeadsToOrder(t *testing.T) {
 	must(t, c.OpenQueue(ctx, event))
 	early := &command.JoinBatch{Count: 1, Root: draw.Hash{1}}
 	var refused *holdfast.Refusal
-	if _, err := plumbing.Of(c).Submit(ctx, event, early); !errors.Is(err, holdfast.QueueNotOpen) || !errors.As(err, &refused) || refused.RetryAfter != time.Hour {
+	if _, err := plumbing.Of(c).
+		Submit(ctx, event, early); !errors.Is(err, holdfast.QueueNotOpen) || !errors.As(err, &refused) ||
+		refused.RetryAfter != time.Hour {
 		t.Errorf("joining an hour too early returned %v", err)
 	}
 	cluster.SetWall(start.Add(time.Hour))
 	entries := joined(t, c, event, "ann", "bob", "cid")
-	if p, err := plumbing.Of(c).QueueEntry(ctx, entries[1]); err != nil || p.State != holdfast.EntryWaiting || p.Drawn || p.Number != entries[1].Number {
+	if p, err := plumbing.Of(c).
+		QueueEntry(ctx, entries[1]); err != nil || p.State != holdfast.EntryWaiting || p.Drawn ||
+		p.Number != entries[1].Number {
 		t.Errorf("the queue entry before the draw: %+v, %v", p, err)
 	}
 
@@ -79,15 +88,22 @@ func TestQueueEntryLeadsToOrder(t *testing.T) {
 		t.Fatalf("the record of the draw: %+v, %v, %v", record, err, draw.Verify(record))
 	}
 	l, err := c.Queue(ctx, event, client.AllowStale())
-	if err != nil || l.State != holdfast.QueueDrawn || l.Joined != 4 || l.DrawnEntries != 3 || l.Seed != record.Seed || l.Counts[holdfast.EntryWaiting] != 4 {
+	if err != nil || l.State != holdfast.QueueDrawn || l.Joined != 4 || l.DrawnEntries != 3 || l.Seed != record.Seed ||
+		l.Counts[holdfast.EntryWaiting] != 4 {
 		t.Errorf("the queue after the draw: %+v, %v", l, err)
 	}
 
 	cluster.SetWall(start.Add(3 * time.Hour))
-	if e, err := c.Event(ctx, event); err != nil || e.Sale != holdfast.SaleOpen || e.Queue == nil || e.Queue.Units.Free != 20 {
+	if e, err := c.Event(
+		ctx,
+		event,
+	); err != nil || e.Sale != holdfast.SaleOpen || e.Queue == nil ||
+		e.Queue.Units.Free != 20 {
 		t.Errorf("the event when its sale opens: %+v, %v", e, err)
 	}
-	if _, err := plumbing.Of(c).StartSession(ctx, late); !errors.Is(err, holdfast.TurnPending) || !errors.As(err, &refused) || refused.Entry.Position != 3 || refused.Entry.CalledUpTo != 0 {
+	if _, err := plumbing.Of(c).
+		StartSession(ctx, late); !errors.Is(err, holdfast.TurnPending) || !errors.As(err, &refused) || refused.Entry.Position != 3 ||
+		refused.Entry.CalledUpTo != 0 {
 		t.Errorf("starting a session before the call returned %v, %+v", err, refused.Entry)
 	}
 	cluster.AdvanceQueue(event, 3)
@@ -105,17 +121,28 @@ func TestQueueEntryLeadsToOrder(t *testing.T) {
 		t.Fatalf("starting a session after the call returned %+v, %v", turn, err)
 	}
 	buyer := first.Key.Buyer()
-	if v, err := plumbing.Of(c).Visitor(ctx, event, buyer); err != nil || v.State != holdfast.EntryAdmitted || v.Number != first.Number || v.SessionRemaining <= 0 {
+	if v, err := plumbing.Of(c).
+		Visitor(ctx, event, buyer); err != nil || v.State != holdfast.EntryAdmitted || v.Number != first.Number ||
+		v.SessionRemaining <= 0 {
 		t.Errorf("the visitor: %+v, %v", v, err)
 	}
-	if _, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: late.Key.Buyer(), Selections: wantSeats(1)}); !errors.Is(err, holdfast.SessionRequired) {
+	if _, err := c.Hold(
+		ctx,
+		client.HoldRequest{Event: event, Buyer: late.Key.Buyer(), Selections: wantSeats(1)},
+	); !errors.Is(
+		err,
+		holdfast.SessionRequired,
+	) {
 		t.Errorf("a hold without a session: %v", err)
 	}
 	held := hold(t, c, event, buyer, 1)
 	if v, err := plumbing.Of(c).Visitor(ctx, event, buyer); err != nil || len(v.Holds) != 1 || v.Holds[0] != held.ID {
 		t.Errorf("the visitor with a hold: %+v, %v", v, err)
 	}
-	if _, err := c.Sell(ctx, client.SellRequest{Event: event, Hold: held.ID, SaleKind: holdfast.SoldByInvoice, Amount: held.Amount}); err != nil {
+	if _, err := c.Sell(
+		ctx,
+		client.SellRequest{Event: event, Hold: held.ID, SaleKind: holdfast.SoldByInvoice, Amount: held.Amount},
+	); err != nil {
 		t.Fatal(err)
 	}
 	if p, err := plumbing.Of(c).QueueEntry(ctx, first); err != nil || p.State != holdfast.EntryFinished {
@@ -160,12 +187,25 @@ func TestQueueIsPausedLimitedLeftAndClosed(t *testing.T) {
 	if _, err := plumbing.Of(c).StartSession(ctx, entries[0]); !errors.Is(err, holdfast.QueueEntryUsed) {
 		t.Errorf("starting a session after leaving returned %v", err)
 	}
-	request := command.JoinWaitlist{Proof: entries[1].Proof(), Count: 2, Section: holdfast.AnySection, Tier: holdfast.AnyTier}
-	if _, err := plumbing.Of(c).SubmitFor(ctx, client.HoldRef{Event: event}, &request); !errors.Is(err, holdfast.WaitlistNotNeeded) {
+	request := command.JoinWaitlist{
+		Proof:   entries[1].Proof(),
+		Count:   2,
+		Section: holdfast.AnySection,
+		Tier:    holdfast.AnyTier,
+	}
+	if _, err := plumbing.Of(c).
+		SubmitFor(ctx, client.HoldRef{Event: event}, &request); !errors.Is(
+		err,
+		holdfast.WaitlistNotNeeded,
+	) {
 		t.Errorf("joining the waitlist while seats are free returned %v", err)
 	}
 	request.Count = 0
-	if _, err := plumbing.Of(c).SubmitFor(ctx, client.HoldRef{Event: event}, &request); !errors.Is(err, holdfast.Invalid) {
+	if _, err := plumbing.Of(c).
+		SubmitFor(ctx, client.HoldRef{Event: event}, &request); !errors.Is(
+		err,
+		holdfast.Invalid,
+	) {
 		t.Errorf("joining the waitlist for zero seats returned %v", err)
 	}
 	if _, err := plumbing.Of(c).Submit(ctx, event, &command.LeaveWaitlist{Buyer: entries[1].Key.Buyer()}); err != nil {
@@ -174,7 +214,11 @@ func TestQueueIsPausedLimitedLeftAndClosed(t *testing.T) {
 	if err := c.SetQueue(ctx, event, holdfast.QueueClose, 0); err != nil {
 		t.Errorf("closing the queue returned %v", err)
 	}
-	if _, err := plumbing.Of(c).Submit(ctx, event, &command.JoinBatch{Count: 1, Root: draw.Hash{1}}); !errors.Is(err, holdfast.QueueEnded) {
+	if _, err := plumbing.Of(c).
+		Submit(ctx, event, &command.JoinBatch{Count: 1, Root: draw.Hash{1}}); !errors.Is(
+		err,
+		holdfast.QueueEnded,
+	) {
 		t.Errorf("joining a closed queue returned %v", err)
 	}
 	if _, err := plumbing.Of(c).Submit(ctx, event, &command.JoinBatch{}); !errors.Is(err, holdfast.Invalid) {
@@ -210,7 +254,12 @@ func TestWatchIncludesQueueSummary(t *testing.T) {
 func TestFrontendKeysArePublished(t *testing.T) {
 	cluster := testcluster.New(t, testcluster.Config{})
 	c, ctx, now := cluster.Client(), t.Context(), cluster.Wall()
-	key := holdfast.FrontendKey{Frontend: "front-1", Public: [32]byte{7}, NotBeforeMs: now.UnixMilli(), NotAfterMs: now.Add(time.Hour).UnixMilli()}
+	key := holdfast.FrontendKey{
+		Frontend:    "front-1",
+		Public:      [32]byte{7},
+		NotBeforeMs: now.UnixMilli(),
+		NotAfterMs:  now.Add(time.Hour).UnixMilli(),
+	}
 	for range 2 {
 		must(t, admin.Of(c).PutKey(ctx, key))
 	}

@@ -34,7 +34,10 @@ type RefundRequest struct {
 func (r *RefundRequest) request() (query.RefundRequest, error) {
 	noTickets := !r.All && len(r.Seats) == 0
 	if r.All && len(r.Seats) > 0 || noTickets && r.Amount == (holdfast.Money{}) {
-		return query.RefundRequest{}, conn.Invalid("seats", "give either Seats or All, or an Amount; nothing was refunded")
+		return query.RefundRequest{}, conn.Invalid(
+			"seats",
+			"give either Seats or All, or an Amount; nothing was refunded",
+		)
 	}
 	return query.RefundRequest{Order: r.Order, Reason: r.Reason, ReturnSeats: r.ReturnSeats, Seats: r.Seats,
 		ManualReference: r.ManualReference, Amount: r.Amount, NoTickets: noTickets}, nil
@@ -66,7 +69,11 @@ func (c *Client) Refund(ctx context.Context, req RefundRequest) (Refunded, error
 
 // PreviewRefund returns what Refund would do now, and changes nothing. If the shard would refuse the refund, that
 // refusal is in the result's field Refused.
-func (c *Client) PreviewRefund(ctx context.Context, req RefundRequest, opts ...ReadOption) (holdfast.RefundPreview, error) {
+func (c *Client) PreviewRefund(
+	ctx context.Context,
+	req RefundRequest,
+	opts ...ReadOption,
+) (holdfast.RefundPreview, error) {
 	request, err := req.request()
 	if err != nil {
 		return holdfast.RefundPreview{}, conn.WithOp("preview refund", err)
@@ -84,7 +91,12 @@ func (c *Client) ReturnOrder(ctx context.Context, event holdfast.EventRef, id ho
 
 // MarkRefunded records that the organizer has paid a failed refund by other means, such as a bank transfer. The
 // reference identifies that transfer and is shown with the order. It must be 1 to 64 bytes long.
-func (c *Client) MarkRefunded(ctx context.Context, event holdfast.EventRef, refund holdfast.EffectID, reference string) error {
+func (c *Client) MarkRefunded(
+	ctx context.Context,
+	event holdfast.EventRef,
+	refund holdfast.EffectID,
+	reference string,
+) error {
 	_, err := c.conn().Submit(ctx, "mark refunded", event, &command.MarkRefunded{Effect: refund, Reference: reference})
 	return err
 }

@@ -32,7 +32,12 @@ func (c *Client) Unblock(ctx context.Context, event holdfast.EventRef, seats ...
 // It fails with:
 //   - holdfast.SeatTaken if any seat is held or sold (use ApplyEvent to move those);
 //   - holdfast.Invalid for wheelchair spaces, companion seats and extras such as parking.
-func (c *Client) Allocate(ctx context.Context, event holdfast.EventRef, allocation string, seats ...holdfast.SeatIndex) error {
+func (c *Client) Allocate(
+	ctx context.Context,
+	event holdfast.EventRef,
+	allocation string,
+	seats ...holdfast.SeatIndex,
+) error {
 	const op = "allocate"
 	e, err := c.Event(ctx, event)
 	if err != nil {

@@ -54,7 +54,10 @@ func TestBestKeepsToItsSectionTierAndRow(t *testing.T) {
 		{client.Best{Count: 2, Section: "balcony", AllowSplit: true}, []holdfast.SeatIndex{4, 5}},
 	} {
 		h, err := c.Hold(t.Context(), holdOf(event, byte(1+i), want.best))
-		if _, refused := errors.AsType[*holdfast.Refusal](err); !slices.Equal(h.Seats, want.seats) || refused != (want.seats == nil) {
+		if _, refused := errors.AsType[*holdfast.Refusal](
+			err,
+		); !slices.Equal(h.Seats, want.seats) ||
+			refused != (want.seats == nil) {
 			t.Errorf("%+v got %v, %v", want.best, h.Seats, err)
 		}
 	}
@@ -69,11 +72,20 @@ func TestZeroValuesAreRefused(t *testing.T) {
 	wantInvalid(t, hold(holdOf(event, 1, nil)), "selections", "")
 	wantInvalid(t, hold(holdOf(event, 1, client.Best{})), "count", "")
 	wantInvalid(t, hold(holdOf(event, 1, client.General{Count: 257})), "count", "")
-	_, err := c.Refund(ctx, client.RefundRequest{Event: event, Order: holdfast.OrderID{1}, Reason: holdfast.RefundBuyer})
+	_, err := c.Refund(
+		ctx,
+		client.RefundRequest{Event: event, Order: holdfast.OrderID{1}, Reason: holdfast.RefundBuyer},
+	)
 	wantInvalid(t, err, "seats", "All")
 	wantInvalid(t, c.PutUser(ctx, holdfast.User{Organization: "acme", Mail: "ada@example.org"}), "role", "RemoveUser")
 	wantInvalid(t, c.Allocate(ctx, event, "", 1), "allocation", `"public"`)
-	if _, err := c.Sell(ctx, client.SellRequest{Event: event, Hold: holdfast.HoldID{1}}); !errors.Is(err, holdfast.Invalid) {
+	if _, err := c.Sell(
+		ctx,
+		client.SellRequest{Event: event, Hold: holdfast.HoldID{1}},
+	); !errors.Is(
+		err,
+		holdfast.Invalid,
+	) {
 		t.Errorf("a sale without a kind: %v", err)
 	}
 }

@@ -30,5 +30,12 @@ func (c *Client) RemoveUser(ctx context.Context, organization, mail string) erro
 
 // Users returns the users of an organization, or of all organizations if the name is empty.
 func (c *Client) Users(ctx context.Context, organization string) ([]holdfast.User, error) {
-	return conn.AskShard(ctx, c.conn(), holdfast.Directory, query.Users, query.UsersRequest{Organization: organization}, conn.Latest)
+	return conn.AskShard(
+		ctx,
+		c.conn(),
+		holdfast.Directory,
+		query.Users,
+		query.UsersRequest{Organization: organization},
+		conn.Latest,
+	)
 }

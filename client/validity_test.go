@@ -23,8 +23,18 @@ func TestRepeatReturnsFirstOutcomeWhileIDIsValid(t *testing.T) {
 	}
 	taken := hold(t, c, event, bert, 5)
 	until := clock().Add(30*time.Second) / 1000 * 1000 // round down to milliseconds, the resolution of command ids
-	made := client.HoldRequest{CommandID: holdfast.NewCommandID(until, [10]byte{1}).ForEvent(event.ID), Event: event, Buyer: anna, Selections: wantSeats(3)}
-	refused := client.HoldRequest{CommandID: holdfast.NewCommandID(until, [10]byte{2}).ForEvent(event.ID), Event: event, Buyer: holdfast.BuyerID{3}, Selections: wantSeats(5)}
+	made := client.HoldRequest{
+		CommandID:  holdfast.NewCommandID(until, [10]byte{1}).ForEvent(event.ID),
+		Event:      event,
+		Buyer:      anna,
+		Selections: wantSeats(3),
+	}
+	refused := client.HoldRequest{
+		CommandID:  holdfast.NewCommandID(until, [10]byte{2}).ForEvent(event.ID),
+		Event:      event,
+		Buyer:      holdfast.BuyerID{3},
+		Selections: wantSeats(5),
+	}
 	both := func(when string, repeated bool) {
 		t.Helper()
 		if h, err := c.Hold(t.Context(), made); err != nil || h.Repeated != repeated {
@@ -67,7 +77,8 @@ func TestClientAdoptsEarlierClockAfterRestore(t *testing.T) {
 	c.SawClock(event.Shard, ahead)
 	hold(t, c, event, bert, 2)
 	c.SawClock(event.Shard, ahead)
-	results, err := plumbing.Of(c).Do(t.Context(), event, []command.Command{&command.Hold{Buyer: holdfast.BuyerID{3}, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{5}}}}}, nil)
+	results, err := plumbing.Of(c).
+		Do(t.Context(), event, []command.Command{&command.Hold{Buyer: holdfast.BuyerID{3}, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{5}}}}}, nil)
 	if err != nil || results[0].Outcome != holdfast.OK {
 		t.Errorf("a batch returned %+v, %v", results, err)
 	}

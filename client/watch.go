@@ -10,6 +10,10 @@ import (
 // Watch streams the changes to an event's seats in order and without gaps, starting at the given revision. Pass 0 to
 // get the full current state first. If a member fails, Watch continues with another. It runs until ctx ends or an error
 // occurs that cannot be retried, and yields that error last.
-func (c *Client) Watch(ctx context.Context, event holdfast.EventRef, from holdfast.Revision) iter.Seq2[holdfast.Changes, error] {
+func (c *Client) Watch(
+	ctx context.Context,
+	event holdfast.EventRef,
+	from holdfast.Revision,
+) iter.Seq2[holdfast.Changes, error] {
 	return c.conn().Watch(ctx, event, from)
 }

@@ -99,7 +99,8 @@ frontend:
 `), 0o644))
 	text := run(t, "helm", "template", "shop", "helm/holdfast", "-f", values)
 	_, settings := check(t, text)
-	if strings.Contains(text, "e+06") || settings != `{"limits":{"connections":1048576,"frontends":2,"streams":2097152}}` {
+	if strings.Contains(text, "e+06") ||
+		settings != `{"limits":{"connections":1048576,"frontends":2,"streams":2097152}}` {
 		t.Errorf("large numbers are changed:\n%s", text)
 	}
 	for _, wrong := range []string{"node.replicas=2", "node.replica=3", "frontend.payments=stripe"} {

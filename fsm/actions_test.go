@@ -24,7 +24,8 @@ func TestEveryStateHasAnAction(t *testing.T) {
 	rows := map[int]int{} // counts the table rows, by their number of columns
 	for _, line := range strings.Split(string(page), "\n") {
 		cells := strings.Split(strings.Trim(line, "| "), " | ")
-		if len(cells) < 3 || cells[0] == "payment" || cells[0] == "entry" || strings.HasPrefix(line, "|---") || !strings.HasPrefix(line, "|") {
+		if len(cells) < 3 || cells[0] == "payment" || cells[0] == "entry" || strings.HasPrefix(line, "|---") ||
+			!strings.HasPrefix(line, "|") {
 			continue
 		}
 		if strings.HasPrefix(cells[0], "`") {

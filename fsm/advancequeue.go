@@ -39,7 +39,12 @@ func (a movingAverage) scale(n uint32) uint32 { return uint32(uint64(a) * uint64
 // newAdmissionState returns the state of a new queue. Its averages start from these guesses: every visitor shows up
 // when their turn comes, an order has two tickets, and 70% of buyers pay.
 func newAdmissionState(clock holdfast.Clock) admissionState {
-	return admissionState{rateCreditAt: clock, showUpRate: averageUnit, ticketsPerOrder: 2 * averageUnit, conversionRate: averageUnit * 7 / 10}
+	return admissionState{
+		rateCreditAt:    clock,
+		showUpRate:      averageUnit,
+		ticketsPerOrder: 2 * averageUnit,
+		conversionRate:  averageUnit * 7 / 10,
+	}
 }
 
 // activeLimits returns how many visitors may shop at once, and how many may be given their turn per second (0 for no
@@ -59,7 +64,11 @@ func (q *queueRecord) turnClock(clock holdfast.Clock) holdfast.Clock {
 
 // turnState returns whether the visitor at a queue position is still waiting, may enter now, or has missed their turn.
 // It also returns when the turn ends.
-func (q *queueRecord) turnState(position holdfast.QueuePosition, clock holdfast.Clock, turnMs uint32) (holdfast.QueueEntryState, holdfast.Clock) {
+func (q *queueRecord) turnState(
+	position holdfast.QueuePosition,
+	clock holdfast.Clock,
+	turnMs uint32,
+) (holdfast.QueueEntryState, holdfast.Clock) {
 	if position >= q.calledUpTo {
 		return holdfast.EntryWaiting, 0
 	}

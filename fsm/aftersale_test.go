@@ -101,7 +101,15 @@ func TestMovedTicketsKeepTheirPrices(t *testing.T) {
 	s := newCheckout(t)
 	s.compareWithRestored()
 	order := s.paidOrder("pi_1", 10, 11)
-	s.must(holdfast.OK, &command.ReseatOrder{Order: order, From: []holdfast.SeatIndex{10, 11}, To: []holdfast.SeatIndex{11, 0}, Block: true})
+	s.must(
+		holdfast.OK,
+		&command.ReseatOrder{
+			Order: order,
+			From:  []holdfast.SeatIndex{10, 11},
+			To:    []holdfast.SeatIndex{11, 0},
+			Block: true,
+		},
+	)
 	o, _ := s.m.Order(order)
 	equalAll(t, "seats", o.Seats, 11, 0)
 	equal(t, "old seat", s.m.event(theEvent).units.State(10), holdfast.Blocked)
@@ -118,7 +126,13 @@ func TestRefundByHandDoesNotReachTheProvider(t *testing.T) {
 	s.compareWithRestored()
 	order := s.capturingOrder("pi_1", 0, 10)
 	cash := func() command.Command {
-		return &command.Refund{Order: order, Reason: holdfast.RefundBuyer, Seats: []holdfast.SeatIndex{0}, ReturnSeats: true, ManualReference: "till 2"}
+		return &command.Refund{
+			Order:           order,
+			Reason:          holdfast.RefundBuyer,
+			Seats:           []holdfast.SeatIndex{0},
+			ReturnSeats:     true,
+			ManualReference: "till 2",
+		}
 	}
 	s.must(holdfast.OrderNotPaid, cash())
 	s.finishEffects()
@@ -133,16 +147,30 @@ func TestRefundByHandWithoutAPayment(t *testing.T) {
 	s := newCheckout(t, func(spec *eventspec.Spec) { spec.PaymentRules.AllowInvoices = true })
 	s.compareWithRestored()
 	r := s.hold(1, 0, 10)
-	order := s.must(holdfast.OK, &command.Sell{Hold: r.Hold, SaleKind: holdfast.SoldByInvoice, Amount: r.Amount}).Hold.Order()
+	order := s.must(
+		holdfast.OK,
+		&command.Sell{Hold: r.Hold, SaleKind: holdfast.SoldByInvoice, Amount: r.Amount},
+	).Hold.Order()
 	byHand := func(reference string, seats ...holdfast.SeatIndex) command.Command {
-		return &command.Refund{Order: order, Reason: holdfast.RefundBuyer, Seats: seats, ReturnSeats: true, ManualReference: reference}
+		return &command.Refund{
+			Order:           order,
+			Reason:          holdfast.RefundBuyer,
+			Seats:           seats,
+			ReturnSeats:     true,
+			ManualReference: reference,
+		}
 	}
 	s.must(holdfast.OK, byHand("till 2", 0))
 	s.must(holdfast.OK, &command.CancelEvent{Confirm: true})
 	to := shardWithNeighbour(t, 4)
 	equal(t, "move to another shard", move(s, to), holdfast.OK)
 	s = to
-	equal(t, "after the cancellation", s.progress(), holdfast.RefundProgress{Orders: 1, PaidElsewhere: 1, RefundedMinor: 5000})
+	equal(
+		t,
+		"after the cancellation",
+		s.progress(),
+		holdfast.RefundProgress{Orders: 1, PaidElsewhere: 1, RefundedMinor: 5000},
+	)
 	s.must(holdfast.SeatNotInOrder, byHand("one seat", 10))
 	s.must(holdfast.OK, byHand("SEPA 7"))
 	s.must(holdfast.OK, byHand("twice"))
@@ -157,7 +185,14 @@ func TestCancellationRefundsOrdersInEveryState(t *testing.T) {
 	s := newCheckout(t)
 	s.compareWithRestored()
 	s.paidOrder("paid", 0)
-	s.must(holdfast.OK, &command.Refund{Order: s.paidOrder("half", 1, 10), Reason: holdfast.RefundBuyer, Seats: []holdfast.SeatIndex{1}})
+	s.must(
+		holdfast.OK,
+		&command.Refund{
+			Order:  s.paidOrder("half", 1, 10),
+			Reason: holdfast.RefundBuyer,
+			Seats:  []holdfast.SeatIndex{1},
+		},
+	)
 	s.must(holdfast.OK, &command.Refund{Order: s.paidOrder("refunded", 2), Reason: holdfast.RefundBuyer})
 	s.paidOrder("won", 3)
 	s.paidOrder("lost", 4)
@@ -173,8 +208,11 @@ func TestCancellationRefundsOrdersInEveryState(t *testing.T) {
 
 	s.must(holdfast.OK, &command.CancelEvent{Confirm: true})
 	s.must(holdfast.HoldReleased, paidBy(paying, 1, "late"))
-	s.must(holdfast.OK, &command.ReportUnmatchedPayment{Hold: paying.Hold, Attempt: 1, Amount: eur(5000), Captured: true,
-		Mode: holdfast.ModeTest, Account: "acct", Payment: "late"})
+	s.must(
+		holdfast.OK,
+		&command.ReportUnmatchedPayment{Hold: paying.Hold, Attempt: 1, Amount: eur(5000), Captured: true,
+			Mode: holdfast.ModeTest, Account: "acct", Payment: "late"},
+	)
 	s.must(holdfast.EventClosed, wantSeats(2, 8))
 	s.must(holdfast.EventConflict, &command.PublishEvent{})
 	equal(t, "disputed", s.progress().Disputed, 2)
@@ -192,9 +230,17 @@ func TestCancellationWaitsForTheWorkers(t *testing.T) {
 	var cmds []command.Command
 	for range orders {
 		id := s.newID(30_000)
-		cmds = append(cmds, &command.Hold{Header: command.Header{ID: id}, Buyer: buyerNo(1),
-			Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Section: 2, Count: 1}}},
-			&command.Sell{Hold: holdfast.HoldID(id), SaleKind: holdfast.SoldWithoutCharge, Amount: eur(0), MailHash: holdfast.MailHash{1}})
+		cmds = append(
+			cmds,
+			&command.Hold{Header: command.Header{ID: id}, Buyer: buyerNo(1),
+				Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Section: 2, Count: 1}}},
+			&command.Sell{
+				Hold:     holdfast.HoldID(id),
+				SaleKind: holdfast.SoldWithoutCharge,
+				Amount:   eur(0),
+				MailHash: holdfast.MailHash{1},
+			},
+		)
 	}
 	s.entry(0, cmds...)
 	s.finishEffects()
@@ -232,12 +278,21 @@ func TestPostponementInformsAndLetsBuyersReturn(t *testing.T) {
 
 func (s *shard) joinByMail(buyer, count byte) *command.JoinWaitlist {
 	s.ids++
-	return &command.JoinWaitlist{Proof: command.Proof{Key: holdfast.QueueKey{0: buyer, 15: buyer}}, WithoutEntry: true, Count: count,
-		Section: holdfast.AnySection, Tier: holdfast.AnyTier, Offer: holdfast.NewOfferID(theEvent, time.Unix(int64(s.ids), 0), [6]byte{}), Person: []byte{buyer}}
+	return &command.JoinWaitlist{
+		Proof:        command.Proof{Key: holdfast.QueueKey{0: buyer, 15: buyer}},
+		WithoutEntry: true,
+		Count:        count,
+		Section:      holdfast.AnySection,
+		Tier:         holdfast.AnyTier,
+		Offer:        holdfast.NewOfferID(theEvent, time.Unix(int64(s.ids), 0), [6]byte{}),
+		Person:       []byte{buyer},
+	}
 }
 
 func twoSeatHall(spec *eventspec.Spec) {
-	spec.Sections = []eventspec.Section{{Name: "box", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 2}}}}
+	spec.Sections = []eventspec.Section{
+		{Name: "box", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 2}}},
+	}
 	spec.Allocations, spec.WaitlistOfferMs = nil, 2000
 }
 
@@ -336,8 +391,10 @@ func TestWaitlistOutlivesItsPhase(t *testing.T) {
 	s := newShard(t)
 	spec, both := hall(), []holdfast.SeatIndex{0, 1}
 	twoSeatHall(&spec)
-	spec.Phases = []eventspec.Phase{{Name: "first", Opens: eventspec.LocalTime{UnixMs: 1}, Closes: eventspec.LocalTime{UnixMs: 10_000}},
-		{Name: "second", Opens: eventspec.LocalTime{UnixMs: 10_000}}}
+	spec.Phases = []eventspec.Phase{
+		{Name: "first", Opens: eventspec.LocalTime{UnixMs: 1}, Closes: eventspec.LocalTime{UnixMs: 10_000}},
+		{Name: "second", Opens: eventspec.LocalTime{UnixMs: 10_000}},
+	}
 	s.must(holdfast.OK, &command.PutEvent{Spec: spec})
 	s.must(holdfast.OK, &command.Block{Seats: both})
 	join := s.joinByMail(2, 2)

@@ -151,7 +151,10 @@ var viewAnswers = query.Table(
 			orders := sv.Orders(c.Event)
 			if q.Code != nil {
 				withCode := sv.state.accessCodes.HoldsWith(*q.Code)
-				orders = sv.ordersWhere(c.Event, func(o *orderRecord) bool { return withCode[sv.state.holds.At(o.Hold).ID] })
+				orders = sv.ordersWhere(
+					c.Event,
+					func(o *orderRecord) bool { return withCode[sv.state.holds.At(o.Hold).ID] },
+				)
 			}
 			return query.InPages(orders, ordersPerPage, nil, send)
 		}),

@@ -67,14 +67,43 @@ func TestAuditLogHasAuthorAndStateBefore(t *testing.T) {
 		outcome    holdfast.Outcome
 		is, before command.Command
 	}{
-		{"operator/anna", holdfast.OK, &command.SetSale{Header: head(command.KindFor[command.SetSale]()), State: holdfast.SalePaused},
-			&command.SetSale{Header: head(command.KindFor[command.SetSale]()), State: holdfast.SaleOpen}},
-		{"operator/ben", holdfast.OK, &command.PutEvent{Header: head(command.KindFor[command.PutEvent]()), ExpectedVersion: 1, Spec: renamed}, &command.PutEvent{Header: head(command.KindFor[command.PutEvent]()), Spec: old}},
-		{"operator/ben", holdfast.EventChanged, &command.PutEvent{Header: head(command.KindFor[command.PutEvent]()), ExpectedVersion: 9, Spec: other},
-			&command.PutEvent{Header: head(command.KindFor[command.PutEvent]()), Spec: renamed}},
-		{"operator/anna", holdfast.OK, &command.OpenQueue{Header: head(command.KindFor[command.OpenQueue]()), Secret: [32]byte(bytes.Repeat([]byte{0xFF}, 32))}, nil},
-		{"operator/anna", holdfast.OK, &command.SetQueue{Header: head(command.KindFor[command.SetQueue]()), Change: holdfast.QueueCeiling, Value: 7},
-			&command.SetQueue{Header: head(command.KindFor[command.SetQueue]()), Change: holdfast.QueueCeiling}},
+		{
+			"operator/anna",
+			holdfast.OK,
+			&command.SetSale{Header: head(command.KindFor[command.SetSale]()), State: holdfast.SalePaused},
+			&command.SetSale{Header: head(command.KindFor[command.SetSale]()), State: holdfast.SaleOpen},
+		},
+		{
+			"operator/ben",
+			holdfast.OK,
+			&command.PutEvent{Header: head(command.KindFor[command.PutEvent]()), ExpectedVersion: 1, Spec: renamed},
+			&command.PutEvent{Header: head(command.KindFor[command.PutEvent]()), Spec: old},
+		},
+		{
+			"operator/ben",
+			holdfast.EventChanged,
+			&command.PutEvent{Header: head(command.KindFor[command.PutEvent]()), ExpectedVersion: 9, Spec: other},
+			&command.PutEvent{Header: head(command.KindFor[command.PutEvent]()), Spec: renamed},
+		},
+		{
+			"operator/anna",
+			holdfast.OK,
+			&command.OpenQueue{
+				Header: head(command.KindFor[command.OpenQueue]()),
+				Secret: [32]byte(bytes.Repeat([]byte{0xFF}, 32)),
+			},
+			nil,
+		},
+		{
+			"operator/anna",
+			holdfast.OK,
+			&command.SetQueue{
+				Header: head(command.KindFor[command.SetQueue]()),
+				Change: holdfast.QueueCeiling,
+				Value:  7,
+			},
+			&command.SetQueue{Header: head(command.KindFor[command.SetQueue]()), Change: holdfast.QueueCeiling},
+		},
 	}
 	records := s.m.state.audit.Records()
 	if len(records) != len(wants) {
@@ -83,7 +112,8 @@ func TestAuditLogHasAuthorAndStateBefore(t *testing.T) {
 	for i, want := range wants {
 		r := records[i]
 		is, before := decoded(t, r)
-		if r.Author != want.author || r.Outcome != want.outcome || r.Index != s.index || !samePacked(is, want.is) || !samePacked(before, want.before) {
+		if r.Author != want.author || r.Outcome != want.outcome || r.Index != s.index || !samePacked(is, want.is) ||
+			!samePacked(before, want.before) {
 			t.Errorf("record %d: %s %s %+v before %+v\nwant %+v", i, r.Author, r.Outcome, is, before, want)
 		}
 	}
@@ -120,7 +150,10 @@ func TestAuditLogIsBounded(t *testing.T) {
 	for range 20 {
 		l.Add(&auditlog.Record{Command: make([]byte, holdfast.SpecBytesMax)})
 	}
-	if n := len(view.Records()); n != auditlog.RecordsMax || first != 2*auditlog.RecordsMax || view.Records()[0].Index != first {
+	if n := len(
+		view.Records(),
+	); n != auditlog.RecordsMax || first != 2*auditlog.RecordsMax ||
+		view.Records()[0].Index != first {
 		t.Errorf("%d records, the first %d", n, first)
 	}
 	if n := len(l.Records()); n == 0 || n*holdfast.SpecBytesMax > auditlog.BytesMax {

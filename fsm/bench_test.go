@@ -82,7 +82,9 @@ func (c *crowd) finish() {
 // arena returns an event with a million seats.
 func arena() eventspec.Spec {
 	spec := eventspec.Spec{
-		Name: "arena", Currency: "eur", Tiers: []eventspec.Tier{{Name: "one", PriceMinor: 5000}, {Name: "two", PriceMinor: 3000}},
+		Name:      "arena",
+		Currency:  "eur",
+		Tiers:     []eventspec.Tier{{Name: "one", PriceMinor: 5000}, {Name: "two", PriceMinor: 3000}},
 		HoldRules: eventspec.HoldRules{SeatsPerBuyer: 8},
 	}
 	const sections = 256
@@ -158,7 +160,14 @@ func both(b *testing.B, run func(b *testing.B, answer bool)) {
 func BenchmarkApplyHold(b *testing.B) {
 	c := newCrowd()
 	for _, seat := range c.random.Perm(benchSeats) {
-		c.add(&command.Hold{Buyer: c.newBuyer(), Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(seat)}}}})
+		c.add(
+			&command.Hold{
+				Buyer: c.newBuyer(),
+				Selections: []command.SeatSelection{
+					{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(seat)}},
+				},
+			},
+		)
 	}
 	both(b, func(b *testing.B, answer bool) { c.run(b, 0, answer) })
 }
@@ -167,7 +176,14 @@ func BenchmarkApplyHold(b *testing.B) {
 func BenchmarkApplyLose(b *testing.B) {
 	c := newCrowd()
 	hold := func(seat int) {
-		c.add(&command.Hold{Buyer: c.newBuyer(), Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(seat)}}}})
+		c.add(
+			&command.Hold{
+				Buyer: c.newBuyer(),
+				Selections: []command.SeatSelection{
+					{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(seat)}},
+				},
+			},
+		)
 	}
 	for seat := range 50_000 {
 		hold(seat)
@@ -182,7 +198,20 @@ func BenchmarkApplyLose(b *testing.B) {
 func BenchmarkApplyBest(b *testing.B) {
 	c := newCrowd()
 	for range benchSeats / 2 {
-		c.add(&command.Hold{Buyer: c.newBuyer(), Selections: []command.SeatSelection{{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: 2, Adjacent: true}}})
+		c.add(
+			&command.Hold{
+				Buyer: c.newBuyer(),
+				Selections: []command.SeatSelection{
+					{
+						Kind:     command.SelectBest,
+						Section:  holdfast.AnySection,
+						Tier:     holdfast.AnyTier,
+						Count:    2,
+						Adjacent: true,
+					},
+				},
+			},
+		)
 	}
 	both(b, func(b *testing.B, answer bool) { c.run(b, 0, answer) })
 }
@@ -196,7 +225,15 @@ func BenchmarkApplySell(b *testing.B) {
 	for i := range n {
 		id := c.newID()
 		holds[i], buyers[i] = holdfast.HoldID(id), c.newBuyer()
-		c.add(&command.Hold{Header: command.Header{ID: id}, Buyer: buyers[i], Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(i)}}}})
+		c.add(
+			&command.Hold{
+				Header: command.Header{ID: id},
+				Buyer:  buyers[i],
+				Selections: []command.SeatSelection{
+					{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(i)}},
+				},
+			},
+		)
 	}
 	c.finish()
 	held := len(c.entries)
@@ -206,7 +243,15 @@ func BenchmarkApplySell(b *testing.B) {
 	c.finish()
 	paying := len(c.entries)
 	for _, i := range c.random.Perm(n) {
-		c.add(&command.Sell{Hold: holds[i], SaleKind: holdfast.SoldByPayment, Attempt: 1, Amount: amount(i), Payment: fmt.Sprintf("pi_%024d", i)})
+		c.add(
+			&command.Sell{
+				Hold:     holds[i],
+				SaleKind: holdfast.SoldByPayment,
+				Attempt:  1,
+				Amount:   amount(i),
+				Payment:  fmt.Sprintf("pi_%024d", i),
+			},
+		)
 	}
 	b.Run("begin", func(b *testing.B) {
 		begins := *c
@@ -232,8 +277,13 @@ func BenchmarkApplySteady(b *testing.B) {
 	for i := range 2_000_000 {
 		h := holding{holdfast.HoldID(c.newID()), c.newBuyer()}
 		live = append(live, h)
-		c.add(&command.Hold{Header: command.Header{ID: holdfast.CommandID(h.id)}, Buyer: h.buyer,
-			Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(i % benchSeats)}}}})
+		c.add(&command.Hold{
+			Header: command.Header{ID: holdfast.CommandID(h.id)},
+			Buyer:  h.buyer,
+			Selections: []command.SeatSelection{
+				{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(i % benchSeats)}},
+			},
+		})
 		if len(live) > kept {
 			c.add(&command.Release{Buyer: live[0].buyer, Hold: live[0].id})
 			live = live[1:]

@@ -45,7 +45,8 @@ func (m *Machine) fillBlockResult(c *command.Block, o holdfast.Outcome) {
 		return
 	}
 	for _, unit := range c.Seats {
-		if int(unit) < e.units.Len() && belongsToHold(e.units.State(unit)) && len(r.Unavailable) < command.ResultSeatsMax {
+		if int(unit) < e.units.Len() && belongsToHold(e.units.State(unit)) &&
+			len(r.Unavailable) < command.ResultSeatsMax {
 			r.Unavailable = append(r.Unavailable, unit)
 		}
 	}

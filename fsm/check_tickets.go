@@ -66,7 +66,15 @@ func (c *checker) checkTicketsOf(o *orderRecord, h *holdRecord, details *orderDe
 func (c *checker) checkLedgerOf(o *orderRecord, h *holdRecord, details *orderDetails) {
 	s, id, v := &c.state, h.ID.Order(), c.state.valueOf(o)
 	if v.remaining < 0 || v.remaining > v.lines.Total() || v.kept.TaxMinor < 0 || v.kept.Minor < 0 {
-		c.require(false, RulePrice, "%s has %d remaining of %d, and kept fees of %+v", id, v.remaining, v.lines.Total(), v.kept)
+		c.require(
+			false,
+			RulePrice,
+			"%s has %d remaining of %d, and kept fees of %+v",
+			id,
+			v.remaining,
+			v.lines.Total(),
+			v.kept,
+		)
 	}
 	sum, booked, chargedBack := details.Quote.Amounts(), s.allTickets(o), int64(0)
 	records := s.entriesOf(details)
@@ -96,8 +104,15 @@ func (c *checker) checkLedgerOf(o *orderRecord, h *holdRecord, details *orderDet
 		p := s.payments.At(o.Payment)
 		earned := p.capturedOrCapturing() + p.ChargebackLoss - p.Owed - p.Refunded - p.ChargedBack
 		if sum.Total() != earned || chargedBack != p.ChargedBack && !s.isLedgerFull(o) {
-			c.require(false, RulePrice, "the ledger of %s adds up to %d after chargebacks of %d, but its payment has %+v",
-				id, sum.Total(), chargedBack, s.ledgerOf(p))
+			c.require(
+				false,
+				RulePrice,
+				"the ledger of %s adds up to %d after chargebacks of %d, but its payment has %+v",
+				id,
+				sum.Total(),
+				chargedBack,
+				s.ledgerOf(p),
+			)
 		}
 	}
 }

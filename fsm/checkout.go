@@ -98,7 +98,12 @@ func (m *Machine) cancelPayment(c *command.CancelPayment) holdfast.Outcome {
 
 // checkAttempt returns the price breakdown for a payment attempt, and OK if the attempt may begin. repeated is true if
 // the command has the same attempt number as the hold's latest attempt.
-func (m *Machine) checkAttempt(e *event, h *holdRecord, c *command.BeginPayment, repeated bool) (quote eventspec.Quote, o holdfast.Outcome) {
+func (m *Machine) checkAttempt(
+	e *event,
+	h *holdRecord,
+	c *command.BeginPayment,
+	repeated bool,
+) (quote eventspec.Quote, o holdfast.Outcome) {
 	current := m.currentPayment(h)
 	promo := (*eventspec.Promo)(nil)
 	if c.Promo != (holdfast.PromoCode{}) {
@@ -170,8 +175,15 @@ func (m *Machine) beginAttempt(e *event, slot uint32, c *command.BeginPayment, q
 	h := *m.state.holds.At(slot)
 	m.abandonAttempt(&h)
 	p := paymentRecord{
-		Hold: h.ID, Buyer: c.Buyer, MailHash: c.MailHash, Quote: quote, Attempt: c.Attempt, Event: e.index, SeatCount: h.UnitCount,
-		State: holdfast.PaymentBegun, Capture: max(c.Capture, holdfast.CaptureManual),
+		Hold:      h.ID,
+		Buyer:     c.Buyer,
+		MailHash:  c.MailHash,
+		Quote:     quote,
+		Attempt:   c.Attempt,
+		Event:     e.index,
+		SeatCount: h.UnitCount,
+		State:     holdfast.PaymentBegun,
+		Capture:   max(c.Capture, holdfast.CaptureManual),
 	}
 	if h.State != holdfast.HoldSold {
 		p.Promo = c.Promo

@@ -23,7 +23,10 @@ func TestScheduleOfADraftStartsWhenItIsPublished(t *testing.T) {
 	for range 50 {
 		s.wait(500)
 	}
-	if _, published := s.m.Listing(theEvent); published || s.m.event(theEvent).saleState != holdfast.SaleDraft || len(s.m.EventsWithQueue()) > 0 {
+	if _, published := s.m.Listing(
+		theEvent,
+	); published || s.m.event(theEvent).saleState != holdfast.SaleDraft ||
+		len(s.m.EventsWithQueue()) > 0 {
 		t.Error("the draft is visible, on sale, or has a queue")
 	}
 	s.must(holdfast.OK, &command.PublishEvent{})
@@ -37,7 +40,10 @@ func TestPhasesOfADraftStartWhenItIsPublished(t *testing.T) {
 	spec := hall()
 	dated(&spec)
 	spec.Status = eventspec.StatusDraft
-	spec.Phases = []eventspec.Phase{{Name: "presale", Opens: eventspec.LocalTime{UnixMs: 10_000}, Audience: eventspec.ForCodes}, {Name: "sale", Opens: eventspec.LocalTime{UnixMs: 20_000}}}
+	spec.Phases = []eventspec.Phase{
+		{Name: "presale", Opens: eventspec.LocalTime{UnixMs: 10_000}, Audience: eventspec.ForCodes},
+		{Name: "sale", Opens: eventspec.LocalTime{UnixMs: 20_000}},
+	}
 	s.must(holdfast.OK, &command.PutEvent{Spec: spec})
 	for range 50 {
 		s.wait(500)
@@ -69,7 +75,10 @@ func TestOnlyUnusedDraftsCanBeDeleted(t *testing.T) {
 	s.must(holdfast.EventUnknown, &command.DeleteEvent{})
 	s.must(holdfast.OK, &command.PutEvent{Spec: draft()})
 	s.must(holdfast.OK, &command.Block{Seats: []holdfast.SeatIndex{1}})
-	s.must(holdfast.OK, &command.PutCodes{Codes: []holdfast.AccessCode{{1}}, CodeTerms: holdfast.CodeTerms{Allocation: 1}})
+	s.must(
+		holdfast.OK,
+		&command.PutCodes{Codes: []holdfast.AccessCode{{1}}, CodeTerms: holdfast.CodeTerms{Allocation: 1}},
+	)
 	for range 2 {
 		equal(t, "version", s.must(holdfast.OK, &command.DeleteEvent{}).Version, 2)
 	}

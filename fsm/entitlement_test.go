@@ -39,7 +39,9 @@ func richHall(spec *eventspec.Spec) {
 	spec.Prices = eventspec.Prices{
 		Types: []eventspec.PriceType{{Name: "adult"}, {Name: "child", PerOrderMax: 1, TierMinor: []int64{2000}},
 			{Name: "guest", NeedsCode: true, TierMinor: []int64{100}}},
-		Steps: []eventspec.PriceStep{{Name: "early", Tier: eventspec.TierOf(0), Seats: 2, TypeMinor: []int64{3000, 2000, 100}}},
+		Steps: []eventspec.PriceStep{
+			{Name: "early", Tier: eventspec.TierOf(0), Seats: 2, TypeMinor: []int64{3000, 2000, 100}},
+		},
 	}
 	spec.AddExtra("parking", 800, 4, 2)
 	spec.HoldRules.SeatsPerHold, spec.HoldRules.SeatsPerBuyer = 4, 5
@@ -188,8 +190,11 @@ func TestLatePaymentBuysOnlyWhatItsBuyerCouldHold(t *testing.T) {
 			if c.meanwhile != nil {
 				c.meanwhile(s)
 			}
-			s.must(holdfast.OK, &command.ReportUnmatchedPayment{Hold: h.Hold, Attempt: 1, Amount: h.Amount, Captured: true,
-				Mode: holdfast.ModeTest, Account: "acct", Payment: "pi_1"})
+			s.must(
+				holdfast.OK,
+				&command.ReportUnmatchedPayment{Hold: h.Hold, Attempt: 1, Amount: h.Amount, Captured: true,
+					Mode: holdfast.ModeTest, Account: "acct", Payment: "pi_1"},
+			)
 			_, sold := s.m.Order(h.Hold.Order())
 			equal(t, "sold", sold, c.sold)
 			equal(t, "all is to be refunded", s.m.Ledger(theEvent).Owed == h.Amount.AmountMinor, !c.sold)
@@ -223,14 +228,30 @@ func TestCodeGivesAsManyQueueEntriesAsUses(t *testing.T) {
 	s := newShard(t)
 	spec := hall()
 	spec.Queue.Enabled = true
-	spec.Phases = []eventspec.Phase{{Name: "club", Opens: eventspec.LocalTime{UnixMs: 1_000_000}, Audience: eventspec.ForCodes,
-		WaitingRoom: true, JoinLeadMs: 999_000}}
+	spec.Phases = []eventspec.Phase{
+		{Name: "club", Opens: eventspec.LocalTime{UnixMs: 1_000_000}, Audience: eventspec.ForCodes,
+			WaitingRoom: true, JoinLeadMs: 999_000},
+	}
 	s.must(holdfast.OK, &command.PutEvent{Spec: spec})
 	s.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
 	s.compareWithRestored()
-	once, twice, always, wrong := holdfast.AccessCode{1}, holdfast.AccessCode{2}, holdfast.AccessCode{3}, holdfast.AccessCode{4}
+	once, twice, always, wrong := holdfast.AccessCode{
+		1,
+	}, holdfast.AccessCode{
+		2,
+	}, holdfast.AccessCode{
+		3,
+	}, holdfast.AccessCode{
+		4,
+	}
 	for code, uses := range []uint32{1, 2, 0} {
-		s.must(holdfast.OK, &command.PutCodes{Codes: []holdfast.AccessCode{{byte(code + 1)}}, CodeTerms: holdfast.CodeTerms{UsesMax: uses}})
+		s.must(
+			holdfast.OK,
+			&command.PutCodes{
+				Codes:     []holdfast.AccessCode{{byte(code + 1)}},
+				CodeTerms: holdfast.CodeTerms{UsesMax: uses},
+			},
+		)
 	}
 	join := func(people []int, codes ...holdfast.AccessCode) (refusals []holdfast.Outcome) {
 		c := &command.JoinBatch{Codes: codes}
@@ -247,8 +268,19 @@ func TestCodeGivesAsManyQueueEntriesAsUses(t *testing.T) {
 	s.must(holdfast.CodeRequired, &command.JoinBatch{Leaves: [][32]byte{{1}}})
 	equalAll(t, "first visitor", join([]int{0}, once), 0)
 	equalAll(t, "again, and another", join([]int{0, 1}, once, once), 0, usedUp)
-	equalAll(t, "one batch", join([]int{2, 2, 3, 4, 5, 6, 7, 8}, twice, twice, twice, twice, always, always, wrong, holdfast.AccessCode{}),
-		0, 0, 0, usedUp, 0, 0, holdfast.CodeInvalid, holdfast.CodeRequired)
+	equalAll(
+		t,
+		"one batch",
+		join([]int{2, 2, 3, 4, 5, 6, 7, 8}, twice, twice, twice, twice, always, always, wrong, holdfast.AccessCode{}),
+		0,
+		0,
+		0,
+		usedUp,
+		0,
+		0,
+		holdfast.CodeInvalid,
+		holdfast.CodeRequired,
+	)
 	equal(t, "entries", s.m.event(theEvent).queue.entryCount, 5)
 
 	s.must(holdfast.OK, &command.LeaveQueue{Proof: command.Proof{Key: queueKey(0)}})

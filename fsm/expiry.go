@@ -24,7 +24,11 @@ func (m *Machine) expireHolds() {
 	if faultinject.Active(faultinject.EarlyExpiry) {
 		now += faultEarlyExpiry
 	}
-	m.expiredSlots = m.holdTimers.Due(now, m.expiredSlots[:0], func(slot uint32) holdfast.HoldID { return m.state.holds.At(slot).ID })
+	m.expiredSlots = m.holdTimers.Due(
+		now,
+		m.expiredSlots[:0],
+		func(slot uint32) holdfast.HoldID { return m.state.holds.At(slot).ID },
+	)
 	if faultinject.Active(faultinject.MapOrder) {
 		m.expiredSlots = faultShuffle(m.expiredSlots)
 	}
@@ -67,7 +71,8 @@ func (m *Machine) beginGrace(slot uint32) {
 // seats stay reserved until the provider has answered the request to void the payment.
 func (m *Machine) endGrace(slot uint32) {
 	payment := m.currentPayment(m.state.holds.At(slot))
-	if payment == 0 || m.state.payments.At(payment).Capture != holdfast.CaptureAutomatic || m.state.payments.At(payment).costsNothing() {
+	if payment == 0 || m.state.payments.At(payment).Capture != holdfast.CaptureAutomatic ||
+		m.state.payments.At(payment).costsNothing() {
 		m.expireHold(slot)
 		return
 	}

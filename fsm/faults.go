@@ -56,7 +56,10 @@ func faultSameInterval(one, other holdfast.CommandID) bool {
 func faultTicketsBeforeEntry(m *Machine, e *event, b *buyerRecord) uint32 {
 	tickets := b.Tickets
 	for slot := b.NewestHold; slot != 0; slot = m.state.holds.At(slot).Older {
-		if h := m.state.holds.At(slot); h.State == holdfast.HoldHeld && h.Deadline == m.state.clock+clockFromMs(e.rules.HoldTTLMs) {
+		if h := m.state.holds.At(
+			slot,
+		); h.State == holdfast.HoldHeld &&
+			h.Deadline == m.state.clock+clockFromMs(e.rules.HoldTTLMs) {
 			tickets -= min(tickets, uint32(h.UnitCount))
 		}
 	}

@@ -20,15 +20,36 @@ func FuzzApply(f *testing.F) {
 	const valid, step = 30_000_000, 100_000
 	id := func(n byte) holdfast.CommandID { return holdfast.NewCommandID(valid, [10]byte{n}) }
 	head := func(n byte) command.Header { return command.Header{ID: id(n), Event: 1} }
-	spec := eventspec.Spec{Name: "gala", Currency: "eur", HoldRules: eventspec.HoldRules{HoldTTLMs: 300, PayWindowMs: 300, NoOrphans: true, SeatsPerBuyer: 9},
-		Tiers: []eventspec.Tier{{Name: "std", PriceMinor: 1000}, {Name: "free"}},
+	spec := eventspec.Spec{
+		Name:      "gala",
+		Currency:  "eur",
+		HoldRules: eventspec.HoldRules{HoldTTLMs: 300, PayWindowMs: 300, NoOrphans: true, SeatsPerBuyer: 9},
+		Tiers:     []eventspec.Tier{{Name: "std", PriceMinor: 1000}, {Name: "free"}},
 		Sections: []eventspec.Section{
-			{Name: "stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 9}, {Label: "B", First: 1, Seats: 5, Tier: eventspec.TierOf(1)}}},
-			{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 5}},
-		Allocations: []eventspec.Allocation{{Name: "sponsor", Spans: []eventspec.Span{{Section: 0, Row: 0, First: 7, Last: 8}}}}}
+			{
+				Name: "stalls",
+				Tier: eventspec.TierOf(0),
+				Rows: []eventspec.Row{
+					{Label: "A", First: 1, Seats: 9},
+					{Label: "B", First: 1, Seats: 5, Tier: eventspec.TierOf(1)},
+				},
+			},
+			{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 5},
+		},
+		Allocations: []eventspec.Allocation{
+			{Name: "sponsor", Spans: []eventspec.Span{{Section: 0, Row: 0, First: 7, Last: 8}}},
+		},
+	}
 	withCheckout := spec
-	withCheckout.Name, withCheckout.PaymentRules = "paid", eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "a", FeeBps: 100, KeepFees: true, PayAgainMs: 300, AutoCaptureWindowMs: 300,
-		Promos: []eventspec.Promo{{Code: holdfast.PromoCode{1}, Bps: 5000, UsesMax: 1}}}
+	withCheckout.Name, withCheckout.PaymentRules = "paid", eventspec.PaymentRules{
+		Mode:                holdfast.ModeTest,
+		Account:             "a",
+		FeeBps:              100,
+		KeepFees:            true,
+		PayAgainMs:          300,
+		AutoCaptureWindowMs: 300,
+		Promos:              []eventspec.Promo{{Code: holdfast.PromoCode{1}, Bps: 5000, UsesMax: 1}},
+	}
 	through := func(n byte) command.Header { return command.Header{ID: id(n), Event: 3} }
 	larger := spec
 	larger.Tiers = []eventspec.Tier{{Name: "std", PriceMinor: 1200}, {Name: "free"}, {Name: "vip", PriceMinor: 1}}
@@ -47,8 +68,20 @@ func FuzzApply(f *testing.F) {
 	seats := func(units ...holdfast.SeatIndex) []command.SeatSelection {
 		return []command.SeatSelection{{Kind: command.SelectSeats, Seats: units}}
 	}
-	best := []command.SeatSelection{{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: 3}, {Kind: command.SelectGeneral, Section: 1, Count: 2}}
-	ann, ben, thousand := holdfast.BuyerID{0: 1, 15: 1}, holdfast.BuyerID{0: 2, 15: 2}, holdfast.Money{AmountMinor: 1000, Currency: "eur"}
+	best := []command.SeatSelection{
+		{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: 3},
+		{Kind: command.SelectGeneral, Section: 1, Count: 2},
+	}
+	ann, ben, thousand := holdfast.BuyerID{
+		0:  1,
+		15: 1,
+	}, holdfast.BuyerID{
+		0:  2,
+		15: 2,
+	}, holdfast.Money{
+		AmountMinor: 1000,
+		Currency:    "eur",
+	}
 	for _, cmds := range [][]command.Command{
 		{&command.Hold{Header: head(1), Buyer: ann, Selections: seats(0)}, &command.BeginPayment{Header: head(2), Buyer: ann, Hold: holdfast.HoldID(id(1)), Attempt: 1, Amount: thousand},
 			&command.Sell{Header: head(3), Hold: holdfast.HoldID(id(1)), SaleKind: holdfast.SoldByPayment, Attempt: 1, Amount: thousand, Payment: "pi_1"}},
@@ -117,7 +150,10 @@ func FuzzApply(f *testing.F) {
 		opening = command.Append(opening, &command.OpenQueue{Header: of(104), Secret: holdfast.QueueSecret{1}})
 		// Three visitors join. The draw takes place right after the first join, so the queue stays in order of arrival.
 		for n := range 3 {
-			opening = command.Append(opening, &command.JoinBatch{Header: of(byte(105 + n)), Count: 1, Root: draw.Leaf(2, keyOf(fmt.Sprint(n)))})
+			opening = command.Append(
+				opening,
+				&command.JoinBatch{Header: of(byte(105 + n)), Count: 1, Root: draw.Leaf(2, keyOf(fmt.Sprint(n)))},
+			)
 			opening = command.Append(opening, &command.Draw{Header: of(byte(110 + n))})
 		}
 		opening = command.Append(opening, &command.AdvanceQueue{Header: of(120), Count: 1})

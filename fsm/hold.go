@@ -81,7 +81,11 @@ func (m *Machine) fillHoldResult(c *command.Hold, outcome holdfast.Outcome) {
 	if e := m.event(c.Event); e != nil {
 		m.addBuyerToResult(e, c.Buyer, outcome)
 		allocation := m.allocationFor(e, c.Allocation, m.state.accessCodes.Find(e.index, c.Code))
-		m.addSeatConflictsToResult(e, &seating.Request{Allocation: allocation, Selections: c.Selections, NoOrphans: e.rules.NoOrphans}, outcome)
+		m.addSeatConflictsToResult(
+			e,
+			&seating.Request{Allocation: allocation, Selections: c.Selections, NoOrphans: e.rules.NoOrphans},
+			outcome,
+		)
 	}
 }
 
@@ -156,7 +160,12 @@ func (m *Machine) swapRequest(e *event, h *holdRecord, c *command.Swap, codeSlot
 	if h != nil && h.State == holdfast.HoldHeld {
 		m.holdSeats = e.unitsOf(h, m.holdSeats)
 	}
-	return seating.Request{Allocation: m.allocationFor(e, c.Allocation, codeSlot), Selections: c.Selections, NoOrphans: e.rules.NoOrphans, CurrentUnits: m.holdSeats}
+	return seating.Request{
+		Allocation:   m.allocationFor(e, c.Allocation, codeSlot),
+		Selections:   c.Selections,
+		NoOrphans:    e.rules.NoOrphans,
+		CurrentUnits: m.holdSeats,
+	}
 }
 
 // fillSwapResult fills in the result of a Swap command. Only the hold's owner may see the hold's details, so it checks
@@ -240,7 +249,8 @@ func (e *event) validSelections(allocation holdfast.AllocationIndex, selections 
 		switch selection := &selections[i]; selection.Kind {
 		case command.SelectSeats:
 			for j, unit := range selection.Seats {
-				if int(unit) >= e.units.Len() || slices.Contains(selection.Seats[:j], unit) || selectsSeat(selections[:i], unit) {
+				if int(unit) >= e.units.Len() || slices.Contains(selection.Seats[:j], unit) ||
+					selectsSeat(selections[:i], unit) {
 					return false
 				}
 			}
@@ -253,7 +263,8 @@ func (e *event) validSelections(allocation holdfast.AllocationIndex, selections 
 				return false
 			}
 		case command.SelectGeneral:
-			if int(selection.Section) >= len(e.spec.Sections) || !e.spec.Sections[selection.Section].General() || e.spec.IsExtra(selection.Section) {
+			if int(selection.Section) >= len(e.spec.Sections) || !e.spec.Sections[selection.Section].General() ||
+				e.spec.IsExtra(selection.Section) {
 				return false
 			}
 		case command.SelectExtra:
@@ -268,7 +279,10 @@ func (e *event) validSelections(allocation holdfast.AllocationIndex, selections 
 
 // selectsSeat reports whether any of the selections lists the unit explicitly.
 func selectsSeat(selections []command.SeatSelection, unit holdfast.SeatIndex) bool {
-	return slices.ContainsFunc(selections, func(selection command.SeatSelection) bool { return slices.Contains(selection.Seats, unit) })
+	return slices.ContainsFunc(
+		selections,
+		func(selection command.SeatSelection) bool { return slices.Contains(selection.Seats, unit) },
+	)
 }
 
 // addSeatConflictsToResult adds the unavailable seats and alternatives to the result.

@@ -140,7 +140,10 @@ func (m *Machine) transitionUnit(e *event, unit holdfast.SeatIndex, from, to hol
 	if to == holdfast.Free || to != holdfast.Held && e.spec.Accessible.Allocation != holdfast.Public {
 		m.markOffersDue(e)
 	}
-	m.output.changes = append(m.output.changes, Change{Event: e.id, Revision: e.revision, Seat: unit, State: to, Sale: e.saleState})
+	m.output.changes = append(
+		m.output.changes,
+		Change{Event: e.id, Revision: e.revision, Seat: unit, State: to, Sale: e.saleState},
+	)
 }
 
 // unitsOf appends the hold's seats and extras to the given slice, in the order in which they were assigned.

@@ -17,7 +17,8 @@ import (
 // answers with that outcome and returns true, even if the command's id has expired.
 func (m *Machine) answerRepeatedRequest(cmd []byte) bool {
 	first := m.state.requestOutcomes.Find(command.KeyOf(cmd), command.EventOf(cmd))
-	if first == nil || faultinject.Active(faultinject.ForgottenKey) && !faultSameInterval(command.IDOf(cmd), first.CommandID) {
+	if first == nil ||
+		faultinject.Active(faultinject.ForgottenKey) && !faultSameInterval(command.IDOf(cmd), first.CommandID) {
 		return false
 	}
 	r := &m.output.result
@@ -41,7 +42,10 @@ func (m *Machine) rememberRequest(cmd []byte, outcome holdfast.Outcome) bool {
 	if outcome != holdfast.OK && m.state.requestOutcomes.FullForRefusals() {
 		return false
 	}
-	m.state.requestOutcomes.Add(dedup.Request{Key: command.KeyOf(cmd), Event: command.EventOf(cmd), CommandID: command.IDOf(cmd),
-		Fingerprint: command.RequestFingerprint(cmd), Outcome: outcome}, m.state.clock)
+	m.state.requestOutcomes.Add(
+		dedup.Request{Key: command.KeyOf(cmd), Event: command.EventOf(cmd), CommandID: command.IDOf(cmd),
+			Fingerprint: command.RequestFingerprint(cmd), Outcome: outcome},
+		m.state.clock,
+	)
 	return true
 }

@@ -48,7 +48,13 @@ func (e *event) impactsOf(next *eventspec.Spec) (impacts []view.Impact) {
 			}
 		}
 	}
-	add(otherAccess > 0, "sections", 0, "sold seats become, or stop being, wheelchair or companion seats: %d", otherAccess)
+	add(
+		otherAccess > 0,
+		"sections",
+		0,
+		"sold seats become, or stop being, wheelchair or companion seats: %d",
+		otherAccess,
+	)
 	for i, t := range old.Prices.Types {
 		if after := &next.Prices.Types[i]; soldTypes[i] && !t.Removed {
 			add(after.Removed, "price_types", 0, "%q is no longer sold; its tickets keep their type and price", t.Name)

@@ -59,7 +59,15 @@ var queueInstants = map[string]func(t *testing.T) *history{
 		q.blockAllBut(1, 2)
 		r := q.must(holdfast.OK, holdBy(queueKey(1), 1, 2))
 		for _, i := range []int{2, 3} {
-			q.must(holdfast.OK, &command.JoinWaitlist{Proof: q.proof(i), Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: 2})
+			q.must(
+				holdfast.OK,
+				&command.JoinWaitlist{
+					Proof:   q.proof(i),
+					Section: holdfast.AnySection,
+					Tier:    holdfast.AnyTier,
+					Count:   2,
+				},
+			)
 		}
 		q.must(holdfast.OK, &command.Release{Buyer: queueKey(1).Buyer(), Hold: r.Hold})
 		for offer, person := range []int{2, 3} {
@@ -91,15 +99,28 @@ var queueInstants = map[string]func(t *testing.T) *history{
 		h := record(q.shard)
 		key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)).Public().(ed25519.PublicKey)
 		spec := hall()
-		spec.Queue = eventspec.QueueRules{Enabled: true, FallbackMs: 5_000,
-			Beacon: holdfast.Beacon{Kind: holdfast.BeaconChain, PublicKey: [32]byte(key), GenesisMs: 1_000, PeriodMs: 2_000}}
+		spec.Queue = eventspec.QueueRules{
+			Enabled:    true,
+			FallbackMs: 5_000,
+			Beacon: holdfast.Beacon{
+				Kind:      holdfast.BeaconChain,
+				PublicKey: [32]byte(key),
+				GenesisMs: 1_000,
+				PeriodMs:  2_000,
+			},
+		}
 		q.must(holdfast.OK, &command.PutEvent{ExpectedVersion: 1, Spec: spec})
 		q.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
 		q.join(2)
 		q.must(holdfast.OK, &command.SetQueue{Change: holdfast.QueueFreeze})
 		frozen := holdfast.WallMs(q.queueView().FrozenAt)
 		without := spec.Queue.Beacon.RoundTimeMs(draw.RoundFor(&spec.Queue.Beacon, frozen)) + 5_000
-		h.atWall("the draw is possible without the beacon", without, 1, h.outcome(func() command.Command { return &command.Draw{} }))
+		h.atWall(
+			"the draw is possible without the beacon",
+			without,
+			1,
+			h.outcome(func() command.Command { return &command.Draw{} }),
+		)
 		return h
 	},
 	"queue entries are deleted": func(t *testing.T) *history {

@@ -195,7 +195,10 @@ func (s *state) entryView(o *orderRecord, q *eventspec.Quote, entry *entryRecord
 	}
 	add := func(kind holdfast.LedgerPartKind, ticket int, amounts holdfast.Amounts) {
 		if kind == holdfast.PartTicket || amounts != (holdfast.Amounts{}) {
-			v.Parts = append(v.Parts, holdfast.LedgerPart{Kind: kind, Ticket: holdfast.TicketNumber(ticket), Amounts: amounts})
+			v.Parts = append(
+				v.Parts,
+				holdfast.LedgerPart{Kind: kind, Ticket: holdfast.TicketNumber(ticket), Amounts: amounts},
+			)
 		}
 	}
 	for index, t := range s.ticketsOf(o) {

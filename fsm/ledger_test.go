@@ -116,14 +116,24 @@ func TestRefundOfOneTicketIsWhatItCost(t *testing.T) {
 	s.mustRefund(3000, ofSeats(order, r.Seats[2]))
 	o := s.orderOf(order)
 	equalAll(t, "prices", totalsOf(o.Tickets), 6300, 1300, 3000)
-	equal(t, "the child's ticket", o.Tickets[1], holdfast.Ticket{Number: 2, Seat: 10, Tier: 1, Refunded: true,
-		SeatReturned: true, Status: holdfast.TicketRefunded, Amounts: holdfast.Amounts{PriceMinor: 1000, FeesMinor: 300}})
+	equal(t, "the child's ticket", o.Tickets[1], holdfast.Ticket{
+		Number:       2,
+		Seat:         10,
+		Tier:         1,
+		Refunded:     true,
+		SeatReturned: true,
+		Status:       holdfast.TicketRefunded,
+		Amounts:      holdfast.Amounts{PriceMinor: 1000, FeesMinor: 300},
+	})
 	equal(t, "parking is an extra", o.Tickets[2].Extra, true)
 	equal(t, "remaining", o.RemainingMinor, 6300)
 
 	// The adult moves to the child's former seat. The old ticket for that seat is not affected.
 	s.must(holdfast.SeatNotInOrder, ofSeats(order, 10))
-	s.must(holdfast.SeatNotInOrder, &command.Refund{Order: order, Reason: child.Reason, Seats: child.Seats, ReturnSeats: true})
+	s.must(
+		holdfast.SeatNotInOrder,
+		&command.Refund{Order: order, Reason: child.Reason, Seats: child.Seats, ReturnSeats: true},
+	)
 	s.must(holdfast.OK, moveSeat(order, 0, 10))
 	s.mustRefund(6300, &command.Refund{Order: order, Seats: child.Seats, ReturnSeats: true})
 	equal(t, "the tier of the adult's ticket", s.figures().Tiers[0], sales.Group{Name: "gold", Sold: 1, Refunded: 1})
@@ -138,8 +148,13 @@ func TestKeptFeesKeepTheirTaxAndCanBeRefundedLater(t *testing.T) {
 	f := s.figures()
 	equal(t, "total", f.Total,
 		sales.Group{Sold: 2, Refunded: 1, OffSale: 1, RevenueMinor: 9000, FeesMinor: 2500, TaxMinor: 1500})
-	equalAll(t, "other rows", f.Other, sales.Group{Name: "kept_fees", RevenueMinor: 1200, FeesMinor: 1000, TaxMinor: 200},
-		sales.Group{Name: "order_fee", RevenueMinor: 600, FeesMinor: 500, TaxMinor: 100})
+	equalAll(
+		t,
+		"other rows",
+		f.Other,
+		sales.Group{Name: "kept_fees", RevenueMinor: 1200, FeesMinor: 1000, TaxMinor: 200},
+		sales.Group{Name: "order_fee", RevenueMinor: 600, FeesMinor: 500, TaxMinor: 100},
+	)
 	equalAll(t, "days", f.Days,
 		sales.Group{Name: f.Days[0].Name, Sold: 2, RevenueMinor: 12600, FeesMinor: 2500, TaxMinor: 2100},
 		sales.Group{Name: f.Days[len(f.Days)-1].Name, Refunded: 1, RevenueMinor: -3600, TaxMinor: -600})
@@ -169,7 +184,12 @@ func TestKeptFeesGiveBackExactlyTheirTax(t *testing.T) {
 		s.mustRefund(3600, ofSeats(order, 10))
 		for i, minor := range c.refunds {
 			s.mustRefund(minor, goodwill(order, minor))
-			equal(t, fmt.Sprint("tax in refund ", i, " of ", c.refunds), s.orderOf(order).Entries[i+2].Amounts().Tax(), -c.taxes[i])
+			equal(
+				t,
+				fmt.Sprint("tax in refund ", i, " of ", c.refunds),
+				s.orderOf(order).Entries[i+2].Amounts().Tax(),
+				-c.taxes[i],
+			)
 		}
 	}
 }
@@ -180,7 +200,10 @@ func TestFreeTicketsAndPriceTypesAreInTheLedger(t *testing.T) {
 		spec.Prices.Types = []eventspec.PriceType{{Name: "adult"}, {Name: "baby", TierMinor: []int64{0, 0, 0}}}
 	})
 	r := s.hold(1, 0, 1, 2)
-	s.must(holdfast.OK, &command.SetPriceTypes{Buyer: buyerNo(1), Hold: r.Hold, Seats: []command.SeatPriceType{{Seat: 1, Type: 1}}})
+	s.must(
+		holdfast.OK,
+		&command.SetPriceTypes{Buyer: buyerNo(1), Hold: r.Hold, Seats: []command.SeatPriceType{{Seat: 1, Type: 1}}},
+	)
 	r.Amount = eur(12500)
 	s.must(holdfast.OK, begin(r, 1))
 	order := s.must(holdfast.OK, paidBy(r, 1, "pi")).Hold.Order()
@@ -281,11 +304,14 @@ func TestFailedCaptureIsReversedAndPaidAgain(t *testing.T) {
 	again := command.Result{Hold: order.Hold(), Amount: quote.Total}
 	s.must(holdfast.OK, begin(again, 2))
 	s.must(holdfast.OK, paidBy(again, 2, "pi_2"))
-	s.mustHaveLedger(order, "sale 17400, #1 7200/1200, #2 4800/800, #3 4800/800, order_fee 600/100",
+	s.mustHaveLedger(
+		order,
+		"sale 17400, #1 7200/1200, #2 4800/800, #3 4800/800, order_fee 600/100",
 		"refund 600, credit -600/-100",
 		"refund 3600, #2 -4800/-800, kept_fees 1200/200",
 		"capture_failed 17400, #1 -7200/-1200, #3 -4800/-800, order_fee -600/-100, kept_fees -1200/-200, credit 600/100",
-		"sale 7200, #1 7200/1200, order_fee 600/100, credit -600/-100")
+		"sale 7200, #1 7200/1200, order_fee 600/100, credit -600/-100",
+	)
 }
 
 func TestTheLockedBillIsSold(t *testing.T) {
@@ -321,7 +347,10 @@ func TestTicketStatusAndVersion(t *testing.T) {
 	want("before the capture", "unpaid v0, unpaid v0")
 	s.finishEffects()
 	want("after the capture", "valid v0, valid v0")
-	s.must(holdfast.OK, &command.ReseatOrder{Order: order, From: []holdfast.SeatIndex{1, 0}, To: []holdfast.SeatIndex{1, 11}})
+	s.must(
+		holdfast.OK,
+		&command.ReseatOrder{Order: order, From: []holdfast.SeatIndex{1, 0}, To: []holdfast.SeatIndex{1, 11}},
+	)
 	want("after a move", "valid v1, valid v0")
 	f := s.figures()
 	equal(t, "the tier that was sold", f.Tiers[0],
@@ -372,7 +401,10 @@ func TestRefundThatAChargebackPaysOnlyInPartKeepsItsTickets(t *testing.T) {
 	s.must(holdfast.OK, ofSeats(order, 10))
 	// The chargeback pays for the second refund, which was not sent yet, and for 10.00 of the first.
 	s.must(holdfast.OK, &command.Dispute{Payment: "pi", State: holdfast.DisputeLost, Amount: eur(4000)})
-	s.must(holdfast.OK, &command.AckEffect{Effect: s.m.Effects(1, 1)[0].ID, Result: holdfast.EffectFailed, Amount: eur(0)})
+	s.must(
+		holdfast.OK,
+		&command.AckEffect{Effect: s.m.Effects(1, 1)[0].ID, Result: holdfast.EffectFailed, Amount: eur(0)},
+	)
 	rest := s.m.Effects(1, 1)[0]
 	equal(t, "the new refund", fmt.Sprint(rest.Tickets, rest.Amount.AmountMinor), "[1] 4000")
 }
@@ -380,7 +412,10 @@ func TestRefundThatAChargebackPaysOnlyInPartKeepsItsTickets(t *testing.T) {
 func TestInvoicedOrdersHaveALedgerToo(t *testing.T) {
 	s := newTaxedSale(t)
 	r := s.hold(1, 0, 10)
-	order := s.must(holdfast.OK, &command.Sell{Hold: r.Hold, SaleKind: holdfast.SoldByInvoice, Amount: eur(12600)}).Hold.Order()
+	order := s.must(
+		holdfast.OK,
+		&command.Sell{Hold: r.Hold, SaleKind: holdfast.SoldByInvoice, Amount: eur(12600)},
+	).Hold.Order()
 	byHand := ofSeats(order, 10)
 	byHand.ManualReference = "cash"
 	s.mustRefund(3600, byHand)
@@ -503,7 +538,8 @@ func (seen seenOrders) neverChanges(s *shard) {
 	for o := range view.Orders(theEvent) {
 		old := seen[o.ID]
 		sameEntry := func(a, b holdfast.LedgerEntry) bool {
-			return a.Kind == b.Kind && a.At.Equal(b.At) && a.AmountMinor == b.AmountMinor && slices.Equal(a.Parts, b.Parts)
+			return a.Kind == b.Kind && a.At.Equal(b.At) && a.AmountMinor == b.AmountMinor &&
+				slices.Equal(a.Parts, b.Parts)
 		}
 		sameTicket := func(a, b holdfast.Ticket) bool { return a.Amounts == b.Amounts && a.Version <= b.Version }
 		if !slices.EqualFunc(old.Entries, o.Entries[:len(old.Entries)], sameEntry) ||

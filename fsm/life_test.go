@@ -62,12 +62,17 @@ func TestDescriptionSetsNeitherStatusNorPostponement(t *testing.T) {
 	for spec.Status = range eventspec.StatusCancelled + 1 {
 		s.must(holdfast.OK, &command.PutEvent{ExpectedVersion: 1, Spec: spec})
 		e := s.eventView()
-		if e.Version != 1 || e.Spec.Status != eventspec.StatusDraft || e.Spec.Postponed.FromMs != 0 || e.Spec.RemovedQuestions != nil {
+		if e.Version != 1 || e.Spec.Status != eventspec.StatusDraft || e.Spec.Postponed.FromMs != 0 ||
+			e.Spec.RemovedQuestions != nil {
 			t.Errorf("after status %s: version %d, %s, %+v", spec.Status, e.Version, e.Spec.Status, e.Spec.Postponed)
 		}
 	}
 	spec.Removed = []eventspec.Removal{{Section: 2, Units: 1}}
-	s.refused(holdfast.EventConflict, "removed", &command.PutEvent{Header: command.Header{Event: theEvent + 1}, Spec: spec})
+	s.refused(
+		holdfast.EventConflict,
+		"removed",
+		&command.PutEvent{Header: command.Header{Event: theEvent + 1}, Spec: spec},
+	)
 }
 
 func TestStepsOfAnEventNeedTheRightStatus(t *testing.T) {
@@ -202,7 +207,11 @@ func TestNewDateMustFitTheEvent(t *testing.T) {
 	s.must(holdfast.EventChanged, with(func(c *command.PostponeEvent) { c.ExpectedVersion = 9 }))
 	s.refused(holdfast.ConfirmationRequired, "starts", with(func(c *command.PostponeEvent) { c.Confirm = false }))
 	s.refused(holdfast.ConfirmationRequired, "status", &command.CancelEvent{})
-	s.refused(holdfast.EventConflict, "starts", s.changed(true, func(spec *eventspec.Spec) { spec.Details.Starts.UnixMs-- }))
+	s.refused(
+		holdfast.EventConflict,
+		"starts",
+		s.changed(true, func(spec *eventspec.Spec) { spec.Details.Starts.UnixMs-- }),
+	)
 	equal(t, "mails", s.notices(), "map[]")
 	for range 2 {
 		equal(t, "version", s.must(holdfast.OK, postponeTo(2*day, 0)).Version, 2)
@@ -249,11 +258,16 @@ func TestOnlyOrdersFromBeforeAPostponementCanBeReturned(t *testing.T) {
 func TestChangesForTicketHoldersNeedAConfirmation(t *testing.T) {
 	type spec = eventspec.Spec
 	full := func(s *spec) {
-		s.Details.Doors, s.Details.Venue.Address = eventspec.LocalTime{UnixMs: day - hour, Local: "1970-01-01 23:00"}, "Market 1"
+		s.Details.Doors, s.Details.Venue.Address = eventspec.LocalTime{
+			UnixMs: day - hour,
+			Local:  "1970-01-01 23:00",
+		}, "Market 1"
 		s.Details.Performers, s.PaymentRules.FeeName = []string{"Ada", "Ben"}, "Booking fee"
 		s.Prices.Types = []eventspec.PriceType{{Name: "adult"}, {Name: "child", TierMinor: []int64{1, 1, 1}}}
-		s.Questions = []eventspec.Question{{Name: "meal", Label: "Meal", Kind: eventspec.AskChoice, Choices: []string{"Fish", "Rice"}},
-			{Name: "terms", Label: "Terms", Kind: eventspec.AskConsent, URL: "https://example.org/1"}}
+		s.Questions = []eventspec.Question{
+			{Name: "meal", Label: "Meal", Kind: eventspec.AskChoice, Choices: []string{"Fish", "Rice"}},
+			{Name: "terms", Label: "Terms", Kind: eventspec.AskConsent, URL: "https://example.org/1"},
+		}
 	}
 	const venue, changed, none = "map[venue_changed:2]", "map[event_changed:2]", "map[]"
 	for i, c := range []struct {
@@ -316,7 +330,12 @@ func TestChangeOfVenueIsToldBesideAPostponement(t *testing.T) {
 	s.compareWithRestored()
 	s.paidOrder("pi_1", 0)
 	s.refused(holdfast.ConfirmationRequired, "venue.name", &command.ChangeVenue{Venue: barn})
-	s.entry(0, postponeTo(2*day, 0), &command.ChangeVenue{Venue: barn, Confirm: true}, &command.ChangeVenue{Venue: barn})
+	s.entry(
+		0,
+		postponeTo(2*day, 0),
+		&command.ChangeVenue{Venue: barn, Confirm: true},
+		&command.ChangeVenue{Venue: barn},
+	)
 	equal(t, "version", s.eventView().Version, 3)
 	equal(t, "mails", s.notices(), "map[postponed:1 venue_changed:1]")
 }
@@ -382,7 +401,10 @@ func TestSeatsStayOffSale(t *testing.T) {
 			s.respecify(holdfast.OK, file)
 			equal(t, name+", after the sections have returned", s.offSale(), want)
 		}
-		s.respecify(holdfast.OK, func(spec *eventspec.Spec) { file(spec); spec.Allocations = []eventspec.Allocation{{Name: "media"}} })
+		s.respecify(
+			holdfast.OK,
+			func(spec *eventspec.Spec) { file(spec); spec.Allocations = []eventspec.Allocation{{Name: "media"}} },
+		)
 		equal(t, name+", with one allocation renamed and one gone", s.offSale(),
 			"map[floor blocked:3 right, row A, seat 1 blocked:1 right, row A, seat 2 media:1]")
 		s.must(holdfast.OK, &command.Block{Unblock: true, Seats: []holdfast.SeatIndex{20}})
@@ -394,7 +416,10 @@ func TestSeatsStayOffSale(t *testing.T) {
 
 func TestAllocateChangesAllSeatsOrNone(t *testing.T) {
 	s := newSale(t, func(spec *eventspec.Spec) {
-		spec.Allocations = []eventspec.Allocation{{Name: "press"}, {Name: "late", Release: eventspec.LocalTime{UnixMs: 1}}}
+		spec.Allocations = []eventspec.Allocation{
+			{Name: "press"},
+			{Name: "late", Release: eventspec.LocalTime{UnixMs: 1}},
+		}
 		spec.AddExtra("parking", 100, 1, 1)
 	})
 	to := func(allocation string, seats ...holdfast.SeatIndex) command.Command {
@@ -426,8 +451,14 @@ func TestAnyDescriptionCanFollowAnyOther(t *testing.T) {
 				first = spec
 				s.must(holdfast.OK, &command.PutEvent{Spec: spec})
 				seats := []holdfast.SeatIndex{holdfast.SeatIndex(rapid.IntRange(0, spec.Units()-1).Draw(rt, "seat"))}
-				s.entry(0, &command.Block{Seats: []holdfast.SeatIndex{0}},
-					&command.Allocate{Allocation: spec.AllocationName(holdfast.AllocationIndex(min(len(spec.Allocations), 1))), Seats: seats})
+				s.entry(
+					0,
+					&command.Block{Seats: []holdfast.SeatIndex{0}},
+					&command.Allocate{
+						Allocation: spec.AllocationName(holdfast.AllocationIndex(min(len(spec.Allocations), 1))),
+						Seats:      seats,
+					},
+				)
 				if rapid.Bool().Draw(rt, "used") {
 					s.entry(0, &command.SetSale{State: holdfast.SaleClosed})
 				}

@@ -53,12 +53,27 @@ func (s *shard) sale(change ...func(*eventspec.Spec)) {
 }
 
 func hall() eventspec.Spec {
-	rows := []eventspec.Row{{Label: "A", First: 1, Seats: 10}, {Label: "B", First: 1, Seats: 10, Tier: eventspec.TierOf(1)}}
+	rows := []eventspec.Row{
+		{Label: "A", First: 1, Seats: 10},
+		{Label: "B", First: 1, Seats: 10, Tier: eventspec.TierOf(1)},
+	}
 	return eventspec.Spec{
-		Name: "hall", Title: "Hall", Currency: "eur",
-		Tiers:       []eventspec.Tier{{Name: "gold", PriceMinor: 5000}, {Name: "silver", PriceMinor: 3000}, {Name: "gift"}},
-		Sections:    []eventspec.Section{{Name: "left", Tier: eventspec.TierOf(0), Rows: rows}, {Name: "right", Tier: eventspec.TierOf(0), Rows: rows}, {Name: "floor", Tier: eventspec.TierOf(2), Capacity: 20}},
-		Allocations: []eventspec.Allocation{{Name: "sponsor", Spans: []eventspec.Span{{Section: 1, Row: 1, First: 0, Last: 4}}}},
+		Name:     "hall",
+		Title:    "Hall",
+		Currency: "eur",
+		Tiers: []eventspec.Tier{
+			{Name: "gold", PriceMinor: 5000},
+			{Name: "silver", PriceMinor: 3000},
+			{Name: "gift"},
+		},
+		Sections: []eventspec.Section{
+			{Name: "left", Tier: eventspec.TierOf(0), Rows: rows},
+			{Name: "right", Tier: eventspec.TierOf(0), Rows: rows},
+			{Name: "floor", Tier: eventspec.TierOf(2), Capacity: 20},
+		},
+		Allocations: []eventspec.Allocation{
+			{Name: "sponsor", Spans: []eventspec.Span{{Section: 1, Row: 1, First: 0, Last: 4}}},
+		},
 	}
 }
 
@@ -164,7 +179,10 @@ func (s *shard) hold(buyer byte, seats ...holdfast.SeatIndex) command.Result {
 }
 
 func wantSeats(buyer byte, seats ...holdfast.SeatIndex) *command.Hold {
-	return &command.Hold{Buyer: buyerNo(buyer), Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: seats}}}
+	return &command.Hold{
+		Buyer:      buyerNo(buyer),
+		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: seats}},
+	}
 }
 
 func buyerNo(n byte) holdfast.BuyerID { return holdfast.BuyerID{0: n, 15: n} }
@@ -200,7 +218,14 @@ func TestHoldIsAllOrNothing(t *testing.T) {
 	equal(t, "alternatives", len(r.Alternatives), 3)
 	equalAll(t, "states", s.states(4, 5, 6), holdfast.Free, holdfast.Held, holdfast.Free)
 	s.must(holdfast.SeatRestricted, wantSeats(2, 5, 30))
-	s.must(holdfast.OK, &command.Hold{Buyer: buyerNo(2), Allocation: 1, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{30}}}})
+	s.must(
+		holdfast.OK,
+		&command.Hold{
+			Buyer:      buyerNo(2),
+			Allocation: 1,
+			Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{30}}},
+		},
+	)
 }
 
 func TestNamedGeneralAndBestInOneHold(t *testing.T) {
@@ -246,8 +271,16 @@ func TestHoldExpiresAndReturnsSeats(t *testing.T) {
 
 func TestHoldsExpireInOrderOfDeadlineAndId(t *testing.T) {
 	s := newSale(t)
-	late := &command.Hold{Header: command.Header{ID: s.newID(40_000)}, Buyer: buyerNo(1), Selections: wantSeats(1, 9).Selections}
-	soon := &command.Hold{Header: command.Header{ID: s.newID(20_000)}, Buyer: buyerNo(2), Selections: wantSeats(2, 5).Selections}
+	late := &command.Hold{
+		Header:     command.Header{ID: s.newID(40_000)},
+		Buyer:      buyerNo(1),
+		Selections: wantSeats(1, 9).Selections,
+	}
+	soon := &command.Hold{
+		Header:     command.Header{ID: s.newID(20_000)},
+		Buyer:      buyerNo(2),
+		Selections: wantSeats(2, 5).Selections,
+	}
 	s.entry(0, late, soon)
 	s.entry(1, wantSeats(3, 1))
 	s.wait(300_000)
@@ -346,7 +379,15 @@ func TestFullDedupTableRefusesCommands(t *testing.T) {
 }
 
 func TestApplyPanicsOnImpossibleEntries(t *testing.T) {
-	good := command.FinishEntry(command.Append(command.BeginEntry(nil), &command.HashState{Header: command.Header{ID: holdfast.CommandID{5: 9}}}), 0, 0, 1)
+	good := command.FinishEntry(
+		command.Append(
+			command.BeginEntry(nil),
+			&command.HashState{Header: command.Header{ID: holdfast.CommandID{5: 9}}},
+		),
+		0,
+		0,
+		1,
+	)
 	for name, apply := range map[string]func(*Machine){
 		"a damaged entry": func(m *Machine) {
 			bad := slices.Clone(good)

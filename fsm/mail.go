@@ -65,12 +65,23 @@ func (m *Machine) mailOrder(c *command.MailOrder) holdfast.Outcome {
 	case o.Payment != 0 && m.state.payments.At(o.Payment).Dispute == holdfast.DisputeOpened:
 		reason = holdfast.NotificationDisputed
 	}
-	m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Order: order, Event: e.index, Reason: reason, State: holdfast.EffectPending})
+	m.addEffect(
+		effectRecord{
+			Kind:   holdfast.EffectReceipt,
+			Order:  order,
+			Event:  e.index,
+			Reason: reason,
+			State:  holdfast.EffectPending,
+		},
+	)
 	return holdfast.OK
 }
 
 // mailReasons maps each order state to the email that is sent for it.
 var mailReasons = map[holdfast.OrderState]holdfast.NotificationReason{
-	holdfast.OrderCapturing: holdfast.NotificationPaid, holdfast.OrderPaid: holdfast.NotificationPaid, holdfast.OrderUnpaid: holdfast.NotificationUnpaid,
-	holdfast.OrderRefunded: holdfast.NotificationRefunded, holdfast.OrderCancelled: holdfast.NotificationCancelled,
+	holdfast.OrderCapturing: holdfast.NotificationPaid,
+	holdfast.OrderPaid:      holdfast.NotificationPaid,
+	holdfast.OrderUnpaid:    holdfast.NotificationUnpaid,
+	holdfast.OrderRefunded:  holdfast.NotificationRefunded,
+	holdfast.OrderCancelled: holdfast.NotificationCancelled,
 }

@@ -122,7 +122,11 @@ func (m *Machine) receivePart(move moves.Move, c *command.MoveEvent) holdfast.Ou
 func (m *Machine) importEvent(move moves.Move) holdfast.Outcome {
 	from, err := Restore(Config{Shard: m.shard}, bytes.NewReader(move.Data))
 	switch {
-	case err != nil, len(from.state.events) != 1, from.event(move.Event) == nil, len(from.Check()) > 0, m.sharesIDs(from):
+	case err != nil,
+		len(from.state.events) != 1,
+		from.event(move.Event) == nil,
+		len(from.Check()) > 0,
+		m.sharesIDs(from):
 		return holdfast.EventConflict
 	case m.state.requestOutcomes.Len()+from.state.requestOutcomes.Len() > m.state.requestOutcomes.Capacity,
 		!m.state.accessCodes.CanAddAll(&from.state.accessCodes), !m.CanImportEvent():
@@ -245,8 +249,15 @@ func (m *Machine) refuseIfMoved(cmd []byte) (refused bool) {
 // withoutEvents returns a new state with the shard-wide fields of s, but without any events or their records.
 func (s *state) withoutEvents() state {
 	return state{
-		index: s.index, clock: s.clock, wallMs: s.wallMs, restoreEpoch: s.restoreEpoch, lastEffectID: s.lastEffectID,
-		clusterVersion: s.clusterVersion, commandOutcomes: s.commandOutcomes, endedHolds: s.endedHolds, requestOutcomes: dedup.NewRequests(),
+		index:           s.index,
+		clock:           s.clock,
+		wallMs:          s.wallMs,
+		restoreEpoch:    s.restoreEpoch,
+		lastEffectID:    s.lastEffectID,
+		clusterVersion:  s.clusterVersion,
+		commandOutcomes: s.commandOutcomes,
+		endedHolds:      s.endedHolds,
+		requestOutcomes: dedup.NewRequests(),
 	}
 }
 
@@ -326,7 +337,13 @@ func (c *eventCopy) linkHolds() {
 	}
 	for b := range c.to.buyers.EditEach(c.buyers) {
 		b.NewestHold, b.WaitlistSlot = c.holds[b.NewestHold], c.waitlist[b.WaitlistSlot]
-		b.CoolDownUntil, b.SessionEnds, b.IdleEnds = c.convertTime(b.CoolDownUntil), c.convertTime(b.SessionEnds), c.convertTime(b.IdleEnds)
+		b.CoolDownUntil, b.SessionEnds, b.IdleEnds = c.convertTime(
+			b.CoolDownUntil,
+		), c.convertTime(
+			b.SessionEnds,
+		), c.convertTime(
+			b.IdleEnds,
+		)
 	}
 }
 
@@ -401,7 +418,11 @@ func (c *eventCopy) convertQueueTimes(q *queueRecord) {
 	if q == nil {
 		return
 	}
-	q.timersPausedAt, q.admission.rateCreditAt = c.convertTime(q.timersPausedAt), c.convertTime(q.admission.rateCreditAt)
+	q.timersPausedAt, q.admission.rateCreditAt = c.convertTime(
+		q.timersPausedAt,
+	), c.convertTime(
+		q.admission.rateCreditAt,
+	)
 	q.admission.calledGroups = slices.Clone(q.admission.calledGroups)
 	for i := range q.admission.calledGroups {
 		q.admission.calledGroups[i].calledAt = c.convertTime(q.admission.calledGroups[i].calledAt)

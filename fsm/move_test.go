@@ -124,7 +124,10 @@ func TestMovesChangeNothingThatReadersSee(t *testing.T) {
 		to := shardWithNeighbour(t, 4)
 		for i := range 200 {
 			cmds := []command.Command{r.command(from), r.command(from), r.command(from)}
-			cmds = slices.DeleteFunc(cmds, func(c command.Command) bool { _, is := c.(*command.SetRestoreEpoch); return is })
+			cmds = slices.DeleteFunc(
+				cmds,
+				func(c command.Command) bool { _, is := c.(*command.SetRestoreEpoch); return is },
+			)
 			r.after(from, cmds, from.entry(uint32(r.IntN(2)*500), cmds...))
 			if i%20 != 19 {
 				continue
@@ -132,7 +135,11 @@ func TestMovesChangeNothingThatReadersSee(t *testing.T) {
 			from.must(holdfast.OK, &command.SetSale{State: holdfast.SalePaused})
 			want := []string{factsOf(from.m, theEvent), factsOf(from.m, neighbour), factsOf(to.m, neighbour)}
 			if move(from, to) == holdfast.OK {
-				equalAll(t, "facts", []string{factsOf(to.m, theEvent), factsOf(from.m, neighbour), factsOf(to.m, neighbour)}, want...)
+				equalAll(
+					t,
+					"facts",
+					[]string{factsOf(to.m, theEvent), factsOf(from.m, neighbour), factsOf(to.m, neighbour)},
+					want...)
 				equal(t, "orders at the source", from.m.Stats().Orders, 3)
 				from, to = to, from
 				moved++
@@ -175,8 +182,14 @@ func TestNoCommandIsExecutedTwiceAcrossMoves(t *testing.T) {
 
 func TestMoveRefusesDamagedData(t *testing.T) {
 	s := newShard(t)
-	s.must(holdfast.EventChanged, &command.MoveEvent{Step: command.MoveReceive, MoveNumber: 1, To: 3, Offset: 1, Data: []byte("x")})
-	s.must(holdfast.OK, &command.MoveEvent{Step: command.MoveReceive, MoveNumber: 1, To: 3, Data: []byte("no snapshot")})
+	s.must(
+		holdfast.EventChanged,
+		&command.MoveEvent{Step: command.MoveReceive, MoveNumber: 1, To: 3, Offset: 1, Data: []byte("x")},
+	)
+	s.must(
+		holdfast.OK,
+		&command.MoveEvent{Step: command.MoveReceive, MoveNumber: 1, To: 3, Data: []byte("no snapshot")},
+	)
 	s.must(holdfast.EventConflict, &command.MoveEvent{Step: command.MoveImport, MoveNumber: 1, To: 3})
 }
 

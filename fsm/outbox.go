@@ -21,7 +21,14 @@ import (
 func (m *Machine) enqueueEffect(payment uint32, kind holdfast.EffectKind, urgent bool) uint32 {
 	p := m.state.payments.Edit(payment)
 	invariant.Require(p.Effect == 0, "a payment has two outstanding effects")
-	effect := effectRecord{Payment: payment, Order: p.Order, Event: p.Event, Kind: kind, BlocksSeats: urgent, State: holdfast.EffectPending}
+	effect := effectRecord{
+		Payment:     payment,
+		Order:       p.Order,
+		Event:       p.Event,
+		Kind:        kind,
+		BlocksSeats: urgent,
+		State:       holdfast.EffectPending,
+	}
 	switch kind {
 	case holdfast.EffectCapture:
 		effect.Amount, effect.DeadlineMs = p.Quote.TotalMinor, m.state.wallMs+captureWithinMs
@@ -128,10 +135,14 @@ func (m *Machine) unscheduleEffect(slot uint32) {
 
 // activateDelayedEffects moves effects whose delay has passed to dueEffects.
 func (m *Machine) activateDelayedEffects() {
-	m.activatedEffects = m.delayedEffects.Due(m.state.clock, m.activatedEffects[:0], func(slot uint32) (id holdfast.HoldID) {
-		binary.BigEndian.PutUint64(id[:], uint64(m.state.effects.At(slot).ID))
-		return id
-	})
+	m.activatedEffects = m.delayedEffects.Due(
+		m.state.clock,
+		m.activatedEffects[:0],
+		func(slot uint32) (id holdfast.HoldID) {
+			binary.BigEndian.PutUint64(id[:], uint64(m.state.effects.At(slot).ID))
+			return id
+		},
+	)
 	for _, slot := range m.activatedEffects {
 		m.delayedEffects.Remove(slot)
 		m.dueEffects.Add(slot, effectPriority(m.state.effects.At(slot)))

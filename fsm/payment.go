@@ -45,7 +45,10 @@ func (m *Machine) findPaymentByRef(ref []byte) uint32 {
 	if len(ref) == 0 {
 		return 0
 	}
-	return m.paymentByProviderPaymentID.Find(container.Hash(m.hashSeed, ref), func(slot uint32) bool { return bytes.Equal(m.state.payments.At(slot).ref(), ref) })
+	return m.paymentByProviderPaymentID.Find(
+		container.Hash(m.hashSeed, ref),
+		func(slot uint32) bool { return bytes.Equal(m.state.payments.At(slot).ref(), ref) },
+	)
 }
 
 // findAttempt returns the index in state.payments of one attempt to pay for a hold, or 0 if not found. Events that use
@@ -92,7 +95,10 @@ func (m *Machine) indexPayment(slot uint32) {
 // dropPayment deletes a payment record. No order or effect may still refer to it.
 func (m *Machine) dropPayment(slot uint32) {
 	p := m.state.payments.At(slot)
-	invariant.Require(p.Order == 0 && p.Effect == 0 && !p.CountsPromo, "a payment with an order or an effect cannot be deleted")
+	invariant.Require(
+		p.Order == 0 && p.Effect == 0 && !p.CountsPromo,
+		"a payment with an order or an effect cannot be deleted",
+	)
 	if !p.Unmatched {
 		m.paymentByAttempt.Remove(m.hashAttempt(p.Hold, p.Attempt), slot)
 	}
@@ -161,7 +167,8 @@ func (s *state) ledgerBalanced(slot uint32, p *paymentRecord) bool {
 		details := s.detailsOf(o)
 		netSales, kept = details.RemainingMinor, details.Kept.Minor
 	}
-	mayHaveAmounts := p.State == holdfast.PaymentCapturing || p.State == holdfast.PaymentCaptured || p.State == holdfast.PaymentReturned
+	mayHaveAmounts := p.State == holdfast.PaymentCapturing || p.State == holdfast.PaymentCaptured ||
+		p.State == holdfast.PaymentReturned
 	for _, part := range [...]int64{netSales, p.Captured, kept, p.Owed, p.Refunded, p.ChargedBack, p.ChargebackLoss} {
 		if part < 0 || part > 0 && !mayHaveAmounts {
 			return false
@@ -188,14 +195,16 @@ func (m *Machine) sweepPayments(commandCount int) {
 		if m.state.paymentSweepCursor++; int(m.state.paymentSweepCursor) > payments.Slots() {
 			m.state.paymentSweepCursor = 1
 		}
-		if slot := m.state.paymentSweepCursor; payments.Has(slot) && m.state.paymentExpired(payments.At(slot)) && !m.isCurrentAttempt(payments.At(slot)) {
+		if slot := m.state.paymentSweepCursor; payments.Has(slot) && m.state.paymentExpired(payments.At(slot)) &&
+			!m.isCurrentAttempt(payments.At(slot)) {
 			m.dropPayment(slot)
 		}
 	}
 }
 
 func (s *state) paymentExpired(p *paymentRecord) bool {
-	return p.EndedMs != 0 && p.EndedMs+retentionMs <= s.wallMs && p.Order == 0 && p.Effect == 0 && !p.CountsPromo && p.ManuallyRefunded == 0
+	return p.EndedMs != 0 && p.EndedMs+retentionMs <= s.wallMs && p.Order == 0 && p.Effect == 0 && !p.CountsPromo &&
+		p.ManuallyRefunded == 0
 }
 
 // isCurrentAttempt reports whether p is still the current payment attempt of a hold or an unpaid order.
@@ -205,7 +214,8 @@ func (m *Machine) isCurrentAttempt(p *paymentRecord) bool {
 		return false
 	}
 	h := m.state.holds.At(slot)
-	return h.Attempt == p.Attempt && !p.Unmatched && (h.State != holdfast.HoldSold || m.state.orders.At(h.Order).State == holdfast.OrderUnpaid)
+	return h.Attempt == p.Attempt && !p.Unmatched &&
+		(h.State != holdfast.HoldSold || m.state.orders.At(h.Order).State == holdfast.OrderUnpaid)
 }
 
 // attemptSeats returns the seats that a payment attempt was for, and their price types.
@@ -215,7 +225,13 @@ func (s *state) attemptSeats(p *paymentRecord) (units []holdfast.SeatIndex, type
 	}
 	for b := s.readChunks(p.Seats, 4*int(p.SeatCount), nil); len(b) > 0; b = b[4:] {
 		word := binary.LittleEndian.Uint32(b)
-		units, types = append(units, holdfast.SeatIndex(word&0xFF_FFFF)), append(types, holdfast.PriceTypeIndex(word>>24))
+		units, types = append(
+			units,
+			holdfast.SeatIndex(word&0xFF_FFFF),
+		), append(
+			types,
+			holdfast.PriceTypeIndex(word>>24),
+		)
 	}
 	return units, types
 }
@@ -237,7 +253,10 @@ func (m *Machine) sweepEffects(commandCount int) {
 			m.state.effectSweepCursor = 1
 		}
 		if slot := m.state.effectSweepCursor; effects.Has(slot) {
-			if x := effects.At(slot); x.Payment == 0 && x.State == holdfast.EffectDeadLettered && x.DeadlineMs+retentionMs <= m.state.wallMs {
+			if x := effects.At(
+				slot,
+			); x.Payment == 0 && x.State == holdfast.EffectDeadLettered &&
+				x.DeadlineMs+retentionMs <= m.state.wallMs {
 				m.dropEffect(slot)
 			}
 		}

@@ -32,18 +32,41 @@ type randomQueuePayments struct {
 func newRandomQueuePayments(t testing.TB, seed uint64) (*shard, *randomQueuePayments) {
 	s := newCheckout(t, func(spec *eventspec.Spec) {
 		spec.Tiers, spec.Allocations = spec.Tiers[:1], nil
-		spec.Sections = []eventspec.Section{{Name: "row", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", Seats: 6}}}}
-		spec.HoldRules = eventspec.HoldRules{HoldTTLMs: 8000, PayWindowMs: 5000, CoolDownMs: 1000, ManyOpenHolds: seed%3 == 0, SeatsPerBuyer: uint16(seed % 2 * 3)}
+		spec.Sections = []eventspec.Section{
+			{Name: "row", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", Seats: 6}}},
+		}
+		spec.HoldRules = eventspec.HoldRules{
+			HoldTTLMs:     8000,
+			PayWindowMs:   5000,
+			CoolDownMs:    1000,
+			ManyOpenHolds: seed%3 == 0,
+			SeatsPerBuyer: uint16(seed % 2 * 3),
+		}
 		spec.PaymentRules.AutoCaptureWindowMs, spec.PaymentRules.PayAgainMs, spec.PaymentRules.FeePerOrderMinor, spec.PaymentRules.TaxBps = 5000, 9000, 150, 700
 		spec.PaymentRules.KeepFees, spec.Notify, spec.PaymentRules.AllowInvoices = true, true, seed%2 == 0
-		spec.PaymentRules.Promos = []eventspec.Promo{{Code: holdfast.PromoCode{1}, Bps: 10_000, UsesMax: 3}, {Code: holdfast.PromoCode{2}, AmountMinor: 777, UsesMax: 5}}
-		spec.Queue = eventspec.QueueRules{Enabled: true, Ceiling: 6, SessionMs: 30_000, IdleMs: 6000, CallMs: 8000, OfferMs: 7000}
+		spec.PaymentRules.Promos = []eventspec.Promo{
+			{Code: holdfast.PromoCode{1}, Bps: 10_000, UsesMax: 3},
+			{Code: holdfast.PromoCode{2}, AmountMinor: 777, UsesMax: 5},
+		}
+		spec.Queue = eventspec.QueueRules{
+			Enabled:   true,
+			Ceiling:   6,
+			SessionMs: 30_000,
+			IdleMs:    6000,
+			CallMs:    8000,
+			OfferMs:   7000,
+		}
 	})
 	q := &queue{shard: s}
 	q.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
 	q.join(1)
 	q.must(holdfast.OK, &command.Draw{})
-	return s, &randomQueuePayments{randomPayments: randomPayments{Rand: rand.New(rand.NewPCG(seed, 6))}, entered: 1, people: []int{0}, was: map[string]int{}}
+	return s, &randomQueuePayments{
+		randomPayments: randomPayments{Rand: rand.New(rand.NewPCG(seed, 6))},
+		entered:        1,
+		people:         []int{0},
+		was:            map[string]int{},
+	}
 }
 
 // proof picks one of the 14 most recent visitors at random, and returns the proof of that visitor's place in the queue.
@@ -76,7 +99,12 @@ func (r *randomQueuePayments) command(s *shard) command.Command {
 		if s.index%600 > 350 { // let the waitlist drain periodically, so late payments can get seats
 			return &command.LeaveWaitlist{Buyer: r.proof().Key.Buyer()}
 		}
-		return &command.JoinWaitlist{Proof: r.proof(), Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: uint8(1 + r.IntN(3))}
+		return &command.JoinWaitlist{
+			Proof:   r.proof(),
+			Section: holdfast.AnySection,
+			Tier:    holdfast.AnyTier,
+			Count:   uint8(1 + r.IntN(3)),
+		}
 	case 14:
 		return &command.LeaveWaitlist{Buyer: r.proof().Key.Buyer()}
 	case 15:
@@ -126,8 +154,15 @@ func (r *randomQueuePayments) command(s *shard) command.Command {
 	case *command.ReportUnmatchedPayment:
 		// Often change the command to report a late payment, where the buyer was charged after the hold had ended.
 		for _, p := range s.m.state.payments.All() {
-			if p.Seats != 0 && p.Order == 0 && p.Captured == 0 && !p.costsNothing() && s.m.findHold(p.Hold) == 0 && r.IntN(2) == 0 {
-				c.Hold, c.Attempt, c.Amount, c.Captured, c.Payment = p.Hold, p.Attempt, eur(p.Quote.TotalMinor), true, fmt.Sprintf("pi_%x_%d", p.Hold[12:], p.Attempt)
+			if p.Seats != 0 && p.Order == 0 && p.Captured == 0 && !p.costsNothing() && s.m.findHold(p.Hold) == 0 &&
+				r.IntN(2) == 0 {
+				c.Hold, c.Attempt, c.Amount, c.Captured, c.Payment = p.Hold, p.Attempt, eur(
+					p.Quote.TotalMinor,
+				), true, fmt.Sprintf(
+					"pi_%x_%d",
+					p.Hold[12:],
+					p.Attempt,
+				)
 			}
 		}
 	}
@@ -190,8 +225,17 @@ func checkNoOvertaking(s *shard) {
 			r.Position > e.queue.calledUpTo {
 			continue
 		}
-		if s.m.picker.Pick(&e.units, &seating.Request{Selections: []command.SeatSelection{r.selection(e)}}) == holdfast.OK {
-			s.Fatalf("entry %d: seats %v are free, but %s is on the waitlist for %d", s.index, s.m.picker.Units, b.ID, r.Count)
+		if s.m.picker.Pick(
+			&e.units,
+			&seating.Request{Selections: []command.SeatSelection{r.selection(e)}},
+		) == holdfast.OK {
+			s.Fatalf(
+				"entry %d: seats %v are free, but %s is on the waitlist for %d",
+				s.index,
+				s.m.picker.Units,
+				b.ID,
+				r.Count,
+			)
 		}
 	}
 }

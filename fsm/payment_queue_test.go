@@ -13,7 +13,12 @@ func newPaidQueue(t *testing.T) *queue {
 	q := &queue{shard: newCheckout(t)}
 	spec := hall()
 	spec.Queue = eventspec.QueueRules{Enabled: true, IdleMs: 600_000, OfferMs: 60_000}
-	spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", AutoCaptureWindowMs: 5_000, PayAgainMs: 5_000}
+	spec.PaymentRules = eventspec.PaymentRules{
+		Mode:                holdfast.ModeTest,
+		Account:             "acct",
+		AutoCaptureWindowMs: 5_000,
+		PayAgainMs:          5_000,
+	}
 	spec.HoldRules.HoldTTLMs, spec.HoldRules.PayWindowMs = 5_000, 5_000
 	q.must(holdfast.OK, &command.PutEvent{ExpectedVersion: 1, Spec: spec})
 	q.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
@@ -34,7 +39,10 @@ func (q *queue) begins(capture holdfast.CaptureMethod, withWaitlist bool) comman
 	c.Buyer, c.Capture = queueKey(0).Buyer(), capture
 	q.must(holdfast.OK, c)
 	if withWaitlist {
-		q.must(holdfast.OK, &command.JoinWaitlist{Proof: q.proof(1), Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: 2})
+		q.must(
+			holdfast.OK,
+			&command.JoinWaitlist{Proof: q.proof(1), Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: 2},
+		)
 	}
 	return r
 }
@@ -105,7 +113,18 @@ func TestLatePaymentNeedsNoSession(t *testing.T) {
 		q.wait(5_000 + 15_000)
 		effects := q.m.Effects(1, 10)
 		q.must(holdfast.OK, &command.AckEffect{Effect: effects[0].ID, Result: holdfast.EffectDone, Amount: eur(0)})
-		q.must(holdfast.OK, &command.ReportUnmatchedPayment{Hold: r.Hold, Attempt: 1, Amount: r.Amount, Captured: true, Mode: holdfast.ModeTest, Account: "acct", Payment: "pi_1"})
+		q.must(
+			holdfast.OK,
+			&command.ReportUnmatchedPayment{
+				Hold:     r.Hold,
+				Attempt:  1,
+				Amount:   r.Amount,
+				Captured: true,
+				Mode:     holdfast.ModeTest,
+				Account:  "acct",
+				Payment:  "pi_1",
+			},
+		)
 		p, _ := q.m.Payment("pi_1")
 		want := holdfast.Ledger{Captured: r.Amount.AmountMinor, NetSales: r.Amount.AmountMinor}
 		if returns {

@@ -48,17 +48,37 @@ func (r *randomPayments) command(s *shard) command.Command {
 		if q.Total.Currency == "" {
 			q.Total = amount
 		}
-		return &command.BeginPayment{Buyer: v.Buyer, Hold: hold, Attempt: max(1, v.Attempt+holdfast.Attempt(r.IntN(5)+3)/4), Amount: q.Total, Promo: code,
-			Capture: holdfast.CaptureMethod(r.IntN(3)), MailHash: holdfast.MailHash{byte(r.IntN(2))}}
+		return &command.BeginPayment{
+			Buyer:    v.Buyer,
+			Hold:     hold,
+			Attempt:  max(1, v.Attempt+holdfast.Attempt(r.IntN(5)+3)/4),
+			Amount:   q.Total,
+			Promo:    code,
+			Capture:  holdfast.CaptureMethod(r.IntN(3)),
+			MailHash: holdfast.MailHash{byte(r.IntN(2))},
+		}
 	case 3, 4, 5:
-		c := &command.Sell{Hold: hold, SaleKind: holdfast.SoldByPayment, Attempt: attempt, Amount: amount, Payment: ref, Mode: holdfast.ModeTest, Account: "acct"}
+		c := &command.Sell{
+			Hold:     hold,
+			SaleKind: holdfast.SoldByPayment,
+			Attempt:  attempt,
+			Amount:   amount,
+			Payment:  ref,
+			Mode:     holdfast.ModeTest,
+			Account:  "acct",
+		}
 		if p, ok := s.m.Attempt(hold, attempt); ok {
 			c.Amount = p.Amount
 		}
 		return c
 	case 6:
-		return &command.Sell{Hold: hold, SaleKind: holdfast.SaleKind(2 + r.IntN(2)), Amount: []holdfast.Money{amount, eur(0)}[r.IntN(2)],
-			Promo: holdfast.PromoCode{byte(r.IntN(8) / 6)}, MailHash: holdfast.MailHash{byte(r.IntN(2))}}
+		return &command.Sell{
+			Hold:     hold,
+			SaleKind: holdfast.SaleKind(2 + r.IntN(2)),
+			Amount:   []holdfast.Money{amount, eur(0)}[r.IntN(2)],
+			Promo:    holdfast.PromoCode{byte(r.IntN(8) / 6)},
+			MailHash: holdfast.MailHash{byte(r.IntN(2))},
+		}
 	case 7, 8, 9, 10:
 		return r.ack(s)
 	case 11:
@@ -66,7 +86,11 @@ func (r *randomPayments) command(s *shard) command.Command {
 	case 12:
 		return &command.AttachPayment{Hold: hold, Attempt: attempt, Payment: ref}
 	case 13:
-		c := &command.Refund{Order: hold.Order(), Reason: holdfast.RefundReason(1 + r.IntN(2)), ReturnSeats: r.IntN(2) == 0}
+		c := &command.Refund{
+			Order:       hold.Order(),
+			Reason:      holdfast.RefundReason(1 + r.IntN(2)),
+			ReturnSeats: r.IntN(2) == 0,
+		}
 		if len(v.Seats) > 0 && r.IntN(2) == 0 {
 			c.Seats = v.Seats[:1+r.IntN(len(v.Seats))]
 		} else if r.IntN(8) == 0 {
@@ -80,19 +104,44 @@ func (r *randomPayments) command(s *shard) command.Command {
 		if r.IntN(3) == 0 {
 			ref += "_dup"
 		}
-		return &command.ReportUnmatchedPayment{Hold: hold, Attempt: attempt, Amount: eur(max(1, amount.AmountMinor)), Captured: r.IntN(2) == 0, Mode: holdfast.ModeTest, Account: "acct", Payment: ref}
+		return &command.ReportUnmatchedPayment{
+			Hold:     hold,
+			Attempt:  attempt,
+			Amount:   eur(max(1, amount.AmountMinor)),
+			Captured: r.IntN(2) == 0,
+			Mode:     holdfast.ModeTest,
+			Account:  "acct",
+			Payment:  ref,
+		}
 	case 16:
-		return &command.Dispute{State: holdfast.DisputeState(1 + r.IntN(3)), Amount: eur(1 + r.upTo(amount.AmountMinor)), Payment: ref}
+		return &command.Dispute{
+			State:   holdfast.DisputeState(1 + r.IntN(3)),
+			Amount:  eur(1 + r.upTo(amount.AmountMinor)),
+			Payment: ref,
+		}
 	case 17:
 		return &command.PutPerson{Hold: hold, Ciphertext: make([]byte, 1+r.IntN(400))}
 	case 18:
 		life, _ := s.m.RestoreEpoch()
-		return &command.SetRestoreEpoch{RestoreEpoch: life + holdfast.RestoreEpoch(r.IntN(12)/11), Reconciled: r.IntN(2) == 0}
+		return &command.SetRestoreEpoch{
+			RestoreEpoch: life + holdfast.RestoreEpoch(r.IntN(12)/11),
+			Reconciled:   r.IntN(2) == 0,
+		}
 	default:
 		id := s.newID(uint64(r.IntN(60_000)))
 		r.holds = append(r.holds, holdfast.HoldID(id))
-		return &command.Hold{Header: command.Header{ID: id}, Buyer: buyerNo(byte(r.IntN(12))),
-			Selections: []command.SeatSelection{{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: byte(1 + r.IntN(3))}}}
+		return &command.Hold{
+			Header: command.Header{ID: id},
+			Buyer:  buyerNo(byte(r.IntN(12))),
+			Selections: []command.SeatSelection{
+				{
+					Kind:    command.SelectBest,
+					Section: holdfast.AnySection,
+					Tier:    holdfast.AnyTier,
+					Count:   byte(1 + r.IntN(3)),
+				},
+			},
+		}
 	}
 }
 
@@ -100,7 +149,12 @@ func (r *randomPayments) command(s *shard) command.Command {
 // has recorded, as if a refund had failed. It may also be higher, as if a refund had been made directly at the
 // provider. Some reports are deliberately out of date.
 func (r *randomPayments) reportRefunds(s *shard, ref string) command.Command {
-	c := &command.ReportRefunds{Payment: ref, Refunded: eur(0), RecordedMinor: r.Int64N(3) / 2, ErrorCode: "card closed"}
+	c := &command.ReportRefunds{
+		Payment:       ref,
+		Refunded:      eur(0),
+		RecordedMinor: r.Int64N(3) / 2,
+		ErrorCode:     "card closed",
+	}
 	if p, ok := s.m.Payment(ref); ok && r.IntN(8) > 0 {
 		c.RecordedMinor = p.Ledger.Refunded - p.Ledger.ManuallyRefunded
 		if c.Refunded.AmountMinor = r.upTo(c.RecordedMinor); p.Ledger.Owed == 0 && r.IntN(2) == 0 {
@@ -131,8 +185,14 @@ func (r *randomPayments) ack(s *shard) command.Command {
 	if r.IntN(6) == 0 {
 		return &command.RetryEffect{Effect: x.ID}
 	}
-	c := &command.AckEffect{Effect: x.ID, Result: []holdfast.EffectResult{1, 1, 1, 2, 3, 4}[r.IntN(6)], Amount: eur(0), ErrorCode: "why"}
-	if x.Kind == holdfast.EffectCapture || x.Kind == holdfast.EffectRefund || x.Kind == holdfast.EffectVoid && c.Result == holdfast.EffectFailed && r.IntN(2) == 0 {
+	c := &command.AckEffect{
+		Effect:    x.ID,
+		Result:    []holdfast.EffectResult{1, 1, 1, 2, 3, 4}[r.IntN(6)],
+		Amount:    eur(0),
+		ErrorCode: "why",
+	}
+	if x.Kind == holdfast.EffectCapture || x.Kind == holdfast.EffectRefund ||
+		x.Kind == holdfast.EffectVoid && c.Result == holdfast.EffectFailed && r.IntN(2) == 0 {
 		c.Amount = x.Amount
 	}
 	return c
@@ -194,7 +254,14 @@ func (b *bank) agree(s *shard) {
 	s.salesAddUp(b.captured - b.refunded - b.chargeback)
 	ledger := s.m.Ledger(theEvent)
 	if ledger.Captured != b.captured || ledger.Refunded != b.refunded || ledger.ChargedBack != b.chargeback {
-		s.Fatalf("entry %d: the bank captured %d, refunded %d and lost %d to disputes; the ledger is %+v", s.index, b.captured, b.refunded, b.chargeback, ledger)
+		s.Fatalf(
+			"entry %d: the bank captured %d, refunded %d and lost %d to disputes; the ledger is %+v",
+			s.index,
+			b.captured,
+			b.refunded,
+			b.chargeback,
+			ledger,
+		)
 	}
 	for _, p := range s.m.event(theEvent).paymentRules.Promos {
 		if uses := s.m.promoUses(0, p.Code); uses > p.UsesMax {
@@ -214,7 +281,10 @@ func runRandomPayments(t testing.TB, seed uint64, entries int) *shard {
 		spec.PaymentRules.AutoCaptureWindowMs, spec.PaymentRules.PayAgainMs, spec.PaymentRules.FeePerOrderMinor, spec.PaymentRules.TaxBps = 5000, 9000, 150, 700
 		spec.PaymentRules.KeepFees, spec.Notify, spec.PaymentRules.AllowInvoices = true, true, seed%2 == 0
 		spec.PaymentRules.FeePerUnitMinor, spec.PaymentRules.FeeBps, spec.PaymentRules.TaxIncluded = 99, 333, seed%3 == 1
-		spec.PaymentRules.Promos = []eventspec.Promo{{Code: holdfast.PromoCode{1}, Bps: 10_000, UsesMax: 3}, {Code: holdfast.PromoCode{2}, AmountMinor: 777, UsesMax: 5}}
+		spec.PaymentRules.Promos = []eventspec.Promo{
+			{Code: holdfast.PromoCode{1}, Bps: 10_000, UsesMax: 3},
+			{Code: holdfast.PromoCode{2}, AmountMinor: 777, UsesMax: 5},
+		}
 	})
 	r := &randomPayments{Rand: rand.New(rand.NewPCG(seed, 5))}
 	for range entries {

@@ -57,7 +57,13 @@ func begin(r command.Result, attempt holdfast.Attempt) *command.BeginPayment {
 }
 
 func paid(r command.Result, attempt holdfast.Attempt, ref string) *command.Sell {
-	return &command.Sell{Hold: r.Hold, SaleKind: holdfast.SoldByPayment, Attempt: attempt, Amount: r.Amount, Payment: ref}
+	return &command.Sell{
+		Hold:     r.Hold,
+		SaleKind: holdfast.SoldByPayment,
+		Attempt:  attempt,
+		Amount:   r.Amount,
+		Payment:  ref,
+	}
 }
 
 // paidBy returns a Sell command for a paid hold, with the test payment account filled in.
@@ -76,17 +82,35 @@ func (s *shard) order(seat holdfast.SeatIndex, ref string) command.Result {
 
 func TestFreeAndInvoicedSales(t *testing.T) {
 	s := newSale(t)
-	gift := s.must(holdfast.OK, &command.Hold{Buyer: buyerNo(1), Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Section: 2, Count: 2}}})
+	gift := s.must(
+		holdfast.OK,
+		&command.Hold{
+			Buyer:      buyerNo(1),
+			Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Section: 2, Count: 2}},
+		},
+	)
 	s.must(holdfast.AttemptStale, paid(gift, 1, "pi"))
-	s.must(holdfast.AmountMismatch, &command.Sell{Hold: gift.Hold, SaleKind: holdfast.SoldWithoutCharge, Amount: eur(1)})
+	s.must(
+		holdfast.AmountMismatch,
+		&command.Sell{Hold: gift.Hold, SaleKind: holdfast.SoldWithoutCharge, Amount: eur(1)},
+	)
 	s.must(holdfast.OK, &command.Sell{Hold: gift.Hold, SaleKind: holdfast.SoldWithoutCharge, Amount: eur(0)})
 
 	dear := s.hold(2, 1)
-	s.must(holdfast.PaymentRequired, &command.Sell{Hold: dear.Hold, SaleKind: holdfast.SoldWithoutCharge, Amount: eur(0)})
+	s.must(
+		holdfast.PaymentRequired,
+		&command.Sell{Hold: dear.Hold, SaleKind: holdfast.SoldWithoutCharge, Amount: eur(0)},
+	)
 	s.must(holdfast.AmountMismatch, &command.Sell{Hold: dear.Hold, SaleKind: holdfast.SoldByInvoice, Amount: eur(0)})
-	s.must(holdfast.OK, &command.Sell{Hold: dear.Hold, SaleKind: holdfast.SoldByInvoice, Amount: dear.Amount, Payment: "invoice 1"})
+	s.must(
+		holdfast.OK,
+		&command.Sell{Hold: dear.Hold, SaleKind: holdfast.SoldByInvoice, Amount: dear.Amount, Payment: "invoice 1"},
+	)
 	also := s.hold(3, 2)
-	s.must(holdfast.OK, &command.Sell{Hold: also.Hold, SaleKind: holdfast.SoldByInvoice, Amount: also.Amount, Payment: "invoice 1"})
+	s.must(
+		holdfast.OK,
+		&command.Sell{Hold: also.Hold, SaleKind: holdfast.SoldByInvoice, Amount: also.Amount, Payment: "invoice 1"},
+	)
 }
 
 // isPaymentRefusal reports whether the payment tests must cover outcome o. It must agree with the function of the same
@@ -125,22 +149,45 @@ func TestPaymentRefusalsAreInOrder(t *testing.T) {
 	elsewhere := command.Header{Event: 99}
 	s := newCheckout(t, func(spec *eventspec.Spec) {
 		spec.PaymentRules.MinimumTotalMinor = 4000
-		spec.PaymentRules.Promos = []eventspec.Promo{{Code: holdfast.PromoCode{1}, AmountMinor: 1, UsesMax: 1}, {Code: holdfast.PromoCode{2}, AmountMinor: 2000}}
+		spec.PaymentRules.Promos = []eventspec.Promo{
+			{Code: holdfast.PromoCode{1}, AmountMinor: 1, UsesMax: 1},
+			{Code: holdfast.PromoCode{2}, AmountMinor: 2000},
+		}
 	})
 	pay := func(h command.Result, attempt holdfast.Attempt, minor int64, promo byte) *command.BeginPayment {
-		return &command.BeginPayment{Buyer: buyerNo(1), Hold: h.Hold, Attempt: attempt, Amount: eur(minor), Promo: holdfast.PromoCode{promo}}
+		return &command.BeginPayment{
+			Buyer:   buyerNo(1),
+			Hold:    h.Hold,
+			Attempt: attempt,
+			Amount:  eur(minor),
+			Promo:   holdfast.PromoCode{promo},
+		}
 	}
 	a, b := s.hold(1, 1), s.hold(1, 2)
 	used := s.hold(1, 3)
 	s.must(holdfast.OK, pay(used, 1, 4999, 1))
 	stolen := pay(a, 9, 1, 3)
 	stolen.Buyer = buyerNo(2)
-	ladder("begin payment", s,
+	ladder(
+		"begin payment",
+		s,
 		refusal{holdfast.EventUnknown, &command.BeginPayment{Header: elsewhere, Attempt: 1, Amount: eur(1)}},
-		refusal{holdfast.HoldUnknown, pay(command.Result{Hold: holdfast.HoldID{9}}, 1, 1, 3)}, refusal{holdfast.HoldNotYours, stolen},
-		refusal{holdfast.AttemptStale, pay(a, 9, 1, 3)}, refusal{holdfast.AmountMismatch, pay(a, 1, 1, 2)},
-		refusal{holdfast.AmountTooSmall, pay(a, 1, 3000, 2)}, refusal{holdfast.PromoUnknown, pay(a, 1, 1, 3)},
-		refusal{holdfast.PromoUsedUp, pay(a, 1, 4999, 1)}, refusal{holdfast.OK, pay(a, 1, 5000, 0)}, refusal{holdfast.OK, pay(a, 1, 5000, 0)})
+		refusal{
+			holdfast.HoldUnknown,
+			pay(command.Result{Hold: holdfast.HoldID{9}}, 1, 1, 3),
+		},
+		refusal{holdfast.HoldNotYours, stolen},
+		refusal{holdfast.AttemptStale, pay(a, 9, 1, 3)},
+		refusal{holdfast.AmountMismatch, pay(a, 1, 1, 2)},
+		refusal{holdfast.AmountTooSmall, pay(a, 1, 3000, 2)},
+		refusal{holdfast.PromoUnknown, pay(a, 1, 1, 3)},
+		refusal{
+			holdfast.PromoUsedUp,
+			pay(a, 1, 4999, 1),
+		},
+		refusal{holdfast.OK, pay(a, 1, 5000, 0)},
+		refusal{holdfast.OK, pay(a, 1, 5000, 0)},
+	)
 	for attempt := holdfast.Attempt(2); attempt <= holdfast.AttemptsMax; attempt++ {
 		s.must(holdfast.OK, pay(a, attempt, 5000, 0))
 	}
@@ -151,17 +198,42 @@ func TestPaymentRefusalsAreInOrder(t *testing.T) {
 	s.must(holdfast.OK, pay(b, 1, 5000, 0))
 	s.must(holdfast.OK, &command.AttachPayment{Hold: b.Hold, Attempt: 1, Payment: "pi_b"})
 	sell := func(attempt holdfast.Attempt, minor int64, ref, account string) *command.Sell {
-		return &command.Sell{Hold: b.Hold, SaleKind: holdfast.SoldByPayment, Attempt: attempt, Amount: eur(minor), Payment: ref, Mode: holdfast.ModeTest, Account: account}
+		return &command.Sell{
+			Hold:     b.Hold,
+			SaleKind: holdfast.SoldByPayment,
+			Attempt:  attempt,
+			Amount:   eur(minor),
+			Payment:  ref,
+			Mode:     holdfast.ModeTest,
+			Account:  account,
+		}
 	}
 	live := sell(1, 5000, "pi_b", "acct")
 	live.Mode = holdfast.ModeLive
 	over := sell(holdfast.AttemptsMax, 5000, "pi_a", "other")
 	over.Hold = a.Hold
 	c := s.hold(1, 5)
-	ladder("sell", s, refusal{holdfast.AttemptStale, sell(2, 1, "pi_x", "other")}, refusal{holdfast.AmountMismatch, sell(1, 1, "pi_x", "other")},
-		refusal{holdfast.PaymentReused, sell(1, 5000, "pi_x", "other")}, refusal{holdfast.AttemptOver, over}, refusal{holdfast.PaymentAccountMismatch, sell(1, 5000, "pi_b", "other")},
-		refusal{holdfast.PaymentAccountMismatch, live}, refusal{holdfast.InvoiceRefused, &command.Sell{Hold: c.Hold, SaleKind: holdfast.SoldByInvoice, Amount: eur(5000)}},
-		refusal{holdfast.OK, sell(1, 5000, "pi_b", "acct")})
+	ladder(
+		"sell",
+		s,
+		refusal{holdfast.AttemptStale, sell(2, 1, "pi_x", "other")},
+		refusal{holdfast.AmountMismatch, sell(1, 1, "pi_x", "other")},
+		refusal{
+			holdfast.PaymentReused,
+			sell(1, 5000, "pi_x", "other"),
+		},
+		refusal{holdfast.AttemptOver, over},
+		refusal{holdfast.PaymentAccountMismatch, sell(1, 5000, "pi_b", "other")},
+		refusal{
+			holdfast.PaymentAccountMismatch,
+			live,
+		},
+		refusal{
+			holdfast.InvoiceRefused,
+			&command.Sell{Hold: c.Hold, SaleKind: holdfast.SoldByInvoice, Amount: eur(5000)},
+		},
+		refusal{holdfast.OK, sell(1, 5000, "pi_b", "acct")},
+	)
 
 	attach := func(hold holdfast.HoldID, attempt holdfast.Attempt, ref string) command.Command {
 		return &command.AttachPayment{Hold: hold, Attempt: attempt, Payment: ref}
@@ -169,26 +241,80 @@ func TestPaymentRefusalsAreInOrder(t *testing.T) {
 	failing := func(hold holdfast.HoldID, attempt holdfast.Attempt, ref string) command.Command {
 		return &command.FailPayment{Hold: hold, Attempt: attempt, Payment: ref}
 	}
-	ladder("attach payment", s, refusal{holdfast.EventUnknown, &command.AttachPayment{Header: elsewhere, Attempt: 1, Payment: "pi_b"}},
-		refusal{holdfast.PaymentReused, attach(used.Hold, 1, "pi_b")}, refusal{holdfast.PaymentUnknown, attach(used.Hold, 7, "pi_b")},
-		refusal{holdfast.OK, attach(used.Hold, 1, "pi_u")}, refusal{holdfast.OK, attach(used.Hold, 1, "pi_u")})
+	ladder(
+		"attach payment",
+		s,
+		refusal{holdfast.EventUnknown, &command.AttachPayment{Header: elsewhere, Attempt: 1, Payment: "pi_b"}},
+		refusal{
+			holdfast.PaymentReused,
+			attach(used.Hold, 1, "pi_b"),
+		},
+		refusal{holdfast.PaymentUnknown, attach(used.Hold, 7, "pi_b")},
+		refusal{holdfast.OK, attach(used.Hold, 1, "pi_u")},
+		refusal{holdfast.OK, attach(used.Hold, 1, "pi_u")},
+	)
 	capture := s.m.Effects(1, 1000)
 	acked := capture[len(capture)-1]
-	ladder("ack effect", s, refusal{holdfast.EventUnknown, &command.AckEffect{Header: elsewhere, Effect: acked.ID, Result: holdfast.EffectDone, Amount: eur(1)}},
-		refusal{holdfast.AmountMismatch, &command.AckEffect{Effect: acked.ID, Result: holdfast.EffectDone, Amount: eur(1), Payment: "pi_u"}},
-		refusal{holdfast.PaymentReused, &command.AckEffect{Effect: acked.ID, Result: holdfast.EffectDone, Amount: eur(5000), Payment: "pi_u"}},
+	ladder(
+		"ack effect",
+		s,
+		refusal{
+			holdfast.EventUnknown,
+			&command.AckEffect{Header: elsewhere, Effect: acked.ID, Result: holdfast.EffectDone, Amount: eur(1)},
+		},
+		refusal{
+			holdfast.AmountMismatch,
+			&command.AckEffect{Effect: acked.ID, Result: holdfast.EffectDone, Amount: eur(1), Payment: "pi_u"},
+		},
+		refusal{
+			holdfast.PaymentReused,
+			&command.AckEffect{Effect: acked.ID, Result: holdfast.EffectDone, Amount: eur(5000), Payment: "pi_u"},
+		},
 		refusal{holdfast.OK, &command.AckEffect{Effect: acked.ID, Result: holdfast.EffectDone, Amount: eur(5000)}},
-		refusal{holdfast.EffectNotFound, &command.AckEffect{Effect: acked.ID, Result: holdfast.EffectDone, Amount: eur(5000)}})
-	ladder("fail payment", s, refusal{holdfast.EventUnknown, &command.FailPayment{Header: elsewhere, Attempt: 1}},
-		refusal{holdfast.PaymentReused, failing(b.Hold, 1, "pi_u")}, refusal{holdfast.PaymentUnknown, failing(b.Hold, 7, "pi_u")},
-		refusal{holdfast.PaymentInUse, failing(b.Hold, 1, "pi_b")}, refusal{holdfast.OK, failing(used.Hold, 1, "pi_u")})
+		refusal{
+			holdfast.EffectNotFound,
+			&command.AckEffect{Effect: acked.ID, Result: holdfast.EffectDone, Amount: eur(5000)},
+		},
+	)
+	ladder(
+		"fail payment",
+		s,
+		refusal{holdfast.EventUnknown, &command.FailPayment{Header: elsewhere, Attempt: 1}},
+		refusal{
+			holdfast.PaymentReused,
+			failing(b.Hold, 1, "pi_u"),
+		},
+		refusal{holdfast.PaymentUnknown, failing(b.Hold, 7, "pi_u")},
+		refusal{holdfast.PaymentInUse, failing(b.Hold, 1, "pi_b")},
+		refusal{holdfast.OK, failing(used.Hold, 1, "pi_u")},
+	)
 
 	unmatched := func(money holdfast.Money, ref, account string) command.Command {
-		return &command.ReportUnmatchedPayment{Hold: b.Hold, Attempt: 1, Amount: money, Captured: true, Mode: holdfast.ModeTest, Account: account, Payment: ref}
+		return &command.ReportUnmatchedPayment{
+			Hold:     b.Hold,
+			Attempt:  1,
+			Amount:   money,
+			Captured: true,
+			Mode:     holdfast.ModeTest,
+			Account:  account,
+			Payment:  ref,
+		}
 	}
-	ladder("unmatched payment", s, refusal{holdfast.EventUnknown, &command.ReportUnmatchedPayment{Header: elsewhere, Attempt: 1, Amount: eur(1), Payment: "pi_b"}},
+	ladder(
+		"unmatched payment",
+		s,
+		refusal{
+			holdfast.EventUnknown,
+			&command.ReportUnmatchedPayment{Header: elsewhere, Attempt: 1, Amount: eur(1), Payment: "pi_b"},
+		},
 		refusal{holdfast.AmountMismatch, unmatched(holdfast.Money{AmountMinor: 1, Currency: "usd"}, "pi_b", "other")},
-		refusal{holdfast.PaymentAccountMismatch, unmatched(eur(1), "pi_b", "other")}, refusal{holdfast.PaymentInUse, unmatched(eur(1), "pi_b", "acct")}, refusal{holdfast.OK, unmatched(eur(1), "pi_s", "acct")})
+		refusal{
+			holdfast.PaymentAccountMismatch,
+			unmatched(eur(1), "pi_b", "other"),
+		},
+		refusal{holdfast.PaymentInUse, unmatched(eur(1), "pi_b", "acct")},
+		refusal{holdfast.OK, unmatched(eur(1), "pi_s", "acct")},
+	)
 
 	dispute := func(state holdfast.DisputeState, ref string, minor int64) command.Command {
 		return &command.Dispute{State: state, Payment: ref, Amount: eur(minor)}
@@ -196,50 +322,164 @@ func TestPaymentRefusalsAreInOrder(t *testing.T) {
 	refund := func(hold holdfast.HoldID, seats ...holdfast.SeatIndex) command.Command {
 		return &command.Refund{Order: hold.Order(), Reason: holdfast.RefundBuyer, Seats: seats}
 	}
-	ladder("dispute", s, refusal{holdfast.EventUnknown, &command.Dispute{Header: elsewhere, State: holdfast.DisputeOpened, Payment: "pi_b", Amount: eur(1)}},
-		refusal{holdfast.AmountMismatch, dispute(holdfast.DisputeOpened, "pi_b", 5001)}, refusal{holdfast.PaymentUnknown, dispute(holdfast.DisputeOpened, "pi_x", 5001)},
-		refusal{holdfast.OrderNotPaid, dispute(holdfast.DisputeOpened, "pi_u", 0)}, refusal{holdfast.OK, dispute(holdfast.DisputeOpened, "pi_b", 5000)})
-	ladder("refund", s, refusal{holdfast.EventUnknown, &command.Refund{Header: elsewhere, Reason: holdfast.RefundBuyer}},
-		refusal{holdfast.OrderUnknown, refund(used.Hold)}, refusal{holdfast.OrderDisputed, refund(b.Hold, 9)})
+	ladder(
+		"dispute",
+		s,
+		refusal{
+			holdfast.EventUnknown,
+			&command.Dispute{Header: elsewhere, State: holdfast.DisputeOpened, Payment: "pi_b", Amount: eur(1)},
+		},
+		refusal{
+			holdfast.AmountMismatch,
+			dispute(holdfast.DisputeOpened, "pi_b", 5001),
+		},
+		refusal{holdfast.PaymentUnknown, dispute(holdfast.DisputeOpened, "pi_x", 5001)},
+		refusal{
+			holdfast.OrderNotPaid,
+			dispute(holdfast.DisputeOpened, "pi_u", 0),
+		},
+		refusal{holdfast.OK, dispute(holdfast.DisputeOpened, "pi_b", 5000)},
+	)
+	ladder(
+		"refund",
+		s,
+		refusal{holdfast.EventUnknown, &command.Refund{Header: elsewhere, Reason: holdfast.RefundBuyer}},
+		refusal{holdfast.OrderUnknown, refund(used.Hold)},
+		refusal{holdfast.OrderDisputed, refund(b.Hold, 9)},
+	)
 	s.must(holdfast.OK, dispute(holdfast.DisputeWon, "pi_b", 5000))
-	ladder("refund of seats", s, refusal{holdfast.SeatNotInOrder, refund(b.Hold, 9)}, refusal{holdfast.SeatNotInOrder, refund(b.Hold, 2, 2)}, refusal{holdfast.OK, refund(b.Hold, 2)})
+	ladder(
+		"refund of seats",
+		s,
+		refusal{holdfast.SeatNotInOrder, refund(b.Hold, 9)},
+		refusal{holdfast.SeatNotInOrder, refund(b.Hold, 2, 2)},
+		refusal{holdfast.OK, refund(b.Hold, 2)},
+	)
 	last := s.m.Effects(1, 1000)
 	pending := last[len(last)-1].ID
-	ladder("mark a pending refund", s, refusal{holdfast.EventUnknown, &command.MarkRefunded{Header: elsewhere, Effect: pending, Reference: "r"}},
-		refusal{holdfast.EffectNotFound, &command.MarkRefunded{Effect: 999, Reference: "r"}}, refusal{holdfast.RefundPending, &command.MarkRefunded{Effect: pending, Reference: "r"}})
+	ladder(
+		"mark a pending refund",
+		s,
+		refusal{holdfast.EventUnknown, &command.MarkRefunded{Header: elsewhere, Effect: pending, Reference: "r"}},
+		refusal{
+			holdfast.EffectNotFound,
+			&command.MarkRefunded{Effect: 999, Reference: "r"},
+		},
+		refusal{holdfast.RefundPending, &command.MarkRefunded{Effect: pending, Reference: "r"}},
+	)
 	refunded := func(ref, currency string, recorded, minor int64) command.Command {
-		return &command.ReportRefunds{Payment: ref, RecordedMinor: recorded, Refunded: holdfast.Money{AmountMinor: minor, Currency: holdfast.Currency(currency)}}
+		return &command.ReportRefunds{
+			Payment:       ref,
+			RecordedMinor: recorded,
+			Refunded:      holdfast.Money{AmountMinor: minor, Currency: holdfast.Currency(currency)},
+		}
 	}
-	ladder("report refunds", s, refusal{holdfast.EventUnknown, &command.ReportRefunds{Header: elsewhere, Payment: "pi_b", Refunded: eur(1)}},
-		refusal{holdfast.AmountMismatch, refunded("pi_b", "usd", 0, 1)}, refusal{holdfast.AmountMismatch, refunded("pi_b", "eur", 1, 1)},
-		refusal{holdfast.AmountMismatch, refunded("pi_b", "eur", 0, 5001)}, refusal{holdfast.PaymentUnknown, refunded("pi_x", "usd", 0, 1)},
-		refusal{holdfast.OrderNotPaid, refunded("pi_u", "eur", 0, 0)}, refusal{holdfast.OK, refunded("pi_b", "eur", 0, 0)})
+	ladder(
+		"report refunds",
+		s,
+		refusal{holdfast.EventUnknown, &command.ReportRefunds{Header: elsewhere, Payment: "pi_b", Refunded: eur(1)}},
+		refusal{
+			holdfast.AmountMismatch,
+			refunded("pi_b", "usd", 0, 1),
+		},
+		refusal{holdfast.AmountMismatch, refunded("pi_b", "eur", 1, 1)},
+		refusal{
+			holdfast.AmountMismatch,
+			refunded("pi_b", "eur", 0, 5001),
+		},
+		refusal{holdfast.PaymentUnknown, refunded("pi_x", "usd", 0, 1)},
+		refusal{
+			holdfast.OrderNotPaid,
+			refunded("pi_u", "eur", 0, 0),
+		},
+		refusal{holdfast.OK, refunded("pi_b", "eur", 0, 0)},
+	)
 	s.must(holdfast.OK, dispute(holdfast.DisputeOpened, "pi_b", 5000))
-	ladder("mark a refund during a dispute", s, refusal{holdfast.OrderDisputed, &command.MarkRefunded{Effect: pending, Reference: "r"}})
-	ladder("retry effect", s, refusal{holdfast.EventUnknown, &command.RetryEffect{Header: elsewhere, Effect: pending}},
-		refusal{holdfast.OrderDisputed, &command.RetryEffect{Effect: pending}}, refusal{holdfast.EffectNotFound, &command.RetryEffect{Effect: 999}})
-	ladder("put person", s, refusal{holdfast.EventUnknown, &command.PutPerson{Header: elsewhere, Ciphertext: []byte{1}}},
-		refusal{holdfast.HoldUnknown, &command.PutPerson{Hold: holdfast.HoldID{9}, Ciphertext: []byte{1}}}, refusal{holdfast.OK, &command.PutPerson{Hold: b.Hold, Ciphertext: []byte{1}}},
-		refusal{holdfast.OK, &command.ErasePerson{Hold: b.Hold}}, refusal{holdfast.EventUnknown, &command.ErasePerson{Header: elsewhere, Hold: b.Hold}})
+	ladder(
+		"mark a refund during a dispute",
+		s,
+		refusal{holdfast.OrderDisputed, &command.MarkRefunded{Effect: pending, Reference: "r"}},
+	)
+	ladder(
+		"retry effect",
+		s,
+		refusal{holdfast.EventUnknown, &command.RetryEffect{Header: elsewhere, Effect: pending}},
+		refusal{
+			holdfast.OrderDisputed,
+			&command.RetryEffect{Effect: pending},
+		},
+		refusal{holdfast.EffectNotFound, &command.RetryEffect{Effect: 999}},
+	)
+	ladder(
+		"put person",
+		s,
+		refusal{holdfast.EventUnknown, &command.PutPerson{Header: elsewhere, Ciphertext: []byte{1}}},
+		refusal{
+			holdfast.HoldUnknown,
+			&command.PutPerson{Hold: holdfast.HoldID{9}, Ciphertext: []byte{1}},
+		},
+		refusal{holdfast.OK, &command.PutPerson{Hold: b.Hold, Ciphertext: []byte{1}}},
+		refusal{
+			holdfast.OK,
+			&command.ErasePerson{Hold: b.Hold},
+		},
+		refusal{holdfast.EventUnknown, &command.ErasePerson{Header: elsewhere, Hold: b.Hold}},
+	)
 	moving := newCheckout(t)
 	two := moving.paidOrder("pi_m", 0, 10)
 	moving.hold(2, 1)
-	ladder("move order", moving, refusal{holdfast.SelectionInvalid, moveSeat(holdfast.OrderID{1}, 5, 999)},
-		refusal{holdfast.OrderUnknown, moveSeat(holdfast.OrderID{1}, 5, 1)}, refusal{holdfast.SeatNotInOrder, moveSeat(two, 5, 1)},
+	ladder(
+		"move order",
+		moving,
+		refusal{holdfast.SelectionInvalid, moveSeat(holdfast.OrderID{1}, 5, 999)},
+		refusal{
+			holdfast.OrderUnknown,
+			moveSeat(holdfast.OrderID{1}, 5, 1),
+		},
+		refusal{holdfast.SeatNotInOrder, moveSeat(two, 5, 1)},
 		refusal{holdfast.SeatTaken, moveSeat(two, 0, 1)},
-		refusal{holdfast.OK, moveSeat(two, 0, 2)})
-	ladder("refund an amount", moving, refusal{holdfast.AmountMismatch, &command.Refund{Reason: holdfast.RefundBuyer,
-		Amount: holdfast.Money{AmountMinor: 1, Currency: "usd"}}}, refusal{holdfast.OrderUnknown, goodwill(holdfast.OrderID{1}, 1)})
+		refusal{holdfast.OK, moveSeat(two, 0, 2)},
+	)
+	ladder("refund an amount", moving, refusal{holdfast.AmountMismatch, &command.Refund{
+		Reason: holdfast.RefundBuyer,
+		Amount: holdfast.Money{
+			AmountMinor: 1,
+			Currency:    "usd",
+		},
+	}}, refusal{holdfast.OrderUnknown, goodwill(holdfast.OrderID{1}, 1)})
 	moving.fillLedger(two)
 	ladder("refund an amount again", moving, refusal{holdfast.RefundTooLarge, goodwill(two, 8000)},
 		refusal{holdfast.LedgerFull, goodwill(two, 1)})
-	ladder("return order", moving, refusal{holdfast.EventUnknown, &command.ReturnOrder{Header: elsewhere}},
-		refusal{holdfast.OrderUnknown, &command.ReturnOrder{}}, refusal{holdfast.ReturnNotAllowed, &command.ReturnOrder{Order: two}})
-	ladder("mail order", s, refusal{holdfast.EventUnknown, &command.MailOrder{Header: elsewhere, Order: b.Hold.Order()}}, refusal{holdfast.OrderUnknown, &command.MailOrder{Order: holdfast.OrderID{9}}},
-		refusal{holdfast.OrderWithoutMail, &command.MailOrder{Order: b.Hold.Order()}})
-	ladder("incarnation", s, refusal{holdfast.OK, &command.SetRestoreEpoch{RestoreEpoch: 5}}, refusal{holdfast.RestoreEpochStale, &command.SetRestoreEpoch{RestoreEpoch: 4}},
-		refusal{holdfast.RestoreEpochStale, &command.SetRestoreEpoch{RestoreEpoch: 6, Reconciled: true}})
-	ladder("begin payment after a restore", s, refusal{holdfast.AmountMismatch, pay(c, 1, 1, 0)}, refusal{holdfast.PaymentsPaused, pay(c, 1, 3000, 2)})
+	ladder(
+		"return order",
+		moving,
+		refusal{holdfast.EventUnknown, &command.ReturnOrder{Header: elsewhere}},
+		refusal{
+			holdfast.OrderUnknown,
+			&command.ReturnOrder{},
+		},
+		refusal{holdfast.ReturnNotAllowed, &command.ReturnOrder{Order: two}},
+	)
+	ladder(
+		"mail order",
+		s,
+		refusal{holdfast.EventUnknown, &command.MailOrder{Header: elsewhere, Order: b.Hold.Order()}},
+		refusal{holdfast.OrderUnknown, &command.MailOrder{Order: holdfast.OrderID{9}}},
+		refusal{holdfast.OrderWithoutMail, &command.MailOrder{Order: b.Hold.Order()}},
+	)
+	ladder(
+		"incarnation",
+		s,
+		refusal{holdfast.OK, &command.SetRestoreEpoch{RestoreEpoch: 5}},
+		refusal{holdfast.RestoreEpochStale, &command.SetRestoreEpoch{RestoreEpoch: 4}},
+		refusal{holdfast.RestoreEpochStale, &command.SetRestoreEpoch{RestoreEpoch: 6, Reconciled: true}},
+	)
+	ladder(
+		"begin payment after a restore",
+		s,
+		refusal{holdfast.AmountMismatch, pay(c, 1, 1, 0)},
+		refusal{holdfast.PaymentsPaused, pay(c, 1, 3000, 2)},
+	)
 
 	for _, o := range holdfast.Outcomes() {
 		if isPaymentRefusal(o) && !reached[o] {
@@ -308,15 +548,37 @@ func TestCheckFindsEveryInjectedPaymentFault(t *testing.T) {
 				spec.PaymentRules.Promos = []eventspec.Promo{{Code: holdfast.PromoCode{1}, AmountMinor: 1}}
 			})
 			capturing, refunding := s.order(1, "pi_1"), s.order(2, "pi_2")
-			s.must(holdfast.OK, &command.AckEffect{Effect: refunding.Effect, Result: holdfast.EffectDone, Amount: eur(5000)})
+			s.must(
+				holdfast.OK,
+				&command.AckEffect{Effect: refunding.Effect, Result: holdfast.EffectDone, Amount: eur(5000)},
+			)
 			s.must(holdfast.OK, &command.Refund{Order: refunding.Hold.Order(), Reason: holdfast.RefundBuyer})
 			r := s.hold(1, 3)
 			pay := begin(r, 1)
 			pay.Promo, pay.Amount = holdfast.PromoCode{1}, eur(4999)
 			s.must(holdfast.OK, pay)
 			s.must(holdfast.OK, &command.PutPerson{Hold: r.Hold, Ciphertext: make([]byte, 300)})
-			s.must(holdfast.OK, &command.ReportUnmatchedPayment{Hold: r.Hold, Attempt: 9, Amount: eur(7), Captured: true, Mode: holdfast.ModeTest, Account: "acct", Payment: "pi_s"})
-			c.plant(s.m, marks{s.m.findAttempt(r.Hold, 1), s.m.findAttempt(capturing.Hold, 1), s.m.findAttempt(refunding.Hold, 1), s.m.findPaymentByRef([]byte("pi_s"))})
+			s.must(
+				holdfast.OK,
+				&command.ReportUnmatchedPayment{
+					Hold:     r.Hold,
+					Attempt:  9,
+					Amount:   eur(7),
+					Captured: true,
+					Mode:     holdfast.ModeTest,
+					Account:  "acct",
+					Payment:  "pi_s",
+				},
+			)
+			c.plant(
+				s.m,
+				marks{
+					s.m.findAttempt(r.Hold, 1),
+					s.m.findAttempt(capturing.Hold, 1),
+					s.m.findAttempt(refunding.Hold, 1),
+					s.m.findPaymentByRef([]byte("pi_s")),
+				},
+			)
 			s.mustViolate(c.rule)
 		})
 	}
@@ -345,7 +607,12 @@ func TestApplyCostDoesNotDependOnTheBacklog(t *testing.T) {
 		payment := s.m.findAttempt(r.Hold, 1)
 		for i := range backlog {
 			p := *s.m.state.payments.At(payment)
-			p.Hold, p.Attempt, p.Effect, p.RefBytes, p.Unmatched = holdfast.HoldID{byte(i), byte(i >> 8), byte(i >> 16), 1}, 1, 0, 0, false
+			p.Hold, p.Attempt, p.Effect, p.RefBytes, p.Unmatched = holdfast.HoldID{
+				byte(i),
+				byte(i >> 8),
+				byte(i >> 16),
+				1,
+			}, 1, 0, 0, false
 			p.State, p.Order = holdfast.PaymentVoidPending, 0
 			s.m.enqueueEffect(s.m.addPayment(p), holdfast.EffectVoid, false)
 		}
@@ -355,10 +622,26 @@ func TestApplyCostDoesNotDependOnTheBacklog(t *testing.T) {
 		for i := range orders {
 			x := s.m.state.lastEffectID
 			b := command.BeginEntry(nil)
-			hold := &command.ReportUnmatchedPayment{Header: command.Header{ID: s.newID(1000), Event: theEvent}, Hold: holdfast.HoldID{9}, Attempt: 1, Amount: eur(5), Captured: true,
-				Mode: holdfast.ModeTest, Account: "acct", Payment: fmt.Sprint("pi_s", i)}
+			hold := &command.ReportUnmatchedPayment{
+				Header:   command.Header{ID: s.newID(1000), Event: theEvent},
+				Hold:     holdfast.HoldID{9},
+				Attempt:  1,
+				Amount:   eur(5),
+				Captured: true,
+				Mode:     holdfast.ModeTest,
+				Account:  "acct",
+				Payment:  fmt.Sprint("pi_s", i),
+			}
 			b = command.Append(b, hold)
-			b = command.Append(b, &command.AckEffect{Header: command.Header{ID: s.newID(1000), Event: theEvent}, Effect: x + 1, Result: holdfast.EffectDone, Amount: eur(5)})
+			b = command.Append(
+				b,
+				&command.AckEffect{
+					Header: command.Header{ID: s.newID(1000), Event: theEvent},
+					Effect: x + 1,
+					Result: holdfast.EffectDone,
+					Amount: eur(5),
+				},
+			)
 			s.index++
 			s.m.Apply(s.index, command.FinishEntry(b, 100, 1000, 2), &out)
 		}
@@ -409,14 +692,18 @@ func TestRetriesBackOffAndAreDeadLettered(t *testing.T) {
 	id := s.order(1, "pi_1").Effect
 	last := holdfast.Clock(0)
 	for try := range effectTriesMax {
-		s.must(holdfast.OK, &command.AckEffect{Effect: id, Result: holdfast.EffectRetry, Amount: eur(0), ErrorCode: "timeout"})
+		s.must(
+			holdfast.OK,
+			&command.AckEffect{Effect: id, Result: holdfast.EffectRetry, Amount: eur(0), ErrorCode: "timeout"},
+		)
 		x, _ := s.m.Effect(id)
 		wait := x.NotBefore - s.m.Clock()
 		if try+1 == effectTriesMax {
 			equal(t, "state", x.State, holdfast.EffectDeadLettered)
 			break
 		}
-		if x.State != holdfast.EffectPending || wait < last || wait > backoffMicrosMax || x.Tries != try+1 || x.Code != "timeout" {
+		if x.State != holdfast.EffectPending || wait < last || wait > backoffMicrosMax || x.Tries != try+1 ||
+			x.Code != "timeout" {
 			t.Fatalf("after attempt %d: %+v", try+1, x)
 		}
 		last = wait
@@ -533,7 +820,13 @@ func TestRefundsAddUpInAnyOrder(t *testing.T) {
 		r := rand.New(rand.NewPCG(seed, 2))
 		s := newCheckout(t, func(spec *eventspec.Spec) {
 			spec.Tiers[0].PriceMinor, spec.Tiers[1].PriceMinor = 1+r.Int64N(9999), 1+r.Int64N(9999)
-			spec.PaymentRules.FeePerOrderMinor, spec.PaymentRules.TaxBps, spec.PaymentRules.KeepFees = r.Int64N(777), uint16(r.IntN(2500)), r.IntN(2) == 0
+			spec.PaymentRules.FeePerOrderMinor, spec.PaymentRules.TaxBps, spec.PaymentRules.KeepFees = r.Int64N(
+				777,
+			), uint16(
+				r.IntN(2500),
+			), r.IntN(
+				2,
+			) == 0
 		})
 		seats := []holdfast.SeatIndex{1, 2, 11, 12, 45}
 		held := s.hold(1, seats...)
@@ -544,10 +837,19 @@ func TestRefundsAddUpInAnyOrder(t *testing.T) {
 		s.must(holdfast.OK, &command.AckEffect{Effect: x, Result: holdfast.EffectDone, Amount: q.Total})
 		r.Shuffle(len(seats), func(i, j int) { seats[i], seats[j] = seats[j], seats[i] })
 		for _, seat := range seats {
-			s.must(holdfast.OK, &command.Refund{Order: held.Hold.Order(), Reason: holdfast.RefundReason(1 + r.IntN(2)), ReturnSeats: r.IntN(2) == 0, Seats: []holdfast.SeatIndex{seat}})
+			s.must(
+				holdfast.OK,
+				&command.Refund{
+					Order:       held.Hold.Order(),
+					Reason:      holdfast.RefundReason(1 + r.IntN(2)),
+					ReturnSeats: r.IntN(2) == 0,
+					Seats:       []holdfast.SeatIndex{seat},
+				},
+			)
 		}
 		p, _ := s.m.Payment("pi_1")
-		if l := p.Ledger; l.NetSales != 0 || l.Owed+l.RetainedFees != q.Total.AmountMinor || l.RetainedFees > q.Total.AmountMinor-l.Owed {
+		if l := p.Ledger; l.NetSales != 0 || l.Owed+l.RetainedFees != q.Total.AmountMinor ||
+			l.RetainedFees > q.Total.AmountMinor-l.Owed {
 			t.Fatalf("seed %d: ledger %+v, captured %d", seed, l, q.Total.AmountMinor)
 		}
 	}

@@ -119,9 +119,17 @@ func (x *explorer) open() {
 		spec.HoldRules = eventspec.HoldRules{HoldTTLMs: 300, PayWindowMs: 300, CoolDownMs: 1}
 		spec.Tiers, spec.Allocations = spec.Tiers[:1], nil
 		spec.Sections = []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 1}}
-		spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", PayAgainMs: 300, AutoCaptureWindowMs: 300}
+		spec.PaymentRules = eventspec.PaymentRules{
+			Mode:                holdfast.ModeTest,
+			Account:             "acct",
+			PayAgainMs:          300,
+			AutoCaptureWindowMs: 300,
+		}
 	})
-	x.hold = sale.must(holdfast.OK, &command.Hold{Buyer: buyerNo(1), Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}}}).Hold
+	x.hold = sale.must(
+		holdfast.OK,
+		&command.Hold{Buyer: buyerNo(1), Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}}},
+	).Hold
 	x.m, x.s = sale.m, systemState{parent: -1}
 	x.add(-1, "hold", false)
 }
@@ -163,8 +171,16 @@ func (x *explorer) steps(at int) (onward bool) {
 		for status := unconfirmed; status <= cancelled; status++ {
 			if from.intents[a].seen>>status&1 != 0 {
 				old := from.intents[a].status != status
-				try(old, fmt.Sprintf("hint: %d is %d", a, status), func() bool { return x.reportProviderState(a, status) })
-				try(old, fmt.Sprintf("unmatched: %d is %d", a, status), func() bool { return x.reportUnmatched(a, status) })
+				try(
+					old,
+					fmt.Sprintf("hint: %d is %d", a, status),
+					func() bool { return x.reportProviderState(a, status) },
+				)
+				try(
+					old,
+					fmt.Sprintf("unmatched: %d is %d", a, status),
+					func() bool { return x.reportUnmatched(a, status) },
+				)
 			}
 		}
 	}
@@ -184,11 +200,21 @@ func (x *explorer) buyers(from systemState, try func(free bool, name string, ste
 		a++
 		try(true, fmt.Sprintf("begin %d", a), func() bool {
 			h := x.m.state.holds.At(max(x.m.findHold(x.hold), 1))
-			return h.ID == x.hold && h.Attempt+1 == a && x.ask(&command.BeginPayment{Buyer: buyerNo(1), Hold: x.hold, Attempt: a, Amount: eur(seatPrice), Capture: x.attempts[a-1]}) == holdfast.OK
+			return h.ID == x.hold && h.Attempt+1 == a &&
+				x.ask(
+					&command.BeginPayment{
+						Buyer:   buyerNo(1),
+						Hold:    x.hold,
+						Attempt: a,
+						Amount:  eur(seatPrice),
+						Capture: x.attempts[a-1],
+					},
+				) == holdfast.OK
 		})
 		try(true, fmt.Sprintf("cancel %d", a), func() bool {
 			slot := x.m.findHold(x.hold)
-			return x.cancel && slot != 0 && x.m.state.holds.At(slot).Attempt == a && x.ask(&command.CancelPayment{Buyer: buyerNo(1), Hold: x.hold}) == holdfast.OK
+			return x.cancel && slot != 0 && x.m.state.holds.At(slot).Attempt == a &&
+				x.ask(&command.CancelPayment{Buyer: buyerNo(1), Hold: x.hold}) == holdfast.OK
 		})
 		try(true, fmt.Sprintf("create %d", a), func() bool {
 			begun := x.m.findAttempt(x.hold, a) != 0
@@ -210,15 +236,26 @@ func (x *explorer) buyers(from systemState, try func(free bool, name string, ste
 	}
 	try(true, "rival", func() bool {
 		x.s.secondBuyerHeld = true
-		return x.secondBuyer && !from.secondBuyerHeld && x.ask(&command.Hold{Buyer: buyerNo(2), Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}}}) == holdfast.OK
+		return x.secondBuyer && !from.secondBuyerHeld &&
+			x.ask(
+				&command.Hold{
+					Buyer:      buyerNo(2),
+					Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}},
+				},
+			) == holdfast.OK
 	})
 	try(true, "refund", func() bool {
 		x.s.refund = true
-		return x.refund && !from.refund && x.ask(&command.Refund{Order: x.hold.Order(), Reason: holdfast.RefundBuyer, ReturnSeats: true}) == holdfast.OK
+		return x.refund && !from.refund &&
+			x.ask(
+				&command.Refund{Order: x.hold.Order(), Reason: holdfast.RefundBuyer, ReturnSeats: true},
+			) == holdfast.OK
 	})
 	for state := holdfast.DisputeOpened; state <= holdfast.DisputeLost; state++ {
 		try(state == holdfast.DisputeOpened, "dispute "+state.String(), func() bool {
-			if !x.dispute || from.dispute != state-1 && !(from.dispute == holdfast.DisputeOpened && state == holdfast.DisputeLost) || from.intents[1].status != captured {
+			if !x.dispute ||
+				from.dispute != state-1 && !(from.dispute == holdfast.DisputeOpened && state == holdfast.DisputeLost) ||
+				from.intents[1].status != captured {
 				return false
 			}
 			x.s.dispute = state
@@ -256,7 +293,8 @@ func (x *explorer) returnedRefunds(from systemState, try func(free bool, name st
 	}
 	for i, j := range from.jobs {
 		try(true, "return the money by hand", func() bool {
-			if j.kind != holdfast.EffectRefund || j.made || x.ask(&command.MarkRefunded{Effect: j.id, Reference: "transfer"}) != holdfast.OK {
+			if j.kind != holdfast.EffectRefund || j.made ||
+				x.ask(&command.MarkRefunded{Effect: j.id, Reference: "transfer"}) != holdfast.OK {
 				return false
 			}
 			// The refund had failed for good (it was dead-lettered), so no worker will execute it. Remove its job.
@@ -285,12 +323,26 @@ func (x *explorer) reportProviderState(a holdfast.Attempt, status uint8) bool {
 		if x.capturesEarly && status == authorised && x.s.intents[a].status == authorised {
 			x.setProviderState(a, captured)
 		}
-		if slot := x.m.findAttempt(x.hold, a); x.voidedAttemptSells && slot != 0 && x.m.state.payments.At(slot).State == holdfast.PaymentVoidPending && x.m.findHold(x.hold) != 0 {
+		if slot := x.m.findAttempt(
+			x.hold,
+			a,
+		); x.voidedAttemptSells && slot != 0 && x.m.state.payments.At(slot).State == holdfast.PaymentVoidPending &&
+			x.m.findHold(x.hold) != 0 {
 			x.m.dropEffect(x.m.state.payments.At(slot).Effect)
 			x.m.setPaymentState(slot, holdfast.PaymentBegun)
 			x.m.state.holds.Edit(x.m.findHold(x.hold)).Attempt = a
 		}
-		o := x.ask(&command.Sell{Hold: x.hold, SaleKind: holdfast.SoldByPayment, Attempt: a, Amount: eur(seatPrice), Payment: ref(a), Mode: holdfast.ModeTest, Account: "acct"})
+		o := x.ask(
+			&command.Sell{
+				Hold:     x.hold,
+				SaleKind: holdfast.SoldByPayment,
+				Attempt:  a,
+				Amount:   eur(seatPrice),
+				Payment:  ref(a),
+				Mode:     holdfast.ModeTest,
+				Account:  "acct",
+			},
+		)
 		x.s.intents[a].refused = x.s.intents[a].refused || o != holdfast.OK
 	default:
 		return false
@@ -304,7 +356,17 @@ func (x *explorer) reportUnmatched(a holdfast.Attempt, status uint8) bool {
 	if !x.s.intents[a].refused || status != authorised && status != captured {
 		return false
 	}
-	x.ask(&command.ReportUnmatchedPayment{Hold: x.hold, Attempt: a, Payment: ref(a), Amount: eur(seatPrice), Captured: status == captured, Mode: holdfast.ModeTest, Account: "acct"})
+	x.ask(
+		&command.ReportUnmatchedPayment{
+			Hold:     x.hold,
+			Attempt:  a,
+			Payment:  ref(a),
+			Amount:   eur(seatPrice),
+			Captured: status == captured,
+			Mode:     holdfast.ModeTest,
+			Account:  "acct",
+		},
+	)
 	return true
 }
 
@@ -387,7 +449,10 @@ func (x *explorer) clock() bool {
 func (x *explorer) ask(c command.Command) holdfast.Outcome {
 	x.n++
 	head := c.Head()
-	head.Event, head.ID = theEvent, holdfast.NewCommandID(x.m.Clock()+1_000_000, [10]byte{byte(x.n >> 24), byte(x.n >> 16), byte(x.n >> 8), byte(x.n)})
+	head.Event, head.ID = theEvent, holdfast.NewCommandID(
+		x.m.Clock()+1_000_000,
+		[10]byte{byte(x.n >> 24), byte(x.n >> 16), byte(x.n >> 8), byte(x.n)},
+	)
 	return x.entry(0, c)
 }
 
@@ -470,15 +535,44 @@ func (x *explorer) key() string {
 		fmt.Fprintf(&b, "hold %x %d %d %d;", h.ID[12:], h.State, h.Attempt, h.UnitCount)
 	}
 	for _, o := range s.orders.All() {
-		fmt.Fprintf(&b, "order %d %d %d %d;", o.State, s.detailsOf(o).RemainingMinor, s.detailsOf(o).Refunded, o.Payment)
+		fmt.Fprintf(
+			&b,
+			"order %d %d %d %d;",
+			o.State,
+			s.detailsOf(o).RemainingMinor,
+			s.detailsOf(o).Refunded,
+			o.Payment,
+		)
 	}
 	for a := range holdfast.Attempt(len(x.attempts)) {
 		if slot := x.m.findAttempt(x.hold, a+1); slot != 0 {
 			p := s.payments.At(slot)
-			fmt.Fprintf(&b, "payment %d %t %d %d %d %d %d %d %d %d;", a, p.Seats != 0, p.State, p.Captured, s.ledgerOf(p).RetainedFees, p.Owed, p.Refunded, p.ChargedBack, p.ChargebackLoss, p.RefBytes)
+			fmt.Fprintf(
+				&b,
+				"payment %d %t %d %d %d %d %d %d %d %d;",
+				a,
+				p.Seats != 0,
+				p.State,
+				p.Captured,
+				s.ledgerOf(p).RetainedFees,
+				p.Owed,
+				p.Refunded,
+				p.ChargedBack,
+				p.ChargebackLoss,
+				p.RefBytes,
+			)
 		}
 	}
-	fmt.Fprintf(&b, "seat %d;%v %t %t %t %d;", s.events[0].units.State(0), x.s.intents, x.s.secondBuyerHeld, x.s.refund, x.s.refundBounced, x.s.dispute)
+	fmt.Fprintf(
+		&b,
+		"seat %d;%v %t %t %t %d;",
+		s.events[0].units.State(0),
+		x.s.intents,
+		x.s.secondBuyerHeld,
+		x.s.refund,
+		x.s.refundBounced,
+		x.s.dispute,
+	)
 	var jobs []string
 	for _, j := range x.s.jobs {
 		state := holdfast.EffectState(0)
@@ -558,7 +652,8 @@ func (x *explorer) checkFinalState(at int) {
 			x.fault(at, "final state: %s is still %s", h.ID, h.State)
 		}
 	}
-	if sold := x.m.state.events[0].units.Total()[holdfast.Sold]; int64(sold)*seatPrice != ledger.NetSales && x.s.dispute != holdfast.DisputeLost {
+	if sold := x.m.state.events[0].units.Total()[holdfast.Sold]; int64(sold)*seatPrice != ledger.NetSales &&
+		x.s.dispute != holdfast.DisputeLost {
 		x.fault(at, "%d seats are sold, but the ledger has %d for them", sold, ledger.NetSales)
 	}
 	if owed := x.m.state.effects.Len(); owed > 0 && x.s.dispute == 0 {

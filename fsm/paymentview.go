@@ -13,7 +13,11 @@ import (
 
 // Quote returns the amount to pay for a hold, or for an order whose first payment failed. code is an optional promotion
 // code. An outcome other than OK says why there is no quote, such as an unknown code.
-func (m *Machine) Quote(event holdfast.EventID, hold holdfast.HoldID, code holdfast.PromoCode) (holdfast.Quote, holdfast.Outcome) {
+func (m *Machine) Quote(
+	event holdfast.EventID,
+	hold holdfast.HoldID,
+	code holdfast.PromoCode,
+) (holdfast.Quote, holdfast.Outcome) {
 	e, slot, o := m.findCommandHold(event, hold)
 	if o != holdfast.OK {
 		return holdfast.Quote{}, o
@@ -33,8 +37,15 @@ func (m *Machine) Quote(event holdfast.EventID, hold holdfast.HoldID, code holdf
 	}
 	quote := m.quote(e, h, promo)
 	tickets, orderFee, sum := m.state.billView(h, quote)
-	view := holdfast.Quote{Tickets: tickets, OrderFee: orderFee, LineItems: sum.LineItems(), Total: e.money(quote.TotalMinor), Mode: e.paymentRules.Mode, Account: e.paymentRules.Account,
-		Attempt: h.Attempt}
+	view := holdfast.Quote{
+		Tickets:   tickets,
+		OrderFee:  orderFee,
+		LineItems: sum.LineItems(),
+		Total:     e.money(quote.TotalMinor),
+		Mode:      e.paymentRules.Mode,
+		Account:   e.paymentRules.Account,
+		Attempt:   h.Attempt,
+	}
 	switch {
 	case m.state.pausedAfterRestore && quote.TotalMinor > 0:
 		view.Refused = holdfast.PaymentsPaused
@@ -107,7 +118,8 @@ func (sv *StateView) Payments(event holdfast.EventID) iter.Seq[holdfast.Payment]
 		// the payment's slot, so that they can be reported too.
 		failed := map[uint32]holdfast.EffectID{}
 		for slot, x := range sv.state.effects.All() {
-			if x.Payment != 0 && x.State == holdfast.EffectDeadLettered && sv.state.payments.At(x.Payment).Effect != slot {
+			if x.Payment != 0 && x.State == holdfast.EffectDeadLettered &&
+				sv.state.payments.At(x.Payment).Effect != slot {
 				failed[x.Payment] = x.ID
 			}
 		}
@@ -147,8 +159,23 @@ func (s *state) effectsFrom(from holdfast.EffectID, max int) (views []holdfast.E
 func (s *state) effectView(slot uint32) holdfast.Effect {
 	x := s.effects.At(slot)
 	e := s.events[x.Event]
-	v := holdfast.Effect{ID: x.ID, Event: holdfast.EventRef{ID: e.id}, Kind: x.Kind, State: x.State, Reason: x.Reason, Amount: e.money(x.Amount), NotBefore: x.NotBefore,
-		Deadline: holdfast.WallTime(x.DeadlineMs), Tries: int(x.Tries), BlocksSeats: x.BlocksSeats, Code: string(x.lastCode()), Mode: e.paymentRules.Mode, Account: e.paymentRules.Account}
+	v := holdfast.Effect{
+		ID:        x.ID,
+		Event:     holdfast.EventRef{ID: e.id},
+		Kind:      x.Kind,
+		State:     x.State,
+		Reason:    x.Reason,
+		Amount:    e.money(x.Amount),
+		NotBefore: x.NotBefore,
+		Deadline: holdfast.WallTime(
+			x.DeadlineMs,
+		),
+		Tries:       int(x.Tries),
+		BlocksSeats: x.BlocksSeats,
+		Code:        string(x.lastCode()),
+		Mode:        e.paymentRules.Mode,
+		Account:     e.paymentRules.Account,
+	}
 	v.Tickets = x.Tickets.numbers()
 	if v.Hold = x.Offer; x.Order != 0 {
 		o := s.orders.At(x.Order)
@@ -157,7 +184,9 @@ func (s *state) effectView(slot uint32) holdfast.Effect {
 	}
 	if x.Payment != 0 {
 		p := s.payments.At(x.Payment)
-		v.Hold, v.Attempt, v.RestoreEpoch, v.Payment, v.CaptureMethod = p.Hold, p.Attempt, p.RestoreEpoch, string(p.ref()), p.Capture
+		v.Hold, v.Attempt, v.RestoreEpoch, v.Payment, v.CaptureMethod = p.Hold, p.Attempt, p.RestoreEpoch, string(
+			p.ref(),
+		), p.Capture
 		v.StartedAt, v.RefundedMinor = holdfast.WallTime(p.StartedMs), p.refundedByProvider()+p.EarlierRefunds
 		// v.RefundedMinor must be the sum of all the payment's refunds except x. If x is not the payment's current outbox
 		// task (p.Effect), the sum so far includes x and lacks the current task. So subtract x, and add the current
@@ -178,8 +207,22 @@ func (s *state) effectView(slot uint32) holdfast.Effect {
 func (s *state) paymentView(slot uint32) holdfast.Payment {
 	p := s.payments.At(slot)
 	e := s.events[p.Event]
-	v := holdfast.Payment{Hold: p.Hold, Event: e.ref(), Attempt: p.Attempt, RestoreEpoch: p.RestoreEpoch, Ref: string(p.ref()), State: p.State, CaptureMethod: p.Capture,
-		Amount: e.money(p.Quote.TotalMinor), StartedAt: holdfast.WallTime(p.StartedMs), Unmatched: p.Unmatched, Dispute: p.Dispute, Ledger: s.ledgerOf(p)}
+	v := holdfast.Payment{
+		Hold:          p.Hold,
+		Event:         e.ref(),
+		Attempt:       p.Attempt,
+		RestoreEpoch:  p.RestoreEpoch,
+		Ref:           string(p.ref()),
+		State:         p.State,
+		CaptureMethod: p.Capture,
+		Amount: e.money(
+			p.Quote.TotalMinor,
+		),
+		StartedAt: holdfast.WallTime(p.StartedMs),
+		Unmatched: p.Unmatched,
+		Dispute:   p.Dispute,
+		Ledger:    s.ledgerOf(p),
+	}
 	if p.Order != 0 {
 		v.Order = p.Hold.Order()
 	}
@@ -191,7 +234,14 @@ func (s *state) paymentView(slot uint32) holdfast.Payment {
 }
 
 func (s *state) ledgerOf(p *paymentRecord) holdfast.Ledger {
-	l := holdfast.Ledger{Captured: p.Captured, Owed: p.Owed, Refunded: p.Refunded, ChargedBack: p.ChargedBack, ChargebackLoss: p.ChargebackLoss, ManuallyRefunded: p.ManuallyRefunded}
+	l := holdfast.Ledger{
+		Captured:         p.Captured,
+		Owed:             p.Owed,
+		Refunded:         p.Refunded,
+		ChargedBack:      p.ChargedBack,
+		ChargebackLoss:   p.ChargebackLoss,
+		ManuallyRefunded: p.ManuallyRefunded,
+	}
 	l.Capturing = p.capturedOrCapturing() - p.Captured
 	if p.Order != 0 {
 		details := s.detailsOf(s.orders.At(p.Order))
@@ -291,7 +341,10 @@ func (s *state) failedRefundsOf(payment uint32) (views []holdfast.FailedRefund) 
 	}
 	add := func(x *effectRecord) {
 		if x.Payment == payment && x.Kind == holdfast.EffectRefund && x.State == holdfast.EffectDeadLettered {
-			views, left = append(views, holdfast.FailedRefund{Effect: x.ID, AmountMinor: x.Amount, Code: string(x.lastCode())}), left-x.Amount
+			views, left = append(
+				views,
+				holdfast.FailedRefund{Effect: x.ID, AmountMinor: x.Amount, Code: string(x.lastCode())},
+			), left-x.Amount
 		}
 	}
 	if p.Effect != 0 {
@@ -315,7 +368,15 @@ func (s *state) manualRefundsOf(order uint32) (views []holdfast.ManualRefund) {
 	payment := s.orders.At(order).Payment
 	for _, r := range s.manualRefunds {
 		if r.Order == order || payment != 0 && r.Payment == payment {
-			views = append(views, holdfast.ManualRefund{At: holdfast.WallTime(r.AtMs), AmountMinor: r.AmountMinor, Author: r.Author, Reference: r.Reference})
+			views = append(
+				views,
+				holdfast.ManualRefund{
+					At:          holdfast.WallTime(r.AtMs),
+					AmountMinor: r.AmountMinor,
+					Author:      r.Author,
+					Reference:   r.Reference,
+				},
+			)
 		}
 	}
 	return views

@@ -39,7 +39,15 @@ func (s *shard) knows(hold holdfast.HoldID, want string) {
 // soon as that is ruled out.
 func TestBuyerOfALatePaymentGetsAReceipt(t *testing.T) {
 	unmatched := func(r command.Result, minor int64) *command.ReportUnmatchedPayment {
-		return &command.ReportUnmatchedPayment{Hold: r.Hold, Attempt: 1, Amount: eur(minor), Captured: true, Mode: holdfast.ModeTest, Account: "acct", Payment: "pi_1"}
+		return &command.ReportUnmatchedPayment{
+			Hold:     r.Hold,
+			Attempt:  1,
+			Amount:   eur(minor),
+			Captured: true,
+			Mode:     holdfast.ModeTest,
+			Account:  "acct",
+			Payment:  "pi_1",
+		}
 	}
 	for name, c := range map[string]struct {
 		then func(s *shard, r command.Result, void holdfast.EffectID)
@@ -89,7 +97,10 @@ func TestBuyerOfALatePaymentGetsAReceipt(t *testing.T) {
 // TestUnneededPersonalDataIsDeleted checks that a buyer's personal data is deleted as soon as the hold ends, provided
 // that no payment can still arrive and buy the seats.
 func TestUnneededPersonalDataIsDeleted(t *testing.T) {
-	s := newCheckout(t, func(spec *eventspec.Spec) { spec.HoldRules.HoldTTLMs, spec.HoldRules.PayWindowMs = 5_000, 5_000 })
+	s := newCheckout(
+		t,
+		func(spec *eventspec.Spec) { spec.HoldRules.HoldTTLMs, spec.HoldRules.PayWindowMs = 5_000, 5_000 },
+	)
 	r := s.hold(1, 1)
 	// Pay by card. A card is charged only after the sale, so no money can arrive after the hold has expired.
 	s.must(holdfast.OK, begin(r, 1))

@@ -55,8 +55,14 @@ func (m *Machine) endPhaseQueue(e *event) {
 		if m.sessionTimers.Has(slot) {
 			m.sessionTimers.Remove(slot)
 		}
-		*m.state.buyers.Edit(slot) = buyerRecord{ID: b.ID, Event: b.Event, CoolDownUntil: b.CoolDownUntil, Tickets: b.Tickets, NewestHold: b.NewestHold,
-			WaitlistSlot: b.WaitlistSlot}
+		*m.state.buyers.Edit(slot) = buyerRecord{
+			ID:            b.ID,
+			Event:         b.Event,
+			CoolDownUntil: b.CoolDownUntil,
+			Tickets:       b.Tickets,
+			NewestHold:    b.NewestHold,
+			WaitlistSlot:  b.WaitlistSlot,
+		}
 	}
 	m.changedQueues = slices.DeleteFunc(m.changedQueues, func(x *event) bool { return x == e })
 	e.queue = nil
@@ -78,7 +84,8 @@ func (e *event) setRules() {
 // phaseOpen reports whether the event's current phase has begun by wallMs. It is always true for an event without
 // phases.
 func (e *event) phaseOpen(wallMs int64) bool {
-	return len(e.spec.Phases) == 0 || e.phaseIndex < len(e.spec.Phases) && e.spec.Phases[e.phaseIndex].Opens.UnixMs <= wallMs
+	return len(e.spec.Phases) == 0 ||
+		e.phaseIndex < len(e.spec.Phases) && e.spec.Phases[e.phaseIndex].Opens.UnixMs <= wallMs
 }
 
 // currentPhase returns the phase that is open or opens next; nil if the event has no phases, or the last one has ended.

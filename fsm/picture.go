@@ -24,7 +24,8 @@ func (m *Machine) putPicture(c *command.PutPicture) holdfast.Outcome {
 
 // removeUnusedPicture deletes a picture unless an event still uses it.
 func (m *Machine) removeUnusedPicture(hash [32]byte) {
-	if m.state.pictures.Get(hash) != nil && !slices.ContainsFunc(m.state.events, func(e *event) bool { return e.spec.Details.Picture.Hash == hash }) {
+	if m.state.pictures.Get(hash) != nil &&
+		!slices.ContainsFunc(m.state.events, func(e *event) bool { return e.spec.Details.Picture.Hash == hash }) {
 		m.state.pictures.Remove(hash)
 	}
 }

@@ -13,8 +13,13 @@ import (
 )
 
 func withPicture(name string, data []byte) eventspec.Spec {
-	return eventspec.Spec{Name: name, Currency: "eur", Tiers: []eventspec.Tier{{Name: "one"}}, Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 1}},
-		Details: eventspec.Details{Picture: eventspec.Picture{Hash: sha256.Sum256(data), Width: 16, Height: 9}}}
+	return eventspec.Spec{
+		Name:     name,
+		Currency: "eur",
+		Tiers:    []eventspec.Tier{{Name: "one"}},
+		Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 1}},
+		Details:  eventspec.Details{Picture: eventspec.Picture{Hash: sha256.Sum256(data), Width: 16, Height: 9}},
+	}
 }
 
 func TestEventsShareAPicture(t *testing.T) {
@@ -23,7 +28,10 @@ func TestEventsShareAPicture(t *testing.T) {
 	at := func(id holdfast.EventID) command.Header { return command.Header{Event: id} }
 	s.must(holdfast.EventUnknown, &command.PutPicture{Header: at(1), Data: first})
 	for id := holdfast.EventID(1); id <= 3; id++ {
-		s.must(holdfast.OK, &command.PutEvent{Header: at(id), Spec: withPicture(fmt.Sprint("event-", uint32(id)), first)})
+		s.must(
+			holdfast.OK,
+			&command.PutEvent{Header: at(id), Spec: withPicture(fmt.Sprint("event-", uint32(id)), first)},
+		)
 	}
 	equal(t, "picture before it is stored", len(s.m.Picture(1)), 0)
 	s.must(holdfast.EventChanged, &command.PutPicture{Header: at(1), Data: second})
@@ -44,7 +52,12 @@ func TestEventsShareAPicture(t *testing.T) {
 	twin := restored(t, image)
 	for id, want := range map[holdfast.EventID][]byte{1: second, 2: first, 3: first, 4: first} {
 		if !bytes.Equal(twin.Picture(id), want) {
-			t.Errorf("event %d has a picture of %d bytes after the restore, want %d", id, len(twin.Picture(id)), len(want))
+			t.Errorf(
+				"event %d has a picture of %d bytes after the restore, want %d",
+				id,
+				len(twin.Picture(id)),
+				len(want),
+			)
 		}
 	}
 }

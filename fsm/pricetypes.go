@@ -15,7 +15,8 @@ func (m *Machine) setPriceTypes(c *command.SetPriceTypes) holdfast.Outcome {
 	}
 	for i, s := range c.Seats {
 		sameSeat := func(other command.SeatPriceType) bool { return other.Seat == s.Seat }
-		if int(s.Seat) >= e.units.Len() || int(s.Type) >= e.priceTypeCount || slices.ContainsFunc(c.Seats[:i], sameSeat) {
+		if int(s.Seat) >= e.units.Len() || int(s.Type) >= e.priceTypeCount ||
+			slices.ContainsFunc(c.Seats[:i], sameSeat) {
 			return holdfast.SelectionInvalid
 		}
 	}

@@ -45,7 +45,11 @@ func (m *Machine) openQueue(c *command.OpenQueue) holdfast.Outcome {
 
 	e.publish()
 	e.queue = &queueRecord{
-		secret: c.Secret, commitment: draw.Commitment(e.id, c.Secret), openedMs: m.state.wallMs, batchChain: draw.EmptyChain(e.id), admission: newAdmissionState(m.state.clock),
+		secret:     c.Secret,
+		commitment: draw.Commitment(e.id, c.Secret),
+		openedMs:   m.state.wallMs,
+		batchChain: draw.EmptyChain(e.id),
+		admission:  newAdmissionState(m.state.clock),
 	}
 	if e.saleState != holdfast.SaleOpen {
 		e.queue.timersPausedAt = m.state.clock
@@ -78,7 +82,8 @@ func (m *Machine) joinQueue(c *command.JoinBatch) holdfast.Outcome {
 		}
 		batch.Count, batch.Root = uint32(len(newVisitors)), draw.Root(newVisitors)
 	}
-	if q.batches.Len() >= m.limit(holdfast.JoinBatchesMax) || q.listedJoins.Len()+len(newVisitors) > holdfast.ListedJoinsMax {
+	if q.batches.Len() >= m.limit(holdfast.JoinBatchesMax) ||
+		q.listedJoins.Len()+len(newVisitors) > holdfast.ListedJoinsMax {
 		return holdfast.QueueFull
 	}
 	if e.audience == eventspec.ForCodes && len(c.Codes) == 0 {
@@ -278,7 +283,14 @@ func (sv *StateView) DrawRecord(id holdfast.EventID) (*draw.Record, bool) {
 
 func (e *event) drawRecord() *draw.Record {
 	rules, q := e.queueRules(), e.queue
-	r := &draw.Record{Format: draw.Format, Event: e.id, Commitment: q.commitment, DrawMs: rules.DrawMs, Beacon: rules.Beacon, OpenedMs: q.openedMs}
+	r := &draw.Record{
+		Format:     draw.Format,
+		Event:      e.id,
+		Commitment: q.commitment,
+		DrawMs:     rules.DrawMs,
+		Beacon:     rules.Beacon,
+		OpenedMs:   q.openedMs,
+	}
 	if rules.Beacon.Kind != holdfast.BeaconNone {
 		r.FallbackMs = rules.FallbackMs
 	}
@@ -292,7 +304,9 @@ func (e *event) drawRecord() *draw.Record {
 		}
 	}
 	if q.drawn {
-		r.Drawn, r.DrawnMs, r.Secret, r.Round, r.Fallback, r.Seed = true, q.drawnMs, draw.RevealedSecret(q.secret), q.beaconRound(), q.drawnWithoutBeacon, q.seed
+		r.Drawn, r.DrawnMs, r.Secret, r.Round, r.Fallback, r.Seed = true, q.drawnMs, draw.RevealedSecret(
+			q.secret,
+		), q.beaconRound(), q.drawnWithoutBeacon, q.seed
 	}
 	return r
 }

@@ -39,7 +39,15 @@ func TestRecordedEntriesAreDecidedTheSame(t *testing.T) {
 				m.Apply(m.Index()+1, entry, out)
 				results, state := crc32.ChecksumIEEE(out.Results) == sale.Results[i], stateSum(m) == sale.States[i]
 				if !results || !state {
-					t.Errorf("%s, sale %d, entry %d: same results %t, same state %t: %x", file, n, i, results, state, entry)
+					t.Errorf(
+						"%s, sale %d, entry %d: same results %t, same state %t: %x",
+						file,
+						n,
+						i,
+						results,
+						state,
+						entry,
+					)
 					break
 				}
 			}

@@ -52,7 +52,14 @@ func pointerIn(t reflect.Type, path string) string {
 		return ""
 	case reflect.Array:
 		return pointerIn(t.Elem(), path+"[]")
-	case reflect.Pointer, reflect.Slice, reflect.String, reflect.Map, reflect.Chan, reflect.Func, reflect.Interface, reflect.UnsafePointer:
+	case reflect.Pointer,
+		reflect.Slice,
+		reflect.String,
+		reflect.Map,
+		reflect.Chan,
+		reflect.Func,
+		reflect.Interface,
+		reflect.UnsafePointer:
 		return path
 	default:
 		return ""

@@ -311,7 +311,14 @@ func (m *Machine) reopenRefund(payment uint32, amount int64, code string) {
 // refund does not delay other refunds of the payment.
 func (m *Machine) addFailedRefund(payment uint32, amount int64, code string) {
 	p := m.state.payments.Edit(payment)
-	x := effectRecord{Payment: payment, Order: p.Order, Event: p.Event, Kind: holdfast.EffectRefund, Amount: amount, State: holdfast.EffectDeadLettered}
+	x := effectRecord{
+		Payment: payment,
+		Order:   p.Order,
+		Event:   p.Event,
+		Kind:    holdfast.EffectRefund,
+		Amount:  amount,
+		State:   holdfast.EffectDeadLettered,
+	}
 	x.CodeBytes = uint8(copy(x.Code[:], code))
 	effect := m.addEffect(x)
 	if p = m.state.payments.Edit(payment); p.Effect == 0 {

@@ -17,10 +17,20 @@ func TestReplicasAreEqual(t *testing.T) {
 	entries := soak.Pick(500, 1500)
 	random := rand.New(rand.NewPCG(3, 4))
 	leader := newSale(t, func(spec *eventspec.Spec) {
-		spec.HoldRules = eventspec.HoldRules{HoldTTLMs: 2000, PayWindowMs: 3000, ExtensionMs: 1000, CoolDownMs: 500, SeatsPerBuyer: 9, NoOrphans: true}
+		spec.HoldRules = eventspec.HoldRules{
+			HoldTTLMs:     2000,
+			PayWindowMs:   3000,
+			ExtensionMs:   1000,
+			CoolDownMs:    500,
+			SeatsPerBuyer: 9,
+			NoOrphans:     true,
+		}
 		// Add 20 rows, so that the event does not sell out.
 		for i := range 20 {
-			spec.Sections[1].Rows = append(spec.Sections[1].Rows[:2+i:2+i], eventspec.Row{Label: fmt.Sprint(i), Seats: 11})
+			spec.Sections[1].Rows = append(
+				spec.Sections[1].Rows[:2+i:2+i],
+				eventspec.Row{Label: fmt.Sprint(i), Seats: 11},
+			)
 		}
 	})
 	follower, restarted := leader.restoredCopy(), leader.restoredCopy()
@@ -118,7 +128,11 @@ func (w *randomWalk) command() command.Command {
 	attempt := holdfast.Attempt(1 + w.random.IntN(5)/4)
 	switch w.random.IntN(18) {
 	case 0, 1, 2, 3, 4, 5:
-		return &command.Hold{Buyer: buyerNo(byte(w.random.IntN(20))), Allocation: holdfast.AllocationIndex(w.random.IntN(10) / 9), Selections: w.wants()}
+		return &command.Hold{
+			Buyer:      buyerNo(byte(w.random.IntN(20))),
+			Allocation: holdfast.AllocationIndex(w.random.IntN(10) / 9),
+			Selections: w.wants(),
+		}
 	case 6:
 		return &command.Swap{Buyer: h.buyer, Hold: h.id, Selections: w.wants()}
 	case 7, 16, 17:
@@ -128,7 +142,13 @@ func (w *randomWalk) command() command.Command {
 	case 9, 10, 11:
 		return &command.BeginPayment{Buyer: h.buyer, Hold: h.id, Attempt: attempt, Amount: amount}
 	case 12, 13:
-		sell := &command.Sell{Hold: h.id, SaleKind: holdfast.SoldByPayment, Attempt: attempt, Amount: amount, Payment: fmt.Sprint("pi_", h.id)}
+		sell := &command.Sell{
+			Hold:     h.id,
+			SaleKind: holdfast.SoldByPayment,
+			Attempt:  attempt,
+			Amount:   amount,
+			Payment:  fmt.Sprint("pi_", h.id),
+		}
 		if w.random.IntN(3) == 0 {
 			sell.Payment = "pi_1"
 		}
@@ -161,9 +181,21 @@ func (w *randomWalk) wants() (selections []command.SeatSelection) {
 		case 0, 1:
 			selections = append(selections, command.SeatSelection{Kind: command.SelectSeats, Seats: w.seats(3)})
 		case 2:
-			selections = append(selections, command.SeatSelection{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: count, Adjacent: w.random.IntN(2) == 0})
+			selections = append(
+				selections,
+				command.SeatSelection{
+					Kind:     command.SelectBest,
+					Section:  holdfast.AnySection,
+					Tier:     holdfast.AnyTier,
+					Count:    count,
+					Adjacent: w.random.IntN(2) == 0,
+				},
+			)
 		default:
-			selections = append(selections, command.SeatSelection{Kind: command.SelectGeneral, Section: 2, Count: count})
+			selections = append(
+				selections,
+				command.SeatSelection{Kind: command.SelectGeneral, Section: 2, Count: count},
+			)
 		}
 	}
 	return selections

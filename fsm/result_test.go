@@ -47,7 +47,10 @@ func TestResultShowsNoHoldOfAnotherEvent(t *testing.T) {
 	other.Name = "other"
 	s.must(holdfast.OK, &command.PutEvent{Header: command.Header{Event: theEvent + 1}, Spec: other})
 	s.m.output.result.Reset()
-	s.m.execute(command.Encode(&command.Extend{Header: command.Header{Event: theEvent + 1}, Hold: held.Hold}), holdfast.OK)
+	s.m.execute(
+		command.Encode(&command.Extend{Header: command.Header{Event: theEvent + 1}, Hold: held.Hold}),
+		holdfast.OK,
+	)
 	equalAll(t, "seats", s.m.output.result.Seats)
 }
 
@@ -128,7 +131,10 @@ func scramble(v reflect.Value, random *rand.Rand) {
 
 func examples(hold holdfast.HoldID, order holdfast.OrderID, proof command.Proof) []command.Command {
 	buyer, seats := buyerNo(1), []holdfast.SeatIndex{2, 3}
-	selections := []command.SeatSelection{{Kind: command.SelectSeats, Seats: seats}, {Kind: command.SelectBest, Count: 2}}
+	selections := []command.SeatSelection{
+		{Kind: command.SelectSeats, Seats: seats},
+		{Kind: command.SelectBest, Count: 2},
+	}
 	return []command.Command{
 		&command.Hold{Buyer: buyer, Selections: selections},
 		&command.Swap{Buyer: buyer, Hold: hold, Selections: selections},
@@ -158,7 +164,14 @@ func examples(hold holdfast.HoldID, order holdfast.OrderID, proof command.Proof)
 		&command.FailPayment{Hold: hold, Attempt: 1},
 		&command.AckEffect{Effect: 1, Result: holdfast.EffectDone, Amount: eur(1)},
 		&command.Refund{Order: order, Reason: holdfast.RefundBuyer, Seats: seats},
-		&command.ReportUnmatchedPayment{Hold: hold, Attempt: 1, Amount: eur(1), Mode: holdfast.ModeTest, Account: "a", Payment: "p"},
+		&command.ReportUnmatchedPayment{
+			Hold:    hold,
+			Attempt: 1,
+			Amount:  eur(1),
+			Mode:    holdfast.ModeTest,
+			Account: "a",
+			Payment: "p",
+		},
 		&command.Dispute{State: holdfast.DisputeLost, Amount: eur(1), Payment: "p"},
 		&command.RetryEffect{Effect: 1},
 		&command.ReportRefunds{Payment: "p", Refunded: eur(1)},

@@ -51,7 +51,8 @@ func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment ui
 	paidSale, hasPaymentRules := c.SaleKind == holdfast.SoldByPayment, e.paymentRules.Enabled()
 	// Nothing should be paid for an attempt whose total is zero. If the command reports a payment anyway, it is refused
 	// below, which causes the money to be refunded.
-	costsNothing := payment != 0 && m.state.payments.At(payment).costsNothing() && m.state.payments.At(payment).Captured == 0
+	costsNothing := payment != 0 && m.state.payments.At(payment).costsNothing() &&
+		m.state.payments.At(payment).Captured == 0
 	promo := e.paymentRules.Promo(c.Promo)
 	promoValid := promo != nil || c.Promo == (holdfast.PromoCode{})
 	total := m.saleTotal(e, h, payment, promo)
@@ -66,7 +67,8 @@ func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment ui
 		return holdfast.AttemptStale
 	case promoValid && c.Amount != e.money(due) && !faultinject.Active(faultinject.AmountUnchecked):
 		return holdfast.AmountMismatch
-	case paidSale && !hasPaymentRules && m.findOrderByPayment([]byte(c.Payment)) != 0, paidSale && hasPaymentRules && !m.canAttachRef(payment, c.Payment):
+	case paidSale && !hasPaymentRules && m.findOrderByPayment([]byte(c.Payment)) != 0,
+		paidSale && hasPaymentRules && !m.canAttachRef(payment, c.Payment):
 		return holdfast.PaymentReused
 	// Refuse to sell without a payment if the total is above zero, and to sell with a payment if the total is zero.
 	case promoValid && c.SaleKind == holdfast.SoldWithoutCharge && total != 0, paidSale && costsNothing:
@@ -120,7 +122,10 @@ func (m *Machine) replacePayment(e *event, slot, payment uint32, ref string) {
 	m.orderByProviderPaymentID.Add(container.Hash(m.hashSeed, o.ref()), order)
 	// Copy the hash of the buyer's email address from the new payment, unless the address on the order has been
 	// corrected. A payment that began before the correction still has the wrong address.
-	if c := m.state.payments.At(payment).MailHash; c != (holdfast.MailHash{}) && m.state.detailsOf(o).TicketVersion == 0 {
+	if c := m.state.payments.At(
+		payment,
+	).MailHash; c != (holdfast.MailHash{}) &&
+		m.state.detailsOf(o).TicketVersion == 0 {
 		m.editDetails(order).MailHash = c
 	}
 	m.holdTimers.Remove(slot)
@@ -230,7 +235,10 @@ func (m *Machine) checkRepeatedSale(e *event, h *holdRecord, c *command.Sell) ho
 
 // findOrderByPayment returns the slot of the order with this payment, or 0 if there is none.
 func (m *Machine) findOrderByPayment(ref []byte) uint32 {
-	return m.orderByProviderPaymentID.Find(container.Hash(m.hashSeed, ref), func(slot uint32) bool { return bytes.Equal(m.state.orders.At(slot).ref(), ref) })
+	return m.orderByProviderPaymentID.Find(
+		container.Hash(m.hashSeed, ref),
+		func(slot uint32) bool { return bytes.Equal(m.state.orders.At(slot).ref(), ref) },
+	)
 }
 
 // addOrder stores a new order and returns its index in state.orders. It also ends the buyer's queue and waitlist

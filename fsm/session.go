@@ -73,7 +73,13 @@ func (e *event) validProof(proof *command.Proof) bool {
 		}
 	}
 	batch := batches.At(low)
-	return draw.VerifyPath(batch.Root, batch.Count, uint32(proof.QueueNumber-batch.Base), draw.Leaf(e.id, proof.Key), proof.Path)
+	return draw.VerifyPath(
+		batch.Root,
+		batch.Count,
+		uint32(proof.QueueNumber-batch.Base),
+		draw.Leaf(e.id, proof.Key),
+		proof.Path,
+	)
 }
 
 // drawnPosition computes the position that the draw gave to a queue entry. A position can change later, so if the
@@ -207,8 +213,15 @@ func (m *Machine) closeSession(e *event, slot uint32) {
 		m.sessionTimers.Remove(slot)
 		e.queue.idleSessions--
 	}
-	startedAt := m.state.buyers.At(slot).SessionEnds - min(clockFromMs(e.queueRules().SessionMs), m.state.buyers.At(slot).SessionEnds)
-	e.queue.admission.recordSession(uint32(min((m.state.clock-min(startedAt, m.state.clock))/1000, eventspec.DurationMsMax)))
+	startedAt := m.state.buyers.At(
+		slot,
+	).SessionEnds - min(
+		clockFromMs(e.queueRules().SessionMs),
+		m.state.buyers.At(slot).SessionEnds,
+	)
+	e.queue.admission.recordSession(
+		uint32(min((m.state.clock-min(startedAt, m.state.clock))/1000, eventspec.DurationMsMax)),
+	)
 	b := m.state.buyers.Edit(slot)
 	b.SessionEnds, b.IdleEnds = 0, 0
 }
@@ -286,7 +299,11 @@ func (m *Machine) finishQueueEntry(h *holdRecord) {
 // activity extends their deadline but does not reset their timer, so the deadline is checked again when the timer
 // fires. No session expires while the queue or the sale is paused.
 func (m *Machine) expireSessions() {
-	m.expiredSlots = m.sessionTimers.Due(m.state.clock, m.expiredSlots[:0], func(slot uint32) holdfast.HoldID { return holdfast.HoldID(m.state.buyers.At(slot).ID) })
+	m.expiredSlots = m.sessionTimers.Due(
+		m.state.clock,
+		m.expiredSlots[:0],
+		func(slot uint32) holdfast.HoldID { return holdfast.HoldID(m.state.buyers.At(slot).ID) },
+	)
 	toEnd := m.expiredSlots[:0]
 	for _, slot := range m.expiredSlots {
 		b := m.state.buyers.At(slot)
@@ -333,7 +350,11 @@ func (m *Machine) addQueueEntryToResult(e *event, p *command.Proof) {
 
 // effectiveState returns the queue state to show to a visitor, and when that state ends. It can differ from the stored
 // state, because "it is your turn" is never stored, but computed when needed.
-func (m *Machine) effectiveState(e *event, b *buyerRecord, state holdfast.QueueEntryState) (holdfast.QueueEntryState, holdfast.Clock) {
+func (m *Machine) effectiveState(
+	e *event,
+	b *buyerRecord,
+	state holdfast.QueueEntryState,
+) (holdfast.QueueEntryState, holdfast.Clock) {
 	switch state {
 	case holdfast.EntryAdmitted:
 		if b.NewestHold != 0 {
@@ -348,7 +369,11 @@ func (m *Machine) effectiveState(e *event, b *buyerRecord, state holdfast.QueueE
 		if !e.queue.drawn {
 			return state, 0
 		}
-		if turn, until := e.queue.turnState(b.QueuePosition, m.state.clock, e.queueRules().CallMs); turn != holdfast.EntryWaiting {
+		if turn, until := e.queue.turnState(
+			b.QueuePosition,
+			m.state.clock,
+			e.queueRules().CallMs,
+		); turn != holdfast.EntryWaiting {
 			return turn, until
 		}
 	}
@@ -366,7 +391,12 @@ func (m *Machine) hasOpenTurns(e *event) bool {
 
 // QueueEntry returns the state of a queue entry. It returns false unless key and the Merkle path prove that the caller
 // owns the entry.
-func (m *Machine) QueueEntry(id holdfast.EventID, number holdfast.QueueNumber, key holdfast.QueueKey, path [][32]byte) (holdfast.QueueEntry, bool) {
+func (m *Machine) QueueEntry(
+	id holdfast.EventID,
+	number holdfast.QueueNumber,
+	key holdfast.QueueKey,
+	path [][32]byte,
+) (holdfast.QueueEntry, bool) {
 	e := m.event(id)
 	if e == nil || !e.validProof(&command.Proof{QueueNumber: number, Key: key, Path: path}) {
 		return holdfast.QueueEntry{}, false
@@ -422,7 +452,8 @@ func (m *Machine) purgeQueueEntry(b *buyerRecord) bool {
 		return true
 	}
 	e := m.state.events[b.Event]
-	if state == holdfast.EntryAdmitted || b.WaitlistSlot != 0 || !e.closedForGood() || m.state.wallMs-e.queue.saleClosedMs < entryRetentionMs {
+	if state == holdfast.EntryAdmitted || b.WaitlistSlot != 0 || !e.closedForGood() ||
+		m.state.wallMs-e.queue.saleClosedMs < entryRetentionMs {
 		return false
 	}
 	e.queue.entriesByState[state]--

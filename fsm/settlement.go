@@ -76,9 +76,11 @@ func (m *Machine) ackEffect(c *command.AckEffect) holdfast.Outcome {
 		return holdfast.EffectNotFound
 	}
 	effect := *m.state.effects.At(slot)
-	movedMoney := c.Result == holdfast.EffectDone && (effect.Kind == holdfast.EffectCapture || effect.Kind == holdfast.EffectRefund)
+	movedMoney := c.Result == holdfast.EffectDone &&
+		(effect.Kind == holdfast.EffectCapture || effect.Kind == holdfast.EffectRefund)
 	switch {
-	case movedMoney && c.Amount != e.money(effect.Amount), c.Amount.AmountMinor != 0 && c.Amount.Currency != e.spec.Currency:
+	case movedMoney && c.Amount != e.money(effect.Amount),
+		c.Amount.AmountMinor != 0 && c.Amount.Currency != e.spec.Currency:
 		return holdfast.AmountMismatch
 	case effect.Payment != 0 && !m.canAttachRef(effect.Payment, c.Payment):
 		return holdfast.PaymentReused
@@ -213,7 +215,8 @@ func (m *Machine) settleByChargeback(slot uint32) {
 func (m *Machine) handleCaptureBeforeVoid(payment uint32, amount int64) {
 	p := m.state.payments.At(payment)
 	slot := m.findHold(p.Hold)
-	if p.isOpen() && amount == p.Quote.TotalMinor && slot != 0 && m.state.holds.At(slot).State == holdfast.HoldCancelling {
+	if p.isOpen() && amount == p.Quote.TotalMinor && slot != 0 &&
+		m.state.holds.At(slot).State == holdfast.HoldCancelling {
 		m.sellPaid(m.state.events[p.Event], slot, payment, string(p.ref()))
 		return
 	}
@@ -249,7 +252,8 @@ func (m *Machine) markRefunded(c *command.MarkRefunded) holdfast.Outcome {
 		return holdfast.EventUnknown
 	}
 	slot := m.findEffect(c.Effect)
-	if slot == 0 || m.state.effects.At(slot).Event != e.index || m.state.effects.At(slot).Kind != holdfast.EffectRefund {
+	if slot == 0 || m.state.effects.At(slot).Event != e.index ||
+		m.state.effects.At(slot).Kind != holdfast.EffectRefund {
 		return holdfast.EffectNotFound
 	}
 	effect := *m.state.effects.At(slot)

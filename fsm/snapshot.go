@@ -136,7 +136,12 @@ func Restore(cfg Config, r io.Reader) (*Machine, error) {
 // readHead reads the start of a snapshot: the magic bytes and the format number.
 func readHead(r io.Reader) error {
 	fault := func(format string, args ...any) error {
-		return &holdfast.Error{Kind: holdfast.Invalid, Op: "restore", Field: "format", Message: fmt.Sprintf(format, args...)}
+		return &holdfast.Error{
+			Kind:    holdfast.Invalid,
+			Op:      "restore",
+			Field:   "format",
+			Message: fmt.Sprintf(format, args...),
+		}
 	}
 	head := make([]byte, len(snapshotMagic)+4)
 	if _, err := io.ReadFull(r, head); err == io.EOF || err == io.ErrUnexpectedEOF {
@@ -149,7 +154,11 @@ func readHead(r io.Reader) error {
 		return fault("not a snapshot of a shard: it begins with %q", head)
 	}
 	if format := binary.LittleEndian.Uint32(number); format != snapshotFormat {
-		return fault("the snapshot has format %d, but this build reads only format %d: see docs/upgrades.md", format, snapshotFormat)
+		return fault(
+			"the snapshot has format %d, but this build reads only format %d: see docs/upgrades.md",
+			format,
+			snapshotFormat,
+		)
 	}
 	return nil
 }
@@ -205,7 +214,13 @@ func readEvent(f *frame.Reader) *event {
 	e := &event{}
 	f.Begin(partEvent)
 	e.activity.Read(f)
-	e.id, e.saleState, e.version, e.revision = holdfast.EventID(f.U32()), holdfast.SaleState(f.U8()), f.U32(), holdfast.Revision(f.U64())
+	e.id, e.saleState, e.version, e.revision = holdfast.EventID(
+		f.U32(),
+	), holdfast.SaleState(
+		f.U8(),
+	), f.U32(), holdfast.Revision(
+		f.U64(),
+	)
 	packed := f.Long(f.Count("bytes of description", holdfast.SpecBytesMax))
 	e.termsVersion = f.U16()
 	if f.Failed() {
@@ -242,9 +257,18 @@ func (s *state) validate() error {
 		for u := range holdfast.SeatIndex(e.units.Len()) {
 			is, owner := e.units.State(u), e.units.Owner(u)
 			next := e.units.Next(u)
-			if is >= holdfast.SeatStateCount || belongsToHold(is) != s.holds.Has(owner) || owner != 0 && !belongsToHold(is) ||
-				next != NoSeat && int(next) >= e.units.Len() || int(e.units.PriceType(u)) >= e.spec.PriceTypes() {
-				return fmt.Errorf("%s: unit %d is %s, owned by slot %d and followed by unit %d", e.id, u, is, owner, next)
+			if is >= holdfast.SeatStateCount || belongsToHold(is) != s.holds.Has(owner) ||
+				owner != 0 && !belongsToHold(is) ||
+				next != NoSeat && int(next) >= e.units.Len() ||
+				int(e.units.PriceType(u)) >= e.spec.PriceTypes() {
+				return fmt.Errorf(
+					"%s: unit %d is %s, owned by slot %d and followed by unit %d",
+					e.id,
+					u,
+					is,
+					owner,
+					next,
+				)
 			}
 		}
 	}
@@ -254,7 +278,8 @@ func (s *state) validate() error {
 		}
 	}
 	for slot, o := range s.orders.All() {
-		if !s.holds.Has(o.Hold) || s.holds.At(o.Hold).Order != slot || o.Kind < holdfast.SoldByPayment || o.Kind > holdfast.SoldByInvoice {
+		if !s.holds.Has(o.Hold) || s.holds.At(o.Hold).Order != slot || o.Kind < holdfast.SoldByPayment ||
+			o.Kind > holdfast.SoldByInvoice {
 			return fmt.Errorf("the order in slot %d has an invalid hold (slot %d) or kind (%d)", slot, o.Hold, o.Kind)
 		}
 		if err := s.validateTickets(o); err != nil {
@@ -263,7 +288,12 @@ func (s *state) validate() error {
 	}
 	for slot, b := range s.buyers.All() {
 		if int(b.Event) >= len(s.events) || b.NewestHold != 0 && !s.holds.Has(b.NewestHold) {
-			return fmt.Errorf("the buyer in slot %d has an invalid event (%d) or hold (slot %d)", slot, b.Event, b.NewestHold)
+			return fmt.Errorf(
+				"the buyer in slot %d has an invalid event (%d) or hold (slot %d)",
+				slot,
+				b.Event,
+				b.NewestHold,
+			)
 		}
 	}
 	if err := s.validateQueues(); err != nil {
@@ -301,16 +331,21 @@ func (s *state) validHold(slot uint32, h *holdRecord) bool {
 // validDeadline reports whether the hold's deadline is in the future. A hold that is sold or being cancelled may also
 // have no deadline.
 func (s *state) validDeadline(h *holdRecord) bool {
-	return h.Deadline > s.clock || h.Deadline == 0 && (h.State == holdfast.HoldSold || h.State == holdfast.HoldCancelling)
+	return h.Deadline > s.clock ||
+		h.Deadline == 0 && (h.State == holdfast.HoldSold || h.State == holdfast.HoldCancelling)
 }
 
 // New returns an empty machine, which expects the first entry of the shard's log.
 func New(cfg Config) *Machine {
 	outcomesMax := cmp.Or(cfg.OutcomesMax, OutcomesMaxDefault)
 	return &Machine{
-		tablesMax:  cfg.TablesMax,
-		shard:      cfg.Shard,
-		state:      state{commandOutcomes: dedup.NewTable(outcomesMax), requestOutcomes: dedup.NewRequests(), endedHolds: dedup.NewEndedHolds()},
+		tablesMax: cfg.TablesMax,
+		shard:     cfg.Shard,
+		state: state{
+			commandOutcomes: dedup.NewTable(outcomesMax),
+			requestOutcomes: dedup.NewRequests(),
+			endedHolds:      dedup.NewEndedHolds(),
+		},
 		eventIndex: map[holdfast.EventID]uint16{},
 	}
 }
@@ -372,7 +407,10 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 
 // rebuildPaymentIndexes recomputes the payment indexes and derived fields, which snapshots do not store.
 func (m *Machine) rebuildPaymentIndexes() {
-	m.paymentByProviderPaymentID, m.paymentByAttempt = container.Index{}, container.NewIndex(m.state.payments.Len(), nil)
+	m.paymentByProviderPaymentID, m.paymentByAttempt = container.Index{}, container.NewIndex(
+		m.state.payments.Len(),
+		nil,
+	)
 	for slot, p := range m.state.payments.All() {
 		// Reset the payment's refund sums, because they are recomputed below. They can still hold old values if the
 		// event has just moved here from another shard.
@@ -382,7 +420,12 @@ func (m *Machine) rebuildPaymentIndexes() {
 		}
 		m.indexPayment(slot)
 	}
-	m.effectByID, m.dueEffects, m.delayedEffects, m.deadLetterCount = container.NewIndex(m.state.effects.Len(), nil), container.PriorityQueue{}, container.NewWheel(m.state.clock), 0
+	m.effectByID, m.dueEffects, m.delayedEffects, m.deadLetterCount = container.NewIndex(
+		m.state.effects.Len(),
+		nil,
+	), container.PriorityQueue{}, container.NewWheel(
+		m.state.clock,
+	), 0
 	for slot, x := range m.state.effects.All() {
 		m.effectByID.Add(m.hashEffect(x.ID), slot)
 		m.scheduleEffect(slot)

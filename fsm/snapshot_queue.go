@@ -163,7 +163,12 @@ func (s *state) readQueues(f *frame.Reader) {
 	for f.BeginEither(partQueue, partWaitlist) == partQueue {
 		index := int(f.U16())
 		if index <= last || index >= len(s.events) || !s.events[index].spec.Queue.Enabled {
-			f.Fail("unexpected queue of event %d after that of event %d; there are %d events", index, last, len(s.events))
+			f.Fail(
+				"unexpected queue of event %d after that of event %d; there are %d events",
+				index,
+				last,
+				len(s.events),
+			)
 		}
 		if f.Failed() {
 			return
@@ -239,7 +244,13 @@ func (a *admissionState) read(f *frame.Reader) {
 	if a.limitedBy = holdfast.LimitedBy(f.U8()); a.limitedBy >= holdfast.LimitedByCount {
 		f.Fail("unknown limit %d", a.limitedBy)
 	}
-	a.showUpRate, a.ticketsPerOrder, a.conversionRate, a.sessionMeanMs = movingAverage(f.U32()), movingAverage(f.U32()), movingAverage(f.U32()), f.U32()
+	a.showUpRate, a.ticketsPerOrder, a.conversionRate, a.sessionMeanMs = movingAverage(
+		f.U32(),
+	), movingAverage(
+		f.U32(),
+	), movingAverage(
+		f.U32(),
+	), f.U32()
 	t := &a.totals
 	for _, v := range []*uint64{&t.Arrived, &t.ArrivalMs, &t.Held, &t.Units, &t.Sold} {
 		*v = f.U64()
@@ -250,7 +261,11 @@ func (a *admissionState) read(f *frame.Reader) {
 	}
 	before := a.expiredBefore
 	for range n {
-		c := calledGroup{endPosition: holdfast.QueuePosition(f.U32()), calledAt: holdfast.Clock(f.U64()), arrived: f.U32()}
+		c := calledGroup{
+			endPosition: holdfast.QueuePosition(f.U32()),
+			calledAt:    holdfast.Clock(f.U64()),
+			arrived:     f.U32(),
+		}
 		if c.endPosition < before {
 			f.Fail("a call of position %d after that of position %d", c.endPosition, before)
 		}
@@ -282,7 +297,13 @@ func (s *state) validateQueues() error {
 		switch {
 		case !ok:
 		case q == nil || state >= holdfast.EntryPurged || uint32(b.QueueNumber) >= q.entryCount:
-			return fmt.Errorf("the buyer in slot %d has the invalid queue entry %d in state %d of event %d", slot, b.QueueNumber, b.QueueEntryState, b.Event)
+			return fmt.Errorf(
+				"the buyer in slot %d has the invalid queue entry %d in state %d of event %d",
+				slot,
+				b.QueueNumber,
+				b.QueueEntryState,
+				b.Event,
+			)
 		case state == holdfast.EntryAdmitted && b.NewestHold == 0 && b.sessionDeadline() <= s.clock:
 			return fmt.Errorf("the session of the buyer in slot %d has expired", slot)
 		case b.WaitlistSlot != 0 && (!s.waitlist.Has(b.WaitlistSlot) || s.waitlist.At(b.WaitlistSlot).Buyer != slot):

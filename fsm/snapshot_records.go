@@ -219,9 +219,19 @@ func (p *paymentRecord) read(f *frame.Reader) {
 	for _, v := range [...]*int64{&p.Captured, &p.Owed, &p.Refunded, &p.ChargedBack, &p.ChargebackLoss, &p.StartedMs, &p.EndedMs} {
 		*v = int64(f.U64())
 	}
-	p.Order, p.Effect, p.Seats, p.Attempt, p.RestoreEpoch = f.U32(), f.U32(), f.U32(), holdfast.Attempt(f.U32()), holdfast.RestoreEpoch(f.U32())
+	p.Order, p.Effect, p.Seats, p.Attempt, p.RestoreEpoch = f.U32(), f.U32(), f.U32(), holdfast.Attempt(
+		f.U32(),
+	), holdfast.RestoreEpoch(
+		f.U32(),
+	)
 	p.Event, p.SeatCount = f.U16(), f.U8()
-	p.State, p.Capture, p.Dispute = holdfast.PaymentState(f.U8()), holdfast.CaptureMethod(f.U8()), holdfast.DisputeState(f.U8())
+	p.State, p.Capture, p.Dispute = holdfast.PaymentState(
+		f.U8(),
+	), holdfast.CaptureMethod(
+		f.U8(),
+	), holdfast.DisputeState(
+		f.U8(),
+	)
 	p.Unmatched, p.CountsPromo = f.Bool(), f.Bool()
 	p.RefBytes = readRef(f, &p.Ref)
 }
@@ -258,10 +268,24 @@ func (x *effectRecord) write(f *frame.Writer) {
 }
 
 func (x *effectRecord) read(f *frame.Reader) {
-	x.ID, x.NotBefore, x.DeadlineMs, x.Amount = holdfast.EffectID(f.U64()), holdfast.Clock(f.U64()), int64(f.U64()), int64(f.U64())
+	x.ID, x.NotBefore, x.DeadlineMs, x.Amount = holdfast.EffectID(
+		f.U64(),
+	), holdfast.Clock(
+		f.U64(),
+	), int64(
+		f.U64(),
+	), int64(
+		f.U64(),
+	)
 	x.Tickets = ticketSet(f.U64())
 	x.Payment, x.Order, x.Tries, x.Event = f.U32(), f.U32(), f.U16(), f.U16()
-	x.Kind, x.State, x.Reason, x.BlocksSeats = holdfast.EffectKind(f.U8()), holdfast.EffectState(f.U8()), holdfast.NotificationReason(f.U8()), f.Bool()
+	x.Kind, x.State, x.Reason, x.BlocksSeats = holdfast.EffectKind(
+		f.U8(),
+	), holdfast.EffectState(
+		f.U8(),
+	), holdfast.NotificationReason(
+		f.U8(),
+	), f.Bool()
 	if x.CodeBytes = f.U8(); x.CodeBytes > errorCodeBytesMax {
 		f.Fail("an effect with an error code of %d bytes", x.CodeBytes)
 		x.CodeBytes = 0
@@ -306,9 +330,11 @@ func (s *state) validatePayments() error {
 	}
 	chunks := 0
 	for slot, p := range s.payments.All() {
-		if int(p.Event) >= len(s.events) || p.Order != 0 && !s.orders.Has(p.Order) || p.Effect != 0 && !s.effects.Has(p.Effect) ||
+		if int(p.Event) >= len(s.events) || p.Order != 0 && !s.orders.Has(p.Order) ||
+			p.Effect != 0 && !s.effects.Has(p.Effect) ||
 			p.SeatCount > holdfast.UnitsPerHoldMax ||
-			p.Capture < holdfast.CaptureManual || p.Capture > holdfast.CaptureAutomatic {
+			p.Capture < holdfast.CaptureManual ||
+			p.Capture > holdfast.CaptureAutomatic {
 			return fmt.Errorf("invalid payment in slot %d: %+v", slot, *p)
 		}
 		n, ok := s.validChunks(p.Seats)
@@ -319,7 +345,10 @@ func (s *state) validatePayments() error {
 	for slot, x := range s.effects.All() {
 		if int(x.Event) >= len(s.events) || x.Payment != 0 && !s.payments.Has(x.Payment) || x.Order != 0 && !s.orders.Has(x.Order) ||
 			x.Payment == 0 && x.Order == 0 && x.Offer.IsZero() || x.State < holdfast.EffectPending || x.State > holdfast.EffectDeadLettered ||
-			x.Kind < holdfast.EffectCheckStatus || x.Kind > holdfast.EffectNotify || (x.Kind <= holdfast.EffectRefund) != (x.Payment != 0) || x.NotBefore > math.MaxUint64/2 {
+			x.Kind < holdfast.EffectCheckStatus ||
+			x.Kind > holdfast.EffectNotify ||
+			(x.Kind <= holdfast.EffectRefund) != (x.Payment != 0) ||
+			x.NotBefore > math.MaxUint64/2 {
 			return fmt.Errorf("invalid effect in slot %d: %+v", slot, *x)
 		}
 	}

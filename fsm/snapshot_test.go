@@ -67,9 +67,18 @@ func (r *randomCommands) hold() holdfast.HoldID {
 func (r *randomCommands) command(s *shard) command.Command {
 	const hallUnits = 60
 	anyone := buyerNo(byte(r.IntN(40)))
-	selections := []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(r.IntN(hallUnits))}}}
+	selections := []command.SeatSelection{
+		{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(r.IntN(hallUnits))}},
+	}
 	if r.IntN(2) == 0 {
-		selections = []command.SeatSelection{{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: byte(1 + r.IntN(4))}}
+		selections = []command.SeatSelection{
+			{
+				Kind:    command.SelectBest,
+				Section: holdfast.AnySection,
+				Tier:    holdfast.AnyTier,
+				Count:   byte(1 + r.IntN(4)),
+			},
+		}
 	}
 	hold := r.hold()
 	v, _ := s.m.Hold(hold)
@@ -82,13 +91,27 @@ func (r *randomCommands) command(s *shard) command.Command {
 	case 2:
 		return &command.Release{Buyer: buyer, Hold: hold}
 	case 3, 4:
-		return &command.BeginPayment{Buyer: buyer, Hold: hold, Attempt: v.Attempt + 1, Amount: eur(v.Amount.AmountMinor)}
+		return &command.BeginPayment{
+			Buyer:   buyer,
+			Hold:    hold,
+			Attempt: v.Attempt + 1,
+			Amount:  eur(v.Amount.AmountMinor),
+		}
 	case 5, 6:
-		return &command.Sell{Hold: hold, SaleKind: holdfast.SoldByPayment, Attempt: max(v.Attempt, 1), Amount: eur(v.Amount.AmountMinor), Payment: hold.String()}
+		return &command.Sell{
+			Hold:     hold,
+			SaleKind: holdfast.SoldByPayment,
+			Attempt:  max(v.Attempt, 1),
+			Amount:   eur(v.Amount.AmountMinor),
+			Payment:  hold.String(),
+		}
 	case 7:
 		return &command.Sell{Hold: hold, SaleKind: holdfast.SoldByInvoice, Amount: eur(v.Amount.AmountMinor)}
 	case 8:
-		return &command.Block{Unblock: r.IntN(2) == 0, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(r.IntN(hallUnits))}}
+		return &command.Block{
+			Unblock: r.IntN(2) == 0,
+			Seats:   []holdfast.SeatIndex{holdfast.SeatIndex(r.IntN(hallUnits))},
+		}
 	case 9:
 		spec := hall()
 		spec.Tiers[0].PriceMinor = int64(r.IntN(3)) * 1000
@@ -308,10 +331,18 @@ func TestRestoreErrors(t *testing.T) {
 	if _, err := Restore(Config{Shard: 3}, iotest.ErrReader(broken)); !errors.Is(err, broken) {
 		t.Errorf("a reader's error: %v", err)
 	}
-	if m, err := Restore(Config{Shard: 3}, iotest.OneByteReader(bytes.NewReader(whole))); err != nil || m.Index() != s.index {
+	if m, err := Restore(
+		Config{Shard: 3},
+		iotest.OneByteReader(bytes.NewReader(whole)),
+	); err != nil ||
+		m.Index() != s.index {
 		t.Errorf("with a reader that returns one byte at a time: %v", err)
 	}
-	if m, err := Restore(Config{Shard: 3}, iotest.DataErrReader(bytes.NewReader(whole))); err != nil || m.Index() != s.index {
+	if m, err := Restore(
+		Config{Shard: 3},
+		iotest.DataErrReader(bytes.NewReader(whole)),
+	); err != nil ||
+		m.Index() != s.index {
 		t.Errorf("with a reader that returns EOF with the last data: %v", err)
 	}
 }
@@ -459,7 +490,10 @@ func BenchmarkSnapshot(b *testing.B) {
 	spec := hall()
 	spec.Allocations, spec.Sections = nil, []eventspec.Section{{Name: "all", Tier: eventspec.TierOf(0)}}
 	for r := range seats / row {
-		spec.Sections[0].Rows = append(spec.Sections[0].Rows, eventspec.Row{Label: holdfast.ShardID(r).String(), First: 1, Seats: row})
+		spec.Sections[0].Rows = append(
+			spec.Sections[0].Rows,
+			eventspec.Row{Label: holdfast.ShardID(r).String(), First: 1, Seats: row},
+		)
 	}
 	s := newShard(b)
 	s.must(holdfast.OK, &command.PutEvent{Spec: spec})
@@ -467,8 +501,12 @@ func BenchmarkSnapshot(b *testing.B) {
 	for n := 0; n < holds; {
 		entry := command.BeginEntry(nil)
 		for range packed {
-			c := command.Hold{Header: command.Header{ID: s.newID(30_000), Event: theEvent},
-				Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(n * 2)}}}}
+			c := command.Hold{
+				Header: command.Header{ID: s.newID(30_000), Event: theEvent},
+				Selections: []command.SeatSelection{
+					{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(n * 2)}},
+				},
+			}
 			binary.BigEndian.PutUint32(c.Buyer[:], uint32(n))
 			entry = command.Append(entry, &c)
 			n++

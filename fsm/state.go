@@ -86,7 +86,15 @@ func (s *state) freeze(pin *container.Pin) state {
 		frozen.queue = e.queue.freeze(pin)
 		view.events[i] = &frozen
 	}
-	view.holds, view.orders, view.orderDetails, view.buyers = s.holds.Freeze(pin), s.orders.Freeze(pin), s.orderDetails.Freeze(pin), s.buyers.Freeze(pin)
+	view.holds, view.orders, view.orderDetails, view.buyers = s.holds.Freeze(
+		pin,
+	), s.orders.Freeze(
+		pin,
+	), s.orderDetails.Freeze(
+		pin,
+	), s.buyers.Freeze(
+		pin,
+	)
 	view.tickets, view.entries = s.tickets.Freeze(pin), s.entries.Freeze(pin)
 	view.waitlist = s.waitlist.Freeze(pin)
 	view.payments, view.effects, view.promos = s.payments.Freeze(pin), s.effects.Freeze(pin), s.promos.Freeze(pin)
@@ -94,7 +102,13 @@ func (s *state) freeze(pin *container.Pin) state {
 	view.accessCodes = s.accessCodes.Freeze(pin)
 	view.manualRefunds = s.manualRefunds[:len(s.manualRefunds):len(s.manualRefunds)]
 	view.audit = s.audit.Freeze()
-	view.commandOutcomes, view.requestOutcomes, view.endedHolds = s.commandOutcomes.Freeze(pin), s.requestOutcomes.Freeze(pin), s.endedHolds.Freeze(pin)
+	view.commandOutcomes, view.requestOutcomes, view.endedHolds = s.commandOutcomes.Freeze(
+		pin,
+	), s.requestOutcomes.Freeze(
+		pin,
+	), s.endedHolds.Freeze(
+		pin,
+	)
 	return view
 }
 

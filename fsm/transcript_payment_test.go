@@ -33,7 +33,11 @@ import (
 //	refund h1 organizer return 1, dispute pi_1 lost 2000
 //	incarnation 2 reconciled                                    sets the restore epoch
 //	wait 10s, restart
-var rewriteMoney = flag.Bool("rewrite-payments", false, "write the machine's output to testdata/payments/*.txt; review the diff")
+var rewriteMoney = flag.Bool(
+	"rewrite-payments",
+	false,
+	"write the machine's output to testdata/payments/*.txt; review the diff",
+)
 
 func TestPaymentScenarios(t *testing.T) {
 	files, err := filepath.Glob("testdata/payments/*.txt")
@@ -142,10 +146,27 @@ func promoNamed(name string) (code holdfast.PromoCode) {
 
 // rules executes a "rules" line of a test script: it creates or updates the event, and opens its sale.
 func (s *paymentTranscript) rules(words []string) string {
-	spec := eventspec.Spec{Name: "hall", Currency: "eur", Tiers: []eventspec.Tier{{Name: "std", PriceMinor: 1000}, {Name: "gift"}},
-		HoldRules:    eventspec.HoldRules{HoldTTLMs: 60_000, PayWindowMs: 60_000, CoolDownMs: 1000, ManyOpenHolds: true},
-		Sections:     []eventspec.Section{{Name: "row", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 0, Seats: 10}}}, {Name: "gifts", Tier: eventspec.TierOf(1), Capacity: 2}},
-		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", AutoCaptureWindowMs: 120_000, PayAgainMs: 60_000}}
+	spec := eventspec.Spec{
+		Name:     "hall",
+		Currency: "eur",
+		Tiers:    []eventspec.Tier{{Name: "std", PriceMinor: 1000}, {Name: "gift"}},
+		HoldRules: eventspec.HoldRules{
+			HoldTTLMs:     60_000,
+			PayWindowMs:   60_000,
+			CoolDownMs:    1000,
+			ManyOpenHolds: true,
+		},
+		Sections: []eventspec.Section{
+			{Name: "row", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 0, Seats: 10}}},
+			{Name: "gifts", Tier: eventspec.TierOf(1), Capacity: 2},
+		},
+		PaymentRules: eventspec.PaymentRules{
+			Mode:                holdfast.ModeTest,
+			Account:             "acct",
+			AutoCaptureWindowMs: 120_000,
+			PayAgainMs:          60_000,
+		},
+	}
 	c := &spec.PaymentRules
 	for _, word := range words {
 		key, value, _ := strings.Cut(word, "=")
@@ -261,7 +282,13 @@ func (s *paymentTranscript) command(verb string, words []string) command.Command
 		if at(1) == "invoiced" {
 			c.SaleKind, c.Amount, c.Payment = holdfast.SoldByInvoice, s.amount(at(2)), at(3)
 		} else if at(1) != "free" {
-			c.SaleKind, c.Attempt, c.Amount, c.Payment, c.Mode, c.Account = holdfast.SoldByPayment, attempt(1), s.amount(at(2)), at(3), s.mode, "acct"
+			c.SaleKind, c.Attempt, c.Amount, c.Payment, c.Mode, c.Account = holdfast.SoldByPayment, attempt(
+				1,
+			), s.amount(
+				at(2),
+			), at(
+				3,
+			), s.mode, "acct"
 		}
 		return c
 	case "attach":
@@ -269,10 +296,23 @@ func (s *paymentTranscript) command(verb string, words []string) command.Command
 	case "fail":
 		return &command.FailPayment{Hold: hold, Attempt: attempt(1), Payment: at(2)}
 	case "unmatched":
-		return &command.ReportUnmatchedPayment{Hold: hold, Attempt: attempt(1), Amount: s.amount(at(2)), Payment: at(3), Captured: has(words, "captured"), Mode: s.mode, Account: "acct"}
+		return &command.ReportUnmatchedPayment{
+			Hold:     hold,
+			Attempt:  attempt(1),
+			Amount:   s.amount(at(2)),
+			Payment:  at(3),
+			Captured: has(words, "captured"),
+			Mode:     s.mode,
+			Account:  "acct",
+		}
 	case "ack":
 		result := map[string]holdfast.EffectResult{"done": holdfast.EffectDone, "failed": holdfast.EffectFailed, "retry": holdfast.EffectRetry}[at(1)]
-		c := &command.AckEffect{Effect: holdfast.EffectID(s.number(at(0))), Result: result, Amount: s.amount("0"), ErrorCode: at(3)}
+		c := &command.AckEffect{
+			Effect:    holdfast.EffectID(s.number(at(0))),
+			Result:    result,
+			Amount:    s.amount("0"),
+			ErrorCode: at(3),
+		}
 		if at(2) != "" {
 			c.Amount = s.amount(at(2))
 		}
@@ -280,7 +320,12 @@ func (s *paymentTranscript) command(verb string, words []string) command.Command
 	case "retry":
 		return &command.RetryEffect{Effect: holdfast.EffectID(s.number(at(0)))}
 	case "refunds":
-		return &command.ReportRefunds{Payment: at(0), RecordedMinor: s.number(at(1)), Refunded: s.amount(at(2)), ErrorCode: at(3)}
+		return &command.ReportRefunds{
+			Payment:       at(0),
+			RecordedMinor: s.number(at(1)),
+			Refunded:      s.amount(at(2)),
+			ErrorCode:     at(3),
+		}
 	case "returned":
 		return &command.MarkRefunded{Effect: holdfast.EffectID(s.number(at(0))), Reference: at(1)}
 	case "refund":
@@ -297,7 +342,10 @@ func (s *paymentTranscript) command(verb string, words []string) command.Command
 		state := map[string]holdfast.DisputeState{"opened": holdfast.DisputeOpened, "won": holdfast.DisputeWon, "lost": holdfast.DisputeLost}[at(1)]
 		return &command.Dispute{Payment: at(0), State: state, Amount: s.amount(at(2))}
 	case "incarnation":
-		return &command.SetRestoreEpoch{RestoreEpoch: holdfast.RestoreEpoch(s.number(at(0))), Reconciled: has(words, "reconciled")}
+		return &command.SetRestoreEpoch{
+			RestoreEpoch: holdfast.RestoreEpoch(s.number(at(0))),
+			Reconciled:   has(words, "reconciled"),
+		}
 	}
 	s.Fatalf("unknown command %q", verb)
 	return nil
@@ -333,7 +381,10 @@ func (s *paymentTranscript) showState() (lines []string) {
 		for _, r := range o.ManualRefunds {
 			line += fmt.Sprintf(", %d returned by %s", r.AmountMinor, r.Reference)
 		}
-		lines = append(lines, line+map[bool]string{true: ", valid"}[slices.ContainsFunc(o.Tickets, holdfast.Ticket.Valid)])
+		lines = append(
+			lines,
+			line+map[bool]string{true: ", valid"}[slices.ContainsFunc(o.Tickets, holdfast.Ticket.Valid)],
+		)
 	}
 	for p := range c.Payments(theEvent) {
 		line := fmt.Sprintf("  payment #%d %q is %s", p.Attempt, p.Ref, p.State)

@@ -44,8 +44,15 @@ func (m *Machine) reportUnmatchedPayment(c *command.ReportUnmatchedPayment) hold
 
 // unmatchedPayment builds the record for a payment that belongs to no known attempt.
 func (m *Machine) unmatchedPayment(e *event, c *command.ReportUnmatchedPayment) paymentRecord {
-	return paymentRecord{Hold: c.Hold, Attempt: c.Attempt, Event: e.index, Unmatched: true, State: holdfast.PaymentVoided, Capture: holdfast.CaptureManual,
-		Quote: eventspec.Quote{TotalMinor: c.Amount.AmountMinor}}
+	return paymentRecord{
+		Hold:      c.Hold,
+		Attempt:   c.Attempt,
+		Event:     e.index,
+		Unmatched: true,
+		State:     holdfast.PaymentVoided,
+		Capture:   holdfast.CaptureManual,
+		Quote:     eventspec.Quote{TotalMinor: c.Amount.AmountMinor},
+	}
 }
 
 func (m *Machine) fillUnmatchedPaymentResult(c *command.ReportUnmatchedPayment, o holdfast.Outcome) {
@@ -64,7 +71,11 @@ func (m *Machine) findUnmatched(c *command.ReportUnmatchedPayment) uint32 {
 	if slot := m.findPaymentByRef([]byte(c.Payment)); slot != 0 {
 		return slot
 	}
-	if slot := m.findAttempt(c.Hold, c.Attempt); slot != 0 && m.state.payments.At(slot).RefBytes == 0 && !m.state.payments.At(slot).costsNothing() {
+	if slot := m.findAttempt(
+		c.Hold,
+		c.Attempt,
+	); slot != 0 && m.state.payments.At(slot).RefBytes == 0 &&
+		!m.state.payments.At(slot).costsNothing() {
 		return slot
 	}
 	return 0
@@ -102,14 +113,19 @@ func (m *Machine) captureUnmatched(payment uint32, amount int64) {
 func (m *Machine) sellFromLatePayment(payment uint32) bool {
 	p := *m.state.payments.At(payment)
 	e := m.state.events[p.Event]
-	if p.Seats == 0 || p.Captured != p.Quote.TotalMinor || m.findHold(p.Hold) != 0 || e.saleState != holdfast.SaleOpen || e.audience != eventspec.ForEveryone {
+	if p.Seats == 0 || p.Captured != p.Quote.TotalMinor || m.findHold(p.Hold) != 0 ||
+		e.saleState != holdfast.SaleOpen ||
+		e.audience != eventspec.ForEveryone {
 		return false
 	}
 	buyerSlot := m.findBuyer(e, p.Buyer)
 	if o := m.checkMayHold(e, buyerSlot, 0); o != holdfast.OK && o != holdfast.BuyerCoolingDown {
 		return false
 	}
-	if promo := e.paymentRules.Promo(p.Promo); p.Promo != (holdfast.PromoCode{}) && (promo == nil || !m.canUsePromo(e, promo, false)) {
+	if promo := e.paymentRules.Promo(
+		p.Promo,
+	); p.Promo != (holdfast.PromoCode{}) &&
+		(promo == nil || !m.canUsePromo(e, promo, false)) {
 		return false
 	}
 	seats, types := m.state.attemptSeats(&p)

@@ -56,16 +56,26 @@ func (m *Machine) HashRequested() bool { return m.output.hashRequested }
 // effect, or the expiry of a remembered command outcome. If so, the leader must write log entries regularly to
 // advance the clock. Otherwise the clock may stand still, even while a sale is open.
 func (m *Machine) HasTimers() bool {
-	return m.holdTimers.Len() > 0 || m.sessionTimers.Len() > 0 || m.delayedEffects.Len() > 0 || m.state.commandOutcomes.Len() > 0 ||
-		m.coolDownsEndAt > m.state.clock || slices.ContainsFunc(m.state.events, func(e *event) bool { return m.hasOpenTurns(e) || e.orderSweepMayContinue() })
+	return m.holdTimers.Len() > 0 || m.sessionTimers.Len() > 0 || m.delayedEffects.Len() > 0 ||
+		m.state.commandOutcomes.Len() > 0 ||
+		m.coolDownsEndAt > m.state.clock ||
+		slices.ContainsFunc(
+			m.state.events,
+			func(e *event) bool { return m.hasOpenTurns(e) || e.orderSweepMayContinue() },
+		)
 }
 
 // Stats counts the machine's records.
 func (m *Machine) Stats() Stats {
 	return Stats{
-		Events: len(m.state.events), Holds: m.unsoldHoldCount(), Orders: m.state.orders.Len(),
-		Payments: m.state.payments.Len(), Effects: m.dueEffects.Len() + m.delayedEffects.Len(), DeadLettered: m.deadLetterCount,
-		DedupEntries: m.state.commandOutcomes.Len(), DedupEntriesMax: m.state.commandOutcomes.Capacity,
+		Events:          len(m.state.events),
+		Holds:           m.unsoldHoldCount(),
+		Orders:          m.state.orders.Len(),
+		Payments:        m.state.payments.Len(),
+		Effects:         m.dueEffects.Len() + m.delayedEffects.Len(),
+		DeadLettered:    m.deadLetterCount,
+		DedupEntries:    m.state.commandOutcomes.Len(),
+		DedupEntriesMax: m.state.commandOutcomes.Capacity,
 	}
 }
 
@@ -137,9 +147,20 @@ func (m *Machine) Hold(id holdfast.HoldID) (holdfast.Hold, bool) {
 	}
 	tickets, orderFee, _ := m.state.billView(h, quote)
 	return holdfast.Hold{
-		Tickets: tickets, OrderFee: orderFee,
-		ID: h.ID, Event: e.ref(), Buyer: m.state.buyers.At(h.Buyer).ID, State: h.State, Seats: e.unitsOf(h, nil), Prices: e.seatPrices(h),
-		Amount: e.money(m.state.amountOf(h, m.currentPayment(h))), Deadline: h.Deadline, Attempt: h.Attempt, Extended: h.Extended,
+		Tickets:  tickets,
+		OrderFee: orderFee,
+		ID:       h.ID,
+		Event:    e.ref(),
+		Buyer:    m.state.buyers.At(h.Buyer).ID,
+		State:    h.State,
+		Seats:    e.unitsOf(h, nil),
+		Prices:   e.seatPrices(h),
+		Amount: e.money(
+			m.state.amountOf(h, m.currentPayment(h)),
+		),
+		Deadline:  h.Deadline,
+		Attempt:   h.Attempt,
+		Extended:  h.Extended,
 		Remaining: m.state.clock.Until(h.Deadline),
 	}, true
 }
@@ -164,20 +185,42 @@ func (s *state) orderView(slot uint32) holdfast.Order {
 	h := s.holds.At(o.Hold)
 	e, details := s.events[h.Event], s.detailsOf(o)
 	v := holdfast.Order{
-		ID: h.ID.Order(), Event: e.ref(), Buyer: s.buyers.At(h.Buyer).ID, Seats: e.unitsOf(h, nil),
-		Amount: e.money(details.Quote.TotalMinor), SaleKind: o.Kind, Payment: string(o.ref()), Attempt: h.Attempt, SoldAt: holdfast.WallTime(o.SoldAtMs),
-		State: o.State, Promo: details.Promo, MailHash: details.MailHash, Deadline: h.Deadline, RemainingMinor: details.RemainingMinor,
-		EventVersion: e.version, TicketVersion: details.TicketVersion,
-		Code: o.Code, Tickets: s.ticketViews(o, &details), Entries: s.entryViews(o, &details), Disputed: s.isDisputed(o),
-		Amounts: details.Quote.Amounts(), OrderFee: details.Quote.AmountsOf(details.Quote.OrderFee()),
+		ID:    h.ID.Order(),
+		Event: e.ref(),
+		Buyer: s.buyers.At(h.Buyer).ID,
+		Seats: e.unitsOf(h, nil),
+		Amount: e.money(
+			details.Quote.TotalMinor,
+		),
+		SaleKind:       o.Kind,
+		Payment:        string(o.ref()),
+		Attempt:        h.Attempt,
+		SoldAt:         holdfast.WallTime(o.SoldAtMs),
+		State:          o.State,
+		Promo:          details.Promo,
+		MailHash:       details.MailHash,
+		Deadline:       h.Deadline,
+		RemainingMinor: details.RemainingMinor,
+		EventVersion:   e.version,
+		TicketVersion:  details.TicketVersion,
+		Code:           o.Code,
+		Tickets:        s.ticketViews(o, &details),
+		Entries:        s.entryViews(o, &details),
+		Disputed:       s.isDisputed(o),
+		Amounts:        details.Quote.Amounts(),
+		OrderFee:       details.Quote.AmountsOf(details.Quote.OrderFee()),
 	}
 	v.ReturnUntil = holdfast.WallTime(s.returnUntilMs(e, slot))
 	if o.Payment != 0 {
 		p := s.payments.At(o.Payment)
 		v.Ledger, v.FailedRefunds = s.ledgerOf(p), s.failedRefundsOf(o.Payment)
 	} else {
-		v.Ledger = holdfast.Ledger{Owed: details.ManualRefundDue, Refunded: details.ManuallyRefunded, ManuallyRefunded: details.ManuallyRefunded,
-			RetainedFees: details.Kept.Minor}
+		v.Ledger = holdfast.Ledger{
+			Owed:             details.ManualRefundDue,
+			Refunded:         details.ManuallyRefunded,
+			ManuallyRefunded: details.ManuallyRefunded,
+			RetainedFees:     details.Kept.Minor,
+		}
 	}
 	if v.Ledger.ManuallyRefunded != 0 {
 		v.ManualRefunds = s.manualRefundsOf(slot)
@@ -227,9 +270,15 @@ type QueuedEvent struct {
 func (m *Machine) EventsWithQueue() (all []QueuedEvent) {
 	for _, e := range m.state.events {
 		if e.queueSpec.Enabled && e.spec.Status != eventspec.StatusDraft {
-			all = append(all, QueuedEvent{ID: e.id, Sale: e.saleState, Rules: e.queueRules(), Queue: e.queueView(m.state.clock)})
+			all = append(
+				all,
+				QueuedEvent{ID: e.id, Sale: e.saleState, Rules: e.queueRules(), Queue: e.queueView(m.state.clock)},
+			)
 			if q, last := e.queue, &all[len(all)-1]; q != nil {
-				last.Totals, last.CalledRecently = q.admission.totals, q.recentlyCalled(m.state.clock, last.Rules.CallMs)
+				last.Totals, last.CalledRecently = q.admission.totals, q.recentlyCalled(
+					m.state.clock,
+					last.Rules.CallMs,
+				)
 			}
 		}
 	}
@@ -263,14 +312,23 @@ func (e *event) queueView(clock holdfast.Clock) holdfast.Queue {
 	}
 	v.DrawnWithoutBeacon, v.Seed = q.drawnWithoutBeacon, q.seed
 	v.Joined, v.JoinBatches, v.CalledUpTo, v.Tail = q.entryCount, uint32(q.batches.Len()), q.calledUpTo, q.tail
-	v.Sessions, v.Browsing, v.Called = q.entriesByState[holdfast.EntryAdmitted], q.idleSessions, q.expectedArrivals(clock, rules.CallMs)
+	v.Sessions, v.Browsing, v.Called = q.entriesByState[holdfast.EntryAdmitted], q.idleSessions, q.expectedArrivals(
+		clock,
+		rules.CallMs,
+	)
 	v.Counts = q.countEntries(v.Called)
 	v.Ceiling, v.Rate = q.activeLimits(&rules)
 	v.Waitlisted = uint32(len(e.waitlist))
 	admission := &q.admission
 	v.Target, v.BusyPermille, v.ProviderPerMinute = admission.target, admission.busyPermille, admission.providerPerMinute
 	v.LimitedBy, v.Admitted = admission.limitedBy, admission.totals.Arrived
-	v.ShowUpPermille, v.UnitsPerHoldMilli, v.ConversionPermille = admission.showUpRate.scale(1000), admission.ticketsPerOrder.scale(1000), admission.conversionRate.scale(1000)
+	v.ShowUpPermille, v.UnitsPerHoldMilli, v.ConversionPermille = admission.showUpRate.scale(
+		1000,
+	), admission.ticketsPerOrder.scale(
+		1000,
+	), admission.conversionRate.scale(
+		1000,
+	)
 	v.SessionMean = holdfast.Clock(0).Until(clockFromMs(admission.sessionMeanMs))
 	return v
 }
@@ -345,9 +403,15 @@ func (sv *StateView) Sales(id holdfast.EventID, layout *eventspec.Layout, dayOf 
 		tally.AddOrder(&o, dayOf)
 	}
 	ledger := s.eventLedger(id)
-	tally.Balance = sales.Balance{KeptMinor: tally.KeptMinor(), PendingMinor: ledger.Owed, ByHandMinor: ledger.ManuallyRefunded,
-		OutsideMinor: ledger.PaidElsewhere, CapturingMinor: ledger.Capturing, OverdrawnMinor: ledger.ChargebackLoss,
-		ProviderMinor: ledger.Captured - (ledger.Refunded - ledger.ManuallyRefunded) - ledger.ChargedBack}
+	tally.Balance = sales.Balance{
+		KeptMinor:      tally.KeptMinor(),
+		PendingMinor:   ledger.Owed,
+		ByHandMinor:    ledger.ManuallyRefunded,
+		OutsideMinor:   ledger.PaidElsewhere,
+		CapturingMinor: ledger.Capturing,
+		OverdrawnMinor: ledger.ChargebackLoss,
+		ProviderMinor:  ledger.Captured - (ledger.Refunded - ledger.ManuallyRefunded) - ledger.ChargedBack,
+	}
 	s.countProblems(e, &tally.Problems)
 	return tally
 }

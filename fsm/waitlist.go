@@ -25,7 +25,13 @@ func (r *waitlistEntry) selection(e *event) command.SeatSelection {
 	if int(r.Section) < len(e.spec.Sections) && e.spec.Sections[r.Section].General() {
 		return command.SeatSelection{Kind: command.SelectGeneral, Section: r.Section, Count: r.Count}
 	}
-	return command.SeatSelection{Kind: command.SelectBest, Section: r.Section, Tier: r.Tier, Count: r.Count, Adjacent: true}
+	return command.SeatSelection{
+		Kind:     command.SelectBest,
+		Section:  r.Section,
+		Tier:     r.Tier,
+		Count:    r.Count,
+		Adjacent: true,
+	}
 }
 
 // joinWaitlist adds a buyer to the waitlist, or changes which seats they are waiting for.
@@ -201,7 +207,8 @@ func (m *Machine) offerUnits(e *event) {
 			return unmet.section == entry.Section && unmet.tier == entry.Tier && unmet.count <= entry.Count
 		})
 		m.beginPlan(e, entry.Buyer, 0, 0, holdfast.Public)
-		if skip || b.NewestHold != 0 && !e.rules.ManyOpenHolds || m.checkTicketCount(e, uint32(entry.Count)) != holdfast.OK {
+		if skip || b.NewestHold != 0 && !e.rules.ManyOpenHolds ||
+			m.checkTicketCount(e, uint32(entry.Count)) != holdfast.OK {
 			i++
 			continue
 		}
@@ -229,8 +236,10 @@ func (m *Machine) makeOffer(e *event, buyerSlot uint32, id holdfast.HoldID) {
 		id = m.nextOfferID(e)
 	} else {
 		durationMs = e.mailedOfferMs(m.state.wallMs)
-		m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Reason: holdfast.NotificationOffered, Offer: id, Event: e.index,
-			BlocksSeats: true, State: holdfast.EffectPending})
+		m.addEffect(
+			effectRecord{Kind: holdfast.EffectReceipt, Reason: holdfast.NotificationOffered, Offer: id, Event: e.index,
+				BlocksSeats: true, State: holdfast.EffectPending},
+		)
 	}
 	m.addPlannedHold(e, id, buyerSlot, m.state.clock+clockFromMs(durationMs))
 	if state, queued := m.queueStateOf(buyerSlot); queued && state != holdfast.EntryAdmitted {

@@ -32,8 +32,18 @@ func faultInjectCommand(ctx context.Context, args []string, stdout, stderr io.Wr
 	set := flag.NewFlagSet("jepsen faultinject", flag.ContinueOnError)
 	set.StringVar(&o.faults, "fault", "all", "all, or a comma-separated list of: "+strings.Join(faultNames(), " "))
 	set.StringVar(&o.levels, "level", "all", "all, or a comma-separated list of: "+strings.Join(levelNames(), " "))
-	set.DurationVar(&o.budget, "budget", time.Minute, "how long a level searches for one fault; starting, recovery and checking take longer")
-	set.BoolVar(&o.allLevels, "all-levels", false, "run all levels on each fault, also after one has detected it, to fill the table")
+	set.DurationVar(
+		&o.budget,
+		"budget",
+		time.Minute,
+		"how long a level searches for one fault; starting, recovery and checking take longer",
+	)
+	set.BoolVar(
+		&o.allLevels,
+		"all-levels",
+		false,
+		"run all levels on each fault, also after one has detected it, to fill the table",
+	)
 	set.StringVar(&o.network, "network", "loopback", "network of real processes: loopback, namespaces or auto")
 	set.StringVar(&o.dir, "dir", "", "folder for binaries and results; default: a new temporary folder")
 	set.StringVar(&o.format, "o", "text", "text, json, or markdown (the table of docs/verification.md)")
@@ -55,7 +65,12 @@ func faultInjectCommand(ctx context.Context, args []string, stdout, stderr io.Wr
 	if o.dir, err = outputDir(o.dir, "faultinject"); err != nil {
 		return err
 	}
-	inj := &faultInjector{options: o, cases: cases, log: slog.New(slog.NewTextHandler(stderr, nil)), controlDone: map[string]bool{}}
+	inj := &faultInjector{
+		options:     o,
+		cases:       cases,
+		log:         slog.New(slog.NewTextHandler(stderr, nil)),
+		controlDone: map[string]bool{},
+	}
 	result, err := inj.run(ctx, levels)
 	if err != nil {
 		return err
@@ -169,7 +184,21 @@ func (inj *faultInjector) runFault(ctx context.Context, fc *faultCase, levels []
 		if err != nil {
 			return fmt.Errorf("level %s with fault %s: %w", level.name, fc.fault, err)
 		}
-		inj.log.Info("looked", "fault", fc.fault, "level", level.name, "caught", res.Detected, "check", res.Check, "seconds", res.Seconds, "says", res.Message)
+		inj.log.Info(
+			"looked",
+			"fault",
+			fc.fault,
+			"level",
+			level.name,
+			"caught",
+			res.Detected,
+			"check",
+			res.Check,
+			"seconds",
+			res.Seconds,
+			"says",
+			res.Message,
+		)
 		caught = caught || res.Detected
 		f.Levels = append(f.Levels, res)
 	}
@@ -219,7 +248,12 @@ func (inj *faultInjector) runControl(ctx context.Context, level testLevel) error
 }
 
 // runLevel runs and times one kind of test, such as the unit tests, with bug f injected. An empty f injects nothing.
-func (inj *faultInjector) runLevel(ctx context.Context, level testLevel, cases []faultCase, f faultinject.Fault) (res levelResult, err error) {
+func (inj *faultInjector) runLevel(
+	ctx context.Context,
+	level testLevel,
+	cases []faultCase,
+	f faultinject.Fault,
+) (res levelResult, err error) {
 	began := time.Now()
 	res, err = level.run(ctx, inj, cases, f)
 	res.Level, res.Seconds = level.name, float64(time.Since(began).Milliseconds())/1000
@@ -243,13 +277,25 @@ func (r *faultInjectResult) print(to io.Writer) error {
 			}
 		}
 	}
-	_, err := fmt.Fprintf(to, "%d faults injected, %d detected, not detected: %v; %.0f s\n", r.Injected, r.Detected, r.Undetected, r.Seconds)
+	_, err := fmt.Fprintf(
+		to,
+		"%d faults injected, %d detected, not detected: %v; %.0f s\n",
+		r.Injected,
+		r.Detected,
+		r.Undetected,
+		r.Seconds,
+	)
 	return err
 }
 
 // printTable prints a Markdown table that shows which kinds of tests detected each injected bug, and how quickly.
 func (r *faultInjectResult) printTable(to io.Writer) error {
-	fmt.Fprintf(to, "| fault | | effect | %s |\n|---|---|---|%s\n", strings.Join(levelNames(), " | "), strings.Repeat("---:|", len(levelNames())))
+	fmt.Fprintf(
+		to,
+		"| fault | | effect | %s |\n|---|---|---|%s\n",
+		strings.Join(levelNames(), " | "),
+		strings.Repeat("---:|", len(levelNames())),
+	)
 	for _, f := range r.Faults {
 		fmt.Fprintf(to, "| `%s` | %s | %s |", f.Fault, f.Invariant, f.What)
 		for _, level := range levelNames() {

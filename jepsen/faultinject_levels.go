@@ -44,8 +44,17 @@ func testLevels() []testLevel {
 	return []testLevel{
 		{name: "tests", covers: func(fc *faultCase) bool { return len(fc.tests) > 0 }, run: runTests},
 		{name: "sim", covers: func(fc *faultCase) bool { return fc.simPlan != "" }, run: runSim},
-		{name: "run", covers: func(fc *faultCase) bool { return fc.processes != nil }, run: runProcesses("auto", onRun)},
-		{name: "crashfs", covers: func(fc *faultCase) bool { return fc.crashfs != nil }, run: runProcesses("crashfs", onCrashfs), unavailable: crashfs.CheckSupported},
+		{
+			name:   "run",
+			covers: func(fc *faultCase) bool { return fc.processes != nil },
+			run:    runProcesses("auto", onRun),
+		},
+		{
+			name:        "crashfs",
+			covers:      func(fc *faultCase) bool { return fc.crashfs != nil },
+			run:         runProcesses("crashfs", onCrashfs),
+			unavailable: crashfs.CheckSupported,
+		},
 	}
 }
 
@@ -94,7 +103,13 @@ func environmentWithFault(f faultinject.Fault) []string {
 }
 
 // runProgram runs a program. A non-zero exit is not an error; after a timeout the code is -1.
-func runProgram(ctx context.Context, dir string, f faultinject.Fault, timeout time.Duration, args ...string) (stdout, stderr string, code int, err error) {
+func runProgram(
+	ctx context.Context,
+	dir string,
+	f faultinject.Fault,
+	timeout time.Duration,
+	args ...string,
+) (stdout, stderr string, code int, err error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
@@ -128,14 +143,26 @@ var failedTest = regexp.MustCompile(`(?m)^\s*--- FAIL: (\w+)`)
 
 // runTests runs holdfast's Go tests with fault f injected. The fault counts as detected only if a test listed in cases
 // fails.
-func runTests(ctx context.Context, inj *faultInjector, cases []faultCase, f faultinject.Fault) (res levelResult, err error) {
+func runTests(
+	ctx context.Context,
+	inj *faultInjector,
+	cases []faultCase,
+	f faultinject.Fault,
+) (res levelResult, err error) {
 	root, err := cluster.ModuleRoot()
 	if err != nil {
 		return res, err
 	}
 	all := testsByPackage(cases)
 	for _, pkg := range slices.Sorted(maps.Keys(all)) {
-		args := []string{inj.testBinary(pkg), "-test.failfast", "-test.run", "^(" + strings.Join(all[pkg], "|") + ")$", "-test.timeout", "30m"}
+		args := []string{
+			inj.testBinary(pkg),
+			"-test.failfast",
+			"-test.run",
+			"^(" + strings.Join(all[pkg], "|") + ")$",
+			"-test.timeout",
+			"30m",
+		}
 		args = append(args, testFlags[pkg]...)
 		timeout := inj.options.budget
 		if f == "" {
@@ -147,7 +174,11 @@ func runTests(ctx context.Context, inj *faultInjector, cases []faultCase, f faul
 			return res, cmp.Or(err, ctx.Err())
 		}
 		if m := failedTest.FindStringSubmatch(out); m != nil && code > 0 && slices.Contains(all[pkg], m[1]) {
-			return levelResult{Detected: f != "", Check: m[1], Message: failureMessage(out[strings.Index(out, m[0])+len(m[0]):], stderr)}, nil
+			return levelResult{
+				Detected: f != "",
+				Check:    m[1],
+				Message:  failureMessage(out[strings.Index(out, m[0])+len(m[0]):], stderr),
+			}, nil
 		}
 		if code != 0 {
 			res.Message = fmt.Sprintf("the tests of %s exited with %d: %.300s", pkg, code, out)
@@ -205,7 +236,12 @@ const startupMax = 4 * time.Minute
 // simLength is how long the simulated clients of one plan send requests.
 const simLength = 20 * time.Second
 
-func runSim(ctx context.Context, inj *faultInjector, cases []faultCase, f faultinject.Fault) (res levelResult, err error) {
+func runSim(
+	ctx context.Context,
+	inj *faultInjector,
+	cases []faultCase,
+	f faultinject.Fault,
+) (res levelResult, err error) {
 	var found, plans []string
 	// Each fault case names one kind of simulation plan. The control run injects no fault and covers all cases, so it
 	// divides a third of the time budget among several kinds.
@@ -217,7 +253,21 @@ func runSim(ctx context.Context, inj *faultInjector, cases []faultCase, f faulti
 		if f == "" {
 			duration /= 3
 		}
-		args := []string{inj.harnessBinary(), "sim", "--fail-fast", "--duration", duration.String(), "--length", simLength.String(), "--plan", plan, "--dir", inj.outputDir(f, "sim"), "-o", "json"}
+		args := []string{
+			inj.harnessBinary(),
+			"sim",
+			"--fail-fast",
+			"--duration",
+			duration.String(),
+			"--length",
+			simLength.String(),
+			"--plan",
+			plan,
+			"--dir",
+			inj.outputDir(f, "sim"),
+			"-o",
+			"json",
+		}
 		out, stderr, code, err := runProgram(ctx, inj.options.dir, f, inj.options.budget+startupMax, args...)
 		if err != nil || ctx.Err() != nil {
 			return res, cmp.Or(err, ctx.Err())
@@ -237,7 +287,10 @@ func runSim(ctx context.Context, inj *faultInjector, cases []faultCase, f faulti
 
 // runProcesses returns a function that tests an injected fault on a cluster of real processes, with the given disk
 // type.
-func runProcesses(disk string, targetOf func(*faultCase) *processTarget) func(context.Context, *faultInjector, []faultCase, faultinject.Fault) (levelResult, error) {
+func runProcesses(
+	disk string,
+	targetOf func(*faultCase) *processTarget,
+) func(context.Context, *faultInjector, []faultCase, faultinject.Fault) (levelResult, error) {
 	return func(ctx context.Context, inj *faultInjector, cases []faultCase, f faultinject.Fault) (res levelResult, err error) {
 		self, err := os.Executable()
 		if err != nil {
@@ -252,9 +305,37 @@ func runProcesses(disk string, targetOf func(*faultCase) *processTarget) func(co
 			}
 		}
 		selected := cmp.Or(strings.Join(nemeses, ","), "none")
-		out, stderr, code, err := runProgram(ctx, inj.options.dir, f, 2*inj.options.budget+startupMax, self, "run", "--binary", inj.productBinary(), "--fail-fast",
-			"--duration", inj.options.budget.String(), "--round", roundLength(inj.options.budget).String(), "--workload", strings.Join(workloads, ","), "--nemesis", selected,
-			"--snapshot-entries", fmt.Sprint(snapshots), "--network", inj.options.network, "--disk", disk, "--intensity", "0.3", "--dir", inj.outputDir(f, disk), "-o", "json")
+		out, stderr, code, err := runProgram(
+			ctx,
+			inj.options.dir,
+			f,
+			2*inj.options.budget+startupMax,
+			self,
+			"run",
+			"--binary",
+			inj.productBinary(),
+			"--fail-fast",
+			"--duration",
+			inj.options.budget.String(),
+			"--round",
+			roundLength(inj.options.budget).String(),
+			"--workload",
+			strings.Join(workloads, ","),
+			"--nemesis",
+			selected,
+			"--snapshot-entries",
+			fmt.Sprint(snapshots),
+			"--network",
+			inj.options.network,
+			"--disk",
+			disk,
+			"--intensity",
+			"0.3",
+			"--dir",
+			inj.outputDir(f, disk),
+			"-o",
+			"json",
+		)
 		if err != nil || ctx.Err() != nil {
 			return res, cmp.Or(err, ctx.Err())
 		}

@@ -138,30 +138,47 @@ func TestFailureMessage(t *testing.T) {
 func TestLevelOrderAndControlRuns(t *testing.T) {
 	aims := func(*faultCase) bool { return true }
 	level := func(name string, catches ...faultinject.Fault) testLevel {
-		return testLevel{name: name, covers: aims, run: func(_ context.Context, _ *faultInjector, _ []faultCase, f faultinject.Fault) (res levelResult, err error) {
-			if slices.Contains(catches, f) {
-				res = levelResult{Detected: f != "", Check: "c", Message: "found"}
-			}
-			return res, nil
-		}}
+		return testLevel{
+			name:   name,
+			covers: aims,
+			run: func(_ context.Context, _ *faultInjector, _ []faultCase, f faultinject.Fault) (res levelResult, err error) {
+				if slices.Contains(catches, f) {
+					res = levelResult{Detected: f != "", Check: "c", Message: "found"}
+				}
+				return res, nil
+			},
+		}
 	}
 	play := func(all bool, levels ...testLevel) (*faultInjectResult, error) {
-		inj := &faultInjector{options: faultInjectOptions{allLevels: all, budget: time.Second, dir: t.TempDir()}, cases: []faultCase{{fault: "a"}, {fault: "b"}, {fault: "c"}},
-			log: slog.New(slog.DiscardHandler), controlDone: map[string]bool{}}
+		inj := &faultInjector{
+			options:     faultInjectOptions{allLevels: all, budget: time.Second, dir: t.TempDir()},
+			cases:       []faultCase{{fault: "a"}, {fault: "b"}, {fault: "c"}},
+			log:         slog.New(slog.DiscardHandler),
+			controlDone: map[string]bool{},
+		}
 		return inj.run(t.Context(), levels)
 	}
 	r, err := play(false, level("x", "a"), level("y", "a", "b"))
-	if err != nil || r.Injected != 3 || r.Detected != 2 || !slices.Equal(r.Undetected, []faultinject.Fault{"c"}) || len(r.Controls) != 2 {
+	if err != nil || r.Injected != 3 || r.Detected != 2 || !slices.Equal(r.Undetected, []faultinject.Fault{"c"}) ||
+		len(r.Controls) != 2 {
 		t.Fatalf("%+v, %v", r, err)
 	}
 	if len(r.Faults[0].Levels) != 1 || len(r.Faults[1].Levels) != 2 || len(r.Faults[2].Levels) != 2 {
 		t.Errorf("the first level that detects a fault must be the last to run: %+v", r.Faults)
 	}
-	if r, err = play(true, level("x", "a"), level("y", "a", "b")); err != nil || len(r.Faults[0].Levels) != 2 || r.Detected != 2 {
+	if r, err = play(
+		true,
+		level("x", "a"),
+		level("y", "a", "b"),
+	); err != nil || len(r.Faults[0].Levels) != 2 ||
+		r.Detected != 2 {
 		t.Errorf("with all levels: %+v, %v", r, err)
 	}
 	var out bytes.Buffer
-	if err := r.print(&out); err != nil || !strings.Contains(out.String(), "3 faults injected, 2 detected, not detected: [c]") {
+	if err := r.print(
+		&out,
+	); err != nil ||
+		!strings.Contains(out.String(), "3 faults injected, 2 detected, not detected: [c]") {
 		t.Errorf("%v: %s", err, out.String())
 	}
 	if _, err = play(false, level("x", "a", "")); !errors.Is(err, errFalsePositive) {

@@ -38,7 +38,11 @@ func commands() []command {
 	return []command{
 		{"run", "inject faults into a cluster of real processes under load, and check what clients saw", runCommand},
 		{"sim", "the same for whole clusters in virtual time, thousands of times faster", simCommand},
-		{"faultinject", "inject deliberate bugs into the product, and measure which tests detect them", faultInjectCommand},
+		{
+			"faultinject",
+			"inject deliberate bugs into the product, and measure which tests detect them",
+			faultInjectCommand,
+		},
 		{"check", "check saved histories again, or convert them", checkCommand},
 	}
 }

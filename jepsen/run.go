@@ -40,14 +40,44 @@ type runOptions struct {
 func runCommand(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	var o runOptions
 	set := flag.NewFlagSet("jepsen run", flag.ContinueOnError)
-	set.DurationVar(&o.duration, "duration", time.Minute, "how long clients and faults are active; checking takes longer")
-	set.DurationVar(&o.roundLength, "round", 30*time.Second, "length of one history; after each round all faults are healed and the result is checked")
-	set.StringVar(&o.nemeses, "nemesis", "all", "all, none, or a comma-separated list of: "+strings.Join(nemesisNames(), " "))
-	set.StringVar(&o.workloads, "workload", "all", "all, or a comma-separated list of: "+strings.Join(workloadNames(), " "))
+	set.DurationVar(
+		&o.duration,
+		"duration",
+		time.Minute,
+		"how long clients and faults are active; checking takes longer",
+	)
+	set.DurationVar(
+		&o.roundLength,
+		"round",
+		30*time.Second,
+		"length of one history; after each round all faults are healed and the result is checked",
+	)
+	set.StringVar(
+		&o.nemeses,
+		"nemesis",
+		"all",
+		"all, none, or a comma-separated list of: "+strings.Join(nemesisNames(), " "),
+	)
+	set.StringVar(
+		&o.workloads,
+		"workload",
+		"all",
+		"all, or a comma-separated list of: "+strings.Join(workloadNames(), " "),
+	)
 	set.Uint64Var(&o.seed, "seed", uint64(time.Now().UnixNano()%1_000_000), "determines the faults and what clients do")
 	set.IntVar(&o.members, "members", 3, "cluster members: 3 or 5")
-	set.StringVar(&o.network, "network", "auto", "loopback: proxies only; namespaces: a network namespace and a file system for each member; auto: namespaces if permitted")
-	set.StringVar(&o.disk, "disk", "auto", "auto: chosen with the network; crashfs: file systems that simulate power failures; crashfs-nosync: the same, but syncs of logs are confirmed and not done, which checks must detect")
+	set.StringVar(
+		&o.network,
+		"network",
+		"auto",
+		"loopback: proxies only; namespaces: a network namespace and a file system for each member; auto: namespaces if permitted",
+	)
+	set.StringVar(
+		&o.disk,
+		"disk",
+		"auto",
+		"auto: chosen with the network; crashfs: file systems that simulate power failures; crashfs-nosync: the same, but syncs of logs are confirmed and not done, which checks must detect",
+	)
 	set.StringVar(&o.dir, "dir", "", "folder for histories, logs and the report; default: a new temporary folder")
 	set.BoolVar(&o.keep, "keep", false, "keep histories without violations, and the members' disks")
 	set.IntVar(&o.snapshotEntries, "snapshot-entries", 2000, "entries between two snapshots of a member")
@@ -60,7 +90,9 @@ func runCommand(ctx context.Context, args []string, stdout, stderr io.Writer) er
 	if err != nil {
 		return err
 	}
-	if len(rest) > 0 || o.format != "text" && o.format != "json" || o.members != 3 && o.members != 5 || o.duration < 5*time.Second || o.roundLength < 5*time.Second {
+	if len(rest) > 0 || o.format != "text" && o.format != "json" || o.members != 3 && o.members != 5 ||
+		o.duration < 5*time.Second ||
+		o.roundLength < 5*time.Second {
 		return fmt.Errorf("%w: see jepsen run -h", errUsage)
 	}
 	if o.dir, err = outputDir(o.dir, "jepsen"); err != nil {
@@ -169,16 +201,44 @@ type skipped struct {
 }
 
 func (r *runResult) print(to io.Writer) error {
-	fmt.Fprintf(to, "seed %d, %d members on %s, %.0f s: %d operations in %d histories, %d faults\n", r.Seed, r.Members, r.Network, r.Seconds, r.Operations, r.Histories, r.Faults)
+	fmt.Fprintf(
+		to,
+		"seed %d, %d members on %s, %.0f s: %d operations in %d histories, %d faults\n",
+		r.Seed,
+		r.Members,
+		r.Network,
+		r.Seconds,
+		r.Operations,
+		r.Histories,
+		r.Faults,
+	)
 	for _, n := range r.Nemeses {
-		fmt.Fprintf(to, "  %-18s injected %d times, longest write gap when alone %d ms: %s\n", n.Name, n.Times, n.GapMs, n.description)
+		fmt.Fprintf(
+			to,
+			"  %-18s injected %d times, longest write gap when alone %d ms: %s\n",
+			n.Name,
+			n.Times,
+			n.GapMs,
+			n.description,
+		)
 	}
 	for _, n := range r.NotRun {
 		fmt.Fprintf(to, "  %-18s not run: %s\n", n.Name, n.Why)
 	}
-	fmt.Fprintf(to, "longest write gap: %d ms after a fault of one member, %d ms after any fault; the harness itself was stalled for up to %d ms\n",
-		r.LongestGapMs, r.LongestAnyGapMs, r.LongestStallMs)
-	fmt.Fprintf(to, "%d violations, %d of them undecided checks\nrepeat with: %s\n", r.Violations, r.UndecidedChecks, r.Command)
+	fmt.Fprintf(
+		to,
+		"longest write gap: %d ms after a fault of one member, %d ms after any fault; the harness itself was stalled for up to %d ms\n",
+		r.LongestGapMs,
+		r.LongestAnyGapMs,
+		r.LongestStallMs,
+	)
+	fmt.Fprintf(
+		to,
+		"%d violations, %d of them undecided checks\nrepeat with: %s\n",
+		r.Violations,
+		r.UndecidedChecks,
+		r.Command,
+	)
 	for _, f := range r.FirstViolations {
 		fmt.Fprintf(to, "  %s\n", f)
 	}

@@ -54,9 +54,18 @@ const roundsMax = 10
 func (r *runner) runCluster(ctx context.Context, loadTime time.Duration) (_ time.Duration, healthy bool, err error) {
 	r.clusters++
 	c := &clusterRun{runner: r}
-	c.cluster, err = cluster.Start(cluster.Config{Dir: filepath.Join(r.options.dir, fmt.Sprintf("cluster-%d", r.clusters)), Members: r.options.members,
-		Namespaces: r.result.Network == "namespaces", CrashFS: r.crashfs, SnapshotEntries: r.options.snapshotEntries, LogStore: r.options.logStore,
-		Binary: r.binary, Logger: r.log})
+	c.cluster, err = cluster.Start(
+		cluster.Config{
+			Dir:             filepath.Join(r.options.dir, fmt.Sprintf("cluster-%d", r.clusters)),
+			Members:         r.options.members,
+			Namespaces:      r.result.Network == "namespaces",
+			CrashFS:         r.crashfs,
+			SnapshotEntries: r.options.snapshotEntries,
+			LogStore:        r.options.logStore,
+			Binary:          r.binary,
+			Logger:          r.log,
+		},
+	)
 	if err != nil {
 		return loadTime, false, err
 	}
@@ -111,9 +120,18 @@ func (c *clusterRun) shutDown(ctx context.Context, healthy bool) error {
 // recovered from every fault. If it did not, the round ends early.
 func (c *clusterRun) runRound(ctx context.Context, length time.Duration) (_ time.Duration, healthy bool, err error) {
 	stopClients := make(chan struct{})
-	env := &workload.Env{Client: c.cluster.Client(), Seed: c.options.seed, Round: c.rounds, Length: length, Intensity: c.options.intensity, AnswerTimes: &workload.AnswerTimes{},
-		Stop: stopClients, Shop: c.workloadShop(), Members: map[string]string{},
-		DialOptions: []grpc.DialOption{grpc.WithTransportCredentials(c.cluster.Credentials())}}
+	env := &workload.Env{
+		Client:      c.cluster.Client(),
+		Seed:        c.options.seed,
+		Round:       c.rounds,
+		Length:      length,
+		Intensity:   c.options.intensity,
+		AnswerTimes: &workload.AnswerTimes{},
+		Stop:        stopClients,
+		Shop:        c.workloadShop(),
+		Members:     map[string]string{},
+		DialOptions: []grpc.DialOption{grpc.WithTransportCredentials(c.cluster.Credentials())},
+	}
 	for i := range c.cluster.Members() {
 		env.Members[cluster.Name(i)] = c.cluster.Address(i)
 	}
@@ -213,7 +231,8 @@ func (c *clusterRun) checkRound(ctx context.Context, tasks []task) error {
 			for i := range h.Operations {
 				// A command whose client got no answer may have been committed after the final state was read. The
 				// final state then does not include the command, so treat it as not committed.
-				if committed := positions[h.Operations[i].Command]; !h.Final.Logged || committed.Index <= h.Final.Position.Index {
+				if committed := positions[h.Operations[i].Command]; !h.Final.Logged ||
+					committed.Index <= h.Final.Position.Index {
 					h.Operations[i].Committed = committed
 				}
 			}
@@ -248,14 +267,20 @@ func (c *clusterRun) workloadShop() *workload.Shop {
 	if c.shop == nil {
 		return nil
 	}
-	return &workload.Shop{Frontends: c.shop.Addresses(), Provider: c.shop.Provider(), Account: cluster.ShopAccount, Reconcile: c.shop.Reconcile, Act: c.shop.Act,
+	return &workload.Shop{
+		Frontends: c.shop.Addresses(),
+		Provider:  c.shop.Provider(),
+		Account:   cluster.ShopAccount,
+		Reconcile: c.shop.Reconcile,
+		Act:       c.shop.Act,
 		Payments: func() ([]history.Charge, error) {
 			entries, err := c.shop.Payments()
 			if err != nil {
 				return nil, err
 			}
 			return workload.Charges(entries)
-		}}
+		},
+	}
 }
 
 // compareReplicas checks, for every shard, that all members have the same state hash at the same log index.
@@ -263,13 +288,24 @@ func (c *clusterRun) compareReplicas(ctx context.Context) {
 	for shard := holdfast.Directory; shard <= cluster.Shard; shard++ {
 		at, sums, err := c.cluster.Digests(ctx, shard)
 		if err != nil {
-			c.addViolation("", check.Violation{Check: "liveness", Message: fmt.Sprintf("shard %d: no state hashes: %v", shard, err)}, "")
+			c.addViolation(
+				"",
+				check.Violation{Check: "liveness", Message: fmt.Sprintf("shard %d: no state hashes: %v", shard, err)},
+				"",
+			)
 			continue
 		}
 		for i, sum := range sums {
 			if sum != sums[0] {
-				c.addViolation("", check.Violation{Check: "replicas", Message: fmt.Sprintf("%s has a different state than %s in shard %d at entry %d",
-					cluster.Name(i), cluster.Name(0), shard, at.Index)}, "")
+				c.addViolation(
+					"",
+					check.Violation{
+						Check: "replicas",
+						Message: fmt.Sprintf("%s has a different state than %s in shard %d at entry %d",
+							cluster.Name(i), cluster.Name(0), shard, at.Index),
+					},
+					"",
+				)
 			}
 		}
 	}
@@ -291,7 +327,11 @@ func (c *clusterRun) verifyArchives() {
 // reportExits records a violation for each process that exited unexpectedly.
 func (c *clusterRun) reportExits() {
 	for _, e := range c.cluster.Exits() {
-		c.addViolation("", check.Violation{Check: "exit", Message: fmt.Sprintf("%s ended by itself (%s): %s", e.Name, e.Error, e.Log)}, "")
+		c.addViolation(
+			"",
+			check.Violation{Check: "exit", Message: fmt.Sprintf("%s ended by itself (%s): %s", e.Name, e.Error, e.Log)},
+			"",
+		)
 	}
 }
 

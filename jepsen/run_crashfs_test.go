@@ -20,8 +20,20 @@ func TestMissingSyncsAreDetected(t *testing.T) {
 	if err := crashfs.CheckSupported(); err != nil {
 		t.Skipf("needs real processes and a crashfs file system: %v", err)
 	}
-	o := runOptions{duration: 5 * time.Second, roundLength: 5 * time.Second, nemeses: "power-cut-all", workloads: "seats", seed: 3, members: 3,
-		network: "loopback", disk: "crashfs-nosync", dir: t.TempDir(), snapshotEntries: 2000, intensity: 0.3, logStore: "bolt"}
+	o := runOptions{
+		duration:        5 * time.Second,
+		roundLength:     5 * time.Second,
+		nemeses:         "power-cut-all",
+		workloads:       "seats",
+		seed:            3,
+		members:         3,
+		network:         "loopback",
+		disk:            "crashfs-nosync",
+		dir:             t.TempDir(),
+		snapshotEntries: 2000,
+		intensity:       0.3,
+		logStore:        "bolt",
+	}
 	r, err := newRunner(o, slog.New(slog.NewTextHandler(io.Discard, nil)))
 	if err != nil {
 		t.Fatal(err)
@@ -34,6 +46,10 @@ func TestMissingSyncsAreDetected(t *testing.T) {
 		t.Skipf("not available here: %+v", result.NotRun)
 	}
 	if !r.failedChecks["durable"] {
-		t.Errorf("%d violations, none of them for a lost acknowledged sale: %v", result.Violations, result.FirstViolations)
+		t.Errorf(
+			"%d violations, none of them for a lost acknowledged sale: %v",
+			result.Violations,
+			result.FirstViolations,
+		)
 	}
 }

@@ -62,14 +62,25 @@ func newRunner(o runOptions, log *slog.Logger) (*runner, error) {
 		return nil, err
 	}
 	r := &runner{options: o, log: log, gaps: map[string][]time.Duration{}, failedChecks: map[string]bool{}}
-	r.result = runResult{Seed: o.seed, Members: o.members, Network: "loopback", Nemeses: []faultStats{}, NotRun: []skipped{}}
+	r.result = runResult{
+		Seed:    o.seed,
+		Members: o.members,
+		Network: "loopback",
+		Nemeses: []faultStats{},
+		NotRun:  []skipped{},
+	}
 	if withNamespaces {
 		r.result.Network = "namespaces"
 	}
 	if r.crashfs, err = crashfsConfig(o.disk); err != nil {
 		return nil, err
 	}
-	if r.workloads, err = selectByName("workload", o.workloads, workload.All(), func(w workload.Workload) string { return w.Name }); err != nil {
+	if r.workloads, err = selectByName(
+		"workload",
+		o.workloads,
+		workload.All(),
+		func(w workload.Workload) string { return w.Name },
+	); err != nil {
 		return nil, err
 	}
 	r.faults, err = selectByName("nemesis", o.nemeses, nemesis.All(), func(f nemesis.Fault) string { return f.Name })
@@ -121,7 +132,15 @@ func (r *runner) prepareFaults(target *nemesis.Target) {
 		}
 		return why != nil
 	})
-	r.schedule = &nemesis.Schedule{Target: target, Faults: r.faults, Seed: r.options.seed, Log: r.log, RecoveryTimeout: recoveryTimeout, OnStuck: panicOnStuckFaults, Scale: r.faultScale()}
+	r.schedule = &nemesis.Schedule{
+		Target:          target,
+		Faults:          r.faults,
+		Seed:            r.options.seed,
+		Log:             r.log,
+		RecoveryTimeout: recoveryTimeout,
+		OnStuck:         panicOnStuckFaults,
+		Scale:           r.faultScale(),
+	}
 	r.schedule.Begin()
 }
 
@@ -185,9 +204,19 @@ func (r *runner) finish() {
 		}
 	}
 	r.result.LongestStallMs = time.Duration(r.stall.longest.Load()).Milliseconds()
-	r.result.Command = fmt.Sprintf("go run ./jepsen run --duration %v --round %v --nemesis %s --workload %s --intensity %v --snapshot-entries %d --members %d --network %s --disk %s --seed %d",
-		r.options.duration, r.options.roundLength, r.options.nemeses, r.options.workloads, r.options.intensity, r.options.snapshotEntries,
-		r.result.Members, r.result.Network, r.options.disk, r.result.Seed)
+	r.result.Command = fmt.Sprintf(
+		"go run ./jepsen run --duration %v --round %v --nemesis %s --workload %s --intensity %v --snapshot-entries %d --members %d --network %s --disk %s --seed %d",
+		r.options.duration,
+		r.options.roundLength,
+		r.options.nemeses,
+		r.options.workloads,
+		r.options.intensity,
+		r.options.snapshotEntries,
+		r.result.Members,
+		r.result.Network,
+		r.options.disk,
+		r.result.Seed,
+	)
 	if r.options.logStore != "" {
 		r.result.Command += " --log-store " + r.options.logStore
 	}

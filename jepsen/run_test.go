@@ -20,8 +20,31 @@ func TestRunOnLoopback(t *testing.T) {
 	soak.Only(t) // .ci/run has such a run too
 	dir := t.TempDir()
 	var out bytes.Buffer
-	code := run(context.Background(), []string{"run", "--duration", "9s", "--nemesis", "kill-leader,kill-all,pause-leader,isolate-leader,reset-clients",
-		"--workload", "seats,expiry,limits,watch", "--network", "loopback", "--seed", "1", "--intensity", "0.3", "--keep", "--dir", dir, "-o", "json"}, &out, testLog{t})
+	code := run(
+		context.Background(),
+		[]string{
+			"run",
+			"--duration",
+			"9s",
+			"--nemesis",
+			"kill-leader,kill-all,pause-leader,isolate-leader,reset-clients",
+			"--workload",
+			"seats,expiry,limits,watch",
+			"--network",
+			"loopback",
+			"--seed",
+			"1",
+			"--intensity",
+			"0.3",
+			"--keep",
+			"--dir",
+			dir,
+			"-o",
+			"json",
+		},
+		&out,
+		testLog{t},
+	)
 	var got runResult
 	if err := json.Unmarshal(out.Bytes(), &got); err != nil || code != exitOK {
 		t.Fatalf("exit %d: %v: %s", code, err, out.String())
@@ -42,7 +65,13 @@ func TestRunOnLoopback(t *testing.T) {
 func checkAgain(t *testing.T, dir string) {
 	files, _ := filepath.Glob(filepath.Join(dir, "*"+history.Suffix))
 	var out bytes.Buffer
-	if code := run(t.Context(), append([]string{"check", "-o", "json"}, files...), &out, testLog{t}); len(files) != 4 || code != exitOK {
+	if code := run(
+		t.Context(),
+		append([]string{"check", "-o", "json"}, files...),
+		&out,
+		testLog{t},
+	); len(files) != 4 ||
+		code != exitOK {
 		t.Fatalf("check of %d histories: exit %d: %s", len(files), code, out.String())
 	}
 	seats, _ := filepath.Glob(filepath.Join(dir, "seats*"))

@@ -41,7 +41,12 @@ func simCommand(ctx context.Context, args []string, stdout, stderr io.Writer) er
 	set.DurationVar(&o.duration, "duration", time.Minute, "start new plans for this long, in real time")
 	set.Uint64Var(&o.seeds, "seeds", 0, "number of plans; 0: as many as the time allows")
 	set.Uint64Var(&o.seed, "seed", 1, "the first seed")
-	set.DurationVar(&o.length, "length", 5*time.Minute, "how long clients and faults are active in each plan, in virtual time")
+	set.DurationVar(
+		&o.length,
+		"length",
+		5*time.Minute,
+		"how long clients and faults are active in each plan, in virtual time",
+	)
 	set.StringVar(&o.plan, "plan", "", "kind of plan; default: each seed decides")
 	set.StringVar(&o.replay, "replay", "", "play the saved plan in this file; --seeds says how often")
 	set.IntVar(&o.workers, "workers", runtime.NumCPU(), "number of processes that play plans")
@@ -56,7 +61,8 @@ func simCommand(ctx context.Context, args []string, stdout, stderr io.Writer) er
 	if _, err := sim.NewPlan(o.plan, 1, o.length); err != nil {
 		return fmt.Errorf("%w: --plan: %w", errUsage, err)
 	}
-	if len(rest) > 0 || o.format != "text" && o.format != "json" || o.workers < 1 || o.replays < 0 || o.duration <= 0 || o.length < 10*time.Second {
+	if len(rest) > 0 || o.format != "text" && o.format != "json" || o.workers < 1 || o.replays < 0 || o.duration <= 0 ||
+		o.length < 10*time.Second {
 		return fmt.Errorf("%w: see jepsen sim -h", errUsage)
 	}
 	if o.replay != "" {
@@ -145,11 +151,24 @@ func simulate(ctx context.Context, o simOptions) (*simResult, error) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	s := &simulation{options: o, startedAt: time.Now(), stop: stop}
-	s.result = simResult{FirstSeed: o.seed, FaultKinds: map[sim.Kind]int{}, Triggered: map[sim.Kind]int{}, Counters: map[string]int{}, GapsMs: map[sim.Kind]int64{}, Plans: map[string]int{}, Failing: []simFailure{}, Dir: o.dir}
+	s.result = simResult{
+		FirstSeed:  o.seed,
+		FaultKinds: map[sim.Kind]int{},
+		Triggered:  map[sim.Kind]int{},
+		Counters:   map[string]int{},
+		GapsMs:     map[sim.Kind]int64{},
+		Plans:      map[string]int{},
+		Failing:    []simFailure{},
+		Dir:        o.dir,
+	}
 	var playing sync.WaitGroup
 	for range o.workers {
 		playing.Go(func() {
-			p := &sim.Player{Command: []string{program, simWorkerCommand}, OutputDir: o.dir, Timeout: planTimeout(o.length)}
+			p := &sim.Player{
+				Command:   []string{program, simWorkerCommand},
+				OutputDir: o.dir,
+				Timeout:   planTimeout(o.length),
+			}
 			if err := s.play(ctx, p); err != nil && ctx.Err() == nil {
 				s.fail(err)
 			}
@@ -261,8 +280,15 @@ func (s *simulation) record(summary *sim.Summary) *simFailure {
 		return nil
 	}
 	f := &simFailure{
-		Seed: summary.Seed, Plan: summary.Kind, Violations: len(summary.Violations), Violation: summary.Violations[0].String(), History: summary.History,
-		Command: fmt.Sprintf("go run ./jepsen sim --seeds 100 --replay %s", sim.PlanFile(s.options.dir, summary.Seed)),
+		Seed:       summary.Seed,
+		Plan:       summary.Kind,
+		Violations: len(summary.Violations),
+		Violation:  summary.Violations[0].String(),
+		History:    summary.History,
+		Command: fmt.Sprintf(
+			"go run ./jepsen sim --seeds 100 --replay %s",
+			sim.PlanFile(s.options.dir, summary.Seed),
+		),
 	}
 	reported := map[string]bool{}
 	for _, v := range summary.Violations {
@@ -289,16 +315,34 @@ func (s *simulation) addFailure(f simFailure) {
 func (r *simResult) finish(took time.Duration) *simResult {
 	r.Seconds, r.VirtualHours = took.Seconds(), r.loadTime.Hours()
 	if r.loadTime > 0 {
-		r.CommitsPerVirtualSecond, r.Speed = float64(r.Commits)/r.loadTime.Seconds(), r.loadTime.Seconds()/took.Seconds()
+		r.CommitsPerVirtualSecond, r.Speed = float64(
+			r.Commits,
+		)/r.loadTime.Seconds(), r.loadTime.Seconds()/took.Seconds()
 	}
 	slices.SortFunc(r.Failing, func(a, b simFailure) int { return int(a.Seed) - int(b.Seed) })
 	return r
 }
 
 func (r *simResult) print(to io.Writer) error {
-	fmt.Fprintf(to, "%d plans from seed %d in %.0f s: %.1f virtual hours (%.0f virtual seconds a second), %d faults, %d leader changes\n",
-		r.Seeds, r.FirstSeed, r.Seconds, r.VirtualHours, r.Speed, r.Faults, r.LeaderChanges)
-	fmt.Fprintf(to, "%d operations in %d commits (%.1f a virtual second) of %d entries\n", r.Operations, r.Commits, r.CommitsPerVirtualSecond, r.Entries)
+	fmt.Fprintf(
+		to,
+		"%d plans from seed %d in %.0f s: %.1f virtual hours (%.0f virtual seconds a second), %d faults, %d leader changes\n",
+		r.Seeds,
+		r.FirstSeed,
+		r.Seconds,
+		r.VirtualHours,
+		r.Speed,
+		r.Faults,
+		r.LeaderChanges,
+	)
+	fmt.Fprintf(
+		to,
+		"%d operations in %d commits (%.1f a virtual second) of %d entries\n",
+		r.Operations,
+		r.Commits,
+		r.CommitsPerVirtualSecond,
+		r.Entries,
+	)
 	for _, kind := range slices.Sorted(maps.Keys(r.Plans)) {
 		fmt.Fprintf(to, "  plans %-12s %d\n", kind, r.Plans[kind])
 	}
@@ -312,9 +356,24 @@ func (r *simResult) print(to io.Writer) error {
 	for _, name := range slices.Sorted(maps.Keys(r.Counters)) {
 		fmt.Fprintf(to, "  count  %-14s %d\n", name, r.Counters[name])
 	}
-	fmt.Fprintf(to, "longest write gap after a fault of one member alone: %d ms\n%d violations\n", r.LongestGapMs, r.Violations)
+	fmt.Fprintf(
+		to,
+		"longest write gap after a fault of one member alone: %d ms\n%d violations\n",
+		r.LongestGapMs,
+		r.Violations,
+	)
 	for _, f := range r.Failing {
-		fmt.Fprintf(to, "  seed %d: %s (%d violations); failed again %d times of %d; %s\n    %s\n", f.Seed, f.Violation, f.Violations, f.FailedAgain, f.Replays, f.History, f.Command)
+		fmt.Fprintf(
+			to,
+			"  seed %d: %s (%d violations); failed again %d times of %d; %s\n    %s\n",
+			f.Seed,
+			f.Violation,
+			f.Violations,
+			f.FailedAgain,
+			f.Replays,
+			f.History,
+			f.Command,
+		)
 	}
 	return nil
 }

@@ -91,11 +91,18 @@ func nextBootstrapStep(all []transport.Peer, timing Timing) bootstrapStep {
 		case !peer.Reachable(timing.PeerPoll):
 			return bootstrapStep{WaitReason: "for an answer of " + peer.Address}
 		case peer.BootstrapExpect != self.BootstrapExpect || peer.Shards != self.Shards || !slices.Equal(peer.ConfiguredPeers, self.ConfiguredPeers):
-			return bootstrapStep{WaitReason: fmt.Sprintf("for %s to be started with the same peers, shards and bootstrap-expect as this node", peer.Address)}
+			return bootstrapStep{
+				WaitReason: fmt.Sprintf(
+					"for %s to be started with the same peers, shards and bootstrap-expect as this node",
+					peer.Address,
+				),
+			}
 		}
 	}
 	if len(all) != self.BootstrapExpect {
-		return bootstrapStep{WaitReason: fmt.Sprintf("for %d members, of which %d are named as peers", self.BootstrapExpect, len(all))}
+		return bootstrapStep{
+			WaitReason: fmt.Sprintf("for %d members, of which %d are named as peers", self.BootstrapExpect, len(all)),
+		}
 	}
 	if self.Address != self.ConfiguredPeers[0] {
 		return bootstrapStep{WaitReason: "for " + self.ConfiguredPeers[0] + " to create the cluster"}
@@ -125,9 +132,17 @@ func findCluster(self transport.PeerInfo, others []transport.Peer) (step bootstr
 		case !peer.HasAnswered || peer.Cluster == "":
 			continue
 		case peer.Shards != self.Shards:
-			return bootstrapStep{WaitReason: fmt.Sprintf("to be started with %d shards, as %s", peer.Shards, peer.Address)}, true
+			return bootstrapStep{
+				WaitReason: fmt.Sprintf("to be started with %d shards, as %s", peer.Shards, peer.Address),
+			}, true
 		case step.Cluster != "" && step.Cluster != peer.Cluster:
-			return bootstrapStep{WaitReason: fmt.Sprintf("for the peers to be of one cluster: they name %s and %s", step.Cluster, peer.Cluster)}, true
+			return bootstrapStep{
+				WaitReason: fmt.Sprintf(
+					"for the peers to be of one cluster: they name %s and %s",
+					step.Cluster,
+					peer.Cluster,
+				),
+			}, true
 		}
 		if peer.RestoreEpoch > step.RestoreEpoch {
 			// This peer knows of a more recent restore from backup. A restore can lower the cluster version, so discard
@@ -217,9 +232,16 @@ func (n *Node) bootstrapGroup(ctx context.Context, s *shard, members []command.S
 	}
 	var configuration raft.Configuration
 	for _, m := range members {
-		configuration.Servers = append(configuration.Servers, raft.Server{ID: raft.ServerID(m.ID), Address: raft.ServerAddress(m.Address)})
+		configuration.Servers = append(
+			configuration.Servers,
+			raft.Server{ID: raft.ServerID(m.ID), Address: raft.ServerAddress(m.Address)},
+		)
 	}
-	if err := g.awaitFuture(ctx, g.raft.BootstrapCluster(configuration)); err != nil && !errors.Is(err, raft.ErrCantBootstrap) {
+	if err := g.awaitFuture(
+		ctx,
+		g.raft.BootstrapCluster(configuration),
+	); err != nil &&
+		!errors.Is(err, raft.ErrCantBootstrap) {
 		n.log.Error("could not write the first configuration of the group", "shard", uint32(s.id), "error", err)
 	}
 }

@@ -23,7 +23,14 @@ func peerInfos(n int) []transport.Peer {
 	}
 	for i, address := range addresses {
 		all = append(all, transport.Peer{HasAnswered: true, PeerInfo: transport.PeerInfo{
-			ID: address[:1] + fmt.Sprintf("-%08x", 100-i), Address: address, ConfiguredPeers: addresses, BootstrapExpect: n, Shards: 2,
+			ID: address[:1] + fmt.Sprintf(
+				"-%08x",
+				100-i,
+			),
+			Address:         address,
+			ConfiguredPeers: addresses,
+			BootstrapExpect: n,
+			Shards:          2,
 		}})
 	}
 	return all
@@ -45,7 +52,8 @@ func TestExactlyOneMemberCreatesTheCluster(t *testing.T) {
 				}
 				continue
 			}
-			if len(d.Founders) != n || !strings.HasPrefix(d.Cluster, "hf-") || !slices.IsSortedFunc(d.Founders, func(a, b storage.Member) int { return strings.Compare(a.ID, b.ID) }) {
+			if len(d.Founders) != n || !strings.HasPrefix(d.Cluster, "hf-") ||
+				!slices.IsSortedFunc(d.Founders, func(a, b storage.Member) int { return strings.Compare(a.ID, b.ID) }) {
 				t.Errorf("the first of %d: %+v", n, d)
 			}
 			all[n-1].ID = "z-another"
@@ -73,7 +81,11 @@ func TestAMemberWithoutClusterWaits(t *testing.T) {
 	} {
 		all := peerInfos(3)
 		c.change(all)
-		if d := node.NextBootstrapStep(all, node.DefaultTiming()); d.Cluster != "" || d.Founders != nil || !strings.Contains(d.WaitReason, c.want) {
+		if d := node.NextBootstrapStep(
+			all,
+			node.DefaultTiming(),
+		); d.Cluster != "" || d.Founders != nil ||
+			!strings.Contains(d.WaitReason, c.want) {
 			t.Errorf("%s: %+v, want to wait %s", name, d, c.want)
 		}
 	}

@@ -217,7 +217,8 @@ func (c *cluster) do(shard holdfast.ShardID, cmds ...command.Command) ([]command
 		if r.Err == nil {
 			return results(c.t, r), r.LogPosition
 		}
-		if !errors.Is(r.Err, holdfast.NotLeader) && !errors.Is(r.Err, holdfast.Unavailable) && !errors.Is(r.Err, holdfast.Unknown) {
+		if !errors.Is(r.Err, holdfast.NotLeader) && !errors.Is(r.Err, holdfast.Unavailable) &&
+			!errors.Is(r.Err, holdfast.Unknown) {
 			c.t.Fatal(r.Err)
 		}
 	}
@@ -261,8 +262,12 @@ func (c *cluster) header(shard holdfast.ShardID, event holdfast.EventID) command
 func (c *cluster) event(name string, seats int, rules eventspec.HoldRules) (holdfast.EventID, holdfast.ShardID) {
 	c.t.Helper()
 	spec := eventspec.Spec{
-		Name: name, Title: name, Currency: "eur", HoldRules: rules, Tiers: []eventspec.Tier{{Name: "all", PriceMinor: 5000}},
-		Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0)}},
+		Name:      name,
+		Title:     name,
+		Currency:  "eur",
+		HoldRules: rules,
+		Tiers:     []eventspec.Tier{{Name: "all", PriceMinor: 5000}},
+		Sections:  []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0)}},
 	}
 	for i := 0; i < seats; i += 100 {
 		spec.Sections[0].Rows = append(spec.Sections[0].Rows,
@@ -289,8 +294,15 @@ func (c *cluster) create(spec eventspec.Spec) (holdfast.EventID, holdfast.ShardI
 	return event, shard
 }
 
-func (c *cluster) hold(shard holdfast.ShardID, event holdfast.EventID, buyer byte, seats ...holdfast.SeatIndex) *command.Hold {
-	h := &command.Hold{Selections: []command.SeatSelection{{Kind: command.SelectSeats, Count: uint8(len(seats)), Seats: seats}}}
+func (c *cluster) hold(
+	shard holdfast.ShardID,
+	event holdfast.EventID,
+	buyer byte,
+	seats ...holdfast.SeatIndex,
+) *command.Hold {
+	h := &command.Hold{
+		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Count: uint8(len(seats)), Seats: seats}},
+	}
 	h.ID, h.Event, h.Buyer = c.id(shard), event, holdfast.BuyerID{buyer}
 	return h
 }

@@ -154,11 +154,19 @@ func (p *proposer) classifyRaftError(err error) error {
 		return p.notLeaderError()
 	case errors.Is(err, raft.ErrLeadershipTransferInProgress):
 		p.backOff(true)
-		return p.newError(holdfast.Unavailable, "leadership of the shard is being transferred; nothing was attempted", retryAfterElection)
+		return p.newError(
+			holdfast.Unavailable,
+			"leadership of the shard is being transferred; nothing was attempted",
+			retryAfterElection,
+		)
 	default:
 		// Leadership was lost, Raft stopped, or the disk failed. The entry may still be committed by another member.
-		return &holdfast.Error{Kind: holdfast.Unknown, Shard: p.shard, Err: err,
-			Message: "the shard lost its leader during the request, and its outcome is unknown; repeat the request with the same ids"}
+		return &holdfast.Error{
+			Kind:    holdfast.Unknown,
+			Shard:   p.shard,
+			Err:     err,
+			Message: "the shard lost its leader during the request, and its outcome is unknown; repeat the request with the same ids",
+		}
 	}
 }
 
@@ -279,7 +287,8 @@ func (p *proposer) zeroDeltaIfTermChanged(l *raft.Log) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, e := range p.inFlight {
-		if len(e.data) > 0 && &e.data[0] == &l.Data[0] && holdclock.ValidDelta(e.clockDelta, e.term, l.Term) != e.clockDelta {
+		if len(e.data) > 0 && &e.data[0] == &l.Data[0] &&
+			holdclock.ValidDelta(e.clockDelta, e.term, l.Term) != e.clockDelta {
 			e.clockDelta = holdclock.ValidDelta(e.clockDelta, e.term, l.Term)
 			// Rewrite the header and the checksum in place.
 			command.FinishEntry(l.Data[:len(l.Data)-command.ChecksumBytes], e.clockDelta, e.wallMs, e.commandCount)

@@ -87,7 +87,12 @@ func (c Config) withDefaults() Config {
 // check validates the configuration, whose defaults must already be filled in. The error names the invalid field.
 func (c Config) check() error {
 	refuse := func(field, format string, args ...any) error {
-		return &holdfast.Error{Kind: holdfast.Invalid, Op: "node config", Field: field, Message: fmt.Sprintf(format, args...)}
+		return &holdfast.Error{
+			Kind:    holdfast.Invalid,
+			Op:      "node config",
+			Field:   field,
+			Message: fmt.Sprintf(format, args...),
+		}
 	}
 	if err := checkName(c.Name); err != nil {
 		return refuse("name", "%v", err)
@@ -108,14 +113,23 @@ func (c Config) check() error {
 		}
 	}
 	if host, _, _ := net.SplitHostPort(c.RaftAddress); c.Network == transport.TCP() && !loopback.Is(host) {
-		return refuse("listen-raft", "%s is reachable from other machines, but nothing protects it: give the node certificates, or use a loopback address", c.RaftAddress)
+		return refuse(
+			"listen-raft",
+			"%s is reachable from other machines, but nothing protects it: give the node certificates, or use a loopback address",
+			c.RaftAddress,
+		)
 	}
 	switch {
 	case len(c.Peers) > holdfast.MembersMax:
 		return refuse("peers", "%d members, at most %d", len(c.Peers), holdfast.MembersMax)
 	case c.BootstrapExpect < 0 || c.BootstrapExpect != 0 && c.BootstrapExpect != len(c.Peers):
 		// Require every peer to take part, so that two disjoint groups of members can never each create a cluster.
-		return refuse("bootstrap-expect", "%d, but %d peers are given: a new cluster needs all of its members as peers", c.BootstrapExpect, len(c.Peers))
+		return refuse(
+			"bootstrap-expect",
+			"%d, but %d peers are given: a new cluster needs all of its members as peers",
+			c.BootstrapExpect,
+			len(c.Peers),
+		)
 	case c.LogStore != "" && c.LogStore != disk.WAL && c.LogStore != disk.Bolt:
 		return refuse("log-store", "%q is neither wal nor bolt", c.LogStore)
 	case c.SnapshotEntries < 2:

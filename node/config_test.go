@@ -13,7 +13,13 @@ import (
 
 func TestInvalidConfigNamesTheField(t *testing.T) {
 	good := func() Config {
-		return Config{Name: "n1", Dir: "/data", RaftAddress: "127.0.0.1:7000", Peers: []string{"127.0.0.2:7000", "127.0.0.3:7000"}, BootstrapExpect: 3}
+		return Config{
+			Name:            "n1",
+			Dir:             "/data",
+			RaftAddress:     "127.0.0.1:7000",
+			Peers:           []string{"127.0.0.2:7000", "127.0.0.3:7000"},
+			BootstrapExpect: 3,
+		}
 	}
 	if err := good().withDefaults().check(); err != nil {
 		t.Errorf("a valid configuration: %v", err)
@@ -36,7 +42,9 @@ func TestInvalidConfigNamesTheField(t *testing.T) {
 		c := good()
 		change(&c)
 		var refused *holdfast.Error
-		if err := c.withDefaults().check(); !errors.As(err, &refused) || refused.Field != field || refused.Kind != holdfast.Invalid {
+		if err := c.withDefaults().
+			check(); !errors.As(err, &refused) || refused.Field != field ||
+			refused.Kind != holdfast.Invalid {
 			t.Errorf("%s: %v", field, err)
 		}
 	}
@@ -52,7 +60,9 @@ func TestInvalidConfigNamesTheField(t *testing.T) {
 	for i := range holdfast.MembersMax {
 		many.Peers = append(many.Peers, fmt.Sprintf("127.0.1.%d:7000", i+1))
 	}
-	if err := many.withDefaults().check(); !errors.Is(err, holdfast.Invalid) || !strings.Contains(err.Error(), "peers") {
+	if err := many.withDefaults().
+		check(); !errors.Is(err, holdfast.Invalid) ||
+		!strings.Contains(err.Error(), "peers") {
 		t.Errorf("too many peers: %v", err)
 	}
 }

@@ -23,7 +23,9 @@ func (g *group) createAssignedEvents(ctx context.Context) {
 	if g.shard == holdfast.Directory || dir == nil {
 		return
 	}
-	if _, err := dir.applier.withMachine(func(m machine) { assigned = m.(directoryMachine).Assignments() }); err != nil {
+	if _, err := dir.applier.withMachine(
+		func(m machine) { assigned = m.(directoryMachine).Assignments() },
+	); err != nil {
 		return
 	}
 	for ; g.tasks.assignmentsDone < len(assigned); g.tasks.assignmentsDone++ {
@@ -43,7 +45,15 @@ func (g *group) createAssignedEvents(ctx context.Context) {
 			continue
 		}
 		if err := g.createEvent(ctx, a, clock); err != nil {
-			g.log.Warn("could not create an assigned event yet", "shard", uint32(g.shard), "event", a.Event.String(), "error", err)
+			g.log.Warn(
+				"could not create an assigned event yet",
+				"shard",
+				uint32(g.shard),
+				"event",
+				a.Event.String(),
+				"error",
+				err,
+			)
 			return
 		}
 	}
@@ -53,7 +63,9 @@ func (g *group) createEvent(ctx context.Context, a directory.Assignment, clock h
 	c := command.PutEvent{Spec: *a.Spec}
 	c.ID, c.Event = newCommandID(clock).ForShard(g.shard), a.Event
 	reply := make(chan Reply, 1)
-	err := g.submit(Batch{Shard: g.shard, Commands: command.Append(nil, &c), Count: 1, Done: func(r Reply) { reply <- r }})
+	err := g.submit(
+		Batch{Shard: g.shard, Commands: command.Append(nil, &c), Count: 1, Done: func(r Reply) { reply <- r }},
+	)
 	if err != nil {
 		return err
 	}
@@ -88,7 +100,9 @@ func (g *group) applyTimeZoneChanges(now time.Duration) {
 	g.tasks.nextTimeZoneCheck = now + time.Minute
 	var events []view.Event
 	var clock holdfast.Clock
-	if _, err := g.applier.withMachine(func(m machine) { events, clock = m.(salesMachine).Specs(), m.Clock() }); err != nil {
+	if _, err := g.applier.withMachine(
+		func(m machine) { events, clock = m.(salesMachine).Specs(), m.Clock() },
+	); err != nil {
 		return
 	}
 	for _, e := range events {
@@ -96,7 +110,11 @@ func (g *group) applyTimeZoneChanges(now time.Duration) {
 		if len(changedFields) == 0 {
 			continue
 		}
-		c := command.PutEvent{Header: command.Header{ID: newCommandID(clock), Event: e.ID}, ExpectedVersion: e.Version, Spec: updatedSpec.WithoutRemoved()}
+		c := command.PutEvent{
+			Header:          command.Header{ID: newCommandID(clock), Event: e.ID},
+			ExpectedVersion: e.Version,
+			Spec:            updatedSpec.WithoutRemoved(),
+		}
 		err := g.submit(Batch{Shard: g.shard, Commands: command.Append(nil, &c), Count: 1, Done: func(Reply) {}})
 		g.log.Warn("moving times of an event, because the rules of its time zone have changed", "event", e.ID.String(),
 			"fields", changedFields, "release", updatedSpec.TimeZone.Release, "error", err)

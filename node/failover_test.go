@@ -131,9 +131,17 @@ func TestStaleReadsReportTheirAge(t *testing.T) {
 			t.Errorf("strict on the leader: %d held at %+v, %v", held, strict, err)
 		}
 		var failure *holdfast.Error
-		if _, err := c.nodes[follower].Read(t.Context(), shard, false, count); !errors.As(err, &failure) || failure.Kind != holdfast.NotLeader {
+		if _, err := c.nodes[follower].Read(
+			t.Context(),
+			shard,
+			false,
+			count,
+		); !errors.As(err, &failure) ||
+			failure.Kind != holdfast.NotLeader {
 			t.Errorf("strict on a follower: %v", err)
-		} else if want := name(leader) + ":8000"; failure.Leader != want {
+		} else if want := name(
+			leader,
+		) + ":8000"; failure.Leader != want {
 			t.Errorf("redirected to %q, want %q", failure.Leader, want)
 		}
 		c.await("the follower has applied the hold", func() bool {
@@ -164,7 +172,11 @@ func TestDisconnectedLeaderRefusesStrictReads(t *testing.T) {
 func TestFailoversNeverExpireAHoldEarly(t *testing.T) {
 	const ttl = 20 * time.Second
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		event, shard := c.event("one", 1000, eventspec.HoldRules{HoldTTLMs: uint32(ttl.Milliseconds()), SkipCoolDown: true})
+		event, shard := c.event(
+			"one",
+			1000,
+			eventspec.HoldRules{HoldTTLMs: uint32(ttl.Milliseconds()), SkipCoolDown: true},
+		)
 		r, _ := c.do(shard, c.hold(shard, event, 1, 5))
 		began := time.Now() // slightly later than the real start of the hold
 		lives := func() bool {
@@ -205,24 +217,30 @@ func TestWatchContinuesAfterFailover(t *testing.T) {
 		var cuts int
 		watch := func(i int, until func() bool) {
 			enough := errors.New("enough")
-			err := c.nodes[i].Watch(t.Context(), shard, event, revision+min(revision, 1), func(ch holdfast.Changes) error {
-				if ch.Full {
-					cuts++
-					for seat, state := range ch.States {
-						seen[holdfast.SeatIndex(seat)] = holdfast.SeatState(state)
+			err := c.nodes[i].Watch(
+				t.Context(),
+				shard,
+				event,
+				revision+min(revision, 1),
+				func(ch holdfast.Changes) error {
+					if ch.Full {
+						cuts++
+						for seat, state := range ch.States {
+							seen[holdfast.SeatIndex(seat)] = holdfast.SeatState(state)
+						}
+					} else if ch.Revision < revision {
+						t.Errorf("the revision went back from %d to %d", revision, ch.Revision)
 					}
-				} else if ch.Revision < revision {
-					t.Errorf("the revision went back from %d to %d", revision, ch.Revision)
-				}
-				revision = ch.Revision
-				for n, seat := range ch.Seats {
-					seen[seat] = ch.SeatStates[n]
-				}
-				if until() {
-					return enough
-				}
-				return nil
-			})
+					revision = ch.Revision
+					for n, seat := range ch.Seats {
+						seen[seat] = ch.SeatStates[n]
+					}
+					if until() {
+						return enough
+					}
+					return nil
+				},
+			)
 			if !errors.Is(err, enough) {
 				t.Errorf("watch: %v", err)
 			}
@@ -257,7 +275,11 @@ func TestWatchContinuesAfterFailover(t *testing.T) {
 
 func TestSlowWatcherGetsFullState(t *testing.T) {
 	inCluster(t, 1, node.Config{}, func(t *testing.T, c *cluster) {
-		event, shard := c.event("one", 40_000, eventspec.HoldRules{ManyOpenHolds: true, SeatsPerHold: 64, SeatsPerBuyer: 60_000})
+		event, shard := c.event(
+			"one",
+			40_000,
+			eventspec.HoldRules{ManyOpenHolds: true, SeatsPerHold: 64, SeatsPerBuyer: 60_000},
+		)
 		enough, messages := errors.New("enough"), 0
 		states := make([]holdfast.SeatState, 40_000)
 		err := c.nodes[0].Watch(t.Context(), shard, event, 0, func(ch holdfast.Changes) error {
@@ -363,7 +385,13 @@ func TestLeaderWithStalledDiskIsReplaced(t *testing.T) {
 		if kind := holdfast.KindOf(lost.Err); kind != holdfast.Unknown {
 			t.Errorf("the command that was being written got %v", lost.Err)
 		}
-		if refused := submit(c.nodes[old], shard, c.hold(shard, event, 2, 6)); holdfast.KindOf(refused.Err) != holdfast.Unavailable {
+		if refused := submit(
+			c.nodes[old],
+			shard,
+			c.hold(shard, event, 2, 6),
+		); holdfast.KindOf(
+			refused.Err,
+		) != holdfast.Unavailable {
 			t.Errorf("the command after it got %v", refused.Err)
 		}
 		r, _ := c.do(shard, c.hold(shard, event, 3, 7))
@@ -407,25 +435,36 @@ func TestLeaderStaysWhenAllDisksAreSlow(t *testing.T) {
 
 func TestLeaderWithSlowDiskTransfersLeadership(t *testing.T) {
 	for _, slow := range []time.Duration{350 * time.Millisecond, 700 * time.Millisecond} {
-		inCluster(t, 3, node.Config{Timing: node.Timing{RebalanceInterval: time.Second}}, func(t *testing.T, c *cluster) {
-			hold, shard := c.holder()
-			old := c.awaitLeader(shard)
-			c.disks[old].SetFaults(memcluster.Faults{SyncTime: slow})
-			began := time.Now()
-			for time.Since(began) < 3*time.Second {
-				hold()
-				time.Sleep(10 * time.Millisecond)
-			}
-			began = time.Now()
-			// Keep the load up for ten seconds, during which the old leader must not regain leadership.
-			for range 100 {
-				hold()
-				time.Sleep(100 * time.Millisecond)
-			}
-			if c.leader(shard) == old || time.Since(began) > 11*time.Second {
-				t.Errorf("with syncs of %v, member %d leads after member %d; 100 claims took %v", slow, c.leader(shard)+1, old+1, time.Since(began))
-			}
-		})
+		inCluster(
+			t,
+			3,
+			node.Config{Timing: node.Timing{RebalanceInterval: time.Second}},
+			func(t *testing.T, c *cluster) {
+				hold, shard := c.holder()
+				old := c.awaitLeader(shard)
+				c.disks[old].SetFaults(memcluster.Faults{SyncTime: slow})
+				began := time.Now()
+				for time.Since(began) < 3*time.Second {
+					hold()
+					time.Sleep(10 * time.Millisecond)
+				}
+				began = time.Now()
+				// Keep the load up for ten seconds, during which the old leader must not regain leadership.
+				for range 100 {
+					hold()
+					time.Sleep(100 * time.Millisecond)
+				}
+				if c.leader(shard) == old || time.Since(began) > 11*time.Second {
+					t.Errorf(
+						"with syncs of %v, member %d leads after member %d; 100 claims took %v",
+						slow,
+						c.leader(shard)+1,
+						old+1,
+						time.Since(began),
+					)
+				}
+			},
+		)
 	}
 }
 

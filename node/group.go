@@ -263,7 +263,12 @@ func (g *group) stop(timeout time.Duration) raft.Future {
 
 // close stops the group and closes its stores. The caller should transfer leadership first.
 func (g *group) close() error {
-	closedErr := &holdfast.Error{Kind: holdfast.Unavailable, Shard: g.shard, RetryAfter: retryAfterElection, Message: "the shard is closing on this node; nothing was attempted"}
+	closedErr := &holdfast.Error{
+		Kind:       holdfast.Unavailable,
+		Shard:      g.shard,
+		RetryAfter: retryAfterElection,
+		Message:    "the shard is closing on this node; nothing was attempted",
+	}
 	g.proposer.refuseAll(closedErr)
 	g.feed.close(closedErr)
 	shutdown := g.stop(2 * g.timing.ElectionTimeout)

@@ -29,8 +29,16 @@ type haltCause struct {
 }
 
 func (c *haltCause) toError(shard holdfast.ShardID) *holdfast.Error {
-	return &holdfast.Error{Kind: holdfast.Halted, Shard: shard,
-		Message: fmt.Sprintf("shard %d stopped on this node at entry %d: %v; other nodes may serve it", shard, c.index, c.reason)}
+	return &holdfast.Error{
+		Kind:  holdfast.Halted,
+		Shard: shard,
+		Message: fmt.Sprintf(
+			"shard %d stopped on this node at entry %d: %v; other nodes may serve it",
+			shard,
+			c.index,
+			c.reason,
+		),
+	}
 }
 
 // haltReportDir is the folder for diagnostic reports about shards that halted on a violated invariant.
@@ -64,7 +72,17 @@ func swapForPreviousView(a *applier, current stateView) stateView {
 // halt runs on the goroutine that applies entries, and Raft's shutdown waits for that goroutine.
 func (g *group) halt(cause *haltCause) {
 	err := g.applier.haltErr.Load()
-	g.log.Error("SHARD HALTED: an assertion failed", "shard", uint32(g.shard), "index", cause.index, "term", cause.term, "cause", fmt.Sprint(cause.reason))
+	g.log.Error(
+		"SHARD HALTED: an assertion failed",
+		"shard",
+		uint32(g.shard),
+		"index",
+		cause.index,
+		"term",
+		cause.term,
+		"cause",
+		fmt.Sprint(cause.reason),
+	)
 	if err := g.saveHaltReport(cause); err != nil {
 		g.log.Error("could not save the halt report", "error", err, "stack", string(cause.stack))
 	}
@@ -99,12 +117,21 @@ func (g *group) saveHaltReport(cause *haltCause) error {
 		return err
 	}
 	report, err := json.MarshalIndent(haltReport{
-		Shard: g.shard, Index: cause.index, Term: cause.term, WallMs: g.clock.Now().UnixMilli(), Node: g.nodeID, Version: g.buildVersion,
-		Cause: fmt.Sprint(cause.reason), Stack: string(cause.stack),
+		Shard:   g.shard,
+		Index:   cause.index,
+		Term:    cause.term,
+		WallMs:  g.clock.Now().UnixMilli(),
+		Node:    g.nodeID,
+		Version: g.buildVersion,
+		Cause:   fmt.Sprint(cause.reason),
+		Stack:   string(cause.stack),
 	}, "", "  ")
 	if err != nil {
 		return err
 	}
 	name := fmt.Sprintf("shard-%d-%020d", g.shard, cause.index)
-	return errors.Join(disk.ReplaceFile(dir, name+".json", append(report, '\n')), disk.ReplaceFile(dir, name+".entry", cause.entry))
+	return errors.Join(
+		disk.ReplaceFile(dir, name+".json", append(report, '\n')),
+		disk.ReplaceFile(dir, name+".entry", cause.entry),
+	)
 }

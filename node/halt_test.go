@@ -20,58 +20,83 @@ import (
 // this kind of command, and halt if it gets into their log.
 func (c *cluster) assignment(shard holdfast.ShardID) *command.AssignEvent {
 	return &command.AssignEvent{Header: c.header(shard, 0), Spec: eventspec.Spec{
-		Name: "poison", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all"}}, Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 1}},
+		Name:     "poison",
+		Currency: "eur",
+		Tiers:    []eventspec.Tier{{Name: "all"}},
+		Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 1}},
 	}}
 }
 
 func TestFailedAssertionHaltsOnlyItsShard(t *testing.T) {
-	inCluster(t, 3, node.Config{Shards: 2, Timing: node.Timing{RebalanceInterval: time.Hour}}, func(t *testing.T, c *cluster) {
-		one, faulty := c.event("one", 100, eventspec.HoldRules{})
-		two, well := c.event("two", 100, eventspec.HoldRules{})
-		if faulty == well {
-			t.Fatal("both events are on one shard")
-		}
-		leader := c.awaitLeader(faulty)
-		poison := command.Append(command.BeginEntry(nil), c.assignment(faulty))
-		c.nodes[leader].Propose(faulty, command.FinishEntry(poison, 0, 0, 1))
-		halted := func(n *node.Node) bool { return n.Status().Shards[faulty].Role == "halted" }
-		// Wait for two of the three members. The third may never learn that the entry was committed, and so never halt.
-		c.await("a majority has halted", func() bool {
-			return len(slices.DeleteFunc(slices.Clone(c.nodes), func(n *node.Node) bool { return !halted(n) })) >= 2
-		})
-		for _, n := range c.nodes {
-			if !halted(n) {
-				continue
+	inCluster(
+		t,
+		3,
+		node.Config{Shards: 2, Timing: node.Timing{RebalanceInterval: time.Hour}},
+		func(t *testing.T, c *cluster) {
+			one, faulty := c.event("one", 100, eventspec.HoldRules{})
+			two, well := c.event("two", 100, eventspec.HoldRules{})
+			if faulty == well {
+				t.Fatal("both events are on one shard")
 			}
-			r := submit(n, faulty, c.hold(faulty, one, 1, 5))
-			if !errors.Is(r.Err, holdfast.Halted) || !strings.Contains(r.Err.Error(), "shard "+faulty.String()) {
-				t.Errorf("a claim on the halted shard got %v", r.Err)
+			leader := c.awaitLeader(faulty)
+			poison := command.Append(command.BeginEntry(nil), c.assignment(faulty))
+			c.nodes[leader].Propose(faulty, command.FinishEntry(poison, 0, 0, 1))
+			halted := func(n *node.Node) bool { return n.Status().Shards[faulty].Role == "halted" }
+			// Wait for two of the three members. The third may never learn that the entry was committed, and so never halt.
+			c.await("a majority has halted", func() bool {
+				return len(slices.DeleteFunc(slices.Clone(c.nodes), func(n *node.Node) bool { return !halted(n) })) >= 2
+			})
+			for _, n := range c.nodes {
+				if !halted(n) {
+					continue
+				}
+				r := submit(n, faulty, c.hold(faulty, one, 1, 5))
+				if !errors.Is(r.Err, holdfast.Halted) || !strings.Contains(r.Err.Error(), "shard "+faulty.String()) {
+					t.Errorf("a claim on the halted shard got %v", r.Err)
+				}
+				if _, err := n.Read(
+					t.Context(),
+					faulty,
+					true,
+					func(*fsm.Machine) {},
+				); !errors.Is(
+					err,
+					holdfast.Halted,
+				) {
+					t.Errorf("a read on the halted shard got %v", err)
+				}
+				if err := n.Watch(
+					t.Context(),
+					faulty,
+					one,
+					0,
+					func(holdfast.Changes) error { return nil },
+				); !errors.Is(
+					err,
+					holdfast.Halted,
+				) {
+					t.Errorf("a watcher of the halted shard got %v", err)
+				}
+				if n.Ready() {
+					t.Error("the node reports that it is ready")
+				}
+				if s := n.Status().Shards[faulty]; s.AppliedIndex != 0 || s.HaltReason == "" {
+					t.Errorf("status %+v", s)
+				}
 			}
-			if _, err := n.Read(t.Context(), faulty, true, func(*fsm.Machine) {}); !errors.Is(err, holdfast.Halted) {
-				t.Errorf("a read on the halted shard got %v", err)
-			}
-			if err := n.Watch(t.Context(), faulty, one, 0, func(holdfast.Changes) error { return nil }); !errors.Is(err, holdfast.Halted) {
-				t.Errorf("a watcher of the halted shard got %v", err)
-			}
-			if n.Ready() {
-				t.Error("the node reports that it is ready")
-			}
-			if s := n.Status().Shards[faulty]; s.AppliedIndex != 0 || s.HaltReason == "" {
-				t.Errorf("status %+v", s)
-			}
-		}
-		c.expect(holdfast.OK, well, c.hold(well, two, 1, 5))
-		checkEvidence(t, c, leader, faulty)
+			c.expect(holdfast.OK, well, c.hold(well, two, 1, 5))
+			checkEvidence(t, c, leader, faulty)
 
-		// Restart the node. The faulty shard must try the bad entry again and halt again, while the healthy shard keeps
-		// serving.
-		if err := c.nodes[leader].Close(); err != nil {
-			t.Error(err)
-		}
-		c.open(leader)
-		c.awaitLeader(well)
-		c.expect(holdfast.OK, well, c.hold(well, two, 2, 6))
-	})
+			// Restart the node. The faulty shard must try the bad entry again and halt again, while the healthy shard keeps
+			// serving.
+			if err := c.nodes[leader].Close(); err != nil {
+				t.Error(err)
+			}
+			c.open(leader)
+			c.awaitLeader(well)
+			c.expect(holdfast.OK, well, c.hold(well, two, 2, 6))
+		},
+	)
 }
 
 func checkEvidence(t *testing.T, c *cluster, i int, shard holdfast.ShardID) {
@@ -96,7 +121,8 @@ func checkEvidence(t *testing.T, c *cluster, i int, shard holdfast.ShardID) {
 		Stack string
 	}
 	must(t, json.Unmarshal(read(names[1]), &about))
-	if about.Shard != uint32(shard) || about.Index == 0 || !strings.Contains(about.Cause, "assign_event") || !strings.Contains(about.Stack, "Apply") {
+	if about.Shard != uint32(shard) || about.Index == 0 || !strings.Contains(about.Cause, "assign_event") ||
+		!strings.Contains(about.Stack, "Apply") {
 		t.Errorf("evidence %+v", about)
 	}
 	if _, err := command.OpenEntry(read(names[0])); err != nil {

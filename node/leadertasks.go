@@ -86,7 +86,10 @@ func (g *group) addLearners(ctx context.Context) {
 		if justRemoved := time.Since(g.tasks.removedAt[raft.ServerID(peer.ID)]) < 8*g.timing.PeerPoll; justRemoved {
 			continue
 		}
-		if isMember || !peer.Reachable(g.timing.PeerPoll) || peer.Cluster != own.Cluster || peer.RestoreEpoch != own.RestoreEpoch || peer.LeftCluster || len(servers) == 0 {
+		if isMember || !peer.Reachable(g.timing.PeerPoll) || peer.Cluster != own.Cluster ||
+			peer.RestoreEpoch != own.RestoreEpoch ||
+			peer.LeftCluster ||
+			len(servers) == 0 {
 			continue
 		}
 		g.log.Info("adding a node as a learner", "shard", uint32(g.shard), "peer", peer.ID, "address", peer.Address)

@@ -23,7 +23,12 @@ func (n *Node) Open(ctx context.Context) (err error) {
 	defer func() {
 		if err != nil {
 			n.closeOnce.Do(func() { n.closeErr = n.shutDown() })
-			err = &holdfast.Error{Kind: holdfast.Unavailable, Op: "node open", Message: "the node could not start", Err: errors.Join(err, n.closeErr)}
+			err = &holdfast.Error{
+				Kind:    holdfast.Unavailable,
+				Op:      "node open",
+				Message: "the node could not start",
+				Err:     errors.Join(err, n.closeErr),
+			}
 		}
 	}()
 	if n.ctx.Err() != nil {
@@ -74,14 +79,29 @@ func (n *Node) openStorageAndTransport() (err error) {
 	n.log = n.log.With("id", id)
 	// Include the shards that were added to the cluster before this restart.
 	n.addShards(len(n.storage.Identity().ShardsWithLog) - 1)
-	keys, err := personkeys.Open(personkeys.Config{Disk: n.storage.Disk(), FailStop: n.storage.FailStop(), IsDiskLow: n.storage.DiskLow, Log: n.log})
+	keys, err := personkeys.Open(
+		personkeys.Config{
+			Disk:      n.storage.Disk(),
+			FailStop:  n.storage.FailStop(),
+			IsDiskLow: n.storage.DiskLow,
+			Log:       n.log,
+		},
+	)
 	if err != nil {
 		return err
 	}
 	n.personKeys = keys
 	n.mux, err = transport.Listen(transport.Config{
-		Network: n.cfg.Network, Address: n.cfg.RaftAddress, ID: id, Timing: n.cfg.Timing.transport(), Log: n.log,
-		OwnInfo: n.peerInfoWithAddresses, CheckMayCampaign: n.checkMayCampaign, AddressOf: n.peerAddress, ServeKeySync: n.serveKeySync, OnPeerInfo: n.learnPeer,
+		Network:          n.cfg.Network,
+		Address:          n.cfg.RaftAddress,
+		ID:               id,
+		Timing:           n.cfg.Timing.transport(),
+		Log:              n.log,
+		OwnInfo:          n.peerInfoWithAddresses,
+		CheckMayCampaign: n.checkMayCampaign,
+		AddressOf:        n.peerAddress,
+		ServeKeySync:     n.serveKeySync,
+		OnPeerInfo:       n.learnPeer,
 	})
 	if err != nil {
 		return err

@@ -59,7 +59,11 @@ func (g *group) changeMember(ctx context.Context, c changeRequest) error {
 		if c.change == Remove {
 			return nil
 		}
-		return &holdfast.Error{Kind: holdfast.NotFound, Shard: g.shard, Message: fmt.Sprintf("%s is not a member of the shard yet: start it, and wait until it is a learner", c.id)}
+		return &holdfast.Error{
+			Kind:    holdfast.NotFound,
+			Shard:   g.shard,
+			Message: fmt.Sprintf("%s is not a member of the shard yet: start it, and wait until it is a learner", c.id),
+		}
 	}
 	server := servers[i]
 	if voter := server.Suffrage == raft.Voter; c.change == Promote && voter || c.change == Demote && !voter {
@@ -70,7 +74,10 @@ func (g *group) changeMember(ctx context.Context, c changeRequest) error {
 	}
 	if string(c.id) == g.nodeID {
 		if err := g.transferLeadership(ctx, g.healthyVoters()...); err != nil {
-			return g.unavailableError("the leader cannot be changed while no other member can lead; nothing was changed", err)
+			return g.unavailableError(
+				"the leader cannot be changed while no other member can lead; nothing was changed",
+				err,
+			)
 		}
 		return g.proposer.notLeaderError()
 	}
@@ -98,7 +105,11 @@ func (g *group) awaitChange(ctx context.Context, f raft.Future) error {
 // checkChange refuses a change that would leave too few reachable, caught-up voters.
 func (g *group) checkChange(servers []raft.Server, member raft.Server, change MemberChange) error {
 	refuse := func(format string, args ...any) error {
-		return &holdfast.Error{Kind: holdfast.Invalid, Shard: g.shard, Message: fmt.Sprintf(format, args...) + "; nothing was changed"}
+		return &holdfast.Error{
+			Kind:    holdfast.Invalid,
+			Shard:   g.shard,
+			Message: fmt.Sprintf(format, args...) + "; nothing was changed",
+		}
 	}
 	if change == Promote && !g.hasCaughtUp(member.ID) {
 		return refuse("%s has not caught up with the shard's log yet", member.ID)
@@ -121,14 +132,21 @@ func (g *group) checkChange(servers []raft.Server, member raft.Server, change Me
 		}
 	}
 	if needed := voters/2 + 1; healthy < needed {
-		return refuse("shard %d would have %d voters, of which %d answer and have caught up, but %d are needed", g.shard, voters, healthy, needed)
+		return refuse(
+			"shard %d would have %d voters, of which %d answer and have caught up, but %d are needed",
+			g.shard,
+			voters,
+			healthy,
+			needed,
+		)
 	}
 	return nil
 }
 
 // hasCaughtUp reports whether a member receives this leader's log and is at most caughtUpLagMax entries behind.
 func (g *group) hasCaughtUp(id raft.ServerID) bool {
-	return string(id) == g.nodeID || g.isFollowing(id) && g.transport.Acks.Of(id).MatchIndex+caughtUpLagMax >= g.raft.LastIndex()
+	return string(id) == g.nodeID ||
+		g.isFollowing(id) && g.transport.Acks.Of(id).MatchIndex+caughtUpLagMax >= g.raft.LastIndex()
 }
 
 // replaceAfter is how long a voter must be silent before a new node of the same name can replace it.
@@ -145,12 +163,21 @@ func (g *group) replaceWipedVoters(ctx context.Context) {
 		}
 		name := storage.NodeName(string(learner.ID))
 		old := slices.IndexFunc(servers, func(s raft.Server) bool {
-			return s.Suffrage == raft.Voter && storage.NodeName(string(s.ID)) == name && time.Since(g.transport.Acks.Of(s.ID).LastAckAt) > replaceAfter
+			return s.Suffrage == raft.Voter && storage.NodeName(string(s.ID)) == name &&
+				time.Since(g.transport.Acks.Of(s.ID).LastAckAt) > replaceAfter
 		})
 		if old < 0 || string(servers[old].ID) == g.nodeID {
 			continue
 		}
-		g.log.Warn("a member has lost its data and caught up: it votes again", "shard", uint32(g.shard), "peer", string(learner.ID), "before", string(servers[old].ID))
+		g.log.Warn(
+			"a member has lost its data and caught up: it votes again",
+			"shard",
+			uint32(g.shard),
+			"peer",
+			string(learner.ID),
+			"before",
+			string(servers[old].ID),
+		)
 		for _, c := range []changeRequest{{ctx: ctx, change: Promote, id: learner.ID}, {ctx: ctx, change: Remove, id: servers[old].ID}} {
 			if err := g.changeMember(ctx, c); err != nil {
 				g.log.Warn("the member could not be replaced yet", "shard", uint32(g.shard), "error", err)

@@ -44,7 +44,10 @@ func TestTransferLosesNoRequest(t *testing.T) {
 			if took := time.Since(began); took > time.Second {
 				t.Errorf("round %d: the transfer took %v", round, took)
 			}
-			c.await("all claims are answered", func() bool { return yes.Load()+elsewhere.Load()+other.Load() == claims })
+			c.await(
+				"all claims are answered",
+				func() bool { return yes.Load()+elsewhere.Load()+other.Load() == claims },
+			)
 			if other.Load() > 0 {
 				t.Errorf("round %d: %d claims have an unknown outcome", round, other.Load())
 			}
@@ -72,7 +75,13 @@ func TestTransferToUnknownMemberIsRefused(t *testing.T) {
 			}
 			return c.leader(shard) == leader
 		})
-		if err := c.nodes[leader].TransferLeadership(t.Context(), shard, name(away)); holdfast.KindOf(err) != holdfast.Unavailable {
+		if err := c.nodes[leader].TransferLeadership(
+			t.Context(),
+			shard,
+			name(away),
+		); holdfast.KindOf(
+			err,
+		) != holdfast.Unavailable {
 			t.Errorf("the transfer returned %v", err)
 		}
 	})
@@ -153,7 +162,14 @@ func TestLearnerCannotLead(t *testing.T) {
 		c.await("the new member has joined as a learner", func() bool {
 			return len(c.nodes[c.awaitLeader(shard)].Status().Shards[shard].Learners) == 1
 		})
-		if err := c.nodes[c.awaitLeader(shard)].TransferLeadership(t.Context(), shard, name(gone)); !errors.Is(err, holdfast.Invalid) {
+		if err := c.nodes[c.awaitLeader(shard)].TransferLeadership(
+			t.Context(),
+			shard,
+			name(gone),
+		); !errors.Is(
+			err,
+			holdfast.Invalid,
+		) {
 			t.Errorf("to a learner: %v", err)
 		}
 	})

@@ -124,7 +124,8 @@ func TestWipedMemberVotesAgainByItself(t *testing.T) {
 			c.await("the new node votes, and the old one has no part", func() bool {
 				return !slices.ContainsFunc(c.shards(), func(shard holdfast.ShardID) bool {
 					voters := c.voters(shard)
-					return len(voters) != 3 || slices.Contains(voters, old) || !slices.Contains(voters, c.nodes[i].Status().ID)
+					return len(voters) != 3 || slices.Contains(voters, old) ||
+						!slices.Contains(voters, c.nodes[i].Status().ID)
 				})
 			})
 		}
@@ -141,7 +142,10 @@ func TestClusterGrowsAndShrinks(t *testing.T) {
 			c.await("the new node is ready", func() bool { return c.nodes[i].Ready() })
 			c.change(node.Promote, c.nodes[i].Status().ID)
 		}
-		c.await("the new nodes know each other", func() bool { return len(c.nodes[3].Status().Members) == 5 && len(c.nodes[4].Status().Members) == 5 })
+		c.await(
+			"the new nodes know each other",
+			func() bool { return len(c.nodes[3].Status().Members) == 5 && len(c.nodes[4].Status().Members) == 5 },
+		)
 		c.kill(0)
 		c.kill(1)
 		c.expect(holdfast.OK, shard, c.hold(shard, event, 1, 5))
@@ -176,11 +180,25 @@ func TestChangesThatWouldStopSalesAreRefused(t *testing.T) {
 		c.kill(away)
 		time.Sleep(3 * time.Second)
 		for _, change := range []node.MemberChange{node.Demote, node.Remove} {
-			if err := c.nodes[leader].ChangeMember(t.Context(), shard, change, follower); !errors.Is(err, holdfast.Invalid) || !strings.Contains(err.Error(), "2 voters, of which 1") {
+			if err := c.nodes[leader].ChangeMember(
+				t.Context(),
+				shard,
+				change,
+				follower,
+			); !errors.Is(err, holdfast.Invalid) ||
+				!strings.Contains(err.Error(), "2 voters, of which 1") {
 				t.Errorf("change %d: %v", change, err)
 			}
 		}
-		if err := c.nodes[leader].ChangeMember(t.Context(), shard, node.Promote, "n9-00000000"); !errors.Is(err, holdfast.NotFound) {
+		if err := c.nodes[leader].ChangeMember(
+			t.Context(),
+			shard,
+			node.Promote,
+			"n9-00000000",
+		); !errors.Is(
+			err,
+			holdfast.NotFound,
+		) {
 			t.Errorf("an unknown node: %v", err)
 		}
 		if err := c.nodes[leader].ChangeMember(t.Context(), shard, node.Remove, gone); err != nil {
@@ -217,7 +235,10 @@ func TestShardIsAddedToARunningCluster(t *testing.T) {
 		}
 		old := c.nodes[1].Status().ID
 		c.wipe(1)
-		c.await("the new node is ready and has the shard", func() bool { return c.nodes[1].Ready() && len(c.nodes[1].Routes().Shards) == 3 })
+		c.await(
+			"the new node is ready and has the shard",
+			func() bool { return c.nodes[1].Ready() && len(c.nodes[1].Routes().Shards) == 3 },
+		)
 		c.change(node.Promote, c.nodes[1].Status().ID)
 		c.change(node.Remove, old)
 		c.kill(2)
@@ -301,7 +322,10 @@ func TestDrainedNodeDoesNotLead(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		leader := c.awaitLeader(1)
 		c.nodes[leader].Drain(true)
-		c.await("the node leads nothing", func() bool { return !c.nodes[leader].IsLeader(0) && !c.nodes[leader].IsLeader(1) })
+		c.await(
+			"the node leads nothing",
+			func() bool { return !c.nodes[leader].IsLeader(0) && !c.nodes[leader].IsLeader(1) },
+		)
 		for range 60 {
 			time.Sleep(time.Second)
 			if c.nodes[leader].IsLeader(1) {
@@ -320,7 +344,10 @@ func TestClusterContinuesWithTheLastMember(t *testing.T) {
 			return node.Recover(t.Context(), c.configOf(2, name(2)), accept)
 		}
 		c.kill(2)
-		if _, err := recover(true); !errors.Is(err, holdfast.Invalid) || !strings.Contains(err.Error(), "belongs to the same cluster") {
+		if _, err := recover(
+			true,
+		); !errors.Is(err, holdfast.Invalid) ||
+			!strings.Contains(err.Error(), "belongs to the same cluster") {
 			t.Errorf("while others run: %v", err)
 		}
 		c.kill(0)
@@ -341,12 +368,22 @@ func TestClusterContinuesWithTheLastMember(t *testing.T) {
 		c.open(2)
 		c.awaitLeader(shard)
 		reconciled, suspended := &command.SetRestoreEpoch{Reconciled: true}, false
-		_, _ = c.nodes[2].Read(t.Context(), shard, false, func(m *fsm.Machine) { reconciled.RestoreEpoch, suspended = m.RestoreEpoch() })
+		_, _ = c.nodes[2].Read(
+			t.Context(),
+			shard,
+			false,
+			func(m *fsm.Machine) { reconciled.RestoreEpoch, suspended = m.RestoreEpoch() },
+		)
 		if !suspended {
 			t.Error("payments may begin before they are reconciled")
 		}
 		reconciled.ID = c.id(shard)
-		if r, _ := c.do(shard, reconciled, c.hold(shard, event, 2, 5)); r[0].Outcome != holdfast.OK || r[1].Outcome != holdfast.SeatHeld {
+		if r, _ := c.do(
+			shard,
+			reconciled,
+			c.hold(shard, event, 2, 5),
+		); r[0].Outcome != holdfast.OK ||
+			r[1].Outcome != holdfast.SeatHeld {
 			t.Errorf("the seat that was held before: %s, %s", r[0].Outcome, r[1].Outcome)
 		}
 		// Restart the two members with the old data. They are a majority of the old cluster, but must not elect a

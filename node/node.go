@@ -86,8 +86,16 @@ func New(cfg Config) (*Node, error) {
 		return nil, err
 	}
 	n := &Node{
-		cfg: cfg, log: cfg.Logger.With("node", cfg.Name), limits: defaultLimits, clusterVersionMax: upgrade.Latest,
-		snapshotSemaphore: make(chan struct{}, 1), failed: make(chan error, 1), directoryChanged: make(chan struct{}, 1),
+		cfg:               cfg,
+		log:               cfg.Logger.With("node", cfg.Name),
+		limits:            defaultLimits,
+		clusterVersionMax: upgrade.Latest,
+		snapshotSemaphore: make(
+			chan struct{},
+			1,
+		),
+		failed:           make(chan error, 1),
+		directoryChanged: make(chan struct{}, 1),
 	}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	n.addShards(cfg.Shards)
@@ -131,12 +139,21 @@ func (n *Node) snapshotDelayPercent() int {
 // group returns the Raft group of a shard.
 func (n *Node) group(id holdfast.ShardID) (*group, error) {
 	if int(id) >= len(n.shards()) {
-		return nil, &holdfast.Error{Kind: holdfast.NotFound, Shard: id, Message: fmt.Sprintf("there is no shard %d", id)}
+		return nil, &holdfast.Error{
+			Kind:    holdfast.NotFound,
+			Shard:   id,
+			Message: fmt.Sprintf("there is no shard %d", id),
+		}
 	}
 	if g := n.shards()[id].currentGroup(); g != nil {
 		return g, nil
 	}
-	return nil, &holdfast.Error{Kind: holdfast.Unavailable, Shard: id, RetryAfter: retryAfterElection, Message: "the shard is starting on this node; nothing was attempted"}
+	return nil, &holdfast.Error{
+		Kind:       holdfast.Unavailable,
+		Shard:      id,
+		RetryAfter: retryAfterElection,
+		Message:    "the shard is starting on this node; nothing was attempted",
+	}
 }
 
 // entriesApplied is called after a shard has applied log entries. It acts only for shard 0, whose entries can add a
@@ -160,7 +177,14 @@ func (n *Node) diskFailed(err error) {
 	}
 	for _, s := range n.shards() {
 		if g := s.currentGroup(); g != nil {
-			g.proposer.refuseAll(&holdfast.Error{Kind: holdfast.Unavailable, Shard: s.id, Message: "the node cannot write its data; nothing was attempted", Err: err})
+			g.proposer.refuseAll(
+				&holdfast.Error{
+					Kind:    holdfast.Unavailable,
+					Shard:   s.id,
+					Message: "the node cannot write its data; nothing was attempted",
+					Err:     err,
+				},
+			)
 			go g.stop(g.timing.Lease)
 		}
 	}

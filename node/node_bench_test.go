@@ -152,7 +152,15 @@ func (l *commitLoad) pack(count int) *pendingBatch {
 	f := &pendingBatch{count: count, start: time.Now(), commands: make([]byte, 0, count*64)}
 	for range count {
 		l.next++
-		h := command.Hold{Selections: []command.SeatSelection{{Kind: command.SelectSeats, Count: 1, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(l.next / 2 % loadSeats)}}}}
+		h := command.Hold{
+			Selections: []command.SeatSelection{
+				{
+					Kind:  command.SelectSeats,
+					Count: 1,
+					Seats: []holdfast.SeatIndex{holdfast.SeatIndex(l.next / 2 % loadSeats)},
+				},
+			},
+		}
 		h.ID, h.Event = l.valid, l.event
 		binary.LittleEndian.PutUint64(h.ID[8:], l.next)
 		binary.LittleEndian.PutUint64(h.Buyer[:], l.next)

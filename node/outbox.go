@@ -44,7 +44,11 @@ const leaseRetryInterval = 20 * time.Millisecond
 // LeaseEffects reserves effects (jobs such as captures and refunds) for the calling worker, the most urgent first. It
 // also ends the worker's leases on effects that it has finished. If no effect is due, it waits for one, or returns an
 // empty list when ctx ends. Leases are not stored in the log; see outbox.Leases.
-func (n *Node) LeaseEffects(ctx context.Context, shard holdfast.ShardID, request query.LeaseRequest) (query.Lease, error) {
+func (n *Node) LeaseEffects(
+	ctx context.Context,
+	shard holdfast.ShardID,
+	request query.LeaseRequest,
+) (query.Lease, error) {
 	g, err := n.group(shard)
 	if err != nil {
 		return query.Lease{}, err
@@ -112,7 +116,10 @@ func (n *Node) PaymentAccounts(shard holdfast.ShardID) (accounts []holdfast.Paym
 // provider's rate limit: see outbox.Budgets. This node must lead the directory (shard 0), which keeps
 // these budgets.
 func (n *Node) GrantPermits(request outbox.PermitRequest) (grant outbox.PermitGrant, err error) {
-	err = n.withLeaderState(holdfast.Directory, func(state *leaderState, now time.Duration) { grant = state.budgets.Grant(now, request) })
+	err = n.withLeaderState(
+		holdfast.Directory,
+		func(state *leaderState, now time.Duration) { grant = state.budgets.Grant(now, request) },
+	)
 	return grant, err
 }
 

@@ -19,21 +19,49 @@ import (
 // and the public sale opens on Friday at 10:00. Each phase has a waiting room that opens half an hour earlier. The
 // members' seats are on sale only in the presale. The sponsor's 20 seats go on sale on Saturday.
 func theatre(tuesday time.Time) eventspec.Spec {
-	s := eventspec.Spec{Name: "hamlet", Title: "Hamlet", Currency: "eur", Queue: eventspec.QueueRules{Enabled: true}, HoldRules: eventspec.HoldRules{SeatsPerBuyer: 4},
-		Tiers:    []eventspec.Tier{{Name: "Stalls", PriceMinor: 4900}, {Name: "Circle", PriceMinor: 3900}, {Name: "Balcony", PriceMinor: 1900}},
-		Sections: []eventspec.Section{{Name: "Stalls", Tier: eventspec.TierOf(0)}, {Name: "Circle", Tier: eventspec.TierOf(1)}, {Name: "Balcony", Tier: eventspec.TierOf(2)}}}
+	s := eventspec.Spec{
+		Name:      "hamlet",
+		Title:     "Hamlet",
+		Currency:  "eur",
+		Queue:     eventspec.QueueRules{Enabled: true},
+		HoldRules: eventspec.HoldRules{SeatsPerBuyer: 4},
+		Tiers: []eventspec.Tier{
+			{Name: "Stalls", PriceMinor: 4900},
+			{Name: "Circle", PriceMinor: 3900},
+			{Name: "Balcony", PriceMinor: 1900},
+		},
+		Sections: []eventspec.Section{
+			{Name: "Stalls", Tier: eventspec.TierOf(0)},
+			{Name: "Circle", Tier: eventspec.TierOf(1)},
+			{Name: "Balcony", Tier: eventspec.TierOf(2)},
+		},
+	}
 	for i, rows := range []int{20, 12, 8} {
 		for r := range rows {
-			s.Sections[i].Rows = append(s.Sections[i].Rows, eventspec.Row{Label: fmt.Sprint(r + 1), First: 1, Seats: 30})
+			s.Sections[i].Rows = append(
+				s.Sections[i].Rows,
+				eventspec.Row{Label: fmt.Sprint(r + 1), First: 1, Seats: 30},
+			)
 		}
 	}
-	s.Allocations = []eventspec.Allocation{{Name: "members", Spans: []eventspec.Span{{Row: 0, Last: 29}}}, {Name: "sponsor", Owner: "ACME", Spans: []eventspec.Span{{Row: 1, Last: 19}}}}
+	s.Allocations = []eventspec.Allocation{
+		{Name: "members", Spans: []eventspec.Span{{Row: 0, Last: 29}}},
+		{Name: "sponsor", Owner: "ACME", Spans: []eventspec.Span{{Row: 1, Last: 19}}},
+	}
 	at := func(day, hour int) eventspec.LocalTime {
 		return eventspec.LocalTime{UnixMs: tuesday.AddDate(0, 0, day).Add(time.Duration(hour) * time.Hour).UnixMilli()}
 	}
 	s.Allocations[1].Release = at(4, 10)
 	s.Phases = []eventspec.Phase{
-		{Name: "Members' presale", Opens: at(0, 10), Closes: at(2, 22), Audience: eventspec.ForCodes, Allocations: []holdfast.AllocationIndex{0, 1}, SeatsPerOrder: 2, WaitingRoom: true},
+		{
+			Name:          "Members' presale",
+			Opens:         at(0, 10),
+			Closes:        at(2, 22),
+			Audience:      eventspec.ForCodes,
+			Allocations:   []holdfast.AllocationIndex{0, 1},
+			SeatsPerOrder: 2,
+			WaitingRoom:   true,
+		},
 		{Name: "General sale", Opens: at(3, 10), WaitingRoom: true},
 	}
 	return s
@@ -59,14 +87,25 @@ func TestPhasesOpenByThemselves(t *testing.T) {
 		for i := range 20 {
 			codes = append(codes, eventspec.AccessCodeOf(fmt.Sprint("member ", i)))
 		}
-		if r := cr.one(&command.PutCodes{Codes: codes, CodeTerms: holdfast.CodeTerms{UsesMax: 1, Phase: 1}}); r.Outcome != holdfast.OK {
+		if r := cr.one(
+			&command.PutCodes{Codes: codes, CodeTerms: holdfast.CodeTerms{UsesMax: 1, Phase: 1}},
+		); r.Outcome != holdfast.OK {
 			t.Fatal(r.Outcome)
 		}
 		state := func(when string, queue holdfast.QueueState, sale holdfast.SaleState, free int) holdfast.Queue {
 			t.Helper()
 			v, _ := cr.queueView()
 			if v.State != queue || cr.sale() != sale || v.Units.Free != free {
-				t.Errorf("%s: the queue is %s, the sale %s, and %d seats are free; want %s, %s and %d", when, v.State, cr.sale(), v.Units.Free, queue, sale, free)
+				t.Errorf(
+					"%s: the queue is %s, the sale %s, and %d seats are free; want %s, %s and %d",
+					when,
+					v.State,
+					cr.sale(),
+					v.Units.Free,
+					queue,
+					sale,
+					free,
+				)
 			}
 			return v
 		}
@@ -86,12 +125,23 @@ func TestPhasesOpenByThemselves(t *testing.T) {
 		}
 		v := state("after the members have bought", holdfast.QueueDrawn, holdfast.SaleOpen, 1140)
 		if v.Units.Sold != 40 || cr.people[20].step != 1 {
-			t.Errorf("%d seats are sold to 20 members; the visitor without a code is at step %d", v.Units.Sold, cr.people[20].step)
+			t.Errorf(
+				"%d seats are sold to 20 members; the visitor without a code is at step %d",
+				v.Units.Sold,
+				cr.people[20].step,
+			)
 		}
 
 		until(2, 22, 0)
-		free := state("after the presale", holdfast.QueueUnopened, holdfast.SaleDraft, 1180-30-40+sold(c, cr, 1)).Units.Free
-		if r := cr.one(&command.Hold{Buyer: cr.people[0].buyer(), Code: codes[0], Selections: best(2)}); r.Outcome != holdfast.EventNotOpen {
+		free := state(
+			"after the presale",
+			holdfast.QueueUnopened,
+			holdfast.SaleDraft,
+			1180-30-40+sold(c, cr, 1),
+		).Units.Free
+		if r := cr.one(
+			&command.Hold{Buyer: cr.people[0].buyer(), Code: codes[0], Selections: best(2)},
+		); r.Outcome != holdfast.EventNotOpen {
 			t.Errorf("a member after the presale: %s", r.Outcome)
 		}
 		until(3, 9, 30)
@@ -125,13 +175,24 @@ func TestNewerZoneDataMovesTheOpening(t *testing.T) {
 			c.awaitReady()
 			spec := theatre(right)
 			spec.TimeZone = eventspec.TimeZone{Name: "America/Vancouver", Release: release}
-			spec.Phases = []eventspec.Phase{{Name: "Sale", Opens: eventspec.LocalTime{UnixMs: right.Add(time.Hour).UnixMilli(), Local: "2026-12-15 10:00"}}}
+			spec.Phases = []eventspec.Phase{
+				{
+					Name:  "Sale",
+					Opens: eventspec.LocalTime{UnixMs: right.Add(time.Hour).UnixMilli(), Local: "2026-12-15 10:00"},
+				},
+			}
 			cr := c.crowdAt(spec)
 			time.Sleep(time.Until(right) - time.Second)
 			before := cr.sale()
 			time.Sleep(2 * time.Second)
 			if before != holdfast.SaleDraft || cr.sale() != want {
-				t.Errorf("converted with %s: the sale is %s before 17:00 UTC and %s after, want %s", release, before, cr.sale(), want)
+				t.Errorf(
+					"converted with %s: the sale is %s before 17:00 UTC and %s after, want %s",
+					release,
+					before,
+					cr.sale(),
+					want,
+				)
 			}
 		})
 	}
@@ -147,7 +208,9 @@ func sold(c *cluster, cr *crowd, allocation int) (n int) {
 }
 
 func best(count uint8) []command.SeatSelection {
-	return []command.SeatSelection{{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: count, Adjacent: true}}
+	return []command.SeatSelection{
+		{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: count, Adjacent: true},
+	}
 }
 
 // buy makes each visitor whose turn has come start a session and buy two seats. Each visitor uses one access code, as

@@ -28,7 +28,11 @@ type proposerFixture struct {
 func newProposerFixture(t *testing.T) *proposerFixture {
 	clock := &manualClock{now: time.Hour}
 	leader := func() string { return "elsewhere:8000" }
-	return &proposerFixture{t: t, clock: clock, proposer: newProposer(1, defaultLimits, 250*time.Millisecond, clock, leader)}
+	return &proposerFixture{
+		t:        t,
+		clock:    clock,
+		proposer: newProposer(1, defaultLimits, 250*time.Millisecond, clock, leader),
+	}
 }
 
 // serve makes the proposer the leader and applies its first, empty entry, so that it can propose commands.
@@ -40,7 +44,12 @@ func (b *proposerFixture) serve() *proposerFixture {
 
 // batch returns a batch of 32-byte commands. Their content does not matter here.
 func (b *proposerFixture) batch(count int) Batch {
-	return Batch{Shard: 1, Count: count, Commands: make([]byte, 32*count), Done: func(r Reply) { b.replies = append(b.replies, r) }}
+	return Batch{
+		Shard:    1,
+		Count:    count,
+		Commands: make([]byte, 32*count),
+		Done:     func(r Reply) { b.replies = append(b.replies, r) },
+	}
 }
 
 // offer submits a batch of commands, which the proposer must accept.
@@ -387,8 +396,15 @@ func TestEntryAppendedInALaterTermHasNoClockDelta(t *testing.T) {
 		b.clock.now += 100 * time.Millisecond
 		b.offer(1)
 		e, _ := b.nextEntry()
-		e.data = command.FinishEntry(append(command.BeginEntry(nil), make([]byte, 32)...), e.clockDelta, e.wallMs, e.commandCount)
-		if err := store.StoreLogs([]*raft.Log{{Index: term, Term: term, Type: raft.LogCommand, Data: e.data}}); err != nil {
+		e.data = command.FinishEntry(
+			append(command.BeginEntry(nil), make([]byte, 32)...),
+			e.clockDelta,
+			e.wallMs,
+			e.commandCount,
+		)
+		if err := store.StoreLogs(
+			[]*raft.Log{{Index: term, Term: term, Type: raft.LogCommand, Data: e.data}},
+		); err != nil {
 			t.Fatal(err)
 		}
 		got, err := command.OpenEntry(e.data)

@@ -124,13 +124,30 @@ type entry struct {
 	future     raft.ApplyFuture
 }
 
-func newProposer(shard holdfast.ShardID, limits entryLimits, tickInterval time.Duration, clock Clock, leaderAddress func() string) *proposer {
+func newProposer(
+	shard holdfast.ShardID,
+	limits entryLimits,
+	tickInterval time.Duration,
+	clock Clock,
+	leaderAddress func() string,
+) *proposer {
 	if faultinject.Active(faultinject.WallClock) {
 		clock = wallClock{clock}
 	}
 	return &proposer{
-		shard: shard, limits: limits, tickInterval: tickInterval, clock: clock, leaderAddress: leaderAddress, clusterVersion: new(upgrade.Version),
-		wake: make(chan struct{}, 1), proposed: make(chan *entry, limits.inFlightMax), stop: make(chan struct{}), commitsDone: make(chan struct{}),
+		shard:          shard,
+		limits:         limits,
+		tickInterval:   tickInterval,
+		clock:          clock,
+		leaderAddress:  leaderAddress,
+		clusterVersion: new(upgrade.Version),
+		wake: make(
+			chan struct{},
+			1,
+		),
+		proposed:    make(chan *entry, limits.inFlightMax),
+		stop:        make(chan struct{}),
+		commitsDone: make(chan struct{}),
 	}
 }
 
@@ -142,14 +159,22 @@ func (p *proposer) submit(b Batch) error {
 		return err
 	}
 	if !p.queue.hasRoom(&b) {
-		return p.newError(holdfast.Overloaded, "too many commands wait for the shard's leader; nothing was attempted", retryAfterOverload)
+		return p.newError(
+			holdfast.Overloaded,
+			"too many commands wait for the shard's leader; nothing was attempted",
+			retryAfterOverload,
+		)
 	}
 	if limit := p.dedupUsage.capacity; limit > 0 { // the directory reports no capacity
 		if !b.Priority {
 			limit -= limit / dedupReserveDivisor
 		}
 		if p.dedupUsage.used+p.queue.commandCount+p.commandsInFlight()+b.Count > limit {
-			return p.newError(holdfast.Overloaded, "the shard's deduplication table is full; nothing was attempted", retryAfterDedupFull)
+			return p.newError(
+				holdfast.Overloaded,
+				"the shard's deduplication table is full; nothing was attempted",
+				retryAfterDedupFull,
+			)
 		}
 	}
 	if p.queue.len() == 0 {
@@ -170,7 +195,11 @@ func (p *proposer) enqueueRead(c chan error) error {
 		return err
 	}
 	if len(p.pendingReads) >= pendingReadsMax {
-		return p.newError(holdfast.Overloaded, "too many linearizable reads wait; accept stale data, or try again", retryAfterOverload)
+		return p.newError(
+			holdfast.Overloaded,
+			"too many linearizable reads wait; accept stale data, or try again",
+			retryAfterOverload,
+		)
 	}
 	p.pendingReads = append(p.pendingReads, c)
 	p.notify()
@@ -194,14 +223,23 @@ func (p *proposer) checkReady() error {
 // notLeaderError returns the error for a request that reached a follower. It includes the leader's address, if known.
 func (p *proposer) notLeaderError() error {
 	if leader := p.leaderAddress(); leader != "" {
-		return &holdfast.Error{Kind: holdfast.NotLeader, Shard: p.shard, Leader: leader, Message: "another node leads the shard; nothing was attempted"}
+		return &holdfast.Error{
+			Kind:    holdfast.NotLeader,
+			Shard:   p.shard,
+			Leader:  leader,
+			Message: "another node leads the shard; nothing was attempted",
+		}
 	}
 	return p.newError(holdfast.Unavailable, "the shard has no leader now; nothing was attempted", retryAfterElection)
 }
 
 // diskStallError returns the error for requests that arrive after this leader stepped down because its disk stalled.
 func (p *proposer) diskStallError() error {
-	return p.newError(holdfast.Unavailable, "the disk of the shard's leader does not respond, and another leader is being elected; nothing was attempted", retryAfterElection)
+	return p.newError(
+		holdfast.Unavailable,
+		"the disk of the shard's leader does not respond, and another leader is being elected; nothing was attempted",
+		retryAfterElection,
+	)
 }
 
 func (p *proposer) newError(kind holdfast.Kind, message string, retryAfter time.Duration) error {
@@ -260,7 +298,11 @@ func (p *proposer) servingEpoch() (uint64, error) {
 		return 0, err
 	}
 	if !p.serving {
-		return 0, p.newError(holdfast.Unavailable, "the shard's leader has just been elected; nothing was attempted", retryAfterElection)
+		return 0, p.newError(
+			holdfast.Unavailable,
+			"the shard's leader has just been elected; nothing was attempted",
+			retryAfterElection,
+		)
 	}
 	return p.leaderEpoch, nil
 }

@@ -43,7 +43,10 @@ func (g *group) manageWaitingRooms(now time.Duration) {
 	}
 	var events []fsm.QueuedEvent
 	var clock holdfast.Clock
-	if _, err := g.applier.withMachine(func(m machine) { events, clock = m.(salesMachine).EventsWithQueue(), m.Clock() }); err != nil || len(events) == 0 {
+	if _, err := g.applier.withMachine(
+		func(m machine) { events, clock = m.(salesMachine).EventsWithQueue(), m.Clock() },
+	); err != nil ||
+		len(events) == 0 {
 		return
 	}
 	rooms := &g.tasks.waitingRooms
@@ -81,7 +84,12 @@ func (g *group) manageWaitingRooms(now time.Duration) {
 // nextQueueCommand returns the next command for an event's waiting room, or nil if there is nothing to do. utilization
 // says how busy the shard is, from 0 to 1. admittingEvents is the number of the shard's events that are admitting
 // visitors.
-func (g *group) nextQueueCommand(e *fsm.QueuedEvent, elapsed time.Duration, utilization float64, admittingEvents int) command.Command {
+func (g *group) nextQueueCommand(
+	e *fsm.QueuedEvent,
+	elapsed time.Duration,
+	utilization float64,
+	admittingEvents int,
+) command.Command {
 	wallMs, queue := g.clock.Now().UnixMilli(), &e.Queue
 	switch {
 	case e.Sale == holdfast.SaleClosed || queue.State == holdfast.QueueOver:
@@ -120,7 +128,12 @@ func isAdmitting(e *fsm.QueuedEvent) bool {
 
 // advanceQueue asks the admission controller how many visitors to let into the shop, and returns the command that does
 // so. It returns nil if nobody is waiting or the waiting room is paused.
-func (g *group) advanceQueue(e *fsm.QueuedEvent, elapsed time.Duration, utilization float64, admittingEvents int) command.Command {
+func (g *group) advanceQueue(
+	e *fsm.QueuedEvent,
+	elapsed time.Duration,
+	utilization float64,
+	admittingEvents int,
+) command.Command {
 	rooms := &g.tasks.waitingRooms
 	inputs := controllerInputs(e)
 	// Divide the payment provider's capacity evenly among the events that are on sale.
@@ -129,12 +142,18 @@ func (g *group) advanceQueue(e *fsm.QueuedEvent, elapsed time.Duration, utilizat
 		report := state.latencyReports.Merged(g.leaseTime(), e.ID)
 		state.mu.Unlock()
 		inputs.FastestHold = report.FastestHold
-		inputs.HoldLatency, inputs.CheckoutLatency, inputs.OrdersPerSecondMax = report.HoldLatency, report.CheckoutLatency, admission.LowerLimit(inputs.OrdersPerSecondMax, report.OrdersPerSecondMax)
+		inputs.HoldLatency, inputs.CheckoutLatency, inputs.OrdersPerSecondMax = report.HoldLatency, report.CheckoutLatency, admission.LowerLimit(
+			inputs.OrdersPerSecondMax,
+			report.OrdersPerSecondMax,
+		)
 	}
 	controller := rooms.controllers[e.ID]
 	if controller == nil {
-		resumed := admission.Resume(inputs, admission.Handover{Target: float64(e.Queue.Target), Utilization: float64(e.Queue.BusyPermille) / 1000,
-			MeanSessionTime: e.Queue.SessionMean})
+		resumed := admission.Resume(
+			inputs,
+			admission.Handover{Target: float64(e.Queue.Target), Utilization: float64(e.Queue.BusyPermille) / 1000,
+				MeanSessionTime: e.Queue.SessionMean},
+		)
 		controller = &resumed
 		if rooms.controllers == nil {
 			rooms.controllers = map[holdfast.EventID]*admission.Controller{}
@@ -145,19 +164,53 @@ func (g *group) advanceQueue(e *fsm.QueuedEvent, elapsed time.Duration, utilizat
 	if inputs.Waiting == 0 || inputs.Paused {
 		return nil
 	}
-	g.log.Debug("calling visitors from the queue", "shard", uint32(g.shard), "event", e.ID.String(), "count", count, "limited_by", limitedBy.String(), "busy", utilization,
-		"slowness", controller.Slowness, "target", controller.Target, "browsing", inputs.Browsing, "active", inputs.Sessions, "waiting", inputs.Waiting)
-	return &command.AdvanceQueue{Count: uint32(count), Target: uint32(math.Round(controller.Target)), BusyPermille: uint16(math.Round(1000 * controller.Utilization)),
-		ProviderPerMinute: uint32(math.Round(60 * inputs.OrdersPerSecondMax)), LimitedBy: limitedBy}
+	g.log.Debug(
+		"calling visitors from the queue",
+		"shard",
+		uint32(g.shard),
+		"event",
+		e.ID.String(),
+		"count",
+		count,
+		"limited_by",
+		limitedBy.String(),
+		"busy",
+		utilization,
+		"slowness",
+		controller.Slowness,
+		"target",
+		controller.Target,
+		"browsing",
+		inputs.Browsing,
+		"active",
+		inputs.Sessions,
+		"waiting",
+		inputs.Waiting,
+	)
+	return &command.AdvanceQueue{
+		Count:             uint32(count),
+		Target:            uint32(math.Round(controller.Target)),
+		BusyPermille:      uint16(math.Round(1000 * controller.Utilization)),
+		ProviderPerMinute: uint32(math.Round(60 * inputs.OrdersPerSecondMax)),
+		LimitedBy:         limitedBy,
+	}
 }
 
 // ReportLatency passes a frontend's latency measurements to the admission controller. This node must lead the event's
 // shard. Reports stay in its memory for a few seconds.
-func (n *Node) ReportLatency(shard holdfast.ShardID, event holdfast.EventID, frontend string, r admission.Report) error {
+func (n *Node) ReportLatency(
+	shard holdfast.ShardID,
+	event holdfast.EventID,
+	frontend string,
+	r admission.Report,
+) error {
 	if frontend == "" || len(frontend) > frontendNameMax {
 		return invalid("frontend", "the name must have 1 to 256 bytes")
 	}
-	return n.withLeaderState(shard, func(o *leaderState, now time.Duration) { o.latencyReports.Add(now, event, frontend, r) })
+	return n.withLeaderState(
+		shard,
+		func(o *leaderState, now time.Duration) { o.latencyReports.Add(now, event, frontend, r) },
+	)
 }
 
 // Latency returns the frontends' recent reports for an event, merged as the admission controller sees them. This node
@@ -173,11 +226,27 @@ const frontendNameMax = 256
 func controllerInputs(e *fsm.QueuedEvent) admission.Inputs {
 	queue := &e.Queue
 	inputs := admission.Inputs{
-		Waiting: int(queue.Tail - min(queue.Tail, queue.CalledUpTo)), Called: int(queue.Called), Sessions: int(queue.Sessions), Browsing: int(queue.Browsing),
-		FreeUnits: queue.Units.Free, CalledTotal: uint64(queue.CalledUpTo), ArrivedTotal: e.Totals.Arrived, ArrivalMsTotal: e.Totals.ArrivalMs,
-		HeldTotal: e.Totals.Held, UnitsTotal: e.Totals.Units, SoldTotal: e.Totals.Sold,
-		Ceiling: int(queue.Ceiling), CallsPerSecondMax: float64(queue.Rate), CallWindow: time.Duration(e.Rules.CallMs) * time.Millisecond,
-		Paused: queue.Paused, CalledRecently: int(e.CalledRecently), Capacity: queue.Units.Capacity(),
+		Waiting: int(
+			queue.Tail - min(queue.Tail, queue.CalledUpTo),
+		),
+		Called:         int(queue.Called),
+		Sessions:       int(queue.Sessions),
+		Browsing:       int(queue.Browsing),
+		FreeUnits:      queue.Units.Free,
+		CalledTotal:    uint64(queue.CalledUpTo),
+		ArrivedTotal:   e.Totals.Arrived,
+		ArrivalMsTotal: e.Totals.ArrivalMs,
+		HeldTotal:      e.Totals.Held,
+		UnitsTotal:     e.Totals.Units,
+		SoldTotal:      e.Totals.Sold,
+		Ceiling: int(
+			queue.Ceiling,
+		),
+		CallsPerSecondMax: float64(queue.Rate),
+		CallWindow:        time.Duration(e.Rules.CallMs) * time.Millisecond,
+		Paused:            queue.Paused,
+		CalledRecently:    int(e.CalledRecently),
+		Capacity:          queue.Units.Capacity(),
 	}
 	return inputs
 }
@@ -211,7 +280,13 @@ func (g *group) logQueueResults(r Reply) {
 			return
 		}
 		switch result.Outcome {
-		case holdfast.OK, holdfast.QueueConflict, holdfast.QueuePaused, holdfast.QueueEnded, holdfast.EventPaused, holdfast.EventClosed, holdfast.BeaconPending:
+		case holdfast.OK,
+			holdfast.QueueConflict,
+			holdfast.QueuePaused,
+			holdfast.QueueEnded,
+			holdfast.EventPaused,
+			holdfast.EventClosed,
+			holdfast.BeaconPending:
 		default:
 			g.log.Warn("a queue command was refused", "shard", uint32(g.shard), "outcome", result.Outcome.String())
 		}

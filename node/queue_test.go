@@ -47,7 +47,13 @@ const browseTime = 5 * time.Second
 
 // newCrowd creates an event with a queue and returns an empty crowd for it. The durations say when, counted from now,
 // the queue opens, its order is drawn, and the sale starts.
-func newCrowd(t *testing.T, c *cluster, places uint32, rules eventspec.QueueRules, opens, draws, sale time.Duration) *crowd {
+func newCrowd(
+	t *testing.T,
+	c *cluster,
+	places uint32,
+	rules eventspec.QueueRules,
+	opens, draws, sale time.Duration,
+) *crowd {
 	t.Helper()
 	at := func(d time.Duration) int64 { return time.Now().Add(d).UnixMilli() }
 	rules.Enabled, rules.OpensMs, rules.DrawMs, rules.SaleMs = true, at(opens), at(draws), at(sale)
@@ -74,7 +80,12 @@ func (c *crowd) queueView() (v holdfast.Queue, ok bool) {
 
 func (c *crowd) sale() (s holdfast.SaleState) {
 	if i := c.leader(c.shard); i >= 0 {
-		_, _ = c.nodes[i].Read(c.t.Context(), c.shard, true, func(m *fsm.Machine) { e, _ := m.Event(c.event); s = e.Sale })
+		_, _ = c.nodes[i].Read(
+			c.t.Context(),
+			c.shard,
+			true,
+			func(m *fsm.Machine) { e, _ := m.Event(c.event); s = e.Sale },
+		)
 	}
 	return s
 }
@@ -127,7 +138,13 @@ func (c *crowd) live(seconds int) (v holdfast.Queue) {
 		}
 		for i := range c.people {
 			p := &c.people[i]
-			if p.at = draw.Position(v.Seed, v.DrawnEntries, p.number, p.key); p.shows && p.at < v.CalledUpTo && !time.Now().Before(p.next) {
+			if p.at = draw.Position(
+				v.Seed,
+				v.DrawnEntries,
+				p.number,
+				p.key,
+			); p.shows && p.at < v.CalledUpTo &&
+				!time.Now().Before(p.next) {
 				c.act(p)
 			}
 		}
@@ -149,13 +166,18 @@ func (c *crowd) act(p *person) {
 			c.t.Fatalf("the visitor at position %d, with %d called, got %s", p.at, r.CalledUpTo, r.Outcome)
 		}
 	case 1:
-		want := &command.Hold{Buyer: p.buyer(), Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 2}}}
+		want := &command.Hold{
+			Buyer:      p.buyer(),
+			Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 2}},
+		}
 		r := c.one(want)
 		switch r.Outcome {
 		case holdfast.OK:
 			// Sell by invoice, which skips the payment steps that this test does not cover.
 			p.step = 2
-			if r = c.one(&command.Sell{Hold: r.Hold, SaleKind: holdfast.SoldByInvoice, Amount: r.Amount}); r.Outcome != holdfast.OK {
+			if r = c.one(
+				&command.Sell{Hold: r.Hold, SaleKind: holdfast.SoldByInvoice, Amount: r.Amount},
+			); r.Outcome != holdfast.OK {
 				c.t.Fatal(r.Outcome)
 			}
 		case holdfast.NotEnough, holdfast.SoldOut:
@@ -194,7 +216,16 @@ func TestQueueAndSaleFollowTheirSchedule(t *testing.T) {
 			t.Helper()
 			v, _ := cr.queueView()
 			if v.State != want || (v.Commitment != [32]byte{}) != committed || cr.sale() != sale {
-				t.Errorf("%s: the queue is %s, committed %x, the sale %s; want %s, %v, %s", what, v.State, v.Commitment[:4], cr.sale(), want, committed, sale)
+				t.Errorf(
+					"%s: the queue is %s, committed %x, the sale %s; want %s, %v, %s",
+					what,
+					v.State,
+					v.Commitment[:4],
+					cr.sale(),
+					want,
+					committed,
+					sale,
+				)
 			}
 		}
 		until(50 * time.Second)
@@ -239,7 +270,13 @@ func TestFailoverKeepsAdmissionSteady(t *testing.T) {
 		most, mean := cr.fastest(from-20, from)
 		nextMost, nextMean := cr.fastest(from, len(cr.called)-1)
 		if nextMost > most*1.5 || nextMean > mean*1.25 || nextMean < mean*0.6 {
-			t.Errorf("before the failover %.1f visitors were called per second, at most %.1f; after it %.1f, at most %.1f", mean, most, nextMean, nextMost)
+			t.Errorf(
+				"before the failover %.1f visitors were called per second, at most %.1f; after it %.1f, at most %.1f",
+				mean,
+				most,
+				nextMean,
+				nextMost,
+			)
 		}
 		if v = cr.live(400); v.Units.Sold != 3000 {
 			t.Errorf("the sale did not end: %v", v.Units)
@@ -302,7 +339,12 @@ func TestQueueSurvivesRestartOfAllNodes(t *testing.T) {
 		}
 		place := func(p *person) (view holdfast.QueueEntry) {
 			i := c.awaitLeader(cr.shard)
-			_, _ = c.nodes[i].Read(t.Context(), cr.shard, false, func(m *fsm.Machine) { view, _ = m.QueueEntry(cr.event, p.number, p.key, p.path) })
+			_, _ = c.nodes[i].Read(
+				t.Context(),
+				cr.shard,
+				false,
+				func(m *fsm.Machine) { view, _ = m.QueueEntry(cr.event, p.number, p.key, p.path) },
+			)
 			return view
 		}
 		session, place1 := place(inside), place(waiting)
@@ -316,11 +358,21 @@ func TestQueueSurvivesRestartOfAllNodes(t *testing.T) {
 		if now := place(waiting); now.Position != place1.Position || now.Number != place1.Number {
 			t.Errorf("the queue entry was %+v and is %+v", place1, now)
 		}
-		if r := cr.one(&command.Hold{Buyer: inside.buyer(), Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 2}}}); r.Outcome != holdfast.OK {
+		if r := cr.one(
+			&command.Hold{
+				Buyer:      inside.buyer(),
+				Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 2}},
+			},
+		); r.Outcome != holdfast.OK {
 			t.Errorf("a hold with a session: %s", r.Outcome)
 		}
 		inside.step = 2
-		if r := cr.one(&command.Hold{Buyer: waiting.buyer(), Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 2}}}); r.Outcome != holdfast.SessionRequired {
+		if r := cr.one(
+			&command.Hold{
+				Buyer:      waiting.buyer(),
+				Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 2}},
+			},
+		); r.Outcome != holdfast.SessionRequired {
 			t.Errorf("a hold without a session: %s", r.Outcome)
 		}
 		from := len(cr.called)
@@ -333,8 +385,21 @@ func TestQueueSurvivesRestartOfAllNodes(t *testing.T) {
 
 func TestLeaderDrawsWithoutALateBeacon(t *testing.T) {
 	inCluster(t, 1, node.Config{}, func(t *testing.T, c *cluster) {
-		beacon := holdfast.Beacon{Kind: holdfast.BeaconChain, PublicKey: [32]byte{1}, GenesisMs: time.Now().UnixMilli(), PeriodMs: 10_000}
-		cr := newCrowd(t, c, 100, eventspec.QueueRules{Beacon: beacon, FallbackMs: 20_000}, time.Second, 5*time.Second, 6*time.Second)
+		beacon := holdfast.Beacon{
+			Kind:      holdfast.BeaconChain,
+			PublicKey: [32]byte{1},
+			GenesisMs: time.Now().UnixMilli(),
+			PeriodMs:  10_000,
+		}
+		cr := newCrowd(
+			t,
+			c,
+			100,
+			eventspec.QueueRules{Beacon: beacon, FallbackMs: 20_000},
+			time.Second,
+			5*time.Second,
+			6*time.Second,
+		)
 		time.Sleep(2 * time.Second)
 		cr.join(10)
 		// Wait until the draw is due. The draw needs a value from a public source of randomness (the beacon), but no
@@ -344,8 +409,14 @@ func TestLeaderDrawsWithoutALateBeacon(t *testing.T) {
 			t.Errorf("before the fallback is due the queue is %s, waiting for round %d", v.State, v.BeaconRound)
 		}
 		time.Sleep(20 * time.Second)
-		if v, _ := cr.queueView(); v.State != holdfast.QueueDrawn || !v.DrawnWithoutBeacon || v.DrawnAt.Before(v.FallbackAt) {
-			t.Errorf("after the fallback was due: %s at %v, and the fallback was due at %v", v.State, v.DrawnAt, v.FallbackAt)
+		if v, _ := cr.queueView(); v.State != holdfast.QueueDrawn || !v.DrawnWithoutBeacon ||
+			v.DrawnAt.Before(v.FallbackAt) {
+			t.Errorf(
+				"after the fallback was due: %s at %v, and the fallback was due at %v",
+				v.State,
+				v.DrawnAt,
+				v.FallbackAt,
+			)
 		}
 	})
 }

@@ -21,7 +21,12 @@ import (
 // Read calls read with the state machine of a shard that stores events. The callback must be quick, because it blocks
 // the shard, and must not keep the machine. If allowStale is false, the read is linearizable: only the leader answers,
 // and the state includes everything that was acknowledged before the call. Otherwise any member answers at once.
-func (n *Node) Read(ctx context.Context, shard holdfast.ShardID, allowStale bool, read func(*fsm.Machine)) (holdfast.LogPosition, error) {
+func (n *Node) Read(
+	ctx context.Context,
+	shard holdfast.ShardID,
+	allowStale bool,
+	read func(*fsm.Machine),
+) (holdfast.LogPosition, error) {
 	return n.read(ctx, shard, allowStale, (*applier).withMachine, func(m machine) bool {
 		sales, ok := m.(salesMachine)
 		if ok {
@@ -33,7 +38,11 @@ func (n *Node) Read(ctx context.Context, shard holdfast.ShardID, allowStale bool
 
 // ReadDirectory calls read with the state machine of shard 0, which assigns events to shards. The callback must be
 // quick and must not keep the machine. Unless allowStale is set, the read is linearizable.
-func (n *Node) ReadDirectory(ctx context.Context, allowStale bool, read func(*directory.Machine)) (holdfast.LogPosition, error) {
+func (n *Node) ReadDirectory(
+	ctx context.Context,
+	allowStale bool,
+	read func(*directory.Machine),
+) (holdfast.LogPosition, error) {
 	return n.read(ctx, holdfast.Directory, allowStale, (*applier).withMachine, func(m machine) bool {
 		read(m.(directoryMachine).Machine)
 		return true
@@ -41,7 +50,11 @@ func (n *Node) ReadDirectory(ctx context.Context, allowStale bool, read func(*di
 }
 
 // StateView returns a frozen, read-only view of a shard's state. The caller must release it.
-func (n *Node) StateView(ctx context.Context, shard holdfast.ShardID, allowStale bool) (*fsm.StateView, holdfast.LogPosition, error) {
+func (n *Node) StateView(
+	ctx context.Context,
+	shard holdfast.ShardID,
+	allowStale bool,
+) (*fsm.StateView, holdfast.LogPosition, error) {
 	return n.ReadWithView(ctx, shard, allowStale, func(*fsm.Machine) {})
 }
 
@@ -63,8 +76,13 @@ func (n *Node) ReadWithView(ctx context.Context, shard holdfast.ShardID, allowSt
 
 // read calls visit with the shard's state machine. The withMachine argument selects the lock: pass applier.withMachine
 // or applier.withMachineExclusive. If visit needs events but gets shard 0, which has none, it must return false.
-func (n *Node) read(ctx context.Context, shard holdfast.ShardID, allowStale bool,
-	withMachine func(*applier, func(machine)) (holdfast.LogPosition, error), visit func(machine) bool) (holdfast.LogPosition, error) {
+func (n *Node) read(
+	ctx context.Context,
+	shard holdfast.ShardID,
+	allowStale bool,
+	withMachine func(*applier, func(machine)) (holdfast.LogPosition, error),
+	visit func(machine) bool,
+) (holdfast.LogPosition, error) {
 	g, err := n.group(shard)
 	if err != nil {
 		return holdfast.LogPosition{}, err
@@ -86,7 +104,12 @@ func (n *Node) read(ctx context.Context, shard holdfast.ShardID, allowStale bool
 	case err != nil || moved != nil:
 		return holdfast.LogPosition{}, cmp.Or(err, moved)
 	case !ok:
-		return holdfast.LogPosition{}, &holdfast.Error{Kind: holdfast.NotFound, Op: "read", Shard: shard, Message: "the directory has no events"}
+		return holdfast.LogPosition{}, &holdfast.Error{
+			Kind:    holdfast.NotFound,
+			Op:      "read",
+			Shard:   shard,
+			Message: "the directory has no events",
+		}
 	case !allowStale:
 		return at, nil
 	}
@@ -129,7 +152,13 @@ func (g *group) awaitLinearizableRead(ctx context.Context) error {
 		}
 		return err
 	case <-ctx.Done():
-		return &holdfast.Error{Kind: holdfast.Unavailable, Op: "read", Shard: g.shard, Message: "the shard did not answer in time", Err: ctx.Err()}
+		return &holdfast.Error{
+			Kind:    holdfast.Unavailable,
+			Op:      "read",
+			Shard:   g.shard,
+			Message: "the shard did not answer in time",
+			Err:     ctx.Err(),
+		}
 	}
 }
 
@@ -163,9 +192,19 @@ func (g *group) awaitApplied(ctx context.Context, index uint64) error {
 		select {
 		case <-applied:
 		case <-g.stopped:
-			return &holdfast.Error{Kind: holdfast.Unavailable, Shard: g.shard, RetryAfter: retryAfterElection, Message: "the shard is closing on this node"}
+			return &holdfast.Error{
+				Kind:       holdfast.Unavailable,
+				Shard:      g.shard,
+				RetryAfter: retryAfterElection,
+				Message:    "the shard is closing on this node",
+			}
 		case <-ctx.Done():
-			return &holdfast.Error{Kind: holdfast.Unavailable, Shard: g.shard, Message: "this node has not applied the entry yet", Err: ctx.Err()}
+			return &holdfast.Error{
+				Kind:    holdfast.Unavailable,
+				Shard:   g.shard,
+				Message: "this node has not applied the entry yet",
+				Err:     ctx.Err(),
+			}
 		}
 	}
 }

@@ -51,7 +51,9 @@ func Recover(ctx context.Context, cfg Config, acceptLoss bool) (shards []Recover
 	if !acceptLoss {
 		return shards, nil
 	}
-	return shards, n.storage.UpdateIdentity(func(id *storage.Identity) { id.RestoreEpoch, id.Founders = n.restoreEpoch, nil })
+	return shards, n.storage.UpdateIdentity(
+		func(id *storage.Identity) { id.RestoreEpoch, id.Founders = n.restoreEpoch, nil },
+	)
 }
 
 // openOffline opens a node's storage and transport without starting Raft. It fails if another member of the cluster is
@@ -75,14 +77,26 @@ func openOffline(ctx context.Context, cfg Config, cluster string) (*Node, error)
 	}
 	for _, peer := range n.peers.Others() {
 		if peer.HasAnswered && peer.Cluster != "" && peer.Cluster == cluster {
-			return nil, errors.Join(invalid("peers", "%s answers at %s and belongs to the same cluster; nothing was changed: stop it, or start this node normally if a majority is left", peer.Name, peer.Address), n.Close())
+			return nil, errors.Join(
+				invalid(
+					"peers",
+					"%s answers at %s and belongs to the same cluster; nothing was changed: stop it, or start this node normally if a majority is left",
+					peer.Name,
+					peer.Address,
+				),
+				n.Close(),
+			)
 		}
 	}
 	return n, nil
 }
 
 func (n *Node) singleMemberConfiguration() raft.Configuration {
-	return raft.Configuration{Servers: []raft.Server{{ID: raft.ServerID(n.storage.Identity().ID), Address: raft.ServerAddress(n.cfg.RaftAddress)}}}
+	return raft.Configuration{
+		Servers: []raft.Server{
+			{ID: raft.ServerID(n.storage.Identity().ID), Address: raft.ServerAddress(n.cfg.RaftAddress)},
+		},
+	}
 }
 
 // recoverShard applies a shard's whole log and saves the result as a snapshot that lists this node as the only member.
@@ -108,7 +122,15 @@ func (n *Node) recoverShard(s *shard, write bool) (recovered RecoveredShard, err
 	g.stores = stores
 	g.createComponents(n.limits, n.machineKind(s.id), n.snapshotDelayPercent(), n.cfg.SnapshotEntries)
 	_, unused := raft.NewInmemTransport(raft.ServerAddress(n.cfg.RaftAddress))
-	err = raft.RecoverCluster(g.raftConfig(), g.applier, stores.Log, stores.RaftStableStore(&g.applier.raftStarted), stores.Snapshots, unused, n.singleMemberConfiguration())
+	err = raft.RecoverCluster(
+		g.raftConfig(),
+		g.applier,
+		stores.Log,
+		stores.RaftStableStore(&g.applier.raftStarted),
+		stores.Snapshots,
+		unused,
+		n.singleMemberConfiguration(),
+	)
 	if err != nil {
 		return recovered, err
 	}

@@ -112,7 +112,8 @@ func TestNodeWithEmptyDiskJoinsAsLearner(t *testing.T) {
 		}
 		c.await("the wiped node is a learner of every shard and has the state", func() bool {
 			for _, s := range c.nodes[c.awaitLeader(shard)].Status().Shards {
-				if !slices.Contains(s.Learners, is) || slices.Contains(s.Voters, is) || !slices.Contains(s.Voters, was) {
+				if !slices.Contains(s.Learners, is) || slices.Contains(s.Voters, is) ||
+					!slices.Contains(s.Voters, was) {
 					return false
 				}
 			}
@@ -221,7 +222,10 @@ func TestLeaderWithWrongClockTransfersLeadership(t *testing.T) {
 		event, shard := c.event("one", 100, eventspec.HoldRules{})
 		wrong := c.awaitLeader(shard)
 		skews[wrong].Store(int64(time.Minute))
-		c.await("the node with the wrong clock leads no shard", func() bool { return !c.nodes[wrong].IsLeader(holdfast.Directory) && !c.nodes[wrong].IsLeader(shard) })
+		c.await(
+			"the node with the wrong clock leads no shard",
+			func() bool { return !c.nodes[wrong].IsLeader(holdfast.Directory) && !c.nodes[wrong].IsLeader(shard) },
+		)
 		for range 30 {
 			time.Sleep(time.Second)
 			if c.nodes[wrong].IsLeader(shard) {
@@ -246,7 +250,10 @@ func TestBootstrapWaitsForACorrectClock(t *testing.T) {
 		c.config.Clock = nil
 		c.open(1)
 		c.open(2)
-		c.await("the node waits for its clock", func() bool { return strings.Contains(c.nodes[0].Status().BootstrapWaitReason, "clock") })
+		c.await(
+			"the node waits for its clock",
+			func() bool { return strings.Contains(c.nodes[0].Status().BootstrapWaitReason, "clock") },
+		)
 		skew.Store(0)
 		c.awaitReady()
 	})

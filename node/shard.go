@@ -60,15 +60,33 @@ func (s *shard) open() error {
 // newGroup returns this node's replica of a shard's Raft group, without opening its stores or starting Raft.
 func (n *Node) newGroup(s *shard) *group {
 	return &group{
-		shard: s.id, nodeID: n.storage.Identity().ID, buildVersion: n.cfg.Version, log: n.log, clock: n.cfg.Clock, timing: n.cfg.Timing,
-		storage: n.storage, peers: n.peers, snapshotSemaphore: n.snapshotSemaphore, ordersPerSecond: n.cfg.OrdersPerSecond, autoReplace: n.cfg.AutoReplace,
-		clusterVersion: &n.clusterVersion, tally: &s.tally, createdAt: time.Now(),
-		directoryGroup: func() *group { return n.shards()[holdfast.Directory].currentGroup() },
-		requestRestart: func(reason string) { trySend(s.restartRequests, reason) },
-		onApplied:      func() { n.entriesApplied(s.id) },
+		shard:             s.id,
+		nodeID:            n.storage.Identity().ID,
+		buildVersion:      n.cfg.Version,
+		log:               n.log,
+		clock:             n.cfg.Clock,
+		timing:            n.cfg.Timing,
+		storage:           n.storage,
+		peers:             n.peers,
+		snapshotSemaphore: n.snapshotSemaphore,
+		ordersPerSecond:   n.cfg.OrdersPerSecond,
+		autoReplace:       n.cfg.AutoReplace,
+		clusterVersion:    &n.clusterVersion,
+		tally:             &s.tally,
+		createdAt:         time.Now(),
+		directoryGroup:    func() *group { return n.shards()[holdfast.Directory].currentGroup() },
+		requestRestart:    func(reason string) { trySend(s.restartRequests, reason) },
+		onApplied:         func() { n.entriesApplied(s.id) },
 
-		leadershipChanges: make(chan bool, 4), wakeLeaderTasks: make(chan struct{}, 1), transferRequests: make(chan transferRequest),
-		changeRequests: make(chan changeRequest), startReturned: make(chan struct{}), stopped: make(chan struct{}),
+		leadershipChanges: make(
+			chan bool,
+			4,
+		),
+		wakeLeaderTasks:  make(chan struct{}, 1),
+		transferRequests: make(chan transferRequest),
+		changeRequests:   make(chan changeRequest),
+		startReturned:    make(chan struct{}),
+		stopped:          make(chan struct{}),
 	}
 }
 
@@ -80,7 +98,10 @@ func (n *Node) openGroup(s *shard) (*group, error) {
 		return nil, err
 	}
 	g.stores = stores
-	stores.SetWatchdog(storage.AppendWatchdog{Timeout: g.appendTimeout, OnStall: g.onDiskStall, OnDone: g.onAppendDone}, g.shouldThrottle)
+	stores.SetWatchdog(
+		storage.AppendWatchdog{Timeout: g.appendTimeout, OnStall: g.onDiskStall, OnDone: g.onAppendDone},
+		g.shouldThrottle,
+	)
 	if removed, err := stores.RepairLog(); err != nil {
 		stores.Close()
 		return nil, fmt.Errorf("shard %d: repair the log: %w", s.id, err)
@@ -105,10 +126,25 @@ func (g *group) createComponents(limits entryLimits, kind machineKind, snapshotD
 	g.proposer = newProposer(g.shard, limits, g.timing.Tick, g.clock, g.leaderAddress)
 	g.proposer.clusterVersion = g.clusterVersion
 	g.applier = &applier{
-		shard: g.shard, machineKind: kind, log: g.log, proposer: g.proposer, archive: g.stores.Archive, snapshotStore: g.stores.Snapshots,
-		tally: g.tally,
-		feed:  g.feed, onApplied: g.onApplied, shouldThrottle: g.shouldThrottle, onHalt: g.halt, onSnapshotInstalled: g.snapshotInstalled, machine: kind.newMachine(),
-		snapshotSchedule: snapshotSchedule{due: make(chan struct{}, 1), delayPercent: snapshotDelayPercent, entriesMax: uint64(snapshotEntries)}, stateHashes: stateHashes{computing: &g.applierGoroutines},
+		shard:               g.shard,
+		machineKind:         kind,
+		log:                 g.log,
+		proposer:            g.proposer,
+		archive:             g.stores.Archive,
+		snapshotStore:       g.stores.Snapshots,
+		tally:               g.tally,
+		feed:                g.feed,
+		onApplied:           g.onApplied,
+		shouldThrottle:      g.shouldThrottle,
+		onHalt:              g.halt,
+		onSnapshotInstalled: g.snapshotInstalled,
+		machine:             kind.newMachine(),
+		snapshotSchedule: snapshotSchedule{
+			due:          make(chan struct{}, 1),
+			delayPercent: snapshotDelayPercent,
+			entriesMax:   uint64(snapshotEntries),
+		},
+		stateHashes: stateHashes{computing: &g.applierGoroutines},
 	}
 }
 
@@ -120,7 +156,14 @@ func (g *group) start() (err error) {
 			err = fmt.Errorf("open: %v", cause)
 		}
 	}()
-	r, err := raft.NewRaft(g.raftConfig(), g.applier, termCheckedLogStore{g.stores.Log, g.proposer}, g.stores.RaftStableStore(&g.applier.raftStarted), g.stores.Snapshots, g.transport)
+	r, err := raft.NewRaft(
+		g.raftConfig(),
+		g.applier,
+		termCheckedLogStore{g.stores.Log, g.proposer},
+		g.stores.RaftStableStore(&g.applier.raftStarted),
+		g.stores.Snapshots,
+		g.transport,
+	)
 	if err != nil {
 		return err
 	}
@@ -204,7 +247,13 @@ func (g *group) triggerElectionCheck() {
 			c.HeartbeatTimeout, c.ElectionTimeout = g.timing.HeartbeatTimeout+extra, g.timing.ElectionTimeout+extra
 		})
 		if err != nil {
-			g.log.Error("could not reset the election timer of Raft: a failover takes longer", "shard", uint32(g.shard), "error", err)
+			g.log.Error(
+				"could not reset the election timer of Raft: a failover takes longer",
+				"shard",
+				uint32(g.shard),
+				"error",
+				err,
+			)
 		}
 	}
 }

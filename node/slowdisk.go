@@ -87,7 +87,8 @@ func (g *group) healthyVoters() []raft.Server {
 func (g *group) canLead(peer transport.Peer) bool {
 	id := raft.ServerID(peer.ID)
 	took := g.transport.Acks.Of(id).Took
-	return peer.Reachable(g.timing.PeerPoll) && g.isFollowing(id) && !peer.DiskLow && !peer.Draining && took < g.slowAppendThreshold()
+	return peer.Reachable(g.timing.PeerPoll) && g.isFollowing(id) && !peer.DiskLow && !peer.Draining &&
+		took < g.slowAppendThreshold()
 }
 
 // isFollowing reports whether a member has recently acknowledged an append from this leader. Even an idle leader sends

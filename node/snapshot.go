@@ -159,7 +159,9 @@ func (g *group) takeSnapshots(ctx context.Context) {
 func (g *group) takeSnapshot() error {
 	g.snapshotting.Store(true)
 	defer g.snapshotting.Store(false)
-	if err := g.reloadRaftConfig(func(c *raft.ReloadableConfig) { c.TrailingLogs = g.applier.snapshotSchedule.trailingEntries() }); err != nil {
+	if err := g.reloadRaftConfig(
+		func(c *raft.ReloadableConfig) { c.TrailingLogs = g.applier.snapshotSchedule.trailingEntries() },
+	); err != nil {
 		return err
 	}
 	return g.raft.Snapshot().Error()

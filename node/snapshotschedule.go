@@ -65,7 +65,11 @@ func (s *snapshotSchedule) recordEntry(commands, bytes int) {
 
 // sinceSnapshot returns how many entries, commands and bytes have been applied since the last snapshot.
 func (s *snapshotSchedule) sinceSnapshot() entryCounts {
-	return entryCounts{s.total.entries - s.inSnapshot.entries, s.total.commands - s.inSnapshot.commands, s.total.bytes - s.inSnapshot.bytes}
+	return entryCounts{
+		s.total.entries - s.inSnapshot.entries,
+		s.total.commands - s.inSnapshot.commands,
+		s.total.bytes - s.inSnapshot.bytes,
+	}
 }
 
 // isDue reports whether a snapshot is due. For the first snapshot, the thresholds are raised by delayPercent, so that
@@ -74,7 +78,8 @@ func (s *snapshotSchedule) isDue() bool {
 	since, bytesMax := s.sinceSnapshot(), max(int64(snapshotBytesMin), s.snapshotBytes)
 	bytesMax += bytesMax * int64(s.delayPercent) / 100
 	percent := uint64(100 + s.delayPercent)
-	return since.bytes >= bytesMax || since.commands >= snapshotCommandsMax*percent/100 || since.entries >= s.entriesMax*percent/100
+	return since.bytes >= bytesMax || since.commands >= snapshotCommandsMax*percent/100 ||
+		since.entries >= s.entriesMax*percent/100
 }
 
 // trailingEntries returns how many entries to keep in the log after a snapshot: about as many as fit into

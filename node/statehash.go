@@ -81,6 +81,12 @@ func (n *Node) Digest(ctx context.Context, shard holdfast.ShardID, index uint64)
 	case <-hash.done:
 		return hash.sum, nil
 	case <-ctx.Done():
-		return [32]byte{}, &holdfast.Error{Kind: holdfast.Unavailable, Op: "digest", Shard: shard, Message: "the state is still being hashed", Err: ctx.Err()}
+		return [32]byte{}, &holdfast.Error{
+			Kind:    holdfast.Unavailable,
+			Op:      "digest",
+			Shard:   shard,
+			Message: "the state is still being hashed",
+			Err:     ctx.Err(),
+		}
 	}
 }

@@ -91,7 +91,8 @@ func (n *Node) Ready() bool {
 		}
 		_, leader := g.raft.LeaderWithID()
 		leads, lastContact := g.proposer.isServing(), g.sinceLeaderContact()
-		if !leads && (leader == "" || string(leader) == g.nodeID || lastContact < 0 || lastContact > 4*n.cfg.Timing.HeartbeatTimeout) {
+		if !leads &&
+			(leader == "" || string(leader) == g.nodeID || lastContact < 0 || lastContact > 4*n.cfg.Timing.HeartbeatTimeout) {
 			return false
 		}
 	}
@@ -136,10 +137,20 @@ func (n *Node) IsLeader(shard holdfast.ShardID) bool {
 func (n *Node) Status() Status {
 	id := n.storage.Identity()
 	s := Status{
-		Cluster: id.Cluster, ID: id.ID, Name: n.cfg.Name, Version: n.cfg.Version, Ready: n.Ready(),
-		Uptime: n.cfg.Clock.Monotonic() - n.openedAt, WallTime: n.cfg.Clock.Now(), Members: n.members(),
-		DiskFreeBytes: n.storage.FreeBytes(), DiskLow: n.storage.DiskLow(), LastAppend: n.lastAppend(),
-		ClusterVersion: n.clusterVersion.Get(), ClusterVersionMax: n.clusterVersionMax, AdminAddress: n.cfg.AdminAddress,
+		Cluster:           id.Cluster,
+		ID:                id.ID,
+		Name:              n.cfg.Name,
+		Version:           n.cfg.Version,
+		Ready:             n.Ready(),
+		Uptime:            n.cfg.Clock.Monotonic() - n.openedAt,
+		WallTime:          n.cfg.Clock.Now(),
+		Members:           n.members(),
+		DiskFreeBytes:     n.storage.FreeBytes(),
+		DiskLow:           n.storage.DiskLow(),
+		LastAppend:        n.lastAppend(),
+		ClusterVersion:    n.clusterVersion.Get(),
+		ClusterVersionMax: n.clusterVersionMax,
+		AdminAddress:      n.cfg.AdminAddress,
 	}
 	n.mu.Lock()
 	s.BootstrapWaitReason = n.bootstrapWaitReason
@@ -160,8 +171,16 @@ func (n *Node) members() (all []MemberStatus) {
 			continue
 		}
 		all = append(all, MemberStatus{
-			ID: p.ID, Name: p.Name, RaftAddress: p.Address, ClientAddress: p.ClientAddress,
-			Reachable: p.Reachable(n.cfg.Timing.PeerPoll), WallOffset: p.ClockOffset, Draining: p.Draining, Zone: p.Zone,
+			ID:            p.ID,
+			Name:          p.Name,
+			RaftAddress:   p.Address,
+			ClientAddress: p.ClientAddress,
+			Reachable: p.Reachable(
+				n.cfg.Timing.PeerPoll,
+			),
+			WallOffset: p.ClockOffset,
+			Draining:   p.Draining,
+			Zone:       p.Zone,
 		})
 	}
 	slices.SortFunc(all, func(a, b MemberStatus) int { return strings.Compare(a.RaftAddress, b.RaftAddress) })
@@ -197,8 +216,13 @@ func (g *group) leader() (id, clientAddress string) {
 
 func (g *group) status() ShardStatus {
 	s := ShardStatus{
-		Shard: g.shard, Role: strings.ToLower(g.raft.State().String()), Term: g.raft.CurrentTerm(),
-		LastIndex: g.raft.LastIndex(), CommitIndex: g.raft.CommitIndex(), LastContact: g.sinceLeaderContact(), Syncs: g.stores.Syncs(),
+		Shard:       g.shard,
+		Role:        strings.ToLower(g.raft.State().String()),
+		Term:        g.raft.CurrentTerm(),
+		LastIndex:   g.raft.LastIndex(),
+		CommitIndex: g.raft.CommitIndex(),
+		LastContact: g.sinceLeaderContact(),
+		Syncs:       g.stores.Syncs(),
 	}
 	s.Leader, _ = g.leader()
 	switch state := g.raft.State(); {

@@ -95,8 +95,20 @@ func (c *cluster) openFolder(dir string) {
 
 // storedOrders are the orders in the fixture: the first is in the snapshot, the second in the log after it.
 var storedOrders = []holdfast.Order{
-	{Event: holdfast.EventRef{Name: "stored", ID: 1}, Buyer: holdfast.BuyerID{1}, Seats: []holdfast.SeatIndex{0, 1}, SaleKind: holdfast.SoldByPayment, Payment: "pi_stored"},
-	{Event: holdfast.EventRef{Name: "stored", ID: 1}, Buyer: holdfast.BuyerID{2}, Seats: []holdfast.SeatIndex{2}, SaleKind: holdfast.SoldByInvoice, Payment: "invoice 7"},
+	{
+		Event:    holdfast.EventRef{Name: "stored", ID: 1},
+		Buyer:    holdfast.BuyerID{1},
+		Seats:    []holdfast.SeatIndex{0, 1},
+		SaleKind: holdfast.SoldByPayment,
+		Payment:  "pi_stored",
+	},
+	{
+		Event:    holdfast.EventRef{Name: "stored", ID: 1},
+		Buyer:    holdfast.BuyerID{2},
+		Seats:    []holdfast.SeatIndex{2},
+		SaleKind: holdfast.SoldByInvoice,
+		Payment:  "invoice 7",
+	},
 }
 
 func checkStoredSale(t *testing.T, n *node.Node) {
@@ -106,7 +118,10 @@ func checkStoredSale(t *testing.T, n *node.Node) {
 	defer view.Release()
 	var orders []holdfast.Order
 	for o := range view.Orders(1) {
-		orders = append(orders, holdfast.Order{Event: o.Event, Buyer: o.Buyer, Seats: o.Seats, SaleKind: o.SaleKind, Payment: o.Payment})
+		orders = append(
+			orders,
+			holdfast.Order{Event: o.Event, Buyer: o.Buyer, Seats: o.Seats, SaleKind: o.SaleKind, Payment: o.Payment},
+		)
 	}
 	if !reflect.DeepEqual(orders, storedOrders) {
 		t.Errorf("the orders are %+v", orders)
@@ -162,7 +177,16 @@ func writeMember(t *testing.T, file string) {
 	ok(paid)
 	id := holdfast.HoldID(paid.ID)
 	ok(&command.BeginPayment{Header: header(), Buyer: paid.Buyer, Hold: id, Attempt: 1, Amount: price})
-	ok(&command.Sell{Header: header(), Hold: id, SaleKind: holdfast.SoldByPayment, Attempt: 1, Amount: price, Payment: "pi_stored"})
+	ok(
+		&command.Sell{
+			Header:   header(),
+			Hold:     id,
+			SaleKind: holdfast.SoldByPayment,
+			Attempt:  1,
+			Amount:   price,
+			Payment:  "pi_stored",
+		},
+	)
 	for _, s := range []holdfast.ShardID{holdfast.Directory, shard} {
 		must(t, c.nodes[0].TakeSnapshot(s))
 	}

@@ -77,7 +77,12 @@ func (t Timing) withDefaults() Timing {
 // messages.
 func (t Timing) check() error {
 	refuse := func(field, format string, args ...any) error {
-		return &holdfast.Error{Kind: holdfast.Invalid, Op: "node timing", Field: field, Message: fmt.Sprintf(format, args...)}
+		return &holdfast.Error{
+			Kind:    holdfast.Invalid,
+			Op:      "node timing",
+			Field:   field,
+			Message: fmt.Sprintf(format, args...),
+		}
 	}
 	switch {
 	case t.HeartbeatTimeout < 5*time.Millisecond:
@@ -101,5 +106,10 @@ func (t Timing) check() error {
 }
 
 func (t Timing) transport() transport.Timing {
-	return transport.Timing{PeerPoll: t.PeerPoll, RPCTimeout: t.RPC, ElectionTimeout: t.ElectionTimeout, SkewMax: t.SkewMax}
+	return transport.Timing{
+		PeerPoll:        t.PeerPoll,
+		RPCTimeout:      t.RPC,
+		ElectionTimeout: t.ElectionTimeout,
+		SkewMax:         t.SkewMax,
+	}
 }

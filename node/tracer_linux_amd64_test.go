@@ -29,7 +29,13 @@ type tracer struct {
 }
 
 func newTracer(dir string, overlook func(string, bool) bool) *tracer {
-	return &tracer{dir: dir, ignore: overlook, images: map[inode]image{}, isDir: map[inode]bool{}, counts: map[string]int{}}
+	return &tracer{
+		dir:    dir,
+		ignore: overlook,
+		images: map[inode]image{},
+		isDir:  map[inode]bool{},
+		counts: map[string]int{},
+	}
 }
 
 // kill kills the traced process.
@@ -77,7 +83,10 @@ func (tr *tracer) run(cmd *exec.Cmd, out io.Closer) error {
 	if _, err := syscall.Wait4(tr.pid, &status, 0, nil); err != nil {
 		return err
 	}
-	if err := syscall.PtraceSetOptions(tr.pid, syscall.PTRACE_O_TRACECLONE|syscall.PTRACE_O_TRACESYSGOOD|optExitKill); err != nil {
+	if err := syscall.PtraceSetOptions(
+		tr.pid,
+		syscall.PTRACE_O_TRACECLONE|syscall.PTRACE_O_TRACESYSGOOD|optExitKill,
+	); err != nil {
 		return err
 	}
 	if err := syscall.PtraceSyscall(tr.pid, 0); err != nil {

@@ -44,10 +44,16 @@ func (n *Node) TransferLeadership(ctx context.Context, shard holdfast.ShardID, n
 	select {
 	case err := <-request.done:
 		if err != nil {
-			return g.unavailableError(fmt.Sprintf("leadership was not transferred: %s did not accept it in time", name), err)
+			return g.unavailableError(
+				fmt.Sprintf("leadership was not transferred: %s did not accept it in time", name),
+				err,
+			)
 		}
 	case <-ctx.Done():
-		return g.unavailableError(fmt.Sprintf("it is unknown whether %s has accepted the leadership: see cluster status", name), ctx.Err())
+		return g.unavailableError(
+			fmt.Sprintf("it is unknown whether %s has accepted the leadership: see cluster status", name),
+			ctx.Err(),
+		)
 	case <-g.stopped:
 		return g.proposer.notLeaderError()
 	}
@@ -69,7 +75,13 @@ func (n *Node) Campaign(shard holdfast.ShardID) error {
 }
 
 func (g *group) unavailableError(message string, err error) error {
-	return &holdfast.Error{Kind: holdfast.Unavailable, Shard: g.shard, RetryAfter: retryAfterElection, Message: message, Err: err}
+	return &holdfast.Error{
+		Kind:       holdfast.Unavailable,
+		Shard:      g.shard,
+		RetryAfter: retryAfterElection,
+		Message:    message,
+		Err:        err,
+	}
 }
 
 // findVoter returns the voting member with the given name, which may be this node. It returns an error if that member
@@ -94,7 +106,11 @@ func (g *group) findVoter(name string) (raft.Server, error) {
 		case !peer.Reachable(g.timing.PeerPoll):
 			continue // keep looking: a replacement node has the same name as the dead one
 		case !g.isFollowing(servers[i].ID):
-			return refuse(holdfast.Unavailable, "%s does not follow the leader yet, because it was just started or is disconnected; leadership was not transferred", name)
+			return refuse(
+				holdfast.Unavailable,
+				"%s does not follow the leader yet, because it was just started or is disconnected; leadership was not transferred",
+				name,
+			)
 		}
 		return servers[i], nil
 	}
@@ -148,7 +164,11 @@ func (g *group) transferLeadership(ctx context.Context, candidates ...raft.Serve
 		return err
 	}
 	for _, server := range candidates {
-		if err = g.awaitFuture(ctx, g.raft.LeadershipTransferToServer(server.ID, server.Address)); err == nil || g.raft.State() != raft.Leader {
+		if err = g.awaitFuture(
+			ctx,
+			g.raft.LeadershipTransferToServer(server.ID, server.Address),
+		); err == nil ||
+			g.raft.State() != raft.Leader {
 			return nil
 		}
 	}
@@ -195,7 +215,8 @@ func (g *group) runTransfer(ctx context.Context, t transferRequest, now time.Dur
 // least Timing.RebalanceInterval after this node became leader, and again after each attempt.
 func (g *group) balanceLeaders(ctx context.Context, now time.Duration) {
 	tasks := &g.tasks
-	if now-tasks.servingSince < g.timing.RebalanceInterval || tasks.lastTransferAt != 0 && now-tasks.lastTransferAt < g.timing.RebalanceInterval {
+	if now-tasks.servingSince < g.timing.RebalanceInterval ||
+		tasks.lastTransferAt != 0 && now-tasks.lastTransferAt < g.timing.RebalanceInterval {
 		return
 	}
 	skew := g.peers.ClockSkewError()
@@ -209,7 +230,13 @@ func (g *group) balanceLeaders(ctx context.Context, now time.Duration) {
 		g.log.Warn("transferring leadership away", "shard", uint32(g.shard), "reason", skew)
 		err = g.transferLeadership(ctx, g.otherVoters()...)
 	} else {
-		g.log.Info("transferring leadership to the preferred member", "shard", uint32(g.shard), "to", string(preferred.ID))
+		g.log.Info(
+			"transferring leadership to the preferred member",
+			"shard",
+			uint32(g.shard),
+			"to",
+			string(preferred.ID),
+		)
 		err = g.transferLeadership(ctx, preferred)
 	}
 	if err != nil {

@@ -17,8 +17,13 @@ func (n *Node) loadVersion() error {
 	id := n.storage.Identity()
 	v := id.ClusterVersion
 	if id.Cluster != "" && (v < upgrade.Previous || v > n.clusterVersionMax) {
-		return fmt.Errorf("the data folder has cluster version %d, but this build knows only %d to %d; nothing was changed: "+
-			"see docs/upgrades.md", v, upgrade.Previous, n.clusterVersionMax)
+		return fmt.Errorf(
+			"the data folder has cluster version %d, but this build knows only %d to %d; nothing was changed: "+
+				"see docs/upgrades.md",
+			v,
+			upgrade.Previous,
+			n.clusterVersionMax,
+		)
 	}
 	n.clusterVersion.Raise(v)
 	return nil
@@ -37,7 +42,8 @@ func (n *Node) followClusterVersion(ctx context.Context) {
 	for sleep(ctx, n.cfg.Timing.PeerPoll, nil) == nil {
 		own := n.storage.Identity()
 		for _, peer := range n.peers.All() {
-			if peer.Cluster == own.Cluster && peer.RestoreEpoch == own.RestoreEpoch && peer.ClusterVersion <= n.clusterVersionMax {
+			if peer.Cluster == own.Cluster && peer.RestoreEpoch == own.RestoreEpoch &&
+				peer.ClusterVersion <= n.clusterVersionMax {
 				n.clusterVersion.Raise(peer.ClusterVersion)
 			}
 		}
@@ -52,7 +58,9 @@ func (n *Node) saveVersion(v uint8) error {
 	if v <= max(n.storage.Identity().ClusterVersion, upgrade.Previous) {
 		return nil
 	}
-	if err := n.storage.UpdateIdentity(func(id *storage.Identity) { id.ClusterVersion = max(id.ClusterVersion, v) }); err != nil {
+	if err := n.storage.UpdateIdentity(
+		func(id *storage.Identity) { id.ClusterVersion = max(id.ClusterVersion, v) },
+	); err != nil {
 		return err
 	}
 	n.clusterVersion.Raise(v)
@@ -82,8 +90,12 @@ func (n *Node) FinalizeUpgrade() error {
 				return invalid("members", "%s does not answer; nothing was changed: start it or remove it", server.ID)
 			}
 			if peer.ClusterVersionMax < n.clusterVersionMax {
-				return invalid("members", "%s does not know cluster version %d; nothing was changed: upgrade it", server.ID,
-					n.clusterVersionMax)
+				return invalid(
+					"members",
+					"%s does not know cluster version %d; nothing was changed: upgrade it",
+					server.ID,
+					n.clusterVersionMax,
+				)
 			}
 		}
 	}

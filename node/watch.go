@@ -18,7 +18,13 @@ import (
 // all seats again.
 //
 // Watch also works on followers. The log position in each message shows how old its data is.
-func (n *Node) Watch(ctx context.Context, shard holdfast.ShardID, event holdfast.EventID, fromRevision holdfast.Revision, send func(holdfast.Changes) error) error {
+func (n *Node) Watch(
+	ctx context.Context,
+	shard holdfast.ShardID,
+	event holdfast.EventID,
+	fromRevision holdfast.Revision,
+	send func(holdfast.Changes) error,
+) error {
 	g, err := n.group(shard)
 	if err != nil {
 		return err
@@ -98,8 +104,13 @@ func (w *watcher) awaitReplica(ctx context.Context, deadline time.Time, eventFou
 	}
 	switch timedOut := time.Now().After(deadline); {
 	case timedOut && eventFound:
-		return &holdfast.Error{Kind: holdfast.Unavailable, Op: "watch", Shard: w.group.shard, RetryAfter: retryAfterElection,
-			Message: "this node is behind the revision that you have; watch on another node"}
+		return &holdfast.Error{
+			Kind:       holdfast.Unavailable,
+			Op:         "watch",
+			Shard:      w.group.shard,
+			RetryAfter: retryAfterElection,
+			Message:    "this node is behind the revision that you have; watch on another node",
+		}
 	case timedOut:
 		return w.unknownEventError()
 	}
@@ -116,7 +127,12 @@ func (w *watcher) movedError() (moved error) {
 }
 
 func (w *watcher) unknownEventError() error {
-	return &holdfast.Error{Kind: holdfast.NotFound, Op: "watch", Shard: w.group.shard, Message: w.event.String() + " is not on this shard"}
+	return &holdfast.Error{
+		Kind:    holdfast.NotFound,
+		Op:      "watch",
+		Shard:   w.group.shard,
+		Message: w.event.String() + " is not on this shard",
+	}
 }
 
 // sendFullState sends the state of every seat. It first waits until the replica has reached w.revision, the version of
@@ -145,7 +161,16 @@ func (w *watcher) sendFullState(ctx context.Context) error {
 			states, revision, _ := state.Seats(w.event)
 			state.Release()
 			w.revision = revision
-			return w.send(holdfast.Changes{LogPosition: w.group.withStaleness(at), Revision: revision, Full: true, States: states, Sale: w.sale, Queue: queue})
+			return w.send(
+				holdfast.Changes{
+					LogPosition: w.group.withStaleness(at),
+					Revision:    revision,
+					Full:        true,
+					States:      states,
+					Sale:        w.sale,
+					Queue:       queue,
+				},
+			)
 		case w.revision == 0:
 			return cmp.Or(w.movedError(), w.unknownEventError())
 		}
@@ -224,8 +249,10 @@ func (w *watcher) sendChanges() error {
 		return err
 	}
 	c := &w.message
-	return w.send(holdfast.Changes{LogPosition: w.group.withStaleness(at), Revision: w.revision, Sale: w.sale, Queue: queue,
-		Seats: slices.Clone(c.Seats), SeatStates: slices.Clone(c.SeatStates)})
+	return w.send(
+		holdfast.Changes{LogPosition: w.group.withStaleness(at), Revision: w.revision, Sale: w.sale, Queue: queue,
+			Seats: slices.Clone(c.Seats), SeatStates: slices.Clone(c.SeatStates)},
+	)
 }
 
 // queueView returns the state of the event's waiting room, or nil if it has none.

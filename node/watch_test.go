@@ -36,8 +36,16 @@ type watchedEvent struct {
 
 func (c *cluster) watchedEvent(seats int) *watchedEvent {
 	c.t.Helper()
-	e := &watchedEvent{cluster: c, states: [][]holdfast.SeatState{make([]holdfast.SeatState, seats)}, holds: map[holdfast.SeatIndex]*command.Hold{}}
-	e.event, e.shard = c.event("one", seats, eventspec.HoldRules{ManyOpenHolds: true, SeatsPerBuyer: uint16(seats), SkipCoolDown: true})
+	e := &watchedEvent{
+		cluster: c,
+		states:  [][]holdfast.SeatState{make([]holdfast.SeatState, seats)},
+		holds:   map[holdfast.SeatIndex]*command.Hold{},
+	}
+	e.event, e.shard = c.event(
+		"one",
+		seats,
+		eventspec.HoldRules{ManyOpenHolds: true, SeatsPerBuyer: uint16(seats), SkipCoolDown: true},
+	)
 	e.first = e.revisionAt(c.awaitLeader(e.shard))
 	return e
 }
@@ -96,12 +104,15 @@ func (c *cluster) clientOf(i int) (cl *client.Client, stop func()) {
 	server, err := rpc.New(rpc.Config{Node: c.nodes[i], Listener: pipe})
 	must(c.t, err)
 	go func() { _ = server.Serve() }()
-	cl, err = client.New([]string{address}, client.WithDialOptions(grpc.WithContextDialer(func(ctx context.Context, to string) (net.Conn, error) {
-		if to != address {
-			return nil, net.ErrClosed
-		}
-		return pipe.DialContext(ctx)
-	})))
+	cl, err = client.New(
+		[]string{address},
+		client.WithDialOptions(grpc.WithContextDialer(func(ctx context.Context, to string) (net.Conn, error) {
+			if to != address {
+				return nil, net.ErrClosed
+			}
+			return pipe.DialContext(ctx)
+		})),
+	)
 	must(c.t, err)
 	return cl, func() {
 		_ = cl.Close()
@@ -230,7 +241,14 @@ func TestAResumedWatchStartsOverAfterASnapshot(t *testing.T) {
 			t.Helper()
 			changes := first(from)
 			if changes.Full != startOver {
-				t.Errorf("from revision %d of %d, snapshot at %d: start over is %v, want %v", from, e.last(), installed, changes.Full, startOver)
+				t.Errorf(
+					"from revision %d of %d, snapshot at %d: start over is %v, want %v",
+					from,
+					e.last(),
+					installed,
+					changes.Full,
+					startOver,
+				)
 			}
 			m := &seatMap{event: e, states: slices.Clone(e.at(from - 1))}
 			m.take(changes)

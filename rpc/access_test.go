@@ -41,7 +41,9 @@ type guarded struct {
 func guard(t *testing.T, s *served) *guarded {
 	g := &guarded{t: t, pipe: bufconn.Listen(1 << 20), dir: t.TempDir()}
 	g.authority = newAuthority(t, g.dir)
-	server, err := rpc.New(rpc.Config{Node: s.nodes[0], Listener: g.pipe, Identity: g.identity(g.authority, identity.Member)})
+	server, err := rpc.New(
+		rpc.Config{Node: s.nodes[0], Listener: g.pipe, Identity: g.identity(g.authority, identity.Member)},
+	)
 	must(t, err)
 	go server.Serve()
 	t.Cleanup(func() { server.Close() })
@@ -66,7 +68,12 @@ func (g *guarded) identity(a *authority.Authority, role identity.Role) *identity
 }
 
 func (g *guarded) options(creds credentials.TransportCredentials) []grpc.DialOption {
-	return []grpc.DialOption{grpc.WithTransportCredentials(creds), grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return g.pipe.DialContext(ctx) })}
+	return []grpc.DialOption{
+		grpc.WithTransportCredentials(creds),
+		grpc.WithContextDialer(
+			func(ctx context.Context, _ string) (net.Conn, error) { return g.pipe.DialContext(ctx) },
+		),
+	}
 }
 
 func (g *guarded) conn(options ...grpc.DialOption) *grpc.ClientConn {
@@ -121,7 +128,14 @@ func TestEveryRoleCallsEveryRPC(t *testing.T) {
 				if !known {
 					t.Errorf("%s has no row in package permission", method)
 				}
-				if got := call(t.Context(), conn, method); (got != codes.PermissionDenied) != slices.Contains(roles, string(role)) {
+				if got := call(
+					t.Context(),
+					conn,
+					method,
+				); (got != codes.PermissionDenied) != slices.Contains(
+					roles,
+					string(role),
+				) {
 					t.Errorf("%s calls %s: %s", role, method, got)
 				}
 			}
@@ -151,7 +165,11 @@ func TestEdgeFrontendCannotActAsOperator(t *testing.T) {
 		g, ctx := guard(t, s), t.Context()
 		as := func(role identity.Role) *client.Client {
 			creds := g.identity(g.authority, role).ClientCredentials()
-			c, err := client.New([]string{"n1"}, client.WithCredentials(creds), client.WithDialOptions(g.options(creds)...))
+			c, err := client.New(
+				[]string{"n1"},
+				client.WithCredentials(creds),
+				client.WithDialOptions(g.options(creds)...),
+			)
 			must(t, err)
 			t.Cleanup(func() { c.Close() })
 			return c
@@ -228,21 +246,33 @@ func TestUserTokens(t *testing.T) {
 				token, _, err := signer.SignUser(u)
 				return token, err
 			}
-			c, err := client.New([]string{"n1"}, client.WithDialOptions(g.options(frontend.ClientCredentials())...), client.WithUserToken(token))
+			c, err := client.New(
+				[]string{"n1"},
+				client.WithDialOptions(g.options(frontend.ClientCredentials())...),
+				client.WithUserToken(token),
+			)
 			must(t, err)
 			t.Cleanup(func() { c.Close() })
 			return c
 		}
 		hall := func(organization string) eventspec.Spec {
-			return eventspec.Spec{Name: "hall-" + organization, Currency: "eur", Organization: organization, Tiers: []eventspec.Tier{{Name: "seat"}},
-				Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 9}}}
+			return eventspec.Spec{
+				Name:         "hall-" + organization,
+				Currency:     "eur",
+				Organization: organization,
+				Tiers:        []eventspec.Tier{{Name: "seat"}},
+				Sections:     []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 9}},
+			}
 		}
 		anna := as(frontend, holdfast.User{Organization: "acme", Mail: "anna@example.org", Role: holdfast.RoleOwner})
 		viewer := as(frontend, holdfast.User{Organization: "acme", Mail: "ben@example.org", Role: holdfast.RoleViewer})
 		other := as(frontend, holdfast.User{Organization: "other", Mail: "eve@example.org", Role: holdfast.RoleOwner})
 		event, err := anna.ApplyEvent(ctx, hall("acme"))
 		must(t, err)
-		if err := anna.PutUser(ctx, holdfast.User{Organization: "acme", Mail: "ben@example.org", Role: holdfast.RoleViewer}); err != nil {
+		if err := anna.PutUser(
+			ctx,
+			holdfast.User{Organization: "acme", Mail: "ben@example.org", Role: holdfast.RoleViewer},
+		); err != nil {
 			t.Error(err)
 		}
 		allowed := map[string]func() error{
@@ -256,7 +286,10 @@ func TestUserTokens(t *testing.T) {
 			}
 		}
 		stranger := newAuthority(t, t.TempDir())
-		forged := as(g.identity(stranger, identity.Settlement), holdfast.User{Organization: "acme", Mail: "anna@example.org", Role: holdfast.RoleOwner})
+		forged := as(
+			g.identity(stranger, identity.Settlement),
+			holdfast.User{Organization: "acme", Mail: "anna@example.org", Role: holdfast.RoleOwner},
+		)
 		refused := map[string]func() error{
 			"a viewer opens a sale":                 func() error { return viewer.PauseSale(ctx, event.EventRef) },
 			"a viewer reads the audit log":          func() error { return firstError(plumbing.Of(viewer).Audit(ctx, event.EventRef)) },
@@ -280,7 +313,9 @@ func TestUserTokens(t *testing.T) {
 			}
 		}
 		edge := g.identity(g.authority, identity.Edge)
-		if _, _, err := edge.SignUser(holdfast.User{Organization: "acme", Mail: "anna@example.org", Role: holdfast.RoleOwner}); err == nil {
+		if _, _, err := edge.SignUser(
+			holdfast.User{Organization: "acme", Mail: "anna@example.org", Role: holdfast.RoleOwner},
+		); err == nil {
 			t.Error("an edge frontend signs user tokens")
 		}
 	})

@@ -134,7 +134,11 @@ func (r *reading) watch(c *query.Call, q query.WatchRequest, send func(holdfast.
 
 func (r *reading) directoryAudit(c *query.Call, _ query.None, send func(query.AuditPage) error) (err error) {
 	var records []*auditlog.Record
-	if r.at, err = r.node.ReadDirectory(r.ctx, c.Stale, func(m *directory.Machine) { records = m.Audit() }); err != nil {
+	if r.at, err = r.node.ReadDirectory(
+		r.ctx,
+		c.Stale,
+		func(m *directory.Machine) { records = m.Audit() },
+	); err != nil {
 		return err
 	}
 	return query.AuditPages(records, send)
@@ -171,8 +175,15 @@ func (r *reading) leaseEffects(c *query.Call, q query.LeaseRequest) (query.Lease
 
 // grantPermits gives a frontend a share of the payment provider's rate limit.
 func (r *reading) grantPermits(_ *query.Call, q query.GrantRequest) (query.Grant, error) {
-	request := outbox.PermitRequest{Account: q.Account, RateLimited: q.RateLimited,
-		Limits: payment.RateLimits{ReadsPerSecond: q.ReadsPerSecond, WritesPerSecond: q.WritesPerSecond, Burst: q.Burst}}
+	request := outbox.PermitRequest{
+		Account:     q.Account,
+		RateLimited: q.RateLimited,
+		Limits: payment.RateLimits{
+			ReadsPerSecond:  q.ReadsPerSecond,
+			WritesPerSecond: q.WritesPerSecond,
+			Burst:           q.Burst,
+		},
+	}
 	copy(request.Want[:], q.Want)
 	copy(request.Unused[:], q.Unused)
 	g, err := r.node.GrantPermits(request)

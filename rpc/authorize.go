@@ -36,7 +36,12 @@ func (s *Server) authorize(ctx context.Context, method string) (context.Context,
 		token, _ := strings.CutPrefix(given[0], "Bearer ")
 		user, err := s.identity.VerifyUser(token)
 		if err != nil {
-			return ctx, &holdfast.Error{Kind: holdfast.Denied, Op: "authorize", Err: err, Message: "the user token is not valid; nothing was changed: sign in again"}
+			return ctx, &holdfast.Error{
+				Kind:    holdfast.Denied,
+				Op:      "authorize",
+				Err:     err,
+				Message: "the user token is not valid; nothing was changed: sign in again",
+			}
 		}
 		caller.User = user
 	}
@@ -49,7 +54,11 @@ func (s *Server) organizationOf(ctx context.Context, event holdfast.EventID) (st
 	var assignment directory.Assignment
 	found := false
 	for _, stale := range []bool{true, false} {
-		if _, err := s.node.ReadDirectory(ctx, stale, func(m *directory.Machine) { assignment, found = m.ByID(event) }); err != nil {
+		if _, err := s.node.ReadDirectory(
+			ctx,
+			stale,
+			func(m *directory.Machine) { assignment, found = m.ByID(event) },
+		); err != nil {
 			return "", err
 		}
 		if found {

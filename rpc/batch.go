@@ -35,9 +35,17 @@ func checkBatch(d *command.Decoder, b *api.Batch) (summary batchSummary, err err
 		summary.AllFromBuyers = summary.AllFromBuyers && permission.IsBuyerCommand(cmd)
 		summary.AnyNames = summary.AnyNames || kind == putEvent || kind == assignEvent
 		summary.AnyAudited = summary.AnyAudited || command.Audited(cmd)
-		if toDirectory := holdfast.ShardID(b.GetShard()) == holdfast.Directory; kind.ForDirectory() != toDirectory && kind != command.KindFor[command.HashState]() {
-			return summary, &holdfast.Error{Kind: holdfast.Invalid, Op: "submit", Field: "shard", Shard: holdfast.ShardID(b.GetShard()),
-				Message: fmt.Sprintf("shard %d does not execute %s commands", b.GetShard(), kind)}
+		if toDirectory := holdfast.ShardID(
+			b.GetShard(),
+		) == holdfast.Directory; kind.ForDirectory() != toDirectory &&
+			kind != command.KindFor[command.HashState]() {
+			return summary, &holdfast.Error{
+				Kind:    holdfast.Invalid,
+				Op:      "submit",
+				Field:   "shard",
+				Shard:   holdfast.ShardID(b.GetShard()),
+				Message: fmt.Sprintf("shard %d does not execute %s commands", b.GetShard(), kind),
+			}
 		}
 	}
 	return summary, nil
@@ -48,6 +56,13 @@ func BatchResult(b *api.Batch, logPosition holdfast.LogPosition, results []byte,
 	if failure != nil {
 		return &api.BatchResult{Number: b.GetNumber(), Shard: b.GetShard(), Failure: failureOf(failure)}
 	}
-	return &api.BatchResult{Number: b.GetNumber(), Shard: uint32(logPosition.Shard), Term: logPosition.Term, Index: logPosition.Index, Slot: logPosition.Slot,
-		ClockUs: uint64(logPosition.Clock), Results: results}
+	return &api.BatchResult{
+		Number:  b.GetNumber(),
+		Shard:   uint32(logPosition.Shard),
+		Term:    logPosition.Term,
+		Index:   logPosition.Index,
+		Slot:    logPosition.Slot,
+		ClockUs: uint64(logPosition.Clock),
+		Results: results,
+	}
 }

@@ -30,8 +30,11 @@ func (s *clusterService) Routes(context.Context, *api.RoutesRequest) (*api.Route
 func routesMessage(r node.Routes) *api.RoutesResponse {
 	answer := &api.RoutesResponse{Cluster: r.Cluster, Node: r.Node, Members: memberList(r.Members)}
 	for _, route := range r.Shards {
-		answer.Shards = append(answer.Shards, &api.Route{Shard: uint32(route.Shard), Leader: route.Leader, LeaderAddress: route.LeaderAddress,
-			Term: route.Term, ClockUs: uint64(route.Clock)})
+		answer.Shards = append(
+			answer.Shards,
+			&api.Route{Shard: uint32(route.Shard), Leader: route.Leader, LeaderAddress: route.LeaderAddress,
+				Term: route.Term, ClockUs: uint64(route.Clock)},
+		)
 	}
 	return answer
 }
@@ -41,17 +44,60 @@ func (s *clusterService) Status(context.Context, *api.StatusRequest) (*api.Statu
 }
 
 func statusMessage(status node.Status) *api.StatusResponse {
-	answer := &api.StatusResponse{Cluster: status.Cluster, Waiting: status.BootstrapWaitReason, Id: status.ID, Name: status.Name, Version: status.Version,
-		UptimeMs: status.Uptime.Milliseconds(), Ready: status.Ready, WallMs: status.WallTime.UnixMilli(), Members: memberList(status.Members),
-		DiskFreeBytes: status.DiskFreeBytes, DiskLow: status.DiskLow, LastAppendUs: status.LastAppend.Microseconds(), ZoneData: timezone.Release(),
-		ClusterVersion: uint32(status.ClusterVersion), ClusterVersionMax: uint32(status.ClusterVersionMax), AdminAddress: status.AdminAddress}
+	answer := &api.StatusResponse{
+		Cluster:       status.Cluster,
+		Waiting:       status.BootstrapWaitReason,
+		Id:            status.ID,
+		Name:          status.Name,
+		Version:       status.Version,
+		UptimeMs:      status.Uptime.Milliseconds(),
+		Ready:         status.Ready,
+		WallMs:        status.WallTime.UnixMilli(),
+		Members:       memberList(status.Members),
+		DiskFreeBytes: status.DiskFreeBytes,
+		DiskLow:       status.DiskLow,
+		LastAppendUs:  status.LastAppend.Microseconds(),
+		ZoneData:      timezone.Release(),
+		ClusterVersion: uint32(
+			status.ClusterVersion,
+		),
+		ClusterVersionMax: uint32(status.ClusterVersionMax),
+		AdminAddress:      status.AdminAddress,
+	}
 	for _, shard := range status.Shards {
-		answer.Shards = append(answer.Shards, &api.ShardStatus{Shard: uint32(shard.Shard), Role: shard.Role, Leader: shard.Leader, Term: shard.Term,
-			LastIndex: shard.LastIndex, CommitIndex: shard.CommitIndex, AppliedIndex: shard.AppliedIndex, SnapshotIndex: shard.SnapshotIndex, Snapshotting: shard.Snapshotting, HealthyVoters: shard.HealthyVoters,
-			LastContactMs: contactMs(shard.LastContact), ClockUs: uint64(shard.Clock), Voters: shard.Voters, Learners: shard.Learners,
-			Holds: uint64(shard.Holds), Remembered: uint64(shard.DedupEntries), Halted: shard.HaltReason, QueuedCommands: uint64(shard.QueuedCommands),
-			Syncs: shard.Syncs, Entries: shard.Entries, Commands: shard.Commands,
-			Answered: shard.Answered, Refused: shard.Refused, CommitTimeUs: shard.CommitTime.Microseconds()})
+		answer.Shards = append(
+			answer.Shards,
+			&api.ShardStatus{
+				Shard:         uint32(shard.Shard),
+				Role:          shard.Role,
+				Leader:        shard.Leader,
+				Term:          shard.Term,
+				LastIndex:     shard.LastIndex,
+				CommitIndex:   shard.CommitIndex,
+				AppliedIndex:  shard.AppliedIndex,
+				SnapshotIndex: shard.SnapshotIndex,
+				Snapshotting:  shard.Snapshotting,
+				HealthyVoters: shard.HealthyVoters,
+				LastContactMs: contactMs(
+					shard.LastContact,
+				),
+				ClockUs:  uint64(shard.Clock),
+				Voters:   shard.Voters,
+				Learners: shard.Learners,
+				Holds: uint64(
+					shard.Holds,
+				),
+				Remembered:     uint64(shard.DedupEntries),
+				Halted:         shard.HaltReason,
+				QueuedCommands: uint64(shard.QueuedCommands),
+				Syncs:          shard.Syncs,
+				Entries:        shard.Entries,
+				Commands:       shard.Commands,
+				Answered:       shard.Answered,
+				Refused:        shard.Refused,
+				CommitTimeUs:   shard.CommitTime.Microseconds(),
+			},
+		)
 	}
 	return answer
 }
@@ -65,10 +111,18 @@ func (s *clusterService) Digest(ctx context.Context, req *api.DigestRequest) (*a
 	return &api.DigestResponse{Index: req.GetIndex(), Hash: hash[:]}, nil
 }
 
-func (s *clusterService) ChangeMember(ctx context.Context, req *api.ChangeMemberRequest) (*api.ChangeMemberResponse, error) {
+func (s *clusterService) ChangeMember(
+	ctx context.Context,
+	req *api.ChangeMemberRequest,
+) (*api.ChangeMemberResponse, error) {
 	change := node.MemberChange(req.GetChange())
 	if req.GetId() == "" || change < node.Promote || change > node.Remove {
-		return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "change member", Field: "id", Message: "a member's id and a known change are required"}
+		return nil, &holdfast.Error{
+			Kind:    holdfast.Invalid,
+			Op:      "change member",
+			Field:   "id",
+			Message: "a member's id and a known change are required",
+		}
 	}
 	return &api.ChangeMemberResponse{}, s.node.ChangeMember(ctx, holdfast.ShardID(req.GetShard()), change, req.GetId())
 }
@@ -78,7 +132,10 @@ func (s *clusterService) Drain(_ context.Context, req *api.DrainRequest) (*api.D
 	return &api.DrainResponse{}, nil
 }
 
-func (s *clusterService) FinalizeUpgrade(context.Context, *api.FinalizeUpgradeRequest) (*api.FinalizeUpgradeResponse, error) {
+func (s *clusterService) FinalizeUpgrade(
+	context.Context,
+	*api.FinalizeUpgradeRequest,
+) (*api.FinalizeUpgradeResponse, error) {
 	return &api.FinalizeUpgradeResponse{}, s.node.FinalizeUpgrade()
 }
 
@@ -88,7 +145,12 @@ func (s *clusterService) Leave(ctx context.Context, _ *api.LeaveRequest) (*api.L
 
 func (s *clusterService) Transfer(ctx context.Context, req *api.TransferRequest) (*api.TransferResponse, error) {
 	if req.GetTo() == "" || len(req.GetTo()) > holdfast.NameBytesMax {
-		return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "transfer", Field: "to", Message: "the target member's name is required"}
+		return nil, &holdfast.Error{
+			Kind:    holdfast.Invalid,
+			Op:      "transfer",
+			Field:   "to",
+			Message: "the target member's name is required",
+		}
 	}
 	if err := s.node.TransferLeadership(ctx, holdfast.ShardID(req.GetShard()), req.GetTo()); err != nil {
 		return nil, err
@@ -132,8 +194,19 @@ func (w partWriter) Write(b []byte) (int, error) {
 func memberList(members []node.MemberStatus) []*api.Member {
 	var all []*api.Member
 	for _, m := range members {
-		all = append(all, &api.Member{Id: m.ID, Name: m.Name, RaftAddress: m.RaftAddress, ClientAddress: m.ClientAddress, Reachable: m.Reachable,
-			WallOffsetMs: m.WallOffset.Milliseconds(), Draining: m.Draining, Zone: m.Zone})
+		all = append(
+			all,
+			&api.Member{
+				Id:            m.ID,
+				Name:          m.Name,
+				RaftAddress:   m.RaftAddress,
+				ClientAddress: m.ClientAddress,
+				Reachable:     m.Reachable,
+				WallOffsetMs:  m.WallOffset.Milliseconds(),
+				Draining:      m.Draining,
+				Zone:          m.Zone,
+			},
+		)
 	}
 	return all
 }

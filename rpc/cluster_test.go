@@ -52,8 +52,19 @@ func inCluster(t *testing.T, members, shards int, test func(*testing.T, *served)
 		}
 		for i := range members {
 			name := fmt.Sprintf("n%d", i+1)
-			n, err := node.New(node.Config{Name: name, RaftAddress: peers[i], ClientAddress: name, Peers: peers, BootstrapExpect: members,
-				Shards: shards, Network: network.Host(name), Disk: memcluster.NewDisk(uint64(i), 4<<30).Mount(), Version: "test"})
+			n, err := node.New(
+				node.Config{
+					Name:            name,
+					RaftAddress:     peers[i],
+					ClientAddress:   name,
+					Peers:           peers,
+					BootstrapExpect: members,
+					Shards:          shards,
+					Network:         network.Host(name),
+					Disk:            memcluster.NewDisk(uint64(i), 4<<30).Mount(),
+					Version:         "test",
+				},
+			)
 			must(t, err)
 			must(t, n.Open(t.Context()))
 			s.serve(name, n)
@@ -168,10 +179,15 @@ func (s *served) onSale(c *client.Client, spec eventspec.Spec) holdfast.EventRef
 
 // concert returns an event with one row of seats.
 func concert(seats uint16) eventspec.Spec {
-	return eventspec.Spec{Name: "concert", Currency: "eur",
-		Tiers:     []eventspec.Tier{{Name: "seat", PriceMinor: 2500}},
-		Sections:  []eventspec.Section{{Name: "stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: seats}}}},
-		HoldRules: eventspec.HoldRules{SkipCoolDown: true}}
+	return eventspec.Spec{
+		Name:     "concert",
+		Currency: "eur",
+		Tiers:    []eventspec.Tier{{Name: "seat", PriceMinor: 2500}},
+		Sections: []eventspec.Section{
+			{Name: "stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: seats}}},
+		},
+		HoldRules: eventspec.HoldRules{SkipCoolDown: true},
+	}
 }
 
 func wantSeats(seats ...holdfast.SeatIndex) []client.Selection {

@@ -38,13 +38,23 @@ func (c *claims) Submit(ctx context.Context, b *api.Batch) (*api.BatchResult, er
 		}
 		return BatchResult(b, r.LogPosition, r.Results, nil), nil
 	case <-ctx.Done():
-		return nil, &holdfast.Error{Kind: holdfast.Unknown, Shard: holdfast.ShardID(b.GetShard()), Message: "the server did not answer in time", Err: ctx.Err()}
+		return nil, &holdfast.Error{
+			Kind:    holdfast.Unknown,
+			Shard:   holdfast.ShardID(b.GetShard()),
+			Message: "the server did not answer in time",
+			Err:     ctx.Err(),
+		}
 	}
 }
 
 // submitToNode checks a batch and passes it to the node. If it returns nil, the node later calls done once, with the
 // reply. done must not block.
-func (c *claims) submitToNode(ctx context.Context, decoder *command.Decoder, batch *api.Batch, done func(node.Reply)) error {
+func (c *claims) submitToNode(
+	ctx context.Context,
+	decoder *command.Decoder,
+	batch *api.Batch,
+	done func(node.Reply),
+) error {
 	summary, err := checkBatch(decoder, batch)
 	if err != nil {
 		return err
@@ -75,18 +85,42 @@ func (c *claims) submitToNode(ctx context.Context, decoder *command.Decoder, bat
 	if c.tracer != nil && len(batch.GetTraces()) > 0 {
 		reply, received := done, time.Now()
 		done = func(r node.Reply) {
-			c.tracer.Committed(batch.GetTraces(), tracing.Commit{Received: received, Replicate: r.ReplicateTime, Apply: r.ApplyTime, At: r.LogPosition, Err: r.Err})
+			c.tracer.Committed(
+				batch.GetTraces(),
+				tracing.Commit{
+					Received:  received,
+					Replicate: r.ReplicateTime,
+					Apply:     r.ApplyTime,
+					At:        r.LogPosition,
+					Err:       r.Err,
+				},
+			)
 			reply(r)
 		}
 	}
-	c.node.Submit(node.Batch{Shard: holdfast.ShardID(batch.GetShard()), Commands: batch.GetCommands(), Count: summary.Count, Priority: summary.AllPriority, Author: author,
-		Deadline: time.Now().Add(wait), Done: done})
+	c.node.Submit(
+		node.Batch{
+			Shard:    holdfast.ShardID(batch.GetShard()),
+			Commands: batch.GetCommands(),
+			Count:    summary.Count,
+			Priority: summary.AllPriority,
+			Author:   author,
+			Deadline: time.Now().Add(wait),
+			Done:     done,
+		},
+	)
 	return nil
 }
 
 // Stream receives batches of commands in a new goroutine, and sends their results from the calling goroutine.
 func (c *claims) Stream(stream grpc.BidiStreamingServer[api.Batch, api.BatchResult]) error {
-	s := &batchStream{claims: c, stream: stream, unanswered: make(chan struct{}, unansweredBatchesMax), results: make(chan *api.BatchResult, unansweredBatchesMax), receiveErr: make(chan error, 1)}
+	s := &batchStream{
+		claims:     c,
+		stream:     stream,
+		unanswered: make(chan struct{}, unansweredBatchesMax),
+		results:    make(chan *api.BatchResult, unansweredBatchesMax),
+		receiveErr: make(chan error, 1),
+	}
 	go func() { s.receiveErr <- s.receive() }()
 	received, closing := s.receiveErr, c.closing.Done()
 	var streamErr error
@@ -139,7 +173,12 @@ func (s *batchStream) receive() error {
 		if s.closing.Err() != nil {
 			err = errClosing
 		} else {
-			err = s.submitToNode(s.stream.Context(), &d, b, func(r node.Reply) { s.results <- BatchResult(b, r.LogPosition, r.Results, r.Err) })
+			err = s.submitToNode(
+				s.stream.Context(),
+				&d,
+				b,
+				func(r node.Reply) { s.results <- BatchResult(b, r.LogPosition, r.Results, r.Err) },
+			)
 		}
 		if err != nil {
 			s.results <- BatchResult(b, holdfast.LogPosition{}, nil, err)

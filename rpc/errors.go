@@ -46,7 +46,11 @@ func Status(err error) error {
 		}
 		e = &holdfast.Error{Kind: holdfast.Internal, Err: err}
 	}
-	info := &errdetails.ErrorInfo{Domain: errorDomain, Reason: e.Kind.String(), Metadata: map[string]string{"shard": e.Shard.String()}}
+	info := &errdetails.ErrorInfo{
+		Domain:   errorDomain,
+		Reason:   e.Kind.String(),
+		Metadata: map[string]string{"shard": e.Shard.String()},
+	}
 	if e.Field != "" {
 		info.Metadata["field"] = e.Field
 	}
@@ -60,7 +64,8 @@ func Status(err error) error {
 	if !ok {
 		code = codes.Internal
 	}
-	s, detailsErr := status.New(code, errorText(e)).WithDetails(info, &errdetails.RetryInfo{RetryDelay: durationpb.New(e.RetryAfter)})
+	s, detailsErr := status.New(code, errorText(e)).
+		WithDetails(info, &errdetails.RetryInfo{RetryDelay: durationpb.New(e.RetryAfter)})
 	if detailsErr != nil {
 		return status.Error(codes.Internal, detailsErr.Error())
 	}
@@ -73,7 +78,14 @@ func failureOf(err error) *api.Failure {
 	if !errors.As(err, &e) {
 		e = &holdfast.Error{Kind: holdfast.Internal, Err: err}
 	}
-	return &api.Failure{Kind: uint32(e.Kind), Message: errorText(e), Field: e.Field, Shard: uint32(e.Shard), Leader: e.Leader, RetryAfterMs: millis(e.RetryAfter)}
+	return &api.Failure{
+		Kind:         uint32(e.Kind),
+		Message:      errorText(e),
+		Field:        e.Field,
+		Shard:        uint32(e.Shard),
+		Leader:       e.Leader,
+		RetryAfterMs: millis(e.RetryAfter),
+	}
 }
 
 // errorText returns the error's text without e.Kind and e.Field, which are sent separately.

@@ -34,9 +34,16 @@ func TestEveryKindHasACode(t *testing.T) {
 }
 
 func TestStatusMessageIsErrorText(t *testing.T) {
-	e := &holdfast.Error{Kind: holdfast.Unavailable, Op: "read", Message: "no quorum", Err: errors.New("cut off"), RetryAfter: 1500 * time.Microsecond}
+	e := &holdfast.Error{
+		Kind:       holdfast.Unavailable,
+		Op:         "read",
+		Message:    "no quorum",
+		Err:        errors.New("cut off"),
+		RetryAfter: 1500 * time.Microsecond,
+	}
 	f := failureOf(e)
-	if f.GetMessage() != "read: no quorum: cut off" || f.GetRetryAfterMs() != 2 || holdfast.Kind(f.GetKind()) != holdfast.Unavailable {
+	if f.GetMessage() != "read: no quorum: cut off" || f.GetRetryAfterMs() != 2 ||
+		holdfast.Kind(f.GetKind()) != holdfast.Unavailable {
 		t.Errorf("the failure is %v", f)
 	}
 }

@@ -25,7 +25,10 @@ func TestCallsAreQuickWhileTheLeaderIsSilent(t *testing.T) {
 				return err
 			},
 			"claim": func() error {
-				h, err := c.Hold(t.Context(), client.HoldRequest{Event: event, Buyer: [16]byte{1}, Selections: wantSeats(1)})
+				h, err := c.Hold(
+					t.Context(),
+					client.HoldRequest{Event: event, Buyer: [16]byte{1}, Selections: wantSeats(1)},
+				)
 				if err == nil {
 					err = c.Release(t.Context(), client.HoldRef{Event: event, Buyer: [16]byte{1}, Hold: h.ID})
 				}
@@ -33,7 +36,10 @@ func TestCallsAreQuickWhileTheLeaderIsSilent(t *testing.T) {
 			},
 		}
 		for range soak.Pick(2, 8) {
-			s.await("all members serve", func() bool { return s.nodes[0].Ready() && s.nodes[1].Ready() && s.nodes[2].Ready() })
+			s.await(
+				"all members serve",
+				func() bool { return s.nodes[0].Ready() && s.nodes[1].Ready() && s.nodes[2].Ready() },
+			)
 			old, stop := s.leader(1), make(chan struct{})
 			var running sync.WaitGroup
 			for name, call := range calls {

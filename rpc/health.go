@@ -32,13 +32,20 @@ type health struct {
 func (h *health) Check(_ context.Context, req *healthpb.HealthCheckRequest) (*healthpb.HealthCheckResponse, error) {
 	current := h.state(req.GetService())
 	if current == healthpb.HealthCheckResponse_SERVICE_UNKNOWN {
-		return nil, &holdfast.Error{Kind: holdfast.NotFound, Field: "service", Message: strconv.Quote(req.GetService()) + " is not a health service of this node"}
+		return nil, &holdfast.Error{
+			Kind:    holdfast.NotFound,
+			Field:   "service",
+			Message: strconv.Quote(req.GetService()) + " is not a health service of this node",
+		}
 	}
 	return &healthpb.HealthCheckResponse{Status: current}, nil
 }
 
 // Watch sends the current status, and every change.
-func (h *health) Watch(req *healthpb.HealthCheckRequest, stream grpc.ServerStreamingServer[healthpb.HealthCheckResponse]) error {
+func (h *health) Watch(
+	req *healthpb.HealthCheckRequest,
+	stream grpc.ServerStreamingServer[healthpb.HealthCheckResponse],
+) error {
 	tick := time.NewTicker(healthInterval)
 	defer tick.Stop()
 	for last := healthpb.HealthCheckResponse_UNKNOWN; ; {

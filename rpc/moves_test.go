@@ -50,7 +50,8 @@ func TestClientsFollowAnInterruptedMove(t *testing.T) {
 			return errors.New("it ended")
 		})
 		time.Sleep(time.Second)
-		_, err = plumbing.Of(c).Do(ctx, event, []command.Command{&command.MoveEvent{Step: command.MoveExport, MoveNumber: 1, To: 2}}, nil)
+		_, err = plumbing.Of(c).
+			Do(ctx, event, []command.Command{&command.MoveEvent{Step: command.MoveExport, MoveNumber: 1, To: 2}}, nil)
 		must(t, err)
 		s.stop(s.leader(1))
 
@@ -63,7 +64,8 @@ func TestClientsFollowAnInterruptedMove(t *testing.T) {
 			return firstError(c.Orders(ctx, event))
 		})
 		start("batch", func(ctx context.Context, c *client.Client) error {
-			_, err := plumbing.Of(c).Do(ctx, event, []command.Command{&command.Block{Seats: []holdfast.SeatIndex{5}}}, nil)
+			_, err := plumbing.Of(c).
+				Do(ctx, event, []command.Command{&command.Block{Seats: []holdfast.SeatIndex{5}}}, nil)
 			return err
 		})
 		time.Sleep(3 * time.Second)

@@ -30,9 +30,14 @@ func TestNameAndOrganizationStayAsRegistered(t *testing.T) {
 			return c
 		}
 		draft := func(name, organization string) eventspec.Spec {
-			return eventspec.Spec{Name: name, Organization: organization, Currency: "eur", Status: eventspec.StatusDraft,
-				Tiers:    []eventspec.Tier{{Name: "seat"}},
-				Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 9}}}
+			return eventspec.Spec{
+				Name:         name,
+				Organization: organization,
+				Currency:     "eur",
+				Status:       eventspec.StatusDraft,
+				Tiers:        []eventspec.Tier{{Name: "seat"}},
+				Sections:     []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 9}},
+			}
 		}
 		acme, other := ownerOf("acme"), ownerOf("other")
 		_, err := acme.ApplyEvent(t.Context(), draft("gala", "acme"))

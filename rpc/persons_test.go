@@ -22,7 +22,9 @@ func TestPersonKeyIsStoredByMajorityAndErasedByAll(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		c, ctx := s.client(), t.Context()
 		k := holdfast.PersonKey{Hold: holdfast.HoldID{7}, Salt: [8]byte{1}, Wrapped: [64]byte{2}}
-		if _, err := plumbing.Of(c).PersonKey(ctx, k.Hold, k.Salt); !errors.Is(err, holdfast.NotFound) || errors.Is(err, holdfast.ErrErased) {
+		if _, err := plumbing.Of(c).
+			PersonKey(ctx, k.Hold, k.Salt); !errors.Is(err, holdfast.NotFound) ||
+			errors.Is(err, holdfast.ErrErased) {
 			t.Errorf("an unknown key returned %v", err)
 		}
 		must(t, s.servers[2].Close()) // makes the node unreachable for clients, but does not stop it
@@ -79,7 +81,11 @@ func TestPersonKeyNeedsMajority(t *testing.T) {
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 		defer cancel()
-		if err := plumbing.Of(c).PutPersonKey(ctx, holdfast.PersonKey{Hold: holdfast.HoldID{7}}); !errors.Is(err, holdfast.Unavailable) {
+		if err := plumbing.Of(c).
+			PutPersonKey(ctx, holdfast.PersonKey{Hold: holdfast.HoldID{7}}); !errors.Is(
+			err,
+			holdfast.Unavailable,
+		) {
 			t.Errorf("one member of three returned %v", err)
 		}
 		if err := plumbing.Of(c).PutPersonKey(t.Context(), holdfast.PersonKey{}); err == nil {
@@ -94,7 +100,10 @@ func TestPersonKeyRequestsAreValidated(t *testing.T) {
 		persons, ctx := api.NewPersonsClient(conn), t.Context()
 		hold, salt := make([]byte, 16), make([]byte, 8)
 		_, zero := persons.Put(ctx, &api.PutPersonKeyRequest{Hold: hold, Salt: salt, Wrapped: make([]byte, 64)})
-		_, short := persons.Put(ctx, &api.PutPersonKeyRequest{Hold: []byte("short"), Salt: salt, Wrapped: make([]byte, 64)})
+		_, short := persons.Put(
+			ctx,
+			&api.PutPersonKeyRequest{Hold: []byte("short"), Salt: salt, Wrapped: make([]byte, 64)},
+		)
 		_, long := persons.Put(ctx, &api.PutPersonKeyRequest{Hold: hold, Salt: salt, Wrapped: make([]byte, 65)})
 		_, salted := persons.Get(ctx, &api.GetPersonKeyRequest{Hold: hold, Salt: make([]byte, 9)})
 		_, many := persons.Erase(ctx, &api.ErasePersonsRequest{Holds: make([][]byte, 3)})
@@ -121,7 +130,11 @@ func TestPersonIsStoredAndItsHoldListed(t *testing.T) {
 			t.Errorf("reading the data returned %q, %v", blob, err)
 		}
 		for i, id := range []holdfast.EventID{event.ID, event.ID, event.ID + 1} {
-			must(t, plumbing.Of(c).PutPersonKey(ctx, holdfast.PersonKey{Event: id, Hold: holdfast.HoldID{byte(1 + i/2*i)}, Salt: [8]byte{byte(i)}}))
+			must(
+				t,
+				plumbing.Of(c).
+					PutPersonKey(ctx, holdfast.PersonKey{Event: id, Hold: holdfast.HoldID{byte(1 + i/2*i)}, Salt: [8]byte{byte(i)}}),
+			)
 		}
 		holds, all, err := plumbing.Of(c).PersonHolds(ctx, event.ID)
 		if err != nil || !all || len(holds) != 1 || holds[0] != (holdfast.HoldID{1}) {

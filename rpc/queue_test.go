@@ -25,9 +25,23 @@ func TestQueueFromOpeningToSession(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		c, ctx := s.client(), t.Context()
 		at := func(d time.Duration) int64 { return time.Now().Add(d).UnixMilli() }
-		applied, err := c.ApplyEvent(ctx, eventspec.Spec{Name: "night", Title: "Night", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all"}},
-			Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 10}},
-			Queue:    eventspec.QueueRules{Enabled: true, OpensMs: at(5 * time.Second), DrawMs: at(10 * time.Second), SaleMs: at(15 * time.Second), Ceiling: 10}})
+		applied, err := c.ApplyEvent(
+			ctx,
+			eventspec.Spec{
+				Name:     "night",
+				Title:    "Night",
+				Currency: "eur",
+				Tiers:    []eventspec.Tier{{Name: "all"}},
+				Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 10}},
+				Queue: eventspec.QueueRules{
+					Enabled: true,
+					OpensMs: at(5 * time.Second),
+					DrawMs:  at(10 * time.Second),
+					SaleMs:  at(15 * time.Second),
+					Ceiling: 10,
+				},
+			},
+		)
 		must(t, err)
 		event := applied.EventRef
 		time.Sleep(6 * time.Second)
@@ -54,17 +68,28 @@ func TestQueueFromOpeningToSession(t *testing.T) {
 			if err != nil || draw.Verify(record) != nil || record.Participants != 2 {
 				t.Errorf("reading the draw's record returned %+v, %v", record, err)
 			}
-			if _, err := plumbing.Of(c).Visitor(ctx, event, entry.Key.Buyer(), opts...); !errors.Is(err, holdfast.NotFound) {
+			if _, err := plumbing.Of(c).
+				Visitor(ctx, event, entry.Key.Buyer(), opts...); !errors.Is(
+				err,
+				holdfast.NotFound,
+			) {
 				t.Errorf("a buyer without a session returned %v", err)
 			}
 		}
 		if _, err := plumbing.Of(c).StartSession(ctx, entry); err != nil {
 			t.Fatal(err)
 		}
-		if v, err := plumbing.Of(c).Visitor(ctx, event, entry.Key.Buyer()); err != nil || v.State != holdfast.EntryAdmitted {
+		if v, err := plumbing.Of(c).
+			Visitor(ctx, event, entry.Key.Buyer()); err != nil ||
+			v.State != holdfast.EntryAdmitted {
 			t.Errorf("the visitor reads %+v, %v", v, err)
 		}
-		key := holdfast.FrontendKey{Frontend: "front-1", Public: [32]byte{1}, NotBeforeMs: at(0), NotAfterMs: at(time.Hour)}
+		key := holdfast.FrontendKey{
+			Frontend:    "front-1",
+			Public:      [32]byte{1},
+			NotBeforeMs: at(0),
+			NotAfterMs:  at(time.Hour),
+		}
 		must(t, admin.Of(c).PutKey(ctx, key))
 		if keys, err := admin.Of(c).Keys(ctx); err != nil || len(keys) != 1 || keys[0] != key {
 			t.Errorf("the keys read %+v, %v", keys, err)
@@ -98,12 +123,35 @@ func TestQueueReadsRejectInvalidRequests(t *testing.T) {
 func TestAdmissionFollowsTheReportsOfFrontends(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		c, ctx := s.client(), t.Context()
-		applied, err := c.ApplyEvent(ctx, eventspec.Spec{Name: "night", Title: "Night", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all"}},
-			Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 10_000}}, Queue: eventspec.QueueRules{Enabled: true}})
+		applied, err := c.ApplyEvent(
+			ctx,
+			eventspec.Spec{
+				Name:     "night",
+				Title:    "Night",
+				Currency: "eur",
+				Tiers:    []eventspec.Tier{{Name: "all"}},
+				Sections: []eventspec.Section{
+					{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 10_000},
+				},
+				Queue: eventspec.QueueRules{Enabled: true},
+			},
+		)
 		must(t, err)
-		report := query.LatencyReport{Event: applied.EventRef, Frontend: "f1", Holds: 10, Hold: 5 * time.Millisecond, OrdersPerMinute: 60}
-		err = errors.Join(c.OpenQueue(ctx, report.Event), c.Draw(ctx, report.Event, holdfast.BeaconRound{}), c.OpenSale(ctx, report.Event))
-		if _, failed := plumbing.Of(c).Submit(ctx, report.Event, &command.JoinBatch{Count: 4000, Root: [32]byte{1}}); err != nil || failed != nil {
+		report := query.LatencyReport{
+			Event:           applied.EventRef,
+			Frontend:        "f1",
+			Holds:           10,
+			Hold:            5 * time.Millisecond,
+			OrdersPerMinute: 60,
+		}
+		err = errors.Join(
+			c.OpenQueue(ctx, report.Event),
+			c.Draw(ctx, report.Event, holdfast.BeaconRound{}),
+			c.OpenSale(ctx, report.Event),
+		)
+		if _, failed := plumbing.Of(c).
+			Submit(ctx, report.Event, &command.JoinBatch{Count: 4000, Root: [32]byte{1}}); err != nil ||
+			failed != nil {
 			t.Fatal(err, failed)
 		}
 		after := func(seconds int) holdfast.Queue {

@@ -128,13 +128,22 @@ func TestAnswersAreAboutTheAuthorizedEvent(t *testing.T) {
 		theirs, own := s.onSale(c, hallOf("acme")), s.onSale(c, hallOf("other"))
 		h, err := c.Hold(ctx, client.HoldRequest{Event: theirs, Buyer: anna, Selections: wantSeats(3)})
 		must(t, err)
-		_, err = c.Sell(ctx, client.SellRequest{Event: theirs, Hold: h.ID, SaleKind: holdfast.SoldByInvoice, Amount: h.Amount})
+		_, err = c.Sell(
+			ctx,
+			client.SellRequest{Event: theirs, Hold: h.ID, SaleKind: holdfast.SoldByInvoice, Amount: h.Amount},
+		)
 		must(t, err)
 		sold := h.ID
 		must(t, plumbing.Of(c).PutPerson(ctx, theirs, sold, []byte("sealed")))
 		must(t, c.PutUser(ctx, holdfast.User{Organization: "acme", Mail: "ben@example.org", Role: holdfast.RoleOwner}))
 		frontend := g.identity(g.authority, identity.Settlement)
-		conn, user := g.conn(g.options(frontend.ClientCredentials())...), asUser(t, frontend, "other", holdfast.RoleOwner)
+		conn, user := g.conn(
+			g.options(frontend.ClientCredentials())...), asUser(
+			t,
+			frontend,
+			"other",
+			holdfast.RoleOwner,
+		)
 		for read, request := range map[*query.Row]any{query.Hold.Row: query.HoldRequest{Hold: sold},
 			query.Order.Row: query.OrderRequest{Order: sold.Order()}} {
 			if _, err := rawRead(ctx, conn, read, 1, theirs.ID, request); err != nil {
@@ -147,7 +156,13 @@ func TestAnswersAreAboutTheAuthorizedEvent(t *testing.T) {
 		if blob, err := plumbing.Of(c).Person(ctx, own, sold); err != nil || blob != nil {
 			t.Errorf("the person of another event reads %q, %v", blob, err)
 		}
-		if q, err := c.Quote(ctx, own, sold, holdfast.PromoCode{}); !errors.Is(err, holdfast.HoldUnknown) || q.Total.AmountMinor != 0 {
+		if q, err := c.Quote(
+			ctx,
+			own,
+			sold,
+			holdfast.PromoCode{},
+		); !errors.Is(err, holdfast.HoldUnknown) ||
+			q.Total.AmountMinor != 0 {
 			t.Errorf("the quote of another event reads %+v, %v", q, err)
 		}
 		for _, read := range query.All() {

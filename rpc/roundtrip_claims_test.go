@@ -19,7 +19,14 @@ func head(id holdfast.CommandID, event holdfast.EventRef) command.Header {
 }
 
 // keyed returns the command header that the client should send for a buyer's request with the given idempotency key.
-func keyed(id holdfast.CommandID, event holdfast.EventRef, key string, kind command.Kind, buyer holdfast.BuyerID, hold holdfast.HoldID) command.Header {
+func keyed(
+	id holdfast.CommandID,
+	event holdfast.EventRef,
+	key string,
+	kind command.Kind,
+	buyer holdfast.BuyerID,
+	hold holdfast.HoldID,
+) command.Header {
 	return command.Header{ID: id, Event: event.ID, IdempotencyKey: command.NewIdempotencyKey(key, kind, buyer, hold)}
 }
 
@@ -32,8 +39,14 @@ func heldBy(event holdfast.EventRef, buyer holdfast.BuyerID, state holdfast.Hold
 }
 
 func entryStatusOf(d decided) holdfast.EntryStatus {
-	return holdfast.EntryStatus{Number: d.Result.QueueNumber, Position: d.Result.Position, CalledUpTo: d.Result.CalledUpTo,
-		Until: d.Result.SessionDeadline, Remaining: d.LogPosition.Clock.Until(d.Result.SessionDeadline), LogPosition: d.LogPosition}
+	return holdfast.EntryStatus{
+		Number:      d.Result.QueueNumber,
+		Position:    d.Result.Position,
+		CalledUpTo:  d.Result.CalledUpTo,
+		Until:       d.Result.SessionDeadline,
+		Remaining:   d.LogPosition.Clock.Until(d.Result.SessionDeadline),
+		LogPosition: d.LogPosition,
+	}
 }
 
 // plain adapts a client method that returns only an error to the (result, error) signature that the test helper
@@ -59,7 +72,12 @@ func testHolds(t *testing.T, w *wire) {
 		q.Allocation = ""
 		return c.Hold(ctx, q)
 	}, func(q client.HoldRequest) command.Command {
-		return &command.Hold{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindHold, q.Buyer, holdfast.HoldID{}), Buyer: q.Buyer, Selections: byIndex(q.Selections), Code: q.Code}
+		return &command.Hold{
+			Header:     keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindHold, q.Buyer, holdfast.HoldID{}),
+			Buyer:      q.Buyer,
+			Selections: byIndex(q.Selections),
+			Code:       q.Code,
+		}
 	}, func(q client.HoldRequest, d decided) holdfast.Hold {
 		return heldBy(q.Event, q.Buyer, holdfast.HoldHeld, d)
 	})
@@ -67,20 +85,42 @@ func testHolds(t *testing.T, w *wire) {
 		q.Allocation = ""
 		return c.Swap(ctx, q)
 	}, func(q client.SwapRequest) command.Command {
-		return &command.Swap{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindSwap, q.Buyer, q.Hold), Buyer: q.Buyer, Hold: q.Hold,
-			Selections: byIndex(q.Selections), Code: q.Code}
+		return &command.Swap{
+			Header:     keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindSwap, q.Buyer, q.Hold),
+			Buyer:      q.Buyer,
+			Hold:       q.Hold,
+			Selections: byIndex(q.Selections),
+			Code:       q.Code,
+		}
 	}, func(q client.SwapRequest, d decided) holdfast.Hold {
 		return heldBy(q.Event, q.Buyer, holdfast.HoldHeld, d)
 	})
 	claims(t, w, (*client.Client).Extend, func(q client.HoldRef) command.Command {
-		return &command.Extend{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindExtend, q.Buyer, q.Hold), Buyer: q.Buyer, Hold: q.Hold}
+		return &command.Extend{
+			Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindExtend, q.Buyer, q.Hold),
+			Buyer:  q.Buyer,
+			Hold:   q.Hold,
+		}
 	}, func(q client.HoldRef, d decided) holdfast.Hold { return heldBy(q.Event, q.Buyer, holdfast.HoldHeld, d) })
 	claims(t, w, plain((*client.Client).Release), func(q client.HoldRef) command.Command {
-		return &command.Release{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindRelease, q.Buyer, q.Hold), Buyer: q.Buyer, Hold: q.Hold, CoolDown: q.CoolDown}
+		return &command.Release{
+			Header:   keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindRelease, q.Buyer, q.Hold),
+			Buyer:    q.Buyer,
+			Hold:     q.Hold,
+			CoolDown: q.CoolDown,
+		}
 	}, nothing)
 	claims(t, w, (*client.Client).BeginPayment, func(q client.PaymentRequest) command.Command {
-		return &command.BeginPayment{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindBeginPayment, q.Buyer, q.Hold), Buyer: q.Buyer, Hold: q.Hold, Attempt: q.Attempt,
-			Amount: q.Amount, Capture: q.CaptureMethod, Promo: q.Promo, MailHash: q.MailHash}
+		return &command.BeginPayment{
+			Header:   keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindBeginPayment, q.Buyer, q.Hold),
+			Buyer:    q.Buyer,
+			Hold:     q.Hold,
+			Attempt:  q.Attempt,
+			Amount:   q.Amount,
+			Capture:  q.CaptureMethod,
+			Promo:    q.Promo,
+			MailHash: q.MailHash,
+		}
 	}, func(q client.PaymentRequest, d decided) holdfast.Hold {
 		if d.Result.Repeated {
 			return heldBy(q.Event, q.Buyer, holdfast.HoldHeld, d)
@@ -112,36 +152,86 @@ func testHolds(t *testing.T, w *wire) {
 		if q.SaleKind == holdfast.SoldByPayment {
 			captureBefore = q.CaptureBefore.UnixMilli()
 		}
-		return &command.Sell{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, kind, owner, q.Hold), Hold: q.Hold, SaleKind: q.SaleKind, Attempt: q.Attempt, Amount: q.Amount,
-			Payment: q.Payment, Mode: q.Mode, Account: q.Account, CaptureBeforeMs: captureBefore, Promo: q.Promo, MailHash: q.MailHash}
+		return &command.Sell{
+			Header:          keyed(q.CommandID, q.Event, q.IdempotencyKey, kind, owner, q.Hold),
+			Hold:            q.Hold,
+			SaleKind:        q.SaleKind,
+			Attempt:         q.Attempt,
+			Amount:          q.Amount,
+			Payment:         q.Payment,
+			Mode:            q.Mode,
+			Account:         q.Account,
+			CaptureBeforeMs: captureBefore,
+			Promo:           q.Promo,
+			MailHash:        q.MailHash,
+		}
 	}, func(q client.SellRequest, d decided) holdfast.Order {
 		q = fit(q)
-		return holdfast.Order{ID: q.Hold.Order(), Event: q.Event, Seats: d.Result.Seats, Amount: q.Amount, SaleKind: q.SaleKind,
-			Payment: q.Payment, Attempt: q.Attempt, State: d.Result.OrderState, LogPosition: d.LogPosition}
+		return holdfast.Order{
+			ID:          q.Hold.Order(),
+			Event:       q.Event,
+			Seats:       d.Result.Seats,
+			Amount:      q.Amount,
+			SaleKind:    q.SaleKind,
+			Payment:     q.Payment,
+			Attempt:     q.Attempt,
+			State:       d.Result.OrderState,
+			LogPosition: d.LogPosition,
+		}
 	})
 }
 
 // testPayments covers the payment commands that background workers, webhook handlers and operators send.
 func testPayments(t *testing.T, w *wire) {
 	claims(t, w, plain((*client.Client).AttachPayment), func(q client.AttemptRef) command.Command {
-		return &command.AttachPayment{Header: head(q.CommandID, q.Event), Hold: q.Hold, Attempt: q.Attempt, Payment: q.Payment}
+		return &command.AttachPayment{
+			Header:  head(q.CommandID, q.Event),
+			Hold:    q.Hold,
+			Attempt: q.Attempt,
+			Payment: q.Payment,
+		}
 	}, nothing)
 	claims(t, w, plain((*client.Client).ReportPaymentFailure), func(q client.AttemptRef) command.Command {
-		return &command.FailPayment{Header: head(q.CommandID, q.Event), Hold: q.Hold, Attempt: q.Attempt, Payment: q.Payment}
+		return &command.FailPayment{
+			Header:  head(q.CommandID, q.Event),
+			Hold:    q.Hold,
+			Attempt: q.Attempt,
+			Payment: q.Payment,
+		}
 	}, nothing)
 	claims(t, w, plain((*client.Client).ReportUnmatchedPayment), func(q client.UnmatchedPayment) command.Command {
-		return &command.ReportUnmatchedPayment{Header: head(q.CommandID, q.Event), Hold: q.Hold, Attempt: q.Attempt, Amount: q.Amount,
-			Captured: q.Captured, Mode: q.Mode, Account: q.Account, Payment: q.Payment}
+		return &command.ReportUnmatchedPayment{
+			Header:   head(q.CommandID, q.Event),
+			Hold:     q.Hold,
+			Attempt:  q.Attempt,
+			Amount:   q.Amount,
+			Captured: q.Captured,
+			Mode:     q.Mode,
+			Account:  q.Account,
+			Payment:  q.Payment,
+		}
 	}, nothing)
 	claims(t, w, plain((*client.Client).ReportEffect), func(q client.EffectReport) command.Command {
-		return &command.AckEffect{Header: head(q.CommandID, q.Event), Effect: q.Effect, Result: q.Result, Payment: q.Payment,
-			Amount: q.Amount, ErrorCode: q.Code}
+		return &command.AckEffect{
+			Header:    head(q.CommandID, q.Event),
+			Effect:    q.Effect,
+			Result:    q.Result,
+			Payment:   q.Payment,
+			Amount:    q.Amount,
+			ErrorCode: q.Code,
+		}
 	}, nothing)
 	long := filled[client.EffectReport](&filler{})
 	long.Code = "x" + strings.Repeat("é", command.ErrorCodeBytesMax)
 	w.decide(t, decided{command.Result{Outcome: holdfast.OK}, holdfast.LogPosition{Shard: long.Event.Shard}},
-		&command.AckEffect{Header: head(long.CommandID, long.Event), Effect: long.Effect, Result: long.Result,
-			Payment: long.Payment, Amount: long.Amount, ErrorCode: "x" + strings.Repeat("é", (command.ErrorCodeBytesMax-1)/2)})
+		&command.AckEffect{
+			Header:    head(long.CommandID, long.Event),
+			Effect:    long.Effect,
+			Result:    long.Result,
+			Payment:   long.Payment,
+			Amount:    long.Amount,
+			ErrorCode: "x" + strings.Repeat("é", (command.ErrorCodeBytesMax-1)/2),
+		})
 	if err := w.client.ReportEffect(t.Context(), long); err != nil {
 		t.Errorf("a code cut within a character was sent as %v", err)
 	}
@@ -162,13 +252,30 @@ func testPayments(t *testing.T, w *wire) {
 		return client.Refunded{State: d.Result.OrderState, Effect: d.Result.Effect, LogPosition: d.LogPosition}
 	})
 	claims(t, w, plain((*client.Client).ReportDispute), func(q client.DisputeRequest) command.Command {
-		return &command.Dispute{Header: head(q.CommandID, q.Event), State: q.State, Amount: q.Amount, Payment: q.Payment}
+		return &command.Dispute{
+			Header:  head(q.CommandID, q.Event),
+			State:   q.State,
+			Amount:  q.Amount,
+			Payment: q.Payment,
+		}
 	}, nothing)
 	claims(t, w, plain((*client.Client).ReportRefunds), func(q client.RefundReport) command.Command {
-		return &command.ReportRefunds{Header: head(q.CommandID, q.Event), Payment: q.Payment, Refunded: q.Refunded, RecordedMinor: q.RecordedMinor, ErrorCode: q.Code}
+		return &command.ReportRefunds{
+			Header:        head(q.CommandID, q.Event),
+			Payment:       q.Payment,
+			Refunded:      q.Refunded,
+			RecordedMinor: q.RecordedMinor,
+			ErrorCode:     q.Code,
+		}
 	}, nothing)
 	claims(t, w, plain((*client.Client).ReseatOrder), func(q client.ReseatRequest) command.Command {
-		return &command.ReseatOrder{Header: head(q.CommandID, q.Event), Order: q.Order, From: q.From, To: q.To, Block: q.Block}
+		return &command.ReseatOrder{
+			Header: head(q.CommandID, q.Event),
+			Order:  q.Order,
+			From:   q.From,
+			To:     q.To,
+			Block:  q.Block,
+		}
 	}, nothing)
 	type manual struct {
 		Event     holdfast.EventRef
@@ -178,7 +285,11 @@ func testPayments(t *testing.T, w *wire) {
 	claims(t, w, plain(func(c *client.Client, ctx context.Context, q manual) error {
 		return c.MarkRefunded(ctx, q.Event, q.Refund, q.Reference)
 	}), func(q manual) command.Command {
-		return &command.MarkRefunded{Header: head(holdfast.CommandID{}, q.Event), Effect: q.Refund, Reference: q.Reference}
+		return &command.MarkRefunded{
+			Header:    head(holdfast.CommandID{}, q.Event),
+			Effect:    q.Refund,
+			Reference: q.Reference,
+		}
 	}, nothing)
 	type effect struct {
 		Event holdfast.EventRef
@@ -244,8 +355,13 @@ func testOrganizers(t *testing.T, w *wire) {
 	claims(t, w, plain(via(admin.Of, (*admin.Client).PutKey)), func(q holdfast.FrontendKey) command.Command {
 		return &command.PutKey{Key: q}
 	}, nothing)
-	claims(t, w, viaResult(admin.Of, (*admin.Client).HashState), func(holdfast.ShardID) command.Command { return &command.HashState{} },
-		func(_ holdfast.ShardID, d decided) holdfast.LogPosition { return d.LogPosition })
+	claims(
+		t,
+		w,
+		viaResult(admin.Of, (*admin.Client).HashState),
+		func(holdfast.ShardID) command.Command { return &command.HashState{} },
+		func(_ holdfast.ShardID, d decided) holdfast.LogPosition { return d.LogPosition },
+	)
 }
 
 // testQueues covers the commands about queues.
@@ -295,7 +411,17 @@ func testQueues(t *testing.T, w *wire) {
 		return &command.StartSession{Header: head(q.CommandID, q.Event), Proof: proof(q)}
 	}, func(_ plumbing.QueueEntryRef, d decided) holdfast.EntryStatus { return entryStatusOf(d) })
 	claims(t, w, plain(via(plumbing.Of, plumbing.Client.LeaveQueue)), func(q plumbing.QueueEntryRef) command.Command {
-		return &command.LeaveQueue{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindFor[command.LeaveQueue](), q.Key.Buyer(), holdfast.HoldID{}), Proof: proof(q)}
+		return &command.LeaveQueue{
+			Header: keyed(
+				q.CommandID,
+				q.Event,
+				q.IdempotencyKey,
+				command.KindFor[command.LeaveQueue](),
+				q.Key.Buyer(),
+				holdfast.HoldID{},
+			),
+			Proof: proof(q),
+		}
 	}, nothing)
 	type change struct {
 		Event  holdfast.EventRef
@@ -314,12 +440,19 @@ func testQueues(t *testing.T, w *wire) {
 	claims(t, w, plain(func(c *client.Client, ctx context.Context, q message) error {
 		return c.SetQueueMessage(ctx, q.Event, q.Message)
 	}), func(q message) command.Command {
-		return &command.SetQueue{Header: head(holdfast.CommandID{}, q.Event), Change: holdfast.QueueMessage, Message: q.Message}
+		return &command.SetQueue{
+			Header:  head(holdfast.CommandID{}, q.Event),
+			Change:  holdfast.QueueMessage,
+			Message: q.Message,
+		}
 	}, nothing)
 }
 
 // via turns a method of the admin or plumbing client into a function of the public client.
-func via[C, Q any](of func(*client.Client) C, method func(C, context.Context, Q) error) func(*client.Client, context.Context, Q) error {
+func via[C, Q any](
+	of func(*client.Client) C,
+	method func(C, context.Context, Q) error,
+) func(*client.Client, context.Context, Q) error {
 	return func(c *client.Client, ctx context.Context, q Q) error { return method(of(c), ctx, q) }
 }
 

@@ -36,18 +36,44 @@ func testRefusals(t *testing.T, w *wire) {
 		q.Allocation = ""
 		r.Outcome, in.Decided.LogPosition.Shard, in.Decided.LogPosition.Stale = outcome, q.Event.Shard, 0
 		r.Shard = q.Event.Shard // keeps the client on the same shard if the outcome is EventMoved
-		w.decide(t, in.Decided, &command.Hold{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindHold, q.Buyer, holdfast.HoldID{}), Buyer: q.Buyer,
-			Selections: byIndex(q.Selections), Code: q.Code})
+		w.decide(
+			t,
+			in.Decided,
+			&command.Hold{
+				Header:     keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindHold, q.Buyer, holdfast.HoldID{}),
+				Buyer:      q.Buyer,
+				Selections: byIndex(q.Selections),
+				Code:       q.Code,
+			},
+		)
 		_, err := w.client.Hold(t.Context(), q)
 		var got *holdfast.Refusal
 		if !errors.As(err, &got) || !errors.Is(err, outcome) {
 			t.Errorf("%s reached the caller as %v", outcome.String(), err)
 			continue
 		}
-		w.checked(t, f, *got, holdfast.Refusal{Op: "hold", Outcome: outcome, Command: q.CommandID, LogPosition: in.Decided.LogPosition,
-			Hold: r.Hold, Unavailable: r.Unavailable, Alternatives: r.Alternatives, RemainingLimit: int(r.RemainingLimit),
-			RetryAfter: time.Duration(r.RetryAfterMs) * time.Millisecond, Version: r.Version, Entry: entryStatusOf(in.Decided),
-			Field: r.Field, Reason: r.Reason})
+		w.checked(
+			t,
+			f,
+			*got,
+			holdfast.Refusal{
+				Op:             "hold",
+				Outcome:        outcome,
+				Command:        q.CommandID,
+				LogPosition:    in.Decided.LogPosition,
+				Hold:           r.Hold,
+				Unavailable:    r.Unavailable,
+				Alternatives:   r.Alternatives,
+				RemainingLimit: int(r.RemainingLimit),
+				RetryAfter: time.Duration(
+					r.RetryAfterMs,
+				) * time.Millisecond,
+				Version: r.Version,
+				Entry:   entryStatusOf(in.Decided),
+				Field:   r.Field,
+				Reason:  r.Reason,
+			},
+		)
 	}
 }
 
@@ -85,8 +111,13 @@ func testFailures(t *testing.T, w *wire) {
 		want.Op = "hold"
 		if e.Kind == holdfast.Unknown {
 			last := got.Err
-			w.checked(t, f, *got, holdfast.Error{Kind: e.Kind, Op: "hold", Shard: in.Q.Event.Shard, Command: in.Q.CommandID,
-				Message: got.Message, Err: last})
+			w.checked(
+				t,
+				f,
+				*got,
+				holdfast.Error{Kind: e.Kind, Op: "hold", Shard: in.Q.Event.Shard, Command: in.Q.CommandID,
+					Message: got.Message, Err: last},
+			)
 			got, want.Op = last.(*holdfast.Error), ""
 		}
 		w.checked(t, f, *got, want)
@@ -112,8 +143,15 @@ func testApply(t *testing.T, w *wire) {
 				Shard: in.Shard}, holdfast.LogPosition{}}},
 			{&command.PutEvent{Header: command.Header{Event: in.Event}, Spec: in.Spec, Confirm: true},
 				decided{command.Result{Outcome: holdfast.EventChanged, Version: in.Was}, in.Changed}},
-			{&command.PutEvent{Confirm: true, Header: command.Header{Event: in.Event}, ExpectedVersion: in.Was, Spec: in.Spec},
-				decided{command.Result{Outcome: holdfast.OK, Version: in.Is}, in.Last}},
+			{
+				&command.PutEvent{
+					Confirm:         true,
+					Header:          command.Header{Event: in.Event},
+					ExpectedVersion: in.Was,
+					Spec:            in.Spec,
+				},
+				decided{command.Result{Outcome: holdfast.OK, Version: in.Is}, in.Last},
+			},
 		}
 		w.answers(func(q proto.Message) ([]proto.Message, error) {
 			b := q.(*api.Batch)
@@ -149,7 +187,13 @@ func testBatches(t *testing.T, w *wire) {
 		cmds := []command.Command{&in.First, &in.Second}
 		w.answers(func(q proto.Message) ([]proto.Message, error) {
 			b := q.(*api.Batch)
-			if want := command.Append(command.Append(nil, &in.First), &in.Second); !slices.Equal(want, b.GetCommands()) ||
+			if want := command.Append(
+				command.Append(nil, &in.First),
+				&in.Second,
+			); !slices.Equal(
+				want,
+				b.GetCommands(),
+			) ||
 				in.First.Event != in.Event.ID {
 				t.Errorf("the client sent %x, want %x", b.GetCommands(), want)
 			}

@@ -38,19 +38,54 @@ func testMembers(t *testing.T, w *wire) {
 }
 
 func statusOf(m *api.StatusResponse) node.Status {
-	n := node.Status{Cluster: m.GetCluster(), BootstrapWaitReason: m.GetWaiting(), ID: m.GetId(), Name: m.GetName(),
-		Version: m.GetVersion(), Uptime: time.Duration(m.GetUptimeMs()) * time.Millisecond, Ready: m.GetReady(),
-		WallTime: time.UnixMilli(m.GetWallMs()), Members: membersOf(m.GetMembers()), DiskFreeBytes: m.GetDiskFreeBytes(),
-		DiskLow: m.GetDiskLow(), LastAppend: time.Duration(m.GetLastAppendUs()) * time.Microsecond,
-		ClusterVersion: uint8(m.GetClusterVersion()), ClusterVersionMax: uint8(m.GetClusterVersionMax()), AdminAddress: m.GetAdminAddress()}
+	n := node.Status{
+		Cluster:             m.GetCluster(),
+		BootstrapWaitReason: m.GetWaiting(),
+		ID:                  m.GetId(),
+		Name:                m.GetName(),
+		Version:             m.GetVersion(),
+		Uptime:              time.Duration(m.GetUptimeMs()) * time.Millisecond,
+		Ready:               m.GetReady(),
+		WallTime: time.UnixMilli(
+			m.GetWallMs(),
+		),
+		Members:       membersOf(m.GetMembers()),
+		DiskFreeBytes: m.GetDiskFreeBytes(),
+		DiskLow:       m.GetDiskLow(),
+		LastAppend:    time.Duration(m.GetLastAppendUs()) * time.Microsecond,
+		ClusterVersion: uint8(
+			m.GetClusterVersion(),
+		),
+		ClusterVersionMax: uint8(m.GetClusterVersionMax()),
+		AdminAddress:      m.GetAdminAddress(),
+	}
 	for _, s := range m.GetShards() {
-		n.Shards = append(n.Shards, node.ShardStatus{Shard: holdfast.ShardID(s.Shard), Role: s.Role, Leader: s.Leader,
-			Term: s.Term, LastIndex: s.LastIndex, CommitIndex: s.CommitIndex, AppliedIndex: s.AppliedIndex,
-			SnapshotIndex: s.SnapshotIndex, Snapshotting: s.Snapshotting,
-			LastContact: time.Duration(s.LastContactMs) * time.Millisecond, Clock: holdfast.Clock(s.ClockUs),
-			Voters: s.Voters, Learners: s.Learners, HealthyVoters: s.HealthyVoters, Holds: int(s.Holds), DedupEntries: int(s.Remembered),
-			HaltReason: s.Halted, QueuedCommands: int(s.QueuedCommands), Syncs: s.Syncs, Entries: s.Entries,
-			Commands: s.Commands, Answered: s.Answered, Refused: s.Refused, CommitTime: time.Duration(s.CommitTimeUs) * time.Microsecond})
+		n.Shards = append(n.Shards, node.ShardStatus{
+			Shard:          holdfast.ShardID(s.Shard),
+			Role:           s.Role,
+			Leader:         s.Leader,
+			Term:           s.Term,
+			LastIndex:      s.LastIndex,
+			CommitIndex:    s.CommitIndex,
+			AppliedIndex:   s.AppliedIndex,
+			SnapshotIndex:  s.SnapshotIndex,
+			Snapshotting:   s.Snapshotting,
+			LastContact:    time.Duration(s.LastContactMs) * time.Millisecond,
+			Clock:          holdfast.Clock(s.ClockUs),
+			Voters:         s.Voters,
+			Learners:       s.Learners,
+			HealthyVoters:  s.HealthyVoters,
+			Holds:          int(s.Holds),
+			DedupEntries:   int(s.Remembered),
+			HaltReason:     s.Halted,
+			QueuedCommands: int(s.QueuedCommands),
+			Syncs:          s.Syncs,
+			Entries:        s.Entries,
+			Commands:       s.Commands,
+			Answered:       s.Answered,
+			Refused:        s.Refused,
+			CommitTime:     time.Duration(s.CommitTimeUs) * time.Microsecond,
+		})
 	}
 	return n
 }

@@ -149,8 +149,11 @@ func (p *shop) sale() {
 		_, err = c.BeginPayment(ctx, client.PaymentRequest{Event: p.event, Buyer: anna, Hold: h.ID, Attempt: 1,
 			Amount: quote.Total, Promo: promo, MailHash: to})
 		must(p, err)
-		_, err = c.Sell(ctx, client.SellRequest{Event: p.event, Hold: h.ID, SaleKind: holdfast.SoldByPayment, Attempt: 1,
-			Amount: quote.Total, Payment: []string{"pi_1", "pi_2"}[i], Mode: holdfast.ModeTest, Account: "acct_1"})
+		_, err = c.Sell(
+			ctx,
+			client.SellRequest{Event: p.event, Hold: h.ID, SaleKind: holdfast.SoldByPayment, Attempt: 1,
+				Amount: quote.Total, Payment: []string{"pi_1", "pi_2"}[i], Mode: holdfast.ModeTest, Account: "acct_1"},
+		)
 		must(p, err)
 		sold = append(sold, h)
 	}
@@ -175,7 +178,11 @@ func (p *shop) sale() {
 	same(p, func(o ...client.ReadOption) (holdfast.Hold, error) { return c.GetHold(ctx, p.event, open.ID, o...) },
 		func(h holdfast.Hold) holdfast.LogPosition { return h.LogPosition },
 		func(at holdfast.LogPosition) holdfast.Hold {
-			h := readAt(p.event, machine(p, func(m *fsm.Machine) holdfast.Hold { v, _ := m.Hold(open.ID); return v }), at)
+			h := readAt(
+				p.event,
+				machine(p, func(m *fsm.Machine) holdfast.Hold { v, _ := m.Hold(open.ID); return v }),
+				at,
+			)
 			quote, err := c.Quote(ctx, p.event, open.ID, holdfast.PromoCode{})
 			if err != nil {
 				p.Errorf("the quote reads %v", err)
@@ -252,9 +259,14 @@ func (p *shop) money(hold holdfast.HoldID, promo holdfast.PromoCode) {
 	same(p, func(o ...client.ReadOption) (holdfast.EventPayments, error) { return c.Payments(ctx, p.event, o...) },
 		func(b holdfast.EventPayments) holdfast.LogPosition { return b.LogPosition },
 		func(at holdfast.LogPosition) holdfast.EventPayments {
-			b := holdfast.EventPayments{ClusterIdentity: who, Event: p.event, Suspended: suspended,
-				Currency: "eur", Ledger: machine(p, func(m *fsm.Machine) holdfast.Ledger { return m.Ledger(p.event.ID) }),
-				LogPosition: at}
+			b := holdfast.EventPayments{
+				ClusterIdentity: who,
+				Event:           p.event,
+				Suspended:       suspended,
+				Currency:        "eur",
+				Ledger:          machine(p, func(m *fsm.Machine) holdfast.Ledger { return m.Ledger(p.event.ID) }),
+				LogPosition:     at,
+			}
 			// Time has passed since the state was first read, so read it again for the expected wall clock.
 			b.WallClock = holdfast.WallTime(machine(p, (*fsm.Machine).WallMs))
 			for v := range view.Payments(p.event.ID) {
@@ -266,8 +278,18 @@ func (p *shop) money(hold holdfast.HoldID, promo holdfast.PromoCode) {
 		func(q holdfast.Quote) holdfast.LogPosition { return q.LogPosition },
 		func(at holdfast.LogPosition) holdfast.Quote {
 			v := machine(p, func(m *fsm.Machine) holdfast.Quote { v, _ := m.Quote(p.event.ID, hold, promo); return v })
-			q := holdfast.Quote{ClusterIdentity: who, LineItems: v.LineItems, Total: v.Total, Attempt: 1, Mode: v.Mode, CaptureMethod: v.CaptureMethod,
-				Tickets: v.Tickets, OrderFee: v.OrderFee, Account: v.Account, LogPosition: at}
+			q := holdfast.Quote{
+				ClusterIdentity: who,
+				LineItems:       v.LineItems,
+				Total:           v.Total,
+				Attempt:         1,
+				Mode:            v.Mode,
+				CaptureMethod:   v.CaptureMethod,
+				Tickets:         v.Tickets,
+				OrderFee:        v.OrderFee,
+				Account:         v.Account,
+				LogPosition:     at,
+			}
 			if suspended {
 				q.Refused = holdfast.PaymentsPaused
 			}

@@ -70,12 +70,23 @@ func New(cfg Config) (*Server, error) {
 			"give the node certificates, or listen on a loopback address such as 127.0.0.1")
 	}
 	conns := cmp.Or(cfg.ConnsMax, ConnsMaxDefault)
-	s := &Server{node: cfg.Node, identity: cfg.Identity, listener: limitConns(cfg.Listener, conns, conns/connsPerPeerDivisor),
-		tracer: cfg.Tracer, calls: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "holdfast_rpc_calls_total",
-			Help: "gRPC calls that have ended, reads by name (Reads/order). A stream counts once."}, []string{"method", "code"})}
+	s := &Server{
+		node:     cfg.Node,
+		identity: cfg.Identity,
+		listener: limitConns(cfg.Listener, conns, conns/connsPerPeerDivisor),
+		tracer:   cfg.Tracer,
+		calls: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "holdfast_rpc_calls_total",
+			Help: "gRPC calls that have ended, reads by name (Reads/order). A stream counts once.",
+		}, []string{"method", "code"}),
+	}
 	s.log = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
 	s.closing, s.cancel = context.WithCancel(context.Background())
-	options := append(limitOptions(), grpc.ChainUnaryInterceptor(s.interceptUnary), grpc.ChainStreamInterceptor(s.interceptStream))
+	options := append(
+		limitOptions(),
+		grpc.ChainUnaryInterceptor(s.interceptUnary),
+		grpc.ChainStreamInterceptor(s.interceptStream),
+	)
 	if cfg.Identity != nil {
 		options = append(options, grpc.Creds(cfg.Identity.ServerCredentials()))
 	}
@@ -104,7 +115,12 @@ func (s *Server) Serve() error {
 	if errors.Is(err, grpc.ErrServerStopped) || s.closing.Err() != nil {
 		return nil
 	}
-	return &holdfast.Error{Kind: holdfast.Unavailable, Op: "serve", Message: "the server stopped accepting clients", Err: err}
+	return &holdfast.Error{
+		Kind:    holdfast.Unavailable,
+		Op:      "serve",
+		Message: "the server stopped accepting clients",
+		Err:     err,
+	}
 }
 
 // Close refuses new requests, waits up to drainTimeout for unanswered batches, and closes every connection. It may be

@@ -47,10 +47,23 @@ func TestHoldThroughServerAndLog(t *testing.T) {
 		if !errors.Is(err, holdfast.SeatHeld) {
 			t.Errorf("holding a taken seat returned %v", err)
 		}
-		if h, err = c.BeginPayment(ctx, client.PaymentRequest{Event: event, Buyer: anna, Hold: h.ID, Attempt: 1, Amount: h.Amount}); err != nil {
+		if h, err = c.BeginPayment(
+			ctx,
+			client.PaymentRequest{Event: event, Buyer: anna, Hold: h.ID, Attempt: 1, Amount: h.Amount},
+		); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := c.Sell(ctx, client.SellRequest{Event: event, Hold: h.ID, SaleKind: holdfast.SoldByPayment, Attempt: 1, Amount: h.Amount, Payment: "pi_1"}); err != nil {
+		if _, err := c.Sell(
+			ctx,
+			client.SellRequest{
+				Event:    event,
+				Hold:     h.ID,
+				SaleKind: holdfast.SoldByPayment,
+				Attempt:  1,
+				Amount:   h.Amount,
+				Payment:  "pi_1",
+			},
+		); err != nil {
 			t.Fatal(err)
 		}
 		for _, opts := range [][]client.ReadOption{nil, {client.AllowStale()}} {
@@ -86,8 +99,19 @@ func TestLargestPictureThroughServer(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
 		c, ctx := s.client(), t.Context()
 		picture := bytes.Repeat([]byte{7}, command.PictureBytesMax)
-		event, err := c.ApplyEvent(ctx, eventspec.Spec{Name: "show", Title: "Show", Currency: "eur", Tiers: []eventspec.Tier{{Name: "one"}}, Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 1}},
-			Details: eventspec.Details{Picture: eventspec.Picture{Hash: sha256.Sum256(picture), Width: 16, Height: 9}}})
+		event, err := c.ApplyEvent(
+			ctx,
+			eventspec.Spec{
+				Name:     "show",
+				Title:    "Show",
+				Currency: "eur",
+				Tiers:    []eventspec.Tier{{Name: "one"}},
+				Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 1}},
+				Details: eventspec.Details{
+					Picture: eventspec.Picture{Hash: sha256.Sum256(picture), Width: 16, Height: 9},
+				},
+			},
+		)
 		must(t, err)
 		if _, err := c.Picture(ctx, event.EventRef); !errors.Is(err, holdfast.NotFound) {
 			t.Errorf("a picture that is not stored: %v", err)
@@ -135,8 +159,11 @@ func TestServerRejectsInvalidBatches(t *testing.T) {
 		c, conn := s.client(), s.conn("n1")
 		s.onSale(c, concert(10))
 		extend := command.Append(nil, &command.Extend{Header: command.Header{Event: 1}})
-		assign := command.Append(nil, &command.AssignEvent{Spec: eventspec.Spec{Name: "x", Currency: "eur", Tiers: []eventspec.Tier{{Name: "t"}},
-			Sections: []eventspec.Section{{Name: "s", Tier: eventspec.TierOf(0), Capacity: 1}}}})
+		assign := command.Append(
+			nil,
+			&command.AssignEvent{Spec: eventspec.Spec{Name: "x", Currency: "eur", Tiers: []eventspec.Tier{{Name: "t"}},
+				Sections: []eventspec.Section{{Name: "s", Tier: eventspec.TierOf(0), Capacity: 1}}}},
+		)
 		stream, err := api.NewClaimsClient(conn).Stream(t.Context())
 		must(t, err)
 		for name, b := range map[string]*api.Batch{
@@ -164,7 +191,9 @@ func TestServerRejectsInvalidBatches(t *testing.T) {
 		}
 		// As a control, a batch with only a valid command is accepted.
 		mark := command.Append(nil, &command.HashState{})
-		if answer, err := api.NewClaimsClient(conn).Submit(t.Context(), &api.Batch{Shard: 1, Commands: mark}); err != nil || answer.GetIndex() == 0 {
+		if answer, err := api.NewClaimsClient(conn).
+			Submit(t.Context(), &api.Batch{Shard: 1, Commands: mark}); err != nil ||
+			answer.GetIndex() == 0 {
 			t.Errorf("HashState returned %v, %v", answer, err)
 		}
 	})
@@ -180,7 +209,10 @@ func TestWatchDeliversChanges(t *testing.T) {
 		if err != nil || !first.Full || len(first.States) != 10 || first.Sale != holdfast.SaleOpen {
 			t.Fatalf("the first changes are %+v, %v", first, err)
 		}
-		if _, err := c.Hold(t.Context(), client.HoldRequest{Event: event, Buyer: anna, Selections: wantSeats(3)}); err != nil {
+		if _, err := c.Hold(
+			t.Context(),
+			client.HoldRequest{Event: event, Buyer: anna, Selections: wantSeats(3)},
+		); err != nil {
 			t.Fatal(err)
 		}
 		for {
@@ -202,11 +234,14 @@ func TestStatusOfNode(t *testing.T) {
 		c, conn := s.client(), s.conn("n1")
 		ctx := t.Context()
 		st, err := admin.Of(c).Status(ctx, "n1")
-		if err != nil || st.GetName() != "n1" || st.GetVersion() != "test" || !st.GetReady() || len(st.GetShards()) != 3 || st.GetShards()[1].GetRole() != "leader" {
+		if err != nil || st.GetName() != "n1" || st.GetVersion() != "test" || !st.GetReady() ||
+			len(st.GetShards()) != 3 ||
+			st.GetShards()[1].GetRole() != "leader" {
 			t.Errorf("the status is %v, %v", st, err)
 		}
 		routes, err := admin.Of(c).Routes(ctx)
-		if err != nil || len(routes.GetShards()) != 3 || routes.GetShards()[2].GetLeaderAddress() != "n1" || routes.GetMembers()[0].GetName() != "n1" {
+		if err != nil || len(routes.GetShards()) != 3 || routes.GetShards()[2].GetLeaderAddress() != "n1" ||
+			routes.GetMembers()[0].GetName() != "n1" {
 			t.Errorf("the routes are %v, %v", routes, err)
 		}
 		at, err := admin.Of(c).HashState(ctx, 1)
@@ -218,11 +253,16 @@ func TestStatusOfNode(t *testing.T) {
 			"": healthpb.HealthCheckResponse_SERVING, "holdfast.ready": healthpb.HealthCheckResponse_SERVING,
 			"holdfast.leader.1": healthpb.HealthCheckResponse_SERVING, "holdfast.leader.9": healthpb.HealthCheckResponse_NOT_SERVING,
 		} {
-			if answer, err := healthpb.NewHealthClient(conn).Check(ctx, &healthpb.HealthCheckRequest{Service: service}); err != nil || answer.GetStatus() != want {
+			if answer, err := healthpb.NewHealthClient(conn).
+				Check(ctx, &healthpb.HealthCheckRequest{Service: service}); err != nil ||
+				answer.GetStatus() != want {
 				t.Errorf("the health of %q is %v, %v", service, answer, err)
 			}
 		}
-		if _, err := healthpb.NewHealthClient(conn).Check(ctx, &healthpb.HealthCheckRequest{Service: "else"}); status.Code(err) != codes.NotFound {
+		if _, err := healthpb.NewHealthClient(conn).
+			Check(ctx, &healthpb.HealthCheckRequest{Service: "else"}); status.Code(
+			err,
+		) != codes.NotFound {
 			t.Errorf("the health of an unknown service returned %v", err)
 		}
 		watch, err := healthpb.NewHealthClient(conn).Watch(ctx, &healthpb.HealthCheckRequest{Service: "holdfast.ready"})
@@ -270,7 +310,10 @@ func TestClientSurvivesMemberFailure(t *testing.T) {
 			if seat == 4 {
 				go s.stop(s.leader(event.Shard))
 			}
-			if _, err := c.Hold(t.Context(), client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{byte(seat), 1}, Selections: wantSeats(seat)}); err != nil {
+			if _, err := c.Hold(
+				t.Context(),
+				client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{byte(seat), 1}, Selections: wantSeats(seat)},
+			); err != nil {
 				t.Fatalf("seat %d: %v", seat, err)
 			}
 			time.Sleep(50 * time.Millisecond)

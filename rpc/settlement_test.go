@@ -18,13 +18,30 @@ import (
 func (s *served) sell(c *client.Client, event holdfast.EventRef, payment string) holdfast.HoldID {
 	s.t.Helper()
 	ctx := s.t.Context()
-	h, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: anna, Selections: []client.Selection{client.General{Count: 1}}})
+	h, err := c.Hold(
+		ctx,
+		client.HoldRequest{Event: event, Buyer: anna, Selections: []client.Selection{client.General{Count: 1}}},
+	)
 	must(s.t, err)
-	if _, err := c.BeginPayment(ctx, client.PaymentRequest{Event: event, Buyer: anna, Hold: h.ID, Attempt: 1, Amount: h.Amount}); err != nil {
+	if _, err := c.BeginPayment(
+		ctx,
+		client.PaymentRequest{Event: event, Buyer: anna, Hold: h.ID, Attempt: 1, Amount: h.Amount},
+	); err != nil {
 		s.t.Fatal(err)
 	}
-	if _, err := c.Sell(ctx, client.SellRequest{Event: event, Hold: h.ID, SaleKind: holdfast.SoldByPayment, Attempt: 1, Amount: h.Amount, Payment: payment,
-		Mode: holdfast.ModeTest, Account: "acct_1"}); err != nil {
+	if _, err := c.Sell(
+		ctx,
+		client.SellRequest{
+			Event:    event,
+			Hold:     h.ID,
+			SaleKind: holdfast.SoldByPayment,
+			Attempt:  1,
+			Amount:   h.Amount,
+			Payment:  payment,
+			Mode:     holdfast.ModeTest,
+			Account:  "acct_1",
+		},
+	); err != nil {
 		s.t.Fatal(err)
 	}
 	return h.ID
@@ -42,8 +59,9 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 		lease := func(worker string, wait time.Duration, have ...holdfast.EffectID) query.Lease {
 			t.Helper()
 			number++
-			l, err := plumbing.Of(c).LeaseEffects(t.Context(), query.LeaseRequest{Shard: event.Shard, Worker: worker, Sequence: number, Account: "acct_1", Mode: holdfast.ModeTest,
-				Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Max: 10, InProgress: have, Wait: wait})
+			l, err := plumbing.Of(c).
+				LeaseEffects(t.Context(), query.LeaseRequest{Shard: event.Shard, Worker: worker, Sequence: number, Account: "acct_1", Mode: holdfast.ModeTest,
+					Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Max: 10, InProgress: have, Wait: wait})
 			must(t, err)
 			return l
 		}
@@ -51,16 +69,20 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 		// A worker that is already waiting in LeaseEffects gets the capture task as soon as a sale creates it.
 		waiting := make(chan query.Lease, 1)
 		go func() {
-			l, _ := plumbing.Of(c).LeaseEffects(t.Context(), query.LeaseRequest{Shard: event.Shard, Worker: "a", Sequence: 1, Account: "acct_1", Mode: holdfast.ModeTest,
-				Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Max: 10, Wait: 5 * time.Second})
+			l, _ := plumbing.Of(c).
+				LeaseEffects(t.Context(), query.LeaseRequest{Shard: event.Shard, Worker: "a", Sequence: 1, Account: "acct_1", Mode: holdfast.ModeTest,
+					Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Max: 10, Wait: 5 * time.Second})
 			waiting <- l
 		}()
 		time.Sleep(time.Second)
 		began := time.Now()
 		hold := s.sell(c, event, "pi_1")
 		given := <-waiting
-		if took := time.Since(began); took > time.Second || len(given.Effects) != 1 || given.Effects[0].Hold != hold || given.Effects[0].Payment != "pi_1" ||
-			given.Effects[0].Amount.AmountMinor != 1000 || given.Effects[0].StartedAt.IsZero() || given.Cluster == "" {
+		if took := time.Since(
+			began,
+		); took > time.Second || len(given.Effects) != 1 || given.Effects[0].Hold != hold || given.Effects[0].Payment != "pi_1" ||
+			given.Effects[0].Amount.AmountMinor != 1000 || given.Effects[0].StartedAt.IsZero() ||
+			given.Cluster == "" {
 			t.Fatalf("after %v the worker got %+v", took, given)
 		}
 		number = 1
@@ -86,17 +108,42 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 		number++
 		// A lease request lists the tasks that the worker is still running. This request lists none, so worker b gives
 		// up all its tasks.
-		if _, err := plumbing.Of(c).LeaseEffects(t.Context(), query.LeaseRequest{Shard: event.Shard, Worker: "b", Sequence: number}); err != nil {
+		if _, err := plumbing.Of(c).
+			LeaseEffects(t.Context(), query.LeaseRequest{Shard: event.Shard, Worker: "b", Sequence: number}); err != nil {
 			t.Fatal(err)
 		}
 
 		// A task leaves the outbox once it is reported as done, so a second report for the same task is refused.
-		must(t, c.ReportEffect(t.Context(), client.EffectReport{Effect: id, Event: event, Result: holdfast.EffectDone, Amount: holdfast.Money{AmountMinor: 1000, Currency: "eur"}}))
-		err := c.ReportEffect(t.Context(), client.EffectReport{Effect: id, Event: event, Result: holdfast.EffectDone, Amount: holdfast.Money{AmountMinor: 1000, Currency: "eur"}})
+		must(
+			t,
+			c.ReportEffect(
+				t.Context(),
+				client.EffectReport{
+					Effect: id,
+					Event:  event,
+					Result: holdfast.EffectDone,
+					Amount: holdfast.Money{AmountMinor: 1000, Currency: "eur"},
+				},
+			),
+		)
+		err := c.ReportEffect(
+			t.Context(),
+			client.EffectReport{
+				Effect: id,
+				Event:  event,
+				Result: holdfast.EffectDone,
+				Amount: holdfast.Money{AmountMinor: 1000, Currency: "eur"},
+			},
+		)
 		if !errors.Is(err, holdfast.EffectNotFound) {
 			t.Errorf("acknowledged twice: %v", err)
 		}
-		if o, err := c.GetOrder(t.Context(), event, hold.Order()); err != nil || o.State != holdfast.OrderPaid || o.Ledger.Captured != 1000 || o.Amounts != (holdfast.Amounts{PriceMinor: 1000}) {
+		if o, err := c.GetOrder(
+			t.Context(),
+			event,
+			hold.Order(),
+		); err != nil || o.State != holdfast.OrderPaid || o.Ledger.Captured != 1000 ||
+			o.Amounts != (holdfast.Amounts{PriceMinor: 1000}) {
 			t.Errorf("the order is %+v, %v", o, err)
 		}
 
@@ -118,7 +165,9 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 			}
 		}
 		book, err := c.Payments(t.Context(), event)
-		if err != nil || owed != 3 || len(book.Payments) != 4 || book.Ledger.Captured != 1000 || book.Ledger.Capturing != 3000 || book.Cluster != given.Cluster {
+		if err != nil || owed != 3 || len(book.Payments) != 4 || book.Ledger.Captured != 1000 ||
+			book.Ledger.Capturing != 3000 ||
+			book.Cluster != given.Cluster {
 			t.Errorf("%d captures are pending; the payments are %+v, %v", owed, book, err)
 		}
 		if _, err := c.Payments(t.Context(), holdfast.EventRef{ID: 77, Shard: 1}); !errors.Is(err, holdfast.NotFound) {
@@ -135,12 +184,14 @@ func TestProviderBudgetIsShared(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 			defer cancel()
 			acts := payment.Permits{payment.PriorityCapture: want}
-			g, err := plumbing.Of(c).RequestPermits(ctx, query.GrantRequest{Account: "acct_1", ReadsPerSecond: 50, WritesPerSecond: 50, Burst: time.Second, Want: acts[:]})
+			g, err := plumbing.Of(c).
+				RequestPermits(ctx, query.GrantRequest{Account: "acct_1", ReadsPerSecond: 50, WritesPerSecond: 50, Burst: time.Second, Want: acts[:]})
 			must(t, err)
 			return g
 		}
 		first := ask(a, 1)
-		if len(first.Permits) != payment.NumPriorityClasses || first.Permits[payment.PriorityCapture] != 0 || first.RetryAfter == 0 {
+		if len(first.Permits) != payment.NumPriorityClasses || first.Permits[payment.PriorityCapture] != 0 ||
+			first.RetryAfter == 0 {
 			t.Errorf("a new leader granted %+v", first)
 		}
 		got := uint32(0)

@@ -16,7 +16,13 @@ import (
 // The arguments `since` and `index` are log indexes. The archive begins at or before `since` if the member still has
 // that entry. If `since` is 0, the archive begins at the newest snapshot. The member waits until it has applied the log
 // up to `index`, which should come from HashState.
-func (c *Client) BackupShard(ctx context.Context, address string, shard holdfast.ShardID, since, index uint64, w io.Writer) error {
+func (c *Client) BackupShard(
+	ctx context.Context,
+	address string,
+	shard holdfast.ShardID,
+	since, index uint64,
+	w io.Writer,
+) error {
 	const op = "backup"
 	cc, err := c.conn().Member(address)
 	if err != nil {

@@ -19,7 +19,12 @@ func (c *Client) HashState(ctx context.Context, shard holdfast.ShardID) (holdfas
 // Digest returns the hash of a shard's state at a log index, from the member at address. The entry at that index must
 // be a HashState command. Digest does not retry. It returns an error of kind holdfast.Unavailable if the member has not
 // applied the entry yet, and holdfast.NotFound if the member no longer has the hash.
-func (c *Client) Digest(ctx context.Context, address string, shard holdfast.ShardID, index uint64) (hash [32]byte, err error) {
+func (c *Client) Digest(
+	ctx context.Context,
+	address string,
+	shard holdfast.ShardID,
+	index uint64,
+) (hash [32]byte, err error) {
 	const op = "digest"
 	request := &api.DigestRequest{Shard: uint32(shard), Index: index}
 	answer, err := conn.CallMember(ctx, c.conn(), op, address, api.ClusterClient.Digest, request)
@@ -27,7 +32,11 @@ func (c *Client) Digest(ctx context.Context, address string, shard holdfast.Shar
 		return hash, err
 	}
 	if copy(hash[:], answer.GetHash()) != len(hash) {
-		return hash, &holdfast.Error{Kind: holdfast.Internal, Op: op, Message: "the member returned a hash of the wrong size"}
+		return hash, &holdfast.Error{
+			Kind:    holdfast.Internal,
+			Op:      op,
+			Message: "the member returned a hash of the wrong size",
+		}
 	}
 	return hash, nil
 }

@@ -42,9 +42,17 @@ func (c *Client) ChangeMember(ctx context.Context, change MemberChange, id strin
 		return conn.WithOp(op, err)
 	}
 	for _, shard := range routes.GetShards() {
-		_, err := conn.Read(ctx, c.conn(), op, holdfast.ShardID(shard.GetShard()), nil, func(ctx context.Context, cc *grpc.ClientConn, _ api.Consistency) (*api.ChangeMemberResponse, error) {
-			return api.NewClusterClient(cc).ChangeMember(ctx, &api.ChangeMemberRequest{Shard: shard.GetShard(), Change: uint32(change), Id: id})
-		})
+		_, err := conn.Read(
+			ctx,
+			c.conn(),
+			op,
+			holdfast.ShardID(shard.GetShard()),
+			nil,
+			func(ctx context.Context, cc *grpc.ClientConn, _ api.Consistency) (*api.ChangeMemberResponse, error) {
+				return api.NewClusterClient(cc).
+					ChangeMember(ctx, &api.ChangeMemberRequest{Shard: shard.GetShard(), Change: uint32(change), Id: id})
+			},
+		)
 		if err != nil {
 			return err
 		}

@@ -16,7 +16,11 @@ import (
 //
 // If MoveEvent fails halfway, no data is lost, but the event is unavailable until MoveEvent is called again. Any client
 // may make that call, and concurrent calls are safe.
-func (c *Client) MoveEvent(ctx context.Context, event holdfast.EventRef, to holdfast.ShardID) (holdfast.EventRef, error) {
+func (c *Client) MoveEvent(
+	ctx context.Context,
+	event holdfast.EventRef,
+	to holdfast.ShardID,
+) (holdfast.EventRef, error) {
 	event, err := c.conn().Resolve(ctx, event)
 	for done := false; err == nil && !done; {
 		done, err = c.continueMove(ctx, &event, to)
@@ -31,14 +35,22 @@ const opMove = "move event"
 
 // continueMove performs the next step of MoveEvent. It completes a move that is already in progress, or else starts
 // moving the event to the given shard.
-func (c *Client) continueMove(ctx context.Context, event *holdfast.EventRef, to holdfast.ShardID) (done bool, err error) {
+func (c *Client) continueMove(
+	ctx context.Context,
+	event *holdfast.EventRef,
+	to holdfast.ShardID,
+) (done bool, err error) {
 	all, err := c.conn().Events(ctx)
 	if err != nil {
 		return false, err
 	}
 	i := slices.IndexFunc(all, func(e holdfast.EventSummary) bool { return e.ID == event.ID })
 	if i < 0 {
-		return false, &holdfast.Error{Kind: holdfast.NotFound, Field: "event", Message: event.ID.String() + " does not exist"}
+		return false, &holdfast.Error{
+			Kind:    holdfast.NotFound,
+			Field:   "event",
+			Message: event.ID.String() + " does not exist",
+		}
 	}
 	*event = all[i].EventRef
 	source, err := c.readMove(ctx, event.Shard, event.ID, 0)
@@ -74,8 +86,12 @@ func (c *Client) checkMoveTarget(ctx context.Context, source query.MoveState, to
 	case target.Full:
 		return conn.Invalid("shard", "shard %s has the maximum number of events or pictures; nothing was changed", to)
 	case target.RestoreEpoch != source.RestoreEpoch:
-		return conn.Invalid("shard", "shard %s has another restore epoch, so it would not accept the event's payments; "+
-			"nothing was changed: add a shard and move the event there", to)
+		return conn.Invalid(
+			"shard",
+			"shard %s has another restore epoch, so it would not accept the event's payments; "+
+				"nothing was changed: add a shard and move the event there",
+			to,
+		)
 	}
 	return nil
 }
@@ -104,11 +120,17 @@ func (c *Client) completeMove(ctx context.Context, source holdfast.EventRef, mov
 	if err := send(source.Shard, command.MoveEvent{Step: command.MoveFinish}); err != nil {
 		return err
 	}
-	_, err = c.conn().SubmitToShard(ctx, opMove, holdfast.Directory, &command.ReassignEvent{Header: head, MoveNumber: number, To: to})
+	_, err = c.conn().
+		SubmitToShard(ctx, opMove, holdfast.Directory, &command.ReassignEvent{Header: head, MoveNumber: number, To: to})
 	return err
 }
 
-func (c *Client) readMove(ctx context.Context, shard holdfast.ShardID, event holdfast.EventID, offset uint32) (query.MoveState, error) {
+func (c *Client) readMove(
+	ctx context.Context,
+	shard holdfast.ShardID,
+	event holdfast.EventID,
+	offset uint32,
+) (query.MoveState, error) {
 	q := query.MoveRequest{Event: event, Offset: offset}
 	return conn.AskShard(ctx, c.conn(), shard, query.Move, q, conn.Latest)
 }

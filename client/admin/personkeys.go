@@ -30,9 +30,13 @@ func (c *Client) PersonsSummaries(ctx context.Context) ([]PersonsSummary, error)
 	for i, m := range members {
 		all[i] = PersonsSummary{ID: m.GetId(), Name: m.GetName(), Address: m.GetClientAddress()}
 	}
-	asked := conn.AskAll(c.conn(), members, func(ctx context.Context, cc *grpc.ClientConn) (*api.PersonsSummary, error) {
-		return api.NewPersonsClient(cc).Summary(ctx, &api.PersonsSummaryRequest{})
-	})
+	asked := conn.AskAll(
+		c.conn(),
+		members,
+		func(ctx context.Context, cc *grpc.ClientConn) (*api.PersonsSummary, error) {
+			return api.NewPersonsClient(cc).Summary(ctx, &api.PersonsSummaryRequest{})
+		},
+	)
 	for range members {
 		a := <-asked
 		one := &all[a.Member]
@@ -82,7 +86,13 @@ func (c *Client) ExportPersonKeys(ctx context.Context, keys bool) (all PersonKey
 
 // exportPersonKeys downloads from one member the encryption keys for personal data, and the ids of the holds whose
 // personal data was erased. It adds both to *all.
-func exportPersonKeys(ctx context.Context, cc *grpc.ClientConn, keys bool, all *PersonKeys, erased map[holdfast.HoldID]bool) error {
+func exportPersonKeys(
+	ctx context.Context,
+	cc *grpc.ClientConn,
+	keys bool,
+	all *PersonKeys,
+	erased map[holdfast.HoldID]bool,
+) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	for part, err := range conn.Messages(api.NewPersonsClient(cc).Export(ctx, &api.ExportPersonsRequest{Keys: keys})) {

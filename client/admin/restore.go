@@ -11,8 +11,14 @@ import (
 // SetRestoreEpoch sets a shard's restore epoch, a number that changes with each restore from a backup. Call it first
 // with reconciled=false, which blocks new payments. Once the shard's payments have been reconciled with the provider,
 // call it with reconciled=true to allow them again.
-func (c *Client) SetRestoreEpoch(ctx context.Context, shard holdfast.ShardID, restoreEpoch holdfast.RestoreEpoch, reconciled bool) error {
-	_, err := c.conn().SubmitToShard(ctx, "set restore epoch", shard, &command.SetRestoreEpoch{RestoreEpoch: restoreEpoch, Reconciled: reconciled})
+func (c *Client) SetRestoreEpoch(
+	ctx context.Context,
+	shard holdfast.ShardID,
+	restoreEpoch holdfast.RestoreEpoch,
+	reconciled bool,
+) error {
+	_, err := c.conn().
+		SubmitToShard(ctx, "set restore epoch", shard, &command.SetRestoreEpoch{RestoreEpoch: restoreEpoch, Reconciled: reconciled})
 	return err
 }
 

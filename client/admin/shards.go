@@ -17,9 +17,16 @@ import (
 // in flight are briefly delayed but not lost.
 func (c *Client) TransferLeadership(ctx context.Context, shard holdfast.ShardID, to string) error {
 	slow := conn.Blocking(3 * time.Second) // the old leader replies only after the handover
-	_, err := conn.Read(ctx, c.conn(), "transfer", shard, []conn.ReadOption{slow}, func(ctx context.Context, cc *grpc.ClientConn, _ api.Consistency) (*api.TransferResponse, error) {
-		return api.NewClusterClient(cc).Transfer(ctx, &api.TransferRequest{Shard: uint32(shard), To: to})
-	})
+	_, err := conn.Read(
+		ctx,
+		c.conn(),
+		"transfer",
+		shard,
+		[]conn.ReadOption{slow},
+		func(ctx context.Context, cc *grpc.ClientConn, _ api.Consistency) (*api.TransferResponse, error) {
+			return api.NewClusterClient(cc).Transfer(ctx, &api.TransferRequest{Shard: uint32(shard), To: to})
+		},
+	)
 	return err
 }
 
@@ -36,14 +43,25 @@ func (c *Client) AddShard(ctx context.Context) (holdfast.ShardID, error) {
 	if err != nil {
 		return 0, conn.WithOp(op, err)
 	}
-	add, dir := &command.AddShard{Shard: holdfast.ShardID(len(routes.GetShards()))}, status.GetShards()[holdfast.Directory]
+	add, dir := &command.AddShard{
+		Shard: holdfast.ShardID(len(routes.GetShards())),
+	}, status.GetShards()[holdfast.Directory]
 	if add.Shard > holdfast.ShardsMax {
-		return 0, conn.WithOp(op, conn.Invalid("shards", "the cluster has %d, which is the maximum; nothing was changed", holdfast.ShardsMax))
+		return 0, conn.WithOp(
+			op,
+			conn.Invalid("shards", "the cluster has %d, which is the maximum; nothing was changed", holdfast.ShardsMax),
+		)
 	}
 	for _, id := range dir.GetVoters() {
 		i := slices.IndexFunc(status.GetMembers(), func(m *api.Member) bool { return m.GetId() == id })
 		if i < 0 || !slices.Contains(dir.GetHealthyVoters(), id) {
-			return 0, conn.WithOp(op, &holdfast.Error{Kind: holdfast.Unavailable, Message: id + " does not answer or has not caught up; nothing was changed: see holdfast cluster health"})
+			return 0, conn.WithOp(
+				op,
+				&holdfast.Error{
+					Kind:    holdfast.Unavailable,
+					Message: id + " does not answer or has not caught up; nothing was changed: see holdfast cluster health",
+				},
+			)
 		}
 		add.Members = append(add.Members, command.ShardMember{ID: id, Address: status.GetMembers()[i].GetRaftAddress()})
 	}

@@ -117,7 +117,10 @@ type allocationSeats struct {
 }
 
 // spansIn returns the allocated seats of one section.
-func (sel *allocationSeats) spansIn(sec *eventspec.Section, index holdfast.SectionIndex) (spans []eventspec.Span, err error) {
+func (sel *allocationSeats) spansIn(
+	sec *eventspec.Section,
+	index holdfast.SectionIndex,
+) (spans []eventspec.Span, err error) {
 	if sec.General() {
 		return sel.unitsIn(sec, index)
 	}
@@ -152,7 +155,10 @@ func (sel *allocationSeats) spansIn(sec *eventspec.Section, index holdfast.Secti
 
 // unitsIn returns the ranges of places that sel selects in a general admission section. The event file numbers these
 // places from 1.
-func (sel *allocationSeats) unitsIn(sec *eventspec.Section, index holdfast.SectionIndex) (spans []eventspec.Span, err error) {
+func (sel *allocationSeats) unitsIn(
+	sec *eventspec.Section,
+	index holdfast.SectionIndex,
+) (spans []eventspec.Span, err error) {
 	if sel.rows != "" || sel.seats != nil {
 		return nil, fmt.Errorf("it is general admission: give units instead of rows and seats")
 	}
@@ -210,14 +216,18 @@ func formatSpans(s *eventspec.Spec, spans []eventspec.Span) (out []AllocationSea
 	for from := 0; from < len(spans); {
 		first, sec := spans[from], &s.Sections[spans[from].Section]
 		if sec.General() {
-			out = append(out, AllocationSeats{Section: sec.Name, Units: numberRange{first.First + 1, first.Last + 1}.String()})
+			out = append(
+				out,
+				AllocationSeats{Section: sec.Name, Units: numberRange{first.First + 1, first.Last + 1}.String()},
+			)
 			from++
 			continue
 		}
 		row := sec.Rows[first.Row]
 		labels := []string{row.Label}
 		for _, next := range spans[from+1:] {
-			if next.Section != first.Section || next.First != first.First || next.Last != first.Last || !sameExceptLabel(&row, &sec.Rows[next.Row]) {
+			if next.Section != first.Section || next.First != first.First || next.Last != first.Last ||
+				!sameExceptLabel(&row, &sec.Rows[next.Row]) {
 				break
 			}
 			labels = append(labels, sec.Rows[next.Row].Label)

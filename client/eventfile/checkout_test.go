@@ -40,7 +40,11 @@ func TestCheckoutIsReadAndWritten(t *testing.T) {
 	spec := read(t, string(text))
 	c := spec.PaymentRules
 	if c.Mode != holdfast.ModeTest || c.Account != "acct_sandbox" || c.FeePerUnitMinor != 150 || c.FeePerOrderMinor != 200 || c.FeeBps != 250 || !c.KeepFees ||
-		c.TaxBps != 1900 || !c.TaxIncluded || c.MinimumTotalMinor != 50 || c.PayAgainMs != 86_400_000 || c.AutoCaptureWindowMs != 1_800_000 || !c.AllowInvoices || len(c.Promos) != 2 {
+		c.TaxBps != 1900 || !c.TaxIncluded || c.MinimumTotalMinor != 50 ||
+		c.PayAgainMs != 86_400_000 ||
+		c.AutoCaptureWindowMs != 1_800_000 ||
+		!c.AllowInvoices ||
+		len(c.Promos) != 2 {
 		t.Errorf("the payment rules are %+v", c)
 	}
 	if p := c.Promo(eventspec.PromoOf(" early ")); p == nil || p.Bps != 1050 || p.UsesMax != 100 {
@@ -74,8 +78,12 @@ func TestPricesOutsideTheProvidersLimitsAreRefused(t *testing.T) {
 		{"jpy", "4", fmt.Sprintf(paid, "1"), ""},
 		{"jpy", "0", fmt.Sprintf(paid, "0"), ""},
 	} {
-		text := fmt.Sprintf("{name: x, currency: %s, rules: {seats_per_hold: 10},\n tiers: [{name: a, price: %q}], sections: [{name: s, tier: a, capacity: 5}],\n %s}",
-			c.currency, c.price, strings.TrimSpace(c.checkout))
+		text := fmt.Sprintf(
+			"{name: x, currency: %s, rules: {seats_per_hold: 10},\n tiers: [{name: a, price: %q}], sections: [{name: s, tier: a, capacity: 5}],\n %s}",
+			c.currency,
+			c.price,
+			strings.TrimSpace(c.checkout),
+		)
 		_, err := Parse("x.yaml", []byte(text))
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s %s: %v, want %s", c.currency, c.price, err, c.want)

@@ -40,24 +40,34 @@ func TestDetailsAreReadAndWritten(t *testing.T) {
 	file, err := ParseIn(folder, "hamlet.yaml", []byte(hamlet))
 	must(t, err)
 	want := eventspec.Details{
-		Show: "hamlet", Description: "The *Danish* play.\n\nIn four acts.\n",
-		Picture: eventspec.Picture{Hash: sha256.Sum256(picture), Width: 160, Height: 90},
-		Venue:   eventspec.Venue{Name: "Stadttheater", Address: "Theaterplatz 1, 10115 Berlin, Germany"},
+		Show:        "hamlet",
+		Description: "The *Danish* play.\n\nIn four acts.\n",
+		Picture:     eventspec.Picture{Hash: sha256.Sum256(picture), Width: 160, Height: 90},
+		Venue:       eventspec.Venue{Name: "Stadttheater", Address: "Theaterplatz 1, 10115 Berlin, Germany"},
 		// 18:45 in Berlin is 17:45 UTC.
-		Doors:      eventspec.LocalTime{UnixMs: 1_804_873_500_000, Local: "2027-03-12 18:45"},
-		Starts:     eventspec.LocalTime{UnixMs: 1_804_876_200_000, Local: "2027-03-12 19:30"},
-		Ends:       eventspec.LocalTime{UnixMs: 1_804_886_100_000},
-		Performers: []string{"Ensemble", "1984"}, Contact: eventspec.Contact{Name: "Stadttheater", Mail: "tickets@example.org"},
+		Doors:  eventspec.LocalTime{UnixMs: 1_804_873_500_000, Local: "2027-03-12 18:45"},
+		Starts: eventspec.LocalTime{UnixMs: 1_804_876_200_000, Local: "2027-03-12 19:30"},
+		Ends:   eventspec.LocalTime{UnixMs: 1_804_886_100_000},
+		Performers: []string{
+			"Ensemble",
+			"1984",
+		},
+		Contact: eventspec.Contact{Name: "Stadttheater", Mail: "tickets@example.org"},
 	}
-	if !reflect.DeepEqual(file.Spec.Details, want) || file.Spec.TimeZone.Name != "Europe/Berlin" || !bytes.Equal(file.Picture, picture) {
+	if !reflect.DeepEqual(file.Spec.Details, want) || file.Spec.TimeZone.Name != "Europe/Berlin" ||
+		!bytes.Equal(file.Picture, picture) {
 		t.Errorf("got  %+v\nwant %+v", file.Spec.Details, want)
 	}
 	roundTrip(t, file.Spec)
 }
 
 func TestErrorsOfDetailsNameLineAndField(t *testing.T) {
-	folder := fstest.MapFS{"page.png": {Data: []byte("<html>")}, "large.jpg": {Data: make([]byte, command.PictureBytesMax+1)},
-		"wide.png": {Data: grayPNG(t, pictureSideMax+1, 1)}, "cut.png": {Data: grayPNG(t, 9, 9)[:40]}}
+	folder := fstest.MapFS{
+		"page.png":  {Data: []byte("<html>")},
+		"large.jpg": {Data: make([]byte, command.PictureBytesMax+1)},
+		"wide.png":  {Data: grayPNG(t, pictureSideMax+1, 1)},
+		"cut.png":   {Data: grayPNG(t, 9, 9)[:40]},
+	}
 	for _, c := range []struct{ line, want string }{
 		{"picture: page.png", "x.yaml:7: picture: page.png is not a JPEG, PNG or WebP picture"},
 		{"picture: cut.png", "x.yaml:7: picture: cut.png is not"},

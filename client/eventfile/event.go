@@ -147,7 +147,12 @@ func (f *reader) readEvent(in *Event) {
 func Describe(spec *eventspec.Spec) Event {
 	visible := spec.WithoutRemoved()
 	s := &visible
-	out := Event{Sections: formatSections(s), Shapes: formatShapes(s.Shapes), Allocations: formatAllocations(s), Extras: formatExtras(s)}
+	out := Event{
+		Sections:    formatSections(s),
+		Shapes:      formatShapes(s.Shapes),
+		Allocations: formatAllocations(s),
+		Extras:      formatExtras(s),
+	}
 	formatTagged(&out, s, s.Currency)
 	formatDetails(&out, s)
 	formatQueue(&out, s)

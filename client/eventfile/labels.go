@@ -42,7 +42,15 @@ func expandLabels(text string) ([]string, error) {
 func expandLabelRange(from, to string) ([]string, error) {
 	to, word, _ := strings.Cut(to, " ")
 	if word == "" && maybeRoman(from, to) {
-		return nil, fmt.Errorf("%s-%s can be read in two ways: write %s-%s roman, or %s-%s letters", from, to, from, to, from, to)
+		return nil, fmt.Errorf(
+			"%s-%s can be read in two ways: write %s-%s roman, or %s-%s letters",
+			from,
+			to,
+			from,
+			to,
+			from,
+			to,
+		)
 	}
 	for _, s := range labelSequences {
 		first, ok1 := s.number(from)
@@ -72,8 +80,16 @@ type labelSequence struct {
 
 var labelSequences = []labelSequence{
 	{numberOfDigits, func(n, width int) string { return fmt.Sprintf("%0*d", width, n) }, ""},
-	{func(s string) (int, bool) { return numberOfLetters(s, 'A') }, func(n, _ int) string { return lettersOf(n, 'A') }, "letters"},
-	{func(s string) (int, bool) { return numberOfLetters(s, 'a') }, func(n, _ int) string { return lettersOf(n, 'a') }, "letters"},
+	{
+		func(s string) (int, bool) { return numberOfLetters(s, 'A') },
+		func(n, _ int) string { return lettersOf(n, 'A') },
+		"letters",
+	},
+	{
+		func(s string) (int, bool) { return numberOfLetters(s, 'a') },
+		func(n, _ int) string { return lettersOf(n, 'a') },
+		"letters",
+	},
 	{numberOfRoman, func(n, _ int) string { return romanOf(n) }, "roman"},
 }
 
@@ -145,7 +161,10 @@ func leadingLabelRange(labels []string) (n int, text string) {
 			continue
 		}
 		for n = 1; n < min(len(labels), labelsMax); n++ {
-			if number, ok := s.number(labels[n]); !ok || number != first+n || labels[n] != s.label(number, len(labels[0])) {
+			if number, ok := s.number(
+				labels[n],
+			); !ok || number != first+n ||
+				labels[n] != s.label(number, len(labels[0])) {
 				break
 			}
 		}

@@ -35,9 +35,22 @@ func TestPhasesInAFile(t *testing.T) {
 		return at.UnixMilli()
 	}
 	want := []eventspec.Phase{
-		{Name: "Members' presale", Opens: eventspec.LocalTime{UnixMs: utc("2027-01-12T09:00:00Z"), Local: "2027-01-12 10:00"}, Closes: eventspec.LocalTime{UnixMs: utc("2027-01-14T21:00:00Z"), Local: "2027-01-14 22:00"},
-			Audience: eventspec.ForCodes, Allocations: []holdfast.AllocationIndex{0, 1}, SeatsPerOrder: 4, SeatsPerPerson: 6, WaitingRoom: true, JoinLeadMs: 3_600_000},
-		{Name: "General sale", Opens: eventspec.LocalTime{UnixMs: utc("2027-01-15T09:00:00Z"), Local: "2027-01-15 10:00"}, WaitingRoom: true},
+		{
+			Name:           "Members' presale",
+			Opens:          eventspec.LocalTime{UnixMs: utc("2027-01-12T09:00:00Z"), Local: "2027-01-12 10:00"},
+			Closes:         eventspec.LocalTime{UnixMs: utc("2027-01-14T21:00:00Z"), Local: "2027-01-14 22:00"},
+			Audience:       eventspec.ForCodes,
+			Allocations:    []holdfast.AllocationIndex{0, 1},
+			SeatsPerOrder:  4,
+			SeatsPerPerson: 6,
+			WaitingRoom:    true,
+			JoinLeadMs:     3_600_000,
+		},
+		{
+			Name:        "General sale",
+			Opens:       eventspec.LocalTime{UnixMs: utc("2027-01-15T09:00:00Z"), Local: "2027-01-15 10:00"},
+			WaitingRoom: true,
+		},
 	}
 	if !reflect.DeepEqual(spec.Phases, want) {
 		t.Errorf("got\n%+v\nwant\n%+v", spec.Phases, want)

@@ -103,7 +103,8 @@ allocations:
 			t.Errorf("%s is missing in\n%s", want, text)
 		}
 	}
-	if a := first.Allocations; len(a) != 2 || a[0].Name != "accessible" || len(a[0].Spans) != 6 || len(a[1].Spans) != 3 {
+	if a := first.Allocations; len(a) != 2 || a[0].Name != "accessible" || len(a[0].Spans) != 6 ||
+		len(a[1].Spans) != 3 {
 		t.Errorf("allocations %+v", a)
 	}
 }
@@ -131,7 +132,16 @@ func TestTheatreOfTheDocs(t *testing.T) {
 	plan, err := ParsePlan("stadttheater.yaml", text)
 	must(t, err)
 	last := &plan.Spec.Sections[0].Rows[20]
-	if n := plan.Spec.Units(); n != 1200 || labels(last) != strings.Join([]string{"35 33 31 29 27 25 23 21 19 17 15 13 11 9 7 5 3 1", "2 4 6 8 10 12 14 16 18 20 22 24 26 28 30 32 34 36"}, " | ") {
+	if n := plan.Spec.Units(); n != 1200 ||
+		labels(
+			last,
+		) != strings.Join(
+			[]string{
+				"35 33 31 29 27 25 23 21 19 17 15 13 11 9 7 5 3 1",
+				"2 4 6 8 10 12 14 16 18 20 22 24 26 28 30 32 34 36",
+			},
+			" | ",
+		) {
 		t.Errorf("%d seats; the last row of the stalls: %s", n, labels(last))
 	}
 	if spans := accessibleSpans(&plan.Spec); len(spans) != 2 || spans[0].Last != 3 || spans[1].First != 32 {
@@ -140,14 +150,24 @@ func TestTheatreOfTheDocs(t *testing.T) {
 }
 
 func TestManyEventsShareAPlan(t *testing.T) {
-	folder := fstest.MapFS{"hall.yaml": {Data: []byte("sections:\n- {name: Hall, tier: side, rows: A-B x 5}\nshapes: [{text: Stage, points: [[0, 0], [9, 9]]}]\ntiers: [side]\n")},
-		"wrong.yaml": {Data: []byte("sections:\n- {name: Hall, tier: sied, rows: A-B x 5}\ntiers: [sied]\n")}}
+	folder := fstest.MapFS{
+		"hall.yaml": {
+			Data: []byte(
+				"sections:\n- {name: Hall, tier: side, rows: A-B x 5}\nshapes: [{text: Stage, points: [[0, 0], [9, 9]]}]\ntiers: [side]\n",
+			),
+		},
+		"wrong.yaml": {Data: []byte("sections:\n- {name: Hall, tier: sied, rows: A-B x 5}\ntiers: [sied]\n")},
+	}
 	event := func(plan, more string) []byte {
-		return []byte("name: hall\ncurrency: eur\nvenue: {plan: " + plan + "}\ntiers: [{name: one, price: 10}, {name: side, price: 8}]\n" + more)
+		return []byte(
+			"name: hall\ncurrency: eur\nvenue: {plan: " + plan + "}\ntiers: [{name: one, price: 10}, {name: side, price: 8}]\n" + more,
+		)
 	}
 	got, err := ParseIn(folder, "x.yaml", event("hall.yaml", "sections: [{name: Floor, tier: one, capacity: 7}]\n"))
 	must(t, err)
-	if s := got.Spec; s.Units() != 17 || s.Sections[0].Name != "Hall" || s.Sections[0].Tier.Index() != 1 || len(s.Shapes) != 1 || len(s.Shapes[0].Points) != 4 {
+	if s := got.Spec; s.Units() != 17 || s.Sections[0].Name != "Hall" || s.Sections[0].Tier.Index() != 1 ||
+		len(s.Shapes) != 1 ||
+		len(s.Shapes[0].Points) != 4 {
 		t.Errorf("%+v", s)
 	}
 	for plan, want := range map[string]string{"wrong.yaml": `wrong.yaml:2: sections[0].tier: there is no tier "sied"; did you mean "side"?`, "none.yaml": "venue.plan"} {

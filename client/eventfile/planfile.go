@@ -58,7 +58,12 @@ const planSchemaURL = schemaURL + "#/$defs/planFile"
 func ParsePlan(name string, text []byte) (*Plan, error) {
 	f, in := readPlanFile(name, text, nil)
 	if len(f.errs) > 0 {
-		return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "seating plan", Message: "the plan was not read", Err: f.errors()}
+		return nil, &holdfast.Error{
+			Kind:    holdfast.Invalid,
+			Op:      "seating plan",
+			Message: "the plan was not read",
+			Err:     f.errors(),
+		}
 	}
 	return &Plan{Name: in.Name, Spec: f.spec, Pretix: in.Pretix}, nil
 }
@@ -184,7 +189,10 @@ func (p *Plan) Arrange() {
 		}
 	}
 	for i := range p.Spec.Sections {
-		if rows := p.Spec.Sections[i].Rows; slices.ContainsFunc(rows, func(r eventspec.Row) bool { return len(r.Points) == 0 }) {
+		if rows := p.Spec.Sections[i].Rows; slices.ContainsFunc(
+			rows,
+			func(r eventspec.Row) bool { return len(r.Points) == 0 },
+		) {
 			arrange(rows, eventspec.Point{Y: bottom}, 0)
 			bottom += int32(len(rows)+1) * rowPitch
 		}

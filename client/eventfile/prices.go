@@ -88,7 +88,10 @@ func formatTier(s *eventspec.Spec, tier int) Tier {
 	out.Prices = formatTypePrices(s, normal)
 	for _, step := range s.Prices.Steps {
 		if int(step.Tier.Index()) == tier {
-			one := PriceStep{Price: formatMinor(step.TypeMinor[0], s.Currency), Prices: formatTypePrices(s, step.TypeMinor)}
+			one := PriceStep{
+				Price:  formatMinor(step.TypeMinor[0], s.Currency),
+				Prices: formatTypePrices(s, step.TypeMinor),
+			}
 			formatTagged(&one, &step, s.Currency)
 			out.Steps = append(out.Steps, one)
 		}

@@ -30,8 +30,14 @@ func TestPriceTypesAndSteps(t *testing.T) {
 		Types: []eventspec.PriceType{{Name: "adult"}, {Name: "child", PerOrderMax: 4, TierMinor: []int64{2000, 3000}}},
 		Steps: []eventspec.PriceStep{
 			// 23:59 at the venue is 22:59 UTC.
-			{Name: "Early bird", Tier: eventspec.TierOf(0), Until: eventspec.LocalTime{UnixMs: 1_801_436_340_000, Local: "2027-01-31 23:59"}, TypeMinor: []int64{3900, 1500}},
-			{Name: "First seats", Tier: eventspec.TierOf(0), Seats: 200, TypeMinor: []int64{4500, 4500}}},
+			{
+				Name:      "Early bird",
+				Tier:      eventspec.TierOf(0),
+				Until:     eventspec.LocalTime{UnixMs: 1_801_436_340_000, Local: "2027-01-31 23:59"},
+				TypeMinor: []int64{3900, 1500},
+			},
+			{Name: "First seats", Tier: eventspec.TierOf(0), Seats: 200, TypeMinor: []int64{4500, 4500}},
+		},
 	}
 	if !reflect.DeepEqual(spec.Prices, want) {
 		t.Errorf("got %+v, want %+v", spec.Prices, want)

@@ -119,13 +119,31 @@ allocations:
 	row := func(label string, first, seats uint16, tier holdfast.TierIndex) eventspec.Row {
 		return eventspec.Row{Label: label, First: first, Seats: seats, Tier: eventspec.TierOf(tier)}
 	}
-	alike := []eventspec.Row{row("A", 1, 3, holdfast.AnyTier), row("B", 1, 3, holdfast.AnyTier), row("AA", 5, 3, holdfast.AnyTier)}
+	alike := []eventspec.Row{
+		row("A", 1, 3, holdfast.AnyTier),
+		row("B", 1, 3, holdfast.AnyTier),
+		row("AA", 5, 3, holdfast.AnyTier),
+	}
 	want := eventspec.Spec{
-		Name: "short-forms", Title: "Every form", Currency: "jpy",
-		HoldRules: eventspec.HoldRules{HoldTTLMs: 90_000, SkipCoolDown: true, SeatsPerHold: 4, SeatsPerBuyer: 1000, NoOrphans: true},
-		Tiers:     []eventspec.Tier{{Name: "gold", PriceMinor: 5000}, {Name: "silver", PriceMinor: 3000}},
+		Name:     "short-forms",
+		Title:    "Every form",
+		Currency: "jpy",
+		HoldRules: eventspec.HoldRules{
+			HoldTTLMs:     90_000,
+			SkipCoolDown:  true,
+			SeatsPerHold:  4,
+			SeatsPerBuyer: 1000,
+			NoOrphans:     true,
+		},
+		Tiers: []eventspec.Tier{{Name: "gold", PriceMinor: 5000}, {Name: "silver", PriceMinor: 3000}},
 		Sections: []eventspec.Section{
-			{Name: "8", Tier: eventspec.TierOf(0), Rows: alike}, {Name: "9", Tier: eventspec.TierOf(0), Rows: alike}, {Name: "10", Tier: eventspec.TierOf(0), Rows: alike},
+			{
+				Name: "8",
+				Tier: eventspec.TierOf(0),
+				Rows: alike,
+			},
+			{Name: "9", Tier: eventspec.TierOf(0), Rows: alike},
+			{Name: "10", Tier: eventspec.TierOf(0), Rows: alike},
 			{Name: "11", Tier: eventspec.TierOf(1), Rows: []eventspec.Row{
 				row("Z", 1, 2, holdfast.AnyTier), row("AA", 1, 2, holdfast.AnyTier), row("AB", 1, 2, holdfast.AnyTier),
 				row("A-B", 7, 1, 0),
@@ -133,10 +151,24 @@ allocations:
 			{Name: "Floor", Tier: eventspec.TierOf(1), Capacity: 50},
 		},
 		Allocations: []eventspec.Allocation{{Name: "press", Spans: []eventspec.Span{
-			{Section: 0, Row: 0, Last: 2}, {Section: 0, Row: 2, Last: 2}, {Section: 1, Row: 0, Last: 2}, {Section: 1, Row: 2, Last: 2},
+			{
+				Section: 0,
+				Row:     0,
+				Last:    2,
+			},
+			{Section: 0, Row: 2, Last: 2},
+			{Section: 1, Row: 0, Last: 2},
+			{Section: 1, Row: 2, Last: 2},
 			{Section: 3, Row: 3},
-			{Section: 3, Row: 5}, {Section: 3, Row: 5, First: 2, Last: 3}, {Section: 3, Row: 6}, {Section: 3, Row: 6, First: 2, Last: 3},
-			{Section: 4, Last: 4}, {Section: 4, First: 8, Last: 8},
+			{
+				Section: 3,
+				Row:     5,
+			},
+			{Section: 3, Row: 5, First: 2, Last: 3},
+			{Section: 3, Row: 6},
+			{Section: 3, Row: 6, First: 2, Last: 3},
+			{Section: 4, Last: 4},
+			{Section: 4, First: 8, Last: 8},
 		}}},
 	}
 	if !reflect.DeepEqual(got, want) {
@@ -207,21 +239,61 @@ func TestAllErrorsAreReportedAtOnce(t *testing.T) {
 }
 
 func TestAFewLinesCannotTakeMuchMemory(t *testing.T) {
-	file := strings.Replace(smallest, "{name: Floor, tier: one, capacity: 10}", `{names: 1-4096, tier: one, rows: "1-60000 x 4000"}`, 1)
+	file := strings.Replace(
+		smallest,
+		"{name: Floor, tier: one, capacity: 10}",
+		`{names: 1-4096, tier: one, rows: "1-60000 x 4000"}`,
+		1,
+	)
 	refused(t, file, "rows in total")
 }
 
 // TestFormatAndReadAreInverse writes and reads random events with unusual labels.
 func TestFormatAndReadAreInverse(t *testing.T) {
-	label := rapid.SampledFrom([]string{"A", "B", "C", "D", "Z", "AA", "AB", "1", "2", "3", "01", "02", "A-C", "1-2", "x, y", "true", "~", "Ä", "a", "b", " s"})
+	label := rapid.SampledFrom(
+		[]string{
+			"A",
+			"B",
+			"C",
+			"D",
+			"Z",
+			"AA",
+			"AB",
+			"1",
+			"2",
+			"3",
+			"01",
+			"02",
+			"A-C",
+			"1-2",
+			"x, y",
+			"true",
+			"~",
+			"Ä",
+			"a",
+			"b",
+			" s",
+		},
+	)
 	rapid.Check(t, func(t *rapid.T) {
-		s := eventspec.Spec{Name: "e", Title: rapid.SampledFrom([]string{"", "T: x"}).Draw(t, "title"), Currency: holdfast.Currency(rapid.SampledFrom([]string{"eur", "jpy", "kwd"}).Draw(t, "currency"))}
-		s.HoldRules = eventspec.HoldRules{HoldTTLMs: rapid.Uint32Range(0, 100_000).Draw(t, "ttl"), SkipCoolDown: rapid.Bool().Draw(t, "skip"), NoOrphans: rapid.Bool().Draw(t, "orphans")}
+		s := eventspec.Spec{
+			Name:     "e",
+			Title:    rapid.SampledFrom([]string{"", "T: x"}).Draw(t, "title"),
+			Currency: holdfast.Currency(rapid.SampledFrom([]string{"eur", "jpy", "kwd"}).Draw(t, "currency")),
+		}
+		s.HoldRules = eventspec.HoldRules{
+			HoldTTLMs:    rapid.Uint32Range(0, 100_000).Draw(t, "ttl"),
+			SkipCoolDown: rapid.Bool().Draw(t, "skip"),
+			NoOrphans:    rapid.Bool().Draw(t, "orphans"),
+		}
 		if rapid.Bool().Draw(t, "line") {
 			s.Queue = randomQueue(t)
 		}
 		for _, name := range rapid.SliceOfNDistinct(label, 1, 3, rapid.ID).Draw(t, "tiers") {
-			s.Tiers = append(s.Tiers, eventspec.Tier{Name: name, PriceMinor: rapid.Int64Range(0, 100_000).Draw(t, "price")})
+			s.Tiers = append(
+				s.Tiers,
+				eventspec.Tier{Name: name, PriceMinor: rapid.Int64Range(0, 100_000).Draw(t, "price")},
+			)
 		}
 		s.Prices = randomPrices(t, len(s.Tiers))
 		tier := rapid.IntRange(0, len(s.Tiers)-1)
@@ -231,7 +303,11 @@ func TestFormatAndReadAreInverse(t *testing.T) {
 				sec.Capacity = rapid.Uint32Range(1, 50).Draw(t, "places")
 			} else {
 				for _, l := range rapid.SliceOfNDistinct(label, 1, 8, rapid.ID).Draw(t, "rows") {
-					row := eventspec.Row{Label: l, First: rapid.Uint16Range(0, 1).Draw(t, "first"), Seats: rapid.Uint16Range(1, 2).Draw(t, "seats")}
+					row := eventspec.Row{
+						Label: l,
+						First: rapid.Uint16Range(0, 1).Draw(t, "first"),
+						Seats: rapid.Uint16Range(1, 2).Draw(t, "seats"),
+					}
 					if rapid.IntRange(0, 4).Draw(t, "row tier") == 0 {
 						row.Tier = eventspec.TierOf(holdfast.TierIndex(tier.Draw(t, "tier")))
 					}
@@ -248,7 +324,10 @@ func TestFormatAndReadAreInverse(t *testing.T) {
 			}
 			for r, row := range sec.Rows {
 				if rapid.Bool().Draw(t, "apart") {
-					a.Spans = append(a.Spans, eventspec.Span{Section: holdfast.SectionIndex(i), Row: uint16(r), Last: uint32(row.Seats) - 1})
+					a.Spans = append(
+						a.Spans,
+						eventspec.Span{Section: holdfast.SectionIndex(i), Row: uint16(r), Last: uint32(row.Seats) - 1},
+					)
 				}
 			}
 		}
@@ -282,8 +361,18 @@ func randomPrices(t *rapid.T, tiers int) (p eventspec.Prices) {
 	}
 	for tier := range tiers {
 		for range rapid.IntRange(0, 2).Draw(t, "steps") {
-			p.Steps = append(p.Steps, eventspec.PriceStep{Name: "early", Tier: eventspec.TierOf(holdfast.TierIndex(tier)), Seats: rapid.Uint32Range(0, 5).Draw(t, "seats"),
-				Until: eventspec.LocalTime{UnixMs: rapid.Int64Range(1, 1_900_000_000_000).Draw(t, "until")}, TypeMinor: amounts(max(1, len(p.Types)))})
+			p.Steps = append(
+				p.Steps,
+				eventspec.PriceStep{
+					Name:  "early",
+					Tier:  eventspec.TierOf(holdfast.TierIndex(tier)),
+					Seats: rapid.Uint32Range(0, 5).Draw(t, "seats"),
+					Until: eventspec.LocalTime{
+						UnixMs: rapid.Int64Range(1, 1_900_000_000_000).Draw(t, "until"),
+					},
+					TypeMinor: amounts(max(1, len(p.Types))),
+				},
+			)
 		}
 	}
 	return p
@@ -300,10 +389,26 @@ func randomQueue(t *rapid.T) eventspec.QueueRules {
 		return at
 	}
 	span := rapid.Uint32Range(0, eventspec.DurationMsMax)
-	l := eventspec.QueueRules{Enabled: true, OpensMs: instant("opens"), DrawMs: instant("draw"), SaleMs: instant("sale"),
-		Ceiling: rapid.Uint32Max(eventspec.CeilingMax).Draw(t, "ceiling"), RatePerSecond: rapid.Uint32Max(eventspec.RateMax).Draw(t, "rate"),
-		SessionMs: span.Draw(t, "session"), IdleMs: span.Draw(t, "idle"), CallMs: span.Draw(t, "call"), OfferMs: span.Draw(t, "offer"),
-		Identity: eventspec.Identity(rapid.Uint8Max(3).Draw(t, "who")), Challenge: eventspec.Challenge(rapid.Uint8Max(2).Draw(t, "challenge"))}
+	l := eventspec.QueueRules{
+		Enabled: true,
+		OpensMs: instant("opens"),
+		DrawMs:  instant("draw"),
+		SaleMs:  instant("sale"),
+		Ceiling: rapid.Uint32Max(eventspec.CeilingMax).
+			Draw(t, "ceiling"),
+		RatePerSecond: rapid.Uint32Max(eventspec.RateMax).Draw(t, "rate"),
+		SessionMs: span.Draw(
+			t,
+			"session",
+		),
+		IdleMs:  span.Draw(t, "idle"),
+		CallMs:  span.Draw(t, "call"),
+		OfferMs: span.Draw(t, "offer"),
+		Identity: eventspec.Identity(
+			rapid.Uint8Max(3).Draw(t, "who"),
+		),
+		Challenge: eventspec.Challenge(rapid.Uint8Max(2).Draw(t, "challenge")),
+	}
 	if l.Challenge == eventspec.ChallengeWork {
 		l.WorkBits = rapid.Uint8Range(1, eventspec.WorkBitsMax).Draw(t, "bits")
 	}
@@ -348,7 +453,10 @@ func TestExamplesAreWrittenAsTheyWereRead(t *testing.T) {
 }
 
 func TestFilesAreLoadedWithThoseBesideThem(t *testing.T) {
-	files := fstest.MapFS{"events/a.yaml": {Data: []byte(smallest + "description_file: a.md\n")}, "events/a.md": {Data: []byte("Hello")}}
+	files := fstest.MapFS{
+		"events/a.yaml": {Data: []byte(smallest + "description_file: a.md\n")},
+		"events/a.md":   {Data: []byte("Hello")},
+	}
 	dir := t.TempDir()
 	must(t, os.CopyFS(dir, files))
 	for _, load := range []func(name string) (File, error){
@@ -358,7 +466,10 @@ func TestFilesAreLoadedWithThoseBesideThem(t *testing.T) {
 		if got, err := load("events/a.yaml"); err != nil || got.Spec.Details.Description != "Hello" {
 			t.Errorf("the description is %q: %v", got.Spec.Details.Description, err)
 		}
-		if _, err := load("events/b.yaml"); holdfast.KindOf(err) != holdfast.Invalid || !errors.Is(err, fs.ErrNotExist) {
+		if _, err := load(
+			"events/b.yaml",
+		); holdfast.KindOf(err) != holdfast.Invalid ||
+			!errors.Is(err, fs.ErrNotExist) {
 			t.Errorf("a missing file: %v", err)
 		}
 	}
@@ -382,8 +493,12 @@ func TestBuildRefusesWhatIsLeftOutOrMisspelt(t *testing.T) {
 			e.Phases = []Phase{{Name: "presale", Opens: "2030-01-01T10:00:00Z", Allocations: []string{""}}}
 		},
 	} {
-		e := Event{Name: "gala", Currency: "eur", Tiers: []Tier{{Name: "gallery", Price: "20"}, {Name: "box", Price: "200"}},
-			Sections: []Section{{Name: "Boxes", Tier: "box", Rows: Rows{{Row: "A", Seats: "1-4"}}}}}
+		e := Event{
+			Name:     "gala",
+			Currency: "eur",
+			Tiers:    []Tier{{Name: "gallery", Price: "20"}, {Name: "box", Price: "200"}},
+			Sections: []Section{{Name: "Boxes", Tier: "box", Rows: Rows{{Row: "A", Seats: "1-4"}}}},
+		}
 		change(&e)
 		_, err := e.Build()
 		if holdfast.KindOf(err) != holdfast.Invalid || !strings.HasPrefix(errors.Unwrap(err).Error(), want) {

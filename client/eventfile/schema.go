@@ -89,7 +89,15 @@ func (f *reader) value(n *yaml.Node, path []string) any {
 			key := n.Content[i]
 			if line := lines[key.Value]; line != 0 {
 				_, _, field := f.find(path)
-				f.errs = append(f.errs, &fieldError{f.name, key.Line, join(field, key.Value), fmt.Sprintf("is already set in line %d", line)})
+				f.errs = append(
+					f.errs,
+					&fieldError{
+						f.name,
+						key.Line,
+						join(field, key.Value),
+						fmt.Sprintf("is already set in line %d", line),
+					},
+				)
 			}
 			lines[key.Value] = key.Line
 			m[key.Value] = f.value(n.Content[i+1], append(path, key.Value))
@@ -149,7 +157,13 @@ func (f *reader) addSchemaError(e *jsonschema.ValidationError) {
 		for _, w := range k.Want {
 			words = append(words, fmt.Sprint(w))
 		}
-		add(at, "%q is not one of %s%s", fmt.Sprint(k.Got), wordList(words), suggest.DidYouMean(fmt.Sprint(k.Got), words))
+		add(
+			at,
+			"%q is not one of %s%s",
+			fmt.Sprint(k.Got),
+			wordList(words),
+			suggest.DidYouMean(fmt.Sprint(k.Got), words),
+		)
 	case *kind.Type:
 		add(at, "%s", typeMessage(k.Want, n.Value))
 	case *kind.Format:

@@ -92,7 +92,10 @@ func (f *reader) readSections(in []Section) {
 	rows := 0
 	for i := range in {
 		field := fmt.Sprintf("sections[%d]", i)
-		sec := eventspec.Section{Tier: eventspec.TierOf(f.tierNamed(in[i].Tier, field+".tier")), Capacity: in[i].Capacity}
+		sec := eventspec.Section{
+			Tier:     eventspec.TierOf(f.tierNamed(in[i].Tier, field+".tier")),
+			Capacity: in[i].Capacity,
+		}
 		for j := range in[i].Rows {
 			more := f.readRows(&in[i].Rows[j], fmt.Sprintf("%s.rows[%d]", field, j))
 			if len(more) != 1 || len(sec.Rows) == 0 || !mergeRows(&sec.Rows[len(sec.Rows)-1], &more[0]) {
@@ -105,7 +108,12 @@ func (f *reader) readSections(in []Section) {
 		}
 		// One entry can name a range of sections, each of which gets a copy of its rows. Check the limits before
 		// copying, because a short range can expand to a huge number of rows.
-		if rows += len(names) * len(sec.Rows); len(f.spec.Sections)+len(names) > eventspec.SectionsMax || rows > eventspec.RowsMax {
+		if rows += len(
+			names,
+		) * len(
+			sec.Rows,
+		); len(f.spec.Sections)+len(names) > eventspec.SectionsMax ||
+			rows > eventspec.RowsMax {
 			f.addError(field, "more than %d sections, or %d rows in total", eventspec.SectionsMax, eventspec.RowsMax)
 			return
 		}
@@ -157,7 +165,9 @@ func (f *reader) shorthandRows(text, field string) (rows []eventspec.Row) {
 			f.addError(field, "%q is not rows and seats like A-Z x 24", strings.TrimSpace(part))
 			continue
 		}
-		rows = append(rows, makeRows(f.labels(run, field), f.rowSeats(strings.TrimSpace(seats), field), holdfast.AnyTier)...)
+		rows = append(
+			rows,
+			makeRows(f.labels(run, field), f.rowSeats(strings.TrimSpace(seats), field), holdfast.AnyTier)...)
 	}
 	return rows
 }
@@ -182,7 +192,13 @@ func (f *reader) rowSeats(text, field string) (row eventspec.Row) {
 		r.From = 1
 	}
 	if r.To < r.From || r.To-r.From >= eventspec.RowSeatsMax || r.To >= math.MaxUint16 {
-		f.addError(field, "%q: a row has 1 to %d seats with numbers below %d", text, eventspec.RowSeatsMax, math.MaxUint16)
+		f.addError(
+			field,
+			"%q: a row has 1 to %d seats with numbers below %d",
+			text,
+			eventspec.RowSeatsMax,
+			math.MaxUint16,
+		)
 		return row
 	}
 	return eventspec.Row{First: uint16(r.From), Seats: uint16(r.To - r.From + 1)}
@@ -210,7 +226,15 @@ func formatSections(s *eventspec.Spec) (out []Section) {
 		if s.Tiers[sec.Tier.Index()].Extra {
 			continue
 		}
-		out = append(out, Section{Name: sec.Name, Tier: s.Tiers[sec.Tier.Index()].Name, Rows: formatRows(s, sec), Capacity: sec.Capacity})
+		out = append(
+			out,
+			Section{
+				Name:     sec.Name,
+				Tier:     s.Tiers[sec.Tier.Index()].Name,
+				Rows:     formatRows(s, sec),
+				Capacity: sec.Capacity,
+			},
+		)
 	}
 	return out
 }
@@ -236,7 +260,9 @@ func formatRows(s *eventspec.Spec, sec *eventspec.Section) (rows Rows) {
 
 // sameExceptLabel reports whether two rows differ in their labels only.
 func sameExceptLabel(a, b *eventspec.Row) bool {
-	return a.First == b.First && a.Seats == b.Seats && a.Tier == b.Tier && slices.Equal(a.Runs, b.Runs) && len(a.Points) == 0 && len(b.Points) == 0
+	return a.First == b.First && a.Seats == b.Seats && a.Tier == b.Tier && slices.Equal(a.Runs, b.Runs) &&
+		len(a.Points) == 0 &&
+		len(b.Points) == 0
 }
 
 // formatRow converts a row to its form in the event file. The caller sets the row's label.

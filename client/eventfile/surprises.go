@@ -103,8 +103,13 @@ func (s *surprises) checkRow(section string, row *eventspec.Row) {
 	for i := 1; i < len(seats); i++ {
 		// Rows that were written by hand may change between counting in ones and in twos.
 		if a, b := seats[i-1].Label, seats[i].Label; !seats[i].Aisle && SeatsBetween(a, b, 2) {
-			s.add("row %s of section %q: seats %s and %s are sold as neighbours; if they are not, put an aisle (|) between them",
-				row.Label, section, a, b)
+			s.add(
+				"row %s of section %q: seats %s and %s are sold as neighbours; if they are not, put an aisle (|) between them",
+				row.Label,
+				section,
+				a,
+				b,
+			)
 			return
 		}
 	}

@@ -20,7 +20,12 @@ func TestEveryTaggedFieldIsConvertedBothWays(t *testing.T) {
 		spec := reflect.New(reflect.TypeOf(c.spec).Elem()).Interface()
 		f.readTagged(c.file, spec, "")
 		again := reflect.New(reflect.TypeOf(c.file).Elem())
-		if formatTagged(again.Interface(), spec, "eur"); again.Elem().IsZero() || !reflect.DeepEqual(again.Interface(), c.file) {
+		if formatTagged(
+			again.Interface(),
+			spec,
+			"eur",
+		); again.Elem().IsZero() ||
+			!reflect.DeepEqual(again.Interface(), c.file) {
 			t.Errorf("got  %+v\nwant %+v", again, c.file)
 		}
 	}

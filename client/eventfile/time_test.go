@@ -20,7 +20,10 @@ queue:
 	if q := spec.Queue; q.OpensMs != ten-3_600_000 || q.DrawMs != ten-300_000 || q.SaleMs != ten {
 		t.Errorf("got %d, %d, %d", q.OpensMs, q.DrawMs, q.SaleMs)
 	}
-	if z := spec.TimeZone; z.Name != "America/Vancouver" || z.Release != timezone.Release() || z.QueueOpens != "2026-12-15 09:00" || z.QueueDraw != "" || z.QueueSale != "2026-12-15 10:00" {
+	if z := spec.TimeZone; z.Name != "America/Vancouver" || z.Release != timezone.Release() ||
+		z.QueueOpens != "2026-12-15 09:00" ||
+		z.QueueDraw != "" ||
+		z.QueueSale != "2026-12-15 10:00" {
 		t.Errorf("got %+v", z)
 	}
 	again := roundTrip(t, spec)

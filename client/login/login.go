@@ -68,7 +68,12 @@ func (s Site) call(ctx context.Context, path string, in fields, out any) error {
 	if err != nil {
 		return err
 	}
-	q, err := http.NewRequestWithContext(ctx, http.MethodPost, strings.TrimSuffix(s.URL, "/")+"/api/v1/login"+path, bytes.NewReader(body))
+	q, err := http.NewRequestWithContext(
+		ctx,
+		http.MethodPost,
+		strings.TrimSuffix(s.URL, "/")+"/api/v1/login"+path,
+		bytes.NewReader(body),
+	)
 	if err != nil {
 		return err
 	}
@@ -79,14 +84,21 @@ func (s Site) call(ctx context.Context, path string, in fields, out any) error {
 	}
 	defer answer.Close()
 	if err := json.NewDecoder(io.LimitReader(answer, 1<<20)).Decode(out); err != nil {
-		return &holdfast.Error{Kind: holdfast.Unavailable, Op: "sign in", Message: "the site's answer broke off", Err: err}
+		return &holdfast.Error{
+			Kind:    holdfast.Unavailable,
+			Op:      "sign in",
+			Message: "the site's answer broke off",
+			Err:     err,
+		}
 	}
 	return nil
 }
 
 // do sends a request and returns the body of a successful answer.
 func (s Site) do(op string, q *http.Request) (io.ReadCloser, error) {
-	h := http.Client{Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: s.TLS, DisableKeepAlives: true}}
+	h := http.Client{
+		Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: s.TLS, DisableKeepAlives: true},
+	}
 	r, err := h.Do(q)
 	if err != nil {
 		return nil, &holdfast.Error{Kind: holdfast.Unavailable, Op: op, Message: "the site does not answer", Err: err}
@@ -184,12 +196,17 @@ func (s Site) Options(session Session, organization string) (endpoints []string,
 				var d net.Dialer
 				return d.DialContext(ctx, "tcp", address)
 			}),
-			grpc.WithChainUnaryInterceptor(func(ctx context.Context, method string, q, r any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
-				return invoke(toMember(ctx, conn), method, q, r, conn, opts...)
-			}),
-			grpc.WithChainStreamInterceptor(func(ctx context.Context, desc *grpc.StreamDesc, conn *grpc.ClientConn, method string, open grpc.Streamer, opts ...grpc.CallOption) (grpc.ClientStream, error) {
-				return open(toMember(ctx, conn), desc, conn, method, opts...)
-			})),
+			grpc.WithChainUnaryInterceptor(
+				func(ctx context.Context, method string, q, r any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
+					return invoke(toMember(ctx, conn), method, q, r, conn, opts...)
+				},
+			),
+			grpc.WithChainStreamInterceptor(
+				func(ctx context.Context, desc *grpc.StreamDesc, conn *grpc.ClientConn, method string, open grpc.Streamer, opts ...grpc.CallOption) (grpc.ClientStream, error) {
+					return open(toMember(ctx, conn), desc, conn, method, opts...)
+				},
+			),
+		),
 	}, nil
 }
 

@@ -38,7 +38,12 @@ func NewVerifier(keys ...ed25519.PublicKey) (*Verifier, error) {
 	v := &Verifier{keys: map[[ticketcode.KeyIDBytes]byte]ed25519.PublicKey{}}
 	for _, key := range keys {
 		if len(key) != ed25519.PublicKeySize || len(v.keys) == keysMax || v.keys[ticketcode.KeyID(key)] != nil {
-			return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "ticket keys", Field: "keys", Message: "a key is invalid, duplicate, or exceeds the limit"}
+			return nil, &holdfast.Error{
+				Kind:    holdfast.Invalid,
+				Op:      "ticket keys",
+				Field:   "keys",
+				Message: "a key is invalid, duplicate, or exceeds the limit",
+			}
 		}
 		v.keys[ticketcode.KeyID(key)] = key
 	}

@@ -32,13 +32,19 @@ func newVerifier(t testing.TB, s *ticketcode.Signer) *ticket.Verifier {
 	return d
 }
 
-var example = ticket.Ticket{Event: 7, ID: holdfast.TicketID{Order: holdfast.OrderID{1, 2, 3}, Number: 3}, Seat: 4711, Version: 2}
+var example = ticket.Ticket{
+	Event:   7,
+	ID:      holdfast.TicketID{Order: holdfast.OrderID{1, 2, 3}, Number: 3},
+	Seat:    4711,
+	Version: 2,
+}
 
 // Buyers keep printed codes for months, so the code of a ticket must not change.
 func TestStoredCodeIsUnchanged(t *testing.T) {
 	const want = "HFTAE" // the prefix "HFT", followed by the version byte 1 in base32
 	code := signer(t, 1).Code(ticketcode.Ticket(example))
-	if !strings.HasPrefix(code, want) || len(code) != 160 || strings.Trim(code, "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567") != "" {
+	if !strings.HasPrefix(code, want) || len(code) != 160 ||
+		strings.Trim(code, "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567") != "" {
 		t.Errorf("the code is %s, %d characters", code, len(code))
 	}
 	if code != signer(t, 1).Code(ticketcode.Ticket(example)) {
@@ -54,7 +60,11 @@ func TestSignVerifyRoundTrip(t *testing.T) {
 	s := signer(t, 1)
 	d := newVerifier(t, s)
 	rapid.Check(t, func(t *rapid.T) {
-		want := ticket.Ticket{Event: holdfast.EventID(rapid.Uint32().Draw(t, "event")), Seat: holdfast.SeatIndex(rapid.Uint32().Draw(t, "seat")), Version: rapid.Uint32().Draw(t, "version")}
+		want := ticket.Ticket{
+			Event:   holdfast.EventID(rapid.Uint32().Draw(t, "event")),
+			Seat:    holdfast.SeatIndex(rapid.Uint32().Draw(t, "seat")),
+			Version: rapid.Uint32().Draw(t, "version"),
+		}
 		want.ID.Number = holdfast.TicketNumber(rapid.Byte().Draw(t, "number"))
 		copy(want.ID.Order[:], rapid.SliceOfN(rapid.Byte(), 16, 16).Draw(t, "order"))
 		code := s.Code(ticketcode.Ticket(want))
@@ -122,7 +132,10 @@ func FuzzVerify(f *testing.F) {
 	f.Add(s.Code(ticketcode.Ticket(example)))
 	f.Add("HFT")
 	f.Fuzz(func(t *testing.T, code string) {
-		if got, err := d.Verify(code); err == nil && s.Code(ticketcode.Ticket(got)) != strings.ToUpper(strings.TrimSpace(code)) {
+		if got, err := d.Verify(
+			code,
+		); err == nil &&
+			s.Code(ticketcode.Ticket(got)) != strings.ToUpper(strings.TrimSpace(code)) {
 			t.Errorf("%q is another valid code of %v", code, got)
 		}
 	})

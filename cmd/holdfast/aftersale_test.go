@@ -28,7 +28,11 @@ import (
 	"github.com/holdfast-db/holdfast/internal/soak"
 )
 
-var cancelledOrders = flag.Int("cancelled-orders", soak.Pick(200, 1000), "orders in TestCancellationSurvivesAKilledFrontend")
+var cancelledOrders = flag.Int(
+	"cancelled-orders",
+	soak.Pick(200, 1000),
+	"orders in TestCancellationSurvivesAKilledFrontend",
+)
 
 // patience is how long these tests wait for a page, a mail or a refund.
 const patience = 3 * time.Minute
@@ -73,12 +77,24 @@ sections: [{name: Floor, tier: all, capacity: %d}]`, dated, localcluster.ShopAcc
 func (s *mailingShop) buy(n int, card string) error {
 	ctx, cancel := context.WithTimeout(s.t.Context(), 2*time.Minute)
 	defer cancel()
-	v := visitor.New(visitor.Config{Frontends: s.Addresses[n%2:], Event: "gig", HTTP: s.http, Address: fmt.Sprintf("11.%d.%d.1", n%256, n/256)})
+	v := visitor.New(
+		visitor.Config{
+			Frontends: s.Addresses[n%2:],
+			Event:     "gig",
+			HTTP:      s.http,
+			Address:   fmt.Sprintf("11.%d.%d.1", n%256, n/256),
+		},
+	)
 	h, err := v.Hold(ctx, "hold", visitor.SeatSelection{General: &visitor.General{Count: 1}})
 	if err != nil {
 		return err
 	}
-	c, err := v.Checkout(ctx, "pay", h.ID, visitor.Buyer{Mail: fmt.Sprintf("zorblax%d@example.org", n), Name: "Zoë Zorblax"})
+	c, err := v.Checkout(
+		ctx,
+		"pay",
+		h.ID,
+		visitor.Buyer{Mail: fmt.Sprintf("zorblax%d@example.org", n), Name: "Zoë Zorblax"},
+	)
 	if err == nil {
 		err = v.Pay(ctx, s.SandboxURL, c, card)
 	}
@@ -150,7 +166,13 @@ func TestCancellationSurvivesAKilledFrontend(t *testing.T) {
 		t.Fatal("the frontend was killed too late")
 	}
 	out := s.must("event", "cancel", "gig", "--wait") // cancelling again is safe, and waits for the remaining refunds
-	t.Logf("killed after %d refunds; done after %s; the provider limited %d calls\n%s", p.Refunded, time.Since(began), s.Sandbox.Counts().Limited-limited, out)
+	t.Logf(
+		"killed after %d refunds; done after %s; the provider limited %d calls\n%s",
+		p.Refunded,
+		time.Since(began),
+		s.Sandbox.Counts().Limited-limited,
+		out,
+	)
 
 	for _, payment := range s.Sandbox.Payments() {
 		if payment.Refunds != 1 || payment.RefundedMinor != 20_00 || payment.CapturedMinor != 20_00 {
@@ -165,7 +187,13 @@ func TestCancellationSurvivesAKilledFrontend(t *testing.T) {
 		}
 	}
 	if len(s.Sandbox.Payments()) != orders || len(informed) != orders || len(ids) != orders {
-		t.Errorf("%d payments, %d informed buyers, %d messages; want %d", len(s.Sandbox.Payments()), len(informed), len(ids), orders)
+		t.Errorf(
+			"%d payments, %d informed buyers, %d messages; want %d",
+			len(s.Sandbox.Payments()),
+			len(informed),
+			len(ids),
+			orders,
+		)
 	}
 	newDevice(t, s.Addresses[0]).open("/e/gig", "This event is cancelled")
 	s.checkBooksAndPrivacy()
@@ -205,7 +233,8 @@ func (d *device) open(path, want string) string {
 // contains the string action.
 func (d *device) submit(action string, fields url.Values, want string) {
 	d.t.Helper()
-	form := regexp.MustCompile(`(?s)<form [^>]*action="([^"]*` + action + `[^"]*)".*?</form>`).FindStringSubmatch(d.page)
+	form := regexp.MustCompile(`(?s)<form [^>]*action="([^"]*` + action + `[^"]*)".*?</form>`).
+		FindStringSubmatch(d.page)
 	if form == nil {
 		d.t.Fatalf("no form %s:\n%s", action, d.page)
 	}
@@ -226,7 +255,10 @@ func awaitMail(t *testing.T, server *mailtest.Server, to, subject string) (text,
 	await(t, "the mail "+subject, patience, func() bool {
 		for _, mail := range server.Mails() {
 			m := mail.Message(t)
-			if got, _ := new(mime.WordDecoder).DecodeHeader(m.Header.Get("Subject")); mail.To[0] == to && strings.Contains(got, subject) {
+			if got, _ := new(
+				mime.WordDecoder,
+			).DecodeHeader(m.Header.Get("Subject")); mail.To[0] == to &&
+				strings.Contains(got, subject) {
 				// Decoding may fail at an attachment, but the text before it is all that the test needs.
 				body, _ := io.ReadAll(quotedprintable.NewReader(m.Body))
 				text = string(body)
@@ -252,7 +284,13 @@ func TestReturnedTicketReachesTheWaitlistByMail(t *testing.T) {
 	s.must("event", "postpone", "gig", "--starts", "2098-09-18 20:00", "--yes", "--wait")
 	text, order := awaitMail(t, s.mails, "zorblax0@example.org", "New date")
 	mustContain(t, text, "18 September 2098, 20:00 instead of", "17 September 2098") // the new date and the deadline
-	if code, _, errs := s.run("event", "apply", "-f", filepath.Join(s.dir, "gig.yaml")); code == exitOK || !strings.Contains(errs, "postponed") {
+	if code, _, errs := s.run(
+		"event",
+		"apply",
+		"-f",
+		filepath.Join(s.dir, "gig.yaml"),
+	); code == exitOK ||
+		!strings.Contains(errs, "postponed") {
 		t.Errorf("the file with the old date: exit %d, %s", code, errs)
 	}
 	buyer.open(order, "Return my tickets")
@@ -267,7 +305,8 @@ func TestReturnedTicketReachesTheWaitlistByMail(t *testing.T) {
 	phone.open("/e/gig/checkout", "€20.00")
 
 	buyer.open(order, "Your bank did not accept the refund")
-	effect := regexp.MustCompile(`eff_\d+`).FindString(s.must("order", "list", "gig", "--state", "refund_failed", "-o", "json"))
+	effect := regexp.MustCompile(`eff_\d+`).
+		FindString(s.must("order", "list", "gig", "--state", "refund_failed", "-o", "json"))
 	keys := filepath.Join(s.dir, "shop", "fleet")
 	mustContain(t, s.must("order", "find", "gig", effect, "--master-keys-file", keys), "refund failed", "Zoë")
 	s.exits(exitUnhealthy, "event", "progress", "gig", "--wait") // reports the failed refund
@@ -362,7 +401,12 @@ sections: [{name: Floor, tier: all, capacity: 2}, {name: Gallery, tier: all, cap
 	run("sam", "", "order list hall --state paid -o json", `"name":"Ann Müller"`)
 	run("sam", "", "order list hall --state refunded", `^ORDER.*\n$`)
 	run("sam", "", "event cancel hall --yes", "may not")
-	run("operator", "", "audit list hall", `(?s)sam@example.org +mail_order.*sam@example.org +reseat_order[^\n]*to: \[Gallery]`)
+	run(
+		"operator",
+		"",
+		"audit list hall",
+		`(?s)sam@example.org +mail_order.*sam@example.org +reseat_order[^\n]*to: \[Gallery]`,
+	)
 }
 
 // Running frontends must keep selling and refunding after the event moves to a shard that was added after they started.

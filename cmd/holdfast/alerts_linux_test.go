@@ -101,7 +101,10 @@ func (s *liveSale) startPrometheus(config string) (query func(string) []string) 
 	s.write("prometheus.yaml", config)
 	s.start(&liveProcess{name: "prometheus"}, *prometheusProgram, "--config.file=prometheus.yaml",
 		"--storage.tsdb.path=tsdb", "--web.listen-address="+address)
-	s.await("Prometheus runs", func() bool { return localcluster.RespondsOK(s.Context(), "http://"+address+"/-/ready") })
+	s.await(
+		"Prometheus runs",
+		func() bool { return localcluster.RespondsOK(s.Context(), "http://"+address+"/-/ready") },
+	)
 	return func(query string) (results []string) {
 		res, err := http.PostForm("http://"+address+"/api/v1/query", url.Values{"query": {query}})
 		must(s, err)
@@ -133,7 +136,16 @@ func TestDashboardsHaveDataDuringTheDemo(t *testing.T) {
 	}
 	s := newLiveFolder(t)
 	files, _ := filepath.Glob("../../deploy/grafana/dashboards/*.json")
-	variables, empty := strings.NewReplacer("$job", "holdfast", "$event", ".*", "$__rate_interval", "10s"), []string(nil)
+	variables, empty := strings.NewReplacer(
+		"$job",
+		"holdfast",
+		"$event",
+		".*",
+		"$__rate_interval",
+		"10s",
+	), []string(
+		nil,
+	)
 	for _, file := range files {
 		var dashboard struct {
 			Panels     []struct{ Targets []struct{ Expr string } }
@@ -161,8 +173,15 @@ func TestDashboardsHaveDataDuringTheDemo(t *testing.T) {
 			t.Log("without data:", empty, log[:min(len(log), 3000)])
 		}
 	}()
-	query := s.startPrometheus(`{global: {scrape_interval: 1s}, scrape_configs: [{job_name: holdfast, file_sd_configs: [{files: [targets.json]}]}]}`)
-	demo := s.start(&liveProcess{name: "demo"}, s.self, strings.Fields("demo --exit --buyers 1000 --seats 1500 --arrival-window 40s --data-dir data --targets targets.json")...)
+	query := s.startPrometheus(
+		`{global: {scrape_interval: 1s}, scrape_configs: [{job_name: holdfast, file_sd_configs: [{files: [targets.json]}]}]}`,
+	)
+	demo := s.start(
+		&liveProcess{name: "demo"},
+		s.self,
+		strings.Fields(
+			"demo --exit --buyers 1000 --seats 1500 --arrival-window 40s --data-dir data --targets targets.json",
+		)...)
 	s.await("every query has had data", func() bool {
 		time.Sleep(time.Second)
 		empty = slices.DeleteFunc(empty, func(q string) bool { return len(query(q)) > 0 })
@@ -277,7 +296,9 @@ func (d *alertDrill) normalSale() {
 		began := time.Now()
 		time.Sleep(12 * time.Second) // long enough for any pending alert to start firing
 		d.awaitPurchases(10)
-		fired := d.query(fmt.Sprintf(`max_over_time(ALERTS{alertstate="firing"}[%dms])`, time.Since(began).Milliseconds()))
+		fired := d.query(
+			fmt.Sprintf(`max_over_time(ALERTS{alertstate="firing"}[%dms])`, time.Since(began).Milliseconds()),
+		)
 		if len(fired) == 0 {
 			break
 		}
@@ -345,7 +366,10 @@ func (d *alertDrill) outages() {
 		d.start(d.frontends[1], d.self, "--settings", "tiny.yaml")
 		go func() {
 			for ; d.Context().Err() == nil; time.Sleep(500 * time.Millisecond) {
-				localcluster.RespondsOK(d.Context(), "http://"+d.frontends[1].address+"/api/v1/events/queued/queue/entry")
+				localcluster.RespondsOK(
+					d.Context(),
+					"http://"+d.frontends[1].address+"/api/v1/events/queued/queue/entry",
+				)
 			}
 		}()
 	})

@@ -106,8 +106,20 @@ type logGap struct {
 }
 
 func newArchiveOutput(path string, r archive.Report) archiveOutput {
-	out := archiveOutput{Path: path, Shard: r.Shard, Files: r.Segments, From: r.From, Index: r.Index, Entries: r.Entries, Commands: r.Commands,
-		Sold: r.Sold, Checks: r.Checks, Checkpoints: r.Checkpoints, TornBytes: r.TornTail, Digest: hex.EncodeToString(r.Digest[:])}
+	out := archiveOutput{
+		Path:        path,
+		Shard:       r.Shard,
+		Files:       r.Segments,
+		From:        r.From,
+		Index:       r.Index,
+		Entries:     r.Entries,
+		Commands:    r.Commands,
+		Sold:        r.Sold,
+		Checks:      r.Checks,
+		Checkpoints: r.Checkpoints,
+		TornBytes:   r.TornTail,
+		Digest:      hex.EncodeToString(r.Digest[:]),
+	}
 	for _, g := range r.Gaps {
 		out.Gaps = append(out.Gaps, logGap{g.After, g.From})
 	}

@@ -165,7 +165,13 @@ func (a *app) eachAuditRecord(cmd *cobra.Command, args []string, each func(audit
 }
 
 func auditOutputOf(r plumbing.AuditRecord) (out auditOutput, err error) {
-	out = auditOutput{Time: r.Time.UTC(), Author: r.Author, Action: r.Command.Head().Kind.String(), Outcome: r.Outcome.String(), LogIndex: r.LogPosition.Index}
+	out = auditOutput{
+		Time:     r.Time.UTC(),
+		Author:   r.Author,
+		Action:   r.Command.Head().Kind.String(),
+		Outcome:  r.Outcome.String(),
+		LogIndex: r.LogPosition.Index,
+	}
 	if out.After, err = describeChange(r.Command); err == nil && r.Before != nil {
 		out.Before, err = describeChange(r.Before)
 	}

@@ -28,7 +28,13 @@ func (fakeProvider) Account(context.Context) (string, error) { return localclust
 
 func (fakeProvider) Capture(ctx context.Context, act payment.Operation) (payment.Payment, error) {
 	timing.Sleep(ctx, 50*time.Millisecond)
-	return payment.Payment{Ref: act.Payment, Key: act.Key, Status: payment.StatusCaptured, Amount: act.Amount, CapturedMinor: act.Amount.AmountMinor}, nil
+	return payment.Payment{
+		Ref:           act.Payment,
+		Key:           act.Key,
+		Status:        payment.StatusCaptured,
+		Amount:        act.Amount,
+		CapturedMinor: act.Amount.AmountMinor,
+	}, nil
 }
 
 // BenchmarkHoldsBesideABacklog measures hold latency on three nodes in three situations: with no payment work, with a
@@ -36,8 +42,15 @@ func (fakeProvider) Capture(ctx context.Context, act payment.Operation) (payment
 func BenchmarkHoldsBesideABacklog(b *testing.B) {
 	const backlog, places = 100_000, 200_000
 	_, c := startCluster(b, b.TempDir(), 3)
-	spec := eventspec.Spec{Name: "backlog", Currency: "eur", Tiers: []eventspec.Tier{{Name: "a", PriceMinor: 4900}},
-		Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: places}}, PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: localcluster.ShopAccount}}
+	spec := eventspec.Spec{
+		Name:     "backlog",
+		Currency: "eur",
+		Tiers:    []eventspec.Tier{{Name: "a", PriceMinor: 4900}},
+		Sections: []eventspec.Section{
+			{Name: "floor", Tier: eventspec.TierOf(0), Capacity: places},
+		},
+		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: localcluster.ShopAccount},
+	}
 	applied, err := c.ApplyEvent(b.Context(), spec)
 	must(b, err)
 	must(b, c.OpenSale(b.Context(), applied.EventRef))
@@ -51,8 +64,11 @@ func BenchmarkHoldsBesideABacklog(b *testing.B) {
 	// reported in the last 30 seconds, so a run at 80 calls per second would throttle a following run at 1000.
 	for _, rate := range []uint32{1000, 80} {
 		ctx, cancel := context.WithCancel(b.Context())
-		w, err := settlement.New(ctx, settlement.Config{Client: c, Provider: fakeProvider{}, Name: fmt.Sprint("w", rate), ReconcileEvery: -1,
-			RateLimits: payment.RateLimits{ReadsPerSecond: rate, WritesPerSecond: rate}})
+		w, err := settlement.New(
+			ctx,
+			settlement.Config{Client: c, Provider: fakeProvider{}, Name: fmt.Sprint("w", rate), ReconcileEvery: -1,
+				RateLimits: payment.RateLimits{ReadsPerSecond: rate, WritesPerSecond: rate}},
+		)
 		must(b, err)
 		var running sync.WaitGroup
 		running.Go(func() { _ = w.Run(ctx) })
@@ -78,13 +94,33 @@ func createPendingCaptures(b *testing.B, c *client.Client, event holdfast.EventR
 		return results
 	}
 	total := holdfast.Money{AmountMinor: 4900, Currency: "eur"}
-	cmds, begins, sells := make([]command.Command, count), make([]command.Command, count), make([]command.Command, count)
+	cmds, begins, sells := make(
+		[]command.Command,
+		count,
+	), make(
+		[]command.Command,
+		count,
+	), make(
+		[]command.Command,
+		count,
+	)
 	for i := range cmds {
-		cmds[i] = &command.Hold{Buyer: backlogBuyer(from + i), Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}}}
+		cmds[i] = &command.Hold{
+			Buyer:      backlogBuyer(from + i),
+			Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}},
+		}
 	}
 	for i, h := range do(cmds) {
 		begins[i] = &command.BeginPayment{Buyer: backlogBuyer(from + i), Hold: h.Hold, Attempt: 1, Amount: total}
-		sells[i] = &command.Sell{Hold: h.Hold, SaleKind: holdfast.SoldByPayment, Attempt: 1, Amount: total, Payment: fmt.Sprint("pi_", from+i), Mode: holdfast.ModeTest, Account: localcluster.ShopAccount}
+		sells[i] = &command.Sell{
+			Hold:     h.Hold,
+			SaleKind: holdfast.SoldByPayment,
+			Attempt:  1,
+			Amount:   total,
+			Payment:  fmt.Sprint("pi_", from+i),
+			Mode:     holdfast.ModeTest,
+			Account:  localcluster.ShopAccount,
+		}
 	}
 	do(begins)
 	do(sells)
@@ -112,12 +148,22 @@ func measureHolds(b *testing.B, c *client.Client, event holdfast.EventRef, what 
 				for tick := time.Now(); tick.Before(end); tick = tick.Add(every) {
 					timing.Sleep(b.Context(), time.Until(tick))
 					began := time.Now()
-					h, err := c.Hold(b.Context(), client.HoldRequest{Event: event, Buyer: backlogBuyer(1<<30 + n), Selections: []client.Selection{client.General{Count: 1}}})
+					h, err := c.Hold(
+						b.Context(),
+						client.HoldRequest{
+							Event:      event,
+							Buyer:      backlogBuyer(1<<30 + n),
+							Selections: []client.Selection{client.General{Count: 1}},
+						},
+					)
 					mu.Lock()
 					took = append(took, time.Since(began))
 					mu.Unlock()
 					if err == nil {
-						err = c.Release(b.Context(), client.HoldRef{Event: event, Hold: h.ID, Buyer: backlogBuyer(1<<30 + n)})
+						err = c.Release(
+							b.Context(),
+							client.HoldRef{Event: event, Hold: h.ID, Buyer: backlogBuyer(1<<30 + n)},
+						)
 					}
 					if err != nil {
 						b.Error(err)

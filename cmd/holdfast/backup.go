@@ -48,10 +48,21 @@ age-keygen work too.`,
 			}
 			file, err := os.OpenFile(args[0], os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 			if err != nil {
-				return &holdfast.Error{Kind: holdfast.Invalid, Op: "backup key", Field: "file", Err: err, Message: "the key was not written"}
+				return &holdfast.Error{
+					Kind:    holdfast.Invalid,
+					Op:      "backup key",
+					Field:   "file",
+					Err:     err,
+					Message: "the key was not written",
+				}
 			}
 			_, err = fmt.Fprintf(file, "# recipient: %s\n%s\n", key.Recipient(), key)
-			if err := errors.Join(err, file.Sync(), file.Close(), atomicfile.SyncFolder(filepath.Dir(args[0]))); err != nil {
+			if err := errors.Join(
+				err,
+				file.Sync(),
+				file.Close(),
+				atomicfile.SyncFolder(filepath.Dir(args[0])),
+			); err != nil {
 				return err
 			}
 			return a.Print(recipientOutput{key.Recipient().String()})
@@ -91,7 +102,10 @@ their erasure.`,
 				}
 			}
 			if days < 1 || opts.KeepCount < 0 || every < 0 || every > 0 && every < time.Minute {
-				return console.Usage(cmd, "--personal-days must be at least 1, --keep not negative, and --every at least 1m")
+				return console.Usage(
+					cmd,
+					"--personal-days must be at least 1, --keep not negative, and --every at least 1m",
+				)
 			}
 			opts.PersonalRetention = time.Duration(days) * 24 * time.Hour
 			opts.OnMemberSkipped = func(member string, err error) { a.Progress("warning: not copied from %s: %v", member, err) }
@@ -114,7 +128,8 @@ their erasure.`,
 		},
 	}
 	c.Flags().StringVar(&recipient, "recipient", "", "who can read the backup: printed by holdfast backup key")
-	c.Flags().StringVar(&personalRecipient, "personal-recipient", "", "who can read the keys to names and addresses; without it they are not in the backup")
+	c.Flags().
+		StringVar(&personalRecipient, "personal-recipient", "", "who can read the keys to names and addresses; without it they are not in the backup")
 	c.Flags().IntVar(&days, "personal-days", 7, "days after which the keys to names and addresses are deleted")
 	c.Flags().IntVar(&opts.KeepCount, "keep", 0, "number of backups to keep; 0: all")
 	c.Flags().DurationVar(&every, "every", 0, "continue to run, and repeat after this time")
@@ -123,7 +138,13 @@ their erasure.`,
 
 // backUpRegularly makes backups at the given interval until ctx ends. If one fails, it prints the error and retries
 // after a minute.
-func (a *app) backUpRegularly(ctx context.Context, c *client.Client, to backup.Location, o backup.Options, every time.Duration) error {
+func (a *app) backUpRegularly(
+	ctx context.Context,
+	c *client.Client,
+	to backup.Location,
+	o backup.Options,
+	every time.Duration,
+) error {
 	for next := time.Now(); ; {
 		if time.Now().Before(next) {
 			if err := backup.UpdateErased(ctx, c, to); err != nil && ctx.Err() == nil {
@@ -243,7 +264,12 @@ func readAgeKey(flag, path string) (age.Identity, error) {
 	keys, err := age.ParseIdentities(file)
 	if err != nil || len(keys) != 1 {
 		// Leave err out of the message, because it may contain the secret key.
-		return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "backup", Field: flag, Message: path + " is not a file with one key"}
+		return nil, &holdfast.Error{
+			Kind:    holdfast.Invalid,
+			Op:      "backup",
+			Field:   flag,
+			Message: path + " is not a file with one key",
+		}
 	}
 	return keys[0], nil
 }
@@ -296,7 +322,9 @@ People who were erased since the backup stay erased.`,
 	}
 	addOfflineFlags(c, &cfg)
 	c.Flags().StringVar(&keyFile, "key", "", "file with the key of the backup")
-	c.Flags().StringVar(&personalKeyFile, "personal-key", "", "file with the key for names and addresses; without it they cannot be read after the restore")
-	c.Flags().StringVar(&at, "at", "", "go back to this moment, such as 2026-12-18T10:04:00Z; empty: the end of the backup")
+	c.Flags().
+		StringVar(&personalKeyFile, "personal-key", "", "file with the key for names and addresses; without it they cannot be read after the restore")
+	c.Flags().
+		StringVar(&at, "at", "", "go back to this moment, such as 2026-12-18T10:04:00Z; empty: the end of the backup")
 	return c
 }

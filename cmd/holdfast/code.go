@@ -49,7 +49,8 @@ func (f *codeFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&f.phase, "phase", "", "the codes are valid only in this phase of the sale")
 	c.Flags().StringVar(&f.allocation, "allocation", "", "the codes unlock the seats of this allocation")
 	c.Flags().StringVar(&f.priceType, "price-type", "", "the codes unlock this price type and give it to the seats")
-	c.Flags().StringArrayVar(&f.seats, "seat", nil, "the codes are good for this seat only, as SECTION/ROW/NUMBER; can be repeated")
+	c.Flags().
+		StringArrayVar(&f.seats, "seat", nil, "the codes are good for this seat only, as SECTION/ROW/NUMBER; can be repeated")
 }
 
 func (a *app) codeCreate() *cobra.Command {
@@ -75,7 +76,13 @@ func (a *app) codeCreate() *cobra.Command {
 			// lost.
 			if file != "" {
 				if err := writeCodes(file, codes); err != nil {
-					return &holdfast.Error{Kind: holdfast.Invalid, Op: "create codes", Field: "file", Message: "no codes were created", Err: err}
+					return &holdfast.Error{
+						Kind:    holdfast.Invalid,
+						Op:      "create codes",
+						Field:   "file",
+						Message: "no codes were created",
+						Err:     err,
+					}
 				}
 			}
 			if _, err := a.putCodes(cmd, args[0], &f, codes); err != nil {
@@ -202,7 +209,13 @@ func readCodes(cmd *cobra.Command, file string) (codes []string, err error) {
 	default:
 		opened, err := os.Open(file)
 		if err != nil {
-			return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "read codes", Field: "file", Message: "nothing was changed", Err: err}
+			return nil, &holdfast.Error{
+				Kind:    holdfast.Invalid,
+				Op:      "read codes",
+				Field:   "file",
+				Message: "nothing was changed",
+				Err:     err,
+			}
 		}
 		defer opened.Close()
 		in = opened
@@ -221,10 +234,21 @@ func readCodes(cmd *cobra.Command, file string) (codes []string, err error) {
 			fmt.Fprintf(cmd.ErrOrStderr(), "! line %d is a heading, and is skipped\n", n)
 			continue
 		case utf8.RuneCountInString(eventspec.PlainCode(code)) < codeCharsMin || len(code) > codeBytesMax:
-			return nil, badCode(file, n,
-				fmt.Sprintf("a code has %d to %d characters, not counting spaces and dashes", codeCharsMin, codeBytesMax))
+			return nil, badCode(
+				file,
+				n,
+				fmt.Sprintf(
+					"a code has %d to %d characters, not counting spaces and dashes",
+					codeCharsMin,
+					codeBytesMax,
+				),
+			)
 		case roundedNumber.MatchString(code):
-			return nil, badCode(file, n, "the spreadsheet has rounded this code like a number: format its column as text")
+			return nil, badCode(
+				file,
+				n,
+				"the spreadsheet has rounded this code like a number: format its column as text",
+			)
 		case seen[hash] != 0:
 			return nil, badCode(file, n, fmt.Sprintf("the same code is in line %d", seen[hash]))
 		case len(codes) == holdfast.CodesPerEventMax:
@@ -234,15 +258,31 @@ func readCodes(cmd *cobra.Command, file string) (codes []string, err error) {
 	}
 	switch {
 	case !errors.Is(err, io.EOF):
-		return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "read codes", Field: file, Message: "nothing was changed", Err: err}
+		return nil, &holdfast.Error{
+			Kind:    holdfast.Invalid,
+			Op:      "read codes",
+			Field:   file,
+			Message: "nothing was changed",
+			Err:     err,
+		}
 	case len(codes) == 0:
-		return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "read codes", Field: "file", Message: file + " has no codes; nothing was changed"}
+		return nil, &holdfast.Error{
+			Kind:    holdfast.Invalid,
+			Op:      "read codes",
+			Field:   "file",
+			Message: file + " has no codes; nothing was changed",
+		}
 	}
 	return codes, nil
 }
 
 func badCode(file string, line int, why string) error {
-	return &holdfast.Error{Kind: holdfast.Invalid, Op: "read codes", Field: fmt.Sprintf("%s:%d", file, line), Message: why + "; nothing was changed"}
+	return &holdfast.Error{
+		Kind:    holdfast.Invalid,
+		Op:      "read codes",
+		Field:   fmt.Sprintf("%s:%d", file, line),
+		Message: why + "; nothing was changed",
+	}
 }
 
 func (a *app) codeRevoke() *cobra.Command {
@@ -275,7 +315,10 @@ func (a *app) codeRevoke() *cobra.Command {
 			}
 			err = c.RevokeCodes(cmd.Context(), cli.ParseEventRef(args[0]), hashes...)
 			if errors.Is(err, holdfast.CodeInvalid) {
-				return console.Usage(cmd, "the event does not have one of these codes: correct it and repeat the command")
+				return console.Usage(
+					cmd,
+					"the event does not have one of these codes: correct it and repeat the command",
+				)
 			}
 			if err != nil {
 				return err
@@ -300,7 +343,11 @@ type codeOutput struct {
 }
 
 // codeStates maps holdfast.Code.Outcome, which says whether an access code is usable now, to the text shown to the user.
-var codeStates = map[holdfast.Outcome]string{holdfast.OK: "valid", holdfast.CodeInvalid: "not valid now", holdfast.CodeUsedUp: "used up"}
+var codeStates = map[holdfast.Outcome]string{
+	holdfast.OK:          "valid",
+	holdfast.CodeInvalid: "not valid now",
+	holdfast.CodeUsedUp:  "used up",
+}
 
 func describeCode(e *view.Event, code holdfast.Code) codeOutput {
 	o := codeOutput{ID: code.Code.String(), State: codeStates[code.Outcome], Uses: code.Uses, UsesMax: code.UsesMax}
@@ -378,10 +425,16 @@ func (a *app) codeList() *cobra.Command {
 			out := codeListOutput{Items: []codeGroup{}}
 			err := a.eachCode(cmd.Context(), args[0], func(o codeOutput) error {
 				i := slices.IndexFunc(out.Items, func(g codeGroup) bool {
-					return g.Phase == o.Phase && g.Allocation == o.Allocation && g.PriceType == o.PriceType && g.UsesMax == o.UsesMax
+					return g.Phase == o.Phase && g.Allocation == o.Allocation && g.PriceType == o.PriceType &&
+						g.UsesMax == o.UsesMax
 				})
 				if i < 0 {
-					i, out.Items = len(out.Items), append(out.Items, codeGroup{Phase: o.Phase, Allocation: o.Allocation, PriceType: o.PriceType, UsesMax: o.UsesMax})
+					i, out.Items = len(
+						out.Items,
+					), append(
+						out.Items,
+						codeGroup{Phase: o.Phase, Allocation: o.Allocation, PriceType: o.PriceType, UsesMax: o.UsesMax},
+					)
 				}
 				g := &out.Items[i]
 				g.Codes++
@@ -424,9 +477,23 @@ codes in the file that --codes names, for example the one from "code create --fi
 			}
 			w := csv.NewWriter(a.Out)
 			// A write error is reported by w.Error after the Flush below.
-			_ = w.Write([]string{"id", "code", "state", "uses", "uses_max", "phase", "allocation", "seats", "price_type"})
+			_ = w.Write(
+				[]string{"id", "code", "state", "uses", "uses_max", "phase", "allocation", "seats", "price_type"},
+			)
 			err := a.eachCode(cmd.Context(), args[0], func(o codeOutput) error {
-				return w.Write([]string{o.ID, codeByHash[o.ID], o.State, fmt.Sprint(o.Uses), fmt.Sprint(o.UsesMax), o.Phase, o.Allocation, o.Seats, o.PriceType})
+				return w.Write(
+					[]string{
+						o.ID,
+						codeByHash[o.ID],
+						o.State,
+						fmt.Sprint(o.Uses),
+						fmt.Sprint(o.UsesMax),
+						o.Phase,
+						o.Allocation,
+						o.Seats,
+						o.PriceType,
+					},
+				)
 			})
 			if err != nil {
 				return err

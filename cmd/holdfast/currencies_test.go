@@ -40,9 +40,16 @@ func newBrowserShell(t *testing.T) *browserShell {
 	must(t, err)
 	s.site = "http://" + listener.Addr().String()
 	public := checkout.ProviderInfo{Name: "stripe", PublishableKey: publishable.Reveal(), TestMode: true}
-	f, err := frontend.New(frontend.Config{Name: "f1", Client: s.cluster.Client(), Listener: listener, Secret: frontend.NewSecrets(secretfile.Secret{1}),
-		Limits:   frontend.Limits{AddressPerSecond: 1e6, AddressBurst: 1e6},
-		Payments: checkout.NewDirectPayments(s.cluster.Client(), s.pay, s.worker, public)})
+	f, err := frontend.New(
+		frontend.Config{
+			Name:     "f1",
+			Client:   s.cluster.Client(),
+			Listener: listener,
+			Secret:   frontend.NewSecrets(secretfile.Secret{1}),
+			Limits:   frontend.Limits{AddressPerSecond: 1e6, AddressBurst: 1e6},
+			Payments: checkout.NewDirectPayments(s.cluster.Client(), s.pay, s.worker, public),
+		},
+	)
 	must(t, err)
 	must(t, f.Open(t.Context()))
 	t.Cleanup(func() { _ = f.Close() })
@@ -87,7 +94,10 @@ func (s *browserShell) settled() {
 			s.t.Fatal("captures or refunds are still pending")
 		}
 		s.cluster.Machine(s.event.Shard, func(m *fsm.Machine) {
-			owed = slices.ContainsFunc(m.Effects(1, 1000), func(e holdfast.Effect) bool { return e.Kind <= holdfast.EffectRefund })
+			owed = slices.ContainsFunc(
+				m.Effects(1, 1000),
+				func(e holdfast.Effect) bool { return e.Kind <= holdfast.EffectRefund },
+			)
 		})
 	}
 }
@@ -108,7 +118,12 @@ func allCurrencies() (all []currencyCase) {
 	for i := range 26 * 26 * 26 {
 		code := string([]byte{'a' + byte(i/676), 'a' + byte(i/26%26), 'a' + byte(i%26)})
 		if rule, known := holdfast.Currency(code).Rule(); known && !rule.Unsupported && rule.Successor == "" {
-			zeros, name := strings.TrimSuffix("."+strings.Repeat("0", int(rule.Decimals)), "."), " "+strings.ToUpper(code)
+			zeros, name := strings.TrimSuffix(
+				"."+strings.Repeat("0", int(rule.Decimals)),
+				".",
+			), " "+strings.ToUpper(
+				code,
+			)
 			unit := int64(math.Pow10(int(rule.Decimals))) * rule.ProviderUnitsPerMinor
 			all = append(all, currencyCase{code, "400" + zeros, "7" + zeros, "407" + zeros + "<", "814" + zeros + "<",
 				"814" + zeros + name, "407" + zeros + name, 814 * unit, 407 * unit})
@@ -137,8 +152,14 @@ func TestAmountsInEveryCurrencyFromEventFileToRefund(t *testing.T) {
 		t.Run(c.currency, func(t *testing.T) {
 			s.t, s.paidShell.shell.t = t, t
 			name := fmt.Sprint("in-", c.currency, c.bank)
-			text := fmt.Sprintf(dated+"name: %s\ntitle: Evening\ncurrency: %s\ntiers: [{name: stalls, price: %q}]\nsections: [{name: Hall, tier: stalls, rows: \"A x 10\"}]\n"+
-				"checkout: {mode: test, account: acct_sandbox, fees: {per_seat: %q}}\n", name, c.currency, c.price, c.fee)
+			text := fmt.Sprintf(
+				dated+"name: %s\ntitle: Evening\ncurrency: %s\ntiers: [{name: stalls, price: %q}]\nsections: [{name: Hall, tier: stalls, rows: \"A x 10\"}]\n"+
+					"checkout: {mode: test, account: acct_sandbox, fees: {per_seat: %q}}\n",
+				name,
+				c.currency,
+				c.price,
+				c.fee,
+			)
 			s.must("event", "apply", "-f", tempFile(t, text))
 			s.must("event", "open", name)
 			mustContain(t, s.must("event", "show", name, "-o", "table"), c.price+" "+strings.ToUpper(c.currency))
@@ -147,7 +168,11 @@ func TestAmountsInEveryCurrencyFromEventFileToRefund(t *testing.T) {
 			page := s.ask("GET", "/e/"+name+"/checkout", nil)
 			// data-amount must equal the payment's amount in Stripe's units, or Stripe rejects the payment form.
 			mustContain(t, page, c.pageTotal, fmt.Sprintf(`data-amount="%d"`, c.bank))
-			s.ask("POST", "/api/v1/holds/"+hold+"/checkout", map[string]string{"mail": "ann@example.org", "name": "Ann"})
+			s.ask(
+				"POST",
+				"/api/v1/holds/"+hold+"/checkout",
+				map[string]string{"mail": "ann@example.org", "name": "Ann"},
+			)
 			entries := s.bank.Payments()
 			entry := entries[len(entries)-1]
 			if entry.AmountMinor != c.bank || entry.Currency != c.currency {
@@ -161,7 +186,13 @@ func TestAmountsInEveryCurrencyFromEventFileToRefund(t *testing.T) {
 			s.settled()
 			for _, e := range s.bank.Payments() {
 				if e.Payment == entry.Payment && (e.CapturedMinor != c.bank || e.RefundedMinor != c.back) {
-					t.Errorf("the provider captured %d and refunded %d, want %d and %d", e.CapturedMinor, e.RefundedMinor, c.bank, c.back)
+					t.Errorf(
+						"the provider captured %d and refunded %d, want %d and %d",
+						e.CapturedMinor,
+						e.RefundedMinor,
+						c.bank,
+						c.back,
+					)
 				}
 			}
 			mustContain(t, s.must("order", "show", name, order, "-o", "table"), c.reportTotal, c.reportOne)

@@ -41,8 +41,26 @@ func newSale(t *testing.T) *sale {
 	settings := writeFile(t, dir, "settings.yaml", "limits: {address_per_second: 100000, address_burst: 100000}\n")
 	for i, address := range freeAddresses(t, 2) {
 		name := fmt.Sprintf("f%d", i+1)
-		if _, err := cluster.StartProcess(name, filepath.Join(dir, name), "frontend", "run", "--name", name, "--listen", address, "--secret-file", secret, "--settings", settings,
-			"--payments", "none", "--endpoints", s.endpoints, "--log-level", "warn"); err != nil {
+		if _, err := cluster.StartProcess(
+			name,
+			filepath.Join(dir, name),
+			"frontend",
+			"run",
+			"--name",
+			name,
+			"--listen",
+			address,
+			"--secret-file",
+			secret,
+			"--settings",
+			settings,
+			"--payments",
+			"none",
+			"--endpoints",
+			s.endpoints,
+			"--log-level",
+			"warn",
+		); err != nil {
 			t.Fatal(err)
 		}
 		s.frontends = append(s.frontends, "http://"+address)
@@ -58,7 +76,11 @@ func newSale(t *testing.T) *sale {
 // event creates an event with one row of seats and a queue, and opens its sale.
 func (s *sale) event(name string, seats int) {
 	s.t.Helper()
-	text := fmt.Sprintf(dated+"name: %s\ntitle: Free\ncurrency: eur\ntiers: [{name: A, price: 0}]\nsections: [{name: Stalls, tier: A, rows: [{row: A, seats: 1-%d}]}]\nqueue: {}\n", name, seats)
+	text := fmt.Sprintf(
+		dated+"name: %s\ntitle: Free\ncurrency: eur\ntiers: [{name: A, price: 0}]\nsections: [{name: Stalls, tier: A, rows: [{row: A, seats: 1-%d}]}]\nqueue: {}\n",
+		name,
+		seats,
+	)
 	s.must("event", "apply", "-f", tempFile(s.t, text))
 	s.must("queue", "open", name)
 	s.must("event", "open", name)
@@ -81,7 +103,12 @@ type entryStatus struct {
 // ask asks a frontend for the status of the queue entry with the given token.
 func (s *sale) ask(frontend, event, token string) entryStatus {
 	s.t.Helper()
-	r, err := http.NewRequestWithContext(s.t.Context(), http.MethodGet, frontend+"/api/v1/events/"+event+"/queue/entry", nil)
+	r, err := http.NewRequestWithContext(
+		s.t.Context(),
+		http.MethodGet,
+		frontend+"/api/v1/events/"+event+"/queue/entry",
+		nil,
+	)
 	must(s.t, err)
 	r.Header.Set("Authorization", "Queue "+token)
 	a, err := http.DefaultClient.Do(r)
@@ -185,7 +212,12 @@ func TestWaitingRoomShowsProblemsWithinTwoSeconds(t *testing.T) {
 	s.must("queue", "resume", "evening")
 	s.awaitAtAllFrontends("a resumed queue", "evening", token, func(p entryStatus) bool { return !p.Paused })
 	s.must("event", "pause", "evening")
-	s.awaitAtAllFrontends("a paused sale", "evening", token, func(p entryStatus) bool { return p.Sale == holdfast.SalePaused.String() })
+	s.awaitAtAllFrontends(
+		"a paused sale",
+		"evening",
+		token,
+		func(p entryStatus) bool { return p.Sale == holdfast.SalePaused.String() },
+	)
 	s.must("event", "open", "evening")
 
 	s.loseLeader("evening", token, 7)
@@ -211,7 +243,12 @@ func (s *sale) loseLeader(event, token string, number uint32) {
 	other := s.cluster.Members[(slices.Index(s.cluster.Members, leader)+1)%3]
 	must(s.t, other.Kill())
 	must(s.t, leader.Kill())
-	s.awaitAtAllFrontends("a lost leader", event, token, func(p entryStatus) bool { return p.Leaderless && p.Number == number })
+	s.awaitAtAllFrontends(
+		"a lost leader",
+		event,
+		token,
+		func(p entryStatus) bool { return p.Leaderless && p.Number == number },
+	)
 	late := visitor.New(visitor.Config{Frontends: s.frontends[:1], Event: event})
 	ctx, cancel := context.WithTimeout(s.t.Context(), soak.Pick(2*time.Second, 12*time.Second))
 	defer cancel()
@@ -253,7 +290,13 @@ func (s *sale) soldOut(event string, people []*visitor.Visitor) {
 	if p := s.ask(s.frontends[1], event, waits); p.Page == "sold_out" {
 		s.t.Error("the event is reported as sold out while seats are only held")
 	}
-	if c, err := buyer.Checkout(ctx, visitor.NewKey(), h.ID, visitor.Buyer{Mail: "ann@example.org", Name: "Ann"}); err != nil || c.Order == "" {
+	if c, err := buyer.Checkout(
+		ctx,
+		visitor.NewKey(),
+		h.ID,
+		visitor.Buyer{Mail: "ann@example.org", Name: "Ann"},
+	); err != nil ||
+		c.Order == "" {
 		s.t.Fatalf("%+v, %v", c, err)
 	}
 	// A visitor who is still waiting cannot see the seat map, so the waiting room itself must say "sold out".

@@ -29,10 +29,15 @@ import (
 func TestDocumentedEnumsAreComplete(t *testing.T) {
 	order := append(namesOf[holdfast.OrderState](), "disputed")
 	program := map[string][][]string{
-		"sale":  {namesOf[holdfast.SaleState]()},
-		"state": {namesOf[holdfast.QueueState](), namesOf[holdfast.QueueEntryState](), namesOf[holdfast.HoldState](), order},
-		"page":  {namesOf[page.Screen]()},
-		"role":  {namesOf[holdfast.UserRole]()},
+		"sale": {namesOf[holdfast.SaleState]()},
+		"state": {
+			namesOf[holdfast.QueueState](),
+			namesOf[holdfast.QueueEntryState](),
+			namesOf[holdfast.HoldState](),
+			order,
+		},
+		"page": {namesOf[page.Screen]()},
+		"role": {namesOf[holdfast.UserRole]()},
 	}
 	found := map[string]int{}
 	literals := programLiterals(t)
@@ -57,7 +62,11 @@ func TestDocumentedEnumsAreComplete(t *testing.T) {
 			if e.field != "identity" && e.field != "challenge" {
 				break
 			}
-			text := fmt.Sprintf("name: a\ncurrency: eur\ntiers: [{name: t, price: 1}]\nsections: [{name: s, tier: t, capacity: 1}]\nqueue: {%s: %s}\n", e.field, value)
+			text := fmt.Sprintf(
+				"name: a\ncurrency: eur\ntiers: [{name: t, price: 1}]\nsections: [{name: s, tier: t, capacity: 1}]\nqueue: {%s: %s}\n",
+				e.field,
+				value,
+			)
 			if _, err := eventfile.Parse("a.yaml", []byte(text)); err != nil {
 				t.Errorf("the API documents %s %q, which the event file refuses: %v", e.field, value, err)
 			}
@@ -65,7 +74,13 @@ func TestDocumentedEnumsAreComplete(t *testing.T) {
 	}
 	for field, sets := range program {
 		if found[field] < len(sets) {
-			t.Errorf("openapi.yaml lists %d of %d sets of values for %s, which are %v", found[field], len(sets), field, sets)
+			t.Errorf(
+				"openapi.yaml lists %d of %d sets of values for %s, which are %v",
+				found[field],
+				len(sets),
+				field,
+				sets,
+			)
 		}
 	}
 }
@@ -122,8 +137,10 @@ func documentedEnums(t *testing.T) (all []documentedEnum) {
 
 // foreignWords are identifiers that the docs mention but that belong to other systems (Stripe, Prometheus, etcd's
 // tools, JWT). They need not occur in holdfast's source.
-var foreignWords = strings.Fields(`access_denied api_key_expired balance_insufficient charge_expired_for_capture invalid_grant
-	livemode_mismatch lock_timeout testmode_charges_only cert_file key_file server_name uris exp iss sub`)
+var foreignWords = strings.Fields(
+	`access_denied api_key_expired balance_insufficient charge_expired_for_capture invalid_grant
+	livemode_mismatch lock_timeout testmode_charges_only cert_file key_file server_name uris exp iss sub`,
+)
 
 var codeWord = regexp.MustCompile("`([a-z]+(?:_[a-z0-9]+)*)`")
 
@@ -275,7 +292,10 @@ func TestEveryAlarmHasAnAction(t *testing.T) {
 			if source.code && rows["`"+alarm[1]+"`"] {
 				continue
 			}
-			longest := slices.MaxFunc(regexp.MustCompile(`%\w`).Split(alarm[1], -1), func(a, b string) int { return len(a) - len(b) })
+			longest := slices.MaxFunc(
+				regexp.MustCompile(`%\w`).Split(alarm[1], -1),
+				func(a, b string) int { return len(a) - len(b) },
+			)
 			named := func(cell string) bool { return strings.Contains(cell, strings.TrimSpace(longest)) }
 			if source.code || !slices.ContainsFunc(slices.Collect(maps.Keys(rows)), named) {
 				t.Errorf("docs/actions.md has no row for %q of %s", alarm[1], source.path)

@@ -120,7 +120,12 @@ func readRecord(name string) (*draw.Record, error) {
 		err = json.Unmarshal(text, record)
 	}
 	if err != nil {
-		return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "draw record", Message: name + " is not the record of a draw", Err: err}
+		return nil, &holdfast.Error{
+			Kind:    holdfast.Invalid,
+			Op:      "draw record",
+			Message: name + " is not the record of a draw",
+			Err:     err,
+		}
 	}
 	return record, nil
 }
@@ -139,8 +144,16 @@ type drawOutput struct {
 }
 
 func newDrawOutput(r *draw.Record) drawOutput {
-	out := drawOutput{Event: r.Event.String(), DrawnEntries: r.Participants, Batches: len(r.Batches), Commitment: hex.EncodeToString(r.Commitment[:]),
-		Chain: hex.EncodeToString(r.Chain[:]), Beacon: "none: the result depends on the operator not having joined last with a chosen key"}
+	out := drawOutput{
+		Event:        r.Event.String(),
+		DrawnEntries: r.Participants,
+		Batches:      len(r.Batches),
+		Commitment:   hex.EncodeToString(r.Commitment[:]),
+		Chain: hex.EncodeToString(
+			r.Chain[:],
+		),
+		Beacon: "none: the result depends on the operator not having joined last with a chosen key",
+	}
 	if r.Drawn {
 		out.Seed = hex.EncodeToString(r.Seed[:])
 	}

@@ -23,8 +23,16 @@ func TestBuyersPayThroughAnEdgeFrontend(t *testing.T) {
 	const secret, publishable, webhook = "sk_test_0123456789abcdef", "pk_test_0123456789abcdef", "whsec_0123456789abcdef"
 	free := freeAddresses(t, 2)
 	settlement, edge := free[0], free[1]
-	bank, err := sandbox.New(sandbox.Config{Account: localcluster.ShopAccount, SecretKey: payment.NewSecret(secret), PublishableKey: payment.NewSecret(publishable),
-		Endpoints: []sandbox.Endpoint{{URL: "http://" + edge + "/webhooks/stripe", Secret: payment.NewSecret(webhook)}}})
+	bank, err := sandbox.New(
+		sandbox.Config{
+			Account:        localcluster.ShopAccount,
+			SecretKey:      payment.NewSecret(secret),
+			PublishableKey: payment.NewSecret(publishable),
+			Endpoints: []sandbox.Endpoint{
+				{URL: "http://" + edge + "/webhooks/stripe", Secret: payment.NewSecret(webhook)},
+			},
+		},
+	)
 	must(t, err)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
@@ -42,8 +50,30 @@ func TestBuyersPayThroughAnEdgeFrontend(t *testing.T) {
 		if _, err := s.authority.Issue(role, name, folder, time.Hour); err != nil {
 			t.Fatal(err)
 		}
-		args = append([]string{"frontend", "run", "--name", name, "--listen", address, "--identity", folder, "--endpoints", strings.Join(s.cluster.Endpoints(), ","),
-			"--secret-file", s.file("secret"), "--payments", "sandbox", "--sandbox", provider, "--publishable-key", publishable, "--log-level", "warn"}, args...)
+		args = append(
+			[]string{
+				"frontend",
+				"run",
+				"--name",
+				name,
+				"--listen",
+				address,
+				"--identity",
+				folder,
+				"--endpoints",
+				strings.Join(s.cluster.Endpoints(), ","),
+				"--secret-file",
+				s.file("secret"),
+				"--payments",
+				"sandbox",
+				"--sandbox",
+				provider,
+				"--publishable-key",
+				publishable,
+				"--log-level",
+				"warn",
+			},
+			args...)
 		f, err := s.cluster.StartProcess(name, filepath.Join(s.dir, name), args...)
 		must(t, err)
 		t.Cleanup(func() {
@@ -52,10 +82,21 @@ func TestBuyersPayThroughAnEdgeFrontend(t *testing.T) {
 			}
 		})
 	}
-	start("money", settlement, identity.Settlement, "--payments-key-file", s.file("key"), "--payments-webhook-file", s.file("webhook"))
+	start(
+		"money",
+		settlement,
+		identity.Settlement,
+		"--payments-key-file",
+		s.file("key"),
+		"--payments-webhook-file",
+		s.file("webhook"),
+	)
 	start("edge", edge, identity.Edge, "--settlement", "http://"+settlement)
 
-	s.write("event.yaml", dated+"name: hall\ntitle: Hall\ncurrency: eur\ntiers: [{name: seat, price: 20}]\nsections: [{name: floor, tier: seat, capacity: 9}]\ncheckout: {mode: test, account: "+localcluster.ShopAccount+"}\n")
+	s.write(
+		"event.yaml",
+		dated+"name: hall\ntitle: Hall\ncurrency: eur\ntiers: [{name: seat, price: 20}]\nsections: [{name: floor, tier: seat, capacity: 9}]\ncheckout: {mode: test, account: "+localcluster.ShopAccount+"}\n",
+	)
 	s.prints("operator", "event apply -f "+s.file("event.yaml"), exitOK, "")
 	s.prints("operator", "event open hall", exitOK, "")
 	await(t, "the frontends start", localcluster.StartTimeout, func() bool {

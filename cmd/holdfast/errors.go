@@ -140,7 +140,13 @@ func (a *app) describeError(err error) errorOutput {
 		e.Code = "check_failed"
 	case errors.As(err, &refusal):
 		e.Code, e.Command = refusal.Outcome.String(), refusal.Command.String()
-		e.Unavailable, e.Alternatives, e.RemainingLimit = console.SeatsOf(a.Layout, refusal.Unavailable), console.SeatsOf(a.Layout, refusal.Alternatives), refusal.RemainingLimit
+		e.Unavailable, e.Alternatives, e.RemainingLimit = console.SeatsOf(
+			a.Layout,
+			refusal.Unavailable,
+		), console.SeatsOf(
+			a.Layout,
+			refusal.Alternatives,
+		), refusal.RemainingLimit
 		e.Field, e.RetryAfter = refusal.Field, refusal.RetryAfter.Milliseconds()
 		e.Retryable = refusal.RetryAfter > 0 || retryableOutcomes[refusal.Outcome]
 		if refusal.Outcome == holdfast.ConfirmationRequired {
@@ -175,7 +181,10 @@ var retryableOutcomes = map[holdfast.Outcome]bool{
 func (a *app) printError(err error) {
 	e := a.describeError(err)
 	if a.Format == console.FormatJSON {
-		_ = console.PrintJSON(a.Err, map[string]errorOutput{"error": e}) // nothing can be done when stderr cannot be written
+		_ = console.PrintJSON(
+			a.Err,
+			map[string]errorOutput{"error": e},
+		) // nothing can be done when stderr cannot be written
 		return
 	}
 	fmt.Fprintf(a.Err, "holdfast: %s\n", e.Message)

@@ -98,27 +98,87 @@ The file of --settings configures sign-in, shops, captcha, codes, limits and the
 	host, _ := os.Hostname() // on error the default is empty, so the user must pass --name
 	flags := c.Flags()
 	flags.StringVar(&f.Name, "name", host, "name of the frontend, unique in the cluster")
-	flags.StringVar(&f.listen, "listen", "127.0.0.1:8080", "address to listen on; without --tls-cert use loopback or a proxy that encrypts")
-	flags.StringVar(&f.PublicURL, "public-url", "", "URL by which browsers reach the site, such as https://tickets.example.org")
-	flags.StringVar(&f.secretFile, "secret-file", "", "file with the secrets that all frontends share, one a line, the newest last; without it they come from "+frontend.SecretEnv)
-	flags.StringVar(&f.masterKeysFile, "master-keys-file", "", "file with the keys that encrypt names and addresses; default: the secrets of --secret-file")
-	flags.StringSliceVar(&f.trustedProxies, "trusted-proxies", nil, "networks of proxies whose X-Forwarded-For is trusted, such as 10.0.0.0/8")
-	flags.StringSliceVar(&f.Origins, "origins", nil, "sites that may use the API from a browser and show the pages in a frame")
+	flags.StringVar(
+		&f.listen,
+		"listen",
+		"127.0.0.1:8080",
+		"address to listen on; without --tls-cert use loopback or a proxy that encrypts",
+	)
+	flags.StringVar(
+		&f.PublicURL,
+		"public-url",
+		"",
+		"URL by which browsers reach the site, such as https://tickets.example.org",
+	)
+	flags.StringVar(
+		&f.secretFile,
+		"secret-file",
+		"",
+		"file with the secrets that all frontends share, one a line, the newest last; without it they come from "+frontend.SecretEnv,
+	)
+	flags.StringVar(
+		&f.masterKeysFile,
+		"master-keys-file",
+		"",
+		"file with the keys that encrypt names and addresses; default: the secrets of --secret-file",
+	)
+	flags.StringSliceVar(
+		&f.trustedProxies,
+		"trusted-proxies",
+		nil,
+		"networks of proxies whose X-Forwarded-For is trusted, such as 10.0.0.0/8",
+	)
+	flags.StringSliceVar(
+		&f.Origins,
+		"origins",
+		nil,
+		"sites that may use the API from a browser and show the pages in a frame",
+	)
 	flags.StringSliceVar(&f.ReturnTo, "return-to", nil, "sites to which visitors may be redirected")
 	flags.StringVar(&f.tlsCert, "tls-cert", "", "certificate file")
 	flags.StringVar(&f.tlsKey, "tls-key", "", "its key")
 	f.provider.Add(c)
 	f.provider.AddMethods(c)
 	flags.StringVar(&f.publishableKey, "publishable-key", "", "the provider's publishable key, which browsers use")
-	flags.StringSliceVar(&f.settlementURLs, "settlement", nil, "run without the provider's secret key and delegate payments to these frontends, such as https://settle-1.internal:8443")
-	flags.StringVar(&f.mailMode, "mail", "", "how to send mails: smtp (needs --mail-config), log (only a log message) or none; default: smtp with --mail-config, else none")
+	flags.StringSliceVar(
+		&f.settlementURLs,
+		"settlement",
+		nil,
+		"run without the provider's secret key and delegate payments to these frontends, such as https://settle-1.internal:8443",
+	)
+	flags.StringVar(
+		&f.mailMode,
+		"mail",
+		"",
+		"how to send mails: smtp (needs --mail-config), log (only a log message) or none; default: smtp with --mail-config, else none",
+	)
 	flags.StringVar(&f.mailConfig, "mail-config", "", "file with the mail server")
-	flags.StringVar(&f.notifyConfig, "notify-config", "", "file with the organizers' webhooks that are notified of orders")
+	flags.StringVar(
+		&f.notifyConfig,
+		"notify-config",
+		"",
+		"file with the organizers' webhooks that are notified of orders",
+	)
 	flags.StringVar(&f.settingsFile, "settings", "", "file with sign-in, shops, captcha, codes, limits and theme")
-	flags.DurationVar(&f.reconcileEvery, "reconcile-every", settlement.ReconcileEveryDefault, "how often payments are compared with the provider's; negative: never")
-	flags.DurationVar(&f.drainTimeout, "drain", 20*time.Second, "how long requests in progress may take when the frontend stops")
+	flags.DurationVar(
+		&f.reconcileEvery,
+		"reconcile-every",
+		settlement.ReconcileEveryDefault,
+		"how often payments are compared with the provider's; negative: never",
+	)
+	flags.DurationVar(
+		&f.drainTimeout,
+		"drain",
+		20*time.Second,
+		"how long requests in progress may take when the frontend stops",
+	)
 	f.monitoring.addFlags(c)
-	flags.Float64Var(&f.monitoring.traceRatio, "trace-ratio", 0.01, "share of requests that are traced, with --otlp-endpoint")
+	flags.Float64Var(
+		&f.monitoring.traceRatio,
+		"trace-ratio",
+		0.01,
+		"share of requests that are traced, with --otlp-endpoint",
+	)
 	return c
 }
 
@@ -129,7 +189,13 @@ func (a *app) runFrontend(cmd *cobra.Command, f *frontendFlags) (err error) {
 	// Limit incoming connections to what this machine's file descriptors and memory allow. The Files and MemoryBytes
 	// fields are what the frontend needs apart from those connections, for example to connect to the cluster and the
 	// payment provider.
-	need := resources.Need{Files: 768, MemoryBytes: 128 << 20, Conns: f.Limits.ConnsMax, ConnsDefault: frontend.ConnsMaxDefault, ConnBytes: 32 << 10}
+	need := resources.Need{
+		Files:        768,
+		MemoryBytes:  128 << 20,
+		Conns:        f.Limits.ConnsMax,
+		ConnsDefault: frontend.ConnsMaxDefault,
+		ConnBytes:    32 << 10,
+	}
 	if f.Limits.ConnsMax, err = f.monitoring.limits.Fit(need, f.Logger); err != nil {
 		return err
 	}
@@ -157,7 +223,9 @@ func (a *app) runFrontend(cmd *cobra.Command, f *frontendFlags) (err error) {
 	if err := s.Open(cmd.Context()); err != nil {
 		return err
 	}
-	if err := f.monitoring.serve(adminserver.Config{Identity: f.Identity, Metrics: s.Metrics(), Ready: s.Ready}); err != nil {
+	if err := f.monitoring.serve(
+		adminserver.Config{Identity: f.Identity, Metrics: s.Metrics(), Ready: s.Ready},
+	); err != nil {
 		return err
 	}
 	select {
@@ -177,7 +245,11 @@ func (a *app) runFrontend(cmd *cobra.Command, f *frontendFlags) (err error) {
 // readFiles reads the files that the flags name: secrets, certificates and settings.
 func (f *frontendFlags) readFiles(cmd *cobra.Command) (err error) {
 	if f.secretFile == "" && os.Getenv(frontend.SecretEnv) == "" {
-		return console.Usage(cmd, "--secret-file or %s is required; create the secret with: openssl rand -hex 32 > FILE; chmod 600 FILE", frontend.SecretEnv)
+		return console.Usage(
+			cmd,
+			"--secret-file or %s is required; create the secret with: openssl rand -hex 32 > FILE; chmod 600 FILE",
+			frontend.SecretEnv,
+		)
 	}
 	if f.Secret, err = frontend.ReadSecrets(f.secretFile, f.Logger); err != nil {
 		return err
@@ -214,16 +286,27 @@ func (f *frontendFlags) setUpTLS(cmd *cobra.Command) error {
 			return console.Usage(cmd, "--tls-cert: %v", err)
 		}
 		scheme, f.monitoring.publicCertificate = "https", pair.Get
-		f.TLS = &tls.Config{GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return pair.Get(), nil },
-			MinVersion: tls.VersionTLS12, NextProtos: []string{"h2", "http/1.1"}}
+		f.TLS = &tls.Config{
+			GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return pair.Get(), nil },
+			MinVersion:     tls.VersionTLS12,
+			NextProtos:     []string{"h2", "http/1.1"},
+		}
 	}
 	if f.TLS == nil && !isLocal(f.listen) && len(f.TrustedProxies) == 0 {
-		return console.Usage(cmd, "--listen %s: others could read cookies, names and tickets on their way; give --tls-cert and --tls-key, "+
-			"or --trusted-proxies if a proxy encrypts", f.listen)
+		return console.Usage(
+			cmd,
+			"--listen %s: others could read cookies, names and tickets on their way; give --tls-cert and --tls-key, "+
+				"or --trusted-proxies if a proxy encrypts",
+			f.listen,
+		)
 	}
 	f.PublicURL = cmp.Or(f.PublicURL, scheme+"://"+f.listen)
 	if u, err := url.Parse(f.PublicURL); err == nil && u.Scheme == "http" && !isLocal(u.Host) {
-		f.Logger.Warn("browsers reach the site without TLS: others can read cookies, names and tickets on their way", "public-url", f.PublicURL)
+		f.Logger.Warn(
+			"browsers reach the site without TLS: others can read cookies, names and tickets on their way",
+			"public-url",
+			f.PublicURL,
+		)
 	}
 	return nil
 }
@@ -281,13 +364,28 @@ func (f *frontendFlags) openPayments(cmd *cobra.Command, c *client.Client) (stop
 
 // startWorker starts the worker that settles payments and sends mail. The provider p is nil if this frontend handles no
 // payments; the worker then only sends mail and webhooks.
-func (f *frontendFlags) startWorker(cmd *cobra.Command, c *client.Client, p payment.Provider, sender mail.Sender) (stop func(), err error) {
+func (f *frontendFlags) startWorker(
+	cmd *cobra.Command,
+	c *client.Client,
+	p payment.Provider,
+	sender mail.Sender,
+) (stop func(), err error) {
 	handlers, closeHandlers, err := f.effectHandlers(c, sender)
 	if err != nil {
 		return nil, err
 	}
-	worker, err := settlement.New(cmd.Context(), settlement.Config{Client: c, Provider: p, Name: f.Name, RateLimits: f.provider.Limits(), Handlers: handlers, Logger: f.Logger,
-		ReconcileEvery: f.reconcileEvery})
+	worker, err := settlement.New(
+		cmd.Context(),
+		settlement.Config{
+			Client:         c,
+			Provider:       p,
+			Name:           f.Name,
+			RateLimits:     f.provider.Limits(),
+			Handlers:       handlers,
+			Logger:         f.Logger,
+			ReconcileEvery: f.reconcileEvery,
+		},
+	)
 	if err != nil {
 		closeHandlers()
 		return nil, err
@@ -339,28 +437,51 @@ func (f *frontendFlags) openMailSender(cmd *cobra.Command) (mail.Sender, error) 
 	sender, err := mail.Open(mode, f.mailConfig, f.Logger)
 	switch {
 	case errors.Is(err, holdfast.Invalid) && mode != mail.ModeSMTP:
-		return nil, console.Usage(cmd, "--mail is %s, %s or %s, not %q", mail.ModeSMTP, mail.ModeLog, mail.ModeNone, mode)
+		return nil, console.Usage(
+			cmd,
+			"--mail is %s, %s or %s, not %q",
+			mail.ModeSMTP,
+			mail.ModeLog,
+			mail.ModeNone,
+			mode,
+		)
 	case err != nil:
 		return nil, err
 	case mode == mail.ModeSMTP:
 		f.Mail = mail.TextSender{Sender: sender}
 	case f.provider.Name != paymentsNone || f.notifyConfig != "":
-		f.Logger.Warn("no mails are sent: receipts are marked as done without a mail, also for orders of the other frontends", "mail", mode)
+		f.Logger.Warn(
+			"no mails are sent: receipts are marked as done without a mail, also for orders of the other frontends",
+			"mail",
+			mode,
+		)
 	}
 	return sender, nil
 }
 
 // effectHandlers returns the handlers of two background tasks: emailing receipts and sending webhooks to organizers. If
 // no mail server or webhook is configured, the handler just marks each task as done, so that tasks do not pile up.
-func (f *frontendFlags) effectHandlers(c *client.Client, sender mail.Sender) (_ map[holdfast.EffectKind]settlement.EffectHandler, closeAll func(), err error) {
+func (f *frontendFlags) effectHandlers(
+	c *client.Client,
+	sender mail.Sender,
+) (_ map[holdfast.EffectKind]settlement.EffectHandler, closeAll func(), err error) {
 	orders := ordersummary.NewOrderReader(c)
-	receipts, err := mail.NewReceipts(mail.ReceiptsConfig{Orders: orders, PersonalData: plumbing.Of(c), Vault: f.Persons, Sender: sender, Locale: f.Locale, Logger: f.Logger,
-		OrderLink: func(event holdfast.EventID, order holdfast.OrderID, ticketVersion uint16) string {
-			return f.PublicURL + f.Secret.OrderPath(event, order, ticketVersion)
+	receipts, err := mail.NewReceipts(
+		mail.ReceiptsConfig{
+			Orders:       orders,
+			PersonalData: plumbing.Of(c),
+			Vault:        f.Persons,
+			Sender:       sender,
+			Locale:       f.Locale,
+			Logger:       f.Logger,
+			OrderLink: func(event holdfast.EventID, order holdfast.OrderID, ticketVersion uint16) string {
+				return f.PublicURL + f.Secret.OrderPath(event, order, ticketVersion)
+			},
+			OfferLink: func(event holdfast.EventRef, offer holdfast.HoldID) string {
+				return f.PublicURL + f.Secret.OfferPath(event, offer)
+			},
 		},
-		OfferLink: func(event holdfast.EventRef, offer holdfast.HoldID) string {
-			return f.PublicURL + f.Secret.OfferPath(event, offer)
-		}})
+	)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -370,16 +491,31 @@ func (f *frontendFlags) effectHandlers(c *client.Client, sender mail.Sender) (_ 
 			return nil, nil, err
 		}
 	}
-	hooks, err := notify.New(notify.Options{Config: webhookConfig, Orders: orders, PersonalData: plumbing.Of(c), Vault: f.Persons, Logger: f.Logger})
+	hooks, err := notify.New(
+		notify.Options{
+			Config:       webhookConfig,
+			Orders:       orders,
+			PersonalData: plumbing.Of(c),
+			Vault:        f.Persons,
+			Logger:       f.Logger,
+		},
+	)
 	if err != nil {
 		return nil, nil, err
 	}
-	return map[holdfast.EffectKind]settlement.EffectHandler{holdfast.EffectReceipt: receipts.Handle, holdfast.EffectNotify: hooks.Handle}, hooks.Close, nil
+	return map[holdfast.EffectKind]settlement.EffectHandler{
+		holdfast.EffectReceipt: receipts.Handle,
+		holdfast.EffectNotify:  hooks.Handle,
+	}, hooks.Close, nil
 }
 
 // browserSettings returns the payment provider's settings that are sent to browsers, such as the publishable key.
 func (f *frontendFlags) browserSettings() checkout.ProviderInfo {
-	public := checkout.ProviderInfo{Name: f.provider.Name, PublishableKey: f.publishableKey, Methods: f.provider.Methods}
+	public := checkout.ProviderInfo{
+		Name:           f.provider.Name,
+		PublishableKey: f.publishableKey,
+		Methods:        f.provider.Methods,
+	}
 	if f.provider.Name == payments.ProviderSandbox {
 		public.SandboxURL = strings.TrimSuffix(cmp.Or(f.provider.SandboxURL, payments.SandboxURLDefault), "/")
 		for _, m := range sandbox.Methods() {

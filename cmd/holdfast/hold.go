@@ -37,13 +37,15 @@ type selectionFlags struct {
 func (f *selectionFlags) add(c *cobra.Command) {
 	c.Flags().StringArrayVar(&f.seats, "seat", nil, "a seat as SECTION/ROW/SEAT; can be repeated")
 	c.Flags().Uint8Var(&f.best, "best", 0, "hold this many of the best free adjacent seats")
-	c.Flags().Uint8Var(&f.wheelchair, "wheelchair", 0, "hold a wheelchair space and the seats beside it for companions, this many in all")
+	c.Flags().
+		Uint8Var(&f.wheelchair, "wheelchair", 0, "hold a wheelchair space and the seats beside it for companions, this many in all")
 	c.Flags().BoolVar(&f.allowApart, "allow-apart", false, "with --best: the seats need not be adjacent")
 	c.Flags().Uint8Var(&f.general, "general", 0, "hold this many general-admission tickets; needs --section")
 	c.Flags().StringVar(&f.section, "section", "", "with --best, --wheelchair and --general: only in this section")
 	c.Flags().StringVar(&f.tier, "tier", "", "with --best and --wheelchair: only in this price tier")
 	c.Flags().StringToIntVar(&f.extras, "extra", nil, "also hold an extra, as NAME=COUNT; can be repeated")
-	c.Flags().StringVar(&f.allocation, "allocation", "", "take the seats from this allocation instead of the public ones")
+	c.Flags().
+		StringVar(&f.allocation, "allocation", "", "take the seats from this allocation instead of the public ones")
 }
 
 // selections returns the seats that the flags ask for.
@@ -52,7 +54,10 @@ func (f *selectionFlags) selections(cmd *cobra.Command) (wants []client.Selectio
 		wants = append(wants, client.Seats(f.seats))
 	}
 	if f.best > 0 {
-		wants = append(wants, client.Best{Count: int(f.best), Section: f.section, Tier: f.tier, AllowSplit: f.allowApart})
+		wants = append(
+			wants,
+			client.Best{Count: int(f.best), Section: f.section, Tier: f.tier, AllowSplit: f.allowApart},
+		)
 	}
 	if f.wheelchair > 0 {
 		wants = append(wants, client.Wheelchair{Companions: int(f.wheelchair) - 1, Section: f.section, Tier: f.tier})
@@ -96,7 +101,16 @@ func (a *app) holdCreate() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			h, err := c.Hold(cmd.Context(), client.HoldRequest{CommandID: commandID, Event: e.EventRef, Buyer: cli.ParseBuyer(buyer), Allocation: want.allocation, Selections: selections})
+			h, err := c.Hold(
+				cmd.Context(),
+				client.HoldRequest{
+					CommandID:  commandID,
+					Event:      e.EventRef,
+					Buyer:      cli.ParseBuyer(buyer),
+					Allocation: want.allocation,
+					Selections: selections,
+				},
+			)
 			if err != nil {
 				return err
 			}
@@ -159,8 +173,13 @@ the hold change.`,
 			if err != nil {
 				return err
 			}
-			req := client.PriceTypesRequest{CommandID: commandID, Event: e.EventRef, Buyer: cli.ParseBuyer(buyer), Hold: hold,
-				Types: map[holdfast.SeatIndex]string{}}
+			req := client.PriceTypesRequest{
+				CommandID: commandID,
+				Event:     e.EventRef,
+				Buyer:     cli.ParseBuyer(buyer),
+				Hold:      hold,
+				Types:     map[holdfast.SeatIndex]string{},
+			}
 			h, err := c.GetHold(cmd.Context(), e.EventRef, hold)
 			if err != nil {
 				return err
@@ -263,9 +282,21 @@ func newHoldOutput(h holdfast.Hold, layout *eventspec.Layout) holdOutput {
 	if len(h.Tickets) > 0 { // only GetHold knows the price types
 		seats = console.TicketSeatsOf(layout, h.Tickets)
 	}
-	return holdOutput{Hold: h.ID.String(), Event: h.Event.ID.String(), Buyer: h.Buyer.String(), State: h.State.String(), Seats: seats,
-		Amount: h.Amount, RemainingMs: h.Remaining.Milliseconds(), Attempt: h.Attempt, Extended: h.Extended, RemainingLimit: h.RemainingLimit,
-		Repeated: h.Repeated, Shard: h.LogPosition.Shard, Index: h.LogPosition.Index}
+	return holdOutput{
+		Hold:           h.ID.String(),
+		Event:          h.Event.ID.String(),
+		Buyer:          h.Buyer.String(),
+		State:          h.State.String(),
+		Seats:          seats,
+		Amount:         h.Amount,
+		RemainingMs:    h.Remaining.Milliseconds(),
+		Attempt:        h.Attempt,
+		Extended:       h.Extended,
+		RemainingLimit: h.RemainingLimit,
+		Repeated:       h.Repeated,
+		Shard:          h.LogPosition.Shard,
+		Index:          h.LogPosition.Index,
+	}
 }
 
 func (o holdOutput) Table(w io.Writer) {

@@ -82,9 +82,18 @@ func (s *liveSale) open(program, nodeFlags, frontendFlags string) {
 	for i := range 3 {
 		p := &liveProcess{name: fmt.Sprint("n", i+1), admin: free[6+i]}
 		s.do("ca issue member " + p.name)
-		p.args = strings.Fields(fmt.Sprintf("node run --name %[1]s --identity ca/member-%[1]s --data-dir %[1]s --listen-raft %s --listen-client %s "+
-			"--listen-admin %s --peers %s --bootstrap-expect 3 %s", p.name, free[i], s.endpoints[i], p.admin,
-			strings.Join(free[:3], ","), nodeFlags))
+		p.args = strings.Fields(
+			fmt.Sprintf(
+				"node run --name %[1]s --identity ca/member-%[1]s --data-dir %[1]s --listen-raft %s --listen-client %s "+
+					"--listen-admin %s --peers %s --bootstrap-expect 3 %s",
+				p.name,
+				free[i],
+				s.endpoints[i],
+				p.admin,
+				strings.Join(free[:3], ","),
+				nodeFlags,
+			),
+		)
 		s.nodes = append(s.nodes, s.start(p, program))
 	}
 	s.openBank(free[9])
@@ -92,8 +101,11 @@ func (s *liveSale) open(program, nodeFlags, frontendFlags string) {
 	defer func() { s.cli = s.self }()
 	s.do("cluster health")
 	for name, queue := range map[string]string{"direct": "", "queued": "queue: {}\n"} {
-		s.write("event.yaml", dated+queue+"name: "+name+"\ntitle: Hall\ncurrency: eur\ntiers: [{name: seat, price: 20}]\n"+
-			"sections: [{name: floor, tier: seat, capacity: 20000}]\ncheckout: {mode: test, account: acct_sandbox}\n")
+		s.write(
+			"event.yaml",
+			dated+queue+"name: "+name+"\ntitle: Hall\ncurrency: eur\ntiers: [{name: seat, price: 20}]\n"+
+				"sections: [{name: floor, tier: seat, capacity: 20000}]\ncheckout: {mode: test, account: acct_sandbox}\n",
+		)
 		s.do("event apply -f event.yaml")
 	}
 	for _, line := range []string{"queue open queued", "queue draw queued", "event open queued", "event open direct"} {
@@ -102,18 +114,32 @@ func (s *liveSale) open(program, nodeFlags, frontendFlags string) {
 	s.write("secret", liveSecret)
 	for i := range 2 {
 		p := &liveProcess{name: fmt.Sprint("f", i+1), address: free[9+i], admin: free[11+i]}
-		p.args = strings.Fields(fmt.Sprintf("frontend run --name %[1]s --identity ca/settlement-%[1]s --listen %s --listen-admin %s --secret-file secret "+
-			"--trusted-proxies 127.0.0.0/8 --mail log --payments sandbox --sandbox %s --publishable-key pk_test_1 %s", p.name,
-			p.address, p.admin, s.bankURL, frontendFlags))
+		p.args = strings.Fields(
+			fmt.Sprintf(
+				"frontend run --name %[1]s --identity ca/settlement-%[1]s --listen %s --listen-admin %s --secret-file secret "+
+					"--trusted-proxies 127.0.0.0/8 --mail log --payments sandbox --sandbox %s --publishable-key pk_test_1 %s",
+				p.name,
+				p.address,
+				p.admin,
+				s.bankURL,
+				frontendFlags,
+			),
+		)
 		s.frontends = append(s.frontends, s.start(p, program))
 	}
 }
 
 func (s *liveSale) openBank(frontend string) {
 	var err error
-	s.bank, err = sandbox.New(sandbox.Config{SecretKey: payment.NewSecret(liveKey),
-		PublishableKey: payment.NewSecret("pk_test_1"), ReadsPerSecond: 1000, WritesPerSecond: 1000,
-		Endpoints: []sandbox.Endpoint{{URL: "http://" + frontend + "/webhooks/stripe", Secret: payment.NewSecret(liveWebhook)}}})
+	s.bank, err = sandbox.New(sandbox.Config{
+		SecretKey:       payment.NewSecret(liveKey),
+		PublishableKey:  payment.NewSecret("pk_test_1"),
+		ReadsPerSecond:  1000,
+		WritesPerSecond: 1000,
+		Endpoints: []sandbox.Endpoint{
+			{URL: "http://" + frontend + "/webhooks/stripe", Secret: payment.NewSecret(liveWebhook)},
+		},
+	})
 	must(s, err)
 	web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if s.keyRevoked.Load() {
@@ -245,7 +271,10 @@ func (s *liveSale) startBuyers(timeout time.Duration) (stop func() error) {
 				// Give each buyer a different timeout, so that failed requests are spread evenly over time during a
 				// fault. If they came in bursts, the alerts would reset in between and never fire.
 				ctx, cancel := context.WithTimeout(s.Context(), timeout+time.Duration(i)*370*time.Millisecond)
-				failures[i] = errors.Join(failures[i], s.buy(ctx, []string{"direct", "queued"}[i%2], int(visits.Add(1)), nil))
+				failures[i] = errors.Join(
+					failures[i],
+					s.buy(ctx, []string{"direct", "queued"}[i%2], int(visits.Add(1)), nil),
+				)
 				cancel()
 			}
 		})

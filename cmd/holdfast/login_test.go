@@ -59,12 +59,43 @@ func (s *site) startFrontend() {
 		s.t.Fatal(err)
 	}
 	browserCertificate(s.t, s.dir)
-	s.write("mail.yaml", fmt.Sprintf("host: %s\nport: %d\nca_file: %s\nfrom: tickets@example.org\n", s.mails.Host, s.mails.Port, s.mails.CAFile))
+	s.write(
+		"mail.yaml",
+		fmt.Sprintf(
+			"host: %s\nport: %d\nca_file: %s\nfrom: tickets@example.org\n",
+			s.mails.Host,
+			s.mails.Port,
+			s.mails.CAFile,
+		),
+	)
 	listen := freeAddresses(s.t, 1)[0]
 	s.address = "https://" + listen
-	f, err := s.cluster.StartProcess("f1", filepath.Join(s.dir, "f1"), "frontend", "run", "--name", "f1", "--listen", listen, "--public-url", s.address,
-		"--tls-cert", s.file("public.crt"), "--tls-key", s.file("public.key"), "--identity", folder, "--endpoints", strings.Join(s.cluster.Endpoints(), ","),
-		"--secret-file", secretFile(s.t, 0o600), "--payments", "none", "--mail-config", s.file("mail.yaml"))
+	f, err := s.cluster.StartProcess(
+		"f1",
+		filepath.Join(s.dir, "f1"),
+		"frontend",
+		"run",
+		"--name",
+		"f1",
+		"--listen",
+		listen,
+		"--public-url",
+		s.address,
+		"--tls-cert",
+		s.file("public.crt"),
+		"--tls-key",
+		s.file("public.key"),
+		"--identity",
+		folder,
+		"--endpoints",
+		strings.Join(s.cluster.Endpoints(), ","),
+		"--secret-file",
+		secretFile(s.t, 0o600),
+		"--payments",
+		"none",
+		"--mail-config",
+		s.file("mail.yaml"),
+	)
 	must(s.t, err)
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(50 * time.Millisecond) {
 		if conn, err := net.Dial("tcp", listen); err == nil {
@@ -85,8 +116,17 @@ func (s *site) write(name, text string) { writeFile(s.t, s.dir, name, text) }
 // trust it.
 func browserCertificate(t *testing.T, dir string) {
 	t.Helper()
-	form := &x509.Certificate{SerialNumber: big.NewInt(time.Now().UnixNano()), NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour),
-		DNSNames: []string{"localhost"}, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, IsCA: true, BasicConstraintsValid: true}
+	form := &x509.Certificate{
+		SerialNumber: big.NewInt(time.Now().UnixNano()),
+		NotBefore:    time.Now().Add(-time.Hour),
+		NotAfter:     time.Now().Add(time.Hour),
+		DNSNames: []string{
+			"localhost",
+		},
+		IPAddresses:           []net.IP{net.IPv4(127, 0, 0, 1)},
+		IsCA:                  true,
+		BasicConstraintsValid: true,
+	}
 	cert, key := selfSigned(t, form)
 	// Ignore the error: the file does not exist on the first call.
 	trusted, _ := os.ReadFile(filepath.Join(dir, "roots.pem"))
@@ -113,7 +153,12 @@ func (s *site) command(user string, args ...string) *exec.Cmd {
 		args = append(args, "--identity", s.file("ca/operator"), "--endpoints", s.cluster.Endpoints()[0])
 	}
 	cmd := exec.Command(program, args...)
-	cmd.Env = append(os.Environ(), localcluster.ChildEnv+"=1", "SSL_CERT_FILE="+s.file("public.crt"), cli.SessionFileEnv+"="+s.file(user+".json"))
+	cmd.Env = append(
+		os.Environ(),
+		localcluster.ChildEnv+"=1",
+		"SSL_CERT_FILE="+s.file("public.crt"),
+		cli.SessionFileEnv+"="+s.file(user+".json"),
+	)
 	return cmd
 }
 
@@ -178,7 +223,10 @@ func TestPeopleWorkThroughTheSite(t *testing.T) {
 		t.Error("an address without a role signed in")
 	}
 
-	s.write("event.yaml", dated+"name: hall\ntitle: Hall\norganization: acme\ncurrency: eur\ntiers: [{name: seat, price: 0}]\nsections: [{name: floor, tier: seat, capacity: 9}]\n")
+	s.write(
+		"event.yaml",
+		dated+"name: hall\ntitle: Hall\norganization: acme\ncurrency: eur\ntiers: [{name: seat, price: 0}]\nsections: [{name: floor, tier: seat, capacity: 9}]\n",
+	)
 	s.prints("eve", "event apply -f "+s.file("event.yaml"), exitDenied, "other organizations")
 	s.prints("anna", "event apply -f "+s.file("event.yaml"), exitOK, "hall")
 	s.prints("anna", "event open hall", exitOK, "")

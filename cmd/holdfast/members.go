@@ -41,19 +41,31 @@ func (a *app) membersList() *cobra.Command {
 // findMember returns the member with the given name or id. Two members can have the same name while a node that lost
 // its data is being replaced. In that case it returns the voter if preferVoter is true, and the non-voter otherwise. If
 // both are non-voters, it prefers the member that responds.
-func (a *app) findMember(cmd *cobra.Command, c *client.Client, name string, preferVoter bool) (clusterstatus.Member, error) {
+func (a *app) findMember(
+	cmd *cobra.Command,
+	c *client.Client,
+	name string,
+	preferVoter bool,
+) (clusterstatus.Member, error) {
 	found := clusterstatus.Member{}
 	status, err := a.surveyLeaders(cmd, c)
 	if err != nil {
 		return found, err
 	}
 	for _, m := range clusterstatus.MembersOf(status).Items {
-		if m.ID == name || m.Name == name && (found.ID == "" || m.Voter == preferVoter && (preferVoter || m.Reachable || !found.Reachable)) {
+		if m.ID == name ||
+			m.Name == name &&
+				(found.ID == "" || m.Voter == preferVoter && (preferVoter || m.Reachable || !found.Reachable)) {
 			found = m
 		}
 	}
 	if found.ID == "" {
-		return found, &holdfast.Error{Kind: holdfast.NotFound, Op: "cluster members", Field: "name", Message: fmt.Sprintf("there is no member %q; see holdfast cluster members list", name)}
+		return found, &holdfast.Error{
+			Kind:    holdfast.NotFound,
+			Op:      "cluster members",
+			Field:   "name",
+			Message: fmt.Sprintf("there is no member %q; see holdfast cluster members list", name),
+		}
 	}
 	return found, nil
 }
@@ -65,7 +77,12 @@ func (a *app) surveyLeaders(cmd *cobra.Command, c *client.Client) (status cluste
 		status, err = a.status(cmd, c), nil
 		for _, shard := range status.Shards {
 			if shard.Leader == "" {
-				err = &holdfast.Error{Kind: holdfast.Unavailable, Op: "cluster members", Shard: shard.Shard, Message: "the shard has no leader now; nothing was changed: try again"}
+				err = &holdfast.Error{
+					Kind:    holdfast.Unavailable,
+					Op:      "cluster members",
+					Shard:   shard.Shard,
+					Message: "the shard has no leader now; nothing was changed: try again",
+				}
 			}
 		}
 		if err == nil || time.Now().After(deadline) || cmd.Context().Err() != nil {
@@ -118,7 +135,12 @@ func (a *app) awaitPromotion(cmd *cobra.Command, c *client.Client, name, deadID 
 		switch {
 		case err != nil:
 		case m.ID == deadID:
-			err = &holdfast.Error{Kind: holdfast.NotFound, Op: "cluster members", Field: "name", Message: "the new node has not joined yet: start it with an empty data folder"}
+			err = &holdfast.Error{
+				Kind:    holdfast.NotFound,
+				Op:      "cluster members",
+				Field:   "name",
+				Message: "the new node has not joined yet: start it with an empty data folder",
+			}
 		default:
 			err = admin.Of(c).ChangeMember(cmd.Context(), admin.Promote, m.ID)
 		}
@@ -183,7 +205,12 @@ empty data folder. The command waits until the new node has caught up, makes it 
 				return err
 			}
 			if !dead.Voter || dead.Reachable && len(args) == 1 {
-				return &holdfast.Error{Kind: holdfast.Invalid, Op: "replace", Field: "name", Message: dead.Name + " is no dead voter; nothing was changed: see holdfast cluster members list"}
+				return &holdfast.Error{
+					Kind:    holdfast.Invalid,
+					Op:      "replace",
+					Field:   "name",
+					Message: dead.Name + " is no dead voter; nothing was changed: see holdfast cluster members list",
+				}
 			}
 			if err := a.awaitPromotion(cmd, c, args[len(args)-1], dead.ID, timeout); err != nil {
 				return err

@@ -30,7 +30,9 @@ func TestMetricReferenceIsCurrent(t *testing.T) {
 	t.Setenv(frontend.SecretEnv, strings.Repeat("ab", 32))
 	secrets, err := frontend.ReadSecrets("", nil)
 	must(t, err)
-	shop, err := frontend.New(frontend.Config{Name: "f1", Client: &client.Client{}, Listener: listener, Secret: secrets})
+	shop, err := frontend.New(
+		frontend.Config{Name: "f1", Client: &client.Client{}, Listener: listener, Secret: secrets},
+	)
 	must(t, err)
 	defer shop.Close()
 	all := shop.Metrics()

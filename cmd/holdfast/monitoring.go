@@ -74,16 +74,22 @@ func (m *monitoring) open(cmd *cobra.Command, stderr io.Writer, role, name strin
 	}
 	u, err := url.Parse(m.otlpEndpoint)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil {
-		return console.Usage(cmd, "--otlp-endpoint is a URL like http://127.0.0.1:4318; passwords go into OTEL_EXPORTER_OTLP_HEADERS")
+		return console.Usage(
+			cmd,
+			"--otlp-endpoint is a URL like http://127.0.0.1:4318; passwords go into OTEL_EXPORTER_OTLP_HEADERS",
+		)
 	}
 	exporter, err := otlptracehttp.New(cmd.Context(), otlptracehttp.WithEndpointURL(u.JoinPath("v1/traces").String()))
 	if err != nil {
 		return err
 	}
 	otel.SetErrorHandler(otel.ErrorHandlerFunc(func(err error) { m.log.Warn("spans were dropped", "error", err) }))
-	m.provider = sdktrace.NewTracerProvider(sdktrace.WithBatcher(exporter), sdktrace.WithResource(resource.NewSchemaless(
-		attribute.String("service.name", "holdfast-"+role), attribute.String("service.instance.id", name),
-		attribute.String("service.version", buildVersion()))))
+	m.provider = sdktrace.NewTracerProvider(
+		sdktrace.WithBatcher(exporter),
+		sdktrace.WithResource(resource.NewSchemaless(
+			attribute.String("service.name", "holdfast-"+role), attribute.String("service.instance.id", name),
+			attribute.String("service.version", buildVersion()))),
+	)
 	m.tracer = tracing.New(m.provider, m.traceRatio)
 	return nil
 }

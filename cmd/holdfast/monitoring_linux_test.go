@@ -86,7 +86,10 @@ func TestMonitoredSale(t *testing.T) {
 	must(t, stop())
 	for _, path := range []string{`POST /api/v1/events/{event}/holds > client hold > leader commit > replicate`,
 		`.*/checkout > holdfast.v1.\S+ > holdfast.v1`} {
-		s.await("a trace has "+path, func() bool { return regexp.MustCompile(browserTrace + " > " + path).MatchString(spans.paths()) })
+		s.await(
+			"a trace has "+path,
+			func() bool { return regexp.MustCompile(browserTrace + " > " + path).MatchString(spans.paths()) },
+		)
 	}
 	if paths := spans.paths(); strings.Count(paths, browserTrace) != strings.Count(paths, "\n") {
 		t.Errorf("other requests were traced:\n%s", paths)
@@ -120,7 +123,8 @@ func TestMonitoredSale(t *testing.T) {
 	}
 	// Look for leaks: the test buyer's name, a private key, or the digits that all test secrets contain. Finding
 	// "[redacted]" also fails the test, because it means that a secret was written to a log and only masked later.
-	if found := regexp.MustCompile(`(?i).{0,80}(quillfeather|00112233445566778899|PRIVATE KEY|\[redacted\])`).Find(all); found != nil {
+	if found := regexp.MustCompile(`(?i).{0,80}(quillfeather|00112233445566778899|PRIVATE KEY|\[redacted\])`).
+		Find(all); found != nil {
 		t.Errorf("traces or bundle contain %q", found)
 	}
 }
@@ -129,7 +133,11 @@ func TestTooManyOpenFilesIsNoDiskFault(t *testing.T) {
 	s := newLiveFolder(t)
 	free := freeAddresses(t, 2)
 	s.env = append(s.env, "HOLDFAST_ENDPOINTS="+free[1])
-	line := fmt.Sprintf("node run --name n1 --data-dir n1 --listen-raft %s --listen-client %s --bootstrap-expect 1 --snapshot-entries 10", free[0], free[1])
+	line := fmt.Sprintf(
+		"node run --name n1 --data-dir n1 --listen-raft %s --listen-client %s --bootstrap-expect 1 --snapshot-entries 10",
+		free[0],
+		free[1],
+	)
 	limited := exec.Command("sh", "-c", `ulimit -n 100; exec "$0" `+line, s.self)
 	limited.Dir, limited.Env = s.dir, s.env
 	if out, _ := limited.CombinedOutput(); limited.ProcessState.ExitCode() != exitUsage ||

@@ -21,10 +21,26 @@ func TestOrderInvoice(t *testing.T) {
 	s.must("event", "open", "paid")
 	hold := field(t, s.must("hold", "create", "paid", "--buyer", "acme", "--best", "2", "-o", "json"), "hold")
 	first := s.must("order", "invoice", "paid", hold, "-o", "json")
-	if field(t, first, "kind") != "invoiced" || field(t, first, "state") != "paid" || !strings.Contains(first, `"amount_minor": 10545`) {
+	if field(t, first, "kind") != "invoiced" || field(t, first, "state") != "paid" ||
+		!strings.Contains(first, `"amount_minor": 10545`) {
 		t.Errorf("%s", first) // want 105.45: 98.00 for the seats, plus fees of 3.00 + 2.00 + 2.45
 	}
-	if again := s.must("order", "invoice", "paid", hold, "-o", "json"); field(t, again, "order") != field(t, first, "order") {
+	if again := s.must(
+		"order",
+		"invoice",
+		"paid",
+		hold,
+		"-o",
+		"json",
+	); field(
+		t,
+		again,
+		"order",
+	) != field(
+		t,
+		first,
+		"order",
+	) {
 		t.Errorf("again: %s", again)
 	}
 	strict := strings.NewReplacer("name: paid", "name: strict", "invoices: true", "invoices: false")
@@ -41,16 +57,22 @@ func TestCounterCustomerGetsTickets(t *testing.T) {
 	keys := secretFile(t, 0o600)
 	hold := field(t, s.must("hold", "create", "paid", "--buyer", "acme", "--best", "2", "-o", "json"), "hold")
 	withStdin(t, "ann@example.org\nAnn\n")
-	order := field(t, s.must("order", "invoice", "paid", hold, "--mail", "--master-keys-file", keys, "-o", "json"), "order")
+	order := field(
+		t,
+		s.must("order", "invoice", "paid", hold, "--mail", "--master-keys-file", keys, "-o", "json"),
+		"order",
+	)
 
 	out := s.must("order", "tickets", "paid", order, "--secret-file", keys, "--public-url", "https://shop.example")
-	if !strings.Contains(out, "https://shop.example/o/"+order+"?") || strings.Count(out, "HF") < 2 || !strings.Contains(out, "Stalls") {
+	if !strings.Contains(out, "https://shop.example/o/"+order+"?") || strings.Count(out, "HF") < 2 ||
+		!strings.Contains(out, "Stalls") {
 		t.Errorf("%s", out)
 	}
 	receipts := 0
 	for e, err := range plumbing.Of(s.client).ShardEffects(t.Context(), s.event.Shard) {
 		must(t, err)
-		if e.Kind == holdfast.EffectReceipt && e.Reason == holdfast.NotificationPaid && e.Hold.Order().String() == order {
+		if e.Kind == holdfast.EffectReceipt && e.Reason == holdfast.NotificationPaid &&
+			e.Hold.Order().String() == order {
 			receipts++
 		}
 	}
@@ -60,19 +82,31 @@ func TestCounterCustomerGetsTickets(t *testing.T) {
 	masters, err := person.ReadMasterKeys(keys)
 	must(t, err)
 	id, _ := holdfast.ParseHoldID(hold)
-	if p, found, err := person.NewVault(masters, plumbing.Of(s.client)).Lookup(t.Context(), plumbing.Of(s.client), s.event, id); err != nil || !found || p.Mail != "ann@example.org" || p.Name != "Ann" {
+	if p, found, err := person.NewVault(masters, plumbing.Of(s.client)).
+		Lookup(t.Context(), plumbing.Of(s.client), s.event, id); err != nil || !found || p.Mail != "ann@example.org" ||
+		p.Name != "Ann" {
 		t.Errorf("the stored buyer: found %t, %v", found, err)
 	}
 
 	// Correct the buyer's email address. The stored name must stay the same.
 	withStdin(t, "anna@example.org\n")
 	s.must("order", "mail", "paid", order, "--mail", "--master-keys-file", keys)
-	if p, _, err := person.NewVault(masters, plumbing.Of(s.client)).Lookup(t.Context(), plumbing.Of(s.client), s.event, id); err != nil || p.Mail != "anna@example.org" || p.Name != "Ann" {
+	if p, _, err := person.NewVault(masters, plumbing.Of(s.client)).
+		Lookup(t.Context(), plumbing.Of(s.client), s.event, id); err != nil || p.Mail != "anna@example.org" ||
+		p.Name != "Ann" {
 		t.Errorf("the corrected address was not stored: %v", err)
 	}
 
 	s.must("order", "refund", "paid", order)
-	if code, out, _ := s.run("order", "tickets", "paid", order, "--secret-file", keys); code == exitOK || strings.Contains(out, "HF") {
+	if code, out, _ := s.run(
+		"order",
+		"tickets",
+		"paid",
+		order,
+		"--secret-file",
+		keys,
+	); code == exitOK ||
+		strings.Contains(out, "HF") {
 		t.Errorf("a refunded order still has tickets: exit %d, %s", code, out)
 	}
 }
@@ -92,12 +126,17 @@ func TestOrderFindReadsMailFromStdin(t *testing.T) {
 	keys := secretFile(t, 0o600)
 	masters, err := person.ReadMasterKeys(keys)
 	must(t, err)
-	hold, err := holdfast.ParseHoldID(field(t, s.must("hold", "create", "paid", "--buyer", "ann", "--seat", "Stalls/A/1", "-o", "json"), "hold"))
+	hold, err := holdfast.ParseHoldID(
+		field(t, s.must("hold", "create", "paid", "--buyer", "ann", "--seat", "Stalls/A/1", "-o", "json"), "hold"),
+	)
 	must(t, err)
 	q, err := s.client.Quote(t.Context(), s.event, hold, holdfast.PromoCode{})
 	must(t, err)
-	_, err = s.client.BeginPayment(t.Context(), client.PaymentRequest{Event: s.event, Buyer: cli.ParseBuyer("ann"), Hold: hold, Attempt: 1, Amount: q.Total,
-		MailHash: person.NewVault(masters, plumbing.Of(s.client)).MailHash(s.event.ID, "ann@example.org")})
+	_, err = s.client.BeginPayment(
+		t.Context(),
+		client.PaymentRequest{Event: s.event, Buyer: cli.ParseBuyer("ann"), Hold: hold, Attempt: 1, Amount: q.Total,
+			MailHash: person.NewVault(masters, plumbing.Of(s.client)).MailHash(s.event.ID, "ann@example.org")},
+	)
 	must(t, err)
 	_, err = s.client.Sell(t.Context(), client.SellRequest{Event: s.event, Hold: hold, SaleKind: holdfast.SoldByPayment,
 		Attempt: 1, Amount: q.Total, Payment: "pi_1", Mode: holdfast.ModeTest, Account: "acct_sandbox"})
@@ -112,7 +151,10 @@ func TestOrderFindReadsMailFromStdin(t *testing.T) {
 		}
 		return code, out
 	}
-	if code, out := find("Ann@Example.org\n"); code != exitOK || strings.Count(out, `"order":"`+hold.Order().String()) != 1 || strings.Count(out, "\n") != 1 {
+	if code, out := find(
+		"Ann@Example.org\n",
+	); code != exitOK || strings.Count(out, `"order":"`+hold.Order().String()) != 1 ||
+		strings.Count(out, "\n") != 1 {
 		t.Errorf("exit %d: %s", code, out)
 	}
 	if code, out := find("carl@example.org"); code != exitOK || out != "" {
@@ -170,7 +212,13 @@ func TestTicketsAndAmountsAreRefundedByOrderCode(t *testing.T) {
 	if exit, _, _ := s.run(refund("--amount", "105.46")...); exit == exitOK {
 		t.Error("more than was paid was refunded")
 	}
-	mustContain(t, s.must(refund("--ticket", code+"-2")...), "51.73 EUR, valid", "51.72 EUR, refunded", "refund -49.00 EUR "+code+"-2")
+	mustContain(
+		t,
+		s.must(refund("--ticket", code+"-2")...),
+		"51.73 EUR, valid",
+		"51.72 EUR, refunded",
+		"refund -49.00 EUR "+code+"-2",
+	)
 	s.prints(exitUsage, "already refunded", refund("--ticket", "2")...)
 	mustContain(t, s.must(refund("--amount", "6.45")...), "51.73 EUR, valid", "refund -6.45 EUR")
 	mustContain(t, s.must(refund("--all", "--amount", "50")...), "51.73 EUR, refunded", "refund -50.00 EUR "+code+"-1")

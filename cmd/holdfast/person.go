@@ -62,12 +62,18 @@ they are back. Run the same command again to check.`,
 	c.Flags().BoolVar(&f.mail, "mail", false, "all orders of the mail address on standard input")
 	c.Flags().BoolVar(&f.abandoned, "abandoned", false, "everyone who entered an address and did not buy")
 	c.Flags().BoolVar(&f.all, "all", false, "everyone who bought or began to buy: for an event that is over")
-	c.Flags().StringVar(&f.masterKeysFile, "master-keys-file", os.Getenv(cli.MasterKeysEnv), "file with the master keys, for --mail; also from "+cli.MasterKeysEnv)
+	c.Flags().
+		StringVar(&f.masterKeysFile, "master-keys-file", os.Getenv(cli.MasterKeysEnv), "file with the master keys, for --mail; also from "+cli.MasterKeysEnv)
 	return c
 }
 
 // find returns the holds whose personal data is to be erased.
-func (f eraseFlags) find(cmd *cobra.Command, c *client.Client, event holdfast.EventRef, orders []string) (holds []holdfast.HoldID, err error) {
+func (f eraseFlags) find(
+	cmd *cobra.Command,
+	c *client.Client,
+	event holdfast.EventRef,
+	orders []string,
+) (holds []holdfast.HoldID, err error) {
 	selectors := 0
 	for _, given := range []bool{f.mail, f.abandoned, f.all, len(orders) > 0} {
 		if given {
@@ -120,7 +126,13 @@ func (f eraseFlags) find(cmd *cobra.Command, c *client.Client, event holdfast.Ev
 // erase erases the buyers' personal data for the given holds. It first destroys the encryption keys on all nodes, which
 // makes the data unreadable, and then deletes the encrypted data to save space.
 func (a *app) erase(ctx context.Context, c *client.Client, event holdfast.EventRef, holds []holdfast.HoldID) error {
-	out := erasedOutput{Event: event.ID.String(), Holds: len(holds), Orders: []string{}, Complete: true, Members: []erasedMember{}}
+	out := erasedOutput{
+		Event:    event.ID.String(),
+		Holds:    len(holds),
+		Orders:   []string{},
+		Complete: true,
+		Members:  []erasedMember{},
+	}
 	for batch := range slices.Chunk(holds, eraseBatchSize) {
 		erasure, err := plumbing.Of(c).ErasePersons(ctx, batch)
 		if err != nil {
@@ -146,7 +158,12 @@ func (a *app) erase(ctx context.Context, c *client.Client, event holdfast.EventR
 }
 
 // deleteCiphertexts deletes the encrypted data of holds, 64 at a time, and returns the first error.
-func deleteCiphertexts(ctx context.Context, c *client.Client, event holdfast.EventRef, holds []holdfast.HoldID) (failure error) {
+func deleteCiphertexts(
+	ctx context.Context,
+	c *client.Client,
+	event holdfast.EventRef,
+	holds []holdfast.HoldID,
+) (failure error) {
 	const concurrency = 64
 	var (
 		deleting sync.WaitGroup
@@ -226,7 +243,13 @@ a node that still differs after that is not reachable for the others. Exit code 
 			}
 			out := personKeysOutput{Agree: true, Members: []personKeysMember{}}
 			for _, m := range all {
-				one := personKeysMember{Member: m.Name, Address: m.Address, Keys: m.Keys, Erased: m.Erased, Digest: fmt.Sprintf("%x", m.Digest[:8])}
+				one := personKeysMember{
+					Member:  m.Name,
+					Address: m.Address,
+					Keys:    m.Keys,
+					Erased:  m.Erased,
+					Digest:  fmt.Sprintf("%x", m.Digest[:8]),
+				}
 				if m.Err != nil {
 					one.Error, one.Digest = m.Err.Error(), ""
 				}

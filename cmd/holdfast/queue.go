@@ -20,14 +20,40 @@ import (
 
 func (a *app) queueCommand() *cobra.Command {
 	c := &cobra.Command{Use: "queue", Short: "Manage the queue of an event"}
-	c.AddCommand(a.queueShow(), a.queueOpen(), a.queueDraw(), a.queueMessage(),
-		a.queueLimitCommand("rate", "Set how many buyers are called per second at most; 0: as in the event file", holdfast.QueueRate),
-		a.queueLimitCommand("ceiling", "Set how many sessions can be open at a time; 0: as in the event file", holdfast.QueueCeiling),
-		a.queueChangeCommand("pause", "Pause a queue: no buyer is called, entries keep their position, and no session expires", holdfast.QueuePause),
+	c.AddCommand(
+		a.queueShow(),
+		a.queueOpen(),
+		a.queueDraw(),
+		a.queueMessage(),
+		a.queueLimitCommand(
+			"rate",
+			"Set how many buyers are called per second at most; 0: as in the event file",
+			holdfast.QueueRate,
+		),
+		a.queueLimitCommand(
+			"ceiling",
+			"Set how many sessions can be open at a time; 0: as in the event file",
+			holdfast.QueueCeiling,
+		),
+		a.queueChangeCommand(
+			"pause",
+			"Pause a queue: no buyer is called, entries keep their position, and no session expires",
+			holdfast.QueuePause,
+		),
 		a.queueChangeCommand("resume", "Resume a paused queue", holdfast.QueueResume),
-		a.queueChangeCommand("freeze", "End the time to join before the draw, for a queue without a draw time in its event file", holdfast.QueueFreeze),
-		a.queueChangeCommand("close", "Close a queue for good: no buyer can join or is called any more", holdfast.QueueClose),
-		a.queueRecord(), a.queueVerifyDraw())
+		a.queueChangeCommand(
+			"freeze",
+			"End the time to join before the draw, for a queue without a draw time in its event file",
+			holdfast.QueueFreeze,
+		),
+		a.queueChangeCommand(
+			"close",
+			"Close a queue for good: no buyer can join or is called any more",
+			holdfast.QueueClose,
+		),
+		a.queueRecord(),
+		a.queueVerifyDraw(),
+	)
 	return c
 }
 
@@ -163,14 +189,40 @@ type pacingOutput struct {
 }
 
 func newQueueOutput(queue *holdfast.Queue) queueOutput {
-	o := queueOutput{Event: queue.Event.ID.String(), State: queue.State.String(), Paused: queue.Paused, Joined: queue.Joined, DrawnEntries: queue.DrawnEntries, CalledUpTo: uint32(queue.CalledUpTo),
-		Counts: map[string]uint32{}, Sessions: queue.Sessions, Browsing: queue.Browsing, Called: queue.Called, Ceiling: queue.Ceiling, Rate: queue.Rate, Waitlisted: queue.Waitlisted,
-		Units: console.CountsOf(queue.Units), OpenedMs: holdfast.WallMs(queue.OpenedAt), FrozenMs: holdfast.WallMs(queue.FrozenAt), DrawnMs: holdfast.WallMs(queue.DrawnAt),
-		Commitment: hashText(queue.Commitment), Chain: hashText(queue.Chain), Seed: hashText(queue.Seed),
-		Pacing: pacingOutput{LimitedBy: queue.LimitedBy.String(), Target: queue.Target, Busy: float64(queue.BusyPermille) / 1000, OrdersPerMin: queue.ProviderPerMinute,
-			ShowUp: float64(queue.ShowUpPermille) / 1000, UnitsPerHold: float64(queue.UnitsPerHoldMilli) / 1000,
+	o := queueOutput{
+		Event:        queue.Event.ID.String(),
+		State:        queue.State.String(),
+		Paused:       queue.Paused,
+		Joined:       queue.Joined,
+		DrawnEntries: queue.DrawnEntries,
+		CalledUpTo:   uint32(queue.CalledUpTo),
+		Counts:       map[string]uint32{},
+		Sessions:     queue.Sessions,
+		Browsing:     queue.Browsing,
+		Called:       queue.Called,
+		Ceiling:      queue.Ceiling,
+		Rate:         queue.Rate,
+		Waitlisted:   queue.Waitlisted,
+		Units: console.CountsOf(
+			queue.Units,
+		),
+		OpenedMs:   holdfast.WallMs(queue.OpenedAt),
+		FrozenMs:   holdfast.WallMs(queue.FrozenAt),
+		DrawnMs:    holdfast.WallMs(queue.DrawnAt),
+		Commitment: hashText(queue.Commitment),
+		Chain:      hashText(queue.Chain),
+		Seed:       hashText(queue.Seed),
+		Pacing: pacingOutput{
+			LimitedBy:     queue.LimitedBy.String(),
+			Target:        queue.Target,
+			Busy:          float64(queue.BusyPermille) / 1000,
+			OrdersPerMin:  queue.ProviderPerMinute,
+			ShowUp:        float64(queue.ShowUpPermille) / 1000,
+			UnitsPerHold:  float64(queue.UnitsPerHoldMilli) / 1000,
 			PaidShare:     float64(queue.ConversionPermille) / 1000,
-			SessionMeanMs: queue.SessionMean.Milliseconds()}}
+			SessionMeanMs: queue.SessionMean.Milliseconds(),
+		},
+	}
 	for s := range holdfast.QueueEntryState(holdfast.QueueEntryStateCount) {
 		if n := queue.Counts[s]; n > 0 {
 			o.Counts[s.String()] = n
@@ -194,7 +246,18 @@ func (o queueOutput) Table(w io.Writer) {
 	console.Row(w, o.Event, "queue "+state, fmt.Sprintf("%d entries", o.Joined), fmt.Sprintf("%d called", o.CalledUpTo))
 	console.Row(w)
 	console.Row(w, "SESSIONS", "CEILING", "BROWSING", "CALLED", "FREE", "HELD", "PAYING", "SOLD", "WAITLIST")
-	console.Row(w, o.Sessions, o.Ceiling, o.Browsing, o.Called, o.Units.Free, o.Units.Held, o.Units.Paying, o.Units.Sold, o.Waitlisted)
+	console.Row(
+		w,
+		o.Sessions,
+		o.Ceiling,
+		o.Browsing,
+		o.Called,
+		o.Units.Free,
+		o.Units.Held,
+		o.Units.Paying,
+		o.Units.Sold,
+		o.Waitlisted,
+	)
 	console.Row(w)
 	console.Row(w, "ENTRIES", "")
 	for s := range holdfast.QueueEntryState(holdfast.QueueEntryStateCount) {
@@ -208,8 +271,17 @@ func (o queueOutput) Table(w io.Writer) {
 	if o.Rate > 0 {
 		rate = fmt.Sprintf("%d/s", o.Rate)
 	}
-	console.Row(w, o.Pacing.LimitedBy, o.Pacing.Target, percent(o.Pacing.Busy), percent(o.Pacing.ShowUp), fmt.Sprintf("%.1f", o.Pacing.UnitsPerHold), percent(o.Pacing.PaidShare),
-		time.Duration(o.Pacing.SessionMeanMs)*time.Millisecond, rate)
+	console.Row(
+		w,
+		o.Pacing.LimitedBy,
+		o.Pacing.Target,
+		percent(o.Pacing.Busy),
+		percent(o.Pacing.ShowUp),
+		fmt.Sprintf("%.1f", o.Pacing.UnitsPerHold),
+		percent(o.Pacing.PaidShare),
+		time.Duration(o.Pacing.SessionMeanMs)*time.Millisecond,
+		rate,
+	)
 	if o.Commitment != "" {
 		console.Row(w)
 		console.Row(w, "commitment", o.Commitment)

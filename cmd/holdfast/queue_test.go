@@ -27,7 +27,8 @@ func (s *shell) join(names ...string) {
 	for _, name := range names {
 		leaves = append(leaves, draw.Leaf(1, sha256.Sum256([]byte(name))))
 	}
-	if _, err := plumbing.Of(s.cluster.Client()).Submit(s.t.Context(), client.Named("club"), &command.JoinBatch{Count: uint16(len(names)), Root: draw.Root(leaves)}); err != nil {
+	if _, err := plumbing.Of(s.cluster.Client()).
+		Submit(s.t.Context(), client.Named("club"), &command.JoinBatch{Count: uint16(len(names)), Root: draw.Root(leaves)}); err != nil {
 		s.t.Fatal(err)
 	}
 }
@@ -41,7 +42,12 @@ func (s *shell) queueNow(args ...string) (o queueOutput) {
 func TestQueueCommands(t *testing.T) {
 	s := newShell(t)
 	s.withQueue()
-	if o := s.queueNow("queue", "show", "club"); o.State != "closed" || o.Commitment != "" || o.Ceiling != 50 || o.Units.Free != 46 {
+	if o := s.queueNow(
+		"queue",
+		"show",
+		"club",
+	); o.State != "closed" || o.Commitment != "" || o.Ceiling != 50 ||
+		o.Units.Free != 46 {
 		t.Errorf("before the queue opens: %+v", o)
 	}
 	if o := s.queueNow("queue", "open", "club"); o.State != "open" || len(o.Commitment) != 64 || o.Seed != "" {
@@ -89,7 +95,11 @@ func TestVerifyDrawWithAndWithoutCluster(t *testing.T) {
 	s.exits(exitUnhealthy, "queue", "verify-draw", "club") // the draw has not been made
 	s.must("queue", "draw", "club")
 	var verified drawOutput
-	if err := json.Unmarshal([]byte(s.must("queue", "verify-draw", "club", "-o", "json")), &verified); err != nil || !verified.Valid || verified.DrawnEntries != 4 || verified.Batches != 2 {
+	if err := json.Unmarshal(
+		[]byte(s.must("queue", "verify-draw", "club", "-o", "json")),
+		&verified,
+	); err != nil || !verified.Valid || verified.DrawnEntries != 4 ||
+		verified.Batches != 2 {
 		t.Errorf("%+v, %v", verified, err)
 	}
 	s.must("queue", "record", "club", "--file", file)

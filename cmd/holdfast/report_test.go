@@ -39,15 +39,23 @@ func newFestival(tb testing.TB, c *client.Client, keys string, capacity int) *fe
 
 func (f *festival) hold(ctx context.Context) (holdfast.Hold, error) {
 	n := f.buyers.Add(1)
-	return f.client.Hold(ctx, client.HoldRequest{Event: f.event, Buyer: holdfast.BuyerID{byte(n), byte(n >> 8), byte(n >> 16), 1},
-		Selections: []client.Selection{client.General{Count: 1}}})
+	return f.client.Hold(
+		ctx,
+		client.HoldRequest{Event: f.event, Buyer: holdfast.BuyerID{byte(n), byte(n >> 8), byte(n >> 16), 1},
+			Selections: []client.Selection{client.General{Count: 1}}},
+	)
 }
 
 func (f *festival) sell(ctx context.Context) error {
 	h, err := f.hold(ctx)
 	if err == nil {
 		var blob []byte
-		if blob, err = f.vault.Encrypt(ctx, f.event.ID, h.ID, person.Person{Name: "Zoë Müller", Mail: "zoe@example.org"}); err == nil {
+		if blob, err = f.vault.Encrypt(
+			ctx,
+			f.event.ID,
+			h.ID,
+			person.Person{Name: "Zoë Müller", Mail: "zoe@example.org"},
+		); err == nil {
 			err = plumbing.Of(f.client).PutPerson(ctx, f.event, h.ID, blob)
 		}
 	}
@@ -114,7 +122,9 @@ func TestDashboardAndReportsWithCertificates(t *testing.T) {
 	must(t, err)
 	defer frontend.Close()
 	for organization, persons := range map[string]bool{"acme": true, "rival": false} {
-		token, _, err := signer.SignUser(holdfast.User{Organization: organization, Mail: "eve@example.org", Role: holdfast.RoleOwner})
+		token, _, err := signer.SignUser(
+			holdfast.User{Organization: organization, Mail: "eve@example.org", Role: holdfast.RoleOwner},
+		)
 		must(t, err)
 		c, err := plumbing.Of(frontend).As(token)
 		must(t, err)

@@ -66,11 +66,14 @@ Exit codes:         holdfast help exit-codes`,
 		SilenceUsage:  true,
 	}
 	root.PersistentFlags().StringVarP(&a.Format, "output", "o", console.FormatTable, "output format: table or json")
-	root.PersistentFlags().StringSliceVar(&a.Endpoints, "endpoints", endpointsFromEnv(), "client addresses of the cluster's nodes; also from "+console.EndpointsEnv)
-	root.PersistentFlags().StringVar(&a.IdentityDir, "identity", os.Getenv(identityEnv), "folder with this program's certificate: see holdfast ca; also from "+identityEnv)
+	root.PersistentFlags().
+		StringSliceVar(&a.Endpoints, "endpoints", endpointsFromEnv(), "client addresses of the cluster's nodes; also from "+console.EndpointsEnv)
+	root.PersistentFlags().
+		StringVar(&a.IdentityDir, "identity", os.Getenv(identityEnv), "folder with this program's certificate: see holdfast ca; also from "+identityEnv)
 	root.PersistentFlags().DurationVar(&a.Timeout, "timeout", client.TimeoutDefault, "timeout of one call")
 	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
-		a.ConnectDirectly = cmd.Flags().Changed("endpoints") || os.Getenv(console.EndpointsEnv) != "" || a.IdentityDir != ""
+		a.ConnectDirectly = cmd.Flags().Changed("endpoints") || os.Getenv(console.EndpointsEnv) != "" ||
+			a.IdentityDir != ""
 		return a.CheckFormat(cmd)
 	}
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
@@ -98,8 +101,10 @@ Exit codes:         holdfast help exit-codes`,
 // wantsJSON reports whether the raw arguments ask for JSON output. It is used when flag parsing has failed.
 func wantsJSON(args []string) bool {
 	line := strings.Join(args, " ") + " "
-	return strings.Contains(line, "-o json ") || strings.Contains(line, "-ojson ") || strings.Contains(line, "--output json ") ||
-		strings.Contains(line, "-o=json ") || strings.Contains(line, "--output=json ")
+	return strings.Contains(line, "-o json ") || strings.Contains(line, "-ojson ") ||
+		strings.Contains(line, "--output json ") ||
+		strings.Contains(line, "-o=json ") ||
+		strings.Contains(line, "--output=json ")
 }
 
 func endpointsFromEnv() []string {
@@ -137,5 +142,10 @@ func helpOrUsageError(cmd *cobra.Command, args []string) error {
 	for _, c := range cmd.Commands() {
 		verbs = append(verbs, c.Name())
 	}
-	return console.Usage(cmd, "there is no command %q%s", cmd.CommandPath()+" "+args[0], suggest.DidYouMean(args[0], verbs))
+	return console.Usage(
+		cmd,
+		"there is no command %q%s",
+		cmd.CommandPath()+" "+args[0],
+		suggest.DidYouMean(args[0], verbs),
+	)
 }

@@ -63,7 +63,8 @@ func TestTheatreSellsByItself(t *testing.T) {
 		member.submit("/hold", two).sees("Stalls, row A, seat 1", "Total €120.00")
 		child := member.find(`name="type-(\d+)"`)
 		member.submit("/checkout", url.Values{"type-" + child: {"1"}, "extra-2": {"1"}}).sees("Total €98.00")
-		member.pay(url.Values{"answers.guest." + child: {"Little Ben"}}).sees("Little Ben", "Parking", "19:30", "Stadttheater")
+		member.pay(url.Values{"answers.guest." + child: {"Little Ben"}}).
+			sees("Little Ben", "Parking", "19:30", "Stadttheater")
 		wheelchair.open("/queue").submit("/queue", nil)
 		wheelchair.submit("/hold", url.Values{"count": {"4"}, "accessible": {"1"}, "tier": {"2"}})
 		wheelchair.sees("Balcony, row XII, seat 41", "Balcony, row XII, seat 35").pay(url.Values{})
@@ -113,10 +114,24 @@ func openTheatre(t *testing.T) *theatreWorld {
 	dial := func(_ context.Context, to string) (net.Conn, error) {
 		return network.Host("shop").Dial(to, time.Second)
 	}
-	w.web = &http.Transport{DisableKeepAlives: true, DialContext: func(ctx context.Context, _, to string) (net.Conn, error) { return dial(ctx, to) }}
+	w.web = &http.Transport{
+		DisableKeepAlives: true,
+		DialContext:       func(ctx context.Context, _, to string) (net.Conn, error) { return dial(ctx, to) },
+	}
 
-	n, err := node.New(node.Config{Name: "n1", RaftAddress: "n1:7000", ClientAddress: "n1:80", Peers: []string{"n1:7000"},
-		BootstrapExpect: 1, Shards: 1, Clock: w, Network: network.Host("n1"), Disk: memcluster.NewDisk(1, 4<<30).Mount()})
+	n, err := node.New(
+		node.Config{
+			Name:            "n1",
+			RaftAddress:     "n1:7000",
+			ClientAddress:   "n1:80",
+			Peers:           []string{"n1:7000"},
+			BootstrapExpect: 1,
+			Shards:          1,
+			Clock:           w,
+			Network:         network.Host("n1"),
+			Disk:            memcluster.NewDisk(1, 4<<30).Mount(),
+		},
+	)
 	must(t, err)
 	must(t, n.Open(context.Background()))
 	server, err := rpc.New(rpc.Config{Node: n, Listener: listen("n1")})
@@ -141,13 +156,32 @@ func openTheatre(t *testing.T) *theatreWorld {
 	secret, publishable := w.bank.Keys()
 	provider, err := stripe.New(stripe.Config{APIKey: secret, BaseURL: "http://bank", Transport: w.bank.Transport()})
 	must(t, err)
-	worker, err := settlement.New(ctx, settlement.Config{Client: c, Provider: provider, Name: "shop", ReconcileEvery: -1})
+	worker, err := settlement.New(
+		ctx,
+		settlement.Config{Client: c, Provider: provider, Name: "shop", ReconcileEvery: -1},
+	)
 	must(t, err)
 	running.Go(func() { _ = worker.Run(ctx) })
-	shop, err := frontend.New(frontend.Config{Name: "shop", Client: c, Listener: listen("shop"), Now: w.Now, PublicURL: "http://shop",
-		Secret: frontend.NewSecrets(secretfile.Secret{1}), Persons: person.NewVault(person.RandomMasterKeys(), plumbing.Of(c)),
-		Payments: checkout.NewDirectPayments(c, provider, worker, checkout.ProviderInfo{Name: "sandbox", SandboxURL: "http://bank",
-			PublishableKey: publishable.Reveal(), TestMode: true})})
+	shop, err := frontend.New(
+		frontend.Config{
+			Name:      "shop",
+			Client:    c,
+			Listener:  listen("shop"),
+			Now:       w.Now,
+			PublicURL: "http://shop",
+			Secret: frontend.NewSecrets(
+				secretfile.Secret{1},
+			),
+			Persons: person.NewVault(person.RandomMasterKeys(), plumbing.Of(c)),
+			Payments: checkout.NewDirectPayments(
+				c,
+				provider,
+				worker,
+				checkout.ProviderInfo{Name: "sandbox", SandboxURL: "http://bank",
+					PublishableKey: publishable.Reveal(), TestMode: true},
+			),
+		},
+	)
 	must(t, err)
 	must(t, shop.Open(ctx))
 	t.Cleanup(func() { shop.Close(); worker.Close(); w.bank.Close() })
@@ -216,7 +250,10 @@ func (p *patron) find(pattern string) string {
 }
 
 func (p *patron) text() string {
-	return strings.Join(strings.Fields(html.UnescapeString(regexp.MustCompile(`<[^>]*>`).ReplaceAllString(p.page, " "))), " ")
+	return strings.Join(
+		strings.Fields(html.UnescapeString(regexp.MustCompile(`<[^>]*>`).ReplaceAllString(p.page, " "))),
+		" ",
+	)
 }
 
 func (p *patron) sees(texts ...string) *patron {

@@ -57,8 +57,12 @@ func inVirtualCluster(t *testing.T, test func(*virtualCluster)) {
 		}
 		office := c.network.Host("office")
 		var err error
-		c.client, err = client.New([]string{"n1:8000", "n2:8000", "n3:8000"}, client.WithDialOptions(grpc.WithContextDialer(
-			func(_ context.Context, address string) (net.Conn, error) { return office.Dial(address, time.Second) })))
+		c.client, err = client.New(
+			[]string{"n1:8000", "n2:8000", "n3:8000"},
+			client.WithDialOptions(grpc.WithContextDialer(
+				func(_ context.Context, address string) (net.Conn, error) { return office.Dial(address, time.Second) },
+			)),
+		)
 		must(t, err)
 		defer func() {
 			c.kill(slices.Collect(maps.Keys(c.members))...)
@@ -80,8 +84,14 @@ func (c *virtualCluster) start(name, host string) {
 		c.members[name] = m
 	}
 	m.host = host
-	cfg := node.Config{Name: name, RaftAddress: host + ":7000", ClientAddress: host + ":8000", Peers: []string{"n1:7000", "n2:7000", "n3:7000"},
-		Network: c.network.Host(host), Disk: m.disk.Mount()}
+	cfg := node.Config{
+		Name:          name,
+		RaftAddress:   host + ":7000",
+		ClientAddress: host + ":8000",
+		Peers:         []string{"n1:7000", "n2:7000", "n3:7000"},
+		Network:       c.network.Host(host),
+		Disk:          m.disk.Mount(),
+	}
 	if slices.Contains(cfg.Peers, cfg.RaftAddress) {
 		cfg.BootstrapExpect = len(cfg.Peers)
 	}
@@ -122,8 +132,15 @@ func (c *virtualCluster) loseDisk(name string) {
 
 func (c *virtualCluster) openSale(name string) holdfast.EventRef {
 	c.t.Helper()
-	spec := eventspec.Spec{Name: name, Title: name, Currency: "eur", Tiers: []eventspec.Tier{{Name: "all", PriceMinor: 1000}},
-		Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 500}}}}}
+	spec := eventspec.Spec{
+		Name:     name,
+		Title:    name,
+		Currency: "eur",
+		Tiers:    []eventspec.Tier{{Name: "all", PriceMinor: 1000}},
+		Sections: []eventspec.Section{
+			{Name: "floor", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 500}}},
+		},
+	}
 	applied, err := c.client.ApplyEvent(c.t.Context(), spec)
 	must(c.t, err)
 	must(c.t, c.client.OpenSale(c.t.Context(), applied.EventRef))
@@ -135,7 +152,10 @@ func (c *virtualCluster) sell(timeout time.Duration) error {
 	c.buyers++
 	ctx, cancel := context.WithTimeout(c.t.Context(), timeout)
 	defer cancel()
-	request := client.HoldRequest{Event: c.event, Selections: []client.Selection{client.SeatIndexes{holdfast.SeatIndex(c.buyers)}}}
+	request := client.HoldRequest{
+		Event:      c.event,
+		Selections: []client.Selection{client.SeatIndexes{holdfast.SeatIndex(c.buyers)}},
+	}
 	binary.BigEndian.PutUint32(request.Buyer[:], c.buyers)
 	_, err := c.client.Hold(ctx, request)
 	return err
@@ -207,7 +227,10 @@ func (c *virtualCluster) checkTolerance(step string, tolerance int) {
 		c.t.Errorf("%s: without %v: %v", step, voters[:tolerance], err)
 	}
 	c.kill(voters[tolerance])
-	if err := c.sell(5 * time.Second); holdfast.KindOf(err) != holdfast.Unavailable && holdfast.KindOf(err) != holdfast.Unknown {
+	if err := c.sell(
+		5 * time.Second,
+	); holdfast.KindOf(err) != holdfast.Unavailable &&
+		holdfast.KindOf(err) != holdfast.Unknown {
 		c.t.Errorf("%s: without %v: %v; the tolerance was %d", step, voters[:tolerance+1], err, tolerance)
 	}
 	for _, name := range voters[:tolerance+1] {

@@ -102,7 +102,8 @@ In a cluster with certificates, --identity must be that of an operator.`,
 			return a.Print(linkOutput{link})
 		},
 	}
-	c.Flags().StringVar(&secretFile, "secret-file", "", "the frontends' secret file; without it from "+frontend.SecretEnv)
+	c.Flags().
+		StringVar(&secretFile, "secret-file", "", "the frontends' secret file; without it from "+frontend.SecretEnv)
 	c.Flags().DurationVar(&life, "valid", 15*time.Minute, "how long the link can be used")
 	return c
 }

@@ -164,7 +164,12 @@ func lotteryNumber(seed Hash, key holdfast.QueueKey) uint64 {
 // Position returns a visitor's position in the queue. participants is the number of visitors who took part in the draw;
 // they get random positions. For those who joined later, the position equals their queue number. Visitors may share a
 // position, and then get their turn together.
-func Position(seed Hash, participants uint32, number holdfast.QueueNumber, key holdfast.QueueKey) holdfast.QueuePosition {
+func Position(
+	seed Hash,
+	participants uint32,
+	number holdfast.QueueNumber,
+	key holdfast.QueueKey,
+) holdfast.QueuePosition {
 	if uint32(number) >= participants {
 		if faultinject.Active(faultinject.Overtaking) {
 			return holdfast.QueuePosition(uint32(number) - participants)

@@ -21,7 +21,11 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write testdata/record.json again; pages written for the old format cannot read the new one")
+var rewrite = flag.Bool(
+	"rewrite",
+	false,
+	"write testdata/record.json again; pages written for the old format cannot read the new one",
+)
 
 const event holdfast.EventID = 7
 
@@ -56,7 +60,8 @@ func TestHashesAreWhatTheDocumentationSays(t *testing.T) {
 	}
 	start := sum([]byte{2, 0, 0, 0, 7})
 	chain := sum([]byte{3}, start[:], []byte{0, 0, 1, 0}, []byte{0, 0, 0, 2}, root[:])
-	if draw.EmptyChain(event) != start || draw.ExtendChain(start, &draw.JoinBatch{Base: 256, Count: 2, Root: root}) != chain {
+	if draw.EmptyChain(event) != start ||
+		draw.ExtendChain(start, &draw.JoinBatch{Base: 256, Count: 2, Root: root}) != chain {
 		t.Error("the chain hash differs")
 	}
 	secret := holdfast.QueueSecret{9, 31: 8}
@@ -116,7 +121,8 @@ func TestEveryPathLeadsToTheRoot(t *testing.T) {
 			for at := range path {
 				bent := slices.Clone(path)
 				bent[at][0] ^= 1
-				if draw.VerifyPath(root, uint32(n), uint32(i), all[i], bent) || draw.VerifyPath(root, uint32(n), uint32(i), all[i], path[:at]) {
+				if draw.VerifyPath(root, uint32(n), uint32(i), all[i], bent) ||
+					draw.VerifyPath(root, uint32(n), uint32(i), all[i], path[:at]) {
 					t.Fatalf("leaf %d of %d was accepted with a wrong path", i, n)
 				}
 			}
@@ -196,8 +202,18 @@ type entry struct {
 func drawn(t testing.TB, sizes []int, beacon bool) (*draw.Record, []entry, [][]draw.Hash) {
 	t.Helper()
 	secret := holdfast.QueueSecret(sha256.Sum256([]byte("secret")))
-	r := &draw.Record{Format: draw.Format, Event: event, Commitment: draw.Commitment(event, secret), OpenedMs: 1000, DrawMs: 5000, FrozenMs: 5100, Drawn: true, DrawnMs: 9000,
-		Secret: draw.RevealedSecret(secret), Chain: draw.EmptyChain(event)}
+	r := &draw.Record{
+		Format:     draw.Format,
+		Event:      event,
+		Commitment: draw.Commitment(event, secret),
+		OpenedMs:   1000,
+		DrawMs:     5000,
+		FrozenMs:   5100,
+		Drawn:      true,
+		DrawnMs:    9000,
+		Secret:     draw.RevealedSecret(secret),
+		Chain:      draw.EmptyChain(event),
+	}
 	var people []entry
 	var paths [][]draw.Hash
 	for _, n := range sizes {
@@ -222,7 +238,12 @@ func drawn(t testing.TB, sizes []int, beacon bool) (*draw.Record, []entry, [][]d
 var beaconKey = ed25519.NewKeyFromSeed(bytes.Repeat([]byte{1}, 32))
 
 func chainOf(testing.TB) holdfast.Beacon {
-	return holdfast.Beacon{Kind: holdfast.BeaconChain, PublicKey: [32]byte(beaconKey.Public().(ed25519.PublicKey)), GenesisMs: 500, PeriodMs: 1000}
+	return holdfast.Beacon{
+		Kind:      holdfast.BeaconChain,
+		PublicKey: [32]byte(beaconKey.Public().(ed25519.PublicKey)),
+		GenesisMs: 500,
+		PeriodMs:  1000,
+	}
 }
 
 func signed(round uint64) *holdfast.BeaconRound {
@@ -381,7 +402,12 @@ func TestTheJSONFormIsPinned(t *testing.T) {
 		Places []vector     `json:"places"`
 	}{Record: r}
 	for i, p := range people {
-		v := vector{Number: p.Number, Key: hex.EncodeToString(p.Key[:]), Position: draw.Position(r.Seed, r.Participants, p.Number, p.Key), Path: []string{}}
+		v := vector{
+			Number:   p.Number,
+			Key:      hex.EncodeToString(p.Key[:]),
+			Position: draw.Position(r.Seed, r.Participants, p.Number, p.Key),
+			Path:     []string{},
+		}
 		for _, h := range paths[i] {
 			v.Path = append(v.Path, hex.EncodeToString(h[:]))
 		}

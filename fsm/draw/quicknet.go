@@ -28,7 +28,8 @@ const quicknetKey = "83cf0f2896adee7eb8b5f01fcad3912212c437e0073e911fb90022d3e76
 const QuicknetSignatureBytes = 48
 
 func validQuicknetRound(r *holdfast.BeaconRound) bool {
-	if r.Previous != [64]byte{} || [64 - QuicknetSignatureBytes]byte(r.Signature[QuicknetSignatureBytes:]) != [64 - QuicknetSignatureBytes]byte{} {
+	if r.Previous != [64]byte{} ||
+		[64 - QuicknetSignatureBytes]byte(r.Signature[QuicknetSignatureBytes:]) != [64 - QuicknetSignatureBytes]byte{} {
 		// Previous and the padding of Signature are not signed, but they go into the lottery's seed. Require zeros, so
 		// that an attacker cannot use them to influence the draw.
 		return false

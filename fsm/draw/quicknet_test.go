@@ -64,7 +64,9 @@ func TestForgedRoundsOfQuicknetAreRefused(t *testing.T) {
 // reject the second form. Otherwise the randomness beacon's signature would have two valid encodings, and the draw two
 // possible results.
 func TestPointsHaveOneEncoding(t *testing.T) {
-	order, _ := new(big.Int).SetString("1a0111ea397fe69a4b1ba7b6434bacd764774b84f38512bf6730d2a0f6b0f6241eabfffeb153ffffb9feffffffffaaab", 16)
+	order, _ := new(
+		big.Int,
+	).SetString("1a0111ea397fe69a4b1ba7b6434bacd764774b84f38512bf6730d2a0f6b0f6241eabfffeb153ffffb9feffffffffaaab", 16)
 	for p := bls12381.G1Generator(); ; p.Add(p, bls12381.G1Generator()) {
 		text := p.BytesCompressed()
 		flags := text[0] & 0xe0
@@ -86,14 +88,29 @@ func TestDrawWithQuicknetCanBeVerified(t *testing.T) {
 	// Entries to the draw close one second before the beacon publishes round 1000, so the draw must use that round.
 	secret, at := holdfast.QueueSecret{1, 2, 3}, int64(1_692_806_363_000)
 	round := quicknetRound(t, 1000, quicknetRounds[1000])
-	r := &draw.Record{Format: draw.Format, Event: event, Commitment: draw.Commitment(event, secret), Beacon: holdfast.Quicknet(), FallbackMs: 600_000, OpenedMs: at - 1000,
-		FrozenMs: at, Chain: draw.EmptyChain(event), Drawn: true, DrawnMs: at + 2000, Secret: draw.RevealedSecret(secret), Round: round}
+	r := &draw.Record{
+		Format:     draw.Format,
+		Event:      event,
+		Commitment: draw.Commitment(event, secret),
+		Beacon:     holdfast.Quicknet(),
+		FallbackMs: 600_000,
+		OpenedMs:   at - 1000,
+		FrozenMs:   at,
+		Chain:      draw.EmptyChain(event),
+		Drawn:      true,
+		DrawnMs:    at + 2000,
+		Secret:     draw.RevealedSecret(secret),
+		Round:      round,
+	}
 	r.Seed = draw.Seed(secret, r.Chain, 0, round)
 	must(t, draw.Verify(r))
 	text, err := r.MarshalJSON()
 	must(t, err)
 	var again draw.Record
-	if err := again.UnmarshalJSON(text); err != nil || draw.Verify(&again) != nil || *again.Round != *round || again.Beacon != r.Beacon {
+	if err := again.UnmarshalJSON(
+		text,
+	); err != nil || draw.Verify(&again) != nil || *again.Round != *round ||
+		again.Beacon != r.Beacon {
 		t.Errorf("read again as %+v, %v", again, err)
 	}
 	r.Round = quicknetRound(t, 1001, quicknetRounds[1001])

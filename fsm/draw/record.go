@@ -101,7 +101,14 @@ func verifyParticipants(r *Record) error {
 	for i := range r.Batches {
 		batch := &r.Batches[i]
 		if uint64(batch.Base) != next || batch.Count == 0 || batch.Count > holdfast.JoinBatchEntriesMax {
-			return recordError("headers", "batch %d has %d places from %d, expected from %d", i, batch.Count, batch.Base, next)
+			return recordError(
+				"headers",
+				"batch %d has %d places from %d, expected from %d",
+				i,
+				batch.Count,
+				batch.Base,
+				next,
+			)
 		}
 		next += uint64(batch.Count)
 		chain = ExtendChain(chain, batch)
@@ -125,7 +132,8 @@ func verifyRound(r *Record) error {
 	if beaconNames[r.Beacon.Kind] == "" || r.Beacon.PeriodMs == 0 {
 		return recordError("beacon", "a beacon of kind %d with a round every %d ms", r.Beacon.Kind, r.Beacon.PeriodMs)
 	}
-	if quicknet := holdfast.Quicknet(); r.Beacon.Kind == quicknet.Kind && (r.Beacon.GenesisMs != quicknet.GenesisMs || r.Beacon.PeriodMs != quicknet.PeriodMs) {
+	if quicknet := holdfast.Quicknet(); r.Beacon.Kind == quicknet.Kind &&
+		(r.Beacon.GenesisMs != quicknet.GenesisMs || r.Beacon.PeriodMs != quicknet.PeriodMs) {
 		return recordError("beacon", "quicknet has other times")
 	}
 	want := RoundFor(&r.Beacon, r.FrozenMs)
@@ -150,7 +158,12 @@ func verifyRound(r *Record) error {
 
 // VerifyEntry checks that the queue entry with this number and key took part in the draw, and returns its position. It
 // does not check the record itself: call Verify for that.
-func VerifyEntry(r *Record, number holdfast.QueueNumber, key holdfast.QueueKey, path []Hash) (holdfast.QueuePosition, error) {
+func VerifyEntry(
+	r *Record,
+	number holdfast.QueueNumber,
+	key holdfast.QueueKey,
+	path []Hash,
+) (holdfast.QueuePosition, error) {
 	// Find the batch that contains the queue entry: the one before the first batch with higher queue numbers.
 	after := sort.Search(len(r.Batches), func(i int) bool { return r.Batches[i].Base > number })
 	if after == 0 {
@@ -158,7 +171,11 @@ func VerifyEntry(r *Record, number holdfast.QueueNumber, key holdfast.QueueKey, 
 	}
 	batch := &r.Batches[after-1]
 	if !VerifyPath(batch.Root, batch.Count, uint32(number-batch.Base), Leaf(r.Event, key), path) {
-		return 0, recordError("place", "the path does not lead from this key, as number %d, to the root of its batch", number)
+		return 0, recordError(
+			"place",
+			"the path does not lead from this key, as number %d, to the root of its batch",
+			number,
+		)
 	}
 	if !r.Drawn {
 		return 0, recordError("drawn", "the queue is not drawn yet")
@@ -212,10 +229,26 @@ type roundJSON struct {
 
 // MarshalJSON encodes the record as JSON, with hashes, keys and signatures in hex.
 func (r *Record) MarshalJSON() ([]byte, error) {
-	j := recordJSON{Format: r.Format, Event: uint32(r.Event), Commitment: hex.EncodeToString(r.Commitment[:]), OpenedMs: r.OpenedMs, DrawMs: r.DrawMs,
-		FrozenMs: r.FrozenMs, Cohort: r.Participants, Chain: hex.EncodeToString(r.Chain[:]), Batches: make([]batchJSON, 0, len(r.Batches)), Drawn: r.Drawn}
+	j := recordJSON{
+		Format:     r.Format,
+		Event:      uint32(r.Event),
+		Commitment: hex.EncodeToString(r.Commitment[:]),
+		OpenedMs:   r.OpenedMs,
+		DrawMs:     r.DrawMs,
+		FrozenMs:   r.FrozenMs,
+		Cohort:     r.Participants,
+		Chain:      hex.EncodeToString(r.Chain[:]),
+		Batches:    make([]batchJSON, 0, len(r.Batches)),
+		Drawn:      r.Drawn,
+	}
 	if b := &r.Beacon; b.Kind != holdfast.BeaconNone {
-		j.Beacon = &beaconJSON{Kind: beaconNames[b.Kind], GenesisMs: b.GenesisMs, PeriodMs: b.PeriodMs, Round: b.Round, FallbackMs: r.FallbackMs}
+		j.Beacon = &beaconJSON{
+			Kind:       beaconNames[b.Kind],
+			GenesisMs:  b.GenesisMs,
+			PeriodMs:   b.PeriodMs,
+			Round:      b.Round,
+			FallbackMs: r.FallbackMs,
+		}
 		if b.Kind == holdfast.BeaconChain {
 			j.Beacon.PublicKey = hex.EncodeToString(b.PublicKey[:])
 		}
@@ -225,9 +258,17 @@ func (r *Record) MarshalJSON() ([]byte, error) {
 		j.Batches = append(j.Batches, batchJSON{uint32(h.Base), h.Count, hex.EncodeToString(h.Root[:])})
 	}
 	if r.Drawn {
-		j.DrawnMs, j.Secret, j.Seed, j.Fallback = r.DrawnMs, hex.EncodeToString(r.Secret[:]), hex.EncodeToString(r.Seed[:]), r.Fallback
+		j.DrawnMs, j.Secret, j.Seed, j.Fallback = r.DrawnMs, hex.EncodeToString(
+			r.Secret[:],
+		), hex.EncodeToString(
+			r.Seed[:],
+		), r.Fallback
 		if r.Round != nil {
-			j.Round = &roundJSON{r.Round.Round, hex.EncodeToString(r.Round.Previous[:]), hex.EncodeToString(r.Round.Signature[:])}
+			j.Round = &roundJSON{
+				r.Round.Round,
+				hex.EncodeToString(r.Round.Previous[:]),
+				hex.EncodeToString(r.Round.Signature[:]),
+			}
 			if r.Beacon.Kind == holdfast.BeaconQuicknet {
 				// Use the format of the randomness service drand, which omits the previous signature and the zero
 				// padding.
@@ -245,8 +286,17 @@ func (r *Record) UnmarshalJSON(b []byte) error {
 		return err
 	}
 	read := hexReader{}
-	*r = Record{Format: j.Format, Event: holdfast.EventID(j.Event), OpenedMs: j.OpenedMs, DrawMs: j.DrawMs, FrozenMs: j.FrozenMs, Participants: j.Cohort,
-		Drawn: j.Drawn, DrawnMs: j.DrawnMs, Fallback: j.Fallback}
+	*r = Record{
+		Format:       j.Format,
+		Event:        holdfast.EventID(j.Event),
+		OpenedMs:     j.OpenedMs,
+		DrawMs:       j.DrawMs,
+		FrozenMs:     j.FrozenMs,
+		Participants: j.Cohort,
+		Drawn:        j.Drawn,
+		DrawnMs:      j.DrawnMs,
+		Fallback:     j.Fallback,
+	}
 	read.into("commitment", j.Commitment, r.Commitment[:])
 	read.into("chain", j.Chain, r.Chain[:])
 	if len(j.Batches) > holdfast.JoinBatchesMax {

@@ -82,7 +82,10 @@ func (q *Quote) Split(lines []Line, extras uint64, currency holdfast.Currency) {
 		}
 	}
 	discount := spreader{amount: q.DiscountMinor / step, whole: q.SeatsMinor}
-	percentFee := spreader{amount: q.FeeMinor - q.SeatFeesMinor - q.OrderFeeMinor, whole: q.SeatsMinor - q.DiscountMinor}
+	percentFee := spreader{
+		amount: q.FeeMinor - q.SeatFeesMinor - q.OrderFeeMinor,
+		whole:  q.SeatsMinor - q.DiscountMinor,
+	}
 	tax := spreader{amount: q.TaxMinor + q.TaxIncludedMinor, whole: q.taxed()}
 	for i := range lines {
 		l := &lines[i]

@@ -64,7 +64,13 @@ func TestLinesAddUpToTheirOrder(t *testing.T) {
 		for i, l := range append(lines, q.OrderFee()) {
 			a := q.AmountsOf(l)
 			sum = sum.Plus(a)
-			negative := min(l.DiscountMinor, l.PriceMinor-l.DiscountMinor, l.FeeMinor, l.FeeTaxMinor, l.TaxMinor-l.FeeTaxMinor) < 0
+			negative := min(
+				l.DiscountMinor,
+				l.PriceMinor-l.DiscountMinor,
+				l.FeeMinor,
+				l.FeeTaxMinor,
+				l.TaxMinor-l.FeeTaxMinor,
+			) < 0
 			if off := a.Tax() - q.TaxIn(a.Total()); negative || a.Total()%rule.ChargeStep != 0 || off < -2 || off > 2 {
 				t.Fatalf("line %d is %+v", i, l)
 			}

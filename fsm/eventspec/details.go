@@ -125,7 +125,8 @@ func (d *Details) validate() error {
 		}
 		last = max(last, f.value.UnixMs)
 	}
-	if mail := d.Contact.Mail; mail != "" && (strings.Count(mail, "@") != 1 || strings.ContainsAny(mail, " <>,;\"'&?")) {
+	if mail := d.Contact.Mail; mail != "" &&
+		(strings.Count(mail, "@") != 1 || strings.ContainsAny(mail, " <>,;\"'&?")) {
 		return invalid("contact.mail", "%q is not a mail address", mail)
 	}
 	if p := d.Picture; (p.Hash == [32]byte{}) != (p.Width == 0) || (p.Width == 0) != (p.Height == 0) {

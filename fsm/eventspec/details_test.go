@@ -28,7 +28,13 @@ func TestInvalidDetailsNameTheirField(t *testing.T) {
 		{"picture", eventspec.Details{Picture: eventspec.Picture{Width: 1, Height: 1}}},
 		{"picture", eventspec.Details{Picture: eventspec.Picture{Hash: [32]byte{1}, Width: 1}}},
 	} {
-		s := eventspec.Spec{Name: "a", Currency: "eur", Tiers: []eventspec.Tier{{Name: "one"}}, Sections: []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Capacity: 1}}, Details: c.details}
+		s := eventspec.Spec{
+			Name:     "a",
+			Currency: "eur",
+			Tiers:    []eventspec.Tier{{Name: "one"}},
+			Sections: []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Capacity: 1}},
+			Details:  c.details,
+		}
 		if err := s.Validate(); (err == nil) != (c.field == "") || err != nil && fieldOf(err) != c.field {
 			t.Errorf("got %v, want an error of %q", err, c.field)
 		}

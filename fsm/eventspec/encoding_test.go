@@ -161,8 +161,21 @@ func FuzzDecodeSpec(f *testing.F) {
 	general.Sections = append(general.Sections, eventspec.Section{Name: "g", Tier: eventspec.TierOf(0), Capacity: 100})
 	f.Add(general.Append(nil))
 	f.Add(reserved.Append(nil))
-	reserved.Queue = eventspec.QueueRules{Enabled: true, OpensMs: 1, DrawMs: 2, SaleMs: 3, WorkBits: 4, Challenge: eventspec.ChallengeWork,
-		Beacon: holdfast.Beacon{Kind: holdfast.BeaconChain, PublicKey: [32]byte{5}, GenesisMs: 6, PeriodMs: 1000, Round: 7}}
+	reserved.Queue = eventspec.QueueRules{
+		Enabled:   true,
+		OpensMs:   1,
+		DrawMs:    2,
+		SaleMs:    3,
+		WorkBits:  4,
+		Challenge: eventspec.ChallengeWork,
+		Beacon: holdfast.Beacon{
+			Kind:      holdfast.BeaconChain,
+			PublicKey: [32]byte{5},
+			GenesisMs: 6,
+			PeriodMs:  1000,
+			Round:     7,
+		},
+	}
 	f.Add(reserved.Append(nil))
 	withRules := spectest.Priced()
 	f.Add(withRules.Append(nil))

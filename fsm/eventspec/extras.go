@@ -22,7 +22,10 @@ const ExtrasPerOrderMax = holdfast.UnitsPerHoldMax - 1
 // stock is the total quantity available, and perOrderMax is the limit per order. Call AddExtra after adding all other
 // tiers and price types.
 func (s *Spec) AddExtra(name string, priceMinor int64, stock uint32, perOrderMax uint8) {
-	s.Sections = append(s.Sections, Section{Name: name, Tier: TierOf(holdfast.TierIndex(len(s.Tiers))), Capacity: stock})
+	s.Sections = append(
+		s.Sections,
+		Section{Name: name, Tier: TierOf(holdfast.TierIndex(len(s.Tiers))), Capacity: stock},
+	)
 	s.Tiers = append(s.Tiers, Tier{Name: name, PriceMinor: priceMinor, Extra: true, PerOrderMax: perOrderMax})
 	for i := 1; i < len(s.Prices.Types); i++ {
 		s.Prices.Types[i].TierMinor = append(s.Prices.Types[i].TierMinor, priceMinor)
@@ -89,7 +92,8 @@ func (s *Spec) validateExtras() error {
 		sec := &s.Sections[i]
 		wrong := extra(sec.Tier) && (!sec.General() || sec.Name != s.Tiers[sec.Tier.Index()].Name)
 		for _, row := range sec.Rows {
-			wrong = wrong || extra(row.Tier) || slices.ContainsFunc(row.Runs, func(r SeatRun) bool { return extra(r.Tier) })
+			wrong = wrong || extra(row.Tier) ||
+				slices.ContainsFunc(row.Runs, func(r SeatRun) bool { return extra(r.Tier) })
 		}
 		if wrong {
 			return invalid(fmt.Sprintf("sections[%d].tier", i), "section %q has the tier of an extra", sec.Name)
@@ -159,7 +163,10 @@ func (s *Spec) validateQuestions() error {
 			clear(names) // a spec that was read and edited may ask a removed question again
 		}
 		field := fmt.Sprintf("questions[%d]", i)
-		if err := cmp.Or(validName(field+".name", q.Name, true), validUnique(field+".name", q.Name, names)); err != nil {
+		if err := cmp.Or(
+			validName(field+".name", q.Name, true),
+			validUnique(field+".name", q.Name, names),
+		); err != nil {
 			return err
 		}
 		switch {

@@ -10,7 +10,11 @@ import (
 // and two standing places, then a second row, two more standing places and another section.
 func venueSpec() (*Spec, []Growth) {
 	return &Spec{Sections: []Section{
-		{Name: "Stalls", Tier: TierOf(0), Rows: []Row{{Label: "A", First: 1, Seats: 3}, {Label: "B", First: 101, Seats: 2}}},
+		{
+			Name: "Stalls",
+			Tier: TierOf(0),
+			Rows: []Row{{Label: "A", First: 1, Seats: 3}, {Label: "B", First: 101, Seats: 2}},
+		},
 		{Name: "Floor", Tier: TierOf(0), Capacity: 4},
 		{Name: "Box", Tier: TierOf(0), Rows: []Row{{Label: "1", First: 1, Seats: 1}}},
 	}}, []Growth{{0, 1}, {1, 2}, {0, 1}, {1, 2}, {2, 1}}

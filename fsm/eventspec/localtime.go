@@ -40,7 +40,9 @@ func isLocalTime(s string) bool {
 		return false
 	}
 	for i := range len(s) {
-		if digit := s[i] >= '0' && s[i] <= '9'; digit != (localTimeForm[i] == '0') || !digit && s[i] != localTimeForm[i] {
+		if digit := s[i] >= '0' &&
+			s[i] <= '9'; digit != (localTimeForm[i] == '0') ||
+			!digit && s[i] != localTimeForm[i] {
 			return false
 		}
 	}
@@ -76,8 +78,20 @@ type TimeField struct {
 func (s *Spec) TimeFields() []TimeField {
 	q, z, d := &s.Queue, &s.TimeZone, &s.Details
 	fields := []TimeField{
-		{"doors", &d.Doors.UnixMs, &d.Doors.Local}, {"starts", &d.Starts.UnixMs, &d.Starts.Local}, {"ends", &d.Ends.UnixMs, &d.Ends.Local},
-		{"queue.opens", &q.OpensMs, &z.QueueOpens}, {"queue.draw", &q.DrawMs, &z.QueueDraw}, {"queue.sale", &q.SaleMs, &z.QueueSale},
+		{
+			"doors",
+			&d.Doors.UnixMs,
+			&d.Doors.Local,
+		},
+		{"starts", &d.Starts.UnixMs, &d.Starts.Local},
+		{"ends", &d.Ends.UnixMs, &d.Ends.Local},
+		{
+			"queue.opens",
+			&q.OpensMs,
+			&z.QueueOpens,
+		},
+		{"queue.draw", &q.DrawMs, &z.QueueDraw},
+		{"queue.sale", &q.SaleMs, &z.QueueSale},
 	}
 	add := func(field string, t *LocalTime) { fields = append(fields, TimeField{field, &t.UnixMs, &t.Local}) }
 	for i := range s.Phases {

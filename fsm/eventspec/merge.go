@@ -87,7 +87,12 @@ func (s *Spec) mergeRows(section holdfast.SectionIndex, old, written []Row) ([]R
 	for j := range old {
 		if row := &rows[j]; parts[row.Label] != nil {
 			row.Runs = edited(row.Runs, func(run *SeatRun) { run.Access = OrdinarySeat })
-			if row.Placements = edited(row.Placements, func(p *Placement) { *p = Placement{Removed: true} }); len(row.Placements) == 0 {
+			if row.Placements = edited(
+				row.Placements,
+				func(p *Placement) { *p = Placement{Removed: true} },
+			); len(
+				row.Placements,
+			) == 0 {
 				s.Removed = append(s.Removed, Removal{Section: section, Row: uint16(j), Units: uint32(row.Seats)})
 			}
 		}
@@ -110,7 +115,10 @@ func updateRowParts(rows []Row, parts []int, written *Row) ([]Row, []int) {
 			position, kept := unassigned[list[i].Label]
 			delete(unassigned, list[i].Label)
 			if places[i], list[i].Access = (Placement{Removed: true}), OrdinarySeat; kept {
-				places[i], list[i] = Placement{Position: uint16(position), Aisle: seats[position].Aisle}, seats[position]
+				places[i], list[i] = Placement{
+					Position: uint16(position),
+					Aisle:    seats[position].Aisle,
+				}, seats[position]
 			}
 			// If two consecutive entries of the list are no longer side by side in the venue, mark an aisle between
 			// them. Otherwise the shard would sell them as adjacent seats.
@@ -129,7 +137,10 @@ func updateRowParts(rows []Row, parts []int, written *Row) ([]Row, []int) {
 	if len(unassigned) == 0 {
 		return rows, parts
 	}
-	added := slices.DeleteFunc(slices.Clone(seats), func(s Seat) bool { _, isNew := unassigned[s.Label]; return !isNew })
+	added := slices.DeleteFunc(
+		slices.Clone(seats),
+		func(s Seat) bool { _, isNew := unassigned[s.Label]; return !isNew },
+	)
 	return append(rows, part(added)), append(parts, len(rows))
 }
 

@@ -11,7 +11,11 @@ func TestMoreTicketsCome(t *testing.T) {
 	at := func(h int64) LocalTime { return LocalTime{UnixMs: h * hour} }
 	only := func(a holdfast.AllocationIndex) []holdfast.AllocationIndex { return []holdfast.AllocationIndex{a} }
 	free, held, gone := holdfast.Counts{Free: 1}, holdfast.Counts{Held: 1}, holdfast.Counts{Sold: 1, Blocked: 1}
-	waves := []Phase{{Opens: at(1), Allocations: only(1)}, {Opens: at(4), Allocations: only(2)}, {Opens: at(6), WaitingRoom: true}}
+	waves := []Phase{
+		{Opens: at(1), Allocations: only(1)},
+		{Opens: at(4), Allocations: only(2)},
+		{Opens: at(6), WaitingRoom: true},
+	}
 	withPause := []Phase{{Opens: at(1), Closes: at(3)}, {Opens: at(7), Closes: at(8)}}
 	for name, c := range map[string]struct {
 		phases        []Phase
@@ -31,7 +35,11 @@ func TestMoreTicketsCome(t *testing.T) {
 		"a release between phases":            {withPause, 5, 0, []holdfast.Counts{gone, gone, free}, 7},
 		"a release after the last phase ends": {withPause, 9, 0, []holdfast.Counts{gone, gone, free}, 0},
 	} {
-		s := Spec{Phases: c.phases, Allocations: []Allocation{{}, {Release: at(c.release)}}, Details: Details{Ends: at(c.ends)}}
+		s := Spec{
+			Phases:      c.phases,
+			Allocations: []Allocation{{}, {Release: at(c.release)}},
+			Details:     Details{Ends: at(c.ends)},
+		}
 		if got := s.MoreTicketsMs(2*hour, c.counts); got != c.want*hour {
 			t.Errorf("%s: at hour %g, want %d", name, float64(got)/hour, c.want)
 		}

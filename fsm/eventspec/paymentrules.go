@@ -92,7 +92,12 @@ func (c *PaymentRules) validate() error {
 		return err
 	}
 	if len(c.FeeName) > holdfast.NameBytesMax || !printable(c.FeeName) {
-		return invalid("checkout.fees.name", "%q: at most %d bytes without control characters", c.FeeName, holdfast.NameBytesMax)
+		return invalid(
+			"checkout.fees.name",
+			"%q: at most %d bytes without control characters",
+			c.FeeName,
+			holdfast.NameBytesMax,
+		)
 	}
 	for _, a := range []struct {
 		field  string
@@ -146,7 +151,11 @@ func (s *Spec) ValidateNew() error {
 		return nil
 	}
 	if rule, _ := s.Currency.Rule(); rule.Unsupported {
-		return invalid("currency", "the payment provider does not charge in %s: choose another currency, or remove the checkout rules", s.Currency)
+		return invalid(
+			"currency",
+			"the payment provider does not charge in %s: choose another currency, or remove the checkout rules",
+			s.Currency,
+		)
 	}
 	return s.validateChargeLimits()
 }
@@ -164,11 +173,27 @@ func (s *Spec) validateChargeLimits() error {
 			return nil // free seats need no payment
 		}
 		if total := s.PaymentRules.Quote(minor, 1, nil).TotalMinor; total > rule.ChargeMax {
-			return invalid(field, "one seat costs %s %s with fees and tax; the payment provider charges at most %s", text(total), s.Currency, text(rule.ChargeMax))
+			return invalid(
+				field,
+				"one seat costs %s %s with fees and tax; the payment provider charges at most %s",
+				text(total),
+				s.Currency,
+				text(rule.ChargeMax),
+			)
 		}
-		if total := s.PaymentRules.Quote(minor+(seats-1)*highestMinor, int(seats), nil).TotalMinor; total < rule.ChargeMin {
-			return invalid(field, "the largest order, %d seats, costs %s %s with fees and tax; the payment provider charges at least %s",
-				seats, text(total), s.Currency, text(rule.ChargeMin))
+		if total := s.PaymentRules.Quote(
+			minor+(seats-1)*highestMinor,
+			int(seats),
+			nil,
+		).TotalMinor; total < rule.ChargeMin {
+			return invalid(
+				field,
+				"the largest order, %d seats, costs %s %s with fees and tax; the payment provider charges at least %s",
+				seats,
+				text(total),
+				s.Currency,
+				text(rule.ChargeMin),
+			)
 		}
 		return nil
 	})
@@ -185,7 +210,13 @@ func (s *Spec) validateChargeStep() error {
 	}
 	amount := func(field string, minor int64) error {
 		if minor%step != 0 {
-			return invalid(field, "%d minor units of %s: card networks charge multiples of %d only", minor, s.Currency, step)
+			return invalid(
+				field,
+				"%d minor units of %s: card networks charge multiples of %d only",
+				minor,
+				s.Currency,
+				step,
+			)
 		}
 		return nil
 	}
@@ -195,14 +226,27 @@ func (s *Spec) validateChargeStep() error {
 	for i := range c.Promos {
 		field := fmt.Sprintf("checkout.promos[%d]", i)
 		if c.Promos[i].Bps != 0 {
-			return invalid(field, "a part of a price in %s is often no multiple of %d minor units, which card networks ask for: take an amount off", s.Currency, step)
+			return invalid(
+				field,
+				"a part of a price in %s is often no multiple of %d minor units, which card networks ask for: take an amount off",
+				s.Currency,
+				step,
+			)
 		}
 		if err := amount(field, c.Promos[i].AmountMinor); err != nil {
 			return err
 		}
 	}
 	if c.FeeBps != 0 || c.TaxBps != 0 && !c.TaxIncluded {
-		return invalid("checkout.fee", "a part of a price in %s is often no multiple of %d minor units, which card networks ask for: fees as amounts, tax included", s.Currency, step)
+		return invalid(
+			"checkout.fee",
+			"a part of a price in %s is often no multiple of %d minor units, which card networks ask for: fees as amounts, tax included",
+			s.Currency,
+			step,
+		)
 	}
-	return cmp.Or(amount("checkout.fee_per_unit", c.FeePerUnitMinor), amount("checkout.fee_per_order", c.FeePerOrderMinor))
+	return cmp.Or(
+		amount("checkout.fee_per_unit", c.FeePerUnitMinor),
+		amount("checkout.fee_per_order", c.FeePerOrderMinor),
+	)
 }

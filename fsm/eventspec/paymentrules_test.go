@@ -85,10 +85,20 @@ func TestQuotesRoundEachLineItemHalfUp(t *testing.T) {
 			}
 		}
 		if sum != got.TotalMinor {
-			t.Errorf("%s: the line items %v add up to %d, the total is %d", c.name, got.Amounts().LineItems(), sum, got.TotalMinor)
+			t.Errorf(
+				"%s: the line items %v add up to %d, the total is %d",
+				c.name,
+				got.Amounts().LineItems(),
+				sum,
+				got.TotalMinor,
+			)
 		}
 	}
-	if d := fmt.Sprint(holdfast.CurrencyDecimals("jpy"), holdfast.CurrencyDecimals("eur"), holdfast.CurrencyDecimals("kwd")); d != "0 2 3" {
+	if d := fmt.Sprint(
+		holdfast.CurrencyDecimals("jpy"),
+		holdfast.CurrencyDecimals("eur"),
+		holdfast.CurrencyDecimals("kwd"),
+	); d != "0 2 3" {
 		t.Errorf("decimals of yen, euro and dinar: %s", d)
 	}
 }

@@ -15,7 +15,8 @@ func TestCodesAreStable(t *testing.T) {
 	if code != eventspec.AccessCodeOf("GOLD2027AB") || code.String() != "code_ef9760cd73a57f1ff25b0188609f4c92" {
 		t.Errorf("the access code is %s", code)
 	}
-	if address != eventspec.AddressCodeOf("ann@example.org") || address.String() != "code_fa1c4d9580b351d8546c637c5f7c745c" {
+	if address != eventspec.AddressCodeOf("ann@example.org") ||
+		address.String() != "code_fa1c4d9580b351d8546c637c5f7c745c" {
 		t.Errorf("the mail address is %s", address)
 	}
 }
@@ -24,12 +25,27 @@ func TestCodesAreStable(t *testing.T) {
 // at 5 s. The general sale starts at 30 s, and its waiting room opens at 27 s. At 40 s, the sponsor's seats go on
 // general sale.
 func twoPhases() eventspec.Spec {
-	s := eventspec.Spec{Name: "gala", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all"}}, Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 9}},
-		Allocations: []eventspec.Allocation{{Name: "members", Spans: []eventspec.Span{{First: 0, Last: 1}}}, {Name: "sponsor", Spans: []eventspec.Span{{First: 2, Last: 3}}}},
-		Queue:       eventspec.QueueRules{Enabled: true, Identity: eventspec.ByLink}}
+	s := eventspec.Spec{
+		Name:     "gala",
+		Currency: "eur",
+		Tiers:    []eventspec.Tier{{Name: "all"}},
+		Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 9}},
+		Allocations: []eventspec.Allocation{
+			{Name: "members", Spans: []eventspec.Span{{First: 0, Last: 1}}},
+			{Name: "sponsor", Spans: []eventspec.Span{{First: 2, Last: 3}}},
+		},
+		Queue: eventspec.QueueRules{Enabled: true, Identity: eventspec.ByLink},
+	}
 	s.Allocations[1].Release.UnixMs = 40_000
 	s.Phases = []eventspec.Phase{
-		{Name: "presale", Audience: eventspec.ForCodes, Allocations: []holdfast.AllocationIndex{1}, SeatsPerOrder: 2, WaitingRoom: true, JoinLeadMs: 5_000},
+		{
+			Name:          "presale",
+			Audience:      eventspec.ForCodes,
+			Allocations:   []holdfast.AllocationIndex{1},
+			SeatsPerOrder: 2,
+			WaitingRoom:   true,
+			JoinLeadMs:    5_000,
+		},
 		{Name: "general", SeatsPerPerson: 4, WaitingRoom: true, JoinLeadMs: 3_000},
 	}
 	s.Phases[0].Opens.UnixMs, s.Phases[0].Closes.UnixMs, s.Phases[1].Opens.UnixMs = 10_000, 20_000, 30_000
@@ -56,7 +72,14 @@ func TestPhasesFollowTheClock(t *testing.T) {
 		{27_000, 30_000, 1, nil},
 		{40_000, 0, 1, []holdfast.AllocationIndex{0, 1, 0}},
 	} {
-		if phase, next, soldAs := s.PhaseAt(c.ms), s.NextChangeMs(c.ms), s.AllocationsAt(c.ms); phase != c.phase || next != c.next || !slices.Equal(soldAs, c.soldAs) {
+		if phase, next, soldAs := s.PhaseAt(
+			c.ms,
+		), s.NextChangeMs(
+			c.ms,
+		), s.AllocationsAt(
+			c.ms,
+		); phase != c.phase || next != c.next ||
+			!slices.Equal(soldAs, c.soldAs) {
 			t.Errorf("at %d: phase %d, next change %d, allocations %v; want %+v", c.ms, phase, next, soldAs, c)
 		}
 	}
@@ -65,7 +88,8 @@ func TestPhasesFollowTheClock(t *testing.T) {
 		t.Errorf("the presale ends at %d, want the opening of the next waiting room", end)
 	}
 	rules, queue := s.RulesIn(1)
-	if rules.SeatsPerBuyer != 4 || rules.SeatsPerHold != 0 || !queue.Enabled || queue.OpensMs != 27_000 || queue.DrawMs != 30_000 {
+	if rules.SeatsPerBuyer != 4 || rules.SeatsPerHold != 0 || !queue.Enabled || queue.OpensMs != 27_000 ||
+		queue.DrawMs != 30_000 {
 		t.Errorf("the general sale has %+v and %+v", rules, queue)
 	}
 	if _, queue = s.RulesIn(2); queue.Enabled || queue.Identity != eventspec.ByLink {

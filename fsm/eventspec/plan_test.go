@@ -49,7 +49,12 @@ func TestRowsHaveAnyLabels(t *testing.T) {
 				t.Errorf("%s: seat %s is found at %d (%v)", labels, s.Label, at, ok)
 			}
 		}
-		spec := Spec{Name: "e", Currency: "eur", Tiers: []Tier{{Name: "t"}}, Sections: []Section{{Name: "s", Tier: TierOf(0), Rows: []Row{row}}}}
+		spec := Spec{
+			Name:     "e",
+			Currency: "eur",
+			Tiers:    []Tier{{Name: "t"}},
+			Sections: []Section{{Name: "s", Tier: TierOf(0), Rows: []Row{row}}},
+		}
 		if got, err := Decode(spec.Append(nil)); err != nil || !reflect.DeepEqual(got, spec) {
 			t.Errorf("%s: packed and decoded: %+v, %v", labels, got, err)
 		}
@@ -66,7 +71,12 @@ func TestPlansRefuseWhatCannotBeSold(t *testing.T) {
 		"shapes[0].points": func(s *Spec) { s.Shapes = []Shape{{Text: "Stage"}} },
 		"accessible":       func(s *Spec) { s.Accessible.Allocation = 1 },
 	} {
-		spec := Spec{Name: "e", Currency: "eur", Tiers: []Tier{{Name: "t"}}, Sections: []Section{{Name: "s", Tier: TierOf(0), Rows: []Row{{Label: "A", First: 1, Seats: 2}}}}}
+		spec := Spec{
+			Name:     "e",
+			Currency: "eur",
+			Tiers:    []Tier{{Name: "t"}},
+			Sections: []Section{{Name: "s", Tier: TierOf(0), Rows: []Row{{Label: "A", First: 1, Seats: 2}}}},
+		}
 		if err := spec.Validate(); err != nil {
 			t.Fatal(err)
 		}

@@ -173,6 +173,8 @@ func (q *QueueRules) validateBeacon() error {
 // SameDrawSettings reports whether two sets of rules agree on the settings that cannot change once the queue is open:
 // the opening time, the cut-off time for the draw, the source of randomness, and how visitors are identified.
 func (q *QueueRules) SameDrawSettings(other *QueueRules) bool {
-	return q.Enabled == other.Enabled && q.OpensMs == other.OpensMs && q.DrawMs == other.DrawMs && q.Beacon == other.Beacon &&
-		q.FallbackMs == other.FallbackMs && q.Identity == other.Identity
+	return q.Enabled == other.Enabled && q.OpensMs == other.OpensMs && q.DrawMs == other.DrawMs &&
+		q.Beacon == other.Beacon &&
+		q.FallbackMs == other.FallbackMs &&
+		q.Identity == other.Identity
 }

@@ -43,9 +43,24 @@ func TestQueueRuleErrorsNameTheField(t *testing.T) {
 		{"queue.beacon.round", func(l *eventspec.QueueRules) { l.Beacon.Round = 2 }},
 		{"", func(l *eventspec.QueueRules) { l.Beacon.Round = 3 }},
 	} {
-		s := eventspec.Spec{Name: "gala", Currency: "eur", Tiers: []eventspec.Tier{{Name: "t"}}, Sections: []eventspec.Section{{Name: "s", Tier: eventspec.TierOf(0), Capacity: 1}}}
-		s.Queue = eventspec.QueueRules{Enabled: true, OpensMs: 1000, DrawMs: 2000, SaleMs: 3000,
-			Beacon: holdfast.Beacon{Kind: holdfast.BeaconChain, PublicKey: [32]byte{1}, GenesisMs: 1000, PeriodMs: 1000}}
+		s := eventspec.Spec{
+			Name:     "gala",
+			Currency: "eur",
+			Tiers:    []eventspec.Tier{{Name: "t"}},
+			Sections: []eventspec.Section{{Name: "s", Tier: eventspec.TierOf(0), Capacity: 1}},
+		}
+		s.Queue = eventspec.QueueRules{
+			Enabled: true,
+			OpensMs: 1000,
+			DrawMs:  2000,
+			SaleMs:  3000,
+			Beacon: holdfast.Beacon{
+				Kind:      holdfast.BeaconChain,
+				PublicKey: [32]byte{1},
+				GenesisMs: 1000,
+				PeriodMs:  1000,
+			},
+		}
 		c.change(&s.Queue)
 		err := s.Validate()
 		if c.field == "" && err != nil || c.field != "" && fieldOf(err) != c.field {
@@ -61,7 +76,15 @@ func TestQueueRulesHaveDefaults(t *testing.T) {
 	if got := (eventspec.QueueRules{}).WithDefaults(); got != (eventspec.QueueRules{}) {
 		t.Errorf("the defaults of a disabled queue are %+v, want none", got)
 	}
-	want := eventspec.QueueRules{Enabled: true, Ceiling: 2000, SessionMs: 900_000, IdleMs: 240_000, CallMs: 120_000, OfferMs: 600_000, FallbackMs: 600_000}
+	want := eventspec.QueueRules{
+		Enabled:    true,
+		Ceiling:    2000,
+		SessionMs:  900_000,
+		IdleMs:     240_000,
+		CallMs:     120_000,
+		OfferMs:    600_000,
+		FallbackMs: 600_000,
+	}
 	if got := (eventspec.QueueRules{Enabled: true}).WithDefaults(); got != want {
 		t.Errorf("%+v", got)
 	}
@@ -90,8 +113,14 @@ func TestSameDrawComparesEveryCommittedField(t *testing.T) {
 // The draw can use random values that drand's Quicknet service publishes on a fixed schedule. An event must not
 // override that schedule, or it could base its draw on a value that is already public.
 func TestQuicknetHasFixedTimes(t *testing.T) {
-	spec := eventspec.Spec{Name: "evening", Currency: "eur", Tiers: []eventspec.Tier{{Name: "seat", PriceMinor: 100}},
-		Sections: []eventspec.Section{{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 3}}}}}
+	spec := eventspec.Spec{
+		Name:     "evening",
+		Currency: "eur",
+		Tiers:    []eventspec.Tier{{Name: "seat", PriceMinor: 100}},
+		Sections: []eventspec.Section{
+			{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 3}}},
+		},
+	}
 	spec.Queue = eventspec.QueueRules{Enabled: true, Beacon: holdfast.Quicknet()}
 	if err := spec.Validate(); err != nil {
 		t.Fatal(err)

@@ -182,9 +182,15 @@ func (s *Spec) validateRemoved() error {
 		if sec.General() {
 			valid = r.Row == 0 && r.Units > 0 && r.Units <= sec.Capacity
 		} else {
-			valid = int(r.Row) < len(sec.Rows) && r.Units == uint32(sec.Rows[r.Row].Seats) && len(sec.Rows[r.Row].Placements) == 0
+			valid = int(r.Row) < len(sec.Rows) && r.Units == uint32(sec.Rows[r.Row].Seats) &&
+				len(sec.Rows[r.Row].Placements) == 0
 		}
-		if last := max(i-1, 0); !valid || i > 0 && (r.Section < s.Removed[last].Section || r.Section == s.Removed[last].Section && r.Row <= s.Removed[last].Row) {
+		if last := max(
+			i-1,
+			0,
+		); !valid ||
+			i > 0 &&
+				(r.Section < s.Removed[last].Section || r.Section == s.Removed[last].Section && r.Row <= s.Removed[last].Row) {
 			return invalid("removed", "%d units of row %d in section %q", r.Units, r.Row, sec.Name)
 		}
 	}

@@ -17,11 +17,22 @@ func venueSpec() eventspec.Spec {
 	row := func(label string) eventspec.Row {
 		return eventspec.Row{Label: label, First: 1, Seats: 10}
 	}
-	return eventspec.Spec{Name: "house", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all"}},
+	return eventspec.Spec{
+		Name:     "house",
+		Currency: "eur",
+		Tiers:    []eventspec.Tier{{Name: "all"}},
 		Sections: []eventspec.Section{
-			{Name: "left", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{row("A"), row("B"), row("C")}}, {Name: "right", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{row("A"), row("B")}}, {Name: "floor", Tier: eventspec.TierOf(0), Capacity: 100},
+			{
+				Name: "left",
+				Tier: eventspec.TierOf(0),
+				Rows: []eventspec.Row{row("A"), row("B"), row("C")},
+			},
+			{Name: "right", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{row("A"), row("B")}},
+			{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 100},
 		},
-		Allocations: []eventspec.Allocation{{Name: "guests", Spans: []eventspec.Span{{Section: 0, Row: 2, Last: 3}, {Section: 2, Last: 9}}}},
+		Allocations: []eventspec.Allocation{
+			{Name: "guests", Spans: []eventspec.Span{{Section: 0, Row: 2, Last: 3}, {Section: 2, Last: 9}}},
+		},
 	}
 }
 
@@ -37,7 +48,11 @@ func TestSmallerEventsKeepTheirUnits(t *testing.T) {
 	rows := next.Sections[0].Rows
 	rows[1] = rows[2]
 	rows[2].Label = "D"
-	next.Sections = []eventspec.Section{{Name: "box", Tier: eventspec.TierOf(0), Capacity: 4}, next.Sections[2], next.Sections[0]}
+	next.Sections = []eventspec.Section{
+		{Name: "box", Tier: eventspec.TierOf(0), Capacity: 4},
+		next.Sections[2],
+		next.Sections[0],
+	}
 	next.Sections[1].Capacity = 70
 	// The allocation covers row C and the floor section, as before, but their indexes have changed.
 	next.Allocations[0].Spans = []eventspec.Span{{Section: 2, Row: 1, Last: 3}, {Section: 1, Last: 9}}
@@ -48,7 +63,15 @@ func TestSmallerEventsKeepTheirUnits(t *testing.T) {
 	if field, reason := old.ForbiddenChange(&merged); field != "" {
 		t.Errorf("%s: %s", field, reason)
 	}
-	if want := []eventspec.Removal{{Section: 0, Row: 1, Units: 10}, {Section: 1, Row: 0, Units: 10}, {Section: 1, Row: 1, Units: 10}, {Section: 2, Units: 30}}; !reflect.DeepEqual(merged.Removed, want) {
+	if want := []eventspec.Removal{
+		{Section: 0, Row: 1, Units: 10},
+		{Section: 1, Row: 0, Units: 10},
+		{Section: 1, Row: 1, Units: 10},
+		{Section: 2, Units: 30},
+	}; !reflect.DeepEqual(
+		merged.Removed,
+		want,
+	) {
 		t.Errorf("removed %+v\nwant    %+v", merged.Removed, want)
 	}
 	if want := (eventspec.Span{Section: 0, Row: 2, Last: 3}); merged.Allocations[0].Spans[0] != want {
@@ -69,7 +92,13 @@ func TestSmallerEventsKeepTheirUnits(t *testing.T) {
 
 	// Applying the original spec again restores the removed seats, and removes the added row and box.
 	back := venueSpec().MergedInto(&merged)
-	if want := []eventspec.Removal{{Section: 0, Row: 3, Units: 10}, {Section: 3, Units: 4}}; !reflect.DeepEqual(back.Removed, want) {
+	if want := []eventspec.Removal{
+		{Section: 0, Row: 3, Units: 10},
+		{Section: 3, Units: 4},
+	}; !reflect.DeepEqual(
+		back.Removed,
+		want,
+	) {
 		t.Errorf("back to the old file: removed %+v, want %+v", back.Removed, want)
 	}
 }
@@ -93,19 +122,34 @@ func anyHouse(t *rapid.T) eventspec.Spec {
 		}
 		s.Prices.Types = append(s.Prices.Types, eventspec.PriceType{Name: name, TierMinor: prices(len(s.Tiers))})
 	}
-	s.Prices.Steps = []eventspec.PriceStep{{Name: "early", Tier: eventspec.TierOf(0), Seats: 1, TypeMinor: prices(s.PriceTypes())}}
+	s.Prices.Steps = []eventspec.PriceStep{
+		{Name: "early", Tier: eventspec.TierOf(0), Seats: 1, TypeMinor: prices(s.PriceTypes())},
+	}
 	for i, name := range some(1, "left", "right") {
 		sec := eventspec.Section{Name: name, Tier: eventspec.TierOf(0)}
 		for j, label := range some(1, "A", "B") {
 			var seats []eventspec.Seat
 			var points []eventspec.Point
 			for n, label := range some(1, "1", "2", "3", "4", "4A") {
-				seats = append(seats, eventspec.Seat{Label: label, Aisle: number(3) == 1,
-					Access: eventspec.SeatAccess(number(2)), Tier: eventspec.TierOf(holdfast.TierIndex(number(len(s.Tiers))))})
+				seats = append(seats, eventspec.Seat{
+					Label: label,
+					Aisle: number(3) == 1,
+					Access: eventspec.SeatAccess(
+						number(2),
+					),
+					Tier: eventspec.TierOf(holdfast.TierIndex(number(len(s.Tiers)))),
+				})
 				points = append(points, eventspec.Point{X: int32(number(99))})
 				if a := &s.Allocations[0]; seats[n].Access != eventspec.OrdinarySeat {
-					a.Spans = append(a.Spans,
-						eventspec.Span{Section: holdfast.SectionIndex(i), Row: uint16(j), First: uint32(n), Last: uint32(n)})
+					a.Spans = append(
+						a.Spans,
+						eventspec.Span{
+							Section: holdfast.SectionIndex(i),
+							Row:     uint16(j),
+							First:   uint32(n),
+							Last:    uint32(n),
+						},
+					)
 				}
 			}
 			if sec.Rows = append(sec.Rows, eventspec.NewRow(label, eventspec.TierRef{}, seats)); number(2) == 1 {
@@ -132,7 +176,16 @@ func facts(s eventspec.Spec) map[string]bool {
 	for _, sec := range s.Sections {
 		for _, row := range sec.Rows {
 			for n, seat := range row.SeatList() {
-				add(sec.Name, row.Label, n, seat.Label, seat.Aisle, seat.Access, s.Tiers[seat.Tier.Index()].Name, row.Points)
+				add(
+					sec.Name,
+					row.Label,
+					n,
+					seat.Label,
+					seat.Aisle,
+					seat.Access,
+					s.Tiers[seat.Tier.Index()].Name,
+					row.Points,
+				)
 			}
 		}
 	}

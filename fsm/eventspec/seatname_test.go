@@ -88,9 +88,13 @@ func TestSeatsAreFoundByName(t *testing.T) {
 // TestEveryPrintedSeatIsReadBack builds halls whose labels consist of separators and of letters that differ only in
 // case or encoding. It prints all their seats in every form, and compares the parser with a search of these texts.
 func TestEveryPrintedSeatIsReadBack(t *testing.T) {
-	pieces := rapid.SampledFrom([]string{"A", "a", "1", "1", "/", "/", ",", ", ", "; ", " ", "-", "–", ", row ", ", seat ",
-		", Reihe ", " (child)", "2 × ", `"`, "é", "e\u0301", "ß", "İ", "Σ", "ς", "क", "座", "\u00a0"})
-	label := rapid.Custom(func(t *rapid.T) string { return strings.Join(rapid.SliceOfN(pieces, 1, 3).Draw(t, "pieces"), "") })
+	pieces := rapid.SampledFrom(
+		[]string{"A", "a", "1", "1", "/", "/", ",", ", ", "; ", " ", "-", "–", ", row ", ", seat ",
+			", Reihe ", " (child)", "2 × ", `"`, "é", "e\u0301", "ß", "İ", "Σ", "ς", "क", "座", "\u00a0"},
+	)
+	label := rapid.Custom(
+		func(t *rapid.T) string { return strings.Join(rapid.SliceOfN(pieces, 1, 3).Draw(t, "pieces"), "") },
+	)
 	labels := rapid.SliceOfNDistinct(label, 1, 3, rapid.ID)
 	rapid.Check(t, func(t *rapid.T) {
 		var sections []Section

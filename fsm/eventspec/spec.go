@@ -192,8 +192,12 @@ func (s *Spec) Validate() error {
 
 func validSize(bytes int) error {
 	if bytes > holdfast.SpecBytesMax {
-		return invalid("sections", "the event needs %d bytes, at most %d: leave out the positions of seats, or split it",
-			bytes, holdfast.SpecBytesMax)
+		return invalid(
+			"sections",
+			"the event needs %d bytes, at most %d: leave out the positions of seats, or split it",
+			bytes,
+			holdfast.SpecBytesMax,
+		)
 	}
 	return nil
 }
@@ -238,7 +242,15 @@ func (s *Spec) validateFields() error {
 	if err := cmp.Or(s.validateAllocations(), s.validatePlan(), s.validateWaitlistAndPostponement()); err != nil {
 		return err
 	}
-	if err := cmp.Or(s.validatePrices(), s.Queue.validate(), s.validatePhases(), s.PaymentRules.validate(), s.validateTimes(), s.validateRemoved(), s.Details.validate()); err != nil {
+	if err := cmp.Or(
+		s.validatePrices(),
+		s.Queue.validate(),
+		s.validatePhases(),
+		s.PaymentRules.validate(),
+		s.validateTimes(),
+		s.validateRemoved(),
+		s.Details.validate(),
+	); err != nil {
 		return err
 	}
 	return cmp.Or(s.validateExtras(), s.validateQuestions(), s.validateChargeStep())
@@ -352,7 +364,13 @@ func (s *Spec) validateDisjoint(count int) error {
 	})
 	for i := 1; i < len(spans); i++ {
 		if a, b := spans[i-1], spans[i]; a.Section == b.Section && a.Row == b.Row && b.First <= a.Last {
-			return invalid("allocations", "unit %d of row %d in section %q is in two allocations", b.First, b.Row, s.Sections[b.Section].Name)
+			return invalid(
+				"allocations",
+				"unit %d of row %d in section %q is in two allocations",
+				b.First,
+				b.Row,
+				s.Sections[b.Section].Name,
+			)
 		}
 	}
 	return nil

@@ -12,7 +12,12 @@ import (
 
 func TestUnitsAreCounted(t *testing.T) {
 	s := eventspec.Spec{Sections: []eventspec.Section{
-		{Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Seats: 3}, {Seats: 4}}}, {Tier: eventspec.TierOf(0), Capacity: 10}, {Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Seats: 1}}},
+		{
+			Tier: eventspec.TierOf(0),
+			Rows: []eventspec.Row{{Seats: 3}, {Seats: 4}},
+		},
+		{Tier: eventspec.TierOf(0), Capacity: 10},
+		{Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Seats: 1}}},
 	}}
 	if s.Units() != 18 {
 		t.Errorf("%d units", s.Units())
@@ -129,12 +134,26 @@ func TestValidateNamesTheField(t *testing.T) {
 			s.Allocations[0].Spans = append(s.Allocations[0].Spans, eventspec.Span{Section: 1, First: 60, Last: 60})
 		}},
 	} {
-		s := eventspec.Spec{Name: "gala-2030", Title: "Gala", Currency: "eur",
-			Tiers: []eventspec.Tier{{Name: "one", PriceMinor: 1}, {Name: "two", PriceMinor: 2}},
+		s := eventspec.Spec{
+			Name:     "gala-2030",
+			Title:    "Gala",
+			Currency: "eur",
+			Tiers:    []eventspec.Tier{{Name: "one", PriceMinor: 1}, {Name: "two", PriceMinor: 2}},
 			Sections: []eventspec.Section{
-				{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", Seats: 10}, {Label: "B", Seats: 10, Tier: eventspec.TierOf(1)}}},
-				{Name: "Floor", Capacity: 100, Tier: eventspec.TierOf(1)}},
-			Allocations: []eventspec.Allocation{{Name: "sponsor", Spans: []eventspec.Span{{Section: 0, Row: 1, First: 0, Last: 4}, {Section: 1, First: 50, Last: 59}}}}}
+				{
+					Name: "Stalls",
+					Tier: eventspec.TierOf(0),
+					Rows: []eventspec.Row{{Label: "A", Seats: 10}, {Label: "B", Seats: 10, Tier: eventspec.TierOf(1)}},
+				},
+				{Name: "Floor", Capacity: 100, Tier: eventspec.TierOf(1)},
+			},
+			Allocations: []eventspec.Allocation{
+				{
+					Name:  "sponsor",
+					Spans: []eventspec.Span{{Section: 0, Row: 1, First: 0, Last: 4}, {Section: 1, First: 50, Last: 59}},
+				},
+			},
+		}
 		c.change(&s)
 		err := s.Validate()
 		if c.field == "" && err != nil || c.field != "" && fieldOf(err) != c.field {
@@ -159,7 +178,10 @@ func TestTooManyRowsInAll(t *testing.T) {
 	if err := s.Validate(); err != nil {
 		t.Errorf("the maximum: %v", err)
 	}
-	s.Sections = append(s.Sections, eventspec.Section{Name: "more", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", Seats: 1}}})
+	s.Sections = append(
+		s.Sections,
+		eventspec.Section{Name: "more", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", Seats: 1}}},
+	)
 	if fieldOf(s.Validate()) != "sections" {
 		t.Errorf("one more than the maximum: %v", s.Validate())
 	}

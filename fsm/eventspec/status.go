@@ -68,5 +68,7 @@ func (s *Spec) Published(sale holdfast.SaleState, queue holdfast.QueueState) boo
 	if s.Status != StatusUnset {
 		return s.Status == StatusPublished || s.Status == StatusCancelled
 	}
-	return sale != holdfast.SaleDraft || queue != holdfast.QueueUnopened || len(s.Phases) > 0 || s.Queue.OpensMs != 0 || s.Queue.DrawMs != 0 || s.Queue.SaleMs != 0
+	return sale != holdfast.SaleDraft || queue != holdfast.QueueUnopened || len(s.Phases) > 0 || s.Queue.OpensMs != 0 ||
+		s.Queue.DrawMs != 0 ||
+		s.Queue.SaleMs != 0
 }

@@ -59,7 +59,14 @@ func (s *Section) forbiddenChange(next *Section) (field, reason string) {
 	}
 	for i := range s.Rows {
 		if row := &s.Rows[i]; i >= len(next.Rows) || !row.keepsSeats(&next.Rows[i]) {
-			return fmt.Sprintf("rows[%d]", i), fmt.Sprintf("row %q of section %q must keep its place, its seats and its tier", row.Label, s.Name)
+			return fmt.Sprintf(
+					"rows[%d]",
+					i,
+				), fmt.Sprintf(
+					"row %q of section %q must keep its place, its seats and its tier",
+					row.Label,
+					s.Name,
+				)
 		}
 	}
 	return "", ""
@@ -68,7 +75,10 @@ func (s *Section) forbiddenChange(next *Section) (field, reason string) {
 // Conflict checks whether the event's spec can be replaced by `next`. If not, it returns the offending field and the
 // reason. A held or sold seat must keep its label, its tier and that tier's name; ForbiddenChange has the other rules.
 // blockingUnits lists up to holdfast.UnitsPerHoldMax held or sold seats that the update would change.
-func (l *Layout) Conflict(next *Spec, taken func(holdfast.SeatIndex) bool) (field, reason string, blockingUnits []holdfast.SeatIndex) {
+func (l *Layout) Conflict(
+	next *Spec,
+	taken func(holdfast.SeatIndex) bool,
+) (field, reason string, blockingUnits []holdfast.SeatIndex) {
 	s := l.spec
 	if field, reason = s.ForbiddenChange(next); field == "" {
 		return "", "", nil
@@ -79,7 +89,10 @@ func (l *Layout) Conflict(next *Spec, taken func(holdfast.SeatIndex) bool) (fiel
 	after := &Layout{spec: next, ranges: l.ranges}
 	for u := range holdfast.SeatIndex(s.Units()) {
 		if len(blockingUnits) < holdfast.UnitsPerHoldMax && taken(u) {
-			if t := l.Tier(u); after.Tier(u) != t || next.Tiers[t].Name != s.Tiers[t].Name || after.Label(u) != l.Label(u) {
+			if t := l.Tier(
+				u,
+			); after.Tier(u) != t || next.Tiers[t].Name != s.Tiers[t].Name ||
+				after.Label(u) != l.Label(u) {
 				blockingUnits = append(blockingUnits, u)
 			}
 		}
@@ -145,7 +158,10 @@ func (l *Layout) WithAllocations(allocationOf []holdfast.AllocationIndex) Spec {
 			if list := spans[allocationOf[u]]; i > 0 && allocationOf[u-1] == allocationOf[u] {
 				list[len(list)-1].Last++
 			} else {
-				spans[allocationOf[u]] = append(list, Span{Section: r.section, Row: uint16(r.row), First: r.place + i, Last: r.place + i})
+				spans[allocationOf[u]] = append(
+					list,
+					Span{Section: r.section, Row: uint16(r.row), First: r.place + i, Last: r.place + i},
+				)
 			}
 		}
 	}

@@ -44,8 +44,16 @@ func Kinds() []Kind {
 }
 
 var kindNames = []string{
-	Invalid: "invalid", NotFound: "not_found", Denied: "denied", NotLeader: "not_leader", Unavailable: "unavailable",
-	Overloaded: "overloaded", Unknown: "outcome_unknown", Halted: "halted", Compacted: "compacted", Internal: "internal",
+	Invalid:     "invalid",
+	NotFound:    "not_found",
+	Denied:      "denied",
+	NotLeader:   "not_leader",
+	Unavailable: "unavailable",
+	Overloaded:  "overloaded",
+	Unknown:     "outcome_unknown",
+	Halted:      "halted",
+	Compacted:   "compacted",
+	Internal:    "internal",
 }
 
 func (k Kind) String() string { return enumName(kindNames, "kind_", uint8(k)) }

@@ -44,14 +44,49 @@ func TestParsersRejectInvalidIDs(t *testing.T) {
 		parse func(string) error
 		texts []string
 	}{
-		{func(s string) error { _, err := holdfast.ParseEventID(s); return err },
-			[]string{"", "7", "evt_", "evt_-1", "evt_+7", "evt_07", "evt_7 ", "evt_1_0", "evt_4294967296", "EVT_7", "hold_" + hex}},
-		{func(s string) error { _, err := holdfast.ParseHoldID(s); return err },
-			[]string{"", "hold_", hex, "hold_" + hex[1:], "hold_" + hex[2:], "hold_" + hex + "0", "hold_" + hex + "00", "hold_" + hex[2:] + "0g",
-				"ord_" + hex, " hold_" + hex}},
-		{func(s string) error { _, err := holdfast.ParseOrderID(s); return err }, []string{"", "hold_" + hex, "ord_" + hex[2:]}},
-		{func(s string) error { _, err := holdfast.ParseBuyerID(s); return err }, []string{"", "ord_" + hex, "buyer_" + hex[2:]}},
-		{func(s string) error { _, err := holdfast.ParseCommandID(s); return err }, []string{"", "ord_" + hex, "cmd_" + hex[2:]}},
+		{
+			func(s string) error { _, err := holdfast.ParseEventID(s); return err },
+			[]string{
+				"",
+				"7",
+				"evt_",
+				"evt_-1",
+				"evt_+7",
+				"evt_07",
+				"evt_7 ",
+				"evt_1_0",
+				"evt_4294967296",
+				"EVT_7",
+				"hold_" + hex,
+			},
+		},
+		{
+			func(s string) error { _, err := holdfast.ParseHoldID(s); return err },
+			[]string{
+				"",
+				"hold_",
+				hex,
+				"hold_" + hex[1:],
+				"hold_" + hex[2:],
+				"hold_" + hex + "0",
+				"hold_" + hex + "00",
+				"hold_" + hex[2:] + "0g",
+				"ord_" + hex,
+				" hold_" + hex,
+			},
+		},
+		{
+			func(s string) error { _, err := holdfast.ParseOrderID(s); return err },
+			[]string{"", "hold_" + hex, "ord_" + hex[2:]},
+		},
+		{
+			func(s string) error { _, err := holdfast.ParseBuyerID(s); return err },
+			[]string{"", "ord_" + hex, "buyer_" + hex[2:]},
+		},
+		{
+			func(s string) error { _, err := holdfast.ParseCommandID(s); return err },
+			[]string{"", "ord_" + hex, "cmd_" + hex[2:]},
+		},
 	}
 	for _, c := range cases {
 		for _, s := range c.texts {

@@ -14,7 +14,11 @@ func ParseEventID(s string) (EventID, error) {
 	digits, ok := strings.CutPrefix(s, "evt_")
 	n, err := strconv.ParseUint(digits, 10, 32)
 	if !ok || err != nil || EventID(n).String() != s {
-		return 0, &Error{Kind: Invalid, Op: "parse event id", Message: fmt.Sprintf("%q is not an event id like evt_7", s)}
+		return 0, &Error{
+			Kind:    Invalid,
+			Op:      "parse event id",
+			Message: fmt.Sprintf("%q is not an event id like evt_7", s),
+		}
 	}
 	return EventID(n), nil
 }
@@ -39,7 +43,11 @@ func ParseCommandID(s string) (CommandID, error) { return parseHexID[CommandID](
 func ParseEffectID(s string) (EffectID, error) {
 	n, err := strconv.ParseUint(strings.TrimPrefix(s, "eff_"), 10, 64)
 	if err != nil || EffectID(n).String() != s {
-		return 0, &Error{Kind: Invalid, Op: "parse effect id", Message: strconv.Quote(s) + " is not an effect id like eff_7"}
+		return 0, &Error{
+			Kind:    Invalid,
+			Op:      "parse effect id",
+			Message: strconv.Quote(s) + " is not an effect id like eff_7",
+		}
 	}
 	return EffectID(n), nil
 }
@@ -56,8 +64,17 @@ func parseHexID[T interface {
 		copy(id[:], raw)
 	}
 	if id.String() != strings.ToLower(s) {
-		return T{}, &Error{Kind: Invalid, Op: "parse " + noun + " id",
-			Message: fmt.Sprintf("%q is not a %s id like %s and %d hex digits", s, noun, prefix, hex.EncodedLen(len(id)))}
+		return T{}, &Error{
+			Kind: Invalid,
+			Op:   "parse " + noun + " id",
+			Message: fmt.Sprintf(
+				"%q is not a %s id like %s and %d hex digits",
+				s,
+				noun,
+				prefix,
+				hex.EncodedLen(len(id)),
+			),
+		}
 	}
 	return id, nil
 }

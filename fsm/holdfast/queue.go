@@ -74,7 +74,18 @@ const (
 // QueueEntryStateCount is the number of QueueEntryState values.
 const QueueEntryStateCount = 10
 
-var queueEntryStateNames = [QueueEntryStateCount]string{"waiting", "called", "no_show", "admitted", "requeued", "session_expired", "offered", "finished", "left", "purged"}
+var queueEntryStateNames = [QueueEntryStateCount]string{
+	"waiting",
+	"called",
+	"no_show",
+	"admitted",
+	"requeued",
+	"session_expired",
+	"offered",
+	"finished",
+	"left",
+	"purged",
+}
 
 func (s QueueEntryState) String() string {
 	return enumName(queueEntryStateNames[:], "queue_entry_state_", uint8(s))
@@ -102,7 +113,18 @@ const (
 // LimitedByCount is the number of LimitedBy values.
 const LimitedByCount = 10
 
-var limitedByNames = [LimitedByCount]string{"none", "target", "slew", "ceiling", "rate", "provider", "stock", "queue", "paused", "saturated"}
+var limitedByNames = [LimitedByCount]string{
+	"none",
+	"target",
+	"slew",
+	"ceiling",
+	"rate",
+	"provider",
+	"stock",
+	"queue",
+	"paused",
+	"saturated",
+}
 
 func (b LimitedBy) String() string { return enumName(limitedByNames[:], "limited_by_", uint8(b)) }
 

@@ -188,7 +188,11 @@ type Tally struct {
 // unit; the tally keeps that slice as its Seats field and modifies it.
 func NewTally(spec *eventspec.Spec, layout *eventspec.Layout, states []byte, nowMs int64) *Tally {
 	t := &Tally{spec: spec, layout: layout, Seats: states}
-	t.AtMs, t.LastHour = nowMs, Series{FromMs: (nowMs/minuteMs - 59) * minuteMs, StepMs: minuteMs, Sold: make([]int, 60)}
+	t.AtMs, t.LastHour = nowMs, Series{
+		FromMs: (nowMs/minuteMs - 59) * minuteMs,
+		StepMs: minuteMs,
+		Sold:   make([]int, 60),
+	}
 	for unit, state := range states {
 		if holdfast.SeatState(state) == holdfast.Sold && !layout.IsExtra(holdfast.SeatIndex(unit)) {
 			t.ticketsTotal++
@@ -238,7 +242,9 @@ func (t *Tally) AddOrder(o *holdfast.Order, dayOf func(ms int64) string) {
 		} else if o.State == holdfast.OrderUnpaid {
 			t.addToTier(t.tierNow(ticket), ticket.Type, soldAtMs, Group{Unpaid: 1})
 		}
-		t.Seats[ticket.Seat] = FirstSold + Heat(t.ticketsSeen*int(HeatLevels-FirstSold)/max(t.ticketsTotal, t.ticketsSeen+1))
+		t.Seats[ticket.Seat] = FirstSold + Heat(
+			t.ticketsSeen*int(HeatLevels-FirstSold)/max(t.ticketsTotal, t.ticketsSeen+1),
+		)
 		if !ticket.Extra {
 			t.ticketsSeen, sold = t.ticketsSeen+1, sold+1
 		}
@@ -291,7 +297,11 @@ func (t *Tally) tierNow(ticket holdfast.Ticket) holdfast.TierIndex {
 
 // groupNamed returns the group with this name in a list that is sorted by name. It inserts the group if necessary.
 func groupNamed(groups *[]Group, name string) *Group {
-	at, found := slices.BinarySearchFunc(*groups, name, func(g Group, name string) int { return cmp.Compare(g.Name, name) })
+	at, found := slices.BinarySearchFunc(
+		*groups,
+		name,
+		func(g Group, name string) int { return cmp.Compare(g.Name, name) },
+	)
 	if !found {
 		*groups = slices.Insert(*groups, at, Group{Name: name})
 	}

@@ -52,7 +52,8 @@ func (e *Event) PriceStep(tier holdfast.TierIndex) *eventspec.PriceStep {
 	types := e.Spec.PriceTypes()
 	now, normal := e.Prices[int(tier)*types:][:types], e.Spec.NormalPrices()[int(tier)*types:][:types]
 	for i := range e.Spec.Prices.Steps {
-		if step := &e.Spec.Prices.Steps[i]; step.Tier.Index() == tier && slices.Equal(step.TypeMinor, now) && !slices.Equal(now, normal) {
+		if step := &e.Spec.Prices.Steps[i]; step.Tier.Index() == tier && slices.Equal(step.TypeMinor, now) &&
+			!slices.Equal(now, normal) {
 			return step
 		}
 	}

@@ -139,7 +139,14 @@ func (c *Controller) Estimates() Estimates {
 	}
 	est.ExpectedArrivals = est.ShowUpRate * c.PendingCalls
 	window := max(c.LastInputs.CallWindow.Seconds(), 1)
-	est.ArrivalSeconds = estimateRatio(c.ArrivalSecondsSum, c.ArrivedSum, window*arrivalPrior, arrivalWeight, 0.5, window/4)
+	est.ArrivalSeconds = estimateRatio(
+		c.ArrivalSecondsSum,
+		c.ArrivedSum,
+		window*arrivalPrior,
+		arrivalWeight,
+		0.5,
+		window/4,
+	)
 	return est
 }
 
@@ -167,10 +174,20 @@ func Resume(inputs Inputs, handover Handover) Controller {
 	// at most resumeWeight visitors. Otherwise they would outweigh all new measurements.
 	due, arrived := float64(inputs.CalledTotal)-float64(inputs.CalledRecently), float64(inputs.ArrivedTotal)
 	scale := min(1, resumeWeight/max(due, arrived, 1))
-	c.ArrivedSum, c.DueSum, c.ArrivalSecondsSum = arrived*scale, max(due, arrived)*scale, float64(inputs.ArrivalMsTotal)/1000*scale
+	c.ArrivedSum, c.DueSum, c.ArrivalSecondsSum = arrived*scale, max(
+		due,
+		arrived,
+	)*scale, float64(
+		inputs.ArrivalMsTotal,
+	)/1000*scale
 	c.UnitsSum, c.HoldsSum = float64(inputs.UnitsTotal)*scale, float64(inputs.HeldTotal)*scale
 	c.SessionsWithHoldSum, c.FinishedBrowsingSum = float64(inputs.HeldTotal)*scale, arrived*scale
-	c.OrdersSum, c.EndedSessionsSum = float64(inputs.SoldTotal)*scale, max(arrived-float64(inputs.Sessions), float64(inputs.SoldTotal))*scale
+	c.OrdersSum, c.EndedSessionsSum = float64(
+		inputs.SoldTotal,
+	)*scale, max(
+		arrived-float64(inputs.Sessions),
+		float64(inputs.SoldTotal),
+	)*scale
 
 	// The new leader does not know PendingCalls, the number of visitors who got their turn and have yet to arrive.
 	// Estimate it as the rate of new turns times the mean time until arrival. By Little's law, that rate is
@@ -202,9 +219,19 @@ func (c *Controller) Step(inputs Inputs, elapsed time.Duration) (count int, limi
 	if c.Target == 0 {
 		c.Target = startingTarget
 	}
-	saleJustStarted, fewVisitors := c.Target >= startingTarget && inputs.ArrivedTotal <= initialTarget, c.Target <= 2*targetMin && inputs.Browsing <= 8*targetMin
-	c.Slowness = max(c.HoldLatency.slowness(inputs.HoldLatency, holdLatencyGoal(inputs.FastestHold), saleJustStarted, fewVisitors, dt),
-		c.CheckoutLatency.slowness(inputs.CheckoutLatency, checkoutGoal, saleJustStarted, fewVisitors, dt))
+	saleJustStarted, fewVisitors := c.Target >= startingTarget &&
+		inputs.ArrivedTotal <= initialTarget, c.Target <= 2*targetMin &&
+		inputs.Browsing <= 8*targetMin
+	c.Slowness = max(
+		c.HoldLatency.slowness(
+			inputs.HoldLatency,
+			holdLatencyGoal(inputs.FastestHold),
+			saleJustStarted,
+			fewVisitors,
+			dt,
+		),
+		c.CheckoutLatency.slowness(inputs.CheckoutLatency, checkoutGoal, saleJustStarted, fewVisitors, dt),
+	)
 	c.adjustTarget(&inputs, est, dt)
 	count, limitedBy = c.limitCalls(&inputs, est, dt)
 	c.LastInputs, c.HasLastInputs = inputs, true
@@ -220,7 +247,13 @@ func (c *Controller) updateEstimates(inputs *Inputs, dt float64) {
 	c.PendingCalls += growth(inputs.CalledTotal, c.LastInputs.CalledTotal)
 	due := c.PendingCalls * (1 - math.Exp(-dt/c.Estimates().ArrivalSeconds))
 	c.PendingCalls -= due
-	arrived, held := growth(inputs.ArrivedTotal, c.LastInputs.ArrivedTotal), growth(inputs.HeldTotal, c.LastInputs.HeldTotal)
+	arrived, held := growth(
+		inputs.ArrivedTotal,
+		c.LastInputs.ArrivedTotal,
+	), growth(
+		inputs.HeldTotal,
+		c.LastInputs.HeldTotal,
+	)
 	units, sold := growth(inputs.UnitsTotal, c.LastInputs.UnitsTotal), growth(inputs.SoldTotal, c.LastInputs.SoldTotal)
 	finishedBrowsing := max(0, arrived-float64(inputs.Browsing-c.LastInputs.Browsing)) // got a hold or gave up
 	ended := max(0, arrived-float64(inputs.Sessions-c.LastInputs.Sessions))

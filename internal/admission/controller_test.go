@@ -11,9 +11,21 @@ import (
 // busyQueue returns controller inputs that are typical for the middle of a sale.
 func busyQueue() Inputs {
 	return Inputs{
-		Waiting: 10000, Called: 80, Sessions: 900, Browsing: 300, FreeUnits: 5000, Capacity: 20000,
-		CalledTotal: 5000, ArrivedTotal: 4400, ArrivalMsTotal: 4_400_000, HeldTotal: 4000, UnitsTotal: 8000, SoldTotal: 3000,
-		Utilization: 0.2, Ceiling: 2000, CallWindow: 2 * time.Minute,
+		Waiting:        10000,
+		Called:         80,
+		Sessions:       900,
+		Browsing:       300,
+		FreeUnits:      5000,
+		Capacity:       20000,
+		CalledTotal:    5000,
+		ArrivedTotal:   4400,
+		ArrivalMsTotal: 4_400_000,
+		HeldTotal:      4000,
+		UnitsTotal:     8000,
+		SoldTotal:      3000,
+		Utilization:    0.2,
+		Ceiling:        2000,
+		CallWindow:     2 * time.Minute,
 	}
 }
 
@@ -24,7 +36,13 @@ func runSeconds(m *Controller, f *Inputs, seconds int) (called int) {
 	for i := range seconds {
 		count, _ := m.Step(*f, time.Second)
 		arrived, found, paid := count*9/10, f.Browsing/30, (f.Sessions-f.Browsing)/60
-		f.CalledTotal, f.ArrivedTotal, f.HeldTotal = f.CalledTotal+uint64(count), f.ArrivedTotal+uint64(arrived), f.HeldTotal+uint64(found)
+		f.CalledTotal, f.ArrivedTotal, f.HeldTotal = f.CalledTotal+uint64(
+			count,
+		), f.ArrivedTotal+uint64(
+			arrived,
+		), f.HeldTotal+uint64(
+			found,
+		)
 		f.ArrivalMsTotal += uint64(1000 * arrived)
 		f.UnitsTotal, f.SoldTotal = f.UnitsTotal+uint64(2*found), f.SoldTotal+uint64(paid)
 		f.Browsing, f.Sessions = f.Browsing+arrived-found, f.Sessions+arrived-paid
@@ -46,7 +64,14 @@ func settled(f Inputs) (Controller, Inputs) {
 // If no visitor is choosing seats, about one visitor per second must still enter the shop. This holds even if the
 // controller's target for the number of shoppers is tiny and 70% of the visitors miss their turn.
 func TestShopIsNotIdleWhileSeatsAreFree(t *testing.T) {
-	f := Inputs{Waiting: 10000, FreeUnits: 1000, Capacity: 1000, Utilization: 0.9, Ceiling: 40, CallWindow: 4 * time.Second}
+	f := Inputs{
+		Waiting:     10000,
+		FreeUnits:   1000,
+		Capacity:    1000,
+		Utilization: 0.9,
+		Ceiling:     40,
+		CallWindow:  4 * time.Second,
+	}
 	m := Resume(f, Handover{Target: 1, Utilization: 0.9})
 	const seconds = 60
 	arrived, expectedArrivals := 0, 0.0
@@ -55,7 +80,13 @@ func TestShopIsNotIdleWhileSeatsAreFree(t *testing.T) {
 		expectedArrivals += 0.3 * float64(count) // 30% show up, and they leave within the same second
 		newArrivals := int(expectedArrivals)
 		expectedArrivals -= float64(newArrivals)
-		f.CalledTotal, f.ArrivedTotal, f.ArrivalMsTotal = f.CalledTotal+uint64(count), f.ArrivedTotal+uint64(newArrivals), f.ArrivalMsTotal+uint64(500*newArrivals)
+		f.CalledTotal, f.ArrivedTotal, f.ArrivalMsTotal = f.CalledTotal+uint64(
+			count,
+		), f.ArrivedTotal+uint64(
+			newArrivals,
+		), f.ArrivalMsTotal+uint64(
+			500*newArrivals,
+		)
 		arrived += newArrivals
 	}
 	if arrived < seconds*2/3 {
@@ -89,13 +120,30 @@ func TestAdmissionCountAndLimitingFactor(t *testing.T) {
 	} {
 		count, why := step(m, f, c.change)
 		if why != c.why && c.what != "a queue in the middle of a sale" || count < c.low || count > c.top {
-			t.Errorf("%s: %d visitors called, limited by %s; want %d to %d, limited by %s", c.what, count, why, c.low, c.top, c.why)
+			t.Errorf(
+				"%s: %d visitors called, limited by %s; want %d to %d, limited by %s",
+				c.what,
+				count,
+				why,
+				c.low,
+				c.top,
+				c.why,
+			)
 		}
 	}
 }
 
 func TestVisitorIsCalledWhenSeatsAreFreeAndShopIsEmpty(t *testing.T) {
-	f := Inputs{Waiting: 50, FreeUnits: 1, Capacity: 1000, Ceiling: 100, CallWindow: 2 * time.Minute, CalledTotal: 900, ArrivedTotal: 800, ArrivalMsTotal: 4_000_000}
+	f := Inputs{
+		Waiting:        50,
+		FreeUnits:      1,
+		Capacity:       1000,
+		Ceiling:        100,
+		CallWindow:     2 * time.Minute,
+		CalledTotal:    900,
+		ArrivedTotal:   800,
+		ArrivalMsTotal: 4_000_000,
+	}
 	m := Resume(f, Handover{})
 	called := 0
 	for range 10 {
@@ -132,7 +180,12 @@ func TestResumedControllerNeitherBurstsNorStalls(t *testing.T) {
 	next := Resume(f, Handover{Target: m.Target, Utilization: f.Utilization, MeanSessionTime: 80 * time.Second})
 	first, _ := next.Step(f, time.Second)
 	if after := runSeconds(&next, &f, 10); first > before/5 || after < before/2 || after > before*3/2 {
-		t.Errorf("%d visitors were called in the last ten seconds of the old leader, %d in the first second of the next one and %d in its first ten", before, first, after)
+		t.Errorf(
+			"%d visitors were called in the last ten seconds of the old leader, %d in the first second of the next one and %d in its first ten",
+			before,
+			first,
+			after,
+		)
 	}
 }
 
@@ -147,24 +200,42 @@ func TestNewQueueStartsAtInitialTarget(t *testing.T) {
 // The controller returns a plausible number for any input.
 func FuzzStep(f *testing.F) {
 	f.Add(uint16(10), uint16(3), uint16(100), uint16(50), uint16(2000), uint16(9000), 0.5, 10.0, int64(time.Second))
-	f.Fuzz(func(t *testing.T, called, browsing, active, waiting, ceiling, free uint16, busy, rate float64, elapsed int64) {
-		if math.IsNaN(busy) || math.IsInf(rate, 0) || math.IsNaN(rate) {
-			return
-		}
-		facts := Inputs{Waiting: int(waiting), Called: int(called), Sessions: int(active), Browsing: int(browsing), FreeUnits: int(free), Capacity: int(free) + 100,
-			Utilization: min(max(busy, 0), 1), Ceiling: int(ceiling), CallsPerSecondMax: max(rate, 0), CallWindow: 2 * time.Minute, CalledTotal: uint64(called), ArrivedTotal: uint64(active)}
-		m := Resume(facts, Handover{})
-		for range 5 {
-			count, why := m.Step(facts, time.Duration(elapsed))
-			if count < 0 || count > facts.Waiting || why.String() == "" {
-				t.Fatalf("%d of %d waiting visitors were called", count, facts.Waiting)
+	f.Fuzz(
+		func(t *testing.T, called, browsing, active, waiting, ceiling, free uint16, busy, rate float64, elapsed int64) {
+			if math.IsNaN(busy) || math.IsInf(rate, 0) || math.IsNaN(rate) {
+				return
 			}
-			if math.IsNaN(m.Target) || m.Target < 0 || m.Target > math.Max(1, float64(ceiling)) && m.Target > 2*float64(browsing)+2*float64(called) {
-				t.Fatalf("the target is %v with a ceiling of %d", m.Target, ceiling)
+			facts := Inputs{
+				Waiting:   int(waiting),
+				Called:    int(called),
+				Sessions:  int(active),
+				Browsing:  int(browsing),
+				FreeUnits: int(free),
+				Capacity:  int(free) + 100,
+				Utilization: min(
+					max(busy, 0),
+					1,
+				),
+				Ceiling:           int(ceiling),
+				CallsPerSecondMax: max(rate, 0),
+				CallWindow:        2 * time.Minute,
+				CalledTotal:       uint64(called),
+				ArrivedTotal:      uint64(active),
 			}
-			facts.CalledTotal += uint64(count)
-		}
-	})
+			m := Resume(facts, Handover{})
+			for range 5 {
+				count, why := m.Step(facts, time.Duration(elapsed))
+				if count < 0 || count > facts.Waiting || why.String() == "" {
+					t.Fatalf("%d of %d waiting visitors were called", count, facts.Waiting)
+				}
+				if math.IsNaN(m.Target) || m.Target < 0 ||
+					m.Target > math.Max(1, float64(ceiling)) && m.Target > 2*float64(browsing)+2*float64(called) {
+					t.Fatalf("the target is %v with a ceiling of %d", m.Target, ceiling)
+				}
+				facts.CalledTotal += uint64(count)
+			}
+		},
+	)
 }
 
 func TestGauge(t *testing.T) {

@@ -56,13 +56,25 @@ func (r *Reports) Merged(now time.Duration, event holdfast.EventID) (merged Repo
 		if now-report.at > reportTTL {
 			delete(r.latest, from)
 		} else if from.event == event {
-			merged.HoldCount, holdSum = merged.HoldCount+report.HoldCount, holdSum+float64(report.HoldLatency)*float64(report.HoldCount)
-			merged.CheckoutCount, checkoutSum = merged.CheckoutCount+report.CheckoutCount, checkoutSum+float64(report.CheckoutLatency)*float64(report.CheckoutCount)
+			merged.HoldCount, holdSum = merged.HoldCount+report.HoldCount, holdSum+float64(
+				report.HoldLatency,
+			)*float64(
+				report.HoldCount,
+			)
+			merged.CheckoutCount, checkoutSum = merged.CheckoutCount+report.CheckoutCount, checkoutSum+float64(
+				report.CheckoutLatency,
+			)*float64(
+				report.CheckoutCount,
+			)
 			merged.FastestHold = max(merged.FastestHold, report.FastestHold)
 			merged.OrdersPerSecondMax = LowerLimit(merged.OrdersPerSecondMax, report.OrdersPerSecondMax)
 		}
 	}
-	merged.HoldLatency, merged.CheckoutLatency = time.Duration(holdSum/float64(max(merged.HoldCount, 1))), time.Duration(checkoutSum/float64(max(merged.CheckoutCount, 1)))
+	merged.HoldLatency, merged.CheckoutLatency = time.Duration(
+		holdSum/float64(max(merged.HoldCount, 1)),
+	), time.Duration(
+		checkoutSum/float64(max(merged.CheckoutCount, 1)),
+	)
 	return merged
 }
 
@@ -103,7 +115,12 @@ type LatencyTracker struct {
 // light load (l.Base).
 //
 // slowness also updates l.Base when the sale has just started, few visitors are browsing, or the latency is below it.
-func (l *LatencyTracker) slowness(report time.Duration, goal float64, saleJustStarted, fewVisitors bool, dt float64) float64 {
+func (l *LatencyTracker) slowness(
+	report time.Duration,
+	goal float64,
+	saleJustStarted, fewVisitors bool,
+	dt float64,
+) float64 {
 	a, b, c := l.Recent[1], l.Recent[2], report.Seconds()
 	l.Recent = [3]float64{a, b, c}
 	median := max(min(a, b), min(max(a, b), c))

@@ -40,9 +40,26 @@ type Figures struct {
 }
 
 func (r *run) report() Report {
-	f := Figures{Scenario: r.Name, Seconds: int(r.now), Visitors: r.joined, Called: int(r.calledTotal), Arrived: int(r.arrivedTotal), MissedTurns: r.missedTurns,
-		FoundNothing: r.foundNothing, StillWaiting: len(r.queue) + len(r.requeued), Units: r.Units, Sold: r.sold,
-		SoldHalfS: r.soldAfter(0.5), Sold99S: r.soldAfter(0.99), Swing: r.swing(), IdleS: r.longestIdle(), RecoveryS: r.recovery(), Burst: r.burst()}
+	f := Figures{
+		Scenario:     r.Name,
+		Seconds:      int(r.now),
+		Visitors:     r.joined,
+		Called:       int(r.calledTotal),
+		Arrived:      int(r.arrivedTotal),
+		MissedTurns:  r.missedTurns,
+		FoundNothing: r.foundNothing,
+		StillWaiting: len(r.queue) + len(r.requeued),
+		Units:        r.Units,
+		Sold:         r.sold,
+		SoldHalfS: r.soldAfter(
+			0.5,
+		),
+		Sold99S:   r.soldAfter(0.99),
+		Swing:     r.swing(),
+		IdleS:     r.longestIdle(),
+		RecoveryS: r.recovery(),
+		Burst:     r.burst(),
+	}
 	var latencies []float64
 	for _, h := range r.holds {
 		if !r.duringFault(h.at) {
@@ -101,7 +118,8 @@ func (r *run) swing() float64 {
 		sum, steady := 0, true
 		for _, s := range r.samples[i-half : i+half+1] {
 			sum += s.Browsing
-			steady = steady && s.controllerRan && s.LimitedBy != "stock" && s.LimitedBy != "queue" && !r.duringFault(float64(s.Second))
+			steady = steady && s.controllerRan && s.LimitedBy != "stock" && s.LimitedBy != "queue" &&
+				!r.duringFault(float64(s.Second))
 		}
 		if mean := float64(sum) / (2*half + 1); steady && mean > 0 {
 			deviations = append(deviations, float64(r.samples[i].Browsing)/mean-1)

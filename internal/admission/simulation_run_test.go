@@ -221,11 +221,28 @@ func (r *run) leaderless() bool {
 
 func (r *run) inputs() admission.Inputs {
 	return admission.Inputs{
-		Waiting: len(r.queue) + len(r.requeued), Called: r.called, CalledRecently: r.calledRecently(), ArrivalMsTotal: r.arrivalMs, Sessions: r.active, Browsing: r.browsing,
-		FreeUnits: r.free, Capacity: r.Units,
-		CalledTotal: r.calledTotal, ArrivedTotal: r.arrivedTotal, HeldTotal: r.heldTotal, UnitsTotal: r.unitsTotal, SoldTotal: r.soldTotal,
-		Utilization: r.shard.busy(), Ceiling: r.Ceiling, OrdersPerSecondMax: r.OrdersPerSecondMax, CallWindow: r.TurnLength,
-		HoldLatency: time.Duration(quantile(r.latenciesThisSecond, 0.9) * float64(time.Millisecond)),
+		Waiting: len(
+			r.queue,
+		) + len(
+			r.requeued,
+		),
+		Called:             r.called,
+		CalledRecently:     r.calledRecently(),
+		ArrivalMsTotal:     r.arrivalMs,
+		Sessions:           r.active,
+		Browsing:           r.browsing,
+		FreeUnits:          r.free,
+		Capacity:           r.Units,
+		CalledTotal:        r.calledTotal,
+		ArrivedTotal:       r.arrivedTotal,
+		HeldTotal:          r.heldTotal,
+		UnitsTotal:         r.unitsTotal,
+		SoldTotal:          r.soldTotal,
+		Utilization:        r.shard.busy(),
+		Ceiling:            r.Ceiling,
+		OrdersPerSecondMax: r.OrdersPerSecondMax,
+		CallWindow:         r.TurnLength,
+		HoldLatency:        time.Duration(quantile(r.latenciesThisSecond, 0.9) * float64(time.Millisecond)),
 	}
 }
 
@@ -252,7 +269,14 @@ func (r *run) tick() {
 	}
 	if !r.leaderless() {
 		if r.calledTotal > 0 && !r.controller.HasLastInputs {
-			r.controller = admission.Resume(inputs, admission.Handover{Target: r.target, Utilization: inputs.Utilization, MeanSessionTime: time.Duration(r.sessionMeanS * float64(time.Second))})
+			r.controller = admission.Resume(
+				inputs,
+				admission.Handover{
+					Target:          r.target,
+					Utilization:     inputs.Utilization,
+					MeanSessionTime: time.Duration(r.sessionMeanS * float64(time.Second)),
+				},
+			)
 		}
 		step := r.step
 		if step == nil {
@@ -268,7 +292,11 @@ func (r *run) tick() {
 		r.target = math.Round(r.controller.Target)
 	}
 	e := r.controller.Estimates()
-	s.Target, s.Expected, s.StockLimit = r.controller.Target, e.ExpectedArrivals+e.ShowUpRate*float64(s.Called), r.controller.StockLimit(&inputs)
+	s.Target, s.Expected, s.StockLimit = r.controller.Target, e.ExpectedArrivals+e.ShowUpRate*float64(
+		s.Called,
+	), r.controller.StockLimit(
+		&inputs,
+	)
 	s.Active, s.Browsing, s.Waiting = r.active, r.browsing, len(r.queue)+len(r.requeued)
 	s.Free, s.Held, s.Sold = r.free, r.held, r.sold
 	s.Arrived, r.arrivedBefore = int(r.arrivedTotal-r.arrivedBefore), r.arrivedTotal

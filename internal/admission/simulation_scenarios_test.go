@@ -8,11 +8,24 @@ import (
 // Its shard is a thousand times slower than a real one, so that this number of visitors can overload it.
 func baseScenario() Scenario {
 	return Scenario{
-		Seed: 1, Units: 24000, Ceiling: 2000, OrdersPerSecondMax: 25, WaitingAtStart: 60000,
-		ShowUpShare: 0.9, ReturnShare: 0.3, ShowDelay: 4 * time.Second, TurnLength: 120 * time.Second,
-		BrowseTime: 25 * time.Second, PayTime: 60 * time.Second, PayShare: 0.85, ReleaseShare: 0.6, HoldTTL: 480 * time.Second,
-		EntryLatency: 3 * time.Millisecond, CommandLatency: 2 * time.Millisecond, AssumedLatency: 2 * time.Millisecond,
-		SecondsMax: 7200,
+		Seed:               1,
+		Units:              24000,
+		Ceiling:            2000,
+		OrdersPerSecondMax: 25,
+		WaitingAtStart:     60000,
+		ShowUpShare:        0.9,
+		ReturnShare:        0.3,
+		ShowDelay:          4 * time.Second,
+		TurnLength:         120 * time.Second,
+		BrowseTime:         25 * time.Second,
+		PayTime:            60 * time.Second,
+		PayShare:           0.85,
+		ReleaseShare:       0.6,
+		HoldTTL:            480 * time.Second,
+		EntryLatency:       3 * time.Millisecond,
+		CommandLatency:     2 * time.Millisecond,
+		AssumedLatency:     2 * time.Millisecond,
+		SecondsMax:         7200,
 	}
 }
 
@@ -32,32 +45,60 @@ func Scenarios() []Scenario {
 			sc.WaitingAtStart, sc.Units, sc.Arrivals = 0, 12000, []Flow{{0, 600, 1, 60}}
 		}),
 		named("herd", "sixty thousand people wait when the sale opens", func(*Scenario) {}),
-		named("weak", "a herd, a provider without limits, and a shard that is slower than expected and cannot serve the ceiling", func(sc *Scenario) {
-			sc.WaitingAtStart, sc.Units, sc.Ceiling, sc.OrdersPerSecondMax = 120000, 60000, 8000, 0
-			sc.CommandLatency, sc.AssumedLatency = 2500*time.Microsecond, time.Millisecond
-		}),
-		named("frontends", "a herd, an idle shard, and frontends that 400 people on the seat map would saturate", func(sc *Scenario) {
-			sc.FrontendCapacity = 400
-		}),
+		named(
+			"weak",
+			"a herd, a provider without limits, and a shard that is slower than expected and cannot serve the ceiling",
+			func(sc *Scenario) {
+				sc.WaitingAtStart, sc.Units, sc.Ceiling, sc.OrdersPerSecondMax = 120000, 60000, 8000, 0
+				sc.CommandLatency, sc.AssumedLatency = 2500*time.Microsecond, time.Millisecond
+			},
+		),
+		named(
+			"frontends",
+			"a herd, an idle shard, and frontends that 400 people on the seat map would saturate",
+			func(sc *Scenario) {
+				sc.FrontendCapacity = 400
+			},
+		),
 		named("slow", "a herd, and the shard becomes ten times slower for a minute", func(sc *Scenario) {
 			sc.Faults = []Fault{{From: 300, To: 360, LatencyFactor: 10}}
 		}),
-		named("failover", "a herd; the leader is lost for two seconds, and the next one is told what the last one knew", func(sc *Scenario) {
-			sc.Faults = []Fault{{From: 300, To: 302}}
-		}),
-		named("amnesia", "the same with seven in ten who do not come, and the next leader knows nothing but the state", func(sc *Scenario) {
-			sc.ShowUpShare = 0.3
-			sc.Faults = []Fault{{From: 300, To: 302, LosesState: true}}
-		}),
-		named("noshow", "a herd; seven in ten of those who are called do not come", func(sc *Scenario) { sc.ShowUpShare = 0.3 }),
-		named("payers", "a herd; people take three minutes to pay, and every third hold is not paid", func(sc *Scenario) {
-			sc.PayTime, sc.PayShare, sc.Units = 180*time.Second, 0.67, 12000
-		}),
-		named("returns", "a herd; every second hold is released or expires, so that most of the stock comes back at least once", func(sc *Scenario) {
-			sc.PayShare, sc.ReleaseShare, sc.Units = 0.5, 0.3, 12000
-			// Allow more time, because the last ticket may be held and abandoned many times, for eight minutes each,
-			// before it is sold.
-			sc.SecondsMax *= 2
-		}),
+		named(
+			"failover",
+			"a herd; the leader is lost for two seconds, and the next one is told what the last one knew",
+			func(sc *Scenario) {
+				sc.Faults = []Fault{{From: 300, To: 302}}
+			},
+		),
+		named(
+			"amnesia",
+			"the same with seven in ten who do not come, and the next leader knows nothing but the state",
+			func(sc *Scenario) {
+				sc.ShowUpShare = 0.3
+				sc.Faults = []Fault{{From: 300, To: 302, LosesState: true}}
+			},
+		),
+		named(
+			"noshow",
+			"a herd; seven in ten of those who are called do not come",
+			func(sc *Scenario) { sc.ShowUpShare = 0.3 },
+		),
+		named(
+			"payers",
+			"a herd; people take three minutes to pay, and every third hold is not paid",
+			func(sc *Scenario) {
+				sc.PayTime, sc.PayShare, sc.Units = 180*time.Second, 0.67, 12000
+			},
+		),
+		named(
+			"returns",
+			"a herd; every second hold is released or expires, so that most of the stock comes back at least once",
+			func(sc *Scenario) {
+				sc.PayShare, sc.ReleaseShare, sc.Units = 0.5, 0.3, 12000
+				// Allow more time, because the last ticket may be held and abandoned many times, for eight minutes each,
+				// before it is sold.
+				sc.SecondsMax *= 2
+			},
+		),
 	}
 }

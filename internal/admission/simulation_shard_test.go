@@ -72,7 +72,11 @@ func (s *shard) busy() float64 {
 	if len(s.waiting) > 0 {
 		turnaround = max(turnaround, s.run.now-s.waiting[0].at)
 	}
-	s.lastBusy = s.gauge.Read(time.Duration(elapsed*float64(time.Second)), s.commands, time.Duration(turnaround*float64(time.Second)))
+	s.lastBusy = s.gauge.Read(
+		time.Duration(elapsed*float64(time.Second)),
+		s.commands,
+		time.Duration(turnaround*float64(time.Second)),
+	)
 	s.commands, s.latencySum, s.lastReadAt = 0, 0, s.run.now
 	return s.lastBusy
 }

@@ -55,9 +55,15 @@ func newSale(seed uint64, entries int) *sale {
 		s.entries = append(s.entries, command.FinishEntry(b, stepMs*1000, int64(index)*10, len(cmds)))
 	}
 	add(10, &command.PutEvent{Spec: eventspec.Spec{
-		Name: "hall", Title: "Hall", Currency: "eur", HoldRules: eventspec.HoldRules{HoldTTLMs: 2000, ManyOpenHolds: true, SkipCoolDown: true},
-		Tiers:    []eventspec.Tier{{Name: "gold", PriceMinor: 5000}},
-		Sections: []eventspec.Section{{Name: "left", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 200}}}, {Name: "floor", Tier: eventspec.TierOf(0), Capacity: 300}},
+		Name:      "hall",
+		Title:     "Hall",
+		Currency:  "eur",
+		HoldRules: eventspec.HoldRules{HoldTTLMs: 2000, ManyOpenHolds: true, SkipCoolDown: true},
+		Tiers:     []eventspec.Tier{{Name: "gold", PriceMinor: 5000}},
+		Sections: []eventspec.Section{
+			{Name: "left", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 200}}},
+			{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 300},
+		},
 	}})
 	add(10, &command.SetSale{State: holdfast.SaleOpen})
 	var holds []holdfast.HoldID
@@ -67,9 +73,27 @@ func newSale(seed uint64, entries int) *sale {
 			buyer := holdfast.BuyerID{byte(random.IntN(50))}
 			switch pick := random.IntN(4); {
 			case pick == 0 && len(holds) > 0:
-				cmds = append(cmds, &command.Sell{Hold: holds[random.IntN(len(holds))], SaleKind: holdfast.SoldByInvoice, Amount: holdfast.Money{AmountMinor: 5000, Currency: "eur"}})
+				cmds = append(
+					cmds,
+					&command.Sell{
+						Hold:     holds[random.IntN(len(holds))],
+						SaleKind: holdfast.SoldByInvoice,
+						Amount:   holdfast.Money{AmountMinor: 5000, Currency: "eur"},
+					},
+				)
 			default:
-				cmds = append(cmds, &command.Hold{Buyer: buyer, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(random.IntN(500))}}}})
+				cmds = append(
+					cmds,
+					&command.Hold{
+						Buyer: buyer,
+						Selections: []command.SeatSelection{
+							{
+								Kind:  command.SelectSeats,
+								Seats: []holdfast.SeatIndex{holdfast.SeatIndex(random.IntN(500))},
+							},
+						},
+					},
+				)
 			}
 		}
 		add(uint32(random.IntN(200)), cmds...)
@@ -117,7 +141,13 @@ func (s *sale) check(t testing.TB, r archive.Report, n int) {
 	t.Helper()
 	m := s.machine(n)
 	if stateView := m.StateView(); r.Digest != stateView.Digest() || r.Index != m.Index() || r.Clock != m.Clock() {
-		t.Errorf("the replay ends at %d with clock %d, want %d and %d, with the same digest", r.Index, r.Clock, m.Index(), m.Clock())
+		t.Errorf(
+			"the replay ends at %d with clock %d, want %d and %d, with the same digest",
+			r.Index,
+			r.Clock,
+			m.Index(),
+			m.Clock(),
+		)
 	}
 	view, _ := m.Event(saleEvent)
 	if r.Sold != uint64(view.Total.Sold) || r.Sold == 0 {
@@ -150,7 +180,9 @@ func TestReplayReachesTheSameState(t *testing.T) {
 		r, err := archive.VerifyDir(dir, "", func(archive.Report) { progress++ })
 		disktest.Must(t, err)
 		s.check(t, r, 900)
-		if r.From != 0 || r.Entries != 900 || r.Checkpoints != 3 || r.Segments < 3 || progress != r.Segments || r.TornTail != 0 || len(r.Gaps) != 0 {
+		if r.From != 0 || r.Entries != 900 || r.Checkpoints != 3 || r.Segments < 3 || progress != r.Segments ||
+			r.TornTail != 0 ||
+			len(r.Gaps) != 0 {
 			t.Errorf("the report is %+v", r)
 		}
 		disktest.Must(t, disk.Close())
@@ -196,7 +228,10 @@ func TestArchiveSurvivesCrashes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		disk := memcluster.NewDisk(rapid.Uint64().Draw(t, "seed"), 1<<30)
 		disk.SetFaults(memcluster.Faults{TearTails: true})
-		limits := archive.Limits{SegmentBytes: rapid.Int64Range(1, 8<<10).Draw(t, "segment"), TotalBytes: rapid.Int64Range(1, 200<<10).Draw(t, "total")}
+		limits := archive.Limits{
+			SegmentBytes: rapid.Int64Range(1, 8<<10).Draw(t, "segment"),
+			TotalBytes:   rapid.Int64Range(1, 200<<10).Draw(t, "total"),
+		}
 		a, _ := openArchive(t, disk.Mount(), limits)
 		done, durable := 0, 0
 		for range rapid.IntRange(1, 30).Draw(t, "steps") {
@@ -393,7 +428,8 @@ func TestVerifyNamesTheFailedCommand(t *testing.T) {
 	disktest.Must(t, a.Close())
 	_, err := archive.VerifyDir(dir, "", nil)
 	var broken *archive.VerifyError
-	if !errors.As(err, &broken) || broken.Index != bad || broken.CommandIndex != 2 || len(broken.Violations) == 0 || !strings.HasPrefix(err.Error(), fmt.Sprintf("entry %d, slot 2: ", bad)) {
+	if !errors.As(err, &broken) || broken.Index != bad || broken.CommandIndex != 2 || len(broken.Violations) == 0 ||
+		!strings.HasPrefix(err.Error(), fmt.Sprintf("entry %d, slot 2: ", bad)) {
 		t.Errorf("got %v, want entry %d, slot 2", err, bad)
 	}
 }
@@ -424,7 +460,13 @@ func TestVerifyDirectoryArchive(t *testing.T) {
 	m := directory.New(directory.Config{Shards: 3})
 	for i := uint64(1); i <= 9; i++ {
 		assign := command.AssignEvent{Spec: eventspec.Spec{
-			Name: "event-" + string(rune('a'+i)), Title: "T", Currency: "eur", Tiers: []eventspec.Tier{{Name: "t"}}, Sections: []eventspec.Section{{Name: "s", Tier: eventspec.TierOf(0), Capacity: 10}},
+			Name: "event-" + string(
+				rune('a'+i),
+			),
+			Title:    "T",
+			Currency: "eur",
+			Tiers:    []eventspec.Tier{{Name: "t"}},
+			Sections: []eventspec.Section{{Name: "s", Tier: eventspec.TierOf(0), Capacity: 10}},
 		}}
 		e := command.FinishEntry(command.Append(command.BeginEntry(nil), &assign), 0, 0, 1)
 		m.Apply(i, e, &command.Output{})

@@ -46,8 +46,15 @@ func (v *verifier) checkTime(entry command.Entry) error {
 		v.atCheckpoint = false
 		return nil
 	case v.atCheckpoint:
-		return &holdfast.Error{Kind: holdfast.NotFound, Op: "replay", Shard: v.report.Shard,
-			Message: fmt.Sprintf("there are no entries of that time; the next one is of %s", at.UTC().Format(time.RFC3339))}
+		return &holdfast.Error{
+			Kind:  holdfast.NotFound,
+			Op:    "replay",
+			Shard: v.report.Shard,
+			Message: fmt.Sprintf(
+				"there are no entries of that time; the next one is of %s",
+				at.UTC().Format(time.RFC3339),
+			),
+		}
 	}
 	return errTimeReached
 }

@@ -175,7 +175,8 @@ func openCheckpoint(dir disk.Dir, shard holdfast.ShardID, index uint64) (*disk.C
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		err = fmt.Errorf("%s is too short: %w", name, disk.ErrDamaged)
 	}
-	if err == nil && (string(b[:8]) != checkpointMagic || binary.LittleEndian.Uint32(b[8:]) != uint32(shard) || binary.LittleEndian.Uint64(b[12:]) != index) {
+	if err == nil &&
+		(string(b[:8]) != checkpointMagic || binary.LittleEndian.Uint32(b[8:]) != uint32(shard) || binary.LittleEndian.Uint64(b[12:]) != index) {
 		err = fmt.Errorf("%s is not a checkpoint of shard %d at index %d: %w", name, shard, index, disk.ErrDamaged)
 	}
 	if err != nil {

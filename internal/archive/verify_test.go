@@ -85,7 +85,8 @@ func TestVerifyFindsTheFirstBrokenSlot(t *testing.T) {
 			err = v.finish()
 		}
 		var broken *VerifyError
-		if !errors.As(err, &broken) || broken.Index != wantIndex || broken.CommandIndex != wantSlot || !slices.Equal(broken.Violations, []string{"I1 one owner: two of them"}) {
+		if !errors.As(err, &broken) || broken.Index != wantIndex || broken.CommandIndex != wantSlot ||
+			!slices.Equal(broken.Violations, []string{"I1 one owner: two of them"}) {
 			t.Fatalf("got %v, want entry %d, slot %d", err, wantIndex, wantSlot)
 		}
 	})
@@ -104,6 +105,11 @@ func TestVerifyKeepsNoMoreThanWhatIsBetweenTwoChecks(t *testing.T) {
 		}
 	}
 	if v.report.Checks != 2 || len(v.recordsSinceCheck) != 0 {
-		t.Errorf("after %d empty entries: %d checks, %d entries kept", commandsPerCheck, v.report.Checks, len(v.recordsSinceCheck))
+		t.Errorf(
+			"after %d empty entries: %d checks, %d entries kept",
+			commandsPerCheck,
+			v.report.Checks,
+			len(v.recordsSinceCheck),
+		)
 	}
 }

@@ -80,7 +80,16 @@ func (l *Log) Write(f *frame.Writer) {
 func (l *Log) Read(f *frame.Reader) {
 	for range f.Count("audit records", RecordsMax) {
 		r := &Record{Index: f.U64(), WallMs: int64(f.U64()), Outcome: holdfast.Outcome(f.U8())}
-		author, command, before := f.Count("bytes of an author", authorBytesMax), f.Count("bytes of a command", BytesMax), f.Count("bytes of a command", BytesMax)
+		author, command, before := f.Count(
+			"bytes of an author",
+			authorBytesMax,
+		), f.Count(
+			"bytes of a command",
+			BytesMax,
+		), f.Count(
+			"bytes of a command",
+			BytesMax,
+		)
 		r.Author, r.Command, r.Before = string(f.Long(author)), f.Long(command), f.Long(before)
 		if f.Failed() {
 			return

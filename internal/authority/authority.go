@@ -170,14 +170,21 @@ func (a *Authority) write(revoked []x509.RevocationListEntry) error {
 		if err != nil {
 			return err
 		}
-		if err := errors.Join(pem.Encode(&keys, &pem.Block{Type: "PRIVATE KEY", Bytes: der}), pem.Encode(&certs, &pem.Block{Type: "CERTIFICATE", Bytes: s.cert.Raw})); err != nil {
+		if err := errors.Join(
+			pem.Encode(&keys, &pem.Block{Type: "PRIVATE KEY", Bytes: der}),
+			pem.Encode(&certs, &pem.Block{Type: "CERTIFICATE", Bytes: s.cert.Raw}),
+		); err != nil {
 			return err
 		}
 	}
 	if err := atomicfile.Write(filepath.Join(a.dir, keyFile), 0o600, bytes.NewReader(keys.Bytes())); err != nil {
 		return err
 	}
-	if err := atomicfile.Write(filepath.Join(a.dir, identity.CAFile), 0o644, bytes.NewReader(certs.Bytes())); err != nil {
+	if err := atomicfile.Write(
+		filepath.Join(a.dir, identity.CAFile),
+		0o644,
+		bytes.NewReader(certs.Bytes()),
+	); err != nil {
 		return err
 	}
 	return a.writeRevoked(revoked)
@@ -195,7 +202,10 @@ func (a *Authority) Issue(role identity.Role, instance, dir string, validFor tim
 	}
 	end := time.Now().Add(validFor)
 	if validFor <= 0 || end.After(a.signers[0].cert.NotAfter) {
-		return nil, fmt.Errorf("a certificate must be valid for a positive time, and not longer than its authority: until %s", a.signers[0].cert.NotAfter.Format(time.DateOnly))
+		return nil, fmt.Errorf(
+			"a certificate must be valid for a positive time, and not longer than its authority: until %s",
+			a.signers[0].cert.NotAfter.Format(time.DateOnly),
+		)
 	}
 	id, err := url.Parse(name.String())
 	if err != nil {
@@ -268,7 +278,15 @@ func (a *Authority) List() ([]Issued, error) {
 			return nil, err
 		}
 		cert := certs[0]
-		list = append(list, Issued{Serial: cert.SerialNumber.Text(16), Name: cert.URIs[0].String(), Expires: cert.NotAfter.UTC(), Revoked: contains(revoked, cert.SerialNumber)})
+		list = append(
+			list,
+			Issued{
+				Serial:  cert.SerialNumber.Text(16),
+				Name:    cert.URIs[0].String(),
+				Expires: cert.NotAfter.UTC(),
+				Revoked: contains(revoked, cert.SerialNumber),
+			},
+		)
 	}
 	slices.SortFunc(list, func(x, y Issued) int { return x.Expires.Compare(y.Expires) })
 	return list, nil
@@ -324,7 +342,12 @@ func (a *Authority) writeRevoked(entries []x509.RevocationListEntry) error {
 	now := time.Now()
 	var lists bytes.Buffer
 	for _, s := range a.signers {
-		template := &x509.RevocationList{Number: big.NewInt(now.UnixNano()), ThisUpdate: now, NextUpdate: now.Add(crlValidFor), RevokedCertificateEntries: entries}
+		template := &x509.RevocationList{
+			Number:                    big.NewInt(now.UnixNano()),
+			ThisUpdate:                now,
+			NextUpdate:                now.Add(crlValidFor),
+			RevokedCertificateEntries: entries,
+		}
 		der, err := x509.CreateRevocationList(rand.Reader, template, s.cert, s.key)
 		if err != nil {
 			return err

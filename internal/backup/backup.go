@@ -101,10 +101,19 @@ func List(ctx context.Context, from Location) (all []Manifest, err error) {
 		if err == nil && m.Format != manifestFormat {
 			return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "backup", Field: "location", Message: fmt.Sprintf(
 				"%s has format %d, but this build reads only format %d: use the build that wrote it, or another location",
-				name, m.Format, manifestFormat)}
+				name,
+				m.Format,
+				manifestFormat,
+			)}
 		}
 		if err != nil || m.Name != path.Base(path.Dir(name)) || !m.hasAllShards() {
-			return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "backup", Field: "location", Err: err, Message: name + " cannot be read by this version"}
+			return nil, &holdfast.Error{
+				Kind:    holdfast.Invalid,
+				Op:      "backup",
+				Field:   "location",
+				Err:     err,
+				Message: name + " cannot be read by this version",
+			}
 		}
 		all = append(all, m)
 	}
@@ -123,11 +132,20 @@ func Find(ctx context.Context, from Location, name string, at time.Time) (Manife
 			return m, nil
 		}
 	}
-	return Manifest{}, &holdfast.Error{Kind: holdfast.NotFound, Op: "backup", Message: "there is no such backup: list them with holdfast backup list"}
+	return Manifest{}, &holdfast.Error{
+		Kind:    holdfast.NotFound,
+		Op:      "backup",
+		Message: "there is no such backup: list them with holdfast backup list",
+	}
 }
 
 func unavailable(err error) error {
-	return &holdfast.Error{Kind: holdfast.Unavailable, Op: "backup", Message: "the location of the backups cannot be used", Err: err}
+	return &holdfast.Error{
+		Kind:    holdfast.Unavailable,
+		Op:      "backup",
+		Message: "the location of the backups cannot be used",
+		Err:     err,
+	}
 }
 
 // readErased returns the ids of the holds whose personal data has been erased, from the list stored with the backups.

@@ -81,16 +81,39 @@ func startThree(t testing.TB, dir string) (last server) {
 	return last
 }
 
-var hall = eventspec.Spec{Name: "hall", Title: "Hall", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all", PriceMinor: 1000}},
-	Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 20}}}}}
+var hall = eventspec.Spec{
+	Name:     "hall",
+	Title:    "Hall",
+	Currency: "eur",
+	Tiers:    []eventspec.Tier{{Name: "all", PriceMinor: 1000}},
+	Sections: []eventspec.Section{
+		{Name: "floor", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 20}}},
+	},
+}
 
 // sell sells a seat by invoice, and stores an encryption key for the buyer's personal data.
 func (s server) sell(t testing.TB, buyer byte, seat holdfast.SeatIndex) holdfast.HoldID {
 	t.Helper()
 	event, ctx := client.Named("hall"), t.Context()
-	hold, err := s.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{buyer}, Selections: []client.Selection{client.SeatIndexes{seat}}})
+	hold, err := s.Hold(
+		ctx,
+		client.HoldRequest{
+			Event:      event,
+			Buyer:      holdfast.BuyerID{buyer},
+			Selections: []client.Selection{client.SeatIndexes{seat}},
+		},
+	)
 	must(t, err)
-	if _, err := s.Sell(ctx, client.SellRequest{Event: event, Hold: hold.ID, SaleKind: holdfast.SoldByInvoice, Amount: hold.Amount, Payment: "invoice " + string('a'+rune(buyer))}); err != nil {
+	if _, err := s.Sell(
+		ctx,
+		client.SellRequest{
+			Event:    event,
+			Hold:     hold.ID,
+			SaleKind: holdfast.SoldByInvoice,
+			Amount:   hold.Amount,
+			Payment:  "invoice " + string('a'+rune(buyer)),
+		},
+	); err != nil {
 		t.Fatal(err)
 	}
 	must(t, plumbing.Of(s.Client).PutPersonKey(ctx, keyOf(hold.ID)))
@@ -131,7 +154,10 @@ func newBucket(t testing.TB) (*storage, string) {
 	s := &storage{Handler: gofakes3.New(backend).Server()}
 	listening := httptest.NewServer(s)
 	t.Cleanup(listening.Close)
-	return s, "s3://backups/tickets?insecure=true&region=us-east-1&endpoint=" + strings.TrimPrefix(listening.URL, "http://")
+	return s, "s3://backups/tickets?insecure=true&region=us-east-1&endpoint=" + strings.TrimPrefix(
+		listening.URL,
+		"http://",
+	)
 }
 
 func newKey(t testing.TB) *age.X25519Identity {
@@ -294,7 +320,11 @@ func checkRestored(t *testing.T, s server, want []holdfast.SeatIndex, kept, eras
 	if got := s.sold(t); !slices.Equal(got, want) {
 		t.Errorf("sold: %v, want %v", got, want)
 	}
-	hold := client.HoldRequest{Event: client.Named("hall"), Buyer: holdfast.BuyerID{9}, Selections: []client.Selection{client.SeatIndexes{9}}}
+	hold := client.HoldRequest{
+		Event:      client.Named("hall"),
+		Buyer:      holdfast.BuyerID{9},
+		Selections: []client.Selection{client.SeatIndexes{9}},
+	}
 	if _, err := s.Hold(t.Context(), hold); !errors.Is(err, holdfast.EventPaused) {
 		t.Errorf("before the payments are reconciled: %v", err)
 	}
@@ -314,7 +344,9 @@ func checkRestored(t *testing.T, s server, want []holdfast.SeatIndex, kept, eras
 // which have a Range header, are not affected.
 func breakDownloads() func(http.ResponseWriter, *http.Request) http.ResponseWriter {
 	return func(w http.ResponseWriter, r *http.Request) http.ResponseWriter {
-		if r.Method == http.MethodGet && strings.HasSuffix(r.URL.Path, ".age") && strings.Contains(r.URL.Path, "shard") && r.Header.Get("Range") == "" {
+		if r.Method == http.MethodGet && strings.HasSuffix(r.URL.Path, ".age") &&
+			strings.Contains(r.URL.Path, "shard") &&
+			r.Header.Get("Range") == "" {
 			return &cutWriter{ResponseWriter: w, left: 300}
 		}
 		return w
@@ -347,9 +379,17 @@ func TestOldBackupsAreDeleted(t *testing.T) {
 		must(t, to.Put(t.Context(), left, strings.NewReader("x")))
 	}
 	partial := filepath.Join(dir, "backups", "backups", "20200101T000000Z", ".1.part")
-	must(t, errors.Join(os.WriteFile(partial, nil, 0o600), os.Chtimes(partial, time.Time{}, time.Now().AddDate(0, 0, -2))))
+	must(
+		t,
+		errors.Join(os.WriteFile(partial, nil, 0o600), os.Chtimes(partial, time.Time{}, time.Now().AddDate(0, 0, -2))),
+	)
 	for range 3 {
-		if _, err := backup.Create(t.Context(), s.Client, to, backup.Options{Recipient: key.Recipient(), PersonalRecipient: key.Recipient(), KeepCount: 2}); err != nil {
+		if _, err := backup.Create(
+			t.Context(),
+			s.Client,
+			to,
+			backup.Options{Recipient: key.Recipient(), PersonalRecipient: key.Recipient(), KeepCount: 2},
+		); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(1100 * time.Millisecond) // backups are named after the current second, and the names must differ

@@ -53,12 +53,23 @@ func Create(ctx context.Context, c *client.Client, to Location, opts Options) (m
 		return m, err
 	}
 	now := time.Now().UTC().Truncate(time.Millisecond)
-	m = Manifest{Format: manifestFormat, Name: now.Format(nameTimeLayout), Cluster: routes.GetCluster(), Since: now, Time: now}
+	m = Manifest{
+		Format:  manifestFormat,
+		Name:    now.Format(nameTimeLayout),
+		Cluster: routes.GetCluster(),
+		Since:   now,
+		Time:    now,
+	}
 	since := map[holdfast.ShardID]uint64{}
 	if len(existing) > 0 {
 		last := existing[len(existing)-1]
 		if last.Cluster != m.Cluster {
-			return m, invalid("location", "it has backups of the cluster %s, but this is %s; nothing was changed", last.Cluster, m.Cluster)
+			return m, invalid(
+				"location",
+				"it has backups of the cluster %s, but this is %s; nothing was changed",
+				last.Cluster,
+				m.Cluster,
+			)
 		}
 		if last.Name == m.Name {
 			return m, invalid("location", "it has a backup of this second")
@@ -103,7 +114,16 @@ func copyShards(ctx context.Context, c *client.Client, to Location, name string,
 		return cmp.Or(cmp.Compare(min(b.GetShard(), 1), min(a.GetShard(), 1)), cmp.Compare(a.GetShard(), b.GetShard()))
 	})
 	for _, shard := range shards {
-		f, err := copyShard(ctx, c, to, name, shard, since[holdfast.ShardID(shard.GetShard())], routes.GetMembers(), opts)
+		f, err := copyShard(
+			ctx,
+			c,
+			to,
+			name,
+			shard,
+			since[holdfast.ShardID(shard.GetShard())],
+			routes.GetMembers(),
+			opts,
+		)
 		if err != nil {
 			return nil, err
 		}
@@ -133,14 +153,21 @@ func copyShard(ctx context.Context, c *client.Client, to Location, name string, 
 		sources = append(sources, members[i])
 	}
 	for _, m := range sources {
-		if f.Bytes, f.SHA256, err = storeEncrypted(ctx, to, shardPath(name, f.Shard), opts.Recipient, func(w io.Writer) error {
-			err := admin.Of(c).BackupShard(ctx, m.GetClientAddress(), f.Shard, since, f.Index, w)
-			// Report the node as skipped only if the download failed. A closed pipe means that storing the file failed.
-			if err != nil && !errors.Is(err, io.ErrClosedPipe) && opts.OnMemberSkipped != nil {
-				opts.OnMemberSkipped(m.GetName(), err)
-			}
-			return err
-		}); err == nil || ctx.Err() != nil {
+		if f.Bytes, f.SHA256, err = storeEncrypted(
+			ctx,
+			to,
+			shardPath(name, f.Shard),
+			opts.Recipient,
+			func(w io.Writer) error {
+				err := admin.Of(c).BackupShard(ctx, m.GetClientAddress(), f.Shard, since, f.Index, w)
+				// Report the node as skipped only if the download failed. A closed pipe means that storing the file failed.
+				if err != nil && !errors.Is(err, io.ErrClosedPipe) && opts.OnMemberSkipped != nil {
+					opts.OnMemberSkipped(m.GetName(), err)
+				}
+				return err
+			},
+		); err == nil ||
+			ctx.Err() != nil {
 			return f, err
 		}
 	}
@@ -149,7 +176,13 @@ func copyShard(ctx context.Context, c *client.Client, to Location, name string, 
 
 // storeEncrypted encrypts the output of the write callback and stores it. Then it reads the file back and compares the
 // checksum.
-func storeEncrypted(ctx context.Context, to Location, name string, r age.Recipient, write func(io.Writer) error) (size int64, sum string, err error) {
+func storeEncrypted(
+	ctx context.Context,
+	to Location,
+	name string,
+	r age.Recipient,
+	write func(io.Writer) error,
+) (size int64, sum string, err error) {
 	content, pipe := io.Pipe()
 	defer content.Close()
 	h, written := sha256.New(), make(chan error, 1)
@@ -177,7 +210,11 @@ func storeEncrypted(ctx context.Context, to Location, name string, r age.Recipie
 		return 0, "", unavailable(err)
 	}
 	if sum = hex.EncodeToString(h.Sum(nil)); got != sum {
-		return 0, "", &holdfast.Error{Kind: holdfast.Internal, Op: "backup", Message: name + " was stored, but its content is different when it is read"}
+		return 0, "", &holdfast.Error{
+			Kind:    holdfast.Internal,
+			Op:      "backup",
+			Message: name + " was stored, but its content is different when it is read",
+		}
 	}
 	return size, sum, nil
 }
@@ -188,7 +225,13 @@ func copyKeys(ctx context.Context, c *client.Client, to Location, name string, r
 	if err != nil {
 		return err
 	}
-	_, _, err = storeEncrypted(ctx, to, personKeysDir+name+ageSuffix, r, func(w io.Writer) error { return binary.Write(w, binary.LittleEndian, all.Keys) })
+	_, _, err = storeEncrypted(
+		ctx,
+		to,
+		personKeysDir+name+ageSuffix,
+		r,
+		func(w io.Writer) error { return binary.Write(w, binary.LittleEndian, all.Keys) },
+	)
 	return err
 }
 

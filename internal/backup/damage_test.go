@@ -31,7 +31,13 @@ func TestDamagedUploadIsNoBackup(t *testing.T) {
 	defer s.stop()
 	to, err := backup.Open(filepath.Join(dir, "backups"))
 	must(t, err)
-	if _, err := backup.Create(t.Context(), s.Client, damagedLocation{to}, backup.Options{Recipient: newKey(t).Recipient()}); err == nil || !strings.Contains(err.Error(), "its content is different") {
+	if _, err := backup.Create(
+		t.Context(),
+		s.Client,
+		damagedLocation{to},
+		backup.Options{Recipient: newKey(t).Recipient()},
+	); err == nil ||
+		!strings.Contains(err.Error(), "its content is different") {
 		t.Errorf("a damaged upload: %v", err)
 	}
 	if all, err := backup.List(t.Context(), to); err != nil || len(all) > 0 {
@@ -55,7 +61,10 @@ func (s server) syncArchives(t testing.TB, shard holdfast.ShardID) {
 	at, err := admin.Of(s.Client).HashState(t.Context(), shard)
 	routes, routesErr := admin.Of(s.Client).Routes(t.Context())
 	for _, m := range routes.GetMembers() {
-		err = errors.Join(err, admin.Of(s.Client).BackupShard(t.Context(), m.GetClientAddress(), shard, 0, at.Index, io.Discard))
+		err = errors.Join(
+			err,
+			admin.Of(s.Client).BackupShard(t.Context(), m.GetClientAddress(), shard, 0, at.Index, io.Discard),
+		)
 	}
 	must(t, errors.Join(err, routesErr))
 }
@@ -70,7 +79,11 @@ func TestDamagedArchiveIsNotBackedUp(t *testing.T) {
 	s.syncArchives(t, 1)
 	flip := func(members ...string) { // a second call repairs the damage
 		for _, member := range members {
-			file, err := os.OpenFile(filepath.Join(dir, member, "shard-1", "archive", "00000000000000000000.seg"), os.O_RDWR, 0)
+			file, err := os.OpenFile(
+				filepath.Join(dir, member, "shard-1", "archive", "00000000000000000000.seg"),
+				os.O_RDWR,
+				0,
+			)
 			b := []byte{0}
 			_, readErr := file.ReadAt(b, 100)
 			_, writeErr := file.WriteAt([]byte{^b[0]}, 100)

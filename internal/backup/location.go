@@ -161,7 +161,14 @@ const partBytes = 16 << 20
 func (b *bucket) key(name string) string { return strings.TrimPrefix(b.prefix+"/"+name, "/") }
 
 func (b *bucket) Put(ctx context.Context, name string, content io.Reader) error {
-	_, err := b.Client.PutObject(ctx, b.name, b.key(name), content, -1, minio.PutObjectOptions{PartSize: partBytes, ContentType: "application/octet-stream"})
+	_, err := b.Client.PutObject(
+		ctx,
+		b.name,
+		b.key(name),
+		content,
+		-1,
+		minio.PutObjectOptions{PartSize: partBytes, ContentType: "application/octet-stream"},
+	)
 	return err
 }
 

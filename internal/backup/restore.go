@@ -60,7 +60,14 @@ const directoryReplayMargin = 2 * time.Second
 //
 // The node becomes the cluster's only member; other nodes can then join with empty data folders. Sales are suspended
 // until payments have been reconciled: see node.Restore.
-func Restore(ctx context.Context, from Location, m Manifest, at time.Time, key, personalKey age.Identity, cfg node.Config) error {
+func Restore(
+	ctx context.Context,
+	from Location,
+	m Manifest,
+	at time.Time,
+	key, personalKey age.Identity,
+	cfg node.Config,
+) error {
 	restored := node.BackupContent{Cluster: m.Cluster}
 	var err error
 	if restored.ErasedHolds, err = readErased(ctx, from); err != nil {
@@ -78,7 +85,8 @@ func Restore(ctx context.Context, from Location, m Manifest, at time.Time, key, 
 		}
 		err := withExtracted(ctx, from, m, f, key, filepath.Dir(filepath.Clean(cfg.Dir)), func(dir string) error {
 			state, err := archive.Replay(dir, until)
-			if len(restored.Shards) > 0 && int(f.Shard) > restored.Shards[0].Shards && errors.Is(err, holdfast.NotFound) {
+			if len(restored.Shards) > 0 && int(f.Shard) > restored.Shards[0].Shards &&
+				errors.Is(err, holdfast.NotFound) {
 				err = nil // the shard did not exist yet at the restore time, so it starts empty
 			}
 			restored.Shards = append(restored.Shards, state)
@@ -94,10 +102,20 @@ func Restore(ctx context.Context, from Location, m Manifest, at time.Time, key, 
 	return node.Restore(ctx, cfg, restored)
 }
 
-func readKeys(ctx context.Context, from Location, name string, personal age.Identity) (keys []holdfast.PersonKey, err error) {
+func readKeys(
+	ctx context.Context,
+	from Location,
+	name string,
+	personal age.Identity,
+) (keys []holdfast.PersonKey, err error) {
 	content, err := from.Get(ctx, personKeysDir+name+ageSuffix, 0)
 	if err != nil {
-		return nil, &holdfast.Error{Kind: holdfast.NotFound, Op: "backup", Err: err, Message: "the keys to personal data of this backup do not exist any more; without them no name and address can be read"}
+		return nil, &holdfast.Error{
+			Kind:    holdfast.NotFound,
+			Op:      "backup",
+			Err:     err,
+			Message: "the keys to personal data of this backup do not exist any more; without them no name and address can be read",
+		}
 	}
 	defer content.Close()
 	plain, err := age.Decrypt(content, personal)
@@ -116,7 +134,15 @@ func readKeys(ctx context.Context, from Location, name string, personal age.Iden
 }
 
 // withExtracted unpacks a shard's archive into a temporary folder and calls use with that folder.
-func withExtracted(ctx context.Context, from Location, m Manifest, f File, key age.Identity, parentDir string, use func(dir string) error) (err error) {
+func withExtracted(
+	ctx context.Context,
+	from Location,
+	m Manifest,
+	f File,
+	key age.Identity,
+	parentDir string,
+	use func(dir string) error,
+) (err error) {
 	dir, err := os.MkdirTemp(parentDir, "holdfast-backup-")
 	if err != nil {
 		return err
@@ -220,7 +246,11 @@ func (d *download) close() error {
 func (d *download) finish() error {
 	_ = d.close() // the error does not matter: the checksum shows whether the download is complete
 	if got := hex.EncodeToString(d.hash.Sum(nil)); got != d.want.SHA256 {
-		return &holdfast.Error{Kind: holdfast.Invalid, Op: "backup", Message: fmt.Sprintf("%s is damaged: its checksum is not the one in the manifest", d.name)}
+		return &holdfast.Error{
+			Kind:    holdfast.Invalid,
+			Op:      "backup",
+			Message: fmt.Sprintf("%s is damaged: its checksum is not the one in the manifest", d.name),
+		}
 	}
 	return nil
 }

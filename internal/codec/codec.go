@@ -27,8 +27,14 @@ var (
 )
 
 func decodeOptions(elementsMax int, extra cbor.ExtraDecErrorCond) cbor.DecOptions {
-	return cbor.DecOptions{MaxArrayElements: elementsMax, MaxMapPairs: elementsMax, DupMapKey: cbor.DupMapKeyEnforcedAPF,
-		IndefLength: cbor.IndefLengthForbidden, TagsMd: cbor.TagsForbidden, ExtraReturnErrors: extra}
+	return cbor.DecOptions{
+		MaxArrayElements:  elementsMax,
+		MaxMapPairs:       elementsMax,
+		DupMapKey:         cbor.DupMapKeyEnforcedAPF,
+		IndefLength:       cbor.IndefLengthForbidden,
+		TagsMd:            cbor.TagsForbidden,
+		ExtraReturnErrors: extra,
+	}
 }
 
 func withRawText(o cbor.DecOptions) cbor.DecOptions {

@@ -38,7 +38,12 @@ type Header struct {
 // fixed-size key. Requests that differ in any of these get different keys. If text is empty, it returns the zero key.
 //
 // Never change this computation: a request that is repeated after an upgrade must have the same key.
-func NewIdempotencyKey(text string, kind Kind, buyer holdfast.BuyerID, hold holdfast.HoldID) (key holdfast.IdempotencyKey) {
+func NewIdempotencyKey(
+	text string,
+	kind Kind,
+	buyer holdfast.BuyerID,
+	hold holdfast.HoldID,
+) (key holdfast.IdempotencyKey) {
 	if text == "" {
 		return key
 	}

@@ -123,7 +123,12 @@ func OpenEntry(b []byte) (Entry, error) {
 	}
 	body, sum := b[:len(b)-4], binary.LittleEndian.Uint32(b[len(b)-4:])
 	if body[0] != EntryFormat {
-		return Entry{}, malformed("entry", "format %d, but this build reads only format %d: see docs/upgrades.md", body[0], EntryFormat)
+		return Entry{}, malformed(
+			"entry",
+			"format %d, but this build reads only format %d: see docs/upgrades.md",
+			body[0],
+			EntryFormat,
+		)
 	}
 	if crc32.Checksum(body, castagnoli) != sum {
 		return Entry{}, malformed("entry", "checksum differs: the log is damaged")
@@ -136,7 +141,12 @@ func OpenEntry(b []byte) (Entry, error) {
 		Commands:         body[entryHeaderBytes:],
 	}
 	if e.ClusterVersion > ClusterVersion {
-		return Entry{}, malformed("entry", "cluster version %d, this build knows %d: upgrade this node", e.ClusterVersion, ClusterVersion)
+		return Entry{}, malformed(
+			"entry",
+			"cluster version %d, this build knows %d: upgrade this node",
+			e.ClusterVersion,
+			ClusterVersion,
+		)
 	}
 	if body[1] > 1 || body[3] != 0 {
 		return Entry{}, malformed("entry", "reserved bytes %x are in use: upgrade this node", body[1:4])

@@ -25,7 +25,13 @@ func TestEntriesSurviveTheRoundTrip(t *testing.T) {
 		want.Count = len(cmds)
 		for slot := range want.Count {
 			if rapid.Bool().Draw(t, "authored") {
-				want.Authors = append(want.Authors, command.AuthorRange{FirstCommand: uint32(slot), Author: rapid.StringN(-1, -1, command.AuthorBytesMax).Draw(t, "author")})
+				want.Authors = append(
+					want.Authors,
+					command.AuthorRange{
+						FirstCommand: uint32(slot),
+						Author:       rapid.StringN(-1, -1, command.AuthorBytesMax).Draw(t, "author"),
+					},
+				)
 			}
 		}
 		buffer = command.AppendAuthors(buffer, want.Authors)
@@ -37,7 +43,8 @@ func TestEntriesSurviveTheRoundTrip(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got.ClockDeltaMicros != want.ClockDeltaMicros || got.WallMs != want.WallMs || got.Count != want.Count || !bytes.Equal(got.Commands, want.Commands) ||
+		if got.ClockDeltaMicros != want.ClockDeltaMicros || got.WallMs != want.WallMs || got.Count != want.Count ||
+			!bytes.Equal(got.Commands, want.Commands) ||
 			!slices.Equal(got.Authors, want.Authors) {
 			t.Fatalf("decoded %+v, want %+v", got, want)
 		}

@@ -194,7 +194,10 @@ func appendSelections(b []byte, selections []SeatSelection) []byte {
 
 // selections decodes a list of seat selections, appending to the two given buffers. The Seats field of each selection
 // points into the second buffer.
-func (r *reader) selections(selections []SeatSelection, seats []holdfast.SeatIndex) ([]SeatSelection, []holdfast.SeatIndex) {
+func (r *reader) selections(
+	selections []SeatSelection,
+	seats []holdfast.SeatIndex,
+) ([]SeatSelection, []holdfast.SeatIndex) {
 	n := int(r.u8() &^ specVersionFlag)
 	if r.err == nil && (n == 0 || n > SelectionsMax) {
 		r.fail("selections", "%d selections, 1 to %d", n, SelectionsMax)
@@ -212,7 +215,11 @@ func (r *reader) selections(selections []SeatSelection, seats []holdfast.SeatInd
 			seats = r.seats(seats, int(selection.Count))
 			selection.Seats = seats[from:len(seats):len(seats)]
 		case SelectBest, SelectWheelchair:
-			selection.Section, selection.Tier, selection.Count, selection.Adjacent = holdfast.SectionIndex(r.u16()), holdfast.TierIndex(r.u8()), r.u8(), r.bool()
+			selection.Section, selection.Tier, selection.Count, selection.Adjacent = holdfast.SectionIndex(
+				r.u16(),
+			), holdfast.TierIndex(
+				r.u8(),
+			), r.u8(), r.bool()
 		case SelectGeneral, SelectExtra:
 			selection.Section, selection.Count = holdfast.SectionIndex(r.u16()), r.u8()
 		default:

@@ -42,18 +42,36 @@ func anyCommand(t *rapid.T) command.Command {
 func result(t *rapid.T) command.Result {
 	maybe := func(label string) bool { return rapid.Bool().Draw(t, label) }
 	r := command.Result{
-		Outcome: rapid.SampledFrom(holdfast.Outcomes()).Draw(t, "outcome"), Repeated: maybe("repeated"),
-		Deadline: holdfast.Clock(rapid.Uint64().Draw(t, "deadline")), Attempt: holdfast.Attempt(rapid.Uint32().Draw(t, "attempt")),
-		RemainingLimit: rapid.Uint16().Draw(t, "allowance"), RetryAfterMs: rapid.Uint32().Draw(t, "retry after"),
-		Event: holdfast.EventID(rapid.Uint32().Draw(t, "event")), Shard: holdfast.ShardID(rapid.Uint32().Draw(t, "shard")),
-		Version: rapid.Uint32().Draw(t, "version"), QueueNumber: holdfast.QueueNumber(rapid.Uint32().Draw(t, "place")),
-		Position: holdfast.QueuePosition(rapid.Uint32().Draw(t, "position")), CalledUpTo: holdfast.QueuePosition(rapid.Uint32().Draw(t, "served")),
+		Outcome:  rapid.SampledFrom(holdfast.Outcomes()).Draw(t, "outcome"),
+		Repeated: maybe("repeated"),
+		Deadline: holdfast.Clock(
+			rapid.Uint64().Draw(t, "deadline"),
+		),
+		Attempt:        holdfast.Attempt(rapid.Uint32().Draw(t, "attempt")),
+		RemainingLimit: rapid.Uint16().Draw(t, "allowance"),
+		RetryAfterMs:   rapid.Uint32().Draw(t, "retry after"),
+		Event: holdfast.EventID(
+			rapid.Uint32().Draw(t, "event"),
+		),
+		Shard:       holdfast.ShardID(rapid.Uint32().Draw(t, "shard")),
+		Version:     rapid.Uint32().Draw(t, "version"),
+		QueueNumber: holdfast.QueueNumber(rapid.Uint32().Draw(t, "place")),
+		Position: holdfast.QueuePosition(
+			rapid.Uint32().Draw(t, "position"),
+		),
+		CalledUpTo:      holdfast.QueuePosition(rapid.Uint32().Draw(t, "served")),
 		SessionDeadline: holdfast.Clock(rapid.Uint64().Draw(t, "session")),
-		OrderState:      holdfast.OrderState(rapid.Uint8().Draw(t, "order state")), Effect: holdfast.EffectID(rapid.Uint64().Draw(t, "effect")),
+		OrderState: holdfast.OrderState(
+			rapid.Uint8().Draw(t, "order state"),
+		),
+		Effect: holdfast.EffectID(rapid.Uint64().Draw(t, "effect")),
 	}
 	for range rapid.IntRange(0, 3).Draw(t, "entries") {
-		e := command.JoinedEntry{QueueNumber: holdfast.QueueNumber(rapid.Uint32().Draw(t, "number")), Index: rapid.Uint16().Draw(t, "index"),
-			Refusal: holdfast.Outcome(rapid.Uint8().Draw(t, "refusal"))}
+		e := command.JoinedEntry{
+			QueueNumber: holdfast.QueueNumber(rapid.Uint32().Draw(t, "number")),
+			Index:       rapid.Uint16().Draw(t, "index"),
+			Refusal:     holdfast.Outcome(rapid.Uint8().Draw(t, "refusal")),
+		}
 		for range rapid.IntRange(0, holdfast.MerklePathMax).Draw(t, "hashes") {
 			e.Path = append(e.Path, id32(t, "hash"))
 		}

@@ -19,7 +19,8 @@ import (
 func TestEveryRowHasRolesAndItsOwnNameAndStruct(t *testing.T) {
 	names := map[string]bool{}
 	for _, kind := range command.Kinds() {
-		if kind >= 128 || kind.Roles() == 0 || names[kind.String()] || command.KindOf(command.Encode(kind.New())) != kind {
+		if kind >= 128 || kind.Roles() == 0 || names[kind.String()] ||
+			command.KindOf(command.Encode(kind.New())) != kind {
 			t.Errorf("row %d, %s, with roles %b", uint8(kind), kind, kind.Roles())
 		}
 		names[kind.String()] = true
@@ -47,7 +48,8 @@ func TestEveryFieldHasANumberOfItsOwn(t *testing.T) {
 				continue
 			}
 			m, kind := tag.FindStringSubmatch(f.Tag.Get("cbor")), f.Type.Kind()
-			if m == nil || used[m[1]] || kind == reflect.Slice && m[2] != ",omitempty" || kind != reflect.Struct && m[2] == "" {
+			if m == nil || used[m[1]] || kind == reflect.Slice && m[2] != ",omitempty" ||
+				kind != reflect.Struct && m[2] == "" {
 				t.Errorf("%s.%s has the tag %s", typ, f.Name, f.Tag)
 				continue
 			}
@@ -110,7 +112,10 @@ func TestOnlyTheCanonicalBodyIsAccepted(t *testing.T) {
 		"":                                       false,
 	} {
 		b, _ := hex.DecodeString(body)
-		if _, err := command.Decode(slices.Concat(head[:len(head)-1], b)); ok && err != nil || !ok && fieldOf(err) != "body" {
+		if _, err := command.Decode(
+			slices.Concat(head[:len(head)-1], b),
+		); ok && err != nil ||
+			!ok && fieldOf(err) != "body" {
 			t.Errorf("%s: %v", body, err)
 		}
 	}
@@ -119,7 +124,10 @@ func TestOnlyTheCanonicalBodyIsAccepted(t *testing.T) {
 func TestAuditLogShowsFieldsButNoSecrets(t *testing.T) {
 	open := &command.OpenQueue{Secret: holdfast.QueueSecret{1, 2, 3, 4}}
 	kept := command.WithoutSecrets(command.Encode(open))
-	if _, err := command.Decode(kept); err != nil || bytes.Contains(kept, open.Secret[:4]) || len(command.AuditValues(open)) > 0 {
+	if _, err := command.Decode(
+		kept,
+	); err != nil || bytes.Contains(kept, open.Secret[:4]) ||
+		len(command.AuditValues(open)) > 0 {
 		t.Errorf("kept %x: %v", kept, err)
 	}
 	refund := &command.Refund{Header: command.Header{Event: 1}, ReturnSeats: true, ManualReference: "cash"}

@@ -205,7 +205,12 @@ func DecodeResult(b []byte, result *Result) (rest []byte, err error) {
 	r := reader{b: b[2 : 2+n : 2+n]}
 	rest = b[2+n:]
 	seats, unavailable, alternatives, currency := result.Seats[:0], result.Unavailable[:0], result.Alternatives[:0], result.Amount.Currency
-	*result = Result{Outcome: holdfast.Outcome(r.u8()), Seats: seats, Unavailable: unavailable, Alternatives: alternatives}
+	*result = Result{
+		Outcome:      holdfast.Outcome(r.u8()),
+		Seats:        seats,
+		Unavailable:  unavailable,
+		Alternatives: alternatives,
+	}
 	fields := r.u32()
 	if fields&^hasAll != 0 {
 		return nil, malformed("result", "fields %#x: the server is newer than this program", fields)
@@ -249,7 +254,13 @@ func DecodeResult(b []byte, result *Result) (rest []byte, err error) {
 	}
 	r.queueAndOrder(result, fields)
 	if r.err == nil && (result.Outcome == 0 || result.fields() != fields) {
-		r.fail("result", "outcome %d with fields %#x, of which %#x say something", result.Outcome, fields, result.fields())
+		r.fail(
+			"result",
+			"outcome %d with fields %#x, of which %#x say something",
+			result.Outcome,
+			fields,
+			result.fields(),
+		)
 	}
 	return rest, r.done()
 }
@@ -277,8 +288,12 @@ func (r *reader) queueAndOrder(result *Result, fields uint32) {
 	if fields&hasEntries != 0 {
 		result.Entries = make([]JoinedEntry, r.u8())
 		for i := range result.Entries {
-			result.Entries[i] = JoinedEntry{QueueNumber: holdfast.QueueNumber(r.u32()), Index: r.u16(), Path: r.path(nil),
-				Refusal: holdfast.Outcome(r.u8())}
+			result.Entries[i] = JoinedEntry{
+				QueueNumber: holdfast.QueueNumber(r.u32()),
+				Index:       r.u16(),
+				Path:        r.path(nil),
+				Refusal:     holdfast.Outcome(r.u8()),
+			}
 		}
 	}
 	if fields&hasField != 0 {

@@ -53,15 +53,38 @@ func TestResultsSurviveTheRoundTrip(t *testing.T) {
 // sameResult reports whether two results are equal. Like the encoding, it does not distinguish an empty list from nil.
 func sameResult(a, b *command.Result) bool {
 	x, y := *a, *b
-	same := slices.Equal(x.Seats, y.Seats) && slices.Equal(x.Unavailable, y.Unavailable) && slices.Equal(x.Alternatives, y.Alternatives)
+	same := slices.Equal(x.Seats, y.Seats) && slices.Equal(x.Unavailable, y.Unavailable) &&
+		slices.Equal(x.Alternatives, y.Alternatives)
 	x.Seats, x.Unavailable, x.Alternatives, y.Seats, y.Unavailable, y.Alternatives = nil, nil, nil, nil, nil, nil
 	return same && reflect.DeepEqual(x, y)
 }
 
 func TestThePackedResultIsPinned(t *testing.T) {
-	r := command.Result{Outcome: holdfast.SeatSold, Repeated: true, Hold: holdfast.HoldID{0xD0, 15: 0xD1}, Deadline: 1,
-		Amount: holdfast.Money{AmountMinor: 2, Currency: "eur"}, Seats: []holdfast.SeatIndex{3, 4}, Attempt: 5, Unavailable: []holdfast.SeatIndex{6},
-		Alternatives: []holdfast.SeatIndex{7}, RemainingLimit: 8, RetryAfterMs: 9, Event: 10, Shard: 11, Version: 12, QueueNumber: 13, Position: 14, CalledUpTo: 15, SessionDeadline: 16}
+	r := command.Result{
+		Outcome:  holdfast.SeatSold,
+		Repeated: true,
+		Hold:     holdfast.HoldID{0xD0, 15: 0xD1},
+		Deadline: 1,
+		Amount: holdfast.Money{
+			AmountMinor: 2,
+			Currency:    "eur",
+		},
+		Seats:       []holdfast.SeatIndex{3, 4},
+		Attempt:     5,
+		Unavailable: []holdfast.SeatIndex{6},
+		Alternatives: []holdfast.SeatIndex{
+			7,
+		},
+		RemainingLimit:  8,
+		RetryAfterMs:    9,
+		Event:           10,
+		Shard:           11,
+		Version:         12,
+		QueueNumber:     13,
+		Position:        14,
+		CalledUpTo:      15,
+		SessionDeadline: 16,
+	}
 	const want = "6500" + "29" + "ffff0100" + "d00000000000000000000000000000d1" + "0100000000000000" + "0200000000000000657572" + "02" + "03000000" + "04000000" +
 		"05000000" + "01" + "06000000" + "01" + "07000000" + "0800" + "09000000" + "0a000000" + "0b000000" + "0c000000" + "0d000000" + "0e000000" + "0f000000" + "1000000000000000"
 	if got := hex.EncodeToString(r.Append(nil)); got != want {
@@ -122,8 +145,25 @@ func TestResultsHaveOneForm(t *testing.T) {
 
 func TestTheLargestResultFits(t *testing.T) {
 	all := make([]holdfast.SeatIndex, command.ResultSeatsMax)
-	r := command.Result{Outcome: holdfast.OK, Hold: holdfast.HoldID{1}, Deadline: 1, Amount: holdfast.Money{Currency: "eur"}, Seats: all, Unavailable: all, Alternatives: all,
-		Attempt: 1, RemainingLimit: 1, RetryAfterMs: 1, Event: 1, Shard: 1, Version: 1, QueueNumber: 1, Position: 1, CalledUpTo: 1, SessionDeadline: 1}
+	r := command.Result{
+		Outcome:         holdfast.OK,
+		Hold:            holdfast.HoldID{1},
+		Deadline:        1,
+		Amount:          holdfast.Money{Currency: "eur"},
+		Seats:           all,
+		Unavailable:     all,
+		Alternatives:    all,
+		Attempt:         1,
+		RemainingLimit:  1,
+		RetryAfterMs:    1,
+		Event:           1,
+		Shard:           1,
+		Version:         1,
+		QueueNumber:     1,
+		Position:        1,
+		CalledUpTo:      1,
+		SessionDeadline: 1,
+	}
 	var back command.Result
 	if rest, err := command.DecodeResult(r.Append(nil), &back); err != nil || len(rest) != 0 || !sameResult(&r, &back) {
 		t.Errorf("%+v: %v", back, err)

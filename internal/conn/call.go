@@ -14,7 +14,12 @@ import (
 )
 
 // execute sends the commands to the shard, and decodes the answers into results. The commands must already have ids.
-func (sc *shardConn) execute(ctx context.Context, deadline time.Time, cmds []command.Command, results []Result) (err error) {
+func (sc *shardConn) execute(
+	ctx context.Context,
+	deadline time.Time,
+	cmds []command.Command,
+	results []Result,
+) (err error) {
 	call, inUse := sc.conn.newCall(deadline), false
 	defer func() {
 		if !inUse {
@@ -99,7 +104,13 @@ func (call *call) pack(cmds ...command.Command) error {
 		call.packed = command.Append(call.packed, cmd)
 		kind := cmd.Head().Kind
 		if size := len(call.packed) - before; !kind.MayBeLong() && size > holdfast.CommandBytesMax {
-			return Invalid("commands", "a %s command of %d bytes; the limit is %d", kind, size, holdfast.CommandBytesMax)
+			return Invalid(
+				"commands",
+				"a %s command of %d bytes; the limit is %d",
+				kind,
+				size,
+				holdfast.CommandBytesMax,
+			)
 		}
 		call.priority = call.priority && kind.HasPriority()
 	}
@@ -115,8 +126,13 @@ func (call *call) unpack(cmds []command.Command, results []Result) (err error) {
 	for i := range results {
 		results[i].Amount.Currency = call.currency
 		if rest, err = command.DecodeResult(rest, &results[i].Result); err != nil {
-			return &holdfast.Error{Kind: holdfast.Unknown, Shard: logPosition.Shard, Command: cmds[i].Head().ID, Err: err,
-				Message: "the server's answer cannot be decoded; the commands may have been executed"}
+			return &holdfast.Error{
+				Kind:    holdfast.Unknown,
+				Shard:   logPosition.Shard,
+				Command: cmds[i].Head().ID,
+				Err:     err,
+				Message: "the server's answer cannot be decoded; the commands may have been executed",
+			}
 		}
 		results[i].LogPosition = logPosition
 		call.currency = cmp.Or(results[i].Amount.Currency, call.currency)

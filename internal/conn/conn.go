@@ -70,7 +70,12 @@ const (
 
 // connectBackoff has short delays, so that the client reconnects quickly to a restarted member. gRPC's default backoff
 // waits a second or more.
-var connectBackoff = grpcbackoff.Config{BaseDelay: 20 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: 500 * time.Millisecond}
+var connectBackoff = grpcbackoff.Config{
+	BaseDelay:  20 * time.Millisecond,
+	Multiplier: 1.6,
+	Jitter:     0.2,
+	MaxDelay:   500 * time.Millisecond,
+}
 
 // New returns a connection to the cluster that has members at the endpoints. It does not connect until the first call.
 func New(endpoints []string, opts ...Option) (*Conn, error) {

@@ -30,8 +30,14 @@ func (r *Result) refusal(op string, cmd command.Command) error {
 
 // batchError converts the failure in a batch's response to a *holdfast.Error.
 func batchError(f *api.Failure) *holdfast.Error {
-	return &holdfast.Error{Kind: holdfast.Kind(f.GetKind()), Message: f.GetMessage(), Field: f.GetField(), Shard: holdfast.ShardID(f.GetShard()),
-		Leader: f.GetLeader(), RetryAfter: time.Duration(f.GetRetryAfterMs()) * time.Millisecond}
+	return &holdfast.Error{
+		Kind:       holdfast.Kind(f.GetKind()),
+		Message:    f.GetMessage(),
+		Field:      f.GetField(),
+		Shard:      holdfast.ShardID(f.GetShard()),
+		Leader:     f.GetLeader(),
+		RetryAfter: time.Duration(f.GetRetryAfterMs()) * time.Millisecond,
+	}
 }
 
 // kindsByCode classifies errors that carry no holdfast.Kind because they come from gRPC itself or from a proxy. Status
@@ -86,7 +92,11 @@ func ToError(err error) *holdfast.Error {
 		meta := info.GetMetadata()
 		shard, _ := strconv.ParseUint(meta["shard"], 10, 32)
 		wait, _ := strconv.ParseUint(meta["retry_after_ms"], 10, 32)
-		e.Field, e.Leader, e.Shard, e.RetryAfter = meta["field"], meta["leader"], holdfast.ShardID(shard), time.Duration(wait)*time.Millisecond
+		e.Field, e.Leader, e.Shard, e.RetryAfter = meta["field"], meta["leader"], holdfast.ShardID(
+			shard,
+		), time.Duration(
+			wait,
+		)*time.Millisecond
 	}
 	return e
 }

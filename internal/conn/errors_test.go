@@ -16,7 +16,14 @@ import (
 // response to a batch.
 func TestErrorsKeepAllFieldsOverTheWire(t *testing.T) {
 	for _, kind := range holdfast.Kinds() {
-		said := &holdfast.Error{Kind: kind, Message: "why", Field: "selections", Shard: 7, Leader: "127.0.0.1:7", RetryAfter: 250 * time.Millisecond}
+		said := &holdfast.Error{
+			Kind:       kind,
+			Message:    "why",
+			Field:      "selections",
+			Shard:      7,
+			Leader:     "127.0.0.1:7",
+			RetryAfter: 250 * time.Millisecond,
+		}
 		for way, heard := range map[string]*holdfast.Error{"status": ToError(rpc.Status(said)), "message": batchError(rpc.BatchResult(nil, holdfast.LogPosition{}, nil, said).GetFailure())} {
 			if *heard != *said {
 				t.Errorf("as a %s %+v became %+v", way, said, heard)

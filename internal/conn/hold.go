@@ -9,10 +9,20 @@ import (
 )
 
 // GetHold reads a hold: see client.Client.GetHold.
-func (c *Conn) GetHold(ctx context.Context, event holdfast.EventRef, id holdfast.HoldID, opts []ReadOption) (holdfast.Hold, error) {
+func (c *Conn) GetHold(
+	ctx context.Context,
+	event holdfast.EventRef,
+	id holdfast.HoldID,
+	opts []ReadOption,
+) (holdfast.Hold, error) {
 	a, err := Ask(ctx, c, event, query.Hold, query.HoldRequest{Hold: id}, opts)
 	if a.Ended != 0 {
-		return holdfast.Hold{}, &holdfast.Refusal{Op: "get hold", Outcome: a.Ended, Hold: id, LogPosition: a.Hold.LogPosition}
+		return holdfast.Hold{}, &holdfast.Refusal{
+			Op:          "get hold",
+			Outcome:     a.Ended,
+			Hold:        id,
+			LogPosition: a.Hold.LogPosition,
+		}
 	}
 	return a.Hold, err
 }
@@ -20,7 +30,13 @@ func (c *Conn) GetHold(ctx context.Context, event holdfast.EventRef, id holdfast
 // HoldFromResult converts a command's result to a Hold with the given state. If the command was a retry, the hold may
 // have changed since the first execution. In that case HoldFromResult returns the hold as it is now, or an error if it
 // has ended.
-func (c *Conn) HoldFromResult(ctx context.Context, result *EventResult, err error, buyer holdfast.BuyerID, state holdfast.HoldState) (holdfast.Hold, error) {
+func (c *Conn) HoldFromResult(
+	ctx context.Context,
+	result *EventResult,
+	err error,
+	buyer holdfast.BuyerID,
+	state holdfast.HoldState,
+) (holdfast.Hold, error) {
 	hold := result.AsHold(buyer, state)
 	if err != nil || !result.Repeated {
 		return hold, err
@@ -39,10 +55,21 @@ func (c *Conn) HoldFromResult(ctx context.Context, result *EventResult, err erro
 	case errors.As(err, &refused):
 		return holdfast.Hold{}, err
 	case errors.Is(err, holdfast.NotFound): // the hold ended so long ago that the shard no longer has a record of it
-		return holdfast.Hold{}, &holdfast.Refusal{Op: "get hold", Outcome: holdfast.HoldUnknown, Hold: result.Hold, LogPosition: result.LogPosition}
+		return holdfast.Hold{}, &holdfast.Refusal{
+			Op:          "get hold",
+			Outcome:     holdfast.HoldUnknown,
+			Hold:        result.Hold,
+			LogPosition: result.LogPosition,
+		}
 	}
-	return holdfast.Hold{}, &holdfast.Error{Kind: holdfast.Unknown, Op: "get hold", Shard: result.Ref.Shard, Command: holdfast.CommandID(result.Hold),
-		Message: "the command was executed, but what became of its hold could not be read; repeat the request", Err: err}
+	return holdfast.Hold{}, &holdfast.Error{
+		Kind:    holdfast.Unknown,
+		Op:      "get hold",
+		Shard:   result.Ref.Shard,
+		Command: holdfast.CommandID(result.Hold),
+		Message: "the command was executed, but what became of its hold could not be read; repeat the request",
+		Err:     err,
+	}
 }
 
 // AsHold returns the hold that a result describes, or the zero Hold after a refusal.
@@ -50,6 +77,20 @@ func (result *EventResult) AsHold(buyer holdfast.BuyerID, state holdfast.HoldSta
 	if result.Outcome != holdfast.OK {
 		return holdfast.Hold{}
 	}
-	return holdfast.Hold{ID: result.Hold, Event: result.Ref, Buyer: buyer, State: state, Seats: result.Seats, Amount: result.Amount, Deadline: result.Deadline,
-		Remaining: result.LogPosition.Clock.Until(result.Deadline), Attempt: result.Attempt, RemainingLimit: int(result.RemainingLimit), Repeated: result.Repeated, LogPosition: result.LogPosition}
+	return holdfast.Hold{
+		ID:       result.Hold,
+		Event:    result.Ref,
+		Buyer:    buyer,
+		State:    state,
+		Seats:    result.Seats,
+		Amount:   result.Amount,
+		Deadline: result.Deadline,
+		Remaining: result.LogPosition.Clock.Until(
+			result.Deadline,
+		),
+		Attempt:        result.Attempt,
+		RemainingLimit: int(result.RemainingLimit),
+		Repeated:       result.Repeated,
+		LogPosition:    result.LogPosition,
+	}
 }

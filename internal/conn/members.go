@@ -20,7 +20,10 @@ func (c *Conn) Members(ctx context.Context) ([]*api.Member, error) {
 		func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (*api.RoutesResponse, error) {
 			routes, err := AskRoutes(ctx, conn, consistency)
 			if err == nil && routes.GetCluster() == "" {
-				return nil, &holdfast.Error{Kind: holdfast.Unavailable, Message: "the member has not joined a cluster yet"}
+				return nil, &holdfast.Error{
+					Kind:    holdfast.Unavailable,
+					Message: "the member has not joined a cluster yet",
+				}
 			}
 			return routes, err
 		})
@@ -36,13 +39,20 @@ type MemberAnswer[T any] struct {
 
 // AskAll sends a request to all members concurrently, and returns a buffered channel that receives one answer per
 // member. The requests keep running after the caller stops waiting, so that writes also reach slow members.
-func AskAll[T any](c *Conn, members []*api.Member, question func(context.Context, *grpc.ClientConn) (T, error)) <-chan MemberAnswer[T] {
+func AskAll[T any](
+	c *Conn,
+	members []*api.Member,
+	question func(context.Context, *grpc.ClientConn) (T, error),
+) <-chan MemberAnswer[T] {
 	answers := make(chan MemberAnswer[T], len(members))
 	for i, m := range members {
 		one := func() (a MemberAnswer[T]) {
 			a.Member = i
 			if m.GetClientAddress() == "" {
-				a.Err = &holdfast.Error{Kind: holdfast.Unavailable, Message: "the member's client address is not known yet"}
+				a.Err = &holdfast.Error{
+					Kind:    holdfast.Unavailable,
+					Message: "the member's client address is not known yet",
+				}
 				return a
 			}
 			conn, err := c.Member(m.GetClientAddress())
@@ -63,7 +73,11 @@ func AskAll[T any](c *Conn, members []*api.Member, question func(context.Context
 }
 
 // AskMajority asks all members, repeatedly if necessary, until a majority has answered.
-func AskMajority[T any](ctx context.Context, c *Conn, question func(context.Context, *grpc.ClientConn) (T, error)) ([]T, error) {
+func AskMajority[T any](
+	ctx context.Context,
+	c *Conn,
+	question func(context.Context, *grpc.ClientConn) (T, error),
+) ([]T, error) {
 	deadline := c.Deadline(ctx)
 	within, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
@@ -97,7 +111,11 @@ func awaitMajority[T any](ctx context.Context, members int, asked <-chan MemberA
 				}
 			}
 		case <-ctx.Done():
-			return nil, &holdfast.Error{Kind: holdfast.Unavailable, Message: "a majority of the members did not answer in time; it is safe to repeat the request", Err: ctx.Err()}
+			return nil, &holdfast.Error{
+				Kind:    holdfast.Unavailable,
+				Message: "a majority of the members did not answer in time; it is safe to repeat the request",
+				Err:     ctx.Err(),
+			}
 		}
 		if len(answers) > members/2 {
 			return answers, nil

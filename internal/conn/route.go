@@ -65,7 +65,11 @@ func (r *routes) leader(shard holdfast.ShardID) (address string, ok bool) {
 }
 
 // awaitLeader returns the client address of the shard's leader. If the leader is not known, it asks the members first.
-func (r *routes) awaitLeader(ctx context.Context, shard holdfast.ShardID, deadline time.Time) (address string, err error) {
+func (r *routes) awaitLeader(
+	ctx context.Context,
+	shard holdfast.ShardID,
+	deadline time.Time,
+) (address string, err error) {
 	if address, ok := r.leader(shard); ok {
 		return address, nil
 	}
@@ -109,7 +113,10 @@ func (r *routes) nextMember() string {
 func (r *routes) markUnresponsive(address string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	maps.DeleteFunc(r.unresponsiveAt, func(_ string, at time.Time) bool { return time.Since(at) >= avoidUnresponsiveFor })
+	maps.DeleteFunc(
+		r.unresponsiveAt,
+		func(_ string, at time.Time) bool { return time.Since(at) >= avoidUnresponsiveFor },
+	)
 	r.unresponsiveAt[address] = time.Now()
 }
 
@@ -214,8 +221,10 @@ func (r *routes) merge(from string, answer *api.RoutesResponse) (moved []holdfas
 		r.cluster = answer.GetCluster()
 	}
 	if answer.GetCluster() != r.cluster {
-		return nil, &holdfast.Error{Kind: holdfast.Unavailable,
-			Message: from + " belongs to cluster " + answer.GetCluster() + ", but this client is connected to " + r.cluster + ": create a new client"}
+		return nil, &holdfast.Error{
+			Kind:    holdfast.Unavailable,
+			Message: from + " belongs to cluster " + answer.GetCluster() + ", but this client is connected to " + r.cluster + ": create a new client",
+		}
 	}
 	for _, route := range answer.GetShards() {
 		shard, known := holdfast.ShardID(route.GetShard()), r.leaders[holdfast.ShardID(route.GetShard())]

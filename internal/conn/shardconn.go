@@ -65,7 +65,12 @@ type leaderStream struct {
 }
 
 func newShardConn(c *Conn, shard holdfast.ShardID) *shardConn {
-	sc := &shardConn{conn: c, shard: shard, clockBase: time.Now().Add(-time.Second), leaderChanged: make(chan struct{}, 1)}
+	sc := &shardConn{
+		conn:          c,
+		shard:         shard,
+		clockBase:     time.Now().Add(-time.Second),
+		leaderChanged: make(chan struct{}, 1),
+	}
 	sc.changed.L = &sc.mu
 	return sc
 }
@@ -78,7 +83,11 @@ func (sc *shardConn) enqueue(call *call) error {
 		return errClosed
 	}
 	if sc.commands+call.count > queueCommandsMax || sc.bytes+len(call.packed) > queueBytesMax {
-		return &holdfast.Error{Kind: holdfast.Overloaded, Shard: sc.shard, Message: "too many commands are queued in this client; nothing was changed"}
+		return &holdfast.Error{
+			Kind:    holdfast.Overloaded,
+			Shard:   sc.shard,
+			Message: "too many commands are queued in this client; nothing was changed",
+		}
 	}
 	call.state.Store(queued)
 	if call.priority {
@@ -193,7 +202,11 @@ func (sc *shardConn) connect() (*leaderStream, error) {
 	}
 	address, ok := sc.conn.routes.leader(sc.shard)
 	if !ok {
-		return nil, &holdfast.Error{Kind: holdfast.Unavailable, Shard: sc.shard, Message: "the shard has no known leader"}
+		return nil, &holdfast.Error{
+			Kind:    holdfast.Unavailable,
+			Shard:   sc.shard,
+			Message: "the shard has no known leader",
+		}
 	}
 	conn, err := sc.conn.Member(address)
 	if err != nil {
@@ -251,8 +264,13 @@ func (sc *shardConn) takeCompleted(stream *leaderStream, number uint64) *batch {
 // deliver gives each call in a batch its own part of the leader's response.
 func (sc *shardConn) deliver(b *batch, answer *api.BatchResult) {
 	defer b.release()
-	logPosition := holdfast.LogPosition{Shard: sc.shard, Term: answer.GetTerm(), Index: answer.GetIndex(), Slot: answer.GetSlot(),
-		Clock: holdfast.Clock(answer.GetClockUs())}
+	logPosition := holdfast.LogPosition{
+		Shard: sc.shard,
+		Term:  answer.GetTerm(),
+		Index: answer.GetIndex(),
+		Slot:  answer.GetSlot(),
+		Clock: holdfast.Clock(answer.GetClockUs()),
+	}
 	if f := answer.GetFailure(); f != nil {
 		err := batchError(f)
 		for _, call := range b.calls {
@@ -266,7 +284,11 @@ func (sc *shardConn) deliver(b *batch, answer *api.BatchResult) {
 		var results []byte
 		var err error
 		if results, rest = retry.SplitResults(rest, call.count); results == nil {
-			err = &holdfast.Error{Kind: holdfast.Unknown, Shard: sc.shard, Message: "the server's answer is too short; the commands may have been executed"}
+			err = &holdfast.Error{
+				Kind:    holdfast.Unknown,
+				Shard:   sc.shard,
+				Message: "the server's answer is too short; the commands may have been executed",
+			}
 		}
 		// Read call.count now, because the call may be reused as soon as it is completed.
 		count := uint32(call.count)
@@ -283,7 +305,17 @@ func (sc *shardConn) streamEnded(stream *leaderStream, err error) {
 	stream.inFlight = nil
 	sc.mu.Unlock()
 	if len(batches) > 0 {
-		sc.conn.log.Warn("stream to leader ended", "shard", sc.shard, "leader", stream.address, "in flight", len(batches), "err", err)
+		sc.conn.log.Warn(
+			"stream to leader ended",
+			"shard",
+			sc.shard,
+			"leader",
+			stream.address,
+			"in flight",
+			len(batches),
+			"err",
+			err,
+		)
 		sc.conn.routes.refresh()
 	}
 	err = retry.ConnectionLost(sc.shard, stream.address, err)

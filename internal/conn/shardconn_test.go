@@ -85,7 +85,11 @@ func TestAbandonedCallsAreDropped(t *testing.T) {
 	sc, k := idleConn(t), &leaderStream{inFlight: map[uint64]*batch{}}
 	for range 3 {
 		gone, _ := sc.add(t, 1, 60, false)
-		if inUse, err := sc.abandon(gone, context.Canceled); !errors.Is(err, holdfast.Unavailable) || !inUse || !errors.Is(err, context.Canceled) {
+		if inUse, err := sc.abandon(
+			gone,
+			context.Canceled,
+		); !errors.Is(err, holdfast.Unavailable) || !inUse ||
+			!errors.Is(err, context.Canceled) {
 			t.Errorf("a call that was not sent ended as %v", err)
 		}
 	}

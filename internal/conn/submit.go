@@ -28,7 +28,12 @@ type EventResult struct {
 }
 
 // Submit sends one command about an event. A refusal is returned as a *Refusal, together with the result.
-func (c *Conn) Submit(ctx context.Context, op string, event holdfast.EventRef, cmd command.Command) (EventResult, error) {
+func (c *Conn) Submit(
+	ctx context.Context,
+	op string,
+	event holdfast.EventRef,
+	cmd command.Command,
+) (EventResult, error) {
 	var results [1]Result
 	if err := c.SendToEvent(ctx, &event, []command.Command{cmd}, results[:]); err != nil {
 		return EventResult{}, WithOp(op, err)
@@ -38,7 +43,12 @@ func (c *Conn) Submit(ctx context.Context, op string, event holdfast.EventRef, c
 
 // SubmitToShard sends one command to the given shard and returns its result. If the shard refuses the command, it
 // returns an error.
-func (c *Conn) SubmitToShard(ctx context.Context, op string, shard holdfast.ShardID, cmd command.Command) (Result, error) {
+func (c *Conn) SubmitToShard(
+	ctx context.Context,
+	op string,
+	shard holdfast.ShardID,
+	cmd command.Command,
+) (Result, error) {
 	var results [1]Result
 	if err := c.sendToShard(ctx, shard, c.Deadline(ctx), []command.Command{cmd}, results[:]); err != nil {
 		return Result{}, WithOp(op, err)
@@ -49,7 +59,12 @@ func (c *Conn) SubmitToShard(ctx context.Context, op string, shard holdfast.Shar
 // SendToEvent sends commands to the shard that stores the event, and fills in event.ID and event.Shard. If the event
 // has moved, it resends them to the new shard with new command ids. If the caller chose the ids, they cannot be
 // replaced, so the commands get the outcome holdfast.EventMoved instead.
-func (c *Conn) SendToEvent(ctx context.Context, event *holdfast.EventRef, cmds []command.Command, results []Result) (err error) {
+func (c *Conn) SendToEvent(
+	ctx context.Context,
+	event *holdfast.EventRef,
+	cmds []command.Command,
+	results []Result,
+) (err error) {
 	if *event, err = c.Resolve(ctx, *event); err != nil {
 		return err
 	}
@@ -82,7 +97,13 @@ func (c *Conn) SendToEvent(ctx context.Context, event *holdfast.EventRef, cmds [
 // sendToShard sends commands to a shard and fills in one result for each. If the commands have no ids, it generates
 // them. Ids contain an expiry time; if the shard rejects that time as too early or too late, sendToShard retries once
 // with new ids.
-func (c *Conn) sendToShard(ctx context.Context, shard holdfast.ShardID, deadline time.Time, cmds []command.Command, results []Result) error {
+func (c *Conn) sendToShard(
+	ctx context.Context,
+	shard holdfast.ShardID,
+	deadline time.Time,
+	cmds []command.Command,
+	results []Result,
+) error {
 	conn, err := c.shardConn(shard)
 	if err != nil {
 		return err
@@ -153,7 +174,11 @@ func (sc *shardConn) validUntil(ctx context.Context, deadline time.Time) (holdfa
 			continue
 		}
 		if err == nil {
-			err = &holdfast.Error{Kind: holdfast.Unavailable, Shard: sc.shard, Message: "no member knows the shard; nothing was changed"}
+			err = &holdfast.Error{
+				Kind:    holdfast.Unavailable,
+				Shard:   sc.shard,
+				Message: "no member knows the shard; nothing was changed",
+			}
 		}
 		if err = sc.conn.awaitRetry(ctx, &backoff, deadline, err); err != nil {
 			return 0, err
@@ -163,6 +188,12 @@ func (sc *shardConn) validUntil(ctx context.Context, deadline time.Time) (holdfa
 
 // EntryStatus returns the visitor's status from the result of a waiting room command.
 func (r *Result) EntryStatus() holdfast.EntryStatus {
-	return holdfast.EntryStatus{Number: r.QueueNumber, Position: r.Position, CalledUpTo: r.CalledUpTo, Until: r.SessionDeadline,
-		Remaining: r.LogPosition.Clock.Until(r.SessionDeadline), LogPosition: r.LogPosition}
+	return holdfast.EntryStatus{
+		Number:      r.QueueNumber,
+		Position:    r.Position,
+		CalledUpTo:  r.CalledUpTo,
+		Until:       r.SessionDeadline,
+		Remaining:   r.LogPosition.Clock.Until(r.SessionDeadline),
+		LogPosition: r.LogPosition,
+	}
 }

@@ -19,7 +19,11 @@ import (
 const watchStaleMax = 1500 * time.Millisecond
 
 // Watch streams the changes to an event from one member after another: see client.Client.Watch.
-func (c *Conn) Watch(ctx context.Context, event holdfast.EventRef, from holdfast.Revision) iter.Seq2[holdfast.Changes, error] {
+func (c *Conn) Watch(
+	ctx context.Context,
+	event holdfast.EventRef,
+	from holdfast.Revision,
+) iter.Seq2[holdfast.Changes, error] {
 	const op = "watch"
 	return func(yield func(holdfast.Changes, error) bool) {
 		event, err := c.Resolve(ctx, event)
@@ -28,14 +32,28 @@ func (c *Conn) Watch(ctx context.Context, event holdfast.EventRef, from holdfast
 			return
 		}
 		w := &watchState{next: from, yield: yield}
-		w.readState = readState{c: c, event: &event, shard: event.Shard, stale: true, deadline: time.Now().Add(math.MaxInt64)}
+		w.readState = readState{
+			c:        c,
+			event:    &event,
+			shard:    event.Shard,
+			stale:    true,
+			deadline: time.Now().Add(math.MaxInt64),
+		}
 		for {
 			done, err := w.follow(ctx)
 			if done {
 				return
 			}
 			if ctx.Err() != nil {
-				yield(holdfast.Changes{}, &holdfast.Error{Kind: holdfast.Unavailable, Op: op, Message: "the watch was cancelled", Err: ctx.Err()})
+				yield(
+					holdfast.Changes{},
+					&holdfast.Error{
+						Kind:    holdfast.Unavailable,
+						Op:      op,
+						Message: "the watch was cancelled",
+						Err:     ctx.Err(),
+					},
+				)
 				return
 			}
 			if errors.Is(err, holdfast.NotFound) && w.stale {
@@ -80,9 +98,17 @@ func (w *watchState) follow(ctx context.Context) (done bool, err error) {
 		case err != nil:
 			return false, err
 		case c.LogPosition.Stale > watchStaleMax:
-			return false, &holdfast.Error{Kind: holdfast.Unavailable, Shard: w.shard, Message: "the member that serves the watch has lost its leader"}
+			return false, &holdfast.Error{
+				Kind:    holdfast.Unavailable,
+				Shard:   w.shard,
+				Message: "the member that serves the watch has lost its leader",
+			}
 		case c.Full && revision+1 < w.next:
-			return false, &holdfast.Error{Kind: holdfast.Unavailable, Shard: w.shard, Message: "the member is behind the revisions already delivered"}
+			return false, &holdfast.Error{
+				Kind:    holdfast.Unavailable,
+				Shard:   w.shard,
+				Message: "the member is behind the revisions already delivered",
+			}
 		case revision+1 < w.next || revision < w.next && len(c.Seats) > 0:
 			continue // the consumer has already seen this revision
 		}

@@ -91,7 +91,12 @@ func TestIndexGrowsInSteps(t *testing.T) {
 		if x.old.size > 0 && x.old.size == old {
 			most = max(most, x.moved-moved)
 		}
-		if load := uint64(x.Len()) * 100 / uint64(x.current.size); x.current.size > tableSizeMin && (load < 53 || load > 81) {
+		if load := uint64(
+			x.Len(),
+		) * 100 / uint64(
+			x.current.size,
+		); x.current.size > tableSizeMin &&
+			(load < 53 || load > 81) {
 			t.Fatalf("with %d slots the table is %d %% full", x.Len(), load)
 		}
 		if i%10_000 == 0 {

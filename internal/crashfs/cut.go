@@ -201,8 +201,17 @@ func (s *Store) renewFolder(dir *Inode, disk map[string]*Inode) {
 	for _, name := range slices.Sorted(maps.Keys(disk)) {
 		was := disk[name]
 		was.removed = true
-		inode := &Inode{number: s.nextNumber, isFolder: was.isFolder, mode: was.mode, created: was.created, parent: dir, name: name,
-			file: was.file, size: was.sizeOnDisk, sizeOnDisk: was.sizeOnDisk}
+		inode := &Inode{
+			number:     s.nextNumber,
+			isFolder:   was.isFolder,
+			mode:       was.mode,
+			created:    was.created,
+			parent:     dir,
+			name:       name,
+			file:       was.file,
+			size:       was.sizeOnDisk,
+			sizeOnDisk: was.sizeOnDisk,
+		}
 		s.nextNumber++
 		s.inodes[inode.number] = inode
 		dir.entries[name], dir.durableEntries[name] = inode, inode

@@ -30,8 +30,17 @@ func mount(s *Store, at string) (*fuse.Server, error) {
 		EntryTimeout: &names, NegativeTimeout: &names, AttrTimeout: &attributes, NullPermissions: true,
 		RootStableAttr: &fs.StableAttr{Ino: rootNumber},
 		MountOptions: fuse.MountOptions{
-			FsName: fmt.Sprintf("hfj%d", os.Getpid()), Name: fileSystem, DirectMount: os.Geteuid() == 0, AllowOther: os.Geteuid() == 0,
-			MaxWrite: requestBytes, DisableXAttrs: true, ExplicitDataCacheControl: true, DisableReadDirPlus: true,
+			FsName: fmt.Sprintf(
+				"hfj%d",
+				os.Getpid(),
+			),
+			Name:                     fileSystem,
+			DirectMount:              os.Geteuid() == 0,
+			AllowOther:               os.Geteuid() == 0,
+			MaxWrite:                 requestBytes,
+			DisableXAttrs:            true,
+			ExplicitDataCacheControl: true,
+			DisableReadDirPlus:       true,
 		},
 	})
 }
@@ -127,7 +136,12 @@ func (n *node) Setattr(ctx context.Context, f fs.FileHandle, in *fuse.SetAttrIn,
 	return n.Getattr(ctx, f, out)
 }
 
-func (n *node) Create(ctx context.Context, name string, _, mode uint32, out *fuse.EntryOut) (*fs.Inode, fs.FileHandle, uint32, syscall.Errno) {
+func (n *node) Create(
+	ctx context.Context,
+	name string,
+	_, mode uint32,
+	out *fuse.EntryOut,
+) (*fs.Inode, fs.FileHandle, uint32, syscall.Errno) {
 	inode, err := n.store.Create(n.inode, name, mode)
 	if err == nil {
 		err = n.store.Open(inode)

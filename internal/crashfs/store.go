@@ -120,7 +120,14 @@ func New(o Options) (*Store, error) {
 	}
 	s := &Store{options: o, nextNumber: rootNumber + 1, inodes: map[uint64]*Inode{}}
 	s.powerChanged.L = &s.mu
-	s.root = &Inode{number: rootNumber, isFolder: true, mode: 0o755, created: time.Now(), entries: map[string]*Inode{}, durableEntries: map[string]*Inode{}}
+	s.root = &Inode{
+		number:         rootNumber,
+		isFolder:       true,
+		mode:           0o755,
+		created:        time.Now(),
+		entries:        map[string]*Inode{},
+		durableEntries: map[string]*Inode{},
+	}
 	s.inodes[rootNumber] = s.root
 	return s, nil
 }
@@ -200,7 +207,13 @@ func (s *Store) Stat(inode *Inode) (Stat, error) {
 }
 
 func (inode *Inode) stat() Stat {
-	return Stat{Number: inode.number, Folder: inode.isFolder, Mode: inode.mode, Size: inode.size, Created: inode.created}
+	return Stat{
+		Number:  inode.number,
+		Folder:  inode.isFolder,
+		Mode:    inode.mode,
+		Size:    inode.size,
+		Created: inode.created,
+	}
 }
 
 // SetMode sets an inode's permissions. The change is durable without a sync.
@@ -261,7 +274,11 @@ func (s *Store) newInode(folder bool, mode uint32) (*Inode, error) {
 	if folder {
 		inode.entries, inode.durableEntries = map[string]*Inode{}, map[string]*Inode{}
 	} else {
-		f, err := os.OpenFile(filepath.Join(s.options.Dir, "inodes", fmt.Sprint(inode.number)), os.O_CREATE|os.O_EXCL|os.O_RDWR, 0o600)
+		f, err := os.OpenFile(
+			filepath.Join(s.options.Dir, "inodes", fmt.Sprint(inode.number)),
+			os.O_CREATE|os.O_EXCL|os.O_RDWR,
+			0o600,
+		)
 		if err != nil {
 			return nil, syscall.EIO
 		}

@@ -12,7 +12,12 @@ import (
 const epoch = 1_700_000_000_000
 
 func frontendKey(n byte, from, to int64) holdfast.FrontendKey {
-	return holdfast.FrontendKey{Frontend: "front-" + string('a'+rune(n%26)), Public: [32]byte{n, 1}, NotBeforeMs: epoch + from, NotAfterMs: epoch + to}
+	return holdfast.FrontendKey{
+		Frontend:    "front-" + string('a'+rune(n%26)),
+		Public:      [32]byte{n, 1},
+		NotBeforeMs: epoch + from,
+		NotAfterMs:  epoch + to,
+	}
 }
 
 func (d *driver) putKey(k holdfast.FrontendKey) holdfast.Outcome {
@@ -51,7 +56,10 @@ func TestKeysAreLimited(t *testing.T) {
 			t.Fatalf("key %d: %s", i, o)
 		}
 	}
-	if o := d.putKey(frontendKey(200, 0, 1_000_000)); o != holdfast.KeysFull || len(d.m.Keys()) != holdfast.FrontendKeysMax {
+	if o := d.putKey(
+		frontendKey(200, 0, 1_000_000),
+	); o != holdfast.KeysFull ||
+		len(d.m.Keys()) != holdfast.FrontendKeysMax {
 		t.Errorf("one key too many: %s", o)
 	}
 	longer := frontendKey(7, 0, 2_000_000)

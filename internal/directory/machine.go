@@ -58,7 +58,11 @@ type Machine struct {
 // New returns a directory that lists no events yet.
 func New(cfg Config) *Machine {
 	invariant.Require(cfg.Shards >= 1, "a directory needs at least one shard, not %d", cfg.Shards)
-	return &Machine{shardCount: cfg.Shards, byName: map[string]holdfast.EventID{}, eventsPerShard: make([]int, cfg.Shards)}
+	return &Machine{
+		shardCount:     cfg.Shards,
+		byName:         map[string]holdfast.EventID{},
+		eventsPerShard: make([]int, cfg.Shards),
+	}
 }
 
 // Apply executes the commands of a log entry. If out.WantResults is set, it adds their results to out. It panics with
@@ -87,7 +91,16 @@ func (m *Machine) Apply(index uint64, entry []byte, out *command.Output) {
 		}
 		result := m.execute(cmd)
 		if audited {
-			m.audit.Add(&auditlog.Record{Index: index, WallMs: m.wallMs, Author: author, Outcome: result.Outcome, Command: command.WithoutSecrets(cmd), Before: before})
+			m.audit.Add(
+				&auditlog.Record{
+					Index:   index,
+					WallMs:  m.wallMs,
+					Author:  author,
+					Outcome: result.Outcome,
+					Command: command.WithoutSecrets(cmd),
+					Before:  before,
+				},
+			)
 		}
 		if out.WantResults {
 			out.Add(&result)

@@ -37,7 +37,12 @@ func (d *driver) apply(cmds ...command.Command) []command.Result {
 	for _, c := range cmds {
 		packed = command.Append(packed, c)
 	}
-	entry := command.FinishEntry(append(command.BeginEntry(nil), packed...), 1000, 1_700_000_000_000+int64(len(d.entries)), len(cmds))
+	entry := command.FinishEntry(
+		append(command.BeginEntry(nil), packed...),
+		1000,
+		1_700_000_000_000+int64(len(d.entries)),
+		len(cmds),
+	)
 	d.entries = append(d.entries, entry)
 	out := command.Output{WantResults: true}
 	d.m.Apply(d.m.Index()+1, entry, &out)
@@ -91,7 +96,16 @@ func TestEventsSpreadOverTheShardsAndKeepTheirNumbers(t *testing.T) {
 	}{{"a", 1, 1}, {"b", 2, 2}, {"c", 3, 3}, {"d", 4, 1}, {"b", 2, 2}, {"e", 5, 2}, {"a", 1, 1}} {
 		got := d.assign(spec(want.name, 10))
 		if got.Outcome != holdfast.OK || got.Event != want.event || got.Shard != want.shard {
-			t.Errorf("step %d: %q got %s %s on shard %s, want %s on shard %s", i, want.name, got.Outcome, got.Event, got.Shard, want.event, want.shard)
+			t.Errorf(
+				"step %d: %q got %s %s on shard %s, want %s on shard %s",
+				i,
+				want.name,
+				got.Outcome,
+				got.Event,
+				got.Shard,
+				want.event,
+				want.shard,
+			)
 		}
 	}
 	if a, ok := d.m.Assignment("c"); !ok || a.Event != 3 || a.Spec.Title != "The c" {
@@ -112,7 +126,10 @@ func TestEventsSpreadOverTheShardsAndKeepTheirNumbers(t *testing.T) {
 
 func addShard(shard int) command.Command {
 	id := fmt.Sprintf("n%d-a", shard)
-	return &command.AddShard{Shard: holdfast.ShardID(shard), Members: []command.ShardMember{{ID: id, Address: id + ":7000"}}}
+	return &command.AddShard{
+		Shard:   holdfast.ShardID(shard),
+		Members: []command.ShardMember{{ID: id, Address: id + ":7000"}},
+	}
 }
 
 func TestNewEventsGoToAnAddedShard(t *testing.T) {
@@ -180,7 +197,9 @@ func TestHashRequestLastsOneEntry(t *testing.T) {
 
 func TestApplyHaltsOnImpossibleEntries(t *testing.T) {
 	good := command.FinishEntry(command.BeginEntry(nil), 0, 0, 0)
-	hold := &command.Hold{Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{1}}}}
+	hold := &command.Hold{
+		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{1}}},
+	}
 	for name, c := range map[string]struct {
 		index uint64
 		entry []byte
@@ -214,7 +233,10 @@ func TestASnapshotIsTheState(t *testing.T) {
 				var cmds []command.Command
 				for range rapid.IntRange(0, 3).Draw(rt, "commands") {
 					name := rapid.SampledFrom([]string{"a", "b", "c", "d", "e", "f", "g"}).Draw(rt, "name")
-					cmds = append(cmds, &command.AssignEvent{Spec: spec(name, rapid.Uint32Range(1, 2).Draw(rt, "places"))})
+					cmds = append(
+						cmds,
+						&command.AssignEvent{Spec: spec(name, rapid.Uint32Range(1, 2).Draw(rt, "places"))},
+					)
 				}
 				if shard := created + rapid.IntRange(1, 3).Draw(rt, "add"); rapid.Bool().Draw(rt, "adds") {
 					cmds = append(cmds, addShard(shard))
@@ -236,7 +258,8 @@ func TestASnapshotIsTheState(t *testing.T) {
 		if v := restored.Check(); len(v) > 0 {
 			rt.Fatal(v)
 		}
-		if restored.StateView().Digest() != view.Digest() || restored.Index() != view.Index() || restored.Clock() != view.Clock() {
+		if restored.StateView().Digest() != view.Digest() || restored.Index() != view.Index() ||
+			restored.Clock() != view.Clock() {
 			rt.Fatal("the restored machine differs from the saved one")
 		}
 		for i, entry := range d.entries[restored.Index():] {
@@ -321,7 +344,8 @@ func TestADeletedEventFreesItsName(t *testing.T) {
 		t.Errorf("deleting an event of another organization: %s", got.Outcome)
 	}
 	before := d.m.Assignments()
-	if got := d.apply(&command.AssignEvent{Header: command.Header{Event: 1}, Spec: gone})[0]; got.Outcome != holdfast.OK || got.Event != 1 {
+	if got := d.apply(&command.AssignEvent{Header: command.Header{Event: 1}, Spec: gone})[0]; got.Outcome != holdfast.OK ||
+		got.Event != 1 {
 		t.Errorf("deleting: %s, event %s", got.Outcome, got.Event)
 	}
 	if before[0].Spec.Status == eventspec.StatusDeleted {

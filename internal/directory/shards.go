@@ -36,7 +36,8 @@ func (m *Machine) InitialMembers(shard holdfast.ShardID) []command.ShardMember {
 
 // checkShards verifies the shards created by AddShard, and calls broken for each violated invariant.
 func (m *Machine) checkShards(broken func(rule, format string, args ...any)) {
-	if m.shardCount > holdfast.ShardsMax || len(m.addedShards) >= m.shardCount || len(m.eventsPerShard) != m.shardCount {
+	if m.shardCount > holdfast.ShardsMax || len(m.addedShards) >= m.shardCount ||
+		len(m.eventsPerShard) != m.shardCount {
 		broken(ruleLimits, "%d shards, of which %d were added", m.shardCount, len(m.addedShards))
 	}
 	for _, members := range m.addedShards {

@@ -51,7 +51,17 @@ type StateView struct {
 // StateView returns the current state. It shares the machine's slices, whose elements the machine never modifies in
 // place.
 func (m *Machine) StateView() *StateView {
-	return &StateView{shardCount: m.shardCount, index: m.index, clock: m.clock, wallMs: m.wallMs, assignments: m.Assignments(), keys: m.Keys(), users: m.users, audit: m.Audit(), addedShards: m.addedShards[:len(m.addedShards):len(m.addedShards)]}
+	return &StateView{
+		shardCount:  m.shardCount,
+		index:       m.index,
+		clock:       m.clock,
+		wallMs:      m.wallMs,
+		assignments: m.Assignments(),
+		keys:        m.Keys(),
+		users:       m.users,
+		audit:       m.Audit(),
+		addedShards: m.addedShards[:len(m.addedShards):len(m.addedShards)],
+	}
 }
 
 // Index returns the index of the last log entry that the view includes.
@@ -99,7 +109,10 @@ func (v *StateView) WriteTo(w io.Writer) (int64, error) {
 			}
 		}
 	}
-	tables := codec.Append(nil, &snapshotTables{Keys: v.keys, Users: v.users, Audit: v.audit, AddedShards: v.addedShards})
+	tables := codec.Append(
+		nil,
+		&snapshotTables{Keys: v.keys, Users: v.users, Audit: v.audit, AddedShards: v.addedShards},
+	)
 	b = append(binary.LittleEndian.AppendUint32(b, uint32(len(tables))), tables...)
 	if err := flush(); err != nil {
 		return total, err
@@ -121,7 +134,11 @@ func Restore(cfg Config, r io.Reader) (*Machine, error) {
 	}
 	u32, u64 := binary.LittleEndian.Uint32, binary.LittleEndian.Uint64
 	if format := u32(b[4:]); format != snapshotFormat {
-		return nil, damaged("format %d, but this build reads only format %d: see docs/upgrades.md", format, snapshotFormat)
+		return nil, damaged(
+			"format %d, but this build reads only format %d: see docs/upgrades.md",
+			format,
+			snapshotFormat,
+		)
 	}
 	shards := u32(b[8:])
 	if int(shards) < cfg.Shards || shards > holdfast.ShardsMax {
@@ -138,7 +155,11 @@ func Restore(cfg Config, r io.Reader) (*Machine, error) {
 		return nil, err
 	}
 	if created := m.shardCount - len(m.addedShards); created != cfg.Shards {
-		return nil, damaged("it is of a cluster that was created with %d shards, and this node is told of %d", created, cfg.Shards)
+		return nil, damaged(
+			"it is of a cluster that was created with %d shards, and this node is told of %d",
+			created,
+			cfg.Shards,
+		)
 	}
 	sum := in.sum
 	if b, err = in.take(4); err != nil {
@@ -158,7 +179,13 @@ func (m *Machine) restoreAssignment(in *checksumReader) error {
 	if err != nil {
 		return err
 	}
-	shard, moves, size := binary.LittleEndian.Uint16(b), binary.LittleEndian.Uint16(b[2:]), binary.LittleEndian.Uint32(b[4:])
+	shard, moves, size := binary.LittleEndian.Uint16(
+		b,
+	), binary.LittleEndian.Uint16(
+		b[2:],
+	), binary.LittleEndian.Uint32(
+		b[4:],
+	)
 	if shard < 1 || int(shard) > m.shardCount || size > holdfast.SpecBytesMax {
 		return damaged("shard %d, %d bytes", shard, size)
 	}
@@ -172,7 +199,15 @@ func (m *Machine) restoreAssignment(in *checksumReader) error {
 	if _, twice := m.byName[spec.Name]; twice && spec.Status != eventspec.StatusDeleted {
 		return damaged("%q stands twice", spec.Name)
 	}
-	m.add(Assignment{Event: holdfast.EventID(len(m.assignments) + 1), Shard: holdfast.ShardID(shard), Spec: &spec, MoveCount: moves}, int(size))
+	m.add(
+		Assignment{
+			Event:     holdfast.EventID(len(m.assignments) + 1),
+			Shard:     holdfast.ShardID(shard),
+			Spec:      &spec,
+			MoveCount: moves,
+		},
+		int(size),
+	)
 	return nil
 }
 
@@ -237,5 +272,9 @@ func (c *checksumReader) take(n int) ([]byte, error) {
 }
 
 func damaged(format string, args ...any) error {
-	return &holdfast.Error{Kind: holdfast.Internal, Op: "restore directory snapshot", Message: fmt.Sprintf(format, args...)}
+	return &holdfast.Error{
+		Kind:    holdfast.Internal,
+		Op:      "restore directory snapshot",
+		Message: fmt.Sprintf(format, args...),
+	}
 }

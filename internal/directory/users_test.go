@@ -23,7 +23,10 @@ func TestUsersAreAddedChangedAndRemoved(t *testing.T) {
 	d.putUser("acme", "a@example.org", holdfast.RoleAuditor)
 	d.putUser("acme", "b@example.org", holdfast.NoRole)
 	d.putUser("acme", "nobody@example.org", holdfast.NoRole)
-	want := []holdfast.User{{Organization: "acme", Mail: "a@example.org", Role: holdfast.RoleAuditor}, {Organization: "beta", Mail: "a@example.org", Role: holdfast.RoleOwner}}
+	want := []holdfast.User{
+		{Organization: "acme", Mail: "a@example.org", Role: holdfast.RoleAuditor},
+		{Organization: "beta", Mail: "a@example.org", Role: holdfast.RoleOwner},
+	}
 	if !slices.Equal(d.m.Users(), want) || len(before) != 3 || before[0].Role != holdfast.RoleViewer {
 		t.Errorf("the users are %+v, and an earlier view %+v", d.m.Users(), before)
 	}
@@ -35,7 +38,14 @@ func TestUsersAreAddedChangedAndRemoved(t *testing.T) {
 func TestUsersAreLimited(t *testing.T) {
 	m := New(Config{Shards: 1})
 	for i := range holdfast.UsersMax {
-		m.users = append(m.users, holdfast.User{Organization: "acme", Mail: string(rune('a'+i%26)) + "@example.org", Role: holdfast.RoleViewer})
+		m.users = append(
+			m.users,
+			holdfast.User{
+				Organization: "acme",
+				Mail:         string(rune('a'+i%26)) + "@example.org",
+				Role:         holdfast.RoleViewer,
+			},
+		)
 	}
 	u := holdfast.User{Organization: "zoo", Mail: "new@example.org", Role: holdfast.RoleViewer}
 	if r := m.putUser(u); r.Outcome != holdfast.UsersFull || len(m.Users()) != holdfast.UsersMax {
@@ -47,7 +57,10 @@ func TestChangesOfUsersAreAudited(t *testing.T) {
 	d := driver{t: t, m: New(Config{Shards: 1})}
 	put := func(role holdfast.UserRole) {
 		c := &command.PutUser{User: holdfast.User{Organization: "acme", Mail: "a@example.org", Role: role}}
-		b := command.AppendAuthors(command.Append(command.BeginEntry(nil), c), []command.AuthorRange{{Author: "operator/anna"}})
+		b := command.AppendAuthors(
+			command.Append(command.BeginEntry(nil), c),
+			[]command.AuthorRange{{Author: "operator/anna"}},
+		)
 		d.m.Apply(d.m.Index()+1, command.FinishEntry(b, 0, 7, 1), &command.Output{})
 	}
 	put(holdfast.RoleOwner)

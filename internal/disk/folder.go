@@ -92,14 +92,16 @@ func openBolt(path string, create bool) (boltStore, error) {
 			return boltStore{}, fmt.Errorf("create %s: %w", path, err)
 		}
 	}
-	opened, err := raftboltdb.New(raftboltdb.Options{Path: path, NoSync: faultinject.Active(faultinject.MissingSync), BoltOptions: &bbolt.Options{
-		Timeout: lockTimeout,
-		// Writing bbolt's list of free pages on every commit made appends slow after a large truncation. With this
-		// option, bbolt instead rebuilds the list by scanning the file when it opens it.
-		NoFreelistSync:  true,
-		FreelistType:    bbolt.FreelistMapType,
-		InitialMmapSize: mmapBytes,
-	}})
+	opened, err := raftboltdb.New(
+		raftboltdb.Options{Path: path, NoSync: faultinject.Active(faultinject.MissingSync), BoltOptions: &bbolt.Options{
+			Timeout: lockTimeout,
+			// Writing bbolt's list of free pages on every commit made appends slow after a large truncation. With this
+			// option, bbolt instead rebuilds the list by scanning the file when it opens it.
+			NoFreelistSync:  true,
+			FreelistType:    bbolt.FreelistMapType,
+			InitialMmapSize: mmapBytes,
+		}},
+	)
 	if err != nil {
 		return boltStore{}, fmt.Errorf("open %s: %w", path, err)
 	}
@@ -138,7 +140,11 @@ func checkPages(path string) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if r := recover(); r != nil {
-			err = fmt.Errorf("%s is damaged: move the node's data folder away and start the node again, so that it joins as a new member: %v", path, r)
+			err = fmt.Errorf(
+				"%s is damaged: move the node's data folder away and start the node again, so that it joins as a new member: %v",
+				path,
+				r,
+			)
 		}
 	}()
 	db, err := bbolt.Open(path, 0o600, &bbolt.Options{ReadOnly: true, Timeout: lockTimeout})

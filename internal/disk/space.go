@@ -37,7 +37,13 @@ type SpaceMonitor struct {
 // MonitorSpace starts a SpaceMonitor. If headroomBytes is 0, it uses HeadroomDefault.
 func MonitorSpace(disk Disk, headroomBytes uint64, log *slog.Logger) (*SpaceMonitor, error) {
 	headroomBytes = cmp.Or(headroomBytes, HeadroomDefault)
-	m := &SpaceMonitor{disk: disk, headroom: headroomBytes, log: log, stop: make(chan struct{}), done: make(chan struct{})}
+	m := &SpaceMonitor{
+		disk:     disk,
+		headroom: headroomBytes,
+		log:      log,
+		stop:     make(chan struct{}),
+		done:     make(chan struct{}),
+	}
 	free, err := disk.Free()
 	if err != nil {
 		return nil, err
@@ -79,7 +85,11 @@ func (m *SpaceMonitor) checkFreeSpace() error {
 	ballast := m.headroom / ballastDivisor
 	switch {
 	case m.hasBallast && free < ballast/2:
-		m.log.Error("disk nearly full: the ballast file is deleted to make room; free disk space now", "free_bytes", free)
+		m.log.Error(
+			"disk nearly full: the ballast file is deleted to make room; free disk space now",
+			"free_bytes",
+			free,
+		)
 		m.hasBallast = false
 		err = m.disk.Reserve(0)
 	case !m.hasBallast && free > m.ballastThreshold():

@@ -27,7 +27,9 @@ func TestEveryFaultHasASite(t *testing.T) {
 		if !ok || sites[name] == 0 {
 			t.Errorf("%s is in the list, but no code injects it", d.Fault)
 		}
-		if !regexp.MustCompile(`^[a-z]+(-[a-z]+)*$`).MatchString(string(d.Fault)) || !regexp.MustCompile(`^I([1-9]|1[01])$`).MatchString(d.Invariant) || d.What == "" {
+		if !regexp.MustCompile(`^[a-z]+(-[a-z]+)*$`).MatchString(string(d.Fault)) ||
+			!regexp.MustCompile(`^I([1-9]|1[01])$`).MatchString(d.Invariant) ||
+			d.What == "" {
 			t.Errorf("%+v has no description", d)
 		}
 		delete(constants, d.Fault)
@@ -45,7 +47,8 @@ func TestEveryFaultHasASite(t *testing.T) {
 func sites(t *testing.T) map[string]int {
 	call, found := regexp.MustCompile(`faultinject\.Active\((?:faultinject\.)?(\w+)\)`), map[string]int{}
 	err := filepath.WalkDir("../..", func(path string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") || strings.Contains(path, "internal/faultinject/") {
+		if err != nil || d.IsDir() || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") ||
+			strings.Contains(path, "internal/faultinject/") {
 			return err
 		}
 		source, err := os.ReadFile(path)
@@ -96,7 +99,8 @@ func TestAProductionBuildHasNoTrace(t *testing.T) {
 		if with {
 			args = append(args, "-tags", "faultinject")
 		}
-		if out, err := exec.Command("go", append(args, "github.com/holdfast-db/holdfast/cmd/holdfast")...).CombinedOutput(); err != nil {
+		if out, err := exec.Command("go", append(args, "github.com/holdfast-db/holdfast/cmd/holdfast")...).
+			CombinedOutput(); err != nil {
 			t.Fatalf("go %v: %v\n%s", args, err, out)
 		}
 		code, err := os.ReadFile(binary)
@@ -112,7 +116,11 @@ func TestAProductionBuildHasNoTrace(t *testing.T) {
 			Tags []string `json:"test_tags"`
 		}
 		output, err := exec.Command(binary, "version", "-o", "json").Output()
-		if err = errors.Join(err, json.Unmarshal(output, &version)); err != nil || slices.Contains(version.Tags, "faultinject") != with {
+		if err = errors.Join(
+			err,
+			json.Unmarshal(output, &version),
+		); err != nil ||
+			slices.Contains(version.Tags, "faultinject") != with {
 			t.Errorf("a build with faults: %v; its version says %s, %v", with, output, err)
 		}
 	}

@@ -152,8 +152,17 @@ func NewReader(r io.Reader, partName func(part uint8) string) *Reader {
 // Fail records an error, unless one is already recorded.
 func (f *Reader) Fail(format string, args ...any) {
 	if f.err == nil {
-		f.err = &holdfast.Error{Kind: holdfast.Invalid, Op: "restore", Field: f.partName(f.part),
-			Message: fmt.Sprintf(format, args...) + fmt.Sprintf(" (in the frame before byte %d); do not use this snapshot: take another one, or the snapshot of another member", f.read)}
+		f.err = &holdfast.Error{
+			Kind:  holdfast.Invalid,
+			Op:    "restore",
+			Field: f.partName(f.part),
+			Message: fmt.Sprintf(
+				format,
+				args...) + fmt.Sprintf(
+				" (in the frame before byte %d); do not use this snapshot: take another one, or the snapshot of another member",
+				f.read,
+			),
+		}
 	}
 }
 

@@ -87,7 +87,13 @@ var (
 // paymentOf builds the body of a request between frontends about the payment of buyer o.
 func paymentOf(a *accessTest, o *seatOwner) any {
 	h := a.read(o).hold
-	return map[string]any{"event": a.s.g.event.ID, "hold": h.ID.String(), "attempt": h.Attempt, "amount": h.Amount, "since_ms": a.s.now().UnixMilli()}
+	return map[string]any{
+		"event":    a.s.g.event.ID,
+		"hold":     h.ID.String(),
+		"attempt":  h.Attempt,
+		"amount":   h.Amount,
+		"since_ms": a.s.now().UnixMilli(),
+	}
 }
 
 // accessTable lists the expected responses for every route that the server registers.
@@ -98,30 +104,92 @@ var accessTable = map[string]access{
 	"GET /api/v1/events/{event}": everybody(public(200)),
 	// The test normally checks that no response reveals the row of another buyer's seats. The seat map is exempt,
 	// because it lists every row.
-	"GET /api/v1/events/{event}/map":    {stranger: public(200), other: public(200), signedIn: public(200), shows: rowOfSeats},
+	"GET /api/v1/events/{event}/map": {
+		stranger: public(200),
+		other:    public(200),
+		signedIn: public(200),
+		shows:    rowOfSeats,
+	},
 	"GET /api/v1/events/{event}/seats":  everybody(public(200)),
 	"GET /api/v1/events/{event}/stream": everybody(public(200)),
 	"GET /api/v1/events/{event}/draw":   everybody(public(200)),
 
-	"GET /api/v1/events/{event}/queue/challenge": {stranger: refused(401), newcomer: own(200), other: own(200), signedIn: own(200)},
-	"GET /api/v1/events/{event}/queue":           everybody(own(200)),
-	"POST /api/v1/events/{event}/queue":          {stranger: refused(401), newcomer: own(200), other: own(200), signedIn: own(200), body: joinQueueRequest{}},
-	"GET /api/v1/events/{event}/queue/entry":     {stranger: refused(401), other: own(200), signedIn: refused(401)},
-	"DELETE /api/v1/events/{event}/queue/entry":  {stranger: refused(401), other: own(204), signedIn: refused(401)},
-	joinWaitlist:                             {stranger: refused(401), other: own(200), signedIn: refused(401), body: joinWaitlistRequest{Count: 2}},
+	"GET /api/v1/events/{event}/queue/challenge": {
+		stranger: refused(401),
+		newcomer: own(200),
+		other:    own(200),
+		signedIn: own(200),
+	},
+	"GET /api/v1/events/{event}/queue": everybody(own(200)),
+	"POST /api/v1/events/{event}/queue": {
+		stranger: refused(401),
+		newcomer: own(200),
+		other:    own(200),
+		signedIn: own(200),
+		body:     joinQueueRequest{},
+	},
+	"GET /api/v1/events/{event}/queue/entry":    {stranger: refused(401), other: own(200), signedIn: refused(401)},
+	"DELETE /api/v1/events/{event}/queue/entry": {stranger: refused(401), other: own(204), signedIn: refused(401)},
+	joinWaitlist: {
+		stranger: refused(401),
+		other:    own(200),
+		signedIn: refused(401),
+		body:     joinWaitlistRequest{Count: 2},
+	},
 	"DELETE /api/v1/events/{event}/waitlist": {stranger: refused(401), other: own(204), signedIn: refused(401)},
 
-	holdSeats:                               {stranger: refused(401), newcomer: refused(403), other: refused(403), signedIn: refused(403), body: twoSeats},
-	"GET /api/v1/holds/{hold}":              {stranger: refused(401), other: refused(403), signedIn: refused(403)},
-	"PATCH /api/v1/holds/{hold}":            {stranger: refused(401), other: refused(403), signedIn: refused(403), body: twoSeats},
-	"DELETE /api/v1/holds/{hold}":           {stranger: refused(401), other: refused(403), signedIn: refused(403)},
-	"POST /api/v1/holds/{hold}/price-types": {stranger: refused(401), other: refused(403), signedIn: refused(403), body: priceTypesRequest{Seats: []seatPriceTypeRequest{{PriceType: "adult"}}}},
-	beginPayment:                            {stranger: refused(401), other: refused(403), signedIn: refused(403), body: details},
-	confirmPayment:                          {stranger: refused(401), other: refused(403), signedIn: refused(403)},
-	"GET /api/v1/orders/{order}":            {stranger: refused(401), token: refused(401), other: refused(404), signedIn: refused(404)},
-	listTickets:                             {stranger: refused(401), token: refused(401), other: refused(404), signedIn: refused(404)},
-	"POST /api/v1/orders/{order}/pay":       {stranger: refused(401), token: refused(401), other: refused(404), signedIn: refused(404)},
-	"POST /api/v1/orders/{order}/confirm":   {stranger: refused(401), token: refused(401), other: refused(404), signedIn: refused(404)},
+	holdSeats: {
+		stranger: refused(401),
+		newcomer: refused(403),
+		other:    refused(403),
+		signedIn: refused(403),
+		body:     twoSeats,
+	},
+	"GET /api/v1/holds/{hold}": {stranger: refused(401), other: refused(403), signedIn: refused(403)},
+	"PATCH /api/v1/holds/{hold}": {
+		stranger: refused(401),
+		other:    refused(403),
+		signedIn: refused(403),
+		body:     twoSeats,
+	},
+	"DELETE /api/v1/holds/{hold}": {stranger: refused(401), other: refused(403), signedIn: refused(403)},
+	"POST /api/v1/holds/{hold}/price-types": {
+		stranger: refused(401),
+		other:    refused(403),
+		signedIn: refused(403),
+		body:     priceTypesRequest{Seats: []seatPriceTypeRequest{{PriceType: "adult"}}},
+	},
+	beginPayment: {
+		stranger: refused(401),
+		other:    refused(403),
+		signedIn: refused(403),
+		body:     details,
+	},
+	confirmPayment: {stranger: refused(401), other: refused(403), signedIn: refused(403)},
+	"GET /api/v1/orders/{order}": {
+		stranger: refused(401),
+		token:    refused(401),
+		other:    refused(404),
+		signedIn: refused(404),
+	},
+	listTickets: {
+		stranger: refused(401),
+		token:    refused(401),
+		other:    refused(404),
+		signedIn: refused(404),
+	},
+	"POST /api/v1/orders/{order}/pay": {
+		stranger: refused(401),
+		token:    refused(401),
+		other:    refused(404),
+		signedIn: refused(404),
+	},
+	"POST /api/v1/orders/{order}/confirm": {
+		stranger: refused(401),
+		token:    refused(401),
+		other:    refused(404),
+		signedIn: refused(404),
+	},
 
 	// Staff sign-in routes. They are disabled here because this frontend has no certificate; see package staff.
 	"POST /api/v1/login/device":         everybody(refused(404)),
@@ -159,23 +227,58 @@ var accessTable = map[string]access{
 	"GET /e/{event}/delay":        {stranger: refused(303), newcomer: own(303), other: own(303), signedIn: own(303)},
 	"GET /o/{order}":              {stranger: refused(401), other: refused(404), signedIn: refused(404)},
 	"GET /o/{order}/pay":          {stranger: refused(401), other: refused(404), signedIn: refused(404)},
-	"POST /o/{order}/mail":        {stranger: refused(401), other: refused(404), signedIn: refused(404), form: noFields},
-	"POST /o/{order}/return":      {stranger: refused(401), other: refused(404), signedIn: refused(404), form: noFields},
-	"GET /e/{event}/offer":        everybody(own(200)),
-	"POST /e/{event}/offer":       {stranger: refused(403), other: refused(404), signedIn: refused(404), form: noFields},
-	"POST /o/{order}/pay":         {stranger: refused(401), other: refused(404), signedIn: refused(404), form: noFields},
-	"GET /find":                   everybody(public(200)),
-	"POST /find":                  {stranger: refused(403), other: public(200), signedIn: public(200), form: url.Values{"mail": {details.Mail}}},
+	"POST /o/{order}/mail": {
+		stranger: refused(401),
+		other:    refused(404),
+		signedIn: refused(404),
+		form:     noFields,
+	},
+	"POST /o/{order}/return": {
+		stranger: refused(401),
+		other:    refused(404),
+		signedIn: refused(404),
+		form:     noFields,
+	},
+	"GET /e/{event}/offer": everybody(own(200)),
+	"POST /e/{event}/offer": {
+		stranger: refused(403),
+		other:    refused(404),
+		signedIn: refused(404),
+		form:     noFields,
+	},
+	"POST /o/{order}/pay": {
+		stranger: refused(401),
+		other:    refused(404),
+		signedIn: refused(404),
+		form:     noFields,
+	},
+	"GET /find": everybody(public(200)),
+	"POST /find": {
+		stranger: refused(403),
+		other:    public(200),
+		signedIn: public(200),
+		form:     url.Values{"mail": {details.Mail}},
+	},
 
 	"GET /signin/oidc":          everybody(refused(404)), // no sign-in provider is configured
 	"GET /signin/oidc/callback": everybody(refused(403)),
 	"GET /signin/assertion":     everybody(refused(401)),
 	"POST /signin/assertion":    {stranger: refused(401), other: refused(401), signedIn: refused(401), form: noFields},
 	"GET /signin/link":          everybody(refused(303)),
-	"POST /signin/link":         {stranger: refused(403), other: public(303), signedIn: public(303), form: url.Values{"mail": {"otto@example.org"}}},
+	"POST /signin/link": {
+		stranger: refused(403),
+		other:    public(303),
+		signedIn: public(303),
+		form:     url.Values{"mail": {"otto@example.org"}},
+	},
 
-	"POST /webhooks/stripe":                        everybody(refused(400)),
-	"POST " + checkout.SettlementPath + "{action}": {stranger: refused(401), other: refused(401), signedIn: refused(401), body: paymentOf},
+	"POST /webhooks/stripe": everybody(refused(400)),
+	"POST " + checkout.SettlementPath + "{action}": {
+		stranger: refused(401),
+		other:    refused(401),
+		signedIn: refused(401),
+		body:     paymentOf,
+	},
 	"GET /livez":  everybody(public(200)),
 	"GET /readyz": everybody(public(200)),
 }

@@ -91,15 +91,35 @@ func newAccessTest(t *testing.T, identity eventspec.Identity) *accessTest {
 	spec.Prices.Types = []eventspec.PriceType{{Name: "adult"}}
 	spec.Queue, spec.Allocations = eventspec.QueueRules{Enabled: true, Identity: identity}, nil
 	spec.Sections = []eventspec.Section{{Name: "Stalls", Tier: eventspec.TierOf(0)}}
-	methods := []struct{ what, card string }{{"open hold", ""}, {"payment", noCard}, {"paid order", "pm_card_visa"}, {"unpaid order", "pm_sandbox_captureFail"}}
+	methods := []struct{ what, card string }{
+		{"open hold", ""},
+		{"payment", noCard},
+		{"paid order", "pm_card_visa"},
+		{"unpaid order", "pm_sandbox_captureFail"},
+	}
 	for i := range methods {
-		spec.Sections[0].Rows = append(spec.Sections[0].Rows, eventspec.Row{Label: fmt.Sprintf("secret-row-%d", i), First: 1, Seats: 2})
+		spec.Sections[0].Rows = append(
+			spec.Sections[0].Rows,
+			eventspec.Row{Label: fmt.Sprintf("secret-row-%d", i), First: 1, Seats: 2},
+		)
 	}
 	g := newTestCluster(t, spec)
-	a := &accessTest{T: t, identity: identity, money: newBank(g), persons: person.NewVault(person.RandomMasterKeys(), plumbing.Of(g.cluster.Client()))}
+	a := &accessTest{
+		T:        t,
+		identity: identity,
+		money:    newBank(g),
+		persons:  person.NewVault(person.RandomMasterKeys(), plumbing.Of(g.cluster.Client())),
+	}
 	a.s = g.serve(a.money.payments, withMail(&mailbox{}), func(c *Config) {
 		c.Persons = a.persons
-		c.Limits = Limits{AddressPerSecond: 1e6, AddressBurst: 1e6, AddressJoinsPerMinute: 1e6, AddressFailedPaymentsPerHour: 1e6, SessionPerSecond: 1e6, SessionBurst: 1e6}
+		c.Limits = Limits{
+			AddressPerSecond:             1e6,
+			AddressBurst:                 1e6,
+			AddressJoinsPerMinute:        1e6,
+			AddressFailedPaymentsPerHour: 1e6,
+			SessionPerSecond:             1e6,
+			SessionBurst:                 1e6,
+		}
 	})
 	for _, m := range methods {
 		a.addOwner(m.what)
@@ -120,7 +140,8 @@ func newAccessTest(t *testing.T, identity eventspec.Identity) *accessTest {
 
 func (a *accessTest) enter(count int) {
 	a.Helper()
-	_, err := plumbing.Of(a.s.g.client).Submit(a.Context(), a.s.g.event, &command.JoinBatch{Count: uint16(count), Root: [32]byte{1}})
+	_, err := plumbing.Of(a.s.g.client).
+		Submit(a.Context(), a.s.g.event, &command.JoinBatch{Count: uint16(count), Root: [32]byte{1}})
 	must(a, err)
 }
 
@@ -130,12 +151,20 @@ const noCard = "none"
 // addOwner creates a test buyer, signs them in, and puts them in the queue.
 func (a *accessTest) addOwner(what string) *seatOwner {
 	a.Helper()
-	o := &seatOwner{what: what, browser: newBrowser(a), paths: map[string]string{"{event}": a.s.g.event.Name}, secrets: map[string]string{}}
+	o := &seatOwner{
+		what:    what,
+		browser: newBrowser(a),
+		paths:   map[string]string{"{event}": a.s.g.event.Name},
+		secrets: map[string]string{},
+	}
 	address := fmt.Sprintf("owner%d@example.org", len(a.owners))
 	a.signIn(o.browser, address)
 	p := o.browser.join(a.s)
 	o.entry = a.s.g.proof(a.T, p)
-	o.secrets[mailOfOwner], o.secrets[nameOfOwner], o.secrets["key of the place"] = address, fmt.Sprintf("Ann Vogel %d", len(a.owners)), p.Key
+	o.secrets[mailOfOwner], o.secrets[nameOfOwner], o.secrets["key of the place"] = address, fmt.Sprintf(
+		"Ann Vogel %d",
+		len(a.owners),
+	), p.Key
 	a.owners = append(a.owners, o)
 	return o
 }
@@ -163,7 +192,9 @@ func (a *accessTest) buy(o *seatOwner, seats []holdfast.SeatIndex, card string) 
 		return
 	}
 	var c checkoutResponse
-	a.call(o.browser, beginPayment, o, checkoutRequest{Mail: o.secrets[mailOfOwner], Name: o.secrets[nameOfOwner]}).want(http.StatusOK).into(&c)
+	a.call(o.browser, beginPayment, o, checkoutRequest{Mail: o.secrets[mailOfOwner], Name: o.secrets[nameOfOwner]}).
+		want(http.StatusOK).
+		into(&c)
 	o.secrets["client secret of the payment"], o.paths["{action}"] = c.ClientSecret, "begin"
 	if card == noCard {
 		return
@@ -278,25 +309,44 @@ type visitorKind struct {
 }
 
 var visitorKinds = []visitorKind{
-	{name: stranger, answer: access.forStranger, open: func(a *accessTest, _ *seatOwner) *browser { return newBrowser(a) }},
+	{
+		name:   stranger,
+		answer: access.forStranger,
+		open:   func(a *accessTest, _ *seatOwner) *browser { return newBrowser(a) },
+	},
 	{name: "other visitor", answer: access.forOther, open: func(a *accessTest, _ *seatOwner) *browser {
 		b := newBrowser(a)
 		a.signInOther(b)
 		b.join(a.s)
 		return b
 	}},
-	{name: "other visitor with a token", apiOnly: true, answer: access.forToken, open: func(a *accessTest, _ *seatOwner) *browser {
-		cookies, token := newBrowser(a), newBrowser(a)
-		a.signInOther(cookies)
-		token.header.Set("Authorization", "Queue "+cookies.join(a.s).Token)
-		return token
-	}},
-	{name: "other person signed in with the owner's browser", ofOwner: true, answer: access.forSignedIn, open: (*accessTest).takeOver},
-	{name: "other person who joined with the owner's browser", ofOwner: true, answer: access.forOther, open: func(a *accessTest, o *seatOwner) *browser {
-		b := a.takeOver(o)
-		b.join(a.s)
-		return b
-	}},
+	{
+		name:    "other visitor with a token",
+		apiOnly: true,
+		answer:  access.forToken,
+		open: func(a *accessTest, _ *seatOwner) *browser {
+			cookies, token := newBrowser(a), newBrowser(a)
+			a.signInOther(cookies)
+			token.header.Set("Authorization", "Queue "+cookies.join(a.s).Token)
+			return token
+		},
+	},
+	{
+		name:    "other person signed in with the owner's browser",
+		ofOwner: true,
+		answer:  access.forSignedIn,
+		open:    (*accessTest).takeOver,
+	},
+	{
+		name:    "other person who joined with the owner's browser",
+		ofOwner: true,
+		answer:  access.forOther,
+		open: func(a *accessTest, o *seatOwner) *browser {
+			b := a.takeOver(o)
+			b.join(a.s)
+			return b
+		},
+	},
 }
 
 func (a *accessTest) signInOther(b *browser) {
@@ -324,7 +374,9 @@ func (a *accessTest) try(pattern string, row access) {
 		}
 		for _, v := range visitorKinds {
 			switch {
-			case v.apiOnly && isPageRoute(path), v.ofOwner && a.identity == eventspec.Anonymous, !v.ofOwner && tried[v.name+path]:
+			case v.apiOnly && isPageRoute(path),
+				v.ofOwner && a.identity == eventspec.Anonymous,
+				!v.ofOwner && tried[v.name+path]:
 			default:
 				tried[v.name+path] = true
 				a.tryAs(v, o, pattern, row)

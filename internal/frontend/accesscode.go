@@ -124,14 +124,27 @@ type phaseResponse struct {
 }
 
 // audienceNames maps each audience (who may buy during a sale phase) to its name in the HTTP API.
-var audienceNames = map[eventspec.Audience]string{eventspec.ForEveryone: "everyone", eventspec.ForCodes: "codes", eventspec.ForAddresses: "invited"}
+var audienceNames = map[eventspec.Audience]string{
+	eventspec.ForEveryone:  "everyone",
+	eventspec.ForCodes:     "codes",
+	eventspec.ForAddresses: "invited",
+}
 
 func newPhaseResponses(spec *eventspec.Spec, now time.Time) (phases []phaseResponse) {
 	current := spec.PhaseAt(now.UnixMilli())
 	for i := range spec.Phases {
 		p := &spec.Phases[i]
-		phases = append(phases, phaseResponse{Name: p.Name, OpensMs: p.Opens.UnixMs, ClosesMs: spec.PhaseEndMs(i), Open: i == current && p.Opens.UnixMs <= now.UnixMilli(),
-			Audience: audienceNames[p.Audience], WaitingRoom: p.WaitingRoom})
+		phases = append(
+			phases,
+			phaseResponse{
+				Name:        p.Name,
+				OpensMs:     p.Opens.UnixMs,
+				ClosesMs:    spec.PhaseEndMs(i),
+				Open:        i == current && p.Opens.UnixMs <= now.UnixMilli(),
+				Audience:    audienceNames[p.Audience],
+				WaitingRoom: p.WaitingRoom,
+			},
+		)
 	}
 	return phases
 }

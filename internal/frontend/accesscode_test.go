@@ -12,8 +12,19 @@ import (
 // presaleSpec returns an event with an open access-code presale and a general sale that opens in an hour.
 func presaleSpec(now time.Time) eventspec.Spec {
 	spec := hallSpec("evening")
-	spec.Phases = []eventspec.Phase{{Name: "Members first", Audience: eventspec.ForCodes, SeatsPerOrder: 2, Allocations: []holdfast.AllocationIndex{0, 1}}, {Name: "Everybody"}}
-	spec.Phases[0].Opens.UnixMs, spec.Phases[1].Opens.UnixMs = now.Add(-time.Hour).UnixMilli(), now.Add(time.Hour).UnixMilli()
+	spec.Phases = []eventspec.Phase{
+		{
+			Name:          "Members first",
+			Audience:      eventspec.ForCodes,
+			SeatsPerOrder: 2,
+			Allocations:   []holdfast.AllocationIndex{0, 1},
+		},
+		{Name: "Everybody"},
+	}
+	spec.Phases[0].Opens.UnixMs, spec.Phases[1].Opens.UnixMs = now.Add(-time.Hour).
+		UnixMilli(),
+		now.Add(time.Hour).
+			UnixMilli()
 	return spec
 }
 

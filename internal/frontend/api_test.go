@@ -39,7 +39,11 @@ func TestAPIResponsesMatchTheSchema(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	s := g.serve()
 	b := newBrowser(t)
-	until(t, "the seats are known", func() bool { return b.api(s, "GET", "/api/v1/events/evening/seats", nil).status == 200 })
+	until(
+		t,
+		"the seats are known",
+		func() bool { return b.api(s, "GET", "/api/v1/events/evening/seats", nil).status == 200 },
+	)
 	for _, path := range []string{"/api/v1/openapi.json", "/api/v1/keys", "/api/v1/events", "/api/v1/events/evening", "/api/v1/events/" + g.event.ID.String(),
 		"/api/v1/events/evening/map", "/api/v1/events/evening/seats", "/api/v1/events/evening/draw", "/api/v1/events/evening/queue/challenge"} {
 		b.api(s, "GET", path, nil).want(200)
@@ -51,7 +55,10 @@ func TestAPIResponsesMatchTheSchema(t *testing.T) {
 	b.api(s, "PATCH", "/api/v1/holds/"+holdfast.HoldID{}.String(), bestSeats(1)).want(404)
 	var e eventResponse
 	b.api(s, "GET", "/api/v1/events/evening", nil).into(&e)
-	if e.Free != 44 || e.Total != 46 || e.Queue == nil || e.Queue.State != "open" || e.Queue.Commitment == "" || *e.Tiers[0].Free != 18 || *e.Sections[2].Free != 20 || e.IdentityStrength == "" {
+	if e.Free != 44 || e.Total != 46 || e.Queue == nil || e.Queue.State != "open" || e.Queue.Commitment == "" ||
+		*e.Tiers[0].Free != 18 ||
+		*e.Sections[2].Free != 20 ||
+		e.IdentityStrength == "" {
 		t.Errorf("%+v", e)
 	}
 }
@@ -60,7 +67,11 @@ func TestMapAndSeatsAreCacheable(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
 	s := g.serve()
 	b := newBrowser(t)
-	until(t, "the seats are known", func() bool { return b.api(s, "GET", "/api/v1/events/evening/seats", nil).status == 200 })
+	until(
+		t,
+		"the seats are known",
+		func() bool { return b.api(s, "GET", "/api/v1/events/evening/seats", nil).status == 200 },
+	)
 	for _, path := range []string{"/api/v1/events/evening/map", "/api/v1/events/evening/seats"} {
 		a := b.api(s, "GET", path, nil).want(200)
 		if tag := a.header.Get("ETag"); tag == "" || !strings.Contains(a.header.Get("Cache-Control"), "public") {
@@ -87,7 +98,8 @@ func TestRefusedHolds(t *testing.T) {
 	a := bob.requestHold(s, theSeats(4, 5)).want(409)
 	var e errorResponse
 	a.into(&e)
-	if e.Error.Code != "seat_held" || len(e.Error.UnavailableSeats) != 1 || e.Error.UnavailableSeats[0] != 4 || len(e.Error.Alternatives) != 2 {
+	if e.Error.Code != "seat_held" || len(e.Error.UnavailableSeats) != 1 || e.Error.UnavailableSeats[0] != 4 ||
+		len(e.Error.Alternatives) != 2 {
 		t.Errorf("a seat that was just taken: %s", a.body)
 	}
 	a = ann.requestHold(s, theSeats(7)).want(409)
@@ -153,7 +165,13 @@ func TestIdempotencyKey(t *testing.T) {
 	b.move(one, two)
 	for range 4 {
 		for _, s := range []*testFrontend{one, two} {
-			if again := b.hold(s, in, "Idempotency-Key", "press"); again.ID != h.ID || again.Seats[0].Index != h.Seats[0].Index {
+			if again := b.hold(
+				s,
+				in,
+				"Idempotency-Key",
+				"press",
+			); again.ID != h.ID ||
+				again.Seats[0].Index != h.Seats[0].Index {
 				t.Fatalf("the repeated request returned %+v, the first %+v", again, h)
 			}
 		}

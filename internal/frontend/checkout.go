@@ -65,7 +65,13 @@ func (body *checkoutRequest) buyer(l *locale.Locale) (checkout.BuyerDetails, err
 	case len(body.Promo) > 64:
 		return checkout.BuyerDetails{}, apierror.Invalid("promo", "%s", locale.Message("a code of at most 64 bytes"))
 	}
-	return checkout.BuyerDetails{Mail: address, Name: body.Name, PromoCode: body.Promo, Language: l.Tag, Answers: body.Answers}, nil
+	return checkout.BuyerDetails{
+		Mail:      address,
+		Name:      body.Name,
+		PromoCode: body.Promo,
+		Language:  l.Tag,
+		Answers:   body.Answers,
+	}, nil
 }
 
 func (s *Server) beginCheckout(r *request, ref client.HoldRef) error {
@@ -109,9 +115,16 @@ func (s *Server) checkoutResponse(event *eventcache.Event, p checkout.BeginResul
 		return checkoutResponse{Quote: p.Quote, Order: p.Order.ID.String(), URL: s.orderURL(p.Order.ID, linkToken)}
 	}
 	provider, currency := s.cfg.Payments.ProviderInfo(), p.Quote.Total.Currency
-	return checkoutResponse{PaymentMethods: provider.Methods.Usable(currency, provider.Methods.CaptureMethod(currency)),
-		Quote: p.Quote, Attempt: uint32(p.Hold.Attempt), ClientSecret: p.ClientSecret, RemainingMs: s.timeUntil(p.Expires).Milliseconds(),
-		Provider: provider.Name, PublishableKey: provider.PublishableKey, TestMode: provider.TestMode}
+	return checkoutResponse{
+		PaymentMethods: provider.Methods.Usable(currency, provider.Methods.CaptureMethod(currency)),
+		Quote:          p.Quote,
+		Attempt:        uint32(p.Hold.Attempt),
+		ClientSecret:   p.ClientSecret,
+		RemainingMs:    s.timeUntil(p.Expires).Milliseconds(),
+		Provider:       provider.Name,
+		PublishableKey: provider.PublishableKey,
+		TestMode:       provider.TestMode,
+	}
 }
 
 // timeUntil returns the time left until t, or 0 if t has passed. Call it after any slow call to the payment provider,
@@ -128,31 +141,60 @@ func (s *Server) getPaymentStatus(r *request, ref client.HoldRef) error {
 	return r.json(http.StatusOK, s.paymentStatusResponse(r, order, s.buyerLinkToken(r, order), status, expires))
 }
 
-func (s *Server) paymentStatusResponse(r *request, order holdfast.OrderID, linkToken string, status checkout.PaymentStatus, expires time.Time) paymentStatusResponse {
-	response := paymentStatusResponse{State: "pending", RemainingMs: s.timeUntil(expires).Milliseconds(), NextPollMs: paymentPollInterval.Milliseconds()}
+func (s *Server) paymentStatusResponse(
+	r *request,
+	order holdfast.OrderID,
+	linkToken string,
+	status checkout.PaymentStatus,
+	expires time.Time,
+) paymentStatusResponse {
+	response := paymentStatusResponse{
+		State:       "pending",
+		RemainingMs: s.timeUntil(expires).Milliseconds(),
+		NextPollMs:  paymentPollInterval.Milliseconds(),
+	}
 	switch {
 	case status.State == checkout.PaymentSold:
 		response = paymentStatusResponse{State: "sold", Order: order.String(), URL: s.orderURL(order, linkToken)}
 	case status.State == checkout.PaymentFailed:
-		response.State, response.Message, response.NextPollMs = "failed", s.locale(r).Text("The payment did not go through. Nothing was charged."), 0
+		response.State, response.Message, response.NextPollMs = "failed", s.locale(r).
+			Text("The payment did not go through. Nothing was charged."),
+			0
 	case status.DeclineCode != "":
-		response.State, response.Message, response.NextPollMs = "declined", declinedText(s.locale(r), status.DeclineCode), 0
+		response.State, response.Message, response.NextPollMs = "declined", declinedText(
+			s.locale(r),
+			status.DeclineCode,
+		), 0
 	}
 	return response
 }
 
 // declineReasons explains the provider's most frequent decline codes to buyers. For other codes, buyers see no reason.
 var declineReasons = map[string]string{
-	"insufficient_funds": locale.Message("There is not enough money on the card."), "expired_card": locale.Message("The card has expired."),
-	"incorrect_cvc": locale.Message("The security code is wrong."), "incorrect_number": locale.Message("The card number is wrong."),
+	"insufficient_funds": locale.Message(
+		"There is not enough money on the card.",
+	),
+	"expired_card": locale.Message("The card has expired."),
+	"incorrect_cvc": locale.Message(
+		"The security code is wrong.",
+	),
+	"incorrect_number":                      locale.Message("The card number is wrong."),
 	"payment_intent_authentication_failure": locale.Message("The bank could not confirm that it is you."),
 	"authentication_required":               locale.Message("The bank wants to confirm that it is you."),
-	"issuer_not_available":                  locale.Message("The bank did not answer."), "try_again_later": locale.Message("The bank did not answer."), "processing_error": locale.Message("The bank did not answer."),
+	"issuer_not_available": locale.Message(
+		"The bank did not answer.",
+	),
+	"try_again_later":  locale.Message("The bank did not answer."),
+	"processing_error": locale.Message("The bank did not answer."),
 }
 
 func declinedText(l *locale.Locale, code string) string {
 	if reason, known := declineReasons[code]; known {
-		return l.Text("The payment was declined. {reason} Nothing was charged. Try again, or pay in another way.", "reason", l.Text(reason))
+		return l.Text(
+			"The payment was declined. {reason} Nothing was charged. Try again, or pay in another way.",
+			"reason",
+			l.Text(reason),
+		)
 	}
 	return l.Text("The payment was declined. Nothing was charged. Pay in another way.")
 }
@@ -201,13 +243,19 @@ func (s *Server) webhook(r *request) error {
 // serveSettlement handles payment requests forwarded by edge frontends, which face the internet and therefore do not
 // have the provider's secret key.
 func (s *Server) serveSettlement(r *request) error {
-	out, err := checkout.HandleForwardedRequest(r.Request, s.cfg.Payments, s.cfg.Secret.SettlementKeys(), s.now(), func(id holdfast.EventID) (holdfast.EventRef, error) {
-		event, err := s.events.Get(r.Context(), id.String())
-		if err != nil {
-			return holdfast.EventRef{}, err
-		}
-		return event.Ref, nil
-	})
+	out, err := checkout.HandleForwardedRequest(
+		r.Request,
+		s.cfg.Payments,
+		s.cfg.Secret.SettlementKeys(),
+		s.now(),
+		func(id holdfast.EventID) (holdfast.EventRef, error) {
+			event, err := s.events.Get(r.Context(), id.String())
+			if err != nil {
+				return holdfast.EventRef{}, err
+			}
+			return event.Ref, nil
+		},
+	)
 	if err != nil {
 		return err
 	}

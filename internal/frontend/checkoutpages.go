@@ -95,7 +95,9 @@ func (p *pageRequest) writeCheckout(v page.CheckoutView, h holdfast.Hold) error 
 	v.Event, v.Hold, v.Bill = p.eventHead(), *p.holdView(h), p.bill(quote)
 	if v.State == page.CheckoutDetails {
 		v.Extras, v.Questions = p.extras(h.Seats), p.questions(&v, h.Seats)
-		v.Hold.Seats = p.withPriceTypeChoices(slices.DeleteFunc(v.Hold.Seats, func(s page.Seat) bool { return s.Extra }))
+		v.Hold.Seats = p.withPriceTypeChoices(
+			slices.DeleteFunc(v.Hold.Seats, func(s page.Seat) bool { return s.Extra }),
+		)
 	}
 	if v.State != page.CheckoutDetails && quote.Total != h.Amount {
 		// The amount of the payment in progress differs from the new quote, for example because of a promotion code.
@@ -126,7 +128,11 @@ func (s *Server) checkoutForm(p *pageRequest) error {
 	if !held {
 		return p.redirect("/checkout")
 	}
-	body := checkoutRequest{Mail: p.PostFormValue("mail"), Name: p.PostFormValue("name"), Promo: p.PostFormValue("promo")}
+	body := checkoutRequest{
+		Mail:  p.PostFormValue("mail"),
+		Name:  p.PostFormValue("name"),
+		Promo: p.PostFormValue("promo"),
+	}
 	v := page.CheckoutView{State: page.CheckoutDetails, Mail: body.Mail, Name: body.Name, Promo: body.Promo}
 	body.Answers = p.answers(h.Seats)
 	h, changed, err := p.changePriceTypes(h)
@@ -139,7 +145,10 @@ func (s *Server) checkoutForm(p *pageRequest) error {
 	}
 	// If the total may have changed or the hold cannot be paid, show the form again instead of starting the payment. Do
 	// so even if the buyer pressed Pay: without JavaScript, they have not seen the new total yet.
-	if action := p.PostFormValue("action"); action == "promo" || action == "prices" || changed || err != nil || h.State != holdfast.HoldHeld && h.State != holdfast.HoldPaying {
+	if action := p.PostFormValue(
+		"action",
+	); action == "promo" || action == "prices" || changed || err != nil ||
+		h.State != holdfast.HoldHeld && h.State != holdfast.HoldPaying {
 		return p.writeCheckout(v, h)
 	}
 	payment, err := s.beginFormPayment(p, h, &body)
@@ -165,7 +174,11 @@ func (p *pageRequest) extras(units []holdfast.SeatIndex) (all []page.Extra) {
 	e := p.view.Event
 	for _, section := range e.Spec.Extras() {
 		tier := e.Spec.Sections[section].Tier.Index()
-		extra := page.Extra{Field: fmt.Sprint("extra-", section), Name: e.Spec.Tiers[tier].Name, Price: e.FullPrice(tier, 0)}
+		extra := page.Extra{
+			Field: fmt.Sprint("extra-", section),
+			Name:  e.Spec.Tiers[tier].Name,
+			Price: e.FullPrice(tier, 0),
+		}
 		for _, unit := range units {
 			if e.Layout.Tier(unit) == tier {
 				extra.Count++
@@ -231,8 +244,19 @@ func (p *pageRequest) questions(v *page.CheckoutView, units []holdfast.SeatIndex
 			groups = append(groups, group)
 		}
 		field, group := checkout.AnswerFieldPrefix+checkout.AnswerKey(q.Name, seat), &groups[len(groups)-1]
-		group.Questions = append(group.Questions, page.Question{Field: field, Label: q.Label, URL: q.URL, Choices: q.Choices,
-			Consent: q.Kind == eventspec.AskConsent, Required: q.Required, Value: p.PostFormValue(field), Error: v.Errors[field]})
+		group.Questions = append(
+			group.Questions,
+			page.Question{
+				Field:    field,
+				Label:    q.Label,
+				URL:      q.URL,
+				Choices:  q.Choices,
+				Consent:  q.Kind == eventspec.AskConsent,
+				Required: q.Required,
+				Value:    p.PostFormValue(field),
+				Error:    v.Errors[field],
+			},
+		)
 	}
 	return groups
 }
@@ -254,7 +278,11 @@ func (p *pageRequest) ticketAnswers(order *holdfast.Order) map[holdfast.SeatInde
 	return bySeat
 }
 
-func (s *Server) beginFormPayment(p *pageRequest, h holdfast.Hold, body *checkoutRequest) (checkout.BeginResult, error) {
+func (s *Server) beginFormPayment(
+	p *pageRequest,
+	h holdfast.Hold,
+	body *checkoutRequest,
+) (checkout.BeginResult, error) {
 	if err := s.limitPayments(p.request); err != nil {
 		return checkout.BeginResult{}, err
 	}
@@ -299,7 +327,10 @@ func (s *Server) payAgainPage(r *request, order holdfast.Order) error {
 		return r.seeOther(orderPath)
 	}
 	pay := s.payView(s.cfg.PublicURL+payAgainPath(order.ID, token), h.Amount.Currency)
-	if pay.ClientSecret, err = s.cfg.Payments.GetOrCreate(r.Context(), s.checkout.PayAgainAttempt(r.event, h)); err != nil {
+	if pay.ClientSecret, err = s.cfg.Payments.GetOrCreate(
+		r.Context(),
+		s.checkout.PayAgainAttempt(r.event, h),
+	); err != nil {
 		s.setErrorNotice(r, err)
 		return r.seeOther(orderPath)
 	}
@@ -308,8 +339,17 @@ func (s *Server) payAgainPage(r *request, order holdfast.Order) error {
 		p.frame.Notice = &page.Notice{Kind: page.NoticeRefusal, Text: out.Message}
 	}
 	p.policy.Pay = pay
-	v := page.CheckoutView{Frame: p.frame, Event: p.eventHead(), State: page.CheckoutPaying, Hold: *p.holdView(h), Pay: pay,
-		Bill: p.bill(checkout.AmountDue(r.event, h)), Confirm: "/api/v1/orders/" + order.ID.String() + "/confirm?t=" + token}
+	v := page.CheckoutView{
+		Frame: p.frame,
+		Event: p.eventHead(),
+		State: page.CheckoutPaying,
+		Hold:  *p.holdView(h),
+		Pay:   pay,
+		Bill: p.bill(
+			checkout.AmountDue(r.event, h),
+		),
+		Confirm: "/api/v1/orders/" + order.ID.String() + "/confirm?t=" + token,
+	}
 	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Checkout(w, v) })
 }
 
@@ -317,8 +357,15 @@ func (s *Server) payAgainPage(r *request, order holdfast.Order) error {
 func (s *Server) payView(returnURL string, currency holdfast.Currency) page.Pay {
 	provider := s.cfg.Payments.ProviderInfo()
 	capture := provider.Methods.CaptureMethod(currency)
-	pay := page.Pay{FormMethods: provider.Methods.Usable(currency, capture), AtOnce: capture == holdfast.CaptureAutomatic,
-		Provider: provider.Name, PublishableKey: provider.PublishableKey, TestMode: provider.TestMode, SandboxURL: provider.SandboxURL, ReturnURL: returnURL}
+	pay := page.Pay{
+		FormMethods:    provider.Methods.Usable(currency, capture),
+		AtOnce:         capture == holdfast.CaptureAutomatic,
+		Provider:       provider.Name,
+		PublishableKey: provider.PublishableKey,
+		TestMode:       provider.TestMode,
+		SandboxURL:     provider.SandboxURL,
+		ReturnURL:      returnURL,
+	}
 	pay.Slow = payment.Methods(pay.FormMethods).FirstSlow() != ""
 	for _, card := range provider.TestCards {
 		pay.Methods = append(pay.Methods, page.SandboxMethod{ID: card.ID, Text: card.Text})

@@ -22,7 +22,13 @@ func TestOverloadAtTheOpening(t *testing.T) {
 	soak.Parallel(t)
 	g := newTestCluster(t, queuedSpec("evening"))
 	s := g.serve(func(c *Config) {
-		c.Limits = Limits{InFlightMax: 40, AddressPerSecond: 1e6, AddressBurst: 1e6, AddressJoinsPerMinute: 1e7, JoinsPerSecond: 1e6}
+		c.Limits = Limits{
+			InFlightMax:           40,
+			AddressPerSecond:      1e6,
+			AddressBurst:          1e6,
+			AddressJoinsPerMinute: 1e7,
+			JoinsPerSecond:        1e6,
+		}
 	})
 	const herd = 300
 	tr := &http.Transport{MaxIdleConnsPerHost: 200}
@@ -111,12 +117,20 @@ func TestNoAdvantageForFastClicks(t *testing.T) {
 	free := newTestCluster(t, hallSpec("matinee"))
 	f := free.serve()
 	ann := newBrowser(t)
-	h := ann.hold(f, createHoldRequest{Best: &bestRequest{Count: 2, Section: new(1)}, Seats: []holdfast.SeatIndex{0}, General: &generalRequest{Section: 2, Count: 3}})
+	h := ann.hold(
+		f,
+		createHoldRequest{
+			Best:    &bestRequest{Count: 2, Section: new(1)},
+			Seats:   []holdfast.SeatIndex{0},
+			General: &generalRequest{Section: 2, Count: 3},
+		},
+	)
 	if len(h.Seats) != 6 {
 		t.Errorf("a hold of three kinds of seats has %+v", h.Seats)
 	}
 	bob := newBrowser(t)
-	bob.requestHold(f, createHoldRequest{Seats: []holdfast.SeatIndex{0}, General: &generalRequest{Section: 2, Count: 3}}).want(409)
+	bob.requestHold(f, createHoldRequest{Seats: []holdfast.SeatIndex{0}, General: &generalRequest{Section: 2, Count: 3}}).
+		want(409)
 	if e, err := free.client.Event(t.Context(), free.event); err != nil || e.Total.Held != 6 {
 		t.Errorf("a refused hold changed the seats: %+v %v", e.Total, err)
 	}

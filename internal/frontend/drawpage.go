@@ -13,9 +13,13 @@ import (
 // drawCaveats lists what the public record of the waiting room's lottery does not prove. Pages show these caveats with
 // the record.
 var drawCaveats = []string{
-	locale.Message("One person with many devices can have many entries, if the event requires no sign-in: the draw is fair between entries."),
+	locale.Message(
+		"One person with many devices can have many entries, if the event requires no sign-in: the draw is fair between entries.",
+	),
 	locale.Message("Without public randomness, the organizer is trusted not to have joined last with a chosen key."),
-	locale.Message("People who joined after the draw are in order of arrival, as in the shard's log; the record does not show how fast requests reached it."),
+	locale.Message(
+		"People who joined after the draw are in order of arrival, as in the shard's log; the record does not show how fast requests reached it.",
+	),
 }
 
 func (s *Server) drawPage(p *pageRequest) error {
@@ -23,12 +27,21 @@ func (s *Server) drawPage(p *pageRequest) error {
 	if d == nil {
 		return apierror.NotFound("draw: this event has not published a commitment")
 	}
-	v := page.DrawView{Frame: p.frame, Event: p.eventHead(), Draw: *d, RecordURL: "/api/v1/events/" + p.event.Ref.Name + "/draw"}
+	v := page.DrawView{
+		Frame:     p.frame,
+		Event:     p.eventHead(),
+		Draw:      *d,
+		RecordURL: "/api/v1/events/" + p.event.Ref.Name + "/draw",
+	}
 	for _, limit := range drawCaveats {
 		v.Limits = append(v.Limits, p.locale.Text(limit))
 	}
 	if entry, ok := p.ownEntry(); ok {
-		v.Own = &page.OwnEntry{Number: uint32(entry.token.Number), Key: hex.EncodeToString(entry.token.Key[:]), Path: hexHashes(entry.token.Proof)}
+		v.Own = &page.OwnEntry{
+			Number: uint32(entry.token.Number),
+			Key:    hex.EncodeToString(entry.token.Key[:]),
+			Path:   hexHashes(entry.token.Proof),
+		}
 	}
 	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Draw(w, v) })
 }

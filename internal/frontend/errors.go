@@ -75,7 +75,9 @@ type errorBody struct {
 	RemainingLimit   *int                 `json:"remaining_limit,omitempty"`   // how many more seats the buyer may take
 }
 
-var internalMessage = locale.Message("an internal error occurred and was logged; it is not known whether anything was changed")
+var internalMessage = locale.Message(
+	"an internal error occurred and was logged; it is not known whether anything was changed",
+)
 
 // httpError translates an error to an HTTP status and a body. It omits the underlying cause, which may contain internal
 // addresses.
@@ -87,11 +89,21 @@ func httpError(err error) (status int, body errorBody) {
 	)
 	switch {
 	case errors.As(err, &apiErr):
-		return apiErr.Status, errorBody{Code: apiErr.Code, Message: apiErr.Message, Field: apiErr.Field, RetryAfterMs: apiErr.RetryAfter.Milliseconds()}
+		return apiErr.Status, errorBody{
+			Code:         apiErr.Code,
+			Message:      apiErr.Message,
+			Field:        apiErr.Field,
+			RetryAfterMs: apiErr.RetryAfter.Milliseconds(),
+		}
 	case errors.As(err, &refused):
 		status = cmp.Or(outcomeStatus[refused.Outcome], http.StatusConflict)
-		body = errorBody{Code: refused.Outcome.String(), Message: refused.Outcome.Error(), RetryAfterMs: ceilMs(refused.RetryAfter),
-			UnavailableSeats: refused.Unavailable, Alternatives: refused.Alternatives}
+		body = errorBody{
+			Code:             refused.Outcome.String(),
+			Message:          refused.Outcome.Error(),
+			RetryAfterMs:     ceilMs(refused.RetryAfter),
+			UnavailableSeats: refused.Unavailable,
+			Alternatives:     refused.Alternatives,
+		}
 		if refused.Reason != "" {
 			body.Field, body.Message = refused.Field, refused.Reason+"; nothing was changed"
 		}
@@ -106,7 +118,12 @@ func httpError(err error) (status int, body errorBody) {
 		}
 		return status, body
 	case errors.As(err, &failed):
-		body = errorBody{Code: failed.Kind.String(), Message: failed.Message, Field: failed.Field, RetryAfterMs: ceilMs(failed.RetryAfter)}
+		body = errorBody{
+			Code:         failed.Kind.String(),
+			Message:      failed.Message,
+			Field:        failed.Field,
+			RetryAfterMs: ceilMs(failed.RetryAfter),
+		}
 		status = kindStatus[failed.Kind]
 		switch failed.Kind {
 		case holdfast.Unavailable, holdfast.NotLeader:

@@ -91,8 +91,17 @@ func newDetailsResponse(spec *eventspec.Spec) *detailsResponse {
 		}
 		return eventinfo.VenueTime(t, spec.TimeZone.Name).Format(time.RFC3339)
 	}
-	out := &detailsResponse{Show: d.Show, Description: d.Description, Venue: d.Venue.Name, Address: d.Venue.Address, TimeZone: spec.TimeZone.Name,
-		DoorsAt: at(d.Doors), StartsAt: at(d.Starts), EndsAt: at(d.Ends), Performers: d.Performers}
+	out := &detailsResponse{
+		Show:        d.Show,
+		Description: d.Description,
+		Venue:       d.Venue.Name,
+		Address:     d.Venue.Address,
+		TimeZone:    spec.TimeZone.Name,
+		DoorsAt:     at(d.Doors),
+		StartsAt:    at(d.Starts),
+		EndsAt:      at(d.Ends),
+		Performers:  d.Performers,
+	}
 	if d.Picture.Width > 0 {
 		out.Picture = eventinfo.PicturePath(spec)
 	}
@@ -132,10 +141,30 @@ func (s *Server) getEvent(r *request) error {
 func newEventResponse(v *eventcache.View, now time.Time) eventResponse {
 	spec := &v.Event.Spec
 	rules := spec.HoldRules.WithDefaults()
-	response := eventResponse{ID: v.Event.ID.String(), Name: spec.Name, Title: spec.Title, Details: newDetailsResponse(spec), Currency: string(spec.Currency), Sale: v.Sale.String(), OpensMs: spec.Queue.SaleMs,
-		Version: v.Event.Version, Revision: uint64(v.Revision), Free: v.Stock.Free, Held: v.Stock.Held, Paying: v.Stock.Paying, Sold: v.Stock.Sold,
-		Total: totalSeats(v.Event.Total), SeatsPerHold: int(rules.SeatsPerHold), SeatsPerBuyer: int(rules.SeatsPerBuyer),
-		Identity: identityNames[spec.Queue.Identity], IdentityStrength: identityStrength[spec.Queue.Identity], Challenge: queue.ChallengeNames[spec.Queue.Challenge], ServerTimeMs: now.UnixMilli()}
+	response := eventResponse{
+		ID:       v.Event.ID.String(),
+		Name:     spec.Name,
+		Title:    spec.Title,
+		Details:  newDetailsResponse(spec),
+		Currency: string(spec.Currency),
+		Sale:     v.Sale.String(),
+		OpensMs:  spec.Queue.SaleMs,
+		Version:  v.Event.Version,
+		Revision: uint64(v.Revision),
+		Free:     v.Stock.Free,
+		Held:     v.Stock.Held,
+		Paying:   v.Stock.Paying,
+		Sold:     v.Stock.Sold,
+		Total: totalSeats(
+			v.Event.Total,
+		),
+		SeatsPerHold:     int(rules.SeatsPerHold),
+		SeatsPerBuyer:    int(rules.SeatsPerBuyer),
+		Identity:         identityNames[spec.Queue.Identity],
+		IdentityStrength: identityStrength[spec.Queue.Identity],
+		Challenge:        queue.ChallengeNames[spec.Queue.Challenge],
+		ServerTimeMs:     now.UnixMilli(),
+	}
 	response.MoreTicketsMs = holdfast.WallMs(v.Event.MoreTicketsAt)
 	response.Tiers = eventcache.Tiers(v.Event)
 	for i := range response.Tiers {
@@ -143,13 +172,26 @@ func newEventResponse(v *eventcache.View, now time.Time) eventResponse {
 	}
 	for i := range spec.Sections {
 		sec, n := &spec.Sections[i], &v.Sections[i]
-		response.Sections = append(response.Sections, eventcache.Section{Index: i, Name: sec.Name, Tier: int(sec.Tier.Index()), General: sec.General(), Free: &n.Free, Total: totalSeats(*n)})
+		response.Sections = append(
+			response.Sections,
+			eventcache.Section{
+				Index:   i,
+				Name:    sec.Name,
+				Tier:    int(sec.Tier.Index()),
+				General: sec.General(),
+				Free:    &n.Free,
+				Total:   totalSeats(*n),
+			},
+		)
 	}
 	for _, a := range spec.Allocations {
 		response.Allocations = append(response.Allocations, a.Name)
 	}
 	for _, q := range spec.Questions {
-		response.Questions = append(response.Questions, questionResponse{q.Name, q.Label, q.Kind.String(), q.PerTicket, q.Required, q.Choices, q.URL})
+		response.Questions = append(
+			response.Questions,
+			questionResponse{q.Name, q.Label, q.Kind.String(), q.PerTicket, q.Required, q.Choices, q.URL},
+		)
 	}
 	response.Phases = newPhaseResponses(spec, now)
 	if spec.Queue.Enabled {
@@ -171,7 +213,11 @@ func (s *Server) getMap(r *request) error {
 func (s *Server) getSeats(r *request) error {
 	body, revision := r.event.SeatsDocument(s.now())
 	if body == nil {
-		return &holdfast.Error{Kind: holdfast.Unavailable, Message: "the seats are not known here yet", RetryAfter: retryAfterDefault}
+		return &holdfast.Error{
+			Kind:       holdfast.Unavailable,
+			Message:    "the seats are not known here yet",
+			RetryAfter: retryAfterDefault,
+		}
 	}
 	r.w.Header().Set("Cache-Control", httpcache.ForOneSecond)
 	return r.cacheable(`"r`+strconv.FormatUint(uint64(revision), 10)+`"`, body)

@@ -26,9 +26,15 @@ func TestOpenedEventIsVisibleAtOnce(t *testing.T) {
 func twoWaves() eventspec.Spec {
 	inAWeek := eventspec.LocalTime{UnixMs: time.Now().Add(7 * 24 * time.Hour).UnixMilli()}
 	rows := []eventspec.Row{{Label: "1", First: 1, Seats: 2}, {Label: "2", First: 1, Seats: 2}}
-	return eventspec.Spec{Name: "evening", Currency: "eur", Tiers: []eventspec.Tier{{Name: "A"}},
-		Sections:    []eventspec.Section{{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: rows}},
-		Allocations: []eventspec.Allocation{{Name: "later", Spans: []eventspec.Span{{Row: 1, Last: 1}}, Release: inAWeek}}}
+	return eventspec.Spec{
+		Name:     "evening",
+		Currency: "eur",
+		Tiers:    []eventspec.Tier{{Name: "A"}},
+		Sections: []eventspec.Section{{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: rows}},
+		Allocations: []eventspec.Allocation{
+			{Name: "later", Spans: []eventspec.Span{{Row: 1, Last: 1}}, Release: inAWeek},
+		},
+	}
 }
 
 func TestNotSoldOutWhileMoreTicketsCome(t *testing.T) {
@@ -42,7 +48,11 @@ func TestNotSoldOutWhileMoreTicketsCome(t *testing.T) {
 		}
 		s, b := newTestCluster(t, spec).serve(), newBrowser(t)
 		b.checkout(s, b.hold(s, bestSeats(2)), annsDetails)
-		until(t, "the frontend sees the sale", func() bool { return s.cachedEvent().Summary(time.Now()).Stock.Sold == 2 })
+		until(
+			t,
+			"the frontend sees the sale",
+			func() bool { return s.cachedEvent().Summary(time.Now()).Stock.Sold == 2 },
+		)
 
 		b = newBrowser(t)
 		for _, path := range []string{"/e/evening", "/e/evening/waitlist"} {

@@ -26,7 +26,10 @@ func (s *Server) listPage(p *pageRequest) error {
 	if err != nil {
 		return err
 	}
-	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.List(w, page.ListView{Frame: p.frame, Shows: shows}) })
+	return p.write(
+		http.StatusOK,
+		func(w io.Writer) error { return s.pages.List(w, page.ListView{Frame: p.frame, Shows: shows}) },
+	)
 }
 
 // The shows method returns all published events that are not over. Events that are different dates of the same show are
@@ -105,9 +108,19 @@ func isNewcomer(r *request) bool {
 func (p *pageRequest) writeEvent(w io.Writer) error {
 	spec := &p.view.Event.Spec
 	d := &spec.Details
-	v := page.EventView{Ends: eventinfo.TimeOfDay(d.Ends, spec, p.locale), Performers: d.Performers, ContactName: d.Contact.Name, ContactMail: d.Contact.Mail,
-		Event: p.eventHead(), Sale: p.sale(), Tiers: p.tiers(), HasQueue: spec.Queue.Enabled, PerBuyer: int(spec.HoldRules.SeatsPerBuyer),
-		PerHold: p.seatsPerHold(), Draw: p.drawFacts()}
+	v := page.EventView{
+		Ends:        eventinfo.TimeOfDay(d.Ends, spec, p.locale),
+		Performers:  d.Performers,
+		ContactName: d.Contact.Name,
+		ContactMail: d.Contact.Mail,
+		Event:       p.eventHead(),
+		Sale:        p.sale(),
+		Tiers:       p.tiers(),
+		HasQueue:    spec.Queue.Enabled,
+		PerBuyer:    int(spec.HoldRules.SeatsPerBuyer),
+		PerHold:     p.seatsPerHold(),
+		Draw:        p.drawFacts(),
+	}
 	if d.Starts.IsSet() {
 		v.Calendar = calendarPath(spec)
 	}

@@ -79,7 +79,13 @@ func TestExtrasAndQuestionsWithoutScripts(t *testing.T) {
 	b.form(s, "/e/family/seats", "/e/family/hold", url.Values{"count": {"1"}}).want(303)
 	newBrowser(t).hold(s, createHoldRequest{Best: &bestRequest{Count: 1}, Extras: map[string]int{"Parking": 2}})
 	const at = "/e/family/checkout"
-	form := url.Values{"action": {"pay"}, "mail": {"ada@example.org"}, "name": {"Ada"}, "answers.guest.0": {"Ben"}, "extra-1": {"2"}}
+	form := url.Values{
+		"action":          {"pay"},
+		"mail":            {"ada@example.org"},
+		"name":            {"Ada"},
+		"answers.guest.0": {"Ben"},
+		"extra-1":         {"2"},
+	}
 	b.form(s, at, at, form).wantText("Not enough of this extra is left", `value="Ben"`)
 	form.Set("extra-1", "1")
 	// The first submission of the form only adds parking and shows the new total. The second submission tries to pay.

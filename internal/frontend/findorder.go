@@ -27,13 +27,21 @@ func (s *Server) requestOrderLinks(address string, l *locale.Locale) error {
 		return apierror.NotFound("way to find orders: this shop sends no mail")
 	}
 	if wait, ok := s.perMailbox.Take(s.cfg.Secret.contactHash(address)); !ok {
-		return &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: wait, Message: "a mail was just sent to this address; check your inbox"}
+		return &holdfast.Error{
+			Kind:       holdfast.Overloaded,
+			RetryAfter: wait,
+			Message:    "a mail was just sent to this address; check your inbox",
+		}
 	}
 	select {
 	case s.orderSearches <- orderSearch{address, l}:
 		return nil
 	default:
-		return &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: time.Minute, Message: "many people are looking for their orders right now; try again in a minute"}
+		return &holdfast.Error{
+			Kind:       holdfast.Overloaded,
+			RetryAfter: time.Minute,
+			Message:    "many people are looking for their orders right now; try again in a minute",
+		}
 	}
 }
 
@@ -77,8 +85,17 @@ func (s *Server) mailOrderLinks(search orderSearch) error {
 	if len(links) == 0 {
 		return nil
 	}
-	return s.cfg.Mail.Send(ctx, search.address, search.locale.Text("Your orders"),
-		search.locale.Text("You asked for your orders. These links work for one hour:")+"\n\n"+strings.Join(links, "\n\n")+"\n")
+	return s.cfg.Mail.Send(
+		ctx,
+		search.address,
+		search.locale.Text("Your orders"),
+		search.locale.Text(
+			"You asked for your orders. These links work for one hour:",
+		)+"\n\n"+strings.Join(
+			links,
+			"\n\n",
+		)+"\n",
+	)
 }
 
 func (s *Server) findPage(p *pageRequest) error {

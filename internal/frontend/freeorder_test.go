@@ -18,10 +18,23 @@ func TestEveryWayToPayLittle(t *testing.T) {
 	code := func(name string, bps uint16, off int64) eventspec.Promo {
 		return eventspec.Promo{Code: eventspec.PromoOf(name), Bps: bps, AmountMinor: off}
 	}
-	spec.PaymentRules.Promos = []eventspec.Promo{code("PRESS", 10_000, 0), code("PRICE", 0, 5000), code("VOUCHER", 0, 9000)}
+	spec.PaymentRules.Promos = []eventspec.Promo{
+		code("PRESS", 10_000, 0),
+		code("PRICE", 0, 5000),
+		code("VOUCHER", 0, 9000),
+	}
 	spec.PaymentRules.FeePerUnitMinor = 0
-	spec.PaymentRules.Promos = append(spec.PaymentRules.Promos, code("LEAST", 0, 4950), code("BELOW", 0, 4951), code("CENT", 0, 4999), code("ALMOST", 9999, 0))
-	slices.SortFunc(spec.PaymentRules.Promos, func(a, b eventspec.Promo) int { return bytes.Compare(a.Code[:], b.Code[:]) })
+	spec.PaymentRules.Promos = append(
+		spec.PaymentRules.Promos,
+		code("LEAST", 0, 4950),
+		code("BELOW", 0, 4951),
+		code("CENT", 0, 4999),
+		code("ALMOST", 9999, 0),
+	)
+	slices.SortFunc(
+		spec.PaymentRules.Promos,
+		func(a, b eventspec.Promo) int { return bytes.Compare(a.Code[:], b.Code[:]) },
+	)
 	s, money := newPaidShop(t, spec)
 
 	for _, c := range []struct {
@@ -33,7 +46,8 @@ func TestEveryWayToPayLittle(t *testing.T) {
 			b := newBrowser(t)
 			h := b.hold(s, bestSeats(1))
 			before := len(money.Payments())
-			a := b.requestCheckout(s, h, checkoutRequest{Mail: "ann@example.org", Name: "Ann", Promo: c.promo}).want(c.status)
+			a := b.requestCheckout(s, h, checkoutRequest{Mail: "ann@example.org", Name: "Ann", Promo: c.promo}).
+				want(c.status)
 			var got checkoutResponse
 			a.into(&got)
 			if c.free != (got.Order != "") || (len(money.Payments()) > before) != (c.status == 200 && !c.free) {
@@ -67,7 +81,11 @@ func TestFreeTicketsWithoutJavaScript(t *testing.T) {
 	b := newBrowser(t)
 	b.form(s, "/e/evening/seats", "/e/evening/hold", url.Values{"count": {"2"}, "section": {"0"}}).want(303)
 	who := url.Values{"mail": {"a@example.org"}, "name": {"Ann"}, "promo": {"PRESS"}, "action": {"pay"}}
-	if a := b.form(s, "/e/evening/checkout", "/e/evening/checkout", who).want(303); !strings.HasPrefix(a.header.Get("Location"), "/o/ord_") {
+	if a := b.form(s, "/e/evening/checkout", "/e/evening/checkout", who).
+		want(303); !strings.HasPrefix(
+		a.header.Get("Location"),
+		"/o/ord_",
+	) {
 		t.Errorf("the form leads to %s", a.header.Get("Location"))
 	}
 }
@@ -96,7 +114,8 @@ func TestBuyerContinuesAfterADeclinedCard(t *testing.T) {
 		key := []string{"Idempotency-Key", "change"}
 		changed := b.api(s, "PATCH", "/api/v1/holds/"+h.ID, theSeats(7, 8), key...).want(200).hold()
 		again := b.api(s, "PATCH", "/api/v1/holds/"+h.ID, theSeats(7, 8), key...).want(200).hold()
-		if changed.State != "held" || len(changed.Seats) != 2 || changed.RemainingMs < h.RemainingMs-5000 || len(again.Seats) != 2 {
+		if changed.State != "held" || len(changed.Seats) != 2 || changed.RemainingMs < h.RemainingMs-5000 ||
+			len(again.Seats) != 2 {
 			t.Errorf("%+v, repeated %+v", changed, again)
 		}
 		pay(t, b, h)

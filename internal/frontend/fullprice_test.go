@@ -25,11 +25,18 @@ func TestNoPriceIsBelowTheTotal(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("first"))
 	s := g.serve()
 	for i := range events {
-		spec := eventspec.Spec{Name: fmt.Sprintf("event-%d", i), Currency: "eur", Tiers: []eventspec.Tier{{Name: "A", PriceMinor: 100 + random.Int64N(20_000)}},
-			Sections: []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "1", First: 1, Seats: 20}}}}, Queue: eventspec.QueueRules{Enabled: true},
+		spec := eventspec.Spec{
+			Name:     fmt.Sprintf("event-%d", i),
+			Currency: "eur",
+			Tiers:    []eventspec.Tier{{Name: "A", PriceMinor: 100 + random.Int64N(20_000)}},
+			Sections: []eventspec.Section{
+				{Name: "Floor", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "1", First: 1, Seats: 20}}},
+			},
+			Queue: eventspec.QueueRules{Enabled: true},
 			PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "main", AllowInvoices: true,
 				FeePerUnitMinor: random.Int64N(500), FeePerOrderMinor: random.Int64N(500),
-				FeeBps: uint16(random.IntN(1500)), TaxBps: uint16(random.IntN(2500)), TaxIncluded: random.IntN(2) == 0}}
+				FeeBps: uint16(random.IntN(1500)), TaxBps: uint16(random.IntN(2500)), TaxIncluded: random.IntN(2) == 0},
+		}
 		event := g.load(spec)
 		must(t, g.client.Draw(t.Context(), event, holdfast.BeaconRound{}))
 		b := newBrowser(t)
@@ -48,7 +55,11 @@ func TestNoPriceIsBelowTheTotal(t *testing.T) {
 		look(api + "/map")
 		look(api + "/queue/entry")
 		g.cluster.AdvanceQueue(event, 10)
-		until(t, "the visitor may choose seats", func() bool { return b.api(s, "GET", api+"/queue/entry", nil).entry().State == "admitted" })
+		until(
+			t,
+			"the visitor may choose seats",
+			func() bool { return b.api(s, "GET", api+"/queue/entry", nil).entry().State == "admitted" },
+		)
 		b.form(s, base+"/seats", base+"/hold", url.Values{"count": {"1"}}).want(http.StatusSeeOther)
 		look(base)
 		look(base + "/seats")
@@ -89,7 +100,11 @@ func totalOfHold(t *testing.T, g *testCluster, event holdfast.EventRef, b *brows
 	return hold, quote.Total
 }
 
-var priceOnPage, priceInAPI = regexp.MustCompile(`€([\d,]+\.\d\d)`), regexp.MustCompile(`"(?:price|amount)_minor":(\d+)`)
+var priceOnPage, priceInAPI = regexp.MustCompile(
+	`€([\d,]+\.\d\d)`,
+), regexp.MustCompile(
+	`"(?:price|amount)_minor":(\d+)`,
+)
 
 // prices extracts every amount of money from a response body. Each result is prefixed with the request's path.
 func prices(path string, body []byte) (found []string) {

@@ -32,7 +32,11 @@ import (
 func TestMain(m *testing.M) {
 	flag.Set("test.parallel", "8")
 	flag.Set("rapid.checks", soak.Pick("25", "500"))
-	goleak.VerifyTestMain(m, goleak.IgnoreTopFunction("net/http.(*persistConn).readLoop"), goleak.IgnoreTopFunction("net/http.(*persistConn).writeLoop"))
+	goleak.VerifyTestMain(
+		m,
+		goleak.IgnoreTopFunction("net/http.(*persistConn).readLoop"),
+		goleak.IgnoreTopFunction("net/http.(*persistConn).writeLoop"),
+	)
 }
 
 // must fails the test at once if err is not nil.
@@ -74,13 +78,24 @@ func (m *testClock) advance(d time.Duration) {
 
 // hallSpec is an event with two tiers, two sections with rows, and one for general admission.
 func hallSpec(name string) eventspec.Spec {
-	return eventspec.Spec{Name: name, Title: "An evening", Currency: "eur",
-		Tiers: []eventspec.Tier{{Name: "A", PriceMinor: 5000}, {Name: "B", PriceMinor: 0}},
+	return eventspec.Spec{
+		Name:     name,
+		Title:    "An evening",
+		Currency: "eur",
+		Tiers:    []eventspec.Tier{{Name: "A", PriceMinor: 5000}, {Name: "B", PriceMinor: 0}},
 		Sections: []eventspec.Section{
-			{Name: "Parkett", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "1", First: 1, Seats: 10}, {Label: "2", First: 1, Seats: 10}}},
+			{
+				Name: "Parkett",
+				Tier: eventspec.TierOf(0),
+				Rows: []eventspec.Row{{Label: "1", First: 1, Seats: 10}, {Label: "2", First: 1, Seats: 10}},
+			},
 			{Name: "Balcony", Tier: eventspec.TierOf(1), Rows: []eventspec.Row{{Label: "A", First: 5, Seats: 6}}},
-			{Name: "Floor", Tier: eventspec.TierOf(1), Capacity: 20}},
-		Allocations: []eventspec.Allocation{{Name: "friends", Spans: []eventspec.Span{{Section: 0, Row: 1, First: 8, Last: 9}}}}}
+			{Name: "Floor", Tier: eventspec.TierOf(1), Capacity: 20},
+		},
+		Allocations: []eventspec.Allocation{
+			{Name: "friends", Spans: []eventspec.Span{{Section: 0, Row: 1, First: 8, Last: 9}}},
+		},
+	}
 }
 
 // queuedSpec returns the test event with a waiting room. A test must run the draw before it can admit visitors.
@@ -154,8 +169,15 @@ func (g *testCluster) serve(change ...func(*Config)) *testFrontend {
 	g.t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	must(g.t, err)
-	cfg := Config{Name: "f" + listener.Addr().String(), Client: g.cluster.Client(), Listener: listener, Secret: testSecrets, LeaderTimeout: time.Hour, Now: g.clock.now,
-		Logger: slog.New(slog.NewTextHandler(testLog{g.t}, &slog.HandlerOptions{Level: slog.LevelError}))}
+	cfg := Config{
+		Name:          "f" + listener.Addr().String(),
+		Client:        g.cluster.Client(),
+		Listener:      listener,
+		Secret:        testSecrets,
+		LeaderTimeout: time.Hour,
+		Now:           g.clock.now,
+		Logger:        slog.New(slog.NewTextHandler(testLog{g.t}, &slog.HandlerOptions{Level: slog.LevelError})),
+	}
 	for _, c := range change {
 		c(&cfg)
 	}
@@ -226,7 +248,11 @@ var described = sync.OnceValue(func() *description {
 	if err != nil {
 		panic(err)
 	}
-	d := &description{doc: doc.(map[string]any), compiler: jsonschema.NewCompiler(), schemas: map[string]*jsonschema.Schema{}}
+	d := &description{
+		doc:      doc.(map[string]any),
+		compiler: jsonschema.NewCompiler(),
+		schemas:  map[string]*jsonschema.Schema{},
+	}
 	if err := d.compiler.AddResource("file:///openapi.json", doc); err != nil {
 		panic(err)
 	}
@@ -293,7 +319,11 @@ func checkAnswer(t testing.TB, method, path string, a answer) {
 			return
 		}
 		escaped := strings.ReplaceAll(template, "/", "~1")
-		pointer = "/paths/" + url.PathEscape(escaped) + "/" + strings.ToLower(method) + "/responses/" + status + "/content/application~1json/schema"
+		pointer = "/paths/" + url.PathEscape(
+			escaped,
+		) + "/" + strings.ToLower(
+			method,
+		) + "/responses/" + status + "/content/application~1json/schema"
 	} else if a.status < 400 {
 		t.Errorf("%s %s answered %d, which openapi.yaml does not know", method, path, a.status)
 		return

@@ -221,13 +221,26 @@ func (body *createHoldRequest) selections() (list []command.SeatSelection, err e
 		if g.Section < 0 || g.Section >= int(holdfast.AnySection) {
 			return nil, apierror.Invalid("general.section", "there is no section %d", g.Section)
 		}
-		list = append(list, command.SeatSelection{Kind: command.SelectGeneral, Count: uint8(g.Count), Section: holdfast.SectionIndex(g.Section)})
+		list = append(
+			list,
+			command.SeatSelection{
+				Kind:    command.SelectGeneral,
+				Count:   uint8(g.Count),
+				Section: holdfast.SectionIndex(g.Section),
+			},
+		)
 	}
 	return list, nil
 }
 
 func (b *bestRequest) selection() (command.SeatSelection, error) {
-	out := command.SeatSelection{Kind: command.SelectBest, Count: uint8(b.Count), Section: holdfast.AnySection, Tier: holdfast.AnyTier, Adjacent: !b.AllowSplit}
+	out := command.SeatSelection{
+		Kind:     command.SelectBest,
+		Count:    uint8(b.Count),
+		Section:  holdfast.AnySection,
+		Tier:     holdfast.AnyTier,
+		Adjacent: !b.AllowSplit,
+	}
 	if b.Count < 1 || b.Count > holdfast.UnitsPerHoldMax {
 		return out, apierror.Invalid("best.count", "%d, 1 to %d", b.Count, holdfast.UnitsPerHoldMax)
 	}

@@ -30,7 +30,9 @@ func failedPaymentsPerHour(limit float64) func(*Config) {
 // floorSpec is an event with one general-admission section and no waiting room.
 func floorSpec(places uint32) eventspec.Spec {
 	spec := pricedSpec()
-	spec.Allocations, spec.Sections = nil, []eventspec.Section{{Name: "Hall", Tier: eventspec.TierOf(0), Capacity: places}}
+	spec.Allocations, spec.Sections = nil, []eventspec.Section{
+		{Name: "Hall", Tier: eventspec.TierOf(0), Capacity: places},
+	}
 	return spec
 }
 
@@ -73,7 +75,14 @@ func TestOneNetworkCannotHoldAnEvent(t *testing.T) {
 			held += 8
 		}
 		if held == 0 || held > c.most || refused.status != 429 || refused.header.Get("Retry-After") == "" {
-			t.Errorf("%s holds %d places, at most %d expected; then %d %s", c.network, held, c.most, refused.status, refused.body)
+			t.Errorf(
+				"%s holds %d places, at most %d expected; then %d %s",
+				c.network,
+				held,
+				c.most,
+				refused.status,
+				refused.body,
+			)
 		}
 	}
 	b := newBrowser(t)
@@ -84,10 +93,19 @@ func TestOneNetworkCannotHoldAnEvent(t *testing.T) {
 	}
 	// Seats that were exchanged or released no longer count towards the limit on held seats per IP network.
 	for range 40 {
-		b.api(s, "PATCH", "/api/v1/holds/"+h.ID, createHoldRequest{General: &generalRequest{Count: 4}}, "X-Forwarded-For", "198.51.100.1").want(200)
+		b.api(s, "PATCH", "/api/v1/holds/"+h.ID, createHoldRequest{General: &generalRequest{Count: 4}}, "X-Forwarded-For", "198.51.100.1").
+			want(200)
 	}
 	b.api(s, "DELETE", "/api/v1/holds/"+h.ID, nil, "X-Forwarded-For", "198.51.100.1").want(204)
-	if _, ok := s.holds.Take(g.event.ID, netip.MustParseAddr("198.51.100.1"), holdfast.HoldID{}, 20, 0, 20, time.Now()); !ok {
+	if _, ok := s.holds.Take(
+		g.event.ID,
+		netip.MustParseAddr("198.51.100.1"),
+		holdfast.HoldID{},
+		20,
+		0,
+		20,
+		time.Now(),
+	); !ok {
 		t.Error("released seats still count")
 	}
 }
@@ -133,7 +151,8 @@ func TestAccessCodesCannotBeGuessed(t *testing.T) {
 	b.join(queued)
 	for _, code := range []string{"SESAME", "GUESS"} {
 		b.requestHold(queued, with(code)).wantError(403, "session_required")
-		b.api(queued, "PATCH", "/api/v1/holds/"+holdfast.HoldID{9: 1}.String(), with(code)).wantError(403, "session_required")
+		b.api(queued, "PATCH", "/api/v1/holds/"+holdfast.HoldID{9: 1}.String(), with(code)).
+			wantError(403, "session_required")
 	}
 	g := newTestCluster(t, hallSpec("evening"))
 	g.putCode("SESAME", holdfast.CodeTerms{Allocation: 1})
@@ -243,7 +262,10 @@ func TestOnlyTheOwnOrderMakesAPaymentSucceed(t *testing.T) {
 		b.confirm(two, h).want(200)
 		g.clock.advance(time.Hour)
 		one.countOverduePayments()
-		if _, ok := one.holds.MayPay(netip.MustParseAddr("127.0.0.1")); ok != own || len(one.holds.Overdue(one.now())) > 0 {
+		if _, ok := one.holds.MayPay(
+			netip.MustParseAddr("127.0.0.1"),
+		); ok != own ||
+			len(one.holds.Overdue(one.now())) > 0 {
 			t.Errorf("the buyer has paid: %t; the network may pay again: %t", own, ok)
 		}
 	}
@@ -459,11 +481,21 @@ func TestManyEntriesOfOneNetworkCostMoreWork(t *testing.T) {
 	for i, b := range bots {
 		work := ""
 		for n := 0; work == ""; n++ { // find a solution that meets the 4-bit difficulty but no higher
-			if text := fmt.Sprint(n); queue.ValidProofOfWork(early[i].Value, text, 4) && !queue.ValidProofOfWork(early[i].Value, text, 5) {
+			if text := fmt.Sprint(
+				n,
+			); queue.ValidProofOfWork(early[i].Value, text, 4) &&
+				!queue.ValidProofOfWork(early[i].Value, text, 5) {
 				work = text
 			}
 		}
-		if a := b.api(s, "POST", path, map[string]any{"challenge": early[i].Value, "work": work}, "X-Forwarded-For", "192.0.2.7"); a.code() == "challenge_failed" {
+		if a := b.api(
+			s,
+			"POST",
+			path,
+			map[string]any{"challenge": early[i].Value, "work": work},
+			"X-Forwarded-For",
+			"192.0.2.7",
+		); a.code() == "challenge_failed" {
 			refused++
 		}
 	}

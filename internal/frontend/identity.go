@@ -23,7 +23,12 @@ import (
 
 // identityNames maps each way of identifying buyers to its name in the API. An event uses only one of these ways,
 // because a person with two identities could buy twice the ticket limit.
-var identityNames = map[eventspec.Identity]string{eventspec.Anonymous: "anonymous", eventspec.ByLink: "link", eventspec.ByAccount: "oidc", eventspec.ByAssertion: "assertion"}
+var identityNames = map[eventspec.Identity]string{
+	eventspec.Anonymous:   "anonymous",
+	eventspec.ByLink:      "link",
+	eventspec.ByAccount:   "oidc",
+	eventspec.ByAssertion: "assertion",
+}
 
 // identityStrength says, for each way of identifying buyers, how hard it is to get around the ticket limit per person.
 // The API returns this text with the limit.
@@ -84,7 +89,17 @@ func (s *Server) setCookie(w http.ResponseWriter, name, value string, life time.
 }
 
 func (s *Server) dropCookie(w http.ResponseWriter, name string) {
-	http.SetCookie(w, &http.Cookie{Name: name, Path: "/", MaxAge: -1, HttpOnly: true, Secure: s.cfg.usesHTTPS(), SameSite: http.SameSiteLaxMode})
+	http.SetCookie(
+		w,
+		&http.Cookie{
+			Name:     name,
+			Path:     "/",
+			MaxAge:   -1,
+			HttpOnly: true,
+			Secure:   s.cfg.usesHTTPS(),
+			SameSite: http.SameSiteLaxMode,
+		},
+	)
 }
 
 func tokenCookie(event holdfast.EventID) string {
@@ -112,7 +127,12 @@ func (s *Server) setToken(r *request, text string) {
 // another cookie, so that joining again creates a new queue entry instead of returning the abandoned one.
 func (s *Server) dropToken(r *request) {
 	event := r.event.Ref.ID
-	s.setCookie(r.w, cookieRejoins+strconv.FormatUint(uint64(event), 10), strconv.Itoa(int(r.visitor.rejoins[event]+1)), visitorLife)
+	s.setCookie(
+		r.w,
+		cookieRejoins+strconv.FormatUint(uint64(event), 10),
+		strconv.Itoa(int(r.visitor.rejoins[event]+1)),
+		visitorLife,
+	)
 	s.dropCookie(r.w, tokenCookie(event))
 }
 
@@ -127,7 +147,8 @@ func queueTokenText(r *request) string {
 // parseQueueToken verifies and decodes a visitor's token for the event's queue.
 func (s *Server) parseQueueToken(text string, event *eventcache.Event) (queue.Token, error) {
 	t, err := queue.ParseToken(text, s.cfg.Secret.keys(forQueueTokens, event.Ref.ID), event.Ref.ID)
-	if spec := event.Spec(); err == nil && len(spec.Phases) > 0 && t.IssuedAt.Add(time.Second).UnixMilli() <= spec.Queue.OpensMs {
+	if spec := event.Spec(); err == nil && len(spec.Phases) > 0 &&
+		t.IssuedAt.Add(time.Second).UnixMilli() <= spec.Queue.OpensMs {
 		return queue.Token{}, queue.ErrTokenInvalid // the token is for an earlier phase's queue
 	}
 	return t, err
@@ -140,7 +161,8 @@ func (s *Server) parseQueueToken(text string, event *eventcache.Event) (queue.To
 // visitor of an event that requires sign-in. The second case lets mailed links work on any device; the visitor must
 // still sign in to buy.
 func (s *Server) ownsToken(r *request, t *queue.Token) bool {
-	if r.visitor.token != "" || r.event.Spec().Queue.Identity != eventspec.Anonymous && r.visitor.account.kind == eventspec.Anonymous {
+	if r.visitor.token != "" ||
+		r.event.Spec().Queue.Identity != eventspec.Anonymous && r.visitor.account.kind == eventspec.Anonymous {
 		return true
 	}
 	key, err := s.queueKey(r)
@@ -149,7 +171,12 @@ func (s *Server) ownsToken(r *request, t *queue.Token) bool {
 
 func errIdentityRequired(kind eventspec.Identity) error {
 	advice := map[eventspec.Identity]string{eventspec.ByLink: "request a link by mail first", eventspec.ByAccount: "sign in first", eventspec.ByAssertion: "come from the shop that sells this event"}[kind]
-	return &apierror.Error{Status: http.StatusUnauthorized, Code: "identity_required", Field: "identity", Message: fmt.Sprintf("this event requires an identity (%s); %s", identityNames[kind], advice)}
+	return &apierror.Error{
+		Status:  http.StatusUnauthorized,
+		Code:    "identity_required",
+		Field:   "identity",
+		Message: fmt.Sprintf("this event requires an identity (%s); %s", identityNames[kind], advice),
+	}
 }
 
 // queueKey returns the key that identifies the visitor in the event's queue.
@@ -198,7 +225,10 @@ func (s *Server) holdRef(r *request, id holdfast.HoldID) (client.HoldRef, error)
 		return client.HoldRef{}, err
 	}
 	if wait, ok := s.perBuyer.Take(key.Buyer()); !ok {
-		return client.HoldRef{}, s.limitExceeded(wait, "too many requests in a short time; nothing was changed, and your seats stay held")
+		return client.HoldRef{}, s.limitExceeded(
+			wait,
+			"too many requests in a short time; nothing was changed, and your seats stay held",
+		)
 	}
 	return client.HoldRef{IdempotencyKey: r.idempotencyKey, Event: r.event.Ref, Buyer: key.Buyer(), Hold: id}, nil
 }

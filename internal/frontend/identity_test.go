@@ -68,7 +68,8 @@ func TestReplacingOwnQueueEntryNeedsConfirmation(t *testing.T) {
 	phone := newBrowser(t)
 	phone.get(s, path(0)).want(303)
 	asked := phone.get(s, path(1)).want(200)
-	if !strings.Contains(string(asked.body), "Use this place in the queue?") || phone.poll(s).Number != entries[0].Number {
+	if !strings.Contains(string(asked.body), "Use this place in the queue?") ||
+		phone.poll(s).Number != entries[0].Number {
 		t.Errorf("the entry was replaced without a question: %s", asked.body)
 	}
 	phone.form(s, path(1), "/e/evening/queue", url.Values{"token": {entries[1].Token}}).want(303)
@@ -108,7 +109,8 @@ func TestQueueTokenOpensNoOrder(t *testing.T) {
 	_, _ = rand.Read(secret)
 	owner, program := newBrowser(t), newBrowser(t)
 	owner.header.Set("Authorization", "Visitor "+b64.EncodeToString(secret))
-	p := owner.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{"secret": b64.EncodeToString(secret)}).entry()
+	p := owner.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{"secret": b64.EncodeToString(secret)}).
+		entry()
 	program.header.Set("Authorization", "Queue "+p.Token)
 	s.admit(1)
 	program.poll(s)
@@ -163,7 +165,12 @@ func TestShopLinkFromElsewhereNeedsConfirmation(t *testing.T) {
 	key := []byte(strings.Repeat("k", 32))
 	g := newTestCluster(t, signInSpec(eventspec.ByAssertion))
 	s := g.serve(func(c *Config) { c.Shops = []ShopConfig{{Issuer: "https://shop.test", HMAC: key}} })
-	claims := jwt.MapClaims{"iss": "https://shop.test", "sub": "mallory", "aud": "evening", "exp": g.clock.now().Add(time.Minute).Unix()}
+	claims := jwt.MapClaims{
+		"iss": "https://shop.test",
+		"sub": "mallory",
+		"aud": "evening",
+		"exp": g.clock.now().Add(time.Minute).Unix(),
+	}
 	text, err := jwt.NewWithClaims(jwt.SigningMethodHS256, claims).SignedString(key)
 	must(t, err)
 	fields := url.Values{"assertion": {text}, "event": {"evening"}, "to": {"/e/evening/queue"}}
@@ -182,7 +189,13 @@ func TestCookiesNeedTLSIfTheShopHasIt(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	for address, secure := range map[string]bool{"https://shop.test": true, "http://shop.test": false} {
 		s := g.serve(func(c *Config) { c.PublicURL = address })
-		set := newBrowser(t).api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}).want(200).header.Values("Set-Cookie")
+		set := newBrowser(
+			t,
+		).api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}).
+			want(200).
+			header.Values(
+			"Set-Cookie",
+		)
 		if len(set) == 0 {
 			t.Errorf("%s: joining sets no cookie", address)
 		}

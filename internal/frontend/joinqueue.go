@@ -28,7 +28,11 @@ type joinQueueRequest struct {
 // joinTimeout is the longest that a request waits for its new queue entry to be committed.
 const joinTimeout = 10 * time.Second
 
-var errEntryLeft = apierror.New(http.StatusConflict, "queue_entry_left", "you left this queue; each identity has one entry here, and yours was given up")
+var errEntryLeft = apierror.New(
+	http.StatusConflict,
+	"queue_entry_left",
+	"you left this queue; each identity has one entry here, and yours was given up",
+)
 
 // identifyJoiner computes the key that identifies a visitor in the queue, and returns it in entry.token.Key. It sets
 // the visitor cookie if that is missing. hasToken is true if the request has the visitor's own queue token for this
@@ -73,7 +77,11 @@ func (s *Server) join(r *request, entry *queueEntry, hasToken bool, body *joinQu
 	}
 	if hasToken {
 		// The queue token has expired, so ask the shard whether the visitor's queue entry is still valid.
-		if err := s.confirmEntry(r, entry); err == nil || !errors.Is(err, holdfast.NotFound) && !errors.Is(err, queue.ErrTokenInvalid) {
+		if err := s.confirmEntry(
+			r,
+			entry,
+		); err == nil ||
+			!errors.Is(err, holdfast.NotFound) && !errors.Is(err, queue.ErrTokenInvalid) {
 			return err
 		}
 	}
@@ -83,8 +91,16 @@ func (s *Server) join(r *request, entry *queueEntry, hasToken bool, body *joinQu
 		return err
 	case earlier.State == holdfast.EntryLeft:
 		return errEntryLeft
-	case earlier.State == holdfast.EntryAdmitted, earlier.State == holdfast.EntryOffered, earlier.State == holdfast.EntryFinished:
-		entry.token = queue.Token{Event: r.event.Ref.ID, Number: earlier.Number, Position: earlier.Position, State: queue.TokenAdmitted, Key: entry.token.Key}
+	case earlier.State == holdfast.EntryAdmitted,
+		earlier.State == holdfast.EntryOffered,
+		earlier.State == holdfast.EntryFinished:
+		entry.token = queue.Token{
+			Event:    r.event.Ref.ID,
+			Number:   earlier.Number,
+			Position: earlier.Position,
+			State:    queue.TokenAdmitted,
+			Key:      entry.token.Key,
+		}
 		return nil
 	}
 	if err := s.mayJoin(r, entry, body); err != nil {
@@ -94,7 +110,15 @@ func (s *Server) join(r *request, entry *queueEntry, hasToken bool, body *joinQu
 	if err != nil {
 		return err
 	}
-	entry.token = queue.Token{Event: r.event.Ref.ID, Number: added.QueueNumber, IndexInBatch: added.Index, Position: queue.NotRequeued, State: queue.TokenWaiting, Key: entry.token.Key, Proof: added.Path}
+	entry.token = queue.Token{
+		Event:        r.event.Ref.ID,
+		Number:       added.QueueNumber,
+		IndexInBatch: added.Index,
+		Position:     queue.NotRequeued,
+		State:        queue.TokenWaiting,
+		Key:          entry.token.Key,
+		Proof:        added.Path,
+	}
 	if earlier.State != holdfast.EntryWaiting {
 		// This visitor joined before, but missed their turn or ran out of time, and was moved back in the queue. Keep
 		// that position. The new entry above only supplies the Merkle proof that every queue token needs.
@@ -142,10 +166,17 @@ func (s *Server) mayJoin(r *request, entry *queueEntry, body *joinQueueRequest) 
 		rules.WorkBits--
 	}
 	if wait, ok := s.joinsPerAddress.Take(address); !ok {
-		return s.limitExceeded(wait, "too many people are joining from your address; you are not in the queue yet. Before the draw, joining earlier gives no advantage")
+		return s.limitExceeded(
+			wait,
+			"too many people are joining from your address; you are not in the queue yet. Before the draw, joining earlier gives no advantage",
+		)
 	}
 	if wait, ok := s.allJoins.Take(struct{}{}); !ok {
-		return &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: max(wait, queue.JoinRetryAfter), Message: queue.TooManyJoinsMessage}
+		return &holdfast.Error{
+			Kind:       holdfast.Overloaded,
+			RetryAfter: max(wait, queue.JoinRetryAfter),
+			Message:    queue.TooManyJoinsMessage,
+		}
 	}
 	check := func(ctx context.Context) error {
 		return r.event.Challenger.Check(ctx, &rules, entry.token.Key, &body.ChallengeAnswer, address.String(), s.now())
@@ -158,7 +189,10 @@ func (s *Server) mayJoin(r *request, entry *queueEntry, body *joinQueueRequest) 
 	}
 	if r.event.Spec().Queue.Challenge != eventspec.ChallengeNone && body.WaitToken != "" {
 		if wait, ok := s.delayedJoins.Take(address); !ok {
-			return s.limitExceeded(wait, "many people on your network join without the check that they are not bots; you are not in the queue yet: try again")
+			return s.limitExceeded(
+				wait,
+				"many people on your network join without the check that they are not bots; you are not in the queue yet: try again",
+			)
 		}
 	}
 	return nil
@@ -201,7 +235,11 @@ func (s *Server) joinQueue(r *request) error {
 	if entry.justCreated {
 		s.mailRecoveryLink(r, &entry, response.Token)
 	}
-	response.Key, response.BatchIndex, response.Proof = hex.EncodeToString(entry.token.Key[:]), &entry.token.IndexInBatch, hexHashes(entry.token.Proof)
+	response.Key, response.BatchIndex, response.Proof = hex.EncodeToString(
+		entry.token.Key[:],
+	), &entry.token.IndexInBatch, hexHashes(
+		entry.token.Proof,
+	)
 	return r.json(http.StatusOK, response)
 }
 

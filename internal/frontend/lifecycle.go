@@ -37,8 +37,15 @@ func New(cfg Config) (*Server, error) {
 		bounded := checkout.LimitConcurrency(cfg.Payments, external.callsMax)
 		cfg.Payments, external.payments, external.webhooks = bounded, bounded.Buyers, bounded.Webhooks
 	}
-	s := &Server{external: external, cfg: cfg, log: cfg.Logger, now: cfg.Now, mailQueue: make(chan email, mailQueueMax), serveResult: make(chan error, 1),
-		checkout: checkout.Service{Client: cfg.Client, Payments: cfg.Payments, Vault: cfg.Persons, Now: cfg.Now}}
+	s := &Server{
+		external:    external,
+		cfg:         cfg,
+		log:         cfg.Logger,
+		now:         cfg.Now,
+		mailQueue:   make(chan email, mailQueueMax),
+		serveResult: make(chan error, 1),
+		checkout:    checkout.Service{Client: cfg.Client, Payments: cfg.Payments, Vault: cfg.Persons, Now: cfg.Now},
+	}
 	var err error
 	if s.pages, err = page.New(page.Config{Theme: cfg.Theme, Locale: cfg.Locale}); err != nil {
 		return nil, err
@@ -53,13 +60,37 @@ func New(cfg Config) (*Server, error) {
 	s.discoveryLock, s.orderSearches = make(chan struct{}, 1), make(chan orderSearch, orderSearchesMax)
 	s.staff = s.newStaff()
 	s.dashboard = s.newDashboard()
-	s.events = eventcache.New(s.ctx, &s.wg, eventcache.Config{Client: cfg.Client, Now: s.now, LeaderTimeout: cfg.LeaderTimeout, EventsMax: cfg.eventsMax, Prepare: s.prepareEvent})
-	s.beaconFetcher = queue.BeaconFetcher{Relays: cfg.DrandRelays, Fetch: cfg.FetchRound, Client: cfg.Client, ListEvents: s.events.List, Log: s.log, PollInterval: cfg.beaconInterval}
+	s.events = eventcache.New(
+		s.ctx,
+		&s.wg,
+		eventcache.Config{
+			Client:        cfg.Client,
+			Now:           s.now,
+			LeaderTimeout: cfg.LeaderTimeout,
+			EventsMax:     cfg.eventsMax,
+			Prepare:       s.prepareEvent,
+		},
+	)
+	s.beaconFetcher = queue.BeaconFetcher{
+		Relays:       cfg.DrandRelays,
+		Fetch:        cfg.FetchRound,
+		Client:       cfg.Client,
+		ListEvents:   s.events.List,
+		Log:          s.log,
+		PollInterval: cfg.beaconInterval,
+	}
 	s.initLimiters()
 	s.metrics = newMetrics(s)
-	s.http = &http.Server{Handler: s.handler(), TLSConfig: cfg.TLS, ReadHeaderTimeout: readHeaderTimeout, ReadTimeout: cfg.readTimeout,
-		WriteTimeout: writeTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: headerBytesMax,
-		ErrorLog: slog.NewLogLogger(s.log.Handler(), slog.LevelDebug)}
+	s.http = &http.Server{
+		Handler:           s.handler(),
+		TLSConfig:         cfg.TLS,
+		ReadHeaderTimeout: readHeaderTimeout,
+		ReadTimeout:       cfg.readTimeout,
+		WriteTimeout:      writeTimeout,
+		IdleTimeout:       idleTimeout,
+		MaxHeaderBytes:    headerBytesMax,
+		ErrorLog:          slog.NewLogLogger(s.log.Handler(), slog.LevelDebug),
+	}
 	return s, nil
 }
 
@@ -75,19 +106,31 @@ func (s *Server) initLimiters() {
 	s.delayedJoins = networks(delayedJoinsPerMinute/60.0, delayedJoinsPerMinute)
 	s.waitlistJoins = networks(waitlistJoinsPerMinute/60.0, waitlistJoinsPerMinute)
 	s.unusedLinks = networks(unusedLinksPerHour/3600.0, unusedLinksPerHour)
-	s.holds = overload.NewHoldLimiter(l.AddressFailedPaymentsPerHour/3600/share, max(int(l.AddressFailedPaymentsPerHour/share), 1))
+	s.holds = overload.NewHoldLimiter(
+		l.AddressFailedPaymentsPerHour/3600/share,
+		max(int(l.AddressFailedPaymentsPerHour/share), 1),
+	)
 	s.perBuyer = overload.NewBuckets[holdfast.BuyerID](l.SessionPerSecond, l.SessionBurst)
 	s.recentCredits = overload.NewBuckets[[16]byte](1/creditInterval.Seconds(), 1)
 	s.perMailbox = overload.NewBuckets[[16]byte](1/mailInterval.Seconds(), 3)
 	s.allJoins = overload.NewBuckets[struct{}](float64(l.JoinsPerSecond), l.JoinsPerSecond)
 	s.gate.Capacity = int64(l.InFlightMax)
-	s.listener = &overload.Listener{Listener: s.cfg.Listener, ConnsMax: int64(l.ConnsMax), Plaintext: s.cfg.TLS == nil, IsTrustedProxy: s.trusted}
+	s.listener = &overload.Listener{
+		Listener:       s.cfg.Listener,
+		ConnsMax:       int64(l.ConnsMax),
+		Plaintext:      s.cfg.TLS == nil,
+		IsTrustedProxy: s.trusted,
+	}
 }
 
 // prepareEvent initializes the fields of a newly cached event that are needed for joining its queue.
 func (s *Server) prepareEvent(e *eventcache.Event) {
 	e.Joins = queue.NewJoinBatcher(s.ctx, &s.wg, s.cfg.Client, e.Ref)
-	e.Challenger = queue.Challenger{Event: e.Ref.ID, MACKeys: func() mac.Keys { return s.cfg.Secret.keys(forChallenges, e.Ref.ID) }, Captcha: s.cfg.Captcha}
+	e.Challenger = queue.Challenger{
+		Event:   e.Ref.ID,
+		MACKeys: func() mac.Keys { return s.cfg.Secret.keys(forChallenges, e.Ref.ID) },
+		Captcha: s.cfg.Captcha,
+	}
 }
 
 // Open stores this frontend's public key in the cluster, so that others can verify the queue tokens that it signs. It
@@ -122,7 +165,15 @@ func (s *Server) Open(ctx context.Context) error {
 		}
 		s.serveResult <- err
 	})
-	s.log.Info("the frontend is serving", "name", s.cfg.Name, "address", s.cfg.Listener.Addr().String(), "key", s.signingKeys.Signer().ID.String())
+	s.log.Info(
+		"the frontend is serving",
+		"name",
+		s.cfg.Name,
+		"address",
+		s.cfg.Listener.Addr().String(),
+		"key",
+		s.signingKeys.Signer().ID.String(),
+	)
 	return nil
 }
 
@@ -196,7 +247,10 @@ func (s *Server) newStaff() *staff.Service {
 	}
 	if s.cfg.Mail != nil {
 		cfg.Mail = func(ctx context.Context, to, subject, text string) error {
-			return s.external.mailer.Do(ctx, func(ctx context.Context) error { return s.cfg.Mail.Send(ctx, to, subject, text) })
+			return s.external.mailer.Do(
+				ctx,
+				func(ctx context.Context) error { return s.cfg.Mail.Send(ctx, to, subject, text) },
+			)
 		}
 	}
 	return staff.New(cfg)
@@ -207,11 +261,19 @@ func (s *Server) newDashboard() *dashboard.Dashboard {
 	if s.staff == nil {
 		return nil
 	}
-	return dashboard.New(dashboard.Config{Client: s.cfg.Client, Staff: s.staff, Persons: s.cfg.Persons, Log: s.log,
-		PublicURL: s.cfg.PublicURL, Secure: s.cfg.usesHTTPS(), Draining: s.draining.Load, OrderPath: s.cfg.Secret.OrderPath,
+	return dashboard.New(dashboard.Config{
+		Client:     s.cfg.Client,
+		Staff:      s.staff,
+		Persons:    s.cfg.Persons,
+		Log:        s.log,
+		PublicURL:  s.cfg.PublicURL,
+		Secure:     s.cfg.usesHTTPS(),
+		Draining:   s.draining.Load,
+		OrderPath:  s.cfg.Secret.OrderPath,
 		LimitMails: func(r *http.Request, address string) error { return s.limitMails(s.address(r), address) },
 		Explain: func(err error) *apierror.Error {
 			status, body := httpError(err)
 			return &apierror.Error{Status: status, Code: body.Code, Message: body.Message, Field: body.Field}
-		}})
+		},
+	})
 }

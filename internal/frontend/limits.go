@@ -51,7 +51,10 @@ const (
 // the visitor's IP network has requested too many that nobody opened.
 func (s *Server) limitMails(from netip.Addr, address string) error {
 	if wait, ok := s.unusedLinks.Take(from); !ok {
-		return s.limitExceeded(wait, "many links were sent for people on your network who did not open them; try again later")
+		return s.limitExceeded(
+			wait,
+			"many links were sent for people on your network who did not open them; try again later",
+		)
 	}
 	if wait, ok := s.perMailbox.Take(s.cfg.Secret.contactHash(address)); !ok {
 		return s.limitExceeded(wait, "a link was just sent to this address; check your inbox")
@@ -84,7 +87,10 @@ func (s *Server) limitSeats(r *request, id holdfast.HoldID, count int) (done fun
 	count = min(count, perHold) // the shard refuses larger requests anyway
 	taken, ok := s.holds.Take(r.event.Ref.ID, r.address, id, count, free, max(seatsPerNetworkMin, perHold), now)
 	if !ok {
-		return nil, s.limitExceeded(holdsRetry, "people on your network are choosing many seats at the moment; no seats were held: try again in a few seconds")
+		return nil, s.limitExceeded(
+			holdsRetry,
+			"people on your network are choosing many seats at the moment; no seats were held: try again in a few seconds",
+		)
 	}
 	return func(hold holdfast.Hold, err error) {
 		if err != nil {
@@ -125,7 +131,10 @@ func (s *Server) tryCode(r *request, code string) (done func(wrong bool), err er
 		admit = s.wrongCodes.Take
 	}
 	if wait, ok := admit(r.address); !ok {
-		return nil, s.limitExceeded(wait, "too many wrong codes were entered; nothing was changed, and your seats stay held")
+		return nil, s.limitExceeded(
+			wait,
+			"too many wrong codes were entered; nothing was changed, and your seats stay held",
+		)
 	}
 	var once sync.Once
 	return func(wrong bool) {
@@ -152,7 +161,10 @@ func (s *Server) creditOnce(limit *overload.NetworkBuckets, from netip.Addr, key
 // stolen cards.
 func (s *Server) limitPayments(r *request) error {
 	if wait, ok := s.holds.MayPay(r.address); !ok {
-		return s.limitExceeded(wait, "too many payments from your network failed; nothing was charged, and your seats stay held until the hold expires")
+		return s.limitExceeded(
+			wait,
+			"too many payments from your network failed; nothing was charged, and your seats stay held until the hold expires",
+		)
 	}
 	return nil
 }

@@ -19,7 +19,12 @@ import (
 
 // Only trusted proxies may set a visitor's address. The right-most untrusted address in X-Forwarded-For is used.
 func TestTrustedProxies(t *testing.T) {
-	s := &Server{log: slog.New(slog.DiscardHandler), cfg: Config{TrustedProxies: []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("2001:db8::/32")}}}
+	s := &Server{
+		log: slog.New(slog.DiscardHandler),
+		cfg: Config{
+			TrustedProxies: []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("2001:db8::/32")},
+		},
+	}
 	for _, c := range []struct {
 		peer      string
 		forwarded []string
@@ -65,7 +70,11 @@ func TestClassesAreShedInOrder(t *testing.T) {
 		b.api(s, "GET", "/api/v1/events/evening/queue/entry", nil).want(c.wait)
 		b.requestHold(s, bestSeats(1)).want(c.hold)
 		b.api(s, "POST", "/api/v1/events/evening/queue", joinQueueRequest{}).want(c.join)
-		if a := newBrowser(t).get(s, "/e/evening").want(c.join); c.join == 429 && (a.header.Get("Refresh") == "" || a.header.Get("Set-Cookie") != "") {
+		if a := newBrowser(
+			t,
+		).get(s, "/e/evening").
+			want(c.join); c.join == 429 &&
+			(a.header.Get("Refresh") == "" || a.header.Get("Set-Cookie") != "") {
 			t.Errorf("the page of a refused arrival: %v", a.header)
 		}
 		if c.join == 429 && c.wait == 200 {
@@ -104,7 +113,10 @@ func TestLimitsOfOneAddress(t *testing.T) {
 	if joined != 5 || refused != 5 {
 		t.Errorf("%d joined and %d refused", joined, refused)
 	}
-	newBrowser(t).api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}, "X-Forwarded-For", "192.0.2.8").want(200)
+	newBrowser(
+		t,
+	).api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}, "X-Forwarded-For", "192.0.2.8").
+		want(200)
 	last := 200
 	for range 45 {
 		last = newBrowser(t).api(s, "GET", "/api/v1/events", nil, "X-Forwarded-For", "192.0.2.7").status
@@ -134,7 +146,8 @@ func TestConnectionOverTheLimitGetsAResponse(t *testing.T) {
 		t.Fatal(resp)
 	}
 	body, _ := io.ReadAll(resp.Body)
-	if !strings.Contains(string(body), `"retry_after_ms"`) || strconv.Itoa(len(body)) != resp.Header.Get("Content-Length") {
+	if !strings.Contains(string(body), `"retry_after_ms"`) ||
+		strconv.Itoa(len(body)) != resp.Header.Get("Content-Length") {
 		t.Errorf("%s", body)
 	}
 	first.Close()

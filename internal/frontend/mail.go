@@ -19,7 +19,8 @@ import (
 // mailRecoveryLink mails a link to a visitor who has just joined the queue. The link restores their queue entry on any
 // device.
 func (s *Server) mailRecoveryLink(r *request, entry *queueEntry, token string) {
-	if kind := r.event.Spec().Queue.Identity; s.cfg.Mail == nil || kind != eventspec.ByLink && kind != eventspec.ByAccount {
+	if kind := r.event.Spec().Queue.Identity; s.cfg.Mail == nil ||
+		kind != eventspec.ByLink && kind != eventspec.ByAccount {
 		return
 	}
 	address, ok := s.decryptAddress(r.visitor.account, r.cookie(cookieMail))
@@ -29,9 +30,15 @@ func (s *Server) mailRecoveryLink(r *request, entry *queueEntry, token string) {
 	if _, ok := s.perMailbox.Take(s.cfg.Secret.contactHash(address)); !ok {
 		return // this address has reached its mail rate limit
 	}
-	link := s.cfg.PublicURL + "/e/" + url.PathEscape(r.event.Ref.Name) + "/queue?" + url.Values{"token": {token}}.Encode()
+	link := s.cfg.PublicURL + "/e/" + url.PathEscape(
+		r.event.Ref.Name,
+	) + "/queue?" + url.Values{
+		"token": {token},
+	}.Encode()
 	l := s.locale(r)
-	text := l.Text("You're in the queue. This link restores your position on any device. Keep it to yourself: anyone who has it can take your position.") + "\n\n" + link + "\n"
+	text := l.Text(
+		"You're in the queue. This link restores your position on any device. Keep it to yourself: anyone who has it can take your position.",
+	) + "\n\n" + link + "\n"
 	select {
 	case s.mailQueue <- email{address, l.Text("Your position in the queue"), text}:
 	default:
@@ -70,7 +77,11 @@ func (s *Server) mailOrderForm(r *request, order holdfast.Order) error {
 	if err := s.mailOrder(r, &order); err != nil {
 		s.setErrorNotice(r, err)
 	} else {
-		s.setNotice(r.w, page.NoticeSuccess, s.locale(r).Text("Your tickets are on their way. The mail should arrive within a few minutes."))
+		s.setNotice(
+			r.w,
+			page.NoticeSuccess,
+			s.locale(r).Text("Your tickets are on their way. The mail should arrive within a few minutes."),
+		)
 	}
 	return r.seeOther(orderPath(order.ID, s.linkToken(r, order)))
 }
@@ -79,13 +90,21 @@ func (s *Server) mailOrderForm(r *request, order holdfast.Order) error {
 // order. In that case mailOrder updates order.TicketVersion, from which the caller builds the new link.
 func (s *Server) mailOrder(r *request, order *holdfast.Order) error {
 	address := strings.TrimSpace(r.PostFormValue("mail"))
-	if address != "" && s.linkToken(r, *order) != s.cfg.Secret.orderToken(r.event.Ref.ID, order.ID, order.TicketVersion) {
-		return &holdfast.Error{Kind: holdfast.Denied, Message: "this link is temporary, so the tickets are sent only to the address of the order"}
+	if address != "" &&
+		s.linkToken(r, *order) != s.cfg.Secret.orderToken(r.event.Ref.ID, order.ID, order.TicketVersion) {
+		return &holdfast.Error{
+			Kind:    holdfast.Denied,
+			Message: "this link is temporary, so the tickets are sent only to the address of the order",
+		}
 	}
 	// Rate-limit the mails both per order and per recipient.
 	for _, key := range [][16]byte{order.ID, s.cfg.Secret.contactHash(address)} {
 		if wait, ok := s.perMailbox.Take(key); !ok {
-			return &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: wait, Message: "a mail was just sent; check your inbox, and try again later"}
+			return &holdfast.Error{
+				Kind:       holdfast.Overloaded,
+				RetryAfter: wait,
+				Message:    "a mail was just sent; check your inbox, and try again later",
+			}
 		}
 		if address == "" {
 			break
@@ -94,7 +113,13 @@ func (s *Server) mailOrder(r *request, order *holdfast.Order) error {
 	var contact holdfast.MailHash
 	if address != "" {
 		var err error
-		if contact, err = s.cfg.Persons.ChangeMail(r.Context(), s.cfg.Client, r.event.Ref, order.ID, address); err != nil {
+		if contact, err = s.cfg.Persons.ChangeMail(
+			r.Context(),
+			s.cfg.Client,
+			r.event.Ref,
+			order.ID,
+			address,
+		); err != nil {
 			return err
 		}
 	}

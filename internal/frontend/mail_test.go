@@ -88,7 +88,8 @@ func findOrdersByMailAddress(t *testing.T, spec eventspec.Spec) {
 	}
 	until(t, "the mail is sent", func() bool { return len(box.all()) > 0 })
 	mails := box.all()
-	if len(mails) != 1 || !strings.HasPrefix(mails[0], "ann@example.org\n") || !strings.Contains(mails[0], "http://shop.test/o/ord_") {
+	if len(mails) != 1 || !strings.HasPrefix(mails[0], "ann@example.org\n") ||
+		!strings.Contains(mails[0], "http://shop.test/o/ord_") {
 		t.Fatalf("%q", mails)
 	}
 	link := box.link(0)
@@ -124,8 +125,13 @@ func findOrdersByMailAddress(t *testing.T, spec eventspec.Spec) {
 	// If a temporary order link expires while its request is being served, the response must not contain the order's
 	// permanent link.
 	late := httptest.NewRequest("GET", link, nil)
-	if s.linkToken(&request{Request: late}, holdfast.Order{Event: holdfast.EventRef{ID: g.event.ID}, ID: mustOrder(t, k.Order), TicketVersion: 1}) !=
-		late.FormValue("t") {
+	if s.linkToken(
+		&request{Request: late},
+		holdfast.Order{Event: holdfast.EventRef{ID: g.event.ID}, ID: mustOrder(t, k.Order), TicketVersion: 1},
+	) !=
+		late.FormValue(
+			"t",
+		) {
 		t.Error("a link that has just expired was exchanged for another one")
 	}
 	if strings.Contains(ask("nonsense"), "Look into your mail") {

@@ -26,7 +26,10 @@ func TestQueuePositionsAndWaits(t *testing.T) {
 		}
 	}
 	g.cluster.AdvanceQueue(g.event, called)
-	s.sees("five are called", func(l *holdfast.QueueSummary) bool { return !l.DrawnAt.IsZero() && l.CalledUpTo == called })
+	s.sees(
+		"five are called",
+		func(l *holdfast.QueueSummary) bool { return !l.DrawnAt.IsZero() && l.CalledUpTo == called },
+	)
 	event := s.cachedEvent()
 	// Give the wait estimator a known admission rate. The samples are dated in the future so that they take precedence
 	// over the real ones.
@@ -50,11 +53,20 @@ func TestQueuePositionsAndWaits(t *testing.T) {
 		// Positions 0 to 4 have been admitted, so position 7, for example, has only 5 and 6 ahead of it.
 		ahead := [people]int64{5: 0, 6: 1, 7: 2, 8: 3}[i]
 		wait := [people]int64{5: 4_000, 6: 8_000, 7: 12_000, 8: 16_000}[i]
-		if p.Page != "waiting" || p.Ahead != ahead || p.WaitMinMs != wait || p.WaitMaxMs != wait || p.CalledUpTo != called || p.Joined != people {
+		if p.Page != "waiting" || p.Ahead != ahead || p.WaitMinMs != wait || p.WaitMaxMs != wait ||
+			p.CalledUpTo != called ||
+			p.Joined != people {
 			t.Errorf("position %d: %+v, want %d visitors ahead and %d ms", *p.Position, p, ahead, wait)
 		}
-		page.wantText(fmt.Sprintf(`data-show="ahead">%d<`, ahead), fmt.Sprintf(`data-show="position">%d<`, *p.Position+1),
-			fmt.Sprintf(`"number">%d</span> <small>of <span data-show="joined">9<`, p.Number+1), `data-show="wait">about a minute or less<`)
+		page.wantText(
+			fmt.Sprintf(`data-show="ahead">%d<`, ahead),
+			fmt.Sprintf(`data-show="position">%d<`, *p.Position+1),
+			fmt.Sprintf(
+				`"number">%d</span> <small>of <span data-show="joined">9<`,
+				p.Number+1,
+			),
+			`data-show="wait">about a minute or less<`,
+		)
 	}
 }
 
@@ -71,7 +83,10 @@ func TestHoldTimeAndSeatCounts(t *testing.T) {
 	g.cluster.Advance(61 * time.Second)
 	// 239 s of the 5-minute hold remain. Allow 5 s less, for the time that the test itself takes.
 	const left, slow = 239_000, 5_000
-	if got := b.api(s, "GET", "/api/v1/holds/"+h.ID, nil).want(200).hold(); got.RemainingMs > left || got.RemainingMs < left-slow {
+	if got := b.api(s, "GET", "/api/v1/holds/"+h.ID, nil).
+		want(200).
+		hold(); got.RemainingMs > left ||
+		got.RemainingMs < left-slow {
 		t.Errorf("%d ms are left, want %d", got.RemainingMs, left)
 	}
 	var e eventResponse

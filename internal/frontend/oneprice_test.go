@@ -304,7 +304,13 @@ func (w *priceWorld) buy(e *pricedEvent) {
 	o.id, e.orders = mustOrder(w.t, o.name), append(e.orders, o)
 }
 
-func (w *priceWorld) checkSeats(what string, o *wantedOrder, seats []seatResponse, orderFee int64, total holdfast.Money) {
+func (w *priceWorld) checkSeats(
+	what string,
+	o *wantedOrder,
+	seats []seatResponse,
+	orderFee int64,
+	total holdfast.Money,
+) {
 	w.t.Helper()
 	got := []int64{}
 	for _, seat := range seats {
@@ -421,7 +427,11 @@ func (w *priceWorld) checkMessages(e *pricedEvent, o *followedOrder, code string
 				w.t.Errorf("the refund mail does not name ticket %d:\n%s", i+1, letter)
 			}
 		}
-		w.same("tickets in the refund mail", strings.Count(letter, ", seat ")+strings.Count(letter, "Parking"), len(names))
+		w.same(
+			"tickets in the refund mail",
+			strings.Count(letter, ", seat ")+strings.Count(letter, "Parking"),
+			len(names),
+		)
 		w.same("the refund's webhook", []any{hook.RefundMinor, hook.Tickets}, []any{o.lastRefund, names})
 	}
 	var want []any
@@ -489,8 +499,17 @@ func (w *priceWorld) checkReports(e *pricedEvent, codes map[string]string) {
 		}
 		has, rows := o.books(), rowsWith(tickets, "code", codes[o.id.String()])
 		w.same("the report of orders", orders[i].cells("code "+asSold+left+" refunded"), slices.Concat(
-			[]string{codes[o.id.String()]}, columns(o.sum("")), e.written(has.fees, has.tax, has.revenue, sumOf(o.refunds))))
-		w.same("an order's rows in the report of tickets", w.sums(rows, asSold+left), w.sums(orders[i:i+1], asSold+left))
+			[]string{
+				codes[o.id.String()],
+			},
+			columns(o.sum("")),
+			e.written(has.fees, has.tax, has.revenue, sumOf(o.refunds)),
+		))
+		w.same(
+			"an order's rows in the report of tickets",
+			w.sums(rows, asSold+left),
+			w.sums(orders[i:i+1], asSold+left),
+		)
 		for n, l := range o.tickets {
 			var has books
 			if l.status == "valid" {

@@ -86,7 +86,9 @@ func TestReferenceSchemasAreUpToDate(t *testing.T) {
 	if *rewrite {
 		must(t, os.WriteFile("openapi.yaml", want, 0o644))
 	} else if !bytes.Equal(openAPIYAML, want) {
-		t.Error("openapi.yaml differs from the structs; update it with go test ./internal/frontend -run Reference -rewrite")
+		t.Error(
+			"openapi.yaml differs from the structs; update it with go test ./internal/frontend -run Reference -rewrite",
+		)
 	}
 }
 
@@ -94,7 +96,9 @@ func TestReferenceSchemasAreUpToDate(t *testing.T) {
 func generatedOpenAPI(t *testing.T) []byte {
 	const start = "\n  schemas:\n"
 	written, _, _ := strings.Cut(string(openAPIYAML), start)
-	out := bytes.NewBufferString(written + start + "    # Generated from here on: go test ./internal/frontend -run Reference -rewrite\n")
+	out := bytes.NewBufferString(
+		written + start + "    # Generated from here on: go test ./internal/frontend -run Reference -rewrite\n",
+	)
 	g := schemaGenerator{t: t, enums: enums(t), comments: map[string]map[string]string{}}
 	for _, body := range bodies {
 		encoded, err := json.Marshal(map[string]any{body.name: g.schema(body.name, reflect.TypeOf(body.of))})

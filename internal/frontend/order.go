@@ -52,7 +52,12 @@ func (s *Server) withOrder(next func(*request, holdfast.Order) error) handler {
 // buyer.
 func (s *Server) readOrder(r *request, id holdfast.OrderID) (holdfast.Order, error) {
 	if ticketVersion, ok := s.cfg.Secret.verifyOrderToken(r.FormValue("t"), r.event.Ref.ID, id, s.now()); ok {
-		if order, err := s.cfg.Client.GetOrder(r.Context(), r.event.Ref, id); err != nil || order.TicketVersion == ticketVersion {
+		if order, err := s.cfg.Client.GetOrder(
+			r.Context(),
+			r.event.Ref,
+			id,
+		); err != nil ||
+			order.TicketVersion == ticketVersion {
 			return order, err
 		}
 	}
@@ -77,10 +82,23 @@ func (s *Server) ownOrder(r *request, id holdfast.OrderID) (holdfast.Order, erro
 
 func (s *Server) getOrder(r *request, order holdfast.Order) error {
 	event := r.event.Settings()
-	return r.json(http.StatusOK, orderResponse{ID: order.ID.String(), Event: r.event.Ref.Name, Title: event.Spec.Title, State: orderState(order),
-		Code: order.Code.String(), Seats: seatResponses(event, order.Tickets), OrderFeeMinor: order.OrderFee.Total(),
-		Amount: order.Amount, RefundedMinor: promisedRefunds(order, &event.Spec), FailedRefundMinor: failedRefunds(order), SoldAtMs: order.SoldAt.UnixMilli(),
-		URL: s.orderURL(order.ID, s.linkToken(r, order))})
+	return r.json(
+		http.StatusOK,
+		orderResponse{
+			ID:                order.ID.String(),
+			Event:             r.event.Ref.Name,
+			Title:             event.Spec.Title,
+			State:             orderState(order),
+			Code:              order.Code.String(),
+			Seats:             seatResponses(event, order.Tickets),
+			OrderFeeMinor:     order.OrderFee.Total(),
+			Amount:            order.Amount,
+			RefundedMinor:     promisedRefunds(order, &event.Spec),
+			FailedRefundMinor: failedRefunds(order),
+			SoldAtMs:          order.SoldAt.UnixMilli(),
+			URL:               s.orderURL(order.ID, s.linkToken(r, order)),
+		},
+	)
 }
 
 // promisedRefunds returns the amount that the buyer has received back or will receive automatically. It excludes money

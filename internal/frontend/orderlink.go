@@ -20,7 +20,12 @@ func (s *Secrets) orderToken(event holdfast.EventID, id holdfast.OrderID, ticket
 }
 
 // orderTokenUntil returns a signed token for the link to an order's page. The token expires at the given time.
-func (s *Secrets) orderTokenUntil(event holdfast.EventID, id holdfast.OrderID, ticketVersion uint16, until time.Time) string {
+func (s *Secrets) orderTokenUntil(
+	event holdfast.EventID,
+	id holdfast.OrderID,
+	ticketVersion uint16,
+	until time.Time,
+) string {
 	head := binary.LittleEndian.AppendUint16(binary.LittleEndian.AppendUint64(nil, uint64(until.Unix())), ticketVersion)
 	return b64.EncodeToString(s.keys(forOrderLinks, event).Append(head, []byte("order link until"), head, id[:]))
 }
@@ -75,7 +80,13 @@ func (s *Server) linkToken(r *request, o holdfast.Order) string {
 	// The token was accepted earlier in this request, but may have expired since. To accept it again, check its expiry
 	// against a time from before the request began.
 	t, earlier := r.FormValue("t"), s.now().Add(-2*writeTimeout)
-	if ticketVersion, ok := s.cfg.Secret.verifyOrderToken(t, o.Event.ID, o.ID, earlier); ok && ticketVersion == o.TicketVersion {
+	if ticketVersion, ok := s.cfg.Secret.verifyOrderToken(
+		t,
+		o.Event.ID,
+		o.ID,
+		earlier,
+	); ok &&
+		ticketVersion == o.TicketVersion {
 		return t
 	}
 	return s.cfg.Secret.orderToken(o.Event.ID, o.ID, o.TicketVersion)

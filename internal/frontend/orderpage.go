@@ -9,15 +9,30 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/page"
 )
 
-var pageOrderStates = map[holdfast.OrderState]page.OrderState{holdfast.OrderCapturing: page.OrderCapturing, holdfast.OrderPaid: page.OrderPaid,
-	holdfast.OrderUnpaid: page.OrderUnpaid, holdfast.OrderRefunded: page.OrderRefunded, holdfast.OrderCancelled: page.OrderCancelled}
+var pageOrderStates = map[holdfast.OrderState]page.OrderState{
+	holdfast.OrderCapturing: page.OrderCapturing,
+	holdfast.OrderPaid:      page.OrderPaid,
+	holdfast.OrderUnpaid:    page.OrderUnpaid,
+	holdfast.OrderRefunded:  page.OrderRefunded,
+	holdfast.OrderCancelled: page.OrderCancelled,
+}
 
 func (s *Server) orderPage(r *request, order holdfast.Order) error {
 	p := s.pageRequest(r)
 	summary := ordersummary.New(order, p.view.Event.Spec, p.view.Event.Layout)
-	v := page.OrderView{Frame: p.frame, Event: p.eventHead(), Order: order.ID, Code: order.Code, State: pageOrderStates[order.State],
-		Refunded: p.money(promisedRefunds(order, &p.view.Event.Spec)), FailedRefund: p.money(failedRefunds(order)), BoughtMs: order.SoldAt.UnixMilli(),
-		Bill: p.bill(summary.Bill)}
+	v := page.OrderView{
+		Frame: p.frame,
+		Event: p.eventHead(),
+		Order: order.ID,
+		Code:  order.Code,
+		State: pageOrderStates[order.State],
+		Refunded: p.money(
+			promisedRefunds(order, &p.view.Event.Spec),
+		),
+		FailedRefund: p.money(failedRefunds(order)),
+		BoughtMs:     order.SoldAt.UnixMilli(),
+		Bill:         p.bill(summary.Bill),
+	}
 	if order.State != holdfast.OrderUnpaid { // a new total of 0 would suggest that nothing is due
 		changes, newTotal := summary.Changes(p.locale)
 		v.NewTotal = newTotal
@@ -32,7 +47,10 @@ func (s *Server) orderPage(r *request, order holdfast.Order) error {
 		v.Refresh = 3
 	}
 	if h, err := s.checkout.HoldOfUnpaidOrder(r.Context(), r.event, order); err == nil {
-		v.PayAgain, v.PayAgainRemainingMs = &page.Link{Text: p.locale.Text("Pay again"), URL: payAgainPath(order.ID, s.linkToken(r, order))}, h.Remaining.Milliseconds()
+		v.PayAgain, v.PayAgainRemainingMs = &page.Link{
+			Text: p.locale.Text("Pay again"),
+			URL:  payAgainPath(order.ID, s.linkToken(r, order)),
+		}, h.Remaining.Milliseconds()
 	}
 	v.Return, v.ReturnUntil = p.returnForm(order)
 	if s.canMailTickets() {

@@ -59,9 +59,20 @@ func (s *Server) shed(r *request, c overload.Class, refusal error) error {
 	l := s.locale(r)
 	out, err := s.overloadPages.Get(l.Tag+c.String(), func() (httpcache.Response, error) {
 		var b bytes.Buffer
-		err := s.pages.Error(&b, page.ErrorView{Frame: page.Frame{Locale: l, CSRF: page.SharedCSRF}, Status: status,
-			Title: l.Text(errorTitles[status]), Message: errorSentence(l, status, body.Message), Code: body.Code, RetryAfterMs: body.RetryAfterMs})
-		return httpcache.Response{Body: b.Bytes(), Policy: s.pages.Policy(page.PolicyOptions{Ancestors: s.cfg.Origins})}, err
+		err := s.pages.Error(&b, page.ErrorView{
+			Frame:  page.Frame{Locale: l, CSRF: page.SharedCSRF},
+			Status: status,
+			Title: l.Text(
+				errorTitles[status],
+			),
+			Message:      errorSentence(l, status, body.Message),
+			Code:         body.Code,
+			RetryAfterMs: body.RetryAfterMs,
+		})
+		return httpcache.Response{
+			Body:   b.Bytes(),
+			Policy: s.pages.Policy(page.PolicyOptions{Ancestors: s.cfg.Origins}),
+		}, err
 	})
 	if err != nil {
 		return err
@@ -72,7 +83,11 @@ func (s *Server) shed(r *request, c overload.Class, refusal error) error {
 	return r.html(status, out)
 }
 
-var errBodyIncomplete = apierror.New(http.StatusRequestTimeout, "invalid", "the request did not arrive completely in time; nothing was changed: send it again")
+var errBodyIncomplete = apierror.New(
+	http.StatusRequestTimeout,
+	"invalid",
+	"the request did not arrive completely in time; nothing was changed: send it again",
+)
 
 // bufferedBody is a request body that has already been read into memory. After the last byte, Read returns io.EOF, or
 // the error that interrupted the upload.

@@ -37,21 +37,47 @@ func (s *Server) form(next func(*pageRequest) error) handler {
 func (p *pageRequest) eventHead() page.EventHead { return p.eventHeadOf(&p.view.Event.Spec) }
 
 func (p *pageRequest) eventHeadOf(spec *eventspec.Spec) page.EventHead {
-	head := page.EventHead{Name: spec.Name, Title: eventinfo.Title(spec), When: eventinfo.When(spec, p.locale), Doors: eventinfo.TimeOfDay(spec.Details.Doors, spec, p.locale), Where: eventinfo.Where(spec), Zone: timezone.In(0, spec.TimeZone.Name).Location()}
+	head := page.EventHead{
+		Name:  spec.Name,
+		Title: eventinfo.Title(spec),
+		When:  eventinfo.When(spec, p.locale),
+		Doors: eventinfo.TimeOfDay(spec.Details.Doors, spec, p.locale),
+		Where: eventinfo.Where(spec),
+		Zone:  timezone.In(0, spec.TimeZone.Name).Location(),
+	}
 	if text := spec.Details.Description; text != "" {
 		head.About = func() template.HTML { return eventinfo.HTML(text) }
 	}
 	head.Performers, head.ContactName, head.ContactMail = spec.Details.Performers, spec.Details.Contact.Name, spec.Details.Contact.Mail
-	head.Cancelled, head.PostponedFrom = spec.Status == eventspec.StatusCancelled, eventinfo.Date(spec.Postponed.FromMs, spec, p.locale)
+	head.Cancelled, head.PostponedFrom = spec.Status == eventspec.StatusCancelled, eventinfo.Date(
+		spec.Postponed.FromMs,
+		spec,
+		p.locale,
+	)
 	if picture := spec.Details.Picture; picture.Width > 0 {
-		head.Picture = &page.Picture{URL: eventinfo.PicturePath(spec), Width: int(picture.Width), Height: int(picture.Height)}
+		head.Picture = &page.Picture{
+			URL:    eventinfo.PicturePath(spec),
+			Width:  int(picture.Width),
+			Height: int(picture.Height),
+		}
 	}
 	return head
 }
 
 func saleOf(v *eventcache.View, now time.Time) page.Sale {
-	sale := page.Sale{State: v.Sale, Leaderless: v.Leaderless, OpensMs: v.Event.Spec.Queue.SaleMs, Free: v.Stock.Free, Held: v.Stock.Held, Paying: v.Stock.Paying,
-		Total: totalSeats(v.Event.Total), Cancelled: v.Event.Spec.Status == eventspec.StatusCancelled, Over: v.Event.Over}
+	sale := page.Sale{
+		State:      v.Sale,
+		Leaderless: v.Leaderless,
+		OpensMs:    v.Event.Spec.Queue.SaleMs,
+		Free:       v.Stock.Free,
+		Held:       v.Stock.Held,
+		Paying:     v.Stock.Paying,
+		Total: totalSeats(
+			v.Event.Total,
+		),
+		Cancelled: v.Event.Spec.Status == eventspec.StatusCancelled,
+		Over:      v.Event.Over,
+	}
 	if sale.MoreMs = holdfast.WallMs(v.Event.MoreTicketsAt); sale.MoreMs != 0 {
 		sale.Zone = timezone.In(0, v.Event.Spec.TimeZone.Name).Location()
 	}
@@ -79,8 +105,15 @@ func (p *pageRequest) tiers() []page.Tier {
 	tiers := make([]page.Tier, len(spec.Tiers))
 	for i, t := range spec.Tiers {
 		n := p.view.Tiers[i]
-		tiers[i] = page.Tier{Index: holdfast.TierIndex(i), Name: t.Name, Price: p.view.Event.FullPrice(holdfast.TierIndex(i), 0), Free: n.Free, Total: totalSeats(n), Zone: zone,
-			Others: p.priceTypes(holdfast.TierIndex(i), nil)[1:]}
+		tiers[i] = page.Tier{
+			Index:  holdfast.TierIndex(i),
+			Name:   t.Name,
+			Price:  p.view.Event.FullPrice(holdfast.TierIndex(i), 0),
+			Free:   n.Free,
+			Total:  totalSeats(n),
+			Zone:   zone,
+			Others: p.priceTypes(holdfast.TierIndex(i), nil)[1:],
+		}
 		if step := p.view.Event.PriceStep(holdfast.TierIndex(i)); step != nil {
 			tiers[i].Step, tiers[i].StepUntilMs = step.Name, step.Until.UnixMs
 		}
@@ -97,7 +130,11 @@ func (p *pageRequest) priceTypes(tier holdfast.TierIndex, held []page.Seat) []pa
 	types := make([]page.PriceType, p.view.Event.Spec.PriceTypes())
 	for i := range types {
 		kind := holdfast.PriceTypeIndex(i)
-		types[i] = page.PriceType{Index: kind, Name: p.view.Event.Layout.PriceType(kind), Price: p.view.Event.FullPrice(tier, kind)}
+		types[i] = page.PriceType{
+			Index: kind,
+			Name:  p.view.Event.Layout.PriceType(kind),
+			Price: p.view.Event.FullPrice(tier, kind),
+		}
 	}
 	return slices.DeleteFunc(types, func(t page.PriceType) bool {
 		has := func(s page.Seat) bool { return s.PriceType == t.Name }
@@ -127,8 +164,17 @@ func (p *pageRequest) sections() []page.Section {
 				add(run.Tier.Or(tier))
 			}
 		}
-		sections[i] = page.Section{Index: holdfast.SectionIndex(i), Name: sec.Name, General: sec.General(), From: p.money(low), To: p.money(high), Tier: sec.Tier.Index(),
-			Free: n.Free, Total: totalSeats(n), Outline: planPoints(p.view.Geometry.Outlines[i])}
+		sections[i] = page.Section{
+			Index:   holdfast.SectionIndex(i),
+			Name:    sec.Name,
+			General: sec.General(),
+			From:    p.money(low),
+			To:      p.money(high),
+			Tier:    sec.Tier.Index(),
+			Free:    n.Free,
+			Total:   totalSeats(n),
+			Outline: planPoints(p.view.Geometry.Outlines[i]),
+		}
 	}
 	return slices.DeleteFunc(sections, func(s page.Section) bool {
 		// Hide the sections that only sell add-ons, such as parking, and those whose seats were all removed.
@@ -238,8 +284,15 @@ func (p *pageRequest) joinFormView() page.JoinForm {
 	challenge := p.event.Challenger.Issue(&rules, key, now)
 	switch rules.Challenge {
 	case eventspec.ChallengeWork:
-		form.Challenge = page.Challenge{Kind: "work", Value: challenge.Value, Bits: challenge.ZeroBits,
-			Other: &page.Link{Text: p.locale.Text("wait {time} instead", "time", p.locale.Duration(challenge.DelayMs)), URL: path + "/delay"}}
+		form.Challenge = page.Challenge{
+			Kind:  "work",
+			Value: challenge.Value,
+			Bits:  challenge.ZeroBits,
+			Other: &page.Link{
+				Text: p.locale.Text("wait {time} instead", "time", p.locale.Duration(challenge.DelayMs)),
+				URL:  path + "/delay",
+			},
+		}
 	case eventspec.ChallengeCaptcha:
 		form.Challenge = page.Challenge{Kind: "captcha", Script: challenge.ScriptURL, SiteKey: challenge.SiteKey}
 		if p.s.cfg.Captcha != nil {
@@ -257,8 +310,18 @@ func (p *pageRequest) phases() (phases []page.Phase) {
 	spec, now, zone := &p.view.Event.Spec, p.s.now().UnixMilli(), p.eventHead().Zone
 	for i := spec.PhaseAt(now); i < len(spec.Phases); i++ {
 		phase := &spec.Phases[i]
-		phases = append(phases, page.Phase{Name: phase.Name, OpensMs: phase.Opens.UnixMs, ClosesMs: spec.PhaseEndMs(i), Open: phase.Opens.UnixMs <= now, Zone: zone,
-			ForCodes: phase.Audience == eventspec.ForCodes, ForInvited: phase.Audience == eventspec.ForAddresses})
+		phases = append(
+			phases,
+			page.Phase{
+				Name:       phase.Name,
+				OpensMs:    phase.Opens.UnixMs,
+				ClosesMs:   spec.PhaseEndMs(i),
+				Open:       phase.Opens.UnixMs <= now,
+				Zone:       zone,
+				ForCodes:   phase.Audience == eventspec.ForCodes,
+				ForInvited: phase.Audience == eventspec.ForAddresses,
+			},
+		)
 	}
 	return phases
 }

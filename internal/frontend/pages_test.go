@@ -20,9 +20,16 @@ func TestPagesShowDateVenueAndPicture(t *testing.T) {
 	picture := []byte("\xFF\xD8\xFF picture")
 	spec := hallSpec("evening")
 	spec.TimeZone.Name = "America/New_York"
-	spec.Details = eventspec.Details{Venue: eventspec.Venue{Name: "Old Theatre", Address: "4 Harbour Street, Boston"}, Description: "A *new* play.",
-		Starts: eventspec.LocalTime{UnixMs: 1_804_894_200_000, Local: "2027-03-12 18:30"}, // 23:30 UTC
-		Doors:  eventspec.LocalTime{UnixMs: 1_804_891_200_000, Local: "2027-03-12 17:40"}, Picture: eventspec.Picture{Hash: sha256.Sum256(picture), Width: 1600, Height: 900}}
+	spec.Details = eventspec.Details{
+		Venue:       eventspec.Venue{Name: "Old Theatre", Address: "4 Harbour Street, Boston"},
+		Description: "A *new* play.",
+		Starts:      eventspec.LocalTime{UnixMs: 1_804_894_200_000, Local: "2027-03-12 18:30"}, // 23:30 UTC
+		Doors: eventspec.LocalTime{
+			UnixMs: 1_804_891_200_000,
+			Local:  "2027-03-12 17:40",
+		},
+		Picture: eventspec.Picture{Hash: sha256.Sum256(picture), Width: 1600, Height: 900},
+	}
 	g := newTestCluster(t, spec)
 	must(t, g.client.PutPicture(t.Context(), g.event, picture))
 	s, b := g.serve(), newBrowser(t)
@@ -30,14 +37,21 @@ func TestPagesShowDateVenueAndPicture(t *testing.T) {
 		b.get(s, path).want(200).wantText("Friday, 12 March 2027, 18:30", "Old Theatre, 4 Harbour Street, Boston")
 	}
 	event := b.get(s, "/e/evening").want(200)
-	event.wantText("<p>A <em>new</em> play.</p>", `"startDate":"2027-03-12T18:30:00-05:00"`, `width="1600" height="900"`)
+	event.wantText(
+		"<p>A <em>new</em> play.</p>",
+		`"startDate":"2027-03-12T18:30:00-05:00"`,
+		`width="1600" height="900"`,
+	)
 	b.get(s, "/api/v1/events/evening").want(200).
 		wantText(`"starts_at":"2027-03-12T18:30:00-05:00"`, `"venue":"Old Theatre"`)
-	if a := b.get(s, "/e/evening/calendar.ics").want(200); !strings.Contains(string(a.body), "DTSTART:20270312T233000Z\r\n") || !strings.HasPrefix(a.header.Get("Content-Type"), "text/calendar") {
+	if a := b.get(s, "/e/evening/calendar.ics").
+		want(200); !strings.Contains(string(a.body), "DTSTART:20270312T233000Z\r\n") ||
+		!strings.HasPrefix(a.header.Get("Content-Type"), "text/calendar") {
 		t.Errorf("the calendar entry is %v\n%s", a.header, a.body)
 	}
 	a := b.get(s, event.find(`(/e/evening/picture\?v=\w+)`)).want(200)
-	if !bytes.Equal(a.body, picture) || a.header.Get("Content-Type") != "image/jpeg" || !strings.Contains(a.header.Get("Cache-Control"), "immutable") {
+	if !bytes.Equal(a.body, picture) || a.header.Get("Content-Type") != "image/jpeg" ||
+		!strings.Contains(a.header.Get("Cache-Control"), "immutable") {
 		t.Errorf("the picture is %v", a.header)
 	}
 	if a := b.get(s, "/e/evening/picture?v=old").want(200); a.header.Get("Cache-Control") != "no-store" {
@@ -53,8 +67,10 @@ func TestBuyingWithoutJavaScript(t *testing.T) {
 	for _, page := range []string{"/", "/e/evening", "/e/evening/queue", "/e/evening/seats", "/e/evening/waitlist", "/e/evening/draw", "/find"} {
 		a := b.get(s, page).want(200)
 		policy := a.header.Get("Content-Security-Policy")
-		if !strings.Contains(policy, "'nonce-") || strings.Contains(policy, "unsafe") || !strings.Contains(policy, "default-src 'none'") ||
-			a.header.Get("X-Content-Type-Options") != "nosniff" || a.header.Get("Cache-Control") != "no-store" {
+		if !strings.Contains(policy, "'nonce-") || strings.Contains(policy, "unsafe") ||
+			!strings.Contains(policy, "default-src 'none'") ||
+			a.header.Get("X-Content-Type-Options") != "nosniff" ||
+			a.header.Get("Cache-Control") != "no-store" {
 			t.Errorf("%s: %v", page, a.header)
 		}
 	}
@@ -68,12 +84,21 @@ func TestBuyingWithoutJavaScript(t *testing.T) {
 	b.get(s, "/e/evening/checkout").want(200).wantText("Balcony, row A")
 	invalid := url.Values{"mail": {"nonsense"}, "name": {"Ann"}}
 	b.form(s, "/e/evening/checkout", "/e/evening/checkout", invalid).want(200).wantText("not a mail address")
-	a := b.form(s, "/e/evening/checkout", "/e/evening/checkout", url.Values{"mail": {"ann@example.org"}, "name": {"Ann"}, "action": {"pay"}})
+	a := b.form(
+		s,
+		"/e/evening/checkout",
+		"/e/evening/checkout",
+		url.Values{"mail": {"ann@example.org"}, "name": {"Ann"}, "action": {"pay"}},
+	)
 	order := a.header.Get("Location")
 	if a.status != 303 || !strings.HasPrefix(order, "/o/ord_") {
 		t.Fatalf("buying: %d %s %s", a.status, order, a.body)
 	}
-	if a := newBrowser(t).get(s, order).want(200); strings.Count(string(a.body), "Balcony") < 3 || !strings.Contains(string(a.body), "data:image/svg") {
+	if a := newBrowser(
+		t,
+	).get(s, order).
+		want(200); strings.Count(string(a.body), "Balcony") < 3 ||
+		!strings.Contains(string(a.body), "data:image/svg") {
 		t.Errorf("the tickets: %s", a.body)
 	}
 	b.get(s, "/e/evening/checkout").wantRedirect(order)
@@ -113,11 +138,16 @@ func TestCrossSiteRequestsAreRefused(t *testing.T) {
 	b.requestHold(s, in, "Sec-Fetch-Site", "cross-site", "Origin", "https://shop.test").want(403)
 	guest := newBrowser(t)
 	secret := "Visitor " + strings.Repeat("ab", 32)
-	a := guest.requestHold(s, in, "Sec-Fetch-Site", "cross-site", "Origin", "https://shop.test", "Authorization", secret).want(201)
-	if a.header.Get("Access-Control-Allow-Origin") != "https://shop.test" || a.header.Get("Access-Control-Allow-Credentials") != "" {
+	a := guest.requestHold(s, in, "Sec-Fetch-Site", "cross-site", "Origin", "https://shop.test", "Authorization", secret).
+		want(201)
+	if a.header.Get("Access-Control-Allow-Origin") != "https://shop.test" ||
+		a.header.Get("Access-Control-Allow-Credentials") != "" {
 		t.Errorf("%v", a.header)
 	}
-	if a := guest.api(s, "GET", "/api/v1/events", nil, "Origin", "https://evil.test").want(200); a.header.Get("Access-Control-Allow-Origin") != "" {
+	if a := guest.api(s, "GET", "/api/v1/events", nil, "Origin", "https://evil.test").
+		want(200); a.header.Get(
+		"Access-Control-Allow-Origin",
+	) != "" {
 		t.Errorf("%v", a.header)
 	}
 	r, _ := http.NewRequest("OPTIONS", s.base+"/api/v1/events", nil)
@@ -150,8 +180,12 @@ func TestErrorsAreShownAsPages(t *testing.T) {
 	b.get(s, "/readyz").want(200)
 	b.get(s, "/metrics").want(404) // metrics are served only on the admin port
 	metrics := httptest.NewRecorder()
-	promhttp.HandlerFor(s.Metrics(), promhttp.HandlerOpts{}).ServeHTTP(metrics, httptest.NewRequest("GET", "/metrics", nil))
-	if a := metrics.Body.String(); !strings.Contains(a, `holdfast_frontend_requests_total{route="GET /e/{event}",status="404"} 1`) {
+	promhttp.HandlerFor(s.Metrics(), promhttp.HandlerOpts{}).
+		ServeHTTP(metrics, httptest.NewRequest("GET", "/metrics", nil))
+	if a := metrics.Body.String(); !strings.Contains(
+		a,
+		`holdfast_frontend_requests_total{route="GET /e/{event}",status="404"} 1`,
+	) {
 		t.Error(a)
 	}
 	s.draining.Store(true)
@@ -177,10 +211,20 @@ func TestLanguageOfPages(t *testing.T) {
 	a := b.form(s, "/e/evening/seats?lang=de", "/e/evening/hold", url.Values{"count": {"2"}})
 	reads(a.header.Get("Location"), "de", "Für diese Veranstaltung gibt es eine Warteschlange")
 	var refused errorResponse
-	if b.api(s, "DELETE", "/api/v1/events/evening/queue/entry", nil).into(&refused); !strings.HasPrefix(refused.Error.Message, "Sie sind noch nicht") {
+	if b.api(s, "DELETE", "/api/v1/events/evening/queue/entry", nil).
+		into(&refused); !strings.HasPrefix(
+		refused.Error.Message,
+		"Sie sind noch nicht",
+	) {
 		t.Errorf("the API's error is %+v", refused)
 	}
-	if newBrowser(t).api(s, "DELETE", "/api/v1/events/evening/queue/entry", nil).into(&refused); !strings.HasPrefix(refused.Error.Message, "you are not") {
+	if newBrowser(
+		t,
+	).api(s, "DELETE", "/api/v1/events/evening/queue/entry", nil).
+		into(&refused); !strings.HasPrefix(
+		refused.Error.Message,
+		"you are not",
+	) {
 		t.Errorf("a program reads %+v", refused)
 	}
 }

@@ -41,13 +41,29 @@ func newBank(g *testCluster) *bank {
 	must(g.t, err)
 	g.t.Cleanup(func() { server.Close() })
 	secret, publishable := server.Keys()
-	p, err := stripe.New(stripe.Config{APIKey: secret, BaseURL: "http://bank", Transport: server.Transport(), WebhookSecrets: []payment.Secret{payment.NewSecret("whsec_test")}})
+	p, err := stripe.New(
+		stripe.Config{
+			APIKey:         secret,
+			BaseURL:        "http://bank",
+			Transport:      server.Transport(),
+			WebhookSecrets: []payment.Secret{payment.NewSecret("whsec_test")},
+		},
+	)
 	must(g.t, err)
 	b := &bank{Server: server, provider: p, g: g}
 	b.pay = func(clientSecret, method string) int {
-		form := url.Values{"key": {publishable.Reveal()}, "client_secret": {clientSecret}, "payment_method": {method}, "return_url": {"http://shop.test/"}}
+		form := url.Values{
+			"key":            {publishable.Reveal()},
+			"client_secret":  {clientSecret},
+			"payment_method": {method},
+			"return_url":     {"http://shop.test/"},
+		}
 		id, _, _ := strings.Cut(clientSecret, "_secret_")
-		r, _ := http.NewRequest("POST", "http://bank/v1/payment_intents/"+id+"/confirm", strings.NewReader(form.Encode()))
+		r, _ := http.NewRequest(
+			"POST",
+			"http://bank/v1/payment_intents/"+id+"/confirm",
+			strings.NewReader(form.Encode()),
+		)
 		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 		resp, err := server.Transport().RoundTrip(r)
 		must(g.t, err)
@@ -66,14 +82,22 @@ func (b *bank) settlement() *checkout.DirectPayments {
 	}
 	c := b.g.cluster.Client()
 	ctx, cancel := context.WithCancel(context.Background())
-	w, err := settlement.New(ctx, settlement.Config{Client: c, Provider: b.provider, Name: "w" + b.g.t.Name(), ConcurrentEffectsMax: 4,
-		Handlers: b.handlers})
+	w, err := settlement.New(
+		ctx,
+		settlement.Config{Client: c, Provider: b.provider, Name: "w" + b.g.t.Name(), ConcurrentEffectsMax: 4,
+			Handlers: b.handlers},
+	)
 	must(b.g.t, err)
 	var running sync.WaitGroup
 	running.Go(func() { _ = w.Run(ctx) })
 	b.g.t.Cleanup(func() { cancel(); running.Wait(); w.Close() })
-	b.shared = checkout.NewDirectPayments(c, b.provider, w, checkout.ProviderInfo{Name: "sandbox", PublishableKey: "pk_test_x",
-		SandboxURL: "http://bank", Methods: b.methods})
+	b.shared = checkout.NewDirectPayments(
+		c,
+		b.provider,
+		w,
+		checkout.ProviderInfo{Name: "sandbox", PublishableKey: "pk_test_x",
+			SandboxURL: "http://bank", Methods: b.methods},
+	)
 	return b.shared
 }
 
@@ -102,8 +126,13 @@ const clientSecretField = `name="client_secret" value="([^"]+)"`
 
 func pricedSpec() eventspec.Spec {
 	spec := hallSpec("evening")
-	spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_sandbox", FeePerUnitMinor: 150, MinimumTotalMinor: 50,
-		Promos: []eventspec.Promo{{Code: eventspec.PromoOf("FRIENDS"), Bps: 1000}}}
+	spec.PaymentRules = eventspec.PaymentRules{
+		Mode:              holdfast.ModeTest,
+		Account:           "acct_sandbox",
+		FeePerUnitMinor:   150,
+		MinimumTotalMinor: 50,
+		Promos:            []eventspec.Promo{{Code: eventspec.PromoOf("FRIENDS"), Bps: 1000}},
+	}
 	return spec
 }
 
@@ -118,7 +147,9 @@ func TestSeatsArePaidFor(t *testing.T) {
 	b.requestCheckout(one, h, checkoutRequest{Mail: "ann@example.org", Name: "Ann", Promo: "NONE"}).
 		wantError(400, "promo_unknown")
 	c := b.checkout(one, h, checkoutRequest{Mail: "ann@example.org", Name: "Ann", Promo: "friends"})
-	if c.Attempt != 1 || c.ClientSecret == "" || c.Provider != "sandbox" || c.Quote.Total.AmountMinor != 9000+300 || !c.TestMode || c.RemainingMs <= 0 {
+	if c.Attempt != 1 || c.ClientSecret == "" || c.Provider != "sandbox" || c.Quote.Total.AmountMinor != 9000+300 ||
+		!c.TestMode ||
+		c.RemainingMs <= 0 {
 		t.Fatalf("begun: %+v", c)
 	}
 	if k := b.confirm(one, h).wantPayment("pending"); k.NextPollMs <= 0 {
@@ -164,7 +195,10 @@ func TestMethodsThatCaptureAtOnce(t *testing.T) {
 		t.Fatalf("%+v", c)
 	}
 	id, _, _ := strings.Cut(c.ClientSecret, "_secret_")
-	if terms, _ := money.IntentSettings(payment.Ref(id)); terms.CaptureMethod != "automatic" || !slices.Equal(terms.Methods, money.methods) {
+	if terms, _ := money.IntentSettings(
+		payment.Ref(id),
+	); terms.CaptureMethod != "automatic" ||
+		!slices.Equal(terms.Methods, money.methods) {
 		t.Fatalf("the payment is %+v", terms)
 	}
 	if status := money.pay(c.ClientSecret, "pm_sandbox_ideal"); status != 200 {
@@ -290,7 +324,12 @@ func TestWebhookResponses(t *testing.T) {
 	b := newBrowser(t)
 	b.do("POST", s.base+"/webhooks/stripe", map[string]string{"id": "evt_1"}, "Stripe-Signature", "t=1,v1=00").
 		wantError(400, "payment_forged")
-	if a := b.do("POST", s.g.serve().base+"/webhooks/stripe", map[string]string{"id": "evt_1"}); a.status != 503 || a.header.Get("Retry-After") == "" {
+	if a := b.do(
+		"POST",
+		s.g.serve().base+"/webhooks/stripe",
+		map[string]string{"id": "evt_1"},
+	); a.status != 503 ||
+		a.header.Get("Retry-After") == "" {
 		t.Errorf("a webhook without payments: %d %s", a.status, a.body)
 	}
 }
@@ -342,7 +381,10 @@ func TestNoRemainingTimeInTheGracePeriod(t *testing.T) {
 	b.checkout(s, h, annsDetails)
 	must(t, money.SetFaults(sandbox.Fault{Kind: sandbox.Down, ForMs: time.Hour.Milliseconds()}))
 	s.g.cluster.Advance(10_100 * time.Millisecond)
-	if got := b.api(s, "GET", "/api/v1/holds/"+h.ID, nil).want(200).hold(); got.State != "closing" || got.RemainingMs != 0 {
+	if got := b.api(s, "GET", "/api/v1/holds/"+h.ID, nil).
+		want(200).
+		hold(); got.State != "closing" ||
+		got.RemainingMs != 0 {
 		t.Errorf("in the grace period: %+v", got)
 	}
 }

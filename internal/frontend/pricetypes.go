@@ -48,7 +48,11 @@ func (body *priceTypesRequest) seats(types []eventspec.PriceType) (seats []comma
 	for i, seat := range body.Seats {
 		at := slices.IndexFunc(types, func(t eventspec.PriceType) bool { return t.Name == seat.PriceType })
 		if at < 0 {
-			return nil, apierror.Invalid(fmt.Sprintf("seats[%d].price_type", i), "there is no price type %q", seat.PriceType)
+			return nil, apierror.Invalid(
+				fmt.Sprintf("seats[%d].price_type", i),
+				"there is no price type %q",
+				seat.PriceType,
+			)
 		}
 		seats = append(seats, command.SeatPriceType{Seat: seat.Index, Type: holdfast.PriceTypeIndex(at)})
 	}
@@ -72,7 +76,11 @@ func (p *pageRequest) changePriceTypes(h holdfast.Hold) (_ holdfast.Hold, change
 	if len(seats) == 0 {
 		return h, false, nil
 	}
-	next, err := p.s.checkout.SetPriceTypes(p.Context(), client.HoldRef{Event: p.event.Ref, Buyer: h.Buyer, Hold: h.ID}, seats)
+	next, err := p.s.checkout.SetPriceTypes(
+		p.Context(),
+		client.HoldRef{Event: p.event.Ref, Buyer: h.Buyer, Hold: h.ID},
+		seats,
+	)
 	if err != nil {
 		return h, false, err
 	}

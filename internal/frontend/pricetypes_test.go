@@ -13,10 +13,24 @@ import (
 
 // familySpec sells seats for 20.00, and for 12.00 to children, with a booking fee of 1.00 a seat.
 func familySpec() eventspec.Spec {
-	return eventspec.Spec{Name: "family", Title: "For all", Currency: "eur", Tiers: []eventspec.Tier{{Name: "Stalls", PriceMinor: 2000}},
-		Sections:     []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "1", First: 1, Seats: 10}}}},
-		Prices:       eventspec.Prices{Types: []eventspec.PriceType{{Name: "Adult"}, {Name: "Child", PerOrderMax: 2, TierMinor: []int64{1200}}}},
-		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "main", FeeName: "Booking fee", FeePerUnitMinor: 100}}
+	return eventspec.Spec{
+		Name:     "family",
+		Title:    "For all",
+		Currency: "eur",
+		Tiers:    []eventspec.Tier{{Name: "Stalls", PriceMinor: 2000}},
+		Sections: []eventspec.Section{
+			{Name: "Floor", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "1", First: 1, Seats: 10}}},
+		},
+		Prices: eventspec.Prices{
+			Types: []eventspec.PriceType{{Name: "Adult"}, {Name: "Child", PerOrderMax: 2, TierMinor: []int64{1200}}},
+		},
+		PaymentRules: eventspec.PaymentRules{
+			Mode:            holdfast.ModeTest,
+			Account:         "main",
+			FeeName:         "Booking fee",
+			FeePerUnitMinor: 100,
+		},
+	}
 }
 
 // Without JavaScript, a buyer sees both prices, reserves three seats, and chooses a price for each at the checkout.
@@ -27,7 +41,8 @@ func TestAdultsAndChildrenSideBySide(t *testing.T) {
 	b.form(s, "/e/family/seats", "/e/family/hold", url.Values{"count": {"3"}}).want(http.StatusSeeOther)
 	checkout := func(page answer, wants ...string) []string {
 		t.Helper()
-		text := regexp.MustCompile(`\s+`).ReplaceAllString(regexp.MustCompile(`<[^>]*>`).ReplaceAllString(string(page.want(200).body), " "), " ")
+		text := regexp.MustCompile(`\s+`).
+			ReplaceAllString(regexp.MustCompile(`<[^>]*>`).ReplaceAllString(string(page.want(200).body), " "), " ")
 		for _, want := range wants {
 			if !strings.Contains(text, want) {
 				t.Errorf("the checkout lacks %q:\n%s", want, text)
@@ -43,16 +58,34 @@ func TestAdultsAndChildrenSideBySide(t *testing.T) {
 	if len(fields) != 3 {
 		t.Fatalf("the checkout has the fields %v", fields)
 	}
-	children := url.Values{"action": {"prices"}, "mail": {"ada@example.org"}, fields[0]: {"0"}, fields[1]: {"1"}, fields[2]: {"1"}}
+	children := url.Values{
+		"action":  {"prices"},
+		"mail":    {"ada@example.org"},
+		fields[0]: {"0"},
+		fields[1]: {"1"},
+		fields[2]: {"1"},
+	}
 	page := b.form(s, "/e/family/checkout", "/e/family/checkout", children)
 	checkout(page, "Adult × 1 €20.00", "Child × 2 €24.00", "Booking fee €3.00", "Total €47.00")
 	page.wantText(`value="ada@example.org"`)
 	children.Set(fields[0], "1")
-	checkout(b.form(s, "/e/family/checkout", "/e/family/checkout", children), "More tickets at this price than an order may have", "Total €47.00")
+	checkout(
+		b.form(s, "/e/family/checkout", "/e/family/checkout", children),
+		"More tickets at this price than an order may have",
+		"Total €47.00",
+	)
 
 	// A buyer who changes a price type and presses Pay in the same form submission is shown the new total before
 	// paying.
-	checkout(b.form(s, "/e/family/checkout", "/e/family/checkout", url.Values{"action": {"pay"}, "mail": {"ada@example.org"}, "name": {"Ada"}, fields[1]: {"0"}}), "Total €55.00")
+	checkout(
+		b.form(
+			s,
+			"/e/family/checkout",
+			"/e/family/checkout",
+			url.Values{"action": {"pay"}, "mail": {"ada@example.org"}, "name": {"Ada"}, fields[1]: {"0"}},
+		),
+		"Total €55.00",
+	)
 }
 
 func TestPriceTypesInTheAPI(t *testing.T) {
@@ -67,7 +100,8 @@ func TestPriceTypesInTheAPI(t *testing.T) {
 		return priceTypesRequest{Seats: []seatPriceTypeRequest{{Index: h.Seats[1].Index, PriceType: name}}}
 	}
 	h = b.api(s, "POST", path+"/price-types", child("Child")).want(200).hold()
-	if h.Amount.AmountMinor != 3400 || h.Seats[0].PriceType != "Adult" || h.Seats[1].PriceType != "Child" || h.Seats[1].PriceMinor != 1300 {
+	if h.Amount.AmountMinor != 3400 || h.Seats[0].PriceType != "Adult" || h.Seats[1].PriceType != "Child" ||
+		h.Seats[1].PriceMinor != 1300 {
 		t.Errorf("with a child: %+v", h)
 	}
 	b.api(s, "POST", path+"/price-types", child("Senior")).want(400).wantText("seats[0].price_type")

@@ -18,7 +18,16 @@ type keyResponse struct {
 func (s *Server) publicKeys(r *request) error {
 	out := keysResponse{Keys: []keyResponse{}}
 	for _, key := range s.signingKeys.PublicKeys() {
-		out.Keys = append(out.Keys, keyResponse{ID: key.ID().String(), Frontend: key.Frontend, Public: b64.EncodeToString(key.Public[:]), NotBeforeMs: key.NotBeforeMs, NotAfterMs: key.NotAfterMs})
+		out.Keys = append(
+			out.Keys,
+			keyResponse{
+				ID:          key.ID().String(),
+				Frontend:    key.Frontend,
+				Public:      b64.EncodeToString(key.Public[:]),
+				NotBeforeMs: key.NotBeforeMs,
+				NotAfterMs:  key.NotAfterMs,
+			},
+		)
 	}
 	r.w.Header().Set("Cache-Control", "public, max-age=60")
 	return r.json(http.StatusOK, out)

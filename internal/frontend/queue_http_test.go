@@ -50,7 +50,8 @@ func TestQueueToTickets(t *testing.T) {
 		t.Fatalf("inside: %+v", again)
 	}
 	h := b.hold(s, theSeats(20, 21), "Idempotency-Key", "k1")
-	if len(h.Seats) != 2 || h.Seats[0].Row != "A" || h.Seats[0].Number != "5" || h.RemainingMs <= 0 || h.Amount.AmountMinor != 0 {
+	if len(h.Seats) != 2 || h.Seats[0].Row != "A" || h.Seats[0].Number != "5" || h.RemainingMs <= 0 ||
+		h.Amount.AmountMinor != 0 {
 		t.Fatalf("held: %+v", h)
 	}
 	h = b.api(s, "PATCH", "/api/v1/holds/"+h.ID, theSeats(21, 22)).want(200).hold()
@@ -69,7 +70,8 @@ func TestQueueToTickets(t *testing.T) {
 	b.api(s, "GET", "/api/v1/orders/"+paid.Order, nil).want(200)
 	var tickets ticketsResponse
 	b.api(s, "GET", "/api/v1/orders/"+paid.Order+"/tickets", nil).want(200).into(&tickets)
-	if len(tickets.Tickets) != 2 || !tickets.Tickets[0].Valid || tickets.Tickets[0].Code == "" || tickets.Tickets[0].QR == "" {
+	if len(tickets.Tickets) != 2 || !tickets.Tickets[0].Valid || tickets.Tickets[0].Code == "" ||
+		tickets.Tickets[0].QR == "" {
 		t.Fatalf("tickets: %+v", tickets)
 	}
 	until(t, "the queue entry is finished", func() bool { return b.poll(s).Page == "finished" })
@@ -78,7 +80,8 @@ func TestQueueToTickets(t *testing.T) {
 	stranger.join(s)
 	stranger.api(s, "GET", "/api/v1/orders/"+paid.Order, nil).want(404)
 	linked := newBrowser(t)
-	linked.api(s, "GET", "/api/v1/orders/"+paid.Order+"?t="+s.cfg.Secret.orderToken(g.event.ID, mustOrder(t, paid.Order), 0), nil).want(200)
+	linked.api(s, "GET", "/api/v1/orders/"+paid.Order+"?t="+s.cfg.Secret.orderToken(g.event.ID, mustOrder(t, paid.Order), 0), nil).
+		want(200)
 }
 
 func mustOrder(t *testing.T, name string) holdfast.OrderID {
@@ -168,7 +171,8 @@ func TestInvalidTokensAreRefused(t *testing.T) {
 	g.clock.advance(queue.TokenLifetime + time.Second)
 	bare.api(s, "GET", path, nil, "Authorization", "Queue "+p.Token).wantError(401, "token_expired")
 	// Joining again with the expired token keeps the queue entry and returns a fresh token.
-	again := bare.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}, "Authorization", "Queue "+p.Token).entry()
+	again := bare.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}, "Authorization", "Queue "+p.Token).
+		entry()
 	if again.Number != p.Number || again.Token == p.Token {
 		t.Errorf("renewed: %+v", again)
 	}
@@ -185,7 +189,11 @@ func TestSameSecretHasTheSameEntry(t *testing.T) {
 	_, _ = rand.Read(secret[:])
 	join := map[string]any{"secret": hex.EncodeToString(secret[:])}
 	p := newBrowser(t).api(s, "POST", "/api/v1/events/evening/queue", join).entry()
-	if q := newBrowser(t).api(s, "POST", "/api/v1/events/evening/queue", join).entry(); q.Number != p.Number || q.Key != p.Key {
+	if q := newBrowser(
+		t,
+	).api(s, "POST", "/api/v1/events/evening/queue", join).
+		entry(); q.Number != p.Number ||
+		q.Key != p.Key {
 		t.Errorf("joining again gave %d, the first time %d", p.Number, q.Number)
 	}
 	if q := newBrowser(t).join(s); q.Number == p.Number {
@@ -257,17 +265,23 @@ func TestJoiningNeedsTheChallenge(t *testing.T) {
 	b.api(s, "POST", path, map[string]any{}).wantError(403, "challenge_required")
 	var c queue.Challenge
 	b.api(s, "GET", path+"/challenge", nil).want(200).into(&c)
-	b.api(s, "POST", path, joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{Challenge: c.Value, Nonce: "x"}}).want(403)
+	b.api(s, "POST", path, joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{Challenge: c.Value, Nonce: "x"}}).
+		want(403)
 	// A correct proof of work is refused if its challenge was issued to a different visitor.
-	newBrowser(t).api(s, "POST", path, joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{Challenge: c.Value, Nonce: solve(c.Value, 8)}}).want(403)
-	b.api(s, "POST", path, joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{Challenge: c.Value, Nonce: solve(c.Value, 8)}}).want(200)
+	newBrowser(
+		t,
+	).api(s, "POST", path, joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{Challenge: c.Value, Nonce: solve(c.Value, 8)}}).
+		want(403)
+	b.api(s, "POST", path, joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{Challenge: c.Value, Nonce: solve(c.Value, 8)}}).
+		want(200)
 
 	slow := newBrowser(t)
 	slow.api(s, "GET", path+"/challenge", nil).want(200).into(&c)
 	slow.api(s, "POST", path, joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{WaitToken: c.WaitToken}}).
 		wantError(429, "challenge_wait")
 	g.clock.advance(time.Duration(c.DelayMs) * time.Millisecond)
-	slow.api(s, "POST", path, joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{WaitToken: c.WaitToken}}).want(200)
+	slow.api(s, "POST", path, joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{WaitToken: c.WaitToken}}).
+		want(200)
 }
 
 // For a day after the sale, any frontend can tell a visitor the final state of their queue entry, even if their token
@@ -296,7 +310,10 @@ func TestFinalStateOfEveryEntry(t *testing.T) {
 			g.cluster.AdvanceQueue(g.event, 1)
 		}
 		queue := g.queue()
-		one.sees("visitors are called", func(l *holdfast.QueueSummary) bool { return !l.DrawnAt.IsZero() && l.CalledUpTo >= queue.CalledUpTo })
+		one.sees(
+			"visitors are called",
+			func(l *holdfast.QueueSummary) bool { return !l.DrawnAt.IsZero() && l.CalledUpTo >= queue.CalledUpTo },
+		)
 	}
 	// The first visitor is admitted to the shop and buys a ticket. Some others miss their turn, and the rest never get
 	// one.
@@ -320,7 +337,9 @@ func TestFinalStateOfEveryEntry(t *testing.T) {
 	if truth(0) != holdfast.EntryFinished || truth(1) != holdfast.EntryNoShow {
 		t.Fatalf("the buyer is %s, the absent visitor %s", truth(0), truth(1))
 	}
-	if p := gone.api(one, "GET", "/api/v1/events/evening/queue/entry", nil, "Authorization", "Queue "+text).entry(); p.State != "left" || p.Page != "left" {
+	if p := gone.api(one, "GET", "/api/v1/events/evening/queue/entry", nil, "Authorization", "Queue "+text).
+		entry(); p.State != "left" ||
+		p.Page != "left" {
 		t.Errorf("a visitor who left gets the state %s", p.State)
 	}
 	for n, s := range []*testFrontend{one, two} {
@@ -343,7 +362,11 @@ func TestFinalStateOfEveryEntry(t *testing.T) {
 // the shard verifies.
 func (g *testCluster) proof(t *testing.T, p queueEntryResponse) plumbing.QueueEntryRef {
 	t.Helper()
-	ref := plumbing.QueueEntryRef{Event: g.event, Number: holdfast.QueueNumber(p.Number), Key: holdfast.QueueKey(decodeHex(t, p.Key))}
+	ref := plumbing.QueueEntryRef{
+		Event:  g.event,
+		Number: holdfast.QueueNumber(p.Number),
+		Key:    holdfast.QueueKey(decodeHex(t, p.Key)),
+	}
 	for _, hash := range p.Proof {
 		ref.Path = append(ref.Path, [32]byte(decodeHex(t, hash)))
 	}
@@ -396,5 +419,7 @@ func TestPauseAndLostLeaderAreShown(t *testing.T) {
 	})
 	g.cluster.FailNext(&holdfast.Error{Kind: holdfast.Unavailable, Message: "no leader"}, 1000)
 	late := newBrowser(t)
-	late.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}).want(503) // checkAnswer requires a Retry-After
+	late.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}).
+		want(503)
+	// checkAnswer requires a Retry-After
 }

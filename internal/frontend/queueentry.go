@@ -36,9 +36,16 @@ type queueResponse struct {
 
 func newQueueResponse(v *eventcache.View) queueResponse {
 	rules := &v.Event.Spec.Queue
-	response := queueResponse{State: holdfast.QueueUnopened.String(), Leaderless: v.Leaderless, OpensMs: rules.OpensMs, DrawMs: rules.DrawMs}
+	response := queueResponse{
+		State:      holdfast.QueueUnopened.String(),
+		Leaderless: v.Leaderless,
+		OpensMs:    rules.OpensMs,
+		DrawMs:     rules.DrawMs,
+	}
 	if q := v.Queue; q != nil {
-		response.State, response.Paused, response.Joined, response.CalledUpTo, response.Sessions, response.DrawnEntries = q.State.String(), q.Paused, q.Joined, uint32(q.CalledUpTo), q.Sessions, q.DrawnEntries
+		response.State, response.Paused, response.Joined, response.CalledUpTo, response.Sessions, response.DrawnEntries = q.State.String(), q.Paused, q.Joined, uint32(
+			q.CalledUpTo,
+		), q.Sessions, q.DrawnEntries
 		response.Commitment, response.JoinLogHash = hexHash(q.Commitment), hexHash(q.Chain)
 		if !q.DrawnAt.IsZero() {
 			response.Seed = hexHash(q.Seed)
@@ -249,8 +256,10 @@ func (s *Server) startSession(r *request, entry *queueEntry, status queue.Status
 // sessionStatus reads an admitted visitor's state from a cluster member. Doing so on every poll is affordable because
 // only a limited number of visitors are admitted at a time.
 func (s *Server) sessionStatus(r *request, entry *queueEntry, status queue.Status) (queue.Status, error) {
-	record, err := plumbing.Of(s.cfg.Client).Visitor(r.Context(), r.event.Ref, entry.token.Key.Buyer(), client.AllowStale())
-	if errors.Is(err, holdfast.NotFound) || err == nil && (record.State == holdfast.EntryWaiting || record.State == holdfast.EntryCalled) {
+	record, err := plumbing.Of(s.cfg.Client).
+		Visitor(r.Context(), r.event.Ref, entry.token.Key.Buyer(), client.AllowStale())
+	if errors.Is(err, holdfast.NotFound) ||
+		err == nil && (record.State == holdfast.EntryWaiting || record.State == holdfast.EntryCalled) {
 		// The visitor's token says that they were admitted, but the member disagrees. It may lag, so ask the leader.
 		record, err = plumbing.Of(s.cfg.Client).Visitor(r.Context(), r.event.Ref, entry.token.Key.Buyer())
 	}
@@ -269,7 +278,8 @@ func (s *Server) sessionStatus(r *request, entry *queueEntry, status queue.Statu
 
 // findOffer asks the shard whether a waitlisted visitor has been offered seats that became free again.
 func (s *Server) findOffer(r *request, entry *queueEntry, status queue.Status) (queue.Status, error) {
-	record, err := plumbing.Of(s.cfg.Client).Visitor(r.Context(), r.event.Ref, entry.token.Key.Buyer(), client.AllowStale())
+	record, err := plumbing.Of(s.cfg.Client).
+		Visitor(r.Context(), r.event.Ref, entry.token.Key.Buyer(), client.AllowStale())
 	if errors.Is(err, holdfast.NotFound) {
 		return status, nil
 	}
@@ -288,10 +298,24 @@ func (s *Server) queueEntryResponse(r *request, entry *queueEntry, status queue.
 		document.Seed = ""
 	}
 	outlook, number := document.Outlook(status.Position), uint32(entry.token.Number)
-	response := queueEntryResponse{Number: number, State: status.State.String(), Page: screen.String(), Ahead: outlook.Ahead, Availability: string(outlook.Availability),
-		WaitMinMs: outlook.WaitMin.Milliseconds(), WaitMaxMs: outlook.WaitMax.Milliseconds(), waitReasonCode: document.WaitReason, Message: document.Message,
-		Joined:     max(document.Joined, number+1), // the cached event may not include this entry yet
-		CalledUpTo: document.CalledUpTo, Paused: document.Paused, Leaderless: document.Leaderless, Sale: document.SaleState, JoinLogHash: document.JoinLogHash, Tiers: document.Tiers}
+	response := queueEntryResponse{
+		Number:         number,
+		State:          status.State.String(),
+		Page:           screen.String(),
+		Ahead:          outlook.Ahead,
+		Availability:   string(outlook.Availability),
+		WaitMinMs:      outlook.WaitMin.Milliseconds(),
+		WaitMaxMs:      outlook.WaitMax.Milliseconds(),
+		waitReasonCode: document.WaitReason,
+		Message:        document.Message,
+		Joined:         max(document.Joined, number+1), // the cached event may not include this entry yet
+		CalledUpTo:     document.CalledUpTo,
+		Paused:         document.Paused,
+		Leaderless:     document.Leaderless,
+		Sale:           document.SaleState,
+		JoinLogHash:    document.JoinLogHash,
+		Tiers:          document.Tiers,
+	}
 	if status.Drawn {
 		response.Position = new(uint32(status.Position))
 	}
@@ -321,7 +345,13 @@ const (
 
 // nextPoll returns how long the visitor should wait before the next poll. planned is the normal polling interval for
 // the visitor's position in the queue.
-func nextPoll(view *eventcache.View, entry *queueEntry, status queue.Status, screen page.Screen, planned time.Duration) time.Duration {
+func nextPoll(
+	view *eventcache.View,
+	entry *queueEntry,
+	status queue.Status,
+	screen page.Screen,
+	planned time.Duration,
+) time.Duration {
 	// Derive the jitter from the visitor's key and the seat map's revision, so that it differs between visitors and
 	// changes over time. The constant comes from Knuth's multiplicative hash.
 	random := binary.LittleEndian.Uint32(entry.token.Key[len(entry.token.Key)-4:]) ^ uint32(view.Revision)*2654435761
@@ -334,7 +364,10 @@ func nextPoll(view *eventcache.View, entry *queueEntry, status queue.Status, scr
 		return pollDuringTurn
 	case screen == page.ScreenAdmitted:
 		return pollAdmitted
-	case screen == page.ScreenSaleClosed, screen == page.ScreenPurchased, screen == page.ScreenLeft, screen == page.ScreenSoldOut:
+	case screen == page.ScreenSaleClosed,
+		screen == page.ScreenPurchased,
+		screen == page.ScreenLeft,
+		screen == page.ScreenSoldOut:
 		return max(pollAfterEnd, planned)
 	}
 	return queue.Jitter(max(planned, pollDuringTurn), random)

@@ -50,7 +50,12 @@ func (p *pageRequest) entryStatus(entry *queueEntry) (queue.Status, error) {
 		// The token says that the visitor was admitted. Since then, their shopping session may have ended, and they may
 		// have been given another turn.
 		var err error
-		if status, err = p.s.sessionStatus(p.request, entry, status); err != nil || status.State != holdfast.EntryCalled {
+		if status, err = p.s.sessionStatus(
+			p.request,
+			entry,
+			status,
+		); err != nil ||
+			status.State != holdfast.EntryCalled {
 			return status, err
 		}
 	}
@@ -101,7 +106,14 @@ func (s *Server) queuePage(p *pageRequest) error {
 
 // waitingRoom returns the part of the waiting room's page that is the same for all visitors.
 func (p *pageRequest) waitingRoom() page.WaitingRoomView {
-	v := page.WaitingRoomView{Frame: p.frame, Event: p.eventHead(), Screen: page.ScreenJoin, Sale: p.sale(), Tiers: p.tiers(), Draw: p.drawFacts()}
+	v := page.WaitingRoomView{
+		Frame:  p.frame,
+		Event:  p.eventHead(),
+		Screen: page.ScreenJoin,
+		Sale:   p.sale(),
+		Tiers:  p.tiers(),
+		Draw:   p.drawFacts(),
+	}
 	v.Phases = p.phases()
 	if p.view.Queue != nil {
 		v.Paused, v.Message = p.view.Queue.Paused, p.view.Queue.Message
@@ -113,23 +125,49 @@ func (p *pageRequest) waitingRoom() page.WaitingRoomView {
 // own numbers. This avoids rendering a page per visitor when they all reload at once, after the lottery, a pause or a
 // sell-out.
 func (s *Server) sharedQueuePage(r *request) error {
-	return s.sharedPage(r, "/queue", cmp.Or(locale.Find(r.FormValue(languageField)), s.cfg.Locale), func(p *pageRequest, w io.Writer) error {
-		v, d := p.waitingRoom(), r.event.QueueDocument(&p.view, s.now(), s.pollBudget(&p.view))
-		v.Entry = page.QueueEntry{Drawn: d.Seed != "", Ahead: -1, DelayReason: p.locale.Text(d.WaitReason.Text()), DelayCode: string(d.WaitReason)}
-		v.Screen = chooseScreen(queue.Status{State: holdfast.EntryWaiting, Drawn: v.Entry.Drawn}, &p.view)
-		return s.pages.WaitingRoom(w, v)
-	})
+	return s.sharedPage(
+		r,
+		"/queue",
+		cmp.Or(locale.Find(r.FormValue(languageField)), s.cfg.Locale),
+		func(p *pageRequest, w io.Writer) error {
+			v, d := p.waitingRoom(), r.event.QueueDocument(&p.view, s.now(), s.pollBudget(&p.view))
+			v.Entry = page.QueueEntry{
+				Drawn:       d.Seed != "",
+				Ahead:       -1,
+				DelayReason: p.locale.Text(d.WaitReason.Text()),
+				DelayCode:   string(d.WaitReason),
+			}
+			v.Screen = chooseScreen(queue.Status{State: holdfast.EntryWaiting, Drawn: v.Entry.Drawn}, &p.view)
+			return s.pages.WaitingRoom(w, v)
+		},
+	)
 }
 
 // sharedPage serves an event page that is the same for everyone, so a CDN may cache it. subpath is the part of the path
 // after the event's name. The render callback gets a blank request without headers or cookies, so that no visitor's
 // data can leak to others.
-func (s *Server) sharedPage(r *request, subpath string, l *locale.Locale, render func(*pageRequest, io.Writer) error) error {
+func (s *Server) sharedPage(
+	r *request,
+	subpath string,
+	l *locale.Locale,
+	render func(*pageRequest, io.Writer) error,
+) error {
 	response, err := r.event.Pages.Get(l.Tag+subpath, func() (httpcache.Response, error) {
 		get := &http.Request{Method: http.MethodGet, URL: &url.URL{Path: "/e/" + r.event.Ref.Name + subpath}}
 		blank := &request{Request: get.WithContext(r.Context()), event: r.event}
-		p := &pageRequest{request: blank, s: s, locale: l, view: r.event.View(s.now()), isFirstVisit: true,
-			frame: page.Frame{Locale: l, Languages: s.languages(blank), CSRF: page.SharedCSRF}, policy: page.PolicyOptions{Ancestors: s.cfg.Origins}}
+		p := &pageRequest{
+			request:      blank,
+			s:            s,
+			locale:       l,
+			view:         r.event.View(s.now()),
+			isFirstVisit: true,
+			frame: page.Frame{
+				Locale:    l,
+				Languages: s.languages(blank),
+				CSRF:      page.SharedCSRF,
+			},
+			policy: page.PolicyOptions{Ancestors: s.cfg.Origins},
+		}
 		var b bytes.Buffer
 		err := render(p, &b)
 		return httpcache.Response{Body: b.Bytes(), Policy: s.pages.Policy(p.policy)}, err
@@ -141,8 +179,11 @@ func (s *Server) sharedPage(r *request, subpath string, l *locale.Locale, render
 	return r.html(http.StatusOK, response)
 }
 
-var errEntryNotYours = apierror.New(http.StatusForbidden, "token_invalid",
-	"this link belongs to someone else's queue entry; open it where that person is signed in, or join the queue yourself")
+var errEntryNotYours = apierror.New(
+	http.StatusForbidden,
+	"token_invalid",
+	"this link belongs to someone else's queue entry; open it where that person is signed in, or join the queue yourself",
+)
 
 // recoverEntry stores the queue token from an emailed link in a cookie. It then redirects to the queue page, to remove
 // the token from the URL. If the browser already has a different queue entry, that entry is replaced only if confirmed
@@ -160,21 +201,47 @@ func (p *pageRequest) recoverEntry(text string, confirmed bool) error {
 		return p.redirectError(err, "/queue")
 	}
 	if own, ok := p.ownEntry(); ok && own.token.Key != token.Key && !confirmed {
-		v := page.ConfirmView{Frame: p.frame, Title: p.locale.Text("Use this place in the queue?"), Button: p.locale.Text("Use the place from the link"),
-			Message: p.locale.Text("This browser has another place in the queue. If someone sent you the link, keep your own place."),
-			Action:  "/e/" + url.PathEscape(p.event.Ref.Name) + "/queue", Fields: []page.Field{{Name: "token", Value: text}}}
+		v := page.ConfirmView{
+			Frame:  p.frame,
+			Title:  p.locale.Text("Use this place in the queue?"),
+			Button: p.locale.Text("Use the place from the link"),
+			Message: p.locale.Text(
+				"This browser has another place in the queue. If someone sent you the link, keep your own place.",
+			),
+			Action: "/e/" + url.PathEscape(
+				p.event.Ref.Name,
+			) + "/queue",
+			Fields: []page.Field{{Name: "token", Value: text}},
+		}
 		return p.write(http.StatusOK, func(w io.Writer) error { return p.s.pages.Confirm(w, v) })
 	}
 	p.s.issueToken(p.request, &entry)
 	return p.redirect("/queue")
 }
 
-var pageAvailability = map[queue.Availability]page.Availability{queue.AvailabilityUnknown: page.AvailabilityUnknown, queue.AvailabilityLikely: page.AvailabilityLikely,
-	queue.AvailabilityPossible: page.AvailabilityPossible, queue.AvailabilityUnlikely: page.AvailabilityUnlikely, queue.AvailabilityNone: page.AvailabilityUnlikely}
+var pageAvailability = map[queue.Availability]page.Availability{
+	queue.AvailabilityUnknown:  page.AvailabilityUnknown,
+	queue.AvailabilityLikely:   page.AvailabilityLikely,
+	queue.AvailabilityPossible: page.AvailabilityPossible,
+	queue.AvailabilityUnlikely: page.AvailabilityUnlikely,
+	queue.AvailabilityNone:     page.AvailabilityUnlikely,
+}
 
 func queueEntryView(response *queueEntryResponse) page.QueueEntry {
-	p := page.QueueEntry{Number: response.Number, Ahead: response.Ahead, CalledUpTo: response.CalledUpTo, Joined: response.Joined, WaitMinMs: response.WaitMinMs, WaitMaxMs: response.WaitMaxMs,
-		Availability: pageAvailability[queue.Availability(response.Availability)], DelayReason: response.WaitReason, DelayCode: string(response.waitReasonCode), CallRemainingMs: response.CallRemainingMs, SessionRemainingMs: response.SessionRemainingMs, NextPollMs: response.NextPollMs}
+	p := page.QueueEntry{
+		Number:             response.Number,
+		Ahead:              response.Ahead,
+		CalledUpTo:         response.CalledUpTo,
+		Joined:             response.Joined,
+		WaitMinMs:          response.WaitMinMs,
+		WaitMaxMs:          response.WaitMaxMs,
+		Availability:       pageAvailability[queue.Availability(response.Availability)],
+		DelayReason:        response.WaitReason,
+		DelayCode:          string(response.waitReasonCode),
+		CallRemainingMs:    response.CallRemainingMs,
+		SessionRemainingMs: response.SessionRemainingMs,
+		NextPollMs:         response.NextPollMs,
+	}
 	if response.Position != nil {
 		p.Drawn, p.Position = true, *response.Position
 	}
@@ -187,7 +254,15 @@ func (p *pageRequest) drawFacts() *page.Draw {
 	if q == nil || hexHash(q.Commitment) == "" {
 		return nil
 	}
-	d := &page.Draw{Commit: hexHash(q.Commitment), AtMs: rules.DrawMs, Zone: p.eventHead().Zone, Entries: q.DrawnEntries, Root: hexHash(q.Chain), Drawn: !q.DrawnAt.IsZero(), Frozen: q.State >= holdfast.QueueFrozen}
+	d := &page.Draw{
+		Commit:  hexHash(q.Commitment),
+		AtMs:    rules.DrawMs,
+		Zone:    p.eventHead().Zone,
+		Entries: q.DrawnEntries,
+		Root:    hexHash(q.Chain),
+		Drawn:   !q.DrawnAt.IsZero(),
+		Frozen:  q.State >= holdfast.QueueFrozen,
+	}
 	if d.AtMs > 0 {
 		d.AtInMs = max(0, d.AtMs-p.s.now().UnixMilli())
 	}
@@ -200,7 +275,13 @@ func (p *pageRequest) drawFacts() *page.Draw {
 			d.Beacon = hex.EncodeToString(rules.Beacon.PublicKey[:8]) + "…"
 		}
 		if q.BeaconRound > 0 {
-			d.Beacon = p.locale.Text("{beacon}, round {round}", "beacon", d.Beacon, "round", p.locale.Count(int64(q.BeaconRound)))
+			d.Beacon = p.locale.Text(
+				"{beacon}, round {round}",
+				"beacon",
+				d.Beacon,
+				"round",
+				p.locale.Count(int64(q.BeaconRound)),
+			)
 		}
 	}
 	return d
@@ -232,7 +313,14 @@ func (s *Server) joinForm(r *request) error {
 		p.Form.Set("to", "/e/"+url.PathEscape(p.event.Ref.Name)+"/queue")
 		return s.mailSignInLink(r)
 	}
-	body := joinQueueRequest{Code: p.PostFormValue("code"), ChallengeAnswer: queue.ChallengeAnswer{Challenge: p.PostFormValue("challenge"), Nonce: p.PostFormValue("work"), WaitToken: p.PostFormValue("delay")}}
+	body := joinQueueRequest{
+		Code: p.PostFormValue("code"),
+		ChallengeAnswer: queue.ChallengeAnswer{
+			Challenge: p.PostFormValue("challenge"),
+			Nonce:     p.PostFormValue("work"),
+			WaitToken: p.PostFormValue("delay"),
+		},
+	}
 	for _, field := range []string{"captcha", "h-captcha-response", "cf-turnstile-response", "g-recaptcha-response"} {
 		body.Captcha = cmp.Or(body.Captcha, r.PostFormValue(field))
 	}
@@ -305,8 +393,16 @@ func (s *Server) delayPage(p *pageRequest) error {
 		remaining = max(remaining, wait)
 	}
 	if remaining > 0 {
-		v := page.ErrorView{Frame: p.frame, Status: http.StatusOK, Title: p.locale.Text("One moment, please"),
-			Message: p.locale.Text("You join the queue when this delay is over. Leave this page open; it continues by itself."), Code: "challenge_wait", RetryAfterMs: ceilMs(remaining)}
+		v := page.ErrorView{
+			Frame:  p.frame,
+			Status: http.StatusOK,
+			Title:  p.locale.Text("One moment, please"),
+			Message: p.locale.Text(
+				"You join the queue when this delay is over. Leave this page open; it continues by itself.",
+			),
+			Code:         "challenge_wait",
+			RetryAfterMs: ceilMs(remaining),
+		}
 		v.Refresh = int((remaining + time.Second - 1) / time.Second)
 		return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Error(w, v) })
 	}

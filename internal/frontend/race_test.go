@@ -20,7 +20,14 @@ import (
 // withoutLimits lifts the per-IP rate limits and makes the frontend evict cached events constantly.
 func withoutLimits(c *Config) {
 	c.eventsMax = 6
-	c.Limits = Limits{AddressPerSecond: 1e6, AddressBurst: 1e6, AddressJoinsPerMinute: 1e6, SessionPerSecond: 1e6, SessionBurst: 1e6, AddressFailedPaymentsPerHour: 1e6}
+	c.Limits = Limits{
+		AddressPerSecond:             1e6,
+		AddressBurst:                 1e6,
+		AddressJoinsPerMinute:        1e6,
+		SessionPerSecond:             1e6,
+		SessionBurst:                 1e6,
+		AddressFailedPaymentsPerHour: 1e6,
+	}
 }
 
 // TestManyEventsChangeWhileVisitorsBuy gives the race detector concurrent work: organizers change events while visitors
@@ -77,7 +84,12 @@ func (g *testCluster) organize(spec eventspec.Spec, sites []*testFrontend, visit
 	var crowd sync.WaitGroup
 	for i := range visitors {
 		crowd.Go(func() {
-			v := &shopper{browser: newBrowser(g.t), site: sites[i%len(sites)], event: spec.Name, seat: holdfast.SeatIndex(20 + i)}
+			v := &shopper{
+				browser: newBrowser(g.t),
+				site:    sites[i%len(sites)],
+				event:   spec.Name,
+				seat:    holdfast.SeatIndex(20 + i),
+			}
 			if order := v.visit(spec.Queue.Enabled); order != "" {
 				orders <- order
 			}

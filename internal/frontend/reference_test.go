@@ -24,7 +24,10 @@ func TestReferenceIsUpToDate(t *testing.T) {
 	got, err := os.ReadFile(path)
 	must(t, err)
 	if !bytes.Equal(got, want) {
-		t.Errorf("%s differs from openapi.yaml; update it with go test ./internal/frontend -run Reference -rewrite", path)
+		t.Errorf(
+			"%s differs from openapi.yaml; update it with go test ./internal/frontend -run Reference -rewrite",
+			path,
+		)
 	}
 }
 
@@ -68,7 +71,11 @@ func reference(t *testing.T) []byte {
 	must(t, yaml.Unmarshal(generatedOpenAPI(t), &doc))
 	root := node{doc.Content[0]}
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "# The HTTP API\n\nWritten from `internal/frontend/openapi.yaml` by `go test ./internal/frontend -run Reference -rewrite`; every frontend serves the same as\n`GET /api/v1/openapi.json`. How it behaves under load, who is who, and how to embed it is in [frontend](../frontend.md).\n\n%s\n\n## Methods\n", root.get("info", "description").text())
+	fmt.Fprintf(
+		&b,
+		"# The HTTP API\n\nWritten from `internal/frontend/openapi.yaml` by `go test ./internal/frontend -run Reference -rewrite`; every frontend serves the same as\n`GET /api/v1/openapi.json`. How it behaves under load, who is who, and how to embed it is in [frontend](../frontend.md).\n\n%s\n\n## Methods\n",
+		root.get("info", "description").text(),
+	)
 	root.get("paths").each(func(path string, item node) {
 		item.each(func(method string, op node) {
 			if method == "parameters" {
@@ -95,7 +102,11 @@ func reference(t *testing.T) []byte {
 			b.WriteString("\n")
 		})
 	})
-	fmt.Fprintf(&b, "\nAny other status is a [Failure](#failure): %s\n\n## Bodies\n", root.get("components", "responses", "Failure", "description").text())
+	fmt.Fprintf(
+		&b,
+		"\nAny other status is a [Failure](#failure): %s\n\n## Bodies\n",
+		root.get("components", "responses", "Failure", "description").text(),
+	)
 	root.get("components", "schemas").each(func(name string, schema node) {
 		fmt.Fprintf(&b, "\n### %s\n\n", name)
 		if d := schema.get("description").text(); d != "" {
@@ -133,7 +144,15 @@ func fields(b *bytes.Buffer, prefix string, schema node) {
 			}
 			what = strings.TrimPrefix(strings.TrimSuffix(what, ".")+": "+strings.Join(values, ", "), ": ")
 		}
-		fmt.Fprintf(b, "| `%s%s` | %s | %s | %s |\n", prefix, name, kind(s), always, strings.ReplaceAll(what, "|", "\\|"))
+		fmt.Fprintf(
+			b,
+			"| `%s%s` | %s | %s | %s |\n",
+			prefix,
+			name,
+			kind(s),
+			always,
+			strings.ReplaceAll(what, "|", "\\|"),
+		)
 		if items := s.get("items"); items.get("properties").Node != nil {
 			fields(b, prefix+name+"[].", items)
 		} else if s.get("properties").Node != nil {

@@ -65,7 +65,10 @@ func newRepeatWorld(t *testing.T) *repeatWorld {
 	many := func(c *Config) {
 		c.Limits = Limits{AddressPerSecond: 1e6, AddressBurst: 1e6, SessionPerSecond: 1e6, SessionBurst: 1e6,
 			AddressFailedPaymentsPerHour: 1e6}
-		c.Payments, c.Persons = unpaidPayments{}, person.NewVault(person.NewMasterKeys(testSecrets.Set), plumbing.Of(c.Client))
+		c.Payments, c.Persons = unpaidPayments{}, person.NewVault(
+			person.NewMasterKeys(testSecrets.Set),
+			plumbing.Of(c.Client),
+		)
 	}
 	return &repeatWorld{testCluster: g, frontends: []*testFrontend{g.serve(many), g.serve(many)}}
 }
@@ -136,7 +139,10 @@ func TestARefusedCheckoutChangesNothing(t *testing.T) {
 	refused(checkoutRequest{Mail: ann.Mail, Name: ann.Name, Promo: "WRONG"}, "first")
 	refused(ann, "first")
 	b.api(s, "POST", "/api/v1/holds/"+w.holds[0]+"/checkout", ann, "Idempotency-Key", "second").want(200)
-	refused(checkoutRequest{Mail: ann.Mail, Name: ann.Name, Promo: "FRIENDS", Answers: map[string]string{"unknown": "x"}}, "third")
+	refused(
+		checkoutRequest{Mail: ann.Mail, Name: ann.Name, Promo: "FRIENDS", Answers: map[string]string{"unknown": "x"}},
+		"third",
+	)
 }
 
 // TestARepeatedRequestChangesNothing lets buyers hold, change, release and buy seats, choose price types and begin
@@ -164,7 +170,10 @@ func TestARepeatedRequestChangesNothing(t *testing.T) {
 			"repeat":  w.repeat,
 			"again":   w.repeat,
 			"wait": func(t *rapid.T) {
-				g.cluster.Advance(rapid.SampledFrom([]time.Duration{time.Second, 700 * time.Millisecond, 20 * time.Second, 2 * time.Minute}).Draw(t, "time"))
+				g.cluster.Advance(
+					rapid.SampledFrom([]time.Duration{time.Second, 700 * time.Millisecond, 20 * time.Second, 2 * time.Minute}).
+						Draw(t, "time"),
+				)
 			},
 			"new leader":  func(*rapid.T) { g.cluster.StepDown() },
 			"lost answer": func(t *rapid.T) { g.cluster.DropReply(1); w.repeat(t) },
@@ -175,13 +184,20 @@ func TestARepeatedRequestChangesNothing(t *testing.T) {
 
 // request sends a random new request as a random buyer.
 func (w *repeatWorld) request(t *rapid.T) {
-	r := sentRequest{buyer: rapid.IntRange(0, len(w.buyers)-1).Draw(t, "buyer"), key: fmt.Sprint("request ", len(w.sent))}
+	r := sentRequest{
+		buyer: rapid.IntRange(0, len(w.buyers)-1).Draw(t, "buyer"),
+		key:   fmt.Sprint("request ", len(w.sent)),
+	}
 	// Seats 0 and 1 have a price, and 20 and 21 are free of charge. No payment succeeds here, so only 20 and 21 are
 	// ever sold.
-	seats := createHoldRequest{Seats: rapid.SliceOfNDistinct(rapid.SampledFrom([]holdfast.SeatIndex{0, 1, 20, 21}), 1, 2, rapid.ID).Draw(t, "seats")}
+	seats := createHoldRequest{
+		Seats: rapid.SliceOfNDistinct(rapid.SampledFrom([]holdfast.SeatIndex{0, 1, 20, 21}), 1, 2, rapid.ID).
+			Draw(t, "seats"),
+	}
 	kind := "hold"
 	if len(w.holds) > 0 {
-		kind = rapid.SampledFrom([]string{"buy", "change", "buy", "price types", "change", "hold", "release"}).Draw(t, "kind")
+		kind = rapid.SampledFrom([]string{"buy", "change", "buy", "price types", "change", "hold", "release"}).
+			Draw(t, "kind")
 		hold := rapid.SampledFrom(w.holds).Draw(t, "hold")
 		r.path = "/api/v1/holds/" + hold
 		// Send most requests as the hold's owner. Other buyers are refused, so with random buyers the test would rarely
@@ -235,15 +251,26 @@ func (w *repeatWorld) repeat(t *rapid.T) {
 	}
 	var first, now struct{ ID, Order string }
 	_, _ = json.Unmarshal(r.first.body, &first), json.Unmarshal(again.body, &now)
-	ended := r.first.status < 300 && r.method != "DELETE" && (again.code() == "hold_expired" || again.code() == "hold_released")
+	ended := r.first.status < 300 && r.method != "DELETE" &&
+		(again.code() == "hold_expired" || again.code() == "hold_released")
 	// A refused checkout may be refused with a different error when repeated, because the frontend first checks the
 	// hold's current state.
 	refused := strings.HasSuffix(r.path, "/checkout") && r.first.status >= 400 && again.status >= 400
 	// A repeated checkout reports the current state of the payment, which may have ended since the first response.
 	began := strings.HasSuffix(r.path, "/checkout") && r.first.status == 200 && first.Order == ""
 	movedOn := began && (again.code() == "payment_over" || now.Order != "")
-	if !ended && !refused && !movedOn && (again.status != r.first.status || again.code() != r.first.code() || first != now) {
-		t.Fatalf("%s %s of buyer %d was answered with %d %s\nand when it was repeated with %d %s", r.method, r.path, r.buyer, r.first.status, r.first.body, again.status, again.body)
+	if !ended && !refused && !movedOn &&
+		(again.status != r.first.status || again.code() != r.first.code() || first != now) {
+		t.Fatalf(
+			"%s %s of buyer %d was answered with %d %s\nand when it was repeated with %d %s",
+			r.method,
+			r.path,
+			r.buyer,
+			r.first.status,
+			r.first.body,
+			again.status,
+			again.body,
+		)
 	}
 }
 
@@ -289,7 +316,14 @@ func TestARepeatedJoinAddsNoEntry(t *testing.T) {
 		between()
 		again := join("b")
 		if q, err := g.client.Queue(t.Context(), g.event); err != nil || again != first || q.Joined != 2 {
-			t.Fatalf("repetition %d has the number %d, want %d; the queue has %d entries, want 2; %v", i, again, first, q.Joined, err)
+			t.Fatalf(
+				"repetition %d has the number %d, want %d; the queue has %d entries, want 2; %v",
+				i,
+				again,
+				first,
+				q.Joined,
+				err,
+			)
 		}
 	}
 	g.cluster.AdvanceQueue(g.event, 2)
@@ -315,7 +349,14 @@ func TestConcurrentCopiesOfJoinsAddOneEntryEach(t *testing.T) {
 		for i := range answers[v] {
 			b, in := newBrowser(t), joinQueueRequest{Secret: fmt.Sprintf("%064x", v+1)}
 			joining.Go(func() {
-				answers[v][i] = b.api(frontends[i%2], "POST", "/api/v1/events/evening/queue", in, "Idempotency-Key", "join")
+				answers[v][i] = b.api(
+					frontends[i%2],
+					"POST",
+					"/api/v1/events/evening/queue",
+					in,
+					"Idempotency-Key",
+					"join",
+				)
 			})
 		}
 	}

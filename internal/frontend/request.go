@@ -75,7 +75,11 @@ func (s *Server) address(r *http.Request) netip.Addr {
 	if err != nil || !s.trusted(addr) {
 		if (addr.IsPrivate() || addr.IsLoopback()) && r.Header.Get("X-Forwarded-For") != "" {
 			s.proxyWarning.Do(func() {
-				s.log.Warn("a proxy that is not in --trusted-proxies forwards visitors: all of them count as one address", "proxy", addr)
+				s.log.Warn(
+					"a proxy that is not in --trusted-proxies forwards visitors: all of them count as one address",
+					"proxy",
+					addr,
+				)
 			})
 		}
 		return addr
@@ -241,7 +245,12 @@ func (s *Server) locale(r *request) *locale.Locale {
 func (r *request) readJSON(v any) error {
 	if kind := r.Header.Get("Content-Type"); kind != "" {
 		if media, _, err := mime.ParseMediaType(kind); err != nil || media != "application/json" {
-			return &apierror.Error{Status: http.StatusUnsupportedMediaType, Code: "invalid", Message: "the body must be application/json", Field: "content-type"}
+			return &apierror.Error{
+				Status:  http.StatusUnsupportedMediaType,
+				Code:    "invalid",
+				Message: "the body must be application/json",
+				Field:   "content-type",
+			}
 		}
 	}
 	d := json.NewDecoder(r.Body)
@@ -252,7 +261,12 @@ func (r *request) readJSON(v any) error {
 		return nil
 	case err != nil:
 		if large, ok := errors.AsType[*http.MaxBytesError](err); ok {
-			return &apierror.Error{Status: http.StatusRequestEntityTooLarge, Code: "invalid", Message: fmt.Sprintf("the body is longer than %d bytes", large.Limit), Field: "body"}
+			return &apierror.Error{
+				Status:  http.StatusRequestEntityTooLarge,
+				Code:    "invalid",
+				Message: fmt.Sprintf("the body is longer than %d bytes", large.Limit),
+				Field:   "body",
+			}
 		}
 		return apierror.Invalid("body", "the body cannot be read: %v", err)
 	}

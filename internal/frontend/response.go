@@ -85,7 +85,13 @@ func (s *Server) pageRequest(r *request) *pageRequest {
 	p.isFirstVisit = !r.visitor.hasSecret && r.visitor.account.kind == eventspec.Anonymous
 	s.ensureSecret(r)
 	nonce := rand.Text()
-	p.frame = page.Frame{Locale: p.locale, Languages: s.languages(r), Nonce: nonce, CSRF: s.csrf(&p.visitor), Notice: s.takeNotice(r)}
+	p.frame = page.Frame{
+		Locale:    p.locale,
+		Languages: s.languages(r),
+		Nonce:     nonce,
+		CSRF:      s.csrf(&p.visitor),
+		Notice:    s.takeNotice(r),
+	}
 	if r.URL.Query().Has(languageField) {
 		s.setCookie(r.w, cookieLanguage, p.locale.Tag, visitorLife)
 	}
@@ -194,15 +200,28 @@ func capitalize(text string) string {
 	return string(unicode.ToUpper(first)) + text[size:]
 }
 
-var errorTitles = map[int]string{http.StatusNotFound: locale.Message("This page does not exist"), http.StatusTooManyRequests: locale.Message("One moment, please"),
-	http.StatusServiceUnavailable: locale.Message("One moment, please"), http.StatusForbidden: locale.Message("This is not possible"),
-	http.StatusUnauthorized: locale.Message("Please sign in")}
+var errorTitles = map[int]string{
+	http.StatusNotFound:        locale.Message("This page does not exist"),
+	http.StatusTooManyRequests: locale.Message("One moment, please"),
+	http.StatusServiceUnavailable: locale.Message(
+		"One moment, please",
+	),
+	http.StatusForbidden:    locale.Message("This is not possible"),
+	http.StatusUnauthorized: locale.Message("Please sign in"),
+}
 
 func (s *Server) errorPage(r *request, status int, body errorBody) error {
 	p := s.pageRequest(r)
 	p.frame.Languages = nil // error pages have no language switcher
 	title := cmp.Or(errorTitles[status], locale.Message("Something went wrong"))
-	v := page.ErrorView{Frame: p.frame, Status: status, Title: p.locale.Text(title), Message: errorSentence(p.locale, status, body.Message), Code: body.Code, RetryAfterMs: body.RetryAfterMs}
+	v := page.ErrorView{
+		Frame:        p.frame,
+		Status:       status,
+		Title:        p.locale.Text(title),
+		Message:      errorSentence(p.locale, status, body.Message),
+		Code:         body.Code,
+		RetryAfterMs: body.RetryAfterMs,
+	}
 	if status == http.StatusNotFound {
 		v.Next = &page.Link{Text: p.locale.Text("All events"), URL: "/"}
 	} else if event := r.PathValue("event"); event != "" {

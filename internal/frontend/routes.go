@@ -173,7 +173,11 @@ func (s *Server) serve(route route) http.HandlerFunc {
 	}))
 }
 
-var errMethod = apierror.New(http.StatusMethodNotAllowed, "method_not_allowed", "this address does not take that method; the header Allow lists those that it takes")
+var errMethod = apierror.New(
+	http.StatusMethodNotAllowed,
+	"method_not_allowed",
+	"this address does not take that method; the header Allow lists those that it takes",
+)
 
 // allowedMethods lists the HTTP methods that the request's path accepts, or returns "" if the path is unknown.
 func allowedMethods(routesOnly *http.ServeMux, r *http.Request) string {

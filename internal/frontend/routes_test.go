@@ -105,7 +105,8 @@ func TestReadyzWithoutTheCluster(t *testing.T) {
 		all.Go(func() { statuses[i] = newBrowser(t).get(s, "/api/v1/events").status })
 	}
 	all.Wait()
-	if slices.ContainsFunc(statuses, func(status int) bool { return status != 200 }) || time.Since(began) > 4*time.Second {
+	if slices.ContainsFunc(statuses, func(status int) bool { return status != 200 }) ||
+		time.Since(began) > 4*time.Second {
 		t.Errorf("%v after %v", statuses, time.Since(began))
 	}
 	g.clock.advance(clusterTimeout)
@@ -121,9 +122,13 @@ func TestReadyzWithoutTheCluster(t *testing.T) {
 
 func TestPanicOfAHandlerIsLogged(t *testing.T) {
 	var log strings.Builder
-	s := &Server{log: slog.New(slog.NewTextHandler(&log, nil)), metrics: newTestCluster(t, hallSpec("hall")).serve().metrics}
+	s := &Server{
+		log:     slog.New(slog.NewTextHandler(&log, nil)),
+		metrics: newTestCluster(t, hallSpec("hall")).serve().metrics,
+	}
 	defer func() {
-		if cause := recover(); cause != http.ErrAbortHandler || !strings.Contains(log.String(), "route=/bug panic=broken") {
+		if cause := recover(); cause != http.ErrAbortHandler ||
+			!strings.Contains(log.String(), "route=/bug panic=broken") {
 			t.Errorf("the handler ended with %v, and the log has %q", cause, log.String())
 		}
 	}()

@@ -22,17 +22,28 @@ func arenaSpec(name string) eventspec.Spec {
 	for _, label := range strings.Fields("5 3 1 2 4 6") {
 		second = append(second, eventspec.Seat{Label: label, Aisle: label == "2"})
 	}
-	rows := []eventspec.Row{eventspec.NewRow("6", eventspec.TierRef{}, first), eventspec.NewRow("7", eventspec.TierRef{}, second)}
+	rows := []eventspec.Row{
+		eventspec.NewRow("6", eventspec.TierRef{}, first),
+		eventspec.NewRow("7", eventspec.TierRef{}, second),
+	}
 	for i := range rows {
 		for x := range int32(rows[i].Seats) {
 			rows[i].Points = append(rows[i].Points, eventspec.Point{X: 250 * x, Y: 300 * int32(i)})
 		}
 	}
-	return eventspec.Spec{Name: name, Title: "Handball", Currency: "eur", HoldRules: eventspec.HoldRules{SeatsPerHold: 10}, Tiers: []eventspec.Tier{{Name: "Category II", PriceMinor: 1800}},
-		Sections:    []eventspec.Section{{Name: "Block D", Tier: eventspec.TierOf(0), Rows: rows}},
-		Shapes:      []eventspec.Shape{{Text: "Field", Points: []eventspec.Point{{Y: 900}, {X: 4000, Y: 900}, {X: 4000, Y: 1500}}}},
+	return eventspec.Spec{
+		Name:      name,
+		Title:     "Handball",
+		Currency:  "eur",
+		HoldRules: eventspec.HoldRules{SeatsPerHold: 10},
+		Tiers:     []eventspec.Tier{{Name: "Category II", PriceMinor: 1800}},
+		Sections:  []eventspec.Section{{Name: "Block D", Tier: eventspec.TierOf(0), Rows: rows}},
+		Shapes: []eventspec.Shape{
+			{Text: "Field", Points: []eventspec.Point{{Y: 900}, {X: 4000, Y: 900}, {X: 4000, Y: 1500}}},
+		},
 		Allocations: []eventspec.Allocation{{Name: "accessible", Spans: []eventspec.Span{{First: 11, Last: 14}}}},
-		Accessible:  eventspec.Accessible{Allocation: 1}}
+		Accessible:  eventspec.Accessible{Allocation: 1},
+	}
 }
 
 func TestRealHallsSellWithTheirSeatLabels(t *testing.T) {

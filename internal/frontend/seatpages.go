@@ -29,8 +29,20 @@ func (s *Server) codeForm(p *pageRequest) error {
 
 func (s *Server) seatsPage(p *pageRequest) error {
 	spec := &p.view.Event.Spec
-	v := page.SeatsView{Frame: p.frame, Event: p.eventHead(), Sale: p.sale(), Tiers: p.tiers(), Sections: p.sections(), Shapes: p.shapes(), Revision: p.view.Revision,
-		PerHold: p.seatsPerHold(), RemainingLimit: -1, AcceptsCode: len(spec.Allocations) > min(int(spec.Accessible.Allocation), 1), Accessible: spec.Accessible.Allocation != holdfast.Public, Request: seatRequest(p.request)}
+	v := page.SeatsView{
+		Frame:          p.frame,
+		Event:          p.eventHead(),
+		Sale:           p.sale(),
+		Tiers:          p.tiers(),
+		Sections:       p.sections(),
+		Shapes:         p.shapes(),
+		Revision:       p.view.Revision,
+		PerHold:        p.seatsPerHold(),
+		RemainingLimit: -1,
+		AcceptsCode:    len(spec.Allocations) > min(int(spec.Accessible.Allocation), 1),
+		Accessible:     spec.Accessible.Allocation != holdfast.Public,
+		Request:        seatRequest(p.request),
+	}
 	v.AcceptsCode = v.AcceptsCode || slices.ContainsFunc(spec.Prices.Types, func(t eventspec.PriceType) bool {
 		return t.NeedsCode && !t.Removed
 	})
@@ -123,7 +135,11 @@ func (s *Server) releaseForm(p *pageRequest) error {
 	}
 	h, held := p.openHold()
 	if !held {
-		s.setNotice(p.w, page.NoticeInfo, p.locale.Text("You have no reserved seats. Your reservation may have run out."))
+		s.setNotice(
+			p.w,
+			page.NoticeInfo,
+			p.locale.Text("You have no reserved seats. Your reservation may have run out."),
+		)
 		return p.redirect("/seats")
 	}
 	ref.Hold = h.ID

@@ -118,7 +118,9 @@ func (s *Secrets) derivedKeys(id keyID) (*secretfile.Set, derivedKeys) {
 
 func deriveKey(secret secretfile.Secret, id keyID) []byte {
 	// Do not change this text: all existing tokens, cookies and links would become invalid.
-	info := append([]byte("holdfast frontend v1 "+string(id.purpose)+"\x00"), binary.LittleEndian.AppendUint32(nil, uint32(id.event))...)
+	info := append(
+		[]byte("holdfast frontend v1 "+string(id.purpose)+"\x00"),
+		binary.LittleEndian.AppendUint32(nil, uint32(id.event))...)
 	key, err := hkdf.Key(sha256.New, secret[:], nil, string(info), sha256.Size)
 	if err != nil {
 		// Unreachable: HKDF fails only if the requested key is longer than 255 times the hash size.

@@ -27,7 +27,9 @@ func TestSecretIsReplacedDuringTheSale(t *testing.T) {
 	sets := []*secretfile.Set{before, before}
 	serve := func(i int) *testFrontend {
 		return g.serve(func(c *Config) {
-			c.Secret, c.PublicURL, c.Mail = &Secrets{current: func() *secretfile.Set { return sets[i] }}, "http://shop.test", &mailbox{}
+			c.Secret, c.PublicURL, c.Mail = &Secrets{
+				current: func() *secretfile.Set { return sets[i] },
+			}, "http://shop.test", &mailbox{}
 		})
 	}
 	one, two := serve(0), serve(1)
@@ -57,7 +59,11 @@ func TestSecretIsReplacedDuringTheSale(t *testing.T) {
 			// The link's token is accepted; the 404 is only because the order does not exist.
 			newBrowser(t).get(s, path).want(404)
 		}
-		if signs := one.cfg.Secret.OrderPath(g.event.ID, mustOrder(t, "ord_"+h.ID[len("hold_"):]), 0) != path; signs != step.newSigner {
+		if signs := one.cfg.Secret.OrderPath(
+			g.event.ID,
+			mustOrder(t, "ord_"+h.ID[len("hold_"):]),
+			0,
+		) != path; signs != step.newSigner {
 			t.Errorf("%s: the new secret signs: %t", step.name, signs)
 		}
 	}

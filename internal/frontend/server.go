@@ -176,7 +176,10 @@ type externalServices struct {
 
 // all returns the services that are configured.
 func (e *externalServices) all() []*overload.ServiceLimiter {
-	return slices.DeleteFunc([]*overload.ServiceLimiter{e.payments, e.webhooks, e.signIn, e.captcha, e.mailer}, func(s *overload.ServiceLimiter) bool { return s == nil })
+	return slices.DeleteFunc(
+		[]*overload.ServiceLimiter{e.payments, e.webhooks, e.signIn, e.captcha, e.mailer},
+		func(s *overload.ServiceLimiter) bool { return s == nil },
+	)
 }
 
 type oidcProvider struct {
@@ -217,9 +220,32 @@ const retryAfterDefault = time.Second
 
 // Errors that originate in the frontend rather than in the cluster.
 var (
-	errTokenMissing = apierror.New(http.StatusUnauthorized, "token_missing", "you are not in this event's queue yet; join it first")
-	errTokenExpired = apierror.New(http.StatusUnauthorized, "token_expired", "the queue token has expired; you keep your position: join again with this token to get a new one for the same entry")
-	errFormForged   = &apierror.Error{Status: http.StatusForbidden, Code: "csrf", Field: "csrf", Message: "the form is too old or was not made by this site; nothing was changed: load the page again"}
-	errOrigin       = &apierror.Error{Status: http.StatusForbidden, Code: "cross_origin", Field: "origin", Message: "the request was sent by another site's page; nothing was changed"}
-	errDraining     = &apierror.Error{Status: http.StatusServiceUnavailable, Code: apierror.Draining, RetryAfter: retryAfterDefault, Message: "this server is about to stop; nothing was changed: ask again, and another server answers"}
+	errTokenMissing = apierror.New(
+		http.StatusUnauthorized,
+		"token_missing",
+		"you are not in this event's queue yet; join it first",
+	)
+	errTokenExpired = apierror.New(
+		http.StatusUnauthorized,
+		"token_expired",
+		"the queue token has expired; you keep your position: join again with this token to get a new one for the same entry",
+	)
+	errFormForged = &apierror.Error{
+		Status:  http.StatusForbidden,
+		Code:    "csrf",
+		Field:   "csrf",
+		Message: "the form is too old or was not made by this site; nothing was changed: load the page again",
+	}
+	errOrigin = &apierror.Error{
+		Status:  http.StatusForbidden,
+		Code:    "cross_origin",
+		Field:   "origin",
+		Message: "the request was sent by another site's page; nothing was changed",
+	}
+	errDraining = &apierror.Error{
+		Status:     http.StatusServiceUnavailable,
+		Code:       apierror.Draining,
+		RetryAfter: retryAfterDefault,
+		Message:    "this server is about to stop; nothing was changed: ask again, and another server answers",
+	}
 )

@@ -94,7 +94,13 @@ func (c *Config) readSecrets(s *settingsFile) error {
 		if err != nil {
 			return fmt.Errorf("captcha: %w", err)
 		}
-		c.Captcha = &queue.Captcha{VerifyURL: s.Captcha.VerifyURL, Secret: secret.Reveal(), SiteKey: s.Captcha.SiteKey, ScriptURL: s.Captcha.Script, CSSClass: s.Captcha.Class}
+		c.Captcha = &queue.Captcha{
+			VerifyURL: s.Captcha.VerifyURL,
+			Secret:    secret.Reveal(),
+			SiteKey:   s.Captcha.SiteKey,
+			ScriptURL: s.Captcha.Script,
+			CSSClass:  s.Captcha.Class,
+		}
 	}
 	for i, shop := range s.Shops {
 		shopConfig := ShopConfig{Issuer: shop.Issuer}
@@ -139,8 +145,18 @@ func readPublicKey(path string) (ed25519.PublicKey, error) {
 
 // setColours sets the colours of a palette by their names.
 func setColours(p *page.Palette, colours map[string]string) error {
-	fields := map[string]*string{"page": &p.Page, "surface": &p.Surface, "text": &p.Text, "muted": &p.Muted, "border": &p.Border, "accent": &p.Accent,
-		"on_accent": &p.OnAccent, "good": &p.Good, "warn": &p.Warn, "bad": &p.Bad}
+	fields := map[string]*string{
+		"page":      &p.Page,
+		"surface":   &p.Surface,
+		"text":      &p.Text,
+		"muted":     &p.Muted,
+		"border":    &p.Border,
+		"accent":    &p.Accent,
+		"on_accent": &p.OnAccent,
+		"good":      &p.Good,
+		"warn":      &p.Warn,
+		"bad":       &p.Bad,
+	}
 	for name, colour := range colours {
 		if fields[name] == nil {
 			return fmt.Errorf("theme: there is no colour %q", strings.TrimSpace(name))

@@ -50,11 +50,23 @@ func TestOnlyFrontendsOfTheClusterAreSettledFor(t *testing.T) {
 		return c
 	}
 	begin := func(c *checkout.ForwardedPayments) error {
-		_, err := c.GetOrCreate(t.Context(), checkout.Attempt{Event: g.event, Hold: holdfast.HoldID{1}, Number: 1, Amount: holdfast.Money{AmountMinor: 100, Currency: "eur"}, EarliestStart: time.Now()})
+		_, err := c.GetOrCreate(
+			t.Context(),
+			checkout.Attempt{
+				Event:         g.event,
+				Hold:          holdfast.HoldID{1},
+				Number:        1,
+				Amount:        holdfast.Money{AmountMinor: 100, Currency: "eur"},
+				EarliestStart: time.Now(),
+			},
+		)
 		return err
 	}
 	key := testSecrets.SettlementKeys
-	if err := begin(clientOf(key, settles.base, 0)); err == nil || errors.Is(err, checkout.ErrNotSigned) || errors.Is(err, checkout.ErrUnavailable) {
+	if err := begin(
+		clientOf(key, settles.base, 0),
+	); err == nil || errors.Is(err, checkout.ErrNotSigned) ||
+		errors.Is(err, checkout.ErrUnavailable) {
 		t.Errorf("a request for an unknown hold: %v", err)
 	}
 	for what, c := range map[string]*checkout.ForwardedPayments{
@@ -68,7 +80,14 @@ func TestOnlyFrontendsOfTheClusterAreSettledFor(t *testing.T) {
 	}
 	newBrowser(t).do("POST", settles.base+checkout.SettlementPath+"begin", struct{}{}).want(401) // no signature
 	middle := g.serve(func(c *Config) { c.Payments = clientOf(key, settles.base, 0) })
-	if err := clientOf(key, middle.base, 0).HandleWebhook(t.Context(), []byte("{}"), ""); !errors.Is(err, checkout.ErrUnavailable) {
+	if err := clientOf(
+		key,
+		middle.base,
+		0,
+	).HandleWebhook(t.Context(), []byte("{}"), ""); !errors.Is(
+		err,
+		checkout.ErrUnavailable,
+	) {
 		t.Errorf("a frontend without the provider's key handled a payment for another: %v", err)
 	}
 }

@@ -26,7 +26,10 @@ import (
 
 func wantShared(t *testing.T, a answer) {
 	t.Helper()
-	if h := a.want(200).header; h.Get("Cache-Control") != httpcache.ForOneSecond || h.Get("Set-Cookie") != "" || strings.Contains(h.Get("Content-Security-Policy"), "nonce") {
+	if h := a.want(
+		200,
+	).header; h.Get("Cache-Control") != httpcache.ForOneSecond || h.Get("Set-Cookie") != "" ||
+		strings.Contains(h.Get("Content-Security-Policy"), "nonce") {
 		t.Errorf("a CDN may not store this: %v", h)
 	}
 }
@@ -95,7 +98,11 @@ func TestPagesAreSharedInARushAndHaveNothingPersonal(t *testing.T) {
 	}
 	b := newBrowser(t)
 	a := b.get(s, "/e/evening?campaign=private")
-	if wantShared(t, a); bytes.Contains(a.body, []byte("private")) || !strings.Contains(a.header.Get("Vary"), "Cookie") {
+	if wantShared(
+		t,
+		a,
+	); bytes.Contains(a.body, []byte("private")) ||
+		!strings.Contains(a.header.Get("Vary"), "Cookie") {
 		t.Errorf("%v\n%s", a.header, a.body)
 	}
 	// The cached event page has no personal CSRF token, so submitting its form does not join the queue. The browser is
@@ -175,7 +182,8 @@ func TestQueuesShareThePollBudget(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	other := g.load(queuedSpec("matinee"))
 	for event, visitors := range map[holdfast.EventRef]int{g.event: 1000, other: 3000} {
-		if _, err := plumbing.Of(g.client).Submit(t.Context(), event, &command.JoinBatch{Count: uint16(visitors)}); err != nil {
+		if _, err := plumbing.Of(g.client).
+			Submit(t.Context(), event, &command.JoinBatch{Count: uint16(visitors)}); err != nil {
 			t.Fatal(err)
 		}
 	}

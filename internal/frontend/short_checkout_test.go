@@ -32,7 +32,8 @@ func TestCheckoutIsShort(t *testing.T) {
 		func(ctx context.Context, method string, q, a any, conn *grpc.ClientConn, call grpc.UnaryInvoker, opts ...grpc.CallOption) error {
 			count(strings.TrimPrefix(query.CallName(method, q), clusterPath))
 			return call(ctx, method, q, a, conn, opts...)
-		})))
+		},
+	)))
 	money := newBank(g)
 	worker, err := settlement.New(t.Context(), settlement.Config{Client: c, Provider: money.provider, Name: "w",
 		CrashPoint: func(_ context.Context, step string) error { count(step); return nil }})
@@ -40,7 +41,12 @@ func TestCheckoutIsShort(t *testing.T) {
 	defer worker.Close()
 	s := g.serve(func(cfg *Config) {
 		cfg.Client, cfg.Persons = c, person.NewVault(person.NewMasterKeys(testSecrets.Set), plumbing.Of(c))
-		cfg.Payments = checkout.NewDirectPayments(c, money.provider, worker, checkout.ProviderInfo{Name: "sandbox", PublishableKey: "pk_test_x"})
+		cfg.Payments = checkout.NewDirectPayments(
+			c,
+			money.provider,
+			worker,
+			checkout.ProviderInfo{Name: "sandbox", PublishableKey: "pk_test_x"},
+		)
 	})
 	// Delay the webhooks until the buyer's own requests have completed the sale.
 	sold := make(chan struct{})
@@ -53,7 +59,12 @@ func TestCheckoutIsShort(t *testing.T) {
 	}))
 	t.Cleanup(late.Close)
 	for range 2 {
-		must(t, money.AddEndpoint(sandbox.Endpoint{URL: late.URL + "/webhooks/stripe", Secret: payment.NewSecret("whsec_test")}))
+		must(
+			t,
+			money.AddEndpoint(
+				sandbox.Endpoint{URL: late.URL + "/webhooks/stripe", Secret: payment.NewSecret("whsec_test")},
+			),
+		)
 	}
 	b := newBrowser(t)
 	h := b.hold(s, bestSeats(2))
@@ -75,7 +86,11 @@ func TestCheckoutIsShort(t *testing.T) {
 	// The first read of the hold gets the bill of the new hold, before Pay is pressed.
 	want(map[string]int{"Reads/hold": 3, "Reads/order": 1, "Reads/quote": 0, "Reads/person": 0})
 	close(sold)
-	until(t, "the webhooks are answered", func() bool { n := money.Counts(); return n.WebhooksSent >= 4 && n.WebhooksWaiting == 0 })
+	until(
+		t,
+		"the webhooks are answered",
+		func() bool { n := money.Counts(); return n.WebhooksSent >= 4 && n.WebhooksWaiting == 0 },
+	)
 	want(map[string]int{"before create": 1, "before fetch": 1, "before sell": 1})
 	if n := g.cluster.Commands(g.event.Shard) - commandsAtHold; n != 3 {
 		t.Errorf("%d commands after the hold, want PutPerson, BeginPayment and Sell", n)
@@ -93,10 +108,15 @@ func TestFrontendReportsLatenciesAndTheProvidersLimit(t *testing.T) {
 	g.cluster.AdvanceQueue(g.event, 1)
 	until(t, "the visitor is admitted", func() bool { return b.poll(s).State == "admitted" })
 	h := b.hold(s, bestSeats(2))
-	until(t, "the hold is reported", func() bool { r := g.cluster.Latency(g.event); return r.HoldCount == 1 && r.HoldLatency > 0 })
+	until(
+		t,
+		"the hold is reported",
+		func() bool { r := g.cluster.Latency(g.event); return r.HoldCount == 1 && r.HoldLatency > 0 },
+	)
 	b.checkout(s, h, annsDetails)
 	until(t, "the checkout and the limit are reported", func() bool {
 		r := g.cluster.Latency(g.event)
-		return r.CheckoutCount == 1 && r.CheckoutLatency > 0 && math.Abs(r.OrdersPerSecondMax-80/payment.WritesPerOrder) < 0.1
+		return r.CheckoutCount == 1 && r.CheckoutLatency > 0 &&
+			math.Abs(r.OrdersPerSecondMax-80/payment.WritesPerOrder) < 0.1
 	})
 }

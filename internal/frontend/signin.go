@@ -43,8 +43,12 @@ func (s *Server) checkAssertion(text, event string) (account, error) {
 // short because the JWT passes through the browser, and anyone who has it can sign in.
 const assertionLifeMax = 10 * time.Minute
 
-var errAssertion = &apierror.Error{Status: http.StatusUnauthorized, Code: "assertion_invalid", Field: "assertion",
-	Message: "the shop's assertion about your identity is not signed by a known shop, is for another event, or is too old; go back to the shop and try again"}
+var errAssertion = &apierror.Error{
+	Status:  http.StatusUnauthorized,
+	Code:    "assertion_invalid",
+	Field:   "assertion",
+	Message: "the shop's assertion about your identity is not signed by a known shop, is for another event, or is too old; go back to the shop and try again",
+}
 
 // signInByAssertion signs in a visitor who follows a link with an assertion: a JWT in which an external shop vouches
 // for the visitor's identity. Unless the browser comes directly from that shop's site, the visitor must first confirm
@@ -63,8 +67,16 @@ func (s *Server) signInByAssertion(r *request) error {
 	if r.visitor.account != a && !s.comesFromShop(r) {
 		if r.Method == http.MethodGet {
 			l := s.locale(r)
-			return s.confirmPage(r, page.ConfirmView{Title: l.Text("Continue with this account?"), Button: l.Text("Continue"),
-				Message: l.Text("This link signs you in with an account of another shop. If someone sent it to you, the tickets that you buy here will be theirs.")})
+			return s.confirmPage(
+				r,
+				page.ConfirmView{
+					Title:  l.Text("Continue with this account?"),
+					Button: l.Text("Continue"),
+					Message: l.Text(
+						"This link signs you in with an account of another shop. If someone sent it to you, the tickets that you buy here will be theirs.",
+					),
+				},
+			)
 		}
 		if err := s.checkCSRF(r); err != nil {
 			return err
@@ -83,7 +95,10 @@ func (s *Server) comesFromShop(r *request) bool {
 	}
 	origin := u.Scheme + "://" + u.Host
 	return slices.Contains(s.cfg.Origins, origin) || slices.Contains(s.cfg.ReturnTo, origin) ||
-		slices.ContainsFunc(s.cfg.Shops, func(shop ShopConfig) bool { return strings.TrimSuffix(shop.Issuer, "/") == origin })
+		slices.ContainsFunc(
+			s.cfg.Shops,
+			func(shop ShopConfig) bool { return strings.TrimSuffix(shop.Issuer, "/") == origin },
+		)
 }
 
 // confirmPage shows a page on which the visitor must confirm what a link does. Its button posts the link's parameters

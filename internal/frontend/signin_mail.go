@@ -28,7 +28,11 @@ func (s *Server) signInLink(address, to string, secret []byte) string {
 	a := s.newAccount(eventspec.ByLink, normalizeAddress(address))
 	b := append(binary.LittleEndian.AppendUint64(nil, uint64(s.now().Add(mailLinkLife).Unix())), a.hash[:]...)
 	b = s.cfg.Secret.keys(forMailLinks, 0).Append(b, b, secret)
-	return s.cfg.PublicURL + "/signin/link?" + url.Values{"t": {b64.EncodeToString(b)}, "m": {s.encryptAddress(a, address)}, "to": {to}}.Encode()
+	return s.cfg.PublicURL + "/signin/link?" + url.Values{
+		"t":  {b64.EncodeToString(b)},
+		"m":  {s.encryptAddress(a, address)},
+		"to": {to},
+	}.Encode()
 }
 
 // linkSecret returns the secret to which the browser's sign-in links are bound, or nil if the browser has requested
@@ -67,19 +71,37 @@ func (s *Server) mailSignInLink(r *request) error {
 		_, _ = rand.Read(secret) // crypto/rand does not fail
 	}
 	l := s.locale(r)
-	text := l.Text("Open this link in the browser in which you asked for it:") + "\n\n" + s.signInLink(address, to, secret) + "\n\n" +
-		l.Text("It works once, within 30 minutes. If you did not ask for it, ignore it.") + "\n"
-	if err := s.external.mailer.Do(r.Context(), func(ctx context.Context) error { return s.cfg.Mail.Send(ctx, address, l.Text("Your link"), text) }); err != nil {
+	text := l.Text(
+		"Open this link in the browser in which you asked for it:",
+	) + "\n\n" + s.signInLink(
+		address,
+		to,
+		secret,
+	) + "\n\n" +
+		l.Text(
+			"It works once, within 30 minutes. If you did not ask for it, ignore it.",
+		) + "\n"
+	if err := s.external.mailer.Do(
+		r.Context(),
+		func(ctx context.Context) error { return s.cfg.Mail.Send(ctx, address, l.Text("Your link"), text) },
+	); err != nil {
 		s.log.Warn("a mail could not be sent", "err", err)
 		return errMailUnavailable
 	}
 	s.setCookie(r.w, cookieLink, b64.EncodeToString(secret), mailLinkLife)
-	s.setNotice(r.w, page.NoticeInfo, s.locale(r).Text("We have sent you a link. Open it in this browser within 30 minutes."))
+	s.setNotice(
+		r.w,
+		page.NoticeInfo,
+		s.locale(r).Text("We have sent you a link. Open it in this browser within 30 minutes."),
+	)
 	return r.seeOther(to)
 }
 
-var errLink = apierror.New(http.StatusForbidden, "sign_in_failed",
-	"this link works once, within 30 minutes, in the browser in which you asked for it; open it there, or ask for a new one here")
+var errLink = apierror.New(
+	http.StatusForbidden,
+	"sign_in_failed",
+	"this link works once, within 30 minutes, in the browser in which you asked for it; open it there, or ask for a new one here",
+)
 
 // readSignInLink reads the account from a mailed sign-in link. ok is false if the link is not valid, or if another
 // browser requested it.

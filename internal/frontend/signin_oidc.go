@@ -44,20 +44,42 @@ func (s *Server) discoverOIDC(ctx context.Context) (*oidcProvider, error) {
 	}
 	failures := &failureCounter{}
 	// Use the server's context, not the request's: the OIDC library keeps it to refresh the provider's keys later.
-	p, err := oidc.NewProvider(oidc.ClientContext(s.ctx, &http.Client{Timeout: signInTimeout, Transport: failures}), c.Issuer)
+	p, err := oidc.NewProvider(
+		oidc.ClientContext(s.ctx, &http.Client{Timeout: signInTimeout, Transport: failures}),
+		c.Issuer,
+	)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errSignInUnavailable, err)
 	}
-	provider := &oidcProvider{failures: failures, verifier: p.Verifier(&oidc.Config{ClientID: c.ClientID}), oauth: oauth2.Config{ClientID: c.ClientID, ClientSecret: c.ClientSecret,
-		Endpoint: p.Endpoint(), RedirectURL: s.cfg.PublicURL + "/signin/oidc/callback", Scopes: scopes}}
+	provider := &oidcProvider{
+		failures: failures,
+		verifier: p.Verifier(&oidc.Config{ClientID: c.ClientID}),
+		oauth: oauth2.Config{ClientID: c.ClientID, ClientSecret: c.ClientSecret,
+			Endpoint: p.Endpoint(), RedirectURL: s.cfg.PublicURL + "/signin/oidc/callback", Scopes: scopes},
+	}
 	s.oidc.Store(provider)
 	return provider, nil
 }
 
 var (
-	errSignInUnavailable = &apierror.Error{Status: http.StatusServiceUnavailable, Code: "sign_in_unavailable", RetryAfter: 2 * time.Second, Message: "the sign-in provider does not answer; nothing was changed: try again"}
-	errMailUnavailable   = &apierror.Error{Status: http.StatusServiceUnavailable, Code: "mail_unavailable", Field: "mail", RetryAfter: 5 * time.Second, Message: "the mail could not be sent; try again"}
-	errSignIn            = apierror.New(http.StatusForbidden, "sign_in_failed", "the sign-in failed, or was begun in another browser or too long ago; begin it again")
+	errSignInUnavailable = &apierror.Error{
+		Status:     http.StatusServiceUnavailable,
+		Code:       "sign_in_unavailable",
+		RetryAfter: 2 * time.Second,
+		Message:    "the sign-in provider does not answer; nothing was changed: try again",
+	}
+	errMailUnavailable = &apierror.Error{
+		Status:     http.StatusServiceUnavailable,
+		Code:       "mail_unavailable",
+		Field:      "mail",
+		RetryAfter: 5 * time.Second,
+		Message:    "the mail could not be sent; try again",
+	}
+	errSignIn = apierror.New(
+		http.StatusForbidden,
+		"sign_in_failed",
+		"the sign-in failed, or was begun in another browser or too long ago; begin it again",
+	)
 )
 
 // cookieSignIn names the cookie that holds the state of a sign-in in progress. It expires after signInLife.
@@ -129,7 +151,8 @@ func (s *Server) finishOIDC(ctx context.Context, r *request) (a account, address
 	if len(parts) == 5 {
 		_, _ = fmt.Sscan(parts[3], &until)
 	}
-	if len(parts) != 5 || s.now().Unix() > until || subtle.ConstantTimeCompare([]byte(r.FormValue("state")), []byte(parts[0])) != 1 {
+	if len(parts) != 5 || s.now().Unix() > until ||
+		subtle.ConstantTimeCompare([]byte(r.FormValue("state")), []byte(parts[0])) != 1 {
 		return a, "", "", errSignIn
 	}
 	if code := r.FormValue("error"); code != "" {
@@ -169,11 +192,17 @@ func (s *Server) finishOIDC(ctx context.Context, r *request) (a account, address
 func (s *Server) oidcRefusal(err error) error {
 	var answer *oauth2.RetrieveError
 	switch {
-	case !errors.As(err, &answer), answer.Response != nil && (answer.Response.StatusCode >= 500 || answer.Response.StatusCode == http.StatusTooManyRequests),
-		answer.ErrorCode == "server_error", answer.ErrorCode == "temporarily_unavailable":
+	case !errors.As(err, &answer),
+		answer.Response != nil && (answer.Response.StatusCode >= 500 || answer.Response.StatusCode == http.StatusTooManyRequests),
+		answer.ErrorCode == "server_error",
+		answer.ErrorCode == "temporarily_unavailable":
 		return fmt.Errorf("%w: %w", errSignInUnavailable, err)
 	case slices.Contains([]string{"invalid_client", "unauthorized_client", "unsupported_grant_type", "invalid_scope", "invalid_request"}, answer.ErrorCode):
-		s.log.Error("the sign-in provider refuses this shop: check client_id, its secret and the redirect address", "code", answer.ErrorCode)
+		s.log.Error(
+			"the sign-in provider refuses this shop: check client_id, its secret and the redirect address",
+			"code",
+			answer.ErrorCode,
+		)
 		return fmt.Errorf("%w: %w", errSignInUnavailable, err)
 	}
 	return fmt.Errorf("%w: %w", errSignIn, err)

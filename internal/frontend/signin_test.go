@@ -47,8 +47,16 @@ func newIssuer(t *testing.T) *issuer {
 	}
 	mux := http.NewServeMux()
 	mux.HandleFunc("/.well-known/openid-configuration", func(w http.ResponseWriter, _ *http.Request) {
-		answer(w, map[string]any{"issuer": i.URL, "authorization_endpoint": i.URL + "/authorize", "token_endpoint": i.URL + "/token", "jwks_uri": i.URL + "/keys",
-			"id_token_signing_alg_values_supported": []string{"RS256"}})
+		answer(
+			w,
+			map[string]any{
+				"issuer":                                i.URL,
+				"authorization_endpoint":                i.URL + "/authorize",
+				"token_endpoint":                        i.URL + "/token",
+				"jwks_uri":                              i.URL + "/keys",
+				"id_token_signing_alg_values_supported": []string{"RS256"},
+			},
+		)
 	})
 	mux.HandleFunc("/keys", func(w http.ResponseWriter, _ *http.Request) {
 		answer(w, map[string]any{"keys": []any{map[string]any{"kty": "RSA", "alg": "RS256", "use": "sig", "kid": "1",
@@ -61,8 +69,19 @@ func newIssuer(t *testing.T) *issuer {
 			return
 		}
 		nonce := cmp.Or(i.nonce, asked.Get("nonce"))
-		token := jwt.NewWithClaims(jwt.SigningMethodRS256, jwt.MapClaims{"iss": i.URL, "aud": asked.Get("client_id"), "sub": i.subject, "nonce": nonce, "email": i.mail, "email_verified": i.checked,
-			"exp": time.Now().Add(time.Minute).Unix(), "iat": time.Now().Unix()})
+		token := jwt.NewWithClaims(
+			jwt.SigningMethodRS256,
+			jwt.MapClaims{
+				"iss":            i.URL,
+				"aud":            asked.Get("client_id"),
+				"sub":            i.subject,
+				"nonce":          nonce,
+				"email":          i.mail,
+				"email_verified": i.checked,
+				"exp":            time.Now().Add(time.Minute).Unix(),
+				"iat":            time.Now().Unix(),
+			},
+		)
 		token.Header["kid"] = "1"
 		text, _ := token.SignedString(key)
 		answer(w, map[string]any{"access_token": "a", "token_type": "Bearer", "id_token": text})
@@ -149,7 +168,13 @@ func TestAccountReturnsWithoutCookies(t *testing.T) {
 	two.draw()
 	// Carol's browser sends an email-address cookie that was issued to another account. The frontend must ignore it.
 	carol := signedIn("carol", "carol@example.org", two)
-	carol.setCookie(two, &http.Cookie{Name: cookieMail, Value: two.encryptAddress(two.newAccount(eventspec.ByAccount, "another"), "ann@example.org")})
+	carol.setCookie(
+		two,
+		&http.Cookie{
+			Name:  cookieMail,
+			Value: two.encryptAddress(two.newAccount(eventspec.ByAccount, "another"), "ann@example.org"),
+		},
+	)
 	carol.join(two)
 	phone := newBrowser(t)
 	phone.get(two, box.link(0)).want(303)
@@ -197,7 +222,11 @@ func TestJoiningAfterLeaving(t *testing.T) {
 		}
 		s.draw()
 		g.cluster.AdvanceQueue(g.event, 3)
-		until(t, "the last entry is admitted", func() bool { p := b.poll(s); return p.State == "admitted" && p.Number == 2 })
+		until(
+			t,
+			"the last entry is admitted",
+			func() bool { p := b.poll(s); return p.State == "admitted" && p.Number == 2 },
+		)
 		b.hold(s, bestSeats(1))
 	}
 
@@ -302,10 +331,18 @@ func TestShopAssertions(t *testing.T) {
 	shared := []byte(strings.Repeat("k", 32))
 	g := newTestCluster(t, signInSpec(eventspec.ByAssertion))
 	s := g.serve(func(c *Config) {
-		c.Shops = []ShopConfig{{Issuer: "https://shop.test", Ed25519: public}, {Issuer: "https://other.test", HMAC: shared}}
+		c.Shops = []ShopConfig{
+			{Issuer: "https://shop.test", Ed25519: public},
+			{Issuer: "https://other.test", HMAC: shared},
+		}
 	})
 	claims := func(change func(jwt.MapClaims)) jwt.MapClaims {
-		c := jwt.MapClaims{"iss": "https://shop.test", "sub": "ann", "aud": "evening", "exp": g.clock.now().Add(time.Minute).Unix()}
+		c := jwt.MapClaims{
+			"iss": "https://shop.test",
+			"sub": "ann",
+			"aud": "evening",
+			"exp": g.clock.now().Add(time.Minute).Unix(),
+		}
 		change(c)
 		return c
 	}
@@ -316,11 +353,20 @@ func TestShopAssertions(t *testing.T) {
 	}
 	same := func(jwt.MapClaims) {}
 	path := "/api/v1/events/evening/queue"
-	p := newBrowser(t).api(s, "POST", path, joinQueueRequest{Assertion: sign(jwt.SigningMethodEdDSA, private, claims(same))}).entry()
-	if q := newBrowser(t).api(s, "POST", path, joinQueueRequest{Assertion: sign(jwt.SigningMethodEdDSA, private, claims(same))}).entry(); q.Number != p.Number {
+	p := newBrowser(
+		t,
+	).api(s, "POST", path, joinQueueRequest{Assertion: sign(jwt.SigningMethodEdDSA, private, claims(same))}).
+		entry()
+	if q := newBrowser(
+		t,
+	).api(s, "POST", path, joinQueueRequest{Assertion: sign(jwt.SigningMethodEdDSA, private, claims(same))}).
+		entry(); q.Number != p.Number {
 		t.Errorf("one account has the queue numbers %d and %d", p.Number, q.Number)
 	}
-	newBrowser(t).api(s, "POST", path, joinQueueRequest{Assertion: sign(jwt.SigningMethodHS256, shared, claims(func(c jwt.MapClaims) { c["iss"] = "https://other.test" }))}).want(200)
+	newBrowser(
+		t,
+	).api(s, "POST", path, joinQueueRequest{Assertion: sign(jwt.SigningMethodHS256, shared, claims(func(c jwt.MapClaims) { c["iss"] = "https://other.test" }))}).
+		want(200)
 	for what, bad := range map[string]string{
 		"another event":           sign(jwt.SigningMethodEdDSA, private, claims(func(c jwt.MapClaims) { c["aud"] = "matinee" })),
 		"run out":                 sign(jwt.SigningMethodEdDSA, private, claims(func(c jwt.MapClaims) { c["exp"] = g.clock.now().Add(-time.Minute).Unix() })),
@@ -334,12 +380,19 @@ func TestShopAssertions(t *testing.T) {
 		"with another HMAC":       sign(jwt.SigningMethodHS512, shared, claims(func(c jwt.MapClaims) { c["iss"] = "https://other.test" })),
 		"not an assertion at all": "x.y.z",
 	} {
-		if a := newBrowser(t).api(s, "POST", path, joinQueueRequest{Assertion: bad}).want(401); a.code() != "assertion_invalid" {
+		if a := newBrowser(
+			t,
+		).api(s, "POST", path, joinQueueRequest{Assertion: bad}).
+			want(401); a.code() != "assertion_invalid" {
 			t.Errorf("%s: %s", what, a.body)
 		}
 	}
 	b := newBrowser(t)
-	link := "/signin/assertion?" + url.Values{"event": {"evening"}, "to": {"/e/evening/queue"}, "assertion": {sign(jwt.SigningMethodEdDSA, private, claims(same))}}.Encode()
+	link := "/signin/assertion?" + url.Values{
+		"event":     {"evening"},
+		"to":        {"/e/evening/queue"},
+		"assertion": {sign(jwt.SigningMethodEdDSA, private, claims(same))},
+	}.Encode()
 	b.get(s, link, "Referer", "https://shop.test/cart").want(303)
 	if q := b.join(s); q.Number != p.Number {
 		t.Errorf("with a link from the shop: number %d, had %d", q.Number, p.Number)
@@ -381,7 +434,13 @@ func TestStaffSignInAtTheProvider(t *testing.T) {
 	s := g.serve(func(c *Config) {
 		c.PublicURL, c.OIDC = "http://shop.test", &OIDCConfig{Issuer: provider.URL, ClientID: "tickets"}
 	})
-	must(t, g.client.PutUser(t.Context(), holdfast.User{Organization: "acme", Mail: "ann@example.org", Role: holdfast.RoleOwner}))
+	must(
+		t,
+		g.client.PutUser(
+			t.Context(),
+			holdfast.User{Organization: "acme", Mail: "ann@example.org", Role: holdfast.RoleOwner},
+		),
+	)
 	for _, c := range []struct {
 		mail           string
 		verified       bool

@@ -77,7 +77,14 @@ func TestSilentServicesDelayOnlyWhoNeedsThem(t *testing.T) {
 		t.Run(service, func(t *testing.T) {
 			s, money := newPaidShop(t, pricedSpec(), behindProxy, func(cfg *Config) {
 				cfg.PublicURL = "http://shop.test"
-				cfg.Limits = Limits{InFlightMax: 40, AddressPerSecond: 1e6, AddressBurst: 1e6, AddressJoinsPerMinute: 1e6, SessionPerSecond: 1e6, SessionBurst: 1e6}
+				cfg.Limits = Limits{
+					InFlightMax:           40,
+					AddressPerSecond:      1e6,
+					AddressBurst:          1e6,
+					AddressJoinsPerMinute: 1e6,
+					SessionPerSecond:      1e6,
+					SessionBurst:          1e6,
+				}
 				if c.change != nil {
 					c.change(t, cfg)
 				}

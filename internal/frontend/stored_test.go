@@ -58,7 +58,12 @@ var storedFile = filepath.Join("testdata", "stored.json")
 //	go test ./internal/frontend -run TestStoredLinks -rewrite
 func TestStoredLinksAndCookiesAreRead(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
-	who := eventspec.QueueRules{Enabled: true, Identity: eventspec.ByLink, Challenge: eventspec.ChallengeWork, WorkBits: 8}
+	who := eventspec.QueueRules{
+		Enabled:   true,
+		Identity:  eventspec.ByLink,
+		Challenge: eventspec.ChallengeWork,
+		WorkBits:  8,
+	}
 	club, crowd := hallSpec("club"), queuedSpec("crowd")
 	club.Queue, crowd.Queue.Identity = who, eventspec.ByLink
 	g.load(club)
@@ -90,7 +95,9 @@ func TestStoredLinksAndCookiesAreRead(t *testing.T) {
 
 // storedOrder is the id of one of the fixture's orders.
 func storedOrder(n int) holdfast.OrderID {
-	return holdfast.OrderID(holdfast.NewCommandID(holdfast.Clock(50*time.Second/time.Microsecond), [10]byte{9, 4: byte(n)}).ForEvent(1))
+	return holdfast.OrderID(
+		holdfast.NewCommandID(holdfast.Clock(50*time.Second/time.Microsecond), [10]byte{9, 4: byte(n)}).ForEvent(1),
+	)
 }
 
 // prepare creates the orders, the queue entry and the signing key that the fixture's requests refer to.
@@ -109,7 +116,8 @@ func (f *stored) prepare(t *testing.T, g *testCluster) {
 		must(t, err)
 	}
 	root := draw.Leaf(3, holdfast.QueueKey(f.PlaceKey))
-	_, err := plumbing.Of(g.client).Submit(t.Context(), holdfast.EventRef{ID: 3}, &command.JoinBatch{Count: 1, Root: root})
+	_, err := plumbing.Of(g.client).
+		Submit(t.Context(), holdfast.EventRef{ID: 3}, &command.JoinBatch{Count: 1, Root: root})
 	must(t, err)
 	must(t, admin.Of(g.client).PutKey(t.Context(), holdfast.FrontendKey{Frontend: "earlier", Public: [32]byte(f.Signer),
 		NotBeforeMs: f.At.Add(-time.Hour).UnixMilli(), NotAfterMs: f.At.Add(time.Hour).UnixMilli()}))
@@ -147,7 +155,9 @@ func storedBrowser(b byte) string {
 func ordersStored(s *testFrontend) []storedRequest {
 	link := s.cfg.Secret.OrderPath(1, storedOrder(0), 0)
 	_, token, _ := strings.Cut(link, "?")
-	code := s.ticketSigner.Code(ticketcode.Ticket{Event: 1, ID: holdfast.TicketID{Order: storedOrder(0), Number: 1}, Seat: 20})
+	code := s.ticketSigner.Code(
+		ticketcode.Ticket{Event: 1, ID: holdfast.TicketID{Order: storedOrder(0), Number: 1}, Seat: 20},
+	)
 	first, second := "/api/v1/orders/"+storedOrder(0).String(), "/api/v1/orders/"+storedOrder(1).String()
 	browser := storedBrowser(7)
 	return []storedRequest{
@@ -162,7 +172,12 @@ func ordersStored(s *testFrontend) []storedRequest {
 // and in the Authorization header.
 func (f *stored) queueEntriesStored(s *testFrontend, by *queue.Signer) []storedRequest {
 	place := func(event holdfast.EventID, issued time.Time) string {
-		tk := queue.Token{Event: event, Position: queue.NotRequeued, State: queue.TokenWaiting, Key: holdfast.QueueKey(f.PlaceKey)}
+		tk := queue.Token{
+			Event:    event,
+			Position: queue.NotRequeued,
+			State:    queue.TokenWaiting,
+			Key:      holdfast.QueueKey(f.PlaceKey),
+		}
 		return tk.Issue(s.cfg.Secret.keys(forQueueTokens, event), by, issued)
 	}
 	link := "/e/crowd/queue?token=" + place(3, f.At.Add(-24*time.Hour))
@@ -182,9 +197,15 @@ func formsStored(s *testFrontend) []storedRequest {
 	notice := append([]byte{1}, "A stored notice."...)
 	notice = s.cookieKeys().Append(notice, []byte("notice"), notice)
 	return []storedRequest{
-		{Name: "a form; 400 since the address is none, past the check of the token", Method: "POST", Path: "/signin/link",
-			Header: map[string]string{"Content-Type": "application/x-www-form-urlencoded"}, Cookie: storedBrowser(7),
-			Body: form, Status: 400},
+		{
+			Name:   "a form; 400 since the address is none, past the check of the token",
+			Method: "POST",
+			Path:   "/signin/link",
+			Header: map[string]string{"Content-Type": "application/x-www-form-urlencoded"},
+			Cookie: storedBrowser(7),
+			Body:   form,
+			Status: 400,
+		},
 		{Name: "a notice", Method: "GET", Path: "/e/evening", Cookie: "hf_notice=" + b64.EncodeToString(notice),
 			Status: 200, Answer: "A stored notice."},
 	}
@@ -199,7 +220,13 @@ func signInsStored(t *testing.T, s *testFrontend, at time.Time) []storedRequest 
 	}
 	const line = "/api/v1/events/club/queue"
 	asJSON := map[string]string{"Content-Type": "application/json"}
-	rules, c := eventspec.QueueRules{Challenge: eventspec.ChallengeWork, WorkBits: 8}, queue.Challenger{Event: 2, MACKeys: func() mac.Keys { return s.cfg.Secret.keys(forChallenges, 2) }}
+	rules, c := eventspec.QueueRules{
+		Challenge: eventspec.ChallengeWork,
+		WorkBits:  8,
+	}, queue.Challenger{
+		Event:   2,
+		MACKeys: func() mac.Keys { return s.cfg.Secret.keys(forChallenges, 2) },
+	}
 	ann, annKey := account("ann@example.org")
 	bob, bobKey := account("bob@example.org")
 	value := c.Issue(&rules, annKey, at).Value
@@ -215,12 +242,25 @@ func signInsStored(t *testing.T, s *testFrontend, at time.Time) []storedRequest 
 			Cookie: "hf_link=" + b64.EncodeToString(make([]byte, 32)), Status: 303, Answer: "hf_mail="},
 		{Name: "an account with a proof of work", Method: "POST", Path: line, Cookie: ann, Header: asJSON, Body: work,
 			Status: 200, Answer: "hf1."},
-		{Name: "an account that has waited instead", Method: "POST", Path: line, Cookie: bob, Header: asJSON, Body: delay,
-			Status: 200, Answer: "hf1."},
+		{
+			Name:   "an account that has waited instead",
+			Method: "POST",
+			Path:   line,
+			Cookie: bob,
+			Header: asJSON,
+			Body:   delay,
+			Status: 200,
+			Answer: "hf1.",
+		},
 		{Name: "a sign-in under way; 404 since there is no provider, past the check of the cookie", Method: "GET",
 			Path: "/signin/oidc/callback?state=state", Cookie: "hf_signin=" + b64.EncodeToString(signIn), Status: 404},
-		{Name: "an edge; 503 since nothing can be paid here, past the check of the signature", Method: "POST", Path: look,
+		{
+			Name:   "an edge; 503 since nothing can be paid here, past the check of the signature",
+			Method: "POST",
+			Path:   look,
 			Header: map[string]string{"Holdfast-Fleet": now + "." + b64.EncodeToString(edge)},
-			Body:   "{}", Status: 503},
+			Body:   "{}",
+			Status: 503,
+		},
 	}
 }

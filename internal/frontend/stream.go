@@ -60,7 +60,10 @@ func (s *Server) streamEvent(r *request) error {
 	}
 	defer s.streams.Add(-1)
 	streamsMax := int64(s.cfg.Limits.StreamsMax)
-	if n := s.streams.Add(1); n > streamsMax || s.draining.Load() || !s.streamUsage.Take(r.address, 1, streamsMax-n, streamsPerNetworkMin) {
+	if n := s.streams.Add(
+		1,
+	); n > streamsMax || s.draining.Load() ||
+		!s.streamUsage.Take(r.address, 1, streamsMax-n, streamsPerNetworkMin) {
 		return s.gate.Refuse(overload.Viewer)
 	}
 	defer s.streamUsage.Release(r.address, 1)
@@ -71,7 +74,14 @@ func (s *Server) streamEvent(r *request) error {
 	r.w.WriteHeader(http.StatusOK)
 	// An open stream does not count toward the limit on requests in flight; streams are limited separately.
 	defer s.gate.Suspend(r.address)()
-	st := &stream{s: s, event: event, control: http.NewResponseController(r.w), w: r.w, sentRevision: after, sendsSeats: r.FormValue("seats") != "no"}
+	st := &stream{
+		s:            s,
+		event:        event,
+		control:      http.NewResponseController(r.w),
+		w:            r.w,
+		sentRevision: after,
+		sendsSeats:   r.FormValue("seats") != "no",
+	}
 	if !resumes {
 		_, st.sentRevision, _, _ = event.ChangesSince(0)
 	}

@@ -32,7 +32,8 @@ func TestVisitorIsAdmittedAgainAfterAnExpiredHold(t *testing.T) {
 	g.cluster.AdvanceQueue(g.event, 2)
 	for _, b := range both {
 		until(t, "called again", func() bool {
-			v, err := plumbing.Of(g.client).Visitor(t.Context(), g.event, anonymousKeyOf(t, s, b).Buyer(), client.AllowStale())
+			v, err := plumbing.Of(g.client).
+				Visitor(t.Context(), g.event, anonymousKeyOf(t, s, b).Buyer(), client.AllowStale())
 			return err == nil && v.State == holdfast.EntryCalled
 		})
 	}

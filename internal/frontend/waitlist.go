@@ -143,7 +143,10 @@ func (s *Server) addMailAddress(r *request, join *command.JoinWaitlist, address 
 		wait, ok = s.perMailbox.Take(s.cfg.Secret.contactHash(to.Mail))
 	}
 	if !ok {
-		return s.limitExceeded(wait, "too many requests to join the waitlist; nothing was changed: try again in a minute")
+		return s.limitExceeded(
+			wait,
+			"too many requests to join the waitlist; nothing was changed: try again in a minute",
+		)
 	}
 	var random [6]byte
 	_, _ = rand.Read(random[:]) // crypto/rand does not fail
@@ -199,7 +202,8 @@ func (s *Server) waitlistPage(p *pageRequest) error {
 	entry, err := p.waitlistVisitor()
 	v.Joinable = v.Sale.State != holdfast.SaleClosed && (v.NeedsMail || entry.tokenText != "")
 	if err == nil && !p.isFirstVisit {
-		if record, err := plumbing.Of(s.cfg.Client).Visitor(p.Context(), p.event.Ref, entry.token.Key.Buyer()); err == nil {
+		if record, err := plumbing.Of(s.cfg.Client).
+			Visitor(p.Context(), p.event.Ref, entry.token.Key.Buyer()); err == nil {
 			v.Joined, v.Ahead, v.AheadKnown = record.Waitlisted, int(record.WaitlistRank), record.Waitlisted
 			if len(record.Holds) > 0 && (record.State == holdfast.EntryOffered || record.Holds[0].IsMailedOffer()) {
 				if h, ok := p.openHold(); ok {
@@ -243,9 +247,15 @@ func (s *Secrets) OfferPath(event holdfast.EventRef, offer holdfast.HoldID) stri
 // offerPage serves the link in a waitlist offer email. It shows a confirmation button instead of accepting the offer at
 // once, because mail scanners open links automatically.
 func (s *Server) offerPage(p *pageRequest) error {
-	v := page.ConfirmView{Frame: p.frame, Title: p.locale.Text("Tickets are available for you"), Message: p.eventHead().Title,
-		Button: p.locale.Text("Show my offer"), Action: p.URL.EscapedPath(), Fields: []page.Field{{Name: "t",
-			Value: p.FormValue("t")}}}
+	v := page.ConfirmView{
+		Frame:   p.frame,
+		Title:   p.locale.Text("Tickets are available for you"),
+		Message: p.eventHead().Title,
+		Button:  p.locale.Text("Show my offer"),
+		Action:  p.URL.EscapedPath(),
+		Fields: []page.Field{{Name: "t",
+			Value: p.FormValue("t")}},
+	}
 	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Confirm(w, v) })
 }
 
@@ -262,7 +272,8 @@ func (s *Server) offerForm(p *pageRequest) error {
 	if err != nil {
 		return p.redirectError(err, "/queue")
 	}
-	if _, err := plumbing.Of(s.cfg.Client).Submit(p.Context(), ref.Event, &command.ClaimOffer{Hold: ref.Hold, Buyer: ref.Buyer}); err != nil {
+	if _, err := plumbing.Of(s.cfg.Client).
+		Submit(p.Context(), ref.Event, &command.ClaimOffer{Hold: ref.Hold, Buyer: ref.Buyer}); err != nil {
 		return p.redirectError(err, "/waitlist")
 	}
 	s.setCookie(p.w, cookieHold, ref.Hold.String(), visitorLife)

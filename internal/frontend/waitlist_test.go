@@ -12,8 +12,15 @@ import (
 
 // Returned seats are held for the first visitor on the waitlist, and for no one else.
 func TestReturnedSeatsAreOfferedToTheWaitlist(t *testing.T) {
-	spec := eventspec.Spec{Name: "evening", Currency: "eur", Tiers: []eventspec.Tier{{Name: "A"}},
-		Sections: []eventspec.Section{{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "1", First: 1, Seats: 2}}}}, Queue: eventspec.QueueRules{Enabled: true}}
+	spec := eventspec.Spec{
+		Name:     "evening",
+		Currency: "eur",
+		Tiers:    []eventspec.Tier{{Name: "A"}},
+		Sections: []eventspec.Section{
+			{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "1", First: 1, Seats: 2}}},
+		},
+		Queue: eventspec.QueueRules{Enabled: true},
+	}
 	g := newTestCluster(t, spec)
 	s := g.serve()
 	first, second := newBrowser(t), newBrowser(t)
@@ -51,7 +58,9 @@ func TestReturnedSeatsAreOfferedToTheWaitlist(t *testing.T) {
 		t.Errorf("the queue entry does not show the offer: %+v", p)
 	}
 	var c checkoutResponse
-	second.api(s, "POST", "/api/v1/holds/"+offer+"/checkout", checkoutRequest{Mail: "b@example.org", Name: "Bob"}).want(200).into(&c)
+	second.api(s, "POST", "/api/v1/holds/"+offer+"/checkout", checkoutRequest{Mail: "b@example.org", Name: "Bob"}).
+		want(200).
+		into(&c)
 	if c.Order == "" {
 		t.Errorf("%+v", c)
 	}

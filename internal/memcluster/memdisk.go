@@ -73,7 +73,12 @@ var errCrashed = errors.New("sim: this process has crashed")
 
 // NewDisk returns an empty disk with this capacity in bytes.
 func NewDisk(seed, capacity uint64) *Disk {
-	return &Disk{random: rand.New(rand.NewPCG(seed, 1)), capacity: capacity, dirs: map[string]*dir{}, raftLogs: map[string]*raftLog{}}
+	return &Disk{
+		random:   rand.New(rand.NewPCG(seed, 1)),
+		capacity: capacity,
+		dirs:     map[string]*dir{},
+		raftLogs: map[string]*raftLog{},
+	}
 }
 
 // SetFaults replaces the current faults.

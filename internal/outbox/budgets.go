@@ -76,7 +76,13 @@ func (b *Budgets) Grant(now time.Duration, request PermitRequest) PermitGrant {
 // account returns the named account's budget, creating it if necessary. It returns nil if that would exceed
 // AccountsMax.
 func (b *Budgets) account(now time.Duration, name string, limits payment.RateLimits) *account {
-	limits.ReadsPerSecond, limits.WritesPerSecond = cmp.Or(limits.ReadsPerSecond, callsPerSecondDefault), cmp.Or(limits.WritesPerSecond, callsPerSecondDefault)
+	limits.ReadsPerSecond, limits.WritesPerSecond = cmp.Or(
+		limits.ReadsPerSecond,
+		callsPerSecondDefault,
+	), cmp.Or(
+		limits.WritesPerSecond,
+		callsPerSecondDefault,
+	)
 	a := b.accounts[name]
 	if a == nil && len(b.accounts) >= AccountsMax {
 		maps.DeleteFunc(b.accounts, func(_ string, old *account) bool { return now-old.refilledAt > limitsValidFor })
@@ -84,7 +90,8 @@ func (b *Budgets) account(now time.Duration, name string, limits payment.RateLim
 			return nil
 		}
 	}
-	limitsLowered := a != nil && (limits.ReadsPerSecond < a.limits.ReadsPerSecond || limits.WritesPerSecond < a.limits.WritesPerSecond)
+	limitsLowered := a != nil &&
+		(limits.ReadsPerSecond < a.limits.ReadsPerSecond || limits.WritesPerSecond < a.limits.WritesPerSecond)
 	switch {
 	case a == nil || limitsLowered || limits != a.limits && now-a.limitsReportedAt > limitsValidFor:
 		if limitsLowered && now-a.limitsReportedAt <= limitsValidFor {

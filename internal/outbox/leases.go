@@ -73,13 +73,18 @@ func (l *Leases) ReleaseFinished(worker string, inProgress []holdfast.EffectID) 
 // recordRequest stores the request as its worker's latest. It returns false if a newer request from that worker has
 // already arrived, or if there are too many workers.
 func (l *Leases) recordRequest(now time.Duration, request query.LeaseRequest) bool {
-	if last, ok := l.workers[request.Worker]; ok && request.Sequence < last.sequence || !ok && len(l.workers) >= workersMax {
+	if last, ok := l.workers[request.Worker]; ok && request.Sequence < last.sequence ||
+		!ok && len(l.workers) >= workersMax {
 		return false
 	}
 	if l.workers == nil {
 		l.workers = map[string]lastRequest{}
 	}
-	l.workers[request.Worker] = lastRequest{request.Sequence, now, holdfast.PaymentAccount{Name: request.Account, Mode: request.Mode}}
+	l.workers[request.Worker] = lastRequest{
+		request.Sequence,
+		now,
+		holdfast.PaymentAccount{Name: request.Account, Mode: request.Mode},
+	}
 	return true
 }
 
@@ -120,7 +125,11 @@ const searchMax = 4 * query.LeasesMax
 // LeaseDueEffects picks the most urgent tasks (effects) that are due, reserves them for the requesting worker, and
 // returns them. First it frees the worker's earlier tasks, except those in request.InProgress. It ignores the request
 // if a newer one from the same worker has already arrived.
-func (l *Leases) LeaseDueEffects(m *fsm.Machine, now time.Duration, request query.LeaseRequest) (leased []holdfast.Effect) {
+func (l *Leases) LeaseDueEffects(
+	m *fsm.Machine,
+	now time.Duration,
+	request query.LeaseRequest,
+) (leased []holdfast.Effect) {
 	if !l.recordRequest(now, request) {
 		return nil
 	}

@@ -57,7 +57,9 @@ func TestLeasesAreBounded(t *testing.T) {
 
 func TestOutdatedQueryChangesNothing(t *testing.T) {
 	var l Leases
-	if !l.recordRequest(0, query.LeaseRequest{Worker: "a", Sequence: 5}) || l.recordRequest(0, query.LeaseRequest{Worker: "a", Sequence: 4}) || !l.recordRequest(0, query.LeaseRequest{Worker: "b", Sequence: 1}) {
+	if !l.recordRequest(0, query.LeaseRequest{Worker: "a", Sequence: 5}) ||
+		l.recordRequest(0, query.LeaseRequest{Worker: "a", Sequence: 4}) ||
+		!l.recordRequest(0, query.LeaseRequest{Worker: "b", Sequence: 1}) {
 		t.Error("an older request was accepted after a newer one")
 	}
 	if l.sweep(3 * LeaseTTL); !l.recordRequest(3*LeaseTTL, query.LeaseRequest{Worker: "a", Sequence: 1}) {

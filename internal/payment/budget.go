@@ -31,7 +31,16 @@ func (c PriorityClass) String() string { return classNames[c] }
 // requestsPerCall is the number of HTTP reads and writes that one successful operation of each class needs. A refund
 // counts a read too, because it may first have to list the payment's earlier refunds.
 var requestsPerCall = [NumPriorityClasses]struct{ reads, writes uint64 }{
-	PriorityCreate: {0, 1}, PriorityFetch: {1, 0}, PriorityUrgentVoid: {0, 1}, PriorityCapture: {0, 1}, PriorityVoid: {0, 1}, PriorityRefund: {1, 1}, PriorityReconcile: {1, 0},
+	PriorityCreate: {
+		0,
+		1,
+	},
+	PriorityFetch:      {1, 0},
+	PriorityUrgentVoid: {0, 1},
+	PriorityCapture:    {0, 1},
+	PriorityVoid:       {0, 1},
+	PriorityRefund:     {1, 1},
+	PriorityReconcile:  {1, 0},
 }
 
 // RateLimits is the request rate that a provider account allows. Zero fields take their default.
@@ -105,7 +114,12 @@ func NewRateBudget(l RateLimits) *RateBudget {
 func newBucket(perSecond uint32, burst time.Duration) bucket {
 	rate := min(uint64(cmp.Or(perSecond, 80)), requestsPerSecondMax)
 	full := max(rate*uint64(burst/time.Microsecond), tokensPerRequest)
-	return bucket{requestsPerSecond: rate, sharedMax: full, shared: full, reservedMax: max(rate*tokensPerRequest/reservedDivisor, tokensPerRequest)}
+	return bucket{
+		requestsPerSecond: rate,
+		sharedMax:         full,
+		shared:            full,
+		reservedMax:       max(rate*tokensPerRequest/reservedDivisor, tokensPerRequest),
+	}
 }
 
 // Refill adds the tokens that the budget earns in the time d. At most one minute of d counts.
@@ -149,7 +163,11 @@ func (b *bucket) take(c PriorityClass, tokens uint64) {
 // priority order.
 func (b *RateBudget) Grant(want Permits) (granted Permits) {
 	for c := range PriorityClass(NumPriorityClasses) {
-		n := min(uint64(want[c]), b.reads.affordableCalls(c, requestsPerCall[c].reads), b.writes.affordableCalls(c, requestsPerCall[c].writes))
+		n := min(
+			uint64(want[c]),
+			b.reads.affordableCalls(c, requestsPerCall[c].reads),
+			b.writes.affordableCalls(c, requestsPerCall[c].writes),
+		)
 		b.reads.take(c, n*requestsPerCall[c].reads*tokensPerRequest)
 		b.writes.take(c, n*requestsPerCall[c].writes*tokensPerRequest)
 		granted[c] = uint32(n)

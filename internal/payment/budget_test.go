@@ -36,7 +36,11 @@ func TestUrgentClassesGetPermitsFirst(t *testing.T) {
 		}
 	}
 	if got[payment.PriorityFetch] < 900 || got[payment.PriorityReconcile] < 15 {
-		t.Errorf("reads got %d of 1,000 reads, reconciliation %d", got[payment.PriorityFetch], got[payment.PriorityReconcile])
+		t.Errorf(
+			"reads got %d of 1,000 reads, reconciliation %d",
+			got[payment.PriorityFetch],
+			got[payment.PriorityReconcile],
+		)
 	}
 }
 
@@ -58,7 +62,8 @@ func TestUnusedShareGoesToOtherClasses(t *testing.T) {
 func TestReturnedPermitsAreGrantedAgain(t *testing.T) {
 	b := payment.NewRateBudget(payment.RateLimits{ReadsPerSecond: 10, WritesPerSecond: 10})
 	first := b.Grant(payment.Permits{payment.PriorityRefund: 100})
-	if first[payment.PriorityRefund] == 0 || b.Grant(payment.Permits{payment.PriorityRefund: 100})[payment.PriorityRefund] != 0 {
+	if first[payment.PriorityRefund] == 0 ||
+		b.Grant(payment.Permits{payment.PriorityRefund: 100})[payment.PriorityRefund] != 0 {
 		t.Fatalf("after %v were granted, more were available", first)
 	}
 	b.GiveBack(first)
@@ -90,7 +95,9 @@ func TestLimitsHoldForAnySchedule(t *testing.T) {
 					t.Fatalf("%v got %d permits, but requested %d", payment.PriorityClass(c), n, want[c])
 				}
 			}
-			writes += uint64(got[payment.PriorityCreate] + got[payment.PriorityUrgentVoid] + got[payment.PriorityCapture] + got[payment.PriorityVoid] + got[payment.PriorityRefund])
+			writes += uint64(
+				got[payment.PriorityCreate] + got[payment.PriorityUrgentVoid] + got[payment.PriorityCapture] + got[payment.PriorityVoid] + got[payment.PriorityRefund],
+			)
 			reads += uint64(got[payment.PriorityFetch] + got[payment.PriorityRefund] + got[payment.PriorityReconcile])
 			floors := uint64(payment.NumPriorityClasses) * max(uint64(rate)/50+1, 1)
 			most := uint64(passed.Seconds()*float64(rate)) + max(uint64(burst.Seconds()*float64(rate)), 1) + floors + 1

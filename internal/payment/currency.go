@@ -10,7 +10,11 @@ import (
 func CheckAmount(m holdfast.Money) error {
 	rule, known := m.Currency.Rule()
 	bad := func(format string, args ...any) error {
-		return &Error{Kind: Invalid, Op: "check amount", Message: m.String() + " cannot be charged: " + fmt.Sprintf(format, args...)}
+		return &Error{
+			Kind:    Invalid,
+			Op:      "check amount",
+			Message: m.String() + " cannot be charged: " + fmt.Sprintf(format, args...),
+		}
 	}
 	switch {
 	case !known:

@@ -38,12 +38,31 @@ const (
 
 // ErrorKinds returns every kind once.
 func ErrorKinds() []ErrorKind {
-	return []ErrorKind{Declined, ResultUnknown, RateLimited, Busy, IdempotencyConflict, Invalid, NotFound, WrongState, WrongAccount, Forged}
+	return []ErrorKind{
+		Declined,
+		ResultUnknown,
+		RateLimited,
+		Busy,
+		IdempotencyConflict,
+		Invalid,
+		NotFound,
+		WrongState,
+		WrongAccount,
+		Forged,
+	}
 }
 
 var kindNames = map[ErrorKind]string{
-	Declined: "declined", ResultUnknown: "unknown", RateLimited: "limited", Busy: "busy", IdempotencyConflict: "key_reused", Invalid: "invalid",
-	NotFound: "missing", WrongState: "wrong_state", WrongAccount: "wrong_account", Forged: "forged",
+	Declined:            "declined",
+	ResultUnknown:       "unknown",
+	RateLimited:         "limited",
+	Busy:                "busy",
+	IdempotencyConflict: "key_reused",
+	Invalid:             "invalid",
+	NotFound:            "missing",
+	WrongState:          "wrong_state",
+	WrongAccount:        "wrong_account",
+	Forged:              "forged",
 }
 
 func (k ErrorKind) String() string {

@@ -41,7 +41,11 @@ func (k Key) Check() error {
 
 // ParseKey is the inverse of Key.String. It accepts only the exact form that String produces.
 func ParseKey(s string) (Key, error) {
-	bad := &Error{Kind: Invalid, Op: "parse key", Message: fmt.Sprintf("%.200q is not a payment key like main:1:evt_7:hold_…:1", s)}
+	bad := &Error{
+		Kind:    Invalid,
+		Op:      "parse key",
+		Message: fmt.Sprintf("%.200q is not a payment key like main:1:evt_7:hold_…:1", s),
+	}
 	parts := strings.Split(s, ":")
 	if len(parts) != 5 || !isClusterName(parts[0]) {
 		return Key{}, bad
@@ -50,7 +54,13 @@ func ParseKey(s string) (Key, error) {
 	event, eventErr := holdfast.ParseEventID(parts[2])
 	hold, holdErr := holdfast.ParseHoldID(parts[3])
 	attempt, attemptErr := strconv.ParseUint(parts[4], 10, 32)
-	k := Key{Cluster: parts[0], RestoreEpoch: holdfast.RestoreEpoch(restoreEpoch), Event: event, Hold: hold, Attempt: holdfast.Attempt(attempt)}
+	k := Key{
+		Cluster:      parts[0],
+		RestoreEpoch: holdfast.RestoreEpoch(restoreEpoch),
+		Event:        event,
+		Hold:         hold,
+		Attempt:      holdfast.Attempt(attempt),
+	}
 	if errors.Join(epochErr, eventErr, holdErr, attemptErr) != nil || k.String() != s {
 		return Key{}, bad
 	}

@@ -27,23 +27,59 @@ type methodRule struct {
 // methodRules describes the known payment methods. Some methods can show their form only after the payment has been
 // created. They are left out, because our checkout shows the form first.
 var methodRules = map[string]methodRule{
-	methodCard: {}, "link": {},
-	"affirm": {currencies: "cad usd"}, "alma": {currencies: "eur"}, "amazon_pay": {currencies: "usd"}, "cashapp": {currencies: "usd"},
-	"klarna":    {currencies: "aud cad chf czk dkk eur gbp nok nzd pln ron sek usd"},
-	"mobilepay": {currencies: "dkk eur nok sek"},
-	"paypal":    {currencies: "aud cad chf czk dkk eur gbp hkd nok nzd pln sek sgd usd"},
+	methodCard: {},
+	"link":     {},
+	"affirm": {
+		currencies: "cad usd",
+	},
+	"alma":       {currencies: "eur"},
+	"amazon_pay": {currencies: "usd"},
+	"cashapp":    {currencies: "usd"},
+	"klarna":     {currencies: "aud cad chf czk dkk eur gbp nok nzd pln ron sek usd"},
+	"mobilepay":  {currencies: "dkk eur nok sek"},
+	"paypal":     {currencies: "aud cad chf czk dkk eur gbp hkd nok nzd pln sek sgd usd"},
 
-	"alipay":     {capturesImmediately: true, currencies: "aud cad cny eur gbp hkd jpy myr nzd sgd usd"},
-	"bancontact": {capturesImmediately: true, currencies: "eur"}, "eps": {capturesImmediately: true, currencies: "eur"}, "fpx": {capturesImmediately: true, currencies: "myr"},
-	"grabpay": {capturesImmediately: true, currencies: "myr sgd"}, "ideal": {capturesImmediately: true, currencies: "eur"}, "mb_way": {capturesImmediately: true, currencies: "eur"},
-	"p24": {capturesImmediately: true, currencies: "eur pln"}, "pay_by_bank": {capturesImmediately: true, currencies: "gbp"}, "paynow": {capturesImmediately: true, currencies: "sgd"},
-	"promptpay": {capturesImmediately: true, currencies: "thb"}, "swish": {capturesImmediately: true, currencies: "sek"}, "twint": {capturesImmediately: true, currencies: "chf"},
+	"alipay": {capturesImmediately: true, currencies: "aud cad cny eur gbp hkd jpy myr nzd sgd usd"},
+	"bancontact": {
+		capturesImmediately: true,
+		currencies:          "eur",
+	},
+	"eps": {capturesImmediately: true, currencies: "eur"},
+	"fpx": {capturesImmediately: true, currencies: "myr"},
+	"grabpay": {
+		capturesImmediately: true,
+		currencies:          "myr sgd",
+	},
+	"ideal":  {capturesImmediately: true, currencies: "eur"},
+	"mb_way": {capturesImmediately: true, currencies: "eur"},
+	"p24": {
+		capturesImmediately: true,
+		currencies:          "eur pln",
+	},
+	"pay_by_bank": {capturesImmediately: true, currencies: "gbp"},
+	"paynow":      {capturesImmediately: true, currencies: "sgd"},
+	"promptpay": {
+		capturesImmediately: true,
+		currencies:          "thb",
+	},
+	"swish": {capturesImmediately: true, currencies: "sek"},
+	"twint": {capturesImmediately: true, currencies: "chf"},
 
-	"au_becs_debit": directDebit("aud"), "bacs_debit": directDebit("gbp"), "nz_bank_account": directDebit("nzd"), "sepa_debit": directDebit("eur"),
+	"au_becs_debit": directDebit(
+		"aud",
+	),
+	"bacs_debit":      directDebit("gbp"),
+	"nz_bank_account": directDebit("nzd"),
+	"sepa_debit":      directDebit("eur"),
 
-	"acss_debit": neverOffered, "boleto": neverOffered, "customer_balance": neverOffered,
-	"konbini": neverOffered, "multibanco": neverOffered, "oxxo": neverOffered, "payto": neverOffered,
-	"us_bank_account": neverOffered,
+	"acss_debit":       neverOffered,
+	"boleto":           neverOffered,
+	"customer_balance": neverOffered,
+	"konbini":          neverOffered,
+	"multibanco":       neverOffered,
+	"oxxo":             neverOffered,
+	"payto":            neverOffered,
+	"us_bank_account":  neverOffered,
 }
 
 // neverOffered marks payment methods that holdfast never offers. They give the buyer days to pay, so a buyer who never
@@ -73,7 +109,10 @@ func ParseMethods(names []string) (Methods, error) {
 		rule, known := methodRules[name]
 		switch {
 		case rule == neverOffered:
-			return refused("with %s a buyer may pay only after days, or never, and seats cannot be kept for that: remove it", name)
+			return refused(
+				"with %s a buyer may pay only after days, or never, and seats cannot be kept for that: remove it",
+				name,
+			)
 		case !known:
 			return refused("%.40q is not one of %s", name, strings.Join(offerableMethods(), ", "))
 		case slices.Contains(names[:i], name):
@@ -85,7 +124,10 @@ func ParseMethods(names []string) (Methods, error) {
 
 // offerableMethods returns the sorted names of all methods that a shop can offer.
 func offerableMethods() []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(methodRules)), func(name string) bool { return methodRules[name] == neverOffered })
+	return slices.DeleteFunc(
+		slices.Sorted(maps.Keys(methodRules)),
+		func(name string) bool { return methodRules[name] == neverOffered },
+	)
 }
 
 // forCurrency returns the methods in m that support currency c.

@@ -20,8 +20,13 @@ import (
 func TestKeysRoundTripAsText(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		k := payment.Key{
-			Cluster: rapid.StringMatching(`[a-zA-Z0-9._-]{1,64}`).Draw(t, "cluster"), RestoreEpoch: holdfast.RestoreEpoch(rapid.Uint32().Draw(t, "incarnation")),
-			Event: holdfast.EventID(rapid.Uint32().Draw(t, "event")), Hold: holdfast.HoldID(rapid.SliceOfN(rapid.Byte(), 16, 16).Draw(t, "hold")),
+			Cluster: rapid.StringMatching(`[a-zA-Z0-9._-]{1,64}`).
+				Draw(t, "cluster"),
+			RestoreEpoch: holdfast.RestoreEpoch(rapid.Uint32().Draw(t, "incarnation")),
+			Event: holdfast.EventID(
+				rapid.Uint32().Draw(t, "event"),
+			),
+			Hold:    holdfast.HoldID(rapid.SliceOfN(rapid.Byte(), 16, 16).Draw(t, "hold")),
 			Attempt: holdfast.Attempt(rapid.Uint32().Draw(t, "attempt")),
 		}
 		if got, err := payment.ParseKey(k.String()); err != nil || got != k {
@@ -62,7 +67,8 @@ func TestSecretIsNeverPrinted(t *testing.T) {
 		fmt.Sprint(s), fmt.Sprintf("%s %v %+v %#v %q %x %d", s, s, s, s, s, s, s), fmt.Sprintf("%v %+v %#v", payment.Payment{ClientSecret: s}, &s, []payment.Secret{s}),
 		string(encoded), logged.String(),
 	} {
-		if strings.Contains(shown, "of_the_shop") || strings.Contains(shown, fmt.Sprintf("%x", "of_the_shop")) || !strings.Contains(shown, "***") {
+		if strings.Contains(shown, "of_the_shop") || strings.Contains(shown, fmt.Sprintf("%x", "of_the_shop")) ||
+			!strings.Contains(shown, "***") {
 			t.Errorf("shown as %s", shown)
 		}
 	}

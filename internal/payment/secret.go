@@ -49,7 +49,11 @@ func ReadSecret(file, variable string) (Secret, error) {
 	case err != nil:
 		return Secret{}, err
 	case len(all) > 1:
-		return Secret{}, &Error{Kind: Invalid, Op: "read secret", Message: cmp.Or(file, "the variable "+variable) + " contains more than one word"}
+		return Secret{}, &Error{
+			Kind:    Invalid,
+			Op:      "read secret",
+			Message: cmp.Or(file, "the variable "+variable) + " contains more than one word",
+		}
 	}
 	return all[0], nil
 }
@@ -71,7 +75,10 @@ func ReadSecrets(file, variable string) ([]Secret, error) {
 			return fail(fmt.Sprintf("%s is larger than %d bytes: check the path", file, secretBytesMax), nil)
 		}
 		if filemode.Exposed(info) {
-			return fail(fmt.Sprintf("other users can read %s (mode %04o): run chmod 600 on it", file, info.Mode().Perm()), nil)
+			return fail(
+				fmt.Sprintf("other users can read %s (mode %04o): run chmod 600 on it", file, info.Mode().Perm()),
+				nil,
+			)
 		}
 		raw, err := os.ReadFile(file)
 		if err != nil {

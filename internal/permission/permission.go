@@ -20,8 +20,20 @@ import (
 
 // programRoles and userRoles give the name of each role, in the order in which docs/security.md lists them.
 var (
-	programRoles = []namedRole{{role.Edge, "edge"}, {role.Settlement, "settlement"}, {role.Operator, "operator"}, {role.Member, "member"}}
-	userRoles    = []namedRole{{role.Owner, "owner"}, {role.BoxOffice, "box-office"}, {role.CheckIn, "check-in"}, {role.Viewer, "viewer"}, {role.Support, "support"}, {role.Auditor, "auditor"}}
+	programRoles = []namedRole{
+		{role.Edge, "edge"},
+		{role.Settlement, "settlement"},
+		{role.Operator, "operator"},
+		{role.Member, "member"},
+	}
+	userRoles = []namedRole{
+		{role.Owner, "owner"},
+		{role.BoxOffice, "box-office"},
+		{role.CheckIn, "check-in"},
+		{role.Viewer, "viewer"},
+		{role.Support, "support"},
+		{role.Auditor, "auditor"},
+	}
 )
 
 type namedRole struct {
@@ -118,7 +130,12 @@ func CheckEvent(caller Caller, organization string) error {
 
 // CheckBatch returns an error if the batch contains a command that the caller may not send. The organizationOf callback
 // looks up the owner of an event. The batch must be well-formed, as checked by command.Decoder.CheckBatch.
-func CheckBatch(caller Caller, d *command.Decoder, batch []byte, organizationOf func(holdfast.EventID) (string, error)) error {
+func CheckBatch(
+	caller Caller,
+	d *command.Decoder,
+	batch []byte,
+	organizationOf func(holdfast.EventID) (string, error),
+) error {
 	has := caller.role()
 	for len(batch) > 0 {
 		cmd, rest, err := command.Split(batch)
@@ -158,7 +175,12 @@ func checkSale(caller Caller, kind holdfast.SaleKind) error {
 }
 
 // checkOrganization returns an error if a user's command changes something that belongs to another organization.
-func checkOrganization(caller Caller, d *command.Decoder, cmd []byte, organizationOf func(holdfast.EventID) (string, error)) (err error) {
+func checkOrganization(
+	caller Caller,
+	d *command.Decoder,
+	cmd []byte,
+	organizationOf func(holdfast.EventID) (string, error),
+) (err error) {
 	var organization string
 	switch command.KindOf(cmd) {
 	case command.KindFor[command.PutUser]():
@@ -198,7 +220,11 @@ func (c Caller) IsStaff() bool { return c.role()&(role.AnyUser|role.Operator) !=
 const LocalAuthor = "local"
 
 func denied(caller Caller, what string) error {
-	return &holdfast.Error{Kind: holdfast.Denied, Op: "authorize", Message: fmt.Sprintf("%s may not %s; nothing was changed", caller, what)}
+	return &holdfast.Error{
+		Kind:    holdfast.Denied,
+		Op:      "authorize",
+		Message: fmt.Sprintf("%s may not %s; nothing was changed", caller, what),
+	}
 }
 
 // Row is one row of the permission table, exported for documentation and tests.

@@ -58,7 +58,8 @@ func TestBatchIsRefusedForOneForbiddenCommand(t *testing.T) {
 	var d command.Decoder
 	for _, row := range Commands() {
 		kind := kindNamed(t, row.Name)
-		if kind == command.KindSell || kind == command.KindFor[command.PutUser]() || kind == command.KindFor[command.AssignEvent]() {
+		if kind == command.KindSell || kind == command.KindFor[command.PutUser]() ||
+			kind == command.KindFor[command.AssignEvent]() {
 			// Skip these kinds: their access check reads the command's body, and the test's commands have only a
 			// header.
 			continue
@@ -93,11 +94,26 @@ func kindNamed(t *testing.T, name string) command.Kind {
 func TestUsersStayInTheirOrganization(t *testing.T) {
 	var d command.Decoder
 	put := func(organization string) []byte {
-		return command.Append(nil, &command.PutUser{User: holdfast.User{Organization: organization, Mail: "ben@example.org", Role: holdfast.RoleOwner}})
+		return command.Append(
+			nil,
+			&command.PutUser{
+				User: holdfast.User{Organization: organization, Mail: "ben@example.org", Role: holdfast.RoleOwner},
+			},
+		)
 	}
 	assign := func(organization string) []byte {
-		return command.Append(nil, &command.AssignEvent{Spec: eventspec.Spec{Name: "x", Currency: "eur", Organization: organization, Tiers: []eventspec.Tier{{Name: "t"}},
-			Sections: []eventspec.Section{{Name: "s", Tier: eventspec.TierOf(0), Capacity: 1}}}})
+		return command.Append(
+			nil,
+			&command.AssignEvent{
+				Spec: eventspec.Spec{
+					Name:         "x",
+					Currency:     "eur",
+					Organization: organization,
+					Tiers:        []eventspec.Tier{{Name: "t"}},
+					Sections:     []eventspec.Section{{Name: "s", Tier: eventspec.TierOf(0), Capacity: 1}},
+				},
+			},
+		)
 	}
 	for _, c := range []struct {
 		caller Caller
@@ -191,7 +207,9 @@ func writeTable(b *strings.Builder, title string, rows []Row) {
 	for _, row := range rows {
 		fmt.Fprintf(b, "| `%s` |", strings.TrimPrefix(row.Name, "/"))
 		for _, c := range columns {
-			b.WriteString(map[bool]string{true: " yes |", false: " |"}[slices.Contains(append(row.ProgramRoles, row.UserRoles...), c.name)])
+			b.WriteString(
+				map[bool]string{true: " yes |", false: " |"}[slices.Contains(append(row.ProgramRoles, row.UserRoles...), c.name)],
+			)
 		}
 		b.WriteString("\n")
 	}

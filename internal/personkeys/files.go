@@ -75,7 +75,11 @@ func appendChecksum(b []byte, recordStart, writeStart int) []byte {
 }
 
 func recordChecksum(record []byte, writeStart int) uint32 {
-	return crc32.Update(crc32.Checksum(binary.LittleEndian.AppendUint32(nil, uint32(writeStart)), disk.CRC32C), disk.CRC32C, record)
+	return crc32.Update(
+		crc32.Checksum(binary.LittleEndian.AppendUint32(nil, uint32(writeStart)), disk.CRC32C),
+		disk.CRC32C,
+		record,
+	)
 }
 
 func segmentFileName(number uint32) string { return fmt.Sprintf("%s%08d", segmentPrefix, number) }
@@ -141,7 +145,13 @@ func (f *keyFiles) openSegments(numbers []uint32, index *keyIndex) error {
 		var err error
 		if last {
 			f.activeNumber = number
-			f.active, f.activeRecords, err = openRecords(f.dir, segmentFileName(number), keyMagic, keyRecordBytes, visit)
+			f.active, f.activeRecords, err = openRecords(
+				f.dir,
+				segmentFileName(number),
+				keyMagic,
+				keyRecordBytes,
+				visit,
+			)
 		} else {
 			err = readSegment(f.dir, segmentFileName(number), visit)
 		}
@@ -169,7 +179,12 @@ func readSegment(dir disk.Dir, name string, visit func(record []byte)) error {
 }
 
 func damagedFileError(name string) error {
-	return fmt.Errorf("%s/%s is damaged: stop the node and move the folder %s away; the node then copies the keys from the other members", personKeysDir, name, personKeysDir)
+	return fmt.Errorf(
+		"%s/%s is damaged: stop the node and move the folder %s away; the node then copies the keys from the other members",
+		personKeysDir,
+		name,
+		personKeysDir,
+	)
 }
 
 func readWhole(dir disk.Dir, name string) ([]byte, error) {
@@ -211,7 +226,13 @@ func openRecords(dir disk.Dir, name, magic string, recordBytes int, visit func(r
 // splitRecords calls visit for each valid record at the start of data. It returns the length of that valid prefix,
 // including the file's magic bytes. Invalid data at the end counts as a write that a crash interrupted. If a later
 // write follows the invalid data, the file is reported as damaged.
-func splitRecords(name string, data []byte, magic string, recordBytes int, visit func(record []byte)) (validBytes int, err error) {
+func splitRecords(
+	name string,
+	data []byte,
+	magic string,
+	recordBytes int,
+	visit func(record []byte),
+) (validBytes int, err error) {
 	if len(data) < magicBytes {
 		return 0, nil
 	}
@@ -266,7 +287,13 @@ func (f *keyFiles) nextSegment() error {
 	}
 	f.activeNumber++
 	var err error
-	if f.active, f.activeRecords, err = openRecords(f.dir, segmentFileName(f.activeNumber), keyMagic, keyRecordBytes, func([]byte) {}); err != nil {
+	if f.active, f.activeRecords, err = openRecords(
+		f.dir,
+		segmentFileName(f.activeNumber),
+		keyMagic,
+		keyRecordBytes,
+		func([]byte) {},
+	); err != nil {
 		return err
 	}
 	return f.dir.Sync()

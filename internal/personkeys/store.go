@@ -63,7 +63,12 @@ func Open(cfg Config) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Store{Config: cfg, index: newKeyIndex(), requests: make(chan changeRequest, requestsMax), stopped: make(chan struct{})}
+	s := &Store{
+		Config:   cfg,
+		index:    newKeyIndex(),
+		requests: make(chan changeRequest, requestsMax),
+		stopped:  make(chan struct{}),
+	}
 	if s.files, err = openKeyFiles(cfg.FailStop.Guard(dir), s.index); err != nil {
 		return nil, fmt.Errorf("open the keys to personal data: %w", err)
 	}
@@ -89,12 +94,19 @@ func (s *Store) Run(ctx context.Context) {
 
 // submit passes a change to the Run goroutine and waits for the result.
 func (s *Store) submit(ctx context.Context, req changeRequest) error {
-	errStopping := &holdfast.Error{Kind: holdfast.Unavailable, Message: "the node is stopping; the request can be repeated safely"}
+	errStopping := &holdfast.Error{
+		Kind:    holdfast.Unavailable,
+		Message: "the node is stopping; the request can be repeated safely",
+	}
 	req.done = make(chan error, 1)
 	select {
 	case s.requests <- req:
 	case <-ctx.Done():
-		return &holdfast.Error{Kind: holdfast.Overloaded, Message: "the store of keys to personal data is overloaded; nothing was attempted", Err: ctx.Err()}
+		return &holdfast.Error{
+			Kind:    holdfast.Overloaded,
+			Message: "the store of keys to personal data is overloaded; nothing was attempted",
+			Err:     ctx.Err(),
+		}
 	case <-s.stopped:
 		return errStopping
 	}
@@ -102,7 +114,11 @@ func (s *Store) submit(ctx context.Context, req changeRequest) error {
 	case err := <-req.done:
 		return err
 	case <-ctx.Done():
-		return &holdfast.Error{Kind: holdfast.Unavailable, Message: "the store of keys to personal data did not answer in time; the request can be repeated safely", Err: ctx.Err()}
+		return &holdfast.Error{
+			Kind:    holdfast.Unavailable,
+			Message: "the store of keys to personal data did not answer in time; the request can be repeated safely",
+			Err:     ctx.Err(),
+		}
 	case <-s.stopped:
 		return errStopping
 	}
@@ -147,9 +163,18 @@ func (s *Store) checkKey(k *holdfast.PersonKey, pending int, newKeys *[]holdfast
 	case status == keyConflict:
 		return invalid("key", "the hold already has a different key with this salt")
 	case status == holdFull || pending >= keysPerHoldMax:
-		return &holdfast.Error{Kind: holdfast.Denied, Message: fmt.Sprintf("the hold already has the maximum of %d keys", keysPerHoldMax)}
+		return &holdfast.Error{
+			Kind:    holdfast.Denied,
+			Message: fmt.Sprintf("the hold already has the maximum of %d keys", keysPerHoldMax),
+		}
 	case status == indexFull:
-		return &holdfast.Error{Kind: holdfast.Overloaded, Message: fmt.Sprintf("this member stores the maximum of %d keys to personal data: erase buyers of past events", keysMax)}
+		return &holdfast.Error{
+			Kind: holdfast.Overloaded,
+			Message: fmt.Sprintf(
+				"this member stores the maximum of %d keys to personal data: erase buyers of past events",
+				keysMax,
+			),
+		}
 	case s.IsDiskLow():
 		return &holdfast.Error{Kind: holdfast.Overloaded, Message: "the disk is nearly full; the key was not stored"}
 	}
@@ -158,7 +183,11 @@ func (s *Store) checkKey(k *holdfast.PersonKey, pending int, newKeys *[]holdfast
 }
 
 // errErased is returned for an attempt to store or read a key of a hold whose personal data was erased.
-var errErased = &holdfast.Error{Kind: holdfast.Denied, Message: "the personal data of this hold was erased, so it can have no key", Err: holdfast.ErrErased}
+var errErased = &holdfast.Error{
+	Kind:    holdfast.Denied,
+	Message: "the personal data of this hold was erased, so it can have no key",
+	Err:     holdfast.ErrErased,
+}
 
 func (s *Store) addKeys(newKeys []holdfast.PersonKey) error {
 	segment, err := s.files.addKeys(newKeys)
@@ -190,7 +219,10 @@ func (s *Store) eraseAll(batch []changeRequest) error {
 		return nil
 	}
 	if n := s.index.summary().Erased + len(holds); n > erasedMax {
-		return &holdfast.Error{Kind: holdfast.Overloaded, Message: fmt.Sprintf("%d holds are erased, which is the maximum that can be recorded", n-len(holds))}
+		return &holdfast.Error{
+			Kind:    holdfast.Overloaded,
+			Message: fmt.Sprintf("%d holds are erased, which is the maximum that can be recorded", n-len(holds)),
+		}
 	}
 	if err := s.files.addErased(holds); err != nil {
 		return s.diskFailed(err)
@@ -214,7 +246,11 @@ func (s *Store) eraseAll(batch []changeRequest) error {
 // only in memory.
 func (s *Store) diskFailed(err error) error {
 	s.Log.Error("cannot write the keys to personal data", "error", err)
-	return &holdfast.Error{Kind: holdfast.Unavailable, Message: "this member cannot write its keys to personal data", Err: s.FailStop.Fail(err)}
+	return &holdfast.Error{
+		Kind:    holdfast.Unavailable,
+		Message: "this member cannot write its keys to personal data",
+		Err:     s.FailStop.Fail(err),
+	}
 }
 
 // Close closes the files. Run must have ended.
@@ -290,5 +326,10 @@ func (s *Store) Status() Status { return s.index.summary() }
 var errSyncTooLong = errors.New("the sync batch is too long")
 
 func invalid(field, format string, args ...any) error {
-	return &holdfast.Error{Kind: holdfast.Invalid, Op: "person keys", Field: field, Message: fmt.Sprintf(format, args...)}
+	return &holdfast.Error{
+		Kind:    holdfast.Invalid,
+		Op:      "person keys",
+		Field:   field,
+		Message: fmt.Sprintf(format, args...),
+	}
 }

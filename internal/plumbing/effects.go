@@ -10,6 +10,10 @@ import (
 )
 
 // ShardEffects is like Effects, for all events of a shard.
-func (c Client) ShardEffects(ctx context.Context, shard holdfast.ShardID, opts ...client.ReadOption) iter.Seq2[holdfast.Effect, error] {
+func (c Client) ShardEffects(
+	ctx context.Context,
+	shard holdfast.ShardID,
+	opts ...client.ReadOption,
+) iter.Seq2[holdfast.Effect, error] {
 	return c.conn().Effects(ctx, shard, conn.ReadOptions(opts))
 }

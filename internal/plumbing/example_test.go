@@ -50,7 +50,10 @@ func Example_queue() {
 	event := applied.EventRef
 
 	// Ada and Bob join.
-	entries := []plumbing.QueueEntryRef{{Event: event, Key: sha256.Sum256([]byte("ada's secret"))}, {Event: event, Key: sha256.Sum256([]byte("bob's secret"))}}
+	entries := []plumbing.QueueEntryRef{
+		{Event: event, Key: sha256.Sum256([]byte("ada's secret"))},
+		{Event: event, Key: sha256.Sum256([]byte("bob's secret"))},
+	}
 	leaves := []draw.Hash{draw.Leaf(event.ID, entries[0].Key), draw.Leaf(event.ID, entries[1].Key)}
 	first, err := plumbing.Of(c).Submit(ctx, event, &command.JoinBatch{Count: 2, Root: draw.Root(leaves)})
 	if err != nil {
@@ -93,7 +96,13 @@ func ExampleClient_Do() {
 
 	var cmds []command.Command
 	for buyer := range byte(3) {
-		cmds = append(cmds, &command.Hold{Buyer: holdfast.BuyerID{buyer}, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{0}}}})
+		cmds = append(
+			cmds,
+			&command.Hold{
+				Buyer:      holdfast.BuyerID{buyer},
+				Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{0}}},
+			},
+		)
 	}
 	results, err := plumbing.Of(c).Do(context.Background(), event, cmds, nil)
 	if err != nil {
@@ -150,10 +159,18 @@ func ExampleClient_CancelPaymentOnce() {
 			log.Fatal(err)
 		}
 		ref := client.HoldRef{IdempotencyKey: key, Event: event, Buyer: buyer, Hold: hold.ID}
-		if _, err := plumbing.Of(c).CancelPaymentOnce(ctx, command.KindSwap, ref); err != nil && !errors.Is(err, holdfast.CommandReused) {
+		if _, err := plumbing.Of(c).
+			CancelPaymentOnce(ctx, command.KindSwap, ref); err != nil &&
+			!errors.Is(err, holdfast.CommandReused) {
 			log.Fatal(err)
 		}
-		swap := client.SwapRequest{IdempotencyKey: key, Event: event, Buyer: buyer, Hold: hold.ID, Selections: places(2)}
+		swap := client.SwapRequest{
+			IdempotencyKey: key,
+			Event:          event,
+			Buyer:          buyer,
+			Hold:           hold.ID,
+			Selections:     places(2),
+		}
 		if hold, err = c.Swap(ctx, swap); err != nil {
 			log.Fatal(err)
 		}

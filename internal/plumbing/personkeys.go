@@ -20,9 +20,13 @@ import (
 // key again changes nothing. If the hold's data was erased, errors.Is(err, holdfast.ErrErased) is true.
 func (c Client) PutPersonKey(ctx context.Context, k holdfast.PersonKey) error {
 	q := &api.PutPersonKeyRequest{Hold: k.Hold[:], Salt: k.Salt[:], Wrapped: k.Wrapped[:], Event: uint32(k.Event)}
-	answers, err := conn.AskMajority(ctx, c.conn(), func(ctx context.Context, cc *grpc.ClientConn) (*api.PersonKeyResponse, error) {
-		return api.NewPersonsClient(cc).Put(ctx, q)
-	})
+	answers, err := conn.AskMajority(
+		ctx,
+		c.conn(),
+		func(ctx context.Context, cc *grpc.ClientConn) (*api.PersonKeyResponse, error) {
+			return api.NewPersonsClient(cc).Put(ctx, q)
+		},
+	)
 	if err == nil {
 		_, err = mergeKeyAnswers(answers)
 	}
@@ -34,11 +38,19 @@ func (c Client) PutPersonKey(ctx context.Context, k holdfast.PersonKey) error {
 
 // PersonKey returns the encryption key for a hold's personal data. The error matches holdfast.NotFound if the key does
 // not exist, and holdfast.ErrErased if the data was erased.
-func (c Client) PersonKey(ctx context.Context, hold holdfast.HoldID, salt [holdfast.PersonSaltBytes]byte) (holdfast.PersonKey, error) {
+func (c Client) PersonKey(
+	ctx context.Context,
+	hold holdfast.HoldID,
+	salt [holdfast.PersonSaltBytes]byte,
+) (holdfast.PersonKey, error) {
 	k, q := holdfast.PersonKey{Hold: hold, Salt: salt}, &api.GetPersonKeyRequest{Hold: hold[:], Salt: salt[:]}
-	answers, err := conn.AskMajority(ctx, c.conn(), func(ctx context.Context, cc *grpc.ClientConn) (*api.PersonKeyResponse, error) {
-		return api.NewPersonsClient(cc).Get(ctx, q)
-	})
+	answers, err := conn.AskMajority(
+		ctx,
+		c.conn(),
+		func(ctx context.Context, cc *grpc.ClientConn) (*api.PersonKeyResponse, error) {
+			return api.NewPersonsClient(cc).Get(ctx, q)
+		},
+	)
 	var found *api.PersonKeyResponse
 	if err == nil {
 		found, err = mergeKeyAnswers(answers)
@@ -57,7 +69,11 @@ func (c Client) PersonKey(ctx context.Context, hold holdfast.HoldID, salt [holdf
 func mergeKeyAnswers(answers []*api.PersonKeyResponse) (found *api.PersonKeyResponse, err error) {
 	for _, a := range answers {
 		if a.GetErased() {
-			return nil, &holdfast.Error{Kind: holdfast.Denied, Message: "the personal data was erased", Err: holdfast.ErrErased}
+			return nil, &holdfast.Error{
+				Kind:    holdfast.Denied,
+				Message: "the personal data was erased",
+				Err:     holdfast.ErrErased,
+			}
 		}
 		if len(a.GetWrapped()) > 0 {
 			found = a
@@ -96,9 +112,13 @@ func (c Client) ErasePersons(ctx context.Context, holds []holdfast.HoldID) (Eras
 	if err != nil {
 		return Erasure{}, conn.WithOp(op, err)
 	}
-	asked := conn.AskAll(c.conn(), members, func(ctx context.Context, cc *grpc.ClientConn) (*api.ErasePersonsResponse, error) {
-		return api.NewPersonsClient(cc).Erase(ctx, q)
-	})
+	asked := conn.AskAll(
+		c.conn(),
+		members,
+		func(ctx context.Context, cc *grpc.ClientConn) (*api.ErasePersonsResponse, error) {
+			return api.NewPersonsClient(cc).Erase(ctx, q)
+		},
+	)
 	f := Erasure{}
 	for _, m := range members {
 		f.Members = append(f.Members, MemberErasure{ID: m.GetId(), Name: m.GetName(), Address: m.GetClientAddress(),
@@ -120,20 +140,28 @@ func (c Client) ErasePersons(ctx context.Context, holds []holdfast.HoldID) (Eras
 
 // PersonHolds lists the holds of an event that have an encryption key for personal data, by asking a majority of the
 // members. If there are more than PersonHoldsMax, it truncates the list and returns false as its second result.
-func (c Client) PersonHolds(ctx context.Context, event holdfast.EventID) (holds []holdfast.HoldID, all bool, err error) {
-	answers, err := conn.AskMajority(ctx, c.conn(), func(ctx context.Context, cc *grpc.ClientConn) (page [][]byte, err error) {
-		for from := uint32(0); len(page) <= PersonHoldsMax; {
-			answer, err := api.NewPersonsClient(cc).Holds(ctx, &api.PersonHoldsRequest{Event: uint32(event), From: from})
-			if err != nil {
-				return nil, err
+func (c Client) PersonHolds(
+	ctx context.Context,
+	event holdfast.EventID,
+) (holds []holdfast.HoldID, all bool, err error) {
+	answers, err := conn.AskMajority(
+		ctx,
+		c.conn(),
+		func(ctx context.Context, cc *grpc.ClientConn) (page [][]byte, err error) {
+			for from := uint32(0); len(page) <= PersonHoldsMax; {
+				answer, err := api.NewPersonsClient(cc).
+					Holds(ctx, &api.PersonHoldsRequest{Event: uint32(event), From: from})
+				if err != nil {
+					return nil, err
+				}
+				page = append(page, answer.GetHolds()...)
+				if from = answer.GetNext(); from == 0 {
+					break
+				}
 			}
-			page = append(page, answer.GetHolds()...)
-			if from = answer.GetNext(); from == 0 {
-				break
-			}
-		}
-		return page, nil
-	})
+			return page, nil
+		},
+	)
 	if err != nil {
 		return nil, false, conn.WithOp("persons", err)
 	}
@@ -141,7 +169,11 @@ func (c Client) PersonHolds(ctx context.Context, event holdfast.EventID) (holds 
 	for _, answer := range answers {
 		for _, b := range answer {
 			if len(b) != len(holdfast.HoldID{}) {
-				return nil, false, &holdfast.Error{Kind: holdfast.Internal, Op: "persons", Message: "a member returned an id of the wrong size"}
+				return nil, false, &holdfast.Error{
+					Kind:    holdfast.Internal,
+					Op:      "persons",
+					Message: "a member returned an id of the wrong size",
+				}
 			}
 			if hold := holdfast.HoldID(b); !known[hold] {
 				known[hold] = true

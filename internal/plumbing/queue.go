@@ -38,7 +38,10 @@ func (c Client) JoinOnce(ctx context.Context, event holdfast.EventRef, codes []h
 	keys ...holdfast.QueueKey) ([]command.JoinedEntry, error) {
 	const op = "join once"
 	if len(keys) < 1 || len(keys) > holdfast.JoinLeavesMax {
-		return nil, conn.WithOp(op, conn.Invalid("keys", "%d keys; a call takes 1 to %d", len(keys), holdfast.JoinLeavesMax))
+		return nil, conn.WithOp(
+			op,
+			conn.Invalid("keys", "%d keys; a call takes 1 to %d", len(keys), holdfast.JoinLeavesMax),
+		)
 	}
 	event, err := c.conn().Resolve(ctx, event)
 	if err != nil {
@@ -50,7 +53,12 @@ func (c Client) JoinOnce(ctx context.Context, event holdfast.EventRef, codes []h
 	}
 	result, err := c.conn().Submit(ctx, op, event, &command.JoinBatch{Leaves: leaves, Codes: codes})
 	if err == nil && len(result.Entries) != len(keys) {
-		err = &holdfast.Error{Kind: holdfast.Unknown, Op: op, Shard: event.Shard, Message: "a new queue has opened meanwhile; repeat the request"}
+		err = &holdfast.Error{
+			Kind:    holdfast.Unknown,
+			Op:      op,
+			Shard:   event.Shard,
+			Message: "a new queue has opened meanwhile; repeat the request",
+		}
 	}
 	return result.Entries, err
 }
@@ -59,24 +67,35 @@ func (c Client) JoinOnce(ctx context.Context, event holdfast.EventRef, codes []h
 // returns the same EntryStatus. If it is not yet the visitor's turn, the call is refused with holdfast.TurnPending and
 // returns the current position.
 func (c Client) StartSession(ctx context.Context, req QueueEntryRef) (holdfast.EntryStatus, error) {
-	result, err := c.conn().Submit(ctx, "start session", req.Event, &command.StartSession{Header: command.Header{ID: req.CommandID}, Proof: req.Proof()})
+	result, err := c.conn().
+		Submit(ctx, "start session", req.Event, &command.StartSession{Header: command.Header{ID: req.CommandID}, Proof: req.Proof()})
 	return result.EntryStatus(), err
 }
 
 // LeaveQueue removes a visitor from the queue, and ends their shopping session if they have one.
 func (c Client) LeaveQueue(ctx context.Context, req QueueEntryRef) error {
-	_, err := c.conn().Submit(ctx, "leave queue", req.Event, &command.LeaveQueue{Header: conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindFor[command.LeaveQueue](), req.Key.Buyer(), holdfast.HoldID{}), Proof: req.Proof()})
+	_, err := c.conn().
+		Submit(ctx, "leave queue", req.Event, &command.LeaveQueue{Header: conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindFor[command.LeaveQueue](), req.Key.Buyer(), holdfast.HoldID{}), Proof: req.Proof()})
 	return err
 }
 
 // QueueEntry reads the state of a queue entry. If req.Key and req.Path do not prove ownership of the entry, it returns
 // an error of kind holdfast.NotFound.
-func (c Client) QueueEntry(ctx context.Context, req QueueEntryRef, opts ...client.ReadOption) (holdfast.QueueEntry, error) {
+func (c Client) QueueEntry(
+	ctx context.Context,
+	req QueueEntryRef,
+	opts ...client.ReadOption,
+) (holdfast.QueueEntry, error) {
 	q := query.QueueEntryRequest{Number: req.Number, Key: req.Key, Path: req.Path}
 	return conn.Ask(ctx, c.conn(), req.Event, query.QueueEntry, q, opts)
 }
 
 // Visitor reads the session and holds of a buyer. If the buyer has neither, the error is of kind holdfast.NotFound.
-func (c Client) Visitor(ctx context.Context, event holdfast.EventRef, buyer holdfast.BuyerID, opts ...client.ReadOption) (holdfast.Visitor, error) {
+func (c Client) Visitor(
+	ctx context.Context,
+	event holdfast.EventRef,
+	buyer holdfast.BuyerID,
+	opts ...client.ReadOption,
+) (holdfast.Visitor, error) {
 	return conn.Ask(ctx, c.conn(), event, query.Visitor, query.VisitorRequest{Buyer: buyer}, opts)
 }

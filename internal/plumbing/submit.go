@@ -38,10 +38,18 @@ func (c Client) Claim(ctx context.Context, ref client.HoldRef, cmd command.Comma
 // Do writes the event's id into each command's header. If the first command has no command id, Do also gives every
 // command a new one; otherwise each must already have its own. A batch has 1 to holdfast.BatchCommandsMax commands and
 // at most holdfast.BatchBytesMax bytes. The results argument is an optional buffer to reuse.
-func (c Client) Do(ctx context.Context, event holdfast.EventRef, cmds []command.Command, results []conn.Result) ([]conn.Result, error) {
+func (c Client) Do(
+	ctx context.Context,
+	event holdfast.EventRef,
+	cmds []command.Command,
+	results []conn.Result,
+) ([]conn.Result, error) {
 	const op = "do"
 	if len(cmds) == 0 || len(cmds) > holdfast.BatchCommandsMax {
-		return nil, conn.WithOp(op, conn.Invalid("commands", "%d commands; a batch has 1 to %d", len(cmds), holdfast.BatchCommandsMax))
+		return nil, conn.WithOp(
+			op,
+			conn.Invalid("commands", "%d commands; a batch has 1 to %d", len(cmds), holdfast.BatchCommandsMax),
+		)
 	}
 	results = slices.Grow(results[:0], len(cmds))[:len(cmds)]
 	if err := c.conn().SendToEvent(ctx, &event, cmds, results); err != nil {

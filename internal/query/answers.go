@@ -68,7 +68,11 @@ func (t Handlers[S]) Has(r *Row) bool { return t[r].run != nil }
 // Run answers a call from the source. It passes send a pointer to the answer, or to each page.
 func (t Handlers[S]) Run(source S, c *Call, send func(any) error) error {
 	if !t.Has(c.Row) {
-		return &holdfast.Error{Kind: holdfast.Internal, Op: c.Name, Message: "bug in the server: no function answers it"}
+		return &holdfast.Error{
+			Kind:    holdfast.Internal,
+			Op:      c.Name,
+			Message: "bug in the server: no function answers it",
+		}
 	}
 	return t[c.Row].run(source, c, send)
 }

@@ -20,7 +20,11 @@ type logger struct {
 func New(log *slog.Logger) hclog.Logger { return logger{Logger: log} }
 
 var slogLevels = map[hclog.Level]slog.Level{
-	hclog.Trace: slog.LevelDebug, hclog.Debug: slog.LevelDebug, hclog.Info: slog.LevelInfo, hclog.Warn: slog.LevelWarn, hclog.Error: slog.LevelError,
+	hclog.Trace: slog.LevelDebug,
+	hclog.Debug: slog.LevelDebug,
+	hclog.Info:  slog.LevelInfo,
+	hclog.Warn:  slog.LevelWarn,
+	hclog.Error: slog.LevelError,
 }
 
 func (l logger) Log(level hclog.Level, msg string, args ...any) {

@@ -26,7 +26,8 @@ func TestRaftLogsThroughSlog(t *testing.T) {
 	if strings.Contains(got, "too fine") {
 		t.Errorf("lines below the log level:\n%s", got)
 	}
-	if log.IsTrace() || log.IsDebug() || !log.IsInfo() || !log.IsWarn() || !log.IsError() || log.GetLevel() != hclog.Info {
+	if log.IsTrace() || log.IsDebug() || !log.IsInfo() || !log.IsWarn() || !log.IsError() ||
+		log.GetLevel() != hclog.Info {
 		t.Errorf("the level is %v", log.GetLevel())
 	}
 	if name := log.Named("a").ResetNamed("b").Name(); name != "b" {

@@ -15,8 +15,11 @@ func (m *model) putCodes(e *modelEvent, c *command.PutCodes) holdfast.Outcome {
 	switch {
 	case c.Revoked && len(unknown) > 0:
 		return holdfast.CodeInvalid
-	case int(c.Phase) > len(e.spec.Phases), int(c.Allocation) > len(e.spec.Allocations), int(c.PriceType) >= e.priceTypeCount(),
-		c.PriceType > 0 && e.spec.Prices.Types[c.PriceType].Removed, !e.hasUnits(c.Seats):
+	case int(c.Phase) > len(e.spec.Phases),
+		int(c.Allocation) > len(e.spec.Allocations),
+		int(c.PriceType) >= e.priceTypeCount(),
+		c.PriceType > 0 && e.spec.Prices.Types[c.PriceType].Removed,
+		!e.hasUnits(c.Seats):
 		return holdfast.SelectionInvalid
 	case len(e.codes)+len(unknown) > m.limits.codes:
 		return holdfast.CodesFull
@@ -55,8 +58,13 @@ func (m *model) codeOutcome(e *modelEvent, code holdfast.AccessCode) holdfast.Ou
 
 // checkAccess returns OK if a buyer who gives this code, or none, may hold seats. own is the code that the buyer's hold
 // already uses. uses is the code that the hold will use: an invited address is none.
-func (m *model) checkAccess(e *modelEvent, asked holdfast.AllocationIndex, code, own holdfast.AccessCode) (uses holdfast.AccessCode, _ holdfast.Outcome) {
-	restricted := e.audience() != eventspec.ForEveryone && (asked == holdfast.Public || e.isAccessible(asked)) // staff name other allocations
+func (m *model) checkAccess(
+	e *modelEvent,
+	asked holdfast.AllocationIndex,
+	code, own holdfast.AccessCode,
+) (uses holdfast.AccessCode, _ holdfast.Outcome) {
+	restricted := e.audience() != eventspec.ForEveryone &&
+		(asked == holdfast.Public || e.isAccessible(asked)) // staff name other allocations
 	switch {
 	case code == holdfast.AccessCode{} && restricted:
 		return uses, holdfast.CodeRequired

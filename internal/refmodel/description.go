@@ -93,7 +93,10 @@ func (m *model) putEvent(e *modelEvent, c *command.PutEvent) holdfast.Outcome {
 		return holdfast.OK
 	case c.ExpectedVersion != e.version:
 		return holdfast.EventChanged
-	case !valid, m.conflicts(e, &next), !anew && e.seatsConflict(&next), lostCodes && e.spec.Status != eventspec.StatusDraft:
+	case !valid,
+		m.conflicts(e, &next),
+		!anew && e.seatsConflict(&next),
+		lostCodes && e.spec.Status != eventspec.StatusDraft:
 		return holdfast.EventConflict
 	}
 	notices, needsConfirmation := e.impactOf(&next)
@@ -136,15 +139,24 @@ func merged(stored, written eventspec.Spec) eventspec.Spec {
 			fresh = slices.Delete(fresh, at, at+1)
 		}
 		if section.Capacity < old.Capacity {
-			next.Removed = append(next.Removed, eventspec.Removal{Section: index, Units: old.Capacity - section.Capacity})
+			next.Removed = append(
+				next.Removed,
+				eventspec.Removal{Section: index, Units: old.Capacity - section.Capacity},
+			)
 			section.Capacity = old.Capacity
 		}
 		for j, row := range old.Rows {
-			if at := slices.IndexFunc(section.Rows, func(r eventspec.Row) bool { return r.Label == row.Label }); at >= 0 {
+			if at := slices.IndexFunc(
+				section.Rows,
+				func(r eventspec.Row) bool { return r.Label == row.Label },
+			); at >= 0 {
 				old.Rows[j] = section.Rows[at]
 				section.Rows = slices.Delete(section.Rows, at, at+1)
 			} else {
-				next.Removed = append(next.Removed, eventspec.Removal{Section: index, Row: uint16(j), Units: uint32(row.Seats)})
+				next.Removed = append(
+					next.Removed,
+					eventspec.Removal{Section: index, Row: uint16(j), Units: uint32(row.Seats)},
+				)
 			}
 		}
 		section.Rows = append(old.Rows, section.Rows...)
@@ -172,10 +184,12 @@ func (m *model) conflicts(e *modelEvent, next *eventspec.Spec) bool {
 			return true
 		}
 	}
-	paid := len(e.payments)+len(e.paidWith) > 0 || slices.ContainsFunc(e.units, func(u modelUnit) bool { return u.state == holdfast.Paying })
+	paid := len(e.payments)+len(e.paidWith) > 0 ||
+		slices.ContainsFunc(e.units, func(u modelUnit) bool { return u.state == holdfast.Paying })
 	was, is := old.PaymentRules, next.PaymentRules
 	return next.Name != old.Name || next.Organization != old.Organization || next.Validate() != nil ||
-		old.Details.Starts.IsSet() && next.Details.Starts != old.Details.Starts && len(e.orders)+len(e.postponements) > 0 ||
+		old.Details.Starts.IsSet() && next.Details.Starts != old.Details.Starts &&
+			len(e.orders)+len(e.postponements) > 0 ||
 		!m.keepsDrawRules(e, next) || paid && (is.Mode != was.Mode || is.Account != was.Account) ||
 		len(e.orders) > 0 && (is.Mode == 0) != (was.Mode == 0)
 }
@@ -185,8 +199,10 @@ func (e *modelEvent) seatsConflict(next *eventspec.Spec) bool {
 	for s, rows := range e.rows {
 		for r, row := range rows {
 			taken := e.takenOf(row.units)
-			relabelled := len(e.spec.Sections[s].Rows) > 0 && e.spec.Sections[s].Rows[r].First != next.Sections[s].Rows[r].First
-			if len(taken) > 0 && (relabelled || len(taken) > len(row.units)-removedFrom(next, s, r) || tierIn(next, e.units[taken[0]]) != e.units[taken[0]].tier) {
+			relabelled := len(e.spec.Sections[s].Rows) > 0 &&
+				e.spec.Sections[s].Rows[r].First != next.Sections[s].Rows[r].First
+			if len(taken) > 0 &&
+				(relabelled || len(taken) > len(row.units)-removedFrom(next, s, r) || tierIn(next, e.units[taken[0]]) != e.units[taken[0]].tier) {
 				return true
 			}
 		}
@@ -196,12 +212,16 @@ func (e *modelEvent) seatsConflict(next *eventspec.Spec) bool {
 
 // codesAfter returns the access codes for the next description. Those that refer to something that goes are revoked;
 // lost is true if one of them was not revoked before.
-func (e *modelEvent) codesAfter(next *eventspec.Spec, anew bool) (codes map[holdfast.AccessCode]holdfast.CodeTerms, lost bool) {
+func (e *modelEvent) codesAfter(
+	next *eventspec.Spec,
+	anew bool,
+) (codes map[holdfast.AccessCode]holdfast.CodeTerms, lost bool) {
 	codes = map[holdfast.AccessCode]holdfast.CodeTerms{}
 	names, at := seatsOf(next, true)
 	for code, terms := range e.codes {
 		gone := int(terms.Phase) > len(next.Phases) ||
-			terms.PriceType > 0 && (int(terms.PriceType) >= len(next.Prices.Types) || next.Prices.Types[terms.PriceType].Removed)
+			terms.PriceType > 0 &&
+				(int(terms.PriceType) >= len(next.Prices.Types) || next.Prices.Types[terms.PriceType].Removed)
 		if terms.Allocation != holdfast.Public {
 			terms.Allocation = allocationNamed(next, e.spec.Allocations[terms.Allocation-1].Name)
 			gone = gone || terms.Allocation == holdfast.Public
@@ -212,7 +232,9 @@ func (e *modelEvent) codesAfter(next *eventspec.Spec, anew bool) (codes map[hold
 			if anew {
 				terms.Seats[i] = holdfast.SeatIndex(slices.Index(names, e.nameOf(u)))
 			}
-			gone = gone || !stays && (anew || !e.isGeneralAdmission(u) && removedFrom(&e.spec, e.units[u].section, e.units[u].row) == 0)
+			gone = gone ||
+				!stays &&
+					(anew || !e.isGeneralAdmission(u) && removedFrom(&e.spec, e.units[u].section, e.units[u].row) == 0)
 		}
 		if gone {
 			lost, terms = lost || !terms.Revoked, holdfast.CodeTerms{Revoked: true}
@@ -271,7 +293,9 @@ func (e *modelEvent) changeSeats(next eventspec.Spec, anew bool, toBlock map[sea
 
 // allocationNamed returns the allocation with this name, or Public if there is none.
 func allocationNamed(s *eventspec.Spec, name string) holdfast.AllocationIndex {
-	return holdfast.AllocationIndex(1 + slices.IndexFunc(s.Allocations, func(a eventspec.Allocation) bool { return a.Name == name }))
+	return holdfast.AllocationIndex(
+		1 + slices.IndexFunc(s.Allocations, func(a eventspec.Allocation) bool { return a.Name == name }),
+	)
 }
 
 // keepAllocated changes a description so that the seats which Allocate has moved stay where they are. It returns the
@@ -309,7 +333,14 @@ func reallocate(s *eventspec.Spec, moves map[seatName]holdfast.AllocationIndex) 
 			touched[in], touched[to], in = true, true, to
 		}
 		if u.position == 0 || in != last {
-			spans[in] = append(spans[in], eventspec.Span{Section: holdfast.SectionIndex(u.section), Row: uint16(u.row), First: uint32(u.position)})
+			spans[in] = append(
+				spans[in],
+				eventspec.Span{
+					Section: holdfast.SectionIndex(u.section),
+					Row:     uint16(u.row),
+					First:   uint32(u.position),
+				},
+			)
 		}
 		spans[in][len(spans[in])-1].Last, last = uint32(u.position), in
 	}
@@ -327,7 +358,8 @@ func (m *model) allocate(e *modelEvent, c *command.Allocate) holdfast.Outcome {
 	if to == holdfast.Public && c.Allocation != "public" || e.isAccessible(to) || !e.hasUnits(c.Seats) {
 		return holdfast.EventInvalid
 	}
-	if to != holdfast.Public && e.spec.Allocations[to-1].Release.IsSet() && e.spec.Allocations[to-1].Release.UnixMs <= m.wallMs {
+	if to != holdfast.Public && e.spec.Allocations[to-1].Release.IsSet() &&
+		e.spec.Allocations[to-1].Release.UnixMs <= m.wallMs {
 		return holdfast.EventInvalid
 	}
 	_, described := seatsOf(&e.spec, true)
@@ -338,7 +370,10 @@ func (m *model) allocate(e *modelEvent, c *command.Allocate) holdfast.Outcome {
 		}
 		moves[e.nameOf(u)] = to
 	}
-	if slices.ContainsFunc(e.takenOf(c.Seats), func(u holdfast.SeatIndex) bool { return e.units[u].specAllocation != to }) {
+	if slices.ContainsFunc(
+		e.takenOf(c.Seats),
+		func(u holdfast.SeatIndex) bool { return e.units[u].specAllocation != to },
+	) {
 		return holdfast.SeatTaken
 	}
 	for seat := range moves {

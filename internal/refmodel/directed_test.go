@@ -39,7 +39,17 @@ func directedRun(t *dice, reached reachedPairs) {
 
 	// An order that is disputed cannot be returned after a postponement.
 	order := send(1, ok, &command.Hold{Buyer: people[0], Selections: place})
-	send(1, ok, &command.BeginPayment{Buyer: people[0], Hold: order, Attempt: 1, Amount: price, Capture: holdfast.CaptureAutomatic})
+	send(
+		1,
+		ok,
+		&command.BeginPayment{
+			Buyer:   people[0],
+			Hold:    order,
+			Attempt: 1,
+			Amount:  price,
+			Capture: holdfast.CaptureAutomatic,
+		},
+	)
 	send(1, ok, &command.Sell{Hold: order, SaleKind: holdfast.SoldByPayment, Attempt: 1, Amount: price, Payment: "pi_1",
 		Mode: holdfast.ModeTest, Account: "north"})
 	send(1, ok, &command.Dispute{State: holdfast.DisputeOpened, Amount: price, Payment: "pi_1"})
@@ -55,7 +65,11 @@ func directedRun(t *dice, reached reachedPairs) {
 	}
 	d.do(t, 0, holdfast.LedgerEntriesMax, oneMore)
 	send(1, holdfast.LedgerFull, oneMore())
-	send(1, holdfast.LedgerFull, &command.Refund{Order: order.Order(), Reason: holdfast.RefundBuyer, NoTickets: true, Amount: cent})
+	send(
+		1,
+		holdfast.LedgerFull,
+		&command.Refund{Order: order.Order(), Reason: holdfast.RefundBuyer, NoTickets: true, Amount: cent},
+	)
 
 	// The id of an offer serves once. A snapshot can still be read after that refusal, and an unmatched payment of
 	// another event does not erase the mail address that is stored under the id.
@@ -95,11 +109,24 @@ func directedRun(t *dice, reached reachedPairs) {
 	spec.Accessible.SpacesPerOrder = 1
 	send(3, ok, &command.PutEvent{Spec: spec})
 	send(3, ok, &command.SetSale{State: holdfast.SaleOpen})
-	space := command.SeatSelection{Kind: command.SelectWheelchair, Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: 1}
-	send(3, holdfast.WheelchairLimit, &command.Hold{Buyer: people[0], Allocation: 1, Selections: []command.SeatSelection{space, space}})
+	space := command.SeatSelection{
+		Kind:    command.SelectWheelchair,
+		Section: holdfast.AnySection,
+		Tier:    holdfast.AnyTier,
+		Count:   1,
+	}
+	send(
+		3,
+		holdfast.WheelchairLimit,
+		&command.Hold{Buyer: people[0], Allocation: 1, Selections: []command.SeatSelection{space, space}},
+	)
 	firstPlace := []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{0}}}
 	send(3, ok, &command.PutCodes{Codes: []holdfast.AccessCode{{1}}, CodeTerms: holdfast.CodeTerms{Allocation: 1}})
-	send(3, holdfast.SeatRestricted, &command.Hold{Buyer: people[0], Code: holdfast.AccessCode{1}, Selections: firstPlace})
+	send(
+		3,
+		holdfast.SeatRestricted,
+		&command.Hold{Buyer: people[0], Code: holdfast.AccessCode{1}, Selections: firstPlace},
+	)
 
 	// A hold in payment keeps its seats from others, and gets no new attempt after its deadline.
 	paying := send(3, ok, &command.Hold{Buyer: people[0], Selections: firstPlace})

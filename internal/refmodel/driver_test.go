@@ -70,10 +70,20 @@ type tracedCommand struct {
 }
 
 func newDriver(t *dice, cfg fsm.Config, reached reachedPairs) *driver {
-	d := &driver{watched: map[holdfast.EventID]*mirror{}, reached: reached, written: map[holdfast.EventID][]eventspec.Spec{}}
+	d := &driver{
+		watched: map[holdfast.EventID]*mirror{},
+		reached: reached,
+		written: map[holdfast.EventID][]eventspec.Spec{},
+	}
 	for i := range d.shards {
 		cfg.Shard = holdfast.ShardID(3 + i)
-		d.shards[i] = &shard{cfg: cfg, model: modelFor(cfg), answering: fsm.New(cfg), silent: fsm.New(cfg), singly: fsm.New(cfg)}
+		d.shards[i] = &shard{
+			cfg:       cfg,
+			model:     modelFor(cfg),
+			answering: fsm.New(cfg),
+			silent:    fsm.New(cfg),
+			singly:    fsm.New(cfg),
+		}
 	}
 	d.shard = d.shards[0]
 	a, b := d.shards[0].model, d.shards[1].model
@@ -81,7 +91,13 @@ func newDriver(t *dice, cfg fsm.Config, reached reachedPairs) *driver {
 	t.Cleanup(func() {
 		if t.Failed() {
 			for _, c := range d.trace[max(len(d.trace)-*traceLength, 0):] {
-				t.Logf("shard %s, entry %d: %.400s: %s", c.shard, c.index, formatCommand(c.command), c.result.Outcome.String())
+				t.Logf(
+					"shard %s, entry %d: %.400s: %s",
+					c.shard,
+					c.index,
+					formatCommand(c.command),
+					c.result.Outcome.String(),
+				)
 			}
 		}
 	})
@@ -167,7 +183,13 @@ func (d *driver) decide(t *dice, c command.Command) command.Result {
 		t.Fatalf("the generator made an invalid command, %s: %v", formatCommand(c), err)
 	}
 	r := d.model.decide(c)
-	r.Seats, r.Unavailable, r.Alternatives = slices.Clone(r.Seats), slices.Clone(r.Unavailable), slices.Clone(r.Alternatives)
+	r.Seats, r.Unavailable, r.Alternatives = slices.Clone(
+		r.Seats,
+	), slices.Clone(
+		r.Unavailable,
+	), slices.Clone(
+		r.Alternatives,
+	)
 	d.checkAlternatives(t, c, r)
 	d.trace = append(d.trace, tracedCommand{d.model.shard, d.model.index, c, r})
 	d.reached[pair{command.KindOfCommand(c), r.Outcome.String()}]++
@@ -190,8 +212,13 @@ func (d *driver) compare(t *dice, cmds []command.Command, got, want []command.Re
 	}
 	for i := range want {
 		if !sameResult(got[i], want[i]) {
-			t.Fatalf("%s\nmachine %s\n  model %s\n%s", formatCommand(cmds[i]), got[i].Outcome.String(), want[i].Outcome.String(),
-				difference(got[i], want[i]))
+			t.Fatalf(
+				"%s\nmachine %s\n  model %s\n%s",
+				formatCommand(cmds[i]),
+				got[i].Outcome.String(),
+				want[i].Outcome.String(),
+				difference(got[i], want[i]),
+			)
 		}
 	}
 }
@@ -232,7 +259,8 @@ func (d *driver) follow(t *dice, changes []fsm.Change) {
 		if e.watchersReload {
 			d.watched[id], e.watchersReload = want, false
 		}
-		if w := d.watched[id]; w == nil || w.revision != want.revision || w.sale != want.sale || !slices.Equal(w.states, want.states) {
+		if w := d.watched[id]; w == nil || w.revision != want.revision || w.sale != want.sale ||
+			!slices.Equal(w.states, want.states) {
 			t.Fatalf("the changes of %s add up to\n%+v; the model has\n%+v", id, w, want)
 		}
 	}
@@ -303,7 +331,11 @@ func restart(t testing.TB, cfg fsm.Config, m *fsm.Machine) *fsm.Machine {
 // checkAlternatives checks that the alternative seats suggested for a refused Hold can really be held.
 func (d *driver) checkAlternatives(t *dice, c command.Command, r command.Result) {
 	hold, ok := c.(*command.Hold)
-	if !ok || r.Repeated || len(r.Alternatives) == 0 || slices.ContainsFunc(hold.Selections, func(selection command.SeatSelection) bool { return selection.Kind != command.SelectSeats }) {
+	if !ok || r.Repeated || len(r.Alternatives) == 0 ||
+		slices.ContainsFunc(
+			hold.Selections,
+			func(selection command.SeatSelection) bool { return selection.Kind != command.SelectSeats },
+		) {
 		return
 	}
 	e := d.model.events[hold.Event]
@@ -312,9 +344,20 @@ func (d *driver) checkAlternatives(t *dice, c command.Command, r command.Result)
 		// restriction.
 		return
 	}
-	pick := e.pick(e.newSeatRequest(e.allocationFor(hold.Allocation, hold.Code), []command.SeatSelection{{Kind: command.SelectSeats, Seats: r.Alternatives}}, nil))
+	pick := e.pick(
+		e.newSeatRequest(
+			e.allocationFor(hold.Allocation, hold.Code),
+			[]command.SeatSelection{{Kind: command.SelectSeats, Seats: r.Alternatives}},
+			nil,
+		),
+	)
 	if pick.outcome != holdfast.OK || len(r.Alternatives) != ticketsRequested(hold.Selections) {
-		t.Fatalf("%s: the alternatives were %v, but holding them returns %s", formatCommand(c), r.Alternatives, pick.outcome.String())
+		t.Fatalf(
+			"%s: the alternatives were %v, but holding them returns %s",
+			formatCommand(c),
+			r.Alternatives,
+			pick.outcome.String(),
+		)
 	}
 }
 

@@ -129,7 +129,10 @@ func (m *model) checkNumber(h *modelHold, tickets int) holdfast.Outcome {
 // checkAndPrice judges the final tickets of a hold, and prices those that are new or have another type.
 func (m *model) checkAndPrice(h, before *modelHold) holdfast.Outcome {
 	e := h.event
-	changed := filter(h.units, func(u holdfast.SeatIndex) bool { return !before.has(u) || h.prices[u].Type != before.prices[u].Type })
+	changed := filter(
+		h.units,
+		func(u holdfast.SeatIndex) bool { return !before.has(u) || h.prices[u].Type != before.prices[u].Type },
+	)
 	tickets, had := e.withoutExtras(h.units), e.withoutExtras(before.units)
 	if len(tickets) != len(had) || len(filter(tickets, before.has)) != len(had) {
 		if outcome := e.checkAccessible(tickets); outcome != holdfast.OK {
@@ -164,11 +167,15 @@ func (m *model) holdAgain(p *modelPayment) *modelHold {
 	}
 	empty, seats := e.newHold(p.hold, old.buyer), e.withoutExtras(old.units)
 	promo, promoKnown := e.promo(p.promo)
-	if m.hasOtherHold(e, old.buyer) || m.checkNumber(empty, len(seats)) != holdfast.OK || !promoKnown || m.promoUsedUp(empty, promo) {
+	if m.hasOtherHold(e, old.buyer) || m.checkNumber(empty, len(seats)) != holdfast.OK || !promoKnown ||
+		m.promoUsedUp(empty, promo) {
 		return nil
 	}
 	asked := holdfast.Public
-	if slices.ContainsFunc(seats, func(u holdfast.SeatIndex) bool { return e.units[u].access != eventspec.OrdinarySeat }) {
+	if slices.ContainsFunc(
+		seats,
+		func(u holdfast.SeatIndex) bool { return e.units[u].access != eventspec.OrdinarySeat },
+	) {
 		asked = e.spec.Accessible.Allocation
 	}
 	var extras []command.SeatSelection
@@ -179,13 +186,17 @@ func (m *model) holdAgain(p *modelPayment) *modelHold {
 		}
 		extras[len(extras)-1].Count++
 	}
-	pick := e.pickAll(e.newSeatRequest(asked, []command.SeatSelection{{Kind: command.SelectSeats, Seats: seats}}, nil), extras)
+	pick := e.pickAll(
+		e.newSeatRequest(asked, []command.SeatSelection{{Kind: command.SelectSeats, Seats: seats}}, nil),
+		extras,
+	)
 	h := empty.clone()
 	h.units = pick.units
 	for _, u := range seats {
 		h.setType(u, old.prices[u].Type)
 	}
-	if !e.validSelections(asked, extras) || pick.outcome != holdfast.OK || m.checkAndPrice(h, empty) != holdfast.OK || h.seatsPrice() != p.bill.price {
+	if !e.validSelections(asked, extras) || pick.outcome != holdfast.OK || m.checkAndPrice(h, empty) != holdfast.OK ||
+		h.seatsPrice() != p.bill.price {
 		return nil
 	}
 	m.addHold(h, m.clock+1)
@@ -219,15 +230,18 @@ func (e *modelEvent) isReleased(u holdfast.SeatIndex) bool {
 		return false
 	}
 	ordinary := filter(e.units, func(o modelUnit) bool {
-		return o.state != holdfast.Blocked && (o.allocation == holdfast.Public || o.allocation == e.soldAs[holdfast.Public])
+		return o.state != holdfast.Blocked &&
+			(o.allocation == holdfast.Public || o.allocation == e.soldAs[holdfast.Public])
 	})
 	near := filter(ordinary, func(o modelUnit) bool {
-		return release == eventspec.ReleaseSection && o.section == seat.section || release == eventspec.ReleaseTier && o.tier == seat.tier
+		return release == eventspec.ReleaseSection && o.section == seat.section ||
+			release == eventspec.ReleaseTier && o.tier == seat.tier
 	})
 	if len(near) > 0 {
 		ordinary = near
 	}
-	return len(ordinary) > 0 && !slices.ContainsFunc(ordinary, func(o modelUnit) bool { return o.state != holdfast.Sold })
+	return len(ordinary) > 0 &&
+		!slices.ContainsFunc(ordinary, func(o modelUnit) bool { return o.state != holdfast.Sold })
 }
 
 // offers reports whether a buyer who takes seats from the allocation can name this seat.

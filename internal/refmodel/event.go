@@ -71,10 +71,18 @@ func (m *model) createEvent(c *command.PutEvent) holdfast.Outcome {
 	case len(m.events) >= m.limits.events:
 		return holdfast.EventsFull
 	}
-	e := &modelEvent{id: c.Event, phase: phaseAt(&c.Spec, m.wallMs), holdsOf: map[holdfast.BuyerID][]*modelHold{},
-		coolDownUntil: map[holdfast.BuyerID]holdfast.Clock{}, paidWith: map[string]bool{},
-		persons: map[holdfast.HoldID][]byte{}, codes: map[holdfast.AccessCode]holdfast.CodeTerms{},
-		toTell: map[holdfast.NotificationReason]int{}, allocated: map[seatName]string{}, removedBlocks: map[seatName]int{}}
+	e := &modelEvent{
+		id:            c.Event,
+		phase:         phaseAt(&c.Spec, m.wallMs),
+		holdsOf:       map[holdfast.BuyerID][]*modelHold{},
+		coolDownUntil: map[holdfast.BuyerID]holdfast.Clock{},
+		paidWith:      map[string]bool{},
+		persons:       map[holdfast.HoldID][]byte{},
+		codes:         map[holdfast.AccessCode]holdfast.CodeTerms{},
+		toTell:        map[holdfast.NotificationReason]int{},
+		allocated:     map[seatName]string{},
+		removedBlocks: map[seatName]int{},
+	}
 	m.addEvent(e)
 	e.setSpec(c.Spec)
 	if e.spec.Postponed = (eventspec.Postponement{}); e.spec.Status != eventspec.StatusUnset {
@@ -234,7 +242,8 @@ func tierIn(spec *eventspec.Spec, at modelUnit) holdfast.TierIndex {
 func allocationIn(spec *eventspec.Spec, at modelUnit) holdfast.AllocationIndex {
 	for i, a := range spec.Allocations {
 		for _, span := range a.Spans {
-			if int(span.Section) == at.section && int(span.Row) == at.row && int(span.First) <= at.position && at.position <= int(span.Last) {
+			if int(span.Section) == at.section && int(span.Row) == at.row && int(span.First) <= at.position &&
+				at.position <= int(span.Last) {
 				return holdfast.AllocationIndex(i + 1)
 			}
 		}

@@ -18,8 +18,15 @@ import (
 
 // drawSpec returns an event that has most features at once.
 func drawSpec(t *dice, id holdfast.EventID) eventspec.Spec {
-	s := eventspec.Spec{Name: fmt.Sprint("gala-", uint32(id)), Organization: []string{"north", "south"}[id%2],
-		Title: "Gala", Notify: often(t, "webhook", 1, 2), Currency: "eur", HoldRules: drawRules(t), WaitlistOfferMs: one[uint32](t, "offer", 0, 2000)}
+	s := eventspec.Spec{
+		Name:            fmt.Sprint("gala-", uint32(id)),
+		Organization:    []string{"north", "south"}[id%2],
+		Title:           "Gala",
+		Notify:          often(t, "webhook", 1, 2),
+		Currency:        "eur",
+		HoldRules:       drawRules(t),
+		WaitlistOfferMs: one[uint32](t, "offer", 0, 2000),
+	}
 	for i := range between(t, "tiers", 2, 3) {
 		s.Tiers = append(s.Tiers, eventspec.Tier{Name: fmt.Sprint(i), PriceMinor: drawPrice(t)})
 	}
@@ -161,7 +168,12 @@ func (d *driver) putEvent(t *dice, h command.Header, e *modelEvent) command.Comm
 	}
 	written := d.written[e.id] // the organizer edits the latest file, or now and then an older one
 	file := one(t, "file", written[len(written)-1], written[len(written)-1], one(t, "older", written...))
-	c := &command.PutEvent{Header: h, ExpectedVersion: d.version(t, e), Spec: file.Clone(), Confirm: often(t, "confirm", 3, 4)}
+	c := &command.PutEvent{
+		Header:          h,
+		ExpectedVersion: d.version(t, e),
+		Spec:            file.Clone(),
+		Confirm:         often(t, "confirm", 3, 4),
+	}
 	if !e.isDeleted() {
 		c.Spec.Details.Starts, c.Spec.Details.Ends = e.spec.Details.Starts, e.spec.Details.Ends
 	}
@@ -183,8 +195,12 @@ func (d *driver) version(t *dice, e *modelEvent) uint32 {
 func (d *driver) change(t *dice, e *modelEvent, s *eventspec.Spec) {
 	at := below(t, "changed section", len(s.Sections))
 	section := &s.Sections[at]
-	switch word(t, "change", `same title price price types steps rules rules allocations allocations tier section size size
-		queue phases fees account details remove remove remove fewer-types not`) {
+	switch word(
+		t,
+		"change",
+		`same title price price types steps rules rules allocations allocations tier section size size
+		queue phases fees account details remove remove remove fewer-types not`,
+	) {
 	case "title":
 		s.Title = one(t, "title", "", "Gala", "Great gala")
 	case "price":
@@ -256,7 +272,12 @@ func fitPhases(s *eventspec.Spec, phases []eventspec.Phase) {
 	}
 	for i := range s.Phases {
 		p := &s.Phases[i]
-		if p.Allocations = slices.DeleteFunc(slices.Clone(p.Allocations), func(a holdfast.AllocationIndex) bool { return int(a) > len(s.Allocations) }); len(p.Allocations) == 0 {
+		if p.Allocations = slices.DeleteFunc(
+			slices.Clone(p.Allocations),
+			func(a holdfast.AllocationIndex) bool { return int(a) > len(s.Allocations) },
+		); len(
+			p.Allocations,
+		) == 0 {
 			p.Allocations = nil
 		}
 		if p.Audience == eventspec.ForAddresses && s.Queue.Identity != eventspec.ByLink {
@@ -282,8 +303,12 @@ func addPriceType(t *dice, s *eventspec.Spec) {
 
 func drawSteps(t *dice, s *eventspec.Spec) (steps []eventspec.PriceStep) {
 	for range one(t, "price steps", 0, 1, 2, 3) {
-		step := eventspec.PriceStep{Name: "early", Tier: eventspec.TierOf(drawTier(t, s)), Until: eventspec.LocalTime{UnixMs: one(t, "until", 0, t.wallMs+500, t.wallMs+2000)},
-			Seats: one[uint32](t, "first seats", 0, 1, 3, 6)}
+		step := eventspec.PriceStep{
+			Name:  "early",
+			Tier:  eventspec.TierOf(drawTier(t, s)),
+			Until: eventspec.LocalTime{UnixMs: one(t, "until", 0, t.wallMs+500, t.wallMs+2000)},
+			Seats: one[uint32](t, "first seats", 0, 1, 3, 6),
+		}
 		if !step.Until.IsSet() && step.Seats == 0 {
 			step.Seats = 2
 		}

@@ -175,7 +175,14 @@ func (d *driver) selections(t *dice, e *modelEvent) (selections []command.SeatSe
 			}
 		case "extra":
 			if extras := e.spec.Extras(); len(extras) > 0 {
-				selections = append(selections, command.SeatSelection{Kind: command.SelectExtra, Section: one(t, "extra", extras...), Count: between[uint8](t, "count", 0, 3)})
+				selections = append(
+					selections,
+					command.SeatSelection{
+						Kind:    command.SelectExtra,
+						Section: one(t, "extra", extras...),
+						Count:   between[uint8](t, "count", 0, 3),
+					},
+				)
 			}
 		case "row": // select up to four consecutive seats
 			first := drawUnit(t, e)
@@ -195,8 +202,13 @@ func (d *driver) selections(t *dice, e *modelEvent) (selections []command.SeatSe
 			}
 			selections = append(selections, command.SeatSelection{Kind: command.SelectSeats, Seats: seats})
 		case "best":
-			selection := command.SeatSelection{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier,
-				Count: uint8(one(t, "count", 1, 2, 2, 3, 3, 6)), Adjacent: often(t, "adjacent", 1, 2)}
+			selection := command.SeatSelection{
+				Kind:     command.SelectBest,
+				Section:  holdfast.AnySection,
+				Tier:     holdfast.AnyTier,
+				Count:    uint8(one(t, "count", 1, 2, 2, 3, 3, 6)),
+				Adjacent: often(t, "adjacent", 1, 2),
+			}
 			if at := d.section(t, e, false); at >= 0 && often(t, "in a section", 1, 2) {
 				selection.Section = holdfast.SectionIndex(at)
 			}
@@ -209,7 +221,14 @@ func (d *driver) selections(t *dice, e *modelEvent) (selections []command.SeatSe
 			selections = append(selections, selection)
 		case "general":
 			if at := d.section(t, e, true); at >= 0 {
-				selections = append(selections, command.SeatSelection{Kind: command.SelectGeneral, Section: holdfast.SectionIndex(at), Count: uint8(between(t, "count", 1, 5))})
+				selections = append(
+					selections,
+					command.SeatSelection{
+						Kind:    command.SelectGeneral,
+						Section: holdfast.SectionIndex(at),
+						Count:   uint8(between(t, "count", 1, 5)),
+					},
+				)
 			}
 		}
 	}

@@ -14,8 +14,15 @@ func (d *driver) publishEvent(_ *dice, h command.Header, _ *modelEvent) command.
 
 func (d *driver) postponeEvent(t *dice, h command.Header, e *modelEvent) command.Command {
 	starts := max(e.spec.Details.Starts.UnixMs, t.wallMs) + one[int64](t, "later", 0, 700, dayMs, dayMs)
-	c := &command.PostponeEvent{Header: h, ExpectedVersion: d.specVersion(t, e), Confirm: often(t, "confirm", 4, 5),
-		Starts: eventspec.LocalTime{UnixMs: starts}, RefundUntilMs: one(t, "returns", 0, t.wallMs+500, starts, starts, starts+1)}
+	c := &command.PostponeEvent{
+		Header:          h,
+		ExpectedVersion: d.specVersion(t, e),
+		Confirm:         often(t, "confirm", 4, 5),
+		Starts: eventspec.LocalTime{
+			UnixMs: starts,
+		},
+		RefundUntilMs: one(t, "returns", 0, t.wallMs+500, starts, starts, starts+1),
+	}
 	if often(t, "an end", 7, 8) {
 		c.Ends.UnixMs = starts + one[int64](t, "ends", -1, 300, 300, 600, 600)
 	}

@@ -49,7 +49,11 @@ func drawPerson(t *dice) []byte {
 
 // drawAmount returns the right amount, or now and then another.
 func drawAmount(t *dice, right holdfast.Money) holdfast.Money {
-	switch word(t, "amount", "more currency nothing right right right right right right right right right right right") {
+	switch word(
+		t,
+		"amount",
+		"more currency nothing right right right right right right right right right right right",
+	) {
 	case "more":
 		right.AmountMinor++
 	case "currency":
@@ -144,8 +148,19 @@ func (d *driver) nextStep(t *dice, held *modelHold) command.Command {
 	switch {
 	case isOrder(held) && held.order.state == holdfast.OrderCapturing:
 		capture := held.order.payment.current
-		return &command.AckEffect{Header: h, Effect: capture.id, Amount: held.event.money(capture.amount),
-			Result: one(t, "result", holdfast.EffectDone, holdfast.EffectDone, holdfast.EffectDone, holdfast.EffectFailed)}
+		return &command.AckEffect{
+			Header: h,
+			Effect: capture.id,
+			Amount: held.event.money(capture.amount),
+			Result: one(
+				t,
+				"result",
+				holdfast.EffectDone,
+				holdfast.EffectDone,
+				holdfast.EffectDone,
+				holdfast.EffectFailed,
+			),
+		}
 	case !mayPay(held):
 		return nil
 	case p != nil && p.state != holdfast.PaymentBegun, isOpen(held) && often(t, "online", 4, 5):
@@ -168,7 +183,11 @@ func (d *driver) paymentOf(t *dice, e *modelEvent, suits func(*modelPayment) boo
 	if p, ok := preferring(t, from, suits); ok {
 		return p
 	}
-	return &modelPayment{hold: d.holdOf(t, e, isOpen).id, attempt: between[holdfast.Attempt](t, "attempt", 1, 2), total: 700}
+	return &modelPayment{
+		hold:    d.holdOf(t, e, isOpen).id,
+		attempt: between[holdfast.Attempt](t, "attempt", 1, 2),
+		total:   700,
+	}
 }
 
 func isBegun(p *modelPayment) bool    { return p.state == holdfast.PaymentBegun }
@@ -187,7 +206,8 @@ func (d *driver) failPayment(t *dice, h command.Header, e *modelEvent) command.C
 func (d *driver) reportUnmatchedPayment(t *dice, h command.Header, e *modelEvent) command.Command {
 	late := often(t, "may still buy its seats", 1, 2)
 	p := d.paymentOf(t, e, func(p *modelPayment) bool {
-		return p.order == nil && !isBegun(p) && !isCaptured(p) && (!late || p.wanted != nil && d.model.holds[p.hold] == nil)
+		return p.order == nil && !isBegun(p) && !isCaptured(p) &&
+			(!late || p.wanted != nil && d.model.holds[p.hold] == nil)
 	})
 	c := &command.ReportUnmatchedPayment{Header: h, Hold: p.hold, Attempt: p.attempt, Payment: d.drawRef(t, p),
 		Amount: drawAmount(t, e.money(p.total)), Captured: often(t, "captured", 3, 4),
@@ -228,9 +248,14 @@ func (d *driver) effectOf(t *dice, e *modelEvent, suits func(*modelEffect) bool)
 func (d *driver) ackEffect(t *dice, h command.Header, e *modelEvent) command.Command {
 	kind := between(t, "kind", holdfast.EffectCheckStatus, holdfast.EffectReceipt)
 	x := d.effectOf(t, e, func(x *modelEffect) bool { return min(x.kind, holdfast.EffectReceipt) == kind })
-	c := &command.AckEffect{Header: h, Effect: x.id, Amount: e.money(x.amount), ErrorCode: one(t, "code", "", "declined"),
+	c := &command.AckEffect{
+		Header:    h,
+		Effect:    x.id,
+		Amount:    e.money(x.amount),
+		ErrorCode: one(t, "code", "", "declined"),
 		Result: one(t, "result", holdfast.EffectDone, holdfast.EffectDone, holdfast.EffectFailed, holdfast.EffectFailed,
-			holdfast.EffectRetry, holdfast.EffectInProgress)}
+			holdfast.EffectRetry, holdfast.EffectInProgress),
+	}
 	if x.kind == holdfast.EffectVoid && c.Result == holdfast.EffectFailed && often(t, "it was captured", 2, 3) {
 		c.Amount.AmountMinor = x.payment.total
 	}
@@ -253,8 +278,18 @@ func hasTickets(h *modelHold) bool { return isOrder(h) && len(h.order.openTicket
 
 func (d *driver) refund(t *dice, h command.Header, e *modelEvent) command.Command {
 	held := d.holdOf(t, e, hasTickets)
-	c := &command.Refund{Header: h, Order: held.id.Order(), ReturnSeats: often(t, "return the seats", 1, 2),
-		Reason: one(t, "reason", holdfast.RefundBuyer, holdfast.RefundOrganizer), ManualReference: one(t, "by hand", "", "", "cash")}
+	c := &command.Refund{
+		Header:      h,
+		Order:       held.id.Order(),
+		ReturnSeats: often(t, "return the seats", 1, 2),
+		Reason: one(
+			t,
+			"reason",
+			holdfast.RefundBuyer,
+			holdfast.RefundOrganizer,
+		),
+		ManualReference: one(t, "by hand", "", "", "cash"),
+	}
 	if often(t, "some seats", 3, 4) {
 		c.Seats = someOf(t, e, held.units)
 	}
@@ -273,7 +308,12 @@ func (d *driver) mailOrder(t *dice, h command.Header, e *modelEvent) command.Com
 
 func (d *driver) reseatOrder(t *dice, h command.Header, e *modelEvent) command.Command {
 	held := d.holdOf(t, e, hasTickets)
-	c := &command.ReseatOrder{Header: h, Order: held.id.Order(), From: someOf(t, e, held.units), Block: often(t, "block", 1, 3)}
+	c := &command.ReseatOrder{
+		Header: h,
+		Order:  held.id.Order(),
+		From:   someOf(t, e, held.units),
+		Block:  often(t, "block", 1, 3),
+	}
 	for range c.From {
 		c.To = append(c.To, drawUnit(t, e))
 	}

@@ -30,10 +30,25 @@ func drawQueueRules(t *dice) (l eventspec.QueueRules) {
 		last = max(last, t.wallMs+ms)
 		return last
 	}
-	l = eventspec.QueueRules{Enabled: true, OpensMs: instant("opens"), DrawMs: instant("draw"), SaleMs: instant("sale"),
-		Ceiling: one[uint32](t, "ceiling", 0, 1, 3, 100), RatePerSecond: one[uint32](t, "rate", 0, 0, 1, 10),
-		SessionMs: one[uint32](t, "session", 0, 1500, 60_000), IdleMs: one[uint32](t, "idle", 0, 700, 20_000),
-		CallMs: one[uint32](t, "call", 0, 600, 30_000), OfferMs: one[uint32](t, "offer", 0, 900, 30_000), Identity: one(t, "who", eventspec.Anonymous, eventspec.ByLink)}
+	l = eventspec.QueueRules{
+		Enabled:       true,
+		OpensMs:       instant("opens"),
+		DrawMs:        instant("draw"),
+		SaleMs:        instant("sale"),
+		Ceiling:       one[uint32](t, "ceiling", 0, 1, 3, 100),
+		RatePerSecond: one[uint32](t, "rate", 0, 0, 1, 10),
+		SessionMs:     one[uint32](t, "session", 0, 1500, 60_000),
+		IdleMs:        one[uint32](t, "idle", 0, 700, 20_000),
+		CallMs: one[uint32](
+			t,
+			"call",
+			0,
+			600,
+			30_000,
+		),
+		OfferMs:  one[uint32](t, "offer", 0, 900, 30_000),
+		Identity: one(t, "who", eventspec.Anonymous, eventspec.ByLink),
+	}
 	if often(t, "beacon", 1, 3) {
 		l.Beacon = chainOf(one[uint32](t, "period", 100, 900))
 		l.FallbackMs = one[uint32](t, "fallback", 0, 1, 500)
@@ -48,7 +63,8 @@ func (d *driver) joinBatch(t *dice, h command.Header, e *modelEvent) command.Com
 	for range between(t, "joiners", 1, 6) {
 		tree = append(tree, keyOf(one(t, "joiner", peopleNames...)))
 	}
-	if forCodes := e.audience() == eventspec.ForCodes; often(t, "listed", 1, 3) || forCodes && often(t, "listed", 3, 4) {
+	if forCodes := e.audience() == eventspec.ForCodes; often(t, "listed", 1, 3) ||
+		forCodes && often(t, "listed", 3, 4) {
 		var codes []holdfast.AccessCode
 		leaves := leavesOf(id, tree)
 		for i, leaf := range leaves {
@@ -65,7 +81,10 @@ func (d *driver) joinBatch(t *dice, h command.Header, e *modelEvent) command.Com
 
 // proof returns the Merkle proof of a random queue entry. Occasionally it returns an invalid proof on purpose.
 func (d *driver) proof(t *dice, e *modelEvent) command.Proof {
-	p := command.Proof{Key: keyOf(one(t, "person", peopleNames...)), QueueNumber: holdfast.QueueNumber(below(t, "number", 20))}
+	p := command.Proof{
+		Key:         keyOf(one(t, "person", peopleNames...)),
+		QueueNumber: holdfast.QueueNumber(below(t, "number", 20)),
+	}
 	if e.queue == nil || len(e.queue.joinBatches) == 0 {
 		return p
 	}
@@ -87,7 +106,11 @@ func (d *driver) proof(t *dice, e *modelEvent) command.Proof {
 // proofOf returns the Merkle proof of the i-th entry of a batch.
 func (m *model) proofOf(e *modelEvent, batch modelJoinBatch, i int) command.Proof {
 	keys := m.keysByRoot[batch.root]
-	return command.Proof{QueueNumber: holdfast.QueueNumber(int(batch.base) + i), Key: keys[i], Path: pathIn(e.id, keys, i)}
+	return command.Proof{
+		QueueNumber: holdfast.QueueNumber(int(batch.base) + i),
+		Key:         keys[i],
+		Path:        pathIn(e.id, keys, i),
+	}
 }
 
 func (d *driver) openQueue(t *dice, h command.Header, _ *modelEvent) command.Command {
@@ -148,7 +171,11 @@ func (d *driver) joinWaitlist(t *dice, h command.Header, e *modelEvent) command.
 		if often(t, "a used id", 19, 20) || d.offers == 0 {
 			d.offers++
 		}
-		c.Offer = holdfast.NewOfferID(e.id, time.UnixMilli(transcriptStart), [6]byte{byte(d.offers >> 8), byte(d.offers)})
+		c.Offer = holdfast.NewOfferID(
+			e.id,
+			time.UnixMilli(transcriptStart),
+			[6]byte{byte(d.offers >> 8), byte(d.offers)},
+		)
 		c.Person = drawPerson(t)
 		d.holdIDs = append(d.holdIDs, c.Offer)
 	}

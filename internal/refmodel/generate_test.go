@@ -192,7 +192,10 @@ func (d *driver) setSale(t *dice, h command.Header, _ *modelEvent) command.Comma
 	if often(t, "close", 1, 20) {
 		return &command.SetSale{Header: h, State: holdfast.SaleClosed}
 	}
-	return &command.SetSale{Header: h, State: one(t, "state", holdfast.SaleOpen, holdfast.SaleOpen, holdfast.SalePaused)}
+	return &command.SetSale{
+		Header: h,
+		State:  one(t, "state", holdfast.SaleOpen, holdfast.SaleOpen, holdfast.SalePaused),
+	}
 }
 
 func (d *driver) putPicture(t *dice, h command.Header, _ *modelEvent) command.Command {

@@ -33,7 +33,13 @@ type modelHold struct {
 
 // newHold returns a hold without units, which the shard does not have yet.
 func (e *modelEvent) newHold(id holdfast.HoldID, buyer holdfast.BuyerID) *modelHold {
-	return &modelHold{id: id, event: e, buyer: buyer, state: holdfast.HoldHeld, prices: map[holdfast.SeatIndex]holdfast.SeatPrice{}}
+	return &modelHold{
+		id:     id,
+		event:  e,
+		buyer:  buyer,
+		state:  holdfast.HoldHeld,
+		prices: map[holdfast.SeatIndex]holdfast.SeatPrice{},
+	}
 }
 
 func (h *modelHold) clone() *modelHold {
@@ -185,7 +191,9 @@ func (m *model) release(e *modelEvent, c *command.Release) holdfast.Outcome {
 				lifetime += ms(rules.ExtensionMs)
 			}
 			used := max(lifetime-m.clock.Until(h.deadline).Truncate(time.Millisecond), 0)
-			wait := (ms(rules.CoolDownMs) * (used / time.Millisecond) / (lifetime / time.Millisecond)).Truncate(time.Second)
+			wait := (ms(rules.CoolDownMs) * (used / time.Millisecond) / (lifetime / time.Millisecond)).Truncate(
+				time.Second,
+			)
 			e.coolDownUntil[h.buyer] = max(e.coolDownUntil[h.buyer], m.clock.Add(wait))
 		}
 	}

@@ -75,7 +75,12 @@ type ledgerKey struct {
 
 // book adds an entry to the order's ledger. Its parts are whatever has changed in the revenue since the last entry.
 func (m *model) book(o *modelOrder, kind holdfast.LedgerEntryKind, amount int64) {
-	entry := holdfast.LedgerEntry{Kind: kind, At: holdfast.WallTime(m.wallMs), AmountMinor: amount, TaxBps: o.bill.taxBps}
+	entry := holdfast.LedgerEntry{
+		Kind:        kind,
+		At:          holdfast.WallTime(m.wallMs),
+		AmountMinor: amount,
+		TaxBps:      o.bill.taxBps,
+	}
 	var keys []ledgerKey
 	for _, t := range o.tickets {
 		keys = append(keys, ledgerKey{holdfast.PartTicket, t.Number})
@@ -86,7 +91,10 @@ func (m *model) book(o *modelOrder, kind holdfast.LedgerEntryKind, amount int64)
 		before, was := o.booked[key]
 		after, is := now[key]
 		if before != after || key.kind == holdfast.PartTicket && was != is {
-			entry.Parts = append(entry.Parts, holdfast.LedgerPart{Kind: key.kind, Ticket: key.ticket, Amounts: after.Plus(before.Negated())})
+			entry.Parts = append(
+				entry.Parts,
+				holdfast.LedgerPart{Kind: key.kind, Ticket: key.ticket, Amounts: after.Plus(before.Negated())},
+			)
 		}
 	}
 	if o.booked = now; len(entry.Parts) > 0 || !o.ledgerIsFull() {

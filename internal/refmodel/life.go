@@ -218,7 +218,8 @@ func (e *modelEvent) impactOf(next *eventspec.Spec) (notices []holdfast.Notifica
 	}
 	old, was, is := &e.spec, e.spec.Details, next.Details
 	changes := func(was, is string) bool { return was != "" && was != is }
-	if changes(was.Venue.Name, is.Venue.Name) || changes(was.Venue.Address, is.Venue.Address) || changes(old.TimeZone.Name, next.TimeZone.Name) {
+	if changes(was.Venue.Name, is.Venue.Name) || changes(was.Venue.Address, is.Venue.Address) ||
+		changes(old.TimeZone.Name, next.TimeZone.Name) {
 		notices = append(notices, holdfast.NotificationVenueChanged)
 	}
 	if was.Doors.IsSet() && was.Doors != is.Doors || was.Ends.IsSet() && was.Ends != is.Ends ||
@@ -233,7 +234,8 @@ func (e *modelEvent) impactOf(next *eventspec.Spec) (notices []holdfast.Notifica
 		return !old.Prices.Types[t].Removed && next.Prices.Types[t].Removed
 	}
 	return notices, len(notices) > 0 || changes(old.Title, next.Title) || slices.ContainsFunc(e.units, losesItsType) ||
-		next.PaymentRules.KeepFees && !old.PaymentRules.KeepFees || changes(old.PaymentRules.FeeName, next.PaymentRules.FeeName)
+		next.PaymentRules.KeepFees &&
+			!old.PaymentRules.KeepFees || changes(old.PaymentRules.FeeName, next.PaymentRules.FeeName)
 }
 
 // tellBuyers notes that the orders which exist now must be notified.

@@ -93,7 +93,9 @@ func newModel(shard holdfast.ShardID, limits modelLimits) *model {
 // any command runs.
 func (m *model) beginEntry(index uint64, stepMicros uint32, wallMs int64) {
 	m.index, m.hashRequested = index, false
-	m.clock += holdfast.Clock(min(time.Duration(stepMicros)*time.Microsecond, holdfast.ClockDeltaMax) / time.Microsecond)
+	m.clock += holdfast.Clock(
+		min(time.Duration(stepMicros)*time.Microsecond, holdfast.ClockDeltaMax) / time.Microsecond,
+	)
 	m.wallMs = max(m.wallMs, wallMs)
 	m.expireHolds()
 	m.expireSessions()

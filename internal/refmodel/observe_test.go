@@ -80,14 +80,25 @@ func (d *driver) observe(t *dice, m *fsm.Machine) {
 		_, here := m.Event(e.id)
 		to, moved := m.MovedTo(e.id)
 		wantTo, wantMoved := model.movedTo(e.id)
-		must(t, "where "+e.id.String()+" is", []any{here, to, moved}, []any{model.events[e.id] != nil, wantTo, wantMoved})
+		must(
+			t,
+			"where "+e.id.String()+" is",
+			[]any{here, to, moved},
+			[]any{model.events[e.id] != nil, wantTo, wantMoved},
+		)
 	}
 	for _, id := range d.holdIDs {
 		if model.holds[id] == nil {
 			_, there := m.Hold(id)
 			reason, _ := m.HoldEndReason(id)
 			if there || reason != model.endReasons[id] {
-				t.Fatalf("%s exists: %t, or has ended with %s; model: %s", id, there, reason.String(), model.endReasons[id].String())
+				t.Fatalf(
+					"%s exists: %t, or has ended with %s; model: %s",
+					id,
+					there,
+					reason.String(),
+					model.endReasons[id].String(),
+				)
 			}
 		}
 		if person, _ := m.Person(id); !slices.Equal(person, model.person(id)) {
@@ -145,7 +156,10 @@ func (d *driver) observeHolds(t *dice, m *fsm.Machine, stateView *fsm.StateView,
 	orders := slices.Collect(stateView.Orders(e.id))
 	must(t, "orders", len(orders), len(e.orders))
 	for i, got := range orders {
-		slices.SortFunc(got.FailedRefunds, func(a, b holdfast.FailedRefund) int { return cmp.Compare(a.Effect, b.Effect) })
+		slices.SortFunc(
+			got.FailedRefunds,
+			func(a, b holdfast.FailedRefund) int { return cmp.Compare(a.Effect, b.Effect) },
+		)
 		got.Code = 0 // Check verifies that it is unique
 		must(t, "order", got, orderView(e.orders[i]))
 	}
@@ -186,7 +200,8 @@ func (d *driver) checkNumbers(t *dice, e *modelEvent, view view.Event) {
 	for u, at := range e.units {
 		p, ok := layout.SeatLocation(holdfast.SeatIndex(u))
 		back, there := layout.Unit(p)
-		if !ok || !there || back != holdfast.SeatIndex(u) || p != (eventspec.SeatLocation{Section: holdfast.SectionIndex(at.section), Row: at.row, Seat: uint32(at.position)}) {
+		if !ok || !there || back != holdfast.SeatIndex(u) ||
+			p != (eventspec.SeatLocation{Section: holdfast.SectionIndex(at.section), Row: at.row, Seat: uint32(at.position)}) {
 			t.Fatalf("unit %d of %s is at %+v; the layout has it at %+v, which is unit %d", u, e.id, at, p, back)
 		}
 	}
@@ -205,8 +220,15 @@ func (d *driver) viewOf(e *modelEvent) view.Event {
 		}
 		return counts
 	}
-	v := view.Event{Over: e.over, EventRef: e.ref(), Sale: e.sale, Version: e.version, Revision: e.revision, Spec: e.spec,
-		Total: shown(func(u holdfast.SeatIndex) bool { return !e.isExtra(u) })}
+	v := view.Event{
+		Over:     e.over,
+		EventRef: e.ref(),
+		Sale:     e.sale,
+		Version:  e.version,
+		Revision: e.revision,
+		Spec:     e.spec,
+		Total:    shown(func(u holdfast.SeatIndex) bool { return !e.isExtra(u) }),
+	}
 	if e.queueSpec().Enabled {
 		v.Queue = new(d.model.queueView(e).QueueSummary)
 	}
@@ -221,7 +243,10 @@ func (d *driver) viewOf(e *modelEvent) view.Event {
 		v.Sections = append(v.Sections, shown(func(u holdfast.SeatIndex) bool { return e.units[u].section == i }))
 	}
 	for i := range 1 + len(e.spec.Allocations) {
-		v.Allocations = append(v.Allocations, e.counts(func(u holdfast.SeatIndex) bool { return int(e.units[u].specAllocation) == i && !e.isExtra(u) }))
+		v.Allocations = append(
+			v.Allocations,
+			e.counts(func(u holdfast.SeatIndex) bool { return int(e.units[u].specAllocation) == i && !e.isExtra(u) }),
+		)
 	}
 	for _, h := range d.model.holds {
 		switch {
@@ -269,8 +294,10 @@ func (d *driver) observeQueue(t *dice, m *fsm.Machine, e *modelEvent) {
 		}
 		v := e.queue.visitors[p.Key.Buyer()]
 		visitor, ok := m.Visitor(e.id, p.Key.Buyer())
-		if ok != (v != nil || d.model.usesWaitlist(e, p.Key.Buyer())) || v != nil && (visitor.State != entry.State || visitor.Units != int(d.model.ticketCount(e, p.Key.Buyer())) || visitor.Waitlisted != (e.waitlistRank(p.Key.Buyer()) >= 0) ||
-			len(visitor.Holds) != len(d.model.unsoldHolds(e, p.Key.Buyer()))) {
+		if ok != (v != nil || d.model.usesWaitlist(e, p.Key.Buyer())) ||
+			v != nil &&
+				(visitor.State != entry.State || visitor.Units != int(d.model.ticketCount(e, p.Key.Buyer())) || visitor.Waitlisted != (e.waitlistRank(p.Key.Buyer()) >= 0) ||
+					len(visitor.Holds) != len(d.model.unsoldHolds(e, p.Key.Buyer()))) {
 			t.Fatalf("the visitor of queue entry %d of %s: %t, %+v", p.QueueNumber, e.id, ok, visitor)
 		}
 	}

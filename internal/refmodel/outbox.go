@@ -266,7 +266,8 @@ func (m *model) deleteOldRecords(e *modelEvent) {
 			return false
 		}
 		h := m.holds[p.hold]
-		return h == nil || p.unmatched || h.attempt != p.attempt || h.order != nil && h.order.state != holdfast.OrderUnpaid
+		return h == nil || p.unmatched || h.attempt != p.attempt ||
+			h.order != nil && h.order.state != holdfast.OrderUnpaid
 	})
 	if q := e.queue; q != nil && e.sale == holdfast.SaleClosed && (!e.over || e.saleAtEnd == holdfast.SaleClosed) &&
 		q.closedMs+dayMs <= m.wallMs {

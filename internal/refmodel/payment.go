@@ -56,7 +56,10 @@ func (m *model) paymentByRef(ref string) *modelPayment {
 }
 
 func (e *modelEvent) attempt(hold holdfast.HoldID, attempt holdfast.Attempt) *modelPayment {
-	return first(e.payments, func(p *modelPayment) bool { return !p.unmatched && p.hold == hold && p.attempt == attempt })
+	return first(
+		e.payments,
+		func(p *modelPayment) bool { return !p.unmatched && p.hold == hold && p.attempt == attempt },
+	)
 }
 
 // attemptInProgress returns the hold's latest attempt, unless the buyer has cancelled it. It may have failed.
@@ -92,7 +95,10 @@ func (m *model) promoUsedUp(h *modelHold, promo *eventspec.Promo) bool {
 	if promo == nil || promo.UsesMax == 0 {
 		return false
 	}
-	others := filter(m.holdsIn(h.event), func(other *modelHold) bool { return other != h && other.usesPromo == promo.Code })
+	others := filter(
+		m.holdsIn(h.event),
+		func(other *modelHold) bool { return other != h && other.usesPromo == promo.Code },
+	)
 	return len(others) >= int(promo.UsesMax)
 }
 
@@ -317,7 +323,8 @@ func (m *model) sell(e *modelEvent, c *command.Sell) holdfast.Outcome {
 	}
 	online, p := c.SaleKind == holdfast.SoldByPayment, h.attemptInProgress()
 	if o := h.order; o != nil && (o.state != holdfast.OrderUnpaid || !online) {
-		if o.state != holdfast.OrderUnpaid && o.state != holdfast.OrderCancelled && h.sale() == (modelSale{c.SaleKind, c.Attempt, c.Amount, c.Payment}) {
+		if o.state != holdfast.OrderUnpaid && o.state != holdfast.OrderCancelled &&
+			h.sale() == (modelSale{c.SaleKind, c.Attempt, c.Amount, c.Payment}) {
 			return holdfast.OK
 		}
 		return holdfast.HoldAlreadySold

@@ -85,7 +85,14 @@ func queueOf(spec *eventspec.Spec, phase int) eventspec.QueueRules {
 func sameDrawRules(a, b *eventspec.QueueRules) bool {
 	x, y := *a, *b
 	for _, l := range []*eventspec.QueueRules{&x, &y} {
-		*l = eventspec.QueueRules{Enabled: l.Enabled, OpensMs: l.OpensMs, DrawMs: l.DrawMs, Beacon: l.Beacon, FallbackMs: l.FallbackMs, Identity: l.Identity}
+		*l = eventspec.QueueRules{
+			Enabled:    l.Enabled,
+			OpensMs:    l.OpensMs,
+			DrawMs:     l.DrawMs,
+			Beacon:     l.Beacon,
+			FallbackMs: l.FallbackMs,
+			Identity:   l.Identity,
+		}
 	}
 	return x == y
 }

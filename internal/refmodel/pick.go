@@ -28,7 +28,9 @@ func (e *modelEvent) validSelections(allocation holdfast.AllocationIndex, select
 			if selection.Kind == command.SelectWheelchair && !e.isAccessible(allocation) {
 				return false
 			}
-			if selection.Section != holdfast.AnySection && (!known || e.spec.Sections[selection.Section].Capacity > 0) || selection.Tier != holdfast.AnyTier && int(selection.Tier) >= len(e.spec.Tiers) {
+			if selection.Section != holdfast.AnySection &&
+				(!known || e.spec.Sections[selection.Section].Capacity > 0) ||
+				selection.Tier != holdfast.AnyTier && int(selection.Tier) >= len(e.spec.Tiers) {
 				return false
 			}
 		case command.SelectGeneral:
@@ -36,7 +38,8 @@ func (e *modelEvent) validSelections(allocation holdfast.AllocationIndex, select
 				return false
 			}
 		case command.SelectExtra:
-			if !e.spec.IsExtra(selection.Section) || extras[selection.Section] || selection.Count > e.spec.Tiers[e.spec.Sections[selection.Section].Tier.Index()].PerOrderMax {
+			if !e.spec.IsExtra(selection.Section) || extras[selection.Section] ||
+				selection.Count > e.spec.Tiers[e.spec.Sections[selection.Section].Tier.Index()].PerOrderMax {
 				return false
 			}
 			extras[selection.Section] = true
@@ -54,7 +57,11 @@ type seatRequest struct {
 	noOrphans  bool                 // avoid leaving single free seats (the event's NoOrphans rule)
 }
 
-func (e *modelEvent) newSeatRequest(allocation holdfast.AllocationIndex, selections []command.SeatSelection, own []holdfast.SeatIndex) seatRequest {
+func (e *modelEvent) newSeatRequest(
+	allocation holdfast.AllocationIndex,
+	selections []command.SeatSelection,
+	own []holdfast.SeatIndex,
+) seatRequest {
 	return seatRequest{allocation, selections, own, false, e.rules().NoOrphans}
 }
 
@@ -145,14 +152,19 @@ func (e *modelEvent) freeFor(req seatRequest, chosen []holdfast.SeatIndex) func(
 // fits reports whether seat u matches the allocation (group of reserved seats), section and tier of a request that does
 // not name specific seats. It does not check whether the seat is free.
 func (e *modelEvent) fits(req seatRequest, selection command.SeatSelection, u holdfast.SeatIndex) bool {
-	return e.units[u].allocation == req.allocation && (!req.released || e.isReleased(u)) && e.isGeneralAdmission(u) == (selection.Kind == command.SelectGeneral) &&
+	return e.units[u].allocation == req.allocation && (!req.released || e.isReleased(u)) &&
+		e.isGeneralAdmission(u) == (selection.Kind == command.SelectGeneral) &&
 		(selection.Section == holdfast.AnySection || int(selection.Section) == e.units[u].section) &&
 		(selection.Kind == command.SelectGeneral || selection.Tier == holdfast.AnyTier || selection.Tier == e.units[u].tier)
 }
 
 // shortageOutcome returns the refusal for a request that found too few free seats. It is NotEnough if the request could
 // succeed once other buyers release their holds, and SoldOut otherwise.
-func (e *modelEvent) shortageOutcome(req seatRequest, selection command.SeatSelection, chosen []holdfast.SeatIndex) holdfast.Outcome {
+func (e *modelEvent) shortageOutcome(
+	req seatRequest,
+	selection command.SeatSelection,
+	chosen []holdfast.SeatIndex,
+) holdfast.Outcome {
 	free, others := 0, 0
 	for u := range holdfast.SeatIndex(len(e.units)) {
 		switch state := e.units[u].state; {
@@ -170,7 +182,11 @@ func (e *modelEvent) shortageOutcome(req seatRequest, selection command.SeatSele
 }
 
 // pickAny chooses seats for a best-available or general-admission request. It returns nil if too few are free.
-func (e *modelEvent) pickAny(req seatRequest, selection command.SeatSelection, chosen []holdfast.SeatIndex) (units []holdfast.SeatIndex) {
+func (e *modelEvent) pickAny(
+	req seatRequest,
+	selection command.SeatSelection,
+	chosen []holdfast.SeatIndex,
+) (units []holdfast.SeatIndex) {
 	free := e.freeFor(req, chosen)
 	switch selection.Kind {
 	case command.SelectGeneral:
@@ -183,7 +199,8 @@ func (e *modelEvent) pickAny(req seatRequest, selection command.SeatSelection, c
 		units = e.pickWheelchair(req, selection, chosen)
 	default:
 		units = e.pickBest(req, selection, chosen)
-		if accessible := e.spec.Accessible.Allocation; units == nil && req.allocation == holdfast.Public && accessible != holdfast.Public {
+		if accessible := e.spec.Accessible.Allocation; units == nil && req.allocation == holdfast.Public &&
+			accessible != holdfast.Public {
 			req.allocation, req.released = accessible, true
 			units = e.pickBest(req, selection, chosen)
 		}
@@ -196,7 +213,11 @@ func (e *modelEvent) pickAny(req seatRequest, selection command.SeatSelection, c
 
 // pickBest chooses the best available seats, from the first row that has enough adjacent free seats. If no row has
 // enough and the buyer accepts separate seats, it repeatedly takes the largest group of adjacent free seats.
-func (e *modelEvent) pickBest(req seatRequest, selection command.SeatSelection, chosen []holdfast.SeatIndex) (units []holdfast.SeatIndex) {
+func (e *modelEvent) pickBest(
+	req seatRequest,
+	selection command.SeatSelection,
+	chosen []holdfast.SeatIndex,
+) (units []holdfast.SeatIndex) {
 	rows := slices.Concat(e.rows...) // section by section, with front rows first
 	for left := int(selection.Count); left > 0; {
 		var run []holdfast.SeatIndex
@@ -222,19 +243,30 @@ func (e *modelEvent) pickBest(req seatRequest, selection command.SeatSelection, 
 
 // pickWheelchair chooses adjacent seats with at least one wheelchair space: in the first section that has such, the
 // first of those with the fewest spaces.
-func (e *modelEvent) pickWheelchair(req seatRequest, selection command.SeatSelection, chosen []holdfast.SeatIndex) []holdfast.SeatIndex {
+func (e *modelEvent) pickWheelchair(
+	req seatRequest,
+	selection command.SeatSelection,
+	chosen []holdfast.SeatIndex,
+) []holdfast.SeatIndex {
 	spaces := func(run []holdfast.SeatIndex) int {
-		return len(filter(run, func(u holdfast.SeatIndex) bool { return e.units[u].access == eventspec.WheelchairSpace }))
+		return len(
+			filter(run, func(u holdfast.SeatIndex) bool { return e.units[u].access == eventspec.WheelchairSpace }),
+		)
 	}
 	for _, section := range e.rows {
 		var runs [][]holdfast.SeatIndex
 		for _, row := range section {
-			runs = append(runs, filter(e.freeRuns(req, row.units, int(selection.Count), chosen), func(run []holdfast.SeatIndex) bool {
-				return spaces(run) > 0 && e.fits(req, selection, run[0])
-			})...)
+			runs = append(
+				runs,
+				filter(e.freeRuns(req, row.units, int(selection.Count), chosen), func(run []holdfast.SeatIndex) bool {
+					return spaces(run) > 0 && e.fits(req, selection, run[0])
+				})...)
 		}
 		if len(runs) > 0 {
-			return slices.MinFunc(runs, func(a, b []holdfast.SeatIndex) int { return cmp.Compare(spaces(a), spaces(b)) })
+			return slices.MinFunc(
+				runs,
+				func(a, b []holdfast.SeatIndex) int { return cmp.Compare(spaces(a), spaces(b)) },
+			)
 		}
 	}
 	return nil
@@ -247,10 +279,18 @@ func (e *modelEvent) fitsRow(req seatRequest, selection command.SeatSelection, r
 func (e *modelEvent) row(section, row int) []holdfast.SeatIndex { return e.rows[section][row].units }
 
 // freeRuns lists every group of n adjacent seats in the row that are free and in the requested allocation.
-func (e *modelEvent) freeRuns(req seatRequest, row []holdfast.SeatIndex, n int, chosen []holdfast.SeatIndex) (runs [][]holdfast.SeatIndex) {
+func (e *modelEvent) freeRuns(
+	req seatRequest,
+	row []holdfast.SeatIndex,
+	n int,
+	chosen []holdfast.SeatIndex,
+) (runs [][]holdfast.SeatIndex) {
 	free := e.freeFor(req, chosen)
 	for i := 0; i+n <= len(row); i++ {
-		if !slices.ContainsFunc(row[i:i+n], func(u holdfast.SeatIndex) bool { return !free(u) || e.units[u].allocation != req.allocation }) {
+		if !slices.ContainsFunc(
+			row[i:i+n],
+			func(u holdfast.SeatIndex) bool { return !free(u) || e.units[u].allocation != req.allocation },
+		) {
 			runs = append(runs, row[i:i+n])
 		}
 	}
@@ -260,7 +300,13 @@ func (e *modelEvent) freeRuns(req seatRequest, row []holdfast.SeatIndex, n int, 
 // bestRun returns the best group of n adjacent free seats within one row. Under the NoOrphans rule, it prefers groups
 // that leave no isolated free seat. Next it prefers the group closest to the position twiceMiddle/2, which may lie
 // between two seats, and then lower seat numbers.
-func (e *modelEvent) bestRun(req seatRequest, row []holdfast.SeatIndex, n int, twiceMiddle holdfast.SeatIndex, chosen []holdfast.SeatIndex) []holdfast.SeatIndex {
+func (e *modelEvent) bestRun(
+	req seatRequest,
+	row []holdfast.SeatIndex,
+	n int,
+	twiceMiddle holdfast.SeatIndex,
+	chosen []holdfast.SeatIndex,
+) []holdfast.SeatIndex {
 	runs := e.freeRuns(req, row, n, chosen)
 	if len(runs) == 0 {
 		return nil
@@ -276,7 +322,11 @@ func (e *modelEvent) bestRun(req seatRequest, row []holdfast.SeatIndex, n int, t
 		return max(middle-int(twiceMiddle), int(twiceMiddle)-middle)
 	}
 	return slices.MinFunc(runs, func(x, y []holdfast.SeatIndex) int {
-		return cmp.Or(cmp.Compare(orphans(x), orphans(y)), cmp.Compare(distance(x), distance(y)), cmp.Compare(x[0], y[0]))
+		return cmp.Or(
+			cmp.Compare(orphans(x), orphans(y)),
+			cmp.Compare(distance(x), distance(y)),
+			cmp.Compare(x[0], y[0]),
+		)
 	})
 }
 
@@ -338,7 +388,15 @@ func (e *modelEvent) nearbyAlternative(req seatRequest, missed holdfast.SeatInde
 	req.ownSeats = nil // do not suggest the buyer's own seats
 	named, at := req.namedSeats(), e.units[missed]
 	if e.isGeneralAdmission(missed) {
-		return e.pickAny(req, command.SeatSelection{Kind: command.SelectGeneral, Section: holdfast.SectionIndex(at.section), Count: uint8(len(named))}, nil)
+		return e.pickAny(
+			req,
+			command.SeatSelection{
+				Kind:    command.SelectGeneral,
+				Section: holdfast.SectionIndex(at.section),
+				Count:   uint8(len(named)),
+			},
+			nil,
+		)
 	}
 	row := e.row(at.section, at.row)
 	var here []holdfast.SeatIndex

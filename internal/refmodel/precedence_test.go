@@ -62,12 +62,20 @@ var precedenceCases = map[string][]precedenceStep{
 		{holdfast.EventUnknown, "evt_2 hold ann A9", ""},
 		{holdfast.EventNotOpen, "hold ann A9", baseEvent + "ttl=2s cool-down=1h many-holds"},
 		{holdfast.EventPaused, "hold ann A9", "open\npause"},
-		{holdfast.EventClosed, "evt_3 hold ann A9", strings.Replace(baseEvent, "put", "evt_3 put", 1) + "\nevt_3 close"},
+		{
+			holdfast.EventClosed,
+			"evt_3 hold ann A9",
+			strings.Replace(baseEvent, "put", "evt_3 put", 1) + "\nevt_3 close",
+		},
 		{holdfast.SelectionInvalid, "hold ann A9 and best 9", "open"},
 		// The setup gives the buyer "ann" two holds and lets one expire. She can then be refused for three reasons at
 		// once: she already has a hold, she must wait after the expiry (the cool-down), and she is at her seat limit.
-		{holdfast.HoldTooLarge, "hold ann best 9", "hold ann A1\nwait 1s\nkept = hold ann A2\nextend ann kept\nwait 1s\n" +
-			changed("1", "cool-down=1h per-buyer=1 per-hold=8 no-orphans")},
+		{
+			holdfast.HoldTooLarge,
+			"hold ann best 9",
+			"hold ann A1\nwait 1s\nkept = hold ann A2\nextend ann kept\nwait 1s\n" +
+				changed("1", "cool-down=1h per-buyer=1 per-hold=8 no-orphans"),
+		},
 		{holdfast.BuyerHasHold, "hold ann B3", ""},
 		{holdfast.BuyerCoolingDown, "hold ann B3", "sell kept invoiced 1000eur"},
 		// Switch to the buyer "ben", who has reached the seat limit. Unlike "ann", he has no expired hold that would
@@ -76,8 +84,12 @@ var precedenceCases = map[string][]precedenceStep{
 		// After this setup, seats A1 and A2 are sold, A3 is being paid for, A4 is held, A5 is free and A6 is blocked.
 		// Taking A7 would leave A8 as an isolated free seat. Section "floor" has one free, one held and one sold place.
 		// Section "ring" is sold out.
-		{holdfast.SeatRestricted, "hold cid A6 A4 A3 A2 and general 1 ring", changed("2", "no-orphans") + "\npaying = hold dan A3\npay dan paying #1 1000eur\nhold eva A4\nblock A6\n" +
-			"hold fay floor.1\nf = hold gus floor.2\nsell f invoiced 1000eur\nr = hold hal ring.1\nsell r invoiced 1000eur"},
+		{
+			holdfast.SeatRestricted,
+			"hold cid A6 A4 A3 A2 and general 1 ring",
+			changed("2", "no-orphans") + "\npaying = hold dan A3\npay dan paying #1 1000eur\nhold eva A4\nblock A6\n" +
+				"hold fay floor.1\nf = hold gus floor.2\nsell f invoiced 1000eur\nr = hold hal ring.1\nsell r invoiced 1000eur",
+		},
 		{holdfast.SeatRestricted, "hold cid B3 A4 A3 A2 and general 1 ring", ""},
 		{holdfast.SeatSold, "hold cid A4 A3 A2 and general 1 ring", ""},
 		{holdfast.SeatInPayment, "hold cid A4 A3 and general 1 ring", ""},
@@ -91,7 +103,11 @@ var precedenceCases = map[string][]precedenceStep{
 		{holdfast.EventUnknown, "evt_2 swap ann none A9", ""},
 		{holdfast.EventNotOpen, "swap ann none A9", baseEvent + "ttl=2s many-holds skip-cool-down"},
 		{holdfast.EventPaused, "swap ann none A9", "open\npause"},
-		{holdfast.EventClosed, "evt_3 swap ann none A9", strings.Replace(baseEvent, "put", "evt_3 put", 1) + "\nevt_3 close"},
+		{
+			holdfast.EventClosed,
+			"evt_3 swap ann none A9",
+			strings.Replace(baseEvent, "put", "evt_3 put", 1) + "\nevt_3 close",
+		},
 		{holdfast.SelectionInvalid, "swap ann none A9 and best 9", "open"},
 		{holdfast.HoldTooLarge, "swap ann none best 9", ""},
 		{holdfast.HoldUnknown, "swap ann none A6", ""},
@@ -99,7 +115,11 @@ var precedenceCases = map[string][]precedenceStep{
 		{holdfast.HoldReleased, "swap ben released A6", "released = hold ann A1\nrelease ann released"},
 		{holdfast.HoldNotYours, "swap ben paying A6", "paying = hold ann A1\npay ann paying #1 1000eur"},
 		{holdfast.HoldInPayment, "swap ann paying A6", ""},
-		{holdfast.HoldAlreadySold, "swap ann paying A6", "sell paying paid #1 1000eur pi_1\n" + changed("1", "ttl=2s per-buyer=2 no-orphans")},
+		{
+			holdfast.HoldAlreadySold,
+			"swap ann paying A6",
+			"sell paying paid #1 1000eur pi_1\n" + changed("1", "ttl=2s per-buyer=2 no-orphans"),
+		},
 		{holdfast.BuyerOverLimit, "swap ann open A6 A1", "block A6\nopen = hold ann A2"},
 		{holdfast.SeatRestricted, "swap ann open A6 A1", changed("2", "no-orphans")},
 		{holdfast.SeatSold, "swap ann open A1 and general 1 ring", "block ring.1"},
@@ -110,7 +130,11 @@ var precedenceCases = map[string][]precedenceStep{
 	"extend": {
 		{holdfast.EventUnknown, "evt_2 extend ben none", ""},
 		{holdfast.HoldUnknown, "extend ben none", baseEvent + "ttl=2s many-holds skip-cool-down\nopen"},
-		{holdfast.HoldExpired, "extend ben lapsed", "lapsed = hold ann A1\nextended = hold ann A2\nextend ann extended\nwait 2s"},
+		{
+			holdfast.HoldExpired,
+			"extend ben lapsed",
+			"lapsed = hold ann A1\nextended = hold ann A2\nextend ann extended\nwait 2s",
+		},
 		{holdfast.HoldReleased, "extend ben released", "released = hold ann A1\nrelease ann released"},
 		{holdfast.HoldNotYours, "extend ben extended", "pay ann extended #1 1000eur"},
 		{holdfast.HoldInPayment, "extend ann extended", ""},
@@ -133,7 +157,11 @@ var precedenceCases = map[string][]precedenceStep{
 		{holdfast.HoldUnknown, "pay ben none #9 1usd", baseEvent + "ttl=1s pay=1s many-holds skip-cool-down\nopen"},
 		{holdfast.HoldExpired, "pay ben lapsed #9 1usd", "lapsed = hold ann A1\nwait 2s"},
 		{holdfast.HoldReleased, "pay ben released #9 1usd", "released = hold ann A1\nrelease ann released"},
-		{holdfast.HoldNotYours, "pay ben closing #9 1usd", "closing = hold ann A2\npay ann closing #1 1000eur\nwait 1s"},
+		{
+			holdfast.HoldNotYours,
+			"pay ben closing #9 1usd",
+			"closing = hold ann A2\npay ann closing #1 1000eur\nwait 1s",
+		},
 		{holdfast.HoldInPayment, "pay ann closing #9 1usd", ""},
 		{holdfast.HoldAlreadySold, "pay ann closing #9 1usd", "sell closing paid #1 1000eur pi_1"},
 		{holdfast.AttemptStale, "pay ann open #2 1usd", "open = hold ann A3\nfree = hold ann C1"},
@@ -143,7 +171,11 @@ var precedenceCases = map[string][]precedenceStep{
 	},
 	"sell": {
 		{holdfast.EventUnknown, "evt_2 sell none paid #9 1usd pi_1", ""},
-		{holdfast.HoldUnknown, "sell none paid #9 1usd pi_1", baseEvent + "ttl=1s pay=1s many-holds skip-cool-down\nopen"},
+		{
+			holdfast.HoldUnknown,
+			"sell none paid #9 1usd pi_1",
+			baseEvent + "ttl=1s pay=1s many-holds skip-cool-down\nopen",
+		},
 		{holdfast.HoldExpired, "sell lapsed paid #9 1usd pi_1", "lapsed = hold ann A1\nwait 2s"},
 		{holdfast.HoldReleased, "sell released paid #9 1usd pi_1", "released = hold ann A1\nrelease ann released"},
 		{holdfast.HoldInPayment, "sell paying invoiced 1usd", "paying = hold ann A2\npay ann paying #1 1000eur"},
@@ -159,7 +191,11 @@ var precedenceCases = map[string][]precedenceStep{
 	},
 	"put event": {
 		{holdfast.EventUnknown, changed("1", "ttl=1s"), ""},
-		{holdfast.EventChanged, strings.Replace(changed("2", "ttl=1s"), "tier std", "name other\n  tier std", 1), baseEvent},
+		{
+			holdfast.EventChanged,
+			strings.Replace(changed("2", "ttl=1s"), "tier std", "name other\n  tier std", 1),
+			baseEvent,
+		},
 		{holdfast.EventConflict, strings.Replace(changed("1", "ttl=1s"), "tier std", "name other\n  tier std", 1), ""},
 		{holdfast.OK, changed("1", "ttl=1s"), ""},
 	},
@@ -177,9 +213,21 @@ var precedenceCases = map[string][]precedenceStep{
 		{holdfast.OK, "hold ann A1", ""},
 	},
 	"hold in a presale": {
-		{holdfast.EventNotOpen, "evt_2 hold ann A9", "evt_2 " + baseEvent + "many-holds\n  phase presale opens=1s codes"},
-		{holdfast.SessionRequired, "hold ann A9", baseEvent + "many-holds\n  queue idle=1h session=2h\n  phase presale opens=-1s codes waiting-room=1s"},
-		{holdfast.CodeRequired, "hold ann A9", "open-queue s\ncodes entry\njoin ann=entry\ndraw\nadvance 9\nstart-session ann"},
+		{
+			holdfast.EventNotOpen,
+			"evt_2 hold ann A9",
+			"evt_2 " + baseEvent + "many-holds\n  phase presale opens=1s codes",
+		},
+		{
+			holdfast.SessionRequired,
+			"hold ann A9",
+			baseEvent + "many-holds\n  queue idle=1h session=2h\n  phase presale opens=-1s codes waiting-room=1s",
+		},
+		{
+			holdfast.CodeRequired,
+			"hold ann A9",
+			"open-queue s\ncodes entry\njoin ann=entry\ndraw\nadvance 9\nstart-session ann",
+		},
 		{holdfast.CodeInvalid, "hold ann A9 code=gold", ""},
 		{holdfast.CodeUsedUp, "hold ann A9 code=gold", "codes gold uses=1\nhold ann A1 code=gold"},
 		{holdfast.SelectionInvalid, "hold ann A9 code=gold", "codes gold uses=2"},
@@ -221,14 +269,22 @@ var precedenceCases = map[string][]precedenceStep{
 		{holdfast.EventUnknown, "evt_2 start-session ann", ""},
 		{holdfast.EventClosed, "evt_3 start-session ann", "evt_3 " + queuedEvent + "\nevt_3 open-queue s\nevt_3 close"},
 		{holdfast.QueueNotOpen, "start-session ann as ben", queuedEvent + " call=2s ceiling=1"},
-		{holdfast.QueueEnded, "evt_4 start-session ann", "evt_4 " + queuedEvent + "\nevt_4 open-queue s\nevt_4 end-queue"},
+		{
+			holdfast.QueueEnded,
+			"evt_4 start-session ann",
+			"evt_4 " + queuedEvent + "\nevt_4 open-queue s\nevt_4 end-queue",
+		},
 		{holdfast.QueueNotDrawn, "start-session ann as ben", "open\nopen-queue s"},
 		{holdfast.QueueProofInvalid, "start-session ann as ben", "draw\njoin ann ben cid dan\nadvance 1\npause-queue"},
 		{holdfast.QueueEntryUsed, "start-session cid", "leave-queue cid"},
 		{holdfast.TurnPending, "start-session ben", ""},
 		{holdfast.TurnMissed, "start-session ann", "resume-queue\nwait 3s\npause-queue"},
 		{holdfast.QueuePaused, "start-session ben", "resume-queue\nadvance 1\npause-queue"},
-		{holdfast.SessionsFull, "start-session dan", "resume-queue\nstart-session ben\nceiling 3\nadvance 3\nceiling 1"},
+		{
+			holdfast.SessionsFull,
+			"start-session dan",
+			"resume-queue\nstart-session ben\nceiling 3\nadvance 3\nceiling 1",
+		},
 		{holdfast.OK, "start-session dan", "ceiling 5"},
 	},
 	"advance queue": {
@@ -237,7 +293,11 @@ var precedenceCases = map[string][]precedenceStep{
 		{holdfast.EventPaused, "advance 1", "open\npause"},
 		{holdfast.EventClosed, "evt_3 advance 1", "evt_3 " + queuedEvent + "\nevt_3 close"},
 		{holdfast.QueueNotOpen, "advance 1", "open"},
-		{holdfast.QueueEnded, "evt_4 advance 1", "evt_4 " + queuedEvent + "\nevt_4 open\nevt_4 open-queue s\nevt_4 end-queue"},
+		{
+			holdfast.QueueEnded,
+			"evt_4 advance 1",
+			"evt_4 " + queuedEvent + "\nevt_4 open\nevt_4 open-queue s\nevt_4 end-queue",
+		},
 		{holdfast.QueueNotDrawn, "advance 1", "open-queue s\npause-queue"},
 		{holdfast.QueuePaused, "advance 1", "draw"},
 		{holdfast.OK, "advance 1", "resume-queue"},
@@ -264,15 +324,27 @@ var precedenceCases = map[string][]precedenceStep{
 		{holdfast.EventPaused, "join-waitlist ann 9", "open\npause"},
 		{holdfast.EventClosed, "evt_3 join-waitlist ann 9", "evt_3 " + queuedEvent + "\nevt_3 close"},
 		{holdfast.QueueNotOpen, "join-waitlist ann 9", "open"},
-		{holdfast.QueueEnded, "evt_4 join-waitlist ann 9", "evt_4 " + queuedEvent + "\nevt_4 open\nevt_4 open-queue s\nevt_4 end-queue"},
+		{
+			holdfast.QueueEnded,
+			"evt_4 join-waitlist ann 9",
+			"evt_4 " + queuedEvent + "\nevt_4 open\nevt_4 open-queue s\nevt_4 end-queue",
+		},
 		{holdfast.QueueNotDrawn, "join-waitlist ann 9", "open-queue s"},
 		{holdfast.QueueProofInvalid, "join-waitlist zoe 9 in nowhere", "draw\njoin ann ben cid\nadvance 5"},
 		{holdfast.QueueEntryUsed, "join-waitlist cid 9 in nowhere", "leave-queue cid"},
 		{holdfast.SelectionInvalid, "join-waitlist ann 9 in nowhere", "start-session ann\na = hold ann A1 A2"},
 		{holdfast.HoldTooLarge, "join-waitlist ann 9", ""},
 		{holdfast.BuyerHasHold, "join-waitlist ann 2", ""},
-		{holdfast.BuyerOverLimit, "join-waitlist ben 2", changed("1", "per-hold=2 per-buyer=1 ttl=1h\n  queue idle=1h session=2h")},
-		{holdfast.WaitlistNotNeeded, "join-waitlist ben 2", changed("2", "per-hold=2 per-buyer=2 ttl=1h\n  queue idle=1h session=2h")},
+		{
+			holdfast.BuyerOverLimit,
+			"join-waitlist ben 2",
+			changed("1", "per-hold=2 per-buyer=1 ttl=1h\n  queue idle=1h session=2h"),
+		},
+		{
+			holdfast.WaitlistNotNeeded,
+			"join-waitlist ben 2",
+			changed("2", "per-hold=2 per-buyer=2 ttl=1h\n  queue idle=1h session=2h"),
+		},
 		// Section "ring" has fewer than two free places, so the visitor "ben" may join the waitlist for two places
 		// there.
 		{holdfast.OK, "join-waitlist ben 2 in ring", ""},
@@ -283,7 +355,11 @@ var precedenceCases = map[string][]precedenceStep{
 		{holdfast.OK, "leave-waitlist ann", "open-queue s"},
 	},
 	"extras": {
-		{holdfast.SelectionInvalid, "hold ann C2 and extra 3 parking", baseEvent + "no-orphans\n  extra parking 800 1 2\nopen"},
+		{
+			holdfast.SelectionInvalid,
+			"hold ann C2 and extra 3 parking",
+			baseEvent + "no-orphans\n  extra parking 800 1 2\nopen",
+		},
 		{holdfast.SeatOrphaned, "hold ann C2 and extra 2 parking", ""},
 		{holdfast.ExtraUnavailable, "hold ann C1 and extra 2 parking", ""},
 		{holdfast.OK, "hold ann C1 and extra 1 parking", ""},
@@ -298,7 +374,11 @@ var precedenceCases = map[string][]precedenceStep{
 	},
 	"price types": {
 		{holdfast.EventUnknown, "evt_2 types ann nothing A9=child", ""},
-		{holdfast.SelectionInvalid, "types ann nothing A9=child", "put 0\n  types adult child=1\n  tier std 1000 500\n  section stalls std\n  row A 8\nopen\npair = hold ann A1 A2"},
+		{
+			holdfast.SelectionInvalid,
+			"types ann nothing A9=child",
+			"put 0\n  types adult child=1\n  tier std 1000 500\n  section stalls std\n  row A 8\nopen\npair = hold ann A1 A2",
+		},
 		{holdfast.HoldUnknown, "types ben nothing A3=child A4=child", ""},
 		{holdfast.HoldNotYours, "types ben pair A3=child A4=child", ""},
 		{holdfast.SeatRestricted, "types ann pair A1=child A2=child A3=child", ""},
@@ -386,7 +466,10 @@ func newSmallEvent(t *testing.T) (m *fsm.Machine, outcomes outcomeCounts, do fun
 		b := command.BeginEntry(nil)
 		for _, c := range cmds {
 			serial++
-			c.Head().ID = holdfast.NewCommandID(m.Clock().Add(holdfast.CommandValidityMax), [10]byte(binary.BigEndian.AppendUint64([]byte{0, 0}, serial)))
+			c.Head().ID = holdfast.NewCommandID(
+				m.Clock().Add(holdfast.CommandValidityMax),
+				[10]byte(binary.BigEndian.AppendUint64([]byte{0, 0}, serial)),
+			)
 			c.Head().Event = 1
 			b = command.Append(b, c)
 		}
@@ -401,8 +484,15 @@ func newSmallEvent(t *testing.T) (m *fsm.Machine, outcomes outcomeCounts, do fun
 			outcomes[r.Outcome]++
 		}
 	}
-	spec := eventspec.Spec{Name: "small", Currency: "eur", Queue: eventspec.QueueRules{Enabled: true},
-		Tiers: []eventspec.Tier{{Name: "std"}}, Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 1}}}
+	spec := eventspec.Spec{
+		Name:     "small",
+		Currency: "eur",
+		Queue:    eventspec.QueueRules{Enabled: true},
+		Tiers: []eventspec.Tier{
+			{Name: "std"},
+		},
+		Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 1}},
+	}
 	do(&command.PutEvent{Spec: spec})
 	return m, outcomes, do
 }
@@ -425,15 +515,28 @@ func fillQueue(t *testing.T) outcomeCounts {
 	do(cmds...)
 	do(&command.JoinBatch{Count: 1}, &command.AdvanceQueue{Count: 1})
 	first := command.Proof{Key: key(0), Path: draw.Path(three, 0)}
-	do(&command.StartSession{Proof: first}, &command.Hold{Buyer: key(0).Buyer(), Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}}})
-	cmds = []command.Command{&command.JoinWaitlist{Proof: command.Proof{QueueNumber: 1, Key: key(1), Path: draw.Path(three, 1)}, Count: 1}}
+	do(
+		&command.StartSession{Proof: first},
+		&command.Hold{
+			Buyer:      key(0).Buyer(),
+			Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}},
+		},
+	)
+	cmds = []command.Command{
+		&command.JoinWaitlist{Proof: command.Proof{QueueNumber: 1, Key: key(1), Path: draw.Path(three, 1)}, Count: 1},
+	}
 	// Join the waitlist in reverse queue order, so that each visitor is inserted near the front of the waitlist.
 	for i := holdfast.JoinBatchesMax + 1; i >= 3; i-- {
-		cmds = append(cmds, &command.JoinWaitlist{Proof: command.Proof{QueueNumber: holdfast.QueueNumber(i), Key: key(i)}, Count: 1})
+		cmds = append(
+			cmds,
+			&command.JoinWaitlist{Proof: command.Proof{QueueNumber: holdfast.QueueNumber(i), Key: key(i)}, Count: 1},
+		)
 	}
 	do(cmds...)
 	queue, _ := m.Queue(1)
-	if queue.Joined != holdfast.JoinBatchesMax+2 || queue.Waitlisted != holdfast.WaitlistMax || refused[holdfast.QueueFull] != 1 || refused[holdfast.WaitlistFull] != 0 {
+	if queue.Joined != holdfast.JoinBatchesMax+2 || queue.Waitlisted != holdfast.WaitlistMax ||
+		refused[holdfast.QueueFull] != 1 ||
+		refused[holdfast.WaitlistFull] != 0 {
 		t.Errorf("%d queue entries, %d on the waitlist, %v", queue.Joined, queue.Waitlisted, refused)
 	}
 	last := command.Proof{QueueNumber: 2, Key: key(2), Path: draw.Path(three, 2)}

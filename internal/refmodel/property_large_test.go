@@ -38,12 +38,30 @@ func largeRun(t *dice) {
 }
 
 func drawLargeSpec(t *dice) eventspec.Spec {
-	s := eventspec.Spec{Name: "gala", Currency: "eur",
+	s := eventspec.Spec{
+		Name:     "gala",
+		Currency: "eur",
 		Tiers:    []eventspec.Tier{{Name: "std", PriceMinor: 1000}, {Name: "vip", PriceMinor: 3000}},
-		Sections: []eventspec.Section{{Name: "stalls", Tier: eventspec.TierOf(0)}, {Name: "long", Tier: eventspec.TierOf(0)}, {Name: "floor", Tier: eventspec.TierOf(0), Capacity: 4096 + between[uint32](t, "places", 1, 200)}},
-		HoldRules: eventspec.HoldRules{HoldTTLMs: one[uint32](t, "ttl", 0, 1200), SeatsPerHold: 64, ManyOpenHolds: true, SkipCoolDown: true,
-			NoOrphans: often(t, "no orphans", 1, 2)},
-		Allocations: []eventspec.Allocation{{Name: "sponsor", Spans: []eventspec.Span{{Section: 2, First: 4000, Last: 4095 + between[uint32](t, "over the edge", 0, 1)}}}},
+		Sections: []eventspec.Section{
+			{Name: "stalls", Tier: eventspec.TierOf(0)},
+			{Name: "long", Tier: eventspec.TierOf(0)},
+			{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 4096 + between[uint32](t, "places", 1, 200)},
+		},
+		HoldRules: eventspec.HoldRules{
+			HoldTTLMs:     one[uint32](t, "ttl", 0, 1200),
+			SeatsPerHold:  64,
+			ManyOpenHolds: true,
+			SkipCoolDown:  true,
+			NoOrphans:     often(t, "no orphans", 1, 2),
+		},
+		Allocations: []eventspec.Allocation{
+			{
+				Name: "sponsor",
+				Spans: []eventspec.Span{
+					{Section: 2, First: 4000, Last: 4095 + between[uint32](t, "over the edge", 0, 1)},
+				},
+			},
+		},
 	}
 	salt := between(t, "salt", 0, 99)
 	for i := range between(t, "rows", 60, 140) {
@@ -53,12 +71,18 @@ func drawLargeSpec(t *dice) eventspec.Spec {
 		}
 		if (i+salt)%4 == 0 {
 			middle := uint32(row.Seats / 2)
-			s.Allocations[0].Spans = append(s.Allocations[0].Spans, eventspec.Span{Row: uint16(i), First: middle, Last: middle + uint32(row.Seats-1)/3})
+			s.Allocations[0].Spans = append(
+				s.Allocations[0].Spans,
+				eventspec.Span{Row: uint16(i), First: middle, Last: middle + uint32(row.Seats-1)/3},
+			)
 		}
 		s.Sections[0].Rows = append(s.Sections[0].Rows, row)
 	}
 	for i := range 3 {
-		s.Sections[1].Rows = append(s.Sections[1].Rows, eventspec.Row{Label: fmt.Sprint(i), Seats: between[uint16](t, "long", 60, 140)})
+		s.Sections[1].Rows = append(
+			s.Sections[1].Rows,
+			eventspec.Row{Label: fmt.Sprint(i), Seats: between[uint16](t, "long", 60, 140)},
+		)
 	}
 	return s
 }
@@ -67,13 +91,29 @@ func (d *driver) largeCommand(t *dice, e *modelEvent) command.Command {
 	h := d.header(e.id)
 	switch word(t, "kind", "hold hold hold hold hold swap release block block put") {
 	case "hold":
-		return &command.Hold{Header: h, Buyer: drawBuyer(t), Allocation: between[holdfast.AllocationIndex](t, "allocation", 0, 1), Selections: d.largeSelections(t, e)}
+		return &command.Hold{
+			Header:     h,
+			Buyer:      drawBuyer(t),
+			Allocation: between[holdfast.AllocationIndex](t, "allocation", 0, 1),
+			Selections: d.largeSelections(t, e),
+		}
 	case "swap":
 		held := d.holdOf(t, e, isOpen)
-		return &command.Swap{Header: h, Buyer: d.ownerOf(t, held), Hold: held.id, Allocation: between[holdfast.AllocationIndex](t, "allocation", 0, 1), Selections: d.largeSelections(t, e)}
+		return &command.Swap{
+			Header:     h,
+			Buyer:      d.ownerOf(t, held),
+			Hold:       held.id,
+			Allocation: between[holdfast.AllocationIndex](t, "allocation", 0, 1),
+			Selections: d.largeSelections(t, e),
+		}
 	case "release":
 		held := d.holdOf(t, e, isOpen)
-		return &command.Release{Header: h, Buyer: d.ownerOf(t, held), Hold: held.id, CoolDown: often(t, "cool-down", 1, 2)}
+		return &command.Release{
+			Header:   h,
+			Buyer:    d.ownerOf(t, held),
+			Hold:     held.id,
+			CoolDown: often(t, "cool-down", 1, 2),
+		}
 	case "put":
 		c := &command.PutEvent{Header: h, ExpectedVersion: e.version, Spec: e.spec.Clone()}
 		if often(t, "places", 1, 2) {
@@ -113,8 +153,13 @@ func (d *driver) largeSelections(t *dice, e *modelEvent) (selections []command.S
 		if count == 0 {
 			break
 		}
-		selection := command.SeatSelection{Kind: command.SelectBest, Section: one(t, "section", holdfast.AnySection, 0, 1), Tier: one(t, "tier", holdfast.AnyTier, 0, 1),
-			Count: uint8(count), Adjacent: often(t, "adjacent", 1, 2)}
+		selection := command.SeatSelection{
+			Kind:     command.SelectBest,
+			Section:  one(t, "section", holdfast.AnySection, 0, 1),
+			Tier:     one(t, "tier", holdfast.AnyTier, 0, 1),
+			Count:    uint8(count),
+			Adjacent: often(t, "adjacent", 1, 2),
+		}
 		switch word(t, "want", "best best best general row") {
 		case "general":
 			selection = command.SeatSelection{Kind: command.SelectGeneral, Section: 2, Count: uint8(count)}

@@ -213,10 +213,24 @@ func (d *driver) keepSelling(t *dice, e *modelEvent) {
 
 // simpleHold asks for seats that the buyer is likely to get.
 func (d *driver) simpleHold(t *dice, e *modelEvent) *command.Hold {
-	c := &command.Hold{Header: d.header(e.id), Buyer: d.visitorOf(t, e), Code: drawCode(t, e), Selections: []command.SeatSelection{{
-		Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: between[uint8](t, "count", 1, 3)}}}
+	c := &command.Hold{
+		Header: d.header(e.id),
+		Buyer:  d.visitorOf(t, e),
+		Code:   drawCode(t, e),
+		Selections: []command.SeatSelection{
+			{
+				Kind:    command.SelectBest,
+				Section: holdfast.AnySection,
+				Tier:    holdfast.AnyTier,
+				Count:   between[uint8](t, "count", 1, 3),
+			},
+		},
+	}
 	if extras := e.spec.Extras(); len(extras) > 0 && often(t, "an extra", 1, 3) {
-		c.Selections = append(c.Selections, command.SeatSelection{Kind: command.SelectExtra, Section: one(t, "extra", extras...), Count: 1})
+		c.Selections = append(
+			c.Selections,
+			command.SeatSelection{Kind: command.SelectExtra, Section: one(t, "extra", extras...), Count: 1},
+		)
 	}
 	return c
 }
@@ -290,18 +304,37 @@ func (d *driver) insist(t *dice, e *modelEvent) {
 		d.do(t, 0, 2*holdfast.AttemptsMax, func() command.Command { return d.nextAttempt(t, d.header(e.id), held) })
 		return
 	}
-	if p := d.paymentOf(t, e, func(p *modelPayment) bool { return isCaptured(p) && p.order != nil }); p.order != nil && often(t, "refunds", 1, 2) {
+	if p := d.paymentOf(
+		t,
+		e,
+		func(p *modelPayment) bool { return isCaptured(p) && p.order != nil },
+	); p.order != nil &&
+		often(t, "refunds", 1, 2) {
 		more := func() command.Command {
 			return &command.ReportRefunds{Header: d.header(e.id), Payment: p.ref, RecordedMinor: p.refundedByProvider(),
 				Refunded: e.money(p.refundedByProvider() + 1)}
 		}
 		d.do(t, 0, holdfast.LedgerEntriesMax, more)
-		d.send(t, &command.Refund{Header: d.header(e.id), Order: p.hold.Order(), Reason: holdfast.RefundBuyer, NoTickets: true, Amount: e.money(1)})
+		d.send(
+			t,
+			&command.Refund{
+				Header:    d.header(e.id),
+				Order:     p.hold.Order(),
+				Reason:    holdfast.RefundBuyer,
+				NoTickets: true,
+				Amount:    e.money(1),
+			},
+		)
 		return
 	}
 	x := d.effectOf(t, e, func(x *modelEffect) bool { return !x.dead })
 	d.do(t, 0, 61, func() command.Command {
-		return &command.AckEffect{Header: d.header(e.id), Effect: x.id, Result: holdfast.EffectRetry, Amount: e.money(0)}
+		return &command.AckEffect{
+			Header: d.header(e.id),
+			Effect: x.id,
+			Result: holdfast.EffectRetry,
+			Amount: e.money(0),
+		}
 	})
 }
 
@@ -328,7 +361,8 @@ func (d *driver) continueMove(t *dice, e *modelEvent) {
 	case bytes.Equal(received.data, e.parcel.data):
 		at, c.Step = away, command.MoveImport
 	default:
-		if at, c.Step = away, command.MoveReceive; received.number == c.MoveNumber && bytes.HasPrefix(e.parcel.data, received.data) {
+		if at, c.Step = away, command.MoveReceive; received.number == c.MoveNumber &&
+			bytes.HasPrefix(e.parcel.data, received.data) {
 			c.Offset = uint32(len(received.data))
 		}
 		c.Data = e.parcel.data[c.Offset:]
@@ -352,6 +386,11 @@ func (d *driver) weeksLater(t *dice) {
 	d.do(t, 0, len(pending), func() command.Command {
 		x := pending[0]
 		pending = pending[1:]
-		return &command.AckEffect{Header: d.header(x.event.id), Effect: x.id, Result: holdfast.EffectInProgress, Amount: x.event.money(0)}
+		return &command.AckEffect{
+			Header: d.header(x.event.id),
+			Effect: x.id,
+			Result: holdfast.EffectInProgress,
+			Amount: x.event.money(0),
+		}
 	})
 }

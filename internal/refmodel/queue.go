@@ -66,7 +66,11 @@ type modelJoinBatch struct {
 func (e *modelEvent) listedEntry(key holdfast.QueueKey) (command.JoinedEntry, bool) {
 	for _, b := range e.queue.joinBatches {
 		if i := slices.Index(b.listed, key); i >= 0 {
-			return command.JoinedEntry{QueueNumber: holdfast.QueueNumber(b.base + uint32(i)), Index: uint16(i), Path: pathIn(e.id, b.listed, i)}, true
+			return command.JoinedEntry{
+				QueueNumber: holdfast.QueueNumber(b.base + uint32(i)),
+				Index:       uint16(i),
+				Path:        pathIn(e.id, b.listed, i),
+			}, true
 		}
 	}
 	return command.JoinedEntry{}, false
@@ -128,9 +132,17 @@ func (m *model) openQueue(e *modelEvent, c *command.OpenQueue) holdfast.Outcome 
 		return holdfast.QueueConflict
 	}
 	e.publishDraft()
-	e.queue = &modelQueue{secret: c.Secret, openedMs: m.wallMs, visitors: map[holdfast.BuyerID]*modelVisitor{}, rateCreditAt: m.clock,
-		joinedWith: map[holdfast.QueueKey]holdfast.AccessCode{},
-		showRate:   65536, unitsPerOrder: 2 * 65536, payRate: 65536 * 7 / 10, changed: true}
+	e.queue = &modelQueue{
+		secret:        c.Secret,
+		openedMs:      m.wallMs,
+		visitors:      map[holdfast.BuyerID]*modelVisitor{},
+		rateCreditAt:  m.clock,
+		joinedWith:    map[holdfast.QueueKey]holdfast.AccessCode{},
+		showRate:      65536,
+		unitsPerOrder: 2 * 65536,
+		payRate:       65536 * 7 / 10,
+		changed:       true,
+	}
 	m.updateTurnClock(e)
 	m.applySchedule(e)
 	return holdfast.OK
@@ -159,7 +171,10 @@ func (m *model) joinBatch(e *modelEvent, c *command.JoinBatch) holdfast.Outcome 
 	joinedWith := maps.Clone(q.joinedWith)
 	for i, leaf := range c.Leaves {
 		key := m.keysByLeaf[leaf]
-		if _, joined := e.listedEntry(key); joined || slices.Contains(b.listed, key) || m.checkJoinCode(e, c, i, joinedWith) != holdfast.OK {
+		if _, joined := e.listedEntry(
+			key,
+		); joined || slices.Contains(b.listed, key) ||
+			m.checkJoinCode(e, c, i, joinedWith) != holdfast.OK {
 			continue
 		}
 		if b.listed = append(b.listed, key); e.audience() == eventspec.ForCodes && len(c.Codes) > 0 {
@@ -185,12 +200,20 @@ func (m *model) joinBatch(e *modelEvent, c *command.JoinBatch) holdfast.Outcome 
 }
 
 // checkJoinCode returns OK unless the access code of a batch's i-th visitor keeps that visitor out of the queue.
-func (m *model) checkJoinCode(e *modelEvent, c *command.JoinBatch, i int, joinedWith map[holdfast.QueueKey]holdfast.AccessCode) holdfast.Outcome {
+func (m *model) checkJoinCode(
+	e *modelEvent,
+	c *command.JoinBatch,
+	i int,
+	joinedWith map[holdfast.QueueKey]holdfast.AccessCode,
+) holdfast.Outcome {
 	if e.audience() != eventspec.ForCodes || len(c.Codes) == 0 {
 		return holdfast.OK
 	}
 	code, outcome := m.checkAccess(e, holdfast.Public, c.Codes[i], holdfast.AccessCode{})
-	entries := filter(slices.Collect(maps.Values(joinedWith)), func(other holdfast.AccessCode) bool { return other == code })
+	entries := filter(
+		slices.Collect(maps.Values(joinedWith)),
+		func(other holdfast.AccessCode) bool { return other == code },
+	)
 	if most := int(e.codes[code].UsesMax); outcome == holdfast.OK && most > 0 && len(entries) >= most {
 		return holdfast.CodeUsedUp
 	}
@@ -260,7 +283,10 @@ func (q *modelQueue) chain(event holdfast.EventID) draw.Hash {
 	chain := draw.EmptyChain(event)
 	for _, batch := range q.joinBatches {
 		if !q.frozen || batch.base < q.cohortSize {
-			chain = draw.ExtendChain(chain, &draw.JoinBatch{Base: holdfast.QueueNumber(batch.base), Count: batch.count, Root: batch.root})
+			chain = draw.ExtendChain(
+				chain,
+				&draw.JoinBatch{Base: holdfast.QueueNumber(batch.base), Count: batch.count, Root: batch.root},
+			)
 		}
 	}
 	return chain

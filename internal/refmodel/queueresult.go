@@ -36,7 +36,8 @@ func (m *model) fillQueue(e *modelEvent, c command.Command, r *command.Result) {
 			r.QueueNumber, r.Position, r.CalledUpTo, r.SessionDeadline = v.Number, v.Position, v.CalledUpTo, v.Until
 		}
 	}
-	noEntry := r.Outcome == holdfast.EventUnknown || r.Outcome == holdfast.QueueNotOpen || r.Outcome == holdfast.QueueProofInvalid
+	noEntry := r.Outcome == holdfast.EventUnknown || r.Outcome == holdfast.QueueNotOpen ||
+		r.Outcome == holdfast.QueueProofInvalid
 	switch c := c.(type) {
 	case *command.OpenQueue, *command.SetQueue:
 		addEvent()
@@ -44,7 +45,11 @@ func (m *model) fillQueue(e *modelEvent, c command.Command, r *command.Result) {
 		addEvent()
 		if r.Outcome == holdfast.BeaconPending && e != nil && e.queue != nil && e.queue.state == holdfast.QueueFrozen {
 			rules := e.queueRules()
-			at := rules.Beacon.RoundTimeMs(max(rules.Beacon.Round, rules.Beacon.RoundAfter(e.queue.frozenMs))) + int64(rules.FallbackMs)
+			at := rules.Beacon.RoundTimeMs(
+				max(rules.Beacon.Round, rules.Beacon.RoundAfter(e.queue.frozenMs)),
+			) + int64(
+				rules.FallbackMs,
+			)
 			r.RetryAfterMs = uint32(min(max(at-m.wallMs, 0), eventspec.DurationMsMax))
 		}
 	case *command.JoinBatch:
@@ -90,7 +95,10 @@ func (m *model) fillJoined(e *modelEvent, c *command.JoinBatch, r *command.Resul
 		if !joined {
 			entry.Refusal = m.checkJoinCode(e, c, i, e.queue.joinedWith)
 		}
-		if r.Entries = append(r.Entries, entry); entry.Refusal == holdfast.OK { // a retry, and the queue has changed since
+		if r.Entries = append(
+			r.Entries,
+			entry,
+		); entry.Refusal == holdfast.OK { // a retry, and the queue has changed since
 			r.Entries = nil
 			return
 		}
@@ -104,7 +112,11 @@ func (m *model) entryView(e *modelEvent, p *command.Proof) modelEntry {
 	v := q.visitors[p.Key.Buyer()]
 	switch {
 	case v != nil:
-		out.Number, out.State, out.Position, out.MissedTurns, out.Waitlist = v.number, v.state, v.position, uint8(v.missedTurns), e.waitlistRank(p.Key.Buyer()) >= 0
+		out.Number, out.State, out.Position, out.MissedTurns, out.Waitlist = v.number, v.state, v.position, uint8(
+			v.missedTurns,
+		), e.waitlistRank(
+			p.Key.Buyer(),
+		) >= 0
 		unsold := m.unsoldHolds(e, p.Key.Buyer())
 		out.Rank = uint32(max(e.waitlistRank(p.Key.Buyer()), 0))
 		switch {
@@ -113,7 +125,9 @@ func (m *model) entryView(e *modelEvent, p *command.Proof) modelEntry {
 		case v.state == holdfast.EntryAdmitted:
 			out.Until = min(v.sessionEnd, v.idleDeadline)
 		case !q.drawn:
-		case v.state == holdfast.EntryWaiting, v.state == holdfast.EntryRequeued, v.state == holdfast.EntrySessionExpired:
+		case v.state == holdfast.EntryWaiting,
+			v.state == holdfast.EntryRequeued,
+			v.state == holdfast.EntrySessionExpired:
 			if turn, until := m.turnState(e, v.position); turn != holdfast.EntryWaiting {
 				out.State, out.Until = turn, until
 			}

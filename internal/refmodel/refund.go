@@ -80,7 +80,10 @@ func (m *model) refundTickets(h *modelHold, tickets []*modelTicket, amount int64
 	}
 	for _, t := range tickets {
 		t.Refunded, t.withEvent = true, h.event.isCancelled()
-		fees = taxedSum{fees.sum + o.bill.withTax(holdfast.Amounts{FeesMinor: t.Amounts.FeesMinor}, t.feeTax).Total(), fees.tax + t.feeTax}
+		fees = taxedSum{
+			fees.sum + o.bill.withTax(holdfast.Amounts{FeesMinor: t.Amounts.FeesMinor}, t.feeTax).Total(),
+			fees.tax + t.feeTax,
+		}
 	}
 	var keep taxedSum
 	switch {

@@ -66,7 +66,8 @@ func (m *model) startSession(e *modelEvent, c *command.StartSession) holdfast.Ou
 // hasTurn reports whether the queue allows a buyer to choose seats.
 func (e *modelEvent) hasTurn(buyer holdfast.BuyerID) bool {
 	q := e.queue
-	return !e.queueSpec().Enabled || q != nil && q.visitors[buyer] != nil && q.visitors[buyer].state == holdfast.EntryAdmitted
+	return !e.queueSpec().Enabled ||
+		q != nil && q.visitors[buyer] != nil && q.visitors[buyer].state == holdfast.EntryAdmitted
 }
 
 // requireSession is like hasTurn, but also resets the session's idle timeout.
@@ -200,7 +201,8 @@ func (m *model) holdEnded(h *modelHold, endReason holdfast.Outcome) {
 // holdCreated counts a new hold in the queue's statistics, if its buyer was admitted and has no other open hold.
 func (m *model) holdCreated(h *modelHold) {
 	q := h.event.queue
-	if q == nil || q.visitors[h.buyer] == nil || q.visitors[h.buyer].state != holdfast.EntryAdmitted || len(m.unsoldHolds(h.event, h.buyer)) > 0 {
+	if q == nil || q.visitors[h.buyer] == nil || q.visitors[h.buyer].state != holdfast.EntryAdmitted ||
+		len(m.unsoldHolds(h.event, h.buyer)) > 0 {
 		return
 	}
 	q.totals.Held++
@@ -237,7 +239,8 @@ func (m *model) expireSessions() {
 			continue
 		}
 		for buyer, v := range e.queue.visitors {
-			if v.state != holdfast.EntryAdmitted || len(m.unsoldHolds(e, buyer)) > 0 || min(v.sessionEnd, v.idleDeadline) > m.clock {
+			if v.state != holdfast.EntryAdmitted || len(m.unsoldHolds(e, buyer)) > 0 ||
+				min(v.sessionEnd, v.idleDeadline) > m.clock {
 				continue
 			}
 			if e.queue.turnClockStopped {
@@ -248,7 +251,10 @@ func (m *model) expireSessions() {
 			ends = append(ends, ending{e, buyer, min(v.sessionEnd, v.idleDeadline)})
 		}
 	}
-	slices.SortFunc(ends, func(a, b ending) int { return cmp.Or(cmp.Compare(a.at, b.at), bytes.Compare(a.buyer[:], b.buyer[:])) })
+	slices.SortFunc(
+		ends,
+		func(a, b ending) int { return cmp.Or(cmp.Compare(a.at, b.at), bytes.Compare(a.buyer[:], b.buyer[:])) },
+	)
 	for _, x := range ends {
 		m.expireSession(x.e, x.e.queue.visitors[x.buyer])
 	}
@@ -294,7 +300,10 @@ func (m *model) advanceQueue(e *modelEvent, c *command.AdvanceQueue) holdfast.Ou
 	if last := len(q.calls) - 1; last >= 0 && !q.calls[last].expired && q.calls[last].calledAt >= at {
 		q.calls[last].end += holdfast.QueuePosition(n)
 	} else {
-		q.calls = append(q.calls, modelCall{from: q.calledUpTo, end: q.calledUpTo + holdfast.QueuePosition(n), calledAt: at})
+		q.calls = append(
+			q.calls,
+			modelCall{from: q.calledUpTo, end: q.calledUpTo + holdfast.QueuePosition(n), calledAt: at},
+		)
 	}
 	q.calledUpTo += holdfast.QueuePosition(n)
 	e.mayHaveOffers()

@@ -55,18 +55,32 @@ func (s *transcript) parse(line string, below []string) (label string, c command
 		c = &command.Extend{Header: h, Buyer: s.buyer(args[0]), Hold: s.hold(args[1])}
 	case "release":
 		need(2)
-		c = &command.Release{Header: h, Buyer: s.buyer(args[0]), Hold: s.hold(args[1]), CoolDown: len(args) > 2 && args[2] == "cool-down"}
+		c = &command.Release{
+			Header:   h,
+			Buyer:    s.buyer(args[0]),
+			Hold:     s.hold(args[1]),
+			CoolDown: len(args) > 2 && args[2] == "cool-down",
+		}
 	case "types":
 		need(3)
 		cmd := &command.SetPriceTypes{Header: h, Buyer: s.buyer(args[0]), Hold: s.hold(args[1])}
 		for _, arg := range args[2:] {
 			seat, name, _ := strings.Cut(arg, "=")
-			cmd.Seats = append(cmd.Seats, command.SeatPriceType{Seat: s.unit(h.Event, seat), Type: s.priceType(h.Event, name)})
+			cmd.Seats = append(
+				cmd.Seats,
+				command.SeatPriceType{Seat: s.unit(h.Event, seat), Type: s.priceType(h.Event, name)},
+			)
 		}
 		c = cmd
 	case "pay":
 		need(4)
-		c = &command.BeginPayment{Header: h, Buyer: s.buyer(args[0]), Hold: s.hold(args[1]), Attempt: s.attempt(args[2]), Amount: s.money(args[3])}
+		c = &command.BeginPayment{
+			Header:  h,
+			Buyer:   s.buyer(args[0]),
+			Hold:    s.hold(args[1]),
+			Attempt: s.attempt(args[2]),
+			Amount:  s.money(args[3]),
+		}
 	case "sell":
 		need(3)
 		c = s.sell(h, args)
@@ -145,7 +159,10 @@ func (s *transcript) units(event holdfast.EventID, names []string) (units []hold
 }
 
 // wants parses a seat request, such as "sponsor: A1 A2 and best 2 in stalls of vip adjacent and general 3 floor".
-func (s *transcript) wants(event holdfast.EventID, words []string) (allocation holdfast.AllocationIndex, selections []command.SeatSelection) {
+func (s *transcript) wants(
+	event holdfast.EventID,
+	words []string,
+) (allocation holdfast.AllocationIndex, selections []command.SeatSelection) {
 	spec := s.specOf(event)
 	if name, ok := strings.CutSuffix(words[0], ":"); ok {
 		at := indexOrLen(spec.Allocations, func(a eventspec.Allocation) bool { return a.Name == name })
@@ -155,7 +172,12 @@ func (s *transcript) wants(event holdfast.EventID, words []string) (allocation h
 		words := strings.Fields(part)
 		switch words[0] {
 		case "best":
-			selection := command.SeatSelection{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: uint8(number(s.t, words[1]))}
+			selection := command.SeatSelection{
+				Kind:    command.SelectBest,
+				Section: holdfast.AnySection,
+				Tier:    holdfast.AnyTier,
+				Count:   uint8(number(s.t, words[1])),
+			}
 			for words = words[2:]; len(words) > 0; {
 				switch words[0] {
 				case "in":
@@ -170,15 +192,35 @@ func (s *transcript) wants(event holdfast.EventID, words []string) (allocation h
 			}
 			selections = append(selections, selection)
 		case "wheelchair":
-			selections = append(selections, command.SeatSelection{Kind: command.SelectWheelchair, Section: holdfast.AnySection,
-				Tier: holdfast.AnyTier, Count: uint8(number(s.t, words[1]))})
+			selections = append(
+				selections,
+				command.SeatSelection{Kind: command.SelectWheelchair, Section: holdfast.AnySection,
+					Tier: holdfast.AnyTier, Count: uint8(number(s.t, words[1]))},
+			)
 		case "extra":
-			selections = append(selections, command.SeatSelection{Kind: command.SelectExtra, Count: uint8(number(s.t, words[1])), Section: sectionNamed(&spec, words[2])})
+			selections = append(
+				selections,
+				command.SeatSelection{
+					Kind:    command.SelectExtra,
+					Count:   uint8(number(s.t, words[1])),
+					Section: sectionNamed(&spec, words[2]),
+				},
+			)
 		case "general":
-			selections = append(selections, command.SeatSelection{Kind: command.SelectGeneral, Count: uint8(number(s.t, words[1])), Section: sectionNamed(&spec, words[2])})
+			selections = append(
+				selections,
+				command.SeatSelection{
+					Kind:    command.SelectGeneral,
+					Count:   uint8(number(s.t, words[1])),
+					Section: sectionNamed(&spec, words[2]),
+				},
+			)
 		default:
 			units := s.units(event, words)
-			selections = append(selections, command.SeatSelection{Kind: command.SelectSeats, Seats: units, Count: uint8(len(units))})
+			selections = append(
+				selections,
+				command.SeatSelection{Kind: command.SelectSeats, Seats: units, Count: uint8(len(units))},
+			)
 		}
 	}
 	return allocation, selections
@@ -257,7 +299,12 @@ func (s *transcript) spec(lines []string) eventspec.Spec {
 		case "needs-code": // the price type declared last requires an access code
 			spec.Prices.Types[len(spec.Prices.Types)-1].NeedsCode = true
 		case "extra": // arguments: name, price, stock, limit per order
-			spec.AddExtra(args[0], int64(number(s.t, args[1])), uint32(number(s.t, args[2])), uint8(number(s.t, args[3])))
+			spec.AddExtra(
+				args[0],
+				int64(number(s.t, args[1])),
+				uint32(number(s.t, args[2])),
+				uint8(number(s.t, args[3])),
+			)
 		case "step":
 			step := eventspec.PriceStep{Name: "early", Tier: eventspec.TierOf(tierNamed(&spec, args[0]))}
 			for _, arg := range args[1:] {
@@ -271,7 +318,10 @@ func (s *transcript) spec(lines []string) eventspec.Spec {
 			}
 			spec.Prices.Steps = append(spec.Prices.Steps, step)
 		case "section":
-			spec.Sections = append(spec.Sections, eventspec.Section{Name: args[0], Tier: eventspec.TierOf(tierNamed(&spec, args[1]))})
+			spec.Sections = append(
+				spec.Sections,
+				eventspec.Section{Name: args[0], Tier: eventspec.TierOf(tierNamed(&spec, args[1]))},
+			)
 		case "row":
 			row := eventspec.Row{Label: args[0], First: 1}
 			first, last, numbered := strings.Cut(args[1], "-")
@@ -338,7 +388,9 @@ func (s *transcript) accessible(spec *eventspec.Spec, args []string) {
 	for _, arg := range args[1:] {
 		switch name, value, _ := strings.Cut(arg, "="); name {
 		case "release":
-			spec.Accessible.Release = eventspec.ReleaseScope(slices.Index([]string{"house", "section", "tier", "never"}, value))
+			spec.Accessible.Release = eventspec.ReleaseScope(
+				slices.Index([]string{"house", "section", "tier", "never"}, value),
+			)
 		case "per-order":
 			spec.Accessible.SpacesPerOrder = uint8(number(s.t, value))
 		default:
@@ -353,12 +405,21 @@ func (s *transcript) span(spec *eventspec.Spec, text string) eventspec.Span {
 	from, to, _ := strings.Cut(text, "-")
 	for i, section := range spec.Sections {
 		if digits, ok := strings.CutPrefix(from, section.Name+"."); ok && section.General() {
-			return eventspec.Span{Section: holdfast.SectionIndex(i), First: uint32(number(s.t, digits)) - 1, Last: uint32(number(s.t, to)) - 1}
+			return eventspec.Span{
+				Section: holdfast.SectionIndex(i),
+				First:   uint32(number(s.t, digits)) - 1,
+				Last:    uint32(number(s.t, to)) - 1,
+			}
 		}
 		for j, row := range section.Rows {
 			if digits, ok := strings.CutPrefix(from, row.Label); ok {
 				first := uint32(number(s.t, row.SeatLabel(0)))
-				return eventspec.Span{Section: holdfast.SectionIndex(i), Row: uint16(j), First: uint32(number(s.t, digits)) - first, Last: uint32(number(s.t, to)) - first}
+				return eventspec.Span{
+					Section: holdfast.SectionIndex(i),
+					Row:     uint16(j),
+					First:   uint32(number(s.t, digits)) - first,
+					Last:    uint32(number(s.t, to)) - first,
+				}
 			}
 		}
 	}
@@ -463,7 +524,9 @@ func (s *transcript) putCodes(h command.Header, args []string) *command.PutCodes
 		case "type":
 			c.PriceType = s.priceType(h.Event, value)
 		case "allocation":
-			c.Allocation = holdfast.AllocationIndex(1 + slices.IndexFunc(spec.Allocations, func(a eventspec.Allocation) bool { return a.Name == value }))
+			c.Allocation = holdfast.AllocationIndex(
+				1 + slices.IndexFunc(spec.Allocations, func(a eventspec.Allocation) bool { return a.Name == value }),
+			)
 		case "seats":
 			c.Seats = s.units(h.Event, strings.Split(value, ","))
 		case "revoked":

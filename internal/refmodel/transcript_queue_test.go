@@ -61,8 +61,14 @@ func (s *transcript) proof(name string) command.Proof {
 	return p
 }
 
-var queueChanges = map[string]holdfast.QueueChange{"pause-queue": holdfast.QueuePause, "resume-queue": holdfast.QueueResume, "ceiling": holdfast.QueueCeiling, "rate": holdfast.QueueRate,
-	"freeze": holdfast.QueueFreeze, "end-queue": holdfast.QueueClose}
+var queueChanges = map[string]holdfast.QueueChange{
+	"pause-queue":  holdfast.QueuePause,
+	"resume-queue": holdfast.QueueResume,
+	"ceiling":      holdfast.QueueCeiling,
+	"rate":         holdfast.QueueRate,
+	"freeze":       holdfast.QueueFreeze,
+	"end-queue":    holdfast.QueueClose,
+}
 
 // parseQueue parses a queue command. It returns nil if verb is not a queue command.
 func (s *transcript) parseQueue(h command.Header, verb string, args []string) command.Command {
@@ -93,7 +99,13 @@ func (s *transcript) parseQueue(h command.Header, verb string, args []string) co
 	case "advance":
 		return &command.AdvanceQueue{Header: h, Count: uint32(number(s.t, args[0])), Target: 7}
 	case "join-waitlist":
-		c := &command.JoinWaitlist{Header: h, Proof: s.proof(args[0]), Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: uint8(number(s.t, args[1]))}
+		c := &command.JoinWaitlist{
+			Header:  h,
+			Proof:   s.proof(args[0]),
+			Section: holdfast.AnySection,
+			Tier:    holdfast.AnyTier,
+			Count:   uint8(number(s.t, args[1])),
+		}
 		for args = args[2:]; len(args) > 1; args = args[2:] {
 			spec := s.model.events[h.Event].spec
 			switch args[0] {
@@ -130,7 +142,8 @@ func (s *transcript) parseJoinBatch(h command.Header, names []string) *command.J
 		return 0
 	}
 	for i, name := range names {
-		if _, has := s.tickets[name]; !has || s.model.events[h.Event].queue != nil && len(s.model.events[h.Event].queue.joinBatches) == 0 {
+		if _, has := s.tickets[name]; !has ||
+			s.model.events[h.Event].queue != nil && len(s.model.events[h.Event].queue.joinBatches) == 0 {
 			s.tickets[name] = entryProof{key: keyOf(name), tree: tree, at: i, base: base}
 		}
 	}
@@ -150,7 +163,12 @@ var beaconKey = ed25519.NewKeyFromSeed(make([]byte, 32))
 // chainOf returns a test beacon (a public source of random values for the draw). It publishes a value every periodMs
 // from the start of the test script.
 func chainOf(periodMs uint32) holdfast.Beacon {
-	return holdfast.Beacon{Kind: holdfast.BeaconChain, PublicKey: [32]byte(beaconKey.Public().(ed25519.PublicKey)), GenesisMs: transcriptStart, PeriodMs: periodMs}
+	return holdfast.Beacon{
+		Kind:      holdfast.BeaconChain,
+		PublicKey: [32]byte(beaconKey.Public().(ed25519.PublicKey)),
+		GenesisMs: transcriptStart,
+		PeriodMs:  periodMs,
+	}
 }
 
 func beaconRound(round uint64) holdfast.BeaconRound {
@@ -223,7 +241,16 @@ func (s *transcript) showQueue() string {
 	if v.DrawnWithoutBeacon {
 		b.WriteString(" was missing")
 	}
-	fmt.Fprintf(&b, "\n  called up to %d of %d; %d of %d sessions, %d without a hold; %d called visitors have not come\n", v.CalledUpTo, v.Tail, v.Sessions, v.Ceiling, v.Browsing, v.Called)
+	fmt.Fprintf(
+		&b,
+		"\n  called up to %d of %d; %d of %d sessions, %d without a hold; %d called visitors have not come\n",
+		v.CalledUpTo,
+		v.Tail,
+		v.Sessions,
+		v.Ceiling,
+		v.Browsing,
+		v.Called,
+	)
 	fmt.Fprintf(&b, "  %d entries:", v.Joined)
 	for state, n := range v.Counts {
 		if n > 0 {

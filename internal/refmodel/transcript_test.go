@@ -67,7 +67,11 @@ func TestTranscripts(t *testing.T) {
 				}
 				return
 			}
-			t.Errorf("%s: the output has changed; -rewrite writes the new one:\n%s", file, firstDifference(string(source), got))
+			t.Errorf(
+				"%s: the output has changed; -rewrite writes the new one:\n%s",
+				file,
+				firstDifference(string(source), got),
+			)
 		})
 	}
 }
@@ -184,7 +188,11 @@ func (s *transcript) apply(step time.Duration, lines []string) (answers []answer
 		b = command.Append(b, c)
 	}
 	out := command.Output{WantResults: true}
-	s.machine.Apply(s.machine.Index()+1, command.FinishEntry(b, uint32(step/time.Microsecond), s.wallMs, len(answers)), &out)
+	s.machine.Apply(
+		s.machine.Index()+1,
+		command.FinishEntry(b, uint32(step/time.Microsecond), s.wallMs, len(answers)),
+		&out,
+	)
 	s.model.beginEntry(s.machine.Index(), uint32(step/time.Microsecond), s.wallMs)
 	rest := out.Results
 	for i := range answers {
@@ -194,7 +202,12 @@ func (s *transcript) apply(step time.Duration, lines []string) (answers []answer
 			s.t.Fatal(err)
 		}
 		if want := s.model.decide(a.command); !sameResult(a.result, want) {
-			s.t.Errorf("%s:\nmachine %s\n  model %s", formatCommand(a.command), formatResult(&a.result), formatResult(&want))
+			s.t.Errorf(
+				"%s:\nmachine %s\n  model %s",
+				formatCommand(a.command),
+				formatResult(&a.result),
+				formatResult(&want),
+			)
 		}
 	}
 	s.model.finishEntry()
@@ -210,7 +223,13 @@ func sameResult(a, b command.Result) bool {
 			r.Field, r.Reason, r.Unavailable = "", "", nil
 		}
 		// Concat turns empty slices into nil, so that DeepEqual treats the two alike.
-		r.Seats, r.Unavailable, r.Alternatives = slices.Concat(r.Seats), slices.Concat(r.Unavailable), slices.Concat(r.Alternatives)
+		r.Seats, r.Unavailable, r.Alternatives = slices.Concat(
+			r.Seats,
+		), slices.Concat(
+			r.Unavailable,
+		), slices.Concat(
+			r.Alternatives,
+		)
 	}
 	return reflect.DeepEqual(a, b)
 }

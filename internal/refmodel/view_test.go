@@ -16,9 +16,22 @@ import (
 // modelFor returns the model of an empty machine with the given configuration.
 func modelFor(cfg fsm.Config) *model {
 	return newModel(cfg.Shard, modelLimits{
-		outcomes: cmp.Or(cfg.OutcomesMax, fsm.OutcomesMaxDefault), events: cmp.Or(cfg.TablesMax, holdfast.EventsPerShardMax),
-		pictures: cmp.Or(cfg.TablesMax-min(cfg.TablesMax, 1), 128), codes: cmp.Or(cfg.TablesMax, holdfast.CodesPerEventMax),
-		joinBatches: cmp.Or(cfg.TablesMax, holdfast.JoinBatchesMax), waitlist: cmp.Or(cfg.TablesMax, holdfast.WaitlistMax)})
+		outcomes: cmp.Or(
+			cfg.OutcomesMax,
+			fsm.OutcomesMaxDefault,
+		),
+		events: cmp.Or(cfg.TablesMax, holdfast.EventsPerShardMax),
+		pictures: cmp.Or(
+			cfg.TablesMax-min(cfg.TablesMax, 1),
+			128,
+		),
+		codes: cmp.Or(cfg.TablesMax, holdfast.CodesPerEventMax),
+		joinBatches: cmp.Or(
+			cfg.TablesMax,
+			holdfast.JoinBatchesMax,
+		),
+		waitlist: cmp.Or(cfg.TablesMax, holdfast.WaitlistMax),
+	})
 }
 
 // hasTimers reports whether any timer is running on the hold clock, such as the expiry of a hold.
@@ -42,7 +55,8 @@ func (m *model) hasTimers() bool {
 			return true
 		}
 	}
-	return len(m.dedupTable) > 0 || slices.ContainsFunc(m.allEffects(), func(x *modelEffect) bool { return !x.dead && x.notBefore > m.clock })
+	return len(m.dedupTable) > 0 ||
+		slices.ContainsFunc(m.allEffects(), func(x *modelEffect) bool { return !x.dead && x.notBefore > m.clock })
 }
 
 // counts returns the number of seats in each state, among the seats that pass the given filter.
@@ -97,7 +111,15 @@ func (m *model) queueView(e *modelEvent) holdfast.Queue {
 		}
 	}
 	v.Joined, v.JoinBatches, v.CalledUpTo, v.Tail = q.issued, uint32(len(q.joinBatches)), q.calledUpTo, q.tail
-	v.Sessions, v.Browsing, v.Called, v.Waitlisted = q.count(holdfast.EntryAdmitted), m.browsing(e), m.called(e), uint32(len(e.waitlist))
+	v.Sessions, v.Browsing, v.Called, v.Waitlisted = q.count(
+		holdfast.EntryAdmitted,
+	), m.browsing(
+		e,
+	), m.called(
+		e,
+	), uint32(
+		len(e.waitlist),
+	)
 	v.Ceiling, v.Rate = e.ceiling(), e.rate()
 	for s := range holdfast.QueueEntryState(holdfast.QueueEntryStateCount) {
 		v.Counts[s] = q.count(s)
@@ -105,7 +127,10 @@ func (m *model) queueView(e *modelEvent) holdfast.Queue {
 	v.Message, v.Counts[holdfast.EntryPurged] = q.message, q.deleted
 	left := q.issued - q.deleted - uint32(len(q.visitors))
 	called := min(v.Called, left)
-	missed := min(max(int(min(uint32(q.calledUpTo), q.issued))-len(q.visitors)-int(q.deleted+called), 0), int(left-called))
+	missed := min(
+		max(int(min(uint32(q.calledUpTo), q.issued))-len(q.visitors)-int(q.deleted+called), 0),
+		int(left-called),
+	)
 	v.Counts[holdfast.EntryCalled] += called
 	v.Counts[holdfast.EntryNoShow] += uint32(missed)
 	v.Counts[holdfast.EntryWaiting] += left - called - uint32(missed)
@@ -129,7 +154,12 @@ func (m *model) usesWaitlist(e *modelEvent, buyer holdfast.BuyerID) bool {
 }
 
 func (m *model) stats() fsm.Stats {
-	s := fsm.Stats{Events: len(m.events), Payments: len(m.allPayments()), DedupEntries: len(m.dedupTable), DedupEntriesMax: m.limits.outcomes}
+	s := fsm.Stats{
+		Events:          len(m.events),
+		Payments:        len(m.allPayments()),
+		DedupEntries:    len(m.dedupTable),
+		DedupEntriesMax: m.limits.outcomes,
+	}
 	for _, e := range m.arrived {
 		s.Orders += len(e.orders)
 		s.DeadLettered += len(filter(e.effects, func(x *modelEffect) bool { return x.dead }))
@@ -140,7 +170,12 @@ func (m *model) stats() fsm.Stats {
 }
 
 func (m *model) codeView(e *modelEvent, code holdfast.AccessCode) holdfast.Code {
-	return holdfast.Code{Code: code, CodeTerms: e.codes[code], Uses: uint32(m.codeUses(e, code)), Outcome: m.codeOutcome(e, code)}
+	return holdfast.Code{
+		Code:      code,
+		CodeTerms: e.codes[code],
+		Uses:      uint32(m.codeUses(e, code)),
+		Outcome:   m.codeOutcome(e, code),
+	}
 }
 
 func ticketViews(tickets []*modelTicket) (views []holdfast.Ticket) {
@@ -152,8 +187,18 @@ func ticketViews(tickets []*modelTicket) (views []holdfast.Ticket) {
 
 // holdView leaves out the prices of a sold hold: orderView has them.
 func (m *model) holdView(h *modelHold) holdfast.Hold {
-	v := holdfast.Hold{ID: h.id, Event: h.event.ref(), Buyer: h.buyer, State: h.state, Seats: h.units, Amount: h.amount(),
-		Deadline: h.deadline, Remaining: m.clock.Until(h.deadline), Attempt: h.attempt, Extended: h.extended}
+	v := holdfast.Hold{
+		ID:        h.id,
+		Event:     h.event.ref(),
+		Buyer:     h.buyer,
+		State:     h.state,
+		Seats:     h.units,
+		Amount:    h.amount(),
+		Deadline:  h.deadline,
+		Remaining: m.clock.Until(h.deadline),
+		Attempt:   h.attempt,
+		Extended:  h.extended,
+	}
 	if h.order != nil {
 		return v
 	}
@@ -169,7 +214,12 @@ func (m *model) holdView(h *modelHold) holdfast.Hold {
 // quoteView has only the total for an unpaid order.
 func (m *model) quoteView(h *modelHold, code holdfast.PromoCode) (holdfast.Quote, holdfast.Outcome) {
 	e, total := h.event, h.due(code)
-	v := holdfast.Quote{Total: e.money(total), Attempt: h.attempt, Mode: e.spec.PaymentRules.Mode, Account: e.spec.PaymentRules.Account}
+	v := holdfast.Quote{
+		Total:   e.money(total),
+		Attempt: h.attempt,
+		Mode:    e.spec.PaymentRules.Mode,
+		Account: e.spec.PaymentRules.Account,
+	}
 	switch promo, known := e.promo(code); {
 	case !known:
 		return holdfast.Quote{}, holdfast.PromoUnknown
@@ -194,11 +244,30 @@ func (m *model) quoteView(h *modelHold, code holdfast.PromoCode) (holdfast.Quote
 // orderView leaves out the order's code.
 func orderView(h *modelHold) holdfast.Order {
 	o, p := h.order, h.order.payment
-	v := holdfast.Order{ID: h.id.Order(), Event: h.event.ref(), Buyer: h.buyer, Seats: h.units, Amount: h.amount(),
-		SaleKind: o.kind, Payment: o.ref, Attempt: h.attempt, State: o.state, SoldAt: holdfast.WallTime(o.soldMs),
-		Tickets: ticketViews(o.tickets), OrderFee: o.orderFee, Amounts: o.bill.totals(), Entries: o.entries,
-		RemainingMinor: o.remaining, Deadline: h.deadline, Promo: o.promo, MailHash: o.mail, ManualRefunds: o.manualRefunds,
-		EventVersion: h.event.version, TicketVersion: o.corrections, ReturnUntil: holdfast.WallTime(h.returnUntilMs())}
+	v := holdfast.Order{
+		ID:             h.id.Order(),
+		Event:          h.event.ref(),
+		Buyer:          h.buyer,
+		Seats:          h.units,
+		Amount:         h.amount(),
+		SaleKind:       o.kind,
+		Payment:        o.ref,
+		Attempt:        h.attempt,
+		State:          o.state,
+		SoldAt:         holdfast.WallTime(o.soldMs),
+		Tickets:        ticketViews(o.tickets),
+		OrderFee:       o.orderFee,
+		Amounts:        o.bill.totals(),
+		Entries:        o.entries,
+		RemainingMinor: o.remaining,
+		Deadline:       h.deadline,
+		Promo:          o.promo,
+		MailHash:       o.mail,
+		ManualRefunds:  o.manualRefunds,
+		EventVersion:   h.event.version,
+		TicketVersion:  o.corrections,
+		ReturnUntil:    holdfast.WallTime(h.returnUntilMs()),
+	}
 	for i, t := range o.tickets {
 		v.Tickets[i].Status = h.statusOf(t)
 	}
@@ -213,7 +282,10 @@ func orderView(h *modelHold) holdfast.Order {
 	v.Ledger, v.Disputed = paymentView(p).Ledger, p.isDisputed() || p.dispute == holdfast.DisputeLost
 	for _, x := range p.refunds() {
 		if x.dead && !p.isDisputed() {
-			v.FailedRefunds = append(v.FailedRefunds, holdfast.FailedRefund{Effect: x.id, AmountMinor: x.amount, Code: x.code})
+			v.FailedRefunds = append(
+				v.FailedRefunds,
+				holdfast.FailedRefund{Effect: x.id, AmountMinor: x.amount, Code: x.code},
+			)
 		}
 	}
 	return v
@@ -263,7 +335,12 @@ func effectView(x *modelEffect) holdfast.Effect {
 	}
 	if p := x.payment; p != nil {
 		v.Hold, v.Attempt, v.Payment, v.CaptureMethod, v.RestoreEpoch = p.hold, p.attempt, p.ref, p.capture, p.epoch
-		v.StartedAt, v.Amount.AmountMinor, v.RefundedMinor = holdfast.WallTime(p.startedMs), cmp.Or(x.amount, p.total), p.refundedByProvider()
+		v.StartedAt, v.Amount.AmountMinor, v.RefundedMinor = holdfast.WallTime(
+			p.startedMs,
+		), cmp.Or(
+			x.amount,
+			p.total,
+		), p.refundedByProvider()
 		for _, other := range without(p.refunds(), x) {
 			v.RefundedMinor += other.amount
 		}

@@ -29,7 +29,9 @@ func (w *modelWaiter) selection(e *modelEvent) []command.SeatSelection {
 	if int(w.section) < len(e.spec.Sections) && len(e.spec.Sections[w.section].Rows) == 0 {
 		return []command.SeatSelection{{Kind: command.SelectGeneral, Section: w.section, Count: w.count}}
 	}
-	return []command.SeatSelection{{Kind: command.SelectBest, Section: w.section, Tier: w.tier, Count: w.count, Adjacent: true}}
+	return []command.SeatSelection{
+		{Kind: command.SelectBest, Section: w.section, Tier: w.tier, Count: w.count, Adjacent: true},
+	}
 }
 
 // waitlistRank returns how many are ahead of the buyer on the waitlist, or -1 if the buyer is not on it.
@@ -91,7 +93,8 @@ func (m *model) checkTurnForWaitlist(e *modelEvent, c *command.JoinWaitlist) hol
 		return holdfast.SessionRequired
 	}
 	if q != nil {
-		if v := q.visitors[c.Key.Buyer()]; v != nil && (v.state == holdfast.EntryFinished || v.state == holdfast.EntryLeft) {
+		if v := q.visitors[c.Key.Buyer()]; v != nil &&
+			(v.state == holdfast.EntryFinished || v.state == holdfast.EntryLeft) {
 			return holdfast.QueueEntryUsed
 		}
 	}
@@ -103,7 +106,8 @@ func (m *model) checkWaiter(e *modelEvent, w *modelWaiter) holdfast.Outcome {
 	switch number := m.checkNumber(e.newHold(w.offer, w.buyer), int(w.count)); {
 	case e.audience() != eventspec.ForEveryone:
 		return holdfast.CodeRequired
-	case !e.validSelections(holdfast.Public, w.selection(e)), int(w.tier) < len(e.spec.Tiers) && e.spec.Tiers[w.tier].Extra:
+	case !e.validSelections(holdfast.Public, w.selection(e)),
+		int(w.tier) < len(e.spec.Tiers) && e.spec.Tiers[w.tier].Extra:
 		return holdfast.SelectionInvalid
 	case number == holdfast.HoldTooLarge:
 		return number
@@ -165,7 +169,12 @@ func (m *model) offerWaitlists() {
 			if m.hasOtherHold(e, w.buyer) || m.checkNumber(empty, int(w.count)) != holdfast.OK {
 				continue
 			}
-			if h, outcome := m.choose(empty, holdfast.Public, holdfast.AccessCode{}, w.selection(e)); outcome == holdfast.OK {
+			if h, outcome := m.choose(
+				empty,
+				holdfast.Public,
+				holdfast.AccessCode{},
+				w.selection(e),
+			); outcome == holdfast.OK {
 				m.makeOffer(w, h)
 			}
 		}
@@ -178,10 +187,15 @@ func (m *model) makeOffer(w *modelWaiter, h *modelHold) {
 	lastsMs := int64(e.queueRules().OfferMs)
 	if w.byMail() {
 		// Shortly before the event, the buyer gets half of the time that is left.
-		if lastsMs = int64(cmp.Or(e.spec.WaitlistOfferMs, eventspec.WaitlistOfferMsDefault)); e.spec.Details.Starts.IsSet() {
+		if lastsMs = int64(
+			cmp.Or(e.spec.WaitlistOfferMs, eventspec.WaitlistOfferMsDefault),
+		); e.spec.Details.Starts.IsSet() {
 			lastsMs = min(lastsMs, max((e.spec.Details.Starts.UnixMs-m.wallMs)/2, eventspec.OfferMsDefault))
 		}
-		m.addEffect(e, modelEffect{kind: holdfast.EffectReceipt, reason: holdfast.NotificationOffered, offer: h.id, urgent: true})
+		m.addEffect(
+			e,
+			modelEffect{kind: holdfast.EffectReceipt, reason: holdfast.NotificationOffered, offer: h.id, urgent: true},
+		)
 	} else {
 		// A hold normally takes its id from the command that creates it. An offer has no such command, so its id is
 		// made of the event, the phase and the number of the offer.

@@ -102,7 +102,11 @@ const (
 
 // NextAction decides what the client does after a try. timeLeft returns the time until the call's deadline.
 // random(d) returns a duration in [0, d).
-func (c *Call) NextAction(result TryResult, timeLeft func() time.Duration, random func(time.Duration) time.Duration) Action {
+func (c *Call) NextAction(
+	result TryResult,
+	timeLeft func() time.Duration,
+	random func(time.Duration) time.Duration,
+) Action {
 	err, expired := result.Err, false
 	if err == nil && c.maybeExecuted {
 		err, expired = c.inconclusive(result.Results)
@@ -147,7 +151,11 @@ func (c *Call) FinalError(err *holdfast.Error) *holdfast.Error {
 func (c *Call) inconclusive(results []byte) (err *holdfast.Error, expired bool) {
 	for rest := results; len(rest) > 0; _, rest = SplitResults(rest, 1) {
 		if outcome := holdfast.Outcome(rest[2]); !outcome.Remembered() && outcome != holdfast.CommandReused {
-			return &holdfast.Error{Kind: holdfast.Unknown, Shard: c.Shard, Message: "the last attempt was refused: " + outcome.Error()},
+			return &holdfast.Error{
+					Kind:    holdfast.Unknown,
+					Shard:   c.Shard,
+					Message: "the last attempt was refused: " + outcome.Error(),
+				},
 				outcome == holdfast.CommandExpired
 		}
 	}
@@ -179,7 +187,11 @@ func NotSent(cause error, connectErr *holdfast.Error) *holdfast.Error {
 	if cause == nil {
 		cause = context.DeadlineExceeded
 	}
-	e := &holdfast.Error{Kind: holdfast.Unavailable, Message: "the command was not sent in time; nothing was changed", Err: cause}
+	e := &holdfast.Error{
+		Kind:    holdfast.Unavailable,
+		Message: "the command was not sent in time; nothing was changed",
+		Err:     cause,
+	}
 	if connectErr != nil {
 		e.Shard, e.Message = connectErr.Shard, e.Message+": "+connectErr.Message
 	}
@@ -189,11 +201,21 @@ func NotSent(cause error, connectErr *holdfast.Error) *holdfast.Error {
 // NoAnswer returns the error for a call whose commands were sent, but which timed out or was cancelled before the
 // answer arrived.
 func NoAnswer(shard holdfast.ShardID, cause error) *holdfast.Error {
-	return &holdfast.Error{Kind: holdfast.Unknown, Shard: shard, Message: "the command was sent, but no answer arrived in time", Err: cause}
+	return &holdfast.Error{
+		Kind:    holdfast.Unknown,
+		Shard:   shard,
+		Message: "the command was sent, but no answer arrived in time",
+		Err:     cause,
+	}
 }
 
 // ConnectionLost returns the error for commands whose connection broke after they were sent and before they were
 // answered.
 func ConnectionLost(shard holdfast.ShardID, address string, err error) *holdfast.Error {
-	return &holdfast.Error{Kind: holdfast.Unknown, Shard: shard, Message: "the connection to " + address + " ended before the answer arrived", Err: err}
+	return &holdfast.Error{
+		Kind:    holdfast.Unknown,
+		Shard:   shard,
+		Message: "the connection to " + address + " ended before the answer arrived",
+		Err:     err,
+	}
 }

@@ -91,7 +91,8 @@ func TestNextAction(t *testing.T) {
 			if next.Kind != c.do[i] {
 				t.Errorf("%s: try %d led to action %d", name, i+1, next.Kind)
 			}
-			if next.Leader != "" && next.Leader != "n2" || (next.Leader == "") != (end.Err == nil || end.Err.Leader == "") {
+			if next.Leader != "" && next.Leader != "n2" ||
+				(next.Leader == "") != (end.Err == nil || end.Err.Leader == "") {
 				t.Errorf("%s: try %d returned the leader %q", name, i+1, next.Leader)
 			}
 			if i < len(c.ends)-1 {
@@ -108,7 +109,12 @@ func TestNextAction(t *testing.T) {
 	}
 	call := Call{}
 	over := TryResult{Err: &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: time.Second}}
-	if next := call.NextAction(over, func() time.Duration { return long }, least); next.Kind != ActionRetryLater || next.Delay != time.Second {
+	if next := call.NextAction(
+		over,
+		func() time.Duration { return long },
+		least,
+	); next.Kind != ActionRetryLater ||
+		next.Delay != time.Second {
 		t.Errorf("with RetryAfter the action is %+v", next)
 	}
 }
@@ -120,7 +126,10 @@ func TestShardClockExpires(t *testing.T) {
 	}
 	c.Observe(1000, time.Hour)
 	c.Observe(10, time.Hour+time.Second) // an older reading that arrives late must not move the clock back
-	if until, ok := c.ValidUntil(time.Hour + time.Second + clockAgeMax); !ok || until != holdfast.Clock(1000).Add(Validity) {
+	if until, ok := c.ValidUntil(
+		time.Hour + time.Second + clockAgeMax,
+	); !ok ||
+		until != holdfast.Clock(1000).Add(Validity) {
 		t.Errorf("valid until %d, %v", until, ok)
 	}
 	if _, ok := c.ValidUntil(time.Hour + time.Second + clockAgeMax + 1); ok {

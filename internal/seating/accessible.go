@@ -83,7 +83,11 @@ func (inv *Inventory) OnSale() (sum Counts) {
 // pickWheelchair finds sel.Count adjacent free seats that include a wheelchair space, and appends them to units. If
 // there are no such seats, it appends nothing. It uses the first section that has a match. Within that section it picks
 // the match with the fewest wheelchair spaces; on a tie, the one nearest the front.
-func (inv *Inventory) pickWheelchair(units []holdfast.SeatIndex, req *Request, sel *command.SeatSelection) []holdfast.SeatIndex {
+func (inv *Inventory) pickWheelchair(
+	units []holdfast.SeatIndex,
+	req *Request,
+	sel *command.SeatSelection,
+) []holdfast.SeatIndex {
 	g, count := inv.geometry, uint32(sel.Count)
 	// fewestWheelchairs starts at the impossible value count+1, which means that no seats have been found yet.
 	bestFirst, fewestWheelchairs, bestSection := uint32(0), count+1, holdfast.AnySection
@@ -98,7 +102,8 @@ func (inv *Inventory) pickWheelchair(units []holdfast.SeatIndex, req *Request, s
 		}
 		for _, s := range g.searchOrder[z.from:z.to] {
 			first, wheelchairs := inv.wheelchairRun(s, count)
-			if wheelchairs < fewestWheelchairs || wheelchairs == fewestWheelchairs && fewestWheelchairs <= count && first < bestFirst {
+			if wheelchairs < fewestWheelchairs ||
+				wheelchairs == fewestWheelchairs && fewestWheelchairs <= count && first < bestFirst {
 				bestFirst, fewestWheelchairs, bestSection = first, wheelchairs, z.section
 			}
 		}

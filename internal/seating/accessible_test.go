@@ -31,11 +31,26 @@ func accessibleVenue(release eventspec.ReleaseScope) *eventspec.Spec {
 		}
 		return eventspec.NewRow(label, eventspec.TierRef{}, list)
 	}
-	return &eventspec.Spec{Name: "play", Currency: "eur", Tiers: []eventspec.Tier{{Name: "stalls"}, {Name: "circle"}},
-		Sections: []eventspec.Section{{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{row("A", "...."), row("B", "wcc.|wc")}},
-			{Name: "Circle", Tier: eventspec.TierOf(1), Rows: []eventspec.Row{row("A", "wccc.")}}},
-		Allocations: []eventspec.Allocation{{Name: "accessible", Spans: []eventspec.Span{{Row: 1, First: 0, Last: 2}, {Row: 1, First: 4, Last: 5}, {Section: 1, First: 0, Last: 3}}}},
-		Accessible:  eventspec.Accessible{Allocation: 1, Release: release}}
+	return &eventspec.Spec{
+		Name:     "play",
+		Currency: "eur",
+		Tiers:    []eventspec.Tier{{Name: "stalls"}, {Name: "circle"}},
+		Sections: []eventspec.Section{
+			{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{row("A", "...."), row("B", "wcc.|wc")}},
+			{Name: "Circle", Tier: eventspec.TierOf(1), Rows: []eventspec.Row{row("A", "wccc.")}},
+		},
+		Allocations: []eventspec.Allocation{
+			{
+				Name: "accessible",
+				Spans: []eventspec.Span{
+					{Row: 1, First: 0, Last: 2},
+					{Row: 1, First: 4, Last: 5},
+					{Section: 1, First: 0, Last: 3},
+				},
+			},
+		},
+		Accessible: eventspec.Accessible{Allocation: 1, Release: release},
+	}
 }
 
 var accessibleUnits = []holdfast.SeatIndex{4, 5, 6, 8, 9, 10, 11, 12, 13}
@@ -61,7 +76,15 @@ func TestWheelchairSpacesComeWithCompanionsBesideThem(t *testing.T) {
 			putInState(inv, u, holdfast.Sold, 1)
 		}
 		var p Picker
-		o := p.Pick(inv, &Request{Allocation: 1, Selections: []command.SeatSelection{{Kind: command.SelectWheelchair, Section: c.section, Tier: holdfast.AnyTier, Count: c.count}}})
+		o := p.Pick(
+			inv,
+			&Request{
+				Allocation: 1,
+				Selections: []command.SeatSelection{
+					{Kind: command.SelectWheelchair, Section: c.section, Tier: holdfast.AnyTier, Count: c.count},
+				},
+			},
+		)
 		if (o == holdfast.OK) != (c.want != nil) || !slices.Equal(p.Units, c.want) {
 			t.Errorf("%s: %s %v, want %v", c.what, o, p.Units, c.want)
 		}
@@ -80,7 +103,14 @@ func TestAccessibleSeatsAreReleasedWhenTheScopeIsSold(t *testing.T) {
 		}
 		pick := func() []holdfast.SeatIndex {
 			var p Picker
-			p.Pick(inv, &Request{Selections: []command.SeatSelection{{Kind: command.SelectBest, Tier: holdfast.AnyTier, Count: 2, Adjacent: true}}})
+			p.Pick(
+				inv,
+				&Request{
+					Selections: []command.SeatSelection{
+						{Kind: command.SelectBest, Tier: holdfast.AnyTier, Count: 2, Adjacent: true},
+					},
+				},
+			)
 			return p.Units
 		}
 		putInState(inv, 7, holdfast.Held, 1)
@@ -112,7 +142,11 @@ func TestNobodyElseGetsAccessibleSeats(t *testing.T) {
 		sel := command.SeatSelection{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier,
 			Count: uint8(rapid.IntRange(1, 4).Draw(t, "count")), Adjacent: rapid.Bool().Draw(t, "adjacent")}
 		if rapid.Bool().Draw(t, "named") {
-			sel = command.SeatSelection{Kind: command.SelectSeats, Count: 1, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(rapid.IntRange(0, inv.Len()-1).Draw(t, "unit"))}}
+			sel = command.SeatSelection{
+				Kind:  command.SelectSeats,
+				Count: 1,
+				Seats: []holdfast.SeatIndex{holdfast.SeatIndex(rapid.IntRange(0, inv.Len()-1).Draw(t, "unit"))},
+			}
 		}
 		var p Picker
 		p.Pick(inv, &Request{Selections: []command.SeatSelection{sel}})
@@ -123,8 +157,15 @@ func TestNobodyElseGetsAccessibleSeats(t *testing.T) {
 			for u := range holdfast.SeatIndex(inv.Len()) {
 				// Seats 0 to 9 share one section and tier, and the remaining seats share another.
 				inScope := release == eventspec.ReleaseVenue || (u < 10) == (got < 10)
-				if !slices.Contains(accessibleUnits, u) && inScope && inv.State(u) != holdfast.Sold || release == eventspec.ReleaseNever {
-					t.Fatalf("release %d: a buyer got the accessible seat %d while seat %d is %s", release, got, u, inv.State(u))
+				if !slices.Contains(accessibleUnits, u) && inScope && inv.State(u) != holdfast.Sold ||
+					release == eventspec.ReleaseNever {
+					t.Fatalf(
+						"release %d: a buyer got the accessible seat %d while seat %d is %s",
+						release,
+						got,
+						u,
+						inv.State(u),
+					)
 				}
 			}
 		}

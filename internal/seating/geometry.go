@@ -161,7 +161,13 @@ func appendGrowth(growthSteps []eventspec.Growth, g eventspec.Growth) []eventspe
 }
 
 func buildGeometry(spec *eventspec.Spec, growthSteps []eventspec.Growth, soldAs []holdfast.AllocationIndex) *geometry {
-	g := &geometry{growthSteps: growthSteps, soldAs: soldAs, tierCount: len(spec.Tiers), allocationCount: 1 + len(spec.Allocations), accessible: spec.Accessible}
+	g := &geometry{
+		growthSteps:     growthSteps,
+		soldAs:          soldAs,
+		tierCount:       len(spec.Tiers),
+		allocationCount: 1 + len(spec.Allocations),
+		accessible:      spec.Accessible,
+	}
 	for i := range spec.Sections {
 		g.isGeneralAdmission = append(g.isGeneralAdmission, spec.Sections[i].General())
 	}
@@ -266,7 +272,10 @@ func (g *geometry) splitRows(spec *eventspec.Spec, allocation []holdfast.Allocat
 				seatRanges = seatRanges[1:]
 			}
 			if split {
-				g.segments = append(g.segments, segment{first: u, row: uint32(r), zone: zoneKey(allocation[u], row.section, tier)})
+				g.segments = append(
+					g.segments,
+					segment{first: u, row: uint32(r), zone: zoneKey(allocation[u], row.section, tier)},
+				)
 			}
 			if u%unitsPerHint == 0 {
 				g.segmentHints = append(g.segmentHints, uint32(len(g.segments)-1))
@@ -313,8 +322,15 @@ func (g *geometry) groupByZone() {
 	for zoneIndex, key := range g.zoneKeys {
 		count := g.zones[zoneIndex].to
 		section := holdfast.SectionIndex(key >> 8)
-		g.zones[zoneIndex] = zone{section: section, tier: holdfast.TierIndex(key), allocation: holdfast.AllocationIndex(key >> 24),
-			isGeneralAdmission: g.isGeneralAdmission[section], from: position, to: position, firstGroup: groups}
+		g.zones[zoneIndex] = zone{
+			section:            section,
+			tier:               holdfast.TierIndex(key),
+			allocation:         holdfast.AllocationIndex(key >> 24),
+			isGeneralAdmission: g.isGeneralAdmission[section],
+			from:               position,
+			to:                 position,
+			firstGroup:         groups,
+		}
 		position += count
 		groups += (count + segmentsPerGroup - 1) / segmentsPerGroup
 	}

@@ -49,8 +49,15 @@ func samePlaces(t *rapid.T, g *geometry, h *referenceInventory) {
 	for u, plain := range h.units {
 		unit := holdfast.SeatIndex(u)
 		row := g.rowOf(unit)
-		got := referenceUnit{section: int(g.section(unit)), row: int(row.ordinal), position: u - int(row.first), general: g.isGeneralAdmission[row.section],
-			tier: g.tier(unit), allocation: g.allocation(unit), aisle: g.afterAisle.has(uint32(unit))}
+		got := referenceUnit{
+			section:    int(g.section(unit)),
+			row:        int(row.ordinal),
+			position:   u - int(row.first),
+			general:    g.isGeneralAdmission[row.section],
+			tier:       g.tier(unit),
+			allocation: g.allocation(unit),
+			aisle:      g.afterAisle.has(uint32(unit)),
+		}
 		// Skip the comparison of row and position for general admission. Only the real implementation splits such
 		// sections into artificial rows; the reference implementation does not.
 		if got.general {
@@ -63,9 +70,16 @@ func samePlaces(t *rapid.T, g *geometry, h *referenceInventory) {
 }
 
 func TestGeneralAdmissionIsDividedIntoRows(t *testing.T) {
-	spec := &eventspec.Spec{Name: "festival", Currency: "eur", Tiers: []eventspec.Tier{{Name: "day"}},
-		Sections:    []eventspec.Section{{Name: "field", Tier: eventspec.TierOf(0), Capacity: 2*unitsPerGeneralRow + 10}},
-		Allocations: []eventspec.Allocation{{Name: "crew", Spans: []eventspec.Span{{First: unitsPerGeneralRow - 2, Last: unitsPerGeneralRow + 1}}}},
+	spec := &eventspec.Spec{
+		Name:     "festival",
+		Currency: "eur",
+		Tiers:    []eventspec.Tier{{Name: "day"}},
+		Sections: []eventspec.Section{
+			{Name: "field", Tier: eventspec.TierOf(0), Capacity: 2*unitsPerGeneralRow + 10},
+		},
+		Allocations: []eventspec.Allocation{
+			{Name: "crew", Spans: []eventspec.Span{{First: unitsPerGeneralRow - 2, Last: unitsPerGeneralRow + 1}}},
+		},
 	}
 	inv := newInventory(t, spec)
 	var sizes []uint16
@@ -76,14 +90,33 @@ func TestGeneralAdmissionIsDividedIntoRows(t *testing.T) {
 		t.Errorf("rows of %v, want %v", sizes, want)
 	}
 	crew := inv.pickGeneral(nil, 1, 0, 9)
-	if want := []holdfast.SeatIndex{unitsPerGeneralRow - 2, unitsPerGeneralRow - 1, unitsPerGeneralRow, unitsPerGeneralRow + 1}; !slices.Equal(crew, want) {
+	if want := []holdfast.SeatIndex{
+		unitsPerGeneralRow - 2,
+		unitsPerGeneralRow - 1,
+		unitsPerGeneralRow,
+		unitsPerGeneralRow + 1,
+	}; !slices.Equal(
+		crew,
+		want,
+	) {
 		t.Errorf("units %v are allocated to the crew, want %v", crew, want)
 	}
 }
 
 func TestRestoredGrowthMustMatchTheDescription(t *testing.T) {
-	spec := &eventspec.Spec{Name: "concert", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all"}}, Sections: []eventspec.Section{
-		{Name: "stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 3}, {Label: "B", First: 1, Seats: 3}}}, {Name: "floor", Tier: eventspec.TierOf(0), Capacity: 7}}}
+	spec := &eventspec.Spec{
+		Name:     "concert",
+		Currency: "eur",
+		Tiers:    []eventspec.Tier{{Name: "all"}},
+		Sections: []eventspec.Section{
+			{
+				Name: "stalls",
+				Tier: eventspec.TierOf(0),
+				Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 3}, {Label: "B", First: 1, Seats: 3}},
+			},
+			{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 7},
+		},
+	}
 	for _, c := range []struct {
 		growthSteps []eventspec.Growth
 		ok          bool
@@ -104,10 +137,18 @@ func TestRestoredGrowthMustMatchTheDescription(t *testing.T) {
 }
 
 func TestRowWithThreeAllocations(t *testing.T) {
-	spec := &eventspec.Spec{Name: "concert", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all"}},
-		Sections: []eventspec.Section{{Name: "stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 8}}}},
-		Allocations: []eventspec.Allocation{{Name: "sponsor", Spans: []eventspec.Span{{First: 6, Last: 6}, {First: 1, Last: 2}}},
-			{Name: "artist", Spans: []eventspec.Span{{First: 3, Last: 4}}}}}
+	spec := &eventspec.Spec{
+		Name:     "concert",
+		Currency: "eur",
+		Tiers:    []eventspec.Tier{{Name: "all"}},
+		Sections: []eventspec.Section{
+			{Name: "stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 8}}},
+		},
+		Allocations: []eventspec.Allocation{
+			{Name: "sponsor", Spans: []eventspec.Span{{First: 6, Last: 6}, {First: 1, Last: 2}}},
+			{Name: "artist", Spans: []eventspec.Span{{First: 3, Last: 4}}},
+		},
+	}
 	inv, drawn := newInventory(t, spec), ""
 	for u := range holdfast.SeatIndex(8) {
 		drawn += fmt.Sprint(inv.geometry.allocation(u))

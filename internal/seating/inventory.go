@@ -157,8 +157,18 @@ func (inv *Inventory) AppendStates(b []byte) []byte {
 // Blocked. It panics if the seat does not have the expected state and owner, because continuing could sell the seat
 // twice.
 func (inv *Inventory) Transition(u holdfast.SeatIndex, from, to holdfast.SeatState, owner uint32) {
-	if current := inv.units.At(uint32(u)).stateAndOwner; current != pack(from, owner) && !faultinject.Active(faultinject.DoubleSell) {
-		invariant.Fail("unit %d is %s with owner %d, expected %s with owner %d", u, holdfast.SeatState(current&stateMask), current>>stateBits, from, owner)
+	if current := inv.units.At(
+		uint32(u),
+	).stateAndOwner; current != pack(from, owner) &&
+		!faultinject.Active(faultinject.DoubleSell) {
+		invariant.Fail(
+			"unit %d is %s with owner %d, expected %s with owner %d",
+			u,
+			holdfast.SeatState(current&stateMask),
+			current>>stateBits,
+			from,
+			owner,
+		)
 	}
 	if allowedTransitions[from]>>to&1 == 0 {
 		invariant.Fail("unit %d cannot change from %s to %s", u, from, to)
@@ -351,16 +361,28 @@ func (inv *Inventory) Check() (problems []string) {
 			if inv.free.has(u) != (state == holdfast.Free) {
 				report("unit %d is %s, but its bit in the index of free units is wrong", u, state)
 			}
-			if owned := inv.Owner(holdfast.SeatIndex(u)) != 0; owned == (state == holdfast.Free || state == holdfast.Blocked) {
+			if owned := inv.Owner(
+				holdfast.SeatIndex(u),
+			) != 0; owned == (state == holdfast.Free || state == holdfast.Blocked) {
 				report("unit %d is %s with owner %d", u, state, inv.Owner(holdfast.SeatIndex(u)))
-			} else if !owned && inv.units.At(u).next != 0 {
+			} else if !owned &&
+				inv.units.At(u).next != 0 {
 				report("unit %d has no owner but a link to unit %d", u, inv.Next(holdfast.SeatIndex(u)))
 			}
 		}
 		z := &inv.geometry.zones[seg.zone]
 		longest := uint8(inv.free.longestRun(seg.first, inv.geometry.segmentEnd(uint32(s)), runLengthMax))
-		if segmentBound, groupBound, zoneBound := inv.free.segmentBounds[seg.searchPosition], inv.free.groupBounds[z.group(seg.searchPosition)], inv.free.zoneBounds[seg.zone]; segmentBound < longest || groupBound < segmentBound || zoneBound < groupBound {
-			report("segment %d has %d adjacent free units; the bounds of segment, group and zone are %d, %d and %d", s, longest, segmentBound, groupBound, zoneBound)
+		if segmentBound, groupBound, zoneBound := inv.free.segmentBounds[seg.searchPosition], inv.free.groupBounds[z.group(seg.searchPosition)], inv.free.zoneBounds[seg.zone]; segmentBound < longest ||
+			groupBound < segmentBound ||
+			zoneBound < groupBound {
+			report(
+				"segment %d has %d adjacent free units; the bounds of segment, group and zone are %d, %d and %d",
+				s,
+				longest,
+				segmentBound,
+				groupBound,
+				zoneBound,
+			)
 		}
 	}
 	for zoneIndex := range counts {

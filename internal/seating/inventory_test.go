@@ -74,7 +74,16 @@ func TestCountersEqualARecount(t *testing.T) {
 			changeRandomStates(t, inv, h)
 		}
 		var total Counts
-		sections, tiers, allocations := make([]Counts, len(spec.Sections)), make([]Counts, len(spec.Tiers)), make([]Counts, 1+len(spec.Allocations))
+		sections, tiers, allocations := make(
+			[]Counts,
+			len(spec.Sections),
+		), make(
+			[]Counts,
+			len(spec.Tiers),
+		), make(
+			[]Counts,
+			1+len(spec.Allocations),
+		)
 		for u, at := range h.units {
 			s := h.state[u]
 			total[s]++
@@ -82,8 +91,19 @@ func TestCountersEqualARecount(t *testing.T) {
 			tiers[at.tier][s]++
 			allocations[at.allocation][s]++
 		}
-		if inv.Total() != total || !slices.Equal(inv.BySection(), sections) || !slices.Equal(inv.ByTier(), tiers) || !slices.Equal(inv.ByAllocation(), allocations) {
-			t.Fatalf("%v %v %v %v; recounted %v %v %v %v", inv.Total(), inv.BySection(), inv.ByTier(), inv.ByAllocation(), total, sections, tiers, allocations)
+		if inv.Total() != total || !slices.Equal(inv.BySection(), sections) || !slices.Equal(inv.ByTier(), tiers) ||
+			!slices.Equal(inv.ByAllocation(), allocations) {
+			t.Fatalf(
+				"%v %v %v %v; recounted %v %v %v %v",
+				inv.Total(),
+				inv.BySection(),
+				inv.ByTier(),
+				inv.ByAllocation(),
+				total,
+				sections,
+				tiers,
+				allocations,
+			)
 		}
 	})
 }
@@ -163,7 +183,10 @@ func TestAMillionUnitsFitIn20MB(t *testing.T) {
 	sponsor := eventspec.Allocation{Name: "sponsor"}
 	for s := range spec.Sections {
 		for r := range uint16(1000) {
-			sponsor.Spans = append(sponsor.Spans, eventspec.Span{Section: holdfast.SectionIndex(s), Row: r, First: 4, Last: 9})
+			sponsor.Spans = append(
+				sponsor.Spans,
+				eventspec.Span{Section: holdfast.SectionIndex(s), Row: r, First: 4, Last: 9},
+			)
 		}
 	}
 	spec.Allocations = append(spec.Allocations, sponsor)

@@ -70,7 +70,8 @@ func (p *Picker) breaksOrphanRule(inv *Inventory, req *Request) (broken bool) {
 // findWithoutOrphan suggests other seats in the same row if taking the chosen ones would leave a single free seat
 // isolated (an orphan). The result's found field is false if there is no orphan, or no way to avoid one.
 func (inv *Inventory) findWithoutOrphan(req *Request, r *row, chosen []holdfast.SeatIndex) (instead candidate) {
-	if inv.geometry.isGeneralAdmission[r.section] || len(chosen) > holdfast.UnitsPerHoldMax || !inv.createdOrphan(r, chosen) {
+	if inv.geometry.isGeneralAdmission[r.section] || len(chosen) > holdfast.UnitsPerHoldMax ||
+		!inv.createdOrphan(r, chosen) {
 		return candidate{}
 	}
 	for _, u := range chosen {

@@ -39,7 +39,11 @@ func TestOrphanRule(t *testing.T) {
 	} {
 		t.Run(c.rule, func(t *testing.T) {
 			d := inventoryFromDrawing(t, c.rows...)
-			req := &Request{CurrentUnits: d.own, NoOrphans: true, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: starred(c.named...)}}}
+			req := &Request{
+				CurrentUnits: d.own,
+				NoOrphans:    true,
+				Selections:   []command.SeatSelection{{Kind: command.SelectSeats, Seats: starred(c.named...)}},
+			}
 			want := holdfast.OK
 			if c.instead != nil {
 				want = holdfast.SeatOrphaned
@@ -54,7 +58,11 @@ func TestOrphanRule(t *testing.T) {
 				t.Errorf("suggested %v, want %v", got.Alternatives, want)
 			}
 			if o != holdfast.OK {
-				again := &Request{CurrentUnits: d.own, NoOrphans: true, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: got.Alternatives}}}
+				again := &Request{
+					CurrentUnits: d.own,
+					NoOrphans:    true,
+					Selections:   []command.SeatSelection{{Kind: command.SelectSeats, Seats: got.Alternatives}},
+				}
 				if o := new(Picker).Pick(d.inv, again); o != holdfast.OK {
 					t.Errorf("the suggested seats are refused: %s", o)
 				}

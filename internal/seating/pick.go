@@ -55,7 +55,8 @@ func (p *Picker) Pick(inv *Inventory, req *Request) holdfast.Outcome {
 	outcome := p.pickSpecificSeats(inv, req)
 	leavesOrphan := outcome == holdfast.OK && req.NoOrphans && p.breaksOrphanRule(inv, req)
 	for i := range req.Selections {
-		if sel := &req.Selections[i]; outcome == holdfast.OK && sel.Kind != command.SelectSeats && sel.Kind != command.SelectExtra {
+		if sel := &req.Selections[i]; outcome == holdfast.OK && sel.Kind != command.SelectSeats &&
+			sel.Kind != command.SelectExtra {
 			outcome = p.pickByQuantity(inv, req, sel)
 		}
 	}
@@ -81,7 +82,8 @@ func (p *Picker) Explain(inv *Inventory, req *Request, outcome holdfast.Outcome)
 	case holdfast.SeatRestricted, holdfast.SeatSold, holdfast.SeatInPayment, holdfast.SeatHeld:
 		for i := range req.Selections {
 			for _, u := range req.Selections[i].Seats {
-				if inv.availability(u, req) != holdfast.OK && !slices.Contains(req.CurrentUnits, u) && len(p.Unavailable) < command.ResultSeatsMax {
+				if inv.availability(u, req) != holdfast.OK && !slices.Contains(req.CurrentUnits, u) &&
+					len(p.Unavailable) < command.ResultSeatsMax {
 					p.Unavailable = append(p.Unavailable, u)
 				}
 			}
@@ -168,7 +170,9 @@ func (p *Picker) pickByQuantity(inv *Inventory, req *Request, sel *command.SeatS
 		p.Units = inv.pickWheelchair(p.Units, req, sel)
 	default:
 		p.Units = inv.pickBest(p.Units, req, sel)
-		if accessible := inv.geometry.accessible.Allocation; len(p.Units) == before && req.Allocation == holdfast.Public && accessible != holdfast.Public {
+		if accessible := inv.geometry.accessible.Allocation; len(p.Units) == before &&
+			req.Allocation == holdfast.Public &&
+			accessible != holdfast.Public {
 			// No public seats match the request, so try the accessible seats that have gone on general sale.
 			fallback := Request{Allocation: accessible, NoOrphans: req.NoOrphans, onlyOnGeneralSale: true}
 			p.Units = inv.pickBest(p.Units, &fallback, sel)
@@ -183,7 +187,11 @@ func (p *Picker) pickByQuantity(inv *Inventory, req *Request, sel *command.SeatS
 // shortageOutcome returns the reason for refusing a selection that has too few free units. The reason is NotEnough if
 // the selection could succeed once other buyers' holds end, and otherwise SoldOut. The picked argument lists the units
 // already picked for this request.
-func (inv *Inventory) shortageOutcome(req *Request, sel *command.SeatSelection, picked []holdfast.SeatIndex) holdfast.Outcome {
+func (inv *Inventory) shortageOutcome(
+	req *Request,
+	sel *command.SeatSelection,
+	picked []holdfast.SeatIndex,
+) holdfast.Outcome {
 	var obtainable, heldByOthers int
 	from, to := inv.geometry.zonesFor(req.Allocation, sel.Section)
 	for zoneIndex := from; zoneIndex < to; zoneIndex++ {
@@ -206,7 +214,8 @@ func (inv *Inventory) shortageOutcome(req *Request, sel *command.SeatSelection, 
 func (inv *Inventory) countMatching(req *Request, sel *command.SeatSelection, units []holdfast.SeatIndex) (n int) {
 	for _, u := range units {
 		z := &inv.geometry.zones[inv.geometry.zoneOf(u)]
-		if z.allocation == req.Allocation && (sel.Section == holdfast.AnySection || sel.Section == z.section) && z.matches(sel) {
+		if z.allocation == req.Allocation && (sel.Section == holdfast.AnySection || sel.Section == z.section) &&
+			z.matches(sel) {
 			n++
 		}
 	}
@@ -223,7 +232,12 @@ func (z *zone) matches(sel *command.SeatSelection) bool {
 }
 
 // pickGeneral appends up to count free standing places of section s to units.
-func (inv *Inventory) pickGeneral(units []holdfast.SeatIndex, a holdfast.AllocationIndex, s holdfast.SectionIndex, count uint32) []holdfast.SeatIndex {
+func (inv *Inventory) pickGeneral(
+	units []holdfast.SeatIndex,
+	a holdfast.AllocationIndex,
+	s holdfast.SectionIndex,
+	count uint32,
+) []holdfast.SeatIndex {
 	from, to := inv.geometry.zonesFor(a, s)
 	for from < to && count > 0 {
 		n, seg := inv.longestRunInZone(from, 0, 1)
@@ -243,7 +257,11 @@ func (inv *Inventory) pickGeneral(units []holdfast.SeatIndex, a holdfast.Allocat
 
 // pickBest appends the best available seats for sel to units. If too few are available, it appends fewer than
 // requested.
-func (inv *Inventory) pickBest(units []holdfast.SeatIndex, req *Request, sel *command.SeatSelection) []holdfast.SeatIndex {
+func (inv *Inventory) pickBest(
+	units []holdfast.SeatIndex,
+	req *Request,
+	sel *command.SeatSelection,
+) []holdfast.SeatIndex {
 	for left := uint32(sel.Count); left > 0; {
 		minLength := uint32(1)
 		if sel.Adjacent {
@@ -254,7 +272,16 @@ func (inv *Inventory) pickBest(units []holdfast.SeatIndex, req *Request, sel *co
 			break
 		}
 		r := &inv.geometry.rows[row]
-		run := inv.bestRunInRow(r, runTarget{allocation: req.Allocation, tier: sel.Tier, count: n, doubledMidpoint: r.doubledMidpoint(), noOrphans: req.NoOrphans})
+		run := inv.bestRunInRow(
+			r,
+			runTarget{
+				allocation:      req.Allocation,
+				tier:            sel.Tier,
+				count:           n,
+				doubledMidpoint: r.doubledMidpoint(),
+				noOrphans:       req.NoOrphans,
+			},
+		)
 		invariant.Require(run.found, "the bounds promised a run of free seats that the row does not have")
 		for u := run.first; u < run.first+n; u++ {
 			inv.free.clear(u)
@@ -267,7 +294,11 @@ func (inv *Inventory) pickBest(units []holdfast.SeatIndex, req *Request, sel *co
 
 // bestRow finds the longest run of adjacent free seats for a selection, and returns its length and the first row that
 // has such a run. Runs shorter than minLength are ignored, and runs longer than maxLength count as maxLength.
-func (inv *Inventory) bestRow(req *Request, sel *command.SeatSelection, minLength, maxLength uint32) (length, row uint32) {
+func (inv *Inventory) bestRow(
+	req *Request,
+	sel *command.SeatSelection,
+	minLength, maxLength uint32,
+) (length, row uint32) {
 	zones, segments := inv.geometry.zones, inv.geometry.segments
 	from, to := inv.geometry.zonesFor(req.Allocation, sel.Section)
 	for best := minLength - 1; from < to && best < maxLength; {
@@ -312,7 +343,8 @@ type candidate struct {
 func (inv *Inventory) bestRunInRow(r *row, target runTarget) (best candidate) {
 	g, f := inv.geometry, &inv.free
 	for s, end := r.firstSegment, r.first+uint32(r.count); g.segments[s].first < end; s++ {
-		if z := &g.zones[g.segments[s].zone]; z.allocation != target.allocation || target.tier != holdfast.AnyTier && target.tier != z.tier {
+		if z := &g.zones[g.segments[s].zone]; z.allocation != target.allocation ||
+			target.tier != holdfast.AnyTier && target.tier != z.tier {
 			continue
 		}
 		segmentEnd := g.segmentEnd(s)
@@ -343,7 +375,11 @@ func (inv *Inventory) bestRunBetween(r *row, target runTarget, begin, end uint32
 	// The most central choice starts at `ideal`, but it may leave a single free seat at an end of the range. Only two
 	// starts do that (begin+1 and last-1), so the best choice starts at most two seats away from `ideal`.
 	for first := max(ideal-2, int64(begin)); first <= min(ideal+2, int64(last)); first++ {
-		run := candidate{found: true, first: uint32(first), offCenter: absDiff(2*uint32(first)+target.count-1, target.doubledMidpoint)}
+		run := candidate{
+			found:     true,
+			first:     uint32(first),
+			offCenter: absDiff(2*uint32(first)+target.count-1, target.doubledMidpoint),
+		}
 		run.leavesOrphan = target.noOrphans && inv.leavesOrphan(r, uint32(first), uint32(first)+target.count)
 		best = betterCandidate(best, run)
 	}
@@ -371,14 +407,29 @@ func (p *Picker) suggestNear(inv *Inventory, req *Request, u holdfast.SeatIndex)
 	}
 	r := g.rowOf(u)
 	if g.isGeneralAdmission[r.section] {
-		if p.Alternatives = inv.pickGeneral(p.Alternatives, req.Allocation, r.section, count); len(p.Alternatives) < int(count) {
+		if p.Alternatives = inv.pickGeneral(
+			p.Alternatives,
+			req.Allocation,
+			r.section,
+			count,
+		); len(
+			p.Alternatives,
+		) < int(
+			count,
+		) {
 			inv.resyncFreeBits(p.Alternatives)
 			p.Alternatives = p.Alternatives[:0]
 		}
 		inv.resyncFreeBits(p.Alternatives)
 		return
 	}
-	target := runTarget{allocation: req.Allocation, tier: g.tier(u), count: count, doubledMidpoint: p.doubledMidpointOfChoice(r), noOrphans: req.NoOrphans}
+	target := runTarget{
+		allocation:      req.Allocation,
+		tier:            g.tier(u),
+		count:           count,
+		doubledMidpoint: p.doubledMidpointOfChoice(r),
+		noOrphans:       req.NoOrphans,
+	}
 	run := inv.bestRunInRow(r, target)
 	if !run.found {
 		if r = inv.nearestRow(r, req.Allocation, target.tier, count); r == nil {

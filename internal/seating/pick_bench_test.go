@@ -60,8 +60,13 @@ func scattered(n uint64) func(u uint32) bool {
 }
 
 func bestOf(count uint8, adjacent bool) *Request {
-	return &Request{NoOrphans: true, Selections: []command.SeatSelection{{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier,
-		Count: count, Adjacent: adjacent}}}
+	return &Request{
+		NoOrphans: true,
+		Selections: []command.SeatSelection{
+			{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier,
+				Count: count, Adjacent: adjacent},
+		},
+	}
 }
 
 // BenchmarkBest picks the best seats, adjacent or not, in a section of 100,000 seats.
@@ -79,13 +84,16 @@ func BenchmarkBest(b *testing.B) {
 		inv := newInventory(b, stadium(1, 5000))
 		inv.hold(house.taken)
 		for _, req := range []*Request{bestOf(2, true), bestOf(4, true), bestOf(4, false)} {
-			b.Run(fmt.Sprintf("%s/k=%d/adjacent=%v", house.name, req.Selections[0].Count, req.Selections[0].Adjacent), func(b *testing.B) {
-				b.ReportAllocs()
-				var c Picker
-				for b.Loop() {
-					c.Pick(inv, req)
-				}
-			})
+			b.Run(
+				fmt.Sprintf("%s/k=%d/adjacent=%v", house.name, req.Selections[0].Count, req.Selections[0].Adjacent),
+				func(b *testing.B) {
+					b.ReportAllocs()
+					var c Picker
+					for b.Loop() {
+						c.Pick(inv, req)
+					}
+				},
+			)
 		}
 	}
 }
@@ -106,7 +114,9 @@ func BenchmarkBestOfManySections(b *testing.B) {
 func BenchmarkNear(b *testing.B) {
 	inv := newInventory(b, stadium(1, 5000))
 	inv.hold(func(u uint32) bool { return u < 99_990 })
-	req := &Request{Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{8, 9}, Count: 2}}}
+	req := &Request{
+		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{8, 9}, Count: 2}},
+	}
 	b.ReportAllocs()
 	var c Picker
 	for b.Loop() {

@@ -30,13 +30,19 @@ type drawn struct {
 
 func inventoryFromDrawing(tb testing.TB, lines ...string) *drawn {
 	tb.Helper()
-	d := &drawn{lines: lines, spec: &eventspec.Spec{Name: "play", Currency: "eur", Tiers: []eventspec.Tier{{Name: "near"}, {Name: "far"}}}}
+	d := &drawn{
+		lines: lines,
+		spec:  &eventspec.Spec{Name: "play", Currency: "eur", Tiers: []eventspec.Tier{{Name: "near"}, {Name: "far"}}},
+	}
 	apart := eventspec.Allocation{Name: "apart"}
 	d.spec.Sections = []eventspec.Section{{Name: "section 0", Tier: eventspec.TierOf(0)}}
 	for _, line := range lines {
 		section := &d.spec.Sections[len(d.spec.Sections)-1]
 		if line == "" {
-			d.spec.Sections = append(d.spec.Sections, eventspec.Section{Name: fmt.Sprint("section ", len(d.spec.Sections)), Tier: eventspec.TierOf(0)})
+			d.spec.Sections = append(
+				d.spec.Sections,
+				eventspec.Section{Name: fmt.Sprint("section ", len(d.spec.Sections)), Tier: eventspec.TierOf(0)},
+			)
 			continue
 		}
 		seats := strings.TrimPrefix(line, "2")
@@ -46,7 +52,15 @@ func inventoryFromDrawing(tb testing.TB, lines ...string) *drawn {
 		}
 		for i, mark := range seats {
 			if mark == 'a' {
-				apart.Spans = append(apart.Spans, eventspec.Span{Section: holdfast.SectionIndex(len(d.spec.Sections) - 1), Row: uint16(len(section.Rows)), First: uint32(i), Last: uint32(i)})
+				apart.Spans = append(
+					apart.Spans,
+					eventspec.Span{
+						Section: holdfast.SectionIndex(len(d.spec.Sections) - 1),
+						Row:     uint16(len(section.Rows)),
+						First:   uint32(i),
+						Last:    uint32(i),
+					},
+				)
 			}
 		}
 		section.Rows = append(section.Rows, row)
@@ -55,7 +69,12 @@ func inventoryFromDrawing(tb testing.TB, lines ...string) *drawn {
 	d.inv = newInventory(tb, d.spec)
 	for u, mark := range d.marks() {
 		if i := strings.IndexRune("hpsb", mark); i >= 0 {
-			putInState(d.inv, holdfast.SeatIndex(u), []holdfast.SeatState{holdfast.Held, holdfast.Paying, holdfast.Sold, holdfast.Blocked}[i], 7)
+			putInState(
+				d.inv,
+				holdfast.SeatIndex(u),
+				[]holdfast.SeatState{holdfast.Held, holdfast.Paying, holdfast.Sold, holdfast.Blocked}[i],
+				7,
+			)
 		}
 		if mark == 'o' {
 			putInState(d.inv, holdfast.SeatIndex(u), holdfast.Held, 8)
@@ -101,7 +120,12 @@ func (d *drawn) with(units []holdfast.SeatIndex) []string {
 }
 
 func TestBestSeats(t *testing.T) {
-	any := command.SeatSelection{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier, Adjacent: true}
+	any := command.SeatSelection{
+		Kind:     command.SelectBest,
+		Section:  holdfast.AnySection,
+		Tier:     holdfast.AnyTier,
+		Adjacent: true,
+	}
 	in := func(s holdfast.SectionIndex) command.SeatSelection { sel := any; sel.Section = s; return sel }
 	far := any
 	far.Tier = 1
@@ -181,7 +205,10 @@ func TestRefusalsAndAlternatives(t *testing.T) {
 	} {
 		t.Run(c.rule, func(t *testing.T) {
 			d := inventoryFromDrawing(t, c.rows...)
-			req := &Request{CurrentUnits: d.own, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: starred(c.requested...)}}}
+			req := &Request{
+				CurrentUnits: d.own,
+				Selections:   []command.SeatSelection{{Kind: command.SelectSeats, Seats: starred(c.requested...)}},
+			}
 			var got Picker
 			if o := got.Pick(d.inv, req); o != c.outcome {
 				t.Errorf("got %s, want %s", o, c.outcome)
@@ -202,9 +229,24 @@ func TestRefusalsAndAlternatives(t *testing.T) {
 // seats are picked first, and then the other selections in order.
 func TestSelectionsDoNotOverlap(t *testing.T) {
 	d := inventoryFromDrawing(t, "......")
-	best := command.SeatSelection{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: 2, Adjacent: true}
+	best := command.SeatSelection{
+		Kind:     command.SelectBest,
+		Section:  holdfast.AnySection,
+		Tier:     holdfast.AnyTier,
+		Count:    2,
+		Adjacent: true,
+	}
 	var got Picker
-	o := got.Pick(d.inv, &Request{Selections: []command.SeatSelection{best, {Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{3}}, best}})
+	o := got.Pick(
+		d.inv,
+		&Request{
+			Selections: []command.SeatSelection{
+				best,
+				{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{3}},
+				best,
+			},
+		},
+	)
 	if want := []holdfast.SeatIndex{3, 1, 2, 4, 5}; o != holdfast.OK || !slices.Equal(got.Units, want) {
 		t.Errorf("%s, %v; want %v", o, got.Units, want)
 	}
@@ -249,7 +291,13 @@ func TestPickAllocatesNothing(t *testing.T) {
 	inv.hold(scattered(3))
 	asks := []*Request{bestOf(2, true), bestOf(7, false), bestOf(64, true)}
 	for u := range holdfast.SeatIndex(100) {
-		asks = append(asks, &Request{NoOrphans: true, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{u, u + 1}}}})
+		asks = append(
+			asks,
+			&Request{
+				NoOrphans:  true,
+				Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{u, u + 1}}},
+			},
+		)
 	}
 	var c Picker
 	all := func() {

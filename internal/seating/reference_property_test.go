@@ -80,7 +80,16 @@ func compare(t *rapid.T, inv *Inventory, h *referenceInventory, p *Picker, req *
 	}
 	p.Explain(inv, req, got)
 	if !sameUnits(p.Unavailable, taken) || !sameUnits(p.Alternatives, near) {
-		t.Fatalf("%+v: %s, unavailable %v, alternatives %v; in the reference unavailable %v, alternatives %v%s", req, got, p.Unavailable, p.Alternatives, taken, near, h.drawn())
+		t.Fatalf(
+			"%+v: %s, unavailable %v, alternatives %v; in the reference unavailable %v, alternatives %v%s",
+			req,
+			got,
+			p.Unavailable,
+			p.Alternatives,
+			taken,
+			near,
+			h.drawn(),
+		)
 	}
 }
 
@@ -122,7 +131,10 @@ func drawUpdate(t *rapid.T, old *eventspec.Spec) *eventspec.Spec {
 
 func drawSections(t *rapid.T, spec *eventspec.Spec) {
 	for range rapid.IntRange(1, 3).Draw(t, "sections") {
-		s := eventspec.Section{Name: fmt.Sprint("section ", len(spec.Sections)), Tier: eventspec.TierOf(drawTier(t, spec.Tiers))}
+		s := eventspec.Section{
+			Name: fmt.Sprint("section ", len(spec.Sections)),
+			Tier: eventspec.TierOf(drawTier(t, spec.Tiers)),
+		}
 		if rapid.IntRange(0, 3).Draw(t, "general") == 0 {
 			s.Capacity = uint32(rapid.IntRange(1, 20).Draw(t, "places"))
 		} else {
@@ -146,7 +158,11 @@ func drawRows(t *rapid.T, tiers []eventspec.Tier, have, least int) (rows []event
 		return rows
 	}
 	for i := range rapid.IntRange(least, 6).Draw(t, "rows") {
-		row := eventspec.Row{Label: fmt.Sprint(have + i), First: 1, Seats: uint16(rapid.IntRange(1, 16).Draw(t, "seats"))}
+		row := eventspec.Row{
+			Label: fmt.Sprint(have + i),
+			First: 1,
+			Seats: uint16(rapid.IntRange(1, 16).Draw(t, "seats")),
+		}
 		if rapid.IntRange(0, 15).Draw(t, "long") == 0 {
 			row.Seats = uint16(rapid.IntRange(60, 200).Draw(t, "many seats"))
 		}
@@ -180,7 +196,15 @@ func drawAllocations(t *rapid.T, spec *eventspec.Spec) {
 			first := rapid.IntRange(next, seats-1).Draw(t, "from")
 			last := rapid.IntRange(first, seats-1).Draw(t, "to")
 			a := &spec.Allocations[rapid.IntRange(0, len(spec.Allocations)-1).Draw(t, "for")]
-			a.Spans = append(a.Spans, eventspec.Span{Section: holdfast.SectionIndex(s), Row: uint16(r), First: uint32(first), Last: uint32(last)})
+			a.Spans = append(
+				a.Spans,
+				eventspec.Span{
+					Section: holdfast.SectionIndex(s),
+					Row:     uint16(r),
+					First:   uint32(first),
+					Last:    uint32(last),
+				},
+			)
 			next = last + 1
 		}
 	}
@@ -212,9 +236,17 @@ func drawRequest(t *rapid.T, spec *eventspec.Spec, h *referenceInventory, own []
 			}
 			sel.Count = uint8(len(sel.Seats))
 		case spec.Sections[s].General():
-			sel.Kind, sel.Section, sel.Count = command.SelectGeneral, holdfast.SectionIndex(s), uint8(rapid.IntRange(1, 9).Draw(t, "places"))
+			sel.Kind, sel.Section, sel.Count = command.SelectGeneral, holdfast.SectionIndex(
+				s,
+			), uint8(
+				rapid.IntRange(1, 9).Draw(t, "places"),
+			)
 		default:
-			sel.Kind, sel.Adjacent, sel.Count = command.SelectBest, rapid.Bool().Draw(t, "adjacent"), uint8(rapid.IntRange(1, 9).Draw(t, "seats"))
+			sel.Kind, sel.Adjacent, sel.Count = command.SelectBest, rapid.Bool().
+				Draw(t, "adjacent"),
+				uint8(
+					rapid.IntRange(1, 9).Draw(t, "seats"),
+				)
 			if rapid.IntRange(0, 9).Draw(t, "group") == 0 {
 				sel.Count = uint8(rapid.IntRange(30, holdfast.UnitsPerHoldMax).Draw(t, "many"))
 			}

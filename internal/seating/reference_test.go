@@ -77,7 +77,8 @@ func (h *referenceInventory) add(u referenceUnit) {
 func referenceAllocation(spec *eventspec.Spec, u referenceUnit) holdfast.AllocationIndex {
 	for i, a := range spec.Allocations {
 		for _, span := range a.Spans {
-			if int(span.Section) == u.section && int(span.Row) == u.row && int(span.First) <= u.position && u.position <= int(span.Last) {
+			if int(span.Section) == u.section && int(span.Row) == u.row && int(span.First) <= u.position &&
+				u.position <= int(span.Last) {
 				return holdfast.AllocationIndex(i + 1)
 			}
 		}
@@ -95,7 +96,8 @@ func (h *referenceInventory) freeAt(row []int, p int) bool {
 }
 
 func (h *referenceInventory) isOrphan(row []int, p int) bool {
-	return h.freeAt(row, p) && (h.units[row[p]].aisle || !h.freeAt(row, p-1)) && (!h.freeAt(row, p+1) || h.units[row[p+1]].aisle)
+	return h.freeAt(row, p) && (h.units[row[p]].aisle || !h.freeAt(row, p-1)) &&
+		(!h.freeAt(row, p+1) || h.units[row[p+1]].aisle)
 }
 
 // createsOrphan reports whether taking the given seats would newly isolate a free seat, leaving it without a free
@@ -120,13 +122,19 @@ func (h *referenceInventory) createsOrphan(row []int, take []int) bool {
 
 // bestRun returns the n adjacent free seats of the given tier that are closest to a target position in the row, or nil.
 // The argument `middle` is twice that position, so that the target can lie between two seats.
-func (h *referenceInventory) bestRun(row []int, req *Request, tier holdfast.TierIndex, n, middle int) (best []int, orphans bool) {
+func (h *referenceInventory) bestRun(
+	row []int,
+	req *Request,
+	tier holdfast.TierIndex,
+	n, middle int,
+) (best []int, orphans bool) {
 	bestFar := 0
 	for first := 0; first+n <= len(row); first++ {
 		run := row[first : first+n]
 		if slices.ContainsFunc(run, func(u int) bool {
 			at := &h.units[u]
-			return !h.free(u) || at.allocation != req.Allocation || at.aisle && u != run[0] || at.tier != h.units[run[0]].tier ||
+			return !h.free(u) || at.allocation != req.Allocation || at.aisle && u != run[0] ||
+				at.tier != h.units[run[0]].tier ||
 				tier != holdfast.AnyTier && tier != at.tier
 		}) {
 			continue
@@ -290,7 +298,14 @@ func (h *referenceInventory) breaksOrphanRule(req *Request, named []int) (near [
 			}
 			if !h.units[row[0]].general && h.createsOrphan(row, chosen) {
 				middle := h.units[chosen[0]].position + h.units[chosen[len(chosen)-1]].position
-				if instead, orphans := h.bestRun(row, req, holdfast.AnyTier, len(chosen), middle); instead != nil && !orphans {
+				if instead, orphans := h.bestRun(
+					row,
+					req,
+					holdfast.AnyTier,
+					len(chosen),
+					middle,
+				); instead != nil &&
+					!orphans {
 					chosen, broken = instead, true
 				}
 			}
@@ -306,7 +321,14 @@ func (h *referenceInventory) suggestNear(req *Request, named []int, missed int) 
 	at, n := h.units[missed], len(named)
 	section := h.rows[at.section]
 	if at.general {
-		got := h.pickByQuantity(req, &command.SeatSelection{Kind: command.SelectGeneral, Section: holdfast.SectionIndex(at.section), Count: uint8(n)})
+		got := h.pickByQuantity(
+			req,
+			&command.SeatSelection{
+				Kind:    command.SelectGeneral,
+				Section: holdfast.SectionIndex(at.section),
+				Count:   uint8(n),
+			},
+		)
 		clear(h.picked)
 		if len(got) < n {
 			return nil

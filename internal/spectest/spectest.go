@@ -20,14 +20,26 @@ func Any(t *rapid.T) eventspec.Spec {
 		Title:        rapid.StringMatching(`[A-Za-zéø ]{0,32}`).Draw(t, "title"),
 		Currency:     holdfast.Currency(rapid.StringMatching(`[a-z]{3}|omr`).Draw(t, "currency")),
 		HoldRules: eventspec.HoldRules{
-			HoldTTLMs: rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "ttl"), PayWindowMs: rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "pay window"),
-			ExtensionMs: rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "extension"), CoolDownMs: rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "cool-down"),
-			SeatsPerHold: rapid.Uint8Max(holdfast.UnitsPerHoldMax).Draw(t, "per hold"), SeatsPerBuyer: rapid.Uint16().Draw(t, "per buyer"),
-			NoOrphans: rapid.Bool().Draw(t, "no orphans"), ManyOpenHolds: rapid.Bool().Draw(t, "many"), SkipCoolDown: rapid.Bool().Draw(t, "skip"),
+			HoldTTLMs: rapid.Uint32Max(eventspec.DurationMsMax).
+				Draw(t, "ttl"),
+			PayWindowMs: rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "pay window"),
+			ExtensionMs: rapid.Uint32Max(eventspec.DurationMsMax).
+				Draw(t, "extension"),
+			CoolDownMs: rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "cool-down"),
+			SeatsPerHold: rapid.Uint8Max(holdfast.UnitsPerHoldMax).
+				Draw(t, "per hold"),
+			SeatsPerBuyer: rapid.Uint16().Draw(t, "per buyer"),
+			NoOrphans: rapid.Bool().
+				Draw(t, "no orphans"),
+			ManyOpenHolds: rapid.Bool().Draw(t, "many"),
+			SkipCoolDown:  rapid.Bool().Draw(t, "skip"),
 		},
 	}
 	for _, n := range rapid.SliceOfNDistinct(name, 1, 6, rapid.ID).Draw(t, "tiers") {
-		s.Tiers = append(s.Tiers, eventspec.Tier{Name: n, PriceMinor: rapid.Int64Range(0, eventspec.PriceMinorMax).Draw(t, "price")})
+		s.Tiers = append(
+			s.Tiers,
+			eventspec.Tier{Name: n, PriceMinor: rapid.Int64Range(0, eventspec.PriceMinorMax).Draw(t, "price")},
+		)
 	}
 	tier := rapid.Custom(func(t *rapid.T) holdfast.TierIndex {
 		return holdfast.TierIndex(rapid.IntRange(0, len(s.Tiers)-1).Draw(t, "tier"))
@@ -66,7 +78,10 @@ func Any(t *rapid.T) eventspec.Spec {
 	}
 	accessible(t, &s)
 	for range rapid.IntRange(0, 2).Draw(t, "shapes") {
-		s.Shapes = append(s.Shapes, eventspec.Shape{Text: name.Draw(t, "shape"), Points: points(t, rapid.IntRange(1, 9).Draw(t, "corners"))})
+		s.Shapes = append(
+			s.Shapes,
+			eventspec.Shape{Text: name.Draw(t, "shape"), Points: points(t, rapid.IntRange(1, 9).Draw(t, "corners"))},
+		)
 	}
 	s.Queue = queueRules(t)
 	phases(t, &s)
@@ -81,8 +96,13 @@ func Any(t *rapid.T) eventspec.Spec {
 	removed(t, &s)
 	s.Status = eventspec.Status(rapid.Uint8Max(4).Draw(t, "stage"))
 	s.WaitlistOfferMs = rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "offer")
-	if from := rapid.Int64Range(0, eventspec.InstantMsMax).Draw(t, "postponed"); from != 0 && from != s.Details.Starts.UnixMs {
-		s.Postponed = eventspec.Postponement{FromMs: from, RefundUntilMs: rapid.Int64Range(0, eventspec.InstantMsMax).Draw(t, "refunds")}
+	if from := rapid.Int64Range(0, eventspec.InstantMsMax).
+		Draw(t, "postponed"); from != 0 &&
+		from != s.Details.Starts.UnixMs {
+		s.Postponed = eventspec.Postponement{
+			FromMs:        from,
+			RefundUntilMs: rapid.Int64Range(0, eventspec.InstantMsMax).Draw(t, "refunds"),
+		}
 	}
 	return s
 }
@@ -95,11 +115,26 @@ func paymentRules(t *rapid.T) (c eventspec.PaymentRules) {
 	price := rapid.Int64Range(0, eventspec.PriceMinorMax)
 	c.Account = rapid.StringMatching(`[a-z_0-9]{1,64}`).Draw(t, "account")
 	c.FeeName = rapid.StringMatching(`[A-Z a-z]{0,64}`).Draw(t, "fee name")
-	c.FeePerUnitMinor, c.FeePerOrderMinor, c.MinimumTotalMinor = price.Draw(t, "fee per unit"), price.Draw(t, "fee per order"), price.Draw(t, "least")
-	c.FeeBps, c.TaxBps = rapid.Uint16Max(eventspec.BpsMax).Draw(t, "fee"), rapid.Uint16Max(eventspec.BpsMax).Draw(t, "tax")
+	c.FeePerUnitMinor, c.FeePerOrderMinor, c.MinimumTotalMinor = price.Draw(
+		t,
+		"fee per unit",
+	), price.Draw(
+		t,
+		"fee per order",
+	), price.Draw(
+		t,
+		"least",
+	)
+	c.FeeBps, c.TaxBps = rapid.Uint16Max(eventspec.BpsMax).
+		Draw(t, "fee"),
+		rapid.Uint16Max(eventspec.BpsMax).
+			Draw(t, "tax")
 	c.KeepFees, c.TaxIncluded = rapid.Bool().Draw(t, "keep"), rapid.Bool().Draw(t, "included")
 	c.AllowInvoices = rapid.Bool().Draw(t, "invoices")
-	c.PayAgainMs, c.AutoCaptureWindowMs = rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "pay again"), rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "at once")
+	c.PayAgainMs, c.AutoCaptureWindowMs = rapid.Uint32Max(eventspec.DurationMsMax).
+		Draw(t, "pay again"),
+		rapid.Uint32Max(eventspec.DurationMsMax).
+			Draw(t, "at once")
 	for i := range rapid.IntRange(0, 4).Draw(t, "promos") {
 		p := eventspec.Promo{Code: holdfast.PromoCode{byte(i + 1)}, UsesMax: rapid.Uint32().Draw(t, "uses")}
 		if rapid.Bool().Draw(t, "percent") {
@@ -115,7 +150,12 @@ func paymentRules(t *rapid.T) (c eventspec.PaymentRules) {
 // extras randomly adds a parking add-on and checkout questions to s, and makes some price types require an access code.
 func extras(t *rapid.T, s *eventspec.Spec) {
 	if rapid.Bool().Draw(t, "extra") {
-		s.AddExtra("parking in the yard behind the house", 800, rapid.Uint32Range(1, 99).Draw(t, "stock"), rapid.Uint8Range(1, 63).Draw(t, "per order"))
+		s.AddExtra(
+			"parking in the yard behind the house",
+			800,
+			rapid.Uint32Range(1, 99).Draw(t, "stock"),
+			rapid.Uint8Range(1, 63).Draw(t, "per order"),
+		)
 	}
 	for i := 1; i < len(s.Prices.Types); i++ {
 		s.Prices.Types[i].NeedsCode = rapid.Bool().Draw(t, "needs code")
@@ -123,9 +163,14 @@ func extras(t *rapid.T, s *eventspec.Spec) {
 	}
 	s.Tiers[0].Removed = rapid.Bool().Draw(t, "tier removed")
 	for _, name := range rapid.SliceOfNDistinct(rapid.StringMatching(`[a-z]{1,9}`), 0, 3, rapid.ID).Draw(t, "questions") {
-		q := eventspec.Question{Name: name, Label: name + "?", Kind: eventspec.QuestionKind(rapid.Uint8Max(2).Draw(t, "kind")),
-			PerTicket: rapid.Bool().Draw(t, "per ticket"), Required: rapid.Bool().Draw(t, "required"),
-			URL: rapid.StringMatching(`(https://[a-z]{1,9})?`).Draw(t, "url")}
+		q := eventspec.Question{
+			Name:      name,
+			Label:     name + "?",
+			Kind:      eventspec.QuestionKind(rapid.Uint8Max(2).Draw(t, "kind")),
+			PerTicket: rapid.Bool().Draw(t, "per ticket"),
+			Required:  rapid.Bool().Draw(t, "required"),
+			URL:       rapid.StringMatching(`(https://[a-z]{1,9})?`).Draw(t, "url"),
+		}
 		if q.Kind == eventspec.AskChoice {
 			q.Choices = []string{name, "Other"}
 		}
@@ -142,11 +187,24 @@ func removed(t *rapid.T, s *eventspec.Spec) {
 	for i := range s.Sections {
 		sec := &s.Sections[i]
 		if sec.General() && rapid.Bool().Draw(t, "fewer places") {
-			s.Removed = append(s.Removed, eventspec.Removal{Section: holdfast.SectionIndex(i), Units: rapid.Uint32Range(1, sec.Capacity).Draw(t, "places removed")})
+			s.Removed = append(
+				s.Removed,
+				eventspec.Removal{
+					Section: holdfast.SectionIndex(i),
+					Units:   rapid.Uint32Range(1, sec.Capacity).Draw(t, "places removed"),
+				},
+			)
 		}
 		for j := range sec.Rows {
 			if rapid.IntRange(0, 3).Draw(t, "row removed") == 0 {
-				s.Removed = append(s.Removed, eventspec.Removal{Section: holdfast.SectionIndex(i), Row: uint16(j), Units: uint32(sec.Rows[j].Seats)})
+				s.Removed = append(
+					s.Removed,
+					eventspec.Removal{
+						Section: holdfast.SectionIndex(i),
+						Row:     uint16(j),
+						Units:   uint32(sec.Rows[j].Seats),
+					},
+				)
 			} else if row := &sec.Rows[j]; row.Seats < 50 && rapid.Bool().Draw(t, "first seat removed") {
 				row.Placements = []eventspec.Placement{{Removed: true}}
 				for n := range row.Seats - 1 {
@@ -159,13 +217,15 @@ func removed(t *rapid.T, s *eventspec.Spec) {
 
 // localTimes may give the event a random time zone, and then also adds local times to its schedule.
 func localTimes(t *rapid.T, s *eventspec.Spec) {
-	if s.TimeZone.Name = rapid.StringMatching(`([A-Z][a-z]{1,9}/[A-Z][a-z]{1,9})?`).Draw(t, "time zone"); s.TimeZone.Name == "" {
+	if s.TimeZone.Name = rapid.StringMatching(`([A-Z][a-z]{1,9}/[A-Z][a-z]{1,9})?`).
+		Draw(t, "time zone"); s.TimeZone.Name == "" {
 		return
 	}
 	s.TimeZone.Release = rapid.StringMatching(`(20[0-9]{2}[a-z])?`).Draw(t, "release")
 	for _, f := range s.TimeFields() {
 		if *f.UnixMs != 0 {
-			*f.Local = rapid.StringMatching(`(20[0-9]{2}-0[1-9]-1[0-9] 1[0-9]:[0-5][0-9](:[0-5][0-9])?)?`).Draw(t, f.Field)
+			*f.Local = rapid.StringMatching(`(20[0-9]{2}-0[1-9]-1[0-9] 1[0-9]:[0-5][0-9](:[0-5][0-9])?)?`).
+				Draw(t, f.Field)
 		}
 	}
 }
@@ -201,8 +261,11 @@ func accessible(t *rapid.T, s *eventspec.Spec) {
 	if len(s.Allocations) == 0 || rapid.Bool().Draw(t, "no accessible seats") {
 		return
 	}
-	s.Accessible = eventspec.Accessible{Allocation: 1, Release: eventspec.ReleaseScope(rapid.Uint8Max(3).Draw(t, "release")),
-		SpacesPerOrder: rapid.Uint8Max(holdfast.UnitsPerHoldMax).Draw(t, "spaces per order")}
+	s.Accessible = eventspec.Accessible{
+		Allocation:     1,
+		Release:        eventspec.ReleaseScope(rapid.Uint8Max(3).Draw(t, "release")),
+		SpacesPerOrder: rapid.Uint8Max(holdfast.UnitsPerHoldMax).Draw(t, "spaces per order"),
+	}
 	for _, span := range s.Allocations[0].Spans {
 		if sec := &s.Sections[span.Section]; !sec.General() {
 			row := &sec.Rows[span.Row]
@@ -224,13 +287,27 @@ func prices(t *rapid.T, tiers int) (p eventspec.Prices) {
 	for i, name := range rapid.SliceOfNDistinct(rapid.StringMatching(`[a-z]{1,20}`), 0, 3, rapid.ID).Draw(t, "price types") {
 		one := eventspec.PriceType{Name: name}
 		if i > 0 {
-			one.PerOrderMax, one.TierMinor = rapid.Uint8Max(holdfast.UnitsPerHoldMax).Draw(t, "per order"), amounts(tiers)
+			one.PerOrderMax, one.TierMinor = rapid.Uint8Max(holdfast.UnitsPerHoldMax).
+				Draw(t, "per order"),
+				amounts(
+					tiers,
+				)
 		}
 		p.Types = append(p.Types, one)
 	}
 	for range rapid.IntRange(0, 2).Draw(t, "price steps") {
-		p.Steps = append(p.Steps, eventspec.PriceStep{Name: "early", Tier: eventspec.TierOf(holdfast.TierIndex(rapid.IntRange(0, tiers-1).Draw(t, "tier"))),
-			Until: eventspec.LocalTime{UnixMs: rapid.Int64Range(1, eventspec.InstantMsMax).Draw(t, "until")}, Seats: rapid.Uint32().Draw(t, "seats"), TypeMinor: amounts(max(1, len(p.Types)))})
+		p.Steps = append(
+			p.Steps,
+			eventspec.PriceStep{
+				Name: "early",
+				Tier: eventspec.TierOf(holdfast.TierIndex(rapid.IntRange(0, tiers-1).Draw(t, "tier"))),
+				Until: eventspec.LocalTime{
+					UnixMs: rapid.Int64Range(1, eventspec.InstantMsMax).Draw(t, "until"),
+				},
+				Seats:     rapid.Uint32().Draw(t, "seats"),
+				TypeMinor: amounts(max(1, len(p.Types))),
+			},
+		)
 	}
 	return p
 }
@@ -300,7 +377,11 @@ func phases(t *rapid.T, s *eventspec.Spec) {
 	s.Queue.OpensMs, s.Queue.DrawMs, s.Queue.SaleMs, s.Queue.Beacon.Round = 0, 0, 0, 0
 	end := int64(eventspec.DurationMsMax)
 	for _, name := range rapid.SliceOfNDistinct(rapid.StringMatching(`[a-z]{1,9}`), 1, 4, rapid.ID).Draw(t, "phases") {
-		p := eventspec.Phase{Name: name, SeatsPerOrder: rapid.Uint8Max(64).Draw(t, "per order"), SeatsPerPerson: rapid.Uint16().Draw(t, "per person")}
+		p := eventspec.Phase{
+			Name:           name,
+			SeatsPerOrder:  rapid.Uint8Max(64).Draw(t, "per order"),
+			SeatsPerPerson: rapid.Uint16().Draw(t, "per person"),
+		}
 		if p.WaitingRoom = s.Queue.Enabled && rapid.Bool().Draw(t, "waiting room"); p.WaitingRoom {
 			p.JoinLeadMs = rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "join")
 		}
@@ -308,14 +389,18 @@ func phases(t *rapid.T, s *eventspec.Spec) {
 		if end = p.Opens.UnixMs + at.Draw(t, "closes"); rapid.Bool().Draw(t, "has an end") {
 			p.Closes.UnixMs = end
 		}
-		if p.Audience = rapid.SampledFrom([]eventspec.Audience{eventspec.ForEveryone, eventspec.ForCodes}).Draw(t, "audience"); s.Queue.Identity == eventspec.ByLink && rapid.Bool().Draw(t, "addresses") {
+		if p.Audience = rapid.SampledFrom([]eventspec.Audience{eventspec.ForEveryone, eventspec.ForCodes}).
+			Draw(t, "audience"); s.Queue.Identity == eventspec.ByLink &&
+			rapid.Bool().Draw(t, "addresses") {
 			p.Audience = eventspec.ForAddresses
 			for i := range rapid.IntRange(1, 3).Draw(t, "count") {
 				p.Addresses = append(p.Addresses, holdfast.AccessCode{byte(i + 1)})
 			}
 		}
 		for a := range holdfast.AllocationIndex(1 + len(s.Allocations)) {
-			if accessible := a != holdfast.Public && a == s.Accessible.Allocation; !accessible && rapid.Bool().Draw(t, "on sale") {
+			if accessible := a != holdfast.Public &&
+				a == s.Accessible.Allocation; !accessible &&
+				rapid.Bool().Draw(t, "on sale") {
 				p.Allocations = append(p.Allocations, a)
 			}
 		}
@@ -328,21 +413,35 @@ func details(t *rapid.T) (d eventspec.Details) {
 		return d
 	}
 	text := rapid.StringMatching(`[A-Za-zäß ]{0,60}`)
-	d = eventspec.Details{Show: text.Draw(t, "show"), Description: rapid.StringMatching(`[a-zé\n]{0,300}`).Draw(t, "description"),
-		Venue:      eventspec.Venue{Name: text.Draw(t, "venue"), Address: text.Draw(t, "address")},
-		Performers: rapid.SliceOfN(rapid.StringMatching(`[A-Z][a-z]{0,9}`), 0, eventspec.PerformersMax).Draw(t, "performers")}
+	d = eventspec.Details{
+		Show:        text.Draw(t, "show"),
+		Description: rapid.StringMatching(`[a-zé\n]{0,300}`).Draw(t, "description"),
+		Venue:       eventspec.Venue{Name: text.Draw(t, "venue"), Address: text.Draw(t, "address")},
+		Performers: rapid.SliceOfN(rapid.StringMatching(`[A-Z][a-z]{0,9}`), 0, eventspec.PerformersMax).
+			Draw(t, "performers"),
+	}
 	if len(d.Performers) == 0 {
 		d.Performers = nil
 	}
 	if rapid.Bool().Draw(t, "picture") {
-		d.Picture = eventspec.Picture{Hash: [32]byte{1}, Width: rapid.Uint16Min(1).Draw(t, "width"), Height: rapid.Uint16Min(1).Draw(t, "height")}
+		d.Picture = eventspec.Picture{
+			Hash:   [32]byte{1},
+			Width:  rapid.Uint16Min(1).Draw(t, "width"),
+			Height: rapid.Uint16Min(1).Draw(t, "height"),
+		}
 	}
 	if rapid.Bool().Draw(t, "contact") {
 		d.Contact = eventspec.Contact{Name: text.Draw(t, "contact name"), Mail: "tickets@example.org"}
 	}
 	if rapid.Bool().Draw(t, "times") {
 		at := rapid.Int64Range(1, eventspec.InstantMsMax-2).Draw(t, "doors")
-		d.Doors, d.Starts, d.Ends = eventspec.LocalTime{UnixMs: at}, eventspec.LocalTime{UnixMs: at + 1}, eventspec.LocalTime{UnixMs: at + 2}
+		d.Doors, d.Starts, d.Ends = eventspec.LocalTime{
+			UnixMs: at,
+		}, eventspec.LocalTime{
+			UnixMs: at + 1,
+		}, eventspec.LocalTime{
+			UnixMs: at + 2,
+		}
 	}
 	return d
 }
@@ -361,11 +460,25 @@ func queueRules(t *rapid.T) (l eventspec.QueueRules) {
 		last = ms
 		return ms
 	}
-	l = eventspec.QueueRules{Enabled: true, OpensMs: instant("opens"), DrawMs: instant("draw"), SaleMs: instant("sale"),
-		Ceiling: rapid.Uint32Max(eventspec.CeilingMax).Draw(t, "ceiling"), RatePerSecond: rapid.Uint32Max(eventspec.RateMax).Draw(t, "rate"),
-		SessionMs: rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "session"), IdleMs: rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "idle"),
-		CallMs: rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "call"), OfferMs: rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "offer"),
-		Identity: eventspec.Identity(rapid.Uint8Max(3).Draw(t, "who")), Challenge: eventspec.Challenge(rapid.Uint8Max(2).Draw(t, "challenge"))}
+	l = eventspec.QueueRules{
+		Enabled: true,
+		OpensMs: instant("opens"),
+		DrawMs:  instant("draw"),
+		SaleMs:  instant("sale"),
+		Ceiling: rapid.Uint32Max(eventspec.CeilingMax).
+			Draw(t, "ceiling"),
+		RatePerSecond: rapid.Uint32Max(eventspec.RateMax).Draw(t, "rate"),
+		SessionMs: rapid.Uint32Max(eventspec.DurationMsMax).
+			Draw(t, "session"),
+		IdleMs: rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "idle"),
+		CallMs: rapid.Uint32Max(eventspec.DurationMsMax).
+			Draw(t, "call"),
+		OfferMs: rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "offer"),
+		Identity: eventspec.Identity(
+			rapid.Uint8Max(3).Draw(t, "who"),
+		),
+		Challenge: eventspec.Challenge(rapid.Uint8Max(2).Draw(t, "challenge")),
+	}
 	if l.Challenge == eventspec.ChallengeWork {
 		l.WorkBits = rapid.Uint8Range(1, eventspec.WorkBitsMax).Draw(t, "work")
 	}
@@ -373,8 +486,14 @@ func queueRules(t *rapid.T) (l eventspec.QueueRules) {
 		key := [32]byte(rapid.SliceOfN(rapid.Byte(), 32, 32).Draw(t, "beacon key"))
 		key[0] |= 1
 		l.FallbackMs = rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "fallback")
-		l.Beacon = holdfast.Beacon{Kind: holdfast.BeaconChain, PublicKey: key, GenesisMs: rapid.Int64Range(1, eventspec.InstantMsMax).Draw(t, "genesis"),
-			PeriodMs: rapid.Uint32Range(eventspec.BeaconPeriodMsMin, eventspec.DurationMsMax).Draw(t, "period"), Round: rapid.Uint64Max(eventspec.BeaconRoundMax).Draw(t, "round")}
+		l.Beacon = holdfast.Beacon{
+			Kind:      holdfast.BeaconChain,
+			PublicKey: key,
+			GenesisMs: rapid.Int64Range(1, eventspec.InstantMsMax).Draw(t, "genesis"),
+			PeriodMs: rapid.Uint32Range(eventspec.BeaconPeriodMsMin, eventspec.DurationMsMax).
+				Draw(t, "period"),
+			Round: rapid.Uint64Max(eventspec.BeaconRoundMax).Draw(t, "round"),
+		}
 		if rapid.Bool().Draw(t, "quicknet") {
 			l.Beacon = holdfast.Quicknet()
 		}
@@ -388,7 +507,12 @@ func queueRules(t *rapid.T) (l eventspec.QueueRules) {
 // Wide returns an event spec with the given number of one-seat rows. The first `spans` rows are reserved in an
 // allocation, each as a separate range.
 func Wide(spans, rows int) eventspec.Spec {
-	s := eventspec.Spec{Name: "wide", Currency: "eur", Tiers: []eventspec.Tier{{Name: "t"}}, Sections: []eventspec.Section{{Name: "s", Tier: eventspec.TierOf(0)}}}
+	s := eventspec.Spec{
+		Name:     "wide",
+		Currency: "eur",
+		Tiers:    []eventspec.Tier{{Name: "t"}},
+		Sections: []eventspec.Section{{Name: "s", Tier: eventspec.TierOf(0)}},
+	}
 	for i := range rows {
 		s.Sections[0].Rows = append(s.Sections[0].Rows, eventspec.Row{Label: fmt.Sprint(i), Seats: 1})
 	}
@@ -405,8 +529,21 @@ func Wide(spans, rows int) eventspec.Spec {
 func Priced() eventspec.Spec {
 	s := Wide(1, 1)
 	s.PaymentRules = eventspec.PaymentRules{
-		Mode: holdfast.ModeTest, Account: "acct_1", FeePerUnitMinor: 1, FeePerOrderMinor: 2, FeeBps: 3, KeepFees: true, TaxBps: 4, MinimumTotalMinor: 5,
-		PayAgainMs: 6, AutoCaptureWindowMs: 7, AllowInvoices: true, Promos: []eventspec.Promo{{Code: holdfast.PromoCode{8}, Bps: 9, UsesMax: 10}, {Code: holdfast.PromoCode{9}, AmountMinor: 11}},
+		Mode:                holdfast.ModeTest,
+		Account:             "acct_1",
+		FeePerUnitMinor:     1,
+		FeePerOrderMinor:    2,
+		FeeBps:              3,
+		KeepFees:            true,
+		TaxBps:              4,
+		MinimumTotalMinor:   5,
+		PayAgainMs:          6,
+		AutoCaptureWindowMs: 7,
+		AllowInvoices:       true,
+		Promos: []eventspec.Promo{
+			{Code: holdfast.PromoCode{8}, Bps: 9, UsesMax: 10},
+			{Code: holdfast.PromoCode{9}, AmountMinor: 11},
+		},
 	}
 	return s
 }

@@ -62,9 +62,19 @@ func loadIdentity(dir disk.Dir, name string, shards int) (Identity, error) {
 	}
 	switch {
 	case id.Shards != shards:
-		return Identity{}, configMismatchError("shards", "the data of this node has %d shards, but the configuration has %d", id.Shards, shards)
+		return Identity{}, configMismatchError(
+			"shards",
+			"the data of this node has %d shards, but the configuration has %d",
+			id.Shards,
+			shards,
+		)
 	case NodeName(id.ID) != name:
-		return Identity{}, configMismatchError("name", "the data folder belongs to the node %s, but the configuration names the node %s", id.ID, name)
+		return Identity{}, configMismatchError(
+			"name",
+			"the data folder belongs to the node %s, but the configuration names the node %s",
+			id.ID,
+			name,
+		)
 	}
 	return id, nil
 }
@@ -80,11 +90,20 @@ func readIdentity(dir disk.Dir) (id Identity, err error) {
 		return Identity{}, err
 	}
 	if err := json.Unmarshal(data, &id); err != nil || len(id.ID) < len(idSuffixPlaceholder)+2 {
-		return Identity{}, fmt.Errorf("%s is damaged: move the data folder away and start the node again, so that it joins as a new member: %w", identityFile, err)
+		return Identity{}, fmt.Errorf(
+			"%s is damaged: move the data folder away and start the node again, so that it joins as a new member: %w",
+			identityFile,
+			err,
+		)
 	}
 	if id.Format != folderFormat {
-		return Identity{}, configMismatchError("data-dir", "the data folder has format %d, but this build reads only format %d; "+
-			"nothing was changed: start the build that wrote it, or name an empty folder", id.Format, folderFormat)
+		return Identity{}, configMismatchError(
+			"data-dir",
+			"the data folder has format %d, but this build reads only format %d; "+
+				"nothing was changed: start the build that wrote it, or name an empty folder",
+			id.Format,
+			folderFormat,
+		)
 	}
 	return id, nil
 }
@@ -114,5 +133,10 @@ func saveIdentity(dir disk.Dir, id Identity) error {
 }
 
 func configMismatchError(field, format string, args ...any) error {
-	return &holdfast.Error{Kind: holdfast.Invalid, Op: "open storage", Field: field, Message: fmt.Sprintf(format, args...)}
+	return &holdfast.Error{
+		Kind:    holdfast.Invalid,
+		Op:      "open storage",
+		Field:   field,
+		Message: fmt.Sprintf(format, args...),
+	}
 }

@@ -154,7 +154,15 @@ func TestCrashDuringTruncationLeavesNoGap(t *testing.T) {
 		memory := memcluster.NewDisk(1, 1<<32)
 		broken := &breakable{memory.Mount(), rapid.IntRange(0, 8).Draw(t, "steps")}
 		open := func(d disk.Disk) *storage.Shard {
-			s, err := storage.Open(storage.Config{Disk: d, Name: "n1", Shards: 1, Log: slog.New(slog.DiscardHandler), Fatal: func(error) {}})
+			s, err := storage.Open(
+				storage.Config{
+					Disk:   d,
+					Name:   "n1",
+					Shards: 1,
+					Log:    slog.New(slog.DiscardHandler),
+					Fatal:  func(error) {},
+				},
+			)
 			must(t, err)
 			out, err := closeAtEnd(t, s).OpenShard(1)
 			must(t, err)
@@ -230,7 +238,14 @@ func TestCacheMatchesTheLog(t *testing.T) {
 			}
 			for i := uint64(1); i <= last+1; i++ {
 				var a, b raft.Log
-				if errA, errB := cached.GetLog(i, &a), plain.GetLog(i, &b); !errors.Is(errA, errB) || a.Index != b.Index || len(a.Data) != len(b.Data) {
+				if errA, errB := cached.GetLog(
+					i,
+					&a,
+				), plain.GetLog(
+					i,
+					&b,
+				); !errors.Is(errA, errB) || a.Index != b.Index ||
+					len(a.Data) != len(b.Data) {
 					t.Fatalf("entry %d: %v %v, in the store %v %v", i, a.Index, errA, b.Index, errB)
 				}
 			}
@@ -278,7 +293,9 @@ func TestSnapshotsComeBack(t *testing.T) {
 		if string(content) != "40 "+state || meta.Size != int64(len(content)) {
 			t.Errorf("%d bytes were read, and the reported size is %d", len(content), meta.Size)
 		}
-		if fmt.Sprint(meta.Configuration) != fmt.Sprint(configuration) || meta.Term != 2 || meta.ConfigurationIndex != 7 || meta.Version != 1 {
+		if fmt.Sprint(meta.Configuration) != fmt.Sprint(configuration) || meta.Term != 2 ||
+			meta.ConfigurationIndex != 7 ||
+			meta.Version != 1 {
 			t.Errorf("the header was read as %+v", meta)
 		}
 		closeAll(t, one, s)

@@ -20,7 +20,12 @@ func TestFullDiskRefusesHoldsBeforeRaftStops(t *testing.T) {
 		const headroom = 40 << 20
 		disk := memcluster.NewDisk(1, 100<<20)
 		s, err := storage.Open(storage.Config{
-			Disk: disk.Mount(), Name: "n1", Shards: 1, HeadroomBytes: headroom, Log: slog.New(slog.DiscardHandler), Fatal: func(error) {},
+			Disk:          disk.Mount(),
+			Name:          "n1",
+			Shards:        1,
+			HeadroomBytes: headroom,
+			Log:           slog.New(slog.DiscardHandler),
+			Fatal:         func(error) {},
 		})
 		must(t, err)
 		one := openShard(t, s, 1)
@@ -68,7 +73,12 @@ func TestExistingBallastIsFoundAtStart(t *testing.T) {
 		disk := memcluster.NewDisk(1, 1<<30)
 		open := func() *storage.Store {
 			s, err := storage.Open(storage.Config{
-				Disk: disk.Mount(), Name: "n1", Shards: 1, HeadroomBytes: 40 << 20, Log: slog.New(slog.DiscardHandler), Fatal: func(error) {},
+				Disk:          disk.Mount(),
+				Name:          "n1",
+				Shards:        1,
+				HeadroomBytes: 40 << 20,
+				Log:           slog.New(slog.DiscardHandler),
+				Fatal:         func(error) {},
 			})
 			must(t, err)
 			return s

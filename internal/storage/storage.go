@@ -71,8 +71,14 @@ func Open(cfg Config) (*Store, error) {
 		return nil, err
 	}
 	s := &Store{
-		disk: cfg.Disk, rootDir: rootDir, log: cfg.Log, archiveLimits: cfg.Archive, failStop: failStop, space: space, identity: id,
-		saveToken: make(chan struct{}, 1),
+		disk:          cfg.Disk,
+		rootDir:       rootDir,
+		log:           cfg.Log,
+		archiveLimits: cfg.Archive,
+		failStop:      failStop,
+		space:         space,
+		identity:      id,
+		saveToken:     make(chan struct{}, 1),
 	}
 	s.saveToken <- struct{}{}
 	return s, nil
@@ -166,8 +172,14 @@ func (s *Store) openFiles(shard holdfast.ShardID, raftStore disk.RaftStore) (*Sh
 	}
 	guarded := &logStore{inner: raftStore, failStop: s.failStop, shouldThrottle: func() bool { return false }}
 	return &Shard{
-		Log: newLogCache(guarded), Stable: &stableStore{inner: raftStore, log: guarded}, Snapshots: snapshots, Archive: archive,
-		log: guarded, raftStore: raftStore,
+		Log: newLogCache(
+			guarded,
+		),
+		Stable:    &stableStore{inner: raftStore, log: guarded},
+		Snapshots: snapshots,
+		Archive:   archive,
+		log:       guarded,
+		raftStore: raftStore,
 	}, nil
 }
 
@@ -181,7 +193,10 @@ func (s *Store) openRaftStore(shard holdfast.ShardID) (disk.RaftStore, error) {
 	raftStore, err := s.disk.Raft(disk.ShardDir(shard), !listed)
 	switch {
 	case listed && errors.Is(err, fs.ErrNotExist):
-		return nil, fmt.Errorf("it is missing, although this node had one: restore it, or move the whole data folder away and start the node again, so that it joins as a new member: %w", err)
+		return nil, fmt.Errorf(
+			"it is missing, although this node had one: restore it, or move the whole data folder away and start the node again, so that it joins as a new member: %w",
+			err,
+		)
 	case err != nil:
 		return nil, err
 	}
@@ -214,7 +229,9 @@ func checkOwner(raftStore disk.RaftStore, owner string, listed bool) error {
 	case len(got) > 0:
 		return fmt.Errorf("it belongs to %s, not to %s", got, owner)
 	case listed:
-		return errors.New("it is not the store that this node had: restore the original, or move the whole data folder away and start the node again, so that it joins as a new member")
+		return errors.New(
+			"it is not the store that this node had: restore the original, or move the whole data folder away and start the node again, so that it joins as a new member",
+		)
 	case last != 0:
 		return fmt.Errorf("it has %d entries, but %s does not list it", last, identityFile)
 	}

@@ -34,7 +34,11 @@ func TestTruncatingTheHeadIsThrottled(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				s := &logStore{inner: slowLog{last: c.last}, failStop: &disk.FailStop{}, shouldThrottle: func() bool { return c.unhurried }}
+				s := &logStore{
+					inner:          slowLog{last: c.last},
+					failStop:       &disk.FailStop{},
+					shouldThrottle: func() bool { return c.unhurried },
+				}
 				began := time.Now()
 				if err := s.DeleteRange(1, steps*deleteStepEntries); err != nil {
 					t.Fatal(err)

@@ -84,8 +84,18 @@ func LogCommands(log *slog.Logger, at holdfast.LogPosition, entry []byte, out *c
 	for _, end := range out.Ends {
 		var cmd []byte
 		cmd, rest, _ = command.Split(rest)
-		args := []any{"shard", uint32(at.Shard), "index", at.Index, "event", command.EventOf(cmd).String(),
-			"kind", command.KindOf(cmd).String(), "outcome", holdfast.Outcome(out.Results[resultStart+outcomeOffset]).String()}
+		args := []any{
+			"shard",
+			uint32(at.Shard),
+			"index",
+			at.Index,
+			"event",
+			command.EventOf(cmd).String(),
+			"kind",
+			command.KindOf(cmd).String(),
+			"outcome",
+			holdfast.Outcome(out.Results[resultStart+outcomeOffset]).String(),
+		}
 		if hold := command.HoldOf(cmd); !hold.IsZero() {
 			args = append(args, "hold", hold.String())
 		}

@@ -347,8 +347,10 @@ func (c *Cluster) AdvanceQueue(event holdfast.EventRef, count int) {
 		cmd.ID, cmd.Event = holdfast.NewCommandID(m.Clock().Add(10*time.Second), random), event.ID
 	})
 	replies := make(chan node.Reply, 1)
-	c.members[c.leader(event.Shard)].node.Submit(node.Batch{Shard: event.Shard, Commands: command.Append(nil, &cmd), Count: 1,
-		Done: func(r node.Reply) { replies <- r }})
+	c.members[c.leader(event.Shard)].node.Submit(
+		node.Batch{Shard: event.Shard, Commands: command.Append(nil, &cmd), Count: 1,
+			Done: func(r node.Reply) { replies <- r }},
+	)
 	reply := <-replies
 	c.must(reply.Err)
 	var result command.Result

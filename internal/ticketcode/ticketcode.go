@@ -60,7 +60,12 @@ func KeyID(public ed25519.PublicKey) (id [KeyIDBytes]byte) {
 // NewSigner returns a signer whose Ed25519 key is derived from the given 32-byte seed.
 func NewSigner(seed []byte) (*Signer, error) {
 	if len(seed) != ed25519.SeedSize {
-		return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "ticket key", Field: "seed", Message: fmt.Sprintf("the seed must have %d bytes", ed25519.SeedSize)}
+		return nil, &holdfast.Error{
+			Kind:    holdfast.Invalid,
+			Op:      "ticket key",
+			Field:   "seed",
+			Message: fmt.Sprintf("the seed must have %d bytes", ed25519.SeedSize),
+		}
 	}
 	s := &Signer{key: ed25519.NewKeyFromSeed(seed)}
 	s.id = KeyID(s.Public())
@@ -104,7 +109,8 @@ func Parse(code string) (Parsed, bool) {
 	b, err := encoding.DecodeString(rest)
 	// Encode b again and compare the result with the input. This rejects non-canonical base32, so that each ticket has
 	// exactly one valid code.
-	if err != nil || len(b) != codeBytes || b[0] != formatTicket && b[0] != formatVoucher || encoding.EncodeToString(b) != rest {
+	if err != nil || len(b) != codeBytes || b[0] != formatTicket && b[0] != formatVoucher ||
+		encoding.EncodeToString(b) != rest {
 		return Parsed{}, false
 	}
 	fields := b[1+KeyIDBytes:]

@@ -33,8 +33,11 @@ const module = "github.com/holdfast-db/holdfast"
 // import paths, without the name of this module.
 var importRules = []struct{ pkg, banned, reason string }{
 	{`fsm/holdfast`, `.*`, "every package imports the shared types"},
-	{machines, `(node|rpc|client|cmd|jepsen|internal/frontend|internal/payment)(/.*)?|google\..*|github.com/hashicorp/.*`,
-		"a state machine is pure"},
+	{
+		machines,
+		`(node|rpc|client|cmd|jepsen|internal/frontend|internal/payment)(/.*)?|google\..*|github.com/hashicorp/.*`,
+		"a state machine is pure",
+	},
 	{`internal/refmodel`, `fsm|fsm/internal/.*|internal/seating`, "the model must not repeat the machine's bugs"},
 	{`internal/frontend(/.*)?`, `node|rpc|fsm|internal/directory`, "a frontend sees the cluster through the client"},
 	{`node|rpc`, `client(/.*)?|internal/frontend(/.*)?|github.com/stripe/.*`, "a node talks to no third party"},
@@ -89,10 +92,13 @@ func TestImports(t *testing.T) {
 
 // bannedInMachines lists the packages that a deterministic state machine must not import, each with the alternative.
 var bannedInMachines = map[string]string{
-	`"time"`:      "the log entry carries the time; use the constants of package holdfast for durations",
-	`"math/rand"`: "the client sends random values in the command", `"math/rand/v2"`: "the client sends random values in the command",
-	`"os"`: "a state machine does no I/O", `"net"`: "a state machine does no I/O",
-	`"sync"`: "the caller of a state machine locks it", `"sync/atomic"`: "the caller of a state machine locks it",
+	`"time"`:         "the log entry carries the time; use the constants of package holdfast for durations",
+	`"math/rand"`:    "the client sends random values in the command",
+	`"math/rand/v2"`: "the client sends random values in the command",
+	`"os"`:           "a state machine does no I/O",
+	`"net"`:          "a state machine does no I/O",
+	`"sync"`:         "the caller of a state machine locks it",
+	`"sync/atomic"`:  "the caller of a state machine locks it",
 }
 
 // bannedExcept lists the files and folders that may import a banned package, with the reason.
@@ -117,7 +123,10 @@ func checkMachineFile(name string, f *ast.File) (violations []string) {
 			violations = append(violations, name+" starts a goroutine: a state machine runs in its caller's goroutine")
 		case *ast.Ident:
 			if n.Name == "float64" || n.Name == "float32" {
-				violations = append(violations, name+" uses "+n.Name+": floating point can differ between replicas; use integers")
+				violations = append(
+					violations,
+					name+" uses "+n.Name+": floating point can differ between replicas; use integers",
+				)
 			}
 		}
 		return true
@@ -125,7 +134,19 @@ func checkMachineFile(name string, f *ast.File) (violations []string) {
 	return violations
 }
 
-var vagueNames = []string{"util", "utils", "common", "helper", "helpers", "misc", "types", "models", "manager", "base", "lib"}
+var vagueNames = []string{
+	"util",
+	"utils",
+	"common",
+	"helper",
+	"helpers",
+	"misc",
+	"types",
+	"models",
+	"manager",
+	"base",
+	"lib",
+}
 
 func checkPackageName(dir string) (violations []string) {
 	if slices.Contains(vagueNames, path.Base(dir)) {

@@ -20,7 +20,10 @@ func TestTenInTheMorningOnTheFifteenthOfDecember(t *testing.T) {
 			t.Errorf("%s: %v", zone, err)
 			continue
 		}
-		if at := time.UnixMilli(got.UnixMs).UTC().Format("2006-01-02 15:04"); at != "2026-12-15 "+want || got.Local != "2026-12-15 10:00" {
+		if at := time.UnixMilli(got.UnixMs).
+			UTC().
+			Format("2006-01-02 15:04"); at != "2026-12-15 "+want ||
+			got.Local != "2026-12-15 10:00" {
 			t.Errorf("10:00 in %s is %s UTC, want %s; local %q", zone, at, want, got.Local)
 		}
 		if back := In(got.UnixMs, zone).Format("2006-01-02 15:04"); back != got.Local {
@@ -58,7 +61,10 @@ func TestParse(t *testing.T) {
 			}
 			continue
 		}
-		if utc := time.UnixMilli(got.UnixMs).UTC().Format(time.RFC3339Nano); err != nil || utc != c.utc || got.Local != c.local {
+		if utc := time.UnixMilli(got.UnixMs).
+			UTC().
+			Format(time.RFC3339Nano); err != nil || utc != c.utc ||
+			got.Local != c.local {
 			t.Errorf("%s %s: got %s, %q, %v; want %s, %q", c.text, c.zone, utc, got.Local, err, c.utc, c.local)
 		}
 	}
@@ -76,7 +82,11 @@ func TestAllZonesConvertBackAndForth(t *testing.T) {
 		}
 		for at := time.Date(2026, 1, 1, 0, 30, 0, 0, time.UTC); at.Year() < 2028; at = at.Add(101 * time.Hour) {
 			local := In(at.UnixMilli(), name).Format("2006-01-02 15:04")
-			if got, err := Parse(local, name); got.UnixMs != at.UnixMilli() && (err == nil || !strings.Contains(err.Error(), at.In(In(0, name).Location()).Format(time.RFC3339))) {
+			if got, err := Parse(
+				local,
+				name,
+			); got.UnixMs != at.UnixMilli() &&
+				(err == nil || !strings.Contains(err.Error(), at.In(In(0, name).Location()).Format(time.RFC3339))) {
 				t.Fatalf("%s: %s is %d, want %d: %v", name, local, got.UnixMs, at.UnixMilli(), err)
 			}
 		}

@@ -11,7 +11,13 @@ const assumeAckAfter = 50 * time.Millisecond
 
 // assumeAck is a deliberate bug that the fault tests must detect. It sends entries to a follower, and falsely reports
 // success if the follower does not answer in time.
-func assumeAck(t *RaftTransport, id raft.ServerID, address raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+func assumeAck(
+	t *RaftTransport,
+	id raft.ServerID,
+	address raft.ServerAddress,
+	args *raft.AppendEntriesRequest,
+	resp *raft.AppendEntriesResponse,
+) error {
 	sent, got, answered := *args, raft.AppendEntriesResponse{}, make(chan error, 1)
 	go func() { answered <- t.NetworkTransport.AppendEntries(id, t.dialAddress(id, address), &sent, &got) }()
 	select {
@@ -19,7 +25,11 @@ func assumeAck(t *RaftTransport, id raft.ServerID, address raft.ServerAddress, a
 		*resp = got
 		return err
 	case <-time.After(assumeAckAfter):
-		*resp = raft.AppendEntriesResponse{Term: args.Term, LastLog: args.PrevLogEntry + uint64(len(args.Entries)), Success: true}
+		*resp = raft.AppendEntriesResponse{
+			Term:    args.Term,
+			LastLog: args.PrevLogEntry + uint64(len(args.Entries)),
+			Success: true,
+		}
 		return nil
 	}
 }

@@ -24,7 +24,12 @@ type FollowerAck struct {
 
 // record stores the timing of a successful append to a follower. It ignores heartbeats, which say nothing about the
 // follower's log or disk.
-func (a *FollowerAcks) record(id raft.ServerID, sent time.Time, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) {
+func (a *FollowerAcks) record(
+	id raft.ServerID,
+	sent time.Time,
+	args *raft.AppendEntriesRequest,
+	resp *raft.AppendEntriesResponse,
+) {
 	// Recognize a heartbeat in the same way as the Raft library does.
 	heartbeat := len(args.Entries) == 0 && args.PrevLogEntry == 0 && args.LeaderCommitIndex == 0
 	if heartbeat || !resp.Success {

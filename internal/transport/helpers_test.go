@@ -13,7 +13,12 @@ var must, closeAll, entry = disktest.Must, disktest.CloseAll, disktest.Entry
 // heartbeat and commit are the default values of Raft's heartbeat timeout and commit timeout in a cluster.
 const heartbeat, commit = 300 * time.Millisecond, 100 * time.Millisecond
 
-var timing = transport.Timing{PeerPoll: time.Second, RPCTimeout: 2 * time.Second, ElectionTimeout: heartbeat, SkewMax: 500 * time.Millisecond}
+var timing = transport.Timing{
+	PeerPoll:        time.Second,
+	RPCTimeout:      2 * time.Second,
+	ElectionTimeout: heartbeat,
+	SkewMax:         500 * time.Millisecond,
+}
 
 // testClock reads the time from package time, which is virtual inside synctest.Test.
 type testClock struct{}

@@ -57,7 +57,15 @@ const (
 
 // NewPeers starts to poll all addresses except the node's own.
 func NewPeers(self func() PeerInfo, addresses []string, m *Mux, clock Clock, timing Timing, log *slog.Logger) *Peers {
-	p := &Peers{self: self, mux: m, clock: clock, timing: timing, log: log, table: map[string]*peerEntry{}, stop: make(chan struct{})}
+	p := &Peers{
+		self:   self,
+		mux:    m,
+		clock:  clock,
+		timing: timing,
+		log:    log,
+		table:  map[string]*peerEntry{},
+		stop:   make(chan struct{}),
+	}
 	p.mu.Lock() // keeps the polling goroutines out of the table until it is complete
 	defer p.mu.Unlock()
 	for _, address := range addresses {
@@ -71,7 +79,11 @@ func (p *Peers) add(address string, discovered bool) {
 	if _, known := p.table[address]; known || address == p.self().Address || p.closed || len(p.table) >= peersMax {
 		return
 	}
-	p.table[address] = &peerEntry{Peer: Peer{PeerInfo: PeerInfo{Address: address}}, answeredAt: p.clock.Monotonic(), discovered: discovered}
+	p.table[address] = &peerEntry{
+		Peer:       Peer{PeerInfo: PeerInfo{Address: address}},
+		answeredAt: p.clock.Monotonic(),
+		discovered: discovered,
+	}
 	p.running.Go(func() { p.poll(address) })
 }
 
@@ -145,7 +157,11 @@ func (p *Peers) update(address string, info PeerInfo, sent time.Time, rtt time.D
 	if previous.ID != info.ID || previous.Cluster != info.Cluster {
 		p.log.Info("found a peer", "address", address, "peer", info.ID, "cluster", info.Cluster)
 	}
-	p.table[address] = &peerEntry{answeredAt: p.clock.Monotonic(), discovered: previous.discovered, Peer: Peer{PeerInfo: info, HasAnswered: true, ClockOffset: info.wall().Sub(sent.Add(rtt / 2))}}
+	p.table[address] = &peerEntry{
+		answeredAt: p.clock.Monotonic(),
+		discovered: previous.discovered,
+		Peer:       Peer{PeerInfo: info, HasAnswered: true, ClockOffset: info.wall().Sub(sent.Add(rtt / 2))},
+	}
 	if info.Cluster != "" && info.Cluster == p.self().Cluster {
 		// Also poll the members that this peer knows, so that nodes that joined later discover each other.
 		for _, other := range info.ReachablePeers {
@@ -229,7 +245,8 @@ func (p *Peers) findOther(id raft.ServerID) (found *peerEntry) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, entry := range p.table {
-		if entry.HasAnswered && entry.ID == string(id) && (found == nil || entry.answeredAt > found.answeredAt || entry.answeredAt == found.answeredAt && entry.Address < found.Address) {
+		if entry.HasAnswered && entry.ID == string(id) &&
+			(found == nil || entry.answeredAt > found.answeredAt || entry.answeredAt == found.answeredAt && entry.Address < found.Address) {
 			found = entry
 		}
 	}
@@ -256,7 +273,10 @@ func (p *Peers) ClockSkew() time.Duration {
 // wrong clock must not lead, because it would open sales early or late.
 func (p *Peers) ClockSkewError() error {
 	if skew := p.ClockSkew(); skew.Abs() > p.timing.SkewMax {
-		return fmt.Errorf("this node's wall clock differs by %v from the other members' clocks, so it does not become leader: check its time synchronization", skew.Round(time.Millisecond))
+		return fmt.Errorf(
+			"this node's wall clock differs by %v from the other members' clocks, so it does not become leader: check its time synchronization",
+			skew.Round(time.Millisecond),
+		)
 	}
 	return nil
 }

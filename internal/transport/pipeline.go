@@ -20,7 +20,13 @@ type pipeline struct {
 }
 
 func newPipeline(p raft.AppendPipeline, muted func() bool, onAck func(raft.AppendFuture)) *pipeline {
-	out := &pipeline{AppendPipeline: p, muted: muted, onAck: onAck, answers: make(chan raft.AppendFuture), closed: make(chan struct{})}
+	out := &pipeline{
+		AppendPipeline: p,
+		muted:          muted,
+		onAck:          onAck,
+		answers:        make(chan raft.AppendFuture),
+		closed:         make(chan struct{}),
+	}
 	go out.forward()
 	return out
 }
@@ -48,7 +54,10 @@ func (p *pipeline) forward() {
 	}
 }
 
-func (p *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
+func (p *pipeline) AppendEntries(
+	args *raft.AppendEntriesRequest,
+	resp *raft.AppendEntriesResponse,
+) (raft.AppendFuture, error) {
 	if p.muted() {
 		return nil, errMuted
 	}

@@ -49,7 +49,10 @@ func TestPipelineClosesAfterRefusal(t *testing.T) {
 		sent := make(chan error)
 		go func() {
 			for {
-				if _, err := pipeline.AppendEntries(&raft.AppendEntriesRequest{Term: 1}, &raft.AppendEntriesResponse{}); err != nil {
+				if _, err := pipeline.AppendEntries(
+					&raft.AppendEntriesRequest{Term: 1},
+					&raft.AppendEntriesResponse{},
+				); err != nil {
 					sent <- err
 					return
 				}
@@ -62,6 +65,14 @@ func TestPipelineClosesAfterRefusal(t *testing.T) {
 		}
 		<-stopped
 		must(t, pipeline.Close())
-		must(t, speaks.AppendEntries(follower.id(), raft.ServerAddress(follower.address()), &raft.AppendEntriesRequest{Term: 9}, &raft.AppendEntriesResponse{}))
+		must(
+			t,
+			speaks.AppendEntries(
+				follower.id(),
+				raft.ServerAddress(follower.address()),
+				&raft.AppendEntriesRequest{Term: 9},
+				&raft.AppendEntriesResponse{},
+			),
+		)
 	})
 }

@@ -16,7 +16,12 @@ import (
 func TestPreambleRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		name := rapid.StringMatching(`[a-z0-9.-]{0,80}`)
-		want := preamble{purpose(rapid.Byte().Draw(t, "purpose")), holdfast.ShardID(rapid.Uint32().Draw(t, "shard")), name.Draw(t, "target"), name.Draw(t, "source")}
+		want := preamble{
+			purpose(rapid.Byte().Draw(t, "purpose")),
+			holdfast.ShardID(rapid.Uint32().Draw(t, "shard")),
+			name.Draw(t, "target"),
+			name.Draw(t, "source"),
+		}
 		r := bytes.NewReader(append(want.append(nil), "what follows"...))
 		got, err := readPreamble(r)
 		if rest, _ := io.ReadAll(r); err != nil || got != want || string(rest) != "what follows" {
@@ -52,16 +57,35 @@ type duplex struct {
 }
 
 func TestPeerInfoRoundTrip(t *testing.T) {
-	want := PeerInfo{ID: "n1-00000001", Name: "n1", Cluster: "hf-1", Address: "a:1", ClientAddress: "a:2", BuildVersion: "1", Shards: 2, BootstrapExpect: 3, ConfiguredPeers: []string{"a:1", "b:1"}, WallMicros: 1}
+	want := PeerInfo{
+		ID:              "n1-00000001",
+		Name:            "n1",
+		Cluster:         "hf-1",
+		Address:         "a:1",
+		ClientAddress:   "a:2",
+		BuildVersion:    "1",
+		Shards:          2,
+		BootstrapExpect: 3,
+		ConfiguredPeers: []string{"a:1", "b:1"},
+		WallMicros:      1,
+	}
 	caller := PeerInfo{ID: "n2-00000002", LeftCluster: true, Draining: true}
 	var question, answer bytes.Buffer
 	if err := writePeerInfo(&question, caller); err != nil {
 		t.Fatal(err)
 	}
-	if got, err := answerPeerInfo(&duplex{Reader: &question, Writer: &answer}, func() PeerInfo { return want }); err != nil || !reflect.DeepEqual(got, caller) {
+	if got, err := answerPeerInfo(
+		&duplex{Reader: &question, Writer: &answer},
+		func() PeerInfo { return want },
+	); err != nil ||
+		!reflect.DeepEqual(got, caller) {
 		t.Fatalf("%+v, %v", got, err)
 	}
-	if got, err := requestPeerInfo(&duplex{Reader: &answer, Writer: io.Discard}, caller); err != nil || !reflect.DeepEqual(got, want) {
+	if got, err := requestPeerInfo(
+		&duplex{Reader: &answer, Writer: io.Discard},
+		caller,
+	); err != nil ||
+		!reflect.DeepEqual(got, want) {
 		t.Errorf("%+v was decoded as %+v, %v", want, got, err)
 	}
 }

@@ -138,11 +138,29 @@ func (m *Mux) handshake(conn net.Conn) {
 	_, err = conn.Write([]byte{byte(answer)})
 	switch {
 	case err != nil || answer != replyAccepted:
-		m.cfg.Log.Debug("a connection was refused", "source", p.source, "target", p.target, "shard", p.shard, "reason", answer.err(), "error", err)
+		m.cfg.Log.Debug(
+			"a connection was refused",
+			"source",
+			p.source,
+			"target",
+			p.target,
+			"shard",
+			p.shard,
+			"reason",
+			answer.err(),
+			"error",
+			err,
+		)
 		conn.Close()
 	case p.purpose == purposePersonKeys:
 		if err := m.cfg.ServeKeySync(conn, p.source); err != nil {
-			m.cfg.Log.Debug("could not answer a sync request for keys to personal data", "source", p.source, "error", err)
+			m.cfg.Log.Debug(
+				"could not answer a sync request for keys to personal data",
+				"source",
+				p.source,
+				"error",
+				err,
+			)
 		}
 	case layer == nil: // a request for peer info
 		peer, err := answerPeerInfo(conn, m.cfg.OwnInfo)
@@ -268,7 +286,11 @@ const AddressSeparator = "/"
 func (l *streamLayer) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	id, hostPort, _ := strings.Cut(string(address), "@")
 	hostPort, _, _ = strings.Cut(hostPort, AddressSeparator)
-	conn, err := l.mux.dial(hostPort, preamble{purpose: purposeRaft, shard: l.shard, target: id, source: l.mux.cfg.ID}, timeout)
+	conn, err := l.mux.dial(
+		hostPort,
+		preamble{purpose: purposeRaft, shard: l.shard, target: id, source: l.mux.cfg.ID},
+		timeout,
+	)
 	if err != nil {
 		return nil, err
 	}
@@ -320,9 +342,13 @@ func (m *Mux) Transport(shard holdfast.ShardID, log hclog.Logger) *RaftTransport
 	m.mu.Lock()
 	m.layers[shard] = l
 	m.mu.Unlock()
-	return &RaftTransport{cfg: &m.cfg, Muted: func() bool { return false }, NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream: l, MaxPool: raftPoolMax, Timeout: m.cfg.Timing.RPCTimeout, Logger: log,
-	})}
+	return &RaftTransport{
+		cfg:   &m.cfg,
+		Muted: func() bool { return false },
+		NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
+			Stream: l, MaxPool: raftPoolMax, Timeout: m.cfg.Timing.RPCTimeout, Logger: log,
+		}),
+	}
 }
 
 // dialAddress returns id@host:port for streamLayer.Dial. It prefers the server's current address to the configured one.
@@ -337,7 +363,10 @@ func (t *RaftTransport) dialAddress(id raft.ServerID, configured raft.ServerAddr
 // Raft library retries them.
 var errMuted = errors.New("the disk of this leader does not respond: followers should elect another leader")
 
-func (t *RaftTransport) AppendEntriesPipeline(id raft.ServerID, address raft.ServerAddress) (raft.AppendPipeline, error) {
+func (t *RaftTransport) AppendEntriesPipeline(
+	id raft.ServerID,
+	address raft.ServerAddress,
+) (raft.AppendPipeline, error) {
 	if faultinject.Active(faultinject.MinorityWrite) {
 		return nil, raft.ErrPipelineReplicationNotSupported
 	}
@@ -345,10 +374,19 @@ func (t *RaftTransport) AppendEntriesPipeline(id raft.ServerID, address raft.Ser
 	if err != nil {
 		return nil, err
 	}
-	return newPipeline(p, t.Muted, func(a raft.AppendFuture) { t.Acks.record(id, a.Start(), a.Request(), a.Response()) }), nil
+	return newPipeline(
+		p,
+		t.Muted,
+		func(a raft.AppendFuture) { t.Acks.record(id, a.Start(), a.Request(), a.Response()) },
+	), nil
 }
 
-func (t *RaftTransport) AppendEntries(id raft.ServerID, address raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+func (t *RaftTransport) AppendEntries(
+	id raft.ServerID,
+	address raft.ServerAddress,
+	args *raft.AppendEntriesRequest,
+	resp *raft.AppendEntriesResponse,
+) error {
 	if faultinject.Active(faultinject.MinorityWrite) {
 		return assumeAck(t, id, address, args, resp)
 	}
@@ -363,18 +401,32 @@ func (t *RaftTransport) AppendEntries(id raft.ServerID, address raft.ServerAddre
 	return err
 }
 
-func (t *RaftTransport) RequestVote(id raft.ServerID, address raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
+func (t *RaftTransport) RequestVote(
+	id raft.ServerID,
+	address raft.ServerAddress,
+	args *raft.RequestVoteRequest,
+	resp *raft.RequestVoteResponse,
+) error {
 	if err := t.cfg.CheckMayCampaign(); err != nil {
 		return err
 	}
-	return t.retryVote(func() error { return t.NetworkTransport.RequestVote(id, t.dialAddress(id, address), args, resp) })
+	return t.retryVote(
+		func() error { return t.NetworkTransport.RequestVote(id, t.dialAddress(id, address), args, resp) },
+	)
 }
 
-func (t *RaftTransport) RequestPreVote(id raft.ServerID, address raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
+func (t *RaftTransport) RequestPreVote(
+	id raft.ServerID,
+	address raft.ServerAddress,
+	args *raft.RequestPreVoteRequest,
+	resp *raft.RequestPreVoteResponse,
+) error {
 	if err := t.cfg.CheckMayCampaign(); err != nil {
 		return err
 	}
-	return t.retryVote(func() error { return t.NetworkTransport.RequestPreVote(id, t.dialAddress(id, address), args, resp) })
+	return t.retryVote(
+		func() error { return t.NetworkTransport.RequestPreVote(id, t.dialAddress(id, address), args, resp) },
+	)
 }
 
 // retryVote calls ask, which sends a vote request, and retries it if it fails. The Raft library asks only once per
@@ -391,13 +443,24 @@ func (t *RaftTransport) retryVote(ask func() error) (err error) {
 	return err
 }
 
-func (t *RaftTransport) InstallSnapshot(id raft.ServerID, address raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
+func (t *RaftTransport) InstallSnapshot(
+	id raft.ServerID,
+	address raft.ServerAddress,
+	args *raft.InstallSnapshotRequest,
+	resp *raft.InstallSnapshotResponse,
+	data io.Reader,
+) error {
 	if t.Muted() {
 		return errMuted
 	}
 	return t.NetworkTransport.InstallSnapshot(id, t.dialAddress(id, address), args, resp, data)
 }
 
-func (t *RaftTransport) TimeoutNow(id raft.ServerID, address raft.ServerAddress, args *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse) error {
+func (t *RaftTransport) TimeoutNow(
+	id raft.ServerID,
+	address raft.ServerAddress,
+	args *raft.TimeoutNowRequest,
+	resp *raft.TimeoutNowResponse,
+) error {
 	return t.NetworkTransport.TimeoutNow(id, t.dialAddress(id, address), args, resp)
 }

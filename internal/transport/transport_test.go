@@ -71,7 +71,13 @@ func (b *logBook) has(part string) bool {
 }
 
 func newMember(t *testing.T, network *memcluster.Network, name string) *member {
-	return &member{t: t, name: name, network: network, disk: memcluster.NewDisk(uint64(len(name)), 1<<32), log: newLogBook()}
+	return &member{
+		t:       t,
+		name:    name,
+		network: network,
+		disk:    memcluster.NewDisk(uint64(len(name)), 1<<32),
+		log:     newLogBook(),
+	}
 }
 
 // newCluster starts three members, each with a Raft group for every given shard. The first member bootstraps the
@@ -101,7 +107,12 @@ func (m *member) start(shards ...holdfast.ShardID) {
 	m.t.Helper()
 	var err error
 	m.storage, err = storage.Open(storage.Config{
-		Disk: m.disk.Mount(), Name: m.name, Shards: 1, HeadroomBytes: 1 << 20, Log: slog.New(m.log), Fatal: func(error) {},
+		Disk:          m.disk.Mount(),
+		Name:          m.name,
+		Shards:        1,
+		HeadroomBytes: 1 << 20,
+		Log:           slog.New(m.log),
+		Fatal:         func(error) {},
 	})
 	must(m.t, err)
 	m.mux, err = transport.Listen(transport.Config{
@@ -127,7 +138,14 @@ func (m *member) startGroup(shard holdfast.ShardID) {
 	cfg := raft.DefaultConfig()
 	cfg.LocalID, cfg.Logger = m.id(), raftlog.New(slog.New(m.log))
 	cfg.HeartbeatTimeout, cfg.ElectionTimeout, cfg.LeaderLeaseTimeout, cfg.CommitTimeout = heartbeat, timing.ElectionTimeout, heartbeat, commit
-	g.Raft, err = raft.NewRaft(cfg, g.fsm, g.stores.Log, g.stores.Stable, g.stores.Snapshots, m.mux.Transport(shard, cfg.Logger))
+	g.Raft, err = raft.NewRaft(
+		cfg,
+		g.fsm,
+		g.stores.Log,
+		g.stores.Stable,
+		g.stores.Snapshots,
+		m.mux.Transport(shard, cfg.Logger),
+	)
 	must(m.t, err)
 	m.groups[shard] = g
 }
@@ -228,7 +246,13 @@ func TestPreVotePreventsNeedlessElection(t *testing.T) {
 		network.HealAll()
 		time.Sleep(10 * time.Second)
 		if now := leader(t, members, 1); now != l || now.groups[1].CurrentTerm() != term {
-			t.Errorf("the leader is %s in term %d, it was %s in term %d", now.name, now.groups[1].CurrentTerm(), l.name, term)
+			t.Errorf(
+				"the leader is %s in term %d, it was %s in term %d",
+				now.name,
+				now.groups[1].CurrentTerm(),
+				l.name,
+				term,
+			)
 		}
 	})
 }
@@ -241,7 +265,9 @@ func TestSlowDiskCausesNoElection(t *testing.T) {
 		term := l.groups[1].CurrentTerm()
 		for _, m := range members {
 			if m != l {
-				m.disk.SetFaults(memcluster.Faults{SyncTime: 900 * time.Millisecond}) // three times the heartbeat timeout
+				m.disk.SetFaults(
+					memcluster.Faults{SyncTime: 900 * time.Millisecond},
+				) // three times the heartbeat timeout
 			}
 		}
 		for range 20 {
@@ -352,15 +378,28 @@ func TestVoteRequestsRetryBrokenConnections(t *testing.T) {
 		network := memcluster.NewNetwork(1)
 		open := func(name string) *transport.Mux {
 			m, err := transport.Listen(transport.Config{
-				Network: network.Host(name), Address: name + ":7000", ID: name + "-1", Timing: timing, Log: slog.New(slog.DiscardHandler),
+				Network: network.Host(
+					name,
+				),
+				Address:          name + ":7000",
+				ID:               name + "-1",
+				Timing:           timing,
+				Log:              slog.New(slog.DiscardHandler),
 				OwnInfo:          func() transport.PeerInfo { return transport.PeerInfo{ID: name + "-1"} },
-				CheckMayCampaign: func() error { return nil }, AddressOf: func(raft.ServerID) string { return "" },
+				CheckMayCampaign: func() error { return nil },
+				AddressOf:        func(raft.ServerID) string { return "" },
 			})
 			must(t, err)
 			return m
 		}
 		candidate, voter := open("n1"), open("n2")
-		here, there := candidate.Transport(1, raftlog.New(slog.New(slog.DiscardHandler))), voter.Transport(1, raftlog.New(slog.New(slog.DiscardHandler)))
+		here, there := candidate.Transport(
+			1,
+			raftlog.New(slog.New(slog.DiscardHandler)),
+		), voter.Transport(
+			1,
+			raftlog.New(slog.New(slog.DiscardHandler)),
+		)
 		go func() {
 			for {
 				select {
@@ -389,7 +428,12 @@ func TestVoteRequestsRetryBrokenConnections(t *testing.T) {
 		if err := ask(); err != nil {
 			t.Errorf("after the connections broke: %v", err)
 		}
-		if err := here.RequestVote("n2-1", "n2:7000", &raft.RequestVoteRequest{}, &raft.RequestVoteResponse{}); err != nil {
+		if err := here.RequestVote(
+			"n2-1",
+			"n2:7000",
+			&raft.RequestVoteRequest{},
+			&raft.RequestVoteResponse{},
+		); err != nil {
 			t.Errorf("after the connections broke: %v", err)
 		}
 		closeAll(t, there, voter)
@@ -423,7 +467,15 @@ func TestUnknownConnectionsAreRefused(t *testing.T) {
 	if err := ask(2, "n1-1"); !errors.Is(err, transport.ErrNoShard) {
 		t.Errorf("another shard: %v", err)
 	}
-	if err := here.RequestVote("n1-2", raft.ServerAddress(address), &raft.RequestVoteRequest{}, &vote); !errors.Is(err, transport.ErrOtherNode) {
+	if err := here.RequestVote(
+		"n1-2",
+		raft.ServerAddress(address),
+		&raft.RequestVoteRequest{},
+		&vote,
+	); !errors.Is(
+		err,
+		transport.ErrOtherNode,
+	) {
 		t.Errorf("a vote for another id: %v", err)
 	}
 	if h, _, rtt, err := m.FetchPeerInfo(address, testClock{}); err != nil || h.ID != "n1-1" || rtt <= 0 {

@@ -190,7 +190,11 @@ func TestRotateAuthority(t *testing.T) {
 			connect(fmt.Sprintf("step %d, after %s got its files", step, name))
 		}
 	}
-	if last := read(t, filepath.Join(site.dir, identity.CAFile)); strings.Contains(last, first) || strings.Count(last, "BEGIN") != 1 {
+	if last := read(
+		t,
+		filepath.Join(site.dir, identity.CAFile),
+	); strings.Contains(last, first) ||
+		strings.Count(last, "BEGIN") != 1 {
 		t.Error("the old authority is still trusted")
 	}
 }

@@ -41,8 +41,16 @@ func (i *Identity) SignUser(u holdfast.User) (token string, expires time.Time, e
 		return "", expires, err
 	}
 	expires = now.Add(UserTokenLife)
-	t := jwt.NewWithClaims(method, userClaims{Organization: u.Organization, Role: u.Role, RegisteredClaims: jwt.RegisteredClaims{
-		Issuer: own.name.String(), Subject: u.Mail, Audience: jwt.ClaimStrings{own.name.Cluster}, IssuedAt: jwt.NewNumericDate(now), ExpiresAt: jwt.NewNumericDate(expires)}})
+	t := jwt.NewWithClaims(
+		method,
+		userClaims{Organization: u.Organization, Role: u.Role, RegisteredClaims: jwt.RegisteredClaims{
+			Issuer:    own.name.String(),
+			Subject:   u.Mail,
+			Audience:  jwt.ClaimStrings{own.name.Cluster},
+			IssuedAt:  jwt.NewNumericDate(now),
+			ExpiresAt: jwt.NewNumericDate(expires),
+		}},
+	)
 	var chain []string
 	for _, c := range own.svid.Certificates {
 		chain = append(chain, base64.StdEncoding.EncodeToString(c.Raw))
@@ -75,7 +83,8 @@ func (i *Identity) VerifyUser(token string) (holdfast.User, error) {
 	if err != nil {
 		return holdfast.User{}, err
 	}
-	if claims.Issuer != signer.String() || claims.Role == holdfast.NoRole || claims.Organization == "" || claims.Subject == "" {
+	if claims.Issuer != signer.String() || claims.Role == holdfast.NoRole || claims.Organization == "" ||
+		claims.Subject == "" {
 		return holdfast.User{}, errors.New("the token is incomplete")
 	}
 	return holdfast.User{Organization: claims.Organization, Mail: claims.Subject, Role: claims.Role}, nil

@@ -56,12 +56,30 @@ func Serve(cfg Config) (*Server, error) {
 		return nil, fmt.Errorf("cannot listen for monitoring: %w", err)
 	}
 	if tcp, ok := listener.Addr().(*net.TCPAddr); cfg.Identity == nil && ok && !tcp.IP.IsLoopback() {
-		return nil, errors.Join(listener.Close(), &holdfast.Error{Kind: holdfast.Invalid, Op: "start", Field: "listen-admin",
-			Message: cfg.Address + " is reachable from other machines: give the process certificates, or use a loopback address"})
+		return nil, errors.Join(
+			listener.Close(),
+			&holdfast.Error{
+				Kind:    holdfast.Invalid,
+				Op:      "start",
+				Field:   "listen-admin",
+				Message: cfg.Address + " is reachable from other machines: give the process certificates, or use a loopback address",
+			},
+		)
 	}
-	cfg.Metrics.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	s := &Server{stopped: make(chan struct{}), http: &http.Server{Handler: handler(cfg), ReadHeaderTimeout: 5 * time.Second, ReadTimeout: 10 * time.Second, IdleTimeout: time.Minute,
-		ErrorLog: slog.NewLogLogger(cfg.Log.Handler(), slog.LevelDebug)}}
+	cfg.Metrics.MustRegister(
+		collectors.NewGoCollector(),
+		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
+	)
+	s := &Server{
+		stopped: make(chan struct{}),
+		http: &http.Server{
+			Handler:           handler(cfg),
+			ReadHeaderTimeout: 5 * time.Second,
+			ReadTimeout:       10 * time.Second,
+			IdleTimeout:       time.Minute,
+			ErrorLog:          slog.NewLogLogger(cfg.Log.Handler(), slog.LevelDebug),
+		},
+	}
 	go func() {
 		defer close(s.stopped)
 		var err error

@@ -44,7 +44,14 @@ func benchSpec(number, seats int) eventspec.Spec {
 		rows[i] = eventspec.Row{Label: strconv.Itoa(i + 1), First: 1, Seats: benchRowSeats}
 	}
 	for left := seats / benchRowSeats; left > 0; left -= benchRows {
-		s.Sections = append(s.Sections, eventspec.Section{Name: strconv.Itoa(len(s.Sections) + 1), Tier: eventspec.TierOf(0), Rows: rows[:min(left, benchRows)]})
+		s.Sections = append(
+			s.Sections,
+			eventspec.Section{
+				Name: strconv.Itoa(len(s.Sections) + 1),
+				Tier: eventspec.TierOf(0),
+				Rows: rows[:min(left, benchRows)],
+			},
+		)
 	}
 	return s
 }
@@ -91,7 +98,10 @@ func (b *claimsLoad) nextEvent(ctx context.Context) error {
 	if err := b.client.OpenSale(ctx, applied.EventRef); err != nil {
 		return err
 	}
-	b.events = append(b.events, &benchEvent{ref: applied.EventRef, owners: make([]atomic.Uint32, holdfast.UnitsPerEventMax)})
+	b.events = append(
+		b.events,
+		&benchEvent{ref: applied.EventRef, owners: make([]atomic.Uint32, holdfast.UnitsPerEventMax)},
+	)
 	if b.monitored {
 		b.watchers.Go(func() { b.watch(ctx, applied.EventRef) })
 	}
@@ -118,7 +128,10 @@ func selectSeat(seat uint32) []command.SeatSelection {
 // To create contention, nextBatch takes a group of seats (b.contestedSeats) and hands it out once for each competing
 // buyer, each time in a different order. The group is small enough that the competing requests are in flight at the
 // same time.
-func (b *claimsLoad) nextBatch(ctx context.Context, to []uint32) (event *benchEvent, seats []uint32, buyer uint32, err error) {
+func (b *claimsLoad) nextBatch(
+	ctx context.Context,
+	to []uint32,
+) (event *benchEvent, seats []uint32, buyer uint32, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.handedOut == len(b.contestedSeats) {
@@ -134,7 +147,10 @@ func (b *claimsLoad) nextBatch(ctx context.Context, to []uint32) (event *benchEv
 			}
 			b.contestedSeats, b.seats = b.seats[:size], b.seats[size:]
 		}
-		b.rng.Shuffle(len(b.contestedSeats), func(i, j int) { b.contestedSeats[i], b.contestedSeats[j] = b.contestedSeats[j], b.contestedSeats[i] })
+		b.rng.Shuffle(
+			len(b.contestedSeats),
+			func(i, j int) { b.contestedSeats[i], b.contestedSeats[j] = b.contestedSeats[j], b.contestedSeats[i] },
+		)
 	}
 	n := min(b.batchSize, len(b.contestedSeats)-b.handedOut)
 	seats = append(to[:0], b.contestedSeats[b.handedOut:b.handedOut+n]...)
@@ -169,7 +185,13 @@ type caller struct {
 }
 
 func newCaller(b *claimsLoad, r *callerResult) *caller {
-	c := &caller{claimsLoad: b, callerResult: r, holds: make([]command.Hold, b.batchSize), begins: make([]command.BeginPayment, b.batchSize), sells: make([]command.Sell, b.batchSize)}
+	c := &caller{
+		claimsLoad:   b,
+		callerResult: r,
+		holds:        make([]command.Hold, b.batchSize),
+		begins:       make([]command.BeginPayment, b.batchSize),
+		sells:        make([]command.Sell, b.batchSize),
+	}
 	for i := range c.holds {
 		c.holds[i].Selections = selectSeat(0)
 	}
@@ -211,7 +233,12 @@ func (c *caller) claim(ctx context.Context, event *benchEvent, buyer uint32) err
 		switch r := &c.results[i]; r.Outcome {
 		case holdfast.OK:
 			c.callerResult.holdsWon++
-			c.begins[len(c.won)] = command.BeginPayment{Buyer: c.holds[i].Buyer, Hold: r.Hold, Attempt: 1, Amount: r.Amount}
+			c.begins[len(c.won)] = command.BeginPayment{
+				Buyer:   c.holds[i].Buyer,
+				Hold:    r.Hold,
+				Attempt: 1,
+				Amount:  r.Amount,
+			}
 			c.sells[len(c.won)] = command.Sell{Hold: r.Hold, SaleKind: holdfast.SoldByInvoice, Amount: r.Amount}
 			c.won = append(c.won, i)
 		case holdfast.SeatHeld, holdfast.SeatSold, holdfast.SeatInPayment:
@@ -249,7 +276,10 @@ func (c *caller) payAll(ctx context.Context, event *benchEvent) error {
 	for i, at := range c.won {
 		c.commands = append(c.commands, &c.begins[i])
 		c.sells[i].SaleKind, c.sells[i].Attempt = holdfast.SoldByPayment, 1
-		c.sells[i].Payment = strconv.FormatUint(uint64(binary.BigEndian.Uint32(c.holds[at].Buyer[12:])), 36) + "-" + event.ref.Name
+		c.sells[i].Payment = strconv.FormatUint(
+			uint64(binary.BigEndian.Uint32(c.holds[at].Buyer[12:])),
+			36,
+		) + "-" + event.ref.Name
 	}
 	if err := c.doAll(ctx, event, "begin payment"); err != nil {
 		return err

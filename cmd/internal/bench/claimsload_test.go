@@ -9,7 +9,11 @@ import (
 
 func TestRivalsWantTheSameSeatsWhileTheyChangeHands(t *testing.T) {
 	cluster := testcluster.New(t, testcluster.Config{})
-	b := &claimsLoad{claimsFlags: claimsFlags{callers: 4, batchSize: 10, buyersPerSeat: 2}, client: cluster.Client(), rng: rand.New(rand.NewPCG(1, 1))}
+	b := &claimsLoad{
+		claimsFlags: claimsFlags{callers: 4, batchSize: 10, buyersPerSeat: 2},
+		client:      cluster.Client(),
+		rng:         rand.New(rand.NewPCG(1, 1)),
+	}
 	if err := b.nextEvent(t.Context()); err != nil {
 		t.Fatal(err)
 	}

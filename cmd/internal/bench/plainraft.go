@@ -46,8 +46,22 @@ func (f claimsFlags) plainRaft(ctx context.Context, dir string, run claimsReport
 	dir = filepath.Join(dir, "ceiling")
 	measure := min(f.duration, plainRaftDurationMax)
 	cluster, err := localcluster.StartProcesses(dir, f.nodes, func(m localcluster.MemberConfig) []string {
-		return []string{"bench", "ceiling-member", "--data-dir", m.Dir, "--listen-raft", m.Raft, "--peers", strings.Join(m.Peers, ","),
-			"--entry-bytes", strconv.Itoa(run.BytesPerEntry), "--depth", strconv.Itoa(min(plainRaftEntriesInFlight, f.callers)), "--duration", measure.String()}
+		return []string{
+			"bench",
+			"ceiling-member",
+			"--data-dir",
+			m.Dir,
+			"--listen-raft",
+			m.Raft,
+			"--peers",
+			strings.Join(m.Peers, ","),
+			"--entry-bytes",
+			strconv.Itoa(run.BytesPerEntry),
+			"--depth",
+			strconv.Itoa(min(plainRaftEntriesInFlight, f.callers)),
+			"--duration",
+			measure.String(),
+		}
 	})
 	if err != nil {
 		return out, err
@@ -168,7 +182,14 @@ func (m raftMember) open() (r *raft.Raft, closeAll func(), err error) {
 		servers = append(servers, raft.Server{ID: raft.ServerID(p), Address: raft.ServerAddress(p)})
 	}
 	snapshots := raft.NewDiscardSnapshotStore()
-	if err := raft.BootstrapCluster(cfg, cache, store, snapshots, transport, raft.Configuration{Servers: servers}); err != nil {
+	if err := raft.BootstrapCluster(
+		cfg,
+		cache,
+		store,
+		snapshots,
+		transport,
+		raft.Configuration{Servers: servers},
+	); err != nil {
 		return nil, nil, err
 	}
 	r, err = raft.NewRaft(cfg, noopFSM{}, cache, store, snapshots, transport)
@@ -206,7 +227,10 @@ func (m raftMember) proposeEntries(r *raft.Raft) (plainRaftReport, error) {
 		took = append(took, time.Since(inFlight[0].at))
 		inFlight = inFlight[1:]
 	}
-	return plainRaftReport{EntriesPerS: float64(len(took)) / time.Since(began).Seconds(), EntryP50Ms: timing.Percentile(took, 50)}, nil
+	return plainRaftReport{
+		EntriesPerS: float64(len(took)) / time.Since(began).Seconds(),
+		EntryP50Ms:  timing.Percentile(took, 50),
+	}, nil
 }
 
 type noopFSM struct{}

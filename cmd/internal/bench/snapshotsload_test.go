@@ -128,7 +128,14 @@ func (s *steadyLoad) call(ctx context.Context, seats []uint32, due, end time.Tim
 		}
 		due = due.Add(s.pace)
 		seat := seats[i%len(seats)]
-		held, err := s.client.Hold(ctx, client.HoldRequest{Event: s.event, Buyer: benchBuyer(seat + 1), Selections: []client.Selection{client.SeatIndexes{holdfast.SeatIndex(seat)}}})
+		held, err := s.client.Hold(
+			ctx,
+			client.HoldRequest{
+				Event:      s.event,
+				Buyer:      benchBuyer(seat + 1),
+				Selections: []client.Selection{client.SeatIndexes{holdfast.SeatIndex(seat)}},
+			},
+		)
 		if err == nil {
 			samples = append(samples, sample{from, time.Now()})
 			err = s.client.Release(ctx, client.HoldRef{Event: s.event, Buyer: held.Buyer, Hold: held.ID})
@@ -249,10 +256,15 @@ func (w *snapshotWatch) add(one snapshotPeriod) {
 // The latency of a hold request counts as "during a snapshot" even if the request only partly overlaps the snapshot.
 func TestAHoldBelongsToTheSnapshotThatItMet(t *testing.T) {
 	at := func(ms int) time.Time { return time.UnixMilli(int64(ms)) }
-	s := &steadyLoad{samples: []sample{{at(0), at(1)}, {at(8), at(11)}, {at(12), at(16)}, {at(19), at(24)}, {at(30), at(36)}}}
+	s := &steadyLoad{
+		samples: []sample{{at(0), at(1)}, {at(8), at(11)}, {at(12), at(16)}, {at(19), at(24)}, {at(30), at(36)}},
+	}
 	var out snapshotsReport
 	s.report([]snapshotPeriod{{from: at(10), to: at(20)}, {from: at(15), to: at(20), leader: true}}, &out)
-	if out.Claims != 5 || out.ClaimsSnapshot != 3 || out.HoldP50Ms != 1 || out.HoldP50SnapshotMs != 4 || out.HoldMaxMs != 6 || out.SnapshotsLeader != 1 || out.SnapshotMs != 7.5 {
+	if out.Claims != 5 || out.ClaimsSnapshot != 3 || out.HoldP50Ms != 1 || out.HoldP50SnapshotMs != 4 ||
+		out.HoldMaxMs != 6 ||
+		out.SnapshotsLeader != 1 ||
+		out.SnapshotMs != 7.5 {
 		t.Errorf("%+v", out)
 	}
 }

@@ -96,7 +96,8 @@ func readCosts(path string) (c Costs, err error) {
 			return c, err
 		}
 	}
-	if json.Unmarshal(text, &c) != nil || min(c.VisitorMs, c.NodeOrderMs, c.OrderMs-c.NodeOrderMs, c.Bare.Request) <= 0 {
+	if json.Unmarshal(text, &c) != nil ||
+		min(c.VisitorMs, c.NodeOrderMs, c.OrderMs-c.NodeOrderMs, c.Bare.Request) <= 0 {
 		return c, errors.New(`the file does not have the CPU times of "holdfast bench minute -o json"`)
 	}
 	return c, nil

@@ -24,9 +24,22 @@ func tour() (Sale, Costs) {
 func TestPlanOfATour(t *testing.T) {
 	// The expected number of frontends is 5: 20,000 joins/s need 6 cores, and 40 orders/s need 0.4 cores. That takes
 	// four 4-core machines at half load, plus one spare.
-	want := Plan{JoinsPerS: 20_000, OrdersPerS: 40, Nodes: 3, Shards: 1, Frontends: 5, Cores: 4, PollBudget: 350_000, InFlight: 10_000,
-		Ceiling: 240, CDNRequestsPerS: 550_000, ProviderLimit: 175, PaymentWrites: 140, SaleWithCurrentLimitsMs: 42_000_000,
-		Warnings: []string{"the provider's rate limit is 100, too low to sell within 6h40m0s"}}
+	want := Plan{
+		JoinsPerS:               20_000,
+		OrdersPerS:              40,
+		Nodes:                   3,
+		Shards:                  1,
+		Frontends:               5,
+		Cores:                   4,
+		PollBudget:              350_000,
+		InFlight:                10_000,
+		Ceiling:                 240,
+		CDNRequestsPerS:         550_000,
+		ProviderLimit:           175,
+		PaymentWrites:           140,
+		SaleWithCurrentLimitsMs: 42_000_000,
+		Warnings:                []string{"the provider's rate limit is 100, too low to sell within 6h40m0s"},
+	}
 	s, c := tour()
 	if got := New(s, c); fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("got  %+v\nwant %+v", got, want)

@@ -45,7 +45,12 @@ func CompareStates(ctx context.Context, c *client.Client, status Status, timeout
 		if err != nil {
 			return Hashes{}, err
 		}
-		one := shardHashes{Shard: shard.Shard, Index: logPosition.Index, Equal: true, Members: make([]memberHash, len(status.Members))}
+		one := shardHashes{
+			Shard:   shard.Shard,
+			Index:   logPosition.Index,
+			Equal:   true,
+			Members: make([]memberHash, len(status.Members)),
+		}
 		var wg sync.WaitGroup
 		for i, m := range status.Members {
 			wg.Go(func() { one.Members[i] = fetchHash(ctx, c, m, logPosition) })

@@ -57,7 +57,11 @@ func NewHealth(s Status) Health {
 			problem("%s has little free disk space", name)
 		}
 		if m.lastAppend() > appendDurationMax {
-			problem("%s has a slow disk: its last write to the log took %v", name, m.lastAppend().Round(time.Millisecond))
+			problem(
+				"%s has a slow disk: its last write to the log took %v",
+				name,
+				m.lastAppend().Round(time.Millisecond),
+			)
 		}
 		out.Reachable++
 	}
@@ -65,7 +69,12 @@ func NewHealth(s Status) Health {
 	// For each zone, count the shards that tolerate a node failure but not the loss of that whole zone.
 	zones := map[string]int{}
 	for i, shard := range s.Shards {
-		one := shardHealth{Shard: shard.Shard, Leader: shard.Leader, Voters: shard.Voters, HealthyVoters: len(shard.HealthyVoters)}
+		one := shardHealth{
+			Shard:         shard.Shard,
+			Leader:        shard.Leader,
+			Voters:        shard.Voters,
+			HealthyVoters: len(shard.HealthyVoters),
+		}
 		for _, r := range shard.Replicas {
 			switch {
 			case r.Halted != "":
@@ -98,7 +107,12 @@ func NewHealth(s Status) Health {
 		out.Problems = append(out.Problems, advice(s)...)
 	}
 	for _, zone := range slices.Sorted(maps.Keys(zones)) {
-		problem("the loss of zone %s stops the sales of %d of %d shards: spread the voters over three zones", zone, zones[zone], len(s.Shards))
+		problem(
+			"the loss of zone %s stops the sales of %d of %d shards: spread the voters over three zones",
+			zone,
+			zones[zone],
+			len(s.Shards),
+		)
 	}
 	out.Healthy = out.Serving && len(out.Problems) == 0
 	return out
@@ -154,7 +168,11 @@ func nameOf(id string) string { return id[:max(0, strings.LastIndexByte(id, '-')
 func (o Health) ToError() error {
 	switch {
 	case !o.Serving:
-		return &holdfast.Error{Kind: holdfast.Unavailable, Op: "cluster health", Message: "a shard has no leader: its events cannot be sold"}
+		return &holdfast.Error{
+			Kind:    holdfast.Unavailable,
+			Op:      "cluster health",
+			Message: "a shard has no leader: its events cannot be sold",
+		}
 	case !o.Healthy:
 		return &console.CheckFailed{Message: "the cluster sells, but has problems"}
 	}

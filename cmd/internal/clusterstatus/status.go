@@ -53,7 +53,8 @@ func Survey(ctx context.Context, c *client.Client, endpoints []string) []memberS
 		all, ask = append(all, found...), nil
 		for _, m := range all {
 			for _, peer := range m.Status.GetMembers() {
-				if address := peer.GetClientAddress(); address != "" && !asked[address] && !slices.Contains(ask, address) {
+				if address := peer.GetClientAddress(); address != "" && !asked[address] &&
+					!slices.Contains(ask, address) {
 					ask = append(ask, address)
 				}
 			}
@@ -96,11 +97,17 @@ func mergeMembers(all []memberStatus) (members []memberStatus) {
 		}
 	}
 	// Drop endpoints that do not answer and that no member knows: they are outdated addresses.
-	members = slices.DeleteFunc(members, func(m memberStatus) bool { return m.Status == nil && m.id == "" && len(known) > 0 })
+	members = slices.DeleteFunc(
+		members,
+		func(m memberStatus) bool { return m.Status == nil && m.id == "" && len(known) > 0 },
+	)
 	// Add nodes that could not be asked, because their client address is unknown.
 	for id, peer := range known {
 		if !seen[id] {
-			members = append(members, memberStatus{address: peer.GetClientAddress(), name: peer.GetName(), id: id, err: errNoAddress})
+			members = append(
+				members,
+				memberStatus{address: peer.GetClientAddress(), name: peer.GetName(), id: id, err: errNoAddress},
+			)
 		}
 	}
 	slices.SortFunc(members, func(a, b memberStatus) int {
@@ -228,9 +235,20 @@ func (o *Status) addReplica(m memberStatus, s *api.ShardStatus) {
 	shard.Commit = max(shard.Commit, s.GetCommitIndex())
 	shard.Voters = max(shard.Voters, len(s.GetVoters()))
 	shard.Learners = max(shard.Learners, len(s.GetLearners()))
-	shard.Replicas = append(shard.Replicas, replicaOutput{Member: m.name, Role: s.GetRole(), Voter: slices.Contains(s.GetVoters(), m.id),
-		Applied: s.GetAppliedIndex(), LastContactMs: s.GetLastContactMs(), Queued: s.GetQueuedCommands(), Snapshot: s.GetSnapshotIndex(),
-		Syncs: s.GetSyncs(), Halted: s.GetHalted()})
+	shard.Replicas = append(
+		shard.Replicas,
+		replicaOutput{
+			Member:        m.name,
+			Role:          s.GetRole(),
+			Voter:         slices.Contains(s.GetVoters(), m.id),
+			Applied:       s.GetAppliedIndex(),
+			LastContactMs: s.GetLastContactMs(),
+			Queued:        s.GetQueuedCommands(),
+			Snapshot:      s.GetSnapshotIndex(),
+			Syncs:         s.GetSyncs(),
+			Halted:        s.GetHalted(),
+		},
+	)
 }
 
 // medianWall returns the median of the nodes' clocks, in Unix milliseconds.
@@ -259,7 +277,19 @@ func (o Status) CheckReachable() error {
 }
 
 func (o Status) Table(w io.Writer) {
-	console.Row(w, "MEMBER", "CLIENT ADDRESS", "READY", "LEADS", "UPTIME", "DISK FREE", "DISK WRITE", "CLOCK", "ZONE DATA", "VERSION")
+	console.Row(
+		w,
+		"MEMBER",
+		"CLIENT ADDRESS",
+		"READY",
+		"LEADS",
+		"UPTIME",
+		"DISK FREE",
+		"DISK WRITE",
+		"CLOCK",
+		"ZONE DATA",
+		"VERSION",
+	)
 	for _, m := range o.Members {
 		if !m.Reachable {
 			console.Row(w, m.Name, m.ClientAddress, "does not answer")
@@ -275,8 +305,19 @@ func (o Status) Table(w io.Writer) {
 		if m.DiskLow {
 			disk += " LOW"
 		}
-		console.Row(w, m.Name, m.ClientAddress, console.YesNo(m.Ready), strings.Join(leads, ","), (time.Duration(m.UptimeMs) * time.Millisecond).Round(time.Second),
-			disk, m.lastAppend().Round(10*time.Microsecond), fmt.Sprintf("%+dms", m.WallOffsetMs), m.ZoneData, m.Version)
+		console.Row(
+			w,
+			m.Name,
+			m.ClientAddress,
+			console.YesNo(m.Ready),
+			strings.Join(leads, ","),
+			(time.Duration(m.UptimeMs) * time.Millisecond).Round(time.Second),
+			disk,
+			m.lastAppend().Round(10*time.Microsecond),
+			fmt.Sprintf("%+dms", m.WallOffsetMs),
+			m.ZoneData,
+			m.Version,
+		)
 	}
 	console.Row(w)
 	console.Row(w, "SHARD", "MEMBER", "ROLE", "VOTER", "TERM", "APPLIED", "BEHIND", "LAST CONTACT", "QUEUED")
@@ -292,7 +333,18 @@ func (o Status) Table(w io.Writer) {
 			if r.Halted != "" {
 				role = "HALTED: " + r.Halted
 			}
-			console.Row(w, s.Shard, r.Member, role, console.YesNo(r.Voter), s.Term, r.Applied, r.Behind, contact, r.Queued)
+			console.Row(
+				w,
+				s.Shard,
+				r.Member,
+				role,
+				console.YesNo(r.Voter),
+				s.Term,
+				r.Applied,
+				r.Behind,
+				contact,
+				r.Queued,
+			)
 		}
 	}
 }

@@ -24,9 +24,31 @@ func threeMembers() []memberStatus {
 	}
 	var members []memberStatus
 	for i, p := range peers {
-		s := &api.StatusResponse{Cluster: "c", Id: p.Id, Name: p.Name, Version: "v1", ZoneData: "2026f", UptimeMs: 61_000, Ready: true, WallMs: int64(1000 + 2*i), Members: peers, DiskFreeBytes: 3 << 30, LastAppendUs: 1830}
+		s := &api.StatusResponse{
+			Cluster:       "c",
+			Id:            p.Id,
+			Name:          p.Name,
+			Version:       "v1",
+			ZoneData:      "2026f",
+			UptimeMs:      61_000,
+			Ready:         true,
+			WallMs:        int64(1000 + 2*i),
+			Members:       peers,
+			DiskFreeBytes: 3 << 30,
+			LastAppendUs:  1830,
+		}
 		for shard := range uint32(2) {
-			one := &api.ShardStatus{Shard: shard, Role: "follower", Leader: "n2-b", Term: 7, CommitIndex: 100, AppliedIndex: 99, LastContactMs: 12, Voters: voters, Syncs: 5}
+			one := &api.ShardStatus{
+				Shard:         shard,
+				Role:          "follower",
+				Leader:        "n2-b",
+				Term:          7,
+				CommitIndex:   100,
+				AppliedIndex:  99,
+				LastContactMs: 12,
+				Voters:        voters,
+				Syncs:         5,
+			}
 			if p.Name == "n2" {
 				one.Role, one.CommitIndex, one.AppliedIndex, one.LastContactMs, one.Holds = "leader", 101, 101, 0, 3
 				one.HealthyVoters = voters
@@ -55,7 +77,11 @@ func TestStatusOfClusterWithProblems(t *testing.T) {
 	for _, s := range members[1].Status.Shards {
 		s.HealthyVoters, s.Learners = s.Voters[:2], []string{"n3-d"}
 	}
-	members[2].Status, members[2].err = nil, &holdfast.Error{Kind: holdfast.Unavailable, Op: "status", Message: "connection refused"}
+	members[2].Status, members[2].err = nil, &holdfast.Error{
+		Kind:    holdfast.Unavailable,
+		Op:      "status",
+		Message: "connection refused",
+	}
 	status := New(mergeMembers(members))
 	goldenAnswer(t, "status-unwell", status)
 	health := NewHealth(status)
@@ -106,7 +132,15 @@ func TestHashesOfEqualSilentAndDifferentNodes(t *testing.T) {
 	a, b := strings.Repeat("ab", 32), strings.Repeat("cd", 32)
 	goldenAnswer(t, "hashes", Hashes{Shards: []shardHashes{
 		{Shard: 0, Index: 5, Equal: true, Members: []memberHash{{Member: "n1", Hash: a}, {Member: "n2", Hash: a}}},
-		{Shard: 1, Index: 9, Members: []memberHash{{Member: "n1", Error: "it does not answer"}, {Member: "n2", Hash: a}, {Member: "n3", Hash: a}}},
+		{
+			Shard: 1,
+			Index: 9,
+			Members: []memberHash{
+				{Member: "n1", Error: "it does not answer"},
+				{Member: "n2", Hash: a},
+				{Member: "n3", Hash: a},
+			},
+		},
 		{Shard: 2, Index: 7, Members: []memberHash{{Member: "n1", Hash: b}, {Member: "n2", Hash: a}}},
 	}})
 }

@@ -120,7 +120,14 @@ type Counts struct {
 }
 
 func CountsOf(c holdfast.Counts) Counts {
-	return Counts{Capacity: c.Free + c.Held + c.Paying + c.Sold + c.Blocked, Free: c.Free, Held: c.Held, Paying: c.Paying, Sold: c.Sold, Blocked: c.Blocked}
+	return Counts{
+		Capacity: c.Free + c.Held + c.Paying + c.Sold + c.Blocked,
+		Free:     c.Free,
+		Held:     c.Held,
+		Paying:   c.Paying,
+		Sold:     c.Sold,
+		Blocked:  c.Blocked,
+	}
 }
 
 // Seat is a seat's number and its name, such as "101, row A, seat 12".

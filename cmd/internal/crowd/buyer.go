@@ -65,9 +65,11 @@ type buyer struct {
 func (crowd *Crowd) newBuyer(state waiter, cookies string) *buyer {
 	b, n := &buyer{Crowd: crowd, waiter: state}, state.buyerNumber
 	b.rng = rand.New(&b.random)
-	b.Visitor = visitor.New(visitor.Config{Frontends: crowd.frontends[n%len(crowd.frontends)], Event: crowd.cfg.Event.Spec.Name,
-		HTTP: crowd.http, Browser: true, Cookies: cookies, Patience: patience, OnRetry: crowd.recordRetry,
-		Address: netip.AddrFrom4([4]byte{10, byte(n >> 16), byte(n >> 8), byte(n)}).String()})
+	b.Visitor = visitor.New(
+		visitor.Config{Frontends: crowd.frontends[n%len(crowd.frontends)], Event: crowd.cfg.Event.Spec.Name,
+			HTTP: crowd.http, Browser: true, Cookies: cookies, Patience: patience, OnRetry: crowd.recordRetry,
+			Address: netip.AddrFrom4([4]byte{10, byte(n >> 16), byte(n >> 8), byte(n)}).String()},
+	)
 	return b
 }
 

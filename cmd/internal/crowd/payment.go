@@ -25,7 +25,10 @@ const (
 // pay begins a payment, pays at the provider, and waits for the frontend's confirmation.
 func (b *buyer) pay(ctx context.Context, hold buyerHold) outcome {
 	var c visitor.Checkout
-	who := visitor.Buyer{Mail: fmt.Sprintf("buyer-%d@example.org", b.buyerNumber), Name: fmt.Sprintf("Buyer %d", b.buyerNumber)}
+	who := visitor.Buyer{
+		Mail: fmt.Sprintf("buyer-%d@example.org", b.buyerNumber),
+		Name: fmt.Sprintf("Buyer %d", b.buyerNumber),
+	}
 	asked, sent, err := b.takeClickTime(), time.Now(), error(nil)
 	for again := true; again; {
 		key := visitor.NewKey() // each click on the pay button gets a new idempotency key
@@ -107,7 +110,10 @@ func (b *buyer) awaitConfirmation(ctx context.Context, hold buyerHold, c visitor
 	// Poll until the hold and its grace period have expired, by which time the frontend must give a final answer.
 	for deadline := hold.earliestExpiry.Add(holdfast.PaymentGracePeriod + patience); ; {
 		var confirmation visitor.Confirmation
-		err := b.request(ctx, func(ctx context.Context) (err error) { confirmation, err = b.Confirm(ctx, hold.ID); return err })
+		err := b.request(
+			ctx,
+			func(ctx context.Context) (err error) { confirmation, err = b.Confirm(ctx, hold.ID); return err },
+		)
 		if err != nil {
 			how := b.checkRefusal("sell", hold, err)
 			if how == unanswered {
@@ -124,7 +130,8 @@ func (b *buyer) awaitConfirmation(ctx context.Context, hold buyerHold, c visitor
 		case "failed":
 			return abandonedPayment
 		}
-		if time.Now().After(deadline) || !timing.Sleep(ctx, max(time.Duration(confirmation.NextPollMs)*time.Millisecond, retryDelayMin)) {
+		if time.Now().After(deadline) ||
+			!timing.Sleep(ctx, max(time.Duration(confirmation.NextPollMs)*time.Millisecond, retryDelayMin)) {
 			return b.leaveUnconfirmed(hold, unanswered)
 		}
 	}
@@ -137,8 +144,14 @@ func (b *buyer) recordSale(hold buyerHold, c visitor.Checkout, order string) out
 		b.recordHoldViolation("%s became %s", hold.ID, order)
 		return unanswered
 	}
-	t := Sale{Order: id.Order(), Buyer: b.key.Buyer(),
-		Amount: holdfast.Money{AmountMinor: c.Quote.Total.AmountMinor, Currency: holdfast.Currency(c.Quote.Total.Currency)}}
+	t := Sale{
+		Order: id.Order(),
+		Buyer: b.key.Buyer(),
+		Amount: holdfast.Money{
+			AmountMinor: c.Quote.Total.AmountMinor,
+			Currency:    holdfast.Currency(c.Quote.Total.Currency),
+		},
+	}
 	for _, s := range hold.Seats {
 		t.Seats = append(t.Seats, holdfast.SeatIndex(s.Index))
 	}
@@ -157,7 +170,13 @@ func (b *buyer) checkRefusal(what string, hold buyerHold, err error) outcome {
 		return unanswered
 	}
 	if early := time.Until(hold.earliestExpiry); early > 0 || apiErr.Code != holdfast.HoldExpired.String() {
-		b.recordHoldViolation("%s: %s of %s, %v before it should expire", what, apiErr.Error(), hold.ID, early.Round(time.Millisecond))
+		b.recordHoldViolation(
+			"%s: %s of %s, %v before it should expire",
+			what,
+			apiErr.Error(),
+			hold.ID,
+			early.Round(time.Millisecond),
+		)
 	}
 	return paidTooLate
 }

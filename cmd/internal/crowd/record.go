@@ -31,9 +31,22 @@ const (
 	outcomeCount
 )
 
-var outcomeNames = [outcomeCount]string{"ongoing", "bought", "sold_out", "gave_up", "released_hold", "abandoned_hold",
-	"abandoned_payment", "paid_unconfirmed", "paid_too_late", "session_expired", "join_refused", "left_queue", "entry_lost",
-	"dropped"}
+var outcomeNames = [outcomeCount]string{
+	"ongoing",
+	"bought",
+	"sold_out",
+	"gave_up",
+	"released_hold",
+	"abandoned_hold",
+	"abandoned_payment",
+	"paid_unconfirmed",
+	"paid_too_late",
+	"session_expired",
+	"join_refused",
+	"left_queue",
+	"entry_lost",
+	"dropped",
+}
 
 func (e outcome) String() string { return outcomeNames[e] }
 

@@ -119,7 +119,9 @@ func (b *buyer) firstChoice(count int) visitor.SeatSelection {
 	case kind < pickOnMapShare && len(b.rows) > 0:
 		return b.pickOnMap(count)
 	case kind < pickOnMapShare+generalShare && len(b.general) > 0:
-		return visitor.SeatSelection{General: &visitor.General{Section: int(b.general[b.rng.IntN(len(b.general))]), Count: count}}
+		return visitor.SeatSelection{
+			General: &visitor.General{Section: int(b.general[b.rng.IntN(len(b.general))]), Count: count},
+		}
 	}
 	tier := b.rng.IntN(len(b.cfg.Event.Spec.Tiers))
 	return visitor.SeatSelection{Best: &visitor.Best{Count: count, Tier: &tier}}

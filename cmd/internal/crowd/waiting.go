@@ -43,7 +43,12 @@ type screen struct {
 }
 
 func newScreen(page, sale string, paused, leaderless bool) screen {
-	return screen{crc32.ChecksumIEEE([]byte(page + " " + sale)), page == "sold_out" || page == "sale_over", paused, leaderless}
+	return screen{
+		crc32.ChecksumIEEE([]byte(page + " " + sale)),
+		page == "sold_out" || page == "sale_over",
+		paused,
+		leaderless,
+	}
 }
 
 // arrive opens the event's page and joins the queue. Latency is measured from due, the scheduled arrival time.
@@ -222,8 +227,12 @@ func (b *buyer) askFrontend(ctx context.Context) (queue.Outlook, error) {
 		b.screen = now
 		_, err = b.fetch(ctx, b.pagePath("/queue"))
 	}
-	return queue.Outlook{TurnHasCome: !visitor.IsWaiting(entry.State), Ahead: entry.Ahead, Availability: queue.Availability(entry.Availability),
-		NextPoll: time.Duration(entry.NextPollMs) * time.Millisecond}, err
+	return queue.Outlook{
+		TurnHasCome:  !visitor.IsWaiting(entry.State),
+		Ahead:        entry.Ahead,
+		Availability: queue.Availability(entry.Availability),
+		NextPoll:     time.Duration(entry.NextPollMs) * time.Millisecond,
+	}, err
 }
 
 // leaveQueue leaves the queue and then loads the event's page, as a browser would.

@@ -34,7 +34,10 @@ func saleEvidence(t *testing.T) evidence {
 	}
 	spec := parsed.Spec
 	spec.HoldRules.HoldTTLMs = 1000
-	e := evidence{queue: holdfast.Queue{QueueSummary: holdfast.QueueSummary{Joined: 13, DrawnEntries: 5}}, queueNumbers: 12}
+	e := evidence{
+		queue:        holdfast.Queue{QueueSummary: holdfast.QueueSummary{Joined: 13, DrawnEntries: 5}},
+		queueNumbers: 12,
+	}
 	ref := cluster.LoadEvent(spec)
 	for n := range byte(12) {
 		buyer := holdfast.BuyerID{n + 1}
@@ -48,12 +51,23 @@ func saleEvidence(t *testing.T) evidence {
 		if n%3 == 2 {
 			continue // every third buyer abandons the hold
 		}
-		o, err := c.Sell(t.Context(), client.SellRequest{Event: ref, Hold: h.ID, SaleKind: holdfast.SoldByInvoice, Amount: h.Amount})
+		o, err := c.Sell(
+			t.Context(),
+			client.SellRequest{Event: ref, Hold: h.ID, SaleKind: holdfast.SoldByInvoice, Amount: h.Amount},
+		)
 		if err != nil {
 			t.Fatal(err)
 		}
 		e.confirmed = append(e.confirmed, crowd.Sale{Order: o.ID, Buyer: buyer, Seats: h.Seats, Amount: h.Amount})
-		e.payments = append(e.payments, holdfast.Payment{Hold: h.ID, State: holdfast.PaymentCaptured, Order: h.ID.Order(), Ledger: holdfast.Ledger{Captured: h.Amount.AmountMinor}})
+		e.payments = append(
+			e.payments,
+			holdfast.Payment{
+				Hold:   h.ID,
+				State:  holdfast.PaymentCaptured,
+				Order:  h.ID.Order(),
+				Ledger: holdfast.Ledger{Captured: h.Amount.AmountMinor},
+			},
+		)
 		e.reconciliation.CapturedMinor, e.reconciliation.PaymentsInShard = e.reconciliation.CapturedMinor+h.Amount.AmountMinor, e.reconciliation.PaymentsInShard+1
 	}
 	cluster.Advance(2 * time.Second) // let the abandoned holds expire
@@ -130,7 +144,13 @@ func TestAuditDetectsEachError(t *testing.T) {
 		{"a seat was blocked", func(e *evidence) { e.seats[slices.Index(e.seats, holdfast.Free)] = holdfast.Blocked }, "blocked seats stayed blocked"},
 	} {
 		e := whole
-		e.confirmed, e.orders, e.seats = slices.Clone(whole.confirmed), slices.Clone(whole.orders), slices.Clone(whole.seats)
+		e.confirmed, e.orders, e.seats = slices.Clone(
+			whole.confirmed,
+		), slices.Clone(
+			whole.orders,
+		), slices.Clone(
+			whole.seats,
+		)
 		e.event.Sections, e.visits = slices.Clone(whole.event.Sections), slices.Clone(whole.visits)
 		for i := range e.confirmed {
 			e.confirmed[i].Seats = slices.Clone(e.confirmed[i].Seats)

@@ -69,7 +69,12 @@ func (d *demonstration) measureWhenMostlySold(ctx context.Context, m *measuremen
 		})
 	})
 	for timing.Sleep(ctx, 250*time.Millisecond) {
-		if e, err := d.client.Event(ctx, d.event.EventRef, client.AllowStale()); err == nil && e.Total.Sold*10 >= d.seats*9 {
+		if e, err := d.client.Event(
+			ctx,
+			d.event.EventRef,
+			client.AllowStale(),
+		); err == nil &&
+			e.Total.Sold*10 >= d.seats*9 {
 			m.atMostlySold, m.mostlySoldSeats = d.readMeters(), e.Total.Sold
 			return
 		}
@@ -92,7 +97,10 @@ func (d *demonstration) readMemory(ctx context.Context) (m memory, err error) {
 		// Each request forces a GC. Repeat it, because pooled connection buffers take more than one GC cycle to be
 		// freed.
 		for range 3 {
-			if text, err = localcluster.Download(ctx, "http://"+f.AdminAddress+"/debug/pprof/heap?gc=1&debug=1"); err != nil {
+			if text, err = localcluster.Download(
+				ctx,
+				"http://"+f.AdminAddress+"/debug/pprof/heap?gc=1&debug=1",
+			); err != nil {
 				return m, err
 			}
 		}
@@ -224,7 +232,10 @@ func (d *demonstration) profile(ctx context.Context, dir, phase string, length t
 				d.screen.log("no profile of %s: %v", p.Name, err)
 				return
 			}
-			errs[i] = errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(filepath.Join(dir, p.Name+"-"+phase+".pprof"), data, 0o644))
+			errs[i] = errors.Join(
+				os.MkdirAll(dir, 0o755),
+				os.WriteFile(filepath.Join(dir, p.Name+"-"+phase+".pprof"), data, 0o644),
+			)
 		})
 	}
 	return func() error { wg.Wait(); return errors.Join(errs...) }

@@ -95,8 +95,13 @@ func (r *MinuteReport) checkSale(short bool) {
 		r.check("the event sold out", r.Sold == r.Capacity, "%d of %d seats were sold", r.Sold, r.Capacity)
 	}
 	if r.ProviderLimit < localcluster.ProviderLimitDefault {
-		r.check("no hold expired under the provider's rate limit", r.HoldsExpiredPaying == 0,
-			"%d holds expired while their buyers paid; the provider refused %d requests", r.HoldsExpiredPaying, r.ProviderLimited)
+		r.check(
+			"no hold expired under the provider's rate limit",
+			r.HoldsExpiredPaying == 0,
+			"%d holds expired while their buyers paid; the provider refused %d requests",
+			r.HoldsExpiredPaying,
+			r.ProviderLimited,
+		)
 	}
 	r.OK = r.failedChecks() == ""
 }
@@ -110,12 +115,23 @@ type figure struct {
 // figures returns the measurements that the report prints and compares between builds.
 func (r *MinuteReport) figures() []figure {
 	return []figure{
-		{"product_cpu_ms_per_buyer", r.CPUPerBuyerMs, true}, {"product_cpu_ms_per_order", r.CPUPerOrderMs, true},
-		{"generator_cpu_share", r.GeneratorShare, false}, {"bytes_per_waiting_visitor", r.BytesPerVisitor, false},
-		{"requests_per_buyer", r.RequestsPerBuyer, false}, {"requests_per_order", r.RequestsPerOrder, false},
-		{"log_entries_per_order", r.EntriesPerOrder, false}, {"provider_requests_per_order", r.ProviderPerOrder, false},
-		{"hold_p50_ms", r.HoldP50Ms, false}, {"hold_p99_ms", r.HoldP99Ms, false}, {"checkout_p99_ms", r.CheckoutP99Ms, false},
-		{"write_gap_ms", float64(r.WriteGapMs), false}, {"sale_ms", float64(r.SaleMs), false},
+		{"product_cpu_ms_per_buyer", r.CPUPerBuyerMs, true},
+		{"product_cpu_ms_per_order", r.CPUPerOrderMs, true},
+		{"generator_cpu_share", r.GeneratorShare, false},
+		{"bytes_per_waiting_visitor", r.BytesPerVisitor, false},
+		{"requests_per_buyer", r.RequestsPerBuyer, false},
+		{"requests_per_order", r.RequestsPerOrder, false},
+		{"log_entries_per_order", r.EntriesPerOrder, false},
+		{"provider_requests_per_order", r.ProviderPerOrder, false},
+		{
+			"hold_p50_ms",
+			r.HoldP50Ms,
+			false,
+		},
+		{"hold_p99_ms", r.HoldP99Ms, false},
+		{"checkout_p99_ms", r.CheckoutP99Ms, false},
+		{"write_gap_ms", float64(r.WriteGapMs), false},
+		{"sale_ms", float64(r.SaleMs), false},
 	}
 }
 
@@ -126,7 +142,13 @@ func (r *MinuteReport) compare(other *MinuteReport, ratioMax float64) {
 	for i, f := range r.figures() {
 		ratio := per(f.value, other.figures()[i].value)
 		if r.Ratios[f.name] = ratio; f.hasRatioLimit && ratioMax > 0 {
-			r.check(f.name+" has not grown", ratio > 0 && ratio <= ratioMax, "%.2f times the other build's; the limit is %.2f", ratio, ratioMax)
+			r.check(
+				f.name+" has not grown",
+				ratio > 0 && ratio <= ratioMax,
+				"%.2f times the other build's; the limit is %.2f",
+				ratio,
+				ratioMax,
+			)
 		}
 	}
 	r.OK = r.failedChecks() == ""

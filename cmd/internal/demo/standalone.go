@@ -100,7 +100,12 @@ func (d *demonstration) printAnswer(v console.Answer) error {
 }
 
 func (d *demonstration) describeShop() shopOutput {
-	o := shopOutput{Event: d.spec.Name, Addresses: d.shop.Addresses, Sandbox: d.shop.SandboxURL, Endpoints: d.cluster.Endpoints()}
+	o := shopOutput{
+		Event:     d.spec.Name,
+		Addresses: d.shop.Addresses,
+		Sandbox:   d.shop.SandboxURL,
+		Endpoints: d.cluster.Endpoints(),
+	}
 	o.Dashboard = d.dashboardLink
 	for _, m := range d.cluster.Processes() {
 		o.Processes = append(o.Processes, d.describeProcess(m))

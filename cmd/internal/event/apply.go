@@ -26,7 +26,8 @@ import (
 // This file implements the commands "event plan", "event apply", "event publish" and "event delete".
 
 func filesFlag(c *cobra.Command) *[]string {
-	return c.Flags().StringArrayP("file", "f", nil, "event file, or folder with event files; - reads standard input; repeatable")
+	return c.Flags().
+		StringArrayP("file", "f", nil, "event file, or folder with event files; - reads standard input; repeatable")
 }
 
 func (a *app) eventPlan() *cobra.Command {
@@ -80,9 +81,19 @@ func (a *app) planEvents(cmd *cobra.Command, paths []string) ([]eventfile.File, 
 		if err != nil {
 			return nil, nil, err
 		}
-		if have := plan.Current.Spec.TimeZone.Release; plan.Changes() && have != "" && !timezone.IsNewerThan(have) && have != timezone.Release() {
-			return nil, nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "event", Field: "venue.time_zone", Message: fmt.Sprintf(
-				"%s was described with the time zone rules of release %s, and this program has the older %s: update the program or the package tzdata; nothing was changed", plan.Next.Name, have, timezone.Release())}
+		if have := plan.Current.Spec.TimeZone.Release; plan.Changes() && have != "" && !timezone.IsNewerThan(have) &&
+			have != timezone.Release() {
+			return nil, nil, &holdfast.Error{
+				Kind:  holdfast.Invalid,
+				Op:    "event",
+				Field: "venue.time_zone",
+				Message: fmt.Sprintf(
+					"%s was described with the time zone rules of release %s, and this program has the older %s: update the program or the package tzdata; nothing was changed",
+					plan.Next.Name,
+					have,
+					timezone.Release(),
+				),
+			}
 		}
 		plans = append(plans, plan)
 	}
@@ -229,7 +240,9 @@ func planWarnings(p *view.Plan) (warnings []string) {
 	}
 	if p.RevokedCodes > 0 {
 		warnings = append(warnings, fmt.Sprintf(
-			"access codes are revoked, because their phase, allocation, price type or seat is gone: %d", p.RevokedCodes))
+			"access codes are revoked, because their phase, allocation, price type or seat is gone: %d",
+			p.RevokedCodes,
+		))
 	}
 	return warnings
 }
@@ -309,8 +322,12 @@ func (a *app) confirmPlans(cmd *cobra.Command, plans []view.Plan, yes bool) ([][
 			}
 		}
 		if !yes && !a.ask(cmd, "Apply this to %s, which has %d orders?", p.Next.Name, p.Current.Orders) {
-			return nil, &holdfast.Refusal{Op: "apply " + p.Next.Name, Outcome: holdfast.ConfirmationRequired,
-				Field: p.Impacts[0].Field, Reason: "people have tickets, so this needs a confirmation: " + p.Impacts[0].Text}
+			return nil, &holdfast.Refusal{
+				Op:      "apply " + p.Next.Name,
+				Outcome: holdfast.ConfirmationRequired,
+				Field:   p.Impacts[0].Field,
+				Reason:  "people have tickets, so this needs a confirmation: " + p.Impacts[0].Text,
+			}
 		}
 		options[i] = []client.ChangeOption{client.Confirm(), client.IfVersion(p.Current.Version)}
 	}
@@ -336,7 +353,13 @@ func (a *app) applyFile(ctx context.Context, f eventfile.File, opts []client.Cha
 	if err != nil {
 		fmt.Fprintf(a.Err, "! %s: %v\n", f.Spec.Name, err)
 	}
-	return appliedEvent{Event: applied.ID.String(), Name: f.Spec.Name, Shard: applied.Shard, Version: applied.Version, Capacity: f.Spec.Capacity()}, nil
+	return appliedEvent{
+		Event:    applied.ID.String(),
+		Name:     f.Spec.Name,
+		Shard:    applied.Shard,
+		Version:  applied.Version,
+		Capacity: f.Spec.Capacity(),
+	}, nil
 }
 
 // storePicture uploads the event's picture, unless the cluster already has it.
@@ -429,7 +452,8 @@ opens, and mail problems to the event's contact.`,
 			return a.PrintCheck(out, problems == 0, "%d of %d checks found a problem", problems, len(out.Checks))
 		},
 	}
-	check.Flags().StringVar(&mailConfig, "mail-config", "", "the frontends' mail settings, to test that the mail server accepts them")
+	check.Flags().
+		StringVar(&mailConfig, "mail-config", "", "the frontends' mail settings, to test that the mail server accepts them")
 	return check
 }
 

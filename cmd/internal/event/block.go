@@ -12,7 +12,10 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-func (a *app) eventBlock(verb, short string, change func(*client.Client, context.Context, holdfast.EventRef, ...holdfast.SeatIndex) error) *cobra.Command {
+func (a *app) eventBlock(
+	verb, short string,
+	change func(*client.Client, context.Context, holdfast.EventRef, ...holdfast.SeatIndex) error,
+) *cobra.Command {
 	return &cobra.Command{
 		Use:     verb + " EVENT SEAT...",
 		Short:   short,
@@ -34,7 +37,15 @@ func (a *app) eventBlock(verb, short string, change func(*client.Client, context
 			if e, err = c.Event(cmd.Context(), e.EventRef); err != nil {
 				return err
 			}
-			return a.Print(blockOutput{Event: e.ID.String(), Name: e.Name, Changed: len(seats), Blocked: e.Total.Blocked, Free: e.Total.Free})
+			return a.Print(
+				blockOutput{
+					Event:   e.ID.String(),
+					Name:    e.Name,
+					Changed: len(seats),
+					Blocked: e.Total.Blocked,
+					Free:    e.Total.Free,
+				},
+			)
 		},
 	}
 }

@@ -30,7 +30,12 @@ undone, and it is safe to repeat.`,
 	return a.withProgress(cmd, func(c *client.Client, e *view.Event) error {
 		if !*yes && e.Spec.Status != eventspec.StatusCancelled &&
 			!a.ask(cmd, "Cancel %s for good, and refund all %d orders?", e.Name, e.Orders) {
-			return console.Usage(cmd, "this refunds all %d orders of %s and cannot be undone: add --yes", e.Orders, e.Name)
+			return console.Usage(
+				cmd,
+				"this refunds all %d orders of %s and cannot be undone: add --yes",
+				e.Orders,
+				e.Name,
+			)
 		}
 		return c.CancelEvent(cmd.Context(), e.EventRef, client.Confirm())
 	})
@@ -146,7 +151,8 @@ func (a *app) printProgress(cmd *cobra.Command, c *client.Client, e *view.Event,
 	}
 	if err == nil && wait && p.RefundsFailed+p.MailsFailed > 0 {
 		return &console.CheckFailed{
-			Message: `some refunds or mails failed: see "order list --state refund_failed" and "payments effects --dead-lettered"`}
+			Message: `some refunds or mails failed: see "order list --state refund_failed" and "payments effects --dead-lettered"`,
+		}
 	}
 	return err
 }

@@ -36,7 +36,12 @@ func (a *app) ask(cmd *cobra.Command, format string, args ...any) bool {
 }
 
 // confirming makes a change. If the shard wants a confirmation that --yes has not given, it asks the question.
-func (a *app) confirming(cmd *cobra.Command, yes bool, question string, change func(...client.ChangeOption) error) error {
+func (a *app) confirming(
+	cmd *cobra.Command,
+	yes bool,
+	question string,
+	change func(...client.ChangeOption) error,
+) error {
 	if !yes {
 		if err := change(); !errors.Is(err, holdfast.ConfirmationRequired) || !a.ask(cmd, "%s", question) {
 			return err

@@ -16,10 +16,21 @@ func TestDiffNamesWhatChanges(t *testing.T) {
 	if changes, err := diff(&before, &before); err != nil || len(changes) > 0 {
 		t.Errorf("no difference: %v, %v", changes, err)
 	}
-	after := read(t, strings.NewReplacer("price: 49}", "price: 52}\n  - {name: two, price: 10}", "title: Old\n", "rules: {hold_ttl: 90s}\n").Replace(text))
+	after := read(
+		t,
+		strings.NewReplacer("price: 49}", "price: 52}\n  - {name: two, price: 10}", "title: Old\n", "rules: {hold_ttl: 90s}\n").
+			Replace(text),
+	)
 	changes, err := diff(&before, &after)
 	if want := []difference{
-		{"rules.hold_ttl", "", "1m30s"}, {"tiers[one].price", "49.00", "52.00"}, {"tiers[two].name", "", "two"}, {"tiers[two].price", "", "10.00"},
+		{
+			"rules.hold_ttl",
+			"",
+			"1m30s",
+		},
+		{"tiers[one].price", "49.00", "52.00"},
+		{"tiers[two].name", "", "two"},
+		{"tiers[two].price", "", "10.00"},
 		{"title", "Old", ""},
 	}; err != nil || !reflect.DeepEqual(changes, want) {
 		t.Errorf("got  %v, %v\nwant %v", changes, err, want)
@@ -37,7 +48,14 @@ func TestDiffNamesWhatChanges(t *testing.T) {
 	stale := read(t, text)
 	stale.Queue.SaleMs += 3_600_000
 	changes, err = diff(&stale, &before)
-	if want := []difference{{"queue.sale", "2026-12-15 10:00 in America/Vancouver = 2026-12-15T18:00:00Z", "2026-12-15 10:00 in America/Vancouver = 2026-12-15T17:00:00Z"}}; err != nil || !reflect.DeepEqual(changes, want) {
+	if want := []difference{
+		{
+			"queue.sale",
+			"2026-12-15 10:00 in America/Vancouver = 2026-12-15T18:00:00Z",
+			"2026-12-15 10:00 in America/Vancouver = 2026-12-15T17:00:00Z",
+		},
+	}; err != nil ||
+		!reflect.DeepEqual(changes, want) {
 		t.Errorf("got  %v, %v\nwant %v", changes, err, want)
 	}
 }

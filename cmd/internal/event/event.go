@@ -29,15 +29,34 @@ type app struct{ *cli.App }
 func Command(shared *cli.App) *cobra.Command {
 	a := &app{shared}
 	c := &cobra.Command{Use: "event", Short: "Create, open and watch events"}
-	c.AddCommand(a.eventPlan(), a.eventApply(), a.eventCheck(), capacity.Command(a.Console),
-		a.eventPublish(), a.eventDelete(), a.eventMove(), a.eventExample(), a.eventSchema(), a.eventList(), a.eventShow(), a.eventWatch(),
+	c.AddCommand(
+		a.eventPlan(),
+		a.eventApply(),
+		a.eventCheck(),
+		capacity.Command(a.Console),
+		a.eventPublish(),
+		a.eventDelete(),
+		a.eventMove(),
+		a.eventExample(),
+		a.eventSchema(),
+		a.eventList(),
+		a.eventShow(),
+		a.eventWatch(),
 		a.eventAllocate(),
 		a.eventBlock("block", "Take free seats off sale: all of them or none", (*client.Client).Block),
 		a.eventBlock("unblock", "Put blocked seats back on sale", (*client.Client).Unblock),
-		a.eventCancel(), a.eventPostpone(), a.eventVenue(), a.eventProgress(),
+		a.eventCancel(),
+		a.eventPostpone(),
+		a.eventVenue(),
+		a.eventProgress(),
 		a.eventSale("open", "Open the sale of an event, or continue a paused sale", (*client.Client).OpenSale),
-		a.eventSale("pause", "Pause a sale: no new holds; existing holds can still be paid", (*client.Client).PauseSale),
-		a.eventSale("close", "Close the sale of an event for good", (*client.Client).CloseSale))
+		a.eventSale(
+			"pause",
+			"Pause a sale: no new holds; existing holds can still be paid",
+			(*client.Client).PauseSale,
+		),
+		a.eventSale("close", "Close the sale of an event for good", (*client.Client).CloseSale),
+	)
 	return c
 }
 
@@ -84,7 +103,10 @@ func (a *app) eventList() *cobra.Command {
 			}
 			out := eventListOutput{Items: []eventListItem{}}
 			for _, e := range events {
-				out.Items = append(out.Items, eventListItem{Event: e.ID.String(), Name: e.Name, Title: e.Title, Shard: e.Shard})
+				out.Items = append(
+					out.Items,
+					eventListItem{Event: e.ID.String(), Name: e.Name, Title: e.Title, Shard: e.Shard},
+				)
 			}
 			return a.Print(out)
 		}),
@@ -190,9 +212,25 @@ func utc(t eventspec.LocalTime) *time.Time {
 
 func newEventOutput(e view.Event) eventOutput {
 	d := &e.Spec.Details
-	o := eventOutput{DoorsAt: utc(d.Doors), StartsAt: utc(d.Starts), EndsAt: utc(d.Ends), TimeZone: e.Spec.TimeZone.Name, Venue: d.Venue.Name,
-		Event: e.ID.String(), Name: e.Name, Title: e.Spec.Title, Shard: e.Shard, Sale: e.Sale.String(), Version: e.Version,
-		Revision: e.Revision, Index: e.LogPosition.Index, Currency: e.Spec.Currency, Holds: e.Holds, Orders: e.Orders, Total: console.CountsOf(e.Total)}
+	o := eventOutput{
+		DoorsAt:  utc(d.Doors),
+		StartsAt: utc(d.Starts),
+		EndsAt:   utc(d.Ends),
+		TimeZone: e.Spec.TimeZone.Name,
+		Venue:    d.Venue.Name,
+		Event:    e.ID.String(),
+		Name:     e.Name,
+		Title:    e.Spec.Title,
+		Shard:    e.Shard,
+		Sale:     e.Sale.String(),
+		Version:  e.Version,
+		Revision: e.Revision,
+		Index:    e.LogPosition.Index,
+		Currency: e.Spec.Currency,
+		Holds:    e.Holds,
+		Orders:   e.Orders,
+		Total:    console.CountsOf(e.Total),
+	}
 	o.Waitlisted, o.Cancelled, o.Over = e.Waitlisted, e.Spec.Status == eventspec.StatusCancelled, e.Over
 	for i, n := range e.Sections {
 		sec := &e.Spec.Sections[i]
@@ -200,7 +238,15 @@ func newEventOutput(e view.Event) eventOutput {
 		if e.Spec.Tiers[sec.Tier.Index()].Extra || n == (holdfast.Counts{}) {
 			continue
 		}
-		o.Sections = append(o.Sections, sectionCounts{Name: sec.Name, Tier: e.Spec.Tiers[sec.Tier.Index()].Name, General: sec.General(), Counts: console.CountsOf(n)})
+		o.Sections = append(
+			o.Sections,
+			sectionCounts{
+				Name:    sec.Name,
+				Tier:    e.Spec.Tiers[sec.Tier.Index()].Name,
+				General: sec.General(),
+				Counts:  console.CountsOf(n),
+			},
+		)
 	}
 	for i, n := range e.Tiers {
 		t, list := e.Spec.Tiers[i], &o.Tiers
@@ -210,7 +256,14 @@ func newEventOutput(e view.Event) eventOutput {
 		if t.Extra {
 			list = &o.Extras
 		}
-		*list = append(*list, tierCounts{Name: t.Name, Price: holdfast.Money{AmountMinor: e.Price(holdfast.TierIndex(i), 0), Currency: e.Spec.Currency}, Counts: console.CountsOf(n)})
+		*list = append(
+			*list,
+			tierCounts{
+				Name:   t.Name,
+				Price:  holdfast.Money{AmountMinor: e.Price(holdfast.TierIndex(i), 0), Currency: e.Spec.Currency},
+				Counts: console.CountsOf(n),
+			},
+		)
 	}
 	for i, n := range e.Allocations {
 		name := e.Spec.AllocationName(holdfast.AllocationIndex(i))
@@ -231,7 +284,14 @@ func (o eventOutput) Table(w io.Writer) {
 		console.Row(w, "waitlist", o.Waitlisted, "", "", "")
 	}
 	if o.StartsAt != nil {
-		console.Row(w, "starts", timezone.In(o.StartsAt.UnixMilli(), o.TimeZone).Format("Mon 2 January 2006, 15:04 MST"), "", "", o.Venue)
+		console.Row(
+			w,
+			"starts",
+			timezone.In(o.StartsAt.UnixMilli(), o.TimeZone).Format("Mon 2 January 2006, 15:04 MST"),
+			"",
+			"",
+			o.Venue,
+		)
 	}
 	line := func(name, note any, n console.Counts) {
 		console.Row(w, name, note, n.Capacity, n.Free, n.Held, n.Paying, n.Sold, n.Blocked)
@@ -272,13 +332,22 @@ type phaseOutput struct {
 }
 
 // audienceNames maps each audience (who may buy during a sale phase) to its name in the output.
-var audienceNames = map[eventspec.Audience]string{eventspec.ForEveryone: "everyone", eventspec.ForCodes: "codes", eventspec.ForAddresses: "mail addresses"}
+var audienceNames = map[eventspec.Audience]string{
+	eventspec.ForEveryone:  "everyone",
+	eventspec.ForCodes:     "codes",
+	eventspec.ForAddresses: "mail addresses",
+}
 
 func phaseOutputs(spec *eventspec.Spec, now time.Time) []phaseOutput {
 	phases, current := []phaseOutput{}, spec.PhaseAt(now.UnixMilli())
 	for i := range spec.Phases {
 		p := &spec.Phases[i]
-		out := phaseOutput{Name: p.Name, OpensAt: time.UnixMilli(p.Opens.UnixMs).UTC(), Audience: audienceNames[p.Audience], Open: i == current && p.Opens.UnixMs <= now.UnixMilli() && !spec.IsOver(now.UnixMilli())}
+		out := phaseOutput{
+			Name:     p.Name,
+			OpensAt:  time.UnixMilli(p.Opens.UnixMs).UTC(),
+			Audience: audienceNames[p.Audience],
+			Open:     i == current && p.Opens.UnixMs <= now.UnixMilli() && !spec.IsOver(now.UnixMilli()),
+		}
 		if end := spec.PhaseEndMs(i); end != 0 {
 			out.ClosesAt = new(time.UnixMilli(end).UTC())
 		}
@@ -306,7 +375,10 @@ func printPhases(w io.Writer, phases []phaseOutput, zone string) {
 	}
 }
 
-func (a *app) eventSale(verb, short string, set func(*client.Client, context.Context, holdfast.EventRef) error) *cobra.Command {
+func (a *app) eventSale(
+	verb, short string,
+	set func(*client.Client, context.Context, holdfast.EventRef) error,
+) *cobra.Command {
 	return &cobra.Command{
 		Use:     verb + " EVENT",
 		Short:   short,

@@ -30,7 +30,9 @@ func loadAll(paths []string, stdin io.Reader, warnings io.Writer) (files []event
 				return nil, err
 			}
 			if other, twice := names[f.Spec.Name]; twice {
-				return nil, cli.InvalidEventFile(fmt.Errorf("%s: name: %q is also the name in %s", name, f.Spec.Name, other))
+				return nil, cli.InvalidEventFile(
+					fmt.Errorf("%s: name: %q is also the name in %s", name, f.Spec.Name, other),
+				)
 			}
 			for _, surprise := range eventfile.Surprises(&f.Spec) {
 				fmt.Fprintf(warnings, "! %s: %s\n", f.Spec.Name, surprise)

@@ -100,8 +100,17 @@ func (w *watchPrinter) print(c holdfast.Changes) error {
 	}
 	w.changed += len(c.Seats)
 	if len(w.states) > 0 {
-		out.Counts = new(console.CountsOf(holdfast.Counts{Free: w.counts[holdfast.Free], Held: w.counts[holdfast.Held], Paying: w.counts[holdfast.Paying],
-			Sold: w.counts[holdfast.Sold], Blocked: w.counts[holdfast.Blocked]}))
+		out.Counts = new(
+			console.CountsOf(
+				holdfast.Counts{
+					Free:    w.counts[holdfast.Free],
+					Held:    w.counts[holdfast.Held],
+					Paying:  w.counts[holdfast.Paying],
+					Sold:    w.counts[holdfast.Sold],
+					Blocked: w.counts[holdfast.Blocked],
+				},
+			),
+		)
 	}
 	if w.app.Format == console.FormatJSON {
 		return console.PrintLine(w.app.Out, out)
@@ -116,9 +125,24 @@ func (w *watchPrinter) printLine(o changesOutput) error {
 		return nil
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s  revision %d  sale %s  changed %d", time.Now().Format(time.TimeOnly), o.Revision, o.Sale, w.changed)
+	fmt.Fprintf(
+		&b,
+		"%s  revision %d  sale %s  changed %d",
+		time.Now().Format(time.TimeOnly),
+		o.Revision,
+		o.Sale,
+		w.changed,
+	)
 	if n := o.Counts; n != nil {
-		fmt.Fprintf(&b, "  free %d  held %d  paying %d  sold %d  blocked %d", n.Free, n.Held, n.Paying, n.Sold, n.Blocked)
+		fmt.Fprintf(
+			&b,
+			"  free %d  held %d  paying %d  sold %d  blocked %d",
+			n.Free,
+			n.Held,
+			n.Paying,
+			n.Sold,
+			n.Blocked,
+		)
 	}
 	w.changed, w.lastPrintAt = 0, time.Now()
 	_, err := fmt.Fprintln(w.app.Out, b.String())

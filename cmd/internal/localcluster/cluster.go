@@ -98,9 +98,30 @@ func StartWithTLS(dir string, nodes int) (*Cluster, error) {
 
 // nodeRun returns the command line of a node.
 func (f MemberConfig) nodeRun() []string {
-	return []string{"node", "run", "--name", f.name, "--data-dir", f.Dir, "--listen-raft", f.Raft, "--listen-client", f.client,
-		"--peers", strings.Join(f.Peers, ","), "--bootstrap-expect", strconv.Itoa(len(f.Peers)), "--shards", "1", "--log-level", "warn",
-		"--listen-admin", f.admin, "--orders-per-second", "0"}
+	return []string{
+		"node",
+		"run",
+		"--name",
+		f.name,
+		"--data-dir",
+		f.Dir,
+		"--listen-raft",
+		f.Raft,
+		"--listen-client",
+		f.client,
+		"--peers",
+		strings.Join(f.Peers, ","),
+		"--bootstrap-expect",
+		strconv.Itoa(len(f.Peers)),
+		"--shards",
+		"1",
+		"--log-level",
+		"warn",
+		"--listen-admin",
+		f.admin,
+		"--orders-per-second",
+		"0",
+	}
 }
 
 // StartProcesses starts processes that know each other's addresses, each with a folder and a log in dir.
@@ -112,9 +133,18 @@ func StartProcesses(dir string, nodes int, args func(MemberConfig) []string) (*C
 	peers := addresses[:nodes]
 	c := &Cluster{}
 	for i := range nodes {
-		f := MemberConfig{name: fmt.Sprintf("n%d", i+1), Raft: peers[i], client: addresses[nodes+i], admin: addresses[2*nodes+i], Peers: peers}
+		f := MemberConfig{
+			name:   fmt.Sprintf("n%d", i+1),
+			Raft:   peers[i],
+			client: addresses[nodes+i],
+			admin:  addresses[2*nodes+i],
+			Peers:  peers,
+		}
 		f.Dir = filepath.Join(dir, f.name)
-		c.Members = append(c.Members, &Member{Name: f.name, Dir: f.Dir, ClientAddress: f.client, AdminAddress: f.admin, args: args(f)})
+		c.Members = append(
+			c.Members,
+			&Member{Name: f.name, Dir: f.Dir, ClientAddress: f.client, AdminAddress: f.admin, args: args(f)},
+		)
 	}
 	for _, m := range c.Members {
 		if err := c.Start(m); err != nil {

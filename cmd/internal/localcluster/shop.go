@@ -61,31 +61,61 @@ limits: {frontends: 2, in_flight: 4096, session_per_second: 20, session_burst: 6
 // ProviderLimitDefault.
 func SandboxConfig(seed uint64, limit uint32) sandbox.Config {
 	limit = cmp.Or(limit, ProviderLimitDefault)
-	return sandbox.Config{Seed: seed, Account: ShopAccount, ReadsPerSecond: limit, WritesPerSecond: limit,
-		Latency: sandbox.Latency{Base: 5 * time.Millisecond, Mean: 20 * time.Millisecond, Max: time.Second}, LateAfter: 2 * time.Second,
-		RefundAfter: time.Second, Webhooks: sandbox.Webhooks{Spread: 300 * time.Millisecond, DuplicatesPerMille: 50, LostPerMille: 20}}
+	return sandbox.Config{
+		Seed:            seed,
+		Account:         ShopAccount,
+		ReadsPerSecond:  limit,
+		WritesPerSecond: limit,
+		Latency: sandbox.Latency{
+			Base: 5 * time.Millisecond,
+			Mean: 20 * time.Millisecond,
+			Max:  time.Second,
+		},
+		LateAfter:   2 * time.Second,
+		RefundAfter: time.Second,
+		Webhooks:    sandbox.Webhooks{Spread: 300 * time.Millisecond, DuplicatesPerMille: 50, LostPerMille: 20},
+	}
 }
 
 // StartShop starts the sandbox and the frontends, with their files in dir, and waits until the frontends show the
 // event. Without a mailConfig no mails are sent.
-func StartShop(ctx context.Context, dir string, cluster *Cluster, event string, bank sandbox.Config, mailConfig string) (s *Shop, err error) {
+func StartShop(
+	ctx context.Context,
+	dir string,
+	cluster *Cluster,
+	event string,
+	bank sandbox.Config,
+	mailConfig string,
+) (s *Shop, err error) {
 	addresses, err := loopback.Reserve(2 * shopFrontends)
 	if err != nil {
 		return nil, err
 	}
 	addresses, adminAddresses := addresses[:shopFrontends], addresses[shopFrontends:]
-	s = &Shop{stop: func() {}, limits: payment.RateLimits{ReadsPerSecond: bank.ReadsPerSecond * 4 / 5, WritesPerSecond: bank.WritesPerSecond * 4 / 5}}
+	s = &Shop{
+		stop: func() {},
+		limits: payment.RateLimits{
+			ReadsPerSecond:  bank.ReadsPerSecond * 4 / 5,
+			WritesPerSecond: bank.WritesPerSecond * 4 / 5,
+		},
+	}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, s.Close())
 		}
 	}()
-	keys := shopKeys{secret: "sk_test_" + randomHex(), publishable: "pk_test_" + randomHex(), webhook: "whsec_" + randomHex()}
+	keys := shopKeys{
+		secret:      "sk_test_" + randomHex(),
+		publishable: "pk_test_" + randomHex(),
+		webhook:     "whsec_" + randomHex(),
+	}
 	for _, address := range addresses {
 		s.Addresses = append(s.Addresses, "http://"+address)
 	}
 	// Register only one frontend for webhooks. With two endpoints, the provider would send every webhook to both.
-	bank.Endpoints = []sandbox.Endpoint{{URL: s.Addresses[0] + "/webhooks/stripe", Secret: payment.NewSecret(keys.webhook)}}
+	bank.Endpoints = []sandbox.Endpoint{
+		{URL: s.Addresses[0] + "/webhooks/stripe", Secret: payment.NewSecret(keys.webhook)},
+	}
 	if err := s.startSandbox(bank, keys); err != nil {
 		return s, err
 	}
@@ -98,10 +128,35 @@ func StartShop(ctx context.Context, dir string, cluster *Cluster, event string, 
 	}
 	for i, address := range addresses {
 		name := fmt.Sprintf("f%d", i+1)
-		m, err := cluster.StartProcess(name, filepath.Join(dir, name), append([]string{"frontend", "run", "--name", name, "--listen", address,
-			"--endpoints", strings.Join(cluster.Endpoints(), ","), "--payments", "sandbox", "--sandbox", s.SandboxURL, "--publishable-key", keys.publishable,
-			"--payments-reads", fmt.Sprint(s.limits.ReadsPerSecond), "--payments-writes", fmt.Sprint(s.limits.WritesPerSecond),
-			"--listen-admin", adminAddresses[i], "--trusted-proxies", "127.0.0.0/8", "--log-level", "warn"}, files...)...)
+		m, err := cluster.StartProcess(
+			name,
+			filepath.Join(dir, name),
+			append([]string{
+				"frontend",
+				"run",
+				"--name",
+				name,
+				"--listen",
+				address,
+				"--endpoints",
+				strings.Join(cluster.Endpoints(), ","),
+				"--payments",
+				"sandbox",
+				"--sandbox",
+				s.SandboxURL,
+				"--publishable-key",
+				keys.publishable,
+				"--payments-reads",
+				fmt.Sprint(s.limits.ReadsPerSecond),
+				"--payments-writes",
+				fmt.Sprint(s.limits.WritesPerSecond),
+				"--listen-admin",
+				adminAddresses[i],
+				"--trusted-proxies",
+				"127.0.0.0/8",
+				"--log-level",
+				"warn",
+			}, files...)...)
 		if err != nil {
 			return s, err
 		}
@@ -167,7 +222,12 @@ func (s *Shop) Ready(ctx context.Context, event string) error {
 				return fmt.Errorf("%s exited unexpectedly; its log ends with:\n%s", m.Name, m.LogTail())
 			}
 			if !timing.Sleep(ctx, 20*time.Millisecond) {
-				return &holdfast.Error{Kind: holdfast.Unavailable, Op: "start", Message: "a frontend did not become ready", Err: ctx.Err()}
+				return &holdfast.Error{
+					Kind:    holdfast.Unavailable,
+					Op:      "start",
+					Message: "a frontend did not become ready",
+					Err:     ctx.Err(),
+				}
 			}
 		}
 	}

@@ -37,7 +37,12 @@ func (a *app) orderList() *cobra.Command {
 	state := c.Flags().String("state", "", "only orders in this state: "+strings.Join(orderdesk.States, ", "))
 	return a.orderDesk(c, func(r *orderRun, _ []string) error {
 		if *state != "" && !slices.Contains(orderdesk.States, *state) {
-			return console.Usage(c, "--state: there is no state %q%s", *state, suggest.DidYouMean(*state, orderdesk.States))
+			return console.Usage(
+				c,
+				"--state: there is no state %q%s",
+				*state,
+				suggest.DidYouMean(*state, orderdesk.States),
+			)
 		}
 		return r.printOrders("", *state)
 	})
@@ -76,7 +81,12 @@ Names and addresses are read from standard input, so that the list of processes 
 			}
 			texts = append(texts, text)
 		}
-		if texts = slices.DeleteFunc(texts, func(s string) bool { return strings.TrimSpace(s) == "" }); len(texts) != 1 {
+		if texts = slices.DeleteFunc(
+			texts,
+			func(s string) bool { return strings.TrimSpace(s) == "" },
+		); len(
+			texts,
+		) != 1 {
 			return console.Usage(c, "give one of TEXT, --name, --mail, --contact, --payment and --buyer")
 		}
 		return r.printOrders(texts[0], "")
@@ -158,7 +168,11 @@ func (r *orderRun) namesViaDashboard(state string) (map[string]string, error) {
 func (r *orderRun) findViaDashboard(text string) iter.Seq2[report.Order, error] {
 	return func(yield func(report.Order, error) bool) {
 		var lines bytes.Buffer
-		if err := r.postToDashboard(&lines, "", url.Values{"query": {text}, "format": {console.FormatJSON}}); err != nil {
+		if err := r.postToDashboard(
+			&lines,
+			"",
+			url.Values{"query": {text}, "format": {console.FormatJSON}},
+		); err != nil {
 			yield(report.Order{}, err)
 			return
 		}
@@ -211,6 +225,16 @@ func (o orderListOutput) Table(w io.Writer) {
 		if len(item.FailedRefunds) > 0 {
 			state += ", refund failed"
 		}
-		console.Row(w, item.Order, state, console.Money(item.Amount), item.unrefunded, item.SoldAt, item.Code, item.Payment, item.Name)
+		console.Row(
+			w,
+			item.Order,
+			state,
+			console.Money(item.Amount),
+			item.unrefunded,
+			item.SoldAt,
+			item.Code,
+			item.Payment,
+			item.Name,
+		)
 	}
 }

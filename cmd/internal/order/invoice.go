@@ -65,7 +65,13 @@ the questions and sells nothing.`,
 			if err != nil {
 				return err
 			}
-			return a.invoice(cmd, c, &event, hold, client.SellRequest{CommandID: id, Event: event.EventRef, MailHash: contact})
+			return a.invoice(
+				cmd,
+				c,
+				&event,
+				hold,
+				client.SellRequest{CommandID: id, Event: event.EventRef, MailHash: contact},
+			)
 		},
 	}
 	c.Flags().BoolVar(&customer.mail, "mail", false, "send the tickets to the address on standard input")
@@ -180,7 +186,13 @@ func describeQuestion(q eventspec.Question) string {
 	return fmt.Sprintf("%s: %s (%s)", q.Name, q.Label, form)
 }
 
-func (a *app) invoice(cmd *cobra.Command, c *client.Client, e *view.Event, hold holdfast.HoldID, sale client.SellRequest) error {
+func (a *app) invoice(
+	cmd *cobra.Command,
+	c *client.Client,
+	e *view.Event,
+	hold holdfast.HoldID,
+	sale client.SellRequest,
+) error {
 	h, err := c.GetHold(cmd.Context(), sale.Event, hold)
 	if err != nil {
 		return err
@@ -211,7 +223,11 @@ tickets.`,
 		Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !link.given() {
-				return console.Usage(cmd, "--secret-file or %s is required: the secret of the frontends", frontend.SecretEnv)
+				return console.Usage(
+					cmd,
+					"--secret-file or %s is required: the secret of the frontends",
+					frontend.SecretEnv,
+				)
 			}
 			if err := checkOrderName(args[1]); err != nil {
 				return err
@@ -257,8 +273,10 @@ type linkFlags struct{ secretFile, publicURL string }
 
 func newLinkFlags(c *cobra.Command) *linkFlags {
 	f := &linkFlags{}
-	c.Flags().StringVar(&f.secretFile, "secret-file", "", "file with the secrets of the frontends; without it they come from "+frontend.SecretEnv)
-	c.Flags().StringVar(&f.publicURL, "public-url", "", "address of the frontends, for the link; without it only the path is printed")
+	c.Flags().
+		StringVar(&f.secretFile, "secret-file", "", "file with the secrets of the frontends; without it they come from "+frontend.SecretEnv)
+	c.Flags().
+		StringVar(&f.publicURL, "public-url", "", "address of the frontends, for the link; without it only the path is printed")
 	return f
 }
 
@@ -268,7 +286,12 @@ func (f *linkFlags) secrets() (*frontend.Secrets, error) {
 	return frontend.ReadSecrets(f.secretFile, slog.New(slog.DiscardHandler))
 }
 
-func (f *linkFlags) page(secrets *frontend.Secrets, event holdfast.EventID, id holdfast.OrderID, ticketVersion uint16) string {
+func (f *linkFlags) page(
+	secrets *frontend.Secrets,
+	event holdfast.EventID,
+	id holdfast.OrderID,
+	ticketVersion uint16,
+) string {
 	return strings.TrimSuffix(f.publicURL, "/") + secrets.OrderPath(event, id, ticketVersion)
 }
 

@@ -29,10 +29,21 @@ type app struct{ *cli.App }
 // Command returns the "holdfast order" command with its subcommands.
 func Command(shared *cli.App) *cobra.Command {
 	a := &app{shared}
-	c := &cobra.Command{Use: "order", Short: "Find, change and refund orders, and sell by invoice",
-		Long: "Find, change and refund orders, and sell by invoice. ORDER is an order's id, or its short code such as K7M3QXA."}
-	c.AddCommand(a.orderShow(), a.orderList(), a.orderFind(), a.orderRefund(), a.orderInvoice(), a.orderResend(), a.orderChange(),
-		a.orderTickets())
+	c := &cobra.Command{
+		Use:   "order",
+		Short: "Find, change and refund orders, and sell by invoice",
+		Long:  "Find, change and refund orders, and sell by invoice. ORDER is an order's id, or its short code such as K7M3QXA.",
+	}
+	c.AddCommand(
+		a.orderShow(),
+		a.orderList(),
+		a.orderFind(),
+		a.orderRefund(),
+		a.orderInvoice(),
+		a.orderResend(),
+		a.orderChange(),
+		a.orderTickets(),
+	)
 	return c
 }
 
@@ -225,13 +236,34 @@ type manualRefundOutput struct {
 	Reference   string `json:"reference"`
 }
 
-var saleKindNames = map[holdfast.SaleKind]string{holdfast.SoldByPayment: "paid", holdfast.SoldWithoutCharge: "free", holdfast.SoldByInvoice: "invoiced"}
+var saleKindNames = map[holdfast.SaleKind]string{
+	holdfast.SoldByPayment:     "paid",
+	holdfast.SoldWithoutCharge: "free",
+	holdfast.SoldByInvoice:     "invoiced",
+}
 
 func newOrderOutput(o holdfast.Order, e *view.Event) orderOutput {
-	out := orderOutput{Order: o.ID.String(), Event: o.Event.ID.String(), Buyer: o.Buyer.String(), Seats: console.TicketSeatsOf(e.Layout, o.Tickets), Amount: o.Amount,
-		Kind: saleKindNames[o.SaleKind], Payment: o.Payment, Attempt: o.Attempt, SoldAt: o.SoldAt.UTC().Format(console.TimeLayout), Shard: o.LogPosition.Shard, Index: o.LogPosition.Index,
-		State: o.State.String(), CapturedMinor: o.Ledger.Captured, OwedMinor: o.Ledger.Owed, RefundedMinor: o.Ledger.Refunded, ChargedBackMinor: o.Ledger.ChargedBack,
-		Disputed: o.Disputed, Code: o.Code.String(), RecordsJSON: ordersummary.New(o, e.Spec, e.Layout).Records()}
+	out := orderOutput{
+		Order:            o.ID.String(),
+		Event:            o.Event.ID.String(),
+		Buyer:            o.Buyer.String(),
+		Seats:            console.TicketSeatsOf(e.Layout, o.Tickets),
+		Amount:           o.Amount,
+		Kind:             saleKindNames[o.SaleKind],
+		Payment:          o.Payment,
+		Attempt:          o.Attempt,
+		SoldAt:           o.SoldAt.UTC().Format(console.TimeLayout),
+		Shard:            o.LogPosition.Shard,
+		Index:            o.LogPosition.Index,
+		State:            o.State.String(),
+		CapturedMinor:    o.Ledger.Captured,
+		OwedMinor:        o.Ledger.Owed,
+		RefundedMinor:    o.Ledger.Refunded,
+		ChargedBackMinor: o.Ledger.ChargedBack,
+		Disputed:         o.Disputed,
+		Code:             o.Code.String(),
+		RecordsJSON:      ordersummary.New(o, e.Spec, e.Layout).Records(),
+	}
 	for _, l := range o.Amounts.LineItems() {
 		out.LineItems = append(out.LineItems, lineItemOutput{l.Kind.String(), l.AmountMinor})
 	}
@@ -239,7 +271,10 @@ func newOrderOutput(o holdfast.Order, e *view.Event) orderOutput {
 		out.FailedRefunds = append(out.FailedRefunds, failedRefundOutput{r.Effect.String(), r.AmountMinor, r.Code})
 	}
 	for _, r := range o.ManualRefunds {
-		out.ManualRefunds = append(out.ManualRefunds, manualRefundOutput{r.At.UTC().Format(console.TimeLayout), r.AmountMinor, r.Author, r.Reference})
+		out.ManualRefunds = append(
+			out.ManualRefunds,
+			manualRefundOutput{r.At.UTC().Format(console.TimeLayout), r.AmountMinor, r.Author, r.Reference},
+		)
 	}
 	for _, t := range o.Tickets {
 		if !t.Refunded {
@@ -296,7 +331,16 @@ func (o orderOutput) Table(w io.Writer) {
 	money("captured", o.CapturedMinor)
 	money("refund pending", o.OwedMinor)
 	for _, r := range o.FailedRefunds {
-		console.Row(w, "refund failed", fmt.Sprintf("%s, %s: %s", console.Minor(r.AmountMinor, o.Amount.Currency), r.Effect, cmp.Or(r.Code, "not tried yet")))
+		console.Row(
+			w,
+			"refund failed",
+			fmt.Sprintf(
+				"%s, %s: %s",
+				console.Minor(r.AmountMinor, o.Amount.Currency),
+				r.Effect,
+				cmp.Or(r.Code, "not tried yet"),
+			),
+		)
 	}
 	money("refunded", o.RefundedMinor)
 	for _, r := range o.ManualRefunds {
@@ -304,13 +348,27 @@ func (o orderOutput) Table(w io.Writer) {
 		if r.Author != "" {
 			by = " by " + r.Author
 		}
-		console.Row(w, "  by other means", fmt.Sprintf("%s, recorded at %s%s: %s", console.Minor(r.AmountMinor, o.Amount.Currency), r.At, by, r.Reference))
+		console.Row(
+			w,
+			"  by other means",
+			fmt.Sprintf(
+				"%s, recorded at %s%s: %s",
+				console.Minor(r.AmountMinor, o.Amount.Currency),
+				r.At,
+				by,
+				r.Reference,
+			),
+		)
 	}
 	money("charged back", o.ChargedBackMinor)
 	console.Row(w, "sold at", o.SoldAt)
 	for _, t := range o.Tickets {
-		console.Row(w, "ticket "+t.Name, fmt.Sprintf("%s, %s, %s", t.Label, console.Minor(t.TotalMinor, o.Amount.Currency),
-			strings.ReplaceAll(t.Status, "_", " ")))
+		console.Row(
+			w,
+			"ticket "+t.Name,
+			fmt.Sprintf("%s, %s, %s", t.Label, console.Minor(t.TotalMinor, o.Amount.Currency),
+				strings.ReplaceAll(t.Status, "_", " ")),
+		)
 	}
 	if o.OrderFee != nil {
 		money("order fee", o.OrderFee.TotalMinor)

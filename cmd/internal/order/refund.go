@@ -53,8 +53,10 @@ With --by-hand you have returned the money yourself, and the provider is not ask
 	c.Flags().StringVar(&f.amount, "amount", "", "what the buyer gets, such as 12.50")
 	c.Flags().BoolVar(&f.preview, "preview", false, "show what the buyer would get, and change nothing")
 	c.Flags().BoolVar(&f.keep, "keep-seats", false, "do not put the seats on sale again")
-	c.Flags().StringVar(&f.reason, "reason", holdfast.RefundBuyer.String(), "who asked for the refund: buyer or organizer")
-	c.Flags().StringVar(&f.byHand, "by-hand", "", "reference of your transfer or cash payment, without the buyer's name")
+	c.Flags().
+		StringVar(&f.reason, "reason", holdfast.RefundBuyer.String(), "who asked for the refund: buyer or organizer")
+	c.Flags().
+		StringVar(&f.byHand, "by-hand", "", "reference of your transfer or cash payment, without the buyer's name")
 	cli.AddCommandIDFlag(c, &f.repeat)
 	return a.orderDesk(c, func(r *orderRun, _ []string) error {
 		q, err := f.request(r)

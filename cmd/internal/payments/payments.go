@@ -28,7 +28,15 @@ type app struct{ *cli.App }
 func Command(shared *cli.App) *cobra.Command {
 	a := &app{shared}
 	c := &cobra.Command{Use: "payments", Short: "Show and repeat payment work, compare it with the provider"}
-	c.AddCommand(a.paymentsStatus(), a.paymentsEffects(), a.paymentsRetry(), a.paymentsMarkRefunded(), a.paymentsReconcile(), a.paymentsResume(), a.paymentsSandbox())
+	c.AddCommand(
+		a.paymentsStatus(),
+		a.paymentsEffects(),
+		a.paymentsRetry(),
+		a.paymentsMarkRefunded(),
+		a.paymentsReconcile(),
+		a.paymentsResume(),
+		a.paymentsSandbox(),
+	)
 	return c
 }
 
@@ -55,7 +63,9 @@ other means, and then be completed with "payments mark-refunded".`,
 			}
 			for _, e := range out.Effects {
 				if e.DeadLettered > 0 {
-					return &console.CheckFailed{Message: `some payment work is dead-lettered: see "payments effects --dead-lettered", remove the cause, then run "payments retry"; "payments mark-refunded" completes a refund whose money you returned by other means; "order mail" sends a receipt to another address`}
+					return &console.CheckFailed{
+						Message: `some payment work is dead-lettered: see "payments effects --dead-lettered", remove the cause, then run "payments retry"; "payments mark-refunded" completes a refund whose money you returned by other means; "order mail" sends a receipt to another address`,
+					}
 				}
 			}
 			return nil
@@ -93,7 +103,11 @@ func distinctShards(events []holdfast.EventRef) (shards []holdfast.ShardID) {
 	return shards
 }
 
-func countEffects(cmd *cobra.Command, c *client.Client, events []holdfast.EventRef) (out paymentsStatusOutput, err error) {
+func countEffects(
+	cmd *cobra.Command,
+	c *client.Client,
+	events []holdfast.EventRef,
+) (out paymentsStatusOutput, err error) {
 	byKind := map[holdfast.EffectKind]*effectCounts{}
 	for _, shard := range distinctShards(events) {
 		for e, err := range plumbing.Of(c).ShardEffects(cmd.Context(), shard) {
@@ -170,9 +184,25 @@ type ledgerOutput struct {
 	ChargedBackMinor int64             `json:"charged_back_minor"`
 }
 
-func newLedgerOutput(event holdfast.EventRef, currency holdfast.Currency, l holdfast.Ledger, payments int) ledgerOutput {
-	return ledgerOutput{Event: event.ID.String(), Name: event.Name, Payments: payments, Currency: currency, CapturedMinor: l.Captured, CapturingMinor: l.Capturing, NetSalesMinor: l.NetSales,
-		KeptMinor: l.RetainedFees, OwedMinor: l.Owed, RefundedMinor: l.Refunded, ChargedBackMinor: l.ChargedBack}
+func newLedgerOutput(
+	event holdfast.EventRef,
+	currency holdfast.Currency,
+	l holdfast.Ledger,
+	payments int,
+) ledgerOutput {
+	return ledgerOutput{
+		Event:            event.ID.String(),
+		Name:             event.Name,
+		Payments:         payments,
+		Currency:         currency,
+		CapturedMinor:    l.Captured,
+		CapturingMinor:   l.Capturing,
+		NetSalesMinor:    l.NetSales,
+		KeptMinor:        l.RetainedFees,
+		OwedMinor:        l.Owed,
+		RefundedMinor:    l.Refunded,
+		ChargedBackMinor: l.ChargedBack,
+	}
 }
 
 func (o paymentsStatusOutput) Table(w io.Writer) {
@@ -186,11 +216,35 @@ func (o paymentsStatusOutput) Table(w io.Writer) {
 	}
 	if len(o.Events) > 0 {
 		console.Row(w)
-		console.Row(w, "EVENT", "PAYMENTS", "CAPTURED", "TO CAPTURE", "NET SALES", "FEES KEPT", "REFUND PENDING", "REFUNDED", "CHARGED BACK")
+		console.Row(
+			w,
+			"EVENT",
+			"PAYMENTS",
+			"CAPTURED",
+			"TO CAPTURE",
+			"NET SALES",
+			"FEES KEPT",
+			"REFUND PENDING",
+			"REFUNDED",
+			"CHARGED BACK",
+		)
 	}
 	for _, e := range o.Events {
-		console.Row(w, cmp.Or(e.Name, e.Event), e.Payments, console.Minor(e.CapturedMinor, e.Currency), console.Minor(e.CapturingMinor, e.Currency), console.Minor(e.NetSalesMinor, e.Currency), console.Minor(e.KeptMinor, e.Currency),
-			console.Minor(e.OwedMinor, e.Currency), console.Minor(e.RefundedMinor, e.Currency), console.Minor(e.ChargedBackMinor, e.Currency))
+		console.Row(
+			w,
+			cmp.Or(e.Name, e.Event),
+			e.Payments,
+			console.Minor(e.CapturedMinor, e.Currency),
+			console.Minor(e.CapturingMinor, e.Currency),
+			console.Minor(e.NetSalesMinor, e.Currency),
+			console.Minor(e.KeptMinor, e.Currency),
+			console.Minor(
+				e.OwedMinor,
+				e.Currency,
+			),
+			console.Minor(e.RefundedMinor, e.Currency),
+			console.Minor(e.ChargedBackMinor, e.Currency),
+		)
 	}
 }
 
@@ -216,7 +270,10 @@ func (a *app) paymentsEffects() *cobra.Command {
 					if err != nil {
 						return err
 					}
-					named := slices.ContainsFunc(events, func(ref holdfast.EventRef) bool { return ref.ID == e.Event.ID })
+					named := slices.ContainsFunc(
+						events,
+						func(ref holdfast.EventRef) bool { return ref.ID == e.Event.ID },
+					)
 					if named && (!deadLettered || e.DeadLettered()) && (kind == "" || e.Kind.String() == kind) {
 						out.Items = append(out.Items, newEffectOutput(e))
 					}
@@ -262,8 +319,18 @@ type effectOutput struct {
 }
 
 func newEffectOutput(e holdfast.Effect) effectOutput {
-	out := effectOutput{Effect: e.ID.String(), Event: e.Event.ID.String(), Shard: e.Event.Shard, Kind: e.Kind.String(), State: holdfast.EffectPending.String(),
-		Hold: e.Hold.String(), Attempt: e.Attempt, Payment: e.Payment, Tries: e.Tries, Code: e.Code}
+	out := effectOutput{
+		Effect:  e.ID.String(),
+		Event:   e.Event.ID.String(),
+		Shard:   e.Event.Shard,
+		Kind:    e.Kind.String(),
+		State:   holdfast.EffectPending.String(),
+		Hold:    e.Hold.String(),
+		Attempt: e.Attempt,
+		Payment: e.Payment,
+		Tries:   e.Tries,
+		Code:    e.Code,
+	}
 	if e.DeadLettered() {
 		out.State = holdfast.EffectDeadLettered.String()
 	}
@@ -338,7 +405,11 @@ First look at the payment provider whether the refund was made after all, so tha
 		Args:    cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if reference = strings.TrimSpace(reference); reference == "" || len(reference) > command.ReferenceBytesMax {
-				return console.Usage(cmd, "--reference: give the reference of the transfer, at most %d bytes", command.ReferenceBytesMax)
+				return console.Usage(
+					cmd,
+					"--reference: give the reference of the transfer, at most %d bytes",
+					command.ReferenceBytesMax,
+				)
 			}
 			id, err := holdfast.ParseEffectID(args[1])
 			if err != nil {
@@ -354,7 +425,8 @@ First look at the payment provider whether the refund was made after all, so tha
 			return a.Print(markedRefundedOutput{Event: event.ID.String(), Effect: id.String(), Reference: reference})
 		},
 	}
-	c.Flags().StringVar(&reference, "reference", "", "reference of the transfer, for the buyer's questions; no account numbers")
+	c.Flags().
+		StringVar(&reference, "reference", "", "reference of the transfer, for the buyer's questions; no account numbers")
 	return c
 }
 
@@ -370,7 +442,12 @@ func (o markedRefundedOutput) Table(w io.Writer) {
 
 // parseEffects parses args as ids of effects. If args is empty, it returns the ids of the event's effects that have
 // failed permanently (dead-lettered).
-func parseEffects(cmd *cobra.Command, c *client.Client, event holdfast.EventRef, args []string) (ids []holdfast.EffectID, err error) {
+func parseEffects(
+	cmd *cobra.Command,
+	c *client.Client,
+	event holdfast.EventRef,
+	args []string,
+) (ids []holdfast.EffectID, err error) {
 	for _, arg := range args {
 		id, err := holdfast.ParseEffectID(arg)
 		if err != nil {
@@ -426,13 +503,15 @@ event of the shard and repair the differences, then resume, then retry the dead-
 			if err != nil {
 				return err
 			}
-			if err := admin.Of(c).SetRestoreEpoch(cmd.Context(), event.Shard, holdfast.RestoreEpoch(restoreEpoch), true); err != nil {
+			if err := admin.Of(c).
+				SetRestoreEpoch(cmd.Context(), event.Shard, holdfast.RestoreEpoch(restoreEpoch), true); err != nil {
 				return err
 			}
 			return a.Print(resumedOutput{Shard: event.Shard, RestoreEpoch: restoreEpoch})
 		},
 	}
-	c.Flags().Uint32Var(&restoreEpoch, "restore-epoch", 0, "the shard's restore epoch when it was reconciled; refused if it has been restored again since")
+	c.Flags().
+		Uint32Var(&restoreEpoch, "restore-epoch", 0, "the shard's restore epoch when it was reconciled; refused if it has been restored again since")
 	return c
 }
 

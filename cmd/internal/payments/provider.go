@@ -47,10 +47,14 @@ const (
 func (f *ProviderFlags) Add(c *cobra.Command) {
 	c.Flags().StringVar(&f.Name, "payments", "", "payment provider: stripe or sandbox; required")
 	c.Flags().StringVar(&f.SandboxURL, "sandbox", SandboxURLDefault, "with --payments sandbox: address of the sandbox")
-	c.Flags().StringVar(&f.keyFile, "payments-key-file", "", "file with the provider's secret key; default: environment variable "+StripeKeyEnv)
-	c.Flags().StringVar(&f.webhookFile, "payments-webhook-file", "", "file with the secrets of the provider's webhooks, one on each line; default: environment variable "+StripeWebhookEnv)
-	c.Flags().Uint32Var(&f.readsPerSecond, "payments-reads", 80, "the provider's rate limit for reads per second, for the whole cluster")
-	c.Flags().Uint32Var(&f.writesPerSecond, "payments-writes", 80, "the provider's rate limit for writes per second, for the whole cluster")
+	c.Flags().
+		StringVar(&f.keyFile, "payments-key-file", "", "file with the provider's secret key; default: environment variable "+StripeKeyEnv)
+	c.Flags().
+		StringVar(&f.webhookFile, "payments-webhook-file", "", "file with the secrets of the provider's webhooks, one on each line; default: environment variable "+StripeWebhookEnv)
+	c.Flags().
+		Uint32Var(&f.readsPerSecond, "payments-reads", 80, "the provider's rate limit for reads per second, for the whole cluster")
+	c.Flags().
+		Uint32Var(&f.writesPerSecond, "payments-writes", 80, "the provider's rate limit for writes per second, for the whole cluster")
 }
 
 // AddMethods adds the --payment-methods flag, for commands that create payments.
@@ -67,8 +71,12 @@ func (f *ProviderFlags) ParseMethods(cmd *cobra.Command) (err error) {
 		return console.Usage(cmd, "--payment-methods: %v", err)
 	}
 	if slow := f.Methods.FirstSlow(); slow != "" && !f.allowSlow {
-		return console.Usage(cmd, "--payment-methods: %s confirms a payment only after days, and its seats are kept that long: "+
-			"remove it, or add --allow-slow-payments", slow)
+		return console.Usage(
+			cmd,
+			"--payment-methods: %s confirms a payment only after days, and its seats are kept that long: "+
+				"remove it, or add --allow-slow-payments",
+			slow,
+		)
 	}
 	return nil
 }
@@ -85,7 +93,11 @@ func (f *ProviderFlags) CheckNoSecretKey(cmd *cobra.Command) error {
 	case f.Name != providerStripe && f.Name != ProviderSandbox:
 		return console.Usage(cmd, "--payments is required: stripe or sandbox")
 	case f.keyFile != "" || os.Getenv(StripeKeyEnv) != "":
-		return console.Usage(cmd, "--settlement: a frontend that delegates payments must not have the provider's secret key; remove --payments-key-file and %s", StripeKeyEnv)
+		return console.Usage(
+			cmd,
+			"--settlement: a frontend that delegates payments must not have the provider's secret key; remove --payments-key-file and %s",
+			StripeKeyEnv,
+		)
 	}
 	return nil
 }
@@ -164,8 +176,12 @@ and pk_test_. docs/reference/sandbox.md lists the test cards and the faults that
   holdfast payments sandbox --webhook http://127.0.0.1:8080/webhooks/stripe --journal sandbox.journal`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			cfg := sandbox.Config{Seed: seed, Journal: journal, Latency: sandbox.Latency{Mean: latency, Max: 20 * latency},
-				Webhooks: sandbox.Webhooks{Spread: spread, DuplicatesPerMille: duplicates, LostPerMille: lost}}
+			cfg := sandbox.Config{
+				Seed:     seed,
+				Journal:  journal,
+				Latency:  sandbox.Latency{Mean: latency, Max: 20 * latency},
+				Webhooks: sandbox.Webhooks{Spread: spread, DuplicatesPerMille: duplicates, LostPerMille: lost},
+			}
 			var err error
 			if cfg.SecretKey, err = payment.ReadSecret(keyFile, StripeKeyEnv); err != nil {
 				return console.Usage(cmd, "the secret key: %v", err)
@@ -185,14 +201,18 @@ and pk_test_. docs/reference/sandbox.md lists the test cards and the faults that
 			return a.runSandbox(cmd, listen, cfg)
 		},
 	}
-	c.Flags().StringVar(&listen, "listen", strings.TrimPrefix(SandboxURLDefault, "http://"), "address to listen on; loopback only, because the connection is not encrypted")
-	c.Flags().StringVar(&keyFile, "payments-key-file", "", "file with the secret key; default: environment variable "+StripeKeyEnv)
-	c.Flags().StringVar(&webhookFile, "payments-webhook-file", "", "file with the secret of the webhooks; default: environment variable "+StripeWebhookEnv)
+	c.Flags().
+		StringVar(&listen, "listen", strings.TrimPrefix(SandboxURLDefault, "http://"), "address to listen on; loopback only, because the connection is not encrypted")
+	c.Flags().
+		StringVar(&keyFile, "payments-key-file", "", "file with the secret key; default: environment variable "+StripeKeyEnv)
+	c.Flags().
+		StringVar(&webhookFile, "payments-webhook-file", "", "file with the secret of the webhooks; default: environment variable "+StripeWebhookEnv)
 	c.Flags().StringArrayVar(&webhooks, "webhook", nil, "send webhooks to this URL; can be repeated")
 	c.Flags().StringVar(&journal, "journal", "", "file that keeps the payments across restarts")
 	c.Flags().Uint64Var(&seed, "seed", 1, "seed of ids, latencies and the order of webhooks")
 	c.Flags().DurationVar(&latency, "latency", 0, "mean response time")
-	c.Flags().DurationVar(&spread, "webhook-spread", 0, "delay webhooks randomly by up to this time, which also changes their order")
+	c.Flags().
+		DurationVar(&spread, "webhook-spread", 0, "delay webhooks randomly by up to this time, which also changes their order")
 	c.Flags().Uint32Var(&duplicates, "webhook-duplicates", 0, "how many of 1000 webhooks are sent twice")
 	c.Flags().Uint32Var(&lost, "webhook-lost", 0, "how many of 1000 webhooks are not sent")
 	return c
@@ -211,6 +231,11 @@ func (a *app) runSandbox(cmd *cobra.Command, listen string, cfg sandbox.Config) 
 	if err != nil {
 		return console.Usage(cmd, "%v", err)
 	}
-	fmt.Fprintf(a.Err, "holdfast: the payment sandbox (process %d) listens on http://%s; it moves no money\n", os.Getpid(), l.Addr())
+	fmt.Fprintf(
+		a.Err,
+		"holdfast: the payment sandbox (process %d) listens on http://%s; it moves no money\n",
+		os.Getpid(),
+		l.Addr(),
+	)
 	return s.Serve(cmd.Context(), l)
 }

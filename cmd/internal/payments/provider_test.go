@@ -20,7 +20,12 @@ func TestProviderKeyIsReplacedWithoutARestart(t *testing.T) {
 		w.WriteHeader(http.StatusNotFound)
 	}))
 	defer bank.Close()
-	f := ProviderFlags{Name: ProviderSandbox, SandboxURL: bank.URL, keyFile: filepath.Join(t.TempDir(), "key"), webhookFile: filepath.Join(t.TempDir(), "hooks")}
+	f := ProviderFlags{
+		Name:        ProviderSandbox,
+		SandboxURL:  bank.URL,
+		keyFile:     filepath.Join(t.TempDir(), "key"),
+		webhookFile: filepath.Join(t.TempDir(), "hooks"),
+	}
 	write := func(file, text string) {
 		t.Helper()
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {

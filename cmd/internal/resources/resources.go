@@ -68,8 +68,12 @@ func (l Limits) Fit(n Need, log *slog.Logger) (conns int, err error) {
 	conns, field, advice := want, "", ""
 	if fit := l.Files - n.Files; l.Files > 0 && fit < conns {
 		conns, field = fit, "open files"
-		advice = fmt.Sprintf("%d connections need %d open files, but the limit is %d: raise it (ulimit -n, LimitNOFILE)",
-			want, n.Files+want, l.Files)
+		advice = fmt.Sprintf(
+			"%d connections need %d open files, but the limit is %d: raise it (ulimit -n, LimitNOFILE)",
+			want,
+			n.Files+want,
+			l.Files,
+		)
 	}
 	if fit := (l.MemoryBytes - n.MemoryBytes) / n.ConnBytes; l.MemoryBytes > 0 && fit < int64(conns) {
 		conns, field = int(fit), "memory"

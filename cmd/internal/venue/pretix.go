@@ -78,7 +78,11 @@ func ImportPretix(in io.Reader, access map[string]eventspec.SeatAccess, out *eve
 	if err := cmp.Or(json.Unmarshal(text, &typed), json.Unmarshal(text, &raw)); err != nil {
 		return fmt.Errorf("this is no seating plan of pretix: %w", err)
 	}
-	p := pretixImport{plan: &eventfile.Plan{Name: typed.Name, Pretix: map[string]eventfile.PretixFields{}}, out: out, access: access}
+	p := pretixImport{
+		plan:   &eventfile.Plan{Name: typed.Name, Pretix: map[string]eventfile.PretixFields{}},
+		out:    out,
+		access: access,
+	}
 	for _, c := range typed.Categories {
 		p.tier(c.Name)
 	}
@@ -158,11 +162,26 @@ func (p *pretixImport) section(name string, origin position, rows []pretixRow) e
 				continue
 			}
 			if slices.ContainsFunc(seats[label], func(other eventspec.Seat) bool { return other.Label == s.Number }) {
-				p.fail("zone %q, row %q: there is another seat %q: give it another number, or put its row into another zone", name, label, s.Number)
+				p.fail(
+					"zone %q, row %q: there is another seat %q: give it another number, or put its row into another zone",
+					name,
+					label,
+					s.Number,
+				)
 				continue
 			}
-			seats[label] = append(seats[label], eventspec.Seat{Label: s.Number, Tier: eventspec.TierOf(p.tier(s.Category)), Access: p.access[s.Category]})
-			points[label] = append(points[label], pointOf(origin.X+r.Position.X+s.Position.X, origin.Y+r.Position.Y+s.Position.Y))
+			seats[label] = append(
+				seats[label],
+				eventspec.Seat{
+					Label:  s.Number,
+					Tier:   eventspec.TierOf(p.tier(s.Category)),
+					Access: p.access[s.Category],
+				},
+			)
+			points[label] = append(
+				points[label],
+				pointOf(origin.X+r.Position.X+s.Position.X, origin.Y+r.Position.Y+s.Position.Y),
+			)
 		}
 	}
 	var usual numbering
@@ -214,7 +233,10 @@ func (a *pretixArea) shape(origin position) eventspec.Shape {
 	}
 	sin, cos := math.Sincos(a.Rotation * math.Pi / 180)
 	for _, p := range outline {
-		s.Points = append(s.Points, pointOf(origin.X+a.Position.X+p.X*cos-p.Y*sin, origin.Y+a.Position.Y+p.X*sin+p.Y*cos))
+		s.Points = append(
+			s.Points,
+			pointOf(origin.X+a.Position.X+p.X*cos-p.Y*sin, origin.Y+a.Position.Y+p.X*sin+p.Y*cos),
+		)
 	}
 	return s
 }
@@ -357,10 +379,21 @@ func rowObject(row *eventspec.Row) object {
 	return object{"row_number": row.Label, "position": xy(0, 0)}
 }
 
-func seatObject(spec *eventspec.Spec, sec *eventspec.Section, row *eventspec.Row, seat *eventspec.Seat, at eventspec.Point, origin position) object {
+func seatObject(
+	spec *eventspec.Spec,
+	sec *eventspec.Section,
+	row *eventspec.Row,
+	seat *eventspec.Seat,
+	at eventspec.Point,
+	origin position,
+) object {
 	relative := func(tenths int32, from float64) float64 { return math.Round(float64(tenths)-from*10) / 10 }
-	return object{"seat_number": seat.Label, "seat_guid": rowKey(sec, row) + "/" + seat.Label, "category": spec.Tiers[tierOf(sec, row, seat)].Name,
-		"position": xy(relative(at.X, origin.X), relative(at.Y, origin.Y))}
+	return object{
+		"seat_number": seat.Label,
+		"seat_guid":   rowKey(sec, row) + "/" + seat.Label,
+		"category":    spec.Tiers[tierOf(sec, row, seat)].Name,
+		"position":    xy(relative(at.X, origin.X), relative(at.Y, origin.Y)),
+	}
 }
 
 // ExportPretix writes a plan for pretix. It returns the names of the sections that pretix cannot represent: those
@@ -436,7 +469,10 @@ func exportAreas(spec *eventspec.Spec, zones []any) []any {
 			Areas    []pretixArea
 		}
 		z := toObject(z)
-		if text, err := json.Marshal(object{"position": z["position"], "areas": z["areas"]}); err != nil || json.Unmarshal(text, &zone) != nil {
+		if text, err := json.Marshal(
+			object{"position": z["position"], "areas": z["areas"]},
+		); err != nil ||
+			json.Unmarshal(text, &zone) != nil {
 			continue
 		}
 		for _, a := range zone.Areas {
@@ -460,8 +496,20 @@ func exportAreas(spec *eventspec.Spec, zones []any) []any {
 			points = append(points, xy(x, y))
 			middle = position{middle.X + x/float64(len(s.Points)), middle.Y + y/float64(len(s.Points))}
 		}
-		areas = append(areas, object{"shape": "polygon", "position": xy(0, 0), "rotation": 0, "color": "#dddddd", "border_color": "#888888",
-			"polygon": object{"points": points}, "text": object{"text": s.Text, "color": "#333333", "position": xy(middle.X, middle.Y)}})
+		areas = append(
+			areas,
+			object{
+				"shape":        "polygon",
+				"position":     xy(0, 0),
+				"rotation":     0,
+				"color":        "#dddddd",
+				"border_color": "#888888",
+				"polygon": object{
+					"points": points,
+				},
+				"text": object{"text": s.Text, "color": "#333333", "position": xy(middle.X, middle.Y)},
+			},
+		)
 	}
 	return append(zones, object{"name": "Areas", "position": xy(0, 0), "rows": []any{}, "areas": areas})
 }

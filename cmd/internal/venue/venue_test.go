@@ -21,7 +21,11 @@ func must(t testing.TB, err error) {
 	}
 }
 
-func importPretix(t *testing.T, text string, access map[string]eventspec.SeatAccess) (file []byte, plan *eventfile.Plan) {
+func importPretix(
+	t *testing.T,
+	text string,
+	access map[string]eventspec.SeatAccess,
+) (file []byte, plan *eventfile.Plan) {
 	t.Helper()
 	var out bytes.Buffer
 	must(t, ImportPretix(strings.NewReader(text), access, eventfile.NewPlanWriter(&out)))
@@ -42,7 +46,11 @@ func parsed(t *testing.T, text []byte) (v any) {
 func TestPlansSurviveTheWayThroughHoldfast(t *testing.T) {
 	original, err := os.ReadFile("testdata/theatre.json")
 	must(t, err)
-	file, plan := importPretix(t, string(original), map[string]eventspec.SeatAccess{"Rollstuhl": eventspec.WheelchairSpace})
+	file, plan := importPretix(
+		t,
+		string(original),
+		map[string]eventspec.SeatAccess{"Rollstuhl": eventspec.WheelchairSpace},
+	)
 	var exported bytes.Buffer
 	if general, err := ExportPretix(plan, &exported); err != nil || len(general) > 0 {
 		t.Fatal(general, err)
@@ -52,7 +60,8 @@ func TestPlansSurviveTheWayThroughHoldfast(t *testing.T) {
 	}
 
 	rows := plan.Spec.Sections[0].Rows
-	if len(plan.Spec.Sections) != 2 || rows[0].SeatLabel(3) != "2" || !rows[0].SeatList()[3].Aisle || rows[0].SeatList()[4].Access != eventspec.WheelchairSpace {
+	if len(plan.Spec.Sections) != 2 || rows[0].SeatLabel(3) != "2" || !rows[0].SeatList()[3].Aisle ||
+		rows[0].SeatList()[4].Access != eventspec.WheelchairSpace {
 		t.Errorf("the plan is not as it was drawn:\n%s", file)
 	}
 	// The imported pretix seating plan has a zone at (100, 100), and the seat at (120, 0) relative to that zone. One
@@ -82,7 +91,11 @@ func TestChangedPlansAreExportedAsTheyAre(t *testing.T) {
 func TestPretixPlansWithoutClearSeatNames(t *testing.T) {
 	seat := `{"seat_number": "1", "position": {"x": %d, "y": 0}, "category": "A"}`
 	row := `{"row_number": "1", "seats": [` + seat + `]}`
-	text := fmt.Sprintf(`{"name": "x", "categories": [{"name": "A"}], "zones": [{"name": "Hall", "rows": [`+row+`, `+row+`]}]}`, 0, 500)
+	text := fmt.Sprintf(
+		`{"name": "x", "categories": [{"name": "A"}], "zones": [{"name": "Hall", "rows": [`+row+`, `+row+`]}]}`,
+		0,
+		500,
+	)
 	err := ImportPretix(strings.NewReader(text), nil, eventfile.NewPlanWriter(io.Discard))
 	if err == nil || !strings.Contains(err.Error(), `zone "Hall", row "1": there is another seat "1"`) {
 		t.Error(err)
@@ -124,7 +137,14 @@ func TestOnlyNeighboursAreSoldAsNeighbours(t *testing.T) {
 		for i, row := range strings.Split(want, "/") {
 			for seat := range strings.FieldsSeq(strings.ReplaceAll(row, "|", "")) {
 				label, x, _ := strings.Cut(seat, "@")
-				list += fmt.Sprintf("102,R%d,%s,%s,%s,%s\n", i, label, x, "0"[:min(len(x), 1)], strings.Repeat("long", 20))
+				list += fmt.Sprintf(
+					"102,R%d,%s,%s,%s,%s\n",
+					i,
+					label,
+					x,
+					"0"[:min(len(x), 1)],
+					strings.Repeat("long", 20),
+				)
 			}
 		}
 		var out bytes.Buffer
@@ -174,7 +194,11 @@ func TestCSVErrorsNameTheLine(t *testing.T) {
 		"section,row,seat\nS,A,1\nS,A\n":             "line 3",
 		"section,row,seat\n":                         "the plan has no seats",
 	} {
-		if err := ImportCSV(strings.NewReader(lines), eventfile.NewPlanWriter(io.Discard)); err == nil || !strings.Contains(err.Error(), want) {
+		if err := ImportCSV(
+			strings.NewReader(lines),
+			eventfile.NewPlanWriter(io.Discard),
+		); err == nil ||
+			!strings.Contains(err.Error(), want) {
 			t.Errorf("%q: want %s, got %v", lines, want, err)
 		}
 	}
@@ -195,16 +219,38 @@ func BenchmarkImportMillionSeats(b *testing.B) {
 func TestRowsInSeveralPartsSurvive(t *testing.T) {
 	row := func(number, id string, x int, seats ...string) string {
 		for i, label := range seats {
-			seats[i] = fmt.Sprintf(`{"seat_number": %q, "seat_guid": "%s-%d", "position": {"x": %d, "y": 0}, "category": "A"}`, label, id, i, 25*i)
+			seats[i] = fmt.Sprintf(
+				`{"seat_number": %q, "seat_guid": "%s-%d", "position": {"x": %d, "y": 0}, "category": "A"}`,
+				label,
+				id,
+				i,
+				25*i,
+			)
 		}
-		return fmt.Sprintf(`{"row_number": %q, "uuid": %q, "position": {"x": %d, "y": %s0}, "seats": [%s]}`, number, id, x, number, strings.Join(seats, ","))
+		return fmt.Sprintf(
+			`{"row_number": %q, "uuid": %q, "position": {"x": %d, "y": %s0}, "seats": [%s]}`,
+			number,
+			id,
+			x,
+			number,
+			strings.Join(seats, ","),
+		)
 	}
-	rows := []string{row("1", "left", 0, "1", "2"), row("5", "back", 0, "1"), row("9", "empty", 0), row("1", "right", 200, "3", "4")}
+	rows := []string{
+		row("1", "left", 0, "1", "2"),
+		row("5", "back", 0, "1"),
+		row("9", "empty", 0),
+		row("1", "right", 200, "3", "4"),
+	}
 	text := `{"name": "x", "size": {"width": 300, "height": 99}, "categories": [{"name": "A"}],
 		"zones": [{"name": "Hall", "position": {"x": 5, "y": 5}, "rows": [` + strings.Join(rows, ",") + `]}]}`
 	file, plan := importPretix(t, text, nil)
 	var exported bytes.Buffer
-	if _, err := ExportPretix(plan, &exported); err != nil || !reflect.DeepEqual(parsed(t, exported.Bytes()), parsed(t, []byte(text))) {
+	if _, err := ExportPretix(
+		plan,
+		&exported,
+	); err != nil ||
+		!reflect.DeepEqual(parsed(t, exported.Bytes()), parsed(t, []byte(text))) {
 		t.Errorf("%v, exported:\n%s\nfrom:\n%s", err, exported.Bytes(), file)
 	}
 
@@ -213,7 +259,14 @@ func TestRowsInSeveralPartsSurvive(t *testing.T) {
 	if _, err := ExportPretix(plan, &exported); err != nil {
 		t.Fatal(err)
 	}
-	if _, again := importPretix(t, exported.String(), nil); !reflect.DeepEqual(again.Spec.Sections, plan.Spec.Sections) {
+	if _, again := importPretix(
+		t,
+		exported.String(),
+		nil,
+	); !reflect.DeepEqual(
+		again.Spec.Sections,
+		plan.Spec.Sections,
+	) {
 		t.Errorf("after a row was removed:\n%s", exported.Bytes())
 	}
 }

@@ -14,7 +14,13 @@ func holdNo(n int) holdfast.HoldID     { return holdfast.HoldID{byte(n), 2} }
 
 func TestUsesAreCounted(t *testing.T) {
 	table := &Table{}
-	one, all := holdfast.CodeTerms{UsesMax: 1, Seats: []holdfast.SeatIndex{3}}, []holdfast.AccessCode{codeNo(1), codeNo(2)}
+	one, all := holdfast.CodeTerms{
+		UsesMax: 1,
+		Seats:   []holdfast.SeatIndex{3},
+	}, []holdfast.AccessCode{
+		codeNo(1),
+		codeNo(2),
+	}
 	if !table.Put(7, one, all) || table.Revoke(7, []holdfast.AccessCode{codeNo(1), codeNo(3)}) {
 		t.Fatal("codes were not created, or an unknown one was revoked")
 	}
@@ -27,10 +33,16 @@ func TestUsesAreCounted(t *testing.T) {
 	table.Use(first, holdNo(2))
 	table.Release(holdNo(2))
 	table.Release(holdNo(3)) // must do nothing, since hold 3 uses no code
-	if a, b := table.At(first), table.At(second); a.Uses != 0 || b.Uses != 1 || !b.UsedUp() || table.UsedBy(holdNo(1)) != second || table.UsedBy(holdNo(2)) != 0 {
+	if a, b := table.At(
+		first,
+	), table.At(
+		second,
+	); a.Uses != 0 || b.Uses != 1 || !b.UsedUp() || table.UsedBy(holdNo(1)) != second ||
+		table.UsedBy(holdNo(2)) != 0 {
 		t.Errorf("got %+v and %+v", a, b)
 	}
-	if !table.Put(7, holdfast.CodeTerms{}, all[1:]) || table.At(second).Uses != 1 || table.At(second).UsesMax != 0 || len(table.At(first).Seats) != 1 {
+	if !table.Put(7, holdfast.CodeTerms{}, all[1:]) || table.At(second).Uses != 1 || table.At(second).UsesMax != 0 ||
+		len(table.At(first).Seats) != 1 {
 		t.Errorf("after new terms for the second: %+v and %+v", table.At(first), table.At(second))
 	}
 	if !table.Revoke(7, all) || !table.At(first).Revoked || table.Len(7) != 2 {
@@ -51,7 +63,10 @@ func TestUsesAreCounted(t *testing.T) {
 		t.Fatal(err)
 	}
 	again.Rebuild()
-	if wrong := again.Check(func(id holdfast.HoldID) bool { return id == holdNo(1) }); len(wrong) > 0 || again.Validate(func(uint16) int { return 4 }) != nil {
+	if wrong := again.Check(
+		func(id holdfast.HoldID) bool { return id == holdNo(1) },
+	); len(wrong) > 0 ||
+		again.Validate(func(uint16) int { return 4 }) != nil {
 		t.Errorf("restored: %v", wrong)
 	}
 	if again.Validate(func(uint16) int { return 3 }) == nil {

@@ -35,7 +35,10 @@ func TestHistoryIsBoundedAndEven(t *testing.T) {
 }
 
 func TestActivitySurvivesASnapshot(t *testing.T) {
-	a, read := Activity{DropOuts: sales.DropOuts{Released: 1, Expired: 2, Cancelled: 3, NotPaid: 4}, Message: "Türen auf"}, Activity{}
+	a, read := Activity{
+		DropOuts: sales.DropOuts{Released: 1, Expired: 2, Cancelled: 3, NotPaid: 4},
+		Message:  "Türen auf",
+	}, Activity{}
 	a.Record(sales.Sample{AtMs: 1000, Tail: 9, Called: 5, Admitted: 3})
 	a.Record(sales.Sample{AtMs: 2000, Tail: 19, Called: 15, Admitted: 13})
 	var snapshot bytes.Buffer

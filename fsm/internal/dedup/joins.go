@@ -50,7 +50,13 @@ func (j *Joins) Add(first holdfast.QueueNumber, leaves []draw.Hash) {
 	for i, leaf := range leaves {
 		slot := uint32(j.Len())
 		j.visitors.Grow(j.Len() + 1)
-		*j.visitors.Edit(slot) = join{leaf, holdfast.AccessCode{}, first + holdfast.QueueNumber(i), uint16(i), uint16(len(leaves))}
+		*j.visitors.Edit(slot) = join{
+			leaf,
+			holdfast.AccessCode{},
+			first + holdfast.QueueNumber(i),
+			uint16(i),
+			uint16(len(leaves)),
+		}
 		j.slotByLeaf[leaf] = slot
 	}
 }
@@ -122,7 +128,11 @@ func (j *Joins) Entries(leaves []draw.Hash, refusal func(i int) holdfast.Outcome
 		if trees[first] == nil {
 			trees[first] = draw.NewTree(j.batchAt(first))
 		}
-		entries[i] = command.JoinedEntry{QueueNumber: v.queueNumber, Index: v.indexInBatch, Path: trees[first].Path(int(v.indexInBatch))}
+		entries[i] = command.JoinedEntry{
+			QueueNumber: v.queueNumber,
+			Index:       v.indexInBatch,
+			Path:        trees[first].Path(int(v.indexInBatch)),
+		}
 	}
 	return entries
 }

@@ -188,9 +188,21 @@ func (t *Requests) Write(f *frame.Writer) {
 func (t *Requests) Read(f *frame.Reader) {
 	last := uint32(0)
 	for range f.Count("requests", t.Capacity) {
-		r := Request{Key: f.ID(), Event: holdfast.EventID(f.U32()), CommandID: f.ID(), Fingerprint: f.ID(), Outcome: holdfast.Outcome(f.U8()), arrivedSeconds: f.U32()}
+		r := Request{
+			Key:            f.ID(),
+			Event:          holdfast.EventID(f.U32()),
+			CommandID:      f.ID(),
+			Fingerprint:    f.ID(),
+			Outcome:        holdfast.Outcome(f.U8()),
+			arrivedSeconds: f.U32(),
+		}
 		if !r.Outcome.Remembered() || r.Outcome == 0 || r.arrivedSeconds < last || t.find(r.Key, r.Event) != 0 {
-			f.Fail("a request with outcome %d of second %d after one of second %d, or with a key that another one has", r.Outcome, r.arrivedSeconds, last)
+			f.Fail(
+				"a request with outcome %d of second %d after one of second %d, or with a key that another one has",
+				r.Outcome,
+				r.arrivedSeconds,
+				last,
+			)
 		}
 		if f.Failed() {
 			return
@@ -218,8 +230,19 @@ func (t *Requests) Check(clock holdfast.Clock) (stale, lost []string) {
 		}
 	}
 	if count != t.Len() || count != t.index.Len() || refused != t.refusedCount || len(buyers) != len(t.countByBuyer) {
-		lost = append(lost, fmt.Sprintf("%d requests of %d buyers, %d refused, but there are %d records, %d in the index, %d buyers and %d refused",
-			count, len(buyers), refused, t.Len(), t.index.Len(), len(t.countByBuyer), t.refusedCount))
+		lost = append(
+			lost,
+			fmt.Sprintf(
+				"%d requests of %d buyers, %d refused, but there are %d records, %d in the index, %d buyers and %d refused",
+				count,
+				len(buyers),
+				refused,
+				t.Len(),
+				t.index.Len(),
+				len(t.countByBuyer),
+				t.refusedCount,
+			),
+		)
 	}
 	for buyer, n := range buyers {
 		if t.countByBuyer[buyer] != n {

@@ -25,8 +25,13 @@ func TestRequestsAgainstAMap(t *testing.T) {
 		q.Capacity, q.PerBuyerMax = 20, 8
 		t.Repeat(map[string]func(*rapid.T){
 			"add": func(t *rapid.T) {
-				r := Request{Event: 7, CommandID: holdfast.CommandID{rapid.Byte().Draw(t, "command")}, Fingerprint: [16]byte{15: rapid.Byte().Draw(t, "contents")},
-					Outcome: rapid.SampledFrom([]holdfast.Outcome{holdfast.OK, holdfast.SeatHeld}).Draw(t, "outcome")}
+				r := Request{
+					Event:       7,
+					CommandID:   holdfast.CommandID{rapid.Byte().Draw(t, "command")},
+					Fingerprint: [16]byte{15: rapid.Byte().Draw(t, "contents")},
+					Outcome: rapid.SampledFrom([]holdfast.Outcome{holdfast.OK, holdfast.SeatHeld}).
+						Draw(t, "outcome"),
+				}
 				r.Key = holdfast.IdempotencyKey{rapid.Byte().Draw(t, "buyer") % 4, 15: rapid.Byte().Draw(t, "key")}
 				ofBuyer, refused := 0, 0
 				for key, one := range want {
@@ -37,10 +42,20 @@ func TestRequestsAgainstAMap(t *testing.T) {
 						refused++
 					}
 				}
-				if full := len(want) == 20 || ofBuyer == 8; full != q.Full(r.Key.Buyer()) || q.FullForRefusals() != (refused >= 10) {
-					t.Fatalf("%d requests, %d of this buyer and %d refused: full %t, for refusals %t", len(want), ofBuyer, refused, q.Full(r.Key.Buyer()), q.FullForRefusals())
+				if full := len(want) == 20 ||
+					ofBuyer == 8; full != q.Full(r.Key.Buyer()) ||
+					q.FullForRefusals() != (refused >= 10) {
+					t.Fatalf(
+						"%d requests, %d of this buyer and %d refused: full %t, for refusals %t",
+						len(want),
+						ofBuyer,
+						refused,
+						q.Full(r.Key.Buyer()),
+						q.FullForRefusals(),
+					)
 				}
-				if _, twice := want[r.Key]; twice || q.Full(r.Key.Buyer()) || r.Outcome != holdfast.OK && q.FullForRefusals() {
+				if _, twice := want[r.Key]; twice || q.Full(r.Key.Buyer()) ||
+					r.Outcome != holdfast.OK && q.FullForRefusals() {
 					t.Skip("not to be remembered")
 				}
 				q.Add(r, clock)
@@ -76,7 +91,11 @@ func TestRequestsAgainstAMap(t *testing.T) {
 					t.Fatalf("%d requests, want %d: %v %v", q.Len(), len(want), stale, lost)
 				}
 				for key, one := range want {
-					if r := q.Find(key, 7); r.CommandID != one.CommandID || r.Fingerprint != one.Fingerprint || r.Outcome != one.Outcome {
+					if r := q.Find(
+						key,
+						7,
+					); r.CommandID != one.CommandID || r.Fingerprint != one.Fingerprint ||
+						r.Outcome != one.Outcome {
 						t.Fatalf("%+v, want %+v", r, one)
 					}
 					if q.Find(key, 8) != nil {

@@ -103,7 +103,10 @@ func (t *Table) Find(id holdfast.CommandID, fingerprint uint32) (outcome holdfas
 	}
 	w := &t.windows[span%windowsMax]
 	idSuffix := [idSuffixBytes]byte(id[5:])
-	position := w.index.Find(container.HashID(t.seed, id), func(position uint32) bool { return w.entries.At(position-1).idSuffix == idSuffix })
+	position := w.index.Find(
+		container.HashID(t.seed, id),
+		func(position uint32) bool { return w.entries.At(position-1).idSuffix == idSuffix },
+	)
 	if position == 0 {
 		return 0, false, false
 	}
@@ -216,7 +219,11 @@ func (t *Table) Read(f *frame.Reader, clock holdfast.Clock) {
 		from = span + 1
 		t.lastWindowLen = min(n, 1<<20) // size hint for the next index; capped in case n is corrupt
 		for range n {
-			e := entry{idSuffix: [idSuffixBytes]byte(f.Take(idSuffixBytes)), outcome: holdfast.Outcome(f.U8()), fingerprint: f.U32()}
+			e := entry{
+				idSuffix:    [idSuffixBytes]byte(f.Take(idSuffixBytes)),
+				outcome:     holdfast.Outcome(f.U8()),
+				fingerprint: f.U32(),
+			}
 			if e.outcome == 0 {
 				f.Fail("a command without an outcome")
 			}
@@ -239,20 +246,30 @@ func (t *Table) Check(clock holdfast.Clock) (stale, lost []string) {
 			continue
 		}
 		if w.span < first || w.span > last {
-			stale = append(stale, fmt.Sprintf("%d outcomes of span %d; valid spans are %d to %d", n, w.span, first, last))
+			stale = append(
+				stale,
+				fmt.Sprintf("%d outcomes of span %d; valid spans are %d to %d", n, w.span, first, last),
+			)
 		}
 		if w.index.Len() != n {
 			lost = append(lost, fmt.Sprintf("%d outcomes of span %d, but %d in the index", n, w.span, w.index.Len()))
 		}
 		for at := range uint32(n) {
 			e := w.entries.At(at)
-			if outcome, found, same := t.Find(entryID(w.span, e), e.fingerprint); !found || !same || outcome != e.outcome {
+			if outcome, found, same := t.Find(
+				entryID(w.span, e),
+				e.fingerprint,
+			); !found || !same ||
+				outcome != e.outcome {
 				lost = append(lost, fmt.Sprintf("outcome %d of span %d is not found", at, w.span))
 			}
 		}
 	}
 	if t.count != count || count > t.Capacity {
-		stale = append(stale, fmt.Sprintf("%d outcomes, but the counter is %d and the limit %d", count, t.count, t.Capacity))
+		stale = append(
+			stale,
+			fmt.Sprintf("%d outcomes, but the counter is %d and the limit %d", count, t.count, t.Capacity),
+		)
 	}
 	return stale, lost
 }

@@ -20,11 +20,18 @@ func TestBuyTicket(t *testing.T) {
 			v.openFirstSection()
 			v.check("buy-4-section")
 			v.do("press an available seat", chromedp.Click(chromedp.CSS(".plan .seat.free")))
-			v.until("the seat is reserved", `!document.querySelector('#held').hidden && document.querySelectorAll('.plan .seat.mine').length === 1`)
+			v.until(
+				"the seat is reserved",
+				`!document.querySelector('#held').hidden && document.querySelectorAll('.plan .seat.mine').length === 1`,
+			)
 			v.until("the countdown runs", `/^\d+:\d\d$/.test(document.querySelector('#held .countdown').textContent)`)
 			v.check("buy-5-hold")
 			v.wellBehaved()
-			v.do("go to the checkout", chromedp.Click(chromedp.CSS(`#held a[href$="/checkout"]`)), chromedp.WaitVisible(chromedp.CSS("#pay")))
+			v.do(
+				"go to the checkout",
+				chromedp.Click(chromedp.CSS(`#held a[href$="/checkout"]`)),
+				chromedp.WaitVisible(chromedp.CSS("#pay")),
+			)
 			v.check("buy-6-checkout")
 			v.do("fill in and pay",
 				chromedp.SendKeys(chromedp.CSS("#mail"), "ada@example.org"),
@@ -49,16 +56,37 @@ func TestBuyWithAnExtraAndAnswers(t *testing.T) {
 			{Name: "terms", Label: "I accept the terms", Kind: eventspec.AskConsent, Required: true}}
 	}).URL, phone)
 	v.joinAndWait()
-	v.do("reserve and fill in", chromedp.Click(chromedp.CSS("#best button")), chromedp.WaitVisible(chromedp.CSS("#pay")),
-		chromedp.SendKeys(chromedp.CSS("#mail"), "ada@example.org"), chromedp.SendKeys(chromedp.CSS("#name"), "Ada"),
+	v.do(
+		"reserve and fill in",
+		chromedp.Click(chromedp.CSS("#best button")),
+		chromedp.WaitVisible(chromedp.CSS("#pay")),
+		chromedp.SendKeys(chromedp.CSS("#mail"), "ada@example.org"),
+		chromedp.SendKeys(chromedp.CSS("#name"), "Ada"),
 		chromedp.SendKeys(chromedp.CSS(".questions:first-of-type input"), "Ben Vogel"),
-		chromedp.Click(chromedp.CSS(`[name="answers.terms"]`)))
-	v.until("the script runs", `document.readyState === 'complete' && !document.querySelector('#update-prices').offsetParent`)
-	v.eval("add parking", `{ const s = document.querySelector('.extras select'); s.value = 1; s.dispatchEvent(new Event('change')); }`)
-	v.until("the total has it", `document.readyState === 'complete' && document.querySelector('#quote').textContent.includes('Parking')`)
+		chromedp.Click(chromedp.CSS(`[name="answers.terms"]`)),
+	)
+	v.until(
+		"the script runs",
+		`document.readyState === 'complete' && !document.querySelector('#update-prices').offsetParent`,
+	)
+	v.eval(
+		"add parking",
+		`{ const s = document.querySelector('.extras select'); s.value = 1; s.dispatchEvent(new Event('change')); }`,
+	)
+	v.until(
+		"the total has it",
+		`document.readyState === 'complete' && document.querySelector('#quote').textContent.includes('Parking')`,
+	)
 	v.check("extras-checkout")
-	v.do("pay", chromedp.Click(chromedp.CSS(`#pay button.large`)), chromedp.WaitVisible(chromedp.CSS(".tickets .ticket")))
-	v.until("the tickets have the answer and the voucher", `/Ben Vogel[^]*Parking/.test(document.querySelector('.tickets')?.textContent)`)
+	v.do(
+		"pay",
+		chromedp.Click(chromedp.CSS(`#pay button.large`)),
+		chromedp.WaitVisible(chromedp.CSS(".tickets .ticket")),
+	)
+	v.until(
+		"the tickets have the answer and the voucher",
+		`/Ben Vogel[^]*Parking/.test(document.querySelector('.tickets')?.textContent)`,
+	)
 	v.wellBehaved()
 }
 
@@ -68,13 +96,22 @@ func (v *tab) joinAndWait() {
 	v.open("/e/" + *event)
 	v.check("buy-1-event")
 	v.wellBehaved()
-	v.do("join the queue", chromedp.Click(chromedp.CSS(`form#join button, a.main[href$="/queue"], a.main[href$="/seats"]`)))
+	v.do(
+		"join the queue",
+		chromedp.Click(chromedp.CSS(`form#join button, a.main[href$="/queue"], a.main[href$="/seats"]`)),
+	)
 	v.until("the waiting room, or the seat map", `document.querySelector('#queue, #seats') !== null`)
 	v.check("buy-2-wait")
 	v.wellBehaved()
-	v.until("it is the visitor's turn", `document.querySelector('#seats, a.main[href$="/seats"], #queue form[action$="/queue"] button.large') !== null`)
+	v.until(
+		"it is the visitor's turn",
+		`document.querySelector('#seats, a.main[href$="/seats"], #queue form[action$="/queue"] button.large') !== null`,
+	)
 	v.shoot("buy-3-turn")
-	v.eval("continue to the seat map", `void document.querySelector('a.main[href$="/seats"], #queue form[action$="/queue"] button.large')?.click()`)
+	v.eval(
+		"continue to the seat map",
+		`void document.querySelector('a.main[href$="/seats"], #queue form[action$="/queue"] button.large')?.click()`,
+	)
 	v.until("the seat map is ready", `document.body.dataset.ready === 'seats'`)
 	v.check("buy-3-map")
 	v.wellBehaved()
@@ -102,8 +139,14 @@ func TestBuyTicketWithKeyboard(t *testing.T) {
 	}
 	v.tabTo("what to do next", `document.activeElement.matches('#join button, a.main')`)
 	v.do("join", chromedp.KeyEvent(kb.Enter))
-	v.until("it is the visitor's turn", `document.querySelector('#seats, a.main[href$="/seats"], #queue form[action$="/queue"] button.large') !== null`)
-	v.tabTo("the way in", `document.activeElement.matches('a.main[href$="/seats"], button.large') || document.querySelector('#seats') !== null`)
+	v.until(
+		"it is the visitor's turn",
+		`document.querySelector('#seats, a.main[href$="/seats"], #queue form[action$="/queue"] button.large') !== null`,
+	)
+	v.tabTo(
+		"the way in",
+		`document.activeElement.matches('a.main[href$="/seats"], button.large') || document.querySelector('#seats') !== null`,
+	)
 	v.do("go in", chromedp.KeyEvent(kb.Enter))
 	v.until("the seat map is ready", `document.body.dataset.ready === 'seats'`)
 	for {
@@ -125,7 +168,12 @@ func TestBuyTicketWithKeyboard(t *testing.T) {
 	if v.focused() == from {
 		t.Error("the arrow key to the right does not move")
 	}
-	v.do("go back, down, up", chromedp.KeyEvent(kb.ArrowLeft), chromedp.KeyEvent(kb.ArrowDown), chromedp.KeyEvent(kb.ArrowUp))
+	v.do(
+		"go back, down, up",
+		chromedp.KeyEvent(kb.ArrowLeft),
+		chromedp.KeyEvent(kb.ArrowDown),
+		chromedp.KeyEvent(kb.ArrowUp),
+	)
 	if got := v.focused(); got != from {
 		t.Errorf("left, down and up lead to %q, not back to %q", got, from)
 	}
@@ -137,12 +185,21 @@ func TestBuyTicketWithKeyboard(t *testing.T) {
 	}
 	v.shoot("keyboard-seat")
 	v.do("hold it", chromedp.KeyEvent(kb.Enter))
-	v.until("it is held, and the focus stays on it", `document.activeElement.matches('.seat.mine[aria-pressed=true]') && !document.querySelector('#held').hidden`)
+	v.until(
+		"it is held, and the focus stays on it",
+		`document.activeElement.matches('.seat.mine[aria-pressed=true]') && !document.querySelector('#held').hidden`,
+	)
 	v.until("it is said", `document.querySelector('#announcer').textContent.includes('reserved')`)
 	v.tabTo("the checkout", `document.activeElement.matches('#held a.main')`)
 	v.do("go there", chromedp.KeyEvent(kb.Enter), chromedp.WaitVisible(chromedp.CSS("#pay")))
 	v.tabTo("the mail address", `document.activeElement.id === 'mail'`)
-	v.do("type", chromedp.KeyEvent("ada@example.org"), chromedp.KeyEvent(kb.Tab), chromedp.KeyEvent("Ada Lovelace"), chromedp.KeyEvent(kb.Enter))
+	v.do(
+		"type",
+		chromedp.KeyEvent("ada@example.org"),
+		chromedp.KeyEvent(kb.Tab),
+		chromedp.KeyEvent("Ada Lovelace"),
+		chromedp.KeyEvent(kb.Enter),
+	)
 	v.do("the ticket", chromedp.WaitVisible(chromedp.CSS(".tickets .ticket")))
 	v.wellBehaved()
 }
@@ -171,17 +228,36 @@ func TestBuyTicketWithoutJavaScript(t *testing.T) {
 	s.noScripts = true
 	v := visit(t, frontendURL(t), s)
 	v.open("/e/" + *event)
-	v.do("join the queue", chromedp.Click(chromedp.CSS(`form#join button, a.main[href$="/queue"], a.main[href$="/seats"]`)))
-	v.do("wait for the turn, and go in", chromedp.Click(chromedp.CSS(`a.main[href$="/seats"], #queue form[action$="/queue"] button.large`)))
+	v.do(
+		"join the queue",
+		chromedp.Click(chromedp.CSS(`form#join button, a.main[href$="/queue"], a.main[href$="/seats"]`)),
+	)
+	v.do(
+		"wait for the turn, and go in",
+		chromedp.Click(chromedp.CSS(`a.main[href$="/seats"], #queue form[action$="/queue"] button.large`)),
+	)
 	v.do("the form of best available", chromedp.WaitVisible(chromedp.CSS("#best")))
 	v.shoot("no-js-map")
-	v.do("ask for two", chromedp.SetAttributeValue(chromedp.CSS(`#best-count option[value="2"]`), "selected", ""), chromedp.Click(chromedp.CSS("#best button")))
+	v.do(
+		"ask for two",
+		chromedp.SetAttributeValue(chromedp.CSS(`#best-count option[value="2"]`), "selected", ""),
+		chromedp.Click(chromedp.CSS("#best button")),
+	)
 	v.do("the checkout", chromedp.WaitVisible(chromedp.CSS("#pay")))
 	v.shoot("no-js-checkout")
-	v.do("say who buys", chromedp.SendKeys(chromedp.CSS("#mail"), "ada@example.org"), chromedp.SendKeys(chromedp.CSS("#name"), "Ada Lovelace"),
-		chromedp.Click(chromedp.CSS("#pay button.large")), chromedp.WaitVisible(chromedp.CSS("#pay-again")))
+	v.do(
+		"say who buys",
+		chromedp.SendKeys(chromedp.CSS("#mail"), "ada@example.org"),
+		chromedp.SendKeys(chromedp.CSS("#name"), "Ada Lovelace"),
+		chromedp.Click(chromedp.CSS("#pay button.large")),
+		chromedp.WaitVisible(chromedp.CSS("#pay-again")),
+	)
 	v.shoot("no-js-pay")
-	v.do("pay, at the bank's own address, and come back", chromedp.Click(chromedp.CSS("#pay-again button.large")), chromedp.WaitVisible(chromedp.CSS(".tickets .ticket")))
+	v.do(
+		"pay, at the bank's own address, and come back",
+		chromedp.Click(chromedp.CSS("#pay-again button.large")),
+		chromedp.WaitVisible(chromedp.CSS(".tickets .ticket")),
+	)
 	v.shoot("no-js-ticket")
 	if n := eval[int](v, `document.querySelectorAll('.tickets .ticket').length`); n != 2 {
 		t.Errorf("%d tickets, want 2", n)

@@ -97,7 +97,10 @@ func startCrowd(t *testing.T, dir string) (link string, wait func()) {
 	if *binary == "" {
 		t.Skip("needs -binary, the path of the holdfast binary; .ci/browser sets it")
 	}
-	cmd := exec.CommandContext(t.Context(), *binary, append([]string{"demo", "--exit", "--data-dir", dir}, strings.Fields(*crowd)...)...)
+	cmd := exec.CommandContext(
+		t.Context(),
+		*binary,
+		append([]string{"demo", "--exit", "--data-dir", dir}, strings.Fields(*crowd)...)...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	output, err := cmd.StdoutPipe()
 	if cmd.Stderr = cmd.Stdout; err == nil {
@@ -134,7 +137,10 @@ func TestDashboardControlsTheSale(t *testing.T) {
 	buyer.about(s.Event)
 	buyer.open("/e/" + s.Event + "/queue")
 	buyer.do("join", chromedp.Click(chromedp.CSS("form button.main")), chromedp.WaitReady(chromedp.CSS(".waiting")))
-	owner.eval("write", `void(document.querySelector('[name=message]').value = 'The floor is sold out. Seats are left.')`)
+	owner.eval(
+		"write",
+		`void(document.querySelector('[name=message]').value = 'The floor is sold out. Seats are left.')`,
+	)
 	press(`[action$=message] button`, "shows your message")
 	buyer.until("the message arrives", `document.body.innerText.includes('Seats are left')`)
 	buyer.shoot("queue-message")

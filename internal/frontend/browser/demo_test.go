@@ -49,9 +49,15 @@ func startDemo(t testing.TB, flags ...string) *demoCluster {
 	}
 	s := &demoCluster{t: t, mails: mailtest.New(t), running: map[string]process{}}
 	config := filepath.Join(t.TempDir(), "mail.yaml")
-	text := fmt.Sprintf("{host: %s, port: %d, tls: none, from: Tickets <tickets@example.org>}\n", s.mails.Host, s.mails.Port)
+	text := fmt.Sprintf(
+		"{host: %s, port: %d, tls: none, from: Tickets <tickets@example.org>}\n",
+		s.mails.Host,
+		s.mails.Port,
+	)
 	must(t, os.WriteFile(config, []byte(text), 0o600))
-	cmd := exec.Command(*binary, append([]string{"demo", "--no-crowd", "--mail-config", config, "-o", "json"}, flags...)...)
+	cmd := exec.Command(
+		*binary,
+		append([]string{"demo", "--no-crowd", "--mail-config", config, "-o", "json"}, flags...)...)
 	errs := &bytes.Buffer{}
 	cmd.Stderr = errs
 	lines, err := cmd.StdoutPipe()
@@ -171,8 +177,12 @@ func answer[T any](s *demoCluster, args ...string) (v T) {
 // openQueue creates an event and opens its queue. It adds name, title, currency and checkout to the given event file.
 func (s *demoCluster) openQueue(name, file string) {
 	s.t.Helper()
-	text := fmt.Sprintf("name: %s\ntitle: The Small House\nvenue: {name: Hall, time_zone: Europe/Berlin}\nstarts: 2099-01-01 20:00\n"+
-		"currency: eur\ncheckout: {mode: test, account: acct_demo}\n%s", name, file)
+	text := fmt.Sprintf(
+		"name: %s\ntitle: The Small House\nvenue: {name: Hall, time_zone: Europe/Berlin}\nstarts: 2099-01-01 20:00\n"+
+			"currency: eur\ncheckout: {mode: test, account: acct_demo}\n%s",
+		name,
+		file,
+	)
 	if out, code := s.ask(text, "event", "apply", "-f", "-"); code != 0 {
 		s.t.Fatalf("%s\n%s", out, text)
 	}

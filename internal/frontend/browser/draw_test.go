@@ -41,7 +41,8 @@ func TestBrowserAcceptsDrawWithQuicknet(t *testing.T) {
 	v.open("/draw?forge=" + withQuicknet)
 	checks, result := v.verifyDraw()
 	v.shoot("draw-quicknet")
-	if strings.Contains(checks, "wrong") || result != "The draw is correct." || !strings.Contains(checks, "its signature is valid") {
+	if strings.Contains(checks, "wrong") || result != "The draw is correct." ||
+		!strings.Contains(checks, "its signature is valid") {
 		t.Errorf("%s: %s", result, checks)
 	}
 	v.wellBehaved()

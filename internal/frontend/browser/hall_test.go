@@ -35,13 +35,25 @@ func theatre(s *eventspec.Spec) {
 			}
 			sin, cos := math.Sincos(distance * 25 / float64(radius))
 			seats = append(seats, seat)
-			points = append(points, eventspec.Point{X: int32(10 * (500 + float64(radius)*sin)), Y: int32(10 * (float64(radius)*cos - 1100))})
+			points = append(
+				points,
+				eventspec.Point{
+					X: int32(10 * (500 + float64(radius)*sin)),
+					Y: int32(10 * (float64(radius)*cos - 1100)),
+				},
+			)
 		}
 		row := eventspec.NewRow(label, eventspec.TierOf(tier), seats)
 		row.Points = points
 		return row
 	}
-	stalls, balcony := eventspec.Section{Name: "Stalls", Tier: eventspec.TierOf(0)}, eventspec.Section{Name: "Balcony", Tier: eventspec.TierOf(2)}
+	stalls, balcony := eventspec.Section{
+		Name: "Stalls",
+		Tier: eventspec.TierOf(0),
+	}, eventspec.Section{
+		Name: "Balcony",
+		Tier: eventspec.TierOf(2),
+	}
 	for r := range 22 {
 		tier := holdfast.AnyTier
 		if r >= 12 {
@@ -50,15 +62,38 @@ func theatre(s *eventspec.Spec) {
 		stalls.Rows = append(stalls.Rows, row(string(rune('A'+r)), 14+r/3, 1250+30*r, tier, r == 21))
 	}
 	for r := range 10 {
-		balcony.Rows = append(balcony.Rows, row([]string{"I", "II", "III", "IV", "V", "VI", "VII", "VIII", "IX", "X"}[r], 21, 2000+30*r, holdfast.AnyTier, false))
+		balcony.Rows = append(
+			balcony.Rows,
+			row(
+				[]string{"I", "II", "III", "IV", "V", "VI", "VII", "VIII", "IX", "X"}[r],
+				21,
+				2000+30*r,
+				holdfast.AnyTier,
+				false,
+			),
+		)
 	}
 	last := len(stalls.Rows) - 1
 	seats := uint32(stalls.Rows[last].Seats)
-	s.Tiers = []eventspec.Tier{{Name: "Front stalls", PriceMinor: 5900}, {Name: "Rear stalls", PriceMinor: 4500}, {Name: "Balcony", PriceMinor: 2900}}
+	s.Tiers = []eventspec.Tier{
+		{Name: "Front stalls", PriceMinor: 5900},
+		{Name: "Rear stalls", PriceMinor: 4500},
+		{Name: "Balcony", PriceMinor: 2900},
+	}
 	s.Sections = []eventspec.Section{stalls, balcony}
-	s.Allocations = []eventspec.Allocation{{Name: "accessible", Spans: []eventspec.Span{{Row: uint16(last), Last: 3}, {Row: uint16(last), First: seats - 4, Last: seats - 1}}}}
+	s.Allocations = []eventspec.Allocation{
+		{
+			Name: "accessible",
+			Spans: []eventspec.Span{
+				{Row: uint16(last), Last: 3},
+				{Row: uint16(last), First: seats - 4, Last: seats - 1},
+			},
+		},
+	}
 	s.Accessible = eventspec.Accessible{Allocation: 1}
-	s.Shapes = []eventspec.Shape{{Text: "Stage", Points: []eventspec.Point{{X: 2600}, {X: 7400}, {X: 7000, Y: 900}, {X: 3000, Y: 900}}}}
+	s.Shapes = []eventspec.Shape{
+		{Text: "Stage", Points: []eventspec.Point{{X: 2600}, {X: 7400}, {X: 7000, Y: 900}, {X: 3000, Y: 900}}},
+	}
 }
 
 // TestHallIsDrawnAsItIs opens the seat map of a theatre on a desktop and on a phone, and reserves a wheelchair space.
@@ -82,13 +117,22 @@ func TestHallIsDrawnAsItIs(t *testing.T) {
 		}
 		v.eval("focus a seat", `document.querySelector('.plan [data-u="13"]').focus()`)
 		v.do("move", chromedp.KeyEvent(kb.ArrowRight))
-		if label := eval[string](v, `document.activeElement.getAttribute('aria-label')`); !strings.HasPrefix(label, "Row A, seat 2,") {
+		if label := eval[string](
+			v,
+			`document.activeElement.getAttribute('aria-label')`,
+		); !strings.HasPrefix(
+			label,
+			"Row A, seat 2,",
+		) {
 			t.Errorf("the arrow key leads to %q", label)
 		}
 		wheelchair := `document.querySelector('.plan .seat[aria-label*="wheelchair space"]')`
 		press := wheelchair + `.dispatchEvent(new MouseEvent('click', { bubbles: true }))`
 		v.eval("press a wheelchair space", press)
-		v.until("the page says who can have it", `document.querySelector('#unavailable').textContent.includes('tick the box')`)
+		v.until(
+			"the page says who can have it",
+			`document.querySelector('#unavailable').textContent.includes('tick the box')`,
+		)
 		v.eval("tick the box", `document.querySelector('#best-accessible').click()`)
 		v.eval("press it again", press)
 		v.until("it is reserved", `document.querySelectorAll('.plan .seat.mine').length === 1`)
@@ -121,7 +165,10 @@ func TestSmallHallShowsAllSeatsAtOnce(t *testing.T) {
 	v := visit(t, s.URL, desktop)
 	v.joinAndWait()
 	v.open("/e/" + *event + "/seats")
-	v.until("all seats are shown", `document.body.dataset.ready === 'seats' && document.querySelectorAll('.plan .seat.free').length === 160`)
+	v.until(
+		"all seats are shown",
+		`document.body.dataset.ready === 'seats' && document.querySelectorAll('.plan .seat.free').length === 160`,
+	)
 	v.shoot("small-hall")
 	v.standsStill()
 	v.wellBehaved()

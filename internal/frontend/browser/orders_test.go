@@ -28,7 +28,10 @@ func TestDashboardHelpsPostponesAndCancels(t *testing.T) {
 	submit := func(form, field, value, says string) {
 		t.Helper()
 		owner.do("send "+form, chromedp.WaitReady(chromedp.CSS(form+" button")))
-		owner.eval("fill in", fmt.Sprintf("void(document.querySelector('%s [name=%s]').value = %q)", form, field, value))
+		owner.eval(
+			"fill in",
+			fmt.Sprintf("void(document.querySelector('%s [name=%s]').value = %q)", form, field, value),
+		)
 		owner.do("send "+form, chromedp.Click(chromedp.CSS(form+" button")))
 		inspect(owner, field, says)
 	}

@@ -104,8 +104,22 @@ func drawView(forged string) page.DrawView {
 	for _, h := range path {
 		own.Path = append(own.Path, text(h))
 	}
-	return page.DrawView{Frame: page.Frame{Nonce: sample.Nonce, CSRF: sample.CSRF}, Event: sample.Head(), RecordURL: "/record?forge=" + forged, Own: own, Limits: sample.Limits(),
-		Draw: page.Draw{Commit: text(record.Commitment), Frozen: true, Drawn: true, Entries: record.Participants, Root: text(record.Chain), Seed: text(record.Seed), Beacon: "a test beacon"}}
+	return page.DrawView{
+		Frame:     page.Frame{Nonce: sample.Nonce, CSRF: sample.CSRF},
+		Event:     sample.Head(),
+		RecordURL: "/record?forge=" + forged,
+		Own:       own,
+		Limits:    sample.Limits(),
+		Draw: page.Draw{
+			Commit:  text(record.Commitment),
+			Frozen:  true,
+			Drawn:   true,
+			Entries: record.Participants,
+			Root:    text(record.Chain),
+			Seed:    text(record.Seed),
+			Beacon:  "a test beacon",
+		},
+	}
 }
 
 // Passing withQuicknet to drawRecord yields a valid record whose random value is a real one from drand, the public
@@ -113,7 +127,9 @@ func drawView(forged string) page.DrawView {
 const withQuicknet = "quicknet"
 
 func quicknetRound1000() []byte {
-	signature, _ := hex.DecodeString("b44679b9a59af2ec876b1a6b1ad52ea9b1615fc3982b19576350f93447cb1125e342b73a8dd2bacbe47e4b6b63ed5e39")
+	signature, _ := hex.DecodeString(
+		"b44679b9a59af2ec876b1a6b1ad52ea9b1615fc3982b19576350f93447cb1125e342b73a8dd2bacbe47e4b6b63ed5e39",
+	)
 	return signature
 }
 
@@ -122,9 +138,25 @@ func quicknetRound1000() []byte {
 func drawRecord(forged string) (r *draw.Record, path []draw.Hash) {
 	secret := holdfast.QueueSecret(sha256.Sum256([]byte("a secret for tests")))
 	signer := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
-	r = &draw.Record{Format: draw.Format, Event: drawEvent, Commitment: draw.Commitment(drawEvent, secret), OpenedMs: 1000, DrawMs: 2000, FrozenMs: 2000, DrawnMs: 9000,
-		Beacon: holdfast.Beacon{Kind: holdfast.BeaconChain, PublicKey: [32]byte(signer.Public().(ed25519.PublicKey)), GenesisMs: 500, PeriodMs: 300}, FallbackMs: 5000,
-		Chain: draw.EmptyChain(drawEvent), Drawn: true, Secret: draw.RevealedSecret(secret)}
+	r = &draw.Record{
+		Format:     draw.Format,
+		Event:      drawEvent,
+		Commitment: draw.Commitment(drawEvent, secret),
+		OpenedMs:   1000,
+		DrawMs:     2000,
+		FrozenMs:   2000,
+		DrawnMs:    9000,
+		Beacon: holdfast.Beacon{
+			Kind:      holdfast.BeaconChain,
+			PublicKey: [32]byte(signer.Public().(ed25519.PublicKey)),
+			GenesisMs: 500,
+			PeriodMs:  300,
+		},
+		FallbackMs: 5000,
+		Chain:      draw.EmptyChain(drawEvent),
+		Drawn:      true,
+		Secret:     draw.RevealedSecret(secret),
+	}
 	for _, n := range drawBatches {
 		base := int(r.Participants)
 		leaves := make([]draw.Hash, n)
@@ -135,7 +167,15 @@ func drawRecord(forged string) (r *draw.Record, path []draw.Hash) {
 			path = draw.Path(leaves, drawNumber-base)
 		}
 		h := draw.JoinBatch{Base: holdfast.QueueNumber(base), Count: uint32(n), Root: draw.Root(leaves)}
-		r.Batches, r.Chain, r.Participants = append(r.Batches, h), draw.ExtendChain(r.Chain, &h), r.Participants+uint32(n)
+		r.Batches, r.Chain, r.Participants = append(
+			r.Batches,
+			h,
+		), draw.ExtendChain(
+			r.Chain,
+			&h,
+		), r.Participants+uint32(
+			n,
+		)
 	}
 	round := &holdfast.BeaconRound{Round: draw.RoundFor(&r.Beacon, r.FrozenMs), Previous: [64]byte{1, 2, 3}}
 	message := draw.SignedMessage(round.Round, &round.Previous)

@@ -26,16 +26,29 @@ func openSeatMap(t *testing.T) (*tab, *frontendtest.Shop) {
 
 func (v *tab) openSection(index int) {
 	v.t.Helper()
-	v.do("open the section", chromedp.Click(chromedp.CSS(fmt.Sprintf(`.sections a[data-section="%d"]`, index))), chromedp.WaitVisible(chromedp.CSS(".plan")))
+	v.do(
+		"open the section",
+		chromedp.Click(chromedp.CSS(fmt.Sprintf(`.sections a[data-section="%d"]`, index))),
+		chromedp.WaitVisible(chromedp.CSS(".plan")),
+	)
 }
 
 func seatSelector(seat int) string { return fmt.Sprintf(`.seat[data-u="%d"]`, seat) }
 
 func TestSeatMapShowsOtherBuyersReservation(t *testing.T) {
 	v, s := openSeatMap(t)
-	v.until("the seat is available", fmt.Sprintf(`document.querySelector('%s').matches('.free')`, seatSelector(firstSeat)))
+	v.until(
+		"the seat is available",
+		fmt.Sprintf(`document.querySelector('%s').matches('.free')`, seatSelector(firstSeat)),
+	)
 	takeSeat(t, s, firstSeat)
-	v.until("the seat is reserved", fmt.Sprintf(`document.querySelector('%s').matches('.held[aria-disabled=true][aria-label*="reserved by another buyer"]')`, seatSelector(firstSeat)))
+	v.until(
+		"the seat is reserved",
+		fmt.Sprintf(
+			`document.querySelector('%s').matches('.held[aria-disabled=true][aria-label*="reserved by another buyer"]')`,
+			seatSelector(firstSeat),
+		),
+	)
 	v.wellBehaved()
 }
 
@@ -47,20 +60,34 @@ func TestTakenSeatOffersAlternative(t *testing.T) {
 	v.open("/e/" + *event + "/seats?section=1")
 	v.until("the seat map is ready", `document.body.dataset.ready === 'seats'`)
 	takeSeat(t, s, firstSeat)
-	v.do("press the seat", chromedp.Click(chromedp.CSS(seatSelector(firstSeat))), chromedp.WaitVisible(chromedp.CSS("#unavailable")))
+	v.do(
+		"press the seat",
+		chromedp.Click(chromedp.CSS(seatSelector(firstSeat))),
+		chromedp.WaitVisible(chromedp.CSS("#unavailable")),
+	)
 	v.shoot("seat-unavailable")
-	if text := v.text("#unavailable"); !strings.Contains(text, "Just reserved by another buyer: ") || !strings.Contains(text, "Nearest available: Stalls centre, row") {
+	if text := v.text(
+		"#unavailable",
+	); !strings.Contains(text, "Just reserved by another buyer: ") ||
+		!strings.Contains(text, "Nearest available: Stalls centre, row") {
 		t.Errorf("the page shows %q", text)
 	}
 	v.do("take the alternative", chromedp.Click(chromedp.CSS("#unavailable button")))
-	v.until("it is reserved, and the message is gone", `document.querySelectorAll('.plan .seat.mine').length === 1 && document.querySelector('#unavailable').hidden`)
+	v.until(
+		"it is reserved, and the message is gone",
+		`document.querySelectorAll('.plan .seat.mine').length === 1 && document.querySelector('#unavailable').hidden`,
+	)
 	v.wellBehaved()
 }
 
 func TestHoldGrowsShrinksAndSurvivesReload(t *testing.T) {
 	v, _ := openSeatMap(t)
 	held := func(n int) string {
-		return fmt.Sprintf(`document.querySelectorAll('.plan .seat.mine').length === %d && document.querySelectorAll('#held-units li').length === %d`, n, n)
+		return fmt.Sprintf(
+			`document.querySelectorAll('.plan .seat.mine').length === %d && document.querySelectorAll('#held-units li').length === %d`,
+			n,
+			n,
+		)
 	}
 	press := func(seat int) { v.do("press a seat", chromedp.Click(chromedp.CSS(seatSelector(seat)))) }
 	press(firstSeat)
@@ -75,7 +102,10 @@ func TestHoldGrowsShrinksAndSurvivesReload(t *testing.T) {
 	press(firstSeat)
 	v.until("one seat is reserved", held(1))
 	press(firstSeat + 1)
-	v.until("no seat is reserved", `document.querySelector('#held').hidden && document.querySelectorAll('.plan .seat.mine').length === 0`)
+	v.until(
+		"no seat is reserved",
+		`document.querySelector('#held').hidden && document.querySelectorAll('.plan .seat.mine').length === 0`,
+	)
 	v.wellBehaved()
 }
 
@@ -91,8 +121,12 @@ func TestDeclinedCardCanBeReplaced(t *testing.T) {
 	v.payWith("pm_card_visa_chargeDeclined", "ada@example.org")
 	v.untilText("the card is declined", "#payment-error", "declined")
 	v.shoot("checkout-declined")
-	v.do("pay with another card", chromedp.Click(chromedp.CSS(`#pay input[value=pm_card_visa]`)), chromedp.Click(chromedp.CSS(`#pay button.large`)),
-		chromedp.WaitVisible(chromedp.CSS(".ticket")))
+	v.do(
+		"pay with another card",
+		chromedp.Click(chromedp.CSS(`#pay input[value=pm_card_visa]`)),
+		chromedp.Click(chromedp.CSS(`#pay button.large`)),
+		chromedp.WaitVisible(chromedp.CSS(".ticket")),
+	)
 	v.wellBehaved()
 }
 

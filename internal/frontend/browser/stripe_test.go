@@ -40,10 +40,19 @@ func TestStripeFormMatchesPayment(t *testing.T) {
 			v.beforeEveryPage("install the stand-in for Stripe.js", stripeStub)
 			v.joinAndWait()
 			v.openFirstSection()
-			v.do("reserve a seat and pay", chromedp.Click(chromedp.CSS(".plan .seat.free")), chromedp.WaitVisible(chromedp.CSS(`#held a[href$="/checkout"]`)),
-				chromedp.Click(chromedp.CSS(`#held a[href$="/checkout"]`)), chromedp.WaitVisible(chromedp.CSS("#pay")),
-				chromedp.SendKeys(chromedp.CSS("#mail"), "ada@example.org"), chromedp.SendKeys(chromedp.CSS("#name"), "Ada Lovelace"),
-				chromedp.Click(chromedp.CSS(`#pay button.large`)))
+			v.do(
+				"reserve a seat and pay",
+				chromedp.Click(chromedp.CSS(".plan .seat.free")),
+				chromedp.WaitVisible(chromedp.CSS(`#held a[href$="/checkout"]`)),
+				chromedp.Click(chromedp.CSS(`#held a[href$="/checkout"]`)),
+				chromedp.WaitVisible(chromedp.CSS("#pay")),
+				chromedp.SendKeys(
+					chromedp.CSS("#mail"),
+					"ada@example.org",
+				),
+				chromedp.SendKeys(chromedp.CSS("#name"), "Ada Lovelace"),
+				chromedp.Click(chromedp.CSS(`#pay button.large`)),
+			)
 			v.until("the page confirms the payment", `window.confirming`)
 			var form struct {
 				ClientSecret string
@@ -56,14 +65,18 @@ func TestStripeFormMatchesPayment(t *testing.T) {
 			must(t, json.Unmarshal([]byte(eval[string](v, `JSON.stringify(window.confirming)`)), &form))
 			id, _, _ := strings.Cut(form.ClientSecret, "_secret_")
 			intent, ok := shop.Provider.IntentSettings(payment.Ref(id))
-			if f := form.Options; !ok || f.Amount != intent.Amount || f.Currency != intent.Currency || f.CaptureMethod != intent.CaptureMethod ||
+			if f := form.Options; !ok || f.Amount != intent.Amount || f.Currency != intent.Currency ||
+				f.CaptureMethod != intent.CaptureMethod ||
 				!slices.Equal(f.PaymentMethodTypes, intent.Methods) {
 				t.Errorf("the form has %+v, the payment %+v", f, intent)
 			}
 			if !slices.Equal(intent.Methods, c.offered) || intent.CaptureMethod != c.capture {
 				t.Errorf("the payment is %+v, want %v and %s", intent, c.offered, c.capture)
 			}
-			must(t, shop.Provider.Act(payment.Ref(id), sandbox.ActConfirm, sandbox.ActArguments{Method: "pm_card_visa"}))
+			must(
+				t,
+				shop.Provider.Act(payment.Ref(id), sandbox.ActConfirm, sandbox.ActArguments{Method: "pm_card_visa"}),
+			)
 			v.eval("Stripe has confirmed", `void window.confirming.done({})`)
 			v.do("see the ticket", chromedp.WaitVisible(chromedp.CSS(".tickets .ticket")))
 			v.wellBehaved()

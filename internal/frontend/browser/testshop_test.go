@@ -25,17 +25,29 @@ func testShop(t testing.TB, change func(*eventspec.Spec), provider ...func(*chec
 
 // moonlight returns the spec of a test event. Its sections have several shapes, and one section has no numbered seats.
 func moonlight() eventspec.Spec {
-	spec := eventspec.Spec{Name: eventName, Title: "Moonlight Serenade", Currency: "eur", Queue: eventspec.QueueRules{Enabled: true},
+	spec := eventspec.Spec{
+		Name:         eventName,
+		Title:        "Moonlight Serenade",
+		Currency:     "eur",
+		Queue:        eventspec.QueueRules{Enabled: true},
 		HoldRules:    eventspec.HoldRules{SeatsPerHold: 6, SkipCoolDown: true},
 		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_sandbox", MinimumTotalMinor: 50},
-		Tiers:        []eventspec.Tier{{Name: "Stalls", PriceMinor: 8900}, {Name: "Circle", PriceMinor: 6400}, {Name: "Standing", PriceMinor: 4500}}}
+		Tiers: []eventspec.Tier{
+			{Name: "Stalls", PriceMinor: 8900},
+			{Name: "Circle", PriceMinor: 6400},
+			{Name: "Standing", PriceMinor: 4500},
+		},
+	}
 	for _, s := range []struct {
 		name              string
 		tier, rows, seats int
 	}{{"Stalls left", 0, 5, 14}, {"Stalls centre", 0, 11, 22}, {"Circle", 1, 6, 24}} {
 		section := eventspec.Section{Name: s.name, Tier: eventspec.TierOf(holdfast.TierIndex(s.tier))}
 		for row := range s.rows {
-			section.Rows = append(section.Rows, eventspec.Row{Label: string(rune('A' + row)), First: 1, Seats: uint16(s.seats)})
+			section.Rows = append(
+				section.Rows,
+				eventspec.Row{Label: string(rune('A' + row)), First: 1, Seats: uint16(s.seats)},
+			)
 		}
 		spec.Sections = append(spec.Sections, section)
 	}

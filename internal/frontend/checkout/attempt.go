@@ -15,7 +15,11 @@ func (s *Service) CurrentAttempt(event *eventcache.Event, h holdfast.Hold) Attem
 	// Payment methods that charge immediately have a separate time limit for paying. The method is unknown here, so use
 	// the longer of the two limits.
 	spec := event.Spec()
-	return s.attemptOf(event, h, max(spec.HoldRules.WithDefaults().PayWindowMs, spec.PaymentRules.WithDefaults().AutoCaptureWindowMs))
+	return s.attemptOf(
+		event,
+		h,
+		max(spec.HoldRules.WithDefaults().PayWindowMs, spec.PaymentRules.WithDefaults().AutoCaptureWindowMs),
+	)
 }
 
 // attemptOf returns the hold's current payment attempt. windowMs is the total time allowed for paying.
@@ -23,7 +27,13 @@ func (s *Service) attemptOf(event *eventcache.Event, h holdfast.Hold, windowMs u
 	// The hold does not record when the attempt began, so derive its maximum age from the time remaining. Add
 	// PaymentGracePeriod, because h.Remaining jumps back up to that value when the payment deadline passes.
 	elapsedMax := max(time.Duration(windowMs)*time.Millisecond-h.Remaining, 0) + holdfast.PaymentGracePeriod
-	a := Attempt{Event: event.Ref, Hold: h.ID, Number: h.Attempt, Amount: h.Amount, EarliestStart: s.Now().Add(-elapsedMax)}
+	a := Attempt{
+		Event:         event.Ref,
+		Hold:          h.ID,
+		Number:        h.Attempt,
+		Amount:        h.Amount,
+		EarliestStart: s.Now().Add(-elapsedMax),
+	}
 	if s.Payments != nil {
 		provider := s.Payments.ProviderInfo()
 		a.Methods, a.Mode = provider.Methods, provider.Mode()

@@ -32,7 +32,11 @@ func (s *Service) Swap(ctx context.Context, ref client.HoldRef, swap *command.Sw
 
 // SetPriceTypes sets the price type, such as adult or child, of held seats. A payment in progress is cancelled first,
 // because its amount cannot change.
-func (s *Service) SetPriceTypes(ctx context.Context, ref client.HoldRef, seats []command.SeatPriceType) (holdfast.Hold, error) {
+func (s *Service) SetPriceTypes(
+	ctx context.Context,
+	ref client.HoldRef,
+	seats []command.SeatPriceType,
+) (holdfast.Hold, error) {
 	cmd := &command.SetPriceTypes{Buyer: ref.Buyer, Hold: ref.Hold, Seats: seats}
 	err := s.changeHold(ctx, command.KindOfCommand(cmd), ref, func(ref client.HoldRef) error {
 		_, err := plumbing.Of(s.Client).Claim(ctx, ref, cmd)
@@ -50,7 +54,12 @@ const secondTrySuffix = " after the payment"
 
 // changeHold calls send, which must send a command of the given kind with the idempotency key of its argument. The shard refuses
 // to change a hold while a payment is in progress. In that case changeHold cancels the payment and calls send again.
-func (s *Service) changeHold(ctx context.Context, kind command.Kind, ref client.HoldRef, send func(client.HoldRef) error) error {
+func (s *Service) changeHold(
+	ctx context.Context,
+	kind command.Kind,
+	ref client.HoldRef,
+	send func(client.HoldRef) error,
+) error {
 	if err := send(ref); !errors.Is(err, holdfast.HoldInPayment) {
 		return err
 	}
@@ -60,7 +69,9 @@ func (s *Service) changeHold(ctx context.Context, kind command.Kind, ref client.
 	}
 	// If this request is a repeat, the cancellation fails with CommandReused. That is harmless: the buyer's newer
 	// payment continues, and send returns the stored result of the original request.
-	if _, err := plumbing.Of(s.Client).CancelPaymentOnce(ctx, kind, ref); err != nil && !errors.Is(err, holdfast.CommandReused) {
+	if _, err := plumbing.Of(s.Client).
+		CancelPaymentOnce(ctx, kind, ref); err != nil &&
+		!errors.Is(err, holdfast.CommandReused) {
 		return err
 	}
 	return send(ref)

@@ -43,7 +43,12 @@ type BeginResult struct {
 }
 
 // HoldOfBuyer reads a hold. If it belongs to another buyer, the error is holdfast.HoldNotYours.
-func (s *Service) HoldOfBuyer(ctx context.Context, event holdfast.EventRef, buyer holdfast.BuyerID, id holdfast.HoldID) (holdfast.Hold, error) {
+func (s *Service) HoldOfBuyer(
+	ctx context.Context,
+	event holdfast.EventRef,
+	buyer holdfast.BuyerID,
+	id holdfast.HoldID,
+) (holdfast.Hold, error) {
 	h, err := s.Client.GetHold(ctx, event, id)
 	if err == nil && h.Buyer != buyer {
 		return holdfast.Hold{}, &holdfast.Refusal{Op: "get hold", Outcome: holdfast.HoldNotYours}
@@ -57,7 +62,14 @@ func (s *Service) HoldOfBuyer(ctx context.Context, event holdfast.EventRef, buye
 //
 // A duplicate of a request can arrive minutes after the original. By then the buyer may have cancelled the payment, so
 // the duplicate must not start a new one. Begin recognises it by its idempotency key: see retries.go.
-func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer holdfast.BuyerID, id holdfast.HoldID, details BuyerDetails, idempotencyKey string) (BeginResult, error) {
+func (s *Service) Begin(
+	ctx context.Context,
+	event *eventcache.Event,
+	buyer holdfast.BuyerID,
+	id holdfast.HoldID,
+	details BuyerDetails,
+	idempotencyKey string,
+) (BeginResult, error) {
 	requestedAt := s.Now()
 	latencyStart := time.Now() // real time, even if a test has replaced s.Now
 	hold, err := s.HoldOfBuyer(ctx, event.Ref, buyer, id)
@@ -80,7 +92,11 @@ func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer hold
 // soldResult returns the BeginResult for a hold that is already sold.
 func (s *Service) soldResult(ctx context.Context, event *eventcache.Event, hold holdfast.Hold) (BeginResult, error) {
 	order, err := s.Client.GetOrder(ctx, event.Ref, hold.ID.Order())
-	return BeginResult{Hold: hold, Quote: billOf(event, order.Tickets, order.OrderFee, order.Amount), Order: &order}, err
+	return BeginResult{
+		Hold:  hold,
+		Quote: billOf(event, order.Tickets, order.OrderFee, order.Amount),
+		Order: &order,
+	}, err
 }
 
 // purchase holds the working state while Service.Begin starts one checkout.
@@ -204,11 +220,20 @@ func (p *purchase) resumeAttempt(ctx context.Context) (err error) {
 	return p.recordIdempotencyKey(ctx, p.request, hold.Attempt)
 }
 
-var errNotBegun = apierror.New(http.StatusConflict, "payment_not_begun", "no payment has begun for this hold; begin it at the checkout")
+var errNotBegun = apierror.New(
+	http.StatusConflict,
+	"payment_not_begun",
+	"no payment has begun for this hold; begin it at the checkout",
+)
 
 // Status returns the status of a hold's payment, and when the hold expires. If the buyer has paid, Status also creates
 // the order.
-func (s *Service) Status(ctx context.Context, event *eventcache.Event, buyer holdfast.BuyerID, id holdfast.HoldID) (PaymentStatus, time.Time, error) {
+func (s *Service) Status(
+	ctx context.Context,
+	event *eventcache.Event,
+	buyer holdfast.BuyerID,
+	id holdfast.HoldID,
+) (PaymentStatus, time.Time, error) {
 	requestedAt := s.Now()
 	// Try a cheap stale read first. If it shows a sale, it can be trusted, because a sold hold never changes its state.
 	staleHold, err := s.Client.GetHold(ctx, event.Ref, id, client.AllowStale())
@@ -218,7 +243,11 @@ func (s *Service) Status(ctx context.Context, event *eventcache.Event, buyer hol
 	case staleHold.State == holdfast.HoldSold:
 		return PaymentStatus{State: PaymentSold}, time.Time{}, nil
 	case staleHold.State == holdfast.HoldPaying && s.Payments != nil:
-		if status, err = s.Payments.CheckStatus(ctx, s.CurrentAttempt(event, staleHold)); err != nil || status.State == PaymentSold {
+		if status, err = s.Payments.CheckStatus(
+			ctx,
+			s.CurrentAttempt(event, staleHold),
+		); err != nil ||
+			status.State == PaymentSold {
 			return status, time.Time{}, err
 		}
 	}

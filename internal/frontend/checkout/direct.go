@@ -73,28 +73,58 @@ func (s *DirectPayments) GetOrCreate(ctx context.Context, a Attempt) (clientSecr
 
 // createAtProvider creates the provider's payment for an attempt. The idempotency key is derived from the attempt, so a
 // repeated call returns the same payment.
-func (s *DirectPayments) createAtProvider(ctx context.Context, a Attempt) (payment.Payment, holdfast.ClusterIdentity, error) {
+func (s *DirectPayments) createAtProvider(
+	ctx context.Context,
+	a Attempt,
+) (payment.Payment, holdfast.ClusterIdentity, error) {
 	quote, err := s.quoteOf(ctx, a)
 	if err != nil {
 		return payment.Payment{}, holdfast.ClusterIdentity{}, err
 	}
-	if account, mode := s.worker.Account(); account != "" && quote.Mode != 0 && (quote.Mode != mode || quote.Account != account) {
+	if account, mode := s.worker.Account(); account != "" && quote.Mode != 0 &&
+		(quote.Mode != mode || quote.Account != account) {
 		// The event uses a different provider account or mode (live or test) than this frontend. The shard would reject
 		// the payment, so fail before the buyer is asked for a card.
-		s.log.Error("the event takes payments with another account or mode than this frontend's key; buyers cannot pay for it here", "event", a.Event.Name,
-			"event_mode", quote.Mode.String(), "event_account", quote.Account, "key_mode", mode.String(), "key_account", account)
+		s.log.Error(
+			"the event takes payments with another account or mode than this frontend's key; buyers cannot pay for it here",
+			"event",
+			a.Event.Name,
+			"event_mode",
+			quote.Mode.String(),
+			"event_account",
+			quote.Account,
+			"key_mode",
+			mode.String(),
+			"key_account",
+			account,
+		)
 		return payment.Payment{}, quote.ClusterIdentity, ErrUnavailable
 	}
 	if a.Mode != 0 && a.Mode != s.provider.Mode() {
-		s.log.Error("a frontend has a publishable key of another mode than the secret key, live or test; buyers cannot pay there", "publishable_key_mode", a.Mode.String(),
-			"key_mode", s.provider.Mode().String())
+		s.log.Error(
+			"a frontend has a publishable key of another mode than the secret key, live or test; buyers cannot pay there",
+			"publishable_key_mode",
+			a.Mode.String(),
+			"key_mode",
+			s.provider.Mode().String(),
+		)
 		return payment.Payment{}, quote.ClusterIdentity, ErrUnavailable
 	}
 	var p payment.Payment
 	err = s.worker.CallProvider(ctx, payment.PriorityCreate, "create", func(ctx context.Context) (err error) {
 		p, err = s.provider.Create(ctx, payment.CreateRequest{
-			Key:    payment.Key{Cluster: quote.Cluster, RestoreEpoch: quote.RestoreEpoch, Event: a.Event.ID, Hold: a.Hold, Attempt: a.Number},
-			Amount: a.Amount, CaptureMethod: quote.CaptureMethod, Methods: a.Methods, FirstSentAt: a.EarliestStart})
+			Key: payment.Key{
+				Cluster:      quote.Cluster,
+				RestoreEpoch: quote.RestoreEpoch,
+				Event:        a.Event.ID,
+				Hold:         a.Hold,
+				Attempt:      a.Number,
+			},
+			Amount:        a.Amount,
+			CaptureMethod: quote.CaptureMethod,
+			Methods:       a.Methods,
+			FirstSentAt:   a.EarliestStart,
+		})
 		return err
 	})
 	return p, quote.ClusterIdentity, err
@@ -198,11 +228,19 @@ func buyerError(err error) error {
 	if !ok {
 		return err
 	}
-	e := &apierror.Error{Status: http.StatusServiceUnavailable, Code: "payment_" + failure.Kind.String(), RetryAfter: 2 * time.Second,
-		Message: "the payment provider does not answer; if anything was charged it is refunded, and your seats stay held: try again"}
+	e := &apierror.Error{
+		Status:     http.StatusServiceUnavailable,
+		Code:       "payment_" + failure.Kind.String(),
+		RetryAfter: 2 * time.Second,
+		Message:    "the payment provider does not answer; if anything was charged it is refunded, and your seats stay held: try again",
+	}
 	switch failure.Kind {
 	case payment.Declined:
-		e = apierror.New(http.StatusPaymentRequired, "payment_declined", "the payment was declined; nothing was charged: try another card")
+		e = apierror.New(
+			http.StatusPaymentRequired,
+			"payment_declined",
+			"the payment was declined; nothing was charged: try another card",
+		)
 	case payment.RateLimited, payment.Busy:
 		e.Message = "many people are paying right now; nothing was charged, and your seats stay held: try again"
 		e.RetryAfter = max(failure.RetryAfter, time.Second)
@@ -211,8 +249,12 @@ func buyerError(err error) error {
 		// frontend with valid keys.
 		e = ErrUnavailable
 	case payment.Invalid, payment.IdempotencyConflict, payment.NotFound, payment.WrongState:
-		e = apierror.New(http.StatusBadGateway, e.Code, "the payment provider does not accept this order, and another try will not change that; "+
-			"if anything was charged it is refunded, and your seats stay held until the hold expires: contact the organizer")
+		e = apierror.New(
+			http.StatusBadGateway,
+			e.Code,
+			"the payment provider does not accept this order, and another try will not change that; "+
+				"if anything was charged it is refunded, and your seats stay held until the hold expires: contact the organizer",
+		)
 	case payment.Forged:
 		e = apierror.New(http.StatusBadRequest, "payment_forged", "the signature is wrong")
 	}

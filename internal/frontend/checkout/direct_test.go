@@ -38,13 +38,22 @@ func TestProviderErrorsAreTranslatedForBuyers(t *testing.T) {
 	}
 	for _, kind := range payment.ErrorKinds() {
 		var got *apierror.Error
-		if !errors.As(buyerError(&payment.Error{Kind: kind, Op: "create", Message: "sk_live_secret"}), &got) || strings.Contains(got.Message, "sk_live") {
+		if !errors.As(buyerError(&payment.Error{Kind: kind, Op: "create", Message: "sk_live_secret"}), &got) ||
+			strings.Contains(got.Message, "sk_live") {
 			t.Errorf("%s: %+v", kind, got)
 			continue
 		}
 		end := map[bool]string{true: "final", false: "try again"}[got.RetryAfter == 0]
-		if row := rows[kind.String()]; row == nil || row[2] != fmt.Sprintf("%d, %s", got.Status, end) || !strings.HasPrefix(got.Message, row[3]) {
-			t.Errorf("%s is answered with %d, %s: %s; the documentation has %q", kind, got.Status, end, got.Message, row)
+		if row := rows[kind.String()]; row == nil || row[2] != fmt.Sprintf("%d, %s", got.Status, end) ||
+			!strings.HasPrefix(got.Message, row[3]) {
+			t.Errorf(
+				"%s is answered with %d, %s: %s; the documentation has %q",
+				kind,
+				got.Status,
+				end,
+				got.Message,
+				row,
+			)
 		}
 	}
 	if err := errors.New("x"); buyerError(err) != err {

@@ -54,16 +54,31 @@ const (
 // NewForwardedPayments returns a client that forwards payment requests to the given frontends, whose addresses are URLs
 // such as https://settle-1.internal:8443. info holds the provider settings that are sent to browsers.
 func NewForwardedPayments(keys func() mac.Keys, addresses []string, info ProviderInfo) (*ForwardedPayments, error) {
-	c := &ForwardedPayments{signingKeys: keys, info: info, Now: time.Now,
-		http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: connsPerFrontendMax, MaxConnsPerHost: connsPerFrontendMax, IdleConnTimeout: time.Minute, ForceAttemptHTTP2: true,
-			HTTP2: &http.HTTP2Config{SendPingTimeout: 5 * time.Second, PingTimeout: 5 * time.Second}}}}
+	c := &ForwardedPayments{
+		signingKeys: keys,
+		info:        info,
+		Now:         time.Now,
+		http: &http.Client{
+			Transport: &http.Transport{
+				MaxIdleConnsPerHost: connsPerFrontendMax,
+				MaxConnsPerHost:     connsPerFrontendMax,
+				IdleConnTimeout:     time.Minute,
+				ForceAttemptHTTP2:   true,
+				HTTP2:               &http.HTTP2Config{SendPingTimeout: 5 * time.Second, PingTimeout: 5 * time.Second},
+			},
+		},
+	}
 	if len(addresses) == 0 {
 		return nil, apierror.Invalid("settlement", "give the address of a frontend that has the payment provider's key")
 	}
 	for _, address := range addresses {
 		u, err := url.Parse(address)
 		if err != nil || u.Host == "" || u.Scheme != "https" && (u.Scheme != "http" || !loopback.Is(u.Hostname())) {
-			return nil, apierror.Invalid("settlement", "%q is not an address like https://settle-1.internal:8443; without TLS it must be on this machine", address)
+			return nil, apierror.Invalid(
+				"settlement",
+				"%q is not an address like https://settle-1.internal:8443; without TLS it must be on this machine",
+				address,
+			)
 		}
 		c.addresses = append(c.addresses, strings.TrimSuffix(address, "/"))
 	}
@@ -94,7 +109,15 @@ type ForwardedResponse struct {
 }
 
 func messageOf(a Attempt) attemptMessage {
-	return attemptMessage{uint32(a.Event.ID), a.Hold.String(), uint32(a.Number), a.Amount, a.EarliestStart.UnixMilli(), a.Methods, uint8(a.Mode)}
+	return attemptMessage{
+		uint32(a.Event.ID),
+		a.Hold.String(),
+		uint32(a.Number),
+		a.Amount,
+		a.EarliestStart.UnixMilli(),
+		a.Methods,
+		uint8(a.Mode),
+	}
 }
 
 // ProviderInfo returns what browsers need to know about the payment provider.
@@ -141,14 +164,24 @@ func (c *ForwardedPayments) call(ctx context.Context, action string, request any
 }
 
 // callOne sends the request to one frontend. It returns false if the caller should try the next frontend.
-func (c *ForwardedPayments) callOne(ctx context.Context, endpoint string, body []byte, response *ForwardedResponse) (answered bool, err error) {
+func (c *ForwardedPayments) callOne(
+	ctx context.Context,
+	endpoint string,
+	body []byte,
+	response *ForwardedResponse,
+) (answered bool, err error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, endpoint, bytes.NewReader(body))
 	if err != nil {
 		return false, err
 	}
 	timestamp := strconv.FormatInt(c.Now().Unix(), 10)
 	req.Header.Set("Content-Type", "application/json")
-	req.Header.Set(signatureHeader, timestamp+"."+base64.RawURLEncoding.EncodeToString(c.signingKeys().Append(nil, signedParts(req.URL.Path, timestamp, body)...)))
+	req.Header.Set(
+		signatureHeader,
+		timestamp+"."+base64.RawURLEncoding.EncodeToString(
+			c.signingKeys().Append(nil, signedParts(req.URL.Path, timestamp, body)...),
+		),
+	)
 	if parent := tracing.Parent(ctx); parent != "" {
 		req.Header.Set("Traceparent", parent)
 	}
@@ -171,7 +204,11 @@ func (c *ForwardedPayments) callOne(ctx context.Context, endpoint string, body [
 		}
 	}
 	if json.Unmarshal(text, &errorBody) != nil || errorBody.Error.Code == "" {
-		return false, &holdfast.Error{Kind: holdfast.Unavailable, Op: "settlement", Message: "the settlement frontend's answer cannot be read"}
+		return false, &holdfast.Error{
+			Kind:    holdfast.Unavailable,
+			Op:      "settlement",
+			Message: "the settlement frontend's answer cannot be read",
+		}
 	}
 	e := &errorBody.Error
 	if e.Code == ErrAttemptFailed.Code {
@@ -179,11 +216,21 @@ func (c *ForwardedPayments) callOne(ctx context.Context, endpoint string, body [
 	}
 	// Try another frontend if the one we called is shutting down, cannot take payments, or rejects our signature.
 	answered = e.Code != apierror.Draining && e.Code != ErrUnavailable.Code && e.Code != ErrNotSigned.Code
-	return answered, &apierror.Error{Status: res.StatusCode, Code: e.Code, Message: e.Message, Field: e.Field, RetryAfter: time.Duration(e.RetryAfterMs) * time.Millisecond}
+	return answered, &apierror.Error{
+		Status:     res.StatusCode,
+		Code:       e.Code,
+		Message:    e.Message,
+		Field:      e.Field,
+		RetryAfter: time.Duration(e.RetryAfterMs) * time.Millisecond,
+	}
 }
 
 // ErrNotSigned is returned for a request that was not signed by a frontend of this cluster.
-var ErrNotSigned = apierror.New(http.StatusUnauthorized, "signature_invalid", "only frontends with the same cluster secret may ask this; check the secret file and the clock")
+var ErrNotSigned = apierror.New(
+	http.StatusUnauthorized,
+	"signature_invalid",
+	"only frontends with the same cluster secret may ask this; check the secret file and the clock",
+)
 
 func signedParts(path, timestamp string, body []byte) [][]byte {
 	return [][]byte{[]byte(path), {0}, []byte(timestamp), {0}, body}
@@ -204,7 +251,13 @@ func hasValidSignature(r *http.Request, keys mac.Keys, body []byte, now time.Tim
 
 // HandleForwardedRequest is the server side of ForwardedPayments: it verifies a forwarded payment request and executes
 // it. This frontend must have the provider's secret key. The locate callback looks up an event by id.
-func HandleForwardedRequest(r *http.Request, payments Payments, keys mac.Keys, now time.Time, locate func(holdfast.EventID) (holdfast.EventRef, error)) (response ForwardedResponse, err error) {
+func HandleForwardedRequest(
+	r *http.Request,
+	payments Payments,
+	keys mac.Keys,
+	now time.Time,
+	locate func(holdfast.EventID) (holdfast.EventRef, error),
+) (response ForwardedResponse, err error) {
 	body, err := io.ReadAll(http.MaxBytesReader(nil, r.Body, MessageBytesMax))
 	if err != nil {
 		return response, apierror.Invalid("body", "it cannot be read")
@@ -239,7 +292,15 @@ func HandleForwardedRequest(r *http.Request, payments Payments, keys mac.Keys, n
 	if err != nil {
 		return response, err
 	}
-	attempt := Attempt{Event: event, Hold: hold, Number: holdfast.Attempt(message.Attempt), Amount: message.Amount, EarliestStart: time.UnixMilli(message.SinceMs), Methods: message.Methods, Mode: holdfast.PaymentMode(message.Mode)}
+	attempt := Attempt{
+		Event:         event,
+		Hold:          hold,
+		Number:        holdfast.Attempt(message.Attempt),
+		Amount:        message.Amount,
+		EarliestStart: time.UnixMilli(message.SinceMs),
+		Methods:       message.Methods,
+		Mode:          holdfast.PaymentMode(message.Mode),
+	}
 	switch action {
 	case actionBegin:
 		response.ClientSecret, err = payments.GetOrCreate(r.Context(), attempt)

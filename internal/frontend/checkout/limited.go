@@ -27,10 +27,22 @@ const (
 
 // LimitConcurrency wraps p to allow at most max concurrent buyer requests and about max/4 concurrent webhooks.
 func LimitConcurrency(p Payments, max int64) *LimitedPayments {
-	busy := &apierror.Error{Status: http.StatusServiceUnavailable, Code: "payment_busy", RetryAfter: 3 * time.Second,
-		Message: "the payment provider is slow, and many people are waiting for it; nothing was charged, and your seats stay held: try again"}
-	return &LimitedPayments{Payments: p, Buyers: &overload.ServiceLimiter{Name: "payments", CallsMax: max, Timeout: buyerTimeout, ErrBusy: busy},
-		Webhooks: &overload.ServiceLimiter{Name: "payment_webhooks", CallsMax: max/4 + 1, Timeout: webhookTimeout, ErrBusy: busy}}
+	busy := &apierror.Error{
+		Status:     http.StatusServiceUnavailable,
+		Code:       "payment_busy",
+		RetryAfter: 3 * time.Second,
+		Message:    "the payment provider is slow, and many people are waiting for it; nothing was charged, and your seats stay held: try again",
+	}
+	return &LimitedPayments{
+		Payments: p,
+		Buyers:   &overload.ServiceLimiter{Name: "payments", CallsMax: max, Timeout: buyerTimeout, ErrBusy: busy},
+		Webhooks: &overload.ServiceLimiter{
+			Name:     "payment_webhooks",
+			CallsMax: max/4 + 1,
+			Timeout:  webhookTimeout,
+			ErrBusy:  busy,
+		},
+	}
 }
 
 // GetOrCreate creates the provider's payment for an attempt, or returns the existing one.

@@ -15,7 +15,11 @@ import (
 
 // HoldOfUnpaidOrder returns the hold from which an unpaid order was created. Paying again needs it, because payment
 // attempts belong to holds.
-func (s *Service) HoldOfUnpaidOrder(ctx context.Context, event *eventcache.Event, o holdfast.Order) (holdfast.Hold, error) {
+func (s *Service) HoldOfUnpaidOrder(
+	ctx context.Context,
+	event *eventcache.Event,
+	o holdfast.Order,
+) (holdfast.Hold, error) {
 	if o.State != holdfast.OrderUnpaid {
 		return holdfast.Hold{}, &holdfast.Refusal{Op: "pay again", Outcome: holdfast.HoldAlreadySold}
 	}
@@ -26,14 +30,26 @@ func (s *Service) HoldOfUnpaidOrder(ctx context.Context, event *eventcache.Event
 }
 
 // PayAgain begins a new attempt to pay an unpaid order, or returns the one in progress.
-func (s *Service) PayAgain(ctx context.Context, event *eventcache.Event, o holdfast.Order, idempotencyKey string) (result BeginResult, err error) {
+func (s *Service) PayAgain(
+	ctx context.Context,
+	event *eventcache.Event,
+	o holdfast.Order,
+	idempotencyKey string,
+) (result BeginResult, err error) {
 	requestedAt := s.Now()
 	if result.Hold, err = s.HoldOfUnpaidOrder(ctx, event, o); err != nil {
 		return result, err
 	}
 	result.Quote = AmountDue(event, result.Hold)
-	request := client.PaymentRequest{IdempotencyKey: idempotencyKey, Event: event.Ref, Buyer: o.Buyer, Hold: result.Hold.ID,
-		Amount: result.Hold.Amount, MailHash: o.MailHash, CaptureMethod: s.Payments.ProviderInfo().Methods.CaptureMethod(o.Amount.Currency)}
+	request := client.PaymentRequest{
+		IdempotencyKey: idempotencyKey,
+		Event:          event.Ref,
+		Buyer:          o.Buyer,
+		Hold:           result.Hold.ID,
+		Amount:         result.Hold.Amount,
+		MailHash:       o.MailHash,
+		CaptureMethod:  s.Payments.ProviderInfo().Methods.CaptureMethod(o.Amount.Currency),
+	}
 	result.ClientSecret, err = s.Payments.GetOrCreate(ctx, s.PayAgainAttempt(event, result.Hold))
 	if err == nil {
 		err = s.recordIdempotencyKey(ctx, request, result.Hold.Attempt)
@@ -54,7 +70,11 @@ func (s *Service) PayAgain(ctx context.Context, event *eventcache.Event, o holdf
 }
 
 // PayAgainStatus returns the status of the new payment for an unpaid order, and when the order expires.
-func (s *Service) PayAgainStatus(ctx context.Context, event *eventcache.Event, o holdfast.Order) (PaymentStatus, time.Time, error) {
+func (s *Service) PayAgainStatus(
+	ctx context.Context,
+	event *eventcache.Event,
+	o holdfast.Order,
+) (PaymentStatus, time.Time, error) {
 	if o.State == holdfast.OrderCapturing || o.State == holdfast.OrderPaid {
 		return PaymentStatus{State: PaymentSold}, time.Time{}, nil
 	}

@@ -21,7 +21,11 @@ import (
 // recordIdempotencyKey makes the shard remember the request's idempotency key without starting a payment. It sends a
 // BeginPayment command, whose key the shard stores even if it refuses the command. So that no payment starts, the
 // caller must pass the number of the payment attempt in progress, or invalidAttempt.
-func (s *Service) recordIdempotencyKey(ctx context.Context, request client.PaymentRequest, attempt holdfast.Attempt) error {
+func (s *Service) recordIdempotencyKey(
+	ctx context.Context,
+	request client.PaymentRequest,
+	attempt holdfast.Attempt,
+) error {
 	if request.IdempotencyKey == "" {
 		return nil
 	}
@@ -82,7 +86,11 @@ func (p *purchase) storeDetails(ctx context.Context, encrypted []byte) error {
 	if encrypted == nil {
 		return nil
 	}
-	if err := plumbing.Of(p.Client).PutPersonOnce(ctx, nextCommand, p.holdRef(), encrypted); !errors.Is(err, holdfast.CommandReused) {
+	if err := plumbing.Of(p.Client).
+		PutPersonOnce(ctx, nextCommand, p.holdRef(), encrypted); !errors.Is(
+		err,
+		holdfast.CommandReused,
+	) {
 		return err
 	}
 	return nil

@@ -59,7 +59,10 @@ func (d *Dashboard) changeVenue(req *request) error {
 
 func (d *Dashboard) cancel(req *request) error {
 	if strings.TrimSpace(req.PostFormValue("confirm")) != req.Event.Name {
-		return req.redirectWithError("/date", apierror.Invalid("confirm", "type %s; nothing was cancelled", req.Event.Name))
+		return req.redirectWithError(
+			"/date",
+			apierror.Invalid("confirm", "type %s; nothing was cancelled", req.Event.Name),
+		)
 	}
 	if err := req.Client.CancelEvent(req.Context(), req.Event.EventRef, client.Confirm()); err != nil {
 		return req.redirectWithError("/date", err)

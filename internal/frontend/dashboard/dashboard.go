@@ -135,8 +135,18 @@ var tabs = []tab{
 }
 
 func New(c Config) *Dashboard {
-	d := &Dashboard{Config: c, mux: http.NewServeMux(), pages: parsePages(), reports: make(semaphore, reportsMax),
-		searches: make(semaphore, searchesMax), staffStreams: make(semaphore, streamsMax), sharedStreams: make(semaphore, streamsMax)}
+	d := &Dashboard{
+		Config:  c,
+		mux:     http.NewServeMux(),
+		pages:   parsePages(),
+		reports: make(semaphore, reportsMax),
+		searches: make(
+			semaphore,
+			searchesMax,
+		),
+		staffStreams:  make(semaphore, streamsMax),
+		sharedStreams: make(semaphore, streamsMax),
+	}
 	d.cache.events = map[holdfast.EventID]*cachedFigures{}
 	for _, r := range d.routes() {
 		d.mux.Handle(r.pattern, d.handler(r))

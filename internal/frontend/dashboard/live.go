@@ -51,7 +51,10 @@ type cachedFigures struct {
 func (c *figureCache) entry(event holdfast.EventID) *cachedFigures {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	maps.DeleteFunc(c.events, func(_ holdfast.EventID, e *cachedFigures) bool { return time.Since(e.lastUsed) > time.Minute })
+	maps.DeleteFunc(
+		c.events,
+		func(_ holdfast.EventID, e *cachedFigures) bool { return time.Since(e.lastUsed) > time.Minute },
+	)
 	if c.events[event] == nil {
 		c.events[event] = &cachedFigures{}
 	}

@@ -81,7 +81,10 @@ func (d *Dashboard) ordersPage(req *request) error {
 	if format := req.PostFormValue("format"); sheet.ContentTypes[format] != "" {
 		table := req.desk().Table(req.Context(), page.Query, page.State)
 		if req.PostFormValue("rows") == "orders" { // sent by "holdfast order list"
-			table = report.OrderTable(req.Event, orderdesk.InState(req.desk().Find(req.Context(), page.Query), page.State))
+			table = report.OrderTable(
+				req.Event,
+				orderdesk.InState(req.desk().Find(req.Context(), page.Query), page.State),
+			)
 		}
 		return d.sendTable(req, strings.ToLower(table.Name), format, table)
 	}

@@ -19,7 +19,8 @@ func TestSupportHelpsABuyer(t *testing.T) {
 	b.post(gala+"/orders", "query", "Stalls/A/6", "format", "csv").want(200, "Großmann").lacks("Quux")
 	b.get(gala+"/orders?state=refunded").want(200, "No order was found")
 	b.post(order+"/move", "seat", "0", "to", "", "seat", "1", "to", "Stalls/A/6").want(200, "seat 6 is sold")
-	b.post(order+"/move", "seat", "0", "to", "", "seat", "1", "to", "Stalls/B/1", "block", "on").want(200, "row B, seat 1")
+	b.post(order+"/move", "seat", "0", "to", "", "seat", "1", "to", "Stalls/B/1", "block", "on").
+		want(200, "row B, seat 1")
 	b.post(order+"/refund", "resell", "on").want(200, "choose at least one")
 	b.post(order+"/refund", "seat", "0").want(200, "refunded, not on sale")
 	b.post(order+"/refund", "seat", "0").want(200, "refunded before")
@@ -78,13 +79,24 @@ func TestFailedRefundIsReturnedByHand(t *testing.T) {
 	h, err := s.client.Hold(ctx, client.HoldRequest{Event: s.event, Buyer: holdfast.BuyerID{1},
 		Selections: []client.Selection{client.SeatIndexes{0}}})
 	s.must(err)
-	_, err = s.client.BeginPayment(ctx, client.PaymentRequest{Event: s.event, Buyer: h.Buyer, Hold: h.ID, Attempt: 1, Amount: h.Amount})
+	_, err = s.client.BeginPayment(
+		ctx,
+		client.PaymentRequest{Event: s.event, Buyer: h.Buyer, Hold: h.ID, Attempt: 1, Amount: h.Amount},
+	)
 	s.must(err)
-	_, err = s.client.Sell(ctx, client.SellRequest{Event: s.event, Hold: h.ID, SaleKind: holdfast.SoldByPayment, Attempt: 1,
-		Amount: h.Amount, Payment: "pi_1", Mode: holdfast.ModeTest, Account: "acct_test"})
+	_, err = s.client.Sell(
+		ctx,
+		client.SellRequest{Event: s.event, Hold: h.ID, SaleKind: holdfast.SoldByPayment, Attempt: 1,
+			Amount: h.Amount, Payment: "pi_1", Mode: holdfast.ModeTest, Account: "acct_test"},
+	)
 	s.must(err)
 	answer := func(effect holdfast.EffectID, result holdfast.EffectResult) {
-		s.must(s.client.ReportEffect(ctx, client.EffectReport{Event: s.event, Effect: effect, Result: result, Amount: h.Amount}))
+		s.must(
+			s.client.ReportEffect(
+				ctx,
+				client.EffectReport{Event: s.event, Effect: effect, Result: result, Amount: h.Amount},
+			),
+		)
 	}
 	answer(1, holdfast.EffectDone)
 	order, b := gala+"/orders/"+h.ID.Order().String(), s.as(holdfast.RoleOwner)
@@ -97,7 +109,8 @@ func TestFailedRefundIsReturnedByHand(t *testing.T) {
 	b.post(order+"/failed-refund", "effect", "eff_2", "retry", "1").want(200, "Refund pending")
 	answer(2, holdfast.EffectFailed)
 	b.get(order).want(200, "The refund of €25.00 failed")
-	b.post(order+"/failed-refund", "effect", "eff_2", "reference", "transfer 7").want(200, "€25.00 returned by hand: transfer 7")
+	b.post(order+"/failed-refund", "effect", "eff_2", "reference", "transfer 7").
+		want(200, "€25.00 returned by hand: transfer 7")
 	b.get(gala+"/date").want(200, ">Done<", "Orders refunded<td>1")
 }
 
@@ -109,7 +122,8 @@ func TestRefundIsReviewedFirst(t *testing.T) {
 	}
 	b.post(order+"/refund/preview", "seat", "1", "amount", "20.00", "resell", "on").
 		want(200, "seat 2<td>€25.00", "Kept fees<td>−€5.00", "The buyer gets<td>€20.00", `name="seat" value="1"`)
-	review := b.post(order+"/refund/preview", "amount", "5", "resell", "on").want(200, "Refund €5.00", "does not change")
+	review := b.post(order+"/refund/preview", "amount", "5", "resell", "on").
+		want(200, "Refund €5.00", "does not change")
 	b.get(order).want(200).lacks("New total")
 	for range 2 { // a double click
 		b.post(order+"/refund", "amount", "5", "resell", "on", "key", review.find(`name="key" value="([^"]+)"`)).

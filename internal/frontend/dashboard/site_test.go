@@ -76,7 +76,11 @@ func newSite(t *testing.T, changes ...func(*eventspec.Spec)) *site {
 	for _, change := range changes {
 		change(&spec)
 	}
-	s := &site{T: t, cluster: testcluster.New(t, testcluster.Config{}), secrets: frontend.NewSecrets(secretfile.Secret{1})}
+	s := &site{
+		T:       t,
+		cluster: testcluster.New(t, testcluster.Config{}),
+		secrets: frontend.NewSecrets(secretfile.Secret{1}),
+	}
 	s.event, s.client = s.cluster.LoadEvent(spec), s.cluster.Client()
 	s.vault = person.NewVault(person.RandomMasterKeys(), plumbing.Of(s.client))
 	listener, err := net.Listen("tcp", "127.0.0.1:0")

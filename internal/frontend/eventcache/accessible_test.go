@@ -16,13 +16,19 @@ func TestAccessibleSeatsCountAsFreeOnceReleased(t *testing.T) {
 		[]eventspec.Seat{{Label: "1"}, {Label: "2"}, {Label: "3", Access: eventspec.WheelchairSpace}})
 	rows, tier := []eventspec.Row{row}, eventspec.TierOf(0)
 	cluster := testcluster.New(t, testcluster.Config{})
-	event, err := cluster.Client().Event(t.Context(), cluster.LoadEvent(eventspec.Spec{Name: "evening", Currency: "eur",
+	event, err := cluster.Client().Event(t.Context(), cluster.LoadEvent(eventspec.Spec{
+		Name:     "evening",
+		Currency: "eur",
 		Tiers:    []eventspec.Tier{{Name: "A"}},
-		Sections: []eventspec.Section{{Name: "Stalls", Tier: tier, Rows: rows}, {Name: "Balcony", Tier: tier, Rows: rows}},
+		Sections: []eventspec.Section{
+			{Name: "Stalls", Tier: tier, Rows: rows},
+			{Name: "Balcony", Tier: tier, Rows: rows},
+		},
 		Allocations: []eventspec.Allocation{
 			{Name: "accessible", Spans: []eventspec.Span{{First: 2, Last: 2}, {Section: 1, First: 2, Last: 2}}},
 			{Name: "house", Spans: []eventspec.Span{{Section: 1, First: 1, Last: 1}}}},
-		Accessible: eventspec.Accessible{Allocation: 1}}))
+		Accessible: eventspec.Accessible{Allocation: 1},
+	}))
 	if err != nil {
 		t.Fatal(err)
 	}

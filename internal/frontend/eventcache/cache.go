@@ -80,7 +80,13 @@ type pendingLoad struct {
 
 // New returns a Cache. Its watch goroutines are tracked by wg and run until ctx is cancelled.
 func New(ctx context.Context, wg *sync.WaitGroup, cfg Config) *Cache {
-	cfg.LeaderTimeout, cfg.EventsMax = cmp.Or(cfg.LeaderTimeout, leaderTimeoutDefault), cmp.Or(cfg.EventsMax, eventsMaxDefault)
+	cfg.LeaderTimeout, cfg.EventsMax = cmp.Or(
+		cfg.LeaderTimeout,
+		leaderTimeoutDefault,
+	), cmp.Or(
+		cfg.EventsMax,
+		eventsMaxDefault,
+	)
 	return &Cache{EventList: newEventList(ctx, cfg.Client, cfg.Now), cfg: cfg, ctx: ctx, wg: wg,
 		draftLock: make(chan struct{}, 1),
 		byName:    map[string]*Event{}, byID: map[holdfast.EventID]*Event{}, loading: map[string]*pendingLoad{}}
@@ -178,7 +184,11 @@ func (c *Cache) load(ctx context.Context, ref holdfast.EventRef) (*Event, error)
 	case <-l.done:
 		return l.event, l.err
 	case <-ctx.Done():
-		return nil, &holdfast.Error{Kind: holdfast.Unavailable, Message: "the event could not be read in time", Err: ctx.Err()}
+		return nil, &holdfast.Error{
+			Kind:    holdfast.Unavailable,
+			Message: "the event could not be read in time",
+			Err:     ctx.Err(),
+		}
 	}
 }
 
@@ -231,7 +241,11 @@ func (c *Cache) evictOldest() error {
 		}
 	}
 	if oldest == nil {
-		return &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: 10 * time.Second, Message: "too many events are open at once"}
+		return &holdfast.Error{
+			Kind:       holdfast.Overloaded,
+			RetryAfter: 10 * time.Second,
+			Message:    "too many events are open at once",
+		}
 	}
 	c.evict(oldest)
 	return nil

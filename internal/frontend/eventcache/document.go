@@ -11,10 +11,19 @@ import (
 // QueueDocument builds the JSON document that the event's waiting visitors poll. pollBudget is how many polls per
 // second they may send in total.
 func (e *Event) QueueDocument(v *View, now time.Time, pollBudget int) queue.StatusDocument {
-	d := queue.StatusDocument{Screen: "before_draw", SaleState: v.Sale.String(), Leaderless: v.Leaderless, FreeSeats: v.Stock.Free,
-		HeldSeats: v.Stock.Held + v.Stock.Paying, Tiers: make([]queue.TierStock, len(v.Tiers))}
+	d := queue.StatusDocument{
+		Screen:     "before_draw",
+		SaleState:  v.Sale.String(),
+		Leaderless: v.Leaderless,
+		FreeSeats:  v.Stock.Free,
+		HeldSeats:  v.Stock.Held + v.Stock.Paying,
+		Tiers:      make([]queue.TierStock, len(v.Tiers)),
+	}
 	for i := range v.Tiers {
-		d.Tiers[i] = queue.TierStock{PriceMinor: v.Event.FullPrice(holdfast.TierIndex(i), 0).AmountMinor, Free: v.Tiers[i].Free}
+		d.Tiers[i] = queue.TierStock{
+			PriceMinor: v.Event.FullPrice(holdfast.TierIndex(i), 0).AmountMinor,
+			Free:       v.Tiers[i].Free,
+		}
 	}
 	if q := v.Queue; q != nil {
 		d.Paused, d.Joined, d.CalledUpTo, d.DrawnEntries = q.Paused, q.Joined, uint32(q.CalledUpTo), q.DrawnEntries
@@ -31,7 +40,11 @@ func (e *Event) QueueDocument(v *View, now time.Time, pollBudget int) queue.Stat
 		d.Screen = "sold_out"
 	}
 	rules := v.Event.Spec.Queue.WithDefaults()
-	d.SetPollIntervals(pollBudget, time.Duration(rules.CallMs)*time.Millisecond, max(time.UnixMilli(rules.DrawMs).Sub(now), 0))
+	d.SetPollIntervals(
+		pollBudget,
+		time.Duration(rules.CallMs)*time.Millisecond,
+		max(time.UnixMilli(rules.DrawMs).Sub(now), 0),
+	)
 	return d
 }
 

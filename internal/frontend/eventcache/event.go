@@ -253,7 +253,9 @@ func (e *Event) updateSettings(event view.Event, now time.Time) {
 func (e *Event) apply(update holdfast.Changes, now time.Time) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if at := now.Add(-update.LogPosition.Stale).UnixNano(); update.LogPosition.Stale >= 0 && at > e.leaderSeenAt.Load() {
+	if at := now.Add(-update.LogPosition.Stale).
+		UnixNano(); update.LogPosition.Stale >= 0 &&
+		at > e.leaderSeenAt.Load() {
 		e.leaderSeenAt.Store(at)
 	}
 	if update.LogPosition.Clock > e.clock || update.LogPosition.Shard != e.clockShard {
@@ -273,7 +275,11 @@ func (e *Event) apply(update holdfast.Changes, now time.Time) {
 		return
 	}
 	g := e.settings.Load().geometry
-	changes := Changes{Revision: update.Revision, Seats: update.Seats, States: make([]holdfast.SeatState, len(update.Seats))}
+	changes := Changes{
+		Revision: update.Revision,
+		Seats:    update.Seats,
+		States:   make([]holdfast.SeatState, len(update.Seats)),
+	}
 	for i, seat := range update.Seats {
 		changes.States[i] = g.publicState(seat, update.SeatStates[i])
 		if int(seat) < len(e.seatStates) {

@@ -16,13 +16,24 @@ var noon = time.Date(2026, time.May, 1, 12, 0, 0, 0, time.UTC)
 func testEvent(t *testing.T) *Event {
 	t.Helper()
 	cluster := testcluster.New(t, testcluster.Config{})
-	ref := cluster.LoadEvent(eventspec.Spec{Name: "evening", Title: "An evening", Currency: "eur",
-		Tiers: []eventspec.Tier{{Name: "A", PriceMinor: 5000}, {Name: "B", PriceMinor: 0}},
+	ref := cluster.LoadEvent(eventspec.Spec{
+		Name:     "evening",
+		Title:    "An evening",
+		Currency: "eur",
+		Tiers:    []eventspec.Tier{{Name: "A", PriceMinor: 5000}, {Name: "B", PriceMinor: 0}},
 		Sections: []eventspec.Section{
-			{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "1", First: 1, Seats: 10}, {Label: "2", First: 1, Seats: 10}}},
+			{
+				Name: "Stalls",
+				Tier: eventspec.TierOf(0),
+				Rows: []eventspec.Row{{Label: "1", First: 1, Seats: 10}, {Label: "2", First: 1, Seats: 10}},
+			},
 			{Name: "Balcony", Tier: eventspec.TierOf(1), Rows: []eventspec.Row{{Label: "A", First: 5, Seats: 6}}},
-			{Name: "Floor", Tier: eventspec.TierOf(1), Capacity: 20}},
-		Allocations: []eventspec.Allocation{{Name: "friends", Spans: []eventspec.Span{{Section: 0, Row: 1, First: 8, Last: 9}}}}})
+			{Name: "Floor", Tier: eventspec.TierOf(1), Capacity: 20},
+		},
+		Allocations: []eventspec.Allocation{
+			{Name: "friends", Spans: []eventspec.Span{{Section: 0, Row: 1, First: 8, Last: 9}}},
+		},
+	})
 	event, err := cluster.Client().Event(t.Context(), ref)
 	if err != nil {
 		t.Fatal(err)
@@ -39,7 +50,14 @@ func TestChangesSinceIsBounded(t *testing.T) {
 		t.Error("changes before the full state were returned")
 	}
 	for r := holdfast.Revision(11); r < 11+recentChangesMax+500; r++ {
-		b.apply(holdfast.Changes{Revision: r, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(r % 46)}, SeatStates: []holdfast.SeatState{holdfast.Held}}, noon)
+		b.apply(
+			holdfast.Changes{
+				Revision:   r,
+				Seats:      []holdfast.SeatIndex{holdfast.SeatIndex(r % 46)},
+				SeatStates: []holdfast.SeatState{holdfast.Held},
+			},
+			noon,
+		)
 	}
 	if len(b.recent.list) > recentChangesMax {
 		t.Errorf("%d changes are kept", len(b.recent.list))
@@ -56,7 +74,10 @@ func TestChangesSinceIsBounded(t *testing.T) {
 	}
 	many := make([]holdfast.SeatIndex, recentSeatsMax/2+1)
 	for range 3 {
-		b.apply(holdfast.Changes{Revision: b.revision + 1, Seats: many, SeatStates: make([]holdfast.SeatState, len(many))}, noon)
+		b.apply(
+			holdfast.Changes{Revision: b.revision + 1, Seats: many, SeatStates: make([]holdfast.SeatState, len(many))},
+			noon,
+		)
 	}
 	if b.recent.seats > recentSeatsMax {
 		t.Errorf("%d seats are kept", b.recent.seats)
@@ -69,9 +90,18 @@ func TestViewCountsPublicSeats(t *testing.T) {
 	states := make([]holdfast.SeatState, 46)
 	states[0], states[21] = holdfast.Sold, holdfast.Paying
 	b.apply(holdfast.Changes{Revision: 10, Full: true, States: states}, noon)
-	b.apply(holdfast.Changes{Revision: 12, Seats: []holdfast.SeatIndex{1, 21}, SeatStates: []holdfast.SeatState{holdfast.Held, holdfast.Free}}, noon)
+	b.apply(
+		holdfast.Changes{
+			Revision:   12,
+			Seats:      []holdfast.SeatIndex{1, 21},
+			SeatStates: []holdfast.SeatState{holdfast.Held, holdfast.Free},
+		},
+		noon,
+	)
 	v := b.View(noon)
-	if v.Stock != (Stock{Free: 42, Held: 1, Sold: 1}) || v.Sections[0].Free != 16 || v.Sections[0].Blocked != 2 || v.Tiers[1].Free != 26 || v.Tiers[0].Sold != 1 {
+	if v.Stock != (Stock{Free: 42, Held: 1, Sold: 1}) || v.Sections[0].Free != 16 || v.Sections[0].Blocked != 2 ||
+		v.Tiers[1].Free != 26 ||
+		v.Tiers[0].Sold != 1 {
 		t.Errorf("%+v, %+v, %+v", v.Stock, v.Sections, v.Tiers)
 	}
 }

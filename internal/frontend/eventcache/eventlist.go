@@ -69,7 +69,11 @@ func (l *EventList) lockReading(ctx context.Context) error {
 	case l.readLock <- struct{}{}:
 		return nil
 	case <-ctx.Done():
-		return &holdfast.Error{Kind: holdfast.Unavailable, Message: "the list of events could not be read in time", Err: ctx.Err()}
+		return &holdfast.Error{
+			Kind:    holdfast.Unavailable,
+			Message: "the list of events could not be read in time",
+			Err:     ctx.Err(),
+		}
 	}
 }
 

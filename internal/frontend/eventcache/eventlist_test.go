@@ -25,7 +25,10 @@ type fakeDirectory struct {
 
 var errNoDirectory = &holdfast.Error{Kind: holdfast.Unavailable, Message: "no leader"}
 
-func (c *fakeDirectory) events(ctx context.Context, opts ...client.ReadOption) (list []holdfast.EventSummary, err error) {
+func (c *fakeDirectory) events(
+	ctx context.Context,
+	opts ...client.ReadOption,
+) (list []holdfast.EventSummary, err error) {
 	select {
 	case <-time.After(c.delay):
 	case <-ctx.Done():

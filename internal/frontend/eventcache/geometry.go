@@ -77,7 +77,13 @@ func Tiers(event *view.Event) (tiers []Tier) {
 			if t.Extra || kind.NeedsCode || kind.Removed {
 				continue
 			}
-			tier.PriceTypes = append(tier.PriceTypes, PriceType{Name: kind.Name, PriceMinor: event.FullPrice(holdfast.TierIndex(i), holdfast.PriceTypeIndex(k)).AmountMinor})
+			tier.PriceTypes = append(
+				tier.PriceTypes,
+				PriceType{
+					Name:       kind.Name,
+					PriceMinor: event.FullPrice(holdfast.TierIndex(i), holdfast.PriceTypeIndex(k)).AmountMinor,
+				},
+			)
 		}
 		tiers = append(tiers, tier)
 	}
@@ -119,7 +125,12 @@ type Row struct {
 }
 
 func newRow(row *eventspec.Row, sectionTier holdfast.TierIndex) Row {
-	out := Row{Label: row.Label, Seats: int(row.Seats), FirstNumber: int(row.First), Tier: int(row.Tier.Or(sectionTier))}
+	out := Row{
+		Label:       row.Label,
+		Seats:       int(row.Seats),
+		FirstNumber: int(row.First),
+		Tier:        int(row.Tier.Or(sectionTier)),
+	}
 	for _, p := range row.Points {
 		out.X, out.Y = append(out.X, p.X/10), append(out.Y, p.Y/10)
 	}
@@ -172,7 +183,11 @@ type SeatRun struct {
 func newGeometry(event view.Event, nowMs int64) *Geometry {
 	spec := &event.Spec
 	units := spec.Units()
-	g := &Geometry{section: make([]uint16, units), tier: make([]uint8, units), ETag: fmt.Sprintf(`"v%d.%x"`, event.Version, priceHash(event.Prices))}
+	g := &Geometry{
+		section: make([]uint16, units),
+		tier:    make([]uint8, units),
+		ETag:    fmt.Sprintf(`"v%d.%x"`, event.Version, priceHash(event.Prices)),
+	}
 	out := MapDocument{Event: spec.Name, Version: event.Version, Units: units, Currency: string(spec.Currency)}
 	out.Tiers = Tiers(&event)
 	// The stored rows of a section can differ from those shown to buyers, for example after seats were removed.
@@ -180,7 +195,10 @@ func newGeometry(event view.Event, nowMs int64) *Geometry {
 	var rowIndexes [][]int
 	for i := range spec.Sections {
 		sec := &spec.Sections[i]
-		out.Sections = append(out.Sections, Section{Index: i, Name: sec.Name, Tier: int(sec.Tier.Index()), General: sec.General()})
+		out.Sections = append(
+			out.Sections,
+			Section{Index: i, Name: sec.Name, Tier: int(sec.Tier.Index()), General: sec.General()},
+		)
 		rows, indexes := spec.WrittenRows(holdfast.SectionIndex(i))
 		g.Outlines, rowIndexes = append(g.Outlines, outline(rows)), append(rowIndexes, indexes)
 		for j := range rows {
@@ -210,7 +228,10 @@ func newGeometry(event view.Event, nowMs int64) *Geometry {
 			continue
 		}
 		sectionJSON.Total++
-		if n := len(sectionJSON.Runs); n > 0 && sectionJSON.Runs[n-1].First+holdfast.SeatIndex(sectionJSON.Runs[n-1].Count) == unit {
+		if n := len(
+			sectionJSON.Runs,
+		); n > 0 &&
+			sectionJSON.Runs[n-1].First+holdfast.SeatIndex(sectionJSON.Runs[n-1].Count) == unit {
 			sectionJSON.Runs[n-1].Count++
 		} else {
 			sectionJSON.Runs = append(sectionJSON.Runs, SeatRun{First: unit, Count: 1})
@@ -280,7 +301,9 @@ func (g *Geometry) setRestricted(event view.Event, nowMs int64) {
 		}
 		for _, span := range a.Spans {
 			for seat := span.First; seat <= span.Last; seat++ {
-				if unit, ok := event.Layout.Unit(eventspec.SeatLocation{Section: span.Section, Row: int(span.Row), Seat: seat}); ok {
+				if unit, ok := event.Layout.Unit(
+					eventspec.SeatLocation{Section: span.Section, Row: int(span.Row), Seat: seat},
+				); ok {
 					g.restricted[unit] = !accessible && restricted(i+1)
 					g.keptBack[unit] = restricted(i+1) && (soldAs == nil || soldAs[i+1] != soldAs[holdfast.Public])
 					if accessible {
@@ -307,7 +330,9 @@ func (g *Geometry) isAccessible(unit holdfast.SeatIndex) bool {
 
 // SectionAndTier returns a seat's section and tier. It returns false if the seat was added after this Geometry was
 // built.
-func (g *Geometry) SectionAndTier(unit holdfast.SeatIndex) (section holdfast.SectionIndex, tier holdfast.TierIndex, ok bool) {
+func (g *Geometry) SectionAndTier(
+	unit holdfast.SeatIndex,
+) (section holdfast.SectionIndex, tier holdfast.TierIndex, ok bool) {
 	if int(unit) >= len(g.section) {
 		return 0, 0, false
 	}

@@ -66,7 +66,9 @@ func (c *Cache) ReportLatencies(frontendName string, ordersPerSecond float64, ob
 		reports, movingQueues, slowestHold := c.takeLatencies()
 		observe(slowestHold)
 		for _, r := range reports {
-			r.Frontend, r.OrdersPerMinute = frontendName, uint32(math.Ceil(ordersPerSecond*60/float64(max(movingQueues, 1))))
+			r.Frontend, r.OrdersPerMinute = frontendName, uint32(
+				math.Ceil(ordersPerSecond*60/float64(max(movingQueues, 1))),
+			)
 			c.wg.Go(func() {
 				ctx, cancel := context.WithTimeout(c.ctx, time.Second)
 				defer cancel()

@@ -50,8 +50,16 @@ func (e *Event) Summary(now time.Time) View {
 
 func (e *Event) viewSummary(now time.Time) View {
 	d := e.settings.Load()
-	v := View{Event: &d.Event, Geometry: d.geometry, Sale: e.sale, Revision: e.revision, Queue: e.Queue(), SeatsKnown: e.seatStates != nil, Leaderless: e.leaderless(now),
-		Tiers: slices.Clone(e.countsByTier)}
+	v := View{
+		Event:      &d.Event,
+		Geometry:   d.geometry,
+		Sale:       e.sale,
+		Revision:   e.revision,
+		Queue:      e.Queue(),
+		SeatsKnown: e.seatStates != nil,
+		Leaderless: e.leaderless(now),
+		Tiers:      slices.Clone(e.countsByTier),
+	}
 	if v.SeatsKnown {
 		e.accessible.addReleased(nil, v.Tiers)
 		v.Stock = e.ticketStock(v.Tiers)
@@ -130,7 +138,9 @@ func (r *recentChanges) add(c Changes) {
 
 // ChangesSince returns the seat changes after the given revision, the current revision, and a channel that is closed at
 // the next change. ok is false if the history does not reach back that far; the caller must then reload all seats.
-func (e *Event) ChangesSince(revision holdfast.Revision) (changes []Changes, current holdfast.Revision, next <-chan struct{}, ok bool) {
+func (e *Event) ChangesSince(
+	revision holdfast.Revision,
+) (changes []Changes, current holdfast.Revision, next <-chan struct{}, ok bool) {
 	e.mu.RLock()
 	defer e.mu.RUnlock()
 	if e.seatStates == nil {
@@ -162,7 +172,8 @@ const seatsDocumentInterval = 200 * time.Millisecond
 // is nil until the seat states have arrived from the cluster.
 func (e *Event) SeatsDocument(now time.Time) (*httpcache.Body, holdfast.Revision) {
 	isUsable := func() bool {
-		return e.seatsDocument.body != nil && (e.seatsDocument.revision == e.revision || now.Sub(e.seatsDocument.at) < seatsDocumentInterval)
+		return e.seatsDocument.body != nil &&
+			(e.seatsDocument.revision == e.revision || now.Sub(e.seatsDocument.at) < seatsDocumentInterval)
 	}
 	e.mu.RLock()
 	if doc := e.seatsDocument; isUsable() {

@@ -31,7 +31,14 @@ type Result struct {
 
 // Run checks whether an event is ready for sale. It reads the cluster's status from the members at the given endpoints.
 // If a mail sender is given, it also signs in to the mail server. If a check has to be skipped, its Advice says so.
-func Run(ctx context.Context, c *client.Client, e *view.Event, endpoints []string, sender mail.Sender, now time.Time) []Result {
+func Run(
+	ctx context.Context,
+	c *client.Client,
+	e *view.Event,
+	endpoints []string,
+	sender mail.Sender,
+	now time.Time,
+) []Result {
 	return []Result{
 		{Check: "description", Problem: checkDescription(&e.Spec)},
 		{Check: "prices", Problem: errorText(e.Spec.ValidateNew())},
@@ -87,8 +94,16 @@ func Payable(s *eventspec.Spec, accounts []holdfast.PaymentAccount, requireFront
 	if s.PaymentRules.Enabled() {
 		field, problem = "checkout.account", fmt.Sprintf("is %s in mode %s", wanted.Name, wanted.Mode)
 	}
-	return &holdfast.Error{Kind: holdfast.Invalid, Op: "event", Field: field,
-		Message: fmt.Sprintf("%s, but %s, so buyers could not pay: correct the event's file and apply it", problem, served)}
+	return &holdfast.Error{
+		Kind:  holdfast.Invalid,
+		Op:    "event",
+		Field: field,
+		Message: fmt.Sprintf(
+			"%s, but %s, so buyers could not pay: correct the event's file and apply it",
+			problem,
+			served,
+		),
+	}
 }
 
 // checkAccessCodes reports a problem if an upcoming sale phase requires an access code, but no valid code exists for
@@ -163,7 +178,11 @@ func checkFailedMails(ctx context.Context, c *client.Client, e *view.Event) Resu
 		}
 	}
 	if failed > 0 {
-		r.Problem = fmt.Sprintf("%d mails with tickets could not be sent, the last one because of %q: check the frontends' mail server, then see \"holdfast payments effects\"", failed, code)
+		r.Problem = fmt.Sprintf(
+			"%d mails with tickets could not be sent, the last one because of %q: check the frontends' mail server, then see \"holdfast payments effects\"",
+			failed,
+			code,
+		)
 	}
 	return r
 }
@@ -172,7 +191,10 @@ func checkFailedMails(ctx context.Context, c *client.Client, e *view.Event) Resu
 func checkEnd(s *eventspec.Spec, now time.Time) string {
 	end := timezone.In(s.EndMs(), s.TimeZone.Name).Format("2006-01-02 15:04")
 	if s.IsOver(now.UnixMilli()) {
-		return fmt.Sprintf("the event has been over since %s, so nothing is on sale: correct its date, or postpone it", end)
+		return fmt.Sprintf(
+			"the event has been over since %s, so nothing is on sale: correct its date, or postpone it",
+			end,
+		)
 	}
 	if s.IsOver(max(s.Queue.OpensMs, s.Queue.DrawMs, s.Queue.SaleMs)) {
 		return fmt.Sprintf("the sale ends with the event at %s, before its queue lets buyers in", end)
@@ -197,8 +219,13 @@ func checkLocalTimes(s *eventspec.Spec) string {
 			return fmt.Sprintf("%s: %v", f.Field, err)
 		}
 		if recomputed.UnixMs != *f.UnixMs {
-			return fmt.Sprintf("%s is %s in the event's file, but would happen at %s, because the rules of %s have changed: apply the file again", f.Field, *f.Local,
-				timezone.In(*f.UnixMs, s.TimeZone.Name).Format("15:04"), s.TimeZone.Name)
+			return fmt.Sprintf(
+				"%s is %s in the event's file, but would happen at %s, because the rules of %s have changed: apply the file again",
+				f.Field,
+				*f.Local,
+				timezone.In(*f.UnixMs, s.TimeZone.Name).Format("15:04"),
+				s.TimeZone.Name,
+			)
 		}
 	}
 	return ""

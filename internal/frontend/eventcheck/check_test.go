@@ -28,10 +28,22 @@ func gala(t *testing.T) eventspec.Spec {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := eventspec.Spec{Name: "gala", Title: "Gala", Currency: "eur", Status: eventspec.StatusPublished,
-		Tiers: []eventspec.Tier{{Name: "all", PriceMinor: 2500}}, Sections: []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Capacity: 20}},
+	s := eventspec.Spec{
+		Name:     "gala",
+		Title:    "Gala",
+		Currency: "eur",
+		Status:   eventspec.StatusPublished,
+		Tiers: []eventspec.Tier{
+			{Name: "all", PriceMinor: 2500},
+		},
+		Sections:     []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Capacity: 20}},
 		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "main"},
-		TimeZone:     eventspec.TimeZone{Name: "Europe/Berlin", QueueSale: sale.Local}, Queue: eventspec.QueueRules{Enabled: true, SaleMs: sale.UnixMs}}
+		TimeZone: eventspec.TimeZone{
+			Name:      "Europe/Berlin",
+			QueueSale: sale.Local,
+		},
+		Queue: eventspec.QueueRules{Enabled: true, SaleMs: sale.UnixMs},
+	}
 	s.Details.Venue.Name, s.Details.Starts = "City Hall", eventspec.LocalTime{UnixMs: sale.UnixMs + 1e9}
 	s.Details.Contact = eventspec.Contact{Name: "Box office", Mail: "box@example.org"}
 	return s
@@ -69,7 +81,8 @@ func TestEachProblemIsFound(t *testing.T) {
 	if got := problems(); got != "payment account" {
 		t.Errorf("problems without a frontend: %s", got)
 	}
-	if _, err := plumbing.Of(c).LeaseEffects(t.Context(), query.LeaseRequest{Shard: 1, Worker: "w", Sequence: 1, Account: "main", Mode: holdfast.ModeTest}); err != nil {
+	if _, err := plumbing.Of(c).
+		LeaseEffects(t.Context(), query.LeaseRequest{Shard: 1, Worker: "w", Sequence: 1, Account: "main", Mode: holdfast.ModeTest}); err != nil {
 		t.Fatal(err)
 	}
 	if got := problems(); got != "" {
@@ -94,9 +107,13 @@ func TestPresaleWithoutCodesIsAProblem(t *testing.T) {
 	cluster, spec := testcluster.New(t, testcluster.Config{Members: 3}), gala(t)
 	opens := spec.Queue.SaleMs
 	spec.Queue, spec.TimeZone.QueueSale = eventspec.QueueRules{}, ""
-	spec.Phases = []eventspec.Phase{{Name: "Members", Audience: eventspec.ForCodes, Opens: eventspec.LocalTime{UnixMs: opens}},
-		{Name: "All", Opens: eventspec.LocalTime{UnixMs: opens + 1e8}}}
-	spec.Sections = []eventspec.Section{{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", Seats: 9}}}}
+	spec.Phases = []eventspec.Phase{
+		{Name: "Members", Audience: eventspec.ForCodes, Opens: eventspec.LocalTime{UnixMs: opens}},
+		{Name: "All", Opens: eventspec.LocalTime{UnixMs: opens + 1e8}},
+	}
+	spec.Sections = []eventspec.Section{
+		{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", Seats: 9}}},
+	}
 	c := cluster.Client()
 	if _, err := c.ApplyEvent(t.Context(), spec); err != nil {
 		t.Fatal(err)
@@ -135,7 +152,13 @@ func TestOrganizerIsToldADayAndAnHourBefore(t *testing.T) {
 		t.Fatal(err)
 	}
 	now, sent := time.UnixMilli(spec.Queue.SaleMs).Add(-25*time.Hour), mailbox{}
-	w := eventcheck.Watcher{Client: c, Endpoints: cluster.Endpoints(), Sender: &sent, Logger: slog.New(slog.DiscardHandler), Now: func() time.Time { return now }}
+	w := eventcheck.Watcher{
+		Client:    c,
+		Endpoints: cluster.Endpoints(),
+		Sender:    &sent,
+		Logger:    slog.New(slog.DiscardHandler),
+		Now:       func() time.Time { return now },
+	}
 	// want is the total number of warning emails that the organizer should have received as the clock advances. One is
 	// due a day before the sale opens, and another an hour before.
 	for _, want := range []int{0, 1, 1, 1, 2, 2, 2} {
@@ -148,11 +171,19 @@ func TestOrganizerIsToldADayAndAnHourBefore(t *testing.T) {
 			w.Sender = &sent
 		}
 		if err := w.Tick(t.Context()); err != nil || len(sent) != want {
-			t.Errorf("%v before: %d mails, want %d, %v", time.UnixMilli(spec.Queue.SaleMs).Sub(now), len(sent), want, err)
+			t.Errorf(
+				"%v before: %d mails, want %d, %v",
+				time.UnixMilli(spec.Queue.SaleMs).Sub(now),
+				len(sent),
+				want,
+				err,
+			)
 		}
 		now = now.Add(2 * time.Hour)
 	}
-	if len(sent) == 0 || sent[0].To.Mail != "box@example.org" || !strings.Contains(sent[0].Text, "Gala opens at 2027-03-01 10:00 CET") || sent[0].ID == sent[1].ID {
+	if len(sent) == 0 || sent[0].To.Mail != "box@example.org" ||
+		!strings.Contains(sent[0].Text, "Gala opens at 2027-03-01 10:00 CET") ||
+		sent[0].ID == sent[1].ID {
 		t.Errorf("the mails: %d", len(sent))
 	}
 }

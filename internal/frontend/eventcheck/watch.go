@@ -96,7 +96,8 @@ type opening struct {
 // openings returns when the waiting room and the sale open.
 func openings(e *view.Event) (all []opening) {
 	for _, f := range e.Spec.TimeFields() {
-		if *f.UnixMs != 0 && (f.Field == "queue.opens" || f.Field == "queue.sale" || strings.HasPrefix(f.Field, "phases[") && strings.HasSuffix(f.Field, ".opens")) {
+		if *f.UnixMs != 0 &&
+			(f.Field == "queue.opens" || f.Field == "queue.sale" || strings.HasPrefix(f.Field, "phases[") && strings.HasSuffix(f.Field, ".opens")) {
 			all = append(all, opening{f.Field, time.UnixMilli(*f.UnixMs)})
 		}
 	}
@@ -121,7 +122,17 @@ func (w *Watcher) alert(ctx context.Context, e *view.Event, o opening, key strin
 	at := timezone.In(o.at.UnixMilli(), e.Spec.TimeZone.Name).Format("2006-01-02 15:04 MST")
 	fmt.Fprintf(&text, "%s opens at %s (%s), and buyers would have problems:\n\n", e.Spec.Title, at, o.field)
 	for _, p := range problems {
-		w.Logger.Error("an event has a problem before it opens", "event", e.Name, "opens", at, "check", p.Check, "problem", p.Problem)
+		w.Logger.Error(
+			"an event has a problem before it opens",
+			"event",
+			e.Name,
+			"opens",
+			at,
+			"check",
+			p.Check,
+			"problem",
+			p.Problem,
+		)
 		fmt.Fprintf(&text, "- %s: %s\n", p.Check, p.Problem)
 	}
 	fmt.Fprintf(&text, "\nAfter a correction run: holdfast event check %s\n", e.Name)
@@ -129,7 +140,12 @@ func (w *Watcher) alert(ctx context.Context, e *view.Event, o opening, key strin
 	if contact.Mail == "" || w.Sender == nil {
 		return true
 	}
-	message := mail.Message{To: person.Person{Name: contact.Name, Mail: contact.Mail}, ID: key, Subject: "Problem before the opening: " + e.Spec.Title, Text: text.String()}
+	message := mail.Message{
+		To:      person.Person{Name: contact.Name, Mail: contact.Mail},
+		ID:      key,
+		Subject: "Problem before the opening: " + e.Spec.Title,
+		Text:    text.String(),
+	}
 	if err := w.Sender.Deliver(ctx, message); err != nil {
 		w.Logger.Error("the organizer could not be told about a problem of an event", "event", e.Name, "err", err)
 		return !payment.KindOf(err).Retryable()

@@ -11,10 +11,22 @@ import (
 )
 
 func hamlet() *eventspec.Spec {
-	return &eventspec.Spec{Name: "hamlet", Title: "Hamlet", TimeZone: eventspec.TimeZone{Name: "Europe/Berlin"}, Details: eventspec.Details{
-		Show: "hamlet", Description: "The *Danish* play.", Venue: eventspec.Venue{Name: "Stadttheater", Address: "Theaterplatz 1, 10115 Berlin; Germany"},
-		Doors:  eventspec.LocalTime{UnixMs: 1_804_873_500_000, Local: "2027-03-12 18:45"}, // 17:45 UTC
-		Starts: eventspec.LocalTime{UnixMs: 1_804_876_200_000, Local: "2027-03-12 19:30"}, Performers: []string{"Ensemble"}}}
+	return &eventspec.Spec{
+		Name:     "hamlet",
+		Title:    "Hamlet",
+		TimeZone: eventspec.TimeZone{Name: "Europe/Berlin"},
+		Details: eventspec.Details{
+			Show:        "hamlet",
+			Description: "The *Danish* play.",
+			Venue:       eventspec.Venue{Name: "Stadttheater", Address: "Theaterplatz 1, 10115 Berlin; Germany"},
+			Doors:       eventspec.LocalTime{UnixMs: 1_804_873_500_000, Local: "2027-03-12 18:45"}, // 17:45 UTC
+			Starts: eventspec.LocalTime{
+				UnixMs: 1_804_876_200_000,
+				Local:  "2027-03-12 19:30",
+			},
+			Performers: []string{"Ensemble"},
+		},
+	}
 }
 
 func TestDatesAreLocalTimesOfTheVenue(t *testing.T) {
@@ -49,7 +61,18 @@ func TestOtherDaysAreNamed(t *testing.T) {
 		}
 		d := &spec.Details
 		d.Doors, d.Starts, d.Ends = at(c.doors), at(c.starts), at(c.ends)
-		if got := When(spec, l) + " | " + TimeOfDay(d.Doors, spec, l) + " | " + TimeOfDay(d.Ends, spec, l); got != c.want {
+		if got := When(
+			spec,
+			l,
+		) + " | " + TimeOfDay(
+			d.Doors,
+			spec,
+			l,
+		) + " | " + TimeOfDay(
+			d.Ends,
+			spec,
+			l,
+		); got != c.want {
 			t.Errorf("got  %s\nwant %s", got, c.want)
 		}
 	}
@@ -66,7 +89,9 @@ func TestCalendarEntry(t *testing.T) {
 	want := "BEGIN:VCALENDAR\r\nVERSION:2.0\r\nPRODID:-//holdfast//tickets//EN\r\nMETHOD:PUBLISH\r\nBEGIN:VEVENT\r\n" +
 		"UID:hamlet@tickets.example\r\nDTSTAMP:20270101T000000Z\r\nSEQUENCE:3\r\nDTSTART:20270312T183000Z\r\nDTEND:20270312T203000Z\r\nSUMMARY:Hamlet\r\n" +
 		`LOCATION:Stadttheater\, Theaterplatz 1\, 10115 Berlin\; Germany` + "\r\nDESCRIPTION:Einlass ab 18:45 Uhr\r\nURL:https://tickets.example/e/hamlet\r\nEND:VEVENT\r\nEND:VCALENDAR\r\n"
-	got := string(Calendar(hamlet(), "https://tickets.example/e/hamlet", 3, time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC), german))
+	got := string(
+		Calendar(hamlet(), "https://tickets.example/e/hamlet", 3, time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC), german),
+	)
 	if got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
@@ -104,10 +129,17 @@ func TestDescriptionIsASafeSubset(t *testing.T) {
 }
 
 func TestStructuredDataNamesDatePlaceAndOffers(t *testing.T) {
-	got := StructuredData(hamlet(), "https://t.example/e/hamlet", "", []Offer{{"Stalls", holdfast.Money{AmountMinor: 4950, Currency: "eur"}, true, false}})
+	got := StructuredData(
+		hamlet(),
+		"https://t.example/e/hamlet",
+		"",
+		[]Offer{{"Stalls", holdfast.Money{AmountMinor: 4950, Currency: "eur"}, true, false}},
+	)
 	offer := got["offers"].([]any)[0].(map[string]any)
 	if got["startDate"] != "2027-03-12T19:30:00+01:00" || got["doorTime"] != "2027-03-12T18:45:00+01:00" || got["location"].(map[string]any)["name"] != "Stadttheater" ||
-		offer["price"] != "49.50" || offer["priceCurrency"] != "EUR" || offer["availability"] != "https://schema.org/InStock" {
+		offer["price"] != "49.50" ||
+		offer["priceCurrency"] != "EUR" ||
+		offer["availability"] != "https://schema.org/InStock" {
 		t.Errorf("%v", got)
 	}
 	without := hamlet()
@@ -119,9 +151,18 @@ func TestStructuredDataNamesDatePlaceAndOffers(t *testing.T) {
 
 func TestGroupPutsTheDatesOfAShowTogether(t *testing.T) {
 	event := func(name, show string, starts int64) *eventspec.Spec {
-		return &eventspec.Spec{Name: name, Details: eventspec.Details{Show: show, Starts: eventspec.LocalTime{UnixMs: starts}}}
+		return &eventspec.Spec{
+			Name:    name,
+			Details: eventspec.Details{Show: show, Starts: eventspec.LocalTime{UnixMs: starts}},
+		}
 	}
-	events := []*eventspec.Spec{event("undated", "", 0), event("hamlet-2", "hamlet", 30), event("gala", "", 20), event("hamlet-1", "hamlet", 10), event("party", "", 25)}
+	events := []*eventspec.Spec{
+		event("undated", "", 0),
+		event("hamlet-2", "hamlet", 30),
+		event("gala", "", 20),
+		event("hamlet-1", "hamlet", 10),
+		event("party", "", 25),
+	}
 	var got []string
 	for _, dates := range GroupByShow(events, func(e *eventspec.Spec) *eventspec.Spec { return e }) {
 		for _, e := range dates {
@@ -141,7 +182,8 @@ func TestEventsThatAreOver(t *testing.T) {
 		t.Error("an event without an end is over a day after its start")
 	}
 	spec.Details.Ends.UnixMs = starts.Add(2 * time.Hour).UnixMilli()
-	if spec.IsOver(starts.Add(time.Hour).UnixMilli()) || !spec.IsOver(starts.Add(3*time.Hour).UnixMilli()) || new(eventspec.Spec).IsOver(starts.UnixMilli()) {
+	if spec.IsOver(starts.Add(time.Hour).UnixMilli()) || !spec.IsOver(starts.Add(3*time.Hour).UnixMilli()) ||
+		new(eventspec.Spec).IsOver(starts.UnixMilli()) {
 		t.Error("an event is over at its end")
 	}
 }

@@ -24,7 +24,11 @@ func StructuredData(spec *eventspec.Spec, url, picture string, offers []Offer) m
 		return nil
 	}
 	event := map[string]any{
-		"@context": "https://schema.org", "@type": "Event", "name": Title(spec), "url": url, "eventStatus": "https://schema.org/EventScheduled",
+		"@context":            "https://schema.org",
+		"@type":               "Event",
+		"name":                Title(spec),
+		"url":                 url,
+		"eventStatus":         "https://schema.org/EventScheduled",
 		"eventAttendanceMode": "https://schema.org/OfflineEventAttendanceMode",
 		"location":            map[string]any{"@type": "Place", "name": d.Venue.Name, "address": d.Venue.Address},
 	}
@@ -63,7 +67,17 @@ func StructuredData(spec *eventspec.Spec, url, picture string, offers []Offer) m
 		} else if o.MoreLater {
 			availability = "https://schema.org/OutOfStock"
 		}
-		all = append(all, map[string]any{"@type": "Offer", "name": o.Name, "price": o.Price.Decimal(), "priceCurrency": strings.ToUpper(string(o.Price.Currency)), "availability": availability, "url": url})
+		all = append(
+			all,
+			map[string]any{
+				"@type":         "Offer",
+				"name":          o.Name,
+				"price":         o.Price.Decimal(),
+				"priceCurrency": strings.ToUpper(string(o.Price.Currency)),
+				"availability":  availability,
+				"url":           url,
+			},
+		)
 	}
 	event["offers"] = all
 	return event

@@ -62,8 +62,17 @@ func New(tb testing.TB, spec eventspec.Spec, options ...func(*checkout.ProviderI
 	s.URL = "http://" + listener.Addr().String()
 	var secret secretfile.Secret
 	rand.Read(secret[:])
-	server, err := frontend.New(frontend.Config{Name: "frontendtest", Client: s.client, Listener: listener, Secret: frontend.NewSecrets(secret), PublicURL: s.URL,
-		Persons: person.NewVault(person.RandomMasterKeys(), plumbing.Of(s.client)), Payments: s.payments(options)})
+	server, err := frontend.New(
+		frontend.Config{
+			Name:      "frontendtest",
+			Client:    s.client,
+			Listener:  listener,
+			Secret:    frontend.NewSecrets(secret),
+			PublicURL: s.URL,
+			Persons:   person.NewVault(person.RandomMasterKeys(), plumbing.Of(s.client)),
+			Payments:  s.payments(options),
+		},
+	)
 	s.must(err)
 	s.must(server.Open(tb.Context()))
 	tb.Cleanup(func() {
@@ -84,13 +93,21 @@ func (s *Shop) payments(options []func(*checkout.ProviderInfo)) checkout.Payment
 	secret, publishable := sandboxServer.Keys()
 	provider, err := stripe.New(stripe.Config{APIKey: secret, BaseURL: web.URL})
 	s.must(err)
-	worker, err := settlement.New(s.tb.Context(), settlement.Config{Client: s.client, Provider: provider, Name: "frontendtest", ReconcileEvery: -1})
+	worker, err := settlement.New(
+		s.tb.Context(),
+		settlement.Config{Client: s.client, Provider: provider, Name: "frontendtest", ReconcileEvery: -1},
+	)
 	s.must(err)
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() { _ = worker.Run(ctx) })
 	s.tb.Cleanup(func() { cancel(); running.Wait(); worker.Close() })
-	public := checkout.ProviderInfo{Name: "sandbox", PublishableKey: publishable.Reveal(), SandboxURL: web.URL, TestMode: true}
+	public := checkout.ProviderInfo{
+		Name:           "sandbox",
+		PublishableKey: publishable.Reveal(),
+		SandboxURL:     web.URL,
+		TestMode:       true,
+	}
 	for _, m := range sandbox.Methods() {
 		if m.Type == "card" {
 			public.TestCards = append(public.TestCards, checkout.TestCard{ID: m.ID, Text: m.Description})

@@ -22,7 +22,11 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-var update = flag.Bool("update", false, "add new texts to the catalogues, without a translation, and remove those that are no longer used")
+var update = flag.Bool(
+	"update",
+	false,
+	"add new texts to the catalogues, without a translation, and remove those that are no longer used",
+)
 
 // message is a translatable string from the source code, with its plural form if it has one.
 type message struct{ text, plural string }
@@ -72,11 +76,40 @@ var errorPackages = []string{"..", "../queue", "../checkout", "../eventcache"}
 
 // staffOutcomes lists the command outcomes that need no translation, because their text is shown only to staff and API
 // clients. Buyers see a generic message instead.
-var staffOutcomes = []holdfast.Outcome{holdfast.OK, holdfast.CommandExpired, holdfast.CommandIDInFuture, holdfast.CommandReused, holdfast.EventChanged,
-	holdfast.UpgradePending, holdfast.EventMoved, holdfast.EventNotMovable,
-	holdfast.EventConflict, holdfast.EventsFull, holdfast.PicturesFull, holdfast.UsersFull, holdfast.KeysFull, holdfast.CodesFull, holdfast.AmountMismatch, holdfast.PaymentReused, holdfast.QueueConflict,
-	holdfast.BeaconPending, holdfast.BeaconInvalid, holdfast.PaymentAccountMismatch, holdfast.PaymentUnknown, holdfast.PaymentInUse, holdfast.InvoiceRefused,
-	holdfast.RefundPending, holdfast.RefundTooLarge, holdfast.LedgerFull, holdfast.OrderNotPaid, holdfast.OrderDisputed, holdfast.SeatNotInOrder, holdfast.EffectNotFound, holdfast.RestoreEpochStale, holdfast.SeatTaken}
+var staffOutcomes = []holdfast.Outcome{
+	holdfast.OK,
+	holdfast.CommandExpired,
+	holdfast.CommandIDInFuture,
+	holdfast.CommandReused,
+	holdfast.EventChanged,
+	holdfast.UpgradePending,
+	holdfast.EventMoved,
+	holdfast.EventNotMovable,
+	holdfast.EventConflict,
+	holdfast.EventsFull,
+	holdfast.PicturesFull,
+	holdfast.UsersFull,
+	holdfast.KeysFull,
+	holdfast.CodesFull,
+	holdfast.AmountMismatch,
+	holdfast.PaymentReused,
+	holdfast.QueueConflict,
+	holdfast.BeaconPending,
+	holdfast.BeaconInvalid,
+	holdfast.PaymentAccountMismatch,
+	holdfast.PaymentUnknown,
+	holdfast.PaymentInUse,
+	holdfast.InvoiceRefused,
+	holdfast.RefundPending,
+	holdfast.RefundTooLarge,
+	holdfast.LedgerFull,
+	holdfast.OrderNotPaid,
+	holdfast.OrderDisputed,
+	holdfast.SeatNotInOrder,
+	holdfast.EffectNotFound,
+	holdfast.RestoreEpochStale,
+	holdfast.SeatTaken,
+}
 
 // goMessages extracts the translatable strings from a Go file: the arguments of Text, Message and Plural, and error
 // messages.
@@ -94,7 +127,8 @@ func goMessages(t *testing.T, file string, add func(text, plural string)) {
 			}
 		case *ast.AssignStmt:
 			for i, to := range n.Lhs {
-				if errors && strings.HasSuffix(source(to), ".Message") && len(n.Rhs) == len(n.Lhs) && constant(n.Rhs[i]) != "" {
+				if errors && strings.HasSuffix(source(to), ".Message") && len(n.Rhs) == len(n.Lhs) &&
+					constant(n.Rhs[i]) != "" {
 					add(constant(n.Rhs[i]), "")
 				}
 			}
@@ -169,7 +203,9 @@ func TestCatalogues(t *testing.T) {
 			continue
 		}
 		known := l.catalogue.GetDomain().GetTranslations()
-		forms, _ := strconv.Atoi(regexp.MustCompile(`nplurals=(\d)`).FindStringSubmatch(l.catalogue.Headers.Get("Plural-Forms"))[1])
+		forms, _ := strconv.Atoi(
+			regexp.MustCompile(`nplurals=(\d)`).FindStringSubmatch(l.catalogue.Headers.Get("Plural-Forms"))[1],
+		)
 		for _, m := range slices.SortedFunc(maps.Keys(found), compare) {
 			translation, want := known[m.text], 1
 			if m.plural != "" {
@@ -181,18 +217,31 @@ func TestCatalogues(t *testing.T) {
 					text = translation.Trs[i]
 				}
 				if text == "" {
-					t.Errorf("%s has no translation of %q (%s); go test ./internal/frontend/locale -update adds it, and you write the text", file, m.text, found[m][0])
+					t.Errorf(
+						"%s has no translation of %q (%s); go test ./internal/frontend/locale -update adds it, and you write the text",
+						file,
+						m.text,
+						found[m][0],
+					)
 				} else if m.plural == "" && !slices.Equal(placeholders(text), placeholders(m.text)) {
 					t.Errorf("%s: %q must have the same values as %q", file, text, m.text)
 				} else if strings.ContainsAny(text, `<>"`) || strings.Contains(text, "{{") {
-					t.Errorf("%s: %q would change the page: a translation has no tags and no straight quotes", file, text)
+					t.Errorf(
+						"%s: %q would change the page: a translation has no tags and no straight quotes",
+						file,
+						text,
+					)
 				}
 			}
 			delete(known, m.text)
 		}
 		delete(known, "")
 		for text := range known {
-			t.Errorf("%s translates %q, which no source has; go test ./internal/frontend/locale -update removes it", file, text)
+			t.Errorf(
+				"%s translates %q, which no source has; go test ./internal/frontend/locale -update removes it",
+				file,
+				text,
+			)
 		}
 	}
 }

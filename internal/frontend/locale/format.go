@@ -60,31 +60,86 @@ func (l *Locale) groupDigits(digits string) string {
 
 // Time formats a time in its own time zone: 12 March 2027, 19:30 UTC.
 func (l *Locale) Time(t time.Time) string {
-	return l.Text("{day} {month} {year}, {time} {zone}", "day", strconv.Itoa(t.Day()), "month", l.Text(t.Month().String()),
-		"year", strconv.Itoa(t.Year()), "time", t.Format("15:04"), "zone", l.Text(t.Format("MST")))
+	return l.Text(
+		"{day} {month} {year}, {time} {zone}",
+		"day",
+		strconv.Itoa(t.Day()),
+		"month",
+		l.Text(t.Month().String()),
+		"year",
+		strconv.Itoa(t.Year()),
+		"time",
+		t.Format("15:04"),
+		"zone",
+		l.Text(t.Format("MST")),
+	)
 }
 
 // Date formats the day and the time of an event, in the venue's local time: Friday, 12 March 2027, 19:30.
 func (l *Locale) Date(t time.Time) string {
-	return l.Text("{weekday}, {day} {month} {year}, {time}", "weekday", l.Text(t.Weekday().String()), "day", strconv.Itoa(t.Day()), "month", l.Text(t.Month().String()),
-		"year", strconv.Itoa(t.Year()), "time", t.Format("15:04"))
+	return l.Text(
+		"{weekday}, {day} {month} {year}, {time}",
+		"weekday",
+		l.Text(t.Weekday().String()),
+		"day",
+		strconv.Itoa(t.Day()),
+		"month",
+		l.Text(t.Month().String()),
+		"year",
+		strconv.Itoa(t.Year()),
+		"time",
+		t.Format("15:04"),
+	)
 }
 
 // TimeOnDay formats a time of day with its day, for sentences that otherwise have only the time: 19:30 on Friday, 12
 // March.
 func (l *Locale) TimeOnDay(t time.Time) string {
-	return l.Text("{time} on {weekday}, {day} {month}", "time", t.Format("15:04"), "weekday", l.Text(t.Weekday().String()),
-		"day", strconv.Itoa(t.Day()), "month", l.Text(t.Month().String()))
+	return l.Text(
+		"{time} on {weekday}, {day} {month}",
+		"time",
+		t.Format("15:04"),
+		"weekday",
+		l.Text(t.Weekday().String()),
+		"day",
+		strconv.Itoa(t.Day()),
+		"month",
+		l.Text(t.Month().String()),
+	)
 }
 
 // Locale.Date translates weekday names at run time. They are listed here so that they are extracted into the
 // translation catalogues.
-var _ = []string{Message("Monday"), Message("Tuesday"), Message("Wednesday"), Message("Thursday"), Message("Friday"), Message("Saturday"), Message("Sunday")}
+var _ = []string{
+	Message("Monday"),
+	Message("Tuesday"),
+	Message("Wednesday"),
+	Message("Thursday"),
+	Message("Friday"),
+	Message("Saturday"),
+	Message("Sunday"),
+}
 
 // Locale.Time translates the names of months and time zones at run time. They are listed here so that they are
 // extracted into the translation catalogues.
-var _ = []string{Message("January"), Message("February"), Message("March"), Message("April"), Message("May"), Message("June"), Message("July"),
-	Message("August"), Message("September"), Message("October"), Message("November"), Message("December"), Message("CET"), Message("CEST")}
+var _ = []string{
+	Message("January"),
+	Message("February"),
+	Message("March"),
+	Message("April"),
+	Message("May"),
+	Message("June"),
+	Message("July"),
+	Message(
+		"August",
+	),
+	Message("September"),
+	Message("October"),
+	Message("November"),
+	Message("December"),
+	Message("CET"),
+	Message("CEST"),
+}
 
 // Duration formats a duration in words with one or two units: 3 days, 2 hours 5 minutes, 40 seconds.
 func (l *Locale) Duration(ms int64) string {

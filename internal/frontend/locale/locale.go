@@ -32,7 +32,10 @@ type Locale struct {
 var English = &Locale{Tag: "en", Name: "English", decimalSeparator: ".", thousandsSeparator: ","}
 
 // All lists the supported languages. To add one, add an entry here and a PO file with its translations.
-var All = []*Locale{English, {Tag: "de", Name: "Deutsch", decimalSeparator: ",", thousandsSeparator: ".", currencyLast: true}}
+var All = []*Locale{
+	English,
+	{Tag: "de", Name: "Deutsch", decimalSeparator: ",", thousandsSeparator: ".", currencyLast: true},
+}
 
 var matcher language.Matcher
 

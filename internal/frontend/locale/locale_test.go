@@ -40,7 +40,10 @@ func TestFormats(t *testing.T) {
 
 // TestTranslateSources checks which parts of templates and scripts are translated, and that the rest is unchanged.
 func TestTranslateSources(t *testing.T) {
-	upper := translator{text: func(text string) string { return "[" + text + "]" }, plural: func(one, many string) []string { return []string{one + "1", many + "2", many + "3"} }}
+	upper := translator{
+		text:   func(text string) string { return "[" + text + "]" },
+		plural: func(one, many string) []string { return []string{one + "1", many + "2", many + "3"} },
+	}
 	for source, want := range map[string]string{
 		`<p class="a b">Pay {{money .Total}} now</p>`:                            `<p class="a b">[Pay {{money .Total}} now]</p>`,
 		`{{if .A}}Sold out{{else}} On sale {{end}}`:                              `{{if .A}}[Sold out]{{else}} [On sale] {{end}}`,

@@ -8,7 +8,9 @@ import (
 
 // Staff type what a ticket says, so the parser of seat names must know the words of every language.
 func TestTranslatedSeatNamesAreReadBack(t *testing.T) {
-	spec := eventspec.Spec{Sections: []eventspec.Section{{Name: "104", Rows: []eventspec.Row{{Label: "A", First: 9, Seats: 2}}}}}
+	spec := eventspec.Spec{
+		Sections: []eventspec.Section{{Name: "104", Rows: []eventspec.Row{{Label: "A", First: 9, Seats: 2}}}},
+	}
 	layout, err := eventspec.NewLayout(&spec, []eventspec.Growth{{Count: 1}})
 	if err != nil {
 		t.Fatal(err)

@@ -33,7 +33,13 @@ func must(t testing.TB, err error) {
 
 func outbox(t *testing.T, s *mailtest.Server, change func(*mail.Config)) *mail.SMTP {
 	t.Helper()
-	cfg := mail.Config{Host: s.Host, Port: s.Port, CAFile: s.CAFile, From: "Tickets <tickets@shop.example>", Timeout: 5 * time.Second}
+	cfg := mail.Config{
+		Host:    s.Host,
+		Port:    s.Port,
+		CAFile:  s.CAFile,
+		From:    "Tickets <tickets@shop.example>",
+		Timeout: 5 * time.Second,
+	}
 	if change != nil {
 		change(&cfg)
 	}
@@ -43,7 +49,13 @@ func outbox(t *testing.T, s *mailtest.Server, change func(*mail.Config)) *mail.S
 }
 
 func sampleMessage() mail.Message {
-	return mail.Message{To: anna, ID: "receipt.0123", Subject: "Your tickets for Frühling", Text: "Hello,\n.\nfine", HTML: "<p>Hello</p>"}
+	return mail.Message{
+		To:      anna,
+		ID:      "receipt.0123",
+		Subject: "Your tickets for Frühling",
+		Text:    "Hello,\n.\nfine",
+		HTML:    "<p>Hello</p>",
+	}
 }
 
 // parts returns the plain text and the HTML of a message.
@@ -74,7 +86,8 @@ func TestSMTPDeliversMessage(t *testing.T) {
 	o := outbox(t, server, func(c *mail.Config) { c.ReplyTo = "Help <help@shop.example>" })
 	must(t, o.Deliver(t.Context(), sampleMessage()))
 	mails := server.Mails()
-	if len(mails) != 1 || !mails[0].TLS || mails[0].From != "tickets@shop.example" || len(mails[0].To) != 1 || mails[0].To[0] != "anna@example.org" {
+	if len(mails) != 1 || !mails[0].TLS || mails[0].From != "tickets@shop.example" || len(mails[0].To) != 1 ||
+		mails[0].To[0] != "anna@example.org" {
 		t.Fatalf("the server got %d mails: %+v", len(mails), mails)
 	}
 	h := mails[0].Message(t).Header
@@ -101,7 +114,11 @@ func TestSMTPDeliversMessage(t *testing.T) {
 // Punycode.
 func TestEveryValidCharacterIsSent(t *testing.T) {
 	server := mailtest.New(t)
-	o := outbox(t, server, func(c *mail.Config) { c.From = "Büro <karten@büro.example>"; c.ReplyTo = "hilfe@büro.example" })
+	o := outbox(
+		t,
+		server,
+		func(c *mail.Config) { c.From = "Büro <karten@büro.example>"; c.ReplyTo = "hilfe@büro.example" },
+	)
 	l := sampleMessage()
 	l.To = person.Person{Mail: "anna@Müller.example", Name: "Anna\u00a0Ångström \U0001F469\u200d\U0001F3A4"}
 	l.Subject = "Your tickets for Sigur\u00a0Rós \u2013 \u96ea\u3000\U0001F469\u200d\U0001F3A4"
@@ -112,13 +129,21 @@ func TestEveryValidCharacterIsSent(t *testing.T) {
 		t.Errorf("the subject is %q, %v", subject, err)
 	}
 	to, err := h.AddressList("To")
-	if err != nil || to[0].Name != l.To.Name || to[0].Address != "anna@xn--mller-kva.example" || got.To[0] != to[0].Address {
+	if err != nil || to[0].Name != l.To.Name || to[0].Address != "anna@xn--mller-kva.example" ||
+		got.To[0] != to[0].Address {
 		t.Errorf("sent to %v, in the header %v, %v", got.To, to, err)
 	}
-	if got.From != "karten@xn--bro-hoa.example" || h.Get("Reply-To") != "<hilfe@xn--bro-hoa.example>" || !strings.HasSuffix(h.Get("Message-ID"), "@xn--bro-hoa.example>") {
+	if got.From != "karten@xn--bro-hoa.example" || h.Get("Reply-To") != "<hilfe@xn--bro-hoa.example>" ||
+		!strings.HasSuffix(h.Get("Message-ID"), "@xn--bro-hoa.example>") {
 		t.Errorf("from %s, reply to %s, id %s", got.From, h.Get("Reply-To"), h.Get("Message-ID"))
 	}
-	if end := bytes.Index(got.Raw, []byte("\n\n")); bytes.ContainsFunc(got.Raw[:end], func(r rune) bool { return r > 127 }) {
+	if end := bytes.Index(
+		got.Raw,
+		[]byte("\n\n"),
+	); bytes.ContainsFunc(
+		got.Raw[:end],
+		func(r rune) bool { return r > 127 },
+	) {
 		t.Errorf("the header is not ASCII:\n%s", got.Raw[:end])
 	}
 }
@@ -145,13 +170,27 @@ func TestHeaderInjectionIsRefused(t *testing.T) {
 			}
 		}
 	}
-	if err := (mail.TextSender{Sender: o}).Send(t.Context(), "a@b\r\nc", "hello", "text"); !errors.Is(err, holdfast.Invalid) {
+	if err := (mail.TextSender{Sender: o}).Send(
+		t.Context(),
+		"a@b\r\nc",
+		"hello",
+		"text",
+	); !errors.Is(
+		err,
+		holdfast.Invalid,
+	) {
 		t.Errorf("a text mail to an invalid address returned %v", err)
 	}
 	if n := len(server.Mails()); n != 0 {
 		t.Errorf("%d mails were sent", n)
 	}
-	if err := (mail.TextSender{Sender: o}).Send(t.Context(), "a@b.c", "hello", "text"); err != nil || len(server.Mails()) != 1 {
+	if err := (mail.TextSender{Sender: o}).Send(
+		t.Context(),
+		"a@b.c",
+		"hello",
+		"text",
+	); err != nil ||
+		len(server.Mails()) != 1 {
 		t.Errorf("a text mail was not sent: %v", err)
 	}
 }
@@ -204,7 +243,11 @@ func TestSMTPTimeout(t *testing.T) {
 	defer resume()
 	o := outbox(t, server, func(c *mail.Config) { c.Timeout = 100 * time.Millisecond })
 	began := time.Now()
-	if err := o.Deliver(t.Context(), sampleMessage()); !payment.KindOf(err).Retryable() || time.Since(began) > 3*time.Second {
+	if err := o.Deliver(
+		t.Context(),
+		sampleMessage(),
+	); !payment.KindOf(err).Retryable() ||
+		time.Since(began) > 3*time.Second {
 		t.Errorf("a server that does not answer gave %v after %v", err, time.Since(began))
 	}
 	gone, cancel := context.WithCancel(t.Context())
@@ -231,7 +274,11 @@ func TestSMTPPassword(t *testing.T) {
 	if err := in.Deliver(t.Context(), sampleMessage()); err != nil {
 		t.Errorf("with the password: %v", err)
 	}
-	if err := out.Deliver(t.Context(), sampleMessage()); !payment.KindOf(err).Retryable() || strings.Contains(err.Error(), "horse") {
+	if err := out.Deliver(
+		t.Context(),
+		sampleMessage(),
+	); !payment.KindOf(err).Retryable() ||
+		strings.Contains(err.Error(), "horse") {
 		t.Errorf("with a wrong password: %v", err)
 	}
 	if right, wrong := in.Probe(t.Context()), out.Probe(t.Context()); right != nil || wrong == nil {
@@ -291,7 +338,9 @@ func TestLogSenderHidesRecipient(t *testing.T) {
 	log := slog.New(slog.NewTextHandler(&out, nil))
 	must(t, (mail.LogSender{Logger: log}).Deliver(t.Context(), sampleMessage()))
 	log.Info("it", "message", sampleMessage())
-	if s := out.String(); !strings.Contains(s, "receipt.0123") || strings.Contains(s, "anna") || strings.Contains(s, "Ångström") || strings.Contains(s, "Hello") {
+	if s := out.String(); !strings.Contains(s, "receipt.0123") || strings.Contains(s, "anna") ||
+		strings.Contains(s, "Ångström") ||
+		strings.Contains(s, "Hello") {
 		t.Errorf("the log contains %s", s)
 	}
 }

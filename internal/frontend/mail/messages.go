@@ -70,39 +70,101 @@ var messageTexts = map[holdfast.NotificationReason]struct {
 	subject, linkText string
 	paragraphs        []string
 }{
-	holdfast.NotificationPaid: {subject: locale.Message("Your tickets for {title}"), linkText: locale.Message("View my tickets"),
-		paragraphs: []string{locale.Message("Thank you for your order. Your tickets are ready.")}},
-	holdfast.NotificationRefunded: {subject: locale.Message("Your refund for {title}"), linkText: locale.Message("View my order")},
-	holdfast.NotificationUnpaid: {subject: locale.Message("Your payment for {title} failed"), linkText: locale.Message("Pay again"),
-		paragraphs: []string{locale.Message("Your bank did not complete the payment. We keep your seats for a short time. Your tickets are not valid until you have paid."), locale.Message("If you do not pay in time, your order is cancelled and you are not charged.")}},
-	holdfast.NotificationCancelled: {subject: locale.Message("Your order for {title} was cancelled"), linkText: locale.Message("View my order"),
-		paragraphs: []string{locale.Message("We did not receive your payment, so we have cancelled your order. You were not charged.")}},
-	holdfast.NotificationDisputed: {subject: locale.Message("Your tickets for {title} are on hold"), linkText: locale.Message("View my order"),
-		paragraphs: []string{locale.Message("Your bank has told us that the payment is disputed. Your tickets are not valid until this is resolved. If you did not dispute the payment, please contact your bank.")}},
-	holdfast.NotificationMoved: {subject: locale.Message("Your new seats for {title}"), linkText: locale.Message("View my tickets"),
-		paragraphs: []string{locale.Message("We have changed your seats. Please use your new tickets: those for the old seats are no longer valid.")}},
-	holdfast.NotificationEventCancelled: {subject: locale.Message("{title} is cancelled"), linkText: locale.Message("View my order"),
-		paragraphs: []string{locale.Message("We are sorry: the event does not take place. Your tickets are no longer valid.")}},
-	holdfast.NotificationPostponed: {subject: locale.Message("New date for {title}"), linkText: locale.Message("View my tickets"),
-		paragraphs: []string{locale.Message("The event has a new date. Your tickets stay valid.")}},
+	holdfast.NotificationPaid: {
+		subject:    locale.Message("Your tickets for {title}"),
+		linkText:   locale.Message("View my tickets"),
+		paragraphs: []string{locale.Message("Thank you for your order. Your tickets are ready.")},
+	},
+	holdfast.NotificationRefunded: {
+		subject:  locale.Message("Your refund for {title}"),
+		linkText: locale.Message("View my order"),
+	},
+	holdfast.NotificationUnpaid: {
+		subject:  locale.Message("Your payment for {title} failed"),
+		linkText: locale.Message("Pay again"),
+		paragraphs: []string{
+			locale.Message(
+				"Your bank did not complete the payment. We keep your seats for a short time. Your tickets are not valid until you have paid.",
+			),
+			locale.Message("If you do not pay in time, your order is cancelled and you are not charged."),
+		},
+	},
+	holdfast.NotificationCancelled: {
+		subject:  locale.Message("Your order for {title} was cancelled"),
+		linkText: locale.Message("View my order"),
+		paragraphs: []string{
+			locale.Message("We did not receive your payment, so we have cancelled your order. You were not charged."),
+		},
+	},
+	holdfast.NotificationDisputed: {
+		subject:  locale.Message("Your tickets for {title} are on hold"),
+		linkText: locale.Message("View my order"),
+		paragraphs: []string{
+			locale.Message(
+				"Your bank has told us that the payment is disputed. Your tickets are not valid until this is resolved. If you did not dispute the payment, please contact your bank.",
+			),
+		},
+	},
+	holdfast.NotificationMoved: {
+		subject:  locale.Message("Your new seats for {title}"),
+		linkText: locale.Message("View my tickets"),
+		paragraphs: []string{
+			locale.Message(
+				"We have changed your seats. Please use your new tickets: those for the old seats are no longer valid.",
+			),
+		},
+	},
+	holdfast.NotificationEventCancelled: {
+		subject:  locale.Message("{title} is cancelled"),
+		linkText: locale.Message("View my order"),
+		paragraphs: []string{
+			locale.Message("We are sorry: the event does not take place. Your tickets are no longer valid."),
+		},
+	},
+	holdfast.NotificationPostponed: {
+		subject:    locale.Message("New date for {title}"),
+		linkText:   locale.Message("View my tickets"),
+		paragraphs: []string{locale.Message("The event has a new date. Your tickets stay valid.")},
+	},
 	holdfast.NotificationVenueChanged: {subject: locale.Message("New venue for {title}"),
 		linkText:   locale.Message("View my tickets"),
 		paragraphs: []string{locale.Message("The event takes place at another venue. Your tickets stay valid.")}},
-	holdfast.NotificationEventChanged: {subject: locale.Message("Changes to {title}"),
-		linkText:   locale.Message("View my tickets"),
-		paragraphs: []string{locale.Message("The times or the performers of the event have changed. Your tickets stay valid.")}},
-	holdfast.NotificationOffered: {subject: locale.Message("Tickets for {title} are available for you"), linkText: locale.Message("Buy these seats")},
+	holdfast.NotificationEventChanged: {
+		subject:  locale.Message("Changes to {title}"),
+		linkText: locale.Message("View my tickets"),
+		paragraphs: []string{
+			locale.Message("The times or the performers of the event have changed. Your tickets stay valid."),
+		},
+	},
+	holdfast.NotificationOffered: {
+		subject:  locale.Message("Tickets for {title} are available for you"),
+		linkText: locale.Message("Buy these seats"),
+	},
 }
 
 // compose renders the mail that notifies a buyer about an order. ok is false if this kind of notification has no mail.
-func (t templates) compose(data *messageData, reason holdfast.NotificationReason, name string) (message Message, ok bool, err error) {
+func (t templates) compose(
+	data *messageData,
+	reason holdfast.NotificationReason,
+	name string,
+) (message Message, ok bool, err error) {
 	texts, ok := messageTexts[reason]
 	if !ok {
 		return Message{}, false, nil
 	}
 	tr, link := t.locale, data.link
-	v := messageView{Locale: tr, Greeting: tr.Text("Hello,"), Title: data.Title, Order: data.Code.String(), Total: tr.Money(data.Total), Link: link, LinkText: tr.Text(texts.linkText),
-		Footnote: tr.Text("You receive this email because tickets were ordered with this address. Anyone with the link above can use the tickets, so please do not share it.")}
+	v := messageView{
+		Locale:   tr,
+		Greeting: tr.Text("Hello,"),
+		Title:    data.Title,
+		Order:    data.Code.String(),
+		Total:    tr.Money(data.Total),
+		Link:     link,
+		LinkText: tr.Text(texts.linkText),
+		Footnote: tr.Text(
+			"You receive this email because tickets were ordered with this address. Anyone with the link above can use the tickets, so please do not share it.",
+		),
+	}
 	if name != "" {
 		v.Greeting = tr.Text("Hello {name},", "name", name)
 	}
@@ -111,7 +173,16 @@ func (t templates) compose(data *messageData, reason holdfast.NotificationReason
 	}
 	v.addDetails(data, reason)
 	v.addTicketsAndAmounts(data)
-	v.When, v.Doors, v.Where = eventinfo.When(data.Spec, tr), eventinfo.TimeOfDay(data.Spec.Details.Doors, data.Spec, tr), eventinfo.Where(data.Spec)
+	v.When, v.Doors, v.Where = eventinfo.When(
+		data.Spec,
+		tr,
+	), eventinfo.TimeOfDay(
+		data.Spec.Details.Doors,
+		data.Spec,
+		tr,
+	), eventinfo.Where(
+		data.Spec,
+	)
 	d := &data.Spec.Details
 	v.Performers, v.Contact = strings.Join(d.Performers, ", "), strings.Trim(d.Contact.Name+", "+d.Contact.Mail, ", ")
 	if reason == holdfast.NotificationPaid {
@@ -193,12 +264,34 @@ func (v *messageView) addDetails(data *messageData, reason holdfast.Notification
 			add(tr.Text("This refund does not change your tickets."))
 		}
 	case holdfast.NotificationOffered:
-		add(tr.Text("Tickets have become available. We keep them for you until {time}.", "time", date(data.offerEnds.UnixMilli())))
-		v.Order, v.Footnote = "", tr.Text("You receive this email because this address was on the waitlist. If you do not buy, we delete it.")
+		add(
+			tr.Text(
+				"Tickets have become available. We keep them for you until {time}.",
+				"time",
+				date(data.offerEnds.UnixMilli()),
+			),
+		)
+		v.Order, v.Footnote = "", tr.Text(
+			"You receive this email because this address was on the waitlist. If you do not buy, we delete it.",
+		)
 	case holdfast.NotificationPostponed:
-		add(tr.Text("It takes place on {new} instead of {old}.", "new", eventinfo.When(data.Spec, tr), "old", date(data.Spec.Postponed.FromMs)))
+		add(
+			tr.Text(
+				"It takes place on {new} instead of {old}.",
+				"new",
+				eventinfo.When(data.Spec, tr),
+				"old",
+				date(data.Spec.Postponed.FromMs),
+			),
+		)
 		if !data.ReturnUntil.IsZero() && !data.PaidExternally {
-			add(tr.Text("If you cannot come, you can return your tickets for a full refund until {time}.", "time", date(data.ReturnUntil.UnixMilli())))
+			add(
+				tr.Text(
+					"If you cannot come, you can return your tickets for a full refund until {time}.",
+					"time",
+					date(data.ReturnUntil.UnixMilli()),
+				),
+			)
 		} else {
 			add(tr.Text("If you cannot come, please contact the organizer."))
 		}

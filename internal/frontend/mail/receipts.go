@@ -61,15 +61,32 @@ func (r *Receipts) Send(ctx context.Context, notification ordersummary.Notificat
 	to, found, err := r.cfg.Vault.Lookup(ctx, r.cfg.PersonalData, notification.Event, notification.Order.Hold())
 	switch {
 	case err == nil && (!found || to.Mail == ""):
-		r.cfg.Logger.Debug("no receipt: the buyer gave no address, or it was erased", "order", notification.Order.String())
+		r.cfg.Logger.Debug(
+			"no receipt: the buyer gave no address, or it was erased",
+			"order",
+			notification.Order.String(),
+		)
 		return nil
 	case errors.Is(err, holdfast.Internal):
-		r.cfg.Logger.Error("a buyer's address cannot be decrypted; no receipt was sent", "order", notification.Order.String(), "error", err)
-		return permanentError("unreadable", "the buyer's address cannot be decrypted: check the master keys of this frontend")
+		r.cfg.Logger.Error(
+			"a buyer's address cannot be decrypted; no receipt was sent",
+			"order",
+			notification.Order.String(),
+			"error",
+			err,
+		)
+		return permanentError(
+			"unreadable",
+			"the buyer's address cannot be decrypted: check the master keys of this frontend",
+		)
 	case err != nil:
 		return err
 	}
-	message, ok, err := r.templates[cmp.Or(locale.Find(to.Language), r.cfg.Locale, locale.English)].compose(data, notification.Reason, to.Name)
+	message, ok, err := r.templates[cmp.Or(locale.Find(to.Language), r.cfg.Locale, locale.English)].compose(
+		data,
+		notification.Reason,
+		to.Name,
+	)
 	if err != nil || !ok {
 		return err
 	}
@@ -77,7 +94,15 @@ func (r *Receipts) Send(ctx context.Context, notification ordersummary.Notificat
 	if err := r.cfg.Sender.Deliver(ctx, message); err != nil {
 		return err
 	}
-	r.cfg.Logger.Debug("receipt sent", "order", notification.Order.String(), "topic", notification.Reason.String(), "message", message.ID)
+	r.cfg.Logger.Debug(
+		"receipt sent",
+		"order",
+		notification.Order.String(),
+		"topic",
+		notification.Reason.String(),
+		"message",
+		message.ID,
+	)
 	return nil
 }
 
@@ -99,10 +124,16 @@ func (r *Receipts) readMessageData(ctx context.Context, notification ordersummar
 			return nil, err
 		}
 		notification.Event.Name = data.EventName
-		return &messageData{Summary: data, link: r.cfg.OfferLink(notification.Event, notification.Order.Hold()), offerEnds: ends}, nil
+		return &messageData{
+			Summary:   data,
+			link:      r.cfg.OfferLink(notification.Event, notification.Order.Hold()),
+			offerEnds: ends,
+		}, nil
 	}
 	data, err := r.cfg.Orders.Summary(ctx, notification.Event, notification.Order)
-	if err != nil || data.EventCancelled() && notification.Reason != holdfast.NotificationEventCancelled && notification.Reason != holdfast.NotificationRefunded {
+	if err != nil ||
+		data.EventCancelled() && notification.Reason != holdfast.NotificationEventCancelled &&
+			notification.Reason != holdfast.NotificationRefunded {
 		return nil, err
 	}
 	return &messageData{Summary: data, link: r.cfg.OrderLink(data.Event, notification.Order, data.TicketVersion),

@@ -37,22 +37,48 @@ func newShop(t *testing.T, buyer person.Person) *shop {
 	s := &shop{client: cluster.Client(), server: mailtest.New(t)}
 	s.vault = person.NewVault(person.RandomMasterKeys(), plumbing.Of(s.client))
 	ctx := t.Context()
-	event := cluster.LoadEvent(eventspec.Spec{Name: "concert", Title: "Spring <Concert>", Currency: "eur", Tiers: []eventspec.Tier{{Name: "seat", PriceMinor: 4950}},
-		Sections: []eventspec.Section{{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 10}}}}})
-	h, err := s.client.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{1}, Selections: []client.Selection{client.SeatIndexes{2, 3}}})
+	event := cluster.LoadEvent(
+		eventspec.Spec{
+			Name:     "concert",
+			Title:    "Spring <Concert>",
+			Currency: "eur",
+			Tiers:    []eventspec.Tier{{Name: "seat", PriceMinor: 4950}},
+			Sections: []eventspec.Section{
+				{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 10}}},
+			},
+		},
+	)
+	h, err := s.client.Hold(
+		ctx,
+		client.HoldRequest{
+			Event:      event,
+			Buyer:      holdfast.BuyerID{1},
+			Selections: []client.Selection{client.SeatIndexes{2, 3}},
+		},
+	)
 	must(t, err)
 	if buyer != (person.Person{}) {
 		blob, err := s.vault.Encrypt(ctx, event.ID, h.ID, buyer)
 		must(t, err)
 		must(t, plumbing.Of(s.client).PutPerson(ctx, event, h.ID, blob))
 	}
-	if _, err := s.client.Sell(ctx, client.SellRequest{Event: event, Hold: h.ID, SaleKind: holdfast.SoldByInvoice, Amount: h.Amount}); err != nil {
+	if _, err := s.client.Sell(
+		ctx,
+		client.SellRequest{Event: event, Hold: h.ID, SaleKind: holdfast.SoldByInvoice, Amount: h.Amount},
+	); err != nil {
 		t.Fatal(err)
 	}
-	s.receipts, err = mail.NewReceipts(mail.ReceiptsConfig{Orders: ordersummary.NewOrderReader(s.client), PersonalData: plumbing.Of(s.client), Vault: s.vault, Sender: outbox(t, s.server, nil),
-		OrderLink: func(event holdfast.EventID, order holdfast.OrderID, _ uint16) string {
-			return "https://tickets.example/o/" + order.String() + "?event=" + event.String() + "&t=1"
-		}})
+	s.receipts, err = mail.NewReceipts(
+		mail.ReceiptsConfig{
+			Orders:       ordersummary.NewOrderReader(s.client),
+			PersonalData: plumbing.Of(s.client),
+			Vault:        s.vault,
+			Sender:       outbox(t, s.server, nil),
+			OrderLink: func(event holdfast.EventID, order holdfast.OrderID, _ uint16) string {
+				return "https://tickets.example/o/" + order.String() + "?event=" + event.String() + "&t=1"
+			},
+		},
+	)
 	must(t, err)
 	s.cause = ordersummary.Notification{Effect: 7, Event: event, Order: h.ID.Order(), Reason: holdfast.NotificationPaid}
 	return s
@@ -97,8 +123,14 @@ func TestReceiptHasDateVenueAndCalendarEntry(t *testing.T) {
 	event, err := s.client.Event(t.Context(), s.cause.Event)
 	must(t, err)
 	event.Spec.TimeZone.Name = "Europe/Berlin"
-	event.Spec.Details = eventspec.Details{Venue: eventspec.Venue{Name: "Stadttheater", Address: "Theaterplatz 1, Berlin"},
-		Doors: eventspec.LocalTime{UnixMs: 1_804_873_500_000, Local: "2027-03-12 18:45"}, Starts: eventspec.LocalTime{UnixMs: 1_804_876_200_000, Local: "2027-03-12 19:30"}}
+	event.Spec.Details = eventspec.Details{
+		Venue: eventspec.Venue{Name: "Stadttheater", Address: "Theaterplatz 1, Berlin"},
+		Doors: eventspec.LocalTime{
+			UnixMs: 1_804_873_500_000,
+			Local:  "2027-03-12 18:45",
+		},
+		Starts: eventspec.LocalTime{UnixMs: 1_804_876_200_000, Local: "2027-03-12 19:30"},
+	}
 	event.Spec.Details.Description = "One interval."
 	event.Spec.Details.Picture = eventspec.Picture{Hash: [32]byte{0xAB}, Width: 16, Height: 9}
 	if _, err := s.client.ApplyEvent(t.Context(), event.Spec); err != nil {
@@ -123,7 +155,9 @@ func TestReceiptHasDateVenueAndCalendarEntry(t *testing.T) {
 	attached, err := mixed.NextPart()
 	must(t, err)
 	entry, err := io.ReadAll(base64.NewDecoder(base64.StdEncoding, attached))
-	if err != nil || attached.FileName() != "event.ics" || !strings.Contains(string(entry), "DTSTART:20270312T183000Z\r\n") || !strings.Contains(string(entry), "URL:https://tickets.example/e/concert\r\n") {
+	if err != nil || attached.FileName() != "event.ics" ||
+		!strings.Contains(string(entry), "DTSTART:20270312T183000Z\r\n") ||
+		!strings.Contains(string(entry), "URL:https://tickets.example/e/concert\r\n") {
 		t.Errorf("attached: %v, %v\n%s", attached.Header, err, entry)
 	}
 }
@@ -171,7 +205,9 @@ func TestNoReceiptWithoutAddress(t *testing.T) {
 		t.Errorf("an order without an email address returned %v", err)
 	}
 	s = newShop(t, anna)
-	if f, err := plumbing.Of(s.client).ErasePersons(t.Context(), []holdfast.HoldID{s.cause.Order.Hold()}); err != nil || !f.Complete() {
+	if f, err := plumbing.Of(s.client).
+		ErasePersons(t.Context(), []holdfast.HoldID{s.cause.Order.Hold()}); err != nil ||
+		!f.Complete() {
 		t.Fatal(f, err)
 	}
 	if err := s.receipts.Send(t.Context(), s.cause); err != nil {

@@ -53,7 +53,13 @@ const (
 // ReadConfig reads a YAML file with the fields of Config. Unknown fields are errors.
 func ReadConfig(path string) (c Config, err error) {
 	if err := yamlfile.Read(path, configBytesMax, &c); err != nil {
-		return Config{}, &holdfast.Error{Kind: holdfast.Invalid, Op: "read mail config", Field: "mail-config", Message: path, Err: err}
+		return Config{}, &holdfast.Error{
+			Kind:    holdfast.Invalid,
+			Op:      "read mail config",
+			Field:   "mail-config",
+			Message: path,
+			Err:     err,
+		}
 	}
 	return c, nil
 }
@@ -136,7 +142,10 @@ func (c Config) options(timeout time.Duration) ([]gomail.Option, error) {
 		port = cmp.Or(port, gomail.DefaultPortSSL)
 	case "none":
 		if !loopback.Is(c.Host) {
-			return nil, badConfig("tls", "without TLS only a server on this machine is allowed, since messages contain personal data")
+			return nil, badConfig(
+				"tls",
+				"without TLS only a server on this machine is allowed, since messages contain personal data",
+			)
 		}
 		options = append(options, gomail.WithTLSPolicy(gomail.NoTLS))
 		port = cmp.Or(port, gomail.DefaultPort)
@@ -149,9 +158,20 @@ func (c Config) options(timeout time.Duration) ([]gomail.Option, error) {
 	}
 	password, err := payment.ReadSecret(c.PasswordFile, PasswordEnv)
 	if err != nil {
-		return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "mail config", Field: "password_file", Message: "the mail server needs a password", Err: err}
+		return nil, &holdfast.Error{
+			Kind:    holdfast.Invalid,
+			Op:      "mail config",
+			Field:   "password_file",
+			Message: "the mail server needs a password",
+			Err:     err,
+		}
 	}
-	return append(options, gomail.WithSMTPAuth(gomail.SMTPAuthAutoDiscover), gomail.WithUsername(c.Username), gomail.WithPassword(password.Reveal())), nil
+	return append(
+		options,
+		gomail.WithSMTPAuth(gomail.SMTPAuthAutoDiscover),
+		gomail.WithUsername(c.Username),
+		gomail.WithPassword(password.Reveal()),
+	), nil
 }
 
 // Probe connects to the mail server and signs in, but sends nothing.
@@ -192,7 +212,11 @@ func (s *SMTP) Deliver(ctx context.Context, message Message) error {
 		m.AddAlternativeString(gomail.TypeTextHTML, message.HTML)
 	}
 	if message.Calendar != nil {
-		m.AttachReadSeeker("event.ics", bytes.NewReader(message.Calendar), gomail.WithFileContentType(eventinfo.CalendarType))
+		m.AttachReadSeeker(
+			"event.ics",
+			bytes.NewReader(message.Calendar),
+			gomail.WithFileContentType(eventinfo.CalendarType),
+		)
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()

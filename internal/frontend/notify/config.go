@@ -48,7 +48,13 @@ const (
 // ReadConfig reads a YAML file with the fields of Config. Unknown fields are errors.
 func ReadConfig(path string) (c Config, err error) {
 	if err := yamlfile.Read(path, configBytesMax, &c); err != nil {
-		return Config{}, &holdfast.Error{Kind: holdfast.Invalid, Op: "read notify config", Field: "notify-config", Message: path, Err: err}
+		return Config{}, &holdfast.Error{
+			Kind:    holdfast.Invalid,
+			Op:      "read notify config",
+			Field:   "notify-config",
+			Message: path,
+			Err:     err,
+		}
 	}
 	return c, nil
 }
@@ -60,14 +66,29 @@ type endpoint struct {
 	secrets [][]byte
 }
 
-var topics = []holdfast.NotificationReason{holdfast.NotificationPaid, holdfast.NotificationRefunded, holdfast.NotificationUnpaid, holdfast.NotificationCancelled, holdfast.NotificationDisputed,
-	holdfast.NotificationMoved, holdfast.NotificationEventCancelled, holdfast.NotificationPostponed,
-	holdfast.NotificationVenueChanged, holdfast.NotificationEventChanged}
+var topics = []holdfast.NotificationReason{
+	holdfast.NotificationPaid,
+	holdfast.NotificationRefunded,
+	holdfast.NotificationUnpaid,
+	holdfast.NotificationCancelled,
+	holdfast.NotificationDisputed,
+	holdfast.NotificationMoved,
+	holdfast.NotificationEventCancelled,
+	holdfast.NotificationPostponed,
+	holdfast.NotificationVenueChanged,
+	holdfast.NotificationEventChanged,
+}
 
 // loadEndpoints validates the configured webhook endpoints and reads their secrets.
 func (c Config) loadEndpoints() (all []endpoint, err error) {
 	if len(c.Endpoints) > endpointsMax {
-		return nil, invalidEndpoint(0, "endpoints", "%d endpoints, at most %d are allowed", len(c.Endpoints), endpointsMax)
+		return nil, invalidEndpoint(
+			0,
+			"endpoints",
+			"%d endpoints, at most %d are allowed",
+			len(c.Endpoints),
+			endpointsMax,
+		)
 	}
 	for i, given := range c.Endpoints {
 		e := endpoint{Endpoint: given}
@@ -90,7 +111,13 @@ func (c Config) loadEndpoints() (all []endpoint, err error) {
 		for _, file := range given.SecretFiles {
 			secret, err := readSecret(file)
 			if err != nil {
-				return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "notify config", Field: fmt.Sprintf("endpoints[%d].secret_files", i), Message: file, Err: err}
+				return nil, &holdfast.Error{
+					Kind:    holdfast.Invalid,
+					Op:      "notify config",
+					Field:   fmt.Sprintf("endpoints[%d].secret_files", i),
+					Message: file,
+					Err:     err,
+				}
 			}
 			e.secrets = append(e.secrets, secret)
 		}
@@ -100,7 +127,12 @@ func (c Config) loadEndpoints() (all []endpoint, err error) {
 }
 
 func invalidEndpoint(i int, field, format string, args ...any) error {
-	return &holdfast.Error{Kind: holdfast.Invalid, Op: "notify config", Field: fmt.Sprintf("endpoints[%d].%s", i, field), Message: fmt.Sprintf(format, args...)}
+	return &holdfast.Error{
+		Kind:    holdfast.Invalid,
+		Op:      "notify config",
+		Field:   fmt.Sprintf("endpoints[%d].%s", i, field),
+		Message: fmt.Sprintf(format, args...),
+	}
 }
 
 // secretPrefix is the prefix that the Standard Webhooks specification defines for signing secrets.
@@ -117,7 +149,9 @@ func readSecret(file string) ([]byte, error) {
 	encoded, ok := strings.CutPrefix(text.Reveal(), secretPrefix)
 	secret, err := base64.StdEncoding.DecodeString(encoded)
 	if !ok || err != nil || len(secret) < 24 || len(secret) > 64 {
-		return nil, errors.New("the file must contain whsec_ and 24 to 64 bytes in base64; create one with: echo whsec_$(openssl rand -base64 32)")
+		return nil, errors.New(
+			"the file must contain whsec_ and 24 to 64 bytes in base64; create one with: echo whsec_$(openssl rand -base64 32)",
+		)
 	}
 	return secret, nil
 }

@@ -66,12 +66,22 @@ func New(o Options) (*Webhooks, error) {
 	}
 	for _, e := range endpoints {
 		if e.IncludePersonalData && (o.PersonalData == nil || o.Vault == nil) {
-			return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "notify", Field: "personal", Message: "an endpoint gets personal data, and this process cannot decrypt any"}
+			return nil, &holdfast.Error{
+				Kind:    holdfast.Invalid,
+				Op:      "notify",
+				Field:   "personal",
+				Message: "an endpoint gets personal data, and this process cannot decrypt any",
+			}
 		}
 	}
 	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
 	timeout := cmp.Or(o.Config.Timeout, timeoutDefault)
-	return &Webhooks{cfg: o, endpoints: endpoints, publicOnlyClient: newClient(timeout, publicOnly), unrestrictedClient: newClient(timeout, nil)}, nil
+	return &Webhooks{
+		cfg:                o,
+		endpoints:          endpoints,
+		publicOnlyClient:   newClient(timeout, publicOnly),
+		unrestrictedClient: newClient(timeout, nil),
+	}, nil
 }
 
 // newClient returns an HTTP client that follows no redirects and uses no proxy or cookies. guard decides whether a
@@ -81,9 +91,18 @@ func newClient(timeout time.Duration, guard dialGuard) *http.Client {
 	return &http.Client{
 		Timeout:       timeout,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-		Transport: &http.Transport{DialContext: dialer.DialContext, TLSHandshakeTimeout: timeout, ResponseHeaderTimeout: timeout, IdleConnTimeout: time.Minute,
-			MaxIdleConns: idleMax, MaxIdleConnsPerHost: idlePerHost, MaxResponseHeaderBytes: headerBytesMax, ForceAttemptHTTP2: true,
-			TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12}, DisableCompression: true},
+		Transport: &http.Transport{
+			DialContext:            dialer.DialContext,
+			TLSHandshakeTimeout:    timeout,
+			ResponseHeaderTimeout:  timeout,
+			IdleConnTimeout:        time.Minute,
+			MaxIdleConns:           idleMax,
+			MaxIdleConnsPerHost:    idlePerHost,
+			MaxResponseHeaderBytes: headerBytesMax,
+			ForceAttemptHTTP2:      true,
+			TLSClientConfig:        &tls.Config{MinVersion: tls.VersionTLS12},
+			DisableCompression:     true,
+		},
 	}
 }
 
@@ -161,7 +180,11 @@ func (w *Webhooks) post(ctx context.Context, e endpoint, id string, body []byte)
 	case response.StatusCode == http.StatusTooManyRequests:
 		return sendError(payment.RateLimited, code, "the endpoint limits the rate of notifications")
 	case response.StatusCode >= 300 && response.StatusCode < 400:
-		return sendError(payment.ResultUnknown, code, "the endpoint responded with a redirect; redirects are not followed")
+		return sendError(
+			payment.ResultUnknown,
+			code,
+			"the endpoint responded with a redirect; redirects are not followed",
+		)
 	}
 	return sendError(payment.ResultUnknown, code, "the endpoint refused the notification")
 }
@@ -172,7 +195,11 @@ func classifyError(err error) error {
 	var certificate *tls.CertificateVerificationError
 	switch {
 	case errors.Is(err, errPrivate):
-		return sendError(payment.Invalid, "private", "the endpoint's name resolves to a private address, and allow_private is not set")
+		return sendError(
+			payment.Invalid,
+			"private",
+			"the endpoint's name resolves to a private address, and allow_private is not set",
+		)
 	case errors.As(err, &netErr) && netErr.Timeout():
 		return sendError(payment.ResultUnknown, "timeout", "the endpoint did not respond in time")
 	case errors.As(err, &certificate):

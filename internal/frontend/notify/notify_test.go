@@ -95,17 +95,46 @@ func newShop(t *testing.T) *shop {
 	t.Helper()
 	cluster := testcluster.New(t, testcluster.Config{})
 	c, ctx := cluster.Client(), t.Context()
-	event := cluster.LoadEvent(eventspec.Spec{Name: "concert", Title: "Spring Concert", Currency: "eur", Tiers: []eventspec.Tier{{Name: "seat", PriceMinor: 0}},
-		Sections: []eventspec.Section{{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 10}}}}})
+	event := cluster.LoadEvent(
+		eventspec.Spec{
+			Name:     "concert",
+			Title:    "Spring Concert",
+			Currency: "eur",
+			Tiers:    []eventspec.Tier{{Name: "seat", PriceMinor: 0}},
+			Sections: []eventspec.Section{
+				{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 10}}},
+			},
+		},
+	)
 	buyer := holdfast.BuyerID{1}
-	hold, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: buyer, Selections: []client.Selection{client.SeatIndexes{2, 3}}})
+	hold, err := c.Hold(
+		ctx,
+		client.HoldRequest{Event: event, Buyer: buyer, Selections: []client.Selection{client.SeatIndexes{2, 3}}},
+	)
 	must(t, err)
-	if _, err := c.Sell(ctx, client.SellRequest{Event: event, Hold: hold.ID, SaleKind: holdfast.SoldWithoutCharge, Amount: hold.Amount}); err != nil {
+	if _, err := c.Sell(
+		ctx,
+		client.SellRequest{Event: event, Hold: hold.ID, SaleKind: holdfast.SoldWithoutCharge, Amount: hold.Amount},
+	); err != nil {
 		t.Fatal(err)
 	}
-	s := &shop{book: ordersummary.NewOrderReader(c), vault: person.NewVault(person.RandomMasterKeys(), plumbing.Of(c)), people: people{}}
-	s.cause = ordersummary.Notification{Effect: 7, Event: event, Order: hold.ID.Order(), Reason: holdfast.NotificationPaid}
-	if s.people[hold.ID], err = s.vault.Encrypt(ctx, event.ID, hold.ID, person.Person{Mail: "anna@example.org", Name: "Anna"}); err != nil {
+	s := &shop{
+		book:   ordersummary.NewOrderReader(c),
+		vault:  person.NewVault(person.RandomMasterKeys(), plumbing.Of(c)),
+		people: people{},
+	}
+	s.cause = ordersummary.Notification{
+		Effect: 7,
+		Event:  event,
+		Order:  hold.ID.Order(),
+		Reason: holdfast.NotificationPaid,
+	}
+	if s.people[hold.ID], err = s.vault.Encrypt(
+		ctx,
+		event.ID,
+		hold.ID,
+		person.Person{Mail: "anna@example.org", Name: "Anna"},
+	); err != nil {
 		t.Fatal(err)
 	}
 	return s
@@ -113,7 +142,15 @@ func newShop(t *testing.T) *shop {
 
 func (s *shop) webhooks(t *testing.T, logger *slog.Logger, endpoints ...Endpoint) *Webhooks {
 	t.Helper()
-	w, err := New(Options{Config: Config{Endpoints: endpoints, Timeout: 2 * time.Second}, Orders: s.book, PersonalData: s.people, Vault: s.vault, Logger: logger})
+	w, err := New(
+		Options{
+			Config:       Config{Endpoints: endpoints, Timeout: 2 * time.Second},
+			Orders:       s.book,
+			PersonalData: s.people,
+			Vault:        s.vault,
+			Logger:       logger,
+		},
+	)
 	must(t, err)
 	t.Cleanup(w.Close)
 	return w
@@ -132,7 +169,11 @@ func secretFile(t *testing.T, b byte) string {
 
 func TestNotificationIsSigned(t *testing.T) {
 	s, o := newShop(t), newOrganizer(t)
-	w := s.webhooks(t, nil, Endpoint{URL: o.URL, AllowPrivate: true, SecretFiles: []string{secretFile(t, 1), secretFile(t, 2)}})
+	w := s.webhooks(
+		t,
+		nil,
+		Endpoint{URL: o.URL, AllowPrivate: true, SecretFiles: []string{secretFile(t, 1), secretFile(t, 2)}},
+	)
 	for range 2 {
 		must(t, w.Send(t.Context(), s.cause))
 	}
@@ -143,13 +184,21 @@ func TestNotificationIsSigned(t *testing.T) {
 		}
 	}
 	if first.header.Get(headerID) != n.header.Get(headerID) || !strings.HasPrefix(n.header.Get(headerID), "msg_") {
-		t.Errorf("the repeated notification has the ID %q, the first had %q", n.header.Get(headerID), first.header.Get(headerID))
+		t.Errorf(
+			"the repeated notification has the ID %q, the first had %q",
+			n.header.Get(headerID),
+			first.header.Get(headerID),
+		)
 	}
 	var p payload
 	must(t, json.Unmarshal(n.body, &p))
-	if p.Version != 2 || p.Type != "order.paid" || p.Data.Event.Name != "concert" || p.Data.Event.Title != "Spring Concert" ||
-		p.Data.Order.ID != s.cause.Order.String() || p.Data.Order.Currency != "eur" || p.Data.Index == 0 ||
-		len(p.Data.Order.Tickets) != 2 || p.Data.Order.Tickets[0].Label != "Stalls, row A, seat 3" {
+	if p.Version != 2 || p.Type != "order.paid" || p.Data.Event.Name != "concert" ||
+		p.Data.Event.Title != "Spring Concert" ||
+		p.Data.Order.ID != s.cause.Order.String() ||
+		p.Data.Order.Currency != "eur" ||
+		p.Data.Index == 0 ||
+		len(p.Data.Order.Tickets) != 2 ||
+		p.Data.Order.Tickets[0].Label != "Stalls, row A, seat 3" {
 		t.Errorf("the notification is %s", n.body)
 	}
 	if bytes.Contains(n.body, []byte("anna")) || bytes.Contains(n.body, []byte("Anna")) || p.Data.Buyer != nil {
@@ -188,7 +237,12 @@ func TestStandardWebhooksSignature(t *testing.T) {
 	header.Set(headerID, "msg_p5jXN8AQM9LWM0D4loKWxJek")
 	header.Set(headerTimestamp, "1614265330")
 	header.Set(headerSignature, "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=")
-	if _, err := Verify("whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw", header, []byte(`{"test": 2432232314}`), time.Unix(1614265330, 0)); err != nil {
+	if _, err := Verify(
+		"whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw",
+		header,
+		[]byte(`{"test": 2432232314}`),
+		time.Unix(1614265330, 0),
+	); err != nil {
 		t.Error(err)
 	}
 }
@@ -209,7 +263,21 @@ func TestPersonalDataNeedsConfiguration(t *testing.T) {
 	if err := w.Send(t.Context(), s.cause); err != nil || bytes.Contains(o.last(t).body, []byte("buyer")) {
 		t.Errorf("without personal data: %v, %s", err, o.last(t).body)
 	}
-	if _, err := New(Options{Config: Config{Endpoints: []Endpoint{{URL: o.URL, AllowPrivate: true, IncludePersonalData: true, SecretFiles: []string{secretFile(t, 1)}}}}, Orders: s.book}); err == nil {
+	if _, err := New(
+		Options{
+			Config: Config{
+				Endpoints: []Endpoint{
+					{
+						URL:                 o.URL,
+						AllowPrivate:        true,
+						IncludePersonalData: true,
+						SecretFiles:         []string{secretFile(t, 1)},
+					},
+				},
+			},
+			Orders: s.book,
+		},
+	); err == nil {
 		t.Error("an endpoint with personal data was accepted without a key to decrypt them")
 	}
 }
@@ -238,7 +306,17 @@ func TestTimeout(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-stuck }))
 	defer server.Close()
 	defer close(stuck)
-	w, err := New(Options{Config: Config{Timeout: 50 * time.Millisecond, Endpoints: []Endpoint{{URL: server.URL + "/?token=hush", AllowPrivate: true, SecretFiles: []string{secretFile(t, 1)}}}}, Orders: s.book})
+	w, err := New(
+		Options{
+			Config: Config{
+				Timeout: 50 * time.Millisecond,
+				Endpoints: []Endpoint{
+					{URL: server.URL + "/?token=hush", AllowPrivate: true, SecretFiles: []string{secretFile(t, 1)}},
+				},
+			},
+			Orders: s.book,
+		},
+	)
 	must(t, err)
 	defer w.Close()
 	began := time.Now()
@@ -281,8 +359,18 @@ func TestPrivateAddressesNeedConfiguration(t *testing.T) {
 
 func TestEndpointOfEventIsPreferred(t *testing.T) {
 	s, all, own := newShop(t), newOrganizer(t), newOrganizer(t)
-	w := s.webhooks(t, nil, Endpoint{URL: all.URL, AllowPrivate: true, SecretFiles: []string{secretFile(t, 1)}},
-		Endpoint{URL: own.URL, AllowPrivate: true, SecretFiles: []string{secretFile(t, 2)}, Events: []string{"concert"}, Topics: []string{"refunded"}})
+	w := s.webhooks(
+		t,
+		nil,
+		Endpoint{URL: all.URL, AllowPrivate: true, SecretFiles: []string{secretFile(t, 1)}},
+		Endpoint{
+			URL:          own.URL,
+			AllowPrivate: true,
+			SecretFiles:  []string{secretFile(t, 2)},
+			Events:       []string{"concert"},
+			Topics:       []string{"refunded"},
+		},
+	)
 	must(t, w.Send(t.Context(), s.cause))
 	if len(all.got)+len(own.got) != 0 {
 		t.Error("a notification was sent for a reason that the endpoint did not select")
@@ -318,7 +406,8 @@ func TestConfigErrorsNameField(t *testing.T) {
 	for _, file := range []string{"", "missing", weak} {
 		e := good
 		e.SecretFiles = []string{file}
-		if _, err := (Config{Endpoints: []Endpoint{e}}).loadEndpoints(); err == nil || strings.Contains(err.Error(), "aHVzaA") {
+		if _, err := (Config{Endpoints: []Endpoint{e}}).loadEndpoints(); err == nil ||
+			strings.Contains(err.Error(), "aHVzaA") {
 			t.Errorf("secret file %q: %v", file, err)
 		}
 	}

@@ -83,9 +83,22 @@ func newBuyerPayload(buyer person.Person, tickets []ordersummary.Ticket) *buyerP
 }
 
 func newPayload(notification ordersummary.Notification, s ordersummary.Summary) payload {
-	order := orderPayload{ID: s.Order.String(), State: s.State.String(), Disputed: s.Disputed, TicketsValid: s.TicketsValid(), SoldAtMs: s.SoldAt.UnixMilli(),
-		Currency: string(s.Total.Currency), AmountMinor: s.Total.AmountMinor, CapturedMinor: s.Captured.AmountMinor, OwedMinor: s.RefundPending.AmountMinor,
-		RefundedMinor: s.Refunded.AmountMinor, Code: s.Code.String(), RecordsJSON: s.Records()}
+	order := orderPayload{
+		ID:           s.Order.String(),
+		State:        s.State.String(),
+		Disputed:     s.Disputed,
+		TicketsValid: s.TicketsValid(),
+		SoldAtMs:     s.SoldAt.UnixMilli(),
+		Currency: string(
+			s.Total.Currency,
+		),
+		AmountMinor:   s.Total.AmountMinor,
+		CapturedMinor: s.Captured.AmountMinor,
+		OwedMinor:     s.RefundPending.AmountMinor,
+		RefundedMinor: s.Refunded.AmountMinor,
+		Code:          s.Code.String(),
+		RecordsJSON:   s.Records(),
+	}
 	for _, l := range s.Amounts.LineItems() {
 		order.LineItems = append(order.LineItems, lineItemPayload{l.Kind.String(), l.AmountMinor})
 	}

@@ -92,7 +92,13 @@ func (d Desk) ChangeBuyer(ctx context.Context, id holdfast.OrderID, name, mail s
 
 // Reseat moves an order's tickets to other seats. The buyer's answers to per-ticket checkout questions move with them.
 // The new seats are named in the format that Desk.Seats accepts. See client.ReseatOrder for the other arguments.
-func (d Desk) Reseat(ctx context.Context, id holdfast.OrderID, from []holdfast.SeatIndex, to []string, block bool) error {
+func (d Desk) Reseat(
+	ctx context.Context,
+	id holdfast.OrderID,
+	from []holdfast.SeatIndex,
+	to []string,
+	block bool,
+) error {
 	if d.Vault == nil && len(d.Event.Spec.AllQuestions()) > 0 {
 		return errNoVault
 	}
@@ -165,7 +171,8 @@ func (d Desk) Seats(o *holdfast.Order, names []string) ([]holdfast.SeatIndex, er
 	for _, chosen := range untyped {
 		place := layout.Label(chosen.Seat)
 		for _, t := range o.Tickets {
-			if !t.Refunded && t.Type != chosen.Type && !slices.Contains(seats, t.Seat) && layout.Label(t.Seat) == place {
+			if !t.Refunded && t.Type != chosen.Type && !slices.Contains(seats, t.Seat) &&
+				layout.Label(t.Seat) == place {
 				return nil, invalid("seat", "%q fits both %q and %q; give one of these names", place,
 					place+" ("+layout.PriceType(chosen.Type)+")", place+" ("+layout.PriceType(t.Type)+")")
 			}
@@ -184,7 +191,13 @@ func TicketSeats(o *holdfast.Order, names []string) (seats []holdfast.SeatIndex,
 		})
 		switch {
 		case at < 0:
-			return nil, invalid("ticket", "order %s has the tickets 1 to %d, and no ticket %q", o.Code, len(o.Tickets), name)
+			return nil, invalid(
+				"ticket",
+				"order %s has the tickets 1 to %d, and no ticket %q",
+				o.Code,
+				len(o.Tickets),
+				name,
+			)
 		case o.Tickets[at].SeatReturned:
 			return nil, invalid("ticket", "ticket %s is already refunded; nothing was changed", name)
 		}

@@ -31,13 +31,28 @@ func must[T any](v T, err error) T {
 // access code and two payment attempts.
 func newDesk(t *testing.T) (d orderdesk.Desk, orders []holdfast.OrderID, other view.Event) {
 	promo, code := eventspec.PromoOf("SPRING"), eventspec.AccessCodeOf("FANCLUB7")
-	spec := eventspec.Spec{Name: "gala", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all", PriceMinor: 25_00}},
-		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", Promos: []eventspec.Promo{{Code: promo, AmountMinor: 100}}},
-		Sections:     []eventspec.Section{{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 10}}}}}
+	spec := eventspec.Spec{
+		Name:     "gala",
+		Currency: "eur",
+		Tiers:    []eventspec.Tier{{Name: "all", PriceMinor: 25_00}},
+		PaymentRules: eventspec.PaymentRules{
+			Mode:    holdfast.ModeTest,
+			Account: "acct",
+			Promos:  []eventspec.Promo{{Code: promo, AmountMinor: 100}},
+		},
+		Sections: []eventspec.Section{
+			{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 10}}},
+		},
+	}
 	cluster, ctx := testcluster.New(t, testcluster.Config{Shards: 1}), t.Context()
 	event, c := cluster.LoadEvent(spec), cluster.Client()
 	e := must(c.Event(ctx, event))
-	d = orderdesk.Desk{Event: &e, StaffClient: c, DataClient: c, Vault: person.NewVault(person.RandomMasterKeys(), plumbing.Of(c))}
+	d = orderdesk.Desk{
+		Event:       &e,
+		StaffClient: c,
+		DataClient:  c,
+		Vault:       person.NewVault(person.RandomMasterKeys(), plumbing.Of(c)),
+	}
 	must(0, c.PutCodes(ctx, event, eventspec.CodeScope{}, code))
 	meal, _ := person.NewAnswers([]person.Answer{{Question: "meal", Seat: 0, Value: "fish"}})
 	for i, p := range []person.Person{{Name: "Jürgen Großmann", Mail: "jg@exmaple.org", Answers: meal}, {Name: "Zoë O’Neill", Mail: "zoe@example.org"}} {
@@ -45,14 +60,28 @@ func newDesk(t *testing.T) (d orderdesk.Desk, orders []holdfast.OrderID, other v
 		h := must(c.Hold(ctx, client.HoldRequest{Event: event, Buyer: buyer, Code: code,
 			Selections: []client.Selection{client.SeatIndexes{holdfast.SeatIndex(i)}}}))
 		must(0, plumbing.Of(c).PutPerson(ctx, event, h.ID, must(d.Vault.Encrypt(ctx, event.ID, h.ID, p))))
-		sale := client.SellRequest{Event: event, Hold: h.ID, SaleKind: holdfast.SoldByPayment, Mode: holdfast.ModeTest, Account: "acct",
-			Amount: must(c.Quote(ctx, event, h.ID, promo)).Total}
+		sale := client.SellRequest{
+			Event:    event,
+			Hold:     h.ID,
+			SaleKind: holdfast.SoldByPayment,
+			Mode:     holdfast.ModeTest,
+			Account:  "acct",
+			Amount:   must(c.Quote(ctx, event, h.ID, promo)).Total,
+		}
 		for range 2 - i {
 			sale.Attempt++
 			sale.Payment = fmt.Sprintf("pi_%d_%d", i, sale.Attempt)
-			must(c.BeginPayment(ctx, client.PaymentRequest{Event: event, Buyer: buyer, Hold: h.ID, Attempt: sale.Attempt,
-				Amount: sale.Amount, Promo: promo, MailHash: d.Vault.MailHash(event.ID, p.Mail)}))
-			must(0, c.AttachPayment(ctx, client.AttemptRef{Event: event, Hold: h.ID, Attempt: sale.Attempt, Payment: sale.Payment}))
+			must(
+				c.BeginPayment(ctx, client.PaymentRequest{Event: event, Buyer: buyer, Hold: h.ID, Attempt: sale.Attempt,
+					Amount: sale.Amount, Promo: promo, MailHash: d.Vault.MailHash(event.ID, p.Mail)}),
+			)
+			must(
+				0,
+				c.AttachPayment(
+					ctx,
+					client.AttemptRef{Event: event, Hold: h.ID, Attempt: sale.Attempt, Payment: sale.Payment},
+				),
+			)
 		}
 		orders, promo, code = append(orders, must(c.Sell(ctx, sale)).ID), holdfast.PromoCode{}, holdfast.AccessCode{}
 	}
@@ -114,7 +143,11 @@ func TestChangesKeepTheRest(t *testing.T) {
 	}
 	must(0, d.Reseat(ctx, orders[0], first, []string{"Stalls/A/5"}, false))
 	o := must(d.Order(ctx, orders[0]))
-	if got := fmt.Sprint(o.Person.Name, o.Seats, o.Person.Answers.List(o.Seats)); got != "Jürgen Großmann[4] [{meal 4 fish}]" {
+	if got := fmt.Sprint(
+		o.Person.Name,
+		o.Seats,
+		o.Person.Answers.List(o.Seats),
+	); got != "Jürgen Großmann[4] [{meal 4 fish}]" {
 		t.Error(got)
 	}
 	if o.TicketVersion != 1 {
@@ -144,7 +177,14 @@ func TestOnlyANewAddressRevokesTickets(t *testing.T) {
 			t.Helper()
 			must(0, d.ChangeBuyer(ctx, id, name, mail))
 			if o := must(d.Order(ctx, id)); o.TicketVersion != ticketVersion || o.Person.Language != "de" {
-				t.Errorf("%s, %s: ticketVersion %d, want %d; language %s", e.Name, mail, o.TicketVersion, ticketVersion, o.Person.Language)
+				t.Errorf(
+					"%s, %s: ticketVersion %d, want %d; language %s",
+					e.Name,
+					mail,
+					o.TicketVersion,
+					ticketVersion,
+					o.Person.Language,
+				)
 			}
 		}
 		send("", "a@example.org", 0)
@@ -185,7 +225,10 @@ func TestNewDate(t *testing.T) {
 		{"2032-03-26 14:00", "2032-03-28 23:00", "2032-10-29T12:00:00Z", "2032-10-31 23:00 CET"},
 		{"2031-06-13 22:00", "2031-06-14 02:30", "2032-03-27 22:00", "2032-03-28 03:30 CEST"}, // 02:30 does not exist
 	} {
-		spec.Details = eventspec.Details{Starts: must(timezone.Parse(c.starts, zone)), Ends: must(timezone.Parse(c.ends, zone))}
+		spec.Details = eventspec.Details{
+			Starts: must(timezone.Parse(c.starts, zone)),
+			Ends:   must(timezone.Parse(c.ends, zone)),
+		}
 		if to := must(orderdesk.NewDate{Starts: c.newStart}.Parse(&spec, now)); to.Ends.Format(form) != c.newEnd {
 			t.Errorf("%+v: it ends at %s", c, to.Ends.Format(form))
 		}

@@ -187,7 +187,11 @@ func (d Desk) findByPaymentOrEffect(ctx context.Context, q *query) error {
 
 func (q *query) matches(o *report.Order) bool {
 	switch {
-	case q.orders[o.ID], o.Payment == q.text, equalNonZero(q.buyer, o.Buyer), equalNonZero(q.mailHash, o.MailHash), equalNonZero(q.promo, o.Promo),
+	case q.orders[o.ID],
+		o.Payment == q.text,
+		equalNonZero(q.buyer, o.Buyer),
+		equalNonZero(q.mailHash, o.MailHash),
+		equalNonZero(q.promo, o.Promo),
 		q.orderCode != 0 && q.orderCode == o.Code,
 		q.partialOrderID != "" && strings.Contains(o.ID.String(), q.partialOrderID),
 		slices.ContainsFunc(o.Seats, func(s holdfast.SeatIndex) bool { return slices.Contains(q.seats, s) }),

@@ -76,7 +76,8 @@ func NewBill(spec *eventspec.Spec, layout *eventspec.Layout, tickets []holdfast.
 // the tickets from the event's other tickets.
 func ticketText(spec *eventspec.Spec, tier holdfast.TierIndex, priceType string) string {
 	switch {
-	case int(tier) >= len(spec.Tiers), len(spec.Tiers) == 1 && priceType == "": // the caller may not know a new tier yet
+	case int(tier) >= len(spec.Tiers),
+		len(spec.Tiers) == 1 && priceType == "": // the caller may not know a new tier yet
 		return locale.Message("Tickets")
 	case spec.Tiers[tier].Extra || priceType == "":
 		return spec.Tiers[tier].Name

@@ -101,9 +101,14 @@ func (reader *OrderReader) Summary(ctx context.Context, ref holdfast.EventRef, i
 
 // Offer returns the summary of a hold that is offered to a buyer on the waitlist, and the time at which the offer
 // expires. That time is zero if the offer has ended or its buyer has begun to pay.
-func (reader *OrderReader) Offer(ctx context.Context, ref holdfast.EventRef, id holdfast.HoldID) (s Summary, ends time.Time, err error) {
+func (reader *OrderReader) Offer(
+	ctx context.Context,
+	ref holdfast.EventRef,
+	id holdfast.HoldID,
+) (s Summary, ends time.Time, err error) {
 	hold, err := reader.client.GetHold(ctx, ref, id)
-	if errors.Is(err, holdfast.NotFound) || errors.Is(err, holdfast.HoldExpired) || errors.Is(err, holdfast.HoldReleased) {
+	if errors.Is(err, holdfast.NotFound) || errors.Is(err, holdfast.HoldExpired) ||
+		errors.Is(err, holdfast.HoldReleased) {
 		return s, ends, nil
 	}
 	if err != nil || hold.State != holdfast.HoldHeld {
@@ -120,7 +125,13 @@ func (reader *OrderReader) Offer(ctx context.Context, ref holdfast.EventRef, id 
 	if err != nil {
 		return s, ends, err
 	}
-	order := holdfast.Order{ID: id.Order(), Event: ref, Tickets: quote.Tickets, OrderFee: quote.OrderFee, Amount: quote.Total}
+	order := holdfast.Order{
+		ID:       id.Order(),
+		Event:    ref,
+		Tickets:  quote.Tickets,
+		OrderFee: quote.OrderFee,
+		Amount:   quote.Total,
+	}
 	return New(order, event.Spec, event.Layout), time.Now().Add(hold.Remaining), nil
 }
 
@@ -151,12 +162,30 @@ func New(o holdfast.Order, spec eventspec.Spec, layout *eventspec.Layout) Summar
 	money := func(minor int64) holdfast.Money {
 		return holdfast.Money{AmountMinor: minor, Currency: o.Amount.Currency}
 	}
-	s := Summary{Event: o.Event.ID, EventName: spec.Name, Title: cmp.Or(spec.Title, spec.Name), Spec: &spec,
-		Code: o.Code, OrderFee: o.OrderFee, Amounts: o.Amounts, Entries: o.Entries, ReturnUntil: o.ReturnUntil,
-		Bill:  NewBill(&spec, layout, o.Tickets, o.OrderFee, o.Amount),
-		Order: o.ID, TicketVersion: o.TicketVersion, State: o.State, Disputed: o.Disputed, SoldAt: o.SoldAt,
-		Total: o.Amount, Captured: money(o.Ledger.Captured), RefundPending: money(o.Ledger.Owed), Refunded: money(o.Ledger.Refunded), LogIndex: o.LogPosition.Index}
-	s.PaidExternally = o.Amount.AmountMinor > 0 && (o.SaleKind == holdfast.SoldByInvoice || !spec.PaymentRules.Enabled())
+	s := Summary{
+		Event:         o.Event.ID,
+		EventName:     spec.Name,
+		Title:         cmp.Or(spec.Title, spec.Name),
+		Spec:          &spec,
+		Code:          o.Code,
+		OrderFee:      o.OrderFee,
+		Amounts:       o.Amounts,
+		Entries:       o.Entries,
+		ReturnUntil:   o.ReturnUntil,
+		Bill:          NewBill(&spec, layout, o.Tickets, o.OrderFee, o.Amount),
+		Order:         o.ID,
+		TicketVersion: o.TicketVersion,
+		State:         o.State,
+		Disputed:      o.Disputed,
+		SoldAt:        o.SoldAt,
+		Total:         o.Amount,
+		Captured:      money(o.Ledger.Captured),
+		RefundPending: money(o.Ledger.Owed),
+		Refunded:      money(o.Ledger.Refunded),
+		LogIndex:      o.LogPosition.Index,
+	}
+	s.PaidExternally = o.Amount.AmountMinor > 0 &&
+		(o.SaleKind == holdfast.SoldByInvoice || !spec.PaymentRules.Enabled())
 	for _, t := range o.Tickets {
 		s.Tickets = append(s.Tickets, NewTicket(layout, o.Code, t))
 	}

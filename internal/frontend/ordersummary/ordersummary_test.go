@@ -38,19 +38,45 @@ func TestBillAddsUp(t *testing.T) {
 func TestSummary(t *testing.T) {
 	cluster := testcluster.New(t, testcluster.Config{})
 	c, ctx := cluster.Client(), t.Context()
-	spec := eventspec.Spec{Name: "concert", Title: "Spring Concert", Currency: "eur", Tiers: []eventspec.Tier{{Name: "seat", PriceMinor: 4950}},
-		Sections:  []eventspec.Section{{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 3}}}},
-		HoldRules: eventspec.HoldRules{SkipCoolDown: true, ManyOpenHolds: true}, PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "sandbox", AllowInvoices: true, FeePerOrderMinor: 100}}
+	spec := eventspec.Spec{
+		Name:     "concert",
+		Title:    "Spring Concert",
+		Currency: "eur",
+		Tiers:    []eventspec.Tier{{Name: "seat", PriceMinor: 4950}},
+		Sections: []eventspec.Section{
+			{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 3}}},
+		},
+		HoldRules: eventspec.HoldRules{
+			SkipCoolDown:  true,
+			ManyOpenHolds: true,
+		},
+		PaymentRules: eventspec.PaymentRules{
+			Mode:             holdfast.ModeTest,
+			Account:          "sandbox",
+			AllowInvoices:    true,
+			FeePerOrderMinor: 100,
+		},
+	}
 	event, book := cluster.LoadEvent(spec), ordersummary.NewOrderReader(c)
 	buy := func(seats ...holdfast.SeatIndex) holdfast.OrderID {
 		t.Helper()
-		h, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{1}, Selections: []client.Selection{client.SeatIndexes(seats)}})
+		h, err := c.Hold(
+			ctx,
+			client.HoldRequest{
+				Event:      event,
+				Buyer:      holdfast.BuyerID{1},
+				Selections: []client.Selection{client.SeatIndexes(seats)},
+			},
+		)
 		if err != nil {
 			t.Fatal(err)
 		}
 		quote, err := c.Quote(ctx, event, h.ID, holdfast.PromoCode{})
 		if err == nil {
-			_, err = c.Sell(ctx, client.SellRequest{Event: event, Hold: h.ID, SaleKind: holdfast.SoldByInvoice, Amount: quote.Total})
+			_, err = c.Sell(
+				ctx,
+				client.SellRequest{Event: event, Hold: h.ID, SaleKind: holdfast.SoldByInvoice, Amount: quote.Total},
+			)
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -62,11 +88,16 @@ func TestSummary(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if s.Title != "Spring Concert" || s.EventName != "concert" || s.State != holdfast.OrderPaid || !s.TicketsValid() || s.Order != order || s.LogIndex == 0 || s.SoldAt.IsZero() ||
-		s.Total.AmountMinor != 10_000 || fmt.Sprint(s.Bill.LineItems) != "[{Tickets 2 9900} {Order fee 0 100}]" {
+	if s.Title != "Spring Concert" || s.EventName != "concert" || s.State != holdfast.OrderPaid || !s.TicketsValid() ||
+		s.Order != order ||
+		s.LogIndex == 0 ||
+		s.SoldAt.IsZero() ||
+		s.Total.AmountMinor != 10_000 ||
+		fmt.Sprint(s.Bill.LineItems) != "[{Tickets 2 9900} {Order fee 0 100}]" {
 		t.Errorf("the summary is %+v", s)
 	}
-	if len(s.Tickets) != 2 || s.Tickets[1].Label != "Stalls, row A, seat 3" || s.Tickets[1].Name != s.Code.String()+"-2" {
+	if len(s.Tickets) != 2 || s.Tickets[1].Label != "Stalls, row A, seat 3" ||
+		s.Tickets[1].Name != s.Code.String()+"-2" {
 		t.Errorf("its seats are %+v", s.Tickets)
 	}
 	spec.Sections[0].Rows = append(spec.Sections[0].Rows, eventspec.Row{Label: "B", First: 1, Seats: 3})

@@ -31,8 +31,14 @@ const (
 // NewBuckets returns a limiter that allows each key the given rate and burst.
 func NewBuckets[K comparable](perSecond float64, burst int) *Buckets[K] {
 	interval := max(time.Duration(float64(time.Second)/perSecond), 1)
-	return &Buckets[K]{tokenInterval: interval, refillTime: interval * time.Duration(max(burst, 1)), keysPerMapMax: bucketKeysMax / 2, now: time.Now,
-		current: map[K]time.Duration{}, origin: time.Now()}
+	return &Buckets[K]{
+		tokenInterval: interval,
+		refillTime:    interval * time.Duration(max(burst, 1)),
+		keysPerMapMax: bucketKeysMax / 2,
+		now:           time.Now,
+		current:       map[K]time.Duration{},
+		origin:        time.Now(),
+	}
 }
 
 // Take removes one token from the key's bucket. If the bucket is empty, it returns false and the time until the next

@@ -46,7 +46,12 @@ func SheddableClasses() []Class { return []Class{Arrival, Waiter, Viewer, Buyer}
 // Gate.Capacity. This array and retryAfter cover only the classes below Staff.
 var loadPercentMax = [Staff]int{Arrival: 60, Waiter: 75, Viewer: 85, Buyer: 100}
 
-var retryAfter = [Staff]time.Duration{Arrival: 5 * time.Second, Waiter: 4 * time.Second, Viewer: 2 * time.Second, Buyer: time.Second}
+var retryAfter = [Staff]time.Duration{
+	Arrival: 5 * time.Second,
+	Waiter:  4 * time.Second,
+	Viewer:  2 * time.Second,
+	Buyer:   time.Second,
+}
 
 // Gate decides whether the frontend handles a request or rejects it. It limits the number of requests in flight. When
 // the CPU is saturated, it also limits the rate of low-priority requests (every Class below Buyer).
@@ -73,7 +78,8 @@ func (g *Gate) Enter(c Class, from netip.Addr) error {
 		return g.Refuse(c)
 	}
 	inFlight := g.inFlight.Add(1)
-	if inFlight*100 <= g.Capacity*int64(loadPercentMax[c]) && g.networks.Take(from, 1, g.Capacity-inFlight, requestsPerNetworkMin) {
+	if inFlight*100 <= g.Capacity*int64(loadPercentMax[c]) &&
+		g.networks.Take(from, 1, g.Capacity-inFlight, requestsPerNetworkMin) {
 		return nil
 	}
 	g.inFlight.Add(-1)

@@ -42,7 +42,11 @@ const (
 // NewHoldLimiter returns a limiter that allows each network failuresPerSecond failed payments, with a burst of
 // failuresMax.
 func NewHoldLimiter(failuresPerSecond float64, failuresMax int) *HoldLimiter {
-	return &HoldLimiter{failures: NewNetworkBuckets(failuresPerSecond, failuresMax), open: map[holdfast.HoldID]*openHold{}, seatsByEvent: map[holdfast.EventID]*NetworkUsage{}}
+	return &HoldLimiter{
+		failures:     NewNetworkBuckets(failuresPerSecond, failuresMax),
+		open:         map[holdfast.HoldID]*openHold{},
+		seatsByEvent: map[holdfast.EventID]*NetworkUsage{},
+	}
 }
 
 // Take counts the requested seats against the limit of addr's IP network, or returns false if they would exceed it.
@@ -51,7 +55,13 @@ func NewHoldLimiter(failuresPerSecond float64, failuresMax int) *HoldLimiter {
 //
 // If an existing hold is changed, only the additional seats count. A network's limit is a fraction of the event's free
 // seats, but never less than shareMin seats (see NetworkUsage.Take).
-func (h *HoldLimiter) Take(event holdfast.EventID, addr netip.Addr, hold holdfast.HoldID, seats, free, shareMin int, now time.Time) (taken int, ok bool) {
+func (h *HoldLimiter) Take(
+	event holdfast.EventID,
+	addr netip.Addr,
+	hold holdfast.HoldID,
+	seats, free, shareMin int,
+	now time.Time,
+) (taken int, ok bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.sweepAt(now)
@@ -73,7 +83,13 @@ func (h *HoldLimiter) Release(event holdfast.EventID, addr netip.Addr, taken int
 // Confirm records a hold that the cluster has granted after a call to Take. Pass Take's result as taken, and the hold's
 // current size as seats. That size can differ from the requested one if the request was a late retry, and the buyer has
 // changed the hold in the meantime.
-func (h *HoldLimiter) Confirm(event holdfast.EventID, addr netip.Addr, hold holdfast.HoldID, seats, taken int, deadline time.Time) {
+func (h *HoldLimiter) Confirm(
+	event holdfast.EventID,
+	addr netip.Addr,
+	hold holdfast.HoldID,
+	seats, taken int,
+	deadline time.Time,
+) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	tracked := h.open[hold]

@@ -87,7 +87,10 @@ func NewNetworkBuckets(perSecond float64, burst int) *NetworkBuckets {
 }
 
 // each calls f for each network that contains addr, with that network's limiter. It stops when f returns false.
-func (n *NetworkBuckets) each(addr netip.Addr, f func(*Buckets[netip.Prefix], netip.Prefix) (time.Duration, bool)) (wait time.Duration, ok bool) {
+func (n *NetworkBuckets) each(
+	addr netip.Addr,
+	f func(*Buckets[netip.Prefix], netip.Prefix) (time.Duration, bool),
+) (wait time.Duration, ok bool) {
 	list, count := networks(addr)
 	for i, network := range list[:count] {
 		// n has one limiter per prefix length. A single IPv4 address uses the last limiter, as an IPv6 /64 does.

@@ -19,12 +19,25 @@ type contrastPair struct {
 }
 
 var contrastPairs = []contrastPair{
-	{"text", "page", textContrastMin}, {"text", "surface", textContrastMin},
-	{"muted", "page", textContrastMin}, {"muted", "surface", textContrastMin},
-	{"accent", "page", textContrastMin}, {"accent", "surface", textContrastMin}, {"on-accent", "accent", textContrastMin},
-	{"good", "surface", textContrastMin}, {"warn", "surface", textContrastMin}, {"bad", "surface", textContrastMin},
-	{"good", "page", textContrastMin}, {"warn", "page", textContrastMin}, {"bad", "page", textContrastMin},
-	{"border", "page", edgeContrastMin}, {"border", "surface", edgeContrastMin},
+	{"text", "page", textContrastMin},
+	{"text", "surface", textContrastMin},
+	{"muted", "page", textContrastMin},
+	{"muted", "surface", textContrastMin},
+	{
+		"accent",
+		"page",
+		textContrastMin,
+	},
+	{"accent", "surface", textContrastMin},
+	{"on-accent", "accent", textContrastMin},
+	{"good", "surface", textContrastMin},
+	{"warn", "surface", textContrastMin},
+	{"bad", "surface", textContrastMin},
+	{"good", "page", textContrastMin},
+	{"warn", "page", textContrastMin},
+	{"bad", "page", textContrastMin},
+	{"border", "page", edgeContrastMin},
+	{"border", "surface", edgeContrastMin},
 }
 
 // checkContrast refuses a theme with text or controls that are hard to see.
@@ -39,8 +52,16 @@ func checkContrast(t Theme) error {
 		}
 		for _, pair := range contrastPairs {
 			if got := contrast(colours[pair.foreground], colours[pair.background]); got < pair.minContrast {
-				return configError("theme."+scheme.name+"."+pair.foreground,
-					fmt.Sprintf("%s on %s has a contrast of %.2f; WCAG AA requires at least %.1f", colours[pair.foreground], colours[pair.background], got, pair.minContrast))
+				return configError(
+					"theme."+scheme.name+"."+pair.foreground,
+					fmt.Sprintf(
+						"%s on %s has a contrast of %.2f; WCAG AA requires at least %.1f",
+						colours[pair.foreground],
+						colours[pair.background],
+						got,
+						pair.minContrast,
+					),
+				)
 			}
 		}
 	}

@@ -59,7 +59,11 @@ func TestPagesInEveryState(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got != string(want) {
-			t.Errorf("%s differs (go test ./internal/frontend/page -update rewrites it): %s", file, firstDifference(string(want), got))
+			t.Errorf(
+				"%s differs (go test ./internal/frontend/page -update rewrites it): %s",
+				file,
+				firstDifference(string(want), got),
+			)
 		}
 	}
 	files, err := filepath.Glob("testdata/*.html")
@@ -131,7 +135,8 @@ func accessibleAndSafe(t *testing.T, l *locale.Locale) {
 // unlabelled reports form fields without a label.
 func unlabelled(t *testing.T, name, html string) {
 	for _, tag := range regexp.MustCompile(`<(input|select|textarea)[^>]*>`).FindAllString(html, -1) {
-		if strings.Contains(tag, `type="hidden"`) || strings.Contains(tag, `type="radio"`) || strings.Contains(tag, `type="checkbox"`) {
+		if strings.Contains(tag, `type="hidden"`) || strings.Contains(tag, `type="radio"`) ||
+			strings.Contains(tag, `type="checkbox"`) {
 			continue // hidden fields need no label; radio buttons and checkboxes are wrapped in theirs
 		}
 		id := regexp.MustCompile(` id="([^"]+)"`).FindStringSubmatch(tag)

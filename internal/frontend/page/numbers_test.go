@@ -22,12 +22,32 @@ var german = locale.Find("de")
 
 var waits = map[[2]int64]map[*locale.Locale]string{
 	{0, 0}: {locale.English: "unknown", german: "unbekannt"},
-	{1, 1}: {locale.English: "about a minute or less", german: "höchstens etwa eine Minute"}, {0, minute}: {locale.English: "about a minute or less"},
+	{1, 1}: {
+		locale.English: "about a minute or less",
+		german:         "höchstens etwa eine Minute",
+	},
+	{0, minute}: {locale.English: "about a minute or less"},
 	// Waiting times are rounded up to whole minutes.
-	{minute, minute + 1}: {locale.English: "1 to 2 minutes", german: "1 bis 2 Minuten"}, {minute + 1, 2 * minute}: {locale.English: "about 2 minutes"},
-	{0, 59 * minute}: {locale.English: "1 to 59 minutes"}, {59*minute + 1, hour}: {locale.English: "about 1 hour", german: "etwa 1 Stunde"},
-	{minute, hour}: {locale.English: "1 minute to 1 hour"}, {50 * minute, 70 * minute}: {locale.English: "50 minutes to 1 hour 10 minutes", german: "50 Minuten bis 1 Stunde 10 Minuten"},
-	{61 * minute, 2 * hour}: {locale.English: "1 hour 1 minute to 2 hours"}, {24 * hour, 24 * hour}: {locale.English: "about 24 hours", german: "etwa 24 Stunden"},
+	{minute, minute + 1}: {
+		locale.English: "1 to 2 minutes",
+		german:         "1 bis 2 Minuten",
+	},
+	{minute + 1, 2 * minute}: {locale.English: "about 2 minutes"},
+	{0, 59 * minute}: {
+		locale.English: "1 to 59 minutes",
+	},
+	{59*minute + 1, hour}: {locale.English: "about 1 hour", german: "etwa 1 Stunde"},
+	{minute, hour}: {
+		locale.English: "1 minute to 1 hour",
+	},
+	{50 * minute, 70 * minute}: {
+		locale.English: "50 minutes to 1 hour 10 minutes",
+		german:         "50 Minuten bis 1 Stunde 10 Minuten",
+	},
+	{61 * minute, 2 * hour}: {
+		locale.English: "1 hour 1 minute to 2 hours",
+	},
+	{24 * hour, 24 * hour}: {locale.English: "about 24 hours", german: "etwa 24 Stunden"},
 }
 
 // clocks maps a remaining time in milliseconds to the text that a countdown shows for it. Fractions of a second are
@@ -40,10 +60,19 @@ var clocks = map[int64]string{
 var amounts = map[holdfast.Money]map[*locale.Locale]string{
 	{AmountMinor: 5, Currency: "eur"}:           {locale.English: "€0.05", german: "0,05 €"},
 	{AmountMinor: 123_456_789, Currency: "usd"}: {locale.English: "$1,234,567.89", german: "1.234.567,89 $"},
-	{AmountMinor: 1_029_00, Currency: "gbp"}:    {locale.English: "£1,029.00"}, {AmountMinor: 4900, Currency: "isk"}: {locale.English: "ISK 4,900", german: "4.900 ISK"},
-	{AmountMinor: 50_000, Currency: "mga"}: {locale.English: "MGA 50,000"}, {AmountMinor: 5000, Currency: "jpy"}: {locale.English: "¥5,000", german: "5.000 ¥"},
+	{AmountMinor: 1_029_00, Currency: "gbp"}: {
+		locale.English: "£1,029.00",
+	},
+	{AmountMinor: 4900, Currency: "isk"}: {locale.English: "ISK 4,900", german: "4.900 ISK"},
+	{AmountMinor: 50_000, Currency: "mga"}: {
+		locale.English: "MGA 50,000",
+	},
+	{AmountMinor: 5000, Currency: "jpy"}:    {locale.English: "¥5,000", german: "5.000 ¥"},
 	{AmountMinor: 490_000, Currency: "huf"}: {locale.English: "HUF 4,900.00", german: "4.900,00 HUF"},
-	{AmountMinor: 12_340, Currency: "kwd"}:  {locale.English: "KWD 12.340"}, {AmountMinor: 1999, Currency: "idr"}: {locale.English: "IDR 19.99"},
+	{AmountMinor: 12_340, Currency: "kwd"}: {
+		locale.English: "KWD 12.340",
+	},
+	{AmountMinor: 1999, Currency: "idr"}: {locale.English: "IDR 19.99"},
 }
 
 func TestFormatNumbers(t *testing.T) {
@@ -115,7 +144,12 @@ func TestScriptsFormatNumbersLikeServer(t *testing.T) {
 				before, after := l.CurrencyAffixes(m.Currency)
 				// The script takes the currency format as strings, which it normally reads from the page's data
 				// attributes.
-				call(text, "money", m.AmountMinor, map[string]any{"prefix": before, "suffix": after, "decimals": fmt.Sprint(len(part))})
+				call(
+					text,
+					"money",
+					m.AmountMinor,
+					map[string]any{"prefix": before, "suffix": after, "decimals": fmt.Sprint(len(part))},
+				)
 			}
 		}
 		cmd := exec.Command(node, "-")

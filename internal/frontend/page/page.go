@@ -32,7 +32,19 @@ type Pages struct {
 }
 
 // pageNames lists the pages. Each has a template of the same name.
-var pageNames = []string{"list", "event", "queue", "seats", "checkout", "order", "waitlist", "find", "draw", "confirm", "error"}
+var pageNames = []string{
+	"list",
+	"event",
+	"queue",
+	"seats",
+	"checkout",
+	"order",
+	"waitlist",
+	"find",
+	"draw",
+	"confirm",
+	"error",
+}
 
 // New parses the templates. If the theme is invalid, the error names the field.
 func New(c Config) (*Pages, error) {
@@ -48,7 +60,12 @@ func New(c Config) (*Pages, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Pages{theme: theme, locale: cmp.Or(c.Locale, locale.English), assets: parsed.assets, pages: parsed.pages}, nil
+	return &Pages{
+		theme:  theme,
+		locale: cmp.Or(c.Locale, locale.English),
+		assets: parsed.assets,
+		pages:  parsed.pages,
+	}, nil
 }
 
 func standardCSS() string { return Theme{}.withDefaults().css() }
@@ -154,7 +171,11 @@ type content struct {
 func (p *Pages) write(w io.Writer, name string, f *Frame, v any) error {
 	f.Locale = cmp.Or(f.Locale, p.locale)
 	var b bytes.Buffer
-	if err := p.pages[f.Locale][name].ExecuteTemplate(&b, "frame", content{Frame: f, Page: name, Theme: p.theme, V: v}); err != nil {
+	if err := p.pages[f.Locale][name].ExecuteTemplate(
+		&b,
+		"frame",
+		content{Frame: f, Page: name, Theme: p.theme, V: v},
+	); err != nil {
 		return fmt.Errorf("page %s: %w", name, err)
 	}
 	_, err := w.Write(b.Bytes())

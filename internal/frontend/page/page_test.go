@@ -38,13 +38,25 @@ func rendered[V any](t *testing.T, write func(io.Writer, V) error, view V) strin
 const evil = `"><script>alert(1)</script><img src=x onerror=alert(1)>'`
 
 func TestUserInputIsEscaped(t *testing.T) {
-	p := newPages(t, Config{Theme: Theme{Name: evil, Footer: evil, Links: []Link{{Text: evil, URL: "javascript:alert(1)"}}}})
-	frame := Frame{Nonce: "n", CSRF: evil, Notice: &Notice{Text: evil, Link: &Link{Text: evil, URL: "javascript:alert(1)"}}, Back: &Link{Text: evil, URL: "javascript:alert(1)"}}
+	p := newPages(
+		t,
+		Config{Theme: Theme{Name: evil, Footer: evil, Links: []Link{{Text: evil, URL: "javascript:alert(1)"}}}},
+	)
+	frame := Frame{
+		Nonce:  "n",
+		CSRF:   evil,
+		Notice: &Notice{Text: evil, Link: &Link{Text: evil, URL: "javascript:alert(1)"}},
+		Back:   &Link{Text: evil, URL: "javascript:alert(1)"},
+	}
 	head := EventHead{Name: evil, Title: evil, Where: evil, When: evil, Doors: evil}
 	hold := Hold{ID: evil, Seats: []Seat{{Section: evil, Row: evil, Number: evil, Tier: evil}}}
 	tiers := []Tier{{Name: evil, Price: holdfast.Money{AmountMinor: 1, Currency: evil}}}
 	sections := []Section{{Name: evil}}
-	join := JoinForm{Open: true, NeedsMail: true, Challenge: Challenge{Kind: "work", Value: evil, Other: &Link{evil, "javascript:alert(1)"}}}
+	join := JoinForm{
+		Open:      true,
+		NeedsMail: true,
+		Challenge: Challenge{Kind: "work", Value: evil, Other: &Link{evil, "javascript:alert(1)"}},
+	}
 	draw := Draw{Commit: evil, Root: evil, Seed: evil, Beacon: evil}
 	for name, html := range map[string]string{
 		"list":  rendered(t, p.List, ListView{frame, []ListedShow{{head, []ListedEvent{{EventHead: head}}}}}),
@@ -71,7 +83,10 @@ func TestUserInputIsEscaped(t *testing.T) {
 }
 
 func TestTemplateErrorWritesNothing(t *testing.T) {
-	p := newPages(t, Config{Theme: Theme{Fonts: "serif"}}) // with its own theme, it shares no templates with other tests
+	p := newPages(
+		t,
+		Config{Theme: Theme{Fonts: "serif"}},
+	) // with its own theme, it shares no templates with other tests
 	// Force a template error by swapping in a template that does not fit the data.
 	p.pages[locale.English]["find"] = p.pages[locale.English]["draw"]
 	var b bytes.Buffer
@@ -104,7 +119,17 @@ func TestThemeErrorsNameField(t *testing.T) {
 }
 
 func TestThemeIsApplied(t *testing.T) {
-	p := newPages(t, Config{Theme: Theme{Name: "Harbour Hall", LogoURL: "https://hall.example/logo.svg", Light: Palette{Accent: "#7a1f4f"}, Fonts: `"Hall Sans", serif`}})
+	p := newPages(
+		t,
+		Config{
+			Theme: Theme{
+				Name:    "Harbour Hall",
+				LogoURL: "https://hall.example/logo.svg",
+				Light:   Palette{Accent: "#7a1f4f"},
+				Fonts:   `"Hall Sans", serif`,
+			},
+		},
+	)
 	css := fetch(t, p, p.assets[locale.English].urls["style.css"], "").Body.String()
 	if !strings.Contains(css, "--accent:#7a1f4f;") || !strings.Contains(css, `--fonts:"Hall Sans", serif;`) {
 		t.Errorf("the style sheet begins %.300s", css)
@@ -112,7 +137,12 @@ func TestThemeIsApplied(t *testing.T) {
 	if !strings.Contains(rendered(t, p.Find, FindView{}), `<img src="https://hall.example/logo.svg" alt=""`) {
 		t.Error("the logo is missing")
 	}
-	if policy := p.Policy(PolicyOptions{Nonce: "n"}); !strings.Contains(policy, "img-src 'self' data: https://hall.example;") {
+	if policy := p.Policy(
+		PolicyOptions{Nonce: "n"},
+	); !strings.Contains(
+		policy,
+		"img-src 'self' data: https://hall.example;",
+	) {
 		t.Errorf("the policy does not allow the logo: %s", policy)
 	}
 	other := newPages(t, Config{})
@@ -210,7 +240,8 @@ func TestStaticFilesAreCachedForever(t *testing.T) {
 	for name, url := range allAssets(p) {
 		plain, packed := fetch(t, p, url, ""), fetch(t, p, url, "br, gzip;q=0.8")
 		h := packed.Header()
-		if plain.Code != 200 || !strings.Contains(h.Get("Cache-Control"), "immutable") || h.Get("X-Content-Type-Options") != "nosniff" {
+		if plain.Code != 200 || !strings.Contains(h.Get("Cache-Control"), "immutable") ||
+			h.Get("X-Content-Type-Options") != "nosniff" {
 			t.Errorf("%s: %d %v", name, plain.Code, h)
 		}
 		if h.Get("Content-Encoding") != "gzip" || h.Get("Vary") != "Accept-Encoding" {
@@ -263,10 +294,19 @@ func TestPolicy(t *testing.T) {
 	if strings.Contains(plain, "unsafe") || strings.Contains(plain, "stripe") {
 		t.Errorf("the policy allows too much: %s", plain)
 	}
-	if got := p.Policy(PolicyOptions{Pay: Pay{Provider: "stripe"}}); !strings.Contains(got, "https://js.stripe.com") || !strings.Contains(got, "connect-src 'self' https://api.stripe.com") {
+	if got := p.Policy(
+		PolicyOptions{Pay: Pay{Provider: "stripe"}},
+	); !strings.Contains(got, "https://js.stripe.com") ||
+		!strings.Contains(got, "connect-src 'self' https://api.stripe.com") {
 		t.Errorf("the policy blocks Stripe: %s", got)
 	}
-	sandbox := p.Policy(PolicyOptions{Pay: Pay{Provider: "sandbox", SandboxURL: "http://127.0.0.1:9/x"}, Captcha: []string{"https://c.example"}, Ancestors: []string{"https://shop.example"}})
+	sandbox := p.Policy(
+		PolicyOptions{
+			Pay:       Pay{Provider: "sandbox", SandboxURL: "http://127.0.0.1:9/x"},
+			Captcha:   []string{"https://c.example"},
+			Ancestors: []string{"https://shop.example"},
+		},
+	)
 	for _, part := range []string{"connect-src 'self' https://c.example http://127.0.0.1:9;", "form-action 'self' http://127.0.0.1:9;", "frame-ancestors https://shop.example", "frame-src https://c.example"} {
 		if !strings.Contains(sandbox+";", part) {
 			t.Errorf("%q is not in %s", part, sandbox)
@@ -305,7 +345,8 @@ func TestVenueMapOfDrawnHall(t *testing.T) {
 	v := venueMap(sections, []Shape{{"Stage", square(0, 0)}, {"Floor", square(0, 4000)}})
 	// The hall is 4000 units wide, plus a margin of 250 on each side. The SVG is 900 wide, so the scale is 900 / 4500 =
 	// 0.2.
-	if v.Width != 900 || v.Height != 1100 || len(v.Areas) != 1 || v.Areas[0].X != 450 || len(v.Shapes) != 2 || v.Shapes[1].Path != "M50 850L850 850L850 1050L50 1050Z" {
+	if v.Width != 900 || v.Height != 1100 || len(v.Areas) != 1 || v.Areas[0].X != 450 || len(v.Shapes) != 2 ||
+		v.Shapes[1].Path != "M50 850L850 850L850 1050L50 1050Z" {
 		t.Errorf("%+v", v)
 	}
 	if v := venueMap(append(sections, Section{Name: "Balcony"}), nil); v.Edge != 0 {

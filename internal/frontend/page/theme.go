@@ -103,7 +103,10 @@ func (t Theme) check() error {
 	}{{"light", t.Light}, {"dark", t.Dark}} {
 		for _, f := range scheme.palette.fields() {
 			if !colour.MatchString(*f.value) {
-				return configError("theme."+scheme.name+"."+f.name, fmt.Sprintf("%q is not a colour like #2f4bc0", *f.value))
+				return configError(
+					"theme."+scheme.name+"."+f.name,
+					fmt.Sprintf("%q is not a colour like #2f4bc0", *f.value),
+				)
 			}
 		}
 	}
@@ -115,9 +118,13 @@ func checkImage(address string) error {
 		return nil
 	}
 	u, err := url.Parse(address)
-	ownPath := err == nil && u.Scheme == "" && u.Host == "" && strings.HasPrefix(address, "/") && !strings.HasPrefix(address, "//")
+	ownPath := err == nil && u.Scheme == "" && u.Host == "" && strings.HasPrefix(address, "/") &&
+		!strings.HasPrefix(address, "//")
 	if err != nil || !ownPath && (u.Scheme != "https" || u.Host == "") || strings.ContainsAny(address, " ;,'\"") {
-		return configError("theme.logo_url", fmt.Sprintf("%q is neither an https address nor a path on this server", address))
+		return configError(
+			"theme.logo_url",
+			fmt.Sprintf("%q is neither an https address nor a path on this server", address),
+		)
 	}
 	return nil
 }

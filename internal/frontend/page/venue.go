@@ -121,7 +121,12 @@ func venueFromPlan(sections []Section, shapes []Shape) *Venue {
 	const seat = 250 // width of a seat in the drawing
 	low, high := bounds(all)
 	scale := venueWidth / float64(high.X-low.X+2*seat)
-	v := &Venue{Width: venueWidth, Height: int(float64(high.Y-low.Y+2*seat) * scale), Edge: int(1.1*seat*scale) + 4, Inside: int(1.1 * seat * scale)}
+	v := &Venue{
+		Width:  venueWidth,
+		Height: int(float64(high.Y-low.Y+2*seat) * scale),
+		Edge:   int(1.1*seat*scale) + 4,
+		Inside: int(1.1 * seat * scale),
+	}
 	place := func(p Point) (x, y float64) { return float64(p.X-low.X+seat) * scale, float64(p.Y-low.Y+seat) * scale }
 	path := func(points []Point) string {
 		var b strings.Builder
@@ -150,7 +155,20 @@ func venueFromPlan(sections []Section, shapes []Shape) *Venue {
 		if small = utf8.RuneCountInString(drawnSections[i].Name) > maxRunes; small {
 			maxRunes = max(width/10, 3)
 		}
-		v.Shapes = append(v.Shapes, VenueShape{Section: drawnSections[i], Name: shorten(drawnSections[i].Name, maxRunes), Small: small, Large: 24*utf8.RuneCountInString(drawnSections[i].Name) < width && width > 300, Path: path(outline), X: x, Y: y, NameY: y - 4, NoteY: y + 24})
+		v.Shapes = append(
+			v.Shapes,
+			VenueShape{
+				Section: drawnSections[i],
+				Name:    shorten(drawnSections[i].Name, maxRunes),
+				Small:   small,
+				Large:   24*utf8.RuneCountInString(drawnSections[i].Name) < width && width > 300,
+				Path:    path(outline),
+				X:       x,
+				Y:       y,
+				NameY:   y - 4,
+				NoteY:   y + 24,
+			},
+		)
 	}
 	return v
 }

@@ -155,7 +155,19 @@ func (v WaitingRoomView) Key() string {
 	return fmt.Sprintf("%s|%t|%t|%s", v.Screen, v.Paused, v.Sale.Leaderless, v.Sale.State)
 }
 
-var screenNames = [...]string{"outside", "before_draw", "waiting", "called", "admitted", "requeued", "session_expired", "finished", "left", "sale_over", "sold_out"}
+var screenNames = [...]string{
+	"outside",
+	"before_draw",
+	"waiting",
+	"called",
+	"admitted",
+	"requeued",
+	"session_expired",
+	"finished",
+	"left",
+	"sale_over",
+	"sold_out",
+}
 
 func (s Screen) String() string {
 	if int(s) < len(screenNames) {

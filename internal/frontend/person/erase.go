@@ -15,7 +15,12 @@ import (
 
 // FindByMail returns the holds and orders of an event whose buyer gave this email address. Most orders are found by
 // their MailHash, a hash of the address. Open holds lack that hash, so their addresses are decrypted and compared.
-func (v *Vault) FindByMail(ctx context.Context, c *client.Client, event holdfast.EventRef, mail string) (found []holdfast.HoldID, err error) {
+func (v *Vault) FindByMail(
+	ctx context.Context,
+	c *client.Client,
+	event holdfast.EventRef,
+	mail string,
+) (found []holdfast.HoldID, err error) {
 	want := v.MailHash(event.ID, mail)
 	if want == (holdfast.MailHash{}) {
 		return nil, invalidField("mail", "not an email address")
@@ -37,7 +42,11 @@ func (v *Vault) FindByMail(ctx context.Context, c *client.Client, event holdfast
 		return nil, err
 	}
 	if !complete {
-		return nil, &holdfast.Error{Kind: holdfast.Overloaded, Op: "find by mail", Message: "too many open holds to search"}
+		return nil, &holdfast.Error{
+			Kind:    holdfast.Overloaded,
+			Op:      "find by mail",
+			Message: "too many open holds to search",
+		}
 	}
 	for _, hold := range holds {
 		if hasContact[hold] {
@@ -56,7 +65,12 @@ func (v *Vault) FindByMail(ctx context.Context, c *client.Client, event holdfast
 
 // AbandonedHolds returns the holds whose buyer entered personal data but never bought: the hold has ended without an
 // order, and no pending payment could still create one. It examines at most max holds.
-func AbandonedHolds(ctx context.Context, c *client.Client, event holdfast.EventRef, max int) (abandoned []holdfast.HoldID, err error) {
+func AbandonedHolds(
+	ctx context.Context,
+	c *client.Client,
+	event holdfast.EventRef,
+	max int,
+) (abandoned []holdfast.HoldID, err error) {
 	sold := map[holdfast.HoldID]bool{}
 	holds, _, err := plumbing.Of(c).PersonHolds(ctx, event.ID)
 	if err != nil || len(holds) == 0 {
@@ -86,7 +100,8 @@ func AbandonedHolds(ctx context.Context, c *client.Client, event holdfast.EventR
 		if errors.Is(err, holdfast.NotFound) {
 			_, err = c.GetOrder(ctx, event, hold.Order())
 		}
-		if errors.Is(err, holdfast.NotFound) || errors.Is(err, holdfast.HoldExpired) || errors.Is(err, holdfast.HoldReleased) {
+		if errors.Is(err, holdfast.NotFound) || errors.Is(err, holdfast.HoldExpired) ||
+			errors.Is(err, holdfast.HoldReleased) {
 			abandoned = append(abandoned, hold)
 		} else if err != nil {
 			return nil, err
@@ -106,7 +121,12 @@ func onWaitlist(ctx context.Context, c *client.Client, event holdfast.EventRef, 
 }
 
 // withoutPayments returns the given holds, except those with a pending payment that may still create an order.
-func withoutPayments(ctx context.Context, c *client.Client, event holdfast.EventRef, holds []holdfast.HoldID) ([]holdfast.HoldID, error) {
+func withoutPayments(
+	ctx context.Context,
+	c *client.Client,
+	event holdfast.EventRef,
+	holds []holdfast.HoldID,
+) ([]holdfast.HoldID, error) {
 	if len(holds) == 0 {
 		return nil, nil
 	}
@@ -116,7 +136,8 @@ func withoutPayments(ctx context.Context, c *client.Client, event holdfast.Event
 	}
 	pending := map[holdfast.HoldID]bool{}
 	for _, p := range payments.Payments {
-		if p.State != holdfast.PaymentVoided && p.State != holdfast.PaymentFailed && p.State != holdfast.PaymentReturned {
+		if p.State != holdfast.PaymentVoided && p.State != holdfast.PaymentFailed &&
+			p.State != holdfast.PaymentReturned {
 			pending[p.Hold] = true
 		}
 	}

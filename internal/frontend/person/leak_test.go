@@ -71,8 +71,20 @@ func newWorld(t *testing.T) *world {
 		listener, err := net.Listen("tcp", "127.0.0.1:0")
 		must(t, err)
 		name := fmt.Sprintf("n%d", i+1)
-		n, err := node.New(node.Config{Name: name, Dir: filepath.Join(w.dir, name), RaftAddress: peer, ClientAddress: listener.Addr().String(), Peers: peers,
-			BootstrapExpect: 3, Network: network.Host(name), Logger: log, HeadroomBytes: 1 << 20, SnapshotEntries: 20})
+		n, err := node.New(
+			node.Config{
+				Name:            name,
+				Dir:             filepath.Join(w.dir, name),
+				RaftAddress:     peer,
+				ClientAddress:   listener.Addr().String(),
+				Peers:           peers,
+				BootstrapExpect: 3,
+				Network:         network.Host(name),
+				Logger:          log,
+				HeadroomBytes:   1 << 20,
+				SnapshotEntries: 20,
+			},
+		)
 		must(t, err)
 		must(t, n.Open(t.Context()))
 		server, err := rpc.New(rpc.Config{Node: n, Listener: listener, Logger: log})
@@ -160,7 +172,9 @@ func TestNoPersonalDataInLogsAndErrors(t *testing.T) {
 	}
 	within, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
-	if f, err := plumbing.Of(w.client).AwaitErasure(within, []holdfast.HoldID{order.Hold()}); err != nil || !f.Complete() {
+	if f, err := plumbing.Of(w.client).
+		AwaitErasure(within, []holdfast.HoldID{order.Hold()}); err != nil ||
+		!f.Complete() {
 		t.Fatalf("%+v, %v", f, err)
 	}
 	written = w.disks(t)
@@ -178,7 +192,8 @@ func TestNoPersonalDataInLogsAndErrors(t *testing.T) {
 // lease takes pending effects of the given kinds from the outbox, as a settlement worker would.
 func (w *world) lease(t *testing.T, event holdfast.EventRef, kinds ...holdfast.EffectKind) []holdfast.Effect {
 	t.Helper()
-	lease, err := plumbing.Of(w.client).LeaseEffects(t.Context(), query.LeaseRequest{Shard: event.Shard, Worker: fmt.Sprint(kinds), Kinds: kinds, Account: "sandbox", Mode: holdfast.ModeTest, Max: 10, Wait: 5 * time.Second})
+	lease, err := plumbing.Of(w.client).
+		LeaseEffects(t.Context(), query.LeaseRequest{Shard: event.Shard, Worker: fmt.Sprint(kinds), Kinds: kinds, Account: "sandbox", Mode: holdfast.ModeTest, Max: 10, Wait: 5 * time.Second})
 	if err != nil || len(lease.Effects) == 0 {
 		t.Fatalf("%v are leased as %+v, %v", kinds, lease, err)
 	}
@@ -188,17 +203,38 @@ func (w *world) lease(t *testing.T, event holdfast.EventRef, kinds ...holdfast.E
 
 func (w *world) ack(t *testing.T, e holdfast.Effect, moved holdfast.Money) {
 	t.Helper()
-	must(t, w.client.ReportEffect(t.Context(), client.EffectReport{Effect: e.ID, Event: e.Event, Result: holdfast.EffectDone, Amount: moved}))
+	must(
+		t,
+		w.client.ReportEffect(
+			t.Context(),
+			client.EffectReport{Effect: e.ID, Event: e.Event, Result: holdfast.EffectDone, Amount: moved},
+		),
+	)
 }
 
 // buy goes through a whole purchase, including storing the buyer's name and address. It also watches the event's stream
 // of changes during the purchase.
-func buy(t *testing.T, w *world, vault *person.Vault, buyer person.Person) (event holdfast.EventRef, blob []byte, order holdfast.OrderID) {
+func buy(
+	t *testing.T,
+	w *world,
+	vault *person.Vault,
+	buyer person.Person,
+) (event holdfast.EventRef, blob []byte, order holdfast.OrderID) {
 	t.Helper()
 	ctx := t.Context()
-	applied, err := w.client.ApplyEvent(ctx, eventspec.Spec{Name: "concert", Currency: "eur", Tiers: []eventspec.Tier{{Name: "seat", PriceMinor: 2500}},
-		Sections:     []eventspec.Section{{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 10}}}},
-		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "sandbox"}, Notify: true})
+	applied, err := w.client.ApplyEvent(
+		ctx,
+		eventspec.Spec{
+			Name:     "concert",
+			Currency: "eur",
+			Tiers:    []eventspec.Tier{{Name: "seat", PriceMinor: 2500}},
+			Sections: []eventspec.Section{
+				{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 10}}},
+			},
+			PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "sandbox"},
+			Notify:       true,
+		},
+	)
 	must(t, err)
 	must(t, w.client.OpenSale(ctx, applied.EventRef))
 	event = applied.EventRef
@@ -209,14 +245,43 @@ func buy(t *testing.T, w *world, vault *person.Vault, buyer person.Person) (even
 			fmt.Fprintf(&w.said, "watched %+v %v\n", changes, err)
 		}
 	})
-	h, err := w.client.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{1}, Selections: []client.Selection{client.SeatIndexes{4}}})
+	h, err := w.client.Hold(
+		ctx,
+		client.HoldRequest{
+			Event:      event,
+			Buyer:      holdfast.BuyerID{1},
+			Selections: []client.Selection{client.SeatIndexes{4}},
+		},
+	)
 	must(t, err)
 	blob, err = vault.Encrypt(ctx, event.ID, h.ID, buyer)
 	must(t, err)
 	must(t, plumbing.Of(w.client).PutPerson(ctx, event, h.ID, blob))
-	_, err = w.client.BeginPayment(ctx, client.PaymentRequest{Event: event, Buyer: h.Buyer, Hold: h.ID, Attempt: 1, Amount: h.Amount, MailHash: vault.MailHash(event.ID, buyer.Mail)})
+	_, err = w.client.BeginPayment(
+		ctx,
+		client.PaymentRequest{
+			Event:    event,
+			Buyer:    h.Buyer,
+			Hold:     h.ID,
+			Attempt:  1,
+			Amount:   h.Amount,
+			MailHash: vault.MailHash(event.ID, buyer.Mail),
+		},
+	)
 	must(t, err)
-	_, err = w.client.Sell(ctx, client.SellRequest{Event: event, Hold: h.ID, SaleKind: holdfast.SoldByPayment, Attempt: 1, Amount: h.Amount, Payment: "pi_1", Mode: holdfast.ModeTest, Account: "sandbox"})
+	_, err = w.client.Sell(
+		ctx,
+		client.SellRequest{
+			Event:    event,
+			Hold:     h.ID,
+			SaleKind: holdfast.SoldByPayment,
+			Attempt:  1,
+			Amount:   h.Amount,
+			Payment:  "pi_1",
+			Mode:     holdfast.ModeTest,
+			Account:  "sandbox",
+		},
+	)
 	must(t, err)
 	// Append enough log entries to trigger a snapshot, so that snapshot files are searched for leaks too.
 	for range 30 {
@@ -237,11 +302,21 @@ func buy(t *testing.T, w *world, vault *person.Vault, buyer person.Person) (even
 func tellAll(t *testing.T, w *world, vault *person.Vault, log *slog.Logger, receipt, note holdfast.Effect) {
 	t.Helper()
 	server, book := mailtest.New(t), ordersummary.NewOrderReader(w.client)
-	outbox, err := mail.NewSMTP(mail.Config{Host: server.Host, Port: server.Port, CAFile: server.CAFile, From: "tickets@shop.example"})
+	outbox, err := mail.NewSMTP(
+		mail.Config{Host: server.Host, Port: server.Port, CAFile: server.CAFile, From: "tickets@shop.example"},
+	)
 	must(t, err)
 	for _, box := range []mail.Sender{outbox, mail.LogSender{Logger: log}} {
-		receipts, err := mail.NewReceipts(mail.ReceiptsConfig{Orders: book, PersonalData: plumbing.Of(w.client), Vault: vault, Sender: box, Logger: log,
-			OrderLink: func(holdfast.EventID, holdfast.OrderID, uint16) string { return "https://tickets.example/o" }})
+		receipts, err := mail.NewReceipts(
+			mail.ReceiptsConfig{
+				Orders:       book,
+				PersonalData: plumbing.Of(w.client),
+				Vault:        vault,
+				Sender:       box,
+				Logger:       log,
+				OrderLink:    func(holdfast.EventID, holdfast.OrderID, uint16) string { return "https://tickets.example/o" },
+			},
+		)
 		must(t, err)
 		var carry settlement.EffectHandler = receipts.Handle
 		must(t, carry(t.Context(), receipt))
@@ -261,7 +336,15 @@ func tellAll(t *testing.T, w *world, vault *person.Vault, log *slog.Logger, rece
 		rw.WriteHeader(status)
 	}))
 	defer organizer.Close()
-	hooks, err := notify.New(notify.Options{Config: notify.Config{Endpoints: []notify.Endpoint{{URL: organizer.URL, AllowPrivate: true, SecretFiles: []string{secret}}}}, Orders: book, Logger: log})
+	hooks, err := notify.New(
+		notify.Options{
+			Config: notify.Config{
+				Endpoints: []notify.Endpoint{{URL: organizer.URL, AllowPrivate: true, SecretFiles: []string{secret}}},
+			},
+			Orders: book,
+			Logger: log,
+		},
+	)
 	must(t, err)
 	defer hooks.Close()
 	var carry settlement.EffectHandler = hooks.Handle

@@ -72,7 +72,11 @@ func cleanWithoutMail(p Person) (Person, error) {
 	case len(p.Language) > languageBytesMax || !printable(p.Language):
 		return Person{}, invalidField("language", "not the tag of a language")
 	case !plausibleName(p.Name):
-		return Person{}, invalidField("name", "longer than %d bytes, or has characters that cannot be printed", nameBytesMax)
+		return Person{}, invalidField(
+			"name",
+			"longer than %d bytes, or has characters that cannot be printed",
+			nameBytesMax,
+		)
 	}
 	return p, nil
 }

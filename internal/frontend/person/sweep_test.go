@@ -20,15 +20,24 @@ func TestSweepErasesAbandonedHoldsOnly(t *testing.T) {
 	cluster := testcluster.New(t, testcluster.Config{})
 	c, ctx := cluster.Client(), t.Context()
 	vault := person.NewVault(person.RandomMasterKeys(), plumbing.Of(c))
-	event := cluster.LoadEvent(eventspec.Spec{Name: "concert", Currency: "eur", Tiers: []eventspec.Tier{{Name: "seat", PriceMinor: 2500}},
-		Sections:     []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Capacity: 20}},
-		HoldRules:    eventspec.HoldRules{SkipCoolDown: true, HoldTTLMs: 120_000, PayWindowMs: 120_000},
-		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "sandbox", AllowInvoices: true}})
+	event := cluster.LoadEvent(
+		eventspec.Spec{Name: "concert", Currency: "eur", Tiers: []eventspec.Tier{{Name: "seat", PriceMinor: 2500}},
+			Sections:     []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Capacity: 20}},
+			HoldRules:    eventspec.HoldRules{SkipCoolDown: true, HoldTTLMs: 120_000, PayWindowMs: 120_000},
+			PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "sandbox", AllowInvoices: true}},
+	)
 	buyer := byte(0)
 	hold := func() holdfast.Hold {
 		t.Helper()
 		buyer++
-		h, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{buyer}, Selections: []client.Selection{client.General{Count: 1}}})
+		h, err := c.Hold(
+			ctx,
+			client.HoldRequest{
+				Event:      event,
+				Buyer:      holdfast.BuyerID{buyer},
+				Selections: []client.Selection{client.General{Count: 1}},
+			},
+		)
 		must(t, err)
 		blob, err := vault.Encrypt(ctx, event.ID, h.ID, person.Person{Mail: "anna@example.org"})
 		must(t, err)
@@ -37,12 +46,18 @@ func TestSweepErasesAbandonedHoldsOnly(t *testing.T) {
 	}
 	pay := func(h holdfast.Hold) {
 		t.Helper()
-		if _, err := c.BeginPayment(ctx, client.PaymentRequest{Event: event, Buyer: h.Buyer, Hold: h.ID, Attempt: 1, Amount: h.Amount}); err != nil {
+		if _, err := c.BeginPayment(
+			ctx,
+			client.PaymentRequest{Event: event, Buyer: h.Buyer, Hold: h.ID, Attempt: 1, Amount: h.Amount},
+		); err != nil {
 			t.Fatal(err)
 		}
 	}
 	expired, released, voiding, failed, sold := hold(), hold(), hold(), hold(), hold()
-	if _, err := c.Sell(ctx, client.SellRequest{Event: event, Hold: sold.ID, SaleKind: holdfast.SoldByInvoice, Amount: sold.Amount}); err != nil {
+	if _, err := c.Sell(
+		ctx,
+		client.SellRequest{Event: event, Hold: sold.ID, SaleKind: holdfast.SoldByInvoice, Amount: sold.Amount},
+	); err != nil {
 		t.Fatal(err)
 	}
 	must(t, c.Release(ctx, client.HoldRef{Event: event, Hold: released.ID, Buyer: released.Buyer}))

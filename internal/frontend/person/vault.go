@@ -17,7 +17,11 @@ import (
 // A KeyStore stores, in encrypted form, the keys that encrypt buyers' personal data. *client.Client implements it.
 type KeyStore interface {
 	PutPersonKey(ctx context.Context, k holdfast.PersonKey) error
-	PersonKey(ctx context.Context, hold holdfast.HoldID, salt [holdfast.PersonSaltBytes]byte) (holdfast.PersonKey, error)
+	PersonKey(
+		ctx context.Context,
+		hold holdfast.HoldID,
+		salt [holdfast.PersonSaltBytes]byte,
+	) (holdfast.PersonKey, error)
 }
 
 // A Vault encrypts and decrypts personal data. It never caches the keys of that data, so erasing a key makes the data
@@ -45,14 +49,21 @@ const (
 // Compile-time checks that the largest encrypted Person fits in PersonBytesMax, and an encrypted data key in
 // PersonWrappedBytes. Otherwise the difference is negative, and its conversion to uint does not compile.
 const (
-	_ = uint(holdfast.PersonBytesMax - (blobHeadBytes + (1+2+8+mailBytesMax+nameBytesMax+languageBytesMax+answersBytesMax+padBytes-1)/padBytes*padBytes + authTagBytes))
+	_ = uint(
+		holdfast.PersonBytesMax - (blobHeadBytes + (1+2+8+mailBytesMax+nameBytesMax+languageBytesMax+answersBytesMax+padBytes-1)/padBytes*padBytes + authTagBytes),
+	)
 	_ = uint(holdfast.PersonWrappedBytes - (4 + nonceBytes + dataKeyBytes + authTagBytes))
 )
 
 // Encrypt encrypts a buyer's personal data with a new data key, and stores that key on a majority of the nodes. It
 // returns the ciphertext for the shard's log. The key is stored first, since a ciphertext in the log would be
 // unreadable without it.
-func (v *Vault) Encrypt(ctx context.Context, event holdfast.EventID, hold holdfast.HoldID, p Person) (blob []byte, err error) {
+func (v *Vault) Encrypt(
+	ctx context.Context,
+	event holdfast.EventID,
+	hold holdfast.HoldID,
+	p Person,
+) (blob []byte, err error) {
 	clean := Clean
 	if p.Mail == "" && p != (Person{}) { // a box office customer need not give an email address
 		clean = cleanWithoutMail
@@ -81,7 +92,12 @@ func (v *Vault) Encrypt(ctx context.Context, event holdfast.EventID, hold holdfa
 }
 
 // Decrypt decrypts a buyer's personal data. The error wraps holdfast.ErrErased if that data was erased.
-func (v *Vault) Decrypt(ctx context.Context, event holdfast.EventID, hold holdfast.HoldID, blob []byte) (Person, error) {
+func (v *Vault) Decrypt(
+	ctx context.Context,
+	event holdfast.EventID,
+	hold holdfast.HoldID,
+	blob []byte,
+) (Person, error) {
 	wanted, err := keyRefOf(hold, blob)
 	if err != nil {
 		return Person{}, err
@@ -144,7 +160,12 @@ func (v *Vault) open(event holdfast.EventID, stored holdfast.PersonKey, blob []b
 	if err != nil {
 		return Person{}, err
 	}
-	plain, err := aead.Open(nil, blob[blobHeadBytes-nonceBytes:blobHeadBytes], blob[blobHeadBytes:], associatedData("holdfast person v1", &stored))
+	plain, err := aead.Open(
+		nil,
+		blob[blobHeadBytes-nonceBytes:blobHeadBytes],
+		blob[blobHeadBytes:],
+		associatedData("holdfast person v1", &stored),
+	)
 	if err != nil {
 		return broken("the ciphertext was modified, or belongs to another hold")
 	}
@@ -163,7 +184,12 @@ type CiphertextReader interface {
 
 // Lookup reads and decrypts the buyer of a hold or an order. found is false if the hold has no personal data, or it
 // was erased.
-func (v *Vault) Lookup(ctx context.Context, from CiphertextReader, event holdfast.EventRef, hold holdfast.HoldID) (p Person, found bool, err error) {
+func (v *Vault) Lookup(
+	ctx context.Context,
+	from CiphertextReader,
+	event holdfast.EventRef,
+	hold holdfast.HoldID,
+) (p Person, found bool, err error) {
 	blob, err := from.Person(ctx, event, hold)
 	if err != nil || len(blob) == 0 {
 		return Person{}, false, err
@@ -177,7 +203,13 @@ func (v *Vault) Lookup(ctx context.Context, from CiphertextReader, event holdfas
 
 // ChangeMail replaces the email address of an order's buyer. It returns the hash of the new address, to be passed to
 // Client.MailOrder. The buyer's other data, such as the name, is preserved only if c has permission to read it.
-func (v *Vault) ChangeMail(ctx context.Context, c *client.Client, event holdfast.EventRef, order holdfast.OrderID, mail string) (contact holdfast.MailHash, err error) {
+func (v *Vault) ChangeMail(
+	ctx context.Context,
+	c *client.Client,
+	event holdfast.EventRef,
+	order holdfast.OrderID,
+	mail string,
+) (contact holdfast.MailHash, err error) {
 	p, err := Clean(Person{Mail: mail})
 	if err != nil {
 		return contact, err
@@ -226,7 +258,12 @@ func (m *MasterKeys) wrap(k *holdfast.PersonKey, key []byte) {
 func (m *MasterKeys) unwrap(k *holdfast.PersonKey) ([]byte, error) {
 	for _, master := range m.current().keys {
 		if master.id == [4]byte(k.Wrapped[:4]) {
-			key, err := master.aead.Open(nil, k.Wrapped[4:4+nonceBytes], k.Wrapped[4+nonceBytes:], associatedData("holdfast person key v1", k))
+			key, err := master.aead.Open(
+				nil,
+				k.Wrapped[4:4+nonceBytes],
+				k.Wrapped[4+nonceBytes:],
+				associatedData("holdfast person key v1", k),
+			)
 			if err != nil {
 				return nil, errors.New("the data key was modified, or belongs to another hold")
 			}

@@ -159,13 +159,26 @@ func (b *BeaconFetcher) submitRound(ctx context.Context, d *upcomingDraw) (done 
 	b.failures.Add(1)
 	if now := time.Now(); now.Sub(d.loggedAt) > time.Minute && !errors.Is(ctx.Err(), context.Canceled) {
 		d.loggedAt = now
-		b.Log.Warn("a draw waits for a beacon's round, and this attempt to bring it failed", "event", d.event.Name, "round", queue.BeaconRound, "err", err)
+		b.Log.Warn(
+			"a draw waits for a beacon's round, and this attempt to bring it failed",
+			"event",
+			d.event.Name,
+			"round",
+			queue.BeaconRound,
+			"err",
+			err,
+		)
 	}
 	return false
 }
 
 // DefaultDrandRelays are the HTTP servers of drand, a public source of randomness for the draw.
-var DefaultDrandRelays = []string{"https://api.drand.sh", "https://api2.drand.sh", "https://api3.drand.sh", "https://drand.cloudflare.com"}
+var DefaultDrandRelays = []string{
+	"https://api.drand.sh",
+	"https://api2.drand.sh",
+	"https://api3.drand.sh",
+	"https://drand.cloudflare.com",
+}
 
 // CheckRelay validates the URL of a server of drand, the public source of randomness for the draw.
 func CheckRelay(address string) error {
@@ -228,7 +241,8 @@ func fetchFromRelay(ctx context.Context, relay string, round uint64) (r holdfast
 	r.Round = round
 	copy(r.Signature[:], signature)
 	beacon := holdfast.Quicknet()
-	if err != nil || published.Round != round || len(signature) != draw.QuicknetSignatureBytes || !draw.ValidRound(&beacon, &r) {
+	if err != nil || published.Round != round || len(signature) != draw.QuicknetSignatureBytes ||
+		!draw.ValidRound(&beacon, &r) {
 		return r, errors.New("the relay's answer is not the round, or its signature is invalid")
 	}
 	return r, nil

@@ -61,10 +61,19 @@ type ChallengeAnswer struct {
 var (
 	// ErrChallengeUnavailable means that the captcha could not be checked: the provider did not answer, or rejected the
 	// frontend's request, for example because of a wrong secret.
-	ErrChallengeUnavailable = &apierror.Error{Status: http.StatusServiceUnavailable, Code: "challenge_unavailable", Field: "challenge", RetryAfter: 2 * time.Second,
-		Message: "the challenge cannot be checked right now; you are not in the queue yet: try again"}
-	errChallengeRequired = &apierror.Error{Status: http.StatusForbidden, Code: "challenge_required", Field: "challenge",
-		Message: "this event requires a challenge before joining; you are not in the queue yet: fetch the challenge, answer it, and join again"}
+	ErrChallengeUnavailable = &apierror.Error{
+		Status:     http.StatusServiceUnavailable,
+		Code:       "challenge_unavailable",
+		Field:      "challenge",
+		RetryAfter: 2 * time.Second,
+		Message:    "the challenge cannot be checked right now; you are not in the queue yet: try again",
+	}
+	errChallengeRequired = &apierror.Error{
+		Status:  http.StatusForbidden,
+		Code:    "challenge_required",
+		Field:   "challenge",
+		Message: "this event requires a challenge before joining; you are not in the queue yet: fetch the challenge, answer it, and join again",
+	}
 	errChallengeFailed = &apierror.Error{Status: http.StatusForbidden, Code: "challenge_failed", Field: "challenge",
 		Message: "the answer to the challenge is wrong or expired; you are not in the queue yet: fetch a new challenge"}
 )
@@ -85,7 +94,11 @@ const (
 )
 
 // ChallengeNames maps each kind of challenge to its name in the HTTP API.
-var ChallengeNames = map[eventspec.Challenge]string{eventspec.ChallengeNone: "none", eventspec.ChallengeWork: "work", eventspec.ChallengeCaptcha: "captcha"}
+var ChallengeNames = map[eventspec.Challenge]string{
+	eventspec.ChallengeNone:    "none",
+	eventspec.ChallengeWork:    "work",
+	eventspec.ChallengeCaptcha: "captcha",
+}
 
 // Issue returns the challenge that the visitor with the given queue key must pass to join.
 func (c *Challenger) Issue(rules *eventspec.QueueRules, key holdfast.QueueKey, now time.Time) Challenge {
@@ -109,7 +122,14 @@ func (c *Challenger) Issue(rules *eventspec.QueueRules, key holdfast.QueueKey, n
 
 // Check returns nil if the visitor with this key has solved their challenge (a proof of work or a captcha). address is
 // the visitor's IP address, which is sent to the captcha provider.
-func (c *Challenger) Check(ctx context.Context, rules *eventspec.QueueRules, key holdfast.QueueKey, answer *ChallengeAnswer, address string, now time.Time) error {
+func (c *Challenger) Check(
+	ctx context.Context,
+	rules *eventspec.QueueRules,
+	key holdfast.QueueKey,
+	answer *ChallengeAnswer,
+	address string,
+	now time.Time,
+) error {
 	switch {
 	case rules.Challenge == eventspec.ChallengeNone:
 		return nil
@@ -119,7 +139,13 @@ func (c *Challenger) Check(ctx context.Context, rules *eventspec.QueueRules, key
 			return errChallengeFailed
 		}
 		if remaining > 0 {
-			return &apierror.Error{Status: http.StatusTooManyRequests, Code: "challenge_wait", Message: "the delay is not over; you are not in the queue yet", Field: "delay", RetryAfter: remaining}
+			return &apierror.Error{
+				Status:     http.StatusTooManyRequests,
+				Code:       "challenge_wait",
+				Message:    "the delay is not over; you are not in the queue yet",
+				Field:      "delay",
+				RetryAfter: remaining,
+			}
 		}
 		return nil
 	case rules.Challenge == eventspec.ChallengeWork:
@@ -151,7 +177,10 @@ func (c *Challenger) workValue(key holdfast.QueueKey, epoch int64) string {
 }
 
 func (c *Challenger) workMACInput(key holdfast.QueueKey, epoch int64) []byte {
-	msg := binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint32([]byte("work"), uint32(c.Event)), uint64(epoch))
+	msg := binary.LittleEndian.AppendUint64(
+		binary.LittleEndian.AppendUint32([]byte("work"), uint32(c.Event)),
+		uint64(epoch),
+	)
 	return append(msg, key[:]...)
 }
 
@@ -196,13 +225,18 @@ func (c *Challenger) waitTokenMACPrefix() []byte {
 
 // CheckWaitToken returns how long a visitor who chose to wait instead of solving the proof of work must still wait. ok
 // is false if the token is forged, has expired, or belongs to another visitor.
-func (c *Challenger) CheckWaitToken(key holdfast.QueueKey, token string, now time.Time) (remaining time.Duration, ok bool) {
+func (c *Challenger) CheckWaitToken(
+	key holdfast.QueueKey,
+	token string,
+	now time.Time,
+) (remaining time.Duration, ok bool) {
 	raw, err := b64.DecodeString(token)
 	if err != nil || len(raw) != 8+mac.Size {
 		return 0, false
 	}
 	validFrom := time.UnixMilli(int64(binary.LittleEndian.Uint64(raw)))
-	if !c.MACKeys().Valid(raw[8:], c.waitTokenMACPrefix(), raw[:8], key[:]) || now.After(validFrom.Add(waitTokenLifetime)) {
+	if !c.MACKeys().Valid(raw[8:], c.waitTokenMACPrefix(), raw[:8], key[:]) ||
+		now.After(validFrom.Add(waitTokenLifetime)) {
 		return 0, false
 	}
 	return max(0, validFrom.Sub(now)), true
@@ -256,7 +290,9 @@ func (c *Captcha) verify(ctx context.Context, response, address string) (bool, e
 	}
 	for _, code := range result.Errors {
 		if !visitorErrorCodes[code] {
-			return false, unavailable(fmt.Errorf("the captcha provider answers %.60q: check the secret and the site key", code))
+			return false, unavailable(
+				fmt.Errorf("the captcha provider answers %.60q: check the secret and the site key", code),
+			)
 		}
 	}
 	return result.Success, nil
@@ -265,6 +301,10 @@ func (c *Captcha) verify(ctx context.Context, response, address string) (bool, e
 // visitorErrorCodes are the providers' error codes for a wrong, expired or reused captcha response. Any other code,
 // such as invalid-input-secret, means that our configuration or the provider is at fault.
 var visitorErrorCodes = map[string]bool{
-	"missing-input-response": true, "invalid-input-response": true, "timeout-or-duplicate": true, "expired-input-response": true,
-	"already-seen-response": true, "invalid-or-already-seen-response": true,
+	"missing-input-response":           true,
+	"invalid-input-response":           true,
+	"timeout-or-duplicate":             true,
+	"expired-input-response":           true,
+	"already-seen-response":            true,
+	"invalid-or-already-seen-response": true,
 }

@@ -25,7 +25,8 @@ func TestWorkIsBoundToEventEpochAndKey(t *testing.T) {
 	const zeros = 8
 	value := c.workValue(key(1), epochAt(noon))
 	answer := solve(value, zeros)
-	if !c.checkWork(key(1), value, answer, zeros, noon) || !c.checkWork(key(1), value, answer, zeros, noon.Add(challengeEpoch)) {
+	if !c.checkWork(key(1), value, answer, zeros, noon) ||
+		!c.checkWork(key(1), value, answer, zeros, noon.Add(challengeEpoch)) {
 		t.Fatal("valid work is refused")
 	}
 	for what, ok := range map[string]bool{

@@ -90,7 +90,11 @@ const (
 
 // NewJoinBatcher returns the join batcher of an event. Its goroutines are tracked by wg and stop when ctx ends.
 func NewJoinBatcher(ctx context.Context, wg *sync.WaitGroup, c *client.Client, event holdfast.EventRef) *JoinBatcher {
-	return &JoinBatcher{event: event.ID, ctx: ctx, wg: wg, pendingByKey: map[holdfast.QueueKey]*pendingJoin{},
+	return &JoinBatcher{
+		event:        event.ID,
+		ctx:          ctx,
+		wg:           wg,
+		pendingByKey: map[holdfast.QueueKey]*pendingJoin{},
 		sendRoot: func(ctx context.Context, id holdfast.CommandID, count int, root [32]byte) (holdfast.QueueNumber, error) {
 			join := &command.JoinBatch{Header: command.Header{ID: id}, Count: uint16(count), Root: root}
 			result, err := plumbing.Of(c).Submit(ctx, event, join)
@@ -98,7 +102,8 @@ func NewJoinBatcher(ctx context.Context, wg *sync.WaitGroup, c *client.Client, e
 		},
 		sendKeys: func(ctx context.Context, codes []holdfast.AccessCode, keys ...holdfast.QueueKey) ([]Entry, error) {
 			return plumbing.Of(c).JoinOnce(ctx, event, codes, keys...)
-		}}
+		},
+	}
 }
 
 // Join adds a visitor to the queue, and returns their entry once it is committed.
@@ -114,7 +119,11 @@ func (j *JoinBatcher) Join(ctx context.Context, key holdfast.QueueKey, idempoten
 
 // JoinWithCode is an idempotent Join for a phase that needs an access code. The shard counts the entry against the
 // code; if the code gives no entry, the error is a *holdfast.Refusal.
-func (j *JoinBatcher) JoinWithCode(ctx context.Context, key holdfast.QueueKey, code holdfast.AccessCode) (Entry, error) {
+func (j *JoinBatcher) JoinWithCode(
+	ctx context.Context,
+	key holdfast.QueueKey,
+	code holdfast.AccessCode,
+) (Entry, error) {
 	return j.join(ctx, key, code, true)
 }
 
@@ -129,7 +138,11 @@ func (j *JoinBatcher) join(ctx context.Context, key holdfast.QueueKey, code hold
 	if pending == nil || idempotent {
 		if len(j.backlog) >= backlogMax {
 			j.mu.Unlock()
-			return Entry{}, &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: JoinRetryAfter, Message: TooManyJoinsMessage}
+			return Entry{}, &holdfast.Error{
+				Kind:       holdfast.Overloaded,
+				RetryAfter: JoinRetryAfter,
+				Message:    TooManyJoinsMessage,
+			}
 		}
 		pending = &pendingJoin{key: key, code: code, idempotent: idempotent, done: make(chan struct{})}
 		if !idempotent {
@@ -148,12 +161,19 @@ func (j *JoinBatcher) join(ctx context.Context, key holdfast.QueueKey, code hold
 	case <-ctx.Done():
 		// The caller gave up waiting, but the join is still committed with its batch. A retry will find the queue
 		// entry.
-		return Entry{}, &holdfast.Error{Kind: holdfast.Unavailable, RetryAfter: JoinRetryAfter, Message: "you are not in the queue yet", Err: ctx.Err()}
+		return Entry{}, &holdfast.Error{
+			Kind:       holdfast.Unavailable,
+			RetryAfter: JoinRetryAfter,
+			Message:    "you are not in the queue yet",
+			Err:        ctx.Err(),
+		}
 	}
 }
 
 // TooManyJoinsMessage is shown to a visitor who cannot join the queue because of overload.
-var TooManyJoinsMessage = locale.Message("too many people are joining right now; you are not in the queue yet. Before the draw, joining earlier gives no advantage")
+var TooManyJoinsMessage = locale.Message(
+	"too many people are joining right now; you are not in the queue yet. Before the draw, joining earlier gives no advantage",
+)
 
 // SetBatchCount tells j how many batches of joins the queue has received from all frontends. A high count slows j down.
 func (j *JoinBatcher) SetBatchCount(n uint32) { j.batchCount.Store(n) }
@@ -314,7 +334,11 @@ func (j *JoinBatcher) commitRoot(batch []*pendingJoin) {
 	for i, pending := range batch {
 		delete(j.pendingByKey, pending.key)
 		if pending.err = err; err == nil {
-			pending.entry = Entry{QueueNumber: firstNumber + holdfast.QueueNumber(i), Index: uint16(i), Path: tree.Path(i)}
+			pending.entry = Entry{
+				QueueNumber: firstNumber + holdfast.QueueNumber(i),
+				Index:       uint16(i),
+				Path:        tree.Path(i),
+			}
 		}
 	}
 	j.mu.Unlock()
@@ -393,7 +417,11 @@ func (r *recentEntries) find(key holdfast.QueueKey) (Entry, bool) {
 	if !ok {
 		return Entry{}, false
 	}
-	return Entry{QueueNumber: e.firstNumber + holdfast.QueueNumber(e.index), Index: e.index, Path: e.tree.Path(int(e.index))}, true
+	return Entry{
+		QueueNumber: e.firstNumber + holdfast.QueueNumber(e.index),
+		Index:       e.index,
+		Path:        e.tree.Path(int(e.index)),
+	}, true
 }
 
 func (r *recentEntries) add(firstNumber holdfast.QueueNumber, tree *draw.Tree, batch []*pendingJoin) {

@@ -24,7 +24,12 @@ type fakeShard struct {
 	gate          chan struct{} // if not nil, sendRoot blocks until the test closes it
 }
 
-func (b *fakeShard) sendRoot(ctx context.Context, id holdfast.CommandID, count int, root [32]byte) (holdfast.QueueNumber, error) {
+func (b *fakeShard) sendRoot(
+	ctx context.Context,
+	id holdfast.CommandID,
+	count int,
+	root [32]byte,
+) (holdfast.QueueNumber, error) {
 	if b.gate != nil {
 		<-b.gate
 	}
@@ -101,7 +106,14 @@ func TestJoinsShareACommandWhileOneIsInFlight(t *testing.T) {
 			if i == 0 {
 				block, firstNumber = 0, 0
 			}
-			if p.QueueNumber-firstNumber != holdfast.QueueNumber(p.Index) || !draw.VerifyPath(b.roots[block], uint32(b.sizes[block]), uint32(p.Index), draw.Leaf(7, key(i)), p.Path) {
+			if p.QueueNumber-firstNumber != holdfast.QueueNumber(p.Index) ||
+				!draw.VerifyPath(
+					b.roots[block],
+					uint32(b.sizes[block]),
+					uint32(p.Index),
+					draw.Leaf(7, key(i)),
+					p.Path,
+				) {
 				t.Fatalf("entry %d has number %d, index %d, and an invalid proof", i, p.QueueNumber, p.Index)
 			}
 		}
@@ -159,7 +171,11 @@ func TestJoiningTwiceMakesOneEntry(t *testing.T) {
 func TestEveryJoinIsAnswered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		refused := errors.New("refused")
-		b := &fakeShard{gate: make(chan struct{}), failures: []error{refused, refused}, commitsAnyway: []bool{false, false}}
+		b := &fakeShard{
+			gate:          make(chan struct{}),
+			failures:      []error{refused, refused},
+			commitsAnyway: []bool{false, false},
+		}
 		d := newTestJoins(t, b)
 		var told, full sync.WaitGroup
 		var mu sync.Mutex
@@ -191,7 +207,9 @@ func TestEveryJoinIsAnswered(t *testing.T) {
 		full.Wait()
 		close(b.gate)
 		told.Wait()
-		if counts["come again"] != 10 || counts["refused"] != 1+batchSizeMax || counts["placed"] != backlogMax-batchSizeMax || len(counts) != 3 {
+		if counts["come again"] != 10 || counts["refused"] != 1+batchSizeMax ||
+			counts["placed"] != backlogMax-batchSizeMax ||
+			len(counts) != 3 {
 			t.Errorf("%v", counts)
 		}
 	})
@@ -221,7 +239,13 @@ func TestFullQueueStillAnswersRepeatedJoins(t *testing.T) {
 				entry, err := d.Join(t.Context(), key(i), true)
 				want, known := joined[key(i)]
 				if known && (err != nil || entry.QueueNumber != want) || !known && !errors.Is(err, holdfast.QueueFull) {
-					t.Errorf("visitor %d, who has joined before: %t, got number %d, %v", i, known, entry.QueueNumber, err)
+					t.Errorf(
+						"visitor %d, who has joined before: %t, got number %d, %v",
+						i,
+						known,
+						entry.QueueNumber,
+						err,
+					)
 				}
 			})
 			synctest.Wait() // the first join waits at the gate, so the other seven form one batch

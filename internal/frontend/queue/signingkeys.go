@@ -60,7 +60,11 @@ const (
 )
 
 // ErrSignerUnknown means that a queue token was signed with a key that no frontend has registered with the cluster.
-var ErrSignerUnknown = apierror.New(http.StatusUnauthorized, "token_invalid", "the key that signed this token is not in the directory")
+var ErrSignerUnknown = apierror.New(
+	http.StatusUnauthorized,
+	"token_invalid",
+	"the key that signed this token is not in the directory",
+)
 
 // NewSigner generates a new key for signing queue tokens.
 func NewSigner(now time.Time) (*Signer, error) {
@@ -75,12 +79,25 @@ func NewSigner(now time.Time) (*Signer, error) {
 // NewSigningKeys generates a frontend's first key for signing queue tokens, and stores the public key in the cluster.
 // If the cluster is unreachable, NewSigningKeys still succeeds, and Run stores the key later. Visitors can poll
 // meanwhile, because a poll checks only their token's MAC, not its signature.
-func NewSigningKeys(ctx context.Context, c *client.Client, name string, log *slog.Logger, now func() time.Time) (*SigningKeys, error) {
+func NewSigningKeys(
+	ctx context.Context,
+	c *client.Client,
+	name string,
+	log *slog.Logger,
+	now func() time.Time,
+) (*SigningKeys, error) {
 	signer, err := NewSigner(now())
 	if err != nil {
 		return nil, err
 	}
-	k := &SigningKeys{client: c, frontendName: name, log: log, now: now, signer: signer, reloadLock: make(chan struct{}, 1)}
+	k := &SigningKeys{
+		client:       c,
+		frontendName: name,
+		log:          log,
+		now:          now,
+		signer:       signer,
+		reloadLock:   make(chan struct{}, 1),
+	}
 	if err := k.publish(ctx, signer); err != nil {
 		log.Warn("this frontend's signing key is not published yet; it is tried again every few seconds", "err", err)
 	}
@@ -104,8 +121,14 @@ func (k *SigningKeys) PublicKeys() []holdfast.FrontendKey {
 func (k *SigningKeys) publish(ctx context.Context, s *Signer) error {
 	ctx, cancel := context.WithTimeout(ctx, directoryTimeout)
 	defer cancel()
-	err := admin.Of(k.client).PutKey(ctx, holdfast.FrontendKey{Frontend: k.frontendName, Public: [32]byte(s.Public),
-		NotBeforeMs: k.now().Add(-clockSkew).UnixMilli(), NotAfterMs: s.signsUntil.Add(TokenLifetime + clockSkew).UnixMilli()})
+	err := admin.Of(k.client).PutKey(ctx, holdfast.FrontendKey{
+		Frontend: k.frontendName,
+		Public:   [32]byte(s.Public),
+		NotBeforeMs: k.now().
+			Add(-clockSkew).
+			UnixMilli(),
+		NotAfterMs: s.signsUntil.Add(TokenLifetime + clockSkew).UnixMilli(),
+	})
 	if err != nil {
 		return err
 	}

@@ -72,7 +72,11 @@ const (
 )
 
 // ErrTokenInvalid is returned for a queue token that is malformed, altered or meant for another event.
-var ErrTokenInvalid = apierror.New(http.StatusUnauthorized, "token_invalid", "this is not a queue token of this event; join the queue, or send the token that you were given")
+var ErrTokenInvalid = apierror.New(
+	http.StatusUnauthorized,
+	"token_invalid",
+	"this is not a queue token of this event; join the queue, or send the token that you were given",
+)
 
 var b64 = base64.RawURLEncoding
 
@@ -130,7 +134,11 @@ func signedMessage(payload []byte) []byte {
 
 // Issue sets IssuedAt, ExpiresAt and SignerID, and returns the token as text, with its MAC and signature.
 func (t *Token) Issue(keys mac.Keys, signer *Signer, now time.Time) string {
-	t.IssuedAt, t.ExpiresAt, t.SignerID = now.Truncate(time.Second), now.Add(TokenLifetime).Truncate(time.Second), signer.ID
+	t.IssuedAt, t.ExpiresAt, t.SignerID = now.Truncate(
+		time.Second,
+	), now.Add(TokenLifetime).
+		Truncate(time.Second),
+		signer.ID
 	payload := t.appendPayload(make([]byte, 0, payloadBytesMax))
 	signature := ed25519.Sign(signer.private, signedMessage(payload))
 	b := make([]byte, 0, tokenCharsMax)

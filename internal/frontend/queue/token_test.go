@@ -18,8 +18,18 @@ func someToken(t *testing.T) (Token, *Signer, mac.Keys) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return Token{Event: 7, Number: 41, Position: NotRequeued, IndexInBatch: 3, State: TokenWaiting, Key: holdfast.QueueKey{1, 2, 3}, Proof: [][32]byte{{4}, {5}}},
-		by, eventKey(7)
+	return Token{
+			Event:        7,
+			Number:       41,
+			Position:     NotRequeued,
+			IndexInBatch: 3,
+			State:        TokenWaiting,
+			Key:          holdfast.QueueKey{1, 2, 3},
+			Proof:        [][32]byte{{4}, {5}},
+		},
+		by, eventKey(
+			7,
+		)
 }
 
 func TestTokenRoundTrip(t *testing.T) {
@@ -29,13 +39,17 @@ func TestTokenRoundTrip(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got.Number != 41 || got.IndexInBatch != 3 || got.Key != tk.Key || len(got.Proof) != 2 || got.Proof[1] != tk.Proof[1] || got.Position != NotRequeued || got.SignerID != by.ID {
+	if got.Number != 41 || got.IndexInBatch != 3 || got.Key != tk.Key || len(got.Proof) != 2 ||
+		got.Proof[1] != tk.Proof[1] ||
+		got.Position != NotRequeued ||
+		got.SignerID != by.ID {
 		t.Errorf("read %+v", got)
 	}
 	if got.Expired(noon.Add(TokenLifetime-time.Second)) || !got.Expired(noon.Add(TokenLifetime)) {
 		t.Error("the token is not valid for exactly TokenLifetime")
 	}
-	if got.NeedsRenewal(noon.Add(TokenLifetime/2-time.Second)) || !got.NeedsRenewal(noon.Add(TokenLifetime/2+time.Second)) {
+	if got.NeedsRenewal(noon.Add(TokenLifetime/2-time.Second)) ||
+		!got.NeedsRenewal(noon.Add(TokenLifetime/2+time.Second)) {
 		t.Error("the renewal is not due in the second half of the token's life")
 	}
 	if !verifySignature(text, by.Public) {
@@ -98,7 +112,13 @@ func TestTokenCannotChooseItsKey(t *testing.T) {
 	// A signature over the bare payload, without the prefix that signedMessage adds, must be refused even with the
 	// right key.
 	payload := tk.appendPayload(nil)
-	forged := tokenPrefix + b64.EncodeToString(payload) + "." + b64.EncodeToString(key.Append(nil, payload)) + "." + b64.EncodeToString(ed25519.Sign(by.private, payload))
+	forged := tokenPrefix + b64.EncodeToString(
+		payload,
+	) + "." + b64.EncodeToString(
+		key.Append(nil, payload),
+	) + "." + b64.EncodeToString(
+		ed25519.Sign(by.private, payload),
+	)
 	if verifySignature(forged, by.Public) {
 		t.Error("a signature without the domain prefix is accepted")
 	}

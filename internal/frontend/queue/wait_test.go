@@ -48,7 +48,10 @@ func TestWaitGrowsOnlyWithAReason(t *testing.T) {
 			if high == 0 {
 				continue
 			}
-			if end := at.Add(high); cause == WaitNormal && !due.IsZero() && end.After(due.Add(time.Duration(float64(high)*(1/slowdownFactor-1))+time.Second)) {
+			if end := at.Add(
+				high,
+			); cause == WaitNormal && !due.IsZero() &&
+				end.After(due.Add(time.Duration(float64(high)*(1/slowdownFactor-1))+time.Second)) {
 				t.Fatalf("at %v per second the end moved from %v to %v without a cause", phase.rate, due, end)
 			} else {
 				due = end
@@ -73,7 +76,11 @@ func TestWaitIsNotMeasuredDuringAPause(t *testing.T) {
 	}
 	at, _ = advanceQueue(&o, at, served, 20, 60)
 	if after, _, _ := o.estimate(at, 1000); after > before+before/10 {
-		t.Errorf("the wait is %v after the pause and was %v before it: the pause must not count as a lower rate", after, before)
+		t.Errorf(
+			"the wait is %v after the pause and was %v before it: the pause must not count as a lower rate",
+			after,
+			before,
+		)
 	}
 }
 
@@ -104,7 +111,13 @@ func (e *WaitEstimator) estimate(now time.Time, entries uint64) (low, high time.
 func TestPollsStayWithinTheBudget(t *testing.T) {
 	for _, c := range []struct{ waiting, budget int }{{100, 5000}, {100_000, 5000}, {700_000, 5000}, {14_000_000, 100_000}} {
 		for _, seed := range []string{"", "00"} {
-			d := StatusDocument{Seed: seed, Joined: uint32(c.waiting + 500), CalledUpTo: 500, TurnsPerSecondMin: 30, TurnsPerSecondMax: 40}
+			d := StatusDocument{
+				Seed:              seed,
+				Joined:            uint32(c.waiting + 500),
+				CalledUpTo:        500,
+				TurnsPerSecondMin: 30,
+				TurnsPerSecondMax: 40,
+			}
 			d.SetPollIntervals(c.budget, 2*time.Minute, time.Hour)
 			perSecond := 0.0
 			for ahead := 0; ahead < c.waiting; ahead += 20 {

@@ -34,7 +34,12 @@ type Order struct {
 // Orders returns all orders of an event, oldest first. If vault is set, the buyers' personal data is included,
 // and c must have the settlement or operator role. An error ends the sequence early. The iterator sleeps at intervals,
 // so that a large report does not slow down buyers' requests (see package pace).
-func Orders(ctx context.Context, c *client.Client, vault *person.Vault, event holdfast.EventRef) iter.Seq2[Order, error] {
+func Orders(
+	ctx context.Context,
+	c *client.Client,
+	vault *person.Vault,
+	event holdfast.EventRef,
+) iter.Seq2[Order, error] {
 	return func(yield func(Order, error) bool) {
 		var pacer pace.Pacer
 		for page, err := range plumbing.Of(c).OrderPages(ctx, event, vault != nil) {
@@ -152,8 +157,19 @@ func TicketTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 			if t.SeatReturned {
 				seats = nil
 			}
-			cells := o.row(e, t.Amounts, o.booked(holdfast.PartTicket, t.Number), ordersummary.TicketName(o.Code, t.Number),
-				kind, t.Status.String(), name.Section, name.Row, name.Number, e.Spec.Tiers[t.Tier].Name, priceType)
+			cells := o.row(
+				e,
+				t.Amounts,
+				o.booked(holdfast.PartTicket, t.Number),
+				ordersummary.TicketName(o.Code, t.Number),
+				kind,
+				t.Status.String(),
+				name.Section,
+				name.Row,
+				name.Number,
+				e.Spec.Tiers[t.Tier].Name,
+				priceType,
+			)
 			rows = append(rows, o.appendAnswers(cells, e, seats))
 		}
 		for _, kind := range []holdfast.LedgerPartKind{holdfast.PartOrderFee, holdfast.PartKeptFees, holdfast.PartCredit} {

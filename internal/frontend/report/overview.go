@@ -157,8 +157,13 @@ func (o *Overview) addFunnel(s *view.Sales) {
 	checkouts := o.Orders + int(d.Cancelled+d.NotPaid)
 	holds := checkouts + int(d.Released+d.Expired) + s.Event.Holds
 	o.Reasons = []Count{
-		{"gave the seats back before checkout", int(d.Released)}, {"let the hold expire before checkout", int(d.Expired)},
-		{"gave the seats back at payment", int(d.Cancelled)}, {"were declined or did not pay in time", int(d.NotPaid)},
+		{
+			"gave the seats back before checkout",
+			int(d.Released),
+		},
+		{"let the hold expire before checkout", int(d.Expired)},
+		{"gave the seats back at payment", int(d.Cancelled)},
+		{"were declined or did not pay in time", int(d.NotPaid)},
 	}
 	if q := s.Queue; q != nil {
 		o.Funnel = []Count{{"joined the queue", int(q.Joined)}, {"entered the shop", o.Queue.Admitted}}
@@ -183,13 +188,19 @@ func alerts(s *view.Sales) []Alert {
 	// treat the account as connected if anything was sold in the last minute.
 	connected := slices.Contains(s.Event.PaymentAccounts, account) || s.SoldLastMinute > 0
 	if rules.Enabled() && s.Event.Sale == holdfast.SaleOpen && !connected {
-		all = append(all, Alert{"Payments are not connected", "No frontend has lately reported for the payment account " +
-			account.Name + ". If this lasts, buyers cannot pay: tell the operator.", nil})
+		all = append(
+			all,
+			Alert{"Payments are not connected", "No frontend has lately reported for the payment account " +
+				account.Name + ". If this lasts, buyers cannot pay: tell the operator.", nil},
+		)
 	}
 	if p.RecentUnpaid >= unpaidAtLeast && p.RecentUnpaid > p.RecentPaid {
-		all = append(all, Alert{"Payments are failing", fmt.Sprintf("%d of %d payments in the last 30 minutes were not "+
-			"completed. Check the payment provider, and consider a pause.",
-			p.RecentUnpaid, p.RecentUnpaid+p.RecentPaid), nil})
+		all = append(
+			all,
+			Alert{"Payments are failing", fmt.Sprintf("%d of %d payments in the last 30 minutes were not "+
+				"completed. Check the payment provider, and consider a pause.",
+				p.RecentUnpaid, p.RecentUnpaid+p.RecentPaid), nil},
+		)
 	}
 	add := func(p sales.Problem, title, text string) {
 		if p.Count > 0 {
@@ -198,7 +209,11 @@ func alerts(s *view.Sales) []Alert {
 	}
 	add(p.StuckPayments, "Payments stuck", "The payment provider refuses them or does not answer. Tell the operator.")
 	add(p.StuckRefunds, "Refunds stuck", "These buyers do not have their money yet. Try again, or return it by hand.")
-	add(p.StuckMails, "Mails refused", "These buyers may lack their tickets. Correct the addresses and send them again.")
+	add(
+		p.StuckMails,
+		"Mails refused",
+		"These buyers may lack their tickets. Correct the addresses and send them again.",
+	)
 	add(p.StuckWebhooks, "Webhooks refused", "Your own system has not been told of these orders.")
 	add(p.UnpaidOrders, "Orders unpaid", "The money could not be captured. The buyers are asked to pay again.")
 	add(p.Disputes, "Payments disputed", "The tickets are suspended. Answer the disputes at the payment provider.")

@@ -39,20 +39,40 @@ func must[T any](v T, err error) T {
 
 func newTheatre(t *testing.T) *theatre {
 	const zone = "Europe/Berlin"
-	spec := eventspec.Spec{Name: "play", Currency: "eur",
-		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", FeeBps: 1000, TaxBps: 2000, KeepFees: true, AllowInvoices: true},
-		Tiers:        []eventspec.Tier{{Name: "seat", PriceMinor: 50_00}, {Name: "standing", PriceMinor: 20_00}},
-		Prices:       eventspec.Prices{Types: []eventspec.PriceType{{Name: "adult"}, {Name: "child", TierMinor: []int64{25_00, 10_00}}}},
-		Sections: []eventspec.Section{{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 10}}},
-			{Name: "Pit", Tier: eventspec.TierOf(1), Capacity: 2000}},
+	spec := eventspec.Spec{
+		Name:     "play",
+		Currency: "eur",
+		PaymentRules: eventspec.PaymentRules{
+			Mode:          holdfast.ModeTest,
+			Account:       "acct",
+			FeeBps:        1000,
+			TaxBps:        2000,
+			KeepFees:      true,
+			AllowInvoices: true,
+		},
+		Tiers: []eventspec.Tier{{Name: "seat", PriceMinor: 50_00}, {Name: "standing", PriceMinor: 20_00}},
+		Prices: eventspec.Prices{
+			Types: []eventspec.PriceType{{Name: "adult"}, {Name: "child", TierMinor: []int64{25_00, 10_00}}},
+		},
+		Sections: []eventspec.Section{
+			{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 10}}},
+			{Name: "Pit", Tier: eventspec.TierOf(1), Capacity: 2000},
+		},
 		Questions: []eventspec.Question{{Name: "diet", Label: "Diet", PerTicket: true}},
 		Phases: []eventspec.Phase{{Name: "early", Opens: must(timezone.Parse("2025-12-01 10:00", zone))},
-			{Name: "general", Opens: must(timezone.Parse("2026-01-01 18:00", zone))}}}
+			{Name: "general", Opens: must(timezone.Parse("2026-01-01 18:00", zone))}},
+	}
 	spec.TimeZone.Name, spec.TimeZone.Release = zone, timezone.Release()
 	spec.AddExtra("Parking", 5_00, 10, 2)
 	cluster := testcluster.New(t, testcluster.Config{})
 	c := cluster.Client()
-	return &theatre{T: t, cluster: cluster, client: c, vault: person.NewVault(person.RandomMasterKeys(), plumbing.Of(c)), event: cluster.LoadEvent(spec)}
+	return &theatre{
+		T:       t,
+		cluster: cluster,
+		client:  c,
+		vault:   person.NewVault(person.RandomMasterKeys(), plumbing.Of(c)),
+		event:   cluster.LoadEvent(spec),
+	}
 }
 
 var pit = client.General{Count: 1}
@@ -76,10 +96,23 @@ func (s *theatre) beginPayment(h client.HoldRef, how holdfast.CaptureMethod) hol
 func (s *theatre) buy(h client.HoldRef, name string, answers ...person.Answer) holdfast.OrderID {
 	p := person.Person{Name: name, Mail: fmt.Sprint("b", s.buyers, "@example.org")}
 	p.Answers, _ = person.NewAnswers(answers)
-	must(0, plumbing.Of(s.client).PutPerson(s.Context(), s.event, h.Hold, must(s.vault.Encrypt(s.Context(), s.event.ID, h.Hold, p))))
-	return must(s.client.Sell(s.Context(), client.SellRequest{Event: s.event, Hold: h.Hold, SaleKind: holdfast.SoldByPayment,
-		Attempt: 1, Amount: s.beginPayment(h, holdfast.CaptureAutomatic).Amount, Payment: fmt.Sprint("pi_", s.buyers),
-		Mode: holdfast.ModeTest, Account: "acct"})).ID
+	must(
+		0,
+		plumbing.Of(s.client).
+			PutPerson(s.Context(), s.event, h.Hold, must(s.vault.Encrypt(s.Context(), s.event.ID, h.Hold, p))),
+	)
+	return must(
+		s.client.Sell(s.Context(), client.SellRequest{
+			Event:    s.event,
+			Hold:     h.Hold,
+			SaleKind: holdfast.SoldByPayment,
+			Attempt:  1,
+			Amount:   s.beginPayment(h, holdfast.CaptureAutomatic).Amount,
+			Payment:  fmt.Sprint("pi_", s.buyers),
+			Mode:     holdfast.ModeTest,
+			Account:  "acct",
+		}),
+	).ID
 }
 
 func (s *theatre) invoice(h client.HoldRef) {
@@ -119,13 +152,17 @@ func TestReportsOfASale(t *testing.T) {
 	s.cluster.SetWall(time.Date(2026, 1, 1, 23, 30, 0, 0, time.UTC))
 	friends := s.buy(s.hold(client.SeatIndexes{2, 3, 4}), "Ärzte")
 	for seat, back := range map[holdfast.SeatIndex]bool{3: false, 4: true} {
-		must(s.client.Refund(ctx, client.RefundRequest{Event: s.event, Order: friends, Seats: []holdfast.SeatIndex{seat},
-			ReturnSeats: back, Reason: holdfast.RefundBuyer}))
+		must(
+			s.client.Refund(ctx, client.RefundRequest{Event: s.event, Order: friends, Seats: []holdfast.SeatIndex{seat},
+				ReturnSeats: back, Reason: holdfast.RefundBuyer}),
+		)
 	}
 	must(plumbing.Of(s.client).ErasePersons(ctx, []holdfast.HoldID{s.buy(s.hold(pit), "Erased").Hold()}))
 	s.invoice(s.hold(pit))
 
-	s.shows("tickets", `name|kind|state|section|row|seat|tier|price_type|phase|payment|price|fees|tax|total|revenue|answer_diet
+	s.shows(
+		"tickets",
+		`name|kind|state|section|row|seat|tier|price_type|phase|payment|price|fees|tax|total|revenue|answer_diet
 Zander|ticket|valid|Stalls|A|1|seat|adult|early|pi_1|50.00|5.00|11.00|66.00|66.00|
 Zander|ticket|valid|Stalls|A|2|seat|child|early|pi_1|25.00|2.50|5.50|33.00|33.00|no nuts
 Zander|extra|valid|Parking|||Parking||early|pi_1|5.00|0.50|1.10|6.60|6.60|
@@ -135,7 +172,8 @@ Zander|extra|valid|Parking|||Parking||early|pi_1|5.00|0.50|1.10|6.60|6.60|
 Ärzte|ticket|refunded|Stalls|A|5|seat|adult|general|pi_2|50.00|5.00|11.00|66.00|0.00|
 Ärzte|kept_fees|||||||general|pi_2|0.00|0.00|0.00|0.00|12.00|
 |ticket|valid|Pit|||standing|adult|general|pi_3|20.00|2.00|4.40|26.40|26.40|
-|ticket|valid|Pit|||standing|adult|general|press|20.00|2.00|4.40|26.40|26.40|`)
+|ticket|valid|Pit|||standing|adult|general|press|20.00|2.00|4.40|26.40|26.40|`,
+	)
 	s.shows("orders", `mail|sold_at|tickets|tiers|sold_by|fees|tax|total|revenue|captured|refund_pending|answer_diet
 b1@example.org|2026-01-01 01:00:00|2|seat; Parking|payment|8.50|18.70|112.20|112.20|112.20|0.00|no nuts
 b2@example.org|2026-01-02 00:30:00|1|seat|payment|15.00|33.00|198.00|78.00|198.00|120.00|
@@ -182,7 +220,12 @@ func TestOrdersAreFromOneState(t *testing.T) {
 	for o, err := range Orders(t.Context(), s.client, s.vault, s.event) {
 		if count++; count == 1 {
 			s.invoice(s.hold(pit))
-			must(s.client.Refund(t.Context(), client.RefundRequest{Event: s.event, Order: last, Reason: holdfast.RefundBuyer, All: true}))
+			must(
+				s.client.Refund(
+					t.Context(),
+					client.RefundRequest{Event: s.event, Order: last, Reason: holdfast.RefundBuyer, All: true},
+				),
+			)
 		}
 		if err != nil || o.State != holdfast.OrderPaid || o.Person.Name != strings.TrimPrefix(o.Payment, "press") {
 			t.Fatal(count, o.State, o.Person.Name, err)
@@ -204,9 +247,20 @@ func TestDropOutsAndAlerts(t *testing.T) {
 	if o := NewOverview(new(must(s.client.Sales(ctx, s.event)))); len(o.Alerts) > 0 || o.SoldLastMinute != 1 {
 		t.Errorf("%+v", o)
 	}
-	refund := must(s.client.Refund(ctx, client.RefundRequest{Event: s.event, Order: order, Reason: holdfast.RefundOrganizer, All: true}))
-	must(0, s.client.ReportEffect(ctx, client.EffectReport{Event: s.event, Effect: refund.Effect, Result: holdfast.EffectFailed,
-		Amount: holdfast.Money{AmountMinor: 26_40, Currency: "eur"}}))
+	refund := must(
+		s.client.Refund(
+			ctx,
+			client.RefundRequest{Event: s.event, Order: order, Reason: holdfast.RefundOrganizer, All: true},
+		),
+	)
+	must(
+		0,
+		s.client.ReportEffect(
+			ctx,
+			client.EffectReport{Event: s.event, Effect: refund.Effect, Result: holdfast.EffectFailed,
+				Amount: holdfast.Money{AmountMinor: 26_40, Currency: "eur"}},
+		),
+	)
 	// Abandon ten holds. Five of them have a payment in progress; four of those expire and one is released. Of the
 	// other five, three expire and two are released.
 	for i := range 10 {
@@ -228,7 +282,15 @@ func TestDropOutsAndAlerts(t *testing.T) {
 	for _, a := range o.Alerts {
 		titles = append(titles, a.Title)
 	}
-	got := fmt.Sprintf("%+v\n%v\n%q\n%d %d %d", o.DropOuts, o.Funnel, titles, o.Total.Held, o.Phases[0].Held, o.SoldLastMinute)
+	got := fmt.Sprintf(
+		"%+v\n%v\n%q\n%d %d %d",
+		o.DropOuts,
+		o.Funnel,
+		titles,
+		o.Total.Held,
+		o.Phases[0].Held,
+		o.SoldLastMinute,
+	)
 	if got != `{Released:2 Expired:3 Cancelled:1 NotPaid:4}
 [{held seats 12} {checked out 6} {bought 1}]
 ["Payments are not connected" "Payments are failing" "Refunds stuck: 1"]
@@ -241,10 +303,17 @@ func TestDropOutsAndAlerts(t *testing.T) {
 // each second, and nine of them enter the shop.
 func TestWaitingTimes(t *testing.T) {
 	const drawMs = 600_000
-	s := view.Sales{Queue: &holdfast.Queue{QueueSummary: holdfast.QueueSummary{DrawnAt: holdfast.WallTime(drawMs), Tail: 3000, CalledUpTo: 1000}}}
+	s := view.Sales{
+		Queue: &holdfast.Queue{
+			QueueSummary: holdfast.QueueSummary{DrawnAt: holdfast.WallTime(drawMs), Tail: 3000, CalledUpTo: 1000},
+		},
+	}
 	s.Event.Sale, s.AtMs, s.QueueHistory = holdfast.SaleOpen, drawMs+100_000, []sales.Sample{{AtMs: 1, Tail: 3000}}
 	for second := uint32(0); second <= 100; second += 20 {
-		s.QueueHistory = append(s.QueueHistory, sales.Sample{AtMs: drawMs + 1000*int64(second), Tail: 3000, Called: 10 * second, Admitted: 9 * second})
+		s.QueueHistory = append(
+			s.QueueHistory,
+			sales.Sample{AtMs: drawMs + 1000*int64(second), Tail: 3000, Called: 10 * second, Admitted: 9 * second},
+		)
 	}
 	want := Queue{Waiting: 2000, Admitted: 900, AdmittedLastMinute: 540, Pace: limitedByTexts[0], WaitMeanMs: 50_500,
 		WaitLongestMs: 100_000, WaitExpectedMs: 200_000}

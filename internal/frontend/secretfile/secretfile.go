@@ -74,7 +74,10 @@ func Parse(data []byte) (*Set, error) {
 		secret, ok := decode(text)
 		switch {
 		case !ok:
-			return nil, fmt.Errorf("line %d is not 32 bytes in hex or base64; make a secret with: openssl rand -hex 32", number+1)
+			return nil, fmt.Errorf(
+				"line %d is not 32 bytes in hex or base64; make a secret with: openssl rand -hex 32",
+				number+1,
+			)
 		case slices.Contains(s.Secrets, secret):
 			return nil, fmt.Errorf("line %d repeats an earlier secret", number+1)
 		case len(s.Secrets) == secretsMax:
@@ -102,7 +105,13 @@ func decode(text string) (s Secret, ok bool) {
 // Error messages refer to path by settingName.
 func Open(path, envVar, settingName string, log *slog.Logger) (get func() *Set, err error) {
 	fail := func(message string, err error) error {
-		return &holdfast.Error{Kind: holdfast.Invalid, Op: "read secrets", Field: settingName, Message: message, Err: err}
+		return &holdfast.Error{
+			Kind:    holdfast.Invalid,
+			Op:      "read secrets",
+			Field:   settingName,
+			Message: message,
+			Err:     err,
+		}
 	}
 	if path == "" {
 		set, err := Parse([]byte(os.Getenv(envVar)))
@@ -117,8 +126,11 @@ func Open(path, envVar, settingName string, log *slog.Logger) (get func() *Set, 
 			return nil, fail(path, err)
 		}
 		if last != nil && !slices.Contains(next.Secrets, last.Secrets[last.ActiveIndex(time.Now())]) {
-			return nil, fail(path+" lacks the secret that is in use: without it, visitors would lose their queue entries and links; "+
-				"add the new one as the last line and keep the others, or restart this frontend to drop it at once", nil)
+			return nil, fail(
+				path+" lacks the secret that is in use: without it, visitors would lose their queue entries and links; "+
+					"add the new one as the last line and keep the others, or restart this frontend to drop it at once",
+				nil,
+			)
 		}
 		return next, nil
 	}, path)

@@ -39,7 +39,13 @@ func (c *counting) Capture(_ context.Context, operation payment.Operation) (paym
 	c.seconds[time.Now().Unix()]++
 	c.mu.Unlock()
 	time.Sleep(c.latency)
-	return payment.Payment{Ref: operation.Payment, Key: operation.Key, Status: payment.StatusCaptured, Amount: operation.Amount, CapturedMinor: operation.Amount.AmountMinor}, nil
+	return payment.Payment{
+		Ref:           operation.Payment,
+		Key:           operation.Key,
+		Status:        payment.StatusCaptured,
+		Amount:        operation.Amount,
+		CapturedMinor: operation.Amount.AmountMinor,
+	}, nil
 }
 
 // After a provider outage, up to 100,000 payments are waiting to be captured. Several workers must capture each exactly once,
@@ -61,8 +67,11 @@ func TestBacklogDrainsAtRateLimit(t *testing.T) {
 		var running sync.WaitGroup
 		var all []*settlement.Worker
 		for i := range workers {
-			w, err := settlement.New(ctx, settlement.Config{Client: c, Provider: bank, Name: fmt.Sprint("w", i), ReconcileEvery: -1,
-				RateLimits: payment.RateLimits{ReadsPerSecond: rate, WritesPerSecond: rate}})
+			w, err := settlement.New(
+				ctx,
+				settlement.Config{Client: c, Provider: bank, Name: fmt.Sprint("w", i), ReconcileEvery: -1,
+					RateLimits: payment.RateLimits{ReadsPerSecond: rate, WritesPerSecond: rate}},
+			)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -184,7 +193,10 @@ func sellUncaptured(t *testing.T, c *client.Client, event holdfast.EventRef, cou
 		cmds := make([]command.Command, size)
 		for i := range cmds {
 			n := from + i + 1
-			cmds[i] = &command.Hold{Buyer: holdfast.BuyerID{byte(n >> 16), byte(n >> 8), byte(n), 1}, Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}}}
+			cmds[i] = &command.Hold{
+				Buyer:      holdfast.BuyerID{byte(n >> 16), byte(n >> 8), byte(n), 1},
+				Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}},
+			}
 		}
 		holds := do(cmds)
 		if total.Currency == "" {
@@ -196,8 +208,21 @@ func sellUncaptured(t *testing.T, c *client.Client, event holdfast.EventRef, cou
 		}
 		begins, sells := make([]command.Command, size), make([]command.Command, size)
 		for i, h := range holds {
-			begins[i] = &command.BeginPayment{Buyer: cmds[i].(*command.Hold).Buyer, Hold: h.Hold, Attempt: 1, Amount: total}
-			sells[i] = &command.Sell{Hold: h.Hold, SaleKind: holdfast.SoldByPayment, Attempt: 1, Amount: total, Payment: fmt.Sprint("pi_", from+i), Mode: holdfast.ModeTest, Account: "acct_sandbox"}
+			begins[i] = &command.BeginPayment{
+				Buyer:   cmds[i].(*command.Hold).Buyer,
+				Hold:    h.Hold,
+				Attempt: 1,
+				Amount:  total,
+			}
+			sells[i] = &command.Sell{
+				Hold:     h.Hold,
+				SaleKind: holdfast.SoldByPayment,
+				Attempt:  1,
+				Amount:   total,
+				Payment:  fmt.Sprint("pi_", from+i),
+				Mode:     holdfast.ModeTest,
+				Account:  "acct_sandbox",
+			}
 		}
 		do(begins)
 		do(sells)

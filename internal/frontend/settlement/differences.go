@@ -47,7 +47,14 @@ var repairAdvice = map[DifferenceKind]string{
 
 // repairable lists the differences that can be repaired by reading the payment from the provider and reporting its
 // state to the shard.
-var repairable = []DifferenceKind{ChargedWithoutRecord, AuthorisedWithoutRecord, ChargedAfterAttemptEnded, AuthorisedAfterAttemptEnded, DisputeDiffers, RefundMissingAtProvider}
+var repairable = []DifferenceKind{
+	ChargedWithoutRecord,
+	AuthorisedWithoutRecord,
+	ChargedAfterAttemptEnded,
+	AuthorisedAfterAttemptEnded,
+	DisputeDiffers,
+	RefundMissingAtProvider,
+}
 
 // Difference describes a payment on which the payment provider's records and the cluster's disagree.
 type Difference struct {
@@ -70,8 +77,12 @@ type Difference struct {
 func newDifference(kind DifferenceKind, recorded *holdfast.Payment, p *payment.Payment) Difference {
 	d := Difference{Kind: kind, RepairAdvice: repairAdvice[kind]}
 	if recorded != nil {
-		d.Payment, d.Hold, d.Attempt, d.ShardState = payment.Ref(recorded.Ref), recorded.Hold, recorded.Attempt, recorded.State
-		d.shardCapturedMinor, d.ShardMinor, d.Currency, d.Effect = recorded.Ledger.Captured, recorded.Ledger.Captured-refundedByProvider(recorded), recorded.Amount.Currency, recorded.Effect
+		d.Payment, d.Hold, d.Attempt, d.ShardState = payment.Ref(
+			recorded.Ref,
+		), recorded.Hold, recorded.Attempt, recorded.State
+		d.shardCapturedMinor, d.ShardMinor, d.Currency, d.Effect = recorded.Ledger.Captured, recorded.Ledger.Captured-refundedByProvider(
+			recorded,
+		), recorded.Amount.Currency, recorded.Effect
 	}
 	if p != nil {
 		d.Payment, d.Hold, d.Attempt, d.ProviderStatus = p.Ref, p.Key.Hold, p.Key.Attempt, p.Status
@@ -91,7 +102,8 @@ func compareStates(recorded *holdfast.Payment, p *payment.Payment) DifferenceKin
 	case isFullyRefunded(recorded, p):
 		return ""
 	case p == nil:
-		if recorded.Ref != "" && (recorded.State == holdfast.PaymentCaptured || recorded.State == holdfast.PaymentCapturing) {
+		if recorded.Ref != "" &&
+			(recorded.State == holdfast.PaymentCaptured || recorded.State == holdfast.PaymentCapturing) {
 			return MissingAtProvider
 		}
 		return ""
@@ -135,7 +147,9 @@ func isFullyRefunded(recorded *holdfast.Payment, p *payment.Payment) bool {
 	if p != nil {
 		left = p.CapturedMinor - p.RefundedMinor
 	}
-	return recorded.State == holdfast.PaymentCaptured && recorded.Dispute == 0 && recorded.Ledger.Owed == 0 && recorded.Ledger.Captured == recorded.Ledger.Refunded && left <= recorded.Ledger.ManuallyRefunded
+	return recorded.State == holdfast.PaymentCaptured && recorded.Dispute == 0 && recorded.Ledger.Owed == 0 &&
+		recorded.Ledger.Captured == recorded.Ledger.Refunded &&
+		left <= recorded.Ledger.ManuallyRefunded
 }
 
 // compareCaptured returns how the provider's record of a payment differs from the shard's, or "" if there is nothing to

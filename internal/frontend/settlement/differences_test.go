@@ -12,7 +12,13 @@ import (
 func TestRefundsEndDifferences(t *testing.T) {
 	eur := func(minor int64) holdfast.Money { return holdfast.Money{AmountMinor: minor, Currency: "eur"} }
 	at := func(status payment.Status, amount, captured, refunded int64) *payment.Payment {
-		return &payment.Payment{Ref: "pi_1", Status: status, Amount: eur(amount), CapturedMinor: captured, RefundedMinor: refunded}
+		return &payment.Payment{
+			Ref:           "pi_1",
+			Status:        status,
+			Amount:        eur(amount),
+			CapturedMinor: captured,
+			RefundedMinor: refunded,
+		}
 	}
 	for _, c := range []struct {
 		kind DifferenceKind
@@ -23,7 +29,13 @@ func TestRefundsEndDifferences(t *testing.T) {
 		{AmountDiffers, at(payment.StatusCaptured, 90, 90, 0)},
 		{CapturedDiffers, at(payment.StatusCaptured, 100, 60, 0)},
 	} {
-		known := holdfast.Payment{Ref: "pi_1", State: holdfast.PaymentCaptured, Amount: eur(100), Ledger: holdfast.Ledger{Captured: 100}, Order: holdfast.OrderID{1}}
+		known := holdfast.Payment{
+			Ref:    "pi_1",
+			State:  holdfast.PaymentCaptured,
+			Amount: eur(100),
+			Ledger: holdfast.Ledger{Captured: 100},
+			Order:  holdfast.OrderID{1},
+		}
 		if got := compareStates(&known, c.p); got != c.kind {
 			t.Errorf("the difference is %q, want %q", got, c.kind)
 		}
@@ -39,7 +51,13 @@ func TestRefundsEndDifferences(t *testing.T) {
 
 	// The buyer paid 100, and 40 were refunded before the shard learned of the payment. The shard records only the
 	// remaining 60, which must not be reported as a difference.
-	unmatched := holdfast.Payment{Ref: "pi_1", State: holdfast.PaymentReturned, Amount: eur(60), Ledger: holdfast.Ledger{Captured: 60, Refunded: 60}, Unmatched: true}
+	unmatched := holdfast.Payment{
+		Ref:       "pi_1",
+		State:     holdfast.PaymentReturned,
+		Amount:    eur(60),
+		Ledger:    holdfast.Ledger{Captured: 60, Refunded: 60},
+		Unmatched: true,
+	}
 	if got := compareStates(&unmatched, at(payment.StatusCaptured, 100, 100, 100)); got != "" {
 		t.Errorf("an unmatched payment has the difference %q", got)
 	}

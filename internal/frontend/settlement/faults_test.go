@@ -83,9 +83,20 @@ func (w *world) startIn(fault sandbox.Fault) {
 	}
 	w.settled(10 * time.Minute)
 
-	strange, err := stripe.New(stripe.Config{APIKey: payment.NewSecret("sk_test_another"), BaseURL: "http://bank", Transport: w.bank.Transport()})
+	strange, err := stripe.New(
+		stripe.Config{
+			APIKey:    payment.NewSecret("sk_test_another"),
+			BaseURL:   "http://bank",
+			Transport: w.bank.Transport(),
+		},
+	)
 	w.must(err)
-	if _, err := settlement.New(w.ctx, settlement.Config{Client: w.client, Provider: strange, Name: "strange"}); payment.KindOf(err) != payment.WrongAccount {
+	if _, err := settlement.New(
+		w.ctx,
+		settlement.Config{Client: w.client, Provider: strange, Name: "strange"},
+	); payment.KindOf(
+		err,
+	) != payment.WrongAccount {
 		t.Errorf("keys of an unknown account: %v", err)
 	}
 }
@@ -192,11 +203,26 @@ func TestMoneyMatchesSeatsUnderRandomFaults(t *testing.T) {
 	seeds := cmp.Or(*seedsFlag, soak.Pick(6, 200))
 	for seed := *seedFlag; seed < *seedFlag+uint64(seeds); seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			inWorld(t, sandbox.Config{Seed: seed, Latency: sandbox.Latency{Base: 50 * time.Millisecond, Mean: 300 * time.Millisecond, Max: 5 * time.Second},
-				Webhooks: sandbox.Webhooks{Spread: 90 * time.Second, DuplicatesPerMille: 300, LostPerMille: 200}}, func(t *testing.T, w *world) {
-				w.schedule(rand.New(rand.NewPCG(seed, 7)))
-				w.settled(3 * time.Hour)
-			})
+			inWorld(
+				t,
+				sandbox.Config{
+					Seed: seed,
+					Latency: sandbox.Latency{
+						Base: 50 * time.Millisecond,
+						Mean: 300 * time.Millisecond,
+						Max:  5 * time.Second,
+					},
+					Webhooks: sandbox.Webhooks{
+						Spread:             90 * time.Second,
+						DuplicatesPerMille: 300,
+						LostPerMille:       200,
+					},
+				},
+				func(t *testing.T, w *world) {
+					w.schedule(rand.New(rand.NewPCG(seed, 7)))
+					w.settled(3 * time.Hour)
+				},
+			)
 		})
 	}
 }
@@ -237,10 +263,32 @@ type plan struct {
 }
 
 func drawBuyer(r *rand.Rand, buyer byte) plan {
-	methods := []string{"", "pm_card_visa", "pm_card_visa", "pm_card_visa", "pm_card_visa_chargeDeclined", "pm_sandbox_late", "pm_sandbox_lateDecline",
-		"pm_sandbox_captureFail", "pm_card_pendingRefund", "pm_sandbox_shortAuthorisation", "pm_sandbox_hang"}
-	p := plan{buyer: buyer, places: uint8(1 + r.IntN(3)), capture: manual, comes: time.Duration(r.IntN(120)) * time.Second,
-		thinks: time.Duration(r.IntN(60)) * time.Second, method: methods[r.IntN(len(methods))], attempts: 1, returns: r.IntN(2) == 0, refunds: r.IntN(4) == 0}
+	methods := []string{
+		"",
+		"pm_card_visa",
+		"pm_card_visa",
+		"pm_card_visa",
+		"pm_card_visa_chargeDeclined",
+		"pm_sandbox_late",
+		"pm_sandbox_lateDecline",
+		"pm_sandbox_captureFail",
+		"pm_card_pendingRefund",
+		"pm_sandbox_shortAuthorisation",
+		"pm_sandbox_hang",
+	}
+	p := plan{
+		buyer:   buyer,
+		places:  uint8(1 + r.IntN(3)),
+		capture: manual,
+		comes:   time.Duration(r.IntN(120)) * time.Second,
+		thinks: time.Duration(
+			r.IntN(60),
+		) * time.Second,
+		method:   methods[r.IntN(len(methods))],
+		attempts: 1,
+		returns:  r.IntN(2) == 0,
+		refunds:  r.IntN(4) == 0,
+	}
 	if r.IntN(3) == 0 {
 		p.capture = atOnce
 	}
@@ -299,8 +347,10 @@ func (w *world) trouble(ctx context.Context, r *rand.Rand) {
 		switch r.IntN(8) {
 		case 0, 1, 2:
 			dos := sandbox.FaultKinds()
-			_ = w.bank.SetFaults(sandbox.Fault{Kind: dos[r.IntN(len(dos))], Op: ops[r.IntN(len(ops))], Count: 1 + r.IntN(4)},
-				sandbox.Fault{Kind: dos[r.IntN(len(dos))], Op: ops[r.IntN(len(ops))], Count: 1 + r.IntN(4)})
+			_ = w.bank.SetFaults(
+				sandbox.Fault{Kind: dos[r.IntN(len(dos))], Op: ops[r.IntN(len(ops))], Count: 1 + r.IntN(4)},
+				sandbox.Fault{Kind: dos[r.IntN(len(dos))], Op: ops[r.IntN(len(ops))], Count: 1 + r.IntN(4)},
+			)
 		case 3:
 			_ = w.bank.SetFaults(sandbox.Fault{Kind: sandbox.Down, ForMs: int64(1+r.IntN(60)) * 1000})
 		case 4:
@@ -308,7 +358,14 @@ func (w *world) trouble(ctx context.Context, r *rand.Rand) {
 		case 5:
 			w.cluster.DropReply(1 + r.IntN(2))
 		case 6:
-			w.cluster.FailNext(&holdfast.Error{Kind: holdfast.Overloaded, Message: "the queue is full", RetryAfter: 100 * time.Millisecond}, 1+r.IntN(3))
+			w.cluster.FailNext(
+				&holdfast.Error{
+					Kind:       holdfast.Overloaded,
+					Message:    "the queue is full",
+					RetryAfter: 100 * time.Millisecond,
+				},
+				1+r.IntN(3),
+			)
 		case 7:
 			w.dying("", 1+r.IntN(12))
 			time.Sleep(time.Duration(r.IntN(20)) * time.Second)

@@ -31,8 +31,11 @@ func (w *world) deadLettered() (n int) {
 // refundOne refunds the first seat of an order.
 func (w *world) refundOne(b begun) {
 	w.t.Helper()
-	if _, err := w.client.Refund(w.ctx, client.RefundRequest{Event: w.event, Order: b.hold.ID.Order(), Seats: b.hold.Seats[:1], ReturnSeats: true,
-		Reason: holdfast.RefundOrganizer}); err != nil {
+	if _, err := w.client.Refund(
+		w.ctx,
+		client.RefundRequest{Event: w.event, Order: b.hold.ID.Order(), Seats: b.hold.Seats[:1], ReturnSeats: true,
+			Reason: holdfast.RefundOrganizer},
+	); err != nil {
 		w.t.Fatal(err)
 	}
 }
@@ -47,10 +50,22 @@ func TestPendingRefundIsFollowed(t *testing.T) {
 				b := w.buy(2, method)
 				w.refundOne(b)
 				began := time.Now()
-				w.await("the bank has the refund", time.Minute, func() bool { return w.bank.Payments()[0].Refunds == 1 })
+				w.await(
+					"the bank has the refund",
+					time.Minute,
+					func() bool { return w.bank.Payments()[0].Refunds == 1 },
+				)
 				for hour := 0; time.Since(began) < pending+time.Hour; hour++ {
-					if o := w.order(b); time.Since(began) < pending && (o.Ledger.Owed != 5150 || o.Ledger.Refunded != 0 || w.deadLettered() != 0) {
-						t.Fatalf("after %v the order is %+v, and %d effects are dead-lettered", time.Since(began), o, w.deadLettered())
+					if o := w.order(
+						b,
+					); time.Since(began) < pending &&
+						(o.Ledger.Owed != 5150 || o.Ledger.Refunded != 0 || w.deadLettered() != 0) {
+						t.Fatalf(
+							"after %v the order is %+v, and %d effects are dead-lettered",
+							time.Since(began),
+							o,
+							w.deadLettered(),
+						)
 					}
 					w.halt()
 					w.leap(time.Hour)
@@ -61,7 +76,9 @@ func TestPendingRefundIsFollowed(t *testing.T) {
 					time.Sleep(5 * time.Second)
 				}
 				o, payments := w.order(b), w.bank.Payments()[0]
-				if o.Ledger.Refunded != refunded || o.Ledger.Owed != 5150-refunded || payments.RefundedMinor != refunded || payments.Refunds != 1 {
+				if o.Ledger.Refunded != refunded || o.Ledger.Owed != 5150-refunded ||
+					payments.RefundedMinor != refunded ||
+					payments.Refunds != 1 {
 					t.Errorf("the order is %+v, and the sandbox has %+v", o, payments)
 				}
 				if failed := refunded == 0; (w.deadLettered() == 1) != failed {
@@ -120,7 +137,14 @@ func TestDirectDebitKeepsItsSeatsForDays(t *testing.T) {
 			for began := time.Now(); time.Since(began) < takes+2*time.Hour; {
 				e, err := w.client.Event(w.ctx, w.event)
 				if err != nil || w.deadLettered() != 0 || time.Since(began) < takes && e.Total.Paying != 2 {
-					t.Fatalf("%s after %v: %+v, %d alarms, %v", method, time.Since(began), e.Total, w.deadLettered(), err)
+					t.Fatalf(
+						"%s after %v: %+v, %d alarms, %v",
+						method,
+						time.Since(began),
+						e.Total,
+						w.deadLettered(),
+						err,
+					)
 				}
 				w.halt()
 				w.leap(time.Hour)

@@ -48,8 +48,18 @@ const (
 
 // newRateLimiter returns the limiter for this process's calls to one account at the payment provider.
 func newRateLimiter(c *client.Client, account func() string, limits payment.RateLimits) *RateLimiter {
-	limiter := &RateLimiter{client: c, accountID: account, limits: limits, fallback: payment.NewRateBudget(payment.RateLimits{
-		ReadsPerSecond: max(limits.ReadsPerSecond/fallbackDivisor, 1), WritesPerSecond: max(limits.WritesPerSecond/fallbackDivisor, 1)})}
+	limiter := &RateLimiter{
+		client:    c,
+		accountID: account,
+		limits:    limits,
+		fallback: payment.NewRateBudget(payment.RateLimits{
+			ReadsPerSecond: max(
+				limits.ReadsPerSecond/fallbackDivisor,
+				1,
+			),
+			WritesPerSecond: max(limits.WritesPerSecond/fallbackDivisor, 1),
+		}),
+	}
 	limiter.ctx, limiter.cancel = context.WithCancel(context.Background())
 	return limiter
 }
@@ -84,7 +94,12 @@ func (limiter *RateLimiter) Wait(ctx context.Context, class payment.PriorityClas
 	}
 	if len(limiter.waiting[class]) >= waitingMax {
 		limiter.mu.Unlock()
-		return &payment.Error{Kind: payment.RateLimited, Op: class.String(), Message: "too many calls wait for the provider's rate limit; nothing was sent", RetryAfter: time.Second}
+		return &payment.Error{
+			Kind:       payment.RateLimited,
+			Op:         class.String(),
+			Message:    "too many calls wait for the provider's rate limit; nothing was sent",
+			RetryAfter: time.Second,
+		}
 	}
 	limiter.waiting[class] = append(limiter.waiting[class], granted)
 	if !limiter.running && limiter.ctx.Err() == nil {
@@ -100,7 +115,12 @@ func (limiter *RateLimiter) Wait(ctx context.Context, class payment.PriorityClas
 	case <-limiter.ctx.Done():
 	}
 	limiter.removeWaiter(class, granted)
-	return &payment.Error{Kind: payment.RateLimited, Op: class.String(), Message: "the provider's rate limit allowed no call in time; nothing was sent", Err: ctx.Err()}
+	return &payment.Error{
+		Kind:    payment.RateLimited,
+		Op:      class.String(),
+		Message: "the provider's rate limit allowed no call in time; nothing was sent",
+		Err:     ctx.Err(),
+	}
 }
 
 // removeWaiter removes a caller that gave up. If its permit arrives at the same moment, the permit is lost.

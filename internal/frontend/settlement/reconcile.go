@@ -75,7 +75,12 @@ type providerPayments struct {
 
 // reconcile compares the provider's and the shard's records of one event's payments. To avoid fetching the provider's
 // payments again for each event, the caller may pass them as the last argument.
-func (w *Worker) reconcile(ctx context.Context, event holdfast.EventRef, options ReconcileOptions, listed *providerPayments) (Report, error) {
+func (w *Worker) reconcile(
+	ctx context.Context,
+	event holdfast.EventRef,
+	options ReconcileOptions,
+	listed *providerPayments,
+) (Report, error) {
 	records, err := w.readShardRecords(ctx, event)
 	if err != nil {
 		return Report{}, err
@@ -86,7 +91,16 @@ func (w *Worker) reconcile(ctx context.Context, event holdfast.EventRef, options
 			return Report{}, err
 		}
 	}
-	r := Report{Event: event, From: listed.period.From, To: listed.period.To, LogIndex: records.LogPosition.Index, RestoreEpoch: records.RestoreEpoch, PaymentsInShard: len(records.Payments), Currency: records.Currency, Ledger: records.Ledger}
+	r := Report{
+		Event:           event,
+		From:            listed.period.From,
+		To:              listed.period.To,
+		LogIndex:        records.LogPosition.Index,
+		RestoreEpoch:    records.RestoreEpoch,
+		PaymentsInShard: len(records.Payments),
+		Currency:        records.Currency,
+		Ledger:          records.Ledger,
+	}
 	suspected := records.compare(listed.byEvent[event.ID], &r)
 	if len(suspected) == 0 {
 		return r, nil
@@ -114,7 +128,11 @@ func (w *Worker) readShardRecords(ctx context.Context, event holdfast.EventRef) 
 	if err != nil {
 		return nil, err
 	}
-	records := &shardRecords{EventPayments: payments, byRef: make(map[payment.Ref]*holdfast.Payment, len(payments.Payments)), byHold: make(map[holdfast.HoldID][]*holdfast.Payment, len(payments.Payments))}
+	records := &shardRecords{
+		EventPayments: payments,
+		byRef:         make(map[payment.Ref]*holdfast.Payment, len(payments.Payments)),
+		byHold:        make(map[holdfast.HoldID][]*holdfast.Payment, len(payments.Payments)),
+	}
 	hasOrder := make(map[holdfast.HoldID]bool, len(payments.Payments))
 	for i := range payments.Payments {
 		p := &payments.Payments[i]
@@ -128,7 +146,8 @@ func (w *Worker) readShardRecords(ctx context.Context, event holdfast.EventRef) 
 		if err != nil {
 			return nil, err
 		}
-		if o.SaleKind == holdfast.SoldByPayment && !hasOrder[o.ID.Hold()] && (o.State == holdfast.OrderPaid || o.State == holdfast.OrderCapturing) {
+		if o.SaleKind == holdfast.SoldByPayment && !hasOrder[o.ID.Hold()] &&
+			(o.State == holdfast.OrderPaid || o.State == holdfast.OrderCapturing) {
 			records.ordersWithoutPayment = append(records.ordersWithoutPayment, o)
 		}
 	}
@@ -139,7 +158,10 @@ func (w *Worker) readShardRecords(ctx context.Context, event holdfast.EventRef) 
 // to include the shard's oldest payment with a margin of clockSkewMax.
 func (records *shardRecords) listingStart(since time.Time) time.Time {
 	for i := range records.Payments {
-		if begun := records.Payments[i].StartedAt.Add(-clockSkewMax); !records.Payments[i].StartedAt.IsZero() && begun.Before(since) {
+		if begun := records.Payments[i].StartedAt.Add(
+			-clockSkewMax,
+		); !records.Payments[i].StartedAt.IsZero() &&
+			begun.Before(since) {
 			since = begun
 		}
 	}
@@ -148,7 +170,10 @@ func (records *shardRecords) listingStart(since time.Time) time.Time {
 
 // listProviderPayments reads the provider's payments of all events of the cluster.
 func (w *Worker) listProviderPayments(ctx context.Context, cluster string, from time.Time) (*providerPayments, error) {
-	listed := &providerPayments{period: payment.TimeRange{From: from, To: time.Now().Add(clockSkewMax)}, byEvent: map[holdfast.EventID][]payment.Payment{}}
+	listed := &providerPayments{
+		period:  payment.TimeRange{From: from, To: time.Now().Add(clockSkewMax)},
+		byEvent: map[holdfast.EventID][]payment.Payment{},
+	}
 	count := 0
 	for after := payment.Cursor(""); ; {
 		var page payment.Page
@@ -170,7 +195,14 @@ func (w *Worker) listProviderPayments(ctx context.Context, cluster string, from 
 			}
 		}
 		if count += len(page.Payments); count > listedPaymentsMax {
-			return nil, &holdfast.Error{Kind: holdfast.Overloaded, Op: "reconcile", Message: fmt.Sprintf("the provider lists more than %d payments: choose a shorter period", listedPaymentsMax)}
+			return nil, &holdfast.Error{
+				Kind: holdfast.Overloaded,
+				Op:   "reconcile",
+				Message: fmt.Sprintf(
+					"the provider lists more than %d payments: choose a shorter period",
+					listedPaymentsMax,
+				),
+			}
 		}
 		if after = page.Next; after == "" {
 			return listed, nil
@@ -206,7 +238,8 @@ func (records *shardRecords) compare(listed []payment.Payment, r *Report) (found
 		}
 		// The provider's list of payments does not show whether a dispute is open or won. Flag the payment as a
 		// possible difference, so that recheck fetches the payment's full state.
-		if recorded != nil && recorded.Dispute != 0 && recorded.Dispute != holdfast.DisputeLost && p.Dispute.State != 0 {
+		if recorded != nil && recorded.Dispute != 0 && recorded.Dispute != holdfast.DisputeLost &&
+			p.Dispute.State != 0 {
 			found = append(found, newDifference(DisputeDiffers, recorded, p))
 			continue
 		}
@@ -218,7 +251,8 @@ func (records *shardRecords) compare(listed []payment.Payment, r *Report) (found
 		if inProgress(recorded) {
 			r.PaymentsInProgress++
 		}
-		if awaitsProvider(recorded) && (r.OldestWaitingSince.IsZero() || recorded.StartedAt.Before(r.OldestWaitingSince)) {
+		if awaitsProvider(recorded) &&
+			(r.OldestWaitingSince.IsZero() || recorded.StartedAt.Before(r.OldestWaitingSince)) {
 			r.OldestWaitingSince = recorded.StartedAt
 		}
 		if !seen[recorded] {
@@ -226,8 +260,18 @@ func (records *shardRecords) compare(listed []payment.Payment, r *Report) (found
 		}
 	}
 	for _, o := range records.ordersWithoutPayment {
-		found = append(found, Difference{Kind: OrderWithoutPayment, Hold: o.ID.Hold(), Attempt: o.Attempt, Payment: payment.Ref(o.Payment), ShardMinor: o.Amount.AmountMinor,
-			Currency: o.Amount.Currency, RepairAdvice: repairAdvice[OrderWithoutPayment]})
+		found = append(
+			found,
+			Difference{
+				Kind:         OrderWithoutPayment,
+				Hold:         o.ID.Hold(),
+				Attempt:      o.Attempt,
+				Payment:      payment.Ref(o.Payment),
+				ShardMinor:   o.Amount.AmountMinor,
+				Currency:     o.Amount.Currency,
+				RepairAdvice: repairAdvice[OrderWithoutPayment],
+			},
+		)
 	}
 	return found
 }
@@ -257,7 +301,11 @@ func appendDifference(found []Difference, recorded *holdfast.Payment, p *payment
 
 // recheck reads the payments with suspected differences again, from both the shard and the provider, and returns the
 // differences that persist.
-func (w *Worker) recheck(ctx context.Context, event holdfast.EventRef, suspected []Difference) (found []Difference, err error) {
+func (w *Worker) recheck(
+	ctx context.Context,
+	event holdfast.EventRef,
+	suspected []Difference,
+) (found []Difference, err error) {
 	records, err := w.readShardRecords(ctx, event)
 	if err != nil {
 		return suspected, err
@@ -267,7 +315,10 @@ func (w *Worker) recheck(ctx context.Context, event holdfast.EventRef, suspected
 			return append(found, suspected[i:]...), nil
 		}
 		if d.Kind == OrderWithoutPayment {
-			if slices.ContainsFunc(records.ordersWithoutPayment, func(o holdfast.Order) bool { return o.ID.Hold() == d.Hold }) {
+			if slices.ContainsFunc(
+				records.ordersWithoutPayment,
+				func(o holdfast.Order) bool { return o.ID.Hold() == d.Hold },
+			) {
 				found = append(found, d)
 			}
 			continue
@@ -304,7 +355,8 @@ func (w *Worker) recheck(ctx context.Context, event holdfast.EventRef, suspected
 func (w *Worker) repair(ctx context.Context, event holdfast.EventRef, found []Difference, options ReconcileOptions) {
 	for i := range found {
 		d := &found[i]
-		chosen := options.Repair && slices.Contains(repairable, d.Kind) || options.AcceptRefunds && d.Kind == RefundNotRecorded
+		chosen := options.Repair && slices.Contains(repairable, d.Kind) ||
+			options.AcceptRefunds && d.Kind == RefundNotRecorded
 		if d.Payment == "" || !chosen {
 			continue
 		}
@@ -312,11 +364,30 @@ func (w *Worker) repair(ctx context.Context, event holdfast.EventRef, found []Di
 		if err == nil && (d.Kind == RefundMissingAtProvider || d.Kind == RefundNotRecorded) {
 			err = w.executor.reportRefunds(ctx, event, p, d.shardCapturedMinor, d.shardCapturedMinor-d.ShardMinor)
 		} else if err == nil {
-			_, err = w.executor.reportPayment(ctx, paymentAttempt{Event: event, Key: p.Key, Ref: p.Ref, Total: p.Amount, CaptureMethod: p.CaptureMethod, StartedAt: p.Created}, p)
+			_, err = w.executor.reportPayment(
+				ctx,
+				paymentAttempt{
+					Event:         event,
+					Key:           p.Key,
+					Ref:           p.Ref,
+					Total:         p.Amount,
+					CaptureMethod: p.CaptureMethod,
+					StartedAt:     p.Created,
+				},
+				p,
+			)
 		}
 		d.Repaired = err == nil
 		if err != nil {
-			w.log.Warn("a difference could not be repaired", "payment", string(d.Payment), "kind", string(d.Kind), "error", err)
+			w.log.Warn(
+				"a difference could not be repaired",
+				"payment",
+				string(d.Payment),
+				"kind",
+				string(d.Kind),
+				"error",
+				err,
+			)
 		}
 	}
 }
@@ -338,7 +409,11 @@ func (w *Worker) reconcilePeriodically(ctx context.Context) {
 		w.stats.LastReconciledUnixMs.Store(time.Now().UnixMilli())
 		w.stats.Differences.Store(int64(differences))
 		if differences > 0 {
-			w.log.Error("payments differ between the provider and the shards: run holdfast payments reconcile", "differences", differences)
+			w.log.Error(
+				"payments differ between the provider and the shards: run holdfast payments reconcile",
+				"differences",
+				differences,
+			)
 		}
 	}
 }
@@ -381,8 +456,23 @@ func (w *Worker) ReconcileAll(ctx context.Context) (differences int, err error) 
 			oldest = r.OldestWaitingSince
 		}
 		for _, d := range r.Differences {
-			w.log.Warn("a payment differs between the provider and the shard", "event", event.Name, "kind", string(d.Kind), "payment", string(d.Payment), "hold", d.Hold.String(),
-				"shard_minor", d.ShardMinor, "provider_minor", d.ProviderMinor, "repaired", d.Repaired)
+			w.log.Warn(
+				"a payment differs between the provider and the shard",
+				"event",
+				event.Name,
+				"kind",
+				string(d.Kind),
+				"payment",
+				string(d.Payment),
+				"hold",
+				d.Hold.String(),
+				"shard_minor",
+				d.ShardMinor,
+				"provider_minor",
+				d.ProviderMinor,
+				"repaired",
+				d.Repaired,
+			)
 			if !d.Repaired {
 				differences++
 			}

@@ -93,12 +93,14 @@ func TestSilentServiceDoesNotDelayCaptures(t *testing.T) {
 	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
 		w.halt()
 		var silent atomic.Int32
-		w.handlers = map[holdfast.EffectKind]settlement.EffectHandler{holdfast.EffectNotify: func(ctx context.Context, _ holdfast.Effect) error {
-			silent.Add(1)
-			defer silent.Add(-1)
-			<-ctx.Done()
-			return ctx.Err()
-		}}
+		w.handlers = map[holdfast.EffectKind]settlement.EffectHandler{
+			holdfast.EffectNotify: func(ctx context.Context, _ holdfast.Effect) error {
+				silent.Add(1)
+				defer silent.Add(-1)
+				<-ctx.Done()
+				return ctx.Err()
+			},
+		}
 		w.event = w.cluster.LoadEvent(concert(func(s *eventspec.Spec) { s.Name, s.Notify = "notified", true }))
 		w.start()
 		// The worker runs 16 outbox tasks at a time, so 17 hanging notifications could keep it from doing anything
@@ -108,7 +110,11 @@ func TestSilentServiceDoesNotDelayCaptures(t *testing.T) {
 			w.pay(b, "pm_card_visa")
 			w.awaitPaid(b, 3*time.Second)
 		}
-		w.await("all notifications that the worker may send are silent", 3*time.Second, func() bool { return silent.Load() == 16 })
+		w.await(
+			"all notifications that the worker may send are silent",
+			3*time.Second,
+			func() bool { return silent.Load() == 16 },
+		)
 	})
 }
 

@@ -23,7 +23,9 @@ func TestPaymentBecomesPaidOrder(t *testing.T) {
 			t.Errorf("the order is %+v", o)
 		}
 		r := w.settled(time.Minute)
-		if r.PaymentsInShard != 1 || r.PaymentsAtProvider != 1 || r.CapturedMinor != 2*5150 || r.Ledger.Captured != 2*5150 || r.Ledger.NetSales != 2*5150 {
+		if r.PaymentsInShard != 1 || r.PaymentsAtProvider != 1 || r.CapturedMinor != 2*5150 ||
+			r.Ledger.Captured != 2*5150 ||
+			r.Ledger.NetSales != 2*5150 {
 			t.Errorf("the reconciliation returned %+v", r)
 		}
 	})
@@ -41,7 +43,12 @@ func TestStatusCheckAtDeadlineSellsWithoutWebhook(t *testing.T) {
 func TestReturningBuyerGetsOrder(t *testing.T) {
 	inWorld(t, sandbox.Config{Webhooks: sandbox.Webhooks{LostPerMille: 1000}}, func(t *testing.T, w *world) {
 		b := w.begin(1, 1, manual)
-		if v, err := w.worker.CheckStatus(t.Context(), b.paying.Ref, b.quote.ClusterIdentity); err != nil || !v.Pending {
+		if v, err := w.worker.CheckStatus(
+			t.Context(),
+			b.paying.Ref,
+			b.quote.ClusterIdentity,
+		); err != nil ||
+			!v.Pending {
 			t.Errorf("before the payment CheckStatus returned %+v, %v", v, err)
 		}
 		w.pay(b, "pm_card_visa")
@@ -68,7 +75,11 @@ func TestAbandonedPaymentReleasesSeats(t *testing.T) {
 		if took := time.Since(began); took < 180*time.Second || took > 180*time.Second+2*time.Second {
 			t.Errorf("the seats were released after %v", took)
 		}
-		w.await("the payment is cancelled", time.Minute, func() bool { return w.bank.Payments()[0].Status == "canceled" })
+		w.await(
+			"the payment is cancelled",
+			time.Minute,
+			func() bool { return w.bank.Payments()[0].Status == "canceled" },
+		)
 		w.wantOrder(b, 0)
 		w.settled(time.Minute)
 	})
@@ -172,7 +183,10 @@ func TestRefunds(t *testing.T) {
 				b := w.buy(2, method)
 				w.refundOne(b)
 				w.settled(10 * time.Minute)
-				if o := w.order(b); o.State != holdfast.OrderPaid || o.Ledger.Refunded != 5150 || o.Ledger.Captured != 2*5150 {
+				if o := w.order(
+					b,
+				); o.State != holdfast.OrderPaid || o.Ledger.Refunded != 5150 ||
+					o.Ledger.Captured != 2*5150 {
 					t.Errorf("after the first refund the order is %+v", o)
 				}
 			})
@@ -197,7 +211,8 @@ func TestFailedRefundIsDeadLettered(t *testing.T) {
 			t.Errorf("the order is %+v", o)
 		}
 		r, err := w.worker.Reconcile(t.Context(), w.event, reconcileOptions)
-		if err != nil || len(r.Differences) != 1 || r.Differences[0].Kind != "effect_dead_lettered" || r.Differences[0].Effect != deadLettered.ID {
+		if err != nil || len(r.Differences) != 1 || r.Differences[0].Kind != "effect_dead_lettered" ||
+			r.Differences[0].Effect != deadLettered.ID {
 			t.Errorf("the reconciliation returned %+v, %v", r.Differences, err)
 		}
 
@@ -205,7 +220,11 @@ func TestFailedRefundIsDeadLettered(t *testing.T) {
 		// must now record the refund.
 		w.must(w.bank.Act(b.paying.Ref, sandbox.ActRefund, sandbox.ActArguments{AmountMinor: 5150}))
 		w.must(w.client.RetryEffect(t.Context(), w.event, deadLettered.ID))
-		w.await("the shard has booked the refund", time.Minute, func() bool { return w.order(b).Ledger.Refunded == 5150 })
+		w.await(
+			"the shard has booked the refund",
+			time.Minute,
+			func() bool { return w.order(b).Ledger.Refunded == 5150 },
+		)
 		if payments := w.bank.Payments()[0]; payments.CapturedMinor != 5150 || payments.Refunds > 2 {
 			t.Errorf("the sandbox has %+v", payments)
 		}
@@ -218,7 +237,11 @@ func TestDisputeReachesOrder(t *testing.T) {
 		w.pay(b, "pm_card_createDispute")
 		w.await("the order is disputed", 5*time.Minute, func() bool { return w.order(b).Disputed })
 		w.must(w.bank.Act(b.paying.Ref, sandbox.ActLoseDispute, sandbox.ActArguments{}))
-		w.await("the disputed amount is charged back", 5*time.Minute, func() bool { return w.order(b).Ledger.ChargedBack == 5150 })
+		w.await(
+			"the disputed amount is charged back",
+			5*time.Minute,
+			func() bool { return w.order(b).Ledger.ChargedBack == 5150 },
+		)
 		r, err := w.worker.Reconcile(t.Context(), w.event, reconcileOptions)
 		if err != nil || len(r.Differences) != 0 {
 			t.Errorf("the reconciliation returned %+v, %v", r.Differences, err)
@@ -244,7 +267,11 @@ func TestDisputeBeforeCaptureIsAcknowledged(t *testing.T) {
 		w.start()
 		time.Sleep(3 * time.Second) // wait until the sandbox has opened the dispute
 		w.must(w.bank.Act(b.paying.Ref, sandbox.ActLoseDispute, sandbox.ActArguments{}))
-		w.await("the disputed amount is charged back", 30*time.Minute, func() bool { return w.order(b).Ledger.ChargedBack == 5150 })
+		w.await(
+			"the disputed amount is charged back",
+			30*time.Minute,
+			func() bool { return w.order(b).Ledger.ChargedBack == 5150 },
+		)
 	})
 }
 
@@ -286,7 +313,8 @@ func TestSecondPaymentForSoldSeatsIsRefunded(t *testing.T) {
 		if o := w.order(second); o.State != holdfast.OrderPaid || o.Attempt != 2 {
 			t.Errorf("the order is %+v", o)
 		}
-		if payments := w.bank.Payments()[0]; payments.CapturedMinor == 0 || payments.RefundedMinor != payments.CapturedMinor {
+		if payments := w.bank.Payments()[0]; payments.CapturedMinor == 0 ||
+			payments.RefundedMinor != payments.CapturedMinor {
 			t.Errorf("the first payment is %+v", payments)
 		}
 	})

@@ -35,12 +35,23 @@ func (attempt paymentAttempt) operation(effect holdfast.Effect) payment.Operatio
 	}
 	// The Provider uses FirstSentAt to judge whether the idempotency key may have expired. It is safe to pass a time
 	// that is too early, so pass the start of the payment attempt.
-	return payment.Operation{Payment: attempt.Ref, Key: attempt.Key, Amount: effect.Amount, Effect: effect.ID, FirstSentAt: attempt.StartedAt}
+	return payment.Operation{
+		Payment:     attempt.Ref,
+		Key:         attempt.Key,
+		Amount:      effect.Amount,
+		Effect:      effect.ID,
+		FirstSentAt: attempt.StartedAt,
+	}
 }
 
 // attemptRef returns the attempt in the form in which package client sends it to the shard.
 func (attempt paymentAttempt) attemptRef() client.AttemptRef {
-	return client.AttemptRef{Event: attempt.Event, Hold: attempt.Key.Hold, Attempt: attempt.Key.Attempt, Payment: string(attempt.Ref)}
+	return client.AttemptRef{
+		Event:   attempt.Event,
+		Hold:    attempt.Key.Hold,
+		Attempt: attempt.Key.Attempt,
+		Payment: string(attempt.Ref),
+	}
 }
 
 // CheckResult describes a payment after CheckStatus has read it from the provider and reported it to the shard.
@@ -57,7 +68,11 @@ type CheckResult struct {
 
 // CheckStatus reads a payment from the provider and reports its state to the shard. It returns ErrForeignPayment if the
 // payment belongs to another cluster.
-func (x *Executor) CheckStatus(ctx context.Context, ref payment.Ref, cluster holdfast.ClusterIdentity) (CheckResult, error) {
+func (x *Executor) CheckStatus(
+	ctx context.Context,
+	ref payment.Ref,
+	cluster holdfast.ClusterIdentity,
+) (CheckResult, error) {
 	p, err := x.fetchOrCreatePayment(ctx, paymentAttempt{Ref: ref})
 	if err != nil {
 		return CheckResult{}, err
@@ -65,7 +80,18 @@ func (x *Executor) CheckStatus(ctx context.Context, ref payment.Ref, cluster hol
 	if p.Key.Cluster != cluster.Cluster || p.Key.RestoreEpoch != cluster.RestoreEpoch {
 		return CheckResult{Payment: p}, ErrForeignPayment
 	}
-	return x.reportPayment(ctx, paymentAttempt{Event: holdfast.EventRef{ID: p.Key.Event}, Key: p.Key, Ref: ref, Total: p.Amount, CaptureMethod: p.CaptureMethod, StartedAt: p.Created}, p)
+	return x.reportPayment(
+		ctx,
+		paymentAttempt{
+			Event:         holdfast.EventRef{ID: p.Key.Event},
+			Key:           p.Key,
+			Ref:           ref,
+			Total:         p.Amount,
+			CaptureMethod: p.CaptureMethod,
+			StartedAt:     p.Created,
+		},
+		p,
+	)
 }
 
 // ErrForeignPayment means that a payment was created by another cluster, or by this cluster before it was restored from
@@ -101,13 +127,28 @@ func (x *Executor) fetchOrCreatePayment(ctx context.Context, attempt paymentAtte
 		})
 	case !payment.IdempotencyKeyMayHaveExpired(attempt.StartedAt, x.Now()):
 		err = x.CallProvider(ctx, payment.PriorityCreate, "create", func(ctx context.Context) (err error) {
-			p, err = x.Provider.Create(ctx, payment.CreateRequest{Key: attempt.Key, Amount: attempt.Total, CaptureMethod: attempt.CaptureMethod, FirstSentAt: attempt.StartedAt})
+			p, err = x.Provider.Create(
+				ctx,
+				payment.CreateRequest{
+					Key:           attempt.Key,
+					Amount:        attempt.Total,
+					CaptureMethod: attempt.CaptureMethod,
+					FirstSentAt:   attempt.StartedAt,
+				},
+			)
 			return err
 		})
 	default:
 		var found []payment.Payment
 		err = x.CallProvider(ctx, payment.PriorityFetch, "find", func(ctx context.Context) (err error) {
-			found, err = x.Provider.Find(ctx, attempt.Key, payment.TimeRange{From: attempt.StartedAt.Add(-clockSkewMax), To: attempt.StartedAt.Add(payment.IdempotencyKeyValidFor + clockSkewMax)})
+			found, err = x.Provider.Find(
+				ctx,
+				attempt.Key,
+				payment.TimeRange{
+					From: attempt.StartedAt.Add(-clockSkewMax),
+					To:   attempt.StartedAt.Add(payment.IdempotencyKeyValidFor + clockSkewMax),
+				},
+			)
 			return err
 		})
 		if err == nil && len(found) == 0 {
@@ -129,7 +170,11 @@ func (x *Executor) reportPayment(ctx context.Context, attempt paymentAttempt, p 
 	otherAttempt := p.Key != attempt.Key
 	mixesTestAndLive := p.Mode != x.Provider.Mode()
 	if otherAttempt || mixesTestAndLive {
-		return result, &payment.Error{Kind: payment.WrongAccount, Op: "fetch", Message: "the payment has the key of another attempt, or is of another mode"}
+		return result, &payment.Error{
+			Kind:    payment.WrongAccount,
+			Op:      "fetch",
+			Message: "the payment has the key of another attempt, or is of another mode",
+		}
 	}
 	attempt.Ref = p.Ref
 	paid := p.Amount
@@ -155,7 +200,13 @@ func (x *Executor) reportPayment(ctx context.Context, attempt paymentAttempt, p 
 
 // sell asks the shard to sell the held seats for this payment. If the shard refuses, sell reports the payment as
 // unmatched, that is, paid but without an order.
-func (x *Executor) sell(ctx context.Context, attempt paymentAttempt, paid holdfast.Money, p payment.Payment, result CheckResult) (CheckResult, error) {
+func (x *Executor) sell(
+	ctx context.Context,
+	attempt paymentAttempt,
+	paid holdfast.Money,
+	p payment.Payment,
+	result CheckResult,
+) (CheckResult, error) {
 	// The order may exist already, because both the buyer's browser and the webhook report the payment.
 	if result.Order = x.paidOrder(ctx, attempt); result.Order != nil {
 		return result, nil
@@ -165,8 +216,20 @@ func (x *Executor) sell(ctx context.Context, attempt paymentAttempt, paid holdfa
 		return result, err
 	}
 	err = x.SendCommand(ctx, "sell", func(ctx context.Context) error {
-		order, err := x.Cluster.Sell(ctx, client.SellRequest{Event: attempt.Event, Hold: attempt.Key.Hold, SaleKind: holdfast.SoldByPayment, Attempt: attempt.Key.Attempt,
-			Amount: paid, Payment: string(attempt.Ref), Mode: p.Mode, Account: account, CaptureBefore: p.CaptureBefore})
+		order, err := x.Cluster.Sell(
+			ctx,
+			client.SellRequest{
+				Event:         attempt.Event,
+				Hold:          attempt.Key.Hold,
+				SaleKind:      holdfast.SoldByPayment,
+				Attempt:       attempt.Key.Attempt,
+				Amount:        paid,
+				Payment:       string(attempt.Ref),
+				Mode:          p.Mode,
+				Account:       account,
+				CaptureBefore: p.CaptureBefore,
+			},
+		)
 		if err == nil {
 			result.Order = &order
 		}
@@ -178,23 +241,46 @@ func (x *Executor) sell(ctx context.Context, attempt paymentAttempt, paid holdfa
 	}
 	result.RefusalReason = refused.Outcome
 	err = x.SendCommand(ctx, "unmatched", func(ctx context.Context) error {
-		return x.Cluster.ReportUnmatchedPayment(ctx, client.UnmatchedPayment{AttemptRef: attempt.attemptRef(), Amount: paid,
-			Captured: p.Status == payment.StatusCaptured, Mode: p.Mode, Account: account})
+		return x.Cluster.ReportUnmatchedPayment(
+			ctx,
+			client.UnmatchedPayment{AttemptRef: attempt.attemptRef(), Amount: paid,
+				Captured: p.Status == payment.StatusCaptured, Mode: p.Mode, Account: account},
+		)
 	})
 	switch {
 	case err == nil:
 		result.Unmatched = true
 		x.Stats.UnmatchedPayments.Add(1)
-		x.Log.Warn("a payment has no order; it is refunded unless the seats can still be sold", "payment", string(attempt.Ref),
-			"event", attempt.Key.Event.String(), "hold", attempt.Key.Hold.String(), "refused", result.RefusalReason.String(), "captured", p.Status == payment.StatusCaptured)
+		x.Log.Warn(
+			"a payment has no order; it is refunded unless the seats can still be sold",
+			"payment",
+			string(attempt.Ref),
+			"event",
+			attempt.Key.Event.String(),
+			"hold",
+			attempt.Key.Hold.String(),
+			"refused",
+			result.RefusalReason.String(),
+			"captured",
+			p.Status == payment.StatusCaptured,
+		)
 	case errors.Is(err, holdfast.PaymentInUse): // not an error: the payment belongs to an order after all
 		err = nil
 	case errors.As(err, &refused) && !temporaryRefusals[refused.Outcome]:
 		// The shard refuses to record the unmatched payment. Reconciliation keeps listing the payment until an operator
 		// has dealt with it.
 		x.Stats.UnreportedPayments.Add(1)
-		x.Log.Error("a payment has no order, and the shard refuses the report: refund it at the provider", "payment", string(attempt.Ref),
-			"event", attempt.Key.Event.String(), "hold", attempt.Key.Hold.String(), "refused", refused.Outcome.String())
+		x.Log.Error(
+			"a payment has no order, and the shard refuses the report: refund it at the provider",
+			"payment",
+			string(attempt.Ref),
+			"event",
+			attempt.Key.Event.String(),
+			"hold",
+			attempt.Key.Hold.String(),
+			"refused",
+			refused.Outcome.String(),
+		)
 		err = nil
 	}
 	return result, err
@@ -225,7 +311,11 @@ func (x *Executor) awaitPaidOrder(ctx context.Context, attempt paymentAttempt) b
 
 // temporaryRefusals are the shard's refusals that have nothing to do with the payment. A retry may succeed.
 var temporaryRefusals = map[holdfast.Outcome]bool{
-	holdfast.CommandExpired: true, holdfast.CommandIDInFuture: true, holdfast.DedupTableFull: true, holdfast.EventUnknown: true, holdfast.PaymentsPaused: true,
+	holdfast.CommandExpired:    true,
+	holdfast.CommandIDInFuture: true,
+	holdfast.DedupTableFull:    true,
+	holdfast.EventUnknown:      true,
+	holdfast.PaymentsPaused:    true,
 }
 
 // failAttempt reports that the attempt has failed.
@@ -248,13 +338,22 @@ func (x *Executor) failAttempt(ctx context.Context, attempt paymentAttempt, resu
 func (x *Executor) reportDispute(ctx context.Context, attempt paymentAttempt, p payment.Payment) error {
 	for {
 		err := x.SendCommand(ctx, "dispute", func(ctx context.Context) error {
-			return x.Cluster.ReportDispute(ctx, client.DisputeRequest{Event: attempt.Event, Payment: string(attempt.Ref), State: p.Dispute.State,
-				Amount: holdfast.Money{AmountMinor: p.Dispute.AmountMinor, Currency: p.Amount.Currency}})
+			return x.Cluster.ReportDispute(
+				ctx,
+				client.DisputeRequest{Event: attempt.Event, Payment: string(attempt.Ref), State: p.Dispute.State,
+					Amount: holdfast.Money{AmountMinor: p.Dispute.AmountMinor, Currency: p.Amount.Currency}},
+			)
 		})
 		var refused *holdfast.Refusal
 		switch {
 		case errors.As(err, &refused) && !temporaryRefusals[refused.Outcome] && refused.Outcome != holdfast.OrderNotPaid:
-			x.Log.Warn("the shard refused the state of a dispute", "payment", string(attempt.Ref), "refused", refused.Outcome.String())
+			x.Log.Warn(
+				"the shard refused the state of a dispute",
+				"payment",
+				string(attempt.Ref),
+				"refused",
+				refused.Outcome.String(),
+			)
 			return nil
 		case err != nil, p.Dispute.State == holdfast.DisputeLost: // a lost dispute is final, so skip the re-read
 			return err
@@ -272,7 +371,9 @@ func (x *Executor) reportDispute(ctx context.Context, attempt paymentAttempt, p 
 func (x *Executor) HandleWebhook(ctx context.Context, webhook payment.WebhookEvent) error {
 	if !webhook.Key.IsZero() {
 		event, err := x.resolveEvent(ctx, webhook.Key)
-		if err != nil || webhook.Paid && x.awaitPaidOrder(ctx, paymentAttempt{Event: event, Key: webhook.Key, Ref: webhook.Payment}) {
+		if err != nil ||
+			webhook.Paid &&
+				x.awaitPaidOrder(ctx, paymentAttempt{Event: event, Key: webhook.Key, Ref: webhook.Payment}) {
 			return err
 		}
 	}
@@ -286,7 +387,14 @@ func (x *Executor) HandleWebhook(ctx context.Context, webhook payment.WebhookEve
 	if err != nil {
 		return err
 	}
-	attempt := paymentAttempt{Event: event, Key: p.Key, Ref: p.Ref, Total: p.Amount, CaptureMethod: p.CaptureMethod, StartedAt: p.Created}
+	attempt := paymentAttempt{
+		Event:         event,
+		Key:           p.Key,
+		Ref:           p.Ref,
+		Total:         p.Amount,
+		CaptureMethod: p.CaptureMethod,
+		StartedAt:     p.Created,
+	}
 	if _, err = x.reportPayment(ctx, attempt, p); err != nil || webhook.Kind != payment.WebhookRefund {
 		return err
 	}
@@ -311,7 +419,11 @@ func (x *Executor) checkRefunds(ctx context.Context, attempt paymentAttempt, p p
 	}
 	// Fetch the payment again before concluding that a refund has failed. p was read before the order was, so p may
 	// simply be too old to show the order's latest refund.
-	if p, err = x.fetchOrCreatePayment(ctx, attempt); err != nil || refundedSinceRecorded(p, order.Ledger.Captured) >= shardRefundedMinor {
+	if p, err = x.fetchOrCreatePayment(
+		ctx,
+		attempt,
+	); err != nil ||
+		refundedSinceRecorded(p, order.Ledger.Captured) >= shardRefundedMinor {
 		return err
 	}
 	return x.reportRefunds(ctx, attempt.Event, p, order.Ledger.Captured, shardRefundedMinor)
@@ -328,8 +440,21 @@ func refundedSinceRecorded(p payment.Payment, shardCapturedMinor int64) int64 {
 // reportRefunds tells the shard how much of p the provider has refunded. The caller must read shardCapturedMinor and
 // shardRefundedMinor from the shard before it fetches p. Otherwise the shard's figures could include a refund that p
 // does not show yet, and that refund would appear to have failed.
-func (x *Executor) reportRefunds(ctx context.Context, event holdfast.EventRef, p payment.Payment, shardCapturedMinor, shardRefundedMinor int64) error {
-	report := client.RefundReport{Event: event, Payment: string(p.Ref), Refunded: holdfast.Money{AmountMinor: refundedSinceRecorded(p, shardCapturedMinor), Currency: p.Amount.Currency}, RecordedMinor: shardRefundedMinor}
+func (x *Executor) reportRefunds(
+	ctx context.Context,
+	event holdfast.EventRef,
+	p payment.Payment,
+	shardCapturedMinor, shardRefundedMinor int64,
+) error {
+	report := client.RefundReport{
+		Event:   event,
+		Payment: string(p.Ref),
+		Refunded: holdfast.Money{
+			AmountMinor: refundedSinceRecorded(p, shardCapturedMinor),
+			Currency:    p.Amount.Currency,
+		},
+		RecordedMinor: shardRefundedMinor,
+	}
 	if report.Refunded.AmountMinor < shardRefundedMinor {
 		var refunds []payment.Refund // the provider lists the newest refund first
 		err := x.CallProvider(ctx, payment.PriorityFetch, "refunds", func(ctx context.Context) (err error) {
@@ -340,14 +465,21 @@ func (x *Executor) reportRefunds(ctx context.Context, event holdfast.EventRef, p
 			return err
 		}
 		report.Code = "refund_failed"
-		if i := slices.IndexFunc(refunds, func(r payment.Refund) bool { return r.Status == payment.RefundFailed && r.FailureReason != "" }); i >= 0 {
+		if i := slices.IndexFunc(
+			refunds,
+			func(r payment.Refund) bool { return r.Status == payment.RefundFailed && r.FailureReason != "" },
+		); i >= 0 {
 			report.Code = refunds[i].FailureReason
 		}
 	}
 	x.Log.Warn("the provider has refunded another amount than the shard has recorded", "payment", report.Payment,
 		"event", p.Key.Event.String(), "hold", p.Key.Hold.String(),
 		"refunded", report.Refunded.String(), "recorded_minor", shardRefundedMinor, "code", report.Code)
-	return x.SendCommand(ctx, "report refunds", func(ctx context.Context) error { return x.Cluster.ReportRefunds(ctx, report) })
+	return x.SendCommand(
+		ctx,
+		"report refunds",
+		func(ctx context.Context) error { return x.Cluster.ReportRefunds(ctx, report) },
+	)
 }
 
 // resolveEvent returns the event that a payment key refers to. It returns ErrForeignPayment if the key was made by

@@ -44,7 +44,17 @@ func (w *Worker) HandleWebhook(ctx context.Context, body []byte, signature strin
 		return nil
 	case err != nil:
 		w.stats.WebhooksDeferred.Add(1)
-		w.log.Info("a webhook could not be handled yet; the provider sends it again", "webhook", webhook.ID, "type", webhook.Type, "payment", string(webhook.Payment), "error", err)
+		w.log.Info(
+			"a webhook could not be handled yet; the provider sends it again",
+			"webhook",
+			webhook.ID,
+			"type",
+			webhook.Type,
+			"payment",
+			string(webhook.Payment),
+			"error",
+			err,
+		)
 		return err
 	}
 	w.stats.WebhooksHandled.Add(1)
@@ -56,7 +66,12 @@ const findPaidOrderTimeout = 500 * time.Millisecond
 
 // findPaidOrder returns the order that the payment has already paid for, or nil if it finds none. A stale read is
 // enough: if the read misses the order, the caller sends the Sell command again, which is harmless.
-func (w *Worker) findPaidOrder(ctx context.Context, event holdfast.EventRef, key payment.Key, ref payment.Ref) *holdfast.Order {
+func (w *Worker) findPaidOrder(
+	ctx context.Context,
+	event holdfast.EventRef,
+	key payment.Key,
+	ref payment.Ref,
+) *holdfast.Order {
 	ctx, cancel := context.WithTimeout(ctx, findPaidOrderTimeout)
 	defer cancel()
 	o, err := w.cfg.Client.GetOrder(ctx, event, key.Hold.Order(), client.AllowStale())
@@ -75,7 +90,8 @@ func (w *Worker) ClusterIdentity(ctx context.Context, shard holdfast.ShardID) (h
 	}
 	// Use a lease request to learn the cluster's identity, which is part of every response. With Max left at 0, the
 	// request takes no tasks from the outbox.
-	lease, err := plumbing.Of(w.cfg.Client).LeaseEffects(ctx, query.LeaseRequest{Shard: shard, Worker: w.name + "/identity"})
+	lease, err := plumbing.Of(w.cfg.Client).
+		LeaseEffects(ctx, query.LeaseRequest{Shard: shard, Worker: w.name + "/identity"})
 	if err != nil {
 		return holdfast.ClusterIdentity{}, err
 	}

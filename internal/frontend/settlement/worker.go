@@ -120,8 +120,19 @@ func New(ctx context.Context, cfg Config) (*Worker, error) {
 	w.log = cmp.Or(w.log, slog.New(slog.DiscardHandler))
 	w.services = w.splitByService()
 	w.limiter = newRateLimiter(cfg.Client, w.cachedAccountID, cfg.RateLimits)
-	w.executor = &Executor{Cluster: cfg.Client, Provider: cfg.Provider, Handlers: cfg.Handlers, CallProvider: w.CallProvider, SendCommand: w.sendCommand, ProviderAccountID: w.providerAccountID,
-		ClusterIdentity: w.ClusterIdentity, FindPaidOrder: w.findPaidOrder, Now: time.Now, Stats: &w.stats, Log: w.log}
+	w.executor = &Executor{
+		Cluster:           cfg.Client,
+		Provider:          cfg.Provider,
+		Handlers:          cfg.Handlers,
+		CallProvider:      w.CallProvider,
+		SendCommand:       w.sendCommand,
+		ProviderAccountID: w.providerAccountID,
+		ClusterIdentity:   w.ClusterIdentity,
+		FindPaidOrder:     w.findPaidOrder,
+		Now:               time.Now,
+		Stats:             &w.stats,
+		Log:               w.log,
+	}
 	if cfg.Provider == nil {
 		w.cfg.ReconcileEvery = -1 // never
 		return w, nil
@@ -168,9 +179,19 @@ func (w *Worker) providerAccountID(ctx context.Context) (string, error) {
 	defer cancel()
 	account, err := w.cfg.Provider.Account(ctx)
 	if err != nil && !payment.KindOf(err).Retryable() {
-		return "", &holdfast.Error{Kind: holdfast.Denied, Op: "settlement", Message: "the payment provider refuses the API key; check the key", Err: err}
+		return "", &holdfast.Error{
+			Kind:    holdfast.Denied,
+			Op:      "settlement",
+			Message: "the payment provider refuses the API key; check the key",
+			Err:     err,
+		}
 	} else if err != nil {
-		return "", &holdfast.Error{Kind: holdfast.Unavailable, Op: "settlement", Message: "the payment provider does not respond; its account is not known yet", Err: err}
+		return "", &holdfast.Error{
+			Kind:    holdfast.Unavailable,
+			Op:      "settlement",
+			Message: "the payment provider does not respond; its account is not known yet",
+			Err:     err,
+		}
 	}
 	w.accountID.Store(&account)
 	return account, nil
@@ -309,7 +330,8 @@ func (w *Worker) runShard(ctx context.Context, shard holdfast.ShardID, service e
 	defer w.releaseLeases(shard, service, inFlight)
 	defer handlers.Wait()
 	for lastBatchSize := 0; ctx.Err() == nil; {
-		lightLoad := lastBatchSize > 0 && lastBatchSize < w.leasesPerShardMax()/4 && len(inFlight.ids()) <= lastBatchSize
+		lightLoad := lastBatchSize > 0 && lastBatchSize < w.leasesPerShardMax()/4 &&
+			len(inFlight.ids()) <= lastBatchSize
 		if lightLoad {
 			timing.Sleep(ctx, batchingPauseLong)
 		} else if len(inFlight.ids()) > 0 {
@@ -362,7 +384,13 @@ func (w *Worker) leasesPerShardMax() int {
 //
 // If one of those effects finishes during the poll, lease cancels the request and returns an empty lease. Otherwise the
 // outdated list would delay a retry of that effect.
-func (w *Worker) lease(ctx context.Context, shard holdfast.ShardID, service externalService, inFlight *inFlightEffects, free int) (query.Lease, error) {
+func (w *Worker) lease(
+	ctx context.Context,
+	shard holdfast.ShardID,
+	service externalService,
+	inFlight *inFlightEffects,
+	free int,
+) (query.Lease, error) {
 	ctx, cancel := context.WithTimeout(ctx, leaseRequestTimeout)
 	defer cancel()
 	select {
@@ -380,8 +408,9 @@ func (w *Worker) lease(ctx context.Context, shard holdfast.ShardID, service exte
 		}
 	}()
 	w.stats.LeaseRequests.Add(1)
-	lease, err := plumbing.Of(w.cfg.Client).LeaseEffects(pollCtx, query.LeaseRequest{Shard: shard, Worker: service.workerName, Sequence: inFlight.nextSequence(), Kinds: service.kinds, Account: w.cachedAccountID(), Mode: w.mode,
-		Max: free, InProgress: inFlight.ids(), Wait: longPollWait})
+	lease, err := plumbing.Of(w.cfg.Client).
+		LeaseEffects(pollCtx, query.LeaseRequest{Shard: shard, Worker: service.workerName, Sequence: inFlight.nextSequence(), Kinds: service.kinds, Account: w.cachedAccountID(), Mode: w.mode,
+			Max: free, InProgress: inFlight.ids(), Wait: longPollWait})
 	if err != nil && errors.Is(context.Cause(pollCtx), errEffectFinished) {
 		return query.Lease{}, nil
 	}
@@ -397,23 +426,50 @@ var errEffectFinished = errors.New("an effect has finished")
 func (w *Worker) releaseLeases(shard holdfast.ShardID, service externalService, inFlight *inFlightEffects) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
-	_, _ = plumbing.Of(w.cfg.Client).LeaseEffects(ctx, query.LeaseRequest{Shard: shard, Worker: service.workerName, Sequence: inFlight.nextSequence(), Account: w.cachedAccountID(), Mode: w.mode, InProgress: inFlight.ids()})
+	_, _ = plumbing.Of(w.cfg.Client).
+		LeaseEffects(ctx, query.LeaseRequest{Shard: shard, Worker: service.workerName, Sequence: inFlight.nextSequence(), Account: w.cachedAccountID(), Mode: w.mode, InProgress: inFlight.ids()})
 }
 
 // runEffect executes one effect. If no result could be reported to the shard, it pauses before removing the effect from
 // inFlight. Without the pause, the shard would hand the effect out again at once, causing a tight retry loop.
-func (w *Worker) runEffect(ctx context.Context, service externalService, inFlight *inFlightEffects, e holdfast.Effect, lease query.Lease) {
+func (w *Worker) runEffect(
+	ctx context.Context,
+	service externalService,
+	inFlight *inFlightEffects,
+	e holdfast.Effect,
+	lease query.Lease,
+) {
 	defer inFlight.remove(e.ID)
 	if err := w.executeWithinLease(ctx, service, e, lease); err != nil {
-		w.log.Warn("an effect was not acknowledged; it is repeated", "event", e.Event.ID.String(), "shard", uint32(e.Event.Shard),
-			"effect", e.ID.String(), "kind", e.Kind.String(), "hold", e.Hold.String(), "payment", e.Payment, "error", err)
+		w.log.Warn(
+			"an effect was not acknowledged; it is repeated",
+			"event",
+			e.Event.ID.String(),
+			"shard",
+			uint32(e.Event.Shard),
+			"effect",
+			e.ID.String(),
+			"kind",
+			e.Kind.String(),
+			"hold",
+			e.Hold.String(),
+			"payment",
+			e.Payment,
+			"error",
+			err,
+		)
 		timing.Sleep(ctx, errorPause)
 	}
 }
 
 // executeWithinLease executes one effect, with the lease's duration as its timeout. It ignores the cancellation of ctx,
 // so that running effects can finish during a shutdown.
-func (w *Worker) executeWithinLease(ctx context.Context, service externalService, e holdfast.Effect, lease query.Lease) error {
+func (w *Worker) executeWithinLease(
+	ctx context.Context,
+	service externalService,
+	e holdfast.Effect,
+	lease query.Lease,
+) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lease.ValidFor)
 	defer cancel()
 	select {
@@ -440,14 +496,23 @@ func (w *Worker) logConfigurationError(err error) {
 	}
 	now, last := time.Now().Unix(), w.configErrorLoggedAtUnix.Load()
 	if now-last >= 60 && w.configErrorLoggedAtUnix.CompareAndSwap(last, now) {
-		w.log.Error("the payment provider refuses requests: check the keys, the account's settings and the payment methods", "error", err)
+		w.log.Error(
+			"the payment provider refuses requests: check the keys, the account's settings and the payment methods",
+			"error",
+			err,
+		)
 	}
 }
 
 // CallProvider makes one request to the payment provider through the given function. It waits for the rate limit,
 // applies a timeout, and records the result in the statistics. step names the request, so that a test can simulate a
 // crash there with Config.CrashPoint.
-func (w *Worker) CallProvider(ctx context.Context, class payment.PriorityClass, step string, call func(context.Context) error) error {
+func (w *Worker) CallProvider(
+	ctx context.Context,
+	class payment.PriorityClass,
+	step string,
+	call func(context.Context) error,
+) error {
 	if err := w.cfg.CrashPoint(ctx, "before "+step); err != nil {
 		return err
 	}

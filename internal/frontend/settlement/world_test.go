@@ -61,7 +61,9 @@ func inWorld(t *testing.T, cfg sandbox.Config, test func(t *testing.T, w *world)
 		w.client = w.cluster.Client()
 		w.openBank(cfg)
 		defer w.bank.Close()
-		w.event, w.capacity = w.cluster.LoadEvent(concert(func(s *eventspec.Spec) { s.PaymentRules.KeepFees = true })), 40
+		w.event, w.capacity = w.cluster.LoadEvent(
+			concert(func(s *eventspec.Spec) { s.PaymentRules.KeepFees = true }),
+		), 40
 		ticking, done := context.WithCancel(context.Background())
 		var ticker sync.WaitGroup
 		ticker.Go(func() { w.tick(ticking) })
@@ -77,11 +79,28 @@ func inWorld(t *testing.T, cfg sandbox.Config, test func(t *testing.T, w *world)
 const feeMinor = 150
 
 func concert(change func(*eventspec.Spec)) eventspec.Spec {
-	spec := eventspec.Spec{Name: "concert", Currency: "eur", Tiers: []eventspec.Tier{{Name: "one", PriceMinor: 5000}},
-		Sections:  []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Capacity: 40}},
-		HoldRules: eventspec.HoldRules{HoldTTLMs: 120_000, PayWindowMs: 180_000, SkipCoolDown: true, ManyOpenHolds: true},
-		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_sandbox", FeePerUnitMinor: feeMinor, TaxBps: 1900, TaxIncluded: true, MinimumTotalMinor: 50,
-			PayAgainMs: 600_000, AutoCaptureWindowMs: 180_000}}
+	spec := eventspec.Spec{
+		Name:     "concert",
+		Currency: "eur",
+		Tiers:    []eventspec.Tier{{Name: "one", PriceMinor: 5000}},
+		Sections: []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Capacity: 40}},
+		HoldRules: eventspec.HoldRules{
+			HoldTTLMs:     120_000,
+			PayWindowMs:   180_000,
+			SkipCoolDown:  true,
+			ManyOpenHolds: true,
+		},
+		PaymentRules: eventspec.PaymentRules{
+			Mode:                holdfast.ModeTest,
+			Account:             "acct_sandbox",
+			FeePerUnitMinor:     feeMinor,
+			TaxBps:              1900,
+			TaxIncluded:         true,
+			MinimumTotalMinor:   50,
+			PayAgainMs:          600_000,
+			AutoCaptureWindowMs: 180_000,
+		},
+	}
 	change(&spec)
 	return spec
 }
@@ -97,7 +116,14 @@ func (w *world) openBank(cfg sandbox.Config) {
 	bank, err := sandbox.New(cfg)
 	w.must(err)
 	secret, _ := bank.Keys()
-	provider, err := stripe.New(stripe.Config{APIKey: secret, BaseURL: "http://bank", Transport: bank.Transport(), WebhookSecrets: []payment.Secret{hook}})
+	provider, err := stripe.New(
+		stripe.Config{
+			APIKey:         secret,
+			BaseURL:        "http://bank",
+			Transport:      bank.Transport(),
+			WebhookSecrets: []payment.Secret{hook},
+		},
+	)
 	w.must(err)
 	w.bank, w.provider = bank, provider
 }
@@ -166,16 +192,27 @@ func (h hookTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 func (w *world) start() {
 	w.t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
-	worker, err := settlement.New(ctx, settlement.Config{Client: w.client, Provider: w.provider, Name: "w" + time.Now().Format("150405.000000"), ConcurrentEffectsMax: 16, Handlers: w.handlers, Logger: testLog(), ReconcileEvery: w.reconcileEvery,
-		CrashPoint: func(ctx context.Context, step string) error {
-			w.mu.Lock()
-			hook := w.step
-			w.mu.Unlock()
-			if hook == nil {
-				return ctx.Err()
-			}
-			return hook(ctx, step)
-		}})
+	worker, err := settlement.New(
+		ctx,
+		settlement.Config{
+			Client:               w.client,
+			Provider:             w.provider,
+			Name:                 "w" + time.Now().Format("150405.000000"),
+			ConcurrentEffectsMax: 16,
+			Handlers:             w.handlers,
+			Logger:               testLog(),
+			ReconcileEvery:       w.reconcileEvery,
+			CrashPoint: func(ctx context.Context, step string) error {
+				w.mu.Lock()
+				hook := w.step
+				w.mu.Unlock()
+				if hook == nil {
+					return ctx.Err()
+				}
+				return hook(ctx, step)
+			},
+		},
+	)
 	w.must(err)
 	var running sync.WaitGroup
 	running.Go(func() { _ = worker.Run(ctx) })
@@ -239,18 +276,48 @@ func (w *world) tryBegin(buyer byte, count uint8, capture holdfast.CaptureMethod
 	return b, w.attempt(ctx, &b, 1, capture)
 }
 
-func (w *world) attempt(ctx context.Context, b *begun, number holdfast.Attempt, capture holdfast.CaptureMethod) (err error) {
+func (w *world) attempt(
+	ctx context.Context,
+	b *begun,
+	number holdfast.Attempt,
+	capture holdfast.CaptureMethod,
+) (err error) {
 	if b.quote, err = w.client.Quote(ctx, w.event, b.hold.ID, holdfast.PromoCode{}); err != nil {
 		return err
 	}
 	since := time.Now()
-	if _, err := w.client.BeginPayment(ctx, client.PaymentRequest{Event: w.event, Buyer: b.hold.Buyer, Hold: b.hold.ID, Attempt: number, Amount: b.quote.Total,
-		CaptureMethod: capture}); err != nil {
+	if _, err := w.client.BeginPayment(
+		ctx,
+		client.PaymentRequest{
+			Event:         w.event,
+			Buyer:         b.hold.Buyer,
+			Hold:          b.hold.ID,
+			Attempt:       number,
+			Amount:        b.quote.Total,
+			CaptureMethod: capture,
+		},
+	); err != nil {
 		return err
 	}
-	key := payment.Key{Cluster: b.quote.Cluster, RestoreEpoch: b.quote.RestoreEpoch, Event: w.event.ID, Hold: b.hold.ID, Attempt: number}
+	key := payment.Key{
+		Cluster:      b.quote.Cluster,
+		RestoreEpoch: b.quote.RestoreEpoch,
+		Event:        w.event.ID,
+		Hold:         b.hold.ID,
+		Attempt:      number,
+	}
 	for try := 0; try < 5; try++ {
-		if b.paying, err = w.provider.Create(ctx, payment.CreateRequest{Key: key, Amount: b.quote.Total, CaptureMethod: capture, FirstSentAt: since, Methods: w.methods}); !payment.KindOf(err).Retryable() {
+		if b.paying, err = w.provider.Create(
+			ctx,
+			payment.CreateRequest{
+				Key:           key,
+				Amount:        b.quote.Total,
+				CaptureMethod: capture,
+				FirstSentAt:   since,
+				Methods:       w.methods,
+			},
+		); !payment.KindOf(err).
+			Retryable() {
 			break
 		}
 		time.Sleep(time.Second)
@@ -258,7 +325,10 @@ func (w *world) attempt(ctx context.Context, b *begun, number holdfast.Attempt, 
 	if err != nil {
 		return err
 	}
-	return w.client.AttachPayment(ctx, client.AttemptRef{Event: w.event, Hold: b.hold.ID, Attempt: number, Payment: string(b.paying.Ref)})
+	return w.client.AttachPayment(
+		ctx,
+		client.AttemptRef{Event: w.event, Hold: b.hold.ID, Attempt: number, Payment: string(b.paying.Ref)},
+	)
 }
 
 // offline waits for the webhooks in transit to arrive, and then blocks further ones.
@@ -280,7 +350,10 @@ func (w *world) must(err error) {
 // payment at the provider.
 func (w *world) beginWithoutPayment() begun {
 	w.t.Helper()
-	h, err := w.client.Hold(w.ctx, client.HoldRequest{Event: w.event, Buyer: holdfast.BuyerID{1}, Selections: places(1)})
+	h, err := w.client.Hold(
+		w.ctx,
+		client.HoldRequest{Event: w.event, Buyer: holdfast.BuyerID{1}, Selections: places(1)},
+	)
 	w.must(err)
 	q, err := w.client.Quote(w.ctx, w.event, h.ID, holdfast.PromoCode{})
 	w.must(err)

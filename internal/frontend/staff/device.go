@@ -22,8 +22,12 @@ type DeviceResponse struct {
 	ExpiresMs int64  `json:"expires_ms"`
 }
 
-var errProvider = &apierror.Error{Status: http.StatusServiceUnavailable, Code: "sign_in_unavailable", RetryAfter: 2 * time.Second,
-	Message: "the sign-in provider does not answer, or does not allow programs to sign in people (device flow); sign in with a code by mail"}
+var errProvider = &apierror.Error{
+	Status:     http.StatusServiceUnavailable,
+	Code:       "sign_in_unavailable",
+	RetryAfter: 2 * time.Second,
+	Message:    "the sign-in provider does not answer, or does not allow programs to sign in people (device flow); sign in with a code by mail",
+}
 
 // BeginDevice starts an OAuth device-flow sign-in at the provider.
 func (s *Service) BeginDevice(ctx context.Context, _ *struct{}) (DeviceResponse, error) {
@@ -51,7 +55,11 @@ func (s *Service) BeginDevice(ctx context.Context, _ *struct{}) (DeviceResponse,
 // requires but golang.org/x/oauth2 v0.38.0 omits. Providers differ in where they expect the secret, so deviceAuth first
 // sends it in a header, and then tries the body.
 func deviceAuth(ctx context.Context, provider *oauth2.Config) (*oauth2.DeviceAuthResponse, error) {
-	inHeader := context.WithValue(ctx, oauth2.HTTPClient, &http.Client{Transport: basicAuth{provider.ClientID, provider.ClientSecret}})
+	inHeader := context.WithValue(
+		ctx,
+		oauth2.HTTPClient,
+		&http.Client{Transport: basicAuth{provider.ClientID, provider.ClientSecret}},
+	)
 	device, err := provider.DeviceAuth(inHeader)
 	if _, refused := errors.AsType[*oauth2.RetrieveError](err); refused && provider.ClientSecret != "" {
 		device, err = provider.DeviceAuth(ctx, oauth2.SetAuthURLParam("client_secret", provider.ClientSecret))
@@ -76,9 +84,22 @@ type DeviceRequest struct {
 }
 
 var (
-	errPending        = &apierror.Error{Status: http.StatusTooEarly, Code: "login_pending", Message: "the sign-in is not confirmed yet; ask again", RetryAfter: time.Second}
-	errDevice         = apierror.New(http.StatusForbidden, "sign_in_failed", "the sign-in was refused, or was begun too long ago; begin it again")
-	errMailUnverified = apierror.New(http.StatusForbidden, "mail_unverified", "the sign-in provider has not verified your mail address; sign in with a code by mail")
+	errPending = &apierror.Error{
+		Status:     http.StatusTooEarly,
+		Code:       "login_pending",
+		Message:    "the sign-in is not confirmed yet; ask again",
+		RetryAfter: time.Second,
+	}
+	errDevice = apierror.New(
+		http.StatusForbidden,
+		"sign_in_failed",
+		"the sign-in was refused, or was begun too long ago; begin it again",
+	)
+	errMailUnverified = apierror.New(
+		http.StatusForbidden,
+		"mail_unverified",
+		"the sign-in provider has not verified your mail address; sign in with a code by mail",
+	)
 )
 
 // FinishDevice waits up to pollTimeout for the user to confirm the sign-in on the identity provider's page, and returns

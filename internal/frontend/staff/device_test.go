@@ -43,10 +43,20 @@ func newProvider(t *testing.T, inHeader bool) *provider {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &provider{key: key, inHeader: inHeader, claims: map[string]any{"email": "Anna@example.org", "email_verified": true}}
+	p := &provider{
+		key:      key,
+		inHeader: inHeader,
+		claims:   map[string]any{"email": "Anna@example.org", "email_verified": true},
+	}
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /device", p.authenticated(func(*http.Request) (int, any) {
-		return http.StatusOK, map[string]any{"device_code": "dc", "user_code": "WXYZ", "verification_uri": p.URL + "/enter", "expires_in": 600, "interval": 1}
+		return http.StatusOK, map[string]any{
+			"device_code":      "dc",
+			"user_code":        "WXYZ",
+			"verification_uri": p.URL + "/enter",
+			"expires_in":       600,
+			"interval":         1,
+		}
 	}))
 	mux.HandleFunc("POST /token", p.authenticated(func(r *http.Request) (int, any) {
 		if r.PostFormValue("device_code") != "dc" {
@@ -88,11 +98,18 @@ func (p *provider) authenticated(answer func(*http.Request) (int, any)) http.Han
 
 func (p *provider) service(t *testing.T) *Service {
 	c := testcluster.New(t, testcluster.Config{}).Client()
-	if err := c.PutUser(t.Context(), holdfast.User{Organization: "acme", Mail: "anna@example.org", Role: holdfast.RoleOwner}); err != nil {
+	if err := c.PutUser(
+		t.Context(),
+		holdfast.User{Organization: "acme", Mail: "anna@example.org", Role: holdfast.RoleOwner},
+	); err != nil {
 		t.Fatal(err)
 	}
 	keys := mac.Keys{[]byte("key")}
-	verifier := oidc.NewVerifier(p.URL, &oidc.StaticKeySet{PublicKeys: []crypto.PublicKey{p.key.Public()}}, &oidc.Config{ClientID: clientID, SupportedSigningAlgs: []string{"ES256"}})
+	verifier := oidc.NewVerifier(
+		p.URL,
+		&oidc.StaticKeySet{PublicKeys: []crypto.PublicKey{p.key.Public()}},
+		&oidc.Config{ClientID: clientID, SupportedSigningAlgs: []string{"ES256"}},
+	)
 	return New(Config{Client: c, Now: time.Now,
 		AddMAC:   func(purpose string, body []byte) []byte { return keys.Append(body, []byte(purpose), body) },
 		CheckMAC: func(purpose string, signed []byte) ([]byte, bool) { return keys.Cut(signed, purpose) },
@@ -114,7 +131,8 @@ func TestDeviceFlow(t *testing.T) {
 			}
 			p.confirmed.Store(true)
 			session, err := s.FinishDevice(t.Context(), &DeviceRequest{d.Device})
-			if err != nil || session.Mail != "anna@example.org" || len(session.Roles) != 1 || session.Roles[0].Role != holdfast.RoleOwner {
+			if err != nil || session.Mail != "anna@example.org" || len(session.Roles) != 1 ||
+				session.Roles[0].Role != holdfast.RoleOwner {
 				t.Errorf("%+v, %v", session, err)
 			}
 		})

@@ -99,7 +99,12 @@ func (s *Service) members(ctx context.Context) (addresses []string, err error) {
 		}
 	}
 	if len(addresses) == 0 {
-		return nil, &apierror.Error{Status: http.StatusServiceUnavailable, Code: "unavailable", Message: "no member answers; nothing was changed: try again", RetryAfter: time.Second}
+		return nil, &apierror.Error{
+			Status:     http.StatusServiceUnavailable,
+			Code:       "unavailable",
+			Message:    "no member answers; nothing was changed: try again",
+			RetryAfter: time.Second,
+		}
 	}
 	return addresses, nil
 }

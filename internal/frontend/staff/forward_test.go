@@ -21,7 +21,13 @@ func TestStatusOfRefusedCallsArrivesAsTrailer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	proxy := httptest.NewUnstartedServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(to) }, FlushInterval: -1, ModifyResponse: statusAsTrailer})
+	proxy := httptest.NewUnstartedServer(
+		&httputil.ReverseProxy{
+			Rewrite:        func(r *httputil.ProxyRequest) { r.SetURL(to) },
+			FlushInterval:  -1,
+			ModifyResponse: statusAsTrailer,
+		},
+	)
 	proxy.EnableHTTP2 = true
 	proxy.StartTLS()
 	defer proxy.Close()
@@ -35,7 +41,8 @@ func TestStatusOfRefusedCallsArrivesAsTrailer(t *testing.T) {
 			t.Fatal(err)
 		}
 		answer.Body.Close()
-		if answer.Trailer.Get("Grpc-Status") != "7" || answer.Trailer.Get("Grpc-Message") != "denied" || answer.Header.Get("Grpc-Status") != "" {
+		if answer.Trailer.Get("Grpc-Status") != "7" || answer.Trailer.Get("Grpc-Message") != "denied" ||
+			answer.Header.Get("Grpc-Status") != "" {
 			t.Fatalf("header %v, trailer %v", answer.Header, answer.Trailer)
 		}
 	}

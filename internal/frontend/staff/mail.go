@@ -35,9 +35,17 @@ func (s *Service) BeginMail(ctx context.Context, req *MailRequest) (MailResponse
 	code := rand.Text()[:10] // 10 base32 characters are 50 bits, too many to guess before the code expires
 	code = code[:5] + "-" + code[5:]
 	if len(roles) > 0 {
-		text := fmt.Sprintf("Your code is %s\n\nIt is valid for 15 minutes. If you did not ask for it, ignore this mail.\n", code)
+		text := fmt.Sprintf(
+			"Your code is %s\n\nIt is valid for 15 minutes. If you did not ask for it, ignore this mail.\n",
+			code,
+		)
 		if err := s.Mail(ctx, mail, "Your sign-in code", text); err != nil {
-			return MailResponse{}, &apierror.Error{Status: http.StatusServiceUnavailable, Code: "mail_unavailable", Message: "the mail could not be sent; try again", Field: "mail"}
+			return MailResponse{}, &apierror.Error{
+				Status:  http.StatusServiceUnavailable,
+				Code:    "mail_unavailable",
+				Message: "the mail could not be sent; try again",
+				Field:   "mail",
+			}
 		}
 	}
 	state, err := s.sign(purposeOf(code), codeLifetime, signedState{Mail: mail})
@@ -50,7 +58,11 @@ type CodeRequest struct {
 	Code  string `json:"code"`
 }
 
-var errCode = apierror.New(http.StatusForbidden, "code_wrong", "this code is wrong or too old; check it, or ask for a new one")
+var errCode = apierror.New(
+	http.StatusForbidden,
+	"code_wrong",
+	"this code is wrong or too old; check it, or ask for a new one",
+)
 
 // FinishMail verifies a mailed code and returns a session.
 func (s *Service) FinishMail(ctx context.Context, req *CodeRequest) (Session, error) {

@@ -20,7 +20,12 @@ const svgCodeMax = 512
 // to a quarter is damaged. label is the text for screen readers.
 func WriteSVG(w io.Writer, code, label string) error {
 	if len(code) == 0 || len(code) > svgCodeMax {
-		return &holdfast.Error{Kind: holdfast.Invalid, Op: "draw ticket", Field: "code", Message: fmt.Sprintf("the code must have 1 to %d characters", svgCodeMax)}
+		return &holdfast.Error{
+			Kind:    holdfast.Invalid,
+			Op:      "draw ticket",
+			Field:   "code",
+			Message: fmt.Sprintf("the code must have 1 to %d characters", svgCodeMax),
+		}
 	}
 	drawn, err := qr.Encode(code, qr.Q)
 	if err != nil {
@@ -39,8 +44,17 @@ func WriteSVG(w io.Writer, code, label string) error {
 		}
 	}
 	side := drawn.Size + 2*quietZone
-	_, err = fmt.Fprintf(w, `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" role="img" aria-label="%s" shape-rendering="crispEdges">`+
-		`<path fill="#fff" d="M0 0h%dv%dH0z"/><path d="%s"/></svg>`, side, side, escape.Replace(label), side, side, path.String())
+	_, err = fmt.Fprintf(
+		w,
+		`<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" role="img" aria-label="%s" shape-rendering="crispEdges">`+
+			`<path fill="#fff" d="M0 0h%dv%dH0z"/><path d="%s"/></svg>`,
+		side,
+		side,
+		escape.Replace(label),
+		side,
+		side,
+		path.String(),
+	)
 	return err
 }
 

@@ -29,7 +29,13 @@ func signer(t testing.TB, b byte) *ticketcode.Signer {
 
 func TestOnlyValidTicketsHaveACode(t *testing.T) {
 	s, order := signer(t, 1), holdfast.OrderID{9}
-	want := ticketcode.Ticket{Event: 7, ID: holdfast.TicketID{Order: order, Number: 2}, Seat: 3, Version: 4, Extra: true}
+	want := ticketcode.Ticket{
+		Event:   7,
+		ID:      holdfast.TicketID{Order: order, Number: 2},
+		Seat:    3,
+		Version: 4,
+		Extra:   true,
+	}
 	for status := range holdfast.TicketEventCancelled + 1 {
 		code := ticket.Code(s, 7, order, holdfast.Ticket{Number: 2, Seat: 3, Version: 4, Extra: true, Status: status})
 		if (code != "") != (status == holdfast.TicketValid) {

@@ -79,7 +79,8 @@ func (apiErr *APIError) Error() string {
 
 // retryable reports whether the failure is temporary, so that a retry may succeed.
 func (apiErr *APIError) retryable() bool {
-	return apiErr.Status == http.StatusServiceUnavailable || apiErr.Status == http.StatusTooManyRequests && apiErr.Code == "overloaded"
+	return apiErr.Status == http.StatusServiceUnavailable ||
+		apiErr.Status == http.StatusTooManyRequests && apiErr.Code == "overloaded"
 }
 
 const (

@@ -52,9 +52,19 @@ func serve(t *testing.T, d *scriptedFrontend) string {
 }
 
 func TestFailoverRepeatsIdempotencyKey(t *testing.T) {
-	dying, sound := &scriptedFrontend{answers: []func(http.ResponseWriter){dies}}, &scriptedFrontend{answers: []func(http.ResponseWriter){says(201, `{"id":"hold_1"}`)}}
+	dying, sound := &scriptedFrontend{
+		answers: []func(http.ResponseWriter){dies},
+	}, &scriptedFrontend{
+		answers: []func(http.ResponseWriter){says(201, `{"id":"hold_1"}`)},
+	}
 	failed := 0
-	v := visitor.New(visitor.Config{Frontends: []string{serve(t, dying), serve(t, sound)}, Event: "e", OnRetry: func(error) { failed++ }})
+	v := visitor.New(
+		visitor.Config{
+			Frontends: []string{serve(t, dying), serve(t, sound)},
+			Event:     "e",
+			OnRetry:   func(error) { failed++ },
+		},
+	)
 	h, err := v.Hold(t.Context(), "key", visitor.SeatSelection{Best: &visitor.Best{Count: 2}})
 	if err != nil || h.ID != "hold_1" || failed != 1 {
 		t.Fatalf("%+v, %v, %d attempts failed", h, err, failed)
@@ -67,11 +77,20 @@ func TestFailoverRepeatsIdempotencyKey(t *testing.T) {
 }
 
 func TestRefusalIsNotRetried(t *testing.T) {
-	d := &scriptedFrontend{answers: []func(http.ResponseWriter){says(409, `{"error":{"code":"seat_held","message":"m","unavailable_seats":[4],"alternatives":[6],"retry_after_ms":7}}`)}}
+	d := &scriptedFrontend{
+		answers: []func(http.ResponseWriter){
+			says(
+				409,
+				`{"error":{"code":"seat_held","message":"m","unavailable_seats":[4],"alternatives":[6],"retry_after_ms":7}}`,
+			),
+		},
+	}
 	v := visitor.New(visitor.Config{Frontends: []string{serve(t, d)}, Event: "e"})
 	_, err := v.Hold(t.Context(), "key", visitor.SeatSelection{Seats: []uint32{4}})
 	var p *visitor.APIError
-	if !errors.As(err, &p) || p.Code != "seat_held" || !slices.Equal(p.Unavailable, []uint32{4}) || !slices.Equal(p.Alternatives, []uint32{6}) || p.RetryAfter != 7*time.Millisecond {
+	if !errors.As(err, &p) || p.Code != "seat_held" || !slices.Equal(p.Unavailable, []uint32{4}) ||
+		!slices.Equal(p.Alternatives, []uint32{6}) ||
+		p.RetryAfter != 7*time.Millisecond {
 		t.Errorf("%+v", err)
 	}
 	if len(d.asked) != 1 {
@@ -81,7 +100,9 @@ func TestRefusalIsNotRetried(t *testing.T) {
 
 func TestOverloadIsRetriedUntilDeadline(t *testing.T) {
 	busy := says(429, `{"error":{"code":"overloaded","retry_after_ms":1}}`)
-	d := &scriptedFrontend{answers: []func(http.ResponseWriter){busy, busy, says(200, `{"number":3,"state":"waiting","token":"t"}`)}}
+	d := &scriptedFrontend{
+		answers: []func(http.ResponseWriter){busy, busy, says(200, `{"number":3,"state":"waiting","token":"t"}`)},
+	}
 	v := visitor.New(visitor.Config{Frontends: []string{serve(t, d)}, Event: "e"})
 	if p, err := v.Join(t.Context()); err != nil || p.Number != 3 {
 		t.Fatalf("%+v, %v", p, err)

@@ -35,29 +35,49 @@ type attempt struct {
 // must be charged at most once, and each requested refund must be made at most once.
 func TestPaymentsConvergeUnderFaults(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		s, err := sandbox.New(sandbox.Config{Seed: rapid.Uint64().Draw(rt, "seed"), ReadsPerSecond: 100_000, WritesPerSecond: 100_000})
+		s, err := sandbox.New(
+			sandbox.Config{Seed: rapid.Uint64().Draw(rt, "seed"), ReadsPerSecond: 100_000, WritesPerSecond: 100_000},
+		)
 		if err != nil {
 			rt.Fatal(err)
 		}
 		defer s.Close()
 		secret, _ := s.Keys()
-		client, err := stripe.New(stripe.Config{APIKey: secret, BaseURL: "http://sandbox", Transport: s.Transport(), Now: s.Now})
+		client, err := stripe.New(
+			stripe.Config{APIKey: secret, BaseURL: "http://sandbox", Transport: s.Transport(), Now: s.Now},
+		)
 		if err != nil {
 			rt.Fatal(err)
 		}
 		w := &world{T: rt, bank: s, client: client}
 		for hold := range byte(2) {
 			key := payment.Key{Cluster: "property", RestoreEpoch: 1, Event: 7, Hold: holdfast.HoldID{hold}, Attempt: 1}
-			capture := rapid.SampledFrom([]holdfast.CaptureMethod{holdfast.CaptureManual, holdfast.CaptureAutomatic}).Draw(rt, "capture")
+			capture := rapid.SampledFrom([]holdfast.CaptureMethod{holdfast.CaptureManual, holdfast.CaptureAutomatic}).
+				Draw(rt, "capture")
 			w.keys = append(w.keys, &attempt{
-				intent: payment.CreateRequest{Key: key, Amount: holdfast.Money{AmountMinor: 100_00, Currency: "eur"}, CaptureMethod: capture, FirstSentAt: s.Now()},
-				since:  map[string]time.Time{}, refunds: map[holdfast.EffectID]int64{}, done: map[holdfast.EffectID]string{},
+				intent: payment.CreateRequest{
+					Key:           key,
+					Amount:        holdfast.Money{AmountMinor: 100_00, Currency: "eur"},
+					CaptureMethod: capture,
+					FirstSentAt:   s.Now(),
+				},
+				since:   map[string]time.Time{},
+				refunds: map[holdfast.EffectID]int64{},
+				done:    map[holdfast.EffectID]string{},
 			})
 		}
 		rt.Repeat(map[string]func(*rapid.T){
-			"create": w.create, "buyer pays": w.pay, "capture": w.capture, "void": w.void, "refund": w.refund, "clerk": w.clerk,
+			"create":     w.create,
+			"buyer pays": w.pay,
+			"capture":    w.capture,
+			"void":       w.void,
+			"refund":     w.refund,
+			"clerk":      w.clerk,
 			"time passes": func(rt *rapid.T) {
-				s.Advance(rapid.SampledFrom([]time.Duration{time.Minute, time.Hour, 19 * time.Hour, 25 * time.Hour}).Draw(rt, "for"))
+				s.Advance(
+					rapid.SampledFrom([]time.Duration{time.Minute, time.Hour, 19 * time.Hour, 25 * time.Hour}).
+						Draw(rt, "for"),
+				)
 			},
 			"": func(*rapid.T) { w.check() },
 		})
@@ -71,7 +91,13 @@ func (w *world) one(rt *rapid.T) *attempt { return rapid.SampledFrom(w.keys).Dra
 // faults makes the sandbox inject up to four random faults into the next requests.
 func (w *world) faults(rt *rapid.T) {
 	meet := rapid.SliceOfN(rapid.SampledFrom([]sandbox.FaultKind{
-		sandbox.Down, sandbox.Unavailable, sandbox.ErrorBefore, sandbox.ErrorAfter, sandbox.DropAfter, sandbox.RateLimit, sandbox.Busy,
+		sandbox.Down,
+		sandbox.Unavailable,
+		sandbox.ErrorBefore,
+		sandbox.ErrorAfter,
+		sandbox.DropAfter,
+		sandbox.RateLimit,
+		sandbox.Busy,
 	}), 0, 4).Draw(rt, "faults")
 	var list []sandbox.Fault
 	for _, do := range meet {
@@ -114,7 +140,10 @@ func (w *world) createOnce(a *attempt) error {
 		w.Fatalf("the key created %s and %s", a.ref, p.Ref)
 	}
 	a.ref = p.Ref
-	if e := w.entry(p.Ref); e.Status != words[p.Status] && p.Status != payment.StatusOpen || e.CapturedMinor != p.CapturedMinor {
+	if e := w.entry(
+		p.Ref,
+	); e.Status != words[p.Status] && p.Status != payment.StatusOpen ||
+		e.CapturedMinor != p.CapturedMinor {
 		w.Fatalf("Create returned %+v, the sandbox has %+v", p, e)
 	}
 	return nil
@@ -122,8 +151,12 @@ func (w *world) createOnce(a *attempt) error {
 
 // words maps payment states to their names in Stripe's API.
 var words = map[payment.Status]string{
-	payment.StatusOpen: "requires_payment_method", payment.StatusRequiresAction: "requires_action", payment.StatusProcessing: "processing",
-	payment.StatusAuthorised: "requires_capture", payment.StatusCaptured: "succeeded", payment.StatusCancelled: "canceled",
+	payment.StatusOpen:           "requires_payment_method",
+	payment.StatusRequiresAction: "requires_action",
+	payment.StatusProcessing:     "processing",
+	payment.StatusAuthorised:     "requires_capture",
+	payment.StatusCaptured:       "succeeded",
+	payment.StatusCancelled:      "canceled",
 }
 
 func (w *world) pay(rt *rapid.T) {
@@ -131,7 +164,8 @@ func (w *world) pay(rt *rapid.T) {
 	if a.ref == "" {
 		return
 	}
-	method := rapid.SampledFrom([]string{"pm_card_visa", "pm_card_visa_chargeDeclined", "pm_sandbox_late", "pm_sandbox_captureFail", "pm_card_refundFail", "pm_card_authenticationRequired"}).Draw(rt, "method")
+	method := rapid.SampledFrom([]string{"pm_card_visa", "pm_card_visa_chargeDeclined", "pm_sandbox_late", "pm_sandbox_captureFail", "pm_card_refundFail", "pm_card_authenticationRequired"}).
+		Draw(rt, "method")
 	if w.bank.Act(a.ref, sandbox.ActConfirm, sandbox.ActArguments{Method: method}) != nil {
 		// The confirmation fails if, for example, the payment is waiting for the buyer to authenticate. Try
 		// authenticating instead.
@@ -144,7 +178,8 @@ func (w *world) clerk(rt *rapid.T) {
 	if a.ref == "" {
 		return
 	}
-	act := rapid.SampledFrom([]sandbox.Act{sandbox.ActCancel, sandbox.ActRefund, sandbox.ActCapture, sandbox.ActDispute}).Draw(rt, "act")
+	act := rapid.SampledFrom([]sandbox.Act{sandbox.ActCancel, sandbox.ActRefund, sandbox.ActCapture, sandbox.ActDispute}).
+		Draw(rt, "act")
 	// Ignore the error: the payment's state may not allow the randomly chosen action.
 	_ = w.bank.Act(a.ref, act, sandbox.ActArguments{AmountMinor: 5_00})
 }
@@ -188,7 +223,8 @@ func (w *world) answered(a *attempt, op string, err error, done string) {
 			w.Fatalf("%s succeeded, the sandbox has %+v", op, e)
 		}
 	case payment.KindOf(err) == payment.WrongState:
-		if !errors.As(err, &failed) || failed.Payment == nil || words[failed.Payment.Status] != e.Status || failed.Payment.CapturedMinor != e.CapturedMinor {
+		if !errors.As(err, &failed) || failed.Payment == nil || words[failed.Payment.Status] != e.Status ||
+			failed.Payment.CapturedMinor != e.CapturedMinor {
 			w.Fatalf("%s: %v, the sandbox has %+v", op, err, e)
 		}
 		if e.Status == done {
@@ -212,7 +248,11 @@ func (w *world) refund(rt *rapid.T) {
 	if a.refunds[effect] == 0 {
 		a.refunds[effect] = int64(rapid.IntRange(1, 60).Draw(rt, "amount")) * 100
 	}
-	if err := w.tries(rt, func() error { return w.refundOnce(a, effect) }); err != nil && !payment.KindOf(err).Retryable() {
+	if err := w.tries(
+		rt,
+		func() error { return w.refundOnce(a, effect) },
+	); err != nil &&
+		!payment.KindOf(err).Retryable() {
 		w.refusedRefund(a, effect, err)
 	}
 }
@@ -224,7 +264,8 @@ func (w *world) refundOnce(a *attempt, effect holdfast.EffectID) error {
 	if err != nil {
 		return err
 	}
-	if r.Effect != effect || r.Amount.AmountMinor != a.refunds[effect] || a.done[effect] != "" && a.done[effect] != r.Ref {
+	if r.Effect != effect || r.Amount.AmountMinor != a.refunds[effect] ||
+		a.done[effect] != "" && a.done[effect] != r.Ref {
 		w.Fatalf("effect %d was refunded by %s and %+v", effect, a.done[effect], r)
 	}
 	a.done[effect] = r.Ref
@@ -238,7 +279,10 @@ func (w *world) refusedRefund(a *attempt, effect holdfast.EffectID, err error) {
 	if a.done[effect] != "" {
 		w.Fatalf("the refund %s of effect %d was made, but the answer was a refusal: %v", a.done[effect], effect, err)
 	}
-	if kind := payment.KindOf(err); kind != payment.WrongState && kind != payment.Invalid || e.CapturedMinor-e.RefundedMinor >= a.refunds[effect] && e.DisputedMinor == 0 {
+	if kind := payment.KindOf(
+		err,
+	); kind != payment.WrongState && kind != payment.Invalid ||
+		e.CapturedMinor-e.RefundedMinor >= a.refunds[effect] && e.DisputedMinor == 0 {
 		w.Fatalf("refund of %d: %v, the sandbox has %+v", a.refunds[effect], err, e)
 	}
 }
@@ -265,7 +309,8 @@ func (w *world) check() {
 			w.Fatalf("the amounts are inconsistent: %+v", e)
 		}
 		p, err := w.client.Fetch(w.Context(), payment.Ref(e.Payment))
-		if err != nil || words[p.Status] != e.Status || p.CapturedMinor != e.CapturedMinor || p.RefundedMinor != e.RefundedMinor {
+		if err != nil || words[p.Status] != e.Status || p.CapturedMinor != e.CapturedMinor ||
+			p.RefundedMinor != e.RefundedMinor {
 			w.Fatalf("Fetch returned %+v (%v), the sandbox has %+v", p, err, e)
 		}
 	}

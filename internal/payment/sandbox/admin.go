@@ -36,7 +36,12 @@ func (s *Server) routeAdmin(mux *http.ServeMux) {
 	admin("PUT /sandbox/faults", s.adminFaults)
 	admin("POST /sandbox/endpoints", s.adminEndpoint)
 	admin("GET /sandbox/books", func(*http.Request) (any, error) {
-		return map[string]any{"account": s.cfg.Account, "now_ms": s.Now().UnixMilli(), "payments": s.Payments(), "counts": s.Counts()}, nil
+		return map[string]any{
+			"account":  s.cfg.Account,
+			"now_ms":   s.Now().UnixMilli(),
+			"payments": s.Payments(),
+			"counts":   s.Counts(),
+		}, nil
 	})
 	admin("POST /sandbox/payments/{id}/{act}", s.adminAct)
 	mux.HandleFunc("GET /sandbox/methods", func(w http.ResponseWriter, _ *http.Request) {
@@ -93,7 +98,10 @@ func (s *Server) adminEndpoint(r *http.Request) (any, error) {
 	if err := readJSON(r, &in); err != nil {
 		return nil, err
 	}
-	if to, err := url.Parse(in.URL); err != nil || to.Scheme != "http" && to.Scheme != "https" || to.Host == "" || in.Secret == "" {
+	if to, err := url.Parse(
+		in.URL,
+	); err != nil || to.Scheme != "http" && to.Scheme != "https" || to.Host == "" ||
+		in.Secret == "" {
 		return nil, invalidError("an endpoint needs a URL and a secret")
 	}
 	return map[string]any{}, s.AddEndpoint(Endpoint{URL: in.URL, Secret: payment.NewSecret(in.Secret)})
@@ -128,7 +136,12 @@ func (s *Server) Act(ref payment.Ref, act Act, args ActArguments) error {
 	var refused *apiError
 	s.withLock(func() { refused = s.act(string(ref), act, args) })
 	if refused != nil {
-		return &payment.Error{Kind: payment.WrongState, Op: "sandbox " + string(act), Code: refused.Code, Message: refused.Message}
+		return &payment.Error{
+			Kind:    payment.WrongState,
+			Op:      "sandbox " + string(act),
+			Code:    refused.Code,
+			Message: refused.Message,
+		}
 	}
 	return nil
 }
@@ -217,7 +230,10 @@ func (s *Server) bankPage(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("Referrer-Policy", "no-referrer")
 	_ = bankTemplate.Execute(w, map[string]any{
-		"Waiting": view.Status == needsAction, "Amount": view.Amount, "Currency": strings.ToUpper(view.Currency), "Secret": view.ClientSecret,
+		"Waiting":  view.Status == needsAction,
+		"Amount":   view.Amount,
+		"Currency": strings.ToUpper(view.Currency),
+		"Secret":   view.ClientSecret,
 	})
 }
 

@@ -54,7 +54,9 @@ func TestAdminAPI(t *testing.T) {
 		}
 		return object
 	}
-	if b.client, err = stripe.New(stripe.Config{APIKey: secret, BaseURL: address, Transport: transport, Now: s.Now, Timeout: 2 * time.Second}); err != nil {
+	if b.client, err = stripe.New(
+		stripe.Config{APIKey: secret, BaseURL: address, Transport: transport, Now: s.Now, Timeout: 2 * time.Second},
+	); err != nil {
 		t.Fatal(err)
 	}
 	p := b.create(b.intent(20_00))
@@ -62,7 +64,12 @@ func TestAdminAPI(t *testing.T) {
 	ask("POST", "/sandbox/clock", `{"advance_ms":20000}`, 200)
 	b.is(p, payment.StatusAuthorised)
 
-	ask("PUT", "/sandbox/faults", `{"faults":[{"do":"down","op":"capture","count":1},{"do":"slow","op":"capture","count":1,"after_ms":60000},{"do":"error_after","op":"capture","count":1}]}`, 200)
+	ask(
+		"PUT",
+		"/sandbox/faults",
+		`{"faults":[{"do":"down","op":"capture","count":1},{"do":"slow","op":"capture","count":1,"after_ms":60000},{"do":"error_after","op":"capture","count":1}]}`,
+		200,
+	)
 	if left := ask("GET", "/sandbox/faults", "", 200)["faults"].([]any); len(left) != 3 {
 		t.Errorf("the faults are %v", left)
 	}
@@ -82,7 +89,8 @@ func TestAdminAPI(t *testing.T) {
 	ask("POST", "/sandbox/payments/"+string(p.Ref)+"/refund", `{"amount":500}`, 200)
 	books := ask("GET", "/sandbox/books", "", 200)
 	entry := books["payments"].([]any)[0].(map[string]any)
-	if entry["captured"] != 2000.0 || entry["refunded"] != 500.0 || entry["key"] != p.Key.String() || books["counts"].(map[string]any)["faults"] != 3.0 {
+	if entry["captured"] != 2000.0 || entry["refunded"] != 500.0 || entry["key"] != p.Key.String() ||
+		books["counts"].(map[string]any)["faults"] != 3.0 {
 		t.Errorf("the sandbox's payments are %v", books)
 	}
 	if n := len(ask("GET", "/sandbox/methods", "", 200)["methods"].([]any)); n != len(sandbox.Methods()) {
@@ -110,7 +118,12 @@ func TestPaymentFormWithoutScriptsRedirects(t *testing.T) {
 	_, publishable := b.Keys()
 	confirm := func(method, accept, back string) (status int, location string) {
 		p := b.create(b.intent(100_00))
-		form := url.Values{"key": {publishable.Reveal()}, "client_secret": {p.ClientSecret.Reveal()}, "payment_method": {method}, "return_url": {back}}
+		form := url.Values{
+			"key":            {publishable.Reveal()},
+			"client_secret":  {p.ClientSecret.Reveal()},
+			"payment_method": {method},
+			"return_url":     {back},
+		}
 		answer, _ := b.send(http.MethodPost, actionURL(p, "confirm"), form, http.Header{"Accept": {accept}})
 		return answer.StatusCode, answer.Header.Get("Location")
 	}
@@ -120,7 +133,12 @@ func TestPaymentFormWithoutScriptsRedirects(t *testing.T) {
 			t.Errorf("%s: %d to %q", method, status, to)
 		}
 	}
-	if status, to := confirm("pm_card_authenticationRequired", browser, shop); status != http.StatusSeeOther || !strings.HasPrefix(to, "http://sandbox/sandbox/authenticate/") {
+	if status, to := confirm(
+		"pm_card_authenticationRequired",
+		browser,
+		shop,
+	); status != http.StatusSeeOther ||
+		!strings.HasPrefix(to, "http://sandbox/sandbox/authenticate/") {
 		t.Errorf("authentication: %d to %q", status, to)
 	}
 	if status, _ := confirm("pm_card_visa", "application/json", shop); status != http.StatusOK {

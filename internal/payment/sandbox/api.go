@@ -36,7 +36,11 @@ func (s *Server) createIntent(r *request) (any, *apiError) {
 	}
 	capture := map[string]holdfast.CaptureMethod{"manual": holdfast.CaptureManual, "automatic": holdfast.CaptureAutomatic}[method]
 	if !slices.Equal(payment.Methods(types).Usable(holdfast.Currency(currency), capture), types) {
-		return nil, invalid("", "payment_method_types", "A payment method type is invalid, or does not support the currency or the capture_method.")
+		return nil, invalid(
+			"",
+			"payment_method_types",
+			"A payment method type is invalid, or does not support the currency or the capture_method.",
+		)
 	}
 	if len(metadata) > 50 {
 		return nil, invalid("", "metadata", "Metadata can have up to 50 keys.")
@@ -50,8 +54,18 @@ func (s *Server) createIntent(r *request) (any, *apiError) {
 		return nil, errUnavailable
 	}
 	in := &intent{
-		ID: s.data.newID("pi"), Object: "payment_intent", Amount: amount, CaptureMethod: method, ConfirmationMethod: "automatic", Created: s.now().Unix(),
-		Currency: currency, Metadata: metadata, PaymentMethodTypes: types, Status: needsMethod,
+		ID: s.data.newID(
+			"pi",
+		),
+		Object:             "payment_intent",
+		Amount:             amount,
+		CaptureMethod:      method,
+		ConfirmationMethod: "automatic",
+		Created:            s.now().Unix(),
+		Currency:           currency,
+		Metadata:           metadata,
+		PaymentMethodTypes: types,
+		Status:             needsMethod,
 	}
 	in.ClientSecret = in.ID + "_secret_" + rand.Text()
 	s.save(in)
@@ -63,7 +77,11 @@ func (s *Server) createIntent(r *request) (any, *apiError) {
 func checkAmount(amount int64, currency string) *apiError {
 	m := holdfast.MoneyFromProvider(amount, holdfast.Currency(currency))
 	if m.ProviderAmount() != amount {
-		return invalid("invalid_charge_amount_no_decimal_compatible", "amount", "Amounts in this currency must be divisible by 100.")
+		return invalid(
+			"invalid_charge_amount_no_decimal_compatible",
+			"amount",
+			"Amounts in this currency must be divisible by 100.",
+		)
 	}
 	if payment.CheckAmount(m) == nil {
 		return nil
@@ -168,7 +186,8 @@ func (s *Server) cancelIntent(r *request) (any, *apiError) {
 		if refused := r.form.rejectUnknown(); refused != nil {
 			return refused
 		}
-		if reason != "" && !slices.Contains([]string{"duplicate", "fraudulent", "requested_by_customer", "abandoned"}, reason) {
+		if reason != "" &&
+			!slices.Contains([]string{"duplicate", "fraudulent", "requested_by_customer", "abandoned"}, reason) {
 			return invalid("", "cancellation_reason", "Invalid cancellation_reason.")
 		}
 		return s.cancel(in, reason)
@@ -228,7 +247,11 @@ func (s *Server) listIntents(r *request) (any, *apiError) {
 		case op == "lte":
 			to = n
 		default:
-			return nil, invalid("parameter_unknown", "created", "The sandbox supports created[gte] and created[lte] only.")
+			return nil, invalid(
+				"parameter_unknown",
+				"created",
+				"The sandbox supports created[gte] and created[lte] only.",
+			)
 		}
 	}
 	at := len(s.data.intentsByAge)
@@ -337,7 +360,16 @@ func (s *Server) listDisputes(r *request) (any, *apiError) {
 
 func (s *Server) getAccount(r *request) (any, *apiError) {
 	if r.fromBrowser {
-		return nil, &apiError{Type: "invalid_request_error", Message: "This needs the secret key.", status: http.StatusForbidden}
+		return nil, &apiError{
+			Type:    "invalid_request_error",
+			Message: "This needs the secret key.",
+			status:  http.StatusForbidden,
+		}
 	}
-	return map[string]any{"id": s.cfg.Account, "object": "account", "charges_enabled": true, "payouts_enabled": true}, r.form.rejectUnknown()
+	return map[string]any{
+		"id":              s.cfg.Account,
+		"object":          "account",
+		"charges_enabled": true,
+		"payouts_enabled": true,
+	}, r.form.rejectUnknown()
 }

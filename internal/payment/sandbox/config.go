@@ -105,7 +105,8 @@ func (c *Config) setDefaults() error {
 	if c.PublishableKey.IsZero() {
 		c.PublishableKey = payment.NewSecret("pk_test_sandbox" + rand.Text())
 	}
-	if !strings.HasPrefix(c.SecretKey.Reveal(), "sk_test_") || !strings.HasPrefix(c.PublishableKey.Reveal(), "pk_test_") {
+	if !strings.HasPrefix(c.SecretKey.Reveal(), "sk_test_") ||
+		!strings.HasPrefix(c.PublishableKey.Reveal(), "pk_test_") {
 		return invalidError("the keys must begin with sk_test_ and pk_test_; the sandbox refuses keys for real money")
 	}
 	if len(c.Endpoints) > endpointsMax {

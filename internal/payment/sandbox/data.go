@@ -128,9 +128,13 @@ type data struct {
 
 func newData(seed uint64) *data {
 	return &data{
-		intents: map[string]*intent{}, indexByID: map[string]int{}, charges: map[string]*charge{}, refunds: map[string]*refund{},
-		refundsOf: map[string][]*refund{}, disputeOf: map[string]*dispute{},
-		random: rand.New(rand.NewPCG(seed, 0x5eed)),
+		intents:   map[string]*intent{},
+		indexByID: map[string]int{},
+		charges:   map[string]*charge{},
+		refunds:   map[string]*refund{},
+		refundsOf: map[string][]*refund{},
+		disputeOf: map[string]*dispute{},
+		random:    rand.New(rand.NewPCG(seed, 0x5eed)),
 	}
 }
 
@@ -184,8 +188,14 @@ func (b *data) summaries() []PaymentSummary {
 	list := make([]PaymentSummary, 0, len(b.intentsByAge))
 	for _, in := range b.intentsByAge {
 		e := PaymentSummary{
-			Payment: in.ID, Key: in.Metadata["holdfast_key"], Status: in.Status, Currency: in.Currency, AmountMinor: in.Amount,
-			CapturedMinor: in.AmountReceived, Refunds: len(b.refundsOf[in.ID]), CreatedMs: in.Created * 1000,
+			Payment:       in.ID,
+			Key:           in.Metadata["holdfast_key"],
+			Status:        in.Status,
+			Currency:      in.Currency,
+			AmountMinor:   in.Amount,
+			CapturedMinor: in.AmountReceived,
+			Refunds:       len(b.refundsOf[in.ID]),
+			CreatedMs:     in.Created * 1000,
 		}
 		if c := b.chargeOf(in); c != nil {
 			e.RefundedMinor = c.AmountRefunded

@@ -22,7 +22,18 @@ const (
 	Silent      FaultKind = "silent"       // accepts the request, and neither executes nor answers it
 )
 
-var faultKinds = []FaultKind{Down, Unavailable, ErrorBefore, ErrorAfter, DropAfter, Slow, RateLimit, Busy, BankTimeout, Silent}
+var faultKinds = []FaultKind{
+	Down,
+	Unavailable,
+	ErrorBefore,
+	ErrorAfter,
+	DropAfter,
+	Slow,
+	RateLimit,
+	Busy,
+	BankTimeout,
+	Silent,
+}
 
 func (d FaultKind) valid() bool { return slices.Contains(faultKinds, d) }
 

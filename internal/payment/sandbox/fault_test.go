@@ -36,7 +36,11 @@ func TestIdempotencyKeysMatchStripe(t *testing.T) {
 	if status, replayed, again := b.raw("k1", "1000"); status != http.StatusOK || !replayed || again != first {
 		t.Errorf("repeated: %d, replayed %v", status, replayed)
 	}
-	if status, _, body := b.raw("k1", "1001"); status != http.StatusBadRequest || !strings.Contains(body, "idempotency_error") {
+	if status, _, body := b.raw(
+		"k1",
+		"1001",
+	); status != http.StatusBadRequest ||
+		!strings.Contains(body, "idempotency_error") {
 		t.Errorf("with other parameters: %d %s", status, body)
 	}
 	if status, _, _ := b.raw("k2", "1"); status != http.StatusBadRequest {
@@ -132,8 +136,12 @@ func TestRequestedFaults(t *testing.T) {
 		b := open(t, sandbox.Config{})
 		p := b.paid("pm_card_visa")
 		kinds := map[sandbox.FaultKind]payment.ErrorKind{
-			sandbox.Down: payment.ResultUnknown, sandbox.Unavailable: payment.ResultUnknown, sandbox.RateLimit: payment.RateLimited, sandbox.Busy: payment.Busy,
-			sandbox.ErrorBefore: payment.ResultUnknown, sandbox.DropAfter: payment.ResultUnknown,
+			sandbox.Down:        payment.ResultUnknown,
+			sandbox.Unavailable: payment.ResultUnknown,
+			sandbox.RateLimit:   payment.RateLimited,
+			sandbox.Busy:        payment.Busy,
+			sandbox.ErrorBefore: payment.ResultUnknown,
+			sandbox.DropAfter:   payment.ResultUnknown,
 		}
 		for do, want := range kinds {
 			b.must(b.SetFaults(sandbox.Fault{Kind: do, Op: "fetch", Count: 2}))
@@ -156,7 +164,11 @@ func TestRequestedFaults(t *testing.T) {
 
 		// The client's timeout is 20 s and the answer takes 30 s, but the capture is executed.
 		b.must(b.SetFaults(sandbox.Fault{Kind: sandbox.Slow, Op: "capture", Count: 1}))
-		if _, err := b.client.Capture(t.Context(), b.act(p)); payment.KindOf(err) != payment.ResultUnknown || !errors.Is(err, context.DeadlineExceeded) {
+		if _, err := b.client.Capture(
+			t.Context(),
+			b.act(p),
+		); payment.KindOf(err) != payment.ResultUnknown ||
+			!errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("a slow capture: %v", err)
 		}
 		b.is(p, payment.StatusCaptured)
@@ -191,7 +203,9 @@ func TestStoredErrorsDoNotBlockNewKeys(t *testing.T) {
 		void := b.paid("pm_card_visa")
 		again(func() error { _, err := b.client.Void(t.Context(), b.act(void)); return err })
 		payments := b.Payments()
-		if len(payments) != 2 || payments[0].CapturedMinor != 100_00 || payments[0].RefundedMinor != 30_00 || payments[0].Refunds != 1 || payments[1].Status != "canceled" {
+		if len(payments) != 2 || payments[0].CapturedMinor != 100_00 || payments[0].RefundedMinor != 30_00 ||
+			payments[0].Refunds != 1 ||
+			payments[1].Status != "canceled" {
 			t.Errorf("%s: the sandbox's payments are %+v", do, payments)
 		}
 	}
@@ -261,7 +275,14 @@ func TestPaymentWithLaterCreationTimeIsFound(t *testing.T) {
 
 func TestRandomFaultsAreReproducible(t *testing.T) {
 	course := func(seed uint64) (statuses []int) {
-		b := open(t, sandbox.Config{Seed: seed, WritesPerSecond: 10_000, FaultsPerMille: map[sandbox.FaultKind]uint32{sandbox.ErrorAfter: 200, sandbox.RateLimit: 100}})
+		b := open(
+			t,
+			sandbox.Config{
+				Seed:            seed,
+				WritesPerSecond: 10_000,
+				FaultsPerMille:  map[sandbox.FaultKind]uint32{sandbox.ErrorAfter: 200, sandbox.RateLimit: 100},
+			},
+		)
 		for i := range 200 {
 			status, _, _ := b.raw(string(rune('a'+i)), "1000")
 			statuses = append(statuses, status)
@@ -285,7 +306,12 @@ func TestRandomFaultsAreReproducible(t *testing.T) {
 
 func TestLatencyDistribution(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := open(t, sandbox.Config{Latency: sandbox.Latency{Base: 50 * time.Millisecond, Mean: 100 * time.Millisecond, Max: time.Second}})
+		b := open(
+			t,
+			sandbox.Config{
+				Latency: sandbox.Latency{Base: 50 * time.Millisecond, Mean: 100 * time.Millisecond, Max: time.Second},
+			},
+		)
 		p := b.create(b.intent(10_00))
 		var sum, most time.Duration
 		for range 200 {
@@ -297,7 +323,8 @@ func TestLatencyDistribution(t *testing.T) {
 			}
 			sum, most = sum+d, max(most, d)
 		}
-		if mean := sum / 200; mean < 120*time.Millisecond || mean > 180*time.Millisecond || most < 300*time.Millisecond {
+		if mean := sum / 200; mean < 120*time.Millisecond || mean > 180*time.Millisecond ||
+			most < 300*time.Millisecond {
 			t.Errorf("the mean is %v, the longest %v", mean, most)
 		}
 	})
@@ -316,7 +343,12 @@ func TestCardWithDelayedAnswer(t *testing.T) {
 			}
 		})
 		began, header := time.Now(), http.Header{"Authorization": {"Bearer " + secret.Reveal()}}
-		answer, body := b.send(http.MethodPost, actionURL(p, "confirm"), url.Values{"payment_method": {"pm_sandbox_hang"}}, header)
+		answer, body := b.send(
+			http.MethodPost,
+			actionURL(p, "confirm"),
+			url.Values{"payment_method": {"pm_sandbox_hang"}},
+			header,
+		)
 		if answer.StatusCode != http.StatusOK || time.Since(began) != 90*time.Second {
 			t.Errorf("answered after %v: %s", time.Since(began), body)
 		}

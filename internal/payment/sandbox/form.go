@@ -19,7 +19,8 @@ func redirectBuyer(w http.ResponseWriter, r *http.Request, target string, body [
 	var response struct {
 		NextAction *nextAction `json:"next_action"`
 	}
-	if json.Unmarshal(body, &response) == nil && response.NextAction != nil && response.NextAction.RedirectToURL != nil {
+	if json.Unmarshal(body, &response) == nil && response.NextAction != nil &&
+		response.NextAction.RedirectToURL != nil {
 		target = response.NextAction.RedirectToURL.URL
 	}
 	if to, err := url.Parse(target); err != nil || to.Scheme != "http" && to.Scheme != "https" {

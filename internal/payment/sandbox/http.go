@@ -26,27 +26,72 @@ type apiError struct {
 }
 
 func invalid(code, param, message string) *apiError {
-	return &apiError{Type: "invalid_request_error", Code: code, Param: param, Message: message, status: http.StatusBadRequest}
+	return &apiError{
+		Type:    "invalid_request_error",
+		Code:    code,
+		Param:   param,
+		Message: message,
+		status:  http.StatusBadRequest,
+	}
 }
 
 func missing(what, id string) *apiError {
-	return &apiError{Type: "invalid_request_error", Code: "resource_missing", Message: fmt.Sprintf("No such %s: '%.80s'", what, id), status: http.StatusNotFound}
+	return &apiError{
+		Type:    "invalid_request_error",
+		Code:    "resource_missing",
+		Message: fmt.Sprintf("No such %s: '%.80s'", what, id),
+		status:  http.StatusNotFound,
+	}
 }
 
 func unexpectedState(in *intent, action string) *apiError {
 	return &apiError{
-		Type: "invalid_request_error", Code: "payment_intent_unexpected_state", PaymentIntent: in, status: http.StatusBadRequest, stored: true,
-		Message: "This PaymentIntent cannot be " + action + " because it has a status of " + in.Status + ".",
+		Type:          "invalid_request_error",
+		Code:          "payment_intent_unexpected_state",
+		PaymentIntent: in,
+		status:        http.StatusBadRequest,
+		stored:        true,
+		Message:       "This PaymentIntent cannot be " + action + " because it has a status of " + in.Status + ".",
 	}
 }
 
 var (
-	errServer      = &apiError{Type: "api_error", Message: "An error that the test requested.", status: http.StatusInternalServerError, stored: true}
-	errUnavailable = &apiError{Type: "api_error", Message: "The sandbox is unavailable, as the test requested.", status: http.StatusServiceUnavailable}
-	errRateLimited = &apiError{Type: "invalid_request_error", Code: "rate_limit", Message: "Too many requests.", status: http.StatusTooManyRequests}
-	errKeyInUse    = &apiError{Type: "idempotency_error", Code: "idempotency_key_in_use", Message: "Another request with this key is in progress.", status: http.StatusConflict}
-	errBankTimeout = &apiError{Type: "card_error", Code: "card_declined", DeclineCode: "issuer_not_available", Message: "The bank could not be reached.", status: http.StatusPaymentRequired, stored: true}
-	errKeyReused   = &apiError{Type: "idempotency_error", Message: "The key was used with other parameters.", status: http.StatusBadRequest}
+	errServer = &apiError{
+		Type:    "api_error",
+		Message: "An error that the test requested.",
+		status:  http.StatusInternalServerError,
+		stored:  true,
+	}
+	errUnavailable = &apiError{
+		Type:    "api_error",
+		Message: "The sandbox is unavailable, as the test requested.",
+		status:  http.StatusServiceUnavailable,
+	}
+	errRateLimited = &apiError{
+		Type:    "invalid_request_error",
+		Code:    "rate_limit",
+		Message: "Too many requests.",
+		status:  http.StatusTooManyRequests,
+	}
+	errKeyInUse = &apiError{
+		Type:    "idempotency_error",
+		Code:    "idempotency_key_in_use",
+		Message: "Another request with this key is in progress.",
+		status:  http.StatusConflict,
+	}
+	errBankTimeout = &apiError{
+		Type:        "card_error",
+		Code:        "card_declined",
+		DeclineCode: "issuer_not_available",
+		Message:     "The bank could not be reached.",
+		status:      http.StatusPaymentRequired,
+		stored:      true,
+	}
+	errKeyReused = &apiError{
+		Type:    "idempotency_error",
+		Message: "The key was used with other parameters.",
+		status:  http.StatusBadRequest,
+	}
 )
 
 // A request is one authenticated call to the sandbox's API.
@@ -88,7 +133,14 @@ func (s *Server) routes() http.Handler {
 		w.WriteHeader(http.StatusNoContent)
 	})
 	mux.HandleFunc("/v1/", func(w http.ResponseWriter, r *http.Request) {
-		writeError(w, &apiError{Type: "invalid_request_error", Message: "Unrecognized request URL: the sandbox does not implement it.", status: http.StatusNotFound})
+		writeError(
+			w,
+			&apiError{
+				Type:    "invalid_request_error",
+				Message: "Unrecognized request URL: the sandbox does not implement it.",
+				status:  http.StatusNotFound,
+			},
+		)
 	})
 	s.routeAdmin(mux)
 	return mux
@@ -152,7 +204,12 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, e endpoint) {
 }
 
 // admit checks the rate limit, and picks the fault and the latency to simulate for the request.
-func (s *Server) admit(w http.ResponseWriter, r *http.Request, e endpoint, req *request) (fault requestFault, refused *apiError) {
+func (s *Server) admit(
+	w http.ResponseWriter,
+	r *http.Request,
+	e endpoint,
+	req *request,
+) (fault requestFault, refused *apiError) {
 	s.withLock(func() {
 		s.counts.Requests++
 		w.Header().Set("Request-Id", s.data.newID("req"))
@@ -185,7 +242,13 @@ type requestFault struct {
 
 // executeOnce executes the request or, if its idempotency key was used before, returns the stored answer. The key stays
 // reserved during the simulated latency, so a concurrent retry finds the key in use.
-func (s *Server) executeOnce(w http.ResponseWriter, r *http.Request, e endpoint, req *request, fault requestFault) (status int, body []byte) {
+func (s *Server) executeOnce(
+	w http.ResponseWriter,
+	r *http.Request,
+	e endpoint,
+	req *request,
+	fault requestFault,
+) (status int, body []byte) {
 	key := ""
 	if r.Method == http.MethodPost && !req.fromBrowser {
 		key = r.Header.Get("Idempotency-Key")
@@ -230,7 +293,10 @@ func (s *Server) executeOnce(w http.ResponseWriter, r *http.Request, e endpoint,
 }
 
 // reserveKey reserves an idempotency key for a request, or returns the answer stored under it.
-func (s *Server) reserveKey(w http.ResponseWriter, key, requestHash string) (reserved *storedAnswer, status int, body []byte) {
+func (s *Server) reserveKey(
+	w http.ResponseWriter,
+	key, requestHash string,
+) (reserved *storedAnswer, status int, body []byte) {
 	existing, reserved := s.idempotencyKeys.reserve(key, requestHash, s.now())
 	switch {
 	case existing == nil:
@@ -268,7 +334,11 @@ func (s *Server) checkAPIKey(r *http.Request, e endpoint, req *request) *apiErro
 	if kind, _, ok := strings.Cut(key, "_test_"); ok && len(kind) == 2 {
 		shown = kind + "_test_****"
 	}
-	return &apiError{Type: "invalid_request_error", Message: "Invalid API Key provided: " + shown, status: http.StatusUnauthorized}
+	return &apiError{
+		Type:    "invalid_request_error",
+		Message: "Invalid API Key provided: " + shown,
+		status:  http.StatusUnauthorized,
+	}
 }
 
 func constantTimeEqual(a, b string) bool {

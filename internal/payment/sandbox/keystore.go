@@ -46,13 +46,19 @@ func (k *keyStore) deleteOld(now time.Time) {
 }
 
 // reserve returns the answer stored under an idempotency key. If there is none, it reserves the key for the caller.
-func (k *keyStore) reserve(key string, requestHash string, now time.Time) (existing *storedAnswer, reserved *storedAnswer) {
+func (k *keyStore) reserve(
+	key string,
+	requestHash string,
+	now time.Time,
+) (existing *storedAnswer, reserved *storedAnswer) {
 	k.deleteOld(now)
 	if existing = k.answers[key]; existing != nil {
 		return existing, nil
 	}
 	if len(k.answers) >= idempotencyKeysMax {
-		return &storedAnswer{inProgress: true}, nil // too many keys: report the key as in use, so that the caller retries later
+		return &storedAnswer{
+			inProgress: true,
+		}, nil // too many keys: report the key as in use, so that the caller retries later
 	}
 	reserved = &storedAnswer{Key: key, Fingerprint: requestHash, BeganMs: now.UnixMilli(), inProgress: true}
 	k.put(reserved)

@@ -16,7 +16,16 @@ func TestReferenceListsEverySettingAndMethod(t *testing.T) {
 	}
 	page := string(raw)
 	for _, m := range sandbox.Methods() {
-		if row := fmt.Sprintf("| `%s` | %s | %s | %s |\n", m.ID, m.Number, m.Type, m.Description); !strings.Contains(page, row) {
+		if row := fmt.Sprintf(
+			"| `%s` | %s | %s | %s |\n",
+			m.ID,
+			m.Number,
+			m.Type,
+			m.Description,
+		); !strings.Contains(
+			page,
+			row,
+		) {
 			t.Errorf("docs/reference/sandbox.md lacks the row\n%s", row)
 		}
 	}

@@ -40,8 +40,12 @@ func open(t testing.TB, cfg sandbox.Config) *bank {
 	t.Cleanup(func() { s.Close() })
 	secret, _ := s.Keys()
 	client, err := stripe.New(stripe.Config{
-		APIKey: secret, BaseURL: "http://sandbox", Transport: s.Transport(), Now: s.Now, WebhookSecrets: []payment.Secret{payment.NewSecret("whsec_1")},
-		Methods: payment.Methods{"card", "ideal", "sepa_debit"},
+		APIKey:         secret,
+		BaseURL:        "http://sandbox",
+		Transport:      s.Transport(),
+		Now:            s.Now,
+		WebhookSecrets: []payment.Secret{payment.NewSecret("whsec_1")},
+		Methods:        payment.Methods{"card", "ideal", "sepa_debit"},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -55,7 +59,12 @@ func (b *bank) key() payment.Key {
 }
 
 func (b *bank) intent(amount int64) payment.CreateRequest {
-	return payment.CreateRequest{Key: b.key(), Amount: holdfast.Money{AmountMinor: amount, Currency: "eur"}, CaptureMethod: holdfast.CaptureManual, FirstSentAt: b.Now()}
+	return payment.CreateRequest{
+		Key:           b.key(),
+		Amount:        holdfast.Money{AmountMinor: amount, Currency: "eur"},
+		CaptureMethod: holdfast.CaptureManual,
+		FirstSentAt:   b.Now(),
+	}
 }
 
 func (b *bank) create(in payment.CreateRequest) payment.Payment {
@@ -318,7 +327,11 @@ func TestListsArePaginated(t *testing.T) {
 	if len(seen) < 250 || pages != 3 || seen[0] != made[249] || seen[249] != made[0] {
 		t.Errorf("%d payments in %d pages, from %s to %s", len(seen), pages, seen[0], seen[len(seen)-1])
 	}
-	page, err := b.client.List(t.Context(), payment.TimeRange{From: from.Add(100 * time.Second), To: from.Add(109 * time.Second)}, "")
+	page, err := b.client.List(
+		t.Context(),
+		payment.TimeRange{From: from.Add(100 * time.Second), To: from.Add(109 * time.Second)},
+		"",
+	)
 	b.must(err)
 	if len(page.Payments) < 9 || len(page.Payments) > 11 {
 		t.Errorf("%d payments in ten seconds", len(page.Payments))
@@ -327,7 +340,12 @@ func TestListsArePaginated(t *testing.T) {
 
 func TestStateSurvivesRestart(t *testing.T) {
 	cfg := sandbox.Config{
-		Journal: filepath.Join(t.TempDir(), "books.jsonl"), SecretKey: payment.NewSecret("sk_test_1"), PublishableKey: payment.NewSecret("pk_test_1"),
+		Journal: filepath.Join(
+			t.TempDir(),
+			"books.jsonl",
+		),
+		SecretKey:      payment.NewSecret("sk_test_1"),
+		PublishableKey: payment.NewSecret("pk_test_1"),
 	}
 	b := open(t, cfg)
 	late, refunded := b.paid("pm_sandbox_late"), b.captured("pm_card_refundFail")
@@ -408,12 +426,22 @@ func TestBrowserConfirmsPayment(t *testing.T) {
 		return answer.StatusCode, object, answer.Header
 	}
 	card := url.Values{
-		"key": {publishable.Reveal()}, "client_secret": {p.ClientSecret.Reveal()}, "payment_method_data[type]": {"card"},
-		"payment_method_data[card][number]": {"4000 0000 0000 0002"}, "payment_method_data[card][exp_month]": {"12"}, "payment_method_data[card][exp_year]": {"30"},
-		"payment_method_data[card][cvc]": {"123"}, "return_url": {"https://tickets.example/back"},
+		"key": {
+			publishable.Reveal(),
+		},
+		"client_secret":             {p.ClientSecret.Reveal()},
+		"payment_method_data[type]": {"card"},
+		"payment_method_data[card][number]": {
+			"4000 0000 0000 0002",
+		},
+		"payment_method_data[card][exp_month]": {"12"},
+		"payment_method_data[card][exp_year]":  {"30"},
+		"payment_method_data[card][cvc]":       {"123"},
+		"return_url":                           {"https://tickets.example/back"},
 	}
 	status, object, header := post(card)
-	if status != http.StatusPaymentRequired || object["error"].(map[string]any)["code"] != "card_declined" || header.Get("Access-Control-Allow-Origin") != "*" {
+	if status != http.StatusPaymentRequired || object["error"].(map[string]any)["code"] != "card_declined" ||
+		header.Get("Access-Control-Allow-Origin") != "*" {
 		t.Errorf("a declined card: %d %v %v", status, object, header)
 	}
 	if shown := object["error"].(map[string]any)["payment_intent"].(map[string]any); shown["metadata"] != nil {
@@ -431,7 +459,8 @@ func TestBrowserConfirmsPayment(t *testing.T) {
 	answer, _ := b.send(http.MethodPost, bankPage, url.Values{"answer": {"yes"}}, nil)
 	back, err := url.Parse(answer.Header.Get("Location"))
 	b.must(err)
-	if answer.StatusCode != http.StatusSeeOther || back.Host != "tickets.example" || back.Query().Get("redirect_status") != "succeeded" {
+	if answer.StatusCode != http.StatusSeeOther || back.Host != "tickets.example" ||
+		back.Query().Get("redirect_status") != "succeeded" {
 		t.Errorf("the buyer is redirected to %v (%d)", back, answer.StatusCode)
 	}
 	b.is(p, payment.StatusAuthorised)

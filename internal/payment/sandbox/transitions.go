@@ -15,10 +15,18 @@ func (s *Server) confirm(in *intent, m Method, returnURL, baseURL string) *apiEr
 		return unexpectedState(in, "confirmed")
 	}
 	if !slices.Contains(in.PaymentMethodTypes, m.Type) {
-		return invalid("payment_intent_incompatible_payment_method", "payment_method", "the payment does not accept methods of type "+m.Type)
+		return invalid(
+			"payment_intent_incompatible_payment_method",
+			"payment_method",
+			"the payment does not accept methods of type "+m.Type,
+		)
 	}
 	if m.Type != "card" && in.CaptureMethod == "manual" {
-		return invalid("payment_intent_incompatible_payment_method", "payment_method", m.Type+" cannot be authorised without being captured")
+		return invalid(
+			"payment_intent_incompatible_payment_method",
+			"payment_method",
+			m.Type+" cannot be authorised without being captured",
+		)
 	}
 	in.PaymentMethod, in.LastPaymentError, in.private.Method, in.private.ReturnURL = new(m.ID), nil, m.ID, returnURL
 	switch {
@@ -59,12 +67,30 @@ func (s *Server) authenticate(in *intent, ok bool) *apiError {
 func (s *Server) applyBankAnswer(in *intent, m Method) *apiError {
 	in.private.DueMs = 0
 	c := &charge{
-		ID: s.data.newID("ch"), Object: "charge", Amount: in.Amount, Created: s.now().Unix(), Currency: in.Currency, Metadata: in.Metadata,
-		PaymentIntent: in.ID, PaymentMethod: m.ID, PaymentMethodDetails: map[string]any{"type": m.Type}, Status: "succeeded", Paid: true,
+		ID: s.data.newID(
+			"ch",
+		),
+		Object:               "charge",
+		Amount:               in.Amount,
+		Created:              s.now().Unix(),
+		Currency:             in.Currency,
+		Metadata:             in.Metadata,
+		PaymentIntent:        in.ID,
+		PaymentMethod:        m.ID,
+		PaymentMethodDetails: map[string]any{"type": m.Type},
+		Status:               "succeeded",
+		Paid:                 true,
 	}
 	in.LatestCharge = c.ID
 	if m.errorCode != "" {
-		refused := &apiError{Type: "card_error", Code: m.errorCode, DeclineCode: m.declineCode, Message: "The payment was declined.", status: 402, stored: true}
+		refused := &apiError{
+			Type:        "card_error",
+			Code:        m.errorCode,
+			DeclineCode: m.declineCode,
+			Message:     "The payment was declined.",
+			status:      402,
+			stored:      true,
+		}
 		c.Status, c.Paid, c.FailureCode = "failed", false, new(m.errorCode)
 		in.Status, in.PaymentMethod, in.NextAction, in.LastPaymentError = needsMethod, nil, nil, refused
 		s.save(c, in)
@@ -83,7 +109,11 @@ func (s *Server) applyBankAnswer(in *intent, m Method) *apiError {
 		validFor = shortAuthorisedFor
 	}
 	in.Status, in.AmountCapturable, in.private.DueMs = needsCapture, in.Amount, s.now().Add(validFor).UnixMilli()
-	c.PaymentMethodDetails["card"] = map[string]any{"brand": "visa", "last4": m.Number[len(m.Number)-4:], "capture_before": in.private.DueMs / 1000}
+	c.PaymentMethodDetails["card"] = map[string]any{
+		"brand":          "visa",
+		"last4":          m.Number[len(m.Number)-4:],
+		"capture_before": in.private.DueMs / 1000,
+	}
 	s.save(c, in)
 	s.emitWebhook("payment_intent.amount_capturable_updated", in)
 	s.scheduled.push(in.private.DueMs, in.ID)
@@ -110,7 +140,15 @@ func (s *Server) capture(in *intent, amount int64) *apiError {
 	}
 	m, _ := methodByID(in.private.Method)
 	if m.captureFails {
-		return &apiError{Type: "card_error", Code: "card_declined", DeclineCode: "generic_decline", Message: "The bank declined the capture.", PaymentIntent: in, status: 402, stored: true}
+		return &apiError{
+			Type:          "card_error",
+			Code:          "card_declined",
+			DeclineCode:   "generic_decline",
+			Message:       "The bank declined the capture.",
+			PaymentIntent: in,
+			status:        402,
+			stored:        true,
+		}
 	}
 	s.captureCharge(in, s.data.chargeOf(in), m)
 	return nil
@@ -143,16 +181,43 @@ func (s *Server) refund(in *intent, amount int64, reason string, metadata map[st
 	}
 	switch {
 	case d != nil && d.Status != "won":
-		return nil, &apiError{Type: "invalid_request_error", Code: "charge_disputed", Message: "The charge is disputed.", status: 400, stored: true}
+		return nil, &apiError{
+			Type:    "invalid_request_error",
+			Code:    "charge_disputed",
+			Message: "The charge is disputed.",
+			status:  400,
+			stored:  true,
+		}
 	case left == 0:
-		return nil, &apiError{Type: "invalid_request_error", Code: "charge_already_refunded", Message: "The charge has already been refunded.", status: 400, stored: true}
+		return nil, &apiError{
+			Type:    "invalid_request_error",
+			Code:    "charge_already_refunded",
+			Message: "The charge has already been refunded.",
+			status:  400,
+			stored:  true,
+		}
 	case amount > left:
-		return nil, &apiError{Type: "invalid_request_error", Param: "amount", Message: fmt.Sprintf("The refund is greater than the unrefunded amount of %d.", left), status: 400, stored: true}
+		return nil, &apiError{
+			Type:    "invalid_request_error",
+			Param:   "amount",
+			Message: fmt.Sprintf("The refund is greater than the unrefunded amount of %d.", left),
+			status:  400,
+			stored:  true,
+		}
 	}
 	m, _ := methodByID(in.private.Method)
 	r := &refund{
-		ID: s.data.newID("re"), Object: "refund", Amount: amount, Charge: c.ID, Created: s.now().Unix(), Currency: in.Currency,
-		Metadata: metadata, PaymentIntent: in.ID, Status: "succeeded",
+		ID: s.data.newID(
+			"re",
+		),
+		Object:        "refund",
+		Amount:        amount,
+		Charge:        c.ID,
+		Created:       s.now().Unix(),
+		Currency:      in.Currency,
+		Metadata:      metadata,
+		PaymentIntent: in.ID,
+		Status:        "succeeded",
 	}
 	if reason != "" {
 		r.Reason = &reason
@@ -191,8 +256,18 @@ func (s *Server) openDispute(in *intent) *apiError {
 	}
 	c.Disputed = true
 	d := &dispute{
-		ID: s.data.newID("dp"), Object: "dispute", Amount: c.AmountCaptured - c.AmountRefunded, Charge: c.ID, Created: s.now().Unix(), Currency: in.Currency,
-		Metadata: map[string]string{}, PaymentIntent: in.ID, Reason: "fraudulent", Status: "needs_response",
+		ID: s.data.newID(
+			"dp",
+		),
+		Object:        "dispute",
+		Amount:        c.AmountCaptured - c.AmountRefunded,
+		Charge:        c.ID,
+		Created:       s.now().Unix(),
+		Currency:      in.Currency,
+		Metadata:      map[string]string{},
+		PaymentIntent: in.ID,
+		Reason:        "fraudulent",
+		Status:        "needs_response",
 	}
 	s.save(d, c)
 	s.emitWebhook("charge.dispute.created", d)

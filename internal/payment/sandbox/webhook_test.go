@@ -39,7 +39,12 @@ func (i *inbox) RoundTrip(r *http.Request) (*http.Response, error) {
 		status = http.StatusServiceUnavailable
 	}
 	i.got = append(i.got, letter{string(body), r.Header.Get("Stripe-Signature"), time.Now()})
-	return &http.Response{StatusCode: status, Header: http.Header{}, Body: io.NopCloser(strings.NewReader("")), Request: r}, nil
+	return &http.Response{
+		StatusCode: status,
+		Header:     http.Header{},
+		Body:       io.NopCloser(strings.NewReader("")),
+		Request:    r,
+	}, nil
 }
 
 // answer sets how many of the next deliveries fail.
@@ -79,7 +84,9 @@ func (i *inbox) hints(t *testing.T, b *bank) (hints []payment.WebhookEvent) {
 func openWithInbox(t *testing.T, w sandbox.Webhooks) (*bank, *inbox) {
 	in := &inbox{}
 	return open(t, sandbox.Config{
-		Transport: in, Webhooks: w, Endpoints: []sandbox.Endpoint{{URL: "http://shop/webhooks/stripe", Secret: payment.NewSecret("whsec_1")}},
+		Transport: in,
+		Webhooks:  w,
+		Endpoints: []sandbox.Endpoint{{URL: "http://shop/webhooks/stripe", Secret: payment.NewSecret("whsec_1")}},
 	}), in
 }
 
@@ -95,7 +102,11 @@ func TestWebhooksReportChanges(t *testing.T) {
 		void := b.create(b.intent(10_00))
 		_, err = b.client.Void(t.Context(), b.act(void))
 		b.must(err)
-		if err := b.Act(b.create(b.intent(10_00)).Ref, sandbox.ActConfirm, sandbox.ActArguments{Method: "pm_card_visa_chargeDeclined"}); err == nil {
+		if err := b.Act(
+			b.create(b.intent(10_00)).Ref,
+			sandbox.ActConfirm,
+			sandbox.ActArguments{Method: "pm_card_visa_chargeDeclined"},
+		); err == nil {
 			t.Error("a declined card was charged")
 		}
 		time.Sleep(time.Second)
@@ -144,7 +155,10 @@ func TestWebhooksAreRetriedUntilAccepted(t *testing.T) {
 
 func TestWebhooksCanBeDuplicatedDelayedAndReordered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b, in := openWithInbox(t, sandbox.Webhooks{Delay: time.Second, Spread: time.Minute, DuplicatesPerMille: 300, LostPerMille: 100})
+		b, in := openWithInbox(
+			t,
+			sandbox.Webhooks{Delay: time.Second, Spread: time.Minute, DuplicatesPerMille: 300, LostPerMille: 100},
+		)
 		const made = 60
 		for range made {
 			b.create(b.intent(10_00))
@@ -166,7 +180,13 @@ func TestWebhooksCanBeDuplicatedDelayedAndReordered(t *testing.T) {
 			}
 		}
 		if twice < 5 || backwards < 5 || len(times) == made || len(times) < made/2 {
-			t.Errorf("%d of %d events arrived, %d twice, and %d times a later one came first", len(times), made, twice, backwards)
+			t.Errorf(
+				"%d of %d events arrived, %d twice, and %d times a later one came first",
+				len(times),
+				made,
+				twice,
+				backwards,
+			)
 		}
 	})
 }

@@ -73,7 +73,8 @@ func New(cfg Config) (*Client, error) {
 	}
 	cfg.BaseURL = cmp.Or(cfg.BaseURL, api.APIURL)
 	address, err := url.Parse(cfg.BaseURL)
-	if err != nil || address.Scheme != "https" && address.Scheme != "http" || address.Host == "" || address.User != nil {
+	if err != nil || address.Scheme != "https" && address.Scheme != "http" || address.Host == "" ||
+		address.User != nil {
 		return nil, invalidError("configure", "the backend must be a URL such as http://127.0.0.1:12111")
 	}
 	if mode == holdfast.ModeLive && strings.TrimRight(cfg.BaseURL, "/") != api.APIURL {
@@ -162,7 +163,11 @@ func (c *Client) CheckPublishable(key string) error {
 		want = "pk_live_"
 	}
 	if !strings.HasPrefix(key, want) {
-		return &payment.Error{Kind: payment.WrongAccount, Op: "configure", Message: "the publishable key must begin with " + want + " to match the mode of the secret key"}
+		return &payment.Error{
+			Kind:    payment.WrongAccount,
+			Op:      "configure",
+			Message: "the publishable key must begin with " + want + " to match the mode of the secret key",
+		}
 	}
 	return nil
 }
@@ -202,7 +207,8 @@ func isReplay(r *api.APIResponse) bool {
 // injection.
 func checkRef(op string, ref payment.Ref) error {
 	rest, ok := strings.CutPrefix(string(ref), "pi_")
-	if !ok || rest == "" || len(ref) > holdfast.PaymentRefBytesMax || strings.Trim(rest, "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ_") != "" {
+	if !ok || rest == "" || len(ref) > holdfast.PaymentRefBytesMax ||
+		strings.Trim(rest, "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ_") != "" {
 		return invalidError(op, fmt.Sprintf("%.80q is not a payment id such as pi_3Mt", string(ref)))
 	}
 	return nil

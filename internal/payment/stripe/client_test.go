@@ -38,12 +38,20 @@ func TestKeyDeterminesMode(t *testing.T) {
 
 func TestLiveKeyIsSentToStripeOnly(t *testing.T) {
 	for _, backend := range []string{"http://127.0.0.1:1", "https://api.stripe.com.example", "http://api.stripe.com"} {
-		if _, err := New(Config{APIKey: payment.NewSecret("sk_live_1"), BaseURL: backend}); payment.KindOf(err) != payment.Invalid {
+		if _, err := New(
+			Config{APIKey: payment.NewSecret("sk_live_1"), BaseURL: backend},
+		); payment.KindOf(
+			err,
+		) != payment.Invalid {
 			t.Errorf("%s: %v", backend, err)
 		}
 	}
 	for _, backend := range []string{"127.0.0.1:1", "ftp://h", "https://user:word@h"} {
-		if _, err := New(Config{APIKey: payment.NewSecret("sk_test_1"), BaseURL: backend}); payment.KindOf(err) != payment.Invalid {
+		if _, err := New(
+			Config{APIKey: payment.NewSecret("sk_test_1"), BaseURL: backend},
+		); payment.KindOf(
+			err,
+		) != payment.Invalid {
 			t.Errorf("%s: %v", backend, err)
 		}
 	}
@@ -66,14 +74,22 @@ func (a *answers) RoundTrip(r *http.Request) (*http.Response, error) {
 	if a.header == nil {
 		a.header = http.Header{}
 	}
-	return &http.Response{StatusCode: a.status, Header: a.header, Body: io.NopCloser(strings.NewReader(a.body)), Request: r}, nil
+	return &http.Response{
+		StatusCode: a.status,
+		Header:     a.header,
+		Body:       io.NopCloser(strings.NewReader(a.body)),
+		Request:    r,
+	}, nil
 }
 
 // Each row is an error as Stripe documents it: docs.stripe.com/error-codes, /declines/codes and /error-low-level.
 func TestStripeErrorsAreMappedToKinds(t *testing.T) {
 	coded := func(status int, kind, code, decline string) answers {
-		return answers{status: status, body: fmt.Sprintf(`{"error":{"type":%q,"code":%q,"message":"words","decline_code":%q,`+
-			`"payment_intent":{"id":"pi_1","client_secret":"pi_1_secret_x"}}}`, kind, code, decline)}
+		return answers{
+			status: status,
+			body: fmt.Sprintf(`{"error":{"type":%q,"code":%q,"message":"words","decline_code":%q,`+
+				`"payment_intent":{"id":"pi_1","client_secret":"pi_1_secret_x"}}}`, kind, code, decline),
+		}
 	}
 	invalid := func(status int, code string) answers { return coded(status, "invalid_request_error", code, "") }
 	declined := func(code, decline string) answers { return coded(402, "card_error", code, decline) }

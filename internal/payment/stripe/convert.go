@@ -31,17 +31,33 @@ var statuses = map[api.PaymentIntentStatus]payment.Status{
 // a live payment, or the other way round.
 func (c *Client) paymentOf(op string, intent *api.PaymentIntent) (payment.Payment, error) {
 	if intent.Livemode != (c.mode == holdfast.ModeLive) {
-		return payment.Payment{}, &payment.Error{Kind: payment.WrongAccount, Op: op, Message: "the payment's mode (live or test) is not the key's"}
+		return payment.Payment{}, &payment.Error{
+			Kind:    payment.WrongAccount,
+			Op:      op,
+			Message: "the payment's mode (live or test) is not the key's",
+		}
 	}
 	status, known := statuses[intent.Status]
 	if !known {
-		return payment.Payment{}, invalidError(op, "this version does not know the payment's state: "+strconv.Quote(string(intent.Status)))
+		return payment.Payment{}, invalidError(
+			op,
+			"this version does not know the payment's state: "+strconv.Quote(string(intent.Status)),
+		)
 	}
 	key, _ := payment.ParseKey(intent.Metadata[MetadataKey])
 	p := payment.Payment{
-		Ref: payment.Ref(intent.ID), Key: key, Mode: c.mode, Status: status, CaptureMethod: holdfast.CaptureAutomatic,
-		Amount: fromStripe(intent.Amount, intent.Currency), CapturedMinor: fromStripe(intent.AmountReceived, intent.Currency).AmountMinor,
-		Created: time.Unix(intent.Created, 0).UTC(), ClientSecret: payment.NewSecret(intent.ClientSecret),
+		Ref:           payment.Ref(intent.ID),
+		Key:           key,
+		Mode:          c.mode,
+		Status:        status,
+		CaptureMethod: holdfast.CaptureAutomatic,
+		Amount: fromStripe(
+			intent.Amount,
+			intent.Currency,
+		),
+		CapturedMinor: fromStripe(intent.AmountReceived, intent.Currency).AmountMinor,
+		Created:       time.Unix(intent.Created, 0).UTC(),
+		ClientSecret:  payment.NewSecret(intent.ClientSecret),
 	}
 	if intent.CaptureMethod == api.PaymentIntentCaptureMethodManual {
 		p.CaptureMethod = holdfast.CaptureManual
@@ -60,16 +76,22 @@ func (c *Client) paymentOf(op string, intent *api.PaymentIntent) (payment.Paymen
 }
 
 var disputeStates = map[api.DisputeStatus]holdfast.DisputeState{
-	api.DisputeStatusNeedsResponse: holdfast.DisputeOpened, api.DisputeStatusUnderReview: holdfast.DisputeOpened,
-	api.DisputeStatusWarningNeedsResponse: holdfast.DisputeOpened, api.DisputeStatusWarningUnderReview: holdfast.DisputeOpened,
-	api.DisputeStatusWon: holdfast.DisputeWon, api.DisputeStatusWarningClosed: holdfast.DisputeWon,
-	api.DisputeStatusLost: holdfast.DisputeLost,
+	api.DisputeStatusNeedsResponse:        holdfast.DisputeOpened,
+	api.DisputeStatusUnderReview:          holdfast.DisputeOpened,
+	api.DisputeStatusWarningNeedsResponse: holdfast.DisputeOpened,
+	api.DisputeStatusWarningUnderReview:   holdfast.DisputeOpened,
+	api.DisputeStatusWon:                  holdfast.DisputeWon,
+	api.DisputeStatusWarningClosed:        holdfast.DisputeWon,
+	api.DisputeStatusLost:                 holdfast.DisputeLost,
 }
 
 func refundOf(stripeRefund *api.Refund) payment.Refund {
 	r := payment.Refund{
-		Ref: stripeRefund.ID, Amount: fromStripe(stripeRefund.Amount, stripeRefund.Currency), Status: payment.RefundPending,
-		FailureReason: string(stripeRefund.FailureReason), Created: time.Unix(stripeRefund.Created, 0).UTC(),
+		Ref:           stripeRefund.ID,
+		Amount:        fromStripe(stripeRefund.Amount, stripeRefund.Currency),
+		Status:        payment.RefundPending,
+		FailureReason: string(stripeRefund.FailureReason),
+		Created:       time.Unix(stripeRefund.Created, 0).UTC(),
 	}
 	if stripeRefund.PaymentIntent != nil {
 		r.Payment = payment.Ref(stripeRefund.PaymentIntent.ID)
@@ -91,7 +113,15 @@ func refundOf(stripeRefund *api.Refund) payment.Refund {
 // among equals.
 func compareByProgress(a, b payment.Payment) int {
 	weight := map[payment.Status]int{
-		payment.StatusCaptured: 5, payment.StatusAuthorised: 4, payment.StatusProcessing: 3, payment.StatusRequiresAction: 2, payment.StatusOpen: 1,
+		payment.StatusCaptured:       5,
+		payment.StatusAuthorised:     4,
+		payment.StatusProcessing:     3,
+		payment.StatusRequiresAction: 2,
+		payment.StatusOpen:           1,
 	}
-	return cmp.Or(cmp.Compare(weight[b.Status], weight[a.Status]), a.Created.Compare(b.Created), cmp.Compare(a.Ref, b.Ref))
+	return cmp.Or(
+		cmp.Compare(weight[b.Status], weight[a.Status]),
+		a.Created.Compare(b.Created),
+		cmp.Compare(a.Ref, b.Ref),
+	)
 }

@@ -34,11 +34,24 @@ func (c *Client) convertError(ctx context.Context, op string, err error) error {
 func (c *Client) classify(ctx context.Context, op string, err error) apiError {
 	var stripeErr *api.Error
 	if !errors.As(err, &stripeErr) {
-		return apiError{Error: &payment.Error{Kind: payment.ResultUnknown, Op: op, Message: "no readable answer; the request may have been executed", Err: cause(ctx, err)}}
+		return apiError{
+			Error: &payment.Error{
+				Kind:    payment.ResultUnknown,
+				Op:      op,
+				Message: "no readable answer; the request may have been executed",
+				Err:     cause(ctx, err),
+			},
+		}
 	}
 	e := &payment.Error{
-		Kind: kindOf(stripeErr), Op: op, Code: string(stripeErr.Code), DeclineCode: string(stripeErr.DeclineCode), RequestID: stripeErr.RequestID,
-		Message: stripeErr.Msg[:min(len(stripeErr.Msg), messageBytesMax)],
+		Kind: kindOf(
+			stripeErr,
+		),
+		Op:          op,
+		Code:        string(stripeErr.Code),
+		DeclineCode: string(stripeErr.DeclineCode),
+		RequestID:   stripeErr.RequestID,
+		Message:     stripeErr.Msg[:min(len(stripeErr.Msg), messageBytesMax)],
 	}
 	classified := apiError{Error: e, replayed: isReplay(stripeErr.LastResponse)}
 	switch e.Kind {
@@ -77,7 +90,9 @@ func kindOf(e *api.Error) payment.ErrorKind {
 		return kind
 	}
 	switch {
-	case e.HTTPStatusCode >= 500, e.HTTPStatusCode == http.StatusRequestTimeout, e.HTTPStatusCode == http.StatusFailedDependency:
+	case e.HTTPStatusCode >= 500,
+		e.HTTPStatusCode == http.StatusRequestTimeout,
+		e.HTTPStatusCode == http.StatusFailedDependency:
 		return payment.ResultUnknown
 	case e.HTTPStatusCode == http.StatusConflict:
 		return payment.Busy
@@ -100,30 +115,45 @@ func kindOf(e *api.Error) payment.ErrorKind {
 // kindOfCode maps Stripe's error codes to kinds. For codes that are not listed, kindOf uses the error's HTTP status and
 // type.
 var kindOfCode = map[api.ErrorCode]payment.ErrorKind{
-	api.ErrorCodeLockTimeout: payment.Busy, api.ErrorCodeIdempotencyKeyInUse: payment.Busy,
-	api.ErrorCodeRateLimit: payment.RateLimited, api.ErrorCodeResourceMissing: payment.NotFound,
+	api.ErrorCodeLockTimeout:         payment.Busy,
+	api.ErrorCodeIdempotencyKeyInUse: payment.Busy,
+	api.ErrorCodeRateLimit:           payment.RateLimited,
+	api.ErrorCodeResourceMissing:     payment.NotFound,
 
 	// Temporary problems with the bank or the organizer's balance. A retry can succeed.
-	api.ErrorCodeProcessingError: payment.Busy, api.ErrorCodePaymentMethodProviderTimeout: payment.Busy,
-	api.ErrorCodeBalanceInsufficient: payment.Busy,
+	api.ErrorCodeProcessingError:              payment.Busy,
+	api.ErrorCodePaymentMethodProviderTimeout: payment.Busy,
+	api.ErrorCodeBalanceInsufficient:          payment.Busy,
 
-	api.ErrorCodePaymentMethodProviderDecline: payment.Declined, api.ErrorCodePaymentMethodCustomerDecline: payment.Declined,
+	api.ErrorCodePaymentMethodProviderDecline: payment.Declined,
+	api.ErrorCodePaymentMethodCustomerDecline: payment.Declined,
 
 	// Problems with the API keys or the account's settings, which only the operator can fix.
-	api.ErrorCodeLivemodeMismatch: payment.WrongAccount, api.ErrorCodeAPIKeyExpired: payment.WrongAccount,
-	api.ErrorCodePlatformAPIKeyExpired: payment.WrongAccount, api.ErrorCodeSecretKeyRequired: payment.WrongAccount,
-	api.ErrorCodeTestmodeChargesOnly: payment.WrongAccount, api.ErrorCodeAccountInvalid: payment.WrongAccount,
+	api.ErrorCodeLivemodeMismatch:         payment.WrongAccount,
+	api.ErrorCodeAPIKeyExpired:            payment.WrongAccount,
+	api.ErrorCodePlatformAPIKeyExpired:    payment.WrongAccount,
+	api.ErrorCodeSecretKeyRequired:        payment.WrongAccount,
+	api.ErrorCodeTestmodeChargesOnly:      payment.WrongAccount,
+	api.ErrorCodeAccountInvalid:           payment.WrongAccount,
 	api.ErrorCodePaymentMethodUnactivated: payment.WrongAccount,
 
-	api.ErrorCodePaymentIntentUnexpectedState: payment.WrongState, api.ErrorCodeIntentInvalidState: payment.WrongState,
-	api.ErrorCodeChargeAlreadyCaptured: payment.WrongState, api.ErrorCodeChargeAlreadyRefunded: payment.WrongState,
-	api.ErrorCodeChargeExpiredForCapture: payment.WrongState, api.ErrorCodeCaptureChargeAuthorizationExpired: payment.WrongState,
-	api.ErrorCodeCaptureUnauthorizedPayment: payment.WrongState, api.ErrorCodeChargeDisputed: payment.WrongState,
-	api.ErrorCodeRefundDisputedPayment: payment.WrongState, api.ErrorCodeChargeNotRefundable: payment.WrongState,
+	api.ErrorCodePaymentIntentUnexpectedState:      payment.WrongState,
+	api.ErrorCodeIntentInvalidState:                payment.WrongState,
+	api.ErrorCodeChargeAlreadyCaptured:             payment.WrongState,
+	api.ErrorCodeChargeAlreadyRefunded:             payment.WrongState,
+	api.ErrorCodeChargeExpiredForCapture:           payment.WrongState,
+	api.ErrorCodeCaptureChargeAuthorizationExpired: payment.WrongState,
+	api.ErrorCodeCaptureUnauthorizedPayment:        payment.WrongState,
+	api.ErrorCodeChargeDisputed:                    payment.WrongState,
+	api.ErrorCodeRefundDisputedPayment:             payment.WrongState,
+	api.ErrorCodeChargeNotRefundable:               payment.WrongState,
 }
 
 // transientDeclines are the decline codes after which Stripe recommends retrying.
 var transientDeclines = map[api.DeclineCode]bool{
-	api.DeclineCodeIssuerNotAvailable: true, api.DeclineCodeProcessingError: true, api.DeclineCodeReenterTransaction: true,
-	api.DeclineCodeTryAgainLater: true, api.DeclineCodeApproveWithID: true,
+	api.DeclineCodeIssuerNotAvailable: true,
+	api.DeclineCodeProcessingError:    true,
+	api.DeclineCodeReenterTransaction: true,
+	api.DeclineCodeTryAgainLater:      true,
+	api.DeclineCodeApproveWithID:      true,
 }

@@ -65,7 +65,12 @@ func (c *Client) List(ctx context.Context, period payment.TimeRange, after payme
 	return c.list(ctx, "list", period, after)
 }
 
-func (c *Client) list(ctx context.Context, op string, period payment.TimeRange, after payment.Cursor) (payment.Page, error) {
+func (c *Client) list(
+	ctx context.Context,
+	op string,
+	period payment.TimeRange,
+	after payment.Cursor,
+) (payment.Page, error) {
 	if period.From.IsZero() || period.To.Before(period.From) {
 		return payment.Page{}, invalidError(op, "the span needs a start, and an end that is not before it")
 	}
@@ -109,7 +114,12 @@ func (c *Client) Find(ctx context.Context, key payment.Key, period payment.TimeR
 	return c.find(ctx, "find", key, period)
 }
 
-func (c *Client) find(ctx context.Context, op string, key payment.Key, period payment.TimeRange) ([]payment.Payment, error) {
+func (c *Client) find(
+	ctx context.Context,
+	op string,
+	key payment.Key,
+	period payment.TimeRange,
+) ([]payment.Payment, error) {
 	if err := key.Check(); err != nil {
 		return nil, err
 	}

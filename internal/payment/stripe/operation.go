@@ -72,7 +72,11 @@ func runOnce[T any](ctx context.Context, c *Client, checkFirst bool, op operatio
 			return none, failure.Error
 		}
 	}
-	return none, &payment.Error{Kind: payment.ResultUnknown, Op: op.name, Message: "Stripe has stored an error for every key of this operation; repeat it after a day, when Stripe has deleted them"}
+	return none, &payment.Error{
+		Kind:    payment.ResultUnknown,
+		Op:      op.name,
+		Message: "Stripe has stored an error for every key of this operation; repeat it after a day, when Stripe has deleted them",
+	}
 }
 
 // Create creates the payment for request.Key, or returns it if it already exists.
@@ -102,30 +106,44 @@ func (c *Client) Create(ctx context.Context, request payment.CreateRequest) (pay
 	default:
 		return payment.Payment{}, invalidError(op, "the capture method is neither manual nor at once")
 	}
-	result, err := runOnce(ctx, c, payment.IdempotencyKeyMayHaveExpired(request.FirstSentAt, c.cfg.Now()), operation[payment.Payment]{
-		name: op, idempotencyKey: request.Key.String(),
-		send: func(ctx context.Context, key string) (payment.Payment, bool, error) {
-			params := &api.PaymentIntentParams{
-				Amount: toStripe(request.Amount), Currency: api.String(string(request.Amount.Currency)), CaptureMethod: api.String(string(captureMethod)),
-				PaymentMethodTypes: api.StringSlice(methods.Usable(request.Amount.Currency, request.CaptureMethod)),
-			}
-			params.AddMetadata(MetadataKey, request.Key.String())
-			params.Context, params.IdempotencyKey = ctx, api.String(key)
-			return c.callAndConvert(op, func() (*api.PaymentIntent, error) { return c.intents.New(params) })
+	result, err := runOnce(
+		ctx,
+		c,
+		payment.IdempotencyKeyMayHaveExpired(request.FirstSentAt, c.cfg.Now()),
+		operation[payment.Payment]{
+			name: op, idempotencyKey: request.Key.String(),
+			send: func(ctx context.Context, key string) (payment.Payment, bool, error) {
+				params := &api.PaymentIntentParams{
+					Amount: toStripe(
+						request.Amount,
+					),
+					Currency:           api.String(string(request.Amount.Currency)),
+					CaptureMethod:      api.String(string(captureMethod)),
+					PaymentMethodTypes: api.StringSlice(methods.Usable(request.Amount.Currency, request.CaptureMethod)),
+				}
+				params.AddMetadata(MetadataKey, request.Key.String())
+				params.Context, params.IdempotencyKey = ctx, api.String(key)
+				return c.callAndConvert(op, func() (*api.PaymentIntent, error) { return c.intents.New(params) })
+			},
+			checkDone: func(ctx context.Context) (payment.Payment, bool, error) {
+				found, err := c.find(ctx, op, request.Key, c.searchRange(request.FirstSentAt))
+				if err != nil || len(found) == 0 {
+					return payment.Payment{}, false, err
+				}
+				return found[0], true, nil
+			},
+			reload: func(ctx context.Context, result payment.Payment) (payment.Payment, error) {
+				return c.fetch(ctx, op, result.Ref)
+			},
 		},
-		checkDone: func(ctx context.Context) (payment.Payment, bool, error) {
-			found, err := c.find(ctx, op, request.Key, c.searchRange(request.FirstSentAt))
-			if err != nil || len(found) == 0 {
-				return payment.Payment{}, false, err
-			}
-			return found[0], true, nil
-		},
-		reload: func(ctx context.Context, result payment.Payment) (payment.Payment, error) {
-			return c.fetch(ctx, op, result.Ref)
-		},
-	})
-	if err == nil && (result.Amount != request.Amount || result.CaptureMethod != request.CaptureMethod || result.Key != request.Key) {
-		return payment.Payment{}, &payment.Error{Kind: payment.IdempotencyConflict, Op: op, Message: "the payment with this key was created for " + result.Amount.String() + ", or with another capture method"}
+	)
+	if err == nil &&
+		(result.Amount != request.Amount || result.CaptureMethod != request.CaptureMethod || result.Key != request.Key) {
+		return payment.Payment{}, &payment.Error{
+			Kind:    payment.IdempotencyConflict,
+			Op:      op,
+			Message: "the payment with this key was created for " + result.Amount.String() + ", or with another capture method",
+		}
 	}
 	return result, err
 }
@@ -147,58 +165,91 @@ func (c *Client) Capture(ctx context.Context, request payment.Operation) (paymen
 	if request.Amount.AmountMinor <= 0 {
 		return payment.Payment{}, invalidError(op, "the amount is required")
 	}
-	captured, err := c.captureOrVoid(ctx, op, request, payment.StatusCaptured, payment.StatusAuthorised, func(key string) (*api.PaymentIntent, error) {
-		params := &api.PaymentIntentCaptureParams{AmountToCapture: toStripe(request.Amount)}
-		params.AddExpand("latest_charge")
-		params.Context, params.IdempotencyKey = ctx, api.String(key)
-		return c.intents.Capture(string(request.Payment), params)
-	})
-	if err == nil && (captured.CapturedMinor != request.Amount.AmountMinor || captured.Amount.Currency != request.Amount.Currency) {
-		return captured, &payment.Error{Kind: payment.WrongState, Op: op, Payment: &captured, Message: fmt.Sprintf("%d %s were captured instead of %d %s",
-			captured.CapturedMinor, captured.Amount.Currency, request.Amount.AmountMinor, request.Amount.Currency)}
+	captured, err := c.captureOrVoid(
+		ctx,
+		op,
+		request,
+		payment.StatusCaptured,
+		payment.StatusAuthorised,
+		func(key string) (*api.PaymentIntent, error) {
+			params := &api.PaymentIntentCaptureParams{AmountToCapture: toStripe(request.Amount)}
+			params.AddExpand("latest_charge")
+			params.Context, params.IdempotencyKey = ctx, api.String(key)
+			return c.intents.Capture(string(request.Payment), params)
+		},
+	)
+	if err == nil &&
+		(captured.CapturedMinor != request.Amount.AmountMinor || captured.Amount.Currency != request.Amount.Currency) {
+		return captured, &payment.Error{
+			Kind:    payment.WrongState,
+			Op:      op,
+			Payment: &captured,
+			Message: fmt.Sprintf("%d %s were captured instead of %d %s",
+				captured.CapturedMinor, captured.Amount.Currency, request.Amount.AmountMinor, request.Amount.Currency),
+		}
 	}
 	return captured, err
 }
 
 // Void cancels a payment that was not captured.
 func (c *Client) Void(ctx context.Context, request payment.Operation) (payment.Payment, error) {
-	return c.captureOrVoid(ctx, "void", request, payment.StatusCancelled, 0, func(key string) (*api.PaymentIntent, error) {
-		params := &api.PaymentIntentCancelParams{CancellationReason: api.String(string(api.PaymentIntentCancellationReasonAbandoned))}
-		params.AddExpand("latest_charge")
-		params.Context, params.IdempotencyKey = ctx, api.String(key)
-		return c.intents.Cancel(string(request.Payment), params)
-	})
+	return c.captureOrVoid(
+		ctx,
+		"void",
+		request,
+		payment.StatusCancelled,
+		0,
+		func(key string) (*api.PaymentIntent, error) {
+			params := &api.PaymentIntentCancelParams{
+				CancellationReason: api.String(string(api.PaymentIntentCancellationReasonAbandoned)),
+			}
+			params.AddExpand("latest_charge")
+			params.Context, params.IdempotencyKey = ctx, api.String(key)
+			return c.intents.Cancel(string(request.Payment), params)
+		},
+	)
 }
 
 // captureOrVoid implements Capture and Void. It uses the callback to move a payment from the status "from" to the final
 // status "to". If "from" is 0, the payment may start in any status except captured, cancelled or processing.
-func (c *Client) captureOrVoid(ctx context.Context, op string, request payment.Operation, to, from payment.Status, call func(key string) (*api.PaymentIntent, error)) (payment.Payment, error) {
+func (c *Client) captureOrVoid(
+	ctx context.Context,
+	op string,
+	request payment.Operation,
+	to, from payment.Status,
+	call func(key string) (*api.PaymentIntent, error),
+) (payment.Payment, error) {
 	if err := checkRef(op, request.Payment); err != nil {
 		return payment.Payment{}, err
 	}
 	if err := request.Key.Check(); err != nil {
 		return payment.Payment{}, err
 	}
-	result, err := runOnce(ctx, c, payment.IdempotencyKeyMayHaveExpired(request.FirstSentAt, c.cfg.Now()), operation[payment.Payment]{
-		name: op, idempotencyKey: request.Key.String() + ":" + op,
-		send: func(_ context.Context, key string) (payment.Payment, bool, error) {
-			return c.callAndConvert(op, func() (*api.PaymentIntent, error) { return call(key) })
+	result, err := runOnce(
+		ctx,
+		c,
+		payment.IdempotencyKeyMayHaveExpired(request.FirstSentAt, c.cfg.Now()),
+		operation[payment.Payment]{
+			name: op, idempotencyKey: request.Key.String() + ":" + op,
+			send: func(_ context.Context, key string) (payment.Payment, bool, error) {
+				return c.callAndConvert(op, func() (*api.PaymentIntent, error) { return call(key) })
+			},
+			checkDone: func(ctx context.Context) (payment.Payment, bool, error) {
+				p, err := c.fetch(ctx, op, request.Payment)
+				final := p.Status == payment.StatusCaptured || p.Status == payment.StatusCancelled
+				switch {
+				case err != nil, p.Status == to:
+					return p, true, err
+				case from != 0 && p.Status != from, final, p.Status == payment.StatusProcessing:
+					return p, true, &payment.Error{Kind: payment.WrongState, Op: op, Payment: &p}
+				}
+				return p, false, nil
+			},
+			reload: func(ctx context.Context, result payment.Payment) (payment.Payment, error) {
+				return c.fetch(ctx, op, result.Ref)
+			},
 		},
-		checkDone: func(ctx context.Context) (payment.Payment, bool, error) {
-			p, err := c.fetch(ctx, op, request.Payment)
-			final := p.Status == payment.StatusCaptured || p.Status == payment.StatusCancelled
-			switch {
-			case err != nil, p.Status == to:
-				return p, true, err
-			case from != 0 && p.Status != from, final, p.Status == payment.StatusProcessing:
-				return p, true, &payment.Error{Kind: payment.WrongState, Op: op, Payment: &p}
-			}
-			return p, false, nil
-		},
-		reload: func(ctx context.Context, result payment.Payment) (payment.Payment, error) {
-			return c.fetch(ctx, op, result.Ref)
-		},
-	})
+	)
 	if e, ok := errors.AsType[*payment.Error](err); ok && e.Kind == payment.WrongState && e.Payment == nil {
 		// Stripe said that the payment's state forbids the call, yet the state that we read afterwards allows it. The
 		// state must have changed in between, so return an error that the caller will retry.
@@ -220,34 +271,43 @@ func (c *Client) Refund(ctx context.Context, request payment.Operation) (payment
 		return payment.Refund{}, invalidError(op, "the amount and the effect are required")
 	}
 	effect := request.Effect.String()
-	result, err := runOnce(ctx, c, payment.IdempotencyKeyMayHaveExpired(request.FirstSentAt, c.cfg.Now()), operation[payment.Refund]{
-		name: op, idempotencyKey: request.Key.String() + ":" + op + ":" + effect,
-		send: func(ctx context.Context, key string) (payment.Refund, bool, error) {
-			params := &api.RefundParams{
-				PaymentIntent: api.String(string(request.Payment)), Amount: toStripe(request.Amount), Reason: api.String(string(api.RefundReasonRequestedByCustomer)),
-			}
-			params.AddMetadata(MetadataKey, request.Key.String())
-			params.AddMetadata(MetadataEffect, effect)
-			params.Context, params.IdempotencyKey = ctx, api.String(key)
-			got, err := c.refunds.New(params)
-			if err != nil {
-				return payment.Refund{}, false, err
-			}
-			return refundOf(got), isReplay(got.LastResponse), nil
-		},
-		checkDone: func(ctx context.Context) (payment.Refund, bool, error) {
-			all, err := c.listRefunds(ctx, op, request.Payment)
-			for _, r := range all {
-				if r.Key == request.Key && r.Effect == request.Effect {
-					return r, true, nil
+	result, err := runOnce(
+		ctx,
+		c,
+		payment.IdempotencyKeyMayHaveExpired(request.FirstSentAt, c.cfg.Now()),
+		operation[payment.Refund]{
+			name: op, idempotencyKey: request.Key.String() + ":" + op + ":" + effect,
+			send: func(ctx context.Context, key string) (payment.Refund, bool, error) {
+				params := &api.RefundParams{
+					PaymentIntent: api.String(
+						string(request.Payment),
+					),
+					Amount: toStripe(request.Amount),
+					Reason: api.String(string(api.RefundReasonRequestedByCustomer)),
 				}
-			}
-			return payment.Refund{}, false, err
+				params.AddMetadata(MetadataKey, request.Key.String())
+				params.AddMetadata(MetadataEffect, effect)
+				params.Context, params.IdempotencyKey = ctx, api.String(key)
+				got, err := c.refunds.New(params)
+				if err != nil {
+					return payment.Refund{}, false, err
+				}
+				return refundOf(got), isReplay(got.LastResponse), nil
+			},
+			checkDone: func(ctx context.Context) (payment.Refund, bool, error) {
+				all, err := c.listRefunds(ctx, op, request.Payment)
+				for _, r := range all {
+					if r.Key == request.Key && r.Effect == request.Effect {
+						return r, true, nil
+					}
+				}
+				return payment.Refund{}, false, err
+			},
+			reload: func(ctx context.Context, result payment.Refund) (payment.Refund, error) {
+				return c.fetchRefund(ctx, op, result.Ref)
+			},
 		},
-		reload: func(ctx context.Context, result payment.Refund) (payment.Refund, error) {
-			return c.fetchRefund(ctx, op, result.Ref)
-		},
-	})
+	)
 	if e, ok := errors.AsType[*payment.Error](err); ok && e.Kind == payment.WrongState && e.Payment == nil {
 		current, fetchErr := c.fetch(ctx, op, request.Payment)
 		if fetchErr != nil {
@@ -256,7 +316,11 @@ func (c *Client) Refund(ctx context.Context, request payment.Operation) (payment
 		e.Payment = &current
 	}
 	if err == nil && result.Amount != request.Amount {
-		return result, &payment.Error{Kind: payment.IdempotencyConflict, Op: op, Message: "the refund for this effect was created for " + result.Amount.String()}
+		return result, &payment.Error{
+			Kind:    payment.IdempotencyConflict,
+			Op:      op,
+			Message: "the refund for this effect was created for " + result.Amount.String(),
+		}
 	}
 	return result, err
 }

@@ -60,13 +60,21 @@ func (c *Client) ParseWebhook(body []byte, signature string) (payment.WebhookEve
 		return payment.WebhookEvent{}, nil
 	}
 	if event.Livemode != nil && *event.Livemode != (c.mode == holdfast.ModeLive) {
-		return payment.WebhookEvent{}, &payment.Error{Kind: payment.WrongAccount, Op: op, Message: "the event's mode (live or test) is not the key's"}
+		return payment.WebhookEvent{}, &payment.Error{
+			Kind:    payment.WrongAccount,
+			Op:      op,
+			Message: "the event's mode (live or test) is not the key's",
+		}
 	}
 	parsed := payment.WebhookEvent{ID: event.ID, Type: event.Type, Created: event.created()}
 	parsed.Kind, parsed.Payment, parsed.Key = event.subject()
 	switch strings.TrimPrefix(event.Type, "v1.") {
-	case "payment_intent.created", "payment_intent.requires_action", "payment_intent.processing", "payment_intent.payment_failed",
-		"charge.pending", "charge.failed":
+	case "payment_intent.created",
+		"payment_intent.requires_action",
+		"payment_intent.processing",
+		"payment_intent.payment_failed",
+		"charge.pending",
+		"charge.failed":
 		parsed.StillPayable = true
 	case "payment_intent.amount_capturable_updated", "payment_intent.succeeded", "charge.succeeded", "charge.captured":
 		parsed.Paid = true
@@ -77,7 +85,12 @@ func (c *Client) ParseWebhook(body []byte, signature string) (payment.WebhookEve
 // verify returns nil if any of the secrets validates the signature. Otherwise it returns the last error.
 func (c *Client) verify(body []byte, signature string, secrets []payment.Secret) (err error) {
 	for _, secret := range secrets {
-		if err = webhook.ValidatePayloadWithTolerance(body, signature, secret.Reveal(), webhook.DefaultTolerance); err == nil {
+		if err = webhook.ValidatePayloadWithTolerance(
+			body,
+			signature,
+			secret.Reveal(),
+			webhook.DefaultTolerance,
+		); err == nil {
 			return nil
 		}
 	}
@@ -141,7 +154,9 @@ func (e *webhookEvent) subject() (kind payment.WebhookEventKind, ref payment.Ref
 		kind, ref = payment.WebhookPayment, payment.Ref(object.ID)
 	case strings.HasPrefix(eventType, "charge.dispute."):
 		kind = payment.WebhookDispute
-	case eventType == "charge.refunded", strings.HasPrefix(eventType, "charge.refund."), strings.HasPrefix(eventType, "refund."):
+	case eventType == "charge.refunded",
+		strings.HasPrefix(eventType, "charge.refund."),
+		strings.HasPrefix(eventType, "refund."):
 		kind = payment.WebhookRefund
 	case strings.HasPrefix(eventType, "charge."):
 		kind = payment.WebhookPayment

@@ -19,7 +19,10 @@ const webhookSecret = "whsec_of_the_test"
 
 func newClient(t testing.TB, change func(*Config)) *Client {
 	t.Helper()
-	cfg := Config{APIKey: payment.NewSecret("sk_test_of_the_test"), WebhookSecrets: []payment.Secret{payment.NewSecret(webhookSecret)}}
+	cfg := Config{
+		APIKey:         payment.NewSecret("sk_test_of_the_test"),
+		WebhookSecrets: []payment.Secret{payment.NewSecret(webhookSecret)},
+	}
 	if change != nil {
 		change(&cfg)
 	}
@@ -31,7 +34,9 @@ func newClient(t testing.TB, change func(*Config)) *Client {
 }
 
 func signed(body []byte, secret string, at time.Time) string {
-	return webhook.GenerateTestSignedPayload(&webhook.UnsignedPayload{Payload: body, Secret: secret, Timestamp: at}).Header
+	return webhook.GenerateTestSignedPayload(
+		&webhook.UnsignedPayload{Payload: body, Secret: secret, Timestamp: at},
+	).Header
 }
 
 func fixture(t *testing.T, name string) []byte {
@@ -51,9 +56,14 @@ func TestStripeWebhooksAreParsed(t *testing.T) {
 		t.Fatal(err)
 	}
 	kinds := map[string]payment.WebhookEventKind{
-		"payment_intent.amount_capturable_updated": payment.WebhookPayment, "payment_intent.succeeded": payment.WebhookPayment,
-		"payment_intent.payment_failed": payment.WebhookPayment, "payment_intent.canceled": payment.WebhookPayment, "charge.refunded": payment.WebhookRefund,
-		"charge.refund.updated": payment.WebhookRefund, "charge.dispute.created": payment.WebhookDispute, "charge.dispute.closed": payment.WebhookDispute,
+		"payment_intent.amount_capturable_updated": payment.WebhookPayment,
+		"payment_intent.succeeded":                 payment.WebhookPayment,
+		"payment_intent.payment_failed":            payment.WebhookPayment,
+		"payment_intent.canceled":                  payment.WebhookPayment,
+		"charge.refunded":                          payment.WebhookRefund,
+		"charge.refund.updated":                    payment.WebhookRefund,
+		"charge.dispute.created":                   payment.WebhookDispute,
+		"charge.dispute.closed":                    payment.WebhookDispute,
 	}
 	files, err := filepath.Glob("testdata/webhooks/*.json")
 	if err != nil || len(files) != len(kinds) {
@@ -66,7 +76,9 @@ func TestStripeWebhooksAreParsed(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 			continue
 		}
-		if h.Kind != kind || h.Payment != "pi_3OyG2hKZ6o1Qx9aB1ZfM0abc" || h.Type != name || !strings.HasPrefix(h.ID, "evt_") || h.Created.Unix() != 1711540205 {
+		if h.Kind != kind || h.Payment != "pi_3OyG2hKZ6o1Qx9aB1ZfM0abc" || h.Type != name ||
+			!strings.HasPrefix(h.ID, "evt_") ||
+			h.Created.Unix() != 1711540205 {
 			t.Errorf("%s became %+v", name, h)
 		}
 		if want := kind != payment.WebhookDispute; (h.Key == key) != want {
@@ -94,7 +106,9 @@ func TestStripeObjectsAreParsed(t *testing.T) {
 		"payment_intent.payment_failed": payment.StatusOpen, "payment_intent.canceled": payment.StatusCancelled,
 	} {
 		p, err := c.paymentOf("test", objectOf[api.PaymentIntent](t, name))
-		if err != nil || p.Status != want || p.Amount != (holdfast.Money{AmountMinor: 12500, Currency: "eur"}) || p.Key.Event != 7 || p.CaptureMethod != holdfast.CaptureManual {
+		if err != nil || p.Status != want || p.Amount != (holdfast.Money{AmountMinor: 12500, Currency: "eur"}) ||
+			p.Key.Event != 7 ||
+			p.CaptureMethod != holdfast.CaptureManual {
 			t.Errorf("%s: %+v, %v", name, p, err)
 		}
 		if (p.LastFailure == payment.Failure{Code: "card_declined", DeclineCode: "insufficient_funds"}) != (want == payment.StatusOpen) {
@@ -102,12 +116,18 @@ func TestStripeObjectsAreParsed(t *testing.T) {
 		}
 	}
 	charge := objectOf[api.Charge](t, "charge.refunded")
-	p, err := c.paymentOf("test", &api.PaymentIntent{ID: "pi_1", Status: api.PaymentIntentStatusSucceeded, Currency: "eur", LatestCharge: charge})
+	p, err := c.paymentOf(
+		"test",
+		&api.PaymentIntent{ID: "pi_1", Status: api.PaymentIntentStatusSucceeded, Currency: "eur", LatestCharge: charge},
+	)
 	if err != nil || p.RefundedMinor != 2500 || p.CaptureBefore.Unix() != 1712145000 {
 		t.Errorf("with its charge: %+v, %v", p, err)
 	}
 	failed := objectOf[api.Refund](t, "charge.refund.updated")
-	if r := refundOf(failed); r.Status != payment.RefundFailed || r.Effect != 9 || r.Key.Event != 7 || r.FailureReason == "" || r.Payment != "pi_3OyG2hKZ6o1Qx9aB1ZfM0abc" {
+	if r := refundOf(
+		failed,
+	); r.Status != payment.RefundFailed || r.Effect != 9 || r.Key.Event != 7 || r.FailureReason == "" ||
+		r.Payment != "pi_3OyG2hKZ6o1Qx9aB1ZfM0abc" {
 		t.Errorf("the failed refund is %+v", r)
 	}
 }
@@ -154,7 +174,8 @@ func TestWebhooksOfEveryVersionAreAccepted(t *testing.T) {
 			"related_object":{"id":"pi_3OyG2hKZ6o1Qx9aB1ZfM0abc","type":"payment_intent","url":"/v1/payment_intents/pi_3OyG2hKZ6o1Qx9aB1ZfM0abc"}}`,
 	} {
 		h, err := c.ParseWebhook([]byte(body), signed([]byte(body), webhookSecret, time.Now()))
-		if err != nil || h.Kind != payment.WebhookPayment || h.Payment != "pi_3OyG2hKZ6o1Qx9aB1ZfM0abc" || h.ID == "" || h.Created.IsZero() {
+		if err != nil || h.Kind != payment.WebhookPayment || h.Payment != "pi_3OyG2hKZ6o1Qx9aB1ZfM0abc" || h.ID == "" ||
+			h.Created.IsZero() {
 			t.Errorf("%s became %+v, %v", name, h, err)
 		}
 	}
@@ -172,8 +193,14 @@ func TestForeignWebhookEventsAreIgnored(t *testing.T) {
 			t.Errorf("%s became %+v, %v", text, h, err)
 		}
 	}
-	body := []byte(`{"id":"evt_1","api_version":"2023-10-16","type":"charge.captured","data":{"object":{"id":"ch_1","payment_intent":{"id":"pi_9"}}}}`)
-	if h, err := c.ParseWebhook(body, signed(body, webhookSecret, time.Now())); err != nil || h.Kind != payment.WebhookPayment || h.Payment != "pi_9" {
+	body := []byte(
+		`{"id":"evt_1","api_version":"2023-10-16","type":"charge.captured","data":{"object":{"id":"ch_1","payment_intent":{"id":"pi_9"}}}}`,
+	)
+	if h, err := c.ParseWebhook(
+		body,
+		signed(body, webhookSecret, time.Now()),
+	); err != nil || h.Kind != payment.WebhookPayment ||
+		h.Payment != "pi_9" {
 		t.Errorf("an expanded intent became %+v, %v", h, err)
 	}
 }

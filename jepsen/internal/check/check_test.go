@@ -22,14 +22,34 @@ var rules = history.Head{HoldTTL: 10 * time.Second, PayWindow: 15 * time.Second,
 const ms = time.Millisecond
 
 // op returns an operation that is called at the given time, committed after 1 ms and answered after 3 ms.
-func op(client int, kind history.Kind, hold byte, by byte, on seats, at time.Duration, index uint64, outcome holdfast.Outcome) history.Operation {
+func op(
+	client int,
+	kind history.Kind,
+	hold byte,
+	by byte,
+	on seats,
+	at time.Duration,
+	index uint64,
+	outcome holdfast.Outcome,
+) history.Operation {
 	logPosition := holdfast.LogPosition{Shard: 1, Index: index, Clock: holdfast.Clock((at + ms) / time.Microsecond)}
 	commandID := holdfast.NewCommandID(logPosition.Clock.Add(time.Minute), [10]byte{})
 	if kind == history.Hold {
 		commandID = holdfast.CommandID(id(hold)) // a hold has the id of the command that creates it
 	}
-	return history.Operation{Client: client, Kind: kind, Hold: id(hold), Buyer: buyer(by), Seats: on, Command: commandID,
-		Call: at, Return: at + 3*ms, Outcome: outcome, LogPosition: logPosition, Committed: logPosition}
+	return history.Operation{
+		Client:      client,
+		Kind:        kind,
+		Hold:        id(hold),
+		Buyer:       buyer(by),
+		Seats:       on,
+		Command:     commandID,
+		Call:        at,
+		Return:      at + 3*ms,
+		Outcome:     outcome,
+		LogPosition: logPosition,
+		Committed:   logPosition,
+	}
 }
 
 func with(o history.Operation, change func(*history.Operation)) history.Operation {
@@ -70,21 +90,37 @@ func cleanHistory() ([]history.Operation, history.Final) {
 	}
 	return []history.Operation{
 			until(op(1, history.Hold, 1, 1, seats{0, 1}, 1*ms, 10, holdfast.OK), rules.HoldTTL),
-			with(op(2, history.Hold, 2, 2, seats{1, 2}, 2*ms, 11, holdfast.SeatHeld), func(o *history.Operation) { o.Unavailable = seats{1} }),
+			with(
+				op(2, history.Hold, 2, 2, seats{1, 2}, 2*ms, 11, holdfast.SeatHeld),
+				func(o *history.Operation) { o.Unavailable = seats{1} },
+			),
 			first(until(op(1, history.Pay, 1, 1, seats{0, 1}, 6*ms, 12, holdfast.OK), rules.PayWindow)),
-			with(until(op(2, history.Hold, 3, 2, seats{2}, 6*ms, 12, holdfast.OK), rules.HoldTTL), func(o *history.Operation) {
-				o.LogPosition.Slot, o.Committed.Slot = 1, 1
-			}),
+			with(
+				until(op(2, history.Hold, 3, 2, seats{2}, 6*ms, 12, holdfast.OK), rules.HoldTTL),
+				func(o *history.Operation) {
+					o.LogPosition.Slot, o.Committed.Slot = 1, 1
+				},
+			),
 			first(priced(op(1, history.Sell, 1, 1, seats{0, 1}, 10*ms, 13, holdfast.OK))),
 			op(2, history.Release, 3, 2, seats{2}, 14*ms, 14, holdfast.OK),
 			with(op(3, history.Read, 0, 0, seats{0, 2}, 18*ms, 14, holdfast.OK), func(o *history.Operation) {
-				o.States, o.LogPosition.Clock = []holdfast.SeatState{holdfast.Sold, holdfast.Free}, holdfast.Clock(15*ms/time.Microsecond)
+				o.States, o.LogPosition.Clock = []holdfast.SeatState{
+					holdfast.Sold,
+					holdfast.Free,
+				}, holdfast.Clock(
+					15*ms/time.Microsecond,
+				)
 			}),
 			until(op(3, history.Hold, 4, 3, seats{2}, 22*ms, 15, holdfast.OK), rules.HoldTTL),
 			until(op(4, history.Hold, 5, 4, seats{2}, 10_030*ms, 20, holdfast.OK), rules.HoldTTL),
 			op(3, history.Sell, 4, 3, seats{2}, 10_040*ms, 21, holdfast.HoldExpired),
 			unknown(op(5, history.Hold, 6, 5, seats{3}, 10_050*ms, 22, holdfast.OK)),
-			unknown(with(op(6, history.Hold, 7, 6, seats{4}, 10_060*ms, 0, holdfast.OK), func(o *history.Operation) { o.Committed = holdfast.LogPosition{} })),
+			unknown(
+				with(
+					op(6, history.Hold, 7, 6, seats{4}, 10_060*ms, 0, holdfast.OK),
+					func(o *history.Operation) { o.Committed = holdfast.LogPosition{} },
+				),
+			),
 		}, history.Final{
 			Logged: true, Clock: holdfast.Clock(10_100 * ms / time.Microsecond),
 			Seats:  []holdfast.SeatState{holdfast.Sold, holdfast.Sold, holdfast.Held, holdfast.Held, holdfast.Free},
@@ -208,8 +244,23 @@ func richHistory() *history.History {
 		{Watcher: 1, Revision: 8, Seats: seats{4, 5}, States: []holdfast.SeatState{held, free}},
 	}
 	h.FullReads = []history.FullRead{
-		{Client: 7, Call: 27 * ms, Return: 28 * ms, Stale: true, Revision: 5, States: after13, LogPosition: holdfast.LogPosition{Shard: 1, Index: 13, Clock: 17_000}},
-		{Client: 8, Call: 36 * ms, Return: 37 * ms, Revision: 8, States: end, LogPosition: holdfast.LogPosition{Shard: 1, Index: 16, Clock: 32_000}},
+		{
+			Client:      7,
+			Call:        27 * ms,
+			Return:      28 * ms,
+			Stale:       true,
+			Revision:    5,
+			States:      after13,
+			LogPosition: holdfast.LogPosition{Shard: 1, Index: 13, Clock: 17_000},
+		},
+		{
+			Client:      8,
+			Call:        36 * ms,
+			Return:      37 * ms,
+			Revision:    8,
+			States:      end,
+			LogPosition: holdfast.LogPosition{Shard: 1, Index: 16, Clock: 32_000},
+		},
 	}
 	h.Final = history.Final{Logged: true, Clock: 40_000, Revision: 8, Seats: end}
 	return h

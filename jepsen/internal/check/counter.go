@@ -42,7 +42,10 @@ func counterParts(h *history.History) (parts []searchPart) {
 			}
 		}
 		for buyer, ops := range buyers {
-			parts = append(parts, searchPart{fmt.Sprintf("limit of %s", buyer), sequential.CounterModel(h.SeatsPerBuyer), ops})
+			parts = append(
+				parts,
+				searchPart{fmt.Sprintf("limit of %s", buyer), sequential.CounterModel(h.SeatsPerBuyer), ops},
+			)
 		}
 	}
 	return append(parts, generalAdmissionParts(h)...)
@@ -54,7 +57,10 @@ func generalAdmissionParts(h *history.History) (parts []searchPart) {
 	general := map[holdfast.SectionIndex]*searchPart{}
 	for _, b := range h.Layout {
 		if b.General {
-			general[b.Section] = &searchPart{name: fmt.Sprintf("capacity of section %d", b.Section), model: sequential.CounterModel(b.Count)}
+			general[b.Section] = &searchPart{
+				name:  fmt.Sprintf("capacity of section %d", b.Section),
+				model: sequential.CounterModel(b.Count),
+			}
 		}
 	}
 	sectionOf := func(s holdfast.SeatIndex) holdfast.SectionIndex {
@@ -111,7 +117,10 @@ func unitsTaken(o *history.Operation) int {
 
 // unitsBySection returns how many units an operation takes from each section. It counts the operation's seats or, if
 // those are unknown, the requested quantities.
-func unitsBySection(o *history.Operation, sectionOf func(holdfast.SeatIndex) holdfast.SectionIndex) map[holdfast.SectionIndex]int {
+func unitsBySection(
+	o *history.Operation,
+	sectionOf func(holdfast.SeatIndex) holdfast.SectionIndex,
+) map[holdfast.SectionIndex]int {
 	units := map[holdfast.SectionIndex]int{}
 	count := func(seats []holdfast.SeatIndex, each int) {
 		for _, s := range seats {
@@ -138,7 +147,11 @@ func unitsBySection(o *history.Operation, sectionOf func(holdfast.SeatIndex) hol
 
 // counterOperation translates o into an operation on a counter of free seats. ok is false if o's answer says nothing
 // about that counter, for example if o was refused for a reason that the refusals argument does not list.
-func counterOperation(o *history.Operation, takes int, refusals ...holdfast.Outcome) (one porcupine.Operation, ok bool) {
+func counterOperation(
+	o *history.Operation,
+	takes int,
+	refusals ...holdfast.Outcome,
+) (one porcupine.Operation, ok bool) {
 	switch o.Kind {
 	case history.Hold, history.Release, history.Swap:
 	default:
@@ -148,5 +161,11 @@ func counterOperation(o *history.Operation, takes int, refusals ...holdfast.Outc
 	if !out.Unknown && o.Outcome != holdfast.OK && !out.Refused {
 		return one, false
 	}
-	return porcupine.Operation{ClientId: o.Client, Call: int64(o.Call), Return: returnTime(o), Input: sequential.CounterInput{Take: takes}, Output: out}, true
+	return porcupine.Operation{
+		ClientId: o.Client,
+		Call:     int64(o.Call),
+		Return:   returnTime(o),
+		Input:    sequential.CounterInput{Take: takes},
+		Output:   out,
+	}, true
 }

@@ -16,7 +16,14 @@ import (
 // seats. The third is still waiting.
 func shopHistory() *history.History {
 	poll := func(visit int, at time.Duration, place, position int64, state string) history.Poll {
-		return history.Poll{Visit: visit, Call: at, Return: at + ms, QueueNumber: place, Position: position, State: state}
+		return history.Poll{
+			Visit:       visit,
+			Call:        at,
+			Return:      at + ms,
+			QueueNumber: place,
+			Position:    position,
+			State:       state,
+		}
 	}
 	secret, chain := bytes.Repeat([]byte{7}, 32), bytes.Repeat([]byte{9}, 32)
 	commitment := sha256.Sum256(append([]byte{4, 0, 0, 0, 6}, secret...))
@@ -33,18 +40,47 @@ func shopHistory() *history.History {
 	}
 	return &history.History{
 		Head: history.Head{AwaitedSettlement: true},
-		Draw: &history.Draw{Event: 6, PublishedCommitment: told, Commitment: told, Secret: hex.EncodeToString(secret), Chain: hex.EncodeToString(chain),
-			Seed: hex.EncodeToString(seed.Sum(nil)), Cohort: 2},
+		Draw: &history.Draw{
+			Event:               6,
+			PublishedCommitment: told,
+			Commitment:          told,
+			Secret:              hex.EncodeToString(secret),
+			Chain:               hex.EncodeToString(chain),
+			Seed:                hex.EncodeToString(seed.Sum(nil)),
+			Cohort:              2,
+		},
 		Visits: []history.Visit{
-			{Number: 1, QueueNumber: 0, Key: keys[0], Hold: id(1), Seats: seats{0, 1}, Paid: true, Sold: true, Amount: 100},
+			{
+				Number:      1,
+				QueueNumber: 0,
+				Key:         keys[0],
+				Hold:        id(1),
+				Seats:       seats{0, 1},
+				Paid:        true,
+				Sold:        true,
+				Amount:      100,
+			},
 			{Number: 2, QueueNumber: 1, Key: keys[1], Hold: id(2), Seats: seats{2}, Amount: 50},
 			{Number: 3, QueueNumber: 2},
 		},
 		Polls: []history.Poll{
-			poll(1, 0, 0, -1, stateWaiting), poll(2, ms, 1, -1, stateWaiting), poll(3, 2*ms, 2, -1, stateWaiting),
-			poll(1, time.Second, 0, 1, stateAdmitted), poll(2, 2*time.Second, 1, 0, stateAdmitted), poll(3, time.Minute, 2, 2, stateWaiting),
+			poll(1, 0, 0, -1, stateWaiting),
+			poll(2, ms, 1, -1, stateWaiting),
+			poll(3, 2*ms, 2, -1, stateWaiting),
+			poll(
+				1,
+				time.Second,
+				0,
+				1,
+				stateAdmitted,
+			),
+			poll(2, 2*time.Second, 1, 0, stateAdmitted),
+			poll(3, time.Minute, 2, 2, stateWaiting),
 		},
-		Charges: []history.Charge{{Payment: "pi_1", Hold: id(1), Captured: 100}, {Payment: "pi_2", Hold: id(2), Status: "canceled"}},
+		Charges: []history.Charge{
+			{Payment: "pi_1", Hold: id(1), Captured: 100},
+			{Payment: "pi_2", Hold: id(2), Status: "canceled"},
+		},
 		Final: history.Final{Settled: true, Seats: []holdfast.SeatState{holdfast.Sold, holdfast.Sold, holdfast.Free},
 			Orders: []history.Order{{ID: id(1).Order(), Seats: seats{0, 1}, Amount: 100, Captured: 100}}},
 	}
@@ -58,7 +94,10 @@ func TestAnHonestShopPasses(t *testing.T) {
 // not have taken effect.
 func TestAShopThatRefundsPasses(t *testing.T) {
 	h := shopHistory()
-	h.Refunds = []history.Refund{{Order: id(1).Order(), Seats: seats{0}, ReturnSeats: true, Answer: history.AnswerOK}, {Order: id(1).Order(), Seats: seats{1}, Answer: ""}}
+	h.Refunds = []history.Refund{
+		{Order: id(1).Order(), Seats: seats{0}, ReturnSeats: true, Answer: history.AnswerOK},
+		{Order: id(1).Order(), Seats: seats{1}, Answer: ""},
+	}
 	h.Final.Orders[0].Seats, h.Final.Orders[0].Refunded, h.Charges[0].Refunded = seats{1}, 50, 50
 	h.Final.Seats[0] = holdfast.Free
 	wantNoViolation(t, h)

@@ -20,7 +20,11 @@ import (
 // be unable to read or store the key. This last rule does not apply if a member loses its disk before all members have
 // confirmed.
 func PersonalData(h *history.History) (found []Violation) {
-	ps := personalDataChecker{erasures: map[holdfast.HoldID][]*history.PersonalDataOp{}, puts: map[personKey][]*history.PersonalDataOp{}, firstDataLoss: math.MaxInt64}
+	ps := personalDataChecker{
+		erasures:      map[holdfast.HoldID][]*history.PersonalDataOp{},
+		puts:          map[personKey][]*history.PersonalDataOp{},
+		firstDataLoss: math.MaxInt64,
+	}
 	for _, f := range h.Faults {
 		if f.Destroys {
 			ps.firstDataLoss = min(ps.firstDataLoss, f.From)
@@ -42,18 +46,46 @@ func PersonalData(h *history.History) (found []Violation) {
 			if p.Return == 0 {
 				end = math.MaxInt64
 			}
-			registers[p.Hold] = append(registers[p.Hold], porcupine.Operation{ClientId: p.Client, Call: int64(p.Call), Return: end,
-				Input: sequential.RegisterInput{Write: p.Kind == history.WriteBlob, Value: p.Value}, Output: sequential.RegisterOutput{Unknown: p.Return == 0, Value: p.Value}})
+			registers[p.Hold] = append(
+				registers[p.Hold],
+				porcupine.Operation{
+					ClientId: p.Client,
+					Call:     int64(p.Call),
+					Return:   end,
+					Input: sequential.RegisterInput{
+						Write: p.Kind == history.WriteBlob,
+						Value: p.Value,
+					},
+					Output: sequential.RegisterOutput{Unknown: p.Return == 0, Value: p.Value},
+				},
+			)
 		}
 	}
 	for i := range h.PersonalData {
 		if why := ps.checkKey(&h.PersonalData[i]); why != "" {
 			p := &h.PersonalData[i]
-			found = append(found, Violation{"persons", fmt.Sprintf("client %d, %s of key %s of %s at %v, answer %s: %s", p.Client, p.Kind, p.Key, p.Hold, p.Call, p.Answer, why)})
+			found = append(
+				found,
+				Violation{
+					"persons",
+					fmt.Sprintf(
+						"client %d, %s of key %s of %s at %v, answer %s: %s",
+						p.Client,
+						p.Kind,
+						p.Key,
+						p.Hold,
+						p.Call,
+						p.Answer,
+						why,
+					),
+				},
+			)
 		}
 	}
 	for hold, ops := range registers {
-		found = append(found, checkLinearizable(fmt.Sprintf("personal data of %s", hold), sequential.RegisterModel(), ops)...)
+		found = append(
+			found,
+			checkLinearizable(fmt.Sprintf("personal data of %s", hold), sequential.RegisterModel(), ops)...)
 	}
 	return found
 }
@@ -81,7 +113,8 @@ func (ps *personalDataChecker) checkKey(p *history.PersonalDataOp) string {
 	for _, f := range ps.erasures[p.Hold] {
 		requested = requested || f.Call <= p.Return
 		if f.Return != 0 && f.Return < p.Call {
-			erased = erased || len(f.Confirmed) == f.Members || 2*len(f.Confirmed) > f.Members && p.Return < ps.firstDataLoss
+			erased = erased || len(f.Confirmed) == f.Members ||
+				2*len(f.Confirmed) > f.Members && p.Return < ps.firstDataLoss
 			erasedOnMember = erasedOnMember || slices.Contains(f.Confirmed, p.Member)
 		}
 	}

@@ -26,13 +26,20 @@ func refundsByOrder(all []history.Refund) refunds {
 		}
 		r := orders[one.Order]
 		if r == nil {
-			r = &expectedRefund{map[holdfast.SeatIndex]bool{}, map[holdfast.SeatIndex]bool{}, map[holdfast.SeatIndex]bool{}, map[holdfast.SeatIndex]bool{}}
+			r = &expectedRefund{
+				map[holdfast.SeatIndex]bool{},
+				map[holdfast.SeatIndex]bool{},
+				map[holdfast.SeatIndex]bool{},
+				map[holdfast.SeatIndex]bool{},
+			}
 			orders[one.Order] = r
 		}
 		for _, s := range one.Seats {
 			done := one.Answer == history.AnswerOK
 			r.mayBeRefunded[s], r.mustBeRefunded[s] = true, r.mustBeRefunded[s] || done
-			r.mayBeReturned[s], r.mustBeReturned[s] = r.mayBeReturned[s] || one.ReturnSeats, r.mustBeReturned[s] || done && one.ReturnSeats
+			r.mayBeReturned[s], r.mustBeReturned[s] = r.mayBeReturned[s] ||
+				one.ReturnSeats, r.mustBeReturned[s] ||
+				done && one.ReturnSeats
 		}
 	}
 	return orders
@@ -82,7 +89,13 @@ func (r refunds) check(o *history.Order) string {
 		}
 	}
 	if o.Refunded < int64(confirmed)*seatPrice || o.Refunded > int64(requested)*seatPrice {
-		return fmt.Sprintf("%d of %d was refunded; requested were %d tickets, at most %d", o.Refunded, o.Amount, confirmed, requested)
+		return fmt.Sprintf(
+			"%d of %d was refunded; requested were %d tickets, at most %d",
+			o.Refunded,
+			o.Amount,
+			confirmed,
+			requested,
+		)
 	}
 	return ""
 }

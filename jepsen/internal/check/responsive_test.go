@@ -10,7 +10,11 @@ import (
 func TestResponsive(t *testing.T) {
 	const s = time.Second
 	attack := history.Fault{Names: []string{history.HostileFaultPrefix + "bodies"}, From: 10 * s, Healed: 20 * s}
-	both := history.Fault{Names: []string{history.HostileFaultPrefix + "bodies", "frontend-kill"}, From: 10 * s, Healed: 20 * s}
+	both := history.Fault{
+		Names:  []string{history.HostileFaultPrefix + "bodies", "frontend-kill"},
+		From:   10 * s,
+		Healed: 20 * s,
+	}
 	for what, c := range map[string]struct {
 		fault history.Fault
 		hold  history.WebHold
@@ -26,7 +30,11 @@ func TestResponsive(t *testing.T) {
 	} {
 		// Add a request that took 250 ms and ended before the simulated attack. It sets the normal latency.
 		slow := history.WebHold{Call: s, Return: s + s/4}
-		if found := Check(&history.History{Faults: []history.Fault{c.fault}, WebHolds: []history.WebHold{c.hold, slow}}); len(found) != c.found {
+		if found := Check(
+			&history.History{Faults: []history.Fault{c.fault}, WebHolds: []history.WebHold{c.hold, slow}},
+		); len(
+			found,
+		) != c.found {
 			t.Errorf("%s: %v", what, found)
 		}
 	}

@@ -44,7 +44,13 @@ func salePart(h *history.History) (p searchPart, ok bool) {
 		case o.Unknown() || o.Kind != history.Hold && o.Kind != history.Swap:
 			continue
 		}
-		one := porcupine.Operation{ClientId: o.Client, Call: int64(o.Call), Return: returnTime(o), Input: in, Output: out}
+		one := porcupine.Operation{
+			ClientId: o.Client,
+			Call:     int64(o.Call),
+			Return:   returnTime(o),
+			Input:    in,
+			Output:   out,
+		}
 		if in.Set == 0 {
 			requests[out.State] = append(requests[out.State], one)
 		} else {

@@ -105,7 +105,10 @@ func Start(cfg Config) (_ *Cluster, err error) {
 			return c, err
 		}
 	}
-	if c.client, err = client.New(c.Endpoints(), client.WithCredentials(c.harnessIdentity.ClientCredentials())); err != nil {
+	if c.client, err = client.New(
+		c.Endpoints(),
+		client.WithCredentials(c.harnessIdentity.ClientCredentials()),
+	); err != nil {
 		return c, err
 	}
 	return c, c.Await(30 * time.Second)
@@ -262,8 +265,26 @@ func (c *Cluster) Start(i int) error {
 	if i == c.spare() {
 		expect = 0 // join the existing cluster instead of bootstrapping
 	}
-	args := append(c.network.commandPrefix(i), c.cfg.Binary, "node", "run", "--name", Name(i), "--data-dir", c.DataDir(i), "--listen-raft", m.raftAddress,
-		"--listen-client", m.clientAddress, "--peers", strings.Join(peers, ","), "--bootstrap-expect", strconv.Itoa(expect), "--log-level", "warn")
+	args := append(
+		c.network.commandPrefix(i),
+		c.cfg.Binary,
+		"node",
+		"run",
+		"--name",
+		Name(i),
+		"--data-dir",
+		c.DataDir(i),
+		"--listen-raft",
+		m.raftAddress,
+		"--listen-client",
+		m.clientAddress,
+		"--peers",
+		strings.Join(peers, ","),
+		"--bootstrap-expect",
+		strconv.Itoa(expect),
+		"--log-level",
+		"warn",
+	)
 	if c.cfg.LogStore != "" {
 		args = append(args, "--log-store", c.cfg.LogStore)
 	}
@@ -274,7 +295,10 @@ func (c *Cluster) Start(i int) error {
 	if err != nil {
 		return err
 	}
-	p, err := startProcess(c.logFile(i), []string{testhooks.FolderEnvVar + "=" + c.hooksFolder(i), identityEnv + certificate}, args...)
+	p, err := startProcess(
+		c.logFile(i),
+		[]string{testhooks.FolderEnvVar + "=" + c.hooksFolder(i), identityEnv + certificate},
+		args...)
 	if err != nil {
 		return err
 	}

@@ -30,7 +30,12 @@ const (
 // that, it returns nil, and saves the reason for CheckPowerCuts to report.
 func (d *disks) mountCrashFS(cfg Config) error {
 	for i := range cfg.machines() {
-		c := crashfs.Config{Dir: d.folder(i) + ".lossy", Mount: d.folder(i), Command: cfg.CrashFS.Server, WriteBack: defaultWriteBack}
+		c := crashfs.Config{
+			Dir:       d.folder(i) + ".lossy",
+			Mount:     d.folder(i),
+			Command:   cfg.CrashFS.Server,
+			WriteBack: defaultWriteBack,
+		}
 		if cfg.CrashFS.LoseSyncs {
 			c.LoseSyncs, c.WriteBack = loseSyncsFiles, loseSyncsWriteBack
 		}
@@ -93,6 +98,18 @@ func (c *Cluster) CutPower(members []int, nth int, seed uint64) error {
 	for _, i := range members {
 		err = errors.Join(err, c.disks.crashfs[i].Resume())
 	}
-	c.cfg.Logger.Info("power cut", "members", len(members), "sectors_lost_so_far", lost.WritesLost, "of", lost.Writes, "names_lost", lost.NamesLost, "of", lost.Names)
+	c.cfg.Logger.Info(
+		"power cut",
+		"members",
+		len(members),
+		"sectors_lost_so_far",
+		lost.WritesLost,
+		"of",
+		lost.Writes,
+		"names_lost",
+		lost.NamesLost,
+		"of",
+		lost.Names,
+	)
 	return err
 }

@@ -62,7 +62,16 @@ func (d *disks) mount(i int) error {
 	if err := errors.Join(f.Truncate(diskBytes), f.Close(), os.MkdirAll(d.folder(i), 0o755)); err != nil {
 		return err
 	}
-	if err := runCommand("mkfs.ext4", "-q", "-F", "-m", "0", "-E", "lazy_itable_init=1,lazy_journal_init=1", image); err != nil {
+	if err := runCommand(
+		"mkfs.ext4",
+		"-q",
+		"-F",
+		"-m",
+		"0",
+		"-E",
+		"lazy_itable_init=1,lazy_journal_init=1",
+		image,
+	); err != nil {
 		return err
 	}
 	if err := runCommand("mount", "-o", "loop", image, d.folder(i)); err != nil {
@@ -172,8 +181,21 @@ func CheckTracing() error {
 // Trace uses strace to make member i's fsync and fdatasync calls fail or stall until Tracer.Stop is called. inject
 // describes the fault in the syntax of "strace -e inject".
 func (c *Cluster) Trace(i int, inject string) (*Tracer, error) {
-	p, err := startProcess(filepath.Join(c.cfg.Dir, Name(i)+".strace"), nil, "strace", "-f", "-qq", "-o", "/dev/null",
-		"-e", "trace=fsync,fdatasync,msync,sync_file_range", "-e", "inject=fsync,fdatasync:"+inject, "-p", fmt.Sprint(c.Pid(i)))
+	p, err := startProcess(
+		filepath.Join(c.cfg.Dir, Name(i)+".strace"),
+		nil,
+		"strace",
+		"-f",
+		"-qq",
+		"-o",
+		"/dev/null",
+		"-e",
+		"trace=fsync,fdatasync,msync,sync_file_range",
+		"-e",
+		"inject=fsync,fdatasync:"+inject,
+		"-p",
+		fmt.Sprint(c.Pid(i)),
+	)
 	if err != nil {
 		return nil, err
 	}

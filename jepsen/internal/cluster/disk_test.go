@@ -13,7 +13,14 @@ import (
 // strace waited for a killed member (seed 23, with the faults stuck-sync and kill-snapshotter).
 func TestTracerStopDoesNotHang(t *testing.T) {
 	ready := filepath.Join(t.TempDir(), "ready")
-	p, err := startProcess(filepath.Join(t.TempDir(), "log"), nil, "sh", "-c", `trap "" TERM; : > "$0"; while :; do sleep 1; done`, ready)
+	p, err := startProcess(
+		filepath.Join(t.TempDir(), "log"),
+		nil,
+		"sh",
+		"-c",
+		`trap "" TERM; : > "$0"; while :; do sleep 1; done`,
+		ready,
+	)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -26,7 +26,9 @@ func (c *Cluster) NewLogReader() *LogReader { return &LogReader{cluster: c} }
 // Positions continues reading the log up to the given position, and returns where each command first appears. It
 // combines all members' archives, because a snapshot restore or a disk loss leaves gaps in a single archive. The result
 // ok is false if an entry is missing from every archive.
-func (l *LogReader) Positions(to holdfast.LogPosition) (at map[holdfast.CommandID]holdfast.LogPosition, ok bool, err error) {
+func (l *LogReader) Positions(
+	to holdfast.LogPosition,
+) (at map[holdfast.CommandID]holdfast.LogPosition, ok bool, err error) {
 	// Poll, because members write their archives asynchronously.
 	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(50 * time.Millisecond) {
 		entries, missing, last, err := l.collect(to.Index)
@@ -50,7 +52,9 @@ type archivedEntry struct {
 
 // collect reads the unread log entries up to the given index from all members' archives. It also returns the index
 // ranges that are missing from every archive, and the highest index that it reached.
-func (l *LogReader) collect(until uint64) (entries map[uint64]archivedEntry, missing []archive.Gap, last uint64, err error) {
+func (l *LogReader) collect(
+	until uint64,
+) (entries map[uint64]archivedEntry, missing []archive.Gap, last uint64, err error) {
 	entries = map[uint64]archivedEntry{}
 	for i := range l.cluster.Members() {
 		gaps, reached := []archive.Gap(nil), l.readUntil
@@ -90,7 +94,10 @@ func intersect(a, b []archive.Gap) (common []archive.Gap) {
 	return common
 }
 
-func (l *LogReader) read(entries map[uint64]archivedEntry, to holdfast.LogPosition) (map[holdfast.CommandID]holdfast.LogPosition, error) {
+func (l *LogReader) read(
+	entries map[uint64]archivedEntry,
+	to holdfast.LogPosition,
+) (map[holdfast.CommandID]holdfast.LogPosition, error) {
 	at := map[holdfast.CommandID]holdfast.LogPosition{}
 	for index := l.readUntil + 1; index <= to.Index; index++ {
 		// Skip missing indexes: they are Raft's internal entries, which are not archived.
@@ -110,7 +117,13 @@ func (l *LogReader) read(entries map[uint64]archivedEntry, to holdfast.LogPositi
 				return nil, fmt.Errorf("entry %d: %w", index, err)
 			}
 			if _, before := at[command.IDOf(cmd)]; !before {
-				at[command.IDOf(cmd)] = holdfast.LogPosition{Shard: Shard, Term: one.term, Index: index, Slot: uint32(slot), Clock: l.clock}
+				at[command.IDOf(cmd)] = holdfast.LogPosition{
+					Shard: Shard,
+					Term:  one.term,
+					Index: index,
+					Slot:  uint32(slot),
+					Clock: l.clock,
+				}
 			}
 		}
 	}

@@ -78,7 +78,12 @@ var clusters atomic.Int32
 func newNamespaces(memberCount int) (_ *namespaces, err error) {
 	removeStale()
 	pid, parity := os.Getpid(), int(clusters.Add(1)%2)
-	s := &namespaces{bridge: fmt.Sprintf("hfj%d-%c", pid, 'a'+parity), subnet: fmt.Sprintf("10.%d.%d", 128+64*parity+pid>>8%64, pid%256), memberCount: memberCount, links: map[[2]int]Link{}}
+	s := &namespaces{
+		bridge:      fmt.Sprintf("hfj%d-%c", pid, 'a'+parity),
+		subnet:      fmt.Sprintf("10.%d.%d", 128+64*parity+pid>>8%64, pid%256),
+		memberCount: memberCount,
+		links:       map[[2]int]Link{},
+	}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, s.Close())
@@ -127,7 +132,14 @@ func (s *namespaces) drop(from, to int, l Link) error {
 		case link.Cut:
 			rules = append(rules, fmt.Sprintf("add rule inet holdfast out ip daddr %s drop", s.proxyAddress(other)))
 		case link.LossPercent > 0:
-			rules = append(rules, fmt.Sprintf("add rule inet holdfast out ip daddr %s numgen random mod 100 < %d drop", s.proxyAddress(other), link.LossPercent))
+			rules = append(
+				rules,
+				fmt.Sprintf(
+					"add rule inet holdfast out ip daddr %s numgen random mod 100 < %d drop",
+					s.proxyAddress(other),
+					link.LossPercent,
+				),
+			)
 		}
 	}
 	return runCommand(s.nft(from, strings.Join(rules, "; "))...)

@@ -52,7 +52,15 @@ func newNetwork(useNamespaces bool, members []*member) (_ *network, err error) {
 		if err != nil {
 			return n, err
 		}
-		n.clients = append(n.clients, newProxy(l, n.dialClients(to, m.clientAddress), n.directions[[2]int{Clients, to}], n.directions[[2]int{to, Clients}]))
+		n.clients = append(
+			n.clients,
+			newProxy(
+				l,
+				n.dialClients(to, m.clientAddress),
+				n.directions[[2]int{Clients, to}],
+				n.directions[[2]int{to, Clients}],
+			),
+		)
 		for from := range members {
 			if from == to {
 				continue
@@ -60,7 +68,12 @@ func newNetwork(useNamespaces bool, members []*member) (_ *network, err error) {
 			if l, err = n.listenFor(to); err != nil {
 				return n, err
 			}
-			n.peers[[2]int{from, to}] = newProxy(l, n.dialAs(from, m.raftAddress), n.directions[[2]int{from, to}], n.directions[[2]int{to, from}])
+			n.peers[[2]int{from, to}] = newProxy(
+				l,
+				n.dialAs(from, m.raftAddress),
+				n.directions[[2]int{from, to}],
+				n.directions[[2]int{to, from}],
+			)
 		}
 	}
 	return n, nil

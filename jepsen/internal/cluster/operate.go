@@ -28,7 +28,10 @@ const cliTimeout = time.Minute
 
 // RunCLI runs the holdfast CLI against the cluster with an operator's certificate, and returns its output.
 func (c *Cluster) RunCLI(args ...string) ([]byte, error) {
-	return c.runCLI([]string{c.operatorEnv(), "HOLDFAST_ENDPOINTS=" + strings.Join(c.Endpoints(), ",")}, append([]string{c.cfg.Binary}, args...))
+	return c.runCLI(
+		[]string{c.operatorEnv(), "HOLDFAST_ENDPOINTS=" + strings.Join(c.Endpoints(), ",")},
+		append([]string{c.cfg.Binary}, args...),
+	)
 }
 
 func (c *Cluster) runCLI(env, command []string) ([]byte, error) {
@@ -121,13 +124,30 @@ func (c *Cluster) Restore() (*client.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	command := append(c.network.commandPrefix(i), c.cfg.Binary, "backup", "restore", c.backups(), "--key", c.backupKey(),
-		"--name", Name(i), "--data-dir", c.DataDir(i), "--listen-raft", c.members[i].raftAddress)
+	command := append(
+		c.network.commandPrefix(i),
+		c.cfg.Binary,
+		"backup",
+		"restore",
+		c.backups(),
+		"--key",
+		c.backupKey(),
+		"--name",
+		Name(i),
+		"--data-dir",
+		c.DataDir(i),
+		"--listen-raft",
+		c.members[i].raftAddress,
+	)
 	if _, err := c.runCLI([]string{identityEnv + certificate}, command); err != nil {
 		return nil, err
 	}
 	if err := c.Start(i); err != nil {
 		return nil, err
 	}
-	return client.New([]string{c.Address(i)}, client.WithCredentials(c.harnessIdentity.ClientCredentials()), client.WithTimeout(cliTimeout))
+	return client.New(
+		[]string{c.Address(i)},
+		client.WithCredentials(c.harnessIdentity.ClientCredentials()),
+		client.WithTimeout(cliTimeout),
+	)
 }

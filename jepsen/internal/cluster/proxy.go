@@ -87,8 +87,18 @@ type connPair struct {
 }
 
 // newProxy starts a proxy. It must be closed.
-func newProxy(listener net.Listener, dial func(context.Context) (net.Conn, error), toTarget, fromTarget *direction) *proxy {
-	p := &proxy{listener: listener, dial: dial, toTarget: toTarget, fromTarget: fromTarget, pairs: map[*connPair]struct{}{}}
+func newProxy(
+	listener net.Listener,
+	dial func(context.Context) (net.Conn, error),
+	toTarget, fromTarget *direction,
+) *proxy {
+	p := &proxy{
+		listener:   listener,
+		dial:       dial,
+		toTarget:   toTarget,
+		fromTarget: fromTarget,
+		pairs:      map[*connPair]struct{}{},
+	}
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	p.running.Go(p.accept)
 	return p

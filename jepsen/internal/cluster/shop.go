@@ -58,7 +58,13 @@ const shopSettings = `limits: {frontends: 2, connections: 600, in_flight: 300, s
 // them.
 func (c *Cluster) OpenShop() (*Shop, error) {
 	s := &Shop{cluster: c, dir: filepath.Join(c.cfg.Dir, "shop")}
-	s.keys.secret, s.keys.publishable, s.keys.webhook = "sk_test_"+randomHex(16), "pk_test_"+randomHex(16), "whsec_"+randomHex(16)
+	s.keys.secret, s.keys.publishable, s.keys.webhook = "sk_test_"+randomHex(
+		16,
+	), "pk_test_"+randomHex(
+		16,
+	), "whsec_"+randomHex(
+		16,
+	)
 	if err := os.MkdirAll(s.dir, 0o700); err != nil {
 		return nil, err
 	}
@@ -109,13 +115,34 @@ func (s *Shop) StartProvider() (err error) {
 	if s.providerProcess != nil && s.providerProcess.running() {
 		return nil
 	}
-	args := []string{s.cluster.cfg.Binary, "payments", "sandbox", "--listen", strings.TrimPrefix(s.provider, "http://"), "--journal", filepath.Join(s.dir, "journal"),
-		"--latency", "5ms", "--webhook-duplicates", "100", "--webhook-lost", "50", "--webhook-spread", "300ms"}
+	args := []string{
+		s.cluster.cfg.Binary,
+		"payments",
+		"sandbox",
+		"--listen",
+		strings.TrimPrefix(s.provider, "http://"),
+		"--journal",
+		filepath.Join(s.dir, "journal"),
+		"--latency",
+		"5ms",
+		"--webhook-duplicates",
+		"100",
+		"--webhook-lost",
+		"50",
+		"--webhook-spread",
+		"300ms",
+	}
 	for _, a := range s.addresses {
 		args = append(args, "--webhook", a+"/webhooks/stripe")
 	}
-	s.providerProcess, err = startProcess(filepath.Join(s.cluster.cfg.Dir, "bank.log"), []string{"HOLDFAST_STRIPE_KEY=" + s.keys.secret,
-		"HOLDFAST_STRIPE_PUBLISHABLE_KEY=" + s.keys.publishable, "HOLDFAST_STRIPE_WEBHOOK_SECRET=" + s.keys.webhook}, args...)
+	s.providerProcess, err = startProcess(
+		filepath.Join(s.cluster.cfg.Dir, "bank.log"),
+		[]string{
+			"HOLDFAST_STRIPE_KEY=" + s.keys.secret,
+			"HOLDFAST_STRIPE_PUBLISHABLE_KEY=" + s.keys.publishable,
+			"HOLDFAST_STRIPE_WEBHOOK_SECRET=" + s.keys.webhook,
+		},
+		args...)
 	return err
 }
 
@@ -138,9 +165,30 @@ func (s *Shop) StartFrontend(i int) (err error) {
 	if err != nil {
 		return err
 	}
-	s.frontends[i], err = startProcess(filepath.Join(s.cluster.cfg.Dir, name+".log"), []string{identityEnv + certificate}, append([]string{s.cluster.cfg.Binary, "frontend", "run",
-		"--name", name, "--listen", strings.TrimPrefix(s.addresses[i], "http://"), "--endpoints", s.endpoints(), "--payments", "sandbox", "--sandbox", s.provider,
-		"--publishable-key", s.keys.publishable, "--trusted-proxies", "127.0.0.1/32", "--log-level", "warn"}, s.fileFlags...)...)
+	s.frontends[i], err = startProcess(
+		filepath.Join(s.cluster.cfg.Dir, name+".log"),
+		[]string{identityEnv + certificate},
+		append([]string{
+			s.cluster.cfg.Binary,
+			"frontend",
+			"run",
+			"--name",
+			name,
+			"--listen",
+			strings.TrimPrefix(s.addresses[i], "http://"),
+			"--endpoints",
+			s.endpoints(),
+			"--payments",
+			"sandbox",
+			"--sandbox",
+			s.provider,
+			"--publishable-key",
+			s.keys.publishable,
+			"--trusted-proxies",
+			"127.0.0.1/32",
+			"--log-level",
+			"warn",
+		}, s.fileFlags...)...)
 	return err
 }
 
@@ -206,7 +254,10 @@ func (s *Shop) recordExit(i int) {
 	name := fmt.Sprintf("f%d", i+1)
 	s.cluster.mu.Lock()
 	defer s.cluster.mu.Unlock()
-	s.cluster.exits = append(s.cluster.exits, Exit{Name: name, Error: fmt.Sprint(p.err), Log: tail(filepath.Join(s.cluster.cfg.Dir, name+".log"), 12)})
+	s.cluster.exits = append(
+		s.cluster.exits,
+		Exit{Name: name, Error: fmt.Sprint(p.err), Log: tail(filepath.Join(s.cluster.cfg.Dir, name+".log"), 12)},
+	)
 }
 
 // SetProviderFaults sets the faults that the simulated payment provider injects; with no arguments, it works normally.
@@ -233,10 +284,16 @@ func (s *Shop) SetProviderFaults(faults ...sandbox.Fault) error {
 
 // SendWebhook sends a frontend a signed webhook about a payment, and waits for the answer.
 func (s *Shop) SendWebhook(ctx context.Context, frontend int) {
-	body, at := `{"id":"evt_1","type":"payment_intent.succeeded","livemode":false,"data":{"object":{"id":"pi_1"}}}`, time.Now().Unix()
+	body, at := `{"id":"evt_1","type":"payment_intent.succeeded","livemode":false,"data":{"object":{"id":"pi_1"}}}`, time.Now().
+		Unix()
 	code := hmac.New(sha256.New, []byte(s.keys.webhook))
 	fmt.Fprintf(code, "%d.%s", at, body)
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, s.addresses[frontend]+"/webhooks/stripe", strings.NewReader(body))
+	req, err := http.NewRequestWithContext(
+		ctx,
+		http.MethodPost,
+		s.addresses[frontend]+"/webhooks/stripe",
+		strings.NewReader(body),
+	)
 	if err != nil {
 		return
 	}
@@ -304,9 +361,29 @@ func (s *Shop) call(method, url string, body io.Reader, into any) error {
 // Reconcile runs "holdfast payments reconcile" for an event, and returns the differences between the cluster's records
 // and the payment provider's.
 func (s *Shop) Reconcile(ctx context.Context, event string) (differences []string, err error) {
-	cmd := exec.CommandContext(ctx, s.cluster.cfg.Binary, "payments", "reconcile", event, "--payments", "sandbox", "--sandbox", s.provider,
-		"--endpoints", s.endpoints(), "--timeout", "30s", "-o", "json")
-	cmd.Env = append(os.Environ(), "HOLDFAST_STRIPE_KEY="+s.keys.secret, "HOLDFAST_STRIPE_WEBHOOK_SECRET="+s.keys.webhook, s.cluster.operatorEnv())
+	cmd := exec.CommandContext(
+		ctx,
+		s.cluster.cfg.Binary,
+		"payments",
+		"reconcile",
+		event,
+		"--payments",
+		"sandbox",
+		"--sandbox",
+		s.provider,
+		"--endpoints",
+		s.endpoints(),
+		"--timeout",
+		"30s",
+		"-o",
+		"json",
+	)
+	cmd.Env = append(
+		os.Environ(),
+		"HOLDFAST_STRIPE_KEY="+s.keys.secret,
+		"HOLDFAST_STRIPE_WEBHOOK_SECRET="+s.keys.webhook,
+		s.cluster.operatorEnv(),
+	)
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
 	out, failed := cmd.Output()

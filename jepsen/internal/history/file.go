@@ -223,7 +223,18 @@ func (h *History) Write(to io.Writer) error {
 	for i := range h.Faults {
 		put(line{Fault: &h.Faults[i]})
 	}
-	put(line{Final: &finalLine{h.Final.Clock, h.Final.Seats, h.Final.Revision, h.Final.Position, h.Final.Settled, h.Final.Logged}})
+	put(
+		line{
+			Final: &finalLine{
+				h.Final.Clock,
+				h.Final.Seats,
+				h.Final.Revision,
+				h.Final.Position,
+				h.Final.Settled,
+				h.Final.Logged,
+			},
+		},
+	)
 	for _, o := range h.Final.Orders {
 		put(line{Order: &orderLine{id(o.ID), id(o.Buyer), o.Seats, o.Amount, o.Captured, o.Refunded,
 			o.ChargedBack, o.Disputed, o.Cancelled}})
@@ -234,8 +245,26 @@ func (h *History) Write(to io.Writer) error {
 
 func newOpLine(o *Operation) *opLine {
 	l := &opLine{
-		Client: o.Client, Kind: o.Kind.String(), Command: id(o.Command), Hold: id(o.Hold), Buyer: id(o.Buyer), Seats: o.Seats, Selection: o.Selection, MoreSelections: o.MoreSelections, PreviousSeats: o.PreviousSeats, Sale: o.Sale, EventChange: o.EventChange,
-		Attempt: o.Attempt, Call: o.Call, Return: o.Return, Outcome: o.Outcome, Repeated: o.Repeated, Unavailable: o.Unavailable, States: o.States, Deadline: o.Deadline, Amount: o.Amount,
+		Client:         o.Client,
+		Kind:           o.Kind.String(),
+		Command:        id(o.Command),
+		Hold:           id(o.Hold),
+		Buyer:          id(o.Buyer),
+		Seats:          o.Seats,
+		Selection:      o.Selection,
+		MoreSelections: o.MoreSelections,
+		PreviousSeats:  o.PreviousSeats,
+		Sale:           o.Sale,
+		EventChange:    o.EventChange,
+		Attempt:        o.Attempt,
+		Call:           o.Call,
+		Return:         o.Return,
+		Outcome:        o.Outcome,
+		Repeated:       o.Repeated,
+		Unavailable:    o.Unavailable,
+		States:         o.States,
+		Deadline:       o.Deadline,
+		Amount:         o.Amount,
 	}
 	if !o.Unknown() {
 		l.OutcomeName, l.LogPosition = o.Outcome.String(), &o.LogPosition
@@ -248,10 +277,25 @@ func newOpLine(o *Operation) *opLine {
 
 func (l *opLine) operation() (o Operation, err error) {
 	o = Operation{
-		Command: holdfast.CommandID(l.Command), Hold: holdfast.HoldID(l.Hold), Buyer: holdfast.BuyerID(l.Buyer),
-		Client: l.Client, Seats: l.Seats, Selection: l.Selection, MoreSelections: l.MoreSelections, PreviousSeats: l.PreviousSeats, Sale: l.Sale, EventChange: l.EventChange,
-		Attempt: l.Attempt, Call: l.Call, Return: l.Return,
-		Outcome: l.Outcome, Repeated: l.Repeated, Unavailable: l.Unavailable, States: l.States, Deadline: l.Deadline, Amount: l.Amount,
+		Command:        holdfast.CommandID(l.Command),
+		Hold:           holdfast.HoldID(l.Hold),
+		Buyer:          holdfast.BuyerID(l.Buyer),
+		Client:         l.Client,
+		Seats:          l.Seats,
+		Selection:      l.Selection,
+		MoreSelections: l.MoreSelections,
+		PreviousSeats:  l.PreviousSeats,
+		Sale:           l.Sale,
+		EventChange:    l.EventChange,
+		Attempt:        l.Attempt,
+		Call:           l.Call,
+		Return:         l.Return,
+		Outcome:        l.Outcome,
+		Repeated:       l.Repeated,
+		Unavailable:    l.Unavailable,
+		States:         l.States,
+		Deadline:       l.Deadline,
+		Amount:         l.Amount,
 	}
 	if l.LogPosition != nil {
 		o.LogPosition = *l.LogPosition
@@ -341,7 +385,15 @@ func (h *History) addLine(n int, l *line) error {
 		h.Faults = append(h.Faults, *l.Fault)
 	case l.Final != nil:
 		f := l.Final
-		h.Final = Final{Clock: f.Clock, Seats: f.Seats, Revision: f.Revision, Position: f.Position, Settled: f.Settled, Logged: f.Logged, Orders: h.Final.Orders}
+		h.Final = Final{
+			Clock:    f.Clock,
+			Seats:    f.Seats,
+			Revision: f.Revision,
+			Position: f.Position,
+			Settled:  f.Settled,
+			Logged:   f.Logged,
+			Orders:   h.Final.Orders,
+		}
 	case l.Order != nil:
 		o := l.Order
 		h.Final.Orders = append(h.Final.Orders, Order{ID: holdfast.OrderID(o.ID), Buyer: holdfast.BuyerID(o.Buyer),

@@ -30,7 +30,20 @@ const (
 	kindEnd  Kind = 12
 )
 
-var kindNames = [kindEnd]string{"?", "hold", "sell", "release", "read", "pay", "swap", "extend", "block", "unblock", "set_sale", "put"}
+var kindNames = [kindEnd]string{
+	"?",
+	"hold",
+	"sell",
+	"release",
+	"read",
+	"pay",
+	"swap",
+	"extend",
+	"block",
+	"unblock",
+	"set_sale",
+	"put",
+}
 
 func (k Kind) String() string { return kindNames[k] }
 
@@ -354,5 +367,19 @@ type Order struct {
 
 // Count is the number of recorded operations.
 func (h *History) Count() int {
-	return len(h.Operations) + len(h.FullReads) + len(h.Changes) + len(h.Visits) + len(h.Polls) + len(h.WebHolds) + len(h.PersonalData)
+	return len(
+		h.Operations,
+	) + len(
+		h.FullReads,
+	) + len(
+		h.Changes,
+	) + len(
+		h.Visits,
+	) + len(
+		h.Polls,
+	) + len(
+		h.WebHolds,
+	) + len(
+		h.PersonalData,
+	)
 }

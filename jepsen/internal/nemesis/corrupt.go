@@ -15,17 +15,53 @@ import (
 // damage, and never send damaged data to others. If it fails to start, its disk is wiped, as the operations manual
 // advises.
 var corruptionFaults = []Fault{
-	{Name: "corrupt-log", Description: "bits of one member's log flip", LosesData: true, SingleMember: true, Inject: damage(logFiles, flipBits)},
-	{Name: "corrupt-snapshot", Description: "bits of one member's snapshots flip", LosesData: true, SingleMember: true, Inject: damage("snapshots", flipBits)},
-	{Name: "corrupt-archive", Description: "bits of one member's archive flip", LosesData: true, SingleMember: true, Inject: damage("archive", flipBits)},
-	{Name: "truncate-log", Description: "the end of one member's log is missing", LosesData: true, SingleMember: true, Inject: damage(logFiles, truncate)},
-	{Name: "truncate-snapshot", Description: "the end of one member's snapshots is missing", LosesData: true, SingleMember: true, Inject: damage("snapshots", truncate)},
-	{Name: "wiped-disk", Description: "one member loses its disk and restarts with an empty one", LosesData: true, SingleMember: true, Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-		i := target.randomMember(r)
-		target.Cluster.Kill(i)
-		err := target.Cluster.Wipe(i)
-		return func() error { return target.Cluster.Start(i) }, err
-	}},
+	{
+		Name:         "corrupt-log",
+		Description:  "bits of one member's log flip",
+		LosesData:    true,
+		SingleMember: true,
+		Inject:       damage(logFiles, flipBits),
+	},
+	{
+		Name:         "corrupt-snapshot",
+		Description:  "bits of one member's snapshots flip",
+		LosesData:    true,
+		SingleMember: true,
+		Inject:       damage("snapshots", flipBits),
+	},
+	{
+		Name:         "corrupt-archive",
+		Description:  "bits of one member's archive flip",
+		LosesData:    true,
+		SingleMember: true,
+		Inject:       damage("archive", flipBits),
+	},
+	{
+		Name:         "truncate-log",
+		Description:  "the end of one member's log is missing",
+		LosesData:    true,
+		SingleMember: true,
+		Inject:       damage(logFiles, truncate),
+	},
+	{
+		Name:         "truncate-snapshot",
+		Description:  "the end of one member's snapshots is missing",
+		LosesData:    true,
+		SingleMember: true,
+		Inject:       damage("snapshots", truncate),
+	},
+	{
+		Name:         "wiped-disk",
+		Description:  "one member loses its disk and restarts with an empty one",
+		LosesData:    true,
+		SingleMember: true,
+		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+			i := target.randomMember(r)
+			target.Cluster.Kill(i)
+			err := target.Cluster.Wipe(i)
+			return func() error { return target.Cluster.Start(i) }, err
+		},
+	},
 }
 
 // logFiles matches the names of Raft log files in both storage formats, bbolt and raft-wal.
@@ -33,7 +69,10 @@ const logFiles = `(raft\.db|\.wal)$`
 
 // damage returns a function that injects a fault: it kills a random member, and corrupts those of its files that match
 // a pattern. Healing the fault restarts the member.
-func damage(pattern string, corrupt func(path string, r *rand.Rand) error) func(target *Target, r *rand.Rand) (func() error, error) {
+func damage(
+	pattern string,
+	corrupt func(path string, r *rand.Rand) error,
+) func(target *Target, r *rand.Rand) (func() error, error) {
 	return func(target *Target, r *rand.Rand) (func() error, error) {
 		i := target.randomMember(r)
 		target.Cluster.Kill(i)

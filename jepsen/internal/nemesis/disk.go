@@ -11,10 +11,15 @@ import (
 
 // diskFaults are faults that fill a member's disk. Each member needs a file system of its own.
 var diskFaults = []Fault{
-	{Name: "disk-low", Description: "a member has 200 MiB of free disk space: it refuses holds and accepts sales", Unavailable: needsOwnDisk, SingleMember: true,
+	{
+		Name:         "disk-low",
+		Description:  "a member has 200 MiB of free disk space: it refuses holds and accepts sales",
+		Unavailable:  needsOwnDisk,
+		SingleMember: true,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
 			return fill(target, target.leader(r), 200<<20)
-		}},
+		},
+	},
 	{Name: "disk-full", Description: "a member has no free disk space", Unavailable: needsOwnDisk, SingleMember: true,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
 			return fill(target, target.randomMember(r), 0)
@@ -36,16 +41,33 @@ func fill(target *Target, i int, freeBytes uint64) (func() error, error) {
 
 // syncFaults are faults that use strace to make a member's fsync calls slow or fail.
 var syncFaults = []Fault{
-	{Name: "slow-sync", Description: "every sync of the leader takes 30 ms longer", Unavailable: needsTracer, SingleMember: true, Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-		return injectIntoSyncs(target, target.leader(r), "delay_exit=30000")
-	}},
-	{Name: "failing-sync", Description: "syncs of a member fail with EIO: it must stop and not rely on a later sync", Unavailable: needsTracer, SingleMember: true,
+	{
+		Name:         "slow-sync",
+		Description:  "every sync of the leader takes 30 ms longer",
+		Unavailable:  needsTracer,
+		SingleMember: true,
+		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+			return injectIntoSyncs(target, target.leader(r), "delay_exit=30000")
+		},
+	},
+	{
+		Name:         "failing-sync",
+		Description:  "syncs of a member fail with EIO: it must stop and not rely on a later sync",
+		Unavailable:  needsTracer,
+		SingleMember: true,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
 			return injectIntoSyncs(target, target.randomMember(r), "error=EIO:when=1+3")
-		}},
-	{Name: "stuck-sync", Description: "one sync of the leader takes four seconds: another member must lead long before", Unavailable: needsTracer, SingleMember: true, Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-		return injectIntoSyncs(target, target.leader(r), "delay_enter=4000000:when=5")
-	}},
+		},
+	},
+	{
+		Name:         "stuck-sync",
+		Description:  "one sync of the leader takes four seconds: another member must lead long before",
+		Unavailable:  needsTracer,
+		SingleMember: true,
+		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+			return injectIntoSyncs(target, target.leader(r), "delay_enter=4000000:when=5")
+		},
+	},
 }
 
 func needsTracer(*Target) error { return cluster.CheckTracing() }

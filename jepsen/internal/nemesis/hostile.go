@@ -19,14 +19,32 @@ import (
 // attackFaults are denial-of-service attacks on the frontends. Hostile requests come from one IP address that no
 // regular visitor uses. Visitors must still be able to hold seats during an attack: see check.Responsive.
 var attackFaults = []Fault{
-	{Name: history.HostileFaultPrefix + "connections", Description: "one address opens as many connections as it can, and sends nothing", Unavailable: needsShop,
-		Inject: attack("")},
-	{Name: history.HostileFaultPrefix + "headers", Description: "one address sends requests whose headers do not end", Unavailable: needsShop,
-		Inject: attack("GET / HTTP/1.1\r\nHost: shop\r\nX-Slow: ")},
-	{Name: history.HostileFaultPrefix + "bodies", Description: "one address sends requests whose bodies arrive slowly", Unavailable: needsShop,
-		Inject: attack("POST /api/v1/events/none/holds HTTP/1.1\r\nHost: shop\r\nContent-Type: application/json\r\nContent-Length: 16000\r\n\r\n{")},
-	{Name: history.HostileFaultPrefix + "silent-provider", Description: "the payment provider accepts requests and never answers, and hundreds of webhooks need it",
-		Unavailable: needsShop, Inject: hangProvider},
+	{
+		Name:        history.HostileFaultPrefix + "connections",
+		Description: "one address opens as many connections as it can, and sends nothing",
+		Unavailable: needsShop,
+		Inject:      attack(""),
+	},
+	{
+		Name:        history.HostileFaultPrefix + "headers",
+		Description: "one address sends requests whose headers do not end",
+		Unavailable: needsShop,
+		Inject:      attack("GET / HTTP/1.1\r\nHost: shop\r\nX-Slow: "),
+	},
+	{
+		Name:        history.HostileFaultPrefix + "bodies",
+		Description: "one address sends requests whose bodies arrive slowly",
+		Unavailable: needsShop,
+		Inject: attack(
+			"POST /api/v1/events/none/holds HTTP/1.1\r\nHost: shop\r\nContent-Type: application/json\r\nContent-Length: 16000\r\n\r\n{",
+		),
+	},
+	{
+		Name:        history.HostileFaultPrefix + "silent-provider",
+		Description: "the payment provider accepts requests and never answers, and hundreds of webhooks need it",
+		Unavailable: needsShop,
+		Inject:      hangProvider,
+	},
 }
 
 // hangProvider makes the payment provider leave all requests unanswered. It also sends webhooks, which make the

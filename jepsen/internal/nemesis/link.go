@@ -11,39 +11,81 @@ import (
 
 // linkFaults are faults that make network links slow or lossy.
 var linkFaults = []Fault{
-	{Name: "delay", Description: "messages between members take 20 to 120 ms in each direction", Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-		return setLinks(target, target.allLinks(), cluster.Link{Delay: 20 * time.Millisecond, Jitter: 100 * time.Millisecond})
-	}},
-	{Name: "delay-one", Description: "messages from and to one member take 100 to 300 ms", SingleMember: true, Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-		return setLinks(target, target.linksOf(target.randomMember(r)), cluster.Link{Delay: 100 * time.Millisecond, Jitter: 200 * time.Millisecond})
-	}},
-	{Name: "loss", Description: "one in ten packets between members is lost (on loopback: delayed as by a retransmission)", Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-		return setLinks(target, target.allLinks(), cluster.Link{LossPercent: 10})
-	}},
-	{Name: "slow-link", Description: "64 KiB a second between members", Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-		return setLinks(target, target.allLinks(), cluster.Link{BytesPerSec: 64 << 10})
-	}},
-	{Name: "flapping", Description: "the links of one member are cut and healed ten times a second", SingleMember: true, Inject: flap},
-	{Name: "reset-peers", Description: "all connections between members are reset repeatedly", Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-		return repeatUntilHealed(200*time.Millisecond, func() error {
-			for _, w := range target.allLinks() {
-				target.Cluster.Reset(w[0], w[1])
-			}
-			return nil
-		}, noHeal)
-	}},
-	{Name: "reset-clients", Description: "all connections of clients are reset repeatedly, so that answers are lost", Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-		return repeatUntilHealed(250*time.Millisecond, func() error {
-			for _, i := range target.allMembers() {
-				target.Cluster.Reset(cluster.Clients, i)
-			}
-			return nil
-		}, noHeal)
-	}},
-	{Name: "delay-clients", Description: "answers to clients take 50 to 500 ms", Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-		slow := cluster.Link{Delay: 50 * time.Millisecond, Jitter: 450 * time.Millisecond}
-		return setLinks(target, linksTo(cluster.Clients, target.allMembers()), slow)
-	}},
+	{
+		Name:        "delay",
+		Description: "messages between members take 20 to 120 ms in each direction",
+		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+			return setLinks(
+				target,
+				target.allLinks(),
+				cluster.Link{Delay: 20 * time.Millisecond, Jitter: 100 * time.Millisecond},
+			)
+		},
+	},
+	{
+		Name:         "delay-one",
+		Description:  "messages from and to one member take 100 to 300 ms",
+		SingleMember: true,
+		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+			return setLinks(
+				target,
+				target.linksOf(target.randomMember(r)),
+				cluster.Link{Delay: 100 * time.Millisecond, Jitter: 200 * time.Millisecond},
+			)
+		},
+	},
+	{
+		Name:        "loss",
+		Description: "one in ten packets between members is lost (on loopback: delayed as by a retransmission)",
+		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+			return setLinks(target, target.allLinks(), cluster.Link{LossPercent: 10})
+		},
+	},
+	{
+		Name:        "slow-link",
+		Description: "64 KiB a second between members",
+		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+			return setLinks(target, target.allLinks(), cluster.Link{BytesPerSec: 64 << 10})
+		},
+	},
+	{
+		Name:         "flapping",
+		Description:  "the links of one member are cut and healed ten times a second",
+		SingleMember: true,
+		Inject:       flap,
+	},
+	{
+		Name:        "reset-peers",
+		Description: "all connections between members are reset repeatedly",
+		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+			return repeatUntilHealed(200*time.Millisecond, func() error {
+				for _, w := range target.allLinks() {
+					target.Cluster.Reset(w[0], w[1])
+				}
+				return nil
+			}, noHeal)
+		},
+	},
+	{
+		Name:        "reset-clients",
+		Description: "all connections of clients are reset repeatedly, so that answers are lost",
+		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+			return repeatUntilHealed(250*time.Millisecond, func() error {
+				for _, i := range target.allMembers() {
+					target.Cluster.Reset(cluster.Clients, i)
+				}
+				return nil
+			}, noHeal)
+		},
+	},
+	{
+		Name:        "delay-clients",
+		Description: "answers to clients take 50 to 500 ms",
+		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+			slow := cluster.Link{Delay: 50 * time.Millisecond, Jitter: 450 * time.Millisecond}
+			return setLinks(target, linksTo(cluster.Clients, target.allMembers()), slow)
+		},
+	},
 }
 
 // allLinks returns all directed links between members.
@@ -61,7 +103,11 @@ func flap(target *Target, r *rand.Rand) (func() error, error) {
 		isCut = cut
 		return err
 	}
-	return repeatUntilHealed(50*time.Millisecond, func() error { return set(!isCut) }, func() error { return set(false) })
+	return repeatUntilHealed(
+		50*time.Millisecond,
+		func() error { return set(!isCut) },
+		func() error { return set(false) },
+	)
 }
 
 // repeatUntilHealed runs the do function immediately and then periodically. It returns a heal function that stops the

@@ -11,26 +11,70 @@ import (
 // maintenanceFaults are maintenance tasks, such as adding a member, that are run through the CLI while a sale is in
 // progress.
 var maintenanceFaults = []Fault{
-	{Name: "member-added", Description: "another member is added, and removed again", SingleMember: true, Exclusive: true, Inject: func(target *Target, _ *rand.Rand) (func() error, error) {
-		return target.Cluster.RemoveSpare, target.Cluster.AddSpare()
-	}},
-	{Name: "member-replaced", Description: "a member is lost and replaced by another machine, and returns later with an empty disk", SingleMember: true, Exclusive: true, LosesData: true,
+	{
+		Name:         "member-added",
+		Description:  "another member is added, and removed again",
+		SingleMember: true,
+		Exclusive:    true,
+		Inject: func(target *Target, _ *rand.Rand) (func() error, error) {
+			return target.Cluster.RemoveSpare, target.Cluster.AddSpare()
+		},
+	},
+	{
+		Name:         "member-replaced",
+		Description:  "a member is lost and replaced by another machine, and returns later with an empty disk",
+		SingleMember: true,
+		Exclusive:    true,
+		LosesData:    true,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
 			i := target.randomMember(r)
 			target.Cluster.Kill(i)
-			return func() error { return target.Cluster.ReplaceSpareWithMember(i) }, target.Cluster.ReplaceMemberWithSpare(i)
-		}},
-	{Name: "member-demoted", Description: "a member loses its vote by command, and gets it back", SingleMember: true, Exclusive: true, Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-		name := cluster.Name(target.randomMember(r))
-		return cliCommand(target, "cluster", "members", "promote", name), cliCommand(target, "cluster", "members", "demote", name)()
-	}},
-	{Name: "drain", Description: "a member leads no shard for a while, by command", SingleMember: true, Exclusive: true, Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-		name := cluster.Name(target.leader(r))
-		return cliCommand(target, "node", "drain", name, "--end"), cliCommand(target, "node", "drain", name)()
-	}},
-	{Name: "backup", Description: "a backup is made; at its end the cluster is restored from one", SingleMember: true, Exclusive: true, Inject: func(target *Target, _ *rand.Rand) (func() error, error) {
-		return noHeal, target.Cluster.Backup()
-	}},
+			return func() error { return target.Cluster.ReplaceSpareWithMember(i) }, target.Cluster.ReplaceMemberWithSpare(
+				i,
+			)
+		},
+	},
+	{
+		Name:         "member-demoted",
+		Description:  "a member loses its vote by command, and gets it back",
+		SingleMember: true,
+		Exclusive:    true,
+		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+			name := cluster.Name(target.randomMember(r))
+			return cliCommand(
+					target,
+					"cluster",
+					"members",
+					"promote",
+					name,
+				), cliCommand(
+					target,
+					"cluster",
+					"members",
+					"demote",
+					name,
+				)()
+		},
+	},
+	{
+		Name:         "drain",
+		Description:  "a member leads no shard for a while, by command",
+		SingleMember: true,
+		Exclusive:    true,
+		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+			name := cluster.Name(target.leader(r))
+			return cliCommand(target, "node", "drain", name, "--end"), cliCommand(target, "node", "drain", name)()
+		},
+	},
+	{
+		Name:         "backup",
+		Description:  "a backup is made; at its end the cluster is restored from one",
+		SingleMember: true,
+		Exclusive:    true,
+		Inject: func(target *Target, _ *rand.Rand) (func() error, error) {
+			return noHeal, target.Cluster.Backup()
+		},
+	},
 }
 
 // cliCommand returns a function that runs the holdfast CLI against the cluster with the given arguments.

@@ -38,7 +38,24 @@ const DurationDefault = 2 * time.Second
 
 // All returns all faults.
 func All() []Fault {
-	return slices.Concat(killFaults, pauseFaults, partitionFaults, linkFaults, clockFaults, diskFaults, syncFaults, corruptionFaults, voterFaults, powerFaults, restartFaults, transferFaults, maintenanceFaults, snapshotFaults, shopFaults, attackFaults)
+	return slices.Concat(
+		killFaults,
+		pauseFaults,
+		partitionFaults,
+		linkFaults,
+		clockFaults,
+		diskFaults,
+		syncFaults,
+		corruptionFaults,
+		voterFaults,
+		powerFaults,
+		restartFaults,
+		transferFaults,
+		maintenanceFaults,
+		snapshotFaults,
+		shopFaults,
+		attackFaults,
+	)
 }
 
 // Target is the cluster into which faults are injected.

@@ -78,18 +78,27 @@ func TestScheduleIsDeterminedBySeed(t *testing.T) {
 func TestStuckFaultIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		began, freed := time.Now(), make(chan struct{})
-		s := Schedule{Log: slog.New(slog.DiscardHandler), Scale: 1, random: rand.New(rand.NewPCG(1, 1)), OnStuck: func(names []string) {
-			if !slices.Equal(names, []string{"stuck"}) || time.Since(began) != stuckMax {
-				t.Errorf("%v reported after %v", names, time.Since(began))
-			}
-			close(freed)
-		}}
-		_, err := s.inject(t.Context(), func() time.Duration { return time.Since(began) }, []Fault{{Name: "stuck", Inject: func(*Target, *rand.Rand) (func() error, error) {
-			return func() error {
-				<-freed
-				return errors.New("freed")
-			}, nil
-		}}})
+		s := Schedule{
+			Log:    slog.New(slog.DiscardHandler),
+			Scale:  1,
+			random: rand.New(rand.NewPCG(1, 1)),
+			OnStuck: func(names []string) {
+				if !slices.Equal(names, []string{"stuck"}) || time.Since(began) != stuckMax {
+					t.Errorf("%v reported after %v", names, time.Since(began))
+				}
+				close(freed)
+			},
+		}
+		_, err := s.inject(
+			t.Context(),
+			func() time.Duration { return time.Since(began) },
+			[]Fault{{Name: "stuck", Inject: func(*Target, *rand.Rand) (func() error, error) {
+				return func() error {
+					<-freed
+					return errors.New("freed")
+				}, nil
+			}}},
+		)
 		if err == nil || time.Since(began) != stuckMax {
 			t.Errorf("%v after %v", err, time.Since(began))
 		}

@@ -13,54 +13,96 @@ import (
 // partitionFaults are faults that cut links between members. Clients can still reach every member, so they keep sending
 // requests to a leader that is cut off from its followers.
 var partitionFaults = []Fault{
-	{Name: "isolate-leader", Description: "the leader is isolated from all other members", SingleMember: true, Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-		return cut(target, target.linksOf(target.leader(r)))
-	}},
-	{Name: "isolate-one", Description: "one member is isolated from all others", SingleMember: true, Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-		return cut(target, target.linksOf(target.randomMember(r)))
-	}},
-	{Name: "halves", Description: "the cluster is split in two, one part with a majority", Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-		all := target.shuffled(r)
-		half := len(all) / 2
-		return cut(target, linksBetween(all[:half], all[half:]))
-	}},
-	{Name: "shatter", Description: "no member reaches any other", Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-		return cut(target, target.allLinks())
-	}},
-	{Name: "bridge", Description: "two members are connected only through a third", Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-		all := target.shuffled(r) // all[0] stays connected to both halves
-		half := (len(all) + 1) / 2
-		return cut(target, linksBetween(all[1:half], all[half:]))
-	}},
-	{Name: "majority-ring", Description: "every member reaches a majority, each a different one", Unavailable: func(target *Target) error {
-		if n := target.Cluster.Members(); n < 5 {
-			return fmt.Errorf("impossible with %d members; use --members 5", n)
-		}
-		return nil
-	}, Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-		all, n := target.shuffled(r), target.Cluster.Members()
-		var links [][2]int
-		for i := range n {
-			// Arrange the members in a ring, and cut the links between those more than n/4 places apart. Each member
-			// and its remaining neighbours still form a majority.
-			for away := n/4 + 1; away <= n/2; away++ {
-				links = append(links, linksBetween([]int{all[i]}, []int{all[(i+away)%n]})...)
+	{
+		Name:         "isolate-leader",
+		Description:  "the leader is isolated from all other members",
+		SingleMember: true,
+		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+			return cut(target, target.linksOf(target.leader(r)))
+		},
+	},
+	{
+		Name:         "isolate-one",
+		Description:  "one member is isolated from all others",
+		SingleMember: true,
+		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+			return cut(target, target.linksOf(target.randomMember(r)))
+		},
+	},
+	{
+		Name:        "halves",
+		Description: "the cluster is split in two, one part with a majority",
+		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+			all := target.shuffled(r)
+			half := len(all) / 2
+			return cut(target, linksBetween(all[:half], all[half:]))
+		},
+	},
+	{
+		Name:        "shatter",
+		Description: "no member reaches any other",
+		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+			return cut(target, target.allLinks())
+		},
+	},
+	{
+		Name:        "bridge",
+		Description: "two members are connected only through a third",
+		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+			all := target.shuffled(r) // all[0] stays connected to both halves
+			half := (len(all) + 1) / 2
+			return cut(target, linksBetween(all[1:half], all[half:]))
+		},
+	},
+	{
+		Name:        "majority-ring",
+		Description: "every member reaches a majority, each a different one",
+		Unavailable: func(target *Target) error {
+			if n := target.Cluster.Members(); n < 5 {
+				return fmt.Errorf("impossible with %d members; use --members 5", n)
 			}
-		}
-		return cut(target, links)
-	}},
-	{Name: "mute-leader", Description: "the leader receives messages from others, but its own are lost", SingleMember: true, Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-		i := target.leader(r)
-		return cut(target, linksFrom(i, target.others(i)))
-	}},
-	{Name: "deaf-leader", Description: "others receive the leader's messages, but theirs to it are lost", SingleMember: true, Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-		i := target.leader(r)
-		return cut(target, linksTo(i, target.others(i)))
-	}},
-	{Name: "one-way", Description: "messages from one member to another are lost", SingleMember: true, Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-		all := target.shuffled(r)
-		return cut(target, [][2]int{{all[0], all[1]}})
-	}},
+			return nil
+		},
+		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+			all, n := target.shuffled(r), target.Cluster.Members()
+			var links [][2]int
+			for i := range n {
+				// Arrange the members in a ring, and cut the links between those more than n/4 places apart. Each member
+				// and its remaining neighbours still form a majority.
+				for away := n/4 + 1; away <= n/2; away++ {
+					links = append(links, linksBetween([]int{all[i]}, []int{all[(i+away)%n]})...)
+				}
+			}
+			return cut(target, links)
+		},
+	},
+	{
+		Name:         "mute-leader",
+		Description:  "the leader receives messages from others, but its own are lost",
+		SingleMember: true,
+		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+			i := target.leader(r)
+			return cut(target, linksFrom(i, target.others(i)))
+		},
+	},
+	{
+		Name:         "deaf-leader",
+		Description:  "others receive the leader's messages, but theirs to it are lost",
+		SingleMember: true,
+		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+			i := target.leader(r)
+			return cut(target, linksTo(i, target.others(i)))
+		},
+	},
+	{
+		Name:         "one-way",
+		Description:  "messages from one member to another are lost",
+		SingleMember: true,
+		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+			all := target.shuffled(r)
+			return cut(target, [][2]int{{all[0], all[1]}})
+		},
+	},
 }
 
 // linksFrom returns the directed links from i to each of the others. A link is a pair {sender, receiver}.

@@ -10,16 +10,35 @@ import (
 // pauseFaults are faults that suspend processes and resume them later. A resumed leader does not know that it was
 // replaced.
 var pauseFaults = []Fault{
-	{Name: "pause-leader", Description: "the leader's process is stopped and continued", SingleMember: true, Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-		return pause(target, target.leader(r))
-	}},
-	{Name: "pause-follower", Description: "a follower's process is stopped and continued", SingleMember: true, Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-		return pause(target, target.follower(r))
-	}},
-	{Name: "pause-all", Description: "every process is stopped and continued", Inject: func(target *Target, _ *rand.Rand) (func() error, error) {
-		return pause(target, target.allMembers()...)
-	}},
-	{Name: "leader-storm", Description: "the current leader is stopped for the time of an election, repeatedly", DurationMax: 4 * time.Second, Inject: pauseLeaders},
+	{
+		Name:         "pause-leader",
+		Description:  "the leader's process is stopped and continued",
+		SingleMember: true,
+		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+			return pause(target, target.leader(r))
+		},
+	},
+	{
+		Name:         "pause-follower",
+		Description:  "a follower's process is stopped and continued",
+		SingleMember: true,
+		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+			return pause(target, target.follower(r))
+		},
+	},
+	{
+		Name:        "pause-all",
+		Description: "every process is stopped and continued",
+		Inject: func(target *Target, _ *rand.Rand) (func() error, error) {
+			return pause(target, target.allMembers()...)
+		},
+	},
+	{
+		Name:        "leader-storm",
+		Description: "the current leader is stopped for the time of an election, repeatedly",
+		DurationMax: 4 * time.Second,
+		Inject:      pauseLeaders,
+	},
 }
 
 func pause(target *Target, members ...int) (func() error, error) {

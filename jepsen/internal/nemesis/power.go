@@ -10,17 +10,35 @@ import (
 // powerFaults are faults that simulate a power cut: the member's process ends, and a random part of its unsynced data
 // is lost. Merely killing the process would lose no data, because the kernel would still write it to disk.
 var powerFaults = []Fault{
-	{Name: "power-cut-one", Description: "a member loses power, and unsynced data", Unavailable: needsCrashFS, SingleMember: true,
+	{
+		Name:         "power-cut-one",
+		Description:  "a member loses power, and unsynced data",
+		Unavailable:  needsCrashFS,
+		SingleMember: true,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
 			return cutPower(target, r, target.randomMember(r))
-		}},
-	{Name: "power-cut-leader", Description: "the leader loses power, and unsynced data", Unavailable: needsCrashFS, SingleMember: true,
-		Inject: func(target *Target, r *rand.Rand) (func() error, error) { return cutPower(target, r, target.leader(r)) }},
-	{Name: "power-cut-all", Description: "all members lose power at the same time, and unsynced data", Unavailable: needsCrashFS,
+		},
+	},
+	{
+		Name:         "power-cut-leader",
+		Description:  "the leader loses power, and unsynced data",
+		Unavailable:  needsCrashFS,
+		SingleMember: true,
+		Inject:       func(target *Target, r *rand.Rand) (func() error, error) { return cutPower(target, r, target.leader(r)) },
+	},
+	{
+		Name:        "power-cut-all",
+		Description: "all members lose power at the same time, and unsynced data",
+		Unavailable: needsCrashFS,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
 			return cutPower(target, r, target.shuffled(r)...)
-		}},
-	{Name: "power-cut-starting", Description: "a member is killed and loses power while it restarts, when not all of its data is durable", Unavailable: needsCrashFS, SingleMember: true,
+		},
+	},
+	{
+		Name:         "power-cut-starting",
+		Description:  "a member is killed and loses power while it restarts, when not all of its data is durable",
+		Unavailable:  needsCrashFS,
+		SingleMember: true,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
 			i := target.randomMember(r)
 			target.Cluster.Kill(i)
@@ -30,7 +48,8 @@ var powerFaults = []Fault{
 			// Wait a random time, so that the power fails at a random point of the member's startup.
 			time.Sleep(time.Duration(r.IntN(300)) * time.Millisecond)
 			return cutPower(target, r, i)
-		}},
+		},
+	},
 }
 
 func needsCrashFS(target *Target) error { return target.Cluster.CheckPowerCuts() }

@@ -54,7 +54,11 @@ const (
 
 // Run injects faults until the given end time. The now function returns the time since the run began. An error means
 // that a fault could not be injected or healed, or that the cluster did not recover, so the run cannot continue.
-func (s *Schedule) Run(ctx context.Context, now func() time.Duration, until time.Duration) (injected []history.Fault, err error) {
+func (s *Schedule) Run(
+	ctx context.Context,
+	now func() time.Duration,
+	until time.Duration,
+) (injected []history.Fault, err error) {
 	if len(s.Faults) == 0 {
 		return nil, nil
 	}
@@ -86,7 +90,9 @@ func (s *Schedule) draw() []Fault {
 	drawn := func() Fault { return s.Faults[s.random.IntN(len(s.Faults))] }
 	chosen := []Fault{drawn()}
 	if s.random.IntN(2) == 0 {
-		if other := drawn(); other.Name != chosen[0].Name && !(other.LosesData && chosen[0].LosesData) && !other.Exclusive && !chosen[0].Exclusive {
+		if other := drawn(); other.Name != chosen[0].Name && !(other.LosesData && chosen[0].LosesData) &&
+			!other.Exclusive &&
+			!chosen[0].Exclusive {
 			chosen = append(chosen, other)
 		}
 	}
@@ -94,7 +100,11 @@ func (s *Schedule) draw() []Fault {
 }
 
 // inject injects faults at the same time, heals them, and waits until the cluster is healthy.
-func (s *Schedule) inject(ctx context.Context, now func() time.Duration, faults []Fault) (record history.Fault, err error) {
+func (s *Schedule) inject(
+	ctx context.Context,
+	now func() time.Duration,
+	faults []Fault,
+) (record history.Fault, err error) {
 	record.From, record.Single = now(), len(faults) == 1 && faults[0].SingleMember
 	record.Names = names(faults)
 	stuck := time.AfterFunc(stuckMax, func() { s.OnStuck(record.Names) })
@@ -135,7 +145,15 @@ func (s *Schedule) inject(ctx context.Context, now func() time.Duration, faults 
 	if err != nil {
 		err = fmt.Errorf("%v: %w", record.Names, err)
 	}
-	s.Log.Info("healed", "faults", record.Names, "healthy_after", (now() - record.Healed).Round(time.Millisecond), "error", err)
+	s.Log.Info(
+		"healed",
+		"faults",
+		record.Names,
+		"healthy_after",
+		(now() - record.Healed).Round(time.Millisecond),
+		"error",
+		err,
+	)
 	return record, err
 }
 

@@ -12,36 +12,81 @@ import (
 // shopFaults are faults that affect the frontends or the payment provider. For example, a frontend is killed, or the
 // provider's answers are lost, late or wrong.
 var shopFaults = []Fault{
-	{Name: "frontend-kill", Description: "a frontend is killed and restarted", Unavailable: needsShop, Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-		i := r.IntN(target.Shop.Frontends())
-		target.Shop.KillFrontend(i)
-		return func() error { return target.Shop.StartFrontend(i) }, nil
-	}},
-	{Name: "frontend-kill-all", Description: "all frontends are killed at the same time", Unavailable: needsShop, Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-		for i := range target.Shop.Frontends() {
+	{
+		Name:        "frontend-kill",
+		Description: "a frontend is killed and restarted",
+		Unavailable: needsShop,
+		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+			i := r.IntN(target.Shop.Frontends())
 			target.Shop.KillFrontend(i)
-		}
-		return func() (err error) {
+			return func() error { return target.Shop.StartFrontend(i) }, nil
+		},
+	},
+	{
+		Name:        "frontend-kill-all",
+		Description: "all frontends are killed at the same time",
+		Unavailable: needsShop,
+		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
 			for i := range target.Shop.Frontends() {
-				err = errors.Join(err, target.Shop.StartFrontend(i))
+				target.Shop.KillFrontend(i)
 			}
-			return err
-		}, nil
-	}},
-	{Name: "frontend-pause", Description: "a frontend is stopped, and continues with outdated state", Unavailable: needsShop, Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-		i := r.IntN(target.Shop.Frontends())
-		target.Shop.PauseFrontend(i, true)
-		return func() error { target.Shop.PauseFrontend(i, false); return nil }, nil
-	}},
-	{Name: "provider-down", Description: "connections to the payment provider break before a request is processed", Unavailable: needsShop, Inject: providerFault(sandbox.Fault{Kind: sandbox.Down})},
-	{Name: "provider-lost", Description: "connections to the payment provider break after a request was processed", Unavailable: needsShop, Inject: providerFault(sandbox.Fault{Kind: sandbox.DropAfter})},
-	{Name: "provider-500", Description: "the payment provider processes requests and answers 500", Unavailable: needsShop, Inject: providerFault(sandbox.Fault{Kind: sandbox.ErrorAfter})},
-	{Name: "provider-slow", Description: "the payment provider's answers are 3 s late", Unavailable: needsShop, Inject: providerFault(sandbox.Fault{Kind: sandbox.Slow, AfterMs: 3000})},
-	{Name: "provider-limit", Description: "the payment provider rejects requests because of its rate limit", Unavailable: needsShop, Inject: providerFault(sandbox.Fault{Kind: sandbox.RateLimit})},
-	{Name: "provider-kill", Description: "the payment provider is killed, and restarts with its journal", Unavailable: needsShop, Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-		target.Shop.KillProvider()
-		return target.Shop.StartProvider, nil
-	}},
+			return func() (err error) {
+				for i := range target.Shop.Frontends() {
+					err = errors.Join(err, target.Shop.StartFrontend(i))
+				}
+				return err
+			}, nil
+		},
+	},
+	{
+		Name:        "frontend-pause",
+		Description: "a frontend is stopped, and continues with outdated state",
+		Unavailable: needsShop,
+		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+			i := r.IntN(target.Shop.Frontends())
+			target.Shop.PauseFrontend(i, true)
+			return func() error { target.Shop.PauseFrontend(i, false); return nil }, nil
+		},
+	},
+	{
+		Name:        "provider-down",
+		Description: "connections to the payment provider break before a request is processed",
+		Unavailable: needsShop,
+		Inject:      providerFault(sandbox.Fault{Kind: sandbox.Down}),
+	},
+	{
+		Name:        "provider-lost",
+		Description: "connections to the payment provider break after a request was processed",
+		Unavailable: needsShop,
+		Inject:      providerFault(sandbox.Fault{Kind: sandbox.DropAfter}),
+	},
+	{
+		Name:        "provider-500",
+		Description: "the payment provider processes requests and answers 500",
+		Unavailable: needsShop,
+		Inject:      providerFault(sandbox.Fault{Kind: sandbox.ErrorAfter}),
+	},
+	{
+		Name:        "provider-slow",
+		Description: "the payment provider's answers are 3 s late",
+		Unavailable: needsShop,
+		Inject:      providerFault(sandbox.Fault{Kind: sandbox.Slow, AfterMs: 3000}),
+	},
+	{
+		Name:        "provider-limit",
+		Description: "the payment provider rejects requests because of its rate limit",
+		Unavailable: needsShop,
+		Inject:      providerFault(sandbox.Fault{Kind: sandbox.RateLimit}),
+	},
+	{
+		Name:        "provider-kill",
+		Description: "the payment provider is killed, and restarts with its journal",
+		Unavailable: needsShop,
+		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+			target.Shop.KillProvider()
+			return target.Shop.StartProvider, nil
+		},
+	},
 }
 
 func needsShop(target *Target) error {

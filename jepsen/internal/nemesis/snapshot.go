@@ -10,30 +10,47 @@ import (
 // snapshotFaults are faults that force a snapshot transfer, or kill members while they write or receive a snapshot. The
 // harness makes members take a snapshot every 2,000 entries, so a stopped member soon needs one to catch up.
 var snapshotFaults = []Fault{
-	{Name: "lag", Description: "a member is stopped until it needs a snapshot", SingleMember: true, DurationMax: 6 * time.Second, Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-		return kill(target, target.follower(r))
-	}},
-	{Name: "kill-installer", Description: "a member restarts with an empty disk and is killed while it receives a snapshot", LosesData: true, SingleMember: true, Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-		i := target.follower(r)
-		target.Cluster.Kill(i)
-		if err := target.Cluster.Wipe(i); err != nil {
-			return noHeal, err
-		}
-		wait := time.Duration(r.IntN(400)) * time.Millisecond
-		return func() error {
-			if err := target.Cluster.Start(i); err != nil {
-				return err
+	{
+		Name:         "lag",
+		Description:  "a member is stopped until it needs a snapshot",
+		SingleMember: true,
+		DurationMax:  6 * time.Second,
+		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+			return kill(target, target.follower(r))
+		},
+	},
+	{
+		Name:         "kill-installer",
+		Description:  "a member restarts with an empty disk and is killed while it receives a snapshot",
+		LosesData:    true,
+		SingleMember: true,
+		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+			i := target.follower(r)
+			target.Cluster.Kill(i)
+			if err := target.Cluster.Wipe(i); err != nil {
+				return noHeal, err
 			}
-			time.Sleep(wait) // so that the kill lands at a random point of startup
-			target.Cluster.Kill(i)
-			return target.Cluster.Start(i)
-		}, nil
-	}},
-	{Name: "kill-snapshotter", Description: "members are killed in turn, three times a second, whatever they are writing", DurationMax: 4 * time.Second, Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-		return repeatUntilHealed(300*time.Millisecond, func() error {
-			i := target.randomMember(r)
-			target.Cluster.Kill(i)
-			return target.Cluster.Start(i)
-		}, noHeal)
-	}},
+			wait := time.Duration(r.IntN(400)) * time.Millisecond
+			return func() error {
+				if err := target.Cluster.Start(i); err != nil {
+					return err
+				}
+				time.Sleep(wait) // so that the kill lands at a random point of startup
+				target.Cluster.Kill(i)
+				return target.Cluster.Start(i)
+			}, nil
+		},
+	},
+	{
+		Name:        "kill-snapshotter",
+		Description: "members are killed in turn, three times a second, whatever they are writing",
+		DurationMax: 4 * time.Second,
+		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+			return repeatUntilHealed(300*time.Millisecond, func() error {
+				i := target.randomMember(r)
+				target.Cluster.Kill(i)
+				return target.Cluster.Start(i)
+			}, noHeal)
+		},
+	},
 }

@@ -15,15 +15,28 @@ import (
 
 // transferFaults are leadership transfers requested by an operator.
 var transferFaults = []Fault{
-	{Name: "transfer", Description: "leadership is transferred by command", SingleMember: true, DurationMax: time.Second, Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-		return noHeal, transfer(target, cluster.Shard, target.follower(r))
-	}},
-	{Name: "transfer-storm", Description: "leadership of every shard is transferred by command, ten times a second, to random members", DurationMax: 4 * time.Second,
+	{
+		Name:         "transfer",
+		Description:  "leadership is transferred by command",
+		SingleMember: true,
+		DurationMax:  time.Second,
+		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+			return noHeal, transfer(target, cluster.Shard, target.follower(r))
+		},
+	},
+	{
+		Name:        "transfer-storm",
+		Description: "leadership of every shard is transferred by command, ten times a second, to random members",
+		DurationMax: 4 * time.Second,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
 			return repeatUntilHealed(100*time.Millisecond, func() error {
-				return errors.Join(transfer(target, cluster.Shard, target.randomMember(r)), transfer(target, holdfast.Directory, target.randomMember(r)))
+				return errors.Join(
+					transfer(target, cluster.Shard, target.randomMember(r)),
+					transfer(target, holdfast.Directory, target.randomMember(r)),
+				)
 			}, noHeal)
-		}},
+		},
+	},
 }
 
 const transferTimeout = 2 * time.Second

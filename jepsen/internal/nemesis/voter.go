@@ -11,13 +11,20 @@ import (
 
 // voterFaults are faults that wipe a voter after it has acknowledged entries that other members lack.
 var voterFaults = []Fault{
-	{Name: "wiped-voter", Description: "the only follower with all entries loses its disk while the leader is stopped", LosesData: true, Exclusive: true, DurationMax: 4 * time.Second,
+	{
+		Name:        "wiped-voter",
+		Description: "the only follower with all entries loses its disk while the leader is stopped",
+		LosesData:   true,
+		Exclusive:   true,
+		DurationMax: 4 * time.Second,
 		Unavailable: func(target *Target) error {
 			if n := target.Cluster.Members(); n != 3 {
 				return fmt.Errorf("needs --members 3: with %d members others have all entries, too", n)
 			}
 			return nil
-		}, Inject: wipeVoter},
+		},
+		Inject: wipeVoter,
+	},
 }
 
 // wipeVoter tests that a member that lost its disk cannot vote. It stops follower A, lets the leader and follower B

@@ -100,8 +100,17 @@ func (h holdState) step(in HoldInput, out HoldOutput) []any {
 // unrelatedToHold is the set of refusals that are caused by seats, buyer limits or the state of the sale. They do not
 // depend on the hold's state, so this model accepts them without checking.
 var unrelatedToHold = map[holdfast.Outcome]bool{
-	holdfast.SeatSold: true, holdfast.SeatInPayment: true, holdfast.SeatHeld: true, holdfast.SeatRestricted: true, holdfast.NotEnough: true, holdfast.SoldOut: true,
-	holdfast.BuyerHasHold: true, holdfast.BuyerCoolingDown: true, holdfast.BuyerOverLimit: true, holdfast.EventPaused: true, holdfast.EventClosed: true,
+	holdfast.SeatSold:         true,
+	holdfast.SeatInPayment:    true,
+	holdfast.SeatHeld:         true,
+	holdfast.SeatRestricted:   true,
+	holdfast.NotEnough:        true,
+	holdfast.SoldOut:          true,
+	holdfast.BuyerHasHold:     true,
+	holdfast.BuyerCoolingDown: true,
+	holdfast.BuyerOverLimit:   true,
+	holdfast.EventPaused:      true,
+	holdfast.EventClosed:      true,
 }
 
 // apply returns the state after the operation, and the outcome that the shard must answer.

@@ -108,14 +108,18 @@ func stepSeat(s seat, in SeatInput, out SeatOutput) []any {
 
 func refusalPossible(s seat, in SeatInput, out SeatOutput) bool {
 	ownedByHold := s.owner == in.Hold && s.state != holdfast.Free && s.state != holdfast.Blocked
-	requestsSeats, needsHold := in.Kind == history.Hold || in.Kind == history.Swap, in.Kind != history.Hold && in.Kind != history.Block && in.Kind != history.Unblock
+	requestsSeats, needsHold := in.Kind == history.Hold ||
+		in.Kind == history.Swap, in.Kind != history.Hold && in.Kind != history.Block &&
+		in.Kind != history.Unblock
 	switch out.Outcome {
 	case holdfast.SeatSold, holdfast.SeatInPayment, holdfast.SeatHeld, holdfast.SeatRestricted:
 		// If several seats are unavailable, the outcome names the most severe of their states: for example, SeatSold if
 		// one is sold and another is held. So this seat's state can be less severe than the outcome says, but not more.
-		return requestsSeats && (!out.Unavailable || s.state != holdfast.Free && !(in.Kind == history.Swap && ownedByHold) && severity(s.state) <= severity(stateOf[out.Outcome]))
+		return requestsSeats &&
+			(!out.Unavailable || s.state != holdfast.Free && !(in.Kind == history.Swap && ownedByHold) && severity(s.state) <= severity(stateOf[out.Outcome]))
 	case holdfast.SeatTaken:
-		return !requestsSeats && !needsHold && (!out.Unavailable || s.state != holdfast.Free && s.state != holdfast.Blocked)
+		return !requestsSeats && !needsHold &&
+			(!out.Unavailable || s.state != holdfast.Free && s.state != holdfast.Blocked)
 	case holdfast.NotEnough, holdfast.SoldOut, holdfast.EventPaused, holdfast.EventClosed:
 		// These refusals do not depend on this seat's state, so any request for seats can get them.
 		return requestsSeats
@@ -143,7 +147,10 @@ func refusalPossible(s seat, in SeatInput, out SeatOutput) bool {
 
 // stateOf maps each reason for refusing a seat to the seat state that causes it.
 var stateOf = map[holdfast.Outcome]holdfast.SeatState{
-	holdfast.SeatSold: holdfast.Sold, holdfast.SeatInPayment: holdfast.Paying, holdfast.SeatHeld: holdfast.Held, holdfast.SeatRestricted: holdfast.Blocked,
+	holdfast.SeatSold:       holdfast.Sold,
+	holdfast.SeatInPayment:  holdfast.Paying,
+	holdfast.SeatHeld:       holdfast.Held,
+	holdfast.SeatRestricted: holdfast.Blocked,
 }
 
 // severity orders states by how unlikely the seat is to become free.

@@ -24,7 +24,10 @@ func runBubble(t *testing.T, test func(t *testing.T)) {
 	bubble := ""
 	defer func() {
 		if cause := recover(); cause != nil {
-			if left := leakedGoroutines(bubble); len(left) > 0 || !strings.HasPrefix(fmt.Sprint(cause), "deadlock: main bubble goroutine has exited") {
+			if left := leakedGoroutines(
+				bubble,
+			); len(left) > 0 ||
+				!strings.HasPrefix(fmt.Sprint(cause), "deadlock: main bubble goroutine has exited") {
 				panic(fmt.Sprintf("%v\n\n%s", cause, strings.Join(left, "\n\n")))
 			}
 		}
@@ -39,7 +42,9 @@ func runBubble(t *testing.T, test func(t *testing.T)) {
 var bubbleNumber = regexp.MustCompile(`synctest bubble \d+\]`)
 
 // knownLeaks matches the stacks of goroutines that a failed leadership transfer leaves blocked (hashicorp/raft#696).
-var knownLeaks = regexp.MustCompile(`raft\.\(\*Raft\)\.(leadershipTransfer|leaderLoop\.func2)\(|node\.\(\*group\)\.awaitFuture\.func`)
+var knownLeaks = regexp.MustCompile(
+	`raft\.\(\*Raft\)\.(leadershipTransfer|leaderLoop\.func2)\(|node\.\(\*group\)\.awaitFuture\.func`,
+)
 
 // leakedGoroutines returns the stacks of the goroutines that remain in a testing/synctest bubble, except those that
 // match knownLeaks.

@@ -108,7 +108,11 @@ func (c *Cluster) submitFromClient(i int, b node.Batch) node.Reply {
 }
 
 // seats reads the states of all seats from a node.
-func (c *Cluster) seats(i int, event holdfast.EventID, stale bool) (states []holdfast.SeatState, at holdfast.LogPosition, err error) {
+func (c *Cluster) seats(
+	i int,
+	event holdfast.EventID,
+	stale bool,
+) (states []holdfast.SeatState, at holdfast.LogPosition, err error) {
 	type answer struct {
 		states []holdfast.SeatState
 		at     holdfast.LogPosition
@@ -116,7 +120,11 @@ func (c *Cluster) seats(i int, event holdfast.EventID, stale bool) (states []hol
 	}
 	a, err := request(c, i, func(ctx context.Context, n *node.Node) (a answer) {
 		var view *fsm.StateView
-		if view, a.at, a.err = n.StateView(ctx, Shard, stale || c.sabotage.StaleReads != nil && c.sabotage.StaleReads(n)); a.err == nil {
+		if view, a.at, a.err = n.StateView(
+			ctx,
+			Shard,
+			stale || c.sabotage.StaleReads != nil && c.sabotage.StaleReads(n),
+		); a.err == nil {
 			defer view.Release()
 			a.states, _, _ = view.Seats(event)
 		}

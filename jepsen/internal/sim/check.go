@@ -37,9 +37,16 @@ func (sim *simulation) openSale() error {
 		return err
 	}
 	spec := eventspec.Spec{
-		Name: "simulated", Title: "Simulated", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all", PriceMinor: priceMinor}},
+		Name:     "simulated",
+		Title:    "Simulated",
+		Currency: "eur",
+		Tiers:    []eventspec.Tier{{Name: "all", PriceMinor: priceMinor}},
 		HoldRules: eventspec.HoldRules{
-			HoldTTLMs: ms(sim.plan.Rules.HoldTTL), PayWindowMs: ms(sim.plan.Rules.PayWindow), CoolDownMs: ms(sim.plan.Rules.CoolDown),
+			HoldTTLMs: ms(
+				sim.plan.Rules.HoldTTL,
+			),
+			PayWindowMs:  ms(sim.plan.Rules.PayWindow),
+			CoolDownMs:   ms(sim.plan.Rules.CoolDown),
 			SkipCoolDown: sim.plan.Rules.CoolDown == 0,
 		},
 		Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0)}},
@@ -48,7 +55,10 @@ func (sim *simulation) openSale() error {
 		spec.Sections[0].Rows = append(spec.Sections[0].Rows,
 			eventspec.Row{Label: strconv.Itoa(row), First: 1, Seats: uint16(min(left, rowSeats))})
 	}
-	assigned, _, err := sim.submit(holdfast.Directory, &command.AssignEvent{Header: sim.adminHeader(0, idAssign), Spec: spec})
+	assigned, _, err := sim.submit(
+		holdfast.Directory,
+		&command.AssignEvent{Header: sim.adminHeader(0, idAssign), Spec: spec},
+	)
 	if err != nil {
 		return err
 	}
@@ -75,15 +85,24 @@ const (
 func (sim *simulation) adminHeader(clock holdfast.Clock, n uint16) command.Header {
 	var random [10]byte
 	binary.BigEndian.PutUint16(random[8:], n)
-	return command.Header{ID: holdfast.NewCommandID(clock.Add(holdfast.CommandValidityMax-time.Second), random), Event: sim.event}
+	return command.Header{
+		ID:    holdfast.NewCommandID(clock.Add(holdfast.CommandValidityMax-time.Second), random),
+		Event: sim.event,
+	}
 }
 
 // submit sends a command to each member in turn until the leader accepts it.
-func (sim *simulation) submit(shard holdfast.ShardID, cmd command.Command) (result command.Result, at holdfast.LogPosition, err error) {
+func (sim *simulation) submit(
+	shard holdfast.ShardID,
+	cmd command.Command,
+) (result command.Result, at holdfast.LogPosition, err error) {
 	var reply node.Reply
 	err = sim.await(fmt.Sprintf("shard %d decides", shard), func() bool {
 		for i := range Members {
-			if reply = sim.cluster.Submit(i, node.Batch{Shard: shard, Commands: command.Append(nil, cmd), Count: 1}); reply.Err == nil {
+			if reply = sim.cluster.Submit(
+				i,
+				node.Batch{Shard: shard, Commands: command.Append(nil, cmd), Count: 1},
+			); reply.Err == nil {
 				return true
 			}
 		}
@@ -226,7 +245,14 @@ func (sim *simulation) compareReplicas(r *Report) {
 		}
 		for i, sum := range sums {
 			if sum != sums[0] {
-				r.violation("replicas", "%s differs from %s in shard %d at entry %d", nodeName(i), nodeName(0), shard, at.Index)
+				r.violation(
+					"replicas",
+					"%s differs from %s in shard %d at entry %d",
+					nodeName(i),
+					nodeName(0),
+					shard,
+					at.Index,
+				)
 			}
 		}
 	}
@@ -239,9 +265,15 @@ func (sim *simulation) compareReplicas(r *Report) {
 
 // hashes commits a HashState command, which makes every replica hash its state, and returns those hashes. It fails if a
 // replica skipped the command because it was restored from a later snapshot.
-func (sim *simulation) hashes(shard holdfast.ShardID, clock holdfast.Clock) (sums [][32]byte, at holdfast.LogPosition, err error) {
+func (sim *simulation) hashes(
+	shard holdfast.ShardID,
+	clock holdfast.Clock,
+) (sums [][32]byte, at holdfast.LogPosition, err error) {
 	sim.hashCommands++
-	if _, at, err = sim.submit(shard, &command.HashState{Header: sim.adminHeader(clock, sim.hashCommands)}); err != nil {
+	if _, at, err = sim.submit(
+		shard,
+		&command.HashState{Header: sim.adminHeader(clock, sim.hashCommands)},
+	); err != nil {
 		return nil, at, err
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), sim.plan.readyTimeout())

@@ -69,10 +69,23 @@ func nodeName(i int) string { return fmt.Sprintf("n%d", i+1) }
 
 // NewCluster makes a cluster of stopped nodes.
 func NewCluster(p Plan, sabotage Sabotage, logger *slog.Logger) *Cluster {
-	c := &Cluster{plan: p, sabotage: sabotage, network: memcluster.NewNetwork(p.Seed), log: newLogRecorder(), logger: logger, triggered: map[Kind]int{}}
+	c := &Cluster{
+		plan:      p,
+		sabotage:  sabotage,
+		network:   memcluster.NewNetwork(p.Seed),
+		log:       newLogRecorder(),
+		logger:    logger,
+		triggered: map[Kind]int{},
+	}
 	for i := range c.members {
 		c.members[i] = &member{
-			name: nodeName(i), clock: newClock(p.Drift[i]), disk: memcluster.NewDisk(p.Seed+uint64(i), diskBytes), stopCount: 1, starting: make(chan struct{}, 1),
+			name: nodeName(
+				i,
+			),
+			clock:     newClock(p.Drift[i]),
+			disk:      memcluster.NewDisk(p.Seed+uint64(i), diskBytes),
+			stopCount: 1,
+			starting:  make(chan struct{}, 1),
 		}
 		c.members[i].disk.SetFaults(c.defaultDiskFaults())
 		c.members[i].disk.Hook(func(s memcluster.Step) { c.onDiskStep(i, s) })
@@ -169,9 +182,25 @@ func (c *Cluster) config(i int) node.Config {
 	m := c.members[i]
 	crashes := m.crashes // lets handleDamagedEntry ignore reports from this process after it has crashed
 	cfg := node.Config{
-		Name: m.name, RaftAddress: m.name + ":7000", ClientAddress: clientAddress(i), BootstrapExpect: Members, Shards: int(Shard),
-		AutoReplace: c.plan.AutoReplace, SnapshotEntries: c.plan.Snapshot, Version: "sim", Logger: c.logger, Clock: m.clock, Network: c.network.Host(m.name), Timing: c.plan.Timing,
-		Disk: recordingDisk{m.disk.Mount(), c.log, m.name, c.sabotage.AlterEntry, func() { c.handleDamagedEntry(i, crashes) }},
+		Name:            m.name,
+		RaftAddress:     m.name + ":7000",
+		ClientAddress:   clientAddress(i),
+		BootstrapExpect: Members,
+		Shards:          int(Shard),
+		AutoReplace:     c.plan.AutoReplace,
+		SnapshotEntries: c.plan.Snapshot,
+		Version:         "sim",
+		Logger:          c.logger,
+		Clock:           m.clock,
+		Network:         c.network.Host(m.name),
+		Timing:          c.plan.Timing,
+		Disk: recordingDisk{
+			m.disk.Mount(),
+			c.log,
+			m.name,
+			c.sabotage.AlterEntry,
+			func() { c.handleDamagedEntry(i, crashes) },
+		},
 	}
 	for j := range Members {
 		cfg.Peers = append(cfg.Peers, nodeName(j)+":7000")

@@ -33,7 +33,12 @@ func runScenario(t *testing.T, ttl time.Duration, sluggish [Members]bool, scene 
 	t.Helper()
 	runBubble(t, func(t *testing.T) {
 		p := Plan{Seed: 1, Rules: Rules{HoldTTL: ttl, PayWindow: ttl}, Load: Load{Seats: 100}, Sluggish: sluggish}
-		sim := &simulation{cluster: NewCluster(p, Sabotage{}, logger()), plan: p, recorder: &history.Recorder{}, began: time.Now()}
+		sim := &simulation{
+			cluster:  NewCluster(p, Sabotage{}, logger()),
+			plan:     p,
+			recorder: &history.Recorder{},
+			began:    time.Now(),
+		}
 		defer sim.cluster.Close()
 		must(t, sim.openSale())
 		s := &scenario{simulation: sim, t: t, client: sim.newClient(1)}
@@ -123,7 +128,13 @@ func (s *scenario) checkEndsOnTime(h *pendingCommand) {
 	}
 	late := held - h.Return - ttl
 	if most := s.leaderless + time.Duration(s.leaders)*perLeader + tick + slack; late > most {
-		s.t.Errorf("the hold expired %v late; with %d leader changes and %v without a leader the limit is %v", late, s.leaders, s.leaderless, most)
+		s.t.Errorf(
+			"the hold expired %v late; with %d leader changes and %v without a leader the limit is %v",
+			late,
+			s.leaders,
+			s.leaderless,
+			most,
+		)
 	}
 	s.t.Logf("a hold of %v expired %v late: %d leader changes, %v without a leader", ttl, late, s.leaders, s.leaderless)
 }

@@ -57,7 +57,10 @@ func NewPlan(kind string, seed uint64, length time.Duration) (Plan, error) {
 func newLANPlan(seed uint64, length time.Duration) Plan { return planKinds()[0].plan(seed, length) }
 
 func (k planKind) plan(seed uint64, length time.Duration) Plan {
-	pb := &planBuilder{Plan: Plan{Name: k.name, Seed: seed, Length: length * time.Duration(k.lengthFactor)}, random: rand.New(rand.NewPCG(seed, 11))}
+	pb := &planBuilder{
+		Plan:   Plan{Name: k.name, Seed: seed, Length: length * time.Duration(k.lengthFactor)},
+		random: rand.New(rand.NewPCG(seed, 11)),
+	}
 	k.build(pb)
 	slices.SortStableFunc(pb.Faults, func(a, b Fault) int { return int(a.At - b.At) })
 	return pb.Plan
@@ -76,8 +79,14 @@ func (pb *planBuilder) between(least, most time.Duration) time.Duration {
 func lan(pb *planBuilder) {
 	r := pb.random
 	pb.Load = Load{
-		Clients: 4 + r.IntN(12), BatchMax: 1 + r.IntN(6), Seats: pb.seatsFor(5 + r.IntN(40)), Think: pb.between(20*time.Millisecond, 150*time.Millisecond),
-		Loss: []float64{0, 0.002, 0.02}[r.IntN(3)], Duplicates: []float64{0, 0.01, 0.1}[r.IntN(3)],
+		Clients: 4 + r.IntN(
+			12,
+		),
+		BatchMax:   1 + r.IntN(6),
+		Seats:      pb.seatsFor(5 + r.IntN(40)),
+		Think:      pb.between(20*time.Millisecond, 150*time.Millisecond),
+		Loss:       []float64{0, 0.002, 0.02}[r.IntN(3)],
+		Duplicates: []float64{0, 0.01, 0.1}[r.IntN(3)],
 	}
 	pb.drawRules(1)
 	pb.Snapshot = []int{0, 50, 300}[r.IntN(3)]
@@ -98,7 +107,13 @@ func lan(pb *planBuilder) {
 // apart. One client sends commands continuously, so an outage shows up as a gap between its answers.
 func singleFault(pb *planBuilder) {
 	r := pb.random
-	pb.Load = Load{Clients: 1 + r.IntN(4), BatchMax: 1 + r.IntN(3), Seats: pb.seatsFor(5), Think: pb.between(50*time.Millisecond, 300*time.Millisecond), Pulse: 40 * time.Millisecond}
+	pb.Load = Load{
+		Clients:  1 + r.IntN(4),
+		BatchMax: 1 + r.IntN(3),
+		Seats:    pb.seatsFor(5),
+		Think:    pb.between(50*time.Millisecond, 300*time.Millisecond),
+		Pulse:    40 * time.Millisecond,
+	}
 	pb.drawRules(1)
 	pb.Snapshot = []int{0, 100}[r.IntN(2)]
 	pb.drawDrift()
@@ -115,8 +130,14 @@ func singleFault(pb *planBuilder) {
 
 // wanTiming is the Raft timing for members in distant data centres. Its five-second timeouts match Consul's defaults.
 var wanTiming = node.Timing{
-	HeartbeatTimeout: 5 * time.Second, ElectionTimeout: 5 * time.Second, Lease: 5 * time.Second, Commit: time.Second, Tick: holdfast.ClockDeltaMax,
-	PeerPoll: 5 * time.Second, RPC: 10 * time.Second, RebalanceInterval: time.Minute,
+	HeartbeatTimeout:  5 * time.Second,
+	ElectionTimeout:   5 * time.Second,
+	Lease:             5 * time.Second,
+	Commit:            time.Second,
+	Tick:              holdfast.ClockDeltaMax,
+	PeerPoll:          5 * time.Second,
+	RPC:               10 * time.Second,
+	RebalanceInterval: time.Minute,
 }
 
 // wanFactor is how many times longer holds and faults last in a simulated WAN than in a simulated LAN.
@@ -128,8 +149,14 @@ func wan(pb *planBuilder) {
 	r := pb.random
 	pb.Timing = wanTiming
 	pb.Load = Load{
-		Clients: 2 + r.IntN(3), BatchMax: 1 + r.IntN(4), Seats: pb.seatsFor(1 + r.IntN(3)), Think: pb.between(200*time.Millisecond, 1200*time.Millisecond),
-		Loss: []float64{0, 0.002, 0.02}[r.IntN(3)], Duplicates: []float64{0, 0.01, 0.1}[r.IntN(3)],
+		Clients: 2 + r.IntN(
+			3,
+		),
+		BatchMax:   1 + r.IntN(4),
+		Seats:      pb.seatsFor(1 + r.IntN(3)),
+		Think:      pb.between(200*time.Millisecond, 1200*time.Millisecond),
+		Loss:       []float64{0, 0.002, 0.02}[r.IntN(3)],
+		Duplicates: []float64{0, 0.01, 0.1}[r.IntN(3)],
 	}
 	pb.drawRules(wanFactor)
 	pb.Snapshot = []int{0, 20, 100}[r.IntN(3)]
@@ -146,8 +173,12 @@ func (pb *planBuilder) seatsFor(salesPerSecond int) int {
 // drawRules picks random durations for holds, payments and cool-downs, and multiplies them by the given factor.
 func (pb *planBuilder) drawRules(scale time.Duration) {
 	pb.Rules = Rules{
-		HoldTTL: scale * pb.between(time.Second, 8*time.Second), PayWindow: scale * pb.between(time.Second, 6*time.Second),
-		CoolDown: scale * pb.between(100*time.Millisecond, 3*time.Second),
+		HoldTTL: scale * pb.between(
+			time.Second,
+			8*time.Second,
+		),
+		PayWindow: scale * pb.between(time.Second, 6*time.Second),
+		CoolDown:  scale * pb.between(100*time.Millisecond, 3*time.Second),
 	}
 }
 
@@ -183,14 +214,28 @@ func (pb *planBuilder) addDataLoss(scale time.Duration) {
 		losses = 5
 	}
 	for range losses {
-		pb.Faults = append(pb.Faults, Fault{At: pb.between(5*time.Second, pb.Length), For: scale * pb.between(time.Second, 5*time.Second), Kind: kind, Node: Leader, Nth: pb.random.Int()})
+		pb.Faults = append(
+			pb.Faults,
+			Fault{
+				At:   pb.between(5*time.Second, pb.Length),
+				For:  scale * pb.between(time.Second, 5*time.Second),
+				Kind: kind,
+				Node: Leader,
+				Nth:  pb.random.Int(),
+			},
+		)
 	}
 }
 
 // drawFault randomly picks a fault of one of the given kinds.
 func (pb *planBuilder) drawFault(kinds []Kind, at, scale time.Duration) Fault {
 	r := pb.random
-	f := Fault{At: at, For: scale * pb.between(100*time.Millisecond, 6*time.Second), Kind: kinds[r.IntN(len(kinds))], Node: r.IntN(Members+2) - 2}
+	f := Fault{
+		At:   at,
+		For:  scale * pb.between(100*time.Millisecond, 6*time.Second),
+		Kind: kinds[r.IntN(len(kinds))],
+		Node: r.IntN(Members+2) - 2,
+	}
 	if f.Node < 0 { // two of the five possible values are negative, so 40% of faults target the leader
 		f.Node = Leader
 	}

@@ -179,7 +179,10 @@ func (rec *logRecorder) count(until uint64) (commits, leaders uint64) {
 
 // positions returns the log position at which each command first appears in a shard's log. It reads the log up to index
 // until.
-func (rec *logRecorder) positions(shard holdfast.ShardID, until uint64) (at map[holdfast.CommandID]holdfast.LogPosition, err error) {
+func (rec *logRecorder) positions(
+	shard holdfast.ShardID,
+	until uint64,
+) (at map[holdfast.CommandID]holdfast.LogPosition, err error) {
 	rec.mu.Lock()
 	defer rec.mu.Unlock()
 	at = map[holdfast.CommandID]holdfast.LogPosition{}
@@ -204,7 +207,13 @@ func (rec *logRecorder) positions(shard holdfast.ShardID, until uint64) (at map[
 				return nil, fmt.Errorf("entry %d: %w", l.Index, err)
 			}
 			if _, before := at[command.IDOf(cmd)]; !before {
-				at[command.IDOf(cmd)] = holdfast.LogPosition{Shard: shard, Term: l.Term, Index: l.Index, Slot: uint32(slot), Clock: clock}
+				at[command.IDOf(cmd)] = holdfast.LogPosition{
+					Shard: shard,
+					Term:  l.Term,
+					Index: l.Index,
+					Slot:  uint32(slot),
+					Clock: clock,
+				}
 			}
 		}
 	}

@@ -93,7 +93,23 @@ const (
 var processFaults = []Kind{Crash, Crash, CrashSync, CrashSync, CrashSnapshot, CrashAll, Restart, Pause, Pause}
 
 var otherFaults = []Kind{
-	Isolate, Isolate, Deaf, Mute, Bridge, SlowLinks, NarrowLinks, LossyLinks, Reset, SlowDisk, StuckDisk, FailDisk, FullDisk, WallClockJump, AllWallClocksJump, Transfers, LeaderClockJumps,
+	Isolate,
+	Isolate,
+	Deaf,
+	Mute,
+	Bridge,
+	SlowLinks,
+	NarrowLinks,
+	LossyLinks,
+	Reset,
+	SlowDisk,
+	StuckDisk,
+	FailDisk,
+	FullDisk,
+	WallClockJump,
+	AllWallClocksJump,
+	Transfers,
+	LeaderClockJumps,
 }
 
 // Leader is a special value for Fault.Node. It selects the node that is the leader when the fault starts.
@@ -110,7 +126,9 @@ type Fault struct {
 
 // affectsOneMember reports whether the fault affects one member only.
 func (f Fault) affectsOneMember() bool {
-	return f.Node < Members && f.Kind != CrashAll && f.Kind != AllWallClocksJump && f.Kind != Bridge && f.Kind != Transfers && f.Kind != LeaderClockJumps
+	return f.Node < Members && f.Kind != CrashAll && f.Kind != AllWallClocksJump && f.Kind != Bridge &&
+		f.Kind != Transfers &&
+		f.Kind != LeaderClockJumps
 }
 
 func (f Fault) String() string {
@@ -123,7 +141,17 @@ func (f Fault) String() string {
 
 func (p Plan) String() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "seed %d: %v of load: %+v\nrules %+v, sluggish %v, drift %v ppm, a snapshot every %d entries\n", p.Seed, p.Length, p.Load, p.Rules, p.Sluggish, p.Drift, p.Snapshot)
+	fmt.Fprintf(
+		&b,
+		"seed %d: %v of load: %+v\nrules %+v, sluggish %v, drift %v ppm, a snapshot every %d entries\n",
+		p.Seed,
+		p.Length,
+		p.Load,
+		p.Rules,
+		p.Sluggish,
+		p.Drift,
+		p.Snapshot,
+	)
 	for _, f := range p.Faults {
 		fmt.Fprintf(&b, "  %v\n", f)
 	}

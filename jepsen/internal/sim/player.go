@@ -66,7 +66,11 @@ func (p *Player) Play(ctx context.Context, j Job) (Summary, error) {
 	if err := ctx.Err(); err != nil {
 		return Summary{}, err
 	}
-	s = Summary{Seed: j.Seed, Kind: j.Kind, Violations: []check.Violation{{Check: "process", Message: fmt.Sprintf("%v: %s", failure, failureLine(output))}}}
+	s = Summary{
+		Seed:       j.Seed,
+		Kind:       j.Kind,
+		Violations: []check.Violation{{Check: "process", Message: fmt.Sprintf("%v: %s", failure, failureLine(output))}},
+	}
 	if p.OutputDir == "" {
 		return s, nil
 	}
@@ -75,7 +79,10 @@ func (p *Player) Play(ctx context.Context, j Job) (Summary, error) {
 		return s, err
 	}
 	s.History = outputPath(p.OutputDir, j.Seed) + ".stderr.txt"
-	return s, errors.Join(os.WriteFile(s.History, output, 0o644), savePlan(p.OutputDir, j.Seed, s.Violations[0].String(), plan))
+	return s, errors.Join(
+		os.WriteFile(s.History, output, 0o644),
+		savePlan(p.OutputDir, j.Seed, s.Violations[0].String(), plan),
+	)
 }
 
 func (p *Player) Close() error {
@@ -117,7 +124,11 @@ func startWorker(command []string, n int) (*worker, error) {
 		return nil, err
 	}
 	defer to.Close() // the child process inherits its own copy of the pipe's write end
-	w := &worker{process: exec.Command(command[0], command[1:]...), answers: make(chan Summary), output: &cappedOutput{}}
+	w := &worker{
+		process: exec.Command(command[0], command[1:]...),
+		answers: make(chan Summary),
+		output:  &cappedOutput{},
+	}
 	w.process.ExtraFiles = []*os.File{to}
 	w.process.Stdout, w.process.Stderr = w.output, w.output // capture both: test failures are printed to stdout
 	w.process.Env = append(os.Environ(), runtimeSettings(n)...)

@@ -49,7 +49,9 @@ func TestWorkerPlaysSeveralSeeds(t *testing.T) {
 	for seed := uint64(1); seed <= 2; seed++ {
 		s, err := p.Play(t.Context(), Job{Seed: seed, Length: 15 * time.Second})
 		must(t, err)
-		if s.Seed != seed || len(s.Violations) > 0 || s.Operations == 0 || s.Commits == 0 || s.Entries <= s.Commits || len(s.Faults) == 0 || s.VirtualTime < s.LoadTime {
+		if s.Seed != seed || len(s.Violations) > 0 || s.Operations == 0 || s.Commits == 0 || s.Entries <= s.Commits ||
+			len(s.Faults) == 0 ||
+			s.VirtualTime < s.LoadTime {
 			t.Errorf("seed %d: %+v", seed, s)
 		}
 	}
@@ -88,7 +90,9 @@ func TestWorkerCrashIsAViolation(t *testing.T) {
 		for seed := uint64(7); seed < 9; seed++ {
 			s, err := p.Play(t.Context(), Job{Seed: seed, Length: time.Minute})
 			must(t, err)
-			if len(s.Violations) != 1 || s.Violations[0].Check != "process" || !strings.Contains(s.Violations[0].Message, want) || s.Seed != seed {
+			if len(s.Violations) != 1 || s.Violations[0].Check != "process" ||
+				!strings.Contains(s.Violations[0].Message, want) ||
+				s.Seed != seed {
 				t.Errorf("%s: %+v", worker, s)
 			}
 			if output, err := os.ReadFile(s.History); err != nil || !strings.Contains(string(output), "goroutine ") {

@@ -74,10 +74,21 @@ func (cl *rawClient) buyer() (id holdfast.BuyerID) {
 	return id
 }
 
-func (cl *rawClient) newCommand(kind history.Kind, cmd command.Command, hold history.Operation, priority bool) *pendingCommand {
+func (cl *rawClient) newCommand(
+	kind history.Kind,
+	cmd command.Command,
+	hold history.Operation,
+	priority bool,
+) *pendingCommand {
 	id := cmd.Head().ID
 	c := &pendingCommand{Operation: history.Operation{
-		Client: cl.number, Kind: kind, Command: id, Hold: hold.Hold, Buyer: hold.Buyer, Seats: hold.Seats, Attempt: hold.Attempt,
+		Client:  cl.number,
+		Kind:    kind,
+		Command: id,
+		Hold:    hold.Hold,
+		Buyer:   hold.Buyer,
+		Seats:   hold.Seats,
+		Attempt: hold.Attempt,
 	}, encoded: command.Append(nil, cmd), priority: priority, amount: price(len(hold.Seats))}
 	if kind == history.Hold {
 		c.Hold = holdfast.HoldID(id)
@@ -93,14 +104,23 @@ func price(seats int) holdfast.Money {
 
 func (cl *rawClient) hold(seats []holdfast.SeatIndex) *pendingCommand {
 	buyer := cl.buyer()
-	cmd := &command.Hold{Header: cl.header(), Buyer: buyer, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: seats}}}
+	cmd := &command.Hold{
+		Header:     cl.header(),
+		Buyer:      buyer,
+		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: seats}},
+	}
 	return cl.newCommand(history.Hold, cmd, history.Operation{Buyer: buyer, Seats: seats}, false)
 }
 
 func (cl *rawClient) pay(h *pendingCommand, attempt holdfast.Attempt) *pendingCommand {
 	on := h.Operation
 	on.Attempt = attempt
-	return cl.newCommand(history.Pay, &command.BeginPayment{Header: cl.header(), Buyer: h.Buyer, Hold: h.Hold, Attempt: attempt, Amount: h.amount}, on, true)
+	return cl.newCommand(
+		history.Pay,
+		&command.BeginPayment{Header: cl.header(), Buyer: h.Buyer, Hold: h.Hold, Attempt: attempt, Amount: h.amount},
+		on,
+		true,
+	)
 }
 
 // sell builds the command that sells the seats of hold h. They are paid for by the given payment attempt, or by invoice
@@ -108,15 +128,31 @@ func (cl *rawClient) pay(h *pendingCommand, attempt holdfast.Attempt) *pendingCo
 func (cl *rawClient) sell(h *pendingCommand, attempt holdfast.Attempt) *pendingCommand {
 	on := h.Operation
 	on.Attempt = attempt
-	cmd := &command.Sell{Header: cl.header(), Hold: h.Hold, SaleKind: holdfast.SoldByInvoice, Attempt: attempt, Amount: h.amount}
+	cmd := &command.Sell{
+		Header:   cl.header(),
+		Hold:     h.Hold,
+		SaleKind: holdfast.SoldByInvoice,
+		Attempt:  attempt,
+		Amount:   h.amount,
+	}
 	if attempt != 0 {
-		cmd.SaleKind, cmd.Payment = holdfast.SoldByPayment, "pay_"+strconv.Itoa(int(attempt))+strings.TrimPrefix(h.Hold.String(), "hold")
+		cmd.SaleKind, cmd.Payment = holdfast.SoldByPayment, "pay_"+strconv.Itoa(
+			int(attempt),
+		)+strings.TrimPrefix(
+			h.Hold.String(),
+			"hold",
+		)
 	}
 	return cl.newCommand(history.Sell, cmd, on, true)
 }
 
 func (cl *rawClient) release(h *pendingCommand) *pendingCommand {
-	return cl.newCommand(history.Release, &command.Release{Header: cl.header(), Buyer: h.Buyer, Hold: h.Hold}, h.Operation, true)
+	return cl.newCommand(
+		history.Release,
+		&command.Release{Header: cl.header(), Buyer: h.Buyer, Hold: h.Hold},
+		h.Operation,
+		true,
+	)
 }
 
 // do sends the commands in one batch, and retries until it gets an answer or retryTimeout has passed. It records

@@ -56,8 +56,19 @@ func (r *Report) String() string {
 		}
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "seed %d: %.0f virtual s, %d operations (%d reads, %d repeated, %d unknown), %d entries, %d terms, %d faults;", r.Plan.Seed,
-		r.Virtual.Seconds(), len(r.Operations), reads, repeated, outcomes[0], r.Entries, r.Terms, len(r.Faults))
+	fmt.Fprintf(
+		&b,
+		"seed %d: %.0f virtual s, %d operations (%d reads, %d repeated, %d unknown), %d entries, %d terms, %d faults;",
+		r.Plan.Seed,
+		r.Virtual.Seconds(),
+		len(r.Operations),
+		reads,
+		repeated,
+		outcomes[0],
+		r.Entries,
+		r.Terms,
+		len(r.Faults),
+	)
 	for _, o := range holdfast.Outcomes() {
 		if outcomes[o] > 0 {
 			fmt.Fprintf(&b, " %d %s", outcomes[o], o.String())
@@ -94,7 +105,12 @@ func (sim *simulation) now() time.Duration { return time.Since(sim.began) + 1 }
 
 // Run executes a plan and checks the results. It must be called inside a testing/synctest bubble.
 func Run(p Plan, sabotage Sabotage, logger *slog.Logger) *Report {
-	sim := &simulation{cluster: NewCluster(p, sabotage, logger), plan: p, recorder: &history.Recorder{}, began: time.Now()}
+	sim := &simulation{
+		cluster:  NewCluster(p, sabotage, logger),
+		plan:     p,
+		recorder: &history.Recorder{},
+		began:    time.Now(),
+	}
 	r := &Report{Plan: p, Began: sim.began, Counters: map[string]int{}}
 	defer sim.cluster.Close()
 	if err := sim.openSale(); err != nil {
@@ -173,5 +189,11 @@ func (sim *simulation) runLoad(r *Report) {
 }
 
 func (sim *simulation) newClient(number int) *rawClient {
-	return &rawClient{sim: sim, number: number, random: rand.New(rand.NewPCG(sim.plan.Seed, 100+uint64(number))), leader: number % Members, clock: sim.openedAt}
+	return &rawClient{
+		sim:    sim,
+		number: number,
+		random: rand.New(rand.NewPCG(sim.plan.Seed, 100+uint64(number))),
+		leader: number % Members,
+		clock:  sim.openedAt,
+	}
 }

@@ -94,7 +94,13 @@ func (p brokenProvider) Void(ctx context.Context, act payment.Operation) (paymen
 func (p brokenProvider) Capture(ctx context.Context, act payment.Operation) (payment.Payment, error) {
 	if p.how == captureUnconfirmed {
 		go func() { _, _ = p.Provider.Capture(context.WithoutCancel(ctx), act) }()
-		return payment.Payment{Ref: act.Payment, Key: act.Key, Status: payment.StatusCaptured, Amount: act.Amount, CapturedMinor: act.Amount.AmountMinor}, nil
+		return payment.Payment{
+			Ref:           act.Payment,
+			Key:           act.Key,
+			Status:        payment.StatusCaptured,
+			Amount:        act.Amount,
+			CapturedMinor: act.Amount.AmountMinor,
+		}, nil
 	}
 	return p.Provider.Capture(ctx, act)
 }
@@ -102,11 +108,15 @@ func (p brokenProvider) Capture(ctx context.Context, act payment.Operation) (pay
 // replaceQueueSecret alters a log entry as a member reads it: it replaces the secret that seeds the waiting room's
 // lottery. This simulates an attacker who knows the participants and picks a secret that favours one of them.
 func replaceQueueSecret(_ string, l *raft.Log) {
-	replaceFirstCommand(l, command.KindFor[command.OpenQueue](), func(d *command.Decoder, cmd []byte) (command.Command, error) {
-		open, err := command.DecodeAs[command.OpenQueue](d, cmd)
-		if err == nil {
-			open.Secret[0] ^= 1
-		}
-		return open, err
-	})
+	replaceFirstCommand(
+		l,
+		command.KindFor[command.OpenQueue](),
+		func(d *command.Decoder, cmd []byte) (command.Command, error) {
+			open, err := command.DecodeAs[command.OpenQueue](d, cmd)
+			if err == nil {
+				open.Secret[0] ^= 1
+			}
+			return open, err
+		},
+	)
 }

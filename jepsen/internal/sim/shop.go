@@ -60,11 +60,22 @@ const (
 )
 
 func (sim *simulation) openShop() (err error) {
-	s := &shop{sim: sim, secret: payment.NewSecret("whsec_sandboxsandboxsandbox"), receipts: map[holdfast.HoldID]bool{}, masterKeys: person.RandomMasterKeys(),
-		webhooks: sim.cluster.httpTransport(providerHost), visitors: sim.cluster.httpTransport(hostName(clientsHost))}
+	s := &shop{
+		sim:        sim,
+		secret:     payment.NewSecret("whsec_sandboxsandboxsandbox"),
+		receipts:   map[holdfast.HoldID]bool{},
+		masterKeys: person.RandomMasterKeys(),
+		webhooks:   sim.cluster.httpTransport(providerHost),
+		visitors:   sim.cluster.httpTransport(hostName(clientsHost)),
+	}
 	cfg := sandbox.Config{
-		Account: providerAccount, Seed: sim.plan.Seed, Transport: s.webhooks, LateAfter: 4 * time.Second, RefundAfter: 5 * time.Second, HangFor: 20 * time.Second,
-		Latency: sandbox.Latency{Base: 20 * time.Millisecond, Mean: 30 * time.Millisecond, Max: time.Second},
+		Account:     providerAccount,
+		Seed:        sim.plan.Seed,
+		Transport:   s.webhooks,
+		LateAfter:   4 * time.Second,
+		RefundAfter: 5 * time.Second,
+		HangFor:     20 * time.Second,
+		Latency:     sandbox.Latency{Base: 20 * time.Millisecond, Mean: 30 * time.Millisecond, Max: time.Second},
 		Webhooks: sandbox.Webhooks{Spread: cmp.Or(sim.plan.Provider.WebhookSpread, 2*time.Second),
 			DuplicatesPerMille: 200, LostPerMille: 100},
 	}
@@ -141,7 +152,14 @@ func (d *duplicator) RoundTrip(r *http.Request) (_ *http.Response, err error) {
 // forWorkloads returns the addresses and callbacks through which workloads use the shop.
 func (s *shop) forWorkloads() *workload.Shop {
 	return &workload.Shop{
-		Frontends: []string{s.url(0), s.url(1)}, Provider: providerURL, Account: providerAccount, Transport: s, Beacon: &beacon,
+		Frontends: []string{
+			s.url(0),
+			s.url(1),
+		},
+		Provider:  providerURL,
+		Account:   providerAccount,
+		Transport: s,
+		Beacon:    &beacon,
 		Act: func(ref, act string) error {
 			err := s.provider.Act(payment.Ref(ref), sandbox.Act(act), sandbox.ActArguments{})
 			if payment.KindOf(err) == payment.WrongState {
@@ -149,8 +167,10 @@ func (s *shop) forWorkloads() *workload.Shop {
 			}
 			return err
 		},
-		Payments:  func() ([]history.Charge, error) { return workload.Charges(s.provider.Payments()) },
-		Reconcile: s.reconcile, Repairs: true, ImmediateCapture: s.sim.plan.Provider.ImmediateCapture,
+		Payments:         func() ([]history.Charge, error) { return workload.Charges(s.provider.Payments()) },
+		Reconcile:        s.reconcile,
+		Repairs:          true,
+		ImmediateCapture: s.sim.plan.Provider.ImmediateCapture,
 	}
 }
 
@@ -214,10 +234,17 @@ const (
 
 // webhook returns the raw text of an HTTP request that delivers a correctly signed Stripe webhook.
 func (s *shop) webhook() string {
-	body, at := `{"id":"evt_1","type":"payment_intent.succeeded","livemode":false,"data":{"object":{"id":"pi_1"}}}`, time.Now().Unix()
+	body, at := `{"id":"evt_1","type":"payment_intent.succeeded","livemode":false,"data":{"object":{"id":"pi_1"}}}`, time.Now().
+		Unix()
 	code := hmac.New(sha256.New, []byte(s.secret.Reveal()))
 	fmt.Fprintf(code, "%d.%s", at, body)
-	return fmt.Sprintf("POST /webhooks/stripe HTTP/1.1\r\nHost: shop\r\nStripe-Signature: t=%d,v1=%x\r\nContent-Length: %d\r\n\r\n%s", at, code.Sum(nil), len(body), body)
+	return fmt.Sprintf(
+		"POST /webhooks/stripe HTTP/1.1\r\nHost: shop\r\nStripe-Signature: t=%d,v1=%x\r\nContent-Length: %d\r\n\r\n%s",
+		at,
+		code.Sum(nil),
+		len(body),
+		body,
+	)
 }
 
 // attack simulates a denial-of-service attack by keeping many connections to a frontend open. On each connection it
@@ -314,16 +341,30 @@ func (f *frontendHost) serve(ctx context.Context, c *client.Client, network tran
 		info.Methods = payment.Methods{"card", "ideal"}
 	}
 	var provider payment.Provider
-	provider, err := stripe.New(stripe.Config{APIKey: secret, BaseURL: providerURL, Transport: &s.toProvider, Methods: info.Methods,
-		WebhookSecrets: []payment.Secret{s.secret}})
+	provider, err := stripe.New(
+		stripe.Config{APIKey: secret, BaseURL: providerURL, Transport: &s.toProvider, Methods: info.Methods,
+			WebhookSecrets: []payment.Secret{s.secret}},
+	)
 	if err != nil {
 		return err
 	}
 	if sabotage.Provider != nil {
 		provider = sabotage.Provider(provider)
 	}
-	worker, err := settlement.New(ctx, settlement.Config{Client: c, Provider: provider, Name: name, ConcurrentEffectsMax: 16, ReconcileEvery: reconcileEvery, Logger: logger,
-		Handlers: map[holdfast.EffectKind]settlement.EffectHandler{holdfast.EffectReceipt: s.sendReceipt}})
+	worker, err := settlement.New(
+		ctx,
+		settlement.Config{
+			Client:               c,
+			Provider:             provider,
+			Name:                 name,
+			ConcurrentEffectsMax: 16,
+			ReconcileEvery:       reconcileEvery,
+			Logger:               logger,
+			Handlers: map[holdfast.EffectKind]settlement.EffectHandler{
+				holdfast.EffectReceipt: s.sendReceipt,
+			},
+		},
+	)
 	if err != nil {
 		return err
 	}
@@ -335,10 +376,24 @@ func (f *frontendHost) serve(ctx context.Context, c *client.Client, network tran
 	// All simulated visitors share one IP address, so the per-address rate limits must be disabled.
 	const unlimited = 1 << 30
 	server, err := frontend.New(frontend.Config{
-		Name: name, Client: c, Listener: listener, Secret: frontend.NewSecrets(secretfile.Secret{1}), Persons: person.NewVault(s.masterKeys, plumbing.Of(c)), Logger: logger, FetchRound: fetchRound,
-		Payments: checkout.NewDirectPayments(c, provider, worker, info),
-		Limits: frontend.Limits{InFlightMax: inFlightMax, Frontends: frontendCount, AddressPerSecond: unlimited, AddressBurst: unlimited, AddressJoinsPerMinute: unlimited, AddressFailedPaymentsPerHour: unlimited,
-			SessionPerSecond: 100, SessionBurst: 200},
+		Name:       name,
+		Client:     c,
+		Listener:   listener,
+		Secret:     frontend.NewSecrets(secretfile.Secret{1}),
+		Persons:    person.NewVault(s.masterKeys, plumbing.Of(c)),
+		Logger:     logger,
+		FetchRound: fetchRound,
+		Payments:   checkout.NewDirectPayments(c, provider, worker, info),
+		Limits: frontend.Limits{
+			InFlightMax:                  inFlightMax,
+			Frontends:                    frontendCount,
+			AddressPerSecond:             unlimited,
+			AddressBurst:                 unlimited,
+			AddressJoinsPerMinute:        unlimited,
+			AddressFailedPaymentsPerHour: unlimited,
+			SessionPerSecond:             100,
+			SessionBurst:                 200,
+		},
 	})
 	if err != nil {
 		return errors.Join(err, listener.Close())
@@ -361,8 +416,15 @@ func (f *frontendHost) serve(ctx context.Context, c *client.Client, network tran
 
 // beacon is a fake source of public randomness for the waiting room's lottery. The real service, drand, cannot be used
 // because time is simulated.
-var beacon = workload.Beacon{Signature: func(round uint64) string { return hex.EncodeToString(signRound(round)) },
-	Beacon: holdfast.Beacon{Kind: holdfast.BeaconChain, GenesisMs: bubbleStart.UnixMilli(), PeriodMs: 2000, PublicKey: [32]byte(beaconKey.Public().(ed25519.PublicKey))}}
+var beacon = workload.Beacon{
+	Signature: func(round uint64) string { return hex.EncodeToString(signRound(round)) },
+	Beacon: holdfast.Beacon{
+		Kind:      holdfast.BeaconChain,
+		GenesisMs: bubbleStart.UnixMilli(),
+		PeriodMs:  2000,
+		PublicKey: [32]byte(beaconKey.Public().(ed25519.PublicKey)),
+	},
+}
 
 var (
 	beaconKey = ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))

@@ -30,8 +30,19 @@ type Summary struct {
 
 func (r *Report) Summary() Summary {
 	s := Summary{
-		Seed: r.Plan.Seed, Kind: r.Plan.Name, LoadTime: min(r.Plan.Length, r.Virtual), VirtualTime: r.Virtual, Operations: len(r.Operations),
-		Entries: r.Entries, Commits: r.Commits, LeaderChanges: r.Leaders, Faults: map[Kind]int{}, Triggered: r.Triggered, Counters: r.Counters, Gaps: map[Kind]time.Duration{}, Violations: r.Violations,
+		Seed:          r.Plan.Seed,
+		Kind:          r.Plan.Name,
+		LoadTime:      min(r.Plan.Length, r.Virtual),
+		VirtualTime:   r.Virtual,
+		Operations:    len(r.Operations),
+		Entries:       r.Entries,
+		Commits:       r.Commits,
+		LeaderChanges: r.Leaders,
+		Faults:        map[Kind]int{},
+		Triggered:     r.Triggered,
+		Counters:      r.Counters,
+		Gaps:          map[Kind]time.Duration{},
+		Violations:    r.Violations,
 	}
 	for _, fault := range r.Faults {
 		s.Faults[fault.Kind]++
@@ -63,6 +74,12 @@ func (r *Report) History() *history.History {
 }
 
 func (fault *FaultRecord) forHistory(until time.Duration) history.Fault {
-	return history.Fault{Names: []string{string(fault.Kind) + " " + hostName(fault.Node)}, From: fault.Began, Healed: fault.Began + fault.For, Until: until, Single: fault.affectsOneMember(),
-		Destroys: fault.Kind == Wipe || fault.Kind == Corrupt}
+	return history.Fault{
+		Names:    []string{string(fault.Kind) + " " + hostName(fault.Node)},
+		From:     fault.Began,
+		Healed:   fault.Began + fault.For,
+		Until:    until,
+		Single:   fault.affectsOneMember(),
+		Destroys: fault.Kind == Wipe || fault.Kind == Corrupt,
+	}
 }

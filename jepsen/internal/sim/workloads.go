@@ -31,8 +31,25 @@ var workloadWeights = []struct {
 	percent   int
 	intensity float64
 }{
-	{"watch", 25, 0.1}, {"organizer", 25, 0.05}, {"personal-data", 20, 0.05}, {"checkout", 25, 0.1}, {"queue", 20, 0.25}, {"box-office", 15, 0.1},
-	{"swaps", 15, 0.05}, {"limits", 10, 0.05}, {"best", 10, 0.05}, {"general-admission", 10, 0.05}, {"expiry", 10, 0.05},
+	{
+		"watch",
+		25,
+		0.1,
+	},
+	{"organizer", 25, 0.05},
+	{"personal-data", 20, 0.05},
+	{"checkout", 25, 0.1},
+	{"queue", 20, 0.25},
+	{"box-office", 15, 0.1},
+	{
+		"swaps",
+		15,
+		0.05,
+	},
+	{"limits", 10, 0.05},
+	{"best", 10, 0.05},
+	{"general-admission", 10, 0.05},
+	{"expiry", 10, 0.05},
 	{"direct-sale", 10, 0.3},
 }
 
@@ -63,9 +80,17 @@ const (
 
 var frontendFaults = []Kind{FrontendCrash, FrontendCrash, FrontendCut, FrontendSlow, FrontendReset}
 
-var providerFaults = map[Kind]sandbox.FaultKind{ProviderDown: sandbox.Down, ProviderLost: sandbox.DropAfter, ProviderError: sandbox.ErrorAfter,
-	ProviderSlow: sandbox.Slow, ProviderLimit: sandbox.RateLimit, ProviderBusy: sandbox.Busy, HostileSilence: sandbox.Silent,
-	ProviderFails: sandbox.ErrorBefore, RefundAnswersLost: sandbox.DropAfter}
+var providerFaults = map[Kind]sandbox.FaultKind{
+	ProviderDown:      sandbox.Down,
+	ProviderLost:      sandbox.DropAfter,
+	ProviderError:     sandbox.ErrorAfter,
+	ProviderSlow:      sandbox.Slow,
+	ProviderLimit:     sandbox.RateLimit,
+	ProviderBusy:      sandbox.Busy,
+	HostileSilence:    sandbox.Silent,
+	ProviderFails:     sandbox.ErrorBefore,
+	RefundAnswersLost: sandbox.DropAfter,
+}
 
 // drawWorkloads randomly picks the workloads of a plan.
 func (p *Plan) drawWorkloads() {
@@ -102,7 +127,12 @@ func (p *Plan) drawFrontendFaults() {
 		ProviderFails, ProviderTwice}
 	for _, kinds := range [][]Kind{frontendFaults, providerKinds} {
 		for at := randomDuration(r, time.Second, 10*time.Second); at < p.Length-time.Second; {
-			f := Fault{At: at, For: randomDuration(r, 100*time.Millisecond, 5*time.Second), Kind: kinds[r.IntN(len(kinds))], Node: Members + r.IntN(frontendCount+1)}
+			f := Fault{
+				At:   at,
+				For:  randomDuration(r, 100*time.Millisecond, 5*time.Second),
+				Kind: kinds[r.IntN(len(kinds))],
+				Node: Members + r.IntN(frontendCount+1),
+			}
 			switch f.Kind {
 			case FrontendSlow:
 				f.Size = randomDuration(r, time.Millisecond, 100*time.Millisecond)
@@ -131,7 +161,12 @@ func (p *Plan) drawAttacks() {
 	r := rand.New(rand.NewPCG(p.Seed, 16))
 	attacks := []Kind{HostileBodies, HostileSilence}
 	for n, at := 0, randomDuration(r, time.Second, 5*time.Second); at < p.Length-time.Second; n++ {
-		f := Fault{At: at, For: randomDuration(r, 2*time.Second, 6*time.Second), Kind: attacks[n%len(attacks)], Node: Members + r.IntN(frontendCount)}
+		f := Fault{
+			At:   at,
+			For:  randomDuration(r, 2*time.Second, 6*time.Second),
+			Kind: attacks[n%len(attacks)],
+			Node: Members + r.IntN(frontendCount),
+		}
 		p.FrontFaults = append(p.FrontFaults, f)
 		at += f.For + randomDuration(r, time.Second, 10*time.Second)
 	}
@@ -154,8 +189,14 @@ func (sim *simulation) startWorkloads() (err error) {
 	if sim.client, err = sim.cluster.dial(hostName(clientsHost)); err != nil {
 		return err
 	}
-	env := workload.Env{Client: sim.client, Seed: sim.plan.Seed, Began: sim.began, Length: sim.plan.Length, Members: map[string]string{},
-		DialOptions: []grpc.DialOption{sim.cluster.dialOption(hostName(clientsHost))}}
+	env := workload.Env{
+		Client:      sim.client,
+		Seed:        sim.plan.Seed,
+		Began:       sim.began,
+		Length:      sim.plan.Length,
+		Members:     map[string]string{},
+		DialOptions: []grpc.DialOption{sim.cluster.dialOption(hostName(clientsHost))},
+	}
 	for i := range Members {
 		env.Members[nodeName(i)] = clientAddress(i)
 	}
@@ -265,7 +306,8 @@ func (sim *simulation) checkWorkloads(r *Report) {
 		}
 		for i := range h.Final.Orders {
 			id := h.Final.Orders[i].ID
-			if h.Final.Settled && !h.Final.Orders[i].Cancelled && sim.await("the receipt is sent", func() bool { return sim.shop.receiptSent(id) }) != nil {
+			if h.Final.Settled && !h.Final.Orders[i].Cancelled &&
+				sim.await("the receipt is sent", func() bool { return sim.shop.receiptSent(id) }) != nil {
 				r.violation("effects", "%s: no receipt was sent for %s", run.Name, id)
 			}
 		}

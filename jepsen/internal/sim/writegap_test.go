@@ -37,7 +37,15 @@ func TestWriteGapAfterFault(t *testing.T) {
 		t.Run(string(c.kind), func(t *testing.T) {
 			soakUnless(t, c.kind == Crash || c.size == lasts)
 			p := Plan{
-				Seed: 1, Length: soak.Pick(every+gapWindow, 4*every) + lasts, Load: Load{Clients: 4, BatchMax: 2, Seats: 8000, Think: 50 * time.Millisecond, Pulse: 10 * time.Millisecond},
+				Seed:   1,
+				Length: soak.Pick(every+gapWindow, 4*every) + lasts,
+				Load: Load{
+					Clients:  4,
+					BatchMax: 2,
+					Seats:    8000,
+					Think:    50 * time.Millisecond,
+					Pulse:    10 * time.Millisecond,
+				},
 				Rules: Rules{HoldTTL: 5 * time.Second, PayWindow: 5 * time.Second, CoolDown: time.Second},
 			}
 			size := cmp.Or(c.size, 100*time.Millisecond)

@@ -15,14 +15,30 @@ var bestAvailable = Workload{
 	Name: "best",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
 		n := 3 + int(e.Length.Seconds())/4
-		c, err := openEvent(ctx, e, "best", eventspec.Spec{HoldRules: rulesWithoutExpiry(), Tiers: []eventspec.Tier{{Name: "dear", PriceMinor: price}, {Name: "cheap", PriceMinor: price}},
-			Sections: []eventspec.Section{{Name: "stalls", Tier: eventspec.TierOf(0), Rows: rows(n)}, {Name: "circle", Tier: eventspec.TierOf(1), Rows: rows(n)}}})
+		c, err := openEvent(
+			ctx,
+			e,
+			"best",
+			eventspec.Spec{
+				HoldRules: rulesWithoutExpiry(),
+				Tiers:     []eventspec.Tier{{Name: "dear", PriceMinor: price}, {Name: "cheap", PriceMinor: price}},
+				Sections: []eventspec.Section{
+					{Name: "stalls", Tier: eventspec.TierOf(0), Rows: rows(n)},
+					{Name: "circle", Tier: eventspec.TierOf(1), Rows: rows(n)},
+				},
+			},
+		)
 		if err != nil {
 			return nil, err
 		}
 		c.startClients(3, func(lc *loadClient) {
 			lc.holdBest(func() history.Selection {
-				selection := history.Selection{Count: 1 + lc.random.IntN(6), Section: holdfast.AnySection, Tier: holdfast.AnyTier, Adjacent: lc.random.IntN(2) == 0}
+				selection := history.Selection{
+					Count:    1 + lc.random.IntN(6),
+					Section:  holdfast.AnySection,
+					Tier:     holdfast.AnyTier,
+					Adjacent: lc.random.IntN(2) == 0,
+				}
 				switch lc.random.IntN(3) {
 				case 0:
 					selection.Section = holdfast.SectionIndex(lc.random.IntN(2))
@@ -42,13 +58,29 @@ var generalAdmission = Workload{
 	Name: "general-admission",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
 		n := uint32(100 + int(e.Length.Seconds())*10)
-		c, err := openEvent(ctx, e, "general-admission", eventspec.Spec{HoldRules: rulesWithoutExpiry(), Sections: []eventspec.Section{{Name: "pit", Tier: eventspec.TierOf(0), Capacity: n}, {Name: "hill", Tier: eventspec.TierOf(0), Capacity: n}}})
+		c, err := openEvent(
+			ctx,
+			e,
+			"general-admission",
+			eventspec.Spec{
+				HoldRules: rulesWithoutExpiry(),
+				Sections: []eventspec.Section{
+					{Name: "pit", Tier: eventspec.TierOf(0), Capacity: n},
+					{Name: "hill", Tier: eventspec.TierOf(0), Capacity: n},
+				},
+			},
+		)
 		if err != nil {
 			return nil, err
 		}
 		c.startClients(3, func(lc *loadClient) {
 			lc.holdBest(func() history.Selection {
-				return history.Selection{Count: 1 + lc.random.IntN(4), Section: holdfast.SectionIndex(lc.random.IntN(2)), Tier: holdfast.AnyTier, General: true}
+				return history.Selection{
+					Count:   1 + lc.random.IntN(4),
+					Section: holdfast.SectionIndex(lc.random.IntN(2)),
+					Tier:    holdfast.AnyTier,
+					General: true,
+				}
 			})
 		})
 		return c, nil

@@ -131,7 +131,11 @@ func (load *visitLoad) dispute(random *rand.Rand) {
 	if random.IntN(3) == 0 {
 		end = disputeStep{"lose_dispute", holdfast.DisputeLost}
 	}
-	script := &disputeScript{payment: o.Payment, amount: o.Amount, steps: []disputeStep{{"dispute", holdfast.DisputeOpened}, end}}
+	script := &disputeScript{
+		payment: o.Payment,
+		amount:  o.Amount,
+		steps:   []disputeStep{{"dispute", holdfast.DisputeOpened}, end},
+	}
 	load.disputed[o.ID] = true
 	if load.runDispute(ctx, script) != nil {
 		load.openDisputes = append(load.openDisputes, script) // Finish runs the remaining steps
@@ -149,7 +153,10 @@ func (load *visitLoad) runDispute(ctx context.Context, script *disputeScript) er
 			}
 			script.doneAtProvider = true
 		}
-		err := load.Client.ReportDispute(ctx, client.DisputeRequest{Event: load.event, Payment: script.payment, State: step.state, Amount: script.amount})
+		err := load.Client.ReportDispute(
+			ctx,
+			client.DisputeRequest{Event: load.event, Payment: script.payment, State: step.state, Amount: script.amount},
+		)
 		var refusal *holdfast.Refusal
 		if err != nil && !errors.As(err, &refusal) { // a refusal is fine: a webhook may have reported the step first
 			return err
@@ -172,7 +179,17 @@ func (load *visitLoad) refund(random *rand.Rand) {
 	defer cancel()
 	// Exercise MailOrder as well. Its result does not matter: orders without an email address are refused.
 	_ = load.Client.MailOrder(ctx, load.event, one.Order, holdfast.MailHash{})
-	_, err := load.Client.Refund(ctx, client.RefundRequest{Event: load.event, Order: one.Order, Seats: one.Seats, All: len(one.Seats) == 0, ReturnSeats: one.ReturnSeats, Reason: holdfast.RefundOrganizer})
+	_, err := load.Client.Refund(
+		ctx,
+		client.RefundRequest{
+			Event:       load.event,
+			Order:       one.Order,
+			Seats:       one.Seats,
+			All:         len(one.Seats) == 0,
+			ReturnSeats: one.ReturnSeats,
+			Reason:      holdfast.RefundOrganizer,
+		},
+	)
 	var refusal *holdfast.Refusal
 	switch {
 	case err == nil:

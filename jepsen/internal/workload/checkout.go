@@ -63,7 +63,16 @@ func (v *visit) repeatHold(key string, want visitor.SeatSelection, hold string, 
 	case first == undecided || now == undecided:
 	case first == "" && slices.Contains([]string{"hold_expired", "hold_released", "hold_unknown"}, now) && !v.record.Sold:
 	case first != now || hold != again.ID:
-		v.addError(fmt.Errorf("visitor %d: a request was answered with hold %q %s, and when it was repeated with %q %s", v.record.Number, hold, first, again.ID, now))
+		v.addError(
+			fmt.Errorf(
+				"visitor %d: a request was answered with hold %q %s, and when it was repeated with %q %s",
+				v.record.Number,
+				hold,
+				first,
+				again.ID,
+				now,
+			),
+		)
 	}
 }
 
@@ -102,7 +111,9 @@ func (v *visit) pay(hold visitor.Hold) {
 	}
 	key, c := visitor.NewKey(), visitor.Checkout{}
 	buyer := visitor.Buyer{Mail: fmt.Sprintf("buyer-%d@example.org", v.record.Number), Name: "A Buyer"}
-	if v.retry(func(ctx context.Context) (err error) { c, err = v.Checkout(ctx, key, hold.ID, buyer); return err }) != nil {
+	if v.retry(
+		func(ctx context.Context) (err error) { c, err = v.Checkout(ctx, key, hold.ID, buyer); return err },
+	) != nil {
 		return
 	}
 	v.record.Amount = c.Quote.Total.AmountMinor
@@ -122,7 +133,8 @@ func (v *visit) pay(hold visitor.Hold) {
 		cards = []string{slowCard}
 	}
 	for _, card := range cards {
-		v.record.Paid = v.record.Paid || card == goodCard || card == slowCard || card == authenticateCard && authenticates
+		v.record.Paid = v.record.Paid || card == goodCard || card == slowCard ||
+			card == authenticateCard && authenticates
 		// Try up to three times if the request fails. The confirm method later checks whether the payment succeeded.
 		for range 3 {
 			err := v.Pay(v.ctx, v.Shop.Provider, c, card)

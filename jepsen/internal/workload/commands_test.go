@@ -49,7 +49,11 @@ func TestEveryCommandIsSentOrHasAReason(t *testing.T) {
 	}
 	for _, kind := range command.Kinds() {
 		if n := listed[kind.String()]; n != 1 {
-			t.Errorf("%s is listed %d times: let a workload send it and add it to sentBy, or say why not in notSent", kind, n)
+			t.Errorf(
+				"%s is listed %d times: let a workload send it and add it to sentBy, or say why not in notSent",
+				kind,
+				n,
+			)
 		}
 		delete(listed, kind.String())
 	}

@@ -23,7 +23,15 @@ var limits = Workload{
 		rules := rulesWithoutExpiry()
 		rules.SeatsPerBuyer, rules.ManyOpenHolds = limitSeats, true
 		n := 10 + int(e.Length.Seconds())*4
-		c, err := openEvent(ctx, e, "limits", eventspec.Spec{HoldRules: rules, Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Rows: rows(n)}}})
+		c, err := openEvent(
+			ctx,
+			e,
+			"limits",
+			eventspec.Spec{
+				HoldRules: rules,
+				Sections:  []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Rows: rows(n)}},
+			},
+		)
 		if err != nil {
 			return nil, err
 		}
@@ -38,7 +46,11 @@ func (lc *loadClient) exceedLimit() {
 	binary.BigEndian.PutUint64(buyer[:], 1)
 	binary.BigEndian.PutUint64(buyer[8:], uint64(lc.now()/time.Second)*limitBuyers+lc.random.Uint64N(limitBuyers))
 	held := lc.hold(2, func() request {
-		selection := history.Selection{Count: 1 + lc.random.IntN(4), Section: holdfast.AnySection, Tier: holdfast.AnyTier}
+		selection := history.Selection{
+			Count:   1 + lc.random.IntN(4),
+			Section: holdfast.AnySection,
+			Tier:    holdfast.AnyTier,
+		}
 		return holdSelected(buyer, selection)
 	})
 	lc.do(lc.endHolds(held)...)

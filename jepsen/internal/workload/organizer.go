@@ -23,14 +23,29 @@ var organizer = Workload{
 		n := 4 + int(e.Length.Seconds())/2
 		c, err := openEvent(ctx, e, "organizer", eventspec.Spec{HoldRules: rules, Sections: []eventspec.Section{
 			{Name: "floor", Tier: eventspec.TierOf(0), Rows: rows(n)},
-			{Name: "circle", Tier: eventspec.TierOf(0), Rows: rows(1)},           // small enough to sell out; putEvent adds rows to it
-			{Name: "pit", Tier: eventspec.TierOf(0), Capacity: uint32(60 + 4*n)}, // never resized, so sales can be checked against its capacity
+			{
+				Name: "circle",
+				Tier: eventspec.TierOf(0),
+				Rows: rows(1),
+			}, // small enough to sell out; putEvent adds rows to it
+			{
+				Name:     "pit",
+				Tier:     eventspec.TierOf(0),
+				Capacity: uint32(60 + 4*n),
+			}, // never resized, so sales can be checked against its capacity
 			{Name: "hill", Tier: eventspec.TierOf(0), Capacity: uint32(60 + 4*n)},
 		}})
 		if err != nil {
 			return nil, err
 		}
-		if err := e.Client.PutUser(ctx, holdfast.User{Organization: "jepsen", Mail: fmt.Sprintf("user%d@example.org", e.Round), Role: holdfast.RoleViewer}); err != nil {
+		if err := e.Client.PutUser(
+			ctx,
+			holdfast.User{
+				Organization: "jepsen",
+				Mail:         fmt.Sprintf("user%d@example.org", e.Round),
+				Role:         holdfast.RoleViewer,
+			},
+		); err != nil {
 			return nil, err
 		}
 		o := &organizerLoad{seatLoad{c, seatLoadOptions{batchSize: 6}, n * 100}}
@@ -62,7 +77,12 @@ func (c *organizerLoad) drawHold(lc *loadClient) request {
 	general := func(s holdfast.SectionIndex) history.Selection {
 		return history.Selection{Count: 1 + lc.random.IntN(3), Section: s, Tier: holdfast.AnyTier, General: true}
 	}
-	together := history.Selection{Count: 1 + lc.random.IntN(3), Section: circle, Tier: holdfast.AnyTier, Adjacent: lc.random.IntN(2) == 0}
+	together := history.Selection{
+		Count:    1 + lc.random.IntN(3),
+		Section:  circle,
+		Tier:     holdfast.AnyTier,
+		Adjacent: lc.random.IntN(2) == 0,
+	}
 	switch lc.random.IntN(6) {
 	case 0:
 		return holdSelected(buyer, named, general(pit))
@@ -83,7 +103,11 @@ func (c *organizerLoad) drawSwapTarget(lc *loadClient) ([]holdfast.SeatIndex, *h
 		return c.drawSeats(lc), nil
 	}
 	sections := []holdfast.SectionIndex{circle, pit, hill}
-	selection := history.Selection{Count: 1 + lc.random.IntN(4), Section: sections[lc.random.IntN(3)], Tier: holdfast.AnyTier}
+	selection := history.Selection{
+		Count:   1 + lc.random.IntN(4),
+		Section: sections[lc.random.IntN(3)],
+		Tier:    holdfast.AnyTier,
+	}
 	selection.General = selection.Section != circle
 	selection.Adjacent = !selection.General && lc.random.IntN(2) == 0
 	return nil, &selection

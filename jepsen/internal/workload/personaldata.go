@@ -27,13 +27,27 @@ import (
 var personalData = Workload{
 	Name: "personal-data",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
-		c, err := openEvent(ctx, e, "personal-data", eventspec.Spec{HoldRules: rulesWithoutExpiry(), Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Rows: rows(5 + int(e.Length.Seconds())/2)}}})
+		c, err := openEvent(
+			ctx,
+			e,
+			"personal-data",
+			eventspec.Spec{
+				HoldRules: rulesWithoutExpiry(),
+				Sections: []eventspec.Section{
+					{Name: "floor", Tier: eventspec.TierOf(0), Rows: rows(5 + int(e.Length.Seconds())/2)},
+				},
+			},
+		)
 		if err != nil {
 			return nil, err
 		}
 		load := &personalDataLoad{eventLoad: c, conns: map[string]*grpc.ClientConn{}}
 		for name, address := range e.Members {
-			if load.conns[name], err = grpc.NewClient("passthrough:///"+address, append([]grpc.DialOption{grpc.WithTransportCredentials(insecure.NewCredentials())}, e.DialOptions...)...); err != nil {
+			if load.conns[name], err = grpc.NewClient(
+				"passthrough:///"+address,
+				append(
+					[]grpc.DialOption{grpc.WithTransportCredentials(insecure.NewCredentials())},
+					e.DialOptions...)...); err != nil {
 				return nil, errors.Join(err, load.close())
 			}
 		}
@@ -125,7 +139,12 @@ func (load *personalDataLoad) addPerson(lc *loadClient) {
 
 // record runs one personal data request and adds it to the history. If there is no answer, its result is recorded as
 // unknown.
-func (load *personalDataLoad) record(client int, p *person, op history.PersonalDataOp, do func(ctx context.Context, op *history.PersonalDataOp) error) {
+func (load *personalDataLoad) record(
+	client int,
+	p *person,
+	op history.PersonalDataOp,
+	do func(ctx context.Context, op *history.PersonalDataOp) error,
+) {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
 	op.Client, op.Hold, op.Key, op.Call = client, p.hold, hex.EncodeToString(p.key.Salt[:]), load.now()
@@ -133,7 +152,10 @@ func (load *personalDataLoad) record(client int, p *person, op history.PersonalD
 	if err == nil {
 		op.Return = load.now()
 	}
-	if kind := holdfast.KindOf(err); err != nil && kind != holdfast.Unavailable && kind != holdfast.Unknown && kind != holdfast.Overloaded {
+	if kind := holdfast.KindOf(
+		err,
+	); err != nil && kind != holdfast.Unavailable && kind != holdfast.Unknown &&
+		kind != holdfast.Overloaded {
 		load.addError(fmt.Errorf("%s: %w", op.Kind, err))
 	}
 	load.mu.Lock()
@@ -158,36 +180,52 @@ func applyKeyResult(op *history.PersonalDataOp, key holdfast.PersonKey, err erro
 }
 
 func (load *personalDataLoad) put(lc *loadClient, p *person) {
-	load.record(lc.number, p, history.PersonalDataOp{Kind: history.PutKey, Value: keyPrefix(p.key.Wrapped[:])}, func(ctx context.Context, op *history.PersonalDataOp) error {
-		return applyKeyResult(op, p.key, plumbing.Of(load.Client).PutPersonKey(ctx, p.key))
-	})
+	load.record(
+		lc.number,
+		p,
+		history.PersonalDataOp{Kind: history.PutKey, Value: keyPrefix(p.key.Wrapped[:])},
+		func(ctx context.Context, op *history.PersonalDataOp) error {
+			return applyKeyResult(op, p.key, plumbing.Of(load.Client).PutPersonKey(ctx, p.key))
+		},
+	)
 }
 
 func (load *personalDataLoad) get(client int, p *person) {
-	load.record(client, p, history.PersonalDataOp{Kind: history.GetKey}, func(ctx context.Context, op *history.PersonalDataOp) error {
-		key, err := plumbing.Of(load.Client).PersonKey(ctx, p.hold, p.key.Salt)
-		return applyKeyResult(op, key, err)
-	})
+	load.record(
+		client,
+		p,
+		history.PersonalDataOp{Kind: history.GetKey},
+		func(ctx context.Context, op *history.PersonalDataOp) error {
+			key, err := plumbing.Of(load.Client).PersonKey(ctx, p.hold, p.key.Salt)
+			return applyKeyResult(op, key, err)
+		},
+	)
 }
 
 // getFromMember reads a key directly from one member, bypassing the client, to see what that member has stored.
 func (load *personalDataLoad) getFromMember(client int, p *person, member string) {
-	load.record(client, p, history.PersonalDataOp{Kind: history.GetKeyFromMember, Member: member}, func(ctx context.Context, op *history.PersonalDataOp) error {
-		ctx, cancel := context.WithTimeout(ctx, memberTimeout)
-		defer cancel()
-		answer, err := api.NewPersonsClient(load.conns[member]).Get(ctx, &api.GetPersonKeyRequest{Hold: p.hold[:], Salt: p.key.Salt[:]})
-		switch {
-		case err != nil:
-			return &holdfast.Error{Kind: holdfast.Unavailable, Message: "no answer from the member", Err: err}
-		case answer.GetErased():
-			op.Answer = history.AnswerErased
-		case len(answer.GetWrapped()) == 0:
-			op.Answer = history.AnswerNotFound
-		default:
-			op.Answer, op.Value = history.AnswerOK, keyPrefix(answer.GetWrapped())
-		}
-		return nil
-	})
+	load.record(
+		client,
+		p,
+		history.PersonalDataOp{Kind: history.GetKeyFromMember, Member: member},
+		func(ctx context.Context, op *history.PersonalDataOp) error {
+			ctx, cancel := context.WithTimeout(ctx, memberTimeout)
+			defer cancel()
+			answer, err := api.NewPersonsClient(load.conns[member]).
+				Get(ctx, &api.GetPersonKeyRequest{Hold: p.hold[:], Salt: p.key.Salt[:]})
+			switch {
+			case err != nil:
+				return &holdfast.Error{Kind: holdfast.Unavailable, Message: "no answer from the member", Err: err}
+			case answer.GetErased():
+				op.Answer = history.AnswerErased
+			case len(answer.GetWrapped()) == 0:
+				op.Answer = history.AnswerNotFound
+			default:
+				op.Answer, op.Value = history.AnswerOK, keyPrefix(answer.GetWrapped())
+			}
+			return nil
+		},
+	)
 }
 
 // erase erases a person's keys and data.
@@ -196,38 +234,58 @@ func (load *personalDataLoad) erase(lc *loadClient, p *person) {
 	p.erasureRequested = true
 	load.mu.Unlock()
 	load.eraseKey(lc.number, p)
-	load.record(lc.number, p, history.PersonalDataOp{Kind: history.WriteBlob}, func(ctx context.Context, _ *history.PersonalDataOp) error {
-		return plumbing.Of(load.Client).ErasePerson(ctx, load.event, p.hold)
-	})
+	load.record(
+		lc.number,
+		p,
+		history.PersonalDataOp{Kind: history.WriteBlob},
+		func(ctx context.Context, _ *history.PersonalDataOp) error {
+			return plumbing.Of(load.Client).ErasePerson(ctx, load.event, p.hold)
+		},
+	)
 }
 
 func (load *personalDataLoad) eraseKey(number int, p *person) {
-	load.record(number, p, history.PersonalDataOp{Kind: history.EraseKey}, func(ctx context.Context, op *history.PersonalDataOp) error {
-		f, err := plumbing.Of(load.Client).ErasePersons(ctx, []holdfast.HoldID{p.hold})
-		op.Members = len(f.Members)
-		for _, m := range f.Members {
-			if m.Err == nil {
-				op.Confirmed = append(op.Confirmed, m.Name)
+	load.record(
+		number,
+		p,
+		history.PersonalDataOp{Kind: history.EraseKey},
+		func(ctx context.Context, op *history.PersonalDataOp) error {
+			f, err := plumbing.Of(load.Client).ErasePersons(ctx, []holdfast.HoldID{p.hold})
+			op.Members = len(f.Members)
+			for _, m := range f.Members {
+				if m.Err == nil {
+					op.Confirmed = append(op.Confirmed, m.Name)
+				}
 			}
-		}
-		return err
-	})
+			return err
+		},
+	)
 }
 
 // write stores a new random value as p's personal data, and records the operation in the history.
 func (load *personalDataLoad) write(lc *loadClient, p *person) {
 	value := fmt.Sprintf("%d-%d", lc.number, lc.random.Uint64())
-	load.record(lc.number, p, history.PersonalDataOp{Kind: history.WriteBlob, Value: value}, func(ctx context.Context, _ *history.PersonalDataOp) error {
-		return plumbing.Of(load.Client).PutPerson(ctx, load.event, p.hold, []byte(value))
-	})
+	load.record(
+		lc.number,
+		p,
+		history.PersonalDataOp{Kind: history.WriteBlob, Value: value},
+		func(ctx context.Context, _ *history.PersonalDataOp) error {
+			return plumbing.Of(load.Client).PutPerson(ctx, load.event, p.hold, []byte(value))
+		},
+	)
 }
 
 func (load *personalDataLoad) read(lc *loadClient, p *person) {
-	load.record(lc.number, p, history.PersonalDataOp{Kind: history.ReadBlob}, func(ctx context.Context, op *history.PersonalDataOp) error {
-		blob, err := plumbing.Of(load.Client).Person(ctx, load.event, p.hold)
-		op.Value = string(blob)
-		return err
-	})
+	load.record(
+		lc.number,
+		p,
+		history.PersonalDataOp{Kind: history.ReadBlob},
+		func(ctx context.Context, op *history.PersonalDataOp) error {
+			blob, err := plumbing.Of(load.Client).Person(ctx, load.event, p.hold)
+			op.Value = string(blob)
+			return err
+		},
+	)
 }
 
 // Finish waits for all erasures to complete. It then reads every buyer's encryption key, both through the client and
@@ -248,7 +306,11 @@ func (load *personalDataLoad) Finish(ctx context.Context) (*history.History, err
 	if len(erased) > 0 {
 		f, err := plumbing.Of(load.Client).AwaitErasure(waitCtx, erased)
 		if err == nil && !f.Complete() {
-			err = fmt.Errorf("after all faults were healed, not every member completed the erasures within %v: %+v", eraseTimeout, f)
+			err = fmt.Errorf(
+				"after all faults were healed, not every member completed the erasures within %v: %+v",
+				eraseTimeout,
+				f,
+			)
 		}
 		if err != nil {
 			return h, errors.Join(err, load.close())

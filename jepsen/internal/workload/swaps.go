@@ -17,9 +17,24 @@ import (
 var swaps = Workload{
 	Name: "swaps",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
-		rules := eventspec.HoldRules{HoldTTLMs: 1500, PayWindowMs: 2000, ExtensionMs: 1000, SkipCoolDown: true, ManyOpenHolds: true, SeatsPerBuyer: 6}
+		rules := eventspec.HoldRules{
+			HoldTTLMs:     1500,
+			PayWindowMs:   2000,
+			ExtensionMs:   1000,
+			SkipCoolDown:  true,
+			ManyOpenHolds: true,
+			SeatsPerBuyer: 6,
+		}
 		n := 4 + int(e.Length.Seconds())
-		c, err := openEvent(ctx, e, "swaps", eventspec.Spec{HoldRules: rules, Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Rows: rows(n)}}})
+		c, err := openEvent(
+			ctx,
+			e,
+			"swaps",
+			eventspec.Spec{
+				HoldRules: rules,
+				Sections:  []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Rows: rows(n)}},
+			},
+		)
 		if err != nil {
 			return nil, err
 		}

@@ -91,16 +91,35 @@ type visitLoad struct {
 
 // startVisits opens the sale of an event that has a waiting room, and starts the simulated visitors. It calls
 // onAdmitted for each visitor who is admitted to the shop.
-func startVisits(ctx context.Context, e *Env, name string, seatRows []eventspec.Row, onAdmitted func(*visit)) (*visitLoad, error) {
+func startVisits(
+	ctx context.Context,
+	e *Env,
+	name string,
+	seatRows []eventspec.Row,
+	onAdmitted func(*visit),
+) (*visitLoad, error) {
 	ms := func(d time.Duration) uint32 { return uint32(d / time.Millisecond) }
-	rules := eventspec.QueueRules{Enabled: true, Ceiling: 40, SessionMs: 20_000, IdleMs: 5000, CallMs: 4000, OfferMs: 3000}
-	load := &visitLoad{http: &http.Client{Transport: e.Shop.Transport, Timeout: 10 * time.Second}, disputed: map[holdfast.OrderID]bool{}}
+	rules := eventspec.QueueRules{
+		Enabled:   true,
+		Ceiling:   40,
+		SessionMs: 20_000,
+		IdleMs:    5000,
+		CallMs:    4000,
+		OfferMs:   3000,
+	}
+	load := &visitLoad{
+		http:     &http.Client{Transport: e.Shop.Transport, Timeout: 10 * time.Second},
+		disputed: map[holdfast.OrderID]bool{},
+	}
 	if load.http.Transport == nil {
 		load.http.Transport = &http.Transport{MaxIdleConnsPerHost: 2 * visitorsMax}
 	}
 	if e.Shop.Beacon != nil && e.Seed%2 == 0 {
 		load.beacon = e.Shop.Beacon
-		rules.Beacon, rules.DrawMs, rules.FallbackMs = load.beacon.Beacon, time.Now().Add(3*time.Second).UnixMilli(), 30_000
+		rules.Beacon, rules.DrawMs, rules.FallbackMs = load.beacon.Beacon, time.Now().
+			Add(3*time.Second).
+			UnixMilli(),
+			30_000
 	}
 	var err error
 	load.eventLoad, err = openEvent(ctx, e, name, eventspec.Spec{
@@ -110,7 +129,9 @@ func startVisits(ctx context.Context, e *Env, name string, seatRows []eventspec.
 			PayAgainMs: ms(payWindow), AutoCaptureWindowMs: ms(payWindow),
 			Promos: []eventspec.Promo{{Code: eventspec.PromoOf(promoCode), Bps: 1000}}},
 		Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Rows: seatRows}},
-		Prices:   eventspec.Prices{Types: []eventspec.PriceType{{Name: "adult"}, {Name: "child", TierMinor: []int64{price / 2}}}},
+		Prices: eventspec.Prices{
+			Types: []eventspec.PriceType{{Name: "adult"}, {Name: "child", TierMinor: []int64{price / 2}}},
+		},
 	})
 	if err != nil {
 		return nil, err
@@ -174,8 +195,12 @@ type visit struct {
 func (load *visitLoad) visit(number int, onAdmitted func(*visit)) {
 	ctx, cancel := context.WithTimeout(context.Background(), 40*time.Second)
 	defer cancel()
-	v := &visit{visitLoad: load, ctx: ctx, random: rand.New(rand.NewPCG(load.Seed, uint64(load.Round)<<40|uint64(number)<<8|7)),
-		record: history.Visit{Number: number, QueueNumber: -1, Began: load.now()}}
+	v := &visit{
+		visitLoad: load,
+		ctx:       ctx,
+		random:    rand.New(rand.NewPCG(load.Seed, uint64(load.Round)<<40|uint64(number)<<8|7)),
+		record:    history.Visit{Number: number, QueueNumber: -1, Began: load.now()},
+	}
 	address := fmt.Sprintf("10.%d.%d.%d", number>>16&0xFF, number>>8&0xFF, number&0xFF)
 	v.Visitor = load.newVisitor(load.http, number, address)
 	if v.joinAndWait() {
@@ -201,7 +226,8 @@ func (v *visit) retry(f func(context.Context) error) error {
 		err := f(ctx)
 		cancel()
 		var refused *visitor.APIError
-		temporary := !errors.As(err, &refused) || refused.Status >= 500 || refused.Status == http.StatusTooManyRequests ||
+		temporary := !errors.As(err, &refused) || refused.Status >= 500 ||
+			refused.Status == http.StatusTooManyRequests ||
 			refused.Status == http.StatusNotFound && v.record.QueueNumber < 0 // the frontend may not know the event yet
 		if err == nil || !temporary || v.ctx.Err() != nil || v.shouldStop() {
 			if err != nil {
@@ -237,14 +263,23 @@ func (v *visit) joinAndWait() bool {
 		case 1:
 			v.holdTooEarly()
 		}
-		time.Sleep(min(max(time.Duration(entry.NextPollMs)*time.Millisecond, 50*time.Millisecond), 500*time.Millisecond))
+		time.Sleep(
+			min(max(time.Duration(entry.NextPollMs)*time.Millisecond, 50*time.Millisecond), 500*time.Millisecond),
+		)
 		entry, err = poll(v.Visitor.QueueEntry)
 	}
 	return err == nil && entry.State == holdfast.EntryAdmitted.String()
 }
 
 func (v *visit) recordPoll(call time.Duration, p visitor.QueueEntry) {
-	one := history.Poll{Visit: v.record.Number, Call: call, Return: v.now(), QueueNumber: int64(p.Number), Position: -1, State: p.State}
+	one := history.Poll{
+		Visit:       v.record.Number,
+		Call:        call,
+		Return:      v.now(),
+		QueueNumber: int64(p.Number),
+		Position:    -1,
+		State:       p.State,
+	}
 	if p.Position != nil {
 		one.Position = int64(*p.Position)
 	}
@@ -277,7 +312,14 @@ func (v *visit) holdTooEarly() {
 	ref := entryRef(v.event, visitor.QueueEntry{}, v.record.Key)
 	ctx, cancel := context.WithTimeout(v.ctx, time.Second)
 	defer cancel()
-	if _, err := v.Client.Hold(ctx, client.HoldRequest{Event: v.event, Buyer: ref.Key.Buyer(), Selections: []client.Selection{client.Best{Count: 1, AllowSplit: true}}}); err == nil {
+	if _, err := v.Client.Hold(
+		ctx,
+		client.HoldRequest{
+			Event:      v.event,
+			Buyer:      ref.Key.Buyer(),
+			Selections: []client.Selection{client.Best{Count: 1, AllowSplit: true}},
+		},
+	); err == nil {
 		v.addError(fmt.Errorf("visitor %d holds seats without having been admitted", v.record.Number))
 	}
 }
@@ -345,7 +387,8 @@ func (load *visitLoad) checkLateAdmission(ctx context.Context) error {
 		return fmt.Errorf("resume the queue after all faults were healed: %w", err)
 	}
 	key := draw.Leaf(load.event.ID, holdfast.QueueKey{1})
-	joined, err := plumbing.Of(load.Client).Submit(ctx, load.event, &command.JoinBatch{Count: 1, Root: draw.Leaf(load.event.ID, key)})
+	joined, err := plumbing.Of(load.Client).
+		Submit(ctx, load.event, &command.JoinBatch{Count: 1, Root: draw.Leaf(load.event.ID, key)})
 	if errors.Is(err, holdfast.QueueEnded) {
 		return nil
 	} else if err != nil {
@@ -362,7 +405,13 @@ func (load *visitLoad) checkLateAdmission(ctx context.Context) error {
 			return nil // no admission is expected if the event is sold out or the draw never took place
 		}
 		if ctx.Err() != nil {
-			return fmt.Errorf("a visitor who joined after all faults were healed is not admitted: %w: position %d, served %d: %+v", err, turn.Position, turn.CalledUpTo, q.QueueSummary)
+			return fmt.Errorf(
+				"a visitor who joined after all faults were healed is not admitted: %w: position %d, served %d: %+v",
+				err,
+				turn.Position,
+				turn.CalledUpTo,
+				q.QueueSummary,
+			)
 		}
 		time.Sleep(500 * time.Millisecond)
 	}
@@ -375,7 +424,15 @@ func (load *visitLoad) drawRecord(ctx context.Context) (*history.Draw, error) {
 		return nil, err
 	}
 	hash := func(b [32]byte) string { return hex.EncodeToString(b[:]) }
-	d := &history.Draw{Event: r.Event, PublishedCommitment: load.commitment, Commitment: hash(r.Commitment), Secret: hash(r.Secret), Chain: hash(r.Chain), Seed: hash(r.Seed), Cohort: r.Participants}
+	d := &history.Draw{
+		Event:               r.Event,
+		PublishedCommitment: load.commitment,
+		Commitment:          hash(r.Commitment),
+		Secret:              hash(r.Secret),
+		Chain:               hash(r.Chain),
+		Seed:                hash(r.Seed),
+		Cohort:              r.Participants,
+	}
 	if r.Round != nil {
 		d.Beacon = load.beacon.Signature(r.Round.Round)
 	}
@@ -389,7 +446,8 @@ func (load *visitLoad) awaitSettled(ctx context.Context) bool {
 	defer cancel()
 	for ctx.Err() == nil {
 		e, err := load.Client.Event(ctx, load.event)
-		if err == nil && e.Total.Held+e.Total.Paying == 0 && !load.hasPendingEffects(ctx) && !load.hasUnpaidOrders(ctx) {
+		if err == nil && e.Total.Held+e.Total.Paying == 0 && !load.hasPendingEffects(ctx) &&
+			!load.hasUnpaidOrders(ctx) {
 			return true
 		}
 		time.Sleep(200 * time.Millisecond)
@@ -434,8 +492,19 @@ func Charges(entries []sandbox.PaymentSummary) (all []history.Charge, err error)
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, history.Charge{Payment: e.Payment, Event: key.Event, Hold: key.Hold, Attempt: int(key.Attempt), Status: e.Status,
-			Captured: e.CapturedMinor, Refunded: e.RefundedMinor, Disputed: e.DisputedMinor})
+		all = append(
+			all,
+			history.Charge{
+				Payment:  e.Payment,
+				Event:    key.Event,
+				Hold:     key.Hold,
+				Attempt:  int(key.Attempt),
+				Status:   e.Status,
+				Captured: e.CapturedMinor,
+				Refunded: e.RefundedMinor,
+				Disputed: e.DisputedMinor,
+			},
+		)
 	}
 	return all, nil
 }

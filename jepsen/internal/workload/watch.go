@@ -18,7 +18,15 @@ var watch = Workload{
 	Name: "watch",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
 		rules := eventspec.HoldRules{HoldTTLMs: 2000, PayWindowMs: 2000, SkipCoolDown: true}
-		c, err := openEvent(ctx, e, "watch", eventspec.Spec{HoldRules: rules, Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Rows: rows(4)}}})
+		c, err := openEvent(
+			ctx,
+			e,
+			"watch",
+			eventspec.Spec{
+				HoldRules: rules,
+				Sections:  []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Rows: rows(4)}},
+			},
+		)
 		if err != nil {
 			return nil, err
 		}
@@ -105,7 +113,15 @@ func (w *watcher) run() {
 			if err != nil {
 				break
 			}
-			change := history.Change{Watcher: w.number, First: from == 0, At: w.load.now(), Revision: c.Revision, Full: c.Full, Seats: clone(c.Seats), States: slices.Clone(c.SeatStates)}
+			change := history.Change{
+				Watcher:  w.number,
+				First:    from == 0,
+				At:       w.load.now(),
+				Revision: c.Revision,
+				Full:     c.Full,
+				Seats:    clone(c.Seats),
+				States:   slices.Clone(c.SeatStates),
+			}
 			if c.Full {
 				change.Seats, change.States = nil, slices.Clone(c.States)
 			}

@@ -44,7 +44,21 @@ type Job interface {
 }
 
 func All() []Workload {
-	return []Workload{seats, expiry, bestAvailable, generalAdmission, limits, swaps, organizer, watch, personalData, queue, checkout, boxOffice, directSale}
+	return []Workload{
+		seats,
+		expiry,
+		bestAvailable,
+		generalAdmission,
+		limits,
+		swaps,
+		organizer,
+		watch,
+		personalData,
+		queue,
+		checkout,
+		boxOffice,
+		directSale,
+	}
 }
 
 // Env holds the connections and settings that a workload needs to run.
@@ -134,9 +148,20 @@ func openEvent(ctx context.Context, e *Env, name string, spec eventspec.Spec) (*
 	}
 	r := spec.HoldRules.WithDefaults()
 	c := &eventLoad{Env: e, event: applied.EventRef, head: history.Head{
-		Workload: name, Seed: e.Seed, Began: e.Began, Length: e.Length, Layout: layoutOf(spec), ManyHolds: r.ManyOpenHolds, SeatsPerBuyer: int(r.SeatsPerBuyer),
-		HoldTTL: milliseconds(r.HoldTTLMs), PayWindow: milliseconds(r.PayWindowMs), CoolDown: milliseconds(r.CoolDownMs),
-		Extension: milliseconds(r.ExtensionMs), Price: spec.Tiers[0].PriceMinor, // all tiers have the same price
+		Workload:      name,
+		Seed:          e.Seed,
+		Began:         e.Began,
+		Length:        e.Length,
+		Layout:        layoutOf(spec),
+		ManyHolds:     r.ManyOpenHolds,
+		SeatsPerBuyer: int(r.SeatsPerBuyer),
+		HoldTTL: milliseconds(
+			r.HoldTTLMs,
+		),
+		PayWindow: milliseconds(r.PayWindowMs),
+		CoolDown:  milliseconds(r.CoolDownMs),
+		Extension: milliseconds(r.ExtensionMs),
+		Price:     spec.Tiers[0].PriceMinor, // all tiers have the same price
 	}}
 	if r.SkipCoolDown {
 		c.head.CoolDown = 0
@@ -150,7 +175,16 @@ func milliseconds(n uint32) time.Duration { return time.Duration(n) * time.Milli
 func layoutOf(spec eventspec.Spec) (layout history.Layout) {
 	first := holdfast.SeatIndex(0)
 	add := func(count int, section int, tier holdfast.TierIndex, general bool) {
-		layout = append(layout, history.UnitBlock{First: first, Count: count, Section: holdfast.SectionIndex(section), Tier: tier, General: general})
+		layout = append(
+			layout,
+			history.UnitBlock{
+				First:   first,
+				Count:   count,
+				Section: holdfast.SectionIndex(section),
+				Tier:    tier,
+				General: general,
+			},
+		)
 		first += holdfast.SeatIndex(count)
 	}
 	for i, s := range spec.Sections {
@@ -175,7 +209,11 @@ func rows(n int) (all []eventspec.Row) {
 
 // rulesWithoutExpiry returns event rules with such long deadlines that no hold expires during the run.
 func rulesWithoutExpiry() eventspec.HoldRules {
-	return eventspec.HoldRules{HoldTTLMs: eventspec.DurationMsMax, PayWindowMs: eventspec.DurationMsMax, SkipCoolDown: true}
+	return eventspec.HoldRules{
+		HoldTTLMs:    eventspec.DurationMsMax,
+		PayWindowMs:  eventspec.DurationMsMax,
+		SkipCoolDown: true,
+	}
 }
 
 // A loadClient is one of the simulated clients that send a workload's commands.
@@ -190,7 +228,11 @@ type loadClient struct {
 
 func (c *eventLoad) startClients(n int, act func(*loadClient)) {
 	for i := range n {
-		lc := &loadClient{eventLoad: c, number: i + 1, random: rand.New(rand.NewPCG(c.Seed, uint64(c.Round)<<32|uint64(i)))}
+		lc := &loadClient{
+			eventLoad: c,
+			number:    i + 1,
+			random:    rand.New(rand.NewPCG(c.Seed, uint64(c.Round)<<32|uint64(i))),
+		}
 		c.clients.Go(func() {
 			for !lc.shouldStop() {
 				act(lc)
@@ -298,7 +340,8 @@ func (lc *loadClient) resend(operations []history.Operation, cmds []command.Comm
 		return // without an answer there is nothing to compare
 	}
 	for i := range results {
-		if r := &results[i]; r.Outcome != operations[i].Outcome && r.Outcome != holdfast.CommandExpired || r.Outcome == operations[i].Outcome && !r.Repeated {
+		if r := &results[i]; r.Outcome != operations[i].Outcome && r.Outcome != holdfast.CommandExpired ||
+			r.Outcome == operations[i].Outcome && !r.Repeated {
 			lc.addError(fmt.Errorf("client %d: %s was answered %s, and when repeated %s (marked as repeated: %v)",
 				lc.number, operations[i].Command, operations[i].Outcome, r.Outcome, r.Repeated))
 		}
@@ -306,7 +349,9 @@ func (lc *loadClient) resend(operations []history.Operation, cmds []command.Comm
 }
 
 func (lc *loadClient) applyResult(o *history.Operation, r *conn.Result) {
-	o.Return, o.Outcome, o.Repeated, o.Unavailable, o.Deadline, o.LogPosition = lc.now(), r.Outcome, r.Repeated, clone(r.Unavailable), r.Deadline, r.LogPosition
+	o.Return, o.Outcome, o.Repeated, o.Unavailable, o.Deadline, o.LogPosition = lc.now(), r.Outcome, r.Repeated, clone(
+		r.Unavailable,
+	), r.Deadline, r.LogPosition
 	o.Amount = r.Amount.AmountMinor
 	if o.Selection != nil && r.Outcome == holdfast.OK {
 		o.Seats = clone(r.Seats)

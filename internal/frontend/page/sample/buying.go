@@ -7,8 +7,18 @@ import (
 
 // Seats returns a sample seat map for a visitor who has been admitted.
 func Seats() page.SeatsView {
-	return page.SeatsView{Frame: frame(), Event: Head(), Sale: open(), Tiers: Tiers(), Sections: Sections(), Revision: 90_211, PerHold: 6, RemainingLimit: -1,
-		SessionRemainingMs: 840_000, Request: page.SeatRequest{Count: 2, Tier: holdfast.AnyTier, Section: holdfast.AnySection}}
+	return page.SeatsView{
+		Frame:              frame(),
+		Event:              Head(),
+		Sale:               open(),
+		Tiers:              Tiers(),
+		Sections:           Sections(),
+		Revision:           90_211,
+		PerHold:            6,
+		RemainingLimit:     -1,
+		SessionRemainingMs: 840_000,
+		Request:            page.SeatRequest{Count: 2, Tier: holdfast.AnyTier, Section: holdfast.AnySection},
+	}
 }
 
 func bill() page.Bill {
@@ -18,10 +28,23 @@ func bill() page.Bill {
 
 // Checkout returns a sample checkout page with a fee and a tax.
 func Checkout() page.CheckoutView {
-	return page.CheckoutView{Frame: frame(), Event: Head(), Hold: hold(), Bill: bill(),
-		Pay: page.Pay{Provider: "sandbox", PublishableKey: "pk_test_sample", TestMode: true, SandboxURL: "http://127.0.0.1:12111",
-			FormMethods: []string{"card", "link"},
-			Methods:     []page.SandboxMethod{{ID: "pm_card_visa", Text: "A card that pays"}, {ID: "pm_card_declined", Text: "A card that is declined"}}}}
+	return page.CheckoutView{
+		Frame: frame(),
+		Event: Head(),
+		Hold:  hold(),
+		Bill:  bill(),
+		Pay: page.Pay{
+			Provider:       "sandbox",
+			PublishableKey: "pk_test_sample",
+			TestMode:       true,
+			SandboxURL:     "http://127.0.0.1:12111",
+			FormMethods:    []string{"card", "link"},
+			Methods: []page.SandboxMethod{
+				{ID: "pm_card_visa", Text: "A card that pays"},
+				{ID: "pm_card_declined", Text: "A card that is declined"},
+			},
+		},
+	}
 }
 
 func buying() []State {
@@ -35,7 +58,10 @@ func buying() []State {
 			v.Notice = &page.Notice{Kind: page.NoticeSuccess, Text: "These seats are reserved for you."}
 		}),
 		seatMap("refused", func(v *page.SeatsView) {
-			v.Notice = &page.Notice{Kind: page.NoticeRefusal, Text: "These seats are not available at the moment. Some may become available again."}
+			v.Notice = &page.Notice{
+				Kind: page.NoticeRefusal,
+				Text: "These seats are not available at the moment. Some may become available again.",
+			}
 		}),
 		seatMap("read-only", func(v *page.SeatsView) { v.ReadOnly = true }),
 		checkout("details", func(*page.CheckoutView) {}),
@@ -43,33 +69,64 @@ func buying() []State {
 			for i := range v.Hold.Seats {
 				v.Hold.Seats[i].PriceType, v.Hold.Seats[i].Choices = PriceTypes()[i].Name, PriceTypes()
 			}
-			v.LineItems = append([]page.LineItem{{Text: "Stalls, Adult", Count: 1, Amount: euros(8900)}, {Text: "Stalls, Child", Count: 1, Amount: euros(4500)}}, v.LineItems[1:]...)
+			v.LineItems = append(
+				[]page.LineItem{
+					{Text: "Stalls, Adult", Count: 1, Amount: euros(8900)},
+					{Text: "Stalls, Child", Count: 1, Amount: euros(4500)},
+				},
+				v.LineItems[1:]...)
 			v.Total, v.TaxIncluded = euros(13_800), euros(903)
 		}),
 		checkout("questions", func(v *page.CheckoutView) {
 			v.Extras = []page.Extra{{Field: "extra-7", Name: "Parking", Price: euros(800), Max: 2}, {Name: "Programme"}}
 			v.Questions = []page.QuestionGroup{
 				{Ticket: 1, Seat: h.Seats[0], Questions: []page.Question{
-					{Field: "answers.guest.1", Label: "Name of the guest", Required: true, Error: "Please answer this question."},
-					{Field: "answers.meal.1", Label: "Meal", Choices: []string{"Fish", "Vegetarian"}, Value: "Fish"}}},
-				{Questions: []page.Question{{Field: "answers.terms", Label: "I accept the terms", Consent: true, Required: true}}}}
+					{
+						Field:    "answers.guest.1",
+						Label:    "Name of the guest",
+						Required: true,
+						Error:    "Please answer this question.",
+					},
+					{Field: "answers.meal.1", Label: "Meal", Choices: []string{"Fish", "Vegetarian"}, Value: "Fish"},
+				}},
+				{
+					Questions: []page.Question{
+						{Field: "answers.terms", Label: "I accept the terms", Consent: true, Required: true},
+					},
+				},
+			}
 		}),
 		checkout("wrong", func(v *page.CheckoutView) {
 			v.Mail, v.Promo = "nobody", "SPRNG"
-			v.Errors = map[string]string{"mail": "Please enter a valid email address.", "name": "Please enter your name.", "promo": "This promo code is not valid."}
+			v.Errors = map[string]string{
+				"mail":  "Please enter a valid email address.",
+				"name":  "Please enter your name.",
+				"promo": "This promo code is not valid.",
+			}
 		}),
 		checkout("promo", func(v *page.CheckoutView) {
 			v.Mail, v.Name, v.Promo, v.PromoOK, v.Total = "ada@example.org", "Ada", "SPRING", true, euros(16_420)
 			v.TaxIncluded = euros(1074)
-			v.LineItems = append(v.LineItems[:1:1], page.LineItem{Text: "Promotion SPRING", Amount: euros(-1780)}, v.LineItems[1])
+			v.LineItems = append(
+				v.LineItems[:1:1],
+				page.LineItem{Text: "Promotion SPRING", Amount: euros(-1780)},
+				v.LineItems[1],
+			)
 		}),
-		checkout("stripe", func(v *page.CheckoutView) { v.Pay = page.Pay{Provider: "stripe", PublishableKey: "pk_live_sample"} }),
+		checkout(
+			"stripe",
+			func(v *page.CheckoutView) { v.Pay = page.Pay{Provider: "stripe", PublishableKey: "pk_live_sample"} },
+		),
 		checkout("free", func(v *page.CheckoutView) { v.Pay, v.Bill = page.Pay{}, page.Bill{Total: euros(0)} }),
 		checkout("paying-sandbox", func(v *page.CheckoutView) {
 			v.State, v.Pay.ClientSecret, v.Pay.ReturnURL = page.CheckoutPaying, "pi_1_secret_2", "/e/moonlight/checkout"
 		}),
 		checkout("paying-stripe", func(v *page.CheckoutView) {
-			v.State, v.Pay = page.CheckoutPaying, page.Pay{Provider: "stripe", PublishableKey: "pk_live_sample", ClientSecret: "pi_1_secret_2"}
+			v.State, v.Pay = page.CheckoutPaying, page.Pay{
+				Provider:       "stripe",
+				PublishableKey: "pk_live_sample",
+				ClientSecret:   "pi_1_secret_2",
+			}
 		}),
 		checkout("paying", func(v *page.CheckoutView) { v.State = page.CheckoutPaying }),
 		checkout("closing", func(v *page.CheckoutView) { v.State = page.CheckoutClosing }),

@@ -11,7 +11,9 @@ import (
 // QR returns a placeholder SVG that looks like a QR code but encodes nothing.
 func QR() []byte {
 	var b strings.Builder
-	b.WriteString(`<svg xmlns="http://www.w3.org/2000/svg" viewBox="-1 -1 27 27" shape-rendering="crispEdges"><path d="`)
+	b.WriteString(
+		`<svg xmlns="http://www.w3.org/2000/svg" viewBox="-1 -1 27 27" shape-rendering="crispEdges"><path d="`,
+	)
 	for i, mix := 0, uint32(7); i < 625; i++ {
 		if mix = mix*1664525 + 1013904223; mix>>31 == 1 && !inCornerMarker(i%25, i/25, 8) {
 			fmt.Fprintf(&b, "M%d %dh1v1h-1z", i%25, i/25)
@@ -30,11 +32,29 @@ func inCornerMarker(x, y, size int) bool {
 
 // Order returns a sample page of a paid order with its tickets.
 func Order() page.OrderView {
-	v := page.OrderView{Frame: frame(), Event: Head(), Order: holdfast.OrderID{0x12, 0x34, 15: 0xff}, Mail: "a…@example.org", MailAgain: "/o/evt_7-12/mail?t=x", BoughtMs: instant,
-		Code: 1_234_567_890, Bill: bill(), Refunded: euros(0), FailedRefund: euros(0)}
+	v := page.OrderView{
+		Frame:        frame(),
+		Event:        Head(),
+		Order:        holdfast.OrderID{0x12, 0x34, 15: 0xff},
+		Mail:         "a…@example.org",
+		MailAgain:    "/o/evt_7-12/mail?t=x",
+		BoughtMs:     instant,
+		Code:         1_234_567_890,
+		Bill:         bill(),
+		Refunded:     euros(0),
+		FailedRefund: euros(0),
+	}
 	for i, s := range seats() {
 		s.Price = euros(9100) // with its fee
-		v.Tickets = append(v.Tickets, page.Ticket{Seat: s, Name: fmt.Sprint(v.Code, "-", i+1), Code: fmt.Sprintf("MS27-%d4F2-9KQ", i+7), QR: QR()})
+		v.Tickets = append(
+			v.Tickets,
+			page.Ticket{
+				Seat: s,
+				Name: fmt.Sprint(v.Code, "-", i+1),
+				Code: fmt.Sprintf("MS27-%d4F2-9KQ", i+7),
+				QR:   QR(),
+			},
+		)
 	}
 	return v
 }
@@ -55,7 +75,10 @@ func orders() []State {
 			}
 		}),
 		order("unpaid", func(v *page.OrderView) {
-			v.State, v.PayAgain, v.PayAgainRemainingMs = page.OrderUnpaid, &page.Link{Text: "Pay again", URL: "/o/ord_12340000000000000000000000000000ff/pay?t=1"}, 3_500_000
+			v.State, v.PayAgain, v.PayAgainRemainingMs = page.OrderUnpaid, &page.Link{
+				Text: "Pay again",
+				URL:  "/o/ord_12340000000000000000000000000000ff/pay?t=1",
+			}, 3_500_000
 			invalidate(v, "Not paid")
 		}),
 		order("refunded", func(v *page.OrderView) {
@@ -68,7 +91,9 @@ func orders() []State {
 		}),
 		order("partly-refunded", func(v *page.OrderView) {
 			v.Refunded, v.NewTotal, v.Tickets[1].InvalidReason = euros(9100), euros(9100), "Refunded"
-			v.Changes = []page.Change{{AtMs: instant, Text: "Refund: Stalls centre, row F, seat 13", Amount: euros(-9100)}}
+			v.Changes = []page.Change{
+				{AtMs: instant, Text: "Refund: Stalls centre, row F, seat 13", Amount: euros(-9100)},
+			}
 		}),
 		order("cancelled", func(v *page.OrderView) { v.State = page.OrderCancelled; invalidate(v, "Cancelled") }),
 		order("disputed", func(v *page.OrderView) { v.State = page.OrderDisputed; invalidate(v, "Payment disputed") }),
@@ -77,15 +102,28 @@ func orders() []State {
 
 func otherPages() []State {
 	waitlist := variants("waitlist-", (*page.Pages).Waitlist, func() page.WaitlistView {
-		return page.WaitlistView{Frame: frame(), Event: Head(), Sale: page.Sale{State: holdfast.SaleOpen, Total: 2840}, Tiers: Tiers(), Sections: Sections(), PerHold: 6,
-			Joinable: true, Length: 41, NeedsMail: true, Request: page.SeatRequest{Count: 2, Tier: holdfast.AnyTier, Section: holdfast.AnySection}}
+		return page.WaitlistView{
+			Frame:     frame(),
+			Event:     Head(),
+			Sale:      page.Sale{State: holdfast.SaleOpen, Total: 2840},
+			Tiers:     Tiers(),
+			Sections:  Sections(),
+			PerHold:   6,
+			Joinable:  true,
+			Length:    41,
+			NeedsMail: true,
+			Request:   page.SeatRequest{Count: 2, Tier: holdfast.AnyTier, Section: holdfast.AnySection},
+		}
 	})
 	h, busy := hold(), frame()
 	busy.Back, busy.Refresh = &page.Link{Text: "Back to the shop", URL: "https://shop.example/"}, 5
 	return []State{
 		waitlist("sold-out", func(*page.WaitlistView) {}),
 		waitlist("more-coming", func(v *page.WaitlistView) { v.Sale.MoreMs, v.Sale.Zone = instant, Head().Zone }),
-		waitlist("all-reserved", func(v *page.WaitlistView) { v.Sale.Held, v.Sale.Paying, v.ReservedUntilMs = 12, 3, instant }),
+		waitlist(
+			"all-reserved",
+			func(v *page.WaitlistView) { v.Sale.Held, v.Sale.Paying, v.ReservedUntilMs = 12, 3, instant },
+		),
 		waitlist("joined", func(v *page.WaitlistView) { v.Joined, v.AheadKnown, v.Ahead = true, true, 7 }),
 		waitlist("next", func(v *page.WaitlistView) { v.Joined, v.AheadKnown = true, true }),
 		waitlist("joined-unknown", func(v *page.WaitlistView) { v.Joined = true }),

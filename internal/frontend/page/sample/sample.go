@@ -47,11 +47,21 @@ func frame() page.Frame { return page.Frame{Nonce: Nonce, CSRF: CSRF} }
 
 // Head returns the event that all sample pages show.
 func Head() page.EventHead {
-	return page.EventHead{Name: "moonlight", Title: "Moonlight Serenade", When: "Saturday, 12 June 2027, 20:00", Doors: "19:00", Where: "Old Theatre, Harbour Street 4, Bristol",
-		Zone: time.FixedZone("BST", 3600), Picture: &page.Picture{URL: "/e/moonlight/picture?v=0011", Width: 1600, Height: 900},
+	return page.EventHead{
+		Name:  "moonlight",
+		Title: "Moonlight Serenade",
+		When:  "Saturday, 12 June 2027, 20:00",
+		Doors: "19:00",
+		Where: "Old Theatre, Harbour Street 4, Bristol",
+		Zone: time.FixedZone(
+			"BST",
+			3600,
+		),
+		Picture: &page.Picture{URL: "/e/moonlight/picture?v=0011", Width: 1600, Height: 900},
 		About: func() template.HTML {
 			return "<p>An evening with the <em>Harbour Orchestra</em>: Miller, Ellington, and a late set on the terrace.</p>"
-		}}
+		},
+	}
 }
 
 func euros(minor int64) holdfast.Money { return holdfast.Money{AmountMinor: minor, Currency: "eur"} }
@@ -71,25 +81,76 @@ func soon() page.Sale {
 // Tiers returns the price categories of the sample event.
 func Tiers() []page.Tier {
 	return []page.Tier{
-		{Index: 0, Name: "Stalls", Price: euros(8900), Free: 312, Total: 900, Step: "Early bird", StepUntilMs: instant, Zone: Head().Zone, Others: PriceTypes()[1:]}, {Index: 1, Name: "Circle", Price: euros(6400), Free: 492, Total: 1100},
-		{Index: 2, Name: "Balcony", Price: euros(3900), Free: 0, Total: 440}, {Index: 3, Name: "Standing", Price: euros(4500), Free: 400, Total: 400},
+		{
+			Index:       0,
+			Name:        "Stalls",
+			Price:       euros(8900),
+			Free:        312,
+			Total:       900,
+			Step:        "Early bird",
+			StepUntilMs: instant,
+			Zone:        Head().Zone,
+			Others:      PriceTypes()[1:],
+		},
+		{Index: 1, Name: "Circle", Price: euros(6400), Free: 492, Total: 1100},
+		{
+			Index: 2,
+			Name:  "Balcony",
+			Price: euros(3900),
+			Free:  0,
+			Total: 440,
+		},
+		{Index: 3, Name: "Standing", Price: euros(4500), Free: 400, Total: 400},
 	}
 }
 
 // PriceTypes returns sample prices by kind of buyer, such as adult and child, for the "Stalls" tier.
 func PriceTypes() []page.PriceType {
-	return []page.PriceType{{Index: 0, Name: "Adult", Price: euros(8900)}, {Index: 1, Name: "Child", Price: euros(4500)}}
+	return []page.PriceType{
+		{Index: 0, Name: "Adult", Price: euros(8900)},
+		{Index: 1, Name: "Child", Price: euros(4500)},
+	}
 }
 
 // Sections returns the sections of the sample venue.
 func Sections() []page.Section {
 	section := func(i int, name string, tier int, price int64, free, total int, general bool) page.Section {
-		return page.Section{Index: holdfast.SectionIndex(i), Name: name, Tier: holdfast.TierIndex(tier), From: euros(price), To: euros(price), Free: free, Total: total, General: general}
+		return page.Section{
+			Index:   holdfast.SectionIndex(i),
+			Name:    name,
+			Tier:    holdfast.TierIndex(tier),
+			From:    euros(price),
+			To:      euros(price),
+			Free:    free,
+			Total:   total,
+			General: general,
+		}
 	}
 	return []page.Section{
-		section(0, "Stalls left", 0, 8900, 92, 260, false), section(1, "Stalls centre", 0, 8900, 120, 380, false), section(2, "Stalls right", 0, 8900, 100, 260, false),
-		section(3, "Circle left", 1, 6400, 140, 330, false), section(4, "Circle centre", 1, 6400, 212, 440, false), section(5, "Circle right", 1, 6400, 140, 330, false),
-		section(6, "Balcony", 2, 3900, 0, 440, false), section(7, "Standing", 3, 4500, 400, 400, true),
+		section(
+			0,
+			"Stalls left",
+			0,
+			8900,
+			92,
+			260,
+			false,
+		),
+		section(1, "Stalls centre", 0, 8900, 120, 380, false),
+		section(2, "Stalls right", 0, 8900, 100, 260, false),
+		section(
+			3,
+			"Circle left",
+			1,
+			6400,
+			140,
+			330,
+			false,
+		),
+		section(4, "Circle centre", 1, 6400, 212, 440, false),
+		section(5, "Circle right", 1, 6400, 140, 330, false),
+		section(6, "Balcony", 2, 3900, 0, 440, false),
+		section(7, "Standing", 3, 4500, 400, 400, true),
 	}
 }
 
@@ -101,12 +162,22 @@ func seats() []page.Seat {
 }
 
 func hold() page.Hold {
-	return page.Hold{ID: "hold_7_00112233445566778899aabbccddeeff", State: holdfast.HoldHeld, Seats: seats(), Total: euros(17800), RemainingMs: 252_000}
+	return page.Hold{
+		ID:          "hold_7_00112233445566778899aabbccddeeff",
+		State:       holdfast.HoldHeld,
+		Seats:       seats(),
+		Total:       euros(17800),
+		RemainingMs: 252_000,
+	}
 }
 
 // DrawFacts returns sample data about the waiting room's lottery, from before or after the draw.
 func DrawFacts(drawn bool) *page.Draw {
-	d := &page.Draw{Commit: "5b6f0e6e2f5c0d1d2f2f6a3c9f2f1f0f8d1d7a3a4b5c6d7e8f90a1b2c3d4e5f6", AtInMs: 754_000, AtMs: instant}
+	d := &page.Draw{
+		Commit: "5b6f0e6e2f5c0d1d2f2f6a3c9f2f1f0f8d1d7a3a4b5c6d7e8f90a1b2c3d4e5f6",
+		AtInMs: 754_000,
+		AtMs:   instant,
+	}
 	if drawn {
 		d.Frozen, d.Drawn, d.Entries, d.AtInMs = true, true, 48_211, 0
 		d.Root = "0f1e2d3c4b5a69788796a5b4c3d2e1f00f1e2d3c4b5a69788796a5b4c3d2e1f0"
@@ -119,19 +190,45 @@ func DrawFacts(drawn bool) *page.Draw {
 func joinOpen() page.JoinForm { return page.JoinForm{Open: true} }
 
 func shop() []State {
-	second := page.ListedEvent{EventHead: Head(), Sale: page.Sale{State: holdfast.SaleOpen, Total: 900}, From: euros(3900)}
+	second := page.ListedEvent{
+		EventHead: Head(),
+		Sale:      page.Sale{State: holdfast.SaleOpen, Total: 900},
+		From:      euros(3900),
+	}
 	second.Name, second.When = "moonlight-2", "Sunday, 13 June 2027, 20:00"
-	derby := page.EventHead{Name: "derby", Title: "City Derby", When: "Monday, 3 May 2027, 19:30", Where: "North Ground"}
+	derby := page.EventHead{
+		Name:  "derby",
+		Title: "City Derby",
+		When:  "Monday, 3 May 2027, 19:30",
+		Where: "North Ground",
+	}
 	opera := page.EventHead{Name: "opera", Title: "The Magic Flute"}
 	shows := []page.ListedShow{
 		{EventHead: derby, Dates: []page.ListedEvent{{EventHead: derby, Sale: soon(), From: euros(1500)}}},
 		{EventHead: Head(), Dates: []page.ListedEvent{{EventHead: Head(), Sale: open(), From: euros(3900)}, second}},
-		{EventHead: opera, Dates: []page.ListedEvent{{EventHead: opera, Sale: page.Sale{State: holdfast.SaleOpen, Total: 900}, From: euros(4800)}}},
+		{
+			EventHead: opera,
+			Dates: []page.ListedEvent{
+				{EventHead: opera, Sale: page.Sale{State: holdfast.SaleOpen, Total: 900}, From: euros(4800)},
+			},
+		},
 	}
 	event := variants("event-", (*page.Pages).Event, func() page.EventView {
-		return page.EventView{Frame: frame(), Event: Head(), Sale: open(), Tiers: Tiers(), PerHold: 8, PerBuyer: 8,
-			Ends: "22:30", Performers: []string{"Harbour Orchestra"},
-			ContactName: "Old Theatre", ContactMail: "tickets@example.org", Calendar: "/e/moonlight/calendar.ics", OtherDates: []page.ListedEvent{second}, Structured: map[string]any{"@type": "Event"}}
+		return page.EventView{
+			Frame:       frame(),
+			Event:       Head(),
+			Sale:        open(),
+			Tiers:       Tiers(),
+			PerHold:     8,
+			PerBuyer:    8,
+			Ends:        "22:30",
+			Performers:  []string{"Harbour Orchestra"},
+			ContactName: "Old Theatre",
+			ContactMail: "tickets@example.org",
+			Calendar:    "/e/moonlight/calendar.ics",
+			OtherDates:  []page.ListedEvent{second},
+			Structured:  map[string]any{"@type": "Event"},
+		}
 	})
 	h := hold()
 	return []State{
@@ -157,7 +254,17 @@ func shop() []State {
 		}),
 		event("over", func(v *page.EventView) { v.Sale.State, v.Sale.Over = holdfast.SaleClosed, true }),
 		event("phases", func(v *page.EventView) {
-			v.NeedsCode, v.Phases = true, []page.Phase{{Name: "Members' presale", OpensMs: instant, ClosesMs: instant + 172_800_000, Zone: Head().Zone, Open: true, ForCodes: true}, {Name: "General sale", OpensMs: instant + 259_200_000, Zone: Head().Zone}}
+			v.NeedsCode, v.Phases = true, []page.Phase{
+				{
+					Name:     "Members' presale",
+					OpensMs:  instant,
+					ClosesMs: instant + 172_800_000,
+					Zone:     Head().Zone,
+					Open:     true,
+					ForCodes: true,
+				},
+				{Name: "General sale", OpensMs: instant + 259_200_000, Zone: Head().Zone},
+			}
 		}),
 		event("closed", func(v *page.EventView) { v.Sale.State = holdfast.SaleClosed }),
 	}

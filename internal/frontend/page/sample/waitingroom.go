@@ -13,49 +13,109 @@ func Waiting() page.QueueEntry {
 
 func waitingRoom() []State {
 	queue := variants("queue-", (*page.Pages).WaitingRoom, func() page.WaitingRoomView {
-		v := page.WaitingRoomView{Frame: frame(), Event: Head(), Screen: page.ScreenWaiting, Sale: open(), Tiers: Tiers(), Entry: Waiting(), Draw: DrawFacts(true)}
+		v := page.WaitingRoomView{
+			Frame:  frame(),
+			Event:  Head(),
+			Screen: page.ScreenWaiting,
+			Sale:   open(),
+			Tiers:  Tiers(),
+			Entry:  Waiting(),
+			Draw:   DrawFacts(true),
+		}
 		v.Refresh = 15
 		return v
 	})
 	outside := func(name string, join page.JoinForm) State {
 		return queue(name, func(v *page.WaitingRoomView) {
-			v.Screen, v.Join, v.Draw, v.Sale, v.Entry, v.Refresh = page.ScreenJoin, join, DrawFacts(false), soon(), page.QueueEntry{}, 0
+			v.Screen, v.Join, v.Draw, v.Sale, v.Entry, v.Refresh = page.ScreenJoin, join, DrawFacts(
+				false,
+			), soon(), page.QueueEntry{}, 0
 		})
 	}
 	return []State{
 		outside("join", joinOpen()),
 		outside("join-mail-code", page.JoinForm{Open: true, NeedsMail: true, NeedsCode: true}),
 		outside("join-account", page.JoinForm{Open: true, NeedsAccount: true, SignIn: "/signin?event=moonlight"}),
-		outside("join-work", page.JoinForm{Open: true, Challenge: page.Challenge{Kind: "work", Value: "ab12cd", Bits: 12, Other: &page.Link{Text: "wait half a minute instead", URL: "/e/moonlight/queue?wait=1"}}}),
-		outside("join-captcha", page.JoinForm{Open: true, Challenge: page.Challenge{Kind: "captcha", SiteKey: "site-key", Class: "h-captcha", Script: "https://captcha.example/api.js"}}),
+		outside(
+			"join-work",
+			page.JoinForm{
+				Open: true,
+				Challenge: page.Challenge{
+					Kind:  "work",
+					Value: "ab12cd",
+					Bits:  12,
+					Other: &page.Link{Text: "wait half a minute instead", URL: "/e/moonlight/queue?wait=1"},
+				},
+			},
+		),
+		outside(
+			"join-captcha",
+			page.JoinForm{
+				Open: true,
+				Challenge: page.Challenge{
+					Kind:    "captcha",
+					SiteKey: "site-key",
+					Class:   "h-captcha",
+					Script:  "https://captcha.example/api.js",
+				},
+			},
+		),
 		queue("before-draw", func(v *page.WaitingRoomView) {
-			v.Screen, v.Draw, v.Sale, v.Entry = page.ScreenBeforeDraw, DrawFacts(false), soon(), page.QueueEntry{Number: 30_117, Joined: 30_200, Ahead: -1, NextPollMs: 5000}
+			v.Screen, v.Draw, v.Sale, v.Entry = page.ScreenBeforeDraw, DrawFacts(
+				false,
+			), soon(), page.QueueEntry{
+				Number:     30_117,
+				Joined:     30_200,
+				Ahead:      -1,
+				NextPollMs: 5000,
+			}
 		}),
 		queue("frozen", func(v *page.WaitingRoomView) {
 			d := DrawFacts(true)
 			d.Drawn, d.Seed = false, ""
-			v.Screen, v.Draw, v.Sale, v.Entry = page.ScreenBeforeDraw, d, soon(), page.QueueEntry{Number: 30_117, Joined: 48_211, Ahead: -1, NextPollMs: 1000}
+			v.Screen, v.Draw, v.Sale, v.Entry = page.ScreenBeforeDraw, d, soon(), page.QueueEntry{
+				Number:     30_117,
+				Joined:     48_211,
+				Ahead:      -1,
+				NextPollMs: 1000,
+			}
 		}),
 		queue("waiting", func(v *page.WaitingRoomView) { v.Message = "The bar on the terrace opens at seven." }),
 		queue("delayed", func(v *page.WaitingRoomView) {
 			v.Entry.DelayReason, v.Entry.Availability = "The wait has grown because the organizer admits fewer people.", page.AvailabilityUnlikely
 		}),
 		queue("unknown", func(v *page.WaitingRoomView) {
-			v.Entry = page.QueueEntry{Number: 30_117, Drawn: true, Position: 8123, Ahead: -1, Joined: 51_402, NextPollMs: 4000}
+			v.Entry = page.QueueEntry{
+				Number:     30_117,
+				Drawn:      true,
+				Position:   8123,
+				Ahead:      -1,
+				Joined:     51_402,
+				NextPollMs: 4000,
+			}
 		}),
 		queue("all-reserved", func(v *page.WaitingRoomView) { v.Sale.Free = 0 }),
 		queue("paused", func(v *page.WaitingRoomView) { v.Paused, v.Entry.WaitMinMs, v.Entry.WaitMaxMs = true, 0, 0 }),
 		queue("leaderless", func(v *page.WaitingRoomView) { v.Sale.Leaderless = true }),
 		queue("turn", func(v *page.WaitingRoomView) { v.Screen, v.Entry.CallRemainingMs = page.ScreenTurn, 117_000 }),
-		queue("admitted", func(v *page.WaitingRoomView) { v.Screen, v.Entry.SessionRemainingMs = page.ScreenAdmitted, 840_000 }),
-		queue("sign-in", func(v *page.WaitingRoomView) { v.SignIn, v.Join = true, page.JoinForm{Open: true, NeedsMail: true} }),
+		queue(
+			"admitted",
+			func(v *page.WaitingRoomView) { v.Screen, v.Entry.SessionRemainingMs = page.ScreenAdmitted, 840_000 },
+		),
+		queue(
+			"sign-in",
+			func(v *page.WaitingRoomView) { v.SignIn, v.Join = true, page.JoinForm{Open: true, NeedsMail: true} },
+		),
 		queue("requeued", func(v *page.WaitingRoomView) {
 			v.Screen, v.Entry.Ahead, v.Entry.Availability = page.ScreenRequeued, 64, page.AvailabilityLikely
 		}),
 		queue("back-of-queue", func(v *page.WaitingRoomView) { v.Screen = page.ScreenBackOfQueue }),
 		queue("purchased", func(v *page.WaitingRoomView) { v.Screen = page.ScreenPurchased }),
 		queue("left", func(v *page.WaitingRoomView) { v.Screen, v.Join = page.ScreenLeft, joinOpen() }),
-		queue("sale-closed", func(v *page.WaitingRoomView) { v.Screen, v.Sale.State = page.ScreenSaleClosed, holdfast.SaleClosed }),
+		queue(
+			"sale-closed",
+			func(v *page.WaitingRoomView) { v.Screen, v.Sale.State = page.ScreenSaleClosed, holdfast.SaleClosed },
+		),
 		queue("sold-out", func(v *page.WaitingRoomView) {
 			v.Screen, v.Sale = page.ScreenSoldOut, page.Sale{State: holdfast.SaleOpen, Total: 2840}
 		}),
