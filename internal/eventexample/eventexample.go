@@ -2,20 +2,33 @@
 package eventexample
 
 import (
+	"bytes"
 	"embed"
 	"errors"
+	"fmt"
 	"io/fs"
+	"time"
 )
 
 // Arena is an event file that shows all commonly used features. "holdfast demo" uses it as its default event.
-//
-//go:embed event.yaml
-var Arena []byte
+var Arena = upcoming(arena, time.Now())
 
 // Theatre is an event file with a seating plan, sale phases, price types, add-ons and checkout questions.
-//
-//go:embed theatre.yaml
-var Theatre []byte
+var Theatre = upcoming(theatre, time.Now())
+
+var (
+	//go:embed event.yaml
+	arena []byte
+	//go:embed theatre.yaml
+	theatre []byte
+)
+
+// upcoming moves a file's dates by whole years, so that its event is still to come: a sale ends with its event. The
+// files' first date that counts is in September 2027.
+func upcoming(file []byte, now time.Time) []byte {
+	year := max(2027, now.AddDate(0, 4, 0).Year())
+	return bytes.ReplaceAll(file, []byte(" 2027-"), fmt.Appendf(nil, " %d-", year))
+}
 
 // Files has the picture that the examples refer to.
 //
