@@ -343,8 +343,11 @@ func (s *state) validatePayments() error {
 		}
 	}
 	for slot, x := range s.effects.All() {
-		if int(x.Event) >= len(s.events) || x.Payment != 0 && !s.payments.Has(x.Payment) || x.Order != 0 && !s.orders.Has(x.Order) ||
-			x.Payment == 0 && x.Order == 0 && x.Offer.IsZero() || x.State < holdfast.EffectPending || x.State > holdfast.EffectDeadLettered ||
+		if int(x.Event) >= len(s.events) || x.Payment != 0 && !s.payments.Has(x.Payment) ||
+			x.Order != 0 && !s.orders.Has(x.Order) ||
+			x.Payment == 0 && x.Order == 0 && x.Offer.IsZero() ||
+			x.State < holdfast.EffectPending ||
+			x.State > holdfast.EffectDeadLettered ||
 			x.Kind < holdfast.EffectCheckStatus ||
 			x.Kind > holdfast.EffectNotify ||
 			(x.Kind <= holdfast.EffectRefund) != (x.Payment != 0) ||

@@ -39,8 +39,13 @@ func TestCheckoutIsReadAndWritten(t *testing.T) {
 	must(t, err)
 	spec := read(t, string(text))
 	c := spec.PaymentRules
-	if c.Mode != holdfast.ModeTest || c.Account != "acct_sandbox" || c.FeePerUnitMinor != 150 || c.FeePerOrderMinor != 200 || c.FeeBps != 250 || !c.KeepFees ||
-		c.TaxBps != 1900 || !c.TaxIncluded || c.MinimumTotalMinor != 50 ||
+	if c.Mode != holdfast.ModeTest || c.Account != "acct_sandbox" || c.FeePerUnitMinor != 150 ||
+		c.FeePerOrderMinor != 200 ||
+		c.FeeBps != 250 ||
+		!c.KeepFees ||
+		c.TaxBps != 1900 ||
+		!c.TaxIncluded ||
+		c.MinimumTotalMinor != 50 ||
 		c.PayAgainMs != 86_400_000 ||
 		c.AutoCaptureWindowMs != 1_800_000 ||
 		!c.AllowInvoices ||

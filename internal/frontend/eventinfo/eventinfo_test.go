@@ -136,7 +136,8 @@ func TestStructuredDataNamesDatePlaceAndOffers(t *testing.T) {
 		[]Offer{{"Stalls", holdfast.Money{AmountMinor: 4950, Currency: "eur"}, true, false}},
 	)
 	offer := got["offers"].([]any)[0].(map[string]any)
-	if got["startDate"] != "2027-03-12T19:30:00+01:00" || got["doorTime"] != "2027-03-12T18:45:00+01:00" || got["location"].(map[string]any)["name"] != "Stadttheater" ||
+	if got["startDate"] != "2027-03-12T19:30:00+01:00" || got["doorTime"] != "2027-03-12T18:45:00+01:00" ||
+		got["location"].(map[string]any)["name"] != "Stadttheater" ||
 		offer["price"] != "49.50" ||
 		offer["priceCurrency"] != "EUR" ||
 		offer["availability"] != "https://schema.org/InStock" {
