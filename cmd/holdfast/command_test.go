@@ -341,7 +341,13 @@ func compareGolden(t *testing.T, name, got string) {
 		}
 		return "127.0.0.1:…"
 	})
-	golden.Compare(t, filepath.Join("testdata", name+".golden"), orderCode.ReplaceAllString(got, "XXXXXXX"))
+	got = orderCode.ReplaceAllStringFunc(got, func(code string) string {
+		if code == "PAYMENT" { // a column's heading
+			return code
+		}
+		return "XXXXXXX"
+	})
+	golden.Compare(t, filepath.Join("testdata", name+".golden"), got)
 }
 
 func TestSeatsAreBlockedAndUnblocked(t *testing.T) {

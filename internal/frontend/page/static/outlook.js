@@ -1,4 +1,4 @@
-// Derives one visitor's status from the shared queue document. frontend/queue/document.go has the same formulas.
+// Derives one visitor's status from the shared queue document. internal/frontend/queue/document.go has the same formulas.
 
 export const bytes = hex => Uint8Array.from(hex.match(/../g) || [], h => parseInt(h, 16));
 export const join = parts => new Uint8Array(parts.flatMap(p => [...p]));
