@@ -68,6 +68,9 @@ func randomRun(t *dice, reached reachedPairs) {
 		d.keepSelling(t, e)
 		d.step(t, e)
 	}
+	for _, e := range d.events {
+		d.latePayments(t, e)
+	}
 	for _, d.shard = range d.shards {
 		d.weeksLater(t)
 		d.verifyReplica(t)
@@ -296,6 +299,29 @@ func (d *driver) sellOut(t *dice, e *modelEvent) {
 			Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: free[:min(len(free), 3)]}}}
 	})
 	d.commands(t, e, "holds", 12)
+}
+
+// latePayments lets buyers pay by a method that charges at once, and reports the money after their holds have ended.
+// Meanwhile others take seats, or the event changes.
+func (d *driver) latePayments(t *dice, e *modelEvent) {
+	d.goTo(e.shard)
+	d.keepSelling(t, e)
+	d.do(t, 0, 3, func() command.Command { return d.simpleHold(t, e) })
+	for _, held := range filter(d.model.holdsIn(e), isOpen) {
+		c := d.nextAttempt(t, d.header(e.id), held)
+		if c.Capture = holdfast.CaptureAutomatic; d.send(t, c) == holdfast.OK {
+			d.send(t, &command.FailPayment{Header: d.header(e.id), Hold: held.id, Attempt: c.Attempt})
+		}
+	}
+	d.idle(t, 7)
+	d.commands(t, e, word(t, "meanwhile", "holds event"), 4)
+	late := filter(e.payments, func(p *modelPayment) bool { return p.wanted != nil && d.model.holds[p.hold] == nil })
+	d.do(t, 0, len(late), func() command.Command {
+		p, rules := late[0], e.spec.PaymentRules
+		late = late[1:]
+		return &command.ReportUnmatchedPayment{Header: d.header(e.id), Hold: p.hold, Attempt: p.attempt, Captured: true,
+			Amount: e.money(max(p.total, 1)), Payment: refOf(p.hold, p.attempt), Mode: rules.Mode, Account: rules.Account}
+	})
 }
 
 // insist repeats one thing until a limit stops it: attempts to pay, refunds of a cent, or tries of an effect.

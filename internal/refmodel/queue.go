@@ -399,3 +399,11 @@ func (e *modelEvent) announceQueue() {
 		e.revision++
 	}
 }
+
+// drawnPosition returns the position that the draw gives to an entry. One made after the cut-off has its number.
+func (q *modelQueue) drawnPosition(number holdfast.QueueNumber, key holdfast.QueueKey) holdfast.QueuePosition {
+	if uint32(number) >= q.cohortSize {
+		return holdfast.QueuePosition(number)
+	}
+	return draw.Position(q.seed, q.cohortSize, number, key)
+}

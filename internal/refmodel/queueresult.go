@@ -1,7 +1,6 @@
 package refmodel
 
 import (
-	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
@@ -133,7 +132,7 @@ func (m *model) entryView(e *modelEvent, p *command.Proof) modelEntry {
 			}
 		}
 	case out.Drawn:
-		out.Position = draw.Position(q.seed, q.cohortSize, p.QueueNumber, p.Key)
+		out.Position = q.drawnPosition(p.QueueNumber, p.Key)
 		out.State, out.Until = m.turnState(e, out.Position)
 	}
 	if out.Drawn && out.Position > out.CalledUpTo {

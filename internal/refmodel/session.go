@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
@@ -31,7 +30,7 @@ func (m *model) startSession(e *modelEvent, c *command.StartSession) holdfast.Ou
 	case v != nil && (v.state == holdfast.EntryFinished || v.state == holdfast.EntryLeft):
 		return holdfast.QueueEntryUsed
 	}
-	position := draw.Position(q.seed, q.cohortSize, c.QueueNumber, c.Key)
+	position := q.drawnPosition(c.QueueNumber, c.Key)
 	if v != nil {
 		position = v.position
 	}
@@ -125,7 +124,7 @@ func (m *model) ensureVisitor(e *modelEvent, p *command.Proof) *modelVisitor {
 	if v == nil {
 		v = &modelVisitor{number: p.QueueNumber}
 		if q.drawn {
-			v.position = draw.Position(q.seed, q.cohortSize, p.QueueNumber, p.Key)
+			v.position = q.drawnPosition(p.QueueNumber, p.Key)
 		}
 		q.visitors[p.Key.Buyer()], q.changed = v, true
 	}
