@@ -28,7 +28,7 @@ func directedRun(t *dice, reached reachedPairs) {
 		Sections:     []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 3}},
 		HoldRules:    eventspec.HoldRules{HoldTTLMs: 2000},
 		Queue:        eventspec.QueueRules{Enabled: true},
-		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "north"},
+		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "north", AutoCaptureWindowMs: 1000},
 		Details:      eventspec.Details{Starts: in(dayMs)},
 		Phases: []eventspec.Phase{{Name: "early", Opens: in(-1000)},
 			{Name: "late", Opens: in(5000), WaitingRoom: true, JoinLeadMs: 2000}}}
@@ -86,8 +86,23 @@ func directedRun(t *dice, reached reachedPairs) {
 	send(2, ok, &command.ReportUnmatchedPayment{Hold: offer, Attempt: 1, Amount: price, Captured: true, Payment: "pi_2",
 		Mode: holdfast.ModeTest, Account: "north"})
 
-	// A buyer whose hold has expired cannot claim the offer that was made of it.
+	// Money that comes after its hold has expired buys the same place, unless that is gone.
+	var late []holdfast.HoldID
+	for _, buyer := range people[:2] {
+		hold := send(2, ok, &command.Hold{Buyer: buyer, Selections: place})
+		send(2, ok, &command.BeginPayment{Buyer: buyer, Hold: hold, Attempt: 1, Amount: price, Capture: holdfast.CaptureAutomatic})
+		send(2, ok, &command.FailPayment{Hold: hold, Attempt: 1})
+		late = append(late, hold)
+	}
 	d.idle(t, 5)
+	send(2, ok, &command.Block{Seats: []holdfast.SeatIndex{0}})
+	for _, hold := range late {
+		send(2, ok, &command.ReportUnmatchedPayment{Hold: hold, Attempt: 1, Amount: price, Captured: true,
+			Payment: refOf(hold, 1), Mode: holdfast.ModeTest, Account: "north"})
+	}
+	must(t, "orders from late payments", d.events[1].orders, []*modelHold{d.model.holds[late[1]]})
+
+	// A buyer whose hold has expired cannot claim the offer that was made of it.
 	send(1, holdfast.BuyerCoolingDown, &command.ClaimOffer{Hold: offer, Buyer: people[1]})
 
 	// A buyer who has a hold from the last phase gets no session in the next.
