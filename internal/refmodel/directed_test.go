@@ -90,7 +90,17 @@ func directedRun(t *dice, reached reachedPairs) {
 	var late []holdfast.HoldID
 	for _, buyer := range people[:2] {
 		hold := send(2, ok, &command.Hold{Buyer: buyer, Selections: place})
-		send(2, ok, &command.BeginPayment{Buyer: buyer, Hold: hold, Attempt: 1, Amount: price, Capture: holdfast.CaptureAutomatic})
+		send(
+			2,
+			ok,
+			&command.BeginPayment{
+				Buyer:   buyer,
+				Hold:    hold,
+				Attempt: 1,
+				Amount:  price,
+				Capture: holdfast.CaptureAutomatic,
+			},
+		)
 		send(2, ok, &command.FailPayment{Hold: hold, Attempt: 1})
 		late = append(late, hold)
 	}

@@ -319,8 +319,18 @@ func (d *driver) latePayments(t *dice, e *modelEvent) {
 	d.do(t, 0, len(late), func() command.Command {
 		p, rules := late[0], e.spec.PaymentRules
 		late = late[1:]
-		return &command.ReportUnmatchedPayment{Header: d.header(e.id), Hold: p.hold, Attempt: p.attempt, Captured: true,
-			Amount: e.money(max(p.total, 1)), Payment: refOf(p.hold, p.attempt), Mode: rules.Mode, Account: rules.Account}
+		return &command.ReportUnmatchedPayment{
+			Header:   d.header(e.id),
+			Hold:     p.hold,
+			Attempt:  p.attempt,
+			Captured: true,
+			Amount: e.money(
+				max(p.total, 1),
+			),
+			Payment: refOf(p.hold, p.attempt),
+			Mode:    rules.Mode,
+			Account: rules.Account,
+		}
 	})
 }
 

@@ -107,6 +107,7 @@ var bannedExcept = map[string]string{
 	"internal/faultinject/on.go":  `"os"`,          // excluded from production builds
 	"fsm/holdfast":                `"time"`,        // for time.Duration
 	"internal/query":              `"time"`,        // for time.Duration
+	"fsm/view":                    `"time"`,        // for time.Time
 	"internal/refmodel":           `"time"`,        // for time.Duration; only tests and checks run the model
 }
 
