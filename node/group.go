@@ -202,6 +202,10 @@ func (g *group) otherVoters() (voters []raft.Server) {
 func (g *group) awaitFuture(ctx context.Context, f raft.Future) error {
 	result, answered := make(chan error, 1), make(chan struct{})
 	g.futures.add(answered)
+	if g.stopping.Load() { // stop may have missed this future, and Raft never completes one that it gets too late
+		close(answered)
+		return raft.ErrLeadershipLost
+	}
 	go func() {
 		defer close(answered)
 		result <- f.Error()
