@@ -63,7 +63,8 @@ func TestCodeForOneUseGivesOneEntryInTheDraw(t *testing.T) {
 	join := func(s *testFrontend) answer {
 		return newBrowser(t).api(s, "POST", "/api/v1/events/evening/queue", joinQueueRequest{Code: "GOLD-2027"})
 	}
-	join(one).want(200)
+	first := newBrowser(t)
+	first.api(one, "POST", "/api/v1/events/evening/queue", joinQueueRequest{Code: "GOLD-2027"}).want(200)
 	for _, s := range []*testFrontend{one, two} {
 		if got := join(s); got.code() != "code_used_up" {
 			t.Errorf("another browser with the same code: %s", got.body)
@@ -72,4 +73,6 @@ func TestCodeForOneUseGivesOneEntryInTheDraw(t *testing.T) {
 	if joined := g.queue().Joined; joined != 1 {
 		t.Errorf("the queue has %d entries, want 1", joined)
 	}
+	first.api(one, "DELETE", "/api/v1/events/evening/queue/entry", nil).want(204)
+	join(two).want(200)
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/httpcache"
@@ -394,10 +395,11 @@ func (entry *queueEntry) isStillWaiting(event *eventcache.Event) bool {
 }
 
 // leave removes the visitor from the queue. If the visitor is still waiting, the shard has no record of them, so no
-// command is sent. Their turn simply goes unused, as it would if they had closed the tab.
+// command is sent. Their turn simply goes unused, as it would if they had closed the tab. In a phase for codes
+// the shard must know, because it then gives the entry back to the code.
 func (s *Server) leave(r *request, entry *queueEntry) error {
 	// Decide this first, because verifyToken may reset the token's state.
-	shardHasRecord := !entry.isStillWaiting(r.event)
+	shardHasRecord := !entry.isStillWaiting(r.event) || audience(r.event) == eventspec.ForCodes
 	err := s.verifyToken(r, entry)
 	if err == nil && shardHasRecord {
 		err = plumbing.Of(s.cfg.Client).LeaveQueue(r.Context(), entry.entryRef(r))
