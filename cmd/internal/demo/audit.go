@@ -174,11 +174,10 @@ func (r *auditReport) checkQueueOutcomes(e evidence) {
 		if ended[v.Number] = true; problem != "" {
 			wrong = append(wrong, fmt.Sprint("entry ", v.Number, " ", problem))
 		}
-		if v.Left {
-			left++
-		}
-		if v.Left || v.Admitted {
-			recorded++
+		if v.Admitted { // a visitor who leaves before the turn sends no command, so the shard has no record
+			if recorded++; v.Left {
+				left++
+			}
 		}
 	}
 	expect := func(ok bool, format string, args ...any) {
@@ -199,7 +198,7 @@ func (r *auditReport) checkQueueOutcomes(e evidence) {
 	)
 	expect(
 		count(holdfast.EntryWaiting)+recorded <= int(e.queue.Joined),
-		"%d of %d entries wait, but %d had a turn or have left",
+		"%d of %d entries wait, but %d had a turn",
 		count(holdfast.EntryWaiting),
 		e.queue.Joined,
 		recorded,
@@ -207,7 +206,7 @@ func (r *auditReport) checkQueueOutcomes(e evidence) {
 	r.check(
 		"every queue entry has exactly one outcome",
 		len(wrong) == 0,
-		"%d entries: %d bought, %d left, %d contradictions%s",
+		"%d entries: %d bought, %d left after their turn, %d contradictions%s",
 		len(ended),
 		len(orders),
 		left,
