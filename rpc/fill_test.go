@@ -104,6 +104,9 @@ func (f *filler) flag() bool {
 }
 
 func (f *filler) fill(v reflect.Value) {
+	if q, ok := v.Addr().Interface().(*client.HoldRequest); ok { // a hold's id names its event
+		defer func() { q.CommandID = q.CommandID.ForEvent(q.Event.ID) }()
+	}
 	if make, ok := limited[v.Type()]; ok {
 		v.Set(reflect.ValueOf(make(f)))
 		return

@@ -245,7 +245,9 @@ func testPayments(t *testing.T, w *wire) {
 		return c.Refund(ctx, seatsOrAll(q))
 	}, func(q client.RefundRequest) command.Command {
 		q = seatsOrAll(q)
-		return &command.Refund{Header: head(q.CommandID, q.Event), Order: q.Order, Reason: q.Reason,
+		header := keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindFor[command.Refund](),
+			holdfast.BuyerID(q.Order), q.Order.Hold())
+		return &command.Refund{Header: header, Order: q.Order, Reason: q.Reason,
 			ReturnSeats: q.ReturnSeats, Seats: q.Seats, ManualReference: q.ManualReference, Amount: q.Amount,
 			NoTickets: !q.All && len(q.Seats) == 0}
 	}, func(_ client.RefundRequest, d decided) client.Refunded {
@@ -391,11 +393,12 @@ func testQueues(t *testing.T, w *wire) {
 	type once struct {
 		Event holdfast.EventRef
 		Keys  [2]holdfast.QueueKey
+		Codes [2]holdfast.AccessCode
 	}
 	claims(t, w, func(c *client.Client, ctx context.Context, q once) ([]command.JoinedEntry, error) {
-		return plumbing.Of(c).JoinOnce(ctx, q.Event, nil, q.Keys[:]...)
+		return plumbing.Of(c).JoinOnce(ctx, q.Event, q.Codes[:], q.Keys[:]...)
 	}, func(q once) command.Command {
-		return &command.JoinBatch{Header: head(holdfast.CommandID{}, q.Event),
+		return &command.JoinBatch{Header: head(holdfast.CommandID{}, q.Event), Codes: q.Codes[:],
 			Leaves: []draw.Hash{draw.Leaf(q.Event.ID, q.Keys[0]), draw.Leaf(q.Event.ID, q.Keys[1])}}
 	}, func(_ once, d decided) []command.JoinedEntry { return d.Result.Entries })
 	type round struct {

@@ -282,7 +282,7 @@ func TestEveryAlarmHasAnAction(t *testing.T) {
 	}{
 		{"internal/frontend/settlement/differences.go", `DifferenceKind = "(\w+)"`, 13, true},
 		{"deploy/prometheus/alerts.yaml", `- alert: (HoldfastPayment\w+|\w+Reconciled)`, 4, true},
-		{"cmd/internal/clusterstatus/health.go", `problem\("([^":]*)`, 8, false},
+		{"cmd/internal/clusterstatus/health.go", `problem\(\s*"([^":]*)`, 8, false},
 	} {
 		found := regexp.MustCompile(source.pattern).FindAllStringSubmatch(readFile(t, "../../"+source.path), -1)
 		if len(found) < source.least {

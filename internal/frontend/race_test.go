@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/testcluster"
@@ -97,7 +98,7 @@ func (g *testCluster) organize(spec eventspec.Spec, sites []*testFrontend, visit
 	}
 	for change := range 4 {
 		spec.Title = fmt.Sprintf("An evening, version %d", change)
-		_, err := g.client.ApplyEvent(ctx, spec)
+		_, err := g.client.ApplyEvent(ctx, spec, client.Confirm())
 		must("change", err)
 		must("pause", g.client.PauseSale(ctx, event))
 		must("open again", g.client.OpenSale(ctx, event))

@@ -44,14 +44,14 @@ func TestBuyerReportsEarlyExpiry(t *testing.T) {
 		t.Errorf("a payment without an answer: %s", how)
 	}
 	id := holdfast.HoldID{1}
-	hold := buyerHold{Hold: visitor.Hold{ID: id.String() + ".7", Seats: []visitor.Seat{{Index: 3}}}}
+	hold := buyerHold{Hold: visitor.Hold{ID: id.String(), Seats: []visitor.Seat{{Index: 3}}}}
 	if how := b.leaveUnconfirmed(hold, paidUnconfirmed); how != paidUnconfirmed || !w.record.Unconfirmed[id] {
 		t.Error("a payment without a known result must count as a possible sale")
 	}
 	if how := b.recordSale(
 		hold,
 		visitor.Checkout{},
-		id.Order().String()+".7",
+		id.Order().String(),
 	); how != bought || len(w.record.Confirmed) != 1 ||
 		w.record.Confirmed[0].Order != id.Order() {
 		t.Errorf("a confirmed sale: %s, %+v", how, w.record.Confirmed)
