@@ -162,7 +162,7 @@ func (m *model) checkAndPrice(h, before *modelHold) holdfast.Outcome {
 func (m *model) holdAgain(p *modelPayment) *modelHold {
 	e, old := p.event, p.wanted
 	if old == nil || p.ledger.Captured != p.total || m.holds[p.hold] != nil || e.sale != holdfast.SaleOpen ||
-		m.suspended || e.audience() != eventspec.ForEveryone {
+		e.audience() != eventspec.ForEveryone {
 		return nil
 	}
 	empty, seats := e.newHold(p.hold, old.buyer), e.withoutExtras(old.units)
