@@ -69,6 +69,7 @@ func (m *Machine) returnOrder(c *command.ReturnOrder) holdfast.Outcome {
 	case o.Payment != 0 && m.state.payments.At(o.Payment).Dispute == holdfast.DisputeOpened:
 		return holdfast.OrderDisputed
 	}
-	m.refundWholeOrder(m.state.holds.At(slot).Order, true)
+	plan := m.refundWholeOrder(m.state.holds.At(slot).Order, true)
+	m.notifyOfRefundWithoutMoney(&plan)
 	return holdfast.OK
 }

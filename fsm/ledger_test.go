@@ -221,6 +221,36 @@ func TestFreeTicketsAndPriceTypesAreInTheLedger(t *testing.T) {
 	equal(t, "fee of a hold whose order is refunded", hold.OrderFee, holdfast.Amounts{})
 }
 
+func TestRefundedTicketsAreNotifiedOnceEvenWithoutMoney(t *testing.T) {
+	s := newTaxedSale(t)
+	s.compareWithRestored()
+	mustMail := func(what string, want int) {
+		t.Helper()
+		_, mails := s.finishEffects()
+		equal(t, "refund mails after "+what, mails[holdfast.NotificationRefunded], want)
+	}
+	order := s.paidOrder("pi", 0, 10)
+	s.mustRefund(12600, goodwill(order, 12600))
+	mustMail("all money went back", 1)
+	s.mustRefund(0, ofSeats(order, 0))
+	mustMail("a ticket for which nothing is left", 1)
+	s.mustRefund(0, ofSeats(order))
+	mustMail("the last ticket", 1)
+	s.must(holdfast.OK, ofSeats(order))
+	mustMail("a refund that changes nothing", 0)
+
+	r := s.hold(2, 1, 2)
+	quote, _ := s.m.Quote(theEvent, r.Hold, holdfast.PromoCode{})
+	s.must(holdfast.OK, &command.Sell{Hold: r.Hold, SaleKind: holdfast.SoldByInvoice, Amount: quote.Total,
+		MailHash: holdfast.MailHash{2}})
+	s.must(holdfast.OK, ofSeats(r.Hold.Order(), 1))
+	mustMail("an invoiced ticket", 1)
+	byHand := ofSeats(r.Hold.Order(), 2)
+	byHand.ManualReference = "cash"
+	s.must(holdfast.OK, byHand)
+	mustMail("a refund by hand", 1)
+}
+
 func TestCreditCapsOnlyWhatTheOrderCannotPay(t *testing.T) {
 	s := newTaxedSale(t)
 	s.compareWithRestored()

@@ -25,6 +25,8 @@ func (m *Machine) refund(c *command.Refund) holdfast.Outcome {
 	}
 	if c.ManualReference != "" && plan.owed > 0 {
 		m.recordManualRefund(&plan, c.ManualReference)
+	} else {
+		m.notifyOfRefundWithoutMoney(&plan)
 	}
 	slot := m.state.orders.At(plan.order).Hold
 	if c.ReturnSeats {
@@ -134,10 +136,18 @@ func (m *Machine) applyRefund(plan *refundPlan, manualReference string) {
 	}
 }
 
+// notifyOfRefundWithoutMoney tells buyer and organizer of refunded tickets for which the provider sends no money, such
+// as free or invoiced ones. Other refunds are notified when their money has gone back.
+func (m *Machine) notifyOfRefundWithoutMoney(plan *refundPlan) {
+	if plan.entry.Kind != 0 && plan.tickets != 0 && (plan.owed == 0 || m.state.orders.At(plan.order).Payment == 0) {
+		m.notifyAbout(plan.order, holdfast.NotificationRefunded, plan.tickets, 0)
+	}
+}
+
 // refundWholeOrder refunds all tickets of an order that are not refunded yet, with their fees, even if the payment is
 // disputed. If returnSeats is set, their seats go back on sale. For an order that was paid outside the provider, it
 // records that the organizer owes the money.
-func (m *Machine) refundWholeOrder(order uint32, returnSeats bool) {
+func (m *Machine) refundWholeOrder(order uint32, returnSeats bool) refundPlan {
 	plan := m.state.planRefund(order, m.state.allTickets(m.state.orders.At(order)), 0, false)
 	m.applyRefund(&plan, "")
 	o := *m.state.orders.At(order)
@@ -149,6 +159,7 @@ func (m *Machine) refundWholeOrder(order uint32, returnSeats bool) {
 		m.returnSeats(o.Hold, plan.tickets)
 	}
 	m.updateRefundedOrder(o.Hold)
+	return plan
 }
 
 // PreviewRefund returns what a refund would do now, or why it would be refused.

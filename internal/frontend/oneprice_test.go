@@ -356,7 +356,7 @@ func (w *priceWorld) refundEach(e *pricedEvent) {
 		}
 		keepFees := e.keepFees && request.Reason == holdfast.RefundBuyer
 		o.lastRefund, o.lastTickets = o.refund(tickets, "refunded", keepFees, request.Amount.AmountMinor), tickets
-		o.changed = o.lastRefund > 0
+		o.changed = true
 		preview, err := w.g.client.PreviewRefund(w.t.Context(), request)
 		must(w.t, err)
 		w.same("the preview", preview.Entry.AmountMinor, o.lastRefund)
@@ -370,7 +370,7 @@ func (w *priceWorld) cancel(e *pricedEvent) {
 	for _, o := range e.orders {
 		tickets := o.validTickets()
 		o.refund(tickets, "event_cancelled", false, 0)
-		o.changed, o.lastRefund = len(tickets) > 0, 0
+		o.changed, o.lastRefund, o.lastTickets = len(tickets) > 0, 0, nil
 	}
 }
 
@@ -417,8 +417,12 @@ func (w *priceWorld) checkMessages(e *pricedEvent, o *followedOrder, code string
 	w.mu.Unlock()
 	letter, bill, _ := strings.Cut(text, "Order "+code)
 	w.prints("the mail's bill", e, bill, append(o.ticketTotals(), o.printed()...)...)
-	if o.lastRefund > 0 {
-		w.prints("the refund mail", e, letter, o.lastRefund)
+	if o.lastRefund > 0 || len(o.lastTickets) > 0 {
+		if o.lastRefund > 0 {
+			w.prints("the refund mail", e, letter, o.lastRefund)
+		} else {
+			w.prints("the mail of a refund without money", e, letter)
+		}
 		var names []string
 		for _, i := range o.lastTickets {
 			names = append(names, fmt.Sprint(code, "-", i+1))

@@ -155,7 +155,8 @@ func (m *model) returnOrder(e *modelEvent, c *command.ReturnOrder) holdfast.Outc
 	case h.order.payment.isDisputed():
 		return holdfast.OrderDisputed
 	}
-	tickets, _ := m.refundAll(h)
+	tickets, gets := m.refundAll(h)
+	m.tellOfVoidTickets(h, tickets, gets)
 	m.returnSeats(h, tickets)
 	m.afterRefund(h)
 	return holdfast.OK

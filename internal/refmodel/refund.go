@@ -44,12 +44,20 @@ func (m *model) refund(e *modelEvent, c *command.Refund) holdfast.Outcome {
 		m.notify(h, modelEffect{reason: holdfast.NotificationRefunded, amount: total, tickets: numbersOf(fresh)})
 	} else {
 		o.owe(gets, fresh)
+		m.tellOfVoidTickets(h, fresh, gets)
 	}
 	if c.ReturnSeats {
 		m.returnSeats(h, named)
 	}
 	m.afterRefund(h)
 	return holdfast.OK
+}
+
+// tellOfVoidTickets notifies of refunded tickets at once, unless a refund at the provider will do so.
+func (m *model) tellOfVoidTickets(h *modelHold, tickets []*modelTicket, gets int64) {
+	if o := h.order; len(tickets) > 0 && o.state != holdfast.OrderUnpaid && (gets == 0 || o.payment == nil) {
+		m.notify(h, modelEffect{reason: holdfast.NotificationRefunded, tickets: numbersOf(tickets)})
+	}
 }
 
 // ticketsNamedBy returns the tickets that a refund is about. A refunded one may be named to return its seat.

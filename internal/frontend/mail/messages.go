@@ -2,7 +2,6 @@ package mail
 
 import (
 	"bytes"
-	"cmp"
 	_ "embed"
 	html "html/template"
 	"net/url"
@@ -248,7 +247,11 @@ func (v *messageView) addDetails(data *messageData, reason holdfast.Notification
 	switch reason {
 	case holdfast.NotificationRefunded:
 		// A mail that is sent again is about the whole order.
-		if amount := cmp.Or(data.refunded, data.Refunded); amount.AmountMinor > 0 {
+		amount := data.refunded
+		if amount.AmountMinor == 0 && len(data.about) == 0 {
+			amount = data.Refunded
+		}
+		if amount.AmountMinor > 0 {
 			add(tr.Text("We have refunded {amount}. It can take a few days until your bank shows the refund.",
 				"amount", tr.Money(amount)))
 		}
