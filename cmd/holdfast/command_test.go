@@ -147,7 +147,7 @@ func TestEventHoldAndOrderCommands(t *testing.T) {
 		t.Fatal(err)
 	}
 	compareGolden(t, "order", s.must("order", "show", "club", holdID.Order().String(), "-o", "json"))
-	compareGolden(t, "order-table", s.must("order", "show", "club", holdID.Order().String()))
+	compareGolden(t, "order-table", s.must("order", "show", "club", holdID.Order().String()+"-1"))
 	compareGolden(t, "pause", s.must("event", "pause", "club"))
 	compareGolden(t, "close", s.must("event", "close", "club", "-o", "json"))
 	compareGolden(t, "audit", s.must("audit", "list", "club"))

@@ -64,12 +64,17 @@ func parseHexID[T interface {
 		copy(id[:], raw)
 	}
 	if id.String() != strings.ToLower(s) {
+		article := "a"
+		if strings.ContainsAny(noun[:1], "aeiou") {
+			article = "an"
+		}
 		return T{}, &Error{
 			Kind: Invalid,
 			Op:   "parse " + noun + " id",
 			Message: fmt.Sprintf(
-				"%q is not a %s id like %s and %d hex digits",
+				"%q is not %s %s id like %s and %d hex digits",
 				s,
+				article,
 				noun,
 				prefix,
 				hex.EncodedLen(len(id)),

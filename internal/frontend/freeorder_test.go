@@ -7,7 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
 // TestEveryWayToPayLittle covers very small totals. A total of 0 needs no payment. A total below the provider's minimum
@@ -77,17 +79,20 @@ func TestEveryWayToPayLittle(t *testing.T) {
 func TestFreeTicketsWithoutJavaScript(t *testing.T) {
 	spec := pricedSpec()
 	spec.PaymentRules.Promos = []eventspec.Promo{{Code: eventspec.PromoOf("PRESS"), Bps: 10_000}}
-	s, _ := newPaidShop(t, spec)
+	s, money := newPaidShop(t, spec)
 	b := newBrowser(t)
 	b.form(s, "/e/evening/seats", "/e/evening/hold", url.Values{"count": {"2"}, "section": {"0"}}).want(303)
 	who := url.Values{"mail": {"a@example.org"}, "name": {"Ann"}, "promo": {"PRESS"}, "action": {"pay"}}
-	if a := b.form(s, "/e/evening/checkout", "/e/evening/checkout", who).
-		want(303); !strings.HasPrefix(
-		a.header.Get("Location"),
-		"/o/ord_",
-	) {
-		t.Errorf("the form leads to %s", a.header.Get("Location"))
+	link := b.form(s, "/e/evening/checkout", "/e/evening/checkout", who).want(303).header.Get("Location")
+	name, _, _ := strings.Cut(strings.TrimPrefix(link, "/o/"), "?")
+	order, err := holdfast.ParseOrderID(name)
+	if err != nil {
+		t.Fatalf("the form leads to %s", link)
 	}
+	_, err = money.g.client.Refund(t.Context(), client.RefundRequest{Event: holdfast.EventRef{Name: spec.Name},
+		Order: order, All: true, Reason: holdfast.RefundOrganizer})
+	must(t, err)
+	b.get(s, link).want(200).wantText("Your order was cancelled", "You were not charged.")
 }
 
 // TestBuyerContinuesAfterADeclinedCard: after a declined card, a buyer can choose other seats, release the seats, or

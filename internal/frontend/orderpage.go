@@ -40,6 +40,9 @@ func (s *Server) orderPage(r *request, order holdfast.Order) error {
 			v.Changes = append(v.Changes, page.Change{AtMs: c.At.UnixMilli(), Text: c.Text, Amount: c.Amount})
 		}
 	}
+	if v.State == page.OrderRefunded && order.Amount.AmountMinor == 0 { // a free order has no money to refund
+		v.State = page.OrderCancelled
+	}
 	if order.Disputed {
 		v.State = page.OrderDisputed
 	}

@@ -3,7 +3,6 @@ package frontend
 import (
 	"fmt"
 	"net/http"
-	"slices"
 	"strconv"
 
 	"github.com/holdfast-db/holdfast/client"
@@ -29,7 +28,7 @@ func (s *Server) setPriceTypes(r *request, ref client.HoldRef) error {
 	if err := r.readJSON(&body); err != nil {
 		return err
 	}
-	seats, err := body.seats(r.event.Spec().Prices.Types)
+	seats, err := body.seats(r.event.Spec())
 	if err != nil {
 		return err
 	}
@@ -40,21 +39,21 @@ func (s *Server) setPriceTypes(r *request, ref client.HoldRef) error {
 	return r.json(http.StatusOK, s.holdResponse(r.event.Settings(), hold))
 }
 
-// seats validates the request, and replaces the name of each seat's price type with that type's index in types.
-func (body *priceTypesRequest) seats(types []eventspec.PriceType) (seats []command.SeatPriceType, err error) {
+// seats validates the request, and replaces the name of each seat's price type with that type's index in spec.
+func (body *priceTypesRequest) seats(spec *eventspec.Spec) (seats []command.SeatPriceType, err error) {
 	if len(body.Seats) == 0 || len(body.Seats) > holdfast.UnitsPerHoldMax {
 		return nil, apierror.Invalid("seats", "%d, 1 to %d", len(body.Seats), holdfast.UnitsPerHoldMax)
 	}
 	for i, seat := range body.Seats {
-		at := slices.IndexFunc(types, func(t eventspec.PriceType) bool { return t.Name == seat.PriceType })
-		if at < 0 {
+		kind, err := spec.FindPriceType(seat.PriceType)
+		if err != nil {
 			return nil, apierror.Invalid(
 				fmt.Sprintf("seats[%d].price_type", i),
 				"there is no price type %q",
 				seat.PriceType,
 			)
 		}
-		seats = append(seats, command.SeatPriceType{Seat: seat.Index, Type: holdfast.PriceTypeIndex(at)})
+		seats = append(seats, command.SeatPriceType{Seat: seat.Index, Type: kind})
 	}
 	return seats, nil
 }

@@ -99,7 +99,7 @@ func TestPriceTypesInTheAPI(t *testing.T) {
 	child := func(name string) priceTypesRequest {
 		return priceTypesRequest{Seats: []seatPriceTypeRequest{{Index: h.Seats[1].Index, PriceType: name}}}
 	}
-	h = b.api(s, "POST", path+"/price-types", child("Child")).want(200).hold()
+	h = b.api(s, "POST", path+"/price-types", child("cHILD")).want(200).hold()
 	if h.Amount.AmountMinor != 3400 || h.Seats[0].PriceType != "Adult" || h.Seats[1].PriceType != "Child" ||
 		h.Seats[1].PriceMinor != 1300 {
 		t.Errorf("with a child: %+v", h)

@@ -153,6 +153,21 @@ func directedRun(t *dice, reached reachedPairs) {
 		&command.Hold{Buyer: people[0], Code: holdfast.AccessCode{1}, Selections: firstPlace},
 	)
 
+	// The same limits apply when a hold is changed.
+	accessible := send(
+		3,
+		ok,
+		&command.Hold{Buyer: people[2], Allocation: 1, Selections: []command.SeatSelection{space}},
+	)
+	send(3, holdfast.WheelchairLimit, &command.Swap{Buyer: people[2], Hold: accessible, Allocation: 1,
+		Selections: []command.SeatSelection{space, space}})
+	companion := holdfast.SeatIndex(4) // after the floor's three places; the row begins with "wc" or "cw"
+	if spec.Sections[1].Rows[0].SeatList()[0].Access == eventspec.CompanionSeat {
+		companion = 3
+	}
+	send(3, holdfast.CompanionAlone, &command.Swap{Buyer: people[2], Hold: accessible, Allocation: 1,
+		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{companion}}}})
+
 	// A hold in payment keeps its seats from others, and gets no new attempt after its deadline.
 	paying := send(3, ok, &command.Hold{Buyer: people[0], Selections: firstPlace})
 	send(3, ok, &command.BeginPayment{Buyer: people[0], Hold: paying, Attempt: 1, Amount: price})

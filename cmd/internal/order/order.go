@@ -71,6 +71,10 @@ func (a *app) orderDesk(c *cobra.Command, run func(r *orderRun, args []string) e
 		}
 		takesOrder := strings.Contains(cmd.Use, " ORDER")
 		if takesOrder {
+			// Only "show" takes a ticket for its order: "refund K7M3QXA-2" must not refund all tickets of the order.
+			if cmd.Name() == "show" && checkOrderName(args[1]) != nil {
+				args[1] = orderdesk.TrimTicketNumber(args[1])
+			}
 			if err := checkOrderName(args[1]); err != nil {
 				return err
 			}

@@ -214,8 +214,11 @@ func (v *messageView) addTicketsAndAmounts(data *messageData) {
 	}
 	for _, t := range data.Tickets {
 		label := t.LabelIn(tr) + ": " + money(t.Amounts.Total())
-		if t.Refunded {
+		switch t.Status {
+		case holdfast.TicketRefunded:
 			label += " (" + tr.Text("refunded") + ")"
+		case holdfast.TicketEventCancelled:
+			label += " (" + tr.Text("cancelled") + ")"
 		}
 		v.Seats = append(v.Seats, label)
 	}

@@ -241,3 +241,13 @@ func TestReceiptErrorsAreClassified(t *testing.T) {
 		t.Errorf("an empty configuration gave %v", err)
 	}
 }
+
+func TestTicketsOfACancelledEventAreMarkedCancelled(t *testing.T) {
+	s := newShop(t, anna)
+	must(t, s.client.CancelEvent(t.Context(), s.cause.Event, client.Confirm()))
+	s.cause.Reason = holdfast.NotificationRefunded
+	must(t, s.receipts.Send(t.Context(), s.cause))
+	if plain, _ := parts(t, s.server.Mails()[0]); strings.Count(plain, "(cancelled)") != 2 {
+		t.Error(plain)
+	}
+}

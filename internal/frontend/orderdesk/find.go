@@ -102,6 +102,9 @@ func namedOrder(text string) (id holdfast.OrderID, ok bool) {
 	return code.Ticket.ID.Order, ok
 }
 
+// TrimTicketNumber turns the name or id of a ticket, such as K7M3QXA-2, into that of its order. Other text is unchanged.
+func TrimTicketNumber(text string) string { return ticketNumberSuffix.ReplaceAllString(text, "$1") }
+
 // OrderID returns the id of the order that text names by its id or its short code.
 func (d Desk) OrderID(ctx context.Context, text string) (holdfast.OrderID, error) {
 	code, err := holdfast.ParseOrderCode(text)
@@ -139,7 +142,7 @@ func (d Desk) parseQuery(ctx context.Context, text string) (q query, err error) 
 	if q.seats, err = d.Event.Layout.FindSeats(text); errors.Is(err, eventspec.ErrAmbiguous) {
 		return q, invalid("query", "%v", err)
 	}
-	q.orderCode, _ = holdfast.ParseOrderCode(ticketNumberSuffix.ReplaceAllString(text, "$1"))
+	q.orderCode, _ = holdfast.ParseOrderCode(TrimTicketNumber(text))
 	q.buyer, _ = holdfast.ParseBuyerID(text)
 	q.mailHash, _ = holdfast.ParseMailHash(text)
 	if q.promo, err = holdfast.ParsePromoCode(text); err != nil {

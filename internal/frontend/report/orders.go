@@ -110,6 +110,20 @@ func (o *Order) booked(kind holdfast.LedgerPartKind, ticket holdfast.TicketNumbe
 	return sum
 }
 
+// unrecordedRefunds returns what the ledger has refunded of an order that was not paid through the provider, without a
+// record of how the money goes back: the organizer lowers the invoice, or returns it outside the shop.
+func (o *Order) unrecordedRefunds() (minor int64) {
+	if o.SaleKind == holdfast.SoldByPayment {
+		return 0
+	}
+	for _, entry := range o.Entries {
+		if entry.Kind == holdfast.LedgerRefund {
+			minor += entry.AmountMinor
+		}
+	}
+	return minor - o.Ledger.Refunded - o.Ledger.Owed
+}
+
 func appendMoney(row []any, e *view.Event, amounts ...int64) []any {
 	for _, minor := range amounts {
 		row = append(row, holdfast.Money{AmountMinor: minor, Currency: e.Spec.Currency})
@@ -217,7 +231,8 @@ func (o *Order) appendAnswers(row []any, e *view.Event, seats []holdfast.SeatInd
 // OrderTable has one row for each order. docs/organizer.md explains the columns.
 func OrderTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 	columns := slices.Concat(buyerColumns, []string{"state", "tickets", "seats", "tiers"}, amountColumns,
-		[]string{"captured", "refunded", "refunded_by_hand", "refund_pending", "refund_failed", "charged_back"},
+		[]string{"captured", "refunded", "refunded_by_hand", "refund_pending", "refund_failed", "charged_back",
+			"refunded_unrecorded"},
 		answerColumns(e))
 	return sheet.Table{Name: "Orders", Columns: columns, Rows: rowsOf(e, orders, func(o *Order) [][]any {
 		var tiers []string
@@ -245,7 +260,7 @@ func OrderTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 		row := o.row(e, o.Amounts, left, o.DisplayState(), len(e.Layout.Tickets(seats)), e.Layout.Labels(seats),
 			strings.Join(tiers, "; "))
 		row = appendMoney(row, e, o.Ledger.Captured, o.Ledger.Refunded-byHand, byHand, o.Ledger.Owed-failed, failed,
-			o.Ledger.ChargedBack)
+			o.Ledger.ChargedBack, o.unrecordedRefunds())
 		return [][]any{o.appendAnswers(row, e, seats)}
 	})}
 }

@@ -203,6 +203,19 @@ adjustment|refunds not completed||||120.00
 payout|before the provider's fees||||336.60`)
 }
 
+func TestRowOfARefundedInvoiceAddsUp(t *testing.T) {
+	s := newTheatre(t)
+	h := s.hold(client.SeatIndexes{0, 1, 2})
+	s.invoice(h)
+	refund := client.RefundRequest{Event: s.event, Order: h.Hold.Order(), Seats: []holdfast.SeatIndex{0},
+		Reason: holdfast.RefundBuyer}
+	must(s.client.Refund(t.Context(), refund))
+	refund.Seats, refund.Reason, refund.ManualReference = []holdfast.SeatIndex{1}, holdfast.RefundOrganizer, "cash"
+	must(s.client.Refund(t.Context(), refund))
+	s.shows("orders", `total|revenue|refunded|refunded_by_hand|refund_pending|refunded_unrecorded
+198.00|72.00|0.00|66.00|0.00|60.00`)
+}
+
 // Reading all orders must give a consistent result, although they arrive in pages: changes made during the read must
 // not appear. Each order must have the right buyer's data, even when long answers to checkout questions shorten a page.
 func TestOrdersAreFromOneState(t *testing.T) {
