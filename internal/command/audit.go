@@ -38,6 +38,9 @@ type partlyAudited interface{ skipsAudit() bool }
 
 // WithoutSecrets returns a copy of a valid, encoded command in which every byte of a secret field is 0xFF.
 func WithoutSecrets(cmd []byte) []byte {
+	if KindOf(cmd).IsClaim() { // claims have no secrets, and a sale by invoice is too frequent for reflection
+		return bytes.Clone(cmd)
+	}
 	for field := range reflect.TypeOf(table[KindOf(cmd)].zero).Elem().Fields() {
 		if field.Tag.Get("audit") != "secret" {
 			continue
