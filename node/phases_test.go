@@ -84,7 +84,7 @@ func TestPhasesOpenByThemselves(t *testing.T) {
 		until(-1, 0, 0)
 		cr := c.crowdAt(theatre(tuesday))
 		var codes []holdfast.AccessCode
-		for i := range 20 {
+		for i := range 21 {
 			codes = append(codes, eventspec.AccessCodeOf(fmt.Sprint("member ", i)))
 		}
 		if r := cr.one(
@@ -114,8 +114,9 @@ func TestPhasesOpenByThemselves(t *testing.T) {
 		state("before the members' waiting room", holdfast.QueueUnopened, holdfast.SaleDraft, 1180)
 		until(0, 9, 30)
 		state("in the members' waiting room", holdfast.QueueOpen, holdfast.SaleDraft, 1180)
-		// 21 visitors join: 20 members and one without an access code, as if a frontend had skipped the code check.
-		cr.join(21)
+		// 21 visitors join: 20 members, and one who has a code to join with, but then asks for seats without it.
+		cr.join(21, codes...)
+		codes = codes[:20]
 		until(0, 10, 0)
 		state("the presale", holdfast.QueueDrawn, holdfast.SaleOpen, 1180)
 		// For a minute, let the visitors whose turn has come try to buy two seats each.

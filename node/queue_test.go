@@ -97,7 +97,7 @@ func (c *crowd) one(cmd command.Command) command.Result {
 	return r[0]
 }
 
-func (c *crowd) join(count int) {
+func (c *crowd) join(count int, codes ...holdfast.AccessCode) {
 	c.t.Helper()
 	from := len(c.people)
 	leaves := make([]draw.Hash, count)
@@ -106,9 +106,16 @@ func (c *crowd) join(count int) {
 		leaves[i] = draw.Leaf(c.event, p.key)
 		c.people = append(c.people, p)
 	}
-	r := c.one(&command.JoinBatch{Count: uint16(count), Root: draw.Root(leaves)})
+	batch := &command.JoinBatch{Count: uint16(count), Root: draw.Root(leaves)}
+	if len(codes) > 0 {
+		batch = &command.JoinBatch{Leaves: leaves, Codes: codes}
+	}
+	r := c.one(batch)
 	if r.Outcome != holdfast.OK {
 		c.t.Fatal(r.Outcome)
+	}
+	if len(codes) > 0 {
+		r.QueueNumber = r.Entries[0].QueueNumber
 	}
 	for i := range count {
 		p := &c.people[from+i]
