@@ -37,8 +37,9 @@ func TestWriteGapAfterFault(t *testing.T) {
 		t.Run(string(c.kind), func(t *testing.T) {
 			soakUnless(t, c.kind == Crash || c.size == lasts)
 			p := Plan{
-				Seed:   1,
-				Length: soak.Pick(every+gapWindow, 4*every) + lasts,
+				Seed: 1,
+				// The load must outlast the last fault's window, or its end would count as a gap.
+				Length: soak.Pick(every+2*gapWindow, 4*every) + lasts,
 				Load: Load{
 					Clients:  4,
 					BatchMax: 2,
