@@ -259,7 +259,7 @@ func (m *Machine) applyCommand(cmd []byte) {
 		r.Outcome = m.execute(cmd, firstOutcome)
 	case m.usesOtherSpec(cmd):
 		r.Outcome = holdfast.EventChanged
-	case m.state.commandOutcomes.Full() || usesKey && m.state.requestOutcomes.Full(command.KeyOf(cmd).Buyer()):
+	case m.state.commandOutcomes.Full():
 		r.Outcome = holdfast.DedupTableFull
 	default:
 		if m.author != "" && command.Audited(cmd) {
@@ -271,10 +271,8 @@ func (m *Machine) applyCommand(cmd []byte) {
 		if !r.Outcome.Remembered() || faultinject.Active(faultinject.ForgottenOutcome) && r.Outcome != holdfast.OK {
 			return
 		}
-		if usesKey && !m.rememberRequest(cmd, r.Outcome) {
-			r.Reset()
-			r.Outcome = holdfast.DedupTableFull
-			return
+		if usesKey {
+			m.rememberRequest(cmd, r.Outcome)
 		}
 		m.state.commandOutcomes.Add(id, fingerprint, r.Outcome)
 	}

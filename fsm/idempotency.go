@@ -35,17 +35,25 @@ func (m *Machine) answerRepeatedRequest(cmd []byte) bool {
 	return true
 }
 
-// rememberRequest stores the outcome of a new request under its idempotency key. It returns false if the outcome is a
-// refusal and the deduplication table has no room for more refusals. The caller then answers DedupTableFull instead.
-// That is safe, because the refused command has changed nothing.
-func (m *Machine) rememberRequest(cmd []byte, outcome holdfast.Outcome) bool {
-	if outcome != holdfast.OK && m.state.requestOutcomes.FullForRefusals() {
-		return false
-	}
+// rememberRequest stores the outcome of a new request under its idempotency key. That includes requests that changed
+// nothing, because a late copy of one might.
+func (m *Machine) rememberRequest(cmd []byte, outcome holdfast.Outcome) {
 	m.state.requestOutcomes.Add(
 		dedup.Request{Key: command.KeyOf(cmd), Event: command.EventOf(cmd), CommandID: command.IDOf(cmd),
-			Fingerprint: command.RequestFingerprint(cmd), Outcome: outcome},
+			Fingerprint: command.RequestFingerprint(cmd), Outcome: outcome,
+			Class: requestClass(command.KindOf(cmd), outcome)},
 		m.state.clock,
 	)
-	return true
+}
+
+func requestClass(kind command.Kind, outcome holdfast.Outcome) dedup.Class {
+	switch {
+	case outcome != holdfast.OK:
+		return dedup.WithoutSeats
+	case kind.IsClaim(), kind == command.KindFor[command.SetPriceTypes]():
+		return dedup.WithSeats
+	case kind == command.KindFor[command.Refund]():
+		return dedup.Refunds
+	}
+	return dedup.WithoutSeats
 }

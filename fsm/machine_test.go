@@ -331,39 +331,32 @@ func TestRetryGetsTheFirstOutcome(t *testing.T) {
 	s.must(holdfast.CommandIDInFuture, far)
 }
 
-// TestRequestIsNotEvictedByOthers: when the table of idempotency keys is full, new requests with a key are refused, and
-// the outcomes of old ones are kept. A single buyer cannot fill the table, and neither can refused requests.
-func TestRequestIsNotEvictedByOthers(t *testing.T) {
+// Requests that cost a visitor nothing can fill only their own part of the table of idempotency keys, and no full part
+// stops the sale.
+func TestFloodOfKeysStopsNoSale(t *testing.T) {
 	s := newSale(t)
-	s.m.state.requestOutcomes.Capacity, s.m.state.requestOutcomes.PerBuyerMax = 8, 3
+	s.m.state.requestOutcomes.Capacity = [...]int{4, 2, 1}
 	keyed := func(buyer, key byte, seat holdfast.SeatIndex) *command.Hold {
 		c := wantSeats(buyer, seat)
 		c.IdempotencyKey = holdfast.IdempotencyKey{buyer, 15: key}
 		return c
 	}
 	s.must(holdfast.OK, keyed(1, 1, 1))
-	s.must(holdfast.SeatHeld, keyed(2, 1, 1))
-	s.must(holdfast.SeatHeld, keyed(2, 2, 1))
-	s.must(holdfast.SeatHeld, keyed(2, 3, 1))
-	// Buyer 2 has reached the limit of three idempotency keys per buyer.
-	s.must(holdfast.DedupTableFull, keyed(2, 4, 2))
-	s.must(holdfast.SeatHeld, keyed(3, 1, 1))
-	undecided := keyed(3, 2, 1)
-	// This request would be refused with SeatHeld. But refused requests may fill only half of the table of idempotency
-	// keys, and that half is full.
-	s.must(holdfast.DedupTableFull, undecided)
-	undecided.ID = s.newID(30_000)
-	undecided.Selections = wantSeats(3, 2).Selections
-	// The request that was refused with DedupTableFull did not store its idempotency key, so the same key can still be
-	// used to hold a free seat.
-	s.must(holdfast.OK, undecided)
-	s.must(holdfast.OK, keyed(4, 1, 4))
-	s.must(holdfast.OK, keyed(5, 1, 5))
-	s.must(holdfast.DedupTableFull, keyed(6, 1, 6))
-	equal(t, "seats that are free", s.states(6)[0], holdfast.Free)
-	equal(t, "the oldest request repeated", s.must(holdfast.OK, keyed(1, 1, 1)).Repeated, true)
-	// A request without an idempotency key succeeds even though the table is full.
-	s.must(holdfast.OK, wantSeats(6, 6))
+	for key := range byte(10) {
+		s.must(holdfast.SeatHeld, keyed(2, key, 1))
+	}
+	equal(t, "requests in the table", s.m.state.requestOutcomes.Len(), 5)
+	equal(t, "the last refusal repeated", s.must(holdfast.SeatHeld, keyed(2, 9, 1)).Repeated, true)
+	equal(t, "the older hold repeated", s.must(holdfast.OK, keyed(1, 1, 1)).Repeated, true)
+	for buyer := range byte(4) {
+		s.must(holdfast.OK, keyed(3+buyer, 1, holdfast.SeatIndex(3+buyer)))
+	}
+	equal(t, "the newest hold repeated", s.must(holdfast.OK, keyed(6, 1, 6)).Repeated, true)
+	equal(t, "requests in the table", s.m.state.requestOutcomes.Len(), 6)
+	for _, free := range []command.Command{&command.LeaveWaitlist{}, &command.JoinWaitlist{}, &command.LeaveQueue{}} {
+		kind := command.KindOfCommand(free)
+		equal(t, "the class of "+kind.String(), requestClass(kind, holdfast.OK), requestClass(kind, holdfast.SeatHeld))
+	}
 }
 
 func TestFullDedupTableRefusesCommands(t *testing.T) {

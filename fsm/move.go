@@ -128,8 +128,7 @@ func (m *Machine) importEvent(move moves.Move) holdfast.Outcome {
 		len(from.Check()) > 0,
 		m.sharesIDs(from):
 		return holdfast.EventConflict
-	case m.state.requestOutcomes.Len()+from.state.requestOutcomes.Len() > m.state.requestOutcomes.Capacity,
-		!m.state.accessCodes.CanAddAll(&from.state.accessCodes), !m.CanImportEvent():
+	case !m.state.accessCodes.CanAddAll(&from.state.accessCodes), !m.CanImportEvent():
 		return holdfast.EventsFull
 	}
 

@@ -2,7 +2,6 @@ package holdfast
 
 import (
 	"crypto/sha256"
-	"encoding/binary"
 	"encoding/hex"
 	"fmt"
 	"strconv"
@@ -151,12 +150,8 @@ const _ = uint(1<<24 - 1 - ShardsMax*EventsPerShardMax)
 func (id CommandID) String() string { return "cmd_" + hex.EncodeToString(id[:]) }
 
 // IdempotencyKey identifies a buyer's request within an event. If the buyer repeats a request, for example by reloading
-// a page, the new command has a new CommandID but the same key. The key starts with eight bytes of the BuyerID, so that
-// a shard can limit how many keys it stores for each buyer.
+// a page, the new command has a new CommandID but the same key.
 type IdempotencyKey [16]byte
-
-// Buyer returns the first eight bytes of the key, which identify the buyer.
-func (k IdempotencyKey) Buyer() uint64 { return binary.LittleEndian.Uint64(k[:]) }
 
 // HoldID identifies a hold. It has the same bytes as the id of the command that created the hold. String prints it as
 // hold_ and 32 hex digits.

@@ -12,7 +12,7 @@ info:
     24 hours, at any frontend: it gets the first outcome, also if that was a refusal, and changes nothing. A hold is shown as it is
     now; if it has ended, the answer is 410, or 404 after a long time. Other contents under the same key are refused with 422
     (command_reused). An answer with status 503, or 429 with the code overloaded, decided nothing: repeat the request with the same
-    key. After any other refusal, use a new key to try again. After 24 hours a key counts as new.
+    key. After any other refusal, use a new key to try again. After 24 hours, or a million newer requests, a key may count as new.
 servers:
   - url: /
 security: [{}, {visitor: []}]

@@ -6,30 +6,40 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/container"
 	"github.com/holdfast-db/holdfast/internal/frame"
-	"github.com/holdfast-db/holdfast/internal/invariant"
 )
 
 // Requests remembers the first outcome of each request with an idempotency key, for holdfast.IdempotencyKeyLife on the
 // hold clock. That clock is never faster than real time, so an outage or failover does not shorten this time.
 //
-// A full table refuses new requests rather than forget old ones early. Two limits keep a few clients from filling it.
-// Each buyer may have only PerBuyerMax requests. And refused requests may take only half of the table, because a client
-// can cause any number of refusals, whereas the number of seats limits the successful requests.
+// Visitors can send any number of requests, so a full table must not refuse them: that would stop the sale. Each Class
+// of requests has a capacity of its own instead, and a full class forgets its oldest request early.
 //
-// The requests form a linked list in the order of arrival, which is also the order in which they expire. A request
-// takes 64 bytes plus about 12 in the index.
+// The requests of a class form a linked list in the order of arrival, which is also the order in which they expire. A
+// request takes 64 bytes plus about 12 in the index.
 type Requests struct {
-	Capacity    int // maximum number of requests; must be the same on all replicas
-	PerBuyerMax int // maximum number of requests stored for one buyer
+	Capacity [classCount]int // maximum number of requests of each class; at least 1, and the same on all replicas
 
-	records        container.Slab[Request]
-	oldest, newest uint32 // slots (indexes in records) of the list's two ends; 0 if it is empty
-	refusedCount   int    // number of stored requests whose outcome is a refusal
+	records container.Slab[Request]
+	lists   [classCount]requestList
 
 	// The fields below are for lookups, and are not stored in snapshots.
-	seed         uint64
-	index        container.Index
-	countByBuyer map[uint64]int // number of requests, by IdempotencyKey.Buyer
+	seed  uint64
+	index container.Index
+}
+
+// Class groups requests by what it costs to send them. A request can only displace requests of its own class.
+type Class uint8
+
+const (
+	WithoutSeats Class = iota // refused requests, and those that need no seats, such as leaving the waitlist
+	WithSeats                 // successful requests about a hold
+	Refunds                   // successful refunds, which only staff can send
+	classCount
+)
+
+type requestList struct {
+	oldest, newest uint32 // slots (indexes in Requests.records) of the list's two ends; 0 if it is empty
+	count          int
 }
 
 // Request records the outcome of a request with an idempotency key.
@@ -39,22 +49,16 @@ type Request struct {
 	CommandID      holdfast.CommandID // id of the command that first carried the request
 	Fingerprint    [16]byte           // hash of the contents: see command.RequestFingerprint
 	Outcome        holdfast.Outcome
+	Class          Class
 	arrivedSeconds uint32 // arrival time on the hold clock, in seconds, rounded up
 	nextSlot       uint32 // slot of the next request; 0 for the newest
 }
 
-const (
-	// RequestsMax is how many requests the table remembers by default: one day of a very large sale, about 300 MB.
-	RequestsMax = 4_000_000
-	// RequestsPerBuyerMax is the default limit on remembered requests per buyer. A real buyer sends far fewer in a day.
-	RequestsPerBuyerMax = 1000
+const requestLifeSeconds = uint32(holdfast.IdempotencyKeyLife / 1e9)
 
-	requestLifeSeconds = uint32(holdfast.IdempotencyKeyLife / 1e9)
-)
-
-// NewRequests returns an empty table.
+// NewRequests returns an empty table. It has room for one day of a very large sale, in about 300 MB.
 func NewRequests() Requests {
-	return Requests{Capacity: RequestsMax, PerBuyerMax: RequestsPerBuyerMax, countByBuyer: map[uint64]int{}}
+	return Requests{Capacity: [classCount]int{WithoutSeats: 1_000_000, WithSeats: 2_500_000, Refunds: 500_000}}
 }
 
 // SetSeed sets the hash seed. It must be called before the first Add.
@@ -82,37 +86,49 @@ func (t *Requests) Find(key holdfast.IdempotencyKey, event holdfast.EventID) *Re
 	return nil
 }
 
-// Full reports whether the table, or this buyer's share of it, is full.
-func (t *Requests) Full(buyer uint64) bool {
-	return t.Len() >= t.Capacity || t.countByBuyer[buyer] >= t.PerBuyerMax
-}
-
-// FullForRefusals reports whether refused requests fill half of the table, which is their limit. If so, only successful
-// requests can be added.
-func (t *Requests) FullForRefusals() bool { return t.refusedCount >= t.Capacity/2 }
-
-// Add stores a new request. The table must not be full.
+// Add stores a new request. If its class is full, the oldest request of that class is forgotten.
 func (t *Requests) Add(r Request, clock holdfast.Clock) {
-	if t.Full(r.Key.Buyer()) || r.Outcome != holdfast.OK && t.FullForRefusals() {
-		invariant.Fail("a request cannot be remembered, because the table is full")
-	}
-	r.arrivedSeconds, r.nextSlot = ceilSeconds(clock), 0
+	r.arrivedSeconds = ceilSeconds(clock)
 	t.insert(r)
 }
 
-// insert appends a request to the list.
+// insert appends a request to the list of its class.
 func (t *Requests) insert(r Request) {
-	slot := t.records.Add(r)
-	if t.newest != 0 {
-		t.records.Edit(t.newest).nextSlot = slot
-	} else {
-		t.oldest = slot
+	list := &t.lists[r.Class]
+	if list.count >= t.Capacity[r.Class] {
+		t.dropOldest(list)
 	}
-	t.newest = slot
+	r.nextSlot = 0
+	slot := t.records.Add(r)
+	if list.newest != 0 {
+		t.records.Edit(list.newest).nextSlot = slot
+	} else {
+		list.oldest = slot
+	}
+	list.newest = slot
+	list.count++
 	t.index.Add(t.hash(r.Key, r.Event), slot)
-	t.countByBuyer[r.Key.Buyer()]++
-	if r.Outcome != holdfast.OK {
-		t.refusedCount++
+}
+
+func (t *Requests) dropOldest(list *requestList) {
+	slot := list.oldest
+	r := *t.records.At(slot)
+	if list.oldest = r.nextSlot; list.oldest == 0 {
+		list.newest = 0
+	}
+	list.count--
+	t.index.Remove(t.hash(r.Key, r.Event), slot)
+	t.records.Remove(slot)
+}
+
+// all yields the requests with their slots: class by class, and the oldest of each class first.
+func (t *Requests) all(yield func(uint32, *Request) bool) {
+	for _, list := range t.lists {
+		for slot := list.oldest; slot != 0; slot = t.records.At(slot).nextSlot {
+			if !yield(slot, t.records.At(slot)) {
+				return
+			}
+		}
 	}
 }
 
@@ -124,12 +140,12 @@ func (t *Requests) insert(r Request) {
 // arrival time.
 func (t *Requests) CopyEvents(from *Requests, events map[holdfast.EventID]bool, fromClock, clock holdfast.Clock) {
 	restartRetention := fromClock != clock || t.Len() > 0
-	for slot := from.oldest; slot != 0; slot = from.records.At(slot).nextSlot {
-		r := *from.records.At(slot)
+	for _, original := range from.all {
+		r := *original
 		if restartRetention {
 			r.arrivedSeconds = ceilSeconds(clock)
 		}
-		if r.nextSlot = 0; events[r.Event] && t.find(r.Key, r.Event) == 0 {
+		if events[r.Event] && t.find(r.Key, r.Event) == 0 {
 			t.insert(r)
 		}
 	}
@@ -141,73 +157,64 @@ func ceilSeconds(clock holdfast.Clock) uint32 { return uint32((clock + 999_999) 
 // Expire drops the requests whose retention period has passed.
 func (t *Requests) Expire(clock holdfast.Clock) {
 	now := uint32(clock / 1_000_000)
-	for t.oldest != 0 {
-		slot := t.oldest
-		r := *t.records.At(slot)
-		if now < r.arrivedSeconds+requestLifeSeconds {
-			return
-		}
-		if t.oldest = r.nextSlot; t.oldest == 0 {
-			t.newest = 0
-		}
-		t.index.Remove(t.hash(r.Key, r.Event), slot)
-		t.records.Remove(slot)
-		if buyer := r.Key.Buyer(); t.countByBuyer[buyer] > 1 {
-			t.countByBuyer[buyer]--
-		} else {
-			delete(t.countByBuyer, buyer)
-		}
-		if r.Outcome != holdfast.OK {
-			t.refusedCount--
+	for class := range t.lists {
+		list := &t.lists[class]
+		for list.oldest != 0 && now >= t.records.At(list.oldest).arrivedSeconds+requestLifeSeconds {
+			t.dropOldest(list)
 		}
 	}
 }
 
 // Freeze returns a read-only copy for a snapshot. Only Len and Write may be called on it.
 func (t *Requests) Freeze(pin *container.Pin) Requests {
-	return Requests{records: t.records.Freeze(pin), oldest: t.oldest}
+	return Requests{records: t.records.Freeze(pin), lists: t.lists}
 }
 
-// Write writes the requests to a snapshot, oldest first. This order keeps the snapshot's bytes independent of where
+// Write writes the requests to a snapshot, list by list. This order keeps the snapshot's bytes independent of where
 // each request is stored in memory.
 func (t *Requests) Write(f *frame.Writer) {
 	f.U32(uint32(t.Len()))
-	for slot := t.oldest; slot != 0; slot = t.records.At(slot).nextSlot {
-		r := t.records.At(slot)
+	for _, r := range t.all {
 		f.Record()
 		f.Bytes(r.Key[:])
 		f.U32(uint32(r.Event))
 		f.Bytes(r.CommandID[:])
 		f.Bytes(r.Fingerprint[:])
 		f.U8(uint8(r.Outcome))
+		f.U8(uint8(r.Class))
 		f.U32(r.arrivedSeconds)
 	}
 }
 
 // Read restores the table from snapshot data that was produced by Write.
 func (t *Requests) Read(f *frame.Reader) {
-	last := uint32(0)
-	for range f.Count("requests", t.Capacity) {
+	var last Request
+	capacity := 0
+	for _, n := range t.Capacity {
+		capacity += n
+	}
+	for range f.Count("requests", capacity) {
 		r := Request{
 			Key:            f.ID(),
 			Event:          holdfast.EventID(f.U32()),
 			CommandID:      f.ID(),
 			Fingerprint:    f.ID(),
 			Outcome:        holdfast.Outcome(f.U8()),
+			Class:          Class(f.U8()),
 			arrivedSeconds: f.U32(),
 		}
-		if !r.Outcome.Remembered() || r.Outcome == 0 || r.arrivedSeconds < last || t.find(r.Key, r.Event) != 0 {
-			f.Fail(
-				"a request with outcome %d of second %d after one of second %d, or with a key that another one has",
-				r.Outcome,
-				r.arrivedSeconds,
-				last,
-			)
+		switch {
+		case !r.Outcome.Remembered() || r.Outcome == 0 || t.find(r.Key, r.Event) != 0:
+			f.Fail("a request with outcome %d, or with a key that another one has", r.Outcome)
+		case r.Class >= classCount || t.lists[r.Class].count >= t.Capacity[r.Class]:
+			f.Fail("a request of class %d, which is unknown or full", r.Class)
+		case r.Class < last.Class || r.Class == last.Class && r.arrivedSeconds < last.arrivedSeconds:
+			f.Fail("a request of class %d and second %d is out of order", r.Class, r.arrivedSeconds)
 		}
 		if f.Failed() {
 			return
 		}
-		last = r.arrivedSeconds
+		last = r
 		t.insert(r)
 	}
 }
@@ -215,13 +222,11 @@ func (t *Requests) Read(f *frame.Reader) {
 // Check verifies the table and returns a description of each problem, in two lists: stale for requests that should have
 // expired, and lost for errors in the table's index and counters.
 func (t *Requests) Check(clock holdfast.Clock) (stale, lost []string) {
-	count, refused, buyers := 0, 0, map[uint64]int{}
-	for slot := t.oldest; slot != 0; slot = t.records.At(slot).nextSlot {
-		r := t.records.At(slot)
-		if count++; r.Outcome != holdfast.OK {
-			refused++
-		}
-		buyers[r.Key.Buyer()]++
+	var counts [classCount]int
+	total := 0
+	for slot, r := range t.all {
+		counts[r.Class]++
+		total++
 		if uint32(clock/1_000_000) >= r.arrivedSeconds+requestLifeSeconds {
 			stale = append(stale, fmt.Sprintf("a request of second %d at %d", r.arrivedSeconds, clock))
 		}
@@ -229,24 +234,18 @@ func (t *Requests) Check(clock holdfast.Clock) (stale, lost []string) {
 			lost = append(lost, fmt.Sprintf("the request in slot %d is not found", slot))
 		}
 	}
-	if count != t.Len() || count != t.index.Len() || refused != t.refusedCount || len(buyers) != len(t.countByBuyer) {
+	if total != t.Len() || total != t.index.Len() {
 		lost = append(
 			lost,
-			fmt.Sprintf(
-				"%d requests of %d buyers, %d refused, but there are %d records, %d in the index, %d buyers and %d refused",
-				count,
-				len(buyers),
-				refused,
-				t.Len(),
-				t.index.Len(),
-				len(t.countByBuyer),
-				t.refusedCount,
-			),
+			fmt.Sprintf("%d requests, but %d records and %d in the index", total, t.Len(), t.index.Len()),
 		)
 	}
-	for buyer, n := range buyers {
-		if t.countByBuyer[buyer] != n {
-			lost = append(lost, fmt.Sprintf("%d requests of a buyer are counted as %d", n, t.countByBuyer[buyer]))
+	for class, list := range t.lists {
+		if counts[class] != list.count {
+			lost = append(
+				lost,
+				fmt.Sprintf("%d requests of class %d are counted as %d", counts[class], class, list.count),
+			)
 		}
 	}
 	return stale, lost

@@ -12,17 +12,20 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frame"
 )
 
-// TestRequestsAgainstAMap adds requests of a few buyers, advances the clock, and saves and restores the table. Each
-// request must be found for at least IdempotencyKeyLife, and for at most a second longer. The table must never exceed
-// Capacity requests in total or PerBuyerMax for one buyer.
+// TestRequestsAgainstAMap adds requests of all classes, advances the clock, and saves and restores the table. Each
+// request must be found for at least IdempotencyKeyLife, and for at most a second longer, unless newer requests of its
+// own class have filled that class.
 func TestRequestsAgainstAMap(t *testing.T) {
 	type known struct {
 		Request
-		at holdfast.Clock
+		at     holdfast.Clock
+		number int
 	}
+	capacity := [classCount]int{3, 5, 1}
 	rapid.Check(t, func(t *rapid.T) {
 		q, clock, want := NewRequests(), holdfast.Clock(0), map[holdfast.IdempotencyKey]known{}
-		q.Capacity, q.PerBuyerMax = 20, 8
+		added := 0
+		q.Capacity = capacity
 		t.Repeat(map[string]func(*rapid.T){
 			"add": func(t *rapid.T) {
 				r := Request{
@@ -33,33 +36,24 @@ func TestRequestsAgainstAMap(t *testing.T) {
 						Draw(t, "outcome"),
 				}
 				r.Key = holdfast.IdempotencyKey{rapid.Byte().Draw(t, "buyer") % 4, 15: rapid.Byte().Draw(t, "key")}
-				ofBuyer, refused := 0, 0
-				for key, one := range want {
-					if key[0] == r.Key[0] {
-						ofBuyer++
-					}
-					if one.Outcome != holdfast.OK {
-						refused++
-					}
-				}
-				if full := len(want) == 20 ||
-					ofBuyer == 8; full != q.Full(r.Key.Buyer()) ||
-					q.FullForRefusals() != (refused >= 10) {
-					t.Fatalf(
-						"%d requests, %d of this buyer and %d refused: full %t, for refusals %t",
-						len(want),
-						ofBuyer,
-						refused,
-						q.Full(r.Key.Buyer()),
-						q.FullForRefusals(),
-					)
-				}
-				if _, twice := want[r.Key]; twice || q.Full(r.Key.Buyer()) ||
-					r.Outcome != holdfast.OK && q.FullForRefusals() {
-					t.Skip("not to be remembered")
+				r.Class = Class(rapid.IntRange(0, int(classCount)-1).Draw(t, "class"))
+				if _, twice := want[r.Key]; twice {
+					t.Skip("a repeated request")
 				}
 				q.Add(r, clock)
-				want[r.Key] = known{r, clock}
+				added++
+				want[r.Key] = known{r, clock, added}
+				oldest, ofClass := want[r.Key], 0
+				for _, one := range want {
+					if one.Class == r.Class {
+						if ofClass++; one.number < oldest.number {
+							oldest = one
+						}
+					}
+				}
+				if ofClass > capacity[r.Class] {
+					delete(want, oldest.Key)
+				}
 			},
 			"wait": func(t *rapid.T) {
 				clock = clock.Add(time.Duration(rapid.Int64Range(0, int64(8*time.Hour)).Draw(t, "time")))
@@ -77,7 +71,7 @@ func TestRequestsAgainstAMap(t *testing.T) {
 			"restore": func(t *rapid.T) {
 				before := written(&q)
 				restored := NewRequests()
-				restored.Capacity, restored.PerBuyerMax = 20, 8
+				restored.Capacity = capacity
 				f := frame.NewReader(bytes.NewReader(before), func(uint8) string { return "requests" })
 				f.Begin(1)
 				restored.Read(f)
