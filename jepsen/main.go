@@ -29,13 +29,13 @@ import (
 	"syscall"
 )
 
-type command struct {
+type subcommand struct {
 	name, description string
 	run               func(ctx context.Context, args []string, stdout, stderr io.Writer) error
 }
 
-func commands() []command {
-	return []command{
+func commands() []subcommand {
+	return []subcommand{
 		{"run", "inject faults into a cluster of real processes under load, and check what clients saw", runCommand},
 		{"sim", "the same for whole clusters in virtual time, thousands of times faster", simCommand},
 		{

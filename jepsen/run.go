@@ -25,6 +25,7 @@ type runOptions struct {
 	workloads       string
 	seed            uint64
 	members         int
+	shards          int
 	network         string
 	disk            string
 	dir             string
@@ -66,6 +67,7 @@ func runCommand(ctx context.Context, args []string, stdout, stderr io.Writer) er
 	)
 	set.Uint64Var(&o.seed, "seed", uint64(time.Now().UnixNano()%1_000_000), "determines the faults and what clients do")
 	set.IntVar(&o.members, "members", 3, "cluster members: 3 or 5")
+	set.IntVar(&o.shards, "shards", 2, "shards that store events, 1 to 8; the workload \"shards\" adds the last one")
 	set.StringVar(
 		&o.network,
 		"network",
@@ -91,7 +93,7 @@ func runCommand(ctx context.Context, args []string, stdout, stderr io.Writer) er
 		return err
 	}
 	if len(rest) > 0 || o.format != "text" && o.format != "json" || o.members != 3 && o.members != 5 ||
-		o.duration < 5*time.Second ||
+		o.shards < 1 || o.shards > 8 || o.duration < 5*time.Second ||
 		o.roundLength < 5*time.Second {
 		return fmt.Errorf("%w: see jepsen run -h", errUsage)
 	}
@@ -163,6 +165,7 @@ type runResult struct {
 	Seconds         float64      `json:"seconds"` // how long the clients sent requests
 	Network         string       `json:"network"`
 	Members         int          `json:"members"`
+	Shards          int          `json:"shards"`
 	Operations      int          `json:"operations"`
 	Histories       int          `json:"histories"`
 	Nemeses         []faultStats `json:"nemeses"`
@@ -171,10 +174,14 @@ type runResult struct {
 	FaultSeconds    float64      `json:"fault_seconds"`
 	Violations      int          `json:"violations"`
 	UndecidedChecks int          `json:"unknown_checks"`
-	// LongestGapMs is the longest time in which the cluster answered no command, during or just after a fault that
+	// Commands counts the commands in the replicated logs by kind, including refused and repeated ones. NeverSent lists
+	// the kinds that are not there.
+	Commands  map[string]int `json:"commands"`
+	NeverSent []string       `json:"never_sent"`
+	// LongestGapMs is the longest time in which a shard answered no command, during or just after a fault that
 	// affected only one member.
 	LongestGapMs int64 `json:"longest_write_gap_ms"`
-	// LongestAnyGapMs is the longest time in which the cluster answered no command, under any fault or combination of
+	// LongestAnyGapMs is the longest time in which a shard answered no command, under any fault or combination of
 	// faults.
 	LongestAnyGapMs int64 `json:"longest_write_gap_any_fault_ms"`
 	// LongestStallMs is the longest time for which the operating system did not run this process. A measured outage
@@ -203,9 +210,10 @@ type skipped struct {
 func (r *runResult) print(to io.Writer) error {
 	fmt.Fprintf(
 		to,
-		"seed %d, %d members on %s, %.0f s: %d operations in %d histories, %d faults\n",
+		"seed %d, %d members with %d shards on %s, %.0f s: %d operations in %d histories, %d faults\n",
 		r.Seed,
 		r.Members,
+		r.Shards,
 		r.Network,
 		r.Seconds,
 		r.Operations,
@@ -225,6 +233,7 @@ func (r *runResult) print(to io.Writer) error {
 	for _, n := range r.NotRun {
 		fmt.Fprintf(to, "  %-18s not run: %s\n", n.Name, n.Why)
 	}
+	r.printCommands(to)
 	fmt.Fprintf(
 		to,
 		"longest write gap: %d ms after a fault of one member, %d ms after any fault; the harness itself was stalled for up to %d ms\n",

@@ -27,10 +27,10 @@ import (
 // clusterRun manages one cluster from its start to its shutdown, and runs rounds of workloads and faults on it.
 type clusterRun struct {
 	*runner
-	cluster   *cluster.Cluster
-	shop      *cluster.Shop // nil if no workload needs frontends
-	logReader *cluster.LogReader
-	target    *nemesis.Target
+	cluster    *cluster.Cluster
+	shop       *cluster.Shop        // nil if no workload needs frontends
+	logReaders []*cluster.LogReader // by shard
+	target     *nemesis.Target
 	// settlingTasks are workloads of the previous round that are not checked yet, because their card payments need time
 	// to settle.
 	settlingTasks []task
@@ -49,15 +49,19 @@ type task struct {
 const roundsMax = 10
 
 // runCluster starts a cluster and runs up to roundsMax test rounds on it. loadTime is how long earlier clusters ran
-// under load; the first return value is that total with this cluster's time added. healthy is false if the cluster did
-// not recover from a fault, which ends the whole run.
-func (r *runner) runCluster(ctx context.Context, loadTime time.Duration) (_ time.Duration, healthy bool, err error) {
+// under load; the first return value is that total with this cluster's time added. If the cluster does not recover from a
+// fault, that is a violation, and the run continues with the next cluster.
+func (r *runner) runCluster(ctx context.Context, loadTime time.Duration) (_ time.Duration, err error) {
 	r.clusters++
-	c := &clusterRun{runner: r}
+	c, shards := &clusterRun{runner: r}, r.options.shards
+	if len(r.firstWorkloads) > 0 {
+		shards-- // they add one
+	}
 	c.cluster, err = cluster.Start(
 		cluster.Config{
 			Dir:             filepath.Join(r.options.dir, fmt.Sprintf("cluster-%d", r.clusters)),
 			Members:         r.options.members,
+			Shards:          shards,
 			Namespaces:      r.result.Network == "namespaces",
 			CrashFS:         r.crashfs,
 			SnapshotEntries: r.options.snapshotEntries,
@@ -67,28 +71,35 @@ func (r *runner) runCluster(ctx context.Context, loadTime time.Duration) (_ time
 		},
 	)
 	if err != nil {
-		return loadTime, false, err
+		return loadTime, err
 	}
 	if slices.ContainsFunc(r.workloads, func(w workload.Workload) bool { return w.NeedsShop }) {
 		if c.shop, err = c.cluster.OpenShop(); err != nil {
-			return loadTime, false, errors.Join(err, c.cluster.Close())
+			return loadTime, errors.Join(err, c.cluster.Close())
 		}
 	}
 	c.target = &nemesis.Target{Cluster: c.cluster, Shop: c.shop, DamagedArchives: map[int]bool{}}
-	c.logReader = c.cluster.NewLogReader()
 	r.prepareFaults(c.target)
-	healthy = true
+	healthy := true
+	if len(r.firstWorkloads) > 0 {
+		if _, healthy, err = c.runRound(ctx, firstRoundLength, r.firstWorkloads, r.firstSchedule); err != nil {
+			return loadTime, errors.Join(err, c.cluster.Close())
+		}
+	}
+	if !healthy {
+		loadTime += r.options.roundLength // so that the run ends if no cluster gets further
+	}
 	for round := 0; round < roundsMax && healthy && loadTime < r.options.duration && ctx.Err() == nil && !r.stopEarly(); round++ {
 		length := min(r.options.roundLength, r.options.duration-loadTime)
 		if left := r.options.duration - loadTime - length; left < 5*time.Second {
 			length += left
 		}
-		if length, healthy, err = c.runRound(ctx, length); err != nil {
-			return loadTime, false, errors.Join(err, c.cluster.Close())
+		if length, healthy, err = c.runRound(ctx, length, r.workloads, r.schedule); err != nil {
+			return loadTime, errors.Join(err, c.cluster.Close())
 		}
 		loadTime += length
 	}
-	return loadTime, healthy, r.clusterShutdown.start(func() error { return c.shutDown(ctx, healthy) })
+	return loadTime, r.clusterShutdown.start(func() error { return c.shutDown(ctx, healthy) })
 }
 
 // shutDown checks the workloads that were still waiting for their payments to settle, verifies all archives and stops
@@ -110,15 +121,24 @@ func (c *clusterRun) shutDown(ctx context.Context, healthy bool) error {
 	err := c.cluster.Close()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.options.keep || c.result.Violations > 0 {
+	if c.options.keep || c.result.Violations > c.keptViolations && c.keptClusters < keptClustersMax {
+		c.keptClusters, c.keptViolations = c.keptClusters+1, c.result.Violations
 		return err
+	}
+	if c.result.Violations > 0 {
+		return errors.Join(err, c.cluster.RemoveDisks()) // the logs stay
 	}
 	return errors.Join(err, os.RemoveAll(c.cluster.Dir()))
 }
 
 // runRound records one history for every workload. It returns the length of the round, and whether the cluster
 // recovered from every fault. If it did not, the round ends early.
-func (c *clusterRun) runRound(ctx context.Context, length time.Duration) (_ time.Duration, healthy bool, err error) {
+func (c *clusterRun) runRound(
+	ctx context.Context,
+	length time.Duration,
+	workloads []workload.Workload,
+	schedule *nemesis.Schedule,
+) (_ time.Duration, healthy bool, err error) {
 	stopClients := make(chan struct{})
 	env := &workload.Env{
 		Client:      c.cluster.Client(),
@@ -127,6 +147,7 @@ func (c *clusterRun) runRound(ctx context.Context, length time.Duration) (_ time
 		Length:      length,
 		Intensity:   c.options.intensity,
 		AnswerTimes: &workload.AnswerTimes{},
+		Shards:      c.options.shards,
 		Stop:        stopClients,
 		Shop:        c.workloadShop(),
 		Members:     map[string]string{},
@@ -137,16 +158,18 @@ func (c *clusterRun) runRound(ctx context.Context, length time.Duration) (_ time
 	}
 	c.rounds++
 	env.Began = time.Now()
-	tasks, err := c.startWorkloads(ctx, env)
+	tasks, err := startWorkloads(ctx, env, workloads)
 	if err != nil {
-		return 0, false, err
+		close(stopClients)
+		c.addViolation("", check.Violation{Check: "liveness", Message: err.Error()}, "")
+		return length, false, nil
 	}
 	now := func() time.Duration { return time.Since(env.Began) }
-	faults, unhealthy := c.schedule.Run(ctx, now, length-faultFreeEnd)
+	faults, unhealthy := schedule.Run(ctx, now, length-faultFreeEnd)
 	if unhealthy != nil {
 		c.addViolation("", check.Violation{Check: "liveness", Message: unhealthy.Error()}, "")
 	}
-	if len(c.faults) > 0 && now() < length-faultFreeEnd {
+	if len(schedule.Faults) > 0 && now() < length-faultFreeEnd {
 		time.Sleep(faultFreeEnd / 3)
 		length = now()
 		close(stopClients)
@@ -156,7 +179,7 @@ func (c *clusterRun) runRound(ctx context.Context, length time.Duration) (_ time
 		tasks[i].faults = faults
 		tasks[i].job.Wait()
 	}
-	c.recordFaults(env, faults, length)
+	c.recordFaults(env, faults, length, schedule == c.firstSchedule)
 	if err := c.cluster.HealLinks(); err != nil {
 		return length, false, err
 	}
@@ -177,12 +200,12 @@ func (c *clusterRun) runRound(ctx context.Context, length time.Duration) (_ time
 }
 
 // startWorkloads creates the events of all workloads and starts their clients.
-func (c *clusterRun) startWorkloads(ctx context.Context, env *workload.Env) ([]task, error) {
+func startWorkloads(ctx context.Context, env *workload.Env, workloads []workload.Workload) ([]task, error) {
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
-	tasks, failed := make([]task, len(c.workloads)), make([]error, len(c.workloads))
+	tasks, failed := make([]task, len(workloads)), make([]error, len(workloads))
 	var opening sync.WaitGroup
-	for i, w := range c.workloads {
+	for i, w := range workloads {
 		opening.Go(func() {
 			job, err := w.Start(ctx, env)
 			if err != nil {
@@ -209,29 +232,24 @@ func (c *clusterRun) checkRound(ctx context.Context, tasks []task) error {
 	}
 	reading, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
-	last, histories := holdfast.LogPosition{}, make([]*history.History, len(immediate))
+	histories := make([]*history.History, len(immediate))
 	for i, t := range immediate {
-		if histories[i] = c.finishTask(reading, t); histories[i].Final.Position.Index > last.Index {
-			last = histories[i].Final.Position
-		}
+		histories[i] = c.finishTask(reading, t)
 	}
 	c.checkSettledTasks(ctx, c.settlingTasks)
 	c.settlingTasks = settling
-	positions, logged, err := c.logReader.Positions(last)
+	logs, err := c.readLogs(ctx)
 	if err != nil {
-		return fmt.Errorf("read the log: %w", err)
+		return err
 	}
-	if !logged {
-		c.log.Warn("every member lacks the same part of the log; this round is not replayed")
-	}
-	c.compareReplicas(reading)
 	return c.historyChecks.start(func() error {
 		for i, h := range histories {
-			h.Final.Logged = logged && h.Final.Position.Index != 0
+			log := logs[h.Final.Position.Shard]
+			h.Final.Logged = log.Complete && h.Final.Position.Index != 0
 			for i := range h.Operations {
 				// A command whose client got no answer may have been committed after the final state was read. The
 				// final state then does not include the command, so treat it as not committed.
-				if committed := positions[h.Operations[i].Command]; !h.Final.Logged ||
+				if committed := log.Positions[h.Operations[i].Command]; !h.Final.Logged ||
 					committed.Index <= h.Final.Position.Index {
 					h.Operations[i].Committed = committed
 				}
@@ -283,32 +301,44 @@ func (c *clusterRun) workloadShop() *workload.Shop {
 	}
 }
 
-// compareReplicas checks, for every shard, that all members have the same state hash at the same log index.
-func (c *clusterRun) compareReplicas(ctx context.Context) {
-	for shard := holdfast.Directory; shard <= cluster.Shard; shard++ {
-		at, sums, err := c.cluster.Digests(ctx, shard)
+// readLogs compares the replicas of every shard, and returns what the shards have committed since the last call.
+func (c *clusterRun) readLogs(ctx context.Context) (map[holdfast.ShardID]cluster.LogPart, error) {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
+	defer cancel()
+	logs := map[holdfast.ShardID]cluster.LogPart{}
+	for shard := range c.cluster.LastShard() + 1 {
+		if int(shard) == len(c.logReaders) {
+			c.logReaders = append(c.logReaders, c.cluster.NewLogReader(shard))
+		}
+		at, err := c.compareReplicas(ctx, shard)
 		if err != nil {
-			c.addViolation(
-				"",
-				check.Violation{Check: "liveness", Message: fmt.Sprintf("shard %d: no state hashes: %v", shard, err)},
-				"",
-			)
+			message := fmt.Sprintf("shard %d: no state hashes: %v", shard, err)
+			c.addViolation("", check.Violation{Check: "liveness", Message: message}, "")
 			continue
 		}
-		for i, sum := range sums {
-			if sum != sums[0] {
-				c.addViolation(
-					"",
-					check.Violation{
-						Check: "replicas",
-						Message: fmt.Sprintf("%s has a different state than %s in shard %d at entry %d",
-							cluster.Name(i), cluster.Name(0), shard, at.Index),
-					},
-					"",
-				)
-			}
+		if logs[shard], err = c.logReaders[shard].Next(at); err != nil {
+			return nil, fmt.Errorf("read the log of shard %d: %w", shard, err)
+		}
+		if !logs[shard].Complete {
+			c.log.Warn("every member lacks the same part of the log; this round is not replayed", "shard", shard)
+		}
+		c.countCommands(logs[shard].Kinds)
+	}
+	return logs, nil
+}
+
+// compareReplicas checks that all members have the same state hash at the end of a shard's log, and returns that
+// position.
+func (c *clusterRun) compareReplicas(ctx context.Context, shard holdfast.ShardID) (holdfast.LogPosition, error) {
+	at, sums, err := c.cluster.Digests(ctx, shard)
+	for i, sum := range sums {
+		if sum != sums[0] {
+			message := fmt.Sprintf("%s has a different state than %s in shard %d at entry %d",
+				cluster.Name(i), cluster.Name(0), shard, at.Index)
+			c.addViolation("", check.Violation{Check: "replicas", Message: message}, "")
 		}
 	}
+	return at, err
 }
 
 // verifyArchives replays every member's archive offline, which checks all invariants.

@@ -26,9 +26,11 @@ import (
 type runner struct {
 	options         runOptions
 	log             *slog.Logger
-	workloads       []workload.Workload
-	faults          []nemesis.Fault // faults that can be injected on this machine
+	workloads       []workload.Workload // those of every round
+	firstWorkloads  []workload.Workload // those that run before a cluster's first round
+	faults          []nemesis.Fault     // faults that can be injected on this machine
 	schedule        *nemesis.Schedule
+	firstSchedule   *nemesis.Schedule // faults for firstWorkloads
 	stall           stallMonitor
 	binary          string // path of the holdfast binary that all clusters run
 	crashfs         cluster.CrashFS
@@ -37,9 +39,11 @@ type runner struct {
 	historyChecks   backgroundJob
 	clusterShutdown backgroundJob
 
-	mu           sync.Mutex // guards the fields below; violations are reported by several goroutines
-	result       runResult
-	failedChecks map[string]bool // the checks that found violations
+	mu     sync.Mutex // guards the fields below; violations are reported by several goroutines
+	result runResult
+	// keptClusters counts the clusters whose files stay, and keptViolations the violations up to the last of them.
+	keptClusters, keptViolations int
+	failedChecks                 map[string]bool // the checks that found violations
 	// gaps holds, by fault name, the outage that each injection caused: the longest period in which no command was
 	// answered. It is 0 if another fault was injected at the same time.
 	gaps map[string][]time.Duration
@@ -52,6 +56,10 @@ const (
 	// violationsMax limits how many violations the result lists. Even beyond this limit, the first violation of each
 	// check is listed.
 	violationsMax = 20
+	// keptClustersMax limits the clusters with violations whose disks are kept, at a few gigabytes each.
+	keptClustersMax = 2
+	// firstRoundLength is the length of the round for the workloads that run first. It is not part of --duration.
+	firstRoundLength = 6 * time.Second
 	// faultFreeEnd is the length of the last part of each round, in which no fault is started.
 	faultFreeEnd = 1500 * time.Millisecond
 )
@@ -63,11 +71,14 @@ func newRunner(o runOptions, log *slog.Logger) (*runner, error) {
 	}
 	r := &runner{options: o, log: log, gaps: map[string][]time.Duration{}, failedChecks: map[string]bool{}}
 	r.result = runResult{
-		Seed:    o.seed,
-		Members: o.members,
-		Network: "loopback",
-		Nemeses: []faultStats{},
-		NotRun:  []skipped{},
+		Seed:      o.seed,
+		Members:   o.members,
+		Shards:    o.shards,
+		Commands:  map[string]int{},
+		NeverSent: []string{},
+		Network:   "loopback",
+		Nemeses:   []faultStats{},
+		NotRun:    []skipped{},
 	}
 	if withNamespaces {
 		r.result.Network = "namespaces"
@@ -75,13 +86,21 @@ func newRunner(o runOptions, log *slog.Logger) (*runner, error) {
 	if r.crashfs, err = crashfsConfig(o.disk); err != nil {
 		return nil, err
 	}
-	if r.workloads, err = selectByName(
+	selected, err := selectByName(
 		"workload",
 		o.workloads,
 		workload.All(),
 		func(w workload.Workload) string { return w.Name },
-	); err != nil {
+	)
+	if err != nil {
 		return nil, err
+	}
+	for _, w := range selected {
+		if w.RunsFirst {
+			r.firstWorkloads = append(r.firstWorkloads, w)
+		} else {
+			r.workloads = append(r.workloads, w)
+		}
 	}
 	r.faults, err = selectByName("nemesis", o.nemeses, nemesis.All(), func(f nemesis.Fault) string { return f.Name })
 	return r, err
@@ -98,8 +117,8 @@ func (r *runner) run(ctx context.Context) (_ *runResult, err error) {
 	watching, end := context.WithCancel(ctx)
 	defer end()
 	go r.stall.watch(watching)
-	for done, healthy := time.Duration(0), true; healthy && done < r.options.duration && ctx.Err() == nil && err == nil && !r.stopEarly(); {
-		done, healthy, err = r.runCluster(ctx, done)
+	for done := time.Duration(0); done < r.options.duration && ctx.Err() == nil && err == nil && !r.stopEarly(); {
+		done, err = r.runCluster(ctx, done)
 	}
 	if err = errors.Join(err, r.clusterShutdown.wait(), r.historyChecks.wait(), ctx.Err()); err != nil {
 		return nil, err
@@ -119,7 +138,7 @@ func (r *runner) stopEarly() bool {
 // cannot be injected on this machine.
 func (r *runner) prepareFaults(target *nemesis.Target) {
 	if r.schedule != nil {
-		r.schedule.Target = target
+		r.schedule.Target, r.firstSchedule.Target = target, target
 		return
 	}
 	r.faults = slices.DeleteFunc(r.faults, func(f nemesis.Fault) bool {
@@ -141,6 +160,11 @@ func (r *runner) prepareFaults(target *nemesis.Target) {
 		OnStuck:         panicOnStuckFaults,
 		Scale:           r.faultScale(),
 	}
+	// Adding a shard must not overlap with a change of members, so only outages accompany the first workloads.
+	first := *r.schedule
+	first.Faults = slices.DeleteFunc(slices.Clone(r.faults), func(f nemesis.Fault) bool { return !f.IsOutage() })
+	first.Seed, first.Scale, r.firstSchedule = first.Seed+1, 0.3, &first
+	r.firstSchedule.Begin()
 	r.schedule.Begin()
 }
 
@@ -164,8 +188,8 @@ func (r *runner) faultScale() float64 {
 	return max(0.15, float64(r.options.duration)/float64(need)/2)
 }
 
-// recordFaults records for each fault the longest time in which no command was answered.
-func (r *runner) recordFaults(env *workload.Env, faults []history.Fault, length time.Duration) {
+// recordFaults records for each fault the longest time in which a shard answered no command.
+func (r *runner) recordFaults(env *workload.Env, faults []history.Fault, length time.Duration, first bool) {
 	answers := env.AnswerTimes.Answers()
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -176,12 +200,15 @@ func (r *runner) recordFaults(env *workload.Env, faults []history.Fault, length 
 		r.result.FaultSeconds += (f.Healed - f.From).Seconds()
 		gap := time.Duration(0)
 		// There are no answer times if all workloads go through frontends, because those workloads record none.
-		if len(answers) > 0 {
-			gap = answers.LongestGap(min(f.From, length), min(f.Until, length))
+		for _, ofShard := range answers {
+			gap = max(gap, ofShard.LongestGap(min(f.From, length), min(f.Until, length)))
 		}
 		r.result.LongestAnyGapMs = max(r.result.LongestAnyGapMs, gap.Milliseconds())
 		if f.Single {
 			r.result.LongestGapMs = max(r.result.LongestGapMs, gap.Milliseconds())
+		}
+		if first { // no workload measured a gap, and the fault still gets its turn
+			continue
 		}
 		for _, name := range f.Names {
 			if len(f.Names) == 1 {
@@ -203,9 +230,10 @@ func (r *runner) finish() {
 			r.result.NotRun = append(r.result.NotRun, skipped{f.Name, "the run ended before its turn"})
 		}
 	}
+	r.checkEveryKind()
 	r.result.LongestStallMs = time.Duration(r.stall.longest.Load()).Milliseconds()
 	r.result.Command = fmt.Sprintf(
-		"go run ./jepsen run --duration %v --round %v --nemesis %s --workload %s --intensity %v --snapshot-entries %d --members %d --network %s --disk %s --seed %d",
+		"go run ./jepsen run --duration %v --round %v --nemesis %s --workload %s --intensity %v --snapshot-entries %d --members %d --shards %d --network %s --disk %s --seed %d",
 		r.options.duration,
 		r.options.roundLength,
 		r.options.nemeses,
@@ -213,6 +241,7 @@ func (r *runner) finish() {
 		r.options.intensity,
 		r.options.snapshotEntries,
 		r.result.Members,
+		r.options.shards,
 		r.result.Network,
 		r.options.disk,
 		r.result.Seed,

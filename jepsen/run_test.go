@@ -6,10 +6,14 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"log/slog"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/soak"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
 )
@@ -52,8 +56,11 @@ func TestRunOnLoopback(t *testing.T) {
 	if got.Histories != 4 || got.Operations < 1000 || len(got.Nemeses) < 3 || got.Violations != 0 {
 		t.Errorf("the run says %+v", got)
 	}
+	if got.Commands["hold"] < 100 || !slices.Contains(got.NeverSent, "move_event") {
+		t.Errorf("the logs have %v, and lack %v", got.Commands, got.NeverSent)
+	}
 	again := "run --duration 9s --round 30s --nemesis kill-leader,kill-all,pause-leader,isolate-leader,reset-clients" +
-		" --workload seats,expiry,limits,watch --intensity 0.3 --snapshot-entries 2000 --members 3 --network loopback --disk auto --seed 1"
+		" --workload seats,expiry,limits,watch --intensity 0.3 --snapshot-entries 2000 --members 3 --shards 2 --network loopback --disk auto --seed 1"
 	if !strings.HasSuffix(got.Command, again) {
 		t.Errorf("the command is %s, want %s", got.Command, again)
 	}
@@ -86,6 +93,29 @@ func checkAgain(t *testing.T, dir string) {
 	}
 	if code := run(t.Context(), []string{"check", lie}, &out, testLog{t}); code != exitViolations {
 		t.Errorf("a history with a lost sale: exit %d", code)
+	}
+}
+
+func TestLongRunNeedsEveryKindOfCommand(t *testing.T) {
+	for duration, violations := range map[time.Duration]int{everyKindAfter / 2: 0, everyKindAfter: 1} {
+		o := runOptions{
+			duration:  duration,
+			workloads: "all",
+			nemeses:   "none",
+			shards:    2,
+			network:   "loopback",
+			disk:      "auto",
+		}
+		r, err := newRunner(o, slog.New(slog.DiscardHandler))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, kind := range command.Kinds()[1:] {
+			r.countCommands(map[command.Kind]int{kind: 1})
+		}
+		if r.finish(); r.result.Violations != violations || !slices.Equal(r.result.NeverSent, []string{"hold"}) {
+			t.Errorf("a run of %v without a hold: %+v", duration, r.result)
+		}
 	}
 }
 

@@ -15,8 +15,8 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// Shard is the only shard that stores events in the test cluster.
-const Shard = holdfast.ShardID(1)
+// LastShard returns the highest id of a shard when the cluster was last healthy. The shards from 1 to it store events.
+func (c *Cluster) LastShard() holdfast.ShardID { return holdfast.ShardID(c.lastShard.Load()) }
 
 const (
 	pollInterval  = 10 * time.Millisecond
@@ -63,7 +63,7 @@ const lagMax = 200
 
 // checkHealthy returns an error describing why the cluster is unhealthy, or nil if it is healthy.
 func (c *Cluster) checkHealthy() error {
-	committed, voters, applied := uint64(0), 0, make([]uint64, c.Members())
+	leaders, applied := map[uint32]*api.ShardStatus{}, map[uint32][]uint64{}
 	for i := range c.Members() {
 		if !c.Running(i) {
 			return fmt.Errorf("%s is not running", Name(i))
@@ -76,22 +76,35 @@ func (c *Cluster) checkHealthy() error {
 			return fmt.Errorf("%s is not ready", Name(i))
 		}
 		for _, shard := range s.GetShards() {
-			if shard.GetShard() != uint32(Shard) {
-				continue
-			}
-			if applied[i] = shard.GetAppliedIndex(); shard.GetRole() == "leader" {
-				committed, voters = shard.GetCommitIndex(), len(shard.GetVoters())
+			id := shard.GetShard()
+			if applied[id] = append(applied[id], shard.GetAppliedIndex()); shard.GetRole() == "leader" {
+				leaders[id] = shard
 			}
 		}
 	}
-	if voters != c.Members() {
-		return fmt.Errorf("%d of %d members are voters", voters, c.Members())
-	}
-	for i, at := range applied {
-		if at+lagMax < committed {
-			return fmt.Errorf("%s has applied entry %d, but the leader has committed %d", Name(i), at, committed)
+	for id, replicas := range applied {
+		if voters := len(leaders[id].GetVoters()); voters != c.Members() || len(replicas) != c.Members() {
+			return fmt.Errorf(
+				"shard %d: %d of %d members have it, and %d are voters",
+				id,
+				len(replicas),
+				c.Members(),
+				voters,
+			)
+		}
+		for i, at := range replicas {
+			if committed := leaders[id].GetCommitIndex(); at+lagMax < committed {
+				return fmt.Errorf(
+					"shard %d: %s has applied entry %d, but the leader has committed %d",
+					id,
+					Name(i),
+					at,
+					committed,
+				)
+			}
 		}
 	}
+	c.lastShard.Store(uint32(len(applied) - 1))
 	return nil
 }
 
@@ -124,9 +137,9 @@ func (c *Cluster) AllVoters() bool {
 	return err == nil && len(learners) == 0
 }
 
-// Leader returns the member that leads the shard, or -1 if there is none. If a majority is running, it waits for an
+// Leader returns the member that leads a shard, or -1 if there is none. If a majority is running, it waits for an
 // election.
-func (c *Cluster) Leader() int {
+func (c *Cluster) Leader(id holdfast.ShardID) int {
 	for deadline := time.Now().Add(3 * time.Second); time.Now().Before(deadline); time.Sleep(pollInterval) {
 		responsive := 0
 		for i := range c.Members() {
@@ -136,7 +149,7 @@ func (c *Cluster) Leader() int {
 			responsive++
 			s, err := c.status(i)
 			for _, shard := range s.GetShards() {
-				if err == nil && shard.GetShard() == uint32(Shard) && shard.GetRole() == "leader" {
+				if err == nil && shard.GetShard() == uint32(id) && shard.GetRole() == "leader" {
 					return i
 				}
 			}

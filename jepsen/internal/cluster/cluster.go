@@ -17,6 +17,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -32,6 +33,7 @@ import (
 type Config struct {
 	Dir     string // folder for all files; not cleaned up
 	Members int
+	Shards  int // number of shards at the start, without the directory; 0 means 1
 	// Namespaces gives each member its own network namespace, and its own file system. CheckNamespaces reports
 	// whether this machine allows that.
 	Namespaces bool
@@ -53,7 +55,8 @@ type Cluster struct {
 	backupRecipient string // public key with which backups are encrypted; empty until one is generated
 	network         *network
 	disks           *disks
-	members         []*member // all members, followed by one spare machine for membership changes
+	members         []*member     // all members, followed by one spare machine for membership changes
+	lastShard       atomic.Uint32 // see LastShard
 
 	startStop    sync.Mutex // held while a process is started or stopped; locked before mu
 	mu           sync.Mutex
@@ -282,6 +285,8 @@ func (c *Cluster) Start(i int) error {
 		strings.Join(peers, ","),
 		"--bootstrap-expect",
 		strconv.Itoa(expect),
+		"--shards",
+		strconv.Itoa(max(c.cfg.Shards, 1)),
 		"--log-level",
 		"warn",
 	)

@@ -96,6 +96,17 @@ func (d *disks) Close() (err error) {
 	return err
 }
 
+// RemoveDisks deletes the members' data and the backups of a closed cluster. The logs of its processes remain.
+func (c *Cluster) RemoveDisks() error {
+	err := os.RemoveAll(c.backups())
+	for i := range c.members {
+		for _, suffix := range []string{"", ".ext4", ".lossy"} {
+			err = errors.Join(err, os.RemoveAll(c.disks.folder(i)+suffix))
+		}
+	}
+	return err
+}
+
 // HasSeparateDisks reports whether every member has a file system of its own, so that it can be filled without
 // affecting others.
 func (c *Cluster) HasSeparateDisks() bool { return c.disks.separate }

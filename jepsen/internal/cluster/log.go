@@ -13,34 +13,40 @@ import (
 	"github.com/holdfast-db/holdfast/internal/command"
 )
 
-// LogReader reads the shard's log from the members' archives, to find where each command was committed.
+// LogReader reads a shard's log from the members' archives, to find where each command was committed.
 type LogReader struct {
 	cluster   *Cluster
+	shard     holdfast.ShardID
 	readUntil uint64         // last entry that was read
 	clock     holdfast.Clock // hold clock after that entry
 }
 
 // NewLogReader returns a reader that starts at the first log entry.
-func (c *Cluster) NewLogReader() *LogReader { return &LogReader{cluster: c} }
+func (c *Cluster) NewLogReader(shard holdfast.ShardID) *LogReader {
+	return &LogReader{cluster: c, shard: shard}
+}
 
-// Positions continues reading the log up to the given position, and returns where each command first appears. It
-// combines all members' archives, because a snapshot restore or a disk loss leaves gaps in a single archive. The result
-// ok is false if an entry is missing from every archive.
-func (l *LogReader) Positions(
-	to holdfast.LogPosition,
-) (at map[holdfast.CommandID]holdfast.LogPosition, ok bool, err error) {
+// LogPart describes the commands in a part of a shard's log.
+type LogPart struct {
+	Positions map[holdfast.CommandID]holdfast.LogPosition // where each command first appears
+	Kinds     map[command.Kind]int                        // number of commands, including refused and repeated ones
+	// Complete is false if an entry is missing from every archive. The clocks in Positions are then wrong.
+	Complete bool
+}
+
+// Next continues reading the log up to the given position. It combines all members' archives, because a snapshot
+// restore or a disk loss leaves gaps in a single archive.
+func (l *LogReader) Next(to holdfast.LogPosition) (LogPart, error) {
 	// Poll, because members write their archives asynchronously.
-	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(50 * time.Millisecond) {
+	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(200 * time.Millisecond) {
 		entries, missing, last, err := l.collect(to.Index)
-		switch {
-		case err != nil:
-			return nil, false, err
-		case last >= to.Index && len(missing) == 0:
-			at, err = l.read(entries, to)
-			return at, err == nil, err
-		case time.Now().After(deadline):
-			l.readUntil, l.clock = to.Index, to.Clock // give up on this range; the next call starts after it
-			return nil, false, nil
+		if err != nil {
+			return LogPart{}, err
+		}
+		if complete := last >= to.Index && len(missing) == 0; complete || time.Now().After(deadline) {
+			part, err := l.read(entries, to)
+			part.Complete = complete
+			return part, err
 		}
 	}
 }
@@ -58,7 +64,7 @@ func (l *LogReader) collect(
 	entries = map[uint64]archivedEntry{}
 	for i := range l.cluster.Members() {
 		gaps, reached := []archive.Gap(nil), l.readUntil
-		path := filepath.Join(l.cluster.DataDir(i), fmt.Sprintf("shard-%d", Shard), "archive")
+		path := filepath.Join(l.cluster.DataDir(i), fmt.Sprintf("shard-%d", l.shard), "archive")
 		gaps, err := archive.Read(path, l.readUntil, func(e archive.Record) error {
 			reached = max(reached, e.Index)
 			if _, had := entries[e.Index]; !had && e.Index > l.readUntil && e.Index <= until {
@@ -94,11 +100,8 @@ func intersect(a, b []archive.Gap) (common []archive.Gap) {
 	return common
 }
 
-func (l *LogReader) read(
-	entries map[uint64]archivedEntry,
-	to holdfast.LogPosition,
-) (map[holdfast.CommandID]holdfast.LogPosition, error) {
-	at := map[holdfast.CommandID]holdfast.LogPosition{}
+func (l *LogReader) read(entries map[uint64]archivedEntry, to holdfast.LogPosition) (LogPart, error) {
+	at, kinds := map[holdfast.CommandID]holdfast.LogPosition{}, map[command.Kind]int{}
 	for index := l.readUntil + 1; index <= to.Index; index++ {
 		// Skip missing indexes: they are Raft's internal entries, which are not archived.
 		one, ours := entries[index]
@@ -107,18 +110,19 @@ func (l *LogReader) read(
 		}
 		e, err := command.OpenEntry(one.entry)
 		if err != nil {
-			return nil, fmt.Errorf("entry %d: %w", index, err)
+			return LogPart{}, fmt.Errorf("entry %d: %w", index, err)
 		}
 		l.clock += holdfast.Clock(min(e.ClockDeltaMicros, command.ClockDeltaMax))
 		rest := e.Commands
 		for slot := range e.Count {
 			var cmd []byte
 			if cmd, rest, err = command.Split(rest); err != nil {
-				return nil, fmt.Errorf("entry %d: %w", index, err)
+				return LogPart{}, fmt.Errorf("entry %d: %w", index, err)
 			}
+			kinds[command.KindOf(cmd)]++
 			if _, before := at[command.IDOf(cmd)]; !before {
 				at[command.IDOf(cmd)] = holdfast.LogPosition{
-					Shard: Shard,
+					Shard: l.shard,
 					Term:  one.term,
 					Index: index,
 					Slot:  uint32(slot),
@@ -127,6 +131,6 @@ func (l *LogReader) read(
 			}
 		}
 	}
-	l.readUntil = to.Index
-	return at, nil
+	l.readUntil, l.clock = to.Index, to.Clock
+	return LogPart{Positions: at, Kinds: kinds}, nil
 }

@@ -187,6 +187,8 @@ type Head struct {
 	Began    time.Time     // all other times in the history are relative to this
 	Length   time.Duration // how long the clients sent requests
 	Layout   Layout
+	// Steps counts the commands of a workload that checks each answer itself, and records none.
+	Steps int `json:",omitempty"`
 	// The following fields record the event's sales rules.
 	// CoolDown is how long a buyer must wait for a new hold after one has expired.
 	HoldTTL, PayWindow, CoolDown time.Duration
@@ -367,19 +369,6 @@ type Order struct {
 
 // Count is the number of recorded operations.
 func (h *History) Count() int {
-	return len(
-		h.Operations,
-	) + len(
-		h.FullReads,
-	) + len(
-		h.Changes,
-	) + len(
-		h.Visits,
-	) + len(
-		h.Polls,
-	) + len(
-		h.WebHolds,
-	) + len(
-		h.PersonalData,
-	)
+	return h.Steps + len(h.Operations) + len(h.FullReads) + len(h.Changes) + len(h.Visits) + len(h.Polls) +
+		len(h.WebHolds) + len(h.PersonalData)
 }

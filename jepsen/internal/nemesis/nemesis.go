@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/jepsen/internal/cluster"
 )
 
@@ -58,6 +59,12 @@ func All() []Fault {
 	)
 }
 
+// IsOutage reports whether the fault only stops members or cuts them off, and changes neither their data nor their votes.
+func (f Fault) IsOutage() bool {
+	outages := slices.Concat(killFaults, pauseFaults, partitionFaults)
+	return slices.ContainsFunc(outages, func(o Fault) bool { return o.Name == f.Name })
+}
+
 // Target is the cluster into which faults are injected.
 type Target struct {
 	Cluster *cluster.Cluster
@@ -76,9 +83,16 @@ func (target *Target) others(i int) (others []int) {
 	return others
 }
 
-// leader returns the leader, or any member if there is none.
-func (target *Target) leader(r *rand.Rand) int {
-	if i := target.Cluster.Leader(); i >= 0 {
+// randomShard returns one of the shards that store events.
+func (target *Target) randomShard(r *rand.Rand) holdfast.ShardID {
+	return 1 + holdfast.ShardID(r.IntN(int(target.Cluster.LastShard())))
+}
+
+// leader returns the leader of a random shard, or any member if it has none.
+func (target *Target) leader(r *rand.Rand) int { return target.leaderOf(target.randomShard(r), r) }
+
+func (target *Target) leaderOf(shard holdfast.ShardID, r *rand.Rand) int {
+	if i := target.Cluster.Leader(shard); i >= 0 {
 		return i
 	}
 	return target.randomMember(r)

@@ -21,7 +21,9 @@ var transferFaults = []Fault{
 		SingleMember: true,
 		DurationMax:  time.Second,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-			return noHeal, transfer(target, cluster.Shard, target.follower(r))
+			shard := target.randomShard(r)
+			followers := target.others(target.leaderOf(shard, r))
+			return noHeal, transfer(target, shard, followers[r.IntN(len(followers))])
 		},
 	},
 	{
@@ -29,11 +31,11 @@ var transferFaults = []Fault{
 		Description: "leadership of every shard is transferred by command, ten times a second, to random members",
 		DurationMax: 4 * time.Second,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-			return repeatUntilHealed(100*time.Millisecond, func() error {
-				return errors.Join(
-					transfer(target, cluster.Shard, target.randomMember(r)),
-					transfer(target, holdfast.Directory, target.randomMember(r)),
-				)
+			return repeatUntilHealed(100*time.Millisecond, func() (err error) {
+				for shard := range target.Cluster.LastShard() + 1 {
+					err = errors.Join(err, transfer(target, shard, target.randomMember(r)))
+				}
+				return err
 			}, noHeal)
 		},
 	},

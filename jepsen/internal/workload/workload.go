@@ -32,6 +32,8 @@ type Workload struct {
 	// Start creates the event and starts the clients. They run for e.Length, or until e.Stop is closed.
 	Start     func(ctx context.Context, e *Env) (Job, error)
 	NeedsShop bool // the workload needs frontends and a payment provider
+	// RunsFirst is true if the workload disturbs whole shards. It then runs alone, once on each new cluster.
+	RunsFirst bool
 }
 
 // Job is a running workload.
@@ -58,6 +60,8 @@ func All() []Workload {
 		checkout,
 		boxOffice,
 		directSale,
+		eventLife,
+		wholeShards,
 	}
 }
 
@@ -71,6 +75,8 @@ type Env struct {
 	Intensity   float64       // scales the request rate; 1 is the workload's normal rate
 	AnswerTimes *AnswerTimes  // collects the time of each answer; may be nil
 	Shop        *Shop         // nil if no workload needs frontends
+	// Shards is the number of shards that the cluster has after the workload "shards" has added its one.
+	Shards int
 	// Members maps each member's name to its client address, for requests to one specific member.
 	Members     map[string]string
 	DialOptions []grpc.DialOption // for connections to Members
@@ -93,23 +99,29 @@ func (e *Env) now() time.Duration { return time.Since(e.Began) }
 // AnswerTimes collects the times at which the cluster answered batches of commands. It is safe for concurrent use.
 type AnswerTimes struct {
 	mu      sync.Mutex
-	answers history.AnswerTimes
+	answers map[holdfast.ShardID]history.AnswerTimes
 }
 
-func (l *AnswerTimes) add(at time.Duration) {
+func (l *AnswerTimes) add(shard holdfast.ShardID, at time.Duration) {
 	if l == nil {
 		return
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.answers = append(l.answers, at)
+	if l.answers == nil {
+		l.answers = map[holdfast.ShardID]history.AnswerTimes{}
+	}
+	l.answers[shard] = append(l.answers[shard], at)
 }
 
-// Answers returns the answer times recorded so far, in order.
-func (l *AnswerTimes) Answers() history.AnswerTimes {
+// Answers returns the answer times recorded so far: a sorted list for each shard that has answered.
+func (l *AnswerTimes) Answers() (byShard []history.AnswerTimes) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return slices.Sorted(slices.Values(l.answers))
+	for _, answers := range l.answers {
+		byShard = append(byShard, slices.Sorted(slices.Values(answers)))
+	}
+	return byShard
 }
 
 // eventLoad is the state that every workload needs: its event, its running clients and their recorded operations.
@@ -304,7 +316,7 @@ func (lc *loadClient) do(requests ...request) []history.Operation {
 				lc.applyResult(&operations[i], &results[i])
 				lc.recorder.Add(operations[i])
 			}
-			lc.AnswerTimes.add(lc.now())
+			lc.AnswerTimes.add(lc.event.Shard, lc.now())
 			if lc.random.IntN(100) == 0 {
 				lc.resend(operations, cmds)
 			}

@@ -1,0 +1,302 @@
+package workload
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+)
+
+// eventLife is a workload that takes events from the draft to the cancellation, and moves them between the shards on the
+// way. It sends the commands that are rare in a sale. After each stage, the whole event must be as the script expects.
+var eventLife = Workload{
+	Name: "event-life",
+	Start: func(_ context.Context, e *Env) (Job, error) {
+		// The large picture makes a move need several parts.
+		small := func(s *script) { (&life{script: s}).play("life-small", 100) }
+		large := func(s *script) { (&life{script: s}).play("life-large", command.MovePartBytesMax) }
+		return startScripts(e, "event-life", e.Length/150, small, large), nil
+	},
+}
+
+// A life is the script of one event, with the state that the event must have.
+type life struct {
+	*script
+	firstRef holdfast.EventRef // names the shard from before all moves; reads use it, so they must be redirected
+	spec     eventspec.Spec    // only Status and Details are kept up to date
+	picture  []byte
+	code     holdfast.AccessCode
+	seats    [lifeSeats]holdfast.SeatState
+	orders   map[holdfast.OrderID]*orderFacts
+	codeUses int
+}
+
+// lifeSeats is the number of seats. The last two are for the press.
+const lifeSeats = 8
+
+// orderFacts is what the script knows of an order. Amounts are in minor units.
+type orderFacts struct {
+	Seats                            []holdfast.SeatIndex
+	Captured, Owed, Refunded, ByHand int64
+	Disputed                         bool
+}
+
+func (l *life) play(name string, pictureBytes int) {
+	var noCode holdfast.AccessCode
+	l.draft(name, pictureBytes)
+	l.send(holdfast.OK, &command.PublishEvent{})
+	l.spec.Status = eventspec.StatusPublished
+	l.send(holdfast.EventConflict, &command.DeleteEvent{})
+	l.send(holdfast.OK, &command.SetSale{State: holdfast.SaleOpen})
+	l.verify()
+
+	l.abandonPayments(l.hold(holdfast.OK, noCode, 5))
+	reseated, returned := l.buy(l.hold(holdfast.OK, noCode, 0, 1)), l.buy(l.hold(holdfast.OK, noCode, 2, 3))
+	l.codeUses++
+	press := l.buy(l.hold(holdfast.OK, l.code, 6))
+	l.hold(holdfast.CodeUsedUp, l.code, 7)
+	l.reseat(reseated)
+	l.dispute(press)
+	offer := l.joinWaitlist()
+	l.send(holdfast.ReturnNotAllowed, &command.ReturnOrder{Order: returned.hold.Order()})
+	l.postpone()
+	l.move()
+
+	l.send(holdfast.OK, &command.ReturnOrder{Order: returned.hold.Order()})
+	*l.order(returned) = orderFacts{Captured: 2 * price, Owed: 2 * price}
+	l.setSeats(holdfast.Held, returned.seats...) // they are offered at once
+	l.verify()
+	offered := purchase{holdfast.BuyerOf("opens the mail"), offer, returned.seats}
+	l.send(holdfast.OK, &command.ClaimOffer{Hold: offer, Buyer: offered.buyer})
+	l.buy(offered)
+	l.refundFails(returned)
+	l.move()
+	l.cancel(reseated, press, offered)
+}
+
+// draft creates the event, deletes it, and creates it again under the same name.
+func (l *life) draft(name string, pictureBytes int) {
+	l.spec, l.orders = l.scriptSpec(name, lifeSeats), map[holdfast.OrderID]*orderFacts{}
+	l.picture, l.code = append(make([]byte, pictureBytes), l.spec.Name...), eventspec.AccessCodeOf(l.spec.Name)
+	l.spec.Status, l.spec.TimeZone.Name = eventspec.StatusDraft, "UTC"
+	l.spec.Allocations = []eventspec.Allocation{{Name: "press"}}
+	l.spec.Details = eventspec.Details{Venue: eventspec.Venue{Name: "Old Hall"}, Starts: l.inYears(1),
+		Picture: eventspec.Picture{Hash: sha256.Sum256(l.picture), Width: 1, Height: 1}}
+	l.create(l.spec)
+	deleted := l.event
+	l.step("delete", func(ctx context.Context) error {
+		if err := l.Client.DeleteEvent(ctx, deleted); !errors.Is(err, holdfast.NotFound) {
+			return err
+		}
+		return nil // a try without an answer has deleted it
+	})
+	l.create(l.spec)
+	l.expect("the name of a deleted event gets a new id", l.event.ID != deleted.ID, true)
+	l.firstRef = l.event
+	l.send(holdfast.OK, &command.PutPicture{Data: l.picture})
+	l.send(holdfast.OK, &command.Allocate{Allocation: "press", Seats: []holdfast.SeatIndex{6, 7}})
+	l.send(
+		holdfast.OK,
+		&command.PutCodes{
+			CodeTerms: holdfast.CodeTerms{Allocation: 1, UsesMax: 1},
+			Codes:     []holdfast.AccessCode{l.code},
+		},
+	)
+	l.setSeats(holdfast.Free, 0, 1, 2, 3, 4, 5, 6, 7)
+	l.verify()
+}
+
+// inYears returns a time that no fault of the clocks reaches.
+func (l *life) inYears(n int) eventspec.LocalTime {
+	return eventspec.LocalTime{UnixMs: l.Began.AddDate(n, 0, 0).Truncate(time.Minute).UnixMilli()}
+}
+
+func (l *life) setSeats(to holdfast.SeatState, seats ...holdfast.SeatIndex) {
+	for _, seat := range seats {
+		l.seats[seat] = to
+	}
+}
+
+func (l *life) order(p purchase) *orderFacts { return l.orders[p.hold.Order()] }
+
+func (l *life) buy(p purchase) purchase {
+	l.sell(p)
+	l.complete(holdfast.EffectCapture, p)
+	l.setSeats(holdfast.Sold, p.seats...)
+	l.orders[p.hold.Order()] = &orderFacts{Seats: p.seats, Captured: p.total().AmountMinor}
+	l.verify()
+	return p
+}
+
+// abandonPayments ends a hold without a sale. A payment that still arrives must be voided.
+func (l *life) abandonPayments(p purchase) {
+	l.send(holdfast.OK, &command.BeginPayment{Buyer: p.buyer, Hold: p.hold, Attempt: 1, Amount: p.total(),
+		Capture: holdfast.CaptureManual})
+	l.send(holdfast.OK, &command.AttachPayment{Hold: p.hold, Attempt: 1, Payment: p.payment()})
+	l.send(holdfast.OK, &command.CancelPayment{Buyer: p.buyer, Hold: p.hold})
+	l.send(holdfast.OK, &command.FailPayment{Hold: p.hold, Attempt: 1, Payment: p.payment()})
+	l.send(holdfast.OK, &command.Release{Buyer: p.buyer, Hold: p.hold})
+	l.send(holdfast.OK, &command.ReportUnmatchedPayment{Hold: p.hold, Attempt: 2, Payment: p.payment() + "_late",
+		Amount: p.total(), Mode: holdfast.ModeTest, Account: scriptAccount})
+	l.send(
+		holdfast.OK,
+		&command.AckEffect{
+			Effect: l.effect(holdfast.EffectVoid, p.hold).ID,
+			Result: holdfast.EffectDone,
+			Amount: euroCents(0),
+		},
+	)
+	l.verify()
+}
+
+// reseat moves the ticket for seat 1 to seat 4, and blocks what is left for the public.
+func (l *life) reseat(p purchase) {
+	from := []holdfast.SeatIndex{1}
+	l.send(holdfast.SeatTaken, &command.ReseatOrder{Order: p.hold.Order(), From: from, To: []holdfast.SeatIndex{2}})
+	l.send(holdfast.OK,
+		&command.ReseatOrder{Order: p.hold.Order(), From: from, To: []holdfast.SeatIndex{4}, Block: true})
+	l.send(holdfast.OK, &command.Block{Seats: []holdfast.SeatIndex{5}})
+	l.order(p).Seats = []holdfast.SeatIndex{0, 4}
+	l.setSeats(holdfast.Sold, 4)
+	l.setSeats(holdfast.Blocked, 1, 5)
+	l.verify()
+}
+
+func (l *life) dispute(p purchase) {
+	for _, state := range []holdfast.DisputeState{holdfast.DisputeOpened, holdfast.DisputeWon} {
+		l.send(holdfast.OK, &command.Dispute{State: state, Amount: p.total(), Payment: p.payment()})
+		l.order(p).Disputed = state == holdfast.DisputeOpened
+		l.verify()
+	}
+}
+
+// joinWaitlist has two people wait for two seats. The first leaves again. It returns the id of the second's offer.
+func (l *life) joinWaitlist() (offer holdfast.HoldID) {
+	for person := range byte(2) {
+		offer = holdfast.NewOfferID(l.event.ID, l.Began, [6]byte{1 + person})
+		l.send(holdfast.OK, &command.JoinWaitlist{Proof: command.Proof{Key: holdfast.QueueKey{1 + person}},
+			Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: 2, WithoutEntry: true, Offer: offer,
+			Person: []byte("an encrypted address")})
+	}
+	l.send(holdfast.OK, &command.LeaveWaitlist{Buyer: holdfast.QueueKey{1}.Buyer()})
+	return offer
+}
+
+// postpone gives the event a new date and venue, and lets buyers return their orders.
+func (l *life) postpone() {
+	starts, until, venue := l.inYears(2), l.inYears(1).UnixMs, eventspec.Venue{Name: "New Hall"}
+	l.send(holdfast.ConfirmationRequired, &command.PostponeEvent{Starts: starts, RefundUntilMs: until})
+	l.verify()
+	l.send(holdfast.OK, &command.PostponeEvent{Starts: starts, RefundUntilMs: until, Confirm: true})
+	l.send(holdfast.OK, &command.ChangeVenue{Venue: venue, Confirm: true})
+	l.spec.Details.Starts, l.spec.Details.Venue = starts, venue
+	l.verify()
+}
+
+// move takes the event to the next shard, where it must arrive unchanged.
+func (l *life) move() {
+	l.send(holdfast.OK, &command.SetSale{State: holdfast.SalePaused})
+	if shards := l.shards(); len(shards) > 1 {
+		from, to := l.event, shards[(slices.Index(shards, l.event.Shard)+1)%len(shards)]
+		l.step("move", func(ctx context.Context) (err error) {
+			l.event, err = l.admin().MoveEvent(ctx, from, to)
+			return err
+		})
+		l.expect("shard after the move", l.event.Shard, to)
+	}
+	l.step("hash the state", func(ctx context.Context) error {
+		_, err := l.admin().HashState(ctx, l.event.Shard)
+		return err
+	})
+	l.verify()
+	l.send(holdfast.OK, &command.SetSale{State: holdfast.SaleOpen})
+}
+
+// refundFails has the bank send a completed refund back. The second try fails too, so the organizer pays by hand.
+func (l *life) refundFails(p purchase) {
+	o, total := l.order(p), p.total().AmountMinor
+	l.complete(holdfast.EffectRefund, p)
+	o.Owed, o.Refunded = 0, total
+	l.verify()
+	l.send(holdfast.OK, &command.ReportRefunds{Payment: p.payment(), Refunded: euroCents(0), RecordedMinor: total})
+	o.Owed, o.Refunded = total, 0
+	l.verify()
+	l.send(holdfast.OK, &command.RetryEffect{Effect: l.effect(holdfast.EffectRefund, p.hold).ID})
+	l.send(
+		holdfast.OK,
+		&command.AckEffect{
+			Effect: l.effect(holdfast.EffectRefund, p.hold).ID,
+			Result: holdfast.EffectFailed,
+			Amount: euroCents(0),
+		},
+	)
+	l.send(
+		holdfast.OK,
+		&command.MarkRefunded{Effect: l.effect(holdfast.EffectRefund, p.hold).ID, Reference: "transfer"},
+	)
+	o.Owed, o.Refunded, o.ByHand = 0, total, total
+	l.verify()
+}
+
+// cancel cancels the event, which must refund each remaining order once.
+func (l *life) cancel(remaining ...purchase) {
+	l.send(holdfast.ConfirmationRequired, &command.CancelEvent{})
+	l.send(holdfast.OK, &command.CancelEvent{Confirm: true})
+	l.spec.Status = eventspec.StatusCancelled
+	for _, p := range remaining {
+		l.complete(holdfast.EffectRefund, p)
+		l.order(p).Refunded = p.total().AmountMinor
+	}
+	l.verify()
+}
+
+// verify reads the event, and compares it with what the script expects.
+func (l *life) verify() {
+	l.retry("read the event", func(ctx context.Context) error {
+		e, err := l.Client.Event(ctx, l.firstRef)
+		if err != nil {
+			return err
+		}
+		l.expect("status and details", []any{e.Spec.Status, e.Spec.Details}, []any{l.spec.Status, l.spec.Details})
+		seats, err := l.Client.Seats(ctx, l.firstRef)
+		if err != nil {
+			return err
+		}
+		l.expect("seats", seats.States, l.seats)
+		code, err := l.Client.CheckCode(ctx, l.firstRef, l.code)
+		if err != nil {
+			return err
+		}
+		l.expect("uses of the code", code.Uses, l.codeUses)
+		return l.verifyOrders(ctx)
+	})
+	l.retry("read the picture", func(ctx context.Context) error {
+		picture, err := l.Client.Picture(ctx, l.firstRef)
+		if err == nil && !bytes.Equal(picture, l.picture) {
+			return errors.New("it has changed")
+		}
+		return err
+	})
+}
+
+func (l *life) verifyOrders(ctx context.Context) error {
+	count := 0
+	for o, err := range l.Client.Orders(ctx, l.firstRef) {
+		if err != nil {
+			return err
+		}
+		got := &orderFacts{slices.Sorted(slices.Values(o.Seats)), o.Ledger.Captured, o.Ledger.Owed, o.Ledger.Refunded,
+			o.Ledger.ManuallyRefunded, o.Disputed}
+		l.expect(o.ID.String(), fmt.Sprintf("%+v", got), fmt.Sprintf("%+v", l.orders[o.ID]))
+		count++
+	}
+	l.expect("orders", count, len(l.orders))
+	return nil
+}

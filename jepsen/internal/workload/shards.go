@@ -1,0 +1,78 @@
+package workload
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+)
+
+// wholeShards is a workload in which an operator adds a shard, and then pauses and resumes all shards again and again,
+// as after a restore from a backup. The other workloads then run on a cluster with that past.
+var wholeShards = Workload{
+	Name: "shards", RunsFirst: true,
+	Start: func(_ context.Context, e *Env) (Job, error) {
+		return startScripts(e, "shards", 30*time.Millisecond, func(s *script) {
+			const seats = 100
+			time.Sleep(e.Length / 10) // let the first fault begin
+			s.addShards()
+			s.create(s.scriptSpec("shards", seats))
+			s.send(holdfast.OK, &command.SetSale{State: holdfast.SaleOpen})
+			for n := 1; s.err == nil && n < seats && (n == 1 || !s.shouldStop()); n++ {
+				s.pauseAndResume(holdfast.RestoreEpoch(n), holdfast.SeatIndex(n))
+			}
+		}), nil
+	},
+}
+
+// addShards adds shards until the cluster has Env.Shards of them.
+func (s *script) addShards() {
+	s.step("add a shard", func(ctx context.Context) error {
+		if len(s.shards()) >= s.Shards {
+			return nil // AddShard is not idempotent, and a try without an answer has added the shard
+		}
+		_, err := s.admin().AddShard(ctx)
+		return err
+	})
+	s.expect("the shard was added", len(s.shards()) >= s.Shards, true)
+}
+
+// pauseAndResume raises the restore epoch while a capture is pending. Until the shard resumes it must sell nothing, and
+// the capture must wait for an operator.
+func (s *script) pauseAndResume(epoch holdfast.RestoreEpoch, seat holdfast.SeatIndex) {
+	p := s.hold(holdfast.OK, holdfast.AccessCode{}, seat)
+	s.sell(p)
+	s.setEpoch(epoch, false)
+	s.hold(holdfast.EventPaused, holdfast.AccessCode{}, 0)
+	capture := s.effect(holdfast.EffectCapture, p.hold)
+	s.expect("the capture is dead-lettered", capture.DeadLettered(), true)
+	s.step("resume with the previous epoch", func(ctx context.Context) error {
+		switch err := s.admin().SetRestoreEpoch(ctx, s.event.Shard, epoch-1, true); {
+		case err == nil:
+			return errors.New("it was accepted")
+		case !errors.Is(err, holdfast.RestoreEpochStale):
+			return err
+		}
+		return nil
+	})
+	s.setEpoch(epoch, true)
+	s.send(holdfast.OK, &command.RetryEffect{Effect: capture.ID})
+	s.complete(holdfast.EffectCapture, p)
+	if errors.Is(s.err, errOutcomeLost) { // the other workloads need shards that sell
+		s.err = nil
+		s.setEpoch(epoch, false)
+		s.setEpoch(epoch, true)
+		s.fail("resume", errOutcomeLost)
+	}
+}
+
+func (s *script) setEpoch(epoch holdfast.RestoreEpoch, reconciled bool) {
+	for _, shard := range s.shards() {
+		s.step(fmt.Sprint("set the restore epoch of shard ", shard), func(ctx context.Context) error {
+			return s.admin().SetRestoreEpoch(ctx, shard, epoch, reconciled)
+		})
+	}
+}
