@@ -89,12 +89,11 @@ func (a *admissionState) findCalledGroup(position holdfast.QueuePosition) int {
 }
 
 // recordArrival counts a visitor who showed up when their turn came.
-func (a *admissionState) recordArrival(position holdfast.QueuePosition, clock holdfast.Clock) {
+func (a *admissionState) recordArrival(position holdfast.QueuePosition) {
 	a.totals.Arrived++
 	if at := a.findCalledGroup(position); at >= 0 {
 		a.calledGroups = slices.Clone(a.calledGroups)
 		a.calledGroups[at].arrived++
-		a.totals.ArrivalMs += uint64(clock-min(a.calledGroups[at].calledAt, clock)) / 1000
 	}
 }
 
@@ -192,9 +191,13 @@ func (m *Machine) advanceQueue(c *command.AdvanceQueue) holdfast.Outcome {
 	q, rules := e.queue, e.queueRules()
 	q.admission.expireTurns(m.state.clock, rules.CallMs)
 	m.refillRateCredit(q, &rules)
-	q.admission.target, q.admission.busyPermille, q.admission.providerPerMinute = c.Target, c.BusyPermille, c.ProviderPerMinute
-	q.admission.limitedBy = c.LimitedBy
-	if n := m.countCallable(e, &rules, c.Count); n > 0 {
+	q.admission.target, q.admission.holdP90Ms, q.admission.providerPerMinute = c.Target, c.HoldP90Ms, c.ProviderPerMinute
+	n, limitedBy := m.countCallable(e, &rules, c)
+	if q.admission.limitedBy != limitedBy {
+		q.admission.limitedBy = limitedBy
+		m.markQueueChanged(e)
+	}
+	if n > 0 {
 		if _, rate := q.activeLimits(&rules); rate > 0 {
 			q.admission.rateCredit -= uint64(n) * 1_000_000
 		}
@@ -221,9 +224,13 @@ func (m *Machine) refillRateCredit(q *queueRecord, rules *eventspec.QueueRules) 
 	q.admission.rateCreditAt = m.state.clock
 }
 
-// countCallable returns how many more visitors may be given their turn now, at most `requested`. It allows for visitors
-// who will not show up, based on the recent average.
-func (m *Machine) countCallable(e *event, rules *eventspec.QueueRules, requested uint32) uint32 {
+// countCallable returns how many more visitors may be given their turn now, at most c.Count, and the limit that gave
+// that number. It allows for visitors who will not show up, based on the recent average.
+func (m *Machine) countCallable(
+	e *event,
+	rules *eventspec.QueueRules,
+	c *command.AdvanceQueue,
+) (uint32, holdfast.LimitedBy) {
 	q := e.queue
 	ceiling, rate := q.activeLimits(rules)
 	public := e.units.OnSale()
@@ -231,17 +238,27 @@ func (m *Machine) countCallable(e *event, rules *eventspec.QueueRules, requested
 	showUpRate := max(q.admission.showUpRate, averageUnit/16) // call at most 16 visitors for each free place
 	expected := showUpRate.scale(q.recentlyCalled(m.state.clock, rules.CallMs))
 
-	// headroom is how many more visitors may shop, given both the limit on shoppers and the number of free seats.
+	n, limitedBy := c.Count, c.LimitedBy
+	limit := func(calls uint32, by holdfast.LimitedBy) {
+		if calls < n {
+			n, limitedBy = calls, by
+		}
+	}
+	// callsToFill returns how many calls bring enough visitors to fill the places that are not taken.
+	callsToFill := func(places, taken uint32) uint32 {
+		return uint32(min(uint64(places-min(places, taken))*averageUnit/uint64(showUpRate), 1<<31))
+	}
 	buyers := buyersForFreeSeats(public, q.admission.ticketsPerOrder)
-	headroom := min(ceiling-min(ceiling, sessions+expected), buyers-min(buyers, q.idleSessions+expected))
-	n := min(requested, uint32(min(uint64(headroom)*averageUnit/uint64(showUpRate), 1<<31)))
+	limit(callsToFill(buyers, q.idleSessions+expected), holdfast.LimitedByStock)
+	limit(callsToFill(ceiling, sessions+expected), holdfast.LimitedByCeiling)
 	if n == 0 && free > 0 && q.idleSessions+expected == 0 && sessions < ceiling {
 		n = 1
 	}
 	if rate > 0 {
-		n = min(n, uint32(q.admission.rateCredit/1_000_000))
+		limit(uint32(q.admission.rateCredit/1_000_000), holdfast.LimitedByRate)
 	}
-	return min(n, uint32(q.tail-min(q.tail, q.calledUpTo)))
+	limit(uint32(q.tail-min(q.tail, q.calledUpTo)), holdfast.LimitedByEmptyQueue)
+	return n, limitedBy
 }
 
 // buyersForFreeSeats estimates how many more buyers the free seats are enough for. It adds 20%, because not all

@@ -176,7 +176,7 @@ func (m *Machine) ensureQueueEntry(e *event, p *command.Proof) (slot uint32) {
 
 func (m *Machine) openSession(e *event, slot uint32, position holdfast.QueuePosition) {
 	rules := e.queueRules()
-	e.queue.admission.recordArrival(position, m.state.clock)
+	e.queue.admission.recordArrival(position)
 	m.setQueueState(e, slot, holdfast.EntryAdmitted)
 	b := m.state.buyers.Edit(slot)
 	b.SessionEnds = m.state.clock + clockFromMs(rules.SessionMs)
@@ -251,10 +251,7 @@ func (m *Machine) requeue(e *event, slot uint32) {
 func (m *Machine) stopIdleTimer(h *holdRecord) {
 	if m.sessionTimers.Has(h.Buyer) {
 		m.sessionTimers.Remove(h.Buyer)
-		q := m.state.events[h.Event].queue
-		q.idleSessions--
-		q.admission.totals.Held++
-		q.admission.totals.Units += uint64(h.UnitCount)
+		m.state.events[h.Event].queue.idleSessions--
 	}
 }
 

@@ -123,14 +123,14 @@ func (a *admissionState) write(f *frame.Writer) {
 	f.U64(a.rateCredit)
 	f.U64(uint64(a.rateCreditAt))
 	f.U32(a.target)
-	f.U16(a.busyPermille)
+	f.U16(a.holdP90Ms)
 	f.U32(a.providerPerMinute)
 	f.U8(uint8(a.limitedBy))
 	for _, v := range []uint32{uint32(a.showUpRate), uint32(a.ticketsPerOrder), uint32(a.conversionRate), a.sessionMeanMs} {
 		f.U32(v)
 	}
 	t := &a.totals
-	for _, v := range []uint64{t.Arrived, t.ArrivalMs, t.Held, t.Units, t.Sold} {
+	for _, v := range []uint64{t.Arrived, t.Sold} {
 		f.U64(v)
 	}
 	f.U8(uint8(len(a.calledGroups)))
@@ -240,7 +240,7 @@ func (a *admissionState) read(f *frame.Reader) {
 	a.expiredBefore = holdfast.QueuePosition(f.U32())
 	a.rateCredit = f.U64()
 	a.rateCreditAt = holdfast.Clock(f.U64())
-	a.target, a.busyPermille, a.providerPerMinute = f.U32(), f.U16(), f.U32()
+	a.target, a.holdP90Ms, a.providerPerMinute = f.U32(), f.U16(), f.U32()
 	if a.limitedBy = holdfast.LimitedBy(f.U8()); a.limitedBy >= holdfast.LimitedByCount {
 		f.Fail("unknown limit %d", a.limitedBy)
 	}
@@ -252,7 +252,7 @@ func (a *admissionState) read(f *frame.Reader) {
 		f.U32(),
 	), f.U32()
 	t := &a.totals
-	for _, v := range []*uint64{&t.Arrived, &t.ArrivalMs, &t.Held, &t.Units, &t.Sold} {
+	for _, v := range []*uint64{&t.Arrived, &t.Sold} {
 		*v = f.U64()
 	}
 	n := int(f.U8())

@@ -323,7 +323,7 @@ type admissionState struct {
 	// The next fields hold the state of the controller that decides how many visitors to admit, so that a new leader
 	// can resume it. See command.AdvanceQueue, from which they are copied.
 	target            uint32
-	busyPermille      uint16
+	holdP90Ms         uint16
 	providerPerMinute uint32
 	limitedBy         holdfast.LimitedBy
 
@@ -336,11 +336,8 @@ type admissionState struct {
 
 // QueueTotals holds a waiting room's cumulative counters. The leader computes rates from how fast they grow.
 type QueueTotals struct {
-	Arrived   uint64 // sessions started
-	ArrivalMs uint64 // total time from the start of visitors' turns to the start of their sessions
-	Held      uint64 // holds that began in a session
-	Units     uint64 // tickets in those holds
-	Sold      uint64 // visitors who completed a purchase
+	Arrived uint64 // sessions started
+	Sold    uint64 // visitors who completed a purchase
 }
 
 // calledGroup is a range of queue positions whose visitors were all invited into the shop at the same time. The range

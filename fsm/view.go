@@ -320,7 +320,7 @@ func (e *event) queueView(clock holdfast.Clock) holdfast.Queue {
 	v.Ceiling, v.Rate = q.activeLimits(&rules)
 	v.Waitlisted = uint32(len(e.waitlist))
 	admission := &q.admission
-	v.Target, v.BusyPermille, v.ProviderPerMinute = admission.target, admission.busyPermille, admission.providerPerMinute
+	v.Target, v.HoldP90Ms, v.ProviderPerMinute = admission.target, admission.holdP90Ms, admission.providerPerMinute
 	v.LimitedBy, v.Admitted = admission.limitedBy, admission.totals.Arrived
 	v.ShowUpPermille, v.UnitsPerHoldMilli, v.ConversionPermille = admission.showUpRate.scale(
 		1000,

@@ -104,8 +104,7 @@ type leaderTaskState struct {
 // waitingRoomState is the leader's in-memory state for admitting visitors from waiting rooms. It is discarded when
 // leadership ends; the next leader resumes from the replicated state.
 type waitingRoomState struct {
-	gauge            admission.Gauge // measures the shard's utilization
-	gaugeReadAt      time.Duration   // Clock.Monotonic at the last reading of gauge; 0: none
+	steppedAt        time.Duration // Clock.Monotonic at the last step of the controllers
 	controllers      map[holdfast.EventID]*admission.Controller
 	commandsAnswered chan struct{} // closed when the last submitted commands are answered; may be nil
 }

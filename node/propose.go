@@ -118,7 +118,7 @@ func (p *proposer) nextEntry() (e *entry, expired []Batch) {
 		e = p.newEntry()
 		e.isBarrier = true
 		p.emptyInFlight++
-		p.commitStats.recordPacked(now, e)
+		p.recordPacked(now, e)
 		p.inFlight = append(p.inFlight, e)
 		return e, nil
 	}
@@ -142,7 +142,7 @@ func (p *proposer) nextEntry() (e *entry, expired []Batch) {
 	// Attach the pending read requests to the log entry, and reuse the entry's empty slice for future requests.
 	e.reads, p.pendingReads = p.pendingReads, e.reads
 	e.clockDelta = p.stopwatch.NextDelta(now)
-	p.commitStats.recordPacked(now, e)
+	p.recordPacked(now, e)
 	p.inFlight = append(p.inFlight, e)
 	return e, expired
 }

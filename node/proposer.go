@@ -82,7 +82,7 @@ type proposer struct {
 
 	emptyInFlight int                 // number of entries in flight that have no commands
 	stopwatch     holdclock.Stopwatch // measures the time that each entry adds to the hold clock
-	commitStats   commitStats         // throughput and latency, for the admission controller
+	queuedSince   time.Duration       // Clock.Monotonic when a batch was added to the empty queue
 
 	// The next three fields are copied from the state machine after each log entry.
 	machineHasTimers bool       // something, such as a hold, will expire, so entries must keep advancing the hold clock
@@ -178,7 +178,7 @@ func (p *proposer) submit(b Batch) error {
 		}
 	}
 	if p.queue.len() == 0 {
-		p.commitStats.queuedSince = p.clock.Monotonic()
+		p.queuedSince = p.clock.Monotonic()
 	}
 	p.queue.push(b)
 	p.notify()
@@ -353,49 +353,13 @@ func (p *proposer) queuedCommands() int {
 	return p.queue.commandCount
 }
 
-// commitStats counts applied commands and their latency. These numbers are used to admit fewer visitors from the
-// waiting room when the shard is busy: see admission.Gauge.
-type commitStats struct {
-	queuedSince  time.Duration // Clock.Monotonic when a batch was added to the empty queue
-	commands     int           // number of applied commands; an entry without commands counts as one
-	totalLatency time.Duration // time from enqueueing to the reply, summed over all commands
-}
-
 // recordPacked records when the log entry e was built. It also estimates when e's commands were queued, assuming that
 // the average command has waited half as long as the oldest.
-func (s *commitStats) recordPacked(now time.Duration, e *entry) {
+func (p *proposer) recordPacked(now time.Duration, e *entry) {
 	e.queuedAt, e.packedAt = now, now
 	if e.commandCount > 0 {
-		e.queuedAt -= max(now-s.queuedSince, 0) / 2
+		e.queuedAt -= max(now-p.queuedSince, 0) / 2
 	}
-}
-
-// recordApplied adds the commands of e and their latency to the totals.
-func (s *commitStats) recordApplied(now time.Duration, e *entry) {
-	n := max(e.commandCount, 1)
-	s.commands += n
-	s.totalLatency += time.Duration(n) * max(now-e.queuedAt, 0)
-}
-
-// takeCommitStats returns the number of commands applied since the last call, and their average latency. If an
-// unfinished command has already waited longer than that average, its waiting time is returned instead. Otherwise a
-// stuck shard, which finishes no commands, would appear to have no latency.
-func (p *proposer) takeCommitStats() (commands int, latency time.Duration) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	now := p.clock.Monotonic()
-	if p.commitStats.commands > 0 {
-		latency = p.commitStats.totalLatency / time.Duration(p.commitStats.commands)
-	}
-	commands = p.commitStats.commands
-	p.commitStats.commands, p.commitStats.totalLatency = 0, 0
-	if len(p.inFlight) > 0 {
-		latency = max(latency, now-p.inFlight[0].queuedAt)
-	}
-	if p.queue.len() > 0 {
-		latency = max(latency, now-p.commitStats.queuedSince)
-	}
-	return commands, latency
 }
 
 // The rest of this file implements deliberate bugs, which test the correctness checkers. They run only in builds with

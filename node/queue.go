@@ -19,20 +19,9 @@ import (
 // it admits visitors to the shop; package admission computes how many. Opening waiting rooms and sales on schedule is
 // not the leader's job: the state machine does that.
 
-const (
-	// drawSecretLeadTime says how far ahead of a waiting room's opening the leader picks the secret for the draw. The
-	// hash of the secret is published, and from then on the draw's schedule and source of randomness cannot change.
-	drawSecretLeadTime = time.Minute
-	// commandCost is the processing time that each additional command adds to a log entry: see docs/performance.md.
-	commandCost = 2 * time.Microsecond
-)
-
-// Compile-time check that the two RecentCallDivisor constants are equal. The state machine and the admission controller
-// must agree on which visitors count as recently admitted.
-const (
-	_ = uint(fsm.RecentCallDivisor - admission.RecentCallDivisor)
-	_ = uint(admission.RecentCallDivisor - fsm.RecentCallDivisor)
-)
+// drawSecretLeadTime says how far ahead of a waiting room's opening the leader picks the secret for the draw. The hash
+// of the secret is published, and from then on the draw's schedule and source of randomness cannot change.
+const drawSecretLeadTime = time.Minute
 
 // manageWaitingRooms submits the commands that open the shard's waiting rooms, run their lotteries, and admit visitors.
 // It is called once a second and does not wait for the results. It submits nothing while earlier commands are
@@ -53,13 +42,8 @@ func (g *group) manageWaitingRooms(now time.Duration) {
 	if rooms.commandsAnswered != nil && !isClosed(rooms.commandsAnswered) {
 		return
 	}
-	elapsed := now - rooms.gaugeReadAt
-	if rooms.gaugeReadAt == 0 { // first run since this node became leader
-		elapsed, rooms.gauge.CommandCost = time.Second, commandCost
-	}
-	rooms.gaugeReadAt = max(now, 1)
-	commands, latency := g.proposer.takeCommitStats()
-	utilization, admittingEvents := rooms.gauge.Read(elapsed, commands, latency), 0
+	elapsed, admittingEvents := now-rooms.steppedAt, 0
+	rooms.steppedAt = now
 	for i := range events {
 		if isAdmitting(&events[i]) {
 			admittingEvents++
@@ -68,7 +52,7 @@ func (g *group) manageWaitingRooms(now time.Duration) {
 	var encoded []byte
 	count := 0
 	for i := range events {
-		if c := g.nextQueueCommand(&events[i], elapsed, utilization, admittingEvents); c != nil {
+		if c := g.nextQueueCommand(&events[i], elapsed, admittingEvents); c != nil {
 			c.Head().ID, c.Head().Event = newCommandID(clock).ForShard(g.shard), events[i].ID
 			encoded, count = command.Append(encoded, c), count+1
 		}
@@ -81,13 +65,11 @@ func (g *group) manageWaitingRooms(now time.Duration) {
 	}
 }
 
-// nextQueueCommand returns the next command for an event's waiting room, or nil if there is nothing to do. utilization
-// says how busy the shard is, from 0 to 1. admittingEvents is the number of the shard's events that are admitting
-// visitors.
+// nextQueueCommand returns the next command for an event's waiting room, or nil if there is nothing to do.
+// admittingEvents is the number of the shard's events that are admitting visitors.
 func (g *group) nextQueueCommand(
 	e *fsm.QueuedEvent,
 	elapsed time.Duration,
-	utilization float64,
 	admittingEvents int,
 ) command.Command {
 	wallMs, queue := g.clock.Now().UnixMilli(), &e.Queue
@@ -116,9 +98,10 @@ func (g *group) nextQueueCommand(
 		}
 		return &command.Draw{}
 	case !isAdmitting(e):
+		delete(g.tasks.waitingRooms.controllers, e.ID) // its measurements would be stale when the sale goes on
 		return nil
 	}
-	return g.advanceQueue(e, elapsed, utilization, admittingEvents)
+	return g.advanceQueue(e, elapsed, admittingEvents)
 }
 
 // isAdmitting reports whether the event's queue is admitting visitors: its order is drawn and the sale is open.
@@ -131,66 +114,44 @@ func isAdmitting(e *fsm.QueuedEvent) bool {
 func (g *group) advanceQueue(
 	e *fsm.QueuedEvent,
 	elapsed time.Duration,
-	utilization float64,
 	admittingEvents int,
 ) command.Command {
-	rooms := &g.tasks.waitingRooms
-	inputs := controllerInputs(e)
-	// Divide the payment provider's capacity evenly among the events that are on sale.
-	inputs.Utilization, inputs.OrdersPerSecondMax = utilization, g.ordersPerSecond/float64(admittingEvents)
-	if state, err := g.lockLeaderState(); err == nil {
-		report := state.latencyReports.Merged(g.leaseTime(), e.ID)
-		state.mu.Unlock()
-		inputs.FastestHold = report.FastestHold
-		inputs.HoldLatency, inputs.CheckoutLatency, inputs.OrdersPerSecondMax = report.HoldLatency, report.CheckoutLatency, admission.LowerLimit(
-			inputs.OrdersPerSecondMax,
-			report.OrdersPerSecondMax,
-		)
+	rooms, queue := &g.tasks.waitingRooms, &e.Queue
+	inputs := admission.Inputs{
+		CalledTotal:    uint64(queue.CalledUpTo),
+		CalledRecently: int(e.CalledRecently),
+		ArrivedTotal:   e.Totals.Arrived,
+		SoldTotal:      e.Totals.Sold,
+		Sessions:       int(queue.Sessions),
+		Browsing:       int(queue.Browsing),
 	}
+	if state, err := g.lockLeaderState(); err == nil {
+		inputs.Report = state.latencyReports.Merged(g.leaseTime(), e.ID)
+		state.mu.Unlock()
+	}
+	// Divide the payment provider's capacity evenly among the events that are on sale.
+	share := g.ordersPerSecond / float64(admittingEvents)
+	inputs.OrdersPerSecondMax = admission.LowerLimit(inputs.OrdersPerSecondMax, share)
+
 	controller := rooms.controllers[e.ID]
 	if controller == nil {
-		resumed := admission.Resume(
-			inputs,
-			admission.Handover{Target: float64(e.Queue.Target), Utilization: float64(e.Queue.BusyPermille) / 1000,
-				MeanSessionTime: e.Queue.SessionMean},
-		)
-		controller = &resumed
 		if rooms.controllers == nil {
 			rooms.controllers = map[holdfast.EventID]*admission.Controller{}
 		}
-		rooms.controllers[e.ID] = controller
+		latency := time.Duration(queue.HoldP90Ms) * time.Millisecond
+		controller = admission.Resume(inputs, admission.Handover{Rate: float64(queue.Target), HoldLatency: latency})
+		rooms.controllers[e.ID], elapsed = controller, 0
 	}
 	count, limitedBy := controller.Step(inputs, elapsed)
-	if inputs.Waiting == 0 || inputs.Paused {
+	if queue.Tail <= queue.CalledUpTo || queue.Paused {
 		return nil
 	}
-	g.log.Debug(
-		"calling visitors from the queue",
-		"shard",
-		uint32(g.shard),
-		"event",
-		e.ID.String(),
-		"count",
-		count,
-		"limited_by",
-		limitedBy.String(),
-		"busy",
-		utilization,
-		"slowness",
-		controller.Slowness,
-		"target",
-		controller.Target,
-		"browsing",
-		inputs.Browsing,
-		"active",
-		inputs.Sessions,
-		"waiting",
-		inputs.Waiting,
-	)
+	g.log.Debug("calling visitors from the queue", "shard", uint32(g.shard), "event", e.ID.String(), "count", count,
+		"limited_by", limitedBy.String(), "hold_p90", controller.HoldLatency, "sessions", inputs.Sessions)
 	return &command.AdvanceQueue{
 		Count:             uint32(count),
-		Target:            uint32(math.Round(controller.Target)),
-		BusyPermille:      uint16(math.Round(1000 * controller.Utilization)),
+		Target:            uint32(math.Round(controller.Rate)),
+		HoldP90Ms:         uint16(min(controller.HoldLatency.Milliseconds(), math.MaxUint16)),
 		ProviderPerMinute: uint32(math.Round(60 * inputs.OrdersPerSecondMax)),
 		LimitedBy:         limitedBy,
 	}
@@ -221,35 +182,6 @@ func (n *Node) Latency(shard holdfast.ShardID, event holdfast.EventID) (r admiss
 }
 
 const frontendNameMax = 256
-
-// controllerInputs returns the inputs of the admission controller for a queue.
-func controllerInputs(e *fsm.QueuedEvent) admission.Inputs {
-	queue := &e.Queue
-	inputs := admission.Inputs{
-		Waiting: int(
-			queue.Tail - min(queue.Tail, queue.CalledUpTo),
-		),
-		Called:         int(queue.Called),
-		Sessions:       int(queue.Sessions),
-		Browsing:       int(queue.Browsing),
-		FreeUnits:      queue.Units.Free,
-		CalledTotal:    uint64(queue.CalledUpTo),
-		ArrivedTotal:   e.Totals.Arrived,
-		ArrivalMsTotal: e.Totals.ArrivalMs,
-		HeldTotal:      e.Totals.Held,
-		UnitsTotal:     e.Totals.Units,
-		SoldTotal:      e.Totals.Sold,
-		Ceiling: int(
-			queue.Ceiling,
-		),
-		CallsPerSecondMax: float64(queue.Rate),
-		CallWindow:        time.Duration(e.Rules.CallMs) * time.Millisecond,
-		Paused:            queue.Paused,
-		CalledRecently:    int(e.CalledRecently),
-		Capacity:          queue.Units.Capacity(),
-	}
-	return inputs
-}
 
 // proposeQueueCommands submits the waiting room commands that manageWaitingRooms has built. It does not wait for the
 // results.

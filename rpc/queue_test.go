@@ -165,7 +165,7 @@ func TestAdmissionFollowsTheReportsOfFrontends(t *testing.T) {
 			}
 			return q
 		}
-		if q := after(5); q.LimitedBy != holdfast.LimitedByProvider || q.Target < 40 { // 40 is the initial target
+		if q := after(5); q.LimitedBy != holdfast.LimitedByProvider || q.Target != 100 { // the initial rate
 			t.Errorf("with one order per second: %+v", q)
 		}
 		report.Hold = time.Second

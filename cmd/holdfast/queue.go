@@ -179,8 +179,8 @@ type queueOutput struct {
 // pacingOutput shows the figures from which the cluster decides how fast to admit visitors from the waiting room.
 type pacingOutput struct {
 	LimitedBy     string  `json:"limited_by"`
-	Target        uint32  `json:"target"`
-	Busy          float64 `json:"busy"`
+	Target        uint32  `json:"target_per_s"`
+	HoldP90Ms     uint16  `json:"hold_p90_ms"`
 	OrdersPerMin  uint32  `json:"orders_per_minute,omitempty"`
 	ShowUp        float64 `json:"show_up"`
 	UnitsPerHold  float64 `json:"units_per_hold"`
@@ -215,7 +215,7 @@ func newQueueOutput(queue *holdfast.Queue) queueOutput {
 		Pacing: pacingOutput{
 			LimitedBy:     queue.LimitedBy.String(),
 			Target:        queue.Target,
-			Busy:          float64(queue.BusyPermille) / 1000,
+			HoldP90Ms:     queue.HoldP90Ms,
 			OrdersPerMin:  queue.ProviderPerMinute,
 			ShowUp:        float64(queue.ShowUpPermille) / 1000,
 			UnitsPerHold:  float64(queue.UnitsPerHoldMilli) / 1000,
@@ -266,7 +266,7 @@ func (o queueOutput) Table(w io.Writer) {
 		}
 	}
 	console.Row(w)
-	console.Row(w, "LIMITED BY", "TARGET", "BUSY", "SHOW UP", "UNITS", "PAY", "SESSION", "RATE")
+	console.Row(w, "LIMITED BY", "TARGET", "HOLD P90", "SHOW UP", "UNITS", "PAY", "SESSION", "RATE")
 	rate := "no limit"
 	if o.Rate > 0 {
 		rate = fmt.Sprintf("%d/s", o.Rate)
@@ -274,8 +274,8 @@ func (o queueOutput) Table(w io.Writer) {
 	console.Row(
 		w,
 		o.Pacing.LimitedBy,
-		o.Pacing.Target,
-		percent(o.Pacing.Busy),
+		fmt.Sprintf("%d/s", o.Pacing.Target),
+		fmt.Sprintf("%d ms", o.Pacing.HoldP90Ms),
 		percent(o.Pacing.ShowUp),
 		fmt.Sprintf("%.1f", o.Pacing.UnitsPerHold),
 		percent(o.Pacing.PaidShare),

@@ -112,6 +112,21 @@ func VerifyPath(root Hash, count, index uint32, leaf Hash, path []Hash) bool {
 	return last == 0 && hash == root
 }
 
+// PathRoot returns the root to which a Merkle proof leads from the leaf at the given index. It needs no count of leaves:
+// near the right edge of a tree, a path has only as many hashes left as the index has set bits, and all are on the left.
+func PathRoot(index uint32, leaf Hash, path []Hash) Hash {
+	hash, onEdge := leaf, false
+	for i := range path {
+		if onEdge = onEdge || bits.OnesCount32(index) >= len(path)-i; onEdge || index&1 == 1 {
+			hash = innerNode(&path[i], &hash)
+		} else {
+			hash = innerNode(&hash, &path[i])
+		}
+		index >>= 1
+	}
+	return hash
+}
+
 // JoinBatch is what the shard stores about the visitors that one command.JoinBatch added to the queue.
 type JoinBatch struct {
 	Base  holdfast.QueueNumber // queue number of the batch's first entry

@@ -99,7 +99,7 @@ type LimitedBy uint8
 // sent on the wire.
 const (
 	LimitedByNone       LimitedBy = 0 // admission has not started yet
-	LimitedByTarget     LimitedBy = 1 // the shop has as many visitors as package admission aims for
+	LimitedByLatency    LimitedBy = 1 // the servers are busy: more visitors would make requests slow
 	LimitedByRampUp     LimitedBy = 2 // admission is still ramping up after a start or a pause
 	LimitedByCeiling    LimitedBy = 3 // the organizer's limit on visitors shopping at the same time
 	LimitedByRate       LimitedBy = 4 // the organizer's limit on visitors admitted per second
@@ -107,23 +107,21 @@ const (
 	LimitedByStock      LimitedBy = 6 // there are too few free seats for more visitors
 	LimitedByEmptyQueue LimitedBy = 7 // the queue is empty
 	LimitedByPause      LimitedBy = 8 // paused, or not on sale
-	LimitedByOverload   LimitedBy = 9 // the shard is overloaded
 )
 
 // LimitedByCount is the number of LimitedBy values.
-const LimitedByCount = 10
+const LimitedByCount = 9
 
 var limitedByNames = [LimitedByCount]string{
 	"none",
-	"target",
-	"slew",
+	"latency",
+	"ramp_up",
 	"ceiling",
 	"rate",
 	"provider",
 	"stock",
 	"queue",
 	"paused",
-	"saturated",
 }
 
 func (b LimitedBy) String() string { return enumName(limitedByNames[:], "limited_by_", uint8(b)) }

@@ -44,8 +44,8 @@ type Queue struct {
 
 	// The following fields show the state of the leader's admission controller, which decides how fast visitors are
 	// admitted to the shop, and recent averages.
-	Target             uint32
-	BusyPermille       uint16        // share of time that the leader spends committing commands
+	Target             uint32        // arrivals a second that the latency of requests allows
+	HoldP90Ms          uint16        // 90th-percentile latency of holds at the frontends
 	ProviderPerMinute  uint32        // payments per minute that the provider accepts; 0 means no limit
 	ShowUpPermille     uint32        // share of visitors who entered the shop on their turn
 	UnitsPerHoldMilli  uint32        // average number of tickets per order, times 1,000

@@ -1,5 +1,6 @@
-// Package admission decides, once a second, how many visitors to admit from an event's waiting room to its shop. The
-// aim is to admit as many as the shard, the payment provider and the remaining seats can serve, and no more.
+// Package admission decides, once a second, how many visitors to call from an event's waiting room to its shop: as
+// many as the servers and the payment provider can serve. The state machine then applies the limits that follow from
+// its own data: the free seats, and the organizer's ceiling and rate (fsm/advancequeue.go).
 //
 // A visitor goes through these stages:
 //
@@ -8,9 +9,8 @@
 //   - Arrived: they have entered the shop, which opens a session. Some called visitors never arrive.
 //   - Browsing: they have a session, and are choosing seats. This stage ends when they get a hold or give up.
 //
-// Controller keeps the number of browsing visitors near a target. It lowers the target when the shard is too busy
-// (Gauge) or when frontends report slow requests (Reports), and raises it otherwise. Start with Controller.Step.
-// docs/admission.md explains the algorithm and shows simulations.
+// Start with Controller.Step. Reports collects the latencies that the frontends measure. docs/admission.md explains the
+// algorithm and shows simulations.
 //
 // The controller reads no clock and uses no randomness, so that its tests can run it in virtual time. Unlike
 // the state machine, it may use floating point: only the shard's leader runs it, and only the resulting integers go

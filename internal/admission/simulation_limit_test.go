@@ -1,5 +1,7 @@
 package admission_test
 
+import "github.com/holdfast-db/holdfast/fsm/holdfast"
+
 // machineLimit models the limits that a real shard puts on admissions from the waiting room (see fsm/advancequeue.go).
 // Admissions are capped by the maximum number of shoppers and by the remaining tickets. But if tickets remain and no
 // one is choosing seats, at least one visitor is admitted.
@@ -18,7 +20,7 @@ type turn struct {
 func newMachineLimit() machineLimit { return machineLimit{showRate: 1, unitsPerOrder: 2} }
 
 // limitCalls returns how many of the requested visitors may be admitted, under the limits that a real shard applies.
-func (r *run) limitCalls(asked int) int {
+func (r *run) limitCalls(n int, by holdfast.LimitedBy) (int, holdfast.LimitedBy) {
 	limit := &r.limit
 	for len(limit.openTurns) > 0 && limit.openTurns[0].at+r.TurnLength.Seconds() <= r.now {
 		t := limit.openTurns[0]
@@ -32,12 +34,16 @@ func (r *run) limitCalls(asked int) int {
 	if r.free*100 > r.Units {
 		stock *= 1.2
 	}
-	room := max(0, min(r.Ceiling-r.active-expected, int(stock)-r.browsing-expected))
-	n := min(asked, int(float64(room)/show))
+	if calls := int(float64(max(int(stock)-r.browsing-expected, 0)) / show); calls < n {
+		n, by = calls, holdfast.LimitedByStock
+	}
+	if calls := int(float64(max(r.Ceiling-r.active-expected, 0)) / show); calls < n {
+		n, by = calls, holdfast.LimitedByCeiling
+	}
 	if n == 0 && r.free > 0 && r.browsing+expected == 0 && r.active < r.Ceiling {
 		n = 1
 	}
-	return n
+	return n, by
 }
 
 // addTurn records how many visitors were admitted at the given time.

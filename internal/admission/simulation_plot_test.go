@@ -32,21 +32,20 @@ type panel struct {
 }
 
 var panels = []panel{
-	{"utilization of the shard", 0.5, []curve{{"busy", "#b5432a", false, func(s Sample) float64 { return s.Busy }}}},
 	{"people a second", 0, []curve{
 		{"called", "#2a6fb5", false, func(s Sample) float64 { return float64(s.Called) }},
+		{"latency allows", "#999999", false, func(s Sample) float64 { return s.Target }},
 		{"came", "#3b9a57", false, func(s Sample) float64 { return float64(s.Arrived) }},
 		{"orders", "#8a5bb5", false, func(s Sample) float64 { return float64(s.Orders) }},
 	}},
 	{
-		"p99 of holds, ms (target 50)",
-		50,
+		"p99 of holds, ms (target 250)",
+		holdMsMax,
 		[]curve{{"hold p99", "#b5432a", true, func(s Sample) float64 { return min(s.HoldP99, holdPlotMax) }}},
 	},
 	{"people inside", 0, []curve{
 		{"sessions", "#2a6fb5", false, func(s Sample) float64 { return float64(s.Active) }},
 		{"without a hold", "#3b9a57", false, func(s Sample) float64 { return float64(s.Browsing) }},
-		{"their target", "#999999", false, func(s Sample) float64 { return s.Target }},
 	}},
 	{"stock, units", 0, []curve{
 		{"free", "#3b9a57", false, func(s Sample) float64 { return float64(s.Free) }},
@@ -57,7 +56,7 @@ var panels = []panel{
 
 // holdPlotMax is the highest hold latency that the plot shows, in milliseconds. Without this cap, spikes during faults
 // would stretch the axis and make the rest of the curve look flat.
-const holdPlotMax = 200
+const holdPlotMax = 500
 
 // Plot draws a report as SVG.
 func Plot(w io.Writer, r Report) error {

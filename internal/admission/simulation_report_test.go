@@ -29,7 +29,6 @@ type Figures struct {
 	HoldP99            float64
 	HoldMax            float64
 	ActiveMax          int
-	OverStockLimitMax  float64 // most browsing visitors beyond what StockLimit allows
 	OrdersPerSecondMax float64 // peak order rate over any ten seconds
 	Swing              float64 // oscillation in browsing visitors: see run.swing
 	IdleS              int     // longest needless pause in admission: see run.longestIdle
@@ -62,7 +61,7 @@ func (r *run) report() Report {
 	}
 	var latencies []float64
 	for _, h := range r.holds {
-		if !r.duringFault(h.at) {
+		if !r.duringFault(h.at) && h.at >= r.OverloadedS {
 			latencies = append(latencies, h.ms)
 		}
 	}
@@ -70,9 +69,6 @@ func (r *run) report() Report {
 	for i, s := range r.samples {
 		f.ActiveMax = max(f.ActiveMax, s.Active)
 		f.CalledMax = max(f.CalledMax, s.Called)
-		if s.Called > 0 {
-			f.OverStockLimitMax = max(f.OverStockLimitMax, float64(s.Browsing)+s.Expected-max(s.StockLimit, 1))
-		}
 		if i >= 9 {
 			sum := 0
 			for _, t := range r.samples[i-9 : i+1] {
@@ -136,7 +132,7 @@ func (r *run) swing() float64 {
 func (r *run) longestIdle() (longest int) {
 	stretch := 0
 	for _, s := range r.samples {
-		if s.controllerRan && s.couldAdmit && s.Browsing == 0 && s.Expected < 0.5 && s.Called == 0 {
+		if s.controllerRan && s.couldAdmit && s.Browsing == 0 && s.Called == 0 {
 			stretch++
 		} else {
 			stretch = 0

@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/internal/admission"
-
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
 // Scenario describes a sale. Scenarios returns the predefined ones.
@@ -35,13 +33,13 @@ type Scenario struct {
 	HoldTTL          time.Duration // lifetime of a hold
 	EntryLatency     time.Duration // fixed time to commit one log entry
 	CommandLatency   time.Duration // additional latency per command
-	AssumedLatency   time.Duration // latency per command that the leader assumes
 	FrontendCapacity int           // number of browsing visitors that saturates the frontends' CPU; 0: no limit
+	OverloadedS      float64       // seconds at the start that the latency figures leave out
 	Faults           []Fault
 	SecondsMax       int // maximum simulated time
 
-	// step replaces Controller.Step if it is not nil. Tests use it to try deliberately worse controllers.
-	step func(*admission.Controller, admission.Inputs) (int, holdfast.LimitedBy)
+	// calls, if not nil, replaces what the controller asks for. Tests use it to try deliberately worse controllers.
+	calls *int
 }
 
 // Flow is a stream of visitors whose join rate changes linearly.
@@ -54,21 +52,16 @@ type Flow struct {
 type Fault struct {
 	From, To      float64 // start and end, in seconds since the sale opened
 	LatencyFactor float64 // multiplier for the commit latency; 0 means that the shard has no leader
-	// LosesState makes the admission controller lose its in-memory state. The next leader then starts only from what is
-	// in the Raft log.
-	LosesState bool
 }
 
 // Sample records the state of the simulation at the end of one second.
 type Sample struct {
 	Second      int
-	Busy        float64 // utilization of the shard, from 0 to 1
 	Called      int     // visitors admitted in this second
 	Arrived     int     // sessions opened in this second
-	Target      float64 // the controller's target for Browsing
+	Target      float64 // arrivals a second that the controller allows
 	Active      int     // open sessions
 	Browsing    int     // open sessions without a hold
-	Expected    float64 // admitted visitors who are still expected to open a session
 	Waiting     int
 	Free        int // Free, Held and Sold count tickets
 	Held        int
@@ -77,7 +70,6 @@ type Sample struct {
 	HoldP99     float64
 	LimitedBy   string // what limited admission; see holdfast.LimitedBy
 	DuringFault bool
-	StockLimit  float64 // browsing visitors allowed by Controller.StockLimit
 
 	controllerRan bool
 	couldAdmit    bool // visitors were waiting and tickets were available
@@ -112,7 +104,7 @@ type run struct {
 	seq        int
 	events     eventQueue
 	shard      shard
-	controller admission.Controller
+	controller *admission.Controller
 	limit      machineLimit
 
 	joined    int               // number of visitors who joined
@@ -124,13 +116,10 @@ type run struct {
 	called, active, browsing int // visitors whose turn is running; open sessions; sessions without a hold
 	// outstanding[s] is the number of visitors admitted in second s who may still open a session.
 	outstanding               []int
-	arrivalMs                 uint64  // total time that visitors took to open a session
-	target                    float64 // the controller's target, as saved for the next leader
-	sessionMeanS              float64 // mean duration of a session, computed as in the state machine
+	handover                  admission.Handover // as saved for the next leader
 	free, held, sold          int
 	calledTotal, arrivedTotal uint64
 	arrivedBefore             uint64 // arrivedTotal at the previous sample
-	heldTotal, unitsTotal     uint64
 	soldTotal                 uint64
 	missedTurns, foundNothing int
 	paidAt                    []float64 // time of each order
@@ -154,7 +143,7 @@ const requeueAfter = 200
 func Run(sc Scenario) Report {
 	r := &run{Scenario: sc, rng: rand.New(rand.NewPCG(sc.Seed, 0x51)), free: sc.Units}
 	r.limit = newMachineLimit()
-	r.shard = shard{run: r, gauge: admission.Gauge{CommandCost: sc.AssumedLatency}}
+	r.shard = shard{run: r}
 	for range sc.WaitingAtStart {
 		r.queue = append(r.queue, r.joined)
 		r.joined++
@@ -221,28 +210,16 @@ func (r *run) leaderless() bool {
 
 func (r *run) inputs() admission.Inputs {
 	return admission.Inputs{
-		Waiting: len(
-			r.queue,
-		) + len(
-			r.requeued,
-		),
-		Called:             r.called,
-		CalledRecently:     r.calledRecently(),
-		ArrivalMsTotal:     r.arrivalMs,
-		Sessions:           r.active,
-		Browsing:           r.browsing,
-		FreeUnits:          r.free,
-		Capacity:           r.Units,
-		CalledTotal:        r.calledTotal,
-		ArrivedTotal:       r.arrivedTotal,
-		HeldTotal:          r.heldTotal,
-		UnitsTotal:         r.unitsTotal,
-		SoldTotal:          r.soldTotal,
-		Utilization:        r.shard.busy(),
-		Ceiling:            r.Ceiling,
-		OrdersPerSecondMax: r.OrdersPerSecondMax,
-		CallWindow:         r.TurnLength,
-		HoldLatency:        time.Duration(quantile(r.latenciesThisSecond, 0.9) * float64(time.Millisecond)),
+		CalledTotal:    r.calledTotal,
+		CalledRecently: r.calledRecently(),
+		ArrivedTotal:   r.arrivedTotal,
+		SoldTotal:      r.soldTotal,
+		Sessions:       r.active,
+		Browsing:       r.browsing,
+		Report: admission.Report{
+			OrdersPerSecondMax: r.OrdersPerSecondMax,
+			HoldLatency:        time.Duration(quantile(r.latenciesThisSecond, 0.9) * float64(time.Millisecond)),
+		},
 	}
 }
 
@@ -260,43 +237,29 @@ func (r *run) calledRecently() (n int) {
 func (r *run) tick() {
 	r.at(r.now+1, r.tick)
 	inputs := r.inputs()
-	s := Sample{Second: int(r.now), Busy: inputs.Utilization, couldAdmit: inputs.Waiting > 0 && inputs.FreeUnits > 0}
+	s := Sample{Second: int(r.now), couldAdmit: len(r.queue)+len(r.requeued) > 0 && r.free > 0}
 	if f, ok := r.currentFault(); ok {
 		s.DuringFault = true
-		if f.LosesState {
-			r.controller = admission.Controller{}
+		if f.LatencyFactor == 0 {
+			r.controller = nil // the next leader starts from what is in the Raft log
 		}
 	}
 	if !r.leaderless() {
-		if r.calledTotal > 0 && !r.controller.HasLastInputs {
-			r.controller = admission.Resume(
-				inputs,
-				admission.Handover{
-					Target:          r.target,
-					Utilization:     inputs.Utilization,
-					MeanSessionTime: time.Duration(r.sessionMeanS * float64(time.Second)),
-				},
-			)
+		elapsed := time.Second
+		if r.controller == nil {
+			r.controller, elapsed = admission.Resume(inputs, r.handover), 0
 		}
-		step := r.step
-		if step == nil {
-			step = func(m *admission.Controller, f admission.Inputs) (int, holdfast.LimitedBy) {
-				return m.Step(f, time.Second)
-			}
+		count, why := r.controller.Step(inputs, elapsed)
+		if r.calls != nil {
+			count = *r.calls
 		}
-		count, why := step(&r.controller, inputs)
-		s.Called, s.LimitedBy, s.controllerRan = r.call(r.limitCalls(count)), why.String(), true
+		count, why = r.limitCalls(count, why)
+		s.Called, s.LimitedBy, s.controllerRan = r.call(count), why.String(), true
 		r.limit.addTurn(r.now, s.Called)
-		// Save the target number of browsing visitors for the next leader, rounded as a real leader would store it in
-		// the Raft log.
-		r.target = math.Round(r.controller.Target)
+		r.handover.Rate = math.Round(r.controller.Rate)
+		r.handover.HoldLatency = r.controller.HoldLatency.Truncate(time.Millisecond)
 	}
-	e := r.controller.Estimates()
-	s.Target, s.Expected, s.StockLimit = r.controller.Target, e.ExpectedArrivals+e.ShowUpRate*float64(
-		s.Called,
-	), r.controller.StockLimit(
-		&inputs,
-	)
+	s.Target = r.handover.Rate
 	s.Active, s.Browsing, s.Waiting = r.active, r.browsing, len(r.queue)+len(r.requeued)
 	s.Free, s.Held, s.Sold = r.free, r.held, r.sold
 	s.Arrived, r.arrivedBefore = int(r.arrivedTotal-r.arrivedBefore), r.arrivedTotal

@@ -24,7 +24,6 @@ func baseScenario() Scenario {
 		HoldTTL:            480 * time.Second,
 		EntryLatency:       3 * time.Millisecond,
 		CommandLatency:     2 * time.Millisecond,
-		AssumedLatency:     2 * time.Millisecond,
 		SecondsMax:         7200,
 	}
 }
@@ -47,17 +46,26 @@ func Scenarios() []Scenario {
 		named("herd", "sixty thousand people wait when the sale opens", func(*Scenario) {}),
 		named(
 			"weak",
-			"a herd, a provider without limits, and a shard that is slower than expected and cannot serve the ceiling",
+			"a herd, a provider without limits, and a shard that cannot serve the ceiling",
 			func(sc *Scenario) {
-				sc.WaitingAtStart, sc.Units, sc.Ceiling, sc.OrdersPerSecondMax = 120000, 60000, 8000, 0
-				sc.CommandLatency, sc.AssumedLatency = 2500*time.Microsecond, time.Millisecond
+				sc.WaitingAtStart, sc.Units, sc.Ceiling, sc.OrdersPerSecondMax = 160000, 100000, 16000, 0
+				sc.CommandLatency = 2500 * time.Microsecond
+			},
+		),
+		named(
+			"rush",
+			"a herd of buyers who take a second to choose and two to pay, and no limit but the shard",
+			func(sc *Scenario) {
+				sc.Units, sc.Ceiling, sc.OrdersPerSecondMax, sc.CommandLatency = 60000, 8000, 0, 500*time.Microsecond
+				sc.ShowDelay, sc.BrowseTime, sc.PayTime = time.Second/2, time.Second, 2*time.Second
+				sc.TurnLength, sc.HoldTTL = 24*time.Second, 10*time.Second
 			},
 		),
 		named(
 			"frontends",
-			"a herd, an idle shard, and frontends that 400 people on the seat map would saturate",
+			"a herd, an idle shard, and frontends with a seventh of the initial rate; without the first two minutes",
 			func(sc *Scenario) {
-				sc.FrontendCapacity = 400
+				sc.FrontendCapacity, sc.OverloadedS = 400, 120
 			},
 		),
 		named("slow", "a herd, and the shard becomes ten times slower for a minute", func(sc *Scenario) {
@@ -65,17 +73,17 @@ func Scenarios() []Scenario {
 		}),
 		named(
 			"failover",
-			"a herd; the leader is lost for two seconds, and the next one is told what the last one knew",
+			"a herd; the leader is lost for two seconds",
 			func(sc *Scenario) {
 				sc.Faults = []Fault{{From: 300, To: 302}}
 			},
 		),
 		named(
-			"amnesia",
-			"the same with seven in ten who do not come, and the next leader knows nothing but the state",
+			"failover-noshow",
+			"the same with seven in ten who do not come",
 			func(sc *Scenario) {
 				sc.ShowUpShare = 0.3
-				sc.Faults = []Fault{{From: 300, To: 302, LosesState: true}}
+				sc.Faults = []Fault{{From: 300, To: 302}}
 			},
 		),
 		named(

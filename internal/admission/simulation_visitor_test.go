@@ -35,12 +35,10 @@ func (r *run) startSession(calledAt float64) {
 		r.called--
 		r.outstanding[int(calledAt)]--
 		r.limit.addArrival(calledAt)
-		r.arrivalMs += uint64((r.now - calledAt) * 1000)
 		r.active++
 		r.browsing++
 		r.arrivedTotal++
-		sessionStart := r.now
-		r.after(3+r.logNormal(r.BrowseTime), func() { r.requestHold(sessionStart, r.drawTicketCount(), 0) })
+		r.after(r.BrowseTime.Seconds()/8+r.logNormal(r.BrowseTime), func() { r.requestHold(r.drawTicketCount(), 0) })
 	})
 }
 
@@ -58,7 +56,7 @@ func (r *run) drawTicketCount() int {
 }
 
 // requestHold simulates a visitor's request for a hold. If too few tickets are left, the visitor may retry up to twice.
-func (r *run) requestHold(sessionStart float64, units, tries int) {
+func (r *run) requestHold(units, tries int) {
 	r.shard.submit(func(ms float64) {
 		// Add the frontends' latency: 4 ms when idle, rising steeply as they approach saturation.
 		if r.FrontendCapacity > 0 {
@@ -68,34 +66,32 @@ func (r *run) requestHold(sessionStart float64, units, tries int) {
 		r.holds = append(r.holds, timedHold{r.now, ms})
 		switch {
 		case r.free >= units:
-			r.hold(sessionStart, units)
+			r.hold(units)
 		case tries < 2 && r.rng.Float64() < 0.7:
 			// Most refused visitors try again, asking for fewer tickets if only a few are left.
 			if r.free > 0 {
 				units = min(units, r.free)
 			}
-			r.after(2+6*r.rng.Float64(), func() { r.requestHold(sessionStart, units, tries+1) })
+			r.after(2+6*r.rng.Float64(), func() { r.requestHold(units, tries+1) })
 		default:
 			r.foundNothing++
 			r.browsing--
-			r.endSession(sessionStart)
+			r.active--
 		}
 	})
 }
 
 // hold simulates a visitor who has a hold and may or may not pay for it.
-func (r *run) hold(sessionStart float64, units int) {
+func (r *run) hold(units int) {
 	r.free -= units
 	r.held += units
 	r.browsing--
-	r.heldTotal++
-	r.unitsTotal += uint64(units)
 	returnTickets := func() {
 		r.held -= units
 		r.free += units
-		r.endSession(sessionStart)
+		r.active--
 	}
-	pay := 5 + r.logNormal(r.PayTime)
+	pay := r.PayTime.Seconds()/12 + r.logNormal(r.PayTime)
 	ttl := r.HoldTTL.Seconds()
 	switch p := r.rng.Float64(); {
 	case p < r.PayShare && pay < ttl:
@@ -107,7 +103,7 @@ func (r *run) hold(sessionStart float64, units int) {
 					r.sold += units
 					r.soldTotal++
 					r.limit.addSale(units)
-					r.endSession(sessionStart)
+					r.active--
 					r.paidAt = append(r.paidAt, r.now)
 				})
 			})
@@ -117,16 +113,6 @@ func (r *run) hold(sessionStart float64, units int) {
 	default:
 		r.expire(r.now, ttl, returnTickets)
 	}
-}
-
-// endSession closes a session and updates the moving average of session durations.
-func (r *run) endSession(sessionStart float64) {
-	r.active--
-	lasted := r.now - sessionStart
-	if r.sessionMeanS == 0 {
-		r.sessionMeanS = lasted
-	}
-	r.sessionMeanS += (lasted - r.sessionMeanS) / 16
 }
 
 // expire schedules returnTickets for the time at which a hold expires. Periods without a leader delay the expiry,

@@ -103,10 +103,10 @@ func (c *StartSession) Validate() error {
 type AdvanceQueue struct {
 	Header `cbor:"-"`
 	Count  uint32 `cbor:"1,keyasint,omitzero"`
-	// Target: the controller's target number of visitors without a hold.
+	// Target: the arrivals a second that the latency of requests allows.
 	Target uint32 `cbor:"2,keyasint,omitzero"`
-	// BusyPermille: share of time that the leader spends on commands, in 1/1000.
-	BusyPermille uint16 `cbor:"3,keyasint,omitzero"`
+	// HoldP90Ms: the 90th-percentile latency of holds at the frontends.
+	HoldP90Ms uint16 `cbor:"3,keyasint,omitzero"`
 	// ProviderPerMinute: the payment provider's capacity in payments per minute; 0 if unknown.
 	ProviderPerMinute uint32             `cbor:"4,keyasint,omitzero"`
 	LimitedBy         holdfast.LimitedBy `cbor:"5,keyasint,omitzero"` // the limit that determined Count

@@ -134,7 +134,7 @@ func (d *driver) startSession(t *dice, h command.Header, e *modelEvent) command.
 
 func (d *driver) advanceQueue(t *dice, h command.Header, _ *modelEvent) command.Command {
 	return &command.AdvanceQueue{Header: h, Count: one[uint32](t, "count", 0, 1, 2, 9),
-		Target: between[uint32](t, "target", 0, 9), BusyPermille: 300, ProviderPerMinute: 5}
+		Target: between[uint32](t, "target", 0, 9), HoldP90Ms: 300, ProviderPerMinute: 5}
 }
 
 func (d *driver) setQueue(t *dice, h command.Header, e *modelEvent) command.Command {

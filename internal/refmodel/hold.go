@@ -116,7 +116,6 @@ func (m *model) hasOtherHold(e *modelEvent, buyer holdfast.BuyerID) bool {
 }
 
 func (m *model) addHold(h *modelHold, deadline holdfast.Clock) {
-	m.holdCreated(h)
 	m.holds[h.id], h.event.holdsOf[h.buyer] = h, append(h.event.holdsOf[h.buyer], h)
 	m.setDeadline(h, deadline)
 	h.event.setUnits(h.units, h, holdfast.Held)

@@ -52,7 +52,6 @@ func (m *model) startSession(e *modelEvent, c *command.StartSession) holdfast.Ou
 	for i := range q.calls {
 		if call := &q.calls[i]; !call.expired && call.from <= position && position < call.end {
 			call.arrived++
-			q.totals.ArrivalMs += uint64(call.calledAt.Until(m.clock) / time.Millisecond)
 		}
 	}
 	q.totals.Arrived++
@@ -197,17 +196,6 @@ func (m *model) holdEnded(h *modelHold, endReason holdfast.Outcome) {
 	}
 }
 
-// holdCreated counts a new hold in the queue's statistics, if its buyer was admitted and has no other open hold.
-func (m *model) holdCreated(h *modelHold) {
-	q := h.event.queue
-	if q == nil || q.visitors[h.buyer] == nil || q.visitors[h.buyer].state != holdfast.EntryAdmitted ||
-		len(m.unsoldHolds(h.event, h.buyer)) > 0 {
-		return
-	}
-	q.totals.Held++
-	q.totals.Units += uint64(len(h.event.withoutExtras(h.units)))
-}
-
 // holdSold updates the queue entry of a buyer who has completed a purchase.
 func (m *model) holdSold(h *modelHold) {
 	e := h.event
@@ -284,8 +272,10 @@ func (m *model) advanceQueue(e *modelEvent, c *command.AdvanceQueue) holdfast.Ou
 	}
 	elapsedMicros := uint64(min(q.rateCreditAt.Until(m.clock), time.Second) / time.Microsecond)
 	q.rateCredit = min(q.rateCredit+elapsedMicros*uint64(e.rate()), 1_000_000*uint64(max(e.rate(), 1)))
+	n, limitedBy := m.countCallable(e, c)
+	q.changed = q.changed || limitedBy != q.lastAdvance.LimitedBy
 	q.rateCreditAt, q.lastAdvance = m.clock, *c
-	n := m.countCallable(e, c.Count)
+	q.lastAdvance.LimitedBy = limitedBy
 	if n == 0 {
 		return holdfast.OK
 	}
@@ -328,7 +318,7 @@ func (m *model) recentlyCalled(e *modelEvent) (n uint32) {
 // countCallable returns how many waiting visitors may be given their turn now. It caps the number that the leader asked
 // for by three limits: the maximum number of sessions, the admission rate, and the number of buyers for whom there are
 // free seats.
-func (m *model) countCallable(e *modelEvent, asked uint32) uint32 {
+func (m *model) countCallable(e *modelEvent, c *command.AdvanceQueue) (uint32, holdfast.LimitedBy) {
 	q := e.queue
 	var public [holdfast.SeatStateCount]uint32
 	all := int64(0)
@@ -345,15 +335,25 @@ func (m *model) countCallable(e *modelEvent, asked uint32) uint32 {
 		buyersForStock = free * 65536 * 12 / 10 / units
 	}
 	withoutHold := int64(m.browsing(e)) + expected
-	headroom := max(min(int64(e.ceiling())-sessions-expected, buyersForStock-withoutHold), 0)
-	n := min(int64(asked), headroom*65536/show)
+	forStock := max(buyersForStock-withoutHold, 0) * 65536 / show
+	forCeiling := max(int64(e.ceiling())-sessions-expected, 0) * 65536 / show
+	n, by := min(int64(c.Count), forStock, forCeiling), holdfast.LimitedByCeiling
+	switch n {
+	case int64(c.Count):
+		by = c.LimitedBy
+	case forStock:
+		by = holdfast.LimitedByStock
+	}
 	if n == 0 && free > 0 && withoutHold == 0 && sessions < int64(e.ceiling()) {
 		n = 1
 	}
-	if e.rate() > 0 {
-		n = min(n, int64(q.rateCredit/1_000_000))
+	if credit := int64(q.rateCredit / 1_000_000); e.rate() > 0 && credit < n {
+		n, by = credit, holdfast.LimitedByRate
 	}
-	return uint32(min(n, int64(q.tail-q.calledUpTo)))
+	if waiting := int64(q.tail - q.calledUpTo); waiting < n {
+		n, by = waiting, holdfast.LimitedByEmptyQueue
+	}
+	return uint32(n), by
 }
 
 func (m *model) leaveQueue(e *modelEvent, c *command.LeaveQueue) holdfast.Outcome {

@@ -135,7 +135,7 @@ func (m *model) queueView(e *modelEvent) holdfast.Queue {
 	v.Counts[holdfast.EntryNoShow] += uint32(missed)
 	v.Counts[holdfast.EntryWaiting] += left - called - uint32(missed)
 	v.Admitted = q.totals.Arrived
-	v.Target, v.BusyPermille, v.ProviderPerMinute = q.lastAdvance.Target, q.lastAdvance.BusyPermille, q.lastAdvance.ProviderPerMinute
+	v.Target, v.HoldP90Ms, v.ProviderPerMinute = q.lastAdvance.Target, q.lastAdvance.HoldP90Ms, q.lastAdvance.ProviderPerMinute
 	v.LimitedBy = q.lastAdvance.LimitedBy
 	v.ShowUpPermille, v.UnitsPerHoldMilli = uint32(q.showRate*1000/65536), uint32(q.unitsPerOrder*1000/65536)
 	v.ConversionPermille, v.SessionMean = uint32(q.payRate*1000/65536), ms(uint32(q.sessionMeanMs))

@@ -233,7 +233,6 @@ func (m *model) claimOffer(e *modelEvent, c *command.ClaimOffer) holdfast.Outcom
 	e.holdsOf[h.buyer] = without(e.holdsOf[h.buyer], h)
 	m.holdEnded(h, holdfast.HoldReleased)
 	h.buyer = c.Buyer
-	m.holdCreated(h)
 	e.holdsOf[h.buyer] = append(e.holdsOf[h.buyer], h)
 	return holdfast.OK
 }

@@ -29,10 +29,11 @@ import (
 // measurements holds the counters and timings collected during one demo run.
 type measurements struct {
 	start, atDraw, atOpening, end meters
-	atMostlySold                  meters // readings taken when 90% of the seats were sold
-	mostlySoldSeats               int    // seats sold at that point; 0 if it was never reached
+	atMostlySold                  meters        // readings taken when 95% of the seats were sold
+	mostlySoldOrders              int           // orders at that point; 0 if it was never reached
+	mostlySoldAfter               time.Duration // time from the opening of the sale to that point
 	memoryAtStart, memoryAtDraw   memory
-	livezLatencies                crowd.Latencies // latencies of GET /livez until 90% of the seats were sold
+	livezLatencies                crowd.Latencies // latencies of GET /livez until 95% of the seats were sold
 	entries                       int             // entries in the shard's log
 	commands                      map[string]int  // command counts by kind
 }
@@ -55,7 +56,7 @@ func (d *demonstration) readMeters() meters {
 		joined: d.crowd.Record().QueueNumbers, requests: d.crowd.Live.Answers.Load(), cdn: d.crowd.Live.FromCDN.Load()}
 }
 
-// measureWhenMostlySold reads the counters when 90% of the seats are sold. It does not wait for the last seats, which
+// measureWhenMostlySold reads the counters when 95% of the seats are sold. It does not wait for the last seats, which
 // sell only after abandoned holds expire. That unpredictable wait would inflate the measured cost per order.
 func (d *demonstration) measureWhenMostlySold(ctx context.Context, m *measurements) {
 	ctx, stop := context.WithCancel(ctx)
@@ -69,13 +70,10 @@ func (d *demonstration) measureWhenMostlySold(ctx context.Context, m *measuremen
 		})
 	})
 	for timing.Sleep(ctx, 250*time.Millisecond) {
-		if e, err := d.client.Event(
-			ctx,
-			d.event.EventRef,
-			client.AllowStale(),
-		); err == nil &&
-			e.Total.Sold*10 >= d.seats*9 {
-			m.atMostlySold, m.mostlySoldSeats = d.readMeters(), e.Total.Sold
+		q, err := d.client.Queue(ctx, d.event.EventRef, client.AllowStale())
+		if err == nil && q.Units.Sold*100 >= d.seats*95 {
+			m.mostlySoldAfter = time.Since(d.saleOpenedAt)
+			m.atMostlySold, m.mostlySoldOrders = d.readMeters(), int(q.Counts[holdfast.EntryFinished])
 			return
 		}
 	}

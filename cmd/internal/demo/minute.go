@@ -90,7 +90,7 @@ or a cost exceeds --max-ratio. CPU times need Linux.`,
 	)
 	flags.BoolVar(&f.noCDN, "no-cdn", false, "send every request to the frontends")
 	flags.BoolVar(&f.noKill, "no-kill", false, "do not kill the leader")
-	flags.BoolVar(&f.short, "short", false, "close the queue when the costs are measured, at nine tenths of the seats")
+	flags.BoolVar(&f.short, "short", false, "close the queue when the costs are measured, at 95 % of the seats")
 	flags.Uint64Var(&f.seed, "seed", 1, "seed of the buyers' random decisions")
 	flags.StringVar(&f.baselineBinary, "against", "", "another holdfast binary, which then serves the same crowd")
 	flags.Float64Var(
@@ -238,9 +238,12 @@ func (d *demonstration) measureSale(ctx context.Context, m *measurements, f *min
 			"sale",
 			max(d.arrivalWindow, 20*time.Second),
 		)
+		if err := d.openSale(ctx); err != nil {
+			return err
+		}
 		watcher.Go(func() {
-			if d.measureWhenMostlySold(watching, m); f.short && m.mostlySoldSeats > 0 {
-				// With --short, the run ends once 90% of the seats are sold, so close the queue. If that fails, the
+			if d.measureWhenMostlySold(watching, m); f.short && m.mostlySoldOrders > 0 {
+				// With --short, the run ends once 95% of the seats are sold, so close the queue. If that fails, the
 				// sale simply runs to its end.
 				_ = d.client.SetQueue(watching, d.event.EventRef, holdfast.QueueClose, 0)
 				// Wait for frontends and the CDN to see the closed queue.
@@ -248,7 +251,7 @@ func (d *demonstration) measureSale(ctx context.Context, m *measurements, f *min
 				d.crowd.Reload()
 			}
 		})
-		return d.openSale(ctx)
+		return nil
 	}, d.killLeader)
 	if err == nil {
 		err = d.awaitSettlement(ctx)

@@ -12,11 +12,12 @@ func TestCostsAreSplitBetweenVisitorsAndOrders(t *testing.T) {
 		return meters{frontends: ms * time.Millisecond, joined: joined}
 	}
 	var r MinuteReport
-	r.Orders, r.Sold = 125, 250
+	r.Orders = 125
 	r.setCosts(&measurements{start: at(70, 0), atDraw: at(470, 4000), atOpening: at(520, 4000),
-		atMostlySold: at(1420, 10_000), mostlySoldSeats: 200, end: at(5000, 10_000),
+		atMostlySold: at(1420, 10_000), mostlySoldOrders: 100, mostlySoldAfter: 4 * time.Second, end: at(5000, 10_000),
 		memoryAtStart: memory{frontends: 1e6}, memoryAtDraw: memory{frontends: 1e6 + 200_000}})
-	if r.CPUPerBuyerMs != 0.1 || r.CPUPerOrderMs != 3 || r.BytesPerVisitor != 50 {
+	if r.CPUPerBuyerMs != 0.1 || r.CPUPerOrderMs != 3 || r.BytesPerVisitor != 50 || r.OrdersPerS != 25 ||
+		r.Sold95Ms != 4000 {
 		t.Errorf("%+v", r)
 	}
 }

@@ -18,6 +18,10 @@ type MinuteReport struct {
 	ProviderLimit uint32 `json:"provider_limit"`
 	Cores         int    `json:"cores"`
 
+	// From the opening of the sale until 95 % of the seats are sold; both 0 if they never are.
+	Sold95Ms   int64   `json:"sold_95_ms"`
+	OrdersPerS float64 `json:"orders_per_s"`
+
 	WriteGapMs    int64   `json:"write_gap_ms"`
 	JoinP50Ms     float64 `json:"join_p50_ms"`
 	JoinP99Ms     float64 `json:"join_p99_ms"`
@@ -62,8 +66,9 @@ func per[A, B int | int64 | uint64 | float64](sum A, count B) float64 {
 // usage is attributed to orders.
 func (r *MinuteReport) setCosts(m *measurements) {
 	last, orders := m.end, float64(r.Orders)
-	if m.mostlySoldSeats > 0 {
-		last, orders = m.atMostlySold, orders*per(m.mostlySoldSeats, r.Sold)
+	if m.mostlySoldOrders > 0 {
+		last, orders = m.atMostlySold, float64(m.mostlySoldOrders)
+		r.Sold95Ms, r.OrdersPerS = m.mostlySoldAfter.Milliseconds(), per(orders, m.mostlySoldAfter.Seconds())
 	}
 	early, late := m.atDraw.joined, float64(last.joined-m.atDraw.joined)
 	split := func(read func(meters) float64) (perVisitor, perOrder float64) {
@@ -115,6 +120,8 @@ type figure struct {
 // figures returns the measurements that the report prints and compares between builds.
 func (r *MinuteReport) figures() []figure {
 	return []figure{
+		{"orders_per_s", r.OrdersPerS, false},
+		{"sold_95_ms", float64(r.Sold95Ms), false},
 		{"product_cpu_ms_per_buyer", r.CPUPerBuyerMs, true},
 		{"product_cpu_ms_per_order", r.CPUPerOrderMs, true},
 		{"generator_cpu_share", r.GeneratorShare, false},

@@ -130,9 +130,12 @@ func (s *screen) watch(ctx context.Context, d *demonstration) {
 			if s.terminal {
 				s.render(ctx, d, e, rate)
 			} else {
-				live := &d.crowd.Live
+				live, limit := &d.crowd.Live, holdfast.LimitedByNone
+				if e.Queue != nil {
+					limit = e.Queue.LimitedBy
+				}
 				s.log(
-					"sold %5d  held %5d  free %5d of %d | %5d in queue, %5d shopping | %s paid | %6.0f responses/s",
+					"sold %5d  held %5d  free %5d of %d | %5d in queue, %5d shopping | %s paid | %6.0f responses/s | limit: %s",
 					e.Total.Sold,
 					e.Total.Held+e.Total.Paying,
 					e.Total.Free,
@@ -141,6 +144,7 @@ func (s *screen) watch(ctx context.Context, d *demonstration) {
 					live.Shopping.Load(),
 					d.paid(),
 					rate,
+					limit,
 				)
 			}
 		}

@@ -75,7 +75,7 @@ var (
 	seats    = define("holdfast_event_seats", "event state", "Seats by state. Leader only.")
 	entries  = define("holdfast_queue_entries", "event state", "Queue entries by state. Leader only.")
 	sessions = define("holdfast_queue_sessions", "event", "Visitors who are shopping. Leader only.")
-	target   = define("holdfast_queue_target_sessions", "event", "Sessions that admission aims for. Leader only.")
+	target   = define("holdfast_queue_target_rate", "event", "Arrivals a second that latency allows. Leader only.")
 	admitted = define("holdfast_queue_admitted_total", "event", "Sessions that were started. Leader only.")
 	limited  = define("holdfast_queue_limited_by", "event reason", "1 for what limits admission now. Leader only.")
 )

@@ -344,8 +344,8 @@ func (j *JoinBatcher) commitRoot(batch []*pendingJoin) {
 	j.mu.Unlock()
 }
 
-// answerGroupSize is how many joins are answered together. Signing and sending their tokens takes about a millisecond.
-const answerGroupSize = 8
+// answerGroupSize is how many joins are answered together. Sending their tokens takes about two milliseconds.
+const answerGroupSize = 24
 
 // answerInGroups wakes the HTTP handlers that wait for a batch, in small groups spread over the given time. If a
 // thousand handlers woke at once, they would occupy the CPU and delay the requests of buyers in the shop.

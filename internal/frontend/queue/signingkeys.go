@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"bytes"
 	"context"
 	"crypto/ed25519"
 	"crypto/rand"
@@ -9,6 +10,7 @@ import (
 	"net/http"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
@@ -42,6 +44,22 @@ type Signer struct {
 	Public     ed25519.PublicKey
 	private    ed25519.PrivateKey
 	signsUntil time.Time // when the key is due to be replaced
+
+	latest [16]atomic.Pointer[signedMessage] // the latest signature for each event, by its id
+}
+
+type signedMessage struct{ message, signature []byte }
+
+// sign returns the signature of a message, which the caller must not change. The visitors of one batch of joins follow
+// each other with the same message, so only the first pays for the signature.
+func (s *Signer) sign(event holdfast.EventID, message []byte) []byte {
+	slot := &s.latest[int(event)%len(s.latest)]
+	latest := slot.Load()
+	if latest == nil || !bytes.Equal(latest.message, message) {
+		latest = &signedMessage{message, ed25519.Sign(s.private, message)}
+		slot.Store(latest)
+	}
+	return latest.signature
 }
 
 const (

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/mac"
@@ -126,28 +127,28 @@ func (t *Token) decodePayload(b []byte) bool {
 	return true
 }
 
-// signedMessage returns the bytes that a token's signature covers. The prefix ensures that a signature made for another
-// purpose cannot pass as a token's signature. Do not change the prefix: all existing tokens would become invalid.
-func signedMessage(payload []byte) []byte {
-	return append([]byte("holdfast place token v1\x00"), payload...)
+// signedMessage returns the bytes that a token's signature covers: the payload, with the entry replaced by the first
+// number and the Merkle root of its batch. So one signature serves all visitors who join together, and each token's
+// proof ties its key to that signature. The prefix keeps a signature made for another purpose from passing as a token's.
+func (t *Token) signedMessage() []byte {
+	batch := *t
+	batch.Number -= holdfast.QueueNumber(t.IndexInBatch)
+	batch.Key = holdfast.QueueKey(draw.PathRoot(uint32(t.IndexInBatch), draw.Leaf(t.Event, t.Key), t.Proof))
+	batch.IndexInBatch, batch.Proof = 0, nil
+	const prefix = "holdfast queue token v1\x00"
+	return batch.appendPayload(append(make([]byte, 0, len(prefix)+payloadBytesMin), prefix...))
 }
 
 // Issue sets IssuedAt, ExpiresAt and SignerID, and returns the token as text, with its MAC and signature.
 func (t *Token) Issue(keys mac.Keys, signer *Signer, now time.Time) string {
-	t.IssuedAt, t.ExpiresAt, t.SignerID = now.Truncate(
-		time.Second,
-	), now.Add(TokenLifetime).
-		Truncate(time.Second),
-		signer.ID
-	payload := t.appendPayload(make([]byte, 0, payloadBytesMax))
-	signature := ed25519.Sign(signer.private, signedMessage(payload))
-	b := make([]byte, 0, tokenCharsMax)
-	b = append(b, tokenPrefix...)
-	b = b64.AppendEncode(b, payload)
-	b = append(b, '.')
-	b = b64.AppendEncode(b, keys.Append(nil, payload))
-	b = append(b, '.')
-	return string(b64.AppendEncode(b, signature))
+	t.IssuedAt, t.SignerID = now.Truncate(time.Second), signer.ID
+	t.ExpiresAt = t.IssuedAt.Add(TokenLifetime)
+	payload := t.appendPayload(make([]byte, 0, payloadBytesMin+32*len(t.Proof)))
+	var buffer [tokenCharsMax]byte
+	b := append(buffer[:0], tokenPrefix...)
+	b = append(b64.AppendEncode(b, payload), '.')
+	b = append(b64.AppendEncode(b, keys.Append(nil, payload)), '.')
+	return string(b64.AppendEncode(b, signer.sign(t.Event, t.signedMessage())))
 }
 
 // ParseToken decodes a token, after verifying its MAC, and checks that it belongs to the event. It does not check the
@@ -204,10 +205,10 @@ func verifySignature(text string, public ed25519.PublicKey) bool {
 	if !ok {
 		return false
 	}
-	raw, err := b64.DecodeString(payload)
-	if err != nil {
+	var t Token
+	if raw, err := b64.DecodeString(payload); err != nil || !t.decodePayload(raw) {
 		return false
 	}
 	sig, err := b64.DecodeString(signature)
-	return err == nil && len(sig) == ed25519.SignatureSize && ed25519.Verify(public, signedMessage(raw), sig)
+	return err == nil && len(sig) == ed25519.SignatureSize && ed25519.Verify(public, t.signedMessage(), sig)
 }

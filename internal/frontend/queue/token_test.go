@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/mac"
 )
@@ -121,6 +122,41 @@ func TestTokenCannotChooseItsKey(t *testing.T) {
 	)
 	if verifySignature(forged, by.Public) {
 		t.Error("a signature without the domain prefix is accepted")
+	}
+}
+
+func TestBatchSharesOneSignatureThatCoversEachEntry(t *testing.T) {
+	tk, by, key := someToken(t)
+	signature := func(text string) string { return text[strings.LastIndexByte(text, '.'):] }
+	for size := 1; size <= 35; size++ {
+		leaves := make([]draw.Hash, size)
+		for i := range leaves {
+			leaves[i] = draw.Leaf(tk.Event, holdfast.QueueKey{byte(i)})
+		}
+		signatures := map[string]bool{}
+		for i := range leaves {
+			tk.Number, tk.IndexInBatch = holdfast.QueueNumber(100+i), uint16(i)
+			tk.Key, tk.Proof = holdfast.QueueKey{byte(i)}, draw.Path(leaves, i)
+			signatures[signature(tk.Issue(key, by, noon))] = true
+		}
+		if len(signatures) != 1 {
+			t.Errorf("a batch of %d has %d signatures", size, len(signatures))
+		}
+	}
+	genuine := tk.Issue(key, by, noon)
+	for what, change := range map[string]func(*Token){
+		"key":      func(t *Token) { t.Key[1]++ },
+		"number":   func(t *Token) { t.Number-- },
+		"state":    func(t *Token) { t.State = TokenAdmitted },
+		"position": func(t *Token) { t.Position = 0 },
+		"proof":    func(t *Token) { t.Proof = t.Proof[1:] },
+	} {
+		other := tk
+		change(&other)
+		text := other.Issue(key, by, noon)
+		if verifySignature(strings.TrimSuffix(text, signature(text))+signature(genuine), by.Public) {
+			t.Errorf("the signature does not cover the %s", what)
+		}
 	}
 }
 

@@ -26,7 +26,7 @@ type Queue struct {
 
 var limitedByTexts = [holdfast.LimitedByCount]string{
 	holdfast.LimitedByNone:       "admission has not begun",
-	holdfast.LimitedByTarget:     "admitting as fast as buyers choose",
+	holdfast.LimitedByLatency:    "limited by the speed of the servers",
 	holdfast.LimitedByRampUp:     "admission is speeding up",
 	holdfast.LimitedByCeiling:    "limited by your maximum of shoppers",
 	holdfast.LimitedByRate:       "limited by your admission rate",
@@ -34,7 +34,6 @@ var limitedByTexts = [holdfast.LimitedByCount]string{
 	holdfast.LimitedByStock:      "limited by the seats that are left",
 	holdfast.LimitedByEmptyQueue: "visitors are admitted at once",
 	holdfast.LimitedByPause:      "admission is paused",
-	holdfast.LimitedByOverload:   "limited by the load on the cluster",
 }
 
 func newQueue(s *view.Sales) *Queue {

@@ -1,0 +1,71 @@
+package admission
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// Report is what one frontend measured for one event in the last second.
+type Report struct {
+	HoldCount, CheckoutCount     int           // number of answered requests of each kind
+	HoldLatency, CheckoutLatency time.Duration // 90th percentiles; checkouts include the payment provider's time
+	FastestHold                  time.Duration // lowest latency of a successful hold since the sale began; 0: not known
+	OrdersPerSecondMax           float64       // orders per second allowed by the provider's rate limit; 0: unknown
+}
+
+// Reports stores the latest latency report from each frontend for each event. The zero value is ready to use. It is not
+// safe for concurrent use. Times passed to its methods must come from a monotonic clock.
+type Reports struct{ latest map[reporter]timedReport }
+
+type reporter struct {
+	event    holdfast.EventID
+	frontend string
+}
+
+type timedReport struct {
+	Report
+	at time.Duration
+}
+
+const (
+	reportTTL  = 3 * time.Second // older reports are discarded
+	reportsMax = 4096            // limit on stored reports; once it is reached, new senders are ignored
+)
+
+// Add stores a frontend's report for an event, replacing its previous one.
+func (r *Reports) Add(now time.Duration, event holdfast.EventID, frontend string, report Report) {
+	if r.latest == nil {
+		r.latest = map[reporter]timedReport{}
+	}
+	key := reporter{event, frontend}
+	if _, known := r.latest[key]; known || len(r.latest) < reportsMax {
+		r.latest[key] = timedReport{report, now}
+	}
+}
+
+// Merged combines the frontends' recent latency reports for an event into one, and deletes expired reports. Latencies
+// are averaged, weighted by the number of requests. FastestHold is the highest value reported, and the rate limit the
+// lowest.
+func (r *Reports) Merged(now time.Duration, event holdfast.EventID) (merged Report) {
+	var holdSum, checkoutSum float64
+	for from, report := range r.latest {
+		if now-report.at > reportTTL {
+			delete(r.latest, from)
+		} else if from.event == event {
+			merged.HoldCount += report.HoldCount
+			merged.CheckoutCount += report.CheckoutCount
+			holdSum += float64(report.HoldLatency) * float64(report.HoldCount)
+			checkoutSum += float64(report.CheckoutLatency) * float64(report.CheckoutCount)
+			merged.FastestHold = max(merged.FastestHold, report.FastestHold)
+			merged.OrdersPerSecondMax = LowerLimit(merged.OrdersPerSecondMax, report.OrdersPerSecondMax)
+		}
+	}
+	merged.HoldLatency = time.Duration(holdSum / float64(max(merged.HoldCount, 1)))
+	merged.CheckoutLatency = time.Duration(checkoutSum / float64(max(merged.CheckoutCount, 1)))
+	return merged
+}
+
+// LowerLimit returns the lower of two limits, where 0 means unlimited.
+func LowerLimit(a, b float64) float64 { return min(cmp.Or(a, b), cmp.Or(b, a)) }

@@ -1,0 +1,29 @@
+package admission
+
+import (
+	"strconv"
+	"testing"
+	"time"
+)
+
+func TestReportsAreMergedAndExpire(t *testing.T) {
+	var r Reports
+	r.Add(0, 1, "a", Report{HoldCount: 30, HoldLatency: 10, OrdersPerSecondMax: 25})
+	r.Add(time.Second, 1, "b", Report{HoldCount: 10, HoldLatency: 50, CheckoutCount: 1, CheckoutLatency: 7})
+	r.Add(0, 2, "a", Report{HoldCount: 1, HoldLatency: 9000, OrdersPerSecondMax: 1})
+	if got := r.Merged(
+		time.Second,
+		1,
+	); got != (Report{HoldCount: 40, HoldLatency: 20, CheckoutCount: 1, CheckoutLatency: 7, OrdersPerSecondMax: 25}) {
+		t.Errorf("%+v", got)
+	}
+	if got := r.Merged(reportTTL+1, 1); got.HoldLatency != 50 || got.OrdersPerSecondMax != 0 {
+		t.Errorf("%+v", got)
+	}
+	for i := range 2 * reportsMax {
+		r.Add(0, 1, strconv.Itoa(i), Report{})
+	}
+	if len(r.latest) != reportsMax {
+		t.Errorf("%d reports", len(r.latest))
+	}
+}
