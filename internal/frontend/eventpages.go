@@ -1,6 +1,7 @@
 package frontend
 
 import (
+	"fmt"
 	"io"
 	"net/http"
 	"net/url"
@@ -93,7 +94,13 @@ func (s *Server) eventPage(r *request) error {
 		return s.sharedPage(r, "", s.locale(r), (*pageRequest).writeEvent)
 	}
 	p := s.pageRequest(r)
-	return p.write(http.StatusOK, p.writeEvent)
+	v := p.personalEventView()
+	render := func(w io.Writer, frame page.Frame) error { return s.pages.Event(w, p.completeEventView(v, frame)) }
+	if v.Hold != nil || v.Join.Challenge.Kind != "" || v.Join.OpensInMs > 0 {
+		return p.write(http.StatusOK, func(w io.Writer) error { return render(w, p.frame) })
+	}
+	join := &v.Join
+	return p.writeVariant(fmt.Sprint(v.InQueue, v.Admitted, v.NeedsCode, join.NeedsMail, join.NeedsAccount), render)
 }
 
 // isNewcomer reports whether the request can be answered with the shared, cached copy of the event page. The visitor
@@ -106,37 +113,39 @@ func isNewcomer(r *request) bool {
 }
 
 func (p *pageRequest) writeEvent(w io.Writer) error {
-	spec := &p.view.Event.Spec
-	d := &spec.Details
-	v := page.EventView{
-		Ends:        eventinfo.TimeOfDay(d.Ends, spec, p.locale),
-		Performers:  d.Performers,
-		ContactName: d.Contact.Name,
-		ContactMail: d.Contact.Mail,
-		Event:       p.eventHead(),
-		Sale:        p.sale(),
-		Tiers:       p.tiers(),
-		HasQueue:    spec.Queue.Enabled,
-		PerBuyer:    int(spec.HoldRules.SeatsPerBuyer),
-		PerHold:     p.seatsPerHold(),
-		Draw:        p.drawFacts(),
-	}
-	if d.Starts.IsSet() {
-		v.Calendar = calendarPath(spec)
-	}
-	v.Structured, v.OtherDates = p.structuredData(), p.otherDates()
+	v := p.personalEventView()
+	return p.s.pages.Event(w, p.completeEventView(v, p.frame))
+}
+
+// personalEventView returns the part of the event's page that depends on the visitor.
+func (p *pageRequest) personalEventView() page.EventView {
+	v := page.EventView{HasQueue: p.view.Event.Spec.Queue.Enabled, NeedsCode: p.needsCode()}
 	if q, ok := p.ownEntry(); ok && v.HasQueue {
 		v.InQueue = true
 		v.Admitted = q.token.Status(p.view.Queue).State == holdfast.EntryAdmitted
 	} else if v.HasQueue {
 		v.Join = p.joinFormView()
 	}
-	v.Phases, v.NeedsCode, v.Extras = p.phases(), p.needsCode(), p.extras(nil)
 	if h, ok := p.openHold(); ok {
 		v.Hold = p.holdView(h)
 	}
-	v.Frame = p.frame
-	return p.s.pages.Event(w, v)
+	return v
+}
+
+// completeEventView adds the frame, and what is the same for all visitors.
+func (p *pageRequest) completeEventView(v page.EventView, frame page.Frame) page.EventView {
+	spec := &p.view.Event.Spec
+	d := &spec.Details
+	v.Frame, v.Event, v.Sale, v.Tiers = frame, p.eventHead(), p.sale(), p.tiers()
+	v.Ends, v.Performers = eventinfo.TimeOfDay(d.Ends, spec, p.locale), d.Performers
+	v.ContactName, v.ContactMail = d.Contact.Name, d.Contact.Mail
+	v.PerBuyer, v.PerHold = int(spec.HoldRules.SeatsPerBuyer), p.seatsPerHold()
+	if d.Starts.IsSet() {
+		v.Calendar = calendarPath(spec)
+	}
+	v.Structured, v.OtherDates = p.structuredData(), p.otherDates()
+	v.Draw, v.Phases, v.Extras = p.drawFacts(), p.phases(), p.extras(nil)
+	return v
 }
 
 // structuredData returns the event's structured data for search engines.

@@ -125,6 +125,32 @@ func (p *pageRequest) write(status int, render func(io.Writer) error) error {
 	return p.html(status, httpcache.Response{Body: b.Bytes(), Policy: p.s.pages.Policy(p.policy)})
 }
 
+// These stand for a visitor's CSRF token and nonce in a page that is rendered for many. They are random, so that no
+// text of an organizer can contain them.
+var csrfPlaceholder, noncePlaceholder = rand.Text(), rand.Text()
+
+// writeVariant writes a page of the event that many visitors see alike, and renders it only a few times a second
+// while they do. variant must name everything that render takes from the visitor, apart from the frame.
+func (p *pageRequest) writeVariant(variant string, render func(io.Writer, page.Frame) error) error {
+	if p.frame.Notice != nil || p.URL.RawQuery != "" {
+		return p.write(http.StatusOK, func(w io.Writer) error { return render(w, p.frame) })
+	}
+	key := p.Method + p.URL.EscapedPath() + " " + p.locale.Tag + " " + variant
+	body, err := p.event.PersonalPages.Get(p.s.now(), key, func() ([]byte, error) {
+		var b bytes.Buffer
+		frame := p.frame
+		frame.CSRF, frame.Nonce = csrfPlaceholder, noncePlaceholder
+		err := render(&b, frame)
+		return b.Bytes(), err
+	})
+	if err != nil {
+		return err
+	}
+	body = bytes.ReplaceAll(body, []byte(csrfPlaceholder), []byte(p.frame.CSRF))
+	body = bytes.ReplaceAll(body, []byte(noncePlaceholder), []byte(p.frame.Nonce))
+	return p.html(http.StatusOK, httpcache.Response{Body: body, Policy: p.s.pages.Policy(p.policy)})
+}
+
 // redirect sends the browser to another page of the event.
 func (p *pageRequest) redirect(path string) error {
 	return p.seeOther("/e/" + url.PathEscape(p.event.Ref.Name) + path)

@@ -2,10 +2,12 @@ package frontend
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -28,37 +30,34 @@ func (s *Server) codeForm(p *pageRequest) error {
 }
 
 func (s *Server) seatsPage(p *pageRequest) error {
-	spec := &p.view.Event.Spec
-	v := page.SeatsView{
-		Frame:          p.frame,
-		Event:          p.eventHead(),
-		Sale:           p.sale(),
-		Tiers:          p.tiers(),
-		Sections:       p.sections(),
-		Shapes:         p.shapes(),
-		Revision:       p.view.Revision,
-		PerHold:        p.seatsPerHold(),
-		RemainingLimit: -1,
-		AcceptsCode:    len(spec.Allocations) > min(int(spec.Accessible.Allocation), 1),
-		Accessible:     spec.Accessible.Allocation != holdfast.Public,
-		Request:        seatRequest(p.request),
-	}
-	v.AcceptsCode = v.AcceptsCode || slices.ContainsFunc(spec.Prices.Types, func(t eventspec.PriceType) bool {
-		return t.NeedsCode && !t.Removed
-	})
-	if spec.Queue.Enabled {
-		v.ReadOnly = true
+	v := page.SeatsView{ReadOnly: p.view.Event.Spec.Queue.Enabled, Request: seatRequest(p.request)}
+	if v.ReadOnly {
 		if q, ok := p.renewedEntry(); ok {
 			status, err := p.entryStatus(&q)
 			if err == nil && (status.State == holdfast.EntryAdmitted || status.State == holdfast.EntryOffered) {
-				v.ReadOnly, v.SessionRemainingMs = false, status.Remaining.Milliseconds()
+				// In whole seconds, so that visitors who have just arrived see the same page.
+				v.ReadOnly, v.SessionRemainingMs = false, max(status.Remaining.Truncate(time.Second).Milliseconds(), 1)
 			}
 		}
 	}
+	render := func(w io.Writer, frame page.Frame) error { return s.pages.Seats(w, p.completeSeatsView(v, frame)) }
 	if h, ok := p.openHold(); ok {
 		v.Hold = p.holdView(h)
+		return p.write(http.StatusOK, func(w io.Writer) error { return render(w, p.frame) })
 	}
-	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Seats(w, v) })
+	return p.writeVariant(fmt.Sprint(v.ReadOnly, v.SessionRemainingMs), render)
+}
+
+// completeSeatsView adds the frame, and what is the same for all visitors.
+func (p *pageRequest) completeSeatsView(v page.SeatsView, frame page.Frame) page.SeatsView {
+	spec := &p.view.Event.Spec
+	v.Frame, v.Event, v.Sale = frame, p.eventHead(), p.sale()
+	v.Tiers, v.Sections, v.Shapes, v.Revision = p.tiers(), p.sections(), p.shapes(), p.view.Revision
+	v.PerHold, v.RemainingLimit = p.seatsPerHold(), -1
+	v.Accessible = spec.Accessible.Allocation != holdfast.Public
+	v.AcceptsCode = len(spec.Allocations) > min(int(spec.Accessible.Allocation), 1) ||
+		slices.ContainsFunc(spec.Prices.Types, func(t eventspec.PriceType) bool { return t.NeedsCode && !t.Removed })
+	return v
 }
 
 // seatRequest reads, from the query string, the initial values of the form that asks for the best available seats.

@@ -198,3 +198,31 @@ func TestQueuesShareThePollBudget(t *testing.T) {
 		return evening.PollMaxMs == 10_000 && matinee.PollMaxMs == 10_000
 	})
 }
+
+// In a rush the event's page and the seat map are rendered once for many visitors. Each still gets their own CSRF token
+// and nonce, and nothing of another visitor.
+func TestPagesOfARushStayPersonal(t *testing.T) {
+	s := newTestCluster(t, hallSpec("evening")).serve()
+	holder := newBrowser(t)
+	hold := holder.hold(s, bestSeats(2))
+	for _, path := range []string{"/e/evening/seats", "/e/evening"} {
+		tokens := map[string]bool{}
+		for range 3 * httpcache.SpikeRequestsPerSecond {
+			holder.get(s, path).want(200).wantText("/e/evening/checkout")
+			a := newBrowser(t).get(s, path).want(200)
+			a.wantNoText(hold.ID, csrfPlaceholder, noncePlaceholder)
+			tokens[a.find(`name="csrf" content="([^"]+)"`)] = true
+			if nonce := a.find(`nonce="([^"]+)"`); !strings.Contains(a.header.Get("Content-Security-Policy"), nonce) {
+				t.Fatalf("%s: the policy does not allow the page's script", path)
+			}
+		}
+		if len(tokens) != 3*httpcache.SpikeRequestsPerSecond {
+			t.Errorf("%s: visitors share CSRF tokens", path)
+		}
+		newBrowser(t).get(s, path, "Accept-Language", "de").wantText(`<html lang="de"`)
+	}
+	newBrowser(
+		t,
+	).form(s, "/e/evening/seats", "/e/evening/hold", url.Values{"count": {"1"}}).
+		wantRedirect("/e/evening/checkout")
+}
