@@ -1,5 +1,5 @@
 # The few commands of this project. `make` prints them.
-.PHONY: help check format test soak race fuzz browser demo bench proto clean
+.PHONY: help check format test soak race fuzz browser demo bench proto release clean
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z]+:.*## /{printf "  make %-8s %s\n", $$1, $$2}' Makefile
@@ -33,6 +33,9 @@ bench: ## claims a second, beside bare raft
 
 proto: ## generate the wire code (needs protoc 3.21.12)
 	go generate ./rpc/api
+
+release: ## reproducible archives in dist/: make release VERSION=v0.1.0
+	go run ./internal/release $(VERSION)
 
 clean: ## what was built
 	rm -rf .tools dist holdfast
