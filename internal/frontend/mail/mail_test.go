@@ -208,6 +208,8 @@ func TestErrorsAreClassifiedWithoutAddress(t *testing.T) {
 		// If the server rejects the sender's address, the mail is retried, because the operator can fix the
 		// configuration.
 		{"MAIL", "550 5.7.1 tickets@shop.example may not send", true, "550 5.7.1"},
+		{"RCPT", "504 5.5.2 <web1>: Helo command rejected: need fully-qualified hostname", true, "504 5.5.2"},
+		{"RCPT", "550 5.1.8 <tickets@shop.example>: Sender address rejected", true, "550 5.1.8"},
 		{"RCPT", "550 5.7.1 anna@example.org: listed by a block list", true, "550 5.7.1"},
 		{"RCPT", "552 5.2.2 the mailbox of anna@example.org is full", true, "552 5.2.2"},
 		{"RCPT", "552 the mailbox of anna@example.org is full", true, "552"},
@@ -342,5 +344,15 @@ func TestLogSenderHidesRecipient(t *testing.T) {
 		strings.Contains(s, "Ångström") ||
 		strings.Contains(s, "Hello") {
 		t.Errorf("the log contains %s", s)
+	}
+}
+
+func TestGreetingHasAFullName(t *testing.T) {
+	for helo, want := range map[string]string{"": "shop.example", "out.shop.example": "out.shop.example"} {
+		server := mailtest.New(t)
+		must(t, outbox(t, server, func(c *mail.Config) { c.Helo = helo }).Deliver(t.Context(), sampleMessage()))
+		if got := server.Mails()[0].Helo; got != want {
+			t.Errorf("greeted as %q, want %q", got, want)
+		}
 	}
 }

@@ -37,6 +37,10 @@ type Config struct {
 	Username     string `yaml:"username"` // empty means no authentication
 	PasswordFile string `yaml:"password_file"`
 
+	// Helo is the name with which holdfast greets the server. The default is the domain of From, because strict servers
+	// refuse the short host names of containers.
+	Helo string `yaml:"helo"`
+
 	From    string        `yaml:"from"` // such as Tickets <tickets@example.org>
 	ReplyTo string        `yaml:"reply_to"`
 	Timeout time.Duration `yaml:"timeout"` // per message; default 10 s
@@ -96,6 +100,10 @@ func NewSMTP(c Config) (*SMTP, error) {
 	if err != nil {
 		return nil, err
 	}
+	if strings.ContainsFunc(c.Helo, func(r rune) bool { return r <= ' ' || r > '~' }) {
+		return nil, badConfig("helo", "must be a host name like tickets.example.org")
+	}
+	options = append(options, gomail.WithHELO(cmp.Or(c.Helo, s.domain)))
 	if s.client, err = gomail.NewClient(c.Host, options...); err != nil {
 		return nil, badConfig("host", err.Error())
 	}
@@ -236,7 +244,12 @@ func isPermanent(code int, enhanced string) bool {
 	}
 	subject, detail, _ := strings.Cut(strings.TrimPrefix(enhanced, "5."), ".")
 	switch subject {
-	case "1", "5", "6": // errors in the address, protocol or content
+	// Postfix reports a bad greeting or sender only when it gets the recipient. The operator can correct those.
+	case "1": // errors in an address; 5.1.7 and 5.1.8 are about the sender's
+		return detail != "7" && detail != "8"
+	case "5": // errors in the protocol; 5.5.2 and 5.5.4 are given for the greeting
+		return detail != "2" && detail != "4"
+	case "6": // errors in the content
 		return true
 	case "3": // of the mail system errors, only 5.3.4 (message too large) is final
 		return detail == "4"

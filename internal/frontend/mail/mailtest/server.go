@@ -47,7 +47,8 @@ type Server struct {
 type Mail struct {
 	From string
 	To   []string
-	TLS  bool // received with TLS
+	Helo string // the name in the greeting
+	TLS  bool   // received with TLS
 	Raw  []byte
 }
 
@@ -189,6 +190,7 @@ func (s *session) serve() {
 func (s *session) execute(verb, rest string) bool {
 	switch verb {
 	case "EHLO", "HELO":
+		s.mail.Helo = rest
 		offers := []string{"250-mailtest", "250-8BITMIME", "250-SMTPUTF8", "250-ENHANCEDSTATUSCODES", "250-AUTH PLAIN"}
 		if !s.mail.TLS {
 			offers = append(offers, "250-STARTTLS")
