@@ -82,10 +82,13 @@ var (
 	)
 )
 
-// cookieSignIn names the cookie that holds the state of a sign-in in progress. It expires after signInLife.
+// Each sign-in in progress has a cookie of its own, so that a browser can begin several in different tabs. Its name is
+// cookieSignIn followed by the OAuth state. It expires after signInLife.
 const (
-	cookieSignIn = "hf_signin"
-	signInLife   = 10 * time.Minute
+	cookieSignIn = "hf_signin_"
+	// signInCookieBytesMax limits the size of a browser's earlier sign-in cookies, so that its requests stay small.
+	signInCookieBytesMax = 3 << 10
+	signInLife           = 10 * time.Minute
 	// signInTimeout limits one request to the OIDC provider.
 	signInTimeout = 5 * time.Second
 )
@@ -107,7 +110,15 @@ func (s *Server) beginOIDC(r *request) error {
 	}
 	state, nonce, verifier := rand.Text(), rand.Text(), oauth2.GenerateVerifier()
 	body := strings.Join([]string{state, nonce, verifier, fmt.Sprint(s.now().Add(signInLife).Unix()), to}, "\n")
-	s.setCookie(r.w, cookieSignIn, s.signCookie("sign in", []byte(body)), signInLife)
+	size := 0
+	for _, c := range slices.Backward(r.Cookies()) { // browsers send the oldest cookie first
+		if strings.HasPrefix(c.Name, cookieSignIn) {
+			if size += len(c.Name) + len(c.Value); size > signInCookieBytesMax {
+				s.dropCookie(r.w, c.Name)
+			}
+		}
+	}
+	s.setCookie(r.w, cookieSignIn+state, s.signCookie("sign in", []byte(body)), signInLife)
 	oauth := p.oauth
 	if s.isStaffSignIn(to) {
 		oauth.Scopes = []string{oidc.ScopeOpenID, "email"}
@@ -125,8 +136,8 @@ func (s *Server) oidcCallback(r *request) error {
 	})
 	// Delete the sign-in cookie unless the OIDC provider is down. In that case the visitor needs it to retry by
 	// reloading the page.
-	if !errors.Is(err, errSignInUnavailable) {
-		s.dropCookie(r.w, cookieSignIn)
+	if name := cookieSignIn + r.FormValue("state"); r.cookie(name) != "" && !errors.Is(err, errSignInUnavailable) {
+		s.dropCookie(r.w, name)
 	}
 	if err != nil {
 		return err
@@ -146,7 +157,7 @@ func (s *Server) oidcCallback(r *request) error {
 // URL to redirect the visitor to.
 func (s *Server) finishOIDC(ctx context.Context, r *request) (a account, address, to string, err error) {
 	// The cookie holds the OAuth state, the nonce, the PKCE verifier, the expiry time and the return URL.
-	parts := strings.SplitN(string(s.openCookie("sign in", r.cookie(cookieSignIn))), "\n", 5)
+	parts := strings.SplitN(string(s.openCookie("sign in", r.cookie(cookieSignIn+r.FormValue("state")))), "\n", 5)
 	var until int64
 	if len(parts) == 5 {
 		_, _ = fmt.Sscan(parts[3], &until)

@@ -456,3 +456,19 @@ func TestStaffSignInAtTheProvider(t *testing.T) {
 		b.get(s, "/dashboard/").want(c.page)
 	}
 }
+
+func TestSignInInSeveralTabs(t *testing.T) {
+	provider := newIssuer(t)
+	s := newTestCluster(t, hallSpec("evening")).serve(provider.configure)
+	b := newBrowser(t)
+	for range 20 { // abandoned sign-ins must not make the requests too large
+		provider.begin(b, s, "/signin/oidc?to=/"+strings.Repeat("x", 2000))
+	}
+	first, second := provider.begin(b, s, "/signin/oidc?to=/first"), provider.begin(b, s, "/signin/oidc?to=/second")
+	b.get(s, callback+"other").want(403)
+	provider.codes["c1"] = first
+	b.get(s, callback+first.Get("state")).wantRedirect("/first")
+	provider.codes["c1"] = second
+	b.get(s, callback+second.Get("state")).wantRedirect("/second")
+	b.get(s, callback+second.Get("state")).want(403)
+}
