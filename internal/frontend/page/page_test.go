@@ -296,7 +296,7 @@ func TestPolicy(t *testing.T) {
 	}
 	if got := p.Policy(
 		PolicyOptions{Pay: Pay{Provider: "stripe"}},
-	); !strings.Contains(got, "https://js.stripe.com") ||
+	); strings.Count(got, "https://js.stripe.com https://*.js.stripe.com") != 2 || // scripts and frames
 		!strings.Contains(got, "connect-src 'self' https://api.stripe.com") {
 		t.Errorf("the policy blocks Stripe: %s", got)
 	}

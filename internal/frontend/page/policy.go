@@ -3,6 +3,7 @@ package page
 import (
 	"cmp"
 	"net/url"
+	"slices"
 	"strings"
 )
 
@@ -32,9 +33,12 @@ func (p *Pages) Policy(opts PolicyOptions) string {
 	}
 	switch opts.Pay.Provider {
 	case "stripe":
-		script = append(script, "https://js.stripe.com")
-		connect = append(connect, "https://api.stripe.com")
-		frame = append(frame[:len(frame):len(frame)], "https://js.stripe.com", "https://hooks.stripe.com")
+		// From Stripe's integration security guide: Stripe.js, 3-D Secure, and Link, which is part of the payment form.
+		js, link := []string{"https://js.stripe.com", "https://*.js.stripe.com"}, []string{"https://link.com", "https://*.link.com"}
+		script = append(script, js...)
+		connect = slices.Concat(connect, []string{"https://api.stripe.com"}, link)
+		frame = slices.Concat(frame, js, []string{"https://hooks.stripe.com"}, link)
+		image = append(image, "https://*.link.com")
 	case "sandbox":
 		if u, err := url.Parse(opts.Pay.SandboxURL); err == nil && u.Host != "" {
 			connect, form = append(connect, u.Scheme+"://"+u.Host), append(form, u.Scheme+"://"+u.Host)
