@@ -38,7 +38,7 @@ func (m *Machine) hasAddress(o *orderRecord) bool {
 }
 
 // mailOrder adds an email about the order's current state to the outbox. If the command has a new email address, the
-// order's address is replaced with it.
+// order's address is replaced with it, and the previous address gets a notice.
 func (m *Machine) mailOrder(c *command.MailOrder) holdfast.Outcome {
 	e, slot, outcome := m.findOrder(c.Event, c.Order)
 	if outcome != holdfast.OK {
@@ -56,6 +56,10 @@ func (m *Machine) mailOrder(c *command.MailOrder) holdfast.Outcome {
 		details.MailHash = c.MailHash
 		if corrected && details.TicketVersion < math.MaxUint16 {
 			details.TicketVersion++
+		}
+		if corrected {
+			m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Order: order, Event: e.index,
+				Reason: holdfast.NotificationAddressChanged, State: holdfast.EffectPending})
 		}
 	}
 	reason := mailReasons[o.State]

@@ -48,7 +48,7 @@ func TestMailsDoNotDependOnPaymentRules(t *testing.T) {
 			s.must(holdfast.OK, &command.MailOrder{Order: anonymous, MailHash: holdfast.MailHash{3}})
 			added("receipt paid")
 			s.must(holdfast.OK, &command.MailOrder{Order: free, MailHash: holdfast.MailHash{4}})
-			added("receipt paid")
+			added("receipt address_changed", "receipt paid")
 			s.must(
 				holdfast.OK,
 				&command.ReseatOrder{Order: free, From: []holdfast.SeatIndex{1}, To: []holdfast.SeatIndex{2}},

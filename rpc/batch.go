@@ -16,6 +16,7 @@ type batchSummary struct {
 	AllFromBuyers bool // all commands are of kinds that buyers send, so no author is logged
 	AnyNames      bool // at least one command can create an event or free its name
 	AnyAudited    bool // at least one command is of a kind that the audit log records
+	AnyNewAddress bool // at least one command gives an order a mail address
 }
 
 // checkBatch checks a batch from a client: all commands must be complete, valid and of a kind that the shard executes.
@@ -25,6 +26,7 @@ func checkBatch(d *command.Decoder, b *api.Batch) (summary batchSummary, err err
 	}
 	summary.AllPriority, summary.AllFromBuyers = true, true
 	putEvent, assignEvent := command.KindFor[command.PutEvent](), command.KindFor[command.AssignEvent]()
+	mailOrder := command.KindFor[command.MailOrder]()
 	for rest := b.GetCommands(); len(rest) > 0; {
 		var cmd []byte
 		if cmd, rest, err = command.Split(rest); err != nil {
@@ -35,6 +37,10 @@ func checkBatch(d *command.Decoder, b *api.Batch) (summary batchSummary, err err
 		summary.AllFromBuyers = summary.AllFromBuyers && permission.IsBuyerCommand(cmd)
 		summary.AnyNames = summary.AnyNames || kind == putEvent || kind == assignEvent
 		summary.AnyAudited = summary.AnyAudited || command.Audited(cmd)
+		if kind == mailOrder {
+			c, err := command.DecodeAs[command.MailOrder](d, cmd)
+			summary.AnyNewAddress = summary.AnyNewAddress || err == nil && c.MailHash != holdfast.MailHash{}
+		}
 		if toDirectory := holdfast.ShardID(
 			b.GetShard(),
 		) == holdfast.Directory; kind.ForDirectory() != toDirectory &&

@@ -59,7 +59,8 @@ func (c *claims) submitToNode(
 	if err != nil {
 		return err
 	}
-	author, omitAuthor := permission.LocalAuthor, summary.AllFromBuyers
+	// The audit log records a change of an order's address even if the buyer makes it.
+	author, omitAuthor := permission.LocalAuthor, summary.AllFromBuyers && !summary.AnyNewAddress
 	if caller, ok := callerOf(ctx); ok {
 		organizationOf := func(event holdfast.EventID) (string, error) { return c.organizationOf(ctx, event) }
 		if err := permission.CheckBatch(caller, decoder, batch.GetCommands(), organizationOf); err != nil {

@@ -278,7 +278,11 @@ func TestReturnedTicketReachesTheWaitlistByMail(t *testing.T) {
 	laptop, phone, buyer := newDevice(t, s.Addresses[0]), newDevice(t, s.Addresses[1]), newDevice(t, s.Addresses[0])
 	laptop.open("/e/gig/waitlist", "Sold out")
 	laptop.submit("/waitlist", url.Values{"count": {"1"}, "mail": {"zorblax"}}, "Join the waitlist")
-	laptop.submit("/waitlist", url.Values{"count": {"1"}, "mail": {"zorblax1@example.org"}}, "You're next")
+	laptop.submit("/waitlist", url.Values{"count": {"1"}, "mail": {"zorblax1@example.org"}}, "sent you a link")
+	_, confirm := awaitMail(t, s.mails, "zorblax1@example.org", "Confirm your address")
+	phone.open(confirm, "Confirm your address")
+	phone.submit("/waitlist", url.Values{}, "on the waitlist")
+	laptop.open("/e/gig/waitlist", "You're next")
 	s.must("person", "erase", "gig", "--abandoned")
 
 	s.must("event", "postpone", "gig", "--starts", "2098-09-18 20:00", "--yes", "--wait")

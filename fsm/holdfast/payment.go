@@ -222,10 +222,12 @@ const (
 
 	NotificationVenueChanged NotificationReason = 10 // the event takes place somewhere else
 	NotificationEventChanged NotificationReason = 11 // its doors, its end or its performers have changed
+
+	NotificationAddressChanged NotificationReason = 12 // the order has another mail address; sent to the previous one
 )
 
 var notificationReasonNames = []string{"", "paid", "refunded", "unpaid", "cancelled", "disputed",
-	"moved", "event_cancelled", "postponed", "offered", "venue_changed", "event_changed"}
+	"moved", "event_cancelled", "postponed", "offered", "venue_changed", "event_changed", "address_changed"}
 
 func (t NotificationReason) String() string {
 	return enumName(notificationReasonNames, "notification_reason_", uint8(t))

@@ -57,6 +57,15 @@ type MailOrder struct {
 	MailHash holdfast.MailHash `cbor:"2,keyasint,omitzero" audit:"-"`
 }
 
+// AuditValues shows that the order got an address, but not which.
+func (c *MailOrder) AuditValues() map[string]any {
+	values := map[string]any{"order": c.Order}
+	if c.MailHash != (holdfast.MailHash{}) {
+		values["new_address"] = true
+	}
+	return values
+}
+
 // ReseatOrder atomically moves tickets of an order to other free seats. Each ticket keeps its price and price type.
 type ReseatOrder struct {
 	Header `cbor:"-"`

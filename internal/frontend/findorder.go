@@ -26,7 +26,7 @@ func (s *Server) requestOrderLinks(address string, l *locale.Locale) error {
 	if !s.canFindOrders() {
 		return apierror.NotFound("way to find orders: this shop sends no mail")
 	}
-	if wait, ok := s.perMailbox.Take(s.cfg.Secret.contactHash(address)); !ok {
+	if wait, ok := s.perMailbox.Take(mailKey{topic: mailFoundOrders, to: s.cfg.Secret.contactHash(address)}); !ok {
 		return &holdfast.Error{
 			Kind:       holdfast.Overloaded,
 			RetryAfter: wait,

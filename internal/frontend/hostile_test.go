@@ -110,6 +110,56 @@ func TestOneNetworkCannotHoldAnEvent(t *testing.T) {
 	}
 }
 
+func TestOneNetworkCannotHoldAnEventThroughItsWaitingRoom(t *testing.T) {
+	spec := floorSpec(240)
+	spec.Queue.Enabled = true
+	s := newTestCluster(t, spec).serve(behindProxy)
+	visitors := make([]*browser, 31)
+	for i := range visitors {
+		visitors[i] = newBrowser(t)
+		visitors[i].header.Set("X-Forwarded-For", "192.0.2.7")
+		visitors[i].join(s)
+	}
+	s.admit(len(visitors))
+	eight, held := createHoldRequest{General: &generalRequest{Count: 8}}, 0
+	for _, b := range visitors[1:] {
+		if b.poll(s); b.requestHold(s, eight).status == 201 {
+			held += 8
+		}
+	}
+	if held < 16 || held > 240/4 {
+		t.Errorf("one address holds %d of 240 places", held)
+	}
+	visitors[0].poll(s)
+	visitors[0].hold(s, eight, "X-Forwarded-For", "198.51.100.1")
+}
+
+// Requests for a stranger's mailbox are limited, and do not keep its owner from signing in.
+func TestStrangersCannotLockAMailboxOut(t *testing.T) {
+	box := &mailbox{}
+	s := newTestCluster(t, hallSpec("evening")).serve(behindProxy, withMail(box), withPersons)
+	ask := func(b *browser, from, action string) int {
+		r := b.formRequest(s, "/find", action, url.Values{"mail": {"ann@example.org"}, "count": {"1"}})
+		r.Header.Set("X-Forwarded-For", from)
+		return b.send(r).status
+	}
+	neighbour := newBrowser(t)
+	for i := range 30 {
+		ask(newBrowser(t), fmt.Sprintf("2001:db8:7:%x::1", i), "/signin/link")
+		ask(neighbour, "198.51.100.1", "/signin/link")
+	}
+	if sent := len(box.all()); sent != linksPerNetworkBurst+3 {
+		t.Errorf("one network and one browser have sent %d mails", sent)
+	}
+	for range linksPerNetworkBurst {
+		ask(newBrowser(t), "198.51.100.1", "/find")
+		ask(newBrowser(t), "198.51.100.1", "/e/evening/waitlist")
+	}
+	if status := ask(newBrowser(t), "198.51.100.1", "/signin/link"); status != 303 {
+		t.Errorf("the owner of the mailbox gets %d", status)
+	}
+}
+
 // Each IP address may have only a limited number of declined cards. Each successful payment raises the limit.
 func TestDeclinedCardsAreLimited(t *testing.T) {
 	s, money := newPaidShop(t, floorSpec(500), failedPaymentsPerHour(4))

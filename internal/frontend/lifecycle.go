@@ -112,7 +112,8 @@ func (s *Server) initLimiters() {
 	)
 	s.perBuyer = overload.NewBuckets[holdfast.BuyerID](l.SessionPerSecond, l.SessionBurst)
 	s.recentCredits = overload.NewBuckets[[16]byte](1/creditInterval.Seconds(), 1)
-	s.perMailbox = overload.NewBuckets[[16]byte](1/mailInterval.Seconds(), 3)
+	s.perMailbox = overload.NewBuckets[mailKey](1/mailInterval.Seconds(), 3)
+	s.linksPerNetwork = overload.NewBuckets[mailKey](3/mailInterval.Seconds(), linksPerNetworkBurst)
 	s.allJoins = overload.NewBuckets[struct{}](float64(l.JoinsPerSecond), l.JoinsPerSecond)
 	s.gate.Capacity = int64(l.InFlightMax)
 	s.listener = &overload.Listener{
@@ -262,15 +263,17 @@ func (s *Server) newDashboard() *dashboard.Dashboard {
 		return nil
 	}
 	return dashboard.New(dashboard.Config{
-		Client:     s.cfg.Client,
-		Staff:      s.staff,
-		Persons:    s.cfg.Persons,
-		Log:        s.log,
-		PublicURL:  s.cfg.PublicURL,
-		Secure:     s.cfg.usesHTTPS(),
-		Draining:   s.draining.Load,
-		OrderPath:  s.cfg.Secret.OrderPath,
-		LimitMails: func(r *http.Request, address string) error { return s.limitMails(s.address(r), address) },
+		Client:    s.cfg.Client,
+		Staff:     s.staff,
+		Persons:   s.cfg.Persons,
+		Log:       s.log,
+		PublicURL: s.cfg.PublicURL,
+		Secure:    s.cfg.usesHTTPS(),
+		Draining:  s.draining.Load,
+		OrderPath: s.cfg.Secret.OrderPath,
+		LimitMails: func(r *http.Request, address string) error {
+			return s.limitLinks(s.newRequest(nil, r), mailStaffSignIn, address)
+		},
 		Explain: func(err error) *apierror.Error {
 			status, body := httpError(err)
 			return &apierror.Error{Status: status, Code: body.Code, Message: body.Message, Field: body.Field}

@@ -34,6 +34,9 @@ const (
 	delayedJoinsPerMinute = 10
 	// mailInterval is the minimum time between mails to one address, after an initial burst of three.
 	mailInterval = 10 * time.Minute
+	// linksPerNetworkBurst is how many links all browsers of one IP network may request for one mailbox at once.
+	// Afterwards they get three in each mailInterval: more than one browser can use up.
+	linksPerNetworkBurst = 10
 	// streamsPerNetworkMin is how many live update streams one IP network may always have open, even under high load.
 	streamsPerNetworkMin = 8
 	// seatsPerNetworkMin is how many seats the visitors from one IP network may always hold, even if few seats are
@@ -47,16 +50,45 @@ const (
 	overdueInterval = 5 * time.Second
 )
 
-// limitMails returns an error if another sign-in link must not be mailed: either the mailbox has received too many, or
-// the visitor's IP network has requested too many that nobody opened.
-func (s *Server) limitMails(from netip.Addr, address string) error {
-	if wait, ok := s.unusedLinks.Take(from); !ok {
+// mailTopic separates the limits on mails, so that requests for one kind of mail never block another.
+type mailTopic uint8
+
+const (
+	mailSignIn mailTopic = iota
+	mailStaffSignIn
+	mailWaitlist
+	mailQueueEntry
+	mailFoundOrders
+	mailTickets
+	mailAddressChange
+)
+
+// mailKey is what a limit on mails counts.
+type mailKey struct {
+	topic   mailTopic
+	to      [16]byte // the hash of a mail address, or the id of an order
+	network netip.Prefix
+	browser [32]byte
+}
+
+// limitLinks returns an error if another link or code must not be mailed to an address that the visitor has not proved
+// to own. Such a mail helps only the visitor who asked for it. So the limits count by the visitor's network: one on
+// the mailbox alone would let anybody lock its owner out.
+func (s *Server) limitLinks(r *request, topic mailTopic, address string) error {
+	if wait, ok := s.unusedLinks.Take(r.address); !ok {
 		return s.limitExceeded(
 			wait,
 			"many links were sent for people on your network who did not open them; try again later",
 		)
 	}
-	if wait, ok := s.perMailbox.Take(s.cfg.Secret.contactHash(address)); !ok {
+	ofNetwork := mailKey{topic: topic, to: s.cfg.Secret.contactHash(address), network: overload.Widest(r.address)}
+	ofBrowser := ofNetwork
+	ofBrowser.browser = r.visitor.secret
+	wait, ok := s.perMailbox.Take(ofBrowser)
+	if ok {
+		wait, ok = s.linksPerNetwork.Take(ofNetwork)
+	}
+	if !ok {
 		return s.limitExceeded(wait, "a link was just sent to this address; check your inbox")
 	}
 	return nil
@@ -76,10 +108,10 @@ func (s *Server) challengeRules(r *request) eventspec.QueueRules {
 
 // limitSeats returns an error if holding count more seats would give the visitor's IP network too large a share of the
 // free seats. Otherwise the caller must request the seats from the shard, and pass the result to done. id is the hold
-// whose seats are being replaced, or zero for a new hold. The limit applies only to events without a waiting room,
-// where one person could pose as many visitors.
+// whose seats are being replaced, or zero for a new hold. A waiting room does not replace this limit, because
+// one person can pose as many visitors there too.
 func (s *Server) limitSeats(r *request, id holdfast.HoldID, count int) (done func(holdfast.Hold, error), err error) {
-	if count == 0 || r.event.Spec().Queue.Enabled {
+	if count == 0 {
 		return func(holdfast.Hold, error) {}, nil
 	}
 	now, perHold := s.now(), int(r.event.Spec().HoldRules.WithDefaults().SeatsPerHold)

@@ -2,6 +2,7 @@ package frontend
 
 import (
 	"context"
+	"net/http"
 	"net/url"
 	"strings"
 	"time"
@@ -27,7 +28,7 @@ func (s *Server) mailRecoveryLink(r *request, entry *queueEntry, token string) {
 	if !ok {
 		return // the cookie is missing, or left over from a different account
 	}
-	if _, ok := s.perMailbox.Take(s.cfg.Secret.contactHash(address)); !ok {
+	if _, ok := s.perMailbox.Take(mailKey{topic: mailQueueEntry, to: s.cfg.Secret.contactHash(address)}); !ok {
 		return // this address has reached its mail rate limit
 	}
 	link := s.cfg.PublicURL + "/e/" + url.PathEscape(
@@ -44,6 +45,16 @@ func (s *Server) mailRecoveryLink(r *request, entry *queueEntry, token string) {
 	default:
 		s.log.Warn("too many mails wait to be sent; one with a link to a queue entry was dropped")
 	}
+}
+
+// sendMailNow sends a mail that the visitor waits for.
+func (s *Server) sendMailNow(r *request, m email) error {
+	send := func(ctx context.Context) error { return s.cfg.Mail.Send(ctx, m.to, m.subject, m.text) }
+	if err := s.external.mailer.Do(r.Context(), send); err != nil {
+		s.log.Warn("a mail could not be sent", "err", err)
+		return errMailUnavailable
+	}
+	return nil
 }
 
 // sendMails sends mails until the server closes.
@@ -86,29 +97,24 @@ func (s *Server) mailOrderForm(r *request, order holdfast.Order) error {
 	return r.seeOther(orderPath(order.ID, s.linkToken(r, order)))
 }
 
-// mailOrder resends an order's tickets, optionally to a new address. Changing the address revokes the old link to the
-// order. In that case mailOrder updates order.TicketVersion, from which the caller builds the new link.
+// mailOrder resends an order's tickets, optionally to a new address. Only the buyer may change the address: a link may
+// have been forwarded. A change revokes the old links. In that case mailOrder updates order.TicketVersion, from which
+// the caller builds the new link.
 func (s *Server) mailOrder(r *request, order *holdfast.Order) error {
 	address := strings.TrimSpace(r.PostFormValue("mail"))
-	if address != "" &&
-		s.linkToken(r, *order) != s.cfg.Secret.orderToken(r.event.Ref.ID, order.ID, order.TicketVersion) {
-		return &holdfast.Error{
-			Kind:    holdfast.Denied,
-			Message: "this link is temporary, so the tickets are sent only to the address of the order",
+	limit := mailKey{topic: mailTickets, to: order.ID}
+	if address != "" {
+		if !s.isBuyerOf(r, order) {
+			return errNotTheBuyer
 		}
+		limit.topic = mailAddressChange
 	}
-	// Rate-limit the mails both per order and per recipient.
-	for _, key := range [][16]byte{order.ID, s.cfg.Secret.contactHash(address)} {
-		if wait, ok := s.perMailbox.Take(key); !ok {
-			return &holdfast.Error{
-				Kind:       holdfast.Overloaded,
-				RetryAfter: wait,
-				Message:    "a mail was just sent; check your inbox, and try again later",
-			}
-		}
-		if address == "" {
-			break
-		}
+	wait, ok := s.perMailbox.Take(limit)
+	if ok && address != "" {
+		wait, ok = s.perMailbox.Take(mailKey{topic: mailAddressChange, to: s.cfg.Secret.contactHash(address)})
+	}
+	if !ok {
+		return s.limitExceeded(wait, "a mail was just sent; check your inbox, and try again later")
 	}
 	var contact holdfast.MailHash
 	if address != "" {
@@ -127,11 +133,17 @@ func (s *Server) mailOrder(r *request, order *holdfast.Order) error {
 		return err
 	}
 	changed, err := s.cfg.Client.GetOrder(r.Context(), r.event.Ref, order.ID)
-	if err == nil && changed.MailHash == contact {
+	// Staff may have changed the address again. An edge frontend cannot see the hash, and has only the version to go by.
+	if err == nil && (changed.MailHash == contact ||
+		changed.MailHash == holdfast.MailHash{} && changed.TicketVersion == order.TicketVersion+1) {
 		order.TicketVersion = changed.TicketVersion
+		s.setCookie(r.w, cookieCorrected, s.signCookie("corrected", correction(order)), visitorLife)
 	}
 	return err
 }
+
+var errNotTheBuyer = apierror.New(http.StatusForbidden, "not_the_buyer",
+	"the address can be changed only in the browser in which the tickets were bought; otherwise ask the organizer")
 
 const (
 	orderSearchesMax   = 256

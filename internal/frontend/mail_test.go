@@ -11,6 +11,8 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/frontend/orderdesk"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
@@ -109,7 +111,7 @@ func findOrdersByMailAddress(t *testing.T, spec eventspec.Spec) {
 	next := b.form(s, at, at+"/mail", url.Values{"mail": {"anna@example.org"}}).want(303).header.Get("Location")
 	newBrowser(t).get(s, next).want(200)
 	for _, revoked := range []string{mailed, link} {
-		newBrowser(t).get(s, revoked).want(401)
+		newBrowser(t).get(s, revoked).want(410).wantText("address of this order was changed")
 		b.get(s, revoked).want(200) // the buyer's own browser still has access through its cookie
 	}
 	ask("anna@example.org")
@@ -121,7 +123,7 @@ func findOrdersByMailAddress(t *testing.T, spec eventspec.Spec) {
 	link = box.link(1)
 	newBrowser(t).get(s, link).want(200)
 	g.clock.advance(foundLinkLife + time.Second)
-	newBrowser(t).get(s, link).want(401)
+	newBrowser(t).get(s, link).want(410).wantText("worked for one hour")
 	// If a temporary order link expires while its request is being served, the response must not contain the order's
 	// permanent link.
 	late := httptest.NewRequest("GET", link, nil)
@@ -137,4 +139,68 @@ func findOrdersByMailAddress(t *testing.T, spec eventspec.Spec) {
 	if strings.Contains(ask("nonsense"), "Look into your mail") {
 		t.Error("an invalid address was accepted")
 	}
+}
+
+func TestOnlyTheBuyerAndStaffChangeAnOrdersAddress(t *testing.T) {
+	s, money := newPaidShop(t, pricedSpec(), withMail(&mailbox{}), withPersons)
+	g, buyer, friend := s.g, newBrowser(t), newBrowser(t)
+	h := buyer.hold(s, bestSeats(1))
+	money.pay(buyer.checkout(s, h, annsDetails).ClientSecret, "pm_card_visa")
+	id := mustOrder(t, buyer.confirm(s, h).wantPayment("sold").Order)
+	at := "/o/" + id.String()
+	wantAddress := func(mail, previous string) {
+		t.Helper()
+		p, _, err := s.cfg.Persons.Lookup(t.Context(), plumbing.Of(g.client), g.event, id.Hold())
+		if must(t, err); p.Mail != mail || p.PreviousMail != previous {
+			t.Errorf("the order has %q after %q, want %q after %q", p.Mail, p.PreviousMail, mail, previous)
+		}
+	}
+
+	link := s.cfg.Secret.OrderPath(g.event.ID, id, 0)
+	friend.get(s, link).want(200).wantText("Send again").wantNoText(`name="mail"`)
+	action := strings.Replace(link, "?", "/mail?", 1)
+	friend.form(s, link, action, url.Values{"mail": {"friend@example.org"}}).wantRedirect(link)
+	friend.get(s, link).wantText("only in the browser in which the tickets were bought")
+	wantAddress("ann@example.org", "")
+	for range 4 { // the friend uses up the resends of the order
+		friend.form(s, link, action, nil)
+	}
+
+	for _, mail := range []string{"anne@example.org", "anna@example.org"} {
+		buyer.form(s, at, at+"/mail", url.Values{"mail": {mail}}).want(303)
+		buyer.get(s, at).want(200).wantText(`name="mail"`)
+	}
+	wantAddress("anna@example.org", "anne@example.org")
+	notices, entries := 0, 0
+	for effect, err := range g.client.Effects(t.Context(), g.event) {
+		if must(t, err); effect.Reason == holdfast.NotificationAddressChanged {
+			notices++
+		}
+	}
+	for record, err := range plumbing.Of(g.client).Audit(t.Context(), g.event) {
+		if must(t, err); command.AuditValues(record.Command)["new_address"] == true {
+			entries++
+		}
+	}
+	if notices != 2 || entries != 2 {
+		t.Errorf("two changes gave %d notices and %d entries of the audit log", notices, entries)
+	}
+
+	desk := orderdesk.Desk{Event: s.cachedEvent().Settings(), StaffClient: g.client, DataClient: g.client,
+		Vault: s.cfg.Persons}
+	must(t, desk.ChangeBuyer(t.Context(), id, "", "heir@example.org"))
+	for _, path := range []string{at, at + "/pay", link, "/api/v1/orders/" + id.String() + "/tickets"} {
+		buyer.get(s, path).want(410).wantText("address of this order was changed")
+	}
+	// Neither does the checkout lead the first browser back to the order.
+	current := s.cfg.Secret.orderToken(g.event.ID, id, 3)
+	for _, a := range []answer{buyer.get(s, "/e/evening/checkout"), buyer.confirm(s, h),
+		buyer.requestCheckout(s, h, annsDetails)} {
+		if strings.Contains(a.header.Get("Location")+string(a.body), current) {
+			t.Errorf("the new link is in %v %s", a.header, a.body)
+		}
+	}
+	wantAddress("heir@example.org", "anna@example.org")
+	friend.get(s, orderPath(id, current)).want(200)
+	newBrowser(t).api(s, "GET", "/api/v1/orders/"+id.String(), nil).wantError(401, "identity_required")
 }

@@ -679,7 +679,7 @@ components:
         count: {type: integer}
         tier: {type: integer}
         section: {type: integer, description: needed to choose between seats and general admission}
-        mail: {type: string, description: mail is the address to which offers are sent. It is required for visitors without a queue entry.}
+        mail: {type: string, description: 'mail is the address to which offers are sent. It is required for visitors without a queue entry. It counts only after its owner has opened the link that is mailed to it, unless the visitor is signed in with it.'}
       additionalProperties: false
       type: object
       required: [count]
@@ -689,6 +689,7 @@ components:
         joined: {type: boolean}
         rank: {type: integer, description: people ahead on the list}
         token: {type: string, description: new queue token; the visitor polls with it to learn of an offer}
+        confirmation_sent: {type: boolean, description: 'A link was mailed. Until it is opened, no offers are mailed, and a visitor without a queue entry has not joined.'}
       additionalProperties: false
       type: object
       required: [joined, rank]

@@ -1,6 +1,9 @@
 package frontend
 
 import (
+	"bytes"
+	"encoding/binary"
+	"errors"
 	"net/http"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -51,33 +54,56 @@ func (s *Server) withOrder(next func(*request, holdfast.Order) error) handler {
 // readOrder reads an order. The request must either carry the access token from the order's link, or come from the
 // buyer.
 func (s *Server) readOrder(r *request, id holdfast.OrderID) (holdfast.Order, error) {
-	if ticketVersion, ok := s.cfg.Secret.verifyOrderToken(r.FormValue("t"), r.event.Ref.ID, id, s.now()); ok {
-		if order, err := s.cfg.Client.GetOrder(
-			r.Context(),
-			r.event.Ref,
-			id,
-		); err != nil ||
-			order.TicketVersion == ticketVersion {
+	ticketVersion, linkErr := s.cfg.Secret.verifyOrderToken(r.FormValue("t"), r.event.Ref.ID, id, s.now())
+	if linkErr == nil {
+		order, err := s.cfg.Client.GetOrder(r.Context(), r.event.Ref, id)
+		if err != nil || order.TicketVersion == ticketVersion {
 			return order, err
 		}
+		linkErr = errLinkRevoked
 	}
-	if r.visitor.token != "" {
-		return holdfast.Order{}, errOrderByToken
+	order, err := holdfast.Order{}, error(errOrderByToken)
+	if r.visitor.token == "" {
+		order, err = s.ownOrder(r, id)
 	}
-	return s.ownOrder(r, id)
+	if _, refused := errors.AsType[*apierror.Error](err); refused && !errors.Is(linkErr, errLinkMissing) {
+		err = linkErr // it explains more
+	}
+	return order, err
 }
 
 // ownOrder reads an order, provided that it belongs to the visitor who sent the request.
 func (s *Server) ownOrder(r *request, id holdfast.OrderID) (holdfast.Order, error) {
 	key, err := s.queueKey(r)
 	if err != nil {
-		return holdfast.Order{}, err
+		return holdfast.Order{}, errLinkMissing
 	}
 	order, err := s.cfg.Client.GetOrder(r.Context(), r.event.Ref, id)
-	if err == nil && order.Buyer != key.Buyer() {
+	switch {
+	case err != nil:
+		return holdfast.Order{}, err
+	case order.Buyer != key.Buyer():
 		return holdfast.Order{}, apierror.NotFound("order") // do not reveal that the order exists
+	case !s.isBuyerOf(r, &order):
+		return holdfast.Order{}, errLinkRevoked
 	}
-	return order, err
+	return order, nil
+}
+
+// cookieCorrected names the cookie that proves that this browser made the latest correction of an order's address.
+const cookieCorrected = "hf_corrected"
+
+// correction returns the contents of cookieCorrected.
+func correction(o *holdfast.Order) []byte {
+	return binary.LittleEndian.AppendUint16(o.ID[:], o.TicketVersion)
+}
+
+// isBuyerOf reports whether the visitor bought the order and still has it. A change of its address takes the order
+// from the buyer, unless the buyer made it in this browser.
+func (s *Server) isBuyerOf(r *request, o *holdfast.Order) bool {
+	key, err := s.queueKey(r)
+	return err == nil && key.Buyer() == o.Buyer &&
+		(o.TicketVersion == 0 || bytes.Equal(s.openCookie("corrected", r.cookie(cookieCorrected)), correction(o)))
 }
 
 func (s *Server) getOrder(r *request, order holdfast.Order) error {

@@ -2,10 +2,12 @@ package frontend
 
 import (
 	"encoding/binary"
+	"net/http"
 	"strings"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/mac"
 )
 
@@ -30,23 +32,39 @@ func (s *Secrets) orderTokenUntil(
 	return b64.EncodeToString(s.keys(forOrderLinks, event).Append(head, []byte("order link until"), head, id[:]))
 }
 
-// verifyOrderToken checks the token of an order link. ok is false if the token is forged or has expired. The caller
-// compares ticketVersion with the order's TicketVersion to detect a revoked link.
+// The reasons why a request does not open an order.
+var (
+	errLinkMissing = apierror.New(http.StatusUnauthorized, "identity_required",
+		"this order opens only with the complete link from your email, or in the browser in which you bought it")
+	errLinkExpired = apierror.New(http.StatusGone, "link_expired",
+		"this link worked for one hour; use the link in your receipt, or ask for a new one")
+	errLinkRevoked = apierror.New(http.StatusGone, "link_revoked",
+		"the address of this order was changed, and only the link sent to the new address opens it; if you did not ask for that, contact the organizer")
+)
+
+// verifyOrderToken checks the token of an order link. It returns errLinkMissing if the token is forged, and
+// errLinkExpired if it is too old. The caller compares ticketVersion with the order's TicketVersion to detect a revoked
+// link.
 //
 // The token's layout is: expiry uint64 (optional) | ticket version uint16 | MAC.
 func (s *Secrets) verifyOrderToken(token string, event holdfast.EventID, id holdfast.OrderID,
-	now time.Time) (ticketVersion uint16, ok bool) {
+	now time.Time) (ticketVersion uint16, err error) {
 	raw, err := b64.DecodeString(token)
 	if err != nil || len(raw) != 2+mac.Size && len(raw) != 8+2+mac.Size {
-		return 0, false
+		return 0, errLinkMissing
 	}
-	keys, head, code := s.keys(forOrderLinks, event), raw[:len(raw)-mac.Size], raw[len(raw)-mac.Size:]
-	ticketVersion = binary.LittleEndian.Uint16(head[len(head)-2:])
-	if len(head) < 8 {
-		return ticketVersion, keys.Valid(code, []byte("order link"), head, id[:])
+	head, code := raw[:len(raw)-mac.Size], raw[len(raw)-mac.Size:]
+	purpose, temporary := "order link", len(head) > 2
+	if temporary {
+		purpose = "order link until"
 	}
-	until := int64(binary.LittleEndian.Uint64(head))
-	return ticketVersion, keys.Valid(code, []byte("order link until"), head, id[:]) && now.Unix() < until
+	switch {
+	case !s.keys(forOrderLinks, event).Valid(code, []byte(purpose), head, id[:]):
+		return 0, errLinkMissing
+	case temporary && now.Unix() >= int64(binary.LittleEndian.Uint64(head)):
+		return 0, errLinkExpired
+	}
+	return binary.LittleEndian.Uint16(head[len(head)-2:]), nil
 }
 
 // OrderPath returns the path of an order's page, including its access token. The link is mailed in receipts, and works
@@ -80,13 +98,8 @@ func (s *Server) linkToken(r *request, o holdfast.Order) string {
 	// The token was accepted earlier in this request, but may have expired since. To accept it again, check its expiry
 	// against a time from before the request began.
 	t, earlier := r.FormValue("t"), s.now().Add(-2*writeTimeout)
-	if ticketVersion, ok := s.cfg.Secret.verifyOrderToken(
-		t,
-		o.Event.ID,
-		o.ID,
-		earlier,
-	); ok &&
-		ticketVersion == o.TicketVersion {
+	ticketVersion, err := s.cfg.Secret.verifyOrderToken(t, o.Event.ID, o.ID, earlier)
+	if err == nil && ticketVersion == o.TicketVersion {
 		return t
 	}
 	return s.cfg.Secret.orderToken(o.Event.ID, o.ID, o.TicketVersion)

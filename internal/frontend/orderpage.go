@@ -57,7 +57,7 @@ func (s *Server) orderPage(r *request, order holdfast.Order) error {
 	}
 	v.Return, v.ReturnUntil = p.returnForm(order)
 	if s.canMailTickets() {
-		v.MailAgain = mailOrderPath(order.ID, s.linkToken(r, order))
+		v.MailAgain, v.MayChangeMail = mailOrderPath(order.ID, s.linkToken(r, order)), s.isBuyerOf(r, &order)
 	}
 	tickets, err := s.ticketsOf(p.view.Event, order)
 	if err != nil {

@@ -388,3 +388,14 @@ func TestNoRemainingTimeInTheGracePeriod(t *testing.T) {
 		t.Errorf("in the grace period: %+v", got)
 	}
 }
+
+func TestOnlyThePaymentPageKeepsItsPopUps(t *testing.T) {
+	s, _ := newPaidShop(t, pricedSpec())
+	b := newBrowser(t)
+	b.checkout(s, b.hold(s, bestSeats(1)), annsDetails)
+	for path, want := range map[string]string{"/e/evening/checkout": "same-origin-allow-popups", "/find": "same-origin"} {
+		if got := b.get(s, path).want(200).header.Get("Cross-Origin-Opener-Policy"); got != want {
+			t.Errorf("%s: %s, want %s", path, got, want)
+		}
+	}
+}

@@ -122,6 +122,10 @@ func (p *pageRequest) write(status int, render func(io.Writer) error) error {
 	if err := render(&b); err != nil {
 		return err
 	}
+	if p.policy.Pay.Provider != "" {
+		// A wallet opens a pop-up, which reports back through its opener.
+		p.w.Header().Set("Cross-Origin-Opener-Policy", "same-origin-allow-popups")
+	}
 	return p.html(status, httpcache.Response{Body: b.Bytes(), Policy: p.s.pages.Policy(p.policy)})
 }
 
@@ -248,7 +252,9 @@ func (s *Server) errorPage(r *request, status int, body errorBody) error {
 		Code:         body.Code,
 		RetryAfterMs: body.RetryAfterMs,
 	}
-	if status == http.StatusNotFound {
+	if r.PathValue("order") != "" && (status == http.StatusUnauthorized || status == http.StatusGone) {
+		v.Title, v.Next = p.locale.Text("This link does not open the order"), &page.Link{Text: p.locale.Text("Find my order"), URL: "/find"}
+	} else if status == http.StatusNotFound {
 		v.Next = &page.Link{Text: p.locale.Text("All events"), URL: "/"}
 	} else if event := r.PathValue("event"); event != "" {
 		v.Next = &page.Link{Text: p.locale.Text("To the event"), URL: "/e/" + url.PathEscape(event)}

@@ -102,10 +102,11 @@ type Server struct {
 	holds           *overload.HoldLimiter    // held seats and failed payments
 
 	// Rate limits that are not per network address.
-	perBuyer      *overload.Buckets[holdfast.BuyerID] // requests of one buyer
-	perMailbox    *overload.Buckets[[16]byte]         // mails to one address, by its hash
-	allJoins      *overload.Buckets[struct{}]         // joins of all visitors together
-	recentCredits *overload.Buckets[[16]byte]         // how often one success may refill a limit: see creditOnce
+	perBuyer        *overload.Buckets[holdfast.BuyerID] // requests of one buyer
+	perMailbox      *overload.Buckets[mailKey]          // mails to one address
+	linksPerNetwork *overload.Buckets[mailKey]          // see limitLinks
+	allJoins        *overload.Buckets[struct{}]         // joins of all visitors together
+	recentCredits   *overload.Buckets[[16]byte]         // how often one success may refill a limit: see creditOnce
 
 	ctx         context.Context // cancelled by Close
 	cancel      context.CancelFunc

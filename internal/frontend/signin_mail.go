@@ -1,7 +1,6 @@
 package frontend
 
 import (
-	"context"
 	"crypto/rand"
 	"encoding/binary"
 	"net/http"
@@ -62,7 +61,7 @@ func (s *Server) mailSignInLink(r *request) error {
 	if s.cfg.Mail == nil {
 		return apierror.NotFound("way to sign in: this shop sends no mail")
 	}
-	if err := s.limitMails(r.address, address); err != nil {
+	if err := s.limitLinks(r, mailSignIn, address); err != nil {
 		return err
 	}
 	secret := linkSecret(r) // reuse the secret so that earlier links stay valid until one is used
@@ -81,12 +80,8 @@ func (s *Server) mailSignInLink(r *request) error {
 		l.Text(
 			"It works once, within 30 minutes. If you did not ask for it, ignore it.",
 		) + "\n"
-	if err := s.external.mailer.Do(
-		r.Context(),
-		func(ctx context.Context) error { return s.cfg.Mail.Send(ctx, address, l.Text("Your link"), text) },
-	); err != nil {
-		s.log.Warn("a mail could not be sent", "err", err)
-		return errMailUnavailable
+	if err := s.sendMailNow(r, email{address, l.Text("Your link"), text}); err != nil {
+		return err
 	}
 	s.setCookie(r.w, cookieLink, b64.EncodeToString(secret), mailLinkLife)
 	s.setNotice(

@@ -26,7 +26,7 @@ func loginStep[In, Out any](s *Server, step func(*staff.Service, context.Context
 			err = r.readJSON(&in)
 		}
 		if q, ok := any(&in).(*staff.MailRequest); ok && err == nil {
-			err = s.limitMails(r.address, q.Mail)
+			err = s.limitLinks(r, mailStaffSignIn, q.Mail)
 		}
 		if err != nil {
 			return err

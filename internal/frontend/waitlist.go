@@ -23,7 +23,8 @@ type joinWaitlistRequest struct {
 	Count   int  `json:"count"`
 	Tier    *int `json:"tier,omitempty"`
 	Section *int `json:"section,omitempty"` // needed to choose between seats and general admission
-	// Mail is the address to which offers are sent. It is required for visitors without a queue entry.
+	// Mail is the address to which offers are sent. It is required for visitors without a queue entry. It counts
+	// only after its owner has opened the link that is mailed to it, unless the visitor is signed in with it.
 	Mail string `json:"mail,omitempty"`
 }
 
@@ -31,6 +32,8 @@ type waitlistResponse struct {
 	Joined bool   `json:"joined"`
 	Rank   uint32 `json:"rank"`            // people ahead on the list
 	Token  string `json:"token,omitempty"` // new queue token; the visitor polls with it to learn of an offer
+	// A link was mailed. Until it is opened, no offers are mailed, and a visitor without a queue entry has not joined.
+	ConfirmationSent bool `json:"confirmation_sent,omitempty"`
 }
 
 // waitlistJoinsPerMinute bounds how many mail addresses one IP address can add to waitlists.
@@ -65,7 +68,7 @@ func (s *Server) joinWaitlist(r *request) error {
 
 func (s *Server) addToWaitlist(r *request, entry *queueEntry,
 	body joinWaitlistRequest) (response waitlistResponse, err error) {
-	ctx, hasToken := r.Context(), entry.tokenText != ""
+	hasToken := entry.tokenText != ""
 	if hasToken {
 		if err := s.verifyToken(r, entry); err != nil {
 			return response, err
@@ -82,16 +85,39 @@ func (s *Server) addToWaitlist(r *request, entry *queueEntry,
 	if tiers := r.event.Spec().Tiers; int(want.Tier) < len(tiers) && tiers[want.Tier].Extra {
 		return response, apierror.Invalid("tier", "the waitlist is for tickets, not for extras")
 	}
-	join := command.JoinWaitlist{Proof: entry.entryRef(r).Proof(), WithoutEntry: !hasToken, Count: want.Count,
-		Tier: want.Tier, Section: want.Section}
+	wish := waitlistWish{Key: entry.token.Key[:], Token: entry.tokenText, Count: want.Count, Tier: want.Tier,
+		Section: want.Section}
 	if !hasToken || body.Mail != "" {
-		if err := s.addMailAddress(r, &join, body.Mail); err != nil {
+		if !s.canMailTickets() {
+			return response, errTokenMissing
+		}
+		to, err := person.Clean(person.Person{Mail: body.Mail})
+		if err != nil {
+			return response, err
+		}
+		wish.Mail, wish.Language = to.Mail, s.locale(r).Tag
+	}
+	// A mailed offer holds seats for hours, so a made-up address must not get one.
+	verified, _ := s.decryptAddress(r.visitor.account, r.cookie(cookieMail))
+	now, confirm := wish, wish.Mail != "" && normalizeAddress(wish.Mail) != normalizeAddress(verified)
+	if confirm {
+		if r.event.Summary(s.now()).Sale == holdfast.SaleClosed { // the shard would say so only after the mail
+			return response, &holdfast.Refusal{Outcome: holdfast.EventClosed}
+		}
+		if err := s.limitLinks(r, mailWaitlist, wish.Mail); err != nil {
+			return response, err
+		}
+		now.Mail = ""
+	}
+	if hasToken || !confirm {
+		if err := s.submitWish(r, entry, now); err != nil {
 			return response, err
 		}
 	}
-	_, err = plumbing.Of(s.cfg.Client).SubmitFor(ctx, entry.buyerRef(r), &join)
-	if err != nil {
-		return response, err
+	if response.ConfirmationSent = confirm; confirm {
+		if err := s.mailWaitlistLink(r, wish); err != nil {
+			return response, err
+		}
 	}
 	if hasToken {
 		// Mark the queue token as waitlisted, so that each poll by this visitor checks the shard for offered seats. An
@@ -101,7 +127,7 @@ func (s *Server) addToWaitlist(r *request, entry *queueEntry,
 		}
 		response.Token = s.issueToken(r, entry)
 	}
-	record, err := plumbing.Of(s.cfg.Client).Visitor(ctx, r.event.Ref, entry.token.Key.Buyer())
+	record, err := plumbing.Of(s.cfg.Client).Visitor(r.Context(), r.event.Ref, entry.token.Key.Buyer())
 	// It is not an error if the shard has no record of the visitor. This request may be a retry, and the visitor may
 	// have been removed from the waitlist since the first try.
 	if errors.Is(err, holdfast.NotFound) {
@@ -129,29 +155,26 @@ func standingSection(spec *eventspec.Spec, tier *int) (section *int) {
 	return section
 }
 
-// addMailAddress validates the mail address for waitlist offers, and stores it in join, encrypted.
-func (s *Server) addMailAddress(r *request, join *command.JoinWaitlist, address string) error {
-	if s.cfg.Persons == nil {
-		return errTokenMissing
+// submitWish puts the visitor on the waitlist. If the wish has a mail address, that must have been confirmed.
+func (s *Server) submitWish(r *request, entry *queueEntry, wish waitlistWish) (err error) {
+	join := command.JoinWaitlist{Proof: entry.entryRef(r).Proof(), WithoutEntry: entry.tokenText == "",
+		Count: wish.Count, Tier: wish.Tier, Section: wish.Section}
+	if wish.Mail != "" {
+		if wait, ok := s.waitlistJoins.Take(r.address); !ok {
+			return s.limitExceeded(
+				wait,
+				"too many requests to join the waitlist; nothing was changed: try again in a minute",
+			)
+		}
+		var random [6]byte
+		_, _ = rand.Read(random[:]) // crypto/rand does not fail
+		join.Offer = holdfast.NewOfferID(r.event.Ref.ID, s.now(), random)
+		to := person.Person{Mail: wish.Mail, Language: wish.Language}
+		if join.Person, err = s.cfg.Persons.Encrypt(r.Context(), r.event.Ref.ID, join.Offer, to); err != nil {
+			return err
+		}
 	}
-	to, err := person.Clean(person.Person{Mail: address, Language: s.locale(r).Tag})
-	if err != nil {
-		return err
-	}
-	wait, ok := s.waitlistJoins.Take(r.address)
-	if ok {
-		wait, ok = s.perMailbox.Take(s.cfg.Secret.contactHash(to.Mail))
-	}
-	if !ok {
-		return s.limitExceeded(
-			wait,
-			"too many requests to join the waitlist; nothing was changed: try again in a minute",
-		)
-	}
-	var random [6]byte
-	_, _ = rand.Read(random[:]) // crypto/rand does not fail
-	join.Offer = holdfast.NewOfferID(r.event.Ref.ID, s.now(), random)
-	join.Person, err = s.cfg.Persons.Encrypt(r.Context(), r.event.Ref.ID, join.Offer, to)
+	_, err = plumbing.Of(s.cfg.Client).SubmitFor(r.Context(), entry.buyerRef(r), &join)
 	return err
 }
 
@@ -193,9 +216,12 @@ func (p *pageRequest) waitlistVisitor() (queueEntry, error) {
 }
 
 func (s *Server) waitlistPage(p *pageRequest) error {
+	if p.FormValue(waitlistLinkField) != "" {
+		return s.confirmWaitlistPage(p)
+	}
 	v := page.WaitlistView{Frame: p.frame, Event: p.eventHead(), Sale: p.sale(), Tiers: p.tiers(),
 		Sections: p.sections(), PerHold: p.seatsPerHold(),
-		Request: seatRequest(p.request), NeedsMail: s.cfg.Persons != nil}
+		Request: seatRequest(p.request), NeedsMail: s.canMailTickets()}
 	if p.view.Queue != nil {
 		v.Length = int(p.view.Queue.Waitlisted)
 	}
@@ -216,6 +242,10 @@ func (s *Server) waitlistPage(p *pageRequest) error {
 }
 
 func (s *Server) waitlistForm(p *pageRequest) error {
+	if p.PostFormValue(waitlistLinkField) != "" {
+		return s.confirmWaitlistForm(p)
+	}
+	var response waitlistResponse
 	entry, err := p.waitlistVisitor()
 	if err != nil {
 		return p.redirectError(err, "/queue") // the visitor must sign in first, which the queue page offers
@@ -224,7 +254,7 @@ func (s *Server) waitlistForm(p *pageRequest) error {
 		err = s.removeFromWaitlist(p.request, &entry)
 	} else {
 		best := readBestSeatsForm(p.request)
-		_, err = s.addToWaitlist(p.request, &entry, joinWaitlistRequest{Count: best.Count, Tier: best.Tier,
+		response, err = s.addToWaitlist(p.request, &entry, joinWaitlistRequest{Count: best.Count, Tier: best.Tier,
 			Section: best.Section, Mail: p.PostFormValue("mail")})
 	}
 	switch {
@@ -232,9 +262,11 @@ func (s *Server) waitlistForm(p *pageRequest) error {
 		return p.redirectError(errTokenMissing, "/queue")
 	case err != nil:
 		return p.redirectError(err, "/waitlist")
-	default:
-		return p.redirect("/waitlist")
+	case response.ConfirmationSent:
+		s.setNotice(p.w, page.NoticeInfo,
+			p.locale.Text("We have sent you a link. Open it within one hour to get offers by email."))
 	}
+	return p.redirect("/waitlist")
 }
 
 // OfferPath returns the URL path of the link in an email that offers seats to a waitlisted visitor. Anyone with the

@@ -1,11 +1,15 @@
 package frontend
 
 import (
+	"net/url"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
@@ -63,6 +67,58 @@ func TestReturnedSeatsAreOfferedToTheWaitlist(t *testing.T) {
 		into(&c)
 	if c.Order == "" {
 		t.Errorf("%+v", c)
+	}
+}
+
+// An address gets offers, which hold seats for hours, only after its owner has confirmed it.
+func TestWaitlistAddressIsConfirmed(t *testing.T) {
+	for _, queued := range []bool{false, true} {
+		spec := floorSpec(8)
+		spec.Queue.Enabled = queued
+		g, box := newTestCluster(t, spec), &mailbox{}
+		g.load(hallSpec("other"))
+		s := g.serve(withMail(box), withPersons)
+		buyer, bot, laptop, phone := newBrowser(t), newBrowser(t), newBrowser(t), newBrowser(t)
+		if queued {
+			buyer.join(s)
+			bot.join(s)
+			laptop.join(s)
+			s.admit(3)
+			buyer.poll(s)
+		}
+		h := buyer.hold(s, createHoldRequest{General: &generalRequest{Count: 8}})
+		for i, b := range []*browser{bot, laptop} {
+			b.get(s, "/find")
+			var r waitlistResponse
+			in := joinWaitlistRequest{Count: 1, Mail: []string{"made-up@example.org", "ann@example.org"}[i]}
+			b.api(s, "POST", "/api/v1/events/evening/waitlist", in).want(200).into(&r)
+			if !r.ConfirmationSent || r.Joined != queued {
+				t.Errorf("before the confirmation: %+v", r)
+			}
+		}
+		confirm := func(event, link, want string) {
+			t.Helper()
+			_, text, _ := strings.Cut(link, "=")
+			phone.form(s, link, "/e/"+event+"/waitlist", url.Values{waitlistLinkField: {text}}).want(303)
+			phone.get(s, "/e/"+event+"/waitlist").wantText(want)
+		}
+		confirm("other", box.link(1), "older than one hour")
+		confirm("evening", box.link(1), "waitlist. We email you when")
+		laptop.get(s, "/e/evening/waitlist").wantText("Leave the waitlist")
+		buyer.api(s, "DELETE", "/api/v1/holds/"+h.ID, nil).want(204)
+		var mailed []string
+		for effect, err := range g.client.Effects(t.Context(), g.event) {
+			must(t, err)
+			offer := ordersummary.NotificationFor(effect).Order.Hold()
+			to, _, err := s.cfg.Persons.Lookup(t.Context(), plumbing.Of(g.client), g.event, offer)
+			must(t, err)
+			mailed = append(mailed, to.Mail)
+		}
+		if !slices.Equal(mailed, []string{"ann@example.org"}) {
+			t.Errorf("with a queue: %t; offers are mailed to %v", queued, mailed)
+		}
+		g.clock.advance(waitlistLinkLife + time.Second)
+		confirm("evening", box.link(0), "older than one hour")
 	}
 }
 

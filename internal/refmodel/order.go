@@ -157,6 +157,7 @@ func (m *model) mailOrder(e *modelEvent, c *command.MailOrder) holdfast.Outcome 
 		for _, t := range o.tickets {
 			t.Version++
 		}
+		m.addEffect(e, modelEffect{kind: holdfast.EffectReceipt, order: h, reason: holdfast.NotificationAddressChanged})
 	}
 	o.mail = cmp.Or(c.MailHash, o.mail)
 	reason := holdfast.NotificationPaid

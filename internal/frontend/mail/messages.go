@@ -147,6 +147,9 @@ func (t templates) compose(
 	reason holdfast.NotificationReason,
 	name string,
 ) (message Message, ok bool, err error) {
+	if reason == holdfast.NotificationAddressChanged {
+		return t.addressChanged(data), true, nil
+	}
 	texts, ok := messageTexts[reason]
 	if !ok {
 		return Message{}, false, nil
@@ -205,6 +208,21 @@ func (t templates) compose(
 	}
 	message.Subject = oneLine(tr.Text(texts.subject, "title", data.Title))
 	return message, true, nil
+}
+
+// addressChanged returns the notice to an order's previous address. That may be a stranger's, so the notice has no
+// link, and says nothing about the buyer or the tickets.
+func (t templates) addressChanged(data *messageData) Message {
+	tr, contact := t.locale, data.Spec.Details.Contact
+	text := tr.Text(
+		"The tickets of order {order} for {title} now go to another email address. The links and tickets that we sent to this address are no longer valid.",
+		"order", data.Code.String(), "title", data.Title,
+	) + "\n\n" + tr.Text("If you bought these tickets and did not ask for this, please contact the organizer.") + "\n" +
+		strings.Trim(contact.Name+", "+contact.Mail, ", ")
+	return Message{
+		Subject: oneLine(tr.Text("Your order for {title} has a new email address", "title", data.Title)),
+		Text:    strings.TrimSpace(text) + "\n",
+	}
 }
 
 func (v *messageView) addTicketsAndAmounts(data *messageData) {

@@ -59,6 +59,9 @@ func (r *Receipts) Send(ctx context.Context, notification ordersummary.Notificat
 		return err
 	}
 	to, found, err := r.cfg.Vault.Lookup(ctx, r.cfg.PersonalData, notification.Event, notification.Order.Hold())
+	if notification.Reason == holdfast.NotificationAddressChanged {
+		to = person.Person{Mail: to.PreviousMail, Language: to.Language}
+	}
 	switch {
 	case err == nil && (!found || to.Mail == ""):
 		r.cfg.Logger.Debug(

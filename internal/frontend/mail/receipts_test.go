@@ -251,3 +251,22 @@ func TestTicketsOfACancelledEventAreMarkedCancelled(t *testing.T) {
 		t.Error(plain)
 	}
 }
+
+func TestPreviousAddressGetsANoticeWithoutLink(t *testing.T) {
+	s := newShop(t, anna)
+	for range 2 { // a retry keeps the previous address
+		_, err := s.vault.ChangeMail(t.Context(), s.client, s.cause.Event, s.cause.Order, "new@example.org")
+		must(t, err)
+	}
+	s.cause.Reason = holdfast.NotificationAddressChanged
+	must(t, s.receipts.Send(t.Context(), s.cause))
+	mails := s.server.Mails()
+	if len(mails) != 1 || mails[0].To[0] != anna.Mail || !strings.Contains(string(mails[0].Raw), "new email address") {
+		t.Fatalf("%+v", mails)
+	}
+	for _, secret := range []string{"tickets.example/o/", "new@example.org", "Anna", "Stalls"} {
+		if strings.Contains(string(mails[0].Raw), secret) {
+			t.Errorf("the notice has %q:\n%s", secret, mails[0].Raw)
+		}
+	}
+}

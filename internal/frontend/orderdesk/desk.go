@@ -69,7 +69,7 @@ func (d Desk) ChangeBuyer(ctx context.Context, id holdfast.OrderID, name, mail s
 	mailHash := d.Vault.MailHash(d.Event.ID, buyer.Mail)
 	hadAddress := o.Person.Mail != "" || o.MailHash != holdfast.MailHash{}
 	if hadAddress && mailHash != d.Vault.MailHash(d.Event.ID, o.Person.Mail) {
-		buyer.TicketVersionMin = o.TicketVersion + 1
+		buyer.TicketVersionMin, buyer.PreviousMail = o.TicketVersion+1, o.Person.Mail
 	}
 	firstAddress := o.MailHash == holdfast.MailHash{}
 	if o.TicketVersion >= buyer.TicketVersionMin && !firstAddress {

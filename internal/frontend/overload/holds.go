@@ -142,8 +142,7 @@ func (h *HoldLimiter) PaymentBegun(addr netip.Addr, a Attempt, now time.Time) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.sweepAt(now)
-	// The hold is not tracked yet if another frontend created it, or if the event has a waiting room (in which case
-	// creating a hold bypasses this limiter).
+	// The hold is not tracked yet if another frontend created it, or if it is an offer from the waitlist.
 	if h.open[a.Hold] == nil {
 		h.open[a.Hold] = &openHold{event: a.Event, addr: addr}
 	}

@@ -28,6 +28,12 @@ func networks(addr netip.Addr) (list [prefixLevels]netip.Prefix, count int) {
 	return list, prefixLevels
 }
 
+// Widest returns the largest network that one customer of an ISP may have: an IPv4 address, or an IPv6 /48.
+func Widest(addr netip.Addr) netip.Prefix {
+	list, _ := networks(addr)
+	return list[0]
+}
+
 // NetworkUsage counts how much of a shared resource, such as connections or seats, each IP network uses, so that no
 // network can take all of it. The zero value is ready to use and safe for concurrent use.
 type NetworkUsage struct {

@@ -370,9 +370,10 @@ type OrderView struct {
 	NewTotal holdfast.Money
 	Refunded holdfast.Money
 	// FailedRefund is the amount whose refund failed. The organizer must repay it some other way.
-	FailedRefund holdfast.Money
-	Mail         string // masked, such as a…@example.org; may be empty
-	MailAgain    string // form action to resend the tickets; empty if unavailable
+	FailedRefund  holdfast.Money
+	Mail          string // masked, such as a…@example.org; may be empty
+	MailAgain     string // form action to resend the tickets; empty if unavailable
+	MayChangeMail bool   // the form of MailAgain also takes another address
 	// Return is the URL of the form that returns the tickets of a postponed event, and ReturnUntil is the deadline.
 	// Both are empty if the tickets cannot be returned.
 	Return, ReturnUntil string

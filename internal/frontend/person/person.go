@@ -33,6 +33,8 @@ type Person struct {
 	// TicketVersionMin is set when Mail is corrected. The order's ticket version must then be raised to at least this
 	// value, which revokes the ticket links that were sent to the old address. Until then, those links still work.
 	TicketVersionMin uint16
+	// PreviousMail is the address before the latest correction, which gets a notice of it; may be empty.
+	PreviousMail string
 }
 
 // redacted is printed instead of personal data.
@@ -71,6 +73,8 @@ func cleanWithoutMail(p Person) (Person, error) {
 	switch {
 	case len(p.Language) > languageBytesMax || !printable(p.Language):
 		return Person{}, invalidField("language", "not the tag of a language")
+	case len(p.PreviousMail) > mailBytesMax:
+		return Person{}, invalidField("mail", "longer than %d bytes", mailBytesMax)
 	case !plausibleName(p.Name):
 		return Person{}, invalidField(
 			"name",
@@ -132,8 +136,8 @@ func invalidField(field, format string, args ...any) error {
 }
 
 // Before encryption, a Person is encoded as a version byte and TicketVersionMin (uint16), followed by mail, name,
-// language and answers, each prefixed by a uint16 length. Zero padding to a multiple of padBytes hides the length of the
-// address.
+// language, answers and previous mail, each prefixed by a uint16 length. Zero padding to a multiple of padBytes hides
+// the length of the address.
 const (
 	plaintextVersion = 2
 	padBytes         = 128
@@ -141,7 +145,7 @@ const (
 
 func (p Person) pack() []byte {
 	b := binary.LittleEndian.AppendUint16([]byte{plaintextVersion}, p.TicketVersionMin)
-	for _, text := range []string{p.Mail, p.Name, p.Language, p.Answers.packed} {
+	for _, text := range []string{p.Mail, p.Name, p.Language, p.Answers.packed, p.PreviousMail} {
 		b = append(binary.LittleEndian.AppendUint16(b, uint16(len(text))), text...)
 	}
 	return append(b, make([]byte, (padBytes-len(b)%padBytes)%padBytes)...)
@@ -153,7 +157,7 @@ func unpack(b []byte) (p Person, err error) {
 		return Person{}, errMalformed
 	}
 	p.TicketVersionMin, b = binary.LittleEndian.Uint16(b[1:]), b[3:]
-	for _, text := range []*string{&p.Mail, &p.Name, &p.Language, &p.Answers.packed} {
+	for _, text := range []*string{&p.Mail, &p.Name, &p.Language, &p.Answers.packed, &p.PreviousMail} {
 		if len(b) < 2 {
 			return Person{}, errMalformed
 		}

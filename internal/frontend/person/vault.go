@@ -50,7 +50,7 @@ const (
 // PersonWrappedBytes. Otherwise the difference is negative, and its conversion to uint does not compile.
 const (
 	_ = uint(
-		holdfast.PersonBytesMax - (blobHeadBytes + (1+2+8+mailBytesMax+nameBytesMax+languageBytesMax+answersBytesMax+padBytes-1)/padBytes*padBytes + authTagBytes),
+		holdfast.PersonBytesMax - (blobHeadBytes + (1+2+10+2*mailBytesMax+nameBytesMax+languageBytesMax+answersBytesMax+padBytes-1)/padBytes*padBytes + authTagBytes),
 	)
 	_ = uint(holdfast.PersonWrappedBytes - (4 + nonceBytes + dataKeyBytes + authTagBytes))
 )
@@ -202,7 +202,8 @@ func (v *Vault) Lookup(
 }
 
 // ChangeMail replaces the email address of an order's buyer. It returns the hash of the new address, to be passed to
-// Client.MailOrder. The buyer's other data, such as the name, is preserved only if c has permission to read it.
+// Client.MailOrder. The buyer's other data, such as the name and the previous address, is preserved only if c has
+// permission to read it.
 func (v *Vault) ChangeMail(
 	ctx context.Context,
 	c *client.Client,
@@ -219,6 +220,9 @@ func (v *Vault) ChangeMail(
 		return contact, err
 	}
 	p.Name, p.Language, p.Answers = old.Name, old.Language, old.Answers
+	if p.PreviousMail = old.Mail; normalizeMail(old.Mail) == normalizeMail(p.Mail) {
+		p.PreviousMail = old.PreviousMail // a retry
+	}
 	blob, err := v.Encrypt(ctx, event.ID, order.Hold(), p)
 	if err != nil {
 		return contact, err

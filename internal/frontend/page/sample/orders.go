@@ -33,16 +33,17 @@ func inCornerMarker(x, y, size int) bool {
 // Order returns a sample page of a paid order with its tickets.
 func Order() page.OrderView {
 	v := page.OrderView{
-		Frame:        frame(),
-		Event:        Head(),
-		Order:        holdfast.OrderID{0x12, 0x34, 15: 0xff},
-		Mail:         "a…@example.org",
-		MailAgain:    "/o/evt_7-12/mail?t=x",
-		BoughtMs:     instant,
-		Code:         1_234_567_890,
-		Bill:         bill(),
-		Refunded:     euros(0),
-		FailedRefund: euros(0),
+		Frame:         frame(),
+		Event:         Head(),
+		Order:         holdfast.OrderID{0x12, 0x34, 15: 0xff},
+		Mail:          "a…@example.org",
+		MailAgain:     "/o/evt_7-12/mail?t=x",
+		MayChangeMail: true,
+		BoughtMs:      instant,
+		Code:          1_234_567_890,
+		Bill:          bill(),
+		Refunded:      euros(0),
+		FailedRefund:  euros(0),
 	}
 	for i, s := range seats() {
 		s.Price = euros(9100) // with its fee
