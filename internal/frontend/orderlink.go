@@ -38,8 +38,11 @@ var (
 		"this order opens only with the complete link from your email, or in the browser in which you bought it")
 	errLinkExpired = apierror.New(http.StatusGone, "link_expired",
 		"this link worked for one hour; use the link in your receipt, or ask for a new one")
-	errLinkRevoked = apierror.New(http.StatusGone, "link_revoked",
-		"the address of this order was changed, and only the link sent to the new address opens it; if you did not ask for that, contact the organizer")
+	errLinkRevoked = apierror.New(
+		http.StatusGone,
+		"link_revoked",
+		"the address of this order was changed, and only the link sent to the new address opens it; if you did not ask for that, contact the organizer",
+	)
 )
 
 // verifyOrderToken checks the token of an order link. It returns errLinkMissing if the token is forged, and

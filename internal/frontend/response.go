@@ -253,7 +253,12 @@ func (s *Server) errorPage(r *request, status int, body errorBody) error {
 		RetryAfterMs: body.RetryAfterMs,
 	}
 	if r.PathValue("order") != "" && (status == http.StatusUnauthorized || status == http.StatusGone) {
-		v.Title, v.Next = p.locale.Text("This link does not open the order"), &page.Link{Text: p.locale.Text("Find my order"), URL: "/find"}
+		v.Title, v.Next = p.locale.Text(
+			"This link does not open the order",
+		), &page.Link{
+			Text: p.locale.Text("Find my order"),
+			URL:  "/find",
+		}
 	} else if status == http.StatusNotFound {
 		v.Next = &page.Link{Text: p.locale.Text("All events"), URL: "/"}
 	} else if event := r.PathValue("event"); event != "" {

@@ -252,8 +252,13 @@ func signInsStored(t *testing.T, s *testFrontend, at time.Time) []storedRequest 
 			Status: 200,
 			Answer: "hf1.",
 		},
-		{Name: "a sign-in under way; 404 since there is no provider, past the check of the cookie", Method: "GET",
-			Path: "/signin/oidc/callback?state=state", Cookie: "hf_signin_state=" + b64.EncodeToString(signIn), Status: 404},
+		{
+			Name:   "a sign-in under way; 404 since there is no provider, past the check of the cookie",
+			Method: "GET",
+			Path:   "/signin/oidc/callback?state=state",
+			Cookie: "hf_signin_state=" + b64.EncodeToString(signIn),
+			Status: 404,
+		},
 		{
 			Name:   "an edge; 503 since nothing can be paid here, past the check of the signature",
 			Method: "POST",

@@ -216,7 +216,10 @@ func (t templates) addressChanged(data *messageData) Message {
 	tr, contact := t.locale, data.Spec.Details.Contact
 	text := tr.Text(
 		"The tickets of order {order} for {title} now go to another email address. The links and tickets that we sent to this address are no longer valid.",
-		"order", data.Code.String(), "title", data.Title,
+		"order",
+		data.Code.String(),
+		"title",
+		data.Title,
 	) + "\n\n" + tr.Text("If you bought these tickets and did not ask for this, please contact the organizer.") + "\n" +
 		strings.Trim(contact.Name+", "+contact.Mail, ", ")
 	return Message{

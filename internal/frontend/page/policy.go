@@ -34,7 +34,13 @@ func (p *Pages) Policy(opts PolicyOptions) string {
 	switch opts.Pay.Provider {
 	case "stripe":
 		// From Stripe's integration security guide: Stripe.js, 3-D Secure, and Link, which is part of the payment form.
-		js, link := []string{"https://js.stripe.com", "https://*.js.stripe.com"}, []string{"https://link.com", "https://*.link.com"}
+		js, link := []string{
+			"https://js.stripe.com",
+			"https://*.js.stripe.com",
+		}, []string{
+			"https://link.com",
+			"https://*.link.com",
+		}
 		script = append(script, js...)
 		connect = slices.Concat(connect, []string{"https://api.stripe.com"}, link)
 		frame = slices.Concat(frame, js, []string{"https://hooks.stripe.com"}, link)
