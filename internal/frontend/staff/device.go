@@ -29,9 +29,18 @@ var errProvider = &apierror.Error{
 	Message:    "the sign-in provider does not answer, or does not allow programs to sign in people (device flow); sign in with a code by mail",
 }
 
+var errOnlyMail = apierror.New(
+	http.StatusNotFound,
+	"login_unavailable",
+	"this site has no sign-in provider, and signs you in with a code by mail: add --mail with your address",
+)
+
 // BeginDevice starts an OAuth device-flow sign-in at the provider.
 func (s *Service) BeginDevice(ctx context.Context, _ *struct{}) (DeviceResponse, error) {
-	if s.Provider == nil {
+	switch {
+	case s.Provider == nil && s.Mail != nil:
+		return DeviceResponse{}, errOnlyMail
+	case s.Provider == nil:
 		return DeviceResponse{}, errNotConfigured
 	}
 	provider, _, err := s.Provider()
@@ -52,17 +61,25 @@ func (s *Service) BeginDevice(ctx context.Context, _ *struct{}) (DeviceResponse,
 }
 
 // deviceAuth sends the first request of the OAuth device flow. It adds the client secret, which RFC 8628 section 3.1
-// requires but golang.org/x/oauth2 v0.38.0 omits. Providers differ in where they expect the secret, so deviceAuth first
-// sends it in a header, and then tries the body.
+// requires but golang.org/x/oauth2 v0.38.0 omits. Providers differ in where they expect the secret, so deviceAuth tries
+// the header and the body together, then each alone. Both come first, because dex accepts a request that has only the
+// header, and fails later in the user's browser.
 func deviceAuth(ctx context.Context, provider *oauth2.Config) (*oauth2.DeviceAuthResponse, error) {
+	if provider.ClientSecret == "" {
+		return provider.DeviceAuth(ctx)
+	}
 	inHeader := context.WithValue(
 		ctx,
 		oauth2.HTTPClient,
 		&http.Client{Transport: basicAuth{provider.ClientID, provider.ClientSecret}},
 	)
-	device, err := provider.DeviceAuth(inHeader)
-	if _, refused := errors.AsType[*oauth2.RetrieveError](err); refused && provider.ClientSecret != "" {
-		device, err = provider.DeviceAuth(ctx, oauth2.SetAuthURLParam("client_secret", provider.ClientSecret))
+	inBody := oauth2.SetAuthURLParam("client_secret", provider.ClientSecret)
+	device, err := provider.DeviceAuth(inHeader, inBody)
+	if _, refused := errors.AsType[*oauth2.RetrieveError](err); refused {
+		device, err = provider.DeviceAuth(inHeader)
+	}
+	if _, refused := errors.AsType[*oauth2.RetrieveError](err); refused {
+		device, err = provider.DeviceAuth(ctx, inBody)
 	}
 	return device, err
 }
@@ -71,10 +88,8 @@ func deviceAuth(ctx context.Context, provider *oauth2.Config) (*oauth2.DeviceAut
 type basicAuth struct{ id, secret string }
 
 func (b basicAuth) RoundTrip(r *http.Request) (*http.Response, error) {
-	if b.secret != "" {
-		r = r.Clone(r.Context())
-		r.SetBasicAuth(url.QueryEscape(b.id), url.QueryEscape(b.secret))
-	}
+	r = r.Clone(r.Context())
+	r.SetBasicAuth(url.QueryEscape(b.id), url.QueryEscape(b.secret))
 	return http.DefaultTransport.RoundTrip(r)
 }
 

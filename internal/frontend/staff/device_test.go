@@ -1,6 +1,7 @@
 package staff
 
 import (
+	"context"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -26,27 +27,36 @@ import (
 	"github.com/holdfast-db/holdfast/internal/testcluster"
 )
 
-// provider is a fake OIDC provider that supports the device flow. Like npm's oidc-provider, it requires the client's
-// credentials in every request, in either the header or the body but not both.
+// How a provider expects the client's credentials.
+const (
+	// Like npm's oidc-provider: in every request, in either the header or the body but not both.
+	inHeader = "in the header"
+	inBody   = "in the body"
+	// Like dex: it accepts any first request, but the sign-in fails unless that had the secret in its body.
+	likeDex = "like dex"
+)
+
+// provider is a fake OIDC provider that supports the device flow.
 type provider struct {
 	*httptest.Server
 	key       *ecdsa.PrivateKey
-	inHeader  bool        // expect the credentials in the header instead of the body
+	expects   string
+	hadSecret atomic.Bool // the body of the first request had the secret
 	confirmed atomic.Bool // the user has confirmed the sign-in
 	claims    map[string]any
 }
 
 const clientID, clientSecret = "hold fast", "s+cret/ß"
 
-func newProvider(t *testing.T, inHeader bool) *provider {
+func newProvider(t *testing.T, expects string) *provider {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		t.Fatal(err)
 	}
 	p := &provider{
-		key:      key,
-		inHeader: inHeader,
-		claims:   map[string]any{"email": "Anna@example.org", "email_verified": true},
+		key:     key,
+		expects: expects,
+		claims:  map[string]any{"email": "Anna@example.org", "email_verified": true},
 	}
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /device", p.authenticated(func(*http.Request) (int, any) {
@@ -83,8 +93,16 @@ func (p *provider) authenticated(answer func(*http.Request) (int, any)) http.Han
 		id, secret, ok := r.BasicAuth()
 		id, _ = url.QueryUnescape(id)
 		secret, _ = url.QueryUnescape(secret)
-		if !p.inHeader {
-			ok, id, secret = !ok, r.PostFormValue("client_id"), r.PostFormValue("client_secret")
+		switch inForm := r.PostFormValue("client_secret"); p.expects {
+		case inHeader:
+			ok = ok && inForm == ""
+		case inBody:
+			ok, id, secret = !ok, r.PostFormValue("client_id"), inForm
+		case likeDex:
+			if r.URL.Path == "/device" {
+				p.hadSecret.Store(inForm == clientSecret)
+			}
+			ok, id, secret = r.URL.Path == "/device" || p.hadSecret.Load(), clientID, clientSecret
 		}
 		status, body := http.StatusUnauthorized, any(map[string]string{"error": "invalid_client"})
 		if ok && id == clientID && secret == clientSecret {
@@ -121,9 +139,10 @@ func (p *provider) service(t *testing.T) *Service {
 
 func TestDeviceFlow(t *testing.T) {
 	t.Parallel()
-	for name, inHeader := range map[string]bool{"credentials in the header": true, "credentials in the body": false} {
-		t.Run(name, func(t *testing.T) {
-			p := newProvider(t, inHeader)
+	for _, expects := range []string{inHeader, inBody, likeDex} {
+		t.Run(expects, func(t *testing.T) {
+			t.Parallel()
+			p := newProvider(t, expects)
 			s := p.service(t)
 			d, err := s.BeginDevice(t.Context(), nil)
 			if err != nil || d.Code != "WXYZ" || d.URL != p.URL+"/enter" {
@@ -146,7 +165,7 @@ func TestDeviceFlowRefusals(t *testing.T) {
 		"no_role":         {"email": "stranger@example.org", "email_verified": true},
 		"sign_in_failed":  {"aud": "another client"},
 	} {
-		p := newProvider(t, true)
+		p := newProvider(t, inHeader)
 		p.claims = claims
 		p.confirmed.Store(true)
 		s := p.service(t)
@@ -158,5 +177,17 @@ func TestDeviceFlowRefusals(t *testing.T) {
 		if refused := (*apierror.Error)(nil); !errors.As(err, &refused) || refused.Code != code {
 			t.Errorf("%v: %v, want %s", claims, err, code)
 		}
+	}
+}
+
+// A site that offers only one way to sign in names that way when it is asked for the other.
+func TestOtherWayToSignInIsNamed(t *testing.T) {
+	s := newProvider(t, inHeader).service(t)
+	if _, err := s.BeginMail(t.Context(), &MailRequest{}); !errors.Is(err, errOnlyProvider) {
+		t.Errorf("without a mail server: %v", err)
+	}
+	s.Provider, s.Mail = nil, func(context.Context, string, string, string) error { return nil }
+	if _, err := s.BeginDevice(t.Context(), nil); !errors.Is(err, errOnlyMail) {
+		t.Errorf("without a provider: %v", err)
 	}
 }

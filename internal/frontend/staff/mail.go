@@ -21,10 +21,19 @@ type MailResponse struct {
 	State string `json:"state"` // to send back with the code
 }
 
+var errOnlyProvider = apierror.New(
+	http.StatusNotFound,
+	"login_unavailable",
+	"this site has no mail server, and signs you in with a browser: leave out --mail",
+)
+
 // BeginMail mails a code if the address belongs to staff of an organization. Other addresses get no mail, but the
 // response is the same.
 func (s *Service) BeginMail(ctx context.Context, req *MailRequest) (MailResponse, error) {
-	if s.Mail == nil {
+	switch {
+	case s.Mail == nil && s.Provider != nil:
+		return MailResponse{}, errOnlyProvider
+	case s.Mail == nil:
 		return MailResponse{}, errNotConfigured
 	}
 	mail := strings.ToLower(strings.TrimSpace(req.Mail))
