@@ -120,5 +120,11 @@ func TestKustomize(t *testing.T) {
 		t.Errorf("%s differs from the chart: use -rewrite", base)
 	}
 	check(t, run(t, "kustomize", "build", "kustomize/base"))
-	check(t, run(t, "kustomize", "build", "kustomize/example"))
+	example := run(t, "kustomize", "build", "kustomize/example")
+	check(t, example)
+	objects, err := decode(example)
+	must(t, err)
+	if first, ok := objects[0].(*core.Namespace); !ok || !strings.Contains(example, "namespace: "+first.Name) {
+		t.Error("the example does not create its namespace first")
+	}
 }
