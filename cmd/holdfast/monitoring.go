@@ -1,12 +1,15 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"io"
 	"log/slog"
 	"math"
 	"net/url"
+	"os"
+	"strings"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -53,7 +56,7 @@ func (m *monitoring) addFlags(c *cobra.Command) {
 	flags.StringVar(&m.logFormat, "log-format", "text", "log format on stderr: text or json")
 	flags.TextVar(&m.logLevel, "log-level", slog.LevelInfo, "log level: debug, info, warn or error")
 	flags.StringVar(&m.otlpEndpoint, "otlp-endpoint", "",
-		"OpenTelemetry collector that receives traces over HTTP, such as http://127.0.0.1:4318")
+		"OpenTelemetry collector that receives traces over HTTP, such as http://127.0.0.1:4318; default: OTEL_EXPORTER_OTLP_ENDPOINT")
 }
 
 // open creates the log and the tracer. If it succeeds, close must be called.
@@ -69,29 +72,59 @@ func (m *monitoring) open(cmd *cobra.Command, stderr io.Writer, role, name strin
 	if !(m.traceRatio >= 0 && m.traceRatio <= 1) {
 		return console.Usage(cmd, "--trace-ratio is between 0 and 1, not %v", m.traceRatio)
 	}
-	if m.otlpEndpoint == "" {
-		return nil
+	address, err := m.tracesURL(cmd)
+	if err != nil || address == "" {
+		return err
 	}
-	u, err := url.Parse(m.otlpEndpoint)
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil {
-		return console.Usage(
-			cmd,
-			"--otlp-endpoint is a URL like http://127.0.0.1:4318; passwords go into OTEL_EXPORTER_OTLP_HEADERS",
-		)
-	}
-	exporter, err := otlptracehttp.New(cmd.Context(), otlptracehttp.WithEndpointURL(u.JoinPath("v1/traces").String()))
+	exporter, err := otlptracehttp.New(cmd.Context(), otlptracehttp.WithEndpointURL(address))
 	if err != nil {
 		return err
 	}
 	otel.SetErrorHandler(otel.ErrorHandlerFunc(func(err error) { m.log.Warn("spans were dropped", "error", err) }))
+	// OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES override these attributes.
+	described, err := resource.Merge(resource.NewSchemaless(
+		attribute.String("service.name", "holdfast-"+role), attribute.String("service.instance.id", name),
+		attribute.String("service.version", buildVersion())), resource.Environment())
+	if err != nil {
+		return err
+	}
 	m.provider = sdktrace.NewTracerProvider(
 		sdktrace.WithBatcher(exporter),
-		sdktrace.WithResource(resource.NewSchemaless(
-			attribute.String("service.name", "holdfast-"+role), attribute.String("service.instance.id", name),
-			attribute.String("service.version", buildVersion()))),
+		sdktrace.WithResource(described),
 	)
 	m.tracer = tracing.New(m.provider, m.traceRatio)
 	return nil
+}
+
+// tracesURL returns the address to which spans are sent, or "" for none. Without the flag, it follows the variables of
+// the OpenTelemetry specification ("OTLP Exporter Configuration").
+func (m *monitoring) tracesURL(cmd *cobra.Command) (string, error) {
+	source, address, path := "--otlp-endpoint", m.otlpEndpoint, "v1/traces"
+	if address == "" {
+		if strings.EqualFold(os.Getenv("OTEL_SDK_DISABLED"), "true") || os.Getenv("OTEL_TRACES_EXPORTER") == "none" {
+			return "", nil
+		}
+		source = "OTEL_EXPORTER_OTLP_ENDPOINT"
+		if complete := "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT"; os.Getenv(complete) != "" {
+			source, path = complete, "/"
+		}
+		if address = os.Getenv(source); address == "" {
+			return "", nil
+		}
+		if cmp.Or(os.Getenv("OTEL_EXPORTER_OTLP_TRACES_PROTOCOL"), os.Getenv("OTEL_EXPORTER_OTLP_PROTOCOL")) == "grpc" {
+			m.log.Warn("no spans are sent: the environment asks for OTLP over gRPC, but holdfast sends it over HTTP")
+			return "", nil
+		}
+	}
+	u, err := url.Parse(address)
+	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil {
+		return "", console.Usage(cmd,
+			"%s is a URL like http://127.0.0.1:4318; passwords go into OTEL_EXPORTER_OTLP_HEADERS", source)
+	}
+	if path == "/" && u.Path != "" {
+		return address, nil
+	}
+	return u.JoinPath(path).String(), nil
 }
 
 // register adds the metrics that every process has.
