@@ -109,6 +109,13 @@ func (s Site) do(op string, q *http.Request) (io.ReadCloser, error) {
 	defer r.Body.Close()
 	var refusal struct{ Error *Error }
 	if json.NewDecoder(io.LimitReader(r.Body, 1<<20)).Decode(&refusal) != nil || refusal.Error == nil {
+		if r.StatusCode >= http.StatusBadGateway { // a proxy answers in place of the frontend
+			return nil, &holdfast.Error{
+				Kind:    holdfast.Unavailable,
+				Op:      op,
+				Message: "the site's proxy answers " + r.Status,
+			}
+		}
 		return nil, fmt.Errorf("%s: %s answers %s", op, s.URL, r.Status)
 	}
 	return nil, refusal.Error

@@ -64,6 +64,7 @@ type frontendFlags struct {
 	notifyConfig   string
 	settingsFile   string
 	reconcileEvery time.Duration
+	drainDelay     time.Duration
 	drainTimeout   time.Duration
 	monitoring     monitoring
 }
@@ -172,6 +173,8 @@ The file of --settings configures sign-in, shops, captcha, codes, limits and the
 		20*time.Second,
 		"how long requests in progress may take when the frontend stops",
 	)
+	flags.DurationVar(&f.drainDelay, "drain-delay", 5*time.Second,
+		"how long /readyz fails before the port closes, if a load balancer checks it")
 	f.monitoring.addFlags(c)
 	flags.Float64Var(
 		&f.monitoring.traceRatio,
@@ -234,6 +237,7 @@ func (a *app) runFrontend(cmd *cobra.Command, f *frontendFlags) (err error) {
 	case <-cmd.Context().Done():
 	}
 	f.Logger.Info("stopping")
+	s.AnnounceStop(f.drainDelay)
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(cmd.Context()), f.drainTimeout)
 	defer cancel()
 	if err := s.Drain(ctx); err != nil && !errors.Is(err, context.DeadlineExceeded) {
@@ -300,7 +304,10 @@ func (f *frontendFlags) setUpTLS(cmd *cobra.Command) error {
 			f.listen,
 		)
 	}
-	f.PublicURL = cmp.Or(f.PublicURL, scheme+"://"+f.listen)
+	f.PublicURL = cmp.Or(strings.TrimSuffix(f.PublicURL, "/"), scheme+"://"+f.listen)
+	if !frontend.IsOrigin(f.PublicURL) { // checked here too, because the worker mails links before the server exists
+		return console.Usage(cmd, "--public-url is a host name without a path, such as https://tickets.example.org")
+	}
 	if u, err := url.Parse(f.PublicURL); err == nil && u.Scheme == "http" && !isLocal(u.Host) {
 		f.Logger.Warn(
 			"browsers reach the site without TLS: others can read cookies, names and tickets on their way",

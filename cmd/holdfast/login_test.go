@@ -38,6 +38,12 @@ type site struct {
 }
 
 func newSite(t *testing.T) *site {
+	s := newSiteWithoutFrontend(t)
+	s.startFrontend()
+	return s
+}
+
+func newSiteWithoutFrontend(t *testing.T) *site {
 	startsProcesses(t)
 	s := &site{t: t, dir: t.TempDir(), mails: mailtest.New(t)}
 	var err error
@@ -49,7 +55,8 @@ func newSite(t *testing.T) *site {
 	t.Cleanup(func() { s.client.Close() })
 	s.authority, err = authority.Open(filepath.Join(s.dir, "ca"))
 	must(t, err)
-	s.startFrontend()
+	s.write("mail.yaml", fmt.Sprintf("host: %s\nport: %d\nca_file: %s\nfrom: tickets@example.org\n",
+		s.mails.Host, s.mails.Port, s.mails.CAFile))
 	return s
 }
 
@@ -59,15 +66,6 @@ func (s *site) startFrontend() {
 		s.t.Fatal(err)
 	}
 	browserCertificate(s.t, s.dir)
-	s.write(
-		"mail.yaml",
-		fmt.Sprintf(
-			"host: %s\nport: %d\nca_file: %s\nfrom: tickets@example.org\n",
-			s.mails.Host,
-			s.mails.Port,
-			s.mails.CAFile,
-		),
-	)
 	listen := freeAddresses(s.t, 1)[0]
 	s.address = "https://" + listen
 	f, err := s.cluster.StartProcess(

@@ -71,6 +71,8 @@ type Config struct {
 	LeaderTimeout time.Duration
 	// Now returns the current time. If nil, the system clock is used.
 	Now func() time.Time
+	// StaticSuffix lets tests imitate another build: see page.Config.
+	StaticSuffix string
 
 	// The following fields let tests override the defaults.
 	readTimeout    time.Duration
@@ -111,6 +113,11 @@ func (c *Config) validate() error {
 		return invalid("listener", "a frontend needs a listener")
 	case c.Secret == nil:
 		return invalid("secret-file", "a frontend needs the cluster secret, which all frontends share")
+	case c.PublicURL != "" && !IsOrigin(c.PublicURL):
+		return invalid(
+			"public-url",
+			"the site needs a host name of its own, without a path: https://tickets.example.org",
+		)
 	case c.OIDC != nil && c.PublicURL == "":
 		return invalid("public-url", "sign-in needs the address of this site")
 	case c.Mail != nil && c.PublicURL == "":
@@ -131,13 +138,18 @@ func (c *Config) validate() error {
 		origins []string
 	}{{"origins", c.Origins}, {"return-to", c.ReturnTo}} {
 		for _, o := range list.origins {
-			u, err := url.Parse(o)
-			if err != nil || u.Scheme+"://"+u.Host != o || u.Scheme != "https" && u.Scheme != "http" {
+			if !IsOrigin(o) {
 				return invalid(list.field, "\""+o+"\" is not an origin like https://shop.example.org")
 			}
 		}
 	}
 	return nil
+}
+
+// IsOrigin reports whether text has only the scheme http or https, a host, and perhaps a port.
+func IsOrigin(text string) bool {
+	u, err := url.Parse(text)
+	return err == nil && u.Host != "" && u.Scheme+"://"+u.Host == text && (u.Scheme == "https" || u.Scheme == "http")
 }
 
 // Mailer sends a mail.

@@ -6,9 +6,9 @@ import (
 )
 
 // allowOrigin sets the CORS headers if the request comes from one of Config.Origins, and reports whether it does. Pages
-// of those origins authenticate with the Authorization header, not with cookies.
+// of those origins authenticate with the Authorization header, not with cookies. The response needs no Vary: it is
+// either not stored, or httpcache.Share replaces these headers.
 func (s *Server) allowOrigin(h http.Header, r *http.Request) (allowed bool) {
-	h.Add("Vary", "Origin")
 	origin := r.Header.Get("Origin")
 	if origin == "" || !slices.Contains(s.cfg.Origins, origin) {
 		return false

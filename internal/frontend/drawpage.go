@@ -33,6 +33,9 @@ func (s *Server) drawPage(p *pageRequest) error {
 		Draw:      *d,
 		RecordURL: "/api/v1/events/" + p.event.Ref.Name + "/draw",
 	}
+	if d.Drawn {
+		v.RecordURL += "?commitment=" + d.Commit
+	}
 	for _, limit := range drawCaveats {
 		v.Limits = append(v.Limits, p.locale.Text(limit))
 	}

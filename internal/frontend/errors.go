@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
+	"github.com/holdfast-db/holdfast/internal/frontend/httpcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
 	"github.com/holdfast-db/holdfast/internal/tracing"
 )
@@ -166,6 +167,7 @@ func (s *Server) fail(r *request, err error) {
 			"event", event.String(), "hold", loggedHold(r), "trace_id", tracing.ID(r.Context()))
 	}
 	s.metrics.refusals.WithLabelValues(body.Code).Inc()
+	r.w.Header().Set("Cache-Control", httpcache.Never)
 	retryAfter(r.w.Header(), body.RetryAfterMs)
 	if isPage(r.Request) {
 		err = s.errorPage(r, status, body)

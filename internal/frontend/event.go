@@ -12,9 +12,11 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/frontend/httpcache"
+	"github.com/holdfast-db/holdfast/internal/frontend/locale"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
 )
 
@@ -204,7 +206,7 @@ func newEventResponse(v *eventcache.View, now time.Time) eventResponse {
 // getMap serves the layout of an event's seats. It contains no seat states (see getSeats), so it rarely changes.
 func (s *Server) getMap(r *request) error {
 	g := r.event.Summary(s.now()).Geometry
-	r.w.Header().Set("Cache-Control", "public, max-age=30")
+	httpcache.Share(r.w.Header(), "public, max-age=30")
 	return r.cacheable(g.ETag, g.Document)
 }
 
@@ -219,25 +221,37 @@ func (s *Server) getSeats(r *request) error {
 			RetryAfter: retryAfterDefault,
 		}
 	}
-	r.w.Header().Set("Cache-Control", httpcache.ForOneSecond)
+	httpcache.Share(r.w.Header(), httpcache.ForOneSecond)
 	return r.cacheable(`"r`+strconv.FormatUint(uint64(revision), 10)+`"`, body)
 }
 
-// getDraw serves the public record of the lottery that ordered the waiting room. Once created, it never changes.
+var errOtherDraw = &apierror.Error{
+	Status:  http.StatusNotFound,
+	Code:    holdfast.NotFound.String(),
+	Message: locale.Message("the queue has another draw now; load the page again"),
+}
+
+// getDraw serves the public record of the lottery that ordered the waiting room. Each phase of a sale has its own draw,
+// so the record changes. A request that names a commitment gets only the completed draw with that commitment.
 func (s *Server) getDraw(r *request) error {
 	record, err := s.cfg.Client.DrawRecord(r.Context(), r.event.Ref, client.AllowStale())
+	wanted := r.FormValue("commitment")
+	isOther := func() bool { return wanted != "" && (wanted != hexHash(record.Commitment) || !record.Drawn) }
+	if q := r.event.Queue(); err == nil && isOther() && q != nil && !q.DrawnAt.IsZero() &&
+		wanted == hexHash(q.Commitment) {
+		record, err = s.cfg.Client.DrawRecord(r.Context(), r.event.Ref) // the member that answered is behind
+	}
 	if err != nil {
 		return err
+	}
+	if isOther() {
+		return errOtherDraw
 	}
 	body, err := json.Marshal(record)
 	if err != nil {
 		return err
 	}
-	if record.Drawn {
-		r.w.Header().Set("Cache-Control", "public, max-age=86400, immutable")
-	} else {
-		r.w.Header().Set("Cache-Control", "public, max-age=2")
-	}
+	httpcache.Share(r.w.Header(), httpcache.ForOneSecond)
 	sum := sha256.Sum256(body)
 	return r.cacheable(`"`+hex.EncodeToString(sum[:8])+`"`, httpcache.NewBody(append(body, '\n')))
 }

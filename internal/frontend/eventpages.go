@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventinfo"
+	"github.com/holdfast-db/holdfast/internal/frontend/httpcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/page"
 )
 
@@ -90,6 +91,7 @@ func (p *pageRequest) otherDates() (dates []page.ListedEvent) {
 
 func (s *Server) eventPage(r *request) error {
 	if isNewcomer(r) && r.event.ArrivalSpike.Record(s.now()) {
+		// Any cookie gives a browser its own copy, so a cache should remove those of other programs: see deploy/proxies.
 		r.w.Header().Set("Vary", "Cookie, Accept-Language")
 		return s.sharedPage(r, "", s.locale(r), (*pageRequest).writeEvent)
 	}
@@ -178,7 +180,7 @@ func (s *Server) calendarFile(r *request) error {
 }
 
 func (s *Server) pictureFile(r *request) error {
-	picture, err := r.event.Picture(r.Context(), s.cfg.Client)
+	picture, hash, err := r.event.Picture(r.Context(), s.cfg.Client)
 	if err != nil {
 		return err
 	}
@@ -187,8 +189,8 @@ func (s *Server) pictureFile(r *request) error {
 	if !strings.HasPrefix(kind, "image/") {
 		return apierror.NotFound("picture")
 	}
-	if r.RequestURI == eventinfo.PicturePath(r.event.Spec()) {
-		r.w.Header().Set("Cache-Control", "public, max-age=31536000, immutable")
+	if spec := r.event.Spec(); hash == spec.Details.Picture.Hash && r.RequestURI == eventinfo.PicturePath(spec) {
+		httpcache.Share(r.w.Header(), httpcache.Forever)
 	}
 	return r.bytes(http.StatusOK, kind, picture)
 }

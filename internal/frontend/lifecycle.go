@@ -47,7 +47,9 @@ func New(cfg Config) (*Server, error) {
 		checkout:    checkout.Service{Client: cfg.Client, Payments: cfg.Payments, Vault: cfg.Persons, Now: cfg.Now},
 	}
 	var err error
-	if s.pages, err = page.New(page.Config{Theme: cfg.Theme, Locale: cfg.Locale}); err != nil {
+	if s.pages, err = page.New(
+		page.Config{Theme: cfg.Theme, Locale: cfg.Locale, StaticSuffix: cfg.StaticSuffix},
+	); err != nil {
 		return nil, err
 	}
 	if s.openAPIJSON, err = readOpenAPI(); err != nil {
@@ -81,7 +83,13 @@ func New(cfg Config) (*Server, error) {
 	}
 	s.initLimiters()
 	s.metrics = newMetrics(s)
+	// A proxy that ends TLS forwards the gRPC calls of staff by HTTP/2 without TLS (h2c).
+	var protocols http.Protocols
+	protocols.SetHTTP1(true)
+	protocols.SetHTTP2(true)
+	protocols.SetUnencryptedHTTP2(true)
 	s.http = &http.Server{
+		Protocols:         &protocols,
 		Handler:           s.handler(),
 		TLSConfig:         cfg.TLS,
 		ReadHeaderTimeout: readHeaderTimeout,
@@ -182,9 +190,8 @@ func (s *Server) Open(ctx context.Context) error {
 // is sent.
 func (s *Server) Failed() <-chan error { return s.serveResult }
 
-// Drain shuts the server down gracefully. It refuses new connections, reports "not ready" to load balancers, and closes
-// event streams so that browsers reconnect to another frontend. It then waits until the running requests finish or ctx
-// is cancelled.
+// Drain shuts the server down gracefully; call AnnounceStop first. It refuses new connections, and closes event streams
+// so that browsers reconnect to another frontend. It then waits until the running requests finish or ctx is cancelled.
 func (s *Server) Drain(ctx context.Context) error {
 	s.draining.Store(true)
 	s.events.WakeStreams()

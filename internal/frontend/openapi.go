@@ -7,6 +7,8 @@ import (
 	"net/http"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/holdfast-db/holdfast/internal/frontend/httpcache"
 )
 
 //go:embed openapi.yaml
@@ -22,6 +24,6 @@ func readOpenAPI() ([]byte, error) {
 }
 
 func (s *Server) openAPI(r *request) error {
-	r.w.Header().Set("Cache-Control", "public, max-age=300")
+	httpcache.Share(r.w.Header(), "public, max-age=300")
 	return r.bytes(http.StatusOK, "application/json", s.openAPIJSON)
 }

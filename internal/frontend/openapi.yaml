@@ -83,6 +83,9 @@ paths:
     get:
       operationId: getDraw
       summary: The public record of the draw, from which anyone can compute the order again
+      description: Each phase of a sale has its own draw. This is the record of the latest.
+      parameters:
+        - {name: commitment, in: query, description: "in hex; 404 unless the latest draw has it and is complete", schema: {type: string}}
       responses:
         "200": {description: The record, content: {application/json: {schema: {type: object, required: [format, event, commitment, headers, drawn]}}}}
         "304": {description: The record is the one in If-None-Match}

@@ -1,6 +1,10 @@
 package frontend
 
-import "net/http"
+import (
+	"net/http"
+
+	"github.com/holdfast-db/holdfast/internal/frontend/httpcache"
+)
 
 type keysResponse struct {
 	Keys []keyResponse `json:"keys"`
@@ -29,6 +33,6 @@ func (s *Server) publicKeys(r *request) error {
 			},
 		)
 	}
-	r.w.Header().Set("Cache-Control", "public, max-age=60")
+	httpcache.Share(r.w.Header(), "public, max-age=60")
 	return r.json(http.StatusOK, out)
 }

@@ -384,7 +384,7 @@ func (s *Server) getQueue(r *request) error {
 	if err != nil {
 		return err
 	}
-	r.w.Header().Set("Cache-Control", httpcache.ForOneSecond)
+	httpcache.Share(r.w.Header(), httpcache.ForOneSecond)
 	return r.bytes(http.StatusOK, "application/json", doc.Body)
 }
 

@@ -175,7 +175,7 @@ func (s *Server) sharedPage(
 	if err != nil {
 		return err
 	}
-	r.w.Header().Set("Cache-Control", httpcache.ForOneSecond)
+	httpcache.Share(r.w.Header(), httpcache.ForOneSecond)
 	return r.html(http.StatusOK, response)
 }
 

@@ -33,14 +33,11 @@ func (r *request) json(status int, v any) error {
 	return r.bytes(status, "application/json", append(body, '\n'))
 }
 
-// bytes writes a response. Caches may not keep it unless the handler set Cache-Control.
+// bytes writes a response. Caches may not keep it unless the handler called httpcache.Share.
 func (r *request) bytes(status int, contentType string, body []byte) error {
 	h := r.w.Header()
 	h.Set("Content-Type", contentType)
 	h.Set("Content-Length", strconv.Itoa(len(body)))
-	if h.Get("Cache-Control") == "" {
-		h.Set("Cache-Control", "no-store")
-	}
 	r.w.WriteHeader(status)
 	_, _ = r.w.Write(body) // fails only if the visitor has disconnected
 	return nil

@@ -7,6 +7,8 @@ import (
 
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
+	"github.com/holdfast-db/holdfast/internal/frontend/httpcache"
+	"github.com/holdfast-db/holdfast/internal/frontend/locale"
 	"github.com/holdfast-db/holdfast/internal/frontend/overload"
 	"github.com/holdfast-db/holdfast/internal/frontend/staff"
 )
@@ -124,7 +126,9 @@ func (s *Server) handler() http.Handler {
 		mux.HandleFunc(r.pattern, handler)
 		routesOnly.HandleFunc(r.pattern, handler)
 	}
-	mux.Handle("GET /static/", s.pages.Static())
+	mux.Handle("GET /static/", s.pages.Static(func(r *http.Request) *locale.Locale {
+		return s.locale(&request{Request: r})
+	}))
 	mux.HandleFunc("OPTIONS /api/", s.preflight)
 	mux.HandleFunc("/", s.withMetrics("/", s.guard(overload.Arrival, func(r *request) error {
 		if allowed := allowedMethods(routesOnly, r.Request); allowed != "" {
@@ -197,6 +201,7 @@ func allowedMethods(routesOnly *http.ServeMux, r *http.Request) string {
 // setHeaders sets the headers that all responses have in common.
 func (s *Server) setHeaders(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
+	h.Set("Cache-Control", httpcache.Never)
 	h.Set("X-Content-Type-Options", "nosniff")
 	// The URL of an order page contains a secret token, so it must not reach other sites in the Referer header.
 	h.Set("Referrer-Policy", "same-origin")

@@ -135,3 +135,47 @@ func TestPanicOfAHandlerIsLogged(t *testing.T) {
 	handler := s.withMetrics("/bug", func(http.ResponseWriter, *http.Request) { panic("broken") })
 	handler(httptest.NewRecorder(), httptest.NewRequest("GET", "/bug", nil))
 }
+
+// A stopping frontend fails its health check, and serves everything else until a load balancer can have noticed.
+func TestStopIsAnnouncedToALoadBalancer(t *testing.T) {
+	g := newTestCluster(t, queuedSpec("evening"))
+	alone, checked, b := g.serve(), g.serve(), newBrowser(t)
+	b.get(alone, "/readyz").want(200)
+	alone.AnnounceStop(time.Hour) // returns at once, because nothing checks this frontend
+
+	b.get(checked, "/readyz").want(200)
+	b.get(checked, "/readyz").want(200)
+	announced := make(chan struct{})
+	go func() { defer close(announced); checked.AnnounceStop(time.Hour) }()
+	until(t, "the check fails", func() bool { return b.get(checked, "/readyz").status == 503 })
+	b.join(checked)
+	b.get(checked, "/api/v1/events/evening/stream").want(200)
+	select {
+	case <-announced:
+		t.Error("the frontend did not wait for the load balancer")
+	default:
+	}
+}
+
+func TestHTTP2WithoutTLS(t *testing.T) {
+	s, b := newTestCluster(t, hallSpec("evening")).serve(), newBrowser(t)
+	transport := b.http.Transport.(*http.Transport)
+	transport.Protocols = new(http.Protocols)
+	transport.Protocols.SetUnencryptedHTTP2(true)
+	b.get(s, "/livez").want(200)
+}
+
+func TestPublicURLIsAnOrigin(t *testing.T) {
+	s := newTestCluster(t, hallSpec("evening")).serve()
+	for address, valid := range map[string]bool{
+		"https://tickets.test": true, "http://[::1]:8080/": true, "https://shop.test/tickets": false,
+		"https://shop.test?a": false, "https://ann@shop.test": false, "shop.test": false, "https://": false,
+	} {
+		cfg := s.cfg
+		cfg.PublicURL = address
+		cfg = cfg.withDefaults()
+		if err := cfg.validate(); (err == nil) != valid {
+			t.Errorf("%s: %v", address, err)
+		}
+	}
+}

@@ -112,8 +112,9 @@ type Server struct {
 	cancel      context.CancelFunc
 	handlers    handlerCounter
 	wg          sync.WaitGroup // tracks background goroutines
-	draining    atomic.Bool    // the server is about to stop
-	serveResult chan error     // delivers the error that stopped the HTTP server: see Failed
+	health      healthChecks
+	draining    atomic.Bool // the server is about to stop
+	serveResult chan error  // delivers the error that stopped the HTTP server: see Failed
 }
 
 // handlerCounter counts the running HTTP handlers. On shutdown, the server waits for handlers first and for background

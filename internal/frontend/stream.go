@@ -69,7 +69,6 @@ func (s *Server) streamEvent(r *request) error {
 	defer s.streamUsage.Release(r.address, 1)
 	h := r.w.Header()
 	h.Set("Content-Type", "text/event-stream")
-	h.Set("Cache-Control", "no-store")
 	h.Set("X-Accel-Buffering", "no")
 	r.w.WriteHeader(http.StatusOK)
 	// An open stream does not count toward the limit on requests in flight; streams are limited separately.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"flag"
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -17,6 +18,8 @@ import (
 	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
+
+	"github.com/holdfast-db/holdfast/internal/proxytest"
 )
 
 var (
@@ -32,6 +35,8 @@ var (
 		os.Getenv("HOLDFAST_BINARY"),
 		"holdfast binary: each test starts a cluster with holdfast demo (also HOLDFAST_BINARY)",
 	)
+	proxy = flag.String("proxy", "",
+		"nginx, varnish, haproxy, caddy or traefik: put it in front of two frontends in this process, as of two builds")
 	shots = flag.String(
 		"shots",
 		os.Getenv("HOLDFAST_SHOTS"),
@@ -60,6 +65,10 @@ func TestMain(m *testing.M) {
 		chromedp.DisableGPU,
 		chromedp.Flag("disable-dev-shm-usage", true),
 	)
+	if *proxy != "" {
+		options = append(options, chromedp.Flag("ignore-certificate-errors", true))
+		http.DefaultClient.Transport = proxytest.Transport()
+	}
 	allocator, stopAllocator := chromedp.NewExecAllocator(context.Background(), options...)
 	ctx, stop := chromedp.NewContext(allocator)
 	if err := chromedp.Do(ctx); err != nil {

@@ -52,10 +52,14 @@ func TestPauseOfQueueIsShownLive(t *testing.T) {
 // rush simulates a traffic spike. It requests the event page repeatedly, each time as a new visitor, until the frontend
 // switches to the version of the page that a CDN can cache.
 func rush(t *testing.T, site string) {
-	for range 10_000 {
-		page, err := visitor.New(visitor.Config{Frontends: []string{site}}).Get(t.Context(), "/e/"+*event)
+	inARow := 0
+	for i := range 10_000 { // the query takes each request past a proxy's cache, and so to every frontend
+		page, err := visitor.New(visitor.Config{Frontends: []string{site}}).
+			Get(t.Context(), fmt.Sprintf("/e/%s?visit=%d", *event, i))
 		must(t, err)
-		if page.SharedFor > 0 {
+		if inARow++; page.SharedFor == 0 {
+			inARow = 0
+		} else if inARow == 4 {
 			return
 		}
 	}

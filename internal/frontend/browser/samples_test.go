@@ -34,7 +34,7 @@ func serveSamples(t testing.TB) string {
 		}
 	}
 	mux := http.NewServeMux()
-	mux.Handle("GET /static/", pages.Static())
+	mux.Handle("GET /static/", pages.Static(nil))
 	for _, state := range sample.All() {
 		mux.HandleFunc("GET /state/"+state.Name, func(w http.ResponseWriter, _ *http.Request) { show(w, state.Write) })
 	}
@@ -43,6 +43,7 @@ func serveSamples(t testing.TB) string {
 	})
 	mux.HandleFunc("GET /record", func(w http.ResponseWriter, r *http.Request) {
 		record, _ := drawRecord(r.FormValue("forge"))
+		w.Header().Set("Content-Type", "application/json")
 		if err := json.NewEncoder(w).Encode(record); err != nil {
 			t.Error(err)
 		}

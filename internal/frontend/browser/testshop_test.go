@@ -20,7 +20,7 @@ func testShop(t testing.TB, change func(*eventspec.Spec), provider ...func(*chec
 	if change != nil {
 		change(&spec)
 	}
-	return frontendtest.New(t, spec, provider...)
+	return frontendtest.New(t, *proxy, spec, provider...)
 }
 
 // moonlight returns the spec of a test event. Its sections have several shapes, and one section has no numbered seats.

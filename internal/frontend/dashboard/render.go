@@ -90,7 +90,13 @@ func (req *request) renderStatus(status int, page string, data any) error {
 }
 
 func (d *Dashboard) static(req *request) error {
-	req.w.Header().Set("Cache-Control", "max-age=300")
-	http.ServeFileFS(req.w, req.Request, files, "static/"+req.PathValue("file"))
+	name := "static/" + req.PathValue("file")
+	content, err := files.ReadFile(name)
+	if err != nil {
+		req.w.WriteHeader(http.StatusNotFound)
+		return nil
+	}
+	// The names have no hash, so caches must not keep these files: after an upgrade they would not fit the pages.
+	http.ServeContent(req.w, req.Request, name, time.Time{}, bytes.NewReader(content))
 	return nil
 }

@@ -2,6 +2,7 @@ package eventcache
 
 import (
 	"context"
+	"crypto/sha256"
 	"sync"
 
 	"github.com/holdfast-db/holdfast/client"
@@ -14,20 +15,18 @@ type pictureCache struct {
 	data []byte
 }
 
-// Picture returns the event's image data, or an error of kind holdfast.NotFound if the event has no picture.
-func (e *Event) Picture(ctx context.Context, c *client.Client) ([]byte, error) {
+// Picture returns the event's image data and its SHA-256, or an error of kind holdfast.NotFound if the event has no
+// picture. While the picture is being replaced, the hash may differ from the one in the event's description.
+func (e *Event) Picture(ctx context.Context, c *client.Client) (data []byte, hash [32]byte, err error) {
 	e.picture.mu.Lock()
 	defer e.picture.mu.Unlock()
-	hash := e.Spec().Details.Picture.Hash
-	if e.picture.data != nil && e.picture.hash == hash {
-		return e.picture.data, nil
+	if e.picture.data == nil || e.picture.hash != e.Spec().Details.Picture.Hash {
+		ctx, cancel := context.WithTimeout(ctx, readTimeout)
+		defer cancel()
+		if data, err = c.Picture(ctx, e.Ref, client.AllowStale()); err != nil {
+			return nil, hash, err
+		}
+		e.picture.hash, e.picture.data = sha256.Sum256(data), data
 	}
-	ctx, cancel := context.WithTimeout(ctx, readTimeout)
-	defer cancel()
-	data, err := c.Picture(ctx, e.Ref, client.AllowStale())
-	if err != nil {
-		return nil, err
-	}
-	e.picture.hash, e.picture.data = hash, data
-	return data, nil
+	return e.picture.data, e.picture.hash, nil
 }

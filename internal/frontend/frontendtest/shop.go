@@ -3,10 +3,12 @@
 package frontendtest
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"net"
 	"net/http/httptest"
+	"net/netip"
 	"sync"
 	"testing"
 	"time"
@@ -22,6 +24,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/proxytest"
 	"github.com/holdfast-db/holdfast/internal/testcluster"
 	"github.com/holdfast-db/holdfast/internal/timing"
 )
@@ -35,9 +38,10 @@ type Shop struct {
 	Event    holdfast.EventRef
 	Provider *sandbox.Server
 
-	tb      testing.TB
-	cluster *testcluster.Cluster
-	client  *client.Client
+	tb        testing.TB
+	cluster   *testcluster.Cluster
+	client    *client.Client
+	frontends []*frontend.Server
 
 	mu     sync.Mutex // guards paused
 	paused bool
@@ -45,7 +49,10 @@ type Shop struct {
 
 // New starts a shop that runs until the test ends. Visitors who join the queue are admitted almost at once. The options
 // modify the provider settings that are sent to browsers.
-func New(tb testing.TB, spec eventspec.Spec, options ...func(*checkout.ProviderInfo)) *Shop {
+//
+// proxy is "" for one frontend that browsers reach directly. Otherwise it names a program of package proxytest, which
+// sends requests to two frontends in turn. Their scripts and style sheets differ, like those of two builds.
+func New(tb testing.TB, proxy string, spec eventspec.Spec, options ...func(*checkout.ProviderInfo)) *Shop {
 	tb.Helper()
 	s := &Shop{tb: tb, cluster: testcluster.New(tb, testcluster.Config{})}
 	s.Event, s.client = s.cluster.LoadEvent(spec), s.cluster.Client()
@@ -57,30 +64,59 @@ func New(tb testing.TB, spec eventspec.Spec, options ...func(*checkout.ProviderI
 	tb.Cleanup(func() { cancel(); running.Wait() })
 	running.Go(func() { s.run(ctx) })
 
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	s.must(err)
-	s.URL = "http://" + listener.Addr().String()
 	var secret secretfile.Secret
 	rand.Read(secret[:])
-	server, err := frontend.New(
-		frontend.Config{
-			Name:      "frontendtest",
-			Client:    s.client,
-			Listener:  listener,
-			Secret:    frontend.NewSecrets(secret),
-			PublicURL: s.URL,
-			Persons:   person.NewVault(person.RandomMasterKeys(), plumbing.Of(s.client)),
-			Payments:  s.payments(options),
-		},
-	)
+	cfg := frontend.Config{
+		Client:   s.client,
+		Secret:   frontend.NewSecrets(secret),
+		Persons:  person.NewVault(person.RandomMasterKeys(), plumbing.Of(s.client)),
+		Payments: s.payments(options),
+	}
+	if proxy == "" {
+		s.URL = "http://" + s.serve(cfg)
+		return s
+	}
+	p := proxytest.New(tb)
+	s.URL, cfg.PublicURL = p.URL, p.URL
+	cfg.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")}
+	other := cfg
+	other.StaticSuffix = "\n"
+	p.Start(proxy, [2]string{s.serve(cfg), s.serve(other)})
+	return s
+}
+
+// serve starts a frontend, and returns its host and port.
+func (s *Shop) serve(cfg frontend.Config) string {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	s.must(err)
-	s.must(server.Open(tb.Context()))
-	tb.Cleanup(func() {
+	address := listener.Addr().String()
+	cfg.Name, cfg.Listener, cfg.PublicURL = address, listener, cmp.Or(cfg.PublicURL, "http://"+address)
+	server, err := frontend.New(cfg)
+	s.must(err)
+	s.must(server.Open(s.tb.Context()))
+	s.frontends = append(s.frontends, server)
+	s.tb.Cleanup(func() {
 		if err := server.Close(); err != nil {
-			tb.Error(err)
+			s.tb.Error(err)
 		}
 	})
-	return s
+	return address
+}
+
+// Requests returns how many requests for a route, such as "GET /e/{event}", have reached the frontends.
+func (s *Shop) Requests(route string) (count int) {
+	for _, server := range s.frontends {
+		families, err := server.Metrics().Gather()
+		s.must(err)
+		for _, family := range families {
+			for _, m := range family.GetMetric() {
+				if family.GetName() == "holdfast_frontend_requests_total" && m.GetLabel()[0].GetValue() == route {
+					count += int(m.GetCounter().GetValue())
+				}
+			}
+		}
+	}
+	return count
 }
 
 // The payments method starts the sandbox payment provider on loopback, and returns a checkout.Payments that uses it.

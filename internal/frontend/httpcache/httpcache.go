@@ -12,9 +12,24 @@ import (
 	"time"
 )
 
-// ForOneSecond is the Cache-Control header for responses that change during a sale. A CDN may cache them for one
-// second; browsers must revalidate every time.
-const ForOneSecond = "public, max-age=0, s-maxage=1"
+// Values of the Cache-Control header.
+const (
+	// Never is the default of all responses. Without the header, Varnish stores a response for two minutes.
+	Never = "no-store"
+	// ForOneSecond is for responses that change during a sale. A CDN may cache them for one second; browsers must
+	// revalidate every time. It lacks max-age=0, because HAProxy then stores nothing, whatever s-maxage says.
+	ForOneSecond = "public, s-maxage=1, must-revalidate"
+	// Forever is for an address that contains the hash of the content.
+	Forever = "public, max-age=31536000, immutable"
+)
+
+// Share lets caches give a response to everybody. control is the value of Cache-Control. Pages of any site may read the
+// response, so that it does not vary by Origin: HAProxy cannot store such a response.
+func Share(h http.Header, control string) {
+	h.Set("Cache-Control", control)
+	h.Set("Access-Control-Allow-Origin", "*")
+	h.Set("Access-Control-Expose-Headers", "ETag")
+}
 
 // Body is the content of a response. It does not change, and is safe for concurrent use.
 type Body struct {
@@ -35,7 +50,7 @@ func NewBody(plain []byte) *Body {
 
 // Encode returns the body, gzipped if the request accepts that, and sets the matching headers in h.
 func (b *Body) Encode(h http.Header, r *http.Request) []byte {
-	h.Add("Vary", "Accept-Encoding")
+	h.Set("Vary", "Accept-Encoding")
 	if !acceptsGzip(r.Header.Get("Accept-Encoding")) {
 		return b.Plain
 	}

@@ -25,6 +25,7 @@ const staticPath = "/static/"
 // contains its content hash, so that browsers and caches may keep it forever.
 type assets struct {
 	locale *locale.Locale
+	suffix string            // see Config.StaticSuffix
 	urls   map[string]string // hashed URL of each file, keyed by its plain name
 	served map[string]asset  // keyed by hashed name; one map is shared by all languages
 }
@@ -43,8 +44,8 @@ var commentsAndIndents = regexp.MustCompile(`(?m)^ *(//.*\n)?`)
 // strings.
 func shrink(script []byte) []byte { return commentsAndIndents.ReplaceAll(script, nil) }
 
-func newAssets(themeCSS string, l *locale.Locale, served map[string]asset) (*assets, error) {
-	a := &assets{locale: l, urls: map[string]string{}, served: served}
+func newAssets(themeCSS, suffix string, l *locale.Locale, served map[string]asset) (*assets, error) {
+	a := &assets{locale: l, suffix: suffix, urls: map[string]string{}, served: served}
 	files, err := fs.Glob(staticFiles, "static/*")
 	if err != nil {
 		return nil, err
@@ -86,34 +87,52 @@ func (a *assets) add(name, themeCSS string, depth int) error {
 			return []byte(string(m[1]) + " './" + path.Base(a.urls[string(m[2])]) + "'")
 		})
 	}
+	raw = append(raw, a.suffix...)
 	sum := sha256.Sum256(raw)
 	hashed := strings.TrimSuffix(name, path.Ext(name)) + "-" + hex.EncodeToString(sum[:8]) + path.Ext(name)
 	a.urls[name], a.served[hashed] = staticPath+hashed, asset{mediaType: mediaType, Body: httpcache.NewBody(raw)}
 	return nil
 }
 
-// Static serves the scripts and the style sheet below /static/.
-func (p *Pages) Static() http.Handler { return p.assets[locale.English] }
+// hashedName matches the name under which any build serves a file. Its groups are the parts of the plain name.
+var hashedName = regexp.MustCompile(`^([a-z]+)-[0-9a-f]{16}(\.[a-z]+)$`)
 
-func (a *assets) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if r.Method != http.MethodGet && r.Method != http.MethodHead {
-		w.Header().Set("Allow", "GET, HEAD")
-		http.Error(w, "static files support GET and HEAD only", http.StatusMethodNotAllowed)
-		return
-	}
-	name, ours := strings.CutPrefix(r.URL.Path, staticPath)
-	file, found := a.served[name]
-	if !ours || !found {
-		http.NotFound(w, r)
-		return
-	}
-	h := w.Header()
-	h.Set("Content-Type", file.mediaType)
-	h.Set("Cache-Control", "public, max-age=31536000, immutable")
-	h.Set("X-Content-Type-Options", "nosniff")
-	body := file.Encode(h, r)
-	h.Set("Content-Length", strconv.Itoa(len(body)))
-	if r.Method == http.MethodGet {
-		w.Write(body) // a failed write means that the visitor has disconnected
-	}
+// redirectsMax is how often a browser is redirected in search of another build's file. Browsers give up after 16 to 20.
+const redirectsMax = 10
+
+// Static serves the scripts and the style sheet below /static/. language returns the language of a browser's pages; nil
+// means the default language.
+//
+// During an upgrade, a load balancer sends a page and its scripts to different builds. A request for a file with an
+// unknown hash is therefore redirected, so that it reaches the next frontend. If none has the file, the browser gets
+// this build's version, which caches may not store.
+func (p *Pages) Static(language func(*http.Request) *locale.Locale) http.Handler {
+	served := p.assets[locale.English].served
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		h, name := w.Header(), strings.TrimPrefix(r.URL.Path, staticPath)
+		h.Set("Cache-Control", httpcache.Never)
+		file, found := served[name]
+		if found {
+			httpcache.Share(h, httpcache.Forever)
+		} else if parts := hashedName.FindStringSubmatch(name); parts != nil {
+			if try, _ := strconv.ParseUint(r.FormValue("try"), 10, 8); try < redirectsMax {
+				http.Redirect(w, r, fmt.Sprintf("%s%s?try=%d", staticPath, name, try+1), http.StatusTemporaryRedirect)
+				return
+			}
+			l := p.locale
+			if language != nil {
+				l = language(r)
+			}
+			file, found = served[path.Base(p.assets[l].urls[parts[1]+parts[2]])]
+		}
+		if !found {
+			http.NotFound(w, r)
+			return
+		}
+		h.Set("Content-Type", file.mediaType)
+		h.Set("X-Content-Type-Options", "nosniff")
+		body := file.Encode(h, r)
+		h.Set("Content-Length", strconv.Itoa(len(body)))
+		_, _ = w.Write(body) // fails only if the visitor has disconnected
+	})
 }

@@ -21,6 +21,9 @@ type Config struct {
 	Theme Theme
 	// Locale is the default language for views that do not set one. nil means English.
 	Locale *locale.Locale
+	// StaticSuffix is white space that is appended to every static file. Tests use it to imitate another build, whose
+	// files have other hashes.
+	StaticSuffix string
 }
 
 // Pages renders the pages of the shop. Its methods may be called concurrently.
@@ -53,8 +56,8 @@ func New(c Config) (*Pages, error) {
 		return nil, err
 	}
 	parse := parseStandard
-	if css := theme.css(); css != standardCSS() {
-		parse = func() (*Pages, error) { return parseAll(css) }
+	if css := theme.css(); css != standardCSS() || c.StaticSuffix != "" {
+		parse = func() (*Pages, error) { return parseAll(css, c.StaticSuffix) }
 	}
 	parsed, err := parse()
 	if err != nil {
@@ -71,14 +74,14 @@ func New(c Config) (*Pages, error) {
 func standardCSS() string { return Theme{}.withDefaults().css() }
 
 // parseStandard parses once for all shops with the default colours and fonts. Tests start hundreds of them.
-var parseStandard = sync.OnceValues(func() (*Pages, error) { return parseAll(standardCSS()) })
+var parseStandard = sync.OnceValues(func() (*Pages, error) { return parseAll(standardCSS(), "") })
 
 // parseAll fills in the assets and templates of every language. They never change afterwards.
-func parseAll(themeCSS string) (*Pages, error) {
+func parseAll(themeCSS, suffix string) (*Pages, error) {
 	p := &Pages{assets: map[*locale.Locale]*assets{}, pages: map[*locale.Locale]map[string]*template.Template{}}
 	served := map[string]asset{}
 	for _, l := range locale.All {
-		a, err := newAssets(themeCSS, l, served)
+		a, err := newAssets(themeCSS, suffix, l, served)
 		if err != nil {
 			return nil, err
 		}

@@ -218,7 +218,7 @@ func fetch(t *testing.T, p *Pages, path, encoding string) *httptest.ResponseReco
 	t.Helper()
 	r, w := httptest.NewRequest(http.MethodGet, path, nil), httptest.NewRecorder()
 	r.Header.Set("Accept-Encoding", encoding)
-	p.Static().ServeHTTP(w, r)
+	p.Static(nil).ServeHTTP(w, r)
 	return w
 }
 
@@ -259,6 +259,29 @@ func TestStaticFilesAreCachedForever(t *testing.T) {
 	}
 	if code := fetch(t, p, "/static/../page.go", "").Code; code != http.StatusNotFound {
 		t.Errorf("a path with ..: %d", code)
+	}
+}
+
+// A request for another build's file is redirected until that build answers. If it never does, this build serves its own
+// version.
+func TestFileOfAnotherBuild(t *testing.T) {
+	ours, theirs := newPages(t, Config{}), newPages(t, Config{StaticSuffix: "\n"})
+	address := theirs.assets[locale.English].urls["queue.js"]
+	want, redirects := fetch(t, theirs, address, "").Body.String(), 0
+	got := fetch(t, ours, address, "")
+	for ; got.Code == http.StatusTemporaryRedirect && redirects < 16; redirects++ {
+		address = got.Header().Get("Location")
+		if got.Header().Get("Cache-Control") != "no-store" || fetch(t, theirs, address, "").Body.String() != want {
+			t.Fatalf("redirect %d: %v", redirects, got.Header())
+		}
+		got = fetch(t, ours, address, "")
+	}
+	own := fetch(t, ours, ours.assets[locale.English].urls["queue.js"], "").Body.String()
+	if redirects != redirectsMax || got.Body.String() != own || got.Header().Get("Cache-Control") != "no-store" {
+		t.Errorf("after %d redirects: %d %v", redirects, got.Code, got.Header())
+	}
+	if got := fetch(t, ours, "/static/gone-0123456789abcdef.js?try=10", ""); got.Code != http.StatusNotFound {
+		t.Errorf("a file that this build lacks: %d", got.Code)
 	}
 }
 

@@ -67,7 +67,11 @@ func (s *Service) Forward(w http.ResponseWriter, r *http.Request) error {
 		return errSession
 	}
 	if !strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc") || r.ProtoMajor < 2 {
-		return apierror.New(http.StatusUnsupportedMediaType, "grpc_only", "this address takes gRPC over HTTP/2 only; a proxy must forward it as such")
+		return apierror.New(
+			http.StatusUnsupportedMediaType,
+			"grpc_only",
+			"this address takes gRPC over HTTP/2 only; a proxy must forward it as such",
+		)
 	}
 	members, err := s.members(r.Context())
 	if err != nil {

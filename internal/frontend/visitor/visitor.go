@@ -80,6 +80,7 @@ func (apiErr *APIError) Error() string {
 // retryable reports whether the failure is temporary, so that a retry may succeed.
 func (apiErr *APIError) retryable() bool {
 	return apiErr.Status == http.StatusServiceUnavailable ||
+		apiErr.Status == http.StatusBadGateway || apiErr.Status == http.StatusGatewayTimeout || // from a proxy
 		apiErr.Status == http.StatusTooManyRequests && apiErr.Code == "overloaded"
 }
 

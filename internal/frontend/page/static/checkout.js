@@ -1,5 +1,5 @@
 // The checkout: starts the payment, confirms it with the provider, and polls the server, which asks the provider itself.
-import { $, $$, announce, api, errorMessage, newKey, pause, retryAfter, t } from './live.js';
+import { $, $$, announce, api, errorMessage, newKey, pause, retryAfter, t, undecided } from './live.js';
 
 const root = $('#checkout'), data = root?.dataset, hold = data && `/api/v1/holds/${data.hold}`;
 const form = $('#pay'), direct = $('#pay-again'), secret = direct?.elements.client_secret.value;
@@ -35,7 +35,7 @@ async function start() {
   const answers = Object.fromEntries([...new FormData(form)].filter(([name]) => name.startsWith('answers.')).map(([name, value]) => [name.slice(8), value]));
   const r = await api('POST', `${hold}/checkout`, { mail: f.mail.value, name: f.name.value, promo: f.promo.value, answers }, idempotencyKey ||= newKey());
   if (!r.ok) {
-    if (r.status) idempotencyKey = null; // the server has decided: the next press of Pay is a new request
+    if (!undecided(r)) idempotencyKey = null; // the server has decided: the next press of Pay is a new request
     const field = f[r.body.error?.field];
     field?.setAttribute?.('aria-invalid', 'true');
     field?.focus?.();

@@ -1,6 +1,6 @@
 // Repeats the draw of the queue order in the visitor's browser, from the published record (package fsm/draw does the same).
 import { verifyRound } from './quicknet.js';
-import { $, count, el, t } from './live.js';
+import { $, api, count, el, errorMessage, t } from './live.js';
 import { bytes, computePosition, hmac, join } from './outlook.js';
 
 const hex = b => [...b].map(x => x.toString(16).padStart(2, '0')).join('');
@@ -46,7 +46,9 @@ async function verifyInclusion(r, number, key, path) {
 }
 
 async function verify(data, report) {
-  const r = await (await fetch($('#record').href)).json(), secret = bytes(r.secret || '');
+  const answer = await api('GET', $('#record').href);
+  if (!answer.ok) throw new Error(errorMessage(answer).replace(/\.$/, ''));
+  const r = answer.body, secret = bytes(r.secret || '');
   const own = data.key && { number: Number(data.number), path: data.path ? data.path.split(',') : [] };
   await report(t('This page supports the format of the data'), r.format === 1 && r.drawn);
   await report(t('The secret number matches the commitment from before anyone joined'),

@@ -29,7 +29,8 @@ export function announce(text) {
 // newKey makes an Idempotency-Key. crypto.randomUUID exists on https pages only.
 export const newKey = () => [...crypto.getRandomValues(new Uint8Array(16))].map(b => b.toString(16).padStart(2, '0')).join('');
 
-// api sends a request and returns {ok, status, body}. Status 0 means that no response arrived.
+// api sends a request and returns {ok, status, body}. Status 0 means that no response of a frontend arrived, so the
+// request may have taken effect. That includes a proxy's own 502, 503 or 504.
 export async function api(method, path, body, idempotencyKey) {
   const headers = { Accept: 'application/json', 'X-CSRF-Token': $('meta[name=csrf]').content };
   if (body) headers['Content-Type'] = 'application/json';
@@ -37,11 +38,14 @@ export async function api(method, path, body, idempotencyKey) {
   try {
     const r = await fetch(path, { method, headers, body: body && JSON.stringify(body) });
     const parsed = (r.headers.get('Content-Type') || '').includes('json') ? await r.json() : {};
-    return { ok: r.ok, status: r.status, body: parsed };
+    return { ok: r.ok, status: r.status >= 500 && !parsed.error?.code ? 0 : r.status, body: parsed };
   } catch {
     return { ok: false, status: 0, body: {} };
   }
 }
+
+// undecided reports whether a failed request may have taken effect. If so, repeat it with the same Idempotency-Key.
+export const undecided = r => !r.status || r.status >= 500;
 
 // errorMessage is the text that the buyer sees after a failed request.
 export const errorMessage = r => r.body.error?.message

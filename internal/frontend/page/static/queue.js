@@ -139,5 +139,6 @@ setInterval(() => {
   if (note && s < 60) note.textContent = t('Updated {time} ago.', { time: plural(s, 'second', 'seconds') });
 }, 1000);
 addEventListener('visibilitychange', () => { if (!document.hidden && Date.now() - updated > 5000) wait(Math.random() * 500); });
+document.documentElement.classList.add('polling'); // hides the warning that this script has not started
 readEntry();
 wait(me ? 500 : Number(root()?.dataset.poll) || 2000);

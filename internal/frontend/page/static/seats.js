@@ -1,6 +1,6 @@
 // The seat map: draws the hall, or one section, as SVG and updates it from the event stream. A click reserves a seat, arrow keys
 // move between seats. Each state and each price category has its own shape and label, not only a colour.
-import { $, $$, announce, api, count, countDown, el, errorMessage, jitter, money, newKey, pause, retryAfter, t } from './live.js';
+import { $, $$, announce, api, count, countDown, el, errorMessage, jitter, money, newKey, pause, retryAfter, t, undecided } from './live.js';
 
 const root = $('#seats'), base = `/api/v1/events/${root.dataset.event}`, perHold = Number(root.dataset.perHold) || 64;
 const FREE = 0, HELD = 1, SOLD = 3, PITCH = 34, UNIT = PITCH / 25, MARGIN = 48, SEATS_AT_ONCE = 3000;
@@ -270,7 +270,7 @@ async function reserve(wanted, changed) {
   if (body && ($('#best-accessible')?.checked || [...mine].some(isAccessible))) body.accessible = true;
   if (body && $('#best-code')?.value) body.code = $('#best-code').value;
   let r = await api(method, path, body, id);
-  if (!r.status || r.body.error?.code === 'outcome_unknown') {
+  if (undecided(r)) {
     await pause(800);
     r = await api(method, path, body, id); // the same Idempotency-Key: the request takes effect once
   }

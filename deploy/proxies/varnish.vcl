@@ -1,0 +1,50 @@
+# holdfast behind Varnish 7.1 or later. Copy it to /etc/varnish/default.vcl, and start varnishd with -a 127.0.0.1:6081.
+# Varnish has neither TLS nor gRPC, so run HAProxy with varnish-haproxy.cfg in front of it. See docs/proxies.md.
+vcl 4.1;
+
+import directors;
+
+probe default {
+    .url = "/readyz";
+    .interval = 1s;
+    .window = 2;
+    .threshold = 1;
+    .initial = 1;
+}
+
+backend f1 { .host = "10.0.0.11:8080"; .connect_timeout = 2s; }
+backend f2 { .host = "10.0.0.12:8080"; .connect_timeout = 2s; }
+
+sub vcl_init {
+    new frontends = directors.round_robin();
+    frontends.add_backend(f1);
+    frontends.add_backend(f2);
+}
+
+sub vcl_recv {
+    set req.backend_hint = frontends.backend();
+    # HAProxy has set the visitor's address, and Varnish has added HAProxy's.
+    set req.http.X-Forwarded-For = regsub(req.http.X-Forwarded-For, ",.*", "");
+    if (req.method != "GET" && req.method != "HEAD") {
+        return (pass);
+    }
+    # These are the same for all visitors. In a rush, so is the event's page for those without a cookie of holdfast.
+    if (req.url ~ "^/(static/|(e/[^/]+/(queue/shared|picture)|api/v1/events/[^/]+/(queue|seats|map|draw))(\?|$))" ||
+        req.url ~ "^/e/[^/?]+(\?|$)" && req.http.Cookie !~ "hf_") {
+        unset req.http.Cookie;
+        unset req.http.Authorization;
+        return (hash);
+    }
+    return (pass);
+}
+
+sub vcl_backend_response {
+    set beresp.grace = 0s; # by default, an expired copy is served for ten more seconds
+}
+
+# Ask the next frontend if one has crashed. Other methods are not repeated, because they may have taken effect.
+sub vcl_backend_error {
+    if (bereq.method == "GET" && bereq.retries < 2) {
+        return (retry);
+    }
+}
