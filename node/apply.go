@@ -42,6 +42,8 @@ type applier struct {
 	machine machine
 	term    uint64 // term of the last applied entry
 
+	configurationIndex atomic.Uint64 // index of the last applied change of members; see group.configuration
+
 	progress applyProgress // wakes goroutines that wait for more entries to be applied
 
 	haltErr atomic.Pointer[holdfast.Error] // why the shard was halted; nil while it is running
@@ -62,7 +64,9 @@ func (a *applier) Apply(l *raft.Log) any { return a.ApplyBatch([]*raft.Log{l})[0
 func (a *applier) ApplyBatch(logs []*raft.Log) []any {
 	for _, l := range logs {
 		switch {
-		case l.Type != raft.LogCommand: // skip Raft's own entries, such as membership changes
+		case l.Type == raft.LogConfiguration:
+			a.configurationIndex.Store(l.Index)
+		case l.Type != raft.LogCommand: // skip Raft's other entries
 		case a.haltErr.Load() == nil:
 			a.apply(l)
 		default: // the shard has halted: discard the entry

@@ -96,6 +96,8 @@ func (g *group) addLearners(ctx context.Context) {
 		// Append the node's id to its address, because Raft requires unique addresses. If the new node replaces an old
 		// one, the old one may still be a member with the same address.
 		address := raft.ServerAddress(peer.Address + transport.AddressSeparator + peer.ID)
+		// The change names no configuration index: adding a learner is right whoever else is a member, and does not take
+		// the vote of a node that has one by now.
 		if err := g.awaitFuture(ctx, g.raft.AddNonvoter(raft.ServerID(peer.ID), address, 0, 0)); err != nil {
 			g.log.Warn("could not add the node", "shard", uint32(g.shard), "peer", peer.ID, "error", err)
 		}

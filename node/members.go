@@ -21,7 +21,7 @@ const caughtUpLagMax = 500
 // ChangeMember promotes, demotes or removes a member of a shard, and waits until the change is committed. It is
 // idempotent and must be called on the shard's leader. If the leader itself is to be demoted or removed, it only hands
 // over leadership, and the caller must repeat the call on the new leader. A change that would leave the shard without a
-// working majority is refused.
+// working majority is refused: as holdfast.Unavailable if members only have to catch up, else as holdfast.Invalid.
 func (n *Node) ChangeMember(ctx context.Context, shard holdfast.ShardID, change MemberChange, id string) error {
 	g, err := n.group(shard)
 	if err != nil {
@@ -53,7 +53,10 @@ func (g *group) changeMember(ctx context.Context, c changeRequest) error {
 	if err := c.ctx.Err(); err != nil {
 		return err
 	}
-	servers := g.servers()
+	servers, index, err := g.configuration()
+	if err != nil {
+		return err
+	}
 	i := slices.IndexFunc(servers, func(s raft.Server) bool { return s.ID == c.id })
 	if i < 0 {
 		if c.change == Remove {
@@ -84,15 +87,33 @@ func (g *group) changeMember(ctx context.Context, c changeRequest) error {
 	g.log.Info("changing a member", "shard", uint32(g.shard), "peer", string(c.id), "change", c.change)
 	switch c.change {
 	case Promote:
-		return g.awaitChange(ctx, g.raft.AddVoter(server.ID, server.Address, 0, 0))
+		return g.awaitChange(ctx, g.raft.AddVoter(server.ID, server.Address, index, 0))
 	case Demote:
-		return g.awaitChange(ctx, g.raft.DemoteVoter(server.ID, 0, 0))
+		return g.awaitChange(ctx, g.raft.DemoteVoter(server.ID, index, 0))
 	}
 	if g.tasks.removedAt == nil {
 		g.tasks.removedAt = map[raft.ServerID]time.Time{}
 	}
 	g.tasks.removedAt[server.ID] = time.Now()
-	return g.awaitChange(ctx, g.raft.RemoveServer(server.ID, 0, 0))
+	return g.awaitChange(ctx, g.raft.RemoveServer(server.ID, index, 0))
+}
+
+// configuration returns the members, and the log index of their last change. Raft refuses a change that names an
+// outdated index, so a decision cannot take effect on other members than it was made for. That could happen if this
+// node loses and regains the leadership in between.
+//
+// The Raft library reports the index as 0, so it comes from the applied entries and the latest snapshot. It is read
+// before the members, and can only be too low.
+func (g *group) configuration() (servers []raft.Server, index uint64, err error) {
+	index = g.applier.configurationIndex.Load()
+	snapshots, err := g.stores.Snapshots.List()
+	if err != nil {
+		return nil, 0, g.unavailableError("the members cannot be read; nothing was changed", err)
+	}
+	if len(snapshots) > 0 {
+		index = max(index, snapshots[0].ConfigurationIndex)
+	}
+	return g.servers(), index, nil
 }
 
 func (g *group) awaitChange(ctx context.Context, f raft.Future) error {
@@ -104,9 +125,10 @@ func (g *group) awaitChange(ctx context.Context, f raft.Future) error {
 
 // checkChange refuses a change that would leave too few reachable, caught-up voters.
 func (g *group) checkChange(servers []raft.Server, member raft.Server, change MemberChange) error {
+	kind := holdfast.Unavailable // the client tries again
 	refuse := func(format string, args ...any) error {
 		return &holdfast.Error{
-			Kind:    holdfast.Invalid,
+			Kind:    kind,
 			Shard:   g.shard,
 			Message: fmt.Sprintf(format, args...) + "; nothing was changed",
 		}
@@ -117,7 +139,7 @@ func (g *group) checkChange(servers []raft.Server, member raft.Server, change Me
 	if peer, known := g.peers.ByID(member.ID); change == Promote && known && peer.PersonKeysMissing {
 		return refuse("%s has not copied the keys to personal data yet", member.ID)
 	}
-	voters, healthy := 0, 0
+	voters, healthy, answering := 0, 0, 0
 	for _, s := range servers {
 		voter := s.Suffrage == raft.Voter
 		if s.ID == member.ID {
@@ -130,8 +152,16 @@ func (g *group) checkChange(servers []raft.Server, member raft.Server, change Me
 		if g.hasCaughtUp(s.ID) {
 			healthy++
 		}
+		if peer, known := g.peers.ByID(s.ID); g.hasCaughtUp(s.ID) || known && peer.Reachable(g.timing.PeerPoll) {
+			answering++
+		}
 	}
 	if needed := voters/2 + 1; healthy < needed {
+		// A new leader may not have heard from every member yet.
+		settled := g.tasks.servingSince != 0 && g.clock.Monotonic()-g.tasks.servingSince > 2*g.timing.PeerPoll
+		if answering < needed && settled {
+			kind = holdfast.Invalid
+		}
 		return refuse(
 			"shard %d would have %d voters, of which %d answer and have caught up, but %d are needed",
 			g.shard,

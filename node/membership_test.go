@@ -1,10 +1,13 @@
 package node_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -178,7 +181,7 @@ func TestChangesThatWouldStopSalesAreRefused(t *testing.T) {
 		away, other := (leader+1)%3, (leader+2)%3
 		gone, follower := c.nodes[away].Status().ID, c.nodes[other].Status().ID
 		c.kill(away)
-		time.Sleep(3 * time.Second)
+		time.Sleep(6 * time.Second) // until then it might only be slow, and the refusal says to try again
 		for _, change := range []node.MemberChange{node.Demote, node.Remove} {
 			if err := c.nodes[leader].ChangeMember(
 				t.Context(),
@@ -204,6 +207,95 @@ func TestChangesThatWouldStopSalesAreRefused(t *testing.T) {
 		if err := c.nodes[leader].ChangeMember(t.Context(), shard, node.Remove, gone); err != nil {
 			t.Errorf("the silent member cannot be removed: %v", err)
 		}
+	})
+}
+
+// A learner that answers will soon have caught up, so its promotion must be refused in a way that clients retry.
+func TestEarlyPromotionIsNotInvalid(t *testing.T) {
+	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
+		leader := c.awaitLeader(1)
+		wiped := (leader + 1) % 3
+		c.wipe(wiped)
+		c.net.Set(name(leader), name(wiped), memcluster.Link{PerKiB: 300 * time.Millisecond})
+		early := 0
+		c.await("the promotion succeeds", func() bool {
+			err := c.nodes[c.awaitLeader(1)].ChangeMember(t.Context(), 1, node.Promote, c.nodes[wiped].Status().ID)
+			if errors.Is(err, holdfast.Invalid) {
+				t.Fatal(err)
+			} else if errors.Is(err, holdfast.Unavailable) {
+				early++
+			}
+			return err == nil
+		})
+		if early == 0 {
+			t.Error("the learner was never behind")
+		}
+	})
+}
+
+// stallingLog blocks the first goroutine that logs a change of members, as a full pipe would, for half a minute.
+type stallingLog struct {
+	slog.Handler
+	armed *atomic.Bool
+}
+
+func (l stallingLog) Enabled(context.Context, slog.Level) bool { return true }
+func (l stallingLog) WithAttrs([]slog.Attr) slog.Handler       { return l }
+
+func (l stallingLog) Handle(_ context.Context, r slog.Record) error {
+	if r.Message == "changing a member" && l.armed.CompareAndSwap(true, false) {
+		time.Sleep(30 * time.Second)
+	}
+	return nil
+}
+
+// Of four voters one is dead, so one more may lose its vote, but not two. The leader decides on the first demotion and
+// stalls. Another leader makes the second. When the first leads again, its decision is outdated.
+func TestTwoChangesDecidedOnTheSameReading(t *testing.T) {
+	log := stallingLog{slog.DiscardHandler, &atomic.Bool{}}
+	cfg := node.Config{Logger: slog.New(log), Timing: node.Timing{RebalanceInterval: time.Hour}}
+	inCluster(t, 4, cfg, func(t *testing.T, c *cluster) {
+		const shard = holdfast.ShardID(1)
+		first := c.awaitLeader(shard)
+		second, third, dead := (first+1)%4, (first+2)%4, (first+3)%4
+		lead := func(i int) {
+			time.Sleep(time.Second) // until all have the same log
+			must(t, c.nodes[i].Campaign(shard))
+			c.await(name(i)+" leads", func() bool { return c.leader(shard) == i })
+			time.Sleep(time.Second)
+		}
+		demote := func(on, member int) error {
+			return c.nodes[on].ChangeMember(t.Context(), shard, node.Demote, c.nodes[member].Status().ID)
+		}
+		c.kill(dead)
+		time.Sleep(3 * time.Second)
+		log.armed.Store(true)
+		outdated := make(chan error, 1)
+		go func() { outdated <- demote(first, second) }()
+		lead(second)
+		must(t, demote(second, third))
+		lead(first)
+		if err := <-outdated; !errors.Is(err, holdfast.Unavailable) {
+			t.Errorf("the outdated change: %v", err)
+		}
+		if voters := c.voters(shard); len(voters) != 3 {
+			t.Errorf("the voters are %v", voters)
+		}
+	})
+}
+
+// After a restart from a snapshot, the index of the last change of members is no longer in the log.
+func TestMembersChangeAfterASnapshot(t *testing.T) {
+	inCluster(t, 3, node.Config{SnapshotEntries: 20}, func(t *testing.T, c *cluster) {
+		id := c.nodes[2].Status().ID
+		c.change(node.Demote, id)
+		for i := range 40 {
+			c.event(fmt.Sprint("more-", i), 1, eventspec.HoldRules{})
+		}
+		time.Sleep(5 * time.Second)
+		c.killAll()
+		c.openAll()
+		c.change(node.Promote, id)
 	})
 }
 

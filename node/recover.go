@@ -41,15 +41,20 @@ func Recover(ctx context.Context, cfg Config, acceptLoss bool) (shards []Recover
 	if n.storage.Identity().Cluster == "" {
 		return nil, invalid("data-dir", "this node belongs to no cluster, so there is nothing to recover")
 	}
-	for _, s := range n.shards() {
-		recovered, err := n.recoverShard(s, acceptLoss)
+	for _, s := range n.shards() { // read all shards before the first is changed
+		recovered, err := n.recoverShard(s, false)
 		if err != nil {
-			return shards, fmt.Errorf("shard %d: %w", s.id, err)
+			return shards, fmt.Errorf("shard %d: %w; nothing was changed", s.id, err)
 		}
 		shards = append(shards, recovered)
 	}
 	if !acceptLoss {
 		return shards, nil
+	}
+	for _, s := range n.shards() {
+		if _, err := n.recoverShard(s, true); err != nil {
+			return shards, fmt.Errorf("shard %d: %w", s.id, err)
+		}
 	}
 	return shards, n.storage.UpdateIdentity(
 		func(id *storage.Identity) { id.RestoreEpoch, id.Founders = n.restoreEpoch, nil },

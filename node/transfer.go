@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
 	"sync"
@@ -252,17 +253,19 @@ func (g *group) transferIfUnhealthy(ctx context.Context, now time.Duration) {
 		return
 	}
 	others, why := g.fasterVoters(), "this node's disk is slow"
+	level := slog.LevelWarn
 	switch {
 	case g.storage.DiskLow():
 		others, why = g.healthyVoters(), "this node is short of disk space"
 	case g.peers.Self().Draining:
 		others, why = g.healthyVoters(), "an operator drains this node"
+		level = slog.LevelInfo
 	}
 	if len(others) == 0 {
 		return
 	}
 	tasks.lastTransferAt = max(now, 1)
-	g.log.Warn("transferring leadership away", "shard", uint32(g.shard), "reason", why)
+	g.log.Log(ctx, level, "transferring leadership away", "shard", uint32(g.shard), "reason", why)
 	if err := g.transferLeadership(ctx, others...); err != nil {
 		g.log.Warn("leadership stayed", "shard", uint32(g.shard), "error", err)
 	}

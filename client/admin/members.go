@@ -33,31 +33,28 @@ const (
 )
 
 // ChangeMember promotes, demotes or removes the member with this id, in one shard after another. A shard refuses a
-// change that would leave it without a working majority. Shards that were already changed are not rolled back. It is
-// safe to repeat the call.
+// change that would leave it without a working majority. While members are catching up, the call waits, up to its timeout.
+// Shards that were already changed are not rolled back. It is safe to repeat the call.
 func (c *Client) ChangeMember(ctx context.Context, change MemberChange, id string) error {
 	const op = "change member"
-	routes, err := c.Routes(ctx)
-	if err != nil {
-		return conn.WithOp(op, err)
-	}
-	for _, shard := range routes.GetShards() {
-		_, err := conn.Read(
-			ctx,
-			c.conn(),
-			op,
-			holdfast.ShardID(shard.GetShard()),
-			nil,
+	// The list is read again for each shard, so that a shard which is added meanwhile is changed too.
+	for shard := holdfast.Directory; ; shard++ {
+		routes, err := c.Routes(ctx)
+		if err != nil {
+			return conn.WithOp(op, err)
+		}
+		if int(shard) >= len(routes.GetShards()) {
+			return nil
+		}
+		_, err = conn.Read(ctx, c.conn(), op, shard, nil,
 			func(ctx context.Context, cc *grpc.ClientConn, _ api.Consistency) (*api.ChangeMemberResponse, error) {
 				return api.NewClusterClient(cc).
-					ChangeMember(ctx, &api.ChangeMemberRequest{Shard: shard.GetShard(), Change: uint32(change), Id: id})
-			},
-		)
+					ChangeMember(ctx, &api.ChangeMemberRequest{Shard: uint32(shard), Change: uint32(change), Id: id})
+			})
 		if err != nil {
 			return err
 		}
 	}
-	return nil
 }
 
 // Drain makes the member at the given address hand over the leadership of all its shards, so that it can be stopped

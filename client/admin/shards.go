@@ -2,6 +2,7 @@ package admin
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/conn"
+	"github.com/holdfast-db/holdfast/internal/timing"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
@@ -31,44 +33,55 @@ func (c *Client) TransferLeadership(ctx context.Context, shard holdfast.ShardID,
 }
 
 // AddShard adds a shard to the cluster, waits until it accepts commands, and returns its number. The new shard has the
-// same voting members as the directory (shard 0), all of which must be reachable and up to date. AddShard is not
+// same voting members as the directory (shard 0), and waits for all of them to be up to date. AddShard is not
 // idempotent: a retry after a holdfast.Unknown error may add a second shard.
 func (c *Client) AddShard(ctx context.Context) (holdfast.ShardID, error) {
 	const op = "add shard"
-	routes, err := c.Routes(ctx)
+	deadline := c.conn().Deadline(ctx)
+	add, err := c.nextShard(ctx)
+	for errors.Is(err, holdfast.Unavailable) && time.Until(deadline) > time.Second && ctx.Err() == nil {
+		timing.Sleep(ctx, 200*time.Millisecond)
+		add, err = c.nextShard(ctx)
+	}
 	if err != nil {
 		return 0, conn.WithOp(op, err)
-	}
-	status, err := c.Status(ctx, routes.GetShards()[holdfast.Directory].GetLeaderAddress())
-	if err != nil {
-		return 0, conn.WithOp(op, err)
-	}
-	add, dir := &command.AddShard{
-		Shard: holdfast.ShardID(len(routes.GetShards())),
-	}, status.GetShards()[holdfast.Directory]
-	if add.Shard > holdfast.ShardsMax {
-		return 0, conn.WithOp(
-			op,
-			conn.Invalid("shards", "the cluster has %d, which is the maximum; nothing was changed", holdfast.ShardsMax),
-		)
-	}
-	for _, id := range dir.GetVoters() {
-		i := slices.IndexFunc(status.GetMembers(), func(m *api.Member) bool { return m.GetId() == id })
-		if i < 0 || !slices.Contains(dir.GetHealthyVoters(), id) {
-			return 0, conn.WithOp(
-				op,
-				&holdfast.Error{
-					Kind:    holdfast.Unavailable,
-					Message: id + " does not answer or has not caught up; nothing was changed: see holdfast cluster health",
-				},
-			)
-		}
-		add.Members = append(add.Members, command.ShardMember{ID: id, Address: status.GetMembers()[i].GetRaftAddress()})
 	}
 	if _, err := c.conn().SubmitToShard(ctx, op, holdfast.Directory, add); err != nil {
 		return 0, err
 	}
 	return add.Shard, c.copyRestoreEpoch(ctx, add.Shard)
+}
+
+// nextShard returns the command that adds a shard with the directory's voters.
+func (c *Client) nextShard(ctx context.Context) (*command.AddShard, error) {
+	routes, err := c.Routes(ctx)
+	if err != nil {
+		return nil, err
+	}
+	status, err := c.Status(ctx, routes.GetShards()[holdfast.Directory].GetLeaderAddress())
+	if err != nil {
+		return nil, err
+	}
+	add := &command.AddShard{Shard: holdfast.ShardID(len(routes.GetShards()))}
+	if add.Shard > holdfast.ShardsMax {
+		return nil, conn.Invalid(
+			"shards",
+			"the cluster has %d, which is the maximum; nothing was changed",
+			holdfast.ShardsMax,
+		)
+	}
+	dir := status.GetShards()[holdfast.Directory]
+	for _, id := range dir.GetVoters() {
+		i := slices.IndexFunc(status.GetMembers(), func(m *api.Member) bool { return m.GetId() == id })
+		if i < 0 || !slices.Contains(dir.GetHealthyVoters(), id) {
+			return nil, &holdfast.Error{
+				Kind:    holdfast.Unavailable,
+				Message: id + " does not answer or has not caught up; nothing was changed: see holdfast cluster health",
+			}
+		}
+		add.Members = append(add.Members, command.ShardMember{ID: id, Address: status.GetMembers()[i].GetRaftAddress()})
+	}
+	return add, nil
 }
 
 // Shards returns the sorted ids of the shards that can store events, which excludes shard 0.

@@ -29,11 +29,12 @@ Certificates of step-ca, cert-manager or SPIRE work as well; see docs/security.m
 
 // certificateOutput is one certificate, as "ca issue" and "ca list" print it.
 type certificateOutput struct {
-	Serial  string    `json:"serial"`
-	Name    string    `json:"name"`
-	Expires time.Time `json:"expires_at"`
-	Revoked bool      `json:"revoked"`
-	Dir     string    `json:"dir,omitempty"`
+	Serial  string               `json:"serial"`
+	Name    string               `json:"name"`
+	Expires time.Time            `json:"expires_at"`
+	Revoked bool                 `json:"revoked"`
+	Key     authority.SigningKey `json:"signing_key"`
+	Dir     string               `json:"dir,omitempty"`
 }
 
 type certificateList struct {
@@ -41,9 +42,9 @@ type certificateList struct {
 }
 
 func (l certificateList) Table(w io.Writer) {
-	console.Row(w, "NAME", "EXPIRES", "REVOKED", "SERIAL")
+	console.Row(w, "NAME", "EXPIRES", "REVOKED", "SIGNING KEY", "SERIAL")
 	for _, c := range l.Certificates {
-		console.Row(w, c.Name, c.Expires.Format(time.DateTime), console.YesNo(c.Revoked), c.Serial)
+		console.Row(w, c.Name, c.Expires.Format(time.DateTime), console.YesNo(c.Revoked), c.Key, c.Serial)
 	}
 }
 
@@ -85,12 +86,12 @@ Running programs read their folder again when it changes: to renew a certificate
 		Example: "  holdfast ca issue member n1\n  holdfast ca issue operator anna --days 7",
 		Args:    cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			authority, err := authority.Open(*dir)
+			ca, err := authority.Open(*dir)
 			if err != nil {
 				return err
 			}
 			out = cmp.Or(out, filepath.Join(*dir, args[0]+"-"+args[1]))
-			cert, err := authority.Issue(identity.Role(args[0]), args[1], out, time.Duration(days)*24*time.Hour)
+			cert, err := ca.Issue(identity.Role(args[0]), args[1], out, time.Duration(days)*24*time.Hour)
 			if err != nil {
 				return console.Usage(cmd, "%v", err)
 			}
@@ -101,6 +102,7 @@ Running programs read their folder again when it changes: to renew a certificate
 							Serial:  cert.SerialNumber.Text(16),
 							Name:    cert.URIs[0].String(),
 							Expires: cert.NotAfter.UTC(),
+							Key:     authority.CurrentKey,
 							Dir:     out,
 						},
 					},
@@ -131,7 +133,13 @@ func (a *app) caList(dir *string) *cobra.Command {
 			for _, c := range issued {
 				list.Certificates = append(
 					list.Certificates,
-					certificateOutput{Serial: c.Serial, Name: c.Name, Expires: c.Expires, Revoked: c.Revoked},
+					certificateOutput{
+						Serial:  c.Serial,
+						Name:    c.Name,
+						Expires: c.Expires,
+						Revoked: c.Revoked,
+						Key:     c.Key,
+					},
 				)
 			}
 			return a.Print(list)
@@ -151,6 +159,19 @@ program: within two seconds, each closes the connections of the revoked program 
 			if err != nil {
 				return err
 			}
+			issued, err := authority.List()
+			if err != nil {
+				return err
+			}
+			for _, c := range issued {
+				if strings.EqualFold(c.Serial, strings.TrimLeft(args[0], "0")) {
+					a.Progress(
+						"revoking the certificate of %s, which expires %s",
+						c.Name,
+						c.Expires.Format(time.DateOnly),
+					)
+				}
+			}
 			if err := authority.Revoke(args[0]); err != nil {
 				return console.Usage(cmd, "%v", err)
 			}
@@ -164,16 +185,28 @@ program: within two seconds, each closes the connections of the revoked program 
 }
 
 func (a *app) caRotate(dir *string) *cobra.Command {
-	return &cobra.Command{
+	var yes bool
+	c := &cobra.Command{
 		Use:   "rotate",
 		Short: "Replace the key of the authority, in three steps",
 		Long: `Replace the key of the authority, in three steps. Each call does the next step, and says what every program needs before
-the call after it. Sales go on meanwhile.`,
+the call after it. Sales go on meanwhile. The third step deletes the old key, and is refused while a program has a valid
+certificate of that key only.`,
 		Args: cobra.NoArgs,
-		RunE: func(*cobra.Command, []string) error {
+		RunE: func(cmd *cobra.Command, _ []string) error {
 			authority, err := authority.Open(*dir)
 			if err != nil {
 				return err
+			}
+			stranded, err := authority.Stranded()
+			if err != nil {
+				return err
+			}
+			if names := strings.Join(stranded, ", "); names != "" && !yes {
+				return console.Usage(cmd, "step 3 deletes the old key, which would lock out %s; nothing was changed: "+
+					"issue these certificates again or revoke them, or add --yes", names)
+			} else if names != "" {
+				a.Progress("locking out %s", names)
 			}
 			step, err := authority.Rotate()
 			if err != nil {
@@ -188,4 +221,6 @@ the call after it. Sales go on meanwhile.`,
 			return nil
 		},
 	}
+	c.Flags().BoolVar(&yes, "yes", false, "delete the old key although programs have no certificate of the new one")
+	return c
 }

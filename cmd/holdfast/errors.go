@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -175,6 +176,16 @@ func (a *app) describeError(err error) errorOutput {
 var retryableOutcomes = map[holdfast.Outcome]bool{
 	holdfast.DedupTableFull: true, holdfast.EventPaused: true, holdfast.EventNotOpen: true,
 	holdfast.SeatHeld: true, holdfast.SeatInPayment: true, holdfast.NotEnough: true, holdfast.PaymentsPaused: true,
+}
+
+// reportError prints the error that ends a command. A server that logs JSON makes it the last line of its log.
+func (a *app) reportError(cmd *cobra.Command, err error) {
+	if format := cmd.Flags().Lookup("log-format"); format == nil || format.Value.String() != "json" {
+		a.printError(err)
+		return
+	}
+	e := a.describeError(err)
+	slog.New(slog.NewJSONHandler(a.Err, nil)).Error("exiting", "error", e.Message, "code", e.Code, "hint", e.Hint)
 }
 
 // printError prints an error on stderr: as text, or as one JSON document.

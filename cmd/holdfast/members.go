@@ -1,7 +1,7 @@
 package main
 
 import (
-	"fmt"
+	"errors"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -18,12 +18,18 @@ func (a *app) clusterMembers() *cobra.Command {
 		Use:   "members",
 		Short: "Show and change the members of a cluster, also during a sale",
 		Long: `Show and change the members of a cluster, also during a sale. A member is a voter or a learner in every shard. Learners
-receive everything, but do not count for the majority. A change after which a shard could not sell is refused.`,
+receive everything, but do not count for the majority. A change after which a shard could not sell is refused.
+
+NAME is a member's name, or its id from "members list". A name that fits two members is refused.`,
 	}
-	c.AddCommand(a.membersList(), a.membersAdd(),
-		a.membersChange("promote", "Make a learner that has caught up a voter", admin.Promote),
-		a.membersChange("demote", "Make a voter a learner", admin.Demote),
-		a.membersRemove(), a.membersReplace())
+	c.AddCommand(
+		a.membersList(),
+		a.membersAdd(),
+		a.membersPromote(),
+		a.membersDemote(),
+		a.membersRemove(),
+		a.membersReplace(),
+	)
 	return c
 }
 
@@ -38,37 +44,24 @@ func (a *app) membersList() *cobra.Command {
 	}
 }
 
-// findMember returns the member with the given name or id. Two members can have the same name while a node that lost
-// its data is being replaced. In that case it returns the voter if preferVoter is true, and the non-voter otherwise. If
-// both are non-voters, it prefers the member that responds.
+// findMember returns the member with the given name or id: see clusterstatus.MemberList.Find.
 func (a *app) findMember(
 	cmd *cobra.Command,
 	c *client.Client,
 	name string,
-	preferVoter bool,
+	fits func(clusterstatus.Member) bool,
 ) (clusterstatus.Member, error) {
-	found := clusterstatus.Member{}
 	status, err := a.surveyLeaders(cmd, c)
 	if err != nil {
-		return found, err
+		return clusterstatus.Member{}, err
 	}
-	for _, m := range clusterstatus.MembersOf(status).Items {
-		if m.ID == name ||
-			m.Name == name &&
-				(found.ID == "" || m.Voter == preferVoter && (preferVoter || m.Reachable || !found.Reachable)) {
-			found = m
-		}
-	}
-	if found.ID == "" {
-		return found, &holdfast.Error{
-			Kind:    holdfast.NotFound,
-			Op:      "cluster members",
-			Field:   "name",
-			Message: fmt.Sprintf("there is no member %q; see holdfast cluster members list", name),
-		}
-	}
-	return found, nil
+	return clusterstatus.MembersOf(status).Find(name, fits)
 }
+
+func anyMember(clusterstatus.Member) bool   { return true }
+func answers(m clusterstatus.Member) bool   { return m.Reachable }
+func votes(m clusterstatus.Member) bool     { return m.Voter }
+func deadVoter(m clusterstatus.Member) bool { return m.Voter && !m.Reachable }
 
 // surveyLeaders returns the cluster's status once every shard has a leader, waiting up to a.Timeout. It needs the
 // leaders because only they report which members are voters.
@@ -91,17 +84,35 @@ func (a *app) surveyLeaders(cmd *cobra.Command, c *client.Client) (status cluste
 	}
 }
 
-func (a *app) membersChange(verb, short string, change admin.MemberChange) *cobra.Command {
-	return &cobra.Command{
-		Use:   verb + " NAME",
-		Short: short,
+func (a *app) membersPromote() *cobra.Command {
+	var timeout time.Duration
+	c := &cobra.Command{
+		Use:   "promote NAME",
+		Short: "Wait until a learner has caught up, and make it a voter",
 		Args:  cobra.ExactArgs(1),
 		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, args []string) error {
-			m, err := a.findMember(cmd, c, args[0], change == admin.Demote)
+			m, err := a.findMember(cmd, c, args[0], answers) // unlike "add", this does not wait for an unknown name
 			if err != nil {
 				return err
 			}
-			if err := admin.Of(c).ChangeMember(cmd.Context(), change, m.ID); err != nil {
+			return a.awaitPromotion(cmd, c, m.ID, "", timeout)
+		}),
+	}
+	c.Flags().DurationVar(&timeout, "wait", 10*time.Minute, "how long to wait")
+	return c
+}
+
+func (a *app) membersDemote() *cobra.Command {
+	return &cobra.Command{
+		Use:   "demote NAME",
+		Short: "Make a voter a learner",
+		Args:  cobra.ExactArgs(1),
+		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, args []string) error {
+			m, err := a.findMember(cmd, c, args[0], votes)
+			if err != nil {
+				return err
+			}
+			if err := admin.Of(c).ChangeMember(cmd.Context(), admin.Demote, m.ID); err != nil {
 				return err
 			}
 			a.Progress("%s: done in all shards", m.Name)
@@ -131,7 +142,7 @@ of the other nodes in --peers, and without --bootstrap-expect.`,
 func (a *app) awaitPromotion(cmd *cobra.Command, c *client.Client, name, deadID string, timeout time.Duration) error {
 	lastMessage := ""
 	for deadline := time.Now().Add(timeout); ; {
-		m, err := a.findMember(cmd, c, name, false)
+		m, err := a.findMember(cmd, c, name, answers)
 		switch {
 		case err != nil:
 		case m.ID == deadID:
@@ -145,10 +156,11 @@ func (a *app) awaitPromotion(cmd *cobra.Command, c *client.Client, name, deadID 
 			err = admin.Of(c).ChangeMember(cmd.Context(), admin.Promote, m.ID)
 		}
 		if err == nil {
-			a.Progress("%s votes in all shards", name)
+			a.Progress("%s votes in all shards", m.Name)
 			return nil
 		}
-		if time.Now().After(deadline) || cmd.Context().Err() != nil {
+		if errors.Is(err, holdfast.Invalid) || errors.Is(err, holdfast.Denied) || time.Now().After(deadline) ||
+			cmd.Context().Err() != nil {
 			return err
 		}
 		if text := err.Error(); text != lastMessage {
@@ -164,10 +176,10 @@ func (a *app) membersRemove() *cobra.Command {
 		Use:   "remove NAME",
 		Short: "Remove a member, which can be dead",
 		Long: `Remove a member, which can be dead. A running member is told to stay out: then stop it. A dead one must not come back with
-its data folder, or it is a learner again.`,
+its data folder, or it is a learner again. If two members have the name, give the id from "members list".`,
 		Args: cobra.ExactArgs(1),
 		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, args []string) error {
-			m, err := a.findMember(cmd, c, args[0], true)
+			m, err := a.findMember(cmd, c, args[0], anyMember)
 			if err != nil {
 				return err
 			}
@@ -177,7 +189,14 @@ its data folder, or it is a learner again.`,
 }
 
 func (a *app) removeMember(cmd *cobra.Command, c *client.Client, m clusterstatus.Member) error {
+	a.Progress("removing %s", m)
 	if m.Reachable {
+		// Leaving cannot be undone. The demotion can, and the shards refuse it whenever they would refuse the removal.
+		if err := admin.Of(c).
+			ChangeMember(cmd.Context(), admin.Demote, m.ID); err != nil &&
+			!errors.Is(err, holdfast.NotFound) {
+			return err
+		}
 		if err := admin.Of(c).Leave(cmd.Context(), m.ClientAddress); err != nil {
 			return err
 		}
@@ -200,7 +219,7 @@ empty data folder. The command waits until the new node has caught up, makes it 
   holdfast cluster members replace n2 n4`,
 		Args: cobra.RangeArgs(1, 2),
 		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, args []string) error {
-			dead, err := a.findMember(cmd, c, args[0], true)
+			dead, err := a.findMember(cmd, c, args[0], deadVoter)
 			if err != nil {
 				return err
 			}

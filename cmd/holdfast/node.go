@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -22,6 +23,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/nodemetrics"
 	"github.com/holdfast-db/holdfast/cmd/internal/resources"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/timing"
 	"github.com/holdfast-db/holdfast/node"
 	"github.com/holdfast-db/holdfast/rpc"
 	"github.com/holdfast-db/holdfast/rpc/identity"
@@ -100,7 +102,7 @@ func (a *app) nodeDrain() *cobra.Command {
 		Short: "Make a node lead no shard, so that it can be stopped without a pause in sales",
 		Args:  cobra.ExactArgs(1),
 		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, args []string) error {
-			m, err := a.findMember(cmd, c, args[0], true)
+			m, err := a.findMember(cmd, c, args[0], answers)
 			if err != nil {
 				return err
 			}
@@ -296,6 +298,11 @@ func runNode(ctx context.Context, f *nodeFlags, self *identity.Identity) (err er
 	}
 	served := make(chan error, 1) // receives the error with which the server ended
 	go func() { served <- server.Serve() }()
+	starting, stopWaiting := context.WithCancel(ctx)
+	var waiting sync.WaitGroup
+	waiting.Go(func() { logWhenReady(starting, n, f) })
+	defer waiting.Wait()
+	defer stopWaiting()
 	select {
 	case <-ctx.Done():
 		f.Logger.Info("stopping")
@@ -308,6 +315,16 @@ func runNode(ctx context.Context, f *nodeFlags, self *identity.Identity) (err er
 		return errors.Join(err, server.Close(), <-served)
 	case err := <-served:
 		return errors.Join(err, server.Close())
+	}
+}
+
+// logWhenReady logs one line as soon as the node can serve requests.
+func logWhenReady(ctx context.Context, n *node.Node, f *nodeFlags) {
+	for ; ctx.Err() == nil; timing.Sleep(ctx, 50*time.Millisecond) {
+		if n.Ready() {
+			f.Logger.Info("ready", "node", f.Name, "address", f.ClientAddress, "version", f.Version)
+			return
+		}
 	}
 }
 

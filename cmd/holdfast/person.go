@@ -29,8 +29,8 @@ const eraseBatchSize = 1000
 
 // eraseFlags select whose data to erase. Exactly one of mail, abandoned, all or a list of orders must be given.
 type eraseFlags struct {
-	mail, abandoned, all bool
-	masterKeysFile       string
+	mail, abandoned, all, yes bool
+	masterKeysFile            string
 }
 
 func (a *app) personErase() *cobra.Command {
@@ -56,12 +56,25 @@ they are back. Run the same command again to check.`,
 			if err != nil {
 				return err
 			}
+			what := fmt.Sprintf("the names and addresses of %d orders and holds of %s", len(holds), args[0])
+			if f.all && !f.yes && len(holds) > 0 {
+				e, err := c.Event(cmd.Context(), event)
+				if err != nil {
+					return err
+				}
+				if !e.Over {
+					return console.Usage(cmd, "the event is not over, and its buyers would get no more mails; this "+
+						"destroys %s and cannot be undone: add --yes", what)
+				}
+			}
+			a.Progress("erasing %s", what)
 			return a.erase(cmd.Context(), c, event, holds)
 		},
 	}
 	c.Flags().BoolVar(&f.mail, "mail", false, "all orders of the mail address on standard input")
 	c.Flags().BoolVar(&f.abandoned, "abandoned", false, "everyone who entered an address and did not buy")
 	c.Flags().BoolVar(&f.all, "all", false, "everyone who bought or began to buy: for an event that is over")
+	c.Flags().BoolVar(&f.yes, "yes", false, "with --all: although the event is not over")
 	c.Flags().
 		StringVar(&f.masterKeysFile, "master-keys-file", os.Getenv(cli.MasterKeysEnv), "file with the master keys, for --mail; also from "+cli.MasterKeysEnv)
 	return c

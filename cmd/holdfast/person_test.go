@@ -153,11 +153,15 @@ func TestPersonErase(t *testing.T) {
 		!known(erna) {
 		t.Errorf("holds without an order: exit %d, %s %s", code, text, errs)
 	}
+	if code, _, errs := s.run("person", "erase", "club", "--all"); code != exitUsage || !known(erna) {
+		t.Errorf("all holds of an event that is not over: exit %d, %s", code, errs)
+	}
 	if code, text, errs := s.run(
 		"person",
 		"erase",
 		"club",
 		"--all",
+		"--yes",
 		"-o",
 		"json",
 	); code != exitOK || decode(text).Holds != 1 ||

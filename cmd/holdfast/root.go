@@ -37,7 +37,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	root.SetArgs(args)
 	root.SetOut(stdout)
 	root.SetErr(stderr)
-	failure := root.ExecuteContext(ctx)
+	executed, failure := root.ExecuteContextC(ctx)
 	if a.Client != nil {
 		if e := a.Client.Close(); failure == nil && e != nil {
 			failure = e
@@ -47,7 +47,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		a.Identity.Close()
 	}
 	if failure != nil {
-		a.printError(failure)
+		a.reportError(executed, failure)
 	}
 	return exitCode(failure)
 }

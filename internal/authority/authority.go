@@ -162,6 +162,24 @@ func (a *Authority) Rotate() (RotationStep, error) {
 	return OldKeyDeleted, a.write(revoked)
 }
 
+// Stranded returns the owners that the next call of Rotate would lock out: it would delete the old key, and they have a
+// valid certificate of that key but none of the new one.
+func (a *Authority) Stranded() (names []string, err error) {
+	issued, err := a.List()
+	renewed := map[string]bool{}
+	issued = slices.DeleteFunc(issued, func(c Issued) bool { return c.Revoked || time.Now().After(c.Expires) })
+	for _, c := range issued {
+		renewed[c.Name] = renewed[c.Name] || c.Key == CurrentKey
+	}
+	for _, c := range issued {
+		if c.Key == OldKey && !renewed[c.Name] {
+			names = append(names, c.Name)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names), err
+}
+
 // write saves the authority's keys, certificates and revocation lists to its folder, in that order.
 func (a *Authority) write(revoked []x509.RevocationListEntry) error {
 	var keys, certs bytes.Buffer
@@ -259,6 +277,26 @@ type Issued struct {
 	Name    string // the owner, as spiffe://CLUSTER/ROLE/INSTANCE
 	Expires time.Time
 	Revoked bool
+	Key     SigningKey
+}
+
+// SigningKey says which key of the authority has signed a certificate.
+type SigningKey string
+
+const (
+	CurrentKey SigningKey = "current" // the key that signs now
+	OldKey     SigningKey = "old"     // it is still trusted, until the last step of the rotation
+	DeletedKey SigningKey = "deleted" // the certificate is of no use any more
+)
+
+func (a *Authority) keyOf(cert *x509.Certificate) SigningKey {
+	switch slices.IndexFunc(a.signers, func(s signer) bool { return cert.CheckSignatureFrom(s.cert) == nil }) {
+	case 0:
+		return CurrentKey
+	case -1:
+		return DeletedKey
+	}
+	return OldKey
 }
 
 // List returns all issued certificates, sorted by expiry, earliest first.
@@ -285,6 +323,7 @@ func (a *Authority) List() ([]Issued, error) {
 				Name:    cert.URIs[0].String(),
 				Expires: cert.NotAfter.UTC(),
 				Revoked: contains(revoked, cert.SerialNumber),
+				Key:     a.keyOf(cert),
 			},
 		)
 	}

@@ -175,7 +175,7 @@ func (s *Server) Open(ctx context.Context) error {
 		s.serveResult <- err
 	})
 	s.log.Info(
-		"the frontend is serving",
+		"ready",
 		"name",
 		s.cfg.Name,
 		"address",

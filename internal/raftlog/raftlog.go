@@ -6,6 +6,7 @@ import (
 	"io"
 	"log"
 	"log/slog"
+	"slices"
 
 	"github.com/hashicorp/go-hclog"
 )
@@ -13,11 +14,12 @@ import (
 // logger adapts slog to hclog.Logger. It logs Trace messages at Debug level.
 type logger struct {
 	*slog.Logger
-	name string
+	name    string
+	repeats *repeats // shared by all loggers that are derived from one
 }
 
 // New returns a logger for the Raft library that writes to log. Messages keep log's attributes, such as the shard.
-func New(log *slog.Logger) hclog.Logger { return logger{Logger: log} }
+func New(log *slog.Logger) hclog.Logger { return logger{Logger: log, repeats: &repeats{}} }
 
 var slogLevels = map[hclog.Level]slog.Level{
 	hclog.Trace: slog.LevelDebug,
@@ -28,8 +30,23 @@ var slogLevels = map[hclog.Level]slog.Level{
 }
 
 func (l logger) Log(level hclog.Level, msg string, args ...any) {
-	l.Logger.Log(context.Background(), slogLevels[level], msg, args...)
+	if level < hclog.Warn {
+		l.Logger.Log(context.Background(), slogLevels[level], msg, args...)
+		return
+	}
+	ours, known := levelsByMessage[msg]
+	if !known {
+		ours = slogLevels[level]
+	} else if skipped, due := l.repeats.add(msg, args); !due {
+		ours = slog.LevelDebug
+	} else if skipped > 0 {
+		args = append(slices.Clip(args), "repeated", skipped)
+	}
+	l.Logger.Log(context.Background(), ours, msg, args...)
 }
+
+func (l logger) Warn(msg string, args ...any)  { l.Log(hclog.Warn, msg, args...) }
+func (l logger) Error(msg string, args ...any) { l.Log(hclog.Error, msg, args...) }
 
 // Info drops the "node" attribute that the Raft library adds when its role changes. In JSON logs it would overwrite our
 // own "node" attribute, which holds the node's name.
@@ -51,12 +68,14 @@ func (l logger) IsInfo() bool  { return l.enabled(slog.LevelInfo) }
 func (l logger) IsWarn() bool  { return l.enabled(slog.LevelWarn) }
 func (l logger) IsError() bool { return l.enabled(slog.LevelError) }
 
-func (l logger) ImpliedArgs() []any             { return nil }
-func (l logger) With(args ...any) hclog.Logger  { return logger{l.Logger.With(args...), l.name} }
+func (l logger) ImpliedArgs() []any { return nil }
+func (l logger) With(args ...any) hclog.Logger {
+	return logger{l.Logger.With(args...), l.name, l.repeats}
+}
 func (l logger) Name() string                   { return l.name }
-func (l logger) Named(name string) hclog.Logger { return logger{l.Logger, name} }
+func (l logger) Named(name string) hclog.Logger { return logger{l.Logger, name, l.repeats} }
 func (l logger) ResetNamed(name string) hclog.Logger {
-	return logger{l.Logger, name}
+	return logger{l.Logger, name, l.repeats}
 }
 
 // SetLevel does nothing, because the slog handler controls the level.

@@ -5,9 +5,33 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 )
+
+func TestDeadPeerIsLoggedOnceAMinute(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var out bytes.Buffer
+		log := New(slog.New(slog.NewTextHandler(&out, nil)))
+		for range 601 {
+			log.Error("failed to heartbeat to", "peer", "n2")
+			log.Named("other").Error("failed to heartbeat to", "peer", "n3")
+			log.Error("failed to commit logs")
+			time.Sleep(100 * time.Millisecond)
+		}
+		log.Error("peer has newer term, stopping replication")
+		for line, want := range map[string]int{
+			`level=WARN msg="failed to heartbeat to" peer=n2`: 2, "peer=n3 repeated=599": 1,
+			`level=ERROR msg="failed to commit logs"`: 601, `level=INFO msg="peer has newer term`: 1,
+		} {
+			if got := strings.Count(out.String(), line); got != want {
+				t.Errorf("%d times %s, want %d", got, line, want)
+			}
+		}
+	})
+}
 
 func TestRaftLogsThroughSlog(t *testing.T) {
 	var out bytes.Buffer

@@ -65,6 +65,14 @@ func NewHealth(s Status) Health {
 		}
 		out.Reachable++
 	}
+	// A dead voter with a namesake is being replaced: see advice.
+	members := MembersOf(s)
+	for _, m := range members.Items {
+		if named := members.named(m.Name); len(named) > 1 && m.Voter && m.Reachable {
+			problem("%s; remove the wrong one: holdfast cluster members remove ID", sameName(named))
+		}
+	}
+	out.Problems = slices.Compact(out.Problems)
 	atLimit := 0 // number of shards that one more node failure would stop
 	// For each zone, count the shards that tolerate a node failure but not the loss of that whole zone.
 	zones := map[string]int{}

@@ -1,11 +1,14 @@
 package clusterstatus
 
 import (
+	"fmt"
 	"io"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
 // Member is a member of the cluster. It is a voter or a learner in each shard.
@@ -60,6 +63,53 @@ func MembersOf(s Status) MemberList {
 		list.Items = append(list.Items, *byID[id])
 	}
 	return list
+}
+
+// String describes the member, such as "n1-5f3a9c01 (voter, answers)".
+func (m Member) String() string {
+	part, state := "learner", "does not answer"
+	if m.Voter {
+		part = "voter"
+	}
+	if m.Reachable {
+		state = "answers"
+	}
+	return fmt.Sprintf("%s (%s, %s)", m.ID, part, state)
+}
+
+func (l MemberList) named(name string) []Member {
+	return slices.DeleteFunc(slices.Clone(l.Items), func(m Member) bool { return m.Name != name })
+}
+
+// Find returns the member with the given id or name. Several members can have a name, such as a node that lost its data
+// and its successor. Then exactly one of them must fit: the error has the kind holdfast.NotFound if none does, and
+// holdfast.Invalid if more do.
+func (l MemberList) Find(name string, fits func(Member) bool) (Member, error) {
+	if i := slices.IndexFunc(l.Items, func(m Member) bool { return m.ID == name }); i >= 0 {
+		return l.Items[i], nil
+	}
+	named := l.named(name)
+	fitting := slices.DeleteFunc(slices.Clone(named), func(m Member) bool { return len(named) > 1 && !fits(m) })
+	if len(fitting) == 1 {
+		return fitting[0], nil
+	}
+	err := &holdfast.Error{Kind: holdfast.NotFound, Op: "cluster members", Field: "name",
+		Message: fmt.Sprintf("there is no member %q; see holdfast cluster members list", name)}
+	if len(named) > 1 {
+		err.Message = fmt.Sprintf("%s; nothing was changed: give the id instead", sameName(named))
+	}
+	if len(fitting) > 1 {
+		err.Kind = holdfast.Invalid
+	}
+	return Member{}, err
+}
+
+func sameName(members []Member) string {
+	var all []string
+	for _, m := range members {
+		all = append(all, m.String())
+	}
+	return fmt.Sprintf("%d members are called %s: %s", len(all), members[0].Name, strings.Join(all, " and "))
 }
 
 func (l MemberList) Table(w io.Writer) {

@@ -255,7 +255,7 @@ func TestNamesAreOnlyInReports(t *testing.T) {
 			break
 		}
 	}
-	all.want(200, "the frontend is serving", "GET /dashboard/", "sold sold", "Seats:[7").lacks("mann", "juergen")
+	all.want(200, "ready", "GET /dashboard/", "sold sold", "Seats:[7").lacks("mann", "juergen")
 }
 
 // The heat map colours seats by how early they were sold: here seat 3 first, then seat 1. A hall too large for one dot
