@@ -20,8 +20,8 @@ func (c *Client) PutUser(ctx context.Context, u holdfast.User) error {
 	return err
 }
 
-// RemoveUser removes the user with this email address from an organization. Tokens already issued to that user stay
-// valid for up to 15 minutes.
+// RemoveUser removes the user with this email address from an organization. Each node refuses the user's calls as soon
+// as its replica of the directory has the change.
 func (c *Client) RemoveUser(ctx context.Context, organization, mail string) error {
 	removed := holdfast.User{Organization: organization, Mail: mail, Role: holdfast.NoRole}
 	_, err := c.conn().SubmitToShard(ctx, "remove user", holdfast.Directory, &command.PutUser{User: removed})
@@ -38,4 +38,17 @@ func (c *Client) Users(ctx context.Context, organization string) ([]holdfast.Use
 		query.UsersRequest{Organization: organization},
 		conn.Latest,
 	)
+}
+
+// PutOrganization replaces an organization's quotas and payment accounts. Only operators may call it. The last call wins.
+func (c *Client) PutOrganization(ctx context.Context, o holdfast.Organization) error {
+	cmd := &command.PutOrganization{Organization: o}
+	_, err := c.conn().SubmitToShard(ctx, "put organization", holdfast.Directory, cmd)
+	return err
+}
+
+// Organizations returns the quotas, usage and payment accounts of an organization, or of all if the name is empty.
+func (c *Client) Organizations(ctx context.Context, name string) ([]holdfast.OrganizationUsage, error) {
+	request := query.OrganizationsRequest{Name: name}
+	return conn.AskShard(ctx, c.conn(), holdfast.Directory, query.Organizations, request, conn.Latest)
 }

@@ -216,6 +216,14 @@ func (m *Machine) Code(event holdfast.EventID, code holdfast.AccessCode) (holdfa
 	return e.codeView(m.state.accessCodes.At(slot)), true
 }
 
+// CodeCount returns the number of an event's access codes, revoked ones included.
+func (m *Machine) CodeCount(event holdfast.EventID) int {
+	if e := m.event(event); e != nil {
+		return m.state.accessCodes.Len(e.index)
+	}
+	return 0
+}
+
 func (e *event) codeView(c accesscode.Code) holdfast.Code {
 	return holdfast.Code{Code: c.Hash, CodeTerms: c.CodeTerms, Uses: c.Uses, Outcome: codeOutcome(&c, e.phaseIndex)}
 }

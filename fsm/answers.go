@@ -93,6 +93,13 @@ var machineAnswers = query.Table(
 		return code, nil
 	}),
 
+	query.Answer(query.Invited, func(m *Machine, c *query.Call, q query.InvitedRequest) (invited bool, _ error) {
+		if phases := m.event(c.Event).spec.Phases; int(q.Phase) < len(phases) {
+			_, invited = slices.BinarySearchFunc(phases[q.Phase].Addresses, q.Address, compareCodes)
+		}
+		return invited, nil
+	}),
+
 	query.Answer(query.Queue, func(m *Machine, c *query.Call, _ query.None) (holdfast.Queue, error) {
 		queue, ok := m.Queue(c.Event)
 		return queue, found(ok, "queue of", c.Event)
@@ -223,7 +230,7 @@ var viewAnswers = query.Table(
 
 	query.Pages(query.Audit, func(sv *StateView, c *query.Call, _ query.None, send func(query.AuditPage) error) error {
 		ofOthers := func(r *auditlog.Record) bool { return command.EventOf(r.Command) != c.Event }
-		return query.AuditPages(slices.DeleteFunc(slices.Clone(sv.Audit()), ofOthers), send)
+		return query.AuditPages(slices.DeleteFunc(sv.Audit(), ofOthers), send)
 	}),
 )
 

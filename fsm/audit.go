@@ -13,8 +13,12 @@ import (
 func (m *Machine) executeAudited(cmd []byte) holdfast.Outcome {
 	before := m.undoCommand(cmd)
 	outcome := m.execute(cmd, undecided)
+	organization := auditlog.OrganizationOf(m.author)
+	if e := m.event(command.EventOf(cmd)); e != nil {
+		organization = e.spec.Organization
+	}
 	m.state.audit.Add(&auditlog.Record{Index: m.state.index, WallMs: m.state.wallMs, Author: m.author, Outcome: outcome,
-		Command: command.WithoutSecrets(cmd), Before: before})
+		Command: command.WithoutSecrets(cmd), Before: before, Organization: organization})
 	return outcome
 }
 

@@ -36,10 +36,11 @@ type guarded struct {
 	pipe      *bufconn.Listener
 	authority *authority.Authority
 	dir       string
+	operator  *client.Client // reaches the same node without a certificate
 }
 
 func guard(t *testing.T, s *served) *guarded {
-	g := &guarded{t: t, pipe: bufconn.Listen(1 << 20), dir: t.TempDir()}
+	g := &guarded{t: t, pipe: bufconn.Listen(1 << 20), dir: t.TempDir(), operator: s.client()}
 	g.authority = newAuthority(t, g.dir)
 	server, err := rpc.New(
 		rpc.Config{Node: s.nodes[0], Listener: g.pipe, Identity: g.identity(g.authority, identity.Member)},
@@ -74,6 +75,20 @@ func (g *guarded) options(creds credentials.TransportCredentials) []grpc.DialOpt
 			func(ctx context.Context, _ string) (net.Conn, error) { return g.pipe.DialContext(ctx) },
 		),
 	}
+}
+
+// staff adds a user, and returns a client that acts for them with a new token for each call or stream.
+func (g *guarded) staff(user holdfast.User) *client.Client {
+	must(g.t, g.operator.PutUser(g.t.Context(), user))
+	frontend := g.identity(g.authority, identity.Settlement)
+	c, err := client.New([]string{"n1"}, client.WithDialOptions(g.options(frontend.ClientCredentials())...),
+		client.WithUserToken(func(context.Context) (string, error) {
+			token, _, err := frontend.SignUser(user)
+			return token, err
+		}))
+	must(g.t, err)
+	g.t.Cleanup(func() { c.Close() })
+	return c
 }
 
 func (g *guarded) conn(options ...grpc.DialOption) *grpc.ClientConn {
@@ -210,6 +225,7 @@ func TestLateUserTokenIsAskedForAgain(t *testing.T) {
 		g := guard(t, s)
 		frontend := g.identity(g.authority, identity.Settlement)
 		anna := holdfast.User{Organization: "acme", Mail: "anna@example.org", Role: holdfast.RoleOwner}
+		must(t, g.operator.PutUser(t.Context(), anna))
 		for _, c := range []struct {
 			first func(context.Context) error
 			want  error
@@ -242,6 +258,7 @@ func TestUserTokens(t *testing.T) {
 		g, ctx := guard(t, s), t.Context()
 		frontend := g.identity(g.authority, identity.Settlement)
 		as := func(signer *identity.Identity, u holdfast.User) *client.Client {
+			must(t, g.operator.PutUser(ctx, u))
 			token := func(context.Context) (string, error) {
 				token, _, err := signer.SignUser(u)
 				return token, err

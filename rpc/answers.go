@@ -3,6 +3,7 @@ package rpc
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm"
@@ -28,6 +29,7 @@ var nodeAnswers = query.Table(
 	query.Answer(query.Sales, (*reading).sales),
 	query.Pages(query.Watch, (*reading).watch),
 	query.Pages(query.DirectoryAudit, (*reading).directoryAudit),
+	query.Answer(query.Organizations, (*reading).organizations),
 	query.Answer(query.ReportLatency, (*reading).reportLatency),
 	query.Answer(query.LeaseEffects, (*reading).leaseEffects),
 	query.Answer(query.GrantPermits, (*reading).grantPermits),
@@ -64,8 +66,24 @@ func (r *reading) event(c *query.Call, _ query.None) (e view.Event, err error) {
 	if err != nil || !found {
 		return e, cmp.Or(err, query.NotFound("event", c.Event))
 	}
-	e.PaymentAccounts = r.node.PaymentAccounts(c.Shard)
+	e.PaymentAccounts = r.paymentAccounts(c, &e.Spec)
 	return e, nil
+}
+
+// paymentAccounts returns the accounts that running frontends serve. For a user, it leaves out those that neither their
+// organization nor the event has.
+func (r *reading) paymentAccounts(c *query.Call, spec *eventspec.Spec) []holdfast.PaymentAccount {
+	accounts := r.node.PaymentAccounts(c.Shard)
+	if c.User.Role == holdfast.NoRole {
+		return accounts
+	}
+	var own []string // stays empty if the directory cannot be read
+	_, _ = r.node.ReadDirectory(r.ctx, true, func(m *directory.Machine) {
+		own = m.Organization(c.User.Organization).PaymentAccounts
+	})
+	return slices.DeleteFunc(slices.Clone(accounts), func(a holdfast.PaymentAccount) bool {
+		return a.Name != spec.PaymentRules.Account && !slices.Contains(own, a.Name)
+	})
 }
 
 func (r *reading) plan(c *query.Call, q query.PlanRequest) (p view.Plan, err error) {
@@ -74,7 +92,7 @@ func (r *reading) plan(c *query.Call, q query.PlanRequest) (p view.Plan, err err
 	if err != nil || !found {
 		return p, cmp.Or(err, query.NotFound("event", c.Event))
 	}
-	p.Current.PaymentAccounts = r.node.PaymentAccounts(c.Shard)
+	p.Current.PaymentAccounts = r.paymentAccounts(c, &p.Current.Spec)
 	return p, nil
 }
 
@@ -95,7 +113,7 @@ func (r *reading) sales(c *query.Call, _ query.None) (s view.Sales, err error) {
 	if !found {
 		return s, query.NotFound("event", c.Event)
 	}
-	s.Event.PaymentAccounts = r.node.PaymentAccounts(c.Shard)
+	s.Event.PaymentAccounts = r.paymentAccounts(c, &s.Event.Spec)
 	layout, err := eventspec.NewLayout(&s.Event.Spec, s.Event.GrowthSteps)
 	if err != nil {
 		return s, err
@@ -141,7 +159,33 @@ func (r *reading) directoryAudit(c *query.Call, _ query.None, send func(query.Au
 	); err != nil {
 		return err
 	}
-	return query.AuditPages(records, send)
+	ofOthers := func(record *auditlog.Record) bool { return !c.MaySee(record.Organization) }
+	return query.AuditPages(slices.DeleteFunc(records, ofOthers), send)
+}
+
+func (r *reading) organizations(
+	c *query.Call,
+	q query.OrganizationsRequest,
+) (all []holdfast.OrganizationUsage, err error) {
+	names := []string{q.Name}
+	r.at, err = r.node.ReadDirectory(r.ctx, c.Stale, func(m *directory.Machine) {
+		if q.Name == "" {
+			names = m.OrganizationNames()
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range names {
+		if c.MaySee(name) {
+			h, err := r.holdingsOf(r.ctx, name)
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, holdfast.OrganizationUsage{Organization: h.Organization, Used: h.used(true)})
+		}
+	}
+	return all, nil
 }
 
 // reportLatency passes a frontend's response times to the controller that decides how many visitors to admit.

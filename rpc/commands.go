@@ -61,7 +61,15 @@ func (c *claims) submitToNode(
 	}
 	// The audit log records a change of an order's address even if the buyer makes it.
 	author, omitAuthor := permission.LocalAuthor, summary.AllFromBuyers && !summary.AnyNewAddress
-	if caller, ok := callerOf(ctx); ok {
+	caller, authenticated := callerOf(ctx)
+	if authenticated {
+		if caller.User.Role != holdfast.NoRole { // a stream outlasts the check at its start
+			if caller.User, err = c.currentUser(ctx); errors.Is(err, errTokenInvalid) {
+				return errAccessChanged
+			} else if err != nil {
+				return err
+			}
+		}
 		organizationOf := func(event holdfast.EventID) (string, error) { return c.organizationOf(ctx, event) }
 		if err := permission.CheckBatch(caller, decoder, batch.GetCommands(), organizationOf); err != nil {
 			return err
@@ -75,6 +83,14 @@ func (c *claims) submitToNode(
 		if err := c.checkNames(ctx, holdfast.ShardID(batch.GetShard()), batch.GetCommands()); err != nil {
 			return err
 		}
+	}
+	if caller.User.Role != holdfast.NoRole || summary.AnyQuota {
+		release, err := c.checkQuotas(ctx, caller.User, batch.GetCommands())
+		if err != nil {
+			return err
+		}
+		reply := done
+		done = func(r node.Reply) { release(); reply(r) }
 	}
 	if omitAuthor {
 		author = ""

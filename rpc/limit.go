@@ -2,6 +2,7 @@ package rpc
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"runtime/debug"
@@ -102,7 +103,17 @@ func (s *Server) interceptStream(
 	if err != nil {
 		return Status(err)
 	}
-	return Status(handle(srv, &authorizedStream{stream, ctx, &name}))
+	caller, _ := callerOf(ctx)
+	if caller.User.Role != holdfast.NoRole {
+		var stop func()
+		ctx, stop = s.endWithAccess(ctx, caller.User)
+		defer stop()
+	}
+	err = handle(srv, &authorizedStream{stream, ctx, &name})
+	if cause := context.Cause(ctx); errors.Is(cause, errAccessChanged) {
+		err = cause
+	}
+	return Status(err)
 }
 
 // recoverPanic turns a panic in a handler into an error of its call. A panic in a state machine never reaches this

@@ -11,23 +11,13 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/conn"
-	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
 func TestNameAndOrganizationStayAsRegistered(t *testing.T) {
 	inCluster(t, 1, 2, func(t *testing.T, s *served) {
 		g := guard(t, s)
-		frontend := g.identity(g.authority, identity.Settlement)
 		ownerOf := func(organization string) *client.Client {
-			c, err := client.New([]string{"n1"}, client.WithDialOptions(g.options(frontend.ClientCredentials())...),
-				client.WithUserToken(func(context.Context) (string, error) {
-					user := holdfast.User{Organization: organization, Mail: "a@example.org", Role: holdfast.RoleOwner}
-					token, _, err := frontend.SignUser(user)
-					return token, err
-				}))
-			must(t, err)
-			t.Cleanup(func() { c.Close() })
-			return c
+			return g.staff(holdfast.User{Organization: organization, Mail: "a@example.org", Role: holdfast.RoleOwner})
 		}
 		draft := func(name, organization string) eventspec.Spec {
 			return eventspec.Spec{

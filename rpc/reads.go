@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/pace"
 	"github.com/holdfast-db/holdfast/internal/permission"
 	"github.com/holdfast-db/holdfast/internal/query"
+	"github.com/holdfast-db/holdfast/internal/role"
 	"github.com/holdfast-db/holdfast/node"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
@@ -73,6 +74,7 @@ func (s *Server) serveRead(ctx context.Context, req *api.ReadRequest, streamed b
 			pagePacer.Step()
 			searchPacer = pace.Pacer{Limit: time.Second}
 		}
+		c.HideHashes(answer)
 		return send(&api.ReadAnswer{LogPosition: logPositionMessage(r.at), Answer: codec.EncodeAnswer(answer)})
 	})
 }
@@ -84,7 +86,7 @@ func (s *Server) authorizeRead(ctx context.Context, req *api.ReadRequest, stream
 		return nil, &holdfast.Error{Kind: holdfast.Invalid, Field: field, Message: fmt.Sprintf(format, args...)}
 	}
 	c = &query.Call{Row: query.Named(req.GetRead()), Shard: holdfast.ShardID(req.GetShard()),
-		Event: holdfast.EventID(req.GetEvent()), Cluster: s.node.Cluster()}
+		Event: holdfast.EventID(req.GetEvent()), Cluster: s.node.Cluster(), Role: role.Operator}
 	if c.Row == nil {
 		return refuse("read", "this member knows no read %.64q: it may run an older build", req.GetRead())
 	}
@@ -92,7 +94,7 @@ func (s *Server) authorizeRead(ctx context.Context, req *api.ReadRequest, stream
 		if err := permission.CheckRead(caller, c.Row); err != nil {
 			return nil, err
 		}
-		if c.User = caller.User; c.OfEvent() && c.User.Role != holdfast.NoRole {
+		if c.User, c.Role = caller.User, caller.Role(); c.OfEvent() && c.User.Role != holdfast.NoRole {
 			organization, err := s.organizationOf(ctx, c.Event)
 			if err != nil {
 				return nil, err

@@ -87,9 +87,11 @@ func hallOf(organization string) eventspec.Spec {
 	return spec
 }
 
-// asUser returns a context whose calls act for a user.
-func asUser(t *testing.T, signer *identity.Identity, organization string, r holdfast.UserRole) context.Context {
-	token, _, err := signer.SignUser(holdfast.User{Organization: organization, Mail: "anna@example.org", Role: r})
+// asUser gives a user a role, and returns a context whose calls act for that user.
+func (g *guarded) asUser(signer *identity.Identity, organization string, r holdfast.UserRole) context.Context {
+	t, user := g.t, holdfast.User{Organization: organization, Mail: "anna@example.org", Role: r}
+	must(t, g.operator.PutUser(t.Context(), user))
+	token, _, err := signer.SignUser(user)
 	must(t, err)
 	return metadata.AppendToOutgoingContext(t.Context(), "authorization", "Bearer "+token)
 }
@@ -114,8 +116,8 @@ func TestEveryRoleTriesEveryRead(t *testing.T) {
 		conn := g.conn(g.options(frontend.ClientCredentials())...)
 		for r := holdfast.RoleOwner; r <= holdfast.RoleAuditor; r++ {
 			hasRole := func(row permission.Row) bool { return slices.Contains(row.UserRoles, r.String()) }
-			try(asUser(t, frontend, "acme", r), conn, r.String(), hasRole)
-			try(asUser(t, frontend, "other", r), conn, "another organization's "+r.String(),
+			try(g.asUser(frontend, "acme", r), conn, r.String(), hasRole)
+			try(g.asUser(frontend, "other", r), conn, "another organization's "+r.String(),
 				func(row permission.Row) bool { return hasRole(row) && query.Named(row.Name).Is(query.OfDirectory) })
 		}
 	})
@@ -138,8 +140,7 @@ func TestAnswersAreAboutTheAuthorizedEvent(t *testing.T) {
 		must(t, c.PutUser(ctx, holdfast.User{Organization: "acme", Mail: "ben@example.org", Role: holdfast.RoleOwner}))
 		frontend := g.identity(g.authority, identity.Settlement)
 		conn, user := g.conn(
-			g.options(frontend.ClientCredentials())...), asUser(
-			t,
+			g.options(frontend.ClientCredentials())...), g.asUser(
 			frontend,
 			"other",
 			holdfast.RoleOwner,

@@ -44,6 +44,7 @@ type Server struct {
 	grpc     *grpc.Server
 	tracer   *tracing.Tracer // nil if tracing is off
 	calls    *prometheus.CounterVec
+	meters   meters
 
 	closing context.Context // cancelled when Close starts
 	cancel  context.CancelFunc

@@ -91,8 +91,14 @@ func (c *Cluster) Client(role identity.Role, opts ...client.Option) *client.Clie
 }
 
 // Staff returns a new client that acts for a signed-in user of an organization. It has the permissions of the user's
-// role, and only for that organization's events. The user need not have been added to the cluster.
+// role, and only for that organization's events. It adds the user to the cluster, and panics if that
+// fails.
 func (c *Cluster) Staff(user holdfast.User, opts ...client.Option) *client.Client {
+	operator := c.Client(identity.Operator)
+	defer operator.Close()
+	if err := operator.PutUser(context.Background(), user); err != nil {
+		panic(err)
+	}
 	signer := c.identity(identity.Settlement)
 	token := client.WithUserToken(func(context.Context) (string, error) {
 		token, _, err := signer.SignUser(user)

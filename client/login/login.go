@@ -241,8 +241,9 @@ type tokens struct {
 	expires time.Time
 }
 
-// renewBefore is how long before its expiry a token is renewed.
-const renewBefore = time.Minute
+// renewBefore is how long before its expiry a token is renewed. A stream, such as that of a report, ends with
+// its token, and so has at least this long.
+const renewBefore = 10 * time.Minute
 
 func (t *tokens) get(ctx context.Context) (string, error) {
 	t.mu.Lock()

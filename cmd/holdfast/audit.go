@@ -100,9 +100,8 @@ func (a *app) auditList() *cobra.Command {
 	return &cobra.Command{
 		Use:   "list [EVENT]",
 		Short: "List the latest changes by organizers and operators",
-		Long: `List the latest changes by organizers and operators, refused ones included: of an event, or without one those of users.
-The nodes keep up to 10,000 changes of each
-shard; "holdfast archive verify" replays older ones.`,
+		Long: `List the latest changes by organizers and operators, refused ones included: of an event, or without one those of users
+and quotas. A shard keeps up to 10,000 changes of each organization; "holdfast archive verify" replays older ones.`,
 		Example: "  holdfast audit list concert",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

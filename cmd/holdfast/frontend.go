@@ -145,7 +145,7 @@ The file of --settings configures sign-in, shops, captcha, codes, limits and the
 		&f.settlementURLs,
 		"settlement",
 		nil,
-		"run without the provider's secret key and delegate payments to these frontends, such as https://settle-1.internal:8443",
+		"run without the provider's secret key and the ticket key, and delegate to these frontends, such as https://settle-1.internal:8443",
 	)
 	flags.StringVar(
 		&f.mailMode,
@@ -344,6 +344,9 @@ func (f *frontendFlags) openPayments(cmd *cobra.Command, c *client.Client) (stop
 	if err != nil {
 		return nil, err
 	}
+	if len(f.settlementURLs) > 0 {
+		return func() {}, f.useSettlementFrontends(cmd)
+	}
 	// Without payments, the worker is needed only to send mail and webhooks.
 	if f.provider.Name == paymentsNone {
 		if f.Mail == nil && f.notifyConfig == "" {
@@ -353,9 +356,6 @@ func (f *frontendFlags) openPayments(cmd *cobra.Command, c *client.Client) (stop
 	}
 	if err := f.provider.ParseMethods(cmd); err != nil {
 		return nil, err
-	}
-	if len(f.settlementURLs) > 0 {
-		return func() {}, f.useSettlementFrontends(cmd)
 	}
 	p, err := f.provider.Open(cmd, true, f.Logger)
 	if err != nil {
@@ -420,13 +420,18 @@ func (f *frontendFlags) useSettlementFrontends(cmd *cobra.Command) error {
 	if err := f.provider.CheckNoSecretKey(cmd); err != nil {
 		return err
 	}
+	if err := f.provider.ParseMethods(cmd); err != nil {
+		return err
+	}
 	public := f.browserSettings()
 	public.TestMode = checkout.IsTestKey(f.publishableKey)
 	settlementClient, err := checkout.NewForwardedPayments(f.Secret.SettlementKeys, f.settlementURLs, public)
 	if err != nil {
 		return console.Usage(cmd, "--settlement: %v", err)
 	}
-	f.Payments = settlementClient
+	if f.Settlement = settlementClient; f.provider.Name != paymentsNone {
+		f.Payments = settlementClient
+	}
 	return nil
 }
 

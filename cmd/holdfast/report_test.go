@@ -122,9 +122,9 @@ func TestDashboardAndReportsWithCertificates(t *testing.T) {
 	must(t, err)
 	defer frontend.Close()
 	for organization, persons := range map[string]bool{"acme": true, "rival": false} {
-		token, _, err := signer.SignUser(
-			holdfast.User{Organization: organization, Mail: "eve@example.org", Role: holdfast.RoleOwner},
-		)
+		eve := holdfast.User{Organization: organization, Mail: "eve@example.org", Role: holdfast.RoleOwner}
+		must(t, s.client.PutUser(ctx, eve))
+		token, _, err := signer.SignUser(eve)
 		must(t, err)
 		c, err := plumbing.Of(frontend).As(token)
 		must(t, err)

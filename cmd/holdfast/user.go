@@ -63,7 +63,7 @@ func (a *app) userRemove() *cobra.Command {
 	return &cobra.Command{
 		Use:     "remove ORGANIZATION MAIL",
 		Short:   "Remove a user",
-		Long:    "Remove a user from an organization. A person who is signed in keeps the role for up to 15 minutes.",
+		Long:    "Remove a user from an organization. A person who is signed in loses access at once.",
 		Example: "  holdfast user remove acme anna@example.org",
 		Args:    cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {

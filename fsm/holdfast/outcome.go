@@ -63,8 +63,10 @@ const (
 	EventNotMovable Outcome = 181
 	// KeysFull: the cluster already stores the maximum number of public keys of frontends (see FrontendKey).
 	KeysFull Outcome = 130
-	// UsersFull: the cluster has the maximum number of staff users.
+	// UsersFull: the cluster has the maximum number of staff users, or of organizations.
 	UsersFull Outcome = 131
+	// NotAnOwner: the user who sent the command was no longer an owner of the organization when it was executed.
+	NotAnOwner Outcome = 139
 	// PicturesFull: the shard stores the maximum number of event pictures.
 	PicturesFull Outcome = 133
 	// CodesFull: the event has the maximum number of access codes, which admit buyers to a presale.
@@ -262,6 +264,7 @@ func Outcomes() []Outcome {
 		ConfirmationRequired,
 		EventsFull,
 		KeysFull,
+		NotAnOwner,
 		UsersFull,
 		PicturesFull,
 		CodesFull,
@@ -393,6 +396,7 @@ var outcomeTexts = map[Outcome]outcomeText{
 		"pictures_full",
 		"the shard stores the maximum number of different pictures; the event has none now: use the picture of another event",
 	},
+	NotAnOwner: {"not_an_owner", "you are no longer an owner of the organization; nothing was changed"},
 	UsersFull: {
 		"users_full",
 		"the maximum number of users is reached; nothing was changed: remove users who have left",

@@ -31,6 +31,7 @@ const pinnedOutcomes = `
 18 confirmation_required
 16 events_full
 130 keys_full
+139 not_an_owner
 131 users_full
 133 pictures_full
 132 codes_full

@@ -36,8 +36,15 @@ type Event struct {
 	Queue         *holdfast.QueueSummary // nil if the event has no queue
 	LogPosition   holdfast.LogPosition   `cbor:"-"`
 	// PaymentAccounts lists the payment provider accounts for which a frontend is processing payments. Only the leader
-	// knows them, so the list may be empty with AllowStale.
+	// knows them, so the list may be empty with AllowStale. A user sees only those of their organization and of this event.
 	PaymentAccounts []holdfast.PaymentAccount
+}
+
+// CodesHidden reports whether Spec lacks promotion codes or invited addresses, because the caller's role may not see them.
+// Such a Spec is not valid.
+func (e *Event) CodesHidden() bool {
+	return e.Spec.PaymentRules.Promo(holdfast.PromoCode{}) != nil || slices.ContainsFunc(e.Spec.Phases,
+		func(p eventspec.Phase) bool { return p.Audience == eventspec.ForAddresses && len(p.Addresses) == 0 })
 }
 
 // Price returns the current price for a tier and a price type (such as "child"), in minor currency units and without

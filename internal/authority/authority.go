@@ -376,10 +376,22 @@ func (a *Authority) revoked() (all []x509.RevocationListEntry, err error) {
 }
 
 // writeRevoked writes one revocation list per signing key, each with all the given entries. That is safe because serial
-// numbers are unique across keys.
+// numbers are unique across keys. It keeps the last list of each deleted key: a program may get this file while it still
+// trusts that key, and would otherwise accept the revoked certificates again.
 func (a *Authority) writeRevoked(entries []x509.RevocationListEntry) error {
 	now := time.Now()
 	var lists bytes.Buffer
+	err := readPEM(filepath.Join(a.dir, identity.RevokedFile), func(der []byte) error {
+		list, err := x509.ParseRevocationList(der)
+		if err != nil ||
+			slices.ContainsFunc(a.signers, func(s signer) bool { return list.CheckSignatureFrom(s.cert) == nil }) {
+			return err
+		}
+		return pem.Encode(&lists, &pem.Block{Type: "X509 CRL", Bytes: der})
+	})
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
 	for _, s := range a.signers {
 		template := &x509.RevocationList{
 			Number:                    big.NewInt(now.UnixNano()),

@@ -49,20 +49,62 @@ type PutUser struct {
 
 func (c *PutUser) Validate() error {
 	u := &c.User
-	if err := cmp.Or(validText("organization", u.Organization, 1, holdfast.NameBytesMax),
-		validText("mail", u.Mail, 1, holdfast.MailBytesMax)); err != nil {
+	if err := cmp.Or(validOrganization(u.Organization),
+		// The log names the user as ORGANIZATION/MAIL, and the directory authorizes by that name, so it must not be cut.
+		validText("mail", u.Mail, 1, AuthorBytesMax-len(u.Organization)-1)); err != nil {
 		return err
 	}
 	local, domain, ok := strings.Cut(u.Mail, "@")
 	switch {
-	case strings.Trim(u.Organization, "abcdefghijklmnopqrstuvwxyz0123456789-") != "":
-		return malformed("organization", "%q: lower-case letters, digits and dashes only", u.Organization)
 	case !ok || local == "" || domain == "" || strings.ContainsAny(u.Mail, " <>\""):
 		return malformed("mail", "%q is not a mail address", u.Mail)
 	case u.Mail != strings.ToLower(u.Mail):
 		return malformed("mail", "%q has capital letters", u.Mail)
 	}
 	return inRange("role", u.Role, holdfast.NoRole, holdfast.RoleAuditor)
+}
+
+func validOrganization(name string) error {
+	if err := validText("organization", name, 1, holdfast.NameBytesMax); err != nil {
+		return err
+	}
+	if strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789-") != "" {
+		return malformed("organization", "%q: lower-case letters, digits and dashes only", name)
+	}
+	return nil
+}
+
+// PutOrganization replaces an organization's quotas and payment accounts.
+type PutOrganization struct {
+	Header       `cbor:"-"`
+	Organization holdfast.Organization `cbor:"1,keyasint"`
+}
+
+func (c *PutOrganization) Validate() error {
+	o := &c.Organization
+	err := cmp.Or(validOrganization(o.Name),
+		inRange("payment-accounts", len(o.PaymentAccounts), 0, holdfast.PaymentAccountsMax))
+	for _, account := range o.PaymentAccounts {
+		err = cmp.Or(err, validText("payment-accounts", account, 1, holdfast.NameBytesMax))
+	}
+	for _, q := range holdfast.AllQuotas() {
+		err = cmp.Or(err, inRange(q.Name, *q.Of(&o.Quotas), 0, 1<<40))
+	}
+	return err
+}
+
+// PutTicketSalt stores the random value from which, together with their secret, settlement frontends derive the key that
+// signs tickets. Only the cluster's first such command has an effect.
+type PutTicketSalt struct {
+	Header `cbor:"-"`
+	Salt   [32]byte `cbor:"1,keyasint,omitzero"`
+}
+
+func (c *PutTicketSalt) Validate() error {
+	if c.Salt == [32]byte{} {
+		return malformed("salt", "it has only zeros")
+	}
+	return nil
 }
 
 // AddShard adds a shard to the cluster. Result.Shard is then the new number of shards.

@@ -82,6 +82,8 @@ var table = [256]row{
 	64: define[AssignEvent]("assign_event", owners, directory|long),
 	65: define[PutKey]("put_key", frontends, directory),
 	66: define[PutUser]("put_user", owners, directory|audited),
+	60: define[PutOrganization]("put_organization", role.Operator, directory|audited),
+	61: define[PutTicketSalt]("put_ticket_salt", settlement, directory),
 	67: define[AddShard]("add_shard", role.Operator, directory|audited),
 
 	25: define[MoveEvent]("move_event", role.Operator, long|audited),

@@ -298,6 +298,7 @@ func (sc *shardConn) deliver(b *batch, answer *api.BatchResult) {
 }
 
 // streamEnded fails the stream's unanswered calls with holdfast.Unknown, because they may have been executed.
+// A node ends a stream with holdfast.Denied only before it has read from it, so that error is passed on.
 func (sc *shardConn) streamEnded(stream *leaderStream, err error) {
 	sc.retire(stream)
 	sc.mu.Lock()
@@ -318,7 +319,11 @@ func (sc *shardConn) streamEnded(stream *leaderStream, err error) {
 		)
 		sc.conn.routes.refresh()
 	}
-	err = retry.ConnectionLost(sc.shard, stream.address, err)
+	if refused := ToError(err); refused.Kind == holdfast.Denied {
+		err = refused
+	} else {
+		err = retry.ConnectionLost(sc.shard, stream.address, err)
+	}
 	for _, b := range batches {
 		for _, call := range b.calls {
 			sc.conn.complete(call, sent, err, nil, holdfast.LogPosition{})

@@ -14,6 +14,10 @@ var answers = query.Table(
 		return m.Keys(), nil
 	}),
 
+	query.Answer(query.TicketSalt, func(m *Machine, _ *query.Call, _ query.None) ([32]byte, error) {
+		return m.ticketSalt, nil
+	}),
+
 	query.Answer(query.Users, func(m *Machine, c *query.Call, q query.UsersRequest) (users []holdfast.User, _ error) {
 		for _, u := range m.Users() {
 			if c.MaySee(u.Organization) && (q.Organization == "" || q.Organization == u.Organization) &&

@@ -19,15 +19,16 @@ func (v Violation) String() string { return v.Rule + ": " + v.Detail }
 
 // The rules that Check verifies.
 const (
-	ruleNumbers      = "numbers"      // event numbers count from 1 without gaps
-	ruleNames        = "names"        // names are unique, and each resolves to its event
-	ruleOwners       = "owners"       // each event belongs to an existing shard
-	ruleDescriptions = "descriptions" // each event's spec is valid
-	ruleCounters     = "counters"     // the stored counters match the list of events
-	ruleKeys         = "keys"         // the keys are valid, ordered and unique
-	ruleUsers        = "users"        // the users are valid, ordered and unique
-	ruleShards       = "shards"       // each added shard has a valid list of initial members
-	ruleLimits       = "limits"
+	ruleNumbers       = "numbers"       // event numbers count from 1 without gaps
+	ruleNames         = "names"         // names are unique, and each resolves to its event
+	ruleOwners        = "owners"        // each event belongs to an existing shard
+	ruleDescriptions  = "descriptions"  // each event's spec is valid
+	ruleCounters      = "counters"      // the stored counters match the list of events
+	ruleKeys          = "keys"          // the keys are valid, ordered and unique
+	ruleUsers         = "users"         // the users are valid, ordered and unique
+	ruleOrganizations = "organizations" // the organizations are valid, ordered and unique
+	ruleShards        = "shards"        // each added shard has a valid list of initial members
+	ruleLimits        = "limits"
 )
 
 // Check verifies the invariants of the directory, which maps events to shards, and returns every violation.
@@ -81,5 +82,6 @@ func (m *Machine) Check() []Violation {
 	m.checkShards(broken)
 	m.checkKeys(broken)
 	m.checkUsers(broken)
+	m.checkOrganizations(broken)
 	return found
 }

@@ -2,6 +2,7 @@ package directory
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -43,7 +44,10 @@ type Machine struct {
 	keys        []holdfast.FrontendKey  // sorted by public key; copied on every change
 	users       []holdfast.User         // sorted by organization and mail address; copied on every change
 	addedShards [][]command.ShardMember // initial members of each shard created by AddShard; append-only
-	audit       auditlog.Log            // audit log of changes to users
+	audit       auditlog.Log            // audit log of changes to users and organizations
+
+	organizations []holdfast.Organization // sorted by name; copied on every change
+	ticketSalt    [32]byte                // see command.PutTicketSalt; zero until it is set
 
 	// The next three fields are derived from the list of events and their shards (assignments).
 	byName         map[string]holdfast.EventID
@@ -85,11 +89,12 @@ func (m *Machine) Apply(index uint64, entry []byte, out *command.Output) {
 		cmd, rest, err = command.Split(rest)
 		invariant.Require(err == nil, "entry %d slot %d: %v", index, slot, err)
 		var before []byte
+		var organization string
 		audited := author != "" && command.Audited(cmd)
 		if audited {
-			before = m.undoCommand(cmd)
+			before, organization = m.undoCommand(cmd)
 		}
-		result := m.execute(cmd)
+		result := m.execute(cmd, author)
 		if audited {
 			m.audit.Add(
 				&auditlog.Record{
@@ -99,6 +104,8 @@ func (m *Machine) Apply(index uint64, entry []byte, out *command.Output) {
 					Outcome: result.Outcome,
 					Command: command.WithoutSecrets(cmd),
 					Before:  before,
+
+					Organization: organization,
 				},
 			)
 		}
@@ -109,7 +116,7 @@ func (m *Machine) Apply(index uint64, entry []byte, out *command.Output) {
 	invariant.Require(len(rest) == 0, "entry %d: %d bytes after its last command", index, len(rest))
 }
 
-func (m *Machine) execute(cmd []byte) command.Result {
+func (m *Machine) execute(cmd []byte, author string) command.Result {
 	decoded, err := m.decoder.Decode(cmd)
 	invariant.Require(err == nil, "%v", err)
 	switch c := decoded.(type) {
@@ -121,7 +128,15 @@ func (m *Machine) execute(cmd []byte) command.Result {
 	case *command.PutKey:
 		return m.putKey(c.Key)
 	case *command.PutUser:
+		if !m.mayChangeUsers(author) {
+			return command.Result{Outcome: holdfast.NotAnOwner}
+		}
 		return m.putUser(c.User)
+	case *command.PutOrganization:
+		return command.Result{Outcome: m.putOrganization(c.Organization)}
+	case *command.PutTicketSalt:
+		m.ticketSalt = cmp.Or(m.ticketSalt, c.Salt)
+		return command.Result{Outcome: holdfast.OK}
 	case *command.AddShard:
 		return m.addShard(c)
 	case *command.ReassignEvent:

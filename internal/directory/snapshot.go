@@ -46,6 +46,9 @@ type StateView struct {
 	users       []holdfast.User
 	audit       []*auditlog.Record
 	addedShards [][]command.ShardMember
+
+	organizations []holdfast.Organization
+	ticketSalt    [32]byte
 }
 
 // StateView returns the current state. It shares the machine's slices, whose elements the machine never modifies in
@@ -61,6 +64,9 @@ func (m *Machine) StateView() *StateView {
 		users:       m.users,
 		audit:       m.Audit(),
 		addedShards: m.addedShards[:len(m.addedShards):len(m.addedShards)],
+
+		organizations: m.organizations,
+		ticketSalt:    m.ticketSalt,
 	}
 }
 
@@ -111,7 +117,8 @@ func (v *StateView) WriteTo(w io.Writer) (int64, error) {
 	}
 	tables := codec.Append(
 		nil,
-		&snapshotTables{Keys: v.keys, Users: v.users, Audit: v.audit, AddedShards: v.addedShards},
+		&snapshotTables{Keys: v.keys, Users: v.users, Audit: v.audit, AddedShards: v.addedShards,
+			Organizations: v.organizations, TicketSalt: v.ticketSalt},
 	)
 	b = append(binary.LittleEndian.AppendUint32(b, uint32(len(tables))), tables...)
 	if err := flush(); err != nil {
@@ -217,11 +224,15 @@ type snapshotTables struct {
 	Users       []holdfast.User         `cbor:"2,keyasint,omitempty"`
 	Audit       []*auditlog.Record      `cbor:"3,keyasint,omitempty"`
 	AddedShards [][]command.ShardMember `cbor:"4,keyasint,omitempty"`
+
+	Organizations []holdfast.Organization `cbor:"20,keyasint,omitempty"`
+	TicketSalt    [32]byte                `cbor:"21,keyasint,omitzero"`
 }
 
-// tablesBytesMax is more than the tables can take. A key, a user and a shard's member each take less than 1 KiB.
-const tablesBytesMax = auditlog.BytesMax +
-	(holdfast.FrontendKeysMax+holdfast.UsersMax+holdfast.ShardsMax*holdfast.MembersMax)<<10
+// tablesBytesMax is more than the tables can take. A key, a user, an organization and a shard's member each take less
+// than 1 KiB.
+const tablesBytesMax = auditlog.AllBytesMax +
+	(holdfast.FrontendKeysMax+holdfast.UsersMax+holdfast.OrganizationsMax+holdfast.ShardsMax*holdfast.MembersMax)<<10
 
 func (m *Machine) restoreTables(in *checksumReader) error {
 	b, err := in.take(4)
@@ -241,12 +252,14 @@ func (m *Machine) restoreTables(in *checksumReader) error {
 		return damaged("its tables cannot be decoded: %v", err)
 	}
 	m.keys, m.users, m.addedShards = tables.Keys, tables.Users, tables.AddedShards
+	m.organizations, m.ticketSalt = tables.Organizations, tables.TicketSalt
 	for _, r := range tables.Audit {
 		m.audit.Add(r)
 	}
 	broken := func(_, format string, args ...any) { err = cmp.Or(err, damaged(format, args...)) }
 	m.checkKeys(broken)
 	m.checkUsers(broken)
+	m.checkOrganizations(broken)
 	m.checkShards(broken)
 	return err
 }

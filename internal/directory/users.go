@@ -28,24 +28,43 @@ func (m *Machine) putUser(u holdfast.User) command.Result {
 	return command.Result{Outcome: holdfast.OK}
 }
 
-// undoCommand returns the command that would undo cmd's change to a user, or nil if the user did not exist.
-func (m *Machine) undoCommand(cmd []byte) []byte {
-	c, err := command.DecodeAs[command.PutUser](&m.decoder, cmd)
-	if err != nil {
-		return nil
-	}
-	at, found := slices.BinarySearchFunc(m.users, c.User, compareUsers)
-	if !found {
-		return nil
-	}
-	return command.Encode(&command.PutUser{User: m.users[at]})
+// mayChangeUsers reports whether the author of a command is a program, or a user who is still an owner. The node has
+// checked the role too, but before the command was in the log. Without this check, an owner could undo their own removal
+// with a command that is already on its way.
+func (m *Machine) mayChangeUsers(author string) bool {
+	organization := auditlog.OrganizationOf(author)
+	return organization == "" || m.Role(organization, author[len(organization)+1:]) == holdfast.RoleOwner
 }
 
-// Audit returns the latest audit records of user changes, oldest first. The caller must not modify them.
-func (m *Machine) Audit() []*auditlog.Record {
-	latest := m.audit.Freeze()
-	return latest.Records()
+// Role returns the role that a person has in an organization, or NoRole.
+func (m *Machine) Role(organization, mail string) holdfast.UserRole {
+	user := holdfast.User{Organization: organization, Mail: mail}
+	if at, found := slices.BinarySearchFunc(m.users, user, compareUsers); found {
+		return m.users[at].Role
+	}
+	return holdfast.NoRole
 }
+
+// undoCommand returns the command that would undo cmd's change to a user or an organization, or nil if there was none
+// before. It also returns the organization that cmd is about.
+func (m *Machine) undoCommand(cmd []byte) (undo []byte, organization string) {
+	decoded, _ := m.decoder.Decode(cmd) // execute reports an error
+	switch c := decoded.(type) {
+	case *command.PutUser:
+		old := c.User
+		if old.Role = m.Role(old.Organization, old.Mail); old.Role != holdfast.NoRole {
+			undo = command.Encode(&command.PutUser{User: old})
+		}
+		return undo, old.Organization
+	case *command.PutOrganization:
+		old := m.Organization(c.Organization.Name)
+		return command.Encode(&command.PutOrganization{Organization: old}), old.Name
+	}
+	return nil, ""
+}
+
+// Audit returns the latest audit records in a new slice, oldest first. The caller must not modify them.
+func (m *Machine) Audit() []*auditlog.Record { return m.audit.Records() }
 
 // compareUsers orders users by organization and mail address.
 func compareUsers(a, b holdfast.User) int {

@@ -77,3 +77,32 @@ func TestChangesOfUsersAreAudited(t *testing.T) {
 		t.Errorf("restored %+v", got)
 	}
 }
+
+// The owner's command passed the node's check before the removal, and is executed after it.
+func TestRemovedOwnerCannotUndoTheRemoval(t *testing.T) {
+	d := driver{t: t, m: New(Config{Shards: 1})}
+	anna := holdfast.User{Organization: "acme", Mail: "a@example.org", Role: holdfast.RoleOwner}
+	d.putUser(anna.Organization, anna.Mail, anna.Role)
+	b := command.Append(
+		command.BeginEntry(nil),
+		&command.PutUser{User: holdfast.User{Organization: "acme", Mail: anna.Mail}},
+	)
+	b = command.AppendAuthors(command.Append(b, &command.PutUser{User: anna}),
+		[]command.AuthorRange{{Author: "operator/ben"}, {FirstCommand: 1, Author: "acme/a@example.org"}})
+	d.m.Apply(d.m.Index()+1, command.FinishEntry(b, 0, 7, 2), &command.Output{})
+	if records := d.m.Audit(); len(d.m.Users()) != 0 || records[1].Outcome != holdfast.NotAnOwner {
+		t.Errorf("the users are %+v after %+v", d.m.Users(), records[1])
+	}
+}
+
+func TestOrganizationsAndTheFirstSaltAreKept(t *testing.T) {
+	d := driver{t: t, m: New(Config{Shards: 1})}
+	acme := holdfast.Organization{Name: "acme", PaymentAccounts: []string{"acct_1"}, Quotas: holdfast.Quotas{Seats: 7}}
+	d.apply(&command.PutOrganization{Organization: holdfast.Organization{Name: "beta"}},
+		&command.PutOrganization{Organization: acme},
+		&command.PutTicketSalt{Salt: [32]byte{1}}, &command.PutTicketSalt{Salt: [32]byte{2}})
+	if m := d.restored(); !reflect.DeepEqual(m.Organization("acme"), acme) || m.ticketSalt != [32]byte{1} ||
+		!slices.Equal(m.OrganizationNames(), []string{"acme", "beta"}) {
+		t.Errorf("restored %+v and the salt %x", m.organizations, m.ticketSalt)
+	}
+}

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcache"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // This file handles access codes, which admit visitors to a restricted sale phase such as a presale. A visitor enters
@@ -81,8 +82,11 @@ func (s *Server) checkAudience(r *request, code string) error {
 	case proof == holdfast.AccessCode{}:
 		return refused(holdfast.CodeRequired)
 	case phase.Audience == eventspec.ForAddresses:
-		if slices.Contains(phase.Addresses, proof) {
-			return nil
+		index := slices.IndexFunc(r.event.Spec().Phases, func(p eventspec.Phase) bool { return p.Name == phase.Name })
+		if invited, err := plumbing.Of(s.cfg.Client).
+			Invited(r.Context(), r.event.Ref, index, proof); invited ||
+			err != nil {
+			return err
 		}
 		return refused(holdfast.CodeInvalid)
 	}

@@ -53,6 +53,8 @@ type Config struct {
 	Persons *person.Vault
 	// Payments processes payments. If nil, only free orders are possible.
 	Payments checkout.Payments
+	// Settlement makes this an edge frontend, which has no key for tickets and asks these frontends for their codes.
+	Settlement *checkout.ForwardedPayments
 	// DrandRelays are the URLs from which to fetch drand's public random values for the waiting room's lottery. If nil,
 	// queue.DefaultDrandRelays is used.
 	DrandRelays []string
@@ -118,6 +120,8 @@ func (c *Config) validate() error {
 			"public-url",
 			"the site needs a host name of its own, without a path: https://tickets.example.org",
 		)
+	case c.Settlement == nil && c.Identity != nil && c.Identity.Name().Role == identity.Edge:
+		return invalid("settlement", "an edge frontend needs a settlement frontend, which signs the tickets")
 	case c.OIDC != nil && c.PublicURL == "":
 		return invalid("public-url", "sign-in needs the address of this site")
 	case c.Mail != nil && c.PublicURL == "":
@@ -169,6 +173,8 @@ type ShopConfig struct {
 	Issuer  string            // must match the "iss" claim of the shop's assertions
 	Ed25519 ed25519.PublicKey // verifies assertions signed with EdDSA
 	HMAC    []byte            // verifies assertions signed with HS256; at least 32 bytes
+	// Organization owns the shop, which signs in only for that one's events. Empty means the operator's shop, for all events.
+	Organization string
 }
 
 // Limits are the limits of one frontend. Zero fields use their defaults. docs/frontend.md says what happens at each

@@ -64,7 +64,7 @@ func (s *Server) newAccount(kind eventspec.Identity, subject string) account {
 func (s *Server) encodeAccount(a account, until time.Time) string {
 	b := append([]byte{byte(a.kind)}, a.hash[:]...)
 	b = binary.LittleEndian.AppendUint64(b, uint64(until.Unix()))
-	return s.signCookie("account", b)
+	return s.signCookie("account", append(b, a.organization...))
 }
 
 func (s *Server) setAccount(w http.ResponseWriter, a account) {
@@ -184,7 +184,7 @@ func (s *Server) queueKey(r *request) (holdfast.QueueKey, error) {
 	v, event := &r.visitor, r.event
 	kind := event.Spec().Queue.Identity
 	if kind != eventspec.Anonymous {
-		if v.account.kind != kind {
+		if !v.account.isGoodFor(event.Spec()) {
 			return holdfast.QueueKey{}, errIdentityRequired(kind)
 		}
 		return s.accountKey(v.account, event.Ref.ID), nil

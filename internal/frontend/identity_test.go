@@ -206,3 +206,26 @@ func TestCookiesNeedTLSIfTheShopHasIt(t *testing.T) {
 		}
 	}
 }
+
+func TestShopSignsInOnlyForItsOrganization(t *testing.T) {
+	key, spec := []byte(strings.Repeat("k", 32)), signInSpec(eventspec.ByAssertion)
+	spec.Organization = "acme"
+	g := newTestCluster(t, spec)
+	for organization, want := range map[string]int{"acme": 200, "rival": 401} {
+		issuer := "https://" + organization + ".test"
+		s := g.serve(
+			func(c *Config) { c.Shops = []ShopConfig{{Issuer: issuer, HMAC: key, Organization: organization}} },
+		)
+		claims := jwt.MapClaims{
+			"iss": issuer,
+			"sub": "ann",
+			"aud": "holdfast",
+			"exp": g.clock.now().Add(time.Minute).Unix(),
+		}
+		text, err := jwt.NewWithClaims(jwt.SigningMethodHS256, claims).SignedString(key)
+		must(t, err)
+		b := newBrowser(t)
+		b.get(s, "/signin/assertion?to=/e/evening/queue&assertion="+text, "Referer", issuer+"/").want(303)
+		b.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}).want(want)
+	}
+}

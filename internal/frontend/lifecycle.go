@@ -55,9 +55,6 @@ func New(cfg Config) (*Server, error) {
 	if s.openAPIJSON, err = readOpenAPI(); err != nil {
 		return nil, err
 	}
-	if s.ticketSigner, err = cfg.Secret.TicketSigner(); err != nil {
-		return nil, err
-	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.discoveryLock, s.orderSearches = make(chan struct{}, 1), make(chan orderSearch, orderSearchesMax)
 	s.staff = s.newStaff()
@@ -146,6 +143,11 @@ func (s *Server) prepareEvent(e *eventcache.Event) {
 // then starts serving HTTP in the background.
 func (s *Server) Open(ctx context.Context) error {
 	var err error
+	if s.cfg.Settlement == nil {
+		if s.ticketSigner, err = s.cfg.Secret.TicketSigner(ctx, s.cfg.Client); err != nil {
+			return err
+		}
+	}
 	if s.signingKeys, err = queue.NewSigningKeys(ctx, s.cfg.Client, s.cfg.Name, s.log, s.now); err != nil {
 		return err
 	}
@@ -227,6 +229,7 @@ func newExternalServices(inFlightMax int64) externalServices {
 	}
 	e.signIn = service("sign_in", signInTimeout, errSignInUnavailable)
 	e.captcha = service("captcha", queue.CaptchaTimeout, queue.ErrChallengeUnavailable)
+	e.tickets = service("ticket_codes", 10*time.Second, errNoTicketCodes)
 	e.mailer = service("mail", mailTimeout, errMailUnavailable)
 	return e
 }

@@ -59,7 +59,7 @@ func (s *Server) orderPage(r *request, order holdfast.Order) error {
 	if s.canMailTickets() {
 		v.MailAgain, v.MayChangeMail = mailOrderPath(order.ID, s.linkToken(r, order)), s.isBuyerOf(r, &order)
 	}
-	tickets, err := s.ticketsOf(p.view.Event, order)
+	tickets, err := s.ticketsOf(r.Context(), p.view.Event, order)
 	if err != nil {
 		return err
 	}

@@ -266,7 +266,7 @@ func (p *pageRequest) joinFormView() page.JoinForm {
 		form.OpensInMs = max(0, rules.OpensMs-now.UnixMilli())
 	}
 	path := "/e/" + url.PathEscape(p.event.Ref.Name)
-	signedIn := p.visitor.account.kind == rules.Identity
+	signedIn := p.visitor.account.isGoodFor(p.event.Spec())
 	switch rules.Identity {
 	case eventspec.ByLink:
 		form.NeedsMail = !signedIn

@@ -118,7 +118,7 @@ func (g *testCluster) serveEdge(provider checkout.ProviderInfo, addresses ...str
 	edge, err := checkout.NewForwardedPayments(testSecrets.SettlementKeys, addresses, provider)
 	must(g.t, err)
 	edge.Now = g.clock.now
-	return g.serve(func(c *Config) { c.Payments = edge })
+	return g.serve(func(c *Config) { c.Payments, c.Settlement = edge, edge })
 }
 
 // clientSecretField matches the form field that carries the payment's client secret on the checkout page.

@@ -135,6 +135,14 @@ var b64 = base64.RawURLEncoding
 type account struct {
 	kind eventspec.Identity
 	hash [32]byte
+	// organization is that of the shop which has vouched for the visitor. If it is set, the account is good only for that
+	// organization's events.
+	organization string
+}
+
+// isGoodFor reports whether the account is of the kind that an event requires, and may be used for it.
+func (a *account) isGoodFor(spec *eventspec.Spec) bool {
+	return a.kind == spec.Queue.Identity && (a.organization == "" || a.organization == spec.Organization)
 }
 
 func (s *Server) cookieKeys() mac.Keys { return s.cfg.Secret.keys(forCookies, 0) }
@@ -156,10 +164,10 @@ func (s *Server) openCookie(purpose, value string) []byte {
 
 func (s *Server) decodeAccount(text string) (account, bool) {
 	b := s.openCookie("account", text)
-	if len(b) != 1+32+8 {
+	if len(b) < 1+32+8 {
 		return account{}, false
 	}
-	a := account{kind: eventspec.Identity(b[0]), hash: [32]byte(b[1:])}
+	a := account{kind: eventspec.Identity(b[0]), hash: [32]byte(b[1:]), organization: string(b[1+32+8:])}
 	return a, s.now().Before(time.Unix(int64(binary.LittleEndian.Uint64(b[33:])), 0))
 }
 

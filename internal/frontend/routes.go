@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
+	"github.com/holdfast-db/holdfast/internal/frontend/dashboard"
 	"github.com/holdfast-db/holdfast/internal/frontend/httpcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
 	"github.com/holdfast-db/holdfast/internal/frontend/overload"
@@ -28,10 +29,22 @@ func (s *Server) routes() []route {
 		{"GET /dashboard/", overload.Staff, s.serveDashboard},
 		{"POST /dashboard/", overload.Staff, s.serveDashboard},
 		{"POST /webhooks/stripe", overload.Internal, s.webhook},
+		{"POST " + checkout.SettlementPath + checkout.ActionTickets, overload.Internal, s.signTickets},
 		{"POST " + checkout.SettlementPath + "{action}", overload.Internal, s.serveSettlement},
 		{"GET /livez", overload.Internal, s.livez},
 		{"GET /readyz", overload.Internal, s.readyz},
 	})
+}
+
+// Patterns returns the http.ServeMux patterns of all routes, those of the dashboard included.
+func (s *Server) Patterns() (all []string) {
+	for _, r := range s.routes() {
+		all = append(all, r.pattern)
+	}
+	for _, pattern := range dashboard.Patterns() {
+		all = append(all, strings.Replace(pattern, " ", " "+dashboard.Path, 1))
+	}
+	return all
 }
 
 func (s *Server) apiRoutes() []route {

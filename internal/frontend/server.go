@@ -25,8 +25,8 @@
 //
 // # Two roles
 //
-// A settlement frontend has the payment provider's secret key, and serves the organizers' dashboard. An edge frontend
-// serves only buyers, and forwards payment requests to a settlement frontend.
+// A settlement frontend has the payment provider's secret key and the key that signs tickets, and serves the
+// organizers' dashboard. An edge frontend serves only buyers, and asks a settlement frontend for payments and ticket codes.
 package frontend
 
 import (
@@ -70,10 +70,10 @@ type Server struct {
 	signingKeys   *queue.SigningKeys  // keys for signing queue tokens; set by Open
 	checkout      checkout.Service
 
-	ticketSigner  *ticketcode.Signer
-	staff         *staff.Service   // nil if staff sign-in is disabled
-	mailQueue     chan email       // recovery links that wait to be sent
-	orderSearches chan orderSearch // "find my orders" requests that wait to be processed
+	ticketSigner  *ticketcode.Signer // set by Open; nil on edge frontends
+	staff         *staff.Service     // nil if staff sign-in is disabled
+	mailQueue     chan email         // recovery links that wait to be sent
+	orderSearches chan orderSearch   // "find my orders" requests that wait to be processed
 
 	oidc          atomic.Pointer[oidcProvider] // nil until first used
 	discoveryLock chan struct{}                // serializes fetching the provider's OIDC discovery document
@@ -172,14 +172,14 @@ type metrics struct {
 
 // externalServices limit how many requests may wait for each outside service at a time.
 type externalServices struct {
-	callsMax                                    int64 // the limit for each service
-	payments, webhooks, signIn, captcha, mailer *overload.ServiceLimiter
+	callsMax                                             int64 // the limit for each service
+	payments, webhooks, signIn, captcha, mailer, tickets *overload.ServiceLimiter
 }
 
 // all returns the services that are configured.
 func (e *externalServices) all() []*overload.ServiceLimiter {
 	return slices.DeleteFunc(
-		[]*overload.ServiceLimiter{e.payments, e.webhooks, e.signIn, e.captcha, e.mailer},
+		[]*overload.ServiceLimiter{e.payments, e.webhooks, e.signIn, e.captcha, e.mailer, e.tickets},
 		func(s *overload.ServiceLimiter) bool { return s == nil },
 	)
 }

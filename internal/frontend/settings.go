@@ -29,9 +29,10 @@ type settingsFile struct {
 		SecretFile string `yaml:"client_secret_file"`
 	} `yaml:"oidc"`
 	Shops []struct {
-		Issuer      string `yaml:"issuer"`
-		Ed25519File string `yaml:"ed25519_file"` // path of a PEM-encoded public key
-		HMACFile    string `yaml:"hmac_file"`
+		Issuer       string `yaml:"issuer"`
+		Ed25519File  string `yaml:"ed25519_file"` // path of a PEM-encoded public key
+		HMACFile     string `yaml:"hmac_file"`
+		Organization string `yaml:"organization"` // the shop signs in only for this organization's events
 	} `yaml:"shops"`
 	Captcha *struct {
 		VerifyURL  string `yaml:"verify_url"`
@@ -103,7 +104,7 @@ func (c *Config) readSecrets(s *settingsFile) error {
 		}
 	}
 	for i, shop := range s.Shops {
-		shopConfig := ShopConfig{Issuer: shop.Issuer}
+		shopConfig := ShopConfig{Issuer: shop.Issuer, Organization: shop.Organization}
 		var err error
 		switch {
 		case shop.Ed25519File != "" && shop.HMACFile == "":

@@ -6,11 +6,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
 	"github.com/holdfast-db/holdfast/internal/frontend/mac"
 	"github.com/holdfast-db/holdfast/internal/frontend/secretfile"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
+	"github.com/holdfast-db/holdfast/internal/ticketcode"
 )
 
 // A frontend that lacks the payment provider's API key forwards payment requests and webhooks to a frontend that has it
@@ -90,4 +92,33 @@ func TestOnlyFrontendsOfTheClusterAreSettledFor(t *testing.T) {
 	) {
 		t.Errorf("a frontend without the provider's key handled a payment for another: %v", err)
 	}
+}
+
+func TestEdgeFrontendShowsTicketsThatItCannotSign(t *testing.T) {
+	settles := newTestCluster(t, hallSpec("evening")).serve()
+	g := settles.g
+	edge, c := g.serveEdge(checkout.ProviderInfo{}, "http://127.0.0.1:1", settles.base), g.cluster.Client()
+	h, err := c.Hold(t.Context(), client.HoldRequest{Event: g.event, Buyer: holdfast.BuyerID{1},
+		Selections: []client.Selection{client.SeatIndexes{0, 1}}})
+	must(t, err)
+	_, err = c.Sell(
+		t.Context(),
+		client.SellRequest{Event: g.event, Hold: h.ID, SaleKind: holdfast.SoldByInvoice, Amount: h.Amount},
+	)
+	must(t, err)
+	order := h.ID.Order()
+	ticket := ticketcode.Ticket{Event: g.event.ID, ID: holdfast.TicketID{Order: order, Number: 2}, Seat: 1}
+	code, link, b := settles.ticketSigner.Code(ticket), testSecrets.OrderPath(g.event.ID, order, 0), newBrowser(t)
+	b.do("GET", edge.base+link, nil).want(200).wantText(code)
+
+	guess, err := ticketcode.NewSigner(testSecrets.oldestKey(forTicketCodes, 0))
+	must(t, err)
+	if edge.ticketSigner != nil || guess.Code(ticket) == code {
+		t.Error("an edge frontend has the key")
+	}
+	if g.serve().ticketSigner.Code(ticket) != code {
+		t.Error("two settlement frontends have different keys")
+	}
+	b.do("POST", settles.base+checkout.SettlementPath+checkout.ActionTickets, struct{}{}).want(401)
+	b.do("GET", g.serveEdge(checkout.ProviderInfo{}, edge.base).base+link, nil).want(503)
 }

@@ -33,7 +33,9 @@ func (s *Server) checkAssertion(text, event string) (account, error) {
 			continue
 		}
 		if slices.Contains(claims.Audience, "holdfast") || event != "" && slices.Contains(claims.Audience, event) {
-			return s.newAccount(eventspec.ByAssertion, shop.Issuer+"\x00"+claims.Subject), nil
+			a := s.newAccount(eventspec.ByAssertion, shop.Issuer+"\x00"+claims.Subject)
+			a.organization = shop.Organization
+			return a, nil
 		}
 	}
 	return account{}, errAssertion

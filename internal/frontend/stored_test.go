@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/conn"
 	"github.com/holdfast-db/holdfast/internal/frontend/mac"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
@@ -68,6 +69,9 @@ func TestStoredLinksAndCookiesAreRead(t *testing.T) {
 	club.Queue, crowd.Queue.Identity = who, eventspec.ByLink
 	g.load(club)
 	g.load(crowd)
+	_, err := (*conn.Conn)(g.cluster.Client()).SubmitToShard(t.Context(), "salt", holdfast.Directory,
+		&command.PutTicketSalt{Salt: [32]byte{1}})
+	must(t, err)
 	if *rewrite {
 		writeStored(t, g)
 	}

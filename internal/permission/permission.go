@@ -55,7 +55,8 @@ func (c Caller) roleName() string {
 	return string(c.Program.Role)
 }
 
-func (c Caller) role() role.Set {
+// Role returns the role by which the caller is authorized.
+func (c Caller) Role() role.Set {
 	name, all := c.roleName(), programRoles
 	if c.User.Role != holdfast.NoRole {
 		all = userRoles
@@ -105,7 +106,7 @@ var methodRoles = map[string]role.Set{
 
 // CheckMethod returns an error if a caller may not use an RPC. method has the form /package.Service/Method.
 func CheckMethod(caller Caller, method string) error {
-	if methodRoles[method]&caller.role() != 0 {
+	if methodRoles[method]&caller.Role() != 0 {
 		return nil
 	}
 	return denied(caller, "call "+method)
@@ -113,7 +114,7 @@ func CheckMethod(caller Caller, method string) error {
 
 // CheckRead returns an error if the caller's role may not make a read.
 func CheckRead(caller Caller, read *query.Row) error {
-	if read.Roles&caller.role() != 0 {
+	if read.Roles&caller.Role() != 0 {
 		return nil
 	}
 	return denied(caller, "use the read "+read.Name)
@@ -136,7 +137,7 @@ func CheckBatch(
 	batch []byte,
 	organizationOf func(holdfast.EventID) (string, error),
 ) error {
-	has := caller.role()
+	has := caller.Role()
 	for len(batch) > 0 {
 		cmd, rest, err := command.Split(batch)
 		if err != nil {
@@ -165,7 +166,7 @@ func CheckBatch(
 // secret key and cannot verify a payment, so they may not complete a paid sale. Only operators, owners and box office
 // staff may sell by invoice.
 func checkSale(caller Caller, kind holdfast.SaleKind) error {
-	switch has := caller.role(); {
+	switch has := caller.Role(); {
 	case kind == holdfast.SoldByPayment && has&(role.Settlement|role.Operator) == 0:
 		return denied(caller, "sell against a payment")
 	case kind == holdfast.SoldByInvoice && has&(role.Operator|role.Owner|role.BoxOffice) == 0:
@@ -213,7 +214,7 @@ func IsBuyerCommand(cmd []byte) bool {
 }
 
 // IsStaff reports whether the caller is a user or an operator, and not a frontend that acts for buyers.
-func (c Caller) IsStaff() bool { return c.role()&(role.AnyUser|role.Operator) != 0 }
+func (c Caller) IsStaff() bool { return c.Role()&(role.AnyUser|role.Operator) != 0 }
 
 // LocalAuthor is recorded in the audit log as the author of a change when the cluster runs without certificates. Such a
 // cluster accepts only local callers and cannot identify them.

@@ -66,7 +66,7 @@ func TestBatchIsRefusedForOneForbiddenCommand(t *testing.T) {
 		}
 		for _, caller := range everybody() {
 			batch := bare(kind)
-			if caller.role()&(role.Frontend|role.Operator) != 0 {
+			if caller.Role()&(role.Frontend|role.Operator) != 0 {
 				batch = append(bare(command.KindHold), batch...)
 			}
 			err := CheckBatch(caller, &d, batch, ownedBy("acme"))

@@ -26,8 +26,8 @@ type AuditRecord struct {
 }
 
 // Audit returns the recent changes that organizers and operators made to an event, oldest first. A shard usually keeps
-// its last 10,000 changes; older ones remain only in the nodes' log archives. Pass the zero EventRef to get the changes
-// to staff accounts instead. The iterator stops after yielding an error.
+// the last 10,000 changes of each organization; older ones remain only in the nodes' log archives. Pass the zero
+// EventRef to get the changes to users and quotas instead. The iterator stops after yielding an error.
 func (c Client) Audit(ctx context.Context, event holdfast.EventRef) iter.Seq2[AuditRecord, error] {
 	return func(yield func(AuditRecord, error) bool) {
 		read := query.Audit

@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/auditlog"
+	"github.com/holdfast-db/holdfast/internal/role"
 )
 
 // Call is one authorized read on the server.
@@ -16,6 +17,7 @@ type Call struct {
 	Stale   bool             // any member may answer from the state that it has
 	Request any              // valid, and a pointer to the row's request type
 	User    holdfast.User    // the user for whom the caller acts; Role is NoRole if there is none
+	Role    role.Set         // the role of that user, or else of the program; role.Operator without certificates
 	Cluster string           // the cluster's id
 	Pause   func()           // for a Paced read: call it for each step of a long search
 }

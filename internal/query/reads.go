@@ -36,6 +36,7 @@ var (
 	Orders   = define[OrdersRequest, []holdfast.Order]("orders", trusted|office, FromView|Paged)
 	Report   = define[None, OrderPage]("report", trusted|office, FromView|Paged|Paced)
 	Code     = define[CodeRequest, holdfast.Code]("code", programs|role.Owner|role.Auditor, 0)
+	Invited  = define[InvitedRequest, bool]("invited", programs, 0)
 	Codes    = define[None, []holdfast.Code]("codes", trusted|role.Owner|role.Auditor, FromView|Paged)
 )
 
@@ -76,7 +77,11 @@ var (
 var (
 	Audit = define[None, AuditPage]("audit", role.Operator|role.Owner|role.Auditor,
 		FromView|Paged|NeverStale)
-	DirectoryAudit = define[None, AuditPage]("directory_audit", role.Operator, OfDirectory|Paged|NeverStale)
-	Users          = define[UsersRequest, []holdfast.User]("users", trusted|role.Owner, OfDirectory|NeverStale)
-	Move           = define[MoveRequest, MoveState]("move", role.Operator, OfShard|NeverStale)
+	DirectoryAudit = define[None, AuditPage]("directory_audit", role.Operator|role.Owner|role.Auditor,
+		OfDirectory|Paged|NeverStale)
+	Users         = define[UsersRequest, []holdfast.User]("users", trusted|role.Owner, OfDirectory|NeverStale)
+	Organizations = define[OrganizationsRequest, []holdfast.OrganizationUsage]("organizations",
+		role.Operator|role.Owner|role.Auditor, OfDirectory|NeverStale)
+	TicketSalt = define[None, [32]byte]("ticket_salt", trusted, OfDirectory|NeverStale) // see command.PutTicketSalt
+	Move       = define[MoveRequest, MoveState]("move", role.Operator, OfShard|NeverStale)
 )

@@ -85,6 +85,12 @@ type OrderPage struct {
 // CodeRequest names an access code.
 type CodeRequest struct{ Code holdfast.AccessCode }
 
+// InvitedRequest asks whether a phase, numbered from 0, lists a mail address. Address is its eventspec.AddressCodeOf.
+type InvitedRequest struct {
+	Phase   uint8
+	Address holdfast.AccessCode
+}
+
 // QueueEntryRequest names a queue entry. Key and the Merkle path prove that the caller owns it.
 type QueueEntryRequest struct {
 	Number holdfast.QueueNumber
@@ -105,6 +111,9 @@ type VisitorRequest struct{ Buyer holdfast.BuyerID }
 
 // UsersRequest asks for the users that match both fields. An empty field matches all.
 type UsersRequest struct{ Organization, Mail string }
+
+// OrganizationsRequest asks for one organization or, if Name is empty, for all.
+type OrganizationsRequest struct{ Name string }
 
 // MoveRequest asks what a shard knows of an event's latest move.
 type MoveRequest struct {

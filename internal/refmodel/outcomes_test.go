@@ -87,7 +87,12 @@ var possibleOutcomes = map[string]string{
 }
 
 // notOfAShard lists the outcomes that only the directory or a leader gives.
-var notOfAShard = []holdfast.Outcome{holdfast.KeysFull, holdfast.UsersFull, holdfast.UpgradePending}
+var notOfAShard = []holdfast.Outcome{
+	holdfast.KeysFull,
+	holdfast.UsersFull,
+	holdfast.NotAnOwner,
+	holdfast.UpgradePending,
+}
 
 func shardKinds() []command.Kind {
 	return filter(command.Kinds(), func(k command.Kind) bool { return !k.ForDirectory() })

@@ -19,18 +19,17 @@ import (
 // and puts its own certificate in the x5c header (RFC 7515). Nodes therefore need no additional keys to verify the
 // token, and revoking the certificate invalidates all tokens signed with it.
 
-// UserTokenLife is how long a user token is valid. A user who was removed can keep their access for at most this long.
+// UserTokenLife is how long a user token is valid. It names no role: nodes look that up for each call.
 const UserTokenLife = 15 * time.Minute
 
 // userClaims is the JWT payload of a user token. Its audience field is the cluster's name.
 type userClaims struct {
 	jwt.RegisteredClaims
-	Organization string            `json:"org"`
-	Role         holdfast.UserRole `json:"role"`
+	Organization string `json:"org"`
 }
 
-// SignUser returns a signed token that identifies the user u. It fails unless this program has the certificate of a
-// settlement frontend (one that has the payment provider's secret key).
+// SignUser returns a signed token that names the organization and the address of u. It fails unless this program has
+// the certificate of a settlement frontend (one that has the payment provider's secret key).
 func (i *Identity) SignUser(u holdfast.User) (token string, expires time.Time, err error) {
 	now, own := time.Now(), i.current.Load()
 	if own.name.Role != Settlement {
@@ -43,7 +42,7 @@ func (i *Identity) SignUser(u holdfast.User) (token string, expires time.Time, e
 	expires = now.Add(UserTokenLife)
 	t := jwt.NewWithClaims(
 		method,
-		userClaims{Organization: u.Organization, Role: u.Role, RegisteredClaims: jwt.RegisteredClaims{
+		userClaims{Organization: u.Organization, RegisteredClaims: jwt.RegisteredClaims{
 			Issuer:    own.name.String(),
 			Subject:   u.Mail,
 			Audience:  jwt.ClaimStrings{own.name.Cluster},
@@ -60,9 +59,15 @@ func (i *Identity) SignUser(u holdfast.User) (token string, expires time.Time, e
 	return token, expires, err
 }
 
+// UserToken is the content of a valid user token.
+type UserToken struct {
+	Organization, Mail string
+	IssuedAt           time.Time // in whole seconds
+}
+
 // VerifyUser checks a token created by SignUser and returns the user that it identifies. The signer must be one of this
 // cluster's settlement frontends (those that have the payment provider's secret key).
-func (i *Identity) VerifyUser(token string) (holdfast.User, error) {
+func (i *Identity) VerifyUser(token string) (UserToken, error) {
 	var claims userClaims
 	var signer Name
 	own := i.current.Load()
@@ -81,13 +86,13 @@ func (i *Identity) VerifyUser(token string) (holdfast.User, error) {
 	}, jwt.WithValidMethods([]string{"ES256", "EdDSA", "RS256"}), jwt.WithAudience(own.name.Cluster), jwt.WithExpirationRequired(), jwt.WithIssuedAt(),
 		jwt.WithTimeFunc(time.Now), jwt.WithLeeway(10*time.Second))
 	if err != nil {
-		return holdfast.User{}, err
+		return UserToken{}, err
 	}
-	if claims.Issuer != signer.String() || claims.Role == holdfast.NoRole || claims.Organization == "" ||
+	if claims.Issuer != signer.String() || claims.IssuedAt == nil || claims.Organization == "" ||
 		claims.Subject == "" {
-		return holdfast.User{}, errors.New("the token is incomplete")
+		return UserToken{}, errors.New("the token is incomplete")
 	}
-	return holdfast.User{Organization: claims.Organization, Mail: claims.Subject, Role: claims.Role}, nil
+	return UserToken{Organization: claims.Organization, Mail: claims.Subject, IssuedAt: claims.IssuedAt.Time}, nil
 }
 
 // signingMethodOf returns the JWT signing method for a certificate's key type.

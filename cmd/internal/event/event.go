@@ -145,6 +145,10 @@ func (a *app) eventShow() *cobra.Command {
 				return err
 			}
 			if a.Format == console.FormatYAML {
+				if e.CodesHidden() {
+					return &holdfast.Error{Kind: holdfast.Denied, Message: "your role may not see the event's " +
+						"promotion codes and invited addresses, so the file would be incomplete: ask an owner"}
+				}
 				text, err := eventfile.Format(&e.Spec)
 				if err == nil {
 					_, err = a.Out.Write(text)

@@ -216,8 +216,8 @@ func (a *app) orderTickets() *cobra.Command {
 		Use:   "tickets EVENT ORDER",
 		Short: "Print the tickets of an order, and the link to its page",
 		Long: `Print the ticket codes of an order and the link to its page, which shows them as QR codes and can be printed. This is how
-a customer at the counter gets tickets. Both are made with the secret of the frontends. Everyone who has the link has the
-tickets.`,
+a customer at the counter gets tickets. It needs the secret of the frontends and the rights of an operator; users open
+the order in the dashboard. Everyone who has the link has the tickets.`,
 		Example: `  holdfast order tickets harbour-arena-last-night ord_0000018b0a5e4f1c9d2a6b3c8e7f0011 \
       --secret-file /etc/holdfast/secret --public-url https://tickets.example.org`,
 		Args: cobra.ExactArgs(2),
@@ -236,11 +236,11 @@ tickets.`,
 			if err != nil {
 				return err
 			}
-			signer, err := secrets.TicketSigner()
+			c, event, err := a.ConnectEvent(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
-			c, event, err := a.ConnectEvent(cmd.Context(), args[0])
+			signer, err := secrets.TicketSigner(cmd.Context(), c)
 			if err != nil {
 				return err
 			}

@@ -49,6 +49,8 @@ const (
 	actionBegin     = "begin"
 	actionCheck     = "look"
 	actionWebhook   = "hint"
+	// ActionTickets asks for the codes of an order's tickets.
+	ActionTickets = "tickets"
 )
 
 // NewForwardedPayments returns a client that forwards payment requests to the given frontends, whose addresses are URLs
@@ -106,6 +108,7 @@ type ForwardedResponse struct {
 	ClientSecret string       `json:"client_secret,omitempty"`
 	State        PaymentState `json:"state,omitempty"`
 	DeclineCode  string       `json:"declined,omitempty"`
+	TicketCodes  []string     `json:"ticket_codes,omitempty"`
 }
 
 func messageOf(a Attempt) attemptMessage {
@@ -140,6 +143,48 @@ func (c *ForwardedPayments) CheckStatus(ctx context.Context, a Attempt) (Payment
 // HandleWebhook forwards a webhook from the payment provider to a frontend that has the provider's secret key.
 func (c *ForwardedPayments) HandleWebhook(ctx context.Context, body []byte, signature string) error {
 	return c.call(ctx, actionWebhook, webhookMessage{body, signature}, &ForwardedResponse{})
+}
+
+type ticketsMessage struct {
+	Event uint32 `json:"event"`
+	Order string `json:"order"`
+}
+
+// TicketCodes returns the code of each ticket of an order, or "" for a ticket that is not valid.
+func (c *ForwardedPayments) TicketCodes(
+	ctx context.Context,
+	event holdfast.EventID,
+	order holdfast.OrderID,
+) ([]string, error) {
+	var r ForwardedResponse
+	err := c.call(ctx, ActionTickets, ticketsMessage{uint32(event), order.String()}, &r)
+	return r.TicketCodes, err
+}
+
+// ReadTicketsRequest verifies and decodes a request of TicketCodes.
+func ReadTicketsRequest(r *http.Request, keys mac.Keys, now time.Time) (holdfast.EventID, holdfast.OrderID, error) {
+	body, err := readSigned(r, keys, now)
+	if err != nil {
+		return 0, holdfast.OrderID{}, err
+	}
+	var message ticketsMessage
+	if err := json.Unmarshal(body, &message); err != nil {
+		return 0, holdfast.OrderID{}, apierror.Invalid("body", "this is not a request for tickets")
+	}
+	order, err := holdfast.ParseOrderID(message.Order)
+	return holdfast.EventID(message.Event), order, err
+}
+
+// readSigned returns the body of a request that another frontend has signed.
+func readSigned(r *http.Request, keys mac.Keys, now time.Time) ([]byte, error) {
+	body, err := io.ReadAll(http.MaxBytesReader(nil, r.Body, MessageBytesMax))
+	if err != nil {
+		return nil, apierror.Invalid("body", "it cannot be read")
+	}
+	if !hasValidSignature(r, keys, body, now) {
+		return nil, ErrNotSigned
+	}
+	return body, nil
 }
 
 // call sends a request to each of the frontends that process payments in turn, until one answers.
@@ -258,12 +303,9 @@ func HandleForwardedRequest(
 	now time.Time,
 	locate func(holdfast.EventID) (holdfast.EventRef, error),
 ) (response ForwardedResponse, err error) {
-	body, err := io.ReadAll(http.MaxBytesReader(nil, r.Body, MessageBytesMax))
+	body, err := readSigned(r, keys, now)
 	if err != nil {
-		return response, apierror.Invalid("body", "it cannot be read")
-	}
-	if !hasValidSignature(r, keys, body, now) {
-		return response, ErrNotSigned
+		return response, err
 	}
 	unwrapped := payments
 	if limited, ok := payments.(*LimitedPayments); ok {

@@ -47,7 +47,6 @@ func (s *Service) PayAgain(
 		Buyer:          o.Buyer,
 		Hold:           result.Hold.ID,
 		Amount:         result.Hold.Amount,
-		MailHash:       o.MailHash,
 		CaptureMethod:  s.Payments.ProviderInfo().Methods.CaptureMethod(o.Amount.Currency),
 	}
 	result.ClientSecret, err = s.Payments.GetOrCreate(ctx, s.PayAgainAttempt(event, result.Hold))

@@ -11,6 +11,7 @@ import (
 	"log/slog"
 	"net/http"
 	"slices"
+	"sync"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -48,7 +49,7 @@ type Dashboard struct {
 
 	// These semaphores limit concurrent requests. staffStreams limits the live-update streams of signed-in users, and
 	// sharedStreams those of people with a read-only link (links.go).
-	reports, searches, staffStreams, sharedStreams semaphore
+	reports, searches, staffStreams, sharedStreams *semaphore
 }
 
 // roles lists the user roles allowed on a route. nil means that the route needs no sign-in.
@@ -120,6 +121,14 @@ func (d *Dashboard) routes() []route {
 	}
 }
 
+// Patterns returns the http.ServeMux patterns of all routes, relative to Path.
+func Patterns() (all []string) {
+	for _, r := range new(Dashboard).routes() {
+		all = append(all, r.pattern)
+	}
+	return all
+}
+
 // tab is one link in the navigation bar of an event's dashboard.
 type tab struct {
 	Text, Path string // Path is relative to request.Base
@@ -136,16 +145,13 @@ var tabs = []tab{
 
 func New(c Config) *Dashboard {
 	d := &Dashboard{
-		Config:  c,
-		mux:     http.NewServeMux(),
-		pages:   parsePages(),
-		reports: make(semaphore, reportsMax),
-		searches: make(
-			semaphore,
-			searchesMax,
-		),
-		staffStreams:  make(semaphore, streamsMax),
-		sharedStreams: make(semaphore, streamsMax),
+		Config:        c,
+		mux:           http.NewServeMux(),
+		pages:         parsePages(),
+		reports:       &semaphore{max: reportsMax},
+		searches:      &semaphore{max: searchesMax},
+		staffStreams:  &semaphore{max: streamsMax},
+		sharedStreams: &semaphore{max: streamsMax},
 	}
 	d.cache.events = map[holdfast.EventID]*cachedFigures{}
 	for _, r := range d.routes() {
@@ -158,17 +164,35 @@ func (d *Dashboard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	http.StripPrefix(Path, d.mux).ServeHTTP(w, r)
 }
 
-// semaphore limits how many long-running requests of one kind are handled at once.
-type semaphore chan struct{}
+// semaphore limits how many long-running requests of one kind are handled at once: max for one organization, and twice as
+// many in all, so that one organization cannot keep the others out.
+type semaphore struct {
+	max int
 
-// acquire takes one permit from the semaphore and returns the function that gives it back. If none is left, it fails
-// with status 503. The argument names the kind of request, for the error message.
-func (s semaphore) acquire(what string) (free func(), err error) {
-	select {
-	case s <- struct{}{}:
-		return func() { <-s }, nil
-	default:
+	mu      sync.Mutex
+	holders []string // the organization of each running request
+}
+
+// acquire takes one permit for the organization of the request's event, and returns the function that gives it back. If
+// none is left, it fails with status 503. what names the kind of request, for the error message.
+func (s *semaphore) acquire(req *request, what string) (free func(), err error) {
+	organization, own := req.Event.Spec.Organization, 0
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, holder := range s.holders {
+		if holder == organization {
+			own++
+		}
+	}
+	if own >= s.max || len(s.holders) >= 2*s.max {
 		return nil, apierror.New(http.StatusServiceUnavailable, "overloaded",
 			"this frontend is busy with other "+what+"; try again in a minute")
 	}
+	s.holders = append(s.holders, organization)
+	return func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		at := slices.Index(s.holders, organization)
+		s.holders = slices.Delete(s.holders, at, at+1)
+	}, nil
 }

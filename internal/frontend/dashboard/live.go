@@ -121,7 +121,7 @@ func (d *Dashboard) showOverview(req *request, page overview) (err error) {
 }
 
 const (
-	streamsMax = 200 // open streams per frontend; staff and read-only links each get this many
+	streamsMax = 200 // open streams per frontend and organization; staff and read-only links each get this many
 	streamTick = 250 * time.Millisecond
 	// checkInterval is how often a stream checks that its viewer still has access. The stream also sends a heartbeat at
 	// this interval if nothing has changed.
@@ -131,8 +131,8 @@ const (
 // stream sends the changed parts of the overview page as server-sent events. It calls checkAccess periodically to
 // confirm that the viewer still has access, and ends at the first error. The browser then marks its figures as stale
 // until it reconnects.
-func (d *Dashboard) stream(req *request, limit semaphore, page overview, checkAccess func() error) error {
-	release, err := limit.acquire("live pages")
+func (d *Dashboard) stream(req *request, limit *semaphore, page overview, checkAccess func() error) error {
+	release, err := limit.acquire(req, "live pages")
 	if err != nil {
 		return err
 	}

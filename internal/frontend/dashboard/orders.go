@@ -21,7 +21,7 @@ import (
 // Customer support pages: order search, and order details with forms to change the order.
 
 const (
-	searchesMax     = 8   // concurrent searches per frontend
+	searchesMax     = 8   // concurrent searches per frontend and organization
 	listedOrdersMax = 100 // orders shown on the page; downloads are not limited
 )
 
@@ -72,7 +72,7 @@ func (d *Dashboard) ordersPage(req *request) error {
 	if page.State != "" && !slices.Contains(page.States, page.State) {
 		return apierror.Invalid("state", "it is one of %s", strings.Join(page.States, ", "))
 	}
-	free, err := d.searches.acquire("searches")
+	free, err := d.searches.acquire(req, "searches")
 	if err != nil {
 		return err
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	reportsMax    = 4                // concurrent reports per frontend
+	reportsMax    = 4                // concurrent reports per frontend and organization
 	reportTimeMax = 30 * time.Minute // time limit for generating and sending a report
 )
 
@@ -46,7 +46,7 @@ func (d *Dashboard) withReport(req *request, kind string, use func(sheet.Table) 
 	if !req.hasRole(reportReaders[kind]) {
 		return errRole
 	}
-	free, err := d.reports.acquire("reports")
+	free, err := d.reports.acquire(req, "reports")
 	if err != nil {
 		return err
 	}

@@ -41,7 +41,7 @@ func Run(
 ) []Result {
 	return []Result{
 		{Check: "description", Problem: checkDescription(&e.Spec)},
-		{Check: "prices", Problem: errorText(e.Spec.ValidateNew())},
+		checkPrices(e),
 		{Check: "payment account", Problem: errorText(Payable(&e.Spec, e.PaymentAccounts, true))},
 		{Check: "access codes", Problem: checkAccessCodes(ctx, c, e, now)},
 		checkMailServer(ctx, sender),
@@ -71,6 +71,13 @@ func checkDescription(s *eventspec.Spec) string {
 		return "buyers need to know " + strings.Join(missing, ", ")
 	}
 	return ""
+}
+
+func checkPrices(e *view.Event) Result {
+	if e.CodesHidden() {
+		return Result{Check: "prices", Advice: "not checked: your role may not see the event's codes"}
+	}
+	return Result{Check: "prices", Problem: errorText(e.Spec.ValidateNew())}
 }
 
 // Payable returns an error if buyers could not pay: the event has prices, but no running frontend serves its payment

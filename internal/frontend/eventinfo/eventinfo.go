@@ -75,20 +75,21 @@ func Where(spec *eventspec.Spec) string {
 	return strings.Trim(v.Name+", "+v.Address, ", ")
 }
 
-// GroupByShow groups the events that belong to the same show, such as the performances of a play. Each group is sorted
-// by date, and the groups by their first date. Events without a date come last.
+// GroupByShow groups the events that belong to the same show of one organization, such as the performances of a play.
+// Each group is sorted by date, and the groups by their first date. Events without a date come last.
 func GroupByShow[E any](events []E, specOf func(E) *eventspec.Spec) (shows [][]E) {
 	events = slices.Clone(events)
 	starts := func(e E) int64 { return cmp.Or(specOf(e).Details.Starts.UnixMs, math.MaxInt64) }
 	slices.SortStableFunc(events, func(a, b E) int { return cmp.Compare(starts(a), starts(b)) })
-	at := map[string]int{}
+	type show struct{ organization, name string }
+	at := map[show]int{}
 	for _, e := range events {
-		name := specOf(e).Details.Show
-		if i, ok := at[name]; ok && name != "" {
+		key := show{specOf(e).Organization, specOf(e).Details.Show}
+		if i, ok := at[key]; ok && key.name != "" {
 			shows[i] = append(shows[i], e)
 			continue
 		}
-		at[name] = len(shows)
+		at[key] = len(shows)
 		shows = append(shows, []E{e})
 	}
 	return shows

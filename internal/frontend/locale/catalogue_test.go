@@ -89,6 +89,7 @@ var staffOutcomes = []holdfast.Outcome{
 	holdfast.EventsFull,
 	holdfast.PicturesFull,
 	holdfast.UsersFull,
+	holdfast.NotAnOwner,
 	holdfast.KeysFull,
 	holdfast.CodesFull,
 	holdfast.AmountMismatch,

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/yamlfile"
 	"github.com/holdfast-db/holdfast/internal/payment"
@@ -20,12 +21,14 @@ type Config struct {
 	Timeout   time.Duration `yaml:"timeout"` // for one notification; default 10 s
 }
 
-// Endpoint is an organizer's webhook receiver. An event's notifications go to the first endpoint that names it in
-// Events. If none does, they go to the first endpoint whose Events is empty.
+// Endpoint is an organizer's webhook receiver. An event's notifications go to the first endpoint of its organization
+// that names it in Events. If none does, they go to the organization's first endpoint whose Events is empty.
 type Endpoint struct {
-	URL    string   `yaml:"url"`
-	Events []string `yaml:"events"` // event names; empty means all that no other endpoint lists
-	Topics []string `yaml:"topics"` // reasons to notify, such as paid or refunded; empty means all
+	URL string `yaml:"url"`
+	// Organization owns the endpoint. If it is empty, the endpoint gets only events that have no organization.
+	Organization string   `yaml:"organization"`
+	Events       []string `yaml:"events"` // event names; empty means all that no other endpoint lists
+	Topics       []string `yaml:"topics"` // reasons to notify, such as paid or refunded; empty means all
 	// SecretFiles names the files that hold the signing secrets. Each contains "whsec_" followed by 24 to 64
 	// base64-encoded bytes. Notifications are signed with every secret. To rotate a secret, add the new one here,
 	// update the receiver, and then remove the old one.
@@ -158,10 +161,15 @@ func readSecret(file string) ([]byte, error) {
 
 // findEndpoint returns the webhook endpoint for an event. The second result is false if the event has no endpoint, or
 // if its endpoint does not subscribe to the topic.
-func findEndpoint(all []endpoint, event string, topic holdfast.NotificationReason) (e endpoint, ok bool) {
-	at := slices.IndexFunc(all, func(e endpoint) bool { return slices.Contains(e.Events, event) })
+func findEndpoint(all []endpoint, event *eventspec.Spec, topic holdfast.NotificationReason) (e endpoint, ok bool) {
+	at := slices.IndexFunc(all, func(e endpoint) bool {
+		return e.Organization == event.Organization && slices.Contains(e.Events, event.Name)
+	})
 	if at < 0 {
-		at = slices.IndexFunc(all, func(e endpoint) bool { return len(e.Events) == 0 })
+		at = slices.IndexFunc(
+			all,
+			func(e endpoint) bool { return e.Organization == event.Organization && len(e.Events) == 0 },
+		)
 	}
 	if at < 0 || len(all[at].topics) > 0 && !slices.Contains(all[at].topics, topic) {
 		return endpoint{}, false

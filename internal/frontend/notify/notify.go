@@ -127,7 +127,7 @@ func (w *Webhooks) Send(ctx context.Context, notification ordersummary.Notificat
 	if err != nil {
 		return err
 	}
-	e, ok := findEndpoint(w.endpoints, summary.EventName, notification.Reason)
+	e, ok := findEndpoint(w.endpoints, summary.Spec, notification.Reason)
 	if !ok {
 		return nil
 	}

@@ -426,3 +426,20 @@ func TestConfigErrorsNameField(t *testing.T) {
 		}
 	}
 }
+
+func TestEndpointsGetOnlyTheEventsOfTheirOrganization(t *testing.T) {
+	all := []endpoint{
+		{Endpoint: Endpoint{URL: "rival", Organization: "rival", Events: []string{"gala"}}},
+		{Endpoint: Endpoint{URL: "operator"}},
+		{Endpoint: Endpoint{URL: "acme", Organization: "acme"}},
+	}
+	for organization, want := range map[string]string{"acme": "acme", "rival": "rival", "": "operator", "third": ""} {
+		if e, _ := findEndpoint(
+			all,
+			&eventspec.Spec{Name: "gala", Organization: organization},
+			holdfast.NotificationPaid,
+		); e.URL != want {
+			t.Errorf("an event of %q goes to %q", organization, e.URL)
+		}
+	}
+}

@@ -2,8 +2,8 @@
 //
 // A user first proves ownership of an email address, either through the OAuth device flow (RFC 8628) or with an emailed
 // code. The cluster knows which organizations that address belongs to, and with which role. The user then gets a
-// session that lasts a working day, and exchanges it for tokens that authorize calls (see identity.SignUser). Tokens
-// last only 15 minutes, so that a change of role takes effect soon.
+// session that lasts a working day, and exchanges it for tokens that authorize calls (see identity.SignUser). Nodes
+// look up the role for each call, so a change of role takes effect at once.
 //
 // Frontends store nothing: the client keeps its own sign-in state, protected by a MAC.
 package staff
@@ -192,7 +192,7 @@ func (s *Service) FinishLink(ctx context.Context, link string) (Session, error) 
 	return s.NewSession(ctx, state.Mail)
 }
 
-// Token exchanges a session for a user token, with the role that the person has now.
+// Token exchanges a session for a user token, if the person still has a role.
 func (s *Service) Token(ctx context.Context, req *TokenRequest) (TokenResponse, error) {
 	roles, err := s.Roles(ctx, req.Session)
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // wholeShards is a workload in which an operator adds a shard, and then pauses and resumes all shards again and again,
@@ -19,6 +20,16 @@ var wholeShards = Workload{
 			const seats = 100
 			time.Sleep(e.Length / 10) // let the first fault begin
 			s.addShards()
+			s.step("set a quota", func(ctx context.Context) error {
+				return s.Client.PutOrganization(
+					ctx,
+					holdfast.Organization{Name: "acme", Quotas: holdfast.Quotas{Users: 5000}},
+				)
+			})
+			s.step("create the ticket key", func(ctx context.Context) error {
+				_, err := plumbing.Of(s.Client).TicketSalt(ctx)
+				return err
+			})
 			s.create(s.scriptSpec("shards", seats))
 			s.send(holdfast.OK, &command.SetSale{State: holdfast.SaleOpen})
 			for n := 1; s.err == nil && n < seats && (n == 1 || !s.shouldStop()); n++ {

@@ -1,0 +1,93 @@
+package rpc_test
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/codec"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/query"
+	"github.com/holdfast-db/holdfast/rpc/api"
+	"github.com/holdfast-db/holdfast/rpc/identity"
+)
+
+var owner = holdfast.User{Organization: "acme", Mail: "anna@example.org", Role: holdfast.RoleOwner}
+
+func TestOpenStreamsFollowTheRole(t *testing.T) {
+	inCluster(t, 1, 1, func(t *testing.T, s *served) {
+		g, ctx := guard(t, s), t.Context()
+		event, c := s.onSale(g.operator, hallOf("acme")), g.staff(owner)
+		must(t, c.PauseSale(ctx, event)) // these two commands open the streams to both shards
+		must(t, c.PutUser(ctx, owner))
+
+		time.Sleep(identity.UserTokenLife + time.Minute)
+		if err := c.OpenSale(ctx, event); err != nil {
+			t.Errorf("the client does not go on with a new token: %v", err)
+		}
+		must(t, c.PutUser(ctx, owner))
+
+		viewer := owner
+		viewer.Role = holdfast.RoleViewer
+		must(t, g.operator.PutUser(ctx, viewer))
+		if err := c.PauseSale(ctx, event); !errors.Is(err, holdfast.Denied) {
+			t.Errorf("a former owner pauses the sale: %v", err)
+		}
+		if _, err := c.Event(ctx, event); err != nil {
+			t.Errorf("a viewer reads: %v", err)
+		}
+
+		must(t, g.operator.RemoveUser(ctx, owner.Organization, owner.Mail))
+		for _, when := range []string{"on the open stream", "on a new stream"} {
+			if err := c.PutUser(ctx, owner); !errors.Is(err, holdfast.Denied) {
+				t.Errorf("a removed owner adds herself %s: %v", when, err)
+			}
+			if _, err := c.Event(ctx, event); !errors.Is(err, holdfast.Denied) {
+				t.Errorf("a removed owner reads: %v", err)
+			}
+			time.Sleep(5 * time.Second)
+		}
+	})
+}
+
+func TestStreamsEndWithTheirTokenAndUser(t *testing.T) {
+	for name, end := range map[string]func(*guarded){
+		"token":   func(*guarded) { time.Sleep(identity.UserTokenLife + 10*time.Second) },
+		"removal": func(g *guarded) { must(g.t, g.operator.RemoveUser(g.t.Context(), "acme", owner.Mail)) },
+	} {
+		inCluster(t, 1, 1, func(t *testing.T, s *served) {
+			g := guard(t, s)
+			event, frontend := s.onSale(g.operator, hallOf("acme")), g.identity(g.authority, identity.Settlement)
+			conn := g.conn(g.options(frontend.ClientCredentials())...)
+			ctx, cancel := context.WithCancel(g.asUser(frontend, "acme", holdfast.RoleOwner))
+			defer cancel()
+			commands, err := api.NewClaimsClient(conn).Stream(ctx)
+			must(t, err)
+			watch, err := api.NewReadsClient(conn).Stream(ctx, &api.ReadRequest{Read: query.Watch.Name,
+				Shard: uint32(event.Shard), Event: uint32(event.ID), Request: codec.Append(nil, query.WatchRequest{})})
+			must(t, err)
+			_, err = watch.Recv()
+			must(t, err)
+
+			end(g)
+			time.AfterFunc(2*time.Second, cancel)
+			pause := &command.SetSale{Header: command.Header{Event: event.ID}, State: holdfast.SalePaused}
+			_ = commands.Send(&api.Batch{Shard: uint32(event.Shard), Commands: command.Append(nil, pause)})
+			for err == nil {
+				var result *api.BatchResult
+				if result, err = commands.Recv(); err == nil && result.GetFailure() == nil {
+					t.Errorf("%s: the stream has taken a command", name)
+				}
+			}
+			var watchErr error
+			for watchErr == nil {
+				_, watchErr = watch.Recv()
+			}
+			if want := holdfast.Unavailable.String(); reasonOf(err) != want || reasonOf(watchErr) != want {
+				t.Errorf("%s: the streams ended with %v and %v", name, err, watchErr)
+			}
+		})
+	}
+}

@@ -1,0 +1,330 @@
+package rpc
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/directory"
+)
+
+// This file keeps each organization within its quotas and its payment accounts. No state machine can do that, because an
+// organization's events are spread over the shards. But every node has a replica of every shard, so the leader counts
+// there before it proposes a command.
+//
+// A node lets one such change of an organization be on its way at a time. Changes that reach the leaders of different
+// shards at the same moment do not see each other, so together they can exceed a quota once.
+
+// usesQuota marks the kinds of commands that Server.propose knows.
+var usesQuota = func() (kinds [256]bool) {
+	kinds[command.KindFor[command.AssignEvent]()] = true
+	kinds[command.KindFor[command.PutEvent]()] = true
+	kinds[command.KindFor[command.PutCodes]()] = true
+	kinds[command.KindFor[command.PutUser]()] = true
+	return kinds
+}()
+
+// checkQuotas returns an error if a batch would take an organization over a quota. user is zero if a program sends the
+// batch. Otherwise the caller must call release when the batch has been answered.
+func (s *Server) checkQuotas(ctx context.Context, user holdfast.User, batch []byte) (release func(), err error) {
+	changes, weight, err := s.changesByOrganization(ctx, batch)
+	if err == nil && user.Role != holdfast.NoRole {
+		err = s.checkRate(ctx, user.Organization, weight)
+	}
+	if err != nil {
+		return nil, err
+	}
+	var entered []*meter
+	release = func() {
+		for _, m := range entered {
+			<-m.changing
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(changes)) { // in one order, so that two batches cannot deadlock
+		m := s.meters.of(name)
+		select {
+		case m.changing <- struct{}{}:
+			entered = append(entered, m)
+			err = s.checkChanges(ctx, user, name, changes[name])
+		case <-ctx.Done():
+			err = ctx.Err()
+		}
+		if err != nil {
+			release()
+			return nil, err
+		}
+	}
+	return release, nil
+}
+
+// bytesPerCommand is the size at which a command counts as one more against the quota of commands.
+const bytesPerCommand = 16 << 10
+
+// changesByOrganization decodes the commands of a batch that can use up a quota. It also returns how much the whole batch
+// counts against the quota of commands.
+func (s *Server) changesByOrganization(ctx context.Context, batch []byte) (_ map[string][]command.Command, weight int64,
+	err error) {
+	changes := map[string][]command.Command{}
+	for len(batch) > 0 {
+		var cmd []byte
+		if cmd, batch, err = command.Split(batch); err != nil {
+			return nil, 0, err
+		}
+		if weight += int64(1 + len(cmd)/bytesPerCommand); !usesQuota[command.KindOf(cmd)] {
+			continue
+		}
+		decoded, err := command.Decode(cmd)
+		var name string
+		switch c := decoded.(type) {
+		case *command.AssignEvent:
+			name = c.Spec.Organization
+		case *command.PutUser:
+			name = c.User.Organization
+		case *command.PutEvent, *command.PutCodes:
+			_, err = s.node.ReadDirectory(ctx, true, func(m *directory.Machine) {
+				if a, ok := m.ByID(c.Head().Event); ok {
+					name = a.Spec.Organization
+				}
+			})
+		}
+		if err != nil {
+			return nil, 0, err
+		}
+		if name != "" {
+			changes[name] = append(changes[name], decoded)
+		}
+	}
+	return changes, weight, nil
+}
+
+// checkChanges returns an error if the commands would take an organization over a quota, or let its user take money with
+// the account of someone else.
+func (s *Server) checkChanges(ctx context.Context, user holdfast.User, name string, changes []command.Command) error {
+	h, err := s.holdingsOf(ctx, name)
+	if err != nil {
+		return err
+	}
+	// Encoding all descriptions takes time, so measure them only if one changes.
+	withBytes := slices.ContainsFunc(changes, func(c command.Command) bool { return specOf(c) != nil })
+	before := h.used(withBytes)
+	for _, c := range changes {
+		if spec := specOf(c); spec != nil && user.Role != holdfast.NoRole {
+			if err := h.checkAccount(spec); err != nil {
+				return err
+			}
+		}
+		if err := s.propose(ctx, h, c); err != nil {
+			return err
+		}
+	}
+	return h.CheckGrowth(before, h.used(withBytes))
+}
+
+func specOf(c command.Command) *eventspec.Spec {
+	switch c := c.(type) {
+	case *command.AssignEvent:
+		return &c.Spec
+	case *command.PutEvent:
+		return &c.Spec
+	}
+	return nil
+}
+
+// holdings is what an organization has, according to this node's replicas.
+type holdings struct {
+	holdfast.Organization
+	events []*heldEvent
+	users  map[string]bool // by mail address
+}
+
+type heldEvent struct {
+	directory.Assignment                   // its Spec is the directory's copy
+	current              *eventspec.Spec   // the shard's copy; the directory's if the shard has none
+	proposed             []*eventspec.Spec // descriptions in the batch that is being checked
+	codes                int
+}
+
+func (s *Server) holdingsOf(ctx context.Context, name string) (*holdings, error) {
+	h, byShard := &holdings{users: map[string]bool{}}, map[holdfast.ShardID][]*heldEvent{}
+	var assignments []directory.Assignment
+	var users []holdfast.User
+	if _, err := s.node.ReadDirectory(ctx, true, func(m *directory.Machine) {
+		h.Organization, assignments, users = m.Organization(name), m.Assignments(), m.Users()
+	}); err != nil {
+		return nil, err
+	}
+	for _, u := range users {
+		if u.Organization == name {
+			h.users[u.Mail] = true
+		}
+	}
+	for _, a := range assignments {
+		if a.Spec.Organization == name {
+			e := &heldEvent{Assignment: a, current: a.Spec}
+			h.events, byShard[a.Shard] = append(h.events, e), append(byShard[a.Shard], e)
+		}
+	}
+	for shard, events := range byShard {
+		// Ignore the error: a halted shard must not keep an owner from removing a user. Its events count as they were created.
+		_, _ = s.node.Read(ctx, shard, true, func(m *fsm.Machine) {
+			for _, e := range events {
+				if spec := m.Spec(e.Event); spec != nil {
+					e.current, e.codes = spec, m.CodeCount(e.Event)
+				}
+			}
+		})
+	}
+	return h, nil
+}
+
+// byID returns the organization's event with this id, or nil.
+func (h *holdings) byID(id holdfast.EventID) *heldEvent {
+	return h.find(func(e *heldEvent) bool { return e.Event == id && id != 0 })
+}
+
+// byName returns the organization's event with this name that is not deleted, or nil.
+func (h *holdings) byName(name string) *heldEvent {
+	return h.find(func(e *heldEvent) bool { return e.Spec.Name == name && e.Spec.Status != eventspec.StatusDeleted })
+}
+
+func (h *holdings) find(matches func(*heldEvent) bool) *heldEvent {
+	if i := slices.IndexFunc(h.events, matches); i >= 0 {
+		return h.events[i]
+	}
+	return nil
+}
+
+// propose adds to h what the command needs if it is accepted. It subtracts nothing, because the shard may refuse it.
+func (s *Server) propose(ctx context.Context, h *holdings, c command.Command) (err error) {
+	e := h.byID(c.Head().Event)
+	switch c := c.(type) {
+	case *command.PutUser:
+		if c.User.Role != holdfast.NoRole {
+			h.users[c.User.Mail] = true
+		}
+	case *command.AssignEvent:
+		if deleted := c.Spec.Status == eventspec.StatusDeleted; deleted && e != nil {
+			e.proposed = append(e.proposed, &c.Spec)
+		} else if !deleted && h.byName(c.Spec.Name) == nil {
+			h.events = append(h.events, &heldEvent{Assignment: directory.Assignment{Spec: &c.Spec}, current: &c.Spec})
+		}
+	case *command.PutEvent:
+		if e == nil {
+			break
+		}
+		// The shard keeps the seats that a description removes, so only its plan says how many there will be.
+		next := &c.Spec
+		_, err = s.node.Read(ctx, e.Shard, true, func(m *fsm.Machine) {
+			if plan, ok := m.Plan(e.Event, next); ok && plan.Refusal == nil {
+				next = &plan.Next
+			}
+		})
+		e.proposed = append(e.proposed, next)
+	case *command.PutCodes:
+		if e == nil || c.Revoked {
+			break
+		}
+		_, err = s.node.Read(ctx, e.Shard, true, func(m *fsm.Machine) {
+			for _, code := range c.Codes {
+				if _, exists := m.Code(e.Event, code); !exists {
+					e.codes++
+				}
+			}
+		})
+	}
+	return err
+}
+
+// used returns how much of each quota the holdings need. EventBytes is 0 unless withBytes is set.
+func (h *holdings) used(withBytes bool) holdfast.Quotas {
+	used := holdfast.Quotas{Events: int64(len(h.events)), Users: int64(len(h.users))}
+	pictures := map[[32]byte]bool{}
+	size := func(spec *eventspec.Spec) int {
+		if !withBytes {
+			return 0
+		}
+		return len(spec.Append(nil))
+	}
+	for _, e := range h.events {
+		seats, bytes := 0, 0
+		for _, spec := range e.proposed {
+			seats, bytes = seats+spec.Units(), bytes+size(spec)
+			pictures[spec.Details.Picture.Hash] = true
+		}
+		seats, bytes = max(seats, e.current.Units()), max(bytes, size(e.current), size(e.Spec))
+		if len(e.proposed) == 0 { // otherwise a new picture replaces this one
+			pictures[e.current.Details.Picture.Hash] = true
+		}
+		used.Seats, used.EventBytes = used.Seats+int64(seats), used.EventBytes+int64(bytes)
+		used.AccessCodes += int64(e.codes)
+	}
+	delete(pictures, [32]byte{})
+	used.Pictures = int64(len(pictures))
+	return used
+}
+
+// checkAccount returns an error unless the payment account of a description is one of the organization's, or the event has
+// it already, because an operator has set it.
+func (h *holdings) checkAccount(spec *eventspec.Spec) error {
+	account, e := spec.PaymentRules.Account, h.byName(spec.Name)
+	if account == "" || slices.Contains(h.PaymentAccounts, account) ||
+		e != nil && e.current.PaymentRules.Account == account {
+		return nil
+	}
+	return &holdfast.Error{Kind: holdfast.Denied, Field: "checkout.account", Message: fmt.Sprintf(
+		"%[1]q is not a payment account of %[2]s; nothing was changed: "+
+			"an operator can add it with: holdfast organization set %[2]s --payment-accounts %[1]s", account, h.Name)}
+}
+
+// meters has what this node remembers of each organization. Only operators create organizations, so it needs no limit.
+type meters struct {
+	mu     sync.Mutex // guards byName and each meter's paidUntil
+	byName map[string]*meter
+}
+
+type meter struct {
+	changing chan struct{} // a semaphore: full while a change that uses a quota is on its way
+	// paidUntil is when the commands so far would have been sent at the allowed rate (the generic cell rate algorithm).
+	paidUntil time.Time
+}
+
+func (all *meters) of(name string) *meter {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	if all.byName == nil {
+		all.byName = map[string]*meter{}
+	}
+	if all.byName[name] == nil {
+		all.byName[name] = &meter{changing: make(chan struct{}, 1)}
+	}
+	return all.byName[name]
+}
+
+// checkRate counts commands of an organization's users, who may send the quota of a minute at once. It protects the log,
+// the disks and the deduplication table.
+func (s *Server) checkRate(ctx context.Context, name string, commands int64) error {
+	var perMinute int64
+	if _, err := s.node.ReadDirectory(ctx, true, func(m *directory.Machine) {
+		perMinute = m.Organization(name).Quotas.WithDefaults().CommandsRate
+	}); err != nil {
+		return err
+	}
+	m, now := s.meters.of(name), time.Now()
+	s.meters.mu.Lock()
+	defer s.meters.mu.Unlock()
+	ahead := max(m.paidUntil.Sub(now), 0)
+	if ahead >= time.Minute {
+		return &holdfast.Error{Kind: holdfast.Overloaded, Field: "quota", RetryAfter: ahead - time.Minute + time.Second,
+			Message: fmt.Sprintf(`the quota "commands-per-minute" of %s is %d, and is used up; nothing was changed: `+
+				"wait, or ask an operator to raise it", name, perMinute)}
+	}
+	m.paidUntil = now.Add(ahead + time.Minute*time.Duration(commands)/time.Duration(perMinute))
+	return nil
+}

@@ -1,0 +1,173 @@
+package rpc_test
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/query"
+)
+
+func fieldOf(organization, name string, places uint32) eventspec.Spec {
+	return eventspec.Spec{
+		Name:         name,
+		Organization: organization,
+		Currency:     "eur",
+		Tiers:        []eventspec.Tier{{Name: "seat"}},
+		Sections:     []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: places}},
+	}
+}
+
+// Each quota refuses a change, names itself, leaves another organization alone, and allows the change once it is raised.
+func TestEveryQuota(t *testing.T) {
+	for _, quota := range holdfast.AllQuotas() {
+		inCluster(t, 1, 2, func(t *testing.T, s *served) {
+			g, ctx := guard(t, s), t.Context()
+			grow := func(organization string) func(n int) error {
+				c := g.staff(holdfast.User{Organization: organization, Mail: owner.Mail, Role: holdfast.RoleOwner})
+				first, err := c.ApplyEvent(ctx, fieldOf(organization, organization, 1))
+				must(t, err)
+				return func(n int) (err error) {
+					spec := fieldOf(organization, fmt.Sprint(organization, n), 1)
+					switch quota.Name {
+					case "pictures":
+						spec.Details.Picture = eventspec.Picture{Hash: [32]byte{byte(n)}, Width: 1, Height: 1}
+						fallthrough
+					case "events", "event-bytes":
+						_, err = c.ApplyEvent(ctx, spec)
+					case "seats":
+						_, err = c.ApplyEvent(ctx, fieldOf(organization, organization, uint32(1+n)))
+					case "access-codes":
+						err = c.PutCodes(ctx, first.EventRef, eventspec.CodeScope{}, holdfast.AccessCode{byte(n)})
+					case "users":
+						err = c.PutUser(
+							ctx,
+							holdfast.User{Organization: organization, Mail: fmt.Sprint(n, "@example.org"),
+								Role: holdfast.RoleViewer},
+						)
+					case "commands-per-minute":
+						err = c.OpenSale(ctx, first.EventRef)
+					default:
+						t.Fatalf("this test cannot use up the quota %s", quota.Name)
+					}
+					return err
+				}
+			}
+			acme, other := grow("acme"), grow("other")
+			must(t, acme(1))
+			usage, err := g.operator.Organizations(ctx, "acme")
+			must(t, err)
+			o := usage[0].Organization
+			*quota.Of(&o.Quotas) = max(*quota.Of(&usage[0].Used), 1)
+			must(t, g.operator.PutOrganization(ctx, o))
+			must(t, acme(1)) // it needs nothing more, or the one command of this minute
+			if err := acme(
+				2,
+			); err == nil ||
+				!strings.Contains(err.Error(), fmt.Sprintf("quota %q of acme", quota.Name)) {
+				t.Errorf("%s: beyond the quota: %v", quota.Name, err)
+			}
+			must(t, errors.Join(other(1), other(2)))
+			*quota.Of(&o.Quotas) *= 10
+			must(t, g.operator.PutOrganization(ctx, o))
+			time.Sleep(time.Second)
+			must(t, acme(2))
+		})
+	}
+}
+
+func TestQuotaOfSeatsCannotBeBypassed(t *testing.T) {
+	inCluster(t, 1, 2, func(t *testing.T, s *served) {
+		g, ctx := guard(t, s), t.Context()
+		c := g.staff(owner)
+		if _, err := c.ApplyEvent(
+			ctx,
+			fieldOf("acme", "huge", holdfast.UnitsPerEventMax),
+		); !errors.Is(
+			err,
+			holdfast.Denied,
+		) {
+			t.Errorf("the largest event, with the default quota: %v", err)
+		}
+		must(
+			t,
+			g.operator.PutOrganization(ctx, holdfast.Organization{Name: "acme", Quotas: holdfast.Quotas{Seats: 100}}),
+		)
+
+		// The shard keeps the places of a section that is replaced during the sale.
+		spec := fieldOf("acme", "gala", 40)
+		gala := s.onSale(c, spec)
+		_, err := plumbing.Of(c).Submit(ctx, gala, &command.Block{Seats: []holdfast.SeatIndex{0}})
+		must(t, err)
+		for i := range 4 {
+			spec.Sections[0].Name = fmt.Sprint("floor-", i)
+			_, _ = c.ApplyEvent(ctx, spec)
+		}
+		var creating sync.WaitGroup
+		for i := range 12 { // on several streams, and several in one batch
+			c := []*client.Client{c, g.staff(owner)}[i%2]
+			creating.Go(func() { _, _ = c.ApplyEvent(ctx, fieldOf("acme", fmt.Sprint("small-", i), 15)) })
+		}
+		creating.Wait()
+		if usage, err := c.Organizations(ctx, ""); err != nil || len(usage) != 1 || usage[0].Used.Seats > 100 {
+			t.Errorf("%+v, %v", usage, err)
+		}
+	})
+}
+
+func TestUsersNameOnlyTheirOwnPaymentAccounts(t *testing.T) {
+	inCluster(t, 1, 1, func(t *testing.T, s *served) {
+		g, ctx := guard(t, s), t.Context()
+		c := g.staff(owner)
+		must(
+			t,
+			g.operator.PutOrganization(
+				ctx,
+				holdfast.Organization{Name: "acme", PaymentAccounts: []string{"acct_acme"}},
+			),
+		)
+		must(
+			t,
+			g.operator.PutOrganization(
+				ctx,
+				holdfast.Organization{Name: "other", PaymentAccounts: []string{"acct_other"}},
+			),
+		)
+		apply := func(c *client.Client, name, account string) error {
+			spec := fieldOf("acme", name, 9)
+			spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: account}
+			_, err := c.ApplyEvent(ctx, spec)
+			return err
+		}
+		must(t, apply(c, "own", "acct_acme"))
+		must(t, apply(g.operator, "set-up", "acct_house"))
+		must(t, apply(c, "set-up", "acct_house"))
+		for name, account := range map[string]string{"new": "acct_other", "own": "acct_other", "newer": "acct_house"} {
+			if err := apply(c, name, account); !errors.Is(err, holdfast.Denied) {
+				t.Errorf("%s with %s: %v", name, account, err)
+			}
+		}
+		for _, account := range []string{"acct_acme", "acct_other"} {
+			_, err := rawRead(ctx, s.conn("n1"), query.LeaseEffects.Row, 1, 0, query.LeaseRequest{
+				Worker:  account,
+				Account: account,
+				Mode:    holdfast.ModeTest,
+				Max:     1,
+				Kinds:   []holdfast.EffectKind{holdfast.EffectCapture},
+			})
+			must(t, err)
+		}
+		if e, err := c.Event(ctx, client.Named("own")); err != nil || len(e.PaymentAccounts) != 1 ||
+			e.PaymentAccounts[0].Name != "acct_acme" {
+			t.Errorf("the owner sees the accounts %v, %v", e.PaymentAccounts, err)
+		}
+	})
+}
