@@ -31,6 +31,7 @@ type Status struct {
 
 	DiskFreeBytes uint64
 	DiskLow       bool
+	Standalone    bool          // Config.BootstrapExpect is 1: the operator chose a cluster of one node
 	LastAppend    time.Duration // duration of the latest log append, or of the one in progress if longer
 }
 
@@ -147,6 +148,7 @@ func (n *Node) Status() Status {
 		Members:           n.members(),
 		DiskFreeBytes:     n.storage.FreeBytes(),
 		DiskLow:           n.storage.DiskLow(),
+		Standalone:        n.cfg.BootstrapExpect == 1,
 		LastAppend:        n.lastAppend(),
 		ClusterVersion:    n.clusterVersion.Get(),
 		ClusterVersionMax: n.clusterVersionMax,

@@ -56,6 +56,7 @@ func statusMessage(status node.Status) *api.StatusResponse {
 		Members:       memberList(status.Members),
 		DiskFreeBytes: status.DiskFreeBytes,
 		DiskLow:       status.DiskLow,
+		Standalone:    status.Standalone,
 		LastAppendUs:  status.LastAppend.Microseconds(),
 		ZoneData:      timezone.Release(),
 		ClusterVersion: uint32(

@@ -58,7 +58,8 @@ func (a *app) clusterHealth() *cobra.Command {
 		Use:   "health",
 		Short: "Check whether the cluster is healthy, and how many nodes can fail",
 		Long: `Check whether the cluster is healthy, and how many nodes can fail before it stops selling. Exit code 0: healthy; 3: it
-sells, but has problems; 6: a shard has no leader, so it does not sell.`,
+sells, but has problems; 6: a shard has no leader, so it does not sell. One node is healthy if it was started to be
+alone: by "holdfast serve", or with --bootstrap-expect 1.`,
 		Example: `  holdfast cluster health -o json`,
 		Args:    cobra.NoArgs,
 		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, _ []string) error {

@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"net/netip"
 	"net/url"
@@ -41,7 +42,7 @@ import (
 
 func (a *app) frontendCommand() *cobra.Command {
 	c := &cobra.Command{Use: "frontend", Short: "Run a frontend: waiting room and ticket shop"}
-	c.AddCommand(a.frontendRun())
+	c.AddCommand(a.frontendRun(&frontendFlags{}))
 	return c
 }
 
@@ -62,18 +63,21 @@ type frontendFlags struct {
 	settlementURLs []string
 	mailConfig     string
 	notifyConfig   string
-	settingsFile   string
+	sections       sections // of the settings file
 	reconcileEvery time.Duration
 	drainDelay     time.Duration
 	drainTimeout   time.Duration
 	monitoring     monitoring
+
+	// "serve" sets these.
+	plainHTTP bool                         // allows HTTP beyond loopback, for a rehearsal
+	opened    func(*frontend.Server) error // called when the frontend serves
 }
 
 // paymentsNone is the --payments value of a frontend that sells only free events.
 const paymentsNone = "none"
 
-func (a *app) frontendRun() *cobra.Command {
-	var f frontendFlags
+func (a *app) frontendRun(f *frontendFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "run --listen ADDRESS --secret-file FILE --payments stripe|sandbox|none",
 		Short: "Run a frontend until SIGTERM or SIGINT",
@@ -83,17 +87,20 @@ progress are finished.
 
 Create the secret once and copy it to all frontends: openssl rand -hex 32 > FILE; chmod 600 FILE. To replace it, add a new one as
 the last line and keep the others. Changed secrets and certificates are used without a restart; see docs/frontend.md.
-The file of --settings configures sign-in, shops, captcha, codes, limits and theme; see docs/frontend.md.`,
+The file of --settings takes every flag, and also configures mail, sign-in, limits and theme; see docs/reference/settings.md.`,
 		Example: `  holdfast frontend run --listen 127.0.0.1:8080 --secret-file /etc/holdfast/secret --payments sandbox --payments-key-file sk \
       --payments-webhook-file whsec --publishable-key pk_test_1 --endpoints 127.0.0.1:7401,127.0.0.1:7402,127.0.0.1:7403`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if _, err := a.loadSettings(cmd, &f.sections, nil); err != nil {
+				return err
+			}
 			if err := f.monitoring.open(cmd, a.Err, "frontend", f.Name); err != nil {
 				return err
 			}
 			defer f.monitoring.close()
 			f.Logger, f.Tracer, a.Tracer = f.monitoring.log, f.monitoring.tracer, f.monitoring.tracer
-			return a.runFrontend(cmd, &f)
+			return a.runFrontend(cmd, f)
 		},
 	}
 	host, _ := os.Hostname() // on error the default is empty, so the user must pass --name
@@ -151,16 +158,21 @@ The file of --settings configures sign-in, shops, captcha, codes, limits and the
 		&f.mailMode,
 		"mail",
 		"",
-		"how to send mails: smtp (needs --mail-config), log (only a log message) or none; default: smtp with --mail-config, else none",
+		"how to send mails: smtp, log (only a log message) or none; default: smtp if a mail server is set, else none",
 	)
-	flags.StringVar(&f.mailConfig, "mail-config", "", "file with the mail server")
+	flags.StringVar(
+		&f.mailConfig,
+		"mail-config",
+		"",
+		"file with the mail server, instead of the section smtp of the settings",
+	)
 	flags.StringVar(
 		&f.notifyConfig,
 		"notify-config",
 		"",
-		"file with the organizers' webhooks that are notified of orders",
+		"file with the organizers' webhooks, instead of the section notify of the settings",
 	)
-	flags.StringVar(&f.settingsFile, "settings", "", "file with sign-in, shops, captcha, codes, limits and theme")
+	addSettingsFlag(c)
 	flags.DurationVar(
 		&f.reconcileEvery,
 		"reconcile-every",
@@ -215,8 +227,8 @@ func (a *app) runFrontend(cmd *cobra.Command, f *frontendFlags) (err error) {
 		return err
 	}
 	defer stop()
-	if f.Listener, err = net.Listen("tcp", f.listen); err != nil {
-		return fmt.Errorf("cannot listen for browsers: %w", err)
+	if err := f.openListener(); err != nil {
+		return err
 	}
 	s, err := frontend.New(f.Config)
 	if err != nil {
@@ -231,6 +243,11 @@ func (a *app) runFrontend(cmd *cobra.Command, f *frontendFlags) (err error) {
 	); err != nil {
 		return err
 	}
+	if f.opened != nil {
+		if err := f.opened(s); err != nil {
+			return err
+		}
+	}
 	select {
 	case err := <-s.Failed():
 		return err
@@ -242,6 +259,16 @@ func (a *app) runFrontend(cmd *cobra.Command, f *frontendFlags) (err error) {
 	defer cancel()
 	if err := s.Drain(ctx); err != nil && !errors.Is(err, context.DeadlineExceeded) {
 		return err
+	}
+	return nil
+}
+
+// openListener listens for browsers, unless the frontend does already.
+func (f *frontendFlags) openListener() (err error) {
+	if f.Listener == nil {
+		if f.Listener, err = net.Listen("tcp", f.listen); err != nil {
+			return fmt.Errorf("cannot listen for browsers: %w", err)
+		}
 	}
 	return nil
 }
@@ -268,8 +295,27 @@ func (f *frontendFlags) readFiles(cmd *cobra.Command) (err error) {
 	if err := f.setUpTLS(cmd); err != nil {
 		return err
 	}
-	if f.settingsFile != "" {
-		return f.Config.ReadSettings(f.settingsFile)
+	if err := f.readSectionFiles(); err != nil {
+		return err
+	}
+	return f.ApplySettings(&f.sections.Settings)
+}
+
+// readSectionFiles replaces the sections of the settings for which a flag names a file.
+func (f *frontendFlags) readSectionFiles() error {
+	if f.mailConfig != "" {
+		smtp, err := mail.ReadConfig(f.mailConfig)
+		if err != nil {
+			return err
+		}
+		f.sections.SMTP = &smtp
+	}
+	if f.notifyConfig != "" {
+		hooks, err := notify.ReadConfig(f.notifyConfig)
+		if err != nil {
+			return err
+		}
+		f.sections.Notify = &hooks
 	}
 	return nil
 }
@@ -296,7 +342,7 @@ func (f *frontendFlags) setUpTLS(cmd *cobra.Command) error {
 			NextProtos:     []string{"h2", "http/1.1"},
 		}
 	}
-	if f.TLS == nil && !isLocal(f.listen) && len(f.TrustedProxies) == 0 {
+	if f.TLS == nil && !isLocal(f.listen) && len(f.TrustedProxies) == 0 && !f.plainHTTP {
 		return console.Usage(
 			cmd,
 			"--listen %s: others could read cookies, names and tickets on their way; give --tls-cert and --tls-key, "+
@@ -349,7 +395,7 @@ func (f *frontendFlags) openPayments(cmd *cobra.Command, c *client.Client) (stop
 	}
 	// Without payments, the worker is needed only to send mail and webhooks.
 	if f.provider.Name == paymentsNone {
-		if f.Mail == nil && f.notifyConfig == "" {
+		if f.Mail == nil && f.sections.Notify == nil {
 			return func() {}, nil
 		}
 		return f.startWorker(cmd, c, nil, sender)
@@ -357,7 +403,16 @@ func (f *frontendFlags) openPayments(cmd *cobra.Command, c *client.Client) (stop
 	if err := f.provider.ParseMethods(cmd); err != nil {
 		return nil, err
 	}
-	p, err := f.provider.Open(cmd, true, f.Logger)
+	p, err := f.openProvider(cmd, f.Logger)
+	if err != nil {
+		return nil, err
+	}
+	return f.startWorker(cmd, c, p, sender)
+}
+
+// openProvider reads the keys of the payment provider, and checks that they fit together. It sends no request.
+func (f *frontendFlags) openProvider(cmd *cobra.Command, log *slog.Logger) (payment.Provider, error) {
+	p, err := f.provider.Open(cmd, true, log)
 	if err != nil {
 		return nil, err
 	}
@@ -366,7 +421,7 @@ func (f *frontendFlags) openPayments(cmd *cobra.Command, c *client.Client) (stop
 			return nil, console.Usage(cmd, "--publishable-key: %v", err)
 		}
 	}
-	return f.startWorker(cmd, c, p, sender)
+	return p, nil
 }
 
 // startWorker starts the worker that settles payments and sends mail. The provider p is nil if this frontend handles no
@@ -436,17 +491,25 @@ func (f *frontendFlags) useSettlementFrontends(cmd *cobra.Command) error {
 }
 
 // openMailSender returns the mail sender that the flags select. It sets f.Mail, which sends sign-in codes and order
-// links, only if the sender uses SMTP.
+// links, only if people can read the mails: with SMTP, or in the mailbox of test mode.
 func (f *frontendFlags) openMailSender(cmd *cobra.Command) (mail.Sender, error) {
+	if f.Mailbox != nil {
+		f.Mail = mail.TextSender{Sender: f.Mailbox}
+		return f.Mailbox, nil
+	}
 	mode := mail.ModeNone
-	if f.mailConfig != "" {
+	if f.sections.SMTP != nil {
 		mode = mail.ModeSMTP
 	}
 	mode = cmp.Or(f.mailMode, mode)
-	if (mode == mail.ModeSMTP) != (f.mailConfig != "") {
-		return nil, console.Usage(cmd, "--mail %s and --mail-config must be given together", mail.ModeSMTP)
+	if mode == mail.ModeSMTP && f.sections.SMTP == nil {
+		return nil, console.Usage(
+			cmd,
+			"--mail %s needs the section smtp of the settings, or --mail-config",
+			mail.ModeSMTP,
+		)
 	}
-	sender, err := mail.Open(mode, f.mailConfig, f.Logger)
+	sender, err := mail.Open(mode, f.sections.SMTP, f.Logger)
 	switch {
 	case errors.Is(err, holdfast.Invalid) && mode != mail.ModeSMTP:
 		return nil, console.Usage(
@@ -461,7 +524,7 @@ func (f *frontendFlags) openMailSender(cmd *cobra.Command) (mail.Sender, error) 
 		return nil, err
 	case mode == mail.ModeSMTP:
 		f.Mail = mail.TextSender{Sender: sender}
-	case f.provider.Name != paymentsNone || f.notifyConfig != "":
+	case f.provider.Name != paymentsNone || f.sections.Notify != nil:
 		f.Logger.Warn(
 			"no mails are sent: receipts are marked as done without a mail, also for orders of the other frontends",
 			"mail",
@@ -498,10 +561,8 @@ func (f *frontendFlags) effectHandlers(
 		return nil, nil, err
 	}
 	var webhookConfig notify.Config
-	if f.notifyConfig != "" {
-		if webhookConfig, err = notify.ReadConfig(f.notifyConfig); err != nil {
-			return nil, nil, err
-		}
+	if f.sections.Notify != nil {
+		webhookConfig = *f.sections.Notify
 	}
 	hooks, err := notify.New(
 		notify.Options{
@@ -530,6 +591,9 @@ func (f *frontendFlags) browserSettings() checkout.ProviderInfo {
 	}
 	if f.provider.Name == payments.ProviderSandbox {
 		public.SandboxURL = strings.TrimSuffix(cmp.Or(f.provider.SandboxURL, payments.SandboxURLDefault), "/")
+		if f.Sandbox != nil {
+			public.SandboxURL = "" // browsers find it on this site, by whichever name they reach that
+		}
 		for _, m := range sandbox.Methods() {
 			if m.Type == "card" || slices.Contains(f.provider.Methods, m.Type) {
 				public.TestCards = append(public.TestCards, checkout.TestCard{ID: m.ID, Text: m.Description})

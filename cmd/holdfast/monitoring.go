@@ -37,7 +37,7 @@ type monitoring struct {
 	traceRatio   float64
 
 	// The open method sets the following fields.
-	role     string // "node" or "frontend"
+	role     string // "node", "frontend" or "serve"
 	log      *slog.Logger
 	recent   *adminserver.RecentLog
 	limits   resources.Limits
@@ -45,6 +45,8 @@ type monitoring struct {
 	provider *sdktrace.TracerProvider
 
 	server *adminserver.Server // set by serve
+	// join, if set, receives the metrics and probes instead of a server: the process has one port for several parts.
+	join func(adminserver.Config) error
 
 	publicCertificate func() *tls.Certificate // returns the certificate that browsers see; nil without --tls-cert
 }
@@ -149,8 +151,8 @@ func (m *monitoring) register(to *prometheus.Registry, self *identity.Identity) 
 			return float64(self.NotAfter().Unix())
 		})
 	gauge("public_certificate_expires_seconds",
-		"When the certificate of --tls-cert expires, in Unix time; +Inf without one.", nil, func() float64 {
-			if m.publicCertificate == nil {
+		"When the certificate of --tls-cert or --domain expires, in Unix time; +Inf without one.", nil, func() float64 {
+			if m.publicCertificate == nil || m.publicCertificate() == nil {
 				return math.Inf(1)
 			}
 			return float64(m.publicCertificate().Leaf.NotAfter.Unix())
@@ -159,6 +161,9 @@ func (m *monitoring) register(to *prometheus.Registry, self *identity.Identity) 
 
 // serve starts the monitoring server, if a port is configured.
 func (m *monitoring) serve(cfg adminserver.Config) (err error) {
+	if m.join != nil {
+		return m.join(cfg)
+	}
 	if m.listenAdmin == "" {
 		return nil
 	}

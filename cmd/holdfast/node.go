@@ -31,7 +31,7 @@ import (
 
 func (a *app) nodeCommand() *cobra.Command {
 	c := &cobra.Command{Use: "node", Short: "Run a node of a cluster"}
-	c.AddCommand(a.nodeRun(), a.nodeDrain(), a.nodeRecover())
+	c.AddCommand(a.nodeRun(&nodeFlags{}), a.nodeDrain(), a.nodeRecover())
 	return c
 }
 
@@ -41,10 +41,10 @@ type nodeFlags struct {
 	listenClient string
 	bind         string
 	monitoring   monitoring
+	opened       func() // if set, called when the node has opened its folder and its ports
 }
 
-func (a *app) nodeRun() *cobra.Command {
-	var f nodeFlags
+func (a *app) nodeRun(f *nodeFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "run --name NAME --data-dir DIR --listen-raft ADDRESS --peers LIST",
 		Short: "Run a node until SIGTERM or SIGINT",
@@ -57,6 +57,9 @@ Without --identity all addresses must be on loopback, because nothing is encrypt
       --peers 127.0.0.1:7301,127.0.0.1:7302,127.0.0.1:7303 --bootstrap-expect 3`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if _, err := a.loadSettings(cmd, nil, nil); err != nil {
+				return err
+			}
 			if err := f.monitoring.open(cmd, a.Err, "node", f.Name); err != nil {
 				return err
 			}
@@ -66,7 +69,7 @@ Without --identity all addresses must be on loopback, because nothing is encrypt
 			if err != nil {
 				return err
 			}
-			return runNode(cmd.Context(), &f, self)
+			return runNode(cmd.Context(), f, self)
 		},
 	}
 	host, _ := os.Hostname() // on error the default is empty, so the user must pass --name
@@ -92,6 +95,7 @@ Without --identity all addresses must be on loopback, because nothing is encrypt
 	c.Flags().IntVar(&f.SnapshotEntries, "snapshot-entries", 0, "")
 	_ = c.Flags().MarkHidden("snapshot-entries") // hidden because only benchmarks and tests use it
 	f.monitoring.addFlags(c)
+	addSettingsFlag(c)
 	return c
 }
 
@@ -295,6 +299,9 @@ func runNode(ctx context.Context, f *nodeFlags, self *identity.Identity) (err er
 	}
 	if err := f.openMonitored(ctx, n, server, self); err != nil {
 		return err
+	}
+	if f.opened != nil {
+		f.opened()
 	}
 	served := make(chan error, 1) // receives the error with which the server ended
 	go func() { served <- server.Serve() }()

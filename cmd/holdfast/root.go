@@ -16,6 +16,8 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/event"
 	"github.com/holdfast-db/holdfast/cmd/internal/order"
 	"github.com/holdfast-db/holdfast/cmd/internal/payments"
+	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
+	"github.com/holdfast-db/holdfast/cmd/internal/settings"
 	"github.com/holdfast-db/holdfast/cmd/internal/venue"
 	"github.com/holdfast-db/holdfast/internal/suggest"
 )
@@ -60,7 +62,8 @@ func (a *app) rootCommand(args []string) *cobra.Command {
 also when nodes fail.
 
 See it work:        holdfast demo
-Run a node:         holdfast node run --help
+Open a shop:        holdfast serve
+Run a cluster:      holdfast node run --help
 Exit codes:         holdfast help exit-codes`,
 		SilenceErrors: true,
 		SilenceUsage:  true,
@@ -71,10 +74,21 @@ Exit codes:         holdfast help exit-codes`,
 	root.PersistentFlags().
 		StringVar(&a.IdentityDir, "identity", os.Getenv(identityEnv), "folder with this program's certificate: see holdfast ca; also from "+identityEnv)
 	root.PersistentFlags().DurationVar(&a.Timeout, "timeout", client.TimeoutDefault, "timeout of one call")
+	dataDir := root.PersistentFlags().String("data-dir", os.Getenv(settings.Variable("data-dir")),
+		"folder of the holdfast serve to work on; also from HOLDFAST_DATA_DIR; default: "+string(
+			servedir.Default,
+		)+", if it exists")
 	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
 		a.ConnectDirectly = cmd.Flags().Changed("endpoints") || os.Getenv(console.EndpointsEnv) != "" ||
 			a.IdentityDir != ""
-		return a.CheckFormat(cmd)
+		if err := a.CheckFormat(cmd); err != nil {
+			return err
+		}
+		if cmd.LocalFlags().Lookup("data-dir") != nil || cmd.Flags().Lookup(settingsFlag) != nil ||
+			cmd.DisableFlagParsing {
+			return nil // servers, and commands for a stopped node, have folders and certificates of their own
+		}
+		return a.UseServeDir(cmd, *dataDir)
 	}
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		if wantsJSON(args) {
@@ -84,7 +98,7 @@ Exit codes:         holdfast help exit-codes`,
 		return console.Usage(cmd, "%v", err)
 	})
 	root.AddCommand(
-		demo.Command(a.Console),
+		demo.Command(a.Console), a.serveCommand(&serveFlags{}), a.settingsCommand(),
 		event.Command(a.App), a.codeCommand(), venue.Command(a.Console), a.queueCommand(), a.holdCommand(),
 		order.Command(a.App), a.reportCommand(), payments.Command(a.App), a.personCommand(),
 		a.nodeCommand(), a.frontendCommand(), a.clusterCommand(), a.backupCommand(), a.archiveCommand(),

@@ -7,6 +7,7 @@ import (
 	"crypto/tls"
 	"log/slog"
 	"net"
+	"net/http"
 	"net/netip"
 	"net/url"
 	"strings"
@@ -15,7 +16,9 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
+	"github.com/holdfast-db/holdfast/internal/frontend/dashboard"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
+	"github.com/holdfast-db/holdfast/internal/frontend/mail"
 	"github.com/holdfast-db/holdfast/internal/frontend/page"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
@@ -55,6 +58,13 @@ type Config struct {
 	Payments checkout.Payments
 	// Settlement makes this an edge frontend, which has no key for tickets and asks these frontends for their codes.
 	Settlement *checkout.ForwardedPayments
+	// Sandbox, if set, is the payment sandbox. It is served under this site's address, at /v1/ and /sandbox/, and owners
+	// are offered an example event.
+	Sandbox http.Handler
+	// Mailbox, if set, holds the mails of a shop without a mail server. The dashboard shows them.
+	Mailbox *mail.Mailbox
+	// Setup, if set, lets the first owner create the first organization.
+	Setup *dashboard.Setup
 	// DrandRelays are the URLs from which to fetch drand's public random values for the waiting room's lottery. If nil,
 	// queue.DefaultDrandRelays is used.
 	DrandRelays []string
@@ -86,6 +96,9 @@ type Config struct {
 func (c *Config) usesHTTPS() bool {
 	return c.TLS != nil || strings.HasPrefix(c.PublicURL, "https://")
 }
+
+// inTestMode reports whether the shop's payments move no money.
+func (c *Config) inTestMode() bool { return c.Payments != nil && c.Payments.ProviderInfo().TestMode }
 
 func (c Config) withDefaults() Config {
 	c.Limits = c.Limits.withDefaults()

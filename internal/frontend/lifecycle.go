@@ -48,7 +48,7 @@ func New(cfg Config) (*Server, error) {
 	}
 	var err error
 	if s.pages, err = page.New(
-		page.Config{Theme: cfg.Theme, Locale: cfg.Locale, StaticSuffix: cfg.StaticSuffix},
+		page.Config{Theme: cfg.Theme, Locale: cfg.Locale, StaticSuffix: cfg.StaticSuffix, TestMode: cfg.inTestMode()},
 	); err != nil {
 		return nil, err
 	}
@@ -188,6 +188,9 @@ func (s *Server) Open(ctx context.Context) error {
 	return nil
 }
 
+// Handler returns the handler of all requests, for callers in the same process. Use it only after Open.
+func (s *Server) Handler() http.Handler { return s.http.Handler }
+
 // Failed returns a channel that receives the error that stopped the server, or nil after Drain or Close. Only one value
 // is sent.
 func (s *Server) Failed() <-chan error { return s.serveResult }
@@ -273,14 +276,18 @@ func (s *Server) newDashboard() *dashboard.Dashboard {
 		return nil
 	}
 	return dashboard.New(dashboard.Config{
-		Client:    s.cfg.Client,
-		Staff:     s.staff,
-		Persons:   s.cfg.Persons,
-		Log:       s.log,
-		PublicURL: s.cfg.PublicURL,
-		Secure:    s.cfg.usesHTTPS(),
-		Draining:  s.draining.Load,
-		OrderPath: s.cfg.Secret.OrderPath,
+		Client:       s.cfg.Client,
+		Staff:        s.staff,
+		Persons:      s.cfg.Persons,
+		Log:          s.log,
+		PublicURL:    s.cfg.PublicURL,
+		Secure:       s.cfg.usesHTTPS(),
+		Draining:     s.draining.Load,
+		TestMode:     s.cfg.inTestMode(),
+		OfferExample: s.cfg.Sandbox != nil,
+		Mailbox:      s.cfg.Mailbox,
+		Setup:        s.cfg.Setup,
+		OrderPath:    s.cfg.Secret.OrderPath,
 		LimitMails: func(r *http.Request, address string) error {
 			return s.limitLinks(s.newRequest(nil, r), mailStaffSignIn, address)
 		},

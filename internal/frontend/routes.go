@@ -142,6 +142,15 @@ func (s *Server) handler() http.Handler {
 	mux.Handle("GET /static/", s.pages.Static(func(r *http.Request) *locale.Locale {
 		return s.locale(&request{Request: r})
 	}))
+	if s.cfg.Sandbox != nil {
+		// The origin is not checked: like a real provider, the sandbox uses no cookies and checks its own keys.
+		for _, prefix := range []string{"/v1/", "/sandbox/"} {
+			mux.HandleFunc(prefix, s.withMetrics(prefix, s.guard(overload.Buyer, func(r *request) error {
+				s.cfg.Sandbox.ServeHTTP(r.w, r.Request)
+				return nil
+			})))
+		}
+	}
 	mux.HandleFunc("OPTIONS /api/", s.preflight)
 	mux.HandleFunc("/", s.withMetrics("/", s.guard(overload.Arrival, func(r *request) error {
 		if allowed := allowedMethods(routesOnly, r.Request); allowed != "" {

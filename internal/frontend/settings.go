@@ -8,21 +8,17 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"strings"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
 	"github.com/holdfast-db/holdfast/internal/frontend/page"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
-	"github.com/holdfast-db/holdfast/internal/frontend/yamlfile"
 	"github.com/holdfast-db/holdfast/internal/payment"
 )
 
-// This file reads the settings file.
-
-// settingsFile is the schema of the settings file, which configures outside services and limits. The file contains no
-// secrets, only the paths of the files in which they are stored.
-type settingsFile struct {
+// Settings are the sections of the settings file that configure outside services, the pages and the limits. They
+// contain no secrets, only the paths of the files in which they are stored.
+type Settings struct {
 	OIDC *struct {
 		Issuer     string `yaml:"issuer"`
 		ClientID   string `yaml:"client_id"`
@@ -41,39 +37,21 @@ type settingsFile struct {
 		Script     string `yaml:"script"`
 		Class      string `yaml:"class"`
 	} `yaml:"captcha"`
-	DrandRelays []string `yaml:"drand_relays"`
-	Theme       struct {
-		Name    string            `yaml:"name"`
-		LogoURL string            `yaml:"logo_url"`
-		Fonts   string            `yaml:"fonts"`
-		Footer  string            `yaml:"footer"`
-		Light   map[string]string `yaml:"light"`
-		Dark    map[string]string `yaml:"dark"`
-	} `yaml:"theme"`
-	Language string `yaml:"language"`
-	Limits   Limits `yaml:"limits"`
+	DrandRelays []string   `yaml:"drand_relays"`
+	Theme       page.Theme `yaml:"theme"`
+	Language    string     `yaml:"language"`
+	Limits      Limits     `yaml:"limits"`
 }
 
-// settingsBytesMax bounds the size of the settings file.
-const settingsBytesMax = 1 << 20
-
-// ReadSettings reads a settings file into the configuration. Unknown fields are errors.
-func (c *Config) ReadSettings(path string) error {
+// ApplySettings copies settings into the configuration, and reads the secrets that they name.
+func (c *Config) ApplySettings(s *Settings) error {
 	fail := func(err error) error {
-		return &holdfast.Error{Kind: holdfast.Invalid, Op: "read settings", Field: "settings", Message: path, Err: err}
+		return &holdfast.Error{Kind: holdfast.Invalid, Op: "read settings", Field: "settings", Err: err}
 	}
-	var s settingsFile
-	if err := yamlfile.Read(path, settingsBytesMax, &s); err != nil {
+	if err := c.readSecrets(s); err != nil {
 		return fail(err)
 	}
-	if err := c.readSecrets(&s); err != nil {
-		return fail(err)
-	}
-	c.DrandRelays = s.DrandRelays
-	c.Theme = page.Theme{Name: s.Theme.Name, LogoURL: s.Theme.LogoURL, Fonts: s.Theme.Fonts, Footer: s.Theme.Footer}
-	if err := cmp.Or(setColours(&c.Theme.Light, s.Theme.Light), setColours(&c.Theme.Dark, s.Theme.Dark)); err != nil {
-		return fail(err)
-	}
+	c.DrandRelays, c.Theme = s.DrandRelays, s.Theme
 	if c.Locale = locale.Find(cmp.Or(s.Language, locale.English.Tag)); c.Locale == nil {
 		return fail(fmt.Errorf("language: %q is not a language of the pages", s.Language))
 	}
@@ -82,7 +60,7 @@ func (c *Config) ReadSettings(path string) error {
 }
 
 // readSecrets loads the secret and key files named in the settings, and configures the services that use them.
-func (c *Config) readSecrets(s *settingsFile) error {
+func (c *Config) readSecrets(s *Settings) error {
 	if s.OIDC != nil {
 		secret, err := payment.ReadSecret(s.OIDC.SecretFile, "HOLDFAST_OIDC_SECRET")
 		if err != nil {
@@ -142,27 +120,4 @@ func readPublicKey(path string) (ed25519.PublicKey, error) {
 		return nil, fmt.Errorf("%s: not an Ed25519 key", path)
 	}
 	return public, nil
-}
-
-// setColours sets the colours of a palette by their names.
-func setColours(p *page.Palette, colours map[string]string) error {
-	fields := map[string]*string{
-		"page":      &p.Page,
-		"surface":   &p.Surface,
-		"text":      &p.Text,
-		"muted":     &p.Muted,
-		"border":    &p.Border,
-		"accent":    &p.Accent,
-		"on_accent": &p.OnAccent,
-		"good":      &p.Good,
-		"warn":      &p.Warn,
-		"bad":       &p.Bad,
-	}
-	for name, colour := range colours {
-		if fields[name] == nil {
-			return fmt.Errorf("theme: there is no colour %q", strings.TrimSpace(name))
-		}
-		*fields[name] = colour
-	}
-	return nil
 }

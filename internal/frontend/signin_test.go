@@ -22,6 +22,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/frontend/yamlfile"
 )
 
 // issuer is a fake OIDC provider that signs in every browser with the identity that the test sets.
@@ -407,8 +408,15 @@ func TestSettingsAreReadStrictly(t *testing.T) {
 		return path
 	}
 	secret := write("hmac", strings.Repeat("k", 40))
+	read := func(c *Config, path string) error {
+		var s Settings
+		if err := yamlfile.Read(path, 1<<20, &s); err != nil {
+			return err
+		}
+		return c.ApplySettings(&s)
+	}
 	var c Config
-	err := c.ReadSettings(write("good", `
+	err := read(&c, write("good", `
 oidc: {issuer: https://accounts.example.org, client_id: tickets, client_secret_file: `+secret+`}
 shops: [{issuer: https://shop.example.org, hmac_file: `+secret+`}]
 captcha: {verify_url: https://c.example.org, secret_file: `+secret+`, site_key: k, class: h-captcha}
@@ -423,7 +431,7 @@ limits: {connections: 7, frontends: 2}
 	for what, text := range map[string]string{"a misspelt field": "limit: {}", "one relay instead of a list": "drand_relays: {url: https://relay.example.org}",
 		"a colour that is none": `theme: {light: {shade: "#000000"}}`,
 		"a shop without a key":  "shops: [{issuer: https://shop.example.org}]", "a secret that is not there": "captcha: {verify_url: https://c.example.org, secret_file: /nowhere}"} {
-		if err := new(Config).ReadSettings(write("bad", text)); err == nil {
+		if err := read(new(Config), write("bad", text)); err == nil {
 			t.Errorf("%s is accepted", what)
 		}
 	}

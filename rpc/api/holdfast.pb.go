@@ -883,6 +883,7 @@ type StatusResponse struct {
 	ClusterVersion    uint32                 `protobuf:"varint,70,opt,name=cluster_version,json=clusterVersion,proto3" json:"cluster_version,omitempty"`            // see docs/upgrades.md; 0 means 2
 	ClusterVersionMax uint32                 `protobuf:"varint,71,opt,name=cluster_version_max,json=clusterVersionMax,proto3" json:"cluster_version_max,omitempty"` // the newest that this member knows; 0 means 2
 	AdminAddress      string                 `protobuf:"bytes,72,opt,name=admin_address,json=adminAddress,proto3" json:"admin_address,omitempty"`                   // of the port for monitoring; empty: none
+	Standalone        bool                   `protobuf:"varint,73,opt,name=standalone,proto3" json:"standalone,omitempty"`                                          // the member was told to form a cluster by itself
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -1034,6 +1035,13 @@ func (x *StatusResponse) GetAdminAddress() string {
 		return x.AdminAddress
 	}
 	return ""
+}
+
+func (x *StatusResponse) GetStandalone() bool {
+	if x != nil {
+		return x.Standalone
+	}
+	return false
 }
 
 type ShardStatus struct {
@@ -1947,7 +1955,7 @@ const file_holdfast_proto_rawDesc = "" +
 	"\x0eleader_address\x18\x03 \x01(\tR\rleaderAddress\x12\x12\n" +
 	"\x04term\x18\x04 \x01(\x04R\x04term\x12\x19\n" +
 	"\bclock_us\x18\x05 \x01(\x04R\aclockUs\"\x0f\n" +
-	"\rStatusRequest\"\xb3\x04\n" +
+	"\rStatusRequest\"\xd3\x04\n" +
 	"\x0eStatusResponse\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x12\n" +
@@ -1966,7 +1974,10 @@ const file_holdfast_proto_rawDesc = "" +
 	"\tzone_data\x18\x0e \x01(\tR\bzoneData\x12'\n" +
 	"\x0fcluster_version\x18F \x01(\rR\x0eclusterVersion\x12.\n" +
 	"\x13cluster_version_max\x18G \x01(\rR\x11clusterVersionMax\x12#\n" +
-	"\radmin_address\x18H \x01(\tR\fadminAddress\"\xd2\x05\n" +
+	"\radmin_address\x18H \x01(\tR\fadminAddress\x12\x1e\n" +
+	"\n" +
+	"standalone\x18I \x01(\bR\n" +
+	"standalone\"\xd2\x05\n" +
 	"\vShardStatus\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\tR\x04role\x12\x16\n" +

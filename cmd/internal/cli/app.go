@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
@@ -31,6 +32,7 @@ type App struct {
 	IdentityDir     string             // folder with the TLS certificate and key, or empty for no TLS
 	Identity        *identity.Identity // opened by OpenIdentity
 	Client          *client.Client     // created by Connect
+	Served          *servedir.State    // set by UseServeDir if the command works on the shop of "holdfast serve"
 	Tracer          *tracing.Tracer    // set for frontends; nil means no tracing
 
 	Layout *eventspec.Layout // the current event's layout, if known; used to name seats in errors

@@ -24,6 +24,8 @@ const appendDurationMax = 600 * time.Millisecond
 type Health struct {
 	Healthy bool `json:"healthy"`
 	Serving bool `json:"serving"` // every shard has a leader
+	// Standalone is true if the cluster has one node by the operator's choice. Then that is not a problem.
+	Standalone bool `json:"standalone,omitempty"`
 	// FailureTolerance is the number of nodes that can fail without any shard losing its quorum.
 	FailureTolerance int           `json:"failure_tolerance"`
 	Members          int           `json:"members"`
@@ -110,7 +112,9 @@ func NewHealth(s Status) Health {
 		}
 		out.Shards = append(out.Shards, one)
 	}
-	if atLimit > 0 {
+	out.Standalone = len(s.Members) == 1 && s.Members[0].Standalone &&
+		!slices.ContainsFunc(s.Shards, func(shard shardOutput) bool { return shard.Voters > 1 })
+	if atLimit > 0 && !out.Standalone {
 		problem("one more failure stops the sales of %d of %d shards", atLimit, len(s.Shards))
 		out.Problems = append(out.Problems, advice(s)...)
 	}
@@ -189,7 +193,11 @@ func (o Health) ToError() error {
 
 func (o Health) Table(w io.Writer) {
 	console.Row(w, "Healthy:", console.YesNo(o.Healthy))
-	console.Row(w, "Failure tolerance:", fmt.Sprintf("%d of %d members", o.FailureTolerance, o.Members))
+	if o.Standalone {
+		console.Row(w, "Failure tolerance:", "one node, no redundancy")
+	} else {
+		console.Row(w, "Failure tolerance:", fmt.Sprintf("%d of %d members", o.FailureTolerance, o.Members))
+	}
 	console.Row(w, "Answering:", fmt.Sprintf("%d of %d members", o.Reachable, o.Members))
 	console.Row(w)
 	console.Row(w, "SHARD", "LEADER", "VOTERS", "HEALTHY", "FAILURE TOLERANCE")

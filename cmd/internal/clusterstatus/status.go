@@ -136,6 +136,7 @@ type memberOutput struct {
 	UptimeMs      int64  `json:"uptime_ms,omitempty"`
 	DiskFreeBytes uint64 `json:"disk_free_bytes,omitempty"`
 	DiskLow       bool   `json:"disk_low,omitempty"`
+	Standalone    bool   `json:"standalone,omitempty"` // started to form a cluster by itself
 	Draining      bool   `json:"draining,omitempty"`
 	Zone          string `json:"zone,omitempty"`
 	// LastAppendUs is the duration of the node's last log write, or the time spent so far on an unfinished one.
@@ -184,6 +185,7 @@ func New(members []memberStatus) Status {
 		if s := m.Status; s != nil {
 			out.Cluster = s.GetCluster()
 			one.Reachable, one.Ready, one.Version, one.ZoneData, one.UptimeMs = true, s.GetReady(), s.GetVersion(), s.GetZoneData(), s.GetUptimeMs()
+			one.Standalone = s.GetStandalone()
 			one.DiskFreeBytes, one.DiskLow, one.LastAppendUs, one.WallOffsetMs = s.GetDiskFreeBytes(), s.GetDiskLow(), s.GetLastAppendUs(), s.GetWallMs()-median
 		} else {
 			one.Error = m.err.Error()

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -77,6 +78,9 @@ func (a *app) planEvents(cmd *cobra.Command, paths []string) ([]eventfile.File, 
 	var plans []view.Plan
 	for i := range files {
 		files[i].Spec.Status = eventspec.StatusDraft // new events start as drafts; existing ones keep their status
+		if err := a.defaultOrganization(cmd.Context(), c, &files[i].Spec); err != nil {
+			return nil, nil, err
+		}
 		plan, err := c.PlanEvent(cmd.Context(), files[i].Spec)
 		if err != nil {
 			return nil, nil, err
@@ -98,6 +102,24 @@ func (a *app) planEvents(cmd *cobra.Command, paths []string) ([]eventfile.File, 
 		plans = append(plans, plan)
 	}
 	return files, plans, nil
+}
+
+// defaultOrganization completes a file that names no organization, in a shop of "holdfast serve". An existing event
+// keeps its organization. A new one gets the shop's, if there is exactly one: otherwise no dashboard would show it.
+func (a *app) defaultOrganization(ctx context.Context, c *client.Client, spec *eventspec.Spec) error {
+	if a.Served == nil || spec.Organization != "" {
+		return nil
+	}
+	if existing, err := c.Event(ctx, client.Named(spec.Name)); !errors.Is(err, holdfast.NotFound) {
+		spec.Organization = existing.Spec.Organization
+		return err
+	}
+	users, err := c.Users(ctx, "")
+	if len(users) > 0 &&
+		!slices.ContainsFunc(users, func(u holdfast.User) bool { return u.Organization != users[0].Organization }) {
+		spec.Organization = users[0].Organization
+	}
+	return err
 }
 
 type planOutput struct {
@@ -443,7 +465,11 @@ opens, and mail problems to the event's contact.`,
 			}
 			var sender mail.Sender
 			if mailConfig != "" {
-				if sender, err = mail.Open(mail.ModeSMTP, mailConfig, nil); err != nil {
+				server, err := mail.ReadConfig(mailConfig)
+				if err != nil {
+					return err
+				}
+				if sender, err = mail.NewSMTP(server); err != nil {
 					return err
 				}
 			}

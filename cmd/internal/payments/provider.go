@@ -36,7 +36,7 @@ type ProviderFlags struct {
 
 // Names of the payment providers, and of the environment variables that hold Stripe's secrets.
 const (
-	providerStripe  = "stripe"
+	ProviderStripe  = "stripe"
 	ProviderSandbox = "sandbox"
 
 	StripeKeyEnv      = "HOLDFAST_STRIPE_KEY"
@@ -90,7 +90,7 @@ func (f *ProviderFlags) Limits() payment.RateLimits {
 // this frontend was given the payment provider's secret key.
 func (f *ProviderFlags) CheckNoSecretKey(cmd *cobra.Command) error {
 	switch {
-	case f.Name != providerStripe && f.Name != ProviderSandbox:
+	case f.Name != ProviderStripe && f.Name != ProviderSandbox:
 		return console.Usage(cmd, "--payments is required: stripe or sandbox")
 	case f.keyFile != "" || os.Getenv(StripeKeyEnv) != "":
 		return console.Usage(
@@ -135,7 +135,7 @@ func (f *ProviderFlags) openKeys(webhooks bool, log *slog.Logger) (*reload.Value
 func (f *ProviderFlags) Open(cmd *cobra.Command, webhooks bool, log *slog.Logger) (payment.Provider, error) {
 	cfg := stripe.Config{Methods: f.Methods}
 	switch f.Name {
-	case providerStripe:
+	case ProviderStripe:
 	case ProviderSandbox:
 		cfg.BaseURL = cmp.Or(f.SandboxURL, SandboxURLDefault)
 	case "":

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
+	"github.com/holdfast-db/holdfast/internal/frontend/mail"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/staff"
 )
@@ -23,7 +24,8 @@ import (
 // Path is the prefix of all URL paths of the dashboard.
 const Path = "/dashboard"
 
-// Config holds what a Dashboard needs from its frontend. All fields except Persons and PublicURL are required.
+// Config holds what a Dashboard needs from its frontend. Persons, PublicURL, Mailbox and Setup may be
+// zero.
 type Config struct {
 	// Client uses the frontend's own identity, not a user's. It reads events, personal data and sales figures.
 	Client    *client.Client
@@ -32,6 +34,11 @@ type Config struct {
 	PublicURL string
 	Secure    bool // true if browsers reach the site over HTTPS
 	Log       *slog.Logger
+
+	TestMode     bool          // marks every page: payments move no money
+	OfferExample bool          // lets owners publish the example event, which is paid in the sandbox
+	Mailbox      *mail.Mailbox // mails that were kept instead of sent
+	Setup        *Setup
 
 	Explain    func(error) *apierror.Error              // maps an error to an HTTP status and message
 	LimitMails func(r *http.Request, mail string) error // rate-limits mailed sign-in codes
@@ -83,6 +90,11 @@ func (d *Dashboard) routes() []route {
 		{"GET /signin/{link}", nil, d.checkLink},
 		{"POST /signout", allStaff, d.signOut},
 		{"GET /{$}", allStaff, d.eventsPage},
+
+		{"GET /setup/{link}", nil, d.setupPage},
+		{"POST /setup/{link}", nil, d.setUp},
+		{"POST /example", owners, d.publishExample},
+		{"GET /mail", owners, d.mailPage},
 
 		{"GET /events/{event}", figureReaders, d.overviewPage},
 		{"GET /events/{event}/stream", figureReaders, d.overviewStream},

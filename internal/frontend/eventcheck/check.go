@@ -163,7 +163,7 @@ func checkMailServer(ctx context.Context, sender mail.Sender) Result {
 	if server, ok := sender.(*mail.SMTP); ok {
 		r.Problem = errorText(server.Probe(ctx))
 	} else {
-		r.Advice = "not checked: this needs --mail-config"
+		r.Advice = `not checked: this needs --mail-config; or run "holdfast settings check"`
 	}
 	return r
 }

@@ -118,15 +118,11 @@ const (
 )
 
 // Open returns the Sender for a value of the --mail flag. The values "log" and "none" send no email, but receipts still
-// count as sent, so that they do not accumulate in the shard's outbox.
-func Open(mode, configFile string, log *slog.Logger) (Sender, error) {
+// count as sent, so that they do not accumulate in the shard's outbox. server is needed only for "smtp".
+func Open(mode string, server *Config, log *slog.Logger) (Sender, error) {
 	switch mode {
 	case ModeSMTP:
-		cfg, err := ReadConfig(configFile)
-		if err != nil {
-			return nil, err
-		}
-		return NewSMTP(cfg)
+		return NewSMTP(*server)
 	case ModeLog:
 		return LogSender{Logger: log}, nil
 	case ModeNone:

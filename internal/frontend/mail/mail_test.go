@@ -323,9 +323,9 @@ func TestConfigErrorsNameField(t *testing.T) {
 	if _, err := mail.ReadConfig(file); err == nil || strings.Contains(err.Error(), "secret") {
 		t.Errorf("a password in the file gave %v", err)
 	}
-	write("host: mail.example.org\nfrom: Tickets <tickets@example.org>\n")
+	server := &mail.Config{Host: "mail.example.org", From: "Tickets <tickets@example.org>"}
 	for way, ok := range map[string]bool{mail.ModeSMTP: true, mail.ModeLog: true, mail.ModeNone: true, "": false, "pigeon": false} {
-		if box, err := mail.Open(way, file, slog.New(slog.DiscardHandler)); (err == nil) != ok || ok && box == nil {
+		if box, err := mail.Open(way, server, slog.New(slog.DiscardHandler)); (err == nil) != ok || ok && box == nil {
 			t.Errorf("%q opens as %T, %v", way, box, err)
 		}
 	}

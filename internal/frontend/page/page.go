@@ -24,14 +24,17 @@ type Config struct {
 	// StaticSuffix is white space that is appended to every static file. Tests use it to imitate another build, whose
 	// files have other hashes.
 	StaticSuffix string
+	// TestMode marks every page as that of a shop in which no money moves.
+	TestMode bool
 }
 
 // Pages renders the pages of the shop. Its methods may be called concurrently.
 type Pages struct {
-	theme  Theme
-	locale *locale.Locale
-	assets map[*locale.Locale]*assets
-	pages  map[*locale.Locale]map[string]*template.Template
+	theme    Theme
+	testMode bool
+	locale   *locale.Locale
+	assets   map[*locale.Locale]*assets
+	pages    map[*locale.Locale]map[string]*template.Template
 }
 
 // pageNames lists the pages. Each has a template of the same name.
@@ -64,10 +67,11 @@ func New(c Config) (*Pages, error) {
 		return nil, err
 	}
 	return &Pages{
-		theme:  theme,
-		locale: cmp.Or(c.Locale, locale.English),
-		assets: parsed.assets,
-		pages:  parsed.pages,
+		theme:    theme,
+		testMode: c.TestMode,
+		locale:   cmp.Or(c.Locale, locale.English),
+		assets:   parsed.assets,
+		pages:    parsed.pages,
 	}, nil
 }
 
@@ -165,9 +169,10 @@ func (p *Pages) Error(w io.Writer, v ErrorView) error { return p.write(w, "error
 // content is the data passed to the "frame" layout template. V is the page's own data, such as an EventView.
 type content struct {
 	*Frame
-	Page  string
-	Theme Theme
-	V     any
+	Page     string
+	Theme    Theme
+	TestMode bool
+	V        any
 }
 
 // write renders into memory first, so that a template error does not send half a page with status 200.
@@ -177,7 +182,7 @@ func (p *Pages) write(w io.Writer, name string, f *Frame, v any) error {
 	if err := p.pages[f.Locale][name].ExecuteTemplate(
 		&b,
 		"frame",
-		content{Frame: f, Page: name, Theme: p.theme, V: v},
+		content{Frame: f, Page: name, Theme: p.theme, TestMode: p.testMode, V: v},
 	); err != nil {
 		return fmt.Errorf("page %s: %w", name, err)
 	}

@@ -16,7 +16,7 @@ type Theme struct {
 	// Name is the shop's name in the header of every page.
 	Name string
 	// LogoURL locates the logo shown next to the shop's name. It is an https URL, or a path on this server.
-	LogoURL string
+	LogoURL string `yaml:"logo_url"`
 	// Fonts is a CSS font stack of fonts that are installed on the visitor's device. The pages load no fonts.
 	Fonts string
 	Light Palette
@@ -34,7 +34,7 @@ type Palette struct {
 	Muted    string // less important text
 	Border   string // borders of buttons and form fields
 	Accent   string // main buttons and links
-	OnAccent string // text on Accent
+	OnAccent string `yaml:"on_accent"` // text on Accent
 	Good     string // success messages
 	Warn     string // warnings
 	Bad      string // errors

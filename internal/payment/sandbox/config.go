@@ -23,6 +23,8 @@ type Config struct {
 	SecretKey, PublishableKey payment.Secret
 	// Account is the id of the provider account. Default acct_sandbox.
 	Account string
+	// PublicURL is the address at which browsers reach the sandbox. Default: the host that each request names.
+	PublicURL string
 	// Seed determines ids, latencies, random faults and the order of webhooks.
 	Seed uint64
 	// Journal is a file in which the sandbox stores its data across restarts. The file is not synced, so a crash of the

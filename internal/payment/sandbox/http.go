@@ -1,6 +1,7 @@
 package sandbox
 
 import (
+	"cmp"
 	"crypto/subtle"
 	"encoding/json"
 	"fmt"
@@ -170,6 +171,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, e endpoint) {
 	if r.TLS != nil {
 		req.baseURL = "https://" + r.Host
 	}
+	req.baseURL = cmp.Or(s.cfg.PublicURL, req.baseURL)
 	if refused := s.checkAPIKey(r, e, req); refused != nil {
 		writeError(w, refused)
 		return

@@ -15,6 +15,10 @@ var errBroken = errors.New("the connection broke")
 // socket.
 func (s *Server) Transport() http.RoundTripper { return inProcess{s.handler} }
 
+// HandlerTransport returns an http.RoundTripper that passes every request to a handler in this process. As
+// Config.Transport, it delivers webhooks without a network.
+func HandlerTransport(h http.Handler) http.RoundTripper { return inProcess{h} }
+
 type inProcess struct{ handler http.Handler }
 
 func (t inProcess) RoundTrip(r *http.Request) (*http.Response, error) {

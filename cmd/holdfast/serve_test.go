@@ -1,0 +1,324 @@
+package main
+
+import (
+	"context"
+	"html"
+	"io"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/http/cookiejar"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/cmd/internal/cli"
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
+	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
+	"github.com/holdfast-db/holdfast/internal/frontend/visitor"
+	"github.com/holdfast-db/holdfast/rpc/identity"
+)
+
+// served is a process of "holdfast serve".
+type served struct {
+	t           *testing.T
+	shop, setup string // without a trailing slash; setup is empty if no link was printed
+	out, log    *syncBuffer
+	process     *os.Process
+	wait        func() error
+}
+
+func startServe(t *testing.T, dir string, flags ...string) *served {
+	t.Helper()
+	self, err := os.Executable()
+	must(t, err)
+	cmd := exec.Command(self, append([]string{"serve", "--data-dir", dir}, flags...)...)
+	cmd.Env = append(os.Environ(), localcluster.ChildEnv+"=1")
+	return watchServe(t, cmd)
+}
+
+// watchServe starts a command that runs "holdfast serve", and reads what it tells its user.
+func watchServe(t *testing.T, cmd *exec.Cmd) *served {
+	t.Helper()
+	s := &served{t: t, out: &syncBuffer{}, log: &syncBuffer{}, wait: sync.OnceValue(cmd.Wait)}
+	cmd.Stdout, cmd.Stderr = s.out, s.log
+	must(t, cmd.Start())
+	s.process = cmd.Process
+	ended := make(chan struct{})
+	go func() { _ = s.wait(); close(ended) }()
+	t.Cleanup(func() {
+		if s.kill(); t.Failed() {
+			t.Logf("serve said:\n%s%s", s.out, s.log)
+		}
+	})
+	await(t, "serve prints its addresses", time.Minute, func() bool {
+		select {
+		case <-ended:
+			t.Fatalf("serve has ended: %v", s.wait())
+		default:
+		}
+		return strings.Contains(s.out.String(), "Backups") && strings.HasSuffix(s.out.String(), "\n\n")
+	})
+	s.shop = find(t, `Shop +(\S+)/`, s.out.String())
+	s.setup = regexp.MustCompile(`\S+/setup/\S+`).FindString(s.out.String())
+	return s
+}
+
+func (s *served) kill() { _ = s.process.Kill(); _ = s.wait() }
+
+func (s *served) stop() {
+	s.t.Helper()
+	must(s.t, s.process.Signal(os.Interrupt))
+	must(s.t, s.wait())
+}
+
+// find returns the first group of a regular expression's first match.
+func find(t *testing.T, pattern, text string) string {
+	t.Helper()
+	match := regexp.MustCompile(pattern).FindStringSubmatch(text)
+	if match == nil {
+		t.Fatalf("%s is not in\n%s", pattern, text)
+	}
+	return html.UnescapeString(match[1])
+}
+
+// surfer is a person with a browser that keeps cookies.
+type surfer struct {
+	t *testing.T
+	http.Client
+}
+
+func newSurfer(t *testing.T) *surfer {
+	jar, err := cookiejar.New(nil)
+	must(t, err)
+	return &surfer{t, http.Client{Jar: jar, Transport: &http.Transport{DisableKeepAlives: true}}}
+}
+
+// open gets a page, or sends a form with the given names and values. It checks the status and returns the page.
+func (b *surfer) open(status int, address string, form ...string) string {
+	b.t.Helper()
+	get := b.Get
+	if form != nil {
+		values := url.Values{}
+		for i := 0; i < len(form); i += 2 {
+			values.Set(form[i], form[i+1])
+		}
+		get = func(address string) (*http.Response, error) { return b.PostForm(address, values) }
+	}
+	answer, err := get(address)
+	must(b.t, err)
+	defer answer.Body.Close()
+	page, err := io.ReadAll(answer.Body)
+	must(b.t, err)
+	if answer.StatusCode != status {
+		b.t.Fatalf("%s: status %d, want %d\n%s", address, answer.StatusCode, status, page)
+	}
+	return string(page)
+}
+
+const exampleEvent = "theatre-d-ete-example"
+
+// setUp names the organization, and publishes the example event.
+func (s *served) setUp(owner *surfer) {
+	s.t.Helper()
+	events := owner.open(http.StatusOK, s.setup, "organization", "Théâtre d'Été", "mail", "Olga@example.org")
+	mustContain(s.t, events, "olga@example.org", "Publish the example event")
+	events = owner.open(
+		http.StatusOK,
+		s.shop+"/dashboard/example",
+		"csrf",
+		find(s.t, `name="csrf" value="(.*?)"`, events),
+	)
+	mustContain(s.t, events, "The Lighthouse Keeper", "On sale")
+}
+
+// buy pays for one seat in the sandbox under the shop's address, and returns the order's id.
+func (s *served) buy(with *http.Client, event, mail string) string {
+	s.t.Helper()
+	ctx, cancel := context.WithTimeout(s.t.Context(), time.Minute)
+	defer cancel()
+	v := visitor.New(visitor.Config{Frontends: []string{s.shop}, Event: event, HTTP: with})
+	hold, err := v.Hold(ctx, visitor.NewKey(), visitor.SeatSelection{Best: &visitor.Best{Count: 1}})
+	must(s.t, err)
+	payment, err := v.Checkout(ctx, visitor.NewKey(), hold.ID, visitor.Buyer{Mail: mail, Name: "Ada Lovelace"})
+	must(s.t, err)
+	must(s.t, v.Pay(ctx, s.shop, payment, "pm_card_visa"))
+	var paid visitor.Confirmation
+	await(s.t, "the payment is confirmed", time.Minute, func() bool {
+		paid, err = v.Confirm(ctx, hold.ID)
+		must(s.t, err)
+		return paid.Order != "" || sleep(200*time.Millisecond)
+	})
+	return paid.Order
+}
+
+// sleep waits, and returns false.
+func sleep(d time.Duration) bool { time.Sleep(d); return false }
+
+// onFolder runs a command that is told only the folder of serve, and returns its output.
+func onFolder(t *testing.T, dir, line string) string {
+	t.Helper()
+	code, out, errs := execute(t, append(strings.Fields(line), "--data-dir", dir)...)
+	if code != exitOK {
+		t.Fatalf("%s: exit code %d\n%s%s", line, code, out, errs)
+	}
+	return out
+}
+
+func TestServeSellsATicketAndSurvivesAKill(t *testing.T) {
+	startsProcesses(t)
+	dir, addresses := filepath.Join(t.TempDir(), "shop"), freeAddresses(t, 3)
+	s := startServe(t, dir, "--listen", addresses[0], "--log-level", "debug")
+	mustContain(t, s.out.String(), "TEST MODE")
+
+	owner, stranger := newSurfer(t), newSurfer(t)
+	stranger.open(http.StatusForbidden, s.setup+"x", "organization", "thief", "mail", "thief@example.org")
+	mustContain(
+		t,
+		owner.open(http.StatusBadRequest, s.setup, "organization", "?", "mail", "olga@example.org"),
+		"letters",
+	)
+	s.setUp(owner)
+	stranger.open(http.StatusForbidden, s.setup, "organization", "thief", "mail", "thief@example.org")
+	order := s.buy(&stranger.Client, exampleEvent, "ada@example.org")
+	var mails string
+	await(t, "the receipt", time.Minute, func() bool {
+		mails = owner.open(http.StatusOK, s.shop+"/dashboard/mail")
+		return strings.Contains(mails, "ada@example.org")
+	})
+	tickets := find(t, `href="(http[^"]*/o/[^"]*)"`, mails)
+	for _, page := range []string{s.shop + "/", s.shop + "/e/" + exampleEvent, s.shop + "/find", tickets, s.shop + "/dashboard/"} {
+		mustContain(t, owner.open(http.StatusOK, page), "Test mode:")
+	}
+	mustContain(t, stranger.open(http.StatusNotFound, s.shop+"/nothing"), "Test mode:")
+	stranger.open(http.StatusUnauthorized, s.shop+"/sandbox/books")
+	mustContain(t, onFolder(t, dir, "cluster health"), "one node, no redundancy")
+	await(t, "a backup", time.Minute, func() bool {
+		_, out, _ := execute(t, "backup", "list", filepath.Join(dir, servedir.Backups))
+		return strings.Contains(out, "hf-")
+	})
+	if code, _, errs := execute(t, "serve", "--data-dir", dir, "--listen", addresses[1]); code == exitOK {
+		t.Errorf("a second serve ran in the same folder: %s", errs)
+	}
+	secrets, err := filepath.Glob(filepath.Join(dir, servedir.Secrets, "*"))
+	must(t, err)
+	printed := s.log.String() + s.out.String() + onFolder(t, dir, "settings show")
+	for _, file := range secrets {
+		if words := strings.Fields(readFile(t, file)); strings.Contains(printed, words[len(words)-1]) {
+			t.Errorf("%s was printed", file)
+		}
+	}
+	if strings.Contains(s.log.String(), filepath.Base(s.setup)) {
+		t.Error("the setup link is in the log")
+	}
+
+	s.kill()
+	again := startServe(t, dir, "--listen-admin", addresses[2])
+	if again.shop != s.shop || again.setup != "" || strings.Contains(again.out.String(), "/signin/") {
+		t.Errorf("after the restart at %s:\n%s", s.shop, again.out)
+	}
+	mustContain(t, stranger.open(http.StatusOK, tickets), "Your tickets", order)
+	mustContain(t, onFolder(t, dir, "order find "+exampleEvent+" "+order), "Ada Lovelace")
+	mustContain(t, owner.open(http.StatusOK, s.shop+"/dashboard/events/"+exampleEvent+"/orders"), "Ada Lovelace")
+	again.buy(&stranger.Client, exampleEvent, "ben@example.org")
+	mustContain(t, metricsOf(t, dir, addresses[2]), "holdfast_frontend_", "holdfast_shard_", `role="serve"`)
+
+	// The mail page shows sign-in codes, so it must not help anyone to more rights.
+	signIn := func(organization, mail, role string) *surfer {
+		onFolder(t, dir, strings.Join([]string{"user set", organization, mail, role}, " "))
+		b := newSurfer(t)
+		b.open(http.StatusOK, strings.TrimSpace(onFolder(t, dir, "user link "+mail)))
+		return b
+	}
+	stranger.open(http.StatusUnauthorized, s.shop+"/dashboard/mail")
+	signIn("theatre-d-ete", "sam@example.org", "support").open(http.StatusForbidden, s.shop+"/dashboard/mail")
+	colleague := newSurfer(t)
+	asked := colleague.open(http.StatusOK, s.shop+"/dashboard/signin", "mail", "sam@example.org")
+	code := find(t, `Your code is (\S+)`, owner.open(http.StatusOK, s.shop+"/dashboard/mail"))
+	mustContain(t, colleague.open(http.StatusOK, s.shop+"/dashboard/signin/code",
+		"state", find(t, `name="state" value="(.*?)"`, asked), "code", code), "Sign out")
+	signIn("rival", "rita@example.org", "owner").open(http.StatusForbidden, s.shop+"/dashboard/mail")
+	owner.open(http.StatusForbidden, s.shop+"/dashboard/mail")
+	again.stop()
+
+	must(t, os.Remove(filepath.Join(dir, servedir.MasterKeys)))
+	if code, _, errs := execute(
+		t,
+		"serve",
+		"--data-dir",
+		dir,
+	); code != exitUsage ||
+		!strings.Contains(errs, "put back") {
+		t.Errorf("without its master keys: exit code %d, %s", code, errs)
+	}
+}
+
+// metricsOf reads the monitoring port of serve as its operator, after checking that it reports "ready".
+func metricsOf(t *testing.T, dir, address string) string {
+	operator, err := identity.Load(servedir.Dir(dir).Identity(identity.Operator), nil)
+	must(t, err)
+	defer operator.Close()
+	var http2 http.Protocols
+	http2.SetUnencryptedHTTP2(true) // DialAdmin has encrypted the connection already
+	transport := &http.Transport{Protocols: &http2,
+		DialContext: func(ctx context.Context, _, address string) (net.Conn, error) {
+			conn, err := operator.DialAdmin(ctx, address)
+			return struct{ net.Conn }{conn}, err
+		}}
+	defer transport.CloseIdleConnections()
+	b := &surfer{t, http.Client{Transport: transport}}
+	b.open(http.StatusOK, "http://"+address+"/readyz")
+	return b.open(http.StatusOK, "http://"+address+"/metrics")
+}
+
+// In test mode, phones in the same network may reach the shop without TLS, and its links must lead them there.
+func TestServeLetsPhonesRehearse(t *testing.T) {
+	a := &app{&cli.App{Console: &console.Console{}}}
+	cmd, _, err := a.rootCommand(nil).Find([]string{"settings", "show"})
+	must(t, err)
+	s, err := a.loadServer(
+		cmd,
+		[]string{"--data-dir", t.TempDir(), "--listen", "0.0.0.0:8080", "--advertise", "192.0.2.7"},
+	)
+	must(t, err)
+	s.frontend.Logger = slog.New(slog.DiscardHandler)
+	s.frontend.Listener, err = net.Listen("tcp", "127.0.0.1:0") // the test itself stays on loopback
+	must(t, err)
+	defer s.frontend.Listener.Close()
+	must(t, s.chooseAddresses(s.cmd, s.settings))
+	must(t, s.frontend.setUpTLS(s.cmd))
+	if got := s.state(); !strings.HasPrefix(got.PublicURL, "http://192.0.2.7:") || got.RaftAddress != "192.0.2.7:7300" {
+		t.Errorf("%+v", got)
+	}
+}
+
+func TestServeRefusesSettingsThatWouldSurprise(t *testing.T) {
+	const live = "--payments stripe --publishable-key pk_live_1 "
+	for _, c := range []struct{ flags, says string }{
+		{"--publishable-key pk_live_1", `"payments: stripe"`},
+		{"--payments stripe", "publishable_key"},
+		{live, "no mail"},
+		{"--payments none", "no mail"},
+		{live + "--mail none --listen 0.0.0.0:0", "--tls-cert"},
+		{"--domain localhost", "--domain"},
+		{"--domain tickets.example.org --tls-cert x", "its own certificate"},
+		{"--listen 8080", "--listen"},
+		{"--backup-every 1s", "--backup-every"},
+	} {
+		dir := t.TempDir()
+		code, _, errs := execute(t, strings.Fields("serve --listen 127.0.0.1:0 --data-dir "+dir+" "+c.flags)...)
+		if code != exitUsage || !strings.Contains(errs, c.says) {
+			t.Errorf("%s: exit code %d, %s", c.flags, code, errs)
+		}
+	}
+	if code, _, errs := execute(t, "event", "list", "--data-dir", t.TempDir()); code != exitUsage {
+		t.Errorf("a folder without a shop: exit code %d, %s", code, errs)
+	}
+}

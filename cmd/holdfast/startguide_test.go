@@ -1,0 +1,112 @@
+package main
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
+	"github.com/holdfast-db/holdfast/internal/frontend/mail/mailtest"
+	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
+	"github.com/holdfast-db/holdfast/internal/soak"
+)
+
+// TestStartGuide runs every code block of docs/start.md as printed, and does in between what the text asks for. The
+// environment replaces Stripe, the mail server and Let's Encrypt by local ones. Only a long run compiles the program.
+func TestStartGuide(t *testing.T) {
+	startsProcesses(t)
+	bash, err := exec.LookPath("bash")
+	if err != nil {
+		t.Skip(err)
+	}
+	var blocks []string
+	for _, match := range regexp.MustCompile("(?s)```\\w*\n(.*?)```").FindAllStringSubmatch(readFile(t, "../../docs/start.md"), -1) {
+		blocks = append(blocks, match[1])
+	}
+	next := func(begins string) (block string) {
+		t.Helper()
+		if len(blocks) == 0 || !strings.HasPrefix(blocks[0], begins) {
+			t.Fatalf("the guide does not go on with %q, but with %q", begins, blocks)
+		}
+		block, blocks = blocks[0], blocks[1:]
+		return block
+	}
+	home, bin := t.TempDir(), t.TempDir()
+	env := append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"), "GOBIN="+bin, localcluster.ChildEnv+"=1",
+		"HOLDFAST_SESSION_FILE="+filepath.Join(home, "no-session"))
+	shell := func(script string) *exec.Cmd {
+		cmd := exec.Command(bash, "-ec", script)
+		cmd.Dir, cmd.Env = home, env
+		return cmd
+	}
+	run := func(cmd *exec.Cmd) string {
+		t.Helper()
+		out, err := cmd.CombinedOutput()
+		if err != nil {
+			t.Fatalf("%s: %v\n%s", cmd.Args[2], err, out)
+		}
+		return string(out)
+	}
+	save := func(name string) { writeFile(t, home, name, next("# "+name)) }
+
+	if install := shell(next("go install")); soak.Enabled() {
+		install.Dir = "../.."
+		run(install)
+	} else {
+		self, err := os.Executable()
+		must(t, err)
+		must(t, os.Symlink(self, filepath.Join(bin, "holdfast")))
+	}
+
+	s, owner := watchServe(t, shell("exec "+next("holdfast serve"))), newSurfer(t)
+	s.setUp(owner)
+	s.buy(&owner.Client, exampleEvent, "ada@example.org")
+	s.stop()
+
+	// Tests must not need a fixed port, or listen beyond loopback.
+	address := freeAddresses(t, 1)[0]
+	s = watchServe(t, shell("exec "+strings.Replace(next("holdfast serve --listen"), "0.0.0.0:8080", address, 1)))
+	save("hamlet.yaml")
+	run(shell(next("holdfast event apply")))
+	order := s.buy(&owner.Client, "hamlet", "ben@example.org")
+	out := run(shell(next("holdfast order list")))
+	mustContain(t, out, order, "one node, no redundancy")
+	mustContain(t, newSurfer(t).open(http.StatusOK, find(t, `(\S+/signin/\S+)`, out)), "Hamlet")
+	s.stop()
+
+	bank, err := sandbox.New(sandbox.Config{})
+	must(t, err)
+	defer bank.Close()
+	stripe := httptest.NewServer(bank.Handler())
+	defer stripe.Close()
+	key, publishable := bank.Keys()
+	smtp := mailtest.New(t)
+	smtp.Username, smtp.Password = "tickets@example.org", "the-password"
+	secrets := shell(next("mv holdfast-data"))
+	secrets.Stdin = strings.NewReader(key.Reveal() + "\nwhsec_0123456789abcdef\nthe-password\n")
+	run(secrets)
+	save("holdfast-data/holdfast.yaml")
+	env = append(env, "HOLDFAST_PAYMENTS=sandbox", "HOLDFAST_SANDBOX="+stripe.URL, "HOLDFAST_BACKUP_TO="+t.TempDir(),
+		"HOLDFAST_PUBLISHABLE_KEY="+publishable.Reveal(), "HOLDFAST_ACME_DIRECTORY="+stripe.URL,
+		"HOLDFAST_LISTEN="+address, "HOLDFAST_LISTEN_HTTP=127.0.0.1:0",
+		"HOLDFAST_MAIL_CONFIG="+tempFile(t, fmt.Sprintf(
+			"{host: %s, port: %d, ca_file: %s, from: a@example.org, username: %s, password_file: %s}",
+			smtp.Host, smtp.Port, smtp.CAFile, smtp.Username, "holdfast-data/secrets/smtp-password")))
+	mustContain(t, run(shell(next("holdfast settings check"))), "checkout: {mode: test, account: acct_sandbox}")
+	if len(smtp.Mails()) != 1 {
+		t.Errorf("%d test mails", len(smtp.Mails()))
+	}
+	s = watchServe(t, shell("exec "+next("holdfast serve")))
+	mustContain(t, s.setup, "https://tickets.example.org")
+	s.stop()
+
+	if len(blocks) > 0 {
+		t.Errorf("not run: %q", blocks)
+	}
+}

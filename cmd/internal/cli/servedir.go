@@ -1,0 +1,49 @@
+package cli
+
+import (
+	"cmp"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
+	"github.com/holdfast-db/holdfast/rpc/identity"
+)
+
+// UseServeDir points a command at the shop of "holdfast serve", as its operator. named is the folder that the user gave.
+// If it is empty, the default folder is used if it exists and the user has not signed in with "holdfast login". With
+// --endpoints or --identity, no folder is used.
+func (a *App) UseServeDir(cmd *cobra.Command, named string) error {
+	if a.ConnectDirectly {
+		return nil
+	}
+	if session, err := a.Session(); named == "" && (session != nil || err != nil) {
+		return nil
+	}
+	dir := cmp.Or(servedir.Dir(named), servedir.Default)
+	state, err := dir.State()
+	switch {
+	case named == "" && (err != nil || state.ClientAddress == ""):
+		return nil
+	case err != nil:
+		return console.Usage(cmd, "--data-dir: %v", err)
+	case state.ClientAddress == "" && cmd.Flags().Changed("data-dir"):
+		return console.Usage(cmd, `--data-dir: "holdfast serve" has never run in %s`, dir)
+	case state.ClientAddress == "":
+		return nil // the environment may name the folder of "node run"
+	}
+	a.Served, a.ConnectDirectly = &state, true
+	a.Endpoints, a.IdentityDir = []string{state.ClientAddress}, dir.Identity(identity.Operator)
+	for flag, path := range map[string]string{
+		"secret-file":      cmp.Or(state.SecretFile, dir.Path(servedir.ClusterSecret)),
+		"master-keys-file": cmp.Or(state.MasterKeysFile, dir.Path(servedir.MasterKeys)),
+	} {
+		if f := cmd.Flags().Lookup(flag); f != nil && f.Value.String() == "" {
+			if _, err := os.Stat(path); err == nil {
+				_ = f.Value.Set(path) // a string flag takes any value
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,233 @@
+// Package servedir is the folder of "holdfast serve":
+//
+//	holdfast.yaml     the settings; the only file that people edit
+//	serve.json        the name and addresses of the last start, for the next start and for other commands
+//	node/             the data of the node
+//	secrets/          what all machines of the shop share, one secret in each file
+//	ca/               the built-in authority (package authority)
+//	identity/ROLE/    the certificates of the node, the frontend and the command line
+//	backups/          the default place of backups
+//	acme/             the HTTPS certificates of --domain
+//	sandbox.journal   the payments of test mode
+package servedir
+
+import (
+	"bytes"
+	"crypto/rand"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"filippo.io/age"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/atomicfile"
+	"github.com/holdfast-db/holdfast/internal/authority"
+	"github.com/holdfast-db/holdfast/rpc/identity"
+)
+
+// Dir is the path of the folder.
+type Dir string
+
+// Default is the folder that is used if none is named.
+const Default Dir = "holdfast-data"
+
+// The files and folders of a Dir, for Path.
+const (
+	Settings       = "holdfast.yaml"
+	Node           = "node"
+	Authority      = "ca"
+	Backups        = "backups"
+	ACME           = "acme"
+	SandboxJournal = "sandbox.journal"
+	stateFile      = "serve.json"
+
+	Secrets            = "secrets"
+	ClusterSecret      = Secrets + "/cluster"
+	MasterKeys         = Secrets + "/master-keys"
+	BackupKey          = Secrets + "/backup.key"
+	BackupPersonalKey  = Secrets + "/backup-personal.key"
+	SandboxKey         = Secrets + "/sandbox-key"
+	SandboxPublishable = Secrets + "/sandbox-publishable-key"
+	SandboxWebhook     = Secrets + "/sandbox-webhook"
+)
+
+// Path returns the path of one of the folder's files.
+func (d Dir) Path(name string) string { return filepath.Join(string(d), filepath.FromSlash(name)) }
+
+// Identity returns the folder with this machine's certificate for a role.
+func (d Dir) Identity(role identity.Role) string { return d.Path("identity/" + string(role)) }
+
+// Has reports whether one of the folder's files exists.
+func (d Dir) Has(name string) bool {
+	_, err := os.Stat(d.Path(name))
+	return !errors.Is(err, fs.ErrNotExist)
+}
+
+// State is what a start of "holdfast serve" leaves for the next one, and for other commands. It has no secrets.
+type State struct {
+	Name          string `json:"name"`
+	Port          string `json:"port"` // for browsers, without --domain
+	RaftAddress   string `json:"listen_raft"`
+	ClientAddress string `json:"listen_client"`
+	PublicURL     string `json:"public_url"`
+	// SecretFile and MasterKeysFile are absolute paths, and set only if the settings name files other than the folder's.
+	SecretFile     string `json:"secret_file,omitempty"`
+	MasterKeysFile string `json:"master_keys_file,omitempty"`
+}
+
+// State returns the state of the last start. It is zero if there was none.
+func (d Dir) State() (s State, err error) {
+	text, err := os.ReadFile(d.Path(stateFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return s, nil
+	}
+	if err == nil {
+		err = json.Unmarshal(text, &s)
+	}
+	if err != nil {
+		return s, fmt.Errorf("%s: %w", d.Path(stateFile), err)
+	}
+	return s, nil
+}
+
+// Save replaces the state.
+func (d Dir) Save(s State) error {
+	text, err := json.MarshalIndent(s, "", "  ")
+	if err != nil {
+		return err
+	}
+	return atomicfile.Write(d.Path(stateFile), 0o600, bytes.NewReader(append(text, '\n')))
+}
+
+// Prepare creates what the folder lacks: secrets, the authority, and a settings file with only comments. It changes
+// nothing that exists, so it also completes a first start that was interrupted.
+func (d Dir) Prepare() error {
+	refuse := func(format string, args ...any) error {
+		return &holdfast.Error{
+			Kind:    holdfast.Invalid,
+			Op:      "serve",
+			Field:   "data-dir",
+			Message: fmt.Sprintf(format, args...),
+		}
+	}
+	if d.Has("node.json") {
+		return refuse(`%s is the folder of "holdfast node run"; give serve a folder of its own`, d)
+	}
+	for _, name := range []string{ClusterSecret, MasterKeys} {
+		if d.Has(Node) && !d.Has(name) {
+			return refuse("%s is missing, and with a new secret the existing tickets and names could not be read: "+
+				"put back your copy of %s", d.Path(name), d.Path(Secrets))
+		}
+	}
+	if err := atomicfile.MkdirAll(d.Path(Secrets), 0o700); err != nil {
+		return err
+	}
+	for name, content := range map[string]func() string{
+		ClusterSecret:      random(""),
+		MasterKeys:         random(""),
+		SandboxKey:         random("sk_test_"),
+		SandboxPublishable: random("pk_test_"),
+		SandboxWebhook:     random("whsec_"),
+		BackupKey:          newBackupKey,
+		BackupPersonalKey:  newBackupKey,
+		Settings:           func() string { return settingsTemplate },
+	} {
+		if !d.Has(name) {
+			if err := atomicfile.Write(d.Path(name), 0o600, strings.NewReader(content())); err != nil {
+				return err
+			}
+		}
+	}
+	return d.createAuthority()
+}
+
+func random(prefix string) func() string {
+	return func() string {
+		var secret [32]byte
+		rand.Read(secret[:])
+		return prefix + hex.EncodeToString(secret[:]) + "\n"
+	}
+}
+
+func newBackupKey() string {
+	key, err := age.GenerateX25519Identity()
+	if err != nil {
+		panic("servedir: " + err.Error()) // it only reads crypto/rand, which does not fail
+	}
+	return fmt.Sprintf("# recipient: %s\n%s\n", key.Recipient(), key)
+}
+
+// createAuthority creates the authority beside its place and then renames it, so that a crash leaves none or a whole
+// one. A folder that has certificates but no authority gets none, because they are of an authority elsewhere.
+func (d Dir) createAuthority() error {
+	if d.Has(Authority) || d.Has("identity") {
+		return nil
+	}
+	temporary := d.Path(Authority + atomicfile.TempSuffix)
+	if err := os.RemoveAll(temporary); err != nil {
+		return err
+	}
+	if _, err := authority.Create(temporary, "holdfast-"+strings.ToLower(rand.Text()[:10])); err != nil {
+		return err
+	}
+	if err := os.Rename(temporary, d.Path(Authority)); err != nil {
+		return err
+	}
+	return atomicfile.SyncFolder(string(d))
+}
+
+const certificateLife = 90 * 24 * time.Hour
+
+// RenewCertificates issues each of this machine's certificates that is missing, unusable, or has less than a third of
+// its life left. name is the name of the node. Running programs pick up the new files by themselves. Without an
+// authority in the folder it does nothing.
+func (d Dir) RenewCertificates(name string) error {
+	if !d.Has(Authority) {
+		return nil
+	}
+	ca, err := authority.Open(d.Path(Authority))
+	if err != nil {
+		return err
+	}
+	for _, role := range []identity.Role{identity.Member, identity.Settlement, identity.Operator} {
+		if have, err := identity.Load(d.Identity(role), nil); err == nil {
+			have.Close()
+			if have.Name().Instance == name && time.Until(have.NotAfter()) > certificateLife/3 {
+				continue
+			}
+		}
+		if _, err := ca.Issue(role, name, d.Identity(role), certificateLife); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+const settingsTemplate = `# Settings of "holdfast serve". Without any, the shop runs in test mode. Changes need a restart.
+# "holdfast settings show" lists all keys, and "holdfast settings check" tries Stripe and the mail server.
+# Secrets go into files of their own, which only you can read. Paths start at this folder.
+
+#theme: {name: City Theatre}
+
+#domain: tickets.example.org     # gets its HTTPS certificate from Let's Encrypt
+
+#payments: stripe
+#publishable_key: pk_live_...
+#payments_key_file: secrets/stripe-key
+#payments_webhook_file: secrets/stripe-webhook
+
+#smtp:
+#  host: smtp.example.org
+#  from: City Theatre <tickets@example.org>
+#  username: tickets@example.org
+#  password_file: secrets/smtp-password
+
+#backup_to: /mnt/backups         # another disk, or s3://BUCKET/PREFIX
+`

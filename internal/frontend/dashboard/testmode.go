@@ -1,0 +1,114 @@
+package dashboard
+
+import (
+	"errors"
+	"net/http"
+	"regexp"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/eventexample"
+	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
+	"github.com/holdfast-db/holdfast/internal/frontend/mail"
+)
+
+// This file has what a shop offers for rehearsals: an example event, and a page with the mails that were not sent.
+
+// TestMode reports whether the shop's payments move no money.
+func (req *request) TestMode() bool { return req.d.TestMode }
+
+// KeepsMail reports whether mails are shown in the dashboard instead of being sent.
+func (req *request) KeepsMail() bool { return req.d.Mailbox != nil }
+
+// IsOwner reports whether the signed-in user is an owner.
+func (req *request) IsOwner() bool { return req.hasRole(owners) }
+
+// OffersExample reports whether the signed-in user may publish the example event.
+func (req *request) OffersExample() bool { return req.d.OfferExample && req.IsOwner() }
+
+// publishExample puts the example theatre on sale for the user's organization. Repeating it completes an attempt that
+// was interrupted.
+func (d *Dashboard) publishExample(req *request) error {
+	if !d.OfferExample {
+		return apierror.NotFound("example event: only a shop with the built-in payment sandbox has one")
+	}
+	f, err := eventfile.ParseIn(eventexample.Files, "the example", eventexample.Theatre)
+	if err != nil {
+		return err
+	}
+	// Without its presale, waiting room and questions, a newcomer has a ticket at once.
+	f.Spec.Phases, f.Spec.Queue, f.Spec.Questions = nil, eventspec.QueueRules{}, nil
+	f.Spec.Status = eventspec.StatusDraft
+	f.Spec.Name, f.Spec.Organization = req.User.Organization+"-example", req.User.Organization
+	if err := d.withClientOf(req.User, func(c *client.Client) error {
+		ctx := req.Context()
+		applied, err := c.ApplyEvent(ctx, f.Spec)
+		if err != nil {
+			return err
+		}
+		if _, err = c.Picture(ctx, applied.EventRef); errors.Is(err, holdfast.NotFound) {
+			err = c.PutPicture(ctx, applied.EventRef, f.Picture)
+		}
+		if err == nil {
+			err = c.PublishEvent(ctx, applied.EventRef)
+		}
+		if err == nil {
+			err = c.OpenSale(ctx, applied.EventRef)
+		}
+		return err
+	}); err != nil {
+		return err
+	}
+	http.Redirect(req.w, req.Request, Path+"/", http.StatusSeeOther)
+	return nil
+}
+
+var errMailPage = apierror.New(
+	http.StatusForbidden,
+	"denied",
+	"the mails hold the tickets and sign-in codes of all organizations, so only a person who owns all of them may read them",
+)
+
+// letter is a kept mail, with its text split so that the page can show links.
+type letter struct {
+	mail.Kept
+	Parts []letterPart
+}
+
+type letterPart struct{ Text, Link string }
+
+var linkInText = regexp.MustCompile(`https?://\S+`)
+
+// mailPage shows the kept mails. Anyone can have a sign-in code mailed to any member of staff, so a reader of this page
+// can sign in as any of them. It is therefore only for people who gain no right by that.
+func (d *Dashboard) mailPage(req *request) error {
+	if d.Mailbox == nil {
+		return apierror.NotFound("page of mails: this shop does not keep its mails")
+	}
+	everyone, err := d.Client.Users(req.Context(), "")
+	if err != nil {
+		return err
+	}
+	for _, other := range everyone {
+		if !slices.ContainsFunc(req.users, func(u holdfast.User) bool {
+			return u.Organization == other.Organization && u.Role == holdfast.RoleOwner
+		}) {
+			return errMailPage
+		}
+	}
+	var letters []letter
+	for _, kept := range d.Mailbox.Messages() {
+		l, links := letter{Kept: kept}, append(linkInText.FindAllString(kept.Text, -1), "")
+		for i, text := range linkInText.Split(kept.Text, -1) {
+			l.Parts = append(l.Parts, letterPart{text, links[i]})
+		}
+		letters = append(letters, l)
+	}
+	return req.render("mail", struct {
+		Letters []letter
+		Max     int
+	}{letters, mail.MailboxMax})
+}
