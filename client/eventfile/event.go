@@ -19,7 +19,7 @@ type Event struct {
 	// The organization that owns the event: its users may see and change it. Without one, only operators may. It
 	// cannot be changed.
 	Organization string `yaml:"organization,omitempty" spec:"Organization" example:"stadttheater"`
-	// Events with the same show are its dates: the home page lists them together.
+	// An organization's events with the same show are its dates: the home page lists them together.
 	Show string `yaml:"show,omitempty" spec:"Details.Show" example:"hamlet"`
 	// What buyers read about the show. Markdown with paragraphs, headings, lists, emphasis and links; no pictures and
 	// no HTML.

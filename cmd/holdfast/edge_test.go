@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"net"
 	"path/filepath"
 	"strings"
@@ -118,6 +119,25 @@ func TestBuyersPayThroughAnEdgeFrontend(t *testing.T) {
 		if c.Order != "" {
 			if o, err := v.Order(ctx, c.Order); err != nil || o.Amount.AmountMinor != 4000 {
 				t.Errorf("the order is %+v, %v", o, err)
+			}
+			// The edge frontend shows the code that the operator's command signs.
+			var printed struct {
+				Page    string
+				Tickets []struct{ Code string }
+			}
+			await(t, "the tickets are valid", time.Minute, func() bool {
+				out, err := s.command("operator", "order", "tickets", "hall", c.Order, "-o", "json",
+					"--secret-file", s.file("secret"), "--public-url", "http://"+edge).Output()
+				return err == nil && json.Unmarshal(out, &printed) == nil
+			})
+			if page, err := localcluster.Download(
+				ctx,
+				printed.Page,
+			); !strings.Contains(
+				string(page),
+				printed.Tickets[1].Code,
+			) {
+				t.Errorf("the order's page lacks the code: %v\n%s", err, page)
 			}
 			break
 		}

@@ -47,7 +47,7 @@ func AllQuotas() []Quota {
 		{"seats", 1_000_000, func(q *Quotas) *int64 { return &q.Seats }},
 		{"event-bytes", 32 << 20, func(q *Quotas) *int64 { return &q.EventBytes }},
 		{"pictures", 32, func(q *Quotas) *int64 { return &q.Pictures }},
-		{"access-codes", 1_000_000, func(q *Quotas) *int64 { return &q.AccessCodes }},
+		{"access-codes", 250_000, func(q *Quotas) *int64 { return &q.AccessCodes }},
 		{"users", 500, func(q *Quotas) *int64 { return &q.Users }},
 		{"commands-per-minute", 6000, func(q *Quotas) *int64 { return &q.CommandsRate }},
 	}

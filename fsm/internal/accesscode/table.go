@@ -46,8 +46,30 @@ type use struct {
 	Code uint32 // slot in Table.codes
 }
 
-// termsMax limits how many sets of terms (what a code unlocks) a Table stores. They are never removed.
+// termsMax limits how many sets of terms (what a code unlocks) a Table stores.
 const termsMax = 1 << 20
+
+// unusedTermsMin is how many terms a table may have beyond twice its codes: see dropUnusedTerms.
+const unusedTermsMin = 1024
+
+// dropUnusedTerms removes the terms that no code has any more, once they outnumber the codes. Otherwise one organization
+// could fill the table, by changing one code again and again.
+func (t *Table) dropUnusedTerms() {
+	if len(t.terms) <= 2*t.codes.Len()+unusedTermsMin {
+		return
+	}
+	var kept []holdfast.CodeTerms // a new slice, because views still read the old one
+	indexes := map[uint32]uint32{}
+	for slot, r := range t.codes.All() {
+		index, known := indexes[r.Terms]
+		if !known {
+			index, kept = uint32(len(kept)), append(kept, t.terms[r.Terms])
+			indexes[r.Terms] = index
+		}
+		t.codes.Edit(slot).Terms = index
+	}
+	t.terms = kept
+}
 
 // Code describes an access code: its hash, what it unlocks, and how often it has been used.
 type Code struct {
@@ -120,6 +142,7 @@ func (t *Table) Put(event uint16, terms holdfast.CodeTerms, codes []holdfast.Acc
 		r := t.codes.Edit(slot)
 		r.Terms, r.Revoked = uint32(len(t.terms)-1), false
 	}
+	t.dropUnusedTerms()
 	return true
 }
 
@@ -173,6 +196,7 @@ func (t *Table) Renumber(event uint16, renumbering *eventspec.Renumbering) (comm
 				changed.Terms, changed.Revoked = c.terms, changed.Revoked || c.revoke
 			}
 		}
+		t.dropUnusedTerms()
 	}, lost, len(t.terms)+len(added) <= termsMax
 }
 

@@ -1,0 +1,24 @@
+package accesscode
+
+import (
+	"testing"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+func TestChangesOfOneCodeDoNotFillTheTable(t *testing.T) {
+	var table Table
+	changed, other := holdfast.AccessCode{1}, holdfast.AccessCode{2}
+	for n := uint32(1); n <= 3*unusedTermsMin; n++ {
+		table.Put(0, holdfast.CodeTerms{UsesMax: n}, []holdfast.AccessCode{changed})
+		if n == 7 {
+			table.Put(1, holdfast.CodeTerms{Phase: 2}, []holdfast.AccessCode{other})
+		}
+		if got := table.At(table.Find(0, changed)); got.UsesMax != n || len(table.terms) > unusedTermsMin+4 {
+			t.Fatalf("after %d changes the code is %+v, and the table has %d terms", n, got, len(table.terms))
+		}
+	}
+	if got := table.At(table.Find(1, other)); got.Phase != 2 || got.UsesMax != 0 {
+		t.Errorf("the code of another event is %+v", got)
+	}
+}
