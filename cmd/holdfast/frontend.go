@@ -49,7 +49,8 @@ func (a *app) frontendCommand() *cobra.Command {
 // frontendFlags exposes frontend.Config as flags. Secrets come from files.
 type frontendFlags struct {
 	frontend.Config
-	provider payments.ProviderFlags
+	provider       payments.ProviderFlags
+	openedProvider payment.Provider // set by openPayments
 
 	endpoints      []string // addresses of the cluster's nodes
 	listen         string
@@ -407,7 +408,16 @@ func (f *frontendFlags) openPayments(cmd *cobra.Command, c *client.Client) (stop
 	if err != nil {
 		return nil, err
 	}
+	f.openedProvider = p
 	return f.startWorker(cmd, c, p, sender)
+}
+
+// paymentAccount asks the provider for the shop's account. It returns "" if this frontend has no provider.
+func (f *frontendFlags) paymentAccount(ctx context.Context) (string, error) {
+	if f.openedProvider == nil {
+		return "", nil
+	}
+	return f.openedProvider.Account(ctx)
 }
 
 // openProvider reads the keys of the payment provider, and checks that they fit together. It sends no request.
@@ -595,6 +605,9 @@ func (f *frontendFlags) browserSettings() checkout.ProviderInfo {
 			public.SandboxURL = "" // browsers find it on this site, by whichever name they reach that
 		}
 		for _, m := range sandbox.Methods() {
+			if f.Sandbox != nil && m.Type == "card" && !slices.Contains(rehearsalCards, m.ID) {
+				continue
+			}
 			if m.Type == "card" || slices.Contains(f.provider.Methods, m.Type) {
 				public.TestCards = append(public.TestCards, checkout.TestCard{ID: m.ID, Text: m.Description})
 			}

@@ -176,7 +176,7 @@ func (a *app) serve(cmd *cobra.Command, f *serveFlags, s *settings.Settings) (er
 		front.Mailbox = &mail.Mailbox{}
 	}
 	if len(users) == 0 {
-		front.Setup = dashboard.NewSetup(c)
+		front.Setup = dashboard.NewSetup(c, front.paymentAccount)
 	}
 	front.opened = func(server *frontend.Server) error {
 		webhooks.Store(server)

@@ -199,6 +199,11 @@ func TestServeSellsATicketAndSurvivesAKill(t *testing.T) {
 	}
 	mustContain(t, stranger.open(http.StatusNotFound, s.shop+"/nothing"), "Test mode:")
 	stranger.open(http.StatusUnauthorized, s.shop+"/sandbox/books")
+	key := strings.TrimSpace(readFile(t, filepath.Join(dir, servedir.SandboxKey)))
+	await(t, "the frontend accepts the sandbox's webhooks", time.Minute, func() bool {
+		books := stranger.open(http.StatusOK, strings.Replace(s.shop, "//", "//"+key+"@", 1)+"/sandbox/books")
+		return find(t, `"webhooks_sent": (\d+)`, books) != "0"
+	})
 	mustContain(t, onFolder(t, dir, "cluster health"), "one node, no redundancy")
 	await(t, "a backup", time.Minute, func() bool {
 		_, out, _ := execute(t, "backup", "list", filepath.Join(dir, servedir.Backups))

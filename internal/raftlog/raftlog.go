@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
 )
 
 // logger adapts slog to hclog.Logger. It logs Trace messages at Debug level.
@@ -35,7 +36,9 @@ func (l logger) Log(level hclog.Level, msg string, args ...any) {
 		return
 	}
 	ours, known := levelsByMessage[msg]
-	if !known {
+	if at := slices.Index(args, any("last-leader-id")); at >= 0 && at+1 < len(args) && args[at+1] == raft.ServerID("") {
+		ours = slog.LevelInfo // the first election after a start
+	} else if !known {
 		ours = slogLevels[level]
 	} else if skipped, due := l.repeats.add(msg, args); !due {
 		ours = slog.LevelDebug

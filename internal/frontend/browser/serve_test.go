@@ -71,22 +71,26 @@ func TestServeFromNothingToATicket(t *testing.T) {
 	sees(owner, "2-empty", "Publish the example event")
 	press(owner, `form[action$="/example"] button`)
 	sees(owner, "3-published", "On sale")
-	press(owner, "#shop")
-	sees(owner, "4-shop", "The Lighthouse Keeper")
 
 	buyer := visit(t, site, phone)
-	buyer.open(eval[string](owner, `document.querySelector('main a[href^="/e/"]').pathname`))
-	sees(buyer, "5-event", "The Lighthouse Keeper")
+	buyer.open(eval[string](owner, `document.querySelector('#shop').pathname`))
+	sees(buyer, "4-event", "The Lighthouse Keeper")
 	press(buyer, `a.main[href$="/seats"]`)
 	buyer.until("the seat map is ready", `document.body.dataset.ready === 'seats'`)
 	press(buyer, "#best button")
 	buyer.do("fill in", chromedp.WaitVisible(chromedp.CSS("#pay")),
 		chromedp.SendKeys(chromedp.CSS("#mail"), "ada@example.org"),
 		chromedp.SendKeys(chromedp.CSS("#name"), "Ada Lovelace"))
-	sees(buyer, "6-checkout", "Test card")
+	sees(buyer, "5-checkout", "Test card")
+	press(buyer, `[value="pm_card_authenticationRequired"]`)
 	press(buyer, "#pay button.large")
+	buyer.until(
+		"the bank's page is under the shop's address",
+		fmt.Sprintf("location.href.startsWith(%q)", site+"/sandbox/"),
+	)
+	press(buyer, `button[value="yes"]`)
 	buyer.do("the tickets", chromedp.WaitVisible(chromedp.CSS(".tickets .ticket")))
-	sees(buyer, "7-tickets", "Your tickets")
+	sees(buyer, "6-tickets", "Your tickets")
 
 	for deadline := time.Now().Add(*stepTimeout); !strings.Contains(owner.text("main"), "ada@example.org"); {
 		if time.Now().After(deadline) {
@@ -95,8 +99,11 @@ func TestServeFromNothingToATicket(t *testing.T) {
 		time.Sleep(100 * time.Millisecond)
 		owner.open("/dashboard/mail")
 	}
-	sees(owner, "8-mail", "The Lighthouse Keeper")
+	sees(owner, "7-mail", "The Lighthouse Keeper")
 	mailed := eval[string](owner, `document.querySelector('.letter a[href*="/o/"]').href`)
+
+	owner.open("/")
+	sees(owner, "8-shop", "holdfast")
 
 	kill()
 	startServe(t, dir, addresses[0], "Dashboard")

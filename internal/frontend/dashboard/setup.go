@@ -21,12 +21,16 @@ import (
 // only while the cluster has no user.
 type Setup struct {
 	operator *client.Client
+	account  func(context.Context) (string, error)
 	secret   string
 	mu       sync.Mutex // lets only one of two simultaneous forms find the cluster without users
 }
 
-// NewSetup returns a setup page with a new address. operator is a client with an operator's rights.
-func NewSetup(operator *client.Client) *Setup { return &Setup{operator: operator, secret: rand.Text()} }
+// NewSetup returns a setup page with a new address. operator is a client with an operator's rights. account returns the
+// shop's account at the payment provider, which the organization may then use, or "" if there is none.
+func NewSetup(operator *client.Client, account func(context.Context) (string, error)) *Setup {
+	return &Setup{operator: operator, account: account, secret: rand.Text()}
+}
 
 // Path returns the secret path of the page.
 func (s *Setup) Path() string { return Path + "/setup/" + s.secret }
@@ -53,7 +57,17 @@ func (s *Setup) addOwner(ctx context.Context, link string, owner holdfast.User) 
 	if err := s.check(ctx, link); err != nil {
 		return err
 	}
-	return s.operator.PutUser(ctx, owner)
+	account, err := s.account(ctx)
+	if err == nil && account != "" {
+		err = s.operator.PutOrganization(
+			ctx,
+			holdfast.Organization{Name: owner.Organization, PaymentAccounts: []string{account}},
+		)
+	}
+	if err != nil {
+		return err
+	}
+	return s.operator.PutUser(ctx, owner) // last, because it uses up the link
 }
 
 type setupForm struct{ Organization, Mail string }

@@ -205,6 +205,7 @@ var bankTemplate = template.Must(template.New("bank").Parse(`<!doctype html>
 <html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width"><title>Sandbox bank</title>
 <body style="font:1rem/1.5 system-ui;max-width:28rem;margin:4rem auto;padding:0 1rem">
 <h1>Sandbox bank</h1>
+<p>Test mode: no money moves.</p>
 {{if .Waiting}}<p>Do you pay {{.Amount}} {{.Currency}} (minor units)?</p>
 <form method="post"><input type="hidden" name="client_secret" value="{{.Secret}}">
 <button name="answer" value="yes">Yes, pay</button> <button name="answer" value="no">No</button></form>
