@@ -125,6 +125,10 @@ var machineAnswers = query.Table(
 		return query.MoveState{Number: move.Number, To: move.To, Data: rest[:min(len(rest), command.MovePartBytesMax)],
 			Full: !m.CanImportEvent(), RestoreEpoch: m.state.restoreEpoch, Progress: m.state.moves.Progress()}, nil
 	}),
+
+	query.Answer(query.ColdFiles, func(m *Machine, _ *query.Call, _ query.None) ([]query.ColdFileID, error) {
+		return m.ColdFiles(), nil
+	}),
 )
 
 // Sizes of pages. They keep a page well below gRPC's flow-control window.

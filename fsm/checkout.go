@@ -25,14 +25,14 @@ func (m *Machine) beginPayment(c *command.BeginPayment) holdfast.Outcome {
 	h := m.state.holds.At(slot)
 	repeated := c.Attempt == h.Attempt
 	switch {
+	case e.life.Over && h.State == holdfast.HoldSold && m.state.orders.At(h.Order).State == holdfast.OrderUnpaid:
+		return holdfast.EventClosed // all holds have ended
 	case m.state.buyers.At(h.Buyer).ID != c.Buyer && !faultinject.Active(faultinject.OwnerUnchecked):
 		return holdfast.HoldNotYours
 	case h.State == holdfast.HoldClosing || h.State == holdfast.HoldCancelling:
 		return holdfast.HoldInPayment
 	case h.State == holdfast.HoldSold && m.state.orders.At(h.Order).State != holdfast.OrderUnpaid:
 		return holdfast.HoldAlreadySold
-	case e.life.Over: // only an unpaid order gets this far, because all holds have ended
-		return holdfast.EventClosed
 	case !repeated && c.Attempt != h.Attempt+1:
 		return holdfast.AttemptStale
 	case !e.paymentRules.Enabled() && (h.Amount == 0 || c.Amount != e.money(h.Amount)):

@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"cmp"
+
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/container"
@@ -41,6 +43,9 @@ var handlers = byKind(
 	withEventInResult(newHandler((*Machine).setSale, nil)),
 	newHandler((*Machine).putPicture, nil),
 	newHandler((*Machine).moveEvent, nil),
+	newHandler((*Machine).offloadEvent, nil),
+	newHandler((*Machine).finishOffload, nil),
+	newHandler((*Machine).reloadEvent, nil),
 	newHandler((*Machine).block, (*Machine).fillBlockResult),
 	newHandler((*Machine).putCodes, nil),
 
@@ -146,6 +151,9 @@ func withEventInResult(next handlerRow) handlerRow {
 // execute runs the handler of an encoded command. If the command is a retry, pass the outcome of its first execution as
 // firstOutcome. Otherwise pass the constant `undecided`.
 func (m *Machine) execute(cmd []byte, firstOutcome holdfast.Outcome) holdfast.Outcome {
+	if m.closedLongAgo {
+		return cmp.Or(firstOutcome, holdfast.EventClosed)
+	}
 	run := handlers[command.KindOf(cmd)]
 	if run == nil {
 		invariant.Fail("the log has a command of kind %s, which a shard does not execute", command.KindOf(cmd))
@@ -237,6 +245,9 @@ func (m *Machine) applyCommands(entry command.Entry, out *command.Output) {
 func (m *Machine) applyCommand(cmd []byte) {
 	r := &m.output.result
 	r.Reset()
+	if m.closedLongAgo = false; len(m.state.cold) > 0 && m.refuseIfOffloaded(cmd) {
+		return
+	}
 	usesKey := command.HasKey(cmd) // an idempotency key
 	if usesKey && m.answerRepeatedRequest(cmd) || len(m.state.moves) > 0 && m.refuseIfMoved(cmd) {
 		return

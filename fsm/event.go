@@ -18,6 +18,9 @@ func (m *Machine) Spec(id holdfast.EventID) *eventspec.Spec {
 
 // Listing returns the details shown in event lists: the event's current title and whether it is published.
 func (m *Machine) Listing(id holdfast.EventID) (title string, published bool) {
+	if cold := m.Cold(id); cold != nil {
+		return cold.Title, cold.Published
+	}
 	e := m.event(id)
 	if e == nil {
 		return "", false
@@ -55,7 +58,7 @@ func (m *Machine) createEvent(id holdfast.EventID, expectedVersion uint32, spec 
 		return holdfast.EventUnknown
 	case !spec.IsAsWritten():
 		return holdfast.EventConflict
-	case len(m.state.events) >= m.limit(holdfast.EventsPerShardMax):
+	case m.eventCount() >= m.limit(holdfast.EventsPerShardMax):
 		return holdfast.EventsFull
 	}
 

@@ -26,6 +26,8 @@ type eventLife struct {
 	Allocated     []allocatedSeat `cbor:"4,keyasint,omitempty"` // sorted by seat
 	RemovedBlocks []seatKey       `cbor:"5,keyasint,omitempty"` // seats that were blocked when they were removed
 	Refusals      []explanation   `cbor:"6,keyasint,omitempty"` // oldest first
+	// ReloadedMs is the wall clock at which the event came back from a cold file; 0 if its sale has opened since.
+	ReloadedMs int64 `cbor:"20,keyasint,omitzero"`
 }
 
 // lifeBytesMax limits an encoded eventLife. A remembered seat has up to four names.

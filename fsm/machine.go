@@ -78,6 +78,7 @@ const OutcomesMaxDefault = 8_000_000
 type Machine struct {
 	tablesMax int // see Config
 	shard     holdfast.ShardID
+	offloaded bool // the machine has only an offloaded event: see ColdEvent.Open
 
 	state state // everything that a snapshot stores
 
@@ -115,8 +116,9 @@ type Machine struct {
 
 	hashSeed uint64 // seed of the lookup tables; it affects their layout, but no result
 
-	output applyOutput // results of the current entry
-	author string      // the organizer or operator who sent the current command; empty for buyers
+	output        applyOutput // results of the current entry
+	author        string      // the organizer or operator who sent the current command; empty for buyers
+	closedLongAgo bool        // the current command is refused without its handler: see refuseIfOffloaded
 
 	// Scratch memory, reused between commands.
 	toPrefetch          prefetchList // records to load into the CPU cache for the next commands
@@ -135,6 +137,7 @@ type Machine struct {
 // applyOutput collects the output of one call to Apply.
 type applyOutput struct {
 	changes       []Change
+	cold          ColdChanges
 	hashRequested bool           // the entry had a HashState command, with which replicas are compared
 	wantResults   bool           // true if a client is waiting for this replica's results
 	result        command.Result // the current command's result; filled in only if wantResults

@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/internal/dedup"
 	"github.com/holdfast-db/holdfast/fsm/internal/moves"
+	"github.com/holdfast-db/holdfast/internal/auditlog"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/container"
 	"github.com/holdfast-db/holdfast/internal/invariant"
@@ -59,34 +60,43 @@ func (m *Machine) exportEvent(e *event, move moves.Move) holdfast.Outcome {
 		return holdfast.PaymentsPaused
 	}
 
+	var ofEvent, ofOthers auditlog.Log
+	for _, r := range m.state.audit.Records() {
+		if command.EventOf(r.Command) == e.id {
+			ofEvent.Add(r)
+		} else {
+			ofOthers.Add(r)
+		}
+	}
+	m.state.audit = ofOthers
+	move.Data = m.extractEvent(e, move.To, ofEvent)
+	m.state.moves = m.state.moves.With(move)
+	return holdfast.OK
+}
+
+// extractEvent removes an event and its records from the shard, and returns its export: a snapshot of the shard `to`
+// that has only this event, and the given audit log.
+func (m *Machine) extractEvent(e *event, to holdfast.ShardID, audit auditlog.Log) []byte {
 	m.publishQueueChanges()
-	// Skip a revision number. The gap makes watchers reload the event, and so discover that it has moved.
+	// Skip a revision number. The gap makes watchers reload the event, and so discover that it has left.
 	e.revision++
 	m.publishEventChange(e)
 
 	old, others := m.state, slices.DeleteFunc(slices.Clone(m.state.events), func(x *event) bool { return x == e })
 	exported := old.withoutEvents()
-	exported.commandOutcomes, exported.endedHolds = dedup.NewTable(1), dedup.NewEndedHolds()
-	m.state = old.withoutEvents()
-	for _, r := range old.audit.Records() {
-		if command.EventOf(r.Command) == e.id {
-			exported.audit.Add(r)
-		} else {
-			m.state.audit.Add(r)
-		}
-	}
+	exported.commandOutcomes, exported.endedHolds, exported.audit = dedup.NewTable(1), dedup.NewEndedHolds(), audit
 	exported.takeEvents(&old, e)
 	var data bytes.Buffer
-	_, err := (&StateView{shard: move.To, state: exported, pin: &container.Pin{}}).WriteTo(&data)
+	_, err := (&StateView{shard: to, state: exported, pin: &container.Pin{}}).WriteTo(&data)
 	invariant.Require(err == nil, "an event cannot be exported: %v", err)
-	move.Data = data.Bytes()
 
+	m.state = old.withoutEvents()
+	m.state.audit, m.state.moves, m.state.cold = old.audit, old.moves, old.cold
 	m.state.requestOutcomes.SetSeed(m.hashSeed)
 	m.state.accessCodes.SetSeed(m.hashSeed)
 	m.state.takeEvents(&old, others...)
-	m.state.moves = old.moves.With(move)
 	m.rebuildIndexes(m.hashSeed)
-	return holdfast.OK
+	return data.Bytes()
 }
 
 // hasRefundEffects reports whether the outbox contains refunds for the event. If so, the event cannot move to another
@@ -132,6 +142,14 @@ func (m *Machine) importEvent(move moves.Move) holdfast.Outcome {
 		return holdfast.EventsFull
 	}
 
+	move.Data = nil
+	m.state.moves = m.state.moves.With(move)
+	m.adoptEvent(from, move.Event)
+	return holdfast.OK
+}
+
+// adoptEvent adds the event of a machine that was restored from an export. That machine must not be used afterwards.
+func (m *Machine) adoptEvent(from *Machine, id holdfast.EventID) {
 	m.state.lastEffectID = max(m.state.lastEffectID, from.state.lastEffectID)
 	for _, x := range from.Effects(0, math.MaxInt) {
 		slot := from.findEffect(x.ID)
@@ -158,19 +176,16 @@ func (m *Machine) importEvent(move moves.Move) holdfast.Outcome {
 	m.applyDueSchedules()
 	m.publishQueueChanges()
 
-	e := from.event(move.Event)
+	e := from.event(id)
 	e.offersDue = false // this shard makes the offers, unless it is paused after a restore
 	m.state.takeEvents(&from.state, e)
 	e.changeTerms() // a phase may have begun during the move
 	for _, r := range from.state.audit.Records() {
 		m.state.audit.Add(r)
 	}
-	move.Data = nil
-	m.state.moves = m.state.moves.With(move)
 	m.rebuildIndexes(m.hashSeed)
 	m.markOffersDue(e)
 	m.publishEventChange(e)
-	return holdfast.OK
 }
 
 // sharesIDs reports whether two machines have a hold with the same id, or a payment with the same reference.
@@ -190,7 +205,7 @@ func (m *Machine) sharesIDs(other *Machine) bool {
 
 // CanImportEvent reports whether the shard has room for one more event and one more picture.
 func (m *Machine) CanImportEvent() bool {
-	return len(m.state.events) < m.limit(holdfast.EventsPerShardMax) && m.state.pictures.Len() < m.picturesMax()
+	return m.eventCount() < m.limit(holdfast.EventsPerShardMax) && m.state.pictures.Len() < m.picturesMax()
 }
 
 // Moves returns the latest move of each event that has moved to or from this shard.
@@ -201,7 +216,7 @@ func (m *Machine) Moves() moves.Table { return m.state.moves }
 // event, or never had it.
 func (m *Machine) MovedTo(id holdfast.EventID) (shard holdfast.ShardID, moved bool) {
 	switch move := m.state.moves.Of(id); {
-	case move.Number == 0 || m.event(id) != nil:
+	case move.Number == 0 || m.event(id) != nil || m.Cold(id) != nil:
 		return 0, false
 	case len(move.Data) > 0:
 		return m.shard, true

@@ -197,7 +197,7 @@ func TestMoveRefusesDamagedData(t *testing.T) {
 // fails when a field is added, as a reminder to handle it there.
 func TestMoveKnowsEveryFieldOfTheState(t *testing.T) {
 	known := strings.Fields(`
-		index clock wallMs restoreEpoch pausedAfterRestore lastEffectID commandOutcomes endedHolds moves buyerSweepCursor paymentSweepCursor effectSweepCursor
+		index clock wallMs restoreEpoch pausedAfterRestore lastEffectID commandOutcomes endedHolds moves cold buyerSweepCursor paymentSweepCursor effectSweepCursor
 		pictures events holds orders orderDetails tickets entries buyers waitlist payments effects promos accessCodes persons manualRefunds chunks
 		requestOutcomes audit clusterVersion`)
 	for field := range reflect.TypeFor[state]().Fields() {

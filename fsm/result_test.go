@@ -183,5 +183,8 @@ func examples(hold holdfast.HoldID, order holdfast.OrderID, proof command.Proof)
 		&command.ReseatOrder{Order: order, From: seats, To: []holdfast.SeatIndex{0, 1}},
 		&command.ReturnOrder{Order: order},
 		&command.HashState{},
+		&command.OffloadEvent{},
+		&command.FinishOffload{},
+		&command.ReloadEvent{},
 	}
 }

@@ -46,7 +46,9 @@ func (m *Machine) setSaleState(e *event, to holdfast.SaleState) {
 	if to == holdfast.SaleOpen {
 		e.publish()
 	}
-	e.saleState = to
+	if e.saleState = to; to != holdfast.SaleClosed {
+		e.life.ReloadedMs = 0
+	}
 	if to == holdfast.SaleClosed {
 		// A closed sale offers no more seats to its waitlist, so delete the waitlist entries that store an email
 		// address.

@@ -75,6 +75,7 @@ func (s *state) write(f *frame.Writer, shard holdfast.ShardID) {
 	writeSlab(f, partBuyers, &s.buyers, (*buyerRecord).write)
 	f.Begin(partMoves)
 	s.moves.Write(f)
+	s.cold.write(f)
 	f.Begin(partOutcomes)
 	s.commandOutcomes.Write(f)
 	f.Begin(partRequests)
@@ -197,7 +198,10 @@ func (s *state) read(f *frame.Reader, shard holdfast.ShardID) (seed uint64) {
 	readSlab(f, partBuyers, &s.buyers, (*buyerRecord).read)
 	f.Begin(partMoves)
 	s.moves = moves.Read(f)
-	f.Begin(partOutcomes)
+	if f.BeginEither(partOutcomes, partCold) == partCold {
+		s.readColdEvents(f)
+		f.Begin(partOutcomes)
+	}
 	s.commandOutcomes.Read(f, s.clock)
 	f.Begin(partRequests)
 	s.requestOutcomes.Read(f)
@@ -250,7 +254,7 @@ func (s *state) validate() error {
 	}
 	seen := map[holdfast.EventID]bool{}
 	for _, e := range s.events {
-		if seen[e.id] {
+		if seen[e.id] || s.cold.of(e.id) != nil {
 			return fmt.Errorf("%s exists twice", e.id)
 		}
 		seen[e.id] = true

@@ -33,6 +33,7 @@ const (
 	partWaitlist   uint8 = 17
 	partCodes      uint8 = 18
 	partMoves      uint8 = 61
+	partCold       uint8 = 62 // written only if an event is offloaded
 
 	partOutbox        uint8 = 32
 	partPayments      uint8 = 33
@@ -59,6 +60,7 @@ var partNames = map[uint8]string{
 	partWaitlist:      "waitlist",
 	partCodes:         "codes",
 	partMoves:         "moves",
+	partCold:          "offloaded events",
 	partOutbox:        "outbox",
 	partPayments:      "payments",
 	partEffects:       "effects",

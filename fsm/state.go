@@ -35,6 +35,7 @@ type state struct {
 
 	pictures     pictures.Store
 	moves        moves.Table // events that have moved to or from this shard
+	cold         coldEvents  // finished events that have left memory
 	events       []*event    // in order of creation; each record's Event field is an index into this slice
 	holds        container.Slab[holdRecord]
 	orders       container.Slab[orderRecord]

@@ -109,6 +109,7 @@ func (m *Machine) eventView(e *event) view.Event {
 		EventRef: e.ref(), Sale: e.saleState, Version: e.version, Revision: e.revision, Spec: *e.spec,
 		GrowthSteps: e.units.GrowthSteps(), Prices: e.spec.PriceList(m.state.wallMs, e.units.TakenInTier),
 		Holds: int(e.holdCount), Orders: int(e.orderCount), Waitlisted: len(e.waitlist), Over: e.life.Over,
+		Offloaded: m.offloaded,
 	}
 	for i, price := range v.Prices {
 		v.FullPrices = append(v.FullPrices, e.spec.FullPrice(holdfast.TierIndex(i/e.spec.PriceTypes()), price))

@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/archive"
 	"github.com/holdfast-db/holdfast/internal/command"
@@ -30,6 +31,7 @@ type applier struct {
 	archive             *archive.Archive
 	snapshotStore       raft.SnapshotStore
 	feed                *changeFeed // passes changes to watchers
+	cold                *coldTasks
 	stateHashes         stateHashes
 	snapshotSchedule    snapshotSchedule
 	onApplied           func()             // called at the end of ApplyBatch and Restore; must not block
@@ -50,8 +52,9 @@ type applier struct {
 	// raftStarted is set once Raft has started. Until then, Restore calls neither onHalt nor onSnapshotInstalled.
 	raftStarted atomic.Bool
 
-	output       command.Output // results of the current entry; used only by the apply goroutine
-	nilResponses []any          // what ApplyBatch returns to Raft; the real results go through answerEntry
+	output       command.Output  // results of the current entry; used only by the apply goroutine
+	coldChanges  fsm.ColdChanges // the same
+	nilResponses []any           // what ApplyBatch returns to Raft; the real results go through answerEntry
 }
 
 var _ raft.BatchingFSM = (*applier)(nil)
@@ -104,6 +107,10 @@ func (a *applier) apply(l *raft.Log) {
 		// Logging is enough here, because package storage stops the whole node after any write error.
 		a.log.Error("could not archive an entry", "error", err)
 	}
+	if err := a.cold.entryApplied(l.Index, a.coldChanges); err != nil {
+		a.log.Error("could not write a cold file", "error", err)
+	}
+	a.coldChanges = fsm.ColdChanges{}
 	a.snapshotSchedule.recordEntry(command.CountOf(l.Data), len(l.Data))
 	if e != nil {
 		a.proposer.answerEntry(e, position, &a.output)
@@ -138,6 +145,9 @@ func (a *applier) applyToMachine(l *raft.Log) (position holdfast.LogPosition, ha
 		command.ClusterVersionOf(l.Data),
 	) // adopt the cluster version that the entry's leader used
 	a.feed.add(a.machine.changes())
+	if sales, ok := a.machine.(salesMachine); ok {
+		a.coldChanges = sales.ColdChanges()
+	}
 	if a.machine.HashRequested() {
 		a.stateHashes.compute(l.Index, a.machine.stateView())
 	}

@@ -50,6 +50,10 @@ type Config struct {
 	// value on all members.
 	OrdersPerSecond float64
 
+	// OffloadAfter is how long after its end an event leaves memory. 0 means OffloadAfterDefault, and a negative value
+	// only on command. Only the leader's value is used.
+	OffloadAfter time.Duration
+
 	HeadroomBytes uint64 // new holds are refused if less disk space is free; 0: disk.HeadroomDefault
 	ArchiveBytes  int64  // approximate size limit of each shard's archive; 0: 4 GiB
 	// SnapshotEntries is the maximum number of entries between two snapshots of a shard. A snapshot truncates the log
@@ -69,6 +73,7 @@ type Config struct {
 // withDefaults fills in defaults, adds this node to the peers and sorts them.
 func (c Config) withDefaults() Config {
 	c.Shards = cmp.Or(c.Shards, 1)
+	c.OffloadAfter = cmp.Or(c.OffloadAfter, OffloadAfterDefault)
 	c.SnapshotEntries = cmp.Or(c.SnapshotEntries, snapshotEntriesMax)
 	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
 	if c.Clock == nil {

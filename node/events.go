@@ -33,18 +33,17 @@ func (g *group) createAssignedEvents(ctx context.Context) {
 		if a.Shard != g.shard || a.MoveCount > 0 || a.Spec.Status == eventspec.StatusDeleted {
 			continue
 		}
-		found, clock := false, holdfast.Clock(0)
+		found := false
 		if _, err := g.applier.withMachine(func(m machine) {
 			_, found = m.(salesMachine).Event(a.Event)
-			found = found || movedError(m, a.Event) != nil
-			clock = m.Clock()
+			found = found || movedError(m, a.Event) != nil || m.(salesMachine).Cold(a.Event) != nil
 		}); err != nil {
 			return
 		}
 		if found {
 			continue
 		}
-		if err := g.createEvent(ctx, a, clock); err != nil {
+		if err := g.createEvent(ctx, a); err != nil {
 			g.log.Warn(
 				"could not create an assigned event yet",
 				"shard",
@@ -59,13 +58,29 @@ func (g *group) createAssignedEvents(ctx context.Context) {
 	}
 }
 
-func (g *group) createEvent(ctx context.Context, a directory.Assignment, clock holdfast.Clock) error {
-	c := command.PutEvent{Spec: *a.Spec}
-	c.ID, c.Event = newCommandID(clock).ForShard(g.shard), a.Event
+func (g *group) createEvent(ctx context.Context, a directory.Assignment) error {
+	// EventChanged and EventConflict are not errors here: another caller created the event first, and may have changed
+	// it since.
+	err := g.execute(ctx, a.Event, &command.PutEvent{Spec: *a.Spec})
+	if err != nil && err != holdfast.EventChanged && err != holdfast.EventConflict {
+		return err
+	}
+	g.log.Info("created the event", "shard", uint32(g.shard), "event", a.Event.String(), "name", a.Spec.Name)
+	return nil
+}
+
+// execute submits a command of the leader's own, and waits for it. A refusal is returned as its holdfast.Outcome.
+func (g *group) execute(ctx context.Context, event holdfast.EventID, c command.Command) error {
+	at, err := g.applier.withMachine(func(machine) {})
+	if err != nil {
+		return err
+	}
+	c.Head().ID, c.Head().Event = newCommandID(at.Clock).ForShard(g.shard), event
 	reply := make(chan Reply, 1)
-	err := g.submit(
-		Batch{Shard: g.shard, Commands: command.Append(nil, &c), Count: 1, Done: func(r Reply) { reply <- r }},
-	)
+	// Priority, because a refund may wait for a reload, and must get through when the disk is nearly full.
+	_, reloads := c.(*command.ReloadEvent)
+	err = g.submit(Batch{Shard: g.shard, Commands: command.Append(nil, c), Count: 1, Priority: reloads,
+		Done: func(r Reply) { reply <- r }})
 	if err != nil {
 		return err
 	}
@@ -75,16 +90,10 @@ func (g *group) createEvent(ctx context.Context, a directory.Assignment, clock h
 			return r.Err
 		}
 		var result command.Result
-		if _, err := command.DecodeResult(r.Results, &result); err != nil {
+		if _, err := command.DecodeResult(r.Results, &result); err != nil || result.Outcome == holdfast.OK {
 			return err
 		}
-		// EventChanged and EventConflict are not errors here: another caller created the event first, and may have
-		// changed it since.
-		if o := result.Outcome; o != holdfast.OK && o != holdfast.EventChanged && o != holdfast.EventConflict {
-			return o
-		}
-		g.log.Info("created the event", "shard", uint32(g.shard), "event", a.Event.String(), "name", a.Spec.Name)
-		return nil
+		return result.Outcome
 	case <-ctx.Done():
 		return ctx.Err()
 	}

@@ -82,3 +82,8 @@ func (n *Node) FallBack(shard holdfast.ShardID, snapshot io.Reader) error {
 // SetVersionMax makes the node act like an older build that supports cluster versions only up to v. It must be called
 // before Open.
 func (n *Node) SetVersionMax(v uint8) { n.clusterVersionMax = v }
+
+// HoldColdFiles keeps the node from writing cold files of a shard until resume is called.
+func (n *Node) HoldColdFiles(shard holdfast.ShardID) (resume func()) {
+	return n.shards()[shard].currentGroup().cold.files.HoldWrites()
+}

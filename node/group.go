@@ -16,6 +16,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/admission"
+	"github.com/holdfast-db/holdfast/internal/coldstore"
 	"github.com/holdfast-db/holdfast/internal/outbox"
 	"github.com/holdfast-db/holdfast/internal/storage"
 	"github.com/holdfast-db/holdfast/internal/tally"
@@ -37,6 +38,9 @@ type group struct {
 	timing            Timing
 	storage           *storage.Store
 	peers             *transport.Peers
+	mux               *transport.Mux
+	coldCache         *coldstore.Cache    // shared by all groups of the node
+	offloadAfter      time.Duration       // see Config.OffloadAfter
 	autoReplace       bool                // see Config.AutoReplace
 	ordersPerSecond   float64             // the payment provider's rate limit; 0: no limit
 	snapshotSemaphore chan struct{}       // semaphore for taking snapshots, shared by all groups of the node
@@ -50,6 +54,7 @@ type group struct {
 	applier       *applier
 	proposer      *proposer
 	feed          *changeFeed
+	cold          *coldTasks
 	tasks         leaderTaskState
 	leaderState   leaderState
 	futures       pendingFutures

@@ -101,6 +101,7 @@ func (n *Node) openStorageAndTransport() (err error) {
 		CheckMayCampaign: n.checkMayCampaign,
 		AddressOf:        n.peerAddress,
 		ServeKeySync:     n.serveKeySync,
+		ServeColdFiles:   n.serveColdFiles,
 		OnPeerInfo:       n.learnPeer,
 	})
 	if err != nil {

@@ -139,6 +139,10 @@ func (g *group) checkChange(servers []raft.Server, member raft.Server, change Me
 	if peer, known := g.peers.ByID(member.ID); change == Promote && known && peer.PersonKeysMissing {
 		return refuse("%s has not copied the keys to personal data yet", member.ID)
 	}
+	cold := g.coldEvents()
+	if change == Promote && !g.hasColdFiles(member.ID, cold) {
+		return refuse("%s has not copied the files of offloaded events yet", member.ID)
+	}
 	voters, healthy, answering := 0, 0, 0
 	for _, s := range servers {
 		voter := s.Suffrage == raft.Voter
@@ -149,7 +153,7 @@ func (g *group) checkChange(servers []raft.Server, member raft.Server, change Me
 			continue
 		}
 		voters++
-		if g.hasCaughtUp(s.ID) {
+		if g.hasCaughtUp(s.ID) && g.hasColdFiles(s.ID, cold) {
 			healthy++
 		}
 		if peer, known := g.peers.ByID(s.ID); g.hasCaughtUp(s.ID) || known && peer.Reachable(g.timing.PeerPoll) {

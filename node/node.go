@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/coldstore"
 	"github.com/holdfast-db/holdfast/internal/personkeys"
 	"github.com/holdfast-db/holdfast/internal/storage"
 	"github.com/holdfast-db/holdfast/internal/tally"
@@ -30,6 +31,7 @@ type Node struct {
 	mux               *transport.Mux           // carries the Raft traffic of all shards over one port
 	peers             *transport.Peers         // what the other members last reported about themselves
 	personKeys        *personkeys.Store        // encryption keys of buyers' personal data
+	coldCache         *coldstore.Cache         // offloaded events that were read recently
 	shardList         atomic.Pointer[[]*shard] // all shards, indexed by id
 	directoryChanged  chan struct{}            // capacity 1: wakes watchForAddedShards
 	snapshotSemaphore chan struct{}            // capacity 1: lets one shard at a time take a snapshot
@@ -89,6 +91,7 @@ func New(cfg Config) (*Node, error) {
 		cfg:               cfg,
 		log:               cfg.Logger.With("node", cfg.Name),
 		limits:            defaultLimits,
+		coldCache:         coldstore.NewCache(coldCacheBytes),
 		clusterVersionMax: upgrade.Latest,
 		snapshotSemaphore: make(
 			chan struct{},

@@ -39,6 +39,14 @@ func (n *Node) keySyncMembers() (members []personkeys.Member) {
 // connection.
 func (n *Node) serveKeySync(conn net.Conn, peerID string) error {
 	defer conn.Close()
+	if err := n.checkMember(peerID); err != nil {
+		return err
+	}
+	return n.personKeys.ServeSync(conn)
+}
+
+// checkMember returns an error unless the node with this id is known to belong to this cluster.
+func (n *Node) checkMember(peerID string) error {
 	peers, cluster := n.peerTable(), n.storage.Identity().Cluster
 	if peers == nil || cluster == "" {
 		return errors.New("the node is starting")
@@ -46,5 +54,5 @@ func (n *Node) serveKeySync(conn net.Conn, peerID string) error {
 	if peer, ok := peers.ByID(raft.ServerID(peerID)); !ok || peer.Cluster != cluster {
 		return fmt.Errorf("%q is not a known member of this cluster", peerID)
 	}
-	return n.personKeys.ServeSync(conn)
+	return nil
 }

@@ -94,15 +94,10 @@ func (n *Node) read(
 	}
 	ok := false
 	event, _ := ctx.Value(eventKey{}).(holdfast.EventID)
-	var moved error
-	at, err := withMachine(g.applier, func(m machine) {
-		if moved = movedError(m, event); moved == nil {
-			ok = visit(m)
-		}
-	})
+	at, err := g.withEvent(ctx, event, withMachine, func(m machine) { ok = visit(m) })
 	switch {
-	case err != nil || moved != nil:
-		return holdfast.LogPosition{}, cmp.Or(err, moved)
+	case err != nil:
+		return holdfast.LogPosition{}, err
 	case !ok:
 		return holdfast.LogPosition{}, &holdfast.Error{
 			Kind:    holdfast.NotFound,
@@ -116,8 +111,44 @@ func (n *Node) read(
 	return g.withStaleness(at), nil
 }
 
+// withEvent calls visit with the machine that has the event: the shard's, or one that is loaded from the event's cold
+// file. It fails if the event has moved to another shard. withMachine selects the lock, as for Node.read.
+func (g *group) withEvent(
+	ctx context.Context,
+	event holdfast.EventID,
+	withMachine func(*applier, func(machine)) (holdfast.LogPosition, error),
+	visit func(machine),
+) (holdfast.LogPosition, error) {
+	var moved error
+	var cold *fsm.ColdEvent
+	var shared fsm.SharedView
+	at, err := withMachine(g.applier, func(m machine) {
+		if sales, ok := m.(salesMachine); ok {
+			if cold = sales.Cold(event); cold != nil {
+				shared = sales.SharedView()
+				return
+			}
+		}
+		if moved = movedError(m, event); moved == nil {
+			visit(m)
+		}
+	})
+	if cold == nil {
+		return at, cmp.Or(err, moved)
+	}
+	export := func() ([]byte, error) { return g.exportOf(ctx, cold) }
+	err = g.coldCache.With(ctx, g.shard, cold, export, func(m *fsm.Machine) {
+		m.ShareView(shared)
+		visit(salesMachine{m})
+	})
+	if err != nil {
+		err = g.unavailableError("the file of the offloaded "+event.String()+" cannot be read now", err)
+	}
+	return at, err
+}
+
 // ForEvent returns a context for reads of one event. Such reads fail with a holdfast.MovedError if the event has left
-// the shard.
+// the shard. If the event is offloaded, they get a machine that has only this event.
 func ForEvent(ctx context.Context, event holdfast.EventID) context.Context {
 	return context.WithValue(ctx, eventKey{}, event)
 }

@@ -68,6 +68,9 @@ func (n *Node) newGroup(s *shard) *group {
 		timing:            n.cfg.Timing,
 		storage:           n.storage,
 		peers:             n.peers,
+		mux:               n.mux,
+		coldCache:         n.coldCache,
+		offloadAfter:      n.cfg.OffloadAfter,
 		snapshotSemaphore: n.snapshotSemaphore,
 		ordersPerSecond:   n.cfg.OrdersPerSecond,
 		autoReplace:       n.cfg.AutoReplace,
@@ -122,7 +125,7 @@ func (n *Node) openGroup(s *shard) (*group, error) {
 // createComponents creates the parts of the Raft group that propose commands, apply them, and stream the resulting
 // changes. The last two arguments determine when snapshots are taken.
 func (g *group) createComponents(limits entryLimits, kind machineKind, snapshotDelayPercent, snapshotEntries int) {
-	g.feed = newChangeFeed()
+	g.feed, g.cold = newChangeFeed(), newColdTasks(g.stores.Cold)
 	g.proposer = newProposer(g.shard, limits, g.timing.Tick, g.clock, g.leaderAddress)
 	g.proposer.clusterVersion = g.clusterVersion
 	g.applier = &applier{
@@ -134,6 +137,7 @@ func (g *group) createComponents(limits entryLimits, kind machineKind, snapshotD
 		snapshotStore:       g.stores.Snapshots,
 		tally:               g.tally,
 		feed:                g.feed,
+		cold:                g.cold,
 		onApplied:           g.onApplied,
 		shouldThrottle:      g.shouldThrottle,
 		onHalt:              g.halt,
@@ -176,6 +180,10 @@ func (g *group) start() (err error) {
 	g.goroutines.Go(func() { g.runLeaderTasks(ctx) })
 	g.goroutines.Go(func() { g.runElectionTimer(ctx) })
 	g.goroutines.Go(func() { g.takeSnapshots(ctx) })
+	if g.shard != holdfast.Directory {
+		g.goroutines.Go(func() { g.keepColdFiles(ctx) })
+		g.goroutines.Go(func() { g.runOffloads(ctx) })
+	}
 	return nil
 }
 

@@ -103,6 +103,7 @@ func (a *applier) Restore(from io.ReadCloser) error {
 	a.machine, a.term = m, newest.Term
 	a.mu.Unlock()
 	a.feed.reset()
+	a.cold.wake()
 	a.proposer.cacheMachineState(machineHasTimers, nextScheduledMs, dedupUsage)
 	a.snapshotSchedule.snapshotWritten(index, newest.Size, a.snapshotSchedule.appliedCounts())
 	if a.raftStarted.Load() {

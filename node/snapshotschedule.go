@@ -82,6 +82,15 @@ func (s *snapshotSchedule) isDue() bool {
 		since.entries >= s.entriesMax*percent/100
 }
 
+// requestUpTo makes a snapshot due, unless the last one includes the entry at index.
+func (s *snapshotSchedule) requestUpTo(index uint64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.snapshotIndex < index {
+		trySend(s.due, struct{}{})
+	}
+}
+
 // trailingEntries returns how many entries to keep in the log after a snapshot: about as many as fit into
 // trailingBytes.
 func (s *snapshotSchedule) trailingEntries() uint64 {

@@ -1,7 +1,6 @@
 package node
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -54,6 +53,7 @@ type watcher struct {
 	revision       holdfast.Revision // last revision that was sent, or added to message
 	minRevision    holdfast.Revision // event's revision when the watch began; catchUp must get at least this far
 	sale           holdfast.SaleState
+	queue          *holdfast.QueueSummary
 	message        holdfast.Changes           // the next message, while its changes are being collected
 	indexInMessage map[holdfast.SeatIndex]int // index of each seat in message.Seats
 	readBuffer     [512]fsm.Change
@@ -68,14 +68,15 @@ func (w *watcher) start(ctx context.Context, fromRevision holdfast.Revision) err
 	w.revision = fromRevision - 1
 	for deadline := time.Now().Add(replicaCatchUpTimeout); ; {
 		behind, found := false, false
-		_, err := w.group.applier.withMachine(func(m machine) {
+		w.next = w.group.feed.head() // first, so that no change is missed; catchUp skips those that the state has
+		_, err := w.group.withEvent(ctx, w.event, (*applier).withMachine, func(m machine) {
 			sales, ok := m.(salesMachine)
 			if !ok {
 				return
 			}
 			var e view.Event
 			if e, found = sales.Event(w.event); found {
-				w.next, behind, w.sale = w.group.feed.head(), e.Revision < w.revision, e.Sale
+				behind, w.sale, w.queue = e.Revision < w.revision, e.Sale, w.queueView(sales)
 				if w.minRevision = e.Revision; w.minRevision > w.revision {
 					// The client has missed some changes. Start at the oldest stored change; catchUp skips those that
 					// the client already has.
@@ -96,12 +97,8 @@ func (w *watcher) start(ctx context.Context, fromRevision holdfast.Revision) err
 }
 
 // awaitReplica waits briefly for this replica to catch up with the changes that the client has already seen. It returns
-// an error if the event has moved to another shard or the deadline has passed. In the latter case, the error is
-// "replica is behind" if eventFound is true, and "unknown event" otherwise.
+// an error if the deadline has passed: "replica is behind" if eventFound is true, and "unknown event" otherwise.
 func (w *watcher) awaitReplica(ctx context.Context, deadline time.Time, eventFound bool) error {
-	if err := w.movedError(); err != nil {
-		return err
-	}
 	switch timedOut := time.Now().After(deadline); {
 	case timedOut && eventFound:
 		return &holdfast.Error{
@@ -121,11 +118,6 @@ func (w *watcher) awaitReplica(ctx context.Context, deadline time.Time, eventFou
 	return sleep(ctx, watchInterval, changed)
 }
 
-func (w *watcher) movedError() (moved error) {
-	_, err := w.group.applier.withMachine(func(m machine) { moved = movedError(m, w.event) })
-	return cmp.Or(err, moved)
-}
-
 func (w *watcher) unknownEventError() error {
 	return &holdfast.Error{
 		Kind:    holdfast.NotFound,
@@ -141,18 +133,17 @@ func (w *watcher) unknownEventError() error {
 func (w *watcher) sendFullState(ctx context.Context) error {
 	for deadline := time.Now().Add(replicaCatchUpTimeout); ; {
 		var state *fsm.StateView
-		var queue *holdfast.QueueSummary
 		found := false
-		at, err := w.group.applier.withMachineExclusive(func(m machine) {
+		w.next = w.group.feed.head()
+		at, err := w.group.withEvent(ctx, w.event, (*applier).withMachineExclusive, func(m machine) {
 			sales, ok := m.(salesMachine)
 			if !ok {
 				return
 			}
 			var e view.Event
 			if e, found = sales.Event(w.event); found && e.Revision >= w.revision {
-				state, w.sale, queue = sales.StateView(), e.Sale, w.queueView(sales)
+				state, w.sale, w.queue = sales.StateView(), e.Sale, w.queueView(sales)
 			}
-			w.next = w.group.feed.head()
 		})
 		switch {
 		case err != nil:
@@ -168,11 +159,11 @@ func (w *watcher) sendFullState(ctx context.Context) error {
 					Full:        true,
 					States:      states,
 					Sale:        w.sale,
-					Queue:       queue,
+					Queue:       w.queue,
 				},
 			)
 		case w.revision == 0:
-			return cmp.Or(w.movedError(), w.unknownEventError())
+			return w.unknownEventError()
 		}
 		if err := w.awaitReplica(ctx, deadline, found); err != nil {
 			return err
@@ -239,10 +230,9 @@ func (w *watcher) setSeat(seat holdfast.SeatIndex, state holdfast.SeatState) {
 
 // sendChanges sends the collected changes with the replica's log position. A message without changes is a heartbeat.
 func (w *watcher) sendChanges() error {
-	var queue *holdfast.QueueSummary
 	at, err := w.group.applier.withMachine(func(m machine) {
-		if sales, ok := m.(salesMachine); ok {
-			queue = w.queueView(sales)
+		if sales, ok := m.(salesMachine); ok && sales.Cold(w.event) == nil { // a heartbeat must not load a cold file
+			w.queue = w.queueView(sales)
 		}
 	})
 	if err != nil {
@@ -250,7 +240,7 @@ func (w *watcher) sendChanges() error {
 	}
 	c := &w.message
 	return w.send(
-		holdfast.Changes{LogPosition: w.group.withStaleness(at), Revision: w.revision, Sale: w.sale, Queue: queue,
+		holdfast.Changes{LogPosition: w.group.withStaleness(at), Revision: w.revision, Sale: w.sale, Queue: w.queue,
 			Seats: slices.Clone(c.Seats), SeatStates: slices.Clone(c.SeatStates)},
 	)
 }

@@ -30,6 +30,7 @@ var nodeAnswers = query.Table(
 	query.Pages(query.Watch, (*reading).watch),
 	query.Pages(query.DirectoryAudit, (*reading).directoryAudit),
 	query.Answer(query.Organizations, (*reading).organizations),
+	query.Pages(query.ColdFile, (*reading).coldFile),
 	query.Answer(query.ReportLatency, (*reading).reportLatency),
 	query.Answer(query.LeaseEffects, (*reading).leaseEffects),
 	query.Answer(query.GrantPermits, (*reading).grantPermits),
@@ -54,6 +55,9 @@ func (r *reading) events(c *query.Call, _ query.None) (events []holdfast.EventSu
 			for _, i := range indexes {
 				title, published := m.Listing(events[i].ID)
 				events[i].Title, events[i].Published = cmp.Or(title, events[i].Title), published
+				if cold := m.Cold(events[i].ID); cold != nil {
+					events[i].OffloadedAt = holdfast.WallTime(cold.OffloadedMs)
+				}
 			}
 		})
 	}

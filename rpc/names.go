@@ -49,7 +49,7 @@ func (s *Server) checkCreation(
 	var known bool
 	if _, err := s.node.Read(ctx, shard, true, func(m *fsm.Machine) {
 		_, moved := m.MovedTo(id)
-		known = moved || m.Spec(id) != nil
+		known = moved || m.Spec(id) != nil || m.Cold(id) != nil
 	}); err != nil || known {
 		return err
 	}

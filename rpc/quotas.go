@@ -67,6 +67,9 @@ func (s *Server) checkQuotas(ctx context.Context, user holdfast.User, batch []by
 // bytesPerCommand is the size at which a command counts as one more against the quota of commands.
 const bytesPerCommand = 16 << 10
 
+// offloadsPerMinute is how many offloads use up the default quota of commands. Each stops a whole shard for a moment.
+const offloadsPerMinute = 6
+
 // changesByOrganization decodes the commands of a batch that can use up a quota. It also returns how much the whole batch
 // counts against the quota of commands.
 func (s *Server) changesByOrganization(ctx context.Context, batch []byte) (_ map[string][]command.Command, weight int64,
@@ -76,6 +79,9 @@ func (s *Server) changesByOrganization(ctx context.Context, batch []byte) (_ map
 		var cmd []byte
 		if cmd, batch, err = command.Split(batch); err != nil {
 			return nil, 0, err
+		}
+		if command.KindOf(cmd) == command.KindFor[command.OffloadEvent]() {
+			weight += holdfast.Quotas{}.WithDefaults().CommandsRate / offloadsPerMinute
 		}
 		if weight += int64(1 + len(cmd)/bytesPerCommand); !usesQuota[command.KindOf(cmd)] {
 			continue
@@ -149,6 +155,7 @@ type heldEvent struct {
 	current              *eventspec.Spec   // the shard's copy; the directory's if the shard has none
 	proposed             []*eventspec.Spec // descriptions in the batch that is being checked
 	codes                int
+	cold                 fsm.ColdEvent // zero unless the event is offloaded
 }
 
 func (s *Server) holdingsOf(ctx context.Context, name string) (*holdings, error) {
@@ -177,6 +184,8 @@ func (s *Server) holdingsOf(ctx context.Context, name string) (*holdings, error)
 			for _, e := range events {
 				if spec := m.Spec(e.Event); spec != nil {
 					e.current, e.codes = spec, m.CodeCount(e.Event)
+				} else if cold := m.Cold(e.Event); cold != nil {
+					e.cold, e.codes = *cold, cold.AccessCodes
 				}
 			}
 		})
@@ -259,6 +268,9 @@ func (h *holdings) used(withBytes bool) holdfast.Quotas {
 			pictures[spec.Details.Picture.Hash] = true
 		}
 		seats, bytes = max(seats, e.current.Units()), max(bytes, size(e.current), size(e.Spec))
+		if seats = max(seats, e.cold.Units); withBytes {
+			bytes = max(bytes, e.cold.SpecBytes)
+		}
 		if len(e.proposed) == 0 { // otherwise a new picture replaces this one
 			pictures[e.current.Details.Picture.Hash] = true
 		}

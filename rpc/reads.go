@@ -125,6 +125,8 @@ func (r *reading) answer(c *query.Call, send func(any) error) (err error) {
 	switch {
 	case nodeAnswers.Has(c.Row):
 		return nodeAnswers.Run(r, c, send)
+	case r.findsNoColdOrders(c):
+		return send([]holdfast.Order(nil))
 	case c.Is(query.FromView):
 		var view *fsm.StateView
 		if view, r.at, err = r.node.StateView(r.ctx, c.Shard, c.Stale); err != nil {

@@ -92,6 +92,8 @@ Without --identity all addresses must be on loopback, because nothing is encrypt
 		IntVar(&f.Shards, "shards", 1, "number of shards of a new cluster; the same on all nodes, also if shards were added later")
 	c.Flags().
 		Float64Var(&f.OrdersPerSecond, "orders-per-second", 0, "orders per second for which each shard admits buyers at most; 0: as the frontends' payment limits allow")
+	c.Flags().DurationVar(&f.OffloadAfter, "offload-after", node.OffloadAfterDefault,
+		"how long after its end an event moves from memory to disk; negative: only with event offload")
 	c.Flags().IntVar(&f.SnapshotEntries, "snapshot-entries", 0, "")
 	_ = c.Flags().MarkHidden("snapshot-entries") // hidden because only benchmarks and tests use it
 	f.monitoring.addFlags(c)

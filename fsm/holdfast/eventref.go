@@ -1,5 +1,7 @@
 package holdfast
 
+import "time"
+
 // EventRef identifies an event; client.Named makes one. Set at least Name or ID; the client asks the cluster for the missing fields and caches
 // them. An EventRef that the client has returned needs no lookup. The name of a draft is looked up on every call,
 // because it can pass to another event.
@@ -14,4 +16,7 @@ type EventSummary struct {
 	EventRef
 	Title     string
 	Published bool // false for drafts, which visitors cannot see
+	// OffloadedAt is when the finished event left the nodes' memory, or zero while it is in memory. Every read and
+	// command still works, but costs a node more: programs that go through all events regularly should skip it.
+	OffloadedAt time.Time `cbor:",omitzero"`
 }

@@ -61,6 +61,12 @@ const (
 	// EventNotMovable: the event cannot move to another shard, because its sale is open, refunds are outstanding, or it
 	// has more than 250,000 holds and orders.
 	EventNotMovable Outcome = 181
+	// EventOffloaded: the event is finished and has left the nodes' memory. The command was not executed. The leader
+	// now reloads the event, and the Go client repeats the command with the same id.
+	EventOffloaded Outcome = 182
+	// EventNotFinished: the event cannot leave memory, because it is not over, has pending work such as a refund or a
+	// dispute, or has more than 250,000 orders.
+	EventNotFinished Outcome = 183
 	// KeysFull: the cluster already stores the maximum number of public keys of frontends (see FrontendKey).
 	KeysFull Outcome = 130
 	// UsersFull: the cluster has the maximum number of staff users, or of organizations.
@@ -270,6 +276,8 @@ func Outcomes() []Outcome {
 		CodesFull,
 		EventMoved,
 		EventNotMovable,
+		EventOffloaded,
+		EventNotFinished,
 		QueueNotOpen,
 		QueueEnded,
 		QueueConflict,
@@ -391,6 +399,14 @@ var outcomeTexts = map[Outcome]outcomeText{
 	EventNotMovable: {
 		"event_not_movable",
 		"the sale is open, refunds are outstanding, or the event has more than 250,000 orders; nothing was changed: pause the sale, and see holdfast payments status",
+	},
+	EventOffloaded: {
+		"event_offloaded",
+		"the event is being reloaded from disk; nothing was changed: repeat the command in a moment",
+	},
+	EventNotFinished: {
+		"event_not_finished",
+		"the event is not over, has pending work or an open dispute, or has more than 250,000 orders; it stays in memory: see holdfast payments status",
 	},
 	PicturesFull: {
 		"pictures_full",
@@ -599,11 +615,11 @@ func (o Outcome) Is(target error) bool {
 }
 
 // Remembered reports whether the shard stores this outcome in its deduplication table, so that a retry of the command
-// gets the same answer. It stores every outcome, except when the command's id is unusable or the table is full, and
-// except EventChanged for a command with outdated indexes.
+// gets the same answer. It stores every outcome, except when the command's id is unusable, the table is full or the
+// event is offloaded, and except EventChanged for a command with outdated indexes.
 func (o Outcome) Remembered() bool {
 	switch o {
-	case CommandExpired, CommandIDInFuture, CommandReused, DedupTableFull:
+	case CommandExpired, CommandIDInFuture, CommandReused, DedupTableFull, EventOffloaded:
 		return false
 	}
 	return true

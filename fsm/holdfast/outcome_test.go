@@ -37,6 +37,8 @@ const pinnedOutcomes = `
 132 codes_full
 180 event_moved
 181 event_not_movable
+182 event_offloaded
+183 event_not_finished
 70 queue_not_open
 71 queue_ended
 72 queue_conflict
@@ -155,7 +157,8 @@ func TestRemembered(t *testing.T) {
 			not = append(not, o.String())
 		}
 	}
-	if got := strings.Join(not, " "); got != "command_expired command_id_in_future command_reused dedup_table_full" {
+	const want = "command_expired command_id_in_future command_reused dedup_table_full event_offloaded"
+	if got := strings.Join(not, " "); got != want {
 		t.Errorf("not remembered: %s", got)
 	}
 }

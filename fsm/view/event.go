@@ -13,11 +13,12 @@ import (
 // Event is an event's configuration (Spec) and current state.
 type Event struct {
 	holdfast.EventRef
-	Sale     holdfast.SaleState
-	Over     bool   // the event has ended (see eventspec.Spec.EndMs), and so its sale is closed
-	Version  uint32 // version of Spec; ApplyEvent increments it on each change
-	Revision holdfast.Revision
-	Spec     eventspec.Spec
+	Sale      holdfast.SaleState
+	Over      bool   // the event has ended (see eventspec.Spec.EndMs), and so its sale is closed
+	Offloaded bool   `cbor:",omitzero"` // the event has left the nodes' memory; if it changes, so does Revision
+	Version   uint32 // version of Spec; ApplyEvent increments it on each change
+	Revision  holdfast.Revision
+	Spec      eventspec.Spec
 	// Layout converts between SeatIndex and the names of sections, rows and seats. The client builds it from Spec and
 	// GrowthSteps, the order in which units were added.
 	Layout      *eventspec.Layout `cbor:"-"`

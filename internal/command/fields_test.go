@@ -7,6 +7,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/commandtest"
 )
 
 // The random test generators must set every field of all commands and results, so that the round-trip tests cover every
@@ -42,6 +43,8 @@ func TestTheGeneratorsSetEveryField(t *testing.T) {
 	commands, results := rapid.Custom(anyCommand), rapid.Custom(result)
 	for seed := 0; seed < 200 || missing > 0 && seed < 5000; seed++ {
 		note(reflect.ValueOf(commands.Example(seed)))
+		kinds := command.Kinds() // rapid prefers the first kinds
+		note(reflect.ValueOf(commandtest.Of(kinds[seed%len(kinds)], uint64(seed))))
 		note(reflect.ValueOf(results.Example(seed)))
 	}
 	for typ, fields := range set {

@@ -25,15 +25,15 @@ const (
 // table has one row for each kind of command: its number, struct and name, the roles that may send it, and its flags.
 // The handlers that execute the commands are listed in fsm/commands.go.
 var table = [256]row{
-	KindHold:         claim("hold", (*Decoder).Hold, sellers, keyed),
-	KindSwap:         claim("swap", (*Decoder).Swap, sellers, keyed),
-	KindExtend:       claim("extend", (*Decoder).Extend, sellers, keyed),
-	KindRelease:      claim("release", (*Decoder).Release, sellers, priority|keyed),
-	KindBeginPayment: claim("begin_payment", (*Decoder).BeginPayment, frontends, priority|keyed),
+	KindHold:         claim("hold", (*Decoder).Hold, sellers, keyed|shopping),
+	KindSwap:         claim("swap", (*Decoder).Swap, sellers, keyed|shopping),
+	KindExtend:       claim("extend", (*Decoder).Extend, sellers, keyed|shopping),
+	KindRelease:      claim("release", (*Decoder).Release, sellers, priority|keyed|shopping),
+	KindBeginPayment: claim("begin_payment", (*Decoder).BeginPayment, frontends, priority|keyed|shopping),
 	KindSell:         claim("sell", (*Decoder).Sell, sellers, priority|keyed),
 
-	96: define[SetPriceTypes]("set_price_types", sellers, keyed),
-	81: define[CancelPayment]("cancel_payment", sellers, priority|preparatory),
+	96: define[SetPriceTypes]("set_price_types", sellers, keyed|shopping),
+	81: define[CancelPayment]("cancel_payment", sellers, priority|preparatory|shopping),
 
 	16: define[PutEvent]("put_event", owners, long|audited),
 	17: define[SetSale]("set_sale", owners, audited),
@@ -49,16 +49,16 @@ var table = [256]row{
 	124: define[Allocate]("allocate", owners, long|audited),
 
 	40: define[OpenQueue]("open_queue", owners, audited),
-	41: define[JoinBatch]("join_batch", frontends, 0),
+	41: define[JoinBatch]("join_batch", frontends, shopping),
 	42: define[Draw]("draw", frontends, 0),
-	43: define[StartSession]("start_session", frontends, 0),
+	43: define[StartSession]("start_session", frontends, shopping),
 	44: define[AdvanceQueue]("advance_queue", role.Leader, 0),
 	45: define[SetQueue]("set_queue", owners, audited),
-	46: define[LeaveQueue]("leave_queue", frontends, keyed),
+	46: define[LeaveQueue]("leave_queue", frontends, keyed|shopping),
 
-	47:  define[JoinWaitlist]("join_waitlist", frontends, keyed),
-	48:  define[LeaveWaitlist]("leave_waitlist", frontends, keyed),
-	112: define[ClaimOffer]("claim_offer", frontends, 0),
+	47:  define[JoinWaitlist]("join_waitlist", frontends, keyed|shopping),
+	48:  define[LeaveWaitlist]("leave_waitlist", frontends, keyed|shopping),
+	112: define[ClaimOffer]("claim_offer", frontends, shopping),
 
 	70: define[AttachPayment]("attach_payment", settlement, priority),
 	71: define[FailPayment]("fail_payment", settlement, priority),
@@ -89,6 +89,10 @@ var table = [256]row{
 	25: define[MoveEvent]("move_event", role.Operator, long|audited),
 	68: define[ReassignEvent]("reassign_event", role.Operator, directory),
 	32: define[HashState]("hash_state", role.Operator, 0),
+
+	26: define[OffloadEvent]("offload_event", owners, audited|forOffloaded),
+	27: define[FinishOffload]("finish_offload", role.Leader, forOffloaded),
+	28: define[ReloadEvent]("reload_event", role.Leader, long|forOffloaded),
 }
 
 // Sets of roles that many rows share. Package permission restricts sales further.
@@ -99,15 +103,17 @@ const (
 	owners     = role.Owner | role.Operator
 )
 
-type flags uint8
+type flags uint16
 
 const (
-	priority    flags = 1 << iota // frees seats or completes a payment: see HasPriority
-	keyed                         // can have an idempotency key: see CanHaveKey
-	preparatory                   // can carry the next command's key: see IsPreparatory
-	directory                     // only the directory executes it, not a shard
-	long                          // may exceed holdfast.CommandBytesMax
-	audited                       // recorded in the audit log: see audit.go
+	priority     flags = 1 << iota // frees seats or completes a payment: see HasPriority
+	keyed                          // can have an idempotency key: see CanHaveKey
+	preparatory                    // can carry the next command's key: see IsPreparatory
+	directory                      // only the directory executes it, not a shard
+	long                           // may exceed holdfast.CommandBytesMax
+	audited                        // recorded in the audit log: see audit.go
+	shopping                       // any visitor can cause it, and it needs a sale: see IsShopping
+	forOffloaded                   // runs without a reload of its event: see IsForOffloaded
 )
 
 type row struct {
@@ -212,6 +218,14 @@ func (k Kind) CanHaveKey() bool { return table[k].flags&keyed != 0 }
 // an outcome for that key, the whole request is a repeat, and the first command is refused with holdfast.CommandReused.
 // Otherwise the shard executes the first command, and stores nothing under the key.
 func (k Kind) IsPreparatory() bool { return table[k].flags&preparatory != 0 }
+
+// IsShopping reports whether commands of this kind are a visitor's steps before an order. They have no use once the
+// sale is closed and its holds have ended.
+func (k Kind) IsShopping() bool { return table[k].flags&shopping != 0 }
+
+// IsForOffloaded reports whether commands of this kind offload or reload an event. Others get holdfast.EventOffloaded
+// while their event is not in memory.
+func (k Kind) IsForOffloaded() bool { return table[k].flags&forOffloaded != 0 }
 
 // bytesMax returns the limit of a command's length field.
 func (k Kind) bytesMax() int {

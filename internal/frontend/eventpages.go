@@ -43,7 +43,7 @@ func (p *pageRequest) shows() ([]page.ListedShow, error) {
 	}
 	var events []*eventcache.View
 	for _, e := range list {
-		if !e.Published || len(events) == listedEventsMax {
+		if !e.Published || !e.OffloadedAt.IsZero() || len(events) == listedEventsMax {
 			continue
 		}
 		event, err := p.s.events.Get(p.Context(), e.Name)

@@ -85,3 +85,9 @@ var (
 	TicketSalt = define[None, [32]byte]("ticket_salt", trusted, OfDirectory|NeverStale) // see command.PutTicketSalt
 	Move       = define[MoveRequest, MoveState]("move", role.Operator, OfShard|NeverStale)
 )
+
+// The files of offloaded events, for backups. The pages of ColdFile are the parts of one compressed file.
+var (
+	ColdFiles = define[None, []ColdFileID]("cold_files", role.Operator, OfShard|NeverStale)
+	ColdFile  = define[ColdFileID, []byte]("cold_file", role.Operator, OfShard|Paged)
+)

@@ -132,6 +132,13 @@ type MoveState struct {
 	Progress     uint64 // grows with each export, import and finished move of the shard
 }
 
+// ColdFileID names the file of an offloaded event, and says how to check it.
+type ColdFileID struct {
+	Event holdfast.EventID
+	Hash  [32]byte // SHA-256 of the event's export, which is the file's content after decompression
+	Bytes uint32   // length of the export
+}
+
 // AuditPage is one page of an audit log.
 type AuditPage struct {
 	Records     []*auditlog.Record

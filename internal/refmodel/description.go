@@ -308,7 +308,7 @@ func (e *modelEvent) keepAllocated(next *eventspec.Spec) (allocated map[seatName
 		unit, described := at[seat]
 		switch in, to := allocationIn(next, unit), allocationNamed(next, name); {
 		case !described, in == to && to != holdfast.Public:
-		case in != holdfast.Public:
+		case in != holdfast.Public, slices.Contains(next.Extras(), holdfast.SectionIndex(unit.section)):
 			delete(allocated, seat)
 		case to == holdfast.Public:
 			delete(allocated, seat)

@@ -29,6 +29,8 @@ type driver struct {
 	offers    int                                   // makes the ids of mailed offers unique
 	out       command.Output
 
+	coldExports map[[32]byte]exportPair // by the hash of the first
+
 	watched map[holdfast.EventID]*mirror
 	reached reachedPairs
 	trace   []tracedCommand
@@ -71,9 +73,10 @@ type tracedCommand struct {
 
 func newDriver(t *dice, cfg fsm.Config, reached reachedPairs) *driver {
 	d := &driver{
-		watched: map[holdfast.EventID]*mirror{},
-		reached: reached,
-		written: map[holdfast.EventID][]eventspec.Spec{},
+		watched:     map[holdfast.EventID]*mirror{},
+		reached:     reached,
+		coldExports: map[[32]byte]exportPair{},
+		written:     map[holdfast.EventID][]eventspec.Spec{},
 	}
 	for i := range d.shards {
 		cfg.Shard = holdfast.ShardID(3 + i)
@@ -117,7 +120,9 @@ func (d *driver) goTo(m *model) { d.shard = d.other(d.other(m).model) }
 
 // do applies a log entry with up to count commands, and then compares everything with the model.
 func (d *driver) do(t *dice, stepMicros uint32, count int, draw func() command.Command) {
-	d.apply(t, stepMicros, count, draw)
+	if d.apply(t, stepMicros, count, draw); d.hasReloaded() {
+		d.collectGarbage(t)
+	}
 	d.verify(t)
 }
 
@@ -136,7 +141,7 @@ func (d *driver) apply(t *dice, stepMicros uint32, count int, draw func() comman
 	var cmds []command.Command
 	var want []command.Result
 	// A pass over an event's orders runs when the entry ends, which is after each command for the machine d.singly.
-	for len(cmds) < count && (len(cmds) == 0 || !d.model.sweepIsDue()) {
+	for len(cmds) < count && (len(cmds) == 0 || !d.model.sweepIsDue() && !d.hasReloaded()) {
 		c := draw()
 		if c == nil {
 			break
@@ -157,11 +162,12 @@ func (d *driver) apply(t *dice, stepMicros uint32, count int, draw func() comman
 	var got []command.Result
 	for i := range max(len(cmds), 1) {
 		d.singlyIndex++
-		entry := d.pack(stepMicros, wallMs, cmds[min(i, len(cmds)):min(i+1, len(cmds))]...)
+		entry := d.pack(stepMicros, wallMs, d.forSingly(cmds[min(i, len(cmds)):min(i+1, len(cmds))])...)
 		got, stepMicros = append(got, d.applyTo(t, d.singly, d.singlyIndex, entry)...), 0
 	}
 	d.compare(t, cmds, got, want)
 
+	d.learnColdExports(t)
 	for id, move := range d.model.moves { // tell the model which bytes stand for an event that has just been exported
 		if move.parcel != nil && move.parcel.data == nil {
 			move.parcel.data = d.answering.Moves().Of(id).Data

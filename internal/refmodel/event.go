@@ -68,7 +68,7 @@ func (m *model) createEvent(c *command.PutEvent) holdfast.Outcome {
 		return holdfast.EventUnknown
 	case len(c.Spec.Removed) > 0:
 		return holdfast.EventConflict
-	case len(m.events) >= m.limits.events:
+	case len(m.events)+len(m.cold) >= m.limits.events:
 		return holdfast.EventsFull
 	}
 	e := &modelEvent{

@@ -112,6 +112,9 @@ var generators = []generator{
 	{command.KindFor[command.SetSale](), "event", 2, (*driver).setSale},
 	{command.KindFor[command.PutPicture](), "event", 2, (*driver).putPicture},
 	{command.KindFor[command.MoveEvent](), "event", 2, (*driver).moveEvent},
+	{command.KindFor[command.OffloadEvent](), "event", 1, (*driver).offloadEvent},
+	{command.KindFor[command.FinishOffload](), "event", 1, (*driver).finishOffload},
+	{command.KindFor[command.ReloadEvent](), "event", 1, (*driver).reloadEvent},
 	{command.KindFor[command.SetRestoreEpoch](), "event", 1, (*driver).setRestoreEpoch},
 	{command.KindFor[command.HashState](), "event", 1, (*driver).hashState},
 }

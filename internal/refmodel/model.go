@@ -38,6 +38,7 @@ type model struct {
 	arrived   []*modelEvent // the same events, in the order in which they were created or moved here
 	offersDue []*modelEvent // events that may have seats for their waitlists
 	moves     map[holdfast.EventID]modelMove
+	cold      map[holdfast.EventID]*modelCold // offloaded events
 	pictures  map[[32]byte][]byte
 
 	holds            map[holdfast.HoldID]*modelHold       // open holds and orders
@@ -86,6 +87,7 @@ func newModel(shard holdfast.ShardID, limits modelLimits) *model {
 		endReasons: map[holdfast.HoldID]holdfast.Outcome{}, dedupTable: map[holdfast.CommandID]modelOutcome{},
 		requests: map[modelKey]modelRequest{}, keysByRoot: map[[32]byte][]holdfast.QueueKey{},
 		keysByLeaf: map[draw.Hash]holdfast.QueueKey{}, exports: map[string]*parcel{},
+		cold: map[holdfast.EventID]*modelCold{},
 	}
 }
 
@@ -131,6 +133,10 @@ func (m *model) decide(c command.Command) (r command.Result) {
 	kind, id, e := command.KindOfCommand(c), c.Head().ID, m.events[c.Head().Event]
 	key := modelKey{c.Head().IdempotencyKey, c.Head().Event}
 	contents, specVersion := contentsOf(c)
+	offloaded := m.outcomeIfOffloaded(c)
+	if offloaded == holdfast.EventOffloaded {
+		return command.Result{Outcome: offloaded}
+	}
 	request, repeated := m.requests[key]
 	if !repeated {
 		if r, refused := m.refuseMoved(c, contents); refused {
@@ -169,13 +175,18 @@ func (m *model) decide(c command.Command) (r command.Result) {
 			m.requests[key] = modelRequest{id, requestOf(c), r.Outcome}
 		}
 	}
-	m.fillResult(c, &r)
+	if offloaded == 0 {
+		m.fillResult(c, &r)
+	}
 	return r
 }
 
 // execute applies the rule of a new command.
 func (m *model) execute(c command.Command) holdfast.Outcome {
 	m.newEffect = 0
+	if outcome := m.outcomeIfOffloaded(c); outcome != 0 {
+		return outcome
+	}
 	return ruleOf[command.KindOfCommand(c)](m, m.events[c.Head().Event], c)
 }
 

@@ -2,7 +2,6 @@ package refmodel
 
 import (
 	"bytes"
-	"maps"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -67,18 +66,25 @@ func (m *model) export(e *modelEvent, c *command.MoveEvent) holdfast.Outcome {
 	case m.suspended:
 		return holdfast.PaymentsPaused
 	}
+	e.parcel = m.pack(e)
+	m.moves[e.id] = modelMove{number: c.MoveNumber, to: c.To, parcel: e.parcel}
+	return holdfast.OK
+}
+
+// pack takes an event off the shard.
+func (m *model) pack(e *modelEvent) *parcel {
 	for _, other := range m.arrived {
 		other.announceQueue()
 	}
-	e.parcel = &parcel{event: e, holds: m.holdsIn(e), requests: map[modelKey]modelRequest{},
+	p := &parcel{event: e, holds: m.holdsIn(e), requests: map[modelKey]modelRequest{},
 		picture: m.pictures[e.spec.Details.Picture.Hash], clock: m.clock, wallMs: m.wallMs, epoch: m.epoch,
 		lastEffect: m.lastEffect}
-	for _, h := range e.parcel.holds {
+	for _, h := range p.holds {
 		delete(m.holds, h.id)
 	}
 	for key, request := range m.requests {
 		if key.event == e.id {
-			e.parcel.requests[key] = request
+			p.requests[key] = request
 		}
 		if key.event == e.id || m.events[key.event] == nil { // the shard also forgets that it knew no such event
 			delete(m.requests, key)
@@ -87,8 +93,7 @@ func (m *model) export(e *modelEvent, c *command.MoveEvent) holdfast.Outcome {
 	delete(m.events, e.id)
 	m.arrived = without(m.arrived, e)
 	m.dropUnusedPictures()
-	m.moves[e.id] = modelMove{number: c.MoveNumber, to: c.To, parcel: e.parcel}
-	return holdfast.OK
+	return p
 }
 
 // receive stores a part of the exported bytes. A part that differs from what is there replaces it and all that follows.
@@ -107,15 +112,27 @@ func (m *model) unpack(p *parcel, c *command.MoveEvent) holdfast.Outcome {
 	if p == nil || p.event.id != c.Event {
 		return holdfast.EventConflict
 	}
-	e := p.event
-	sameHold := func(h *modelHold) bool { return m.holds[h.id] != nil }
-	sameRef := func(payment *modelPayment) bool { return m.paymentByRef(payment.ref) != nil }
 	switch {
-	case slices.ContainsFunc(p.holds, sameHold), slices.ContainsFunc(e.payments, sameRef):
+	case m.sharesIDs(p):
 		return holdfast.EventConflict
-	case len(m.events) >= m.limits.events, len(m.pictures) >= m.limits.pictures:
+	case len(m.events)+len(m.cold) >= m.limits.events, len(m.pictures) >= m.limits.pictures:
 		return holdfast.EventsFull
 	}
+	m.moves[c.Event] = modelMove{number: c.MoveNumber, to: c.To}
+	m.adopt(p)
+	return holdfast.OK
+}
+
+// sharesIDs reports whether the shard has one of the parcel's holds or payments already.
+func (m *model) sharesIDs(p *parcel) bool {
+	sameHold := func(h *modelHold) bool { return m.holds[h.id] != nil }
+	sameRef := func(payment *modelPayment) bool { return m.paymentByRef(payment.ref) != nil }
+	return slices.ContainsFunc(p.holds, sameHold) || slices.ContainsFunc(p.event.payments, sameRef)
+}
+
+// adopt puts the event of a parcel on the shard.
+func (m *model) adopt(p *parcel) {
+	e := p.event
 	m.wallMs = max(m.wallMs, p.wallMs)
 	m.lastEffect = max(m.lastEffect, p.lastEffect)
 	for _, x := range e.effects {
@@ -135,11 +152,14 @@ func (m *model) unpack(p *parcel, c *command.MoveEvent) holdfast.Outcome {
 	for _, h := range p.holds {
 		m.holds[h.id] = h
 	}
-	maps.Copy(m.requests, p.requests)
+	for key, request := range p.requests {
+		if _, known := m.requests[key]; !known {
+			m.requests[key] = request
+		}
+	}
 	if p.picture != nil {
 		m.pictures[e.spec.Details.Picture.Hash] = p.picture
 	}
-	m.moves[e.id] = modelMove{number: c.MoveNumber, to: c.To}
 	m.addEvent(e)
 	for _, each := range append([]*modelEvent{e}, m.arrived...) { // the wall clock may have advanced
 		m.applySchedule(each)
@@ -147,7 +167,6 @@ func (m *model) unpack(p *parcel, c *command.MoveEvent) holdfast.Outcome {
 	}
 	e.watchersReload = true
 	e.mayHaveOffers()
-	return holdfast.OK
 }
 
 // adoptClock converts the times of an arriving event to this shard's hold clock, so that each is as far away as it was
@@ -187,7 +206,7 @@ func (m *model) adoptClock(p *parcel) {
 // the move, that is this shard.
 func (m *model) movedTo(id holdfast.EventID) (to holdfast.ShardID, moved bool) {
 	switch move := m.moves[id]; {
-	case move.number == 0 || m.events[id] != nil:
+	case move.number == 0 || m.events[id] != nil || m.cold[id] != nil:
 		return 0, false
 	case move.parcel != nil || move.data != nil:
 		return m.shard, true

@@ -83,6 +83,10 @@ var possibleOutcomes = map[string]string{
 	"leave_waitlist": ofEvent + "queue_not_open",
 	"claim_offer":    ofOwnHold + "buyer_has_hold buyer_cooling_down buyer_over_limit",
 
+	"offload_event":  ofEvent + "event_not_finished payments_paused",
+	"finish_offload": "event_moved event_changed",
+	"reload_event":   "event_moved event_changed event_conflict", // and events_full, but the model's tables are larger
+
 	"hash_state": "event_moved",
 }
 
@@ -99,7 +103,14 @@ func shardKinds() []command.Kind {
 }
 
 func outcomesOf(k command.Kind) []string {
-	return strings.Fields(everyCommand + " " + possibleOutcomes[k.String()])
+	outcomes := strings.Fields(everyCommand + " " + possibleOutcomes[k.String()])
+	if !k.IsForOffloaded() {
+		outcomes = append(outcomes, "event_offloaded")
+	}
+	if k.IsShopping() {
+		outcomes = append(outcomes, "event_closed")
+	}
+	return outcomes
 }
 
 func TestEveryKindHasARuleAGeneratorAndItsOutcomes(t *testing.T) {

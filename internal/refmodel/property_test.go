@@ -20,6 +20,7 @@ import (
 func TestMachineAgainstTheModel(t *testing.T) {
 	reached, runs, filtered := reachedPairs{}, soak.Pick(100, 5000), false
 	t.Run("directed", func(t *testing.T) { directedRun(newDice(t, 0), reached) })
+	t.Run("directed offload", func(t *testing.T) { directedOffload(newDice(t, 0), reached) })
 	// A change to a generator changes all runs. If they then miss a rare outcome, some more runs may reach it.
 	for seed := 0; seed < runs || seed < 3*runs && len(reached.missing()) > 0; seed++ {
 		if seed == runs && !filtered {
@@ -61,7 +62,11 @@ func randomRun(t *dice, reached reachedPairs) {
 	for range stepsPerRun {
 		t.wallMs += one[int64](t, "time of day", 0, 1, 10, 50, 100)
 		e := one(t, "event", d.events...)
-		if d.goTo(e.shard); d.model.events[e.id] == nil && often(t, "go on moving", 3, 4) {
+		if d.goTo(e.shard); d.model.cold[e.id] != nil {
+			d.continueOffload(t, e)
+			continue
+		}
+		if d.model.events[e.id] == nil && often(t, "go on moving", 3, 4) {
 			d.continueMove(t, e)
 			continue
 		}
@@ -71,6 +76,7 @@ func randomRun(t *dice, reached reachedPairs) {
 	for _, e := range d.events {
 		d.latePayments(t, e)
 	}
+	d.offloadAtTheEnd(t, one(t, "event", d.events...))
 	for _, d.shard = range d.shards {
 		d.weeksLater(t)
 		d.verifyReplica(t)
@@ -388,6 +394,8 @@ func (d *driver) continueMove(t *dice, e *modelEvent) {
 	c := &command.MoveEvent{Step: command.MoveExport, MoveNumber: home.moves[e.id].number, To: away.shard}
 	at := home
 	switch received := away.moves[e.id]; {
+	case home.cold[e.id] != nil:
+		return
 	case home.events[e.id] != nil && received.parcel != nil:
 		at, c.Step, c.To = away, command.MoveFinish, home.shard
 	case home.events[e.id] != nil:
@@ -409,14 +417,19 @@ func (d *driver) continueMove(t *dice, e *modelEvent) {
 	d.send(t, c)
 }
 
-// weeksLater ends a run. It lets 31 days pass, after which the shard deletes what it no longer needs, and gives up on
-// refunds that are pending at the bank.
-func (d *driver) weeksLater(t *dice) {
-	t.wallMs += 31 * dayMs
+// collectGarbage applies empty entries until the machines have deleted the old records that the model deletes at once.
+func (d *driver) collectGarbage(t *dice) {
 	stats := d.answering.Stats()
 	for range 6 + (stats.Payments+int(d.model.lastEffect))/16 { // a machine looks at 16 records of a table per entry
 		d.apply(t, 0, 0, nil)
 	}
+}
+
+// weeksLater ends a run. It lets 31 days pass, after which the shard deletes what it no longer needs, and gives up on
+// refunds that are pending at the bank.
+func (d *driver) weeksLater(t *dice) {
+	t.wallMs += 31 * dayMs
+	d.collectGarbage(t)
 	d.verify(t)
 	pending := filter(d.model.allEffects(), func(x *modelEffect) bool { return x.kind == holdfast.EffectRefund })
 	d.do(t, 0, len(pending), func() command.Command {

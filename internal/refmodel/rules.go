@@ -46,6 +46,9 @@ var ruleOf = byKind(
 	forEvent((*model).putCodes),
 	forEvent((*model).putPicture),
 	forShard((*model).moveEvent),
+	forShard((*model).offloadEvent),
+	forShard((*model).finishOffload),
+	forShard((*model).reloadEvent),
 
 	forEvent((*model).openQueue),
 	forEvent((*model).joinBatch),

@@ -112,6 +112,9 @@ func (c *Call) NextAction(
 		err, expired = c.inconclusive(result.Results)
 	}
 	if err == nil {
+		err = c.offloaded(result.Results)
+	}
+	if err == nil {
 		return Action{}
 	}
 	next, policy := Action{Err: err}, policies[err.Kind]
@@ -160,6 +163,23 @@ func (c *Call) inconclusive(results []byte) (err *holdfast.Error, expired bool) 
 		}
 	}
 	return nil, false
+}
+
+// offloaded returns an error that leads to a retry if a command was refused because its event is not in memory. The
+// leader reloads the event meanwhile.
+func (c *Call) offloaded(results []byte) *holdfast.Error {
+	refused, kind := false, holdfast.Unavailable
+	for rest := results; len(rest) > 0; _, rest = SplitResults(rest, 1) {
+		if holdfast.Outcome(rest[2]) == holdfast.EventOffloaded {
+			refused = true
+		} else {
+			kind = holdfast.Unknown // another command of the call was executed
+		}
+	}
+	if !refused {
+		return nil
+	}
+	return &holdfast.Error{Kind: kind, Shard: c.Shard, Message: "the event is still being reloaded from disk"}
 }
 
 // resultBytesMin is the size of the smallest encoded result: 2 bytes for its length, 1 for its outcome, and 2 for the

@@ -1,6 +1,6 @@
 // Package storage manages a cluster member's persistent data. Store holds the member's identity (node.json), and
-// Store.OpenShard opens the four stores of a shard: the Raft log, the stable store with Raft's term and vote, the
-// snapshots, and the archive, which is a copy of every applied log entry.
+// Store.OpenShard opens the stores of a shard: the Raft log, the stable store with Raft's term and vote, the snapshots,
+// the archive, which is a copy of every applied log entry, and the cold files of offloaded events.
 //
 // After a failed write, the content of the disk is unknown. So the first write error stops all stores of the member.
 package storage
@@ -17,6 +17,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/archive"
+	"github.com/holdfast-db/holdfast/internal/coldstore"
 	"github.com/holdfast-db/holdfast/internal/disk"
 )
 
@@ -128,6 +129,7 @@ type Shard struct {
 	Stable    raft.StableStore // Raft's current term and vote
 	Snapshots raft.SnapshotStore
 	Archive   *archive.Archive
+	Cold      *coldstore.Store // the files of offloaded events
 
 	log       *logStore      // Log without its cache
 	raftStore disk.RaftStore // the storage engine behind Log and Stable
@@ -162,6 +164,14 @@ func (s *Store) openFiles(shard holdfast.ShardID, raftStore disk.RaftStore) (*Sh
 	if err != nil {
 		return nil, err
 	}
+	coldFiles, err := dir(coldstore.DirName)
+	if err != nil {
+		return nil, err
+	}
+	cold, err := coldstore.Open(coldFiles)
+	if err != nil {
+		return nil, err
+	}
 	archiveFiles, err := dir(archive.DirName)
 	if err != nil {
 		return nil, err
@@ -178,6 +188,7 @@ func (s *Store) openFiles(shard holdfast.ShardID, raftStore disk.RaftStore) (*Sh
 		Stable:    &stableStore{inner: raftStore, log: guarded},
 		Snapshots: snapshots,
 		Archive:   archive,
+		Cold:      cold,
 		log:       guarded,
 		raftStore: raftStore,
 	}, nil

@@ -127,7 +127,7 @@ func (c *Cluster) startMember(i int, peers []string) (err error) {
 	m.address = listener.Addr().String()
 	m.node, err = node.New(node.Config{
 		Name: m.name, RaftAddress: peers[i], ClientAddress: m.address, Peers: peers, BootstrapExpect: len(peers),
-		Shards: c.cfg.Shards, Timing: timing(len(peers)), Clock: &c.clock, Version: "test",
+		Shards: c.cfg.Shards, Timing: timing(len(peers)), Clock: &c.clock, Version: "test", OffloadAfter: -1,
 		Network: c.network.Host(m.name), Disk: memcluster.NewDisk(uint64(i), diskBytes).Mount(),
 	})
 	if err == nil {

@@ -29,6 +29,7 @@ const (
 	purposeRaft       purpose = 1
 	purposePeerInfo   purpose = 2
 	purposePersonKeys purpose = 3 // copying the encryption keys of buyers' personal data
+	purposeColdFiles  purpose = 4 // copying the files of offloaded events
 )
 
 const (

@@ -55,6 +55,8 @@ type Config struct {
 	// ServeKeySync answers a peer's request to sync the encryption keys of personal data, and closes the connection. It
 	// may be nil.
 	ServeKeySync func(conn net.Conn, peerID string) error
+	// ServeColdFiles does the same for a request about the files of a shard's offloaded events.
+	ServeColdFiles func(conn net.Conn, peerID string, shard holdfast.ShardID) error
 }
 
 // Mux multiplexes the Raft traffic of all of a node's shards over one listener. Each shard runs a standard
@@ -162,6 +164,10 @@ func (m *Mux) handshake(conn net.Conn) {
 				err,
 			)
 		}
+	case p.purpose == purposeColdFiles:
+		if err := m.cfg.ServeColdFiles(conn, p.source, p.shard); err != nil {
+			m.cfg.Log.Debug("could not answer a request for cold files", "source", p.source, "error", err)
+		}
 	case layer == nil: // a request for peer info
 		peer, err := answerPeerInfo(conn, m.cfg.OwnInfo)
 		conn.Close()
@@ -187,7 +193,8 @@ func (m *Mux) route(p preamble) (handshakeReply, *streamLayer) {
 		return replyAccepted, nil
 	case p.target != m.cfg.ID:
 		return replyOtherNode, nil
-	case p.purpose == purposePersonKeys && m.cfg.ServeKeySync != nil:
+	case p.purpose == purposePersonKeys && m.cfg.ServeKeySync != nil,
+		p.purpose == purposeColdFiles && m.cfg.ServeColdFiles != nil:
 		return replyAccepted, nil
 	case p.purpose != purposeRaft || layer == nil:
 		return replyNoShard, nil
@@ -234,6 +241,12 @@ func (m *Mux) FetchPeerInfo(address string, clock Clock) (info PeerInfo, sent ti
 // DialKeySync opens a connection to the given node for syncing the encryption keys of personal data.
 func (m *Mux) DialKeySync(id, address string) (net.Conn, error) {
 	return m.dial(address, preamble{purpose: purposePersonKeys, target: id, source: m.cfg.ID}, m.cfg.Timing.RPCTimeout)
+}
+
+// DialColdFiles opens a connection to the given node for one request about the files of a shard's offloaded events.
+func (m *Mux) DialColdFiles(id, address string, shard holdfast.ShardID) (net.Conn, error) {
+	p := preamble{purpose: purposeColdFiles, shard: shard, target: id, source: m.cfg.ID}
+	return m.dial(address, p, m.cfg.Timing.RPCTimeout)
 }
 
 // nodeAddr is the address that a node advertises to its peers.

@@ -37,6 +37,7 @@ func Command(shared *cli.App) *cobra.Command {
 		a.eventPublish(),
 		a.eventDelete(),
 		a.eventMove(),
+		a.eventOffload(),
 		a.eventExample(),
 		a.eventSchema(),
 		a.eventList(),

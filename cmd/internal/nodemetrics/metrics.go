@@ -66,11 +66,18 @@ var (
 	synced = define("holdfast_shard_sync_seconds", "shard",
 		"Histogram: duration of an append to the log, with its syncs.")
 
-	holds     = define("holdfast_shard_holds", "shard", "Holds that are open or in payment.")
-	expired   = define("holdfast_shard_expired_holds_total", "shard", "Holds that expired. Every replica counts them.")
-	effects   = define("holdfast_shard_effects", "shard state", "Effects in the outbox: pending or dead_lettered.")
-	dedup     = define("holdfast_shard_dedup_usage_ratio", "shard", "How full the deduplication table is.")
-	suspended = define("holdfast_shard_suspended", "shard", "1 if sales are suspended after a restore.")
+	holds   = define("holdfast_shard_holds", "shard", "Holds that are open or in payment.")
+	expired = define(
+		"holdfast_shard_expired_holds_total",
+		"shard",
+		"Holds that expired. Every replica counts them.",
+	)
+	effects     = define("holdfast_shard_effects", "shard state", "Effects in the outbox: pending or dead_lettered.")
+	dedup       = define("holdfast_shard_dedup_usage_ratio", "shard", "How full the deduplication table is.")
+	suspended   = define("holdfast_shard_suspended", "shard", "1 if sales are suspended after a restore.")
+	offloaded   = define("holdfast_shard_offloaded_events", "shard", "Finished events that have left memory.")
+	coldMissing = define("holdfast_shard_cold_files_missing", "shard",
+		"Offloaded events whose file this node lacks, or has found damaged.")
 
 	seats    = define("holdfast_event_seats", "event state", "Seats by state. Leader only.")
 	entries  = define("holdfast_queue_entries", "event state", "Queue entries by state. Leader only.")
@@ -202,6 +209,9 @@ func (out scrape) addStateMachine(shard string, s node.ShardStatus, n *node.Node
 	out.add(effects, float64(stats.DeadLettered), shard, "dead_lettered")
 	out.add(dedup, float64(stats.DedupEntries)/float64(stats.DedupEntriesMax), shard)
 	out.addBool(suspended, isSuspended, shard)
+	cold, missing := n.ColdFiles(s.Shard)
+	out.add(offloaded, float64(cold), shard)
+	out.add(coldMissing, float64(missing), shard)
 	slices.SortStableFunc(events, func(a, b event) int { return b.Holds - a.Holds })
 	return events[:min(len(events), eventsMax)]
 }

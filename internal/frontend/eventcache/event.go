@@ -190,6 +190,12 @@ func (e *Event) watchLeader(ctx context.Context, now func() time.Time) {
 // is a draft that has been deleted.
 func (e *Event) refresh(ctx context.Context, c *client.Client, now func() time.Time) {
 	tick := time.Tick(refreshInterval)
+	// The revision at which the event was last seen offloaded. It cannot change without a new revision, and each read
+	// might make a node load its file.
+	var offloadedAt holdfast.Revision
+	if s := e.settings.Load(); s.Offloaded {
+		offloadedAt = s.Revision
+	}
 	for {
 		var changeDue <-chan time.Time
 		if dueAt := e.settings.Load().nextChangeAt; !dueAt.IsZero() {
@@ -203,6 +209,12 @@ func (e *Event) refresh(ctx context.Context, c *client.Client, now func() time.T
 			continue
 		case <-tick:
 		}
+		e.mu.RLock()
+		unchanged := offloadedAt != 0 && e.revision <= offloadedAt
+		e.mu.RUnlock()
+		if unchanged {
+			continue
+		}
 		readCtx, cancel := context.WithTimeout(ctx, readTimeout)
 		event, err := c.Event(readCtx, e.Ref, client.AllowStale())
 		if errors.Is(err, holdfast.NotFound) { // the node may be lagging, so ask the leader
@@ -213,6 +225,9 @@ func (e *Event) refresh(ctx context.Context, c *client.Client, now func() time.T
 		}
 		if err == nil {
 			e.updateSettings(event, now())
+		}
+		if err == nil && event.Offloaded {
+			offloadedAt = event.Revision
 		}
 		if err == nil && event.Spec.Queue.Enabled {
 			if q, err := c.Queue(readCtx, e.Ref, client.AllowStale()); err == nil {

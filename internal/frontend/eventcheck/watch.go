@@ -65,7 +65,7 @@ func (w *Watcher) Tick(ctx context.Context) error {
 		return err
 	}
 	for _, summary := range events {
-		if !summary.Published {
+		if !summary.Published || !summary.OffloadedAt.IsZero() {
 			continue
 		}
 		e, err := w.Client.Event(ctx, summary.EventRef)

@@ -85,6 +85,8 @@ var staffOutcomes = []holdfast.Outcome{
 	holdfast.UpgradePending,
 	holdfast.EventMoved,
 	holdfast.EventNotMovable,
+	holdfast.EventOffloaded,
+	holdfast.EventNotFinished,
 	holdfast.EventConflict,
 	holdfast.EventsFull,
 	holdfast.PicturesFull,

@@ -147,6 +147,8 @@ func withoutPayments(
 const (
 	sweepEvery       = 10 * time.Minute
 	holdsPerSweepMax = 1000 // holds checked per event in one sweep
+	// An offloaded event gets no more holds, so the sweeps of its first day are enough.
+	sweepOffloadedFor = 24 * time.Hour
 )
 
 // Sweeper erases the personal data of buyers who did not complete their purchase, some minutes after their hold has
@@ -176,6 +178,9 @@ func (s *Sweeper) Sweep(ctx context.Context) (erased int, err error) {
 	}
 	var failures []error
 	for _, event := range events {
+		if !event.OffloadedAt.IsZero() && time.Since(event.OffloadedAt) > sweepOffloadedFor {
+			continue
+		}
 		abandoned, err := AbandonedHolds(ctx, s.Client, event.EventRef, holdsPerSweepMax)
 		if err == nil && len(abandoned) > 0 {
 			_, err = plumbing.Of(s.Client).ErasePersons(ctx, abandoned)

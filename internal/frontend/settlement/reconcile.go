@@ -418,6 +418,10 @@ func (w *Worker) reconcilePeriodically(ctx context.Context) {
 	}
 }
 
+// reconcileOffloadedEvery is how often ReconcileAll includes offloaded events. Their payments change only through a late
+// dispute or a returned refund, which a webhook normally reports.
+const reconcileOffloadedEvery = 24 * time.Hour
+
 // ReconcileAll compares the provider's and the cluster's payment records for all events that use this worker's provider
 // account. It returns the number of differences that it could not repair.
 func (w *Worker) ReconcileAll(ctx context.Context) (differences int, err error) {
@@ -431,7 +435,11 @@ func (w *Worker) ReconcileAll(ctx context.Context) (differences int, err error) 
 	}
 	var listed *providerPayments
 	oldest := time.Now()
+	withOffloaded := time.Since(time.Unix(w.offloadedReconciledAtUnix.Load(), 0)) >= reconcileOffloadedEvery
 	for _, e := range events {
+		if !e.OffloadedAt.IsZero() && !withOffloaded {
+			continue
+		}
 		event, err := w.cfg.Client.Event(ctx, e.EventRef, client.AllowStale())
 		if err != nil {
 			return differences, err
@@ -477,6 +485,9 @@ func (w *Worker) ReconcileAll(ctx context.Context) (differences int, err error) 
 				differences++
 			}
 		}
+	}
+	if withOffloaded {
+		w.offloadedReconciledAtUnix.Store(time.Now().Unix())
 	}
 	w.stats.OldestWaitSeconds.Store(int64(time.Since(oldest) / time.Second))
 	return differences, nil

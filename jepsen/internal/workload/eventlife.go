@@ -14,8 +14,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/command"
 )
 
-// eventLife is a workload that takes events from the draft to the cancellation, and moves them between the shards on the
-// way. It sends the commands that are rare in a sale. After each stage, the whole event must be as the script expects.
+// eventLife is a workload that takes events from the draft to the cancellation and out of memory, and moves them between the
+// shards on the way. It sends the commands that are rare in a sale. After each stage, the whole event must be as the script expects.
 var eventLife = Workload{
 	Name: "event-life",
 	Start: func(_ context.Context, e *Env) (Job, error) {
@@ -62,6 +62,7 @@ func (l *life) play(name string, pictureBytes int) {
 	l.codeUses++
 	press := l.buy(l.hold(holdfast.OK, l.code, 6))
 	l.hold(holdfast.CodeUsedUp, l.code, 7)
+	l.send(holdfast.EventNotFinished, &command.OffloadEvent{})
 	l.reseat(reseated)
 	l.dispute(press)
 	offer := l.joinWaitlist()
@@ -79,6 +80,10 @@ func (l *life) play(name string, pictureBytes int) {
 	l.refundFails(returned)
 	l.move()
 	l.cancel(reseated, press, offered)
+
+	l.offload()
+	l.dispute(press) // the leader must reload the event
+	l.offload()
 }
 
 // draft creates the event, deletes it, and creates it again under the same name.
@@ -254,6 +259,26 @@ func (l *life) cancel(remaining ...purchase) {
 		l.complete(holdfast.EffectRefund, p)
 		l.order(p).Refunded = p.total().AmountMinor
 	}
+	l.verify()
+}
+
+// offload delivers the event's mails, and takes it out of memory. Its reads are then answered from a cold file.
+func (l *life) offload() {
+	var pending []holdfast.Effect
+	l.retry("list the effects", func(ctx context.Context) error {
+		pending = nil
+		for e, err := range l.Client.Effects(ctx, l.event) {
+			if err != nil {
+				return err
+			}
+			pending = append(pending, e)
+		}
+		return nil
+	})
+	for _, e := range pending {
+		l.send(holdfast.OK, &command.AckEffect{Effect: e.ID, Result: holdfast.EffectDone, Amount: euroCents(0)})
+	}
+	l.send(holdfast.OK, &command.OffloadEvent{})
 	l.verify()
 }
 

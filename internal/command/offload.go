@@ -1,0 +1,29 @@
+package command
+
+// This file has the commands that take a finished event out of memory and bring it back: see
+// docs/decisions/0075-finished-events-are-offloaded.md.
+
+// OffloadEvent replaces a finished event by its export. Every member writes the export to a cold file.
+type OffloadEvent struct {
+	Header `cbor:"-"`
+}
+
+func (c *OffloadEvent) Validate() error { return nil }
+
+// FinishOffload deletes an event's export from the state. The leader sends it once a majority has the cold file.
+type FinishOffload struct {
+	Header `cbor:"-"`
+	Hash   [32]byte `cbor:"1,keyasint,omitzero"` // SHA-256 of the export
+}
+
+func (c *FinishOffload) Validate() error { return nil }
+
+// ReloadEvent carries a part of an offloaded event's export. When the shard has all of it, the event is back in memory.
+type ReloadEvent struct {
+	Header `cbor:"-"`
+	Hash   [32]byte `cbor:"1,keyasint,omitzero"`  // SHA-256 of the whole export
+	Offset uint32   `cbor:"2,keyasint,omitzero"`  // position of Data in the export
+	Data   []byte   `cbor:"3,keyasint,omitempty"` // empty if the shard has the whole export already
+}
+
+func (c *ReloadEvent) Validate() error { return inRange("data", len(c.Data), 0, MovePartBytesMax) }

@@ -1,0 +1,266 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"net"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/coldstore"
+)
+
+// This file keeps a member's cold files in step with its shard's list of offloaded events.
+
+const (
+	coldCacheBytes = 32 << 20 // of exports, for all shards of a node
+	// coldCheckInterval is how often a member checks the hash of one file, and looks for files to delete.
+	coldCheckInterval = time.Minute
+	// coldFileGrace is how long a file stays after its event was reloaded. A backup or a slow member may still want it.
+	coldFileGrace = time.Hour
+	reloadsMax    = 64 // events that wait for a reload; the clients of any others repeat their commands
+)
+
+// coldTasks passes what log entries ask for from the applier to keepColdFiles and runOffloads.
+type coldTasks struct {
+	files                   *coldstore.Store
+	wakeFiles, wakeOffloads chan struct{}         // capacity 1
+	wanted                  chan holdfast.EventID // events to reload
+	droppedAt               atomic.Uint64         // index of the last entry that finished an offload
+}
+
+func newColdTasks(files *coldstore.Store) *coldTasks {
+	return &coldTasks{files: files, wakeFiles: make(chan struct{}, 1), wakeOffloads: make(chan struct{}, 1),
+		wanted: make(chan holdfast.EventID, reloadsMax)}
+}
+
+func (t *coldTasks) wake() {
+	trySend(t.wakeFiles, struct{}{})
+	trySend(t.wakeOffloads, struct{}{})
+}
+
+// entryApplied blocks only if the entry has deleted an export that is not on this member's disk yet. So a member that
+// applies the log has every file, and only one that receives a snapshot needs its peers.
+func (t *coldTasks) entryApplied(index uint64, changes fsm.ColdChanges) error {
+	for _, event := range changes.Wanted {
+		trySend(t.wanted, event)
+	}
+	for _, cold := range changes.Dropped {
+		if err := t.files.Put(cold.Hash, cold.Data); err != nil {
+			return err
+		}
+		t.droppedAt.Store(index)
+	}
+	if changes.Offloaded || len(changes.Dropped) > 0 {
+		t.wake()
+	}
+	return nil
+}
+
+// coldEvents returns the shard's offloaded events; none for the directory or a halted shard.
+func (g *group) coldEvents() (all []*fsm.ColdEvent) {
+	_, _ = g.applier.withMachine(func(m machine) {
+		if sales, ok := m.(salesMachine); ok {
+			all = sales.ColdEvents()
+		}
+	})
+	return all
+}
+
+// keepColdFiles is the goroutine that writes or fetches the files that this member lacks, replaces damaged ones, and
+// deletes those that are no longer needed.
+func (g *group) keepColdFiles(ctx context.Context) {
+	check := time.NewTicker(coldCheckInterval)
+	defer check.Stop()
+	var retry, snapshot <-chan time.Time
+	unusedSince := map[coldstore.Hash]time.Time{}
+	for pause, next := coldRetryMin, rand.N(holdfast.EventsPerShardMax); ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-g.cold.wakeFiles:
+			pause, snapshot = coldRetryMin, time.After(g.timing.PeerPoll)
+		case <-retry:
+			pause = min(2*pause, 10*g.timing.PeerPoll)
+		case <-snapshot:
+			// Without a new snapshot, a restart would load the events and offload them again.
+			g.applier.snapshotSchedule.requestUpTo(g.cold.droppedAt.Load())
+		case <-check.C:
+			if all := g.coldEvents(); len(all) > 0 {
+				next++
+				_, _ = g.readColdFile(all[next%len(all)]) // if it is damaged, it counts as missing below
+			}
+			g.removeUnusedColdFiles(unusedSince)
+		}
+		retry = nil
+		if missing, err := g.addMissingColdFiles(ctx); missing > 0 && ctx.Err() == nil {
+			if retry = time.After(pause); pause > g.timing.PeerPoll {
+				g.log.Error(
+					"files of offloaded events are missing",
+					"shard",
+					uint32(g.shard),
+					"files",
+					missing,
+					"error",
+					err,
+				)
+			}
+		}
+	}
+}
+
+// addMissingColdFiles returns how many files are still missing afterwards, and the last reason.
+func (g *group) addMissingColdFiles(ctx context.Context) (missing int, failure error) {
+	for _, cold := range g.coldEvents() {
+		if g.cold.files.Has(cold.Hash) || ctx.Err() != nil {
+			continue
+		}
+		export, err := g.exportOf(ctx, cold)
+		if err == nil {
+			err = g.cold.files.Put(cold.Hash, export)
+		}
+		if err != nil {
+			missing, failure = missing+1, err
+		}
+	}
+	return missing, failure
+}
+
+// removeUnusedColdFiles deletes the files that have belonged to no event for coldFileGrace.
+func (g *group) removeUnusedColdFiles(unusedSince map[coldstore.Hash]time.Time) {
+	// A replica that is halted or behind does not know which files are needed.
+	if silence := g.sinceLeaderContact(); g.applier.haltErr.Load() != nil || silence < 0 ||
+		silence > coldCheckInterval ||
+		g.raft.AppliedIndex()+caughtUpLagMax < g.raft.LastIndex() {
+		clear(unusedSince)
+		return
+	}
+	unused := map[coldstore.Hash]bool{}
+	for _, hash := range g.cold.files.Hashes() {
+		unused[hash] = true
+	}
+	for _, cold := range g.coldEvents() {
+		delete(unused, cold.Hash)
+	}
+	maps.DeleteFunc(unusedSince, func(hash coldstore.Hash, _ time.Time) bool { return !unused[hash] })
+	for hash := range unused {
+		if since, ok := unusedSince[hash]; !ok {
+			unusedSince[hash] = time.Now()
+		} else if time.Since(since) >= coldFileGrace {
+			if err := g.cold.files.Remove(hash); err != nil {
+				g.log.Warn("could not delete a cold file", "shard", uint32(g.shard), "error", err)
+			}
+		}
+	}
+}
+
+func (g *group) readColdFile(cold *fsm.ColdEvent) ([]byte, error) {
+	had := g.cold.files.Has(cold.Hash)
+	export, err := g.cold.files.Get(cold.Hash, cold.Bytes)
+	if err != nil && had {
+		g.log.Error("the file of an offloaded event is damaged, and will be fetched from another member",
+			"shard", uint32(g.shard), "event", cold.Event.String(), "error", err)
+		trySend(g.cold.wakeFiles, struct{}{})
+	}
+	return export, err
+}
+
+// exportOf returns an offloaded event's export: from the state, from this member's file, or from another member.
+func (g *group) exportOf(ctx context.Context, cold *fsm.ColdEvent) ([]byte, error) {
+	if export := cold.Export(); export != nil {
+		return export, nil
+	}
+	export, failure := g.readColdFile(cold)
+	if failure == nil {
+		return export, nil
+	}
+	for _, s := range g.servers() {
+		if string(s.ID) == g.nodeID || ctx.Err() != nil {
+			continue
+		}
+		conn, err := g.dialColdFiles(s.ID)
+		if err == nil {
+			stop := context.AfterFunc(ctx, func() { conn.Close() })
+			export, err = coldstore.Fetch(conn, cold.Hash, cold.Bytes)
+			stop()
+			conn.Close()
+		}
+		if err == nil {
+			return export, nil
+		}
+		failure = errors.Join(failure, fmt.Errorf("%s: %w", s.ID, err))
+	}
+	return nil, failure
+}
+
+func (g *group) dialColdFiles(id raft.ServerID) (net.Conn, error) {
+	peer, known := g.peers.ByID(id)
+	if !known || !peer.Reachable(g.timing.PeerPoll) {
+		return nil, errors.New("the member does not answer")
+	}
+	return g.mux.DialColdFiles(peer.ID, peer.Address, g.shard)
+}
+
+// hasColdFiles reports whether a member confirms that it has the files of all these events on disk.
+func (g *group) hasColdFiles(id raft.ServerID, events []*fsm.ColdEvent) bool {
+	var hashes []coldstore.Hash
+	for _, cold := range events {
+		hashes = append(hashes, cold.Hash)
+	}
+	if string(id) == g.nodeID || len(hashes) == 0 {
+		return g.cold.files.HasAll(hashes)
+	}
+	conn, err := g.dialColdFiles(id)
+	if err != nil {
+		return false
+	}
+	defer conn.Close()
+	return coldstore.PeerHas(conn, hashes)
+}
+
+// serveColdFiles answers another member's request, and closes the connection.
+func (n *Node) serveColdFiles(conn net.Conn, peerID string, shard holdfast.ShardID) error {
+	defer conn.Close()
+	if err := n.checkMember(peerID); err != nil {
+		return err
+	}
+	g, err := n.group(shard)
+	if err != nil {
+		return err
+	}
+	return g.cold.files.Serve(conn)
+}
+
+// ColdExport returns the export of one of a shard's offloaded events. If this member lacks the file, it asks the others.
+func (n *Node) ColdExport(ctx context.Context, shard holdfast.ShardID, cold *fsm.ColdEvent) ([]byte, error) {
+	g, err := n.group(shard)
+	if err != nil {
+		return nil, err
+	}
+	export, err := g.exportOf(ctx, cold)
+	if err != nil {
+		return nil, g.unavailableError("the file of the offloaded "+cold.Event.String()+" cannot be read now", err)
+	}
+	return export, nil
+}
+
+// ColdFiles returns how many of a shard's events are offloaded, and how many of their files this member lacks.
+func (n *Node) ColdFiles(shard holdfast.ShardID) (offloaded, missing int) {
+	g, err := n.group(shard)
+	if err != nil {
+		return 0, 0
+	}
+	for _, cold := range g.coldEvents() {
+		if offloaded++; cold.Export() == nil && !g.cold.files.Has(cold.Hash) {
+			missing++
+		}
+	}
+	return offloaded, missing
+}

@@ -1,0 +1,155 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/timing"
+)
+
+// This file has the leader's work for finished events: it offloads them, and reloads one when a command needs it. The
+// state says which step is next, so a new leader continues where the old one stopped. coldfiles.go has the work of
+// every member.
+
+const (
+	// OffloadAfterDefault is the default of Config.OffloadAfter. Most refunds and reports come within a month.
+	OffloadAfterDefault = 30 * 24 * time.Hour
+
+	offloadCheckInterval = time.Minute // between two looks for events that are due
+	// An offload stops its shard about as long as loading a snapshot takes. So the leader begins none while the shard has
+	// offloadHoldsMax holds, and pauses between two for offloadPauseFactor times as long as the last one took.
+	offloadHoldsMax    = 50
+	offloadPauseFactor = 4
+
+	coldRetryMin = 10 * time.Millisecond // first pause after a step has failed; it doubles up to Timing.PeerPoll
+)
+
+// runOffloads is the goroutine that offloads and reloads the shard's events while this node leads.
+func (g *group) runOffloads(ctx context.Context) {
+	interval := offloadCheckInterval
+	if g.offloadAfter > 0 {
+		interval = max(min(interval, g.offloadAfter/2), coldRetryMin)
+	}
+	check := time.NewTimer(interval)
+	defer check.Stop()
+	var retry <-chan time.Time
+	for pause := coldRetryMin; ; {
+		select {
+		case <-ctx.Done():
+			return
+		case event := <-g.cold.wanted:
+			if err := g.reload(ctx, event); err != nil && ctx.Err() == nil {
+				g.log.Warn(
+					"could not reload an event yet",
+					"shard",
+					uint32(g.shard),
+					"event",
+					event.String(),
+					"error",
+					err,
+				)
+				timing.Sleep(ctx, g.timing.Tick) // the client asks again
+			}
+			continue
+		case <-check.C:
+			if took, done := g.offloadNext(ctx); done {
+				check.Reset(offloadPauseFactor * took)
+			} else {
+				check.Reset(interval)
+			}
+		case <-g.cold.wakeOffloads:
+			pause = coldRetryMin
+		case <-retry:
+			pause = min(2*pause, g.timing.PeerPoll)
+		}
+		if retry = nil; !g.finishOffloads(ctx) {
+			retry = time.After(pause)
+		}
+	}
+}
+
+// offloadNext offloads one event that is due, and returns how long that took.
+func (g *group) offloadNext(ctx context.Context) (took time.Duration, done bool) {
+	if g.offloadAfter < 0 || !g.proposer.isServing() {
+		return 0, false
+	}
+	var due []holdfast.EventID
+	if _, err := g.applier.withMachine(func(m machine) {
+		if sales := m.(salesMachine); sales.Stats().Holds < offloadHoldsMax {
+			due = sales.DueForOffload(g.clock.Now().UnixMilli(), g.offloadAfter.Milliseconds())
+		}
+	}); err != nil || len(due) == 0 {
+		return 0, false
+	}
+	began := time.Now()
+	if err := g.execute(ctx, due[0], &command.OffloadEvent{}); err != nil {
+		g.log.Info("could not offload an event yet", "shard", uint32(g.shard), "event", due[0].String(), "error", err)
+		return 0, false
+	}
+	return time.Since(began), true
+}
+
+// finishOffloads deletes each export from the state whose file a majority of the voters has. It returns false if it
+// must be called again. On a follower that is so until the leader has finished, because the follower may become leader.
+func (g *group) finishOffloads(ctx context.Context) (done bool) {
+	done = true
+	for _, cold := range g.coldEvents() {
+		switch {
+		case len(cold.Data) == 0:
+		case !g.proposer.isServing(), !g.majorityHas(cold), g.execute(ctx, cold.Event,
+			&command.FinishOffload{Hash: cold.Hash}) != nil:
+			done = false
+		default:
+			g.log.Info(
+				"offloaded an event",
+				"shard",
+				uint32(g.shard),
+				"event",
+				cold.Event.String(),
+				"bytes",
+				cold.Bytes,
+			)
+		}
+	}
+	return done
+}
+
+func (g *group) majorityHas(cold *fsm.ColdEvent) bool {
+	voters, have := 0, 0
+	for _, s := range g.servers() {
+		if s.Suffrage == raft.Voter {
+			if voters++; g.hasColdFiles(s.ID, []*fsm.ColdEvent{cold}) {
+				have++
+			}
+		}
+	}
+	return have > voters/2
+}
+
+// reload brings an offloaded event back through the log. It does nothing on a follower, or if the event is in memory.
+func (g *group) reload(ctx context.Context, event holdfast.EventID) error {
+	var cold *fsm.ColdEvent
+	if _, err := g.applier.withMachine(func(m machine) { cold = m.(salesMachine).Cold(event) }); err != nil ||
+		cold == nil || !g.proposer.isServing() {
+		return err
+	}
+	export, err := g.exportOf(ctx, cold)
+	for at := len(cold.Data); err == nil; at += command.MovePartBytesMax {
+		end := min(at+command.MovePartBytesMax, len(export))
+		err = g.execute(ctx, event, &command.ReloadEvent{Hash: cold.Hash, Offset: uint32(at), Data: export[at:end]})
+		if err == nil && end == len(export) {
+			g.log.Info("reloaded an event", "shard", uint32(g.shard), "event", event.String(), "bytes", cold.Bytes)
+			return nil
+		}
+	}
+	if errors.Is(err, holdfast.EventConflict) {
+		return errors.New("another event of the shard has one of its holds or payments: move that event away")
+	}
+	return err
+}

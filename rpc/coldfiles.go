@@ -1,0 +1,51 @@
+package rpc
+
+import (
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/internal/coldstore"
+	"github.com/holdfast-db/holdfast/internal/query"
+	"github.com/holdfast-db/holdfast/node"
+)
+
+// This file has what the server must know of offloaded events. For all other reads, the node loads them unnoticed.
+
+// coldFile sends the file of an offloaded event. Members keep it for a while after the event was reloaded.
+func (r *reading) coldFile(c *query.Call, q query.ColdFileID, send func([]byte) error) (err error) {
+	var cold *fsm.ColdEvent
+	if r.at, err = r.node.Read(r.ctx, c.Shard, c.Stale, func(m *fsm.Machine) { cold = m.Cold(q.Event) }); err != nil {
+		return err
+	}
+	current := cold != nil && cold.Hash == q.Hash
+	if !current {
+		cold = &fsm.ColdEvent{Event: q.Event, Hash: q.Hash, Bytes: max(int(q.Bytes), 1)}
+	}
+	export, err := r.node.ColdExport(r.ctx, c.Shard, cold)
+	if err != nil && !current {
+		return query.NotFound("cold file of", q.Event)
+	} else if err != nil {
+		return err
+	}
+	for part := range slices.Chunk(coldstore.Compress(export), backupPartBytes) {
+		if err := send(part); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// findsNoColdOrders reports whether the call searches an offloaded event for a mail address that it certainly lacks.
+// "Find my orders" asks every event, and must not load them all.
+func (r *reading) findsNoColdOrders(c *query.Call) (none bool) {
+	q, ok := c.Request.(*query.OrdersOfRequest)
+	if !ok {
+		return false
+	}
+	look := func(stale bool) bool {
+		var cold *fsm.ColdEvent
+		r.at, _ = r.node.Read(node.ForEvent(r.ctx, 0), c.Shard, stale, func(m *fsm.Machine) { cold = m.Cold(c.Event) })
+		return cold != nil && !cold.MayHaveOrdersOf(q.MailHash)
+	}
+	return look(true) && (c.Stale || look(false))
+}
