@@ -266,7 +266,7 @@ func awaitMail(t *testing.T, server *mailtest.Server, to, subject string) (text,
 		}
 		return text != ""
 	})
-	return text, regexp.MustCompile(`/[eo]/\S+\?t=[\w-]+`).FindString(text)
+	return text, regexp.MustCompile(`/[eo]/\S+\?(t|confirm)=[\w-]+`).FindString(text)
 }
 
 // A sold-out event is postponed, and a buyer returns a ticket. The seat must be offered to the waitlist even though the
@@ -350,7 +350,13 @@ func TestCorrectedAddressRevokesTheMailedLink(t *testing.T) {
 	_, old := awaitMail(t, s.mails, "zorblax0@example.org", "Your tickets")
 	buyer, stranger := newDevice(t, s.Addresses[0]), newDevice(t, s.Addresses[1])
 	buyer.open(old, "<svg")
-	buyer.submit("/mail", url.Values{"mail": {"zorblax1@example.org"}}, "on their way")
+	buyer.submit("/mail", url.Values{"mail": {"zorblax1@example.org"}}, "only in the browser") // a link is not enough
+	withStdin(t, "zorblax1@example.org\n")
+	order := regexp.MustCompile(`ord_\w+`).FindString(old)
+	s.must("order", "resend", "gig", order, "--mail", "--master-keys-file", filepath.Join(s.dir, "shop", "fleet"))
+	if notice, link := awaitMail(t, s.mails, "zorblax0@example.org", "new email address"); link != "" {
+		t.Errorf("the notice to the old address has a link: %s", notice)
+	}
 	_, link := awaitMail(t, s.mails, "zorblax1@example.org", "Your tickets")
 	var codes []string
 	for _, path := range []string{old, link} {
