@@ -206,12 +206,19 @@ func (f *shopFuzzer) step() {
 	case n < 33:
 		f.buy(v)
 	case n < 64:
-		f.send(f.request(v, takeAny(f, &f.routes, func() (all []string) {
+		pattern := takeAny(f, &f.routes, func() (all []string) {
 			for _, r := range f.frontends[0].routes() {
 				all = append(all, r.pattern)
 			}
 			return all
-		})))
+		})
+		for range 5 { // prefer a visitor who has what the route is about
+			if strings.Contains(pattern, "{hold}") && v.hold == "" ||
+				strings.Contains(pattern, "{order}") && v.order == "" {
+				v = pick(f, f.visitors...)
+			}
+		}
+		f.send(f.request(v, pattern))
 	case n < 76:
 		f.repeat()
 	case n < 86:
@@ -493,7 +500,14 @@ func (f *shopFuzzer) organize(e *fuzzedEvent) {
 	f.aim(e, reflect.ValueOf(c).Elem())
 	switch c := c.(type) {
 	case *command.CancelEvent:
-		c.Confirm = f.oneIn(4)
+		if c.Confirm = true; !f.oneIn(3) {
+			return // or few events would live long
+		}
+	case *command.Allocate:
+		c.Allocation = pick(f, "public", "friends", c.Allocation)
+	case *command.PostponeEvent:
+		c.Starts = eventspec.LocalTime{UnixMs: e.spec.Details.Starts.UnixMs + f.Int64N(100)*time.Hour.Milliseconds()}
+		c.Doors, c.Ends, c.RefundUntilMs = eventspec.LocalTime{}, eventspec.LocalTime{}, pick(f, 0, c.Starts.UnixMs)
 	case *command.PutEvent:
 		c.Spec.Name, c.Spec.Organization = e.spec.Name, e.spec.Organization
 	}
@@ -501,6 +515,7 @@ func (f *shopFuzzer) organize(e *fuzzedEvent) {
 	switch order := f.order(e); f.IntN(6) {
 	case 0:
 		f.submit(e, &command.SetSale{State: holdfast.SaleOpen})
+		f.submit(e, &command.Block{Unblock: f.oneIn(2), Seats: []holdfast.SeatIndex{holdfast.SeatIndex(f.IntN(12))}})
 	case 1:
 		f.submit(e, &command.Refund{Order: order, Reason: holdfast.RefundBuyer, ReturnSeats: f.oneIn(2)})
 	case 2:
@@ -540,7 +555,11 @@ func (f *shopFuzzer) aim(e *fuzzedEvent, v reflect.Value) {
 	case *holdfast.SeatIndex:
 		*p %= 30
 	case *holdfast.EffectID:
-		*p %= 30
+		for effect, err := range f.g.client.Effects(f.t.Context(), e.ref) {
+			if *p = effect.ID; err != nil || effect.Kind == holdfast.EffectRefund {
+				break
+			}
+		}
 	case *holdfast.Currency:
 		*p = e.spec.Currency
 	case *holdfast.SaleState:
