@@ -14,10 +14,10 @@ import (
 
 var namedCommand = regexp.MustCompile("`([A-Z][A-Za-z]+)`")
 
-// docs/actions.md lists, for each state of a payment or queue entry, the commands that lead out of it. This test reads
+// docs/reference/actions.md lists, for each state of a payment or queue entry, the commands that lead out of it. This test reads
 // those tables and checks that each listed command works in its state.
 func TestEveryStateHasAnAction(t *testing.T) {
-	page, err := os.ReadFile("../docs/actions.md")
+	page, err := os.ReadFile("../docs/reference/actions.md")
 	if err != nil {
 		t.Fatal(err)
 	}

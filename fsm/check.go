@@ -44,7 +44,7 @@ type Violation struct {
 
 func (v Violation) String() string { return v.Rule + ": " + v.Detail }
 
-// The rules that Check verifies. Numbered rules are the invariants of docs/invariants.md, to the extent that they can
+// The rules that Check verifies. Numbered rules are the invariants of docs/concepts/invariants.md, to the extent that they can
 // be checked within one shard.
 const (
 	RuleOwner        = "I1 one owner"               // each held or sold seat belongs to one hold and matches its state

@@ -12,7 +12,7 @@ import (
 // the hold was sold.
 //
 // A card is authorised before the sale, and captured (charged) after it. Some payment methods charge the buyer at once
-// instead. This is called automatic capture. docs/payments.md has the whole flow.
+// instead. This is called automatic capture. docs/concepts/payments.md has the whole flow.
 
 // beginPayment starts a payment attempt: it locks the amount and the hold's seats before the provider is contacted. The
 // first attempt may extend the hold's deadline. A later attempt voids the previous one and keeps the deadline. A buyer

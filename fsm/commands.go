@@ -22,7 +22,7 @@ import (
 // Code behind faultinject.Active is a deliberate bug, with which we check our tests. Normal builds do not contain it.
 
 // handlers maps each kind of command to its handler. A row names the method that executes the command, and optionally
-// one that adds details to the result. See docs/checklists/new-command.md.
+// one that adds details to the result. See docs/internals/new-command.md.
 var handlers = byKind(
 	newHandler((*Machine).hold, (*Machine).fillHoldResult),
 	newHandler((*Machine).swap, (*Machine).fillSwapResult),

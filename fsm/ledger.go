@@ -8,7 +8,7 @@ import (
 )
 
 // This file keeps each order's ledger. A command computes what the order is worth afterwards (orderValue), and the
-// ledger entry is the difference from before, so the two cannot disagree. docs/money.md has the rules in words.
+// ledger entry is the difference from before, so the two cannot disagree. docs/concepts/money.md has the rules in words.
 
 // entryRecord is an entry of an order's ledger. It is never changed or deleted. The first sale has no record, because
 // the order's tickets say all that it would. Its size is 64 bytes.

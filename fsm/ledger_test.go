@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/container"
 )
 
-// Tests of tickets, ledgers and order codes. All expected amounts are worked out by hand from docs/money.md.
+// Tests of tickets, ledgers and order codes. All expected amounts are worked out by hand from docs/concepts/money.md.
 
 // newTaxedSale returns a sale with a fee of 10.00 a seat and 5.00 an order, which the organizer keeps, and 20 % tax on
 // top. Seats 0 to 9 then cost 72.00, seats 10 to 19 cost 48.00, and an order costs 6.00 more.

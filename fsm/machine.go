@@ -155,7 +155,7 @@ type Change struct {
 // NoSeat is a SeatIndex that refers to no seat.
 const NoSeat holdfast.SeatIndex = 0xFFFF_FFFF
 
-// ClusterVersion returns the highest cluster version of any entry so far, or 0 before the first. See docs/upgrades.md.
+// ClusterVersion returns the highest cluster version of any entry so far, or 0 before the first. See docs/operating/upgrades.md.
 func (m *Machine) ClusterVersion() uint8 { return m.state.clusterVersion }
 
 // ExpiredHolds returns how many holds have expired since this process created or restored the machine.

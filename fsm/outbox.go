@@ -10,7 +10,7 @@ import (
 
 // This file implements the outbox, which stores effects: tasks to be done outside the cluster, such as captures,
 // refunds and emails. An effect is added by the same log entry that causes it. Workers fetch effects from the leader
-// and execute each at least once (see docs/payments.md). An effect that fails for good is dead-lettered: it stays in
+// and execute each at least once (see docs/concepts/payments.md). An effect that fails for good is dead-lettered: it stays in
 // the outbox, but does not run until an operator retries it.
 //
 // A payment has at most one active effect, not counting earlier refunds that are pending at the bank. Due effects are

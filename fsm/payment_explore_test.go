@@ -24,7 +24,7 @@ import (
 // information may or may not happen.
 //
 // Every state must pass Machine.Check, which verifies that the money taken matches the seats sold (I8 in
-// docs/invariants.md). No payment may be captured without a Sell command.
+// docs/concepts/invariants.md). No payment may be captured without a Sell command.
 //
 // A state is final if nothing more happens unless a buyer acts. In a final state, each payment's net amount must equal
 // the value of its order, no authorisation may be open, no hold may be in payment, and the outbox must be empty. From

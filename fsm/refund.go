@@ -85,7 +85,7 @@ func (m *Machine) checkRefund(c *command.Refund) (plan refundPlan, _ holdfast.Ou
 }
 
 // planRefund computes a refund of the selected tickets, of which it skips those that are refunded already. If amount is
-// not 0, the buyer gets that, and it must not exceed what the order is worth. docs/money.md has the rules in words.
+// not 0, the buyer gets that, and it must not exceed what the order is worth. docs/concepts/money.md has the rules in words.
 func (s *state) planRefund(order uint32, selected ticketSet, amount int64, keepFees bool) refundPlan {
 	o := s.orders.At(order)
 	before := s.valueOf(o)

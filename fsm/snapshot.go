@@ -156,7 +156,7 @@ func readHead(r io.Reader) error {
 	}
 	if format := binary.LittleEndian.Uint32(number); format != snapshotFormat {
 		return fault(
-			"the snapshot has format %d, but this build reads only format %d: see docs/upgrades.md",
+			"the snapshot has format %d, but this build reads only format %d: see docs/operating/upgrades.md",
 			format,
 			snapshotFormat,
 		)

@@ -30,7 +30,7 @@ type state struct {
 	wallMs int64          // latest wall-clock time in any log entry, in Unix milliseconds
 
 	// clusterVersion is the highest cluster version of any entry so far. A release that changes a decision guards the
-	// change with it, so that entries of the release before give the same results: see docs/upgrades.md.
+	// change with it, so that entries of the release before give the same results: see docs/operating/upgrades.md.
 	clusterVersion uint8
 
 	pictures     pictures.Store

@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// This file creates the tickets of an order and decides their status. docs/money.md has the rules in words.
+// This file creates the tickets of an order and decides their status. docs/concepts/money.md has the rules in words.
 
 // ticketRecord is one seat or extra of an order. Only Seat and Moves change after the sale; whether it is refunded is
 // in orderDetails. Tickets are never deleted. Its size is 56 bytes.

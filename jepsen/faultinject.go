@@ -46,7 +46,7 @@ func faultInjectCommand(ctx context.Context, args []string, stdout, stderr io.Wr
 	)
 	set.StringVar(&o.network, "network", "loopback", "network of real processes: loopback, namespaces or auto")
 	set.StringVar(&o.dir, "dir", "", "folder for binaries and results; default: a new temporary folder")
-	set.StringVar(&o.format, "o", "text", "text, json, or markdown (the table of docs/verification.md)")
+	set.StringVar(&o.format, "o", "text", "text, json, or markdown (the table of docs/internals/verification.md)")
 	rest, err := parseFlags(set, args, stderr)
 	if err != nil {
 		return err

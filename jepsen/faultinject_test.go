@@ -29,13 +29,13 @@ func TestEveryFaultHasACase(t *testing.T) {
 	if len(cases) != len(faultinject.All()) {
 		t.Errorf("%d cases for %d faults", len(cases), len(faultinject.All()))
 	}
-	manual, err := os.ReadFile("../docs/verification.md")
+	manual, err := os.ReadFile("../docs/internals/verification.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, fc := range cases {
 		if !bytes.Contains(manual, []byte("| `"+string(fc.fault)+"` |")) {
-			t.Errorf("docs/verification.md does not describe %s", fc.fault)
+			t.Errorf("docs/internals/verification.md does not describe %s", fc.fault)
 		}
 		levels := 0
 		for _, level := range testLevels() {

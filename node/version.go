@@ -19,7 +19,7 @@ func (n *Node) loadVersion() error {
 	if id.Cluster != "" && (v < upgrade.Previous || v > n.clusterVersionMax) {
 		return fmt.Errorf(
 			"the data folder has cluster version %d, but this build knows only %d to %d; nothing was changed: "+
-				"see docs/upgrades.md",
+				"see docs/operating/upgrades.md",
 			v,
 			upgrade.Previous,
 			n.clusterVersionMax,

@@ -5,5 +5,5 @@
 // Unknown and duplicate fields are errors. Errors are of the kind holdfast.Invalid. A description's errors are reported
 // together, each with its field and, for a file, its line. All functions are safe for concurrent use.
 //
-// docs/events.md explains the file, and [Schema] lets editors check it.
+// docs/reference/events.md explains the file, and [Schema] lets editors check it.
 package eventfile

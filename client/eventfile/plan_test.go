@@ -125,7 +125,7 @@ func TestSectionsAreDrawnBehindTheirFirstRow(t *testing.T) {
 	}
 }
 
-// TestTheatreOfTheDocs reads the seating plan that docs/events.md shows.
+// TestTheatreOfTheDocs reads the seating plan that docs/reference/events.md shows.
 func TestTheatreOfTheDocs(t *testing.T) {
 	text, err := os.ReadFile("testdata/stadttheater.yaml")
 	must(t, err)

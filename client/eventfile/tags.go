@@ -14,7 +14,7 @@ import (
 // This file converts the fields that have a spec tag, in both directions. To add a field to events:
 //
 //   - add it to eventspec.Spec or one of its parts, and check its range in Validate;
-//   - add it to Event or one of its parts. Its comment becomes its description in the schema and in docs/events.md;
+//   - add it to Event or one of its parts. Its comment becomes its description in the schema and in docs/reference/events.md;
 //   - run go test ./fsm/eventspec ./client/eventfile -rewrite, and go test ./cmd/holdfast -run Reference -rewrite.
 //
 // The tags of a field are:

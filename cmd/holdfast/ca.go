@@ -19,7 +19,7 @@ func (a *app) caCommand() *cobra.Command {
 		Use:   "ca",
 		Short: "Issue certificates to nodes, frontends and operators",
 		Long: `Issue certificates to nodes, frontends and operators, from an authority in a folder: for development and small sites.
-Certificates of step-ca, cert-manager or SPIRE work as well; see docs/security.md.`,
+Certificates of step-ca, cert-manager or SPIRE work as well; see docs/operating/security.md.`,
 	}
 	var dir string
 	c.PersistentFlags().StringVar(&dir, "dir", "ca", "folder of the authority; keep it off the servers")

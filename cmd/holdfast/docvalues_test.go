@@ -265,10 +265,10 @@ func eachSource(t *testing.T, do func(path string, text []byte)) {
 	must(t, err)
 }
 
-// TestEveryAlarmHasAnAction checks that docs/actions.md tells operators what to do about every alert, every problem
+// TestEveryAlarmHasAnAction checks that docs/reference/actions.md tells operators what to do about every alert, every problem
 // that "cluster health" reports, and every kind of mismatch with the payment provider's records.
 func TestEveryAlarmHasAnAction(t *testing.T) {
-	page := readFile(t, "../../docs/actions.md")
+	page := readFile(t, "../../docs/reference/actions.md")
 	rows := map[string]bool{} // first cell of each table row
 	for line := range strings.SplitSeq(page, "\n") {
 		if cell, _, ok := strings.Cut(strings.TrimPrefix(line, "| "), " | "); ok {
@@ -298,7 +298,7 @@ func TestEveryAlarmHasAnAction(t *testing.T) {
 			)
 			named := func(cell string) bool { return strings.Contains(cell, strings.TrimSpace(longest)) }
 			if source.code || !slices.ContainsFunc(slices.Collect(maps.Keys(rows)), named) {
-				t.Errorf("docs/actions.md has no row for %q of %s", alarm[1], source.path)
+				t.Errorf("docs/reference/actions.md has no row for %q of %s", alarm[1], source.path)
 			}
 		}
 	}

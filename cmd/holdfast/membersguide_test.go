@@ -11,11 +11,11 @@ import (
 	"filippo.io/age"
 )
 
-// This test runs every membership procedure in docs/operations.md during a sale.
+// This test runs every membership procedure in docs/operating/operations.md during a sale.
 func TestMembersGuideOnSeparateMachines(t *testing.T) {
 	g := newGuidedSite(t)
 	// guide returns the arguments of the example command that starts with `begin` in the given section of
-	// docs/operations.md. It replaces the example's node name, `documented`, with `node`.
+	// docs/operating/operations.md. It replaces the example's node name, `documented`, with `node`.
 	guide := func(section, begin, documented, node string) []string {
 		t.Helper()
 		for _, args := range guideCommands(t, "operations.md", section) {

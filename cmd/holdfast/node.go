@@ -229,7 +229,7 @@ func (f *nodeFlags) listenForClients(self *identity.Identity) (net.Listener, err
 }
 
 // resourceNeed estimates the file descriptors and memory that the node needs, excluding event data: see
-// docs/deployment.md. Each shard needs files, a log cache, a command queue, and connections to and from each peer.
+// docs/operating/deployment.md. Each shard needs files, a log cache, a command queue, and connections to and from each peer.
 func (f *nodeFlags) resourceNeed() resources.Need {
 	shards := min(max(f.Shards, 1), holdfast.ShardsMax) + 1
 	return resources.Need{Files: 128 + shards*(64+10*len(f.Peers)), MemoryBytes: int64(64+32*shards) << 20,

@@ -88,7 +88,7 @@ func (a *app) organizationSet() *cobra.Command {
 		Use:   "set ORGANIZATION",
 		Short: "Change quotas, or the payment accounts that the organization's users may name",
 		Long: `Change quotas, or the payment accounts that the organization's users may name in an event. What no flag names stays as
-it is. A quota below what is used takes nothing away: it only refuses more. See docs/security.md.`,
+it is. A quota below what is used takes nothing away: it only refuses more. See docs/operating/security.md.`,
 		Example: "  holdfast organization set acme --payment-accounts acct_1Abc --seats 5000000",
 		Args:    cobra.ExactArgs(1),
 		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, args []string) error {

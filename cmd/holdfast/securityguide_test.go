@@ -26,7 +26,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/soak"
 )
 
-// machines simulates the hosts in docs/security.md with network namespaces, connected by an isolated bridge.
+// machines simulates the hosts in docs/operating/security.md with network namespaces, connected by an isolated bridge.
 type machines struct {
 	t       *testing.T
 	prefix  string
@@ -119,7 +119,7 @@ func (m *machines) must(machine string, args ...string) {
 
 // guideCommands returns the arguments of each holdfast command in one section of a documentation file.
 func guideCommands(t *testing.T, file, section string) (commands [][]string) {
-	_, rest, ok := strings.Cut(readFile(t, "../../docs/"+file), "## "+section+"\n")
+	_, rest, ok := strings.Cut(readFile(t, "../../docs/operating/"+file), "## "+section+"\n")
 	if !ok {
 		t.Fatalf("%s has no section %q", file, section)
 	}
@@ -134,7 +134,7 @@ func guideCommands(t *testing.T, file, section string) (commands [][]string) {
 	return commands
 }
 
-// guidedSite is a cluster that was set up by following docs/security.md on simulated machines. It has one event on
+// guidedSite is a cluster that was set up by following docs/operating/security.md on simulated machines. It has one event on
 // sale.
 type guidedSite struct {
 	*machines
@@ -142,7 +142,7 @@ type guidedSite struct {
 	node     []string // the guide's command for the first node
 }
 
-// The on method adapts a command from docs/security.md to the given machine, by replacing the names and addresses of
+// The on method adapts a command from docs/operating/security.md to the given machine, by replacing the names and addresses of
 // the example machines n1 and f1.
 func (g *guidedSite) on(machine, role string, args []string) []string {
 	line := " " + strings.Join(args, " ")

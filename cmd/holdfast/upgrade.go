@@ -26,7 +26,7 @@ func (a *app) clusterUpgrade() *cobra.Command {
 		Use:   "finalize",
 		Short: "Turn on what the new build adds; afterwards there is no rollback",
 		Long: `Turn on what the new build adds, by raising the cluster version. It is refused unless all members answer and run the new
-build. Upgrade the frontends first. Afterwards earlier builds cannot use the data; see docs/upgrades.md.`,
+build. Upgrade the frontends first. Afterwards earlier builds cannot use the data; see docs/operating/upgrades.md.`,
 		Args: cobra.NoArgs,
 		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, _ []string) error {
 			if err := admin.Of(c).FinalizeUpgrade(cmd.Context()); err != nil {

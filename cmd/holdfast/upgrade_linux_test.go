@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/conn"
 )
 
-// This test follows docs/upgrades.md during a sale: it upgrades, rolls back, upgrades again and finalizes. The new
+// This test follows docs/operating/upgrades.md during a sale: it upgrades, rolls back, upgrades again and finalizes. The new
 // build is this test binary, which the tag nextversion makes one cluster version newer than the previous build.
 func TestRollingUpgradeAndRollback(t *testing.T) {
 	if *previousBuild == "" {

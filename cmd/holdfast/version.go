@@ -69,7 +69,7 @@ type versionOutput struct {
 	Go       string `json:"go"`
 	Platform string `json:"platform"`
 	ZoneData string `json:"zone_data"` // version of the time zone database in use
-	// ClusterVersions holds the oldest and newest cluster version that this build supports (see docs/upgrades.md).
+	// ClusterVersions holds the oldest and newest cluster version that this build supports (see docs/operating/upgrades.md).
 	ClusterVersions [2]int `json:"cluster_versions"`
 	// TestTags lists the test-only build tags of this binary, which enable fault injection. It is empty in a release.
 	TestTags []string `json:"test_tags,omitempty"`

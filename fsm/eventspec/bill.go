@@ -6,7 +6,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// This file computes an order's totals, and divides them among its tickets. docs/money.md has the rules in words.
+// This file computes an order's totals, and divides them among its tickets. docs/concepts/money.md has the rules in words.
 
 // Quote has the totals of an order, in minor units, and all that Split needs to divide them among the tickets. Each
 // computed amount is rounded once, half up. If the seats cost nothing after the discount, there is no fee.

@@ -3,7 +3,7 @@ package holdfast
 import "time"
 
 // LedgerEntry is one dated event in an order's ledger, such as its sale or a refund. An entry never changes. The sum of
-// the Amounts of an order's entries is what the organizer has earned with the order. docs/money.md has the rules.
+// the Amounts of an order's entries is what the organizer has earned with the order. docs/concepts/money.md has the rules.
 type LedgerEntry struct {
 	Kind LedgerEntryKind
 	At   time.Time // by the shard's wall clock

@@ -213,7 +213,7 @@ var seatStateNames = [SeatStateCount]string{"free", "held", "paying", "sold", "b
 
 func (s SeatState) String() string { return enumName(seatStateNames[:], "seat_state_", uint8(s)) }
 
-// HoldState is the state of a hold. docs/invariants.md has the diagram.
+// HoldState is the state of a hold. docs/concepts/invariants.md has the diagram.
 type HoldState uint8
 
 // The states of a hold. A released or expired hold is deleted and has no state.

@@ -3,7 +3,7 @@ package holdfast
 import "time"
 
 // Ledger breaks payments down by status, in minor units. This equation holds for each payment and for an event's totals
-// (I8 in docs/invariants.md):
+// (I8 in docs/concepts/invariants.md):
 //
 //	Captured + Capturing + ChargebackLoss = NetSales + RetainedFees + Owed + Refunded + ChargedBack
 type Ledger struct {

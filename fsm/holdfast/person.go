@@ -6,7 +6,7 @@ import "errors"
 // A PersonKey never changes.
 //
 // Nodes store these keys outside the Raft log, where they can be deleted. Deleting a key makes the encrypted data in
-// the log unreadable; see docs/personal-data.md.
+// the log unreadable; see docs/operating/personal-data.md.
 type PersonKey struct {
 	Event EventID // the hold's event
 	Hold  HoldID

@@ -54,7 +54,7 @@ func ParseTicketID(s string) (TicketID, error) {
 	return TicketID{order, TicketNumber(number)}, nil
 }
 
-// TicketStatus says whether a ticket can be used, and if not, why. Only the shard decides it: see docs/money.md.
+// TicketStatus says whether a ticket can be used, and if not, why. Only the shard decides it: see docs/concepts/money.md.
 type TicketStatus uint8
 
 // The statuses of a ticket. The numbers are sent on the wire.

@@ -13,7 +13,7 @@ type User struct {
 	Role         UserRole `cbor:"3,keyasint,omitzero" json:"role"`
 }
 
-// UserRole says what a user may do with the events of the organization. docs/security.md has the details.
+// UserRole says what a user may do with the events of the organization. docs/operating/security.md has the details.
 type UserRole uint8
 
 // The roles of staff users. The numbers are stored on disk, so they must never change.

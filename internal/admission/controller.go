@@ -21,7 +21,7 @@ type Inputs struct {
 	Report // what the frontends measured in the last second
 }
 
-// Tuning constants. docs/admission.md gives their reasons.
+// Tuning constants. docs/concepts/admission.md gives their reasons.
 const (
 	// HoldGoal is the 90th-percentile latency of holds at the frontends at which the rate of admission stops rising.
 	HoldGoal     = 60 * time.Millisecond

@@ -9,7 +9,7 @@
 //   - Arrived: they have entered the shop, which opens a session. Some called visitors never arrive.
 //   - Browsing: they have a session, and are choosing seats. This stage ends when they get a hold or give up.
 //
-// Start with Controller.Step. Reports collects the latencies that the frontends measure. docs/admission.md explains the
+// Start with Controller.Step. Reports collects the latencies that the frontends measure. docs/concepts/admission.md explains the
 // algorithm and shows simulations.
 //
 // The controller reads no clock and uses no randomness, so that its tests can run it in virtual time. Unlike

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/golden"
 )
 
-const manual = "../../docs/admission.md"
+const manual = "../../docs/concepts/admission.md"
 
 var (
 	tableRows = regexp.MustCompile(`(?m)^(\| surge \|.*\n.*\n)(?:\|.*\n)+`)

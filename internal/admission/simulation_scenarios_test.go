@@ -28,7 +28,7 @@ func baseScenario() Scenario {
 	}
 }
 
-// Scenarios returns the scenarios in the order of docs/admission.md.
+// Scenarios returns the scenarios in the order of docs/concepts/admission.md.
 func Scenarios() []Scenario {
 	named := func(name, title string, change func(*Scenario)) Scenario {
 		sc := baseScenario()

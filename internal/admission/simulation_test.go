@@ -23,7 +23,7 @@ import (
 // visitors who do not show up, are slow or never pay; commands that queue up; periods without a leader; and the delay
 // between admitting a visitor and the load that they cause.
 
-// The limits documented in docs/admission.md. Every scenario must stay within them for every seed.
+// The limits documented in docs/concepts/admission.md. Every scenario must stay within them for every seed.
 const (
 	swingMax    = 0.35 // oscillation of the number of browsing visitors, relative to its mean
 	holdMsMax   = 250. // 99th-percentile hold latency in ms, outside of faults

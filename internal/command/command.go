@@ -4,7 +4,7 @@
 // Start with kind.go, which has one row for each command. A command is a struct that embeds Header, in the file of its
 // topic. Its body is the struct in CBOR (see package codec), and an optional method Validate refuses values that would
 // be invalid for every event. Only the six claims (claims.go) and the results are encoded by hand, with little-endian
-// integers. The format is canonical: each value has exactly one encoding. See docs/checklists/new-command.md.
+// integers. The format is canonical: each value has exactly one encoding. See docs/internals/new-command.md.
 //
 // An encoded command is
 //

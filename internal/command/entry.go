@@ -125,7 +125,7 @@ func OpenEntry(b []byte) (Entry, error) {
 	if body[0] != EntryFormat {
 		return Entry{}, malformed(
 			"entry",
-			"format %d, but this build reads only format %d: see docs/upgrades.md",
+			"format %d, but this build reads only format %d: see docs/operating/upgrades.md",
 			body[0],
 			EntryFormat,
 		)

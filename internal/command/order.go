@@ -8,7 +8,7 @@ import (
 
 // This file has the commands that change an order after the sale.
 
-// Refund refunds an order, some of its tickets, or an amount: see docs/money.md. Each ticket is refunded once, but an
+// Refund refunds an order, some of its tickets, or an amount: see docs/concepts/money.md. Each ticket is refunded once, but an
 // amount is refunded by every command that has an id of its own.
 type Refund struct {
 	Header `cbor:"-"`

@@ -1,7 +1,7 @@
 package command
 
 // The cluster version is a number that says which commands the log may contain, and by which rules the state machines
-// decide them. Every entry records it, and is replayed at that version. See docs/upgrades.md and package upgrade.
+// decide them. Every entry records it, and is replayed at that version. See docs/operating/upgrades.md and package upgrade.
 const (
 	// PreviousClusterVersion is the version of the last release, from which this build can upgrade. Before the first
 	// release it equals ClusterVersion.

@@ -142,7 +142,7 @@ func Restore(cfg Config, r io.Reader) (*Machine, error) {
 	u32, u64 := binary.LittleEndian.Uint32, binary.LittleEndian.Uint64
 	if format := u32(b[4:]); format != snapshotFormat {
 		return nil, damaged(
-			"format %d, but this build reads only format %d: see docs/upgrades.md",
+			"format %d, but this build reads only format %d: see docs/operating/upgrades.md",
 			format,
 			snapshotFormat,
 		)

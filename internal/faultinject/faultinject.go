@@ -2,7 +2,7 @@
 // mistakes. In a build with the tag faultinject, the environment variable HOLDFAST_FAULT enables one of them. In other
 // builds Active always returns false, so the compiler removes the faulty code.
 //
-// `go run ./jepsen faultinject` runs the tests against each fault, and docs/verification.md lists the results. See
+// `go run ./jepsen faultinject` runs the tests against each fault, and docs/internals/verification.md lists the results. See
 // docs/decisions/0022-fault-injection.md for the design.
 //
 // Each fault is a mistake that a programmer could make, usually at one place:
@@ -56,7 +56,7 @@ const (
 // FaultDescription says what a fault does and which invariant it breaks.
 type FaultDescription struct {
 	Fault     Fault
-	Invariant string // the invariant of docs/invariants.md that it breaks
+	Invariant string // the invariant of docs/concepts/invariants.md that it breaks
 	What      string // what the faulty build does
 }
 

@@ -190,7 +190,7 @@ type ShopConfig struct {
 	Organization string
 }
 
-// Limits are the limits of one frontend. Zero fields use their defaults. docs/frontend.md says what happens at each
+// Limits are the limits of one frontend. Zero fields use their defaults. docs/operating/frontend.md says what happens at each
 // limit.
 type Limits struct {
 	// ConnsMax bounds open connections, 20,000 by default. Further connections are answered with 503 and closed.

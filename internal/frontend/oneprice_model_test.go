@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// This file works out the amounts that oneprice_test.go expects. It follows the words of docs/money.md and
-// docs/events.md, and imports nothing of holdfast. Amounts are in minor units, and rates in hundredths of a percent.
+// This file works out the amounts that oneprice_test.go expects. It follows the words of docs/concepts/money.md and
+// docs/reference/events.md, and imports nothing of holdfast. Amounts are in minor units, and rates in hundredths of a percent.
 
 // terms are the numbers in an event file. Seats 0 to 19 are in tier 0, and seats 20 to 39 in tier 1. Tier 2 is parking.
 type terms struct {

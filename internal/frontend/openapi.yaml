@@ -106,7 +106,7 @@ paths:
       operationId: getQueue
       summary: The public state of the queue, from which a visitor computes position, waiting time and next poll
       description: >-
-        The document is the same for all visitors, and a CDN may store it for a second. docs/draw.md says how the position
+        The document is the same for all visitors, and a CDN may store it for a second. docs/concepts/draw.md says how the position
         follows from the seed. Ask for the entry when the position is below called_up_to.
       security: []
       responses:

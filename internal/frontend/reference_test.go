@@ -73,7 +73,7 @@ func reference(t *testing.T) []byte {
 	var b bytes.Buffer
 	fmt.Fprintf(
 		&b,
-		"# The HTTP API\n\nWritten from `internal/frontend/openapi.yaml` by `go test ./internal/frontend -run Reference -rewrite`; every frontend serves the same as\n`GET /api/v1/openapi.json`. How it behaves under load, who is who, and how to embed it is in [frontend](../frontend.md).\n\n%s\n\n## Methods\n",
+		"# The HTTP API\n\nWritten from `internal/frontend/openapi.yaml` by `go test ./internal/frontend -run Reference -rewrite`; every frontend serves the same as\n`GET /api/v1/openapi.json`. How it behaves under load, who is who, and how to embed it is in [frontend](../operating/frontend.md).\n\n%s\n\n## Methods\n",
 		root.get("info", "description").text(),
 	)
 	root.get("paths").each(func(path string, item node) {

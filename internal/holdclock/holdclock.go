@@ -2,7 +2,7 @@
 //
 // The hold clock is a shard's replicated clock; it determines when holds on seats expire. Each log entry carries a
 // delta, the time since the leader's previous entry, and the hold clock is the sum of all deltas. See "Time" in
-// docs/architecture.md. The caller passes in the current time, so that simulations can use the package too.
+// docs/internals/architecture.md. The caller passes in the current time, so that simulations can use the package too.
 package holdclock
 
 import (

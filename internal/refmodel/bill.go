@@ -6,7 +6,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// This file computes what a hold costs, and divides that among its tickets: see "The bill" in docs/money.md.
+// This file computes what a hold costs, and divides that among its tickets: see "The bill" in docs/concepts/money.md.
 
 // modelBill has the totals of an order, in minor units.
 type modelBill struct {

@@ -4,7 +4,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// This file says what an order is worth, and writes its ledger: see docs/money.md.
+// This file says what an order is worth, and writes its ledger: see docs/concepts/money.md.
 
 // taxedSum is an amount of money and the tax that it contains.
 type taxedSum struct{ sum, tax int64 }

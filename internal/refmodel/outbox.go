@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/command"
 )
 
-// This file has the rules for effects: see "The outbox" in docs/payments.md.
+// This file has the rules for effects: see "The outbox" in docs/concepts/payments.md.
 
 const (
 	dayMs       = 86_400_000

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/command"
 )
 
-// This file has the rules from the first attempt to pay until the sale: see "The protocol" in docs/payments.md.
+// This file has the rules from the first attempt to pay until the sale: see "The protocol" in docs/concepts/payments.md.
 
 // modelPayment is one attempt to pay, or money at the provider that belongs to no attempt.
 type modelPayment struct {

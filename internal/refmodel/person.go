@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/command"
 )
 
-// This file has the rules for personal data: see docs/personal-data.md.
+// This file has the rules for personal data: see docs/operating/personal-data.md.
 
 func (m *model) putPerson(e *modelEvent, c *command.PutPerson) holdfast.Outcome {
 	_, outcome := m.findHold(e, c.Hold)

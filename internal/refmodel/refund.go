@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/command"
 )
 
-// This file has the rules for money that goes back: refunds and chargebacks. See "Refunds" in docs/money.md.
+// This file has the rules for money that goes back: refunds and chargebacks. See "Refunds" in docs/concepts/money.md.
 
 func (m *model) refund(e *modelEvent, c *command.Refund) holdfast.Outcome {
 	h, amount, byHand := m.findOrder(e, c.Order), c.Amount.AmountMinor, c.ManualReference != ""

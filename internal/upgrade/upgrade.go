@@ -3,7 +3,7 @@
 // The cluster version is a number that says which commands, and which rules of the state machine, the log may use. It
 // stays at the old value during an upgrade. A leader writes it into each log entry, and keeps commands that need a
 // newer version out of the log (Withhold). Old builds can therefore execute every entry, and a rollback stays possible.
-// An operator raises the version once all members run the new build. See docs/upgrades.md and decision 49 in
+// An operator raises the version once all members run the new build. See docs/operating/upgrades.md and decision 49 in
 // docs/decisions.
 package upgrade
 

@@ -880,7 +880,7 @@ type StatusResponse struct {
 	Waiting           string                 `protobuf:"bytes,12,opt,name=waiting,proto3" json:"waiting,omitempty"`                                                 // what the member waits for, while it has no cluster
 	LastAppendUs      int64                  `protobuf:"varint,13,opt,name=last_append_us,json=lastAppendUs,proto3" json:"last_append_us,omitempty"`                // duration of the last write to a log, or of the current one so far
 	ZoneData          string                 `protobuf:"bytes,14,opt,name=zone_data,json=zoneData,proto3" json:"zone_data,omitempty"`                               // release of the time zone data, such as 2026f
-	ClusterVersion    uint32                 `protobuf:"varint,70,opt,name=cluster_version,json=clusterVersion,proto3" json:"cluster_version,omitempty"`            // see docs/upgrades.md; 0 means 2
+	ClusterVersion    uint32                 `protobuf:"varint,70,opt,name=cluster_version,json=clusterVersion,proto3" json:"cluster_version,omitempty"`            // see docs/operating/upgrades.md; 0 means 2
 	ClusterVersionMax uint32                 `protobuf:"varint,71,opt,name=cluster_version_max,json=clusterVersionMax,proto3" json:"cluster_version_max,omitempty"` // the newest that this member knows; 0 means 2
 	AdminAddress      string                 `protobuf:"bytes,72,opt,name=admin_address,json=adminAddress,proto3" json:"admin_address,omitempty"`                   // of the port for monitoring; empty: none
 	Standalone        bool                   `protobuf:"varint,73,opt,name=standalone,proto3" json:"standalone,omitempty"`                                          // the member was told to form a cluster by itself

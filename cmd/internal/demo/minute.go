@@ -51,7 +51,7 @@ func MinuteCommand(out *console.Console) *cobra.Command {
 		Long: `Measure the busiest minute of a sale with three nodes, two frontends and a test payment provider. Buyers arrive on a
 schedule, however slow the shop is, and load what browsers load through a simulated CDN. The first 40 % join before the
 draw; what they cost is the cost of a waiting visitor. Payments take 1 to 3 s, 10 % of the cards are declined, and 10 %
-of the payments are abandoned. The leader is killed during the sale. docs/performance.md explains the figures.
+of the payments are abandoned. The leader is killed during the sale. docs/concepts/performance.md explains the figures.
 
 Exit code 3: the audit of "holdfast demo" found an error, seats stayed unsold, holds expired under a --provider-limit,
 or a cost exceeds --max-ratio. CPU times need Linux.`,

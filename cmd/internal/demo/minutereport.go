@@ -11,7 +11,7 @@ import (
 )
 
 // MinuteReport is what "bench minute" prints. Its JSON field names must not change: figures are compared over time.
-// docs/performance.md explains them.
+// docs/concepts/performance.md explains them.
 type MinuteReport struct {
 	demoReport
 	CDN           bool   `json:"cdn"`

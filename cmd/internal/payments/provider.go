@@ -60,7 +60,7 @@ func (f *ProviderFlags) Add(c *cobra.Command) {
 // AddMethods adds the --payment-methods flag, for commands that create payments.
 func (f *ProviderFlags) AddMethods(c *cobra.Command) {
 	c.Flags().StringSliceVar(&f.methodNames, "payment-methods", []string{"card"},
-		"payment methods that buyers are offered, by Stripe's names, such as card,link,ideal; docs/providers.md lists them")
+		"payment methods that buyers are offered, by Stripe's names, such as card,link,ideal; docs/operating/providers.md lists them")
 	c.Flags().BoolVar(&f.allowSlow, "allow-slow-payments", false,
 		"allow direct debits in --payment-methods; their seats are kept for days, until the bank answers")
 }

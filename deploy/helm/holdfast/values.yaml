@@ -1,4 +1,4 @@
-# docs/deployment.md says which secrets must exist, and how to choose the sizes.
+# docs/operating/deployment.md says which secrets must exist, and how to choose the sizes.
 image: holdfast:v0.1.0 # for the nodes
 imagePullSecrets: []
 clusterDomain: cluster.local
@@ -22,7 +22,7 @@ frontend:
   payments: none # or stripe
   publishableKey: ""
   connections: 0 # connection limit per frontend; 0: 20,000, or as many as its limits allow
-  settings: {} # extra entries for the settings file: see docs/frontend.md
+  settings: {} # extra entries for the settings file: see docs/operating/frontend.md
   resources: {requests: {cpu: "1", memory: 1Gi}, limits: {memory: 1Gi}}
   extraArgs: [] # such as --mail-config=/secrets/mail.yaml
 

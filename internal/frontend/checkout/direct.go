@@ -222,7 +222,7 @@ func (r *refCache) get(key refCacheKey) (payment.Ref, bool) {
 }
 
 // buyerError translates a provider's error into an error for buyers. It returns other errors unchanged.
-// docs/providers.md lists the same cases.
+// docs/operating/providers.md lists the same cases.
 func buyerError(err error) error {
 	failure, ok := errors.AsType[*payment.Error](err)
 	if !ok {

@@ -24,9 +24,9 @@ func TestRefCacheIsBounded(t *testing.T) {
 	}
 }
 
-// For each kind of provider error, the HTTP status, retry advice and message must match the table in docs/providers.md.
+// For each kind of provider error, the HTTP status, retry advice and message must match the table in docs/operating/providers.md.
 func TestProviderErrorsAreTranslatedForBuyers(t *testing.T) {
-	raw, err := os.ReadFile("../../../docs/providers.md")
+	raw, err := os.ReadFile("../../../docs/operating/providers.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,5 +7,5 @@
 // the seat map, and verification of the waiting room's lottery.
 //
 // html/template escapes all text in a view. Policy returns the strict Content-Security-Policy that the server sends
-// with each page. See docs/pages.md for more.
+// with each page. See docs/internals/pages.md for more.
 package page

@@ -6,7 +6,7 @@
 // key, which makes every copy of the ciphertext unreadable. Data keys are in turn encrypted with a master key that only
 // frontends have, so that a node's disk alone reveals nothing.
 //
-// docs/personal-data.md says what this guarantees and what it does not.
+// docs/operating/personal-data.md says what this guarantees and what it does not.
 package person
 
 import (

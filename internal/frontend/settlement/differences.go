@@ -6,7 +6,7 @@ import (
 )
 
 // This file defines the ways in which the provider and a shard can disagree about a payment, and how each is resolved.
-// docs/actions.md lists them for operators.
+// docs/reference/actions.md lists them for operators.
 
 // DifferenceKind says how the payment provider's record of a payment differs from the cluster's.
 type DifferenceKind string

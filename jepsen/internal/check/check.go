@@ -18,7 +18,7 @@ import (
 
 // Violation is a violated guarantee, with the check that found it.
 type Violation struct {
-	Check   string `json:"check"` // name of the check; docs/verification.md lists them
+	Check   string `json:"check"` // name of the check; docs/internals/verification.md lists them
 	Message string `json:"message"`
 }
 
