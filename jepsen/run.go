@@ -20,6 +20,7 @@ import (
 // runOptions are the flags of "jepsen run".
 type runOptions struct {
 	duration        time.Duration
+	timeLimit       time.Duration
 	roundLength     time.Duration
 	nemeses         string
 	workloads       string
@@ -47,6 +48,8 @@ func runCommand(ctx context.Context, args []string, stdout, stderr io.Writer) er
 		time.Minute,
 		"how long clients and faults are active; checking takes longer",
 	)
+	set.DurationVar(&o.timeLimit, "time-limit", 0,
+		"start no round after this much real time, even if --duration is not reached; 0: no limit")
 	set.DurationVar(
 		&o.roundLength,
 		"round",

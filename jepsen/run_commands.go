@@ -35,7 +35,7 @@ func (r *runner) checkEveryKind() {
 	}
 	o := r.options
 	if len(r.result.NeverSent) > 0 && o.workloads == "all" && o.shards > 1 && o.duration >= everyKindAfter &&
-		!r.stopEarly() {
+		r.result.Seconds >= everyKindAfter.Seconds() {
 		message := "no log contains " + strings.Join(r.result.NeverSent, ", ") + ": let a workload send every kind"
 		r.addViolation("", check.Violation{Check: "commands", Message: message}, "")
 	}

@@ -32,6 +32,7 @@ type runner struct {
 	schedule        *nemesis.Schedule
 	firstSchedule   *nemesis.Schedule // faults for firstWorkloads
 	stall           stallMonitor
+	began           time.Time
 	binary          string // path of the holdfast binary that all clusters run
 	crashfs         cluster.CrashFS
 	clusters        int // number of clusters started so far
@@ -114,6 +115,7 @@ func (r *runner) run(ctx context.Context) (_ *runResult, err error) {
 			return nil, err
 		}
 	}
+	r.began = time.Now()
 	watching, end := context.WithCancel(ctx)
 	defer end()
 	go r.stall.watch(watching)
@@ -127,11 +129,12 @@ func (r *runner) run(ctx context.Context) (_ *runResult, err error) {
 	return &r.result, nil
 }
 
-// stopEarly reports whether --fail-fast ends the run now.
+// stopEarly reports whether --fail-fast or --time-limit ends the run now.
 func (r *runner) stopEarly() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.options.failFast && r.result.Violations > 0
+	o := r.options
+	return o.failFast && r.result.Violations > 0 || o.timeLimit > 0 && time.Since(r.began) > o.timeLimit
 }
 
 // prepareFaults makes a new cluster the target of the fault schedule. The first call also removes the faults that

@@ -110,6 +110,7 @@ func TestLongRunNeedsEveryKindOfCommand(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		r.result.Seconds = duration.Seconds()
 		for _, kind := range command.Kinds()[1:] {
 			r.countCommands(map[command.Kind]int{kind: 1})
 		}

@@ -68,6 +68,10 @@ func deadVoter(m clusterstatus.Member) bool { return m.Voter && !m.Reachable }
 func (a *app) surveyLeaders(cmd *cobra.Command, c *client.Client) (status clusterstatus.Status, err error) {
 	for deadline := time.Now().Add(a.Timeout); ; time.Sleep(200 * time.Millisecond) {
 		status, err = a.status(cmd, c), nil
+		if len(status.Shards) == 0 {
+			err = &holdfast.Error{Kind: holdfast.Unavailable, Op: "cluster members",
+				Message: "no member answers; nothing was changed: try again"}
+		}
 		for _, shard := range status.Shards {
 			if shard.Leader == "" {
 				err = &holdfast.Error{

@@ -20,7 +20,7 @@ func (c *Cluster) LastShard() holdfast.ShardID { return holdfast.ShardID(c.lastS
 
 const (
 	pollInterval  = 10 * time.Millisecond
-	statusTimeout = time.Second
+	statusTimeout = 3 * time.Second
 )
 
 func (c *Cluster) status(i int) (*api.StatusResponse, error) {

@@ -3,6 +3,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -23,6 +24,13 @@ import (
 // spare returns the index of the spare machine, which tests can add to the cluster.
 func (c *Cluster) spare() int { return c.Members() }
 
+// spareID returns the id of the running spare machine, whose name an earlier one may still have. If the machine does
+// not answer, it returns the name.
+func (c *Cluster) spareID() string {
+	s, _ := c.status(c.spare())
+	return cmp.Or(s.GetId(), Name(c.spare()))
+}
+
 // cliTimeout is the time limit for one CLI command. It must be long enough for a newly added member to catch up.
 const cliTimeout = time.Minute
 
@@ -30,7 +38,7 @@ const cliTimeout = time.Minute
 func (c *Cluster) RunCLI(args ...string) ([]byte, error) {
 	return c.runCLI(
 		[]string{c.operatorEnv(), "HOLDFAST_ENDPOINTS=" + strings.Join(c.Endpoints(), ",")},
-		append([]string{c.cfg.Binary}, args...),
+		append([]string{c.cfg.Binary, "--timeout", (cliTimeout / 2).String()}, args...),
 	)
 }
 
@@ -60,7 +68,7 @@ func (c *Cluster) AddSpare() error {
 
 // RemoveSpare removes the spare machine from the cluster and deletes its data.
 func (c *Cluster) RemoveSpare() error {
-	err := c.changeMembers("remove", Name(c.spare()))
+	err := c.changeMembers("remove", c.spareID())
 	c.Kill(c.spare())
 	return errors.Join(err, c.Wipe(c.spare()))
 }
@@ -72,7 +80,7 @@ func (c *Cluster) ReplaceMemberWithSpare(i int) error {
 
 // ReplaceSpareWithMember replaces the spare machine with member i, which starts with an empty disk.
 func (c *Cluster) ReplaceSpareWithMember(i int) error {
-	err := errors.Join(c.Wipe(i), c.Start(i), c.changeMembers("replace", Name(c.spare()), Name(i)))
+	err := errors.Join(c.Wipe(i), c.Start(i), c.changeMembers("replace", c.spareID(), Name(i)))
 	c.Kill(c.spare())
 	return errors.Join(err, c.Wipe(c.spare()))
 }
