@@ -62,6 +62,7 @@ type group struct {
 
 	leadershipChanges chan bool            // Raft sends true when this node is elected, false when it steps down
 	wakeLeaderTasks   chan struct{}        // capacity 1: wakes runLeaderTasks
+	steppedDown       chan struct{}        // capacity 1: wakes runElectionTimer
 	transferRequests  chan transferRequest // passes operators' leadership transfers to runLeaderTasks
 	changeRequests    chan changeRequest   // passes operators' membership changes to runLeaderTasks
 	startReturned     chan struct{}        // closed once the raft field is set, or startup has failed

@@ -86,6 +86,7 @@ func (n *Node) newGroup(s *shard) *group {
 			4,
 		),
 		wakeLeaderTasks:  make(chan struct{}, 1),
+		steppedDown: make(chan struct{}, 1),
 		transferRequests: make(chan transferRequest),
 		changeRequests:   make(chan changeRequest),
 		startReturned:    make(chan struct{}),
@@ -211,6 +212,8 @@ func (g *group) watchLeadership(ctx context.Context) {
 			g.proposer.setLeading(leading)
 			if leading {
 				g.tally.RecordElectionWon()
+			} else {
+				trySend(g.steppedDown, struct{}{})
 			}
 			g.notifyLeaderTasks()
 		case <-ctx.Done():
@@ -231,6 +234,13 @@ func (g *group) runElectionTimer(ctx context.Context) {
 		for remaining := timeout; remaining > 0; remaining = timeout - g.leaderSilence() {
 			if sleep(ctx, remaining, nil) != nil {
 				return
+			}
+			for g.raft.State() == raft.Leader { // a leader needs no timer
+				select {
+				case <-g.steppedDown:
+				case <-ctx.Done():
+					return
+				}
 			}
 		}
 		g.triggerElectionCheck()

@@ -253,16 +253,13 @@ func (w *watcher) queueView(m salesMachine) *holdfast.QueueSummary {
 	return nil
 }
 
-// wait sleeps for watchInterval and then waits for the next change. If none arrives in time, it sends a heartbeat.
+// wait waits for the next change, but at least for watchInterval. If none arrives in time, it sends a heartbeat.
 func (w *watcher) wait(ctx context.Context, changed <-chan struct{}) error {
-	if err := sleep(ctx, watchInterval, nil); err != nil {
-		return err
-	}
-	heartbeat := time.NewTimer(watchHeartbeat - watchInterval)
+	began, heartbeat := time.Now(), time.NewTimer(watchHeartbeat)
 	defer heartbeat.Stop()
 	select {
 	case <-changed:
-		return nil
+		return sleep(ctx, watchInterval-time.Since(began), nil)
 	case <-heartbeat.C:
 		w.message.Seats, w.message.SeatStates = w.message.Seats[:0], w.message.SeatStates[:0]
 		return w.sendChanges()

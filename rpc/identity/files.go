@@ -39,7 +39,8 @@ type files struct {
 }
 
 // readFiles reads and parses the certificate files in dir, and checks that they are consistent with each other.
-func readFiles(dir string) (*files, error) {
+// If they are the same as known, which may be nil, it returns known without parsing them.
+func readFiles(dir string, known *files) (*files, error) {
 	f := &files{}
 	for i, name := range []string{CertFile, KeyFile, CAFile, RevokedFile} {
 		path := filepath.Join(dir, name)
@@ -56,6 +57,9 @@ func readFiles(dir string) (*files, error) {
 		if err != nil {
 			return nil, err
 		}
+	}
+	if known != nil && f.equal(known) {
+		return known, nil
 	}
 	return f, f.parse()
 }

@@ -36,7 +36,7 @@ const reloadInterval = 2 * time.Second
 // Load reads the certificate files in dir, and reloads them whenever they change until Close is called. If the changed
 // files are invalid, it logs why and keeps using the previous ones.
 func Load(dir string, log *slog.Logger) (*Identity, error) {
-	first, err := readFiles(dir)
+	first, err := readFiles(dir, nil)
 	if err != nil {
 		return nil, fmt.Errorf("identity %s: %w", dir, err)
 	}
@@ -71,7 +71,7 @@ func (i *Identity) reloadLoop() {
 			return
 		case <-ticker.C:
 		}
-		next, err := readFiles(i.dir)
+		next, err := readFiles(i.dir, i.current.Load())
 		switch {
 		case err != nil && err.Error() != lastErr:
 			// Log each error only once. It is often temporary: the key has been replaced, but the certificate not yet.

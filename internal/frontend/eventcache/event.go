@@ -92,7 +92,7 @@ func newSettings(event view.Event, now time.Time) *settings {
 }
 
 const (
-	// leaderCheckInterval is how often watchLeader checks whether the shard has lost its leader. It has to poll because
+	// leaderCheckInterval is how often, at most, watchLeader checks whether the shard has lost its leader. It has to poll because
 	// no message announces the loss: updates simply stop.
 	leaderCheckInterval = 100 * time.Millisecond
 	// watchRetryPause is how long to wait before reopening the stream of changes after it has failed on every node.
@@ -174,8 +174,12 @@ func (e *Event) leaderless(now time.Time) bool {
 // watchLeader wakes the streams to browsers whenever the event's shard loses or regains its leader. It runs until ctx
 // is cancelled.
 func (e *Event) watchLeader(ctx context.Context, now func() time.Time) {
-	wasLeaderless := false
-	for range timing.Ticks(ctx, leaderCheckInterval) {
+	// The leader cannot count as lost before its last sign of life has become too old, so sleep until then.
+	pause := func() time.Duration {
+		left := time.Unix(0, e.leaderSeenAt.Load()).Add(e.leaderTimeout).Sub(now())
+		return min(max(left, leaderCheckInterval), leaderTimeoutDefault)
+	}
+	for wasLeaderless := false; timing.Sleep(ctx, pause()); {
 		if leaderless := e.leaderless(now()); leaderless != wasLeaderless {
 			wasLeaderless = leaderless
 			e.mu.Lock()

@@ -61,6 +61,8 @@ type upcomingDraw struct {
 const (
 	// beaconPollInterval is how often drand, a public source of randomness, is polled for a pending draw's value.
 	beaconPollInterval = time.Second
+	// idlePolls is how many intervals pass between two looks for new events while no draw is pending.
+	idlePolls = 10
 	// settingsMaxAge is how often an event's settings are reloaded, in case the draw's source of randomness has
 	// changed.
 	settingsMaxAge = time.Minute
@@ -81,11 +83,13 @@ func (b *BeaconFetcher) Run(ctx context.Context) {
 	if len(b.Relays) == 0 {
 		return
 	}
-	for range timing.Ticks(ctx, cmp.Or(b.PollInterval, beaconPollInterval)) {
+	interval := cmp.Or(b.PollInterval, beaconPollInterval)
+	for pause := interval; timing.Sleep(ctx, pause); {
 		b.refresh(ctx)
+		pause = idlePolls * interval
 		for _, d := range b.upcoming {
 			if !d.done {
-				d.done = b.submitRound(ctx, d)
+				d.done, pause = b.submitRound(ctx, d), interval
 			}
 		}
 	}
