@@ -86,7 +86,7 @@ func (n *Node) newGroup(s *shard) *group {
 			4,
 		),
 		wakeLeaderTasks:  make(chan struct{}, 1),
-		steppedDown: make(chan struct{}, 1),
+		steppedDown:      make(chan struct{}, 1),
 		transferRequests: make(chan transferRequest),
 		changeRequests:   make(chan changeRequest),
 		startReturned:    make(chan struct{}),
