@@ -53,6 +53,9 @@ type UnmatchedPayment struct {
 	Captured bool // false if the payment is only authorised
 	Mode     holdfast.PaymentMode
 	Account  string
+	// Purchase is what the capture has stored with the payment (holdfast.Effect.Purchase), if anything. While sales are
+	// suspended after a restore, the shard makes the lost order again from it.
+	Purchase []byte
 }
 
 // ReportUnmatchedPayment tells the shard about a payment that has no order, for example because it arrived after its
@@ -61,7 +64,8 @@ type UnmatchedPayment struct {
 func (c *Client) ReportUnmatchedPayment(ctx context.Context, req UnmatchedPayment) error {
 	_, err := c.conn().
 		Submit(ctx, "report unmatched payment", req.Event, &command.ReportUnmatchedPayment{Header: command.Header{ID: req.CommandID}, Hold: req.Hold, Attempt: req.Attempt,
-			Payment: req.Payment, Amount: req.Amount, Captured: req.Captured, Mode: req.Mode, Account: req.Account})
+			Payment: req.Payment, Amount: req.Amount, Captured: req.Captured, Mode: req.Mode, Account: req.Account,
+			Purchase: req.Purchase})
 	return err
 }
 

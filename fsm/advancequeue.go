@@ -178,6 +178,8 @@ func (m *Machine) advanceQueue(c *command.AdvanceQueue) holdfast.Outcome {
 		return holdfast.EventUnknown
 	case e.saleState != holdfast.SaleOpen:
 		return e.saleRefusal()
+	case m.state.pausedAfterRestore:
+		return holdfast.EventPaused
 	case e.queue == nil || e.queue.state == holdfast.QueueUnopened:
 		return holdfast.QueueNotOpen
 	case e.queue.state == holdfast.QueueOver:
@@ -278,13 +280,13 @@ func buyersForFreeSeats(counts seating.Counts, ticketsPerOrder movingAverage) ui
 }
 
 // updateTurnClock stops the visitors' deadlines for entering the shop and for shopping, while the queue is paused or
-// the sale is not open. Afterwards, each visitor continues with the time that they had left.
+// the sale is not open or is suspended. Afterwards, each visitor continues with the time that they had left.
 func (m *Machine) updateTurnClock(e *event) {
 	q := e.queue
 	if q == nil {
 		return
 	}
-	switch stop := q.paused || e.saleState != holdfast.SaleOpen; {
+	switch stop := q.paused || e.saleState != holdfast.SaleOpen || m.state.pausedAfterRestore; {
 	case stop && q.timersPausedAt == 0:
 		q.timersPausedAt = max(m.state.clock, 1)
 	case !stop && q.timersPausedAt != 0:

@@ -123,7 +123,8 @@ var machineAnswers = query.Table(
 		move := m.state.moves.Of(q.Event)
 		rest := move.Data[min(int(q.Offset), len(move.Data)):]
 		return query.MoveState{Number: move.Number, To: move.To, Data: rest[:min(len(rest), command.MovePartBytesMax)],
-			Full: !m.CanImportEvent(), RestoreEpoch: m.state.restoreEpoch, Progress: m.state.moves.Progress()}, nil
+			Full: !m.CanImportEvent(), RestoreEpoch: m.state.restoreEpoch, Suspended: m.state.pausedAfterRestore,
+			Progress: m.state.moves.Progress()}, nil
 	}),
 
 	query.Answer(query.ColdFiles, func(m *Machine, _ *query.Call, _ query.None) ([]query.ColdFileID, error) {

@@ -16,6 +16,7 @@ import (
 //     still buy the seats.
 //   - At the end of the grace period the hold ends.
 //   - An order whose capture failed, and whose buyer has not paid again, is cancelled.
+//   - While sales are suspended after a restore, the deadline moves instead.
 func (m *Machine) expireHolds() {
 	if faultinject.Active(faultinject.IgnoredExpiry) {
 		return
@@ -33,6 +34,10 @@ func (m *Machine) expireHolds() {
 		m.expiredSlots = faultShuffle(m.expiredSlots)
 	}
 	for _, slot := range m.expiredSlots {
+		if m.state.pausedAfterRestore {
+			m.setDeadline(slot, now.Add(suspendedHoldExtension))
+			continue
+		}
 		h := m.state.holds.At(slot)
 		switch h.State {
 		case holdfast.HoldHeld:

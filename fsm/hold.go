@@ -22,7 +22,9 @@ import (
 // hold reserves all selected seats for the buyer, or none of them. The command's id becomes the id of the new hold.
 func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 	id := holdfast.HoldID(c.ID)
-	invariant.Require(m.findHold(id) == 0, "a hold with the id of this command exists already")
+	if m.findHold(id) != 0 {
+		return holdfast.CommandExpired // it was executed before a restore, and recoverPurchase has made its order
+	}
 
 	e := m.event(c.Event)
 	if e == nil {

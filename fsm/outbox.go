@@ -16,8 +16,7 @@ import (
 // A payment has at most one active effect, not counting earlier refunds that are pending at the bank. Due effects are
 // kept in a priority queue and delayed ones in a timing wheel, so a large outbox hardly slows down Apply.
 
-// enqueueEffect adds an effect for a payment, such as a capture or refund, to the outbox. If the cluster was restored
-// from a backup after the payment began, the effect does not run until an operator has checked it.
+// enqueueEffect adds an effect for a payment, such as a capture or refund, to the outbox.
 func (m *Machine) enqueueEffect(payment uint32, kind holdfast.EffectKind, urgent bool) uint32 {
 	p := m.state.payments.Edit(payment)
 	invariant.Require(p.Effect == 0, "a payment has two outstanding effects")
@@ -38,9 +37,6 @@ func (m *Machine) enqueueEffect(payment uint32, kind holdfast.EffectKind, urgent
 			details := m.editDetails(p.Order)
 			effect.Tickets, details.RefundUnsent = details.RefundUnsent, 0
 		}
-	}
-	if p.RestoreEpoch != m.state.restoreEpoch {
-		effect.State = holdfast.EffectDeadLettered
 	}
 	p.Effect = m.addEffect(effect)
 	return p.Effect

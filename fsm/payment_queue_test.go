@@ -94,9 +94,11 @@ func TestSeatsOfFailedPaymentsAreOffered(t *testing.T) {
 // waitlist. They are offered as soon as payments resume, before any other buyer can hold them.
 func TestNoOffersWhileSuspended(t *testing.T) {
 	q := newPaidQueue(t)
-	q.begins(holdfast.CaptureManual, true)
+	r := q.begins(holdfast.CaptureManual, true)
 	q.must(holdfast.OK, &command.SetRestoreEpoch{RestoreEpoch: 1})
-	q.wait(5_000 + 15_000)
+	q.must(holdfast.EventPaused, &command.AdvanceQueue{Count: 1})
+	q.must(holdfast.OK, &command.CancelPayment{Hold: r.Hold, Buyer: queueKey(0).Buyer()})
+	q.must(holdfast.OK, &command.Release{Hold: r.Hold, Buyer: queueKey(0).Buyer()})
 	if h, ok := q.m.Hold(offerID(theEvent, 1)); ok {
 		t.Errorf("seats were offered while payments are suspended: %+v", h)
 	}

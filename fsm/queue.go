@@ -51,7 +51,7 @@ func (m *Machine) openQueue(c *command.OpenQueue) holdfast.Outcome {
 		batchChain: draw.EmptyChain(e.id),
 		admission:  newAdmissionState(m.state.clock),
 	}
-	if e.saleState != holdfast.SaleOpen {
+	if e.saleState != holdfast.SaleOpen || m.state.pausedAfterRestore {
 		e.queue.timersPausedAt = m.state.clock
 	}
 	m.markQueueChanged(e)

@@ -1,29 +1,38 @@
 package fsm
 
 import (
+	"time"
+
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
 
-// setRestoreEpoch records that the cluster was restored from a backup, and suspends holds and payments. A second
-// command with Reconciled set resumes them, once the records have been compared with the payment provider's.
+// This file suspends sales after a restore from a backup, and resumes them.
+//
+// The restored state may lack what buyers did in its last moments. While sales are suspended, nothing new can take a
+// seat: holds, payment attempts, waitlist offers and calls from the queue are refused. Nothing is lost either: no hold
+// expires, and the leader hands out no effects. Only money that was paid before the restore still buys seats, because
+// finding those buyers is what the suspension is for: see sell, sellFromLatePayment and recoverPurchase.
+
+// suspendedHoldExtension is how far the deadline of a hold moves when it is reached while sales are suspended.
+const suspendedHoldExtension = time.Minute
+
+// setRestoreEpoch records that the cluster was restored from a backup, and suspends sales. A second command with
+// Reconciled set resumes them, once the records have been compared with the payment provider's.
 func (m *Machine) setRestoreEpoch(c *command.SetRestoreEpoch) holdfast.Outcome {
 	switch {
 	case c.RestoreEpoch < m.state.restoreEpoch, c.RestoreEpoch > m.state.restoreEpoch && c.Reconciled:
 		return holdfast.RestoreEpochStale
-	case c.RestoreEpoch == m.state.restoreEpoch:
-		if m.state.pausedAfterRestore && c.Reconciled {
-			m.state.pausedAfterRestore = false
-			for _, e := range m.state.events {
-				m.markOffersDue(e)
-			}
-		}
+	case c.RestoreEpoch == m.state.restoreEpoch && !(m.state.pausedAfterRestore && c.Reconciled):
 		return holdfast.OK
 	}
 
-	m.state.restoreEpoch, m.state.pausedAfterRestore = c.RestoreEpoch, true
-	for slot := range m.state.effects.All() {
-		m.deadLetter(slot)
+	m.state.restoreEpoch, m.state.pausedAfterRestore = c.RestoreEpoch, !c.Reconciled
+	for _, e := range m.state.events {
+		m.updateTurnClock(e)
+		if c.Reconciled {
+			m.markOffersDue(e)
+		}
 	}
 	return holdfast.OK
 }

@@ -79,8 +79,6 @@ func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment ui
 		return holdfast.PromoUsedUp
 	case !hasPaymentRules:
 		return holdfast.OK
-	case paidSale && m.state.pausedAfterRestore:
-		return holdfast.PaymentsPaused
 	case paidSale && !m.state.payments.At(payment).isOpen():
 		return holdfast.AttemptOver
 	case paidSale && (c.Mode != e.paymentRules.Mode || c.Account != e.paymentRules.Account):

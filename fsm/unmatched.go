@@ -27,6 +27,9 @@ func (m *Machine) reportUnmatchedPayment(c *command.ReportUnmatchedPayment) hold
 		return holdfast.PaymentInUse
 	}
 
+	if payment == 0 && m.recoverPurchase(e, c) {
+		return holdfast.OK
+	}
 	if payment == 0 {
 		payment = m.addPayment(m.unmatchedPayment(e, c))
 	}
@@ -109,7 +112,8 @@ func (m *Machine) captureUnmatched(payment uint32, amount int64) {
 
 // sellFromLatePayment handles a payment that arrived after its hold had ended. It sells the hold's seats if the buyer
 // could hold them again now, without an access code and for the price that was paid. The buyer's cool-down (a forced
-// wait between holds) is ignored, because it is meant for buyers who do not pay.
+// wait between holds) is ignored, because it is meant for buyers who do not pay. So is a suspension after a restore:
+// no payment can begin during it, so this one is from before, and its buyer comes before those who will hold afterwards.
 func (m *Machine) sellFromLatePayment(payment uint32) bool {
 	p := *m.state.payments.At(payment)
 	e := m.state.events[p.Event]
@@ -140,11 +144,17 @@ func (m *Machine) sellFromLatePayment(payment uint32) bool {
 	// will do.
 	slot := m.addPlannedHold(e, p.Hold, buyerSlot, m.state.clock+1)
 	m.state.holds.Edit(slot).Attempt = p.Attempt
+	m.sellCaptured(e, slot, payment)
+	return true
+}
+
+// sellCaptured turns a hold that was made again into the paid order of a captured payment.
+func (m *Machine) sellCaptured(e *event, slot, payment uint32) {
 	m.addPromoUse(payment)
+	p := *m.state.payments.At(payment)
 	order := m.makeOrder(e, slot, orderRecord{Kind: holdfast.SoldByPayment}, detailsFromPayment(&p), string(p.ref()))
 	m.state.payments.Edit(payment).Order = order
 	m.state.orders.Edit(order).Payment = payment
 	m.requireBalance(payment)
 	m.markPaid(order)
-	return true
 }

@@ -110,6 +110,7 @@ func (m *Machine) eventView(e *event) view.Event {
 		GrowthSteps: e.units.GrowthSteps(), Prices: e.spec.PriceList(m.state.wallMs, e.units.TakenInTier),
 		Holds: int(e.holdCount), Orders: int(e.orderCount), Waitlisted: len(e.waitlist), Over: e.life.Over,
 		Offloaded: m.offloaded,
+		Suspended: m.state.pausedAfterRestore,
 	}
 	for i, price := range v.Prices {
 		v.FullPrices = append(v.FullPrices, e.spec.FullPrice(holdfast.TierIndex(i/e.spec.PriceTypes()), price))
@@ -257,10 +258,11 @@ func (sv *StateView) Orders(id holdfast.EventID) iter.Seq[holdfast.Order] {
 
 // QueuedEvent is an event that is configured to have a waiting room.
 type QueuedEvent struct {
-	ID    holdfast.EventID
-	Sale  holdfast.SaleState
-	Rules eventspec.QueueRules // with defaults applied
-	Queue holdfast.Queue
+	Suspended bool // sales wait for an operator after a restore
+	ID        holdfast.EventID
+	Sale      holdfast.SaleState
+	Rules     eventspec.QueueRules // with defaults applied
+	Queue     holdfast.Queue
 
 	Totals QueueTotals
 	// CalledRecently is the part of Queue.Called whose turn began so recently that they are still expected to arrive.
@@ -273,7 +275,8 @@ func (m *Machine) EventsWithQueue() (all []QueuedEvent) {
 		if e.queueSpec.Enabled && e.spec.Status != eventspec.StatusDraft {
 			all = append(
 				all,
-				QueuedEvent{ID: e.id, Sale: e.saleState, Rules: e.queueRules(), Queue: e.queueView(m.state.clock)},
+				QueuedEvent{ID: e.id, Sale: e.saleState, Suspended: m.state.pausedAfterRestore,
+					Rules: e.queueRules(), Queue: e.queueView(m.state.clock)},
 			)
 			if q, last := e.queue, &all[len(all)-1]; q != nil {
 				last.Totals, last.CalledRecently = q.admission.totals, q.recentlyCalled(

@@ -299,8 +299,13 @@ func (m *Machine) claimOffer(c *command.ClaimOffer) holdfast.Outcome {
 // nextOfferID generates the hold ID for a waitlist offer that is not emailed. Offers are numbered from 1 in each sale
 // phase, so the ID also includes the phase.
 func (m *Machine) nextOfferID(e *event) holdfast.HoldID {
-	e.queue.offerCount++
-	return offerID(e.id, uint64(e.phaseIndex)<<40|e.queue.offerCount)
+	for {
+		e.queue.offerCount++
+		// An order that recoverPurchase has made can have the next number already.
+		if id := offerID(e.id, uint64(e.phaseIndex)<<40|e.queue.offerCount); m.findHold(id) == 0 {
+			return id
+		}
+	}
 }
 
 // offerID returns the hold ID of a waitlist offer. Ordinary hold IDs are command IDs, which begin with an expiry time.

@@ -58,7 +58,14 @@ func (n *Node) Open(ctx context.Context) (err error) {
 }
 
 // openStorageAndTransport opens the resources shared by all Raft groups.
-func (n *Node) openStorageAndTransport() (err error) {
+func (n *Node) openStorageAndTransport() error {
+	if err := n.openStorage(); err != nil {
+		return err
+	}
+	return n.openTransport()
+}
+
+func (n *Node) openStorage() (err error) {
 	dataDisk := n.cfg.Disk
 	if dataDisk == nil {
 		if dataDisk, err = disk.OpenFolderWith(n.cfg.Dir, cmp.Or(n.cfg.LogStore, disk.WAL)); err != nil {
@@ -91,10 +98,14 @@ func (n *Node) openStorageAndTransport() (err error) {
 		return err
 	}
 	n.personKeys = keys
+	return nil
+}
+
+func (n *Node) openTransport() (err error) {
 	n.mux, err = transport.Listen(transport.Config{
 		Network:          n.cfg.Network,
 		Address:          n.cfg.RaftAddress,
-		ID:               id,
+		ID:               n.storage.Identity().ID,
 		Timing:           n.cfg.Timing.transport(),
 		Log:              n.log,
 		OwnInfo:          n.peerInfoWithAddresses,

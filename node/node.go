@@ -43,6 +43,8 @@ type Node struct {
 	// the payment provider cannot mistake a new payment for a lost one.
 	restoreEpoch holdfast.RestoreEpoch
 
+	backups backupTimes
+
 	draining atomic.Bool // true while an operator keeps this node from leading; see Drain
 	started  atomic.Bool // the node has finished starting: see Started
 

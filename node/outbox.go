@@ -83,7 +83,11 @@ func (g *group) leaseEffects(request query.LeaseRequest) (leased query.Lease, er
 	leased.ValidFor = outbox.LeaseTTL
 	leased.LogPosition, err = g.applier.withMachine(func(m machine) {
 		sales := m.(salesMachine).Machine
-		leased.RestoreEpoch, _ = sales.RestoreEpoch()
+		// No money moves while the restored records may lack what the provider has done.
+		suspended := false
+		if leased.RestoreEpoch, suspended = sales.RestoreEpoch(); suspended {
+			request.Max = 0
+		}
 		leased.Effects = state.leases.LeaseDueEffects(sales, g.leaseTime(), request)
 	})
 	return leased, err

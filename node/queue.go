@@ -106,7 +106,7 @@ func (g *group) nextQueueCommand(
 
 // isAdmitting reports whether the event's queue is admitting visitors: its order is drawn and the sale is open.
 func isAdmitting(e *fsm.QueuedEvent) bool {
-	return e.Queue.State == holdfast.QueueDrawn && e.Sale == holdfast.SaleOpen
+	return e.Queue.State == holdfast.QueueDrawn && e.Sale == holdfast.SaleOpen && !e.Suspended
 }
 
 // advanceQueue asks the admission controller how many visitors to let into the shop, and returns the command that does

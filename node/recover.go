@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/archive"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/storage"
+	"github.com/holdfast-db/holdfast/internal/transport"
 )
 
 // This file recovers a cluster from one node's own data. It turns the stopped node into a one-member cluster, which
@@ -62,16 +63,22 @@ func Recover(ctx context.Context, cfg Config, acceptLoss bool) (shards []Recover
 }
 
 // openOffline opens a node's storage and transport without starting Raft. It fails if another member of the cluster is
-// running. An empty cluster id means the node's own cluster.
+// running. An empty cluster id means the node's own cluster. Without peers it opens no transport.
 func openOffline(ctx context.Context, cfg Config, cluster string) (*Node, error) {
-	n, err := New(cfg)
+	n, err := newOffline(cfg)
 	if err != nil {
 		return nil, err
 	}
 	// The restore epoch identifies this restore. Use the current time in seconds, so that two restores of the same
 	// backup get different epochs.
 	n.restoreEpoch = holdfast.RestoreEpoch(min(n.cfg.Clock.Now().Unix(), math.MaxUint32))
-	if err = n.openStorageAndTransport(); err == nil {
+	if err = n.openStorage(); err == nil && len(n.cfg.Peers) == 1 {
+		return n, nil
+	}
+	if err == nil {
+		err = n.openTransport()
+	}
+	if err == nil {
 		err = sleep(ctx, 3*n.cfg.Timing.PeerPoll, nil) // gives running peers time to answer
 	}
 	if err != nil {
@@ -95,6 +102,18 @@ func openOffline(ctx context.Context, cfg Config, cluster string) (*Node, error)
 	}
 	return n, nil
 }
+
+// newOffline is New for a node that does not run. Without peers it never listens, so it needs no certificate and may be
+// on another machine than its address.
+func newOffline(cfg Config) (*Node, error) {
+	if len(cfg.Peers) == 0 {
+		cfg.Network = noNetwork{}
+	}
+	return New(cfg)
+}
+
+// noNetwork is the network of a node that opens no transport.
+type noNetwork struct{ transport.Network }
 
 func (n *Node) singleMemberConfiguration() raft.Configuration {
 	return raft.Configuration{

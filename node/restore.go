@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
+	"os"
 	"slices"
 	"sync"
 
@@ -33,7 +35,25 @@ type BackupContent struct {
 // lower than the highest term it has seen, so the restored cluster must start well above the old cluster's last term.
 const restoreTermIncrement = 1_000_000
 
-// Restore creates the data of a node from a backup. The node's data folder must be empty.
+// CheckRestore returns an error if Restore would refuse the configuration or the data folder. It changes nothing.
+func CheckRestore(cfg Config) error {
+	if _, err := newOffline(cfg); err != nil {
+		return err
+	}
+	files, err := os.ReadDir(cfg.Dir)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return invalid("data-dir", "%v", err)
+	}
+	for _, f := range files {
+		if f.Name() != "lost+found" {
+			return invalid("data-dir", "%s contains %s; nothing was changed: name an empty folder", cfg.Dir, f.Name())
+		}
+	}
+	return nil
+}
+
+// Restore creates the data of a node from a backup. The node's data folder must be empty. Unless cfg names peers, which
+// must not answer, Restore uses no network, and the folder can be copied to the node's machine afterwards.
 func Restore(ctx context.Context, cfg Config, backup BackupContent) (err error) {
 	cfg.Shards = backup.Shards[holdfast.Directory].Shards
 	n, err := openOffline(ctx, cfg, backup.Cluster)

@@ -13,8 +13,9 @@ type Route struct {
 
 // Routes says which members lead the shards.
 type Routes struct {
-	Cluster string
-	Node    string // id of the node that reports these routes
-	Members []MemberStatus
-	Shards  []Route // indexed by shard id; shard 0 is the directory
+	RestoreEpoch holdfast.RestoreEpoch // changes whenever the cluster is restored or recovered
+	Cluster      string
+	Node         string // id of the node that reports these routes
+	Members      []MemberStatus
+	Shards       []Route // indexed by shard id; shard 0 is the directory
 }

@@ -55,6 +55,7 @@ type ShardStatus struct {
 	Voters, Learners []string // member ids
 	HealthyVoters    []string // leader only: voters that receive its log and have caught up
 	Holds            int      // holds that have neither been sold nor ended
+	Suspended        bool     // sales wait for an operator after a restore
 	DedupEntries     int      // number of command outcomes remembered for retries
 	HaltReason       string   // why the shard was halted on this node
 	QueuedCommands   int
@@ -192,7 +193,7 @@ func (n *Node) members() (all []MemberStatus) {
 // Routes returns the leaders of all shards.
 func (n *Node) Routes() Routes {
 	id := n.storage.Identity()
-	r := Routes{Cluster: id.Cluster, Node: id.ID, Members: n.members()}
+	r := Routes{Cluster: id.Cluster, Node: id.ID, RestoreEpoch: id.RestoreEpoch, Members: n.members()}
 	for _, s := range n.shards() {
 		route := Route{Shard: s.id}
 		if g := s.currentGroup(); g != nil {
@@ -237,6 +238,7 @@ func (g *group) status() ShardStatus {
 		s.DedupEntries = m.dedupUsage().used
 		if sales, ok := m.(salesMachine); ok {
 			s.Holds = sales.Stats().Holds
+			_, s.Suspended = sales.RestoreEpoch()
 		}
 	})
 	if err != nil {

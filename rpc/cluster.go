@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/archive"
 	"github.com/holdfast-db/holdfast/internal/disk"
 	"github.com/holdfast-db/holdfast/internal/timezone"
 	"github.com/holdfast-db/holdfast/node"
@@ -28,7 +29,12 @@ func (s *clusterService) Routes(context.Context, *api.RoutesRequest) (*api.Route
 }
 
 func routesMessage(r node.Routes) *api.RoutesResponse {
-	answer := &api.RoutesResponse{Cluster: r.Cluster, Node: r.Node, Members: memberList(r.Members)}
+	answer := &api.RoutesResponse{
+		Cluster:      r.Cluster,
+		Node:         r.Node,
+		RestoreEpoch: uint32(r.RestoreEpoch),
+		Members:      memberList(r.Members),
+	}
 	for _, route := range r.Shards {
 		answer.Shards = append(
 			answer.Shards,
@@ -79,6 +85,7 @@ func statusMessage(status node.Status) *api.StatusResponse {
 				SnapshotIndex: shard.SnapshotIndex,
 				Snapshotting:  shard.Snapshotting,
 				HealthyVoters: shard.HealthyVoters,
+				Suspended:     shard.Suspended,
 				LastContactMs: contactMs(
 					shard.LastContact,
 				),
@@ -176,6 +183,24 @@ func (s *clusterService) Backup(req *api.BackupRequest, stream grpc.ServerStream
 		return err
 	}
 	return out.Flush()
+}
+
+// CopyLog streams the entries of a shard that this member has applied.
+func (s *clusterService) CopyLog(req *api.CopyLogRequest, stream grpc.ServerStreamingServer[api.CopiedLog]) error {
+	shard, epoch := holdfast.ShardID(req.GetShard()), holdfast.RestoreEpoch(req.GetRestoreEpoch())
+	return s.node.CopyLog(shard, epoch, req.GetAfter(), func(r archive.Record) error {
+		for part := range slices.Chunk(r.Entry, backupPartBytes) {
+			if err := stream.Send(&api.CopiedLog{Index: r.Index, Term: r.Term, Data: part}); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+func (s *clusterService) NoteBackup(_ context.Context, req *api.NoteBackupRequest) (*api.NoteBackupResponse, error) {
+	s.node.NoteBackup(time.UnixMilli(req.GetBackupMs()), time.UnixMilli(req.GetCopiedMs()))
+	return &api.NoteBackupResponse{}, nil
 }
 
 // partWriter is an io.Writer that sends its data as BackupPart messages.

@@ -85,7 +85,7 @@ func (s *persons) Holds(_ context.Context, req *api.PersonHoldsRequest) (*api.Pe
 }
 
 func (s *persons) Export(req *api.ExportPersonsRequest, stream grpc.ServerStreamingServer[api.ExportedPersons]) error {
-	return s.node.PersonKeys().All(func(keys []holdfast.PersonKey, erased []holdfast.HoldID) error {
+	send := func(keys []holdfast.PersonKey, erased []holdfast.HoldID) error {
 		part := &api.ExportedPersons{}
 		for _, hold := range erased {
 			part.Erased = append(part.Erased, hold[:])
@@ -104,7 +104,12 @@ func (s *persons) Export(req *api.ExportPersonsRequest, stream grpc.ServerStream
 			}
 		}
 		return stream.Send(part)
-	})
+	}
+	position, err := s.node.PersonKeys().Export(req.GetAfter(), send)
+	if err != nil {
+		return err
+	}
+	return stream.Send(&api.ExportedPersons{Position: position})
 }
 
 func (s *persons) Summary(context.Context, *api.PersonsSummaryRequest) (*api.PersonsSummary, error) {

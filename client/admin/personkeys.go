@@ -2,6 +2,7 @@ package admin
 
 import (
 	"context"
+	"time"
 
 	"google.golang.org/grpc"
 
@@ -54,28 +55,52 @@ func (c *Client) PersonsSummaries(ctx context.Context) ([]PersonsSummary, error)
 type PersonKeys struct {
 	Keys   []holdfast.PersonKey // may contain duplicates
 	Erased []holdfast.HoldID    // without duplicates
+
+	positions map[string]uint64 // by member id: how far its changes are included
 }
 
 // ExportPersonKeys collects the encryption keys for personal data, and the ids of the holds whose keys were destroyed.
 // With keys=false it collects only those ids. It asks all members and fails unless a majority answers, so the result
 // includes every change that was acknowledged before the call. Each member's copy of a key takes about 100 bytes of
 // memory. The client's default timeout does not apply: the call runs until ctx ends.
-func (c *Client) ExportPersonKeys(ctx context.Context, keys bool) (all PersonKeys, err error) {
+func (c *Client) ExportPersonKeys(ctx context.Context, keys bool) (PersonKeys, error) {
+	return c.exportPersonKeys(ctx, keys, nil)
+}
+
+// ExportNewPersonKeys is like ExportPersonKeys, but leaves out most of what an earlier result of either method
+// has. A member that was restarted since then sends everything again.
+func (c *Client) ExportNewPersonKeys(ctx context.Context, earlier PersonKeys, keys bool) (PersonKeys, error) {
+	return c.exportPersonKeys(ctx, keys, earlier.positions)
+}
+
+// Position returns p without its content, as the argument for the next call of ExportNewPersonKeys.
+func (p PersonKeys) Position() PersonKeys { return PersonKeys{positions: p.positions} }
+
+func (c *Client) exportPersonKeys(ctx context.Context, keys bool, after map[string]uint64) (all PersonKeys, err error) {
 	const op = "export person keys"
 	members, err := c.conn().Members(ctx)
 	if err != nil {
 		return all, conn.WithOp(op, err)
 	}
+	all.positions = map[string]uint64{}
 	erased, answered := map[holdfast.HoldID]bool{}, 0
+	err = &holdfast.Error{Kind: holdfast.Unavailable, Message: "most members do not answer"}
 	for _, m := range members {
+		all.positions[m.GetId()] = after[m.GetId()]
+		if !m.GetReachable() {
+			continue
+		}
+		position := uint64(0)
 		cc, failed := c.conn().Member(m.GetClientAddress())
 		if failed == nil {
-			failed = exportPersonKeys(ctx, cc, keys, &all, erased)
+			request := &api.ExportPersonsRequest{Keys: keys, After: after[m.GetId()]}
+			position, failed = downloadPersonKeys(ctx, cc, request, &all, erased)
 		}
 		if failed != nil {
 			err = failed
 			continue
 		}
+		all.positions[m.GetId()] = position
 		answered++
 	}
 	if answered <= len(members)/2 {
@@ -84,21 +109,25 @@ func (c *Client) ExportPersonKeys(ctx context.Context, keys bool) (all PersonKey
 	return all, nil
 }
 
-// exportPersonKeys downloads from one member the encryption keys for personal data, and the ids of the holds whose
+// downloadPersonKeys downloads from one member the encryption keys for personal data, and the ids of the holds whose
 // personal data was erased. It adds both to *all.
-func exportPersonKeys(
+func downloadPersonKeys(
 	ctx context.Context,
 	cc *grpc.ClientConn,
-	keys bool,
+	request *api.ExportPersonsRequest,
 	all *PersonKeys,
 	erased map[holdfast.HoldID]bool,
-) error {
+) (position uint64, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	for part, err := range conn.Messages(api.NewPersonsClient(cc).Export(ctx, &api.ExportPersonsRequest{Keys: keys})) {
+	silence := time.AfterFunc(silenceMax, cancel)
+	defer silence.Stop()
+	for part, err := range conn.Messages(api.NewPersonsClient(cc).Export(ctx, request)) {
 		if err != nil {
-			return err
+			return 0, err
 		}
+		silence.Reset(silenceMax)
+		position = part.GetPosition()
 		for _, b := range part.GetErased() {
 			var hold holdfast.HoldID
 			if copy(hold[:], b); !erased[hold] {
@@ -114,5 +143,5 @@ func exportPersonKeys(
 			all.Keys = append(all.Keys, k)
 		}
 	}
-	return nil
+	return position, nil
 }

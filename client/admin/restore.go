@@ -22,6 +22,26 @@ func (c *Client) SetRestoreEpoch(
 	return err
 }
 
+// SuspendedShards returns the restore epoch of each shard whose sales are suspended after a restore, whether or not it
+// has events. It asks the leaders.
+func (c *Client) SuspendedShards(ctx context.Context) (map[holdfast.ShardID]holdfast.RestoreEpoch, error) {
+	shards, err := c.Shards(ctx)
+	if err != nil {
+		return nil, err
+	}
+	suspended := map[holdfast.ShardID]holdfast.RestoreEpoch{}
+	for _, shard := range shards {
+		state, err := c.readMove(ctx, shard, 0, 0)
+		if err != nil {
+			return nil, conn.WithOp("list suspended shards", err)
+		}
+		if state.Suspended {
+			suspended[shard] = state.RestoreEpoch
+		}
+	}
+	return suspended, nil
+}
+
 // copyRestoreEpoch gives a newly added shard the restore epoch of shard 1. The epoch is a number that changes with each
 // restore from a backup. Events can move only between shards that have the same epoch.
 func (c *Client) copyRestoreEpoch(ctx context.Context, to holdfast.ShardID) error {

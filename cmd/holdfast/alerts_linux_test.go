@@ -212,11 +212,18 @@ func (d *alertDrill) expect(alerts string, fault func()) {
 		d.await(name+" is silent", func() bool { return !d.firing(name) })
 	}
 	fault()
+	d.followRunbook(alerts)
+	d.Logf("%s: %.1f s", alerts, time.Since(began).Seconds())
+}
+
+// followRunbook waits until the alerts fire, and runs their commands in the runbook.
+func (d *alertDrill) followRunbook(alerts string) {
+	d.Helper()
 	for name := range strings.FieldsSeq(alerts) {
 		d.await(name+" fires", func() bool { return d.firing(name) })
 		commands := guideCommands(d.T, "runbook.md", "Holdfast"+name)
 		for _, args := range commands {
-			line := strings.NewReplacer("show EVENT", "show queued", "EVENT", "direct", " N", " 7", "stripe",
+			line := strings.NewReplacer("show EVENT", "show queued", "EVENT", "direct", "stripe",
 				"sandbox --sandbox "+d.bankURL).Replace(strings.Join(args, " "))
 			out, code := d.try(line)
 			if code != exitOK && code != exitUnhealthy && (code != exitUnavailable || line != "cluster health") {
@@ -225,7 +232,6 @@ func (d *alertDrill) expect(alerts string, fault func()) {
 			d.fired = append(d.fired, name)
 		}
 	}
-	d.Logf("%s: %.1f s", alerts, time.Since(began).Seconds())
 }
 
 // expectWhile activates the given faults by creating their marker files, checks that the given alerts fire, and then
@@ -267,6 +273,14 @@ func TestAlerts(t *testing.T) {
 			d.start(p, d.self)
 		}
 	})
+
+	// No backup was made so far. Then report one from the future, which stays fresh for the rest of the test.
+	d.followRunbook("BackupOld BackupBehind")
+	cluster, later := admin.Of(d.connect()), time.Now().Add(time.Hour)
+	routes, err := cluster.Routes(t.Context())
+	must(t, err)
+	cluster.NoteBackup(t.Context(), routes.GetMembers(), later, later)
+	d.await("the backups are fresh", func() bool { return !d.firing("BackupOld") && !d.firing("BackupBehind") })
 
 	d.normalSale()
 	d.startBuyers(4 * time.Second)
@@ -350,8 +364,9 @@ func (d *alertDrill) paymentFaults() {
 		})
 		must(d, d.bank.SetFaults(sandbox.Fault{Kind: sandbox.Unavailable}))
 	})
+	d.expect("EffectsDeadLettered", func() { deadLetterCapture(d, d.connect(), 1) })
 	// Simulate a restore from backup by starting a new restore epoch, which suspends sales.
-	d.expect("EffectsDeadLettered SalesSuspended", func() {
+	d.expect("SalesSuspended", func() {
 		must(d, admin.Of(d.connect()).SetRestoreEpoch(d.Context(), 1, 7, false))
 		must(d, d.bank.SetFaults())
 	})

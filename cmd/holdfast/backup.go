@@ -5,20 +5,21 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"filippo.io/age"
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/archive"
 	"github.com/holdfast-db/holdfast/internal/atomicfile"
 	"github.com/holdfast-db/holdfast/internal/backup"
-	"github.com/holdfast-db/holdfast/internal/timing"
 	"github.com/holdfast-db/holdfast/node"
 )
 
@@ -27,7 +28,8 @@ func (a *app) backupCommand() *cobra.Command {
 		Use:   "backup",
 		Short: "Copy the cluster to a folder or to S3, and restore it",
 		Long: `Copy the cluster to a folder or to S3, and restore it. LOCATION is a path, or s3://BUCKET/PREFIX with the parameters
-?endpoint=HOST:PORT&region=REGION. The keys for S3 come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from the machine's role.`,
+?endpoint=HOST:PORT&region=REGION, which default to AWS_ENDPOINT_URL and AWS_REGION. The keys for S3 come from AWS_ACCESS_KEY_ID and
+AWS_SECRET_ACCESS_KEY, or from the machine's role.`,
 	}
 	c.AddCommand(a.backupKey(), a.backupCreate(), a.backupList(), a.backupVerify(), a.backupRestore())
 	return c
@@ -79,7 +81,7 @@ func (o recipientOutput) Table(w io.Writer) { fmt.Fprintln(w, o.Recipient) }
 func (a *app) backupCreate() *cobra.Command {
 	var recipient, personalRecipient string
 	var opts backup.Options
-	var every time.Duration
+	var every, copyEvery time.Duration
 	var days int
 	c := &cobra.Command{
 		Use:   "create LOCATION --recipient RECIPIENT",
@@ -87,8 +89,8 @@ func (a *app) backupCreate() *cobra.Command {
 		Long: `Back up the running cluster. The backup has everything that was acknowledged before, and the log since the backup before, so
 that "backup restore" can go back to any moment. It is read back and compared before the command reports success.
 
-With --every the command continues to run. Each minute it also lists the people who were erased, so that a restore repeats
-their erasure.`,
+With --every the command continues to run. Between the backups it copies the new log entries, keys and erasures every few
+seconds, so that a restore loses only those seconds. It names each old backup before it deletes it.`,
 		Example: `  holdfast backup create /mnt/backups --recipient age1… --personal-recipient age1…
   holdfast backup create s3://backups/tickets --recipient age1… --every 1h --keep 48`,
 		Args: cobra.ExactArgs(1),
@@ -101,14 +103,16 @@ their erasure.`,
 					return console.Usage(cmd, "--personal-recipient: %v", err)
 				}
 			}
-			if days < 1 || opts.KeepCount < 0 || every < 0 || every > 0 && every < time.Minute {
+			if days < 1 || opts.KeepCount < 0 || every < 0 || every > 0 && every < time.Minute || copyEvery <= 0 {
 				return console.Usage(
 					cmd,
-					"--personal-days must be at least 1, --keep not negative, and --every at least 1m",
+					"--personal-days must be at least 1, --keep not negative, --every at least 1m, and --copy-every positive",
 				)
 			}
-			opts.PersonalRetention = time.Duration(days) * 24 * time.Hour
-			opts.OnMemberSkipped = func(member string, err error) { a.Progress("warning: not copied from %s: %v", member, err) }
+			opts.PersonalRetention = time.Duration(min(days, daysMax)) * 24 * time.Hour
+			if every >= opts.PersonalRetention {
+				return console.Usage(cmd, "--every must be shorter than --personal-days")
+			}
 			to, err := backup.Open(args[0])
 			if err != nil {
 				return err
@@ -118,8 +122,20 @@ their erasure.`,
 				return err
 			}
 			if every > 0 {
-				return a.backUpRegularly(cmd.Context(), cluster, to, opts, every)
+				// Fail at once on a location that cannot be used. Later failures are logged and tried again.
+				if _, err := backup.List(cmd.Context(), to); err != nil {
+					return err
+				}
+				log, err := newLogger(cmd, a.Err, "text", slog.LevelInfo)
+				if err == nil {
+					backup.Run(cmd.Context(), backup.Config{
+						Client: cluster, Location: to, Options: opts, Every: every, CopyEvery: copyEvery, Log: log,
+					})
+				}
+				return err
 			}
+			opts.OnMemberSkipped = func(member string, err error) { a.Progress("warning: not copied from %s: %v", member, err) }
+			opts.OnUnreadable, opts.OnDelete = a.warn, func(what string) { a.Progress("deleting %s", what) }
 			m, err := backup.Create(cmd.Context(), cluster, to, opts)
 			if err != nil {
 				return err
@@ -133,33 +149,27 @@ their erasure.`,
 	c.Flags().IntVar(&days, "personal-days", 7, "days after which the keys to names and addresses are deleted")
 	c.Flags().IntVar(&opts.KeepCount, "keep", 0, "number of backups to keep; 0: all")
 	c.Flags().DurationVar(&every, "every", 0, "continue to run, and repeat after this time")
+	c.Flags().
+		DurationVar(&copyEvery, "copy-every", backup.CopyEveryDefault, "with --every: time between two copies of the new log entries")
 	return c
 }
 
-// backUpRegularly makes backups at the given interval until ctx ends. If one fails, it prints the error and retries
-// after a minute.
-func (a *app) backUpRegularly(
-	ctx context.Context,
-	c *client.Client,
-	to backup.Location,
-	o backup.Options,
-	every time.Duration,
-) error {
-	for next := time.Now(); ; {
-		if time.Now().Before(next) {
-			if err := backup.UpdateErased(ctx, c, to); err != nil && ctx.Err() == nil {
-				a.printError(err)
-			}
-		} else if m, err := backup.Create(ctx, c, to, o); err == nil {
-			next = next.Add(every)
-			a.Progress("backup %s: %d bytes", m.Name, m.Bytes())
-		} else if ctx.Err() == nil {
-			a.printError(err)
-		}
-		if !timing.Sleep(ctx, min(time.Minute, max(time.Until(next), time.Second))) {
-			return nil
-		}
+// daysMax keeps a number of days within the range of a time.Duration.
+const daysMax = 36_500
+
+func (a *app) warn(err error) { a.Progress("warning: %v", err) }
+
+// listBackups opens a location, and warns of the backups in it that cannot be used.
+func (a *app) listBackups(ctx context.Context, location string) (backup.Location, backup.Listing, error) {
+	from, err := backup.Open(location)
+	if err != nil {
+		return nil, backup.Listing{}, err
 	}
+	all, err := backup.List(ctx, from)
+	for _, name := range slices.Sorted(maps.Keys(all.Unreadable)) {
+		a.warn(all.Unreadable[name])
+	}
+	return from, all, err
 }
 
 func (a *app) backupList() *cobra.Command {
@@ -168,15 +178,11 @@ func (a *app) backupList() *cobra.Command {
 		Example: `  holdfast backup list s3://backups/tickets`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			from, err := backup.Open(args[0])
+			_, all, err := a.listBackups(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
-			all, err := backup.List(cmd.Context(), from)
-			if err != nil {
-				return err
-			}
-			return a.Print(backupsOutput{all})
+			return a.Print(backupsOutput{all.Backups})
 		},
 	}
 }
@@ -188,7 +194,7 @@ type backupsOutput struct {
 func (o backupsOutput) Table(w io.Writer) {
 	console.Row(w, "BACKUP", "CLUSTER", "RESTORES TO ANY MOMENT FROM", "TO", "BYTES")
 	for _, m := range o.Backups {
-		console.Row(w, m.Name, m.Cluster, m.Since.Format(time.DateTime), m.Time.Format(time.DateTime), m.Bytes())
+		console.Row(w, m.Name, m.Cluster, m.Since.Format(time.DateTime), m.Until.Format(time.DateTime), m.Bytes())
 	}
 }
 
@@ -210,7 +216,7 @@ and checks all invariants, like "holdfast archive verify".`,
 }
 
 func (a *app) verifyBackup(ctx context.Context, args []string, key string) error {
-	from, m, err := findBackup(ctx, args, time.Time{})
+	from, m, err := a.findBackup(ctx, args, time.Time{})
 	if err != nil {
 		return err
 	}
@@ -237,8 +243,8 @@ func (a *app) verifyBackup(ctx context.Context, args []string, key string) error
 	return a.PrintCheck(out, out.OK, "the backup is damaged or violates an invariant")
 }
 
-func findBackup(ctx context.Context, args []string, at time.Time) (backup.Location, backup.Manifest, error) {
-	from, err := backup.Open(args[0])
+func (a *app) findBackup(ctx context.Context, args []string, at time.Time) (backup.Location, backup.Manifest, error) {
+	from, all, err := a.listBackups(ctx, args[0])
 	if err != nil {
 		return nil, backup.Manifest{}, err
 	}
@@ -246,7 +252,7 @@ func findBackup(ctx context.Context, args []string, at time.Time) (backup.Locati
 	if len(args) > 1 {
 		name = args[1]
 	}
-	m, err := backup.Find(ctx, from, name, at)
+	m, err := all.Find(name, at)
 	return from, m, err
 }
 
@@ -280,12 +286,16 @@ func (a *app) backupRestore() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "restore LOCATION [BACKUP] --key FILE --name NAME --data-dir DIR --listen-raft ADDRESS",
 		Short: "Create the data of a node from a backup",
-		Long: `Create the data of a node from the latest backup, the given one, or the one that has the moment --at. The node continues the
-cluster as its only member. Start it, then start the others with empty folders and run "holdfast cluster members add" for each.
+		Long: `Create the data of a node from the latest backup, the given one, or the one that has the moment --at, and from the log that
+was copied after it. DIR must be empty. The node continues the cluster as its only member.
 
-Holds and payments stay suspended until they are reconciled, because buyers may have paid since: see "holdfast payments resume".
-People who were erased since the backup stay erased.`,
-		Example: `  holdfast backup restore s3://backups/tickets --key backup.key --name n1 --data-dir /var/lib/holdfast --listen-raft 10.0.0.1:7300
+Run the command on the machine that has the keys, and copy DIR to the node: --name and --listen-raft are those of the node.
+Without --peers the command needs no certificate. Start the node, then start the others with empty folders and run "holdfast
+cluster members add" for each.
+
+Sales stay suspended until "holdfast payments resume", because buyers may have paid since. People who were erased since the
+backup stay erased.`,
+		Example: `  holdfast backup restore s3://backups/tickets --key backup.key --name n1 --data-dir restored --listen-raft 10.0.0.1:7300
   holdfast backup restore /mnt/backups --at 2026-12-18T10:04:00Z --key backup.key --name n1 --data-dir data --listen-raft 127.0.0.1:7301`,
 		Args: cobra.RangeArgs(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
@@ -298,25 +308,34 @@ People who were erased since the backup stay erased.`,
 			if keyFile == "" || cfg.Dir == "" {
 				return console.Usage(cmd, "--key and --data-dir are required")
 			}
-			from, m, err := findBackup(cmd.Context(), args, moment)
-			if err != nil {
+			opts := backup.RestoreOptions{At: moment, OnDamage: a.warn}
+			if opts.Key, err = readAgeKey("key", keyFile); err != nil {
 				return err
 			}
-			secret, err := readAgeKey("key", keyFile)
-			if err != nil {
-				return err
-			}
-			personalSecret, err := readAgeKey("personal-key", personalKeyFile)
-			if err != nil {
+			if opts.PersonalKey, err = readAgeKey("personal-key", personalKeyFile); err != nil {
 				return err
 			}
 			if err := a.offlineConfig(cmd, &cfg); err != nil {
 				return err
 			}
-			if err := backup.Restore(cmd.Context(), from, m, moment, secret, personalSecret, cfg); err != nil {
+			from, m, err := a.findBackup(cmd.Context(), args, moment)
+			if err != nil {
 				return err
 			}
-			a.Progress("the node can be started; holds and payments stay suspended until payments are reconciled")
+			if personalKeyFile == "" {
+				a.Progress(
+					"warning: without --personal-key, buyers' names and addresses cannot be read after the restore",
+				)
+			}
+			if m.Until, err = backup.Restore(cmd.Context(), from, m, opts, cfg); err != nil {
+				return err
+			}
+			a.Progress(
+				"%s has the cluster as it was at %s; later changes are lost",
+				cfg.Dir,
+				m.Until.UTC().Format(time.RFC3339),
+			)
+			a.Progress(`start the node with it; nothing is sold until you run "holdfast payments resume"`)
 			return a.Print(backupsOutput{[]backup.Manifest{m}})
 		},
 	}

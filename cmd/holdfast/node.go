@@ -129,7 +129,7 @@ func (a *app) nodeRecover() *cobra.Command {
 
 Every hold, sale and refund that the lost nodes acknowledged and this node had not received is lost. Stop all other nodes
 first, and choose the one with the highest log index: without --accept-loss the command prints it and changes nothing.
-With it, holds and payments stay suspended until "holdfast payments reconcile" and "payments resume".
+With it, holds and payments stay suspended until "holdfast payments resume".
 
 Delete the data folders of all other nodes before they start again. They join as learners: run "holdfast cluster members
 add" for each.`,

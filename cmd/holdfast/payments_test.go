@@ -23,6 +23,9 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/query"
+	"github.com/holdfast-db/holdfast/internal/testcluster"
 )
 
 // paidShell runs CLI commands in tests against an event with paid tickets and a simulated payment provider.
@@ -37,8 +40,10 @@ type paidShell struct {
 	worker *settlement.Worker
 }
 
-func newPaidShell(t *testing.T) *paidShell {
-	s := &paidShell{shell: newShell(t)}
+func newPaidShell(t *testing.T) *paidShell { return newPaidShellOn(newShell(t)) }
+
+func newPaidShellOn(on *shell) *paidShell {
+	t, s := on.t, &paidShell{shell: on}
 	s.must("event", "apply", "-f", filepath.Join("testdata", "paid.yaml"))
 	s.must("event", "open", "paid")
 	s.client = s.cluster.Client()
@@ -195,15 +200,12 @@ func TestOrderIsPaidRefundedAndReconciled(t *testing.T) {
 func TestDeadLetteredEffectsAreShownAndRetried(t *testing.T) {
 	s := newPaidShell(t)
 	s.buy("ada", "Stalls/A/2")
-	// Simulate a restore from backup. The shard then suspends (dead-letters) the pending capture, until an operator has
-	// reconciled the payments with the provider.
-	must(t, admin.Of(s.client).SetRestoreEpoch(t.Context(), s.event.Shard, 2, false))
+	deadLetterCapture(t, s.client, s.event.Shard)
 	code, out, _ := s.run("payments", "status", "paid")
 	if compareGolden(t, "payments-status-dead-lettered", stable(out)); code != exitUnhealthy {
 		t.Errorf("with a dead-lettered effect: exit code %d", code)
 	}
 	compareGolden(t, "payments-dead-lettered", stable(s.must("payments", "effects", "--dead-lettered")))
-	s.must("payments", "resume", "paid", "--restore-epoch", "2")
 	compareGolden(t, "payments-retry", stable(s.must("payments", "retry", "paid", "--all")))
 	s.settle()
 	if out := s.must("payments", "status", "paid"); strings.Contains(out, "capture") {
@@ -211,6 +213,73 @@ func TestDeadLetteredEffectsAreShownAndRetried(t *testing.T) {
 	}
 	compareGolden(t, "payments-retry-none", s.must("payments", "retry", "paid", "--all", "-o", "json"))
 	s.must(s.reconcile("paid")...)
+}
+
+// deadLetterCapture reports failed tries of a pending capture until the shard gives up on it.
+func deadLetterCapture(t testing.TB, c *client.Client, shard holdfast.ShardID) {
+	for {
+		var capture holdfast.Effect
+		for e, err := range plumbing.Of(c).ShardEffects(t.Context(), shard) {
+			if must(t, err); e.Kind == holdfast.EffectCapture && capture.ID == 0 {
+				capture = e
+			}
+		}
+		if capture.DeadLettered() {
+			return
+		}
+		must(t, c.ReportEffect(
+			t.Context(),
+			client.EffectReport{
+				Event:  capture.Event,
+				Effect: capture.ID,
+				Result: holdfast.EffectRetry,
+				Amount: capture.Amount,
+				Code:   "unknown",
+			},
+		))
+	}
+}
+
+// While sales are suspended every status says so. One command resumes all shards, also one without events, but only
+// after it has compared the payments.
+func TestSuspensionIsShownAndResumed(t *testing.T) {
+	c := testcluster.New(t, testcluster.Config{Shards: 2, Loopback: true})
+	s := newPaidShellOn(&shell{t: t, cluster: c, endpoints: strings.Join(c.Endpoints(), ",")})
+	s.buy("ada", "Stalls/A/2")
+	for shard := range holdfast.ShardID(2) {
+		must(t, admin.Of(s.client).SetRestoreEpoch(t.Context(), shard+1, 2, false))
+	}
+	const advice = "holdfast payments resume"
+	for line, want := range map[string]int{"cluster health": exitUnhealthy, "cluster status": exitOK,
+		"event show paid": exitOK, "event check paid": exitUnhealthy, "payments status": exitUnhealthy} {
+		if code, out, errs := s.run(strings.Fields(line)...); code != want || !strings.Contains(out+errs, advice) {
+			t.Errorf("%s: exit code %d\n%s%s", line, code, out, errs)
+		}
+	}
+	lease, err := plumbing.Of(s.client).
+		LeaseEffects(t.Context(), query.LeaseRequest{
+			Shard:   s.event.Shard,
+			Worker:  "test",
+			Max:     1,
+			Kinds:   []holdfast.EffectKind{holdfast.EffectCapture},
+			Mode:    holdfast.ModeTest,
+			Account: s.account(),
+		})
+	if err != nil || len(lease.Effects) > 0 {
+		t.Errorf("leased while suspended: %+v, %v", lease.Effects, err)
+	}
+	s.exits(exitUsage, "payments", "resume")
+	resume := append([]string{"payments", "resume"}, s.reconcile("paid")[3:]...)
+	mustContain(t, s.must(resume...), "shard 1 sells again", "shard 2 sells again")
+	mustContain(t, s.must(resume...), "no shard was resumed")
+	s.settle() // the capture from before the restore needs no retry
+	s.buy("bob", "Stalls/A/4")
+	s.must("payments", "status")
+}
+
+func (s *paidShell) account() string {
+	account, _ := s.worker.Account()
+	return account
 }
 
 func TestPaymentsUsageErrors(t *testing.T) {
@@ -234,7 +303,6 @@ func TestPaymentsUsageErrors(t *testing.T) {
 		{"find-nothing", []string{"order", "find", "paid"}, exitUsage},
 		{"refund-unknown", []string{"order", "refund", "paid", order}, exitNotFound},
 		{"refund-why", []string{"order", "refund", "paid", order, "--reason", "mood"}, exitUsage},
-		{"resume-what", []string{"payments", "resume", "paid"}, exitUsage},
 		{"sandbox-open", []string{"payments", "sandbox", "--listen", "0.0.0.0:0"}, exitUsage},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -15,7 +15,6 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
 	"github.com/holdfast-db/holdfast/cmd/internal/settings"
 	"github.com/holdfast-db/holdfast/internal/backup"
-	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
 // backupFlags configure the scheduled backups of serve.
@@ -69,7 +68,7 @@ func (b *backupFlags) start(
 			"--backup-every must be at least 1m, --backup-keep not negative, and --backup-personal-days at least 1",
 		)
 	}
-	cfg := backupConfig{Client: operator, Every: b.every, Log: log,
+	cfg := backup.Config{Client: operator, Every: b.every, Log: log,
 		Options: backup.Options{KeepCount: b.keep, PersonalRetention: time.Duration(b.personalDays) * 24 * time.Hour}}
 	if cfg.Options.Recipient, err = recipientOf(
 		cmd,
@@ -86,7 +85,7 @@ func (b *backupFlags) start(
 	if cfg.Location, err = backup.Open(b.to); err != nil {
 		return err
 	}
-	running.Go(func() { cfg.run(ctx) })
+	running.Go(func() { backup.Run(ctx, cfg) })
 	return nil
 }
 
@@ -106,22 +105,4 @@ func recipientOf(cmd *cobra.Command, flag, given, keyFile string) (age.Recipient
 		return nil, console.Usage(cmd, `--%s: give what "holdfast backup key" has printed`, flag)
 	}
 	return recipient, nil
-}
-
-type backupConfig struct {
-	Client   *client.Client
-	Location backup.Location
-	Options  backup.Options
-	Every    time.Duration
-	Log      *slog.Logger
-}
-
-func (c backupConfig) run(ctx context.Context) {
-	for pause := time.Duration(0); timing.Sleep(ctx, pause); {
-		pause = c.Every
-		if _, err := backup.Create(ctx, c.Client, c.Location, c.Options); err != nil && ctx.Err() == nil {
-			pause = time.Minute
-			c.Log.Error("the backup failed; trying again in a minute", "error", err)
-		}
-	}
 }

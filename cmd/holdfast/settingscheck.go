@@ -162,5 +162,5 @@ func (s *server) checkBackups(ctx context.Context) (string, error) {
 	if errors.Is(err, holdfast.NotFound) {
 		err = nil
 	}
-	return fmt.Sprintf("%d in %s", len(all), s.backups.describe(s.dir)), err
+	return fmt.Sprintf("%d in %s", len(all.Backups), s.backups.describe(s.dir)), err
 }

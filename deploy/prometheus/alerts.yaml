@@ -152,6 +152,20 @@ groups:
         annotations:
           summary: "Shard {{ $labels.shard }} was restored and waits for a reconciliation"
           runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/operating/runbook.md#holdfastsalessuspended
+      - alert: HoldfastBackupOld
+        expr: min by (job) (holdfast_backup_age_seconds) > 3 * 3600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "No backup was made in the last three hours"
+          runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/operating/runbook.md#holdfastbackupold
+      - alert: HoldfastBackupBehind
+        expr: min by (job) (holdfast_backup_lag_seconds) > 60
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The log is not being copied to the backup; a restore would lose more than a minute"
+          runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/operating/runbook.md#holdfastbackupbehind
       - alert: HoldfastCertificateExpires
         expr: |-
           holdfast_certificate_expires_seconds - time() < 7 * 86400

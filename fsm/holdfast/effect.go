@@ -27,6 +27,9 @@ type Effect struct {
 	StartedAt     time.Time    // when the attempt started, by the shard's wall clock
 	RestoreEpoch  RestoreEpoch // the shard's restore epoch when the attempt started
 	RefundedMinor int64        // total of the payment's other refunds
+	// Purchase is set in a leased capture. It is stored with the payment, so that the order can be made again if a restore
+	// loses it: see client.UnmatchedPayment.
+	Purchase []byte `cbor:",omitempty"`
 
 	NotBefore   Clock     // earliest time of the next try, on the hold clock
 	Deadline    time.Time // by the shard's wall clock; zero if none

@@ -64,6 +64,9 @@ const (
 	// AttemptsMax is the maximum number of payment attempts for one hold. There is a limit because each attempt may
 	// reserve money on the buyer's card, and that money must later be released.
 	AttemptsMax = 16
+	// PurchaseBytesMax limits the record of an order that is stored with its payment. In Base64 it fills the 500
+	// characters that Stripe allows for a value of metadata.
+	PurchaseBytesMax = 375
 
 	// NameBytesMax is the maximum length of the names of events, sections, tiers, allocations and rows.
 	NameBytesMax = 64

@@ -16,6 +16,9 @@ func (id EffectID) String() string { return "eff_" + strconv.FormatUint(uint64(i
 // earlier ones.
 type RestoreEpoch uint32
 
+// SuspendedAdvice is what statuses say while sales are suspended after a restore.
+const SuspendedAdvice = `nothing is sold since a restore from a backup, until an operator runs "holdfast payments resume"`
+
 // PromoCode is a hash of a promotion code. The zero value means no code.
 type PromoCode [16]byte
 

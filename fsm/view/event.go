@@ -14,8 +14,11 @@ import (
 type Event struct {
 	holdfast.EventRef
 	Sale      holdfast.SaleState
-	Over      bool   // the event has ended (see eventspec.Spec.EndMs), and so its sale is closed
-	Offloaded bool   `cbor:",omitzero"` // the event has left the nodes' memory; if it changes, so does Revision
+	Over      bool // the event has ended (see eventspec.Spec.EndMs), and so its sale is closed
+	Offloaded bool `cbor:",omitzero"` // the event has left the nodes' memory; if it changes, so does Revision
+	// Suspended is true after a restore from a backup, until an operator resumes sales. Nothing can be held meanwhile,
+	// whatever Sale says. A watch does not report when it changes.
+	Suspended bool   `cbor:",omitzero"`
 	Version   uint32 // version of Spec; ApplyEvent increments it on each change
 	Revision  holdfast.Revision
 	Spec      eventspec.Spec

@@ -2,6 +2,7 @@ package archive
 
 import (
 	"errors"
+	"fmt"
 	"io"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -12,7 +13,36 @@ import (
 // It returns the ranges of entries that are missing because the node received a snapshot instead. If the node is
 // running, its newest entries may not be on disk yet; a later call will see them.
 func Read(path string, after uint64, visit func(Record) error) (gaps []Gap, err error) {
-	dir := disk.OSDir(path)
+	return readDir(disk.OSDir(path), after, func(r Record, _ uint64) error { return visit(r) })
+}
+
+// ReadAfter calls visit for exactly the entries after the given index, up to the last one appended before the call or
+// further. If some are missing, the error is of kind holdfast.NotFound, and what was visited must be discarded.
+func (a *Archive) ReadAfter(after uint64, visit func(Record) error) error {
+	last := a.Last()
+	if err := a.Sync(); err != nil {
+		return err
+	}
+	missing := &holdfast.Error{Kind: holdfast.NotFound, Shard: a.files.shard,
+		Message: fmt.Sprintf("this member does not have all entries after %d", after)}
+	_, err := readDir(a.files.dir, after, func(r Record, before uint64) error {
+		switch {
+		case r.Index <= after:
+			return nil
+		case before > after:
+			return missing
+		}
+		after = r.Index
+		return visit(r)
+	})
+	if err == nil && after < last {
+		return missing
+	}
+	return err
+}
+
+// readDir implements Read. It also tells visit the index of the entry or checkpoint that precedes each record.
+func readDir(dir disk.Dir, after uint64, visit func(r Record, before uint64) error) (gaps []Gap, err error) {
 	files, err := listArchive(dir)
 	if err != nil {
 		return nil, err
@@ -42,7 +72,7 @@ func Read(path string, after uint64, visit func(Record) error) (gaps []Gap, err 
 
 // visitSegment calls visit for each record in one file of the archive, and returns the reader that it used. The reader
 // is nil if the file's header is incomplete.
-func visitSegment(dir disk.Dir, before uint64, visit func(Record) error) (*segmentReader, error) {
+func visitSegment(dir disk.Dir, before uint64, visit func(Record, uint64) error) (*segmentReader, error) {
 	f, err := dir.Open(segmentName(before))
 	if err != nil {
 		return nil, err
@@ -60,8 +90,9 @@ func visitSegment(dir disk.Dir, before uint64, visit func(Record) error) (*segme
 		if err != nil {
 			return r, err
 		}
-		if err := visit(rec); err != nil {
+		if err := visit(rec, before); err != nil {
 			return r, err
 		}
+		before = rec.Index
 	}
 }

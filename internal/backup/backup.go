@@ -10,7 +10,9 @@
 //
 //	backups/TIME/manifest.json   written last: without it the backup is not complete
 //	backups/TIME/shard-N.age     a shard's archive, as a tar file; shard 0 is the event directory
+//	backups/TIME/log/N-TIME.age  the entries of all shards after the backup, copied every few seconds: see Run
 //	personal/TIME.age            encryption keys of personal data
+//	personal/TIME/N-TIME.age     the keys that were added after the backup
 //	erased                       ids of the holds whose keys were destroyed, 16 bytes each
 package backup
 
@@ -23,7 +25,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"path"
 	"strings"
 	"time"
 
@@ -38,6 +39,13 @@ type Manifest struct {
 	Since   time.Time `json:"since"` // earliest time to which this backup can be restored
 	Time    time.Time `json:"time"`  // the backup contains everything that was acknowledged before this time
 	Files   []File    `json:"files"` // one per shard, in shard order
+
+	RestoreEpoch holdfast.RestoreEpoch `json:"restore_epoch,omitempty"` // the cluster's; it changes with each restore
+	Continuous   bool                  `json:"continuous,omitempty"`    // Run made the backup, and copies the log after it
+	// Until is the latest time to which the backup and the log after it can be restored. List fills it in.
+	Until time.Time `json:"until,omitzero"`
+
+	log []string // the files with the log after the backup, in order
 }
 
 // File describes the backup file of one shard.
@@ -53,6 +61,7 @@ const (
 	nameTimeLayout = "20060102T150405Z"
 	backupsDir     = "backups/"
 	personKeysDir  = "personal/"
+	logDir         = "log/"
 	ageSuffix      = ".age"
 	erasedListName = "erased"
 	// manifestBytesMax limits the size of a manifest. A manifest for 64 shards needs less than a tenth of this.
@@ -81,56 +90,100 @@ func (m Manifest) hasAllShards() bool {
 	return len(m.Files) > 1
 }
 
-// List returns the complete backups, oldest first.
-func List(ctx context.Context, from Location) (all []Manifest, err error) {
+// Listing is what a location contains.
+type Listing struct {
+	Backups []Manifest // the complete backups, oldest first
+	// Unreadable says, by the name of a backup, why its manifest cannot be used. Such a backup is never deleted.
+	Unreadable map[string]error
+}
+
+// List returns the backups in a location.
+func List(ctx context.Context, from Location) (Listing, error) {
 	names, err := from.List(ctx, backupsDir)
 	if err != nil {
-		return nil, unavailable(err)
+		return Listing{}, unavailable(err)
 	}
+	all, logs := Listing{Unreadable: map[string]error{}}, map[string][]string{}
 	for _, name := range names {
-		if path.Base(name) != "manifest.json" {
+		backup, file, _ := strings.Cut(strings.TrimPrefix(name, backupsDir), "/")
+		if _, ok := copyTime(name); ok && strings.HasPrefix(file, logDir) {
+			logs[backup] = append(logs[backup], name)
+		}
+		if name != manifestPath(backup) {
 			continue
 		}
-		content, err := from.Get(ctx, name, 0)
+		content, err := readAll(ctx, from, name, manifestBytesMax)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue // another program has just deleted the backup
+		} else if err != nil {
+			return Listing{}, unavailable(err)
+		}
+		m, err := parseManifest(backup, content)
 		if err != nil {
-			return nil, unavailable(err)
+			all.Unreadable[backup] = err
+			continue
 		}
-		m := Manifest{}
-		err = json.NewDecoder(io.LimitReader(content, manifestBytesMax)).Decode(&m)
-		content.Close()
-		if err == nil && m.Format != manifestFormat {
-			return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "backup", Field: "location", Message: fmt.Sprintf(
-				"%s has format %d, but this build reads only format %d: use the build that wrote it, or another location",
-				name,
-				m.Format,
-				manifestFormat,
-			)}
+		m.Until, m.log = m.Time, logs[backup] // "log/" sorts before "manifest.json"
+		if len(m.log) > 0 {
+			m.Until, _ = copyTime(m.log[len(m.log)-1])
 		}
-		if err != nil || m.Name != path.Base(path.Dir(name)) || !m.hasAllShards() {
-			return nil, &holdfast.Error{
-				Kind:    holdfast.Invalid,
-				Op:      "backup",
-				Field:   "location",
-				Err:     err,
-				Message: name + " cannot be read by this version",
-			}
-		}
-		all = append(all, m)
+		all.Backups = append(all.Backups, m)
 	}
 	return all, nil
 }
 
-// Find returns the backup with the given name. If name is empty, it returns the first backup that covers the time `at`,
-// or the latest backup if `at` is zero.
-func Find(ctx context.Context, from Location, name string, at time.Time) (Manifest, error) {
-	all, err := List(ctx, from)
+func readAll(ctx context.Context, from Location, name string, bytesMax int64) ([]byte, error) {
+	content, err := from.Get(ctx, name, 0)
 	if err != nil {
+		return nil, err
+	}
+	defer content.Close()
+	return io.ReadAll(io.LimitReader(content, bytesMax))
+}
+
+func parseManifest(name string, content []byte) (m Manifest, err error) {
+	err = json.Unmarshal(content, &m)
+	switch {
+	case err == nil && m.Format != manifestFormat && m.Format != 0:
+		return m, invalid(
+			"location",
+			"%s has format %d, but this build reads only format %d: use the build that wrote it",
+			manifestPath(name),
+			m.Format,
+			manifestFormat,
+		)
+	case err != nil || m.Name != name || !m.hasAllShards():
+		return m, invalid(
+			"location",
+			"%s is damaged, so this backup cannot be restored: copy it again, or delete its folder",
+			manifestPath(name),
+		)
+	}
+	return m, nil
+}
+
+// Find returns the backup with the given name. If name is empty, it returns the newest backup that covers the time `at`
+// or, if `at` is zero, the one that reaches furthest.
+func (l Listing) Find(name string, at time.Time) (Manifest, error) {
+	if err := l.Unreadable[name]; err != nil {
 		return Manifest{}, err
 	}
-	for i, m := range all {
-		if m.Name == name || name == "" && (at.IsZero() && i == len(all)-1 || !at.IsZero() && !m.Time.Before(at)) {
-			return m, nil
+	var found *Manifest
+	for i := range l.Backups {
+		switch m := &l.Backups[i]; {
+		case name != "" && m.Name != name:
+		case name != "" && at.After(m.Until):
+			return Manifest{}, invalid("at", "the backup %s ends at %s", name, m.Until.Format(time.RFC3339Nano))
+		case name != "", at.IsZero() && (found == nil || !m.Until.Before(found.Until)), !at.IsZero() && m.covers(at):
+			found = m
 		}
+	}
+	if found != nil {
+		return *found, nil
+	}
+	// The oldest backup may begin long before its Since: a replay finds out.
+	if name == "" && !at.IsZero() && len(l.Backups) > 0 && at.Before(l.Backups[0].Since) {
+		return l.Backups[0], nil
 	}
 	return Manifest{}, &holdfast.Error{
 		Kind:    holdfast.NotFound,
@@ -139,33 +192,14 @@ func Find(ctx context.Context, from Location, name string, at time.Time) (Manife
 	}
 }
 
+func (m Manifest) covers(at time.Time) bool { return !at.Before(m.Since) && !at.After(m.Until) }
+
 func unavailable(err error) error {
 	return &holdfast.Error{
 		Kind:    holdfast.Unavailable,
 		Op:      "backup",
 		Message: "the location of the backups cannot be used",
 		Err:     err,
-	}
-}
-
-// readErased returns the ids of the holds whose personal data has been erased, from the list stored with the backups.
-func readErased(ctx context.Context, from Location) (holds []holdfast.HoldID, err error) {
-	content, err := from.Get(ctx, erasedListName, 0)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, unavailable(err)
-	}
-	defer content.Close()
-	for {
-		var hold holdfast.HoldID
-		if _, err := io.ReadFull(content, hold[:]); errors.Is(err, io.EOF) {
-			return holds, nil
-		} else if err != nil {
-			return nil, unavailable(err)
-		}
-		holds = append(holds, hold)
 	}
 }
 
@@ -181,7 +215,7 @@ func checksum(ctx context.Context, from Location, name string) (bytes int64, sum
 	return bytes, hex.EncodeToString(h.Sum(nil)), err
 }
 
-// timeOf parses the timestamp in the name of a backup or key file.
+// timeOf parses the name of a backup, which may have the suffix of its key file.
 func timeOf(name string) (time.Time, error) {
-	return time.Parse(nameTimeLayout, strings.TrimSuffix(path.Base(name), ageSuffix))
+	return time.Parse(nameTimeLayout, strings.TrimSuffix(name, ageSuffix))
 }

@@ -40,6 +40,7 @@ func TestMain(m *testing.M) {
 // server is a node and a client connected to it. Without Peers in its Config, the node is a one-node cluster.
 type server struct {
 	*client.Client
+	node *node.Node
 	stop func()
 }
 
@@ -62,7 +63,7 @@ func start(t testing.TB, cfg node.Config) server {
 	go s.Serve()
 	c, err := client.New([]string{cfg.ClientAddress})
 	must(t, err)
-	return server{c, func() {
+	return server{c, n, func() {
 		if err := errors.Join(c.Close(), s.Close(), n.Close()); err != nil {
 			t.Error(err)
 		}
@@ -190,8 +191,11 @@ func TestClusterIsRestoredFromS3(t *testing.T) {
 	if _, err := plumbing.Of(s.Client).ErasePersons(t.Context(), []holdfast.HoldID{erased}); err != nil {
 		t.Fatal(err)
 	}
-	must(t, backup.UpdateErased(t.Context(), s.Client, to))
-	s.sell(t, 3, 9) // this sale is lost, because no backup follows
+	// A later backup records the erasure, which holds for the earlier ones too.
+	time.Sleep(time.Until(m.Time.Add(1100 * time.Millisecond)))
+	s.sell(t, 3, 9)
+	_, err = backup.Create(t.Context(), s.Client, to, options)
+	must(t, err)
 	s.stop()
 
 	server.broken = breakDownloads()
@@ -200,12 +204,10 @@ func TestClusterIsRestoredFromS3(t *testing.T) {
 	}
 	for at, want := range map[time.Time][]holdfast.SeatIndex{{}: {3, 7}, between: {3}} {
 		cfg := nodeConfig(t, filepath.Join(dir, "new"+at.Format("150405")))
-		found, err := backup.Find(t.Context(), to, "", at)
-		must(t, err)
-		if found.Name != m.Name {
-			t.Errorf("%s is in %s", at, found.Name)
+		if found, err := list(t, to).Find("", between); err != nil || found.Name != m.Name {
+			t.Errorf("%s is in %s: %v", between, found.Name, err)
 		}
-		must(t, backup.Restore(t.Context(), to, found, at, key, personal, cfg))
+		must(t, restore(t, to, m, backup.RestoreOptions{At: at, Key: key, PersonalKey: personal}, cfg))
 		checkRestored(t, start(t, cfg), want, kept, erased)
 	}
 }
@@ -238,7 +240,7 @@ func TestAddedShardIsRestored(t *testing.T) {
 	s.stop()
 	for _, at := range []time.Time{{}, before} {
 		cfg := nodeConfig(t, filepath.Join(dir, "new"+at.Format("150405")))
-		must(t, backup.Restore(t.Context(), to, m, at, key, nil, cfg))
+		must(t, restore(t, to, m, backup.RestoreOptions{At: at, Key: key}, cfg))
 		restored := start(t, cfg)
 		if at.IsZero() {
 			if got := restored.sold(t); !slices.Equal(got, []holdfast.SeatIndex{3}) {
@@ -281,12 +283,12 @@ func TestMovedEventIsRestored(t *testing.T) {
 	_, err = backup.Verify(ctx, to, m, key)
 	must(t, err)
 
-	err = backup.Restore(ctx, to, m, before, key, nil, nodeConfig(t, filepath.Join(dir, "early")))
+	err = restore(t, to, m, backup.RestoreOptions{At: before, Key: key}, nodeConfig(t, filepath.Join(dir, "early")))
 	if quick && !errors.Is(err, holdfast.Invalid) {
 		t.Errorf("restore to the moment of the move: %v", err)
 	}
 	cfg := nodeConfig(t, filepath.Join(dir, "new"))
-	must(t, backup.Restore(ctx, to, m, time.Time{}, key, nil, cfg))
+	must(t, restore(t, to, m, backup.RestoreOptions{Key: key}, cfg))
 	s = start(t, cfg)
 	defer s.stop()
 	payments, err := s.Payments(ctx, event)
@@ -383,20 +385,25 @@ func TestOldBackupsAreDeleted(t *testing.T) {
 		t,
 		errors.Join(os.WriteFile(partial, nil, 0o600), os.Chtimes(partial, time.Time{}, time.Now().AddDate(0, 0, -2))),
 	)
+	var deleted []string
 	for range 3 {
 		if _, err := backup.Create(
 			t.Context(),
 			s.Client,
 			to,
-			backup.Options{Recipient: key.Recipient(), PersonalRecipient: key.Recipient(), KeepCount: 2},
+			backup.Options{Recipient: key.Recipient(), PersonalRecipient: key.Recipient(), KeepCount: 2,
+				OnDelete: func(what string) { deleted = append(deleted, what) }},
 		); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(1100 * time.Millisecond) // backups are named after the current second, and the names must differ
 	}
-	all, err := backup.List(t.Context(), to)
-	if err != nil || len(all) != 2 || !all[0].Time.Equal(all[1].Since) {
-		t.Errorf("%+v, %v", all, err)
+	all := list(t, to).Backups
+	if len(all) != 2 || !all[0].Time.Equal(all[1].Since) {
+		t.Errorf("%+v", all)
+	}
+	if len(deleted) != 3 || !slices.Contains(deleted, "the incomplete backup 20200101T000000Z") {
+		t.Errorf("named before their deletion: %q", deleted)
 	}
 	files, err := to.List(t.Context(), "")
 	if err != nil || len(files) != 2*3+3 {
@@ -405,6 +412,18 @@ func TestOldBackupsAreDeleted(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(dir, "backups", "backups", "20200101T000000Z")); err == nil {
 		t.Error("the folder of a deleted backup is left")
 	}
+}
+
+func list(t testing.TB, from backup.Location) backup.Listing {
+	t.Helper()
+	all, err := backup.List(t.Context(), from)
+	must(t, err)
+	return all
+}
+
+func restore(t testing.TB, from backup.Location, m backup.Manifest, opts backup.RestoreOptions, cfg node.Config) error {
+	_, err := backup.Restore(t.Context(), from, m, opts, cfg)
+	return err
 }
 
 func must(t testing.TB, err error) {

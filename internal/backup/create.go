@@ -5,14 +5,12 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
-	"encoding/binary"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 	"time"
 
 	"filippo.io/age"
@@ -20,6 +18,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/timing"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
@@ -35,6 +34,10 @@ type Options struct {
 	// because it is down or the archive is damaged. Create then tries the next member. It may be called from another
 	// goroutine.
 	OnMemberSkipped func(member string, err error)
+	// OnUnreadable is optional. It is called for each backup in the location whose manifest cannot be used.
+	OnUnreadable func(err error)
+	// OnDelete is optional. It is called before something old is deleted, with a description such as "backup NAME".
+	OnDelete func(what string)
 }
 
 // PersonalRetentionDefault is how long, by default, backups keep the keys that decrypt buyers' personal data.
@@ -43,62 +46,118 @@ const PersonalRetentionDefault = 7 * 24 * time.Hour
 // Create backs up a running cluster. The backup includes every change that was acknowledged before the call. It counts
 // as complete only after each file has been read back and its checksum verified. Members check their archives while
 // they send them, so a damaged one is never copied. Finally, Create deletes old backups according to the options.
-func Create(ctx context.Context, c *client.Client, to Location, opts Options) (m Manifest, err error) {
-	existing, err := List(ctx, to)
+func Create(ctx context.Context, c *client.Client, to Location, opts Options) (Manifest, error) {
+	m, _, err := create(ctx, c, to, opts, false)
 	if err != nil {
 		return m, err
+	}
+	return m, deleteOld(ctx, to, m.Time, opts)
+}
+
+// create makes a backup and deletes nothing. It also returns up to where the backup has the keys and erasures.
+func create(
+	ctx context.Context,
+	c *client.Client,
+	to Location,
+	opts Options,
+	continuous bool,
+) (m Manifest, keys admin.PersonKeys, err error) {
+	if opts.Recipient == nil || opts.KeepCount < 0 || opts.PersonalRetention < 0 {
+		return m, keys, invalid("options", "a backup needs a recipient, and what it keeps cannot be negative")
+	}
+	listing, err := List(ctx, to)
+	if err != nil {
+		return m, keys, err
+	}
+	for _, err := range listing.Unreadable {
+		if opts.OnUnreadable != nil {
+			opts.OnUnreadable(err)
+		}
 	}
 	routes, err := admin.Of(c).Routes(ctx)
 	if err != nil {
-		return m, err
+		return m, keys, err
 	}
 	now := time.Now().UTC().Truncate(time.Millisecond)
 	m = Manifest{
-		Format:  manifestFormat,
-		Name:    now.Format(nameTimeLayout),
-		Cluster: routes.GetCluster(),
-		Since:   now,
-		Time:    now,
+		Format:       manifestFormat,
+		Name:         now.Format(nameTimeLayout),
+		Cluster:      routes.GetCluster(),
+		Since:        now,
+		Time:         now,
+		RestoreEpoch: holdfast.RestoreEpoch(routes.GetRestoreEpoch()),
+		Continuous:   continuous,
 	}
-	since := map[holdfast.ShardID]uint64{}
-	if len(existing) > 0 {
-		last := existing[len(existing)-1]
-		if last.Cluster != m.Cluster {
-			return m, invalid(
-				"location",
-				"it has backups of the cluster %s, but this is %s; nothing was changed",
-				last.Cluster,
-				m.Cluster,
-			)
-		}
-		if last.Name == m.Name {
-			return m, invalid("location", "it has a backup of this second")
-		}
-		for _, f := range last.Files {
-			since[f.Shard] = f.Index
-		}
-		m.Since = last.Time
+	since, err := m.follow(listing)
+	if err != nil {
+		return m, keys, err
 	}
-	if err := UpdateErased(ctx, c, to); err != nil {
-		return m, err
+	m.Files, err = copyShards(ctx, c, to, m.Name, routes, since, opts)
+	for try := 1; try < copyTriesMax && errors.Is(err, errEventMoved) && timing.Sleep(ctx, time.Second); try++ {
+		m.Files, err = copyShards(ctx, c, to, m.Name, routes, since, opts)
 	}
-	if m.Files, err = copyShards(ctx, c, to, m.Name, routes, since, opts); err != nil {
-		return m, err
+	if err != nil {
+		return m, keys, err
+	}
+	if keys, err = admin.Of(c).ExportPersonKeys(ctx, opts.PersonalRecipient != nil); err != nil {
+		return m, keys, err
+	}
+	if err := addErased(ctx, to, keys.Erased); err != nil {
+		return m, keys, err
 	}
 	if opts.PersonalRecipient != nil {
-		if err := copyKeys(ctx, c, to, m.Name, opts.PersonalRecipient); err != nil {
-			return m, err
+		write := func(w io.Writer) error { return writeKeys(w, keys) }
+		if _, _, err := storeEncrypted(ctx, to, keysPath(m.Name), opts.PersonalRecipient, write); err != nil {
+			return m, keys, err
 		}
 	}
 	manifest, err := json.MarshalIndent(m, "", "  ")
 	if err != nil {
-		return m, err
+		return m, keys, err
 	}
 	if err := to.Put(ctx, manifestPath(m.Name), bytes.NewReader(manifest)); err != nil {
-		return m, unavailable(err)
+		return m, keys, unavailable(err)
 	}
-	return m, deleteOld(ctx, to, now, opts)
+	m.Until = m.Time
+	admin.Of(c).NoteBackup(ctx, routes.GetMembers(), m.Time, m.Time)
+	return m, keys.Position(), nil
 }
+
+// follow makes m the successor of the newest backup in its location, and returns where that one ends in each shard's
+// log.
+func (m *Manifest) follow(existing Listing) (since map[holdfast.ShardID]uint64, err error) {
+	if len(existing.Backups) == 0 {
+		return nil, nil
+	}
+	last := existing.Backups[len(existing.Backups)-1]
+	switch {
+	case last.Cluster != m.Cluster:
+		return nil, invalid("location", "it has backups of the cluster %s, but this is %s; nothing was changed",
+			last.Cluster, m.Cluster)
+	case last.Name == m.Name:
+		return nil, invalid("location", "it has a backup of this second")
+	case last.Name > m.Name:
+		// The new backup would count as the oldest, and be the first that is deleted.
+		return nil, invalid(
+			"location",
+			"it has the backup %s, which is later than this machine's clock; nothing was changed",
+			last.Name,
+		)
+	case last.RestoreEpoch != m.RestoreEpoch:
+		return nil, nil // the restored cluster has other entries at the same indexes
+	}
+	since, m.Since = map[holdfast.ShardID]uint64{}, last.Time
+	for _, f := range last.Files {
+		since[f.Shard] = f.Index
+	}
+	return since, nil
+}
+
+// copyTriesMax is how often the shards are copied if events keep moving meanwhile.
+const copyTriesMax = 5
+
+var errEventMoved = &holdfast.Error{Kind: holdfast.Unavailable, Op: "backup",
+	Message: "events kept moving to other shards while the shards were copied; no backup was made: try again"}
 
 // copyShards copies the archive of every shard to the backup location. The since map gives, for each shard, the log
 // index at which the previous backup ended.
@@ -132,8 +191,7 @@ func copyShards(ctx context.Context, c *client.Client, to Location, name string,
 	slices.SortFunc(files, func(a, b File) int { return cmp.Compare(a.Shard, b.Shard) })
 	after, err := moveProgress(ctx, c, len(shards))
 	if err == nil && after != before {
-		err = &holdfast.Error{Kind: holdfast.Unavailable, Op: "backup",
-			Message: "an event moved to another shard while the shards were copied; no backup was made: try again"}
+		err = errEventMoved
 	}
 	return files, err
 }
@@ -217,89 +275,4 @@ func storeEncrypted(
 		}
 	}
 	return size, sum, nil
-}
-
-// copyKeys backs up the encryption keys for personal data, encrypted to the recipient r.
-func copyKeys(ctx context.Context, c *client.Client, to Location, name string, r age.Recipient) error {
-	all, err := admin.Of(c).ExportPersonKeys(ctx, true)
-	if err != nil {
-		return err
-	}
-	_, _, err = storeEncrypted(
-		ctx,
-		to,
-		personKeysDir+name+ageSuffix,
-		r,
-		func(w io.Writer) error { return binary.Write(w, binary.LittleEndian, all.Keys) },
-	)
-	return err
-}
-
-// UpdateErased records in the backup location which holds have had their personal data erased, so that a restore does
-// not bring that data back. Call it often: a restore does not know about erasures made after the last call.
-func UpdateErased(ctx context.Context, c *client.Client, to Location) error {
-	recorded, err := readErased(ctx, to)
-	if err != nil {
-		return err
-	}
-	all, err := admin.Of(c).ExportPersonKeys(ctx, false)
-	if err != nil {
-		return err
-	}
-	listed := make(map[holdfast.HoldID]bool, len(recorded))
-	for _, hold := range recorded {
-		listed[hold] = true
-	}
-	added := slices.DeleteFunc(all.Erased, func(hold holdfast.HoldID) bool { return listed[hold] })
-	if len(added) == 0 {
-		return nil
-	}
-	var list bytes.Buffer
-	for _, hold := range append(recorded, added...) {
-		list.Write(hold[:])
-	}
-	if err := to.Put(ctx, erasedListName, &list); err != nil {
-		return unavailable(err)
-	}
-	return nil
-}
-
-// abandonedAfter is the age from which a backup without a manifest is deleted. A younger one may still be running.
-const abandonedAfter = 24 * time.Hour
-
-// deleteOld deletes abandoned backups. It also deletes backups and saved encryption keys that opts no longer retains.
-func deleteOld(ctx context.Context, to Location, now time.Time, opts Options) error {
-	complete, err := List(ctx, to)
-	if err != nil {
-		return err
-	}
-	if f, ok := to.(folder); ok {
-		if err := f.deletePartialFiles(ctx, now.Add(-abandonedAfter)); err != nil {
-			return unavailable(err)
-		}
-	}
-	files, err := to.List(ctx, "")
-	if err != nil {
-		return unavailable(err)
-	}
-	for _, name := range files {
-		old := false
-		if rest, ok := strings.CutPrefix(name, backupsDir); ok {
-			backup, _, _ := strings.Cut(rest, "/")
-			if i := slices.IndexFunc(complete, func(m Manifest) bool { return m.Name == backup }); i >= 0 {
-				old = opts.KeepCount > 0 && i < len(complete)-opts.KeepCount
-			} else if began, err := timeOf(backup); err == nil {
-				old = now.Sub(began) > abandonedAfter
-			}
-		} else if strings.HasPrefix(name, personKeysDir) {
-			made, err := timeOf(name)
-			old = err == nil && now.Sub(made) > cmp.Or(opts.PersonalRetention, PersonalRetentionDefault)
-		}
-		if old {
-			if err := to.Delete(ctx, name); err != nil {
-				return unavailable(err)
-			}
-		}
-	}
-	return nil
 }

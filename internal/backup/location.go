@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"net/url"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -36,7 +37,8 @@ type Location interface {
 //
 //	s3://BUCKET/PREFIX?endpoint=HOST:PORT&region=REGION
 //
-// The endpoint defaults to Amazon S3. Tests can add insecure=true to connect without TLS. Credentials come from
+// The defaults are the environment variables AWS_ENDPOINT_URL and AWS_REGION, or else Amazon S3. With insecure=true, or
+// an AWS_ENDPOINT_URL that begins with http://, the connection has no TLS. Credentials come from
 // AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, the shared AWS credentials file, or the machine's IAM role.
 func Open(address string) (Location, error) {
 	rest, isS3 := strings.CutPrefix(address, "s3://")
@@ -54,6 +56,14 @@ func Open(address string) (Location, error) {
 		&credentials.EnvAWS{}, &credentials.FileAWSCredentials{}, &credentials.IAM{},
 	})}
 	endpoint := "s3.amazonaws.com"
+	options.Region = os.Getenv("AWS_REGION")
+	if text := os.Getenv("AWS_ENDPOINT_URL"); text != "" && !u.Query().Has("endpoint") {
+		server, err := url.Parse(text)
+		if err != nil || server.Host == "" || server.User != nil {
+			return nil, invalid("location", "AWS_ENDPOINT_URL must have the form https://HOST:PORT")
+		}
+		endpoint, options.Secure = server.Host, server.Scheme != "http"
+	}
 	for key, values := range u.Query() {
 		switch key {
 		case "endpoint":
@@ -142,8 +152,10 @@ func (f folder) Delete(_ context.Context, name string) error {
 	if err := os.Remove(f.path(name)); err != nil {
 		return err
 	}
-	// Also remove the parent folder if it is now empty. If it is not empty, Remove fails, which is harmless.
-	_ = os.Remove(filepath.Dir(f.path(name)))
+	// Also remove the parent folders that are now empty. If one is not empty, Remove fails, which is harmless.
+	for dir := path.Dir(name); dir != "." && os.Remove(f.path(dir)) == nil; {
+		dir = path.Dir(dir)
+	}
 	return nil
 }
 
@@ -161,12 +173,16 @@ const partBytes = 16 << 20
 func (b *bucket) key(name string) string { return strings.TrimPrefix(b.prefix+"/"+name, "/") }
 
 func (b *bucket) Put(ctx context.Context, name string, content io.Reader) error {
+	size := int64(-1)
+	if sized, ok := content.(interface{ Len() int }); ok {
+		size = int64(sized.Len()) // a small file of known size takes one request instead of three
+	}
 	_, err := b.Client.PutObject(
 		ctx,
 		b.name,
 		b.key(name),
 		content,
-		-1,
+		size,
 		minio.PutObjectOptions{PartSize: partBytes, ContentType: "application/octet-stream"},
 	)
 	return err
@@ -194,9 +210,12 @@ func (b *bucket) List(ctx context.Context, prefix string) (names []string, err e
 			return nil, object.Err
 		}
 		name := strings.TrimPrefix(strings.TrimPrefix(object.Key, b.prefix), "/")
-		if !strings.HasSuffix(name, "/") {
+		if !strings.HasSuffix(object.Key, "/") {
 			names = append(names, name)
 			continue
+		}
+		if len(name) <= len(prefix) {
+			continue // an object that marks the listed folder itself, as some tools create
 		}
 		inside, err := b.List(ctx, name)
 		if err != nil {

@@ -2,48 +2,59 @@ package backup
 
 import (
 	"archive/tar"
+	"bytes"
 	"context"
 	"crypto/sha256"
-	"encoding/binary"
 	"encoding/hex"
 	"errors"
 	"fmt"
 	"hash"
 	"io"
+	"math"
 	"os"
 	"path/filepath"
 	"time"
 
 	"filippo.io/age"
+	"github.com/fxamacker/cbor/v2"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/archive"
+	"github.com/holdfast-db/holdfast/internal/disk"
 	"github.com/holdfast-db/holdfast/internal/timing"
 	"github.com/holdfast-db/holdfast/node"
 )
 
 // Verify downloads a backup and checks its files against the checksums in the manifest. If a decryption key is given,
-// it also unpacks each shard into the system's temporary folder, replays its log and checks all invariants.
+// it also unpacks the shards and the log after the backup into the system's temporary folder, replays them and checks
+// all invariants.
 func Verify(ctx context.Context, from Location, m Manifest, key age.Identity) (reports []archive.Report, err error) {
-	for _, f := range m.Files {
-		if key == nil {
+	if key == nil {
+		for _, f := range m.Files {
 			d := newDownload(ctx, from, m, f)
 			_, err := io.Copy(io.Discard, d)
 			if err = errors.Join(err, d.finish()); err != nil {
-				return reports, err
+				return nil, err
 			}
-			continue
 		}
-		err := withExtracted(ctx, from, m, f, key, "", func(dir string) error {
-			report, err := archive.Verify(dir, nil)
-			reports = append(reports, report)
-			return err
-		})
-		if err != nil {
+		return nil, nil
+	}
+	dir, err := os.MkdirTemp("", "holdfast-backup-")
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	var damage error
+	if _, err := unpack(ctx, from, m, key, dir, time.Time{}, func(err error) { damage = err }); err != nil {
+		return nil, err
+	}
+	for _, f := range m.Files {
+		report, err := archive.Verify(shardDir(dir, f.Shard), nil)
+		if reports = append(reports, report); err != nil {
 			return reports, err
 		}
 	}
-	return reports, nil
+	return reports, damage
 }
 
 // directoryReplayMargin is used in a point-in-time restore. The log of the event directory, which lists all events, is
@@ -51,103 +62,155 @@ func Verify(ctx context.Context, from Location, m Manifest, key age.Identity) (r
 // slightly.
 const directoryReplayMargin = 2 * time.Second
 
-// Restore fills a node's empty data folder from a backup. It restores the state at the given time or, if that time is
-// zero, at the end of the backup.
-//
-// The `key` argument decrypts the shards' files. personalKey decrypts the keys with which buyers' personal data is
-// encrypted. If personalKey is nil, names and addresses are unreadable after the restore. Data that was erased stays
-// erased.
+// RestoreOptions configure Restore. Key is required.
+type RestoreOptions struct {
+	At  time.Time    // the moment to go back to; zero means as late as possible
+	Key age.Identity // decrypts the shards' files
+	// PersonalKey decrypts the keys with which buyers' personal data is encrypted. If it is nil, names and addresses are
+	// unreadable after the restore. Data that was erased stays erased.
+	PersonalKey age.Identity
+	// OnDamage is optional. It is called for a copy of log entries or keys that is damaged or missing. The restore goes
+	// on without it, and without the entries after it.
+	OnDamage func(error)
+}
+
+// Restore fills a node's empty data folder from a backup and the log that was copied after it. It returns the moment
+// that it has restored. If it fails, the folder stays empty. It can run on another machine than the node: see
+// node.Restore.
 //
 // The node becomes the cluster's only member; other nodes can then join with empty data folders. Sales are suspended
-// until payments have been reconciled: see node.Restore.
-func Restore(
-	ctx context.Context,
-	from Location,
-	m Manifest,
-	at time.Time,
-	key, personalKey age.Identity,
-	cfg node.Config,
-) error {
-	restored := node.BackupContent{Cluster: m.Cluster}
+// until payments have been reconciled.
+func Restore(ctx context.Context, from Location, m Manifest, opts RestoreOptions, cfg node.Config) (time.Time, error) {
+	if opts.OnDamage == nil {
+		opts.OnDamage = func(error) {}
+	}
+	if err := node.CheckRestore(cfg); err != nil {
+		return time.Time{}, err
+	}
+	content := node.BackupContent{Cluster: m.Cluster}
 	var err error
-	if restored.ErasedHolds, err = readErased(ctx, from); err != nil {
-		return err
+	if content.ErasedHolds, err = readErased(ctx, from); err != nil {
+		return time.Time{}, err
 	}
-	if personalKey != nil {
-		if restored.PersonKeys, err = readKeys(ctx, from, m.Name, personalKey); err != nil {
-			return err
+	if opts.PersonalKey != nil {
+		if content.PersonKeys, err = readKeys(ctx, from, m.Name, opts.PersonalKey, opts.OnDamage); err != nil {
+			return time.Time{}, err
 		}
 	}
-	for _, f := range m.Files {
-		until := at
-		if f.Shard == holdfast.Directory && !at.IsZero() {
-			until = at.Add(directoryReplayMargin)
-		}
-		err := withExtracted(ctx, from, m, f, key, filepath.Dir(filepath.Clean(cfg.Dir)), func(dir string) error {
-			state, err := archive.Replay(dir, until)
-			if len(restored.Shards) > 0 && int(f.Shard) > restored.Shards[0].Shards &&
-				errors.Is(err, holdfast.NotFound) {
-				err = nil // the shard did not exist yet at the restore time, so it starts empty
+	var reached time.Time
+	if content.Shards, reached, err = replay(ctx, from, m, opts, filepath.Join(cfg.Dir, "unpacked")); err != nil {
+		return time.Time{}, err
+	}
+	if err := checkMoves(content.Shards); err != nil {
+		return time.Time{}, err
+	}
+	// Look again, because a node may have been started on the folder during the download.
+	if err := node.CheckRestore(cfg); err != nil {
+		return time.Time{}, err
+	}
+	if err := node.Restore(ctx, cfg, content); err != nil {
+		files, _ := os.ReadDir(cfg.Dir)
+		for _, f := range files {
+			if f.Name() != "lost+found" {
+				err = errors.Join(err, os.RemoveAll(filepath.Join(cfg.Dir, f.Name())))
 			}
-			restored.Shards = append(restored.Shards, state)
-			return err
-		})
-		if err != nil {
-			return err
 		}
+		return time.Time{}, err
 	}
-	if err := checkMoves(restored.Shards); err != nil {
-		return err
-	}
-	return node.Restore(ctx, cfg, restored)
+	return reached, nil
 }
 
-func readKeys(
-	ctx context.Context,
-	from Location,
-	name string,
-	personal age.Identity,
-) (keys []holdfast.PersonKey, err error) {
-	content, err := from.Get(ctx, personKeysDir+name+ageSuffix, 0)
-	if err != nil {
-		return nil, &holdfast.Error{
-			Kind:    holdfast.NotFound,
-			Op:      "backup",
-			Err:     err,
-			Message: "the keys to personal data of this backup do not exist any more; without them no name and address can be read",
-		}
-	}
-	defer content.Close()
-	plain, err := age.Decrypt(content, personal)
-	if err != nil {
-		return nil, invalid("personal-key", "%v", err)
-	}
-	for {
-		var k holdfast.PersonKey
-		if err := binary.Read(plain, binary.LittleEndian, &k); errors.Is(err, io.EOF) {
-			return keys, nil
-		} else if err != nil {
-			return nil, err
-		}
-		keys = append(keys, k)
-	}
-}
-
-// withExtracted unpacks a shard's archive into a temporary folder and calls use with that folder.
-func withExtracted(
+// replay returns the state of each shard, and the moment that the states belong to. It creates dir and deletes it again.
+func replay(
 	ctx context.Context,
 	from Location,
 	m Manifest,
-	f File,
-	key age.Identity,
-	parentDir string,
-	use func(dir string) error,
-) (err error) {
-	dir, err := os.MkdirTemp(parentDir, "holdfast-backup-")
-	if err != nil {
-		return err
+	opts RestoreOptions,
+	dir string,
+) (states []archive.State, reached time.Time, err error) {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return nil, reached, invalid("data-dir", "%v", err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	directoryUntil := opts.At
+	if !opts.At.IsZero() {
+		directoryUntil = opts.At.Add(directoryReplayMargin)
+	}
+	if reached, err = unpack(ctx, from, m, opts.Key, dir, directoryUntil, opts.OnDamage); err != nil {
+		return nil, reached, err
+	}
+	if !opts.At.IsZero() && opts.At.Before(reached) {
+		reached = opts.At
+	}
+	for _, f := range m.Files {
+		until := opts.At
+		if f.Shard == holdfast.Directory {
+			until = directoryUntil
+		}
+		state, err := archive.Replay(shardDir(dir, f.Shard), until)
+		// A shard that did not exist yet at the restore time starts empty.
+		addedLater := len(states) > 0 && int(f.Shard) > states[0].Shards && errors.Is(err, holdfast.NotFound)
+		if err != nil && !addedLater {
+			return nil, reached, err
+		}
+		states = append(states, state)
+	}
+	return states, reached, nil
+}
+
+func shardDir(dir string, shard holdfast.ShardID) string {
+	return filepath.Join(dir, disk.ShardDir(shard))
+}
+
+// unpack writes each shard's archive into its shardDir, and appends the log that was copied after the backup, at least
+// up to the given time unless that is zero. It returns the time up to which the archives are complete.
+func unpack(
+	ctx context.Context,
+	from Location,
+	m Manifest,
+	key age.Identity,
+	dir string,
+	until time.Time,
+	onDamage func(error),
+) (reached time.Time, err error) {
+	var archives []*archive.Archive
+	defer func() {
+		for _, a := range archives {
+			err = errors.Join(err, a.Close())
+		}
+	}()
+	for _, f := range m.Files {
+		if err := unpackShard(ctx, from, m, f, key, shardDir(dir, f.Shard)); err != nil {
+			return reached, err
+		}
+		// A replay takes the number of shards from the first file, which the backup has.
+		a, err := archive.Open(disk.OSDir(shardDir(dir, f.Shard)), f.Shard, 0, archive.Limits{})
+		if err != nil {
+			return reached, err
+		}
+		archives = append(archives, a)
+	}
+	reached = m.Time
+	for _, name := range m.log {
+		if !until.IsZero() && reached.After(until) {
+			break
+		}
+		err := appendCopiedLog(ctx, from, name, key, archives)
+		if errors.Is(err, holdfast.Invalid) {
+			onDamage(fmt.Errorf("the log after %s cannot be restored: %w", reached.Format(time.RFC3339), err))
+			break
+		} else if err != nil {
+			return reached, err
+		}
+		reached, _ = copyTime(name)
+	}
+	return reached, nil
+}
+
+func unpackShard(ctx context.Context, from Location, m Manifest, f File, key age.Identity, dir string) error {
+	if err := os.Mkdir(dir, 0o700); err != nil {
+		return err
+	}
 	d := newDownload(ctx, from, m, f)
 	plain, err := age.Decrypt(d, key)
 	if err != nil {
@@ -156,7 +219,44 @@ func withExtracted(
 	if err := errors.Join(extract(plain, dir), d.finish()); err != nil {
 		return fmt.Errorf("%s: %w", shardPath(m.Name, f.Shard), err)
 	}
-	return use(dir)
+	return nil
+}
+
+// appendCopiedLog appends the entries of one file that Run has written. If the file is damaged, or does not continue the
+// archives, it appends nothing and returns an error of kind holdfast.Invalid.
+func appendCopiedLog(ctx context.Context, from Location, name string, key age.Identity, to []*archive.Archive) error {
+	content, err := readAll(ctx, from, name, math.MaxInt64)
+	for try := 1; err != nil && try < downloadTriesMax && timing.Sleep(ctx, downloadPause<<(try-1)); try++ {
+		content, err = readAll(ctx, from, name, math.MaxInt64)
+	}
+	if err != nil {
+		return unavailable(err)
+	}
+	var copied []copiedShard
+	plain, err := age.Decrypt(bytes.NewReader(content), key)
+	if err == nil {
+		content, err = io.ReadAll(plain)
+	}
+	if err == nil {
+		decoder, _ := cbor.DecOptions{MaxArrayElements: math.MaxInt32}.DecMode()
+		err = decoder.Unmarshal(content, &copied)
+	}
+	if err != nil {
+		return invalid("location", "%s is damaged: %v", name, err)
+	}
+	for _, c := range copied {
+		if int(c.Shard) >= len(to) || c.After > to[c.Shard].Last() {
+			return invalid("location", "a file before %s is missing", name)
+		}
+	}
+	for _, c := range copied {
+		for _, e := range c.Entries {
+			if err := to[c.Shard].Append(e.Index, e.Term, e.Data); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 func extract(from io.Reader, dir string) error {

@@ -52,9 +52,8 @@ func (c *MarkRefunded) Validate() error {
 }
 
 // SetRestoreEpoch tells a shard that it was restored from a backup, so its payment records may be out of date. The
-// shard sets all pending effects, such as captures, aside for an operator (dead-letters them), and suspends holds and
-// payments. Holds and payments resume when the command is sent again with the same RestoreEpoch and with Reconciled
-// set.
+// shard suspends holds, new payments and effects. They resume when the command is sent again with the same RestoreEpoch
+// and with Reconciled set.
 type SetRestoreEpoch struct {
 	Header       `cbor:"-"`
 	RestoreEpoch holdfast.RestoreEpoch `cbor:"1,keyasint,omitzero"`

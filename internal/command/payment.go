@@ -59,9 +59,13 @@ type ReportUnmatchedPayment struct {
 	Mode     holdfast.PaymentMode `cbor:"5,keyasint,omitzero"`
 	Account  string               `cbor:"6,keyasint,omitzero"`
 	Payment  string               `cbor:"7,keyasint,omitzero"`
+	Purchase []byte               `cbor:"8,keyasint,omitempty"` // holdfast.Effect.Purchase of the payment's capture
 }
 
 func (c *ReportUnmatchedPayment) Validate() error {
+	if len(c.Purchase) > holdfast.PurchaseBytesMax {
+		return malformed("purchase", "it is longer than %d bytes", holdfast.PurchaseBytesMax)
+	}
 	if c.Amount.AmountMinor == 0 {
 		return malformed("amount", "an unmatched payment needs an amount")
 	}

@@ -204,3 +204,12 @@ func TestOnlyTheBuyerAndStaffChangeAnOrdersAddress(t *testing.T) {
 	friend.get(s, orderPath(id, current)).want(200)
 	newBrowser(t).api(s, "GET", "/api/v1/orders/"+id.String(), nil).wantError(401, "identity_required")
 }
+
+// A restore can lose an order whose link the buyer has. The link says what becomes of the tickets and the money.
+func TestLinkToALostOrderExplainsIt(t *testing.T) {
+	g := newTestCluster(t, signInSpec(eventspec.Anonymous))
+	s, b := g.serve(), newBrowser(t)
+	lost := holdfast.HoldID(holdfast.CommandID{1}.ForEvent(g.event.ID)).Order()
+	b.get(s, s.cfg.Secret.OrderPath(g.event.ID, lost, 0)).want(410).wantText("lost in an outage", "refunded in full")
+	b.get(s, orderPath(lost, "forged")).wantNoText("outage")
+}

@@ -57,6 +57,9 @@ func (s *Server) readOrder(r *request, id holdfast.OrderID) (holdfast.Order, err
 	ticketVersion, linkErr := s.cfg.Secret.verifyOrderToken(r.FormValue("t"), r.event.Ref.ID, id, s.now())
 	if linkErr == nil {
 		order, err := s.cfg.Client.GetOrder(r.Context(), r.event.Ref, id)
+		if errors.Is(err, holdfast.NotFound) {
+			return order, s.lostOrder(r)
+		}
 		if err != nil || order.TicketVersion == ticketVersion {
 			return order, err
 		}
@@ -70,6 +73,26 @@ func (s *Server) readOrder(r *request, id holdfast.OrderID) (holdfast.Order, err
 		err = linkErr // it explains more
 	}
 	return order, err
+}
+
+var (
+	errOrderLost = apierror.New(http.StatusGone, "order_lost",
+		"this order was lost in an outage, and its tickets are not valid; what you paid online is refunded in full")
+	errOrderRestoring = apierror.New(http.StatusServiceUnavailable, "order_restoring",
+		"the shop is being restored after an outage, and this order is not back yet; open this link again later")
+)
+
+// lostOrder returns the error for a genuine link to an order that does not exist. Only a restore from a backup loses
+// orders, and with them the address to which a mail could go.
+func (s *Server) lostOrder(r *request) error {
+	e, err := s.cfg.Client.Event(r.Context(), r.event.Ref)
+	switch {
+	case err != nil:
+		return err
+	case e.Suspended:
+		return errOrderRestoring
+	}
+	return errOrderLost
 }
 
 // ownOrder reads an order, provided that it belongs to the visitor who sent the request.

@@ -143,6 +143,9 @@ func (l *Leases) LeaseDueEffects(
 		// may send those, whatever its payment account.
 		accountMatches := e.Account == request.Account && e.Mode == request.Mode || e.Mode == 0
 		if slices.Contains(request.Kinds, e.Kind) && accountMatches && l.Acquire(now, e.ID, request.Worker) {
+			if e.Kind == holdfast.EffectCapture {
+				e.Purchase = m.Purchase(e.Order)
+			}
 			leased = append(leased, e)
 		}
 		return len(leased) < room

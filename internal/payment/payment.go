@@ -103,6 +103,8 @@ type Operation struct {
 	// Effect is our unique id of a refund, and is used only by Provider.Refund. It is the id of the background task
 	// that makes the refund.
 	Effect holdfast.EffectID
+	// Purchase is used only by Provider.Capture, which stores it with the payment. See holdfast.Effect.Purchase.
+	Purchase []byte
 	// FirstSentAt is the earliest time at which this operation can have been sent to the provider. Zero means unknown.
 	// In that case the idempotency key may have expired, so the payment's state is read before the operation is sent.
 	FirstSentAt time.Time
@@ -143,6 +145,7 @@ type Payment struct {
 	Created       time.Time      // by the provider's clock, in whole seconds
 	LastFailure   Failure        // why the last card or method for this payment was declined; zero if none was
 	Dispute       Dispute        // zero means none; List cannot tell its state, and always says open
+	Purchase      string         // the bytes of Operation.Purchase of the capture; empty if there are none
 	ClientSecret  Secret         // lets a browser pay this payment, and nothing else
 }
 

@@ -86,6 +86,8 @@ var methodRoles = map[string]role.Set{
 	"/holdfast.v1.Cluster/Routes":          role.Frontend | role.Operator | role.AnyUser,
 	"/holdfast.v1.Cluster/Status":          role.Settlement | role.Operator,
 	"/holdfast.v1.Cluster/Backup":          role.Operator,
+	"/holdfast.v1.Cluster/CopyLog":         role.Operator,
+	"/holdfast.v1.Cluster/NoteBackup":      role.Operator,
 	"/holdfast.v1.Cluster/Digest":          role.Operator,
 	"/holdfast.v1.Cluster/ChangeMember":    role.Operator,
 	"/holdfast.v1.Cluster/FinalizeUpgrade": role.Operator,

@@ -18,6 +18,7 @@ type keyIndex struct {
 	used       int32                     // number of slots allocated so far, including freed ones
 	free       []int32                   // indexes of freed slots, for reuse
 	erased     map[holdfast.HoldID]struct{}
+	recent     recentChanges
 
 	// Holds are distributed over buckets by the hash of their id. A bucket's digest is the XOR of the hashes of its
 	// records. Members compare digests to find the buckets in which they differ.
@@ -47,7 +48,8 @@ const (
 )
 
 func newKeyIndex() *keyIndex {
-	return &keyIndex{newestSlot: map[holdfast.HoldID]int32{}, erased: map[holdfast.HoldID]struct{}{}}
+	return &keyIndex{newestSlot: map[holdfast.HoldID]int32{}, erased: map[holdfast.HoldID]struct{}{},
+		recent: newRecentChanges()}
 }
 
 // The digests type holds one checksum for each hash bucket of keys. Members compare them to find differences.
@@ -160,6 +162,7 @@ func (x *keyIndex) add(k *holdfast.PersonKey, segment uint32) {
 	*x.slot(i) = keySlot{key: *k, segment: segment, next: next}
 	x.newestSlot[k.Hold] = i
 	x.updateBucket(k.Hold, keyDigest(k), 1)
+	x.recent.add(k.Hold)
 }
 
 // erase removes a hold's encryption keys from the index and marks the hold as erased. It returns the numbers of the
@@ -183,6 +186,7 @@ func (x *keyIndex) erase(hold holdfast.HoldID) (segments []uint32) {
 	delete(x.newestSlot, hold)
 	x.erased[hold] = struct{}{}
 	x.updateBucket(hold, erasedDigest(hold), 1)
+	x.recent.add(hold)
 	return segments
 }
 

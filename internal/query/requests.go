@@ -129,6 +129,7 @@ type MoveState struct {
 
 	Full         bool // the shard cannot import an event
 	RestoreEpoch holdfast.RestoreEpoch
+	Suspended    bool   `cbor:",omitzero"` // sales wait for an operator after a restore
 	Progress     uint64 // grows with each export, import and finished move of the shard
 }
 

@@ -217,6 +217,11 @@ func (m *model) expireHolds() {
 			return cmp.Or(cmp.Compare(a.deadline, b.deadline), bytes.Compare(a.id[:], b.id[:]))
 		})
 		for _, h := range due {
+			if m.suspended {
+				h.deadline = m.clock.Add(time.Minute)
+				m.earliestDeadline = min(m.earliestDeadline, h.deadline)
+				continue
+			}
 			switch h.state {
 			case holdfast.HoldHeld:
 				m.expire(h)

@@ -221,13 +221,14 @@ func (d *driver) viewOf(e *modelEvent) view.Event {
 		return counts
 	}
 	v := view.Event{
-		Over:     e.over,
-		EventRef: e.ref(),
-		Sale:     e.sale,
-		Version:  e.version,
-		Revision: e.revision,
-		Spec:     e.spec,
-		Total:    shown(func(u holdfast.SeatIndex) bool { return !e.isExtra(u) }),
+		Over:      e.over,
+		EventRef:  e.ref(),
+		Sale:      e.sale,
+		Suspended: d.model.suspended,
+		Version:   e.version,
+		Revision:  e.revision,
+		Spec:      e.spec,
+		Total:     shown(func(u holdfast.SeatIndex) bool { return !e.isExtra(u) }),
 	}
 	if e.queueSpec().Enabled {
 		v.Queue = new(d.model.queueView(e).QueueSummary)

@@ -67,11 +67,10 @@ func (m *model) addEffect(e *modelEvent, x modelEffect) *modelEffect {
 	return &x
 }
 
-// startEffect replaces a payment's outstanding effect. If the payment began before a restore, the effect waits for an
-// operator.
+// startEffect replaces a payment's outstanding effect.
 func (m *model) startEffect(p *modelPayment, kind holdfast.EffectKind) *modelEffect {
 	dropEffect(p.current)
-	p.current = m.addEffect(p.event, modelEffect{kind: kind, payment: p, order: p.order, dead: p.epoch != m.epoch})
+	p.current = m.addEffect(p.event, modelEffect{kind: kind, payment: p, order: p.order})
 	return p.current
 }
 
@@ -228,14 +227,15 @@ func (m *model) setRestoreEpoch(_ *modelEvent, c *command.SetRestoreEpoch) holdf
 	switch {
 	case c.RestoreEpoch > m.epoch && !c.Reconciled:
 		m.epoch, m.suspended = c.RestoreEpoch, true
-		for _, x := range m.allEffects() {
-			m.deadLetter(x)
+		for _, e := range m.arrived {
+			m.updateTurnClock(e)
 		}
 	case c.RestoreEpoch != m.epoch:
 		return holdfast.RestoreEpochStale
 	case c.Reconciled && m.suspended:
 		m.suspended = false
 		for _, e := range m.arrived {
+			m.updateTurnClock(e)
 			e.mayHaveOffers()
 		}
 	}

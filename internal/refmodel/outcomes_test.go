@@ -39,7 +39,7 @@ var possibleOutcomes = map[string]string{
 	"attach_payment": ofEvent + "payment_reused payment_unknown",
 	"fail_payment":   ofEvent + "payment_reused payment_unknown payment_in_use",
 	"sell": ofHold + `hold_in_payment hold_already_sold attempt_stale amount_mismatch payment_reused payment_required
-		payments_paused attempt_over promo_unknown promo_used_up payment_account_mismatch invoice_refused`,
+		attempt_over promo_unknown promo_used_up payment_account_mismatch invoice_refused`,
 	"report_unmatched_payment": ofEvent + "amount_mismatch payment_reused payment_account_mismatch payment_in_use",
 	"dispute":                  ofEvent + "amount_mismatch payment_unknown order_not_paid",
 	"report_refunds":           ofEvent + "amount_mismatch payment_unknown order_not_paid refund_pending ledger_full",

@@ -397,8 +397,6 @@ func (m *model) checkSale(h *modelHold, c *command.Sell) holdfast.Outcome {
 	case m.promoUsedUp(h, promo):
 		return holdfast.PromoUsedUp
 	case !e.takesPayments():
-	case online && m.suspended:
-		return holdfast.PaymentsPaused
 	case online && (p == nil || p.state != holdfast.PaymentBegun):
 		return holdfast.AttemptOver
 	case online && (c.Mode != rules.Mode || c.Account != rules.Account):

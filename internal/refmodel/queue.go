@@ -266,7 +266,7 @@ func (m *model) updateTurnClock(e *modelEvent) {
 	if q == nil {
 		return
 	}
-	stop := q.paused || e.sale != holdfast.SaleOpen
+	stop := q.paused || e.sale != holdfast.SaleOpen || m.suspended
 	if stop && !q.turnClockStopped {
 		q.turnClockStopped, q.stoppedAt = true, m.clock
 	}

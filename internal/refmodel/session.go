@@ -253,6 +253,8 @@ func (m *model) advanceQueue(e *modelEvent, c *command.AdvanceQueue) holdfast.Ou
 	switch {
 	case e.sale != holdfast.SaleOpen:
 		return e.saleRefusal()
+	case m.suspended:
+		return holdfast.EventPaused
 	case q == nil || q.state == holdfast.QueueUnopened:
 		return holdfast.QueueNotOpen
 	case q.state == holdfast.QueueOver:

@@ -586,6 +586,7 @@ func (*RoutesRequest) Descriptor() ([]byte, []int) {
 
 type RoutesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
+	RestoreEpoch  uint32                 `protobuf:"varint,40,opt,name=restore_epoch,json=restoreEpoch,proto3" json:"restore_epoch,omitempty"` // changes whenever the cluster is restored or recovered
 	Cluster       string                 `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"`
 	Node          string                 `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"` // the member that answers
 	Members       []*Member              `protobuf:"bytes,3,rep,name=members,proto3" json:"members,omitempty"`
@@ -622,6 +623,13 @@ func (x *RoutesResponse) ProtoReflect() protoreflect.Message {
 // Deprecated: Use RoutesResponse.ProtoReflect.Descriptor instead.
 func (*RoutesResponse) Descriptor() ([]byte, []int) {
 	return file_holdfast_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *RoutesResponse) GetRestoreEpoch() uint32 {
+	if x != nil {
+		return x.RestoreEpoch
+	}
+	return 0
 }
 
 func (x *RoutesResponse) GetCluster() string {
@@ -1069,6 +1077,7 @@ type ShardStatus struct {
 	Snapshotting   bool     `protobuf:"varint,20,opt,name=snapshotting,proto3" json:"snapshotting,omitempty"` // a snapshot is being written, or the log shortened behind it
 	// Only from the leader: the voters, itself included, that receive its log and have caught up.
 	HealthyVoters []string `protobuf:"bytes,21,rep,name=healthy_voters,json=healthyVoters,proto3" json:"healthy_voters,omitempty"`
+	Suspended     bool     `protobuf:"varint,22,opt,name=suspended,proto3" json:"suspended,omitempty"`                             // sales wait for "payments resume" after a restore
 	Answered      uint64   `protobuf:"varint,70,opt,name=answered,proto3" json:"answered,omitempty"`                               // commands that this member has answered as the leader since start
 	Refused       uint64   `protobuf:"varint,71,opt,name=refused,proto3" json:"refused,omitempty"`                                 // those of them with another outcome than ok
 	CommitTimeUs  int64    `protobuf:"varint,72,opt,name=commit_time_us,json=commitTimeUs,proto3" json:"commit_time_us,omitempty"` // the sum of their times from the queue to the answer
@@ -1251,6 +1260,13 @@ func (x *ShardStatus) GetHealthyVoters() []string {
 		return x.HealthyVoters
 	}
 	return nil
+}
+
+func (x *ShardStatus) GetSuspended() bool {
+	if x != nil {
+		return x.Suspended
+	}
+	return false
 }
 
 func (x *ShardStatus) GetAnswered() uint64 {
@@ -1482,6 +1498,215 @@ func (x *BackupPart) GetData() []byte {
 	return nil
 }
 
+type CopyLogRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Shard         uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
+	After         uint64                 `protobuf:"varint,2,opt,name=after,proto3" json:"after,omitempty"`                                   // index of the last entry that the caller has
+	RestoreEpoch  uint32                 `protobuf:"varint,3,opt,name=restore_epoch,json=restoreEpoch,proto3" json:"restore_epoch,omitempty"` // of that entry; refused if the member has another
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CopyLogRequest) Reset() {
+	*x = CopyLogRequest{}
+	mi := &file_holdfast_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CopyLogRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CopyLogRequest) ProtoMessage() {}
+
+func (x *CopyLogRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CopyLogRequest.ProtoReflect.Descriptor instead.
+func (*CopyLogRequest) Descriptor() ([]byte, []int) {
+	return file_holdfast_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *CopyLogRequest) GetShard() uint32 {
+	if x != nil {
+		return x.Shard
+	}
+	return 0
+}
+
+func (x *CopyLogRequest) GetAfter() uint64 {
+	if x != nil {
+		return x.After
+	}
+	return 0
+}
+
+func (x *CopyLogRequest) GetRestoreEpoch() uint32 {
+	if x != nil {
+		return x.RestoreEpoch
+	}
+	return 0
+}
+
+// An entry is split over consecutive messages with the same index.
+type CopiedLog struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Index         uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	Term          uint64                 `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"`
+	Data          []byte                 `protobuf:"bytes,3,opt,name=data,proto3" json:"data,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CopiedLog) Reset() {
+	*x = CopiedLog{}
+	mi := &file_holdfast_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CopiedLog) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CopiedLog) ProtoMessage() {}
+
+func (x *CopiedLog) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CopiedLog.ProtoReflect.Descriptor instead.
+func (*CopiedLog) Descriptor() ([]byte, []int) {
+	return file_holdfast_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *CopiedLog) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *CopiedLog) GetTerm() uint64 {
+	if x != nil {
+		return x.Term
+	}
+	return 0
+}
+
+func (x *CopiedLog) GetData() []byte {
+	if x != nil {
+		return x.Data
+	}
+	return nil
+}
+
+type NoteBackupRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	BackupMs      int64                  `protobuf:"varint,1,opt,name=backup_ms,json=backupMs,proto3" json:"backup_ms,omitempty"` // Unix time of the newest complete backup
+	CopiedMs      int64                  `protobuf:"varint,2,opt,name=copied_ms,json=copiedMs,proto3" json:"copied_ms,omitempty"` // Unix time up to which a restore loses nothing
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NoteBackupRequest) Reset() {
+	*x = NoteBackupRequest{}
+	mi := &file_holdfast_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NoteBackupRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NoteBackupRequest) ProtoMessage() {}
+
+func (x *NoteBackupRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NoteBackupRequest.ProtoReflect.Descriptor instead.
+func (*NoteBackupRequest) Descriptor() ([]byte, []int) {
+	return file_holdfast_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *NoteBackupRequest) GetBackupMs() int64 {
+	if x != nil {
+		return x.BackupMs
+	}
+	return 0
+}
+
+func (x *NoteBackupRequest) GetCopiedMs() int64 {
+	if x != nil {
+		return x.CopiedMs
+	}
+	return 0
+}
+
+type NoteBackupResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NoteBackupResponse) Reset() {
+	*x = NoteBackupResponse{}
+	mi := &file_holdfast_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NoteBackupResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NoteBackupResponse) ProtoMessage() {}
+
+func (x *NoteBackupResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NoteBackupResponse.ProtoReflect.Descriptor instead.
+func (*NoteBackupResponse) Descriptor() ([]byte, []int) {
+	return file_holdfast_proto_rawDescGZIP(), []int{20}
+}
+
 type ChangeMemberRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Shard         uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
@@ -1493,7 +1718,7 @@ type ChangeMemberRequest struct {
 
 func (x *ChangeMemberRequest) Reset() {
 	*x = ChangeMemberRequest{}
-	mi := &file_holdfast_proto_msgTypes[17]
+	mi := &file_holdfast_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1505,7 +1730,7 @@ func (x *ChangeMemberRequest) String() string {
 func (*ChangeMemberRequest) ProtoMessage() {}
 
 func (x *ChangeMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[17]
+	mi := &file_holdfast_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1518,7 +1743,7 @@ func (x *ChangeMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeMemberRequest.ProtoReflect.Descriptor instead.
 func (*ChangeMemberRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{17}
+	return file_holdfast_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ChangeMemberRequest) GetShard() uint32 {
@@ -1550,7 +1775,7 @@ type ChangeMemberResponse struct {
 
 func (x *ChangeMemberResponse) Reset() {
 	*x = ChangeMemberResponse{}
-	mi := &file_holdfast_proto_msgTypes[18]
+	mi := &file_holdfast_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1562,7 +1787,7 @@ func (x *ChangeMemberResponse) String() string {
 func (*ChangeMemberResponse) ProtoMessage() {}
 
 func (x *ChangeMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[18]
+	mi := &file_holdfast_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1575,7 +1800,7 @@ func (x *ChangeMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeMemberResponse.ProtoReflect.Descriptor instead.
 func (*ChangeMemberResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{18}
+	return file_holdfast_proto_rawDescGZIP(), []int{22}
 }
 
 type DrainRequest struct {
@@ -1587,7 +1812,7 @@ type DrainRequest struct {
 
 func (x *DrainRequest) Reset() {
 	*x = DrainRequest{}
-	mi := &file_holdfast_proto_msgTypes[19]
+	mi := &file_holdfast_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1599,7 +1824,7 @@ func (x *DrainRequest) String() string {
 func (*DrainRequest) ProtoMessage() {}
 
 func (x *DrainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[19]
+	mi := &file_holdfast_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1612,7 +1837,7 @@ func (x *DrainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainRequest.ProtoReflect.Descriptor instead.
 func (*DrainRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{19}
+	return file_holdfast_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *DrainRequest) GetEnd() bool {
@@ -1630,7 +1855,7 @@ type DrainResponse struct {
 
 func (x *DrainResponse) Reset() {
 	*x = DrainResponse{}
-	mi := &file_holdfast_proto_msgTypes[20]
+	mi := &file_holdfast_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1642,7 +1867,7 @@ func (x *DrainResponse) String() string {
 func (*DrainResponse) ProtoMessage() {}
 
 func (x *DrainResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[20]
+	mi := &file_holdfast_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1655,7 +1880,7 @@ func (x *DrainResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainResponse.ProtoReflect.Descriptor instead.
 func (*DrainResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{20}
+	return file_holdfast_proto_rawDescGZIP(), []int{24}
 }
 
 type FinalizeUpgradeRequest struct {
@@ -1666,7 +1891,7 @@ type FinalizeUpgradeRequest struct {
 
 func (x *FinalizeUpgradeRequest) Reset() {
 	*x = FinalizeUpgradeRequest{}
-	mi := &file_holdfast_proto_msgTypes[21]
+	mi := &file_holdfast_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1678,7 +1903,7 @@ func (x *FinalizeUpgradeRequest) String() string {
 func (*FinalizeUpgradeRequest) ProtoMessage() {}
 
 func (x *FinalizeUpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[21]
+	mi := &file_holdfast_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1691,7 +1916,7 @@ func (x *FinalizeUpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinalizeUpgradeRequest.ProtoReflect.Descriptor instead.
 func (*FinalizeUpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{21}
+	return file_holdfast_proto_rawDescGZIP(), []int{25}
 }
 
 type FinalizeUpgradeResponse struct {
@@ -1702,7 +1927,7 @@ type FinalizeUpgradeResponse struct {
 
 func (x *FinalizeUpgradeResponse) Reset() {
 	*x = FinalizeUpgradeResponse{}
-	mi := &file_holdfast_proto_msgTypes[22]
+	mi := &file_holdfast_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1714,7 +1939,7 @@ func (x *FinalizeUpgradeResponse) String() string {
 func (*FinalizeUpgradeResponse) ProtoMessage() {}
 
 func (x *FinalizeUpgradeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[22]
+	mi := &file_holdfast_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1727,7 +1952,7 @@ func (x *FinalizeUpgradeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinalizeUpgradeResponse.ProtoReflect.Descriptor instead.
 func (*FinalizeUpgradeResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{22}
+	return file_holdfast_proto_rawDescGZIP(), []int{26}
 }
 
 type LeaveRequest struct {
@@ -1738,7 +1963,7 @@ type LeaveRequest struct {
 
 func (x *LeaveRequest) Reset() {
 	*x = LeaveRequest{}
-	mi := &file_holdfast_proto_msgTypes[23]
+	mi := &file_holdfast_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1750,7 +1975,7 @@ func (x *LeaveRequest) String() string {
 func (*LeaveRequest) ProtoMessage() {}
 
 func (x *LeaveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[23]
+	mi := &file_holdfast_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1763,7 +1988,7 @@ func (x *LeaveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveRequest.ProtoReflect.Descriptor instead.
 func (*LeaveRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{23}
+	return file_holdfast_proto_rawDescGZIP(), []int{27}
 }
 
 type LeaveResponse struct {
@@ -1774,7 +1999,7 @@ type LeaveResponse struct {
 
 func (x *LeaveResponse) Reset() {
 	*x = LeaveResponse{}
-	mi := &file_holdfast_proto_msgTypes[24]
+	mi := &file_holdfast_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1786,7 +2011,7 @@ func (x *LeaveResponse) String() string {
 func (*LeaveResponse) ProtoMessage() {}
 
 func (x *LeaveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[24]
+	mi := &file_holdfast_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1799,7 +2024,7 @@ func (x *LeaveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveResponse.ProtoReflect.Descriptor instead.
 func (*LeaveResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{24}
+	return file_holdfast_proto_rawDescGZIP(), []int{28}
 }
 
 type TransferRequest struct {
@@ -1812,7 +2037,7 @@ type TransferRequest struct {
 
 func (x *TransferRequest) Reset() {
 	*x = TransferRequest{}
-	mi := &file_holdfast_proto_msgTypes[25]
+	mi := &file_holdfast_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1824,7 +2049,7 @@ func (x *TransferRequest) String() string {
 func (*TransferRequest) ProtoMessage() {}
 
 func (x *TransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[25]
+	mi := &file_holdfast_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1837,7 +2062,7 @@ func (x *TransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferRequest.ProtoReflect.Descriptor instead.
 func (*TransferRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{25}
+	return file_holdfast_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *TransferRequest) GetShard() uint32 {
@@ -1862,7 +2087,7 @@ type TransferResponse struct {
 
 func (x *TransferResponse) Reset() {
 	*x = TransferResponse{}
-	mi := &file_holdfast_proto_msgTypes[26]
+	mi := &file_holdfast_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1874,7 +2099,7 @@ func (x *TransferResponse) String() string {
 func (*TransferResponse) ProtoMessage() {}
 
 func (x *TransferResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[26]
+	mi := &file_holdfast_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1887,7 +2112,7 @@ func (x *TransferResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferResponse.ProtoReflect.Descriptor instead.
 func (*TransferResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{26}
+	return file_holdfast_proto_rawDescGZIP(), []int{30}
 }
 
 var File_holdfast_proto protoreflect.FileDescriptor
@@ -1934,8 +2159,9 @@ const file_holdfast_proto_rawDesc = "" +
 	"ReadAnswer\x12;\n" +
 	"\flog_position\x18\x01 \x01(\v2\x18.holdfast.v1.LogPositionR\vlogPosition\x12\x16\n" +
 	"\x06answer\x18\x02 \x01(\fR\x06answer\"\x0f\n" +
-	"\rRoutesRequest\"\x99\x01\n" +
-	"\x0eRoutesResponse\x12\x18\n" +
+	"\rRoutesRequest\"\xbe\x01\n" +
+	"\x0eRoutesResponse\x12#\n" +
+	"\rrestore_epoch\x18( \x01(\rR\frestoreEpoch\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12-\n" +
 	"\amembers\x18\x03 \x03(\v2\x13.holdfast.v1.MemberR\amembers\x12*\n" +
@@ -1977,7 +2203,7 @@ const file_holdfast_proto_rawDesc = "" +
 	"\radmin_address\x18H \x01(\tR\fadminAddress\x12\x1e\n" +
 	"\n" +
 	"standalone\x18I \x01(\bR\n" +
-	"standalone\"\xd2\x05\n" +
+	"standalone\"\xf0\x05\n" +
 	"\vShardStatus\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\tR\x04role\x12\x16\n" +
@@ -2003,7 +2229,8 @@ const file_holdfast_proto_rawDesc = "" +
 	"\aentries\x18\x12 \x01(\x04R\aentries\x12\x1a\n" +
 	"\bcommands\x18\x13 \x01(\x04R\bcommands\x12\"\n" +
 	"\fsnapshotting\x18\x14 \x01(\bR\fsnapshotting\x12%\n" +
-	"\x0ehealthy_voters\x18\x15 \x03(\tR\rhealthyVoters\x12\x1a\n" +
+	"\x0ehealthy_voters\x18\x15 \x03(\tR\rhealthyVoters\x12\x1c\n" +
+	"\tsuspended\x18\x16 \x01(\bR\tsuspended\x12\x1a\n" +
 	"\banswered\x18F \x01(\x04R\banswered\x12\x18\n" +
 	"\arefused\x18G \x01(\x04R\arefused\x12$\n" +
 	"\x0ecommit_time_us\x18H \x01(\x03R\fcommitTimeUs\";\n" +
@@ -2019,7 +2246,19 @@ const file_holdfast_proto_rawDesc = "" +
 	"\x05index\x18\x03 \x01(\x04R\x05index\" \n" +
 	"\n" +
 	"BackupPart\x12\x12\n" +
-	"\x04data\x18\x01 \x01(\fR\x04data\"S\n" +
+	"\x04data\x18\x01 \x01(\fR\x04data\"a\n" +
+	"\x0eCopyLogRequest\x12\x14\n" +
+	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
+	"\x05after\x18\x02 \x01(\x04R\x05after\x12#\n" +
+	"\rrestore_epoch\x18\x03 \x01(\rR\frestoreEpoch\"I\n" +
+	"\tCopiedLog\x12\x14\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
+	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x12\n" +
+	"\x04data\x18\x03 \x01(\fR\x04data\"M\n" +
+	"\x11NoteBackupRequest\x12\x1b\n" +
+	"\tbackup_ms\x18\x01 \x01(\x03R\bbackupMs\x12\x1b\n" +
+	"\tcopied_ms\x18\x02 \x01(\x03R\bcopiedMs\"\x14\n" +
+	"\x12NoteBackupResponse\"S\n" +
 	"\x13ChangeMemberRequest\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x16\n" +
 	"\x06change\x18\x02 \x01(\rR\x06change\x12\x0e\n" +
@@ -2044,7 +2283,7 @@ const file_holdfast_proto_rawDesc = "" +
 	"\x06Stream\x12\x12.holdfast.v1.Batch\x1a\x18.holdfast.v1.BatchResult(\x010\x012\x80\x01\n" +
 	"\x05Reads\x128\n" +
 	"\x03Get\x12\x18.holdfast.v1.ReadRequest\x1a\x17.holdfast.v1.ReadAnswer\x12=\n" +
-	"\x06Stream\x12\x18.holdfast.v1.ReadRequest\x1a\x17.holdfast.v1.ReadAnswer0\x012\x8f\x05\n" +
+	"\x06Stream\x12\x18.holdfast.v1.ReadRequest\x1a\x17.holdfast.v1.ReadAnswer0\x012\xa0\x06\n" +
 	"\aCluster\x12A\n" +
 	"\x06Routes\x12\x1a.holdfast.v1.RoutesRequest\x1a\x1b.holdfast.v1.RoutesResponse\x12A\n" +
 	"\x06Status\x12\x1a.holdfast.v1.StatusRequest\x1a\x1b.holdfast.v1.StatusResponse\x12A\n" +
@@ -2053,7 +2292,10 @@ const file_holdfast_proto_rawDesc = "" +
 	"\x05Drain\x12\x19.holdfast.v1.DrainRequest\x1a\x1a.holdfast.v1.DrainResponse\x12\\\n" +
 	"\x0fFinalizeUpgrade\x12#.holdfast.v1.FinalizeUpgradeRequest\x1a$.holdfast.v1.FinalizeUpgradeResponse\x12>\n" +
 	"\x05Leave\x12\x19.holdfast.v1.LeaveRequest\x1a\x1a.holdfast.v1.LeaveResponse\x12?\n" +
-	"\x06Backup\x12\x1a.holdfast.v1.BackupRequest\x1a\x17.holdfast.v1.BackupPart0\x01\x12G\n" +
+	"\x06Backup\x12\x1a.holdfast.v1.BackupRequest\x1a\x17.holdfast.v1.BackupPart0\x01\x12@\n" +
+	"\aCopyLog\x12\x1b.holdfast.v1.CopyLogRequest\x1a\x16.holdfast.v1.CopiedLog0\x01\x12M\n" +
+	"\n" +
+	"NoteBackup\x12\x1e.holdfast.v1.NoteBackupRequest\x1a\x1f.holdfast.v1.NoteBackupResponse\x12G\n" +
 	"\bTransfer\x12\x1c.holdfast.v1.TransferRequest\x1a\x1d.holdfast.v1.TransferResponseB)Z'github.com/holdfast-db/holdfast/rpc/apib\x06proto3"
 
 var (
@@ -2069,7 +2311,7 @@ func file_holdfast_proto_rawDescGZIP() []byte {
 }
 
 var file_holdfast_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_holdfast_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
+var file_holdfast_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
 var file_holdfast_proto_goTypes = []any{
 	(Consistency)(0),                // 0: holdfast.v1.Consistency
 	(*Batch)(nil),                   // 1: holdfast.v1.Batch
@@ -2089,16 +2331,20 @@ var file_holdfast_proto_goTypes = []any{
 	(*DigestResponse)(nil),          // 15: holdfast.v1.DigestResponse
 	(*BackupRequest)(nil),           // 16: holdfast.v1.BackupRequest
 	(*BackupPart)(nil),              // 17: holdfast.v1.BackupPart
-	(*ChangeMemberRequest)(nil),     // 18: holdfast.v1.ChangeMemberRequest
-	(*ChangeMemberResponse)(nil),    // 19: holdfast.v1.ChangeMemberResponse
-	(*DrainRequest)(nil),            // 20: holdfast.v1.DrainRequest
-	(*DrainResponse)(nil),           // 21: holdfast.v1.DrainResponse
-	(*FinalizeUpgradeRequest)(nil),  // 22: holdfast.v1.FinalizeUpgradeRequest
-	(*FinalizeUpgradeResponse)(nil), // 23: holdfast.v1.FinalizeUpgradeResponse
-	(*LeaveRequest)(nil),            // 24: holdfast.v1.LeaveRequest
-	(*LeaveResponse)(nil),           // 25: holdfast.v1.LeaveResponse
-	(*TransferRequest)(nil),         // 26: holdfast.v1.TransferRequest
-	(*TransferResponse)(nil),        // 27: holdfast.v1.TransferResponse
+	(*CopyLogRequest)(nil),          // 18: holdfast.v1.CopyLogRequest
+	(*CopiedLog)(nil),               // 19: holdfast.v1.CopiedLog
+	(*NoteBackupRequest)(nil),       // 20: holdfast.v1.NoteBackupRequest
+	(*NoteBackupResponse)(nil),      // 21: holdfast.v1.NoteBackupResponse
+	(*ChangeMemberRequest)(nil),     // 22: holdfast.v1.ChangeMemberRequest
+	(*ChangeMemberResponse)(nil),    // 23: holdfast.v1.ChangeMemberResponse
+	(*DrainRequest)(nil),            // 24: holdfast.v1.DrainRequest
+	(*DrainResponse)(nil),           // 25: holdfast.v1.DrainResponse
+	(*FinalizeUpgradeRequest)(nil),  // 26: holdfast.v1.FinalizeUpgradeRequest
+	(*FinalizeUpgradeResponse)(nil), // 27: holdfast.v1.FinalizeUpgradeResponse
+	(*LeaveRequest)(nil),            // 28: holdfast.v1.LeaveRequest
+	(*LeaveResponse)(nil),           // 29: holdfast.v1.LeaveResponse
+	(*TransferRequest)(nil),         // 30: holdfast.v1.TransferRequest
+	(*TransferResponse)(nil),        // 31: holdfast.v1.TransferResponse
 }
 var file_holdfast_proto_depIdxs = []int32{
 	3,  // 0: holdfast.v1.BatchResult.failure:type_name -> holdfast.v1.Failure
@@ -2115,27 +2361,31 @@ var file_holdfast_proto_depIdxs = []int32{
 	7,  // 11: holdfast.v1.Cluster.Routes:input_type -> holdfast.v1.RoutesRequest
 	11, // 12: holdfast.v1.Cluster.Status:input_type -> holdfast.v1.StatusRequest
 	14, // 13: holdfast.v1.Cluster.Digest:input_type -> holdfast.v1.DigestRequest
-	18, // 14: holdfast.v1.Cluster.ChangeMember:input_type -> holdfast.v1.ChangeMemberRequest
-	20, // 15: holdfast.v1.Cluster.Drain:input_type -> holdfast.v1.DrainRequest
-	22, // 16: holdfast.v1.Cluster.FinalizeUpgrade:input_type -> holdfast.v1.FinalizeUpgradeRequest
-	24, // 17: holdfast.v1.Cluster.Leave:input_type -> holdfast.v1.LeaveRequest
+	22, // 14: holdfast.v1.Cluster.ChangeMember:input_type -> holdfast.v1.ChangeMemberRequest
+	24, // 15: holdfast.v1.Cluster.Drain:input_type -> holdfast.v1.DrainRequest
+	26, // 16: holdfast.v1.Cluster.FinalizeUpgrade:input_type -> holdfast.v1.FinalizeUpgradeRequest
+	28, // 17: holdfast.v1.Cluster.Leave:input_type -> holdfast.v1.LeaveRequest
 	16, // 18: holdfast.v1.Cluster.Backup:input_type -> holdfast.v1.BackupRequest
-	26, // 19: holdfast.v1.Cluster.Transfer:input_type -> holdfast.v1.TransferRequest
-	2,  // 20: holdfast.v1.Claims.Submit:output_type -> holdfast.v1.BatchResult
-	2,  // 21: holdfast.v1.Claims.Stream:output_type -> holdfast.v1.BatchResult
-	6,  // 22: holdfast.v1.Reads.Get:output_type -> holdfast.v1.ReadAnswer
-	6,  // 23: holdfast.v1.Reads.Stream:output_type -> holdfast.v1.ReadAnswer
-	8,  // 24: holdfast.v1.Cluster.Routes:output_type -> holdfast.v1.RoutesResponse
-	12, // 25: holdfast.v1.Cluster.Status:output_type -> holdfast.v1.StatusResponse
-	15, // 26: holdfast.v1.Cluster.Digest:output_type -> holdfast.v1.DigestResponse
-	19, // 27: holdfast.v1.Cluster.ChangeMember:output_type -> holdfast.v1.ChangeMemberResponse
-	21, // 28: holdfast.v1.Cluster.Drain:output_type -> holdfast.v1.DrainResponse
-	23, // 29: holdfast.v1.Cluster.FinalizeUpgrade:output_type -> holdfast.v1.FinalizeUpgradeResponse
-	25, // 30: holdfast.v1.Cluster.Leave:output_type -> holdfast.v1.LeaveResponse
-	17, // 31: holdfast.v1.Cluster.Backup:output_type -> holdfast.v1.BackupPart
-	27, // 32: holdfast.v1.Cluster.Transfer:output_type -> holdfast.v1.TransferResponse
-	20, // [20:33] is the sub-list for method output_type
-	7,  // [7:20] is the sub-list for method input_type
+	18, // 19: holdfast.v1.Cluster.CopyLog:input_type -> holdfast.v1.CopyLogRequest
+	20, // 20: holdfast.v1.Cluster.NoteBackup:input_type -> holdfast.v1.NoteBackupRequest
+	30, // 21: holdfast.v1.Cluster.Transfer:input_type -> holdfast.v1.TransferRequest
+	2,  // 22: holdfast.v1.Claims.Submit:output_type -> holdfast.v1.BatchResult
+	2,  // 23: holdfast.v1.Claims.Stream:output_type -> holdfast.v1.BatchResult
+	6,  // 24: holdfast.v1.Reads.Get:output_type -> holdfast.v1.ReadAnswer
+	6,  // 25: holdfast.v1.Reads.Stream:output_type -> holdfast.v1.ReadAnswer
+	8,  // 26: holdfast.v1.Cluster.Routes:output_type -> holdfast.v1.RoutesResponse
+	12, // 27: holdfast.v1.Cluster.Status:output_type -> holdfast.v1.StatusResponse
+	15, // 28: holdfast.v1.Cluster.Digest:output_type -> holdfast.v1.DigestResponse
+	23, // 29: holdfast.v1.Cluster.ChangeMember:output_type -> holdfast.v1.ChangeMemberResponse
+	25, // 30: holdfast.v1.Cluster.Drain:output_type -> holdfast.v1.DrainResponse
+	27, // 31: holdfast.v1.Cluster.FinalizeUpgrade:output_type -> holdfast.v1.FinalizeUpgradeResponse
+	29, // 32: holdfast.v1.Cluster.Leave:output_type -> holdfast.v1.LeaveResponse
+	17, // 33: holdfast.v1.Cluster.Backup:output_type -> holdfast.v1.BackupPart
+	19, // 34: holdfast.v1.Cluster.CopyLog:output_type -> holdfast.v1.CopiedLog
+	21, // 35: holdfast.v1.Cluster.NoteBackup:output_type -> holdfast.v1.NoteBackupResponse
+	31, // 36: holdfast.v1.Cluster.Transfer:output_type -> holdfast.v1.TransferResponse
+	22, // [22:37] is the sub-list for method output_type
+	7,  // [7:22] is the sub-list for method input_type
 	7,  // [7:7] is the sub-list for extension type_name
 	7,  // [7:7] is the sub-list for extension extendee
 	0,  // [0:7] is the sub-list for field type_name
@@ -2152,7 +2402,7 @@ func file_holdfast_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_holdfast_proto_rawDesc), len(file_holdfast_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   27,
+			NumMessages:   31,
 			NumExtensions: 0,
 			NumServices:   3,
 		},

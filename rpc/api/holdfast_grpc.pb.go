@@ -337,6 +337,8 @@ const (
 	Cluster_FinalizeUpgrade_FullMethodName = "/holdfast.v1.Cluster/FinalizeUpgrade"
 	Cluster_Leave_FullMethodName           = "/holdfast.v1.Cluster/Leave"
 	Cluster_Backup_FullMethodName          = "/holdfast.v1.Cluster/Backup"
+	Cluster_CopyLog_FullMethodName         = "/holdfast.v1.Cluster/CopyLog"
+	Cluster_NoteBackup_FullMethodName      = "/holdfast.v1.Cluster/NoteBackup"
 	Cluster_Transfer_FullMethodName        = "/holdfast.v1.Cluster/Transfer"
 )
 
@@ -362,6 +364,10 @@ type ClusterClient interface {
 	Leave(ctx context.Context, in *LeaveRequest, opts ...grpc.CallOption) (*LeaveResponse, error)
 	// Backup returns this member's archive of a shard as a tar file, once the member has applied the entry at index.
 	Backup(ctx context.Context, in *BackupRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[BackupPart], error)
+	// CopyLog returns the next entries of a shard's log that this member has applied.
+	CopyLog(ctx context.Context, in *CopyLogRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[CopiedLog], error)
+	// NoteBackup tells this member how new the backups are, for its metrics.
+	NoteBackup(ctx context.Context, in *NoteBackupRequest, opts ...grpc.CallOption) (*NoteBackupResponse, error)
 	// Transfer makes another voter the leader of a shard. The leader answers once the other one leads.
 	Transfer(ctx context.Context, in *TransferRequest, opts ...grpc.CallOption) (*TransferResponse, error)
 }
@@ -463,6 +469,35 @@ func (c *clusterClient) Backup(ctx context.Context, in *BackupRequest, opts ...g
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Cluster_BackupClient = grpc.ServerStreamingClient[BackupPart]
 
+func (c *clusterClient) CopyLog(ctx context.Context, in *CopyLogRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[CopiedLog], error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	stream, err := c.cc.NewStream(ctx, &Cluster_ServiceDesc.Streams[1], Cluster_CopyLog_FullMethodName, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	x := &grpc.GenericClientStream[CopyLogRequest, CopiedLog]{ClientStream: stream}
+	if err := x.ClientStream.SendMsg(in); err != nil {
+		return nil, err
+	}
+	if err := x.ClientStream.CloseSend(); err != nil {
+		return nil, err
+	}
+	return x, nil
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Cluster_CopyLogClient = grpc.ServerStreamingClient[CopiedLog]
+
+func (c *clusterClient) NoteBackup(ctx context.Context, in *NoteBackupRequest, opts ...grpc.CallOption) (*NoteBackupResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(NoteBackupResponse)
+	err := c.cc.Invoke(ctx, Cluster_NoteBackup_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *clusterClient) Transfer(ctx context.Context, in *TransferRequest, opts ...grpc.CallOption) (*TransferResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(TransferResponse)
@@ -495,6 +530,10 @@ type ClusterServer interface {
 	Leave(context.Context, *LeaveRequest) (*LeaveResponse, error)
 	// Backup returns this member's archive of a shard as a tar file, once the member has applied the entry at index.
 	Backup(*BackupRequest, grpc.ServerStreamingServer[BackupPart]) error
+	// CopyLog returns the next entries of a shard's log that this member has applied.
+	CopyLog(*CopyLogRequest, grpc.ServerStreamingServer[CopiedLog]) error
+	// NoteBackup tells this member how new the backups are, for its metrics.
+	NoteBackup(context.Context, *NoteBackupRequest) (*NoteBackupResponse, error)
 	// Transfer makes another voter the leader of a shard. The leader answers once the other one leads.
 	Transfer(context.Context, *TransferRequest) (*TransferResponse, error)
 	mustEmbedUnimplementedClusterServer()
@@ -530,6 +569,12 @@ func (UnimplementedClusterServer) Leave(context.Context, *LeaveRequest) (*LeaveR
 }
 func (UnimplementedClusterServer) Backup(*BackupRequest, grpc.ServerStreamingServer[BackupPart]) error {
 	return status.Error(codes.Unimplemented, "method Backup not implemented")
+}
+func (UnimplementedClusterServer) CopyLog(*CopyLogRequest, grpc.ServerStreamingServer[CopiedLog]) error {
+	return status.Error(codes.Unimplemented, "method CopyLog not implemented")
+}
+func (UnimplementedClusterServer) NoteBackup(context.Context, *NoteBackupRequest) (*NoteBackupResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method NoteBackup not implemented")
 }
 func (UnimplementedClusterServer) Transfer(context.Context, *TransferRequest) (*TransferResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Transfer not implemented")
@@ -692,6 +737,35 @@ func _Cluster_Backup_Handler(srv interface{}, stream grpc.ServerStream) error {
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Cluster_BackupServer = grpc.ServerStreamingServer[BackupPart]
 
+func _Cluster_CopyLog_Handler(srv interface{}, stream grpc.ServerStream) error {
+	m := new(CopyLogRequest)
+	if err := stream.RecvMsg(m); err != nil {
+		return err
+	}
+	return srv.(ClusterServer).CopyLog(m, &grpc.GenericServerStream[CopyLogRequest, CopiedLog]{ServerStream: stream})
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Cluster_CopyLogServer = grpc.ServerStreamingServer[CopiedLog]
+
+func _Cluster_NoteBackup_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(NoteBackupRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(ClusterServer).NoteBackup(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Cluster_NoteBackup_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(ClusterServer).NoteBackup(ctx, req.(*NoteBackupRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Cluster_Transfer_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(TransferRequest)
 	if err := dec(in); err != nil {
@@ -746,6 +820,10 @@ var Cluster_ServiceDesc = grpc.ServiceDesc{
 			Handler:    _Cluster_Leave_Handler,
 		},
 		{
+			MethodName: "NoteBackup",
+			Handler:    _Cluster_NoteBackup_Handler,
+		},
+		{
 			MethodName: "Transfer",
 			Handler:    _Cluster_Transfer_Handler,
 		},
@@ -754,6 +832,11 @@ var Cluster_ServiceDesc = grpc.ServiceDesc{
 		{
 			StreamName:    "Backup",
 			Handler:       _Cluster_Backup_Handler,
+			ServerStreams: true,
+		},
+		{
+			StreamName:    "CopyLog",
+			Handler:       _Cluster_CopyLog_Handler,
 			ServerStreams: true,
 		},
 	},

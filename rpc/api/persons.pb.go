@@ -479,6 +479,7 @@ func (x *PersonHoldsResponse) GetNext() uint32 {
 type ExportPersonsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Keys          bool                   `protobuf:"varint,1,opt,name=keys,proto3" json:"keys,omitempty"`
+	After         uint64                 `protobuf:"varint,2,opt,name=after,proto3" json:"after,omitempty"` // a position from an earlier answer of this member: only changes since then, if it still knows them
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -520,10 +521,18 @@ func (x *ExportPersonsRequest) GetKeys() bool {
 	return false
 }
 
+func (x *ExportPersonsRequest) GetAfter() uint64 {
+	if x != nil {
+		return x.After
+	}
+	return 0
+}
+
 type ExportedPersons struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Erased        [][]byte               `protobuf:"bytes,1,rep,name=erased,proto3" json:"erased,omitempty"` // holds
 	Keys          []*PutPersonKeyRequest `protobuf:"bytes,2,rep,name=keys,proto3" json:"keys,omitempty"`
+	Position      uint64                 `protobuf:"varint,3,opt,name=position,proto3" json:"position,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -570,6 +579,13 @@ func (x *ExportedPersons) GetKeys() []*PutPersonKeyRequest {
 		return x.Keys
 	}
 	return nil
+}
+
+func (x *ExportedPersons) GetPosition() uint64 {
+	if x != nil {
+		return x.Position
+	}
+	return 0
 }
 
 type PersonsSummaryRequest struct {
@@ -697,12 +713,14 @@ const file_persons_proto_rawDesc = "" +
 	"\x04from\x18\x02 \x01(\rR\x04from\"?\n" +
 	"\x13PersonHoldsResponse\x12\x14\n" +
 	"\x05holds\x18\x01 \x03(\fR\x05holds\x12\x12\n" +
-	"\x04next\x18\x02 \x01(\rR\x04next\"*\n" +
+	"\x04next\x18\x02 \x01(\rR\x04next\"@\n" +
 	"\x14ExportPersonsRequest\x12\x12\n" +
-	"\x04keys\x18\x01 \x01(\bR\x04keys\"_\n" +
+	"\x04keys\x18\x01 \x01(\bR\x04keys\x12\x14\n" +
+	"\x05after\x18\x02 \x01(\x04R\x05after\"{\n" +
 	"\x0fExportedPersons\x12\x16\n" +
 	"\x06erased\x18\x01 \x03(\fR\x06erased\x124\n" +
-	"\x04keys\x18\x02 \x03(\v2 .holdfast.v1.PutPersonKeyRequestR\x04keys\"\x17\n" +
+	"\x04keys\x18\x02 \x03(\v2 .holdfast.v1.PutPersonKeyRequestR\x04keys\x12\x1a\n" +
+	"\bposition\x18\x03 \x01(\x04R\bposition\"\x17\n" +
 	"\x15PersonsSummaryRequest\"T\n" +
 	"\x0ePersonsSummary\x12\x12\n" +
 	"\x04keys\x18\x01 \x01(\x04R\x04keys\x12\x16\n" +

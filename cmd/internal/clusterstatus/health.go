@@ -26,6 +26,8 @@ type Health struct {
 	Serving bool `json:"serving"` // every shard has a leader
 	// Standalone is true if the cluster has one node by the operator's choice. Then that is not a problem.
 	Standalone bool `json:"standalone,omitempty"`
+	// Suspended is true if some shard sells nothing, because it waits for "payments resume" after a restore.
+	Suspended bool `json:"suspended,omitempty"`
 	// FailureTolerance is the number of nodes that can fail without any shard losing its quorum.
 	FailureTolerance int           `json:"failure_tolerance"`
 	Members          int           `json:"members"`
@@ -97,6 +99,10 @@ func NewHealth(s Status) Health {
 		if shard.Leader == "" {
 			out.Serving = false
 			problem("shard %s has no leader", shard.Shard)
+		}
+		if shard.Suspended {
+			out.Suspended = true
+			problem("shard %s: %s", shard.Shard, holdfast.SuspendedAdvice)
 		}
 		one.FailureTolerance = max(one.HealthyVoters-(shard.Voters/2+1), 0)
 		if one.FailureTolerance == 0 && shard.Leader != "" {
@@ -185,6 +191,8 @@ func (o Health) ToError() error {
 			Op:      "cluster health",
 			Message: "a shard has no leader: its events cannot be sold",
 		}
+	case o.Suspended:
+		return &console.CheckFailed{Message: holdfast.SuspendedAdvice}
 	case !o.Healthy:
 		return &console.CheckFailed{Message: "the cluster sells, but has problems"}
 	}

@@ -158,6 +158,7 @@ type shardOutput struct {
 	Learners      int              `json:"learners"`
 	HealthyVoters []string         `json:"healthy_voters"` // ids of voters that follow the leader and have caught up
 	Holds         uint64           `json:"holds"`
+	Suspended     bool             `json:"suspended,omitempty"` // sales wait for "payments resume" after a restore
 	Replicas      []replicaOutput  `json:"replicas"`
 
 	voterIDs, learnerIDs []string // the shard's membership, as reported by its leader
@@ -233,6 +234,7 @@ func (o *Status) addReplica(m memberStatus, s *api.ShardStatus) {
 	if leads && s.GetTerm() == shard.Term {
 		shard.Leader, shard.Holds, shard.HealthyVoters = m.name, s.GetHolds(), s.GetHealthyVoters()
 		shard.voterIDs, shard.learnerIDs = s.GetVoters(), s.GetLearners()
+		shard.Suspended = s.GetSuspended()
 	}
 	shard.Commit = max(shard.Commit, s.GetCommitIndex())
 	shard.Voters = max(shard.Voters, len(s.GetVoters()))
@@ -347,6 +349,11 @@ func (o Status) Table(w io.Writer) {
 				contact,
 				r.Queued,
 			)
+		}
+	}
+	for _, s := range o.Shards {
+		if s.Suspended {
+			console.Row(w, fmt.Sprintf("! shard %s: %s", s.Shard, holdfast.SuspendedAdvice))
 		}
 	}
 }

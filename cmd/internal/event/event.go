@@ -179,6 +179,7 @@ type eventOutput struct {
 	Holds       int                `json:"holds"`
 	Orders      int                `json:"orders"`
 	Waitlisted  int                `json:"waitlisted,omitempty"`
+	Suspended   bool               `json:"suspended,omitempty"`
 	Cancelled   bool               `json:"cancelled,omitempty"`
 	Over        bool               `json:"over,omitempty"`
 	Total       console.Counts     `json:"total"`
@@ -218,23 +219,24 @@ func utc(t eventspec.LocalTime) *time.Time {
 func newEventOutput(e view.Event) eventOutput {
 	d := &e.Spec.Details
 	o := eventOutput{
-		DoorsAt:  utc(d.Doors),
-		StartsAt: utc(d.Starts),
-		EndsAt:   utc(d.Ends),
-		TimeZone: e.Spec.TimeZone.Name,
-		Venue:    d.Venue.Name,
-		Event:    e.ID.String(),
-		Name:     e.Name,
-		Title:    e.Spec.Title,
-		Shard:    e.Shard,
-		Sale:     e.Sale.String(),
-		Version:  e.Version,
-		Revision: e.Revision,
-		Index:    e.LogPosition.Index,
-		Currency: e.Spec.Currency,
-		Holds:    e.Holds,
-		Orders:   e.Orders,
-		Total:    console.CountsOf(e.Total),
+		DoorsAt:   utc(d.Doors),
+		StartsAt:  utc(d.Starts),
+		EndsAt:    utc(d.Ends),
+		TimeZone:  e.Spec.TimeZone.Name,
+		Venue:     d.Venue.Name,
+		Event:     e.ID.String(),
+		Name:      e.Name,
+		Title:     e.Spec.Title,
+		Shard:     e.Shard,
+		Sale:      e.Sale.String(),
+		Suspended: e.Suspended,
+		Version:   e.Version,
+		Revision:  e.Revision,
+		Index:     e.LogPosition.Index,
+		Currency:  e.Spec.Currency,
+		Holds:     e.Holds,
+		Orders:    e.Orders,
+		Total:     console.CountsOf(e.Total),
 	}
 	o.Waitlisted, o.Cancelled, o.Over = e.Waitlisted, e.Spec.Status == eventspec.StatusCancelled, e.Over
 	for i, n := range e.Sections {
@@ -281,6 +283,9 @@ func newEventOutput(e view.Event) eventOutput {
 func (o eventOutput) Table(w io.Writer) {
 	console.Row(w, o.Name, o.Event, "shard "+o.Shard.String(), "sale "+o.Sale, fmt.Sprintf("version %d", o.Version))
 	console.Row(w, fmt.Sprintf("%d holds", o.Holds), fmt.Sprintf("%d orders", o.Orders), "", "", o.Title)
+	if o.Suspended {
+		console.Row(w, "suspended", "", "", "", holdfast.SuspendedAdvice)
+	}
 	if o.Cancelled {
 		console.Row(w, "cancelled", `see "event progress"`, "", "", "")
 	} else if o.Over {

@@ -4,6 +4,7 @@ package nodemetrics
 
 import (
 	"context"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -47,6 +48,11 @@ var (
 		"The wall clock minus the median of the members' clocks.")
 	version    = define("holdfast_node_cluster_version", "", "The cluster version.")
 	versionMax = define("holdfast_node_cluster_version_max", "", "The newest cluster version that this build knows.")
+
+	backupAge = define("holdfast_backup_age_seconds", "",
+		"Age of the newest complete backup. +Inf if none was reported since the node started.")
+	backupLag = define("holdfast_backup_lag_seconds", "",
+		"The time that a restore would lose now: age of the newest backup or copy of the log. +Inf as above.")
 
 	leader    = define("holdfast_shard_leader", "shard", "1 if this node leads the shard.")
 	elected   = define("holdfast_shard_leader_changes_total", "shard", "Times that this node became the leader.")
@@ -110,6 +116,9 @@ func (c Collector) Collect(to chan<- prometheus.Metric) {
 	out.add(clock, c.Node.ClockSkew().Seconds())
 	out.add(version, float64(status.ClusterVersion))
 	out.add(versionMax, float64(status.ClusterVersionMax))
+	backup, copied := c.Node.LastBackup()
+	out.add(backupAge, ageSeconds(backup))
+	out.add(backupLag, ageSeconds(copied))
 	// An event that is being moved between shards can appear on both. Remember the names, so that each event is
 	// exported only once.
 	seen := map[string]bool{}
@@ -123,6 +132,13 @@ func (c Collector) Collect(to chan<- prometheus.Metric) {
 			}
 		}
 	}
+}
+
+func ageSeconds(t time.Time) float64 {
+	if t.IsZero() {
+		return math.Inf(1)
+	}
+	return time.Since(t).Seconds()
 }
 
 // scrape sends the metrics of one call of Collect to Prometheus.

@@ -5,7 +5,6 @@ package payments
 
 import (
 	"cmp"
-	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -13,7 +12,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -45,7 +43,7 @@ func (a *app) paymentsStatus() *cobra.Command {
 		Use:   "status [EVENT…]",
 		Short: "Show pending and failed payment work, and the money of each event",
 		Long: `Show pending and dead-lettered payment work by kind, and the money of each event, for all events or the given ones.
-Exit code 3: some work is dead-lettered. It is not tried again before "payments retry"; a refund can also be returned by
+Exit code 3: sales are suspended after a restore, or some work is dead-lettered. That is not tried again before "payments retry"; a refund can also be returned by
 other means, and then be completed with "payments mark-refunded".`,
 		Example: `  holdfast payments status
   holdfast payments status harbour-arena-last-night -o json`,
@@ -60,6 +58,9 @@ other means, and then be completed with "payments mark-refunded".`,
 			}
 			if err := a.Print(out); err != nil {
 				return err
+			}
+			if len(out.Suspended) > 0 {
+				return &console.CheckFailed{Message: holdfast.SuspendedAdvice}
 			}
 			for _, e := range out.Effects {
 				if e.DeadLettered > 0 {
@@ -137,6 +138,9 @@ func countEffects(
 		if err != nil {
 			return out, err
 		}
+		if book.Suspended {
+			out.Suspended = append(out.Suspended, cmp.Or(event.Name, event.ID.String()))
+		}
 		if len(book.Payments) > 0 {
 			out.Events = append(out.Events, newLedgerOutput(event, book.Currency, book.Ledger, len(book.Payments)))
 		}
@@ -147,6 +151,8 @@ func countEffects(
 type paymentsStatusOutput struct {
 	Effects []effectCounts `json:"effects"`
 	Events  []ledgerOutput `json:"events"`
+	// Suspended names the events whose sales and payment work wait for "payments resume".
+	Suspended []string `json:"suspended,omitempty"`
 }
 
 type effectCounts struct {
@@ -206,6 +212,9 @@ func newLedgerOutput(
 }
 
 func (o paymentsStatusOutput) Table(w io.Writer) {
+	if len(o.Suspended) > 0 {
+		console.Row(w, "! suspended after a restore: "+strings.Join(o.Suspended, ", "))
+	}
 	if len(o.Effects) == 0 {
 		console.Row(w, "no payment work is pending")
 	} else {
@@ -481,45 +490,4 @@ func (o retriedOutput) Table(w io.Writer) {
 	for _, e := range o.Effects {
 		console.Row(w, e, "will be tried again")
 	}
-}
-
-func (a *app) paymentsResume() *cobra.Command {
-	var restoreEpoch uint32
-	c := &cobra.Command{
-		Use:   "resume EVENT --restore-epoch N",
-		Short: "Allow payments again after a restore and reconciliation",
-		Long: `Allow payments in the shard of an event again. A restore from a backup starts a new restore epoch: older payment work is
-dead-lettered and no payment can begin, because the backup does not know what happened after it. First reconcile every
-event of the shard and repair the differences, then resume, then retry the dead-lettered work.`,
-		Example: `  holdfast payments reconcile harbour-arena-last-night --payments stripe --repair
-  holdfast payments resume harbour-arena-last-night --restore-epoch 2
-  holdfast payments retry harbour-arena-last-night --all`,
-		Args: cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if restoreEpoch == 0 {
-				return console.Usage(cmd, `--restore-epoch: give the epoch that "payments reconcile" has printed`)
-			}
-			c, event, err := a.ConnectEventRef(cmd.Context(), args[0])
-			if err != nil {
-				return err
-			}
-			if err := admin.Of(c).
-				SetRestoreEpoch(cmd.Context(), event.Shard, holdfast.RestoreEpoch(restoreEpoch), true); err != nil {
-				return err
-			}
-			return a.Print(resumedOutput{Shard: event.Shard, RestoreEpoch: restoreEpoch})
-		},
-	}
-	c.Flags().
-		Uint32Var(&restoreEpoch, "restore-epoch", 0, "the shard's restore epoch when it was reconciled; refused if it has been restored again since")
-	return c
-}
-
-type resumedOutput struct {
-	Shard        holdfast.ShardID `json:"shard"`
-	RestoreEpoch uint32           `json:"restore_epoch"`
-}
-
-func (o resumedOutput) Table(w io.Writer) {
-	console.Row(w, fmt.Sprintf("shard %d accepts payments again, in restore epoch %d", o.Shard, o.RestoreEpoch))
 }

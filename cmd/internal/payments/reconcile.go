@@ -30,24 +30,7 @@ counted separately. Exit code 3: there are differences.`,
   holdfast payments reconcile harbour-arena-last-night --payments stripe --repair -o json`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			p, err := provider.Open(cmd, false, slog.New(slog.DiscardHandler))
-			if err != nil {
-				return err
-			}
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
-			host, _ := os.Hostname()
-			w, err := settlement.New(
-				cmd.Context(),
-				settlement.Config{
-					Client:     c,
-					Provider:   p,
-					RateLimits: provider.Limits(),
-					Name:       "reconcile/" + host + "/" + strconv.Itoa(os.Getpid()),
-				},
-			)
+			w, err := a.newWorker(cmd, &provider)
 			if err != nil {
 				return err
 			}
@@ -69,6 +52,25 @@ counted separately. Exit code 3: there are differences.`,
 	c.Flags().
 		BoolVar(&span.AcceptRefunds, "accept-refunds", false, "record refunds that were made at the provider directly; the tickets stay valid")
 	return c
+}
+
+// newWorker returns a worker that only compares records, and executes no effects. Close it after use.
+func (a *app) newWorker(cmd *cobra.Command, provider *ProviderFlags) (*settlement.Worker, error) {
+	p, err := provider.Open(cmd, false, slog.New(slog.DiscardHandler))
+	if err != nil {
+		return nil, err
+	}
+	c, err := a.Connect()
+	if err != nil {
+		return nil, err
+	}
+	host, _ := os.Hostname()
+	return settlement.New(cmd.Context(), settlement.Config{
+		Client:     c,
+		Provider:   p,
+		RateLimits: provider.Limits(),
+		Name:       "reconcile/" + host + "/" + strconv.Itoa(os.Getpid()),
+	})
 }
 
 type reconcileOutput struct {

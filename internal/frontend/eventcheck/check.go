@@ -47,7 +47,7 @@ func Run(
 		checkMailServer(ctx, sender),
 		checkFailedMails(ctx, c, e),
 		{Check: "times", Problem: cmp.Or(checkEnd(&e.Spec, now), checkLocalTimes(&e.Spec))},
-		checkCluster(ctx, c, endpoints),
+		checkCluster(ctx, c, e, endpoints),
 		{Check: "wheelchair spaces", Advice: checkWheelchairSpaces(&e.Spec)},
 	}
 }
@@ -239,8 +239,12 @@ func checkLocalTimes(s *eventspec.Spec) string {
 }
 
 // checkCluster checks that every member answers, is ready, and has enough disk space.
-func checkCluster(ctx context.Context, c *client.Client, endpoints []string) Result {
+func checkCluster(ctx context.Context, c *client.Client, e *view.Event, endpoints []string) Result {
 	r := Result{Check: "cluster"}
+	if e.Suspended {
+		r.Problem = holdfast.SuspendedAdvice
+		return r
+	}
 	if len(endpoints) == 0 {
 		r.Advice = needsOperator
 	}

@@ -90,7 +90,7 @@ func Status(e *view.Event) string {
 		return "over"
 	case e.Sale == holdfast.SaleClosed:
 		return "sale closed"
-	case e.Sale == holdfast.SalePaused:
+	case e.Sale == holdfast.SalePaused, e.Sale == holdfast.SaleOpen && e.Suspended:
 		return Paused
 	case e.Total.Sold > 0 && e.Total.Free+e.Total.Held+e.Total.Paying == 0:
 		return SoldOut
@@ -187,6 +187,10 @@ func alerts(s *view.Sales) []Alert {
 	// Right after a leader change, the list of connected payment accounts is still empty. To avoid a false alert, also
 	// treat the account as connected if anything was sold in the last minute.
 	connected := slices.Contains(s.Event.PaymentAccounts, account) || s.SoldLastMinute > 0
+	if s.Event.Suspended {
+		all = append(all, Alert{"Sales are suspended", "The shop was restored from a backup. Nothing is sold until " +
+			"the operator has compared the payments with the provider's and resumed sales.", nil})
+	}
 	if rules.Enabled() && s.Event.Sale == holdfast.SaleOpen && !connected {
 		all = append(
 			all,

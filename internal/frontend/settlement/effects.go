@@ -18,10 +18,10 @@ import (
 // or if the shard no longer has the effect.
 func (x *Executor) Execute(ctx context.Context, effect holdfast.Effect, cluster holdfast.ClusterIdentity) error {
 	// Rebuild the payment's original idempotency key. Part of it is the restore epoch, which changes whenever the
-	// cluster is restored from a backup. So use the epoch saved in the effect, if any, rather than the current one.
+	// cluster is restored from a backup. So use the epoch saved in the effect rather than the current one.
 	key := payment.Key{
 		Cluster:      cluster.Cluster,
-		RestoreEpoch: cmp.Or(effect.RestoreEpoch, cluster.RestoreEpoch),
+		RestoreEpoch: effect.RestoreEpoch,
 		Event:        effect.Event.ID,
 		Hold:         effect.Hold,
 		Attempt:      effect.Attempt,

@@ -444,8 +444,8 @@ func (w *Worker) ReconcileAll(ctx context.Context) (differences int, err error) 
 		if err != nil {
 			return differences, err
 		}
-		if c := event.Spec.PaymentRules; !c.Enabled() || c.Account != account || c.Mode != w.mode {
-			continue
+		if c := event.Spec.PaymentRules; event.Suspended || c.Account != account || c.Mode != w.mode {
+			continue // a suspended event waits for RecoverPayments
 		}
 		if listed == nil {
 			id, err := w.ClusterIdentity(ctx, event.Shard)

@@ -40,6 +40,7 @@ func (attempt paymentAttempt) operation(effect holdfast.Effect) payment.Operatio
 		Key:         attempt.Key,
 		Amount:      effect.Amount,
 		Effect:      effect.ID,
+		Purchase:    effect.Purchase,
 		FirstSentAt: attempt.StartedAt,
 	}
 }
@@ -244,7 +245,8 @@ func (x *Executor) sell(
 		return x.Cluster.ReportUnmatchedPayment(
 			ctx,
 			client.UnmatchedPayment{AttemptRef: attempt.attemptRef(), Amount: paid,
-				Captured: p.Status == payment.StatusCaptured, Mode: p.Mode, Account: account},
+				Captured: p.Status == payment.StatusCaptured, Mode: p.Mode, Account: account,
+				Purchase: []byte(p.Purchase)},
 		)
 	})
 	switch {

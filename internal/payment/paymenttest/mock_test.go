@@ -39,6 +39,7 @@ func TestStripeMockAcceptsEveryRequest(t *testing.T) {
 	}
 	_, _ = client.Account(ctx)
 	_, _ = client.Fetch(ctx, act.Payment)
+	act.Purchase = []byte("purchase")
 	_, _ = client.Capture(ctx, act)
 	_, _ = client.Void(ctx, act)
 	_, _ = client.Refund(ctx, act)

@@ -168,7 +168,7 @@ func (s *Server) act(id string, act Act, args ActArguments) (refused *apiError) 
 		}
 		return s.cancel(in, "automatic")
 	case ActCapture:
-		return s.capture(in, in.Amount)
+		return s.capture(in, in.Amount, in.Metadata)
 	case ActRefund:
 		_, refused = s.refund(in, args.AmountMinor, "requested_by_customer", map[string]string{})
 		return refused

@@ -3,6 +3,7 @@ package sandbox
 import (
 	"cmp"
 	"crypto/rand"
+	"maps"
 	"net/http"
 	"slices"
 	"strconv"
@@ -42,13 +43,8 @@ func (s *Server) createIntent(r *request) (any, *apiError) {
 			"A payment method type is invalid, or does not support the currency or the capture_method.",
 		)
 	}
-	if len(metadata) > 50 {
-		return nil, invalid("", "metadata", "Metadata can have up to 50 keys.")
-	}
-	for k, v := range metadata {
-		if len(k) > 40 || len(v) > 500 {
-			return nil, invalid("", "metadata", "Metadata keys can have up to 40 characters, and values up to 500.")
-		}
+	if refused := checkMetadata(metadata); refused != nil {
+		return nil, refused
 	}
 	if len(s.data.intentsByAge) >= paymentsMax {
 		return nil, errUnavailable
@@ -164,6 +160,18 @@ func (s *Server) confirmIntent(r *request) (any, *apiError) {
 	return s.visibleIntent(r, in, "")
 }
 
+func checkMetadata(metadata map[string]string) *apiError {
+	if len(metadata) > 50 {
+		return invalid("", "metadata", "Metadata can have up to 50 keys.")
+	}
+	for k, v := range metadata {
+		if len(k) > 40 || len(v) > 500 {
+			return invalid("", "metadata", "Metadata keys can have up to 40 characters, and values up to 500.")
+		}
+	}
+	return nil
+}
+
 func (s *Server) captureIntent(r *request) (any, *apiError) {
 	return s.changeIntent(r, func(in *intent) *apiError {
 		amount := in.Amount
@@ -173,10 +181,13 @@ func (s *Server) captureIntent(r *request) (any, *apiError) {
 				return refused
 			}
 		}
-		if refused := r.form.rejectUnknown(); refused != nil {
+		metadata := map[string]string{}
+		maps.Copy(metadata, in.Metadata)
+		maps.Copy(metadata, r.form.takeMap("metadata"))
+		if refused := cmp.Or(checkMetadata(metadata), r.form.rejectUnknown()); refused != nil {
 			return refused
 		}
-		return s.capture(in, amount)
+		return s.capture(in, amount, metadata)
 	})
 }
 

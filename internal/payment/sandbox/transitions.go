@@ -131,7 +131,7 @@ func (s *Server) captureCharge(in *intent, c *charge, m Method) {
 	s.emitWebhook("payment_intent.succeeded", in)
 }
 
-func (s *Server) capture(in *intent, amount int64) *apiError {
+func (s *Server) capture(in *intent, amount int64, metadata map[string]string) *apiError {
 	if in.Status != needsCapture {
 		return unexpectedState(in, "captured")
 	}
@@ -150,6 +150,7 @@ func (s *Server) capture(in *intent, amount int64) *apiError {
 			stored:        true,
 		}
 	}
+	in.Metadata = metadata
 	s.captureCharge(in, s.data.chargeOf(in), m)
 	return nil
 }

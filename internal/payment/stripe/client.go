@@ -30,6 +30,8 @@ import (
 const (
 	MetadataKey    = "holdfast_key"    // payment.Key as text
 	MetadataEffect = "holdfast_effect" // on refunds: the holdfast.EffectID of the refund task, such as eff_7
+	// MetadataPurchase is on captured payments: payment.Operation.Purchase in Base64.
+	MetadataPurchase = "holdfast_purchase"
 )
 
 // Config holds the settings for accessing a Stripe account. Only APIKey is required.

@@ -2,6 +2,7 @@ package stripe
 
 import (
 	"cmp"
+	"encoding/base64"
 	"strconv"
 	"time"
 
@@ -45,7 +46,12 @@ func (c *Client) paymentOf(op string, intent *api.PaymentIntent) (payment.Paymen
 		)
 	}
 	key, _ := payment.ParseKey(intent.Metadata[MetadataKey])
+	purchase, err := base64.RawURLEncoding.DecodeString(intent.Metadata[MetadataPurchase])
+	if err != nil {
+		purchase = nil // it was edited at Stripe
+	}
 	p := payment.Payment{
+		Purchase:      string(purchase),
 		Ref:           payment.Ref(intent.ID),
 		Key:           key,
 		Mode:          c.mode,

@@ -2,8 +2,10 @@ package stripe
 
 import (
 	"context"
+	"encoding/base64"
 	"errors"
 	"fmt"
+	"hash/crc32"
 
 	api "github.com/stripe/stripe-go/v76"
 
@@ -173,6 +175,12 @@ func (c *Client) Capture(ctx context.Context, request payment.Operation) (paymen
 		payment.StatusAuthorised,
 		func(key string) (*api.PaymentIntent, error) {
 			params := &api.PaymentIntentCaptureParams{AmountToCapture: toStripe(request.Amount)}
+			if len(request.Purchase) > 0 {
+				params.AddMetadata(MetadataPurchase, base64.RawURLEncoding.EncodeToString(request.Purchase))
+				// The order can change between two tries, and Stripe refuses a key that comes with other parameters. A
+				// payment is captured only once, whatever the key.
+				key += fmt.Sprintf(":%08x", crc32.ChecksumIEEE(request.Purchase))
+			}
 			params.AddExpand("latest_charge")
 			params.Context, params.IdempotencyKey = ctx, api.String(key)
 			return c.intents.Capture(string(request.Payment), params)

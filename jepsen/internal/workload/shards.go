@@ -52,14 +52,13 @@ func (s *script) addShards() {
 }
 
 // pauseAndResume raises the restore epoch while a capture is pending. Until the shard resumes it must sell nothing, and
-// the capture must wait for an operator.
+// the capture must stay in the outbox.
 func (s *script) pauseAndResume(epoch holdfast.RestoreEpoch, seat holdfast.SeatIndex) {
 	p := s.hold(holdfast.OK, holdfast.AccessCode{}, seat)
 	s.sell(p)
 	s.setEpoch(epoch, false)
 	s.hold(holdfast.EventPaused, holdfast.AccessCode{}, 0)
 	capture := s.effect(holdfast.EffectCapture, p.hold)
-	s.expect("the capture is dead-lettered", capture.DeadLettered(), true)
 	s.step("resume with the previous epoch", func(ctx context.Context) error {
 		switch err := s.admin().SetRestoreEpoch(ctx, s.event.Shard, epoch-1, true); {
 		case err == nil:

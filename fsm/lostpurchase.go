@@ -1,0 +1,179 @@
+package fsm
+
+import (
+	"encoding/binary"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+)
+
+// This file gives buyers back the orders that a restore has lost. Each capture stores a short record of its order, the
+// purchase, with the payment at the provider. It has no name or address, which could not be erased there.
+//
+//	buyer [16] | promotion: its position in the event's list + 1, or 0 | for each unit: unit, price type, price
+//
+// The numbers are varints.
+
+// Purchase returns the record of an order that lets recoverPurchase make it again. It returns nil if there is no such
+// order, or if the record would be longer than holdfast.PurchaseBytesMax.
+func (m *Machine) Purchase(id holdfast.OrderID) []byte {
+	slot := m.findHold(id.Hold())
+	if slot == 0 || m.state.holds.At(slot).State != holdfast.HoldSold {
+		return nil
+	}
+	h := m.state.holds.At(slot)
+	e, code := m.state.events[h.Event], m.state.detailsOf(m.state.orders.At(h.Order)).Promo
+	promo := slices.IndexFunc(e.paymentRules.Promos, func(p eventspec.Promo) bool { return p.Code == code })
+	buyer := m.state.buyers.At(h.Buyer).ID
+	b := binary.AppendUvarint(slices.Clone(buyer[:]), uint64(promo+1))
+	for _, unit := range e.unitsOf(h, nil) {
+		for _, n := range [...]uint64{uint64(unit), uint64(e.units.PriceType(unit)), uint64(e.units.Price(unit))} {
+			b = binary.AppendUvarint(b, n)
+		}
+	}
+	if len(b) > holdfast.PurchaseBytesMax {
+		return nil
+	}
+	return b
+}
+
+// purchase is a decoded record of Machine.Purchase.
+type purchase struct {
+	buyer  holdfast.BuyerID
+	promo  *eventspec.Promo
+	units  []holdfast.SeatIndex
+	types  []holdfast.PriceTypeIndex
+	prices []int64
+	quote  eventspec.Quote // with the event's present fees and tax
+}
+
+// parsePurchase returns false if the record is malformed, or names what the event does not have.
+func (e *event) parsePurchase(b []byte) (p purchase, ok bool) {
+	if len(b) < len(p.buyer) {
+		return p, false
+	}
+	b, ok = b[copy(p.buyer[:], b):], true
+	below := func(limit uint64) uint64 {
+		n, length := binary.Uvarint(b)
+		if length <= 0 || n >= limit {
+			b, ok = nil, false
+			return 0
+		}
+		b = b[length:]
+		return n
+	}
+	if promo := below(uint64(len(e.paymentRules.Promos)) + 1); promo > 0 {
+		p.promo = &e.paymentRules.Promos[promo-1]
+	}
+	amount, priced, afterExtra := int64(0), 0, false
+	for len(b) > 0 {
+		unit := holdfast.SeatIndex(below(uint64(e.units.Len())))
+		kind, price := holdfast.PriceTypeIndex(
+			below(uint64(e.spec.PriceTypes())),
+		), int64(
+			below(eventspec.PriceMinorMax+1),
+		)
+		extra := ok && e.units.IsExtra(unit)
+		if !ok || slices.Contains(p.units, unit) || len(p.units) == holdfast.UnitsPerHoldMax ||
+			extra && (kind != 0 || len(p.units) == 0) || !extra && afterExtra {
+			return p, false
+		}
+		p.units, p.types, p.prices = append(p.units, unit), append(p.types, kind), append(p.prices, price)
+		if amount, afterExtra = amount+price, extra; price > 0 && !extra {
+			priced++
+		}
+	}
+	p.quote = e.paymentRules.Quote(amount, priced, p.promo)
+	return p, ok && len(p.units) > 0 && p.buyer != holdfast.BuyerID{}
+}
+
+// recoverPurchase makes the order of a captured payment that the shard does not know, while sales are suspended after a
+// restore. The order gets the id, seats and prices that it had, so the buyer's link and tickets work again. The rules
+// for new holds do not apply, because the buyer has passed them once. It returns false and changes nothing if a seat is
+// sold or blocked, or the amount is not the one that the purchase costs.
+func (m *Machine) recoverPurchase(e *event, c *command.ReportUnmatchedPayment) bool {
+	if !m.state.pausedAfterRestore || !c.Captured || e.life.Over || e.spec.Status == eventspec.StatusCancelled ||
+		e.saleState == holdfast.SaleDraft || c.Hold.IsZero() || c.Attempt > holdfast.AttemptsMax ||
+		m.findAttempt(c.Hold, c.Attempt) != 0 {
+		return false
+	}
+	bought, ok := e.parsePurchase(c.Purchase)
+	if !ok || bought.quote.TotalMinor != c.Amount.AmountMinor {
+		return false
+	}
+	// An unsold hold on one of the seats must have ended in the lost time, or this buyer could not have paid for it.
+	var ended []uint32
+	p := paymentRecord{Hold: c.Hold, Buyer: bought.buyer, Quote: bought.quote, Attempt: c.Attempt, Event: e.index,
+		SeatCount: uint8(len(bought.units)), Capture: holdfast.CaptureManual, State: holdfast.PaymentCaptured,
+		Captured: c.Amount.AmountMinor}
+	if own := m.findHold(c.Hold); own != 0 {
+		ended = append(ended, own)
+		if earlier := m.findAttempt(c.Hold, m.state.holds.At(own).Attempt); earlier != 0 {
+			p.MailHash = m.state.payments.At(earlier).MailHash
+		}
+	}
+	for _, unit := range bought.units {
+		if e.units.State(unit) == holdfast.Blocked {
+			return false
+		}
+		if owner := e.units.Owner(unit); owner != 0 && !slices.Contains(ended, owner) {
+			ended = append(ended, owner)
+		}
+	}
+	for _, slot := range ended {
+		if h := m.state.holds.At(slot); h.State == holdfast.HoldSold || h.Event != e.index {
+			return false
+		}
+	}
+	if bought.promo != nil {
+		if p.Promo = bought.promo.Code; !m.canUsePromo(e, bought.promo, false) {
+			return false
+		}
+	}
+
+	person, hasPerson := m.Person(c.Hold)
+	for _, slot := range ended {
+		m.endHold(slot, holdfast.HoldExpired)
+	}
+	m.dropOfferOf(c.Hold)
+	slot := m.holdPurchase(e, c.Hold, &bought)
+	if m.state.holds.Edit(slot).Attempt = c.Attempt; hasPerson {
+		m.setPerson(c.Hold, person)
+	}
+	payment := m.addPayment(p)
+	m.attachRef(payment, c.Payment)
+	m.sellCaptured(e, slot, payment)
+	return true
+}
+
+// holdPurchase creates a hold with the purchase's units, which must be free, and returns its slot.
+func (m *Machine) holdPurchase(e *event, id holdfast.HoldID, bought *purchase) uint32 {
+	buyerSlot := m.findBuyer(e, bought.buyer)
+	if buyerSlot == 0 {
+		buyerSlot = m.addBuyer(e, bought.buyer)
+	}
+	plan := m.beginPlan(e, buyerSlot, 0, 0, holdfast.Public)
+	plan.units, plan.tickets, plan.amount = bought.units, e.units.TicketsAmong(bought.units), bought.quote.SeatsMinor
+	copy(plan.types[:], bought.types)
+	copy(plan.prices[:], bought.prices)
+	slot := m.addPlannedHold(e, id, buyerSlot, m.state.clock+1)
+	m.state.holds.Edit(slot).TermsVersion = 0
+	return slot
+}
+
+// dropOfferOf removes the waitlist entry that would be offered seats under this id, if there is one.
+func (m *Machine) dropOfferOf(id holdfast.HoldID) {
+	if !id.IsMailedOffer() {
+		return
+	}
+	for _, e := range m.state.events {
+		if i := slices.IndexFunc(
+			e.waitlist,
+			func(r uint32) bool { return m.state.waitlist.At(r).Offer == id },
+		); i >= 0 {
+			m.removeFromWaitlist(e, m.state.waitlist.At(e.waitlist[i]).Buyer)
+		}
+	}
+}

@@ -1,0 +1,131 @@
+package fsm
+
+import (
+	"bytes"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+)
+
+func withHalfPrice(spec *eventspec.Spec) {
+	spec.PaymentRules.Promos = []eventspec.Promo{{Code: holdfast.PromoCode{7}, Bps: 5000}}
+}
+
+// lostOrder sells seats 3 and 4 at half price on a shard of its own. It returns the order, and the report of its payment
+// to a shard that has never heard of it.
+func lostOrder(t *testing.T) (holdfast.Order, func() *command.ReportUnmatchedPayment) {
+	s := newCheckout(t, withHalfPrice)
+	s.wait(5_000) // so that the hold's id is none that the restored shard uses
+	r := s.hold(1, 3, 4)
+	r.Amount.AmountMinor /= 2
+	c := begin(r, 1)
+	c.Promo = holdfast.PromoCode{7}
+	s.must(holdfast.OK, c)
+	s.must(holdfast.OK, paidBy(r, 1, "pi_lost"))
+	s.finishEffects()
+	return s.orderOf(r.Hold.Order()), func() *command.ReportUnmatchedPayment {
+		return &command.ReportUnmatchedPayment{Hold: r.Hold, Attempt: 1, Amount: r.Amount, Captured: true,
+			Mode: holdfast.ModeTest, Account: "acct", Payment: "pi_lost", Purchase: s.m.Purchase(r.Hold.Order())}
+	}
+}
+
+func TestLostOrderIsMadeAgainWhereItsSeatsAreFree(t *testing.T) {
+	lost, report := lostOrder(t)
+	for name, c := range map[string]struct {
+		before    func(*shard, *command.ReportUnmatchedPayment)
+		recovered bool
+	}{
+		"free":            {func(*shard, *command.ReportUnmatchedPayment) {}, true},
+		"held by another": {func(s *shard, _ *command.ReportUnmatchedPayment) { s.hold(2, 4, 5) }, true},
+		"sold to another": {func(s *shard, _ *command.ReportUnmatchedPayment) { s.paidOrder("pi_other", 4) }, false},
+		"another amount":  {func(_ *shard, c *command.ReportUnmatchedPayment) { c.Amount.AmountMinor-- }, false},
+		"no purchase":     {func(_ *shard, c *command.ReportUnmatchedPayment) { c.Purchase = nil }, false},
+		"its own hold is known": {func(s *shard, c *command.ReportUnmatchedPayment) {
+			r := s.hold(1, 3, 6)
+			s.must(holdfast.OK, begin(r, 1))
+			c.Hold, c.Attempt = r.Hold, 2
+		}, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, paid := newCheckout(t, withHalfPrice), report()
+			c.before(s, paid)
+			s.must(holdfast.OK, &command.SetRestoreEpoch{RestoreEpoch: 1})
+			s.must(holdfast.OK, paid)
+			s.must(holdfast.OK, &command.SetRestoreEpoch{RestoreEpoch: 1, Reconciled: true})
+			s.compareWithRestored()
+			refunds, _ := s.finishEffects()
+			if !c.recovered {
+				equal(t, "refunded", refunds["pi_lost"], paid.Amount.AmountMinor)
+				return
+			}
+			got := s.orderOf(paid.Hold.Order())
+			if !slices.Equal(got.Tickets, lost.Tickets) || got.Buyer != lost.Buyer || got.Promo != lost.Promo ||
+				got.State != holdfast.OrderPaid || got.Ledger != lost.Ledger || len(refunds) > 0 {
+				t.Errorf("got %+v\nwant %+v\nrefunds %v", got, lost, refunds)
+			}
+		})
+	}
+}
+
+// Outside a suspension, a purchase would be a way around the queue, the codes and the limits.
+func TestPurchaseBuysNothingWhileSalesRun(t *testing.T) {
+	_, report := lostOrder(t)
+	s := newCheckout(t, withHalfPrice)
+	s.must(holdfast.OK, report())
+	refunds, _ := s.finishEffects()
+	equal(t, "refunded", refunds["pi_lost"], report().Amount.AmountMinor)
+}
+
+// The id of a recovered order is that of a Hold command which the restored shard has not executed yet.
+func TestHoldWithTheIDOfARecoveredOrderIsRefused(t *testing.T) {
+	lost, report := lostOrder(t)
+	s := newCheckout(t, withHalfPrice)
+	s.must(holdfast.OK, &command.SetRestoreEpoch{RestoreEpoch: 1})
+	s.must(holdfast.OK, report())
+	s.must(holdfast.OK, &command.SetRestoreEpoch{RestoreEpoch: 1, Reconciled: true})
+	s.wait(5_000)
+	s.must(holdfast.CommandExpired, &command.Hold{
+		Header: command.Header{ID: holdfast.CommandID(lost.ID.Hold())},
+		Buyer: buyerNo(
+			1,
+		),
+		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{9}}},
+	})
+}
+
+// Anybody with access to the provider's dashboard can edit a purchase. The shard checks its invariants after each entry.
+func TestEditedPurchaseBreaksNoInvariant(t *testing.T) {
+	_, report := lostOrder(t)
+	random := rand.New(rand.NewPCG(1, 2))
+	for range 300 {
+		s, c := newCheckout(t, withHalfPrice), report()
+		s.must(holdfast.OK, &command.SetRestoreEpoch{RestoreEpoch: 1})
+		c.Purchase = bytes.Clone(c.Purchase)
+		c.Purchase[16+random.IntN(len(c.Purchase)-16)] = byte(random.IntN(1 << random.IntN(9)))
+		if random.IntN(4) == 0 {
+			c.Purchase = c.Purchase[:random.IntN(len(c.Purchase))]
+		}
+		s.must(holdfast.OK, c)
+	}
+}
+
+// A payment that was made before the restore buys its seats during the suspension, even if its hold had ended.
+func TestLatePaymentBuysSeatsWhileSuspended(t *testing.T) {
+	s := newCheckout(t, func(spec *eventspec.Spec) { spec.PaymentRules.AutoCaptureWindowMs = 5_000 })
+	r := s.hold(1, 3)
+	c := begin(r, 1)
+	c.Capture = holdfast.CaptureAutomatic
+	s.must(holdfast.OK, c)
+	s.must(holdfast.OK, &command.FailPayment{Hold: r.Hold, Attempt: 1})
+	for s.m.findHold(r.Hold) != 0 {
+		s.wait(10_000)
+	}
+	s.must(holdfast.OK, &command.SetRestoreEpoch{RestoreEpoch: 1})
+	s.must(holdfast.OK, &command.ReportUnmatchedPayment{Hold: r.Hold, Attempt: 1, Amount: r.Amount, Captured: true,
+		Mode: holdfast.ModeTest, Account: "acct", Payment: "pi_late"})
+	equal(t, "order", s.orderOf(r.Hold.Order()).State, holdfast.OrderPaid)
+}
