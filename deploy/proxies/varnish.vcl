@@ -7,6 +7,7 @@ import directors;
 probe default {
     .url = "/readyz";
     .interval = 1s;
+    .timeout = 5s; # a busy frontend is not a dead one
     .window = 2;
     .threshold = 1;
     .initial = 1;

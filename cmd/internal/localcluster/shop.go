@@ -217,7 +217,8 @@ func (s *Shop) Ready(ctx context.Context, event string) error {
 	ctx, cancel := context.WithTimeout(ctx, StartTimeout)
 	defer cancel()
 	for i, address := range s.Addresses {
-		for !RespondsOK(ctx, address+"/readyz") || !RespondsOK(ctx, address+"/api/v1/events/"+event) {
+		// /readyz comes last: a frontend that passes it twice waits for a load balancer when it stops.
+		for !RespondsOK(ctx, address+"/api/v1/events/"+event) || !RespondsOK(ctx, address+"/readyz") {
 			if m := s.Frontends[i]; !m.Running() {
 				return fmt.Errorf("%s exited unexpectedly; its log ends with:\n%s", m.Name, m.LogTail())
 			}

@@ -234,7 +234,10 @@ func TestBuyTicketWithoutJavaScript(t *testing.T) {
 	)
 	v.do(
 		"wait for the turn, and go in",
-		chromedp.Click(chromedp.CSS(`a.main[href$="/seats"], #queue form[action$="/queue"] button.large`)),
+		// If the turn comes during the join, the seat map is open already.
+		chromedp.Click(
+			chromedp.CSS(`a.main[href$="/seats"], #queue form[action$="/queue"] button.large, .page-seats h1`),
+		),
 	)
 	v.do("the form of best available", chromedp.WaitVisible(chromedp.CSS("#best")))
 	v.shoot("no-js-map")
