@@ -264,13 +264,13 @@ func TestQueueAndSaleFollowTheirSchedule(t *testing.T) {
 }
 
 func TestFailoverKeepsAdmissionSteady(t *testing.T) {
-	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		cr := newCrowd(t, c, 3000, eventspec.QueueRules{Ceiling: 120}, time.Second, 3*time.Second, 4*time.Second)
+	inCluster(t, 3, node.Config{OrdersPerSecond: 10}, func(t *testing.T, c *cluster) {
+		cr := newCrowd(t, c, 3000, eventspec.QueueRules{Ceiling: 1000}, time.Second, 3*time.Second, 4*time.Second)
 		time.Sleep(2 * time.Second)
 		for range 8 {
 			cr.join(250)
 		}
-		cr.live(80) // long enough to reach the limit on concurrent sessions
+		cr.live(80) // long enough to learn how many visitors arrive and buy
 		from := len(cr.called) - 1
 		c.kill(c.awaitLeader(cr.shard))
 		v := cr.live(20)

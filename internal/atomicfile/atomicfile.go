@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime"
 	"syscall"
 )
 
@@ -65,6 +66,9 @@ func SyncFolder(path string) error {
 		return err
 	}
 	defer folder.Close()
+	if runtime.GOOS == "windows" {
+		return nil // it cannot sync a folder that is open for reading
+	}
 	if err := folder.Sync(); !errors.Is(err, syscall.EINVAL) && !errors.Is(err, errors.ErrUnsupported) {
 		return err
 	}

@@ -58,8 +58,7 @@ func OpenFolderWith(path string, logStore LogStore) (Disk, error) {
 
 func flock(f *os.File) error {
 	for deadline := time.Now().Add(lockTimeout); ; time.Sleep(lockTimeout / 20) {
-		err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
-		if err == nil || !errors.Is(err, syscall.EWOULDBLOCK) || time.Now().After(deadline) {
+		if taken, err := tryLock(f); !taken || time.Now().After(deadline) {
 			return err
 		}
 	}
@@ -169,11 +168,11 @@ type boltStore struct{ *raftboltdb.BoltStore }
 func (boltStore) SyncsPerChange() int { return 2 }
 
 func (d *folder) Free() (uint64, error) {
-	var st syscall.Statfs_t
-	if err := syscall.Statfs(d.path, &st); err != nil {
+	free, err := freeBytes(d.path)
+	if err != nil {
 		return 0, &fs.PathError{Op: "statfs", Path: d.path, Err: err}
 	}
-	return st.Bavail * uint64(st.Bsize), nil
+	return free, nil
 }
 
 // Reserve occupies disk space with a placeholder, the ballast file, or deletes that file if bytes is 0. The file is
@@ -247,7 +246,7 @@ func (d OSDir) Sync() error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(f.Sync(), f.Close())
+	return errors.Join(syncFolder(f), f.Close())
 }
 
 type osFile struct{ *os.File }
