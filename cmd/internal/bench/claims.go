@@ -4,6 +4,9 @@
 // for each seat. Each successful hold, refused hold and sale counts as one operation. For comparison, it then measures
 // the throughput of Raft alone, called the "ceiling" (plainraft.go).
 //
+// "bench checkout" (checkout.go) measures whole orders over HTTP. Its ceiling is a shop that stores nothing
+// (bareshop.go).
+//
 // BenchmarkSnapshots, for developers, measures how snapshots delay holds, and how long restarts take.
 package bench
 
@@ -38,7 +41,7 @@ import (
 
 func Command(out *console.Console) *cobra.Command {
 	c := &cobra.Command{Use: "bench", Short: "Measure the performance of this machine"}
-	c.AddCommand(claimsCommand(out), demo.MinuteCommand(out), plainRaftMemberCommand())
+	c.AddCommand(claimsCommand(out), checkoutCommand(out), demo.MinuteCommand(out), plainRaftMemberCommand())
 	return c
 }
 

@@ -96,7 +96,9 @@ func (c *Config) setDefaults() error {
 	c.ReadsPerSecond = cmp.Or(c.ReadsPerSecond, 100)
 	c.WritesPerSecond = cmp.Or(c.WritesPerSecond, 100)
 	if c.Transport == nil {
-		c.Transport = http.DefaultTransport.(*http.Transport).Clone()
+		own := http.DefaultTransport.(*http.Transport).Clone()
+		own.MaxIdleConnsPerHost = sendersMax
+		c.Transport = own
 	}
 	if c.Journal != "" && (c.SecretKey.IsZero() || c.PublishableKey.IsZero()) {
 		return invalidError("a journal requires fixed keys: set SecretKey and PublishableKey")

@@ -121,6 +121,7 @@ func (s *Server) applyBankAnswer(in *intent, m Method) *apiError {
 }
 
 func (s *Server) captureCharge(in *intent, c *charge, m Method) {
+	s.counts.Captures++
 	c.Captured, c.AmountCaptured = true, in.Amount
 	in.Status, in.AmountReceived, in.AmountCapturable, in.private.DueMs = succeeded, in.Amount, 0, 0
 	if m.disputed {
