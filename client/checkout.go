@@ -41,12 +41,15 @@ type PaymentRequest struct {
 	CaptureMethod holdfast.CaptureMethod // defaults to CaptureManual
 	Promo         holdfast.PromoCode
 	MailHash      holdfast.MailHash // identifies the email address that gets the receipt
+	// Person is optional: the buyer's encrypted personal data, which are stored first, in the same log entry. They need a
+	// zero CommandID. A repeated request stores nothing.
+	Person []byte
 }
 
 // BeginPayment starts a payment attempt and locks in the amount to pay. The first attempt also resets the hold's
 // deadline, so that the buyer has as long to pay as the event's rules allow.
 func (c *Client) BeginPayment(ctx context.Context, req PaymentRequest) (holdfast.Hold, error) {
-	result, err := c.conn().Submit(ctx, "begin payment", req.Event,
+	result, err := c.conn().SubmitWithPerson(ctx, "begin payment", req.Event, req.Hold, req.Person,
 		&command.BeginPayment{
 			Header: conn.BuyerHeader(
 				req.CommandID,
@@ -99,6 +102,9 @@ type SellRequest struct {
 	// that is paid online, set them in the PaymentRequest instead.
 	Promo    holdfast.PromoCode
 	MailHash holdfast.MailHash // identifies the email address that gets the receipt
+	// Person is optional: the buyer's encrypted personal data, which are stored first, in the same log entry. They need a
+	// zero CommandID. A repeated request stores nothing.
+	Person []byte
 }
 
 // Sell turns a hold into an order. Repeating the same request returns the same order.
@@ -113,7 +119,7 @@ func (c *Client) Sell(ctx context.Context, req SellRequest) (holdfast.Order, err
 			req.Hold,
 		)
 	}
-	result, err := c.conn().Submit(ctx, "sell", req.Event,
+	result, err := c.conn().SubmitWithPerson(ctx, "sell", req.Event, req.Hold, req.Person,
 		&command.Sell{
 			Header:          head,
 			Hold:            req.Hold,

@@ -50,6 +50,7 @@ var machineAnswers = query.Table(
 		if h.Event.ID != c.Event {
 			return query.HoldAnswer{}, query.NotFound("hold", q.Hold)
 		}
+		h.Remaining = c.Left(h.Remaining)
 		if h.State == holdfast.HoldHeld {
 			if quote := m.quoteFor(c, q.Hold, holdfast.PromoCode{}); quote.Mode != 0 {
 				h.Quote, h.HasPerson = &quote, m.findPerson(q.Hold) != 0
@@ -111,11 +112,13 @@ var machineAnswers = query.Table(
 			if !ok {
 				return entry, &holdfast.Error{Kind: holdfast.NotFound, Message: holdfast.QueueProofInvalid.Error()}
 			}
+			entry.Remaining = c.Left(entry.Remaining)
 			return entry, nil
 		}),
 
 	query.Answer(query.Visitor, func(m *Machine, c *query.Call, q query.VisitorRequest) (holdfast.Visitor, error) {
 		v, ok := m.Visitor(c.Event, q.Buyer)
+		v.SessionRemaining, v.SessionLimitRemaining = c.Left(v.SessionRemaining), c.Left(v.SessionLimitRemaining)
 		return v, found(ok, "visitor", q.Buyer)
 	}),
 

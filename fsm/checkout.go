@@ -150,6 +150,14 @@ func (m *Machine) quote(e *event, h *holdRecord, promo *eventspec.Promo) eventsp
 	return e.paymentRules.Quote(h.Amount, e.pricedTicketCount(h), promo)
 }
 
+// currentQuote returns the price of the hold's payment in progress, or else its price without a promotion code.
+func (m *Machine) currentQuote(e *event, h *holdRecord) eventspec.Quote {
+	if payment := m.currentPayment(h); payment != 0 {
+		return m.state.payments.At(payment).Quote
+	}
+	return m.quote(e, h, nil)
+}
+
 // checkRepeatedAttempt handles a retry of BeginPayment, recognized by its unchanged attempt number. It returns OK if
 // the payment details are the same and the attempt has not ended.
 func (m *Machine) checkRepeatedAttempt(payment uint32, c *command.BeginPayment) holdfast.Outcome {

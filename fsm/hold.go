@@ -81,6 +81,9 @@ func (m *Machine) fillHoldResult(c *command.Hold, outcome holdfast.Outcome) {
 		m.addHoldToResult(c.Event, holdfast.HoldID(c.ID))
 	}
 	if e := m.event(c.Event); e != nil {
+		if outcome == holdfast.OK {
+			m.addBillToResult(e, holdfast.HoldID(c.ID))
+		}
 		m.addBuyerToResult(e, c.Buyer, outcome)
 		allocation := m.allocationFor(e, c.Allocation, m.state.accessCodes.Find(e.index, c.Code))
 		m.addSeatConflictsToResult(
@@ -186,6 +189,9 @@ func (m *Machine) fillSwapResult(c *command.Swap, outcome holdfast.Outcome) {
 	}
 	if h != nil || ended {
 		m.addHoldToResultIfOwned(c.Event, c.Hold, outcome)
+	}
+	if h != nil && outcome == holdfast.OK {
+		m.addBillToResult(e, c.Hold)
 	}
 	m.addBuyerToResult(e, c.Buyer, outcome)
 	codeSlot := m.state.accessCodes.Find(e.index, c.Code)

@@ -26,6 +26,25 @@ func (m *Machine) addHoldToResult(event holdfast.EventID, id holdfast.HoldID) {
 	r.Seats = e.unitsOf(h, r.Seats)
 }
 
+// addBillToResult adds the bill of a hold that is not sold, unless the event has only the prices of its tiers.
+func (m *Machine) addBillToResult(e *event, id holdfast.HoldID) {
+	if !e.paymentRules.Enabled() && len(e.spec.Prices.Types)+len(e.spec.Prices.Steps) == 0 {
+		return
+	}
+	slot, _ := m.findEventHold(e, id)
+	if slot == 0 || m.state.holds.At(slot).State == holdfast.HoldSold {
+		return
+	}
+	h := m.state.holds.At(slot)
+	r, quote, unit := &m.output.result, m.currentQuote(e, h), h.FirstUnit
+	m.ticketLines = e.billLines(h, &quote, m.ticketLines)
+	for index, line := range m.ticketLines {
+		t := e.newTicket(unit, line)
+		r.Tickets, unit = append(r.Tickets, t.view(index, &quote)), e.units.Next(unit)
+	}
+	r.OrderFee = quote.AmountsOf(quote.OrderFee())
+}
+
 // addHoldToResultIfOwned copies a hold's data into the command's result, unless the outcome says that the hold is
 // unknown or belongs to another buyer.
 func (m *Machine) addHoldToResultIfOwned(event holdfast.EventID, id holdfast.HoldID, outcome holdfast.Outcome) {

@@ -188,3 +188,29 @@ func examples(hold holdfast.HoldID, order holdfast.OrderID, proof command.Proof)
 		&command.ReloadEvent{},
 	}
 }
+
+func TestTheResultOfAClaimHasTheBill(t *testing.T) {
+	s := newSale(t, func(spec *eventspec.Spec) {
+		spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_1", FeePerUnitMinor: 150,
+			FeePerOrderMinor: 99, FeeBps: 250, TaxBps: 1900}
+	})
+	check := func(what string, r command.Result, tickets int) {
+		h, _ := s.m.Hold(r.Hold)
+		equal(t, what+": tickets", len(r.Tickets), tickets)
+		equalAll(t, what+": tickets", r.Tickets, h.Tickets...)
+		equal(t, what+": order fee", r.OrderFee, h.OrderFee)
+		equal(t, what+": the order fee has tax", r.OrderFee.TaxMinor > 0, true)
+	}
+	held := s.hold(1, 9, 10)
+	check("hold", held, 2)
+	swap := func(buyer byte) *command.Swap {
+		return &command.Swap{
+			Buyer:      buyerNo(buyer),
+			Hold:       held.Hold,
+			Selections: wantSeats(buyer, 10, 11, 12).Selections,
+		}
+	}
+	check("swap", s.must(holdfast.OK, swap(1)), 3)
+	equal(t, "tickets for another buyer", len(s.must(holdfast.HoldNotYours, swap(2)).Tickets), 0)
+	equal(t, "tickets without payment rules", len(newSale(t).hold(1, 9, 10).Tickets), 0)
+}

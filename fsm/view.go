@@ -141,13 +141,7 @@ func (m *Machine) Hold(id holdfast.HoldID) (holdfast.Hold, bool) {
 	}
 	h := m.state.holds.At(slot)
 	e := m.state.events[h.Event]
-	var quote eventspec.Quote
-	if payment := m.currentPayment(h); payment != 0 {
-		quote = m.state.payments.At(payment).Quote
-	} else {
-		quote = m.quote(e, h, nil)
-	}
-	tickets, orderFee, _ := m.state.billView(h, quote)
+	tickets, orderFee, _ := m.state.billView(h, m.currentQuote(e, h))
 	return holdfast.Hold{
 		Tickets:  tickets,
 		OrderFee: orderFee,

@@ -61,6 +61,9 @@ func (p *proposer) answerEntry(e *entry, position holdfast.LogPosition, out *com
 		p.serving, p.term = true, position.Term
 		p.stopwatch.Start(now)
 	}
+	if p.lastUnapplied == e {
+		p.lastUnapplied = nil
+	}
 	p.mu.Unlock()
 	p.notify()      // there is room for another entry in flight now
 	if e.answered { // setDiskStalled has already sent an error

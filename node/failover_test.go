@@ -127,7 +127,7 @@ func TestStaleReadsReportTheirAge(t *testing.T) {
 			held = view.Total.Held
 		}
 		strict, err := c.nodes[leader].Read(t.Context(), shard, false, count)
-		if err != nil || held != 1 || strict.Index <= at.Index || strict.Stale != 0 {
+		if err != nil || held != 1 || strict.Index < at.Index || strict.Stale != 0 {
 			t.Errorf("strict on the leader: %d held at %+v, %v", held, strict, err)
 		}
 		var failure *holdfast.Error

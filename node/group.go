@@ -58,6 +58,7 @@ type group struct {
 	tasks         leaderTaskState
 	leaderState   leaderState
 	futures       pendingFutures
+	heartbeats    heartbeats
 	lastInstalled installedSnapshot
 
 	leadershipChanges chan bool            // Raft sends true when this node is elected, false when it steps down
@@ -284,6 +285,7 @@ func (g *group) close() error {
 	g.cancel()
 	g.goroutines.Wait()
 	err := shutdown.Error() // waits for Raft to shut down, which also closes the transport
+	g.heartbeats.close()
 	g.proposer.failAllInFlight()
 	g.applierGoroutines.Wait()
 	return errors.Join(err, g.stores.Close())

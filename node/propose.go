@@ -118,8 +118,7 @@ func (p *proposer) nextEntry() (e *entry, expired []Batch) {
 		e = p.newEntry()
 		e.isBarrier = true
 		p.emptyInFlight++
-		p.recordPacked(now, e)
-		p.inFlight = append(p.inFlight, e)
+		p.addInFlight(now, e)
 		return e, nil
 	}
 	dueEvenIfEmpty := p.needsEmptyEntry(now)
@@ -142,9 +141,14 @@ func (p *proposer) nextEntry() (e *entry, expired []Batch) {
 	// Attach the pending read requests to the log entry, and reuse the entry's empty slice for future requests.
 	e.reads, p.pendingReads = p.pendingReads, e.reads
 	e.clockDelta = p.stopwatch.NextDelta(now)
-	p.recordPacked(now, e)
-	p.inFlight = append(p.inFlight, e)
+	p.addInFlight(now, e)
 	return e, expired
+}
+
+// addInFlight records that e was packed. The caller must hold p.mu.
+func (p *proposer) addInFlight(now time.Duration, e *entry) {
+	p.recordPacked(now, e)
+	p.inFlight, p.lastUnapplied, p.lastWallMs = append(p.inFlight, e), e, e.wallMs
 }
 
 // newEntry returns an empty log entry for the current leadership and wall time. It reuses the memory of an earlier

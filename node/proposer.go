@@ -1,6 +1,7 @@
 package node
 
 import (
+	"slices"
 	"sync"
 	"time"
 
@@ -79,6 +80,9 @@ type proposer struct {
 	// cleared later, by resumeLeadership, which gives the node time to hand leadership to another member.
 	diskStalled        bool // a write to the Raft log is hanging
 	pausedForDiskStall bool // this node refuses requests and proposes nothing, even if it is still Raft's leader
+
+	lastUnapplied *entry // the entry that was packed last; nil once it has been applied
+	lastWallMs    int64  // that entry's wall time
 
 	emptyInFlight int                 // number of entries in flight that have no commands
 	stopwatch     holdclock.Stopwatch // measures the time that each entry adds to the hold clock
@@ -204,6 +208,31 @@ func (p *proposer) enqueueRead(c chan error) error {
 	p.pendingReads = append(p.pendingReads, c)
 	p.notify()
 	return nil
+}
+
+// beginReadWithoutEntry starts a linearizable read that waits for no new log entry. The caller must confirm that this
+// node still leads in term. c, which must be buffered, receives nil once all entries proposed so far have been applied,
+// or an error. elapsed is the time since the last of them.
+//
+// It returns false if the read should use enqueueRead instead: because this node is not serving, because an entry is
+// due anyway, or because the time in the state, on which some answers depend, is older than a tick.
+func (p *proposer) beginReadWithoutEntry(c chan error) (term uint64, elapsed time.Duration, ok bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	elapsed = p.stopwatch.SinceLastEntry(p.clock.Monotonic())
+	timeIsOld := max(elapsed, p.clock.Now().Sub(time.UnixMilli(p.lastWallMs))) >= p.tickInterval
+	entryIsDue := p.queue.len() > 0 || len(p.pendingReads) > 0 || p.scheduledChangeDue()
+	if p.checkReady() != nil || !p.serving || p.pausedForTransfer || timeIsOld || entryIsDue {
+		return 0, 0, false
+	}
+	if last := p.lastUnapplied; last == nil {
+		c <- nil
+	} else if slices.Contains(p.inFlight, last) && len(last.reads) < pendingReadsMax {
+		last.reads = append(last.reads, c)
+	} else {
+		return 0, 0, false
+	}
+	return p.term, elapsed.Truncate(time.Microsecond), true // the unit of the hold clock
 }
 
 // checkReady returns an error if this node cannot accept batches and reads now. The caller must hold p.mu.

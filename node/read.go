@@ -13,10 +13,9 @@ import (
 	"github.com/holdfast-db/holdfast/internal/faultinject"
 )
 
-// This file implements reads. To make a read linearizable, the leader proposes a new log entry after the read arrives,
-// and waits until that entry is applied. This proves that the node is still the leader and has applied all earlier
-// writes. Concurrent reads share one entry. Raft's cheaper VerifyLeader is not safe enough: a leader that wakes from a
-// pause can mistake old responses of its followers for a confirmation (decision 11 in docs/decisions).
+// This file implements reads. For a linearizable read, the leader proves after the read has arrived that it still leads,
+// and waits until it has applied all earlier entries. If a log entry is due anyway, its commit is the proof. Otherwise
+// the leader asks its followers with a heartbeat, and writes nothing (readindex.go).
 
 // Read calls read with the state machine of a shard that stores events. The callback must be quick, because it blocks
 // the shard, and must not keep the machine. If allowStale is false, the read is linearizable: only the leader answers,
@@ -87,8 +86,8 @@ func (n *Node) read(
 	if err != nil {
 		return holdfast.LogPosition{}, err
 	}
-	if !allowStale && !faultinject.Active(faultinject.StaleRead) {
-		if err := g.awaitLinearizableRead(ctx); err != nil {
+	if !allowStale {
+		if _, err := g.linearize(ctx); err != nil {
 			return holdfast.LogPosition{}, err
 		}
 	}
@@ -165,15 +164,64 @@ func movedError(m machine, event holdfast.EventID) error {
 	return nil
 }
 
-// awaitLinearizableRead waits until the state machine includes everything that was acknowledged before the call.
-func (g *group) awaitLinearizableRead(ctx context.Context) error {
+// Linearize waits as a linearizable read does, and returns a context with which reads of this shard do not wait again.
+// They are linearizable for requests that arrived before the call.
+//
+// elapsed is the time that had passed at the call since the shard's hold clock last advanced, at most Timing.Tick. The
+// clock will catch up, so subtract elapsed from any time that the state says is left.
+func (n *Node) Linearize(ctx context.Context, shard holdfast.ShardID) (_ context.Context, elapsed time.Duration,
+	err error) {
+	g, err := n.group(shard)
+	if err != nil {
+		return ctx, 0, err
+	}
+	if elapsed, err = g.linearize(ctx); err != nil {
+		return ctx, 0, err
+	}
+	return context.WithValue(ctx, linearizedKey{g}, elapsed), elapsed, nil
+}
+
+// linearizedKey is the context key of Linearize. It names the group, because a group that replaces it starts with an
+// older state.
+type linearizedKey struct{ *group }
+
+// linearize waits until the state machine includes everything that was acknowledged before the call, unless ctx comes
+// from Node.Linearize. The result is as described there.
+func (g *group) linearize(ctx context.Context) (elapsed time.Duration, err error) {
+	if elapsed, done := ctx.Value(linearizedKey{g}).(time.Duration); done || faultinject.Active(faultinject.StaleRead) {
+		return elapsed, nil
+	}
 	if err := g.applier.haltErr.Load(); err != nil {
+		return 0, err
+	}
+	applied := make(chan error, 1)
+	if term, elapsed, ok := g.proposer.beginReadWithoutEntry(applied); ok && g.confirmLeadership(ctx, term) {
+		return elapsed, g.awaitEntry(ctx, applied)
+	}
+	return 0, g.awaitNewEntry(ctx)
+}
+
+// Tick makes a shard that this node leads apply a log entry with the current time, and waits for it. Tests call it
+// after they have moved the node's Clock.
+func (n *Node) Tick(ctx context.Context, shard holdfast.ShardID) error {
+	g, err := n.group(shard)
+	if err != nil {
 		return err
 	}
-	c := make(chan error, 1)
-	if err := g.proposer.enqueueRead(c); err != nil {
+	return g.awaitNewEntry(ctx)
+}
+
+// awaitNewEntry waits until a log entry that is packed after the call has been applied.
+func (g *group) awaitNewEntry(ctx context.Context) error {
+	applied := make(chan error, 1)
+	if err := g.proposer.enqueueRead(applied); err != nil {
 		return err
 	}
+	return g.awaitEntry(ctx, applied)
+}
+
+// awaitEntry waits for the proposer's answer to a read.
+func (g *group) awaitEntry(ctx context.Context, c <-chan error) error {
 	select {
 	case err := <-c:
 		// A read is always safe to retry. If its outcome is unknown, answer "not the leader", so that the caller

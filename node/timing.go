@@ -18,8 +18,8 @@ type Timing struct {
 	// ElectionTimeout is how long a candidate waits for votes, and how long a leadership transfer waits for its target.
 	ElectionTimeout time.Duration
 	// Lease is how long a leader may be out of contact with a majority before it steps down. It must not exceed
-	// HeartbeatTimeout. Linearizable reads do not rely on this lease: they wait for a log entry to be committed
-	// instead.
+	// HeartbeatTimeout. Linearizable reads do not rely on this lease: they wait for a log entry or for new
+	// heartbeats instead.
 	Lease time.Duration
 	// Commit is how long an idle leader waits before it sends the commit index to its followers.
 	Commit time.Duration

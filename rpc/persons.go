@@ -1,6 +1,7 @@
 package rpc
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -35,21 +36,37 @@ func copyFixedSize(field string, to, from []byte) error {
 	return nil
 }
 
-func (s *persons) Put(ctx context.Context, req *api.PutPersonKeyRequest) (*api.PersonKeyResponse, error) {
-	k, err := personKey(req.GetHold(), req.GetSalt())
-	if err == nil {
-		err = copyFixedSize("wrapped", k.Wrapped[:], req.GetWrapped())
+// keysPerCallMax limits the keys that one call stores or reads.
+const keysPerCallMax = 1000
+
+var errTooManyKeys = &holdfast.Error{Kind: holdfast.Invalid, Field: "keys", Message: "at most 1,000 keys at once"}
+
+func (s *persons) Put(ctx context.Context, req *api.PutPersonKeysRequest) (*api.PersonKeysResponse, error) {
+	if len(req.GetKeys()) > keysPerCallMax {
+		return nil, errTooManyKeys
 	}
-	if k.Event = holdfast.EventID(req.GetEvent()); err == nil {
-		err = s.node.PersonKeys().Put(ctx, k)
+	var keys []holdfast.PersonKey
+	for _, given := range req.GetKeys() {
+		k, err := personKey(given.GetHold(), given.GetSalt())
+		if err = cmp.Or(err, copyFixedSize("wrapped", k.Wrapped[:], given.GetWrapped())); err != nil {
+			return nil, err
+		}
+		k.Event = holdfast.EventID(given.GetEvent())
+		keys = append(keys, k)
 	}
-	if errors.Is(err, holdfast.ErrErased) {
-		return &api.PersonKeyResponse{Erased: true}, nil
+	refusals, err := s.node.PersonKeys().PutAll(ctx, keys)
+	answer := &api.PersonKeysResponse{}
+	for _, refusal := range refusals {
+		one := &api.PersonKeyResponse{Erased: errors.Is(refusal, holdfast.ErrErased)}
+		if refusal != nil && !one.Erased {
+			one.Failure = failureOf(refusal)
+		}
+		answer.Keys = append(answer.Keys, one)
 	}
-	return &api.PersonKeyResponse{Wrapped: req.GetWrapped()}, err
+	return answer, err
 }
 
-func (s *persons) Get(_ context.Context, req *api.GetPersonKeyRequest) (*api.PersonKeyResponse, error) {
+func (s *persons) key(req *api.GetPersonKeyRequest) (*api.PersonKeyResponse, error) {
 	k, err := personKey(req.GetHold(), req.GetSalt())
 	if err != nil {
 		return nil, err
@@ -117,15 +134,13 @@ func (s *persons) Summary(context.Context, *api.PersonsSummaryRequest) (*api.Per
 	return &api.PersonsSummary{Keys: uint64(status.Keys), Erased: uint64(status.Erased), Digest: status.Digest[:]}, nil
 }
 
-// Keys returns the encryption keys of the personal data in one page of a report.
-func (s *persons) Keys(ctx context.Context, req *api.PersonKeysRequest) (*api.PersonKeysResponse, error) {
-	const keysMax = 1000
-	if len(req.GetKeys()) > keysMax {
-		return nil, &holdfast.Error{Kind: holdfast.Invalid, Field: "keys", Message: "at most 1,000 keys at once"}
+func (s *persons) Keys(_ context.Context, req *api.PersonKeysRequest) (*api.PersonKeysResponse, error) {
+	if len(req.GetKeys()) > keysPerCallMax {
+		return nil, errTooManyKeys
 	}
 	answer := &api.PersonKeysResponse{}
 	for _, wanted := range req.GetKeys() {
-		key, err := s.Get(ctx, wanted)
+		key, err := s.key(wanted)
 		if err != nil {
 			return nil, err
 		}

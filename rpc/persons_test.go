@@ -99,15 +99,23 @@ func TestPersonKeyRequestsAreValidated(t *testing.T) {
 		conn := s.conn("n1")
 		persons, ctx := api.NewPersonsClient(conn), t.Context()
 		hold, salt := make([]byte, 16), make([]byte, 8)
-		_, zero := persons.Put(ctx, &api.PutPersonKeyRequest{Hold: hold, Salt: salt, Wrapped: make([]byte, 64)})
-		_, short := persons.Put(
-			ctx,
-			&api.PutPersonKeyRequest{Hold: []byte("short"), Salt: salt, Wrapped: make([]byte, 64)},
-		)
-		_, long := persons.Put(ctx, &api.PutPersonKeyRequest{Hold: hold, Salt: salt, Wrapped: make([]byte, 65)})
-		_, salted := persons.Get(ctx, &api.GetPersonKeyRequest{Hold: hold, Salt: make([]byte, 9)})
+		put := func(hold, wrapped []byte) (*api.PersonKeysResponse, error) {
+			return persons.Put(ctx, &api.PutPersonKeysRequest{Keys: []*api.PutPersonKeyRequest{
+				{Hold: hold, Salt: salt, Wrapped: wrapped},
+				{Hold: []byte("a hold of 16 B.."), Salt: salt, Wrapped: make([]byte, 64)},
+			}})
+		}
+		// A key that the store refuses does not keep it from storing the others.
+		if a, err := put(hold, make([]byte, 64)); err != nil || len(a.GetKeys()) != 2 ||
+			a.GetKeys()[0].GetFailure().GetField() != "hold" || a.GetKeys()[1].GetFailure() != nil {
+			t.Errorf("a key without a hold, and a valid one: %v, %v", a, err)
+		}
+		_, short := put([]byte("short"), make([]byte, 64))
+		_, long := put(hold, make([]byte, 65))
+		_, salted := persons.Keys(ctx,
+			&api.PersonKeysRequest{Keys: []*api.GetPersonKeyRequest{{Hold: hold, Salt: make([]byte, 9)}}})
 		_, many := persons.Erase(ctx, &api.ErasePersonsRequest{Holds: make([][]byte, 3)})
-		for i, err := range []error{zero, short, long, salted, many} {
+		for i, err := range []error{short, long, salted, many} {
 			if status.Code(err) != codes.InvalidArgument {
 				t.Errorf("call %d returned %v", i, err)
 			}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -33,6 +34,35 @@ func (s *reads) Get(ctx context.Context, req *api.ReadRequest) (answer *api.Read
 		return nil
 	})
 	return answer, err
+}
+
+func (s *reads) GetMany(ctx context.Context, req *api.ReadRequests) (_ *api.ReadAnswers, err error) {
+	all := req.GetReads()
+	if len(all) == 0 || len(all) > query.ShortReadsMax {
+		return nil, &holdfast.Error{Kind: holdfast.Invalid, Field: "reads",
+			Message: fmt.Sprintf("%d reads; a call has 1 to %d", len(all), query.ShortReadsMax)}
+	}
+	for _, one := range all {
+		if row := query.Named(one.GetRead()); row == nil || !row.Is(query.Short) ||
+			one.GetShard() != all[0].GetShard() || one.GetConsistency() != all[0].GetConsistency() {
+			return nil, &holdfast.Error{Kind: holdfast.Invalid, Field: "reads",
+				Message: "only short reads of one shard and one consistency can share a call"}
+		}
+	}
+	if all[0].GetConsistency() != api.Consistency_STALE {
+		if ctx, _, err = s.node.Linearize(ctx, holdfast.ShardID(all[0].GetShard())); err != nil {
+			return nil, err
+		}
+	}
+	answers := make([]*api.ReadAnswer, len(all))
+	for i, one := range all {
+		code := codes.OK
+		if answers[i], err = s.Get(ctx, one); err != nil {
+			answers[i], code = &api.ReadAnswer{Failure: failureOf(err)}, codesByKind[holdfast.KindOf(err)]
+		}
+		s.calls.WithLabelValues("Reads/"+one.GetRead(), code.String()).Inc()
+	}
+	return &api.ReadAnswers{Answers: answers}, nil
 }
 
 func (s *reads) Stream(req *api.ReadRequest, stream grpc.ServerStreamingServer[api.ReadAnswer]) error {
@@ -137,6 +167,11 @@ func (r *reading) answer(c *query.Call, send func(any) error) (err error) {
 	case c.Is(query.OfDirectory):
 		r.at, err = r.node.ReadDirectory(r.ctx, c.Stale, func(m *directory.Machine) { answerErr = m.Answer(c, keep) })
 	default:
+		if c.Is(query.Short) && !c.Stale {
+			if r.ctx, c.Elapsed, err = r.node.Linearize(r.ctx, c.Shard); err != nil {
+				return err
+			}
+		}
 		r.at, err = r.node.Read(r.ctx, c.Shard, c.Stale, func(m *fsm.Machine) { answerErr = m.Answer(c, keep) })
 	}
 	if err = cmp.Or(err, answerErr); err != nil {

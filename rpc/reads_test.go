@@ -176,6 +176,42 @@ func TestAnswersAreAboutTheAuthorizedEvent(t *testing.T) {
 	})
 }
 
+func TestShortReadsShareACallAndKeepTheirChecks(t *testing.T) {
+	inCluster(t, 1, 1, func(t *testing.T, s *served) {
+		g, own, other := guard(t, s), s.onSale(s.client(), hallOf("acme")), s.onSale(s.client(), hallOf("other"))
+		frontend := g.identity(g.authority, identity.Settlement)
+		reads := api.NewReadsClient(g.conn(g.options(frontend.ClientCredentials())...))
+		ctx := g.asUser(frontend, "acme", holdfast.RoleOwner)
+		getMany := func(all ...*api.ReadRequest) (*api.ReadAnswers, error) {
+			return reads.GetMany(ctx, &api.ReadRequests{Reads: all})
+		}
+		quote, malformed := validRequest(query.Quote.Row, own), validRequest(query.Order.Row, own)
+		malformed.Request = []byte{1}
+		got, err := getMany(validRequest(query.Order.Row, own), validRequest(query.Quote.Row, other), malformed,
+			validRequest(query.Visitor.Row, own), quote)
+		must(t, err)
+		var kinds []holdfast.Kind
+		for _, a := range got.GetAnswers() {
+			kinds = append(kinds, holdfast.Kind(a.GetFailure().GetKind()))
+		}
+		want := []holdfast.Kind{holdfast.NotFound, holdfast.Denied, holdfast.Invalid, holdfast.Denied, 0}
+		if !slices.Equal(kinds, want) || len(got.GetAnswers()[4].GetAnswer()) == 0 {
+			t.Errorf("the reads ended with %v, want %v: %v", kinds, want, got)
+		}
+
+		stale := validRequest(query.Quote.Row, own)
+		stale.Consistency = api.Consistency_STALE
+		for what, all := range map[string][]*api.ReadRequest{
+			"no read": nil, "a long read": {quote, validRequest(query.Seats.Row, own)}, "two consistencies": {stale, quote},
+			"too many reads": slices.Repeat([]*api.ReadRequest{quote}, query.ShortReadsMax+1),
+		} {
+			if _, err := getMany(all...); reasonOf(err) != holdfast.Invalid.String() {
+				t.Errorf("a call with %s returned %v", what, err)
+			}
+		}
+	})
+}
+
 // On a follower, a linearizable read must be redirected to the leader, while a stale read must be served.
 func TestReadsUseRequestedConsistency(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {

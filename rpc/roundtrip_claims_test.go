@@ -34,6 +34,7 @@ func keyed(
 func heldBy(event holdfast.EventRef, buyer holdfast.BuyerID, state holdfast.HoldState, d decided) holdfast.Hold {
 	r := d.Result
 	return holdfast.Hold{ID: r.Hold, Event: event, Buyer: buyer, State: state, Seats: r.Seats, Amount: r.Amount,
+		Tickets: r.Tickets, OrderFee: r.OrderFee,
 		Deadline: r.Deadline, Remaining: d.LogPosition.Clock.Until(r.Deadline), Attempt: r.Attempt,
 		RemainingLimit: int(r.RemainingLimit), Repeated: r.Repeated, LogPosition: d.LogPosition}
 }
@@ -110,7 +111,10 @@ func testHolds(t *testing.T, w *wire) {
 			CoolDown: q.CoolDown,
 		}
 	}, nothing)
-	claims(t, w, (*client.Client).BeginPayment, func(q client.PaymentRequest) command.Command {
+	claims(t, w, func(c *client.Client, ctx context.Context, q client.PaymentRequest) (holdfast.Hold, error) {
+		q.Person = nil
+		return c.BeginPayment(ctx, q)
+	}, func(q client.PaymentRequest) command.Command {
 		return &command.BeginPayment{
 			Header:   keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindBeginPayment, q.Buyer, q.Hold),
 			Buyer:    q.Buyer,
@@ -130,6 +134,7 @@ func testHolds(t *testing.T, w *wire) {
 	// fit makes a generated request valid by clearing the fields that its SaleKind does not allow. For example,
 	// SoldByPayment allows Attempt, but not Promo or MailHash.
 	fit := func(q client.SellRequest) client.SellRequest {
+		q.Person = nil
 		if q.SaleKind == holdfast.SoldByPayment {
 			q.Promo, q.MailHash = holdfast.PromoCode{}, holdfast.MailHash{}
 		} else {

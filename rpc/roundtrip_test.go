@@ -68,6 +68,8 @@ const byName = "set only from names, which need a real event: see selection_test
 
 // notTraced lists the fields of requests that these tests clear.
 var notTraced = []exempt{
+	field(func(q *client.PaymentRequest) any { return &q.Person }, "a second command; the checkout's tests follow it"),
+	field(func(q *client.SellRequest) any { return &q.Person }, "the same"),
 	field(func(v *client.HoldRequest) any { return &v.Allocation }, byName),
 	field(func(v *client.SwapRequest) any { return &v.Allocation }, byName),
 }

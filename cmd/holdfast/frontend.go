@@ -215,7 +215,7 @@ func (a *app) runFrontend(cmd *cobra.Command, f *frontendFlags) (err error) {
 	if f.Limits.ConnsMax, err = f.monitoring.limits.Fit(need, f.Logger); err != nil {
 		return err
 	}
-	c, err := a.Connect()
+	c, err := a.Connect(client.WithBatchDelay(frontend.BatchDelayMax))
 	if err != nil {
 		return err
 	}

@@ -13,7 +13,8 @@ type Hold struct {
 	Prices []SeatPrice
 	// Tickets and OrderFee are what a sale would charge for each seat and for the whole order: the bill of the payment
 	// in progress, or else the bill without a promotion code. Once the hold is sold, they are the lines of its order
-	// that are not refunded. Only GetHold sets them.
+	// that are not refunded. GetHold always sets them; Hold and Swap do if the event has payment rules, price types or
+	// price steps.
 	Tickets  []Ticket `cbor:",omitzero"`
 	OrderFee Amounts  `cbor:",omitzero"`
 	// Amount is the price of the seats. While a payment is in progress, Amount also includes any discount, fees and
@@ -38,7 +39,7 @@ type Hold struct {
 }
 
 // Total returns what the hold costs with fees and tax, and without a promotion code. Once a payment has begun, it
-// returns that payment's amount. It needs Tickets, which only GetHold sets.
+// returns that payment's amount. Without Tickets, it returns Amount.
 func (h *Hold) Total() Money {
 	if h.State != HoldHeld || len(h.Tickets) == 0 {
 		return h.Amount

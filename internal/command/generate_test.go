@@ -95,5 +95,31 @@ func result(t *rapid.T) command.Result {
 	if maybe("has near") {
 		r.Alternatives = seats(t, 0, command.ResultSeatsMax)
 	}
+	for i, seat := range seats(t, 0, command.ResultSeatsMax) {
+		r.OrderFee = holdfast.Amounts{FeesMinor: money(t).AmountMinor, TaxMinor: 1, TaxIncludedMinor: 2}
+		r.Tickets = append(
+			r.Tickets,
+			holdfast.Ticket{
+				Number: holdfast.TicketNumber(i + 1),
+				Seat:   seat,
+				Extra:  maybe("extra"),
+				Tier: holdfast.TierIndex(
+					i + 2,
+				),
+				Type:         holdfast.PriceTypeIndex(i),
+				TaxBps:       700,
+				Status:       holdfast.TicketUnpaid,
+				Version:      uint32(seat) + 1,
+				Refunded:     maybe("refunded"),
+				SeatReturned: maybe("returned"),
+				Amounts: holdfast.Amounts{
+					PriceMinor:    money(t).AmountMinor,
+					DiscountMinor: -3,
+					FeesMinor:     4,
+					TaxMinor:      5,
+				},
+			},
+		)
+	}
 	return r
 }

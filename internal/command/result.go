@@ -48,6 +48,10 @@ type Result struct {
 	Entries []JoinedEntry
 	// Field and Reason explain a refused change of an event. They have at most FieldBytesMax and ReasonBytesMax bytes.
 	Field, Reason string
+	// Tickets and OrderFee are the bill of the hold that a Hold or Swap command made or changed, as in holdfast.Hold.
+	// They are left out if the event has no payment rules, price types or price steps.
+	Tickets  []holdfast.Ticket
+	OrderFee holdfast.Amounts
 }
 
 // Limits of the texts in a Result.
@@ -58,7 +62,8 @@ const (
 
 // Reset empties the result and keeps the memory of its slices.
 func (r *Result) Reset() {
-	*r = Result{Seats: r.Seats[:0], Unavailable: r.Unavailable[:0], Alternatives: r.Alternatives[:0]}
+	*r = Result{Seats: r.Seats[:0], Unavailable: r.Unavailable[:0], Alternatives: r.Alternatives[:0],
+		Tickets: r.Tickets[:0]}
 }
 
 // These bits mark which fields are present in an encoded Result.
@@ -85,6 +90,7 @@ const (
 	hasEntries
 	hasField
 	hasReason
+	hasBill
 	hasAll = 1<<iota - 1
 )
 
@@ -103,6 +109,7 @@ func (r *Result) fields() (bits uint32) {
 		{hasVersion, r.Version != 0}, {hasQueueNumber, r.QueueNumber != 0}, {hasPosition, r.Position != 0}, {hasCalledUpTo, r.CalledUpTo != 0},
 		{hasSessionDeadline, r.SessionDeadline != 0}, {hasOrderState, r.OrderState != 0}, {hasEffect, r.Effect != 0},
 		{hasEntries, len(r.Entries) > 0}, {hasField, r.Field != ""}, {hasReason, r.Reason != ""},
+		{hasBill, len(r.Tickets) > 0},
 	} {
 		if f.set {
 			bits |= f.bit
@@ -190,7 +197,28 @@ func (r *Result) appendQueueAndOrder(b []byte, fields uint32) []byte {
 	if fields&hasReason != 0 {
 		b = append(binary.LittleEndian.AppendUint16(b, uint16(len(r.Reason))), r.Reason...)
 	}
+	if fields&hasBill != 0 {
+		b = append(appendAmounts(b, r.OrderFee), byte(len(r.Tickets)))
+		for _, t := range r.Tickets {
+			b = append(b, byte(t.Number), byte(t.Tier), byte(t.Type), byte(t.Status), boolByte(t.Extra),
+				boolByte(t.Refunded), boolByte(t.SeatReturned))
+			b = binary.LittleEndian.AppendUint32(binary.LittleEndian.AppendUint32(b, uint32(t.Seat)), t.Version)
+			b = appendAmounts(binary.LittleEndian.AppendUint16(b, t.TaxBps), t.Amounts)
+		}
+	}
 	return b
+}
+
+func appendAmounts(b []byte, a holdfast.Amounts) []byte {
+	for _, minor := range [...]int64{a.PriceMinor, a.DiscountMinor, a.FeesMinor, a.TaxMinor, a.TaxIncludedMinor} {
+		b = binary.LittleEndian.AppendUint64(b, uint64(minor))
+	}
+	return b
+}
+
+func (r *reader) amounts() holdfast.Amounts {
+	return holdfast.Amounts{PriceMinor: int64(r.u64()), DiscountMinor: int64(r.u64()), FeesMinor: int64(r.u64()),
+		TaxMinor: int64(r.u64()), TaxIncludedMinor: int64(r.u64())}
 }
 
 // DecodeResult decodes the first encoded result of b into result, whose slices it reuses, and returns the rest.
@@ -210,6 +238,7 @@ func DecodeResult(b []byte, result *Result) (rest []byte, err error) {
 		Seats:        seats,
 		Unavailable:  unavailable,
 		Alternatives: alternatives,
+		Tickets:      result.Tickets[:0],
 	}
 	fields := r.u32()
 	if fields&^hasAll != 0 {
@@ -304,6 +333,15 @@ func (r *reader) queueAndOrder(result *Result, fields uint32) {
 			r.fail("result", "a reason of %d bytes", n)
 		} else {
 			result.Reason = string(r.take(n))
+		}
+	}
+	if fields&hasBill != 0 {
+		result.OrderFee = r.amounts()
+		for range r.u8() {
+			result.Tickets = append(result.Tickets, holdfast.Ticket{Number: holdfast.TicketNumber(r.u8()),
+				Tier: holdfast.TierIndex(r.u8()), Type: holdfast.PriceTypeIndex(r.u8()),
+				Status: holdfast.TicketStatus(r.u8()), Extra: r.bool(), Refunded: r.bool(), SeatReturned: r.bool(),
+				Seat: holdfast.SeatIndex(r.u32()), Version: r.u32(), TaxBps: r.u16(), Amounts: r.amounts()})
 		}
 	}
 }

@@ -55,6 +55,8 @@ func sameResult(a, b *command.Result) bool {
 	x, y := *a, *b
 	same := slices.Equal(x.Seats, y.Seats) && slices.Equal(x.Unavailable, y.Unavailable) &&
 		slices.Equal(x.Alternatives, y.Alternatives)
+	same = same && slices.Equal(x.Tickets, y.Tickets)
+	x.Tickets, y.Tickets = nil, nil
 	x.Seats, x.Unavailable, x.Alternatives, y.Seats, y.Unavailable, y.Alternatives = nil, nil, nil, nil, nil, nil
 	return same && reflect.DeepEqual(x, y)
 }

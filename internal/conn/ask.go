@@ -40,9 +40,18 @@ var Latest []ReadOption
 
 func ask[Q, A any](ctx context.Context, r *readState, read query.Read[Q, A], q Q) (none A, _ error) {
 	encoded := codec.Append(nil, &q)
+	r.shared = read.Is(query.Short) && !r.c.asUser && (r.c.tracer == nil || !r.c.tracer.Traced(ctx))
 	m, err := askWithRetries(ctx, r, opOf(read.Row),
 		func(ctx context.Context, cc *grpc.ClientConn, _ api.Consistency) (*api.ReadAnswer, error) {
-			return api.NewReadsClient(cc).Get(ctx, r.envelope(read.Row, encoded))
+			if !r.shared {
+				return api.NewReadsClient(cc).Get(ctx, r.envelope(read.Row, encoded))
+			}
+			request := r.envelope(read.Row, encoded)
+			m, err := shortReads.Ask(ctx, r.c, cc, readGroup{request.Shard, request.Event, r.stale}, request)
+			if failure := m.GetFailure(); failure != nil {
+				return nil, FailureError(failure)
+			}
+			return m, err
 		})
 	if err != nil {
 		return none, err
@@ -52,6 +61,26 @@ func ask[Q, A any](ctx context.Context, r *readState, read query.Read[Q, A], q Q
 		return none, WithOp(opOf(read.Row), err)
 	}
 	return answer, nil
+}
+
+// shortReads sends concurrent reads with the flag query.Short together.
+var shortReads = &BatchMethod[*api.ReadRequest, *api.ReadAnswer]{
+	RequestsMax: query.ShortReadsMax,
+	Call: func(ctx context.Context, cc *grpc.ClientConn, reads []*api.ReadRequest) ([]*api.ReadAnswer, error) {
+		if len(reads) == 1 {
+			m, err := api.NewReadsClient(cc).Get(ctx, reads[0])
+			return []*api.ReadAnswer{m}, err
+		}
+		m, err := api.NewReadsClient(cc).GetMany(ctx, &api.ReadRequests{Reads: reads})
+		return m.GetAnswers(), err
+	},
+}
+
+// readGroup is what reads must have in common to share a call. Events are apart, because a read of an offloaded event
+// may wait for its file.
+type readGroup struct {
+	shard, event uint32
+	stale        bool
 }
 
 // Pages makes a read that answers in pages. Failures are retried only until the first page has arrived. If the iterator

@@ -30,14 +30,18 @@ type Conn struct {
 	dialOptions []grpc.DialOption
 	log         *slog.Logger
 	tracer      Tracer // nil if tracing is off
+	pacer       pacer
+	asUser      bool // requests carry a user's token, which may depend on the caller's context
 
 	ctx    context.Context // cancelled by Close
 	cancel context.CancelFunc
 	wg     sync.WaitGroup // tracks the client's goroutines, so that Close can wait for them
 
-	routes       routes
-	descriptions descriptions
-	calls        sync.Pool // pool of *call
+	routes        routes
+	descriptions  descriptions
+	calls         sync.Pool                  // pool of *call
+	batchers      sync.Map                   // *batcher by batcherKey
+	recentMembers atomic.Pointer[memberList] // for AskMajority; nil after a failure
 
 	// These caches are copy-on-write: writers hold mu, and readers need no lock.
 	shardConns  atomic.Pointer[map[holdfast.ShardID]*shardConn]

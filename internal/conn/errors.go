@@ -28,8 +28,8 @@ func (r *Result) refusal(op string, cmd command.Command) error {
 		Field: r.Field, Reason: r.Reason}
 }
 
-// batchError converts the failure in a batch's response to a *holdfast.Error.
-func batchError(f *api.Failure) *holdfast.Error {
+// FailureError converts the failure in an answer to a *holdfast.Error.
+func FailureError(f *api.Failure) *holdfast.Error {
 	return &holdfast.Error{
 		Kind:       holdfast.Kind(f.GetKind()),
 		Message:    f.GetMessage(),

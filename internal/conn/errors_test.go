@@ -24,7 +24,7 @@ func TestErrorsKeepAllFieldsOverTheWire(t *testing.T) {
 			Leader:     "127.0.0.1:7",
 			RetryAfter: 250 * time.Millisecond,
 		}
-		for way, heard := range map[string]*holdfast.Error{"status": ToError(rpc.Status(said)), "message": batchError(rpc.BatchResult(nil, holdfast.LogPosition{}, nil, said).GetFailure())} {
+		for way, heard := range map[string]*holdfast.Error{"status": ToError(rpc.Status(said)), "message": FailureError(rpc.BatchResult(nil, holdfast.LogPosition{}, nil, said).GetFailure())} {
 			if *heard != *said {
 				t.Errorf("as a %s %+v became %+v", way, said, heard)
 			}

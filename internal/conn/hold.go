@@ -83,6 +83,8 @@ func (result *EventResult) AsHold(buyer holdfast.BuyerID, state holdfast.HoldSta
 		Buyer:    buyer,
 		State:    state,
 		Seats:    result.Seats,
+		Tickets:  result.Tickets,
+		OrderFee: result.OrderFee,
 		Amount:   result.Amount,
 		Deadline: result.Deadline,
 		Remaining: result.LogPosition.Clock.Until(

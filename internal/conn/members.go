@@ -3,6 +3,7 @@ package conn
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"google.golang.org/grpc"
 
@@ -72,6 +73,15 @@ func AskAll[T any](
 	return answers
 }
 
+// memberList is an answer of Conn.Members.
+type memberList struct {
+	members []*api.Member
+	readAt  time.Time
+}
+
+// membersValidFor is how long AskMajority uses a list of members. The members themselves learn of changes no faster.
+const membersValidFor = time.Second
+
 // AskMajority asks all members, repeatedly if necessary, until a majority has answered.
 func AskMajority[T any](
 	ctx context.Context,
@@ -82,14 +92,20 @@ func AskMajority[T any](
 	within, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
 	for backoff := (retry.Backoff{}); ; {
-		members, err := c.Members(within)
-		if err != nil {
-			return nil, err
+		known := c.recentMembers.Load()
+		if known == nil || time.Since(known.readAt) > membersValidFor {
+			members, err := c.Members(within)
+			if err != nil {
+				return nil, err
+			}
+			known = &memberList{members, time.Now()}
+			c.recentMembers.Store(known)
 		}
-		answers, err := awaitMajority(within, len(members), AskAll(c, members, question))
+		answers, err := awaitMajority(within, len(known.members), AskAll(c, known.members, question))
 		if err == nil || isFinal(err) {
 			return answers, err
 		}
+		c.recentMembers.Store(nil)
 		if err = c.awaitRetry(within, &backoff, deadline, err); err != nil {
 			return nil, err
 		}

@@ -35,8 +35,13 @@ func WithDialOptions(opts ...grpc.DialOption) Option {
 
 // WithUserToken sends the token that source returns with each request.
 func WithUserToken(source func(context.Context) (string, error)) Option {
-	return WithDialOptions(grpc.WithPerRPCCredentials(userToken(source)))
+	return func(c *Conn) {
+		c.asUser, c.dialOptions = true, append(c.dialOptions, grpc.WithPerRPCCredentials(userToken(source)))
+	}
 }
+
+// WithBatchDelay lets commands, short reads and keys wait up to d for others to share their batch: see pacer.
+func WithBatchDelay(d time.Duration) Option { return func(c *Conn) { c.pacer.intervalMax = d } }
 
 type userToken func(context.Context) (string, error)
 
@@ -58,6 +63,8 @@ type Tracer interface {
 	// header to send to the leader, and a function that ends the span with the encoded results or an error. That
 	// function is nil if the call is not traced.
 	Commands(ctx context.Context, packed []byte) (parent string, end func(results []byte, err error))
+	// Traced reports whether calls with this context are recorded.
+	Traced(ctx context.Context) bool
 	// Invoke is a grpc.UnaryClientInterceptor that traces unary RPCs, such as reads.
 	Invoke(ctx context.Context, method string, request, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker,
 		opts ...grpc.CallOption) error

@@ -58,6 +58,8 @@ type readState struct {
 	serverWait       time.Duration // how long the leader may block before it answers
 	backoff          retry.Backoff
 	followedRedirect bool
+	shared           bool // the read may share a call with others
+	asked            bool // a member has been asked
 }
 
 func (c *Conn) newRead(ctx context.Context, shard holdfast.ShardID, opts []ReadOption) *readState {
@@ -92,7 +94,10 @@ func (r *readState) consistency() api.Consistency {
 
 // nextMember returns the member to ask next.
 func (r *readState) nextMember(ctx context.Context) (address string, conn *grpc.ClientConn, err error) {
-	if r.stale {
+	defer func() { r.asked = true }()
+	if r.stale && r.shared && !r.asked && r.c.pacer.enabled() {
+		address = r.c.routes.currentMember()
+	} else if r.stale {
 		address = r.c.routes.nextMember()
 	} else if address, err = r.c.routes.awaitLeader(ctx, r.shard, r.deadline); err != nil {
 		return "", nil, err
@@ -138,6 +143,9 @@ func (c *Conn) cancelOnLeaderChange(
 func (r *readState) awaitRetry(ctx context.Context, err error) error {
 	if isFinal(err) {
 		return err
+	}
+	if errors.Is(ctx.Err(), context.Canceled) { // this says nothing about the member
+		return withCause(err, ctx.Err())
 	}
 	failure := ToError(err)
 	if failure.Moved() && r.event != nil {

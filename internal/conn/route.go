@@ -24,9 +24,11 @@ type routes struct {
 	cluster        string   // cluster name from the first answer; later answers must match it
 	members        []string // addresses of the known members, followed by those passed to New
 	leaders        map[holdfast.ShardID]retry.Leader
-	inFlight       map[string]bool      // addresses with an unanswered request
-	lastRound      *refreshRound        // nil before the first refresh
-	next           int                  // index of the next member for stale reads
+	inFlight       map[string]bool // addresses with an unanswered request
+	lastRound      *refreshRound   // nil before the first refresh
+	next           int             // index of the next member for stale reads
+	current        string          // see currentMember
+	currentUntil   time.Time
 	unresponsiveAt map[string]time.Time // when members last failed to answer in time
 }
 
@@ -100,6 +102,11 @@ func (r *routes) shards() (all []holdfast.ShardID) {
 func (r *routes) nextMember() string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	return r.advance()
+}
+
+// advance implements nextMember. The caller must hold r.mu.
+func (r *routes) advance() string {
 	for range r.members {
 		r.next++
 		address := r.members[r.next%len(r.members)]
@@ -108,6 +115,17 @@ func (r *routes) nextMember() string {
 		}
 	}
 	return r.members[r.next%len(r.members)]
+}
+
+// currentMember is like nextMember, but returns the same member for turnLength, so that stale reads can share calls.
+func (r *routes) currentMember() string {
+	const turnLength = 100 * time.Millisecond
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if now := time.Now(); !now.Before(r.currentUntil) {
+		r.current, r.currentUntil = r.advance(), now.Add(turnLength)
+	}
+	return r.current
 }
 
 func (r *routes) markUnresponsive(address string) {

@@ -104,7 +104,8 @@ func (sc *shardConn) enqueue(call *call) error {
 // sendLoop sends queued calls to the leader in batches until the shardConn is closed. No other goroutine sends.
 func (sc *shardConn) sendLoop() {
 	var backoff retry.Backoff
-	for sc.awaitWork() {
+	for nextSend := (time.Time{}); sc.awaitWork(); {
+		time.Sleep(time.Until(nextSend))
 		stream, err := sc.connect()
 		if err != nil {
 			sc.connectFailed(err)
@@ -117,16 +118,25 @@ func (sc *shardConn) sendLoop() {
 		// queue their next commands before the next batch is built. With 256 callers on two cores, this raises
 		// throughput by about 20%.
 		runtime.Gosched()
-		b := sc.nextBatch(stream)
-		if b == nil {
-			continue
+		nextSend = sc.conn.pacer.next(time.Now())
+		if priority := sc.sendBatch(stream); priority && sc.conn.pacer.enabled() {
+			sc.sendBatch(stream) // the other commands must not wait for the next interval
 		}
-		if err := stream.stream.Send(&b.msg); err != nil {
-			sc.retire(stream) // receiveLoop will see the error too, and fail the batch's calls
-		}
-		b.release()
 	}
 	sc.drain(errClosed)
+}
+
+// sendBatch sends one batch, unless no call is queued. It reports whether that batch had priority.
+func (sc *shardConn) sendBatch(stream *leaderStream) (priority bool) {
+	b := sc.nextBatch(stream)
+	if b == nil {
+		return false
+	}
+	defer b.release()
+	if err := stream.stream.Send(&b.msg); err != nil {
+		sc.retire(stream) // receiveLoop will see the error too, and fail the batch's calls
+	}
+	return b.priority
 }
 
 // awaitWork waits until there are commands to send and fewer than inFlightMax batches in flight. It returns false after
@@ -150,7 +160,7 @@ func (sc *shardConn) nextBatch(stream *leaderStream) *batch {
 	}
 	b := batches.Get().(*batch)
 	q := &sc.priority
-	if q.len() == 0 {
+	if b.priority = q.len() > 0; !b.priority {
 		q = &sc.normal
 	}
 	var deadline time.Time
@@ -180,6 +190,7 @@ func (sc *shardConn) nextBatch(stream *leaderStream) *batch {
 		return nil
 	}
 	sc.batchNumber++
+	b.sentAt = time.Now()
 	b.refCount.Store(2)
 	b.msg.Number, b.msg.Shard, b.msg.Commands = sc.batchNumber, uint32(sc.shard), b.buf
 	b.msg.TimeoutMs = uint32(max(time.Until(deadline).Milliseconds(), 1))
@@ -272,13 +283,14 @@ func (sc *shardConn) deliver(b *batch, answer *api.BatchResult) {
 		Clock: holdfast.Clock(answer.GetClockUs()),
 	}
 	if f := answer.GetFailure(); f != nil {
-		err := batchError(f)
+		err := FailureError(f)
 		for _, call := range b.calls {
 			sc.conn.complete(call, sent, err, nil, logPosition)
 		}
 		return
 	}
 	sc.observeClock(logPosition.Clock)
+	sc.conn.pacer.observe(time.Since(b.sentAt))
 	rest := answer.GetResults()
 	for _, call := range b.calls {
 		var results []byte
@@ -455,6 +467,8 @@ type batch struct {
 	buf      []byte
 	calls    []*call
 	count    int
+	priority bool
+	sentAt   time.Time
 	refCount atomic.Int32
 }
 

@@ -41,6 +41,27 @@ func (c *Conn) Submit(
 	return EventResult{results[0], event}, results[0].refusal(op, cmd)
 }
 
+// SubmitWithPerson is like Submit, for a command about a hold. Unless person is empty, it first stores these encrypted
+// personal data for the hold, in the same log entry. If the shard knows cmd's idempotency key, it stores nothing,
+// because the buyer may have entered newer data since.
+func (c *Conn) SubmitWithPerson(ctx context.Context, op string, event holdfast.EventRef, hold holdfast.HoldID,
+	person []byte, cmd command.Command) (EventResult, error) {
+	if len(person) == 0 {
+		return c.Submit(ctx, op, event, cmd)
+	}
+	if cmd.Head().ID != (holdfast.CommandID{}) {
+		return EventResult{}, WithOp(op, Invalid("command_id", "a request with personal data takes no command id"))
+	}
+	put := &command.PutPerson{Header: command.Header{IdempotencyKey: cmd.Head().IdempotencyKey}, Hold: hold,
+		Ciphertext: person}
+	var results [2]Result
+	if err := c.SendToEvent(ctx, &event, []command.Command{put, cmd}, results[:]); err != nil {
+		return EventResult{}, WithOp(op, err)
+	}
+	// The shard refuses the personal data only if it refuses or repeats cmd too.
+	return EventResult{results[1], event}, results[1].refusal(op, cmd)
+}
+
 // SubmitToShard sends one command to the given shard and returns its result. If the shard refuses the command, it
 // returns an error.
 func (c *Conn) SubmitToShard(

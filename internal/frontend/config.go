@@ -26,6 +26,10 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
+// BatchDelayMax is the value of client.WithBatchDelay for a frontend's client. A buyer's step waits for at most three
+// batches, and this long only if the machines are busy.
+const BatchDelayMax = 32 * time.Millisecond
+
 // Config configures a frontend. All fields that are not marked as required may be left zero.
 type Config struct {
 	Name     string         // this frontend's name in logs and in the list of signing keys; required

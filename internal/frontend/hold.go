@@ -274,19 +274,8 @@ func (body *createHoldRequest) allocation(event *eventcache.Event) (holdfast.All
 // writeNewSeats sends the response to a request that created a hold or changed its seats.
 func (s *Server) writeNewSeats(r *request, status int, hold holdfast.Hold) error {
 	event, spec := r.event.Settings(), r.event.Spec()
-	// The answer to a claim has only the sum of the seats' prices. Unless every seat simply costs the price of its tier,
-	// read the bill from the shard.
-	if len(spec.Prices.Types)+len(spec.Prices.Steps) > 0 || !slices.Equal(event.Prices, event.FullPrices) {
-		current, err := s.cfg.Client.GetHold(r.Context(), r.event.Ref, hold.ID)
-		if err != nil && !hold.Repeated {
-			return err
-		}
-		if slices.Equal(slices.Sorted(slices.Values(current.Seats)), slices.Sorted(slices.Values(hold.Seats))) {
-			hold.Tickets, hold.OrderFee, hold.Amount = current.Tickets, current.OrderFee, current.Total()
-		}
-	}
 	out := s.holdResponse(event, hold)
-	if hold.Tickets == nil { // also for a repeated request whose hold has ended or changed
+	if len(hold.Tickets) == 0 { // each seat costs just the price of its tier
 		for _, seat := range hold.Seats {
 			tier := event.Layout.Tier(seat)
 			out.Seats = append(out.Seats, describeSeat(event, holdfast.Ticket{Seat: seat, Tier: tier,

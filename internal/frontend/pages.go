@@ -238,7 +238,12 @@ func (p *pageRequest) openHold() (holdfast.Hold, bool) {
 			return h, true
 		}
 	}
-	record, err := plumbing.Of(p.s.cfg.Client).Visitor(p.Context(), p.event.Ref, key.Buyer(), client.AllowStale())
+	var record holdfast.Visitor
+	if p.sessionRecord != nil && p.sessionRecord.Buyer == key.Buyer() {
+		record = *p.sessionRecord
+	} else {
+		record, err = plumbing.Of(p.s.cfg.Client).Visitor(p.Context(), p.event.Ref, key.Buyer(), client.AllowStale())
+	}
 	if err != nil || len(record.Holds) == 0 {
 		return holdfast.Hold{}, false
 	}

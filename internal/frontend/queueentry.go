@@ -267,6 +267,7 @@ func (s *Server) sessionStatus(r *request, entry *queueEntry, status queue.Statu
 	if err != nil {
 		return status, err
 	}
+	r.sessionRecord = &record
 	status.State, status.Position = record.State, record.Position
 	if record.Session != 0 {
 		status.Remaining = r.event.HoldClock(s.now()).Until(min(record.Session, record.SessionLimit))

@@ -391,10 +391,13 @@ func TestAStalledCopyLeavesALaterPaymentAlone(t *testing.T) {
 	must(t, err)
 	before, ref := w.state(), client.HoldRef{IdempotencyKey: "first", Event: w.event, Buyer: h.Buyer, Hold: id}
 	_, err = plumbing.Of(w.client).CancelPaymentOnce(t.Context(), command.KindBeginPayment, ref)
-	for _, err := range []error{err, plumbing.Of(w.client).PutPersonOnce(t.Context(), command.KindBeginPayment, ref, []byte("Ann"))} {
-		if !errors.Is(err, holdfast.CommandReused) {
-			t.Errorf("a late step returned %v", err)
-		}
+	if !errors.Is(err, holdfast.CommandReused) {
+		t.Errorf("a late cancellation returned %v", err)
+	}
+	_, err = w.client.BeginPayment(t.Context(), client.PaymentRequest{IdempotencyKey: "first", Event: w.event,
+		Buyer: h.Buyer, Hold: id, Attempt: h.Attempt + 1, Amount: h.Amount, Person: []byte("Ann")})
+	if !errors.Is(err, holdfast.CommandReused) {
+		t.Errorf("a late payment with personal data returned %v", err)
 	}
 	if after := w.state(); !reflect.DeepEqual(before, after) {
 		t.Errorf("the late steps changed\n%v to\n%v", before, after)

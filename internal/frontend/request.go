@@ -44,6 +44,8 @@ type request struct {
 	// event is the event that the URL path refers to, either by name or through one of its holds or orders. It is nil
 	// if the path refers to no event.
 	event *eventcache.Event
+	// sessionRecord is what Server.sessionStatus has read about the visitor for this request, or nil.
+	sessionRecord *holdfast.Visitor
 }
 
 // idempotencyKeyMax is the maximum length of the Idempotency-Key header, in bytes.

@@ -83,15 +83,15 @@ func TestCheckoutIsShort(t *testing.T) {
 			}
 		}
 	}
-	// The first read of the hold gets the bill of the new hold, before Pay is pressed.
-	want(map[string]int{"Reads/hold": 3, "Reads/order": 1, "Reads/quote": 0, "Reads/person": 0})
+	// One read for the checkout, and one for the confirmation. The hold's bill came with its result.
+	want(map[string]int{"Reads/hold": 2, "Reads/order": 0, "Reads/quote": 0, "Reads/person": 0})
 	close(sold)
 	until(
 		t,
 		"the webhooks are answered",
 		func() bool { n := money.Counts(); return n.WebhooksSent >= 4 && n.WebhooksWaiting == 0 },
 	)
-	want(map[string]int{"before create": 1, "before fetch": 1, "before sell": 1})
+	want(map[string]int{"before create": 1, "before fetch": 1, "before sell": 1, "Reads/order": 0})
 	if n := g.cluster.Commands(g.event.Shard) - commandsAtHold; n != 3 {
 		t.Errorf("%d commands after the hold, want PutPerson, BeginPayment and Sell", n)
 	}

@@ -82,6 +82,7 @@ var methodRoles = map[string]role.Set{
 	"/holdfast.v1.Claims/Submit":           role.Frontend | role.Operator | role.AnyUser, // CheckBatch also checks each command in the batch
 	"/holdfast.v1.Claims/Stream":           role.Frontend | role.Operator | role.AnyUser,
 	"/holdfast.v1.Reads/Get":               role.Frontend | role.Operator | role.AnyUser, // CheckRead also checks the read
+	"/holdfast.v1.Reads/GetMany":           role.Frontend | role.Operator | role.AnyUser,
 	"/holdfast.v1.Reads/Stream":            role.Frontend | role.Operator | role.AnyUser,
 	"/holdfast.v1.Cluster/Routes":          role.Frontend | role.Operator | role.AnyUser,
 	"/holdfast.v1.Cluster/Status":          role.Settlement | role.Operator,
@@ -95,7 +96,6 @@ var methodRoles = map[string]role.Set{
 	"/holdfast.v1.Cluster/Leave":           role.Operator,
 	"/holdfast.v1.Cluster/Transfer":        role.Operator,
 	"/holdfast.v1.Persons/Put":             role.Frontend | role.Operator,
-	"/holdfast.v1.Persons/Get":             role.Settlement | role.Operator,
 	"/holdfast.v1.Persons/Erase":           role.Settlement | role.Operator,
 	"/holdfast.v1.Persons/Export":          role.Operator,
 	"/holdfast.v1.Persons/Holds":           role.Settlement | role.Operator,

@@ -10,7 +10,6 @@
 package personkeys
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -37,7 +36,8 @@ type Store struct {
 
 // changeRequest is one change to the store. Run answers it exactly once, on the buffered channel done.
 type changeRequest struct {
-	key       *holdfast.PersonKey // a new key, from Put
+	keys      []holdfast.PersonKey // new keys, from PutAll
+	refusals  []error              // Run sets refusals[i] if it does not store keys[i]
 	erase     []holdfast.HoldID
 	mergeKeys []holdfast.PersonKey // keys that another member has acknowledged, from Merge
 	done      chan error
@@ -128,13 +128,12 @@ func (s *Store) submit(ctx context.Context, req changeRequest) error {
 // whose keys the same batch erases.
 func (s *Store) applyBatch(batch []changeRequest) {
 	failure := s.eraseAll(batch)
-	answers := make([]error, len(batch))
 	var newKeys []holdfast.PersonKey
 	pending := map[holdfast.HoldID]int{} // number of new keys per hold in this batch, not yet in the index
-	for i, req := range batch {
-		if req.key != nil {
-			answers[i] = s.checkKey(req.key, pending[req.key.Hold], &newKeys)
-			pending[req.key.Hold]++
+	for _, req := range batch {
+		for j, k := range req.keys {
+			req.refusals[j] = s.checkKey(&k, pending[k.Hold], &newKeys)
+			pending[k.Hold]++
 		}
 		for j := range req.mergeKeys {
 			// Accept a key replicated from another member even if its hold already has the maximum number of keys.
@@ -147,8 +146,8 @@ func (s *Store) applyBatch(batch []changeRequest) {
 	if failure == nil && len(newKeys) > 0 {
 		failure = s.addKeys(newKeys)
 	}
-	for i, req := range batch {
-		req.done <- cmp.Or(answers[i], failure)
+	for _, req := range batch {
+		req.done <- failure
 	}
 }
 
@@ -156,6 +155,8 @@ func (s *Store) applyBatch(batch []changeRequest) {
 // pending is the number of earlier requests in this batch with a key for the same hold.
 func (s *Store) checkKey(k *holdfast.PersonKey, pending int, newKeys *[]holdfast.PersonKey) error {
 	switch status := s.index.status(k); {
+	case k.Hold.IsZero():
+		return invalid("hold", "a key needs the id of its hold")
 	case status == holdErased:
 		return errErased
 	case status == keyPresent:
@@ -259,10 +260,21 @@ func (s *Store) Close() error { return s.files.Close() }
 // Put stores a key on this member, and returns nil once the key is on disk. If the hold was erased, the error wraps
 // holdfast.ErrErased.
 func (s *Store) Put(ctx context.Context, k holdfast.PersonKey) error {
-	if k.Hold.IsZero() {
-		return invalid("hold", "a key needs the id of its hold")
+	refusals, err := s.PutAll(ctx, []holdfast.PersonKey{k})
+	if err != nil {
+		return err
 	}
-	return s.submit(ctx, changeRequest{key: &k})
+	return refusals[0]
+}
+
+// PutAll is like Put for several keys, which share one disk sync. Unless it fails as a whole, it returns for each key
+// nil or the reason why it was not stored.
+func (s *Store) PutAll(ctx context.Context, keys []holdfast.PersonKey) (refusals []error, err error) {
+	refusals = make([]error, len(keys))
+	if err := s.submit(ctx, changeRequest{keys: keys, refusals: refusals}); err != nil {
+		return nil, err
+	}
+	return refusals, nil
 }
 
 // Get returns this member's copy of the key with the given hold and salt.

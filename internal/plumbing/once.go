@@ -13,35 +13,12 @@ import (
 // command afterwards, with req.IdempotencyKey. If the shard has already seen that command, this call is a late
 // duplicate: it fails with holdfast.CommandReused and changes nothing, so it cannot cancel a newer payment.
 func (c Client) CancelPaymentOnce(ctx context.Context, next command.Kind, req client.HoldRef) (holdfast.Hold, error) {
-	result, err := c.submitOnce(
-		ctx,
-		"cancel payment",
-		next,
-		req,
-		&command.CancelPayment{Buyer: req.Buyer, Hold: req.Hold},
-	)
+	result, err := c.conn().Submit(ctx, "cancel payment", req.Event, &command.CancelPayment{
+		Header: conn.BuyerHeader(req.CommandID, req.IdempotencyKey, next, req.Buyer, req.Hold),
+		Buyer:  req.Buyer,
+		Hold:   req.Hold,
+	})
 	return result.AsHold(req.Buyer, holdfast.HoldHeld), err
-}
-
-// submitOnce sends cmd, which prepares for a later command of kind next. If the shard has already seen that later
-// command's idempotency key, cmd is a late duplicate and is refused.
-func (c Client) submitOnce(
-	ctx context.Context,
-	op string,
-	next command.Kind,
-	req client.HoldRef,
-	cmd command.Command,
-) (conn.EventResult, error) {
-	*cmd.Head() = conn.BuyerHeader(req.CommandID, req.IdempotencyKey, next, req.Buyer, req.Hold)
-	return c.conn().Submit(ctx, op, req.Event, cmd)
-}
-
-// PutPersonOnce stores a buyer's encrypted personal data before the caller sends a request's main command, of kind
-// next. If the shard has already seen that command with req.IdempotencyKey, the request is a retry. PutPersonOnce is
-// then refused with holdfast.CommandReused, so that it cannot overwrite newer data.
-func (c Client) PutPersonOnce(ctx context.Context, next command.Kind, req client.HoldRef, blob []byte) error {
-	_, err := c.submitOnce(ctx, "put person", next, req, &command.PutPerson{Hold: req.Hold, Ciphertext: blob})
-	return err
 }
 
 // IdempotencyKeyUsed reports whether the shard has already stored an outcome for req.IdempotencyKey, for a command of

@@ -16,6 +16,28 @@ import (
 // majority of the members and PersonKey reads from a majority. Any two majorities overlap, so a read always finds a
 // stored key, or learns that it was erased. An erasure is complete only when every member has confirmed it.
 
+// Concurrent calls of PutPersonKey share a request to each member, and so do those of PersonKey.
+var (
+	putKeys = &conn.BatchMethod[*api.PutPersonKeyRequest, *api.PersonKeyResponse]{
+		RequestsMax: keysPerCall,
+		Call: func(ctx context.Context, cc *grpc.ClientConn,
+			keys []*api.PutPersonKeyRequest) ([]*api.PersonKeyResponse, error) {
+			answer, err := api.NewPersonsClient(cc).Put(ctx, &api.PutPersonKeysRequest{Keys: keys})
+			return answer.GetKeys(), err
+		},
+	}
+	getKeys = &conn.BatchMethod[*api.GetPersonKeyRequest, *api.PersonKeyResponse]{
+		RequestsMax: keysPerCall,
+		Call: func(ctx context.Context, cc *grpc.ClientConn,
+			keys []*api.GetPersonKeyRequest) ([]*api.PersonKeyResponse, error) {
+			answer, err := api.NewPersonsClient(cc).Keys(ctx, &api.PersonKeysRequest{Keys: keys})
+			return answer.GetKeys(), err
+		},
+	}
+)
+
+const keysPerCall = 1000
+
 // PutPersonKey stores an encryption key for personal data on the disks of a majority of the members. Storing the same
 // key again changes nothing. If the hold's data was erased, errors.Is(err, holdfast.ErrErased) is true.
 func (c Client) PutPersonKey(ctx context.Context, k holdfast.PersonKey) error {
@@ -24,7 +46,11 @@ func (c Client) PutPersonKey(ctx context.Context, k holdfast.PersonKey) error {
 		ctx,
 		c.conn(),
 		func(ctx context.Context, cc *grpc.ClientConn) (*api.PersonKeyResponse, error) {
-			return api.NewPersonsClient(cc).Put(ctx, q)
+			answer, err := putKeys.Ask(ctx, c.conn(), cc, nil, q)
+			if failure := answer.GetFailure(); failure != nil {
+				return nil, conn.FailureError(failure)
+			}
+			return answer, err
 		},
 	)
 	if err == nil {
@@ -48,7 +74,7 @@ func (c Client) PersonKey(
 		ctx,
 		c.conn(),
 		func(ctx context.Context, cc *grpc.ClientConn) (*api.PersonKeyResponse, error) {
-			return api.NewPersonsClient(cc).Get(ctx, q)
+			return getKeys.Ask(ctx, c.conn(), cc, nil, q)
 		},
 	)
 	var found *api.PersonKeyResponse

@@ -3,6 +3,7 @@ package query
 import (
 	"iter"
 	"slices"
+	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/auditlog"
@@ -20,7 +21,12 @@ type Call struct {
 	Role    role.Set         // the role of that user, or else of the program; role.Operator without certificates
 	Cluster string           // the cluster's id
 	Pause   func()           // for a Paced read: call it for each step of a long search
+	// Elapsed is how far the hold clock of the state is behind: see Left. It is set only for a linearizable Short read.
+	Elapsed time.Duration
 }
+
+// Left corrects a time that is left by the state's hold clock, so that no answer promises more time than there is.
+func (c *Call) Left(byClock time.Duration) time.Duration { return max(byClock-c.Elapsed, 0) }
 
 // MaySee reports whether the caller may see what belongs to an organization.
 func (c *Call) MaySee(organization string) bool {

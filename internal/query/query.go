@@ -38,7 +38,12 @@ const (
 	NeverStale
 	// Long: the request may contain an event's description, and so exceed RequestBytesMax.
 	Long
+	// Short: the state machine answers at once and in a few KiB, so clients may send many such reads in one call.
+	Short
 )
+
+// ShortReadsMax is the maximum number of Short reads in one call.
+const ShortReadsMax = 128
 
 // Row is what the table says about one read.
 type Row struct {

@@ -29,13 +29,13 @@ var (
 // Holds, orders and access codes. A public frontend may read one buyer's orders and one code, but may not list them
 // all.
 var (
-	Hold     = define[HoldRequest, HoldAnswer]("hold", anyone, 0)
-	Quote    = define[QuoteRequest, holdfast.Quote]("quote", programs|role.Owner|role.BoxOffice, 0)
-	Order    = define[OrderRequest, holdfast.Order]("order", anyone, 0)
+	Hold     = define[HoldRequest, HoldAnswer]("hold", anyone, Short)
+	Quote    = define[QuoteRequest, holdfast.Quote]("quote", programs|role.Owner|role.BoxOffice, Short)
+	Order    = define[OrderRequest, holdfast.Order]("order", anyone, Short)
 	OrdersOf = define[OrdersOfRequest, []holdfast.Order]("orders_of", programs|office, FromView|Paged)
 	Orders   = define[OrdersRequest, []holdfast.Order]("orders", trusted|office, FromView|Paged)
 	Report   = define[None, OrderPage]("report", trusted|office, FromView|Paged|Paced)
-	Code     = define[CodeRequest, holdfast.Code]("code", programs|role.Owner|role.Auditor, 0)
+	Code     = define[CodeRequest, holdfast.Code]("code", programs|role.Owner|role.Auditor, Short)
 	Invited  = define[InvitedRequest, bool]("invited", programs, 0)
 	Codes    = define[None, []holdfast.Code]("codes", trusted|role.Owner|role.Auditor, FromView|Paged)
 )
@@ -49,15 +49,15 @@ var (
 
 // Buyers' personal data, encrypted.
 var (
-	Person            = define[HoldRequest, []byte]("person", trusted, 0)
+	Person            = define[HoldRequest, []byte]("person", trusted, Short)
 	ReportWithPersons = define[None, OrderPage]("report_with_persons", trusted, FromView|Paged|Paced)
 )
 
 // The waiting room. Each page of a DrawRecord is the whole record with a part of its batches.
 var (
 	Queue         = define[None, holdfast.Queue]("queue", anyone, 0)
-	QueueEntry    = define[QueueEntryRequest, holdfast.QueueEntry]("queue_entry", programs, 0)
-	Visitor       = define[VisitorRequest, holdfast.Visitor]("visitor", programs, 0)
+	QueueEntry    = define[QueueEntryRequest, holdfast.QueueEntry]("queue_entry", programs, Short)
+	Visitor       = define[VisitorRequest, holdfast.Visitor]("visitor", programs, Short)
 	DrawRecord    = define[None, draw.Record]("draw_record", anyone, FromView|Paged)
 	Keys          = define[None, []holdfast.FrontendKey]("keys", anyone, OfDirectory)
 	ReportLatency = define[LatencyReport, None]("report_latency", programs, 0)

@@ -222,6 +222,7 @@ func sameResult(a, b command.Result) bool {
 		if r.Event != 0 { // the model does not predict how a refused change of an event is explained
 			r.Field, r.Reason, r.Unavailable = "", "", nil
 		}
+		r.Tickets, r.OrderFee = nil, holdfast.Amounts{} // TestTheResultOfAClaimHasTheBill compares them with the hold's view
 		// Concat turns empty slices into nil, so that DeepEqual treats the two alike.
 		r.Seats, r.Unavailable, r.Alternatives = slices.Concat(
 			r.Seats,

@@ -76,7 +76,11 @@ func (c *Cluster) Leap(d time.Duration) {
 func (c *Cluster) tick(shards []holdfast.ShardID) (hasTimers bool) {
 	for _, shard := range shards {
 		c.await("a shard applies an entry", func() bool {
-			_, err := c.members[c.leader(shard)].node.Read(context.Background(), shard, false, func(m *fsm.Machine) {
+			leader := c.members[c.leader(shard)].node
+			if leader.Tick(context.Background(), shard) != nil {
+				return false
+			}
+			_, err := leader.Read(context.Background(), shard, true, func(m *fsm.Machine) {
 				hasTimers = hasTimers || m.HasTimers()
 			})
 			return err == nil

@@ -120,6 +120,9 @@ func (t *Tracer) Commands(ctx context.Context, packed []byte) (parent string, en
 	}
 }
 
+// Traced implements conn.Tracer.
+func (t *Tracer) Traced(ctx context.Context) bool { return sampled(ctx) }
+
 // Invoke implements conn.Tracer. It is a gRPC client interceptor that records a span for each traced read.
 func (t *Tracer) Invoke(ctx context.Context, method string, request, reply any, conn *grpc.ClientConn,
 	invoke grpc.UnaryInvoker, opts ...grpc.CallOption) (err error) {

@@ -257,7 +257,7 @@ func (x *BatchResult) GetFailure() *Failure {
 	return nil
 }
 
-// Failure is a holdfast.Error in a BatchResult.
+// Failure is a holdfast.Error about one part of a call, such as a batch.
 type Failure struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Kind          uint32                 `protobuf:"varint,1,opt,name=kind,proto3" json:"kind,omitempty"`
@@ -499,7 +499,8 @@ func (x *ReadRequest) GetRequest() []byte {
 type ReadAnswer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	LogPosition   *LogPosition           `protobuf:"bytes,1,opt,name=log_position,json=logPosition,proto3" json:"log_position,omitempty"`
-	Answer        []byte                 `protobuf:"bytes,2,opt,name=answer,proto3" json:"answer,omitempty"` // CBOR
+	Answer        []byte                 `protobuf:"bytes,2,opt,name=answer,proto3" json:"answer,omitempty"`   // CBOR
+	Failure       *Failure               `protobuf:"bytes,3,opt,name=failure,proto3" json:"failure,omitempty"` // only from GetMany: set instead of the other fields
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -548,6 +549,101 @@ func (x *ReadAnswer) GetAnswer() []byte {
 	return nil
 }
 
+func (x *ReadAnswer) GetFailure() *Failure {
+	if x != nil {
+		return x.Failure
+	}
+	return nil
+}
+
+type ReadRequests struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Reads         []*ReadRequest         `protobuf:"bytes,1,rep,name=reads,proto3" json:"reads,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReadRequests) Reset() {
+	*x = ReadRequests{}
+	mi := &file_holdfast_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReadRequests) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReadRequests) ProtoMessage() {}
+
+func (x *ReadRequests) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReadRequests.ProtoReflect.Descriptor instead.
+func (*ReadRequests) Descriptor() ([]byte, []int) {
+	return file_holdfast_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *ReadRequests) GetReads() []*ReadRequest {
+	if x != nil {
+		return x.Reads
+	}
+	return nil
+}
+
+type ReadAnswers struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Answers       []*ReadAnswer          `protobuf:"bytes,1,rep,name=answers,proto3" json:"answers,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReadAnswers) Reset() {
+	*x = ReadAnswers{}
+	mi := &file_holdfast_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReadAnswers) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReadAnswers) ProtoMessage() {}
+
+func (x *ReadAnswers) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReadAnswers.ProtoReflect.Descriptor instead.
+func (*ReadAnswers) Descriptor() ([]byte, []int) {
+	return file_holdfast_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *ReadAnswers) GetAnswers() []*ReadAnswer {
+	if x != nil {
+		return x.Answers
+	}
+	return nil
+}
+
 type RoutesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -556,7 +652,7 @@ type RoutesRequest struct {
 
 func (x *RoutesRequest) Reset() {
 	*x = RoutesRequest{}
-	mi := &file_holdfast_proto_msgTypes[6]
+	mi := &file_holdfast_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -568,7 +664,7 @@ func (x *RoutesRequest) String() string {
 func (*RoutesRequest) ProtoMessage() {}
 
 func (x *RoutesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[6]
+	mi := &file_holdfast_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -581,7 +677,7 @@ func (x *RoutesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoutesRequest.ProtoReflect.Descriptor instead.
 func (*RoutesRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{6}
+	return file_holdfast_proto_rawDescGZIP(), []int{8}
 }
 
 type RoutesResponse struct {
@@ -597,7 +693,7 @@ type RoutesResponse struct {
 
 func (x *RoutesResponse) Reset() {
 	*x = RoutesResponse{}
-	mi := &file_holdfast_proto_msgTypes[7]
+	mi := &file_holdfast_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -609,7 +705,7 @@ func (x *RoutesResponse) String() string {
 func (*RoutesResponse) ProtoMessage() {}
 
 func (x *RoutesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[7]
+	mi := &file_holdfast_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -622,7 +718,7 @@ func (x *RoutesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoutesResponse.ProtoReflect.Descriptor instead.
 func (*RoutesResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{7}
+	return file_holdfast_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *RoutesResponse) GetRestoreEpoch() uint32 {
@@ -676,7 +772,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_holdfast_proto_msgTypes[8]
+	mi := &file_holdfast_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -688,7 +784,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[8]
+	mi := &file_holdfast_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -701,7 +797,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{8}
+	return file_holdfast_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Member) GetId() string {
@@ -773,7 +869,7 @@ type Route struct {
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_holdfast_proto_msgTypes[9]
+	mi := &file_holdfast_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -785,7 +881,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[9]
+	mi := &file_holdfast_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -798,7 +894,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{9}
+	return file_holdfast_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Route) GetShard() uint32 {
@@ -844,7 +940,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_holdfast_proto_msgTypes[10]
+	mi := &file_holdfast_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -856,7 +952,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[10]
+	mi := &file_holdfast_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -869,7 +965,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{10}
+	return file_holdfast_proto_rawDescGZIP(), []int{12}
 }
 
 type StatusResponse struct {
@@ -898,7 +994,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_holdfast_proto_msgTypes[11]
+	mi := &file_holdfast_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -910,7 +1006,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[11]
+	mi := &file_holdfast_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -923,7 +1019,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{11}
+	return file_holdfast_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *StatusResponse) GetCluster() string {
@@ -1087,7 +1183,7 @@ type ShardStatus struct {
 
 func (x *ShardStatus) Reset() {
 	*x = ShardStatus{}
-	mi := &file_holdfast_proto_msgTypes[12]
+	mi := &file_holdfast_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1099,7 +1195,7 @@ func (x *ShardStatus) String() string {
 func (*ShardStatus) ProtoMessage() {}
 
 func (x *ShardStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[12]
+	mi := &file_holdfast_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1112,7 +1208,7 @@ func (x *ShardStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShardStatus.ProtoReflect.Descriptor instead.
 func (*ShardStatus) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{12}
+	return file_holdfast_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ShardStatus) GetShard() uint32 {
@@ -1300,7 +1396,7 @@ type DigestRequest struct {
 
 func (x *DigestRequest) Reset() {
 	*x = DigestRequest{}
-	mi := &file_holdfast_proto_msgTypes[13]
+	mi := &file_holdfast_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1312,7 +1408,7 @@ func (x *DigestRequest) String() string {
 func (*DigestRequest) ProtoMessage() {}
 
 func (x *DigestRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[13]
+	mi := &file_holdfast_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1325,7 +1421,7 @@ func (x *DigestRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DigestRequest.ProtoReflect.Descriptor instead.
 func (*DigestRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{13}
+	return file_holdfast_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *DigestRequest) GetShard() uint32 {
@@ -1352,7 +1448,7 @@ type DigestResponse struct {
 
 func (x *DigestResponse) Reset() {
 	*x = DigestResponse{}
-	mi := &file_holdfast_proto_msgTypes[14]
+	mi := &file_holdfast_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1364,7 +1460,7 @@ func (x *DigestResponse) String() string {
 func (*DigestResponse) ProtoMessage() {}
 
 func (x *DigestResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[14]
+	mi := &file_holdfast_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1377,7 +1473,7 @@ func (x *DigestResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DigestResponse.ProtoReflect.Descriptor instead.
 func (*DigestResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{14}
+	return file_holdfast_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *DigestResponse) GetIndex() uint64 {
@@ -1405,7 +1501,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_holdfast_proto_msgTypes[15]
+	mi := &file_holdfast_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1417,7 +1513,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[15]
+	mi := &file_holdfast_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1430,7 +1526,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{15}
+	return file_holdfast_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *BackupRequest) GetShard() uint32 {
@@ -1463,7 +1559,7 @@ type BackupPart struct {
 
 func (x *BackupPart) Reset() {
 	*x = BackupPart{}
-	mi := &file_holdfast_proto_msgTypes[16]
+	mi := &file_holdfast_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1475,7 +1571,7 @@ func (x *BackupPart) String() string {
 func (*BackupPart) ProtoMessage() {}
 
 func (x *BackupPart) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[16]
+	mi := &file_holdfast_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1488,7 +1584,7 @@ func (x *BackupPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupPart.ProtoReflect.Descriptor instead.
 func (*BackupPart) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{16}
+	return file_holdfast_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *BackupPart) GetData() []byte {
@@ -1509,7 +1605,7 @@ type CopyLogRequest struct {
 
 func (x *CopyLogRequest) Reset() {
 	*x = CopyLogRequest{}
-	mi := &file_holdfast_proto_msgTypes[17]
+	mi := &file_holdfast_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1521,7 +1617,7 @@ func (x *CopyLogRequest) String() string {
 func (*CopyLogRequest) ProtoMessage() {}
 
 func (x *CopyLogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[17]
+	mi := &file_holdfast_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1534,7 +1630,7 @@ func (x *CopyLogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyLogRequest.ProtoReflect.Descriptor instead.
 func (*CopyLogRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{17}
+	return file_holdfast_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *CopyLogRequest) GetShard() uint32 {
@@ -1570,7 +1666,7 @@ type CopiedLog struct {
 
 func (x *CopiedLog) Reset() {
 	*x = CopiedLog{}
-	mi := &file_holdfast_proto_msgTypes[18]
+	mi := &file_holdfast_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1582,7 +1678,7 @@ func (x *CopiedLog) String() string {
 func (*CopiedLog) ProtoMessage() {}
 
 func (x *CopiedLog) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[18]
+	mi := &file_holdfast_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1595,7 +1691,7 @@ func (x *CopiedLog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopiedLog.ProtoReflect.Descriptor instead.
 func (*CopiedLog) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{18}
+	return file_holdfast_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *CopiedLog) GetIndex() uint64 {
@@ -1629,7 +1725,7 @@ type NoteBackupRequest struct {
 
 func (x *NoteBackupRequest) Reset() {
 	*x = NoteBackupRequest{}
-	mi := &file_holdfast_proto_msgTypes[19]
+	mi := &file_holdfast_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1641,7 +1737,7 @@ func (x *NoteBackupRequest) String() string {
 func (*NoteBackupRequest) ProtoMessage() {}
 
 func (x *NoteBackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[19]
+	mi := &file_holdfast_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1654,7 +1750,7 @@ func (x *NoteBackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteBackupRequest.ProtoReflect.Descriptor instead.
 func (*NoteBackupRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{19}
+	return file_holdfast_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *NoteBackupRequest) GetBackupMs() int64 {
@@ -1679,7 +1775,7 @@ type NoteBackupResponse struct {
 
 func (x *NoteBackupResponse) Reset() {
 	*x = NoteBackupResponse{}
-	mi := &file_holdfast_proto_msgTypes[20]
+	mi := &file_holdfast_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1691,7 +1787,7 @@ func (x *NoteBackupResponse) String() string {
 func (*NoteBackupResponse) ProtoMessage() {}
 
 func (x *NoteBackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[20]
+	mi := &file_holdfast_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1704,7 +1800,7 @@ func (x *NoteBackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteBackupResponse.ProtoReflect.Descriptor instead.
 func (*NoteBackupResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{20}
+	return file_holdfast_proto_rawDescGZIP(), []int{22}
 }
 
 type ChangeMemberRequest struct {
@@ -1718,7 +1814,7 @@ type ChangeMemberRequest struct {
 
 func (x *ChangeMemberRequest) Reset() {
 	*x = ChangeMemberRequest{}
-	mi := &file_holdfast_proto_msgTypes[21]
+	mi := &file_holdfast_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1730,7 +1826,7 @@ func (x *ChangeMemberRequest) String() string {
 func (*ChangeMemberRequest) ProtoMessage() {}
 
 func (x *ChangeMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[21]
+	mi := &file_holdfast_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1743,7 +1839,7 @@ func (x *ChangeMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeMemberRequest.ProtoReflect.Descriptor instead.
 func (*ChangeMemberRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{21}
+	return file_holdfast_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ChangeMemberRequest) GetShard() uint32 {
@@ -1775,7 +1871,7 @@ type ChangeMemberResponse struct {
 
 func (x *ChangeMemberResponse) Reset() {
 	*x = ChangeMemberResponse{}
-	mi := &file_holdfast_proto_msgTypes[22]
+	mi := &file_holdfast_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1787,7 +1883,7 @@ func (x *ChangeMemberResponse) String() string {
 func (*ChangeMemberResponse) ProtoMessage() {}
 
 func (x *ChangeMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[22]
+	mi := &file_holdfast_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1800,7 +1896,7 @@ func (x *ChangeMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeMemberResponse.ProtoReflect.Descriptor instead.
 func (*ChangeMemberResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{22}
+	return file_holdfast_proto_rawDescGZIP(), []int{24}
 }
 
 type DrainRequest struct {
@@ -1812,7 +1908,7 @@ type DrainRequest struct {
 
 func (x *DrainRequest) Reset() {
 	*x = DrainRequest{}
-	mi := &file_holdfast_proto_msgTypes[23]
+	mi := &file_holdfast_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1824,7 +1920,7 @@ func (x *DrainRequest) String() string {
 func (*DrainRequest) ProtoMessage() {}
 
 func (x *DrainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[23]
+	mi := &file_holdfast_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1837,7 +1933,7 @@ func (x *DrainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainRequest.ProtoReflect.Descriptor instead.
 func (*DrainRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{23}
+	return file_holdfast_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *DrainRequest) GetEnd() bool {
@@ -1855,7 +1951,7 @@ type DrainResponse struct {
 
 func (x *DrainResponse) Reset() {
 	*x = DrainResponse{}
-	mi := &file_holdfast_proto_msgTypes[24]
+	mi := &file_holdfast_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1867,7 +1963,7 @@ func (x *DrainResponse) String() string {
 func (*DrainResponse) ProtoMessage() {}
 
 func (x *DrainResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[24]
+	mi := &file_holdfast_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1880,7 +1976,7 @@ func (x *DrainResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainResponse.ProtoReflect.Descriptor instead.
 func (*DrainResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{24}
+	return file_holdfast_proto_rawDescGZIP(), []int{26}
 }
 
 type FinalizeUpgradeRequest struct {
@@ -1891,7 +1987,7 @@ type FinalizeUpgradeRequest struct {
 
 func (x *FinalizeUpgradeRequest) Reset() {
 	*x = FinalizeUpgradeRequest{}
-	mi := &file_holdfast_proto_msgTypes[25]
+	mi := &file_holdfast_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1903,7 +1999,7 @@ func (x *FinalizeUpgradeRequest) String() string {
 func (*FinalizeUpgradeRequest) ProtoMessage() {}
 
 func (x *FinalizeUpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[25]
+	mi := &file_holdfast_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1916,7 +2012,7 @@ func (x *FinalizeUpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinalizeUpgradeRequest.ProtoReflect.Descriptor instead.
 func (*FinalizeUpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{25}
+	return file_holdfast_proto_rawDescGZIP(), []int{27}
 }
 
 type FinalizeUpgradeResponse struct {
@@ -1927,7 +2023,7 @@ type FinalizeUpgradeResponse struct {
 
 func (x *FinalizeUpgradeResponse) Reset() {
 	*x = FinalizeUpgradeResponse{}
-	mi := &file_holdfast_proto_msgTypes[26]
+	mi := &file_holdfast_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1939,7 +2035,7 @@ func (x *FinalizeUpgradeResponse) String() string {
 func (*FinalizeUpgradeResponse) ProtoMessage() {}
 
 func (x *FinalizeUpgradeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[26]
+	mi := &file_holdfast_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1952,7 +2048,7 @@ func (x *FinalizeUpgradeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinalizeUpgradeResponse.ProtoReflect.Descriptor instead.
 func (*FinalizeUpgradeResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{26}
+	return file_holdfast_proto_rawDescGZIP(), []int{28}
 }
 
 type LeaveRequest struct {
@@ -1963,7 +2059,7 @@ type LeaveRequest struct {
 
 func (x *LeaveRequest) Reset() {
 	*x = LeaveRequest{}
-	mi := &file_holdfast_proto_msgTypes[27]
+	mi := &file_holdfast_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1975,7 +2071,7 @@ func (x *LeaveRequest) String() string {
 func (*LeaveRequest) ProtoMessage() {}
 
 func (x *LeaveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[27]
+	mi := &file_holdfast_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1988,7 +2084,7 @@ func (x *LeaveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveRequest.ProtoReflect.Descriptor instead.
 func (*LeaveRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{27}
+	return file_holdfast_proto_rawDescGZIP(), []int{29}
 }
 
 type LeaveResponse struct {
@@ -1999,7 +2095,7 @@ type LeaveResponse struct {
 
 func (x *LeaveResponse) Reset() {
 	*x = LeaveResponse{}
-	mi := &file_holdfast_proto_msgTypes[28]
+	mi := &file_holdfast_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2011,7 +2107,7 @@ func (x *LeaveResponse) String() string {
 func (*LeaveResponse) ProtoMessage() {}
 
 func (x *LeaveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[28]
+	mi := &file_holdfast_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2024,7 +2120,7 @@ func (x *LeaveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveResponse.ProtoReflect.Descriptor instead.
 func (*LeaveResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{28}
+	return file_holdfast_proto_rawDescGZIP(), []int{30}
 }
 
 type TransferRequest struct {
@@ -2037,7 +2133,7 @@ type TransferRequest struct {
 
 func (x *TransferRequest) Reset() {
 	*x = TransferRequest{}
-	mi := &file_holdfast_proto_msgTypes[29]
+	mi := &file_holdfast_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2049,7 +2145,7 @@ func (x *TransferRequest) String() string {
 func (*TransferRequest) ProtoMessage() {}
 
 func (x *TransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[29]
+	mi := &file_holdfast_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2062,7 +2158,7 @@ func (x *TransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferRequest.ProtoReflect.Descriptor instead.
 func (*TransferRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{29}
+	return file_holdfast_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *TransferRequest) GetShard() uint32 {
@@ -2087,7 +2183,7 @@ type TransferResponse struct {
 
 func (x *TransferResponse) Reset() {
 	*x = TransferResponse{}
-	mi := &file_holdfast_proto_msgTypes[30]
+	mi := &file_holdfast_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2099,7 +2195,7 @@ func (x *TransferResponse) String() string {
 func (*TransferResponse) ProtoMessage() {}
 
 func (x *TransferResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[30]
+	mi := &file_holdfast_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2112,7 +2208,7 @@ func (x *TransferResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferResponse.ProtoReflect.Descriptor instead.
 func (*TransferResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{30}
+	return file_holdfast_proto_rawDescGZIP(), []int{32}
 }
 
 var File_holdfast_proto protoreflect.FileDescriptor
@@ -2154,11 +2250,16 @@ const file_holdfast_proto_rawDesc = "" +
 	"\x05shard\x18\x02 \x01(\rR\x05shard\x12\x14\n" +
 	"\x05event\x18\x03 \x01(\rR\x05event\x12:\n" +
 	"\vconsistency\x18\x04 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\x12\x18\n" +
-	"\arequest\x18\x05 \x01(\fR\arequest\"a\n" +
+	"\arequest\x18\x05 \x01(\fR\arequest\"\x91\x01\n" +
 	"\n" +
 	"ReadAnswer\x12;\n" +
 	"\flog_position\x18\x01 \x01(\v2\x18.holdfast.v1.LogPositionR\vlogPosition\x12\x16\n" +
-	"\x06answer\x18\x02 \x01(\fR\x06answer\"\x0f\n" +
+	"\x06answer\x18\x02 \x01(\fR\x06answer\x12.\n" +
+	"\afailure\x18\x03 \x01(\v2\x14.holdfast.v1.FailureR\afailure\">\n" +
+	"\fReadRequests\x12.\n" +
+	"\x05reads\x18\x01 \x03(\v2\x18.holdfast.v1.ReadRequestR\x05reads\"@\n" +
+	"\vReadAnswers\x121\n" +
+	"\aanswers\x18\x01 \x03(\v2\x17.holdfast.v1.ReadAnswerR\aanswers\"\x0f\n" +
 	"\rRoutesRequest\"\xbe\x01\n" +
 	"\x0eRoutesResponse\x12#\n" +
 	"\rrestore_epoch\x18( \x01(\rR\frestoreEpoch\x12\x18\n" +
@@ -2280,9 +2381,10 @@ const file_holdfast_proto_rawDesc = "" +
 	"\x05STALE\x10\x012|\n" +
 	"\x06Claims\x126\n" +
 	"\x06Submit\x12\x12.holdfast.v1.Batch\x1a\x18.holdfast.v1.BatchResult\x12:\n" +
-	"\x06Stream\x12\x12.holdfast.v1.Batch\x1a\x18.holdfast.v1.BatchResult(\x010\x012\x80\x01\n" +
+	"\x06Stream\x12\x12.holdfast.v1.Batch\x1a\x18.holdfast.v1.BatchResult(\x010\x012\xc0\x01\n" +
 	"\x05Reads\x128\n" +
-	"\x03Get\x12\x18.holdfast.v1.ReadRequest\x1a\x17.holdfast.v1.ReadAnswer\x12=\n" +
+	"\x03Get\x12\x18.holdfast.v1.ReadRequest\x1a\x17.holdfast.v1.ReadAnswer\x12>\n" +
+	"\aGetMany\x12\x19.holdfast.v1.ReadRequests\x1a\x18.holdfast.v1.ReadAnswers\x12=\n" +
 	"\x06Stream\x12\x18.holdfast.v1.ReadRequest\x1a\x17.holdfast.v1.ReadAnswer0\x012\xa0\x06\n" +
 	"\aCluster\x12A\n" +
 	"\x06Routes\x12\x1a.holdfast.v1.RoutesRequest\x1a\x1b.holdfast.v1.RoutesResponse\x12A\n" +
@@ -2311,7 +2413,7 @@ func file_holdfast_proto_rawDescGZIP() []byte {
 }
 
 var file_holdfast_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_holdfast_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
+var file_holdfast_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
 var file_holdfast_proto_goTypes = []any{
 	(Consistency)(0),                // 0: holdfast.v1.Consistency
 	(*Batch)(nil),                   // 1: holdfast.v1.Batch
@@ -2320,75 +2422,82 @@ var file_holdfast_proto_goTypes = []any{
 	(*LogPosition)(nil),             // 4: holdfast.v1.LogPosition
 	(*ReadRequest)(nil),             // 5: holdfast.v1.ReadRequest
 	(*ReadAnswer)(nil),              // 6: holdfast.v1.ReadAnswer
-	(*RoutesRequest)(nil),           // 7: holdfast.v1.RoutesRequest
-	(*RoutesResponse)(nil),          // 8: holdfast.v1.RoutesResponse
-	(*Member)(nil),                  // 9: holdfast.v1.Member
-	(*Route)(nil),                   // 10: holdfast.v1.Route
-	(*StatusRequest)(nil),           // 11: holdfast.v1.StatusRequest
-	(*StatusResponse)(nil),          // 12: holdfast.v1.StatusResponse
-	(*ShardStatus)(nil),             // 13: holdfast.v1.ShardStatus
-	(*DigestRequest)(nil),           // 14: holdfast.v1.DigestRequest
-	(*DigestResponse)(nil),          // 15: holdfast.v1.DigestResponse
-	(*BackupRequest)(nil),           // 16: holdfast.v1.BackupRequest
-	(*BackupPart)(nil),              // 17: holdfast.v1.BackupPart
-	(*CopyLogRequest)(nil),          // 18: holdfast.v1.CopyLogRequest
-	(*CopiedLog)(nil),               // 19: holdfast.v1.CopiedLog
-	(*NoteBackupRequest)(nil),       // 20: holdfast.v1.NoteBackupRequest
-	(*NoteBackupResponse)(nil),      // 21: holdfast.v1.NoteBackupResponse
-	(*ChangeMemberRequest)(nil),     // 22: holdfast.v1.ChangeMemberRequest
-	(*ChangeMemberResponse)(nil),    // 23: holdfast.v1.ChangeMemberResponse
-	(*DrainRequest)(nil),            // 24: holdfast.v1.DrainRequest
-	(*DrainResponse)(nil),           // 25: holdfast.v1.DrainResponse
-	(*FinalizeUpgradeRequest)(nil),  // 26: holdfast.v1.FinalizeUpgradeRequest
-	(*FinalizeUpgradeResponse)(nil), // 27: holdfast.v1.FinalizeUpgradeResponse
-	(*LeaveRequest)(nil),            // 28: holdfast.v1.LeaveRequest
-	(*LeaveResponse)(nil),           // 29: holdfast.v1.LeaveResponse
-	(*TransferRequest)(nil),         // 30: holdfast.v1.TransferRequest
-	(*TransferResponse)(nil),        // 31: holdfast.v1.TransferResponse
+	(*ReadRequests)(nil),            // 7: holdfast.v1.ReadRequests
+	(*ReadAnswers)(nil),             // 8: holdfast.v1.ReadAnswers
+	(*RoutesRequest)(nil),           // 9: holdfast.v1.RoutesRequest
+	(*RoutesResponse)(nil),          // 10: holdfast.v1.RoutesResponse
+	(*Member)(nil),                  // 11: holdfast.v1.Member
+	(*Route)(nil),                   // 12: holdfast.v1.Route
+	(*StatusRequest)(nil),           // 13: holdfast.v1.StatusRequest
+	(*StatusResponse)(nil),          // 14: holdfast.v1.StatusResponse
+	(*ShardStatus)(nil),             // 15: holdfast.v1.ShardStatus
+	(*DigestRequest)(nil),           // 16: holdfast.v1.DigestRequest
+	(*DigestResponse)(nil),          // 17: holdfast.v1.DigestResponse
+	(*BackupRequest)(nil),           // 18: holdfast.v1.BackupRequest
+	(*BackupPart)(nil),              // 19: holdfast.v1.BackupPart
+	(*CopyLogRequest)(nil),          // 20: holdfast.v1.CopyLogRequest
+	(*CopiedLog)(nil),               // 21: holdfast.v1.CopiedLog
+	(*NoteBackupRequest)(nil),       // 22: holdfast.v1.NoteBackupRequest
+	(*NoteBackupResponse)(nil),      // 23: holdfast.v1.NoteBackupResponse
+	(*ChangeMemberRequest)(nil),     // 24: holdfast.v1.ChangeMemberRequest
+	(*ChangeMemberResponse)(nil),    // 25: holdfast.v1.ChangeMemberResponse
+	(*DrainRequest)(nil),            // 26: holdfast.v1.DrainRequest
+	(*DrainResponse)(nil),           // 27: holdfast.v1.DrainResponse
+	(*FinalizeUpgradeRequest)(nil),  // 28: holdfast.v1.FinalizeUpgradeRequest
+	(*FinalizeUpgradeResponse)(nil), // 29: holdfast.v1.FinalizeUpgradeResponse
+	(*LeaveRequest)(nil),            // 30: holdfast.v1.LeaveRequest
+	(*LeaveResponse)(nil),           // 31: holdfast.v1.LeaveResponse
+	(*TransferRequest)(nil),         // 32: holdfast.v1.TransferRequest
+	(*TransferResponse)(nil),        // 33: holdfast.v1.TransferResponse
 }
 var file_holdfast_proto_depIdxs = []int32{
 	3,  // 0: holdfast.v1.BatchResult.failure:type_name -> holdfast.v1.Failure
 	0,  // 1: holdfast.v1.ReadRequest.consistency:type_name -> holdfast.v1.Consistency
 	4,  // 2: holdfast.v1.ReadAnswer.log_position:type_name -> holdfast.v1.LogPosition
-	9,  // 3: holdfast.v1.RoutesResponse.members:type_name -> holdfast.v1.Member
-	10, // 4: holdfast.v1.RoutesResponse.shards:type_name -> holdfast.v1.Route
-	13, // 5: holdfast.v1.StatusResponse.shards:type_name -> holdfast.v1.ShardStatus
-	9,  // 6: holdfast.v1.StatusResponse.members:type_name -> holdfast.v1.Member
-	1,  // 7: holdfast.v1.Claims.Submit:input_type -> holdfast.v1.Batch
-	1,  // 8: holdfast.v1.Claims.Stream:input_type -> holdfast.v1.Batch
-	5,  // 9: holdfast.v1.Reads.Get:input_type -> holdfast.v1.ReadRequest
-	5,  // 10: holdfast.v1.Reads.Stream:input_type -> holdfast.v1.ReadRequest
-	7,  // 11: holdfast.v1.Cluster.Routes:input_type -> holdfast.v1.RoutesRequest
-	11, // 12: holdfast.v1.Cluster.Status:input_type -> holdfast.v1.StatusRequest
-	14, // 13: holdfast.v1.Cluster.Digest:input_type -> holdfast.v1.DigestRequest
-	22, // 14: holdfast.v1.Cluster.ChangeMember:input_type -> holdfast.v1.ChangeMemberRequest
-	24, // 15: holdfast.v1.Cluster.Drain:input_type -> holdfast.v1.DrainRequest
-	26, // 16: holdfast.v1.Cluster.FinalizeUpgrade:input_type -> holdfast.v1.FinalizeUpgradeRequest
-	28, // 17: holdfast.v1.Cluster.Leave:input_type -> holdfast.v1.LeaveRequest
-	16, // 18: holdfast.v1.Cluster.Backup:input_type -> holdfast.v1.BackupRequest
-	18, // 19: holdfast.v1.Cluster.CopyLog:input_type -> holdfast.v1.CopyLogRequest
-	20, // 20: holdfast.v1.Cluster.NoteBackup:input_type -> holdfast.v1.NoteBackupRequest
-	30, // 21: holdfast.v1.Cluster.Transfer:input_type -> holdfast.v1.TransferRequest
-	2,  // 22: holdfast.v1.Claims.Submit:output_type -> holdfast.v1.BatchResult
-	2,  // 23: holdfast.v1.Claims.Stream:output_type -> holdfast.v1.BatchResult
-	6,  // 24: holdfast.v1.Reads.Get:output_type -> holdfast.v1.ReadAnswer
-	6,  // 25: holdfast.v1.Reads.Stream:output_type -> holdfast.v1.ReadAnswer
-	8,  // 26: holdfast.v1.Cluster.Routes:output_type -> holdfast.v1.RoutesResponse
-	12, // 27: holdfast.v1.Cluster.Status:output_type -> holdfast.v1.StatusResponse
-	15, // 28: holdfast.v1.Cluster.Digest:output_type -> holdfast.v1.DigestResponse
-	23, // 29: holdfast.v1.Cluster.ChangeMember:output_type -> holdfast.v1.ChangeMemberResponse
-	25, // 30: holdfast.v1.Cluster.Drain:output_type -> holdfast.v1.DrainResponse
-	27, // 31: holdfast.v1.Cluster.FinalizeUpgrade:output_type -> holdfast.v1.FinalizeUpgradeResponse
-	29, // 32: holdfast.v1.Cluster.Leave:output_type -> holdfast.v1.LeaveResponse
-	17, // 33: holdfast.v1.Cluster.Backup:output_type -> holdfast.v1.BackupPart
-	19, // 34: holdfast.v1.Cluster.CopyLog:output_type -> holdfast.v1.CopiedLog
-	21, // 35: holdfast.v1.Cluster.NoteBackup:output_type -> holdfast.v1.NoteBackupResponse
-	31, // 36: holdfast.v1.Cluster.Transfer:output_type -> holdfast.v1.TransferResponse
-	22, // [22:37] is the sub-list for method output_type
-	7,  // [7:22] is the sub-list for method input_type
-	7,  // [7:7] is the sub-list for extension type_name
-	7,  // [7:7] is the sub-list for extension extendee
-	0,  // [0:7] is the sub-list for field type_name
+	3,  // 3: holdfast.v1.ReadAnswer.failure:type_name -> holdfast.v1.Failure
+	5,  // 4: holdfast.v1.ReadRequests.reads:type_name -> holdfast.v1.ReadRequest
+	6,  // 5: holdfast.v1.ReadAnswers.answers:type_name -> holdfast.v1.ReadAnswer
+	11, // 6: holdfast.v1.RoutesResponse.members:type_name -> holdfast.v1.Member
+	12, // 7: holdfast.v1.RoutesResponse.shards:type_name -> holdfast.v1.Route
+	15, // 8: holdfast.v1.StatusResponse.shards:type_name -> holdfast.v1.ShardStatus
+	11, // 9: holdfast.v1.StatusResponse.members:type_name -> holdfast.v1.Member
+	1,  // 10: holdfast.v1.Claims.Submit:input_type -> holdfast.v1.Batch
+	1,  // 11: holdfast.v1.Claims.Stream:input_type -> holdfast.v1.Batch
+	5,  // 12: holdfast.v1.Reads.Get:input_type -> holdfast.v1.ReadRequest
+	7,  // 13: holdfast.v1.Reads.GetMany:input_type -> holdfast.v1.ReadRequests
+	5,  // 14: holdfast.v1.Reads.Stream:input_type -> holdfast.v1.ReadRequest
+	9,  // 15: holdfast.v1.Cluster.Routes:input_type -> holdfast.v1.RoutesRequest
+	13, // 16: holdfast.v1.Cluster.Status:input_type -> holdfast.v1.StatusRequest
+	16, // 17: holdfast.v1.Cluster.Digest:input_type -> holdfast.v1.DigestRequest
+	24, // 18: holdfast.v1.Cluster.ChangeMember:input_type -> holdfast.v1.ChangeMemberRequest
+	26, // 19: holdfast.v1.Cluster.Drain:input_type -> holdfast.v1.DrainRequest
+	28, // 20: holdfast.v1.Cluster.FinalizeUpgrade:input_type -> holdfast.v1.FinalizeUpgradeRequest
+	30, // 21: holdfast.v1.Cluster.Leave:input_type -> holdfast.v1.LeaveRequest
+	18, // 22: holdfast.v1.Cluster.Backup:input_type -> holdfast.v1.BackupRequest
+	20, // 23: holdfast.v1.Cluster.CopyLog:input_type -> holdfast.v1.CopyLogRequest
+	22, // 24: holdfast.v1.Cluster.NoteBackup:input_type -> holdfast.v1.NoteBackupRequest
+	32, // 25: holdfast.v1.Cluster.Transfer:input_type -> holdfast.v1.TransferRequest
+	2,  // 26: holdfast.v1.Claims.Submit:output_type -> holdfast.v1.BatchResult
+	2,  // 27: holdfast.v1.Claims.Stream:output_type -> holdfast.v1.BatchResult
+	6,  // 28: holdfast.v1.Reads.Get:output_type -> holdfast.v1.ReadAnswer
+	8,  // 29: holdfast.v1.Reads.GetMany:output_type -> holdfast.v1.ReadAnswers
+	6,  // 30: holdfast.v1.Reads.Stream:output_type -> holdfast.v1.ReadAnswer
+	10, // 31: holdfast.v1.Cluster.Routes:output_type -> holdfast.v1.RoutesResponse
+	14, // 32: holdfast.v1.Cluster.Status:output_type -> holdfast.v1.StatusResponse
+	17, // 33: holdfast.v1.Cluster.Digest:output_type -> holdfast.v1.DigestResponse
+	25, // 34: holdfast.v1.Cluster.ChangeMember:output_type -> holdfast.v1.ChangeMemberResponse
+	27, // 35: holdfast.v1.Cluster.Drain:output_type -> holdfast.v1.DrainResponse
+	29, // 36: holdfast.v1.Cluster.FinalizeUpgrade:output_type -> holdfast.v1.FinalizeUpgradeResponse
+	31, // 37: holdfast.v1.Cluster.Leave:output_type -> holdfast.v1.LeaveResponse
+	19, // 38: holdfast.v1.Cluster.Backup:output_type -> holdfast.v1.BackupPart
+	21, // 39: holdfast.v1.Cluster.CopyLog:output_type -> holdfast.v1.CopiedLog
+	23, // 40: holdfast.v1.Cluster.NoteBackup:output_type -> holdfast.v1.NoteBackupResponse
+	33, // 41: holdfast.v1.Cluster.Transfer:output_type -> holdfast.v1.TransferResponse
+	26, // [26:42] is the sub-list for method output_type
+	10, // [10:26] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_holdfast_proto_init() }
@@ -2402,7 +2511,7 @@ func file_holdfast_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_holdfast_proto_rawDesc), len(file_holdfast_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   31,
+			NumMessages:   33,
 			NumExtensions: 0,
 			NumServices:   3,
 		},

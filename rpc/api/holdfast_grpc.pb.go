@@ -177,8 +177,9 @@ var Claims_ServiceDesc = grpc.ServiceDesc{
 }
 
 const (
-	Reads_Get_FullMethodName    = "/holdfast.v1.Reads/Get"
-	Reads_Stream_FullMethodName = "/holdfast.v1.Reads/Stream"
+	Reads_Get_FullMethodName     = "/holdfast.v1.Reads/Get"
+	Reads_GetMany_FullMethodName = "/holdfast.v1.Reads/GetMany"
+	Reads_Stream_FullMethodName  = "/holdfast.v1.Reads/Stream"
 )
 
 // ReadsClient is the client API for Reads service.
@@ -189,6 +190,8 @@ const (
 type ReadsClient interface {
 	// Get is for reads that have one answer.
 	Get(ctx context.Context, in *ReadRequest, opts ...grpc.CallOption) (*ReadAnswer, error)
+	// GetMany is Get for up to 128 short reads. A read that fails has its error in its answer.
+	GetMany(ctx context.Context, in *ReadRequests, opts ...grpc.CallOption) (*ReadAnswers, error)
 	// Stream is for reads that answer in pages, and for watches.
 	Stream(ctx context.Context, in *ReadRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[ReadAnswer], error)
 }
@@ -205,6 +208,16 @@ func (c *readsClient) Get(ctx context.Context, in *ReadRequest, opts ...grpc.Cal
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(ReadAnswer)
 	err := c.cc.Invoke(ctx, Reads_Get_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *readsClient) GetMany(ctx context.Context, in *ReadRequests, opts ...grpc.CallOption) (*ReadAnswers, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ReadAnswers)
+	err := c.cc.Invoke(ctx, Reads_GetMany_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -238,6 +251,8 @@ type Reads_StreamClient = grpc.ServerStreamingClient[ReadAnswer]
 type ReadsServer interface {
 	// Get is for reads that have one answer.
 	Get(context.Context, *ReadRequest) (*ReadAnswer, error)
+	// GetMany is Get for up to 128 short reads. A read that fails has its error in its answer.
+	GetMany(context.Context, *ReadRequests) (*ReadAnswers, error)
 	// Stream is for reads that answer in pages, and for watches.
 	Stream(*ReadRequest, grpc.ServerStreamingServer[ReadAnswer]) error
 	mustEmbedUnimplementedReadsServer()
@@ -252,6 +267,9 @@ type UnimplementedReadsServer struct{}
 
 func (UnimplementedReadsServer) Get(context.Context, *ReadRequest) (*ReadAnswer, error) {
 	return nil, status.Error(codes.Unimplemented, "method Get not implemented")
+}
+func (UnimplementedReadsServer) GetMany(context.Context, *ReadRequests) (*ReadAnswers, error) {
+	return nil, status.Error(codes.Unimplemented, "method GetMany not implemented")
 }
 func (UnimplementedReadsServer) Stream(*ReadRequest, grpc.ServerStreamingServer[ReadAnswer]) error {
 	return status.Error(codes.Unimplemented, "method Stream not implemented")
@@ -295,6 +313,24 @@ func _Reads_Get_Handler(srv interface{}, ctx context.Context, dec func(interface
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Reads_GetMany_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ReadRequests)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(ReadsServer).GetMany(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Reads_GetMany_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(ReadsServer).GetMany(ctx, req.(*ReadRequests))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Reads_Stream_Handler(srv interface{}, stream grpc.ServerStream) error {
 	m := new(ReadRequest)
 	if err := stream.RecvMsg(m); err != nil {
@@ -316,6 +352,10 @@ var Reads_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Get",
 			Handler:    _Reads_Get_Handler,
+		},
+		{
+			MethodName: "GetMany",
+			Handler:    _Reads_GetMany_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

@@ -91,6 +91,50 @@ func (x *PutPersonKeyRequest) GetEvent() uint32 {
 	return 0
 }
 
+type PutPersonKeysRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Keys          []*PutPersonKeyRequest `protobuf:"bytes,1,rep,name=keys,proto3" json:"keys,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PutPersonKeysRequest) Reset() {
+	*x = PutPersonKeysRequest{}
+	mi := &file_persons_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PutPersonKeysRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PutPersonKeysRequest) ProtoMessage() {}
+
+func (x *PutPersonKeysRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_persons_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PutPersonKeysRequest.ProtoReflect.Descriptor instead.
+func (*PutPersonKeysRequest) Descriptor() ([]byte, []int) {
+	return file_persons_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *PutPersonKeysRequest) GetKeys() []*PutPersonKeyRequest {
+	if x != nil {
+		return x.Keys
+	}
+	return nil
+}
+
 type GetPersonKeyRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Hold          []byte                 `protobuf:"bytes,1,opt,name=hold,proto3" json:"hold,omitempty"`
@@ -101,7 +145,7 @@ type GetPersonKeyRequest struct {
 
 func (x *GetPersonKeyRequest) Reset() {
 	*x = GetPersonKeyRequest{}
-	mi := &file_persons_proto_msgTypes[1]
+	mi := &file_persons_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -113,7 +157,7 @@ func (x *GetPersonKeyRequest) String() string {
 func (*GetPersonKeyRequest) ProtoMessage() {}
 
 func (x *GetPersonKeyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_persons_proto_msgTypes[1]
+	mi := &file_persons_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -126,7 +170,7 @@ func (x *GetPersonKeyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPersonKeyRequest.ProtoReflect.Descriptor instead.
 func (*GetPersonKeyRequest) Descriptor() ([]byte, []int) {
-	return file_persons_proto_rawDescGZIP(), []int{1}
+	return file_persons_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *GetPersonKeyRequest) GetHold() []byte {
@@ -149,13 +193,14 @@ type PersonKeyResponse struct {
 	Erased        bool                   `protobuf:"varint,1,opt,name=erased,proto3" json:"erased,omitempty"`
 	Wrapped       []byte                 `protobuf:"bytes,2,opt,name=wrapped,proto3" json:"wrapped,omitempty"`
 	Event         uint32                 `protobuf:"varint,3,opt,name=event,proto3" json:"event,omitempty"`
+	Failure       *Failure               `protobuf:"bytes,4,opt,name=failure,proto3" json:"failure,omitempty"` // why Put did not store this key
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PersonKeyResponse) Reset() {
 	*x = PersonKeyResponse{}
-	mi := &file_persons_proto_msgTypes[2]
+	mi := &file_persons_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -167,7 +212,7 @@ func (x *PersonKeyResponse) String() string {
 func (*PersonKeyResponse) ProtoMessage() {}
 
 func (x *PersonKeyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_persons_proto_msgTypes[2]
+	mi := &file_persons_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -180,7 +225,7 @@ func (x *PersonKeyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonKeyResponse.ProtoReflect.Descriptor instead.
 func (*PersonKeyResponse) Descriptor() ([]byte, []int) {
-	return file_persons_proto_rawDescGZIP(), []int{2}
+	return file_persons_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *PersonKeyResponse) GetErased() bool {
@@ -204,6 +249,13 @@ func (x *PersonKeyResponse) GetEvent() uint32 {
 	return 0
 }
 
+func (x *PersonKeyResponse) GetFailure() *Failure {
+	if x != nil {
+		return x.Failure
+	}
+	return nil
+}
+
 type PersonKeysRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Keys          []*GetPersonKeyRequest `protobuf:"bytes,1,rep,name=keys,proto3" json:"keys,omitempty"`
@@ -213,7 +265,7 @@ type PersonKeysRequest struct {
 
 func (x *PersonKeysRequest) Reset() {
 	*x = PersonKeysRequest{}
-	mi := &file_persons_proto_msgTypes[3]
+	mi := &file_persons_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -225,7 +277,7 @@ func (x *PersonKeysRequest) String() string {
 func (*PersonKeysRequest) ProtoMessage() {}
 
 func (x *PersonKeysRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_persons_proto_msgTypes[3]
+	mi := &file_persons_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -238,7 +290,7 @@ func (x *PersonKeysRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonKeysRequest.ProtoReflect.Descriptor instead.
 func (*PersonKeysRequest) Descriptor() ([]byte, []int) {
-	return file_persons_proto_rawDescGZIP(), []int{3}
+	return file_persons_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *PersonKeysRequest) GetKeys() []*GetPersonKeyRequest {
@@ -257,7 +309,7 @@ type PersonKeysResponse struct {
 
 func (x *PersonKeysResponse) Reset() {
 	*x = PersonKeysResponse{}
-	mi := &file_persons_proto_msgTypes[4]
+	mi := &file_persons_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -269,7 +321,7 @@ func (x *PersonKeysResponse) String() string {
 func (*PersonKeysResponse) ProtoMessage() {}
 
 func (x *PersonKeysResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_persons_proto_msgTypes[4]
+	mi := &file_persons_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -282,7 +334,7 @@ func (x *PersonKeysResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonKeysResponse.ProtoReflect.Descriptor instead.
 func (*PersonKeysResponse) Descriptor() ([]byte, []int) {
-	return file_persons_proto_rawDescGZIP(), []int{4}
+	return file_persons_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *PersonKeysResponse) GetKeys() []*PersonKeyResponse {
@@ -301,7 +353,7 @@ type ErasePersonsRequest struct {
 
 func (x *ErasePersonsRequest) Reset() {
 	*x = ErasePersonsRequest{}
-	mi := &file_persons_proto_msgTypes[5]
+	mi := &file_persons_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -313,7 +365,7 @@ func (x *ErasePersonsRequest) String() string {
 func (*ErasePersonsRequest) ProtoMessage() {}
 
 func (x *ErasePersonsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_persons_proto_msgTypes[5]
+	mi := &file_persons_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -326,7 +378,7 @@ func (x *ErasePersonsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErasePersonsRequest.ProtoReflect.Descriptor instead.
 func (*ErasePersonsRequest) Descriptor() ([]byte, []int) {
-	return file_persons_proto_rawDescGZIP(), []int{5}
+	return file_persons_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ErasePersonsRequest) GetHolds() [][]byte {
@@ -344,7 +396,7 @@ type ErasePersonsResponse struct {
 
 func (x *ErasePersonsResponse) Reset() {
 	*x = ErasePersonsResponse{}
-	mi := &file_persons_proto_msgTypes[6]
+	mi := &file_persons_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -356,7 +408,7 @@ func (x *ErasePersonsResponse) String() string {
 func (*ErasePersonsResponse) ProtoMessage() {}
 
 func (x *ErasePersonsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_persons_proto_msgTypes[6]
+	mi := &file_persons_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -369,7 +421,7 @@ func (x *ErasePersonsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErasePersonsResponse.ProtoReflect.Descriptor instead.
 func (*ErasePersonsResponse) Descriptor() ([]byte, []int) {
-	return file_persons_proto_rawDescGZIP(), []int{6}
+	return file_persons_proto_rawDescGZIP(), []int{7}
 }
 
 type PersonHoldsRequest struct {
@@ -382,7 +434,7 @@ type PersonHoldsRequest struct {
 
 func (x *PersonHoldsRequest) Reset() {
 	*x = PersonHoldsRequest{}
-	mi := &file_persons_proto_msgTypes[7]
+	mi := &file_persons_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -394,7 +446,7 @@ func (x *PersonHoldsRequest) String() string {
 func (*PersonHoldsRequest) ProtoMessage() {}
 
 func (x *PersonHoldsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_persons_proto_msgTypes[7]
+	mi := &file_persons_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -407,7 +459,7 @@ func (x *PersonHoldsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonHoldsRequest.ProtoReflect.Descriptor instead.
 func (*PersonHoldsRequest) Descriptor() ([]byte, []int) {
-	return file_persons_proto_rawDescGZIP(), []int{7}
+	return file_persons_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *PersonHoldsRequest) GetEvent() uint32 {
@@ -434,7 +486,7 @@ type PersonHoldsResponse struct {
 
 func (x *PersonHoldsResponse) Reset() {
 	*x = PersonHoldsResponse{}
-	mi := &file_persons_proto_msgTypes[8]
+	mi := &file_persons_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -446,7 +498,7 @@ func (x *PersonHoldsResponse) String() string {
 func (*PersonHoldsResponse) ProtoMessage() {}
 
 func (x *PersonHoldsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_persons_proto_msgTypes[8]
+	mi := &file_persons_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -459,7 +511,7 @@ func (x *PersonHoldsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonHoldsResponse.ProtoReflect.Descriptor instead.
 func (*PersonHoldsResponse) Descriptor() ([]byte, []int) {
-	return file_persons_proto_rawDescGZIP(), []int{8}
+	return file_persons_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *PersonHoldsResponse) GetHolds() [][]byte {
@@ -486,7 +538,7 @@ type ExportPersonsRequest struct {
 
 func (x *ExportPersonsRequest) Reset() {
 	*x = ExportPersonsRequest{}
-	mi := &file_persons_proto_msgTypes[9]
+	mi := &file_persons_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -498,7 +550,7 @@ func (x *ExportPersonsRequest) String() string {
 func (*ExportPersonsRequest) ProtoMessage() {}
 
 func (x *ExportPersonsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_persons_proto_msgTypes[9]
+	mi := &file_persons_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -511,7 +563,7 @@ func (x *ExportPersonsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportPersonsRequest.ProtoReflect.Descriptor instead.
 func (*ExportPersonsRequest) Descriptor() ([]byte, []int) {
-	return file_persons_proto_rawDescGZIP(), []int{9}
+	return file_persons_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ExportPersonsRequest) GetKeys() bool {
@@ -539,7 +591,7 @@ type ExportedPersons struct {
 
 func (x *ExportedPersons) Reset() {
 	*x = ExportedPersons{}
-	mi := &file_persons_proto_msgTypes[10]
+	mi := &file_persons_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -551,7 +603,7 @@ func (x *ExportedPersons) String() string {
 func (*ExportedPersons) ProtoMessage() {}
 
 func (x *ExportedPersons) ProtoReflect() protoreflect.Message {
-	mi := &file_persons_proto_msgTypes[10]
+	mi := &file_persons_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -564,7 +616,7 @@ func (x *ExportedPersons) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportedPersons.ProtoReflect.Descriptor instead.
 func (*ExportedPersons) Descriptor() ([]byte, []int) {
-	return file_persons_proto_rawDescGZIP(), []int{10}
+	return file_persons_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ExportedPersons) GetErased() [][]byte {
@@ -596,7 +648,7 @@ type PersonsSummaryRequest struct {
 
 func (x *PersonsSummaryRequest) Reset() {
 	*x = PersonsSummaryRequest{}
-	mi := &file_persons_proto_msgTypes[11]
+	mi := &file_persons_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -608,7 +660,7 @@ func (x *PersonsSummaryRequest) String() string {
 func (*PersonsSummaryRequest) ProtoMessage() {}
 
 func (x *PersonsSummaryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_persons_proto_msgTypes[11]
+	mi := &file_persons_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -621,7 +673,7 @@ func (x *PersonsSummaryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonsSummaryRequest.ProtoReflect.Descriptor instead.
 func (*PersonsSummaryRequest) Descriptor() ([]byte, []int) {
-	return file_persons_proto_rawDescGZIP(), []int{11}
+	return file_persons_proto_rawDescGZIP(), []int{12}
 }
 
 type PersonsSummary struct {
@@ -635,7 +687,7 @@ type PersonsSummary struct {
 
 func (x *PersonsSummary) Reset() {
 	*x = PersonsSummary{}
-	mi := &file_persons_proto_msgTypes[12]
+	mi := &file_persons_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -647,7 +699,7 @@ func (x *PersonsSummary) String() string {
 func (*PersonsSummary) ProtoMessage() {}
 
 func (x *PersonsSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_persons_proto_msgTypes[12]
+	mi := &file_persons_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -660,7 +712,7 @@ func (x *PersonsSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonsSummary.ProtoReflect.Descriptor instead.
 func (*PersonsSummary) Descriptor() ([]byte, []int) {
-	return file_persons_proto_rawDescGZIP(), []int{12}
+	return file_persons_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *PersonsSummary) GetKeys() uint64 {
@@ -688,19 +740,22 @@ var File_persons_proto protoreflect.FileDescriptor
 
 const file_persons_proto_rawDesc = "" +
 	"\n" +
-	"\rpersons.proto\x12\vholdfast.v1\"m\n" +
+	"\rpersons.proto\x12\vholdfast.v1\x1a\x0eholdfast.proto\"m\n" +
 	"\x13PutPersonKeyRequest\x12\x12\n" +
 	"\x04hold\x18\x01 \x01(\fR\x04hold\x12\x12\n" +
 	"\x04salt\x18\x02 \x01(\fR\x04salt\x12\x18\n" +
 	"\awrapped\x18\x03 \x01(\fR\awrapped\x12\x14\n" +
-	"\x05event\x18\x04 \x01(\rR\x05event\"=\n" +
+	"\x05event\x18\x04 \x01(\rR\x05event\"L\n" +
+	"\x14PutPersonKeysRequest\x124\n" +
+	"\x04keys\x18\x01 \x03(\v2 .holdfast.v1.PutPersonKeyRequestR\x04keys\"=\n" +
 	"\x13GetPersonKeyRequest\x12\x12\n" +
 	"\x04hold\x18\x01 \x01(\fR\x04hold\x12\x12\n" +
-	"\x04salt\x18\x02 \x01(\fR\x04salt\"[\n" +
+	"\x04salt\x18\x02 \x01(\fR\x04salt\"\x8b\x01\n" +
 	"\x11PersonKeyResponse\x12\x16\n" +
 	"\x06erased\x18\x01 \x01(\bR\x06erased\x12\x18\n" +
 	"\awrapped\x18\x02 \x01(\fR\awrapped\x12\x14\n" +
-	"\x05event\x18\x03 \x01(\rR\x05event\"I\n" +
+	"\x05event\x18\x03 \x01(\rR\x05event\x12.\n" +
+	"\afailure\x18\x04 \x01(\v2\x14.holdfast.v1.FailureR\afailure\"I\n" +
 	"\x11PersonKeysRequest\x124\n" +
 	"\x04keys\x18\x01 \x03(\v2 .holdfast.v1.GetPersonKeyRequestR\x04keys\"H\n" +
 	"\x12PersonKeysResponse\x122\n" +
@@ -725,10 +780,9 @@ const file_persons_proto_rawDesc = "" +
 	"\x0ePersonsSummary\x12\x12\n" +
 	"\x04keys\x18\x01 \x01(\x04R\x04keys\x12\x16\n" +
 	"\x06erased\x18\x02 \x01(\x04R\x06erased\x12\x16\n" +
-	"\x06digest\x18\x03 \x01(\fR\x06digest2\x97\x04\n" +
-	"\aPersons\x12G\n" +
-	"\x03Put\x12 .holdfast.v1.PutPersonKeyRequest\x1a\x1e.holdfast.v1.PersonKeyResponse\x12G\n" +
-	"\x03Get\x12 .holdfast.v1.GetPersonKeyRequest\x1a\x1e.holdfast.v1.PersonKeyResponse\x12G\n" +
+	"\x06digest\x18\x03 \x01(\fR\x06digest2\xd0\x03\n" +
+	"\aPersons\x12I\n" +
+	"\x03Put\x12!.holdfast.v1.PutPersonKeysRequest\x1a\x1f.holdfast.v1.PersonKeysResponse\x12G\n" +
 	"\x04Keys\x12\x1e.holdfast.v1.PersonKeysRequest\x1a\x1f.holdfast.v1.PersonKeysResponse\x12L\n" +
 	"\x05Erase\x12 .holdfast.v1.ErasePersonsRequest\x1a!.holdfast.v1.ErasePersonsResponse\x12J\n" +
 	"\x05Holds\x12\x1f.holdfast.v1.PersonHoldsRequest\x1a .holdfast.v1.PersonHoldsResponse\x12K\n" +
@@ -747,45 +801,47 @@ func file_persons_proto_rawDescGZIP() []byte {
 	return file_persons_proto_rawDescData
 }
 
-var file_persons_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_persons_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 var file_persons_proto_goTypes = []any{
 	(*PutPersonKeyRequest)(nil),   // 0: holdfast.v1.PutPersonKeyRequest
-	(*GetPersonKeyRequest)(nil),   // 1: holdfast.v1.GetPersonKeyRequest
-	(*PersonKeyResponse)(nil),     // 2: holdfast.v1.PersonKeyResponse
-	(*PersonKeysRequest)(nil),     // 3: holdfast.v1.PersonKeysRequest
-	(*PersonKeysResponse)(nil),    // 4: holdfast.v1.PersonKeysResponse
-	(*ErasePersonsRequest)(nil),   // 5: holdfast.v1.ErasePersonsRequest
-	(*ErasePersonsResponse)(nil),  // 6: holdfast.v1.ErasePersonsResponse
-	(*PersonHoldsRequest)(nil),    // 7: holdfast.v1.PersonHoldsRequest
-	(*PersonHoldsResponse)(nil),   // 8: holdfast.v1.PersonHoldsResponse
-	(*ExportPersonsRequest)(nil),  // 9: holdfast.v1.ExportPersonsRequest
-	(*ExportedPersons)(nil),       // 10: holdfast.v1.ExportedPersons
-	(*PersonsSummaryRequest)(nil), // 11: holdfast.v1.PersonsSummaryRequest
-	(*PersonsSummary)(nil),        // 12: holdfast.v1.PersonsSummary
+	(*PutPersonKeysRequest)(nil),  // 1: holdfast.v1.PutPersonKeysRequest
+	(*GetPersonKeyRequest)(nil),   // 2: holdfast.v1.GetPersonKeyRequest
+	(*PersonKeyResponse)(nil),     // 3: holdfast.v1.PersonKeyResponse
+	(*PersonKeysRequest)(nil),     // 4: holdfast.v1.PersonKeysRequest
+	(*PersonKeysResponse)(nil),    // 5: holdfast.v1.PersonKeysResponse
+	(*ErasePersonsRequest)(nil),   // 6: holdfast.v1.ErasePersonsRequest
+	(*ErasePersonsResponse)(nil),  // 7: holdfast.v1.ErasePersonsResponse
+	(*PersonHoldsRequest)(nil),    // 8: holdfast.v1.PersonHoldsRequest
+	(*PersonHoldsResponse)(nil),   // 9: holdfast.v1.PersonHoldsResponse
+	(*ExportPersonsRequest)(nil),  // 10: holdfast.v1.ExportPersonsRequest
+	(*ExportedPersons)(nil),       // 11: holdfast.v1.ExportedPersons
+	(*PersonsSummaryRequest)(nil), // 12: holdfast.v1.PersonsSummaryRequest
+	(*PersonsSummary)(nil),        // 13: holdfast.v1.PersonsSummary
+	(*Failure)(nil),               // 14: holdfast.v1.Failure
 }
 var file_persons_proto_depIdxs = []int32{
-	1,  // 0: holdfast.v1.PersonKeysRequest.keys:type_name -> holdfast.v1.GetPersonKeyRequest
-	2,  // 1: holdfast.v1.PersonKeysResponse.keys:type_name -> holdfast.v1.PersonKeyResponse
-	0,  // 2: holdfast.v1.ExportedPersons.keys:type_name -> holdfast.v1.PutPersonKeyRequest
-	0,  // 3: holdfast.v1.Persons.Put:input_type -> holdfast.v1.PutPersonKeyRequest
-	1,  // 4: holdfast.v1.Persons.Get:input_type -> holdfast.v1.GetPersonKeyRequest
-	3,  // 5: holdfast.v1.Persons.Keys:input_type -> holdfast.v1.PersonKeysRequest
-	5,  // 6: holdfast.v1.Persons.Erase:input_type -> holdfast.v1.ErasePersonsRequest
-	7,  // 7: holdfast.v1.Persons.Holds:input_type -> holdfast.v1.PersonHoldsRequest
-	9,  // 8: holdfast.v1.Persons.Export:input_type -> holdfast.v1.ExportPersonsRequest
-	11, // 9: holdfast.v1.Persons.Summary:input_type -> holdfast.v1.PersonsSummaryRequest
-	2,  // 10: holdfast.v1.Persons.Put:output_type -> holdfast.v1.PersonKeyResponse
-	2,  // 11: holdfast.v1.Persons.Get:output_type -> holdfast.v1.PersonKeyResponse
-	4,  // 12: holdfast.v1.Persons.Keys:output_type -> holdfast.v1.PersonKeysResponse
-	6,  // 13: holdfast.v1.Persons.Erase:output_type -> holdfast.v1.ErasePersonsResponse
-	8,  // 14: holdfast.v1.Persons.Holds:output_type -> holdfast.v1.PersonHoldsResponse
-	10, // 15: holdfast.v1.Persons.Export:output_type -> holdfast.v1.ExportedPersons
-	12, // 16: holdfast.v1.Persons.Summary:output_type -> holdfast.v1.PersonsSummary
-	10, // [10:17] is the sub-list for method output_type
-	3,  // [3:10] is the sub-list for method input_type
-	3,  // [3:3] is the sub-list for extension type_name
-	3,  // [3:3] is the sub-list for extension extendee
-	0,  // [0:3] is the sub-list for field type_name
+	0,  // 0: holdfast.v1.PutPersonKeysRequest.keys:type_name -> holdfast.v1.PutPersonKeyRequest
+	14, // 1: holdfast.v1.PersonKeyResponse.failure:type_name -> holdfast.v1.Failure
+	2,  // 2: holdfast.v1.PersonKeysRequest.keys:type_name -> holdfast.v1.GetPersonKeyRequest
+	3,  // 3: holdfast.v1.PersonKeysResponse.keys:type_name -> holdfast.v1.PersonKeyResponse
+	0,  // 4: holdfast.v1.ExportedPersons.keys:type_name -> holdfast.v1.PutPersonKeyRequest
+	1,  // 5: holdfast.v1.Persons.Put:input_type -> holdfast.v1.PutPersonKeysRequest
+	4,  // 6: holdfast.v1.Persons.Keys:input_type -> holdfast.v1.PersonKeysRequest
+	6,  // 7: holdfast.v1.Persons.Erase:input_type -> holdfast.v1.ErasePersonsRequest
+	8,  // 8: holdfast.v1.Persons.Holds:input_type -> holdfast.v1.PersonHoldsRequest
+	10, // 9: holdfast.v1.Persons.Export:input_type -> holdfast.v1.ExportPersonsRequest
+	12, // 10: holdfast.v1.Persons.Summary:input_type -> holdfast.v1.PersonsSummaryRequest
+	5,  // 11: holdfast.v1.Persons.Put:output_type -> holdfast.v1.PersonKeysResponse
+	5,  // 12: holdfast.v1.Persons.Keys:output_type -> holdfast.v1.PersonKeysResponse
+	7,  // 13: holdfast.v1.Persons.Erase:output_type -> holdfast.v1.ErasePersonsResponse
+	9,  // 14: holdfast.v1.Persons.Holds:output_type -> holdfast.v1.PersonHoldsResponse
+	11, // 15: holdfast.v1.Persons.Export:output_type -> holdfast.v1.ExportedPersons
+	13, // 16: holdfast.v1.Persons.Summary:output_type -> holdfast.v1.PersonsSummary
+	11, // [11:17] is the sub-list for method output_type
+	5,  // [5:11] is the sub-list for method input_type
+	5,  // [5:5] is the sub-list for extension type_name
+	5,  // [5:5] is the sub-list for extension extendee
+	0,  // [0:5] is the sub-list for field type_name
 }
 
 func init() { file_persons_proto_init() }
@@ -793,13 +849,14 @@ func file_persons_proto_init() {
 	if File_persons_proto != nil {
 		return
 	}
+	file_holdfast_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_persons_proto_rawDesc), len(file_persons_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   13,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

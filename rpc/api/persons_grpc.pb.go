@@ -22,7 +22,6 @@ const _ = grpc.SupportPackageIsVersion9
 
 const (
 	Persons_Put_FullMethodName     = "/holdfast.v1.Persons/Put"
-	Persons_Get_FullMethodName     = "/holdfast.v1.Persons/Get"
 	Persons_Keys_FullMethodName    = "/holdfast.v1.Persons/Keys"
 	Persons_Erase_FullMethodName   = "/holdfast.v1.Persons/Erase"
 	Persons_Holds_FullMethodName   = "/holdfast.v1.Persons/Holds"
@@ -37,10 +36,9 @@ const (
 // Persons stores the keys that encrypt personal data, on each member and outside the log. Each member answers for
 // itself, so clients ask a majority, or all.
 type PersonsClient interface {
-	// Put stores a key. It is on this member's disk when the answer arrives, unless erased is set.
-	Put(ctx context.Context, in *PutPersonKeyRequest, opts ...grpc.CallOption) (*PersonKeyResponse, error)
-	Get(ctx context.Context, in *GetPersonKeyRequest, opts ...grpc.CallOption) (*PersonKeyResponse, error)
-	// Keys is Get for the orders of one page of a report.
+	// Put stores keys. Each is on this member's disk when the answer arrives, unless its erased or failure is set.
+	Put(ctx context.Context, in *PutPersonKeysRequest, opts ...grpc.CallOption) (*PersonKeysResponse, error)
+	// Keys returns keys.
 	Keys(ctx context.Context, in *PersonKeysRequest, opts ...grpc.CallOption) (*PersonKeysResponse, error)
 	// Erase destroys all keys of holds on this member, and makes it refuse new ones for these holds.
 	Erase(ctx context.Context, in *ErasePersonsRequest, opts ...grpc.CallOption) (*ErasePersonsResponse, error)
@@ -60,20 +58,10 @@ func NewPersonsClient(cc grpc.ClientConnInterface) PersonsClient {
 	return &personsClient{cc}
 }
 
-func (c *personsClient) Put(ctx context.Context, in *PutPersonKeyRequest, opts ...grpc.CallOption) (*PersonKeyResponse, error) {
+func (c *personsClient) Put(ctx context.Context, in *PutPersonKeysRequest, opts ...grpc.CallOption) (*PersonKeysResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(PersonKeyResponse)
+	out := new(PersonKeysResponse)
 	err := c.cc.Invoke(ctx, Persons_Put_FullMethodName, in, out, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
-}
-
-func (c *personsClient) Get(ctx context.Context, in *GetPersonKeyRequest, opts ...grpc.CallOption) (*PersonKeyResponse, error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(PersonKeyResponse)
-	err := c.cc.Invoke(ctx, Persons_Get_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -146,10 +134,9 @@ func (c *personsClient) Summary(ctx context.Context, in *PersonsSummaryRequest, 
 // Persons stores the keys that encrypt personal data, on each member and outside the log. Each member answers for
 // itself, so clients ask a majority, or all.
 type PersonsServer interface {
-	// Put stores a key. It is on this member's disk when the answer arrives, unless erased is set.
-	Put(context.Context, *PutPersonKeyRequest) (*PersonKeyResponse, error)
-	Get(context.Context, *GetPersonKeyRequest) (*PersonKeyResponse, error)
-	// Keys is Get for the orders of one page of a report.
+	// Put stores keys. Each is on this member's disk when the answer arrives, unless its erased or failure is set.
+	Put(context.Context, *PutPersonKeysRequest) (*PersonKeysResponse, error)
+	// Keys returns keys.
 	Keys(context.Context, *PersonKeysRequest) (*PersonKeysResponse, error)
 	// Erase destroys all keys of holds on this member, and makes it refuse new ones for these holds.
 	Erase(context.Context, *ErasePersonsRequest) (*ErasePersonsResponse, error)
@@ -169,11 +156,8 @@ type PersonsServer interface {
 // pointer dereference when methods are called.
 type UnimplementedPersonsServer struct{}
 
-func (UnimplementedPersonsServer) Put(context.Context, *PutPersonKeyRequest) (*PersonKeyResponse, error) {
+func (UnimplementedPersonsServer) Put(context.Context, *PutPersonKeysRequest) (*PersonKeysResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Put not implemented")
-}
-func (UnimplementedPersonsServer) Get(context.Context, *GetPersonKeyRequest) (*PersonKeyResponse, error) {
-	return nil, status.Error(codes.Unimplemented, "method Get not implemented")
 }
 func (UnimplementedPersonsServer) Keys(context.Context, *PersonKeysRequest) (*PersonKeysResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Keys not implemented")
@@ -212,7 +196,7 @@ func RegisterPersonsServer(s grpc.ServiceRegistrar, srv PersonsServer) {
 }
 
 func _Persons_Put_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(PutPersonKeyRequest)
+	in := new(PutPersonKeysRequest)
 	if err := dec(in); err != nil {
 		return nil, err
 	}
@@ -224,25 +208,7 @@ func _Persons_Put_Handler(srv interface{}, ctx context.Context, dec func(interfa
 		FullMethod: Persons_Put_FullMethodName,
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(PersonsServer).Put(ctx, req.(*PutPersonKeyRequest))
-	}
-	return interceptor(ctx, in, info, handler)
-}
-
-func _Persons_Get_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(GetPersonKeyRequest)
-	if err := dec(in); err != nil {
-		return nil, err
-	}
-	if interceptor == nil {
-		return srv.(PersonsServer).Get(ctx, in)
-	}
-	info := &grpc.UnaryServerInfo{
-		Server:     srv,
-		FullMethod: Persons_Get_FullMethodName,
-	}
-	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(PersonsServer).Get(ctx, req.(*GetPersonKeyRequest))
+		return srv.(PersonsServer).Put(ctx, req.(*PutPersonKeysRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -340,10 +306,6 @@ var Persons_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Put",
 			Handler:    _Persons_Put_Handler,
-		},
-		{
-			MethodName: "Get",
-			Handler:    _Persons_Get_Handler,
 		},
 		{
 			MethodName: "Keys",

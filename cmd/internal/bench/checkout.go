@@ -102,7 +102,7 @@ times need Linux.`,
 }
 
 // checkoutReport is the result of "bench checkout". Keep its JSON field names stable, because results are compared over
-// time. docs/performance.md explains them.
+// time. docs/concepts/performance.md explains them.
 type checkoutReport struct {
 	OrdersPerS float64 `json:"orders_per_s"` // captured orders, from the first request until the last capture
 	Orders     int     `json:"orders"`       // captured

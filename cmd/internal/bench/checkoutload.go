@@ -25,20 +25,21 @@ import (
 // This file has the buyers of "bench checkout", and reads the counters of the provider and the cluster.
 
 const (
+	orderTimeout   = 30 * time.Second
 	seatsPerOrder  = 2
-	checkoutWarmUp = time.Second      // opens the connections; not measured
-	orderTimeout   = 30 * time.Second // for one order, and for the next capture or webhook after the last order
+	checkoutWarmUp = time.Second // opens the connections; not measured
 )
 
 // checkoutLoad is a set of buyers who order from one shop, one order after another.
 type checkoutLoad struct {
-	buyers      int
-	event       string
-	frontends   []string
-	provider    *sandbox.Server
-	providerURL string
-	http        *http.Client
-	visitors    atomic.Uint32 // how many have come; gives each an IP address and a name
+	buyers        int
+	event         string
+	frontends     []string
+	provider      *sandbox.Server
+	providerURL   string
+	http          *http.Client
+	settleTimeout time.Duration // how long to wait for the next capture or webhook after the last order
+	visitors      atomic.Uint32 // how many have come; gives each an IP address and a name
 
 	mu                               sync.Mutex
 	report                           checkoutReport
@@ -47,8 +48,8 @@ type checkoutLoad struct {
 
 func (f checkoutFlags) newLoad(frontends []string, provider *sandbox.Server, providerURL string) *checkoutLoad {
 	return &checkoutLoad{buyers: f.buyers, event: f.event, frontends: frontends, provider: provider,
-		providerURL: providerURL,
-		http:        &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: f.buyers, DisableCompression: true}}}
+		providerURL: providerURL, settleTimeout: 30 * time.Second,
+		http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: f.buyers, DisableCompression: true}}}
 }
 
 // warmUp sends orders that are not reported. It fails if none of them succeeds.
@@ -75,7 +76,9 @@ func (l *checkoutLoad) measure(ctx context.Context, duration time.Duration) (che
 	buying.Wait()
 	r, confirmedAt := l.report, time.Now()
 	capturedAt := l.awaitZero(ctx, func(c sandbox.Counts) int { return r.Confirmed - int(c.Captures-before.Captures) })
-	deliveredAt := l.awaitZero(ctx, func(c sandbox.Counts) int { return c.WebhooksWaiting })
+	deliveredAt := l.awaitZero(ctx, func(c sandbox.Counts) int {
+		return c.WebhooksWaiting - int(c.WebhooksRepeated) // those that the shop has refused may take hours
+	})
 	after := l.provider.Counts()
 
 	r.Orders, r.Buyers, r.Cores = int(after.Captures-before.Captures), l.buyers, runtime.NumCPU()
@@ -97,13 +100,13 @@ func (l *checkoutLoad) measure(ctx context.Context, duration time.Duration) (che
 }
 
 // awaitZero waits until the provider's counts show that nothing is left to do, and returns that time. It gives up if
-// the number has not fallen for orderTimeout.
+// the number has not fallen for l.settleTimeout.
 func (l *checkoutLoad) awaitZero(ctx context.Context, left func(sandbox.Counts) int) time.Time {
 	for least, fellAt := math.MaxInt, time.Now(); ; {
 		if n := left(l.provider.Counts()); n < least {
 			least, fellAt = n, time.Now()
 		}
-		if least <= 0 || time.Since(fellAt) > orderTimeout || !timing.Sleep(ctx, 5*time.Millisecond) {
+		if least <= 0 || time.Since(fellAt) > l.settleTimeout || !timing.Sleep(ctx, 5*time.Millisecond) {
 			return time.Now()
 		}
 	}

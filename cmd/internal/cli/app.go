@@ -39,7 +39,7 @@ type App struct {
 }
 
 // Connect returns a client for the cluster, creating it on the first call.
-func (a *App) Connect() (*client.Client, error) {
+func (a *App) Connect(extra ...client.Option) (*client.Client, error) {
 	if a.Client != nil {
 		return a.Client, nil
 	}
@@ -59,6 +59,7 @@ func (a *App) Connect() (*client.Client, error) {
 	if a.Tracer != nil {
 		options = append(options, plumbing.WithTracer(a.Tracer))
 	}
+	options = append(options, extra...)
 	a.Client, err = client.New(endpoints, append(options, client.WithTimeout(a.Timeout))...)
 	return a.Client, err
 }

@@ -166,7 +166,7 @@ type basicCosts struct {
 	RequestMs   float64 `json:"http_request_cpu_ms"` // frontend CPU for one GET /livez
 	SignatureMs float64 `json:"signature_cpu_ms"`    // CPU for one Ed25519 signature, as on a queue token
 	ReadMs      float64 `json:"rpc_cpu_ms"`          // node CPU for one stale read
-	EntryMs     float64 `json:"log_entry_cpu_ms"`    // CPU of all nodes to commit one empty log entry
+	EntryMs     float64 `json:"log_entry_cpu_ms"`    // CPU of all nodes to commit one log entry that changes nothing
 	IdleMs      float64 `json:"idle_cpu_ms_per_s"`   // CPU use of idle nodes and frontends
 
 	// RequestP99Ms is the p99 latency of GET /livez under load. That request does almost no work, so its latency shows
@@ -183,17 +183,24 @@ func (d *demonstration) measureBasicCosts(ctx context.Context) (b basicCosts, er
 		}
 		return per(ms(cpu(d.readMeters())-before), times)
 	}
-	read := func(options ...client.ReadOption) float64 {
-		return cpuPerCall(func(m meters) time.Duration { return m.nodes }, func() error {
-			_, err := d.client.Queue(ctx, d.event.EventRef, options...)
-			return err
-		})
-	}
+	nodes := func(m meters) time.Duration { return m.nodes }
 	idle, began := d.readMeters().serverCPU(), time.Now()
 	timing.Sleep(ctx, time.Second)
 	b.IdleMs = per(ms(d.readMeters().serverCPU()-idle), time.Since(began).Seconds())
-	// A linearizable read on an idle shard commits one empty log entry, so it measures the CPU cost of an entry.
-	b.EntryMs, b.ReadMs = read(), read(client.AllowStale())
+	b.EntryMs = cpuPerCall(nodes, func() error { // the cheapest command: a release of a hold that does not exist
+		err := d.client.Release(
+			ctx,
+			client.HoldRef{Event: d.event.EventRef, Buyer: holdfast.BuyerID{1}, Hold: holdfast.HoldID{1}},
+		)
+		if errors.Is(err, holdfast.HoldUnknown) {
+			return nil
+		}
+		return err
+	})
+	b.ReadMs = cpuPerCall(nodes, func() error {
+		_, err := d.client.Queue(ctx, d.event.EventRef, client.AllowStale())
+		return err
+	})
 	b.RequestMs = cpuPerCall(func(m meters) time.Duration { return m.frontends }, func() error {
 		_, err := localcluster.Download(ctx, d.shop.Addresses[0]+"/livez")
 		return err

@@ -141,8 +141,9 @@ func (p *purchase) needsNewAttempt() bool {
 	return hold.State == holdfast.HoldHeld || hold.State == holdfast.HoldPaying && promoChangesTotal
 }
 
-// prepareNewAttempt cancels the payment attempt in progress, if there is one, and stores the buyer's details.
-func (p *purchase) prepareNewAttempt(ctx context.Context) error {
+// prepareNewAttempt cancels the payment attempt in progress, if there is one, and encrypts the buyer's details. The
+// command that starts the attempt, or sells a free order, then stores them.
+func (p *purchase) prepareNewAttempt(ctx context.Context) (err error) {
 	// If this request is a retry, and the payment attempt of the original request has failed, stop before doing any
 	// work.
 	if err := p.checkNotAlreadyFailed(ctx); err != nil {
@@ -150,16 +151,11 @@ func (p *purchase) prepareNewAttempt(ctx context.Context) error {
 	}
 	// Encrypting the buyer's details also validates them. Do this first, so that invalid input does not cancel the
 	// payment attempt in progress.
-	encrypted, err := p.encryptDetails(ctx, p.event.Settings(), &p.result.Hold, p.details)
-	if err != nil {
+	p.request.Person, err = p.encryptDetails(ctx, p.event.Settings(), &p.result.Hold, p.details)
+	if err != nil || p.result.Hold.State != holdfast.HoldPaying {
 		return err
 	}
-	if p.result.Hold.State == holdfast.HoldPaying {
-		if err := p.cancelAttempt(ctx); err != nil {
-			return err
-		}
-	}
-	return p.storeDetails(ctx, encrypted)
+	return p.cancelAttempt(ctx)
 }
 
 // sellWithoutCharge turns a hold whose total is zero into an order.
@@ -169,7 +165,7 @@ func (p *purchase) sellWithoutCharge(ctx context.Context) error {
 	// payment.
 	order, err := p.Client.Sell(ctx, client.SellRequest{IdempotencyKey: r.IdempotencyKey, IdempotencyScope: r.Buyer,
 		Event: r.Event, Hold: r.Hold, SaleKind: holdfast.SoldWithoutCharge, Amount: p.result.Quote.Total,
-		Promo: r.Promo, MailHash: r.MailHash})
+		Promo: r.Promo, MailHash: r.MailHash, Person: r.Person})
 	p.result.Order = &order
 	return err
 }
@@ -235,23 +231,6 @@ func (s *Service) Status(
 	id holdfast.HoldID,
 ) (PaymentStatus, time.Time, error) {
 	requestedAt := s.Now()
-	// Try a cheap stale read first. If it shows a sale, it can be trusted, because a sold hold never changes its state.
-	staleHold, err := s.Client.GetHold(ctx, event.Ref, id, client.AllowStale())
-	var status PaymentStatus
-	switch {
-	case err != nil || staleHold.Buyer != buyer:
-	case staleHold.State == holdfast.HoldSold:
-		return PaymentStatus{State: PaymentSold}, time.Time{}, nil
-	case staleHold.State == holdfast.HoldPaying && s.Payments != nil:
-		if status, err = s.Payments.CheckStatus(
-			ctx,
-			s.CurrentAttempt(event, staleHold),
-		); err != nil ||
-			status.State == PaymentSold {
-			return status, time.Time{}, err
-		}
-	}
-	// The first read did not show a completed sale, and may be out of date. Read the hold's current state.
 	h, err := s.HoldOfBuyer(ctx, event.Ref, buyer, id)
 	expires := requestedAt.Add(h.TimeLeft())
 	switch {
@@ -263,9 +242,7 @@ func (s *Service) Status(
 		return PaymentStatus{}, expires, errNotBegun
 	case s.Payments == nil:
 		return PaymentStatus{}, expires, ErrUnavailable
-	case status.State != 0 && h.Attempt == staleHold.Attempt: // this attempt was checked above
-		return status, expires, nil
 	}
-	status, err = s.Payments.CheckStatus(ctx, s.CurrentAttempt(event, h))
+	status, err := s.Payments.CheckStatus(ctx, s.CurrentAttempt(event, h))
 	return status, expires, err
 }

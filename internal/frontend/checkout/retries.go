@@ -80,22 +80,6 @@ func (p *purchase) cancelAttempt(ctx context.Context) (err error) {
 	return err
 }
 
-// storeDetails stores the buyer's encrypted details, if there are any. A repeated request stores nothing, because the
-// buyer may have entered newer details since.
-func (p *purchase) storeDetails(ctx context.Context, encrypted []byte) error {
-	if encrypted == nil {
-		return nil
-	}
-	if err := plumbing.Of(p.Client).
-		PutPersonOnce(ctx, nextCommand, p.holdRef(), encrypted); !errors.Is(
-		err,
-		holdfast.CommandReused,
-	) {
-		return err
-	}
-	return nil
-}
-
 // nextCommand is the command with which a checkout records its idempotency key on the shard. Earlier steps of the
 // checkout detect a retry by asking whether the shard has already seen this command with that key.
 const nextCommand = command.KindBeginPayment

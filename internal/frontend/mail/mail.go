@@ -126,10 +126,15 @@ func Open(mode string, server *Config, log *slog.Logger) (Sender, error) {
 	case ModeLog:
 		return LogSender{Logger: log}, nil
 	case ModeNone:
-		return LogSender{Logger: slog.New(slog.DiscardHandler)}, nil
+		return noSender{}, nil
 	}
 	return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "mail", Field: "mail", Message: "must be smtp, log or none"}
 }
+
+// noSender is the Sender of ModeNone.
+type noSender struct{}
+
+func (noSender) Deliver(context.Context, Message) error { return nil }
 
 // TextSender sends plain-text emails, such as those with sign-in links.
 type TextSender struct{ Sender }

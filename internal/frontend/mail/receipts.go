@@ -54,6 +54,9 @@ func (r *Receipts) Handle(ctx context.Context, e holdfast.Effect) error {
 // Send mails a notification to an order's buyer. It does nothing if the buyer gave no address or their personal data
 // was erased.
 func (r *Receipts) Send(ctx context.Context, notification ordersummary.Notification) error {
+	if r.cfg.Sender == (noSender{}) {
+		return nil // without reading the order or decrypting the buyer's data
+	}
 	data, err := r.readMessageData(ctx, notification)
 	if err != nil || data == nil {
 		return err

@@ -28,6 +28,7 @@
 //	effects.go      the Executor's methods for captures, voids and refunds
 //	status.go       the Executor's status check; if the payment is authorised, it asks the shard to sell
 //	webhook.go      receives the provider's webhooks, and checks the payments that they name
+//	checks.go       keeps the process from checking a payment twice
 //	reconcile.go    compares the provider's payment records with those of the shards
 //	restore.go      after a restore from a backup, gives buyers the seats that they have paid for
 //	differences.go  the mismatches that this comparison can find, and how to repair each

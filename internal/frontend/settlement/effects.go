@@ -97,6 +97,7 @@ func (x *Executor) checkAtDeadline(ctx context.Context, effect holdfast.Effect, 
 
 // capture executes EffectCapture: it charges the authorised payment of an order.
 func (x *Executor) capture(ctx context.Context, effect holdfast.Effect, attempt paymentAttempt) error {
+	x.Checks.rememberSold(attempt.Ref) // for the webhook that the capture causes
 	var p payment.Payment
 	err := x.CallProvider(ctx, payment.PriorityCapture, "capture", func(ctx context.Context) (err error) {
 		p, err = x.Provider.Capture(ctx, attempt.operation(effect))

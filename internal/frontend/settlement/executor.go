@@ -33,6 +33,8 @@ type Executor struct {
 	// FindPaidOrder returns the order that the given payment has already paid for, or nil if it finds none. This
 	// optional lookup avoids sending a second Sell command for one payment, which would be harmless but wasteful.
 	FindPaidOrder func(context.Context, holdfast.EventRef, payment.Key, payment.Ref) *holdfast.Order
+	// Checks, which may be nil, saves work when a webhook and the buyer's browser report the same payment.
+	Checks *SharedChecks
 
 	Now   func() time.Time // wall clock
 	Stats *Stats

@@ -74,6 +74,14 @@ func (x *Executor) CheckStatus(
 	ref payment.Ref,
 	cluster holdfast.ClusterIdentity,
 ) (CheckResult, error) {
+	return x.Checks.run(ctx, ref, func() (CheckResult, error) { return x.checkStatus(ctx, ref, cluster) })
+}
+
+func (x *Executor) checkStatus(
+	ctx context.Context,
+	ref payment.Ref,
+	cluster holdfast.ClusterIdentity,
+) (CheckResult, error) {
 	p, err := x.fetchOrCreatePayment(ctx, paymentAttempt{Ref: ref})
 	if err != nil {
 		return CheckResult{}, err
@@ -208,9 +216,11 @@ func (x *Executor) sell(
 	p payment.Payment,
 	result CheckResult,
 ) (CheckResult, error) {
-	// The order may exist already, because both the buyer's browser and the webhook report the payment.
-	if result.Order = x.paidOrder(ctx, attempt); result.Order != nil {
-		return result, nil
+	// A captured payment usually has its order already. For an authorised one, looking costs as much as a repeated Sell.
+	if p.Status == payment.StatusCaptured {
+		if result.Order = x.paidOrder(ctx, attempt); result.Order != nil {
+			return result, nil
+		}
 	}
 	account, err := x.ProviderAccountID(ctx)
 	if err != nil {
@@ -300,15 +310,16 @@ func (x *Executor) paidOrder(ctx context.Context, attempt paymentAttempt) *holdf
 // within this time, the webhook handler does not need to call the payment provider.
 const browserHeadStart = 250 * time.Millisecond
 
-// awaitPaidOrder reports whether the attempt's order exists already, or is created within browserHeadStart.
-func (x *Executor) awaitPaidOrder(ctx context.Context, attempt paymentAttempt) bool {
-	if x.FindPaidOrder == nil {
-		return false
-	}
-	if x.paidOrder(ctx, attempt) != nil {
+// hasOrder reports whether the attempt is known to have paid for its order.
+func (x *Executor) hasOrder(ctx context.Context, attempt paymentAttempt) bool {
+	if x.Checks.recentlySold(attempt.Ref) {
 		return true
 	}
-	return timing.Sleep(ctx, browserHeadStart) && x.paidOrder(ctx, attempt) != nil
+	found := x.paidOrder(ctx, attempt) != nil
+	if found {
+		x.Checks.rememberSold(attempt.Ref)
+	}
+	return found
 }
 
 // temporaryRefusals are the shard's refusals that have nothing to do with the payment. A retry may succeed.
@@ -371,23 +382,44 @@ func (x *Executor) reportDispute(ctx context.Context, attempt paymentAttempt, p 
 // nothing if the webhook announces a payment whose order already exists. For a payment of another cluster, it returns
 // ErrForeignPayment.
 func (x *Executor) HandleWebhook(ctx context.Context, webhook payment.WebhookEvent) error {
-	if !webhook.Key.IsZero() {
-		event, err := x.resolveEvent(ctx, webhook.Key)
-		if err != nil ||
-			webhook.Paid &&
-				x.awaitPaidOrder(ctx, paymentAttempt{Event: event, Key: webhook.Key, Ref: webhook.Payment}) {
-			return err
-		}
+	check := func() (CheckResult, error) { return x.checkForWebhook(ctx, webhook) }
+	if webhook.Key.IsZero() {
+		_, err := check()
+		return err
 	}
+	event, err := x.resolveEvent(ctx, webhook.Key)
+	if err != nil {
+		return err
+	}
+	if !webhook.Paid || x.FindPaidOrder == nil {
+		_, err := check()
+		return err
+	}
+	attempt := paymentAttempt{Event: event, Key: webhook.Key, Ref: webhook.Payment}
+	if x.hasOrder(ctx, attempt) {
+		return nil
+	}
+	timing.Sleep(ctx, browserHeadStart)
+	_, err = x.Checks.run(ctx, webhook.Payment, func() (CheckResult, error) {
+		if x.hasOrder(ctx, attempt) {
+			return CheckResult{}, nil
+		}
+		return check()
+	})
+	return err
+}
+
+// checkForWebhook fetches the payment that a webhook names, and reports its state to the shard.
+func (x *Executor) checkForWebhook(ctx context.Context, webhook payment.WebhookEvent) (CheckResult, error) {
 	p, err := x.fetchOrCreatePayment(ctx, paymentAttempt{Ref: webhook.Payment})
 	if payment.KindOf(err) == payment.NotFound {
-		return ErrForeignPayment // the payment belongs to another account or mode (test or live)
+		return CheckResult{}, ErrForeignPayment // the payment belongs to another account or mode (test or live)
 	} else if err != nil {
-		return err
+		return CheckResult{}, err
 	}
 	event, err := x.resolveEvent(ctx, p.Key)
 	if err != nil {
-		return err
+		return CheckResult{}, err
 	}
 	attempt := paymentAttempt{
 		Event:         event,
@@ -397,10 +429,11 @@ func (x *Executor) HandleWebhook(ctx context.Context, webhook payment.WebhookEve
 		CaptureMethod: p.CaptureMethod,
 		StartedAt:     p.Created,
 	}
-	if _, err = x.reportPayment(ctx, attempt, p); err != nil || webhook.Kind != payment.WebhookRefund {
-		return err
+	result, err := x.reportPayment(ctx, attempt, p)
+	if err != nil || webhook.Kind != payment.WebhookRefund {
+		return result, err
 	}
-	return x.checkRefunds(ctx, attempt, p)
+	return result, x.checkRefunds(ctx, attempt, p)
 }
 
 // checkRefunds detects refunds that the provider first reported as successful but that later failed, and reports them

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
@@ -64,8 +63,8 @@ func (w *Worker) HandleWebhook(ctx context.Context, body []byte, signature strin
 // findPaidOrderTimeout is short, because the lookup is optional and an unresponsive node must not delay a sale.
 const findPaidOrderTimeout = 500 * time.Millisecond
 
-// findPaidOrder returns the order that the payment has already paid for, or nil if it finds none. A stale read is
-// enough: if the read misses the order, the caller sends the Sell command again, which is harmless.
+// findPaidOrder returns the order that the payment has already paid for, or nil if it finds none. If the read
+// fails, the caller checks the payment and sends the Sell command again, which is harmless.
 func (w *Worker) findPaidOrder(
 	ctx context.Context,
 	event holdfast.EventRef,
@@ -74,7 +73,7 @@ func (w *Worker) findPaidOrder(
 ) *holdfast.Order {
 	ctx, cancel := context.WithTimeout(ctx, findPaidOrderTimeout)
 	defer cancel()
-	o, err := w.cfg.Client.GetOrder(ctx, event, key.Hold.Order(), client.AllowStale())
+	o, err := w.cfg.Client.GetOrder(ctx, event, key.Hold.Order())
 	if err != nil || o.Payment != string(ref) || o.State != holdfast.OrderCapturing && o.State != holdfast.OrderPaid {
 		return nil
 	}

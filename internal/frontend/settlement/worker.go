@@ -130,6 +130,7 @@ func New(ctx context.Context, cfg Config) (*Worker, error) {
 		ProviderAccountID: w.providerAccountID,
 		ClusterIdentity:   w.ClusterIdentity,
 		FindPaidOrder:     w.findPaidOrder,
+		Checks:            &SharedChecks{},
 		Now:               time.Now,
 		Stats:             &w.stats,
 		Log:               w.log,
@@ -331,7 +332,7 @@ func (w *Worker) runShard(ctx context.Context, shard holdfast.ShardID, service e
 	defer w.releaseLeases(shard, service, inFlight)
 	defer handlers.Wait()
 	for lastBatchSize := 0; ctx.Err() == nil; {
-		lightLoad := lastBatchSize > 0 && lastBatchSize < w.leasesPerShardMax()/4 &&
+		lightLoad := lastBatchSize > 0 && lastBatchSize < w.leasesPerShardMax()*3/4 &&
 			len(inFlight.ids()) <= lastBatchSize
 		if lightLoad {
 			timing.Sleep(ctx, batchingPauseLong)

@@ -3,6 +3,7 @@ package ticket
 import (
 	"fmt"
 	"io"
+	"strconv"
 	"strings"
 
 	"rsc.io/qr"
@@ -31,15 +32,20 @@ func WriteSVG(w io.Writer, code, label string) error {
 	if err != nil {
 		return err
 	}
-	var path strings.Builder
+	path := make([]byte, 0, 4*drawn.Size*drawn.Size)
+	add := func(before string, n int) { path = strconv.AppendInt(append(path, before...), int64(n), 10) }
 	for y := range drawn.Size {
 		for x := 0; x < drawn.Size; x++ {
 			from := x
 			for x < drawn.Size && drawn.Black(x, y) {
 				x++
 			}
-			if x > from {
-				fmt.Fprintf(&path, "M%d %dh%dv1h-%dz", from+quietZone, y+quietZone, x-from, x-from)
+			if x > from { // a code has over a thousand of these bars, and Fprintf would take most of its time
+				add("M", from+quietZone)
+				add(" ", y+quietZone)
+				add("h", x-from)
+				add("v1h-", x-from)
+				path = append(path, 'z')
 			}
 		}
 	}
@@ -53,7 +59,7 @@ func WriteSVG(w io.Writer, code, label string) error {
 		escape.Replace(label),
 		side,
 		side,
-		path.String(),
+		path,
 	)
 	return err
 }

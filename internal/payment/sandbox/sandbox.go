@@ -41,7 +41,7 @@ type Counts struct {
 	Limited          uint64 `json:"limited"`  // requests refused with status 429
 	Replayed         uint64 `json:"replayed"` // requests answered from the idempotency key store
 	Faults           uint64 `json:"faults"`
-	Captures         uint64 `json:"captures"` // payments whose money was taken
+	Captures         uint64 `json:"captures"`      // payments whose money was taken
 	WebhooksSent     uint64 `json:"webhooks_sent"` // webhooks that the receiver accepted with status 2xx
 	WebhooksRepeated uint64 `json:"webhooks_repeated"`
 	WebhooksLost     uint64 `json:"webhooks_lost"`

@@ -59,6 +59,7 @@ type Config struct {
 type Client struct {
 	cfg      Config
 	mode     holdfast.PaymentMode
+	backend  *api.BackendImplementation
 	accounts account.Client
 	intents  paymentintent.Client
 	refunds  refund.Client
@@ -93,7 +94,7 @@ func New(cfg Config) (*Client, error) {
 	}
 	if cfg.Transport == nil {
 		own := http.DefaultTransport.(*http.Transport).Clone()
-		own.MaxIdleConnsPerHost = 64 // the default of 2 is too low, because all requests go to one host
+		own.MaxIdleConns, own.MaxIdleConnsPerHost = 256, 256 // the default of 2 is too low, because all requests go to one host
 		// All requests share one HTTP/2 connection. Pings detect a dead connection within seconds, whereas TCP would
 		// take minutes.
 		own.HTTP2 = &http.HTTP2Config{SendPingTimeout: 5 * time.Second, PingTimeout: 5 * time.Second}
@@ -113,7 +114,7 @@ func New(cfg Config) (*Client, error) {
 	})
 	key := cfg.APIKey.Reveal()
 	return &Client{
-		cfg: cfg, mode: mode,
+		cfg: cfg, mode: mode, backend: backend.(*api.BackendImplementation),
 		accounts: account.Client{B: backend, Key: key}, intents: paymentintent.Client{B: backend, Key: key},
 		refunds: refund.Client{B: backend, Key: key}, disputes: dispute.Client{B: backend, Key: key},
 	}, nil

@@ -2,6 +2,7 @@ package stripe
 
 import (
 	"context"
+	"net/http"
 	"slices"
 	"time"
 
@@ -29,7 +30,7 @@ func (c *Client) fetch(ctx context.Context, op string, ref payment.Ref) (payment
 	params := &api.PaymentIntentParams{}
 	params.Context = ctx
 	params.AddExpand("latest_charge")
-	intent, err := c.intents.Get(string(ref), params)
+	intent, err := c.callIntent(http.MethodGet, "/"+string(ref), params)
 	if err != nil {
 		return payment.Payment{}, c.convertError(ctx, op, err)
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"net/http"
 
 	api "github.com/stripe/stripe-go/v76"
 
@@ -125,7 +126,10 @@ func (c *Client) Create(ctx context.Context, request payment.CreateRequest) (pay
 				}
 				params.AddMetadata(MetadataKey, request.Key.String())
 				params.Context, params.IdempotencyKey = ctx, api.String(key)
-				return c.callAndConvert(op, func() (*api.PaymentIntent, error) { return c.intents.New(params) })
+				return c.callAndConvert(
+					op,
+					func() (*api.PaymentIntent, error) { return c.callIntent(http.MethodPost, "", params) },
+				)
 			},
 			checkDone: func(ctx context.Context) (payment.Payment, bool, error) {
 				found, err := c.find(ctx, op, request.Key, c.searchRange(request.FirstSentAt))
@@ -183,7 +187,7 @@ func (c *Client) Capture(ctx context.Context, request payment.Operation) (paymen
 			}
 			params.AddExpand("latest_charge")
 			params.Context, params.IdempotencyKey = ctx, api.String(key)
-			return c.intents.Capture(string(request.Payment), params)
+			return c.callIntent(http.MethodPost, "/"+string(request.Payment)+"/capture", params)
 		},
 	)
 	if err == nil &&
@@ -213,7 +217,7 @@ func (c *Client) Void(ctx context.Context, request payment.Operation) (payment.P
 			}
 			params.AddExpand("latest_charge")
 			params.Context, params.IdempotencyKey = ctx, api.String(key)
-			return c.intents.Cancel(string(request.Payment), params)
+			return c.callIntent(http.MethodPost, "/"+string(request.Payment)+"/cancel", params)
 		},
 	)
 }

@@ -105,7 +105,7 @@ func TestStripeObjectsAreParsed(t *testing.T) {
 		"payment_intent.amount_capturable_updated": payment.StatusAuthorised, "payment_intent.succeeded": payment.StatusCaptured,
 		"payment_intent.payment_failed": payment.StatusOpen, "payment_intent.canceled": payment.StatusCancelled,
 	} {
-		p, err := c.paymentOf("test", objectOf[api.PaymentIntent](t, name))
+		p, err := c.paymentOf("test", objectOf[intentAnswer](t, name).intent())
 		if err != nil || p.Status != want || p.Amount != (holdfast.Money{AmountMinor: 12500, Currency: "eur"}) ||
 			p.Key.Event != 7 ||
 			p.CaptureMethod != holdfast.CaptureManual {
@@ -115,10 +115,10 @@ func TestStripeObjectsAreParsed(t *testing.T) {
 			t.Errorf("%s failed with %+v", name, p.LastFailure)
 		}
 	}
-	charge := objectOf[api.Charge](t, "charge.refunded")
+	charge := objectOf[chargeAnswer](t, "charge.refunded")
 	p, err := c.paymentOf(
 		"test",
-		&api.PaymentIntent{ID: "pi_1", Status: api.PaymentIntentStatusSucceeded, Currency: "eur", LatestCharge: charge},
+		(&intentAnswer{ID: "pi_1", Status: api.PaymentIntentStatusSucceeded, Currency: "eur", LatestCharge: *charge}).intent(),
 	)
 	if err != nil || p.RefundedMinor != 2500 || p.CaptureBefore.Unix() != 1712145000 {
 		t.Errorf("with its charge: %+v, %v", p, err)

@@ -211,11 +211,12 @@ func (load *personalDataLoad) getFromMember(client int, p *person, member string
 		func(ctx context.Context, op *history.PersonalDataOp) error {
 			ctx, cancel := context.WithTimeout(ctx, memberTimeout)
 			defer cancel()
-			answer, err := api.NewPersonsClient(load.conns[member]).
-				Get(ctx, &api.GetPersonKeyRequest{Hold: p.hold[:], Salt: p.key.Salt[:]})
-			switch {
-			case err != nil:
+			keys, err := api.NewPersonsClient(load.conns[member]).Keys(ctx,
+				&api.PersonKeysRequest{Keys: []*api.GetPersonKeyRequest{{Hold: p.hold[:], Salt: p.key.Salt[:]}}})
+			if err != nil {
 				return &holdfast.Error{Kind: holdfast.Unavailable, Message: "no answer from the member", Err: err}
+			}
+			switch answer := keys.GetKeys()[0]; {
 			case answer.GetErased():
 				op.Answer = history.AnswerErased
 			case len(answer.GetWrapped()) == 0:

@@ -1,0 +1,44 @@
+package conn
+
+import (
+	"sync/atomic"
+	"time"
+)
+
+// pacer decides how long a busy Conn collects requests before it sends them. A batch costs the client and the nodes far
+// more CPU time than a request in it: calls, wake-ups, a log entry, disk syncs. So longer intervals let the same
+// machines do more, but they help only when the machines are busy. Busy machines answer slowly, so the interval follows
+// the round-trip time. It is safe for concurrent use.
+type pacer struct {
+	intervalMax time.Duration // 0: never wait
+	roundTrip   atomic.Int64  // of batches of commands, in nanoseconds; smoothed as in RFC 6298
+}
+
+func (p *pacer) enabled() bool { return p.intervalMax > 0 }
+
+// observe records how long a batch of commands took. Concurrent calls may lose a sample, which does no harm.
+func (p *pacer) observe(took time.Duration) {
+	smoothed := p.roundTrip.Load()
+	p.roundTrip.Store(smoothed + (int64(min(took, p.intervalMax))-smoothed)/8)
+}
+
+// interval returns the longest of intervalMax, its half, its quarter and its eighth that is at most two round trips,
+// or else the eighth.
+func (p *pacer) interval() time.Duration {
+	interval := p.intervalMax
+	for interval > p.intervalMax/8 && interval > 2*time.Duration(p.roundTrip.Load()) {
+		interval /= 2
+	}
+	return interval
+}
+
+// next returns the earliest time for the next batch after one that is sent now: the next multiple of the interval on
+// the wall clock. So a process wakes once for all its batches, and those of several processes reach the leader together
+// and share a log entry.
+func (p *pacer) next(now time.Time) time.Time {
+	interval := p.interval()
+	if interval <= 0 {
+		return now
+	}
+	return now.Add(interval - time.Duration(now.UnixNano())%interval)
+}

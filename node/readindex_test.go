@@ -1,0 +1,62 @@
+package node_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/internal/query"
+	"github.com/holdfast-db/holdfast/node"
+)
+
+func TestLinearizableReadsWriteNoEntriesWhileAMajorityAnswers(t *testing.T) {
+	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
+		event, shard := c.event("one", 1000, eventspec.HoldRules{})
+		leader := c.awaitLeader(shard)
+		for down := range 2 {
+			_, written := c.do(shard, c.hold(shard, event, 1, 5))
+			for range 20 {
+				if at := c.read(leader, shard, false, func(*fsm.Machine) {}); at.Index != written.Index {
+					t.Fatalf("with %d followers down, a read is at index %d, and the last command at %d",
+						down, at.Index, written.Index)
+				}
+			}
+			c.isolate((leader + 1 + down) % 3)
+		}
+		// The leader has just committed an entry and had its heartbeats accepted. None of that proves anything now.
+		if _, err := c.nodes[leader].Read(t.Context(), shard, false, func(*fsm.Machine) {}); err == nil {
+			t.Error("a leader without followers answered")
+		}
+	})
+}
+
+// The hold clock advances only with log entries, so a read between two of them must subtract the time since the last.
+func TestAReadWithoutAnEntryPromisesNoMoreTimeThanIsLeft(t *testing.T) {
+	const ttl = 20 * time.Second
+	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
+		event, shard := c.event("one", 1000, eventspec.HoldRules{HoldTTLMs: uint32(ttl.Milliseconds())})
+		leader := c.nodes[c.awaitLeader(shard)]
+		r, _ := c.do(shard, c.hold(shard, event, 1, 5))
+		for began := time.Now(); time.Since(began) < time.Second; time.Sleep(70 * time.Millisecond) {
+			want := ttl - time.Since(began)
+			ctx, elapsed, err := leader.Linearize(t.Context(), shard)
+			if err != nil {
+				t.Fatal(err)
+			}
+			var left time.Duration
+			call := &query.Call{
+				Row:     query.Hold.Row,
+				Event:   event,
+				Request: &query.HoldRequest{Hold: r[0].Hold},
+				Elapsed: elapsed,
+			}
+			_, _ = leader.Read(ctx, shard, false, func(m *fsm.Machine) {
+				_ = m.Answer(call, func(a any) error { left = a.(*query.HoldAnswer).Hold.Remaining; return nil })
+			})
+			if left > want || left < want-20*time.Millisecond {
+				t.Fatalf("%v are left, but the read says %v", want, left)
+			}
+		}
+	})
+}
