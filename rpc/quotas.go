@@ -297,14 +297,15 @@ func (h *holdings) checkAccount(spec *eventspec.Spec) error {
 
 // meters has what this node remembers of each organization. Only operators create organizations, so it needs no limit.
 type meters struct {
-	mu     sync.Mutex // guards byName and each meter's paidUntil
+	mu     sync.Mutex // guards byName and each meter's level and at
 	byName map[string]*meter
 }
 
 type meter struct {
 	changing chan struct{} // a semaphore: full while a change that uses a quota is on its way
-	// paidUntil is when the commands so far would have been sent at the allowed rate (the generic cell rate algorithm).
-	paidUntil time.Time
+	// A leaky bucket: each command adds to level, which was last computed at the time at, and drains at the allowed rate.
+	level float64
+	at    time.Time
 }
 
 func (all *meters) of(name string) *meter {
@@ -328,15 +329,17 @@ func (s *Server) checkRate(ctx context.Context, name string, commands int64) err
 	}); err != nil {
 		return err
 	}
-	m, now := s.meters.of(name), time.Now()
+	m := s.meters.of(name)
 	s.meters.mu.Lock()
 	defer s.meters.mu.Unlock()
-	ahead := max(m.paidUntil.Sub(now), 0)
-	if ahead >= time.Minute {
-		return &holdfast.Error{Kind: holdfast.Overloaded, Field: "quota", RetryAfter: ahead - time.Minute + time.Second,
+	limit, now := float64(perMinute), time.Now()
+	m.level, m.at = max(m.level-now.Sub(m.at).Minutes()*limit, 0), now
+	if excess := m.level + min(float64(commands), limit) - limit; excess > 0 { // an empty bucket takes any batch
+		return &holdfast.Error{Kind: holdfast.Overloaded, Field: "quota",
+			RetryAfter: time.Duration(excess / limit * float64(time.Minute)),
 			Message: fmt.Sprintf(`the quota "commands-per-minute" of %s is %d, and is used up; nothing was changed: `+
 				"wait, or ask an operator to raise it", name, perMinute)}
 	}
-	m.paidUntil = now.Add(ahead + time.Minute*time.Duration(commands)/time.Duration(perMinute))
+	m.level += float64(commands)
 	return nil
 }
