@@ -69,7 +69,7 @@ func TestEveryQuota(t *testing.T) {
 			*quota.Of(&o.Quotas) = max(*quota.Of(&usage[0].Used), 1)
 			must(t, g.operator.PutOrganization(ctx, o))
 			time.Sleep(4 * time.Minute) // the commands so far drain at the new rate
-			must(t, acme(1)) // it needs nothing more, or the one command of this minute
+			must(t, acme(1))            // it needs nothing more, or the one command of this minute
 			if err := acme(
 				2,
 			); err == nil ||
