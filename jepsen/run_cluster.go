@@ -397,7 +397,10 @@ func soldTickets(ctx context.Context, c *client.Client) (map[string]int, error) 
 	sold := map[string]int{}
 	for _, e := range events {
 		one, failed := c.Event(ctx, e.EventRef)
-		sold[e.Name], err = one.Total.Sold, errors.Join(err, failed)
+		if failed != nil {
+			return nil, failed // each further event could take the client's whole timeout
+		}
+		sold[e.Name] = one.Total.Sold
 	}
 	return sold, err
 }

@@ -132,7 +132,9 @@ func (m *Mux) handshake(conn net.Conn) {
 	conn.SetDeadline(time.Now().Add(handshakeTimeout))
 	p, err := readPreamble(conn)
 	if err != nil {
-		m.cfg.Log.Warn("refused a connection that is not from a node", "remote", conn.RemoteAddr(), "error", err)
+		if !errors.Is(err, io.EOF) { // a health check or a proxy may connect and send nothing
+			m.cfg.Log.Warn("refused a connection that is not from a node", "remote", conn.RemoteAddr(), "error", err)
+		}
 		conn.Close()
 		return
 	}

@@ -121,13 +121,8 @@ func (c *Cluster) Backup() error {
 		}
 		c.backupRecipient = key.Recipient
 	}
-	for try := 1; ; try++ {
-		_, err := c.RunCLI("backup", "create", c.backups(), "--recipient", c.backupRecipient, "--keep", "2")
-		// The workload event-life moves events, and a backup that overlaps with a move is refused.
-		if err == nil || try == 5 || !strings.Contains(err.Error(), "an event moved") {
-			return err
-		}
-	}
+	_, err := c.RunCLI("backup", "create", c.backups(), "--recipient", c.backupRecipient, "--keep", "2")
+	return err
 }
 
 // Restore restores the latest backup to the spare machine, and returns a client for it. All members must be stopped.
