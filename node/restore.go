@@ -29,6 +29,7 @@ type BackupContent struct {
 	Shards      []archive.State
 	PersonKeys  []holdfast.PersonKey // encryption keys of buyers' personal data
 	ErasedHolds []holdfast.HoldID    // holds whose personal data was erased; their keys are not restored
+	ReadExport  archive.ExportReader // for each offloaded event that Shards has without its export
 }
 
 // restoreTermIncrement is added to the Raft term of a backup when it is restored. A client ignores data whose term is
@@ -80,7 +81,7 @@ func Restore(ctx context.Context, cfg Config, backup BackupContent) (err error) 
 		if i < len(backup.Shards) {
 			state = backup.Shards[i]
 		}
-		if err := n.restoreShard(s, state); err != nil {
+		if err := n.restoreShard(s, state, backup.ReadExport); err != nil {
 			return fmt.Errorf("shard %d: %w", s.id, err)
 		}
 	}
@@ -89,13 +90,25 @@ func Restore(ctx context.Context, cfg Config, backup BackupContent) (err error) 
 	})
 }
 
-// restoreShard writes the state of a backup as the shard's first snapshot.
-func (n *Node) restoreShard(s *shard, state archive.State) (err error) {
+// restoreShard writes the state of a backup as the shard's first snapshot, with its cold files.
+func (n *Node) restoreShard(s *shard, state archive.State, readExport archive.ExportReader) (err error) {
 	stores, err := n.storage.OpenShard(s.id)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, stores.Close()) }()
+	for _, cold := range state.Cold {
+		export := cold.Export()
+		if export == nil {
+			export, err = readExport(cold)
+		}
+		if err == nil {
+			err = stores.Cold.Put(cold.Hash, export)
+		}
+		if err != nil {
+			return err
+		}
+	}
 	return n.writeState(s, stores, state)
 }
 

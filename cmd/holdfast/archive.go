@@ -91,6 +91,7 @@ type archiveOutput struct {
 	Entries     uint64           `json:"entries"`
 	Commands    uint64           `json:"commands"`
 	Sold        uint64           `json:"sold"`
+	ColdEvents  int              `json:"offloaded_events_checked,omitempty"`
 	Checks      int              `json:"checks"`
 	Checkpoints int              `json:"checkpoints_compared"`
 	Gaps        []logGap         `json:"gaps,omitempty"`
@@ -115,6 +116,7 @@ func newArchiveOutput(path string, r archive.Report) archiveOutput {
 		Entries:     r.Entries,
 		Commands:    r.Commands,
 		Sold:        r.Sold,
+		ColdEvents:  r.ColdEvents,
 		Checks:      r.Checks,
 		Checkpoints: r.Checkpoints,
 		TornBytes:   r.TornTail,

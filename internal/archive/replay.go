@@ -57,6 +57,9 @@ func (r replayShard) sold() (units uint64) {
 			units += uint64(section.Sold)
 		}
 	}
+	for _, cold := range r.ColdEvents() {
+		units += uint64(cold.Sold)
+	}
 	return units
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/disk"
@@ -15,6 +16,7 @@ type State struct {
 	Shards      int // initial number of shards, not counting the directory
 	Index, Term uint64
 	Snapshot    []byte
+	Cold        []*fsm.ColdEvent // the offloaded events, each with its export if the replay has seen it
 }
 
 // errTimeReached stops a replay when it reaches an entry written after the requested time.
@@ -28,14 +30,15 @@ func Replay(path string, until time.Time) (State, error) {
 	if err != nil {
 		return State{}, err
 	}
-	v.until = until
+	v.until, v.exports = until, map[holdfast.EventID]*fsm.ColdEvent{}
 	if err := v.run(nil); err != nil && !errors.Is(err, errTimeReached) {
 		return State{}, err
 	}
 	if err := v.checkInvariants(); err != nil {
 		return State{}, err
 	}
-	return State{Shards: v.shards, Index: v.machine.Index(), Term: v.term, Snapshot: v.machine.snapshot()}, nil
+	return State{Shards: v.shards, Index: v.machine.Index(), Term: v.term, Snapshot: v.machine.snapshot(),
+		Cold: v.coldEvents()}, nil
 }
 
 // checkTime returns errTimeReached if the entry was written after the requested point in time.

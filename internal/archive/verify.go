@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/disk"
@@ -30,6 +31,7 @@ type Report struct {
 	Checkpoints int            // number of checkpoints that were compared with the replayed state, and matched
 	Checks      int            // number of times that all invariants were checked
 	Sold        uint64         // seats and other items sold by the end of the replay
+	ColdEvents  int            // offloaded events that were loaded and checked
 	// StateBytes is the size of the final state as a snapshot.
 	StateBytes int64
 	Digest     [32]byte // hash of the final state
@@ -80,7 +82,8 @@ func Find(path string) ([]string, error) {
 
 // Verify replays archived log entries and checks all invariants. It works offline and changes nothing. path names an
 // archive folder or one of its log files (segments). If the start of the log is missing, the replay begins at a saved
-// state (a checkpoint). If progress is not nil, it is called after each segment.
+// state (a checkpoint). If progress is not nil, it is called after each segment. The events that are offloaded at the
+// end are checked too, if the shard's cold files are beside the archive.
 func Verify(path string, progress func(Report)) (Report, error) {
 	st, err := os.Stat(path)
 	if err != nil {
@@ -92,7 +95,14 @@ func Verify(path string, progress func(Report)) (Report, error) {
 	} else if inner := filepath.Join(path, DirName); dirExists(inner) {
 		path = inner
 	}
-	return VerifyDir(disk.OSDir(path), onlySegment, progress)
+	v, err := newVerifier(disk.OSDir(path), onlySegment)
+	if err != nil {
+		return Report{}, err
+	}
+	if onlySegment == "" { // the files of an old state may be gone
+		v.readExport = coldFilesBeside(path)
+	}
+	return v.verify(progress)
 }
 
 // VerifyDisk verifies the archive of one shard on any Disk. No node may have the disk open.
@@ -121,6 +131,9 @@ type verifier struct {
 	lastIndex  uint64 // index of the last record that was read
 	term       uint64 // term of the last replayed record
 	chain      uint32 // running checksum up to the last record that was read
+
+	exports    map[holdfast.EventID]*fsm.ColdEvent // the latest that the replay has seen; nil if they are not kept
+	readExport ExportReader                        // nil: offloaded events are not checked
 
 	until        time.Time // time at which the replay stops; zero means no limit
 	atCheckpoint bool      // nothing was replayed since the last checkpoint was loaded
@@ -152,8 +165,15 @@ func VerifyDir(dir disk.Dir, onlySegment string, progress func(Report)) (Report,
 	if err != nil {
 		return Report{}, err
 	}
+	return v.verify(progress)
+}
+
+func (v *verifier) verify(progress func(Report)) (Report, error) {
 	if err := v.run(progress); err != nil {
 		return v.report, err
+	}
+	if err := v.checkColdEvents(); err != nil {
+		return v.summary(), err
 	}
 	v.report.Digest, v.report.StateBytes = v.machine.digest(), int64(len(v.lastGoodState))
 	return v.summary(), nil
@@ -368,6 +388,7 @@ func (v *verifier) apply(rec Record) error {
 	if failure := applyRecord(v.machine, rec); failure != "" {
 		return v.locateViolation()
 	}
+	v.keepExports()
 	v.report.Entries, v.report.Commands = v.report.Entries+1, v.report.Commands+uint64(entry.Count)
 	if v.commandsSinceCheck += max(entry.Count, 1); v.commandsSinceCheck >= commandsPerCheck {
 		if err := v.checkInvariants(); err != nil {

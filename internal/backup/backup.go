@@ -11,6 +11,8 @@
 //	backups/TIME/manifest.json   written last: without it the backup is not complete
 //	backups/TIME/shard-N.age     a shard's archive, as a tar file; shard 0 is the event directory
 //	backups/TIME/log/N-TIME.age  the entries of all shards after the backup, copied every few seconds: see Run
+//	backups/TIME/cold.json       the files of offloaded events that the backup needs, with their checksums
+//	cold/TIME/HASH.gz.age        such a file, under the first backup that needed it
 //	personal/TIME.age            encryption keys of personal data
 //	personal/TIME/N-TIME.age     the keys that were added after the backup
 //	erased                       ids of the holds whose keys were destroyed, 16 bytes each

@@ -92,9 +92,22 @@ func create(
 	if err != nil {
 		return m, keys, err
 	}
+	cold, err := newColdCopier(ctx, c, to, m.Name, len(routes.GetShards()), listing, opts.Recipient)
+	if err == nil {
+		err = cold.copyCurrent(ctx)
+	}
+	if err != nil {
+		return m, keys, err
+	}
 	m.Files, err = copyShards(ctx, c, to, m.Name, routes, since, opts)
 	for try := 1; try < copyTriesMax && errors.Is(err, errEventMoved) && timing.Sleep(ctx, time.Second); try++ {
 		m.Files, err = copyShards(ctx, c, to, m.Name, routes, since, opts)
+	}
+	if err == nil {
+		err = cold.copyCurrent(ctx)
+	}
+	if err == nil {
+		err = cold.finish(ctx)
 	}
 	if err != nil {
 		return m, keys, err

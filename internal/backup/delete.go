@@ -47,7 +47,7 @@ func deleteOld(ctx context.Context, to Location, now time.Time, opts Options) er
 			return unavailable(err)
 		}
 	}
-	return nil
+	return deleteUnusedColdFiles(ctx, to, listing, now)
 }
 
 // obsolete describes what a file belongs to if it is to be deleted, and otherwise returns "".

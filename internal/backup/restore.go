@@ -29,14 +29,27 @@ import (
 // it also unpacks the shards and the log after the backup into the system's temporary folder, replays them and checks
 // all invariants.
 func Verify(ctx context.Context, from Location, m Manifest, key age.Identity) (reports []archive.Report, err error) {
-	if key == nil {
-		for _, f := range m.Files {
-			d := newDownload(ctx, from, m, f)
-			_, err := io.Copy(io.Discard, d)
-			if err = errors.Join(err, d.finish()); err != nil {
-				return nil, err
-			}
+	cold, err := readColdList(ctx, from, m.Name)
+	if err != nil {
+		return nil, err
+	}
+	// A replay may need few of the cold files, but a restore to an earlier moment may need the others.
+	var downloads []*download
+	for _, f := range cold.Files {
+		downloads = append(downloads, f.download(ctx, from))
+	}
+	for _, f := range m.Files {
+		if key == nil {
+			downloads = append(downloads, newDownload(ctx, from, m, f))
 		}
+	}
+	for _, d := range downloads {
+		_, err := io.Copy(io.Discard, d)
+		if err = errors.Join(err, d.finish()); err != nil {
+			return nil, err
+		}
+	}
+	if key == nil {
 		return nil, nil
 	}
 	dir, err := os.MkdirTemp("", "holdfast-backup-")
@@ -49,7 +62,7 @@ func Verify(ctx context.Context, from Location, m Manifest, key age.Identity) (r
 		return nil, err
 	}
 	for _, f := range m.Files {
-		report, err := archive.Verify(shardDir(dir, f.Shard), nil)
+		report, err := archive.VerifyWith(shardDir(dir, f.Shard), cold.exportReader(ctx, from, key))
 		if reports = append(reports, report); err != nil {
 			return reports, err
 		}
@@ -87,8 +100,11 @@ func Restore(ctx context.Context, from Location, m Manifest, opts RestoreOptions
 	if err := node.CheckRestore(cfg); err != nil {
 		return time.Time{}, err
 	}
-	content := node.BackupContent{Cluster: m.Cluster}
-	var err error
+	cold, err := readColdList(ctx, from, m.Name)
+	if err != nil {
+		return time.Time{}, err
+	}
+	content := node.BackupContent{Cluster: m.Cluster, ReadExport: cold.exportReader(ctx, from, opts.Key)}
 	if content.ErasedHolds, err = readErased(ctx, from); err != nil {
 		return time.Time{}, err
 	}

@@ -120,7 +120,8 @@ func Items[Q, T any, O ~func(*readState)](ctx context.Context, c *Conn, event ho
 // largest possible event, in pages of 1,000.
 const pagesMax = 2*holdfast.UnitsPerEventMax/1000 + 1
 
-// AllPages returns all pages of a read, at least one. It starts again if the read fails halfway.
+// AllPages returns all pages of a read, at least one. It starts again if the read fails halfway. A read of a
+// whole shard goes to event.Shard.
 func AllPages[Q, A any, O ~func(*readState)](ctx context.Context, c *Conn, event holdfast.EventRef,
 	read query.Read[Q, A], q Q, opts []O) (pages []A, _ error) {
 	restart := func() bool { pages = nil; return true }
@@ -144,6 +145,8 @@ func readPages[Q, A any](ctx context.Context, c *Conn, event holdfast.EventRef, 
 	r := c.newRead(ctx, holdfast.Directory, opts)
 	if read.OfEvent() {
 		r, err = c.newEventRead(ctx, &event, opts)
+	} else if read.Is(query.OfShard) {
+		r = c.newRead(ctx, event.Shard, opts)
 	}
 	for err == nil {
 		if err = readPagesOnce(ctx, r, read, q, use); err == nil {
