@@ -93,7 +93,10 @@ func (s *persons) Erase(ctx context.Context, req *api.ErasePersonsRequest) (*api
 }
 
 func (s *persons) Holds(_ context.Context, req *api.PersonHoldsRequest) (*api.PersonHoldsResponse, error) {
-	holds, next := s.node.PersonKeys().HoldsOfEvent(holdfast.EventID(req.GetEvent()), req.GetFrom())
+	holds, next, err := s.node.PersonKeys().HoldsOfEvent(holdfast.EventID(req.GetEvent()), req.GetFrom())
+	if err != nil {
+		return nil, err
+	}
 	answer := &api.PersonHoldsResponse{Next: next}
 	for _, hold := range holds {
 		answer.Holds = append(answer.Holds, hold[:])

@@ -131,8 +131,19 @@ func (b *coldCopier) copyCurrent(ctx context.Context) error {
 	return nil
 }
 
-func (b *coldCopier) copyFile(ctx context.Context, shard holdfast.ShardID, id query.ColdFileID) (f coldFile, err error) {
-	parts, err := conn.AllPages(ctx, (*conn.Conn)(b.client), holdfast.EventRef{Shard: shard}, query.ColdFile, id, conn.Latest)
+func (b *coldCopier) copyFile(
+	ctx context.Context,
+	shard holdfast.ShardID,
+	id query.ColdFileID,
+) (f coldFile, err error) {
+	parts, err := conn.AllPages(
+		ctx,
+		(*conn.Conn)(b.client),
+		holdfast.EventRef{Shard: shard},
+		query.ColdFile,
+		id,
+		conn.Latest,
+	)
 	if err != nil {
 		return f, err
 	}
@@ -164,12 +175,19 @@ func (b *coldCopier) finish(ctx context.Context) error {
 }
 
 // exportReader returns a function that downloads and checks the export of an offloaded event.
-func (l coldList) exportReader(ctx context.Context, from Location, key age.Identity) func(*fsm.ColdEvent) ([]byte, error) {
+func (l coldList) exportReader(
+	ctx context.Context,
+	from Location,
+	key age.Identity,
+) func(*fsm.ColdEvent) ([]byte, error) {
 	return func(cold *fsm.ColdEvent) ([]byte, error) {
 		f, ok := l.Files[coldstore.FileName(cold.Hash)]
 		if !ok {
-			return nil, invalid("location", "the backup lacks the file of the offloaded %s: use a later moment or backup",
-				cold.Event)
+			return nil, invalid(
+				"location",
+				"the backup lacks the file of the offloaded %s: use a later moment or backup",
+				cold.Event,
+			)
 		}
 		d := f.download(ctx, from)
 		content, err := io.ReadAll(d)

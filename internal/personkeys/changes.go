@@ -43,7 +43,11 @@ func (s *Store) Export(
 		return position, s.All(visit)
 	}
 	for holds := range slices.Chunk(changed, changesPerPart) {
-		if err := visit(s.index.recordsOf(holds)); err != nil {
+		keys, erased, err := s.index.recordsOf(holds)
+		if err == nil {
+			err = visit(keys, erased)
+		}
+		if err != nil {
 			return 0, err
 		}
 	}
@@ -61,16 +65,19 @@ func (x *keyIndex) changedAfter(after uint64) (holds []holdfast.HoldID, position
 }
 
 // recordsOf returns the keys that the holds have now, and those of the holds that are erased.
-func (x *keyIndex) recordsOf(holds []holdfast.HoldID) (keys []holdfast.PersonKey, erased []holdfast.HoldID) {
+func (x *keyIndex) recordsOf(holds []holdfast.HoldID) (keys []holdfast.PersonKey, erased []holdfast.HoldID, _ error) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	for _, hold := range holds {
-		if _, gone := x.erased[hold]; gone {
+		stored, gone, err := x.find(hold)
+		if err != nil {
+			return nil, nil, err
+		} else if gone {
 			erased = append(erased, hold)
 		}
-		for i, ok := x.newestSlot[hold]; ok && i != noSlot; i = x.slot(i).next {
-			keys = append(keys, x.slot(i).key)
+		for _, k := range stored {
+			keys = append(keys, k.PersonKey)
 		}
 	}
-	return keys, erased
+	return keys, erased, nil
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/container"
 	"github.com/holdfast-db/holdfast/internal/disk"
 )
 
@@ -75,11 +76,12 @@ func appendChecksum(b []byte, recordStart, writeStart int) []byte {
 }
 
 func recordChecksum(record []byte, writeStart int) uint32 {
-	return crc32.Update(
-		crc32.Checksum(binary.LittleEndian.AppendUint32(nil, uint32(writeStart)), disk.CRC32C),
-		disk.CRC32C,
-		record,
-	)
+	// The first step is the CRC of writeStart as four bytes. Package crc32 would allocate for them.
+	sum := ^uint32(writeStart)
+	for range 4 {
+		sum = disk.CRC32C[byte(sum)] ^ sum>>8
+	}
+	return crc32.Update(^sum, disk.CRC32C, record)
 }
 
 func segmentFileName(number uint32) string { return fmt.Sprintf("%s%08d", segmentPrefix, number) }
@@ -87,6 +89,11 @@ func segmentFileName(number uint32) string { return fmt.Sprintf("%s%08d", segmen
 // openKeyFiles loads the encryption keys in dir into index, and finishes erasing keys if a crash interrupted that.
 func openKeyFiles(dir disk.Dir, index *keyIndex) (*keyFiles, error) {
 	f := &keyFiles{dir: dir}
+	index.read = func(number uint32) ([]holdfast.PersonKey, error) {
+		keys := make([]holdfast.PersonKey, 0, segmentKeysMax)
+		err := readSegment(dir, segmentFileName(number), func(record []byte) { keys = append(keys, readKey(record)) })
+		return keys, err
+	}
 	names, err := dir.Names()
 	if err != nil {
 		return nil, err
@@ -119,7 +126,7 @@ func openKeyFiles(dir disk.Dir, index *keyIndex) (*keyFiles, error) {
 func (f *keyFiles) openErased(index *keyIndex) error {
 	var err error
 	f.erased, f.erasedCount, err = openRecords(f.dir, erasedFile, erasedMagic, erasedRecordBytes, func(record []byte) {
-		index.erase(holdfast.HoldID(record[:16]))
+		_, _ = index.erase(holdfast.HoldID(record[:16])) // it has no segment to read yet
 	})
 	return err
 }
@@ -130,30 +137,25 @@ func (f *keyFiles) openSegments(numbers []uint32, index *keyIndex) error {
 		numbers = []uint32{1}
 	}
 	slices.Sort(numbers)
-	for i, number := range numbers {
-		hasErasedKeys := false
-		visit := func(record []byte) {
-			k := readKey(record)
-			switch index.status(&k) {
-			case holdErased:
-				hasErasedKeys = true
-			case keyUnknown, holdFull, indexFull: // load every stored key, even if that exceeds the limits
-				index.add(&k, number)
-			}
-		}
-		last := i == len(numbers)-1
+	index.segments = container.NewIndex(len(numbers)*segmentKeysMax, nil)
+	f.activeNumber = numbers[len(numbers)-1]
+	var keys []holdfast.PersonKey
+	visit := func(record []byte) { keys = append(keys, readKey(record)) }
+	for _, number := range numbers {
 		var err error
-		if last {
-			f.activeNumber = number
-			f.active, f.activeRecords, err = openRecords(
-				f.dir,
-				segmentFileName(number),
-				keyMagic,
-				keyRecordBytes,
-				visit,
-			)
+		hasErasedKeys, name := false, segmentFileName(number)
+		if keys = keys[:0]; number != f.activeNumber {
+			err = readSegment(f.dir, name, visit)
+			hasErasedKeys = index.addSegment(number, keys)
 		} else {
-			err = readSegment(f.dir, segmentFileName(number), visit)
+			f.active, f.activeRecords, err = openRecords(f.dir, name, keyMagic, keyRecordBytes, visit)
+			for i := range keys {
+				if index.isErased(keys[i].Hold) {
+					hasErasedKeys = true
+				} else {
+					index.add(&keys[i], number)
+				}
+			}
 		}
 		if err == nil && hasErasedKeys {
 			err = f.rewriteSegment(number, index)
@@ -193,7 +195,13 @@ func readWhole(dir disk.Dir, name string) ([]byte, error) {
 		return nil, err
 	}
 	defer file.Close()
-	return io.ReadAll(file)
+	size, err := file.Size()
+	if err != nil {
+		return nil, err
+	}
+	data := make([]byte, size)
+	_, err = io.ReadFull(file, data)
+	return data, err
 }
 
 // openRecords opens a file for appending, calls visit for each record, and truncates incomplete records at its end. It

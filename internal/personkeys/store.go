@@ -13,6 +13,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"slices"
 	"sync/atomic"
@@ -71,6 +72,14 @@ func Open(cfg Config) (*Store, error) {
 	}
 	if s.files, err = openKeyFiles(cfg.FailStop.Guard(dir), s.index); err != nil {
 		return nil, fmt.Errorf("open the keys to personal data: %w", err)
+	}
+	read := s.index.read
+	s.index.read = func(segment uint32) ([]holdfast.PersonKey, error) {
+		keys, err := read(segment)
+		if err != nil && !errors.Is(err, fs.ErrNotExist) { // an erasure may just have removed the file
+			err = s.diskFailed(err)
+		}
+		return keys, err
 	}
 	return s, nil
 }
@@ -140,6 +149,8 @@ func (s *Store) applyBatch(batch []changeRequest) {
 			// Otherwise the members would never end up with the same keys.
 			if status := s.index.status(&req.mergeKeys[j]); status == keyUnknown || status == holdFull {
 				newKeys = append(newKeys, req.mergeKeys[j])
+			} else if status == keyUnreadable {
+				failure = errUnreadable
 			}
 		}
 	}
@@ -161,6 +172,8 @@ func (s *Store) checkKey(k *holdfast.PersonKey, pending int, newKeys *[]holdfast
 		return errErased
 	case status == keyPresent:
 		return nil
+	case status == keyUnreadable:
+		return errUnreadable
 	case status == keyConflict:
 		return invalid("key", "the hold already has a different key with this salt")
 	case status == holdFull || pending >= keysPerHoldMax:
@@ -190,15 +203,25 @@ var errErased = &holdfast.Error{
 	Err:     holdfast.ErrErased,
 }
 
+var errUnreadable = &holdfast.Error{
+	Kind:    holdfast.Unavailable,
+	Message: "this member cannot read its keys to personal data",
+}
+
 func (s *Store) addKeys(newKeys []holdfast.PersonKey) error {
+	// The same key may come twice in a batch, but the files must have it once.
+	seen := make(map[holdfast.PersonKey]bool, len(newKeys))
+	newKeys = slices.DeleteFunc(newKeys, func(k holdfast.PersonKey) bool {
+		repeated := seen[k]
+		seen[k] = true
+		return repeated
+	})
 	segment, err := s.files.addKeys(newKeys)
 	if err != nil {
 		return s.diskFailed(err)
 	}
 	for i := range newKeys {
-		if s.index.status(&newKeys[i]) != keyPresent { // the same key may come twice in a batch
-			s.index.add(&newKeys[i], segment)
-		}
+		s.index.add(&newKeys[i], segment)
 	}
 	return nil
 }
@@ -230,7 +253,11 @@ func (s *Store) eraseAll(batch []changeRequest) error {
 	}
 	segmentsToRewrite := map[uint32]bool{}
 	for _, hold := range holds {
-		for _, segment := range s.index.erase(hold) {
+		segments, err := s.index.erase(hold)
+		if err != nil {
+			return s.diskFailed(err)
+		}
+		for _, segment := range segments {
 			segmentsToRewrite[segment] = true
 		}
 	}
@@ -243,13 +270,13 @@ func (s *Store) eraseAll(batch []changeRequest) error {
 	return nil
 }
 
-// diskFailed stops the node after a write error. If the node kept running, it might confirm an erasure that took place
+// diskFailed stops the node after a read or write error. If the node kept running, it might confirm an erasure that took place
 // only in memory.
 func (s *Store) diskFailed(err error) error {
-	s.Log.Error("cannot write the keys to personal data", "error", err)
+	s.Log.Error("cannot use the files of the keys to personal data", "error", err)
 	return &holdfast.Error{
 		Kind:    holdfast.Unavailable,
-		Message: "this member cannot write its keys to personal data",
+		Message: "this member cannot use the files of its keys to personal data",
 		Err:     s.FailStop.Fail(err),
 	}
 }
@@ -285,6 +312,8 @@ func (s *Store) Get(hold holdfast.HoldID, salt [holdfast.PersonSaltBytes]byte) (
 		return k, nil
 	case holdErased:
 		return k, errErased
+	case keyUnreadable:
+		return k, errUnreadable
 	}
 	return k, &holdfast.Error{Kind: holdfast.NotFound, Message: "this member has no such key"}
 }
@@ -309,24 +338,28 @@ func (s *Store) Merge(ctx context.Context, keys []holdfast.PersonKey, erased []h
 
 // HoldsOfEvent returns one page of the event's holds that have encryption keys on this member. Pass next as the
 // argument `from` to get the following page. next is 0 after the last page.
-func (s *Store) HoldsOfEvent(event holdfast.EventID, from uint32) (holds []holdfast.HoldID, next uint32) {
-	holds, slot := s.index.holdsOfEvent(event, int32(min(from, keysMax+slotsPerPage)))
-	return holds, uint32(slot)
+func (s *Store) HoldsOfEvent(event holdfast.EventID, from uint32) (holds []holdfast.HoldID, next uint32, err error) {
+	return s.index.holdsOfEvent(event, from)
 }
 
 // All calls visit with every key and erased hold, in batches of about 1 MiB. It may miss concurrent changes.
 func (s *Store) All(visit func(keys []holdfast.PersonKey, erased []holdfast.HoldID) error) error {
-	// To list all keys, run the replication algorithm against an imaginary member that starts empty. The variable
-	// `sent` holds the digests of what that member has received so far.
-	var sent digests
-	for more := true; more; {
-		now := s.index.bucketDigests()
-		batch := s.index.diff(&sent, 0)
-		if err := visit(batch.keys, batch.erased); err != nil {
+	for _, number := range s.index.segmentNumbers() {
+		keys, err := s.index.keysIn(number, func(*holdfast.PersonKey) bool { return true })
+		if err != nil {
 			return err
 		}
-		copy(sent[:batch.next], now[:])
-		more = batch.more
+		for part := range slices.Chunk(keys, syncBatchRecords) {
+			if err := visit(part, nil); err != nil {
+				return err
+			}
+		}
+	}
+	// The erasures come last, so that a key that is erased meanwhile is not missed in both lists.
+	for part := range slices.Chunk(s.index.erasedHolds(func(holdfast.HoldID) bool { return true }), syncBatchRecords) {
+		if err := visit(nil, part); err != nil {
+			return err
+		}
 	}
 	return nil
 }

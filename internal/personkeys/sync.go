@@ -141,7 +141,11 @@ func (s *Store) ServeSync(conn net.Conn) error {
 	for i := range theirs {
 		theirs[i] = binary.LittleEndian.Uint64(request[2+8*i:])
 	}
-	return writeSyncBatch(conn, s.index.diff(&theirs, binary.LittleEndian.Uint16(request)))
+	batch, err := s.index.diff(&theirs, binary.LittleEndian.Uint16(request))
+	if err != nil {
+		return err
+	}
+	return writeSyncBatch(conn, batch)
 }
 
 func writeSyncBatch(w io.Writer, batch syncBatch) error {
