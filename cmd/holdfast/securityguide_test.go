@@ -32,6 +32,7 @@ type machines struct {
 	prefix  string
 	dir     string
 	program string
+	env     []string          // added to the environment of each program
 	kills   map[string]func() // for each machine, a function that kills its most recent process
 	running sync.WaitGroup
 }
@@ -77,7 +78,7 @@ func (m *machines) ip(args ...string) {
 // command returns a command that runs holdfast on the given machine.
 func (m *machines) command(machine string, args ...string) *exec.Cmd {
 	cmd := exec.Command("ip", append([]string{"netns", "exec", m.prefix + machine, m.program}, args...)...)
-	cmd.Dir, cmd.Env = m.dir, append(os.Environ(), localcluster.ChildEnv+"=1")
+	cmd.Dir, cmd.Env = m.dir, append(append(os.Environ(), m.env...), localcluster.ChildEnv+"=1")
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	return cmd
 }

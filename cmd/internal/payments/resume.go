@@ -92,7 +92,7 @@ func (a *app) recoverPayments(
 	}
 	if provider.Name == "" {
 		for _, e := range events {
-			if e.Suspended && e.Spec.PaymentRules.Enabled() {
+			if e.Suspended && !e.Offloaded && e.Spec.PaymentRules.Enabled() {
 				r.Skipped = append(r.Skipped, e.EventRef)
 			}
 		}

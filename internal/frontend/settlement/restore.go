@@ -59,7 +59,7 @@ func (w *Worker) RecoverPayments(
 	var listed *providerPayments
 	for _, e := range events {
 		rules := e.Spec.PaymentRules
-		if !e.Suspended || !rules.Enabled() {
+		if !e.Suspended || e.Offloaded || !rules.Enabled() { // an offloaded event has sold nothing for a long time
 			continue
 		}
 		if rules.Account != account || rules.Mode != w.mode {

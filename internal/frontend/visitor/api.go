@@ -180,6 +180,7 @@ type Confirmation struct {
 	State      string `json:"state"`
 	Message    string `json:"message"`
 	Order      string `json:"order"`
+	URL        string `json:"url"` // the link to the order
 	NextPollMs int64  `json:"next_poll_ms"`
 }
 
