@@ -110,6 +110,11 @@ func (a *app) serve(cmd *cobra.Command, f *serveFlags, s *settings.Settings) (er
 	if err := f.checkCombinations(cmd); err != nil {
 		return err
 	}
+	if !f.dir.Has(servedir.Node) && len(f.node.Peers) == 0 {
+		if err := f.backups.checkUnused(cmd); err != nil {
+			return err
+		}
+	}
 	if err := f.chooseAddresses(cmd, s); err != nil {
 		return err
 	}
@@ -122,7 +127,7 @@ func (a *app) serve(cmd *cobra.Command, f *serveFlags, s *settings.Settings) (er
 	}
 	if f.last.Name == "" {
 		// The node's folder will have the name, so the next start needs it even if this one fails.
-		if err := f.dir.Save(f.state()); err != nil {
+		if err := f.dir.Save(f.state(cmd)); err != nil {
 			return err
 		}
 	}
@@ -139,9 +144,6 @@ func (a *app) serve(cmd *cobra.Command, f *serveFlags, s *settings.Settings) (er
 		return err
 	}
 	defer func() { err = errors.Join(ignoreCancelled(err), stopNode()) }()
-	if err := f.dir.Save(f.state()); err != nil {
-		return err
-	}
 	operator, settlement := a.as(f, identity.Operator), a.as(f, identity.Settlement)
 	defer operator.close()
 	defer settlement.close()
@@ -172,6 +174,9 @@ func (a *app) serve(cmd *cobra.Command, f *serveFlags, s *settings.Settings) (er
 		}
 	}
 
+	if err := f.dir.Save(f.state(cmd)); err != nil {
+		return err
+	}
 	if front.Logger, front.Tracer, settlement.Tracer = log, m.tracer, m.tracer; f.keepsMail() {
 		front.Mailbox = &mail.Mailbox{}
 	}

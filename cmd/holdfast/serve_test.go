@@ -251,7 +251,29 @@ func TestServeSellsATicketAndSurvivesAKill(t *testing.T) {
 		"state", find(t, `name="state" value="(.*?)"`, asked), "code", code), "Sign out")
 	signIn("rival", "rita@example.org", "owner").open(http.StatusForbidden, s.shop+"/dashboard/mail")
 	owner.open(http.StatusForbidden, s.shop+"/dashboard/mail")
+	late := again.buy(&stranger.Client, exampleEvent, "cleo@example.org")
 	again.stop()
+
+	// The disk is lost. The secrets and the backups are enough to go on, with a new authority and new ports.
+	// The sandbox's journal stands for Stripe, which loses nothing.
+	lost, dir := dir, filepath.Join(t.TempDir(), "shop")
+	must(t, os.Mkdir(dir, 0o700))
+	for _, name := range []string{servedir.Secrets, servedir.SandboxJournal} {
+		must(t, os.Rename(filepath.Join(lost, name), filepath.Join(dir, name)))
+	}
+	exit, _, errs := execute(t, "serve", "--data-dir", dir, "--backup-to", filepath.Join(lost, servedir.Backups))
+	if exit != exitUsage || !strings.Contains(errs, "backup restore") {
+		t.Fatalf("an empty shop that would replace the backups: exit code %d, %s", exit, errs)
+	}
+	onFolder(t, filepath.Join(dir, servedir.Node), "backup restore --name n1 "+filepath.Join(lost, servedir.Backups)+
+		" --key "+filepath.Join(dir, servedir.BackupKey)+" --personal-key "+filepath.Join(dir, servedir.BackupPersonalKey))
+	restored := startServe(t, dir, "--listen", addresses[0])
+	mustContain(t, stranger.open(http.StatusOK, tickets), "Your tickets", order)
+	mustContain(t, onFolder(t, dir, "order find "+exampleEvent+" "+late), late, "Ada Lovelace")
+	onFolder(t, dir, "payments resume")
+	restored.buy(&stranger.Client, exampleEvent, "dora@example.org")
+	mustContain(t, onFolder(t, dir, "cluster health"), "one node, no redundancy")
+	restored.stop()
 
 	must(t, os.Remove(filepath.Join(dir, servedir.MasterKeys)))
 	if code, _, errs := execute(
@@ -299,7 +321,7 @@ func TestServeLetsPhonesRehearse(t *testing.T) {
 	defer s.frontend.Listener.Close()
 	must(t, s.chooseAddresses(s.cmd, s.settings))
 	must(t, s.frontend.setUpTLS(s.cmd))
-	if got := s.state(); !strings.HasPrefix(got.PublicURL, "http://192.0.2.7:") || got.RaftAddress != "192.0.2.7:7300" {
+	if got := s.state(s.cmd); !strings.HasPrefix(got.PublicURL, "http://192.0.2.7:") || got.RaftAddress != "192.0.2.7:7300" {
 		t.Errorf("%+v", got)
 	}
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"sync"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
 	"github.com/holdfast-db/holdfast/cmd/internal/settings"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/backup"
 )
 
@@ -50,7 +52,28 @@ func (b *backupFlags) describe(dir servedir.Dir) string {
 	return b.to
 }
 
-// start makes backups until ctx ends.
+// checkUnused refuses the place of backups for a new shop if it has backups. Those of the empty shop would hide them from
+// a restore, and soon replace them.
+func (b *backupFlags) checkUnused(cmd *cobra.Command) error {
+	if b.to == settings.None {
+		return nil
+	}
+	to, err := backup.Open(b.to)
+	if err != nil {
+		return err
+	}
+	all, err := backup.List(cmd.Context(), to)
+	if len(all.Backups) > 0 {
+		return console.Usage(cmd, `this would be a new shop, but %s has backups of another one: continue that with `+
+			`"holdfast backup restore", as docs/start.md says, or choose another --backup-to`, b.to)
+	}
+	if errors.Is(err, holdfast.NotFound) {
+		return nil
+	}
+	return err
+}
+
+// start makes backups, and copies the log between them, until ctx ends.
 func (b *backupFlags) start(
 	ctx context.Context,
 	cmd *cobra.Command,
@@ -62,14 +85,13 @@ func (b *backupFlags) start(
 	if b.to == settings.None {
 		return nil
 	}
-	if b.every < time.Minute || b.keep < 0 || b.personalDays < 1 {
-		return console.Usage(
-			cmd,
-			"--backup-every must be at least 1m, --backup-keep not negative, and --backup-personal-days at least 1",
-		)
+	retention := time.Duration(min(max(b.personalDays, 0), daysMax)) * 24 * time.Hour
+	if b.every < time.Minute || b.every >= retention || b.keep < 0 {
+		return console.Usage(cmd,
+			"--backup-every must be at least 1m and shorter than --backup-personal-days, and --backup-keep not negative")
 	}
 	cfg := backup.Config{Client: operator, Every: b.every, Log: log,
-		Options: backup.Options{KeepCount: b.keep, PersonalRetention: time.Duration(b.personalDays) * 24 * time.Hour}}
+		Options: backup.Options{KeepCount: b.keep, PersonalRetention: retention}}
 	if cfg.Options.Recipient, err = recipientOf(
 		cmd,
 		"backup-recipient",

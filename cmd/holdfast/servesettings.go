@@ -185,19 +185,20 @@ func addressInNetwork() string {
 }
 
 // state returns what the next start and other commands need to know of this one.
-func (f *serveFlags) state() servedir.State {
+func (f *serveFlags) state(cmd *cobra.Command) servedir.State {
 	front := &f.frontend
-	foreign := func(path, own string) string {
-		if path == "" || path == f.dir.Path(own) {
-			return ""
-		}
-		absolute, _ := filepath.Abs(path)
-		return cmp.Or(absolute, path)
-	}
 	s := servedir.State{Name: front.Name, Port: f.last.Port, PublicURL: front.PublicURL,
-		RaftAddress: f.node.RaftAddress, ClientAddress: f.node.listenClient,
-		SecretFile:     foreign(front.secretFile, servedir.ClusterSecret),
-		MasterKeysFile: foreign(front.masterKeysFile, servedir.MasterKeys)}
+		RaftAddress: f.node.RaftAddress, ClientAddress: f.node.listenClient, Flags: map[string]string{}}
+	for _, name := range []string{"secret-file", "master-keys-file", "payments", "payments-key-file", "sandbox"} {
+		value := cmd.Flag(name).Value.String()
+		if value == "" {
+			continue
+		}
+		if absolute, err := filepath.Abs(value); err == nil && strings.HasSuffix(name, "-file") {
+			value = absolute
+		}
+		s.Flags[name] = value
+	}
 	if f.domain.name == "" {
 		_, s.Port, _ = net.SplitHostPort(front.listen)
 	}

@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/internal/frontend/mail/mailtest"
@@ -18,7 +19,8 @@ import (
 )
 
 // TestStartGuide runs every code block of docs/start.md as printed, and does in between what the text asks for. The
-// environment replaces Stripe, the mail server and Let's Encrypt by local ones. Only a long run compiles the program.
+// environment replaces Stripe, the mail server and Let's Encrypt by local ones, and /mnt is a temporary
+// folder. Only a long run compiles the program.
 func TestStartGuide(t *testing.T) {
 	startsProcesses(t)
 	bash, err := exec.LookPath("bash")
@@ -29,12 +31,14 @@ func TestStartGuide(t *testing.T) {
 	for _, match := range regexp.MustCompile("(?s)```\\w*\n(.*?)```").FindAllStringSubmatch(readFile(t, "../../docs/start.md"), -1) {
 		blocks = append(blocks, match[1])
 	}
+	mnt := t.TempDir()
+	must(t, os.Mkdir(filepath.Join(mnt, "safe"), 0o700))
 	next := func(begins string) (block string) {
 		t.Helper()
 		if len(blocks) == 0 || !strings.HasPrefix(blocks[0], begins) {
 			t.Fatalf("the guide does not go on with %q, but with %q", begins, blocks)
 		}
-		block, blocks = blocks[0], blocks[1:]
+		block, blocks = strings.ReplaceAll(blocks[0], "/mnt/", mnt+"/"), blocks[1:]
 		return block
 	}
 	home, bin := t.TempDir(), t.TempDir()
@@ -92,7 +96,7 @@ func TestStartGuide(t *testing.T) {
 	secrets.Stdin = strings.NewReader(key.Reveal() + "\nwhsec_0123456789abcdef\nthe-password\n")
 	run(secrets)
 	save("holdfast-data/holdfast.yaml")
-	env = append(env, "HOLDFAST_PAYMENTS=sandbox", "HOLDFAST_SANDBOX="+stripe.URL, "HOLDFAST_BACKUP_TO="+t.TempDir(),
+	env = append(env, "HOLDFAST_PAYMENTS=sandbox", "HOLDFAST_SANDBOX="+stripe.URL,
 		"HOLDFAST_PUBLISHABLE_KEY="+publishable.Reveal(), "HOLDFAST_ACME_DIRECTORY="+stripe.URL,
 		"HOLDFAST_LISTEN="+address, "HOLDFAST_LISTEN_HTTP=127.0.0.1:0",
 		"HOLDFAST_MAIL_CONFIG="+tempFile(t, fmt.Sprintf(
@@ -104,6 +108,20 @@ func TestStartGuide(t *testing.T) {
 	}
 	s = watchServe(t, shell("exec "+next("holdfast serve")))
 	mustContain(t, s.setup, "https://tickets.example.org")
+	run(shell(next("cp -a")))
+	await(t, "a backup", time.Minute, func() bool {
+		_, out, _ := execute(t, "backup", "list", filepath.Join(mnt, "backups"))
+		return strings.Contains(out, "hf-")
+	})
+	run(shell("holdfast user set theatre olga@example.org owner"))
+	s.stop()
+
+	must(t, os.RemoveAll(filepath.Join(home, "holdfast-data")))
+	run(shell(next("mkdir")))
+	if s = watchServe(t, shell("exec holdfast serve")); s.setup != "" {
+		t.Error("the restored shop has no owner")
+	}
+	run(shell(next("holdfast payments resume")))
 	s.stop()
 
 	if len(blocks) > 0 {

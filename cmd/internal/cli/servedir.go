@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
+	"github.com/holdfast-db/holdfast/cmd/internal/settings"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
@@ -35,14 +36,17 @@ func (a *App) UseServeDir(cmd *cobra.Command, named string) error {
 	}
 	a.Served, a.ConnectDirectly = &state, true
 	a.Endpoints, a.IdentityDir = []string{state.ClientAddress}, dir.Identity(identity.Operator)
-	for flag, path := range map[string]string{
-		"secret-file":      cmp.Or(state.SecretFile, dir.Path(servedir.ClusterSecret)),
-		"master-keys-file": cmp.Or(state.MasterKeysFile, dir.Path(servedir.MasterKeys)),
-	} {
-		if f := cmd.Flags().Lookup(flag); f != nil && f.Value.String() == "" {
-			if _, err := os.Stat(path); err == nil {
-				_ = f.Value.Set(path) // a string flag takes any value
-			}
+	// The provider's key and address belong together: use them only if the command needs a provider and names no other.
+	provider := cmd.Flags().Lookup("payments")
+	ownProvider := provider == nil || provider.Changed && provider.Value.String() != state.Flags["payments"]
+	for name, value := range state.Flags {
+		f := cmd.Flags().Lookup(name)
+		if f == nil || f.Changed || os.Getenv(settings.Variable(name)) != "" ||
+			ownProvider && name != "secret-file" && name != "master-keys-file" {
+			continue
+		}
+		if err := f.Value.Set(value); err != nil {
+			return console.Usage(cmd, "--data-dir: %s has an invalid %s", dir, name)
 		}
 	}
 	return nil

@@ -77,9 +77,8 @@ type State struct {
 	RaftAddress   string `json:"listen_raft"`
 	ClientAddress string `json:"listen_client"`
 	PublicURL     string `json:"public_url"`
-	// SecretFile and MasterKeysFile are absolute paths, and set only if the settings name files other than the folder's.
-	SecretFile     string `json:"secret_file,omitempty"`
-	MasterKeysFile string `json:"master_keys_file,omitempty"`
+	// Flags has the values of the shop's flags that other commands have too, such as master-keys-file. Paths are absolute.
+	Flags map[string]string `json:"flags"`
 }
 
 // State returns the state of the last start. It is zero if there was none.
