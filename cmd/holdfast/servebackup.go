@@ -87,8 +87,10 @@ func (b *backupFlags) start(
 	}
 	retention := time.Duration(min(max(b.personalDays, 0), daysMax)) * 24 * time.Hour
 	if b.every < time.Minute || b.every >= retention || b.keep < 0 {
-		return console.Usage(cmd,
-			"--backup-every must be at least 1m and shorter than --backup-personal-days, and --backup-keep not negative")
+		return console.Usage(
+			cmd,
+			"--backup-every must be at least 1m and shorter than --backup-personal-days, and --backup-keep not negative",
+		)
 	}
 	cfg := backup.Config{Client: operator, Every: b.every, Log: log,
 		Options: backup.Options{KeepCount: b.keep, PersonalRetention: retention}}

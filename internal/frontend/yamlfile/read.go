@@ -133,7 +133,8 @@ func advice(unknown string, known []string) string {
 		return hint
 	}
 	for _, k := range known {
-		if len(unknown) > 2 && (strings.Contains(k, unknown) || strings.Contains(unknown, k)) {
+		isPart := len(unknown) > 2 && (strings.Contains(k, unknown) || strings.Contains(unknown, k))
+		if isPart || suggest.DidYouMean(unknown, strings.Split(k, "_")) != "" {
 			return fmt.Sprintf("; did you mean %q?", k)
 		}
 	}
