@@ -172,7 +172,11 @@ func Clock(operations []history.Operation) (found []Violation) {
 				},
 			)
 		}
-		leadMin = min(leadMin, clock-withMaxDrift(o.Call))
+		call := o.Call
+		if o.Kind == history.Read {
+			call -= holdfast.ClockDeltaMax // a read may be answered from an entry that is one tick older than the read
+		}
+		leadMin = min(leadMin, clock-withMaxDrift(call))
 	}
 	return found
 }
