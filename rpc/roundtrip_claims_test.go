@@ -211,6 +211,7 @@ func testPayments(t *testing.T, w *wire) {
 			Attempt:  q.Attempt,
 			Amount:   q.Amount,
 			Captured: q.Captured,
+			Purchase: q.Purchase,
 			Mode:     q.Mode,
 			Account:  q.Account,
 			Payment:  q.Payment,

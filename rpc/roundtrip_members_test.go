@@ -28,6 +28,7 @@ func testMembers(t *testing.T, w *wire) {
 	reads(t, own, func(r node.Routes) []proto.Message { return single(rpc.RoutesMessage(r)) },
 		func(ctx context.Context, c *client.Client, _ node.Routes) (r node.Routes, err error) {
 			m, err := admin.Of(c).Routes(ctx, client.AllowStale())
+			r.RestoreEpoch = holdfast.RestoreEpoch(m.GetRestoreEpoch())
 			for _, s := range m.GetShards() {
 				r.Shards = append(r.Shards, node.Route{Shard: holdfast.ShardID(s.Shard), Leader: s.Leader,
 					LeaderAddress: s.LeaderAddress, Term: s.Term, Clock: holdfast.Clock(s.ClockUs)})
@@ -58,6 +59,7 @@ func statusOf(m *api.StatusResponse) node.Status {
 		),
 		ClusterVersionMax: uint8(m.GetClusterVersionMax()),
 		AdminAddress:      m.GetAdminAddress(),
+		Standalone:        m.GetStandalone(),
 	}
 	for _, s := range m.GetShards() {
 		n.Shards = append(n.Shards, node.ShardStatus{
@@ -75,6 +77,7 @@ func statusOf(m *api.StatusResponse) node.Status {
 			Voters:         s.Voters,
 			Learners:       s.Learners,
 			HealthyVoters:  s.HealthyVoters,
+			Suspended:      s.Suspended,
 			Holds:          int(s.Holds),
 			DedupEntries:   int(s.Remembered),
 			HaltReason:     s.Halted,
