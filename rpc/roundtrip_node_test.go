@@ -390,6 +390,11 @@ func (p *shop) persons() {
 		if slices.Contains(export.Keys, k) == erased || slices.Contains(export.Erased, k.Hold) != erased {
 			p.Errorf("erased: %t, but the export is %v", erased, export)
 		}
+		if later, err := admin.Of(c).
+			ExportNewPersonKeys(ctx, export, true); err != nil ||
+			len(later.Keys)+len(later.Erased) > 0 {
+			p.Errorf("nothing has changed, but the next export is %v, %v", later, err)
+		}
 		f, err := plumbing.Of(c).ErasePersons(ctx, []holdfast.HoldID{k.Hold})
 		must(p, err)
 		p.w.checked(p.T, &filler{}, f, plumbing.Erasure{Members: []plumbing.MemberErasure{{ID: me.ID, Name: me.Name,
@@ -413,6 +418,17 @@ func (p *shop) members() {
 	got, err := admin.Of(c).Digest(ctx, "n1", p.event.Shard, at.Index)
 	must(p, err)
 	must(p, admin.Of(c).BackupShard(ctx, "n1", p.event.Shard, 1, at.Index, io.Discard))
+	entries, err := admin.Of(c).CopyLog(ctx, "n1", p.event.Shard, 0, at.Index-1, 1)
+	if err != nil || len(entries) != 1 || entries[0].Index != at.Index || entries[0].Term == 0 {
+		p.Errorf("the copy of entry %d is %v, %v", at.Index, entries, err)
+	}
+	if _, err := admin.Of(c).CopyLog(ctx, "n1", p.event.Shard, 1, 1, 1); !errors.Is(err, holdfast.NotFound) {
+		p.Errorf("the log of another restore epoch: %v", err)
+	}
+	admin.Of(c).NoteBackup(ctx, []*api.Member{{ClientAddress: "n1"}}, time.UnixMilli(1), time.UnixMilli(2))
+	if made, copied := p.s.nodes[0].LastBackup(); made.UnixMilli() != 1 || copied.UnixMilli() != 2 {
+		p.Errorf("the node knows of a backup at %v, and a copy at %v", made, copied)
+	}
 	if want, err := p.s.nodes[0].Digest(ctx, p.event.Shard, at.Index); err != nil || got != want {
 		p.Errorf("the state hash is %x, want %x, %v", got, want, err)
 	}
