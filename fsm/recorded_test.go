@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/command"
 )
 
-var recordSales = flag.Bool("record", false, "record random sales of this build: see docs/operating/upgrades.md")
+var recordSales = flag.Bool("record", false, "record random sales of this build: see docs/internals/compatibility.md")
 
 // A recordedSale is a sale that a build of holdfast recorded. It has the initial snapshot and the log entries
 // that follow. For each entry, it also has checksums of the results and of the state after that entry.

@@ -85,7 +85,7 @@ func (c *Cluster) credentials(role identity.Role) client.Option {
 
 // Client returns a new client for a program with the given role: identity.Edge for a shop that only holds seats,
 // identity.Settlement for one that also confirms payments, or identity.Operator, which may do everything. Calls that
-// the role may not make fail with holdfast.Denied; docs/operating/security.md has the table.
+// the role may not make fail with holdfast.Denied; docs/reference/permissions.md has the table.
 func (c *Cluster) Client(role identity.Role, opts ...client.Option) *client.Client {
 	return c.cluster.Client(append([]client.Option{c.credentials(role)}, opts...)...)
 }

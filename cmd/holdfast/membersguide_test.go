@@ -11,7 +11,8 @@ import (
 	"filippo.io/age"
 )
 
-// This test runs every membership procedure in docs/operating/operations.md during a sale.
+// This test runs every membership procedure in docs/operating/operations.md during a sale. Then it adds a shard
+// and moves the event there.
 func TestMembersGuideOnSeparateMachines(t *testing.T) {
 	g := newGuidedSite(t)
 	// guide returns the arguments of the example command that starts with `begin` in the given section of
@@ -68,7 +69,9 @@ func TestMembersGuideOnSeparateMachines(t *testing.T) {
 	startNode("n3", "--listen-raft", "10.0.0.33:7300", "--listen-client", "10.0.0.33:7400", "--bootstrap-expect", "0")
 	g.as("cluster", "health")
 
+	g.runGuide("operations.md", "Add a shard")
 	bought := stop()
+	g.runGuide("operations.md", "Move an event to another shard")
 	if sold := g.soldInBackup(); sold < bought {
 		t.Errorf("%d purchases were confirmed, but only %d seats are sold", bought, sold)
 	}

@@ -35,8 +35,8 @@ import (
 
 var minioProgram = flag.String("minio", "", "the MinIO server for TestRestoreGuide; default: an S3 server in memory")
 
-// TestRestoreGuide runs the commands of "Back up", "Restore" and "Resume sales after a restore" in docs/operating/operations.md on
-// the cluster of docs/operating/security.md. It fills in the recipients and the operator's flags, and uses the sandbox for Stripe.
+// TestRestoreGuide runs the commands of docs/operating/backups.md on the cluster of docs/operating/security.md. It
+// fills in the recipients and the operator's flags, and uses the sandbox for Stripe.
 func TestRestoreGuide(t *testing.T) {
 	s := &restoreSite{guidedSite: newGuidedSite(t), recipients: map[string]string{}}
 	s.startS3()
@@ -92,7 +92,7 @@ const restoreShop = "https://10.0.0.11:8443"
 // follow runs the commands of one section of the guide, and what its text says to do between them. It returns their
 // output.
 func (s *restoreSite) follow(section string) (printed string) {
-	for _, args := range guideCommands(s.t, "operations.md", section) {
+	for _, args := range guideCommands(s.t, "backups.md", section) {
 		for i, arg := range args {
 			if recipient := s.recipients[arg]; recipient != "" {
 				args[i] = recipient

@@ -176,6 +176,18 @@ func (g *guidedSite) as(args ...string) {
 	g.must("office", append(args, g.operator...)...)
 }
 
+// runGuide runs the commands of one section of a guide as an operator, for the site's event.
+func (g *guidedSite) runGuide(file, section string) {
+	g.t.Helper()
+	commands := guideCommands(g.t, file, section)
+	if len(commands) == 0 {
+		g.t.Fatalf("%s has no command in %q", file, section)
+	}
+	for _, args := range commands {
+		g.as(strings.Fields(strings.ReplaceAll(strings.Join(args, " "), "concert", "hall"))...)
+	}
+}
+
 func newGuidedSite(t *testing.T) *guidedSite {
 	g := &guidedSite{
 		machines: newMachines(
@@ -252,6 +264,8 @@ func TestSecurityGuideOnSeparateMachines(t *testing.T) {
 
 	stop()
 	m.as("cluster", "health")
+	m.runGuide("security.md", "People who work for organizations")
+	m.runGuide("security.md", "Who changed what")
 }
 
 func (m *machines) write(name, text string) { writeFile(m.t, m.dir, name, text) }

@@ -47,7 +47,7 @@ func (a *app) userSet() *cobra.Command {
   support     help buyers: read orders, refund
   auditor     read everything, payments and the audit log included
 
-docs/operating/security.md lists what each role may do.`,
+docs/reference/permissions.md lists what each role may do.`,
 		Example: "  holdfast user set acme anna@example.org owner",
 		Args:    cobra.ExactArgs(3),
 		RunE: func(cmd *cobra.Command, args []string) error {

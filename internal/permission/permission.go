@@ -18,7 +18,7 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
-// programRoles and userRoles give the name of each role, in the order in which docs/operating/security.md lists them.
+// programRoles and userRoles give the name of each role, in the order in which docs/reference/permissions.md lists them.
 var (
 	programRoles = []namedRole{
 		{role.Edge, "edge"},

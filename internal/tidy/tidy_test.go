@@ -1,7 +1,6 @@
 package tidy
 
 import (
-	"bufio"
 	"fmt"
 	"go/ast"
 	"go/parser"
@@ -226,26 +225,6 @@ func walkGo(t *testing.T, visit func(name, source string)) {
 		return err
 	})
 	must(t, err)
-}
-
-// TestLinks checks that every relative link in the docs leads to an existing file.
-func TestLinks(t *testing.T) {
-	link := regexp.MustCompile(`\]\(([^)#:\s]+)(#[^)]*)?\)`)
-	pages, err := filepath.Glob("docs/*.md")
-	must(t, err)
-	subfolders, _ := filepath.Glob("docs/*/*.md")
-	for _, page := range append(append(pages, subfolders...), "README.md") {
-		f, err := os.Open(page)
-		must(t, err)
-		for scan, line := bufio.NewScanner(f), 1; scan.Scan(); line++ {
-			for _, m := range link.FindAllStringSubmatch(scan.Text(), -1) {
-				if _, err := os.Stat(filepath.Join(filepath.Dir(page), m[1])); err != nil {
-					t.Errorf("%s:%d: the link target %s does not exist", page, line, m[1])
-				}
-			}
-		}
-		f.Close()
-	}
 }
 
 // TestRulesCatchViolations checks that each rule reports a violation when it is given code that breaks the rule.

@@ -20,7 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/golden"
 )
 
-var release = flag.Bool("release", false, "write today's commands to previous.txt: see docs/operating/upgrades.md")
+var release = flag.Bool("release", false, "write today's commands to previous.txt: see docs/internals/compatibility.md")
 
 // constants returns the values of all constants of the Go package in dir, grouped by type name.
 func constants(t *testing.T, name, dir string) map[string][]string {

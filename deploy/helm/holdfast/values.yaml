@@ -22,7 +22,7 @@ frontend:
   payments: none # or stripe
   publishableKey: ""
   connections: 0 # connection limit per frontend; 0: 20,000, or as many as its limits allow
-  settings: {} # extra entries for the settings file: see docs/operating/frontend.md
+  settings: {} # extra entries for the settings file: see docs/reference/settings.md
   resources: {requests: {cpu: "1", memory: 1Gi}, limits: {memory: 1Gi}}
   extraArgs: [] # such as --mail-config=/secrets/mail.yaml
 
