@@ -33,13 +33,6 @@ const (
 	streamLife = 15 * time.Minute
 )
 
-// seatsMessage is the message that reports seat changes. Each element of Seats is a seat index and its new state,
-// oldest change first.
-type seatsMessage struct {
-	Revision holdfast.Revision `json:"revision"`
-	Seats    [][2]uint32       `json:"seats"`
-}
-
 type saleMessage struct {
 	Sale string `json:"sale"`
 }
@@ -165,18 +158,27 @@ func (st *stream) addState(always bool) {
 	}
 }
 
-// addSeats buffers one message that combines all the given seat changes.
+// addSeats buffers one message that combines all the given seat changes, such as {"revision":5,"seats":[[17,1]]}. Each
+// element of seats is a seat index and its new state, oldest change first. Every open seat map gets every change of a
+// sale, so the message is written without reflection.
 func (st *stream) addSeats(changes []eventcache.Changes) {
-	var e seatsMessage
+	var revision holdfast.Revision // of the last change to a seat
 	for _, c := range changes {
-		st.sentRevision = max(st.sentRevision, c.Revision)
-		for i, seat := range c.Seats {
-			e.Revision, e.Seats = c.Revision, append(e.Seats, [2]uint32{uint32(seat), uint32(c.States[i])})
+		if st.sentRevision = max(st.sentRevision, c.Revision); len(c.Seats) > 0 {
+			revision = c.Revision
 		}
 	}
-	if len(e.Seats) > 0 && st.sendsSeats {
-		st.add("seats", e.Revision, e)
+	if revision == 0 || !st.sendsSeats {
+		return
 	}
+	b := fmt.Appendf(st.buf, "event: seats\nid: %d\ndata: {\"revision\":%[1]d,\"seats\":[", revision)
+	for _, c := range changes {
+		for i, seat := range c.Seats {
+			b = strconv.AppendUint(append(b, '['), uint64(seat), 10)
+			b = append(strconv.AppendUint(append(b, ','), uint64(c.States[i]), 10), "],"...)
+		}
+	}
+	st.buf = append(b[:len(b)-1], "]}\n\n"...)
 }
 
 func (st *stream) add(name string, revision holdfast.Revision, v any) {

@@ -5,8 +5,9 @@ import (
 	"io"
 	"strconv"
 	"strings"
+	"sync"
 
-	"rsc.io/qr"
+	"rsc.io/qr/coding"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
@@ -28,24 +29,27 @@ func WriteSVG(w io.Writer, code, label string) error {
 			Message: fmt.Sprintf("the code must have 1 to %d characters", svgCodeMax),
 		}
 	}
-	drawn, err := qr.Encode(code, qr.Q)
+	drawn, err := encode(code)
 	if err != nil {
 		return err
 	}
-	path := make([]byte, 0, 4*drawn.Size*drawn.Size)
+	// Each run of black modules is a line through their centres. A code has about a thousand, so they are written in the
+	// shortest form, and without Fprintf.
+	path := make([]byte, 0, 2*drawn.Size*drawn.Size)
 	add := func(before string, n int) { path = strconv.AppendInt(append(path, before...), int64(n), 10) }
 	for y := range drawn.Size {
-		for x := 0; x < drawn.Size; x++ {
+		add("M", quietZone)
+		add(" ", y+quietZone)
+		path = append(path, ".5"...)
+		for x, pen := 0, 0; x < drawn.Size; x++ {
 			from := x
 			for x < drawn.Size && drawn.Black(x, y) {
 				x++
 			}
-			if x > from { // a code has over a thousand of these bars, and Fprintf would take most of its time
-				add("M", from+quietZone)
-				add(" ", y+quietZone)
-				add("h", x-from)
-				add("v1h-", x-from)
-				path = append(path, 'z')
+			if x > from {
+				add("m", from-pen)
+				add(" 0h", x-from)
+				pen = x
 			}
 		}
 	}
@@ -53,7 +57,7 @@ func WriteSVG(w io.Writer, code, label string) error {
 	_, err = fmt.Fprintf(
 		w,
 		`<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" role="img" aria-label="%s" shape-rendering="crispEdges">`+
-			`<path fill="#fff" d="M0 0h%dv%dH0z"/><path d="%s"/></svg>`,
+			`<path fill="#fff" d="M0 0h%dv%dH0z"/><path stroke="#000" d="%s"/></svg>`,
 		side,
 		side,
 		escape.Replace(label),
@@ -62,6 +66,30 @@ func WriteSVG(w io.Writer, code, label string) error {
 		path,
 	)
 	return err
+}
+
+// plans has a *coding.Plan for each coding.Version that has been used. Making one takes longer than using it.
+var plans sync.Map
+
+// encode returns the smallest QR code of level Q for a text of at most svgCodeMax bytes.
+func encode(text string) (*coding.Code, error) {
+	var data coding.Encoding = coding.String(text)
+	if coding.Alpha(text).Check() == nil {
+		data = coding.Alpha(text)
+	}
+	version := coding.Version(coding.MinVersion)
+	for data.Bits(version) > 8*version.DataBytes(coding.Q) {
+		version++
+	}
+	plan, ok := plans.Load(version)
+	if !ok {
+		made, err := coding.NewPlan(version, coding.Q, 0)
+		if err != nil {
+			return nil, err
+		}
+		plan, _ = plans.LoadOrStore(version, made)
+	}
+	return plan.(*coding.Plan).Encode(data)
 }
 
 // escape makes text safe to use in an XML attribute.

@@ -70,15 +70,15 @@ func TestQRCodeContainsCode(t *testing.T) {
 		t.Errorf("the border is not 4 modules wide: %.200s", out.String())
 	}
 	black := map[[2]int]bool{}
-	for _, m := range regexp.MustCompile(`M(\d+) (\d+)h(\d+)v1h-(\d+)z`).FindAllStringSubmatch(out.String(), -1) {
-		x, _ := strconv.Atoi(m[1])
-		y, _ := strconv.Atoi(m[2])
-		n, _ := strconv.Atoi(m[3])
-		if m[3] != m[4] {
-			t.Fatalf("a bar that is not closed: %s", m[0])
-		}
-		for i := range n {
-			black[[2]int{x + i, y}] = true
+	for _, row := range regexp.MustCompile(`M(\d+) (\d+)\.5([^M"]*)`).FindAllStringSubmatch(out.String(), -1) {
+		x, _ := strconv.Atoi(row[1])
+		y, _ := strconv.Atoi(row[2])
+		for _, line := range regexp.MustCompile(`m(\d+) 0h(\d+)`).FindAllStringSubmatch(row[3], -1) {
+			gap, _ := strconv.Atoi(line[1])
+			n, _ := strconv.Atoi(line[2])
+			for x += gap; n > 0; x, n = x+1, n-1 {
+				black[[2]int{x, y}] = true
+			}
 		}
 	}
 	for y := range side {
