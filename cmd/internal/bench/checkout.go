@@ -128,14 +128,15 @@ type checkoutReport struct {
 	ProviderCalls  float64 `json:"provider_requests_per_order"` // by the shop; the buyer's payment is not included
 	Webhooks       float64 `json:"webhooks_per_order"`
 
-	// These are measured only in the cluster that the benchmark starts.
+	// The next five are measured only in the cluster that the benchmark starts.
 	CPUMs           float64            `json:"product_cpu_ms_per_order,omitempty"`
 	NodeCPUMs       float64            `json:"node_cpu_ms_per_order,omitempty"` // the nodes' part of CPUMs
 	Entries         float64            `json:"log_entries_per_order,omitempty"`
 	Commands        map[string]float64 `json:"commands_per_order,omitempty"`   // by kind
 	NodeCalls       map[string]float64 `json:"node_calls_per_order,omitempty"` // by gRPC method or read, without commands
 	CeilingPerS     float64            `json:"ceiling_orders_per_s,omitempty"`
-	CeilingRatio    float64            `json:"ceiling_ratio,omitempty"` // OrdersPerS / CeilingPerS
+	CeilingRatio    float64            `json:"ceiling_ratio,omitempty"`            // OrdersPerS / CeilingPerS
+	CeilingCPUMs    float64            `json:"ceiling_cpu_ms_per_order,omitempty"` // of that shop, the buyers and the provider
 	firstOrderError error
 }
 
@@ -209,6 +210,7 @@ func benchCheckout(ctx context.Context, out *console.Console, f checkoutFlags) (
 			return fmt.Errorf("the ceiling: %w", err)
 		}
 		report.CeilingPerS, report.CeilingRatio = bare.OrdersPerS, report.OrdersPerS/bare.OrdersPerS
+		report.CeilingCPUMs = bare.GeneratorCPUMs
 	}
 	problem := report.problem(f.ratioMin)
 	return out.PrintCheck(report, problem == "", "%s", problem)
