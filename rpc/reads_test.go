@@ -7,6 +7,8 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -172,6 +174,50 @@ func TestAnswersAreAboutTheAuthorizedEvent(t *testing.T) {
 			if b := a.GetAnswer(); bytes.Contains(b, sold[:]) || bytes.Contains(b, []byte("acme")) {
 				t.Errorf("%s shows another organization's data: %q", read.Name, b)
 			}
+		}
+	})
+}
+
+func TestConcurrentReadsGetTheirOwnAnswers(t *testing.T) {
+	inCluster(t, 3, 1, func(t *testing.T, s *served) {
+		var calls atomic.Int32
+		c, err := client.New(
+			[]string{"n1"},
+			client.WithBatchDelay(32*time.Millisecond),
+			client.WithDialOptions(s.dialer(),
+				grpc.WithUnaryInterceptor(func(ctx context.Context, method string, q, a any, cc *grpc.ClientConn,
+					call grpc.UnaryInvoker, opts ...grpc.CallOption) error {
+					if strings.Contains(method, ".Reads/") {
+						calls.Add(1)
+					}
+					return call(ctx, method, q, a, cc, opts...)
+				})),
+		)
+		must(t, err)
+		defer c.Close()
+		const buyers = 40
+		event := s.onSale(c, concert(buyers))
+		calls.Store(0)
+		var buying sync.WaitGroup
+		for i := range byte(buyers) {
+			buying.Go(func() {
+				buyer := holdfast.BuyerID{i + 1}
+				held, err := c.Hold(t.Context(), client.HoldRequest{Event: event, Buyer: buyer,
+					Selections: wantSeats(holdfast.SeatIndex(i))})
+				if err != nil {
+					t.Error(err)
+				}
+				if got, err := c.GetHold(t.Context(), event, held.ID); err != nil || got.Buyer != buyer {
+					t.Errorf("buyer %d read %+v, %v", i, got, err)
+				}
+				if _, err := c.GetOrder(t.Context(), event, held.ID.Order()); !errors.Is(err, holdfast.NotFound) {
+					t.Errorf("the order of an open hold: %v", err)
+				}
+			})
+		}
+		buying.Wait()
+		if n := calls.Load(); n > buyers/4 {
+			t.Errorf("%d reads took %d calls", 2*buyers, n)
 		}
 	})
 }

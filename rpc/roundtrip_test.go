@@ -59,10 +59,16 @@ var notSet = []exempt{
 	field(func(v *command.SeatSelection) any { return &v.Adjacent }, byName),
 	field(func(v *eventspec.Growth) any { return &v.Section }, "the description has one section"),
 	field(func(v *api.Batch) any { return &v.Traces }, "see TestMonitoredSale of the command line"),
+	field(func(v *api.ReadRequests) any { return &v.Reads }, concurrent),
+	field(func(v *api.ReadAnswers) any { return &v.Answers }, concurrent),
+	field(func(v *api.ReadAnswer) any { return &v.Failure }, concurrent),
+	field(func(v *api.PersonKeyResponse) any { return &v.Failure }, "see TestPersonKeyRequestsAreValidated"),
 	field(func(v *api.PersonHoldsResponse) any { return &v.Next }, "only after thousands of keys"),
 	field(func(v *plumbing.MemberErasure) any { return &v.Err }, "no member is away"),
 	field(func(v *admin.PersonsSummary) any { return &v.Err }, "no member is away"),
 }
+
+const concurrent = "only for concurrent reads: see TestConcurrentReadsGetTheirOwnAnswers"
 
 const byName = "set only from names, which need a real event: see selection_test.go of the client"
 
