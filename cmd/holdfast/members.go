@@ -71,6 +71,9 @@ func (a *app) surveyLeaders(cmd *cobra.Command, c *client.Client) (status cluste
 		if len(status.Shards) == 0 {
 			err = &holdfast.Error{Kind: holdfast.Unavailable, Op: "cluster members",
 				Message: "no member answers; nothing was changed: try again"}
+			if unreachable := status.CheckReachable(); unreachable != nil {
+				err = unreachable
+			}
 		}
 		for _, shard := range status.Shards {
 			if shard.Leader == "" {

@@ -157,6 +157,21 @@ func (m *monitoring) register(to *prometheus.Registry, self *identity.Identity) 
 			}
 			return float64(m.publicCertificate().Leaf.NotAfter.Unix())
 		})
+	gauge("certificate_lifetime_seconds", "From the start to the end of the certificate of --identity; 0 without one.",
+		nil, func() float64 {
+			if self == nil {
+				return 0
+			}
+			return self.Lifetime().Seconds()
+		})
+	gauge("public_certificate_lifetime_seconds",
+		"From the start to the end of the certificate of --tls-cert or --domain; 0 without one.", nil, func() float64 {
+			if m.publicCertificate == nil || m.publicCertificate() == nil {
+				return 0
+			}
+			cert := m.publicCertificate().Leaf
+			return cert.NotAfter.Sub(cert.NotBefore).Seconds()
+		})
 }
 
 // serve starts the monitoring server, if a port is configured.

@@ -22,6 +22,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
 	"github.com/holdfast-db/holdfast/internal/timing"
+	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
 // domainFlags configure HTTPS with certificates from an ACME authority (RFC 8555). autocert renews a certificate when a
@@ -110,14 +111,7 @@ func (d *domainFlags) start(
 				continue
 			}
 			d.current.Store(cert)
-			if life := cert.Leaf.NotAfter.Sub(
-				cert.Leaf.NotBefore,
-			); time.Until(
-				cert.Leaf.NotAfter,
-			) < min(
-				life/5,
-				20*24*time.Hour,
-			) {
+			if identity.ExpiresSoon(cert.Leaf) {
 				log.Error("the HTTPS certificate was not renewed; check that port 443 or 80 is open to the internet",
 					"expires", cert.Leaf.NotAfter)
 			}

@@ -168,9 +168,10 @@ groups:
           runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/operating/runbook.md#holdfastbackupbehind
       - alert: HoldfastCertificateExpires
         expr: |-
-          holdfast_certificate_expires_seconds - time() < 7 * 86400
-            or label_replace(holdfast_public_certificate_expires_seconds, "flag", "--tls-cert", "", "")
-              - time() < 7 * 86400
+          holdfast_certificate_expires_seconds - time()
+              < clamp_max(holdfast_certificate_lifetime_seconds / 5, 20 * 86400)
+            or label_replace(holdfast_public_certificate_expires_seconds - time()
+              < clamp_max(holdfast_public_certificate_lifetime_seconds / 5, 20 * 86400), "flag", "--tls-cert", "", "")
         for: 1m
         labels: {severity: warning}
         annotations:

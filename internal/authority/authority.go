@@ -214,6 +214,23 @@ func (a *Authority) Cluster() string { return a.signers[0].cert.URIs[0].Host }
 // Issue writes a new key and its certificate to a folder, with the files that identity.Load reads. It replaces existing
 // files. A running program then picks up the new certificate without a restart.
 func (a *Authority) Issue(role identity.Role, instance, dir string, validFor time.Duration) (*x509.Certificate, error) {
+	key, err := NewKey()
+	if err != nil {
+		return nil, err
+	}
+	cert, err := a.Sign(role, instance, key.Public(), validFor)
+	if err != nil {
+		return nil, err
+	}
+	trust, err := a.Trust()
+	if err != nil {
+		return nil, err
+	}
+	return cert, Install(dir, trust, key, cert.Raw)
+}
+
+// Sign issues a certificate for a public key.
+func (a *Authority) Sign(role identity.Role, instance string, key crypto.PublicKey, validFor time.Duration) (*x509.Certificate, error) {
 	name, err := identity.NewName(a.Cluster(), role, instance)
 	if err != nil {
 		return nil, err
@@ -229,10 +246,6 @@ func (a *Authority) Issue(role identity.Role, instance, dir string, validFor tim
 	if err != nil {
 		return nil, err
 	}
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		return nil, err
-	}
 	template := &x509.Certificate{
 		SerialNumber: serialNumber(),
 		Subject:      pkix.Name{CommonName: instance},
@@ -243,7 +256,7 @@ func (a *Authority) Issue(role identity.Role, instance, dir string, validFor tim
 		KeyUsage:     x509.KeyUsageDigitalSignature,
 		ExtKeyUsage:  []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth, x509.ExtKeyUsageServerAuth},
 	}
-	der, err := x509.CreateCertificate(rand.Reader, template, a.signers[0].cert, key.Public(), a.signers[0].key)
+	der, err := x509.CreateCertificate(rand.Reader, template, a.signers[0].cert, key, a.signers[0].key)
 	if err != nil {
 		return nil, err
 	}
@@ -255,20 +268,32 @@ func (a *Authority) Issue(role identity.Role, instance, dir string, validFor tim
 	if err := writePEM(a.issuedPath(cert.SerialNumber), 0o644, "CERTIFICATE", der); err != nil {
 		return nil, err
 	}
-	if err := atomicfile.MkdirAll(dir, 0o700); err != nil {
+	return cert, nil
+}
+
+// Renew issues a certificate with the key of old. It fails unless this authority has issued old for the role and the
+// instance, and has not revoked it. old may have expired.
+func (a *Authority) Renew(role identity.Role, instance string, old *x509.Certificate, validFor time.Duration) (*x509.Certificate, error) {
+	if err := a.Check(role, instance, old); err != nil {
 		return nil, err
 	}
-	for _, file := range []string{identity.CAFile, identity.RevokedFile} {
-		if err := copyFile(filepath.Join(a.dir, file), filepath.Join(dir, file)); err != nil {
-			return nil, err
-		}
+	return a.Sign(role, instance, old.PublicKey, validFor)
+}
+
+// Check returns an error unless this authority has issued cert for the role and the instance, and has not revoked it.
+func (a *Authority) Check(role identity.Role, instance string, cert *x509.Certificate) error {
+	revoked, err := a.revoked()
+	if err != nil {
+		return err
 	}
-	// The key and the certificate are not replaced atomically. A program that reloads between the two writes sees a
-	// mismatch, and tries again later.
-	if err := writeKey(filepath.Join(dir, identity.KeyFile), key); err != nil {
-		return nil, err
+	name := identity.Name{Cluster: a.Cluster(), Role: role, Instance: instance}
+	if a.keyOf(cert) == DeletedKey || len(cert.URIs) != 1 || cert.URIs[0].String() != name.String() {
+		return fmt.Errorf("this authority has not issued the certificate to %s", name)
 	}
-	return cert, writePEM(filepath.Join(dir, identity.CertFile), 0o644, "CERTIFICATE", der)
+	if contains(revoked, cert.SerialNumber) {
+		return fmt.Errorf("the certificate of %s has been revoked", name)
+	}
+	return nil
 }
 
 // Issued is a certificate that the authority has issued.

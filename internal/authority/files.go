@@ -6,11 +6,11 @@ import (
 	"crypto/ecdsa"
 	"crypto/x509"
 	"encoding/pem"
-	"errors"
 	"fmt"
 	"os"
 
 	"github.com/holdfast-db/holdfast/internal/atomicfile"
+	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
 // readPEM calls read with the content of each PEM block in a file. It returns an error if the file has no blocks.
@@ -42,17 +42,16 @@ func readCerts(path string) (certs []*x509.Certificate, err error) {
 	return certs, err
 }
 
-func readKeys(path string) (keys []crypto.Signer, err error) {
-	err = readPEM(path, func(der []byte) error {
-		key, err := x509.ParsePKCS8PrivateKey(der)
-		signer, ok := key.(crypto.Signer)
-		if err != nil || !ok {
-			return errors.New("not a private key that can sign")
-		}
-		keys = append(keys, signer)
-		return nil
-	})
-	return keys, err
+func readKeys(path string) ([]crypto.Signer, error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	keys, err := identity.ParseKeys(text)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return keys, nil
 }
 
 func writeKey(path string, key *ecdsa.PrivateKey) error {
@@ -67,10 +66,3 @@ func writePEM(path string, mode os.FileMode, kind string, der []byte) error {
 	return atomicfile.Write(path, mode, bytes.NewReader(pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der})))
 }
 
-func copyFile(from, to string) error {
-	text, err := os.ReadFile(from)
-	if err != nil {
-		return err
-	}
-	return atomicfile.Write(to, 0o644, bytes.NewReader(text))
-}

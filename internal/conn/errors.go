@@ -76,6 +76,9 @@ func ToError(err error) *holdfast.Error {
 	if kind, ok := kindsByCode[s.Code()]; ok {
 		e.Kind, e.Err = kind, contextErrors[s.Code()]
 	}
+	if advice := tlsAdvice(e.Message); advice != "" && s.Code() == codes.Unavailable && len(s.Details()) == 0 {
+		e.Message = advice + " (" + e.Message + ")"
+	}
 	for _, detail := range s.Details() {
 		info, ok := detail.(*errdetails.ErrorInfo)
 		if !ok || info.GetDomain() != "holdfast" {

@@ -26,6 +26,7 @@ type routes struct {
 	leaders        map[holdfast.ShardID]retry.Leader
 	inFlight       map[string]bool // addresses with an unanswered request
 	lastRound      *refreshRound   // nil before the first refresh
+	lastFailure *holdfast.Error // of the last round that has ended; nil if a member answered
 	next           int             // index of the next member for stale reads
 	current        string          // see currentMember
 	currentUntil   time.Time
@@ -183,15 +184,19 @@ func (r *routes) awaitRefresh(ctx context.Context, deadline time.Time) error {
 	n := r.refresh()
 	timer := time.NewTimer(time.Until(deadline))
 	defer timer.Stop()
+	var cause error
 	select {
 	case <-n.answered:
 	case <-ctx.Done():
-		return retry.NotSent(ctx.Err(), nil)
+		cause = ctx.Err()
 	case <-timer.C:
-		return retry.NotSent(context.DeadlineExceeded, nil)
+		cause = context.DeadlineExceeded
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if cause != nil {
+		return retry.NotSent(cause, r.lastFailure)
+	}
 	return n.err
 }
 
@@ -210,7 +215,10 @@ func (r *routes) ask(n *refreshRound, address string) {
 	if !n.done {
 		n.err = err
 		if err == nil || n.waiting == 0 {
-			n.done = true
+			n.done, r.lastFailure = true, nil
+			if err != nil {
+				r.lastFailure = ToError(err)
+			}
 			close(n.answered)
 		}
 	}

@@ -1,12 +1,15 @@
 package transport
 
 import (
+	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"net"
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -113,10 +116,16 @@ func (p *Peers) Close() error {
 // poll repeatedly fetches the info of the peer at address, until the peer is evicted or p is closed.
 func (p *Peers) poll(address string) {
 	interval := p.timing.PeerPoll / 4 // poll faster until the peer first responds
-	for {
+	for refusals := 0; ; {
 		info, sent, rtt, err := p.mux.FetchPeerInfo(address, p.clock)
 		if err == nil && info.Address != address {
 			err = fmt.Errorf("node %s answers there, but its own address is %s", info.ID, info.Address)
+		}
+		if !looksLikeTLSFailure(err) {
+			refusals = 0
+		} else if refusals++; refusals == 3 { // a peer that is stopping can look the same once
+			p.log.Warn("a peer is running but TLS fails: both nodes need a valid member certificate of the same "+
+				"authority in --identity", "address", address, "error", err)
 		}
 		if err != nil {
 			p.log.Debug("a peer does not answer", "address", address, "error", err)
@@ -133,6 +142,17 @@ func (p *Peers) poll(address string) {
 		case <-time.After(interval):
 		}
 	}
+}
+
+// looksLikeTLSFailure reports whether a peer has accepted a connection, and then one side has ended it before the
+// greeting was answered.
+func looksLikeTLSFailure(err error) bool {
+	failed, ok := errors.AsType[*net.OpError](err)
+	if !ok || failed.Timeout() {
+		return false
+	}
+	return failed.Op == "tls" || failed.Op == "greet" &&
+		(errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || strings.Contains(err.Error(), "tls:"))
 }
 
 // evict removes the peer at address if it was discovered at run time and has not answered for evictAfter. It reports

@@ -65,7 +65,11 @@ func readFiles(dir string, known *files) (*files, error) {
 }
 
 func (f *files) parse() (err error) {
-	if f.svid, err = x509svid.Parse(f.raw[0], f.raw[1]); err != nil {
+	key, err := toPKCS8(f.raw[1])
+	if err != nil {
+		return fmt.Errorf("%s: %w", KeyFile, err)
+	}
+	if f.svid, err = x509svid.Parse(f.raw[0], key); err != nil {
 		return fmt.Errorf("%s and %s: %w", CertFile, KeyFile, err)
 	}
 	if f.name, err = nameOf(f.svid.Certificates[0]); err != nil {

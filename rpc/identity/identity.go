@@ -38,7 +38,7 @@ const reloadInterval = 2 * time.Second
 func Load(dir string, log *slog.Logger) (*Identity, error) {
 	first, err := readFiles(dir, nil)
 	if err != nil {
-		return nil, fmt.Errorf("identity %s: %w", dir, err)
+		return nil, fmt.Errorf("the TLS certificate in %s cannot be used: %w", dir, err)
 	}
 	log = cmp.Or(log, slog.New(slog.DiscardHandler))
 	i := &Identity{dir: dir, log: log, conns: map[*conn]struct{}{}, stop: make(chan struct{})}
@@ -59,6 +59,18 @@ func (i *Identity) Name() Name { return i.current.Load().name }
 
 // NotAfter returns when the program's certificate expires.
 func (i *Identity) NotAfter() time.Time { return i.current.Load().svid.Certificates[0].NotAfter }
+
+// Lifetime returns for how long the program's certificate is valid, from its start to its end.
+func (i *Identity) Lifetime() time.Duration {
+	cert := i.current.Load().svid.Certificates[0]
+	return cert.NotAfter.Sub(cert.NotBefore)
+}
+
+// ExpiresSoon reports whether a certificate's renewal is overdue: less than a fifth of its lifetime is left, and less
+// than 20 days. Tools usually renew when a third is left. The alert HoldfastCertificateExpires has the same rule.
+func ExpiresSoon(cert *x509.Certificate) bool {
+	return time.Until(cert.NotAfter) < min(cert.NotAfter.Sub(cert.NotBefore)/5, 20*24*time.Hour)
+}
 
 func (i *Identity) reloadLoop() {
 	ticker := time.NewTicker(reloadInterval)
@@ -98,8 +110,7 @@ func (i *Identity) reloadLoop() {
 			i.closeUntrusted(next)
 		}
 		cert := i.current.Load().svid.Certificates[0]
-		left := time.Until(cert.NotAfter)
-		if left < cert.NotAfter.Sub(cert.NotBefore)/5 && time.Since(warnedAt) > time.Hour {
+		if ExpiresSoon(cert) && time.Since(warnedAt) > time.Hour {
 			warnedAt = time.Now()
 			i.log.Warn("this program's certificate expires soon: renew it", "dir", i.dir, "expires", cert.NotAfter)
 		}

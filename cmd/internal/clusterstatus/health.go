@@ -51,7 +51,7 @@ func NewHealth(s Status) Health {
 	for _, m := range s.Members {
 		name := cmp.Or(m.Name, m.ClientAddress)
 		if !m.Reachable {
-			problem("%s does not answer", name)
+			problem("%s does not answer%s", name, m.tlsProblem())
 			continue
 		}
 		if !m.Ready {
@@ -173,7 +173,9 @@ func advice(s Status) (steps []string) {
 			}
 		}
 	}
-	if most < 3 {
+	if most == 1 && slices.ContainsFunc(s.Shards, func(shard shardOutput) bool { return len(shard.learnerIDs) == 1 }) {
+		add("a cluster needs three voters to survive a failure, and two are worse than one: start a third node")
+	} else if most < 3 {
 		add("a cluster needs three voters to survive a failure: holdfast cluster members add NAME")
 	}
 	return steps

@@ -272,12 +272,22 @@ func medianWall(members []memberStatus) int64 {
 
 // CheckReachable returns an error when no node answered.
 func (o Status) CheckReachable() error {
+	problem := ""
 	for _, m := range o.Members {
 		if m.Reachable {
 			return nil
 		}
+		problem = cmp.Or(problem, m.tlsProblem())
 	}
-	return &holdfast.Error{Kind: holdfast.Unavailable, Op: "cluster", Message: "no node answers"}
+	return &holdfast.Error{Kind: holdfast.Unavailable, Op: "cluster", Message: "no node answers" + problem}
+}
+
+// tlsProblem returns the end of a sentence that says why the member does not answer, if a certificate is the cause.
+func (m memberOutput) tlsProblem() string {
+	if !strings.Contains(m.Error, "TLS") {
+		return ""
+	}
+	return ": " + m.Error
 }
 
 func (o Status) Table(w io.Writer) {
