@@ -3,6 +3,7 @@ package node
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -90,6 +91,8 @@ func (n *Node) read(
 		if _, err := g.linearize(ctx); err != nil {
 			return holdfast.LogPosition{}, err
 		}
+	} else if err := g.checkFilled(); err != nil {
+		return holdfast.LogPosition{}, err
 	}
 	ok := false
 	event, _ := ctx.Value(eventKey{}).(holdfast.EventID)
@@ -239,6 +242,28 @@ func (g *group) awaitEntry(ctx context.Context, c <-chan error) error {
 			Err:     ctx.Err(),
 		}
 	}
+}
+
+// checkFilled refuses stale reads and watches on a new member until it has caught up once. Clients learn of it at once,
+// and its empty state would tell buyers that their event or order does not exist.
+func (g *group) checkFilled() error {
+	if g.filled.Load() {
+		return nil
+	}
+	servers := g.servers()
+	if i := slices.IndexFunc(servers, func(s raft.Server) bool { return string(s.ID) == g.nodeID }); i >= 0 {
+		commit := g.raft.CommitIndex()
+		at, err := g.applier.withMachine(func(machine) {})
+		if err != nil {
+			return err
+		}
+		if servers[i].Suffrage == raft.Voter ||
+			at.Index > 0 && commit > 0 && g.raft.AppliedIndex() >= commit && at.Index+caughtUpLagMax >= g.raft.LastIndex() {
+			g.filled.Store(true)
+			return nil
+		}
+	}
+	return g.unavailableError("this member is new, and has not caught up yet", nil)
 }
 
 // withStaleness returns the log position with Stale set to the time since this replica last heard from the leader.

@@ -78,6 +78,7 @@ type MemberStatus struct {
 	WallOffset    time.Duration // the member's wall clock minus this node's
 	Draining      bool          // true while an operator keeps this member from leading; see Node.Drain
 	Zone          string        // the member's availability zone; see Config.Zone
+	OnlyVoter bool // no other member votes in the directory
 }
 
 // Ready reports whether the node can serve requests. It must belong to a cluster and, for every shard, either be the
@@ -169,6 +170,10 @@ func (n *Node) Status() Status {
 }
 
 func (n *Node) members() (all []MemberStatus) {
+	var voters []raft.Server
+	if g := n.shards()[holdfast.Directory].currentGroup(); g != nil {
+		voters = slices.DeleteFunc(slices.Clone(g.servers()), func(s raft.Server) bool { return s.Suffrage != raft.Voter })
+	}
 	for _, p := range n.peers.All() {
 		if p.LeftCluster {
 			continue
@@ -184,6 +189,7 @@ func (n *Node) members() (all []MemberStatus) {
 			WallOffset: p.ClockOffset,
 			Draining:   p.Draining,
 			Zone:       p.Zone,
+			OnlyVoter:  len(voters) == 1 && string(voters[0].ID) == p.ID,
 		})
 	}
 	slices.SortFunc(all, func(a, b MemberStatus) int { return strings.Compare(a.RaftAddress, b.RaftAddress) })

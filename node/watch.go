@@ -28,6 +28,9 @@ func (n *Node) Watch(
 	if err != nil {
 		return err
 	}
+	if err := g.checkFilled(); err != nil {
+		return err
+	}
 	w := &watcher{group: g, event: event, send: send}
 	if err := w.start(ctx, fromRevision); err != nil {
 		return err

@@ -231,6 +231,7 @@ func memberList(members []node.MemberStatus) []*api.Member {
 				WallOffsetMs:  m.WallOffset.Milliseconds(),
 				Draining:      m.Draining,
 				Zone:          m.Zone,
+				OnlyVoter:     m.OnlyVoter,
 			},
 		)
 	}

@@ -97,7 +97,8 @@ func membersOf(members []*api.Member) (all []node.MemberStatus) {
 	for _, m := range members {
 		all = append(all, node.MemberStatus{ID: m.Id, Name: m.Name, RaftAddress: m.RaftAddress,
 			ClientAddress: m.ClientAddress, Reachable: m.Reachable,
-			WallOffset: time.Duration(m.WallOffsetMs) * time.Millisecond, Draining: m.Draining, Zone: m.Zone})
+			WallOffset: time.Duration(m.WallOffsetMs) * time.Millisecond, Draining: m.Draining, Zone: m.Zone,
+OnlyVoter: m.OnlyVoter})
 	}
 	return all
 }

@@ -85,7 +85,7 @@ func (c *Client) exportPersonKeys(ctx context.Context, keys bool, after map[stri
 	all.positions = map[string]uint64{}
 	erased, answered := map[holdfast.HoldID]bool{}, 0
 	err = &holdfast.Error{Kind: holdfast.Unavailable, Message: "most members do not answer"}
-	for _, m := range members {
+	for i, m := range members {
 		all.positions[m.GetId()] = after[m.GetId()]
 		if !m.GetReachable() {
 			continue
@@ -101,9 +101,11 @@ func (c *Client) exportPersonKeys(ctx context.Context, keys bool, after map[stri
 			continue
 		}
 		all.positions[m.GetId()] = position
-		answered++
+		if conn.Counts(members, i) {
+			answered++
+		}
 	}
-	if answered <= len(members)/2 {
+	if answered <= conn.Counting(members)/2 {
 		return PersonKeys{}, conn.WithOp(op, conn.ToError(err))
 	}
 	return all, nil

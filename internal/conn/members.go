@@ -3,6 +3,7 @@ package conn
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"google.golang.org/grpc"
@@ -82,6 +83,20 @@ type memberList struct {
 // membersValidFor is how long AskMajority uses a list of members. The members themselves learn of changes no faster.
 const membersValidFor = time.Second
 
+// Counts reports whether the answer of members[i] counts for a majority. All do, except beside a cluster's only voter:
+// otherwise its first learner would be a second node whose failure stops the sales.
+func Counts(members []*api.Member, i int) bool {
+	return members[i].GetOnlyVoter() || !slices.ContainsFunc(members, (*api.Member).GetOnlyVoter)
+}
+
+// Counting returns how many members count for a majority.
+func Counting(members []*api.Member) int {
+	if slices.ContainsFunc(members, (*api.Member).GetOnlyVoter) {
+		return 1
+	}
+	return len(members)
+}
+
 // AskMajority asks all members, repeatedly if necessary, until a majority has answered.
 func AskMajority[T any](
 	ctx context.Context,
@@ -101,7 +116,7 @@ func AskMajority[T any](
 			known = &memberList{members, time.Now()}
 			c.recentMembers.Store(known)
 		}
-		answers, err := awaitMajority(within, len(known.members), AskAll(c, known.members, question))
+		answers, err := awaitMajority(within, known.members, AskAll(c, known.members, question))
 		if err == nil || isFinal(err) {
 			return answers, err
 		}
@@ -114,10 +129,13 @@ func AskMajority[T any](
 
 // awaitMajority collects answers until a majority of the members has succeeded, or so many have failed that a majority
 // is impossible.
-func awaitMajority[T any](ctx context.Context, members int, asked <-chan MemberAnswer[T]) (answers []T, err error) {
-	for failed := 0; ; {
+func awaitMajority[T any](ctx context.Context, all []*api.Member, asked <-chan MemberAnswer[T]) (answers []T, err error) {
+	for failed, members := 0, Counting(all); ; {
 		select {
 		case a := <-asked:
+			if !Counts(all, a.Member) {
+				continue
+			}
 			if a.Err == nil {
 				answers = append(answers, a.Answer)
 			} else {

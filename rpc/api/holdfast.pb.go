@@ -766,6 +766,7 @@ type Member struct {
 	WallOffsetMs  int64                  `protobuf:"varint,6,opt,name=wall_offset_ms,json=wallOffsetMs,proto3" json:"wall_offset_ms,omitempty"` // its wall clock minus that of the answering member
 	Draining      bool                   `protobuf:"varint,7,opt,name=draining,proto3" json:"draining,omitempty"`                               // it should not lead
 	Zone          string                 `protobuf:"bytes,8,opt,name=zone,proto3" json:"zone,omitempty"`                                        // what fails together, such as a data centre; empty: not given
+	OnlyVoter     bool                   `protobuf:"varint,9,opt,name=only_voter,json=onlyVoter,proto3" json:"only_voter,omitempty"`            // no other member votes in the directory
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -854,6 +855,13 @@ func (x *Member) GetZone() string {
 		return x.Zone
 	}
 	return ""
+}
+
+func (x *Member) GetOnlyVoter() bool {
+	if x != nil {
+		return x.OnlyVoter
+	}
+	return false
 }
 
 type Route struct {
@@ -2266,7 +2274,7 @@ const file_holdfast_proto_rawDesc = "" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12-\n" +
 	"\amembers\x18\x03 \x03(\v2\x13.holdfast.v1.MemberR\amembers\x12*\n" +
-	"\x06shards\x18\x04 \x03(\v2\x12.holdfast.v1.RouteR\x06shards\"\xea\x01\n" +
+	"\x06shards\x18\x04 \x03(\v2\x12.holdfast.v1.RouteR\x06shards\"\x89\x02\n" +
 	"\x06Member\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12!\n" +
@@ -2275,7 +2283,9 @@ const file_holdfast_proto_rawDesc = "" +
 	"\treachable\x18\x05 \x01(\bR\treachable\x12$\n" +
 	"\x0ewall_offset_ms\x18\x06 \x01(\x03R\fwallOffsetMs\x12\x1a\n" +
 	"\bdraining\x18\a \x01(\bR\bdraining\x12\x12\n" +
-	"\x04zone\x18\b \x01(\tR\x04zone\"\x8b\x01\n" +
+	"\x04zone\x18\b \x01(\tR\x04zone\x12\x1d\n" +
+	"\n" +
+	"only_voter\x18\t \x01(\bR\tonlyVoter\"\x8b\x01\n" +
 	"\x05Route\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x16\n" +
 	"\x06leader\x18\x02 \x01(\tR\x06leader\x12%\n" +
