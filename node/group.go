@@ -71,7 +71,7 @@ type group struct {
 
 	reloadMu     sync.Mutex  // serialises calls of reloadRaftConfig
 	snapshotting atomic.Bool // true while a snapshot is being taken; shown in status reports
-	filled atomic.Bool // see checkFilled
+	filled       atomic.Bool // see checkFilled
 
 	stopping     atomic.Bool   // stop was called
 	stopped      chan struct{} // closed once stop has told Raft to shut down

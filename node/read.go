@@ -258,7 +258,8 @@ func (g *group) checkFilled() error {
 			return err
 		}
 		if servers[i].Suffrage == raft.Voter ||
-			at.Index > 0 && commit > 0 && g.raft.AppliedIndex() >= commit && at.Index+caughtUpLagMax >= g.raft.LastIndex() {
+			at.Index > 0 && commit > 0 && g.raft.AppliedIndex() >= commit &&
+				at.Index+caughtUpLagMax >= g.raft.LastIndex() {
 			g.filled.Store(true)
 			return nil
 		}

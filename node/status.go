@@ -78,7 +78,7 @@ type MemberStatus struct {
 	WallOffset    time.Duration // the member's wall clock minus this node's
 	Draining      bool          // true while an operator keeps this member from leading; see Node.Drain
 	Zone          string        // the member's availability zone; see Config.Zone
-	OnlyVoter bool // no other member votes in the directory
+	OnlyVoter     bool          // no other member votes in the directory
 }
 
 // Ready reports whether the node can serve requests. It must belong to a cluster and, for every shard, either be the
@@ -172,7 +172,10 @@ func (n *Node) Status() Status {
 func (n *Node) members() (all []MemberStatus) {
 	var voters []raft.Server
 	if g := n.shards()[holdfast.Directory].currentGroup(); g != nil {
-		voters = slices.DeleteFunc(slices.Clone(g.servers()), func(s raft.Server) bool { return s.Suffrage != raft.Voter })
+		voters = slices.DeleteFunc(
+			slices.Clone(g.servers()),
+			func(s raft.Server) bool { return s.Suffrage != raft.Voter },
+		)
 	}
 	for _, p := range n.peers.All() {
 		if p.LeftCluster {

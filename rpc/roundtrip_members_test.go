@@ -98,7 +98,7 @@ func membersOf(members []*api.Member) (all []node.MemberStatus) {
 		all = append(all, node.MemberStatus{ID: m.Id, Name: m.Name, RaftAddress: m.RaftAddress,
 			ClientAddress: m.ClientAddress, Reachable: m.Reachable,
 			WallOffset: time.Duration(m.WallOffsetMs) * time.Millisecond, Draining: m.Draining, Zone: m.Zone,
-OnlyVoter: m.OnlyVoter})
+			OnlyVoter: m.OnlyVoter})
 	}
 	return all
 }

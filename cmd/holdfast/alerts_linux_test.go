@@ -325,7 +325,8 @@ func (d *alertDrill) normalSale() {
 
 func (d *alertDrill) machineFaults() {
 	d.expect("CertificateExpires FileDescriptorsLow", func() {
-		d.do("ca issue member n1 --days 2")
+		d.do("ca issue member n2 --days 1") // a short life alone is no reason for the alert
+		ageCertificate(d, filepath.Join(d.dir, "ca"), filepath.Join(d.dir, "ca/member-n1"))
 		pid := d.frontends[1].cmd.Process.Pid
 		must(d, unix.Prlimit(pid, unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: 1000, Max: 1000}, nil))
 		for range 800 {

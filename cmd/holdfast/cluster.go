@@ -27,7 +27,7 @@ func (a *app) clusterCommand() *cobra.Command {
 		a.clusterMembers(),
 		a.clusterShards(),
 	)
-	c.AddCommand(a.clusterTop(), a.clusterUpgrade())
+	c.AddCommand(a.clusterToken(), a.clusterTop(), a.clusterUpgrade())
 	return c
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -167,6 +168,9 @@ func (a *app) describeError(err error) errorOutput {
 			e.Hint = "it may have been executed: repeat it only with --command-id " + e.Command
 		case holdfast.NotLeader, holdfast.Unavailable, holdfast.Overloaded, holdfast.Halted:
 			e.Retryable, e.Hint = true, `nothing was changed; "holdfast cluster status" shows which nodes are reachable`
+			if failure.Op == "join" || strings.Contains(failure.Message, "TLS") {
+				e.Hint = "" // that command would fail in the same way
+			}
 		}
 	}
 	return e

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"os"
 	"sync"
 	"time"
@@ -19,6 +18,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/adminserver"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/cmd/internal/join"
 	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
 	"github.com/holdfast-db/holdfast/cmd/internal/settings"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -31,7 +31,7 @@ import (
 
 // This file runs a whole shop in one process. The node and the frontend are those of "node run" and "frontend run", and
 // talk to each other over mutual TLS as in a cluster, so that more machines can join. servesettings.go chooses the
-// defaults. servesandbox.go, servedomain.go and servebackup.go have the parts that only serve has.
+// defaults. servesandbox.go, servedomain.go, servebackup.go and servejoin.go have the parts that only serve has.
 
 // serveFlags are the flags of a node and of a frontend, and serve's own.
 type serveFlags struct {
@@ -39,6 +39,7 @@ type serveFlags struct {
 	frontend frontendFlags
 	domain   domainFlags
 	backups  backupFlags
+	join     joinFlags
 
 	dataDir   string
 	advertise string
@@ -46,6 +47,7 @@ type serveFlags struct {
 	// loadServeSettings sets these.
 	dir            servedir.Dir
 	last           servedir.State // of the previous start
+	membership     servedir.Membership
 	builtInSandbox bool
 }
 
@@ -58,13 +60,18 @@ creates its secrets and certificates, makes backups, and prints a link at which 
 
 Without settings the shop runs in test mode: buyers pay with test cards, and mails are shown in the dashboard. The
 settings are in holdfast.yaml in the folder; docs/start.md leads from here to real tickets.
+More machines join with a token from "holdfast cluster token": see docs/operating/growing.md.
 
 Other commands find the shop by its folder: run them in the same place, or give them the same --data-dir.`,
 		Example: `  holdfast serve
   holdfast serve --listen 0.0.0.0:8080
-  holdfast serve --data-dir /var/lib/holdfast --domain tickets.example.org`,
+  holdfast serve --data-dir /var/lib/holdfast --domain tickets.example.org
+  holdfast serve --advertise 10.0.0.2 --join-token-file -`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := a.joinShop(cmd, f); err != nil {
+				return err
+			}
 			s, err := a.loadServeSettings(cmd, f)
 			if err != nil {
 				return err
@@ -83,10 +90,11 @@ Other commands find the shop by its folder: run them in the same place, or give 
 		&f.advertise,
 		"advertise",
 		"",
-		"name or IP address by which other machines reach this one, on ports 7300 and 7400; needed to grow into a cluster",
+		"name or IP address by which other machines reach this one, on ports 7300, 7400 and 7500; needed to grow into a cluster",
 	)
 	f.domain.addFlags(flags)
 	f.backups.addFlags(flags)
+	f.join.addFlags(flags)
 	// Where both have a flag, the frontend's is used: its name and its monitoring are those of the process.
 	for _, part := range []*cobra.Command{a.frontendRun(&f.frontend), a.nodeRun(&f.node)} {
 		part.Flags().VisitAll(func(flag *pflag.Flag) {
@@ -118,7 +126,9 @@ func (a *app) serve(cmd *cobra.Command, f *serveFlags, s *settings.Settings) (er
 	if err := f.chooseAddresses(cmd, s); err != nil {
 		return err
 	}
-	defer front.Listener.Close()
+	if front.Listener != nil {
+		defer front.Listener.Close()
+	}
 	if err := f.dir.Prepare(); err != nil {
 		return err
 	}
@@ -151,27 +161,48 @@ func (a *app) serve(cmd *cobra.Command, f *serveFlags, s *settings.Settings) (er
 	if err != nil {
 		return err
 	}
-	users, err := awaitUsers(ctx, c)
-	if err != nil {
-		return err
-	}
 
 	var background sync.WaitGroup
 	untilNodeStops, stopBackground := context.WithCancel(context.WithoutCancel(ctx))
 	defer background.Wait()
 	defer stopBackground()
-	background.Go(func() { f.renewCertificates(untilNodeStops, log) })
+	background.Go(func() { f.renewCertificates(untilNodeStops, operator.Identity) })
+	users, err := awaitUsers(ctx, c)
+	if err != nil {
+		return err
+	}
+	if f.joined() {
+		background.Go(func() { f.keepMembership(untilNodeStops, c) })
+	}
+	var joining join.Server
+	if joining.Files, err = f.sharedFiles(s); err != nil {
+		return err
+	}
 	if err := f.backups.start(untilNodeStops, cmd, &background, f.dir, c, log); err != nil {
 		return err
+	}
+	if f.membership.NodeOnly {
+		joining.Files = onlyNodes(joining.Files)
+		if err := f.admitMachines(untilNodeStops, &background, &joining, c); err != nil {
+			return err
+		}
+		if err := f.dir.Save(f.state(cmd)); err != nil {
+			return err
+		}
+		return a.serveNodeOnly(ctx, f, admin)
 	}
 	if err := f.domain.start(untilNodeStops, cmd, &background, f.dir, front); err != nil {
 		return err
 	}
 	var webhooks frontendHandler
 	if f.builtInSandbox {
-		if err := f.startSandbox(untilNodeStops, &background, s, &webhooks); err != nil {
+		if err := f.startSandbox(untilNodeStops, &background, s, &webhooks, operator.Identity); err != nil {
 			return err
 		}
+	}
+	joining.Sandbox = front.Sandbox
+	if err := f.admitMachines(untilNodeStops, &background, &joining, c); err != nil {
+		return err
 	}
 
 	if err := f.dir.Save(f.state(cmd)); err != nil {
@@ -180,7 +211,7 @@ func (a *app) serve(cmd *cobra.Command, f *serveFlags, s *settings.Settings) (er
 	if front.Logger, front.Tracer, settlement.Tracer = log, m.tracer, m.tracer; f.keepsMail() {
 		front.Mailbox = &mail.Mailbox{}
 	}
-	if len(users) == 0 {
+	if len(users) == 0 && !f.joined() {
 		front.Setup = dashboard.NewSetup(c, front.paymentAccount)
 	}
 	front.opened = func(server *frontend.Server) error {
@@ -223,7 +254,9 @@ func (f *serveFlags) startNode(ctx context.Context, failed func()) (stop func() 
 		n.BootstrapExpect = 1
 	}
 	self, err := identity.Load(f.dir.Identity(identity.Member), n.Logger)
-	if err != nil {
+	if err != nil && f.joined() {
+		return nil, fmt.Errorf("%w; remove this member, and let the machine join again with an empty folder", err)
+	} else if err != nil {
 		return nil, err
 	}
 	opened, ended := make(chan struct{}), make(chan error, 1)
@@ -253,14 +286,6 @@ func awaitUsers(ctx context.Context, c *client.Client) ([]holdfast.User, error) 
 		}
 		if !timing.Sleep(ctx, 100*time.Millisecond) {
 			return nil, ctx.Err()
-		}
-	}
-}
-
-func (f *serveFlags) renewCertificates(ctx context.Context, log *slog.Logger) {
-	for timing.Sleep(ctx, time.Hour) {
-		if err := f.dir.RenewCertificates(f.frontend.Name); err != nil {
-			log.Error("the certificates could not be renewed; trying again in an hour", "error", err)
 		}
 	}
 }
@@ -321,6 +346,9 @@ func (a *app) announce(f *serveFlags, operator *identity.Identity, users []holdf
 	out := servingOutput{Shop: front.PublicURL + "/", Dashboard: front.PublicURL + dashboard.Path + "/",
 		TestMode: f.inTestMode(), DataDir: f.dataDir, Backups: f.backups.describe(f.dir),
 		keepsMail: f.keepsMail(), local: isLocal(front.listen) && len(front.trustedProxies) == 0}
+	if f.joined() && f.backups.to == settings.None {
+		out.Backups = "not on this machine, which has joined as " + front.Name
+	}
 	file, isFile := a.Out.(*os.File)
 	if owner := onlyOwner(users); front.Setup != nil {
 		out.Setup = front.PublicURL + front.Setup.Path()

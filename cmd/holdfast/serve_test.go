@@ -64,8 +64,12 @@ func watchServe(t *testing.T, cmd *exec.Cmd) *served {
 			t.Fatalf("serve has ended: %v", s.wait())
 		default:
 		}
-		return strings.Contains(s.out.String(), "Backups") && strings.HasSuffix(s.out.String(), "\n\n")
+		return strings.Contains(s.out.String(), "Backups") && strings.HasSuffix(s.out.String(), "\n\n") ||
+			strings.Contains(s.out.String(), "without a frontend")
 	})
+	if strings.Contains(s.out.String(), "without a frontend") {
+		return s
+	}
 	s.shop = find(t, `Shop +(\S+)/`, s.out.String())
 	s.setup = regexp.MustCompile(`\S+/setup/\S+`).FindString(s.out.String())
 	return s

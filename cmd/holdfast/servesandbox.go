@@ -7,24 +7,27 @@ import (
 	"net/http"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
 	"github.com/holdfast-db/holdfast/cmd/internal/settings"
 	"github.com/holdfast-db/holdfast/internal/frontend"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
+	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
 // rehearsalCards are the test cards that the checkout of serve offers. The sandbox's others imitate rare faults.
 var rehearsalCards = []string{"pm_card_visa", "pm_card_visa_chargeDeclined", "pm_card_authenticationRequired"}
 
 // startSandbox runs the payment sandbox until ctx ends, and points the frontend's flags at it. The workers reach it on
-// loopback, and browsers under the shop's own address.
+// loopback, and browsers under the shop's own address. A machine that has joined passes both on to the first machine.
 func (f *serveFlags) startSandbox(
 	ctx context.Context,
 	running *sync.WaitGroup,
 	s *settings.Settings,
 	webhooks http.Handler,
+	operator *identity.Identity,
 ) error {
 	front := &f.frontend
 	secret, secretErr := payment.ReadSecret(f.dir.Path(servedir.SandboxKey), "")
@@ -36,6 +39,16 @@ func (f *serveFlags) startSandbox(
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return err
+	}
+	front.publishableKey, front.provider.SandboxURL = publishable.Reveal(), "http://"+listener.Addr().String()
+	s.Default("payments-key-file", f.dir.Path(servedir.SandboxKey), "")
+	s.Default("payments-webhook-file", f.dir.Path(servedir.SandboxWebhook), "")
+	if f.joined() && !f.dir.Has(servedir.Authority) {
+		front.Sandbox = f.firstMachine(operator).Sandbox(front.monitoring.log)
+		server := &http.Server{Handler: front.Sandbox, ReadHeaderTimeout: 10 * time.Second}
+		context.AfterFunc(ctx, func() { server.Close() })
+		running.Go(func() { _ = server.Serve(listener) }) // ends only by Close
+		return nil
 	}
 	bank, err := sandbox.New(sandbox.Config{
 		SecretKey:      secret,
@@ -53,10 +66,7 @@ func (f *serveFlags) startSandbox(
 			front.monitoring.log.Error("the payment sandbox has ended", "error", err)
 		}
 	})
-	front.Sandbox, front.publishableKey = bank.Handler(), publishable.Reveal()
-	front.provider.SandboxURL = "http://" + listener.Addr().String()
-	s.Default("payments-key-file", f.dir.Path(servedir.SandboxKey), "")
-	s.Default("payments-webhook-file", f.dir.Path(servedir.SandboxWebhook), "")
+	front.Sandbox = bank.Handler()
 	return nil
 }
 

@@ -61,6 +61,16 @@ func (a *app) loadServeSettings(cmd *cobra.Command, f *serveFlags) (*settings.Se
 	if f.last, err = f.dir.State(); err != nil {
 		return nil, err
 	}
+	if f.membership, err = f.dir.Membership(); err != nil {
+		return nil, err
+	}
+	if f.joined() {
+		const byJoining = "from joining"
+		s.Default("name", f.membership.Name, byJoining)
+		s.Default("peers", strings.Join(f.membership.Peers, ","), byJoining)
+		s.Default("authority", f.membership.Authority, byJoining)
+		s.Default("backup-to", settings.None, byJoining)
+	}
 	const byServe, byLastStart = "default of serve", "as at the last start"
 	if f.advertise != "" {
 		s.Default("listen-raft", net.JoinHostPort(f.advertise, "7300"), "from advertise")
@@ -140,6 +150,14 @@ func (f *serveFlags) chooseAddresses(cmd *cobra.Command, s *settings.Settings) e
 		s.Default("listen-raft", free[0], "")
 		s.Default("listen-client", free[1], "")
 	}
+	if f.join.listen == "" && (f.dir.Has(servedir.Authority) || !f.joined()) {
+		if err := f.chooseJoinAddress(); err != nil {
+			return err
+		}
+	}
+	if f.membership.NodeOnly {
+		return nil
+	}
 	if front.listen == "" {
 		if front.listen = "127.0.0.1:8080"; front.openListener() != nil {
 			front.listen = "127.0.0.1:0"
@@ -168,6 +186,24 @@ func (f *serveFlags) chooseAddresses(cmd *cobra.Command, s *settings.Settings) e
 	return nil
 }
 
+func (f *serveFlags) chooseJoinAddress() error {
+	host, _, _ := net.SplitHostPort(f.node.RaftAddress)
+	last, _, _ := net.SplitHostPort(f.last.JoinAddress)
+	switch {
+	case last == host || isLocal(last) && isLocal(host):
+		f.join.listen = f.last.JoinAddress
+	case isLocal(host):
+		free, err := loopback.Reserve(1)
+		if err != nil {
+			return err
+		}
+		f.join.listen = free[0]
+	default:
+		f.join.listen = net.JoinHostPort(host, "7500")
+	}
+	return nil
+}
+
 // addressInNetwork returns the IPv4 address at which other machines most likely reach this one.
 func addressInNetwork() string {
 	// Connecting a UDP socket sends nothing, but picks the address of the default route. 192.0.2.1 is an example address.
@@ -188,10 +224,11 @@ func addressInNetwork() string {
 func (f *serveFlags) state(cmd *cobra.Command) servedir.State {
 	front := &f.frontend
 	s := servedir.State{Name: front.Name, Port: f.last.Port, PublicURL: front.PublicURL,
-		RaftAddress: f.node.RaftAddress, ClientAddress: f.node.listenClient, Flags: map[string]string{}}
+		RaftAddress: f.node.RaftAddress, ClientAddress: f.node.listenClient, JoinAddress: f.join.listen,
+		Flags: map[string]string{}}
 	for _, name := range []string{"secret-file", "master-keys-file", "payments", "payments-key-file", "sandbox"} {
 		value := cmd.Flag(name).Value.String()
-		if value == "" {
+		if value == "" || f.membership.NodeOnly {
 			continue
 		}
 		if absolute, err := filepath.Abs(value); err == nil && strings.HasSuffix(name, "-file") {

@@ -230,7 +230,12 @@ func (a *Authority) Issue(role identity.Role, instance, dir string, validFor tim
 }
 
 // Sign issues a certificate for a public key.
-func (a *Authority) Sign(role identity.Role, instance string, key crypto.PublicKey, validFor time.Duration) (*x509.Certificate, error) {
+func (a *Authority) Sign(
+	role identity.Role,
+	instance string,
+	key crypto.PublicKey,
+	validFor time.Duration,
+) (*x509.Certificate, error) {
 	name, err := identity.NewName(a.Cluster(), role, instance)
 	if err != nil {
 		return nil, err
@@ -273,7 +278,12 @@ func (a *Authority) Sign(role identity.Role, instance string, key crypto.PublicK
 
 // Renew issues a certificate with the key of old. It fails unless this authority has issued old for the role and the
 // instance, and has not revoked it. old may have expired.
-func (a *Authority) Renew(role identity.Role, instance string, old *x509.Certificate, validFor time.Duration) (*x509.Certificate, error) {
+func (a *Authority) Renew(
+	role identity.Role,
+	instance string,
+	old *x509.Certificate,
+	validFor time.Duration,
+) (*x509.Certificate, error) {
 	if err := a.Check(role, instance, old); err != nil {
 		return nil, err
 	}

@@ -65,4 +65,3 @@ func writeKey(path string, key *ecdsa.PrivateKey) error {
 func writePEM(path string, mode os.FileMode, kind string, der []byte) error {
 	return atomicfile.Write(path, mode, bytes.NewReader(pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der})))
 }
-

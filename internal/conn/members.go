@@ -129,7 +129,11 @@ func AskMajority[T any](
 
 // awaitMajority collects answers until a majority of the members has succeeded, or so many have failed that a majority
 // is impossible.
-func awaitMajority[T any](ctx context.Context, all []*api.Member, asked <-chan MemberAnswer[T]) (answers []T, err error) {
+func awaitMajority[T any](
+	ctx context.Context,
+	all []*api.Member,
+	asked <-chan MemberAnswer[T],
+) (answers []T, err error) {
 	for failed, members := 0, Counting(all); ; {
 		select {
 		case a := <-asked:

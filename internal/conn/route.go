@@ -26,7 +26,7 @@ type routes struct {
 	leaders        map[holdfast.ShardID]retry.Leader
 	inFlight       map[string]bool // addresses with an unanswered request
 	lastRound      *refreshRound   // nil before the first refresh
-	lastFailure *holdfast.Error // of the last round that has ended; nil if a member answered
+	lastFailure    *holdfast.Error // of the last round that has ended; nil if a member answered
 	next           int             // index of the next member for stale reads
 	current        string          // see currentMember
 	currentUntil   time.Time

@@ -2,9 +2,10 @@
 //
 //	holdfast.yaml     the settings; the only file that people edit
 //	serve.json        the name and addresses of the last start, for the next start and for other commands
+//	joined.json       on a machine that has joined: its name, and where the others are
 //	node/             the data of the node
 //	secrets/          what all machines of the shop share, one secret in each file
-//	ca/               the built-in authority (package authority)
+//	ca/               the built-in authority (package authority), and the join tokens; only on the first machine
 //	identity/ROLE/    the certificates of the node, the frontend and the command line
 //	backups/          the default place of backups
 //	acme/             the HTTPS certificates of --domain
@@ -46,6 +47,8 @@ const (
 	Backups        = "backups"
 	ACME           = "acme"
 	SandboxJournal = "sandbox.journal"
+	Tokens         = Authority + "/tokens"
+	Joined         = "joined.json"
 	stateFile      = "serve.json"
 
 	Secrets            = "secrets"
@@ -76,6 +79,7 @@ type State struct {
 	Port          string `json:"port"` // for browsers, without --domain
 	RaftAddress   string `json:"listen_raft"`
 	ClientAddress string `json:"listen_client"`
+	JoinAddress   string `json:"listen_join,omitempty"`
 	PublicURL     string `json:"public_url"`
 	// Flags has the values of the shop's flags that other commands have too, such as master-keys-file. Paths are absolute.
 	Flags map[string]string `json:"flags"`
@@ -83,26 +87,49 @@ type State struct {
 
 // State returns the state of the last start. It is zero if there was none.
 func (d Dir) State() (s State, err error) {
-	text, err := os.ReadFile(d.Path(stateFile))
-	if errors.Is(err, fs.ErrNotExist) {
-		return s, nil
-	}
-	if err == nil {
-		err = json.Unmarshal(text, &s)
-	}
-	if err != nil {
-		return s, fmt.Errorf("%s: %w", d.Path(stateFile), err)
-	}
-	return s, nil
+	err = d.read(stateFile, &s)
+	return s, err
 }
 
 // Save replaces the state.
-func (d Dir) Save(s State) error {
-	text, err := json.MarshalIndent(s, "", "  ")
+func (d Dir) Save(s State) error { return d.write(stateFile, s) }
+
+// Membership is what a machine that has joined knows about its place in the shop. It has no secrets.
+type Membership struct {
+	Name      string   `json:"name"`
+	Authority string   `json:"authority"` // the address at which it renews its certificates
+	Peers     []string `json:"peers"`     // Raft addresses; never empty
+	NodeOnly  bool     `json:"node_only"`
+	Voted     bool     `json:"voted"` // it has been a voter, so it stays a learner if an operator demotes it
+}
+
+// Membership is zero on a machine that has not joined another.
+func (d Dir) Membership() (m Membership, err error) {
+	err = d.read(Joined, &m)
+	return m, err
+}
+
+// SaveMembership replaces the membership.
+func (d Dir) SaveMembership(m Membership) error { return d.write(Joined, m) }
+
+// read leaves v as it is if the file does not exist.
+func (d Dir) read(name string, v any) error {
+	text, err := os.ReadFile(d.Path(name))
+	if err == nil {
+		err = json.Unmarshal(text, v)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("%s: %w", d.Path(name), err)
+	}
+	return nil
+}
+
+func (d Dir) write(name string, v any) error {
+	text, err := json.MarshalIndent(v, "", "  ")
 	if err != nil {
 		return err
 	}
-	return atomicfile.Write(d.Path(stateFile), 0o600, bytes.NewReader(append(text, '\n')))
+	return atomicfile.Write(d.Path(name), 0o600, bytes.NewReader(append(text, '\n')))
 }
 
 // Prepare creates what the folder lacks: secrets, the authority, and a settings file with only comments. It changes
@@ -115,6 +142,9 @@ func (d Dir) Prepare() error {
 			Field:   "data-dir",
 			Message: fmt.Sprintf(format, args...),
 		}
+	}
+	if d.Has(Joined) {
+		return nil // it has the secrets of the shop, and must not make others
 	}
 	if d.Has("node.json") {
 		return refuse(`%s is the folder of "holdfast node run"; give serve a folder of its own`, d)
@@ -182,11 +212,20 @@ func (d Dir) createAuthority() error {
 	return atomicfile.SyncFolder(string(d))
 }
 
-const certificateLife = 90 * 24 * time.Hour
+// CertificateLife is how long the certificates of serve are valid.
+const CertificateLife = 90 * 24 * time.Hour
 
-// RenewCertificates issues each of this machine's certificates that is missing, unusable, or has less than a third of
-// its life left. name is the name of the node. Running programs pick up the new files by themselves. Without an
-// authority in the folder it does nothing.
+// Roles returns the roles for which a machine has a certificate. Member is the last.
+func Roles(nodeOnly bool) []identity.Role {
+	if nodeOnly {
+		return []identity.Role{identity.Operator, identity.Member}
+	}
+	return []identity.Role{identity.Settlement, identity.Operator, identity.Member}
+}
+
+// RenewCertificates issues each of this machine's certificates that is missing, unusable or due, and gives them the
+// authority's current files. name is the name of the node. Running programs pick up the new files by themselves. Without
+// an authority in the folder it does nothing.
 func (d Dir) RenewCertificates(name string) error {
 	if !d.Has(Authority) {
 		return nil
@@ -195,14 +234,24 @@ func (d Dir) RenewCertificates(name string) error {
 	if err != nil {
 		return err
 	}
-	for _, role := range []identity.Role{identity.Member, identity.Settlement, identity.Operator} {
+	trust, err := ca.Trust()
+	if err != nil {
+		return err
+	}
+	for _, role := range Roles(false) {
+		if err := authority.Install(d.Identity(role), trust, nil, nil); err != nil {
+			return err
+		}
 		if have, err := identity.Load(d.Identity(role), nil); err == nil {
 			have.Close()
-			if have.Name().Instance == name && time.Until(have.NotAfter()) > certificateLife/3 {
+			if cert, err := authority.Installed(
+				d.Identity(role),
+			); err == nil && have.Name().Instance == name &&
+				!trust.IsDue(cert) {
 				continue
 			}
 		}
-		if _, err := ca.Issue(role, name, d.Identity(role), certificateLife); err != nil {
+		if _, err := ca.Issue(role, name, d.Identity(role), CertificateLife); err != nil {
 			return err
 		}
 	}

@@ -23,13 +23,7 @@ func (s *Settings) Document() *yaml.Node {
 		if f.Hidden && !f.Changed {
 			return
 		}
-		value := &yaml.Node{Kind: yaml.ScalarNode, Value: f.Value.String()}
-		if list, ok := f.Value.(pflag.SliceValue); ok {
-			_ = value.Encode(append([]string{}, list.GetSlice()...)) // a list of strings always encodes
-			value.Style = yaml.FlowStyle
-		} else if f.Value.Type() == "string" {
-			value.Tag = "!!str"
-		}
+		value := valueOf(f)
 		if value.LineComment = s.sources[keyOf(f.Name)]; f.Changed && value.LineComment == "" {
 			value.LineComment = "--" + f.Name
 		}
@@ -39,6 +33,17 @@ func (s *Settings) Document() *yaml.Node {
 		add(e.Key, withoutComments(e.Value))
 	}
 	return document
+}
+
+func valueOf(f *pflag.Flag) *yaml.Node {
+	value := &yaml.Node{Kind: yaml.ScalarNode, Value: f.Value.String()}
+	if list, ok := f.Value.(pflag.SliceValue); ok {
+		_ = value.Encode(append([]string{}, list.GetSlice()...)) // a list of strings always encodes
+		value.Style = yaml.FlowStyle
+	} else if f.Value.Type() == "string" {
+		value.Tag = "!!str"
+	}
+	return value
 }
 
 // withoutComments removes the file's comments, which may hold anything, and expands its aliases.

@@ -1,0 +1,329 @@
+package main
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
+	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
+	"github.com/holdfast-db/holdfast/internal/authority"
+	"github.com/holdfast-db/holdfast/internal/frontend/visitor"
+	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
+	"github.com/holdfast-db/holdfast/internal/timing"
+	"github.com/holdfast-db/holdfast/rpc/identity"
+)
+
+// guideMachine is a folder and free ports that stand for one machine of the guide.
+type guideMachine struct {
+	home string
+	dir  servedir.Dir
+	env  []string
+}
+
+func newGuideMachine(t *testing.T) guideMachine {
+	home, free := t.TempDir(), freeAddresses(t, 4)
+	return guideMachine{
+		home,
+		servedir.Dir(filepath.Join(home, string(servedir.Default))),
+		append(
+			os.Environ(),
+			localcluster.ChildEnv+"=1",
+			"HOLDFAST_SESSION_FILE="+filepath.Join(home, "no-session"),
+			"HOLDFAST_LISTEN="+free[0],
+			"HOLDFAST_LISTEN_RAFT="+free[1],
+			"HOLDFAST_LISTEN_CLIENT="+free[2],
+			"HOLDFAST_LISTEN_JOIN="+free[3],
+		),
+	}
+}
+
+func (m guideMachine) command(t *testing.T, line, input string) *exec.Cmd {
+	self, err := os.Executable()
+	must(t, err)
+	cmd := exec.Command(self, strings.Fields(line)[1:]...)
+	cmd.Dir, cmd.Env, cmd.Stdin = m.home, m.env, strings.NewReader(input)
+	return cmd
+}
+
+func (m guideMachine) output(t *testing.T, line string) string {
+	t.Helper()
+	out, err := m.command(t, line, "").Output()
+	if failed, ok := errors.AsType[*exec.ExitError](err); ok {
+		t.Fatalf("%s: %v\n%s%s", line, err, out, failed.Stderr)
+	}
+	must(t, err)
+	return string(out)
+}
+
+// purchase buys one ticket. Like a browser, it repeats a request that is answered with "try again".
+func purchase(ctx context.Context, shop, bank string, n int64) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	v := visitor.New(
+		visitor.Config{Frontends: []string{shop}, Event: "big", Address: fmt.Sprintf("10.%d.%d.1", n%256, n/256)},
+	)
+	hold, err := v.Hold(ctx, visitor.NewKey(), visitor.SeatSelection{Best: &visitor.Best{Count: 1}})
+	if err != nil {
+		return fmt.Errorf("hold: %w", err)
+	}
+	payment, err := v.Checkout(
+		ctx,
+		visitor.NewKey(),
+		hold.ID,
+		visitor.Buyer{Mail: fmt.Sprint("b", n, "@example.org"), Name: "Ada"},
+	)
+	if err != nil {
+		return fmt.Errorf("checkout: %w", err)
+	}
+	if err := v.Pay(ctx, bank, payment, "pm_card_visa"); err != nil {
+		return fmt.Errorf("pay: %w", err)
+	}
+	for {
+		paid, err := v.Confirm(ctx, hold.ID)
+		if err != nil || paid.Order != "" {
+			return err
+		}
+		timing.Sleep(ctx, 100*time.Millisecond)
+	}
+}
+
+func openBigEvent(t *testing.T, m guideMachine) {
+	writeFile(t, m.home, "big.yaml", `name: big
+title: Big
+venue: {name: Arena, time_zone: Europe/London}
+starts: 2031-03-14 19:30
+contact: {name: Box office, mail: tickets@example.org}
+currency: gbp
+tiers: [{name: Floor, price: "12.00"}]
+sections: [{name: Floor, tier: Floor, rows: "A-T x 50"}]
+checkout: {mode: test, account: acct_sandbox}
+`)
+	onFolder(t, string(m.dir), "event apply -f "+filepath.Join(m.home, "big.yaml"))
+	onFolder(t, string(m.dir), "event publish big")
+	onFolder(t, string(m.dir), "event open big")
+}
+
+// ageCertificate replaces the certificate in dir by one with the same key that has 2 of its 90 days left.
+func ageCertificate(t testing.TB, ca, dir string) {
+	cert, certErr := authority.Installed(dir)
+	block, _ := pem.Decode([]byte(readFile(t, filepath.Join(ca, identity.CAFile))))
+	signer, signerErr := x509.ParseCertificate(block.Bytes)
+	keys, keysErr := identity.ParseKeys([]byte(readFile(t, filepath.Join(ca, "ca.key"))))
+	must(t, errors.Join(certErr, signerErr, keysErr))
+	cert.NotBefore, cert.NotAfter = time.Now().AddDate(0, 0, -88), time.Now().AddDate(0, 0, 2)
+	der, err := x509.CreateCertificate(rand.Reader, cert, signer, cert.PublicKey, keys[0])
+	must(t, err)
+	writeFile(t, dir, identity.CertFile, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})))
+}
+
+// TestGrowingGuide runs the code blocks of docs/operating/growing.md as printed, while people buy. The environment gives
+// each machine ports on loopback. A sandbox outside of the machines stands for Stripe.
+func TestGrowingGuide(t *testing.T) {
+	startsProcesses(t)
+	blocks := regexp.MustCompile("(?s)```sh\n(.*?)\n```").
+		FindAllStringSubmatch(readFile(t, "../../docs/operating/growing.md"), -1)
+	next := func(begins string) (line string) {
+		t.Helper()
+		if len(blocks) == 0 || !strings.HasPrefix(blocks[0][1], begins) {
+			t.Fatalf("the guide does not go on with %q, but with %q", begins, blocks)
+		}
+		line, blocks = blocks[0][1], blocks[1:]
+		return line
+	}
+	bank, err := sandbox.New(sandbox.Config{})
+	must(t, err)
+	t.Cleanup(func() { bank.Close() })
+	stripe := httptest.NewServer(bank.Handler())
+	t.Cleanup(stripe.Close)
+	key, publishable := bank.Keys()
+	m1, m2, m3 := newGuideMachine(t), newGuideMachine(t), newGuideMachine(t)
+	must(t, os.Mkdir(string(m1.dir), 0o700))
+	writeFile(t, string(m1.dir), "key", key.Reveal())
+	writeFile(
+		t,
+		string(m1.dir),
+		servedir.Settings,
+		fmt.Sprintf("theme: {name: City Theatre}\ntrusted_proxies: [127.0.0.0/8]\n"+
+			"sandbox: %s\npublishable_key: %s\npayments_key_file: key\n", stripe.URL, publishable.Reveal()),
+	)
+	m1.env = append(m1.env, "HOLDFAST_STRIPE_WEBHOOK_SECRET=whsec_0123456789abcdef")
+
+	s1 := watchServe(t, m1.command(t, next("holdfast serve"), ""))
+	openBigEvent(t, m1)
+	var buyers sync.WaitGroup
+	var started, bought atomic.Int64
+	selling, endSale := context.WithCancel(t.Context())
+	defer buyers.Wait()
+	defer endSale()
+	sellAt := func(shop string) {
+		buyers.Go(func() {
+			for timing.Sleep(selling, 100*time.Millisecond) {
+				if err := purchase(t.Context(), shop, stripe.URL, started.Add(1)); err != nil {
+					t.Errorf("a purchase at %s has failed: %v", shop, err)
+					return
+				}
+				bought.Add(1)
+			}
+		})
+	}
+	awaitPurchases := func() {
+		goal := started.Load() + 3
+		await(t, "more purchases", time.Minute, func() bool { return bought.Load() >= goal || t.Failed() })
+	}
+	sellAt(s1.shop)
+	awaitPurchases()
+
+	token := m1.output(t, next("holdfast cluster token"))
+	start2 := next("holdfast serve")
+	s2 := watchServe(t, m2.command(t, start2, token))
+	sellAt(s2.shop)
+	awaitPurchases()
+	mustContain(t, newSurfer(t).open(http.StatusOK, s2.shop+"/e/big"), "City Theatre")
+	if members := onFolder(t, string(m1.dir), "cluster members list"); strings.Count(members, "learner") != 1 {
+		t.Errorf("with two machines:\n%s", members)
+	}
+	token3 := m1.output(t, next("holdfast cluster token --node-only"))
+	s3 := watchServe(t, m3.command(t, next("holdfast serve"), token3))
+	health, report := next("holdfast cluster health"), ""
+	defer func() { t.Log(report) }()
+	await(t, "three voters", time.Minute, func() bool {
+		out, err := m3.command(t, health, "").CombinedOutput()
+		report = string(out)
+		return err == nil || sleep(500*time.Millisecond)
+	})
+	mustContain(t, report, "1 of 3 members")
+	awaitPurchases()
+	endSale()
+	buyers.Wait()
+	t.Logf("%d purchases while growing", bought.Load())
+	if m3.dir.Has(servedir.Secrets) || m2.dir.Has(servedir.BackupKey) || m2.dir.Has(servedir.Authority) {
+		t.Error("a machine has got secrets that it does not need")
+	}
+	for _, s := range []*served{s1, s2, s3} {
+		for _, secret := range []string{strings.Split(token, "_")[1], strings.Split(token3, "_")[1], key.Reveal()} {
+			if strings.Contains(s.out.String()+s.log.String(), secret) {
+				t.Error("a secret was printed")
+			}
+		}
+	}
+
+	s1.kill()
+	must(t, purchase(t.Context(), s2.shop, stripe.URL, started.Add(1)))
+	first, err := m2.command(t, "holdfast order find big --mail", "b1@example.org\n").CombinedOutput()
+	if err != nil || !strings.Contains(string(first), "Ada") {
+		t.Errorf("the order from before the second machine came: %v\n%s", err, first)
+	}
+	m2.output(t, next("holdfast cluster members remove"))
+
+	// The second machine takes over the authority, and renews the certificate of the third.
+	must(t, os.CopyFS(m2.dir.Path(servedir.Authority), os.DirFS(m1.dir.Path(servedir.Authority))))
+	ageCertificate(t, m2.dir.Path(servedir.Authority), m3.dir.Identity(identity.Member))
+	s2.kill()
+	s3.kill()
+	restarted := m3.command(
+		t,
+		"holdfast serve --authority "+find(t, `HOLDFAST_LISTEN_JOIN=(\S+)`, strings.Join(m2.env, " ")),
+		"",
+	)
+	must(t, restarted.Start())
+	defer func() { _ = restarted.Process.Kill(); _ = restarted.Wait() }()
+	s2 = watchServe(t, m2.command(t, start2, ""))
+	await(t, "a renewed certificate", time.Minute, func() bool {
+		cert, err := authority.Installed(m3.dir.Identity(identity.Member))
+		return err == nil && time.Until(cert.NotAfter) > servedir.CertificateLife/2
+	})
+	must(t, purchase(t.Context(), s2.shop, stripe.URL, started.Add(1)))
+	if len(blocks) > 0 {
+		t.Errorf("not run: %q", blocks)
+	}
+}
+
+// In test mode the second machine uses the sandbox of the first. Until a third one comes, its failure stops no sale.
+func TestSecondMachineSharesTheSandboxAndMayFail(t *testing.T) {
+	startsProcesses(t)
+	m1, m2 := newGuideMachine(t), newGuideMachine(t)
+	s1 := watchServe(t, m1.command(t, "holdfast serve", ""))
+	openBigEvent(t, m1)
+	token := strings.TrimSpace(onFolder(t, string(m1.dir), "cluster token"))
+	if code, _, errs := execute(t, "serve", "--data-dir", t.TempDir(), "--join-token-file", token); code != exitUsage ||
+		strings.Contains(errs, token) {
+		t.Errorf("a token as a flag: exit code %d, %s", code, errs)
+	}
+	m2.env = append(m2.env, joinTokenEnv+"="+token)
+	s2 := watchServe(t, m2.command(t, "holdfast serve", ""))
+	s2.buy(http.DefaultClient, "big", "ada@example.org")
+	if code, _, errs := execute(
+		t,
+		"serve",
+		"--data-dir",
+		t.TempDir(),
+		"--join-token-file",
+		tempFile(t, token),
+	); code != exitDenied {
+		t.Errorf("a used token: exit code %d, %s", code, errs)
+	}
+	s2.kill()
+	began := time.Now()
+	s1.buy(http.DefaultClient, "big", "ben@example.org")
+	t.Logf("a purchase without the learner took %v", time.Since(began))
+}
+
+func TestAWrongCertificateDoesNotLookLikeADeadCluster(t *testing.T) {
+	startsProcesses(t)
+	m, other := newGuideMachine(t), filepath.Join(t.TempDir(), "ca")
+	watchServe(t, m.command(t, "holdfast serve", ""))
+	state, err := m.dir.State()
+	must(t, err)
+	own, err := authority.Open(m.dir.Path(servedir.Authority))
+	must(t, err)
+	foreign, err := authority.Create(other, own.Cluster())
+	must(t, err)
+	stranger, unknown := t.TempDir(), t.TempDir()
+	for _, dir := range []string{stranger, unknown} {
+		_, err = foreign.Issue(identity.Operator, "anna", dir, time.Hour)
+		must(t, err)
+	}
+	writeFile(t, unknown, identity.CAFile, readFile(t, filepath.Join(other, identity.CAFile))+
+		readFile(t, filepath.Join(m.dir.Path(servedir.Authority), identity.CAFile)))
+	plain, _ := startCluster(t, t.TempDir(), 1)
+	for _, c := range []struct{ endpoint, identity, says string }{
+		{state.ClientAddress, "", "TLS certificate is missing"},
+		{state.ClientAddress, stranger, "TLS certificate is not trusted"},
+		{state.ClientAddress, unknown, "refuse"},
+		{state.ClientAddress, t.TempDir(), "cannot be used"},
+		{plain.Endpoints()[0], stranger, "--identity"},
+	} {
+		for _, line := range []string{"cluster health", "event list"} {
+			await(t, line+" says "+c.says, 20*time.Second, func() bool { // on a busy machine, a try can just time out
+				_, _, errs := execute(
+					t,
+					append(
+						strings.Fields(line),
+						"--timeout",
+						"300ms",
+						"--endpoints",
+						c.endpoint,
+						"--identity",
+						c.identity,
+					)...)
+				t.Log(errs)
+				return strings.Contains(errs, "TLS") && strings.Contains(errs, c.says)
+			})
+		}
+	}
+}

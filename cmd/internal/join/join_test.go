@@ -1,0 +1,155 @@
+package join
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/authority"
+	"github.com/holdfast-db/holdfast/rpc/identity"
+)
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func refused(t *testing.T, err error, kind holdfast.Kind, says string) {
+	t.Helper()
+	if !errors.Is(err, kind) || !strings.Contains(err.Error(), says) {
+		t.Errorf("want %v with %q, got %v", kind, says, err)
+	}
+}
+
+func load(t *testing.T, dir string) *identity.Identity {
+	t.Helper()
+	i, err := identity.Load(dir, nil)
+	must(t, err)
+	t.Cleanup(func() { i.Close() })
+	return i
+}
+
+func newDir(t *testing.T) servedir.Dir { return servedir.Dir(t.TempDir()) }
+
+// firstMachine serves a new authority, and returns its folder.
+func firstMachine(t *testing.T) servedir.Dir {
+	dir := newDir(t)
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	must(t, err)
+	must(
+		t,
+		errors.Join(
+			dir.Prepare(),
+			dir.RenewCertificates("n1"),
+			dir.Save(servedir.State{JoinAddress: listener.Addr().String()}),
+		),
+	)
+	s := &Server{Dir: dir, Self: load(t, dir.Identity(identity.Member)), Log: slog.New(slog.DiscardHandler),
+		Sandbox: http.NotFoundHandler(),
+		Files:   func(bool) (map[string][]byte, error) { return map[string][]byte{servedir.Settings: nil}, nil },
+		Members: func(context.Context) ([]string, []string, error) { return []string{"n1"}, []string{"n1:7300"}, nil }}
+	var running sync.WaitGroup
+	running.Go(func() { s.Serve(t.Context(), listener) })
+	t.Cleanup(running.Wait)
+	return dir
+}
+
+func newToken(t *testing.T, dir servedir.Dir, life time.Duration, nodeOnly bool) Token {
+	token, err := NewToken(dir, time.Now().Add(life), nodeOnly)
+	must(t, err)
+	token, err = ParseToken(token.Reveal() + "\n")
+	must(t, err)
+	return token
+}
+
+func TestATokenWorksOnceAndOnlyWithItsMachine(t *testing.T) {
+	first, other, ctx := firstMachine(t), firstMachine(t), t.Context()
+	token := newToken(t, first, time.Hour, false)
+	diverted, guessed := token, token
+	diverted.Address, guessed.secret = newToken(t, other, time.Hour, false).Address, "x"
+	refused(t, Join(ctx, newDir(t), diverted, ""), holdfast.Denied, "was not sent")
+	refused(t, Join(ctx, newDir(t), guessed, ""), holdfast.Denied, "expired")
+	refused(t, Join(ctx, newDir(t), newToken(t, first, -time.Second, false), ""), holdfast.Denied, "expired")
+	refused(t, Join(ctx, newDir(t), token, "n1"), holdfast.Invalid, "taken")
+	refused(t, Join(ctx, newDir(t), token, "N/2"), holdfast.Invalid, "--name")
+	refused(t, Join(ctx, other, token, ""), holdfast.Invalid, "empty folder")
+
+	var racing sync.WaitGroup
+	dirs, joined := []servedir.Dir{newDir(t), newDir(t), newDir(t)}, 0
+	for _, dir := range dirs {
+		racing.Go(func() { _ = Join(ctx, dir, token, "") })
+	}
+	racing.Wait()
+	for _, dir := range dirs {
+		if Done(dir) {
+			joined++
+			if name := load(t, dir.Identity(identity.Member)).Name().Instance; name != "n2" {
+				t.Errorf("the name is %s", name)
+			}
+		}
+	}
+	if joined != 1 {
+		t.Errorf("%d machines have joined with one token", joined)
+	}
+
+	web := httptest.NewTLSServer(nil) // only for a client without a certificate
+	defer web.Close()
+	web.Client().Transport.(*http.Transport).TLSClientConfig.InsecureSkipVerify = true
+	for _, path := range []string{"/renew", "/v1/payment_intents"} {
+		res, err := web.Client().Post("https://"+token.Address+path, "", strings.NewReader("{}"))
+		must(t, err)
+		if res.Body.Close(); res.StatusCode != http.StatusForbidden {
+			t.Errorf("%s without a certificate: %s", path, res.Status)
+		}
+	}
+}
+
+func TestJoinedMachinesFollowTheAuthority(t *testing.T) {
+	first, dir, ctx := firstMachine(t), newDir(t), t.Context()
+	token := newToken(t, first, time.Hour, true)
+	must(t, Join(ctx, dir, token, ""))
+	if _, err := os.Stat(dir.Identity(identity.Settlement)); err == nil {
+		t.Error("a node has the certificate of a frontend")
+	}
+	c := Client{Dir: dir, Address: token.Address, Operator: load(t, dir.Identity(identity.Operator)), NodeOnly: true}
+	serial := func(role identity.Role) string {
+		cert, err := authority.Installed(dir.Identity(role))
+		must(t, err)
+		return cert.SerialNumber.Text(16)
+	}
+	ca, err := authority.Open(first.Path(servedir.Authority))
+	must(t, err)
+	for step, due := range []bool{false, false, true} { // before a rotation, and after its first two steps
+		if step > 0 {
+			_, err = ca.Rotate()
+			must(t, err)
+		}
+		before := serial(identity.Member)
+		must(t, c.Renew(ctx))
+		if renewed := serial(identity.Member) != before; renewed != due {
+			t.Errorf("step %d: renewed: %t", step, renewed)
+		}
+		load(t, dir.Identity(identity.Member))
+	}
+
+	member, err := authority.Installed(dir.Identity(identity.Member))
+	must(t, err)
+	_, err = post(ctx, c.transport(), c.Address, "/renew",
+		renewRequest{Member: member.Raw, Due: map[identity.Role][]byte{identity.Settlement: member.Raw}})
+	refused(t, err, holdfast.Denied, "has not issued")
+
+	must(t, ca.Revoke(serial(identity.Member)))
+	refused(t, c.Renew(ctx), holdfast.Denied, "revoked")
+}
