@@ -25,6 +25,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/mail/mailtest"
 	"github.com/holdfast-db/holdfast/internal/frontend/visitor"
+	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/soak"
 )
 
@@ -49,7 +50,7 @@ type mailingShop struct {
 	http   *http.Client
 }
 
-func newMailingShop(t *testing.T, places int) *mailingShop {
+func newMailingShop(t *testing.T, places int, changes ...func(*sandbox.Config)) *mailingShop {
 	startsProcesses(t)
 	s := &mailingShop{shell: &shell{t: t}, dir: t.TempDir(), mails: mailtest.New(t),
 		http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 64}}}
@@ -66,8 +67,12 @@ sections: [{name: Floor, tier: all, capacity: %d}]`, dated, localcluster.ShopAcc
 		fmt.Sprintf("host: %s\nport: %d\ntls: none\nfrom: shop@example.org", s.mails.Host, s.mails.Port))
 	s.must("event", "apply", "-f", event)
 	s.must("event", "open", "gig")
+	bank := localcluster.SandboxConfig(1, 1000)
+	for _, change := range changes {
+		change(&bank)
+	}
 	var err error
-	s.Shop, err = localcluster.StartShop(t.Context(), s.dir, s.local, "gig", localcluster.SandboxConfig(1, 1000), mail)
+	s.Shop, err = localcluster.StartShop(t.Context(), s.dir, s.local, "gig", bank, mail)
 	must(t, err)
 	t.Cleanup(func() { _ = s.Shop.Close() })
 	return s

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+	"syscall"
 	"testing"
 	"time"
 
@@ -55,9 +56,9 @@ func BenchmarkFinishedEvents(b *testing.B) {
 			c.closeAll()
 			runtime.GC()
 
-			began := time.Now()
+			began, cpuBefore := time.Now(), processCPU(b)
 			c.openWith(0, cfg)
-			opened := time.Since(began)
+			opened, cpu := time.Since(began), processCPU(b)-cpuBefore
 			c.awaitLeader(1)
 			serving, restarted := time.Since(began), heapMB()
 
@@ -74,11 +75,18 @@ func BenchmarkFinishedEvents(b *testing.B) {
 			b.ReportMetric(running, "heap-MB")
 			b.ReportMetric(restarted, "heap-after-restart-MB")
 			b.ReportMetric(float64(opened.Milliseconds()), "load-ms")
+			b.ReportMetric(float64(cpu.Milliseconds()), "load-cpu-ms")
 			b.ReportMetric(float64(serving.Milliseconds()), "load-and-election-ms")
 			b.ReportMetric(folderMB(b, filepath.Join(cfg.Dir, "shard-1", coldstore.DirName)), "cold-files-MB")
 			b.ReportMetric(0, "ns/op")
 		})
 	}
+}
+
+func processCPU(b *testing.B) time.Duration {
+	var usage syscall.Rusage
+	must(b, syscall.Getrusage(syscall.RUSAGE_SELF, &usage))
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
 
 func heapMB() float64 {
