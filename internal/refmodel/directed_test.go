@@ -26,7 +26,7 @@ func directedRun(t *dice, reached reachedPairs) {
 	in := func(ms int64) eventspec.LocalTime { return eventspec.LocalTime{UnixMs: transcriptStart + ms} }
 	spec := eventspec.Spec{Name: "gala", Currency: "eur", Tiers: []eventspec.Tier{{Name: "std", PriceMinor: 1000}},
 		Sections:     []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 3}},
-		HoldRules:    eventspec.HoldRules{HoldTTLMs: 2000},
+		HoldRules:    eventspec.HoldRules{HoldTTLMs: 2000, SeatsPerHold: 1, SeatsPerBuyer: 1},
 		Queue:        eventspec.QueueRules{Enabled: true},
 		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "north", AutoCaptureWindowMs: 1000},
 		Details:      eventspec.Details{Starts: in(dayMs)},
@@ -114,6 +114,7 @@ func directedRun(t *dice, reached reachedPairs) {
 
 	// A buyer whose hold has expired cannot claim the offer that was made of it.
 	send(1, holdfast.BuyerCoolingDown, &command.ClaimOffer{Hold: offer, Buyer: people[1]})
+	send(1, holdfast.BuyerOverLimit, &command.ClaimOffer{Hold: offer, Buyer: people[0]})
 
 	// A buyer who has a hold from the last phase gets no session in the next.
 	t.wallMs += 3500

@@ -191,6 +191,9 @@ func (m *model) refundEnded(p *modelPayment) {
 func (m *model) settleByChargeback(p *modelPayment, x *modelEffect) {
 	covered := min(x.amount, p.ledger.ChargebackLoss)
 	p.ledger.Owed, p.ledger.ChargebackLoss = p.ledger.Owed-covered, p.ledger.ChargebackLoss-covered
+	if p.order != nil && covered < x.amount { // the refund of the rest is for the same tickets
+		p.order.order.unsentTickets = append(p.order.order.unsentTickets, x.tickets...)
+	}
 }
 
 // deduct accounts for money that went back to the buyer without the shard's request.
