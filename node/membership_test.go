@@ -497,3 +497,22 @@ func TestClusterContinuesWithTheLastMember(t *testing.T) {
 		c.expect(holdfast.SeatHeld, shard, c.hold(shard, event, 3, 5))
 	})
 }
+
+// An empty member would tell buyers that their event does not exist.
+func TestNewMemberAnswersStaleReadsOnlyWhenItHasCaughtUp(t *testing.T) {
+	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
+		event, shard := c.event("one", 100, eventspec.HoldRules{})
+		c.join(3, "n4")
+		found := false
+		read := func() error {
+			_, err := c.nodes[3].Read(t.Context(), shard, true, func(m *fsm.Machine) { found = m.Spec(event) != nil })
+			return err
+		}
+		if err := read(); !errors.Is(err, holdfast.Unavailable) {
+			t.Errorf("before it has caught up: %v", err)
+		}
+		if c.await("the learner answers", func() bool { return read() == nil }); !found {
+			t.Error("the learner does not know the event")
+		}
+	})
+}
