@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/query"
 )
 
-// A ChangeOption modifies a change of an event. The event's shard decides every change: see docs/organizers/event-life.md.
+// A ChangeOption modifies a change of an event. The event's shard decides every change: see docs/reference/rules.md.
 type ChangeOption func(*changeOptions)
 
 type changeOptions struct {

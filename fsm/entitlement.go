@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/seating"
 )
 
-// This file decides which tickets a hold may have, and what they cost. docs/organizers/phases.md gives the rules in words.
+// This file decides which tickets a hold may have, and what they cost. docs/reference/rules.md gives the rules in words.
 //
 // A command that gives units or price types to a hold first writes the hold's final units into a ticketPlan, without
 // changing the state. checkPlan judges the plan and prices it, and only applyPlan carries it out.

@@ -12,7 +12,7 @@ import (
 )
 
 // This file publishes an event, changes its venue, ends it when it is over, and deletes it. postpone.go and cancel.go
-// have the other steps of its life. docs/organizers/event-life.md has the rules.
+// have the other steps of its life. docs/reference/rules.md has the rules.
 
 // eventLife is what an event remembers of its life, beside its description. Replace its slices instead of changing
 // them, because a StateView may still be reading them.

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/spectest"
 )
 
-// These tests follow docs/organizers/event-life.md. The wall clock of a test shard begins at 0.
+// These tests follow docs/reference/rules.md. The wall clock of a test shard begins at 0.
 
 const hour, day = int64(3_600_000), 24 * int64(3_600_000)
 

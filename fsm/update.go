@@ -13,7 +13,7 @@ import (
 )
 
 // This file applies a new description to an existing event. planUpdate decides everything and changes nothing, so the
-// command PutEvent and the read query.Plan cannot disagree. docs/organizers/event-life.md has the rules.
+// command PutEvent and the read query.Plan cannot disagree. docs/reference/rules.md has the rules.
 
 // An update is what applying a description would do. Only next is valid if it is refused.
 type update struct {

@@ -47,7 +47,7 @@ Without ` + "`at` or `positions`" + ` the map shows the order of the sections.
 
 Wheelchair spaces and the seats beside them are sold from the same start and at the same price as others, to everyone who
 ticks a box. Each price category should have some. Others can buy them only when all other seats are sold: see ` + "`accessible`" + `.
-[What a hold may contain](../organizers/phases.md#what-a-hold-may-contain) has the exact rules for these seats and for price steps.
+[What a hold may contain](rules.md#what-a-hold-may-contain) has the exact rules for these seats and for price steps.
 
 Plans from pretix's editor and from spreadsheets are converted by ` + "`holdfast venue import --format pretix hall.json`" + `, and back
 by ` + "`holdfast venue export --format pretix hall.yaml`" + `. Identifiers, colours and areas of pretix are kept.

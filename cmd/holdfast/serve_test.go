@@ -146,10 +146,15 @@ func (s *served) setUp(owner *surfer) {
 // buy pays for one seat in the sandbox under the shop's address, and returns the order's id.
 func (s *served) buy(with *http.Client, event, mail string) string {
 	s.t.Helper()
+	return s.buySeats(with, event, mail, visitor.SeatSelection{Best: &visitor.Best{Count: 1}})
+}
+
+func (s *served) buySeats(with *http.Client, event, mail string, seats visitor.SeatSelection) string {
+	s.t.Helper()
 	ctx, cancel := context.WithTimeout(s.t.Context(), time.Minute)
 	defer cancel()
 	v := visitor.New(visitor.Config{Frontends: []string{s.shop}, Event: event, HTTP: with})
-	hold, err := v.Hold(ctx, visitor.NewKey(), visitor.SeatSelection{Best: &visitor.Best{Count: 1}})
+	hold, err := v.Hold(ctx, visitor.NewKey(), seats)
 	must(s.t, err)
 	payment, err := v.Checkout(ctx, visitor.NewKey(), hold.ID, visitor.Buyer{Mail: mail, Name: "Ada Lovelace"})
 	must(s.t, err)

@@ -9,7 +9,7 @@ import (
 
 // This file has the commands with which an organizer describes an event and controls its sale.
 
-// PutEvent creates an event, or applies a description to it. docs/organizers/event-life.md has the rules of this command and of
+// PutEvent creates an event, or applies a description to it. docs/reference/rules.md has the rules of this command and of
 // those that follow. To detect concurrent changes, ExpectedVersion must be the version of the current spec, or 0 for a
 // new event.
 type PutEvent struct {

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/command"
 )
 
-// This file applies an organizer's description to an event, and keeps seats off sale: see docs/organizers/event-life.md.
+// This file applies an organizer's description to an event, and keeps seats off sale: see docs/reference/rules.md.
 //
 // The model knows descriptions whose sections, rows and allocations come and go under names of their own, and whose
 // tiers and price types are added or dropped at the end. It does not know rows that change their seats, parts that are

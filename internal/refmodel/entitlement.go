@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/command"
 )
 
-// This file says which tickets a hold may have, and at what prices: see "What a hold may contain" in docs/organizers/phases.md.
+// This file says which tickets a hold may have, and at what prices: see "What a hold may contain" in docs/reference/rules.md.
 // A command is tried on a copy of the hold. A new hold starts as one without units.
 
 // choose returns what a hold would be with the selected seats and the access code.

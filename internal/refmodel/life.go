@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/command"
 )
 
-// This file has the steps of an event's life: see docs/organizers/event-life.md. description.go has the rules for PutEvent.
+// This file has the steps of an event's life: see docs/reference/rules.md. description.go has the rules for PutEvent.
 
 // modelPostponement says which orders were bought for an earlier date, and until when they can be returned.
 type modelPostponement struct {

@@ -9,7 +9,7 @@ import (
 )
 
 // This file has the rules for taking a finished event out of memory and bringing it back: see "Offloading" in
-// docs/organizers/event-life.md.
+// docs/reference/rules.md.
 
 // modelCold is an offloaded event. The model cannot predict the export, so the test sets parcel.data, hash and inState
 // after the entry that has offloaded the event.

@@ -1,0 +1,109 @@
+package main
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
+	"github.com/holdfast-db/holdfast/internal/frontend/visitor"
+)
+
+// guideReader follows guides in one folder, in which "holdfast serve" runs.
+type guideReader struct {
+	*served
+	home string
+	env  []string
+}
+
+func newGuideReader(t *testing.T, programs ...string) *guideReader {
+	startsProcesses(t)
+	for _, program := range append(programs, "bash") {
+		if _, err := exec.LookPath(program); err != nil {
+			t.Skipf("%v: see .ci/install guides", err)
+		}
+	}
+	r, bin := &guideReader{home: t.TempDir()}, t.TempDir()
+	self, err := os.Executable()
+	must(t, err)
+	must(t, os.Symlink(self, filepath.Join(bin, "holdfast")))
+	r.env = append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"), localcluster.ChildEnv+"=1", "no_proxy=127.0.0.1",
+		"HOLDFAST_SESSION_FILE="+filepath.Join(r.home, "no-session"))
+	serve := exec.Command(self, "serve", "--listen", freeAddresses(t, 1)[0])
+	serve.Dir, serve.Env = r.home, r.env
+	r.served = watchServe(t, serve)
+	return r
+}
+
+// run executes a script, in which every command must succeed, and returns its output.
+func (r *guideReader) run(script string) string {
+	r.t.Helper()
+	ctx, cancel := context.WithTimeout(r.t.Context(), 5*time.Minute)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c", `trap 'echo "failed: $BASH_COMMAND"' ERR`+"\n"+script)
+	cmd.Dir, cmd.Env, cmd.WaitDelay = r.home, r.env, time.Second
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		r.t.Fatalf("%v\n%s", err, out)
+	}
+	return string(out)
+}
+
+// follow runs the blocks of a page in one shell: it saves each yaml block under the name in its first line, and executes
+// each sh block. Every line of a text block must be in the output. The pairs of old and new replace example values.
+func (r *guideReader) follow(page string, oldNew ...string) {
+	r.t.Helper()
+	var script strings.Builder
+	var expected []string
+	text := strings.NewReplacer(oldNew...).Replace(readFile(r.t, "../../docs/"+page))
+	for _, block := range regexp.MustCompile("(?s)```(\\w*)\n(.*?)```").FindAllStringSubmatch(text, -1) {
+		switch language, code := block[1], block[2]; language {
+		case "sh":
+			script.WriteString(code)
+		case "yaml":
+			script.WriteString("cat >" + find(r.t, `^# (\S+)`, code) + " <<'END'\n" + code + "END\n")
+		case "text":
+			expected = append(expected, strings.Split(strings.TrimSpace(code), "\n")...)
+		default:
+			r.t.Fatalf("%s has a block that is not tested:\n%s", page, code)
+		}
+	}
+	out := r.run(script.String())
+	r.t.Logf("%s:\n%s", page, out)
+	mustContain(r.t, out, expected...)
+}
+
+func TestCurlGuide(t *testing.T) {
+	r := newGuideReader(t, "curl", "jq")
+	r.follow("developers/http.md", "http://127.0.0.1:8080", r.shop)
+	mustContain(t, r.run("holdfast order list jazz -o json"), `"amount_minor":1800`, "Ada Lovelace")
+}
+
+// The guides begin where docs/start.md ends, with an order of three seats for Hamlet.
+func TestOrganizerGuides(t *testing.T) {
+	r, owner := newGuideReader(t), newSurfer(t)
+	r.setUp(owner)
+	writeFile(t, r.home, "hamlet.yaml", find(t, "(?s)(# hamlet.yaml.*?)```", readFile(t, "../../docs/start.md")))
+	r.run("holdfast event apply -f hamlet.yaml; holdfast event open hamlet")
+	order := r.buySeats(&owner.Client, "hamlet", "ada@exmaple.org", visitor.SeatSelection{Seats: []uint32{0, 1, 2}})
+	show := "holdfast order show hamlet " + order + " -o json"
+	await(t, "the order is paid", time.Minute, func() bool {
+		return strings.Contains(r.run(show), `"paid"`) || sleep(200*time.Millisecond)
+	})
+	code := find(t, `"code": ?"(\w+)"`, r.run(show))
+
+	pages, err := filepath.Glob("../../docs/organizers/*.md")
+	if len(pages) != 3 {
+		t.Fatalf("this test does not know all of %v: %v", pages, err)
+	}
+	r.follow("organizers/organizer.md", "K7M3QXA", code, "city-theatre", "theatre-d-ete")
+	mustContain(t, r.run(show), "ada@example.org", "row B, seat 3")
+	r.follow("organizers/phases.md")
+	r.follow("organizers/event-life.md")
+	mustContain(t, r.run("holdfast order list hamlet --state refunded"), order)
+}
