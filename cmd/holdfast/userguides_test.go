@@ -45,7 +45,14 @@ func (r *guideReader) run(script string) string {
 	r.t.Helper()
 	ctx, cancel := context.WithTimeout(r.t.Context(), 5*time.Minute)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c", `trap 'echo "failed: $BASH_COMMAND"' ERR`+"\n"+script)
+	cmd := exec.CommandContext(
+		ctx,
+		"bash",
+		"-euo",
+		"pipefail",
+		"-c",
+		`trap 'echo "failed: $BASH_COMMAND"' ERR`+"\n"+script,
+	)
 	cmd.Dir, cmd.Env, cmd.WaitDelay = r.home, r.env, time.Second
 	out, err := cmd.CombinedOutput()
 	if err != nil {
