@@ -35,7 +35,7 @@ func (m *Machine) expireHolds() {
 	}
 	for _, slot := range m.expiredSlots {
 		if m.state.pausedAfterRestore {
-			m.setDeadline(slot, now.Add(suspendedHoldExtension))
+			m.setDeadline(slot, now+clockFromMs(suspendedHoldExtensionMs))
 			continue
 		}
 		h := m.state.holds.At(slot)

@@ -1,8 +1,6 @@
 package fsm
 
 import (
-	"time"
-
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -14,8 +12,8 @@ import (
 // expires, and the leader hands out no effects. Only money that was paid before the restore still buys seats, because
 // finding those buyers is what the suspension is for: see sell, sellFromLatePayment and recoverPurchase.
 
-// suspendedHoldExtension is how far the deadline of a hold moves when it is reached while sales are suspended.
-const suspendedHoldExtension = time.Minute
+// suspendedHoldExtensionMs is how far the deadline of a hold moves when it is reached while sales are suspended.
+const suspendedHoldExtensionMs = 60_000
 
 // setRestoreEpoch records that the cluster was restored from a backup, and suspends sales. A second command with
 // Reconciled set resumes them, once the records have been compared with the payment provider's.
