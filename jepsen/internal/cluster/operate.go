@@ -88,7 +88,8 @@ func (c *Cluster) ReplaceSpareWithMember(i int) error {
 // PromoteWiped promotes members that lost their disks back to voters. The cluster must otherwise be healthy.
 func (c *Cluster) PromoteWiped() error {
 	learners, err := c.learners()
-	if err != nil && c.Await(cliTimeout) == nil { // one late answer, as on an overloaded machine, is no failure to recover
+	if err != nil &&
+		c.Await(cliTimeout) == nil { // one late answer, as on an overloaded machine, is no failure to recover
 		learners, err = c.learners()
 	}
 	for _, i := range learners {
